@@ -36,10 +36,6 @@ constexpr absl::Duration kValidForMax = absl::Hours(24 * 36500);
 // By these every node knows itself, so that `slipctl` on its host needs no other name.
 constexpr std::array<absl::string_view, 3> kOwnHosts = {"localhost", "127.0.0.1", "::1"};
 
-std::string DayOf(absl::Time time) {
-  return absl::FormatTime("%Y-%m-%d", time, absl::UTCTimeZone());
-}
-
 absl::Status CheckName(absl::string_view what, const std::string& name) {
   if (node::IsIdentityPart(name)) return absl::OkStatus();
   return UsageError(absl::StrCat(Quote(name), " is no name for a ", what, ": 1 to ",
@@ -126,7 +122,7 @@ absl::StatusOr<ExitCode> CertCommand::Init(Session& session) const {
     return ExitCode::kOk;
   }
   session.out << "made " << authority_path_ << ", the authority of the cluster " << cluster
-              << ", until " << DayOf(certificate.expires_at()) << "\n"
+              << ", until " << certificate.LastDay() << "\n"
               << "Whoever has " << authority_path_
               << "/ca.key can let anybody in: keep it off the nodes.\n"
               << "next: slipctl cert node n1 --host HOST --ca-dir " << authority_path_
@@ -207,7 +203,7 @@ absl::StatusOr<ExitCode> CertCommand::Make(node::CertificateRequest request,
   }
   session.out << "made " << out_path_ << ", the certificate of " << node::InWords(request.identity)
               << (request.hosts.empty() ? "" : " at ") << absl::StrJoin(request.hosts, ", ")
-              << ", until " << DayOf(certificate.expires_at()) << "\nnext: " << next << out_path_
+              << ", until " << certificate.LastDay() << "\nnext: " << next << out_path_
               << "\n";
   return ExitCode::kOk;
 }
@@ -264,7 +260,7 @@ absl::StatusOr<ExitCode> CertCommand::Show(Session& session) const {
     if (!certificate.hosts().empty()) {
       table.AddRow({"at", absl::StrJoin(certificate.hosts(), ", ")});
     }
-    table.AddRow({"until", DayOf(certificate.expires_at())});
+    table.AddRow({"until", certificate.LastDay()});
     table.AddRow({"made by", certificate.issuer()});
     table.AddRow({"serial", certificate.serial()});
     session.out << table.Render();

@@ -6,13 +6,6 @@
 #include "absl/strings/str_cat.h"
 
 namespace slipstream::node {
-namespace {
-
-std::string DayOf(absl::Time time) {
-  return absl::FormatTime("%Y-%m-%d", time, absl::UTCTimeZone());
-}
-
-}  // namespace
 
 void CertificateWatch::NoteRefused(const absl::Status& why) {
   absl::MutexLock lock(&mutex_);
@@ -50,7 +43,7 @@ void CertificateWatch::LookAtFiles(TransportSecurity& security, absl::Time now,
       {.level = LogLevel::kInfo,
        .name = "certificates_taken_up",
        .message = absl::StrCat("took up new certificates; the own one counts until ",
-                               DayOf(security.credentials()->certificate().expires_at()))});
+                               security.credentials()->certificate().LastDay())});
 }
 
 void CertificateWatch::LookAtExpiry(const Certificate& own, absl::Time now,
@@ -63,7 +56,7 @@ void CertificateWatch::LookAtExpiry(const Certificate& own, absl::Time now,
                     .name = "certificate_expires",
                     .message = absl::StrCat(
                         "this node's certificate ", is_over ? "expired on " : "expires on ",
-                        DayOf(end), is_over ? ": nobody can connect to it" : "",
+                        own.LastDay(), is_over ? ": nobody can connect to it" : "",
                         "; slipctl cert node --replace makes a new one, which needs no restart")});
 }
 

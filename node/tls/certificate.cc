@@ -131,6 +131,10 @@ absl::Time Certificate::begins_at() const { return TimeOf(X509_get0_notBefore(x5
 
 absl::Time Certificate::expires_at() const { return TimeOf(X509_get0_notAfter(x509_.get())); }
 
+std::string Certificate::LastDay() const {
+  return absl::FormatTime("%Y-%m-%d", expires_at(), absl::UTCTimeZone());
+}
+
 std::string Certificate::serial() const {
   const std::unique_ptr<BIGNUM, decltype(&BN_free)> number(
       ASN1_INTEGER_to_BN(X509_get0_serialNumber(x509_.get()), nullptr), &BN_free);

@@ -36,6 +36,8 @@ class Certificate {
 
   absl::Time begins_at() const;
   absl::Time expires_at() const;
+  // The day on which it expires, for people: 2027-01-31, in UTC.
+  std::string LastDay() const;
   // In hexadecimal, as the authority that made it counts.
   std::string serial() const;
   std::string subject() const;

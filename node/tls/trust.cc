@@ -20,7 +20,7 @@
 namespace slipstream::node {
 namespace {
 
-std::string DayOf(absl::Time time) {
+std::string MinuteOf(absl::Time time) {
   return absl::FormatTime("%Y-%m-%d %H:%M UTC", time, absl::UTCTimeZone());
 }
 
@@ -108,11 +108,11 @@ absl::Status Trust::Check(const Certificate& certificate, absl::Span<const Certi
   switch (error) {
     case X509_V_ERR_CERT_HAS_EXPIRED:
       return absl::UnauthenticatedError(
-          depth == 0 ? absl::StrCat(whose, " expired on ", DayOf(certificate.expires_at()))
+          depth == 0 ? absl::StrCat(whose, " expired on ", MinuteOf(certificate.expires_at()))
                      : absl::StrCat(whose, " has expired"));
     case X509_V_ERR_CERT_NOT_YET_VALID:
       return absl::UnauthenticatedError(
-          depth == 0 ? absl::StrCat(whose, " counts only from ", DayOf(certificate.begins_at()),
+          depth == 0 ? absl::StrCat(whose, " counts only from ", MinuteOf(certificate.begins_at()),
                                     " on: is a clock wrong?")
                      : absl::StrCat(whose, " does not count yet: is a clock wrong?"));
     case X509_V_ERR_INVALID_PURPOSE:
