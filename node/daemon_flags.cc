@@ -94,6 +94,43 @@ void AddStorageFlags(CLI::App& app, FlagTexts& texts) {
       ->type_name("DURATION");
 }
 
+// How much the node takes on at once.
+void AddLimitFlags(CLI::App& app, FlagTexts& texts) {
+  app.add_option("--connections-max", texts.connections_max,
+                 "Open connections, with the files that are open; less where the process may open\n"
+                 "fewer. SIGHUP takes up a change.\nDefault: 10000")
+      ->type_name("COUNT");
+  app.add_option("--connection-age-max", texts.connection_age_max,
+                 "An older connection takes no new calls; clients make another one by themselves:\n"
+                 "1s to 20d.\nDefault: 1h")
+      ->type_name("DURATION");
+  app.add_option("--calls-per-connection-max", texts.calls_per_connection_max,
+                 "Calls at a time on one connection. More wait in the client.\nDefault: 1024")
+      ->type_name("COUNT");
+  app.add_option("--metadata-bytes-max", texts.metadata_bytes_max,
+                 "The metadata of a call: 8KiB to 1MiB.\nDefault: 16KiB")
+      ->type_name("SIZE");
+  app.add_option("--calls-max", texts.calls_max,
+                 "Calls under way of all clients; as many of peers besides. SIGHUP takes up a\n"
+                 "change.\nDefault: 4096")
+      ->type_name("COUNT");
+  app.add_option("--call-bytes-max", texts.call_bytes_max,
+                 "Their requests and answers, of at least 16MiB. SIGHUP takes up a change.\n"
+                 "Default: 512MiB")
+      ->type_name("SIZE");
+  app.add_option("--transactions-max", texts.transactions_max,
+                 "Open transactions. SIGHUP takes up a change.\nDefault: 1024")
+      ->type_name("COUNT");
+  app.add_option("--transaction-silence-max", texts.transaction_silence_max,
+                 "How long the client of a transaction may say nothing: 1s to 1d. SIGHUP takes up a\n"
+                 "change.\nDefault: 30s")
+      ->type_name("DURATION");
+  app.add_option("--reader-silence-max", texts.reader_silence_max,
+                 "How long the client of a list or a scan may leave an answer: 1s to 1d. SIGHUP\n"
+                 "takes up a change.\nDefault: 1h")
+      ->type_name("DURATION");
+}
+
 void AddLogFlags(CLI::App& app, FlagTexts& texts) {
   app.add_option("--log-format", texts.log_format, "text or json, on stderr.\nDefault: text")
       ->type_name("FORMAT");
@@ -163,6 +200,7 @@ void AddFlags(CLI::App& app, FlagTexts& texts) {
          "more only if they raise their own limit on messages.\nDefault: 1MiB")
       ->type_name("SIZE");
   AddStorageFlags(app, texts);
+  AddLimitFlags(app, texts);
   AddLogFlags(app, texts);
   for (CLI::Option* option : app.get_options()) {
     if (TakesValue(option)) option->check(base::WhyNoValue);

@@ -134,6 +134,45 @@ TEST(DaemonFlagsTest, AllSizesAndDurationsHaveOneSyntax) {
   EXPECT_EQ(options.server.sync_interval, absl::Seconds(2));
 }
 
+TEST(DaemonFlagsTest, LimitsAreOptions) {
+  ASSERT_OK_AND_ASSIGN(
+      const DaemonOptions options,
+      Parse({"--connections-max=100", "--connection-age-max=10m", "--calls-per-connection-max=16",
+             "--metadata-bytes-max=32KiB", "--calls-max=64", "--call-bytes-max=64MiB",
+             "--transactions-max=8", "--transaction-silence-max=5s", "--reader-silence-max=1m"}));
+  const ServerOptions& server = options.server;
+  EXPECT_EQ(server.connections.descriptor_count_max, 100);
+  EXPECT_EQ(server.connection_age_max, absl::Minutes(10));
+  EXPECT_EQ(server.calls_per_connection_max, 16);
+  EXPECT_EQ(server.metadata_bytes_max, 32 << 10);
+  EXPECT_EQ(server.calls.calls_max, 64u);
+  EXPECT_EQ(server.calls.bytes_max, 64u << 20);
+  EXPECT_EQ(server.transactions.open_max, 8u);
+  EXPECT_EQ(server.transactions.idle_timeout, absl::Seconds(5));
+  EXPECT_EQ(server.listings.idle_timeout, absl::Minutes(1));
+
+  ExpectRefused("--calls-max=0", "--calls-max: \"0\" must be a whole number from 1 on");
+  ExpectRefused("--connections-max=many", "--connections-max: \"many\"");
+  ExpectRefused("--connection-age-max=100ms", "1s to 20d");
+  ExpectRefused("--metadata-bytes-max=1", "8KiB to 1MiB");
+  ExpectRefused("--call-bytes-max=1MiB", "\"1MiB\" must be 16MiB to ");
+}
+
+TEST(DaemonFlagsTest, DefaultsAreThoseOfTheServer) {
+  ASSERT_OK_AND_ASSIGN(const DaemonOptions options, Parse({}));
+  const ServerOptions server;
+  EXPECT_EQ(options.server.connections.descriptor_count_max,
+            server.connections.descriptor_count_max);
+  EXPECT_EQ(options.server.connection_age_max, server.connection_age_max);
+  EXPECT_EQ(options.server.calls_per_connection_max, server.calls_per_connection_max);
+  EXPECT_EQ(options.server.metadata_bytes_max, server.metadata_bytes_max);
+  EXPECT_EQ(options.server.calls.calls_max, server.calls.calls_max);
+  EXPECT_EQ(options.server.calls.bytes_max, server.calls.bytes_max);
+  EXPECT_EQ(options.server.transactions.open_max, server.transactions.open_max);
+  EXPECT_EQ(options.server.transactions.idle_timeout, server.transactions.idle_timeout);
+  EXPECT_EQ(options.server.listings.idle_timeout, server.listings.idle_timeout);
+}
+
 TEST(DaemonFlagsTest, AnEmptyValueIsNotTheNextFlag) {
   for (const char* flag :
        {"--listen", "--admin-listen", "--data-dir", "--peers", "--node-name", "--gossip-interval",

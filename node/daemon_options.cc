@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
@@ -29,6 +30,15 @@ constexpr uint64_t kScrubRateMax = uint64_t{1} << 40;  // More than any device r
 // With less there is no room for what does not grow with the keys.
 constexpr uint64_t kMemoryLimitBytesMin = 64 << 20;
 constexpr uint64_t kMemoryLimitBytesMax = uint64_t{1} << 44;  // More than any machine has.
+// gRPC's own clients send a few hundred bytes of it, and tracing some more.
+constexpr uint64_t kMetadataBytesMin = 8 << 10;
+constexpr uint64_t kMetadataBytesMax = 1 << 20;
+// Any single call fits in.
+constexpr uint64_t kCallBytesMin = 16 << 20;
+constexpr absl::Duration kConnectionAgeMin = absl::Seconds(1);
+constexpr absl::Duration kConnectionAgeMax = absl::Hours(480);  // gRPC counts it in 31 bits.
+constexpr absl::Duration kClientSilenceMin = absl::Seconds(1);
+constexpr absl::Duration kClientSilenceMax = absl::Hours(24);
 
 // Returns the limit's share of the memory that there is, and the cache's of the limit: a quarter,
 // in a number that people can read.
@@ -62,6 +72,12 @@ absl::StatusOr<absl::Duration> DurationOf(absl::string_view flag, absl::string_v
   if (*duration >= range.min && *duration <= range.max) return *duration;
   return Invalid(flag, absl::StrCat("\"", text, "\" must be ", base::FormatDuration(range.min),
                                     " to ", base::FormatDuration(range.max)));
+}
+
+absl::StatusOr<int> CountOf(absl::string_view flag, absl::string_view text) {
+  int count = 0;
+  if (absl::SimpleAtoi(text, &count) && count >= 1) return count;
+  return Invalid(flag, absl::StrCat("\"", text, "\" must be a whole number from 1 on"));
 }
 
 absl::StatusOr<std::vector<std::string>> ParsePeers(const std::string& text, const Endpoint& self) {
@@ -205,6 +221,31 @@ absl::Status SetStorage(const FlagTexts& texts, storage::Options& options) {
   return SetCompression(texts.compression, options);
 }
 
+absl::Status SetLimits(const FlagTexts& texts, ServerOptions& server) {
+  SLIP_ASSIGN_OR_RETURN(server.connections.descriptor_count_max,
+                        CountOf("--connections-max", texts.connections_max));
+  SLIP_ASSIGN_OR_RETURN(server.connection_age_max,
+                        DurationOf("--connection-age-max", texts.connection_age_max,
+                                   {kConnectionAgeMin, kConnectionAgeMax}));
+  SLIP_ASSIGN_OR_RETURN(server.calls_per_connection_max,
+                        CountOf("--calls-per-connection-max", texts.calls_per_connection_max));
+  SLIP_ASSIGN_OR_RETURN(server.metadata_bytes_max,
+                        SizeOf("--metadata-bytes-max", texts.metadata_bytes_max,
+                               {kMetadataBytesMin, kMetadataBytesMax}));
+  SLIP_ASSIGN_OR_RETURN(server.calls.calls_max, CountOf("--calls-max", texts.calls_max));
+  SLIP_ASSIGN_OR_RETURN(server.calls.bytes_max, SizeOf("--call-bytes-max", texts.call_bytes_max,
+                                                       {kCallBytesMin, kMemoryLimitBytesMax}));
+  SLIP_ASSIGN_OR_RETURN(server.transactions.open_max,
+                        CountOf("--transactions-max", texts.transactions_max));
+  SLIP_ASSIGN_OR_RETURN(server.transactions.idle_timeout,
+                        DurationOf("--transaction-silence-max", texts.transaction_silence_max,
+                                   {kClientSilenceMin, kClientSilenceMax}));
+  SLIP_ASSIGN_OR_RETURN(server.listings.idle_timeout,
+                        DurationOf("--reader-silence-max", texts.reader_silence_max,
+                                   {kClientSilenceMin, kClientSilenceMax}));
+  return absl::OkStatus();
+}
+
 absl::Status SetServer(const FlagTexts& texts, ServerOptions& server) {
   absl::StatusOr<Endpoint> listen = ParseEndpoint(texts.listen);
   if (!listen.ok()) return Invalid("--listen", listen.status().message());
@@ -224,6 +265,7 @@ absl::Status SetServer(const FlagTexts& texts, ServerOptions& server) {
                                    {kGossipIntervalMin, kGossipIntervalMax}));
   SLIP_RETURN_IF_ERROR(SetSync(texts.sync, server));
   SLIP_RETURN_IF_ERROR(SetStorage(texts, server.replica.storage));
+  SLIP_RETURN_IF_ERROR(SetLimits(texts, server));
   SLIP_ASSIGN_OR_RETURN(server.maintenance.scrub_bytes_per_second,
                         SizeOf("--scrub-rate", texts.scrub_rate, {0, kScrubRateMax}));
   SLIP_ASSIGN_OR_RETURN(

@@ -59,6 +59,15 @@ struct FlagTexts {
   std::string value_bytes_max = "1MiB";
   std::string segment_bytes = "64MiB";
   std::string scrub_rate = "8MiB";
+  std::string connections_max = "10000";
+  std::string connection_age_max = "1h";
+  std::string calls_per_connection_max = "1024";
+  std::string metadata_bytes_max = "16KiB";
+  std::string calls_max = "4096";
+  std::string call_bytes_max = "512MiB";
+  std::string transactions_max = "1024";
+  std::string transaction_silence_max = "30s";
+  std::string reader_silence_max = "1h";
   std::string memory_limit;  // Empty: a share of what there is.
   std::string value_cache;   // Empty: a share of the limit.
   std::string tls_directory;

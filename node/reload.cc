@@ -12,7 +12,9 @@ namespace slipstream::node {
 
 std::vector<LivePart> LivePartsOf(Server& server, Log& log) {
   return {
-      {.options = {"gossip-interval", "scrub-rate"},
+      {.options = {"gossip-interval", "scrub-rate", "connections-max", "calls-max",
+                   "call-bytes-max", "transactions-max", "transaction-silence-max",
+                   "reader-silence-max"},
        .take_up = [&server](const DaemonOptions& wanted) { server.TakeUp(wanted.server); }},
       {.options = {"log-level"},
        .take_up = [&log](const DaemonOptions& wanted) { log.SetLevel(wanted.log_level); }},

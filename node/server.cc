@@ -33,9 +33,12 @@ constexpr int kHandshakeTimeoutMs = 20'000;
 // not arrive as evenly as they are sent, only what comes twice as often is abuse.
 constexpr int kClientPingIntervalMinMs = 1'000;
 
-void Configure(grpc::ServerBuilder& builder) {
-  builder.AddChannelArgument(GRPC_ARG_MAX_CONCURRENT_STREAMS, kStreamsPerConnectionMax);
-  builder.AddChannelArgument(GRPC_ARG_MAX_METADATA_SIZE, kMetadataBytesMax);
+void Configure(const ServerOptions& options, grpc::ServerBuilder& builder) {
+  builder.AddChannelArgument(GRPC_ARG_MAX_CONCURRENT_STREAMS, options.calls_per_connection_max);
+  builder.AddChannelArgument(GRPC_ARG_MAX_METADATA_SIZE, options.metadata_bytes_max);
+  builder.AddChannelArgument(
+      GRPC_ARG_MAX_CONNECTION_AGE_MS,
+      static_cast<int>(absl::ToInt64Milliseconds(options.connection_age_max)));
   builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIME_MS, kKeepaliveTimeMs);
   builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIMEOUT_MS,
                              static_cast<int>(absl::ToInt64Milliseconds(kUnacknowledgedMax)));
@@ -162,7 +165,7 @@ absl::Status Server::Listen() {
   }
   grpc::EnableDefaultHealthCheckService(true);
   grpc::ServerBuilder builder;
-  Configure(builder);
+  Configure(options_, builder);
   ConnectionAcceptor::Take hand_over =
       AddHandOver(builder, security_ == nullptr ? grpc::InsecureServerCredentials()
                                                 : security_->ForServer(options_.on_client_refused));
@@ -231,6 +234,11 @@ void Server::TakeUp(const ServerOptions& options) {
   replica_->SetGossipInterval(options.replica.gossip_interval);
   protocol_->Wake();
   maintenance_->SetScrubRate(options.maintenance.scrub_bytes_per_second);
+  gate_.SetLimits(options.calls);
+  peer_gate_.SetLimits(options.calls);
+  transactions_.SetLimits(options.transactions);
+  listings_.SetLimits(options.listings);
+  acceptor_->SetDescriptorCountMax(options.connections.descriptor_count_max);
 }
 
 void Server::ReportFailure(const absl::Status& status) {

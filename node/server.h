@@ -50,6 +50,10 @@ struct ServerOptions {
   ReplicaOptions replica;
   absl::Duration sync_interval = absl::Seconds(1);  // As CommitOptions::interval.
   ConnectionOptions connections;
+  // A connection that is older takes no new calls: clients make another one, and notice nothing.
+  absl::Duration connection_age_max = absl::Hours(1);
+  int calls_per_connection_max = 1024;  // More wait in the client.
+  int metadata_bytes_max = 16 << 10;    // Of a call.
   // What TransportSecurity::Open reads; empty: nothing is encrypted, and everybody may do
   // everything.
   std::string tls_directory;
@@ -77,8 +81,6 @@ inline constexpr int kReceiveBytesMax = 9 << 20;
 inline constexpr uint32_t kClientReceiveBytesDefault = 4 << 20;
 // Memory of gRPC's for all connections together.
 inline constexpr size_t kGrpcBytesMax = 512 << 20;
-inline constexpr int kStreamsPerConnectionMax = 1024;
-inline constexpr int kMetadataBytesMax = 16 << 10;
 
 // Thread-safe but for Drain.
 class Server {
@@ -105,8 +107,8 @@ class Server {
   // Lets Drain, now or later, cancel the calls under way at once.
   void HurryDrain();
 
-  // Takes up, of `options`, what can change while it serves: the interval of gossip and the rate of
-  // the search for damage.
+  // Takes up, of `options`, what can change while it serves: the interval of gossip, the rate of
+  // the search for damage, and limits, but for those of a single connection.
   void TakeUp(const ServerOptions& options);
 
   // The address it listens on, with the port that was chosen.

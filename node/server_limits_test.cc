@@ -139,6 +139,47 @@ TEST(ServerLimitsTest, AClientThatTakesNoAnswerIsLetGo) {
   EXPECT_EQ(reader->Finish().error_code(), grpc::StatusCode::CANCELLED);
 }
 
+TEST(ServerLimitsTest, NewLimitsNeedNoRestart) {
+  ServerOptions options = TestServer::DefaultOptions();
+  TestServer server(options);
+  OpenPipeline pipeline(server);
+  options.listings.idle_timeout = absl::Milliseconds(20);
+  options.calls.calls_max = 1;
+  server.server().TakeUp(options);
+  ExpectTooBusy(server.Put("k", "v").status());
+  EXPECT_OK(pipeline.Finish());
+  WaitForCalls(server, 0);
+  for (int i = 0; i < 20; ++i) {
+    ASSERT_OK(server.Put(absl::StrCat(i), std::string(1 << 20, 'v')));
+    WaitForCalls(server, 0);
+  }
+  grpc::ClientContext context;
+  SetTestDeadline(context);
+  const auto reader = server.kv().Scan(&context, {});
+  v1::ScanResponse page;
+  ASSERT_TRUE(reader->Read(&page));
+  WaitForCalls(server, 0);  // The hour that it had first is not waited for.
+  context.TryCancel();
+  reader->Finish();
+}
+
+TEST(ServerLimitsTest, AnOldConnectionGivesWayWithoutHarm) {
+  ServerOptions options = TestServer::DefaultOptions();
+  options.connection_age_max = absl::Milliseconds(20);
+  TestServer server(options);
+  OpenPipeline pipeline(server);
+  const absl::Time deadline = absl::Now() + kTestTimeout;
+  for (int i = 0; i < 3; ++i) {
+    ASSERT_OK(server.Put("k", "v"));
+    while (server.channel()->GetState(false) == GRPC_CHANNEL_READY) {
+      ASSERT_OK(server.Put("k", "v"));
+      ASSERT_LT(absl::Now(), deadline);
+    }
+  }
+  EXPECT_TRUE(pipeline.stream()->Write({}));
+  EXPECT_OK(pipeline.Finish());
+}
+
 TEST(ServerLimitsTest, BytesBeyondTheLimitAreRefused) {
   TestServer server(WithCallLimits({.bytes_max = 1000}));
   EXPECT_OK(server.Put("k", std::string(999, 'v')));
@@ -213,7 +254,7 @@ TEST(ServerLimitsTest, MetadataIsBounded) {
   TestServer server;
   grpc::ClientContext context;
   SetTestDeadline(context);
-  context.AddMetadata("too-long", std::string(kMetadataBytesMax, 'm'));
+  context.AddMetadata("too-long", std::string(ServerOptions().metadata_bytes_max, 'm'));
   v1::PutRequest request;
   request.set_key("k");
   v1::PutResponse response;

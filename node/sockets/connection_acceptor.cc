@@ -67,12 +67,11 @@ int DescriptorsForConnections(uint64_t limit) {
 ConnectionAcceptor::ConnectionAcceptor(ListenSockets sockets, const ConnectionOptions& options)
     : options_(options),
       descriptor_limit_(DescriptorLimit()),
-      descriptor_count_max_(
-          std::min(options.descriptor_count_max, DescriptorsForConnections(descriptor_limit_))),
       port_(sockets.port()),
       stop_fd_(eventfd(0, EFD_CLOEXEC)),
       sockets_(std::move(sockets)) {
   SLIP_CHECK(stop_fd_ >= 0);
+  SetDescriptorCountMax(options.descriptor_count_max);
 }
 
 ConnectionAcceptor::~ConnectionAcceptor() {
@@ -93,6 +92,10 @@ void ConnectionAcceptor::Stop() {
     thread_.join();
   }
   sockets_.reset();
+}
+
+void ConnectionAcceptor::SetDescriptorCountMax(int count) {
+  descriptor_count_max_ = std::min(count, DescriptorsForConnections(descriptor_limit_));
 }
 
 ConnectionAcceptor::Use ConnectionAcceptor::CountConnections() const {
@@ -187,8 +190,8 @@ void ConnectionAcceptor::EndShortageIfOver() {
 std::string ConnectionAcceptor::WhyFull() const {
   const std::string open =
       absl::StrCat("new connections are refused: ", CountConnections().open_count, " are open, ");
-  if (descriptor_count_max_ == options_.descriptor_count_max) {
-    return absl::StrCat(open, "as many as a node takes; let idle clients go");
+  if (descriptor_count_max_ < DescriptorsForConnections(descriptor_limit_)) {
+    return absl::StrCat(open, "as many as --connections-max allows; let idle clients go");
   }
   return absl::StrCat(open, "and of the ", descriptor_limit_, " files that the process may open ",
                       descriptor_limit_ - descriptor_count_max_,

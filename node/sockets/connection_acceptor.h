@@ -6,6 +6,7 @@
 #ifndef SLIPSTREAM_NODE_SOCKETS_CONNECTION_ACCEPTOR_H_
 #define SLIPSTREAM_NODE_SOCKETS_CONNECTION_ACCEPTOR_H_
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -64,6 +65,9 @@ class ConnectionAcceptor {
   // Ends it and stops listening. May be called again, and without Start.
   void Stop();
 
+  // For new connections, as ConnectionOptions::descriptor_count_max.
+  void SetDescriptorCountMax(int count);
+
   struct Use {
     size_t open_count = 0;  // Connections that are open.
     size_t room_count = 0;  // How many more would be taken.
@@ -89,7 +93,7 @@ class ConnectionAcceptor {
 
   const ConnectionOptions options_;
   const uint64_t descriptor_limit_;  // The process's.
-  const int descriptor_count_max_;
+  std::atomic<int> descriptor_count_max_;
   const uint16_t port_;
   const int stop_fd_;
   absl::optional<ListenSockets> sockets_;  // None: stopped.

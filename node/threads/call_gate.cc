@@ -29,11 +29,12 @@ CallGate::Ticket& CallGate::Ticket::operator=(Ticket&& other) noexcept {
 
 absl::Status CallGate::Ticket::AddBytes(size_t bytes) {
   SLIP_CHECK(gate_ != nullptr);
+  const size_t bytes_max = gate_->bytes_max_.load(std::memory_order_relaxed);
   const size_t before = gate_->bytes_.fetch_add(bytes, std::memory_order_relaxed);
-  if (before + bytes > gate_->limits_.bytes_max) {
+  if (before + bytes > bytes_max) {
     gate_->bytes_.fetch_sub(bytes, std::memory_order_relaxed);
     return TooBusy(absl::StrCat("calls under way hold ", before, " bytes and this one wants ",
-                                bytes, " more, of at most ", gate_->limits_.bytes_max,
+                                bytes, " more, of at most ", bytes_max,
                                 " in all; try again later"));
   }
   bytes_ += bytes;
@@ -81,10 +82,11 @@ void CallGate::Leave() {
 
 absl::StatusOr<CallGate::Ticket> CallGate::Enter() {
   if (draining()) return DrainingError();
+  const size_t calls_max = calls_max_.load(std::memory_order_relaxed);
   const size_t before = calls_.fetch_add(1, std::memory_order_relaxed);
-  if (before >= limits_.calls_max) {
+  if (before >= calls_max) {
     Leave();
-    return TooBusy(absl::StrCat(before, " calls are under way, of at most ", limits_.calls_max,
+    return TooBusy(absl::StrCat(before, " calls are under way, of at most ", calls_max,
                                 "; try again later"));
   }
   return Ticket(this);

@@ -48,13 +48,19 @@ class CallGate {
     size_t bytes_ = 0;
   };
 
-  explicit CallGate(const CallLimits& limits) : limits_(limits) {}
+  explicit CallGate(const CallLimits& limits) { SetLimits(limits); }
   CallGate(const CallGate&) = delete;
   CallGate& operator=(const CallGate&) = delete;
 
   // Lets a call in. RESOURCE_EXHAUSTED (TOO_BUSY) beyond calls_max; UNAVAILABLE (DRAINING) once
   // StartDraining was called. The gate must outlive the ticket.
   absl::StatusOr<Ticket> Enter();
+
+  // For calls that enter, and bytes that are added, from now on.
+  void SetLimits(const CallLimits& limits) {
+    calls_max_.store(limits.calls_max, std::memory_order_relaxed);
+    bytes_max_.store(limits.bytes_max, std::memory_order_relaxed);
+  }
 
   // From now on nobody enters.
   void StartDraining() { draining_.store(true); }
@@ -72,7 +78,8 @@ class CallGate {
   void Leave() ABSL_LOCKS_EXCLUDED(idle_mutex_);
   bool IsIdleOrStopped() const { return calls_.load() == 0 || stopped_.load(); }
 
-  const CallLimits limits_;
+  std::atomic<size_t> calls_max_;
+  std::atomic<size_t> bytes_max_;
   std::atomic<size_t> calls_ = 0;
   std::atomic<size_t> bytes_ = 0;
   std::atomic<bool> draining_ = false;

@@ -44,6 +44,17 @@ TEST(CallGateTest, CountsBytesUpToTheLimit) {
   EXPECT_OK(ticket.AddBytes(4));
 }
 
+TEST(CallGateTest, NewLimitsCountForWhatComes) {
+  CallGate gate({.calls_max = 1, .bytes_max = 10});
+  ASSERT_OK_AND_ASSIGN(CallGate::Ticket ticket, gate.Enter());
+  gate.SetLimits({.calls_max = 2, .bytes_max = 20});
+  EXPECT_OK(gate.Enter());
+  EXPECT_OK(ticket.AddBytes(20));
+  gate.SetLimits({.calls_max = 1, .bytes_max = 10});
+  EXPECT_THAT(gate.Enter(), StatusIs(absl::StatusCode::kResourceExhausted));
+  EXPECT_THAT(ticket.AddBytes(1), StatusIs(absl::StatusCode::kResourceExhausted));
+}
+
 TEST(CallGateTest, TicketHoldsWhatItIsToldTo) {
   CallGate gate({.bytes_max = 10});
   ASSERT_OK_AND_ASSIGN(CallGate::Ticket ticket, gate.Enter());

@@ -19,9 +19,17 @@ ClientWatch::~ClientWatch() {
     absl::MutexLock lock(&mutex_);
     SLIP_CHECK(calls_.empty());
     stopping_ = true;
-    stopped_.Notify();
+    must_look_ = true;
+    changed_.Notify();
   }
   thread_.join();
+}
+
+void ClientWatch::SetLimits(const WatchLimits& limits) {
+  absl::MutexLock lock(&mutex_);
+  limits_ = limits;
+  must_look_ = true;
+  changed_.Notify();
 }
 
 absl::Status ClientWatch::Add(WatchedCall* call) {
@@ -48,7 +56,10 @@ size_t ClientWatch::count() const {
 
 void ClientWatch::Run() {
   absl::MutexLock lock(&mutex_);
-  while (!stopped_.Await(&mutex_, absl::Condition(&stopping_), limits_.idle_timeout / 4)) {
+  while (true) {
+    changed_.Await(&mutex_, absl::Condition(&must_look_), limits_.idle_timeout / 4);
+    if (stopping_) return;
+    must_look_ = false;
     // Under the lock, so that they are there meanwhile.
     for (WatchedCall* call : calls_) call->EndIfIdle(SteadyNow(), limits_.idle_timeout);
   }

@@ -41,6 +41,9 @@ class ClientWatch {
   ClientWatch(const ClientWatch&) = delete;
   ClientWatch& operator=(const ClientWatch&) = delete;
 
+  // For the calls that are open, too; but none is ended for there being too many.
+  void SetLimits(const WatchLimits& limits) ABSL_LOCKS_EXCLUDED(mutex_);
+
   // RESOURCE_EXHAUSTED (TOO_BUSY) if there are too many.
   absl::Status Add(WatchedCall* call) ABSL_LOCKS_EXCLUDED(mutex_);
   // Does nothing if it was not added. Waits for an EndIfIdle of it that is under way.
@@ -52,11 +55,12 @@ class ClientWatch {
   void Run() ABSL_LOCKS_EXCLUDED(mutex_);
 
   const std::string what_;
-  const WatchLimits limits_;
   mutable absl::Mutex mutex_;
+  WatchLimits limits_ ABSL_GUARDED_BY(mutex_);
   std::set<WatchedCall*> calls_ ABSL_GUARDED_BY(mutex_);
   bool stopping_ ABSL_GUARDED_BY(mutex_) = false;
-  SteadyCondition stopped_;
+  bool must_look_ ABSL_GUARDED_BY(mutex_) = false;  // At once, as something has changed.
+  SteadyCondition changed_;
   std::thread thread_;  // Made by the constructor, joined by the destructor.
 };
 
