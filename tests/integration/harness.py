@@ -290,18 +290,18 @@ class TestCase(unittest.TestCase):
     return roots.pop()
 
 
-def generate_stubs(target: str):
+def generate_stubs(target: str, names: tuple = ("kv", "admin")):
   """Generates the Python client in the folder `target`, as the README says."""
   subprocess.run(["protoc", "-Iproto", f"--python_out={target}", f"--grpc_out={target}",
                   f"--plugin=protoc-gen-grpc={shutil.which('grpc_python_plugin')}",
-                  "slipstream/v1/kv.proto", "slipstream/v1/admin.proto"],
+                  *(f"slipstream/v1/{name}.proto" for name in names)],
                  check=True, env=environment())
 
 
 def stubs(*names: str) -> list:
   """Generates the Python client; returns NAME_pb2 and NAME_pb2_grpc of each name."""
   target = tempfile.mkdtemp(prefix="slipstream-stubs-", dir=os.environ.get("TEST_TMPDIR"))
-  generate_stubs(target)
+  generate_stubs(target, names)
   sys.path.insert(0, target)
   try:
     return [importlib.import_module(f"slipstream.v1.{name}_{kind}")
