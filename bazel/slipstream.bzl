@@ -85,7 +85,7 @@ def slipstream_cc_binary(name, srcs = None, copts = [], deps = [], **kwargs):
     """A program; unless it is named, its file is NAME.cc."""
     cc_binary(
         name = name,
-        srcs = srcs or [name + ".cc"],
+        srcs = [name + ".cc"] if srcs == None else srcs,
         copts = _COPTS + copts,
         features = _FEATURES,
         deps = _with_everyday(deps),

@@ -13,7 +13,8 @@ def main() -> int:
   # Bazel runs a link to this file; the tree to check is the one that the link leads to.
   root = pathlib.Path(os.path.realpath(__file__)).parents[2]
   code = "".join(path.read_text(encoding="utf-8")
-                 for path in sorted((root / "node").glob("*.cc")) if "_test" not in path.name)
+                 for path in sorted((root / "node/daemon").glob("*.cc"))
+                 if "_test" not in path.name)
   # The event follows the level. Where the level depends on something, so does the event.
   logged = set(re.findall(r"LogLevel::k\w+,\s*(?:\.name = )?" + EVENT, code))
   for either in re.findall(rf"LogLevel::k\w+,\s*\w+ \? {EVENT} : {EVENT}", code):

@@ -1,0 +1,114 @@
+#include "node/daemon/config_command.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <nlohmann/json.hpp>
+
+#include "absl/status/status.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
+#include "base/status_macros.h"
+#include "base/suggest.h"
+#include "node/daemon/daemon_flags.h"
+#include "node/daemon/given_settings.h"
+
+namespace slipstream::node {
+namespace {
+
+constexpr absl::string_view kHelp = R"(slipstreamd config print-default
+    Prints a configuration file with all options and their defaults.
+slipstreamd config check [--config=FILE] [FLAGS]
+    Reads flags, environment and file as a start would, and says in one line each what is wrong;
+    else prints what is in force, and where it comes from.
+)";
+
+constexpr absl::string_view kOpening =
+    R"(# The options of slipstreamd with their defaults: as it is, this file changes nothing.
+# To set an option, take away the # before its key.
+#
+# A flag (--data-dir=DIR) counts before a variable (SLIPSTREAM_DATA_DIR=DIR), and that before this
+# file. Sizes are written 64MiB, 1GB or 65536; durations 500ms, 10s, 5m, 24h or 1d.
+# `slipstreamd config check --config=FILE` says what is wrong, or what is in force.
+)";
+
+// Origins stand in a column, unless a value is longer than this.
+constexpr size_t kColumnMax = 50;
+
+// A string of JSON is one of TOML.
+std::string Quoted(absl::string_view text) {
+  return nlohmann::json(std::string(text))
+      .dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+}
+
+// Returns the line of a file that says what `described` does, without its end.
+std::string TomlLine(const DescribedSetting& described) {
+  const Setting& setting = described.setting;
+  std::string value = setting.value;
+  if (described.form == ValueForm::kText) value = Quoted(value);
+  if (described.form == ValueForm::kList) {
+    const std::vector<absl::string_view> items = absl::StrSplit(value, ',', absl::SkipWhitespace());
+    value = absl::StrCat("[",
+                         absl::StrJoin(items, ", ",
+                                       [](std::string* out, absl::string_view item) {
+                                         out->append(Quoted(absl::StripAsciiWhitespace(item)));
+                                       }),
+                         "]");
+  }
+  return absl::StrCat(setting.name, " = ", value);
+}
+
+std::string PrintDefault() {
+  std::string text(kOpening);
+  for (const DescribedSetting& described : DefaultSettings()) {
+    // The line of the key shows it.
+    const std::string shown = absl::StrCat("\nDefault: ", described.setting.value);
+    const absl::string_view help = absl::StripSuffix(described.help, shown);
+    absl::StrAppend(&text, "\n# ", absl::StrReplaceAll(help, {{"\n", "\n# "}}), "\n#",
+                    TomlLine(described), "\n");
+  }
+  return text;
+}
+
+std::string PrintInForce(const ParsedFlags& parsed) {
+  std::string text;
+  for (const std::string& warning : parsed.warnings) absl::StrAppend(&text, "# ", warning, "\n");
+  size_t column = 0;
+  for (const DescribedSetting& described : parsed.settings) {
+    const size_t length = TomlLine(described).size();
+    if (length <= kColumnMax) column = std::max(column, length);
+  }
+  for (const DescribedSetting& described : parsed.settings) {
+    const Setting& setting = described.setting;
+    std::string line = TomlLine(described);
+    line.resize(std::max(column, line.size()), ' ');
+    absl::StrAppend(&text, line, "  # ", setting.origin.empty() ? "default" : setting.origin,
+                    setting.line == 0 ? "" : absl::StrCat(":", setting.line), "\n");
+  }
+  return text;
+}
+
+}  // namespace
+
+absl::StatusOr<std::string> RunConfigCommand(const std::vector<std::string>& arguments,
+                                             const std::vector<std::string>& environment) {
+  const std::string word = arguments.empty() ? "" : arguments.front();
+  if (word == "--help" || word == "-h") return std::string(kHelp);
+  if (word == "print-default" && arguments.size() == 1) return PrintDefault();
+  if (word == "check") {
+    SLIP_ASSIGN_OR_RETURN(const ParsedFlags parsed,
+                          ParseDaemonFlags({arguments.begin() + 1, arguments.end()}, environment));
+    return parsed.text.has_value() ? std::string(kHelp) : PrintInForce(parsed);
+  }
+  const std::string meant = base::Suggest(word, {"print-default", "check"});
+  return absl::InvalidArgumentError(
+      meant.empty() || meant == word
+          ? "config: write `slipstreamd config print-default` or `slipstreamd config check`"
+          : absl::StrCat("config: there is no \"", word, "\"; did you mean ", meant, "?"));
+}
+
+}  // namespace slipstream::node

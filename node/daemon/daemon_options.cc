@@ -1,0 +1,352 @@
+#include "node/daemon/daemon_options.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <limits>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
+#include "base/arguments.h"
+#include "base/status_macros.h"
+#include "node/daemon/machine_memory.h"
+#include "node/rpc/wire.h"
+#include "node/sockets/endpoint.h"
+#include "node/threads/maintenance.h"
+#include "storage/options.h"
+
+namespace slipstream::node {
+namespace {
+
+constexpr uint64_t kMebibyte = 1 << 20;
+constexpr uint64_t kScrubRateMax = uint64_t{1} << 40;  // More than any device reads.
+// With less there is no room for what does not grow with the keys.
+constexpr uint64_t kMemoryLimitBytesMin = 64 << 20;
+constexpr uint64_t kMemoryLimitBytesMax = uint64_t{1} << 44;  // More than any machine has.
+// gRPC's own clients send a few hundred bytes of it, and tracing some more.
+constexpr uint64_t kMetadataBytesMin = 8 << 10;
+constexpr uint64_t kMetadataBytesMax = 1 << 20;
+// Any single call fits in.
+constexpr uint64_t kCallBytesMin = 16 << 20;
+constexpr absl::Duration kConnectionAgeMin = absl::Seconds(1);
+constexpr absl::Duration kConnectionAgeMax = absl::Hours(480);  // gRPC counts it in 31 bits.
+constexpr absl::Duration kClientSilenceMin = absl::Seconds(1);
+constexpr absl::Duration kClientSilenceMax = absl::Hours(24);
+
+// Returns the limit's share of the memory that there is, and the cache's of the limit: a quarter,
+// in a number that people can read.
+uint64_t MemoryShare(uint64_t bytes) { return bytes / 4 / kMebibyte * kMebibyte; }
+
+absl::Status Invalid(absl::string_view flag, absl::string_view what) {
+  return absl::InvalidArgumentError(absl::StrCat(flag, ": ", what));
+}
+
+template <typename T>
+struct Range {
+  T min;
+  T max;
+};
+// For what storage::ValidateOptions bounds.
+constexpr Range<uint64_t> kAnySize = {0, std::numeric_limits<uint64_t>::max()};
+
+absl::StatusOr<uint64_t> SizeOf(absl::string_view flag, absl::string_view text,
+                                const Range<uint64_t>& range) {
+  const absl::StatusOr<uint64_t> bytes = base::ParseSize(text);
+  if (!bytes.ok()) return Invalid(flag, bytes.status().message());
+  if (*bytes >= range.min && *bytes <= range.max) return *bytes;
+  return Invalid(flag, absl::StrCat("\"", text, "\" must be ", base::FormatSize(range.min), " to ",
+                                    base::FormatSize(range.max)));
+}
+
+absl::StatusOr<absl::Duration> DurationOf(absl::string_view flag, absl::string_view text,
+                                          const Range<absl::Duration>& range) {
+  const absl::StatusOr<absl::Duration> duration = base::ParseDuration(text);
+  if (!duration.ok()) return Invalid(flag, duration.status().message());
+  if (*duration >= range.min && *duration <= range.max) return *duration;
+  return Invalid(flag, absl::StrCat("\"", text, "\" must be ", base::FormatDuration(range.min),
+                                    " to ", base::FormatDuration(range.max)));
+}
+
+absl::StatusOr<int> CountOf(absl::string_view flag, absl::string_view text) {
+  int count = 0;
+  if (absl::SimpleAtoi(text, &count) && count >= 1) return count;
+  return Invalid(flag, absl::StrCat("\"", text, "\" must be a whole number from 1 on"));
+}
+
+absl::StatusOr<std::vector<std::string>> ParsePeers(const std::string& text, const Endpoint& self) {
+  std::vector<std::string> peers;
+  if (text.empty()) return peers;
+  const std::vector<std::string> words = absl::StrSplit(text, ',');
+  if (words.size() > kPeersMax + 1) {
+    return Invalid("--peers", absl::StrCat(words.size(), " members, of at most ", kPeersMax + 1));
+  }
+  for (size_t index = 0; index < words.size(); ++index) {
+    const absl::string_view word = absl::StripAsciiWhitespace(words[index]);
+    if (word.find_first_of(" \t\n;") != absl::string_view::npos) {
+      return Invalid("--peers", absl::StrCat("\"", word,
+                                             "\": members are separated by commas, as in "
+                                             "10.0.0.1:7400,10.0.0.2:7400"));
+    }
+    const absl::StatusOr<Endpoint> peer = ParseEndpoint(word);
+    if (!peer.ok()) {
+      return Invalid("--peers", absl::StrCat("peer ", index + 1, ", ", peer.status().message()));
+    }
+    if (peer->port == 0) {
+      return Invalid("--peers",
+                     absl::StrCat("peer ", index + 1, ", \"", word, "\": port 0 is nobody's"));
+    }
+    if (*peer == self) continue;
+    const std::string name = ToString(*peer);
+    if (std::find(peers.begin(), peers.end(), name) != peers.end()) {
+      return Invalid("--peers", absl::StrCat("\"", name, "\" is listed twice"));
+    }
+    peers.push_back(name);
+  }
+  return peers;
+}
+
+absl::Status SetSync(const std::string& text, ServerOptions& options) {
+  if (text == "always") {
+    options.replica.storage.sync = storage::SyncPolicy::kAlways;
+    return absl::OkStatus();
+  }
+  if (text == "none") {
+    options.replica.storage.sync = storage::SyncPolicy::kNone;
+    return absl::OkStatus();
+  }
+  absl::string_view interval = text;
+  if (!absl::ConsumePrefix(&interval, "interval:") || interval.empty()) {
+    return Invalid("--sync", absl::StrCat("\"", text,
+                                          "\" must be always, interval:DURATION like "
+                                          "interval:100ms, or none"));
+  }
+  const bool is_number = std::all_of(interval.begin(), interval.end(), absl::ascii_isdigit);
+  const std::string with_unit = absl::StrCat(interval, is_number ? "ms" : "");
+  SLIP_ASSIGN_OR_RETURN(options.sync_interval, DurationOf("--sync=interval", with_unit,
+                                                          {kSyncIntervalMin, kSyncIntervalMax}));
+  options.replica.storage.sync = storage::SyncPolicy::kInterval;
+  return absl::OkStatus();
+}
+
+absl::Status SetCompression(const std::string& text, storage::Options& options) {
+  if (text == "auto") {
+    options.compression = storage::Compression::kAuto;
+  } else if (text == "none") {
+    options.compression = storage::Compression::kNone;
+  } else if (text == "lz4") {
+    options.compression = storage::Compression::kLz4;
+  } else if (text == "zstd") {
+    options.compression = storage::Compression::kZstd;
+  } else {
+    return Invalid("--compression", absl::StrCat("\"", text, "\" must be auto, none, lz4 or zstd"));
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::string> NodeName(const std::string& text, const Endpoint& listen) {
+  if (text.empty()) {
+    char host[HOST_NAME_MAX + 1] = {};
+    if (gethostname(host, sizeof(host) - 1) != 0 || host[0] == '\0') host[0] = '?';
+    // A port that is yet to be chosen makes no name.
+    return listen.port == 0 ? absl::StrCat(host, "-pid", getpid())
+                            : absl::StrCat(host, "-", listen.port);
+  }
+  const bool printable = std::all_of(text.begin(), text.end(), absl::ascii_isgraph);
+  if (text.size() > kNodeNameBytesMax || !printable) {
+    return Invalid("--node-name", absl::StrCat("\"", text, "\" must be 1 to ", kNodeNameBytesMax,
+                                               " printable ASCII characters without blanks"));
+  }
+  return text;
+}
+
+absl::StatusOr<uint64_t> MemoryLimit(const std::string& text) {
+  if (text.empty()) {
+    const uint64_t available_bytes = MemoryForThisProcess();
+    if (available_bytes == 0) return 0;
+    return std::max(MemoryShare(available_bytes), kMemoryLimitBytesMin);
+  }
+  SLIP_ASSIGN_OR_RETURN(const uint64_t bytes,
+                        SizeOf("--memory-limit", text, {0, kMemoryLimitBytesMax}));
+  if (bytes == 0 || bytes >= kMemoryLimitBytesMin) return bytes;
+  return Invalid("--memory-limit", absl::StrCat("\"", text, "\" must be 0, for none, or at least ",
+                                                base::FormatSize(kMemoryLimitBytesMin)));
+}
+
+absl::Status SetMemory(const FlagTexts& texts, storage::Options& options) {
+  SLIP_ASSIGN_OR_RETURN(const uint64_t limit_bytes, MemoryLimit(texts.memory_limit));
+  options.memory_limit_bytes = limit_bytes;
+  if (texts.value_cache.empty()) {
+    if (limit_bytes != 0) options.value_cache_bytes = MemoryShare(limit_bytes);
+    return absl::OkStatus();
+  }
+  SLIP_ASSIGN_OR_RETURN(options.value_cache_bytes, SizeOf("--value-cache", texts.value_cache,
+                                                          {0, storage::kValueCacheBytesCeiling}));
+  if (limit_bytes != 0 && options.value_cache_bytes > limit_bytes / 2) {
+    return Invalid("--value-cache",
+                   absl::StrCat("\"", texts.value_cache, "\" must be at most half of the ",
+                                base::FormatSize(limit_bytes), " of --memory-limit"));
+  }
+  return absl::OkStatus();
+}
+
+// Returns whether `text` is `on`, the word for that, and not "off", which are all that there is.
+absl::StatusOr<bool> IsOn(absl::string_view flag, absl::string_view text, absl::string_view on) {
+  if (text == on || text == "off") return text == on;
+  return Invalid(flag, absl::StrCat("\"", text, "\" must be ", on, " or off"));
+}
+
+absl::Status SetStorage(const FlagTexts& texts, storage::Options& options) {
+  SLIP_ASSIGN_OR_RETURN(
+      const uint64_t value_bytes_max,
+      SizeOf("--value-bytes-max", texts.value_bytes_max, {1, storage::kValueBytesCeiling}));
+  storage::Limits& limits = options.limits;
+  limits.value_bytes_max = static_cast<uint32_t>(value_bytes_max);
+  // One put is a batch too.
+  limits.batch_bytes_max =
+      std::max(limits.batch_bytes_max, limits.value_bytes_max + limits.key_bytes_max);
+  SLIP_RETURN_IF_ERROR(SetMemory(texts, options));
+  SLIP_ASSIGN_OR_RETURN(options.segment_bytes,
+                        SizeOf("--segment-bytes", texts.segment_bytes, kAnySize));
+  if (const absl::Status status = storage::ValidateOptions(options); !status.ok()) {
+    return Invalid("--segment-bytes", status.message());
+  }
+  SLIP_ASSIGN_OR_RETURN(options.key_index, IsOn("--key-index", texts.key_index, "on"));
+  return SetCompression(texts.compression, options);
+}
+
+absl::Status SetLimits(const FlagTexts& texts, ServerOptions& server) {
+  SLIP_ASSIGN_OR_RETURN(server.connections.descriptor_count_max,
+                        CountOf("--connections-max", texts.connections_max));
+  SLIP_ASSIGN_OR_RETURN(server.connection_age_max,
+                        DurationOf("--connection-age-max", texts.connection_age_max,
+                                   {kConnectionAgeMin, kConnectionAgeMax}));
+  SLIP_ASSIGN_OR_RETURN(server.calls_per_connection_max,
+                        CountOf("--calls-per-connection-max", texts.calls_per_connection_max));
+  SLIP_ASSIGN_OR_RETURN(server.metadata_bytes_max,
+                        SizeOf("--metadata-bytes-max", texts.metadata_bytes_max,
+                               {kMetadataBytesMin, kMetadataBytesMax}));
+  SLIP_ASSIGN_OR_RETURN(server.calls.calls_max, CountOf("--calls-max", texts.calls_max));
+  SLIP_ASSIGN_OR_RETURN(server.calls.bytes_max, SizeOf("--call-bytes-max", texts.call_bytes_max,
+                                                       {kCallBytesMin, kMemoryLimitBytesMax}));
+  SLIP_ASSIGN_OR_RETURN(server.transactions.open_max,
+                        CountOf("--transactions-max", texts.transactions_max));
+  SLIP_ASSIGN_OR_RETURN(server.transactions.idle_timeout,
+                        DurationOf("--transaction-silence-max", texts.transaction_silence_max,
+                                   {kClientSilenceMin, kClientSilenceMax}));
+  SLIP_ASSIGN_OR_RETURN(server.listings.idle_timeout,
+                        DurationOf("--reader-silence-max", texts.reader_silence_max,
+                                   {kClientSilenceMin, kClientSilenceMax}));
+  return absl::OkStatus();
+}
+
+absl::Status SetServer(const FlagTexts& texts, ServerOptions& server) {
+  absl::StatusOr<Endpoint> listen = ParseEndpoint(texts.listen);
+  if (!listen.ok()) return Invalid("--listen", listen.status().message());
+  server.listen = *std::move(listen);
+  server.data_directory = texts.data_directory;
+  server.tls_directory = texts.tls_directory;
+  SLIP_ASSIGN_OR_RETURN(server.replica.peers, ParsePeers(texts.peers, server.listen));
+  SLIP_ASSIGN_OR_RETURN(server.replica.name, NodeName(texts.node_name, server.listen));
+  if (!texts.cluster_name.empty() && !storage::IsClusterName(texts.cluster_name)) {
+    return Invalid("--cluster-name", absl::StrCat("\"", texts.cluster_name, "\" must be 1 to ",
+                                                  storage::kClusterNameBytesMax,
+                                                  " printable ASCII characters without blanks"));
+  }
+  server.replica.storage.cluster_name = texts.cluster_name;
+  SLIP_ASSIGN_OR_RETURN(server.replica.gossip_interval,
+                        DurationOf("--gossip-interval", texts.gossip_interval,
+                                   {kGossipIntervalMin, kGossipIntervalMax}));
+  SLIP_RETURN_IF_ERROR(SetSync(texts.sync, server));
+  SLIP_RETURN_IF_ERROR(SetStorage(texts, server.replica.storage));
+  SLIP_RETURN_IF_ERROR(SetLimits(texts, server));
+  SLIP_ASSIGN_OR_RETURN(server.maintenance.scrub_bytes_per_second,
+                        SizeOf("--scrub-rate", texts.scrub_rate, {0, kScrubRateMax}));
+  SLIP_ASSIGN_OR_RETURN(
+      server.maintenance.expired_grace,
+      DurationOf("--expired-grace", texts.expired_grace, {kExpiredGraceMin, kExpiredGraceMax}));
+  // Peers heal what cannot be read; a node alone must be told that losing it is accepted.
+  server.replica.storage.on_damage = texts.accept_data_loss || !server.replica.peers.empty()
+                                         ? storage::OnDamage::kServeRest
+                                         : storage::OnDamage::kRefuse;
+  return absl::OkStatus();
+}
+
+absl::StatusOr<LogLevel> LevelOf(const std::string& text) {
+  if (text == "info") return LogLevel::kInfo;
+  if (text == "warning") return LogLevel::kWarning;
+  if (text == "error") return LogLevel::kError;
+  return Invalid("--log-level", absl::StrCat("\"", text, "\" must be info, warning or error"));
+}
+
+absl::Status SetAdminListen(const FlagTexts& texts, DaemonOptions& options) {
+  if (texts.admin_listen.empty()) return absl::OkStatus();
+  absl::StatusOr<Endpoint> listen = ParseEndpoint(texts.admin_listen);
+  if (!listen.ok()) return Invalid("--admin-listen", listen.status().message());
+  if (listen->port != 0 && *listen == options.server.listen) {
+    return Invalid("--admin-listen", absl::StrCat("\"", texts.admin_listen,
+                                                  "\" is where --listen is; use another port"));
+  }
+  options.admin_listen = *std::move(listen);
+  return absl::OkStatus();
+}
+
+// FAILED_PRECONDITION if other machines can reach `listen` and `is_allowed` does not say so; `mend`
+// says what else can be done.
+absl::Status CheckReach(absl::string_view flag, const Endpoint& listen, bool is_allowed,
+                        absl::string_view mend) {
+  const absl::StatusOr<Reach> reach = ReachOf(listen.host);
+  if (!reach.ok()) return absl::NotFoundError(absl::StrCat(flag, ": ", reach.status().message()));
+  if (*reach == Reach::kLoopback || is_allowed) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat(flag, ": other machines can reach ", ToString(listen),
+                   ", and nothing is encrypted or asks who they are; ", mend));
+}
+
+}  // namespace
+
+absl::StatusOr<DaemonOptions> InterpretFlags(FlagTexts& texts) {
+  DaemonOptions options;
+  SLIP_RETURN_IF_ERROR(SetServer(texts, options.server));
+  SLIP_RETURN_IF_ERROR(SetAdminListen(texts, options));
+  SLIP_ASSIGN_OR_RETURN(const bool direct_io, IsOn("--direct-io", texts.direct_io, "auto"));
+  options.direct_io = direct_io ? storage::DirectIo::kWherePossible : storage::DirectIo::kNever;
+  SLIP_ASSIGN_OR_RETURN(const bool io_uring, IsOn("--io-uring", texts.io_uring, "auto"));
+  options.io_uring = io_uring ? storage::UseIoUring::kWherePossible : storage::UseIoUring::kNever;
+  if (texts.log_format != "text" && texts.log_format != "json") {
+    return Invalid("--log-format", absl::StrCat("\"", texts.log_format, "\" must be text or json"));
+  }
+  options.log_format = texts.log_format == "json" ? LogFormat::kJson : LogFormat::kText;
+  SLIP_ASSIGN_OR_RETURN(options.log_level, LevelOf(texts.log_level));
+  options.insecure_allow_remote = texts.insecure_allow_remote;
+  if (texts.insecure_allow_remote && !texts.tls_directory.empty()) {
+    return Invalid("--insecure-allow-remote",
+                   "is for a node without --tls-dir; with it, other machines can reach the node");
+  }
+  const ReplicaOptions& replica = options.server.replica;
+  texts.node_name = replica.name;
+  texts.memory_limit = base::FormatSize(replica.storage.memory_limit_bytes);
+  texts.value_cache = base::FormatSize(replica.storage.value_cache_bytes);
+  return options;
+}
+
+absl::Status CheckListenReach(const DaemonOptions& options) {
+  const bool has_certificate = !options.server.tls_directory.empty();
+  SLIP_RETURN_IF_ERROR(CheckReach("--listen", options.server.listen,
+                                  options.insecure_allow_remote || has_certificate,
+                                  "give the node a certificate (--tls-dir, slipctl cert --help), "
+                                  "listen on 127.0.0.1, or say --insecure-allow-remote"));
+  if (!options.admin_listen.has_value()) return absl::OkStatus();
+  // Certificates do not help there: it has no encryption.
+  return CheckReach("--admin-listen", *options.admin_listen, options.insecure_allow_remote,
+                    has_certificate ? "listen on 127.0.0.1"
+                                    : "listen on 127.0.0.1, or say --insecure-allow-remote");
+}
+
+}  // namespace slipstream::node

@@ -1,0 +1,330 @@
+// slipstreamd: one node of a Slipstream cluster. Reads its flags, starts the server, waits for a
+// signal. Exit codes: 0 left on request, 1 error, 2 usage.
+
+#include <unistd.h>
+
+#include <csignal>
+#include <cstdint>
+#include <cstdio>
+#include <filesystem>
+#include <functional>
+#include <memory>
+#include <string>
+#include <system_error>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "absl/random/random.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/string_view.h"
+#include "absl/synchronization/mutex.h"
+#include "absl/time/time.h"
+#include "absl/types/optional.h"
+#include "base/arguments.h"
+#include "base/digest.h"
+#include "base/error_reason.h"
+#include "node/admin/admin_port.h"
+#include "node/daemon/certificate_watch.h"
+#include "node/daemon/config_command.h"
+#include "node/daemon/daemon_events.h"
+#include "node/daemon/daemon_flags.h"
+#include "node/daemon/daemon_options.h"
+#include "node/daemon/log.h"
+#include "node/daemon/reload.h"
+#include "node/daemon/state_report.h"
+#include "node/demo/demo.h"
+#include "node/replica/replica_types.h"
+#include "node/rpc/node_report.h"
+#include "node/server.h"
+#include "node/sockets/connection_acceptor.h"
+#include "node/sockets/endpoint.h"
+#include "node/threads/real_clock.h"
+#include "node/threads/scrub_report.h"
+#include "storage/engine.h"
+#include "storage/io/file_system.h"
+#include "storage/io/posix_file_system.h"
+
+namespace slipstream::node {
+namespace {
+
+constexpr int kExitOk = 0;
+constexpr int kExitError = 1;
+constexpr int kExitUsage = 2;
+
+// How often to look for what the operator should hear of.
+constexpr absl::Duration kLookPeriod = absl::Milliseconds(500);
+
+// What the operator can do about an error of the start.
+absl::string_view HintFor(const absl::Status& status) {
+  const std::string reason = base::ReasonOf(status);
+  if (reason == base::kReasonDirectoryInUse) {
+    return "; stop the other process, or give this one its own --data-dir";
+  }
+  if (reason == base::kReasonDirectoryForeign) return "; use another --data-dir";
+  if (reason == base::kReasonLogDamaged) {
+    return "; name --peers that have the data, or accept the loss with --accept-data-loss";
+  }
+  return "";
+}
+
+// Says why the daemon does not start: in one line, or one for each fault of its configuration.
+void Refuse(const absl::Status& status) {
+  for (const absl::string_view line : absl::StrSplit(status.message(), '\n')) {
+    std::fputs(absl::StrCat("slipstreamd: ", line, HintFor(status), "\n").c_str(), stderr);
+  }
+}
+
+std::string DirectoryOf(const DaemonOptions& options) {
+  std::error_code ignored;
+  return std::filesystem::absolute(options.server.data_directory, ignored)
+      .lexically_normal()
+      .string();
+}
+
+// The line that tells people and scripts that the node serves, and where.
+void PrintReady(Server& server, const DaemonOptions& options) {
+  storage::Lsn lsn = 0;
+  const NodeSummary summary = server.replica().Summary(&lsn);
+  const storage::SyncPolicy policy = options.server.replica.storage.sync;
+  std::string sync(SyncPolicyName(policy));
+  if (policy == storage::SyncPolicy::kInterval) {
+    absl::StrAppend(&sync, ":", absl::ToInt64Milliseconds(options.server.sync_interval));
+  }
+  const std::string line =
+      absl::StrCat("slipstreamd listening on ", ToString(server.endpoint()), " node=", summary.name,
+                   " actor=", IdToHex(static_cast<uint64_t>(summary.actor)),
+                   " data=", DirectoryOf(options), " sync=", sync,
+                   " io=", server.replica().engine().stats().io_path.direct ? "direct" : "buffered",
+                   " keys=", summary.key_count,
+                   " root=", summary.settling ? "settling" : base::ToHex(summary.root), "\n");
+  std::fputs(line.c_str(), stdout);
+  std::fflush(stdout);
+}
+
+// Reads flags, environment and file, at the start and when told to again.
+using ReadFlags = std::function<absl::StatusOr<ParsedFlags>()>;
+
+void LogOtherSignal(Log& log) {
+  log.Write(LogLevel::kInfo, "signal_ignored",
+            "SIGUSR1 and SIGUSR2 do nothing: the log goes to standard error");
+}
+
+void LogEvents(const std::vector<StateEvent>& events, Log& log) {
+  for (const StateEvent& event : events) {
+    if (event.member.empty()) {
+      log.Write(event.level, event.name, event.message);
+    } else {
+      log.Write(event.level, event.name, event.message, {{"member", event.member}});
+    }
+  }
+}
+
+// Logs what is new since the last look.
+void LogNews(Server& server, StateReport& report, Log& log) {
+  const NodeState state{
+      .members = server.replica().members(),
+      .failed_session_count = server.replica().repair_stats().failed_session_count,
+      .space_error = server.maintenance().space_error(),
+      .clock_problem = server.replica().ClockProblem(WallNow())};
+  LogEvents(report.Look(state, SteadyNow()), log);
+}
+
+// Drains the server, and hears meanwhile what the operator wants.
+absl::Status Drain(Server& server, DaemonEvents& events, Log& log) {
+  absl::Status closed;
+  std::thread drainer([&] {
+    closed = server.Drain();
+    events.Notify(DaemonEvent::kDrained);
+  });
+  for (auto event = events.Await(); event != DaemonEvent::kDrained; event = events.Await()) {
+    if (event == DaemonEvent::kOtherSignal) LogOtherSignal(log);
+    if (event != DaemonEvent::kLeave) continue;
+    log.Write(LogLevel::kInfo, "draining", "told to leave again: cancels the calls under way");
+    server.HurryDrain();
+  }
+  drainer.join();
+  return closed;
+}
+
+absl::StatusOr<std::unique_ptr<AdminPort>> OpenAdminPort(const DaemonOptions& options) {
+  if (!options.admin_listen.has_value()) return nullptr;
+  return AdminPort::Open(*options.admin_listen);
+}
+
+// Lets the admin port, if there is one, tell of `server`.
+void Attach(AdminPort* admin, const Server& server, Log& log) {
+  if (admin == nullptr) return;
+  admin->Attach({.serving = &server.serving(),
+                 .peer_serving = &server.peer_serving(),
+                 .maintenance = &server.maintenance(),
+                 .security = server.security()});
+  log.Write(LogLevel::kInfo, "admin_listening", "answers HTTP for probes and monitoring",
+            {{"endpoint", ToString(admin->endpoint())}});
+}
+
+// Serves until the operator or a failure ends it; returns which.
+DaemonEvent ServeUntilTold(Server& server, DaemonEvents& events, CertificateWatch& certificates,
+                           absl::FunctionRef<std::vector<StateEvent>()> reload, Log& log) {
+  StateReport report;
+  absl::optional<DaemonEvent> event;
+  for (; event != DaemonEvent::kLeave && event != DaemonEvent::kEngineFailed;
+       event = events.Await(kLookPeriod)) {
+    if (event == DaemonEvent::kOtherSignal) LogOtherSignal(log);
+    if (event == DaemonEvent::kReload) LogEvents(reload(), log);
+    LogNews(server, report, log);
+    if (server.security() != nullptr) {
+      LogEvents(certificates.Look(*server.security(), WallNow()), log);
+    }
+  }
+  return *event;
+}
+
+// Ends the server, told so by `why`; returns the exit code.
+int Leave(DaemonEvent why, Server& server, DaemonEvents& events, Log& log) {
+  if (why == DaemonEvent::kLeave) {
+    log.Write(LogLevel::kInfo, "draining",
+              "told to leave: takes no new calls, and waits for those under way");
+  }
+  const absl::Status closed = Drain(server, events, log);
+  if (why == DaemonEvent::kEngineFailed) return kExitError;
+  if (!closed.ok()) {
+    log.Write(LogLevel::kError, "close_failed", "what was written last may not be on disk",
+              {{"error", closed.ToString()}});
+    return kExitError;
+  }
+  log.Write(LogLevel::kInfo, "stopped", "all that was written is on disk");
+  return kExitOk;
+}
+
+// Tells what the start has found that the operator may not expect.
+void LogStart(const DaemonOptions& options, Replica& replica, const storage::PosixFileSystem& fs,
+              Log& log) {
+  for (const std::string& sentence : RecoveryInWords(replica.engine().recovery_report())) {
+    log.Write(LogLevel::kWarning, "recovery", sentence);
+  }
+  if (replica.engine().recovery_report().created) {
+    log.Write(LogLevel::kInfo, "created",
+              "made a new, empty store; if you expected data here, check that its disk is mounted "
+              "and that --data-dir is right",
+              {{"data", DirectoryOf(options)}});
+  }
+  if (const storage::IoPath io_path = replica.engine().stats().io_path; !io_path.direct) {
+    log.Write(LogLevel::kInfo, "buffered_io", "the log goes through the page cache",
+              {{"why", io_path.why_buffered}});
+  }
+  if (!fs.io_uring().ok()) {
+    log.Write(LogLevel::kInfo, "no_io_uring", "a thread's reads go to the disk one after the other",
+              {{"why", std::string(fs.io_uring().message())}});
+  }
+  if (options.server.replica.storage.limits.value_bytes_max >= kClientReceiveBytesDefault) {
+    log.Write(LogLevel::kInfo, "large_values",
+              "clients can read values of 4 MiB or more only if they raise their own limit on "
+              "messages (docs/limits.md)");
+  }
+  if (!options.data_directory_was_named) {
+    log.Write(LogLevel::kWarning, "default_data_dir",
+              "no --data-dir was given: the data is where the daemon was started",
+              {{"data", DirectoryOf(options)}});
+  }
+}
+
+int Serve(const ParsedFlags& flags, const ReadFlags& read, DaemonEvents& events) {
+  const DaemonOptions& options = flags.options;
+  Log log(options.log_format, options.server.replica.name);
+  log.SetLevel(options.log_level);
+  for (const std::string& warning : flags.warnings) {
+    log.Write(LogLevel::kWarning, "unknown_variable", warning);
+  }
+  storage::PosixFileSystem fs(options.direct_io, options.io_uring);
+  ServerOptions server_options = options.server;
+  const Healers healers = server_options.replica.peers.empty() ? Healers::kNone : Healers::kPeers;
+  server_options.maintenance.on_damage = [&log, healers](const ScrubStep& step) {
+    for (const std::string& sentence : ScrubInWords(step, healers)) {
+      log.Write(LogLevel::kWarning, "damage", sentence);
+    }
+  };
+  server_options.connections.on_event = [&log](const ConnectionEvent& event) {
+    const bool refusing = event.kind == ConnectionEvent::Kind::kRefusing;
+    log.Write(refusing ? LogLevel::kWarning : LogLevel::kInfo,
+              refusing ? "connections_refused" : "connections_taken", event.message);
+  };
+  CertificateWatch certificates;
+  server_options.on_client_refused = [&certificates](const absl::Status& why) {
+    certificates.NoteRefused(why);
+  };
+  const absl::StatusOr<std::unique_ptr<AdminPort>> admin = OpenAdminPort(options);
+  if (!admin.ok()) {
+    Refuse(admin.status());
+    return kExitError;
+  }
+  const absl::StatusOr<std::unique_ptr<Server>> server =
+      Server::Start(&fs, server_options, absl::Uniform<uint64_t>(absl::BitGen()),
+                    [&log, &events](const absl::Status& status) {
+                      log.Write(LogLevel::kError, "engine_failed",
+                                "nothing can be stored any more: the process leaves, to be started "
+                                "again",
+                                {{"error", status.ToString()}});
+                      events.Notify(DaemonEvent::kEngineFailed);
+                    });
+  if (!server.ok()) {
+    Refuse(server.status());
+    return kExitError;
+  }
+  LogStart(options, (*server)->replica(), fs, log);
+  Attach(admin->get(), **server, log);
+  PrintReady(**server, options);
+  Reload reload(LivePartsOf(**server, log), flags.settings);
+  const DaemonEvent why = ServeUntilTold(
+      **server, events, certificates, [&] { return reload.TakeUp(read()); }, log);
+  if (*admin != nullptr) (*admin)->Detach();
+  return Leave(why, **server, events, log);
+}
+
+int Run(const std::vector<std::string>& arguments, const std::vector<std::string>& environment) {
+  const std::string command = arguments.empty() ? "" : arguments.front();
+  if (command == "demo") return RunDemo({arguments.begin() + 1, arguments.end()});
+  if (command == "config") {
+    const absl::StatusOr<std::string> text =
+        RunConfigCommand({arguments.begin() + 1, arguments.end()}, environment);
+    if (text.ok()) {
+      std::fputs(text->c_str(), stdout);
+      return kExitOk;
+    }
+    Refuse(text.status());
+    return kExitUsage;
+  }
+  DaemonEvents events;
+  std::signal(SIGPIPE, SIG_IGN);
+  RaiseDescriptorLimit();
+  SetUpGrpc();
+  const ReadFlags read = [&] { return ParseDaemonFlags(arguments, environment); };
+  const absl::StatusOr<ParsedFlags> flags = read();
+  if (!flags.ok()) {
+    Refuse(flags.status());
+    return kExitUsage;
+  }
+  if (flags->text.has_value()) {
+    std::fputs(flags->text->c_str(), stdout);
+    return kExitOk;
+  }
+  return Serve(*flags, read, events);
+}
+
+}  // namespace
+}  // namespace slipstream::node
+
+int main(int argc, char** argv) {
+  // Debian builds Abseil with its search for lock cycles on, a graph under one lock for the whole
+  // process that each nested Lock updates. Tests keep it; what serves does without.
+  absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
+  std::vector<std::string> environment;
+  for (char** variable = environ; *variable != nullptr; ++variable) {
+    environment.emplace_back(*variable);
+  }
+  return slipstream::node::Run(std::vector<std::string>(argv + 1, argv + argc), environment);
+}

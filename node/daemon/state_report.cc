@@ -1,0 +1,152 @@
+#include "node/daemon/state_report.h"
+
+#include <cstddef>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "absl/time/time.h"
+
+namespace slipstream::node {
+namespace {
+
+// The conditions of a member's presence.
+enum Presence : int { kNotHeardOf, kAnswers, kSilent, kLeftOut };
+
+Presence PresenceOf(const MemberState& state) {
+  if (state.self) return kNotHeardOf;
+  if (state.reachable) return kAnswers;
+  // What its nature forbids, not the network: see gossip::PeerState.
+  return absl::IsFailedPrecondition(state.error) ? kLeftOut : kSilent;
+}
+
+std::string NameOf(const MemberState& state) {
+  if (!state.summary.has_value() || state.summary->name.empty()) return state.endpoint;
+  return absl::StrCat(state.summary->name, " (", state.endpoint, ")");
+}
+
+// Two sessions, so that one that was broken off is none.
+constexpr uint64_t kFailedSessionsMin = 2;
+
+}  // namespace
+
+bool StateReport::Tells(Topic& topic, int condition, absl::Duration now) {
+  if (condition == topic.told) return false;
+  if (topic.telling_count == 0 || now - topic.period_began >= kPeriod) {
+    topic.period_began = now;
+    topic.telling_count = 0;
+  }
+  if (topic.telling_count == kTellingsMax) return false;
+  ++topic.telling_count;
+  topic.told = condition;
+  return true;
+}
+
+std::vector<StateEvent> StateReport::Look(const NodeState& state, absl::Duration now) {
+  if (!first_look_at_.has_value()) first_look_at_ = now;
+  std::vector<StateEvent> events;
+  members_.resize(state.members.size());
+  for (size_t i = 0; i < members_.size(); ++i) {
+    LookAtPresence(state.members[i], now, members_[i], events);
+    LookAtRepair(state.members[i], state.failed_session_count, now, members_[i], events);
+    LookAtHeldBack(state.members[i], now, members_[i], events);
+  }
+  LookAtClock(state.clock_problem, now, events);
+  if (Tells(disk_, state.space_error.ok() ? 0 : 1, now)) {
+    events.push_back(
+        state.space_error.ok()
+            ? StateEvent{LogLevel::kInfo, "disk_has_room", "there is space for the log again", ""}
+            : StateEvent{LogLevel::kError, "disk_full",
+                         absl::StrCat("writes are refused, reads and deletes go on; free space, or "
+                                      "delete keys: ",
+                                      state.space_error.message()),
+                         ""});
+  }
+  return events;
+}
+
+void StateReport::LookAtPresence(const MemberState& state, absl::Duration now, Member& member,
+                                 std::vector<StateEvent>& events) const {
+  const Presence presence = PresenceOf(state);
+  const int told = member.presence.told;
+  if (presence == kNotHeardOf) return;
+  if (presence == kSilent && told == kNotHeardOf && now - *first_look_at_ < kStartGrace) return;
+  if (!Tells(member.presence, presence, now)) return;
+  const std::string name = NameOf(state);
+  const absl::string_view why = state.error.message();
+  switch (presence) {
+    case kNotHeardOf:
+      return;
+    case kAnswers:
+      events.push_back({LogLevel::kInfo, "member_up",
+                        absl::StrCat(name, told == kNotHeardOf ? " answers" : " answers again"),
+                        state.endpoint});
+      return;
+    case kSilent:
+      events.push_back({LogLevel::kWarning, "member_down",
+                        absl::StrCat(name, " does not answer: ", why), state.endpoint});
+      return;
+    case kLeftOut:
+      events.push_back({LogLevel::kError, "member_left_out",
+                        absl::StrCat("nothing is exchanged with ", name, ": ", why),
+                        state.endpoint});
+      return;
+  }
+}
+
+void StateReport::LookAtRepair(const MemberState& state, uint64_t failed_session_count,
+                               absl::Duration now, Member& member,
+                               std::vector<StateEvent>& events) {
+  bool keeps_failing = member.repair.told != 0;
+  if (state.repair_error.ok()) {
+    member.failing_since.reset();
+    keeps_failing = false;
+  } else if (!state.reachable) {
+    member.failing_since.reset();  // There is no repair to judge.
+  } else if (!member.failing_since.has_value()) {
+    member.failing_since = now;
+    member.failed_session_count = failed_session_count;
+  } else if (now - *member.failing_since >= kRepairPatience &&
+             failed_session_count >= member.failed_session_count + kFailedSessionsMin) {
+    keeps_failing = true;
+  }
+  if (!Tells(member.repair, keeps_failing ? 1 : 0, now)) return;
+  const std::string name = NameOf(state);
+  events.push_back(
+      keeps_failing
+          ? StateEvent{LogLevel::kWarning, "repair_failing",
+                       absl::StrCat("repair with ", name, " keeps failing, so the copies differ: ",
+                                    state.repair_error.message()),
+                       state.endpoint}
+          : StateEvent{LogLevel::kInfo, "repair_works",
+                       absl::StrCat("repair with ", name, " works again"), state.endpoint});
+}
+
+void StateReport::LookAtHeldBack(const MemberState& state, absl::Duration now, Member& member,
+                                 std::vector<StateEvent>& events) {
+  const bool holds_back = state.held_back_record_count > 0;
+  if (!Tells(member.holding_back, holds_back ? 1 : 0, now)) return;
+  const std::string name = NameOf(state);
+  events.push_back(
+      holds_back
+          ? StateEvent{LogLevel::kWarning, "records_held_back",
+                       absl::StrCat("what ", name,
+                                    " wrote is dated in the future, as a clock was "
+                                    "or is wrong; some is taken over only at ",
+                                    absl::FormatTime(absl::RFC3339_sec, state.held_back_until,
+                                                     absl::UTCTimeZone())),
+                       state.endpoint}
+          : StateEvent{LogLevel::kInfo, "records_taken_over",
+                       absl::StrCat("nothing of ", name, " is held back any more"),
+                       state.endpoint});
+}
+
+void StateReport::LookAtClock(const std::string& problem, absl::Duration now,
+                              std::vector<StateEvent>& events) {
+  if (!Tells(clock_, problem.empty() ? 0 : 1, now)) return;
+  events.push_back(problem.empty() ? StateEvent{LogLevel::kInfo, "clock_right",
+                                                "nothing is wrong with the clock any more", ""}
+                                   : StateEvent{LogLevel::kError, "clock_wrong", problem, ""});
+}
+
+}  // namespace slipstream::node

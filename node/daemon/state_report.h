@@ -1,0 +1,84 @@
+// What changes in a node's surroundings while it serves, in words for the daemon's log: members
+// that come and go, repair that does not get on, clocks that are apart, a disk without space. Each
+// is told when it begins and when it ends. The events by name: docs/log.md.
+#ifndef SLIPSTREAM_NODE_DAEMON_STATE_REPORT_H_
+#define SLIPSTREAM_NODE_DAEMON_STATE_REPORT_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "absl/time/time.h"
+#include "absl/types/optional.h"
+#include "node/daemon/log.h"
+#include "node/replica/replica_types.h"
+
+namespace slipstream::node {
+
+// What a look at the node has found.
+struct NodeState {
+  std::vector<MemberState> members;   // As Replica::members().
+  uint64_t failed_session_count = 0;  // As RepairStats.
+  absl::Status space_error;           // As Maintenance::space_error().
+  std::string clock_problem;          // As Replica::ClockProblem().
+};
+
+struct StateEvent {
+  LogLevel level = LogLevel::kInfo;
+  absl::string_view name;  // Lives for ever.
+  std::string message;
+  std::string member;  // Its endpoint; empty: the event is of this node.
+};
+
+// Not thread-safe.
+class StateReport {
+ public:
+  // What comes and goes is told so often in kPeriod at most; afterwards, as it is then.
+  static constexpr int kTellingsMax = 6;
+  static constexpr absl::Duration kPeriod = absl::Minutes(1);
+  // For so long after the first look nobody is missed: a cluster's nodes start one by one.
+  static constexpr absl::Duration kStartGrace = absl::Seconds(3);
+  // For so long sessions with a member must fail, one after the other, to be worth a word.
+  static constexpr absl::Duration kRepairPatience = absl::Seconds(20);
+
+  // Returns what is new since the last look. `now` is of a clock that never goes back.
+  std::vector<StateEvent> Look(const NodeState& state, absl::Duration now);
+
+ private:
+  // Something that is in one of several conditions, of which 0 is not worth a word at first.
+  struct Topic {
+    int told = 0;
+    int telling_count = 0;  // Since `period_began`.
+    absl::Duration period_began;
+  };
+  struct Member {
+    Topic presence;
+    Topic repair;
+    Topic holding_back;
+    // While repair with it fails: since when, and what the count of failed sessions was then.
+    absl::optional<absl::Duration> failing_since;
+    uint64_t failed_session_count = 0;
+  };
+
+  // Returns whether to tell now that `topic` is in `condition`, and notes that it was told.
+  static bool Tells(Topic& topic, int condition, absl::Duration now);
+  void LookAtPresence(const MemberState& state, absl::Duration now, Member& member,
+                      std::vector<StateEvent>& events) const;
+  static void LookAtRepair(const MemberState& state, uint64_t failed_session_count,
+                           absl::Duration now, Member& member, std::vector<StateEvent>& events);
+
+  static void LookAtHeldBack(const MemberState& state, absl::Duration now, Member& member,
+                             std::vector<StateEvent>& events);
+  void LookAtClock(const std::string& problem, absl::Duration now, std::vector<StateEvent>& events);
+
+  absl::optional<absl::Duration> first_look_at_;
+  std::vector<Member> members_;  // As in the state.
+  Topic disk_;
+  Topic clock_;
+};
+
+}  // namespace slipstream::node
+
+#endif  // SLIPSTREAM_NODE_DAEMON_STATE_REPORT_H_

@@ -1,0 +1,131 @@
+#include "node/daemon/state_report.h"
+
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "absl/time/time.h"
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+
+namespace slipstream::node {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::IsEmpty;
+
+constexpr absl::Duration kLater = absl::Hours(1);  // Than any bound of the report.
+
+MemberState Up() {
+  return {.endpoint = "b:1", .reachable = true, .summary = NodeSummary{.node_id = 2, .name = "n2"}};
+}
+
+MemberState Down() {
+  MemberState member = Up();
+  member.reachable = false;
+  member.error = absl::UnavailableError("no route");
+  return member;
+}
+
+class StateReportTest : public ::testing::Test {
+ protected:
+  // Returns "name: message" of each event.
+  std::vector<std::string> Look(const NodeState& state) {
+    std::vector<std::string> lines;
+    for (const StateEvent& event : report_.Look(state, now_)) {
+      lines.push_back(absl::StrCat(event.name, ": ", event.message));
+    }
+    return lines;
+  }
+  std::vector<std::string> LookAt(const MemberState& member) { return Look({.members = {member}}); }
+
+  StateReport report_;
+  absl::Duration now_ = absl::Seconds(100);
+};
+
+TEST_F(StateReportTest, TellsOnceWhenAMemberComesAndGoes) {
+  EXPECT_THAT(LookAt(Up()), ElementsAre("member_up: n2 (b:1) answers"));
+  EXPECT_THAT(LookAt(Up()), IsEmpty());
+  EXPECT_THAT(LookAt(Down()), ElementsAre("member_down: n2 (b:1) does not answer: no route"));
+  EXPECT_THAT(LookAt(Down()), IsEmpty());
+  EXPECT_THAT(LookAt(Up()), ElementsAre("member_up: n2 (b:1) answers again"));
+}
+
+TEST_F(StateReportTest, MissesNobodyRightAfterTheStart) {
+  const MemberState silent{.endpoint = "b:1", .error = absl::UnavailableError("not tried yet")};
+  EXPECT_THAT(LookAt(silent), IsEmpty());
+  now_ += StateReport::kStartGrace;
+  EXPECT_THAT(LookAt(silent), ElementsAre("member_down: b:1 does not answer: not tried yet"));
+}
+
+TEST_F(StateReportTest, TellsWhoIsLeftOut) {
+  MemberState copy = Down();
+  copy.error = absl::FailedPreconditionError("it has the data directory of n3");
+  EXPECT_THAT(LookAt(copy), ElementsAre("member_left_out: nothing is exchanged with n2 (b:1): it "
+                                        "has the data directory of n3"));
+}
+
+TEST_F(StateReportTest, DoesNotSpeakOfTheNodeItself) {
+  EXPECT_THAT(LookAt({.endpoint = "a:1", .self = true}), IsEmpty());
+  now_ += kLater;
+  EXPECT_THAT(LookAt({.endpoint = "a:1", .self = true}), IsEmpty());
+}
+
+TEST_F(StateReportTest, TellsSeldomWhatComesAndGoesOften) {
+  size_t event_count = 0;
+  for (int i = 0; i < 100; ++i) event_count += LookAt(i % 2 == 0 ? Up() : Down()).size();
+  EXPECT_EQ(event_count, size_t{StateReport::kTellingsMax});
+  // The last that was told is that it is down.
+  EXPECT_THAT(LookAt(Up()), IsEmpty());
+  now_ += StateReport::kPeriod;
+  EXPECT_THAT(LookAt(Up()), ElementsAre("member_up: n2 (b:1) answers again"));
+}
+
+TEST_F(StateReportTest, TellsThatRepairKeepsFailing) {
+  MemberState member = Up();
+  LookAt(member);
+  member.repair_error = absl::DeadlineExceededError("no answer in time");
+  EXPECT_THAT(Look({.members = {member}, .failed_session_count = 1}), IsEmpty());
+  now_ += StateReport::kRepairPatience;
+  EXPECT_THAT(Look({.members = {member}, .failed_session_count = 1}), IsEmpty()) << "only one did";
+  EXPECT_THAT(Look({.members = {member}, .failed_session_count = 3}),
+              ElementsAre("repair_failing: repair with n2 (b:1) keeps failing, so the copies "
+                          "differ: no answer in time"));
+  EXPECT_THAT(Look({.members = {member}, .failed_session_count = 4}), IsEmpty());
+  EXPECT_THAT(LookAt(Up()), ElementsAre("repair_works: repair with n2 (b:1) works again"));
+}
+
+TEST_F(StateReportTest, TellsWhoseRecordsAreHeldBackAndUntilWhen) {
+  MemberState member = Up();
+  LookAt(member);
+  member.held_back_record_count = 3;
+  member.held_back_until = absl::FromUnixSeconds(86'400);
+  EXPECT_THAT(LookAt(member),
+              ElementsAre("records_held_back: what n2 (b:1) wrote is dated in the future, as a "
+                          "clock was or is wrong; some is taken over only at "
+                          "1970-01-02T00:00:00+00:00"));
+  EXPECT_THAT(LookAt(member), IsEmpty());
+  EXPECT_THAT(LookAt(Up()),
+              ElementsAre("records_taken_over: nothing of n2 (b:1) is held back any more"));
+}
+
+TEST_F(StateReportTest, TellsWhatIsWrongWithTheClock) {
+  EXPECT_THAT(Look({.clock_problem = "it is 8 h fast"}),
+              ElementsAre("clock_wrong: it is 8 h fast"));
+  EXPECT_THAT(Look({.clock_problem = "it is 7 h fast"}), IsEmpty());
+  EXPECT_THAT(Look({}), ElementsAre("clock_right: nothing is wrong with the clock any more"));
+}
+
+TEST_F(StateReportTest, TellsWhenTheDiskIsFullAndWhenItHasRoom) {
+  const NodeState full{.space_error = absl::ResourceExhaustedError("no space for a segment")};
+  EXPECT_THAT(Look({}), IsEmpty());
+  EXPECT_THAT(Look(full),
+              ElementsAre("disk_full: writes are refused, reads and deletes go on; free "
+                          "space, or delete keys: no space for a segment"));
+  EXPECT_THAT(Look(full), IsEmpty());
+  EXPECT_THAT(Look({}), ElementsAre("disk_has_room: there is space for the log again"));
+}
+
+}  // namespace
+}  // namespace slipstream::node

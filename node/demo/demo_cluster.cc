@@ -1,0 +1,192 @@
+#include "node/demo/demo_cluster.h"
+
+#include <arpa/inet.h>
+#include <netinet/in.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdlib>
+#include <cstring>
+#include <filesystem>
+#include <string>
+#include <system_error>
+#include <utility>
+
+#include "absl/random/random.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "absl/time/clock.h"
+#include "absl/time/time.h"
+#include "base/status_macros.h"
+#include "grpcpp/create_channel.h"
+#include "grpcpp/security/credentials.h"
+#include "grpcpp/support/channel_arguments.h"
+#include "node/threads/real_clock.h"
+
+namespace slipstream::node {
+namespace {
+
+constexpr absl::string_view kHost = "127.0.0.1";
+// A few thousand keys need no more, and a short file is soon made.
+constexpr uint32_t kSegmentBytes = 8 << 20;
+constexpr absl::Duration kGossipInterval = absl::Milliseconds(100);
+// Nodes that have not met by then do so while the first command is typed.
+constexpr absl::Duration kMeetingTimeout = absl::Milliseconds(500);
+constexpr absl::Duration kPollPeriod = absl::Milliseconds(5);
+constexpr int kReconnectMs = 100;
+
+absl::Status SystemError(absl::string_view what, int error) {
+  return absl::UnavailableError(absl::StrCat(what, ": ", std::strerror(error)));
+}
+
+absl::StatusOr<std::string> MakeDirectory() {
+  std::error_code error;
+  const std::filesystem::path parent = std::filesystem::temp_directory_path(error);
+  if (error)
+    return absl::UnavailableError(absl::StrCat("no temporary directory: ", error.message()));
+  std::string path = (parent / "slipstream-demo.XXXXXX").string();
+  if (mkdtemp(path.data()) == nullptr) {
+    return SystemError(absl::StrCat("cannot make a directory in ", parent.string()), errno);
+  }
+  return path;
+}
+
+std::unique_ptr<v1::KvService::Stub> Connect(const std::string& address) {
+  grpc::ChannelArguments arguments;
+  arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
+  // A node that was started again is reached by a connection of its own.
+  arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
+  arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, kReconnectMs);
+  return v1::KvService::NewStub(
+      grpc::CreateCustomChannel(address, grpc::InsecureChannelCredentials(), arguments));
+}
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<DemoCluster>> DemoCluster::Start() {
+  SLIP_ASSIGN_OR_RETURN(std::string directory, MakeDirectory());
+  std::unique_ptr<DemoCluster> cluster(new DemoCluster(std::move(directory)));
+  SLIP_RETURN_IF_ERROR(cluster->ReservePorts());
+  for (size_t node = 0; node < kDemoNodeCount; ++node) {
+    SLIP_RETURN_IF_ERROR(cluster->StartNode(node));
+  }
+  const absl::Duration deadline = SteadyNow() + kMeetingTimeout;
+  while (!cluster->HaveMet() && SteadyNow() < deadline) absl::SleepFor(kPollPeriod);
+  return cluster;
+}
+
+DemoCluster::DemoCluster(std::string directory)
+    : directory_(std::move(directory)),
+      fs_(storage::DirectIo::kNever, storage::UseIoUring::kNever) {}
+
+DemoCluster::~DemoCluster() {
+  for (Node& node : nodes_) {
+    node.server.reset();
+    if (node.port_fd >= 0) close(node.port_fd);
+  }
+  std::error_code ignored;  // There is nobody left to tell.
+  std::filesystem::remove_all(directory_, ignored);
+}
+
+std::string DemoCluster::Name(size_t node) { return absl::StrCat("n", node + 1); }
+
+absl::Status DemoCluster::ReservePorts() {
+  for (Node& node : nodes_) {
+    node.port_fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (node.port_fd < 0) return SystemError("cannot open a socket", errno);
+    // So that the server can listen there beside it: Linux allows that as long as only one does.
+    const int on = 1;
+    setsockopt(node.port_fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
+    sockaddr_in address = {};
+    address.sin_family = AF_INET;
+    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+    socklen_t address_bytes = sizeof(address);
+    auto* const generic = reinterpret_cast<sockaddr*>(&address);
+    if (bind(node.port_fd, generic, sizeof(address)) != 0 ||
+        getsockname(node.port_fd, generic, &address_bytes) != 0) {
+      return SystemError("cannot get a port", errno);
+    }
+    node.address = absl::StrCat(kHost, ":", ntohs(address.sin_port));
+  }
+  return absl::OkStatus();
+}
+
+void DemoCluster::StopNode(size_t node) {
+  nodes_[node].kv.reset();
+  nodes_[node].server.reset();
+}
+
+absl::Status DemoCluster::StartNode(size_t node) {
+  ServerOptions options;
+  SLIP_ASSIGN_OR_RETURN(options.listen, ParseEndpoint(address(node)));
+  options.data_directory = absl::StrCat(directory_, "/", Name(node));
+  options.replica.name = Name(node);
+  options.replica.gossip_interval = kGossipInterval;
+  // What is gone in a minute need not survive a power failure.
+  options.replica.storage.sync = storage::SyncPolicy::kNone;
+  options.replica.storage.segment_bytes = kSegmentBytes;
+  for (size_t peer = 0; peer < kDemoNodeCount; ++peer) {
+    if (peer != node) options.replica.peers.push_back(address(peer));
+  }
+  SLIP_ASSIGN_OR_RETURN(nodes_[node].server,
+                        Server::Start(&fs_, options, absl::Uniform<uint64_t>(absl::BitGen()),
+                                      [](const absl::Status&) {}));
+  nodes_[node].kv = Connect(address(node));
+  SetLinks();
+  return absl::OkStatus();
+}
+
+void DemoCluster::Partition(const Parts& parts) {
+  parts_ = parts;
+  SetLinks();
+}
+
+void DemoCluster::SetLinks() {
+  for (size_t node = 0; node < kDemoNodeCount; ++node) {
+    if (!is_up(node)) continue;
+    PeerIndex peer = 0;  // In the order of StartNode.
+    for (size_t other = 0; other < kDemoNodeCount; ++other) {
+      if (other == node) continue;
+      nodes_[node].server->SetLink(peer++, parts_[other] == parts_[node] ? Link::kUp : Link::kCut);
+    }
+  }
+}
+
+bool DemoCluster::HaveMet() const {
+  for (const Node& node : nodes_) {
+    for (const MemberState& member : node.server->replica().members()) {
+      if (!member.reachable) return false;
+    }
+  }
+  return true;
+}
+
+NodeSummary DemoCluster::Summary(size_t node) {
+  storage::Lsn lsn = 0;
+  return nodes_[node].server->replica().Summary(&lsn);
+}
+
+bool DemoCluster::Agrees() {
+  std::array<absl::optional<base::Digest>, kDemoNodeCount> root_of_part;
+  for (size_t node = 0; node < kDemoNodeCount; ++node) {
+    if (!is_up(node)) continue;
+    absl::optional<base::Digest>& root = root_of_part[parts_[node]];
+    const NodeSummary own = Summary(node);
+    if (own.settling || (root.has_value() && *root != own.root)) return false;
+    root = own.root;
+  }
+  return true;
+}
+
+uint64_t DemoCluster::RepairedRecordCount() const {
+  uint64_t count = 0;
+  for (const Node& node : nodes_) {
+    if (node.server == nullptr) continue;
+    const RepairStats stats = node.server->replica().repair_stats();
+    count += stats.received_record_count + stats.sent_record_count;
+  }
+  return count;
+}
+
+}  // namespace slipstream::node

@@ -1,0 +1,367 @@
+#include "node/demo/demo_shell.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "absl/time/clock.h"
+#include "base/digest.h"
+#include "base/status_macros.h"
+#include "grpcpp/client_context.h"
+#include "node/rpc/grpc_deadline.h"
+#include "node/rpc/grpc_status.h"
+#include "node/threads/real_clock.h"
+
+namespace slipstream::node {
+namespace {
+
+constexpr uint64_t kWriteCountMax = 1'000'000;
+constexpr uint64_t kBatchCountMax = 1000;  // As a node takes it.
+constexpr absl::Duration kCallTimeout = absl::Seconds(10);
+constexpr absl::Duration kHealTimeout = absl::Seconds(20);
+// New writes are with the others within milliseconds.
+constexpr absl::Duration kCopyTimeout = absl::Seconds(2);
+constexpr absl::Duration kPollPeriod = absl::Milliseconds(5);
+
+// Makes one unary call.
+template <typename Request, typename Response>
+absl::StatusOr<Response> Call(v1::KvService::Stub& stub,
+                              grpc::Status (v1::KvService::Stub::*method)(grpc::ClientContext*,
+                                                                          const Request&,
+                                                                          Response*),
+                              const Request& request) {
+  grpc::ClientContext context;
+  context.set_wait_for_ready(true);
+  context.set_deadline(DeadlineAfter(kCallTimeout));
+  Response response;
+  const grpc::Status status = (stub.*method)(&context, request, &response);
+  if (!status.ok()) return FromGrpcStatus(status, context);
+  return response;
+}
+
+// Cuts the first word off `text`.
+absl::string_view TakeWord(absl::string_view& text) {
+  text = absl::StripAsciiWhitespace(text);
+  const absl::string_view word = text.substr(0, text.find_first_of(" \t"));
+  text = absl::StripLeadingAsciiWhitespace(text.substr(word.size()));
+  return word;
+}
+
+absl::optional<size_t> FindNode(absl::string_view name) {
+  for (size_t node = 0; node < kDemoNodeCount; ++node) {
+    if (name == DemoCluster::Name(node)) return node;
+  }
+  return absl::nullopt;
+}
+
+absl::StatusOr<size_t> ParseNode(absl::string_view name) {
+  const absl::optional<size_t> node = FindNode(name);
+  if (node.has_value()) return *node;
+  return absl::InvalidArgumentError("name a node: n1, n2 or n3");
+}
+
+std::string Seconds(absl::Duration duration) {
+  return absl::StrFormat("%.2f s", absl::ToDoubleSeconds(duration));
+}
+
+std::string Printable(absl::string_view bytes) { return absl::Utf8SafeCHexEscape(bytes); }
+
+// Reads "n1 | n2,n3". Nodes that are not named are a part of their own.
+absl::StatusOr<DemoCluster::Parts> ParseParts(absl::string_view text) {
+  DemoCluster::Parts parts = {};
+  size_t part = 0;
+  for (const absl::string_view names : absl::StrSplit(text, '|')) {
+    ++part;
+    for (const absl::string_view name :
+         absl::StrSplit(names, absl::ByAnyChar(", \t"), absl::SkipEmpty())) {
+      const absl::optional<size_t> node = FindNode(name);
+      if (!node.has_value() || parts[*node] != 0) {
+        return absl::InvalidArgumentError(
+            absl::StrCat("\"", Printable(name), "\" ",
+                         node.has_value() ? "stands there twice" : "is none of n1, n2, n3"));
+      }
+      parts[*node] = part;
+    }
+  }
+  if (std::all_of(parts.begin(), parts.end(), [&](size_t one) { return one == parts.front(); })) {
+    return absl::InvalidArgumentError("say who is cut off from whom, like: partition n1 | n2,n3");
+  }
+  // Numbered from 0, as DemoCluster wants them.
+  DemoCluster::Parts numbered = {};
+  for (size_t node = 0; node < kDemoNodeCount; ++node) {
+    numbered[node] =
+        static_cast<size_t>(std::find(parts.begin(), parts.end(), parts[node]) - parts.begin());
+  }
+  return numbered;
+}
+
+}  // namespace
+
+struct DemoShell::Command {
+  absl::string_view name;
+  absl::string_view arguments;
+  absl::string_view help;
+  absl::Status (DemoShell::*run)(absl::string_view arguments);
+};
+
+const std::vector<DemoShell::Command>& DemoShell::Commands() {
+  static const auto* const kCommands = new std::vector<Command>{
+      {"write", "COUNT", "store so many new keys, through all nodes in turn", &DemoShell::Write},
+      {"put", "KEY VALUE", "store one; \"n2 put KEY VALUE\" does so through n2", &DemoShell::Put},
+      {"get", "KEY", "show what each node has; \"n2 get KEY\": what n2 has", &DemoShell::Get},
+      {"delete", "KEY", "delete a key, through n1 or as above", &DemoShell::Delete},
+      {"root", "", "compare the copies by their hashes", &DemoShell::Root},
+      {"partition", "n1 | n2,n3", "cut the links between these parts", &DemoShell::Partition},
+      {"heal", "", "mend all links, and wait until the copies agree", &DemoShell::Heal},
+      {"stop", "n2", "stop a node", &DemoShell::StopNode},
+      {"start", "n2", "start it again, with the data that it had", &DemoShell::StartNode},
+      {"status", "", "show addresses, keys and links", &DemoShell::ShowStatus},
+      {"help", "", "show this", &DemoShell::Help},
+  };
+  return *kCommands;
+}
+
+DemoShell::DemoShell(DemoCluster* cluster, std::ostream* out, std::function<bool()> is_interrupted)
+    : cluster_(*cluster), out_(*out), is_interrupted_(std::move(is_interrupted)) {}
+
+void DemoShell::Greet() {
+  out_ << "Three nodes are running. Their data is gone when you leave.\n\n";
+  for (size_t node = 0; node < kDemoNodeCount; ++node) {
+    out_ << "  " << DemoCluster::Name(node) << "  " << cluster_.address(node) << "\n";
+  }
+  out_ << "\nType these, one after the other:\n\n"
+          "  write 10000             store keys, through all three nodes\n"
+          "  partition n1 | n2,n3    cut n1 off\n"
+          "  write 1000              both sides go on taking writes\n"
+          "  root                    now the copies differ\n"
+          "  heal                    they find the difference, and agree again\n\n"
+          "\"help\" lists all commands, \"quit\" ends. In another terminal:\n\n"
+          "  slipctl status --endpoint "
+       << cluster_.address(0) << "\n\n"
+       << std::flush;
+}
+
+absl::StatusOr<DemoShell::Next> DemoShell::Run(absl::string_view line) {
+  absl::string_view name = TakeWord(line);
+  if (name.empty() || name.front() == '#') return Next::kGoOn;
+  if (name == "quit" || name == "exit") return Next::kLeave;
+  asked_ = FindNode(name);
+  if (asked_.has_value()) {
+    name = TakeWord(line);
+    if (name != "put" && name != "get" && name != "delete") {
+      return absl::InvalidArgumentError("a node takes put, get and delete, like: n2 get color");
+    }
+  }
+  if (name == "kill") name = "stop";
+  for (const Command& command : Commands()) {
+    if (command.name != name) continue;
+    if (command.arguments.empty() != line.empty()) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("write it as: ", command.name, " ", command.arguments));
+    }
+    SLIP_RETURN_IF_ERROR((this->*command.run)(line));
+    out_.flush();
+    return Next::kGoOn;
+  }
+  return absl::InvalidArgumentError(
+      absl::StrCat("there is no command \"", Printable(name), "\"; \"help\" lists them"));
+}
+
+absl::Status DemoShell::Write(absl::string_view arguments) {
+  uint64_t count = 0;
+  if (!absl::SimpleAtoi(arguments, &count) || count == 0 || count > kWriteCountMax) {
+    return absl::InvalidArgumentError("give a count from 1 to 1000000, like: write 10000");
+  }
+  const std::vector<size_t> nodes = NodesUp();
+  if (nodes.empty()) return absl::FailedPreconditionError("no node is up; start one");
+  const uint64_t share = (count + nodes.size() - 1) / nodes.size();
+  const absl::Duration begin = SteadyNow();
+  uint64_t stored_count = 0;
+  for (size_t turn = 0; stored_count < count && !is_interrupted_(); ++turn) {
+    v1::BatchWriteRequest request;
+    const uint64_t batch_count = std::min({share, kBatchCountMax, count - stored_count});
+    for (uint64_t i = 0; i < batch_count; ++i) {
+      v1::Operation& put = *request.add_operations();
+      put.set_kind(v1::OPERATION_KIND_PUT);
+      put.set_key(absl::StrCat("key", ++written_count_));
+      put.set_value(absl::StrCat("value ", written_count_));
+    }
+    SLIP_RETURN_IF_ERROR(
+        Call(cluster_.kv(nodes[turn % nodes.size()]), &v1::KvService::Stub::BatchWrite, request)
+            .status());
+    stored_count += batch_count;
+  }
+  out_ << "stored key" << written_count_ - stored_count + 1 << " to key" << written_count_ << " in "
+       << Seconds(SteadyNow() - begin) << "\n";
+  AwaitAgreement(kCopyTimeout);
+  return absl::OkStatus();
+}
+
+absl::Status DemoShell::Put(absl::string_view arguments) {
+  v1::PutRequest request;
+  request.set_key(std::string(TakeWord(arguments)));
+  request.set_value(std::string(arguments));
+  SLIP_ASSIGN_OR_RETURN(const size_t node, Asked());
+  SLIP_RETURN_IF_ERROR(Call(cluster_.kv(node), &v1::KvService::Stub::Put, request).status());
+  out_ << "stored through " << DemoCluster::Name(node) << "\n";
+  AwaitAgreement(kCopyTimeout);
+  return absl::OkStatus();
+}
+
+absl::Status DemoShell::Get(absl::string_view arguments) {
+  std::vector<size_t> nodes = NodesUp();
+  if (asked_.has_value()) {
+    SLIP_ASSIGN_OR_RETURN(const size_t node, Asked());
+    nodes = {node};
+  }
+  v1::GetRequest request;
+  request.set_key(std::string(arguments));
+  for (const size_t node : nodes) {
+    const absl::StatusOr<v1::GetResponse> response =
+        Call(cluster_.kv(node), &v1::KvService::Stub::Get, request);
+    if (!response.ok() && !absl::IsNotFound(response.status())) return response.status();
+    out_ << DemoCluster::Name(node) << "  "
+         << (response.ok() ? Printable(response->value()) : "(not there)") << "\n";
+  }
+  return absl::OkStatus();
+}
+
+absl::Status DemoShell::Delete(absl::string_view arguments) {
+  v1::DeleteRequest request;
+  request.set_key(std::string(arguments));
+  SLIP_ASSIGN_OR_RETURN(const size_t node, Asked());
+  SLIP_RETURN_IF_ERROR(Call(cluster_.kv(node), &v1::KvService::Stub::Delete, request).status());
+  out_ << "deleted through " << DemoCluster::Name(node) << "\n";
+  AwaitAgreement(kCopyTimeout);
+  return absl::OkStatus();
+}
+
+absl::Status DemoShell::Root(absl::string_view) {
+  AwaitAgreement(kCopyTimeout);
+  std::vector<base::Digest> roots;
+  bool settling = false;
+  for (size_t node = 0; node < kDemoNodeCount; ++node) {
+    out_ << DemoCluster::Name(node) << "  ";
+    if (!cluster_.is_up(node)) {
+      out_ << "stopped\n";
+      continue;
+    }
+    const NodeSummary summary = cluster_.Summary(node);
+    roots.push_back(summary.root);
+    settling = settling || summary.settling;
+    out_ << "root " << base::ToHex(summary.root).substr(0, 8) << "…  " << summary.key_count
+         << " keys\n";
+  }
+  const bool agree = std::all_of(roots.begin(), roots.end(),
+                                 [&](const base::Digest& root) { return root == roots.front(); });
+  if (settling) {
+    out_ << "these roots are not of the last writes yet; ask again\n";
+  } else if (!agree) {
+    out_ << "the copies differ"
+         << (cluster_.is_whole() ? "; repair is under way\n" : ": type heal\n");
+  } else if (roots.size() == kDemoNodeCount) {
+    out_ << "all 3 copies agree\n";
+  } else if (roots.size() == 2) {
+    out_ << "the 2 copies that are up agree\n";
+  }
+  return absl::OkStatus();
+}
+
+absl::Status DemoShell::Partition(absl::string_view arguments) {
+  SLIP_ASSIGN_OR_RETURN(const DemoCluster::Parts parts, ParseParts(arguments));
+  cluster_.Partition(parts);
+  out_ << DescribeParts() << " do not reach each other any more\n";
+  return absl::OkStatus();
+}
+
+absl::Status DemoShell::Heal(absl::string_view) {
+  const uint64_t moved_before = cluster_.RepairedRecordCount();
+  const absl::Duration begin = SteadyNow();
+  cluster_.Partition({});
+  if (!AwaitAgreement(kHealTimeout)) {
+    return absl::DeadlineExceededError("the links are mended, but the copies do not agree yet");
+  }
+  out_ << "the copies agree after " << Seconds(SteadyNow() - begin) << "; repair moved "
+       << cluster_.RepairedRecordCount() - moved_before << " records\n";
+  return absl::OkStatus();
+}
+
+absl::Status DemoShell::StopNode(absl::string_view arguments) {
+  SLIP_ASSIGN_OR_RETURN(const size_t node, ParseNode(arguments));
+  if (!cluster_.is_up(node)) return absl::FailedPreconditionError("it is stopped already");
+  cluster_.StopNode(node);
+  out_ << DemoCluster::Name(node) << " is stopped\n";
+  return absl::OkStatus();
+}
+
+absl::Status DemoShell::StartNode(absl::string_view arguments) {
+  SLIP_ASSIGN_OR_RETURN(const size_t node, ParseNode(arguments));
+  if (cluster_.is_up(node)) return absl::FailedPreconditionError("it is up already");
+  SLIP_RETURN_IF_ERROR(cluster_.StartNode(node));
+  out_ << DemoCluster::Name(node) << " is up again\n";
+  return absl::OkStatus();
+}
+
+absl::Status DemoShell::ShowStatus(absl::string_view) {
+  for (size_t node = 0; node < kDemoNodeCount; ++node) {
+    out_ << DemoCluster::Name(node) << "  " << cluster_.address(node) << "  ";
+    if (cluster_.is_up(node)) {
+      out_ << cluster_.Summary(node).key_count << " keys\n";
+    } else {
+      out_ << "stopped\n";
+    }
+  }
+  if (!cluster_.is_whole()) out_ << "links are cut: " << DescribeParts() << "\n";
+  return absl::OkStatus();
+}
+
+absl::Status DemoShell::Help(absl::string_view) {
+  for (const Command& command : Commands()) {
+    out_ << absl::StreamFormat("  %-22s  %s\n", absl::StrCat(command.name, " ", command.arguments),
+                               command.help);
+  }
+  out_ << absl::StreamFormat("  %-22s  %s\n", "quit", "stop all nodes and remove their data");
+  return absl::OkStatus();
+}
+
+std::vector<size_t> DemoShell::NodesUp() const {
+  std::vector<size_t> nodes;
+  for (size_t node = 0; node < kDemoNodeCount; ++node) {
+    if (cluster_.is_up(node)) nodes.push_back(node);
+  }
+  return nodes;
+}
+
+absl::StatusOr<size_t> DemoShell::Asked() const {
+  const std::vector<size_t> nodes = NodesUp();
+  if (!asked_.has_value() && !nodes.empty()) return nodes.front();
+  if (asked_.has_value() && cluster_.is_up(*asked_)) return *asked_;
+  return absl::FailedPreconditionError("the node is stopped; start it again, like: start n1");
+}
+
+bool DemoShell::AwaitAgreement(absl::Duration timeout) {
+  const absl::Duration deadline = SteadyNow() + timeout;
+  while (!cluster_.Agrees()) {
+    if (SteadyNow() >= deadline || is_interrupted_()) return false;
+    absl::SleepFor(kPollPeriod);
+  }
+  return true;
+}
+
+std::string DemoShell::DescribeParts() const {
+  std::vector<std::string> parts(kDemoNodeCount);
+  for (size_t node = 0; node < kDemoNodeCount; ++node) {
+    std::string& part = parts[cluster_.parts()[node]];
+    absl::StrAppend(&part, part.empty() ? "" : ",", DemoCluster::Name(node));
+  }
+  parts.erase(std::remove(parts.begin(), parts.end(), ""), parts.end());
+  return absl::StrJoin(parts, " | ");
+}
+
+}  // namespace slipstream::node
