@@ -2,6 +2,7 @@
 
 load("@rules_cc//cc:defs.bzl", "CcInfo", "cc_binary", "cc_library", "cc_test")
 load("@system_libraries//:flags.bzl", "DEFINES", "LINKOPTS", "MISSING")
+load("//bazel/precompiled:precompiled_headers.bzl", "precompiled_headers")
 
 # Where this repository lies in the workspace that builds it: "" if it is that workspace.
 _ROOT = Label("//bazel").workspace_root
@@ -33,6 +34,13 @@ _OPTIMIZED_FOLDERS = [
     "storage",
 ]
 
+# By the kind of a target. A sanitizer's -O1 takes longer for a test's own file than it saves.
+_FASTBUILD_COPTS = {
+    "": [],
+    "_optimized": ["-O1"],
+    "_test": ["-O0"],
+}
+
 # What files of every layer include. BUILD files name the rest, which tells them apart.
 _ABSEIL = ["//bazel/deps:absl_" + part for part in [
     "base",
@@ -57,69 +65,92 @@ def _with_everyday(deps):
     everyday = _ABSEIL if folder == "base" else _ABSEIL + _CHECKS
     return {dep: None for dep in deps + everyday}.keys()
 
+def _copts_of(kind):
+    return _COPTS + select({
+        "//bazel:fastbuild": _FASTBUILD_COPTS[kind],
+        "//conditions:default": [],
+    })
+
+def _compilation(copts, deps, kind = ""):
+    """Returns copts and deps of a target, with the set of //bazel/precompiled that suits it."""
+    copts = _copts_of(kind) + copts
+    deps = _with_everyday(deps)
+    if _ROOT or native.package_name().split("/")[0] == "bazel":
+        return {"copts": copts, "deps": deps}
+    wire = [dep for dep in deps if dep.endswith(("grpc", "_cc_proto", "/rpc", ":test_server"))]
+    headers = ("grpc" if wire else "everyday") + kind
+    return {
+        "copts": copts + select({
+            "//bazel/precompiled:on": ["-include-pch $(BINDIR)/bazel/precompiled/%s.pch" % headers],
+            "//conditions:default": [],
+        }),
+        "deps": deps + select({
+            "//bazel/precompiled:on": ["//bazel/precompiled:" + headers],
+            "//conditions:default": [],
+        }),
+    }
+
+def slipstream_precompiled_headers(name, headers, kind = ""):
+    """A set of //bazel/precompiled."""
+    defines = DEFINES.get("gtest", []) if kind == "_test" else []
+    precompiled_headers(
+        name = name,
+        copts = _copts_of(kind) + ["-D" + one for one in defines],
+        headers = headers,
+        tags = ["manual"],
+        visibility = ["//:base_users"],
+    )
+
 def slipstream_cc_library(name, srcs = None, hdrs = None, copts = [], deps = [], **kwargs):
     """A library; its files are NAME.cc and NAME.h, or the one there is, unless they are named."""
     if srcs == None and hdrs == None:
         srcs = native.glob([name + ".cc"])
         hdrs = native.glob([name + ".h"])
-    optimization = []
-    if native.package_name().split("/")[0] in _OPTIMIZED_FOLDERS:
-        optimization = select({
-            "//bazel:fastbuild": ["-O1"],
-            "//conditions:default": [],
-        })
+    is_optimized = native.package_name().split("/")[0] in _OPTIMIZED_FOLDERS
+    kwargs.update(_compilation(copts, deps, "_optimized" if is_optimized else ""))
     cc_library(
         name = name,
         srcs = srcs,
         hdrs = hdrs,
-        copts = _COPTS + optimization + copts,
         features = _FEATURES,
         # A shared library of ours would not carry its own dependencies on the system's libraries,
         # and --as-needed would then drop them.
         linkstatic = True,
-        deps = _with_everyday(deps),
         **kwargs
     )
 
 def slipstream_cc_binary(name, srcs = None, copts = [], deps = [], **kwargs):
     """A program; unless it is named, its file is NAME.cc."""
+    kwargs.update(_compilation(copts, deps))
     cc_binary(
         name = name,
         srcs = [name + ".cc"] if srcs == None else srcs,
-        copts = _COPTS + copts,
         features = _FEATURES,
-        deps = _with_everyday(deps),
         **kwargs
     )
 
 def slipstream_cc_test(name, size = "small", srcs = None, copts = [], deps = [], **kwargs):
     """A GoogleTest of NAME.cc; main(), gtest, gmock and status_matchers.h come with it."""
+    deps = deps + ["//base/testing:status_matchers", "//bazel/deps:gtest_main"]
+    kwargs.update(_compilation(copts, deps, "_test"))
     cc_test(
         name = name,
         size = size,
         srcs = srcs or [name + ".cc"],
-        copts = _COPTS + copts,
         features = _FEATURES,
-        deps = _with_everyday(deps + [
-            "//base/testing:status_matchers",
-            "//bazel/deps:gtest_main",
-        ]),
         **kwargs
     )
 
 def slipstream_cc_benchmark(name, copts = [], deps = [], tags = [], **kwargs):
     """A Google Benchmark of NAME.cc; main() comes with it. Run it with `bazel run --config=opt`."""
+    deps = deps + ["//base/testing:benchmark_main", "//bazel/deps:benchmark"]
+    kwargs.update(_compilation(copts, deps))
     cc_binary(
         name = name,
         testonly = True,
         srcs = [name + ".cc"],
-        copts = _COPTS + copts,
         features = _FEATURES,
         tags = tags + ["benchmark"],
-        deps = _with_everyday(deps + [
-            "//base/testing:benchmark_main",
-            "//bazel/deps:benchmark",
-        ]),
         **kwargs
     )
 

@@ -28,7 +28,7 @@ _LIBRARIES = {
     "absl_types": ["absl_optional", "absl_span", "absl_variant"],
     "benchmark": ["benchmark"],
     "cli11": ["CLI11"],
-    "event": ["libevent"],
+    "event": ["libevent", "libevent_openssl"],
     "grpc": ["grpc++", "protobuf"],
     "gtest": ["gmock"],
     "gtest_main": ["gmock_main"],
@@ -51,6 +51,19 @@ _HEADERS = {
     "leveldb": ("/usr/include/leveldb/db.h", ["-lleveldb"]),
     "tomlplusplus": ("/usr/include/toml++/toml.h", []),
 }
+
+# What //bazel/precompiled is made of.
+_PRECOMPILED_PACKAGES = [
+    "clang-14",
+    "libabsl-dev",
+    "libc6-dev",
+    "libgmock-dev",
+    "libgrpc++-dev",
+    "libprotobuf-dev",
+    "libstdc++-12-dev",
+    "linux-libc-dev",
+    "nlohmann-json3-dev",
+]
 
 def _pkg_config(ctx, flag, modules):
     """Returns the flags that pkg-config prints, or None if a module is missing."""
@@ -78,6 +91,8 @@ def _system_libraries_impl(ctx):
         linkopts[library] = ["-Wl,--push-state,--as-needed"] + libs + ["-Wl,--pop-state"]
         cflags = _pkg_config(ctx, "--cflags-only-other", modules)
         defines[library] = [flag[len("-D"):] for flag in cflags if flag.startswith("-D")]
+    versions = ctx.execute(["dpkg-query", "--show"] + _PRECOMPILED_PACKAGES).stdout
+    ctx.file("versions.bzl", "PACKAGE_VERSIONS = %r\n" % versions)
     ctx.file("BUILD.bazel", "")
     ctx.file(
         "flags.bzl",
