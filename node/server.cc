@@ -15,6 +15,7 @@
 #include "grpcpp/security/server_credentials.h"
 #include "grpcpp/server.h"
 #include "grpcpp/server_builder.h"
+#include "grpcpp/support/channel_arguments.h"
 #include "node/rpc/admin_service.h"
 #include "node/rpc/kv_service.h"
 #include "node/rpc/peer_service.h"
@@ -76,7 +77,6 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(storage::FileSystem* fs,
                                                       const ServerOptions& options, uint64_t seed,
                                                       FailureHandler on_failure) {
   std::unique_ptr<Server> server(new Server(options, seed, std::move(on_failure)));
-  SLIP_RETURN_IF_ERROR(server->Identify());
   SLIP_RETURN_IF_ERROR(server->Open(fs));
   SLIP_RETURN_IF_ERROR(server->Listen());
   return server;
@@ -87,6 +87,7 @@ Server::Server(const ServerOptions& options, uint64_t seed, FailureHandler on_fa
       rng_(seed),
       on_failure_(std::move(on_failure)),
       endpoint_(options.listen),
+      callers_(options.security),
       gate_(options.calls),
       peer_gate_(options.calls),
       admin_gate_(options.admin_calls),
@@ -98,21 +99,6 @@ Server::~Server() {
   if (!drained_) Drain().IgnoreError();
 }
 
-// Reads the node's certificate, if it is to have one.
-absl::Status Server::Identify() {
-  if (!options_.tls_directory.empty()) {
-    SLIP_ASSIGN_OR_RETURN(security_, TransportSecurity::Open(options_.tls_directory, WallNow()));
-    const Identity& identity = security_->credentials()->identity();
-    if (identity.role != Role::kPeer) {
-      return absl::FailedPreconditionError(
-          absl::StrCat(options_.tls_directory, " holds the certificate of ", InWords(identity),
-                       "; a node's is made by: slipctl cert node"));
-    }
-  }
-  callers_ = std::make_unique<Callers>(security_.get());
-  return absl::OkStatus();
-}
-
 absl::Status Server::Open(storage::FileSystem* fs) {
   SLIP_ASSIGN_OR_RETURN(replica_,
                         Replica::Open(fs, options_.data_directory, options_.replica, &rng_));
@@ -120,7 +106,7 @@ absl::Status Server::Open(storage::FileSystem* fs) {
   const auto on_failure = [this](const absl::Status& status) { ReportFailure(status); };
   peers_ = std::make_unique<PeerClient>(
       options_.replica.peers, replica_->caller(),
-      security_ == nullptr ? grpc::InsecureChannelCredentials() : security_->ForChannel());
+      security() == nullptr ? grpc::InsecureChannelCredentials() : security()->ForChannel());
   commits_ = std::make_unique<CommitQueue>(
       &replica_->engine(),
       CommitOptions{.sync = options_.replica.storage.sync, .interval = options_.sync_interval},
@@ -133,7 +119,7 @@ absl::Status Server::Open(storage::FileSystem* fs) {
   admin_workers_ = std::make_unique<WorkerPool>(options_.admin_workers);
   serving_ = {.replica = replica_.get(),
               .commits = commits_.get(),
-              .callers = callers_.get(),
+              .callers = &callers_,
               .gate = &gate_,
               .workers = workers_.get(),
               .readers = readers_.get(),
@@ -143,6 +129,7 @@ absl::Status Server::Open(storage::FileSystem* fs) {
               .listings = &listings_,
               .snapshots = snapshots_.get(),
               .metrics = &call_metrics_,
+              .traces = &call_traces_,
               .data_directory = options_.data_directory,
               .started_at = SteadyNow()};
   peer_serving_ = serving_;
@@ -166,9 +153,9 @@ absl::Status Server::Listen() {
   grpc::EnableDefaultHealthCheckService(true);
   grpc::ServerBuilder builder;
   Configure(options_, builder);
-  ConnectionAcceptor::Take hand_over =
-      AddHandOver(builder, security_ == nullptr ? grpc::InsecureServerCredentials()
-                                                : security_->ForServer(options_.on_client_refused));
+  ConnectionAcceptor::Take hand_over = AddHandOver(
+      builder, security() == nullptr ? grpc::InsecureServerCredentials()
+                                     : security()->ForServer(options_.on_client_refused));
   services_.push_back(MakeKvService(&serving_));
   services_.push_back(MakeAdminService(&admin_serving_));
   services_.push_back(MakePeerService(&peer_serving_));
@@ -239,6 +226,12 @@ void Server::TakeUp(const ServerOptions& options) {
   transactions_.SetLimits(options.transactions);
   listings_.SetLimits(options.listings);
   acceptor_->SetDescriptorCountMax(options.connections.descriptor_count_max);
+}
+
+std::shared_ptr<grpc::Channel> Server::OpenLocalChannel() const {
+  grpc::ChannelArguments arguments;
+  arguments.SetMaxReceiveMessageSize(-1);  // Answers are bounded where they are made.
+  return grpc_server_->InProcessChannel(arguments);
 }
 
 void Server::ReportFailure(const absl::Status& status) {

@@ -20,6 +20,7 @@
 #include "base/random.h"
 #include "node/replica/replica.h"
 #include "node/rpc/call_metrics.h"
+#include "node/rpc/call_traces.h"
 #include "node/rpc/callers.h"
 #include "node/rpc/peer_client.h"
 #include "node/rpc/serving.h"
@@ -38,6 +39,7 @@
 #include "storage/io/file_system.h"
 
 namespace grpc {
+class Channel;
 class Server;
 class Service;
 }  // namespace grpc
@@ -54,9 +56,9 @@ struct ServerOptions {
   absl::Duration connection_age_max = absl::Hours(1);
   int calls_per_connection_max = 1024;  // More wait in the client.
   int metadata_bytes_max = 16 << 10;    // Of a call.
-  // What TransportSecurity::Open reads; empty: nothing is encrypted, and everybody may do
-  // everything.
-  std::string tls_directory;
+  // The node's certificates, which must outlive the server; null: nothing is encrypted, and
+  // everybody may do everything.
+  TransportSecurity* security = nullptr;
   // Hears why a client was not let in. Must not block; may be empty.
   std::function<void(const absl::Status&)> on_client_refused;
   CallLimits calls;
@@ -87,11 +89,10 @@ class Server {
  public:
   using FailureHandler = absl::AnyInvocable<void(const absl::Status&)>;
 
-  // Reads the certificates, opens the replica, then listens. `fs` must outlive the server; `seed`
-  // is for what may be left to chance. `on_failure` is called once, on any thread, if the engine
-  // fails: it must not block; the process should then Drain and leave. Errors as
-  // TransportSecurity::Open, FAILED_PRECONDITION for a client's certificate, then those of
-  // Replica::Open, Resolve and ListenSockets::Open.
+  // Opens the replica, then listens. `fs` must outlive the server; `seed` is for what may be left
+  // to chance. `on_failure` is called once, on any thread, if the engine fails: it must not block;
+  // the process should then Drain and leave. Errors as Replica::Open, Resolve and
+  // ListenSockets::Open.
   static absl::StatusOr<std::unique_ptr<Server>> Start(storage::FileSystem* fs,
                                                        const ServerOptions& options, uint64_t seed,
                                                        FailureHandler on_failure);
@@ -120,15 +121,16 @@ class Server {
   const CallGate& gate() const { return gate_; }
   const ClientWatch& transactions() const { return transactions_; }
   // Null: there is none.
-  TransportSecurity* security() { return security_.get(); }
-  const TransportSecurity* security() const { return security_.get(); }
+  TransportSecurity* security() const { return options_.security; }
+  // Returns a way to the services from within the process: see kOnBehalfMetadata. No call may begin
+  // on it once Drain was called.
+  std::shared_ptr<grpc::Channel> OpenLocalChannel() const;
   // What clients' calls work with, and what those of peers do.
   const Serving& serving() const { return serving_; }
   const Serving& peer_serving() const { return peer_serving_; }
 
  private:
   Server(const ServerOptions& options, uint64_t seed, FailureHandler on_failure);
-  absl::Status Identify();
   absl::Status Open(storage::FileSystem* fs);
   absl::Status Listen();
   // Tells of the engine's failure, the first time.
@@ -141,8 +143,8 @@ class Server {
   Endpoint endpoint_;
 
   // Each uses those before it, so that they are destroyed in the opposite order.
-  std::unique_ptr<TransportSecurity> security_;
-  std::unique_ptr<Callers> callers_;
+  const Callers callers_;
+  CallTraces call_traces_;
   CallMetrics call_metrics_;
   CallGate gate_;
   CallGate peer_gate_;

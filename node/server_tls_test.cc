@@ -60,11 +60,12 @@ class ServerTlsTest : public ::testing::Test {
  protected:
   ServerTlsTest()
       : node_directory_(authority_.MakeDirectory(Role::kPeer, "n1", {.hosts = {"127.0.0.1"}})),
+        security_(*TransportSecurity::OpenForNode(node_directory_, absl::Now())),
         server_(Options()) {}
 
   ServerOptions Options() const {
     ServerOptions options = TestServer::DefaultOptions();
-    options.tls_directory = node_directory_;
+    options.security = security_.get();
     return options;
   }
 
@@ -104,6 +105,7 @@ class ServerTlsTest : public ::testing::Test {
 
   TestAuthority authority_;
   const std::string node_directory_;
+  const std::unique_ptr<TransportSecurity> security_;
   TestServer server_;
 };
 
@@ -176,17 +178,34 @@ TEST_F(ServerTlsTest, ARevokedClientMakesNoMoreCallsOnItsConnection) {
   };
   ASSERT_OK(put());
   authority_.Revoke(bob, {node_directory_});
-  ASSERT_OK(server_.server().security()->Refresh(absl::Now()));
+  ASSERT_OK(security_->Refresh(absl::Now()));
   EXPECT_THAT(put(), StatusIs(absl::StatusCode::kUnauthenticated, HasSubstr("was revoked")));
 }
 
+TEST_F(ServerTlsTest, OnlyTheProcessItselfCallsOnBehalfOfOthers) {
+  const auto put = [](const std::shared_ptr<grpc::Channel>& channel, const std::string& behalf) {
+    grpc::ClientContext context;
+    SetTestDeadline(context);
+    if (!behalf.empty()) context.AddMetadata(kOnBehalfMetadata, behalf);
+    v1::PutRequest request;
+    request.set_key("key");
+    v1::PutResponse response;
+    return v1::KvService::NewStub(channel)->Put(&context, request, &response).error_code();
+  };
+  const std::shared_ptr<grpc::Channel> local = server_.server().OpenLocalChannel();
+  EXPECT_EQ(put(local, "slipstream://test/writer/app"), grpc::StatusCode::OK);
+  EXPECT_EQ(put(local, "slipstream://test/reader/bob"), grpc::StatusCode::PERMISSION_DENIED);
+  EXPECT_EQ(put(local, ""), grpc::StatusCode::INVALID_ARGUMENT);
+  EXPECT_EQ(put(ChannelOf(authority_.MakeDirectory(Role::kReader, "bob")),
+                "slipstream://test/writer/app"),
+            grpc::StatusCode::PERMISSION_DENIED);
+}
+
 TEST_F(ServerTlsTest, ANodeNeedsTheCertificateOfANode) {
-  ServerOptions options = Options();
-  options.tls_directory = authority_.MakeDirectory(Role::kAdmin, "ann");
-  storage::MemoryFileSystem disk;
-  EXPECT_THAT(Server::Start(&disk, options, 1, [](const absl::Status&) {}),
-              StatusIs(absl::StatusCode::kFailedPrecondition,
-                       HasSubstr("holds the certificate of admin ann of the cluster test")));
+  EXPECT_THAT(
+      TransportSecurity::OpenForNode(authority_.MakeDirectory(Role::kAdmin, "ann"), absl::Now()),
+      StatusIs(absl::StatusCode::kFailedPrecondition,
+               HasSubstr("holds the certificate of admin ann of the cluster test")));
 }
 
 }  // namespace

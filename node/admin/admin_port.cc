@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
 #include "node/admin/metrics_text.h"
@@ -14,17 +15,22 @@
 
 namespace slipstream::node {
 
-absl::StatusOr<std::unique_ptr<AdminPort>> AdminPort::Open(const Endpoint& listen) {
+absl::StatusOr<std::unique_ptr<AdminPort>> AdminPort::Open(const Endpoint& listen,
+                                                           const HttpServerOptions& options) {
   SLIP_ASSIGN_OR_RETURN(const std::vector<SocketAddress> addresses, Resolve(listen));
   SLIP_ASSIGN_OR_RETURN(ListenSockets sockets, ListenSockets::Open(listen, addresses));
-  std::unique_ptr<AdminPort> port(new AdminPort({.host = listen.host, .port = sockets.port()}));
+  std::unique_ptr<AdminPort> port(
+      new AdminPort({.host = listen.host, .port = sockets.port()}, options.security));
   port->server_ = std::make_unique<HttpServer>(
-      std::move(sockets), HttpServerOptions{},
-      [answering = port.get()](const HttpRequest& request) { return answering->Answer(request); });
+      std::move(sockets), options,
+      [answering = port.get()](HttpRequest request, const HttpReply& reply) {
+        answering->Answer(std::move(request), reply);
+      });
   return port;
 }
 
-AdminPort::AdminPort(Endpoint endpoint) : endpoint_(std::move(endpoint)) {
+AdminPort::AdminPort(Endpoint endpoint, const TransportSecurity* security)
+    : endpoint_(std::move(endpoint)), security_(security) {
   router_.Add({.method = "GET",
                .path = "/livez",
                .about = "whether the process lives",
@@ -37,23 +43,41 @@ AdminPort::AdminPort(Endpoint endpoint) : endpoint_(std::move(endpoint)) {
                .path = "/metrics",
                .about = "figures for Prometheus",
                .handle = [this](const HttpRequest&) { return AnswerMetrics(); }});
+  router_.Mention({.method = "GET", .path = "/v1/kv/KEY", .about = "a value; also PUT and DELETE"});
+  router_.Mention({.method = "POST",
+                   .path = "/slipstream.v1.KvService/Get",
+                   .about = "a method in JSON; also the others, and those of AdminService"});
 }
 
-void AdminPort::Attach(const WatchedNode& node) {
+void AdminPort::Attach(const WatchedNode& node, std::shared_ptr<grpc::Channel> channel) {
+  gateway_.Attach(std::move(channel));
   absl::MutexLock lock(&mutex_);
   node_ = node;
 }
 
 void AdminPort::Detach() {
+  gateway_.Detach();
   absl::MutexLock lock(&mutex_);
   node_.reset();
   leaving_ = true;
 }
 
-HttpResponse AdminPort::Answer(const HttpRequest& request) const {
-  const absl::Status may_use = CheckSameSite(request, endpoint_.host);
-  if (may_use.ok()) return router_.Answer(request);
-  return {.status = 403, .body = absl::StrCat(may_use.message(), "\n")};
+void AdminPort::Answer(HttpRequest request, const HttpReply& reply) {
+  const absl::Status site =
+      CheckSameSite(request, [this](const std::string& host) { return IsOwnName(host); });
+  if (!site.ok()) return reply({.status = 403, .body = absl::StrCat(site.message(), "\n")});
+  if (Gateway::Covers(request)) return gateway_.Answer(std::move(request), reply);
+  // What the router has tells how the node is, and nothing of keys. Probes bring no certificate.
+  const bool is_open =
+      request.is_from_loopback || request.path == "/livez" || request.path == "/readyz";
+  const absl::Status known = is_open ? absl::OkStatus() : CheckCertificate(request);
+  if (!known.ok()) return reply({.status = 401, .body = absl::StrCat(known.message(), "\n")});
+  reply(router_.Answer(request));
+}
+
+bool AdminPort::IsOwnName(const std::string& host) const {
+  return absl::EqualsIgnoreCase(host, endpoint_.host) ||
+         (security_ != nullptr && security_->credentials()->certificate().CheckHost(host).ok());
 }
 
 std::vector<ReadinessCheck> AdminPort::Check() const {

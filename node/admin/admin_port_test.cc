@@ -34,11 +34,19 @@ class AdminPortTest : public testing::Test {
     port_->Attach({.serving = &server.server().serving(),
                    .peer_serving = &server.server().peer_serving(),
                    .maintenance = &server.server().maintenance(),
-                   .security = server.server().security()});
+                   .security = server.server().security()},
+                  server.server().OpenLocalChannel());
+  }
+
+  // Of what is answered at once.
+  HttpResponse Ask(const HttpRequest& request) {
+    HttpResponse answer{.status = 0};
+    port_->Answer(request, [&answer](const HttpResponse& response) { answer = response; });
+    return answer;
   }
 
   HttpResponse Get(const std::string& path, const std::string& query = "") {
-    return port_->Answer({.path = path, .query = query});
+    return Ask({.path = path, .query = query});
   }
 
   std::unique_ptr<AdminPort> port_;
@@ -111,11 +119,31 @@ TEST_F(AdminPortTest, CountsCallsByMethodAndCode) {
   port_->Detach();
 }
 
+TEST_F(AdminPortTest, WithoutACertificateProbesAreForAllMetricsForLoopbackAndKeysForNobody) {
+  HttpRequest request;
+  const auto status_of = [&](const char* path) {
+    request.path = path;
+    return Ask(request).status;
+  };
+  request.client.emplace(absl::UnauthenticatedError("it showed no certificate"));
+  EXPECT_EQ(status_of("/livez"), 200);
+  EXPECT_EQ(status_of("/readyz"), 503);
+  for (const char* path : {"/", "/metrics", "/v1/kv/key", "/livez/../metrics"}) {
+    EXPECT_EQ(status_of(path), 401) << path;
+  }
+  request.is_from_loopback = true;
+  EXPECT_EQ(status_of("/metrics"), 200);
+  EXPECT_EQ(status_of("/v1/kv/key"), 401);
+  request.is_from_loopback = false;
+  request.client.emplace(Identity{.role = Role::kReader});
+  EXPECT_EQ(status_of("/metrics"), 200);
+}
+
 TEST_F(AdminPortTest, WebPagesOfOthersMayNotUseIt) {
   HttpRequest request{.path = "/metrics", .headers = {{"host", "evil.example"}}};
-  EXPECT_EQ(port_->Answer(request).status, 403);
+  EXPECT_EQ(Ask(request).status, 403);
   request.headers = {{"host", "127.0.0.1"}, {"origin", "http://evil.example"}};
-  EXPECT_EQ(port_->Answer(request).status, 403);
+  EXPECT_EQ(Ask(request).status, 403);
 }
 
 }  // namespace

@@ -153,9 +153,10 @@ void AddFlags(CLI::App& app, FlagTexts& texts) {
   app.add_option("--config", texts.config, "A file with options, in TOML.\nDefault: none")
       ->type_name("FILE")
       ->configurable(false);
-  app.add_option("--admin-listen", texts.admin_listen,
-                 "Where to answer HTTP for probes and Prometheus: /livez, /readyz, /metrics.\n"
-                 "Port 0: a free one, which the log names.\nDefault: nowhere")
+  app.add_option(
+         "--admin-listen", texts.admin_listen,
+         "Where to answer HTTP, or HTTPS with certificates: probes, metrics, keys, a page.\n"
+         "Port 0: a free one, which the log names.\nDefault: nowhere")
       ->type_name("HOST:PORT");
   app.add_option("--data-dir", texts.data_directory,
                  "Where the data is; created if missing.\nDefault: ./slipstream-data")

@@ -300,8 +300,7 @@ TEST(DaemonFlagsTest, RemoteAddressMustBeAskedFor) {
   EXPECT_OK(Parse({"--listen=0.0.0.0:7400", "--insecure-allow-remote"}));
   ExpectRefused("--admin-listen=[::]:9100", "--insecure-allow-remote");
   EXPECT_OK(Parse({"--admin-listen=[::]:9100", "--insecure-allow-remote"}));
-  EXPECT_THAT(Parse({"--admin-listen=[::]:9100", "--tls-dir=/d"}).status(),
-              StatusIs(absl::StatusCode::kInvalidArgument, StartsWith("--admin-listen: ")));
+  EXPECT_OK(Parse({"--admin-listen=[::]:9100", "--tls-dir=/d"}));
 }
 
 TEST(DaemonFlagsTest, AFlagCountsBeforeAVariableAndThatBeforeTheFile) {

@@ -251,7 +251,6 @@ absl::Status SetServer(const FlagTexts& texts, ServerOptions& server) {
   if (!listen.ok()) return Invalid("--listen", listen.status().message());
   server.listen = *std::move(listen);
   server.data_directory = texts.data_directory;
-  server.tls_directory = texts.tls_directory;
   SLIP_ASSIGN_OR_RETURN(server.replica.peers, ParsePeers(texts.peers, server.listen));
   SLIP_ASSIGN_OR_RETURN(server.replica.name, NodeName(texts.node_name, server.listen));
   if (!texts.cluster_name.empty() && !storage::IsClusterName(texts.cluster_name)) {
@@ -297,16 +296,15 @@ absl::Status SetAdminListen(const FlagTexts& texts, DaemonOptions& options) {
   return absl::OkStatus();
 }
 
-// FAILED_PRECONDITION if other machines can reach `listen` and `is_allowed` does not say so; `mend`
-// says what else can be done.
-absl::Status CheckReach(absl::string_view flag, const Endpoint& listen, bool is_allowed,
-                        absl::string_view mend) {
+// FAILED_PRECONDITION if other machines can reach `listen` and `is_allowed` does not say so.
+absl::Status CheckReach(absl::string_view flag, const Endpoint& listen, bool is_allowed) {
   const absl::StatusOr<Reach> reach = ReachOf(listen.host);
   if (!reach.ok()) return absl::NotFoundError(absl::StrCat(flag, ": ", reach.status().message()));
   if (*reach == Reach::kLoopback || is_allowed) return absl::OkStatus();
-  return absl::FailedPreconditionError(
-      absl::StrCat(flag, ": other machines can reach ", ToString(listen),
-                   ", and nothing is encrypted or asks who they are; ", mend));
+  return absl::FailedPreconditionError(absl::StrCat(
+      flag, ": other machines can reach ", ToString(listen),
+      ", and nothing is encrypted or asks who they are; give the node a certificate (--tls-dir, "
+      "slipctl cert --help), listen on 127.0.0.1, or say --insecure-allow-remote"));
 }
 
 }  // namespace
@@ -315,6 +313,7 @@ absl::StatusOr<DaemonOptions> InterpretFlags(FlagTexts& texts) {
   DaemonOptions options;
   SLIP_RETURN_IF_ERROR(SetServer(texts, options.server));
   SLIP_RETURN_IF_ERROR(SetAdminListen(texts, options));
+  options.tls_directory = texts.tls_directory;
   SLIP_ASSIGN_OR_RETURN(const bool direct_io, IsOn("--direct-io", texts.direct_io, "auto"));
   options.direct_io = direct_io ? storage::DirectIo::kWherePossible : storage::DirectIo::kNever;
   SLIP_ASSIGN_OR_RETURN(const bool io_uring, IsOn("--io-uring", texts.io_uring, "auto"));
@@ -337,16 +336,10 @@ absl::StatusOr<DaemonOptions> InterpretFlags(FlagTexts& texts) {
 }
 
 absl::Status CheckListenReach(const DaemonOptions& options) {
-  const bool has_certificate = !options.server.tls_directory.empty();
-  SLIP_RETURN_IF_ERROR(CheckReach("--listen", options.server.listen,
-                                  options.insecure_allow_remote || has_certificate,
-                                  "give the node a certificate (--tls-dir, slipctl cert --help), "
-                                  "listen on 127.0.0.1, or say --insecure-allow-remote"));
+  const bool is_allowed = options.insecure_allow_remote || !options.tls_directory.empty();
+  SLIP_RETURN_IF_ERROR(CheckReach("--listen", options.server.listen, is_allowed));
   if (!options.admin_listen.has_value()) return absl::OkStatus();
-  // Certificates do not help there: it has no encryption.
-  return CheckReach("--admin-listen", *options.admin_listen, options.insecure_allow_remote,
-                    has_certificate ? "listen on 127.0.0.1"
-                                    : "listen on 127.0.0.1, or say --insecure-allow-remote");
+  return CheckReach("--admin-listen", *options.admin_listen, is_allowed);
 }
 
 }  // namespace slipstream::node

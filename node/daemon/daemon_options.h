@@ -32,6 +32,7 @@ struct DaemonOptions {
   LogFormat log_format = LogFormat::kText;
   LogLevel log_level = LogLevel::kInfo;
   absl::optional<Endpoint> admin_listen;  // Where to answer HTTP; none: nowhere.
+  std::string tls_directory;              // Empty: nothing is encrypted.
   bool insecure_allow_remote = false;
   storage::DirectIo direct_io = storage::DirectIo::kWherePossible;
   storage::UseIoUring io_uring = storage::UseIoUring::kWherePossible;

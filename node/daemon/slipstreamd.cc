@@ -28,6 +28,7 @@
 #include "base/arguments.h"
 #include "base/digest.h"
 #include "base/error_reason.h"
+#include "base/status_macros.h"
 #include "node/admin/admin_port.h"
 #include "node/daemon/certificate_watch.h"
 #include "node/daemon/config_command.h"
@@ -39,12 +40,15 @@
 #include "node/daemon/state_report.h"
 #include "node/demo/demo.h"
 #include "node/replica/replica_types.h"
+#include "node/rpc/call_traces.h"
+#include "node/rpc/method.h"
 #include "node/rpc/node_report.h"
 #include "node/server.h"
 #include "node/sockets/connection_acceptor.h"
 #include "node/sockets/endpoint.h"
 #include "node/threads/real_clock.h"
 #include "node/threads/scrub_report.h"
+#include "node/tls/transport_security.h"
 #include "storage/engine.h"
 #include "storage/io/file_system.h"
 #include "storage/io/posix_file_system.h"
@@ -124,6 +128,16 @@ void LogEvents(const std::vector<StateEvent>& events, Log& log) {
   }
 }
 
+void LogTracedCall(const TracedCall& call, Log& log) {
+  std::string message =
+      absl::StrCat(TraitsOf(call.method).name, " ended with ", absl::StatusCodeToString(call.code));
+  if (!call.reason.empty()) absl::StrAppend(&message, " (", call.reason, ")");
+  if (call.duration != absl::ZeroDuration()) {
+    absl::StrAppend(&message, " after ", absl::ToInt64Milliseconds(call.duration), " ms");
+  }
+  log.Write(LogLevel::kInfo, "traced_call", message, {{"trace_id", call.trace_id}});
+}
+
 // Logs what is new since the last look.
 void LogNews(Server& server, StateReport& report, Log& log) {
   const NodeState state{
@@ -132,6 +146,7 @@ void LogNews(Server& server, StateReport& report, Log& log) {
       .space_error = server.maintenance().space_error(),
       .clock_problem = server.replica().ClockProblem(WallNow())};
   LogEvents(report.Look(state, SteadyNow()), log);
+  for (const TracedCall& call : server.serving().traces->Take()) LogTracedCall(call, log);
 }
 
 // Drains the server, and hears meanwhile what the operator wants.
@@ -151,9 +166,25 @@ absl::Status Drain(Server& server, DaemonEvents& events, Log& log) {
   return closed;
 }
 
-absl::StatusOr<std::unique_ptr<AdminPort>> OpenAdminPort(const DaemonOptions& options) {
-  if (!options.admin_listen.has_value()) return nullptr;
-  return AdminPort::Open(*options.admin_listen);
+// What is there before the server and after it. Each is null unless the options ask for it.
+struct Front {
+  std::unique_ptr<TransportSecurity> security;
+  std::unique_ptr<AdminPort> admin;
+};
+
+absl::StatusOr<Front> OpenFront(const DaemonOptions& options,
+                                const std::function<void(const absl::Status&)>& on_client_refused) {
+  Front front;
+  if (!options.tls_directory.empty()) {
+    SLIP_ASSIGN_OR_RETURN(front.security,
+                          TransportSecurity::OpenForNode(options.tls_directory, WallNow()));
+  }
+  if (options.admin_listen.has_value()) {
+    SLIP_ASSIGN_OR_RETURN(front.admin, AdminPort::Open(*options.admin_listen,
+                                                       {.security = front.security.get(),
+                                                        .on_client_refused = on_client_refused}));
+  }
+  return front;
 }
 
 // Lets the admin port, if there is one, tell of `server`.
@@ -162,8 +193,11 @@ void Attach(AdminPort* admin, const Server& server, Log& log) {
   admin->Attach({.serving = &server.serving(),
                  .peer_serving = &server.peer_serving(),
                  .maintenance = &server.maintenance(),
-                 .security = server.security()});
-  log.Write(LogLevel::kInfo, "admin_listening", "answers HTTP for probes and monitoring",
+                 .security = server.security()},
+                server.OpenLocalChannel());
+  log.Write(LogLevel::kInfo, "admin_listening",
+            absl::StrCat("answers at ", server.security() == nullptr ? "http://" : "https://",
+                         ToString(admin->endpoint()), "/"),
             {{"endpoint", ToString(admin->endpoint())}});
 }
 
@@ -257,11 +291,12 @@ int Serve(const ParsedFlags& flags, const ReadFlags& read, DaemonEvents& events)
   server_options.on_client_refused = [&certificates](const absl::Status& why) {
     certificates.NoteRefused(why);
   };
-  const absl::StatusOr<std::unique_ptr<AdminPort>> admin = OpenAdminPort(options);
-  if (!admin.ok()) {
-    Refuse(admin.status());
+  const absl::StatusOr<Front> front = OpenFront(options, server_options.on_client_refused);
+  if (!front.ok()) {
+    Refuse(front.status());
     return kExitError;
   }
+  server_options.security = front->security.get();
   const absl::StatusOr<std::unique_ptr<Server>> server =
       Server::Start(&fs, server_options, absl::Uniform<uint64_t>(absl::BitGen()),
                     [&log, &events](const absl::Status& status) {
@@ -276,12 +311,12 @@ int Serve(const ParsedFlags& flags, const ReadFlags& read, DaemonEvents& events)
     return kExitError;
   }
   LogStart(options, (*server)->replica(), fs, log);
-  Attach(admin->get(), **server, log);
+  Attach(front->admin.get(), **server, log);
   PrintReady(**server, options);
   Reload reload(LivePartsOf(**server, log), flags.settings);
   const DaemonEvent why = ServeUntilTold(
       **server, events, certificates, [&] { return reload.TakeUp(read()); }, log);
-  if (*admin != nullptr) (*admin)->Detach();
+  if (front->admin != nullptr) front->admin->Detach();
   return Leave(why, **server, events, log);
 }
 

@@ -22,8 +22,10 @@ HttpResponse HttpRouter::Answer(const HttpRequest& request) const {
             .headers = {{"Allow", allowed}}};
   }
   std::string body = absl::StrCat("there is nothing at ", request.path, "; there are:\n");
-  for (const Route& route : routes_) {
-    absl::StrAppendFormat(&body, "  %-6s %-10s %s\n", route.method, route.path, route.about);
+  for (const std::vector<Route>* routes : {&routes_, &mentioned_}) {
+    for (const Route& route : *routes) {
+      absl::StrAppendFormat(&body, "  %-4s  %-28s  %s\n", route.method, route.path, route.about);
+    }
   }
   return {.status = 404, .body = std::move(body)};
 }

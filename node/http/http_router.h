@@ -22,12 +22,15 @@ class HttpRouter {
   };
   // One for GET answers HEAD too.
   void Add(Route route) { routes_.push_back(std::move(route)); }
+  // Adds to what a 404 lists something that is answered before the router is asked.
+  void Mention(Route route) { mentioned_.push_back(std::move(route)); }
 
   // 404 for a path that has no route, and 405 for a method that a path does not take.
   HttpResponse Answer(const HttpRequest& request) const;
 
  private:
   std::vector<Route> routes_;
+  std::vector<Route> mentioned_;
 };
 
 }  // namespace slipstream::node

@@ -2,6 +2,7 @@
 
 #include <event2/buffer.h>
 #include <event2/bufferevent.h>
+#include <event2/bufferevent_ssl.h>
 #include <event2/event.h>
 #include <event2/http.h>
 #include <event2/keyvalq_struct.h>
@@ -16,11 +17,17 @@
 #include <utility>
 #include <vector>
 
-#include "absl/container/flat_hash_map.h"
+#include "absl/base/thread_annotations.h"
+#include "absl/container/node_hash_map.h"
+#include "absl/functional/function_ref.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "absl/synchronization/mutex.h"
+#include "absl/types/optional.h"
 #include "base/check.h"
+#include "node/http/tls_sessions.h"
+#include "node/sockets/endpoint.h"
 #include "node/threads/real_clock.h"
 
 namespace slipstream::node {
@@ -37,6 +44,8 @@ using Owned = std::unique_ptr<T, Free>;
 
 // Between two tries to accept a connection that the system has no descriptor for.
 constexpr timeval kAcceptRetryPeriod = {.tv_sec = 0, .tv_usec = 100'000};
+// For the answers that are on their way when the server ends.
+constexpr timeval kLastAnswersTime = {.tv_sec = 0, .tv_usec = 10'000};
 
 struct MethodName {
   evhttp_cmd_type type;
@@ -77,11 +86,17 @@ HttpRequest ToPlain(evhttp_request* request) {
   }
   evbuffer* const body = evhttp_request_get_input_buffer(request);
   plain.body.resize(evbuffer_get_length(body));
-  evbuffer_copyout(body, plain.body.data(), plain.body.size());
+  evbuffer_remove(body, plain.body.data(), plain.body.size());
   return plain;
 }
 
-void Send(const HttpResponse& response, bool with_body, evhttp_request* request) {
+// Returns null where evhttp knows it.
+const char* PhraseOf(int status) {
+  if (status == 429) return "Too Many Requests";
+  return status == 507 ? "Insufficient Storage" : nullptr;
+}
+
+void Send(const HttpResponse& response, evhttp_request* request) {
   evkeyvalq* const headers = evhttp_request_get_output_headers(request);
   const auto add = [headers](const char* name, const std::string& value) {
     SLIP_CHECK(evhttp_add_header(headers, name, value.c_str()) == 0);
@@ -96,10 +111,10 @@ void Send(const HttpResponse& response, bool with_body, evhttp_request* request)
   for (const auto& [name, value] : response.headers) add(name.c_str(), value);
   const Owned<evbuffer> body(evbuffer_new());
   SLIP_CHECK(body != nullptr);
-  if (with_body) {
+  if (evhttp_request_get_command(request) != EVHTTP_REQ_HEAD) {
     SLIP_CHECK(evbuffer_add(body.get(), response.body.data(), response.body.size()) == 0);
   }
-  evhttp_send_reply(request, response.status, nullptr, body.get());
+  evhttp_send_reply(request, response.status, PhraseOf(response.status), body.get());
 }
 
 // Stops accepting for a moment. Without it the connection that waits would wake the thread at once.
@@ -115,29 +130,23 @@ void PauseAccepting(evconnlistener* listener, void*) {
 
 }  // namespace
 
-// What libevent works with. Of the thread, but for the constructor and Stop.
+// What libevent works with. Of the thread, but for the constructor, Stop and Post.
 class HttpServer::Loop {
  public:
   Loop(const std::vector<int>& listen_fds, const HttpServerOptions& options, Handler handler)
       : options_(options),
         handler_(std::move(handler)),
-        stop_fd_(eventfd(0, EFD_CLOEXEC)),
+        wake_fd_(eventfd(0, EFD_CLOEXEC)),
         base_(event_base_new()) {
-    SLIP_CHECK(stop_fd_ >= 0 && base_ != nullptr);
+    SLIP_CHECK(wake_fd_ >= 0 && base_ != nullptr);
+    if (options.security != nullptr) sessions_.emplace(options.security);
     // What it has to say, clients have caused.
     event_set_log_callback([](int, const char*) {});
-    stopped_.reset(event_new(
-        base_.get(), stop_fd_, EV_READ,
-        [](evutil_socket_t, short, void* base) {
-          event_base_loopbreak(static_cast<event_base*>(base));
-        },
-        base_.get()));
-    SLIP_CHECK(stopped_ != nullptr && event_add(stopped_.get(), nullptr) == 0);
-    accepted_.reset(event_new(
-        base_.get(), -1, 0,
-        [](evutil_socket_t, short, void* loop) { static_cast<Loop*>(loop)->WatchNewStreams(); },
-        this));
-    SLIP_CHECK(accepted_ != nullptr);
+    woken_.reset(
+        event_new(base_.get(), wake_fd_, EV_READ | EV_PERSIST, Call<&Loop::OnWoken>, this));
+    SLIP_CHECK(woken_ != nullptr && event_add(woken_.get(), nullptr) == 0);
+    grown_.reset(event_new(base_.get(), -1, 0, Call<&Loop::OnGrown>, this));
+    SLIP_CHECK(grown_ != nullptr);
     http_.reset(evhttp_new(base_.get()));
     SLIP_CHECK(http_ != nullptr);
     evhttp_set_max_headers_size(http_.get(), static_cast<ssize_t>(options.headers_bytes_max));
@@ -160,70 +169,193 @@ class HttpServer::Loop {
   ~Loop() {
     http_.reset();  // Tells OnClosed of each connection.
     for (bufferevent* const stream : new_streams_) bufferevent_decref(stream);
-    close(stop_fd_);
+    woken_.reset();
+    close(wake_fd_);
   }
 
   void Run() { SLIP_CHECK(event_base_dispatch(base_.get()) >= 0); }
 
-  // Thread-safe.
-  void Stop() {
-    const uint64_t one = 1;
-    SLIP_CHECK(write(stop_fd_, &one, sizeof(one)) == sizeof(one));
+  void Stop() ABSL_LOCKS_EXCLUDED(mutex_) {
+    absl::MutexLock lock(&mutex_);
+    stopping_ = true;
+    SLIP_CHECK(eventfd_write(wake_fd_, 1) == 0);
   }
 
  private:
+  struct Connection {
+    Loop* loop = nullptr;
+    bufferevent* stream = nullptr;
+    absl::Duration waiting_since;            // By the steady clock.
+    size_t received_bytes = 0;               // Since its last request.
+    bool is_owed_reply = false;              // Then it stays: its request would go with it.
+    absl::optional<ShownCertificate> shown;  // None before the handshake is over.
+    bool is_stranger = true;
+  };
+  struct Posted {
+    evhttp_request* request;
+    HttpResponse response;
+  };
+
+  template <void (Loop::*kMethod)()>
+  static void Call(evutil_socket_t, short, void* loop) {
+    (static_cast<Loop*>(loop)->*kMethod)();
+  }
+
   // Makes what a new connection is read from and written to.
   static bufferevent* NewStream(event_base* base, void* loop_pointer) {
     Loop& loop = *static_cast<Loop*>(loop_pointer);
-    bufferevent* const stream = bufferevent_socket_new(base, -1, BEV_OPT_CLOSE_ON_FREE);
-    SLIP_CHECK(stream != nullptr);
+    bufferevent* const stream =
+        loop.sessions_.has_value()
+            ? bufferevent_openssl_socket_new(base, -1, loop.sessions_->Begin(),
+                                             BUFFEREVENT_SSL_ACCEPTING, BEV_OPT_CLOSE_ON_FREE)
+            : bufferevent_socket_new(base, -1, BEV_OPT_CLOSE_ON_FREE);
+    SLIP_CHECK(stream != nullptr);  // evhttp would go on without TLS.
     bufferevent_incref(stream);
     loop.new_streams_.push_back(stream);
-    event_active(loop.accepted_.get(), EV_TIMEOUT, 0);
+    loop.NoteGrown();
     return stream;
+  }
+
+  // Connections cannot be closed while libevent works on them, so that is left to an event.
+  void NoteGrown() { event_active(grown_.get(), EV_TIMEOUT, 0); }
+
+  void OnGrown() {
+    WatchNewStreams();
+    CloseBeyond(options_.connections_max, [](const Connection&) { return size_t{1}; });
+    CloseBeyond(options_.held_bytes_max, [](const Connection& connection) {
+      return connection.received_bytes +
+             evbuffer_get_length(bufferevent_get_output(connection.stream));
+    });
   }
 
   // evhttp tells of a connection with its first request only. But by now, and before anything is
   // read, the connection is what the callbacks of its stream are called with.
   void WatchNewStreams() {
     for (bufferevent* const stream : std::exchange(new_streams_, {})) {
-      void* connection = nullptr;
-      bufferevent_getcb(stream, nullptr, nullptr, nullptr, &connection);
+      void* argument = nullptr;
+      bufferevent_getcb(stream, nullptr, nullptr, nullptr, &argument);
       bufferevent_decref(stream);
-      if (connection == nullptr) continue;  // There was no memory for it.
-      auto* const opened = static_cast<evhttp_connection*>(connection);
+      if (argument == nullptr) continue;  // There was no memory for it.
+      auto* const opened = static_cast<evhttp_connection*>(argument);
       evhttp_connection_set_closecb(opened, OnClosed, this);
-      waiting_since_[opened] = SteadyNow();
-    }
-    while (waiting_since_.size() > options_.connections_max) {
-      const auto longest =
-          std::min_element(waiting_since_.begin(), waiting_since_.end(),
-                           [](const auto& a, const auto& b) { return a.second < b.second; });
-      evhttp_connection_free(longest->first);
+      Connection& connection = connections_[opened];
+      connection = {.loop = this, .stream = stream, .waiting_since = SteadyNow()};
+      SLIP_CHECK(evbuffer_add_cb(bufferevent_get_input(stream), OnInput, &connection) != nullptr);
     }
   }
 
-  static void OnClosed(evhttp_connection* connection, void* loop) {
-    static_cast<Loop*>(loop)->waiting_since_.erase(connection);
+  // Closes connections until all together take no more than `most`: of strangers or of the others,
+  // whoever take more.
+  void CloseBeyond(size_t most, absl::FunctionRef<size_t(const Connection&)> taken_by) {
+    struct Group {
+      size_t taken = 0;
+      evhttp_connection* oldest = nullptr;
+      absl::Duration oldest_since = absl::InfiniteDuration();
+    };
+    while (true) {
+      Group strangers;
+      Group known;
+      for (const auto& [opened, connection] : connections_) {
+        Group& group = connection.is_stranger ? strangers : known;
+        const size_t taken = taken_by(connection);
+        group.taken += taken;
+        if (taken == 0 || connection.is_owed_reply) continue;
+        if (connection.waiting_since >= group.oldest_since) continue;
+        group.oldest = opened;
+        group.oldest_since = connection.waiting_since;
+      }
+      evhttp_connection* const oldest = (strangers.taken >= known.taken ? strangers : known).oldest;
+      if (strangers.taken + known.taken <= most || oldest == nullptr) return;
+      evhttp_connection_free(oldest);
+    }
+  }
+
+  static void OnInput(evbuffer*, const evbuffer_cb_info* change, void* connection_pointer) {
+    if (change->n_added == 0) return;
+    Connection& connection = *static_cast<Connection*>(connection_pointer);
+    Loop& loop = *connection.loop;
+    connection.received_bytes += change->n_added;
+    if (loop.sessions_.has_value() && !connection.shown.has_value()) {
+      connection.shown = ShownIn(bufferevent_openssl_get_ssl(connection.stream));
+      connection.is_stranger = !loop.Identify(*connection.shown).ok();
+    }
+    loop.NoteGrown();
+  }
+
+  absl::StatusOr<Identity> Identify(const ShownCertificate& shown) const {
+    return options_.security->IdentifyClient(shown.pem, shown.between_pem, WallNow());
+  }
+
+  static void OnClosed(evhttp_connection* closed, void* loop_pointer) {
+    Loop& loop = *static_cast<Loop*>(loop_pointer);
+    Connection& connection = loop.connections_.at(closed);
+    evbuffer_remove_cb(bufferevent_get_input(connection.stream), OnInput, &connection);
+    if (loop.sessions_.has_value()) EndSession(bufferevent_openssl_get_ssl(connection.stream));
+    loop.connections_.erase(closed);
   }
 
   static void OnRequest(evhttp_request* request, void* loop_pointer) {
     Loop& loop = *static_cast<Loop*>(loop_pointer);
-    const HttpRequest plain = ToPlain(request);
-    const HttpResponse response = loop.handler_(plain);
-    loop.waiting_since_[evhttp_request_get_connection(request)] = SteadyNow();
-    Send(response, /*with_body=*/plain.method != "HEAD", request);
+    Connection& connection = loop.connections_.at(evhttp_request_get_connection(request));
+    connection.is_owed_reply = true;
+    connection.received_bytes = evbuffer_get_length(bufferevent_get_input(connection.stream));
+    HttpRequest plain = ToPlain(request);
+    plain.is_from_loopback = IsLoopback(RemoteAddressOf(bufferevent_getfd(connection.stream)));
+    if (loop.sessions_.has_value()) {
+      SLIP_CHECK(connection.shown.has_value());
+      plain.client.emplace(loop.Identify(*connection.shown));
+      connection.is_stranger = !plain.client->ok();
+      if (connection.is_stranger && !connection.shown->pem.empty() &&
+          loop.options_.on_client_refused) {
+        loop.options_.on_client_refused(plain.client->status());
+      }
+    }
+    loop.handler_(std::move(plain), [&loop, request](HttpResponse response) {
+      loop.Post({.request = request, .response = std::move(response)});
+    });
+  }
+
+  void Post(Posted posted) ABSL_LOCKS_EXCLUDED(mutex_) {
+    absl::MutexLock lock(&mutex_);
+    posted_.push_back(std::move(posted));
+    SLIP_CHECK(eventfd_write(wake_fd_, 1) == 0);
+  }
+
+  void OnWoken() ABSL_LOCKS_EXCLUDED(mutex_) {
+    eventfd_t count = 0;
+    SLIP_CHECK(eventfd_read(wake_fd_, &count) == 0);
+    std::vector<Posted> posted;
+    {
+      absl::MutexLock lock(&mutex_);
+      posted.swap(posted_);
+      if (stopping_) event_base_loopexit(base_.get(), &kLastAnswersTime);
+    }
+    for (const auto& [request, response] : posted) {
+      // If its connection has failed meanwhile, Send only frees the request.
+      const auto found = connections_.find(evhttp_request_get_connection(request));
+      if (found != connections_.end()) {
+        found->second.is_owed_reply = false;
+        found->second.waiting_since = SteadyNow();
+      }
+      Send(response, request);
+    }
+    NoteGrown();
   }
 
   const HttpServerOptions options_;
   const Handler handler_;
-  const int stop_fd_;
+  const int wake_fd_;
   const Owned<event_base> base_;
-  Owned<event> stopped_;
-  Owned<event> accepted_;
+  absl::optional<TlsSessions> sessions_;
+  Owned<event> woken_;
+  Owned<event> grown_;
   Owned<evhttp> http_;
   std::vector<bufferevent*> new_streams_;  // Each with a reference of ours.
-  absl::flat_hash_map<evhttp_connection*, absl::Duration> waiting_since_;  // By the steady clock.
+  absl::node_hash_map<evhttp_connection*, Connection> connections_;
+
+  absl::Mutex mutex_;
+  std::vector<Posted> posted_ ABSL_GUARDED_BY(mutex_);
+  bool stopping_ ABSL_GUARDED_BY(mutex_) = false;
 };
 
 HttpServer::HttpServer(ListenSockets sockets, const HttpServerOptions& options, Handler handler)

@@ -10,29 +10,38 @@
 #include <memory>
 #include <thread>
 
+#include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "node/http/http_message.h"
 #include "node/sockets/listen_sockets.h"
+#include "node/tls/transport_security.h"
 
 namespace slipstream::node {
 
 struct HttpServerOptions {
-  // Beyond this the connection is closed that has waited longest for its client to say something: a
-  // client that has something to say gets in, whoever else holds connections open.
+  // The certificates for HTTPS, which must outlive the server; null: nothing is encrypted.
+  const TransportSecurity* security = nullptr;
+  // Hears why a certificate that a client showed does not count. Must not block; may be empty.
+  std::function<void(const absl::Status&)> on_client_refused;
+  // Beyond either of these two, the connection is closed that has waited longest for its client: a
+  // client that has something to say gets in, whoever else holds connections open. Clients with a
+  // certificate and strangers can each count on a half.
   size_t connections_max = 256;
+  size_t held_bytes_max = 128 << 20;    // Of requests that are not whole, and answers not taken.
   size_t headers_bytes_max = 16 << 10;  // Of a request, its first line too.
-  size_t body_bytes_max = 0;
+  size_t body_bytes_max = 12 << 20;     // The longest value, in base64.
   absl::Duration silence_max = absl::Seconds(60);  // Then a connection is closed.
 };
 
 // Thread-safe. The process must ignore SIGPIPE, as clients may go at any time.
 class HttpServer {
  public:
-  using Handler = std::function<HttpResponse(const HttpRequest&)>;
+  using Handler = std::function<void(HttpRequest, HttpReply)>;
 
   // Serves at `sockets`. `handler` runs on the server's thread: meanwhile nobody else is answered.
+  // It may reply later, and has to bound how many requests wait for that.
   HttpServer(ListenSockets sockets, const HttpServerOptions& options, Handler handler);
-  // Closes all connections.
+  // Closes all connections. No reply may be owed by another thread.
   ~HttpServer();
   HttpServer(const HttpServer&) = delete;
   HttpServer& operator=(const HttpServer&) = delete;

@@ -15,6 +15,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "absl/synchronization/notification.h"
 #include "absl/time/time.h"
 #include "base/check.h"
 #include "base/testing/status_matchers.h"
@@ -93,13 +94,16 @@ class HttpServerTest : public testing::Test {
     const Endpoint endpoint{.host = "127.0.0.1", .port = 0};
     ASSERT_OK_AND_ASSIGN(const std::vector<SocketAddress> addresses, Resolve(endpoint));
     ASSERT_OK_AND_ASSIGN(ListenSockets sockets, ListenSockets::Open(endpoint, addresses));
-    server_ =
-        std::make_unique<HttpServer>(std::move(sockets), options, [](const HttpRequest& request) {
-          return HttpResponse{
-              .status = 202,
-              .body = absl::StrCat(request.method, " ", request.path, " ? ", request.query, " ",
-                                   request.Header("x-test"), " ", request.body),
-              .headers = {{"X-Answer", "42"}}};
+    server_ = std::make_unique<HttpServer>(
+        std::move(sockets), options, [this](const HttpRequest& request, const HttpReply& reply) {
+          if (request.path == "/later") {
+            later_ = reply;
+            return asked_.Notify();
+          }
+          reply({.status = 202,
+                 .body = absl::StrCat(request.method, " ", request.path, " ? ", request.query, " ",
+                                      request.Header("x-test"), " ", request.body),
+                 .headers = {{"X-Answer", "42"}}});
         });
   }
 
@@ -109,6 +113,8 @@ class HttpServerTest : public testing::Test {
     return client.ReadToEnd();
   }
 
+  HttpReply later_;  // Of the request for /later, once `asked_`.
+  absl::Notification asked_;
   std::unique_ptr<HttpServer> server_;
 };
 
@@ -178,6 +184,50 @@ TEST_F(HttpServerTest, TakesAnotherConnectionInPlaceOfTheOneThatWaitedLongest) {
     clients[kept]->Send(kept == 0 ? "GET / HTTP/1.1\r\n\r\n" : "\r\n");
     EXPECT_THAT(clients[kept]->Read(10), StartsWith("HTTP/1.1 202 "));
   }
+}
+
+TEST_F(HttpServerTest, AnswersOthersWhileAReplyIsOwedAndKeepsItsConnection) {
+  Start({.connections_max = 2});
+  Client waiting(server_->port());
+  waiting.Send("GET /later HTTP/1.1\r\n\r\nGET /2 HTTP/1.1\r\n\r\n");
+  asked_.WaitForNotification();
+  Client idle(server_->port());
+  EXPECT_THAT(Ask("GET / HTTP/1.1\r\nConnection: close\r\n\r\n"), StartsWith("HTTP/1.1 202 "));
+  EXPECT_EQ(idle.ReadToEnd(), "");
+  later_({.body = "late"});
+  EXPECT_THAT(waiting.Read(4), EndsWith("late"));
+  EXPECT_THAT(waiting.Read(6), EndsWith("GET /2"));
+}
+
+TEST_F(HttpServerTest, AReplyMayTakeLongerThanAClientMayBeSilent) {
+  Start({.silence_max = absl::Seconds(1)});
+  Client waiting(server_->port());
+  waiting.Send("GET /later HTTP/1.1\r\n\r\n");
+  asked_.WaitForNotification();
+  EXPECT_EQ(Ask("GET"), "");
+  later_({.body = "late"});
+  EXPECT_THAT(waiting.Read(4), EndsWith("late"));
+}
+
+TEST_F(HttpServerTest, AClientMayGoBeforeItsReply) {
+  Start();
+  Client(server_->port()).Send("GET /later HTTP/1.1\r\n\r\n");
+  asked_.WaitForNotification();
+  later_({.body = "late"});
+  EXPECT_THAT(Ask("GET / HTTP/1.1\r\nConnection: close\r\n\r\n"), StartsWith("HTTP/1.1 202 "));
+}
+
+TEST_F(HttpServerTest, HoldsOnlySoManyBytesOfRequestsThatAreNotWhole) {
+  Start({.held_bytes_max = 1500});
+  const std::string nearly =
+      "PUT / HTTP/1.1\r\nContent-Length: 1000\r\n\r\n" + std::string(999, 'x');
+  Client first(server_->port());
+  Client second(server_->port());
+  first.Send(nearly);
+  second.Send(nearly);
+  EXPECT_EQ(first.ReadToEnd(), "");
+  second.Send("x");
+  EXPECT_THAT(second.Read(0), StartsWith("HTTP/1.1 202 "));
 }
 
 TEST_F(HttpServerTest, ClosesAConnectionThatIsSilent) {

@@ -27,17 +27,18 @@ bool IsAddress(absl::string_view host) {
 
 }  // namespace
 
-absl::Status CheckSameSite(const HttpRequest& request, const std::string& listen_host) {
+absl::Status CheckSameSite(const HttpRequest& request,
+                           absl::FunctionRef<bool(const std::string&)> is_own_name) {
   const absl::string_view authority = request.Header("host");
   const absl::string_view host = HostOf(authority);
   // Every browser sends one.
   const bool is_known = authority.empty() || IsAddress(host) ||
-                        absl::EqualsIgnoreCase(host, "localhost") ||
-                        absl::EqualsIgnoreCase(host, listen_host);
+                        absl::EqualsIgnoreCase(host, "localhost") || is_own_name(std::string(host));
   if (!is_known) {
     return absl::PermissionDeniedError(
         absl::StrCat("this node is not known as ", host,
-                     ": ask for its address, for localhost, or for the name in --admin-listen"));
+                     ": ask for its address, for localhost, for the name in --admin-listen, or for "
+                     "one in its certificate"));
   }
   absl::string_view origin = request.Header("origin");
   if (origin.empty()) return absl::OkStatus();

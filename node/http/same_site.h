@@ -8,15 +8,17 @@
 
 #include <string>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "node/http/http_message.h"
 
 namespace slipstream::node {
 
 // OK if `request` may come from a program, or from a page of this server itself. Its Host must be
-// an address, `localhost`, or the `listen_host` that the operator has named; its Origin, if it has
-// one, must be the same as its Host. Else PERMISSION_DENIED, in words for who asked.
-absl::Status CheckSameSite(const HttpRequest& request, const std::string& listen_host);
+// an address, `localhost`, or a name for which `is_own_name` holds; its Origin, if it has one, must
+// be the same as its Host. Else PERMISSION_DENIED, in words for who asked.
+absl::Status CheckSameSite(const HttpRequest& request,
+                           absl::FunctionRef<bool(const std::string&)> is_own_name);
 
 }  // namespace slipstream::node
 

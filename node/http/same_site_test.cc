@@ -18,7 +18,7 @@ absl::Status Check(const std::string& host, const std::string& origin = "") {
   HttpRequest request;
   if (!host.empty()) request.headers["host"] = host;
   if (!origin.empty()) request.headers["origin"] = origin;
-  return CheckSameSite(request, "node1.example");
+  return CheckSameSite(request, [](const std::string& name) { return name == "node1.example"; });
 }
 
 TEST(SameSiteTest, ProgramsMayUseAddressesAndTheNamesOfTheNode) {

@@ -12,15 +12,14 @@ namespace {
 constexpr char kClusterMetadata[] = "slipstream-cluster";
 constexpr char kNodeMetadata[] = "slipstream-node";
 
-// Returns the value of the entry `key`; empty if there is none.
-absl::string_view ValueOf(const grpc::CallbackServerContext& context, const char* key) {
+}  // namespace
+
+absl::string_view MetadataOf(const grpc::CallbackServerContext& context, const char* key) {
   const auto& metadata = context.client_metadata();
   const auto found = metadata.find(key);
   if (found == metadata.end()) return "";
   return {found->second.data(), found->second.size()};
 }
-
-}  // namespace
 
 void AddCaller(const PeerCaller& caller, grpc::ClientContext& context) {
   context.AddMetadata(kNodeMetadata, absl::StrCat(absl::Hex(caller.node_id, absl::kZeroPad16)));
@@ -28,9 +27,9 @@ void AddCaller(const PeerCaller& caller, grpc::ClientContext& context) {
 }
 
 PeerCaller CallerOf(const grpc::CallbackServerContext& context) {
-  PeerCaller caller{.cluster_name = std::string(ValueOf(context, kClusterMetadata))};
+  PeerCaller caller{.cluster_name = std::string(MetadataOf(context, kClusterMetadata))};
   // Who does not say it well is one who does not say.
-  if (!absl::SimpleHexAtoi(ValueOf(context, kNodeMetadata), &caller.node_id)) caller.node_id = 0;
+  if (!absl::SimpleHexAtoi(MetadataOf(context, kNodeMetadata), &caller.node_id)) caller.node_id = 0;
   return caller;
 }
 

@@ -1,21 +1,20 @@
 #include "node/rpc/callers.h"
 
 #include <cstddef>
-#include <utility>
+#include <memory>
 #include <vector>
 
-#include "base/error_reason.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/string_view.h"
+#include "absl/time/time.h"
 #include "base/status_macros.h"
 #include "grpc/grpc_security_constants.h"
 #include "grpcpp/security/auth_context.h"
+#include "node/rpc/caller_metadata.h"
 #include "node/threads/real_clock.h"
 
 namespace slipstream::node {
 namespace {
-
-// A certificate is looked at again after this: it may have expired.
-constexpr absl::Duration kRecheckPeriod = absl::Minutes(1);
-constexpr size_t kKnownMax = 10'000;
 
 // Returns "" if there is none. Lives as long as `connection`.
 absl::string_view PropertyOf(const grpc::AuthContext& connection, const char* name) {
@@ -26,11 +25,17 @@ absl::string_view PropertyOf(const grpc::AuthContext& connection, const char* na
 
 }  // namespace
 
+std::string CallingHostOf(const grpc::CallbackServerContext& context) {
+  // "ipv4:10.0.0.1:50000" or "ipv6:%5B::1%5D:50000".
+  const std::string uri = context.peer();
+  const size_t begin = uri.find(':') + 1;
+  return absl::StrReplaceAll(uri.substr(begin, uri.rfind(':') - begin), {{"%5B", ""}, {"%5D", ""}});
+}
+
 absl::Status Callers::Check(const grpc::CallbackServerContext& context, Access access) const {
   if (security_ == nullptr) return absl::OkStatus();
-  const std::shared_ptr<const grpc::AuthContext> connection = context.auth_context();
-  return CheckCertificate(PropertyOf(*connection, GRPC_X509_PEM_CERT_PROPERTY_NAME),
-                          PropertyOf(*connection, GRPC_X509_PEM_CERT_CHAIN_PROPERTY_NAME), access);
+  SLIP_ASSIGN_OR_RETURN(const Identity identity, Identify(context));
+  return CheckAccess(identity, access);
 }
 
 absl::StatusOr<CallGate::Ticket> Callers::Admit(const grpc::CallbackServerContext& context,
@@ -45,27 +50,14 @@ uint64_t Callers::certificate_expires_at_ms() const {
       absl::ToUnixMillis(security_->credentials()->certificate().expires_at()));
 }
 
-absl::Status Callers::CheckCertificate(absl::string_view pem, absl::string_view between_pem,
-                                       Access access) const {
-  std::shared_ptr<const Credentials> credentials = security_->credentials();
-  const absl::Time now = WallNow();
-  {
-    absl::ReaderMutexLock lock(&mutex_);
-    const auto found = known_.find(pem);
-    if (found != known_.end() && found->second.checked_by == credentials &&
-        now - found->second.checked_at < kRecheckPeriod) {
-      return CheckAccess(found->second.identity, access);
-    }
-  }
-  const absl::StatusOr<Identity> identity = credentials->CheckClient(pem, between_pem, now);
-  if (!identity.ok()) return base::WithReason(identity.status(), base::kReasonAccessDenied);
-  absl::Status status = CheckAccess(*identity, access);
-  absl::MutexLock lock(&mutex_);
-  if (known_.size() >= kKnownMax) known_.clear();
-  known_.insert_or_assign(
-      std::string(pem),
-      Known{.identity = *identity, .checked_by = std::move(credentials), .checked_at = now});
-  return status;
+absl::StatusOr<Identity> Callers::Identify(const grpc::CallbackServerContext& context) const {
+  const std::shared_ptr<const grpc::AuthContext> connection = context.auth_context();
+  // Each connection has properties, whatever its client showed: the kind of its security, at least.
+  const bool is_local = connection->begin() == connection->end();
+  if (is_local) return ParseIdentity(MetadataOf(context, kOnBehalfMetadata));
+  return security_->IdentifyClient(PropertyOf(*connection, GRPC_X509_PEM_CERT_PROPERTY_NAME),
+                                   PropertyOf(*connection, GRPC_X509_PEM_CERT_CHAIN_PROPERTY_NAME),
+                                   WallNow());
 }
 
 }  // namespace slipstream::node

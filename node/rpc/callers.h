@@ -3,22 +3,23 @@
 #define SLIPSTREAM_NODE_RPC_CALLERS_H_
 
 #include <cstdint>
-#include <memory>
 #include <string>
 
-#include "absl/base/thread_annotations.h"
-#include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "absl/strings/string_view.h"
-#include "absl/synchronization/mutex.h"
-#include "absl/time/time.h"
 #include "grpcpp/server_context.h"
 #include "node/threads/call_gate.h"
 #include "node/tls/identity.h"
 #include "node/tls/transport_security.h"
 
 namespace slipstream::node {
+
+// A call from within the process says here for whom it is made, as ToUri writes it. In a call that
+// came by a connection this entry means nothing.
+inline constexpr char kOnBehalfMetadata[] = "slipstream-on-behalf";
+
+// Returns the address that a call comes from, as HostOf writes it.
+std::string CallingHostOf(const grpc::CallbackServerContext& context);
 
 // Thread-safe.
 class Callers {
@@ -39,19 +40,9 @@ class Callers {
   uint64_t certificate_expires_at_ms() const;
 
  private:
-  // What a certificate has turned out to be.
-  struct Known {
-    Identity identity;
-    std::shared_ptr<const Credentials> checked_by;
-    absl::Time checked_at;
-  };
-
-  absl::Status CheckCertificate(absl::string_view pem, absl::string_view between_pem,
-                                Access access) const ABSL_LOCKS_EXCLUDED(mutex_);
+  absl::StatusOr<Identity> Identify(const grpc::CallbackServerContext& context) const;
 
   const TransportSecurity* const security_;
-  mutable absl::Mutex mutex_;
-  mutable absl::flat_hash_map<std::string, Known> known_ ABSL_GUARDED_BY(mutex_);  // By PEM.
 };
 
 }  // namespace slipstream::node

@@ -16,7 +16,6 @@
 #include "grpcpp/support/server_callback.h"
 #include "node/rpc/call_metrics.h"
 #include "node/rpc/callers.h"
-#include "node/rpc/grpc_status.h"
 #include "node/rpc/method.h"
 #include "node/rpc/serving.h"
 #include "node/rpc/step_size.h"
@@ -122,7 +121,7 @@ class PagedStream : public grpc::ServerWriteReactor<Response>, public WatchedCal
 
   void FinishWith(const absl::Status& status) {
     serving_.metrics->Add(method_, {.code = status.code(), .duration = SteadyNow() - began_at_});
-    this->Finish(ToGrpcStatus(status, context_));
+    this->Finish(serving_.Conclude(context_, method_, status));
   }
 
   const Serving& serving_;

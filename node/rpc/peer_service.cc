@@ -55,13 +55,16 @@ class PeerService final : public v1::PeerService::CallbackService {
     const size_t message_bytes = message->ByteSizeLong();
     return StartSlowCall(
         serving_, context, method, message->SpaceUsedLong(),
-        [this, context, message, message_bytes, response](UnaryCall* call) {
+        [this, context, method, message, message_bytes, response](UnaryCall* call) {
           auto request = FromProto(*message);
           if (!request.ok()) return call->FinishWith(request.status());
           storage::Lsn lsn = 0;
           absl::StatusOr<PeerResponse> answer = serving_.Answer(
               PeerRequest(*std::move(request)), CallerOf(*context), message_bytes, &lsn);
           if (!answer.ok()) return call->FinishWith(answer.status());
+          if (method == Method::kExchangeRoots) {
+            serving_.connections->KeepRoomFor(CallingHostOf(*context));
+          }
           *response = ToProto(std::get<Response>(*std::move(answer)));
           if (const absl::Status status = call->AddBytes(response->ByteSizeLong()); !status.ok()) {
             return call->FinishWith(status);

@@ -13,7 +13,6 @@
 #include "absl/time/time.h"
 #include "google/protobuf/arena.h"
 #include "node/rpc/call_metrics.h"
-#include "node/rpc/grpc_status.h"
 #include "node/rpc/method.h"
 #include "node/rpc/operations.h"
 #include "node/threads/call_gate.h"
@@ -261,7 +260,7 @@ class PipelineStream final : public grpc::ServerBidiReactor<v1::PipelineRequest,
     }
     // A stream is no call: each group is one.
     if (!status.ok()) serving_.metrics->AddUntimed(Method::kPipeline, status.code());
-    Finish(ToGrpcStatus(status, context_));
+    Finish(serving_.Conclude(context_, Method::kPipeline, status));
   }
 
   const Serving& serving_;

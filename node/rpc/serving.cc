@@ -2,6 +2,9 @@
 
 #include <utility>
 
+#include "base/error_reason.h"
+#include "node/rpc/caller_metadata.h"
+#include "node/rpc/grpc_status.h"
 #include "node/threads/real_clock.h"
 
 namespace slipstream::node {
@@ -46,6 +49,22 @@ absl::StatusOr<PeerResponse> Serving::Answer(const PeerRequest& request, const P
   commits->NoteAppended(request_bytes);
   if (replica->has_outgoing()) protocol->Wake();
   return response;
+}
+
+grpc::Status Serving::Conclude(grpc::CallbackServerContext* context, Method method,
+                               const absl::Status& status, absl::Duration duration) const {
+  // First, as other calls need not have their metadata read.
+  if (CallTraces::IsNotable(status.code(), duration)) {
+    const absl::string_view trace_id = TraceIdOf(MetadataOf(*context, kTraceparent));
+    if (!trace_id.empty()) {
+      traces->Add({.trace_id = std::string(trace_id),
+                   .method = method,
+                   .code = status.code(),
+                   .reason = base::ReasonOf(status),
+                   .duration = duration});
+    }
+  }
+  return ToGrpcStatus(status, context);
 }
 
 }  // namespace slipstream::node

@@ -5,12 +5,17 @@
 #include <cstddef>
 #include <string>
 
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "absl/types/span.h"
+#include "grpcpp/server_context.h"
+#include "grpcpp/support/status.h"
 #include "node/replica/replica.h"
 #include "node/rpc/call_metrics.h"
+#include "node/rpc/call_traces.h"
 #include "node/rpc/callers.h"
+#include "node/rpc/method.h"
 #include "node/sockets/connection_acceptor.h"
 #include "node/threads/call_gate.h"
 #include "node/threads/client_watch.h"
@@ -45,7 +50,8 @@ struct Serving {
   ClientWatch* listings = nullptr;  // Calls with many responses.
   SnapshotSaver* snapshots = nullptr;
   CallMetrics* metrics = nullptr;
-  const ConnectionAcceptor* connections = nullptr;
+  CallTraces* traces = nullptr;
+  ConnectionAcceptor* connections = nullptr;
   std::string listen_address;
   std::string data_directory;
   absl::Duration started_at;  // On the steady clock.
@@ -67,6 +73,12 @@ struct Serving {
                                       size_t request_bytes, storage::Lsn* lsn) const;
   // Sees to it that `mutations`, which the replica has written, get to the disk and to the peers.
   void NoteWritten(absl::Span<const storage::Mutation> mutations) const;
+
+  // Returns what to finish a call with that ends with `status`, and notes it for its trace.
+  // `duration` as in TracedCall.
+  grpc::Status Conclude(grpc::CallbackServerContext* context, Method method,
+                        const absl::Status& status,
+                        absl::Duration duration = absl::ZeroDuration()) const;
 };
 
 }  // namespace slipstream::node

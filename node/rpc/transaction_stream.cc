@@ -15,7 +15,6 @@
 #include "base/status_macros.h"
 #include "base/version.h"
 #include "node/rpc/call_metrics.h"
-#include "node/rpc/grpc_status.h"
 #include "node/rpc/method.h"
 #include "node/rpc/operations.h"
 #include "node/rpc/wire_values.h"
@@ -265,7 +264,7 @@ class TransactionStream final
     serving_.metrics->Add(Method::kTransaction, {.code = status.code(),
                                                  .duration = SteadyNow() - began_at_,
                                                  .operation_count = operation_count_});
-    Finish(ToGrpcStatus(status, context_));
+    Finish(serving_.Conclude(context_, Method::kTransaction, status));
   }
 
   const Serving& serving_;

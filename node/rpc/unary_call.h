@@ -13,7 +13,6 @@
 #include "grpcpp/support/server_callback.h"
 #include "node/rpc/call_metrics.h"
 #include "node/rpc/callers.h"
-#include "node/rpc/grpc_status.h"
 #include "node/rpc/method.h"
 #include "node/rpc/serving.h"
 #include "node/threads/call_gate.h"
@@ -37,10 +36,11 @@ class UnaryCall final : public grpc::ServerUnaryReactor {
 
   // Ends the call; it must not be touched afterwards.
   void FinishWith(const absl::Status& status) {
-    serving_->metrics->Add(method_, {.code = status.code(),
-                                     .duration = SteadyNow() - began_at_,
-                                     .operation_count = operation_count_});
-    Finish(ToGrpcStatus(status, context_));
+    const absl::Duration duration = SteadyNow() - began_at_;
+    serving_->metrics->Add(
+        method_,
+        {.code = status.code(), .duration = duration, .operation_count = operation_count_});
+    Finish(serving_->Conclude(context_, method_, status, duration));
   }
 
   // Ends the call with `status` when what it speaks of is durable, or with why it will not be.
@@ -82,7 +82,7 @@ grpc::ServerUnaryReactor* StartCall(const Serving& serving, grpc::CallbackServer
   if (!status.ok()) {
     grpc::ServerUnaryReactor* const refusal = context->DefaultReactor();
     serving.metrics->AddUntimed(method, status.code());
-    refusal->Finish(ToGrpcStatus(status, context));
+    refusal->Finish(serving.Conclude(context, method, status));
     return refusal;
   }
   auto* const call = new UnaryCall(&serving, context, method, *std::move(ticket));

@@ -17,6 +17,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "node/sockets/endpoint.h"
 #include "node/threads/real_clock.h"
 
 namespace slipstream::node {
@@ -28,11 +29,18 @@ constexpr int kRecheckPeriodMs = 100;
 constexpr int kAcceptsPerTurnMax = 64;
 constexpr uint64_t kReservedDescriptorsMax = 1024;
 constexpr uint64_t kReserveDivisor = 4;
+// Of the reserve, for the hosts that room is kept for.
+constexpr uint64_t kExpectedDivisor = 8;
+constexpr size_t kExpectedHostsMax = 256;
 
 uint64_t DescriptorLimit() {
   rlimit limit = {};
   SLIP_CHECK(getrlimit(RLIMIT_NOFILE, &limit) == 0);
   return limit.rlim_cur;
+}
+
+uint64_t ReserveOf(uint64_t limit) {
+  return std::min(limit / kReserveDivisor, kReservedDescriptorsMax);
 }
 
 // Returns the port of this side of a socket; 0 if it is none of IP.
@@ -60,7 +68,7 @@ void RaiseDescriptorLimit() {
 }
 
 int DescriptorsForConnections(uint64_t limit) {
-  const uint64_t count = limit - std::min(limit / kReserveDivisor, kReservedDescriptorsMax);
+  const uint64_t count = limit - ReserveOf(limit);
   return static_cast<int>(std::min<uint64_t>(count, std::numeric_limits<int>::max()));
 }
 
@@ -96,6 +104,13 @@ void ConnectionAcceptor::Stop() {
 
 void ConnectionAcceptor::SetDescriptorCountMax(int count) {
   descriptor_count_max_ = std::min(count, DescriptorsForConnections(descriptor_limit_));
+}
+
+void ConnectionAcceptor::KeepRoomFor(const std::string& host) {
+  absl::MutexLock lock(&mutex_);
+  std::erase(expected_hosts_, host);
+  expected_hosts_.push_back(host);
+  if (expected_hosts_.size() > kExpectedHostsMax) expected_hosts_.pop_front();
 }
 
 ConnectionAcceptor::Use ConnectionAcceptor::CountConnections() const {
@@ -142,8 +157,7 @@ void ConnectionAcceptor::Run() {
 int ConnectionAcceptor::AcceptFrom(int listen_fd) {
   for (int count = 0; count < kAcceptsPerTurnMax; ++count) {
     const int connection_fd = accept4(listen_fd, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
-    if (connection_fd >= descriptor_count_max_) {
-      // The lowest number that was free: so many descriptors are open.
+    if (connection_fd >= 0 && !HasRoomFor(connection_fd)) {
       Refuse(connection_fd);
     } else if (connection_fd >= 0) {
       take_(connection_fd);
@@ -154,6 +168,16 @@ int ConnectionAcceptor::AcceptFrom(int listen_fd) {
     }
   }
   return 0;
+}
+
+bool ConnectionAcceptor::HasRoomFor(int connection_fd) const {
+  // It has the lowest number that was free: so many descriptors are open.
+  const int excess = connection_fd - descriptor_count_max_;
+  if (excess < 0) return true;
+  if (std::cmp_greater_equal(excess, ReserveOf(descriptor_limit_) / kExpectedDivisor)) return false;
+  const std::string host = HostOf(RemoteAddressOf(connection_fd));
+  absl::MutexLock lock(&mutex_);
+  return std::find(expected_hosts_.begin(), expected_hosts_.end(), host) != expected_hosts_.end();
 }
 
 void ConnectionAcceptor::Refuse(int connection_fd) {

@@ -9,12 +9,15 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <string>
 #include <thread>
 
+#include "absl/base/thread_annotations.h"
 #include "absl/functional/any_invocable.h"
 #include "absl/functional/function_ref.h"
+#include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
 #include "node/sockets/listen_sockets.h"
@@ -68,6 +71,11 @@ class ConnectionAcceptor {
   // For new connections, as ConnectionOptions::descriptor_count_max.
   void SetDescriptorCountMax(int count);
 
+  // Lets connections from `host`, as HostOf writes it, take an eighth of the descriptors that are
+  // kept free. Nothing else is known of a connection when it comes, and a peer has to get in
+  // however many strangers wait at the door. The last 256 hosts count.
+  void KeepRoomFor(const std::string& host) ABSL_LOCKS_EXCLUDED(mutex_);
+
   struct Use {
     size_t open_count = 0;  // Connections that are open.
     size_t room_count = 0;  // How many more would be taken.
@@ -85,6 +93,7 @@ class ConnectionAcceptor {
   // Accepts what waits at `listen_fd`, or a part of it. Returns the error of a system that has no
   // descriptor or no memory for a connection now; else 0.
   int AcceptFrom(int listen_fd);
+  bool HasRoomFor(int connection_fd) const ABSL_LOCKS_EXCLUDED(mutex_);
   void Refuse(int connection_fd);
   // Notes that a connection could not be taken; the first time, tells the operator `why`.
   void NoteShortage(absl::FunctionRef<std::string()> why);
@@ -98,6 +107,8 @@ class ConnectionAcceptor {
   const int stop_fd_;
   absl::optional<ListenSockets> sockets_;  // None: stopped.
   std::thread thread_;                     // Made by Start, joined by Stop.
+  mutable absl::Mutex mutex_;
+  std::deque<std::string> expected_hosts_ ABSL_GUARDED_BY(mutex_);
   // Of the thread alone.
   Take take_;
   absl::optional<Shortage> shortage_;

@@ -20,18 +20,6 @@ namespace {
 constexpr size_t kHostBytesMax = 253;  // RFC 1035.
 constexpr absl::string_view kShape = "must be HOST:PORT, like 10.0.0.1:7400 or [::1]:7400";
 
-bool IsLoopback(const SocketAddress& address) {
-  if (address.storage.ss_family == AF_INET) {
-    const auto* v4 = reinterpret_cast<const sockaddr_in*>(&address.storage);
-    return ntohl(v4->sin_addr.s_addr) >> 24 == 127;
-  }
-  if (address.storage.ss_family == AF_INET6) {
-    return IN6_IS_ADDR_LOOPBACK(
-        &reinterpret_cast<const sockaddr_in6*>(&address.storage)->sin6_addr);
-  }
-  return false;
-}
-
 bool IsSame(const SocketAddress& a, const SocketAddress& b) {
   return a.length == b.length && std::memcmp(&a.storage, &b.storage, a.length) == 0;
 }
@@ -89,6 +77,44 @@ absl::StatusOr<Endpoint> ParseEndpoint(absl::string_view text) {
 std::string ToString(const Endpoint& endpoint) {
   const bool brackets = endpoint.host.find(':') != std::string::npos;
   return absl::StrCat(brackets ? "[" : "", endpoint.host, brackets ? "]:" : ":", endpoint.port);
+}
+
+SocketAddress RemoteAddressOf(int connection_fd) {
+  SocketAddress address{.length = sizeof(sockaddr_storage)};
+  if (getpeername(connection_fd, reinterpret_cast<sockaddr*>(&address.storage), &address.length) !=
+      0) {
+    return {};
+  }
+  const auto* v6 = reinterpret_cast<const sockaddr_in6*>(&address.storage);
+  if (address.storage.ss_family != AF_INET6 || !IN6_IS_ADDR_V4MAPPED(&v6->sin6_addr)) {
+    return address;
+  }
+  sockaddr_in v4 = {};
+  v4.sin_family = AF_INET;
+  v4.sin_port = v6->sin6_port;
+  v4.sin_addr.s_addr = v6->sin6_addr.s6_addr32[3];
+  SocketAddress unmapped{.length = sizeof(v4)};
+  std::memcpy(&unmapped.storage, &v4, sizeof(v4));
+  return unmapped;
+}
+
+std::string HostOf(const SocketAddress& address) {
+  char host[NI_MAXHOST];
+  const int error = getnameinfo(reinterpret_cast<const sockaddr*>(&address.storage), address.length,
+                                host, sizeof(host), nullptr, 0, NI_NUMERICHOST);
+  return error == 0 ? host : "";
+}
+
+bool IsLoopback(const SocketAddress& address) {
+  if (address.storage.ss_family == AF_INET) {
+    const auto* v4 = reinterpret_cast<const sockaddr_in*>(&address.storage);
+    return ntohl(v4->sin_addr.s_addr) >> 24 == 127;
+  }
+  if (address.storage.ss_family == AF_INET6) {
+    return IN6_IS_ADDR_LOOPBACK(
+        &reinterpret_cast<const sockaddr_in6*>(&address.storage)->sin6_addr);
+  }
+  return false;
 }
 
 absl::StatusOr<std::vector<SocketAddress>> Resolve(const Endpoint& endpoint) {

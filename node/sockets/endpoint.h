@@ -33,6 +33,15 @@ struct SocketAddress {
   socklen_t length = 0;
 };
 
+// Returns the other side of a connection; an address of no family if it has gone. One of IPv4 that
+// has come to a socket of IPv6 is returned as what it is.
+SocketAddress RemoteAddressOf(int connection_fd);
+
+// Returns "10.0.0.1" or "::1"; nothing for an address of no family.
+std::string HostOf(const SocketAddress& address);
+
+bool IsLoopback(const SocketAddress& address);
+
 // Returns the addresses that `endpoint` stands for, each once: one, unless its host is a name. May
 // block on a look-up of the name. NOT_FOUND if it has no address.
 absl::StatusOr<std::vector<SocketAddress>> Resolve(const Endpoint& endpoint);

@@ -1,6 +1,7 @@
 #include "node/tls/credentials.h"
 
 #include <fcntl.h>
+#include <openssl/ssl.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -88,8 +89,23 @@ absl::StatusOr<std::shared_ptr<const Credentials>> Credentials::Check(const std:
   const absl::StatusOr<KeyPointer> key = ReadKey(files.key_pem);
   SLIP_RETURN_IF_ERROR(OfFile(directory, kKeyFile, key.status()));
   SLIP_RETURN_IF_ERROR(OfFile(directory, kKeyFile, own.CheckKey(*key)));
-  return std::shared_ptr<const Credentials>(
+  std::shared_ptr<const Credentials> credentials(
       new Credentials(std::move(files), *identity, *std::move(chain), *std::move(trust)));
+  SLIP_RETURN_IF_ERROR(OfFile(directory, kCertificateFile, credentials->NewContext().status()));
+  return credentials;
+}
+
+absl::StatusOr<TlsContextPointer> Credentials::NewContext() const {
+  SLIP_ASSIGN_OR_RETURN(const KeyPointer key, ReadKey(files_.key_pem));
+  TlsContextPointer context(SSL_CTX_new(TLS_method()));
+  bool is_taken = context != nullptr &&
+                  SSL_CTX_use_certificate(context.get(), certificate().get()) == 1 &&
+                  SSL_CTX_use_PrivateKey(context.get(), key.get()) == 1;
+  for (const Certificate& between : absl::MakeConstSpan(chain_).subspan(1)) {
+    is_taken = is_taken && SSL_CTX_add1_chain_cert(context.get(), between.get()) == 1;
+  }
+  if (is_taken) return context;
+  return absl::InvalidArgumentError(absl::StrCat("it is of no use for TLS: ", TakeOpensslError()));
 }
 
 absl::StatusOr<std::shared_ptr<const Credentials>> Credentials::Load(const std::string& directory,
@@ -103,7 +119,13 @@ absl::StatusOr<Identity> Credentials::CheckClient(absl::string_view pem,
                                                   absl::Time now) const {
   if (pem.empty()) return absl::UnauthenticatedError("it showed no certificate");
   SLIP_ASSIGN_OR_RETURN(const std::vector<Certificate> certificates, Certificate::ReadAll(pem));
-  return CheckOther(certificates.front(), between_pem, Side::kClient, now);
+  const Certificate& certificate = certificates.front();
+  absl::StatusOr<Identity> checked = CheckOther(certificate, between_pem, Side::kClient, now);
+  if (checked.ok()) return checked;
+  const absl::StatusOr<Identity> claimed = certificate.identity();
+  if (!claimed.ok()) return checked;
+  return absl::UnauthenticatedError(
+      absl::StrCat(checked.status().message(), "; it came as ", InWords(*claimed)));
 }
 
 absl::StatusOr<Identity> Credentials::CheckNode(absl::string_view pem,

@@ -19,6 +19,7 @@
 #include "absl/time/time.h"
 #include "node/tls/certificate.h"
 #include "node/tls/identity.h"
+#include "node/tls/openssl.h"
 #include "node/tls/trust.h"
 
 namespace slipstream::node {
@@ -58,6 +59,10 @@ class Credentials {
   const CredentialFiles& files() const { return files_; }
   const Identity& identity() const { return identity_; }
   const Certificate& certificate() const { return chain_.front(); }
+
+  // Returns a context whose sessions show the own certificate. INVALID_ARGUMENT if that is of no
+  // use for TLS, as with too short a key.
+  absl::StatusOr<TlsContextPointer> NewContext() const;
 
   // Returns who the other side of a connection is, by the certificate in `pem` and those `between`
   // that it sent along. UNAUTHENTICATED that says what is wrong with it.

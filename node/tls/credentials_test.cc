@@ -109,7 +109,8 @@ TEST_F(CredentialsTest, AnotherClusterOfTheSameAuthoritiesIsAnother) {
   WriteTestFile(directory_ + "/ca.crt", authority_.certificate_pem() + other.certificate_pem());
   EXPECT_THAT(CheckClient(other.MakeDirectory(Role::kAdmin, "eve")),
               StatusIs(absl::StatusCode::kUnauthenticated,
-                       "its certificate is for the cluster other, not for test"));
+                       "its certificate is for the cluster other, not for test; it came as admin "
+                       "eve of the cluster other"));
 }
 
 TEST_F(CredentialsTest, ANodeIsAtItsHostsAlone) {
@@ -135,7 +136,8 @@ TEST_F(CredentialsTest, WhatWasRevokedStaysRevoked) {
   authority_.Revoke(eve, {directory_});
   EXPECT_THAT(CheckClient(bob),
               StatusIs(absl::StatusCode::kUnauthenticated,
-                       AllOf(StartsWith("its certificate "), EndsWith(" was revoked"))));
+                       AllOf(StartsWith("its certificate "),
+                             EndsWith(" was revoked; it came as reader bob of the cluster test"))));
   EXPECT_THAT(CheckClient(eve), StatusIs(absl::StatusCode::kUnauthenticated));
   EXPECT_OK(CheckClient(authority_.MakeDirectory(Role::kReader, "bob")));
   // Nobody else can revoke anything.

@@ -4,6 +4,7 @@
 #include <openssl/err.h>
 #include <openssl/evp.h>
 #include <openssl/pem.h>
+#include <openssl/ssl.h>
 #include <openssl/x509.h>
 
 #include "absl/strings/str_cat.h"
@@ -14,6 +15,7 @@ namespace slipstream::node {
 void OpensslDeleter::operator()(X509_CRL* crl) const { X509_CRL_free(crl); }
 void OpensslDeleter::operator()(BIO* bio) const { BIO_free(bio); }
 void OpensslDeleter::operator()(EVP_PKEY* key) const { EVP_PKEY_free(key); }
+void OpensslDeleter::operator()(SSL_CTX* context) const { SSL_CTX_free(context); }
 void OpensslDeleter::operator()(X509* x509) const { X509_free(x509); }
 void OpensslDeleter::operator()(X509_STORE* store) const { X509_STORE_free(store); }
 

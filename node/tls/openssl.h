@@ -11,6 +11,7 @@
 struct X509_crl_st;
 struct bio_st;
 struct evp_pkey_st;
+struct ssl_ctx_st;
 struct x509_st;
 struct x509_store_st;
 
@@ -20,6 +21,7 @@ struct OpensslDeleter {
   void operator()(X509_crl_st* crl) const;
   void operator()(bio_st* bio) const;
   void operator()(evp_pkey_st* key) const;
+  void operator()(ssl_ctx_st* context) const;
   void operator()(x509_st* x509) const;
   void operator()(x509_store_st* store) const;
 };
@@ -27,6 +29,7 @@ struct OpensslDeleter {
 using BioPointer = std::unique_ptr<bio_st, OpensslDeleter>;
 using CrlPointer = std::unique_ptr<X509_crl_st, OpensslDeleter>;
 using KeyPointer = std::unique_ptr<evp_pkey_st, OpensslDeleter>;
+using TlsContextPointer = std::unique_ptr<ssl_ctx_st, OpensslDeleter>;
 using X509Pointer = std::unique_ptr<x509_st, OpensslDeleter>;
 using X509StorePointer = std::unique_ptr<x509_store_st, OpensslDeleter>;
 

@@ -1,11 +1,13 @@
 #include "node/tls/transport_security.h"
 
 #include <atomic>
+#include <cstddef>
 #include <cstdlib>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "base/error_reason.h"
 #include "base/status_macros.h"
 #include "grpcpp/channel.h"
 #include "grpcpp/create_channel.h"
@@ -25,6 +27,9 @@ using grpc::experimental::TlsCustomVerificationCheckRequest;
 
 // How often gRPC looks for a new certificate, at least.
 constexpr unsigned kLookPeriodSeconds = 1;
+// A client's certificate is looked at again after this: it may have expired.
+constexpr absl::Duration kRecheckPeriod = absl::Minutes(1);
+constexpr size_t kKnownMax = 10'000;
 
 absl::string_view TextOf(grpc::string_ref text) { return {text.data(), text.size()}; }
 
@@ -122,12 +127,44 @@ absl::StatusOr<std::unique_ptr<TransportSecurity>> TransportSecurity::Open(
       new TransportSecurity(directory, std::move(credentials)));
 }
 
+absl::StatusOr<std::unique_ptr<TransportSecurity>> TransportSecurity::OpenForNode(
+    const std::string& directory, absl::Time now) {
+  SLIP_ASSIGN_OR_RETURN(std::unique_ptr<TransportSecurity> security, Open(directory, now));
+  const Identity identity = security->credentials()->identity();
+  if (identity.role == Role::kPeer) return security;
+  return absl::FailedPreconditionError(absl::StrCat(directory, " holds the certificate of ",
+                                                    InWords(identity),
+                                                    "; a node's is made by: slipctl cert node"));
+}
+
 TransportSecurity::TransportSecurity(std::string directory,
                                      std::shared_ptr<const Credentials> credentials)
     : directory_(std::move(directory)),
       current_(std::make_shared<Current>(std::move(credentials))),
       provider_(std::make_shared<grpc::experimental::FileWatcherCertificateProvider>(
           current_->own_path(), current_->own_path(), kLookPeriodSeconds)) {}
+
+absl::StatusOr<Identity> TransportSecurity::IdentifyClient(absl::string_view pem,
+                                                           absl::string_view between_pem,
+                                                           absl::Time now) const {
+  std::shared_ptr<const Credentials> current = credentials();
+  {
+    absl::ReaderMutexLock lock(&known_mutex_);
+    const auto found = known_.find(pem);
+    if (found != known_.end() && found->second.checked_by == current &&
+        now - found->second.checked_at < kRecheckPeriod) {
+      return found->second.identity;
+    }
+  }
+  absl::StatusOr<Identity> identity = current->CheckClient(pem, between_pem, now);
+  if (!identity.ok()) return base::WithReason(identity.status(), base::kReasonAccessDenied);
+  absl::MutexLock lock(&known_mutex_);
+  if (known_.size() >= kKnownMax) known_.clear();
+  known_.insert_or_assign(
+      std::string(pem),
+      Known{.identity = *identity, .checked_by = std::move(current), .checked_at = now});
+  return identity;
+}
 
 absl::StatusOr<bool> TransportSecurity::Refresh(absl::Time now) {
   SLIP_ASSIGN_OR_RETURN(CredentialFiles files, ReadCredentialFiles(directory_));

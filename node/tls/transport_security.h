@@ -10,12 +10,14 @@
 #include <string>
 
 #include "absl/base/thread_annotations.h"
+#include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "node/tls/credentials.h"
+#include "node/tls/identity.h"
 #include "node/tls/memory_path.h"
 
 namespace grpc {
@@ -38,8 +40,16 @@ class TransportSecurity {
   // Errors as Credentials::Load.
   static absl::StatusOr<std::unique_ptr<TransportSecurity>> Open(const std::string& directory,
                                                                  absl::Time now);
+  // Likewise, and FAILED_PRECONDITION for the certificate of a client.
+  static absl::StatusOr<std::unique_ptr<TransportSecurity>> OpenForNode(
+      const std::string& directory, absl::Time now);
 
   std::shared_ptr<const Credentials> credentials() const { return current_->Get(); }
+
+  // As Credentials::CheckClient, with the reason ACCESS_DENIED, and cheap enough for each call:
+  // connections outlive certificates. That one has expired may be noticed a minute late.
+  absl::StatusOr<Identity> IdentifyClient(absl::string_view pem, absl::string_view between_pem,
+                                          absl::Time now) const ABSL_LOCKS_EXCLUDED(known_mutex_);
 
   // Reads the directory again and takes up what is new: returns whether anything was. Errors as
   // Credentials::Load; then all stays as it was.
@@ -71,12 +81,20 @@ class TransportSecurity {
   };
   class ClientVerifier;
   class NodeVerifier;
+  // What a client's certificate has turned out to be.
+  struct Known {
+    Identity identity;
+    std::shared_ptr<const Credentials> checked_by;
+    absl::Time checked_at;
+  };
 
   TransportSecurity(std::string directory, std::shared_ptr<const Credentials> credentials);
 
   const std::string directory_;
   const std::shared_ptr<Current> current_;
   const std::shared_ptr<grpc::experimental::CertificateProviderInterface> provider_;
+  mutable absl::Mutex known_mutex_;
+  mutable absl::flat_hash_map<std::string, Known> known_ ABSL_GUARDED_BY(known_mutex_);  // By PEM.
 };
 
 // Returns whether what listens at `endpoint` speaks TLS, whoever it is. Waits for at most

@@ -107,7 +107,7 @@ TEST_F(TransportSecurityTest, SaysWhyAClientIsNotLetIn) {
   EXPECT_NE(Connect(grpc::SslCredentials({.pem_root_certs = authority_.certificate_pem()})), "");
   EXPECT_THAT(refused(),
               ElementsAre("its certificate was made by another authority, CN=other,O=Slipstream, "
-                          "than CN=test,O=Slipstream",
+                          "than CN=test,O=Slipstream; it came as admin eve of the cluster other",
                           "it showed no certificate"));
 }
 

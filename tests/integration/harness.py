@@ -5,6 +5,7 @@ wait is for a condition and has a deadline. To run a test without Bazel, name th
 binaries: SLIPSTREAM_BINARIES=bazel-bin tests/integration/slipctl_test.py
 """
 
+import http.client
 import importlib
 import json
 import os
@@ -88,6 +89,20 @@ def slipctl(*arguments, endpoint: Optional[str] = None, stdin: bytes = b"", **ch
   if endpoint is not None:
     changes["SLIPCTL_ENDPOINT"] = endpoint
   return run([SLIPCTL, *arguments], stdin=stdin, **changes)
+
+
+class Answer(NamedTuple):
+  """What a node says over HTTP."""
+  status: int
+  headers: http.client.HTTPMessage
+  body: bytes
+
+
+def ask(connection: http.client.HTTPConnection, method: str, path: str, body=None,
+        headers: Optional[dict] = None) -> Answer:
+  connection.request(method, path, body, headers or {})
+  response = connection.getresponse()
+  return Answer(response.status, response.headers, response.read())
 
 
 def free_ports(count: int) -> List[int]:

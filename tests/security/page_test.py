@@ -2,6 +2,7 @@
 """docs/security.md, typed word for word. Its hosts are ports of this one."""
 
 import os
+import pathlib
 import re
 import shutil
 import sys
@@ -17,8 +18,9 @@ def script() -> str:
   """Returns the examples of the page as one program for the shell."""
   with open("docs/security.md", encoding="utf-8") as file:
     text = file.read()
-  ports = dict(zip("123", harness.free_ports(3)))
-  text = re.sub(r"10\.0\.0\.(\d):7400", lambda match: f"127.0.0.1:{ports[match[1]]}", text)
+  endpoints = set(re.findall(r"10\.0\.0\.\d:\d+", text))
+  for endpoint, port in zip(endpoints, harness.free_ports(len(endpoints))):
+    text = text.replace(endpoint, f"127.0.0.1:{port}")
   lines = ["set -euo pipefail", "trap 'kill $(jobs -p); wait' EXIT"]
   for language, example in re.findall(r"```(\w+)\n(.*?)```", text, re.DOTALL):
     interpreter = INTERPRETERS[language]
@@ -42,9 +44,16 @@ class PageTest(harness.TestCase):
                        PATH=":".join([*programs, node, "/usr/bin", "/bin"]), NODE_PATH=packages,
                        PYTHONPATH=stubs)
     self.assertEqual(done.code, 0, done)
-    # What Python and Node.js print.
-    self.assertIn("b'hello'", done.text.splitlines(), done)
-    self.assertIn("hello", done.text.splitlines(), done)
+    # What Python, Node.js and curl print.
+    self.assertEqual(done.text.splitlines()[-3:], ["b'hello'", "hello", "hello"], done)
+
+  def test_each_threat_names_a_test_that_is_there(self):
+    table = pathlib.Path("docs/security.md").read_text("utf-8").split("## Who might do what")[1]
+    tests = "".join(path.read_text("utf-8") for path in pathlib.Path("tests/security").glob("*.py"))
+    rows = re.findall(r"^\|.* \| (.*) \|$", table, re.MULTILINE)[2:]
+    self.assertGreater(len(rows), 10)
+    for name in rows:
+      self.assertTrue(f"def test_{name.replace(' ', '_')}(" in tests, name)
 
 
 if __name__ == "__main__":

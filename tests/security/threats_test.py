@@ -7,6 +7,7 @@ import socket
 import subprocess
 import sys
 import time
+import urllib.request
 
 import grpc
 
@@ -15,7 +16,8 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(
 import harness  # noqa: E402
 from harness import slipctl, wait_until  # noqa: E402
 
-kv_pb2, kv_pb2_grpc, peer_pb2, peer_pb2_grpc = harness.stubs("kv", "peer")
+kv_pb2, kv_pb2_grpc, admin_pb2, admin_pb2_grpc, peer_pb2, peer_pb2_grpc = harness.stubs(
+    "kv", "admin", "peer")
 
 SECONDS_MAX = 20
 SECRET = "hunter2-and-a-half"
@@ -38,11 +40,12 @@ subjectAltName = URI:slipstream://{cluster}/writer/app
 
 
 def silent_connections(endpoint: str, count: int) -> contextlib.ExitStack:
-  """Opens connections whose client says nothing."""
+  """Opens connections whose client says nothing, from another address than all others."""
   host, port = endpoint.split(":")
   connections = contextlib.ExitStack()
   for _ in range(count):
-    connections.enter_context(socket.create_connection((host, int(port)), timeout=SECONDS_MAX))
+    connections.enter_context(
+        socket.create_connection((host, int(port)), SECONDS_MAX, source_address=("127.0.0.2", 0)))
   return connections
 
 
@@ -53,7 +56,8 @@ class CertificateTest(harness.TestCase):
     super().setUp()
     self.authority = self.path("ca")
     self.node_directory = self.path("node")
-    for arguments in (("init",), ("node", "n1", "--host", "127.0.0.1", "--out", self.node_directory)):
+    for arguments in (("init",),
+                      ("node", "n1", "--host", "127.0.0.1", "--out", self.node_directory)):
       made = slipctl("cert", *arguments, "--ca-dir", self.authority)
       self.assertEqual(made.code, 0, made)
 
@@ -104,12 +108,12 @@ class CertificateTest(harness.TestCase):
                     SLIPCTL_TLS_DIR=self.sign("valid"))
     self.assertEqual((valid.code, valid.error), (0, ""))
     self.assertRegex(self.refusal(node, self.sign("late", end="20210101000000Z")),
-                     "its certificate [0-9a-f]+ expired on 2021-01-01")
+                     "its certificate expired on 2021-01-01 .*; it came as writer app")
 
   def test_a_client_of_another_cluster_under_the_same_authority_is_refused(self):
     node = self.daemon(flags=(f"--tls-dir={self.node_directory}",)).start()
-    self.assertIn("cluster", self.refusal(node, self.sign("foreign", cluster="other")))
-
+    self.assertIn("is for the cluster other",
+                  self.refusal(node, self.sign("foreign", cluster="other")))
 
   def test_a_machine_in_between_has_no_certificate_of_the_node(self):
     node = self.daemon(listen="127.0.0.2:0", flags=(f"--tls-dir={self.node_directory}",)).start()
@@ -123,10 +127,11 @@ class ClientTest(harness.TestCase):
 
   def setUp(self):
     super().setUp()
-    self.node = self.daemon().start()
+    self.node = self.daemon(flags=("--reader-silence-max=1s", "--admin-listen=127.0.0.1:0")).start()
     channel = grpc.insecure_channel(self.node.endpoint)
     self.addCleanup(channel.close)
     self.kv = kv_pb2_grpc.KvServiceStub(channel)
+    self.admin = admin_pb2_grpc.AdminServiceStub(channel)
     self.peer = peer_pb2_grpc.PeerServiceStub(channel)
 
   def put(self, key: bytes, value: bytes):
@@ -147,40 +152,47 @@ class ClientTest(harness.TestCase):
       self.assert_refused(self.kv.Put, kv_pb2.PutRequest(key=b"k" * length), code)
     self.assert_serves()
 
-  def test_clients_that_never_read(self):
+  def test_a_client_that_never_reads_is_let_go(self):
     for number in range(8):
       self.put(b"%d" % number, b"v" * (1 << 20))
-    calls = [self.kv.Scan(kv_pb2.ScanRequest(), timeout=SECONDS_MAX) for _ in range(64)]
-    self.assert_serves()
-    for call in calls:
-      call.cancel()
 
-  def test_many_connections_that_say_nothing(self):
-    with silent_connections(self.node.endpoint, 500):
+    def metrics() -> str:
+      with urllib.request.urlopen(f"http://{self.node.admin()}/metrics") as answer:
+        return answer.read().decode()
+
+    # Else gRPC would take megabytes on the client's behalf.
+    with grpc.insecure_channel(self.node.endpoint, [("grpc.http2.bdp_probe", 0)]) as channel:
+      unread = kv_pb2_grpc.KvServiceStub(channel).Scan(kv_pb2.ScanRequest())
       self.assert_serves()
+      wait_until(lambda: 'method="Scan",code="CANCELLED"} 1' in metrics(), SECONDS_MAX,
+                 "the node ends the call")
+      self.assertRaises(grpc.RpcError, list, unread)
 
-  def test_connections_that_say_nothing_leave_no_room_only_until_they_are_closed(self):
-    node = self.daemon("few", descriptor_count_max=200).start()
-    with silent_connections(node.endpoint, 300):
+  def test_connections_that_say_nothing_are_closed(self):
+    node = self.daemon("few", flags=("--connections-max=100",)).start()
+    with silent_connections(node.endpoint, 200):
       wait_until(lambda: "event=connections_refused" in node.log(), SECONDS_MAX, "no room is left")
-      put = wait_until(
-          lambda: slipctl("put", "key", "value", endpoint=node.endpoint).code == 0,
-          2 * SECONDS_MAX, "a client finds room again")
-      self.assertTrue(put)
+      wait_until(lambda: slipctl("put", "key", "value", endpoint=node.endpoint).code == 0,
+                 2 * SECONDS_MAX, "a client finds room again")
 
-  def test_snapshots_are_saved_where_there_is_nothing(self):
-    self.put(b"key", b"value")
-    taken = self.path("taken")
-    os.mkdir(taken)
-    with open(os.path.join(taken, "letter"), "w", encoding="utf-8") as file:
-      file.write("dear")
-    before = sorted(os.listdir(self.node.directory))
-    for path in (self.node.directory, os.path.join(self.node.directory, "..", "taken")):
-      saved = slipctl("snapshot", "save", path, endpoint=self.node.endpoint)
-      if saved.code == 0:  # Beside what is there, under a name of its own.
-        self.assertEqual(os.listdir(path).count(os.path.basename(saved.text.split()[-1])), 1, saved)
-    self.assertEqual(os.listdir(taken).count("letter"), 1)
-    self.assertEqual(sorted(os.listdir(self.node.directory)), before)
+  def test_peers_get_in_where_strangers_find_no_room(self):
+    full, other = self.cluster(2, flags=("--gossip-interval=100ms", "--connections-max=100"))
+    self.assert_converged([other, full])
+    other.stop()
+    with silent_connections(full.endpoint, 200):
+      wait_until(lambda: "event=connections_refused" in full.log(), SECONDS_MAX, "no room is left")
+      other.start()
+      # Well before the silent ones are closed.
+      waited = slipctl("wait", "--converged", "--timeout=10s", endpoint=other.endpoint)
+      self.assertEqual(waited.code, 0, waited)
+
+  def test_no_path_leads_a_snapshot_into_the_data(self):
+    os.mkdir(self.path("beside"))
+    os.symlink(self.node.directory, self.path("link"))
+    for path in (self.node.directory, self.path("beside/../n1"), self.path("link/below"), "../n1"):
+      with self.subTest(path):
+        self.assert_refused(self.admin.SaveSnapshot, admin_pb2.SaveSnapshotRequest(directory=path),
+                            grpc.StatusCode.INVALID_ARGUMENT)
     self.assert_serves()
 
   def test_no_key_and_no_value_gets_into_the_log(self):
@@ -190,6 +202,10 @@ class ClientTest(harness.TestCase):
                         grpc.StatusCode.INVALID_ARGUMENT)
     self.assert_refused(self.peer.PushRecords, self.push(key=secret, value=secret, hlc=0),
                         grpc.StatusCode.INVALID_ARGUMENT)
+    unmet = kv_pb2.TransactRequest(preconditions=[kv_pb2.Precondition(key=secret)])
+    with self.assertRaises(grpc.RpcError):
+      self.kv.Transact(unmet, metadata=[("traceparent", f"00-{'1' * 32}-{'1' * 16}-01")])
+    wait_until(lambda: "event=traced_call" in self.node.log(), SECONDS_MAX, "the call is logged")
     self.assertEqual(self.node.stop(), 0)
     self.assertNotIn(SECRET, self.node.log())
 

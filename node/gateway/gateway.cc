@@ -1,0 +1,141 @@
+#include "node/gateway/gateway.h"
+
+#include <string>
+#include <utility>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "base/check.h"
+#include "base/error_reason.h"
+#include "base/status_macros.h"
+#include "grpcpp/channel.h"
+#include "grpcpp/client_context.h"
+#include "grpcpp/completion_queue.h"
+#include "grpcpp/generic/generic_stub.h"
+#include "grpcpp/impl/codegen/proto_utils.h"
+#include "node/gateway/connect_dialect.h"
+#include "node/gateway/dialect.h"
+#include "node/gateway/key_dialect.h"
+#include "node/rpc/call_traces.h"
+#include "node/rpc/callers.h"
+#include "node/rpc/grpc_deadline.h"
+#include "node/rpc/grpc_status.h"
+#include "node/tls/identity.h"
+
+namespace slipstream::node {
+namespace {
+
+using google::protobuf::Message;
+
+const Dialect* DialectOf(const HttpRequest& request) {
+  static const KeyDialect kKeys;
+  static const ConnectDialect kConnect;
+  if (kKeys.Covers(request)) return &kKeys;
+  return kConnect.Covers(request) ? &kConnect : nullptr;
+}
+
+// Returns nothing for one that is malformed: such a request counts as one without.
+std::string TraceparentOf(const HttpRequest& request) {
+  const absl::string_view traceparent = request.Header(kTraceparent);
+  return TraceIdOf(traceparent).empty() ? "" : std::string(traceparent);
+}
+
+HttpResponse ErrorIn(const Dialect& dialect, const absl::Status& error) {
+  HttpResponse response = dialect.ToError(error);
+  const std::string reason = base::ReasonOf(error);
+  if (!reason.empty()) response.headers["Slipstream-Reason"] = reason;
+  if (reason == base::kReasonTooBusy) response.headers["Retry-After"] = "1";
+  return response;
+}
+
+}  // namespace
+
+bool Gateway::Covers(const HttpRequest& request) { return DialectOf(request) != nullptr; }
+
+void Gateway::Attach(std::shared_ptr<grpc::Channel> channel) {
+  absl::MutexLock lock(&mutex_);
+  channel_ = std::move(channel);
+  attached_ = absl::OkStatus();
+}
+
+void Gateway::Answer(HttpRequest request, const HttpReply& reply) {
+  const Dialect* const dialect = DialectOf(request);
+  SLIP_CHECK(dialect != nullptr);
+  const HttpReply traced = [reply, traceparent = TraceparentOf(request)](HttpResponse response) {
+    if (!traceparent.empty()) response.headers[kTraceparent] = traceparent;
+    reply(std::move(response));
+  };
+  if (absl::optional<HttpResponse> rejection = dialect->Reject(request)) {
+    return traced(*std::move(rejection));
+  }
+  const absl::Status status = Submit(*dialect, std::move(request), traced);
+  if (!status.ok()) traced(ErrorIn(*dialect, status));
+}
+
+absl::Status Gateway::Submit(const Dialect& dialect, HttpRequest request, const HttpReply& reply) {
+  SLIP_RETURN_IF_ERROR(CheckCertificate(request));
+  Lane& lane = absl::StartsWith(request.path, "/slipstream.v1.AdminService/") ? admin_ : keys_;
+  SLIP_ASSIGN_OR_RETURN(CallGate::Ticket ticket, lane.gate.Enter());
+  SLIP_RETURN_IF_ERROR(ticket.AddBytes(request.body.size()));
+  return lane.workers.Submit(
+      [this, &dialect, request = std::move(request), reply, ticket = std::move(ticket)] {
+        absl::StatusOr<HttpResponse> response = Forward(dialect, request);
+        reply(response.ok() ? *std::move(response) : ErrorIn(dialect, response.status()));
+      });
+}
+
+absl::StatusOr<HttpResponse> Gateway::Forward(const Dialect& dialect, const HttpRequest& request) {
+  const absl::string_view encoding = request.Header("content-encoding");
+  if (!encoding.empty() && !absl::EqualsIgnoreCase(encoding, "identity")) {
+    return absl::UnimplementedError("the only Content-Encoding is identity");
+  }
+  SLIP_ASSIGN_OR_RETURN(const GrpcCall call, dialect.ToCall(request));
+  grpc::CompletionQueue queue;
+  grpc::ClientContext context;
+  if (call.timeout.has_value()) context.set_deadline(DeadlineAfter(*call.timeout));
+  if (request.client.has_value()) context.AddMetadata(kOnBehalfMetadata, ToUri(**request.client));
+  if (const std::string traceparent = TraceparentOf(request); !traceparent.empty()) {
+    context.AddMetadata(kTraceparent, traceparent);
+  }
+  const std::string path =
+      absl::StrCat("/", call.method->service()->full_name(), "/", call.method->name());
+  const std::unique_ptr<Message> response = NewMessage(call.method->output_type());
+  grpc::Status status;
+  {
+    absl::ReaderMutexLock lock(&mutex_);
+    SLIP_RETURN_IF_ERROR(attached_);
+    // It lives in the memory of the call, as long as `context`.
+    const auto reader = grpc::TemplatedGenericStub<Message, Message>(channel_).PrepareUnaryCall(
+        &context, path, *call.request, &queue);
+    reader->StartCall();
+    reader->Finish(response.get(), &status, /*tag=*/nullptr);
+  }
+  void* tag = nullptr;
+  bool ok = false;
+  SLIP_CHECK(queue.Next(&tag, &ok));
+  SLIP_RETURN_IF_ERROR(FromGrpcStatus(status, context));
+  return dialect.ToAnswer(request, *response);
+}
+
+void Gateway::Detach() {
+  absl::MutexLock lock(&mutex_);
+  attached_ = DrainingError();
+}
+
+void Gateway::Stop() {
+  keys_.workers.Stop();
+  admin_.workers.Stop();
+}
+
+absl::Status CheckCertificate(const HttpRequest& request) {
+  if (!request.client.has_value() || request.client->ok()) return absl::OkStatus();
+  return base::WithReason(
+      absl::UnauthenticatedError(absl::StrCat(
+          "the client is not let in: ", request.client->status().message(),
+          "; slipctl cert client makes a certificate, and curl shows it with --cert and --key")),
+      base::kReasonAccessDenied);
+}
+
+}  // namespace slipstream::node

@@ -1,0 +1,192 @@
+#include "node/gateway/key_dialect.h"
+
+#include <cstddef>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
+#include "base/arguments.h"
+#include "base/error_reason.h"
+#include "base/status_macros.h"
+#include "base/version.h"
+#include "node/rpc/wire_values.h"
+#include "slipstream/v1/kv.pb.h"
+
+namespace slipstream::node {
+namespace {
+
+using google::protobuf::DynamicCastToGenerated;
+
+constexpr absl::string_view kPrefix = "/v1/kv/";
+
+absl::StatusOr<std::string> PercentDecode(absl::string_view text) {
+  std::string bytes;
+  for (size_t i = 0; i < text.size(); ++i) {
+    if (text[i] != '%') {
+      bytes += text[i];
+      continue;
+    }
+    const absl::string_view digits = text.substr(i + 1, 2);
+    if (digits.size() != 2 || !absl::ascii_isxdigit(digits[0]) ||
+        !absl::ascii_isxdigit(digits[1])) {
+      return InvalidRequest("a % in a key needs two hexadecimal digits; the sign itself is %25");
+    }
+    bytes += absl::HexStringToBytes(digits);
+    i += digits.size();
+  }
+  return bytes;
+}
+
+// What is not understood is refused: it may be the rest of a key, or a time to live with a typo.
+absl::Status ReadQuery(absl::string_view query, v1::Operation& operation) {
+  if (query.empty()) return absl::OkStatus();
+  if (operation.kind() != v1::OPERATION_KIND_PUT || !absl::ConsumePrefix(&query, "ttl=")) {
+    return InvalidRequest("the only query is ?ttl=DURATION, for PUT; a ? in a key is %3F");
+  }
+  const absl::StatusOr<absl::Duration> ttl = base::ParseDuration(query);
+  if (!ttl.ok()) return InvalidRequest(absl::StrCat("ttl: ", ttl.status().message()));
+  absl::Duration rest;
+  operation.mutable_ttl()->set_seconds(absl::IDivDuration(*ttl, absl::Seconds(1), &rest));
+  operation.mutable_ttl()->set_nanos(static_cast<int>(absl::ToInt64Nanoseconds(rest)));
+  return absl::OkStatus();
+}
+
+absl::StatusOr<v1::Operation> OperationOf(const HttpRequest& request) {
+  v1::Operation operation;
+  SLIP_ASSIGN_OR_RETURN(*operation.mutable_key(),
+                        PercentDecode(absl::StripPrefix(request.path, kPrefix)));
+  if (request.method == "PUT") {
+    operation.set_kind(v1::OPERATION_KIND_PUT);
+    operation.set_value(request.body);
+  } else {
+    operation.set_kind(request.method == "DELETE" ? v1::OPERATION_KIND_DELETE
+                                                  : v1::OPERATION_KIND_GET);
+  }
+  SLIP_RETURN_IF_ERROR(ReadQuery(request.query, operation));
+  return operation;
+}
+
+// Of a request with If-Match or If-None-Match.
+absl::StatusOr<v1::Precondition> PreconditionOf(const HttpRequest& request,
+                                                const std::string& key) {
+  v1::Precondition precondition;
+  precondition.set_key(key);
+  const absl::string_view tag = request.Header("if-match");
+  if (request.headers.contains("if-none-match")) {
+    if (request.Header("if-none-match") != "*" || request.headers.contains("if-match")) {
+      return InvalidRequest("If-None-Match takes * alone, and no If-Match beside it");
+    }
+    precondition.set_present(false);
+  } else if (tag == "*") {
+    precondition.set_present(true);
+  } else {
+    const absl::StatusOr<base::Version> version =
+        base::ParseVersion(absl::StripSuffix(absl::StripPrefix(tag, "\""), "\""));
+    if (!version.ok()) return InvalidRequest("If-Match takes * or one version, as an ETag has it");
+    *precondition.mutable_version() = ToProto(*version);
+  }
+  return precondition;
+}
+
+template <typename Request>
+GrpcCall CallOf(const char* method, Request request) {
+  return {
+      .method =
+          Request::descriptor()->file()->FindServiceByName("KvService")->FindMethodByName(method),
+      .request = std::make_unique<Request>(std::move(request))};
+}
+
+template <typename Request>
+Request RequestFor(const std::string& key) {
+  Request request;
+  request.set_key(key);
+  return request;
+}
+
+HttpResponse AnswerWith(const v1::Version& version) {
+  const std::string text = base::ToString(FromProto(version));
+  return {.body = text + "\n", .headers = {{"ETag", absl::StrCat("\"", text, "\"")}}};
+}
+
+}  // namespace
+
+bool KeyDialect::Covers(const HttpRequest& request) const {
+  return absl::StartsWith(request.path, kPrefix);
+}
+
+absl::optional<HttpResponse> KeyDialect::Reject(const HttpRequest& request) const {
+  for (const absl::string_view method : {"GET", "HEAD", "PUT", "DELETE"}) {
+    if (request.method == method) return absl::nullopt;
+  }
+  return HttpResponse{.status = 405,
+                      .body = absl::StrCat("a key takes GET, HEAD, PUT and DELETE, not ",
+                                           request.method, "; curl writes with -X PUT\n"),
+                      .headers = {{"Allow", "GET, HEAD, PUT, DELETE"}}};
+}
+
+absl::StatusOr<GrpcCall> KeyDialect::ToCall(const HttpRequest& request) const {
+  SLIP_ASSIGN_OR_RETURN(v1::Operation operation, OperationOf(request));
+  if (operation.kind() == v1::OPERATION_KIND_GET) {
+    return CallOf("Get", RequestFor<v1::GetRequest>(operation.key()));
+  }
+  if (request.headers.contains("content-range")) {
+    return InvalidRequest("a value is written whole: leave out Content-Range");
+  }
+  if (request.headers.contains("if-match") || request.headers.contains("if-none-match")) {
+    v1::TransactRequest transact;
+    SLIP_ASSIGN_OR_RETURN(*transact.add_preconditions(), PreconditionOf(request, operation.key()));
+    *transact.add_operations() = std::move(operation);
+    return CallOf("Transact", std::move(transact));
+  }
+  if (operation.kind() == v1::OPERATION_KIND_DELETE) {
+    return CallOf("Delete", RequestFor<v1::DeleteRequest>(operation.key()));
+  }
+  auto put = RequestFor<v1::PutRequest>(operation.key());
+  put.set_value(std::move(*operation.mutable_value()));
+  if (operation.has_ttl()) *put.mutable_ttl() = operation.ttl();
+  return CallOf("Put", std::move(put));
+}
+
+HttpResponse KeyDialect::ToAnswer(const HttpRequest&,
+                                  const google::protobuf::Message& response) const {
+  if (const auto* put = DynamicCastToGenerated<v1::PutResponse>(&response)) {
+    return AnswerWith(put->version());
+  }
+  if (const auto* deleted = DynamicCastToGenerated<v1::DeleteResponse>(&response)) {
+    return AnswerWith(deleted->version());
+  }
+  if (const auto* written = DynamicCastToGenerated<v1::TransactResponse>(&response)) {
+    return AnswerWith(written->versions(0));
+  }
+  const v1::GetResponse& got = *DynamicCastToGenerated<v1::GetResponse>(&response);
+  HttpResponse answer = AnswerWith(got.version());
+  answer.body = got.value();
+  answer.content_type = "application/octet-stream";
+  if (got.expires_at_ms() != 0) {
+    answer.headers["Slipstream-Expires-At-Ms"] = absl::StrCat(got.expires_at_ms());
+  }
+  return answer;
+}
+
+HttpResponse KeyDialect::ToError(const absl::Status& error) const {
+  const std::string reason = base::ReasonOf(error);
+  int status = HttpStatusOf(error.code());
+  if (reason == base::kReasonTransactionConflict) status = 412;
+  // gRPC gives no reason when it refuses a message for its length.
+  const bool is_too_long =
+      absl::IsResourceExhausted(error) && absl::StrContains(error.message(), "larger than max");
+  if (is_too_long || reason == base::kReasonValueSize || reason == base::kReasonBatchSize) {
+    status = 413;
+  }
+  if (reason == base::kReasonDiskFull) status = 507;
+  return {.status = status,
+          .body = absl::StrCat(error.message(), reason.empty() ? "" : " (" + reason + ")", "\n")};
+}
+
+}  // namespace slipstream::node

@@ -1,0 +1,171 @@
+#!/usr/bin/python3
+"""Keys and methods over HTTP, as docs/http.md tells of them."""
+
+import base64
+import concurrent.futures
+import http.client
+import itertools
+import json
+import os
+import re
+import time
+import urllib.parse
+
+import harness
+from harness import slipctl, wait_until
+
+JSON = {"Content-Type": "application/json"}
+
+
+class HttpTest(harness.TestCase):
+
+  def setUp(self):
+    super().setUp()
+    self.node = self.daemon(flags=("--admin-listen=127.0.0.1:0", "--value-bytes-max=8MiB")).start()
+
+  def ask(self, method, path, body=None, headers=None) -> harness.Answer:
+    connection = http.client.HTTPConnection(self.node.admin(), timeout=60)
+    try:
+      return harness.ask(connection, method, path, body, headers)
+    finally:
+      connection.close()
+
+  def call(self, method, request):
+    answer = self.ask("POST", f"/slipstream.v1.{method}", json.dumps(request), JSON)
+    return answer.status, json.loads(answer.body)
+
+  def test_the_page_can_be_typed_as_it_stands(self):
+    with open("docs/http.md", encoding="utf-8") as file:
+      script = "".join(re.findall(r"```sh\n(.*?)```", file.read(), re.DOTALL))
+    script = script.replace("127.0.0.1:9100", self.node.admin()).replace("curl", "curl --fail")
+    done = harness.run(["/bin/bash", "-ec", script])
+    self.assertEqual(done.code, 0, done)
+    self.assertIn("\nhello", done.text)
+    root, got = map(json.loads, done.text.splitlines()[-2:])
+    self.assertIs(root["converged"], True)
+    self.assertEqual(base64.b64decode(got["value"]), b"hello")
+
+  def test_keys_and_values_are_any_bytes(self):
+    every = bytes(range(256))
+    path = "/v1/kv/" + urllib.parse.quote(every * 16, safe="")
+    for value in (every, b"", every * (32 << 10)):
+      put = self.ask("PUT", path, value)
+      got = self.ask("GET", path)
+      self.assertEqual((put.status, got.status, got.body == value), (200, 200, True))
+      self.assertEqual(got.headers["ETag"], f'"{put.body.decode().strip()}"')
+      self.assertEqual(got.headers["Content-Type"], "application/octet-stream")
+      self.assertEqual(self.ask("HEAD", path).headers["Content-Length"], str(len(value)))
+    self.assertEqual(self.ask("DELETE", path).status, 200)
+    gone = self.ask("GET", path)
+    self.assertEqual((gone.status, gone.headers["Slipstream-Reason"]), (404, "KEY_NOT_FOUND"))
+
+  def test_a_key_is_the_one_that_grpc_knows(self):
+    self.ask("PUT", "/v1/kv/a+b/../c%20%C3%A9%3f", b"value")
+    self.assertEqual(slipctl("get", "a+b/../c é?", endpoint=self.node.endpoint).text, "value\n")
+
+  def test_a_time_to_live(self):
+    before = int(time.time() * 1000)
+    self.ask("PUT", "/v1/kv/key?ttl=1h500ms", b"value")
+    after = time.time() * 1000 + 1
+    expiry = int(self.ask("GET", "/v1/kv/key").headers["Slipstream-Expires-At-Ms"])
+    self.assertTrue(before <= expiry - 3_600_500 <= after, (before, expiry, after))
+
+  def test_conditions(self):
+    def put(value, header, tag):
+      return self.ask("PUT", "/v1/kv/key", value, {header: tag})
+
+    self.assertEqual(put(b"0", "If-Match", "*").status, 412)
+    first = put(b"1", "If-None-Match", "*").headers["ETag"]
+    self.assertEqual(put(b"2", "If-None-Match", "*").status, 412)
+    self.assertEqual(put(b"3", "If-Match", first).status, 200)
+    self.assertEqual(put(b"4", "If-Match", first).status, 412)
+    self.assertEqual(self.ask("DELETE", "/v1/kv/key", None, {"If-Match": first}).status, 412)
+    self.assertEqual(self.ask("GET", "/v1/kv/key").body, b"3")
+
+  def test_what_is_not_understood_is_named_and_writes_nothing(self):
+    for method, key, body, headers, status, words in (
+        ("POST", "k", b"v", {}, 405, "-X PUT"),
+        ("PUT", "", b"v", {}, 400, "KEY_SIZE"),
+        ("PUT", "k" * 4097, b"v", {}, 400, "KEY_SIZE"),
+        ("PUT", "100%", b"v", {}, 400, "%25"),
+        ("PUT", "k?tll=1m", b"v", {}, 400, "ttl=DURATION"),
+        ("PUT", "k?ttl=soon", b"v", {}, 400, "ttl"),
+        ("PUT", "k?ttl=-1s", b"v", {}, 400, "MESSAGE_INVALID"),
+        ("PUT", "k", b"v", {"If-Match": ""}, 400, "If-Match"),
+        ("PUT", "k", b"v", {"If-None-Match": '"1"'}, 400, "If-None-Match"),
+        ("PUT", "k", b"v", {"Content-Range": "bytes 1-1/2"}, 400, "whole"),
+        ("PUT", "k", b"v", {"Content-Encoding": "gzip"}, 501, "identity"),
+        ("PUT", "k", b"v" * ((8 << 20) + 1), {}, 413, "VALUE_SIZE"),
+        ("PUT", "k", b"v" * (11 << 20), {}, 413, str(9 << 20)),
+    ):
+      with self.subTest(key=key[:20], headers=headers, status=status):
+        answer = self.ask(method, "/v1/kv/" + key, body, headers)
+        self.assertEqual(answer.status, status, answer)
+        self.assertIn(words, answer.body.decode())
+    self.assertEqual(self.call("KvService/Count", {}), (200, {"count": "0"}))
+
+  def test_errors_of_methods_have_the_shape_of_connect(self):
+    for method, request, status, code in (
+        ("KvService/Get", {"key": "YQ=="}, 404, "not_found"),
+        ("KvService/Get", {"key": "no base64!"}, 400, "invalid_argument"),
+        ("KvService/Put", {"key": "YQ==", "vaule": "YQ=="}, 400, "invalid_argument"),
+        ("KvService/List", {}, 501, "unimplemented"),
+        ("PeerService/PushRecords", {}, 501, "unimplemented"),
+    ):
+      got_status, error = self.call(method, request)
+      self.assertEqual((got_status, error["code"]), (status, code), error)
+    path = "/slipstream.v1.AdminService/Status"
+    self.assertEqual(self.ask("GET", path).status, 405)
+    self.assertEqual(self.ask("POST", path, b"{}", {"Content-Type": "text/plain"}).status, 415)
+    self.assertEqual(self.ask("POST", path, b"{}", {**JSON, "Connect-Timeout-Ms": "x"}).status, 400)
+
+  def test_json_as_editors_save_it(self):
+    path = "/slipstream.v1.AdminService/Status"
+    self.assertEqual(self.ask("POST", path, "{\r\n}\r\n".encode("utf-8-sig"), JSON).status, 200)
+    self.assertIn(b"UTF-16", self.ask("POST", path, "{}".encode("utf-16"), JSON).body)
+
+  def test_a_client_of_connect_that_is_not_ours(self):
+    def buf(method, request):
+      return harness.run([harness.repository_path("tools/buf/node_modules/.bin/buf"), "curl",
+                          "--schema", harness.repository_path("proto"), "-d", json.dumps(request),
+                          f"http://{self.node.admin()}/slipstream.v1.KvService/{method}"],
+                         HOME=self.directory, PATH=os.environ["PATH"])
+
+    self.assertEqual(json.loads(buf("Get", {"key": "YQ=="}).error)["code"], "not_found")
+    self.assertEqual(buf("Put", {"key": "YQ==", "value": "Yg=="}).code, 0)
+    self.assertEqual(buf("Get", {"key": "YQ=="}).json["value"], "Yg==")
+
+  def test_a_failed_call_is_found_in_the_log_by_its_trace(self):
+    for digit, key in (("1", "key"), ("2", "")):
+      parent = f"00-{digit * 32}-{digit * 16}-01"
+      answer = self.ask("GET", "/v1/kv/" + key, None, {"traceparent": parent})
+      self.assertEqual(answer.headers["traceparent"], parent)
+    wait_until(lambda: "2" * 32 in self.node.log(), 20, "the log has the call")
+    self.assertRegex(self.node.log(), r"traced_call .*Get ended .*\(KEY_SIZE\).* trace_id=2{32}")
+    malformed = self.ask("GET", "/v1/kv/k", None, {"traceparent": "é"})
+    self.assertEqual((malformed.status, malformed.headers["traceparent"]), (404, None))
+
+  def test_a_node_that_leaves_under_load_keeps_what_it_has_acknowledged(self):
+    written = []
+
+    def write(client):
+      for number in itertools.count():
+        try:
+          if self.ask("PUT", f"/v1/kv/{client}-{number}", b"v").status != 200:
+            return
+        except (OSError, http.client.HTTPException):
+          return
+        written.append(f"{client}-{number}")
+
+    with concurrent.futures.ThreadPoolExecutor(24) as pool:
+      writers = pool.map(write, range(24))
+      wait_until(lambda: len(written) > 100, 60, "the clients write")
+      self.assertEqual(self.node.stop(), 0, self.node.log())
+      list(writers)
+    self.node.start()
+    kept = slipctl("scan", endpoint=self.node.endpoint).text.split()
+    self.assertLessEqual(set(written), set(kept))
+
+
+if __name__ == "__main__":
+  harness.main()
