@@ -22,6 +22,29 @@ std::vector<double> ValuesOf(const RowField& row, const Results& results) {
   return values;
 }
 
+// Returns the ratio of each round; none at all if one has none.
+std::vector<double> RatiosOf(const Bar& bar, const Results& results) {
+  std::vector<double> ratios = ValuesOf(bar.numerator, results);
+  std::vector<double> subtrahends(ratios.size(), 0);
+  std::vector<double> divisors(ratios.size(), bar.divisor);
+  if (bar.subtrahend.has_value()) subtrahends = ValuesOf(*bar.subtrahend, results);
+  if (bar.denominator.has_value()) divisors = ValuesOf(*bar.denominator, results);
+  if (ratios.empty() || subtrahends.size() != ratios.size() || divisors.size() != ratios.size()) {
+    return {};
+  }
+  for (size_t round = 0; round < ratios.size(); ++round) {
+    if (divisors[round] == 0) return {};
+    ratios[round] = (ratios[round] - subtrahends[round]) / divisors[round];
+  }
+  if (bar.relative_to_engine.empty()) return ratios;
+  Bar other{.numerator = bar.numerator, .denominator = bar.denominator};
+  other.numerator.engine = other.denominator.value().engine = bar.relative_to_engine;
+  const std::vector<double> others = RatiosOf(other, results);
+  if (others.size() != ratios.size()) return {};
+  for (size_t round = 0; round < ratios.size(); ++round) ratios[round] /= others[round];
+  return ratios;
+}
+
 // A number as wide as its column; a dash for none.
 std::string Cell(const absl::optional<double>& value, double unit, int decimals) {
   return value.has_value() ? absl::StrFormat("%.*f", decimals, *value / unit) : "-";
@@ -34,18 +57,8 @@ const char* WordsFor(Bar::Direction direction) {
 }  // namespace
 
 absl::optional<Judgement> Judge(const Bar& bar, const Results& results) {
-  std::vector<double> ratios = ValuesOf(bar.numerator, results);
-  std::vector<double> subtrahends(ratios.size(), 0);
-  std::vector<double> divisors(ratios.size(), bar.divisor);
-  if (bar.subtrahend.has_value()) subtrahends = ValuesOf(*bar.subtrahend, results);
-  if (bar.denominator.has_value()) divisors = ValuesOf(*bar.denominator, results);
-  if (ratios.empty() || subtrahends.size() != ratios.size() || divisors.size() != ratios.size()) {
-    return absl::nullopt;
-  }
-  for (size_t round = 0; round < ratios.size(); ++round) {
-    if (divisors[round] == 0) return absl::nullopt;
-    ratios[round] = (ratios[round] - subtrahends[round]) / divisors[round];
-  }
+  std::vector<double> ratios = RatiosOf(bar, results);
+  if (ratios.empty()) return absl::nullopt;
   std::sort(ratios.begin(), ratios.end());
   const double median = MedianOf(ratios);
   return Judgement{

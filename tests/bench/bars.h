@@ -30,6 +30,8 @@ struct Bar {
   absl::optional<RowField> subtrahend;
   absl::optional<RowField> denominator;
   double divisor = 1;
+  // Unless empty, the ratio is divided by that of the same two workloads of this engine.
+  std::string relative_to_engine;
   enum class Direction { kAtLeast, kAtMost };
   Direction direction = Direction::kAtLeast;
   double bar = 0;

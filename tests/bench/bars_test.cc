@@ -22,6 +22,17 @@ const Results& ThreeRounds() {
   return *results;
 }
 
+TEST(BarsTest, ARatioMayBeHeldAgainstThatOfAnotherEngine) {
+  const Results results = {{{"tls", "ours"}, {{.ops_per_s = 60}}},
+                           {{"plain", "ours"}, {{.ops_per_s = 80}}},
+                           {{"tls", "echo"}, {{.ops_per_s = 50}}},
+                           {{"plain", "echo"}, {{.ops_per_s = 100}}}};
+  const Bar bar{.numerator = {"tls", "ours"},
+                .denominator = RowField{"plain", "ours"},
+                .relative_to_engine = "echo"};
+  EXPECT_DOUBLE_EQ(Judge(bar, results).value().median, 0.75 / 0.5);
+}
+
 TEST(BarsTest, ARatioIsTakenWithinEachRound) {
   const Bar bar{.name = "",
                 .numerator = {.workload = "w", .engine = "ours"},

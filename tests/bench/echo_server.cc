@@ -1,5 +1,5 @@
-// echo_server: answers KvService with nothing behind it, on the same callback API: the most that
-// gRPC gives on this machine, against which the daemon is measured.
+// echo_server [TLS_DIRECTORY]: answers KvService with nothing behind it, on the same callback API:
+// the most that gRPC gives on this machine, against which the daemon is measured.
 
 #include <signal.h>
 #include <unistd.h>
@@ -9,7 +9,10 @@
 #include <string>
 
 #include "absl/synchronization/mutex.h"
+#include "absl/time/clock.h"
+#include "base/check.h"
 #include "grpcpp/grpcpp.h"
+#include "node/tls/transport_security.h"
 #include "slipstream/v1/kv.grpc.pb.h"
 #include "slipstream/v1/kv.pb.h"
 
@@ -40,7 +43,14 @@ class EchoService final : public v1::KvService::CallbackService {
   const std::string value_ = std::string(100, 'v');
 };
 
-int Run() {
+std::shared_ptr<grpc::ServerCredentials> CredentialsOf(const std::string& tls_directory) {
+  if (tls_directory.empty()) return grpc::InsecureServerCredentials();
+  const auto security = node::TransportSecurity::OpenForNode(tls_directory, absl::Now());
+  SLIP_CHECK_OK(security.status());
+  return (*security)->ForServer(/*on_refused=*/nullptr);
+}
+
+int Run(const std::string& tls_directory) {
   sigset_t signals;
   sigemptyset(&signals);
   sigaddset(&signals, SIGTERM);
@@ -49,7 +59,7 @@ int Run() {
   EchoService service;
   int port = 0;
   grpc::ServerBuilder builder;
-  builder.AddListeningPort("127.0.0.1:0", grpc::InsecureServerCredentials(), &port);
+  builder.AddListeningPort("127.0.0.1:0", CredentialsOf(tls_directory), &port);
   builder.RegisterService(&service);
   const std::unique_ptr<grpc::Server> server = builder.BuildAndStart();
   if (server == nullptr || port == 0) {
@@ -67,8 +77,8 @@ int Run() {
 }  // namespace
 }  // namespace slipstream::bench
 
-int main() {
+int main(int argc, char** argv) {
   // As slipstreamd does.
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
-  return slipstream::bench::Run();
+  return slipstream::bench::Run(argc > 1 ? argv[1] : "");
 }

@@ -4,10 +4,15 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
+
+namespace grpc {
+class ChannelCredentials;
+}  // namespace grpc
 
 namespace slipstream::bench {
 
@@ -23,6 +28,7 @@ struct LoadOptions {
   size_t key_count = 100'000;  // Keys are 16 bytes, drawn uniformly from so many.
   size_t value_bytes = 100;    // A function of the key.
   bool verifies = true;        // Compares what a get returns with what a put stored.
+  std::string tls_directory;   // Of calls by gRPC; empty: nothing is encrypted.
   std::string slipctl;         // The program, for loads of commands.
 };
 
@@ -50,6 +56,9 @@ absl::StatusOr<LoadResult> RunRedisLoad(const LoadOptions& options);
 // whole process.
 absl::StatusOr<LoadResult> RunGetCommands(const LoadOptions& options);
 absl::StatusOr<LoadResult> RunScanCommands(const LoadOptions& options);
+
+// The files of `options.tls_directory` must be right.
+std::shared_ptr<grpc::ChannelCredentials> CredentialsOf(const LoadOptions& options);
 
 // The 16 bytes of key number `index` and the value that is stored under it.
 std::string KeyOf(size_t index);

@@ -30,8 +30,8 @@ class PipelineLoad final
   // Makes stream `index` of options.streams, which has each so many-th group.
   PipelineLoad(const LoadOptions& options, size_t index)
       : options_(options),
-        stub_(v1::KvService::NewStub(grpc::CreateCustomChannel(
-            options.address, grpc::InsecureChannelCredentials(), OwnConnection()))) {
+        stub_(v1::KvService::NewStub(
+            grpc::CreateCustomChannel(options.address, CredentialsOf(options), OwnConnection()))) {
     base::Random rng(1 + index);
     const size_t step = options.streams * options.group_size;
     for (size_t first = index * options.group_size; first < options.operations; first += step) {

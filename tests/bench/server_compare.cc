@@ -40,6 +40,14 @@ struct Flags {
   std::string json;
   size_t rounds = 3;
   double scale = 1;
+  bool unary_only = false;
+};
+
+// All empty: none.
+struct Encryption {
+  std::string suffix;  // Of the workloads.
+  std::string node_directory;
+  std::string client_directory;
 };
 
 class Comparison {
@@ -47,9 +55,14 @@ class Comparison {
   explicit Comparison(const Flags& flags) : flags_(flags) {}
 
   absl::StatusOr<Results> Run() {
+    const TemporaryDirectory certificates(flags_.directory);
+    SLIP_ASSIGN_OR_RETURN(const Encryption tls, MakeCertificates(certificates.path()));
     for (size_t round = 0; round < flags_.rounds; ++round) {
-      SLIP_RETURN_IF_ERROR(RunEcho());
-      SLIP_RETURN_IF_ERROR(RunDaemonUnary());
+      for (const Encryption& encryption : {Encryption(), tls}) {
+        SLIP_RETURN_IF_ERROR(RunEcho(encryption));
+        SLIP_RETURN_IF_ERROR(RunDaemonUnary(encryption));
+      }
+      if (flags_.unary_only) continue;
       SLIP_RETURN_IF_ERROR(RunDaemonPipeline());
       SLIP_RETURN_IF_ERROR(RunDaemonWithSync());
       SLIP_RETURN_IF_ERROR(RunCommands());
@@ -99,22 +112,43 @@ class Comparison {
     return Measure(RunRedisLoad, workload, "redis", options);
   }
 
-  absl::Status RunEcho() {
+  absl::StatusOr<Encryption> MakeCertificates(const std::string& directory) const {
+    const Encryption tls{.suffix = "_tls",
+                         .node_directory = directory + "/node",
+                         .client_directory = directory + "/client"};
+    for (std::vector<std::string> command : std::vector<std::vector<std::string>>{
+             {"init"},
+             {"node", "n1", "--host=127.0.0.1", "--out", tls.node_directory},
+             {"client", "load", "--role=writer", "--out", tls.client_directory}}) {
+      command.insert(command.begin(), {flags_.slipctl, "cert"});
+      command.push_back(absl::StrCat("--ca-dir=", directory, "/ca"));
+      SLIP_RETURN_IF_ERROR(ChildProcess::OutputOf(command).status());
+    }
+    return tls;
+  }
+
+  absl::Status RunEcho(const Encryption& encryption) {
     SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<ChildProcess> echo,
-                          ChildProcess::Start({flags_.echo}));
+                          ChildProcess::Start({flags_.echo, encryption.node_directory}));
     const LoadOptions options{.address = echo->address(),
                               .operations = Scaled(60'000),
                               .in_flight = 128,
-                              .verifies = false};
-    SLIP_RETURN_IF_ERROR(Unary("unary_put", "echo", options, LoadKind::kPut));
-    return Unary("unary_get", "echo", options, LoadKind::kGet);
+                              .verifies = false,
+                              .tls_directory = encryption.client_directory};
+    SLIP_RETURN_IF_ERROR(Unary("unary_put" + encryption.suffix, "echo", options, LoadKind::kPut));
+    return Unary("unary_get" + encryption.suffix, "echo", options, LoadKind::kGet);
   }
 
   absl::StatusOr<std::unique_ptr<ChildProcess>> StartDaemon(const TemporaryDirectory& directory,
-                                                            const std::string& sync) {
-    return ChildProcess::Start({flags_.daemon, "--listen=127.0.0.1:0",
-                                absl::StrCat("--data-dir=", directory.path(), "/data"),
-                                absl::StrCat("--sync=", sync)});
+                                                            const std::string& sync,
+                                                            const Encryption& encryption = {}) {
+    std::vector<std::string> command = {flags_.daemon, "--listen=127.0.0.1:0",
+                                        absl::StrCat("--data-dir=", directory.path(), "/data"),
+                                        absl::StrCat("--sync=", sync)};
+    if (!encryption.node_directory.empty()) {
+      command.push_back("--tls-dir=" + encryption.node_directory);
+    }
+    return ChildProcess::Start(command);
   }
 
   LoadOptions PipelineOptions(const std::string& address) const {
@@ -128,19 +162,21 @@ class Comparison {
 
   // A daemon of its own for the unary calls: what the pipeline leaves for the background is not
   // theirs.
-  absl::Status RunDaemonUnary() {
+  absl::Status RunDaemonUnary(const Encryption& encryption) {
     const TemporaryDirectory directory(flags_.directory);
     SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<ChildProcess> daemon,
-                          StartDaemon(directory, "interval:100"));
+                          StartDaemon(directory, "interval:100", encryption));
     LoadOptions fill = PipelineOptions(daemon->address());
+    fill.tls_directory = encryption.client_directory;
     fill.kind = LoadKind::kPut;
     fill.operations = fill.key_count;
     SLIP_RETURN_IF_ERROR(RunPipelineLoad(fill).status());
     LoadOptions unary = fill;
     unary.operations = Scaled(60'000);
     unary.in_flight = 128;
-    SLIP_RETURN_IF_ERROR(Unary("unary_put", "slipstream", unary, LoadKind::kPut));
-    return Unary("unary_get", "slipstream", unary, LoadKind::kGet);
+    SLIP_RETURN_IF_ERROR(
+        Unary("unary_put" + encryption.suffix, "slipstream", unary, LoadKind::kPut));
+    return Unary("unary_get" + encryption.suffix, "slipstream", unary, LoadKind::kGet);
   }
 
   // A sync each second, as Redis's "everysec".
@@ -250,6 +286,13 @@ std::vector<Bar> ServerBars() {
                          {.workload = workload, .engine = "slipstream"},
                          {.workload = workload, .engine = "redis"}, 1.5));
   }
+  for (const std::string workload : {"unary_put", "unary_get"}) {
+    bars.push_back({.name = workload + ": what TLS leaves / what it leaves of the echo",
+                    .numerator = {.workload = workload + "_tls", .engine = "slipstream"},
+                    .denominator = RowField{.workload = workload, .engine = "slipstream"},
+                    .relative_to_engine = "echo",
+                    .bar = 1});
+  }
   return bars;
 }
 
@@ -259,6 +302,7 @@ int Run(int argc, char** argv) {
   app.add_option("--rounds", flags.rounds, "Rounds to take the median of")
       ->check(CLI::Range(1, 99));
   app.add_option("--scale", flags.scale, "Factor on all operation counts");
+  app.add_flag("--unary-only", flags.unary_only, "Only unary calls beside the echo");
   app.add_option("--directory", flags.directory, "Where the data directories go");
   app.add_option("--json", flags.json, "File for one JSON object a row");
   app.add_option("--daemon", flags.daemon, "The slipstreamd to measure");

@@ -13,6 +13,8 @@ KEYS = ["workload", "engine", "ops_per_s", "p50_us", "p99_us", "p999_us", "rss_b
 ROWS = {
     ("unary_put", "echo"), ("unary_put", "redis"), ("unary_put", "slipstream"),
     ("unary_get", "echo"), ("unary_get", "redis"), ("unary_get", "slipstream"),
+    ("unary_put_tls", "echo"), ("unary_put_tls", "slipstream"),
+    ("unary_get_tls", "echo"), ("unary_get_tls", "slipstream"),
     ("unary_put_always_1", "slipstream"), ("unary_put_always_64", "slipstream"),
     ("pipeline_put_interval", "redis"), ("pipeline_put_interval", "slipstream"),
     ("pipeline_put_always", "redis"), ("pipeline_put_always", "slipstream"),

@@ -15,6 +15,7 @@
 #include "base/check.h"
 #include "base/random.h"
 #include "grpcpp/grpcpp.h"
+#include "node/tls/transport_security.h"
 #include "slipstream/v1/kv.grpc.pb.h"
 #include "slipstream/v1/kv.pb.h"
 #include "tests/bench/load.h"
@@ -28,8 +29,7 @@ class UnaryLoad {
  public:
   explicit UnaryLoad(const LoadOptions& options)
       : options_(options),
-        stub_(v1::KvService::NewStub(
-            grpc::CreateChannel(options.address, grpc::InsecureChannelCredentials()))),
+        stub_(v1::KvService::NewStub(grpc::CreateChannel(options.address, CredentialsOf(options)))),
         latencies_us_(options.operations),
         remaining_slots_(options.in_flight) {
     for (size_t i = 0; i < options.in_flight; ++i) {
@@ -130,6 +130,13 @@ LoadResult Summarize(size_t operations, double seconds, std::vector<double> late
           .p50_us = percentile(0.5),
           .p99_us = percentile(0.99),
           .p999_us = percentile(0.999)};
+}
+
+std::shared_ptr<grpc::ChannelCredentials> CredentialsOf(const LoadOptions& options) {
+  if (options.tls_directory.empty()) return grpc::InsecureChannelCredentials();
+  const auto security = node::TransportSecurity::Open(options.tls_directory, absl::Now());
+  SLIP_CHECK_OK(security.status());
+  return (*security)->ForChannel();
 }
 
 absl::StatusOr<LoadResult> RunUnaryLoad(const LoadOptions& options) {
