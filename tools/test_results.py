@@ -10,7 +10,7 @@ import sys
 import urllib.parse
 import urllib.request
 import xml.etree.ElementTree as ElementTree
-from typing import Iterable, NamedTuple
+from typing import Any, Iterable, NamedTuple
 
 
 class Count(NamedTuple):
@@ -26,7 +26,7 @@ def count_cases(xml: str) -> Count:
   return Count(len(cases) - failed, failed)
 
 
-def count_result(result: dict) -> Count:
+def count_result(result: dict[str, Any]) -> Count:
   """Counts one attempt of one test; its status has the last word over its test.xml."""
   count = Count(0, 0)
   for output in result.get("testActionOutput", []):

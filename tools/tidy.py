@@ -41,7 +41,7 @@ class Ban(NamedTuple):
   pattern: str
   message: str
   where: str = CPP
-  allowed: frozenset = frozenset()
+  allowed: frozenset[str] = frozenset()
 
 
 BANS = [
@@ -92,18 +92,18 @@ COMMENT_OR_LITERAL = re.compile(
     re.DOTALL)
 
 
-def blank(match: re.Match) -> str:
+def blank(match: re.Match[str]) -> str:
   """Returns spaces for what matched, so that line numbers stay."""
   return re.sub(r"[^\n]", " ", match.group())
 
 
-def functions(code: str) -> Iterator[tuple]:
+def functions(code: str) -> Iterator[tuple[int, int]]:
   """Yields (first line, line count) of each function body, lambdas inside it included.
 
   A heuristic on braces: a body opens at file, namespace or class level after a parameter list.
   """
   code = PREPROCESSOR.sub(blank, code)
-  open_braces = []  # Each "scope", "function" or "other".
+  open_braces: list[str] = []  # Each "scope", "function" or "other".
   function_starts = []
   statement = 0  # Where the text before the next brace begins.
   for match in re.finditer(r"[{};]", code):
@@ -124,7 +124,7 @@ def functions(code: str) -> Iterator[tuple]:
       yield code.count("\n", 0, start) + 1, code.count("\n", start, match.end()) + 1
 
 
-def check_cpp(path: str, text: str) -> Iterator[tuple]:
+def check_cpp(path: str, text: str) -> Iterator[tuple[int, str]]:
   """Yields (line, message) for what holds for C++ alone."""
   lines = text.splitlines()
   is_header = path.endswith(".h")
@@ -140,7 +140,9 @@ def check_cpp(path: str, text: str) -> Iterator[tuple]:
 
   for number, line in enumerate(lines, 1):
     include = re.match(r'#include [<"]([^>"]+)[>"]', line)
-    for rule in INCLUDES if include else []:
+    if not include:
+      continue
+    for rule in INCLUDES:
       if re.match(rule.pattern, include.group(1)) and not re.match(rule.only_in, path):
         yield number, f"<{include.group(1)}>: {rule.message}"
 
@@ -155,7 +157,7 @@ def check_cpp(path: str, text: str) -> Iterator[tuple]:
       yield line, f"a function of {length} lines, at most {FUNCTION_LINES_MAX}"
 
 
-def check_prose(text: str) -> Iterator[tuple]:
+def check_prose(text: str) -> Iterator[tuple[int, str]]:
   """Yields (line, message) for lines of prose that are too long; tables and examples may be."""
   in_example = False
   for number, line in enumerate(text.splitlines(), 1):
@@ -165,7 +167,7 @@ def check_prose(text: str) -> Iterator[tuple]:
       yield number, f"{len(line)} characters, at most {LINE_LENGTH_MAX}"
 
 
-def check_build(path: str, text: str) -> Iterator[tuple]:
+def check_build(path: str, text: str) -> Iterator[tuple[int, str]]:
   """Yields (line, message) for what holds for BUILD files alone."""
   if 'package(default_visibility = ["//visibility:private"])' not in text:
     yield 1, 'open with package(default_visibility = ["//visibility:private"])'
@@ -174,7 +176,7 @@ def check_build(path: str, text: str) -> Iterator[tuple]:
       yield number, "other programs have no use for it: name a group of the root BUILD.bazel"
 
 
-def check(path: str, text: str) -> Iterator[tuple]:
+def check(path: str, text: str) -> Iterator[tuple[int, str]]:
   """Yields (line, message) for each finding; `path` is relative to the workspace."""
   if path.endswith(".md"):
     yield from check_prose(text)

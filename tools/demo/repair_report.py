@@ -11,9 +11,9 @@ import json
 import sys
 
 
-def totals(paths: list) -> dict:
+def totals(paths: list[str]) -> dict[str, int]:
   """Returns the sums of the repair counters over some nodes."""
-  sums = {}
+  sums: dict[str, int] = {}
   for path in paths:
     with open(path, encoding="utf-8") as file:
       for name, count in json.load(file)["repair"].items():
@@ -21,7 +21,7 @@ def totals(paths: list) -> dict:
   return sums
 
 
-def main(arguments: list):
+def main(arguments: list[str]) -> None:
   split = arguments.index("--")
   full_keys, full_bytes = int(arguments[0]), int(arguments[1])
   before, after = totals(arguments[2:split]), totals(arguments[split + 1:])
