@@ -1,5 +1,7 @@
 #include "node/gateway/connect_dialect.h"
 
+#include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -29,6 +31,10 @@ constexpr char kProto[] = "application/proto";
 constexpr size_t kTimeoutDigitsMax = 10;
 // The parser quotes what it does not understand, however long that is.
 constexpr size_t kParserMessageBytesMax = 300;
+// Protobuf's parser of JSON takes the square of the time for arrays within arrays. No request has
+// more than two arrays, nor a batch of the greatest size half as many fields.
+constexpr ptrdiff_t kJsonArraysMax = 64;
+constexpr ptrdiff_t kJsonFieldsMax = 20'000;
 
 // PeerService is not among them.
 std::vector<const MethodDescriptor*> AllMethods() {
@@ -75,6 +81,11 @@ absl::Status ReadBody(const HttpRequest& request, google::protobuf::Message& mes
   }
   const absl::string_view json = absl::StripPrefix(request.body, "\xEF\xBB\xBF");
   if (json.empty()) return absl::OkStatus();
+  if (std::count(json.begin(), json.end(), '[') > kJsonArraysMax ||
+      std::count(json.begin(), json.end(), ',') > kJsonFieldsMax) {
+    return InvalidRequest(absl::StrCat("the body has over ", kJsonArraysMax, " arrays or ",
+                                       kJsonFieldsMax, " fields: send several requests"));
+  }
   const auto status =
       google::protobuf::util::JsonStringToMessage({json.data(), json.size()}, &message);
   if (status.ok()) return absl::OkStatus();

@@ -121,6 +121,11 @@ bool KeyDialect::Covers(const HttpRequest& request) const {
 }
 
 absl::optional<HttpResponse> KeyDialect::Reject(const HttpRequest& request) const {
+  const bool has_body = !request.body.empty() || request.headers.contains("content-length") ||
+                        request.headers.contains("transfer-encoding");
+  if (request.method == "PUT" && !has_body) {
+    return HttpResponse{.status = 411, .body = "a PUT needs a value: curl -d VALUE, or -d ''\n"};
+  }
   for (const absl::string_view method : {"GET", "HEAD", "PUT", "DELETE"}) {
     if (request.method == method) return absl::nullopt;
   }

@@ -21,6 +21,8 @@
 #include "absl/container/node_hash_map.h"
 #include "absl/functional/function_ref.h"
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/synchronization/mutex.h"
@@ -45,7 +47,11 @@ using Owned = std::unique_ptr<T, Free>;
 // Between two tries to accept a connection that the system has no descriptor for.
 constexpr timeval kAcceptRetryPeriod = {.tv_sec = 0, .tv_usec = 100'000};
 // For the answers that are on their way when the server ends.
-constexpr timeval kLastAnswersTime = {.tv_sec = 0, .tv_usec = 10'000};
+constexpr absl::Duration kLastAnswersTime = absl::Seconds(2);
+constexpr timeval kLastAnswersLookPeriod = {.tv_sec = 0, .tv_usec = 10'000};
+// What a request may have beside headers and body: evhttp sets no bound to the lines between
+// chunks.
+constexpr size_t kFramingBytesMax = 1 << 20;
 
 struct MethodName {
   evhttp_cmd_type type;
@@ -88,6 +94,19 @@ HttpRequest ToPlain(evhttp_request* request) {
   plain.body.resize(evbuffer_get_length(body));
   evbuffer_remove(body, plain.body.data(), plain.body.size());
   return plain;
+}
+
+// Returns whether the body that evhttp has found is the one that the client meant. Otherwise a part
+// of it would be taken for the whole, and the rest for the next request.
+bool IsWellFramed(const HttpRequest& request) {
+  const bool has_length = request.headers.contains("content-length");
+  if (request.headers.contains("transfer-encoding")) {
+    return !has_length && request.method != "HEAD" &&
+           absl::EqualsIgnoreCase(request.Header("transfer-encoding"), "chunked");
+  }
+  size_t bytes = 0;
+  return !has_length || (absl::SimpleAtoi(request.Header("content-length"), &bytes) &&
+                         bytes == request.body.size());
 }
 
 // Returns null where evhttp knows it.
@@ -173,7 +192,15 @@ class HttpServer::Loop {
     close(wake_fd_);
   }
 
-  void Run() { SLIP_CHECK(event_base_dispatch(base_.get()) >= 0); }
+  void Run() {
+    SLIP_CHECK(event_base_dispatch(base_.get()) >= 0);
+    const absl::Duration end = SteadyNow() + kLastAnswersTime;
+    const auto is_sending = [](const auto& entry) { return entry.second.unsent_bytes() > 0; };
+    while (SteadyNow() < end && std::any_of(connections_.begin(), connections_.end(), is_sending)) {
+      event_base_loopexit(base_.get(), &kLastAnswersLookPeriod);
+      SLIP_CHECK(event_base_dispatch(base_.get()) >= 0);
+    }
+  }
 
   void Stop() ABSL_LOCKS_EXCLUDED(mutex_) {
     absl::MutexLock lock(&mutex_);
@@ -190,6 +217,8 @@ class HttpServer::Loop {
     bool is_owed_reply = false;              // Then it stays: its request would go with it.
     absl::optional<ShownCertificate> shown;  // None before the handshake is over.
     bool is_stranger = true;
+
+    size_t unsent_bytes() const { return evbuffer_get_length(bufferevent_get_output(stream)); }
   };
   struct Posted {
     evhttp_request* request;
@@ -221,10 +250,10 @@ class HttpServer::Loop {
 
   void OnGrown() {
     WatchNewStreams();
+    CloseOverlong();
     CloseBeyond(options_.connections_max, [](const Connection&) { return size_t{1}; });
     CloseBeyond(options_.held_bytes_max, [](const Connection& connection) {
-      return connection.received_bytes +
-             evbuffer_get_length(bufferevent_get_output(connection.stream));
+      return connection.received_bytes + connection.unsent_bytes();
     });
   }
 
@@ -242,6 +271,15 @@ class HttpServer::Loop {
       connection = {.loop = this, .stream = stream, .waiting_since = SteadyNow()};
       SLIP_CHECK(evbuffer_add_cb(bufferevent_get_input(stream), OnInput, &connection) != nullptr);
     }
+  }
+
+  void CloseOverlong() {
+    const size_t most = options_.headers_bytes_max + options_.body_bytes_max + kFramingBytesMax;
+    std::vector<evhttp_connection*> overlong;
+    for (const auto& [opened, connection] : connections_) {
+      if (connection.received_bytes > most && !connection.is_owed_reply) overlong.push_back(opened);
+    }
+    for (evhttp_connection* const opened : overlong) evhttp_connection_free(opened);
   }
 
   // Closes connections until all together take no more than `most`: of strangers or of the others,
@@ -300,6 +338,12 @@ class HttpServer::Loop {
     connection.is_owed_reply = true;
     connection.received_bytes = evbuffer_get_length(bufferevent_get_input(connection.stream));
     HttpRequest plain = ToPlain(request);
+    if (!IsWellFramed(plain)) {
+      return loop.Post({request,
+                        {.status = 400,
+                         .body = "a body needs one Content-Length, or Transfer-Encoding: chunked\n",
+                         .headers = {{"Connection", "close"}}}});
+    }
     plain.is_from_loopback = IsLoopback(RemoteAddressOf(bufferevent_getfd(connection.stream)));
     if (loop.sessions_.has_value()) {
       SLIP_CHECK(connection.shown.has_value());
@@ -328,7 +372,7 @@ class HttpServer::Loop {
     {
       absl::MutexLock lock(&mutex_);
       posted.swap(posted_);
-      if (stopping_) event_base_loopexit(base_.get(), &kLastAnswersTime);
+      if (stopping_) event_base_loopbreak(base_.get());
     }
     for (const auto& [request, response] : posted) {
       // If its connection has failed meanwhile, Send only frees the request.

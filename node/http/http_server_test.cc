@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -160,6 +161,37 @@ TEST_F(HttpServerTest, RefusesWhatIsTooLong) {
   };
   EXPECT_THAT(Ask(with_headers(kHeadersMax)), StartsWith("HTTP/1.1 202 "));
   EXPECT_THAT(Ask(with_headers(kHeadersMax + 1)), StartsWith("HTTP/1.1 4"));
+}
+
+TEST_F(HttpServerTest, RefusesABodyThatCanBeReadInTwoWays) {
+  Start();
+  for (const char* head : {"HEAD / HTTP/1.1\r\nContent-Length: 18",
+                           "PUT / HTTP/1.1\r\nContent-Length: 0\r\nContent-Length: 18",
+                           "PUT / HTTP/1.1\r\nTransfer-Encoding: identity"}) {
+    EXPECT_THAT(Ask(absl::StrCat(head, "\r\n\r\nGET / HTTP/1.1\r\n\r\n")),
+                AllOf(StartsWith("HTTP/1.1 400 "), testing::Not(HasSubstr(" 202 "))));
+  }
+  EXPECT_THAT(Ask("PUT / HTTP/1.1\r\nConnection: close\r\nTransfer-Encoding: "
+                  "chunked\r\n\r\n1\r\na\r\n2\r\nbc\r\n0\r\n\r\n"),
+              EndsWith(" abc"));
+}
+
+TEST_F(HttpServerTest, ClosesAConnectionWhoseChunkNeverBegins) {
+  Start({.headers_bytes_max = 100, .body_bytes_max = 0});
+  std::string request = "PUT / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n";
+  request.resize((1 << 20) + 101, '0');
+  EXPECT_EQ(Ask(request), "");
+}
+
+TEST_F(HttpServerTest, SendsWhatWasRepliedBeforeItEnds) {
+  Start();
+  Client waiting(server_->port());
+  waiting.Send("GET /later HTTP/1.1\r\n\r\n");
+  asked_.WaitForNotification();
+  later_({.body = std::string(100'000, 'x') + "end"});
+  std::thread ending([this] { server_.reset(); });
+  EXPECT_TRUE(absl::EndsWith(waiting.ReadToEnd(), "end"));
+  ending.join();
 }
 
 TEST_F(HttpServerTest, RefusesWhatIsNoHttp) {

@@ -21,7 +21,9 @@ constexpr size_t kPlainRequestBytesMax = 64 << 10;
 // Who has typed http:// would see nothing but a connection that ends.
 void AnswerPlainRequest(const SSL* session, int where, int result) {
   if (where != SSL_CB_ACCEPT_EXIT || result > 0) return;
-  if (ERR_GET_REASON(ERR_peek_last_error()) != SSL_R_HTTP_REQUEST) return;
+  // OpenSSL knows only some methods of HTTP.
+  const int reason = ERR_GET_REASON(ERR_peek_last_error());
+  if (reason != SSL_R_HTTP_REQUEST && reason != SSL_R_WRONG_VERSION_NUMBER) return;
   constexpr absl::string_view kBody = "this port speaks TLS: ask for https://\n";
   const std::string answer =
       absl::StrCat("HTTP/1.0 400 Bad Request\r\nContent-Length: ", kBody.size(), "\r\n\r\n", kBody);

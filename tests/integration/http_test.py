@@ -119,6 +119,22 @@ class HttpTest(harness.TestCase):
     self.assertEqual(self.ask("POST", path, b"{}", {"Content-Type": "text/plain"}).status, 415)
     self.assertEqual(self.ask("POST", path, b"{}", {**JSON, "Connect-Timeout-Ms": "x"}).status, 400)
 
+  def test_a_put_whose_value_was_forgotten_empties_nothing(self):
+    self.ask("PUT", "/v1/kv/key", b"value")
+    put = harness.run(["curl", "-X", "PUT", f"http://{self.node.admin()}/v1/kv/key"])
+    self.assertIn("needs a value", put.text)
+    self.assertEqual(self.ask("GET", "/v1/kv/key").body, b"value")
+
+  def test_json_may_hold_the_greatest_batch_and_not_much_more(self):
+    keys = [base64.b64encode(b"%d" % number).decode() for number in range(1000)]
+    status, answer = self.call("KvService/Transact", {
+        "preconditions": [{"key": key, "present": False} for key in keys],
+        "operations": [{"kind": 2, "key": key, "value": key, "ttl": "60s"} for key in keys]})
+    self.assertEqual((status, len(answer["versions"])), (200, 1000))
+    for body in ('{"keys":' + "[" * 65, '{"keys":[' + '"",' * 20_001):
+      refused = self.ask("POST", "/slipstream.v1.KvService/MultiGet", body, JSON)
+      self.assertIn(b"send several", refused.body)
+
   def test_json_as_editors_save_it(self):
     path = "/slipstream.v1.AdminService/Status"
     self.assertEqual(self.ask("POST", path, "{\r\n}\r\n".encode("utf-8-sig"), JSON).status, 200)
