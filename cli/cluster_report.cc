@@ -312,6 +312,12 @@ std::string DescribeSeen(const v1::Member& member) {
   return text;
 }
 
+std::string DescribeCertificate(const v1::StatusResponse& status) {
+  if (status.certificate_expires_at_ms() <= status.clock_ms()) return "the certificate has ended";
+  const uint64_t left_ms = status.certificate_expires_at_ms() - status.clock_ms();
+  return absl::StrCat("the certificate ends in ", DescribeDuration(absl::Milliseconds(left_ms)));
+}
+
 }  // namespace
 
 std::string RootText(const v1::RootResponse& roots, const Verdict& verdict, Detail detail,
@@ -368,6 +374,7 @@ std::string StatusTable(const v1::StatusResponse& status, Detail detail) {
   table.AddRow({"data", Escape(status.data_directory())});
   if (status.disk_bytes() > 0) table.AddRow({"disk", DescribeDisk(status)});
   table.AddRow({"sync", Escape(status.sync_policy())});
+  if (status.certificate_expires_at_ms() > 0) table.AddRow({"tls", DescribeCertificate(status)});
   if (detail == Detail::kAll) {
     AddDetails(status, table);
   } else {

@@ -68,6 +68,8 @@ class TlsTest(harness.TestCase):
     self.assertEqual(waited.code, 0, waited)
     got = slipctl("get", "key", endpoint=nodes[2].endpoint, SLIPCTL_TLS_DIR=writer)
     self.assertEqual(got.text, "value\n")
+    status = slipctl("status", endpoint=nodes[2].endpoint, SLIPCTL_TLS_DIR=writer)
+    self.assertRegex(status.text, r"\ntls +the certificate ends in 36[45] days")
 
   def test_a_client_is_told_why_it_is_not_let_in(self):
     node = self.start()
