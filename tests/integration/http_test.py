@@ -37,7 +37,7 @@ class HttpTest(harness.TestCase):
   def test_the_page_can_be_typed_as_it_stands(self):
     with open("docs/http.md", encoding="utf-8") as file:
       script = "".join(re.findall(r"```sh\n(.*?)```", file.read(), re.DOTALL))
-    script = script.replace("127.0.0.1:9100", self.node.admin()).replace("curl", "curl --fail")
+    script = script.replace("127.0.0.1:7480", self.node.admin()).replace("curl", "curl --fail")
     done = harness.run(["/bin/bash", "-ec", script])
     self.assertEqual(done.code, 0, done)
     self.assertIn("\nhello", done.text)
