@@ -19,6 +19,7 @@
 #include "node/rpc/admin_service.h"
 #include "node/rpc/kv_service.h"
 #include "node/rpc/peer_service.h"
+#include "node/rpc/wire.h"
 #include "node/sockets/connection_acceptor.h"
 #include "node/sockets/listen_sockets.h"
 #include "node/threads/real_clock.h"
@@ -27,9 +28,9 @@
 namespace slipstream::node {
 namespace {
 
+static_assert(kReceiveBytesMax >= kPeerMessageBytesMax);
+
 constexpr int kKeepaliveTimeMs = 30'000;
-// A connection that says nothing, not even as HTTP/2, is closed after this.
-constexpr int kHandshakeTimeoutMs = 20'000;
 // A client, also an idle one, may ask every two seconds whether the server is there. Since pings do
 // not arrive as evenly as they are sent, only what comes twice as often is abuse.
 constexpr int kClientPingIntervalMinMs = 1'000;
@@ -43,13 +44,15 @@ void Configure(const ServerOptions& options, grpc::ServerBuilder& builder) {
   builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIME_MS, kKeepaliveTimeMs);
   builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIMEOUT_MS,
                              static_cast<int>(absl::ToInt64Milliseconds(kUnacknowledgedMax)));
-  builder.AddChannelArgument(GRPC_ARG_SERVER_HANDSHAKE_TIMEOUT_MS, kHandshakeTimeoutMs);
+  builder.AddChannelArgument(
+      GRPC_ARG_SERVER_HANDSHAKE_TIMEOUT_MS,
+      static_cast<int>(absl::ToInt64Milliseconds(options.handshake_time_max)));
   // Pings go both ways without a call too: a client that vanished gives its descriptor back.
   builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1);
   builder.AddChannelArgument(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
   builder.AddChannelArgument(GRPC_ARG_HTTP2_MIN_RECV_PING_INTERVAL_WITHOUT_DATA_MS,
                              kClientPingIntervalMinMs);
-  builder.SetMaxReceiveMessageSize(kReceiveBytesMax);
+  builder.SetMaxReceiveMessageSize(options.message_bytes_max);
   builder.SetMaxSendMessageSize(-1);  // Answers are bounded where they are made.
   builder.SetResourceQuota(grpc::ResourceQuota("slipstream").Resize(kGrpcBytesMax));
   // Reflection is the one service with threads of its own; it needs no more than these.

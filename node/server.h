@@ -46,6 +46,11 @@ class Service;
 
 namespace slipstream::node {
 
+// The longest message that a node takes unless it is told to take more. It holds any message of a
+// peer, whatever that one's limits are; and it is above the limits on values and batches, so that
+// those answer first and name themselves.
+inline constexpr int kReceiveBytesMax = 9 << 20;
+
 struct ServerOptions {
   Endpoint listen{.host = "127.0.0.1", .port = 7400};  // Port 0: a free one.
   std::string data_directory = "./slipstream-data";
@@ -56,6 +61,10 @@ struct ServerOptions {
   absl::Duration connection_age_max = absl::Hours(1);
   int calls_per_connection_max = 1024;  // More wait in the client.
   int metadata_bytes_max = 16 << 10;    // Of a call.
+  // gRPC refuses a longer one with RESOURCE_EXHAUSTED. No less than kReceiveBytesMax.
+  int message_bytes_max = kReceiveBytesMax;
+  // A connection that has not got through TLS and begun to speak HTTP/2 is closed after this.
+  absl::Duration handshake_time_max = absl::Seconds(20);
   // The node's certificates, which must outlive the server; null: nothing is encrypted, and
   // everybody may do everything.
   TransportSecurity* security = nullptr;
@@ -76,9 +85,6 @@ struct ServerOptions {
   absl::Duration drain_timeout = absl::Seconds(5);
 };
 
-// A message from a client or a peer is refused beyond this, by gRPC, with RESOURCE_EXHAUSTED: above
-// every limit of ours, so that those answer first and name themselves.
-inline constexpr int kReceiveBytesMax = 9 << 20;
 // A client of gRPC's takes no longer message than this unless it is told to.
 inline constexpr uint32_t kClientReceiveBytesDefault = 4 << 20;
 // Memory of gRPC's for all connections together.

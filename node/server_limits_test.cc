@@ -1,5 +1,9 @@
 // What the server takes on at once, and what comes beyond: CallGate through gRPC.
 
+#include <poll.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
 #include <cstdint>
 #include <limits>
 #include <memory>
@@ -7,6 +11,7 @@
 #include <thread>
 #include <vector>
 
+#include "absl/cleanup/cleanup.h"
 #include "absl/status/status.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
@@ -20,6 +25,7 @@
 #include "grpcpp/support/sync_stream.h"
 #include "gtest/gtest.h"
 #include "node/server.h"
+#include "node/sockets/endpoint.h"
 #include "node/testing/test_server.h"
 #include "slipstream/v1/kv.grpc.pb.h"
 #include "slipstream/v1/kv.pb.h"
@@ -176,7 +182,7 @@ TEST(ServerLimitsTest, AnOldConnectionGivesWayWithoutHarm) {
       ASSERT_LT(absl::Now(), deadline);
     }
   }
-  EXPECT_TRUE(pipeline.stream()->Write({}));
+  EXPECT_TRUE(pipeline.stream().Write({}));
   EXPECT_OK(pipeline.Finish());
 }
 
@@ -248,6 +254,33 @@ TEST(ServerLimitsTest, MaintenanceKnowsWhetherTheDiskIsFull) {
   server.disk().set_capacity_bytes(std::numeric_limits<uint64_t>::max());
   while (!maintenance.space_error().ok() && absl::Now() < deadline) std::this_thread::yield();
   EXPECT_OK(maintenance.space_error());
+}
+
+TEST(ServerLimitsTest, MessagesAreAsLongAsTheOptionAllows) {
+  ServerOptions options = TestServer::DefaultOptions();
+  options.message_bytes_max = kReceiveBytesMax + 1000;
+  TestServer server(options);
+  // This one arrives, so that the limit on values can refuse it.
+  EXPECT_EQ(base::ReasonOf(server.Put("k", std::string(kReceiveBytesMax, 'v')).status()),
+            base::kReasonValueSize);
+  EXPECT_THAT(server.Put("k", std::string(options.message_bytes_max, 'v')),
+              StatusIs(absl::StatusCode::kResourceExhausted, HasSubstr("larger than max")));
+}
+
+TEST(ServerLimitsTest, AConnectionThatSaysNothingIsClosed) {
+  ServerOptions options = TestServer::DefaultOptions();
+  const absl::Duration patience = options.handshake_time_max / 2;
+  options.handshake_time_max = absl::Milliseconds(50);
+  TestServer server(options);
+  ASSERT_OK_AND_ASSIGN(const std::vector<SocketAddress> addresses,
+                       Resolve(server.server().endpoint()));
+  const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  const absl::Cleanup closer = [fd] { close(fd); };
+  ASSERT_EQ(
+      connect(fd, reinterpret_cast<const sockaddr*>(&addresses[0].storage), addresses[0].length),
+      0);
+  pollfd closed{.fd = fd, .events = POLLRDHUP, .revents = 0};
+  EXPECT_EQ(poll(&closed, 1, static_cast<int>(absl::ToInt64Milliseconds(patience))), 1);
 }
 
 TEST(ServerLimitsTest, MetadataIsBounded) {

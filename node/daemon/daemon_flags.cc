@@ -57,6 +57,24 @@ constexpr std::array kOtherNames = {
 
 bool TakesValue(const CLI::Option* option) { return option->get_items_expected_max() > 0; }
 
+// How the disk is written and read.
+void AddDiskFlags(CLI::App& app, FlagTexts& texts) {
+  app.add_option("--sync", texts.sync,
+                 "When an acknowledged write is on disk: always (before it is acknowledged),\n"
+                 "interval:DURATION (at most so much later), none (when the system sees fit).\n"
+                 "Default: always")
+      ->type_name("POLICY");
+  app.add_option("--direct-io", texts.direct_io,
+                 "Whether the log passes the page cache by: auto (where the file system can),\n"
+                 "off.\nDefault: auto")
+      ->type_name("MODE");
+  app.add_option(
+         "--io-uring", texts.io_uring,
+         "Whether a thread has several reads on their way to the disk at once: auto (where\n"
+         "the kernel allows it), off.\nDefault: auto")
+      ->type_name("MODE");
+}
+
 // How the data is kept.
 void AddStorageFlags(CLI::App& app, FlagTexts& texts) {
   app.add_option("--segment-bytes", texts.segment_bytes,
@@ -100,6 +118,11 @@ void AddLimitFlags(CLI::App& app, FlagTexts& texts) {
                  "Open connections, with the files that are open; less where the process may open\n"
                  "fewer. SIGHUP takes up a change.\nDefault: 10000")
       ->type_name("COUNT");
+  app.add_option(
+         "--handshake-time-max", texts.handshake_time_max,
+         "How long a new connection may take to get through TLS and begin to speak HTTP/2:\n"
+         "1s to 10m.\nDefault: 20s")
+      ->type_name("DURATION");
   app.add_option("--connection-age-max", texts.connection_age_max,
                  "An older connection takes no new calls; clients make another one by themselves:\n"
                  "1s to 20d.\nDefault: 1h")
@@ -110,9 +133,14 @@ void AddLimitFlags(CLI::App& app, FlagTexts& texts) {
   app.add_option("--metadata-bytes-max", texts.metadata_bytes_max,
                  "The metadata of a call: 8KiB to 1MiB.\nDefault: 16KiB")
       ->type_name("SIZE");
+  app.add_option(
+         "--message-bytes-max", texts.message_bytes_max,
+         "A message to the node: 9MiB, which holds any value that a peer may have, to 16MiB.\n"
+         "Default: 9MiB")
+      ->type_name("SIZE");
   app.add_option("--calls-max", texts.calls_max,
-                 "Calls under way of all clients; as many of peers besides. SIGHUP takes up a\n"
-                 "change.\nDefault: 4096")
+                 "Calls under way of all clients; as many of peers besides.\n"
+                 "SIGHUP takes up a change.\nDefault: 4096")
       ->type_name("COUNT");
   app.add_option("--call-bytes-max", texts.call_bytes_max,
                  "Their requests and answers, of at least 16MiB. SIGHUP takes up a change.\n"
@@ -121,14 +149,13 @@ void AddLimitFlags(CLI::App& app, FlagTexts& texts) {
   app.add_option("--transactions-max", texts.transactions_max,
                  "Open transactions. SIGHUP takes up a change.\nDefault: 1024")
       ->type_name("COUNT");
-  app.add_option(
-         "--transaction-silence-max", texts.transaction_silence_max,
-         "How long the client of a transaction may say nothing: 1s to 1d. SIGHUP takes up a\n"
-         "change.\nDefault: 30s")
+  app.add_option("--transaction-silence-max", texts.transaction_silence_max,
+                 "How long the client of a transaction may say nothing: 1s to 1d.\n"
+                 "SIGHUP takes up a change.\nDefault: 30s")
       ->type_name("DURATION");
   app.add_option("--reader-silence-max", texts.reader_silence_max,
-                 "How long the client of a list or a scan may leave an answer: 1s to 1d. SIGHUP\n"
-                 "takes up a change.\nDefault: 1h")
+                 "How long the client of a list or a scan may leave an answer: 1s to 1d.\n"
+                 "SIGHUP takes up a change.\nDefault: 1h")
       ->type_name("DURATION");
 }
 
@@ -182,20 +209,7 @@ void AddFlags(CLI::App& app, FlagTexts& texts) {
          "How often to compare roots with the peers: 10ms to 1h. SIGHUP takes up a change.\n"
          "Default: 1s")
       ->type_name("DURATION");
-  app.add_option("--sync", texts.sync,
-                 "When an acknowledged write is on disk: always (before it is acknowledged),\n"
-                 "interval:DURATION (at most so much later), none (when the system sees fit).\n"
-                 "Default: always")
-      ->type_name("POLICY");
-  app.add_option("--direct-io", texts.direct_io,
-                 "Whether the log passes the page cache by: auto (where the file system can),\n"
-                 "off.\nDefault: auto")
-      ->type_name("MODE");
-  app.add_option(
-         "--io-uring", texts.io_uring,
-         "Whether a thread has several reads on their way to the disk at once: auto (where\n"
-         "the kernel allows it), off.\nDefault: auto")
-      ->type_name("MODE");
+  AddDiskFlags(app, texts);
   app.add_option(
          "--value-bytes-max", texts.value_bytes_max,
          "Longest value that a client may put, up to 8MiB. Clients can read one of 4MiB or\n"

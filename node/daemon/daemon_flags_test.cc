@@ -158,6 +158,15 @@ TEST(DaemonFlagsTest, LimitsAreOptions) {
   ExpectRefused("--call-bytes-max=1MiB", "\"1MiB\" must be 16MiB to ");
 }
 
+TEST(DaemonFlagsTest, MessagesAndHandshakesHaveBoundsThatPeersCanMeet) {
+  ASSERT_OK_AND_ASSIGN(const DaemonOptions options,
+                       Parse({"--message-bytes-max=12MiB", "--handshake-time-max=3s"}));
+  EXPECT_EQ(options.server.message_bytes_max, 12 << 20);
+  EXPECT_EQ(options.server.handshake_time_max, absl::Seconds(3));
+  ExpectRefused("--message-bytes-max=8MiB", "9MiB to 16MiB");
+  ExpectRefused("--handshake-time-max=10ms", "1s to 10m");
+}
+
 TEST(DaemonFlagsTest, DefaultsAreThoseOfTheServer) {
   ASSERT_OK_AND_ASSIGN(const DaemonOptions options, Parse({}));
   const ServerOptions server;
@@ -166,6 +175,8 @@ TEST(DaemonFlagsTest, DefaultsAreThoseOfTheServer) {
   EXPECT_EQ(options.server.connection_age_max, server.connection_age_max);
   EXPECT_EQ(options.server.calls_per_connection_max, server.calls_per_connection_max);
   EXPECT_EQ(options.server.metadata_bytes_max, server.metadata_bytes_max);
+  EXPECT_EQ(options.server.message_bytes_max, server.message_bytes_max);
+  EXPECT_EQ(options.server.handshake_time_max, server.handshake_time_max);
   EXPECT_EQ(options.server.calls.calls_max, server.calls.calls_max);
   EXPECT_EQ(options.server.calls.bytes_max, server.calls.bytes_max);
   EXPECT_EQ(options.server.transactions.open_max, server.transactions.open_max);

@@ -33,8 +33,12 @@ constexpr uint64_t kMemoryLimitBytesMax = uint64_t{1} << 44;  // More than any m
 // gRPC's own clients send a few hundred bytes of it, and tracing some more.
 constexpr uint64_t kMetadataBytesMin = 8 << 10;
 constexpr uint64_t kMetadataBytesMax = 1 << 20;
+// Room for the greatest batch with the most conditions, each on the longest key.
+constexpr uint64_t kMessageBytesMax = 16 << 20;
 // Any single call fits in.
-constexpr uint64_t kCallBytesMin = 16 << 20;
+constexpr uint64_t kCallBytesMin = kMessageBytesMax;
+constexpr absl::Duration kHandshakeTimeMin = absl::Seconds(1);
+constexpr absl::Duration kHandshakeTimeMax = absl::Minutes(10);
 constexpr absl::Duration kConnectionAgeMin = absl::Seconds(1);
 constexpr absl::Duration kConnectionAgeMax = absl::Hours(480);  // gRPC counts it in 31 bits.
 constexpr absl::Duration kClientSilenceMin = absl::Seconds(1);
@@ -232,6 +236,12 @@ absl::Status SetLimits(const FlagTexts& texts, ServerOptions& server) {
   SLIP_ASSIGN_OR_RETURN(server.metadata_bytes_max,
                         SizeOf("--metadata-bytes-max", texts.metadata_bytes_max,
                                {kMetadataBytesMin, kMetadataBytesMax}));
+  SLIP_ASSIGN_OR_RETURN(
+      server.message_bytes_max,
+      SizeOf("--message-bytes-max", texts.message_bytes_max, {kReceiveBytesMax, kMessageBytesMax}));
+  SLIP_ASSIGN_OR_RETURN(server.handshake_time_max,
+                        DurationOf("--handshake-time-max", texts.handshake_time_max,
+                                   {kHandshakeTimeMin, kHandshakeTimeMax}));
   SLIP_ASSIGN_OR_RETURN(server.calls.calls_max, CountOf("--calls-max", texts.calls_max));
   SLIP_ASSIGN_OR_RETURN(server.calls.bytes_max, SizeOf("--call-bytes-max", texts.call_bytes_max,
                                                        {kCallBytesMin, kMemoryLimitBytesMax}));

@@ -64,6 +64,8 @@ struct FlagTexts {
   std::string connection_age_max = "1h";
   std::string calls_per_connection_max = "1024";
   std::string metadata_bytes_max = "16KiB";
+  std::string message_bytes_max = "9MiB";
+  std::string handshake_time_max = "20s";
   std::string calls_max = "4096";
   std::string call_bytes_max = "512MiB";
   std::string transactions_max = "1024";
