@@ -1,6 +1,7 @@
 #include "gossip/gossip.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
@@ -19,11 +20,28 @@ Gossip::Gossip(const std::vector<std::string>& endpoints, const GossipOptions& o
                base::Random* rng)
     : options_(options), rng_(rng) {
   SLIP_CHECK(options.interval > absl::ZeroDuration());
+  SetPeers(endpoints);
+}
+
+std::vector<absl::optional<PeerIndex>> Gossip::SetPeers(const std::vector<std::string>& endpoints) {
+  const std::vector<Peer> before = std::exchange(peers_, {});
+  std::vector<absl::optional<PeerIndex>> new_indexes(before.size());
+  session_count_ = 0;
   for (const std::string& endpoint : endpoints) {
+    const auto is_there = [&endpoint](const Peer& peer) { return peer.view.endpoint == endpoint; };
+    SLIP_CHECK(std::none_of(peers_.begin(), peers_.end(), is_there));
+    if (const auto old = std::find_if(before.begin(), before.end(), is_there);
+        old != before.end()) {
+      new_indexes[old - before.begin()] = peers_.size();
+      session_count_ += old->in_session ? 1 : 0;
+      peers_.push_back(*old);
+      continue;
+    }
     PeerView view{.endpoint = endpoint,
                   .error = absl::UnavailableError(absl::StrCat(endpoint, ": not tried yet"))};
-    peers_.push_back(Peer{.view = std::move(view), .difference = Difference(options.interval)});
+    peers_.push_back(Peer{.view = std::move(view), .difference = Difference(options_.interval)});
   }
+  return new_indexes;
 }
 
 void Gossip::Tick(absl::Time now, GossipActions& actions) {

@@ -28,7 +28,7 @@
 
 namespace slipstream::gossip {
 
-using PeerIndex = size_t;  // Into the endpoints given at construction.
+using PeerIndex = size_t;  // Into the endpoints that were given last.
 
 struct GossipOptions {
   absl::Duration interval = absl::Seconds(1);
@@ -66,6 +66,11 @@ class Gossip {
   // `rng` must outlive this object.
   Gossip(const std::vector<std::string>& endpoints, const GossipOptions& options,
          base::Random* rng);
+
+  // Makes `endpoints`, each named once, the peers. One that stays keeps all that is known of it,
+  // and what is under way with it is answered under its new index. One that goes is forgotten, and
+  // what is under way with it must not be answered. Returns for each old index the new one, if any.
+  std::vector<absl::optional<PeerIndex>> SetPeers(const std::vector<std::string>& endpoints);
 
   // Appends the exchanges that are due by `now`: at the first call, with every peer.
   void Tick(absl::Time now, GossipActions& actions);

@@ -222,7 +222,7 @@ void Server::HurryDrain() {
 
 void Server::TakeUp(const ServerOptions& options) {
   replica_->SetGossipInterval(options.replica.gossip_interval);
-  protocol_->Wake();
+  protocol_->SetPeers(options.replica.peers);  // Wakes it, for the interval too.
   maintenance_->SetScrubRate(options.maintenance.scrub_bytes_per_second);
   gate_.SetLimits(options.calls);
   peer_gate_.SetLimits(options.calls);

@@ -16,6 +16,7 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "base/random.h"
 #include "node/replica/replica.h"
@@ -114,15 +115,15 @@ class Server {
   // Lets Drain, now or later, cancel the calls under way at once.
   void HurryDrain();
 
-  // Takes up, of `options`, what can change while it serves: the interval of gossip, the rate of
-  // the search for damage, and limits, but for those of a single connection.
+  // Takes up, of `options`, what can change while it serves: the peers, the interval of gossip, the
+  // rate of the search for damage, and limits, but for those of a single connection.
   void TakeUp(const ServerOptions& options);
 
   // The address it listens on, with the port that was chosen.
   const Endpoint& endpoint() const { return endpoint_; }
   Replica& replica() { return *replica_; }
   // As PeerClient::SetLink.
-  void SetLink(PeerIndex peer, Link link) { peers_->SetLink(peer, link); }
+  void SetLink(absl::string_view endpoint, Link link) { peers_->SetLink(endpoint, link); }
   const Maintenance& maintenance() const { return *maintenance_; }
   const CallGate& gate() const { return gate_; }
   const ClientWatch& transactions() const { return transactions_; }

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <string>
@@ -227,6 +228,34 @@ TEST_F(ServerClusterTest, ValueAtItsCeilingReachesThePeer) {
   ASSERT_TRUE(Eventually([this] { return AllConverged(); }));
   ASSERT_OK_AND_ASSIGN(const v1::GetResponse read, nodes_[1]->Get("key"));
   EXPECT_EQ(read.value(), value);
+}
+
+TEST_F(ServerClusterTest, PeersChangeWhileClientsWriteAndAsk) {
+  StartNodes(3);
+  std::atomic<bool> is_done = false;
+  std::thread client([&] {
+    for (int i = 0; i < 100; ++i) {
+      EXPECT_OK(nodes_[0]->Put(absl::StrCat("key", i), "value"));
+      EXPECT_OK(nodes_[0]->Root());
+    }
+    is_done = true;
+  });
+  ServerOptions options = TestServer::DefaultOptions();
+  const std::vector<std::string> lists[] = {{peers_[2], peers_[1]}, {peers_[1]}, {}, peers_};
+  do {
+    for (const std::vector<std::string>& peers : lists) {
+      options.replica.peers = peers;
+      nodes_[0]->server().TakeUp(options);
+      EXPECT_EQ(nodes_[0]->server().replica().members().size(), peers.size());
+      EXPECT_OK(nodes_[0]->Root());
+    }
+  } while (!is_done);
+  client.join();
+  EXPECT_TRUE(Eventually([this] { return AllConverged(); }));
+  // No connection is left over: one of each node, and that of the test.
+  EXPECT_TRUE(Eventually([this] {
+    return nodes_[1]->server().serving().connections->CountConnections().open_count <= 4;
+  }));
 }
 
 }  // namespace

@@ -188,7 +188,9 @@ void AddFlags(CLI::App& app, FlagTexts& texts) {
   app.add_option("--data-dir", texts.data_directory,
                  "Where the data is; created if missing.\nDefault: ./slipstream-data")
       ->type_name("DIR");
-  app.add_option("--peers", texts.peers, "All members; this node may be among them.\nDefault: none")
+  app.add_option(
+         "--peers", texts.peers,
+         "All members; this node may be among them. SIGHUP takes up a change.\nDefault: none")
       ->type_name("HOST:PORT,...");
   app.add_option(
          "--tls-dir", texts.tls_directory,

@@ -12,7 +12,7 @@ namespace slipstream::node {
 
 std::vector<LivePart> LivePartsOf(Server& server, Log& log) {
   return {
-      {.options = {"gossip-interval", "scrub-rate", "connections-max", "calls-max",
+      {.options = {"peers", "gossip-interval", "scrub-rate", "connections-max", "calls-max",
                    "call-bytes-max", "transactions-max", "transaction-silence-max",
                    "reader-silence-max"},
        .take_up = [&server](const DaemonOptions& wanted) { server.TakeUp(wanted.server); }},
@@ -40,7 +40,8 @@ std::vector<StateEvent> Reload::TakeUp(const absl::StatusOr<ParsedFlags>& wanted
     const Setting& next = wanted->settings[i].setting;
     if (next.value == in_force_[i].setting.value) continue;
     if (IsLive(next.name)) {
-      taken_up.push_back(absl::StrCat(next.name, " is ", next.value));
+      taken_up.push_back(
+          absl::StrCat(next.name, " is ", next.value.empty() ? "empty" : next.value));
       in_force_[i].setting = next;
     } else {
       left.push_back(next.name);

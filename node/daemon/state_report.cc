@@ -1,6 +1,5 @@
 #include "node/daemon/state_report.h"
 
-#include <cstddef>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -43,13 +42,13 @@ bool StateReport::Tells(Topic& topic, int condition, absl::Duration now) {
 }
 
 std::vector<StateEvent> StateReport::Look(const NodeState& state, absl::Duration now) {
-  if (!first_look_at_.has_value()) first_look_at_ = now;
   std::vector<StateEvent> events;
-  members_.resize(state.members.size());
-  for (size_t i = 0; i < members_.size(); ++i) {
-    LookAtPresence(state.members[i], now, members_[i], events);
-    LookAtRepair(state.members[i], state.failed_session_count, now, members_[i], events);
-    LookAtHeldBack(state.members[i], now, members_[i], events);
+  LookAtList(state.members, now, events);
+  for (const MemberState& seen : state.members) {
+    Member& member = members_[seen.endpoint];
+    LookAtPresence(seen, now, member, events);
+    LookAtRepair(seen, state.failed_session_count, now, member, events);
+    LookAtHeldBack(seen, now, member, events);
   }
   LookAtClock(state.clock_problem, now, events);
   if (Tells(disk_, state.space_error.ok() ? 0 : 1, now)) {
@@ -65,12 +64,33 @@ std::vector<StateEvent> StateReport::Look(const NodeState& state, absl::Duration
   return events;
 }
 
+void StateReport::LookAtList(const std::vector<MemberState>& states, absl::Duration now,
+                             std::vector<StateEvent>& events) {
+  std::map<std::string, Member> before = std::exchange(members_, {});
+  for (const MemberState& state : states) {
+    const bool is_new = !members_.insert(before.extract(state.endpoint)).inserted;
+    Member& member = members_[state.endpoint];
+    member.name = NameOf(state);
+    if (is_new) member.first_look_at = now;
+    if (is_new && has_looked_) {
+      events.push_back({LogLevel::kInfo, "member_added",
+                        absl::StrCat(member.name, " was added to the peers"), state.endpoint});
+    }
+  }
+  for (const auto& [endpoint, member] : before) {
+    events.push_back({LogLevel::kInfo, "member_removed",
+                      absl::StrCat(member.name, " was removed from the peers"), endpoint});
+  }
+  has_looked_ = true;
+}
+
 void StateReport::LookAtPresence(const MemberState& state, absl::Duration now, Member& member,
-                                 std::vector<StateEvent>& events) const {
+                                 std::vector<StateEvent>& events) {
   const Presence presence = PresenceOf(state);
   const int told = member.presence.told;
   if (presence == kNotHeardOf) return;
-  if (presence == kSilent && told == kNotHeardOf && now - *first_look_at_ < kStartGrace) return;
+  if (presence == kSilent && told == kNotHeardOf && now - member.first_look_at < kStartGrace)
+    return;
   if (!Tells(member.presence, presence, now)) return;
   const std::string name = NameOf(state);
   const absl::string_view why = state.error.message();

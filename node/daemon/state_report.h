@@ -5,6 +5,7 @@
 #define SLIPSTREAM_NODE_DAEMON_STATE_REPORT_H_
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -38,7 +39,7 @@ class StateReport {
   // What comes and goes is told so often in kPeriod at most; afterwards, as it is then.
   static constexpr int kTellingsMax = 6;
   static constexpr absl::Duration kPeriod = absl::Minutes(1);
-  // For so long after the first look nobody is missed: a cluster's nodes start one by one.
+  // For so long after the first look at it no member is missed: nodes start one by one.
   static constexpr absl::Duration kStartGrace = absl::Seconds(3);
   // For so long sessions with a member must fail, one after the other, to be worth a word.
   static constexpr absl::Duration kRepairPatience = absl::Seconds(20);
@@ -54,6 +55,8 @@ class StateReport {
     absl::Duration period_began;
   };
   struct Member {
+    std::string name;  // As it was last called.
+    absl::Duration first_look_at;
     Topic presence;
     Topic repair;
     Topic holding_back;
@@ -64,8 +67,11 @@ class StateReport {
 
   // Returns whether to tell now that `topic` is in `condition`, and notes that it was told.
   static bool Tells(Topic& topic, int condition, absl::Duration now);
-  void LookAtPresence(const MemberState& state, absl::Duration now, Member& member,
-                      std::vector<StateEvent>& events) const;
+  // Makes `members_` those of `states`, and tells who was added or removed.
+  void LookAtList(const std::vector<MemberState>& states, absl::Duration now,
+                  std::vector<StateEvent>& events);
+  static void LookAtPresence(const MemberState& state, absl::Duration now, Member& member,
+                             std::vector<StateEvent>& events);
   static void LookAtRepair(const MemberState& state, uint64_t failed_session_count,
                            absl::Duration now, Member& member, std::vector<StateEvent>& events);
 
@@ -73,8 +79,8 @@ class StateReport {
                              std::vector<StateEvent>& events);
   void LookAtClock(const std::string& problem, absl::Duration now, std::vector<StateEvent>& events);
 
-  absl::optional<absl::Duration> first_look_at_;
-  std::vector<Member> members_;  // As in the state.
+  bool has_looked_ = false;
+  std::map<std::string, Member> members_;  // By endpoint.
   Topic disk_;
   Topic clock_;
 };

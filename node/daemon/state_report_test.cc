@@ -59,6 +59,21 @@ TEST_F(StateReportTest, MissesNobodyRightAfterTheStart) {
   EXPECT_THAT(LookAt(silent), ElementsAre("member_down: b:1 does not answer: not tried yet"));
 }
 
+TEST_F(StateReportTest, TellsWhoIsAddedAndRemovedButNotWhoIsMoved) {
+  const MemberState added{.endpoint = "c:1", .error = absl::UnavailableError("refused")};
+  LookAt(Up());
+  now_ += kLater;
+  EXPECT_THAT(Look({.members = {added, Up()}}),
+              ElementsAre("member_added: c:1 was added to the peers"));
+  now_ += StateReport::kStartGrace;
+  EXPECT_THAT(Look({.members = {Up(), added}}),
+              ElementsAre("member_down: c:1 does not answer: refused"));
+  EXPECT_THAT(LookAt(added), ElementsAre("member_removed: n2 (b:1) was removed from the peers"));
+  EXPECT_THAT(
+      Look({.members = {added, Up()}}),
+      ElementsAre("member_added: n2 (b:1) was added to the peers", "member_up: n2 (b:1) answers"));
+}
+
 TEST_F(StateReportTest, TellsWhoIsLeftOut) {
   MemberState copy = Down();
   copy.error = absl::FailedPreconditionError("it has the data directory of n3");

@@ -145,10 +145,10 @@ void DemoCluster::Partition(const Parts& parts) {
 void DemoCluster::SetLinks() {
   for (size_t node = 0; node < kDemoNodeCount; ++node) {
     if (!is_up(node)) continue;
-    PeerIndex peer = 0;  // In the order of StartNode.
     for (size_t other = 0; other < kDemoNodeCount; ++other) {
       if (other == node) continue;
-      nodes_[node].server->SetLink(peer++, parts_[other] == parts_[node] ? Link::kUp : Link::kCut);
+      nodes_[node].server->SetLink(address(other),
+                                   parts_[other] == parts_[node] ? Link::kUp : Link::kCut);
     }
   }
 }

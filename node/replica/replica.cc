@@ -161,7 +161,7 @@ PeerCaller Replica::caller() const {
 }
 
 absl::StatusOr<ScrubStep> Replica::Scrub() {
-  ScrubStep step;
+  ScrubStep step{.has_peers = has_peers()};
   SLIP_ASSIGN_OR_RETURN(step.store, engine().Scrub());
   absl::MutexLock lock(&scrub_mutex_);
   const merkle::Tree::Verified verified = tree().Verify(verify_place_, kBucketsPerScrub);

@@ -107,6 +107,12 @@ class Replica {
   absl::Time next_tick() const { return protocol_.next_tick(); }
   // Says how far the `now` of this path is ahead of the wall clock, which was set back; 0 at first.
   void NoteClockLead(absl::Duration lead) { protocol_.NoteClockLead(lead); }
+  // Makes `endpoints`, as ReplicaOptions::peers, the peers; call Tick soon. Nothing changes for one
+  // that stays. One that goes is forgotten with its session and its queued writes, and replies to
+  // its calls are ignored, also if it has been added again since.
+  void SetPeers(const std::vector<std::string>& endpoints, absl::Time now) {
+    protocol_.SetPeers(endpoints, now);
+  }
   // Takes the answer to a call of an earlier Outbox; `bytes` may be zero if nothing arrived.
   void OnReply(CallId call_id, absl::StatusOr<PeerResponse> response, const WireBytes& bytes,
                absl::Time now, Outbox& outbox) {
@@ -127,6 +133,9 @@ class Replica {
   uint64_t tree_difference_count() const {
     return tree_difference_count_.load(std::memory_order_relaxed);
   }
+  // Whether there is a member beside this node.
+  bool has_peers() const { return protocol_.has_peers(); }
+  // In the order of the peers, which may change: what names a member is its endpoint.
   std::vector<MemberState> members() const { return protocol_.members(); }
   // As gossip::OwnClockError.
   absl::Duration clock_error() const { return protocol_.clock_error(); }

@@ -72,16 +72,36 @@ ReplicaProtocol::ReplicaProtocol(ReplicaStore* store, const ReplicaOptions& opti
     : store_(store),
       options_(options),
       rng_(rng),
-      gossip_(options.peers,
-              {.interval = options.gossip_interval, .sessions_max = options.sessions_max}, rng),
-      peers_(options.peers.size()),
+      gossip_({}, {.interval = options.gossip_interval, .sessions_max = options.sessions_max}, rng),
       gossip_interval_(options.gossip_interval),
       difference_durations_(kDifferenceBounds) {
-  for (Peer& peer : peers_) {
-    peer.queue =
-        std::make_unique<PushQueue>(options.push_queue_bytes_max, options.message_bytes_max);
+  SetPeers(options.peers, absl::InfinitePast());
+}
+
+void ReplicaProtocol::SetPeers(const std::vector<std::string>& endpoints, absl::Time now) {
+  const std::vector<absl::optional<PeerIndex>> new_indexes = gossip_.SetPeers(endpoints);
+  std::vector<Peer> peers(endpoints.size());
+  for (PeerIndex index = 0; index < peers_.size(); ++index) {
+    if (new_indexes[index].has_value()) {
+      peers[*new_indexes[index]] = std::move(peers_[index]);
+    } else {
+      DropPeer(index);
+    }
   }
-  PublishMembers(absl::InfinitePast());
+  for (auto& [call_id, pending] : pending_) pending.peer = *new_indexes[pending.peer];
+  {
+    absl::MutexLock lock(&queues_mutex_);
+    queues_.clear();
+    for (Peer& peer : peers) {
+      if (peer.queue == nullptr) {
+        peer.queue =
+            std::make_unique<PushQueue>(options_.push_queue_bytes_max, options_.message_bytes_max);
+      }
+      queues_.push_back(peer.queue.get());
+    }
+  }
+  peers_ = std::move(peers);
+  PublishMembers(now);
 }
 
 void ReplicaProtocol::Tick(absl::Time now, Outbox& outbox) {
@@ -122,20 +142,17 @@ void ReplicaProtocol::OnReply(CallId call_id, absl::StatusOr<PeerResponse> respo
   }
 }
 
-bool ReplicaProtocol::takes_pushes() const {
-  return std::any_of(peers_.begin(), peers_.end(),
-                     [](const Peer& peer) { return peer.queue->is_open(); });
-}
-
 void ReplicaProtocol::Push(const std::shared_ptr<const PushBatch>& batch) {
   uint64_t dropped = 0;
-  for (const Peer& peer : peers_) dropped += peer.queue->Add(batch);
+  {
+    absl::ReaderMutexLock lock(&queues_mutex_);
+    for (PushQueue* const queue : queues_) dropped += queue->Add(batch);
+  }
   CountDropped(dropped);
   has_outgoing_.store(true, std::memory_order_release);
 }
 
 void ReplicaProtocol::OnHeard(const NodeSummary& sender) {
-  if (peers_.empty()) return;
   {
     absl::MutexLock lock(&mutex_);
     if (heard_.size() >= kHeardMax && heard_.count(sender.node_id) == 0) return;
@@ -183,7 +200,7 @@ void ReplicaProtocol::SendCall(const PendingCall& pending, PeerRequest request,
   const CallId call_id = ++last_call_id_;
   pending_.emplace(call_id, pending);
   outbox.calls.push_back({.call_id = call_id,
-                          .peer = pending.peer,
+                          .endpoint = gossip_.peer(pending.peer).endpoint,
                           .request = std::move(request),
                           .release_lsn = release_lsn,
                           .timeout = timeout});
@@ -244,6 +261,28 @@ void ReplicaProtocol::EndSession(PeerIndex index, const absl::Status& status, ab
     ++(status.ok() ? repair_stats_.session_count : repair_stats_.failed_session_count);
   }
   PublishMembers(now);
+}
+
+void ReplicaProtocol::DropSession(PeerIndex index) {
+  const std::unique_ptr<RepairSession> session = std::move(peers_[index].session);
+  if (session == nullptr) return;
+  std::erase_if(pending_, [index](const auto& call) {
+    return call.second.peer == index && call.second.is_of_session;
+  });
+  absl::MutexLock lock(&mutex_);
+  Add(session->traffic(), repair_stats_);
+}
+
+void ReplicaProtocol::DropPeer(PeerIndex index) {
+  DropSession(index);
+  CountDropped(peers_[index].queue->Close());
+  for (const auto& [call_id, pending] : pending_) {
+    if (pending.peer == index) CountDropped(pending.pushed_record_count);
+  }
+  std::erase_if(pending_, [index](const auto& call) { return call.second.peer == index; });
+  absl::MutexLock lock(&mutex_);
+  // Gossip has forgotten who it was; `members_` is not published anew yet.
+  if (const auto& summary = members_[index].summary) held_back_counts_.erase(summary->node_id);
 }
 
 void ReplicaProtocol::OnExchangeReply(const PendingCall& pending,
@@ -360,6 +399,9 @@ void ReplicaProtocol::PublishMembers(absl::Time now) {
                        .differs_since = WallAt(peer.agreement.differs_since()),
                        .differing_key_count = DifferingKeyCount(peer, view)});
   }
+  takes_pushes_.store(std::any_of(peers_.begin(), peers_.end(),
+                                  [](const Peer& peer) { return peer.queue->is_open(); }),
+                      std::memory_order_relaxed);
   has_peers_.store(other_count > 0, std::memory_order_relaxed);
   const absl::Duration clock_error =
       gossip::OwnClockError(std::move(clock_differences), 1 + other_count);

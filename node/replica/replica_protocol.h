@@ -3,6 +3,13 @@
 //
 // Gossip decides, RepairSession and PushQueue make the requests; this class turns them into calls
 // and brings each reply to whom it concerns.
+//
+// The peers may change at any time between two calls of the owner. What holds throughout:
+// * `peers_` and Gossip have the same peers in the same order. No index leaves this class.
+// * Each pending call is to a present peer, and a session has exactly one. A CallId is never given
+//   twice, so the reply to a call that was forgotten finds nothing.
+// * Each record that was queued for a peer is counted once, as pushed or as dropped.
+// * Nothing is kept of a peer that was removed.
 #ifndef SLIPSTREAM_NODE_REPLICA_REPLICA_PROTOCOL_H_
 #define SLIPSTREAM_NODE_REPLICA_REPLICA_PROTOCOL_H_
 
@@ -10,6 +17,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "absl/base/thread_annotations.h"
@@ -39,13 +47,14 @@ class ReplicaProtocol {
   void Tick(absl::Time now, Outbox& outbox);
   absl::Time next_tick() const { return gossip_.next_tick(); }
   void NoteClockLead(absl::Duration lead) { clock_lead_ = lead; }
+  void SetPeers(const std::vector<std::string>& endpoints, absl::Time now);
   void OnReply(CallId call_id, absl::StatusOr<PeerResponse> response, const WireBytes& bytes,
                absl::Time now, Outbox& outbox);
 
   // The rest is thread-safe.
 
   // Whether any peer takes pushes: if not, there is no need to make a batch.
-  bool takes_pushes() const;
+  bool takes_pushes() const { return takes_pushes_.load(std::memory_order_relaxed); }
   // Queues `batch` for every peer that takes pushes.
   void Push(const std::shared_ptr<const PushBatch>& batch);
   // A peer asked for an exchange of roots.
@@ -69,6 +78,8 @@ class ReplicaProtocol {
   const base::DurationHistogram& difference_durations() const { return difference_durations_; }
 
  private:
+  using PeerIndex = gossip::PeerIndex;
+
   // A call under way.
   struct PendingCall {
     PeerIndex peer = 0;
@@ -101,6 +112,10 @@ class ReplicaProtocol {
   // Sends the session's next request, or ends it.
   void AdvanceSession(PeerIndex index, absl::Time now, Outbox& outbox);
   void EndSession(PeerIndex index, const absl::Status& status, absl::Time now);
+  // Ends the session with a peer, if there is one, neither well nor badly. Gossip knows already.
+  void DropSession(PeerIndex index);
+  // Gives up all that is queued for a peer or under way with it.
+  void DropPeer(PeerIndex index);
   void OnExchangeReply(const PendingCall& pending, const absl::StatusOr<PeerResponse>& response,
                        absl::Time now, Outbox& outbox);
   void OnSessionReply(PeerIndex index, const absl::StatusOr<PeerResponse>& response,
@@ -122,12 +137,17 @@ class ReplicaProtocol {
   const ReplicaOptions options_;
   base::Random* const rng_;
   gossip::Gossip gossip_;
-  std::vector<Peer> peers_;  // Their queues are thread-safe.
+  std::vector<Peer> peers_;
   std::map<CallId, PendingCall> pending_;
   CallId last_call_id_ = 0;
   absl::Duration clock_lead_;
   absl::Duration gossip_interval_;
 
+  // Writers hold it shared while they queue, so that no queue goes away under them.
+  absl::Mutex queues_mutex_;
+  std::vector<PushQueue*> queues_ ABSL_GUARDED_BY(queues_mutex_);  // Those of `peers_`.
+
+  std::atomic<bool> takes_pushes_ = false;
   std::atomic<bool> has_outgoing_ = false;
   std::atomic<bool> has_peers_ = false;
   std::atomic<int64_t> clock_error_ms_ = 0;

@@ -385,8 +385,8 @@ TEST_F(ReplicaRepairTest, SessionsUnderWayAreBounded) {
   std::vector<PeerCall> calls = std::move(outbox.calls);
   ASSERT_EQ(calls.size(), 6);
   for (const PeerCall& call : calls) {
-    NodeSummary summary{.node_id = ~uint64_t{0} - call.peer,
-                        .root = base::Sha256(absl::StrCat("root", call.peer))};
+    NodeSummary summary{.node_id = ~uint64_t{0} - ReplicaCluster::IndexOf(call.endpoint),
+                        .root = base::Sha256(absl::StrCat("root", call.endpoint))};
     Outbox next;
     cluster.at(0).OnReply(call.call_id, PeerResponse(ExchangeRootsResponse{.responder = summary}),
                           WireBytes{}, cluster.now(), next);

@@ -22,6 +22,7 @@ namespace {
 
 constexpr int kThreads = 4;
 constexpr int kOperations = 300;
+constexpr int kRoundsPerPeerChange = 50;
 
 // Two replicas joined by calls that their owners' threads make, while others write and read.
 class ReplicaThreadsTest : public testing::Test {
@@ -41,8 +42,12 @@ class ReplicaThreadsTest : public testing::Test {
   // millisecond a round.
   void RunProtocol(size_t index) {
     Replica& replica = *replicas_[index];
-    while (!stop_.load()) {
+    for (int round = 1; !stop_.load(); ++round) {
       const absl::Time now = start_ + absl::Milliseconds(clock_.fetch_add(1));
+      if (round % kRoundsPerPeerChange == 0) {
+        replica.SetPeers({}, now);
+        replica.SetPeers(replica.options().peers, now);
+      }
       Outbox outbox;
       replica.Tick(now, outbox);
       while (!outbox.calls.empty()) {
@@ -50,8 +55,9 @@ class ReplicaThreadsTest : public testing::Test {
         for (PeerCall& call : outbox.calls) {
           EXPECT_OK(replica.engine().Flush(storage::Engine::FlushMode::kSync));
           storage::Lsn lsn = 0;
-          auto response = replicas_[call.peer]->Answer(call.request, now, &lsn);
-          EXPECT_OK(replicas_[call.peer]->engine().Flush(storage::Engine::FlushMode::kSync));
+          Replica& peer = *replicas_[ReplicaCluster::IndexOf(call.endpoint)];
+          auto response = peer.Answer(call.request, now, &lsn);
+          EXPECT_OK(peer.engine().Flush(storage::Engine::FlushMode::kSync));
           replica.OnReply(call.call_id, std::move(response), WireBytes{}, now, next);
         }
         outbox = std::move(next);

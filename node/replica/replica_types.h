@@ -18,14 +18,13 @@
 
 namespace slipstream::node {
 
-using PeerIndex = size_t;  // Into ReplicaOptions::peers.
 using CallId = uint64_t;
 
 // A request to a peer. Every call is answered once with OnReply, by the peer's response or by an
 // error (DEADLINE_EXCEEDED after `timeout`, UNAVAILABLE).
 struct PeerCall {
   CallId call_id = 0;
-  PeerIndex peer = 0;
+  std::string endpoint;  // Of the peer.
   PeerRequest request;
   storage::Lsn release_lsn = 0;  // Send when durable_lsn() has reached this.
   absl::Duration timeout;
@@ -36,9 +35,10 @@ struct Outbox {
 };
 
 struct ReplicaOptions {
-  std::string name;                // For people; need not be unique.
-  std::vector<std::string> peers;  // Endpoints of the other members; this node's own may be among
-                                   // them: a peer that turns out to be itself is left out.
+  std::string name;  // For people; need not be unique.
+  // Endpoints of the other members at the start, each once; Replica::SetPeers changes them. This
+  // node's own may be among them: a peer that turns out to be itself is left out.
+  std::vector<std::string> peers;
   absl::Duration gossip_interval = absl::Seconds(1);
   absl::Duration call_timeout = absl::Seconds(5);
   // Records from further ahead of the wall clock than this are held back; and a node with peers
@@ -74,6 +74,7 @@ struct PushStats {
 struct ScrubStep {
   storage::ScrubProgress store;
   size_t tree_difference_count = 0;  // Buckets of the tree that were not what the entries give.
+  bool has_peers = false;            // At this moment: they may have what was lost.
 };
 
 // A peer as this replica sees it.

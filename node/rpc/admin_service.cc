@@ -56,7 +56,7 @@ class RootQuestion {
       nodes_.resize(members.size());
       answers_.resize(members.size());
     }
-    for (PeerIndex peer = 0; peer < members.size(); ++peer) {
+    for (size_t peer = 0; peer < members.size(); ++peer) {
       if (members[peer].self) continue;
       {
         absl::MutexLock lock(&mutex_);
@@ -66,7 +66,7 @@ class RootQuestion {
           nodes_[peer].set_name(members[peer].summary->name);
         }
       }
-      serving_.peers->Call(peer, ExchangeRootsRequest{.sender = self_}, timeout,
+      serving_.peers->Call(members[peer].endpoint, ExchangeRootsRequest{.sender = self_}, timeout,
                            [this, peer](absl::StatusOr<PeerResponse> response, const WireBytes&) {
                              TakeAnswer(peer, std::move(response));
                            });
@@ -75,7 +75,7 @@ class RootQuestion {
   }
 
  private:
-  void TakeAnswer(PeerIndex peer, absl::StatusOr<PeerResponse> response) {
+  void TakeAnswer(size_t peer, absl::StatusOr<PeerResponse> response) {
     {
       absl::MutexLock lock(&mutex_);
       v1::RootResponse::NodeRoot& node = nodes_[peer];
@@ -119,7 +119,7 @@ class RootQuestion {
   // Says of each node that answered but is no member beside the others why it is none: then the
   // members do not agree, whatever its root is.
   void LeaveOutStrangers() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
-    for (PeerIndex peer = 0; peer < nodes_.size(); ++peer) {
+    for (size_t peer = 0; peer < nodes_.size(); ++peer) {
       if (!answers_[peer].has_value()) continue;
       const absl::Status status = CheckMember(peer);
       if (status.ok()) continue;
@@ -130,14 +130,14 @@ class RootQuestion {
     }
   }
 
-  absl::Status CheckMember(PeerIndex peer) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+  absl::Status CheckMember(size_t peer) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
     const NodeSummary& node = *answers_[peer];
     const std::string& endpoint = nodes_[peer].endpoint();
     SLIP_RETURN_IF_ERROR(gossip::CheckCluster(node.cluster_name, self_.cluster_name));
     if (node.node_id == self_.node_id) {
       return gossip::SharedIdError(endpoint, node, "this node", self_);
     }
-    for (PeerIndex other = 0; other < nodes_.size(); ++other) {
+    for (size_t other = 0; other < nodes_.size(); ++other) {
       const absl::optional<NodeSummary>& answer = answers_[other];
       if (!answer.has_value() || answer->node_id != node.node_id) continue;
       if (gossip::IsSameRun(*answer, node)) continue;

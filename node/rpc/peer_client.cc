@@ -151,19 +151,33 @@ class MethodCall final : public PeerClient::PendingCall {
 PeerClient::PeerClient(const std::vector<std::string>& endpoints, PeerCaller self,
                        std::shared_ptr<grpc::ChannelCredentials> credentials)
     : self_(std::move(self)), credentials_(std::move(credentials)) {
-  for (const std::string& endpoint : endpoints) {
-    peers_.push_back(
-        {.endpoint = endpoint, .connection = std::make_shared<Connection>(endpoint, credentials_)});
-  }
+  SetPeers(endpoints);
 }
 
 PeerClient::~PeerClient() { Stop(); }
 
-void PeerClient::Call(PeerIndex peer, PeerRequest request, absl::Duration timeout, Reply reply) {
-  const std::shared_ptr<Connection> connection = ConnectionTo(peer);
-  if (connection == nullptr) {
-    return reply(absl::UnavailableError("the link is cut"), WireBytes());
+void PeerClient::SetPeers(const std::vector<std::string>& endpoints) {
+  // Channels are made and destroyed outside the lock. One that is never used connects to nothing.
+  absl::flat_hash_map<std::string, Peer> peers;
+  for (const std::string& endpoint : endpoints) {
+    peers[endpoint].connection = std::make_shared<Connection>(endpoint, credentials_);
   }
+  absl::MutexLock lock(&mutex_);
+  for (auto& [endpoint, peer] : peers) {
+    if (const auto stays = peers_.find(endpoint); stays != peers_.end()) {
+      std::swap(peer, stays->second);
+    }
+  }
+  peers_.swap(peers);
+  for (const auto& [call, endpoint] : calls_) {
+    if (!peers_.contains(endpoint)) call->Cancel();
+  }
+}
+
+void PeerClient::Call(absl::string_view endpoint, PeerRequest request, absl::Duration timeout,
+                      Reply reply) {
+  const absl::StatusOr<std::shared_ptr<Connection>> connection = ConnectionTo(endpoint);
+  if (!connection.ok()) return reply(connection.status(), WireBytes());
   PendingCall* const call = std::visit(
       [&](auto& value) -> PendingCall* {
         auto message = ToProto(std::move(value));
@@ -173,21 +187,22 @@ void PeerClient::Call(PeerIndex peer, PeerRequest request, absl::Duration timeou
       request);
   {
     absl::MutexLock lock(&mutex_);
-    calls_.insert(call);
+    calls_.emplace(call, endpoint);
     // It is sent even so: to be cancelled is the shortest way to its reply.
-    if (stopping_) call->Cancel();
+    if (stopping_ || !peers_.contains(endpoint)) call->Cancel();
   }
-  call->Send(connection->stub.get());
+  call->Send((*connection)->stub.get());
 }
 
-std::shared_ptr<PeerClient::Connection> PeerClient::ConnectionTo(PeerIndex index) {
+absl::StatusOr<std::shared_ptr<PeerClient::Connection>> PeerClient::ConnectionTo(
+    absl::string_view endpoint) {
   std::shared_ptr<Connection> connection;
-  std::string endpoint;
   {
     absl::MutexLock lock(&mutex_);
-    SLIP_CHECK(index < peers_.size());
-    Peer& peer = peers_[index];
-    if (peer.link == Link::kCut) return nullptr;
+    const auto found = peers_.find(endpoint);
+    if (found == peers_.end()) return absl::UnavailableError("it is no longer among the peers");
+    Peer& peer = found->second;
+    if (peer.link == Link::kCut) return absl::UnavailableError("the link is cut");
     connection = peer.connection;
     const absl::Duration now = SteadyNow();
     if (now < peer.next_connection_at) return connection;
@@ -195,26 +210,27 @@ std::shared_ptr<PeerClient::Connection> PeerClient::ConnectionTo(PeerIndex index
       return connection;
     }
     peer.next_connection_at = now + kBackoffMin;
-    endpoint = peer.endpoint;
   }
   // Not under the lock: gRPC may run replies of other calls here, which take it.
-  auto next = std::make_shared<Connection>(endpoint, credentials_);
+  auto next = std::make_shared<Connection>(std::string(endpoint), credentials_);
   next->channel->GetState(/*try_to_connect=*/true);
   absl::MutexLock lock(&mutex_);
-  peers_[index].connection = std::move(next);
+  if (const auto found = peers_.find(endpoint); found != peers_.end()) {
+    found->second.connection.swap(next);
+  }
   return connection;
 }
 
-void PeerClient::SetLink(PeerIndex peer, Link link) {
+void PeerClient::SetLink(absl::string_view endpoint, Link link) {
   absl::MutexLock lock(&mutex_);
-  SLIP_CHECK(peer < peers_.size());
-  peers_[peer].link = link;
+  SLIP_CHECK(peers_.contains(endpoint));
+  peers_[endpoint].link = link;
 }
 
 void PeerClient::Stop() {
   absl::MutexLock lock(&mutex_);
   stopping_ = true;
-  for (PendingCall* call : calls_) call->Cancel();
+  for (const auto& [call, endpoint] : calls_) call->Cancel();
   mutex_.Await(absl::Condition(this, &PeerClient::IsIdle));
 }
 

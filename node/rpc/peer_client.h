@@ -10,8 +10,9 @@
 #include <vector>
 
 #include "absl/base/thread_annotations.h"
-#include "absl/container/flat_hash_set.h"
+#include "absl/container/flat_hash_map.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "node/replica/peer_messages.h"
@@ -35,12 +36,13 @@ class PeerClient final : public PeerTransport {
              std::shared_ptr<grpc::ChannelCredentials> credentials);
   ~PeerClient() override;
 
-  void Call(PeerIndex peer, PeerRequest request, absl::Duration timeout, Reply reply) override
-      ABSL_LOCKS_EXCLUDED(mutex_);
+  void Call(absl::string_view endpoint, PeerRequest request, absl::Duration timeout,
+            Reply reply) override ABSL_LOCKS_EXCLUDED(mutex_);
+  void SetPeers(const std::vector<std::string>& endpoints) override ABSL_LOCKS_EXCLUDED(mutex_);
 
-  // Cuts a link, so that calls to `peer` are UNAVAILABLE at once, or mends it. For `slipstreamd
+  // Cuts a link, so that calls to `endpoint` are UNAVAILABLE at once, or mends it. For `slipstreamd
   // demo`, which shows what a partition does; nothing else cuts links.
-  void SetLink(PeerIndex peer, Link link) ABSL_LOCKS_EXCLUDED(mutex_);
+  void SetLink(absl::string_view endpoint, Link link) ABSL_LOCKS_EXCLUDED(mutex_);
 
   // Cancels what is under way and waits for its replies; later calls are CANCELLED. May be called
   // again; not from a reply.
@@ -51,16 +53,16 @@ class PeerClient final : public PeerTransport {
 
  private:
   struct Peer {
-    std::string endpoint;
     std::shared_ptr<Connection> connection;  // Shared with calls that begin.
     absl::Duration next_connection_at;       // By the steady clock: not replaced before.
     Link link = Link::kUp;
   };
 
-  // Returns what a call to a peer goes over; null if the link is cut. If it has failed, so will the
-  // call, at once, and the next one gets a new one: gRPC would look a name up again only after up
-  // to two minutes, and no argument changes that.
-  std::shared_ptr<Connection> ConnectionTo(PeerIndex index) ABSL_LOCKS_EXCLUDED(mutex_);
+  // Returns what a call to a peer goes over; UNAVAILABLE if it is none, or the link is cut. If the
+  // connection has failed, so will the call, at once, and the next one gets a new one: gRPC would
+  // look a name up again only after up to two minutes, and no argument changes that.
+  absl::StatusOr<std::shared_ptr<Connection>> ConnectionTo(absl::string_view endpoint)
+      ABSL_LOCKS_EXCLUDED(mutex_);
   // Forgets a call and destroys it.
   void Remove(PendingCall* call) ABSL_LOCKS_EXCLUDED(mutex_);
   bool IsIdle() const ABSL_SHARED_LOCKS_REQUIRED(mutex_) {
@@ -70,8 +72,9 @@ class PeerClient final : public PeerTransport {
   const PeerCaller self_;
   const std::shared_ptr<grpc::ChannelCredentials> credentials_;
   absl::Mutex mutex_;
-  std::vector<Peer> peers_ ABSL_GUARDED_BY(mutex_);
-  absl::flat_hash_set<PendingCall*> calls_ ABSL_GUARDED_BY(mutex_);
+  absl::flat_hash_map<std::string, Peer> peers_ ABSL_GUARDED_BY(mutex_);  // By endpoint.
+  // With the endpoints that they go to.
+  absl::flat_hash_map<PendingCall*, std::string> calls_ ABSL_GUARDED_BY(mutex_);
   size_t ending_count_ ABSL_GUARDED_BY(mutex_) = 0;  // Calls that are being destroyed.
   bool stopping_ ABSL_GUARDED_BY(mutex_) = false;
 };

@@ -10,6 +10,7 @@
 #include <string>
 #include <thread>
 #include <utility>
+#include <vector>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/status/status.h"
@@ -24,6 +25,8 @@
 #include "base/testing/status_matchers.h"
 #include "grpcpp/security/credentials.h"
 #include "gtest/gtest.h"
+#include "node/sockets/endpoint.h"
+#include "node/sockets/listen_sockets.h"
 #include "node/testing/test_server.h"
 
 namespace slipstream::node {
@@ -116,9 +119,9 @@ class FakeNameServer {
 class PeerClientTest : public ::testing::Test {
  protected:
   PeerClientTest()
-      : client_({absl::StrCat("dns://127.0.0.1:", names_.port(),
-                              "/peer.test:", peer_.server().endpoint().port)},
-                PeerCaller{}, grpc::InsecureChannelCredentials()) {}
+      : endpoint_(absl::StrCat("dns://127.0.0.1:", names_.port(),
+                               "/peer.test:", peer_.server().endpoint().port)),
+        client_({endpoint_}, PeerCaller{}, grpc::InsecureChannelCredentials()) {}
 
   absl::Status Call() {
     ExchangeRootsRequest request;
@@ -126,7 +129,7 @@ class PeerClientTest : public ::testing::Test {
     request.sender.name = "peer";
     absl::Status status;
     absl::Notification replied;
-    client_.Call(0, request, kTestTimeout,
+    client_.Call(endpoint_, request, kTestTimeout,
                  [&](absl::StatusOr<PeerResponse> response, const WireBytes&) {
                    status = response.status();
                    replied.Notify();
@@ -145,6 +148,7 @@ class PeerClientTest : public ::testing::Test {
 
   TestServer peer_;
   FakeNameServer names_;
+  const std::string endpoint_;
   PeerClient client_;
 };
 
@@ -164,6 +168,64 @@ TEST_F(PeerClientTest, FollowsAPeerToAnotherAddress) {
   EXPECT_TRUE(absl::IsUnavailable(Call()));
   names_.SetAddress("127.0.0.1");
   EXPECT_LT(TimeToReachPeer(), absl::Seconds(10));
+}
+
+TEST_F(PeerClientTest, CallsOnlyWhoIsAPeerNow) {
+  names_.SetAddress("127.0.0.1");
+  EXPECT_OK(Call());
+  client_.SetPeers({peer_.address(), endpoint_});
+  EXPECT_OK(Call());
+  EXPECT_EQ(names_.question_count(), 1u) << "its connection stays";
+  client_.SetPeers({peer_.address()});
+  EXPECT_TRUE(absl::IsUnavailable(Call()));
+  client_.SetPeers({endpoint_});
+  EXPECT_OK(Call());
+}
+
+TEST_F(PeerClientTest, CancelsCallsToWhoIsRemoved) {
+  // It takes connections and says nothing.
+  Endpoint mute{.host = "127.0.0.1"};
+  ASSERT_OK_AND_ASSIGN(const std::vector<SocketAddress> addresses, Resolve(mute));
+  ASSERT_OK_AND_ASSIGN(const ListenSockets sockets, ListenSockets::Open(mute, addresses));
+  mute.port = sockets.port();
+  client_.SetPeers({ToString(mute)});
+  absl::Notification replied;
+  client_.Call(ToString(mute), ExchangeRootsRequest(), kTestTimeout,
+               [&replied](absl::StatusOr<PeerResponse> response, const WireBytes&) {
+                 EXPECT_EQ(response.status().code(), absl::StatusCode::kCancelled);
+                 replied.Notify();
+               });
+  client_.SetPeers({});
+  replied.WaitForNotification();
+}
+
+TEST(PeerClientAgeTest, NoCallFailsAsItsConnectionGrowsOld) {
+  ServerOptions options = TestServer::DefaultOptions();
+  options.connection_age_max = absl::Milliseconds(10);
+  TestServer peer(options);
+  PeerClient client({peer.address()}, PeerCaller{}, grpc::InsecureChannelCredentials());
+  const storage::Record record{.key = "key",
+                               .value = std::string(300 << 10, 'v'),
+                               .version = {.hlc = 1, .actor = base::ActorId{1}},
+                               .sequence = 1};
+  const absl::Time end = absl::Now() + 200 * options.connection_age_max;
+  const auto keep_calling = [&](const PeerRequest& request) {
+    while (absl::Now() < end) {
+      absl::Notification replied;
+      client.Call(peer.address(), request, kTestTimeout,
+                  [&replied](absl::StatusOr<PeerResponse> response, const WireBytes&) {
+                    EXPECT_OK(response.status());
+                    replied.Notify();
+                  });
+      replied.WaitForNotification();
+    }
+  };
+  std::vector<std::thread> callers;
+  for (int i = 0; i < 3; ++i) {
+    callers.emplace_back(keep_calling, ExchangeRootsRequest());
+    callers.emplace_back(keep_calling, PushRecordsRequest{.groups = {{record}}});
+  }
+  for (std::thread& caller : callers) caller.join();
 }
 
 }  // namespace

@@ -4,7 +4,9 @@
 #include <variant>
 
 #include "absl/status/status.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "base/check.h"
 #include "storage/engine.h"
 
@@ -57,6 +59,12 @@ ReplicaOptions ReplicaCluster::DefaultOptions() {
   options.storage.frame_bytes_target = 64 << 10;
   options.storage.unflushed_bytes_max = 1 << 20;
   return options;
+}
+
+size_t ReplicaCluster::IndexOf(absl::string_view endpoint) {
+  size_t index = 0;
+  SLIP_CHECK(absl::SimpleAtoi(absl::StripPrefix(endpoint, "node"), &index));
+  return index;
 }
 
 void ReplicaCluster::Kill(size_t index) {
@@ -168,10 +176,11 @@ void ReplicaCluster::Run(absl::Duration duration) {
 
 void ReplicaCluster::Deliver(Sent sent) {
   const size_t from = sent.from;
+  const size_t to = IndexOf(sent.call.endpoint);
   if (nodes_[from].replica == nullptr) return;
-  deliveries.push_back({.from = from, .to = sent.call.peer, .kind = sent.call.request.index()});
+  deliveries.push_back({.from = from, .to = to, .kind = sent.call.request.index()});
   SLIP_CHECK_OK(at(from).engine().Flush(storage::Engine::FlushMode::kSync).status());
-  const absl::StatusOr<PeerResponse> response = Answer(from, sent.call.peer, sent.call.request);
+  const absl::StatusOr<PeerResponse> response = Answer(from, to, sent.call.request);
   const WireBytes bytes{.request = request_bytes(sent.call.request),
                         .response = response.ok() ? response_bytes(*response) : 0};
   Outbox outbox;

@@ -36,6 +36,9 @@ class ReplicaCluster {
   // With small segments, so that a disk in memory stays small.
   static ReplicaOptions DefaultOptions();
 
+  // Returns which replica an endpoint leads to.
+  static size_t IndexOf(absl::string_view endpoint);
+
   Replica& at(size_t index) { return *nodes_[index].replica; }
   storage::MemoryFileSystem& disk(size_t index) { return *nodes_[index].disk; }
   absl::Time now() const { return now_; }

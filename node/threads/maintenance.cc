@@ -148,7 +148,7 @@ void Maintenance::ScrubSome() {
 void Maintenance::TellFoundDamage() {
   if (!options_.on_damage) return;
   for (storage::ScrubFinding& finding : replica_->engine().TakeFoundDamage()) {
-    ScrubStep step;
+    ScrubStep step{.has_peers = replica_->has_peers()};
     step.store.finding = std::move(finding);
     options_.on_damage(step);
   }

@@ -19,6 +19,15 @@ void ProtocolLoop::Wake() {
   changed_.Notify();
 }
 
+void ProtocolLoop::SetPeers(std::vector<std::string> endpoints) {
+  const absl::Condition taken(this, &ProtocolLoop::HasTakenPeers);
+  absl::MutexLock lock(&mutex_, taken);  // Those of another caller.
+  next_peers_ = std::move(endpoints);
+  woken_ = true;
+  changed_.Notify();
+  mutex_.Await(taken);
+}
+
 void ProtocolLoop::Stop() {
   {
     absl::MutexLock lock(&mutex_);
@@ -44,6 +53,7 @@ void ProtocolLoop::Run() {
     // A Wake from now on asks for another round: what it is about may come after this Tick.
     wake_requested_.store(false, std::memory_order_release);
     replica_->NoteClockLead(clock_.Now() - WallNow());
+    TakePeers();
     Outbox outbox;
     for (Reply& reply : replies) {
       replica_->OnReply(reply.call_id, std::move(reply.response), reply.bytes, clock_.Now(),
@@ -53,6 +63,19 @@ void ProtocolLoop::Run() {
     for (PeerCall& call : released) Send(std::move(call));
     for (PeerCall& call : outbox.calls) Release(std::move(call));
   }
+}
+
+void ProtocolLoop::TakePeers() {
+  std::vector<std::string> endpoints;
+  {
+    absl::MutexLock lock(&mutex_);
+    if (!next_peers_.has_value()) return;
+    endpoints = *next_peers_;
+  }
+  transport_->SetPeers(endpoints);
+  replica_->SetPeers(endpoints, clock_.Now());
+  absl::MutexLock lock(&mutex_);
+  next_peers_.reset();
 }
 
 void ProtocolLoop::Release(PeerCall call) {
@@ -75,7 +98,7 @@ void ProtocolLoop::Release(PeerCall call) {
 
 void ProtocolLoop::Send(PeerCall call) {
   transport_->Call(
-      call.peer, std::move(call.request), call.timeout,
+      call.endpoint, std::move(call.request), call.timeout,
       [this, call_id = call.call_id](absl::StatusOr<PeerResponse> response,
                                      const WireBytes& bytes) {
         AddReply({.call_id = call_id, .response = std::move(response), .bytes = bytes});

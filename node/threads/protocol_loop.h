@@ -5,14 +5,17 @@
 #define SLIPSTREAM_NODE_THREADS_PROTOCOL_LOOP_H_
 
 #include <atomic>
+#include <string>
 #include <thread>
 #include <vector>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
+#include "absl/types/optional.h"
 #include "node/replica/peer_messages.h"
 #include "node/replica/replica.h"
 #include "node/threads/commit_queue.h"
@@ -28,8 +31,12 @@ class PeerTransport {
 
   virtual ~PeerTransport() = default;
   // Sends `request` and runs `reply` once, on any thread: with the response; DEADLINE_EXCEEDED
-  // after `timeout`; UNAVAILABLE at once if the peer cannot be reached; or the peer's error.
-  virtual void Call(PeerIndex peer, PeerRequest request, absl::Duration timeout, Reply reply) = 0;
+  // after `timeout`; UNAVAILABLE at once if `endpoint` cannot be reached, or is no peer's; or the
+  // peer's error.
+  virtual void Call(absl::string_view endpoint, PeerRequest request, absl::Duration timeout,
+                    Reply reply) = 0;
+  // Makes `endpoints` the peers. Calls under way to others are cancelled.
+  virtual void SetPeers(const std::vector<std::string>& endpoints) = 0;
 };
 
 // Thread-safe.
@@ -45,6 +52,10 @@ class ProtocolLoop {
   // Looks soon at what the replica has to send. Cheap when it has been asked to already.
   void Wake() ABSL_LOCKS_EXCLUDED(mutex_);
 
+  // Gives the replica and the transport other peers, between two rounds, so that no call of the one
+  // finds the other with another list. Returns when that is done, or the loop has stopped.
+  void SetPeers(std::vector<std::string> endpoints) ABSL_LOCKS_EXCLUDED(mutex_);
+
   // Ends the thread; replies that come later are dropped. May be called again.
   void Stop() ABSL_LOCKS_EXCLUDED(mutex_);
 
@@ -56,6 +67,8 @@ class ProtocolLoop {
   };
 
   void Run() ABSL_LOCKS_EXCLUDED(mutex_);
+  // Takes up what SetPeers waits for, if it does.
+  void TakePeers() ABSL_LOCKS_EXCLUDED(mutex_);
   // Lets `call` be sent when what it speaks of is durable.
   void Release(PeerCall call) ABSL_LOCKS_EXCLUDED(mutex_);
   void Send(PeerCall call);
@@ -63,6 +76,9 @@ class ProtocolLoop {
 
   bool HasWork() const ABSL_SHARED_LOCKS_REQUIRED(mutex_) {
     return stopping_ || woken_ || !replies_.empty() || !released_.empty();
+  }
+  bool HasTakenPeers() const ABSL_SHARED_LOCKS_REQUIRED(mutex_) {
+    return stopping_ || !next_peers_.has_value();
   }
 
   Replica* const replica_;
@@ -77,6 +93,7 @@ class ProtocolLoop {
   bool stopping_ ABSL_GUARDED_BY(mutex_) = false;
   std::vector<Reply> replies_ ABSL_GUARDED_BY(mutex_);
   std::vector<PeerCall> released_ ABSL_GUARDED_BY(mutex_);
+  absl::optional<std::vector<std::string>> next_peers_ ABSL_GUARDED_BY(mutex_);
   std::thread thread_;  // Made by the constructor, joined by Stop.
 };
 

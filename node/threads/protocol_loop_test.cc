@@ -11,6 +11,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/synchronization/notification.h"
 #include "absl/time/time.h"
@@ -36,7 +37,8 @@ class FakeTransport : public PeerTransport {
  public:
   ~FakeTransport() override { ReplyToAll(absl::UnavailableError("the end")); }
 
-  void Call(PeerIndex, PeerRequest request, absl::Duration, Reply reply) override {
+  void SetPeers(const std::vector<std::string>&) override {}
+  void Call(absl::string_view, PeerRequest request, absl::Duration, Reply reply) override {
     absl::MutexLock lock(&mutex_);
     kinds_.push_back(request.index());
     replies_.push_back(std::move(reply));

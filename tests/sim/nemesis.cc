@@ -1,6 +1,7 @@
 #include "tests/sim/nemesis.h"
 
 #include <functional>
+#include <string>
 #include <utility>
 
 #include "storage/io/memory_file_system.h"
@@ -31,6 +32,7 @@ void Nemesis::Heal() {
     host->PauseUntil(absl::InfinitePast());
     SetRight(*host);
     host->Start();
+    host->SetPeers(host->endpoints());
   }
 }
 
@@ -68,6 +70,7 @@ void Nemesis::Strike() {
        }},
       {config_.weights.clog, [&] { Clog(from, to, duration); }},
       {config_.weights.disk_failure, [&] { FailDisk(host, duration); }},
+      {config_.weights.peer_change, [&] { ChangePeers(host, duration); }},
   };
   uint64_t weight_sum = 0;
   for (const auto& [weight, strike] : faults) weight_sum += weight;
@@ -144,6 +147,21 @@ void Nemesis::FailDisk(NodeHost& host, absl::Duration duration) {
   world_->scheduler.After(duration, [this, &host] {
     if (!is_over_ && host.is_up()) Crash(host, Death::kPowerLoss);
   });
+}
+
+void Nemesis::ChangePeers(NodeHost& host, absl::Duration duration) {
+  // Left alone, it would sign by the clock of 1970, as a single node may.
+  if (lost_.contains(&host)) return;
+  std::vector<std::string> peers;
+  for (const std::string& endpoint : host.endpoints()) {
+    if (rng_.OneIn(3)) continue;
+    peers.push_back(endpoint);
+    std::swap(peers.back(), peers[rng_.Below(peers.size())]);
+  }
+  host.SetPeers(peers);
+  // Often at once: replies to calls from before then find their peer there again.
+  world_->scheduler.After(rng_.OneIn(3) ? absl::ZeroDuration() : duration,
+                          [&host] { host.SetPeers(host.endpoints()); });
 }
 
 }  // namespace slipstream::sim

@@ -24,6 +24,7 @@ struct FaultWeights {
   uint64_t partial_partition = 2;  // Between two nodes that both reach a third.
   uint64_t clog = 2;               // A slow link: what is sent later arrives earlier elsewhere.
   uint64_t disk_failure = 1;       // A sync or a write fails once.
+  uint64_t peer_change = 2;        // A node is given some of its peers, in another order.
 };
 
 struct NemesisConfig {
@@ -44,7 +45,7 @@ class Nemesis {
           base::Random rng);
 
   void Start() { ScheduleNext(); }
-  // Ends all faults: nodes are up, links whole, disks sound.
+  // Ends all faults: nodes are up, know each other, links are whole, disks sound.
   void Heal();
   uint64_t fault_count() const { return fault_count_; }
 
@@ -58,6 +59,7 @@ class Nemesis {
   void Cut(size_t from, size_t to, absl::Duration duration);
   void Clog(size_t from, size_t to, absl::Duration duration);
   void FailDisk(NodeHost& host, absl::Duration duration);
+  void ChangePeers(NodeHost& host, absl::Duration duration);
 
   const NemesisConfig config_;
   const std::vector<NodeHost*> hosts_;

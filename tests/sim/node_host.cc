@@ -100,6 +100,13 @@ void NodeHost::PutCopyBack() {
   world_->Tell(&Checker::OnPutBack, index_);
 }
 
+void NodeHost::SetPeers(const std::vector<std::string>& endpoints) {
+  if (!is_up()) return;
+  Record("peers", life_, endpoints.size());
+  replica_->SetPeers(endpoints, Now());
+  Later(absl::ZeroDuration(), [this] { Pump(); });
+}
+
 void NodeHost::Write(const ClientWrite& write, std::function<void(const absl::Status&)> reply) {
   if (!is_up()) return;
   RunUnpaused(life_, [this, write, reply] {
@@ -339,9 +346,11 @@ void NodeHost::SendCall(node::PeerCall call) {
     ForEachRecord(call.request, [this](const storage::Record& record) {
       world_->Tell(&Checker::OnRecordSent, index_, record);
     });
-    Record("request", call.call_id, call.peer, absl::StrCat(kind, " ", base::Crc32c(bytes)));
-    world_->network.Send(index_, call.peer, Duplicates::kPossible,
-                         [from = index_, caller = replica_->caller(), to = hosts_[call.peer],
+    const size_t peer =
+        std::find(endpoints().begin(), endpoints().end(), call.endpoint) - endpoints().begin();
+    Record("request", call.call_id, peer, absl::StrCat(kind, " ", base::Crc32c(bytes)));
+    world_->network.Send(index_, peer, Duplicates::kPossible,
+                         [from = index_, caller = replica_->caller(), to = hosts_[peer],
                           life = life_, call_id = call.call_id, kind,
                           bytes] { to->OnRequest(from, caller, life, call_id, kind, bytes); });
   });

@@ -75,6 +75,11 @@ class NodeHost {
   // Nothing reaches the node and it does nothing until then.
   void PauseUntil(absl::Time time) { paused_until_ = time; }
 
+  // The endpoints of all nodes, in the order of their indexes: its peers at every start.
+  const std::vector<std::string>& endpoints() const { return options_.peers; }
+  // Gives it other peers for the rest of this life. Does nothing if it is down.
+  void SetPeers(const std::vector<std::string>& endpoints);
+
   // What its next starts do about a damaged log.
   void set_on_damage(storage::OnDamage on_damage) { options_.storage.on_damage = on_damage; }
 

@@ -91,7 +91,8 @@ SimulationConfig DrawConfig(base::Random& rng) {
   FaultWeights& weights = config.nemesis.weights;
   for (uint64_t* const weight :
        {&weights.power_loss, &weights.kill, &weights.pause, &weights.isolation,
-        &weights.one_way_cut, &weights.partial_partition, &weights.clog, &weights.disk_failure}) {
+        &weights.one_way_cut, &weights.partial_partition, &weights.clog, &weights.disk_failure,
+        &weights.peer_change}) {
     *weight = rng.OneIn(4) ? 0 : 1 + rng.Below(4);
   }
   weights.pause += 1;  // One at least must be possible.

@@ -1,0 +1,146 @@
+// Peers that are added, removed and reordered while a replica runs, with calls under way.
+
+#include <cstddef>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/time/time.h"
+#include "base/testing/status_matchers.h"
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "node/replica/replica.h"
+#include "node/testing/replica_cluster.h"
+
+namespace slipstream::node {
+namespace {
+
+using base::testing::StatusIs;
+using testing::ElementsAre;
+using testing::Field;
+using testing::IsEmpty;
+using testing::SizeIs;
+
+// Three replicas. The test is the network of the first, which the others do not call.
+class ReplicaPeersTest : public testing::Test {
+ protected:
+  ReplicaPeersTest() {
+    for (size_t index = 0; index < 3; ++index) cluster_.at(index).SetPeers({}, cluster_.now());
+  }
+
+  Replica& first() { return cluster_.at(0); }
+  void SetPeers(const std::vector<std::string>& endpoints) { first().SetPeers(endpoints, now_); }
+
+  std::vector<PeerCall> Tick() {
+    Outbox outbox;
+    first().Tick(now_, outbox);
+    return std::move(outbox.calls);
+  }
+
+  // Has `calls` answered, and returns those that follow from that.
+  std::vector<PeerCall> Answer(const std::vector<PeerCall>& calls) {
+    Outbox outbox;
+    for (const PeerCall& call : calls) {
+      storage::Lsn lsn = 0;
+      Replica& peer = cluster_.at(ReplicaCluster::IndexOf(call.endpoint));
+      first().OnReply(call.call_id, peer.Answer(call.request, now_, &lsn), {}, now_, outbox);
+    }
+    return std::move(outbox.calls);
+  }
+
+  // Exchanges roots until a session begins, and returns its first call.
+  std::vector<PeerCall> BeginSession() {
+    std::vector<PeerCall> calls = Answer(Tick());
+    if (!calls.empty()) return calls;
+    now_ += 2 * first().options().gossip_interval;
+    return Answer(Tick());
+  }
+
+  ReplicaCluster cluster_{3};
+  absl::Time now_ = cluster_.now();
+};
+
+TEST_F(ReplicaPeersTest, AnAddedPeerGetsWhatWasAndWhatComes) {
+  cluster_.Put(0, "before", "1");
+  SetPeers({"node1"});
+  cluster_.Run(absl::Seconds(3));
+  EXPECT_EQ(cluster_.Get(1, "before"), "1");
+  cluster_.Put(0, "after", "2");
+  cluster_.Step();
+  EXPECT_EQ(cluster_.Get(1, "after"), "2");
+  EXPECT_EQ(first().push_stats().pushed_record_count, 1u);
+}
+
+TEST_F(ReplicaPeersTest, ARemovedPeerIsNeitherShownNorCalled) {
+  SetPeers({"node1", "node2"});
+  cluster_.Step();
+  SetPeers({"node2"});
+  EXPECT_THAT(first().members(), ElementsAre(Field(&MemberState::endpoint, "node2")));
+  cluster_.Put(0, "key", "1");
+  cluster_.Run(absl::Seconds(10));
+  EXPECT_EQ(cluster_.Get(1, "key"), absl::nullopt);
+  EXPECT_EQ(cluster_.Get(2, "key"), "1");
+}
+
+TEST_F(ReplicaPeersTest, RepliesFindTheirPeerInAnotherPlace) {
+  SetPeers({"node1", "node2"});
+  const std::vector<PeerCall> calls = Tick();
+  SetPeers({"node2", "node1"});
+  Answer(calls);
+  EXPECT_EQ(first().members()[0].summary.value().name, "name2");
+  EXPECT_EQ(first().members()[1].summary.value().name, "name1");
+}
+
+TEST_F(ReplicaPeersTest, ASessionGoesOnWhileOthersComeAndGo) {
+  cluster_.Put(1, "key", "1");
+  SetPeers({"node2", "node1"});
+  std::vector<PeerCall> calls = BeginSession();
+  SetPeers({"node1"});
+  while (!calls.empty()) calls = Answer(calls);
+  EXPECT_EQ(cluster_.Get(0, "key"), "1");
+  EXPECT_EQ(first().repair_stats().session_count, 1u);
+}
+
+TEST_F(ReplicaPeersTest, APeerThatIsAddedAgainBeginsAnewHoweverOften) {
+  cluster_.Put(1, "key", "1");
+  std::vector<PeerCall> calls;
+  for (size_t round = 0; round < 3 * first().options().sessions_max; ++round) {
+    SetPeers({});
+    SetPeers({"node1"});
+    EXPECT_THAT(Answer(calls), IsEmpty());
+    EXPECT_FALSE(first().members()[0].summary.has_value());
+    calls = BeginSession();
+    ASSERT_THAT(calls, SizeIs(1));
+  }
+  EXPECT_EQ(first().repair_stats().failed_session_count, 0u);
+}
+
+TEST_F(ReplicaPeersTest, WritesOnTheirWayToARemovedPeerCountAsDropped) {
+  SetPeers({"node1"});
+  Answer(Tick());
+  cluster_.Put(0, "sent", "1");
+  const std::vector<PeerCall> calls = Tick();
+  cluster_.Put(0, "queued", "2");
+  SetPeers({});
+  EXPECT_THAT(Answer(calls), IsEmpty());
+  EXPECT_EQ(first().push_stats().dropped_record_count, 2u);
+  EXPECT_EQ(first().push_stats().pushed_record_count, 0u);
+}
+
+TEST_F(ReplicaPeersTest, TheClockMattersWhileThereArePeers) {
+  EXPECT_OK(first().CheckClock(absl::UnixEpoch()));
+  SetPeers({"node1"});
+  EXPECT_THAT(first().CheckClock(absl::UnixEpoch()), StatusIs(absl::StatusCode::kUnavailable));
+  SetPeers({});
+  EXPECT_OK(first().CheckClock(absl::UnixEpoch()));
+}
+
+TEST_F(ReplicaPeersTest, TheSearchForDamageKnowsWhetherAnybodyCanHeal) {
+  EXPECT_FALSE(first().Scrub().value().has_peers);
+  SetPeers({"node1"});
+  EXPECT_TRUE(first().Scrub().value().has_peers);
+}
+
+}  // namespace
+}  // namespace slipstream::node
