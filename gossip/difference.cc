@@ -27,6 +27,12 @@ void Difference::OnSessionEnded(SessionOutcome outcome, absl::Time now, base::Ra
   not_before_ = now + backoff_ * (1 + rng.Fraction() / 2);
 }
 
+void Difference::OnAttended(absl::Time now) {
+  since_ = now;
+  unchanged_since_ = now;
+  prompt_ = false;
+}
+
 void Difference::SetInterval(absl::Duration interval) {
   interval_ = interval;
   ForgetBackoff();

@@ -29,6 +29,8 @@ class Difference {
   // longer than kBackoffIntervalsMax intervals and half as much again for chance. kRepaired makes
   // it prompt instead.
   void OnSessionEnded(SessionOutcome outcome, absl::Time now, base::Random& rng);
+  // Another node is repairing it at `now`: patience begins anew, and it is not prompt.
+  void OnAttended(absl::Time now);
   // Measures patience by another interval from now on, and begins with no backoff.
   void SetInterval(absl::Duration interval);
   // A peer that was away and is back deserves a session without delay.
@@ -51,7 +53,7 @@ class Difference {
   bool exists_ = false;
   base::Digest own_;
   base::Digest theirs_;
-  absl::Time since_;            // The roots differ since then,
+  absl::Time since_;            // The roots differ, unattended, since then,
   absl::Time unchanged_since_;  // and are what they are now since then.
   absl::Duration backoff_ = absl::ZeroDuration();
   absl::Time not_before_ = absl::InfinitePast();

@@ -14,6 +14,17 @@ namespace {
 // that no two nodes can excite each other to more than that.
 constexpr int kHurriedPerInterval = 4;
 
+bool Repairs(const NodeSummary& node, const NodeSummary& other) {
+  return std::count(node.repairs_with.begin(), node.repairs_with.end(), other.node_id) > 0;
+}
+
+// Makes an exchange with each reachable peer due soon, but not before `from`.
+void HurryReachable(Gossip& gossip, absl::Time from) {
+  for (PeerIndex index = 0; index < gossip.peer_count(); ++index) {
+    if (gossip.peer(index).state == PeerState::kReachable) gossip.HurryExchange(index, from);
+  }
+}
+
 }  // namespace
 
 Gossip::Gossip(const std::vector<std::string>& endpoints, const GossipOptions& options,
@@ -112,7 +123,7 @@ void Gossip::OnExchanged(PeerIndex index, const NodeSummary& theirs, const NodeS
   if (peer.view.state != PeerState::kReachable) peer.difference.ForgetBackoff();
   peer.view.state = PeerState::kReachable;
   peer.view.error = absl::OkStatus();
-  ConsiderSession(index, own, now, actions);
+  ConsiderSession(index, Occasion::kAnswered, own, now, actions);
 }
 
 void Gossip::OnExchangeFailed(PeerIndex index, const absl::Status& error) {
@@ -132,7 +143,7 @@ void Gossip::OnHeard(const NodeSummary& theirs, const NodeSummary& own, absl::Ti
     const PeerIndex index = peer - peers_.data();
     peer->view.summary = theirs;
     if (peer->view.state == PeerState::kReachable) {
-      ConsiderSession(index, own, now, actions);
+      ConsiderSession(index, Occasion::kHeard, own, now, actions);
     } else {
       HurryExchange(index, now);
     }
@@ -153,9 +164,7 @@ void Gossip::OnSessionEnded(PeerIndex index, SessionOutcome outcome, absl::Time 
   if (outcome == SessionOutcome::kFailed) HurryExchange(index, now);
   if (outcome != SessionOutcome::kRepaired) return;
   // What was learnt here is news for the others, too.
-  for (PeerIndex other = 0; other < peers_.size(); ++other) {
-    if (peers_[other].view.state == PeerState::kReachable) HurryExchange(other, now);
-  }
+  HurryReachable(*this, now);
 }
 
 void Gossip::HurryExchange(PeerIndex index, absl::Time now) {
@@ -163,6 +172,15 @@ void Gossip::HurryExchange(PeerIndex index, absl::Time now) {
   const absl::Time soon =
       std::max(now, peer.last_exchange + options_.interval / kHurriedPerInterval);
   peer.next_exchange = std::min(peer.next_exchange, soon);
+}
+
+std::vector<uint64_t> Gossip::RepairsWith() const {
+  std::vector<uint64_t> node_ids;
+  for (const Peer& peer : peers_) {
+    if (peer.view.state != PeerState::kReachable) continue;
+    if (peer.in_session || peer.difference.prompt()) node_ids.push_back(peer.view.summary->node_id);
+  }
+  return node_ids;
 }
 
 Gossip::Peer* Gossip::FindNode(uint64_t node_id) {
@@ -182,16 +200,28 @@ void Gossip::LeaveOut(Peer& peer, PeerState state, const absl::Status& why) {
   peer.view.error = why;
 }
 
-void Gossip::ConsiderSession(PeerIndex index, const NodeSummary& own, absl::Time now,
-                             GossipActions& actions) {
+void Gossip::ConsiderSession(PeerIndex index, Occasion occasion, const NodeSummary& own,
+                             absl::Time now, GossipActions& actions) {
   Peer& peer = peers_[index];
-  peer.difference.Observe(own.root, peer.view.summary->root, now);
-  if (!peer.difference.exists() || peer.in_session || now < peer.difference.not_before()) return;
+  const NodeSummary& theirs = *peer.view.summary;
+  peer.difference.Observe(own.root, theirs.root, now);
+  if (!peer.difference.exists()) return;
+  if (peer.in_session && Repairs(theirs, own) && own.node_id > theirs.node_id) {
+    peer.in_session = false;
+    --session_count_;
+    actions.dropped_sessions.push_back(index);
+  }
+  if (peer.in_session) return;
+  if (IsAttended(peer, own)) return peer.difference.OnAttended(now);
+  if (now < peer.difference.not_before()) return;
   if (session_count_ >= options_.sessions_max || RepairsSameRoot(peer)) return;
-  if (!Starts(peer, own) && !peer.difference.prompt() && !peer.difference.neglected(now)) return;
+  const bool steps_in = occasion == Occasion::kAnswered && peer.difference.neglected(now);
+  if (!Starts(peer, own) && !peer.difference.prompt() && !steps_in) return;
   peer.in_session = true;
   ++session_count_;
   actions.sessions.push_back(index);
+  // If it lasts, the others must hear of it before they take the difference for neglected.
+  HurryReachable(*this, now + options_.interval / kHurriedPerInterval);
 }
 
 bool Gossip::Starts(const Peer& peer, const NodeSummary& own) const {
@@ -209,6 +239,27 @@ bool Gossip::RepairsSameRoot(const Peer& peer) const {
   return std::any_of(peers_.begin(), peers_.end(), [&peer](const Peer& other) {
     return other.in_session && other.view.summary->root == peer.view.summary->root;
   });
+}
+
+bool Gossip::IsAttended(const Peer& peer, const NodeSummary& own) const {
+  const std::vector<const NodeSummary*> their_group = GroupOf(*peer.view.summary);
+  for (const NodeSummary* const here : GroupOf(own)) {
+    for (const NodeSummary* const there : their_group) {
+      if (Repairs(*there, *here) || (here != &own && Repairs(*here, *there))) return true;
+    }
+  }
+  return false;
+}
+
+std::vector<const NodeSummary*> Gossip::GroupOf(const NodeSummary& node) const {
+  std::vector<const NodeSummary*> group = {&node};
+  if (node.settling) return group;
+  for (const Peer& peer : peers_) {
+    if (peer.view.state != PeerState::kReachable) continue;
+    const NodeSummary& other = *peer.view.summary;
+    if (&other != &node && !other.settling && other.root == node.root) group.push_back(&other);
+  }
+  return group;
 }
 
 }  // namespace slipstream::gossip

@@ -8,8 +8,10 @@
 //
 // Who starts a session when two roots differ: of a group of nodes that share one root, the one with
 // the smallest node_id, and of two such the smaller. So two sides do not repair one difference
-// twice. The others step in only when the difference is neglected (difference.h). One that starts
-// twice all the same does no harm but traffic.
+// twice. The others step in only when the difference is neglected (difference.h), and only on the
+// answer to an exchange of their own, so that one exchange does not set off both its ends. Each
+// summary says whom its node repairs, and nobody starts on a difference that another is at. If two
+// have started with each other all the same, as their messages crossed, the greater gives way.
 #ifndef SLIPSTREAM_GOSSIP_GOSSIP_H_
 #define SLIPSTREAM_GOSSIP_GOSSIP_H_
 
@@ -37,8 +39,9 @@ struct GossipOptions {
 
 // What the owner is asked to do now.
 struct GossipActions {
-  std::vector<PeerIndex> exchanges;  // Answer each with OnExchanged or OnExchangeFailed.
-  std::vector<PeerIndex> sessions;   // Answer each with OnSessionEnded.
+  std::vector<PeerIndex> exchanges;         // Answer each with OnExchanged or OnExchangeFailed.
+  std::vector<PeerIndex> sessions;          // Answer each with OnSessionEnded.
+  std::vector<PeerIndex> dropped_sessions;  // End each at once, without OnSessionEnded.
 };
 
 enum class PeerState {
@@ -91,6 +94,8 @@ class Gossip {
   // Something else makes an exchange with `peer` worth while: makes it due soon.
   void HurryExchange(PeerIndex peer, absl::Time now);
 
+  // Returns NodeSummary::repairs_with of this node.
+  std::vector<uint64_t> RepairsWith() const;
   const PeerView& peer(PeerIndex peer) const { return peers_[peer].view; }
   size_t peer_count() const { return peers_.size(); }
 
@@ -108,15 +113,22 @@ class Gossip {
     absl::Time next_exchange = absl::InfinitePast();
   };
 
+  // How a summary came.
+  enum class Occasion { kAnswered, kHeard };
+
   // Returns how long to wait between two exchanges with `peer`, but for chance.
   absl::Duration PauseOf(const Peer& peer) const;
   // Returns the peer, reachable or not, that is known to be `node_id`; null if there is none.
   Peer* FindNode(uint64_t node_id);
   static void LeaveOut(Peer& peer, PeerState state, const absl::Status& why);
-  void ConsiderSession(PeerIndex index, const NodeSummary& own, absl::Time now,
+  void ConsiderSession(PeerIndex index, Occasion occasion, const NodeSummary& own, absl::Time now,
                        GossipActions& actions);
   bool Starts(const Peer& peer, const NodeSummary& own) const;
   bool RepairsSameRoot(const Peer& peer) const;
+  // Whether another node repairs the difference between the root of `peer` and the own.
+  bool IsAttended(const Peer& peer, const NodeSummary& own) const;
+  // Returns `node` and the reachable peers that have its root.
+  std::vector<const NodeSummary*> GroupOf(const NodeSummary& node) const;
 
   GossipOptions options_;
   base::Random* const rng_;

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "base/digest.h"
 #include "base/version.h"
@@ -22,6 +23,8 @@ struct NodeSummary {
   uint64_t run = 0;          // Drawn at its start; 0: by a program that draws none.
   std::string cluster_name;  // Empty: its cluster has no name.
   uint64_t clock_ms = 0;     // What its clock showed when it answered; 0: it does not say.
+  // The node_ids with which it has a repair session, or is about to go on with the next.
+  std::vector<uint64_t> repairs_with;
 };
 
 }  // namespace slipstream::gossip

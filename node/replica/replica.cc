@@ -120,7 +120,7 @@ absl::StatusOr<merkle::Tree::RootedProof> Replica::Prove(absl::string_view key, 
 }
 
 NodeSummary Replica::Summary(storage::Lsn* lsn) {
-  NodeSummary summary = store_->Summary(options_.name);
+  NodeSummary summary = protocol_.Summary();
   *lsn = store_->ExposedLsn();
   return summary;
 }
@@ -134,7 +134,7 @@ absl::StatusOr<PeerResponse> Replica::Answer(const PeerRequest& request, absl::T
   absl::StatusOr<PeerResponse> response;
   if (const auto* exchange = std::get_if<ExchangeRootsRequest>(&request)) {
     protocol_.OnHeard(exchange->sender);
-    NodeSummary own = store_->Summary(options_.name);
+    NodeSummary own = protocol_.Summary();
     own.clock_ms = static_cast<uint64_t>(std::max<int64_t>(absl::ToUnixMillis(now), 0));
     response = ExchangeRootsResponse{.responder = std::move(own)};
   } else if (const auto* reconcile = std::get_if<merkle::ReconcileRequest>(&request)) {

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <string>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -140,6 +141,22 @@ TEST_F(ReplicaPeersTest, TheSearchForDamageKnowsWhetherAnybodyCanHeal) {
   EXPECT_FALSE(first().Scrub().value().has_peers);
   SetPeers({"node1"});
   EXPECT_TRUE(first().Scrub().value().has_peers);
+}
+
+TEST_F(ReplicaPeersTest, SummariesSayWhoIsBeingRepairedUntilItIsRemoved) {
+  cluster_.Put(1, "key", "1");
+  SetPeers({"node1"});
+  BeginSession();
+  const auto is_the_peer = ElementsAre(cluster_.at(1).caller().node_id);
+  now_ = first().next_tick();
+  EXPECT_THAT(std::get<ExchangeRootsRequest>(Tick().at(0).request).sender.repairs_with,
+              is_the_peer);
+  storage::Lsn lsn = 0;
+  ASSERT_OK_AND_ASSIGN(const PeerResponse answer,
+                       first().Answer(ExchangeRootsRequest(), now_, &lsn));
+  EXPECT_THAT(std::get<ExchangeRootsResponse>(answer).responder.repairs_with, is_the_peer);
+  SetPeers({});
+  EXPECT_THAT(first().Summary(&lsn).repairs_with, IsEmpty());
 }
 
 }  // namespace

@@ -101,6 +101,7 @@ void ReplicaProtocol::SetPeers(const std::vector<std::string>& endpoints, absl::
     }
   }
   peers_ = std::move(peers);
+  PublishRepairs();
   PublishMembers(now);
 }
 
@@ -111,11 +112,12 @@ void ReplicaProtocol::Tick(absl::Time now, Outbox& outbox) {
   const std::map<uint64_t, NodeSummary> heard = TakeHeard();
   if (!heard.empty() || gossip_.next_tick() <= now) {
     gossip::GossipActions actions;
-    const NodeSummary own = store_->Summary(options_.name);
+    NodeSummary own = store_->Summary(options_.name);
     for (const auto& [node_id, summary] : heard) gossip_.OnHeard(summary, own, now, actions);
     gossip_.Tick(now, actions);
+    own.repairs_with = gossip_.RepairsWith();
     for (const PeerIndex peer : actions.exchanges) SendExchange(peer, own, now, outbox);
-    for (const PeerIndex peer : actions.sessions) StartSession(peer, now, outbox);
+    ChangeSessions(actions, now, outbox);
     PublishMembers(now);
   }
   for (PeerIndex index = 0; index < peers_.size(); ++index) SendPushes(index, outbox);
@@ -140,6 +142,13 @@ void ReplicaProtocol::OnReply(CallId call_id, absl::StatusOr<PeerResponse> respo
   } else {
     OnPushReply(pending, response, now, outbox);
   }
+}
+
+NodeSummary ReplicaProtocol::Summary() const {
+  NodeSummary summary = store_->Summary(options_.name);
+  absl::MutexLock lock(&mutex_);
+  summary.repairs_with = repairs_with_;
+  return summary;
 }
 
 void ReplicaProtocol::Push(const std::shared_ptr<const PushBatch>& batch) {
@@ -224,6 +233,18 @@ void ReplicaProtocol::SendPushes(PeerIndex index, Outbox& outbox) {
   }
 }
 
+void ReplicaProtocol::ChangeSessions(const gossip::GossipActions& actions, absl::Time now,
+                                     Outbox& outbox) {
+  PublishRepairs();  // First: the first step of a session may take long.
+  for (const PeerIndex peer : actions.dropped_sessions) DropSession(peer);
+  for (const PeerIndex peer : actions.sessions) StartSession(peer, now, outbox);
+}
+
+void ReplicaProtocol::PublishRepairs() {
+  absl::MutexLock lock(&mutex_);
+  repairs_with_ = gossip_.RepairsWith();
+}
+
 void ReplicaProtocol::StartSession(PeerIndex index, absl::Time now, Outbox& outbox) {
   SLIP_CHECK(peers_[index].session == nullptr);
   peers_[index].session = std::make_unique<RepairSession>(store_, LimitsOf(options_), rng_);
@@ -250,6 +271,7 @@ void ReplicaProtocol::EndSession(PeerIndex index, const absl::Status& status, ab
   // However it ended: the next one finds less to do.
   if (session->was_of_use()) outcome = gossip::SessionOutcome::kRepaired;
   gossip_.OnSessionEnded(index, outcome, now);
+  PublishRepairs();
   if (status.ok() && session->has_moved_all()) {
     NoteDifferenceEnded(peer.agreement.OnRepaired(peer.session_began_at, now));
   }
@@ -312,7 +334,7 @@ void ReplicaProtocol::OnExchangeReply(const PendingCall& pending,
   } else {
     CountDropped(peers_[index].queue->Close());
   }
-  for (const PeerIndex peer : actions.sessions) StartSession(peer, now, outbox);
+  ChangeSessions(actions, now, outbox);
   PublishMembers(now);
 }
 

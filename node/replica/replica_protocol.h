@@ -53,6 +53,8 @@ class ReplicaProtocol {
 
   // The rest is thread-safe.
 
+  // This node, now.
+  NodeSummary Summary() const;
   // Whether any peer takes pushes: if not, there is no need to make a batch.
   bool takes_pushes() const { return takes_pushes_.load(std::memory_order_relaxed); }
   // Queues `batch` for every peer that takes pushes.
@@ -108,6 +110,9 @@ class ReplicaProtocol {
                 absl::Duration timeout, Outbox& outbox);
   void SendExchange(PeerIndex index, const NodeSummary& own, absl::Time now, Outbox& outbox);
   void SendPushes(PeerIndex index, Outbox& outbox);
+  // Drops and starts the sessions that `actions` name.
+  void ChangeSessions(const gossip::GossipActions& actions, absl::Time now, Outbox& outbox);
+  void PublishRepairs();
   void StartSession(PeerIndex index, absl::Time now, Outbox& outbox);
   // Sends the session's next request, or ends it.
   void AdvanceSession(PeerIndex index, absl::Time now, Outbox& outbox);
@@ -159,6 +164,7 @@ class ReplicaProtocol {
   // Of each node_id how many records of its last push were held back; no more than kHeardMax.
   std::map<uint64_t, uint64_t> held_back_counts_ ABSL_GUARDED_BY(mutex_);
   std::vector<MemberState> members_ ABSL_GUARDED_BY(mutex_);
+  std::vector<uint64_t> repairs_with_ ABSL_GUARDED_BY(mutex_);  // As NodeSummary's.
   RepairStats repair_stats_ ABSL_GUARDED_BY(mutex_);
   PushStats push_stats_ ABSL_GUARDED_BY(mutex_);
 };

@@ -48,6 +48,7 @@ v1::NodeSummary SummaryToProto(NodeSummary summary) {
   message.set_run(summary.run);
   message.set_cluster_name(std::move(summary.cluster_name));
   message.set_clock_ms(summary.clock_ms);
+  for (const uint64_t node_id : summary.repairs_with) message.add_repairs_with(node_id);
   return message;
 }
 
@@ -63,6 +64,10 @@ absl::StatusOr<NodeSummary> SummaryFromProto(v1::NodeSummary message) {
   if (message.clock_ms() > kClockMsMax) {
     return InvalidField("clock_ms", absl::StrCat(message.clock_ms(), ", of at most ", kClockMsMax));
   }
+  if (const size_t count = message.repairs_with_size(); count > kRepairsWithMax) {
+    return InvalidField("repairs_with",
+                        absl::StrCat(count, " nodes, of at most ", kRepairsWithMax));
+  }
   SLIP_ASSIGN_OR_RETURN(summary.root, DigestFromBytes("root", message.root()));
   summary.settling = summary.root == NoRoot();
   summary.node_id = message.node_id();
@@ -73,6 +78,7 @@ absl::StatusOr<NodeSummary> SummaryFromProto(v1::NodeSummary message) {
   summary.run = message.run();
   summary.cluster_name = std::move(*message.mutable_cluster_name());
   summary.clock_ms = message.clock_ms();
+  summary.repairs_with.assign(message.repairs_with().begin(), message.repairs_with().end());
   return summary;
 }
 

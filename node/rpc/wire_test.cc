@@ -187,6 +187,16 @@ TEST(WireTest, ASummaryWhileTheTreeSettlesHasNoRoot) {
   EXPECT_EQ(request.sender.key_count, summary.key_count);
 }
 
+TEST(WireTest, ASummarySaysWhomItsNodeRepairs) {
+  NodeSummary summary = SomeSummary();
+  summary.repairs_with.assign(kRepairsWithMax, 7);
+  v1::ExchangeRootsResponse message = ToProto(ExchangeRootsResponse{summary});
+  ASSERT_OK_AND_ASSIGN(const ExchangeRootsResponse response, FromProto(message));
+  EXPECT_EQ(response.responder.repairs_with, summary.repairs_with);
+  message.mutable_responder()->add_repairs_with(8);
+  EXPECT_THAT(FromProto(message), StatusIs(kInvalid, HasSubstr("responder.repairs_with")));
+}
+
 TEST(WireTest, NamesTheRecordThatItRefuses) {
   v1::PushRecordsRequest message =
       ToProto(PushRecordsRequest{{{SomeRecord("a")}, {SomeRecord("b"), SomeRecord("c")}}});
