@@ -325,7 +325,7 @@ std::string RootText(const v1::RootResponse& roots, const Verdict& verdict, Deta
   Table table({{"NODE"}, {"ENDPOINT"}, {"KEYS", Align::kRight}, {"ROOT"}});
   for (const v1::RootResponse::NodeRoot& node : roots.nodes()) {
     std::string keys(kNothing);
-    std::string root = "unreachable";
+    std::string root = IsSettling(node) ? "settling" : "unreachable";
     if (node.reachable()) {
       keys = FormatCount(node.key_count());
       root = detail == Detail::kAll ? absl::BytesToHexString(node.root()) : ShortRoot(node.root());
@@ -348,6 +348,7 @@ Json RootJson(const v1::RootResponse& roots, const Verdict& verdict) {
     member["keys"] = node.key_count();
     member["reachable"] = node.reachable();
     if (!node.reachable()) member["error"] = node.error();
+    if (IsSettling(node)) member["settling"] = true;
     json["nodes"].push_back(member);
   }
   if (verdict.agreement == Agreement::kMoving) json["writes_under_way"] = true;
@@ -464,9 +465,10 @@ std::string MembersTable(const v1::MembersResponse& members) {
   for (const v1::Member& member : members.members()) {
     up_count += member.reachable() ? 1 : 0;
     const bool heard = !member.root().empty();
+    const absl::string_view no_root = member.reachable() ? "settling" : kNothing;
     table.AddRow({DescribeState(member), OrNothing(member.name()), Escape(member.endpoint()),
                   heard ? FormatCount(member.key_count()) : std::string(kNothing),
-                  heard ? ShortRoot(member.root()) : std::string(kNothing), DescribeSeen(member)});
+                  heard ? ShortRoot(member.root()) : std::string(no_root), DescribeSeen(member)});
   }
   return absl::StrCat(
       table.Render(), "\n", FormatCount(up_count), " of ",

@@ -331,5 +331,16 @@ TEST(ClusterReportTest, KeepsTheShapeOfMembersForScripts) {
             "\n");
 }
 
+TEST(ClusterReportTest, ShowsWhoseTreeIsSettling) {
+  v1::MembersResponse members = SomeMembers();
+  members.mutable_members(0)->clear_root();
+  EXPECT_THAT(MembersTable(members), ::testing::HasSubstr("settling  now"));
+  v1::RootResponse roots;
+  roots.add_nodes()->set_settling(true);
+  EXPECT_THAT(RootText(roots, Judge(roots), Detail::kShort, Colors::kOff),
+              ::testing::EndsWith("settling\n"));
+  EXPECT_EQ(RootJson(roots, Judge(roots))["nodes"][0]["settling"], true);
+}
+
 }  // namespace
 }  // namespace slipstream::cli

@@ -5,7 +5,9 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
 #include "absl/time/time.h"
@@ -39,18 +41,52 @@ std::string DescribeMembers(int up_count, int count) {
   return absl::StrCat(up_count, " of ", count, " members ", up_count == 1 ? "is" : "are", " up");
 }
 
+// Completes the roots by what the node knows from gossip. While its own tree settles it asks
+// nobody, and a member that is busy with settling may be too late with its answer.
+v1::RootResponse CompleteRoots(const NodeAnswers& answers) {
+  v1::RootResponse roots = answers.roots;
+  const bool asked_nobody = roots.nodes_size() == 1 && IsSettling(roots.nodes(0));
+  for (const v1::Member& member : answers.members.members()) {
+    if (member.self()) continue;
+    const bool is_settling = member.reachable() && member.root().empty();
+    if (asked_nobody) {
+      NodeRoot& node = *roots.add_nodes();
+      node.set_name(member.name());
+      node.set_endpoint(member.endpoint());
+      node.set_root(member.root());
+      node.set_reachable(member.reachable() && !is_settling);
+      node.set_settling(is_settling);
+      node.set_error(member.error());
+    } else if (is_settling) {
+      for (NodeRoot& node : *roots.mutable_nodes()) {
+        const bool is_late = absl::StartsWith(node.error(), "DEADLINE_EXCEEDED");
+        if (node.endpoint() == member.endpoint() && is_late) node.set_settling(true);
+      }
+    }
+  }
+  return roots;
+}
+
 std::string Summarize(const v1::RootResponse& roots, const Verdict& verdict) {
   if (roots.nodes().empty()) {
     return "the node is up; whether the copies agree is not known, as it gave no root in time";
   }
-  const auto up_count =
-      static_cast<int>(std::count_if(roots.nodes().begin(), roots.nodes().end(),
-                                     [](const auto& node) { return node.reachable(); }));
+  int up_count = 0;
+  std::vector<std::string> settling;
+  for (const NodeRoot& node : roots.nodes()) {
+    up_count += node.reachable() || IsSettling(node) ? 1 : 0;
+    if (IsSettling(node)) settling.push_back(NameOf(node));
+  }
   const std::string members = DescribeMembers(up_count, roots.nodes_size());
-  if (verdict.agreement == Agreement::kSettling) {
+  if (roots.settling_bucket_count() > 0) {
     return absl::StrCat(
         members, "; whether they agree shows when this one has worked out its root (",
         DescribeSettled(roots.settling_bucket_count(), roots.bucket_count()), " done)");
+  }
+  if (!settling.empty()) {
+    return absl::StrCat(
+        members, "; whether they agree shows when ", absl::StrJoin(settling, ", "),
+        settling.size() == 1 ? " has worked out its root" : " have worked out their roots");
   }
   if (!verdict.common_root.empty()) {
     return absl::StrCat(members, up_count == 1 ? ", with " : " and agree on ", verdict.common_root);
@@ -73,7 +109,7 @@ std::string DescribeSilence(const v1::MembersResponse& members, absl::string_vie
 
 void AddSilentMembers(const NodeAnswers& answers, std::vector<std::string>& tasks) {
   for (const NodeRoot& node : answers.roots.nodes()) {
-    if (node.reachable()) continue;
+    if (node.reachable() || IsSettling(node)) continue;
     const std::string silence = DescribeSilence(answers.members, node.endpoint());
     const std::string who =
         node.name().empty() ? Escape(node.endpoint())
@@ -169,7 +205,8 @@ void AddCertificate(const v1::StatusResponse& status, std::vector<std::string>& 
 
 }  // namespace
 
-Health Examine(const NodeAnswers& answers) {
+Health Examine(NodeAnswers answers) {
+  answers.roots = CompleteRoots(answers);
   const Verdict verdict = Judge(answers.roots, answers.roots_before);
   Health health{.summary = Summarize(answers.roots, verdict), .tasks = {}};
   AddSilentMembers(answers, health.tasks);

@@ -24,7 +24,7 @@ struct Health {
 };
 
 // Knows of other members what the node that answered knows of them.
-Health Examine(const NodeAnswers& answers);
+Health Examine(NodeAnswers answers);
 
 }  // namespace slipstream::cli
 

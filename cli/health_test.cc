@@ -29,6 +29,8 @@ NodeAnswers Cluster(int member_count) {
     member.set_name(name);
     member.set_endpoint(endpoint);
     member.set_reachable(true);
+    member.set_self(i == 1);
+    member.set_root(std::string(32, 'A'));
     member.set_last_seen_ms_ago(10);
     v1::RootResponse::NodeRoot& node = *answers.roots.add_nodes();
     node.set_name(name);
@@ -118,6 +120,37 @@ TEST(HealthTest, SaysThatTheRootIsNotKnownYet) {
   const Health health = Examine(answers);
   EXPECT_THAT(health.summary, HasSubstr("whether the copies agree is not known"));
   EXPECT_THAT(health.tasks, IsEmpty());
+}
+
+TEST(HealthTest, AMemberWhoseTreeSettlesIsUp) {
+  NodeAnswers says_so = Cluster(3);
+  Silence(1, "", says_so);
+  says_so.roots.mutable_nodes(1)->set_settling(true);
+  NodeAnswers earlier_version = Cluster(3);
+  Silence(1, "its Merkle tree is settling after many writes; ask again soon", earlier_version);
+  NodeAnswers late = Cluster(3);
+  Silence(1, "DEADLINE_EXCEEDED: Deadline Exceeded", late);
+  EXPECT_THAT(Examine(late).summary, HasSubstr("2 of 3 members are up"));
+  late.members.mutable_members(1)->clear_root();
+  for (const NodeAnswers& answers : {says_so, earlier_version, late}) {
+    const Health health = Examine(answers);
+    EXPECT_EQ(health.summary,
+              "all 3 members are up; whether they agree shows when n2 has worked out its root");
+    EXPECT_THAT(health.tasks, IsEmpty());
+  }
+}
+
+TEST(HealthTest, ANodeWhoseOwnTreeSettlesStillKnowsWhoIsUp) {
+  NodeAnswers answers = Cluster(3);
+  answers.roots.mutable_nodes()->DeleteSubrange(1, 2);
+  Silence(0, "", answers);
+  answers.roots.mutable_nodes(0)->set_settling(true);
+  answers.roots.set_settling_bucket_count(3);
+  answers.roots.set_bucket_count(4);
+  answers.members.mutable_members(2)->set_reachable(false);
+  const Health health = Examine(answers);
+  EXPECT_THAT(health.summary, HasSubstr("2 of 3 members are up; whether they agree shows"));
+  EXPECT_THAT(health.tasks, ElementsAre(HasSubstr("n3 (127.0.0.1:7403) has not answered")));
 }
 
 TEST(HealthTest, SaysWhereDamagedKeysComeFrom) {

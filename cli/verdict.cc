@@ -83,6 +83,11 @@ std::string NameOf(const NodeRoot& node) {
   return Escape(node.name().empty() ? node.endpoint() : node.name());
 }
 
+bool IsSettling(const NodeRoot& node) {
+  // Earlier versions say it in words alone.
+  return node.settling() || absl::StartsWith(node.error(), "its Merkle tree is settling");
+}
+
 Verdict Judge(const v1::RootResponse& roots, const v1::RootResponse& before) {
   if (roots.settling_bucket_count() > 0) {
     return {.agreement = Agreement::kSettling,
@@ -94,7 +99,7 @@ Verdict Judge(const v1::RootResponse& roots, const v1::RootResponse& before) {
   const std::vector<Camp> camps = FindCamps(roots);
   std::vector<std::string> parts;
   for (const NodeRoot& node : roots.nodes()) {
-    if (node.reachable()) continue;
+    if (node.reachable() || IsSettling(node)) continue;
     const std::string why =
         node.error().empty() ? "no answer yet" : ExplainConnectionFailure(node.error());
     // One that answers may be of another cluster, or a copy.
@@ -102,8 +107,15 @@ Verdict Judge(const v1::RootResponse& roots, const v1::RootResponse& before) {
     parts.push_back(absl::StrCat(NameOf(node),
                                  is_left_out ? " is left out (" : " does not answer (", why, ")"));
   }
-  if (camps.size() == 1 && parts.empty()) return Converged(camps.front());
   Agreement agreement = parts.empty() ? Agreement::kDifferent : Agreement::kSilence;
+  bool has_common_root = camps.size() == 1;
+  for (const NodeRoot& node : roots.nodes()) {
+    if (!IsSettling(node)) continue;
+    if (agreement != Agreement::kSilence) agreement = Agreement::kSettling;
+    has_common_root = false;
+    parts.push_back(absl::StrCat(NameOf(node), " is still working out its root"));
+  }
+  if (has_common_root && parts.empty()) return Converged(camps.front());
   if (agreement == Agreement::kDifferent && AllMoved(roots, before)) {
     agreement = Agreement::kMoving;
     parts.push_back("writes are under way, and the roots change from one look to the next");
@@ -113,7 +125,7 @@ Verdict Judge(const v1::RootResponse& roots, const v1::RootResponse& before) {
   if (parts.empty()) parts.push_back("no member is known");
   return {.agreement = agreement,
           .text = absl::StrCat("not converged: ", absl::StrJoin(parts, "; ")),
-          .common_root = camps.size() == 1 ? DescribeRoot(camps.front()) : ""};
+          .common_root = has_common_root ? DescribeRoot(camps.front()) : ""};
 }
 
 std::string DescribeSettled(uint64_t settling_count, uint64_t bucket_count) {

@@ -12,7 +12,7 @@ namespace slipstream::cli {
 
 enum class Agreement {
   kConverged,  // Each member answered, with one root.
-  kSettling,   // The node that was asked does not know its own root yet.
+  kSettling,   // A member does not know its own root yet.
   kSilence,    // Not all members answered.
   kMoving,     // The roots differ, and all of them change: writes are under way.
   kDifferent,
@@ -33,6 +33,9 @@ std::string ShortRoot(absl::string_view root);
 
 // Returns what to call a member: its name, or its endpoint until it was heard.
 std::string NameOf(const v1::RootResponse::NodeRoot& node);
+
+// Returns whether a member is up, but has no root yet. It does not count as reachable.
+bool IsSettling(const v1::RootResponse::NodeRoot& node);
 
 // Judges what the members answered. Members that take writes are rarely caught at one moment: with
 // the answer `before` this one, if there was any, it tells that from a lasting difference.

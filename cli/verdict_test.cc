@@ -115,6 +115,18 @@ TEST(VerdictTest, SaysHowFarTheRootIsWorkedOut) {
   EXPECT_EQ(DescribeSettled(1, 0), "0 %");
 }
 
+TEST(VerdictTest, TellsAMemberThatSettlesFromOneThatIsSilent) {
+  v1::RootResponse roots;
+  AddNode("n1", 'A', 1, roots);
+  AddSilentNode("n2", "", roots);
+  roots.mutable_nodes(1)->set_settling(true);
+  EXPECT_EQ(Judge(roots).agreement, Agreement::kSettling);
+  EXPECT_EQ(Judge(roots).text,
+            "not converged: n2 is still working out its root; n1 has root 41414141… (1 key)");
+  AddSilentNode("n3", "", roots);
+  EXPECT_EQ(Judge(roots).agreement, Agreement::kSilence);
+}
+
 TEST(VerdictTest, IsNotConvergedBesideACopy) {
   v1::RootResponse roots;
   AddNode("n1", 'A', 10, roots);

@@ -100,6 +100,7 @@ TEST(NodeReportTest, AMemberWhoseTreeIsSettlingHasNoRootToAgreeOn) {
   EXPECT_EQ(member.root(), "");
   EXPECT_EQ(member.key_count(), 5u);
   EXPECT_THAT(member.error(), HasSubstr("settling"));
+  EXPECT_TRUE(member.settling());
 }
 
 TEST_F(ServerAdminTest, SavesASnapshotNamedByItsRoot) {

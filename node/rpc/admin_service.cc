@@ -125,6 +125,7 @@ class RootQuestion {
       if (status.ok()) continue;
       v1::RootResponse::NodeRoot& node = nodes_[peer];
       node.set_reachable(false);
+      node.set_settling(false);
       node.clear_root();
       SetError(status, node);
     }

@@ -265,6 +265,7 @@ v1::RootResponse::NodeRoot ReportRoot(const NodeSummary& summary, absl::string_v
   message.set_endpoint(std::string(endpoint));
   message.set_key_count(summary.key_count);
   if (summary.settling) {
+    message.set_settling(true);
     message.set_error("its Merkle tree is settling after many writes; ask again soon");
     return message;
   }
