@@ -288,6 +288,14 @@ Json PushJson(const v1::PushStats& push) {
   return json;
 }
 
+void AddScrub(const v1::StatusResponse& status, Json& json) {
+  json["scrubbed_bytes"] = status.scrubbed_bytes();
+  json["scrub_pass_count"] = status.scrub_pass_count();
+  json["scrub_damaged_count"] = status.scrub_damaged_count();
+  json["scrub_damaged_key_count"] = status.scrub_damaged_key_count();
+  json["tree_difference_count"] = status.tree_difference_count();
+}
+
 void AddKeyIndex(const v1::StatusResponse& status, Json& json) {
   json["has_key_index"] = status.has_key_index();
   json["key_index_share"] = status.key_index_share();
@@ -439,11 +447,7 @@ Json StatusJson(const v1::StatusResponse& status) {
   json["failed_segment_count"] = status.failed_segment_count();
   json["appended_bytes"] = status.appended_bytes();
   json["copied_bytes"] = status.copied_bytes();
-  json["scrubbed_bytes"] = status.scrubbed_bytes();
-  json["scrub_pass_count"] = status.scrub_pass_count();
-  json["scrub_damaged_count"] = status.scrub_damaged_count();
-  json["scrub_damaged_key_count"] = status.scrub_damaged_key_count();
-  json["tree_difference_count"] = status.tree_difference_count();
+  AddScrub(status, json);
   json["memory_forecast"] = ForecastJson(status.memory_forecast());
   json["settling_bucket_count"] = status.settling_bucket_count();
   json["bucket_count"] = status.bucket_count();
@@ -456,6 +460,7 @@ Json StatusJson(const v1::StatusResponse& status) {
   json["disk_bytes"] = status.disk_bytes();
   AddKeyIndex(status, json);
   json["certificate_expires_at_ms"] = status.certificate_expires_at_ms();
+  json["newcomer_count"] = status.newcomer_count();
   return json;
 }
 
@@ -470,10 +475,14 @@ std::string MembersTable(const v1::MembersResponse& members) {
                   heard ? FormatCount(member.key_count()) : std::string(kNothing),
                   heard ? ShortRoot(member.root()) : std::string(no_root), DescribeSeen(member)});
   }
-  return absl::StrCat(
-      table.Render(), "\n", FormatCount(up_count), " of ",
-      FormatCount(static_cast<uint64_t>(members.members_size()), "member", "members"),
-      " up\nU up, D down, * the node that answers; keys and root as last heard\n");
+  std::string text =
+      absl::StrCat(table.Render(), "\n", FormatCount(up_count), " of ",
+                   FormatCount(static_cast<uint64_t>(members.members_size()), "member", "members"),
+                   " up\nU up, D down, * the node that answers; keys and root as last heard\n");
+  for (const v1::Newcomer& newcomer : members.newcomers()) {
+    absl::StrAppend(&text, "\n", Wrap(DescribeNewcomer(newcomer)));
+  }
+  return text;
 }
 
 Json MembersJson(const v1::MembersResponse& members) {
@@ -492,6 +501,13 @@ Json MembersJson(const v1::MembersResponse& members) {
     one["keys"] = member.key_count();
     one["error"] = member.error();
     json["members"].push_back(one);
+  }
+  for (const v1::Newcomer& newcomer : members.newcomers()) {
+    Json one;
+    one["name"] = newcomer.name();
+    one["endpoint"] = newcomer.endpoint();
+    one["node_id"] = Hex(newcomer.node_id());
+    json["newcomers"].push_back(one);
   }
   return json;
 }

@@ -30,7 +30,7 @@ std::string StatusTable(const v1::StatusResponse& status, Detail detail);
 // All fields, under the names that they have in admin.proto; ids and clocks in hexadecimal.
 Json StatusJson(const v1::StatusResponse& status);
 
-// One line for each member, a legend and a line of totals.
+// One line for each member, a legend and a line of totals; then the newcomers.
 std::string MembersTable(const v1::MembersResponse& members);
 Json MembersJson(const v1::MembersResponse& members);
 

@@ -342,5 +342,13 @@ TEST(ClusterReportTest, ShowsWhoseTreeIsSettling) {
   EXPECT_EQ(RootJson(roots, Judge(roots))["nodes"][0]["settling"], true);
 }
 
+TEST(ClusterReportTest, ShowsTheNameOfANewcomerAsText) {
+  v1::MembersResponse members = SomeMembers();
+  v1::Newcomer& newcomer = *members.add_newcomers();
+  newcomer.set_name("n4\n");
+  newcomer.set_endpoint("d:1");
+  EXPECT_THAT(MembersTable(members), ::testing::HasSubstr("\n\nn4\\n (d:1) calls this node"));
+}
+
 }  // namespace
 }  // namespace slipstream::cli

@@ -210,6 +210,9 @@ Health Examine(NodeAnswers answers) {
   const Verdict verdict = Judge(answers.roots, answers.roots_before);
   Health health{.summary = Summarize(answers.roots, verdict), .tasks = {}};
   AddSilentMembers(answers, health.tasks);
+  for (const v1::Newcomer& newcomer : answers.members.newcomers()) {
+    health.tasks.push_back(DescribeNewcomer(newcomer));
+  }
   AddDamage(answers, health.tasks);
   AddDisk(answers.status, health.tasks);
   AddConnections(answers.status, health.tasks);
@@ -217,6 +220,13 @@ Health Examine(NodeAnswers answers) {
   AddCertificate(answers.status, health.tasks);
   AddDifference(answers, verdict, health.tasks);
   return health;
+}
+
+std::string DescribeNewcomer(const v1::Newcomer& newcomer) {
+  return absl::StrCat(
+      Escape(newcomer.name()), " (", Escape(newcomer.endpoint()),
+      ") calls this node but is not among its peers. Add it to peers in this node's configuration "
+      "file and send SIGHUP, or stop it if it does not belong here.");
 }
 
 }  // namespace slipstream::cli

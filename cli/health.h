@@ -26,6 +26,9 @@ struct Health {
 // Knows of other members what the node that answered knows of them.
 Health Examine(NodeAnswers answers);
 
+// Returns who `newcomer` is, and what to do about it.
+std::string DescribeNewcomer(const v1::Newcomer& newcomer);
+
 }  // namespace slipstream::cli
 
 #endif  // SLIPSTREAM_CLI_HEALTH_H_

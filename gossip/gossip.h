@@ -98,6 +98,7 @@ class Gossip {
   std::vector<uint64_t> RepairsWith() const;
   const PeerView& peer(PeerIndex peer) const { return peers_[peer].view; }
   size_t peer_count() const { return peers_.size(); }
+  absl::Duration interval() const { return options_.interval; }
 
   // An endpoint that led to this node is asked again every so many intervals: it may lead to
   // another one later.

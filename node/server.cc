@@ -148,6 +148,7 @@ absl::Status Server::Listen() {
   SLIP_ASSIGN_OR_RETURN(const std::vector<SocketAddress> addresses, Resolve(options_.listen));
   SLIP_ASSIGN_OR_RETURN(ListenSockets sockets, ListenSockets::Open(options_.listen, addresses));
   endpoint_.port = sockets.port();
+  replica_->NoteListening(ToString(endpoint_));
   acceptor_ = std::make_unique<ConnectionAcceptor>(std::move(sockets), options_.connections);
   for (Serving* const serving : {&serving_, &peer_serving_, &admin_serving_}) {
     serving->listen_address = ToString(endpoint_);

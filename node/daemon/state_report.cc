@@ -50,6 +50,7 @@ std::vector<StateEvent> StateReport::Look(const NodeState& state, absl::Duration
     LookAtRepair(seen, state.failed_session_count, now, member, events);
     LookAtHeldBack(seen, now, member, events);
   }
+  LookAtNewcomers(state.newcomers, events);
   LookAtClock(state.clock_problem, now, events);
   if (Tells(disk_, state.space_error.ok() ? 0 : 1, now)) {
     events.push_back(
@@ -159,6 +160,21 @@ void StateReport::LookAtHeldBack(const MemberState& state, absl::Duration now, M
           : StateEvent{LogLevel::kInfo, "records_taken_over",
                        absl::StrCat("nothing of ", name, " is held back any more"),
                        state.endpoint});
+}
+
+void StateReport::LookAtNewcomers(const std::vector<Newcomer>& newcomers,
+                                  std::vector<StateEvent>& events) {
+  const std::set<uint64_t> told = std::exchange(newcomer_ids_, {});
+  for (const Newcomer& newcomer : newcomers) {
+    newcomer_ids_.insert(newcomer.node_id);
+    if (told.contains(newcomer.node_id)) continue;
+    events.push_back(
+        {LogLevel::kWarning, "newcomer",
+         absl::StrCat(newcomer.name, " (", newcomer.endpoint,
+                      ") calls this node but is not among its peers; add it to peers in the "
+                      "configuration file and send SIGHUP, or stop it if it does not belong here"),
+         newcomer.endpoint});
+  }
 }
 
 void StateReport::LookAtClock(const std::string& problem, absl::Duration now,

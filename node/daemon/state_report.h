@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -21,6 +22,7 @@ namespace slipstream::node {
 // What a look at the node has found.
 struct NodeState {
   std::vector<MemberState> members;   // As Replica::members().
+  std::vector<Newcomer> newcomers;    // As Replica::newcomers().
   uint64_t failed_session_count = 0;  // As RepairStats.
   absl::Status space_error;           // As Maintenance::space_error().
   std::string clock_problem;          // As Replica::ClockProblem().
@@ -77,10 +79,12 @@ class StateReport {
 
   static void LookAtHeldBack(const MemberState& state, absl::Duration now, Member& member,
                              std::vector<StateEvent>& events);
+  void LookAtNewcomers(const std::vector<Newcomer>& newcomers, std::vector<StateEvent>& events);
   void LookAtClock(const std::string& problem, absl::Duration now, std::vector<StateEvent>& events);
 
   bool has_looked_ = false;
   std::map<std::string, Member> members_;  // By endpoint.
+  std::set<uint64_t> newcomer_ids_;        // Of the last look.
   Topic disk_;
   Topic clock_;
 };

@@ -74,6 +74,16 @@ TEST_F(StateReportTest, TellsWhoIsAddedAndRemovedButNotWhoIsMoved) {
       ElementsAre("member_added: n2 (b:1) was added to the peers", "member_up: n2 (b:1) answers"));
 }
 
+TEST_F(StateReportTest, TellsOfANewcomerOnceWhileItCalls) {
+  const NodeState called{.newcomers = {{.node_id = 4, .name = "n4", .endpoint = "d:1"}}};
+  const auto is_told = ElementsAre(::testing::StartsWith("newcomer: n4 (d:1) calls this node"));
+  EXPECT_THAT(Look(called), is_told);
+  now_ += kLater;
+  EXPECT_THAT(Look(called), IsEmpty());
+  EXPECT_THAT(Look({}), IsEmpty());
+  EXPECT_THAT(Look(called), is_told);
+}
+
 TEST_F(StateReportTest, TellsWhoIsLeftOut) {
   MemberState copy = Down();
   copy.error = absl::FailedPreconditionError("it has the data directory of n3");

@@ -9,6 +9,7 @@
 #include <variant>
 #include <vector>
 
+#include "absl/time/time.h"
 #include "base/digest.h"
 #include "base/key_id.h"
 #include "base/version.h"
@@ -28,6 +29,9 @@ struct PeerCaller {
 
 struct ExchangeRootsRequest {
   NodeSummary sender;
+  // For a node that does not know the sender. Empty, 0: it does not say.
+  std::string sender_endpoint = {};
+  absl::Duration interval = absl::ZeroDuration();  // How often it asks.
 };
 struct ExchangeRootsResponse {
   NodeSummary responder;

@@ -133,7 +133,7 @@ absl::StatusOr<PeerResponse> Replica::Answer(const PeerRequest& request, absl::T
                                 .message_bytes_max = options_.message_bytes_max};
   absl::StatusOr<PeerResponse> response;
   if (const auto* exchange = std::get_if<ExchangeRootsRequest>(&request)) {
-    protocol_.OnHeard(exchange->sender);
+    protocol_.OnHeard(*exchange);
     NodeSummary own = protocol_.Summary();
     own.clock_ms = static_cast<uint64_t>(std::max<int64_t>(absl::ToUnixMillis(now), 0));
     response = ExchangeRootsResponse{.responder = std::move(own)};

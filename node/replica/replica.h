@@ -107,6 +107,8 @@ class Replica {
   absl::Time next_tick() const { return protocol_.next_tick(); }
   // Says how far the `now` of this path is ahead of the wall clock, which was set back; 0 at first.
   void NoteClockLead(absl::Duration lead) { protocol_.NoteClockLead(lead); }
+  // Says where this node listens, for peers that do not know it.
+  void NoteListening(std::string endpoint) { protocol_.NoteListening(std::move(endpoint)); }
   // Makes `endpoints`, as ReplicaOptions::peers, the peers; call Tick soon. Nothing changes for one
   // that stays. One that goes is forgotten with its session and its queued writes, and replies to
   // its calls are ignored, also if it has been added again since.
@@ -137,6 +139,8 @@ class Replica {
   bool has_peers() const { return protocol_.has_peers(); }
   // In the order of the peers, which may change: what names a member is its endpoint.
   std::vector<MemberState> members() const { return protocol_.members(); }
+  // As gossip::Newcomers::List.
+  std::vector<Newcomer> newcomers() const { return protocol_.newcomers(); }
   // As gossip::OwnClockError.
   absl::Duration clock_error() const { return protocol_.clock_error(); }
   // As gossip::ClockInWords of a clock that shows `now`; nothing is wrong for a node without peers.

@@ -159,5 +159,16 @@ TEST_F(ReplicaPeersTest, SummariesSayWhoIsBeingRepairedUntilItIsRemoved) {
   EXPECT_THAT(first().Summary(&lsn).repairs_with, IsEmpty());
 }
 
+TEST_F(ReplicaPeersTest, ANodeWithoutPeersKnowsWhoCallsItForAsLongAsThatLasts) {
+  first().NoteListening("0.0.0.0:1");
+  SetPeers({"node0", "node1"});
+  cluster_.Run(absl::Seconds(10));
+  EXPECT_THAT(cluster_.at(1).newcomers(), ElementsAre(Field(&Newcomer::endpoint, "node0")));
+  EXPECT_THAT(first().newcomers(), IsEmpty());
+  cluster_.Kill(0);
+  cluster_.Run(absl::Seconds(10));
+  EXPECT_THAT(cluster_.at(1).newcomers(), IsEmpty());
+}
+
 }  // namespace
 }  // namespace slipstream::node

@@ -73,7 +73,6 @@ ReplicaProtocol::ReplicaProtocol(ReplicaStore* store, const ReplicaOptions& opti
       options_(options),
       rng_(rng),
       gossip_({}, {.interval = options.gossip_interval, .sessions_max = options.sessions_max}, rng),
-      gossip_interval_(options.gossip_interval),
       difference_durations_(kDifferenceBounds) {
   SetPeers(options.peers, absl::InfinitePast());
 }
@@ -109,11 +108,17 @@ void ReplicaProtocol::Tick(absl::Time now, Outbox& outbox) {
   // Cleared before anything is looked at: what comes meanwhile sets it again.
   has_outgoing_.store(false, std::memory_order_release);
   TakeGossipInterval(now);
-  const std::map<uint64_t, NodeSummary> heard = TakeHeard();
-  if (!heard.empty() || gossip_.next_tick() <= now) {
+  const std::map<uint64_t, ExchangeRootsRequest> heard = TakeHeard();
+  if (!heard.empty() || next_tick() <= now) {
     gossip::GossipActions actions;
     NodeSummary own = store_->Summary(options_.name);
-    for (const auto& [node_id, summary] : heard) gossip_.OnHeard(summary, own, now, actions);
+    for (const auto& [node_id, request] : heard) {
+      gossip_.OnHeard(request.sender, own, now, actions);
+      if (node_id == own.node_id) continue;
+      newcomers_.OnCalled(
+          {.node_id = node_id, .name = request.sender.name, .endpoint = request.sender_endpoint},
+          request.interval, now);
+    }
     gossip_.Tick(now, actions);
     own.repairs_with = gossip_.RepairsWith();
     for (const PeerIndex peer : actions.exchanges) SendExchange(peer, own, now, outbox);
@@ -161,11 +166,12 @@ void ReplicaProtocol::Push(const std::shared_ptr<const PushBatch>& batch) {
   has_outgoing_.store(true, std::memory_order_release);
 }
 
-void ReplicaProtocol::OnHeard(const NodeSummary& sender) {
+void ReplicaProtocol::OnHeard(const ExchangeRootsRequest& request) {
+  const uint64_t node_id = request.sender.node_id;
   {
     absl::MutexLock lock(&mutex_);
-    if (heard_.size() >= kHeardMax && heard_.count(sender.node_id) == 0) return;
-    heard_[sender.node_id] = sender;
+    if (heard_.size() >= kHeardMax && heard_.count(node_id) == 0) return;
+    heard_[node_id] = request;
   }
   has_outgoing_.store(true, std::memory_order_release);
 }
@@ -193,6 +199,11 @@ std::vector<MemberState> ReplicaProtocol::members() const {
   return members_;
 }
 
+std::vector<Newcomer> ReplicaProtocol::newcomers() const {
+  absl::MutexLock lock(&mutex_);
+  return newcomer_list_;
+}
+
 RepairStats ReplicaProtocol::repair_stats() const {
   absl::MutexLock lock(&mutex_);
   return repair_stats_;
@@ -201,6 +212,13 @@ RepairStats ReplicaProtocol::repair_stats() const {
 PushStats ReplicaProtocol::push_stats() const {
   absl::MutexLock lock(&mutex_);
   return push_stats_;
+}
+
+const std::string& ReplicaProtocol::OwnEndpoint() const {
+  for (PeerIndex index = 0; index < peers_.size(); ++index) {
+    if (gossip_.peer(index).state == gossip::PeerState::kSelf) return gossip_.peer(index).endpoint;
+  }
+  return listen_endpoint_;
 }
 
 void ReplicaProtocol::SendCall(const PendingCall& pending, PeerRequest request,
@@ -218,8 +236,10 @@ void ReplicaProtocol::SendCall(const PendingCall& pending, PeerRequest request,
 void ReplicaProtocol::SendExchange(PeerIndex index, const NodeSummary& own, absl::Time now,
                                    Outbox& outbox) {
   SendCall({.peer = index, .kind = kExchangeRoots, .sent_at = now},
-           ExchangeRootsRequest{.sender = own}, store_->ExposedLsn(),
-           ExchangeTimeout(options_.call_timeout, gossip_interval_), outbox);
+           ExchangeRootsRequest{
+               .sender = own, .sender_endpoint = OwnEndpoint(), .interval = gossip_.interval()},
+           store_->ExposedLsn(), ExchangeTimeout(options_.call_timeout, gossip_.interval()),
+           outbox);
 }
 
 void ReplicaProtocol::SendPushes(PeerIndex index, Outbox& outbox) {
@@ -374,7 +394,7 @@ void ReplicaProtocol::NoteDifferenceEnded(const absl::optional<absl::Duration>& 
   if (lasted.has_value()) difference_durations_.Add(*lasted);
 }
 
-std::map<uint64_t, NodeSummary> ReplicaProtocol::TakeHeard() {
+std::map<uint64_t, ExchangeRootsRequest> ReplicaProtocol::TakeHeard() {
   absl::MutexLock lock(&mutex_);
   return std::exchange(heard_, {});
 }
@@ -385,9 +405,8 @@ void ReplicaProtocol::TakeGossipInterval(absl::Time now) {
     absl::MutexLock lock(&mutex_);
     interval = std::exchange(next_gossip_interval_, absl::nullopt);
   }
-  if (!interval.has_value() || *interval == gossip_interval_) return;
-  gossip_interval_ = *interval;
-  gossip_.SetInterval(gossip_interval_, now);
+  if (!interval.has_value() || *interval == gossip_.interval()) return;
+  gossip_.SetInterval(*interval, now);
 }
 
 void ReplicaProtocol::CountDropped(uint64_t record_count) {
@@ -428,9 +447,11 @@ void ReplicaProtocol::PublishMembers(absl::Time now) {
   const absl::Duration clock_error =
       gossip::OwnClockError(std::move(clock_differences), 1 + other_count);
   clock_error_ms_.store(absl::ToInt64Milliseconds(clock_error), std::memory_order_relaxed);
+  newcomers_.Tick(now);
   absl::MutexLock lock(&mutex_);
   for (MemberState& member : members) NoteHeldBack(WallAt(now), member);
   members_ = std::move(members);
+  newcomer_list_ = newcomers_.List();
 }
 
 uint64_t ReplicaProtocol::DifferingKeyCount(const Peer& peer, const gossip::PeerView& view) const {

@@ -13,11 +13,13 @@
 #ifndef SLIPSTREAM_NODE_REPLICA_REPLICA_PROTOCOL_H_
 #define SLIPSTREAM_NODE_REPLICA_REPLICA_PROTOCOL_H_
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/base/thread_annotations.h"
@@ -28,6 +30,7 @@
 #include "base/duration_histogram.h"
 #include "base/random.h"
 #include "gossip/gossip.h"
+#include "gossip/newcomers.h"
 #include "node/replica/agreement.h"
 #include "node/replica/peer_messages.h"
 #include "node/replica/push_queue.h"
@@ -45,8 +48,9 @@ class ReplicaProtocol {
 
   // As Replica's methods of the same names.
   void Tick(absl::Time now, Outbox& outbox);
-  absl::Time next_tick() const { return gossip_.next_tick(); }
+  absl::Time next_tick() const { return std::min(gossip_.next_tick(), newcomers_.next_tick()); }
   void NoteClockLead(absl::Duration lead) { clock_lead_ = lead; }
+  void NoteListening(std::string endpoint) { listen_endpoint_ = std::move(endpoint); }
   void SetPeers(const std::vector<std::string>& endpoints, absl::Time now);
   void OnReply(CallId call_id, absl::StatusOr<PeerResponse> response, const WireBytes& bytes,
                absl::Time now, Outbox& outbox);
@@ -60,7 +64,7 @@ class ReplicaProtocol {
   // Queues `batch` for every peer that takes pushes.
   void Push(const std::shared_ptr<const PushBatch>& batch);
   // A peer asked for an exchange of roots.
-  void OnHeard(const NodeSummary& sender);
+  void OnHeard(const ExchangeRootsRequest& request);
   // As Replica's method of the same name.
   void SetGossipInterval(absl::Duration interval);
   // A push of the node `node_id` was answered.
@@ -74,6 +78,7 @@ class ReplicaProtocol {
 
   bool has_outgoing() const { return has_outgoing_.load(std::memory_order_acquire); }
   std::vector<MemberState> members() const;
+  std::vector<Newcomer> newcomers() const;
   RepairStats repair_stats() const;
   PushStats push_stats() const;
   // How long the differences lasted that have ended, from the first sight of each to agreement.
@@ -106,6 +111,8 @@ class ReplicaProtocol {
   absl::optional<absl::Time> WallAt(const absl::optional<absl::Time>& now) const {
     return now.has_value() ? absl::make_optional(WallAt(*now)) : absl::nullopt;
   }
+  // Returns what this node is called among its own peers; else where it listens.
+  const std::string& OwnEndpoint() const;
   void SendCall(const PendingCall& pending, PeerRequest request, storage::Lsn release_lsn,
                 absl::Duration timeout, Outbox& outbox);
   void SendExchange(PeerIndex index, const NodeSummary& own, absl::Time now, Outbox& outbox);
@@ -128,11 +135,11 @@ class ReplicaProtocol {
   void OnPushReply(const PendingCall& pending, const absl::StatusOr<PeerResponse>& response,
                    absl::Time now, Outbox& outbox);
   void NoteDifferenceEnded(const absl::optional<absl::Duration>& lasted);
-  std::map<uint64_t, NodeSummary> TakeHeard();
+  std::map<uint64_t, ExchangeRootsRequest> TakeHeard();
   // Takes up what SetGossipInterval was told.
   void TakeGossipInterval(absl::Time now);
   void CountDropped(uint64_t record_count);
-  // Brings what the thread-safe side shows of the peers, and of the clock, up to date.
+  // Brings what the thread-safe side shows of peers, newcomers and the clock up to date.
   void PublishMembers(absl::Time now);
   uint64_t DifferingKeyCount(const Peer& peer, const gossip::PeerView& view) const;
   void NoteHeldBack(absl::Time wall, MemberState& member) const
@@ -142,11 +149,12 @@ class ReplicaProtocol {
   const ReplicaOptions options_;
   base::Random* const rng_;
   gossip::Gossip gossip_;
+  gossip::Newcomers newcomers_{&gossip_};
+  std::string listen_endpoint_;
   std::vector<Peer> peers_;
   std::map<CallId, PendingCall> pending_;
   CallId last_call_id_ = 0;
   absl::Duration clock_lead_;
-  absl::Duration gossip_interval_;
 
   // Writers hold it shared while they queue, so that no queue goes away under them.
   absl::Mutex queues_mutex_;
@@ -158,12 +166,13 @@ class ReplicaProtocol {
   std::atomic<int64_t> clock_error_ms_ = 0;
   base::DurationHistogram difference_durations_;
   mutable absl::Mutex mutex_;
-  // Of each node_id the last summary that came by itself; no more than kHeardMax.
-  std::map<uint64_t, NodeSummary> heard_ ABSL_GUARDED_BY(mutex_);
+  // Of each node_id the last request for an exchange; no more than kHeardMax.
+  std::map<uint64_t, ExchangeRootsRequest> heard_ ABSL_GUARDED_BY(mutex_);
   absl::optional<absl::Duration> next_gossip_interval_ ABSL_GUARDED_BY(mutex_);
   // Of each node_id how many records of its last push were held back; no more than kHeardMax.
   std::map<uint64_t, uint64_t> held_back_counts_ ABSL_GUARDED_BY(mutex_);
   std::vector<MemberState> members_ ABSL_GUARDED_BY(mutex_);
+  std::vector<Newcomer> newcomer_list_ ABSL_GUARDED_BY(mutex_);
   std::vector<uint64_t> repairs_with_ ABSL_GUARDED_BY(mutex_);  // As NodeSummary's.
   RepairStats repair_stats_ ABSL_GUARDED_BY(mutex_);
   PushStats push_stats_ ABSL_GUARDED_BY(mutex_);

@@ -11,12 +11,15 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
+#include "gossip/newcomers.h"
 #include "node/replica/peer_messages.h"
 #include "storage/entry.h"
 #include "storage/options.h"
 #include "storage/scrub_progress.h"
 
 namespace slipstream::node {
+
+using gossip::Newcomer;
 
 using CallId = uint64_t;
 

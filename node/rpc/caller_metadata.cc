@@ -2,9 +2,12 @@
 
 #include <string>
 
+#include "absl/status/statusor.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/string_view.h"
+#include "node/sockets/endpoint.h"
 
 namespace slipstream::node {
 namespace {
@@ -31,6 +34,15 @@ PeerCaller CallerOf(const grpc::CallbackServerContext& context) {
   // Who does not say it well is one who does not say.
   if (!absl::SimpleHexAtoi(MetadataOf(context, kNodeMetadata), &caller.node_id)) caller.node_id = 0;
   return caller;
+}
+
+std::string EndpointOf(const CallerPlace& place) {
+  const absl::StatusOr<Endpoint> source = ParseEndpoint(absl::StrReplaceAll(
+      place.source, {{"ipv4:", ""}, {"ipv6:", ""}, {"%5B", "["}, {"%5D", "]"}, {"%25", "%"}}));
+  absl::StatusOr<Endpoint> said = ParseEndpoint(place.said);
+  if (!said.ok()) return source.ok() ? source->host : "";
+  if (source.ok() && (said->host == "0.0.0.0" || said->host == "::")) said->host = source->host;
+  return ToString(*said);
 }
 
 }  // namespace slipstream::node

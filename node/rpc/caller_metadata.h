@@ -2,6 +2,8 @@
 #ifndef SLIPSTREAM_NODE_RPC_CALLER_METADATA_H_
 #define SLIPSTREAM_NODE_RPC_CALLER_METADATA_H_
 
+#include <string>
+
 #include "absl/strings/string_view.h"
 #include "grpcpp/client_context.h"
 #include "grpcpp/server_context.h"
@@ -17,6 +19,16 @@ void AddCaller(const PeerCaller& caller, grpc::ClientContext& context);
 
 // Returns who makes a call, as far as it says.
 PeerCaller CallerOf(const grpc::CallbackServerContext& context);
+
+// What is known of where a caller is.
+struct CallerPlace {
+  absl::string_view said;    // As ExchangeRootsRequest::sender_endpoint.
+  absl::string_view source;  // Of its connection, as gRPC names it: "ipv4:10.0.0.4:51234".
+};
+
+// Returns where to reach a caller: what it said, with the host of its connection if it listens on
+// all addresses. That host alone if it said no endpoint.
+std::string EndpointOf(const CallerPlace& place);
 
 }  // namespace slipstream::node
 

@@ -154,6 +154,12 @@ void AddKeyIndex(const storage::EngineStats& stats, const storage::Options& opti
   message.set_key_index_memory_bytes(stats.key_index_memory_bytes);
 }
 
+void AddReplication(const Replica& replica, v1::StatusResponse& message) {
+  *message.mutable_repair() = ToProto(replica.repair_stats());
+  *message.mutable_push() = ToProto(replica.push_stats());
+  message.set_newcomer_count(replica.newcomers().size());
+}
+
 // Says who signs, for which cluster, by which clock, and for how long it is believed.
 void AddIdentity(const Serving& serving, v1::StatusResponse& message) {
   Replica& replica = *serving.replica;
@@ -209,8 +215,7 @@ v1::StatusResponse ReportStatus(const Serving& serving) {
   for (std::string& sentence : RecoveryInWords(engine.recovery_report())) {
     message.add_recovery(std::move(sentence));
   }
-  *message.mutable_repair() = ToProto(replica.repair_stats());
-  *message.mutable_push() = ToProto(replica.push_stats());
+  AddReplication(replica, message);
   message.set_program_version(std::string(base::kProgramVersion));
   message.set_raw_value_bytes(stats.raw_value_bytes);
   message.set_stored_value_bytes(stats.stored_value_bytes);
@@ -255,6 +260,12 @@ v1::MembersResponse ReportMembers(const Serving& serving, const NodeSummary& sel
   const absl::Time now = WallNow();
   for (const MemberState& member : serving.replica->members()) {
     if (!member.self) *message.add_members() = ReportMember(member, now);
+  }
+  for (const Newcomer& newcomer : serving.replica->newcomers()) {
+    v1::Newcomer& added = *message.add_newcomers();
+    added.set_name(newcomer.name);
+    added.set_endpoint(newcomer.endpoint);
+    added.set_node_id(newcomer.node_id);
   }
   return message;
 }

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <memory>
+#include <type_traits>
 #include <utility>
 #include <variant>
 
@@ -58,6 +59,10 @@ class PeerService final : public v1::PeerService::CallbackService {
         [this, context, method, message, message_bytes, response](UnaryCall* call) {
           auto request = FromProto(*message);
           if (!request.ok()) return call->FinishWith(request.status());
+          if constexpr (std::is_same_v<Response, ExchangeRootsResponse>) {
+            request->sender_endpoint =
+                EndpointOf({.said = request->sender_endpoint, .source = context->peer()});
+          }
           storage::Lsn lsn = 0;
           absl::StatusOr<PeerResponse> answer = serving_.Answer(
               PeerRequest(*std::move(request)), CallerOf(*context), message_bytes, &lsn);

@@ -9,6 +9,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "absl/time/time.h"
 #include "base/check.h"
 #include "base/coding.h"
 #include "base/key_id.h"
@@ -199,6 +200,8 @@ absl::Status CheckSize(absl::string_view bytes) {
 v1::ExchangeRootsRequest ToProto(ExchangeRootsRequest request) {
   v1::ExchangeRootsRequest message;
   *message.mutable_sender() = SummaryToProto(std::move(request.sender));
+  message.set_sender_endpoint(std::move(request.sender_endpoint));
+  message.set_interval_ms(static_cast<uint32_t>(absl::ToInt64Milliseconds(request.interval)));
   return message;
 }
 
@@ -212,7 +215,13 @@ absl::StatusOr<ExchangeRootsRequest> FromProto(v1::ExchangeRootsRequest message)
   if (!message.has_sender()) return InvalidField("sender", "is missing");
   absl::StatusOr<NodeSummary> sender = SummaryFromProto(std::move(*message.mutable_sender()));
   if (!sender.ok()) return InField("sender", sender.status());
-  return ExchangeRootsRequest{.sender = *std::move(sender)};
+  if (const size_t bytes = message.sender_endpoint().size(); bytes > kEndpointBytesMax) {
+    return InvalidField("sender_endpoint",
+                        absl::StrCat(bytes, " bytes, of at most ", kEndpointBytesMax));
+  }
+  return ExchangeRootsRequest{.sender = *std::move(sender),
+                              .sender_endpoint = std::move(*message.mutable_sender_endpoint()),
+                              .interval = absl::Milliseconds(message.interval_ms())};
 }
 
 absl::StatusOr<ExchangeRootsResponse> FromProto(v1::ExchangeRootsResponse message) {

@@ -22,7 +22,8 @@ inline constexpr size_t kPeerMessageBytesMax = kWireValueBytesMax + kWireKeyByte
 // No list of a message has more elements: more than a message of 1 MiB holds of the smallest.
 inline constexpr size_t kPeerElementsMax = 1 << 16;
 inline constexpr size_t kNodeNameBytesMax = 255;
-inline constexpr size_t kRepairsWithMax = 64;  // As many as a cluster has members.
+inline constexpr size_t kEndpointBytesMax = 261;  // The longest host, in brackets, and a port.
+inline constexpr size_t kRepairsWithMax = 64;     // As many as a cluster has members.
 
 // All functions here are thread-safe. FromProto and the Decode functions return INVALID_ARGUMENT
 // (MESSAGE_INVALID) naming the field, what it holds and what it may hold.

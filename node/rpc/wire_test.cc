@@ -197,6 +197,16 @@ TEST(WireTest, ASummarySaysWhomItsNodeRepairs) {
   EXPECT_THAT(FromProto(message), StatusIs(kInvalid, HasSubstr("responder.repairs_with")));
 }
 
+TEST(WireTest, AnExchangeSaysWhereItsSenderIsAndHowOftenItAsks) {
+  v1::ExchangeRootsRequest message =
+      ToProto(ExchangeRootsRequest{SomeSummary(), "d:1", absl::Hours(1)});
+  ASSERT_OK_AND_ASSIGN(const ExchangeRootsRequest request, FromProto(message));
+  EXPECT_EQ(request.sender_endpoint, "d:1");
+  EXPECT_EQ(request.interval, absl::Hours(1));
+  message.set_sender_endpoint(std::string(kEndpointBytesMax + 1, 'd'));
+  EXPECT_THAT(FromProto(message), StatusIs(kInvalid, HasSubstr("sender_endpoint")));
+}
+
 TEST(WireTest, NamesTheRecordThatItRefuses) {
   v1::PushRecordsRequest message =
       ToProto(PushRecordsRequest{{{SomeRecord("a")}, {SomeRecord("b"), SomeRecord("c")}}});

@@ -2,6 +2,9 @@
 """Three daemons: they converge, whatever one of them missed."""
 
 import hashlib
+import http.client
+import json
+import signal
 import threading
 
 import harness
@@ -200,6 +203,85 @@ class ClusterTest(harness.TestCase):
     def shows_n1_down():
       return "D   n1" in slipctl("members", endpoint=nodes[1].endpoint).text
     wait_until(shows_n1_down, 10, "n1 is shown as down")
+
+
+class ChangingPeersTest(harness.TestCase):
+
+  def write_peers(self, node: harness.Daemon, peers: list):
+    with open(self.path(f"{node.name}.toml"), "w", encoding="utf-8") as file:
+      file.write(f"peers = {json.dumps([peer.endpoint for peer in peers])}\n")
+
+  def start(self, name: str, peers: list) -> harness.Daemon:
+    node = self.daemon(name, flags=(f"--config={self.path(name)}.toml", "--gossip-interval=100ms",
+                                    "--admin-listen=127.0.0.1:0", "--connection-age-max=1s"))
+    self.write_peers(node, peers)
+    return node.start()
+
+  def tell(self, nodes: list, peers: list):
+    """Changes the line in each node's file, and waits until SIGHUP has taken it up."""
+    for node in nodes:
+      self.write_peers(node, peers)
+      count = node.log().count("event=config_read")
+      node.signal(signal.SIGHUP)
+      wait_until(lambda: node.log().count("event=config_read") > count, 10, "the file is read")
+
+  def await_event(self, node: harness.Daemon, event: str, member: harness.Daemon):
+    def is_told():
+      return any(f"event={event} " in line and line.endswith(f"member={member.endpoint}")
+                 for line in node.log().splitlines())
+    wait_until(is_told, 20, f"{node.name} tells {event} of {member.name}")
+
+  def reports(self, node: harness.Daemon) -> list:
+    """Returns all that names a node's members."""
+    admin = http.client.HTTPConnection(node.admin(), timeout=20)
+    self.addCleanup(admin.close)
+    admin.request("GET", "/metrics")
+    return [admin.getresponse().read().decode(),
+            *(slipctl(word, endpoint=node.endpoint).text for word in ("members", "root", "status"))]
+
+  def test_adds_a_fourth_node_and_removes_one(self):
+    three = [self.start(name, []) for name in ("n1", "n2", "n3")]
+    import_lines(three[0], {f"k{i}": "v" for i in range(300)})
+    self.tell(three, three)
+    root = self.assert_converged(three)
+
+    new = self.start("n4", three)
+    four = [*three, new]
+    self.tell(three, four)
+    self.assertEqual(self.assert_converged(four), root)
+    for node in three:
+      self.await_event(node, "member_added", new)
+      self.await_event(node, "member_up", new)
+      self.assertIn("all 4 members agree", slipctl("root", endpoint=node.endpoint).text)
+
+    gone, *rest = four
+    self.assertEqual(gone.stop(), 0)
+    for report in self.reports(new):
+      self.assertIn(gone.endpoint, report)
+    self.tell(rest, rest)
+    import_lines(new, {"later": "v"})
+    self.assertNotEqual(self.assert_converged(rest), root)
+    for node in rest:
+      self.await_event(node, "member_removed", gone)
+      self.assertNotIn("event=restart_needed", node.log())
+      for report in self.reports(node):
+        self.assertNotIn(gone.endpoint, report)
+
+  def test_names_a_newcomer_until_it_is_added(self):
+    old = self.start("n1", [])
+    new = self.start("n2", [old])
+    self.await_event(old, "newcomer", new)
+    notice = f"n2 ({new.endpoint}) calls this node but is not among its peers"
+    for word in ("members", "status"):
+      self.assertIn(notice, slipctl(word, endpoint=old.endpoint).text)
+    self.assertEqual(slipctl("members", "-o", "json", endpoint=old.endpoint).json["newcomers"],
+                     [{"name": "n2", "endpoint": new.endpoint, "node_id": new.status()["node_id"]}])
+    self.assertEqual(old.status()["newcomer_count"], 1)
+    self.tell([old], [new])
+    self.assertNotIn("newcomers", slipctl("members", "-o", "json", endpoint=old.endpoint).json)
+    self.assertEqual(old.log().count(notice), 1)
+    # Its connection has grown old several times meanwhile.
+    self.assertNotIn("event=member_down", new.log())
 
 
 if __name__ == "__main__":
