@@ -47,7 +47,10 @@ grpc::ChannelArguments PeerChannelArguments() {
   arguments.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
   // Nodes reach each other directly, whatever the environment says about proxies.
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
-  arguments.SetInt(GRPC_ARG_ENABLE_RETRIES, 0);  // The protocol has retries of its own.
+  // With no policy for it, gRPC repeats only a call that the peer has never seen: one that met a
+  // connection as it reached its greatest age. For that it must keep the request.
+  arguments.SetInt(GRPC_ARG_ENABLE_RETRIES, 1);
+  arguments.SetInt(GRPC_ARG_PER_RPC_RETRY_BUFFER_SIZE, kPeerMessageBytesMax);
   arguments.SetMaxReceiveMessageSize(kPeerMessageBytesMax);
   return arguments;
 }
