@@ -166,6 +166,7 @@ class ClusterTest(harness.TestCase):
     nodes = self.cluster()
     self.assert_converged(nodes)
     stopping = threading.Event()
+
     def write():
       while not stopping.is_set():
         slipctl("put", "a", "1", endpoint=nodes[0].endpoint)
@@ -200,6 +201,7 @@ class ClusterTest(harness.TestCase):
     self.assertTrue(all(member["reachable"] for member in members))
     self.assertEqual(len({member["node_id"] for member in members}), 3)
     nodes[0].kill()
+
     def shows_n1_down():
       return "D   n1" in slipctl("members", endpoint=nodes[1].endpoint).text
     wait_until(shows_n1_down, 10, "n1 is shown as down")
