@@ -3,6 +3,12 @@
 #include <algorithm>
 
 namespace slipstream::gossip {
+namespace {
+
+// For the other side to come to its next exchange, and to say that it has begun.
+constexpr int kSlackIntervals = 3;
+
+}  // namespace
 
 void Difference::Observe(const base::Digest& own, const base::Digest& theirs, absl::Time now) {
   if (own == theirs) {
@@ -18,8 +24,12 @@ void Difference::Observe(const base::Digest& own, const base::Digest& theirs, ab
 
 void Difference::OnSessionEnded(SessionOutcome outcome, absl::Time now, base::Random& rng) {
   prompt_ = outcome == SessionOutcome::kRepaired;
+  turn_since_ = std::min(turn_since_, now);
   if (prompt_) {
     ForgetBackoff();
+    if (now - turn_since_ < interval_ * kTurnIntervals) return;
+    OnAttended(now);
+    not_before_ = now + interval_ * (kPatienceIntervals + kSlackIntervals);
     return;
   }
   backoff_ = std::clamp(backoff_ * 2, interval_, interval_ * kBackoffIntervalsMax);
@@ -30,6 +40,7 @@ void Difference::OnSessionEnded(SessionOutcome outcome, absl::Time now, base::Ra
 void Difference::OnAttended(absl::Time now) {
   since_ = now;
   unchanged_since_ = now;
+  turn_since_ = absl::InfiniteFuture();
   prompt_ = false;
 }
 

@@ -27,7 +27,9 @@ class Difference {
   void Observe(const base::Digest& own, const base::Digest& theirs, absl::Time now);
   // Makes the next session wait: the longer, the more of them in a row were of no use, but never
   // longer than kBackoffIntervalsMax intervals and half as much again for chance. kRepaired makes
-  // it prompt instead.
+  // it prompt instead, until this side has had its turn for kTurnIntervals. Then it waits until the
+  // other side has lost patience: under constant writes a node knows only by a session of its own
+  // that the copies agree.
   void OnSessionEnded(SessionOutcome outcome, absl::Time now, base::Random& rng);
   // Another node is repairing it at `now`: patience begins anew, and it is not prompt.
   void OnAttended(absl::Time now);
@@ -47,6 +49,7 @@ class Difference {
 
   static constexpr int kBackoffIntervalsMax = 16;
   static constexpr int kPatienceIntervals = 8;
+  static constexpr int kTurnIntervals = 16;
 
  private:
   absl::Duration interval_;
@@ -57,6 +60,7 @@ class Difference {
   absl::Time unchanged_since_;  // and are what they are now since then.
   absl::Duration backoff_ = absl::ZeroDuration();
   absl::Time not_before_ = absl::InfinitePast();
+  absl::Time turn_since_ = absl::InfiniteFuture();  // The end of its first session.
   bool prompt_ = false;
 };
 

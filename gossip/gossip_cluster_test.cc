@@ -109,6 +109,20 @@ TEST_F(GossipClusterTest, WhoHasRepairedGoesOnAlone) {
   EXPECT_THAT(begun_, ElementsAre(Pair(1, 0)));
 }
 
+TEST_F(GossipClusterTest, UnderConstantWritesBothSidesGetTheirTurn) {
+  Start({"one", "other"});
+  std::vector<absl::Time> ended_at(2, now_);
+  for (int step = 0; step < 3000; ++step) {
+    for (NodeSummary& node : nodes_) node.root = base::Sha256(absl::StrCat(node.node_id, step));
+    RunFor(absl::Milliseconds(100));
+    for (const auto& [node, peer] : std::exchange(begun_, {})) {
+      gossips_[node].OnSessionEnded(peer, SessionOutcome::kRepaired, now_);
+      ended_at[node] = now_;
+    }
+    ASSERT_THAT(ended_at, testing::Each(testing::Gt(now_ - absl::Seconds(45))));
+  }
+}
+
 TEST_F(GossipClusterTest, ANodeIsFilledByOneOfThoseThatAgree) {
   Start({"empty", "empty", "other"});
   RunFor(kLong);
