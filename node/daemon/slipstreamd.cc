@@ -142,6 +142,7 @@ void LogTracedCall(const TracedCall& call, Log& log) {
 void LogNews(Server& server, StateReport& report, Log& log) {
   const NodeState state{
       .members = server.replica().members(),
+      .newcomers = server.replica().newcomers(),
       .failed_session_count = server.replica().repair_stats().failed_session_count,
       .space_error = server.maintenance().space_error(),
       .clock_problem = server.replica().ClockProblem(WallNow())};
@@ -276,8 +277,8 @@ int Serve(const ParsedFlags& flags, const ReadFlags& read, DaemonEvents& events)
   }
   storage::PosixFileSystem fs(options.direct_io, options.io_uring);
   ServerOptions server_options = options.server;
-  const Healers healers = server_options.replica.peers.empty() ? Healers::kNone : Healers::kPeers;
-  server_options.maintenance.on_damage = [&log, healers](const ScrubStep& step) {
+  server_options.maintenance.on_damage = [&log](const ScrubStep& step) {
+    const Healers healers = step.has_peers ? Healers::kPeers : Healers::kNone;
     for (const std::string& sentence : ScrubInWords(step, healers)) {
       log.Write(LogLevel::kWarning, "damage", sentence);
     }
