@@ -36,10 +36,8 @@ const Dialect* DialectOf(const HttpRequest& request) {
   return kConnect.Covers(request) ? &kConnect : nullptr;
 }
 
-// Returns nothing for one that is malformed: such a request counts as one without.
 std::string TraceparentOf(const HttpRequest& request) {
-  const absl::string_view traceparent = request.Header(kTraceparent);
-  return TraceIdOf(traceparent).empty() ? "" : std::string(traceparent);
+  return SoundTraceparent(request.Header(kTraceparent));
 }
 
 HttpResponse ErrorIn(const Dialect& dialect, const absl::Status& error) {

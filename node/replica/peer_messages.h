@@ -32,6 +32,7 @@ struct ExchangeRootsRequest {
   // For a node that does not know the sender. Empty, 0: it does not say.
   std::string sender_endpoint = {};
   absl::Duration interval = absl::ZeroDuration();  // How often it asks.
+  std::string traceparent = {};  // Of the client's call that it is made for; sent as metadata.
 };
 struct ExchangeRootsResponse {
   NodeSummary responder;

@@ -66,10 +66,12 @@ class RootQuestion {
           nodes_[peer].set_name(members[peer].summary->name);
         }
       }
-      serving_.peers->Call(members[peer].endpoint, ExchangeRootsRequest{.sender = self_}, timeout,
-                           [this, peer](absl::StatusOr<PeerResponse> response, const WireBytes&) {
-                             TakeAnswer(peer, std::move(response));
-                           });
+      serving_.peers->Call(
+          members[peer].endpoint,
+          ExchangeRootsRequest{.sender = self_, .traceparent = call_->traceparent()}, timeout,
+          [this, peer](absl::StatusOr<PeerResponse> response, const WireBytes&) {
+            TakeAnswer(peer, std::move(response));
+          });
     }
     Leave();
   }

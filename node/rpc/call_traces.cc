@@ -32,6 +32,10 @@ absl::string_view TraceIdOf(absl::string_view traceparent) {
   return IsId(fields[1], 32) && IsId(fields[2], 16) && IsHex(fields[3], 2) ? fields[1] : "";
 }
 
+std::string SoundTraceparent(absl::string_view traceparent) {
+  return TraceIdOf(traceparent).empty() ? "" : std::string(traceparent);
+}
+
 bool CallTraces::IsNotable(absl::StatusCode code, absl::Duration duration) {
   const bool is_answer = code == absl::StatusCode::kOk || code == absl::StatusCode::kNotFound ||
                          code == absl::StatusCode::kAborted;

@@ -22,6 +22,9 @@ inline constexpr char kTraceparent[] = "traceparent";
 // Returns the id of the trace, a part of `traceparent`; nothing unless that is well-formed.
 absl::string_view TraceIdOf(absl::string_view traceparent);
 
+// Returns `traceparent`, or nothing if it is malformed: such a call counts as one without.
+std::string SoundTraceparent(absl::string_view traceparent);
+
 // It has no message, as those may name keys.
 struct TracedCall {
   std::string trace_id;

@@ -1,10 +1,8 @@
 #include "node/rpc/callers.h"
 
-#include <cstddef>
 #include <memory>
 #include <vector>
 
-#include "absl/strings/str_replace.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "base/status_macros.h"
@@ -24,13 +22,6 @@ absl::string_view PropertyOf(const grpc::AuthContext& connection, const char* na
 }
 
 }  // namespace
-
-std::string CallingHostOf(const grpc::CallbackServerContext& context) {
-  // "ipv4:10.0.0.1:50000" or "ipv6:%5B::1%5D:50000".
-  const std::string uri = context.peer();
-  const size_t begin = uri.find(':') + 1;
-  return absl::StrReplaceAll(uri.substr(begin, uri.rfind(':') - begin), {{"%5B", ""}, {"%5D", ""}});
-}
 
 absl::Status Callers::Check(const grpc::CallbackServerContext& context, Access access) const {
   if (security_ == nullptr) return absl::OkStatus();

@@ -3,7 +3,6 @@
 #define SLIPSTREAM_NODE_RPC_CALLERS_H_
 
 #include <cstdint>
-#include <string>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -17,9 +16,6 @@ namespace slipstream::node {
 // A call from within the process says here for whom it is made, as ToUri writes it. In a call that
 // came by a connection this entry means nothing.
 inline constexpr char kOnBehalfMetadata[] = "slipstream-on-behalf";
-
-// Returns the address that a call comes from, as HostOf writes it.
-std::string CallingHostOf(const grpc::CallbackServerContext& context);
 
 // Thread-safe.
 class Callers {

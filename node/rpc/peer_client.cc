@@ -13,6 +13,7 @@
 #include "grpcpp/create_channel.h"
 #include "grpcpp/security/credentials.h"
 #include "grpcpp/support/channel_arguments.h"
+#include "node/rpc/call_traces.h"
 #include "node/rpc/caller_metadata.h"
 #include "node/rpc/grpc_deadline.h"
 #include "node/rpc/grpc_status.h"
@@ -99,6 +100,7 @@ class PeerClient::PendingCall {
  public:
   virtual ~PendingCall() = default;
   virtual void Send(v1::PeerService::Stub* stub) = 0;
+  void Trace(const std::string& traceparent) { context_.AddMetadata(kTraceparent, traceparent); }
   void Cancel() { context_.TryCancel(); }
 
  protected:
@@ -181,6 +183,8 @@ void PeerClient::Call(absl::string_view endpoint, PeerRequest request, absl::Dur
                       Reply reply) {
   const absl::StatusOr<std::shared_ptr<Connection>> connection = ConnectionTo(endpoint);
   if (!connection.ok()) return reply(connection.status(), WireBytes());
+  const auto* const exchange = std::get_if<ExchangeRootsRequest>(&request);
+  const std::string traceparent = exchange == nullptr ? "" : exchange->traceparent;
   PendingCall* const call = std::visit(
       [&](auto& value) -> PendingCall* {
         auto message = ToProto(std::move(value));
@@ -188,6 +192,7 @@ void PeerClient::Call(absl::string_view endpoint, PeerRequest request, absl::Dur
                                                  std::move(reply));
       },
       request);
+  if (!traceparent.empty()) call->Trace(traceparent);
   {
     absl::MutexLock lock(&mutex_);
     calls_.emplace(call, endpoint);

@@ -68,7 +68,7 @@ class PeerService final : public v1::PeerService::CallbackService {
               PeerRequest(*std::move(request)), CallerOf(*context), message_bytes, &lsn);
           if (!answer.ok()) return call->FinishWith(answer.status());
           if (method == Method::kExchangeRoots) {
-            serving_.connections->KeepRoomFor(CallingHostOf(*context));
+            serving_.connections->KeepRoomFor(EndpointOf({.source = context->peer()}));
           }
           *response = ToProto(std::get<Response>(*std::move(answer)));
           if (const absl::Status status = call->AddBytes(response->ByteSizeLong()); !status.ok()) {

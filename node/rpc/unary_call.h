@@ -4,6 +4,7 @@
 
 #include <atomic>
 #include <cstddef>
+#include <string>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -12,6 +13,8 @@
 #include "grpcpp/server_context.h"
 #include "grpcpp/support/server_callback.h"
 #include "node/rpc/call_metrics.h"
+#include "node/rpc/call_traces.h"
+#include "node/rpc/caller_metadata.h"
 #include "node/rpc/callers.h"
 #include "node/rpc/method.h"
 #include "node/rpc/serving.h"
@@ -50,6 +53,9 @@ class UnaryCall final : public grpc::ServerUnaryReactor {
           FinishWith(durable.ok() ? status : durable);
         });
   }
+
+  // What to pass on to calls that are made for this one; may be empty.
+  std::string traceparent() const { return SoundTraceparent(MetadataOf(*context_, kTraceparent)); }
 
   // Whether the client is gone, so that nobody waits for the rest of a long call.
   bool is_cancelled() const { return cancelled_.load(std::memory_order_relaxed); }

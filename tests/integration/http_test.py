@@ -11,6 +11,8 @@ import re
 import time
 import urllib.parse
 
+import grpc
+
 import harness
 from harness import slipctl, wait_until
 
@@ -160,6 +162,24 @@ class HttpTest(harness.TestCase):
     self.assertRegex(self.node.log(), r"traced_call .*Get ended .*\(KEY_SIZE\).* trace_id=2{32}")
     malformed = self.ask("GET", "/v1/kv/k", None, {"traceparent": "é"})
     self.assertEqual((malformed.status, malformed.headers["traceparent"]), (404, None))
+
+  def test_a_trace_goes_on_to_the_peers_that_are_asked_for_it(self):
+    seen = []
+
+    class Peer(grpc.GenericRpcHandler):
+      def service(self, call):
+        seen.append(dict(call.invocation_metadata).get("traceparent"))
+
+    peer = grpc.server(concurrent.futures.ThreadPoolExecutor(1), [Peer()])
+    port = peer.add_insecure_port("127.0.0.1:0")
+    peer.start()
+    self.addCleanup(peer.stop, None)
+    self.node = self.daemon("n2", peers=f"127.0.0.1:{port}",
+                            flags=("--admin-listen=127.0.0.1:0",)).start()
+    wait_until(lambda: seen, 20, "the node reaches its peer")
+    parent = f"00-{'1' * 32}-{'2' * 16}-01"
+    self.ask("POST", "/slipstream.v1.AdminService/Root", b"{}", {**JSON, "traceparent": parent})
+    wait_until(lambda: parent in seen, 20, "the peer is told of the trace")
 
   def test_a_node_that_leaves_under_load_keeps_what_it_has_acknowledged(self):
     written = []

@@ -169,11 +169,11 @@ class ClientTest(harness.TestCase):
       self.assertRaises(grpc.RpcError, list, unread)
 
   def test_connections_that_say_nothing_are_closed(self):
-    node = self.daemon("few", flags=("--connections-max=100",)).start()
+    node = self.daemon("few", flags=("--connections-max=100", "--handshake-time-max=2s")).start()
     with silent_connections(node.endpoint, 200):
       wait_until(lambda: "event=connections_refused" in node.log(), SECONDS_MAX, "no room is left")
       wait_until(lambda: slipctl("put", "key", "value", endpoint=node.endpoint).code == 0,
-                 2 * SECONDS_MAX, "a client finds room again")
+                 SECONDS_MAX, "a client finds room again")
 
   def test_peers_get_in_where_strangers_find_no_room(self):
     full, other = self.cluster(2, flags=("--gossip-interval=100ms", "--connections-max=100"))
