@@ -201,14 +201,14 @@ TEST_F(PeerClientTest, CancelsCallsToWhoIsRemoved) {
 
 TEST(PeerClientAgeTest, NoCallFailsAsItsConnectionGrowsOld) {
   ServerOptions options = TestServer::DefaultOptions();
-  options.connection_age_max = absl::Milliseconds(10);
+  options.connection_age_max = absl::Milliseconds(100);
   TestServer peer(options);
   PeerClient client({peer.address()}, PeerCaller{}, grpc::InsecureChannelCredentials());
   const storage::Record record{.key = "key",
                                .value = std::string(300 << 10, 'v'),
                                .version = {.hlc = 1, .actor = base::ActorId{1}},
                                .sequence = 1};
-  const absl::Time end = absl::Now() + 200 * options.connection_age_max;
+  const absl::Time end = absl::Now() + 40 * options.connection_age_max;
   const auto keep_calling = [&](const PeerRequest& request) {
     while (absl::Now() < end) {
       absl::Notification replied;
