@@ -6,6 +6,7 @@
 #include <csignal>
 #include <cstdint>
 #include <cstdio>
+#include <cstdlib>
 #include <filesystem>
 #include <functional>
 #include <memory>
@@ -37,6 +38,7 @@
 #include "node/daemon/daemon_options.h"
 #include "node/daemon/log.h"
 #include "node/daemon/reload.h"
+#include "node/daemon/service_manager.h"
 #include "node/daemon/state_report.h"
 #include "node/demo/demo.h"
 #include "node/replica/replica_types.h"
@@ -268,6 +270,27 @@ void LogStart(const DaemonOptions& options, Replica& replica, const storage::Pos
   }
 }
 
+ServiceManager FindServiceManager(Log& log) {
+  return {absl::NullSafeStringView(std::getenv("NOTIFY_SOCKET")),
+          [&log](const absl::Status& status) {
+            log.Write(LogLevel::kWarning, "notify_failed", "systemd was not told how the node is",
+                      {{"error", status.ToString()}});
+          }};
+}
+
+// Reads the log, on this thread, and begins to serve.
+absl::StatusOr<std::unique_ptr<Server>> StartServer(storage::FileSystem* fs,
+                                                    const ServerOptions& options,
+                                                    DaemonEvents& events, Log& log) {
+  const auto on_failure = [&log, &events](const absl::Status& status) {
+    log.Write(LogLevel::kError, "engine_failed",
+              "nothing can be stored any more: the process leaves, to be started again",
+              {{"error", status.ToString()}});
+    events.Notify(DaemonEvent::kEngineFailed);
+  };
+  return Server::Start(fs, options, absl::Uniform<uint64_t>(absl::BitGen()), on_failure);
+}
+
 int Serve(const ParsedFlags& flags, const ReadFlags& read, DaemonEvents& events) {
   const DaemonOptions& options = flags.options;
   Log log(options.log_format, options.server.replica.name);
@@ -298,15 +321,10 @@ int Serve(const ParsedFlags& flags, const ReadFlags& read, DaemonEvents& events)
     return kExitError;
   }
   server_options.security = front->security.get();
-  const absl::StatusOr<std::unique_ptr<Server>> server =
-      Server::Start(&fs, server_options, absl::Uniform<uint64_t>(absl::BitGen()),
-                    [&log, &events](const absl::Status& status) {
-                      log.Write(LogLevel::kError, "engine_failed",
-                                "nothing can be stored any more: the process leaves, to be started "
-                                "again",
-                                {{"error", status.ToString()}});
-                      events.Notify(DaemonEvent::kEngineFailed);
-                    });
+  const ServiceManager manager = FindServiceManager(log);
+  absl::StatusOr<std::unique_ptr<Server>> server;
+  manager.ExtendTimeoutDuring([&] { server = StartServer(&fs, server_options, events, log); },
+                              WorkClockOfThisThread());
   if (!server.ok()) {
     Refuse(server.status());
     return kExitError;
@@ -314,9 +332,11 @@ int Serve(const ParsedFlags& flags, const ReadFlags& read, DaemonEvents& events)
   LogStart(options, (*server)->replica(), fs, log);
   Attach(front->admin.get(), **server, log);
   PrintReady(**server, options);
+  manager.TellReady(ToString((*server)->endpoint()));
   Reload reload(LivePartsOf(**server, log), flags.settings);
   const DaemonEvent why = ServeUntilTold(
       **server, events, certificates, [&] { return reload.TakeUp(read()); }, log);
+  manager.TellStopping();
   if (front->admin != nullptr) front->admin->Detach();
   return Leave(why, **server, events, log);
 }

@@ -53,6 +53,23 @@ class StartTest(harness.TestCase):
     harness.wait_until(lambda: node.status()["durable_lsn"] == node.status()["appended_lsn"], 10,
                        "the write is on disk")
 
+  def test_tells_the_service_manager_how_far_it_is(self):
+    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:
+      manager.bind("")  # The kernel chooses an abstract name.
+      manager.settimeout(harness.START_SECONDS_MAX)
+      address = "@" + manager.getsockname()[1:].decode()
+      node = self.daemon(variables={"NOTIFY_SOCKET": address}).start()
+      self.assertEqual(node.stop(), 0)
+      heard = ""
+      while "STOPPING" not in heard:
+        heard += manager.recv(256).decode().splitlines()[0] + " "
+    self.assertRegex(heard, r"^(EXTEND_TIMEOUT_USEC=\d+ )+READY=1 STOPPING=1 $")
+
+  def test_serves_although_the_service_manager_is_gone(self):
+    node = self.daemon(variables={"NOTIFY_SOCKET": self.path("gone")}).start()
+    self.assertEqual(slipctl("root", endpoint=node.endpoint).code, 0)
+    self.assertIn("event=notify_failed", node.log())
+
   def test_starts_alone_without_a_list_of_peers(self):
     node = self.daemon().start()
     self.assertEqual(slipctl("root", endpoint=node.endpoint).code, 0)
