@@ -13,11 +13,13 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "absl/types/span.h"
 #include "base/arguments.h"
 #include "base/error_reason.h"
 #include "base/program_version.h"
 #include "base/status_macros.h"
 #include "base/suggest.h"
+#include "cli/terminal/completion.h"
 #include "cli/terminal/duration.h"
 #include "cli/terminal/endpoint.h"
 #include "cli/terminal/exit_code.h"
@@ -131,7 +133,7 @@ CommandLine::CommandLine() : app_("slipctl speaks to a Slipstream cluster.", "sl
 }
 
 CLI::App& CommandLine::Add(const CommandSpec& spec, Command run) {
-  CLI::App* app = app_.add_subcommand(spec.name);
+  CLI::App* app = app_.add_subcommand(spec.name, spec.help.summary);
   for (const std::string& alias : spec.aliases) app->alias(alias);
   app->set_help_flag();
   app->fallthrough();
@@ -140,6 +142,10 @@ CLI::App& CommandLine::Add(const CommandSpec& spec, Command run) {
 }
 
 ExitCode CommandLine::Run(const std::vector<std::string>& arguments, const Streams& streams) {
+  if (!arguments.empty() && arguments.front() == kCompleteCommand) {
+    streams.out << Completions(app_, absl::MakeConstSpan(arguments).subspan(1)) << std::flush;
+    return ExitCode::kOk;
+  }
   std::vector<std::string> words = Normalize(arguments);
   // CLI11 takes its arguments from the back.
   std::reverse(words.begin(), words.end());
