@@ -129,6 +129,24 @@ def slipstream_cc_binary(name, srcs = None, copts = [], deps = [], **kwargs):
         **kwargs
     )
 
+def slipstream_cc_portable_binary(name, deps):
+    """A program for other distributions: the same objects, linked with static libraries.
+
+    What has no static form is looked for in ../lib/slipstream, where tools/package.sh puts it.
+    """
+    archives = Label("@system_libraries//:archives")
+    cc_binary(
+        name = name,
+        additional_linker_inputs = [archives],
+        linkopts = [
+            # The linker takes each library from the first folder that has it in any form.
+            "-L%s/archives" % archives.workspace_root,
+            "-Wl,-rpath,$$ORIGIN/../lib/slipstream",
+        ],
+        tags = ["manual"],
+        deps = deps + ["//bazel/portable:arc4random"],
+    )
+
 def slipstream_cc_test(name, size = "small", srcs = None, copts = [], deps = [], **kwargs):
     """A GoogleTest of NAME.cc; main(), gtest, gmock and status_matchers.h come with it."""
     deps = deps + ["//base/testing:status_matchers", "//bazel/deps:gtest_main"]
@@ -288,7 +306,7 @@ def slipstream_proto_library(name, src, deps = [], visibility = []):
         ],
     )
 
-def slipstream_system_library(name, linkopts = [], **kwargs):
+def slipstream_system_library(name, defines = [], linkopts = [], **kwargs):
     """A library of the system's; system_libraries.bzl says which pkg-config modules it is."""
     hdrs = []
     if name in MISSING:
@@ -304,7 +322,7 @@ def slipstream_system_library(name, linkopts = [], **kwargs):
     cc_library(
         name = name,
         hdrs = hdrs,
-        defines = DEFINES.get(name, []),
+        defines = defines + DEFINES.get(name, []),
         linkopts = linkopts + LINKOPTS.get(name, []),
         **kwargs
     )

@@ -39,16 +39,16 @@ _LIBRARIES = {
     "openssl": ["libcrypto"],
     "openssl_ssl": ["libssl"],
     "protobuf": ["protobuf"],
-    "spdlog": ["spdlog"],
     "tkrzw": ["tkrzw"],
     "uring": ["liburing"],
     "zstd": ["libzstd"],
 }
 
 # Where pkg-config says nothing, or not what is wanted: a header that shows that the library is
-# there, and what to link. toml++ compiles into the one file that includes it.
+# there, and what to link. spdlog and toml++ each compile into the one file that includes them.
 _HEADERS = {
     "leveldb": ("/usr/include/leveldb/db.h", ["-lleveldb"]),
+    "spdlog": ("/usr/include/spdlog/spdlog.h", []),
     "tomlplusplus": ("/usr/include/toml++/toml.h", []),
 }
 
@@ -64,6 +64,32 @@ _PRECOMPILED_PACKAGES = [
     "linux-libc-dev",
     "nlohmann-json3-dev",
 ]
+
+# No program that ships links these.
+_FOR_TESTS = ["benchmark", "gtest", "gtest_main", "leveldb", "lmdb", "tkrzw"]
+
+# They stay shared in every program: glibc looks names up by modules of the system that it runs on.
+_GLIBC = ["-lc", "-ldl", "-lm", "-lpthread", "-lrt"]
+
+_BUILD = """
+filegroup(
+    name = "archives",
+    srcs = glob(["archives/*.a"], allow_empty = True),
+    visibility = ["//visibility:public"],
+)
+"""
+
+def _gather_archives(ctx, linkopts):
+    """Fills the folder archives/ with the static form of each library that has one."""
+    flags = ["-lgrpc++_reflection", "-lstdc++"]
+    for library in linkopts:
+        flags += [] if library in _FOR_TESTS else linkopts[library]
+    for flag in depset(flags).to_list():
+        if flag.startswith("-l") and flag not in _GLIBC:
+            name = "lib%s.a" % flag[len("-l"):]
+            path = ctx.execute(["cc", "-print-file-name=" + name]).stdout.strip()
+            if path.startswith("/"):
+                ctx.symlink(path, "archives/" + name)
 
 def _pkg_config(ctx, flag, modules):
     """Returns the flags that pkg-config prints, or None if a module is missing."""
@@ -93,7 +119,8 @@ def _system_libraries_impl(ctx):
         defines[library] = [flag[len("-D"):] for flag in cflags if flag.startswith("-D")]
     versions = ctx.execute(["dpkg-query", "--show"] + _PRECOMPILED_PACKAGES).stdout
     ctx.file("versions.bzl", "PACKAGE_VERSIONS = %r\n" % versions)
-    ctx.file("BUILD.bazel", "")
+    _gather_archives(ctx, linkopts)
+    ctx.file("BUILD.bazel", _BUILD)
     ctx.file(
         "flags.bzl",
         "LINKOPTS = %r\n\nDEFINES = %r\n\nMISSING = %r\n" % (linkopts, defines, missing),
