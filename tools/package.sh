@@ -1,14 +1,19 @@
 #!/usr/bin/env bash
-# package.sh DIRECTORY: makes packages for who does not build with Bazel, each as a .deb and as a
-# tar archive to be unpacked anywhere. One commit makes the same bytes each time.
+# package.sh [DIRECTORY]: makes the packages there, or in dist. One commit makes the same bytes each
+# time.
 #
-#   libslipstream-dev   the engine: a static library, its headers, files for CMake and pkg-config
+#   slipstream_*.deb      for Debian 12: the daemon and its service
+#   slipctl_*.deb         for Debian 12: the command line
+#   slipstream-*.tar.gz   both, for any Linux with glibc 2.34 or later
+#   libslipstream-dev*    the engine as a static library, in both forms: docs/library.md
 set -euo pipefail
+shopt -s inherit_errexit
 
-[[ $# -eq 1 ]] || { echo "usage: tools/package.sh DIRECTORY" >&2; exit 2; }
-mkdir -p "$1"
-directory=$(cd "$1" && pwd)
-cd "$(dirname "${BASH_SOURCE[0]}")/.."
+[[ $# -le 1 && ${1-} != -* ]] || { echo "usage: tools/package.sh [DIRECTORY]" >&2; exit 2; }
+repository=$(dirname "${BASH_SOURCE[0]}")/..
+directory=$(realpath --canonicalize-missing "${1-$repository/dist}")
+mkdir -p "$directory"
+cd "$repository"
 umask 022
 
 # The tree may belong to another user, as in a container; git is only asked to read it.
@@ -22,14 +27,25 @@ maintainer=$(last_commit '%an <%ae>')
 SOURCE_DATE_EPOCH=$(last_commit %ct)
 export SOURCE_DATE_EPOCH
 date=$(date --utc --rfc-email --date="@$SOURCE_DATE_EPOCH")
-# A tree for each package, as it will stand below /.
+day=$(date --utc --iso-8601 --date="@$SOURCE_DATE_EPOCH")
+# A tree for each package.
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
-# Prints a template of tools/package, filled in.
+# Libraries of headers alone, which are compiled into the programs however these are linked.
+compiled_in=(libcli11-dev libfmt-dev libspdlog-dev libtomlplusplus-dev nlohmann-json3-dev)
+
+# Prints the template $1, filled in.
 fill() {
   sed "s|@VERSION@|$version|; s|@ARCHITECTURE@|$architecture|; s|@KIBIBYTES@|${kibibytes-}|
-    s|@MAINTAINER@|$maintainer|; s|@DATE@|$date|" "tools/package/$1"
+    s|@MAINTAINER@|$maintainer|; s|@DATE@|$date|; s|@DAY@|$day|
+    s/@LIBRARIES@/${libraries-}/" "$1"
+}
+
+# Writes standard input to the file $1, and makes its folders.
+put() {
+  mkdir -p "$(dirname "$1")"
+  cat >"$1"
 }
 
 # Copies the headers that Bazel's public labels name, and all of ours that these include, to $1.
@@ -49,40 +65,144 @@ put_library() {
   library=$usr/lib/$(dpkg-architecture --query DEB_HOST_MULTIARCH)
   mkdir -p "$library/pkgconfig" "$library/cmake/Slipstream"
 
-  bazel build --config=opt //storage:static_library
   strip --strip-debug --remove-section=.comment --remove-section=.note \
-    --enable-deterministic-archives -o "$library/libslipstream.a" \
-    "$(bazel info --config=opt bazel-bin)/storage/libslipstream.a"
+    --enable-deterministic-archives -o "$library/libslipstream.a" "$built/storage/libslipstream.a"
   copy_headers "$usr/include/slipstream"
-  fill slipstream.pc >"$library/pkgconfig/slipstream.pc"
+  fill deploy/library/slipstream.pc >"$library/pkgconfig/slipstream.pc"
   for file in SlipstreamConfig.cmake SlipstreamConfigVersion.cmake; do
-    fill "$file" >"$library/cmake/Slipstream/$file"
+    fill "deploy/library/$file" >"$library/cmake/Slipstream/$file"
   done
 }
 
-# Packs the tree of the package $1.
-pack() {
-  local name=$1 tree=$work/$1
-  local documents=$tree/usr/share/doc/$name
-  mkdir -p "$documents" "$tree/DEBIAN"
-  cp tools/package/copyright "$documents"
-  fill changelog | gzip -9n >"$documents/changelog.gz"
-  chmod -R u=rwX,go=rX "$tree"
-
-  (cd "$tree" && find usr -type f -print0 | LC_ALL=C sort -z | xargs -0 md5sum) \
-    >"$tree/DEBIAN/md5sums"
-  # As Debian counts: each file in whole KiB, and one for whatever else there is.
-  kibibytes=$(find "$tree/usr" -printf '%y %s\n' |
-    awk '{ sum += $1 == "f" ? int(($2 + 1023) / 1024) : 1 } END { print sum }')
-  fill "$name.control" >"$tree/DEBIAN/control"
-  dpkg-deb --root-owner-group --build "$tree" "$directory"
-
-  # Other systems may not have the text of the license.
-  cp LICENSE "$documents"
-  tar --create --file="$directory/$name-$version-$architecture.tar.gz" \
-    --use-compress-program='gzip -9n' --directory="$tree/usr" --transform="s|^\.|$name-$version|" \
-    --sort=name --mtime="@$SOURCE_DATE_EPOCH" --owner=0 --group=0 --numeric-owner .
+# Puts the program $2 below the prefix $1, with its manual page of the section $3.
+put_program() {
+  local name
+  name=$(basename "$2" _portable)
+  mkdir -p "$1/bin"
+  strip --remove-section=.comment --remove-section=.note -o "$1/bin/$name" "$built/$2"
+  deploy/manual/make_manual.py "$1/bin/$name" "deploy/manual/$name.$3" | fill - | gzip -9n |
+    put "$1/share/man/man$3/$name.$3.gz"
 }
 
+# Puts the completions below the prefix $1, where zsh looks in the folder $2.
+put_completions() {
+  put "$1/share/bash-completion/completions/slipctl" <deploy/completion/slipctl.bash
+  put "$1/share/fish/vendor_completions.d/slipctl.fish" <deploy/completion/slipctl.fish
+  put "$1/share/zsh/$2/_slipctl" <deploy/completion/slipctl.zsh
+}
+
+# Puts the copyright notices of the Debian packages $2... among the documents in $1.
+put_notices() {
+  local package
+  for package in "${@:2}"; do
+    put "$1/third-party/$package" <"/usr/share/doc/$package/copyright"
+  done
+}
+
+# Prints the configuration of the service: the defaults, but for the place of the data.
+configuration() {
+  "$built/node/slipstreamd" config print-default |
+    sed '1s|: as it is.*|. Only data-dir is set.|
+      s|^#data-dir = .*|data-dir = "/var/lib/slipstream"|'
+}
+
+# Fills the tree $1 with the daemon for Debian.
+put_daemon() {
+  put_program "$1/usr" node/slipstreamd 8
+  configuration | put "$1/etc/slipstream/slipstreamd.toml"
+  put "$1/lib/systemd/system/slipstream.service" <deploy/systemd/slipstream.service
+  put_monitoring "$1/usr"
+  put_notices "$1/usr/share/doc/slipstream" "${compiled_in[@]}"
+}
+
+# Puts the alerts and the dashboard below the prefix $1.
+put_monitoring() {
+  put "$1/share/slipstream/slipstream.rules.yml" <deploy/prometheus/slipstream.rules.yml
+  put "$1/share/slipstream/slipstream.json" <deploy/grafana/slipstream.json
+}
+
+# Fills the tree $1 with the command line for Debian.
+put_client() {
+  put_program "$1/usr" cli/slipctl 1
+  put_completions "$1/usr" vendor-completions
+  put_notices "$1/usr/share/doc/slipctl" "${compiled_in[@]}"
+}
+
+# Fills the prefix $1 with both programs for other distributions. They run wherever it is unpacked;
+# the service expects /usr/local.
+put_portable() {
+  local documents=$1/share/doc/slipstream packages license
+  put_program "$1" node/slipstreamd_portable 8
+  put_program "$1" cli/slipctl_portable 1
+  # Debian has no static form of ISA-L.
+  put "$1/lib/slipstream/libisal.so.2" <"$(cc -print-file-name=libisal.so.2)"
+  put_completions "$1" site-functions
+  put_monitoring "$1"
+  configuration | put "$1/share/slipstream/slipstreamd.toml"
+  sed 's|/usr/bin/|/usr/local/bin/|' deploy/systemd/slipstream.service |
+    put "$1/lib/systemd/system/slipstream.service"
+  put "$1/lib/sysusers.d/slipstream.conf" <deploy/systemd/slipstream.sysusers
+
+  packages=$(realpath "$(bazel info output_base)"/external/system_libraries/archives/*.a |
+    xargs dpkg --search | cut --delimiter=: --fields=1 | sort --unique)
+  local -a inside
+  mapfile -t inside <<<"$packages"
+  inside+=(libisal2 "${compiled_in[@]}")
+  put_notices "$documents" "${inside[@]}"
+  dpkg-query --show "${inside[@]}" >"$documents/third-party/VERSIONS"
+  # The notices point to texts that only Debian has in that place.
+  for license in /usr/share/common-licenses/*; do
+    if grep --quiet --recursive --fixed-strings "$license" "$documents"; then
+      put "$documents/common-licenses/${license##*/}" <"$license"
+    fi
+  done
+}
+
+# Prints the packages with the shared libraries that the programs $@ need.
+needed_libraries() (
+  # dpkg-shlibdeps expects to stand in a source package.
+  put "$work/debian/control" </dev/null
+  cd "$work"
+  dpkg-shlibdeps --warnings=0 -O "$@" | sed 's/^shlibs:Depends=//'
+)
+
+# Packs the tree of the package $1 as a .deb.
+pack_deb() {
+  local name=$1 tree=$work/$1 kibibytes libraries=
+  put "$tree/usr/share/doc/$name/copyright" <deploy/debian/copyright
+  fill deploy/debian/changelog | gzip -9n >"$tree/usr/share/doc/$name/changelog.gz"
+  # As Debian counts: each file in whole KiB, and one for whatever else there is.
+  kibibytes=$(find "$tree" -mindepth 1 -printf '%y %s\n' |
+    awk '{ sum += $1 == "f" ? int(($2 + 1023) / 1024) : 1 } END { print sum }')
+
+  cp -r "deploy/debian/$name" "$tree/DEBIAN"
+  (cd "$tree" && find . -type f ! -path './DEBIAN/*' ! -path './etc/*' -printf '%P\0' |
+    LC_ALL=C sort -z | xargs -0 md5sum) >"$tree/DEBIAN/md5sums"
+  [[ ! -d $tree/usr/bin ]] || libraries=$(needed_libraries "$tree"/usr/bin/*)
+  fill "deploy/debian/$name/control" >"$tree/DEBIAN/control"
+  chmod -R u=rwX,go=rX "$tree"
+  dpkg-deb --root-owner-group --build "$tree" "$directory"
+}
+
+# Packs the prefix $2 as the tar archive of the package $1.
+pack_tar() {
+  put "$2/share/doc/$1/LICENSE" <LICENSE
+  tar --create --file="$directory/$1-$version-$architecture.tar.gz" \
+    --use-compress-program='gzip -n' --directory="$2" --transform="s|^\.|$1-$version|" \
+    --sort=name --mtime="@$SOURCE_DATE_EPOCH" --owner=0 --group=0 --numeric-owner \
+    --mode=u=rwX,go=rX .
+}
+
+bazel build --config=opt //storage:static_library //{node:slipstreamd,cli:slipctl}{,_portable}
+built=$(bazel info --config=opt bazel-bin)
+
+put_daemon "$work/slipstream"
+pack_deb slipstream
+put_client "$work/slipctl"
+pack_deb slipctl
+put_portable "$work/portable"
+pack_tar slipstream "$work/portable"
 put_library "$work/libslipstream-dev"
-pack libslipstream-dev
+pack_deb libslipstream-dev
+pack_tar libslipstream-dev "$work/libslipstream-dev/usr"
+echo "The packages are in $directory"

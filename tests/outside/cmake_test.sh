@@ -1,20 +1,19 @@
 #!/usr/bin/env bash
-# cmake_test.sh: a program outside builds with what tools/package.sh makes, as docs/library.md says:
-# with CMake and with pkg-config, from the tar archive and from the .deb.
+# cmake_test.sh [PACKAGES]: a program outside builds with what tools/package.sh makes, or has made
+# in PACKAGES, as docs/library.md says: with CMake and pkg-config, from the archive and the .deb.
 set -euo pipefail
+packages=${1:+$(realpath "$1")}
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
-tools/package.sh "$work/packages"
-tools/package.sh "$work/again"
-diff --recursive "$work/packages" "$work/again"
-TMPDIR=$work lintian --fail-on=error,warning "$work"/packages/*.deb
+[[ -n $packages ]] || tools/package.sh "${packages:=$work/packages}"
 
 mkdir "$work/tar" "$work/program"
-tar --extract --file "$work"/packages/*.tar.gz --directory="$work/tar" --strip-components=1
-dpkg-deb --extract "$work"/packages/*.deb "$work/deb"
+tar --extract --file "$packages"/libslipstream-dev-*.tar.gz --directory="$work/tar" \
+  --strip-components=1
+dpkg-deb --extract "$packages"/libslipstream-dev_*.deb "$work/deb"
 cp tests/outside/cmake/CMakeLists.txt tests/outside/first_store.cc "$work/program"
 pkg_config_command=$(grep '^c++ ' docs/library.md)
 
