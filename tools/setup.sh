@@ -18,7 +18,7 @@ esac
 packages=(
   # The build.
   bazel-bootstrap bazel-rules-java bazel-rules-proto clang clang-14 lld libclang-rt-14-dev
-  binutils pkg-config git
+  binutils dpkg-dev g++ pkg-config git
   # Libraries, each named in bazel/deps.
   libabsl-dev libbenchmark-dev libcli11-dev libevent-dev libgmock-dev libgrpc++-dev libgtest-dev
   libisal-dev liblz4-dev libprotobuf-dev libspdlog-dev libssl-dev libtomlplusplus-dev liburing-dev
@@ -34,10 +34,30 @@ if [[ $build_only == false ]]; then
   packages+=(fio libleveldb-dev liblmdb-dev libtkrzw-dev redis-tools)
   # What tests/outside builds with, and checks packages with.
   packages+=(cmake lintian)
+  # What tests/integration/packages installs and runs the packages with.
+  packages+=(
+    bash-completion buildah curl dnsmasq-base fish iproute2 mandoc mmdebstrap python3-seccomp
+    python3-yaml systemd systemd-container zsh
+  )
+  # The browser for the page, and the checks of Python.
+  packages+=(chromium fonts-dejavu-core flake8 mypy)
+  # Debian's kubectl cannot be installed beside that of another package.
+  command -v kubectl >/dev/null || packages+=(kubernetes-client)
   # A machine may have its own Node.js, which Debian's would not improve.
   command -v node >/dev/null || packages+=(nodejs)
   command -v npm >/dev/null || packages+=(npm ca-certificates)
 fi
+
+# Packages ask policy-rc.d before they start a service. A machine that has its own keeps it.
+without_starting_services() (
+  policy=/usr/sbin/policy-rc.d
+  if [[ ! -e $policy ]]; then
+    trap 'rm "$policy"' EXIT
+    printf '#!/bin/sh\nexit 101\n' >"$policy"
+    chmod 755 "$policy"
+  fi
+  "$@"
+)
 
 missing=()
 for package in "${packages[@]}"; do
@@ -54,7 +74,7 @@ if [[ ${#missing[@]} -gt 0 ]]; then
   fi
   export DEBIAN_FRONTEND=noninteractive
   apt-get update
-  "${install[@]}"
+  without_starting_services "${install[@]}"
 fi
 
 # promtool checks the metrics. Its package would start a server and bring along that server's pages,

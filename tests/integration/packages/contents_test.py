@@ -1,0 +1,86 @@
+"""What can be told of the packages without installing them."""
+
+import os
+import re
+import statistics
+import subprocess
+import sys
+import tomllib
+import unittest
+from unittest import mock
+
+import harness
+from shipped import PACKAGES, new_directory, run, unpacked_archive, unpacked_debs
+
+
+class DebianTest(unittest.TestCase):
+
+  def test_lintian_finds_nothing(self):
+    run("lintian", "--fail-on=error,warning", *PACKAGES.glob("*.deb"), TMPDIR=str(new_directory()))
+
+  def test_the_configuration_explains_all_options_and_sets_one(self):
+    text = (unpacked_debs() / "etc/slipstream/slipstreamd.toml").read_text()
+    self.assertEqual(tomllib.loads(text), {"data-dir": "/var/lib/slipstream"})
+    self.assertNotIn("changes nothing", text)
+    for option in tomllib.loads(run(unpacked_debs() / "usr/bin/slipstreamd", "config", "check")):
+      self.assertRegex(text, rf"\n# .*\n#?{option} = ")
+
+  def test_the_exposure_of_the_service_is_at_most_one_and_a_half(self):
+    run("systemd-analyze", "security", "--offline=true", "--threshold=15",
+        unpacked_debs() / "lib/systemd/system/slipstream.service")
+
+
+class ArchiveTest(harness.TestCase):
+
+  def test_needs_no_more_than_glibc_2_34_and_the_runtime_of_gcc_11(self):
+    newest = {"GLIBC": (2, 34), "GCC": (11, 0, 0)}
+    for name in ("bin/slipstreamd", "bin/slipctl", "lib/slipstream/libisal.so.2"):
+      headers = run("objdump", "--private-headers", unpacked_archive() / name)
+      for library in re.findall(r"NEEDED +(\S+)", headers):
+        self.assertRegex(library, r"^(libc|libm|libgcc_s|libisal|ld-linux.*)\.so", name)
+      versions = re.findall(r" ([A-Z]+)_(\S+)", headers.split("Version References:")[1])
+      self.assertTrue(versions, name)
+      for family, version in versions:
+        self.assertLessEqual(tuple(map(int, version.split("."))), newest[family], name)
+
+  def test_finds_its_library_wherever_it_is_unpacked(self):
+    for name in ("slipstreamd", "slipctl"):
+      self.assertIn(f"libisal.so.2 => {unpacked_archive()}/",
+                    run("ldd", unpacked_archive() / "bin" / name))
+
+  def test_has_the_licenses_of_what_is_inside(self):
+    documents = unpacked_archive() / "share/doc/slipstream"
+    for package in ("libabsl-dev", "libevent-dev", "libgrpc-dev", "libisal2", "libspdlog-dev",
+                    "libssl-dev", "libstdc++-12-dev"):
+      self.assertIn("Copyright", (documents / "third-party" / package).read_text())
+    for name in ("LICENSE", "common-licenses/Apache-2.0", "common-licenses/GPL-3"):
+      self.assertTrue((documents / name).is_file(), name)
+
+  def start_node(self):
+    with mock.patch.object(harness, "SLIPSTREAMD", unpacked_archive() / "bin/slipstreamd"):
+      return self.daemon().start()
+
+  def test_has_reflection_although_no_code_refers_to_it(self):
+    self.assertIn("slipstream.v1.KvService",
+                  run("tools/buf/node_modules/.bin/buf", "curl", "--protocol=grpc",
+                      "--http2-prior-knowledge", "--list-services",
+                      f"http://{self.start_node().endpoint}",
+                      HOME=self.directory, PATH=os.environ["PATH"]))
+
+  def test_a_get_takes_at_most_half_the_processor_time_of_the_dynamic_program(self):
+    endpoint = f"--endpoint={self.start_node().endpoint}"
+    programs = (unpacked_archive() / "bin/slipctl", unpacked_debs() / "usr/bin/slipctl")
+    run(programs[0], "put", "a", "1", endpoint, "--timeout=1m")
+
+    def milliseconds(program):
+      with subprocess.Popen([program, "get", "a", endpoint, "--timeout=1m"], env={},
+                            stdout=subprocess.DEVNULL) as process:
+        _, status, usage = os.wait4(process.pid, 0)
+      self.assertEqual(status, 0)
+      return 1000 * (usage.ru_utime + usage.ru_stime)
+
+    # By turns, so that other work on the machine burdens both alike.
+    rounds = [[milliseconds(program) for program in programs] for _ in range(50)]
+    static, dynamic = map(statistics.median, zip(*rounds))
+    print(f"{static:.1f} ms against {dynamic:.1f} ms", end=" ", file=sys.stderr)
+    self.assertLessEqual(static, dynamic / 2)

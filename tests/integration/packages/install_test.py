@@ -1,0 +1,156 @@
+"""An operator follows docs/operating.md on hosts with a bare Debian: with each form of package."""
+
+import json
+import unittest
+
+import machines
+from shipped import examples, run
+
+CONFIGURATION = "etc/slipstream/slipstreamd.toml"
+
+
+def main_pid(host):
+  return int(host.shell("systemctl show --property=MainPID --value slipstream"))
+
+
+class Story:
+  """What is the same for both forms. Each step builds on those before it."""
+
+  heading = ""  # Of the section that says how to install.
+  downloads = None
+
+  def run_a_cluster(self):
+    self.network = machines.Network(self, ["n1", "n2", "n3", "n4"])
+    self.hosts = [self.install(name) for name in ("n1", "n2", "n3")]
+    self.desk = self.hosts[0]  # Where the operator types.
+    self.start()
+    self.kill_and_heal()
+    self.watch()
+    self.back_up()
+    self.add_a_node()
+    self.reload_a_wrong_file()
+
+  def install(self, name):
+    host = machines.Host(self, self.network, name, self.downloads)
+    host.shell("cd /packages\n" + examples("operating", self.heading)[0])
+    # No wait: systemd was told when the node was ready.
+    host.shell("slipctl root; systemctl is-enabled slipstream")
+    sockets = run("ss", "--net", name, "--listening", "--tcp", "--udp", "--numeric", "--no-header")
+    self.assertEqual([line.split()[4] for line in sockets.splitlines()], ["127.0.0.1:7400"])
+    self.assertEqual(host.shell(f"stat --format=%U /proc/{main_pid(host)}"), "slipstream\n")
+    return host
+
+  def slipctl(self, arguments, at="n1"):
+    return self.desk.shell(f"slipctl --tls-dir=admin --endpoint={at}:7400 --timeout=1m {arguments}")
+
+  def join(self, host, settings):
+    if host is not self.desk:
+      run("cp", "--archive", self.desk.root / "root" / host.name, host.root / "root")
+    with open(host.root / CONFIGURATION, "a", encoding="utf-8") as file:
+      file.write(settings)
+    host.shell(self.restart.replace("n1", host.name))
+
+  def assert_agree(self, names):
+    nodes = json.loads(self.slipctl("wait --converged -o json"))["nodes"]
+    self.assertCountEqual([node["name"][:2] for node in nodes], names)
+
+  def start(self):
+    certificates, self.settings, self.restart, first_key = examples("operating", "Start")
+    self.desk.shell(certificates)
+    for host in self.hosts:
+      self.join(host, self.settings)
+    self.desk.shell(first_key)
+    self.assert_agree(["n1", "n2", "n3"])
+    self.assertEqual(self.slipctl("get greeting", at="n3"), "hello\n")
+    self.assertIn("--tls-dir", self.desk.attempt("slipctl get greeting --endpoint=n3:7400").error)
+
+  def kill_and_heal(self):
+    victim = self.hosts[2]
+    # Cut off, so that it misses the writes however soon systemd starts it again.
+    run("ip", "-netns", "n3", "link", "set", "eth0", "down")
+    victim.shell(f"kill -KILL {main_pid(victim)}")
+    self.slipctl("put missed 1")
+    self.slipctl("delete greeting", at="n2")
+    victim.await_success("slipctl --tls-dir=n3 get greeting")
+    run("ip", "-netns", "n3", "link", "set", "eth0", "up")
+    self.assert_agree(["n1", "n2", "n3"])
+    self.assertEqual(self.slipctl("scan --keys-only", at="n3"), "missed\n")
+
+  def watch(self):
+    files = self.desk.root / "root/admin"
+    stranger = ("--cacert", files / "ca.crt")
+    known = (*stranger, "--cert", files / "tls.crt", "--key", files / "tls.key")
+    _, metrics = self.network.get("https://n3:7480/metrics", *known)
+    self.assertRegex(metrics, r"(?m)^slipstream_keys 1$")
+    # The sandbox lets it read /proc/stat.
+    self.assertRegex(metrics, r"(?m)^process_start_time_seconds \d{10}")
+    self.assertRegex(self.network.get("https://n3:7480/", *known)[1], r"<title>[^<]*Slipstream")
+    self.assertEqual(self.network.get("https://n3:7480/readyz", *stranger)[0], 200)
+    self.assertIn(self.network.get("https://n3:7480/metrics", *stranger)[0], (401, 403))
+
+  def back_up(self):
+    save, restore = examples("operating", "Back up and restore")
+    snapshot = self.slipctl(save.removeprefix("slipctl").strip() + " -o raw").strip()
+    self.desk.shell(restore.replace("/var/backups/slipstream/slip-0123456789abcdef", snapshot))
+    self.desk.shell("systemctl start slipstream")
+    self.assertEqual(self.slipctl("get missed"), "1\n")
+    self.desk.shell("install --directory --owner=slipstream /srv/elsewhere")
+    for directory in ("/srv/elsewhere", "/tmp"):
+      refused = self.desk.attempt(f"slipctl --tls-dir=admin snapshot save {directory}")
+      self.assertRegex(refused.error, "Read-only file system|Permission denied")
+
+  def add_a_node(self):
+    certificate, peers, reload = examples("operating", "Add a node")
+    old_peers, = (line for line in self.settings.splitlines() if line.startswith("peers"))
+    self.desk.shell(certificate)
+    self.join(self.install("n4"), self.settings.replace(old_peers, peers))
+    pids = [main_pid(host) for host in self.hosts]
+    for host in self.hosts:
+      file = host.root / CONFIGURATION
+      file.write_text(file.read_text().replace(old_peers, peers))
+      host.shell(reload)
+      host.await_success("journalctl --unit=slipstream --grep=config_read")
+    self.assert_agree(["n1", "n2", "n3", "n4"])
+    self.assertEqual(self.slipctl("get missed", at="n4"), "1\n")
+    self.assertEqual([main_pid(host) for host in self.hosts], pids)
+
+  def reload_a_wrong_file(self):
+    self.desk.shell(f"echo 'pears = []' >>/{CONFIGURATION}")
+    self.assertNotEqual(self.desk.attempt("systemctl reload slipstream").code, 0)
+    self.desk.await_success("journalctl --grep='pears.*peers'")
+    self.assertEqual(self.slipctl("get missed"), "1\n")
+
+  def upgrade(self, script):
+    host = self.hosts[1]
+    pid = main_pid(host)
+    host.shell("cd /packages\n" + script)
+    self.assertNotEqual(main_pid(host), pid)
+    self.assertEqual(self.slipctl("get missed", at="n2"), "1\n")
+
+
+class DebianTest(Story, unittest.TestCase):
+  heading = "On Debian 12"
+
+  def test_from_installation_to_purge(self):
+    # Without systemd first, whose libraries would hide a dependency that is not declared.
+    bare = machines.Root([machines.bare_debian()])
+    install, = examples("operating", self.heading)
+    bare.shell(install + "slipstreamd --version; slipctl --version")
+    self.downloads = bare.path / machines.APT_CACHE
+
+    self.run_a_cluster()
+    self.upgrade(examples("operating", "Upgrade")[0])
+
+    host = self.hosts[1]
+    host.shell("dpkg --purge slipstream")
+    self.assertEqual(main_pid(host), 0)
+    self.assertEqual(host.shell("find /etc -name 'slipstream*.*'"), "")
+    host.shell("slipctl inspect /var/lib/slipstream")
+
+
+class ArchiveTest(Story, unittest.TestCase):
+  heading = "On other distributions"
+
+  def test_from_installation_to_upgrade(self):
+    self.run_a_cluster()
+    self.upgrade(examples("operating", "Upgrade")[1])
