@@ -18,6 +18,7 @@
 #include "grpcpp/security/tls_credentials_options.h"
 #include "grpcpp/support/channel_arguments.h"
 #include "node/threads/real_clock.h"
+#include "node/tls/authority.h"
 
 namespace slipstream::node {
 namespace {
@@ -142,7 +143,7 @@ TransportSecurity::TransportSecurity(std::string directory,
     : directory_(std::move(directory)),
       current_(std::make_shared<Current>(std::move(credentials))),
       provider_(std::make_shared<grpc::experimental::FileWatcherCertificateProvider>(
-          current_->own_path(), current_->own_path(), kLookPeriodSeconds)) {}
+          current_->own_path(), current_->own_path(), current_->own_path(), kLookPeriodSeconds)) {}
 
 absl::StatusOr<Identity> TransportSecurity::IdentifyClient(absl::string_view pem,
                                                            absl::string_view between_pem,
@@ -189,6 +190,9 @@ std::shared_ptr<grpc::ChannelCredentials> TransportSecurity::ForChannel() const 
   grpc::experimental::TlsChannelCredentialsOptions options;
   options.set_certificate_provider(provider_);
   options.watch_identity_key_cert_pairs();
+  // gRPC wants roots even where it checks nothing by them. Given none, it reads the system's, which
+  // takes long and fails where there are none. The own certificate stands in.
+  options.watch_root_certs();
   options.set_verify_server_certs(false);
   // The verifier looks at the host of the channel, the only one that calls have.
   options.set_check_call_host(false);
@@ -200,6 +204,11 @@ bool SpeaksTls(const std::string& endpoint, absl::Duration timeout) {
   std::atomic<bool> asked = false;
   {
     grpc::experimental::TlsChannelCredentialsOptions options;
+    // Any root will do, as in ForChannel.
+    options.set_certificate_provider(
+        std::make_shared<grpc::experimental::StaticDataCertificateProvider>(
+            Authority::Create("none", WallNow(), absl::Hours(1)).certificate_pem));
+    options.watch_root_certs();
     options.set_verify_server_certs(false);
     options.set_check_call_host(false);
     options.set_certificate_verifier(ExternalCertificateVerifier::Create<AnyVerifier>(&asked));
