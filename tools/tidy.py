@@ -19,7 +19,7 @@ FUNCTION_LINES_MAX = 70
 CHECKED = re.compile(
     # What others wrote, or what a test reads, keeps its shape.
     r"(?!.*(^|/)testdata/)"
-    r".*(\.(cc|h|proto|py|sh|bzl|js|md)|BUILD\.bazel|\.bazelrc|WORKSPACE|\.ci/run)$")
+    r".*(\.(cc|h|proto|py|sh|bzl|js|tsx?|css|md)|BUILD\.bazel|\.bazelrc|WORKSPACE|\.ci/run)$")
 # Repositories and workspaces of their own, which see nothing that is not public.
 NOT_OURS = r"bazel/(rules_cc|remote_coverage_tools)/|tests/outside/bazel/"
 

@@ -43,6 +43,14 @@ AdminPort::AdminPort(Endpoint endpoint, const TransportSecurity* security)
                .path = "/metrics",
                .about = "figures for Prometheus",
                .handle = [this](const HttpRequest&) { return AnswerMetrics(); }});
+  router_.Add({.method = "GET",
+               .path = "/",
+               .about = "a page for a browser",
+               .handle = [this](const HttpRequest&) { return page_.html(); }});
+  router_.Add({.method = "GET",
+               .path = "/page.json",
+               .about = "what that page shows",
+               .handle = [this](const HttpRequest&) { return page_.AnswerState(); }});
   router_.Mention({.method = "GET", .path = "/v1/kv/KEY", .about = "a value; also PUT and DELETE"});
   router_.Mention({.method = "POST",
                    .path = "/slipstream.v1.KvService/Get",
@@ -51,12 +59,14 @@ AdminPort::AdminPort(Endpoint endpoint, const TransportSecurity* security)
 
 void AdminPort::Attach(const WatchedNode& node, std::shared_ptr<grpc::Channel> channel) {
   gateway_.Attach(std::move(channel));
+  page_.Attach(node.serving, node.maintenance);
   absl::MutexLock lock(&mutex_);
   node_ = node;
 }
 
 void AdminPort::Detach() {
   gateway_.Detach();
+  page_.Detach();
   absl::MutexLock lock(&mutex_);
   node_.reset();
   leaving_ = true;

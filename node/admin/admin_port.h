@@ -19,6 +19,7 @@
 #include "node/http/http_message.h"
 #include "node/http/http_router.h"
 #include "node/http/http_server.h"
+#include "node/page/page.h"
 #include "node/sockets/endpoint.h"
 #include "node/tls/transport_security.h"
 
@@ -59,6 +60,7 @@ class AdminPort {
 
   Endpoint endpoint_;
   const TransportSecurity* const security_;  // May be null.
+  Page page_;
   HttpRouter router_;
   Gateway gateway_;
   mutable absl::Mutex mutex_;  // Held while an answer looks at the node.

@@ -99,6 +99,20 @@ TEST_F(AdminPortTest, ANodeWhoseDiskIsFullIsStillSentTheDeletesThatFreeIt) {
   port_->Detach();
 }
 
+TEST_F(AdminPortTest, ThePageFollowsTheNodeFromItsStartToItsEnd) {
+  EXPECT_THAT(Get("/").body, HasSubstr("<title>Slipstream</title>"));
+  EXPECT_EQ(Get("/page.json").body, R"({"phase":"starting"})");
+  TestServer server;
+  Attach(server);
+  while (Get("/page.json").body == R"({"phase":"starting"})") std::this_thread::yield();
+  EXPECT_THAT(Get("/page.json").body, HasSubstr(R"("phase":"serving","problems":[])"));
+  server.disk().InjectFault({.operation = absl::nullopt, .lasting = true});
+  EXPECT_TRUE(server.failed().WaitForNotificationWithTimeout(kTestTimeout));
+  EXPECT_THAT(Get("/page.json").body, HasSubstr("This node takes no writes any more"));
+  port_->Detach();
+  EXPECT_EQ(Get("/page.json").body, R"({"phase":"leaving"})");
+}
+
 TEST_F(AdminPortTest, CountsCallsByMethodAndCode) {
   TestServer server;
   Attach(server);

@@ -1,0 +1,71 @@
+#include "node/page/page.h"
+
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/time/time.h"
+#include "absl/types/optional.h"
+#include "node/page/page_html.h"
+#include "node/page/page_state.h"
+#include "node/page/shard_survey.h"
+#include "storage/engine.h"
+
+namespace slipstream::node {
+namespace {
+
+constexpr absl::Duration kSurveyPause = absl::Seconds(1);
+// The maps of all members wait for the slowest.
+constexpr absl::Duration kAskTimeout = absl::Seconds(2);
+
+// Fingerprints depend on records, so they leave by the output rule of node/replica/replica.h.
+ShardSurvey::Ask AskWhenDurable(const Serving* serving) {
+  return [serving](const std::string& endpoint, PeerRequest request, PeerTransport::Reply reply) {
+    auto send = [peers = serving->peers, endpoint, request = std::move(request),
+                 reply = std::move(reply)](const absl::Status& durable) mutable {
+      if (!durable.ok()) return reply(durable, {});
+      peers->Call(endpoint, std::move(request), kAskTimeout, std::move(reply));
+    };
+    serving->commits->RunWhenDurable(serving->replica->engine().appended_lsn(), std::move(send));
+  };
+}
+
+}  // namespace
+
+struct Page::Node {
+  Node(const Serving* serving, const Maintenance* maintenance)
+      : serving(serving),
+        maintenance(maintenance),
+        survey(serving->replica, AskWhenDurable(serving), kSurveyPause) {}
+
+  const Serving* const serving;
+  const Maintenance* const maintenance;
+  ShardSurvey survey;
+};
+
+Page::Page() : html_(PageHtml()) {}
+
+Page::~Page() = default;
+
+void Page::Attach(const Serving* serving, const Maintenance* maintenance) {
+  absl::MutexLock lock(&mutex_);
+  node_ = std::make_unique<Node>(serving, maintenance);
+}
+
+void Page::Detach() {
+  std::unique_ptr<Node> node;  // Its thread is joined after the lock is given back.
+  absl::MutexLock lock(&mutex_);
+  node = std::move(node_);
+  leaving_ = true;
+}
+
+HttpResponse Page::AnswerState() { return {.body = State(), .content_type = "application/json"}; }
+
+std::string Page::State() {
+  absl::MutexLock lock(&mutex_);
+  if (leaving_) return StateOfLeavingNode();
+  const absl::optional<Survey> survey = node_ == nullptr ? absl::nullopt : node_->survey.Read();
+  if (!survey.has_value()) return StateOfStartingNode();
+  return StateOfServingNode(*node_->serving, *node_->maintenance, *survey);
+}
+
+}  // namespace slipstream::node

@@ -1,0 +1,173 @@
+#include "node/page/page_state.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <filesystem>
+#include <fstream>
+#include <system_error>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "absl/time/time.h"
+#include "absl/types/optional.h"
+#include "base/duration_histogram.h"
+#include "base/program_version.h"
+#include "merkle/tree.h"
+#include "nlohmann/json.hpp"
+#include "node/rpc/call_metrics.h"
+#include "node/rpc/method.h"
+#include "node/threads/real_clock.h"
+#include "storage/engine.h"
+#include "storage/engine_stats.h"
+
+namespace slipstream::node {
+namespace {
+
+using Json = nlohmann::json;
+
+// Times are sent as ages: the browser's clock is not the node's.
+template <typename Time>
+Json MillisecondsSince(const absl::optional<Time>& then, Time now) {
+  if (!then.has_value()) return nullptr;
+  return std::max<int64_t>(0, absl::ToInt64Milliseconds(now - *then));
+}
+
+Json RepairJson(const ShardRepair& repair) {
+  if (repair.shards.none()) return nullptr;
+  return {{"shard_count", repair.shards.count()},
+          {"healed_count", repair.healed_count},
+          {"ended_ms_ago", MillisecondsSince(repair.ended_at, SteadyNow())}};
+}
+
+Json MemberJson(const Survey::Member& member) {
+  const MemberState& state = member.state;
+  const absl::optional<NodeSummary>& summary = state.summary;
+  const absl::Time now = WallNow();
+  std::string shards;
+  for (const ShardState shard : member.shards) shards.push_back(static_cast<char>(shard));
+  return {{"endpoint", state.endpoint},
+          {"name", summary.has_value() ? summary->name : ""},
+          {"reachable", state.reachable},
+          {"settling", summary.has_value() && summary->settling},
+          {"key_count", summary.has_value() ? Json(summary->key_count) : Json()},
+          {"seen_ms_ago", MillisecondsSince(state.last_seen, now)},
+          {"agreed_ms_ago", MillisecondsSince(state.last_agreed_at, now)},
+          {"differs_for_ms", MillisecondsSince(state.differs_since, now)},
+          {"error", std::string(state.error.message())},
+          {"comparison_error", std::string(member.comparison_error.message())},
+          {"repair_error", std::string(state.repair_error.message())},
+          {"held_back_count", state.held_back_record_count},
+          {"shards", shards},
+          {"repair", RepairJson(member.repair)}};
+}
+
+std::vector<std::string> Problems(Replica& replica, const Maintenance& maintenance,
+                                  const storage::EngineStats& stats) {
+  std::vector<std::string> problems;
+  if (const absl::Status engine = replica.engine().status(); !engine.ok()) {
+    problems.push_back(absl::StrCat("This node takes no writes any more: ", engine.message()));
+  }
+  if (const absl::Status space = maintenance.space_error(); !space.ok()) {
+    problems.push_back(absl::StrCat("The disk is full, so puts are refused: ", space.message()));
+  }
+  if (const std::string clock = replica.ClockProblem(WallNow()); !clock.empty()) {
+    problems.push_back(absl::StrCat("Check the clock: ", clock));
+  }
+  if (stats.damaged_key_count > 0) {
+    problems.push_back(absl::StrCat("Damaged keys, not healed yet: ", stats.damaged_key_count));
+  }
+  return problems;
+}
+
+Json TrafficJson(const Serving& serving, const RepairStats& repair) {
+  uint64_t operation_count = 0;
+  base::DurationCounts durations;
+  for (size_t i = 0; i < kMethods.size(); ++i) {
+    if (kMethods[i].service != "KvService") continue;
+    const CallMetrics::Totals totals = serving.metrics->Read(static_cast<Method>(i));
+    operation_count += totals.operation_count;
+    durations.Add(totals.durations);
+  }
+  std::vector<int64_t> bounds_us;
+  for (const absl::Duration bound : base::kLatencyBounds) {
+    bounds_us.push_back(absl::ToInt64Microseconds(bound));
+  }
+  return {{"operation_count", operation_count},
+          {"peer_record_count",
+           serving.replica->push_stats().received_record_count + repair.received_record_count},
+          {"latency_bounds_us", bounds_us},
+          {"latency_counts", durations.counts}};
+}
+
+Json ResidentBytes() {
+  std::ifstream statm("/proc/self/statm");
+  uint64_t virtual_pages = 0;
+  uint64_t resident_pages = 0;
+  if (!(statm >> virtual_pages >> resident_pages)) return nullptr;
+  return resident_pages * static_cast<uint64_t>(sysconf(_SC_PAGESIZE));
+}
+
+Json MemoryJson(Replica& replica, const storage::EngineStats& stats) {
+  return {{"used_bytes", stats.memory_bytes},
+          {"limit_bytes", replica.options().storage.memory_limit_bytes},
+          {"keydir_bytes", stats.keydir_bytes},
+          {"value_cache_bytes", stats.value_cache_bytes},
+          {"resident_bytes", ResidentBytes()}};
+}
+
+Json DiskJson(const std::string& directory, const storage::EngineStats& stats) {
+  std::error_code error;
+  const std::filesystem::space_info space = std::filesystem::space(directory, error);
+  return {{"log_bytes", stats.log_bytes},
+          {"dead_bytes", stats.dead_bytes},
+          {"index_bytes", stats.run_bytes + stats.key_index_bytes},
+          {"free_bytes", error ? Json() : Json(space.available)},
+          {"size_bytes", error ? Json() : Json(space.capacity)}};
+}
+
+}  // namespace
+
+std::string StateOfStartingNode() { return R"({"phase":"starting"})"; }
+
+std::string StateOfServingNode(const Serving& serving, const Maintenance& maintenance,
+                               const Survey& survey) {
+  Replica& replica = *serving.replica;
+  const storage::EngineStats stats = replica.engine().stats();
+  const RepairStats repair = replica.repair_stats();
+  Json members = Json::array();
+  for (const Survey::Member& member : survey.members) {
+    // The replica knows its own address among the peers only once it has called it.
+    if (member.state.endpoint != serving.listen_address) members.push_back(MemberJson(member));
+  }
+  const Json state = {
+      {"phase", "serving"},
+      {"name", replica.options().name},
+      {"cluster", replica.caller().cluster_name},
+      {"endpoint", serving.listen_address},
+      {"version", std::string(base::kProgramVersion)},
+      {"uptime_ms", absl::ToInt64Milliseconds(SteadyNow() - serving.started_at)},
+      // The tree counts those on disk too, as of when it was last settled.
+      {"key_count", stats.complete ? stats.live_key_count
+                                   : std::max(replica.tree().leaf_count(), stats.live_key_count)},
+      {"settling", survey.settling},
+      {"problems", Problems(replica, maintenance, stats)},
+      {"members", members},
+      {"sessions",
+       {{"ok_count", repair.session_count},
+        {"failed_count", repair.failed_session_count},
+        {"received_count", repair.received_record_count},
+        {"sent_count", repair.sent_record_count}}},
+      {"traffic", TrafficJson(serving, repair)},
+      {"memory", MemoryJson(replica, stats)},
+      {"disk", DiskJson(serving.data_directory, stats)}};
+  // Names and errors of others may be any bytes.
+  return state.dump(-1, ' ', false, Json::error_handler_t::replace);
+}
+
+std::string StateOfLeavingNode() { return R"({"phase":"leaving"})"; }
+
+}  // namespace slipstream::node

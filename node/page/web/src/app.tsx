@@ -1,0 +1,83 @@
+// The whole page: first whether the copies agree, then the cards that say why.
+import type { VNode } from "preact";
+import { useEffect, useState } from "preact/hooks";
+import { LatencyChart, OperationsChart } from "./charts";
+import type { Sample } from "./history";
+import { Members } from "./members";
+import { Sign } from "./parts";
+import { Repairs } from "./repairs";
+import { DiskUse, MemoryUse } from "./resources";
+import { ShardMap } from "./shard_map";
+import type { Serving } from "./state";
+import { useNode } from "./use_node";
+import { verdictOf } from "./verdict";
+import { duration } from "./words";
+
+function Cards({ node, history }: { node: Serving; history: Sample[] }): VNode {
+  return (
+    <>
+      {node.members.length > 0 && (
+        <div class="copies">
+          <div class="stack">
+            <Members node={node} />
+            <Repairs node={node} />
+          </div>
+          <ShardMap members={node.members} />
+        </div>
+      )}
+      <div class="pairs">
+        <OperationsChart history={history} />
+        <LatencyChart history={history} />
+        <MemoryUse memory={node.memory} />
+        <DiskUse disk={node.disk} />
+      </div>
+    </>
+  );
+}
+
+export function App(): VNode {
+  const [paused, setPaused] = useState(false);
+  const { state, history, failure } = useNode(paused);
+  const node = state?.phase === "serving" ? state : null;
+  const { tone, headline, detail } = verdictOf(state, failure);
+  const title = [paused ? "Paused" : headline, node?.name, "Slipstream"]
+    .filter(Boolean)
+    .join(" · ");
+  useEffect(() => {
+    document.title = title;
+  }, [title]);
+  return (
+    <>
+      <header>
+        <h1>
+          Slipstream <span>{node?.name}</span>
+        </h1>
+        {node && (
+          <p class="quiet">
+            {node.cluster && `cluster ${node.cluster} · `}version {node.version} · up{" "}
+            {duration(node.uptime_ms)}
+          </p>
+        )}
+        <button type="button" onClick={() => setPaused(!paused)}>
+          {paused ? "Resume" : "Pause"}
+        </button>
+      </header>
+      <main class={failure === null ? "stack" : "stack stale"}>
+        <section class={`banner ${tone}`} aria-label="Verdict">
+          <Sign tone={tone} />
+          <div>
+            <h2 aria-live="polite">{paused ? `${headline} (paused)` : headline}</h2>
+            <p>{detail}</p>
+          </div>
+        </section>
+        {node?.problems.map((problem) => (
+          <p key={problem} class="banner bad">
+            <Sign tone="bad" />
+            {problem}
+          </p>
+        ))}
+        {node && <Cards node={node} history={history} />}
+      </main>
+    </>
+  );
+}

@@ -1,0 +1,78 @@
+// What the node says at page.json; node/page/page_state.cc writes it. Counts run from the node's
+// start, an empty error is none, and null is "not known" or "never".
+
+export type State = { phase: "starting" } | Serving | { phase: "leaving" };
+
+export interface Serving {
+  phase: "serving";
+  name: string;
+  cluster: string;
+  endpoint: string;
+  version: string;
+  uptime_ms: number;
+  key_count: number;
+  /** Its tree has too much to hash to be compared. */
+  settling: boolean;
+  /** What is wrong with the node itself, in words. */
+  problems: string[];
+  /** The others. */
+  members: Member[];
+  /** Repair sessions that this node has begun, and the records that they moved. */
+  sessions: { ok_count: number; failed_count: number; received_count: number; sent_count: number };
+  traffic: Traffic;
+  memory: Memory;
+  disk: Disk;
+}
+
+export interface Member {
+  endpoint: string;
+  name: string;
+  reachable: boolean;
+  settling: boolean;
+  key_count: number | null;
+  seen_ms_ago: number | null;
+  agreed_ms_ago: number | null;
+  differs_for_ms: number | null;
+  /** Why it is not reachable. */
+  error: string;
+  comparison_error: string;
+  repair_error: string;
+  /** Its records that this node does not take yet, as they are dated in the future. */
+  held_back_count: number;
+  /** A character for each shard: shards.ts. */
+  shards: string;
+  /** The one under way, or the last one. */
+  repair: Repair | null;
+}
+
+export interface Repair {
+  shard_count: number;
+  healed_count: number;
+  ended_ms_ago: number | null;
+}
+
+export interface Traffic {
+  operation_count: number;
+  peer_record_count: number;
+  latency_bounds_us: number[];
+  /** For each bound, the calls up to it and beyond the one before; then those beyond all. */
+  latency_counts: number[];
+}
+
+export interface Memory {
+  /** What the limit is about. */
+  used_bytes: number;
+  /** 0: there is none. */
+  limit_bytes: number;
+  keydir_bytes: number;
+  value_cache_bytes: number;
+  resident_bytes: number | null;
+}
+
+export interface Disk {
+  log_bytes: number;
+  dead_bytes: number;
+  index_bytes: number;
+  free_bytes: number | null;
+  size_bytes: number | null;
+}
