@@ -80,6 +80,10 @@ std::vector<std::string> Problems(Replica& replica, const Maintenance& maintenan
   if (stats.damaged_key_count > 0) {
     problems.push_back(absl::StrCat("Damaged keys, not healed yet: ", stats.damaged_key_count));
   }
+  for (const auto& newcomer : replica.newcomers()) {
+    problems.push_back(absl::StrCat(newcomer.name, " (", newcomer.endpoint,
+                                    ") calls this node but is not among its peers: add it there."));
+  }
   return problems;
 }
 

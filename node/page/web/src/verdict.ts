@@ -20,11 +20,13 @@ export function standingOf(member: Member, node: Serving): Standing {
   if (!member.reachable) return "down";
   const states = worstStates([member]);
   if (states.includes("differs")) return "differs";
-  if (states.includes("unknown") || member.comparison_error) {
+  const settling = member.settling || node.settling;
+  if (settling || states.includes("unknown") || member.comparison_error) {
     if ((member.differs_for_ms ?? 0) > PATIENCE_MS) return "differs";
-    return member.settling || node.settling ? "settling" : "unknown";
+    return settling ? "settling" : "unknown";
   }
-  return states.includes("moving") ? "following" : "equal";
+  // Counts tell of a write that is on its way here before any shard does.
+  return states.includes("moving") || member.key_count !== node.key_count ? "following" : "equal";
 }
 
 function downVerdict(down: Member[], differing: Member[]): Verdict {
