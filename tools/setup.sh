@@ -104,8 +104,8 @@ fi
 
 [[ $build_only == false ]] || exit 0
 
-# buf, which lints the API, and the client in JavaScript.
-for folder in tools/buf tests/integration/node_client; do
+# buf, which lints the API, the client in JavaScript, and what builds and tests the page.
+for folder in tools/buf tests/integration/node_client node/page/web; do
   # npm writes this file last, so an interrupted install is made again.
   [[ $folder/node_modules/.package-lock.json -nt $folder/package-lock.json ]] ||
     npm --prefix "$folder" ci --ignore-scripts --no-audit --no-fund

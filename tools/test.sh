@@ -17,11 +17,16 @@ check() {
   fi
 }
 
-mapfile -t scripts < <(
-  git -c safe.directory='*' ls-files --cached --others --exclude-standard -- '*.sh' .ci/run
-)
+files() {
+  git -c safe.directory='*' ls-files --cached --others --exclude-standard -- "$@" ':!*/testdata/*'
+}
+
+mapfile -t scripts < <(files '*.sh' '*.bash' 'deploy/debian/*/p*' .ci/run)
+mapfile -t python < <(files '*.py')
+mapfile -t python_sources < <(files '*.py' ':!tests' ':!*_test.py')
 events=$(mktemp)
-trap 'rm -f "$events"' EXIT
+packages=$(mktemp -d)
+trap 'rm -rf "$events" "$packages"' EXIT
 
 # No test of ours, unless it fails.
 tools/setup.sh || failed=1
@@ -31,10 +36,14 @@ check "buf lint" tools/buf/node_modules/.bin/buf lint proto
 check "buf breaking" \
   tools/buf/node_modules/.bin/buf breaking proto --against proto/released.binpb
 check "shellcheck" shellcheck "${scripts[@]}"
-# Programs of others, which are no part of the build below.
+check "flake8" flake8 "${python[@]}"
+check "mypy" mypy --strict --cache-dir=/dev/null "${python_sources[@]}"
+# The packages and programs of others, which are no part of the build below.
 check "tests/outside/page_test.sh" tests/outside/page_test.sh
 check "tests/outside/bazel_test.sh" tests/outside/bazel_test.sh
-check "tests/outside/cmake_test.sh" tests/outside/cmake_test.sh
+check "tools/package.sh" tools/package.sh "$packages"
+check "tests/outside/cmake_test.sh" tests/outside/cmake_test.sh "$packages"
+check "tests/integration/packages_test.sh" tests/integration/packages_test.sh "$packages"
 
 # One target that does not build must not hide the others.
 status=0

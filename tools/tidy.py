@@ -152,9 +152,9 @@ def check_cpp(path: str, text: str) -> Iterator[tuple[int, str]]:
       for match in re.finditer(ban.pattern, code):
         yield code.count("\n", 0, match.start()) + 1, f"{match.group()}: {ban.message}"
 
-  for line, length in functions(code):
+  for number, length in functions(code):
     if length > FUNCTION_LINES_MAX:
-      yield line, f"a function of {length} lines, at most {FUNCTION_LINES_MAX}"
+      yield number, f"a function of {length} lines, at most {FUNCTION_LINES_MAX}"
 
 
 def check_prose(text: str) -> Iterator[tuple[int, str]]:

@@ -941,6 +941,7 @@ class FakeNodeTest(harness.TestCase):
     def field(number: int, value: bytes) -> bytes:
       return bytes([number << 3 | 2, len(value)]) + value
     left = list(answers)
+
     def answer(_request: bytes, _context) -> bytes:
       roots = left.pop(0) if len(left) > 1 else left[0]
       roots = roots() if callable(roots) else roots

@@ -115,7 +115,6 @@ class StartTest(harness.TestCase):
     for line in lines:
       self.assertRegex(line, r'^\{".*\}$')
 
-
   def test_works_without_io_uring(self):
     node = self.daemon(flags=("--io-uring=off", "--log-format=json")).start()
     self.assertEqual(slipctl("put", "a", "1", endpoint=node.endpoint).code, 0)
