@@ -329,6 +329,16 @@ bool IdTable::VisitMutable(const base::KeyRange& range, absl::FunctionRef<bool(c
 // order of ids. As ids are spread evenly, the bits that follow nearly sort them.
 void IdTable::Sort(const std::vector<Candidate>& candidates, int prefix_bits,
                    std::vector<Candidate>& sorted) {
+  const auto is_before = [](const Candidate& a, const Candidate& b) {
+    if (a.head != b.head) return a.head < b.head;
+    return std::memcmp(a.item, b.item, kIdSuffixBytes) < 0;
+  };
+  // Going through all marks takes longer than sorting so few.
+  constexpr size_t kFewMax = 16;
+  if (candidates.size() <= kFewMax) {
+    sorted = candidates;
+    return std::sort(sorted.begin(), sorted.end(), is_before);
+  }
   std::array<uint32_t, 1 << kMarkBits> ends = {};  // First counts, then where each mark's go next.
   for (const Candidate& candidate : candidates) ++ends[MarkOf(candidate.head, prefix_bits)];
   uint32_t begin = 0;
@@ -339,11 +349,7 @@ void IdTable::Sort(const std::vector<Candidate>& candidates, int prefix_bits,
   }
   begin = 0;
   for (const uint32_t end : ends) {
-    std::sort(sorted.begin() + begin, sorted.begin() + end,
-              [](const Candidate& a, const Candidate& b) {
-                if (a.head != b.head) return a.head < b.head;
-                return std::memcmp(a.item, b.item, kIdSuffixBytes) < 0;
-              });
+    if (end - begin > 1) std::sort(sorted.begin() + begin, sorted.begin() + end, is_before);
     begin = end;
   }
 }
