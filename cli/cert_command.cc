@@ -203,8 +203,7 @@ absl::StatusOr<ExitCode> CertCommand::Make(node::CertificateRequest request,
   }
   session.out << "made " << out_path_ << ", the certificate of " << node::InWords(request.identity)
               << (request.hosts.empty() ? "" : " at ") << absl::StrJoin(request.hosts, ", ")
-              << ", until " << certificate.LastDay() << "\nnext: " << next << out_path_
-              << "\n";
+              << ", until " << certificate.LastDay() << "\nnext: " << next << out_path_ << "\n";
   return ExitCode::kOk;
 }
 

@@ -86,8 +86,8 @@ absl::StatusOr<CallGate::Ticket> CallGate::Enter() {
   const size_t before = calls_.fetch_add(1, std::memory_order_relaxed);
   if (before >= calls_max) {
     Leave();
-    return TooBusy(absl::StrCat(before, " calls are under way, of at most ", calls_max,
-                                "; try again later"));
+    return TooBusy(
+        absl::StrCat(before, " calls are under way, of at most ", calls_max, "; try again later"));
   }
   return Ticket(this);
 }
