@@ -212,7 +212,7 @@ void Gossip::ConsiderSession(PeerIndex index, Occasion occasion, const NodeSumma
     actions.dropped_sessions.push_back(index);
   }
   if (peer.in_session) return;
-  if (IsAttended(peer, own)) return peer.difference.OnAttended(now);
+  if (peer.is_attended || IsAttended(peer, own)) return peer.difference.OnAttended(now);
   if (now < peer.difference.not_before()) return;
   if (session_count_ >= options_.sessions_max || RepairsSameRoot(peer)) return;
   const bool steps_in = occasion == Occasion::kAnswered && peer.difference.neglected(now);

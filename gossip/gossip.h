@@ -91,6 +91,8 @@ class Gossip {
   void OnHeard(const NodeSummary& theirs, const NodeSummary& own, absl::Time now,
                GossipActions& actions);
   void OnSessionEnded(PeerIndex peer, SessionOutcome outcome, absl::Time now);
+  // Whether a difference with `peer` is being mended without a session; at first it is not.
+  void SetAttended(PeerIndex peer, bool is_attended) { peers_[peer].is_attended = is_attended; }
   // Something else makes an exchange with `peer` worth while: makes it due soon.
   void HurryExchange(PeerIndex peer, absl::Time now);
 
@@ -110,6 +112,7 @@ class Gossip {
     Difference difference;
     bool exchanging = false;
     bool in_session = false;
+    bool is_attended = false;
     absl::Time last_exchange = absl::InfinitePast();  // When the last one started.
     absl::Time next_exchange = absl::InfinitePast();
   };

@@ -1,5 +1,6 @@
 #include "node/server.h"
 
+#include <algorithm>
 #include <cstdlib>
 #include <utility>
 
@@ -19,16 +20,20 @@
 #include "node/rpc/admin_service.h"
 #include "node/rpc/kv_service.h"
 #include "node/rpc/peer_service.h"
-#include "node/rpc/wire.h"
+#include "node/rpc/watch_stream.h"
 #include "node/sockets/connection_acceptor.h"
 #include "node/sockets/listen_sockets.h"
 #include "node/threads/real_clock.h"
+#include "node/wire/wire.h"
 #include "storage/engine.h"
 
 namespace slipstream::node {
 namespace {
 
 static_assert(kReceiveBytesMax >= kPeerMessageBytesMax);
+
+// How long a node that leaves waits for a token, a level, or a watcher that does not read.
+constexpr absl::Duration kDrainingWaitMax = absl::Seconds(1);
 
 constexpr int kKeepaliveTimeMs = 30'000;
 // A client, also an idle one, may ask every two seconds whether the server is there. Since pings do
@@ -94,8 +99,11 @@ Server::Server(const ServerOptions& options, uint64_t seed, FailureHandler on_fa
       gate_(options.calls),
       peer_gate_(options.calls),
       admin_gate_(options.admin_calls),
+      watcher_gate_({.calls_max = kWatchersMax}),
       transactions_("transactions", options.transactions),
-      listings_("listings", options.listings) {}
+      listings_("listings", options.listings),
+      watchers_("watches",
+                {.open_max = kWatchersMax, .idle_timeout = options.watch_progress_interval}) {}
 
 Server::~Server() {
   // Whoever wants to know how closing went calls Drain.
@@ -120,6 +128,8 @@ absl::Status Server::Open(storage::FileSystem* fs) {
   readers_ = std::make_unique<WorkerPool>(options_.readers);
   peer_workers_ = std::make_unique<WorkerPool>(options_.workers);
   admin_workers_ = std::make_unique<WorkerPool>(options_.admin_workers);
+  watcher_workers_ =
+      std::make_unique<WorkerPool>(WorkerPoolOptions{.queued_tasks_max = kWatchersMax});
   serving_ = {.replica = replica_.get(),
               .commits = commits_.get(),
               .callers = &callers_,
@@ -130,9 +140,13 @@ absl::Status Server::Open(storage::FileSystem* fs) {
               .streams = &streams_,
               .transactions = &transactions_,
               .listings = &listings_,
+              .watcher_gate = &watcher_gate_,
+              .watcher_workers = watcher_workers_.get(),
+              .watchers = &watchers_,
               .snapshots = snapshots_.get(),
               .metrics = &call_metrics_,
               .traces = &call_traces_,
+              .write_level = options_.write_level,
               .data_directory = options_.data_directory,
               .started_at = SteadyNow()};
   peer_serving_ = serving_;
@@ -183,6 +197,11 @@ absl::Status Server::Drain() {
   gate_.StartDraining();
   peer_gate_.StartDraining();
   admin_gate_.StartDraining();
+  watcher_gate_.StartDraining();
+  if (protocol_ != nullptr) {
+    replica_->LimitWaits(kDrainingWaitMax);
+    protocol_->Wake();
+  }
   if (replica_ != nullptr) {
     snapshots_->Stop();
     // Before anything that takes time: whoever waits for the process may lose patience and kill it.
@@ -199,6 +218,7 @@ absl::Status Server::Drain() {
     gate_.AwaitIdle(options_.drain_timeout);
     peer_gate_.AwaitIdle(deadline - SteadyNow());
     admin_gate_.AwaitIdle(deadline - SteadyNow());
+    watcher_gate_.AwaitIdle(std::min(kDrainingWaitMax, deadline - SteadyNow()));
     acceptor_->Stop();  // What gRPC is handed later would never be closed.
     grpc_server_->Shutdown(absl::ToChronoTime(WallNow()));
   }
@@ -210,15 +230,17 @@ absl::Status Server::Drain() {
   readers_->Stop();
   peer_workers_->Stop();
   admin_workers_->Stop();
+  watcher_workers_->Stop();
   commits_->Stop();
   maintenance_->Stop();
-  return replica_->engine().Close();
+  return replica_->Close();
 }
 
 void Server::HurryDrain() {
   gate_.StopAwaiting();
   peer_gate_.StopAwaiting();
   admin_gate_.StopAwaiting();
+  watcher_gate_.StopAwaiting();
 }
 
 void Server::TakeUp(const ServerOptions& options) {

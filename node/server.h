@@ -19,6 +19,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "base/random.h"
+#include "node/marks/level.h"
 #include "node/replica/replica.h"
 #include "node/rpc/call_metrics.h"
 #include "node/rpc/call_traces.h"
@@ -57,6 +58,9 @@ struct ServerOptions {
   std::string data_directory = "./slipstream-data";
   ReplicaOptions replica;
   absl::Duration sync_interval = absl::Seconds(1);  // As CommitOptions::interval.
+  Level write_level = Level::kOne;                  // Of a write that names none.
+  // A watcher that has been sent nothing for so long, and up to a quarter more, is sent its token.
+  absl::Duration watch_progress_interval = absl::Seconds(4);
   ConnectionOptions connections;
   // A connection that is older takes no new calls: clients make another one, and notice nothing.
   absl::Duration connection_age_max = absl::Hours(1);
@@ -156,9 +160,11 @@ class Server {
   CallGate gate_;
   CallGate peer_gate_;
   CallGate admin_gate_;
+  CallGate watcher_gate_;
   OpenStreams streams_;
   ClientWatch transactions_;
   ClientWatch listings_;
+  ClientWatch watchers_;
   std::unique_ptr<Replica> replica_;
   std::unique_ptr<SnapshotSaver> snapshots_;
   std::unique_ptr<PeerClient> peers_;
@@ -170,6 +176,7 @@ class Server {
   std::unique_ptr<WorkerPool> readers_;
   std::unique_ptr<WorkerPool> peer_workers_;
   std::unique_ptr<WorkerPool> admin_workers_;
+  std::unique_ptr<WorkerPool> watcher_workers_;
   Serving serving_;
   // The same, but with gates and workers that clients cannot fill: however busy they keep the node,
   // its peers and its operators still reach it.

@@ -26,8 +26,8 @@
 #include "merkle/tree.h"
 #include "node/replica/replica.h"
 #include "node/rpc/node_report.h"
-#include "node/rpc/wire_values.h"
 #include "node/testing/test_server.h"
+#include "node/wire/wire_values.h"
 #include "slipstream/v1/admin.pb.h"
 
 namespace slipstream::node {

@@ -11,9 +11,9 @@
 #include "base/version.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
-#include "node/rpc/wire.h"
 #include "node/testing/test_server.h"
 #include "node/threads/real_clock.h"
+#include "node/wire/wire.h"
 #include "slipstream/v1/peer.pb.h"
 
 namespace slipstream::node {

@@ -64,6 +64,10 @@ void AddDiskFlags(CLI::App& app, FlagTexts& texts) {
                  "interval:DURATION (at most so much later), none (when the system sees fit).\n"
                  "Default: always")
       ->type_name("POLICY");
+  app.add_option("--write-level", texts.write_level,
+                 "On how many members a write must be before it is acknowledged, unless its\n"
+                 "client says otherwise: one, quorum (a majority), all.\nDefault: one")
+      ->type_name("LEVEL");
   app.add_option("--direct-io", texts.direct_io,
                  "Whether the log passes the page cache by: auto (where the file system can),\n"
                  "off.\nDefault: auto")

@@ -14,12 +14,14 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
+#include "absl/types/optional.h"
 #include "base/arguments.h"
 #include "base/status_macros.h"
 #include "node/daemon/machine_memory.h"
-#include "node/rpc/wire.h"
+#include "node/marks/level.h"
 #include "node/sockets/endpoint.h"
 #include "node/threads/maintenance.h"
+#include "node/wire/wire.h"
 #include "storage/options.h"
 
 namespace slipstream::node {
@@ -273,6 +275,12 @@ absl::Status SetServer(const FlagTexts& texts, ServerOptions& server) {
                         DurationOf("--gossip-interval", texts.gossip_interval,
                                    {kGossipIntervalMin, kGossipIntervalMax}));
   SLIP_RETURN_IF_ERROR(SetSync(texts.sync, server));
+  const absl::optional<Level> level = LevelNamed(texts.write_level);
+  if (!level.has_value()) {
+    return Invalid("--write-level",
+                   absl::StrCat("\"", texts.write_level, "\" is none of one, quorum, all"));
+  }
+  server.write_level = *level;
   SLIP_RETURN_IF_ERROR(SetStorage(texts, server.replica.storage));
   SLIP_RETURN_IF_ERROR(SetLimits(texts, server));
   SLIP_ASSIGN_OR_RETURN(server.maintenance.scrub_bytes_per_second,

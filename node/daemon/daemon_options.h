@@ -50,6 +50,7 @@ struct FlagTexts {
   std::string cluster_name;
   std::string gossip_interval = "1s";
   std::string sync = "always";
+  std::string write_level = "one";
   std::string direct_io = "auto";
   std::string io_uring = "auto";
   std::string compression = "auto";

@@ -15,7 +15,7 @@
 #include "base/error_reason.h"
 #include "base/status_macros.h"
 #include "base/version.h"
-#include "node/rpc/wire_values.h"
+#include "node/wire/wire_values.h"
 #include "slipstream/v1/kv.pb.h"
 
 namespace slipstream::node {

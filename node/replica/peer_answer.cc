@@ -12,6 +12,27 @@
 #include "storage/engine.h"
 
 namespace slipstream::node {
+namespace {
+
+// At least what an entry takes in a message.
+constexpr size_t kEntryBytes = 64;
+
+absl::Status CheckKeyCount(size_t count) {
+  if (count <= kFetchKeyIdsMax) return absl::OkStatus();
+  return base::WithReason(absl::InvalidArgumentError(absl::StrCat(
+                              "fetch of ", count, " key_ids, of at most ", kFetchKeyIdsMax)),
+                          base::kReasonMessageInvalid);
+}
+
+void NoteSuperseded(ReplicaStore& store, const std::vector<storage::Record>& group,
+                    PushRecordsResponse& response) {
+  for (const storage::Record& record : group) {
+    const base::Version stored = store.VersionOf(base::KeyIdOf(record.key));
+    if (stored > record.version) response.superseded.push_back({record.version.hlc, stored});
+  }
+}
+
+}  // namespace
 
 merkle::ReconcileLimits ReconcileLimitsFor(size_t message_bytes_max) {
   merkle::ReconcileLimits limits;
@@ -22,12 +43,7 @@ merkle::ReconcileLimits ReconcileLimitsFor(size_t message_bytes_max) {
 absl::StatusOr<FetchRecordsResponse> AnswerFetchRecords(ReplicaStore& store,
                                                         const FetchRecordsRequest& request,
                                                         const PeerAnswerLimits& limits) {
-  if (request.key_ids.size() > kFetchKeyIdsMax) {
-    return base::WithReason(
-        absl::InvalidArgumentError(absl::StrCat("fetch of ", request.key_ids.size(),
-                                                " key_ids, of at most ", kFetchKeyIdsMax)),
-        base::kReasonMessageInvalid);
-  }
+  SLIP_RETURN_IF_ERROR(CheckKeyCount(request.key_ids.size()));
   FetchRecordsResponse response;
   size_t bytes = 0;
   for (absl::StatusOr<storage::Record>& record :
@@ -62,8 +78,51 @@ absl::StatusOr<PushRecordsResponse> AnswerPushRecords(ReplicaStore& store,
       continue;
     }
     SLIP_ASSIGN_OR_RETURN(const storage::WriteResult result,
-                          store.engine().Apply(group, storage::Atomicity::kAll, now));
+                          store.Apply(group, storage::Atomicity::kAll, now));
     response.applied_count += result.applied_count;
+    if (request.stretch.through != 0 && result.applied_count < group.size()) {
+      NoteSuperseded(store, group, response);
+    }
+  }
+  if (response.held_back_count == 0) store.ledger().Add(request.stretch);
+  response.actor = store.engine().actor();
+  response.mark = store.ledger().Of(request.stretch.actor);
+  response.lsn = store.ToldLsn();
+  return response;
+}
+
+absl::StatusOr<ListChangesResponse> AnswerListChanges(ReplicaStore& store,
+                                                      const ListChangesRequest& request,
+                                                      const PeerAnswerLimits& limits) {
+  ListChangesResponse response{.actor = store.engine().actor()};
+  if (request.from == base::KeyId{}) response.marks = store.ledger().Beyond(request.known);
+  SLIP_RETURN_IF_ERROR(store.CheckUndamaged());
+  SLIP_ASSIGN_OR_RETURN(response.page,
+                        store.changes().List(store.engine(), store.ledger().Expand(request.known),
+                                             request.from, limits.message_bytes_max / kEntryBytes));
+  SLIP_RETURN_IF_ERROR(store.CheckUndamaged());
+  return response;
+}
+
+absl::StatusOr<ReadVersionsResponse> AnswerReadVersions(ReplicaStore& store,
+                                                        const ReadVersionsRequest& request) {
+  SLIP_RETURN_IF_ERROR(CheckKeyCount(request.key_ids.size()));
+  ReadVersionsResponse response{.actor = store.engine().actor(), .votes = store.ledger().votes()};
+  for (const base::KeyId& key_id : request.key_ids) {
+    KeyVersion& found = response.versions.emplace_back();
+    const auto take = [&](const auto& entry) {
+      found = {.version = entry.version,
+               .expires_at_ms = entry.expires_at_ms,
+               .tombstone = entry.tombstone,
+               .is_own = store.keeper().IsOwn(entry.version.actor)};
+      return false;
+    };
+    store.VisitEntries({.first = key_id, .last = key_id}, 1, take);
+    if (found.version.hlc != 0) continue;
+    // Only this tells an absent key from one in quarantine.
+    const absl::StatusOr<storage::Record> record = store.engine().GetRecord(key_id, nullptr);
+    if (record.ok()) take(*record);
+    if (!record.ok() && !absl::IsNotFound(record.status())) return record.status();
   }
   return response;
 }

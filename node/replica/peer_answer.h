@@ -12,6 +12,7 @@
 #include "merkle/reconcile.h"
 #include "node/replica/peer_messages.h"
 #include "node/replica/replica_store.h"
+#include "node/replica/replica_types.h"
 #include "storage/entry.h"
 
 namespace slipstream::node {
@@ -21,6 +22,10 @@ struct PeerAnswerLimits {
   absl::Duration clock_skew_max;
   size_t message_bytes_max = 0;
 };
+
+inline PeerAnswerLimits LimitsOf(const ReplicaOptions& options) {
+  return {.clock_skew_max = options.clock_skew_max, .message_bytes_max = options.message_bytes_max};
+}
 
 // The key_ids that one request may ask for.
 inline constexpr size_t kFetchKeyIdsMax = 4096;
@@ -37,11 +42,22 @@ absl::StatusOr<FetchRecordsResponse> AnswerFetchRecords(ReplicaStore& store,
                                                         const FetchRecordsRequest& request,
                                                         const PeerAnswerLimits& limits);
 
-// Applies each group but those with a record from the future, which are held back whole.
+// Applies each group but those with a record from the future, which are held back whole. If none
+// is, the stretch counts for the marks.
 absl::StatusOr<PushRecordsResponse> AnswerPushRecords(ReplicaStore& store,
                                                       const PushRecordsRequest& request,
                                                       const PeerAnswerLimits& limits,
                                                       absl::Time now);
+
+// Lists a page of what the caller lacks. DATA_LOSS while a key is in quarantine: it would be
+// missing.
+absl::StatusOr<ListChangesResponse> AnswerListChanges(ReplicaStore& store,
+                                                      const ListChangesRequest& request,
+                                                      const PeerAnswerLimits& limits);
+
+// DATA_LOSS if one of the keys is in quarantine: "nothing" would be a lie.
+absl::StatusOr<ReadVersionsResponse> AnswerReadVersions(ReplicaStore& store,
+                                                        const ReadVersionsRequest& request);
 
 }  // namespace slipstream::node
 

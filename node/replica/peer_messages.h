@@ -1,4 +1,4 @@
-// What replicas say to each other, as plain values. node/rpc/wire.h turns them into Protobuf and
+// What replicas say to each other, as plain values. node/wire/wire.h turns them into Protobuf and
 // back and checks every bound on the way in; nothing else knows both forms.
 #ifndef SLIPSTREAM_NODE_REPLICA_PEER_MESSAGES_H_
 #define SLIPSTREAM_NODE_REPLICA_PEER_MESSAGES_H_
@@ -10,11 +10,16 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "absl/types/optional.h"
 #include "base/digest.h"
 #include "base/key_id.h"
 #include "base/version.h"
 #include "gossip/node_summary.h"
 #include "merkle/reconcile.h"
+#include "node/marks/change_index.h"
+#include "node/marks/marks.h"
+#include "node/marks/standing.h"
+#include "node/marks/token.h"
 #include "storage/entry.h"
 
 namespace slipstream::node {
@@ -36,6 +41,7 @@ struct ExchangeRootsRequest {
 };
 struct ExchangeRootsResponse {
   NodeSummary responder;
+  absl::optional<Standing> standing = {};  // None: it runs a version without marks.
 };
 
 struct FetchRecordsRequest {
@@ -48,17 +54,58 @@ struct FetchRecordsResponse {
 
 struct PushRecordsRequest {
   std::vector<std::vector<storage::Record>> groups;  // Each applied all or nothing.
+  Stretch stretch = {};
 };
 struct PushRecordsResponse {
   uint64_t applied_count = 0;
   uint64_t held_back_count = 0;
+  base::ActorId actor = base::ActorId{0};  // Of the node that answers; 0: it does not say.
+  base::Hlc mark = 0;                      // Its mark for the actor of the stretch.
+  storage::Lsn lsn = 0;                    // As Standing::lsn.
+  std::vector<Superseded> superseded = {};
 };
 
-using PeerRequest = std::variant<ExchangeRootsRequest, merkle::ReconcileRequest,
-                                 FetchRecordsRequest, PushRecordsRequest>;
+struct AskStandingRequest {
+  bool has_news = false;  // The caller's own standing has changed.
+  base::Version missed;   // It will not push some of its writes up to this one.
+};
+struct AskStandingResponse {
+  Standing standing;
+};
+
+struct ListChangesRequest {
+  Token known;       // The caller covers this, and what it implies.
+  base::KeyId from;  // Zero for the first page.
+};
+struct ListChangesResponse {
+  base::ActorId actor = base::ActorId{0};  // Of the node that answers.
+  Marks marks;  // Of the first page: those beyond `known`, from before any entry was looked at.
+  ChangePage page;
+};
+
+// What a node has of one key.
+struct KeyVersion {
+  base::Version version;  // Zero: nothing.
+  uint64_t expires_at_ms = 0;
+  bool tombstone = false;
+  bool is_own = false;  // It was written on that node.
+};
+struct ReadVersionsRequest {
+  std::vector<base::KeyId> key_ids;
+};
+struct ReadVersionsResponse {
+  base::ActorId actor = base::ActorId{0};  // Of the node that answers.
+  bool votes = false;
+  std::vector<KeyVersion> versions;  // One for each key_id.
+};
+
+using PeerRequest =
+    std::variant<ExchangeRootsRequest, merkle::ReconcileRequest, FetchRecordsRequest,
+                 PushRecordsRequest, AskStandingRequest, ListChangesRequest, ReadVersionsRequest>;
 // The alternative has the index of its request's.
 using PeerResponse = std::variant<ExchangeRootsResponse, merkle::ReconcileResponse,
-                                  FetchRecordsResponse, PushRecordsResponse>;
+                                  FetchRecordsResponse, PushRecordsResponse, AskStandingResponse,
+                                  ListChangesResponse, ReadVersionsResponse>;
 
 // Bytes of an encoded request and response, as the transport moved them.
 struct WireBytes {

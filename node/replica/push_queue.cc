@@ -39,7 +39,9 @@ PushBatch MakePushBatch(absl::Span<const storage::Mutation> mutations, storage::
   return batch;
 }
 
-void PushQueue::Open() { is_open_.store(true, std::memory_order_relaxed); }
+void PushQueue::Open() {
+  if (!is_open_.exchange(true)) has_gap_ = true;
+}
 
 uint64_t PushQueue::Close() {
   absl::MutexLock lock(&mutex_);
@@ -64,7 +66,8 @@ uint64_t PushQueue::Add(const std::shared_ptr<const PushBatch>& batch) {
   for (const auto& group : batch->groups) {
     if (is_full || !FitsMessage(group)) given_up += group.size();
   }
-  if (!is_full) {
+  if (given_up > 0 || batch->groups.empty()) has_gap_ = true;
+  if (!is_full && !batch->groups.empty()) {
     batches_.push_back(batch);
     bytes_ += batch->bytes;
   }
@@ -74,14 +77,24 @@ uint64_t PushQueue::Add(const std::shared_ptr<const PushBatch>& batch) {
 absl::optional<PushLoad> PushQueue::Take() {
   absl::MutexLock lock(&mutex_);
   PushLoad load;
+  Stretch& stretch = load.request.stretch;
   size_t load_bytes = 0;
   while (!batches_.empty()) {
     const PushBatch& batch = *batches_.front();
+    if (load_bytes > 0 && batch.after > passed_) return load;
+    passed_ = std::max(passed_, batch.after);
     for (; group_index_ < batch.groups.size(); ++group_index_) {
       const std::vector<storage::Record>& group = batch.groups[group_index_];
-      if (!FitsMessage(group)) continue;  // Counted as given up when it was added.
       const size_t bytes = GroupBytes(group);
-      if (load_bytes > 0 && load_bytes + bytes > message_bytes_max_) return load;
+      if (load_bytes > 0 && load_bytes + bytes > message_bytes_max_) {
+        // Groups of two threads may be interleaved: neither load has all of that part.
+        stretch.through = std::min(passed_, group.front().version.hlc - 1);
+        if (stretch.through != passed_) has_gap_ = true;
+        return load;
+      }
+      if (load_bytes == 0) stretch.after = passed_;
+      stretch.through = passed_ = std::max(passed_, group.back().version.hlc);
+      if (!FitsMessage(group)) continue;  // Counted as given up when it was added.
       load_bytes += bytes;
       load.request.groups.push_back(group);
       load.record_count += group.size();

@@ -1,7 +1,7 @@
 // PushQueue: new writes on their way to one peer.
 //
 // Bounded, and best effort: what does not fit, or was queued for a peer that went away, is given
-// up and left to repair, which finds it by the roots.
+// up and left to catch-up. Each load says which stretch of the writes it is.
 #ifndef SLIPSTREAM_NODE_REPLICA_PUSH_QUEUE_H_
 #define SLIPSTREAM_NODE_REPLICA_PUSH_QUEUE_H_
 
@@ -16,18 +16,13 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/types/optional.h"
 #include "absl/types/span.h"
+#include "base/version.h"
+#include "node/marks/write_order.h"
 #include "node/replica/peer_messages.h"
 #include "storage/engine.h"
 #include "storage/entry.h"
 
 namespace slipstream::node {
-
-// The records of one Write, made once and queued for every peer.
-struct PushBatch {
-  std::vector<std::vector<storage::Record>> groups;
-  storage::Lsn release_lsn = 0;
-  size_t bytes = 0;  // At least what `groups` take in messages.
-};
 
 // Makes the batch for what `result` says became of `mutations`.
 PushBatch MakePushBatch(absl::Span<const storage::Mutation> mutations, storage::Atomicity atomicity,
@@ -56,11 +51,16 @@ class PushQueue {
 
   // Queues `batch` and returns how many of its records were given up instead: all if the queue is
   // full, and groups of several records that exceed a message. Closed: none, and nothing is queued.
+  // Batches come in the order of their HLCs.
   // Shared: the same batch stands in the queues of all peers.
   uint64_t Add(const std::shared_ptr<const PushBatch>& batch) ABSL_LOCKS_EXCLUDED(mutex_);
 
-  // Takes out as many of the oldest groups as a message holds; none if nothing is queued.
+  // Takes out as many of the oldest groups as a message holds; none if nothing is queued. A load
+  // ends at a gap. Its stretch has no actor and no base.
   absl::optional<PushLoad> Take() ABSL_LOCKS_EXCLUDED(mutex_);
+  // Returns whether writes have missed the queue since the last call, as it was closed or gave them
+  // up.
+  bool TakeGap() { return has_gap_.exchange(false); }
 
  private:
   bool FitsMessage(const std::vector<storage::Record>& group) const;
@@ -68,7 +68,10 @@ class PushQueue {
   const size_t queue_bytes_max_;
   const size_t message_bytes_max_;
   std::atomic<bool> is_open_ = false;
+  std::atomic<bool> has_gap_ = false;
   absl::Mutex mutex_;
+  base::Hlc passed_ ABSL_GUARDED_BY(mutex_) =
+      0;  // The greatest HLC that was taken, or will not be.
   std::deque<std::shared_ptr<const PushBatch>> batches_ ABSL_GUARDED_BY(mutex_);
   size_t group_index_ ABSL_GUARDED_BY(mutex_) = 0;  // The first of batches_.front() not yet taken.
   size_t bytes_ ABSL_GUARDED_BY(mutex_) = 0;        // Of all of batches_.

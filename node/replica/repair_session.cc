@@ -180,7 +180,7 @@ absl::Status RepairSession::OnFetched(const FetchRecordsResponse& response, absl
     }
   }
   SLIP_ASSIGN_OR_RETURN(const storage::WriteResult result,
-                        store_->engine().Apply(records, storage::Atomicity::kEach, now));
+                        store_->Apply(records, storage::Atomicity::kEach, now));
   if (result.applied_count > 0) was_of_use_ = true;
   if (!awaited.empty()) left_some_ = true;  // The peer has lost them since, or cannot read them.
   needed_.insert(needed_.begin(), asked_.begin() + handled_count, asked_.end());

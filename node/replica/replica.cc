@@ -21,6 +21,8 @@ namespace {
 constexpr size_t kMessageBytesMin = 4096;
 // Some 16 to 64 entries each: about what a step reads of the log in small records.
 constexpr size_t kBucketsPerScrub = 16;
+// How long a call waits for its level while a member has just come.
+constexpr absl::Duration kFormingWaitMax = absl::Milliseconds(1500);
 
 absl::Status ValidateOptions(const ReplicaOptions& options) {
   if (options.gossip_interval <= absl::ZeroDuration()) {
@@ -47,18 +49,17 @@ absl::StatusOr<std::unique_ptr<Replica>> Replica::Open(storage::FileSystem* fs,
   SLIP_RETURN_IF_ERROR(ValidateOptions(options));
   storage::Options storage_options = options.storage;
   storage_options.actor_change = storage::ActorChange::kAlways;
-  SLIP_ASSIGN_OR_RETURN(std::unique_ptr<ReplicaStore> store,
-                        ReplicaStore::Open(fs, directory, storage_options, rng));
+  SLIP_ASSIGN_OR_RETURN(
+      std::unique_ptr<ReplicaStore> store,
+      ReplicaStore::Open(fs, directory, storage_options, options.push_queue_bytes_max, rng));
   return std::unique_ptr<Replica>(new Replica(options, std::move(store), rng));
 }
 
 absl::StatusOr<storage::WriteResult> Replica::Write(absl::Span<const storage::Mutation> mutations,
                                                     storage::Atomicity atomicity, absl::Time now) {
   SLIP_RETURN_IF_ERROR(CheckClock(now));
-  SLIP_ASSIGN_OR_RETURN(storage::WriteResult result, engine().Write(mutations, atomicity, now));
-  result.lsn = store_->ReleaseLsn(result.lsn);
-  Push(mutations, atomicity, result);
-  return result;
+  return WriteInOrder(mutations, atomicity,
+                      [&] { return engine().Write(mutations, atomicity, now); });
 }
 
 absl::StatusOr<storage::WriteResult> Replica::Transact(
@@ -66,14 +67,11 @@ absl::StatusOr<storage::WriteResult> Replica::Transact(
     absl::Span<const storage::Mutation> mutations, absl::Time now, storage::Lsn* lsn) {
   *lsn = 0;
   if (!mutations.empty()) SLIP_RETURN_IF_ERROR(CheckClock(now));
-  absl::StatusOr<storage::WriteResult> result = engine().Transact(preconditions, mutations, now);
-  if (!result.ok()) {
-    // What a conflict tells of had been appended by now.
-    *lsn = store_->ExposedLsn();
-    return result;
-  }
-  *lsn = result->lsn = store_->ReleaseLsn(result->lsn);
-  Push(mutations, storage::Atomicity::kAll, *result);
+  absl::StatusOr<storage::WriteResult> result =
+      WriteInOrder(mutations, storage::Atomicity::kAll,
+                   [&] { return engine().Transact(preconditions, mutations, now); });
+  // What a conflict tells of had been appended by now.
+  *lsn = result.ok() ? result->lsn : store_->ExposedLsn();
   return result;
 }
 
@@ -82,9 +80,15 @@ absl::StatusOr<storage::WriteResult> Replica::CommitStream(
     absl::Time now, storage::Lsn* lsn) {
   *lsn = 0;
   SLIP_RETURN_IF_ERROR(CheckClock(now));
-  absl::StatusOr<storage::WriteResult> result = engine().CommitStream(preconditions, stream, now);
-  *lsn = result.ok() ? store_->ReleaseLsn(result->lsn) : store_->ExposedLsn();
-  if (result.ok()) result->lsn = *lsn;
+  absl::StatusOr<storage::WriteResult> result = WriteInOrder({}, storage::Atomicity::kAll, [&] {
+    absl::StatusOr<storage::WriteResult> committed =
+        engine().CommitStream(preconditions, stream, now);
+    for (size_t index = 0; committed.ok() && index < stream.keys.size(); ++index) {
+      store_->feed().PublishLoss(stream.keys[index]);
+    }
+    return committed;
+  });
+  *lsn = result.ok() ? result->lsn : store_->ExposedLsn();
   return result;
 }
 
@@ -119,41 +123,117 @@ absl::StatusOr<merkle::Tree::RootedProof> Replica::Prove(absl::string_view key, 
   return proof;
 }
 
-NodeSummary Replica::Summary(storage::Lsn* lsn) {
-  NodeSummary summary = protocol_.Summary();
+NodeSummary Replica::Summary(storage::Lsn* lsn) { return Describe(lsn).responder; }
+
+ExchangeRootsResponse Replica::Describe(storage::Lsn* lsn) {
+  ExchangeRootsResponse own = protocol_.Describe(ReplicaProtocol::Purpose::kClient);
   *lsn = store_->ExposedLsn();
-  return summary;
+  return own;
 }
 
 absl::StatusOr<PeerResponse> Replica::Answer(const PeerRequest& request, absl::Time now,
                                              storage::Lsn* lsn, const PeerCaller& caller) {
   // In the words of the caller, who shows them.
   SLIP_RETURN_IF_ERROR(gossip::CheckCluster(engine().cluster_name(), caller.cluster_name));
-  const PeerAnswerLimits limits{.clock_skew_max = options_.clock_skew_max,
-                                .message_bytes_max = options_.message_bytes_max};
-  absl::StatusOr<PeerResponse> response;
-  if (const auto* exchange = std::get_if<ExchangeRootsRequest>(&request)) {
-    protocol_.OnHeard(*exchange);
-    NodeSummary own = protocol_.Summary();
-    own.clock_ms = static_cast<uint64_t>(std::max<int64_t>(absl::ToUnixMillis(now), 0));
-    response = ExchangeRootsResponse{.responder = std::move(own)};
-  } else if (const auto* reconcile = std::get_if<merkle::ReconcileRequest>(&request)) {
-    RepairView view(store_.get());
-    SLIP_ASSIGN_OR_RETURN(
-        response, merkle::Respond(view, *reconcile, ReconcileLimitsFor(limits.message_bytes_max)));
-  } else if (const auto* fetch = std::get_if<FetchRecordsRequest>(&request)) {
-    SLIP_ASSIGN_OR_RETURN(response, AnswerFetchRecords(*store_, *fetch, limits));
-  } else {
-    SLIP_ASSIGN_OR_RETURN(
-        const PushRecordsResponse pushed,
-        AnswerPushRecords(*store_, std::get<PushRecordsRequest>(request), limits, now));
-    protocol_.OnPushAnswered(caller.node_id, pushed);
-    response = pushed;
-  }
+  SLIP_ASSIGN_OR_RETURN(PeerResponse response, Respond(request, caller, now));
   // After the state was read: whatever is in the response had been appended by now. A record that a
   // push did not need to apply may be there and not be durable, so this holds for pushes, too.
   *lsn = store_->ExposedLsn();
   return response;
+}
+
+absl::StatusOr<PeerResponse> Replica::Respond(const PeerRequest& request, const PeerCaller& caller,
+                                              absl::Time now) {
+  const PeerAnswerLimits limits = LimitsOf(options_);
+  if (const auto* exchange = std::get_if<ExchangeRootsRequest>(&request)) {
+    protocol_.OnHeard(*exchange);
+    using Purpose = ReplicaProtocol::Purpose;
+    // Who asks for a client names no interval.
+    ExchangeRootsResponse own = protocol_.Describe(
+        exchange->interval == absl::ZeroDuration() ? Purpose::kClient : Purpose::kGossip);
+    own.responder.clock_ms = static_cast<uint64_t>(std::max<int64_t>(absl::ToUnixMillis(now), 0));
+    return own;
+  }
+  if (const auto* reconcile = std::get_if<merkle::ReconcileRequest>(&request)) {
+    RepairView view(store_.get());
+    return merkle::Respond(view, *reconcile, ReconcileLimitsFor(limits.message_bytes_max));
+  }
+  if (const auto* fetch = std::get_if<FetchRecordsRequest>(&request)) {
+    return AnswerFetchRecords(*store_, *fetch, limits);
+  }
+  if (const auto* ask = std::get_if<AskStandingRequest>(&request)) {
+    protocol_.marks().OnAsked(caller.node_id, *ask);
+    return AskStandingResponse{.standing = standing()};
+  }
+  if (const auto* list = std::get_if<ListChangesRequest>(&request)) {
+    return AnswerListChanges(*store_, *list, limits);
+  }
+  if (const auto* read = std::get_if<ReadVersionsRequest>(&request)) {
+    return AnswerReadVersions(*store_, *read);
+  }
+  absl::StatusOr<PushRecordsResponse> pushed =
+      AnswerPushRecords(*store_, std::get<PushRecordsRequest>(request), limits, now);
+  if (pushed.ok()) protocol_.OnPushAnswered(caller.node_id, *pushed);
+  protocol_.marks().OnMarksRisen();
+  store_->feed().Wake();
+  return pushed;
+}
+
+bool Replica::Admits(const Token& token, Level level) const {
+  return (token.empty() || (CheckVersions().ok() && store_->ledger().Covers(token))) &&
+         CheckLevel(level).ok();
+}
+
+void Replica::Admit(Token token, Level level, absl::Duration timeout,
+                    absl::AnyInvocable<void(const absl::Status&)> done) {
+  if (Admits(token, level)) return done(absl::OkStatus());
+  if (const absl::Status status = CheckVersions(); !status.ok()) return done(status);
+  const absl::Status refusal = CheckLevel(level);
+  if (refusal.ok()) {
+    auto go_on = [this, level, done = std::move(done)](const absl::Status& status, auto) mutable {
+      done(status.ok() ? CheckLevel(level) : status);
+    };
+    return Await({.token = std::move(token), .timeout = timeout, .done = std::move(go_on)});
+  }
+  if (!protocol_.marks().is_forming()) return done(refusal);
+  const absl::Duration grace = std::min(timeout / 2, kFormingWaitMax);
+  auto try_again = [=, this, done = std::move(done)](const absl::Status&, auto) mutable {
+    if (const absl::Status status = CheckLevel(level); !status.ok()) return done(status);
+    Admit(std::move(token), level, timeout - grace, std::move(done));
+  };
+  Await({.level = level, .timeout = grace, .done = std::move(try_again)});
+}
+
+absl::StatusOr<std::unique_ptr<QuorumRead>> Replica::Read(QuorumReadOptions options) {
+  SLIP_ASSIGN_OR_RETURN(const Voters voters, protocol_.marks().VotersFor(options.level));
+  return std::make_unique<QuorumRead>(store_.get(), voters, std::move(options), LimitsOf(options_));
+}
+
+absl::StatusOr<absl::optional<Token>> Replica::TokenOfAll(const Token& given, storage::Lsn* lsn) {
+  while (true) {
+    SLIP_ASSIGN_OR_RETURN(const bool has_more, store_->keeper().Survey());
+    if (!has_more) break;
+    if (given.empty()) return absl::nullopt;
+  }
+  Token held = store_->keeper().Held();
+  *lsn = std::max(*lsn, store_->ExposedLsn());
+  return held;
+}
+
+absl::StatusOr<bool> Replica::KeepMarks(absl::Duration steady) {
+  SLIP_ASSIGN_OR_RETURN(const bool has_more, store_->KeepMarks(steady));
+  const Token orphans = store_->ledger().ahead();
+  // A node that is alone, and that nobody sends records, needs no round to cover its orphans.
+  if (!has_peers() && !store_->has_received()) {
+    for (const base::Version& orphan : orphans) store_->ledger().Raise(orphan);
+  }
+  return has_more;
+}
+
+absl::Status Replica::Close() {
+  // If it fails, so does Close.
+  if (engine().Flush(storage::Engine::FlushMode::kSync).ok()) store_->keeper().Save();
+  return engine().Close();
 }
 
 PeerCaller Replica::caller() const {
@@ -188,11 +268,35 @@ absl::Status Replica::CheckClock(absl::Time now) const {
   return gossip::CheckClock(ClockAt(now), options_.clock_skew_max);
 }
 
-void Replica::Push(absl::Span<const storage::Mutation> mutations, storage::Atomicity atomicity,
-                   const storage::WriteResult& result) {
-  if (mutations.empty() || !protocol_.takes_pushes()) return;
-  protocol_.Push(
-      std::make_shared<const PushBatch>(MakePushBatch(mutations, atomicity, result, result.lsn)));
+absl::StatusOr<storage::WriteResult> Replica::WriteInOrder(
+    absl::Span<const storage::Mutation> mutations, storage::Atomicity atomicity,
+    absl::FunctionRef<absl::StatusOr<storage::WriteResult>()> write) {
+  const base::Hlc floor = engine().last_hlc();
+  store_->order().Begin(floor);
+  absl::StatusOr<storage::WriteResult> result = write();
+  if (result.ok()) result->lsn = store_->ReleaseLsn(result->lsn);
+  PushBatch batch;
+  if (result.ok() && !result->versions.empty()) {
+    const auto needs_record = [this](const storage::Mutation& mutation) {
+      return protocol_.takes_pushes() || store_->feed().Watches(mutation.key);
+    };
+    if (std::any_of(mutations.begin(), mutations.end(), needs_record)) {
+      batch = MakePushBatch(mutations, atomicity, *result, result->lsn);
+    }
+    for (const std::vector<storage::Record>& group : batch.groups) {
+      for (const storage::Record& record : group) store_->Publish(record);
+    }
+    batch.after = result->versions.front().hlc - 1;
+    batch.through = result->versions.back().hlc;
+  }
+  store_->order().End(floor, std::move(batch), [this](PushBatch released) {
+    store_->ledger().Raise({released.through, engine().actor()}, store_->keeper().base());
+    if (protocol_.takes_pushes())
+      protocol_.Push(std::make_shared<const PushBatch>(std::move(released)));
+  });
+  protocol_.marks().OnMarksRisen();
+  store_->feed().Wake();
+  return result;
 }
 
 }  // namespace slipstream::node

@@ -1,9 +1,9 @@
 // Replica: one member of the cluster as one deterministic object. Start reading node/ here.
 //
-// It composes the storage engine, the Merkle tree and gossip. Everything that happens to it is a
-// call; everything it wants done is a return value or an entry of the Outbox. It knows no thread,
-// socket or clock: the server gives it real ones, the simulator false ones, and both link this
-// target.
+// It composes the storage engine, the Merkle tree, marks and gossip. Everything that happens to it
+// is a call; everything it wants done is a return value or an entry of the Outbox. It knows no
+// thread, socket or clock: the server gives it real ones, the simulator false ones, and both link
+// this target.
 //
 // Output rule: under SyncPolicy::kAlways nothing that depends on a record leaves the node, neither
 // a reply to a client nor a message to a peer, before that record is durable. Results carry the Lsn
@@ -20,18 +20,26 @@
 #include <vector>
 
 #include "absl/base/thread_annotations.h"
+#include "absl/functional/any_invocable.h"
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
+#include "absl/types/optional.h"
 #include "absl/types/span.h"
 #include "base/duration_histogram.h"
 #include "base/random.h"
 #include "gossip/clock_check.h"
 #include "merkle/tree.h"
+#include "node/marks/level.h"
+#include "node/marks/standing.h"
+#include "node/marks/token.h"
+#include "node/marks/waits.h"
 #include "node/replica/key_count.h"
 #include "node/replica/peer_messages.h"
+#include "node/replica/quorum_read.h"
 #include "node/replica/replica_list.h"
 #include "node/replica/replica_protocol.h"
 #include "node/replica/replica_scan.h"
@@ -71,7 +79,7 @@ class Replica {
   absl::StatusOr<storage::WriteResult> Transact(
       absl::Span<const storage::Precondition> preconditions,
       absl::Span<const storage::Mutation> mutations, absl::Time now, storage::Lsn* lsn);
-  // As Engine::CommitStream; `lsn` as Transact. Not pushed: peers learn of it by gossip, in parts.
+  // As Engine::CommitStream; `lsn` as Transact. Not pushed: peers get it by catch-up, in parts.
   absl::StatusOr<storage::WriteResult> CommitStream(
       absl::Span<const storage::Precondition> preconditions, storage::WriteStream& stream,
       absl::Time now, storage::Lsn* lsn);
@@ -89,6 +97,8 @@ class Replica {
   absl::StatusOr<merkle::Tree::RootedProof> Prove(absl::string_view key, storage::Lsn* lsn);
   // This node's root, key count and clock, now; `lsn` as in ReadResult.
   NodeSummary Summary(storage::Lsn* lsn);
+  // The same with its standing.
+  ExchangeRootsResponse Describe(storage::Lsn* lsn);
   // Answers `caller`, a peer. The response may leave when durable_lsn() has reached `lsn`.
   // INVALID_ARGUMENT (MESSAGE_INVALID) if the request breaks the protocol, FAILED_PRECONDITION
   // (CLUSTER_FOREIGN) if the caller is of another cluster.
@@ -96,6 +106,34 @@ class Replica {
                                       const PeerCaller& caller = {});
   // Who this node is to its peers.
   PeerCaller caller() const;
+
+  // Levels and tokens: docs/consistency.md. Thread-safe. What waits sets has_outgoing, and ends as
+  // one of the answers of an Outbox.
+
+  // Whether a call with `token` at `level` may begin now.
+  bool Admits(const Token& token, Level level) const;
+  // Calls `done`, at once or later, when it may, or with why not: errors as Roster::Check and Wait.
+  void Admit(Token token, Level level, absl::Duration timeout,
+             absl::AnyInvocable<void(const absl::Status&)> done);
+  // Own writes must be durable before they are waited for; what else is, before the client is told.
+  void Await(Wait wait) { protocol_.marks().Await(std::move(wait)); }
+  // From now on no wait lasts longer than `timeout`.
+  void LimitWaits(absl::Duration timeout) { protocol_.marks().LimitWaits(timeout); }
+  // As Roster::Check and CheckVersions.
+  absl::Status CheckLevel(Level level) const { return protocol_.marks().Check(level); }
+  absl::Status CheckVersions() const { return protocol_.marks().CheckVersions(); }
+  // Begins a read above ONE, which the replica must outlive. Errors as CheckLevel.
+  absl::StatusOr<std::unique_ptr<QuorumRead>> Read(QuorumReadOptions options);
+  // Returns a token for all that was read up to now, and raises `lsn` to what it speaks of. After a
+  // crash that takes the survey. It waits for that if `given`, the client's, is not empty; else it
+  // may return none.
+  absl::StatusOr<absl::optional<Token>> TokenOfAll(const Token& given, storage::Lsn* lsn);
+  // Why this node counts for no quorum, in words; empty if it does.
+  std::string VoteProblem() const { return has_peers() ? InWords(store_->ledger().doubt()) : ""; }
+  // This node's, now.
+  Standing standing() const { return protocol_.marks().OwnStanding(store_->ledger().heads()); }
+  // One bounded step of background work, as LedgerKeeper::Step; some times a second.
+  absl::StatusOr<bool> KeepMarks(absl::Duration steady);
 
   // Protocol path. Not thread-safe among themselves: one owner. `now` never goes back.
 
@@ -153,7 +191,10 @@ class Replica {
   const base::DurationHistogram& difference_durations() const {
     return protocol_.difference_durations();
   }
-  // For Flush, Maintain, Close, stats and durable_lsn.
+  // As Engine::Close, after the marks are saved.
+  absl::Status Close();
+  ReplicaStore& store() { return *store_; }
+  // For Flush, Maintain, stats and durable_lsn.
   storage::Engine& engine() { return store_->engine(); }
   merkle::Tree& tree() { return store_->tree(); }
   const ReplicaOptions& options() const { return options_; }
@@ -162,8 +203,13 @@ class Replica {
   Replica(const ReplicaOptions& options, std::unique_ptr<ReplicaStore> store, base::Random* rng);
 
   gossip::ClockState ClockAt(absl::Time now) const;
-  void Push(absl::Span<const storage::Mutation> mutations, storage::Atomicity atomicity,
-            const storage::WriteResult& result);
+  // Runs `write`, which has the engine write `mutations` (none if they were streamed), and sees to
+  // the watchers, the own mark and the pushes.
+  absl::StatusOr<storage::WriteResult> WriteInOrder(
+      absl::Span<const storage::Mutation> mutations, storage::Atomicity atomicity,
+      absl::FunctionRef<absl::StatusOr<storage::WriteResult>()> write);
+  absl::StatusOr<PeerResponse> Respond(const PeerRequest& request, const PeerCaller& caller,
+                                       absl::Time now);
 
   const ReplicaOptions options_;
   const std::unique_ptr<ReplicaStore> store_;

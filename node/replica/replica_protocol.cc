@@ -30,6 +30,10 @@ constexpr std::array kDifferenceBounds = {
     absl::Minutes(1),         absl::Minutes(2),        absl::Minutes(5),        absl::Minutes(10),
     absl::Minutes(30),        absl::Hours(1)};
 
+// A node is busy if so many keys change in such a time: each takes a bucket to be hashed.
+constexpr uint64_t kBusyChanges = 500;
+constexpr absl::Duration kLoadPeriod = absl::Milliseconds(250);
+
 // The kinds of the calls that are not of a session.
 constexpr size_t kExchangeRoots = 0;
 constexpr size_t kPushRecords = 3;
@@ -44,25 +48,9 @@ absl::Duration ExchangeTimeout(absl::Duration call_timeout, absl::Duration gossi
   return std::min(call_timeout, std::max(2 * gossip_interval, kExchangeTimeoutMin));
 }
 
-PeerAnswerLimits LimitsOf(const ReplicaOptions& options) {
-  return {.clock_skew_max = options.clock_skew_max, .message_bytes_max = options.message_bytes_max};
-}
-
 // Whether a call's `error` speaks against the peer being there, rather than against the call.
 bool IsOfTransport(const absl::Status& error) {
   return absl::IsUnavailable(error) || absl::IsDeadlineExceeded(error) || absl::IsCancelled(error);
-}
-
-void Add(const RepairStats& from, RepairStats& to) {
-  to.session_count += from.session_count;
-  to.failed_session_count += from.failed_session_count;
-  to.round_trip_count += from.round_trip_count;
-  to.metadata_bytes += from.metadata_bytes;
-  to.received_record_count += from.received_record_count;
-  to.received_record_bytes += from.received_record_bytes;
-  to.sent_record_count += from.sent_record_count;
-  to.sent_record_bytes += from.sent_record_bytes;
-  to.held_back_record_count += from.held_back_record_count;
 }
 
 }  // namespace
@@ -100,6 +88,7 @@ void ReplicaProtocol::SetPeers(const std::vector<std::string>& endpoints, absl::
     }
   }
   peers_ = std::move(peers);
+  marks_.OnPeersChanged(now);
   PublishRepairs();
   PublishMembers(now);
 }
@@ -109,12 +98,14 @@ void ReplicaProtocol::Tick(absl::Time now, Outbox& outbox) {
   has_outgoing_.store(false, std::memory_order_release);
   TakeGossipInterval(now);
   const std::map<uint64_t, ExchangeRootsRequest> heard = TakeHeard();
-  if (!heard.empty() || next_tick() <= now) {
+  if (!heard.empty() || next_gossip_tick() <= now) {
     gossip::GossipActions actions;
-    NodeSummary own = store_->Summary(options_.name);
+    NoteLoad(now);
+    NodeSummary own = Describe(Purpose::kGossip).responder;
     for (const auto& [node_id, request] : heard) {
       gossip_.OnHeard(request.sender, own, now, actions);
       if (node_id == own.node_id) continue;
+      marks_.OnCalled(node_id, request.interval, now);
       newcomers_.OnCalled(
           {.node_id = node_id, .name = request.sender.name, .endpoint = request.sender_endpoint},
           request.interval, now);
@@ -126,12 +117,16 @@ void ReplicaProtocol::Tick(absl::Time now, Outbox& outbox) {
     PublishMembers(now);
   }
   for (PeerIndex index = 0; index < peers_.size(); ++index) SendPushes(index, outbox);
+  AdvanceMarks(now, outbox);
 }
 
 void ReplicaProtocol::OnReply(CallId call_id, absl::StatusOr<PeerResponse> response,
                               const WireBytes& bytes, absl::Time now, Outbox& outbox) {
   const auto found = pending_.find(call_id);
-  if (found == pending_.end()) return;
+  if (found == pending_.end()) {
+    marks_.OnReply(call_id, std::move(response), bytes, now, WallAt(now));
+    return AdvanceMarks(now, outbox);
+  }
   const PendingCall pending = found->second;
   pending_.erase(found);
   if (response.ok() && response->index() != pending.kind) {
@@ -143,17 +138,47 @@ void ReplicaProtocol::OnReply(CallId call_id, absl::StatusOr<PeerResponse> respo
   if (pending.is_of_session) {
     OnSessionReply(pending.peer, response, bytes, now, outbox);
   } else if (pending.kind == kExchangeRoots) {
-    OnExchangeReply(pending, response, now, outbox);
+    OnExchangeReply(call_id, pending, response, now, outbox);
   } else {
     OnPushReply(pending, response, now, outbox);
   }
+  AdvanceMarks(now, outbox);
 }
 
-NodeSummary ReplicaProtocol::Summary() const {
-  NodeSummary summary = store_->Summary(options_.name);
+void ReplicaProtocol::AdvanceMarks(absl::Time now, Outbox& outbox) {
+  for (PeerIndex index = 0; index < peers_.size(); ++index) {
+    if (peers_[index].queue->TakeGap()) marks_.OnGap(gossip_.peer(index).endpoint);
+  }
+  marks_.Advance(now, outbox);
+}
+
+void ReplicaProtocol::NoteLoad(absl::Time now) {
+  if (now - load_noted_at_ < kLoadPeriod) return;
+  const uint64_t count = store_->tree().mark_count();
+  const uint64_t count_before = std::exchange(noted_change_count_, count);
+  const double periods = absl::FDivDuration(now - std::exchange(load_noted_at_, now), kLoadPeriod);
+  const bool was_busy = static_cast<double>(count - count_before) >= periods * kBusyChanges;
+  busy_change_count_ = was_busy ? 0 : count + 4 * kBusyChanges;
+}
+
+ExchangeRootsResponse ReplicaProtocol::Describe(Purpose purpose) const {
+  const bool spares = purpose == Purpose::kGossip &&
+                      store_->tree().mark_count() >= busy_change_count_ &&
+                      marks_.CheckVersions().ok();
+  Token heads = store_->ledger().heads();
+  ExchangeRootsResponse own{
+      .responder = store_->Summary(
+          options_.name, spares ? ReplicaStore::Effort::kLittle : ReplicaStore::Effort::kMuch),
+      .standing = marks_.OwnStanding(std::move(heads))};
+  if (purpose == Purpose::kClient) {
+    // A write that was acknowledged may still wait for a slower one to be released.
+    for (const base::Version& version : store_->keeper().Held()) {
+      if (!own.standing->heads.Covers(version)) own.standing->ahead.Add(version);
+    }
+  }
   absl::MutexLock lock(&mutex_);
-  summary.repairs_with = repairs_with_;
-  return summary;
+  own.responder.repairs_with = repairs_with_;
+  return own;
 }
 
 void ReplicaProtocol::Push(const std::shared_ptr<const PushBatch>& batch) {
@@ -205,8 +230,10 @@ std::vector<Newcomer> ReplicaProtocol::newcomers() const {
 }
 
 RepairStats ReplicaProtocol::repair_stats() const {
+  RepairStats stats = marks_.pass_stats();
   absl::MutexLock lock(&mutex_);
-  return repair_stats_;
+  stats.Add(repair_stats_);
+  return stats;
 }
 
 PushStats ReplicaProtocol::push_stats() const {
@@ -248,6 +275,9 @@ void ReplicaProtocol::SendPushes(PeerIndex index, Outbox& outbox) {
     absl::optional<PushLoad> load = peer.queue->Take();
     if (!load.has_value()) return;
     ++peer.push_call_count;
+    Stretch& stretch = load->request.stretch;
+    stretch.actor = store_->engine().actor();
+    if (stretch.after == 0) stretch.base = store_->keeper().base();
     SendCall({.peer = index, .kind = kPushRecords, .pushed_record_count = load->record_count},
              std::move(load->request), load->release_lsn, options_.call_timeout, outbox);
   }
@@ -295,11 +325,12 @@ void ReplicaProtocol::EndSession(PeerIndex index, const absl::Status& status, ab
   if (status.ok() && session->has_moved_all()) {
     NoteDifferenceEnded(peer.agreement.OnRepaired(peer.session_began_at, now));
   }
+  if (status.ok()) peer.audit.OnCompared(now);
   peer.repair_error = status;
   peer.held_back_record_count = session->traffic().held_back_record_count;
   {
     absl::MutexLock lock(&mutex_);
-    Add(session->traffic(), repair_stats_);
+    repair_stats_.Add(session->traffic());
     ++(status.ok() ? repair_stats_.session_count : repair_stats_.failed_session_count);
   }
   PublishMembers(now);
@@ -312,7 +343,7 @@ void ReplicaProtocol::DropSession(PeerIndex index) {
     return call.second.peer == index && call.second.is_of_session;
   });
   absl::MutexLock lock(&mutex_);
-  Add(session->traffic(), repair_stats_);
+  repair_stats_.Add(session->traffic());
 }
 
 void ReplicaProtocol::DropPeer(PeerIndex index) {
@@ -327,7 +358,34 @@ void ReplicaProtocol::DropPeer(PeerIndex index) {
   if (const auto& summary = members_[index].summary) held_back_counts_.erase(summary->node_id);
 }
 
-void ReplicaProtocol::OnExchangeReply(const PendingCall& pending,
+void ReplicaProtocol::OnExchanged(PeerIndex index, const ExchangeRootsResponse& theirs,
+                                  absl::Time now, gossip::GossipActions& actions) {
+  Peer& peer = peers_[index];
+  const ExchangeRootsResponse own = Describe(Purpose::kGossip);
+  const bool has_roots = !own.responder.settling && !theirs.responder.settling;
+  const bool is_equal = has_roots && own.responder.root == theirs.responder.root;
+  Audit::Verdict verdict;
+  if (theirs.standing.has_value()) {
+    verdict = peer.audit.Judge(*own.standing, *theirs.standing, marks_.roster(), store_->ledger(),
+                               now, gossip_.interval());
+    // Until the next exchange: a root that the peer tells by itself comes without its standing.
+    if (is_equal) verdict.needs_tree = false;
+  }
+  gossip_.SetAttended(index, !verdict.needs_tree);
+  gossip_.OnExchanged(index, theirs.responder, own.responder, now, actions);
+  if (gossip_.peer(index).state != gossip::PeerState::kReachable) return;
+  if (is_equal) {
+    peer.audit.OnCompared(now);
+    peer.repair_error = absl::OkStatus();
+  }
+  if (has_roots || verdict.is_traffic)
+    NoteDifferenceEnded(peer.agreement.OnCompared(is_equal, now));
+  if (!is_equal && verdict.covered_as_of.has_value()) {
+    NoteDifferenceEnded(peer.agreement.OnRepaired(*verdict.covered_as_of, now));
+  }
+}
+
+void ReplicaProtocol::OnExchangeReply(CallId call_id, const PendingCall& pending,
                                       const absl::StatusOr<PeerResponse>& response, absl::Time now,
                                       Outbox& outbox) {
   const PeerIndex index = pending.peer;
@@ -340,14 +398,15 @@ void ReplicaProtocol::OnExchangeReply(const PendingCall& pending,
           gossip::ClockDifference(absl::FromUnixMillis(static_cast<int64_t>(theirs.clock_ms)),
                                   WallAt(now), now - pending.sent_at);
     }
-    const NodeSummary own = store_->Summary(options_.name);
-    gossip_.OnExchanged(index, theirs, own, now, actions);
-    const bool is_peer = gossip_.peer(index).state == gossip::PeerState::kReachable;
-    if (is_peer && !own.settling && !theirs.settling) {
-      NoteDifferenceEnded(peers_[index].agreement.OnCompared(own.root == theirs.root, now));
-    }
+    OnExchanged(index, std::get<ExchangeRootsResponse>(*response), now, actions);
   } else {
     gossip_.OnExchangeFailed(index, response.status());
+    peers_[index].audit = {};
+  }
+  marks_.OnPeersChanged(now);
+  if (response.ok()) {
+    marks_.OnStanding(gossip_.peer(index).endpoint, call_id,
+                      std::get<ExchangeRootsResponse>(*response).standing, now);
   }
   if (gossip_.peer(index).state == gossip::PeerState::kReachable) {
     peers_[index].queue->Open();
@@ -378,13 +437,17 @@ void ReplicaProtocol::OnPushReply(const PendingCall& pending,
                                   const absl::StatusOr<PeerResponse>& response, absl::Time now,
                                   Outbox& outbox) {
   --peers_[pending.peer].push_call_count;
+  const std::string& endpoint = gossip_.peer(pending.peer).endpoint;
   if (response.ok()) {
-    const uint64_t held_back = std::get<PushRecordsResponse>(*response).held_back_count;
+    const auto& pushed = std::get<PushRecordsResponse>(*response);
+    marks_.OnPushed(endpoint, pushed);
+    const uint64_t held_back = pushed.held_back_count;
     absl::MutexLock lock(&mutex_);
     push_stats_.pushed_record_count +=
         pending.pushed_record_count - std::min(held_back, pending.pushed_record_count);
   } else {
     CountDropped(pending.pushed_record_count);
+    marks_.OnGap(endpoint);
     if (IsOfTransport(response.status())) gossip_.HurryExchange(pending.peer, now);
   }
   SendPushes(pending.peer, outbox);
@@ -441,8 +504,7 @@ void ReplicaProtocol::PublishMembers(absl::Time now) {
                        .differing_key_count = DifferingKeyCount(peer, view)});
   }
   takes_pushes_.store(std::any_of(peers_.begin(), peers_.end(),
-                                  [](const Peer& peer) { return peer.queue->is_open(); }),
-                      std::memory_order_relaxed);
+                                  [](const Peer& peer) { return peer.queue->is_open(); }));
   has_peers_.store(other_count > 0, std::memory_order_relaxed);
   const absl::Duration clock_error =
       gossip::OwnClockError(std::move(clock_differences), 1 + other_count);
@@ -455,7 +517,7 @@ void ReplicaProtocol::PublishMembers(absl::Time now) {
 }
 
 uint64_t ReplicaProtocol::DifferingKeyCount(const Peer& peer, const gossip::PeerView& view) const {
-  if (peer.session == nullptr) return 0;
+  if (peer.session == nullptr) return marks_.EstimateUnmoved(view.endpoint);
   const uint64_t theirs = view.summary.has_value() ? view.summary->key_count : 0;
   return peer.session->EstimateUnmoved(std::max(theirs, store_->tree().leaf_count()));
 }

@@ -2,7 +2,7 @@
 // pushes of new writes.
 //
 // Gossip decides, RepairSession and PushQueue make the requests; this class turns them into calls
-// and brings each reply to whom it concerns.
+// and brings each reply to whom it concerns. What is about marks it leaves to MarkProtocol.
 //
 // The peers may change at any time between two calls of the owner. What holds throughout:
 // * `peers_` and Gossip have the same peers in the same order. No index leaves this class.
@@ -31,7 +31,9 @@
 #include "base/random.h"
 #include "gossip/gossip.h"
 #include "gossip/newcomers.h"
+#include "node/marks/audit.h"
 #include "node/replica/agreement.h"
+#include "node/replica/mark_protocol.h"
 #include "node/replica/peer_messages.h"
 #include "node/replica/push_queue.h"
 #include "node/replica/repair_session.h"
@@ -48,7 +50,7 @@ class ReplicaProtocol {
 
   // As Replica's methods of the same names.
   void Tick(absl::Time now, Outbox& outbox);
-  absl::Time next_tick() const { return std::min(gossip_.next_tick(), newcomers_.next_tick()); }
+  absl::Time next_tick() const { return std::min(next_gossip_tick(), marks_.next_tick()); }
   void NoteClockLead(absl::Duration lead) { clock_lead_ = lead; }
   void NoteListening(std::string endpoint) { listen_endpoint_ = std::move(endpoint); }
   void SetPeers(const std::vector<std::string>& endpoints, absl::Time now);
@@ -57,10 +59,15 @@ class ReplicaProtocol {
 
   // The rest is thread-safe.
 
-  // This node, now.
-  NodeSummary Summary() const;
+  // This node, now, but for its clock. While many keys change, gossip does without a root: it would
+  // differ anyway, and take much hashing.
+  enum class Purpose { kGossip, kClient };
+  ExchangeRootsResponse Describe(Purpose purpose) const;
+  // For its thread-safe methods.
+  MarkProtocol& marks() { return marks_; }
+  const MarkProtocol& marks() const { return marks_; }
   // Whether any peer takes pushes: if not, there is no need to make a batch.
-  bool takes_pushes() const { return takes_pushes_.load(std::memory_order_relaxed); }
+  bool takes_pushes() const { return takes_pushes_.load(); }
   // Queues `batch` for every peer that takes pushes.
   void Push(const std::shared_ptr<const PushBatch>& batch);
   // A peer asked for an exchange of roots.
@@ -76,7 +83,9 @@ class ReplicaProtocol {
     return absl::Milliseconds(clock_error_ms_.load(std::memory_order_relaxed));
   }
 
-  bool has_outgoing() const { return has_outgoing_.load(std::memory_order_acquire); }
+  bool has_outgoing() const {
+    return has_outgoing_.load(std::memory_order_acquire) || marks_.is_due();
+  }
   std::vector<MemberState> members() const;
   std::vector<Newcomer> newcomers() const;
   RepairStats repair_stats() const;
@@ -101,11 +110,15 @@ class ReplicaProtocol {
     std::unique_ptr<RepairSession> session;  // Null if there is none.
     absl::Time session_began_at;
     Agreement agreement;
+    Audit audit;
     absl::Status repair_error;
     absl::optional<absl::Duration> clock_ahead;  // As MemberState's.
     uint64_t held_back_record_count = 0;         // In the last session with it.
   };
 
+  absl::Time next_gossip_tick() const {
+    return std::min(gossip_.next_tick(), newcomers_.next_tick());
+  }
   // What the wall clock shows at `now`.
   absl::Time WallAt(absl::Time now) const { return now - clock_lead_; }
   absl::optional<absl::Time> WallAt(const absl::optional<absl::Time>& now) const {
@@ -128,8 +141,15 @@ class ReplicaProtocol {
   void DropSession(PeerIndex index);
   // Gives up all that is queued for a peer or under way with it.
   void DropPeer(PeerIndex index);
-  void OnExchangeReply(const PendingCall& pending, const absl::StatusOr<PeerResponse>& response,
-                       absl::Time now, Outbox& outbox);
+  // Finds out whether gossip may do without roots.
+  void NoteLoad(absl::Time now);
+  void OnExchanged(PeerIndex index, const ExchangeRootsResponse& theirs, absl::Time now,
+                   gossip::GossipActions& actions);
+  // Lets MarkProtocol do what follows from all that has happened.
+  void AdvanceMarks(absl::Time now, Outbox& outbox);
+  void OnExchangeReply(CallId call_id, const PendingCall& pending,
+                       const absl::StatusOr<PeerResponse>& response, absl::Time now,
+                       Outbox& outbox);
   void OnSessionReply(PeerIndex index, const absl::StatusOr<PeerResponse>& response,
                       const WireBytes& bytes, absl::Time now, Outbox& outbox);
   void OnPushReply(const PendingCall& pending, const absl::StatusOr<PeerResponse>& response,
@@ -154,7 +174,10 @@ class ReplicaProtocol {
   std::vector<Peer> peers_;
   std::map<CallId, PendingCall> pending_;
   CallId last_call_id_ = 0;
+  MarkProtocol marks_{store_, &options_, &gossip_, &last_call_id_};
   absl::Duration clock_lead_;
+  absl::Time load_noted_at_ = absl::InfinitePast();
+  uint64_t noted_change_count_ = 0;  // Of the tree, then.
 
   // Writers hold it shared while they queue, so that no queue goes away under them.
   absl::Mutex queues_mutex_;
@@ -162,6 +185,8 @@ class ReplicaProtocol {
 
   std::atomic<bool> takes_pushes_ = false;
   std::atomic<bool> has_outgoing_ = false;
+  // From this count of the tree's changes on, gossip does without roots.
+  std::atomic<uint64_t> busy_change_count_ = UINT64_MAX;
   std::atomic<bool> has_peers_ = false;
   std::atomic<int64_t> clock_error_ms_ = 0;
   base::DurationHistogram difference_durations_;

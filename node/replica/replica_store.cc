@@ -1,8 +1,15 @@
 #include "node/replica/replica_store.h"
 
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
 #include "absl/types/optional.h"
 #include "base/digest.h"
+#include "base/error_reason.h"
 #include "base/status_macros.h"
+#include "storage/format/identity.h"
 
 namespace slipstream::node {
 namespace {
@@ -16,25 +23,97 @@ constexpr size_t kBucketsPerLook = 256;
 
 }  // namespace
 
-ReplicaStore::ReplicaStore(storage::SyncPolicy sync, base::Random* rng)
-    : sync_(sync), run_(1 + rng->Below(UINT64_MAX)), engine_rng_(rng->Fork()), tree_(this) {}
+ReplicaStore::ReplicaStore(storage::SyncPolicy sync, size_t waiting_bytes_max, base::Random* rng)
+    : sync_(sync),
+      run_(1 + rng->Below(UINT64_MAX)),
+      engine_rng_(rng->Fork()),
+      tree_(this),
+      order_(waiting_bytes_max) {}
 
 absl::StatusOr<std::unique_ptr<ReplicaStore>> ReplicaStore::Open(storage::FileSystem* fs,
                                                                  absl::string_view directory,
                                                                  const storage::Options& options,
+                                                                 size_t waiting_bytes_max,
                                                                  base::Random* rng) {
-  std::unique_ptr<ReplicaStore> store(new ReplicaStore(options.sync, rng));
+  // Before the engine writes it anew. What is wrong with it, the engine says.
+  const uint64_t last_actor =
+      storage::ReadIdentity(fs, directory).value_or(storage::Identity{}).actor;
+  std::unique_ptr<ReplicaStore> store(new ReplicaStore(options.sync, waiting_bytes_max, rng));
   SLIP_ASSIGN_OR_RETURN(store->engine_, storage::Engine::Open(fs, directory, options,
                                                               &store->engine_rng_, store.get()));
+  store->keeper_ =
+      std::make_unique<LedgerKeeper>(LedgerKeeper::Parts{.fs = fs,
+                                                         .directory = std::string(directory),
+                                                         .engine = store->engine_.get(),
+                                                         .ledger = &store->ledger_,
+                                                         .order = &store->order_,
+                                                         .changes = &store->changes_});
+  SLIP_RETURN_IF_ERROR(store->keeper_->Load(base::ActorId{last_actor}));
   return store;
 }
 
-NodeSummary ReplicaStore::Summary(absl::string_view name) {
+absl::StatusOr<storage::WriteResult> ReplicaStore::Apply(absl::Span<const storage::Record> records,
+                                                         storage::Atomicity atomicity,
+                                                         absl::Time now) {
+  if (!has_received()) has_received_ = true;
+  std::vector<Fault> faults;
+  for (const storage::Record& record : records) {
+    // The marks first: one that rose after the look at the entry would prove nothing.
+    if (ledger_.NoteHeld(record.version) && VersionOf(base::KeyIdOf(record.key)) < record.version) {
+      faults.push_back({.key = record.key, .version = record.version});
+    }
+  }
+  absl::ReaderMutexLock lock(&applying_mutex_);
+  absl::StatusOr<storage::WriteResult> result = engine_->Apply(records, atomicity, now);
+  if (result.ok() && result->applied_count == 0) return result;
+  // After an error, too: some may have been applied.
+  for (const storage::Record& record : records) Publish(record);
+  if (!result.ok()) return result;
+  for (Fault& fault : faults) faults_.Add(std::move(fault));
+  return result;
+}
+
+void ReplicaStore::Publish(const storage::Record& record) {
+  feed_.Publish(record, [&] { return !IsReplaced(record); });
+}
+
+Token ReplicaStore::PublishedHeads() {
+  // Two threads may bring one record, and the second raise the mark before the first publishes it.
+  Token heads = ledger_.heads();
+  absl::MutexLock barrier(&applying_mutex_);
+  return heads;
+}
+
+bool ReplicaStore::IsReplaced(const storage::Record& record) {
+  return VersionOf(base::KeyIdOf(record.key)) != record.version;
+}
+
+absl::StatusOr<bool> ReplicaStore::KeepMarks(absl::Duration steady) {
+  // A key that enters quarantine, or leaves it, changes the tree.
+  if (const uint64_t count = tree_.mark_count(); checked_change_count_.exchange(count) != count) {
+    is_damaged_ = !CheckUndamaged().ok();
+  }
+  return keeper_->Step(steady);
+}
+
+absl::Status ReplicaStore::CheckUndamaged() {
+  const uint64_t count = engine_->stats().damaged_key_count;
+  if (count == 0) return absl::OkStatus();
+  return base::WithReason(
+      absl::DataLossError(absl::StrCat("the node has keys in quarantine: ", count)),
+      base::kReasonRecordDamaged);
+}
+
+storage::Lsn ReplicaStore::ToldLsn() const {
+  return std::max(engine_->durable_lsn(), ReleaseLsn(engine_->appended_lsn()));
+}
+
+NodeSummary ReplicaStore::Summary(absl::string_view name, Effort effort) {
   NodeSummary summary;
   summary.node_id = engine_->node_id();
   summary.actor = engine_->actor();
   summary.name = std::string(name);
-  const uint64_t work_end = work() + kSummaryWorkMax;
+  const uint64_t work_end = effort == Effort::kMuch ? work() + kSummaryWorkMax : 0;
   absl::optional<base::Digest> root = tree_.RootWithin(kBucketsPerLook);
   while (!root.has_value() && work() < work_end) root = tree_.RootWithin(kBucketsPerLook);
   summary.settling = !root.has_value();
@@ -65,7 +144,10 @@ base::Version ReplicaStore::VersionOf(const base::KeyId& key_id) {
   return version;
 }
 
-void ReplicaStore::OnChange(const base::KeyId& key_id) { tree_.MarkDirty(key_id); }
+void ReplicaStore::OnChange(const base::KeyId& key_id) {
+  tree_.MarkDirty(key_id);
+  changes_.Note(key_id);
+}
 
 void ReplicaStore::VisitLeaves(const base::KeyRange& range,
                                absl::FunctionRef<bool(const merkle::Leaf&)> visit) const {

@@ -1,4 +1,4 @@
-// ReplicaStore: the storage engine and the Merkle tree over it as one thing.
+// ReplicaStore: the storage engine, and the Merkle tree and the marks over it, as one thing.
 //
 // The engine tells the tree which keys changed; the tree reads the engine's entries: live ones are
 // in it, tombstones and damaged ones are not. How repair sees both: repair_view.h.
@@ -11,15 +11,27 @@
 #include <memory>
 #include <string>
 
+#include "absl/base/thread_annotations.h"
 #include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "absl/synchronization/mutex.h"
+#include "absl/time/time.h"
+#include "absl/types/span.h"
 #include "base/key_id.h"
 #include "base/random.h"
 #include "base/version.h"
 #include "merkle/leaf.h"
 #include "merkle/leaf_source.h"
 #include "merkle/tree.h"
+#include "node/marks/audit.h"
+#include "node/marks/change_index.h"
+#include "node/marks/feed.h"
+#include "node/marks/ledger.h"
+#include "node/marks/ledger_keeper.h"
+#include "node/marks/token.h"
+#include "node/marks/write_order.h"
 #include "node/replica/peer_messages.h"
 #include "storage/change_observer.h"
 #include "storage/engine.h"
@@ -33,18 +45,49 @@ namespace slipstream::node {
 class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSource {
  public:
   // Opens the engine in `directory` and marks the tree dirty with all it holds. `fs` must outlive
-  // the store; `rng` is called here only. Errors as Engine::Open.
+  // the store; `rng` is called here only. `waiting_bytes_max` is of WriteOrder. Errors as
+  // Engine::Open.
   static absl::StatusOr<std::unique_ptr<ReplicaStore>> Open(storage::FileSystem* fs,
                                                             absl::string_view directory,
                                                             const storage::Options& options,
+                                                            size_t waiting_bytes_max,
                                                             base::Random* rng);
 
   storage::Engine& engine() { return *engine_; }
   merkle::Tree& tree() { return tree_; }
+  Ledger& ledger() { return ledger_; }
+  LedgerKeeper& keeper() { return *keeper_; }
+  WriteOrder& order() { return order_; }
+  const ChangeIndex& changes() const { return changes_; }
+  Feed& feed() { return feed_; }
+  const Faults& faults() const { return faults_; }
+
+  // As Engine::Apply; the one way in for records of other nodes. Call Feed::Wake afterwards.
+  absl::StatusOr<storage::WriteResult> Apply(absl::Span<const storage::Record> records,
+                                             storage::Atomicity atomicity, absl::Time now)
+      ABSL_LOCKS_EXCLUDED(applying_mutex_);
+  // Whether that was ever called.
+  bool has_received() const { return has_received_.load(); }
+  // Hands `record`, which has become visible, to those who watch its key.
+  void Publish(const storage::Record& record);
+  // Returns heads that cover nothing which is yet to be published.
+  Token PublishedHeads() ABSL_LOCKS_EXCLUDED(applying_mutex_);
+  bool IsReplaced(const storage::Record& record);
+
+  // As LedgerKeeper::Step; also brings is_damaged up to date.
+  absl::StatusOr<bool> KeepMarks(absl::Duration steady);
+  // DATA_LOSS (RECORD_DAMAGED) if a key is in quarantine. May wait for a step of maintenance.
+  absl::Status CheckUndamaged();
+  // What that found the last time.
+  bool is_damaged() const { return is_damaged_.load(); }
+  // Returns Standing::lsn, for an answer that waits for ExposedLsn.
+  storage::Lsn ToldLsn() const;
 
   // This node now, under `name`, but for its clock. Settles the tree for some tenths of a second at
   // most: if that is not enough, the summary says so, and the next one has less to do.
-  NodeSummary Summary(absl::string_view name);
+  // With kLittle, for about a millisecond.
+  enum class Effort { kLittle, kMuch };
+  NodeSummary Summary(absl::string_view name, Effort effort);
 
   // What has been read up to now may be lost in a crash until durable_lsn() has reached this; 0:
   // nothing may, or the sync policy makes no such promise. Never reached once the engine has
@@ -75,13 +118,23 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
                    absl::FunctionRef<bool(const merkle::Leaf&)> visit) const override;
 
  private:
-  ReplicaStore(storage::SyncPolicy sync, base::Random* rng);
+  ReplicaStore(storage::SyncPolicy sync, size_t waiting_bytes_max, base::Random* rng);
 
   const storage::SyncPolicy sync_;
   const uint64_t run_;       // Not 0.
   base::Random engine_rng_;  // The engine's own: it is called from threads that flush.
   merkle::Tree tree_;        // Hears from the engine, so it is there before and after it.
+  ChangeIndex changes_;      // Likewise.
   std::unique_ptr<storage::Engine> engine_;
+  Ledger ledger_;
+  WriteOrder order_;
+  std::unique_ptr<LedgerKeeper> keeper_;
+  Feed feed_;
+  Faults faults_;
+  absl::Mutex applying_mutex_;  // Shared from before a record is applied until it is published.
+  std::atomic<bool> has_received_ = false;
+  std::atomic<bool> is_damaged_ = false;
+  std::atomic<uint64_t> checked_change_count_ = UINT64_MAX;
   mutable std::atomic<uint64_t> visited_count_ = 0;
 };
 

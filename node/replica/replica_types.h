@@ -12,6 +12,7 @@
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
 #include "gossip/newcomers.h"
+#include "node/marks/waits.h"
 #include "node/replica/peer_messages.h"
 #include "storage/entry.h"
 #include "storage/options.h"
@@ -35,6 +36,7 @@ struct PeerCall {
 
 struct Outbox {
   std::vector<PeerCall> calls;
+  Answers answers;  // To be run when the calls are sent; they may set Replica::has_outgoing.
 };
 
 struct ReplicaOptions {
@@ -54,7 +56,8 @@ struct ReplicaOptions {
   storage::Options storage;
 };
 
-// Totals since Open, of the sessions that this node started.
+// Totals since Open, of the sessions that this node started: by tree, and passes that found
+// something.
 struct RepairStats {
   uint64_t session_count = 0;         // Ended well.
   uint64_t failed_session_count = 0;  // Ended early.
@@ -66,6 +69,20 @@ struct RepairStats {
   uint64_t sent_record_bytes = 0;
   // Records that came to this node, in its sessions or by its peers' pushes, from too far ahead.
   uint64_t held_back_record_count = 0;
+  uint64_t pass_count = 0;  // Of the sessions that ended well.
+
+  void Add(const RepairStats& other) {
+    session_count += other.session_count;
+    failed_session_count += other.failed_session_count;
+    round_trip_count += other.round_trip_count;
+    metadata_bytes += other.metadata_bytes;
+    received_record_count += other.received_record_count;
+    received_record_bytes += other.received_record_bytes;
+    sent_record_count += other.sent_record_count;
+    sent_record_bytes += other.sent_record_bytes;
+    held_back_record_count += other.held_back_record_count;
+    pass_count += other.pass_count;
+  }
 };
 struct PushStats {
   uint64_t pushed_record_count = 0;    // Answered for by the peer.

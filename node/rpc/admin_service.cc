@@ -17,13 +17,17 @@
 #include "base/status_macros.h"
 #include "gossip/node_check.h"
 #include "merkle/tree.h"
+#include "node/marks/level.h"
+#include "node/marks/standing.h"
+#include "node/marks/token.h"
 #include "node/replica/replica.h"
+#include "node/rpc/explain_call.h"
 #include "node/rpc/method.h"
 #include "node/rpc/node_report.h"
 #include "node/rpc/operations.h"
 #include "node/rpc/unary_call.h"
-#include "node/rpc/wire_values.h"
 #include "node/threads/real_clock.h"
+#include "node/wire/wire_values.h"
 #include "slipstream/v1/admin.grpc.pb.h"
 #include "slipstream/v1/admin.pb.h"
 #include "storage/snapshot/snapshot.h"
@@ -38,13 +42,20 @@ constexpr absl::Duration kAnswerMargin = absl::Milliseconds(200);
 constexpr absl::Duration kPeerRootTimeoutMin = absl::Milliseconds(20);
 // How long Root lets the own tree settle, at most, before it says that it does.
 constexpr absl::Duration kSettlingMax = absl::Seconds(5);
+// How long Root waits until all members have what was under way.
+constexpr absl::Duration kAgreementWaitMax = absl::Milliseconds(500);
 
 // Asks the peers of one Root call; destroys itself when the last one has answered. Thread-safe.
 class RootQuestion {
  public:
-  RootQuestion(const Serving* serving, NodeSummary self, v1::RootResponse* response,
-               UnaryCall* call)
-      : serving_(*serving), self_(std::move(self)), response_(response), call_(call) {
+  RootQuestion(const Serving* serving, ExchangeRootsResponse self, absl::Duration began_at,
+               v1::RootResponse* response, UnaryCall* call)
+      : serving_(*serving),
+        self_(std::move(self.responder)),
+        standing_(*std::move(self.standing)),
+        began_at_(began_at),
+        response_(response),
+        call_(call) {
     *response_->add_nodes() = ReportRoot(self_, serving_.listen_address);
   }
 
@@ -55,6 +66,8 @@ class RootQuestion {
       left_ = 1;  // This function, so that no answer ends the call before all are asked.
       nodes_.resize(members.size());
       answers_.resize(members.size());
+      cut_ = standing_.heads;
+      cut_.Add(standing_.ahead);
     }
     for (size_t peer = 0; peer < members.size(); ++peer) {
       if (members[peer].self) continue;
@@ -89,28 +102,65 @@ class RootQuestion {
         } else {
           node = ReportRoot(summary, node.endpoint());
           answers_[peer] = summary;
+          NoteStanding(std::get<ExchangeRootsResponse>(*response));
         }
       } else {
         SetError(response.status(), node);
+        is_traffic_ = false;
       }
     }
     Leave();
   }
 
+  void NoteStanding(const ExchangeRootsResponse& peer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+    if (!peer.standing.has_value() || peer.standing->needs_repair || standing_.needs_repair) {
+      is_traffic_ = false;
+      return;
+    }
+    const Standing& theirs = *peer.standing;
+    const bool is_same_cut =
+        theirs.heads == standing_.heads && theirs.ahead.empty() && standing_.ahead.empty();
+    if (is_same_cut && (self_.settling || peer.responder.root != self_.root)) is_traffic_ = false;
+    cut_.Add(theirs.heads);
+    cut_.Add(theirs.ahead);
+  }
+
+  // Ends the call when all members cover `cut`, or that takes too long.
+  void AwaitAgreement(Token cut) const {
+    auto done = [call = call_, response = response_, began_at = began_at_](
+                    const absl::Status& status, auto) {
+      if (status.ok())
+        response->set_agreed_ms_ago(absl::ToInt64Milliseconds(SteadyNow() - began_at));
+      call->FinishWith(absl::OkStatus());
+    };
+    serving_.Await({.token = std::move(cut),
+                    .level = Level::kAll,
+                    .timeout = std::min(call_->terms().Patience(), kAgreementWaitMax),
+                    .done = std::move(done)});
+  }
+
   void Leave() {
+    Token cut;
     {
       absl::MutexLock lock(&mutex_);
       if (--left_ > 0) return;
       LeaveOutStrangers();
-      bool converged = true;
+      bool converged = !self_.settling;
       for (v1::RootResponse::NodeRoot& node : nodes_) {
         if (node.endpoint().empty()) continue;  // This node.
         converged = converged && node.reachable() && node.root() == self_.root.view();
         *response_->add_nodes() = std::move(node);
       }
       response_->set_converged(converged);
+      response_->set_writes_under_way(!converged && is_traffic_ &&
+                                      serving_.replica->CheckLevel(Level::kAll).ok());
+      cut = std::move(cut_);
     }
-    call_->FinishWith(absl::OkStatus());
+    if (response_->writes_under_way()) {
+      AwaitAgreement(std::move(cut));
+    } else {
+      call_->FinishWith(absl::OkStatus());
+    }
     delete this;
   }
 
@@ -126,6 +176,7 @@ class RootQuestion {
       const absl::Status status = CheckMember(peer);
       if (status.ok()) continue;
       v1::RootResponse::NodeRoot& node = nodes_[peer];
+      is_traffic_ = false;
       node.set_reachable(false);
       node.set_settling(false);
       node.clear_root();
@@ -151,9 +202,13 @@ class RootQuestion {
 
   const Serving& serving_;
   const NodeSummary self_;
+  const Standing standing_;
+  const absl::Duration began_at_;
   v1::RootResponse* const response_;
   UnaryCall* const call_;
   absl::Mutex mutex_;
+  Token cut_ ABSL_GUARDED_BY(mutex_);               // All that the members held when they answered.
+  bool is_traffic_ ABSL_GUARDED_BY(mutex_) = true;  // Marks say why roots differ, if they do.
   size_t left_ ABSL_GUARDED_BY(mutex_) = 0;
   std::vector<v1::RootResponse::NodeRoot> nodes_ ABSL_GUARDED_BY(mutex_);     // By peer.
   std::vector<absl::optional<NodeSummary>> answers_ ABSL_GUARDED_BY(mutex_);  // By peer.
@@ -189,20 +244,24 @@ class AdminService final : public v1::AdminService::CallbackService {
     return StartSlowCall(
         serving_, context, Method::kRoot, 0, [this, request, response, deadline](UnaryCall* call) {
           storage::Lsn lsn = 0;
-          NodeSummary self = SettledSummary(deadline - kPeerRootTimeout - kAnswerMargin, &lsn);
-          if (request->local_only() || self.settling) {
-            *response->add_nodes() = ReportRoot(self, serving_.listen_address);
-            response->set_converged(!self.settling);
-            if (self.settling) ReportSettling(serving_.replica->tree().progress(), *response);
+          const absl::Duration began_at = SteadyNow();
+          ExchangeRootsResponse self =
+              DescribeSettled(deadline - kPeerRootTimeout - kAnswerMargin, &lsn);
+          const bool settling = self.responder.settling;
+          if (settling) ReportSettling(serving_.replica->tree().progress(), *response);
+          if (request->local_only() || (settling && !IsBusyMember(self))) {
+            *response->add_nodes() = ReportRoot(self.responder, serving_.listen_address);
+            response->set_converged(!settling);
             return call->FinishWhenDurable(lsn);
           }
           // The peers learn this node's root too: only when it is durable.
           serving_.commits->RunWhenDurable(
-              lsn, [this, call, response, deadline,
+              lsn, [this, call, response, deadline, began_at,
                     self = std::move(self)](const absl::Status& durable) mutable {
                 if (!durable.ok()) return call->FinishWith(durable);
                 const absl::Duration left = deadline - WallNow() - kAnswerMargin;
-                auto* const question = new RootQuestion(&serving_, std::move(self), response, call);
+                auto* const question =
+                    new RootQuestion(&serving_, std::move(self), began_at, response, call);
                 question->Ask(std::clamp(left, kPeerRootTimeoutMin, kPeerRootTimeout));
               });
         });
@@ -225,6 +284,15 @@ class AdminService final : public v1::AdminService::CallbackService {
         });
   }
 
+  grpc::ServerUnaryReactor* Explain(grpc::CallbackServerContext* context,
+                                    const v1::ExplainRequest* request,
+                                    v1::ExplainResponse* response) override {
+    return StartSlowCall(serving_, context, Method::kExplain, 0, [=, this](UnaryCall* call) {
+      node::Explain(serving_, request->key(), std::min(call->terms().Patience(), kPeerRootTimeout),
+                    call, response);
+    });
+  }
+
   grpc::ServerUnaryReactor* SaveSnapshot(grpc::CallbackServerContext* context,
                                          const v1::SaveSnapshotRequest* request,
                                          v1::SaveSnapshotResponse* response) override {
@@ -239,13 +307,19 @@ class AdminService final : public v1::AdminService::CallbackService {
   }
 
  private:
-  // Returns the summary once the tree has settled, or is still settling at `end` or kSettlingMax
+  // Whether writes came while its tree was hashed, and marks can say what the root does not.
+  bool IsBusyMember(const ExchangeRootsResponse& self) const {
+    return serving_.replica->has_peers() && !self.standing->ahead.empty();
+  }
+
+  // Describes the node once the tree has settled, or is still settling at `end` or kSettlingMax
   // from now.
-  NodeSummary SettledSummary(absl::Time end, storage::Lsn* lsn) const {
+  ExchangeRootsResponse DescribeSettled(absl::Time end, storage::Lsn* lsn) const {
     const absl::Duration steady_end = SteadyNow() + std::min(end - WallNow(), kSettlingMax);
-    NodeSummary summary = serving_.replica->Summary(lsn);
-    while (summary.settling && SteadyNow() < steady_end) summary = serving_.replica->Summary(lsn);
-    return summary;
+    ExchangeRootsResponse self = serving_.replica->Describe(lsn);
+    while (self.responder.settling && !IsBusyMember(self) && SteadyNow() < steady_end)
+      self = serving_.replica->Describe(lsn);
+    return self;
   }
 
   const Serving& serving_;

@@ -20,9 +20,9 @@
 #include "node/rpc/paged_stream.h"
 #include "node/rpc/step_size.h"
 #include "node/rpc/unary_call.h"
-#include "node/rpc/wire_values.h"
 #include "node/threads/call_gate.h"
 #include "node/threads/real_clock.h"
+#include "node/wire/wire_values.h"
 #include "storage/engine.h"
 #include "storage/entry.h"
 #include "storage/key_list.h"
@@ -94,9 +94,11 @@ class DeleteRangeStream final
     for (const ListItem& item : page.items) {
       deletes.push_back({.kind = storage::Mutation::Kind::kDelete, .key = item.key, .value = {}});
     }
+    SLIP_RETURN_IF_ERROR(serving().replica->CheckLevel(terms().level()));
     // Also if there are none yet: a node that takes no writes says so before it searches on.
     SLIP_ASSIGN_OR_RETURN(const storage::WriteResult written,
                           serving().Write(deletes, storage::Atomicity::kEach));
+    terms().NoteWritten(written.versions);
     deleted_count_ += deletes.size();
     response.set_deleted_count(deleted_count_);
     return Made{.lsn = std::max(page.lsn, written.lsn), .is_last = page.is_last};
@@ -149,7 +151,10 @@ void CountOn(const Serving& serving, UnaryCall* call, std::unique_ptr<CountRun> 
     if (!is_over.ok()) return counting->FinishWith(is_over.status());
     if (!*is_over) return CountOn(serving, counting, std::move(run));
     run->response->set_count(run->count.count());
-    counting->FinishWhenDurable(run->count.lsn());
+    storage::Lsn lsn = run->count.lsn();
+    if (const absl::Status status = counting->terms().NoteReadAll(&lsn); !status.ok())
+      return counting->FinishWith(status);
+    counting->FinishWhenReached(lsn, run->response);
   });
 }
 
@@ -171,8 +176,9 @@ grpc::ServerWriteReactor<v1::ListResponse>* StartList(const Serving* serving,
 
 grpc::ServerUnaryReactor* StartCount(const Serving* serving, grpc::CallbackServerContext* context,
                                      const v1::CountRequest& request, v1::CountResponse* response) {
-  return StartCall(
-      *serving, context, Method::kCount, 0, [serving, &request, response](UnaryCall* call) {
+  return StartKeyCall(
+      *serving, context, Method::kCount, request, 0,
+      [serving, &request, response](UnaryCall* call) {
         absl::StatusOr<storage::ListRange> range =
             ListRangeOf(request.range(), serving->replica->options().storage.limits);
         if (!range.ok()) return call->FinishWith(range.status());

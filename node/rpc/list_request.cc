@@ -11,7 +11,7 @@
 #include "base/digest.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
-#include "node/rpc/wire_values.h"
+#include "node/wire/wire_values.h"
 #include "storage/quoted_key.h"
 
 namespace slipstream::node {

@@ -25,15 +25,21 @@ enum class Method : uint8_t {
   kDeleteRange,
   kTransaction,
   kPipeline,
+  kWait,
+  kWatch,
   kStatus,
   kMembers,
   kRoot,
   kProve,
+  kExplain,
   kSaveSnapshot,
   kExchangeRoots,
   kReconcile,
   kFetchRecords,
   kPushRecords,
+  kAskStanding,
+  kListChanges,
+  kReadVersions,
 };
 
 struct MethodTraits {
@@ -56,17 +62,23 @@ inline constexpr std::array kMethods = {
     MethodTraits{"KvService", "DeleteRange", Access::kWrite},
     MethodTraits{"KvService", "Transaction", Access::kRead},
     MethodTraits{"KvService", "Pipeline", Access::kRead},
+    MethodTraits{"KvService", "Wait", Access::kRead},
+    MethodTraits{"KvService", "Watch", Access::kRead},
     MethodTraits{"AdminService", "Status", Access::kRead},
     MethodTraits{"AdminService", "Members", Access::kRead},
     MethodTraits{"AdminService", "Root", Access::kRead},
     MethodTraits{"AdminService", "Prove", Access::kRead},
+    MethodTraits{"AdminService", "Explain", Access::kRead},
     MethodTraits{"AdminService", "SaveSnapshot", Access::kAdminister},
     MethodTraits{"PeerService", "ExchangeRoots", Access::kReplicate},
     MethodTraits{"PeerService", "Reconcile", Access::kReplicate},
     MethodTraits{"PeerService", "FetchRecords", Access::kReplicate},
     MethodTraits{"PeerService", "PushRecords", Access::kReplicate},
+    MethodTraits{"PeerService", "AskStanding", Access::kReplicate},
+    MethodTraits{"PeerService", "ListChanges", Access::kReplicate},
+    MethodTraits{"PeerService", "ReadVersions", Access::kReplicate},
 };
-static_assert(kMethods.size() == static_cast<size_t>(Method::kPushRecords) + 1);
+static_assert(kMethods.size() == static_cast<size_t>(Method::kReadVersions) + 1);
 
 constexpr const MethodTraits& TraitsOf(Method method) {
   return kMethods[static_cast<size_t>(method)];

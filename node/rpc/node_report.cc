@@ -12,8 +12,12 @@
 #include "base/digest.h"
 #include "base/program_version.h"
 #include "merkle/tree.h"
+#include "node/marks/audit.h"
+#include "node/marks/level.h"
+#include "node/rpc/terms.h"
 #include "node/sockets/connection_acceptor.h"
 #include "node/threads/real_clock.h"
+#include "node/wire/wire_values.h"
 #include "storage/engine.h"
 #include "storage/io/file_system.h"
 #include "storage/memory/memory_budget.h"
@@ -25,6 +29,7 @@ namespace {
 v1::RepairStats ToProto(const RepairStats& stats) {
   v1::RepairStats message;
   message.set_session_count(stats.session_count);
+  message.set_pass_count(stats.pass_count);
   message.set_failed_session_count(stats.failed_session_count);
   message.set_round_trip_count(stats.round_trip_count);
   message.set_metadata_bytes(stats.metadata_bytes);
@@ -154,7 +159,29 @@ void AddKeyIndex(const storage::EngineStats& stats, const storage::Options& opti
   message.set_key_index_memory_bytes(stats.key_index_memory_bytes);
 }
 
-void AddReplication(const Replica& replica, v1::StatusResponse& message) {
+v1::ReplicationStatus ReportReplication(const Serving& serving) {
+  Replica& replica = *serving.replica;
+  ReplicaStore& store = replica.store();
+  v1::ReplicationStatus message;
+  message.set_write_level(node::ToProto(serving.write_level));
+  message.set_vote_problem(replica.VoteProblem());
+  message.set_quorum_problem(std::string(replica.CheckLevel(Level::kQuorum).message()));
+  message.set_marks_problem(absl::Utf8SafeCHexEscape(store.keeper().save_error().message()));
+  message.set_catching_up(replica.standing().is_catching_up);
+  const Faults::Report faults = store.faults().report();
+  message.set_fault_count(faults.count);
+  for (const Fault& fault : faults.latest) {
+    v1::Fault& added = *message.add_faults();
+    added.set_key(fault.key);
+    *added.mutable_version() = node::ToProto(fault.version);
+  }
+  message.set_watcher_count(store.feed().size());
+  return message;
+}
+
+void AddReplication(const Serving& serving, v1::StatusResponse& message) {
+  const Replica& replica = *serving.replica;
+  *message.mutable_replication() = ReportReplication(serving);
   *message.mutable_repair() = ToProto(replica.repair_stats());
   *message.mutable_push() = ToProto(replica.push_stats());
   message.set_newcomer_count(replica.newcomers().size());
@@ -215,7 +242,7 @@ v1::StatusResponse ReportStatus(const Serving& serving) {
   for (std::string& sentence : RecoveryInWords(engine.recovery_report())) {
     message.add_recovery(std::move(sentence));
   }
-  AddReplication(replica, message);
+  AddReplication(serving, message);
   message.set_program_version(std::string(base::kProgramVersion));
   message.set_raw_value_bytes(stats.raw_value_bytes);
   message.set_stored_value_bytes(stats.stored_value_bytes);

@@ -9,8 +9,8 @@
 #include "absl/types/optional.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
-#include "node/rpc/wire_values.h"
 #include "node/threads/real_clock.h"
+#include "node/wire/wire_values.h"
 
 namespace slipstream::node {
 namespace {
@@ -168,9 +168,9 @@ absl::StatusOr<std::vector<storage::Precondition>> PreconditionsOf(const Precond
   return preconditions;
 }
 
-GroupRun::GroupRun(const Serving* serving, const v1::PipelineRequest* request,
+GroupRun::GroupRun(const Serving* serving, Terms* terms, const v1::PipelineRequest* request,
                    v1::PipelineResponse* response)
-    : serving_(*serving), request_(*request), response_(*response) {
+    : serving_(*serving), terms_(*terms), request_(*request), response_(*response) {
   response_.set_id(request_.id());
   response_.mutable_results()->Reserve(request_.operations_size());
 }
@@ -198,6 +198,14 @@ bool GroupRun::Run(Reads reads) {
   return true;
 }
 
+void GroupRun::Refuse(const absl::Status& status) {
+  for (; next_ < request_.operations_size(); ++next_) SetError(status, *response_.add_results());
+}
+
+void GroupRun::FailWrites(const absl::Status& status) {
+  for (v1::PipelineResponse::Result* const result : written_results_) SetError(status, *result);
+}
+
 void GroupRun::Gather(const v1::Operation& operation, v1::PipelineResponse::Result& result) {
   const absl::StatusOr<storage::Mutation> mutation = ToMutation(operation, WallNow());
   if (!mutation.ok()) {
@@ -219,7 +227,12 @@ void GroupRun::WriteGathered() {
       SetError(written.status(), *mutation_results_[i]);
     }
   }
-  if (written.ok()) lsn_ = std::max(lsn_, written->lsn);
+  if (written.ok()) {
+    lsn_ = std::max(lsn_, written->lsn);
+    terms_.NoteWritten(written->versions);
+    written_results_.insert(written_results_.end(), mutation_results_.begin(),
+                            mutation_results_.end());
+  }
   mutations_.clear();
   mutation_results_.clear();
 }
@@ -257,6 +270,7 @@ void GroupRun::GetConsecutive() {
 
 void GroupRun::AnswerGet(storage::ReadResult read, v1::PipelineResponse::Result& result) {
   lsn_ = std::max(lsn_, read.lsn);
+  terms_.NoteRead(read.version);
   if (!read.found) {
     result.set_code(static_cast<int>(absl::StatusCode::kNotFound));
     result.set_reason(std::string(base::kReasonKeyNotFound));

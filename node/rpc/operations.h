@@ -1,4 +1,4 @@
-// The operations of batches and pipelined groups: checks them and runs them. Knows no gRPC.
+// The operations of batches and pipelined groups: checks them and runs them.
 #ifndef SLIPSTREAM_NODE_RPC_OPERATIONS_H_
 #define SLIPSTREAM_NODE_RPC_OPERATIONS_H_
 
@@ -13,6 +13,7 @@
 #include "google/protobuf/duration.pb.h"
 #include "google/protobuf/repeated_ptr_field.h"
 #include "node/rpc/serving.h"
+#include "node/rpc/terms.h"
 #include "node/tls/identity.h"
 #include "slipstream/v1/kv.pb.h"
 #include "storage/entry.h"
@@ -63,13 +64,18 @@ absl::StatusOr<std::vector<storage::Precondition>> PreconditionsOf(const Precond
 class GroupRun {
  public:
   // Fills `response`, which is empty. All must outlive the run.
-  GroupRun(const Serving* serving, const v1::PipelineRequest* request,
+  GroupRun(const Serving* serving, Terms* terms, const v1::PipelineRequest* request,
            v1::PipelineResponse* response);
 
   enum class Reads { kInMemory, kAlsoFromDisk };
   // Runs what is left, for kInMemory up to a get that may have to wait for the disk; returns
   // whether that was all.
   bool Run(Reads reads);
+
+  // In place of Run: each operation fails with `status`.
+  void Refuse(const absl::Status& status);
+  // After Run: each write fails with `status`, and keeps its version.
+  void FailWrites(const absl::Status& status);
 
   // What must be durable before the response may leave.
   storage::Lsn lsn() const { return lsn_; }
@@ -82,6 +88,7 @@ class GroupRun {
   void AnswerGet(storage::ReadResult read, v1::PipelineResponse::Result& result);
 
   const Serving& serving_;
+  Terms& terms_;
   const v1::PipelineRequest& request_;
   v1::PipelineResponse& response_;
   int next_ = 0;  // Of the request's operations.
@@ -89,6 +96,7 @@ class GroupRun {
   size_t value_bytes_ = 0;
   std::vector<storage::Mutation> mutations_;  // Writes since the last get, and their results.
   std::vector<v1::PipelineResponse::Result*> mutation_results_;
+  std::vector<v1::PipelineResponse::Result*> written_results_;
 };
 
 }  // namespace slipstream::node

@@ -19,6 +19,7 @@
 #include "node/rpc/method.h"
 #include "node/rpc/serving.h"
 #include "node/rpc/step_size.h"
+#include "node/rpc/terms.h"
 #include "node/threads/call_gate.h"
 #include "node/threads/client_watch.h"
 #include "node/threads/real_clock.h"
@@ -34,7 +35,7 @@ class PagedStream : public grpc::ServerWriteReactor<Response>, public WatchedCal
  public:
   // `serving` must outlive the call.
   PagedStream(const Serving* serving, grpc::CallbackServerContext* context, Method method)
-      : serving_(*serving), context_(context), method_(method) {}
+      : serving_(*serving), context_(context), method_(method), terms_(serving, context) {}
 
   void Start(const Request& request) {
     absl::StatusOr<CallGate::Ticket> ticket =
@@ -45,8 +46,10 @@ class PagedStream : public grpc::ServerWriteReactor<Response>, public WatchedCal
       status = serving_.listings->Add(this);
     }
     if (status.ok()) status = Prepare(request);
+    if (status.ok()) status = terms_.Set(request, UseOf(method_));
     if (!status.ok()) return FinishWith(status);
-    MakeNext();
+    if (terms_.AreMet()) return MakeNext();
+    terms_.WhenMet([this](const absl::Status& met) { met.ok() ? MakeNext() : FinishWith(met); });
   }
 
   void OnWriteDone(bool ok) final {
@@ -67,7 +70,7 @@ class PagedStream : public grpc::ServerWriteReactor<Response>, public WatchedCal
   }
 
   // A response that the client does not take would keep the call open.
-  void EndIfIdle(absl::Duration now, absl::Duration idle_timeout) final {
+  void HandleSilence(absl::Duration now, absl::Duration idle_timeout) final {
     if (now - absl::Nanoseconds(sent_at_ns_.load()) >= idle_timeout) context_->TryCancel();
   }
 
@@ -85,6 +88,7 @@ class PagedStream : public grpc::ServerWriteReactor<Response>, public WatchedCal
   virtual size_t kept_bytes() const { return 0; }
 
   const Serving& serving() const { return serving_; }
+  Terms& terms() { return terms_; }
   const storage::Limits& limits() const { return serving_.replica->options().storage.limits; }
 
  private:
@@ -106,14 +110,17 @@ class PagedStream : public grpc::ServerWriteReactor<Response>, public WatchedCal
       return FinishWith(status);
     }
     const absl::Duration begin = SteadyNow();
-    const absl::StatusOr<Made> made = Make(step_size_.visited_max(), response_);
+    absl::StatusOr<Made> made = Make(step_size_.visited_max(), response_);
     step_size_.Adapt(SteadyNow() - begin);
     if (!made.ok()) return FinishWith(made.status());
+    if (const absl::Status status = terms_.NoteReadAll(&made->lsn); !status.ok())
+      return FinishWith(status);
     const absl::Status held = ticket_.HoldBytes(kept_bytes() + response_.ByteSizeLong());
     if (!held.ok()) return FinishWith(held);
     is_last_ = made->is_last;
-    serving_.commits->RunWhenDurable(made->lsn, [this](const absl::Status& durable) {
-      if (!durable.ok()) return FinishWith(durable);
+    terms_.WhenReached(made->lsn, [this](const absl::Status& reached) {
+      if (!reached.ok()) return FinishWith(reached);
+      terms_.Tell(response_);
       sent_at_ns_ = absl::ToInt64Nanoseconds(SteadyNow());
       this->StartWrite(&response_);
     });
@@ -121,12 +128,14 @@ class PagedStream : public grpc::ServerWriteReactor<Response>, public WatchedCal
 
   void FinishWith(const absl::Status& status) {
     serving_.metrics->Add(method_, {.code = status.code(), .duration = SteadyNow() - began_at_});
+    terms_.AddTrailers(status);
     this->Finish(serving_.Conclude(context_, method_, status));
   }
 
   const Serving& serving_;
   grpc::CallbackServerContext* const context_;
   const Method method_;
+  Terms terms_;
   const absl::Duration began_at_ = SteadyNow();
   CallGate::Ticket ticket_;
   StepSize step_size_;

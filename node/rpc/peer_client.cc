@@ -17,8 +17,8 @@
 #include "node/rpc/caller_metadata.h"
 #include "node/rpc/grpc_deadline.h"
 #include "node/rpc/grpc_status.h"
-#include "node/rpc/wire.h"
 #include "node/threads/real_clock.h"
+#include "node/wire/wire.h"
 #include "slipstream/v1/peer.grpc.pb.h"
 #include "slipstream/v1/peer.pb.h"
 
@@ -56,7 +56,7 @@ grpc::ChannelArguments PeerChannelArguments() {
   return arguments;
 }
 
-// The four methods by their request.
+// The methods by their request.
 template <typename Request>
 struct Method;
 
@@ -82,6 +82,24 @@ template <>
 struct Method<v1::PushRecordsRequest> {
   using Response = v1::PushRecordsResponse;
   static void Start(auto* stub, auto... arguments) { stub->PushRecords(std::move(arguments)...); }
+};
+
+template <>
+struct Method<v1::AskStandingRequest> {
+  using Response = v1::AskStandingResponse;
+  static void Start(auto* stub, auto... arguments) { stub->AskStanding(std::move(arguments)...); }
+};
+
+template <>
+struct Method<v1::ListChangesRequest> {
+  using Response = v1::ListChangesResponse;
+  static void Start(auto* stub, auto... arguments) { stub->ListChanges(std::move(arguments)...); }
+};
+
+template <>
+struct Method<v1::ReadVersionsRequest> {
+  using Response = v1::ReadVersionsResponse;
+  static void Start(auto* stub, auto... arguments) { stub->ReadVersions(std::move(arguments)...); }
 };
 
 }  // namespace

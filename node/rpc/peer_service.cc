@@ -12,7 +12,7 @@
 #include "node/rpc/caller_metadata.h"
 #include "node/rpc/method.h"
 #include "node/rpc/unary_call.h"
-#include "node/rpc/wire.h"
+#include "node/wire/wire.h"
 #include "slipstream/v1/peer.grpc.pb.h"
 #include "slipstream/v1/peer.pb.h"
 
@@ -46,6 +46,24 @@ class PeerService final : public v1::PeerService::CallbackService {
                                         const v1::PushRecordsRequest* request,
                                         v1::PushRecordsResponse* response) override {
     return Answer<PushRecordsResponse>(context, Method::kPushRecords, request, response);
+  }
+
+  grpc::ServerUnaryReactor* AskStanding(grpc::CallbackServerContext* context,
+                                        const v1::AskStandingRequest* request,
+                                        v1::AskStandingResponse* response) override {
+    return Answer<AskStandingResponse>(context, Method::kAskStanding, request, response);
+  }
+
+  grpc::ServerUnaryReactor* ListChanges(grpc::CallbackServerContext* context,
+                                        const v1::ListChangesRequest* request,
+                                        v1::ListChangesResponse* response) override {
+    return Answer<ListChangesResponse>(context, Method::kListChanges, request, response);
+  }
+
+  grpc::ServerUnaryReactor* ReadVersions(grpc::CallbackServerContext* context,
+                                         const v1::ReadVersionsRequest* request,
+                                         v1::ReadVersionsResponse* response) override {
+    return Answer<ReadVersionsResponse>(context, Method::kReadVersions, request, response);
   }
 
  private:

@@ -11,10 +11,13 @@
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
+#include "base/error_reason.h"
 #include "google/protobuf/arena.h"
+#include "node/marks/level.h"
 #include "node/rpc/call_metrics.h"
 #include "node/rpc/method.h"
 #include "node/rpc/operations.h"
+#include "node/rpc/terms.h"
 #include "node/threads/call_gate.h"
 #include "node/threads/open_streams.h"
 #include "node/threads/real_clock.h"
@@ -119,12 +122,14 @@ class PipelineStream final : public grpc::ServerBidiReactor<v1::PipelineRequest,
 
  private:
   struct Group {
-    Group(const Serving* serving, const v1::PipelineRequest* request)
-        : run(serving, request, &response) {}
+    Group(const Serving* serving, grpc::CallbackServerContext* context,
+          const v1::PipelineRequest* request)
+        : terms(serving, context), run(serving, &terms, request, &response) {}
 
     google::protobuf::Arena arena;  // Hundreds of small objects, which leave together.
     v1::PipelineResponse& response =
         *google::protobuf::Arena::CreateMessage<v1::PipelineResponse>(&arena);
+    Terms terms;
     GroupRun run;
     const absl::Duration began_at = SteadyNow();
     size_t bytes = 0;
@@ -157,10 +162,25 @@ class PipelineStream final : public grpc::ServerBidiReactor<v1::PipelineRequest,
   void RunGroups() {
     bool has_more = true;
     while (has_more) {
-      auto group = std::make_unique<Group>(&serving_, &request_.message);
+      auto group = std::make_unique<Group>(&serving_, context_, &request_.message);
+      const absl::Status status = group->terms.Set(request_.message, Terms::Use::kWrite);
+      if (AccessFor(request_.message.operations()) == Access::kRead) group->terms.DropLevel();
+      if (!status.ok()) {
+        group->run.Refuse(status);
+      } else if (!group->terms.AreMet()) {
+        return AwaitTerms(std::move(group));
+      }
       if (!group->run.Run(GroupRun::Reads::kInMemory)) return ReadFromDisk(std::move(group));
       has_more = Place(std::move(group));
     }
+  }
+
+  void AwaitTerms(std::unique_ptr<Group> group) {
+    const Terms& terms = group->terms;
+    terms.WhenMet([this, group = std::move(group)](const absl::Status& met) mutable {
+      if (!met.ok()) group->run.Refuse(met);
+      ReadFromDisk(std::move(group));
+    });
   }
 
   void ReadFromDisk(std::unique_ptr<Group> group) {
@@ -203,12 +223,15 @@ class PipelineStream final : public grpc::ServerBidiReactor<v1::PipelineRequest,
       has_more = TakeNext();
     }
     // Counted above, so that the stream is there until this has run.
-    serving_.commits->RunWhenDurable(lsn, [this, added](const absl::Status& durable) {
+    added->terms.WhenReached(lsn, [this, added](const absl::Status& reached) {
+      const bool is_unknown = base::ReasonOf(reached) == kReasonOutcomeUnknown;
+      if (is_unknown) added->run.FailWrites(reached);
+      added->terms.Tell(added->response);
       {
         absl::MutexLock lock(&mutex_);
         --undurable_count_;
         added->durable = true;
-        if (!durable.ok()) Break(durable);
+        if (!reached.ok() && !is_unknown) Break(reached);
       }
       Advance();
     });

@@ -9,8 +9,8 @@
 #include "base/check.h"
 #include "benchmark/benchmark.h"
 #include "node/replica/replica.h"
-#include "node/rpc/wire.h"
 #include "node/testing/replica_cluster.h"
+#include "node/wire/wire.h"
 
 namespace slipstream::node {
 namespace {

@@ -18,8 +18,8 @@
 #include "node/rpc/list_request.h"
 #include "node/rpc/method.h"
 #include "node/rpc/paged_stream.h"
-#include "node/rpc/wire_values.h"
 #include "node/threads/real_clock.h"
+#include "node/wire/wire_values.h"
 
 namespace slipstream::node {
 namespace {
@@ -27,11 +27,11 @@ namespace {
 // A page token is this byte and the last key_id. Clients do not look into it.
 constexpr char kTokenVersion = 1;
 
-std::string TokenOf(const base::KeyId& last) {
+std::string PageTokenOf(const base::KeyId& last) {
   return absl::StrCat(absl::string_view(&kTokenVersion, 1), last.view());
 }
 
-absl::StatusOr<base::KeyId> ParseToken(absl::string_view token) {
+absl::StatusOr<base::KeyId> ParsePageToken(absl::string_view token) {
   if (token[0] != kTokenVersion) {
     return InvalidField("page_token", "is none that a scan has returned");
   }
@@ -48,7 +48,7 @@ class ScanStream final : public PagedStream<v1::ScanRequest, v1::ScanResponse> {
     prefix_ = request.prefix();
     keys_only_ = request.keys_only();
     if (!request.page_token().empty()) {
-      SLIP_ASSIGN_OR_RETURN(after_, ParseToken(request.page_token()));
+      SLIP_ASSIGN_OR_RETURN(after_, ParsePageToken(request.page_token()));
     }
     if (request.page_size() != 0) items_left_ = request.page_size();
     return absl::OkStatus();
@@ -72,7 +72,7 @@ class ScanStream final : public PagedStream<v1::ScanRequest, v1::ScanResponse> {
     }
     items_left_ -= page.items.size();
     after_ = page.last_key_id;
-    if (after_.has_value()) response.set_next_page_token(TokenOf(*after_));
+    if (after_.has_value()) response.set_next_page_token(PageTokenOf(*after_));
     return Made{.lsn = page.lsn, .is_last = !after_.has_value() || items_left_ == 0};
   }
 

@@ -12,7 +12,8 @@ namespace slipstream::node {
 absl::StatusOr<storage::WriteResult> Serving::Write(absl::Span<const storage::Mutation> mutations,
                                                     storage::Atomicity atomicity) const {
   absl::StatusOr<storage::WriteResult> result = replica->Write(mutations, atomicity, WallNow());
-  if (result.ok()) NoteWritten(mutations);
+  // One that failed may have held the pushes of others up.
+  NoteWritten(result.ok() ? mutations : mutations.first(0));
   return result;
 }
 
@@ -21,7 +22,7 @@ absl::StatusOr<storage::WriteResult> Serving::Transact(
     absl::Span<const storage::Mutation> mutations, storage::Lsn* lsn) const {
   absl::StatusOr<storage::WriteResult> result =
       replica->Transact(preconditions, mutations, WallNow(), lsn);
-  if (result.ok()) NoteWritten(mutations);
+  NoteWritten(result.ok() ? mutations : mutations.first(0));
   return result;
 }
 
@@ -31,7 +32,13 @@ absl::StatusOr<storage::WriteResult> Serving::CommitStream(
   absl::StatusOr<storage::WriteResult> result =
       replica->CommitStream(preconditions, stream, WallNow(), lsn);
   if (result.ok()) commits->NoteAppended(stream.bytes);
+  if (replica->has_outgoing()) protocol->Wake();
   return result;
+}
+
+void Serving::Await(Wait wait) const {
+  replica->Await(std::move(wait));
+  protocol->Wake();
 }
 
 void Serving::NoteWritten(absl::Span<const storage::Mutation> mutations) const {

@@ -11,6 +11,8 @@
 #include "absl/types/span.h"
 #include "grpcpp/server_context.h"
 #include "grpcpp/support/status.h"
+#include "node/marks/level.h"
+#include "node/marks/waits.h"
 #include "node/replica/replica.h"
 #include "node/rpc/call_metrics.h"
 #include "node/rpc/call_traces.h"
@@ -48,10 +50,15 @@ struct Serving {
   OpenStreams* streams = nullptr;
   ClientWatch* transactions = nullptr;
   ClientWatch* listings = nullptr;  // Calls with many responses.
+  // Of the calls of Watch, so that however many there are, they keep no other call out.
+  CallGate* watcher_gate = nullptr;
+  WorkerPool* watcher_workers = nullptr;
+  ClientWatch* watchers = nullptr;
   SnapshotSaver* snapshots = nullptr;
   CallMetrics* metrics = nullptr;
   CallTraces* traces = nullptr;
   ConnectionAcceptor* connections = nullptr;
+  Level write_level = Level::kOne;  // Of a write that names none.
   std::string listen_address;
   std::string data_directory;
   absl::Duration started_at;  // On the steady clock.
@@ -64,10 +71,12 @@ struct Serving {
   absl::StatusOr<storage::WriteResult> Transact(
       absl::Span<const storage::Precondition> preconditions,
       absl::Span<const storage::Mutation> mutations, storage::Lsn* lsn) const;
-  // As Replica::CommitStream, likewise, but for the peers.
+  // As Replica::CommitStream, likewise.
   absl::StatusOr<storage::WriteResult> CommitStream(
       absl::Span<const storage::Precondition> preconditions, storage::WriteStream& stream,
       storage::Lsn* lsn) const;
+  // As Replica::Await; `wait` ends on the protocol's thread, where it must be short.
+  void Await(Wait wait) const;
   // As Replica::Answer, likewise.
   absl::StatusOr<PeerResponse> Answer(const PeerRequest& request, const PeerCaller& caller,
                                       size_t request_bytes, storage::Lsn* lsn) const;

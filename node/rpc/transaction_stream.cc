@@ -17,11 +17,12 @@
 #include "node/rpc/call_metrics.h"
 #include "node/rpc/method.h"
 #include "node/rpc/operations.h"
-#include "node/rpc/wire_values.h"
+#include "node/rpc/terms.h"
 #include "node/threads/call_gate.h"
 #include "node/threads/client_watch.h"
 #include "node/threads/open_streams.h"
 #include "node/threads/real_clock.h"
+#include "node/wire/wire_values.h"
 #include "storage/engine.h"
 #include "storage/engine/write_stream.h"
 #include "storage/entry.h"
@@ -51,7 +52,7 @@ class TransactionStream final
       public WatchedCall {
  public:
   TransactionStream(const Serving* serving, grpc::CallbackServerContext* context)
-      : serving_(*serving), context_(context) {}
+      : serving_(*serving), context_(context), terms_(serving, context) {}
 
   void Start() {
     const absl::Status status = Enter();
@@ -96,7 +97,7 @@ class TransactionStream final
   void OnCancel() override { EndNow(absl::CancelledError("the client is gone")); }
   void Drain() override { EndNow(DrainingError()); }
 
-  void EndIfIdle(absl::Duration now, absl::Duration idle_timeout) override {
+  void HandleSilence(absl::Duration now, absl::Duration idle_timeout) override {
     bool writing = false;
     {
       absl::MutexLock lock(&mutex_);
@@ -126,19 +127,34 @@ class TransactionStream final
     return serving_.transactions->Add(this);
   }
 
-  // Runs the step that was read; its answer leaves when it may.
+  // Runs the step that was read when its terms are met.
   void RunAndSettle() {
-    Outcome outcome = Run();
-    serving_.commits->RunWhenDurable(
-        outcome.lsn, [this, outcome = std::move(outcome)](const absl::Status& durable) {
-          {
-            absl::MutexLock lock(&mutex_);
-            running_ = false;
-            active_at_ = SteadyNow();
-            Settle(durable.ok() ? outcome.status : durable, outcome.over);
-          }
-          Advance();
-        });
+    absl::Status status;
+    if (request_.has_begin()) status = terms_.SetToken(request_.begin().token());
+    if (request_.has_commit())
+      status = terms_.SetLevel(request_.commit().level(), Terms::Use::kWrite);
+    if (!writes_) terms_.DropLevel();
+    if (!status.ok()) return SettleWhenReached({.status = status});
+    if (terms_.AreMet()) return SettleWhenReached(Run());
+    terms_.WhenMet([this](const absl::Status& met) {
+      SettleWhenReached(met.ok() ? Run() : Outcome{.status = met});
+    });
+  }
+
+  // The answer to a step leaves when it may.
+  void SettleWhenReached(const Outcome& outcome) {
+    terms_.WhenReached(outcome.lsn, [this, outcome](const absl::Status& reached) {
+      terms_.Tell(response_);
+      {
+        absl::MutexLock lock(&mutex_);
+        running_ = false;
+        active_at_ = SteadyNow();
+        // That a commit may stand is told, whatever came meanwhile.
+        if (outcome.over && !reached.ok()) status_ = reached;
+        Settle(reached.ok() ? outcome.status : reached, outcome.over);
+      }
+      Advance();
+    });
   }
 
   Outcome Run() {
@@ -180,6 +196,7 @@ class TransactionStream final
     ++operation_count_;
     SLIP_RETURN_IF_ERROR(CheckKind(operation));
     SLIP_RETURN_IF_ERROR(serving_.callers->Check(*context_, AccessFor(operation)));
+    if (operation.kind() != v1::OPERATION_KIND_GET) writes_ = true;
     if (operation.kind() == v1::OPERATION_KIND_PUT) {
       uint64_t expires_at_ms = 0;
       if (operation.has_ttl()) {
@@ -190,6 +207,7 @@ class TransactionStream final
     if (operation.kind() == v1::OPERATION_KIND_DELETE) return transaction_->Delete(operation.key());
     SLIP_ASSIGN_OR_RETURN(storage::ReadResult read, transaction_->Get(operation.key()));
     *lsn = read.lsn;
+    terms_.NoteRead(read.version);
     response_.set_found(read.found);
     response_.set_value(std::move(read.value));
     if (read.found) response_.set_expires_at_ms(read.expires_at_ms);
@@ -206,6 +224,7 @@ class TransactionStream final
           return stream == nullptr ? serving_.Transact(preconditions, mutations, lsn)
                                    : serving_.CommitStream(preconditions, *stream, lsn);
         }));
+    terms_.NoteWritten(written.versions);
     for (const base::Version& version : written.versions) {
       *response_.add_versions() = ToProto(version);
     }
@@ -264,12 +283,15 @@ class TransactionStream final
     serving_.metrics->Add(Method::kTransaction, {.code = status.code(),
                                                  .duration = SteadyNow() - began_at_,
                                                  .operation_count = operation_count_});
+    terms_.AddTrailers(status);
     Finish(serving_.Conclude(context_, Method::kTransaction, status));
   }
 
   const Serving& serving_;
   grpc::CallbackServerContext* const context_;
   // Of whoever has the turn.
+  Terms terms_;
+  bool writes_ = false;
   CallGate::Ticket ticket_;
   v1::TransactionRequest request_;
   v1::TransactionResponse response_;

@@ -18,6 +18,7 @@
 #include "node/rpc/callers.h"
 #include "node/rpc/method.h"
 #include "node/rpc/serving.h"
+#include "node/rpc/terms.h"
 #include "node/threads/call_gate.h"
 #include "node/threads/commit_queue.h"
 #include "node/threads/real_clock.h"
@@ -29,7 +30,13 @@ class UnaryCall final : public grpc::ServerUnaryReactor {
  public:
   UnaryCall(const Serving* serving, grpc::CallbackServerContext* context, Method method,
             CallGate::Ticket ticket)
-      : serving_(serving), context_(context), method_(method), ticket_(std::move(ticket)) {}
+      : serving_(serving),
+        context_(context),
+        method_(method),
+        ticket_(std::move(ticket)),
+        terms_(serving, context) {}
+
+  Terms& terms() { return terms_; }
 
   // Counts `bytes` that the call holds until its end: see CallGate.
   absl::Status AddBytes(size_t bytes) { return ticket_.AddBytes(bytes); }
@@ -43,6 +50,7 @@ class UnaryCall final : public grpc::ServerUnaryReactor {
     serving_->metrics->Add(
         method_,
         {.code = status.code(), .duration = duration, .operation_count = operation_count_});
+    terms_.AddTrailers(status);
     Finish(serving_->Conclude(context_, method_, status, duration));
   }
 
@@ -52,6 +60,15 @@ class UnaryCall final : public grpc::ServerUnaryReactor {
         lsn, [this, status = std::move(status)](const absl::Status& durable) {
           FinishWith(durable.ok() ? status : durable);
         });
+  }
+
+  // Ends the call with `response` when that is durable and its writes have reached their level.
+  template <typename Response>
+  void FinishWhenReached(storage::Lsn lsn, Response* response) {
+    terms_.WhenReached(lsn, [this, response](const absl::Status& status) {
+      terms_.Tell(*response);
+      FinishWith(status);
+    });
   }
 
   // What to pass on to calls that are made for this one; may be empty.
@@ -71,6 +88,7 @@ class UnaryCall final : public grpc::ServerUnaryReactor {
   grpc::CallbackServerContext* const context_;
   const Method method_;
   CallGate::Ticket ticket_;
+  Terms terms_;
   const absl::Duration began_at_ = SteadyNow();
   size_t operation_count_ = 1;
   std::atomic<bool> cancelled_ = false;
@@ -104,14 +122,24 @@ void Continue(WorkerPool& pool, UnaryCall* call, Handle handle) {
   if (!status.ok()) call->FinishWith(status);
 }
 
-// StartCall for what waits for the disk: `handle(call)` runs on a reader.
-template <typename Handle>
-grpc::ServerUnaryReactor* StartReadingCall(const Serving& serving,
-                                           grpc::CallbackServerContext* context, Method method,
-                                           size_t request_bytes, Handle handle) {
-  return StartCall(serving, context, method, request_bytes, [&serving, &handle](UnaryCall* call) {
-    Continue(*serving.readers, call, std::move(handle));
-  });
+// StartCall for a request with a token: `handle(call)` runs when its terms are met.
+template <typename Request, typename Handle>
+grpc::ServerUnaryReactor* StartKeyCall(const Serving& serving, grpc::CallbackServerContext* context,
+                                       Method method, const Request& request, size_t request_bytes,
+                                       Handle handle) {
+  return StartCall(
+      serving, context, method, request_bytes + request.token().size(), [&](UnaryCall* call) {
+        Terms& terms = call->terms();
+        const absl::Status status = terms.Set(request, UseOf(method));
+        if (!status.ok()) return call->FinishWith(status);
+        if constexpr (requires { request.operations(); }) {
+          if (request.operations().empty()) terms.DropLevel();
+        }
+        if (terms.AreMet()) return handle(call);
+        terms.WhenMet([call, handle = std::move(handle)](const absl::Status& met) mutable {
+          met.ok() ? handle(call) : call->FinishWith(met);
+        });
+      });
 }
 
 // StartCall for what takes longer: `handle(call)` runs on a thread of the worker pool.

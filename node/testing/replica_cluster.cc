@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "base/check.h"
+#include "base/status_macros.h"
 #include "storage/engine.h"
 
 namespace slipstream::node {
@@ -128,6 +129,22 @@ absl::optional<std::string> ReplicaCluster::Get(size_t index, absl::string_view 
   return std::move(result->value);
 }
 
+absl::StatusOr<storage::ReadResult> ReplicaCluster::Read(size_t index, absl::string_view key,
+                                                         Level level) {
+  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<QuorumRead> read,
+                        at(index).Read({.keys = {std::string(key)}, .level = level}));
+  Outbox outbox;
+  absl::optional<QuorumRead::Outcome> outcome = read->Start(NowOf(index), outbox);
+  for (size_t next = 0; !outcome.has_value(); ++next) {
+    const PeerCall call = outbox.calls.at(next);
+    const size_t to = IndexOf(call.endpoint);
+    deliveries.push_back({.from = index, .to = to, .kind = call.request.index()});
+    outcome = read->OnReply(call.call_id, Answer(index, to, call.request), NowOf(index), outbox);
+  }
+  SLIP_RETURN_IF_ERROR(outcome->status());
+  return (*outcome)->front();
+}
+
 base::Digest ReplicaCluster::Root(size_t index) { return at(index).tree().Root(); }
 
 bool ReplicaCluster::Converged() {
@@ -143,6 +160,7 @@ void ReplicaCluster::Step() {
     has_more = false;
     for (size_t index = 0; index < nodes_.size(); ++index) {
       if (nodes_[index].replica == nullptr) continue;
+      SLIP_CHECK_OK(at(index).KeepMarks(now_ - absl::UnixEpoch()).status());
       if (!at(index).has_outgoing() && at(index).next_tick() > NowOf(index)) continue;
       Outbox outbox;
       at(index).Tick(NowOf(index), outbox);
@@ -202,6 +220,9 @@ absl::StatusOr<PeerResponse> ReplicaCluster::Answer(size_t from, size_t to,
       at(to).Answer(request, NowOf(to), &lsn, at(from).caller());
   SLIP_CHECK_OK(at(to).engine().Flush(storage::Engine::FlushMode::kSync).status());
   SLIP_CHECK(lsn <= at(to).engine().durable_lsn());
+  auto* const exchanged = response.ok() ? std::get_if<ExchangeRootsResponse>(&*response) : nullptr;
+  if (exchanged != nullptr && (nodes_[from].is_old || nodes_[to].is_old))
+    exchanged->standing.reset();
   return response;
 }
 
@@ -209,6 +230,7 @@ void ReplicaCluster::Enqueue(size_t from, Outbox outbox) {
   for (PeerCall& call : outbox.calls) {
     under_way_.push_back({.from = from, .call = std::move(call)});
   }
+  for (auto& answer : outbox.answers) answer();
 }
 
 }  // namespace slipstream::node

@@ -21,6 +21,7 @@
 #include "absl/types/optional.h"
 #include "base/digest.h"
 #include "base/random.h"
+#include "node/marks/level.h"
 #include "node/replica/replica.h"
 #include "storage/entry.h"
 #include "storage/io/memory_file_system.h"
@@ -53,6 +54,8 @@ class ReplicaCluster {
   void StartIn(size_t index, absl::string_view cluster_name);
   // Gives a replica that was killed another disk, such as an old copy of its own.
   void PutBack(size_t index, std::unique_ptr<storage::MemoryFileSystem> disk);
+  // From now on a replica tells no standing, as a version without marks: it is repaired by tree.
+  void SetOld(size_t index, bool is_old) { nodes_[index].is_old = is_old; }
   // Whether calls from `from` reach `to`; the answers take the way of the call.
   void SetLink(size_t from, size_t to, bool up);
   void Isolate(size_t index, bool isolated);
@@ -63,6 +66,8 @@ class ReplicaCluster {
   storage::WriteResult Write(size_t index, const std::vector<storage::Mutation>& mutations);
   // What a client reads; none if there is nothing.
   absl::optional<std::string> Get(size_t index, absl::string_view key);
+  // What a client reads at `level`, above ONE.
+  absl::StatusOr<storage::ReadResult> Read(size_t index, absl::string_view key, Level level);
   base::Digest Root(size_t index);
   bool Converged();
 
@@ -96,6 +101,7 @@ class ReplicaCluster {
     std::unique_ptr<base::Random> rng;
     std::unique_ptr<Replica> replica;
     absl::Duration clock_offset;
+    bool is_old = false;
   };
   struct Sent {
     size_t from = 0;

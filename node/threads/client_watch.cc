@@ -61,7 +61,7 @@ void ClientWatch::Run() {
     if (stopping_) return;
     must_look_ = false;
     // Under the lock, so that they are there meanwhile.
-    for (WatchedCall* call : calls_) call->EndIfIdle(SteadyNow(), limits_.idle_timeout);
+    for (WatchedCall* call : calls_) call->HandleSilence(SteadyNow(), limits_.idle_timeout);
   }
 }
 

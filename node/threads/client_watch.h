@@ -26,9 +26,9 @@ struct WatchLimits {
 class WatchedCall {
  public:
   virtual ~WatchedCall() = default;
-  // Ends if its client has said nothing for `idle_timeout` before `now`, of the steady clock. Must
-  // not wait for that.
-  virtual void EndIfIdle(absl::Duration now, absl::Duration idle_timeout) = 0;
+  // Ends, or gives a sign of life, if nothing has passed for `idle_timeout` before `now`, of the
+  // steady clock. Must not wait for that.
+  virtual void HandleSilence(absl::Duration now, absl::Duration idle_timeout) = 0;
 };
 
 // Thread-safe.
@@ -46,7 +46,7 @@ class ClientWatch {
 
   // RESOURCE_EXHAUSTED (TOO_BUSY) if there are too many.
   absl::Status Add(WatchedCall* call) ABSL_LOCKS_EXCLUDED(mutex_);
-  // Does nothing if it was not added. Waits for an EndIfIdle of it that is under way.
+  // Does nothing if it was not added. Waits for a HandleSilence of it that is under way.
   void Remove(WatchedCall* call) ABSL_LOCKS_EXCLUDED(mutex_);
 
   size_t count() const ABSL_LOCKS_EXCLUDED(mutex_);

@@ -67,7 +67,8 @@ absl::StatusOr<bool> Maintenance::Step() {
   if (!more_engine) ScrubSome();
   TellFoundDamage();
   SLIP_RETURN_IF_ERROR(replica_->engine().status());
-  return more_engine;
+  SLIP_ASSIGN_OR_RETURN(const bool more_marks, replica_->KeepMarks(SteadyNow()));
+  return more_engine || more_marks;
 }
 
 bool Maintenance::SettleSome() {

@@ -62,6 +62,8 @@ void ProtocolLoop::Run() {
     replica_->Tick(clock_.Now(), outbox);
     for (PeerCall& call : released) Send(std::move(call));
     for (PeerCall& call : outbox.calls) Release(std::move(call));
+    for (auto& answer : outbox.answers) answer();
+    if (replica_->has_outgoing()) Wake();
   }
 }
 

@@ -9,7 +9,7 @@
 #include "absl/strings/string_view.h"
 #include "base/check.h"
 #include "base/error_reason.h"
-#include "node/rpc/wire.h"
+#include "node/wire/wire.h"
 
 namespace slipstream::node {
 namespace {

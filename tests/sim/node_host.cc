@@ -6,7 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/crc32c.h"
-#include "node/rpc/wire.h"
+#include "node/wire/wire.h"
 #include "storage/engine.h"
 #include "storage/options.h"
 #include "tests/sim/network.h"

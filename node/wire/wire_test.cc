@@ -1,4 +1,4 @@
-#include "node/rpc/wire.h"
+#include "node/wire/wire.h"
 
 #include <string>
 #include <utility>

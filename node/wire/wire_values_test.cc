@@ -1,4 +1,4 @@
-#include "node/rpc/wire_values.h"
+#include "node/wire/wire_values.h"
 
 #include <string>
 #include <utility>

@@ -3,8 +3,8 @@
 // What comes from a peer is checked here, once: every length, count and bit. Behind it the replica
 // judges only what the protocol means. Knows no gRPC: the server moves the messages of
 // slipstream/v1/peer.pb.h, the simulator their bytes.
-#ifndef SLIPSTREAM_NODE_RPC_WIRE_H_
-#define SLIPSTREAM_NODE_RPC_WIRE_H_
+#ifndef SLIPSTREAM_NODE_WIRE_WIRE_H_
+#define SLIPSTREAM_NODE_WIRE_WIRE_H_
 
 #include <cstddef>
 #include <string>
@@ -12,7 +12,8 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "node/replica/peer_messages.h"
-#include "node/rpc/wire_values.h"
+#include "node/wire/wire_marks.h"
+#include "node/wire/wire_values.h"
 #include "slipstream/v1/peer.pb.h"
 
 namespace slipstream::node {
@@ -57,4 +58,4 @@ absl::StatusOr<PeerResponse> DecodeResponse(size_t index, absl::string_view byte
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_RPC_WIRE_H_
+#endif  // SLIPSTREAM_NODE_WIRE_WIRE_H_

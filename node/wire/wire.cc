@@ -1,4 +1,4 @@
-#include "node/rpc/wire.h"
+#include "node/wire/wire.h"
 
 #include <algorithm>
 #include <bit>
@@ -14,6 +14,9 @@
 #include "base/coding.h"
 #include "base/key_id.h"
 #include "base/status_macros.h"
+#include "base/version.h"
+#include "node/marks/standing.h"
+#include "node/marks/token.h"
 #include "storage/options.h"
 
 namespace slipstream::node {
@@ -208,6 +211,7 @@ v1::ExchangeRootsRequest ToProto(ExchangeRootsRequest request) {
 v1::ExchangeRootsResponse ToProto(ExchangeRootsResponse response) {
   v1::ExchangeRootsResponse message;
   *message.mutable_responder() = SummaryToProto(std::move(response.responder));
+  if (response.standing.has_value()) *message.mutable_standing() = ToProto(*response.standing);
   return message;
 }
 
@@ -228,7 +232,11 @@ absl::StatusOr<ExchangeRootsResponse> FromProto(v1::ExchangeRootsResponse messag
   if (!message.has_responder()) return InvalidField("responder", "is missing");
   absl::StatusOr<NodeSummary> responder = SummaryFromProto(std::move(*message.mutable_responder()));
   if (!responder.ok()) return InField("responder", responder.status());
-  return ExchangeRootsResponse{.responder = *std::move(responder)};
+  ExchangeRootsResponse response{.responder = *std::move(responder)};
+  if (message.has_standing()) {
+    SLIP_ASSIGN_OR_RETURN(response.standing, FromProto(message.standing()));
+  }
+  return response;
 }
 
 v1::ReconcileRequest ToProto(const merkle::ReconcileRequest& request) {
@@ -309,6 +317,11 @@ v1::PushRecordsRequest ToProto(PushRecordsRequest request) {
     v1::RecordGroup& records = *message.add_groups();
     for (storage::Record& record : group) *records.add_records() = ToProto(std::move(record));
   }
+  if (const Stretch& stretch = request.stretch; stretch.through != 0) {
+    *message.mutable_through() = ToProto(base::Version{stretch.through, stretch.actor});
+    message.set_after(stretch.after);
+    if (!stretch.base.empty()) message.set_base(PackToken(stretch.base));
+  }
   return message;
 }
 
@@ -323,6 +336,9 @@ absl::StatusOr<PushRecordsRequest> FromProto(v1::PushRecordsRequest message) {
   };
   SLIP_RETURN_IF_ERROR(
       ConvertElements("groups", *message.mutable_groups(), take_group, request.groups));
+  const base::Version through = FromProto(message.through());
+  request.stretch = {.actor = through.actor, .after = message.after(), .through = through.hlc};
+  SLIP_ASSIGN_OR_RETURN(request.stretch.base, TokenFromBytes("base", message.base()));
   return request;
 }
 
@@ -330,12 +346,28 @@ v1::PushRecordsResponse ToProto(const PushRecordsResponse& response) {
   v1::PushRecordsResponse message;
   message.set_applied_count(response.applied_count);
   message.set_held_back_count(response.held_back_count);
+  message.set_actor(static_cast<uint64_t>(response.actor));
+  message.set_mark(response.mark);
+  message.set_lsn(response.lsn);
+  for (const Superseded& superseded : response.superseded) {
+    v1::Superseded& added = *message.add_superseded();
+    added.mutable_version()->set_hlc(superseded.hlc);
+    *added.mutable_by() = ToProto(superseded.by);
+  }
   return message;
 }
 
 absl::StatusOr<PushRecordsResponse> FromProto(const v1::PushRecordsResponse& message) {
-  return PushRecordsResponse{.applied_count = message.applied_count(),
-                             .held_back_count = message.held_back_count()};
+  SLIP_RETURN_IF_ERROR(CheckCount("superseded", message.superseded_size()));
+  PushRecordsResponse response{.applied_count = message.applied_count(),
+                               .held_back_count = message.held_back_count(),
+                               .actor = base::ActorId{message.actor()},
+                               .mark = message.mark(),
+                               .lsn = message.lsn()};
+  for (const v1::Superseded& superseded : message.superseded()) {
+    response.superseded.push_back({superseded.version().hlc(), FromProto(superseded.by())});
+  }
+  return response;
 }
 
 std::string EncodeRequest(const PeerRequest& request) {
@@ -351,7 +383,9 @@ absl::StatusOr<PeerRequest> DecodeRequest(size_t index, absl::string_view bytes)
   SLIP_RETURN_IF_ERROR(CheckSize(bytes));
   constexpr absl::StatusOr<PeerRequest> (*kDecoders[])(absl::string_view) = {
       Decode<v1::ExchangeRootsRequest, PeerRequest>, Decode<v1::ReconcileRequest, PeerRequest>,
-      Decode<v1::FetchRecordsRequest, PeerRequest>, Decode<v1::PushRecordsRequest, PeerRequest>};
+      Decode<v1::FetchRecordsRequest, PeerRequest>,  Decode<v1::PushRecordsRequest, PeerRequest>,
+      Decode<v1::AskStandingRequest, PeerRequest>,   Decode<v1::ListChangesRequest, PeerRequest>,
+      Decode<v1::ReadVersionsRequest, PeerRequest>};
   static_assert(std::size(kDecoders) == kPeerMessageKinds);
   return kDecoders[index](bytes);
 }
@@ -360,9 +394,13 @@ absl::StatusOr<PeerResponse> DecodeResponse(size_t index, absl::string_view byte
   SLIP_CHECK(index < kPeerMessageKinds);
   SLIP_RETURN_IF_ERROR(CheckSize(bytes));
   constexpr absl::StatusOr<PeerResponse> (*kDecoders[])(absl::string_view) = {
-      Decode<v1::ExchangeRootsResponse, PeerResponse>, Decode<v1::ReconcileResponse, PeerResponse>,
+      Decode<v1::ExchangeRootsResponse, PeerResponse>,
+      Decode<v1::ReconcileResponse, PeerResponse>,
       Decode<v1::FetchRecordsResponse, PeerResponse>,
-      Decode<v1::PushRecordsResponse, PeerResponse>};
+      Decode<v1::PushRecordsResponse, PeerResponse>,
+      Decode<v1::AskStandingResponse, PeerResponse>,
+      Decode<v1::ListChangesResponse, PeerResponse>,
+      Decode<v1::ReadVersionsResponse, PeerResponse>};
   static_assert(std::size(kDecoders) == kPeerMessageKinds);
   return kDecoders[index](bytes);
 }

@@ -1,8 +1,8 @@
 // The values that several messages hold, as Protobuf and back: versions, records, proofs, and the
 // packed lists of reconciliation. What comes from the wire is checked here and in wire.h, once;
 // behind them everybody works with plain structs. Fields: proto/slipstream/v1.
-#ifndef SLIPSTREAM_NODE_RPC_WIRE_VALUES_H_
-#define SLIPSTREAM_NODE_RPC_WIRE_VALUES_H_
+#ifndef SLIPSTREAM_NODE_WIRE_WIRE_VALUES_H_
+#define SLIPSTREAM_NODE_WIRE_WIRE_VALUES_H_
 
 #include <cstddef>
 #include <string>
@@ -76,4 +76,4 @@ absl::StatusOr<std::vector<merkle::EntrySummary>> UnpackEntries(absl::string_vie
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_RPC_WIRE_VALUES_H_
+#endif  // SLIPSTREAM_NODE_WIRE_WIRE_VALUES_H_

@@ -1,0 +1,73 @@
+// Ledger: a node's own marks while it runs, what it holds beyond them, and whether it votes.
+//
+// It speaks of what is visible. Like all that is, it may leave the node only once the log is
+// durable.
+#ifndef SLIPSTREAM_NODE_MARKS_LEDGER_H_
+#define SLIPSTREAM_NODE_MARKS_LEDGER_H_
+
+#include <atomic>
+#include <cstddef>
+#include <string>
+#include <vector>
+
+#include "absl/base/thread_annotations.h"
+#include "absl/synchronization/mutex.h"
+#include "base/version.h"
+#include "node/marks/marks.h"
+#include "node/marks/standing.h"
+#include "node/marks/token.h"
+
+namespace slipstream::node {
+
+// Why a node does not vote.
+enum class Doubt { kNone, kNoMarks, kLostRecords, kRolledBack };
+
+// Says what has happened, and what mends it; empty for kNone.
+std::string InWords(Doubt doubt);
+
+// Thread-safe.
+class Ledger {
+ public:
+  bool Covers(const Token& token) const;
+  base::Hlc Of(base::ActorId actor) const;
+  Token heads() const;
+  Token ahead() const;
+  // Returns the heads and what is ahead, of one moment.
+  Token Held() const;
+  Marks marks() const;
+  // As those of Marks.
+  Token Expand(const Token& token) const;
+  bool Implies(const Token& token, const Token& other) const;
+  Marks Beyond(const Token& token) const;
+  // Returns a token that asks as much of a node as `token`, and is not much longer than the heads.
+  Token Shorten(Token token) const;
+
+  // To be called before a record of another actor becomes visible. Returns whether it was covered.
+  bool NoteHeld(const base::Version& version);
+  // As those of Marks.
+  void Raise(const base::Version& mark, const Token& base = {});
+  void Add(const Marks& marks);
+  // All records of `stretch` are visible. Raises the mark now, or when it has reached the stretch.
+  void Add(Stretch stretch);
+
+  Doubt doubt() const { return doubt_.load(); }
+  void set_doubt(Doubt doubt) { doubt_.store(doubt); }
+  bool votes() const { return doubt() == Doubt::kNone; }
+
+  // Of more stretches that wait, the oldest is forgotten: catch-up brings its mark.
+  static constexpr size_t kWaitingStretchesMax = 256;
+
+ private:
+  // Takes up the stretches that the marks have reached, and forgets what is no longer ahead.
+  void Settle() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+
+  std::atomic<Doubt> doubt_ = Doubt::kNoMarks;
+  mutable absl::Mutex mutex_;
+  Marks marks_ ABSL_GUARDED_BY(mutex_);
+  Token ahead_ ABSL_GUARDED_BY(mutex_);
+  std::vector<Stretch> waiting_ ABSL_GUARDED_BY(mutex_);
+};
+
+}  // namespace slipstream::node
+
+#endif  // SLIPSTREAM_NODE_MARKS_LEDGER_H_

@@ -1,0 +1,60 @@
+#include "node/marks/pass_plan.h"
+
+#include <algorithm>
+
+#include "base/version.h"
+
+namespace slipstream::node {
+
+void PassPlan::OnHeads(const std::string& endpoint, const Token& heads, absl::Time now,
+                       absl::Duration patience) {
+  Source& source = sources_[endpoint];
+  for (const base::Version& head : heads) {
+    if (!roster_.Runs(head.actor)) source.wanted.Add(head);
+  }
+  if (!ledger_.Covers(source.expected)) {
+    if (now < source.expected_by) return;
+    source.wanted.Add(source.expected);
+  }
+  source.expected = heads;
+  source.expected_by = now + patience;
+}
+
+absl::optional<std::string> PassPlan::Next(absl::Time now) {
+  std::erase_if(sources_,
+                [this](const auto& each) { return roster_.members().count(each.first) == 0; });
+  absl::optional<std::string> next;
+  for (const auto& [endpoint, member] : roster_.members()) {
+    const Source& source = sources_[endpoint];
+    if (!member.standing.has_value() || now < source.not_before) continue;
+    if (!round_.Needs(endpoint) && ledger_.Covers(source.wanted)) continue;
+    if (!next.has_value() || source.turn < sources_[*next].turn) next = endpoint;
+  }
+  if (next.has_value()) {
+    sources_[*next].turn = ++turn_;
+    sources_[*next].wanted = {};
+  }
+  return next;
+}
+
+void PassPlan::OnEnded(const std::string& endpoint, const absl::Status& status, absl::Time now,
+                       absl::Duration interval) {
+  Source& source = sources_[endpoint];
+  source.pause = status.ok()
+                     ? absl::ZeroDuration()
+                     : std::clamp(2 * source.pause, interval / 2, kPauseIntervalsMax * interval);
+  source.not_before = now + source.pause;
+  if (!status.ok()) source.wanted.Add(source.expected);
+}
+
+bool PassPlan::IsStuck() const {
+  for (const auto& [endpoint, member] : roster_.members()) {
+    const auto source = sources_.find(endpoint);
+    if (!member.standing.has_value() || source == sources_.end()) continue;
+    const bool is_needed = round_.Needs(endpoint) || !ledger_.Covers(source->second.expected);
+    if (is_needed && source->second.pause > absl::ZeroDuration()) return true;
+  }
+  return false;
+}
+
+}  // namespace slipstream::node

@@ -1,0 +1,66 @@
+// PassPlan: decides from which member a node catches up next. What a push is likely to bring is
+// given time to come.
+#ifndef SLIPSTREAM_NODE_MARKS_PASS_PLAN_H_
+#define SLIPSTREAM_NODE_MARKS_PASS_PLAN_H_
+
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/time/time.h"
+#include "absl/types/optional.h"
+#include "node/marks/ledger.h"
+#include "node/marks/roster.h"
+#include "node/marks/round.h"
+#include "node/marks/token.h"
+
+namespace slipstream::node {
+
+// Not thread-safe; owned by the replica's protocol path. `now` never goes back.
+class PassPlan {
+ public:
+  // All must outlive the plan.
+  PassPlan(const Roster* roster, const Ledger* ledger, const Round* round)
+      : roster_(*roster), ledger_(*ledger), round_(*round) {}
+
+  // The member at `endpoint` has told its heads. Pushes get `patience` to bring them.
+  void OnHeads(const std::string& endpoint, const Token& heads, absl::Time now,
+               absl::Duration patience);
+  // It covers `token`, which is needed now.
+  void Want(const std::string& endpoint, const Token& token) {
+    sources_[endpoint].wanted.Add(token);
+  }
+  // It was away, or has restarted.
+  void Forget(const std::string& endpoint) { sources_.erase(endpoint); }
+
+  // Returns with whom to begin a pass now, if with anybody. Members take turns.
+  absl::optional<std::string> Next(absl::Time now);
+  // After a failure the member is left alone, for up to kPauseIntervalsMax times `interval`.
+  void OnEnded(const std::string& endpoint, const absl::Status& status, absl::Time now,
+               absl::Duration interval);
+  // Whether the last pass from a reachable member failed, and another is needed.
+  bool IsStuck() const;
+
+  static constexpr int kPauseIntervalsMax = 8;
+
+ private:
+  struct Source {
+    Token wanted;
+    Token expected;
+    absl::Time expected_by;
+    absl::Duration pause;  // 0 unless the last pass failed.
+    absl::Time not_before = absl::InfinitePast();
+    uint64_t turn = 0;  // Its last.
+  };
+
+  const Roster& roster_;
+  const Ledger& ledger_;
+  const Round& round_;
+  std::map<std::string, Source> sources_;
+  uint64_t turn_ = 0;
+};
+
+}  // namespace slipstream::node
+
+#endif  // SLIPSTREAM_NODE_MARKS_PASS_PLAN_H_

@@ -1,0 +1,55 @@
+#include "node/marks/round.h"
+
+#include <utility>
+
+#include "node/marks/marks.h"
+
+namespace slipstream::node {
+
+void Round::Review(absl::Time now, absl::Duration patience) {
+  if (Runs runs = PresentRuns(); runs != runs_) {
+    runs_ = std::move(runs);
+    owing_.clear();
+    orphans_ = {};
+  }
+  if (runs_.empty() || !owing_.empty()) return;
+  if (Token orphans = FindOrphans(); orphans != orphans_) {
+    orphans_ = std::move(orphans);
+    orphans_since_ = now;
+  }
+  covered_ = now - orphans_since_ >= patience ? orphans_ : Token();
+  if (ledger_.votes() && covered_.empty()) return;
+  ++number_;
+  for (const auto& [endpoint, actor] : runs_) owing_.insert(endpoint);
+}
+
+void Round::OnPassed(const std::string& endpoint, uint64_t number) {
+  if (number != number_ || PresentRuns() != runs_) return;
+  if (owing_.erase(endpoint) == 0 || !owing_.empty()) return;
+  Marks marks;
+  for (const base::Version& orphan : covered_) marks.Raise(orphan);
+  ledger_.Add(marks);
+  ledger_.set_doubt(Doubt::kNone);
+}
+
+Round::Runs Round::PresentRuns() const {
+  Runs runs;
+  for (const auto& [endpoint, member] : roster_.members()) {
+    if (!member.standing.has_value()) return {};
+    runs[endpoint] = member.standing->actor;
+  }
+  return roster_.CheckMembers().ok() ? runs : Runs();
+}
+
+Token Round::FindOrphans() const {
+  for (const auto& [endpoint, member] : roster_.members()) {
+    if (member.standing->has_strangers) return {};
+  }
+  Token orphans;
+  for (const base::Version& version : ledger_.ahead()) {
+    if (!roster_.Runs(version.actor)) orphans.Add(version);
+  }
+  return orphans;
+}
+
+}  // namespace slipstream::node

@@ -1,0 +1,196 @@
+#include "node/rpc/watch_stream.h"
+
+#include <atomic>
+#include <cstdint>
+#include <utility>
+
+#include "absl/base/thread_annotations.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/synchronization/mutex.h"
+#include "absl/types/optional.h"
+#include "base/check.h"
+#include "base/status_macros.h"
+#include "node/rpc/list_request.h"
+#include "node/rpc/method.h"
+#include "node/rpc/operations.h"
+#include "node/rpc/terms.h"
+#include "node/threads/call_gate.h"
+#include "node/threads/client_watch.h"
+#include "node/threads/open_streams.h"
+#include "node/threads/real_clock.h"
+#include "node/watch/watcher.h"
+#include "node/wire/wire_values.h"
+#include "storage/key_list.h"
+
+namespace slipstream::node {
+namespace {
+
+absl::StatusOr<storage::ListRange> WatchedRangeOf(const v1::WatchRequest& request,
+                                                  const storage::Limits& limits) {
+  if (!request.has_key()) return ListRangeOf(request.range(), limits);
+  SLIP_RETURN_IF_ERROR(CheckKeySize(request.key(), limits));
+  return storage::ListRange{.first = request.key(), .end = request.key() + '\0'};
+}
+
+v1::WatchResponse ResponseOf(const WatchPage& page, absl::Time now) {
+  v1::WatchResponse response;
+  for (const auto& record : page.records) {
+    v1::WatchResponse::Event& event = *response.add_events();
+    event.set_key(record->key);
+    *event.mutable_version() = ToProto(record->version);
+    event.set_expires_at_ms(record->expires_at_ms);
+    event.set_deleted(storage::IsHidden(*record, now));
+    if (!event.deleted()) event.set_value(record->value);
+  }
+  if (page.token.has_value()) response.set_token(ToString(*page.token));
+  response.set_fell_behind(page.fell_behind);
+  response.set_current(page.is_current);
+  return response;
+}
+
+// One stream. Thread-safe. It works in turns: a worker makes a response, which waits to be durable
+// and is written. Only whoever has the turn touches what the lock does not guard, or ends the call.
+class WatchStream final : public grpc::ServerWriteReactor<v1::WatchResponse>,
+                          public DrainableStream,
+                          public WatchedCall {
+ public:
+  WatchStream(const Serving* serving, grpc::CallbackServerContext* context)
+      : serving_(*serving), context_(context), terms_(serving, context) {}
+
+  void Start(const v1::WatchRequest& request) {
+    absl::StatusOr<WatchOptions> options = Enter(request);
+    if (!options.ok()) return FinishWith(options.status());
+    serving_.streams->Add(this);
+    auto begin = [this, options = *std::move(options)](const absl::Status& met) mutable {
+      if (!met.ok()) return FinishWith(met);
+      watcher_.emplace(&serving_.replica->store(), std::move(options), [this] { Wake(); });
+      Submit();
+    };
+    terms_.AreMet() ? begin(absl::OkStatus()) : terms_.WhenMet(std::move(begin));
+  }
+
+  void OnWriteDone(bool ok) override {
+    response_ = {};
+    ticket_.RemoveBytes(std::exchange(response_bytes_, 0));
+    ok ? EndTurn() : FinishWith(absl::CancelledError("the client is gone"));
+  }
+
+  void OnCancel() override {
+    is_cancelled_ = true;
+    Wake();
+  }
+
+  void Drain() override { Wake(); }
+
+  void HandleSilence(absl::Duration now, absl::Duration idle_timeout) override {
+    const absl::Duration silence = now - absl::Nanoseconds(sent_at_ns_.load());
+    if (silence >= kWatcherStallMax) context_->TryCancel();
+    if (silence < idle_timeout) return;
+    owes_response_ = true;
+    Wake();
+  }
+
+  void OnDone() override {
+    serving_.streams->Remove(this);
+    serving_.watchers->Remove(this);
+    watcher_.reset();  // Until then the feed may wake the stream.
+    delete this;
+  }
+
+ private:
+  absl::StatusOr<WatchOptions> Enter(const v1::WatchRequest& request) {
+    SLIP_ASSIGN_OR_RETURN(ticket_,
+                          serving_.callers->Admit(*context_, TraitsOf(Method::kWatch).access,
+                                                  *serving_.watcher_gate));
+    SLIP_RETURN_IF_ERROR(ticket_.AddBytes(request.SpaceUsedLong()));
+    SLIP_RETURN_IF_ERROR(serving_.watchers->Add(this));
+    SLIP_RETURN_IF_ERROR(terms_.SetToken(request.token()));
+    WatchOptions options{.gives_present = request.present()};
+    SLIP_ASSIGN_OR_RETURN(options.range,
+                          WatchedRangeOf(request, serving_.replica->options().storage.limits));
+    if (!request.token().empty()) options.token = terms_.given();
+    return options;
+  }
+
+  // Sees to it that a turn begins after this moment.
+  void Wake() ABSL_LOCKS_EXCLUDED(mutex_) {
+    {
+      absl::MutexLock lock(&mutex_);
+      is_woken_ = has_turn_;
+      if (std::exchange(has_turn_, true)) return;
+    }
+    Submit();
+  }
+
+  void EndTurn() ABSL_LOCKS_EXCLUDED(mutex_) {
+    {
+      absl::MutexLock lock(&mutex_);
+      has_turn_ = std::exchange(is_woken_, false) || !is_current_;
+      if (!has_turn_) return;
+    }
+    Submit();
+  }
+
+  // The pool has room for a task of every watcher, and stops after the last.
+  void Submit() {
+    SLIP_CHECK_OK(serving_.watcher_workers->Submit([this] {
+      if (const absl::Status status = TakeTurn(); !status.ok()) FinishWith(status);
+    }));
+  }
+
+  absl::Status TakeTurn() {
+    if (is_cancelled_) return absl::CancelledError("the client is gone");
+    if (serving_.watcher_gate->draining()) return DrainingError();
+    SLIP_RETURN_IF_ERROR(serving_.callers->Check(*context_, TraitsOf(Method::kWatch).access));
+    SLIP_ASSIGN_OR_RETURN(const WatchPage page, watcher_->Next(WallNow()));
+    const bool was_current = std::exchange(is_current_, page.is_current);
+    const bool has_news = !page.records.empty() || page.fell_behind || was_current != is_current_;
+    if (!owes_response_.exchange(false) && !has_news) {
+      EndTurn();
+      return absl::OkStatus();
+    }
+    response_ = ResponseOf(page, WallNow());
+    response_bytes_ = response_.ByteSizeLong();
+    SLIP_RETURN_IF_ERROR(ticket_.AddBytes(response_bytes_));
+    sent_at_ns_ = absl::ToInt64Nanoseconds(SteadyNow());
+    serving_.commits->RunWhenDurable(page.lsn, [this](const absl::Status& durable) {
+      durable.ok() ? StartWrite(&response_) : FinishWith(durable);
+    });
+    return absl::OkStatus();
+  }
+
+  void FinishWith(const absl::Status& status) {
+    serving_.metrics->AddUntimed(Method::kWatch, status.code());
+    Finish(serving_.Conclude(context_, Method::kWatch, status));
+  }
+
+  const Serving& serving_;
+  grpc::CallbackServerContext* const context_;
+  // Of whoever has the turn.
+  Terms terms_;
+  CallGate::Ticket ticket_;
+  absl::optional<Watcher> watcher_;
+  v1::WatchResponse response_;
+  size_t response_bytes_ = 0;
+  bool is_current_ = false;
+
+  std::atomic<bool> is_cancelled_ = false;
+  std::atomic<bool> owes_response_ = true;
+  std::atomic<int64_t> sent_at_ns_ = absl::ToInt64Nanoseconds(SteadyNow());
+  absl::Mutex mutex_;
+  bool has_turn_ ABSL_GUARDED_BY(mutex_) = true;
+  bool is_woken_ ABSL_GUARDED_BY(mutex_) = false;  // During the turn.
+};
+
+}  // namespace
+
+grpc::ServerWriteReactor<v1::WatchResponse>* StartWatch(const Serving* serving,
+                                                        grpc::CallbackServerContext* context,
+                                                        const v1::WatchRequest& request) {
+  auto* const stream = new WatchStream(serving, context);
+  stream->Start(request);
+  return stream;
+}
+
+}  // namespace slipstream::node

@@ -1,0 +1,177 @@
+#include "node/wire/wire_marks.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/status_macros.h"
+#include "base/version.h"
+#include "node/marks/marks.h"
+#include "node/wire/wire_values.h"
+
+namespace slipstream::node {
+
+absl::StatusOr<Token> TokenFromBytes(absl::string_view field, absl::string_view bytes) {
+  if (bytes.empty()) return Token();
+  absl::StatusOr<Token> token = UnpackToken(bytes);
+  if (!token.ok()) return InvalidField(field, token.status().message());
+  return token;
+}
+
+v1::Standing ToProto(const Standing& standing) {
+  v1::Standing message;
+  message.set_actor(static_cast<uint64_t>(standing.actor));
+  message.set_heads(PackToken(standing.heads));
+  if (!standing.ahead.empty()) message.set_ahead(PackToken(standing.ahead));
+  message.set_node_id(standing.node_id);
+  message.set_opened_lsn(standing.opened_lsn);
+  message.set_lsn(standing.lsn);
+  message.set_votes(standing.votes);
+  message.set_was_rolled_back(standing.was_rolled_back);
+  message.set_is_catching_up(standing.is_catching_up);
+  message.set_needs_repair(standing.needs_repair);
+  message.set_has_strangers(standing.has_strangers);
+  message.set_member_count(standing.member_count);
+  for (const Witness& witness : standing.others) {
+    v1::Witness& other = *message.add_others();
+    other.set_node_id(witness.node_id);
+    other.set_actor(static_cast<uint64_t>(witness.actor));
+    other.set_lsn(witness.lsn);
+    other.set_is_rolled_back(witness.is_rolled_back);
+    other.set_is_reachable(witness.is_reachable);
+  }
+  return message;
+}
+
+absl::StatusOr<Standing> FromProto(const v1::Standing& message) {
+  if (const size_t count = message.others_size(); count > kWitnessesMax) {
+    return InvalidField("standing.others",
+                        absl::StrCat(count, " nodes, of at most ", kWitnessesMax));
+  }
+  Standing standing{.node_id = message.node_id(),
+                    .actor = base::ActorId{message.actor()},
+                    .opened_lsn = message.opened_lsn(),
+                    .lsn = message.lsn(),
+                    .votes = message.votes(),
+                    .was_rolled_back = message.was_rolled_back(),
+                    .is_catching_up = message.is_catching_up(),
+                    .needs_repair = message.needs_repair(),
+                    .has_strangers = message.has_strangers(),
+                    .member_count = message.member_count()};
+  SLIP_ASSIGN_OR_RETURN(standing.heads, TokenFromBytes("standing.heads", message.heads()));
+  SLIP_ASSIGN_OR_RETURN(standing.ahead, TokenFromBytes("standing.ahead", message.ahead()));
+  for (const v1::Witness& other : message.others()) {
+    standing.others.push_back({.node_id = other.node_id(),
+                               .actor = base::ActorId{other.actor()},
+                               .lsn = other.lsn(),
+                               .is_rolled_back = other.is_rolled_back(),
+                               .is_reachable = other.is_reachable()});
+  }
+  return standing;
+}
+
+v1::AskStandingRequest ToProto(const AskStandingRequest& request) {
+  v1::AskStandingRequest message;
+  message.set_has_news(request.has_news);
+  *message.mutable_missed() = ToProto(request.missed);
+  return message;
+}
+
+absl::StatusOr<AskStandingRequest> FromProto(const v1::AskStandingRequest& message) {
+  return AskStandingRequest{.has_news = message.has_news(), .missed = FromProto(message.missed())};
+}
+
+v1::AskStandingResponse ToProto(const AskStandingResponse& response) {
+  v1::AskStandingResponse message;
+  *message.mutable_standing() = ToProto(response.standing);
+  return message;
+}
+
+absl::StatusOr<AskStandingResponse> FromProto(const v1::AskStandingResponse& message) {
+  if (!message.has_standing()) return InvalidField("standing", "is missing");
+  AskStandingResponse response;
+  SLIP_ASSIGN_OR_RETURN(response.standing, FromProto(message.standing()));
+  return response;
+}
+
+v1::ListChangesRequest ToProto(const ListChangesRequest& request) {
+  v1::ListChangesRequest message;
+  message.set_known(PackToken(request.known));
+  message.set_from(std::string(request.from.view()));
+  return message;
+}
+
+absl::StatusOr<ListChangesRequest> FromProto(const v1::ListChangesRequest& message) {
+  ListChangesRequest request;
+  SLIP_ASSIGN_OR_RETURN(request.known, TokenFromBytes("known", message.known()));
+  SLIP_ASSIGN_OR_RETURN(request.from, KeyIdFromBytes("from", message.from()));
+  return request;
+}
+
+v1::ListChangesResponse ToProto(const ListChangesResponse& response) {
+  v1::ListChangesResponse message;
+  message.set_actor(static_cast<uint64_t>(response.actor));
+  message.set_marks(response.marks.Pack());
+  message.set_entries(PackEntries({}, response.page.entries));
+  if (response.page.next.has_value()) message.set_next(std::string(response.page.next->view()));
+  return message;
+}
+
+absl::StatusOr<ListChangesResponse> FromProto(const v1::ListChangesResponse& message) {
+  absl::StatusOr<Marks> marks = Marks::Unpack(message.marks());
+  if (!marks.ok()) return InvalidField("marks", marks.status().message());
+  ListChangesResponse response{.actor = base::ActorId{message.actor()}, .marks = *std::move(marks)};
+  auto& entries = response.page.entries;
+  SLIP_ASSIGN_OR_RETURN(entries, UnpackEntries("entries", {}, message.entries()));
+  const auto is_before = [](const auto& left, const auto& right) {
+    return left.key_id < right.key_id;
+  };
+  if (!std::is_sorted(entries.begin(), entries.end(), is_before)) {
+    return InvalidField("entries", "are not in key_id order");
+  }
+  if (!message.next().empty()) {
+    SLIP_ASSIGN_OR_RETURN(response.page.next, KeyIdFromBytes("next", message.next()));
+  }
+  return response;
+}
+
+v1::ReadVersionsRequest ToProto(const ReadVersionsRequest& request) {
+  v1::ReadVersionsRequest message;
+  message.set_key_ids(PackKeyIds({}, request.key_ids));
+  return message;
+}
+
+absl::StatusOr<ReadVersionsRequest> FromProto(const v1::ReadVersionsRequest& message) {
+  ReadVersionsRequest request;
+  SLIP_ASSIGN_OR_RETURN(request.key_ids, UnpackKeyIds("key_ids", {}, message.key_ids()));
+  return request;
+}
+
+v1::ReadVersionsResponse ToProto(const ReadVersionsResponse& response) {
+  v1::ReadVersionsResponse message;
+  message.set_actor(static_cast<uint64_t>(response.actor));
+  message.set_votes(response.votes);
+  for (const KeyVersion& key : response.versions) {
+    v1::KeyVersion& added = *message.add_versions();
+    *added.mutable_version() = ToProto(key.version);
+    added.set_expires_at_ms(key.expires_at_ms);
+    added.set_tombstone(key.tombstone);
+    added.set_is_own(key.is_own);
+  }
+  return message;
+}
+
+absl::StatusOr<ReadVersionsResponse> FromProto(const v1::ReadVersionsResponse& message) {
+  ReadVersionsResponse response{.actor = base::ActorId{message.actor()}, .votes = message.votes()};
+  for (const v1::KeyVersion& key : message.versions()) {
+    response.versions.push_back({.version = FromProto(key.version()),
+                                 .expires_at_ms = key.expires_at_ms(),
+                                 .tombstone = key.tombstone(),
+                                 .is_own = key.is_own()});
+  }
+  return response;
+}
+
+}  // namespace slipstream::node
