@@ -141,6 +141,8 @@ void Gossip::OnHeard(const NodeSummary& theirs, const NodeSummary& own, absl::Ti
   if (theirs.node_id == own.node_id) return;
   if (Peer* const peer = FindNode(theirs.node_id); peer != nullptr) {
     const PeerIndex index = peer - peers_.data();
+    // It has restarted, or this is a copy of it: only an exchange tells who is at the endpoint.
+    if (!IsSameRun(theirs, *peer->view.summary)) return HurryExchange(index, now);
     peer->view.summary = theirs;
     if (peer->view.state == PeerState::kReachable) {
       ConsiderSession(index, Occasion::kHeard, own, now, actions);
