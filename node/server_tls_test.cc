@@ -52,6 +52,12 @@ const std::map<std::string, Access>& AccessOfMethods() {
       {"slipstream.v1.PeerService.Reconcile", Access::kReplicate},
       {"slipstream.v1.PeerService.FetchRecords", Access::kReplicate},
       {"slipstream.v1.PeerService.PushRecords", Access::kReplicate},
+      {"slipstream.v1.PeerService.AskStanding", Access::kReplicate},
+      {"slipstream.v1.PeerService.ListChanges", Access::kReplicate},
+      {"slipstream.v1.PeerService.ReadVersions", Access::kReplicate},
+      {"slipstream.v1.KvService.Wait", Access::kRead},
+      {"slipstream.v1.KvService.Watch", Access::kRead},
+      {"slipstream.v1.AdminService.Explain", Access::kRead},
   };
   return *kMethods;
 }
@@ -96,6 +102,7 @@ class ServerTlsTest : public ::testing::Test {
       grpc::ByteBuffer response;
       call->Read(&response, nullptr);
       queue.Next(&tag, &ok);
+      if (ok && method.name() == "Watch") context.TryCancel();  // It never ends by itself.
     }
     grpc::Status status;
     call->Finish(&status, nullptr);

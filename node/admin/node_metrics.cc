@@ -207,6 +207,17 @@ void AddRepairMetrics(const Replica& replica, MetricsText& text) {
   text.Add(push.received_record_count, {{"result", "received"}});
 }
 
+void AddMarkMetrics(Replica& replica, MetricsText& text) {
+  text.AddGauge("slipstream_voting", "1 if the node counts for a level.",
+                replica.VoteProblem().empty() ? 1 : 0);
+  text.AddGauge("slipstream_quorum_reachable", "1 if the node takes calls at level quorum.",
+                replica.CheckLevel(Level::kQuorum).ok() ? 1 : 0);
+  text.AddCounter("slipstream_audit_faults_total",
+                  "Writes that the node lacked although its marks covered them.",
+                  replica.store().faults().report().count);
+  text.AddGauge("slipstream_watchers", "Open calls of Watch.", replica.store().feed().size());
+}
+
 void AddCallMetrics(const CallMetrics& metrics, MetricsText& text) {
   std::vector<CallMetrics::Totals> totals;
   for (size_t i = 0; i < kMethods.size(); ++i) {
@@ -268,6 +279,7 @@ void AddNodeMetrics(const WatchedNode& node, MetricsText& text) {
   AddStateMetrics(node, text);
   AddPeerMetrics(replica, text);
   AddRepairMetrics(replica, text);
+  AddMarkMetrics(replica, text);
   AddCallMetrics(*serving.metrics, text);
   AddLoadMetrics(node, text);
   AddKeyMetrics(replica, stats, text);

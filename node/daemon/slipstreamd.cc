@@ -147,7 +147,11 @@ void LogNews(Server& server, StateReport& report, Log& log) {
       .newcomers = server.replica().newcomers(),
       .failed_session_count = server.replica().repair_stats().failed_session_count,
       .space_error = server.maintenance().space_error(),
-      .clock_problem = server.replica().ClockProblem(WallNow())};
+      .clock_problem = server.replica().ClockProblem(WallNow()),
+      .doubt =
+          server.replica().has_peers() ? server.replica().store().ledger().doubt() : Doubt::kNone,
+      .was_rolled_back = server.replica().standing().was_rolled_back,
+      .faults = server.replica().store().faults().report()};
   LogEvents(report.Look(state, SteadyNow()), log);
   for (const TracedCall& call : server.serving().traces->Take()) LogTracedCall(call, log);
 }

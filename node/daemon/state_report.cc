@@ -1,10 +1,14 @@
 #include "node/daemon/state_report.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/strip.h"
 #include "absl/time/time.h"
+#include "storage/quoted_key.h"
 
 namespace slipstream::node {
 namespace {
@@ -52,6 +56,8 @@ std::vector<StateEvent> StateReport::Look(const NodeState& state, absl::Duration
   }
   LookAtNewcomers(state.newcomers, events);
   LookAtClock(state.clock_problem, now, events);
+  LookAtVote(state, now, events);
+  LookAtFaults(state.faults, events);
   if (Tells(disk_, state.space_error.ok() ? 0 : 1, now)) {
     events.push_back(
         state.space_error.ok()
@@ -109,7 +115,8 @@ void StateReport::LookAtPresence(const MemberState& state, absl::Duration now, M
       return;
     case kLeftOut:
       events.push_back({LogLevel::kError, "member_left_out",
-                        absl::StrCat("nothing is exchanged with ", name, ": ", why),
+                        absl::StrCat("nothing is exchanged with ", name, ": ",
+                                     absl::StripPrefix(why, "nothing is exchanged with it: ")),
                         state.endpoint});
       return;
   }
@@ -175,6 +182,37 @@ void StateReport::LookAtNewcomers(const std::vector<Newcomer>& newcomers,
                       "configuration file and send SIGHUP, or stop it if it does not belong here"),
          newcomer.endpoint});
   }
+}
+
+void StateReport::LookAtVote(const NodeState& state, absl::Duration now,
+                             std::vector<StateEvent>& events) {
+  if (state.was_rolled_back && !std::exchange(has_told_roll_back_, true)) {
+    events.push_back({LogLevel::kWarning, "old_copy", InWords(Doubt::kRolledBack), ""});
+  }
+  if (!first_look_at_.has_value()) first_look_at_ = now;
+  // Every node of a new cluster begins so.
+  if (state.doubt == Doubt::kNoMarks && now - *first_look_at_ < kStartGrace) return;
+  if (!Tells(vote_, state.doubt == Doubt::kNone ? 0 : 1, now)) return;
+  events.push_back(state.doubt == Doubt::kNone
+                       ? StateEvent{LogLevel::kInfo, "voting",
+                                    "the node has caught up, and counts for quorums", ""}
+                       : StateEvent{LogLevel::kWarning, "not_voting", InWords(state.doubt), ""});
+}
+
+void StateReport::LookAtFaults(const Faults::Report& faults, std::vector<StateEvent>& events) {
+  const uint64_t count = faults.count - std::exchange(fault_count_, faults.count);
+  if (count == 0) return;
+  const size_t named_count = std::min<uint64_t>(count, faults.latest.size());
+  const std::string keys = absl::StrJoin(
+      faults.latest.end() - named_count, faults.latest.end(), ", ",
+      [](std::string* text, const Fault& fault) { *text += storage::QuotedKey(fault.key); });
+  events.push_back(
+      {LogLevel::kError, "audit_fault",
+       absl::StrCat("the node lacked writes that it should have had, and a peer has brought them; "
+                    "check its disk: ",
+                    keys,
+                    count > named_count ? absl::StrCat(" and ", count - named_count, " more") : ""),
+       ""});
 }
 
 void StateReport::LookAtClock(const std::string& problem, absl::Duration now,

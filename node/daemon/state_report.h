@@ -15,6 +15,8 @@
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
 #include "node/daemon/log.h"
+#include "node/marks/audit.h"
+#include "node/marks/ledger.h"
 #include "node/replica/replica_types.h"
 
 namespace slipstream::node {
@@ -26,6 +28,9 @@ struct NodeState {
   uint64_t failed_session_count = 0;  // As RepairStats.
   absl::Status space_error;           // As Maintenance::space_error().
   std::string clock_problem;          // As Replica::ClockProblem().
+  Doubt doubt = Doubt::kNone;         // Of a node with peers.
+  bool was_rolled_back = false;       // As Standing's.
+  Faults::Report faults;
 };
 
 struct StateEvent {
@@ -81,12 +86,18 @@ class StateReport {
                              std::vector<StateEvent>& events);
   void LookAtNewcomers(const std::vector<Newcomer>& newcomers, std::vector<StateEvent>& events);
   void LookAtClock(const std::string& problem, absl::Duration now, std::vector<StateEvent>& events);
+  void LookAtVote(const NodeState& state, absl::Duration now, std::vector<StateEvent>& events);
+  void LookAtFaults(const Faults::Report& faults, std::vector<StateEvent>& events);
 
   bool has_looked_ = false;
   std::map<std::string, Member> members_;  // By endpoint.
   std::set<uint64_t> newcomer_ids_;        // Of the last look.
   Topic disk_;
   Topic clock_;
+  Topic vote_;
+  absl::optional<absl::Duration> first_look_at_;
+  bool has_told_roll_back_ = false;
+  uint64_t fault_count_ = 0;
 };
 
 }  // namespace slipstream::node

@@ -44,6 +44,23 @@ class StateReportTest : public ::testing::Test {
   absl::Duration now_ = absl::Seconds(100);
 };
 
+TEST_F(StateReportTest, TellsOfAMissingVoteUnlessItComesAtOnce) {
+  EXPECT_THAT(Look({.doubt = Doubt::kNoMarks}), IsEmpty());
+  now_ += StateReport::kStartGrace;
+  EXPECT_THAT(Look({.doubt = Doubt::kNoMarks}), ElementsAre(testing::StartsWith("not_voting: ")));
+  EXPECT_THAT(Look({.was_rolled_back = true}),
+              ElementsAre(testing::StartsWith("old_copy: "), testing::StartsWith("voting: ")));
+  EXPECT_THAT(Look({.was_rolled_back = true}), IsEmpty());
+}
+
+TEST_F(StateReportTest, NamesTheKeysOfNewFaults) {
+  EXPECT_THAT(Look({.faults = {5, {{.key = "a"}}}}),
+              ElementsAre(testing::EndsWith(": \"a\" and 4 more")));
+  const NodeState later{.faults = {6, {{.key = "a"}, {.key = "b"}}}};
+  EXPECT_THAT(Look(later), ElementsAre(testing::EndsWith(": \"b\"")));
+  EXPECT_THAT(Look(later), IsEmpty());
+}
+
 TEST_F(StateReportTest, TellsOnceWhenAMemberComesAndGoes) {
   EXPECT_THAT(LookAt(Up()), ElementsAre("member_up: n2 (b:1) answers"));
   EXPECT_THAT(LookAt(Up()), IsEmpty());

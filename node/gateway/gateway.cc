@@ -22,6 +22,7 @@
 #include "node/rpc/callers.h"
 #include "node/rpc/grpc_deadline.h"
 #include "node/rpc/grpc_status.h"
+#include "node/rpc/terms.h"
 #include "node/tls/identity.h"
 
 namespace slipstream::node {
@@ -113,8 +114,15 @@ absl::StatusOr<HttpResponse> Gateway::Forward(const Dialect& dialect, const Http
   void* tag = nullptr;
   bool ok = false;
   SLIP_CHECK(queue.Next(&tag, &ok));
-  SLIP_RETURN_IF_ERROR(FromGrpcStatus(status, context));
-  return dialect.ToAnswer(request, *response);
+  if (status.ok()) return dialect.ToAnswer(request, *response);
+  HttpResponse error = ErrorIn(dialect, FromGrpcStatus(status, context));
+  for (const auto& [name, value] : context.GetServerTrailingMetadata()) {
+    if (name == kTokenMetadata)
+      error.headers["Slipstream-Token"].assign(value.begin(), value.end());
+    if (name == kVersionMetadata)
+      error.headers["Slipstream-Version"].assign(value.begin(), value.end());
+  }
+  return error;
 }
 
 void Gateway::Detach() {

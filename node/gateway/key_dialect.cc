@@ -9,12 +9,16 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
 #include "base/arguments.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
 #include "base/version.h"
+#include "node/marks/level.h"
+#include "node/marks/token.h"
+#include "node/rpc/terms.h"
 #include "node/wire/wire_values.h"
 #include "slipstream/v1/kv.pb.h"
 
@@ -43,18 +47,40 @@ absl::StatusOr<std::string> PercentDecode(absl::string_view text) {
   return bytes;
 }
 
-// What is not understood is refused: it may be the rest of a key, or a time to live with a typo.
-absl::Status ReadQuery(absl::string_view query, v1::Operation& operation) {
-  if (query.empty()) return absl::OkStatus();
-  if (operation.kind() != v1::OPERATION_KIND_PUT || !absl::ConsumePrefix(&query, "ttl=")) {
-    return InvalidRequest("the only query is ?ttl=DURATION, for PUT; a ? in a key is %3F");
-  }
-  const absl::StatusOr<absl::Duration> ttl = base::ParseDuration(query);
+// What a request says beside its operation.
+struct Query {
+  v1::Level level = v1::LEVEL_UNSPECIFIED;
+  std::string token;
+};
+
+absl::Status ReadTtl(absl::string_view text, v1::Operation& operation) {
+  const absl::StatusOr<absl::Duration> ttl = base::ParseDuration(text);
   if (!ttl.ok()) return InvalidRequest(absl::StrCat("ttl: ", ttl.status().message()));
   absl::Duration rest;
   operation.mutable_ttl()->set_seconds(absl::IDivDuration(*ttl, absl::Seconds(1), &rest));
   operation.mutable_ttl()->set_nanos(static_cast<int>(absl::ToInt64Nanoseconds(rest)));
   return absl::OkStatus();
+}
+
+// What is not understood is refused: it may be the rest of a key, or a time to live with a typo.
+absl::StatusOr<Query> ReadQuery(absl::string_view text, v1::Operation& operation) {
+  Query query;
+  for (absl::string_view part : absl::StrSplit(text, '&', absl::SkipEmpty())) {
+    if (absl::ConsumePrefix(&part, "level=")) {
+      const absl::optional<Level> level = LevelNamed(part);
+      if (!level.has_value()) return InvalidRequest("level: is none of one, quorum, all");
+      query.level = ToProto(*level);
+    } else if (absl::ConsumePrefix(&part, "token=")) {
+      query.token = std::string(part);
+      SLIP_RETURN_IF_ERROR(ParseToken(part).status());  // Other bytes may be no string of Protobuf.
+    } else if (operation.kind() == v1::OPERATION_KIND_PUT && absl::ConsumePrefix(&part, "ttl=")) {
+      SLIP_RETURN_IF_ERROR(ReadTtl(part, operation));
+    } else {
+      return InvalidRequest(
+          "a query has level=LEVEL, token=TOKEN, and for PUT ttl=DURATION; a ? in a key is %3F");
+    }
+  }
+  return query;
 }
 
 absl::StatusOr<v1::Operation> OperationOf(const HttpRequest& request) {
@@ -68,7 +94,6 @@ absl::StatusOr<v1::Operation> OperationOf(const HttpRequest& request) {
     operation.set_kind(request.method == "DELETE" ? v1::OPERATION_KIND_DELETE
                                                   : v1::OPERATION_KIND_GET);
   }
-  SLIP_RETURN_IF_ERROR(ReadQuery(request.query, operation));
   return operation;
 }
 
@@ -95,7 +120,9 @@ absl::StatusOr<v1::Precondition> PreconditionOf(const HttpRequest& request,
 }
 
 template <typename Request>
-GrpcCall CallOf(const char* method, Request request) {
+GrpcCall CallOf(const char* method, const Query& query, Request request) {
+  request.set_level(query.level);
+  request.set_token(query.token);
   return {
       .method =
           Request::descriptor()->file()->FindServiceByName("KvService")->FindMethodByName(method),
@@ -109,9 +136,10 @@ Request RequestFor(const std::string& key) {
   return request;
 }
 
-HttpResponse AnswerWith(const v1::Version& version) {
+HttpResponse AnswerWith(const v1::Version& version, const std::string& token) {
   const std::string text = base::ToString(FromProto(version));
-  return {.body = text + "\n", .headers = {{"ETag", absl::StrCat("\"", text, "\"")}}};
+  return {.body = text + "\n",
+          .headers = {{"ETag", absl::StrCat("\"", text, "\"")}, {"Slipstream-Token", token}}};
 }
 
 }  // namespace
@@ -137,8 +165,9 @@ absl::optional<HttpResponse> KeyDialect::Reject(const HttpRequest& request) cons
 
 absl::StatusOr<GrpcCall> KeyDialect::ToCall(const HttpRequest& request) const {
   SLIP_ASSIGN_OR_RETURN(v1::Operation operation, OperationOf(request));
+  SLIP_ASSIGN_OR_RETURN(const Query query, ReadQuery(request.query, operation));
   if (operation.kind() == v1::OPERATION_KIND_GET) {
-    return CallOf("Get", RequestFor<v1::GetRequest>(operation.key()));
+    return CallOf("Get", query, RequestFor<v1::GetRequest>(operation.key()));
   }
   if (request.headers.contains("content-range")) {
     return InvalidRequest("a value is written whole: leave out Content-Range");
@@ -147,30 +176,30 @@ absl::StatusOr<GrpcCall> KeyDialect::ToCall(const HttpRequest& request) const {
     v1::TransactRequest transact;
     SLIP_ASSIGN_OR_RETURN(*transact.add_preconditions(), PreconditionOf(request, operation.key()));
     *transact.add_operations() = std::move(operation);
-    return CallOf("Transact", std::move(transact));
+    return CallOf("Transact", query, std::move(transact));
   }
   if (operation.kind() == v1::OPERATION_KIND_DELETE) {
-    return CallOf("Delete", RequestFor<v1::DeleteRequest>(operation.key()));
+    return CallOf("Delete", query, RequestFor<v1::DeleteRequest>(operation.key()));
   }
   auto put = RequestFor<v1::PutRequest>(operation.key());
   put.set_value(std::move(*operation.mutable_value()));
   if (operation.has_ttl()) *put.mutable_ttl() = operation.ttl();
-  return CallOf("Put", std::move(put));
+  return CallOf("Put", query, std::move(put));
 }
 
 HttpResponse KeyDialect::ToAnswer(const HttpRequest&,
                                   const google::protobuf::Message& response) const {
   if (const auto* put = DynamicCastToGenerated<v1::PutResponse>(&response)) {
-    return AnswerWith(put->version());
+    return AnswerWith(put->version(), put->token());
   }
   if (const auto* deleted = DynamicCastToGenerated<v1::DeleteResponse>(&response)) {
-    return AnswerWith(deleted->version());
+    return AnswerWith(deleted->version(), deleted->token());
   }
   if (const auto* written = DynamicCastToGenerated<v1::TransactResponse>(&response)) {
-    return AnswerWith(written->versions(0));
+    return AnswerWith(written->versions(0), written->token());
   }
   const v1::GetResponse& got = *DynamicCastToGenerated<v1::GetResponse>(&response);
-  HttpResponse answer = AnswerWith(got.version());
+  HttpResponse answer = AnswerWith(got.version(), got.token());
   answer.body = got.value();
   answer.content_type = "application/octet-stream";
   if (got.expires_at_ms() != 0) {

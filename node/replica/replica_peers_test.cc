@@ -23,7 +23,8 @@ using testing::Field;
 using testing::IsEmpty;
 using testing::SizeIs;
 
-// Three replicas. The test is the network of the first, which the others do not call.
+// Three replicas. The test is the network of the first, which the others do not call. They tell no
+// standing, so that each call is of an exchange, a session or a push.
 class ReplicaPeersTest : public testing::Test {
  protected:
   ReplicaPeersTest() {
@@ -45,7 +46,10 @@ class ReplicaPeersTest : public testing::Test {
     for (const PeerCall& call : calls) {
       storage::Lsn lsn = 0;
       Replica& peer = cluster_.at(ReplicaCluster::IndexOf(call.endpoint));
-      first().OnReply(call.call_id, peer.Answer(call.request, now_, &lsn), {}, now_, outbox);
+      PeerResponse response = peer.Answer(call.request, now_, &lsn).value();
+      if (auto* exchanged = std::get_if<ExchangeRootsResponse>(&response))
+        exchanged->standing.reset();
+      first().OnReply(call.call_id, std::move(response), {}, now_, outbox);
     }
     return std::move(outbox.calls);
   }

@@ -374,9 +374,9 @@ void ReplicaProtocol::OnExchanged(PeerIndex index, const ExchangeRootsResponse& 
   gossip_.SetAttended(index, !verdict.needs_tree);
   gossip_.OnExchanged(index, theirs.responder, own.responder, now, actions);
   if (gossip_.peer(index).state != gossip::PeerState::kReachable) return;
-  if (is_equal) {
+  if (is_equal && theirs.standing.has_value()) {
     peer.audit.OnCompared(now);
-    peer.repair_error = absl::OkStatus();
+    peer.repair_error = absl::OkStatus();  // No session may ever come to clear it.
   }
   if (has_roots || verdict.is_traffic)
     NoteDifferenceEnded(peer.agreement.OnCompared(is_equal, now));

@@ -115,8 +115,9 @@ TEST_F(ReplicaPushTest, HasNoMoreCallsUnderWayThanAllowed) {
   EXPECT_THAT(calls, SizeIs(2 * cluster_.at(0).options().push_calls_max));
   // An answer makes room: the rest goes in one call.
   Outbox outbox;
-  cluster_.at(0).OnReply(calls[0].call_id, PeerResponse(PushRecordsResponse{.applied_count = 1}),
-                         WireBytes{}, cluster_.now(), outbox);
+  const PushRecordsResponse answer{.applied_count = 1, .actor = cluster_.at(1).engine().actor()};
+  cluster_.at(0).OnReply(calls[0].call_id, PeerResponse(answer), WireBytes{}, cluster_.now(),
+                         outbox);
   ASSERT_THAT(outbox.calls, SizeIs(1));
   EXPECT_THAT(std::get<PushRecordsRequest>(outbox.calls[0].request).groups, SizeIs(8));
 }
@@ -154,7 +155,7 @@ TEST_F(ReplicaPushTest, WhatDoesNotFitTheQueueIsDroppedAndRepaired) {
   EXPECT_TRUE(cluster.Converged());
 }
 
-TEST_F(ReplicaPushTest, ABatchLargerThanAMessageIsLeftToRepair) {
+TEST_F(ReplicaPushTest, ABatchLargerThanAMessageIsLeftToCatchUp) {
   ReplicaOptions options = ReplicaCluster::DefaultOptions();
   options.message_bytes_max = 8192;
   ReplicaCluster cluster(2, options);
@@ -162,9 +163,8 @@ TEST_F(ReplicaPushTest, ABatchLargerThanAMessageIsLeftToRepair) {
   const std::string value(5000, 'x');
   cluster.Write(0, {{.key = "a", .value = value}, {.key = "b", .value = value}});
   cluster.Step();
-  EXPECT_EQ(cluster.Get(1, "a"), absl::nullopt);
   EXPECT_EQ(cluster.at(0).push_stats().dropped_record_count, 2);
-  cluster.Run(absl::Seconds(3));
+  EXPECT_EQ(cluster.at(1).repair_stats().received_record_count, 2);
   EXPECT_EQ(cluster.Get(1, "a"), value);
   EXPECT_TRUE(cluster.Converged());
 }

@@ -93,7 +93,13 @@ class ReplicaRepairTest : public testing::Test {
   ReplicaCluster cluster_{2};
 };
 
-TEST_F(ReplicaRepairTest, MovesExactlyWhatDiffersBothWays) {
+// With a peer that has no marks, all is left to the tree.
+class TreeRepairTest : public ReplicaRepairTest {
+ protected:
+  TreeRepairTest() { cluster_.SetOld(1, true); }
+};
+
+TEST_F(TreeRepairTest, MovesExactlyWhatDiffersBothWays) {
   cluster_.Put(0, "key1", "newer");   // 9 bytes of key and value,
   cluster_.Put(0, "only0", "x");      // 6,
   cluster_.Delete(0, "key2");         // 4;
@@ -135,7 +141,7 @@ TEST_F(ReplicaRepairTest, TheNewestOfTwoWritesWinsOnBothSides) {
   }
 }
 
-TEST_F(ReplicaRepairTest, MovesLargeAmountsInBoundedMessages) {
+TEST_F(TreeRepairTest, MovesLargeAmountsInBoundedMessages) {
   for (int i = 0; i < 3000; ++i) {
     cluster_.Put(i % 2, absl::StrCat("new", i), std::string(1000, 'x'));
   }
@@ -147,7 +153,7 @@ TEST_F(ReplicaRepairTest, MovesLargeAmountsInBoundedMessages) {
   EXPECT_GE(stats.round_trip_count, 5) << "either side has more than a message holds";
 }
 
-TEST_F(ReplicaRepairTest, DoesNotFetchWhatHasComeMeanwhile) {
+TEST_F(TreeRepairTest, DoesNotFetchWhatHasComeMeanwhile) {
   // Each side has more than fits one response.
   for (int i = 0; i < 20; ++i) {
     cluster_.Put(0, absl::StrCat("0-", i), std::string(100'000, 'x'));
@@ -184,7 +190,7 @@ size_t CountItems(const PeerRequest& request) {
   return 0;
 }
 
-TEST_F(ReplicaRepairTest, APeerThatIsInTimeWithLittleOnlyIsAskedForLittle) {
+TEST_F(TreeRepairTest, APeerThatIsInTimeWithLittleOnlyIsAskedForLittle) {
   for (int i = 0; i < 1000; ++i) cluster_.Put(i % 2, absl::StrCat("new", i), "value");
   cluster_.interceptor =
       [](size_t, size_t,
@@ -197,7 +203,7 @@ TEST_F(ReplicaRepairTest, APeerThatIsInTimeWithLittleOnlyIsAskedForLittle) {
   EXPECT_EQ(Sum(cluster_, 2).failed_session_count, 0);
 }
 
-TEST_F(ReplicaRepairTest, ASessionThatFailsHasDoneSomethingAndTheNextOneGoesOnPromptly) {
+TEST_F(TreeRepairTest, ASessionThatFailsHasDoneSomethingAndTheNextOneGoesOnPromptly) {
   for (int i = 0; i < 8000; ++i) cluster_.Put(0, absl::StrCat("new", i), "value");
   const uint64_t key_count_before = cluster_.at(1).engine().stats().live_key_count;
   // Each session breaks when it has moved records once.
@@ -354,7 +360,7 @@ TEST_F(ReplicaRepairTest, APeerTakesWhatIsLeftOfADroppedValueOnceThatHasExpiredF
   EXPECT_EQ(taken, left);
 }
 
-TEST_F(ReplicaRepairTest, SessionsEndWhenThePeerGoesAndCountAsFailed) {
+TEST_F(TreeRepairTest, SessionsEndWhenThePeerGoesAndCountAsFailed) {
   cluster_.Put(0, "key1", "newer");
   int reconcile_count = 0;
   cluster_.interceptor =
@@ -429,7 +435,7 @@ struct HostileAnswer {
   std::function<PeerResponse(const PeerRequest&)> make;
 };
 
-class HostileAnswerTest : public ReplicaRepairTest,
+class HostileAnswerTest : public TreeRepairTest,
                           public testing::WithParamInterface<HostileAnswer> {};
 
 TEST_P(HostileAnswerTest, EndsTheSession) {

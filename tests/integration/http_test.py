@@ -65,6 +65,14 @@ class HttpTest(harness.TestCase):
     self.ask("PUT", "/v1/kv/a+b/../c%20%C3%A9%3f", b"value")
     self.assertEqual(slipctl("get", "a+b/../c é?", endpoint=self.node.endpoint).text, "value\n")
 
+  def test_levels_and_tokens(self):
+    token = self.ask("PUT", "/v1/kv/key?level=all&ttl=1h", b"value").headers["Slipstream-Token"]
+    self.assertEqual(self.ask("GET", f"/v1/kv/key?token={token}&level=quorum").body, b"value")
+    absent = self.ask("GET", f"/v1/kv/absent?token={token}")
+    self.assertEqual((absent.status, absent.headers["Slipstream-Token"]), (404, token))
+    for query in ("level=most", f"token={token[:-2]}"):
+      self.assertEqual(self.ask("GET", f"/v1/kv/key?{query}").status, 400)
+
   def test_a_time_to_live(self):
     before = int(time.time() * 1000)
     self.ask("PUT", "/v1/kv/key?ttl=1h500ms", b"value")

@@ -1,0 +1,110 @@
+#include "node/marks/marks.h"
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/strings/escaping.h"
+#include "base/crc32c.h"
+#include "base/testing/status_matchers.h"
+#include "base/version.h"
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "node/marks/marks_file.h"
+#include "node/marks/token.h"
+
+namespace slipstream::node {
+namespace {
+
+constexpr base::ActorId kA{1};
+constexpr base::ActorId kB{2};
+constexpr base::ActorId kC{3};
+
+TEST(TokenTest, KeepsTheGreatestOfEachActor) {
+  const Token token = {{5, kB}, {7, kA}, {3, kB}, {0, kC}};
+  EXPECT_THAT(std::vector(token.begin(), token.end()),
+              testing::ElementsAre(base::Version{7, kA}, base::Version{5, kB}));
+}
+
+TEST(TokenTest, ATextThatIsCutOrChangedIsRefused) {
+  const Token token = {{7, kA}, {5, kB}};
+  const std::string text = ToString(token);
+  EXPECT_THAT(ParseToken(text), base::testing::IsOkAndHolds(token));
+  for (size_t size = 1; size < text.size(); ++size) {
+    std::string changed = text;
+    changed[size - 1] = changed[size - 1] == 'x' ? 'y' : 'x';
+    EXPECT_TRUE(absl::IsInvalidArgument(ParseToken(changed).status())) << changed;
+    EXPECT_TRUE(absl::IsInvalidArgument(ParseToken(text.substr(0, size)).status())) << size;
+  }
+}
+
+TEST(MarksTest, AThousandRestartsLeaveOneHead) {
+  Marks marks;
+  for (uint64_t life = 1; life <= 1000; ++life)
+    marks.Raise({life, base::ActorId{life}}, Token(marks.heads()));
+  EXPECT_EQ(marks.heads(), (Token{{1000, base::ActorId{1000}}}));
+  EXPECT_EQ(marks.Expand(marks.heads()).size(), 1000);
+  EXPECT_EQ(marks.Reduce(marks.All()), marks.heads());
+  // The last ten, and the base of the first of them.
+  EXPECT_EQ(marks.Beyond({{990, base::ActorId{990}}}).All().size(), 11);
+}
+
+TEST(MarksTest, AnOldCopyImpliesOnlyWhatItHeld) {
+  Marks marks;
+  marks.Raise({9, kA});
+  marks.Raise({20, kB}, {{4, kA}});
+  EXPECT_EQ(marks.heads(), (Token{{9, kA}, {20, kB}}));
+  EXPECT_TRUE(marks.Implies({{20, kB}}, {{4, kA}}));
+  EXPECT_FALSE(marks.Implies({{20, kB}}, {{5, kA}}));
+}
+
+TEST(MarksTest, BasesInACircleEnd) {
+  Marks marks;
+  marks.Raise({1, kA}, {{2, kB}});
+  marks.Raise({2, kB}, {{1, kA}});
+  EXPECT_EQ(marks.Expand({{1, kA}}), marks.All());
+}
+
+std::string FileAsDocumented() {
+  const std::string body = absl::HexStringToBytes(
+      "01000000"                                                    // Format.
+      "0200000000000000"                                            // Actor.
+      "0900000000000000"                                            // LSN.
+      "03000000"                                                    // Flags.
+      "0100000004000000000000000100000000000000"                    // Base.
+      "00000000"                                                    // Earlier actors.
+      "0100000008000000000000000300000000000000"                    // Ahead.
+      "010000000a000000000000000300000000000000060000000000000001"  // Peers.
+      "0400000000000000010000000000000000000000");                  // Marks.
+  std::string head = "SLIPMARK";
+  AppendLittle(base::Crc32c(body), head);
+  return head + body;
+}
+
+TEST(MarksFileTest, HasTheDocumentedBytes) {
+  MarksFile file{.actor = kB,
+                 .lsn = 9,
+                 .votes = true,
+                 .is_exact = true,
+                 .base = {{4, kA}},
+                 .ahead = {{8, kC}},
+                 .others = {{.node_id = 10, .actor = kC, .lsn = 6, .is_rolled_back = true}}};
+  file.marks.Raise({4, kA});
+  EXPECT_EQ(EncodeMarksFile(file), FileAsDocumented());
+  ASSERT_OK_AND_ASSIGN(const MarksFile read, DecodeMarksFile(FileAsDocumented()));
+  EXPECT_EQ(EncodeMarksFile(read), FileAsDocumented());
+}
+
+TEST(MarksFileTest, EveryFlippedBitAndEveryCutIsFound) {
+  const std::string bytes = FileAsDocumented();
+  for (size_t bit = 0; bit < 8 * bytes.size(); ++bit) {
+    std::string damaged = bytes;
+    damaged[bit / 8] ^= 1 << bit % 8;
+    EXPECT_TRUE(absl::IsDataLoss(DecodeMarksFile(damaged).status())) << bit;
+    EXPECT_TRUE(absl::IsDataLoss(DecodeMarksFile(bytes.substr(0, bit / 8)).status())) << bit;
+  }
+}
+
+}  // namespace
+}  // namespace slipstream::node

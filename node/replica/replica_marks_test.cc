@@ -1,0 +1,423 @@
+// Marks between replicas: levels, tokens, catch-up, lines that break, and the audit.
+
+#include <algorithm>
+#include <atomic>
+#include <cstddef>
+#include <map>
+#include <memory>
+#include <string>
+#include <thread>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "absl/types/optional.h"
+#include "base/error_reason.h"
+#include "base/testing/status_matchers.h"
+#include "base/version.h"
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "node/marks/audit.h"
+#include "node/marks/ledger.h"
+#include "node/marks/level.h"
+#include "node/replica/peer_messages.h"
+#include "node/replica/replica.h"
+#include "node/replica/replica_store.h"
+#include "node/testing/replica_cluster.h"
+#include "storage/engine.h"
+#include "storage/entry.h"
+#include "storage/io/memory_file_system.h"
+
+namespace slipstream::node {
+namespace {
+
+using base::testing::StatusIs;
+using testing::HasSubstr;
+
+MATCHER_P(HasReason, reason, "") { return base::ReasonOf(base::testing::GetStatus(arg)) == reason; }
+
+class MarksTest : public testing::Test {
+ protected:
+  explicit MarksTest(const ReplicaOptions& options = ReplicaCluster::DefaultOptions())
+      : cluster_(3, options) {
+    Rest();
+  }
+
+  void Rest() { cluster_.Run(absl::Seconds(5)); }
+  base::Version Put(size_t index, absl::string_view key, absl::string_view value = "v") {
+    return cluster_.Put(index, key, value).versions[0];
+  }
+  Ledger& LedgerOf(size_t index) { return cluster_.at(index).store().ledger(); }
+  bool Covers(size_t index, const base::Version& version) {
+    return LedgerOf(index).Covers({version});
+  }
+
+  absl::Status Await(size_t index, const base::Version& version, Level level) {
+    absl::optional<absl::Status> outcome;
+    cluster_.at(index).Await(
+        {.token = {version},
+         .level = level,
+         .timeout = absl::Milliseconds(200),
+         .first_written = level == Level::kOne ? 0 : version.hlc,
+         .done = [&](const absl::Status& status, std::vector<Superseded> superseded) {
+           outcome = status;
+           superseded_ = std::move(superseded);
+         }});
+    cluster_.Step();
+    if (!outcome.has_value()) cluster_.Run(absl::Milliseconds(201));
+    return outcome.value();
+  }
+
+  void Restart(size_t index, std::unique_ptr<storage::MemoryFileSystem> disk = nullptr) {
+    cluster_.Kill(index);
+    if (disk != nullptr) cluster_.PutBack(index, std::move(disk));
+    cluster_.Start(index);
+  }
+  void Wipe(size_t index) { Restart(index, std::make_unique<storage::MemoryFileSystem>()); }
+
+  template <typename Request>
+  size_t CountCalls() {
+    return std::count_if(
+        cluster_.deliveries.begin(), cluster_.deliveries.end(),
+        [](const auto& call) { return call.kind == PeerRequest(Request()).index(); });
+  }
+
+  // Node 2 takes a push for answered and applies nothing, as a fault of the program might.
+  void SwallowPush(absl::string_view key) {
+    const base::Version version = Put(0, key);
+    LedgerOf(2).Raise(version);
+    cluster_.SetLink(0, 2, false);
+    cluster_.Step();
+    cluster_.SetLink(0, 2, true);
+  }
+
+  ReplicaCluster cluster_;
+  std::vector<Superseded> superseded_;
+};
+
+TEST_F(MarksTest, OnePushToEachReachesEveryLevel) {
+  cluster_.deliveries.clear();
+  const base::Version version = Put(0, "k");
+  EXPECT_OK(Await(0, version, Level::kAll));
+  EXPECT_EQ(cluster_.deliveries.size(), 2);
+  EXPECT_TRUE(Covers(2, version));
+}
+
+TEST_F(MarksTest, ALevelIsUnknownAndThenRefusedWithoutItsMembers) {
+  cluster_.Kill(2);
+  EXPECT_OK(Await(0, Put(0, "k"), Level::kQuorum));
+  EXPECT_THAT(Await(0, Put(0, "k"), Level::kAll), HasReason(kReasonOutcomeUnknown));
+  cluster_.Kill(1);
+  EXPECT_THAT(Await(0, Put(0, "k"), Level::kQuorum), HasReason(kReasonOutcomeUnknown));
+  Rest();
+  EXPECT_THAT(cluster_.at(0).CheckLevel(Level::kQuorum),
+              StatusIs(absl::StatusCode::kUnavailable, HasSubstr("node1 is not reachable")));
+}
+
+TEST_F(MarksTest, AWriteThatHadLostIsToldSo) {
+  const base::Version loser = Put(0, "k");
+  Put(1, "k");
+  const base::Version winner = Put(1, "k");
+  ASSERT_OK(Await(0, loser, Level::kAll));
+  ASSERT_EQ(superseded_.size(), 1);
+  EXPECT_EQ(superseded_[0].by, winner);
+}
+
+TEST_F(MarksTest, MembersThatDisagreeRefuseLevels) {
+  cluster_.at(1).SetPeers({"node0", "node1"}, cluster_.now());
+  Rest();
+  EXPECT_THAT(cluster_.at(0).CheckLevel(Level::kQuorum), HasReason(kReasonMembersDiffer));
+  EXPECT_THAT(cluster_.at(1).CheckLevel(Level::kQuorum), HasReason(kReasonMembersDiffer));
+}
+
+TEST_F(MarksTest, AMemberWithoutMarksRefusesLevelsAndTokens) {
+  cluster_.SetOld(2, true);
+  Rest();
+  const base::Version version = Put(0, "k");
+  EXPECT_THAT(cluster_.at(0).CheckLevel(Level::kQuorum), HasReason(kReasonMemberOld));
+  EXPECT_FALSE(cluster_.at(0).Admits({version}, Level::kOne));
+  cluster_.SetOld(2, false);
+  Rest();
+  EXPECT_TRUE(cluster_.at(2).Admits({version}, Level::kAll));
+}
+
+TEST_F(MarksTest, AQuorumReadFetchesTheNewestAndWritesItBack) {
+  const base::Version theirs = Put(1, "theirs");
+  Put(0, "own");
+  ASSERT_OK_AND_ASSIGN(const storage::ReadResult read, cluster_.Read(0, "theirs", Level::kAll));
+  EXPECT_EQ(read.version, theirs);
+  EXPECT_EQ(cluster_.Get(2, "theirs"), "v");
+  cluster_.Kill(1);
+  ASSERT_OK(cluster_.Read(0, "own", Level::kQuorum));
+  EXPECT_EQ(cluster_.Get(2, "own"), "v");
+  cluster_.Kill(2);
+  EXPECT_THAT(cluster_.Read(0, "own", Level::kQuorum), HasReason(kReasonLevelUnreachable));
+}
+
+TEST_F(MarksTest, AQuorumReadOfEqualCopiesMovesNoValue) {
+  ASSERT_OK(Await(0, Put(0, "k"), Level::kAll));
+  cluster_.deliveries.clear();
+  ASSERT_OK(cluster_.Read(1, "k", Level::kAll));
+  EXPECT_EQ(CountCalls<ReadVersionsRequest>(), cluster_.deliveries.size());
+}
+
+TEST_F(MarksTest, ATokenFetchesTheWritesOfADeadNodeFromAnother) {
+  cluster_.Isolate(2, true);
+  const base::Version version = Put(0, "k");
+  ASSERT_OK(Await(0, version, Level::kQuorum));
+  cluster_.Kill(0);
+  cluster_.Isolate(2, false);
+  EXPECT_OK(Await(2, version, Level::kOne));
+  EXPECT_EQ(cluster_.Get(2, "k"), "v");
+}
+
+TEST_F(MarksTest, ATokenOfALostWriteIsRefused) {
+  const base::Version version = Put(0, "k");
+  Wipe(0);
+  Rest();
+  EXPECT_THAT(Await(1, version, Level::kOne), HasReason(kReasonTokenAhead));
+}
+
+TEST_F(MarksTest, CatchUpMovesWhatChangedWithoutTheTree) {
+  for (int index = 0; index < 2000; ++index) Put(0, absl::StrCat("key", index));
+  Rest();
+  cluster_.Kill(2);
+  Put(0, "key1", "new");
+  // No digest has this one.
+  const base::Version tombstone = cluster_.Delete(1, "never there").versions[0];
+  Rest();
+  cluster_.Start(2);
+  Rest();
+  EXPECT_TRUE(cluster_.Converged());
+  EXPECT_EQ(cluster_.at(2).Get("never there", cluster_.now())->version, tombstone);
+  EXPECT_EQ(cluster_.at(2).repair_stats().received_record_count, 2);
+  EXPECT_EQ(CountCalls<merkle::ReconcileRequest>(), 0);
+}
+
+TEST_F(MarksTest, AListOfChangesLooksOnlyAtBucketsThatChanged) {
+  ReplicaStore& store = cluster_.at(0).store();
+  // Behind the ledger's back, so that only a look at its bucket finds it.
+  const storage::Record hidden{.key = "hidden", .version = {1, base::ActorId{1}}, .sequence = 1};
+  ASSERT_OK(store.engine().Apply({hidden}, storage::Atomicity::kEach, cluster_.now()));
+  const base::Version known = Put(0, "old");
+  for (size_t step = 0; step < 3 * ChangeIndex::kSamplesMax; ++step) {
+    ASSERT_OK(store.KeepMarks(absl::ZeroDuration()));
+    Put(0, "new");
+    if (step == 0)
+      EXPECT_EQ(store.changes().List(store.engine(), {known}, {}, 10)->entries.size(), 1);
+  }
+  const base::Version halfway{known.hlc + ChangeIndex::kSamplesMax, known.actor};
+  EXPECT_EQ(store.changes().List(store.engine(), {halfway}, {}, 10)->entries.size(), 1);
+  EXPECT_EQ(store.changes().List(store.engine(), {}, {}, 10)->entries.size(), 3);
+}
+
+TEST_F(MarksTest, ARecordThatIsHeldBackBlocksTheMark) {
+  cluster_.Kill(2);
+  cluster_.SetClock(2, -absl::Seconds(70));
+  cluster_.Start(2);
+  Rest();
+  const base::Version version = Put(0, "k");
+  Rest();
+  EXPECT_FALSE(Covers(2, version));
+  cluster_.Run(absl::Seconds(20));
+  EXPECT_TRUE(Covers(2, version));
+  EXPECT_EQ(cluster_.Get(2, "k"), "v");
+}
+
+TEST_F(MarksTest, AStreamedCommitReachesItsLevelByCatchUp) {
+  Replica& replica = cluster_.at(0);
+  storage::WriteStream stream(&replica.engine());
+  ASSERT_OK(
+      replica.engine().Stream({{.key = "a", .value = "1"}, {.key = "b", .value = "2"}}, stream));
+  storage::Lsn lsn = 0;
+  ASSERT_OK(replica.CommitStream({}, stream, cluster_.now(), &lsn));
+  EXPECT_OK(Await(0, Put(0, "later"), Level::kAll));
+  EXPECT_EQ(cluster_.Get(2, "b"), "2");
+}
+
+TEST_F(MarksTest, ARestartKeepsTheVoteAndTheTokensAndAddsNoHead) {
+  cluster_.Kill(2);
+  for (int life = 0; life < 5; ++life) {
+    const base::Version version = Put(0, "k");
+    ASSERT_OK(cluster_.at(0).engine().Flush(storage::Engine::FlushMode::kSync));
+    Restart(0);
+    EXPECT_TRUE(Covers(0, version));
+    Rest();
+    EXPECT_TRUE(cluster_.at(1).Admits({version}, Level::kQuorum));
+  }
+  EXPECT_EQ(LedgerOf(1).heads().size(), 1);
+}
+
+TEST_F(MarksTest, AnEmptiedNodeVotesOnlyAfterItHasHeardEveryMember) {
+  cluster_.Kill(2);
+  ASSERT_OK(Await(0, Put(0, "k"), Level::kQuorum));
+  cluster_.Kill(0);
+  Wipe(1);
+  cluster_.Start(2);
+  Rest();
+  EXPECT_THAT(cluster_.at(1).VoteProblem(), HasSubstr("emptied"));
+  EXPECT_THAT(cluster_.Read(1, "k", Level::kQuorum), HasReason(kReasonLevelUnreachable));
+  EXPECT_THAT(cluster_.Read(2, "k", Level::kQuorum), HasReason(kReasonLevelUnreachable));
+  cluster_.Start(0);
+  Rest();
+  EXPECT_OK(cluster_.at(2).CheckLevel(Level::kAll));
+  EXPECT_EQ(cluster_.Get(1, "k"), "v");
+}
+
+TEST_F(MarksTest, AnOldCopyIsNoticedAlsoByAPeerThatRestarted) {
+  std::unique_ptr<storage::MemoryFileSystem> copy = cluster_.disk(1).Clone();
+  Put(0, "k");
+  Rest();
+  cluster_.Kill(0);
+  Restart(2);
+  Restart(1, std::move(copy));
+  Rest();
+  EXPECT_THAT(cluster_.at(1).VoteProblem(), HasSubstr("old copy"));
+  EXPECT_THAT(cluster_.at(2).CheckLevel(Level::kQuorum), HasReason(kReasonLevelUnreachable));
+  cluster_.Start(0);
+  Rest();
+  for (size_t index = 0; index < 3; ++index) EXPECT_OK(cluster_.at(index).CheckLevel(Level::kAll));
+}
+
+TEST_F(MarksTest, ACopyOfAnotherMemberRefusesLevels) {
+  Restart(1, cluster_.disk(0).Clone());
+  Rest();
+  for (size_t index = 0; index < 3; ++index) {
+    EXPECT_THAT(cluster_.at(index).CheckLevel(Level::kQuorum), HasReason(kReasonMembersDiffer));
+  }
+}
+
+TEST_F(MarksTest, WritesFromBeforeThereWereMarksAreCoveredAfterARound) {
+  const base::Version version = Put(0, "k");
+  Rest();
+  for (size_t index = 0; index < 3; ++index) {
+    ASSERT_OK(cluster_.disk(index).Remove("data/marks"));
+    Restart(index);
+  }
+  EXPECT_FALSE(Covers(1, version));
+  Rest();
+  EXPECT_TRUE(cluster_.at(1).Admits({version}, Level::kAll));
+  EXPECT_EQ(cluster_.at(1).repair_stats().received_record_count, 0);
+}
+
+TEST_F(MarksTest, ADifferenceWhereThereCanBeNoneIsAFault) {
+  SwallowPush("lost");
+  Rest();
+  EXPECT_TRUE(cluster_.Converged());
+  const Faults::Report faults = cluster_.at(2).store().faults().report();
+  ASSERT_EQ(faults.count, 1);
+  EXPECT_EQ(faults.latest[0].key, "lost");
+}
+
+TEST_F(MarksTest, UnderConstantWritesTheTreesAreComparedNowAndThen) {
+  cluster_.interceptor = [this](size_t, size_t to, const PeerRequest& request) {
+    if (std::holds_alternative<ExchangeRootsRequest>(request)) Put(to, absl::StrCat("busy", to));
+    return absl::nullopt;
+  };
+  SwallowPush("lost");
+  cluster_.Run(absl::Seconds(Audit::kIntervals / 2));
+  EXPECT_EQ(CountCalls<merkle::ReconcileRequest>(), 0);
+  EXPECT_GT(cluster_.at(0).members()[1].last_agreed_at, cluster_.now() - absl::Seconds(3));
+  cluster_.Run(absl::Seconds(Audit::kIntervals));
+  EXPECT_EQ(cluster_.Get(2, "lost"), "v");
+  for (size_t index = 0; index < 3; ++index) {
+    EXPECT_EQ(cluster_.at(index).store().faults().report().count, index == 2 ? 1 : 0);
+  }
+}
+
+TEST_F(MarksTest, AWriteThatIsVisibleAndNotQueuedYetBlocksTheMark) {
+  // The writer of "slow" stops between the engine and the queue: at the feed, which another holds.
+  Replica& replica = cluster_.at(0);
+  Feed& feed = replica.store().feed();
+  const Feed::Id watch = feed.Subscribe({}, [] {});
+  std::thread writer;
+  feed.Publish({.key = "holder"}, [&] {
+    writer = std::thread([&] { Put(0, "slow"); });
+    while (!cluster_.Get(0, "slow").has_value()) std::this_thread::yield();
+    const base::Version version = replica.Get("slow", cluster_.now())->version;
+    // A later write comes back first.
+    const base::Hlc floor = replica.engine().last_hlc();
+    replica.store().order().Begin(floor);
+    replica.store().order().End(floor, {.after = floor, .through = floor + 1},
+                                [](const PushBatch&) { ADD_FAILURE() << "released out of turn"; });
+    EXPECT_FALSE(replica.standing().heads.Covers(version));
+    EXPECT_FALSE(replica.standing().ahead.empty());
+    return false;
+  });
+  writer.join();
+  feed.Unsubscribe(watch);
+  EXPECT_OK(Await(0, replica.Get("slow", cluster_.now())->version, Level::kAll));
+  EXPECT_EQ(cluster_.Get(2, "slow"), "v");
+}
+
+TEST_F(MarksTest, BesideWritingThreadsNoMarkIsAheadOfItsWrites) {
+  constexpr size_t kThreads = 4;
+  std::atomic<size_t> running = kThreads;
+  std::vector<std::vector<base::Version>> written(kThreads);
+  std::vector<std::thread> writers;
+  for (size_t thread = 0; thread < kThreads; ++thread) {
+    writers.emplace_back([&, thread] {
+      for (int index = 0; index < 1500; ++index)
+        written[thread].push_back(Put(0, absl::StrCat(thread, "/", index)));
+      --running;
+    });
+  }
+  // Before each call: the mark of node 1, and how many writes it had up to there.
+  std::map<base::Hlc, size_t> seen;
+  cluster_.interceptor = [&](size_t, size_t, const PeerRequest&) {
+    const base::Hlc mark = LedgerOf(1).Of(cluster_.at(0).engine().actor());
+    if (!seen.emplace(mark, 0).second) return absl::nullopt;
+    cluster_.at(1).store().VisitEntries(base::RangeOf({}), 1024, [&](const storage::Entry& entry) {
+      seen[mark] += entry.version.hlc <= mark ? 1 : 0;
+      return true;
+    });
+    return absl::nullopt;
+  };
+  while (running > 0) cluster_.Step();
+  for (std::thread& writer : writers) writer.join();
+  Rest();
+  EXPECT_EQ(seen.rbegin()->second, kThreads * 1500);
+  for (const auto& sample : seen) {
+    size_t count = 0;
+    for (const auto& versions : written) {
+      count += std::count_if(versions.begin(), versions.end(),
+                             [&](const auto& version) { return version.hlc <= sample.first; });
+    }
+    ASSERT_EQ(sample.second, count);
+  }
+}
+
+class SmallMessagesTest : public MarksTest {
+ protected:
+  SmallMessagesTest() : MarksTest(Options()) {}
+
+  static ReplicaOptions Options() {
+    ReplicaOptions options = ReplicaCluster::DefaultOptions();
+    options.message_bytes_max = 4096;
+    options.push_queue_bytes_max = 16 << 10;
+    return options;
+  }
+};
+
+TEST_F(SmallMessagesTest, ABatchAboveAMessageReachesItsLevelInParts) {
+  const std::string value(3000, 'v');
+  Put(0, "before");
+  cluster_.Write(0, {{.key = "a", .value = value}, {.key = "b", .value = value}});
+  EXPECT_OK(Await(0, Put(0, "after"), Level::kAll));
+  EXPECT_TRUE(cluster_.Converged());
+}
+
+TEST_F(SmallMessagesTest, WhatTheQueueGaveUpComesAtOnceByCatchUp) {
+  base::Version last;
+  for (int index = 0; index < 1000; ++index) last = Put(0, absl::StrCat("key", index));
+  ASSERT_GT(cluster_.at(0).push_stats().dropped_record_count, 0);
+  cluster_.Step();
+  EXPECT_TRUE(Covers(1, last));
+  EXPECT_TRUE(cluster_.Converged());
+}
+
+}  // namespace
+}  // namespace slipstream::node

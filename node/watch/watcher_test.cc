@@ -1,0 +1,134 @@
+#include "node/watch/watcher.h"
+
+#include <cstddef>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/types/optional.h"
+#include "base/random.h"
+#include "base/testing/status_matchers.h"
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "node/marks/token.h"
+#include "node/testing/replica_cluster.h"
+#include "storage/entry.h"
+#include "storage/key_list.h"
+
+namespace slipstream::node {
+namespace {
+
+using testing::ElementsAre;
+using testing::IsEmpty;
+using testing::UnorderedElementsAre;
+
+class WatcherTest : public testing::Test {
+ protected:
+  WatcherTest() { cluster_.Run(absl::Seconds(2)); }
+
+  Watcher Watch(size_t index, WatchOptions options = {}) {
+    options.range = storage::RangeOfPrefix("w/");
+    return Watcher(&cluster_.at(index).store(), std::move(options), [this] { ++wake_count_; });
+  }
+
+  // Reads until the watcher is current: "key=value", with one letter of the value, or "key
+  // deleted".
+  std::vector<std::string> Read(Watcher& watcher) {
+    std::vector<std::string> events;
+    while (true) {
+      const WatchPage page = watcher.Next(cluster_.now()).value();
+      if (page.fell_behind) events.push_back("behind");
+      for (const auto& record : page.records) {
+        events.push_back(record->key +
+                         (record->tombstone ? " deleted" : "=" + record->value.substr(0, 1)));
+      }
+      token_ = page.token;
+      if (page.is_current) return events;
+    }
+  }
+
+  ReplicaCluster cluster_{2};
+  absl::optional<Token> token_;
+  int wake_count_ = 0;
+};
+
+TEST_F(WatcherTest, GetsEachChangeOfItsRangeFromNowOn) {
+  cluster_.Put(0, "w/old", "0");
+  Watcher watcher = Watch(0);
+  cluster_.Put(0, "elsewhere", "1");
+  EXPECT_EQ(wake_count_, 0);
+  cluster_.Put(0, "w/own", "1");
+  cluster_.Put(1, "w/theirs", "2");
+  cluster_.Delete(1, "w/theirs");
+  cluster_.Step();
+  EXPECT_EQ(wake_count_, 1);
+  EXPECT_THAT(Read(watcher), ElementsAre("w/own=1", "w/theirs=2", "w/theirs deleted"));
+}
+
+TEST_F(WatcherTest, GoesOnAtAnotherNodeAfterRestarts) {
+  {
+    Watcher watcher = Watch(0);
+    cluster_.Put(0, "w/seen", "1");
+    cluster_.Put(0, "w/gone", "1");
+    Read(watcher);
+  }
+  cluster_.Delete(0, "w/gone");
+  cluster_.Put(1, "w/new", "1");
+  cluster_.Put(1, "w/new", "2");
+  cluster_.Put(1, "elsewhere", "2");
+  cluster_.Run(absl::Seconds(2));
+  cluster_.Kill(1);
+  cluster_.Start(1);
+  Watcher watcher = Watch(1, {.token = token_});
+  EXPECT_THAT(Read(watcher), UnorderedElementsAre("w/gone deleted", "w/new=2"));
+  Watcher again = Watch(1, {.token = token_});
+  EXPECT_THAT(Read(again), IsEmpty());
+}
+
+TEST_F(WatcherTest, ThePresentStateIsNotFollowedByAnOlderOne) {
+  cluster_.Put(0, "w/a", "1");
+  Watcher watcher = Watch(0, {.gives_present = true});
+  cluster_.Put(0, "w/b", "1");
+  cluster_.Put(0, "w/b", "2");
+  EXPECT_THAT(Read(watcher), ElementsAre("w/a=1", "w/b=2", "w/b=2"));
+}
+
+TEST_F(WatcherTest, ASlowOneFallsBehindAloneAndGetsTheLastState) {
+  Watcher slow = Watch(0);
+  Watcher quick = Watch(0);
+  for (char letter = 'a'; letter <= 'z'; ++letter) {
+    cluster_.Put(0, "w/k", std::string(Feed::kQueueBytesMax / 20, letter));
+    ASSERT_THAT(Read(quick), ElementsAre(std::string("w/k=") + letter));
+  }
+  EXPECT_THAT(Read(slow), ElementsAre("behind", "w/k=z"));
+}
+
+TEST_F(WatcherTest, GetsAStreamedCommit) {
+  Watcher watcher = Watch(0);
+  storage::WriteStream stream(&cluster_.at(0).engine());
+  ASSERT_OK(cluster_.at(0).engine().Stream({{.key = "w/k", .value = "1"}}, stream));
+  storage::Lsn lsn = 0;
+  ASSERT_OK(cluster_.at(0).CommitStream({}, stream, cluster_.now(), &lsn));
+  EXPECT_THAT(Read(watcher), ElementsAre("behind", "w/k=1"));
+}
+
+TEST(FeedTest, FindsExactlyTheRangesThatHoldAKey) {
+  base::Random rng(1);
+  const auto any_key = [&rng] { return std::string(1, static_cast<char>('a' + rng.Below(20))); };
+  Feed feed;
+  std::map<Feed::Id, storage::ListRange> ranges;
+  for (int step = 0; step < 2000; ++step) {
+    storage::ListRange added{.first = any_key()};
+    if (!rng.OneIn(10)) added.end = any_key();
+    ranges[feed.Subscribe(added, [] {})] = added;
+    if (ranges.size() > 6) feed.Unsubscribe(ranges.extract(ranges.begin()).key());
+    const std::string key = any_key();
+    feed.Publish({.key = key}, [] { return true; });
+    for (const auto& [id, range] : ranges)
+      ASSERT_EQ(feed.Take(id)->size(), range.Contains(key) ? 1 : 0);
+  }
+}
+
+}  // namespace
+}  // namespace slipstream::node
