@@ -32,7 +32,7 @@ void ChangeIndex::Note(const base::KeyId& key_id) {
 
 void ChangeIndex::TakeSample(absl::FunctionRef<Token()> held) {
   absl::MutexLock sampling(&sampling_mutex_);
-  // After years of writes in one run. The last stamp never ends, which is slow but right.
+  // After years of writes in one life. The last stamp never ends, which is slow but right.
   if (stamp_.load() == ~Stamp{0}) return;
   Sample sample{.stamp = stamp_.fetch_add(1), .held = held()};
   absl::MutexLock lock(&mutex_);

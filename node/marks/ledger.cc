@@ -17,7 +17,7 @@ constexpr size_t kShortTokenSize = 8;
 std::string InWords(Doubt doubt) {
   constexpr absl::string_view kMend =
       "; the node counts for no quorum until it has caught up with every member: start them all, "
-      "with the same --peers";
+      "with the same --peers and no damaged keys";
   switch (doubt) {
     case Doubt::kNoMarks:
       return absl::StrCat("the data directory is new, emptied, restored or just upgraded", kMend);
@@ -33,7 +33,10 @@ std::string InWords(Doubt doubt) {
 
 bool Ledger::Covers(const Token& token) const {
   absl::MutexLock lock(&mutex_);
-  return marks_.Covers(token);
+  for (const base::Version& version : token) {
+    if (!marks_.Covers(version) && !(is_alone_.load() && ahead_.Covers(version))) return false;
+  }
+  return true;
 }
 
 base::Hlc Ledger::Of(base::ActorId actor) const {

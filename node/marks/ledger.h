@@ -28,7 +28,12 @@ std::string InWords(Doubt doubt);
 // Thread-safe.
 class Ledger {
  public:
+  // For a node that is alone, what is ahead counts in these two: nobody has more to give it. Its
+  // marks stay as they are, as it may meet a peer again.
   bool Covers(const Token& token) const;
+  Token Covered() const { return is_alone_.load() ? Held() : heads(); }
+  void set_alone(bool is_alone) { is_alone_.store(is_alone); }
+
   base::Hlc Of(base::ActorId actor) const;
   Token heads() const;
   Token ahead() const;
@@ -62,6 +67,7 @@ class Ledger {
   void Settle() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   std::atomic<Doubt> doubt_ = Doubt::kNoMarks;
+  std::atomic<bool> is_alone_ = false;
   mutable absl::Mutex mutex_;
   Marks marks_ ABSL_GUARDED_BY(mutex_);
   Token ahead_ ABSL_GUARDED_BY(mutex_);

@@ -32,7 +32,7 @@ absl::Status LedgerKeeper::Load(base::ActorId last_actor) {
     set_others(file->others);
     if (file->lsn > opened_lsn_ || HasLostDurable(parts_.engine->recovery_report())) {
       parts_.ledger->set_doubt(Doubt::kLostRecords);
-    } else if (file->actor == last_actor) {  // Else a run in between may have lost something.
+    } else if (file->actor == last_actor) {  // Else a life in between may have lost something.
       TakeOver(*file);
     }
   } else if (!absl::IsNotFound(file.status()) && !absl::IsDataLoss(file.status())) {
@@ -58,7 +58,7 @@ void LedgerKeeper::TakeOver(const MarksFile& file) {
   line_.Add(base::Version{ledger.Of(file.actor), file.actor});
   base_ = ledger.heads();
   // Their marks will rise, and be heads again.
-  for (const Witness& other : file.others) base_.RemoveThrough({~base::Hlc{0}, other.actor});
+  for (const Sighting& other : file.others) base_.RemoveThrough({~base::Hlc{0}, other.actor});
 }
 
 absl::StatusOr<bool> LedgerKeeper::Step(absl::Duration steady) {
@@ -138,12 +138,12 @@ void LedgerKeeper::WriteCaptured() {
   save_error_ = status;
 }
 
-std::vector<Witness> LedgerKeeper::others() const {
+std::vector<Sighting> LedgerKeeper::others() const {
   absl::MutexLock lock(&mutex_);
   return others_;
 }
 
-void LedgerKeeper::set_others(std::vector<Witness> others) {
+void LedgerKeeper::set_others(std::vector<Sighting> others) {
   absl::MutexLock lock(&mutex_);
   others_ = std::move(others);
 }

@@ -1,5 +1,6 @@
-// LedgerKeeper: carries the ledger from run to run. At the start it judges what of the file `marks`
-// is still true of the log. Then it finds what the file does not name, and writes the file anew.
+// LedgerKeeper: carries the ledger from life to life. At the start it judges what of the file
+// `marks` is still true of the log. Then it finds what the file does not name, and writes the file
+// anew.
 #ifndef SLIPSTREAM_NODE_MARKS_LEDGER_KEEPER_H_
 #define SLIPSTREAM_NODE_MARKS_LEDGER_KEEPER_H_
 
@@ -59,7 +60,7 @@ class LedgerKeeper {
   Token Held() const;
 
   bool is_surveyed() const { return is_surveyed_.load(); }
-  // Of this run's actor.
+  // Of this life's actor.
   const Token& base() const { return base_; }
   // Whether `actor` is known to have run on this directory.
   bool IsOwn(base::ActorId actor) const {
@@ -67,8 +68,8 @@ class LedgerKeeper {
   }
   storage::Lsn opened_lsn() const { return opened_lsn_; }
   // What the file keeps of the other members.
-  std::vector<Witness> others() const ABSL_LOCKS_EXCLUDED(mutex_);
-  void set_others(std::vector<Witness> others) ABSL_LOCKS_EXCLUDED(mutex_);
+  std::vector<Sighting> others() const ABSL_LOCKS_EXCLUDED(mutex_);
+  void set_others(std::vector<Sighting> others) ABSL_LOCKS_EXCLUDED(mutex_);
   // Why the file could not be written the last time. It is tried again.
   absl::Status save_error() const ABSL_LOCKS_EXCLUDED(mutex_);
 
@@ -93,7 +94,7 @@ class LedgerKeeper {
   std::string written_ ABSL_GUARDED_BY(step_mutex_);
 
   mutable absl::Mutex mutex_;
-  std::vector<Witness> others_ ABSL_GUARDED_BY(mutex_);
+  std::vector<Sighting> others_ ABSL_GUARDED_BY(mutex_);
   absl::Status save_error_ ABSL_GUARDED_BY(mutex_);
 };
 

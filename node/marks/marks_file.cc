@@ -55,7 +55,7 @@ std::string EncodeMarksFile(const MarksFile& file) {
   body += PackToken(file.line);
   body += PackToken(file.ahead);
   AppendLittle(static_cast<uint32_t>(file.others.size()), body);
-  for (const Witness& other : file.others) {
+  for (const Sighting& other : file.others) {
     AppendLittle(other.node_id, body);
     AppendLittle(other.actor, body);
     AppendLittle(other.lsn, body);

@@ -1,4 +1,4 @@
-// MarksFile: what a node keeps of its marks from run to run. Layout: docs/replication.md.
+// MarksFile: what a node keeps of its marks from life to life. Layout: docs/replication.md.
 #ifndef SLIPSTREAM_NODE_MARKS_MARKS_FILE_H_
 #define SLIPSTREAM_NODE_MARKS_MARKS_FILE_H_
 
@@ -19,14 +19,14 @@ namespace slipstream::node {
 inline constexpr absl::string_view kMarksFileName = "marks";
 
 struct MarksFile {
-  base::ActorId actor = base::ActorId{0};  // Of the run that wrote it.
+  base::ActorId actor = base::ActorId{0};  // Of the life that wrote it.
   storage::Lsn lsn = 0;                    // It is true of a log that goes so far.
   bool votes = false;
   bool is_exact = false;  // `marks` and `ahead` name all that the log has up to `lsn`.
   Token base;             // Of `actor`.
   Token line;             // The earlier actors of this directory that wrote.
   Token ahead;
-  std::vector<Witness> others;
+  std::vector<Sighting> others;
   Marks marks;
 };
 

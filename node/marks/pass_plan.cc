@@ -9,8 +9,10 @@ namespace slipstream::node {
 void PassPlan::OnHeads(const std::string& endpoint, const Token& heads, absl::Time now,
                        absl::Duration patience) {
   Source& source = sources_[endpoint];
+  // A writer that only the member can reach is always ahead again: passes would have no pause.
+  const bool has_rested = now - source.not_before >= patience / 4;
   for (const base::Version& head : heads) {
-    if (!roster_.Runs(head.actor)) source.wanted.Add(head);
+    if (has_rested && !roster_.Runs(head.actor)) source.wanted.Add(head);
   }
   if (!ledger_.Covers(source.expected)) {
     if (now < source.expected_by) return;

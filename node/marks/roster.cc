@@ -19,9 +19,9 @@ absl::Status MembersDiffer(absl::string_view what) {
 
 }  // namespace
 
-Roster::Roster(uint64_t node_id, const Ledger* ledger, const std::vector<Witness>& others)
+Roster::Roster(uint64_t node_id, const Ledger* ledger, const std::vector<Sighting>& others)
     : node_id_(node_id), ledger_(ledger) {
-  for (const Witness& other : others) witnesses_[other.node_id] = other;
+  for (const Sighting& other : others) sightings_[other.node_id] = other;
 }
 
 void Roster::SetMembers(const std::vector<Contact>& contacts) {
@@ -31,9 +31,9 @@ void Roster::SetMembers(const std::vector<Contact>& contacts) {
     if (!contact.is_reachable || contact.node_id != member.contact.node_id) member.standing.reset();
     member.contact = contact;
   }
-  // One that never answered may be any of those that an earlier run knew.
+  // One that never answered may be any of those that an earlier life knew.
   if (FindNode(0) != nullptr) return;
-  std::erase_if(witnesses_, [this](const auto& each) { return FindNode(each.first) == nullptr; });
+  std::erase_if(sightings_, [this](const auto& each) { return FindNode(each.first) == nullptr; });
 }
 
 Roster::Heard Roster::OnStanding(const std::string& endpoint, uint64_t call,
@@ -58,14 +58,14 @@ Roster::Heard Roster::OnStanding(const std::string& endpoint, uint64_t call,
 }
 
 void Roster::Remember(const Standing& standing) {
-  Witness& witness = witnesses_[standing.node_id];
-  if (witness.actor != standing.actor) {
-    witness = {.node_id = standing.node_id,
-               .actor = standing.actor,
-               .is_rolled_back = witness.is_rolled_back || standing.opened_lsn < witness.lsn};
+  Sighting& sighting = sightings_[standing.node_id];
+  if (sighting.actor != standing.actor) {
+    sighting = {.node_id = standing.node_id,
+                .actor = standing.actor,
+                .is_rolled_back = sighting.is_rolled_back || standing.opened_lsn < sighting.lsn};
   }
-  witness.lsn = std::max(witness.lsn, standing.lsn);
-  if (standing.was_rolled_back && standing.votes) witness.is_rolled_back = false;
+  sighting.lsn = std::max(sighting.lsn, standing.lsn);
+  if (standing.was_rolled_back && standing.votes) sighting.is_rolled_back = false;
 }
 
 bool Roster::OnMark(const std::string& endpoint, base::ActorId actor, const base::Version& mark,
@@ -75,8 +75,8 @@ bool Roster::OnMark(const std::string& endpoint, base::ActorId actor, const base
   Member& member = found->second;
   if (!member.standing.has_value() || member.standing->actor != actor) return false;
   member.marks.Add(mark);
-  Witness& witness = witnesses_.at(member.contact.node_id);
-  witness.lsn = std::max(witness.lsn, lsn);
+  Sighting& sighting = sightings_.at(member.contact.node_id);
+  sighting.lsn = std::max(sighting.lsn, lsn);
   return true;
 }
 
@@ -116,7 +116,7 @@ bool Roster::NamesSameMembers(const Standing& standing) const {
   for (const auto& [endpoint, member] : members_) {
     if (member.standing.has_value()) node_ids.insert(member.contact.node_id);
   }
-  for (const Witness& other : standing.others) {
+  for (const Sighting& other : standing.others) {
     if (other.is_reachable) node_ids.insert(other.node_id);
   }
   return standing.member_count == member_count() && node_ids.size() <= member_count();
@@ -142,7 +142,7 @@ absl::Status Roster::Check(Level level) const {
 
 bool Roster::Votes(const Member& member) const {
   return member.standing.has_value() && member.standing->votes &&
-         !witnesses_.at(member.contact.node_id).is_rolled_back;
+         !sightings_.at(member.contact.node_id).is_rolled_back;
 }
 
 bool Roster::Covers(const Member& member, const Token& token) const {
@@ -164,18 +164,18 @@ bool Roster::Runs(base::ActorId actor) const {
 }
 
 bool Roster::IsReachedBy(const Standing& standing) const {
-  return std::any_of(standing.others.begin(), standing.others.end(), [this](const Witness& other) {
+  return std::any_of(standing.others.begin(), standing.others.end(), [this](const Sighting& other) {
     return other.node_id == node_id_ && other.is_reachable;
   });
 }
 
-std::vector<Witness> Roster::Others() const {
-  std::map<uint64_t, Witness> witnesses = witnesses_;
+std::vector<Sighting> Roster::Others() const {
+  std::map<uint64_t, Sighting> sightings = sightings_;
   for (const auto& [endpoint, member] : members_) {
-    if (member.standing.has_value()) witnesses.at(member.contact.node_id).is_reachable = true;
+    if (member.standing.has_value()) sightings.at(member.contact.node_id).is_reachable = true;
   }
-  std::vector<Witness> others;
-  for (const auto& [node_id, witness] : witnesses) others.push_back(witness);
+  std::vector<Sighting> others;
+  for (const auto& [node_id, sighting] : sightings) others.push_back(sighting);
   return others;
 }
 

@@ -33,12 +33,12 @@ class Roster {
     Contact contact;
     bool is_old = false;                // It runs a version without marks.
     absl::optional<Standing> standing;  // The last that it told; none while it is not reachable.
-    Token marks;                        // All that it has told in that run.
+    Token marks;                        // All that it has told in that life.
     uint64_t believed_call = 0;
   };
 
-  // `ledger`, this node's, must outlive the roster. `others` is what an earlier run knew.
-  Roster(uint64_t node_id, const Ledger* ledger, const std::vector<Witness>& others);
+  // `ledger`, this node's, must outlive the roster. `others` is what an earlier life knew.
+  Roster(uint64_t node_id, const Ledger* ledger, const std::vector<Sighting>& others);
 
   void SetMembers(const std::vector<Contact>& contacts);
   // The member at `endpoint` has answered the call of the number `call`; later calls have greater
@@ -46,7 +46,7 @@ class Roster {
   enum class Heard { kIgnored, kFirst, kAgain };
   Heard OnStanding(const std::string& endpoint, uint64_t call,
                    const absl::optional<Standing>& standing);
-  // Its run `actor` has answered a push. Returns false if that is not the run that is known.
+  // Its life `actor` has answered a push. Returns false if that is not the life that is known.
   bool OnMark(const std::string& endpoint, base::ActorId actor, const base::Version& mark,
               storage::Lsn lsn);
 
@@ -68,7 +68,7 @@ class Roster {
   // Whether `standing` says that its node can call this one.
   bool IsReachedBy(const Standing& standing) const;
   // Returns Standing::others.
-  std::vector<Witness> Others() const;
+  std::vector<Sighting> Others() const;
 
   // By endpoint.
   const std::map<std::string, Member>& members() const { return members_; }
@@ -84,7 +84,7 @@ class Roster {
   const uint64_t node_id_;
   const Ledger* const ledger_;
   std::map<std::string, Member> members_;
-  std::map<uint64_t, Witness> witnesses_;  // By node_id.
+  std::map<uint64_t, Sighting> sightings_;  // By node_id.
 };
 
 }  // namespace slipstream::node

@@ -7,12 +7,12 @@
 namespace slipstream::node {
 
 void Round::Review(absl::Time now, absl::Duration patience) {
-  if (Runs runs = PresentRuns(); runs != runs_) {
-    runs_ = std::move(runs);
+  if (Actors actors = PresentActors(); actors != actors_) {
+    actors_ = std::move(actors);
     owing_.clear();
     orphans_ = {};
   }
-  if (runs_.empty() || !owing_.empty()) return;
+  if (actors_.empty() || !owing_.empty()) return;
   if (Token orphans = FindOrphans(); orphans != orphans_) {
     orphans_ = std::move(orphans);
     orphans_since_ = now;
@@ -20,11 +20,11 @@ void Round::Review(absl::Time now, absl::Duration patience) {
   covered_ = now - orphans_since_ >= patience ? orphans_ : Token();
   if (ledger_.votes() && covered_.empty()) return;
   ++number_;
-  for (const auto& [endpoint, actor] : runs_) owing_.insert(endpoint);
+  for (const auto& [endpoint, actor] : actors_) owing_.insert(endpoint);
 }
 
 void Round::OnPassed(const std::string& endpoint, uint64_t number) {
-  if (number != number_ || PresentRuns() != runs_) return;
+  if (number != number_ || PresentActors() != actors_) return;
   if (owing_.erase(endpoint) == 0 || !owing_.empty()) return;
   Marks marks;
   for (const base::Version& orphan : covered_) marks.Raise(orphan);
@@ -32,13 +32,13 @@ void Round::OnPassed(const std::string& endpoint, uint64_t number) {
   ledger_.set_doubt(Doubt::kNone);
 }
 
-Round::Runs Round::PresentRuns() const {
-  Runs runs;
+Round::Actors Round::PresentActors() const {
+  Actors actors;
   for (const auto& [endpoint, member] : roster_.members()) {
     if (!member.standing.has_value()) return {};
-    runs[endpoint] = member.standing->actor;
+    actors[endpoint] = member.standing->actor;
   }
-  return roster_.CheckMembers().ok() ? runs : Runs();
+  return roster_.CheckMembers().ok() ? actors : Actors();
 }
 
 Token Round::FindOrphans() const {

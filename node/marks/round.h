@@ -33,15 +33,15 @@ class Round {
   uint64_t number() const { return number_; }
 
  private:
-  using Runs = std::map<std::string, base::ActorId>;
+  using Actors = std::map<std::string, base::ActorId>;
 
   // Returns the actors of all other members; empty unless all are there and agree on who they are.
-  Runs PresentRuns() const;
+  Actors PresentActors() const;
   Token FindOrphans() const;
 
   const Roster& roster_;
   Ledger& ledger_;
-  Runs runs_;
+  Actors actors_;
   Token orphans_;
   absl::Time orphans_since_;
   uint64_t number_ = 0;

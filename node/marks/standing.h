@@ -12,13 +12,13 @@
 namespace slipstream::node {
 
 // What one node knows of another.
-struct Witness {
+struct Sighting {
   uint64_t node_id = 0;
-  base::ActorId actor = base::ActorId{0};  // Of the last run that it has heard from.
-  storage::Lsn lsn = 0;                    // That run's log was durable so far.
+  base::ActorId actor = base::ActorId{0};  // Of the last life that it has heard from.
+  storage::Lsn lsn = 0;                    // That life's log was durable so far.
   bool is_rolled_back = false;             // Its log got shorter, and it has not made up for that.
   bool is_reachable = false;
-  friend bool operator==(const Witness&, const Witness&) = default;
+  friend bool operator==(const Sighting&, const Sighting&) = default;
 };
 
 struct Standing {
@@ -29,12 +29,12 @@ struct Standing {
   storage::Lsn opened_lsn = 0;  // The end of its log at its start.
   storage::Lsn lsn = 0;         // Its log is durable so far when this is heard.
   bool votes = false;
-  bool was_rolled_back = false;  // It has learned so in this run.
+  bool was_rolled_back = false;  // It has learned so in this life.
   bool is_catching_up = false;
   bool needs_repair = false;   // It has a key in quarantine, or its last pass failed.
   bool has_strangers = false;  // Nodes that are no members call it.
   uint32_t member_count = 0;   // With itself.
-  std::vector<Witness> others;
+  std::vector<Sighting> others;
 };
 
 // What a push says of its records: they are all writes of `actor` after one HLC, through another.

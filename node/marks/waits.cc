@@ -88,8 +88,9 @@ Token Waits::WantedFrom(const Roster::Member& member, absl::Time since) const {
   for (const Waiting& waiting : waiting_) {
     if (waiting.since > since) break;
     if (waiting.wait.first_written != 0) continue;
-    for (const base::Version& version : waiting.wait.token) {
-      if (member.marks.Covers(version)) wanted.Add(version);
+    for (const base::Version& mark : member.marks) {
+      const base::Version asked{waiting.wait.token.Of(mark.actor), mark.actor};
+      if (asked.hlc <= mark.hlc) wanted.Add(asked);
     }
   }
   return wanted;

@@ -21,7 +21,7 @@ constexpr size_t kCallersMax = 256;
 
 // Whether peers need not hear of the change from `before` to `after` at once.
 bool IsNoNews(const Standing& before, const Standing& after) {
-  const auto is_same = [](const Witness& left, const Witness& right) {
+  const auto is_same = [](const Sighting& left, const Sighting& right) {
     return left.node_id == right.node_id && left.is_reachable == right.is_reachable &&
            left.is_rolled_back == right.is_rolled_back;
   };
@@ -47,6 +47,8 @@ MarkProtocol::MarkProtocol(ReplicaStore* store, const ReplicaOptions* options,
 void MarkProtocol::Advance(absl::Time now, Outbox& outbox) {
   forming_until_ = std::min(forming_until_, now + kFormingTime);
   TakeInbox(now);
+  if (std::erase_if(strangers_, [now](const auto& each) { return each.second < now; }) > 0)
+    must_review_ = true;
   if (std::exchange(must_review_, false)) Review(now);
   while (pass_.has_value()) {
     absl::optional<PeerRequest> request = pass_->Next(last_call_id_ + 1);
@@ -136,10 +138,10 @@ void MarkProtocol::OnStanding(const std::string& endpoint, CallId call_id,
 }
 
 void MarkProtocol::NoticeRollBack(const Standing& theirs) {
-  for (const Witness& witness : theirs.others) {
-    if (was_rolled_back_ || witness.node_id != store_.engine().node_id()) continue;
-    const bool knew_more = witness.actor != actor_ && witness.lsn > store_.keeper().opened_lsn();
-    if (!knew_more && !witness.is_rolled_back) continue;
+  for (const Sighting& sighting : theirs.others) {
+    if (was_rolled_back_ || sighting.node_id != store_.engine().node_id()) continue;
+    const bool knew_more = sighting.actor != actor_ && sighting.lsn > store_.keeper().opened_lsn();
+    if (!knew_more && !sighting.is_rolled_back) continue;
     was_rolled_back_ = true;
     store_.ledger().set_doubt(Doubt::kRolledBack);
   }
@@ -208,7 +210,6 @@ void MarkProtocol::Review(absl::Time now) {
       EndPass(absl::UnavailableError("the peer is gone"), now);
     }
   }
-  std::erase_if(strangers_, [now](const auto& stranger) { return stranger.second < now; });
   round_.Review(
       now, strangers_.empty() ? kOrphanIntervals * gossip_.interval() : absl::InfiniteDuration());
   if (const auto endpoint = pass_.has_value() ? absl::nullopt : plan_.Next(now)) {
@@ -254,6 +255,7 @@ void MarkProtocol::Publish(absl::Time now) {
   for (const auto& [endpoint, member] : roster_.members()) {
     if (roster_.Votes(member)) view.voters.peers[endpoint] = member.standing->actor;
   }
+  store_.ledger().set_alone(roster_.members().empty() && strangers_.empty());
   store_.keeper().set_others(view.standing.others);
   absl::MutexLock lock(&mutex_);
   if (!IsNoNews(view_.standing, view.standing)) TellAll();

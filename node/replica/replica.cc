@@ -220,16 +220,6 @@ absl::StatusOr<absl::optional<Token>> Replica::TokenOfAll(const Token& given, st
   return held;
 }
 
-absl::StatusOr<bool> Replica::KeepMarks(absl::Duration steady) {
-  SLIP_ASSIGN_OR_RETURN(const bool has_more, store_->KeepMarks(steady));
-  const Token orphans = store_->ledger().ahead();
-  // A node that is alone, and that nobody sends records, needs no round to cover its orphans.
-  if (!has_peers() && !store_->has_received()) {
-    for (const base::Version& orphan : orphans) store_->ledger().Raise(orphan);
-  }
-  return has_more;
-}
-
 absl::Status Replica::Close() {
   // If it fails, so does Close.
   if (engine().Flush(storage::Engine::FlushMode::kSync).ok()) store_->keeper().Save();

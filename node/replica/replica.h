@@ -133,7 +133,7 @@ class Replica {
   // This node's, now.
   Standing standing() const { return protocol_.marks().OwnStanding(store_->ledger().heads()); }
   // One bounded step of background work, as LedgerKeeper::Step; some times a second.
-  absl::StatusOr<bool> KeepMarks(absl::Duration steady);
+  absl::StatusOr<bool> KeepMarks(absl::Duration steady) { return store_->KeepMarks(steady); }
 
   // Protocol path. Not thread-safe among themselves: one owner. `now` never goes back.
 

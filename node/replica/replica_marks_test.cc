@@ -303,6 +303,18 @@ TEST_F(MarksTest, WritesFromBeforeThereWereMarksAreCoveredAfterARound) {
   EXPECT_EQ(cluster_.at(1).repair_stats().received_record_count, 0);
 }
 
+TEST_F(MarksTest, ANodeThatIsAloneTakesItsOwnTokensAndRaisesNoMark) {
+  const base::Version missed = Put(0, "missed");
+  const base::Version held = Put(0, "held");
+  ASSERT_OK(cluster_.Read(1, "held", Level::kAll));
+  cluster_.Isolate(1, true);
+  cluster_.at(1).SetPeers({}, cluster_.now());
+  Rest();
+  EXPECT_TRUE(cluster_.at(1).Admits({held}, Level::kOne));
+  Restart(1);
+  EXPECT_FALSE(cluster_.at(1).Admits({missed}, Level::kOne));
+}
+
 TEST_F(MarksTest, ADifferenceWhereThereCanBeNoneIsAFault) {
   SwallowPush("lost");
   Rest();

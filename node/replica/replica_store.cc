@@ -55,7 +55,6 @@ absl::StatusOr<std::unique_ptr<ReplicaStore>> ReplicaStore::Open(storage::FileSy
 absl::StatusOr<storage::WriteResult> ReplicaStore::Apply(absl::Span<const storage::Record> records,
                                                          storage::Atomicity atomicity,
                                                          absl::Time now) {
-  if (!has_received()) has_received_ = true;
   std::vector<Fault> faults;
   for (const storage::Record& record : records) {
     // The marks first: one that rose after the look at the entry would prove nothing.
@@ -77,11 +76,11 @@ void ReplicaStore::Publish(const storage::Record& record) {
   feed_.Publish(record, [&] { return !IsReplaced(record); });
 }
 
-Token ReplicaStore::PublishedHeads() {
+Token ReplicaStore::Published() {
   // Two threads may bring one record, and the second raise the mark before the first publishes it.
-  Token heads = ledger_.heads();
+  Token covered = ledger_.Covered();
   absl::MutexLock barrier(&applying_mutex_);
-  return heads;
+  return covered;
 }
 
 bool ReplicaStore::IsReplaced(const storage::Record& record) {

@@ -66,12 +66,10 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
   absl::StatusOr<storage::WriteResult> Apply(absl::Span<const storage::Record> records,
                                              storage::Atomicity atomicity, absl::Time now)
       ABSL_LOCKS_EXCLUDED(applying_mutex_);
-  // Whether that was ever called.
-  bool has_received() const { return has_received_.load(); }
   // Hands `record`, which has become visible, to those who watch its key.
   void Publish(const storage::Record& record);
-  // Returns heads that cover nothing which is yet to be published.
-  Token PublishedHeads() ABSL_LOCKS_EXCLUDED(applying_mutex_);
+  // Returns Ledger::Covered, with nothing in it that is yet to be published.
+  Token Published() ABSL_LOCKS_EXCLUDED(applying_mutex_);
   bool IsReplaced(const storage::Record& record);
 
   // As LedgerKeeper::Step; also brings is_damaged up to date.
@@ -132,7 +130,6 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
   Feed feed_;
   Faults faults_;
   absl::Mutex applying_mutex_;  // Shared from before a record is applied until it is published.
-  std::atomic<bool> has_received_ = false;
   std::atomic<bool> is_damaged_ = false;
   std::atomic<uint64_t> checked_change_count_ = UINT64_MAX;
   mutable std::atomic<uint64_t> visited_count_ = 0;

@@ -24,6 +24,8 @@ namespace {
 // Of the client's time, so much is left for the way back: a fifth, within these bounds.
 constexpr absl::Duration kMarginMin = absl::Milliseconds(2);
 constexpr absl::Duration kMarginMax = absl::Milliseconds(300);
+// Some 3,000 versions.
+constexpr size_t kTokenBytesMax = 64 << 10;
 // gRPC's clients refuse more than 8 KiB of metadata.
 constexpr size_t kTrailerBytesMax = 6 << 10;
 
@@ -93,6 +95,9 @@ v1::Level ToProto(Level level) {
 }
 
 absl::Status Terms::SetToken(absl::string_view text) {
+  if (text.size() > kTokenBytesMax) {
+    return InvalidField("token", absl::StrCat(text.size(), " bytes, of at most ", kTokenBytesMax));
+  }
   SLIP_ASSIGN_OR_RETURN(given_, ParseToken(text));
   token_ = given_;
   return absl::OkStatus();

@@ -20,11 +20,11 @@ Watcher::Watcher(ReplicaStore* store, WatchOptions options, absl::AnyInvocable<v
     : store_(*store),
       range_(std::move(options.range)),
       id_(store_.feed().Subscribe(range_, std::move(wake))),
-      goal_(store_.ledger().heads()) {
+      goal_(store_.ledger().Covered()) {
   if (options.gives_present) {
     present_.emplace(store, ListOptions{.range = range_});
   } else if (options.token.has_value()) {
-    token_ = std::move(options.token);
+    told_ = token_ = std::move(options.token);
     pass_ = Pass{.known = store_.ledger().Expand(*token_)};
   } else {
     token_ = goal_;
@@ -33,6 +33,10 @@ Watcher::Watcher(ReplicaStore* store, WatchOptions options, absl::AnyInvocable<v
 
 absl::StatusOr<WatchPage> Watcher::Next(absl::Time now) {
   WatchPage page;
+  const bool reads_store = present_.has_value() || pass_.has_value();
+  // Asked before the feed is read: what was healed by now is in it.
+  const bool is_healed = may_lack_key_ && !reads_store && store_.CheckUndamaged().ok();
+  if (reads_store && !store_.CheckUndamaged().ok()) may_lack_key_ = true;
   if (present_.has_value()) {
     SLIP_RETURN_IF_ERROR(ReadPresent(now, page));
   } else if (pass_.has_value()) {
@@ -40,7 +44,10 @@ absl::StatusOr<WatchPage> Watcher::Next(absl::Time now) {
   } else {
     ReadFeed(page);
   }
-  page.token = token_;
+  if (reads_store && !store_.CheckUndamaged().ok()) may_lack_key_ = true;
+  if (is_healed && page.is_current) may_lack_key_ = false;
+  if (!may_lack_key_) told_ = token_;
+  page.token = told_;
   page.lsn = store_.ExposedLsn();
   return page;
 }
@@ -89,11 +96,11 @@ void Watcher::EndReading() {
 
 void Watcher::ReadFeed(WatchPage& page) {
   // Before the queue is taken: all that they cover was published by now.
-  goal_ = store_.PublishedHeads();
+  goal_ = store_.Published();
   absl::optional<Feed::Records> records = store_.feed().Take(id_);
   if (!records.has_value()) {
     page.fell_behind = true;
-    pass_ = Pass{.known = store_.ledger().Expand(*token_)};
+    pass_ = Pass{.known = store_.ledger().Expand(told_.value_or(Token()))};
     return;
   }
   page.records = *std::move(records);

@@ -46,7 +46,7 @@ class Watcher {
   Watcher& operator=(const Watcher&) = delete;
 
   // A bounded step; the page may be empty. Errors as ReplicaList::Next. A key in quarantine is
-  // passed by, and comes when it is healed.
+  // passed by, and comes when it is healed: the token stands still until then.
   absl::StatusOr<WatchPage> Next(absl::Time now);
 
  private:
@@ -68,6 +68,8 @@ class Watcher {
   const Feed::Id id_;
   Token goal_;  // The node's heads before `present_` or `pass_` began.
   absl::optional<Token> token_;
+  absl::optional<Token> told_;  // The same, unless `may_lack_key_`.
+  bool may_lack_key_ = false;   // One was in quarantine while the store was read.
   absl::optional<ReplicaList> present_;
   absl::optional<Pass> pass_;
   bool may_be_stale_ = false;  // The feed may have older records than were read from the store.

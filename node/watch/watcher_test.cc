@@ -104,6 +104,24 @@ TEST_F(WatcherTest, ASlowOneFallsBehindAloneAndGetsTheLastState) {
   EXPECT_THAT(Read(slow), ElementsAre("behind", "w/k=z"));
 }
 
+TEST_F(WatcherTest, TheTokenStandsStillWhileAKeyIsInQuarantine) {
+  const base::Version version = cluster_.Put(0, "w/k", "to be damaged").versions[0];
+  cluster_.Step();
+  storage::MemoryFileSystem& disk = cluster_.disk(1);
+  const std::vector<std::string> names = disk.ListDirectory("data").value();
+  for (const std::string& name : names) {
+    const size_t offset = disk.Contents("data/" + name).find("to be damaged");
+    if (offset != std::string::npos) disk.FlipBit("data/" + name, offset, 0);
+  }
+  ASSERT_TRUE(absl::IsDataLoss(cluster_.at(1).Get("w/k", cluster_.now()).status()));
+  Watcher watcher = Watch(1, {.token = Token()});
+  EXPECT_THAT(Read(watcher), IsEmpty());
+  EXPECT_FALSE(token_->Covers(version));
+  cluster_.Run(absl::Seconds(5));
+  EXPECT_THAT(Read(watcher), ElementsAre("w/k=t"));
+  EXPECT_TRUE(token_->Covers(version));
+}
+
 TEST_F(WatcherTest, GetsAStreamedCommit) {
   Watcher watcher = Watch(0);
   storage::WriteStream stream(&cluster_.at(0).engine());

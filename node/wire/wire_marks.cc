@@ -34,21 +34,21 @@ v1::Standing ToProto(const Standing& standing) {
   message.set_needs_repair(standing.needs_repair);
   message.set_has_strangers(standing.has_strangers);
   message.set_member_count(standing.member_count);
-  for (const Witness& witness : standing.others) {
-    v1::Witness& other = *message.add_others();
-    other.set_node_id(witness.node_id);
-    other.set_actor(static_cast<uint64_t>(witness.actor));
-    other.set_lsn(witness.lsn);
-    other.set_is_rolled_back(witness.is_rolled_back);
-    other.set_is_reachable(witness.is_reachable);
+  for (const Sighting& sighting : standing.others) {
+    v1::Sighting& other = *message.add_others();
+    other.set_node_id(sighting.node_id);
+    other.set_actor(static_cast<uint64_t>(sighting.actor));
+    other.set_lsn(sighting.lsn);
+    other.set_is_rolled_back(sighting.is_rolled_back);
+    other.set_is_reachable(sighting.is_reachable);
   }
   return message;
 }
 
 absl::StatusOr<Standing> FromProto(const v1::Standing& message) {
-  if (const size_t count = message.others_size(); count > kWitnessesMax) {
+  if (const size_t count = message.others_size(); count > kSightingsMax) {
     return InvalidField("standing.others",
-                        absl::StrCat(count, " nodes, of at most ", kWitnessesMax));
+                        absl::StrCat(count, " nodes, of at most ", kSightingsMax));
   }
   Standing standing{.node_id = message.node_id(),
                     .actor = base::ActorId{message.actor()},
@@ -62,7 +62,7 @@ absl::StatusOr<Standing> FromProto(const v1::Standing& message) {
                     .member_count = message.member_count()};
   SLIP_ASSIGN_OR_RETURN(standing.heads, TokenFromBytes("standing.heads", message.heads()));
   SLIP_ASSIGN_OR_RETURN(standing.ahead, TokenFromBytes("standing.ahead", message.ahead()));
-  for (const v1::Witness& other : message.others()) {
+  for (const v1::Sighting& other : message.others()) {
     standing.others.push_back({.node_id = other.node_id(),
                                .actor = base::ActorId{other.actor()},
                                .lsn = other.lsn(),

@@ -13,8 +13,8 @@
 
 namespace slipstream::node {
 
-// Members, and those that a node remembers from earlier runs.
-inline constexpr size_t kWitnessesMax = 1024;
+// Members, and those that a node remembers from earlier lives.
+inline constexpr size_t kSightingsMax = 1024;
 
 v1::Standing ToProto(const Standing& standing);
 absl::StatusOr<Standing> FromProto(const v1::Standing& message);

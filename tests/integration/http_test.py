@@ -112,7 +112,7 @@ class HttpTest(harness.TestCase):
         answer = self.ask(method, "/v1/kv/" + key, body, headers)
         self.assertEqual(answer.status, status, answer)
         self.assertIn(words, answer.body.decode())
-    self.assertEqual(self.call("KvService/Count", {}), (200, {"count": "0"}))
+    self.assertEqual(self.call("KvService/Count", {})[1]["count"], "0")
 
   def test_errors_of_methods_have_the_shape_of_connect(self):
     for method, request, status, code in (
