@@ -31,7 +31,7 @@ packages=(
 if [[ $build_only == false ]]; then
   # What tests/bench compares with. Not redis-server, which would start a service: redis-tools holds
   # the same program under the name redis-check-rdb.
-  packages+=(fio libleveldb-dev liblmdb-dev libtkrzw-dev redis-tools)
+  packages+=(etcd-server fio libleveldb-dev liblmdb-dev libtkrzw-dev redis-tools)
   # What tests/outside builds with, and checks packages with.
   packages+=(cmake lintian)
   # What tests/integration/packages installs and runs the packages with.
@@ -75,6 +75,8 @@ if [[ ${#missing[@]} -gt 0 ]]; then
   export DEBIAN_FRONTEND=noninteractive
   apt-get update
   without_starting_services "${install[@]}"
+  # Only its program is wanted: the next boot is not to start it either.
+  [[ " ${missing[*]} " != *" etcd-server "* ]] || systemctl disable etcd.service
 fi
 
 # promtool checks the metrics. Its package would start a server and bring along that server's pages,

@@ -57,8 +57,12 @@ const char* WordsFor(Bar::Direction direction) {
 }  // namespace
 
 absl::optional<Judgement> Judge(const Bar& bar, const Results& results) {
-  std::vector<double> ratios = RatiosOf(bar, results);
+  const std::vector<double> ratios = RatiosOf(bar, results);
   if (ratios.empty()) return absl::nullopt;
+  return JudgeRatios(bar, ratios);
+}
+
+Judgement JudgeRatios(const Bar& bar, std::vector<double> ratios) {
   std::sort(ratios.begin(), ratios.end());
   const double median = MedianOf(ratios);
   return Judgement{
@@ -85,12 +89,15 @@ void PrintTable(const Results& results) {
 void PrintBars(absl::Span<const Bar> bars, const Results& results) {
   for (const Bar& bar : bars) {
     const absl::optional<Judgement> judgement = Judge(bar, results);
-    if (!judgement.has_value()) continue;
-    const std::string spread = absl::StrFormat("%.2f (%.2f to %.2f)", judgement->median,
-                                               judgement->least, judgement->greatest);
-    absl::PrintF("%-58s %-26s %s %g: %s\n", bar.name, spread, WordsFor(bar.direction), bar.bar,
-                 judgement->met ? "met" : "MISSED");
+    if (judgement.has_value()) PrintBar(bar, *judgement);
   }
+}
+
+void PrintBar(const Bar& bar, const Judgement& judgement) {
+  const std::string spread =
+      absl::StrFormat("%.2f (%.2f to %.2f)", judgement.median, judgement.least, judgement.greatest);
+  absl::PrintF("%-58s %-26s %s %g: %s\n", bar.name, spread, WordsFor(bar.direction), bar.bar,
+               judgement.met ? "met" : "MISSED");
 }
 
 bool WriteJson(const Results& results, const std::string& path) {

@@ -1,4 +1,4 @@
-// Bars: what engine_compare and server_compare are to reach, as ratios of rows of the same round.
+// Bars: what the comparing benchmarks are to reach, as ratios of rows of the same round.
 #ifndef SLIPSTREAM_TESTS_BENCH_BARS_H_
 #define SLIPSTREAM_TESTS_BENCH_BARS_H_
 
@@ -47,10 +47,13 @@ struct Judgement {
 // Nothing if a round of any of its rows is missing or has no such field. Differences and ratios are
 // taken within each round.
 absl::optional<Judgement> Judge(const Bar& bar, const Results& results);
+// Of `ratios`, one for each round and at least one, instead of the rows that `bar` names.
+Judgement JudgeRatios(const Bar& bar, std::vector<double> ratios);
 
 // Prints the medians of all rows, then one line a bar that can be judged, on standard output.
 void PrintTable(const Results& results);
 void PrintBars(absl::Span<const Bar> bars, const Results& results);
+void PrintBar(const Bar& bar, const Judgement& judgement);
 
 // Writes one JSON line for each row's median. False if `path` cannot be written.
 bool WriteJson(const Results& results, const std::string& path);

@@ -28,6 +28,10 @@ class ChildProcess {
       const std::string& program, std::vector<std::string> arguments,
       absl::string_view ready_words);
 
+  // As StartUntil, but waits for nothing.
+  static absl::StatusOr<std::unique_ptr<ChildProcess>> Spawn(const std::string& program,
+                                                             std::vector<std::string> arguments);
+
   // Runs `arguments[0]`, found likewise, to its end and returns its standard output. UNAVAILABLE if
   // it did not exit with 0.
   static absl::StatusOr<std::string> OutputOf(std::vector<std::string> arguments);
@@ -37,6 +41,7 @@ class ChildProcess {
   ChildProcess(const ChildProcess&) = delete;
   ChildProcess& operator=(const ChildProcess&) = delete;
 
+  pid_t pid() const { return pid_; }
   // Start: where it listens.
   const std::string& address() const { return address_; }
   // The line that was waited for.
@@ -48,8 +53,6 @@ class ChildProcess {
 
  private:
   ChildProcess(pid_t pid, int output) : pid_(pid), output_(output) {}
-  static absl::StatusOr<std::unique_ptr<ChildProcess>> Spawn(const std::string& program,
-                                                             std::vector<std::string> arguments);
 
   const pid_t pid_;
   const int output_;

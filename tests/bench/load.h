@@ -2,6 +2,7 @@
 #ifndef SLIPSTREAM_TESTS_BENCH_LOAD_H_
 #define SLIPSTREAM_TESTS_BENCH_LOAD_H_
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -16,7 +17,8 @@ class ChannelCredentials;
 
 namespace slipstream::bench {
 
-enum class LoadKind { kPut, kGet };
+// kEtcdPut is for unary calls only.
+enum class LoadKind { kPut, kGet, kEtcdPut };
 
 struct LoadOptions {
   std::string address;
@@ -30,6 +32,10 @@ struct LoadOptions {
   bool verifies = true;        // Compares what a get returns with what a put stored.
   std::string tls_directory;   // Of calls by gRPC; empty: nothing is encrypted.
   std::string slipctl;         // The program, for loads of commands.
+  bool is_quorum = false;      // Of puts by gRPC; else they name no level.
+  size_t first_key_index = 0;  // Of pipelined puts.
+  // Once true, no more unary calls follow the first ones. May be null.
+  const std::atomic<bool>* stop = nullptr;
 };
 
 struct LoadResult {

@@ -37,6 +37,7 @@ class PipelineLoad final
     for (size_t first = index * options.group_size; first < options.operations; first += step) {
       v1::PipelineRequest& request = requests_.emplace_back();
       request.set_id(requests_.size() - 1);
+      if (options.is_quorum) request.set_level(v1::LEVEL_QUORUM);
       const size_t end = std::min(first + options.group_size, options.operations);
       for (size_t i = first; i < end; ++i) AddOperation(request, i, rng);
     }
@@ -100,7 +101,7 @@ class PipelineLoad final
     v1::Operation& operation = *request.add_operations();
     if (options_.kind == LoadKind::kPut) {
       // Every key once before any again, so that gets find what they ask for.
-      const size_t key_index = operation_index % options_.key_count;
+      const size_t key_index = options_.first_key_index + operation_index % options_.key_count;
       operation.set_kind(v1::OPERATION_KIND_PUT);
       operation.set_key(KeyOf(key_index));
       operation.set_value(ValueOf(key_index, options_.value_bytes));
@@ -120,6 +121,9 @@ class PipelineLoad final
         return absl::DataLossError("a get returned another value than was put");
       }
       ++operation_index;
+    }
+    if (options_.is_quorum && response.level() < v1::LEVEL_QUORUM) {
+      return absl::UnimplementedError("the server ignores levels");
     }
     return absl::OkStatus();
   }

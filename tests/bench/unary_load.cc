@@ -18,6 +18,7 @@
 #include "node/tls/transport_security.h"
 #include "slipstream/v1/kv.grpc.pb.h"
 #include "slipstream/v1/kv.pb.h"
+#include "tests/bench/etcd.grpc.pb.h"
 #include "tests/bench/load.h"
 
 namespace slipstream::bench {
@@ -29,7 +30,9 @@ class UnaryLoad {
  public:
   explicit UnaryLoad(const LoadOptions& options)
       : options_(options),
-        stub_(v1::KvService::NewStub(grpc::CreateChannel(options.address, CredentialsOf(options)))),
+        channel_(grpc::CreateChannel(options.address, CredentialsOf(options))),
+        stub_(v1::KvService::NewStub(channel_)),
+        etcd_stub_(etcdserverpb::KV::NewStub(channel_)),
         latencies_us_(options.operations),
         remaining_slots_(options.in_flight) {
     for (size_t i = 0; i < options.in_flight; ++i) {
@@ -45,7 +48,9 @@ class UnaryLoad {
         +[](size_t* remaining) { return *remaining == 0; }, &remaining_slots_));
     const double seconds = absl::ToDoubleSeconds(absl::Now() - start);
     if (!status_.ok()) return status_;
-    return Summarize(options_.operations, seconds, std::move(latencies_us_));
+    const size_t count = std::min(next_operation_.load(), options_.operations);
+    latencies_us_.resize(count);
+    return Summarize(count, seconds, std::move(latencies_us_));
   }
 
  private:
@@ -60,11 +65,14 @@ class UnaryLoad {
     v1::PutResponse put_response;
     v1::GetRequest get;
     v1::GetResponse get_response;
+    etcdserverpb::PutRequest etcd_put;
+    etcdserverpb::PutResponse etcd_put_response;
   };
 
   void StartNext(Slot& slot) {
-    slot.operation_index = next_operation_.fetch_add(1, std::memory_order_relaxed);
-    if (slot.operation_index >= options_.operations) {
+    const bool is_stopped = slot.context != nullptr && options_.stop != nullptr && *options_.stop;
+    if (!is_stopped) slot.operation_index = next_operation_.fetch_add(1, std::memory_order_relaxed);
+    if (is_stopped || slot.operation_index >= options_.operations) {
       absl::MutexLock lock(&mutex_);
       --remaining_slots_;
       return;
@@ -76,7 +84,12 @@ class UnaryLoad {
     if (options_.kind == LoadKind::kPut) {
       slot.put.set_key(KeyOf(slot.key_index));
       slot.put.set_value(ValueOf(slot.key_index, options_.value_bytes));
+      if (options_.is_quorum) slot.put.set_level(v1::LEVEL_QUORUM);
       stub_->async()->Put(slot.context.get(), &slot.put, &slot.put_response, done);
+    } else if (options_.kind == LoadKind::kEtcdPut) {
+      slot.etcd_put.set_key(KeyOf(slot.key_index));
+      slot.etcd_put.set_value(ValueOf(slot.key_index, options_.value_bytes));
+      etcd_stub_->async()->Put(slot.context.get(), &slot.etcd_put, &slot.etcd_put_response, done);
     } else {
       slot.get.set_key(KeyOf(slot.key_index));
       stub_->async()->Get(slot.context.get(), &slot.get, &slot.get_response, done);
@@ -90,6 +103,8 @@ class UnaryLoad {
     } else if (options_.kind == LoadKind::kGet && options_.verifies &&
                slot.get_response.value() != ValueOf(slot.key_index, options_.value_bytes)) {
       Stop(absl::DataLossError("a get returned another value than was put"));
+    } else if (slot.put_response.level() < slot.put.level()) {
+      Stop(absl::UnimplementedError("the server ignores levels"));
     }
     StartNext(slot);
   }
@@ -101,7 +116,9 @@ class UnaryLoad {
   }
 
   const LoadOptions options_;
+  const std::shared_ptr<grpc::Channel> channel_;
   const std::unique_ptr<v1::KvService::Stub> stub_;
+  const std::unique_ptr<etcdserverpb::KV::Stub> etcd_stub_;
   std::vector<std::unique_ptr<Slot>> slots_;
   std::atomic<size_t> next_operation_ = 0;
   std::vector<double> latencies_us_;  // Each element has one writer.

@@ -1,0 +1,140 @@
+#include "tests/bench/cluster/cluster.h"
+
+#include <time.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <set>
+
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
+#include "base/check.h"
+#include "base/status_macros.h"
+#include "tests/bench/cluster/await.h"
+#include "tests/bench/free_port.h"
+
+namespace slipstream::bench {
+namespace {
+
+using Admin = v1::AdminService::Stub;
+
+// `line` is what ss says of one connection.
+int64_t BytesOf(absl::string_view line) {
+  int64_t sum = 0;
+  for (absl::string_view word : absl::StrSplit(line, ' ')) {
+    const bool counts =
+        absl::ConsumePrefix(&word, "bytes_sent:") || absl::ConsumePrefix(&word, "bytes_received:");
+    int64_t bytes = 0;
+    if (counts && absl::SimpleAtoi(word, &bytes)) sum += bytes;
+  }
+  return sum;
+}
+
+}  // namespace
+
+Daemon::~Daemon() {
+  if (process_ != nullptr) process_->Kill();
+}
+
+absl::Status Daemon::Start() {
+  SLIP_ASSIGN_OR_RETURN(process_,
+                        ChildProcess::Start({options_.program, "--listen=" + options_.address,
+                                             "--data-dir=" + options_.directory,
+                                             "--peers=" + options_.peers, "--log-level=error"}));
+  grpc::ChannelArguments arguments;
+  arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
+  channel_ = grpc::CreateCustomChannel(address(), grpc::InsecureChannelCredentials(), arguments);
+  admin_ = v1::AdminService::NewStub(channel_);
+  return absl::OkStatus();
+}
+
+void Daemon::Wipe() {
+  Stop();
+  std::filesystem::remove_all(options_.directory);
+}
+
+absl::Duration Daemon::ProcessorTime() const {
+  clockid_t clock = 0;
+  timespec time = {};
+  SLIP_CHECK(clock_getcpuclockid(pid(), &clock) == 0);
+  SLIP_CHECK(clock_gettime(clock, &time) == 0);
+  return absl::DurationFromTimespec(time);
+}
+
+v1::StatusResponse Daemon::Status() const { return Ask(*admin_, &Admin::Status); }
+
+std::string Daemon::Root() const {
+  v1::RootRequest request;
+  request.set_local_only(true);
+  const v1::RootResponse response = Ask(*admin_, &Admin::Root, request);
+  return response.nodes().empty() ? "" : response.nodes(0).root();
+}
+
+size_t Daemon::ReachedCount() const {
+  const v1::MembersResponse response = Ask(*admin_, &Admin::Members);
+  return std::count_if(
+      response.members().begin(), response.members().end(),
+      [](const v1::Member& member) { return !member.self() && member.reachable(); });
+}
+
+absl::StatusOr<std::unique_ptr<Cluster>> Cluster::Start(const Options& options) {
+  std::unique_ptr<Cluster> cluster(new Cluster(options.parent));
+  SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> addresses,
+                        FreeAddresses(options.member_count));
+  for (size_t i = 0; i < addresses.size(); ++i) {
+    cluster->members_.push_back(std::make_unique<Daemon>(
+        Daemon::Options{.program = options.program,
+                        .directory = absl::StrCat(cluster->directory_.path(), "/n", i),
+                        .address = addresses[i],
+                        .peers = absl::StrJoin(addresses, ",")}));
+    SLIP_RETURN_IF_ERROR(cluster->member(i).Start());
+  }
+  SLIP_RETURN_IF_ERROR(cluster->AwaitRest());
+  return cluster;
+}
+
+absl::Status Cluster::AwaitEqual() const {
+  return Await("equal roots", [this] {
+    std::set<std::string> roots;
+    for (const std::unique_ptr<Daemon>& member : members_) {
+      // To ask for a root during a pass would have the same buckets hashed again and again.
+      if (member->Status().replication().catching_up()) return false;
+      roots.insert(member->Root());
+    }
+    return roots.size() == 1 && !roots.begin()->empty();
+  });
+}
+
+absl::Status Cluster::AwaitRest() const {
+  for (const std::unique_ptr<Daemon>& member : members_) {
+    SLIP_RETURN_IF_ERROR(Await("all members to vote", [&] {
+      const v1::ReplicationStatus status = member->Status().replication();
+      return member->ReachedCount() == members_.size() - 1 && status.vote_problem().empty() &&
+             status.quorum_problem().empty();
+    }));
+  }
+  return AwaitEqual();
+}
+
+absl::StatusOr<int64_t> Cluster::WireBytes() const {
+  std::vector<std::string> filters;
+  for (const std::unique_ptr<Daemon>& member : members_)
+    filters.push_back("dst " + member->address());
+  SLIP_ASSIGN_OR_RETURN(const std::string lines,
+                        ChildProcess::OutputOf({"ss", "--tcp", "--info", "--numeric", "--processes",
+                                                "--oneline", absl::StrJoin(filters, " or ")}));
+  int64_t bytes = 0;
+  for (const absl::string_view line : absl::StrSplit(lines, '\n')) {
+    for (const std::unique_ptr<Daemon>& caller : members_) {
+      if (absl::StrContains(line, absl::StrCat("pid=", caller->pid(), ","))) bytes += BytesOf(line);
+    }
+  }
+  if (bytes == 0) return absl::UnavailableError("ss shows no traffic between the members");
+  return bytes;
+}
+
+}  // namespace slipstream::bench

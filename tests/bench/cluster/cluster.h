@@ -1,0 +1,94 @@
+// Cluster: daemons on loopback that are each other's peers, and what can be seen of them from
+// outside. But for the log, their settings are the defaults, --sync=always among them.
+#ifndef SLIPSTREAM_TESTS_BENCH_CLUSTER_CLUSTER_H_
+#define SLIPSTREAM_TESTS_BENCH_CLUSTER_CLUSTER_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "grpcpp/grpcpp.h"
+#include "slipstream/v1/admin.grpc.pb.h"
+#include "tests/bench/child_process.h"
+#include "tests/bench/temporary_directory.h"
+
+namespace slipstream::bench {
+
+// One member. Not thread-safe; owned by Cluster.
+class Daemon {
+ public:
+  struct Options {
+    std::string program;
+    std::string directory;
+    std::string address;
+    std::string peers;
+  };
+  explicit Daemon(const Options& options) : options_(options) {}
+  // Kills it.
+  ~Daemon();
+
+  // Returns when it listens.
+  absl::Status Start();
+  // Sends SIGTERM and waits for the end.
+  void Stop() { process_.reset(); }
+  // Stops it and removes its data.
+  void Wipe();
+
+  const std::string& address() const { return options_.address; }
+
+  // For the rest it must have been started.
+  pid_t pid() const { return process_->pid(); }
+  // A connection that no load shares.
+  const std::shared_ptr<grpc::Channel>& channel() const { return channel_; }
+  // Of all its threads so far, in the kernel too.
+  absl::Duration ProcessorTime() const;
+  // Empty if it does not answer; the root also while its tree settles.
+  v1::StatusResponse Status() const;
+  std::string Root() const;
+  // How many peers have answered its last exchange of roots.
+  size_t ReachedCount() const;
+
+ private:
+  const Options options_;
+  std::unique_ptr<ChildProcess> process_;
+  std::shared_ptr<grpc::Channel> channel_;
+  std::unique_ptr<v1::AdminService::Stub> admin_;
+};
+
+// Not thread-safe.
+class Cluster {
+ public:
+  struct Options {
+    std::string program;
+    std::string parent;  // Of a new directory for the data.
+    size_t member_count = 3;
+  };
+  // Returns when they are at rest.
+  static absl::StatusOr<std::unique_ptr<Cluster>> Start(const Options& options);
+
+  Daemon& member(size_t index) { return *members_[index]; }
+  const std::vector<std::unique_ptr<Daemon>>& members() const { return members_; }
+
+  // Waits until all have one root. Asks each for its own, which makes none of them call a peer.
+  absl::Status AwaitEqual() const;
+  // Waits until, besides, all reach each other and vote.
+  absl::Status AwaitRest() const;
+
+  // Returns the bytes that TCP has carried, both ways, on the open connections between members.
+  absl::StatusOr<int64_t> WireBytes() const;
+
+ private:
+  explicit Cluster(const std::string& parent) : directory_(parent) {}
+
+  const TemporaryDirectory directory_;
+  std::vector<std::unique_ptr<Daemon>> members_;
+};
+
+}  // namespace slipstream::bench
+
+#endif  // SLIPSTREAM_TESTS_BENCH_CLUSTER_CLUSTER_H_

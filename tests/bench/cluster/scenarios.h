@@ -1,0 +1,59 @@
+// The scenarios of cluster_compare, and what their figures measure. Each function makes one round.
+//
+// Counts are those of --scale=1. One client loads one of three members. Its ops_per_s are puts that
+// were acknowledged; p50_us and p99_us are of a call, or of a whole group. Unless said otherwise,
+// 64 unary calls are in flight, or 6 groups of 256 puts. wire_bytes are all that TCP carries
+// between the members, with the framing and the headers of gRPC.
+#ifndef SLIPSTREAM_TESTS_BENCH_CLUSTER_SCENARIOS_H_
+#define SLIPSTREAM_TESTS_BENCH_CLUSTER_SCENARIOS_H_
+
+#include "absl/status/status.h"
+#include "tests/bench/cluster/bench.h"
+
+namespace slipstream::bench {
+
+// Puts at QUORUM beside unary puts to the leader of etcd, both after 1,000 that do not count:
+// unary, pipelined with the same 64 puts in flight (4 groups of 16), and pipelined with 1,536.
+absl::Status MeasureQuorum(Bench& bench);
+
+// Puts at ONE, unary and pipelined, beside the same on a cluster of the baseline, if there is one.
+// What the peers still lack at the last acknowledgement is not waited for.
+absl::Status MeasureOne(Bench& bench);
+
+// Five seconds without a client, after a put at each member: what a member sends (a third of the
+// wire_bytes), and the processor time that it takes, on average.
+absl::Status MeasureIdle(Bench& bench);
+
+// Pipelined puts while 1,000 calls of Watch for another prefix are open on the same member, against
+// the mean of the same puts before and after.
+absl::Status MeasureWatchers(Bench& bench);
+
+// `slipctl import` of 300,000 keys: its seconds, and lag_seconds from its end to equal roots.
+absl::Status MeasureImport(Bench& bench);
+
+// The rest is on Bench::FullCluster. A member misses writes while it is stopped. It starts again
+// while the others are frozen, so that its recovery is not measured; then they go on.
+// contact_seconds are from there until an exchange of roots is seen to have succeeded across the
+// divide, and seconds from that exchange until all roots are seen to be equal. fetched_records are
+// those that this member took by catch-up or repair, not by push.
+
+// It has missed 100,000 overwrites. The plain stream is as many pipelined puts to an empty daemon
+// without peers.
+absl::Status MeasureCatchUp(Bench& bench);
+
+// Unary puts at ONE to another member, from that exchange until those 100,000 have arrived, against
+// the same with all three equal. The member that catches up shares the processors and the disk.
+absl::Status MeasureCatchUpUnderLoad(Bench& bench);
+
+// It has missed 10 overwrites, at any scale. The wire_bytes include making the connections.
+absl::Status MeasureFewMissed(Bench& bench);
+
+// Each side has overwritten 5,000 keys of its own. The bar is for contact_seconds and seconds.
+absl::Status MeasurePartition(Bench& bench);
+
+// It comes back with an empty directory: keys a second, from its start to equal roots.
+absl::Status MeasureJoin(Bench& bench);
+
+}  // namespace slipstream::bench
+
+#endif  // SLIPSTREAM_TESTS_BENCH_CLUSTER_SCENARIOS_H_
