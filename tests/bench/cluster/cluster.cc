@@ -41,10 +41,12 @@ Daemon::~Daemon() {
 }
 
 absl::Status Daemon::Start() {
-  SLIP_ASSIGN_OR_RETURN(process_,
-                        ChildProcess::Start({options_.program, "--listen=" + options_.address,
-                                             "--data-dir=" + options_.directory,
-                                             "--peers=" + options_.peers, "--log-level=error"}));
+  // Not by its flag, which an earlier version would refuse.
+  SLIP_ASSIGN_OR_RETURN(
+      process_,
+      ChildProcess::Start({"env", "SLIPSTREAM_LOG_LEVEL=error", options_.program,
+                           "--listen=" + options_.address, "--data-dir=" + options_.directory,
+                           "--peers=" + options_.peers}));
   grpc::ChannelArguments arguments;
   arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
   channel_ = grpc::CreateCustomChannel(address(), grpc::InsecureChannelCredentials(), arguments);
