@@ -1,0 +1,127 @@
+"""Daemons that the tests of this folder call by gRPC, and what all of these tests wait for."""
+
+import argparse
+import os
+import sys
+from typing import Callable, List
+
+import grpc
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))),
+                                "integration"))
+import harness  # noqa: E402
+
+kv, kv_grpc, admin, admin_grpc = harness.stubs("kv", "admin")
+
+SECONDS_MAX = harness.CONVERGE_SECONDS_MAX
+FLAGS = ("--gossip-interval=200ms",)
+
+
+def reason_of(error: grpc.RpcError) -> str:
+  """Returns the reason that the server gave, or else the name of the code."""
+  return dict(error.trailing_metadata() or ()).get("slipstream-reason", error.code().name)
+
+
+def outcome_of(call: Callable, *arguments, **fields) -> str:
+  """Returns "OK", or why the call failed."""
+  try:
+    call(*arguments, **fields)
+  except grpc.RpcError as error:
+    return reason_of(error)
+  return "OK"
+
+
+def wait_until_none(problem: Callable[[], object]):
+  """Waits until `problem` returns something false; else fails with what it returned last."""
+  last = None
+
+  def is_gone():
+    nonlocal last
+    last = problem()
+    return not last
+
+  try:
+    harness.wait_until(is_gone, SECONDS_MAX, "no problem")
+  except AssertionError as error:
+    raise AssertionError(f"{error}; last seen: {last}") from error
+
+
+def wait_for_outcome(expected: str, call: Callable, *arguments, **fields):
+  """Repeats a call until its outcome is `expected`."""
+  wait_until_none(lambda: {outcome_of(call, *arguments, **fields)} - {expected})
+
+
+class Node(harness.Daemon):
+  """A daemon and its client. Any thread may make calls, also while the daemon is down."""
+
+  # What stands before the flags, from the next start on.
+  program = (harness.SLIPSTREAMD,)
+
+  def _command(self) -> List[str]:
+    return [*self.program, *super()._command()[1:]]
+
+  def start(self) -> "Node":
+    super().start()
+    # The channel of the last run would still be backing off.
+    channel = grpc.insecure_channel(self.endpoint, [("grpc.use_local_subchannel_pool", 1),
+                                                    ("grpc.enable_http_proxy", 0)])
+    self.kv = kv_grpc.KvServiceStub(channel)
+    self._admin = admin_grpc.AdminServiceStub(channel)
+    return self
+
+  def put(self, key: bytes, value: bytes = b"", seconds: float = SECONDS_MAX, **terms):
+    return self.kv.Put(kv.PutRequest(key=key, value=value, **terms), timeout=seconds)
+
+  def delete(self, key: bytes, seconds: float = SECONDS_MAX, **terms):
+    return self.kv.Delete(kv.DeleteRequest(key=key, **terms), timeout=seconds)
+
+  def get(self, key: bytes, **terms):
+    return self.kv.Get(kv.GetRequest(key=key, **terms), timeout=SECONDS_MAX)
+
+  def multi_get(self, keys: List[bytes], seconds: float = SECONDS_MAX, **terms):
+    return self.kv.MultiGet(kv.MultiGetRequest(keys=keys, **terms), timeout=seconds)
+
+  def report(self):
+    return self._admin.Status(admin.StatusRequest(), timeout=SECONDS_MAX)
+
+  def roots(self):
+    return self._admin.Root(admin.RootRequest(), timeout=SECONDS_MAX)
+
+
+def wait_for_votes(nodes: List[Node]):
+  """Waits until each of the members `nodes` reaches and counts all of them."""
+  for node in nodes:
+    wait_for_outcome("OK", node.multi_get, [b"never written"], level=kv.LEVEL_ALL)
+
+
+def wait_for_agreement(node: Node):
+  wait_until_none(lambda: None if (roots := node.roots()).converged else roots)
+
+
+class TestCase(harness.TestCase):
+
+  def members(self, endpoints: List[str], flags: tuple = FLAGS) -> List[Node]:
+    """Returns nodes that are each other's peers, and are not started yet."""
+    nodes = [Node(self.path(f"n{i}"), name=f"n{i}", listen=endpoint, peers=",".join(endpoints),
+                  flags=flags) for i, endpoint in enumerate(endpoints, 1)]
+    for node in nodes:
+      self.addCleanup(node.discard)
+    return nodes
+
+  def start_three(self, program: str = harness.SLIPSTREAMD) -> List[Node]:
+    nodes = self.members([f"127.0.0.1:{port}" for port in harness.free_ports(3)])
+    for node in nodes:
+      node.program = (program,)
+      node.start()
+    return nodes
+
+  def assert_no_faults(self, nodes: List[Node]):
+    """The audit has found nothing: repair must not hide a mark that claimed too much."""
+    for node in nodes:
+      self.assertEqual(list(node.report().replication.faults), [], node.name)
+
+
+def take_flags(parser: argparse.ArgumentParser) -> argparse.Namespace:
+  """Parses the flags that `parser` knows, and leaves the rest to unittest."""
+  flags, sys.argv[1:] = parser.parse_known_args()
+  return flags
