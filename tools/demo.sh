@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # demo.sh [--keep] [--binaries DIR] [--many-keys N]: three nodes on this machine; one is killed,
-# falls behind, comes back and is repaired. Then one node holds N keys (a million) in little memory.
+# falls behind, comes back and catches up. It loses its disk under load, and no write is lost.
+# Then one node holds N keys (a million) in little memory.
 # Sets up and builds first, unless --binaries names where node/slipstreamd and cli/slipctl are.
 # --keep leaves the three nodes running and prints what to type.
 set -euo pipefail
@@ -11,6 +12,9 @@ readonly start_seconds_max=30
 readonly start_attempts_max=10
 # While a node is away: 500 keys differ in the end.
 readonly written_keys=200 changed_keys=200 deleted_keys=100
+# What each client writes at least: before a disk is lost, without it, and with a new one.
+readonly orders_per_step=10
+readonly wait_seconds_max=90
 
 fail() {
   echo "demo.sh: $1" >&2
@@ -25,6 +29,16 @@ show() {
 
 section() {
   printf '\n== %s\n\n' "$1"
+}
+
+# Repeats a command until it succeeds; $1 says what that means.
+wait_until() {
+  local what=$1 deadline=$((SECONDS + wait_seconds_max))
+  shift
+  until "$@" &>/dev/null; do
+    [[ $SECONDS -lt $deadline ]] || fail "not within $wait_seconds_max s: $what"
+    sleep 0.05
+  done
 }
 
 keep=false
@@ -44,7 +58,7 @@ while [[ $# -gt 0 ]]; do
       shift
       ;;
     -h | --help)
-      sed -n '2,5s/^# //p' "${BASH_SOURCE[0]}"
+      sed -n '2,6s/^# //p' "${BASH_SOURCE[0]}"
       exit 0
       ;;
     *) fail "unknown argument $1; there are --keep, --binaries DIR and --many-keys N" 2 ;;
@@ -55,6 +69,7 @@ done
 # What is running, by node number; empty for a node that is not. The fourth is alone.
 pids=("" "" "" "")
 ports=(0 0 0 0)
+client_pids=()
 work=$(mktemp -d "${TMPDIR:-/tmp}/slipstream-demo.XXXXXX")
 
 stop_node() {
@@ -65,12 +80,19 @@ stop_node() {
   wait "$pid" 2>/dev/null || true
 }
 
+stop_clients() {
+  rm -f "$work/writing"
+  for pid in "${client_pids[@]}"; do wait "$pid" || true; done
+  client_pids=()
+}
+
 clean_up() {
   local status=$?
   trap - EXIT
   if [[ $status -eq 0 && $keep == true ]]; then
     exit 0
   fi
+  stop_clients
   for i in 0 1 2 3; do stop_node "$i" TERM; done
   rm -rf "$work"
   exit "$status"
@@ -114,7 +136,7 @@ start_node() {
 }
 
 start_member() {
-  start_node "$1" --peers="$peers" --gossip-interval=200ms
+  start_node "$1" --peers="$peers" --gossip-interval=200ms --write-level=quorum
 }
 
 start_cluster() {
@@ -145,6 +167,31 @@ write_input() {
   fi
 }
 
+# Puts new keys through the node named $1 until stop_clients; prints those that were acknowledged.
+write_orders() {
+  local number=0
+  while [[ -e $work/writing ]]; do
+    number=$((number + 1))
+    if slipctl put "order:$1:$number" "paid $number" --endpoint "${!1}" &>/dev/null; then
+      printf 'order:%s:%d\tpaid %d\n' "$1" "$number" "$number"
+    fi
+  done
+}
+
+has_lines() {
+  [[ $(wc -l <"$1") -ge $2 ]]
+}
+
+# Waits until each of the named nodes has acknowledged some more.
+wait_for_orders() {
+  local name
+  for name in "$@"; do
+    wait_until "$name acknowledges writes" \
+      has_lines "$name.orders" $(($(wc -l <"$name.orders") + orders_per_step))
+  done
+  echo "($(cat n?.orders | wc -l) writes acknowledged so far, $(wc -l <n3.orders) of them by n3)"
+}
+
 [[ -n $binaries ]] || build
 binaries=$(cd "$binaries" && pwd)
 PATH="$binaries/node:$binaries/cli:$PATH"
@@ -157,6 +204,10 @@ n1=127.0.0.1:${ports[0]}
 n2=127.0.0.1:${ports[1]}
 n3=127.0.0.1:${ports[2]}
 cd "$work"
+echo "(with --write-level=quorum: a write is acknowledged when it is on two of the three disks)"
+for endpoint in "$n1" "$n2" "$n3"; do
+  wait_until "$endpoint has a majority" slipctl delete nothing --endpoint "$endpoint"
+done
 
 section "Real data goes in through n1, and comes out of n3"
 write_input >input.tsv
@@ -182,7 +233,7 @@ show "slipctl import changed.tsv --endpoint $n2"
 show "slipctl import --delete deleted.txt --endpoint $n2"
 show "slipctl root --endpoint $n1" || [[ $? -eq 5 ]]
 
-section "n3 comes back, and repair moves only what differs"
+section "n3 comes back, and catches up by what has changed"
 slipctl status -o json --endpoint "$n1" >before1.json
 slipctl status -o json --endpoint "$n2" >before2.json
 start_member 2 || fail "n3 does not start again: $(cat n3.log)"
@@ -204,6 +255,26 @@ code=0
 show "slipctl get $deleted --endpoint $n3" || code=$?
 [[ $code -eq 3 ]] || fail "$deleted is back, or cannot be asked for: exit code $code"
 show "slipctl get news:1 --endpoint $n3"
+
+section "n3 loses its disk while a client writes to each node"
+touch writing n1.orders n2.orders n3.orders
+for name in n1 n2 n3; do
+  write_orders "$name" >>"$name.orders" &
+  client_pids+=($!)
+done
+wait_for_orders n1 n2 n3
+echo "\$ kill -KILL ${pids[2]}"
+stop_node 2 KILL
+show "rm -r n3"
+wait_for_orders n1 n2
+start_member 2 || fail "n3 does not start empty: $(cat n3.log)"
+wait_for_orders n3
+stop_clients
+show "slipctl wait --converged --timeout 30s --endpoint $n1"
+show "slipctl scan --prefix order: -o raw --endpoint $n3 > found.tsv"
+lost=$(comm -23 <(sort n?.orders) <(sort found.tsv) | wc -l)
+echo "of $(cat n?.orders | wc -l) acknowledged writes, $lost are lost"
+[[ $lost -eq 0 ]] || fail "acknowledged writes are lost"
 
 section "A proof that needs no server"
 show "slipctl prove $sample --endpoint $n3 > proof.json"

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Says what repair has moved: repair_report.py KEYS BYTES BEFORE... -- AFTER...
+"""Says what catch-up and repair have moved: repair_report.py KEYS BYTES BEFORE... -- AFTER...
 
 KEYS and BYTES are what a full copy would move.
 
