@@ -10,9 +10,12 @@ namespace {
 
 constexpr absl::Duration kConnectTime = absl::Milliseconds(500);
 
-bool IsTraffic(const Standing& own, const Standing& theirs, const Roster& roster) {
+bool IsTraffic(const Standing& own, const Standing& theirs, const Roster& roster,
+               const Ledger& ledger) {
   if (own.needs_repair || theirs.needs_repair) return false;
-  if (own.heads != theirs.heads || own.is_catching_up || theirs.is_catching_up) return true;
+  if (!ledger.Implies(own.heads, theirs.heads) || !ledger.Implies(theirs.heads, own.heads))
+    return true;
+  if (own.is_catching_up || theirs.is_catching_up) return true;
   Token ahead = own.ahead;
   ahead.Add(theirs.ahead);
   return std::any_of(ahead.begin(), ahead.end(), [&](const base::Version& version) {
@@ -28,7 +31,8 @@ Audit::Verdict Audit::Judge(const Standing& own, const Standing& theirs, const R
   // A peer that has just come gets some time to connect, and to catch up by itself.
   if (compared_at_ == absl::InfiniteFuture()) compared_at_ = reached_at_ = now;
   if (roster.IsReachedBy(theirs)) reached_at_ = now;
-  if (now - reached_at_ >= std::max(interval, kConnectTime) || !IsTraffic(own, theirs, roster)) {
+  if (now - reached_at_ >= std::max(interval, kConnectTime) ||
+      !IsTraffic(own, theirs, roster, ledger)) {
     cut_at_.reset();
     return {};
   }

@@ -11,7 +11,7 @@ namespace {
 
 // Of one page.
 constexpr size_t kVisitedMax = 1 << 16;
-constexpr uint64_t kReadsMax = 512;
+constexpr uint64_t kReadsMax = 16;
 
 size_t BucketOf(const base::KeyId& key_id) { return key_id.bytes[0] << 8 | key_id.bytes[1]; }
 
@@ -63,7 +63,7 @@ ChangeIndex::Stamp ChangeIndex::FirstUnknown(const Token& known) const {
 absl::optional<base::KeyRange> ChangeIndex::NextChanged(const base::KeyId& from,
                                                         Stamp first) const {
   if (first == 0)
-    return base::KeyRange{.first = from, .last = RangeOfBucket(kBucketCount - 1).last};
+    return base::KeyRange{.first = from, .last = base::RangeOf(base::MakePrefix(from, 8)).last};
   size_t begin = BucketOf(from);
   while (begin < kBucketCount && buckets_[begin].load() < first) {
     const size_t shard = begin / kBucketsPerShard;

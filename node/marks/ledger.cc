@@ -74,6 +74,11 @@ Marks Ledger::Beyond(const Token& token) const {
   return marks_.Beyond(token);
 }
 
+bool Ledger::MayBeLost(const base::Version& version) const {
+  absl::MutexLock lock(&mutex_);
+  return marks_.MayBeLost(version);
+}
+
 Token Ledger::Held() const {
   absl::MutexLock lock(&mutex_);
   Token held = marks_.heads();
@@ -106,6 +111,12 @@ void Ledger::Add(const Marks& marks) {
   Settle();
 }
 
+void Ledger::RaiseOver(const Token& orphans) {
+  absl::MutexLock lock(&mutex_);
+  for (const base::Version& orphan : orphans) marks_.RaiseOver(orphan);
+  Settle();
+}
+
 void Ledger::Add(Stretch stretch) {
   if (stretch.through <= stretch.after) return;
   absl::MutexLock lock(&mutex_);
@@ -124,6 +135,11 @@ void Ledger::Add(Stretch stretch) {
 }
 
 void Ledger::Settle() {
+  // Not even their bases count: others have covered these orphans without, and heads must agree.
+  const Marks& marks = marks_;
+  std::erase_if(waiting_, [&marks](const Stretch& stretch) {
+    return marks.Of(stretch.actor) >= stretch.through;
+  });
   for (auto stretch = waiting_.begin(); stretch != waiting_.end();) {
     if (marks_.Of(stretch->actor) < stretch->after || !marks_.Covers(stretch->base)) {
       ++stretch;

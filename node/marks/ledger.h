@@ -44,6 +44,7 @@ class Ledger {
   Token Expand(const Token& token) const;
   bool Implies(const Token& token, const Token& other) const;
   Marks Beyond(const Token& token) const;
+  bool MayBeLost(const base::Version& version) const;
   // Returns a token that asks as much of a node as `token`, and is not much longer than the heads.
   Token Shorten(Token token) const;
 
@@ -52,6 +53,7 @@ class Ledger {
   // As those of Marks.
   void Raise(const base::Version& mark, const Token& base = {});
   void Add(const Marks& marks);
+  void RaiseOver(const Token& orphans);
   // All records of `stretch` are visible. Raises the mark now, or when it has reached the stretch.
   void Add(Stretch stretch);
 

@@ -40,7 +40,22 @@ void Marks::Raise(const base::Version& mark, const Token& base) {
 }
 
 void Marks::Add(const Marks& other) {
-  for (const auto& [actor, row] : other.rows_) Raise({row.hlc, actor}, row.base);
+  for (const auto& [actor, row] : other.rows_) Add(actor, row);
+}
+
+void Marks::Add(base::ActorId actor, const Row& row) {
+  if (row.hlc == 0) return;
+  Raise({row.hlc, actor}, row.base);
+  rows_[actor].sure = std::min(rows_[actor].sure, row.sure);
+}
+
+void Marks::RaiseOver(const base::Version& orphan) {
+  if (!Covers(orphan)) Add(orphan.actor, {.hlc = orphan.hlc, .sure = Of(orphan.actor)});
+}
+
+bool Marks::MayBeLost(const base::Version& version) const {
+  const auto row = rows_.find(version.actor);
+  return row != rows_.end() && version.hlc > row->second.sure;
 }
 
 Token Marks::BasesOf(const Token& token) const {
@@ -91,8 +106,7 @@ Marks Marks::Beyond(const Token& token) const {
   const Token known = Expand(token);
   Marks beyond;
   for (const auto& [actor, row] : rows_) {
-    if (row.hlc > row.implied || row.hlc > known.Of(actor))
-      beyond.Raise({row.hlc, actor}, row.base);
+    if (row.hlc > row.implied || row.hlc > known.Of(actor)) beyond.Add(actor, row);
   }
   return beyond;
 }
@@ -101,6 +115,7 @@ std::string Marks::Pack() const {
   std::string bytes;
   for (const auto& [actor, row] : rows_) {
     AppendVersion({row.hlc, actor}, bytes);
+    AppendLittle(row.sure, bytes);
     bytes += PackToken(row.base);
   }
   return bytes;
@@ -111,8 +126,9 @@ absl::StatusOr<Marks> Marks::Unpack(absl::string_view bytes) {
   base::ByteReader reader(bytes);
   while (reader.remaining() > 0) {
     const base::Version mark = ReadVersion(reader);
-    SLIP_ASSIGN_OR_RETURN(const Token base, ReadToken(reader));
-    marks.Raise(mark, base);
+    Row row{.hlc = mark.hlc, .sure = reader.ReadLittle<base::Hlc>()};
+    SLIP_ASSIGN_OR_RETURN(row.base, ReadToken(reader));
+    marks.Add(mark.actor, row);
   }
   return marks;
 }

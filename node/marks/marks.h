@@ -27,6 +27,10 @@ class Marks {
   // Makes the marks cover `mark`, and `base`, which is its actor's or empty.
   void Raise(const base::Version& mark, const Token& base = {});
   void Add(const Marks& other);
+  // Makes them cover `orphan`, and so writes before it that may have been lost with a disk.
+  void RaiseOver(const base::Version& orphan);
+  // Whether `version` is covered only in that way, here or at a node whose marks were added.
+  bool MayBeLost(const base::Version& version) const;
 
   // The next four go by the bases that are known here. They cost what `token` implies.
 
@@ -46,10 +50,12 @@ class Marks {
  private:
   struct Row {
     base::Hlc hlc = 0;
-    base::Hlc implied = 0;  // The greatest that a base names.
+    base::Hlc implied = 0;           // The greatest that a base names.
+    base::Hlc sure = ~base::Hlc{0};  // Writes above it may be lost.
     Token base;
   };
 
+  void Add(base::ActorId actor, const Row& row);
   // Returns the bases of the actors of `token`, their bases, and so on.
   Token BasesOf(const Token& token) const;
 

@@ -59,6 +59,16 @@ TEST(MarksTest, AnOldCopyImpliesOnlyWhatItHeld) {
   EXPECT_FALSE(marks.Implies({{20, kB}}, {{5, kA}}));
 }
 
+TEST(MarksTest, ThatWritesBeforeAnOrphanMayBeLostIsHandedOn) {
+  Marks marks;
+  marks.Raise({4, kA});
+  marks.RaiseOver({9, kA});
+  ASSERT_OK_AND_ASSIGN(const Marks theirs, Marks::Unpack(marks.Beyond({}).Pack()));
+  EXPECT_EQ(theirs.Of(kA), 9);
+  EXPECT_FALSE(theirs.MayBeLost({4, kA}));
+  EXPECT_TRUE(theirs.MayBeLost({5, kA}));
+}
+
 TEST(MarksTest, BasesInACircleEnd) {
   Marks marks;
   marks.Raise({1, kA}, {{2, kB}});
@@ -76,7 +86,7 @@ std::string FileAsDocumented() {
       "00000000"                                                    // Earlier actors.
       "0100000008000000000000000300000000000000"                    // Ahead.
       "010000000a000000000000000300000000000000060000000000000001"  // Peers.
-      "0400000000000000010000000000000000000000");                  // Marks.
+      "04000000000000000100000000000000ffffffffffffffff00000000");  // Marks.
   std::string head = "SLIPMARK";
   AppendLittle(base::Crc32c(body), head);
   return head + body;

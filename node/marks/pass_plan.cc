@@ -1,6 +1,7 @@
 #include "node/marks/pass_plan.h"
 
 #include <algorithm>
+#include <vector>
 
 #include "base/version.h"
 
@@ -37,6 +38,25 @@ absl::optional<std::string> PassPlan::Next(absl::Time now) {
     sources_[*next].wanted = {};
   }
   return next;
+}
+
+absl::optional<std::string> PassPlan::NextHealer(bool is_damaged, absl::Time now,
+                                                 absl::Duration interval) {
+  std::vector<std::string> healers;
+  for (const auto& [endpoint, member] : roster_.members()) {
+    if (is_damaged && member.standing.has_value()) healers.push_back(endpoint);
+  }
+  if (healers.empty()) {
+    damaged_since_.reset();
+    return absl::nullopt;
+  }
+  const bool is_new = !damaged_since_.has_value();
+  if (!is_new && now < next_healing_) return absl::nullopt;
+  if (is_new) damaged_since_ = now;
+  // At first, the time that repair by tree takes.
+  next_healing_ = now + std::clamp((now - *damaged_since_) / 2, 4 * interval, 3600 * interval);
+  if (is_new) return absl::nullopt;
+  return healers[healing_count_++ % healers.size()];
 }
 
 void PassPlan::OnEnded(const std::string& endpoint, const absl::Status& status, absl::Time now,

@@ -36,6 +36,9 @@ class PassPlan {
 
   // Returns with whom to begin a pass now, if with anybody. Members take turns.
   absl::optional<std::string> Next(absl::Time now);
+  // Returns with whom to begin a pass over all entries, if the node has been damaged for a while:
+  // no tree shows a tombstone in quarantine. The pauses grow, as nobody may have it.
+  absl::optional<std::string> NextHealer(bool is_damaged, absl::Time now, absl::Duration interval);
   // After a failure the member is left alone, for up to kPauseIntervalsMax times `interval`.
   void OnEnded(const std::string& endpoint, const absl::Status& status, absl::Time now,
                absl::Duration interval);
@@ -59,6 +62,9 @@ class PassPlan {
   const Round& round_;
   std::map<std::string, Source> sources_;
   uint64_t turn_ = 0;
+  absl::optional<absl::Time> damaged_since_;
+  absl::Time next_healing_;
+  size_t healing_count_ = 0;
 };
 
 }  // namespace slipstream::node

@@ -2,8 +2,6 @@
 
 #include <utility>
 
-#include "node/marks/marks.h"
-
 namespace slipstream::node {
 
 void Round::Review(absl::Time now, absl::Duration patience) {
@@ -26,9 +24,7 @@ void Round::Review(absl::Time now, absl::Duration patience) {
 void Round::OnPassed(const std::string& endpoint, uint64_t number) {
   if (number != number_ || PresentActors() != actors_) return;
   if (owing_.erase(endpoint) == 0 || !owing_.empty()) return;
-  Marks marks;
-  for (const base::Version& orphan : covered_) marks.Raise(orphan);
-  ledger_.Add(marks);
+  ledger_.RaiseOver(covered_);
   ledger_.set_doubt(Doubt::kNone);
 }
 

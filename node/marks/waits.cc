@@ -33,6 +33,11 @@ void Waits::Settle(absl::Time now, absl::FunctionRef<absl::Status(Level)> check,
       const bool is_hopeless = wait.first_written != 0 && absl::IsUnavailable(refusal);
       if (now < waiting.deadline && !is_hopeless) return false;
       status = wait.level == Level::kOne ? TokenAhead(wait.token) : OutcomeUnknown(wait, refusal);
+    } else if (ledger_.MayBeLost(wait.doubted)) {
+      status = base::WithReason(
+          absl::DeadlineExceededError("nobody can tell whether the write has lasted, as its node "
+                                      "lost its disk or its marks; read the key at level quorum"),
+          kReasonOutcomeUnknown);
     }
     answers.push_back(
         [done = std::move(wait.done), status, superseded = SupersededOf(wait)]() mutable {
@@ -43,6 +48,7 @@ void Waits::Settle(absl::Time now, absl::FunctionRef<absl::Status(Level)> check,
 }
 
 bool Waits::IsReached(const Wait& wait) const {
+  if (wait.doubted.hlc != 0 && !ledger_.Covers({wait.doubted})) return false;
   if (wait.level == Level::kOne) return ledger_.Covers(wait.token);
   return roster_.CountCovering(wait.token) >= MembersNeeded(wait.level, roster_.member_count());
 }

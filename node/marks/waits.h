@@ -34,6 +34,8 @@ struct Wait {
   absl::Duration timeout;
   // Not 0: it is for own writes from this HLC on, and ends as soon as too few members are left.
   base::Hlc first_written = 0;
+  // It is for this write, and its outcome is unknown if Marks::MayBeLost says so. May be zero.
+  base::Version doubted = {};
   Done done;
 };
 

@@ -149,8 +149,11 @@ void MarkProtocol::NoticeRollBack(const Standing& theirs) {
 
 void MarkProtocol::OnPushed(const std::string& endpoint, const PushRecordsResponse& response) {
   for (const Superseded& superseded : response.superseded) waits_.NoteSuperseded(superseded);
-  if (!roster_.OnMark(endpoint, response.actor, {response.mark, actor_}, response.lsn))
+  if (roster_.OnMark(endpoint, response.actor, {response.mark, actor_}, response.lsn)) {
+    store_.keeper().set_others(roster_.Others());
+  } else {
     Ask(endpoint);
+  }
 }
 
 void MarkProtocol::OnGap(const std::string& endpoint) {
@@ -162,7 +165,7 @@ void MarkProtocol::OnReply(CallId call_id, absl::StatusOr<PeerResponse> response
   if (pass_.has_value() && pass_->Awaits(call_id)) {
     const absl::Status status = response.ok()
                                     ? pass_->OnResponse(call_id, *std::move(response), bytes, wall)
-                                    : response.status();
+                                    : pass_->OnNoResponse(call_id, response.status());
     if (!status.ok() || pass_->is_complete()) EndPass(status, now);
     return;
   }
@@ -212,12 +215,19 @@ void MarkProtocol::Review(absl::Time now) {
   }
   round_.Review(
       now, strangers_.empty() ? kOrphanIntervals * gossip_.interval() : absl::InfiniteDuration());
-  if (const auto endpoint = pass_.has_value() ? absl::nullopt : plan_.Next(now)) {
-    pass_.emplace(&store_, *roster_.members().at(*endpoint).standing, LimitsOf(options_));
-    pass_endpoint_ = *endpoint;
-    pass_round_ = round_.number();
-  }
+  if (!pass_.has_value()) BeginPass(now);
   Publish(now);
+}
+
+void MarkProtocol::BeginPass(absl::Time now) {
+  absl::optional<std::string> endpoint =
+      plan_.NextHealer(store_.is_damaged(), now, gossip_.interval());
+  const Pass::Scope scope = endpoint.has_value() ? Pass::Scope::kAll : Pass::Scope::kUncovered;
+  if (!endpoint.has_value()) endpoint = plan_.Next(now);
+  if (!endpoint.has_value()) return;
+  pass_.emplace(&store_, *roster_.members().at(*endpoint).standing, scope, LimitsOf(options_));
+  pass_endpoint_ = *endpoint;
+  pass_round_ = round_.number();
 }
 
 void MarkProtocol::EndPass(const absl::Status& status, absl::Time now) {
@@ -278,6 +288,7 @@ Standing MarkProtocol::OwnStanding(Token heads) const {
   if (is_writing) standing.ahead.Add(base::Version{heads.Of(actor_) + 1, actor_});
   for (const base::Version& head : heads) standing.ahead.RemoveThrough(head);
   standing.heads = std::move(heads);
+  standing.others = store_.keeper().others();
   standing.lsn = store_.ToldLsn();
   standing.needs_repair = standing.needs_repair || store_.is_damaged();
   return standing;

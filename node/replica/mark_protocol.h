@@ -110,6 +110,8 @@ class MarkProtocol {
             Outbox& outbox);
   void NoticeRollBack(const Standing& theirs);
   void Review(absl::Time now);
+  // If one is due.
+  void BeginPass(absl::Time now);
   void EndPass(const absl::Status& status, absl::Time now) ABSL_LOCKS_EXCLUDED(mutex_);
   void Publish(absl::Time now) ABSL_LOCKS_EXCLUDED(mutex_);
 

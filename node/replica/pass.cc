@@ -19,6 +19,9 @@ namespace {
 // The peer reads for one while this node applies another.
 constexpr size_t kFetchesMax = 2;
 constexpr size_t kFetchSizeMin = 16;
+// After no answer in time, this part is asked for; so often in a row.
+constexpr size_t kLateDivisor = 8;
+constexpr int kLateAnswersMax = 8;
 // So many entries are walked over in the time of one look-up.
 constexpr double kWalkedPerLookUp = 16;
 
@@ -64,12 +67,16 @@ absl::Status ApplyFetched(ReplicaStore& store, const FetchRecordsResponse& respo
   return absl::OkStatus();
 }
 
-Pass::Pass(ReplicaStore* store, const Standing& peer, const PeerAnswerLimits& limits)
-    : store_(*store), limits_(limits), peer_actor_(peer.actor), peer_heads_(peer.heads) {}
+Pass::Pass(ReplicaStore* store, const Standing& peer, Scope scope, const PeerAnswerLimits& limits)
+    : store_(*store),
+      limits_(limits),
+      peer_actor_(peer.actor),
+      peer_heads_(peer.heads),
+      scope_(scope) {}
 
 absl::optional<PeerRequest> Pass::Next(CallId call_id) {
   if (!wanted_.empty() && fetches_.size() < kFetchesMax) {
-    const auto end = wanted_.begin() + std::min(wanted_.size(), fetch_size_);
+    const auto end = wanted_.begin() + std::min({wanted_.size(), fetch_size_, fetch_size_max_});
     fetches_[call_id].assign(wanted_.begin(), end);
     wanted_.erase(wanted_.begin(), end);
     return FetchOf(fetches_[call_id]);
@@ -77,6 +84,7 @@ absl::optional<PeerRequest> Pass::Next(CallId call_id) {
   if (!next_.has_value() || list_call_.has_value() || wanted_.size() > kFetchKeyIdsMax)
     return absl::nullopt;
   list_call_ = call_id;
+  if (scope_ == Scope::kAll) return ListChangesRequest{.from = *next_};
   return ListChangesRequest{.known = store_.ledger().Beyond(peer_heads_).All(), .from = *next_};
 }
 
@@ -90,11 +98,26 @@ absl::Status Pass::OnResponse(CallId call_id, PeerResponse response, const WireB
   }
   SLIP_RETURN_IF_ERROR(listed != nullptr ? OnListed(std::move(*listed))
                                          : OnFetched(call_id, *fetched, now));
+  late_count_ = 0;
   ++traffic_.round_trip_count;
   const uint64_t all = bytes.request + bytes.response;
   traffic_.metadata_bytes +=
       all - std::min(all, traffic_.received_record_bytes - record_bytes_before);
-  if (is_complete()) store_.ledger().Add(marks_);
+  if (!is_complete()) return absl::OkStatus();
+  if (is_partial_) return absl::DataLossError("the peer has keys in quarantine");
+  store_.ledger().Add(marks_);
+  return absl::OkStatus();
+}
+
+absl::Status Pass::OnNoResponse(CallId call_id, const absl::Status& error) {
+  if (!absl::IsDeadlineExceeded(error) || ++late_count_ > kLateAnswersMax) return error;
+  if (call_id == list_call_) {
+    list_call_.reset();
+    return absl::OkStatus();
+  }
+  const std::vector<merkle::EntrySummary> asked = std::move(fetches_.extract(call_id).mapped());
+  fetch_size_max_ = std::clamp<size_t>(asked.size() / kLateDivisor, 1, fetch_size_max_);
+  wanted_.insert(wanted_.begin(), asked.begin(), asked.end());
   return absl::OkStatus();
 }
 
@@ -105,6 +128,7 @@ absl::Status Pass::OnListed(ListChangesResponse response) {
     return InvalidAnswer("list of changes that does not get on");
   }
   if (next_ == base::KeyId{}) marks_ = std::move(response.marks);
+  if (response.is_partial) is_partial_ = true;
   next_ = response.page.next;
   const size_t count_before = wanted_.size();
   if (!response.page.entries.empty()) WantNewer(response.page.entries);

@@ -39,8 +39,11 @@ absl::Status ApplyFetched(ReplicaStore& store, const FetchRecordsResponse& respo
 // Not thread-safe; owned by the replica's protocol path.
 class Pass {
  public:
+  // kAll also finds what the marks cover and the node has lost.
+  enum class Scope { kUncovered, kAll };
+
   // `store` must outlive the pass. `peer` is the standing of whom it asks.
-  Pass(ReplicaStore* store, const Standing& peer, const PeerAnswerLimits& limits);
+  Pass(ReplicaStore* store, const Standing& peer, Scope scope, const PeerAnswerLimits& limits);
 
   // Returns a request to be sent as the call `call_id`; none if enough are under way.
   absl::optional<PeerRequest> Next(CallId call_id);
@@ -50,6 +53,9 @@ class Pass {
   // ApplyFetched.
   absl::Status OnResponse(CallId call_id, PeerResponse response, const WireBytes& bytes,
                           absl::Time now);
+  // A call got no answer but `error`. Returns OK if the pass goes on, as the peer was late and can
+  // be asked for less.
+  absl::Status OnNoResponse(CallId call_id, const absl::Status& error);
 
   bool is_complete() const { return !next_.has_value() && wanted_.empty() && fetches_.empty(); }
   const RepairStats& traffic() const { return traffic_; }
@@ -66,13 +72,17 @@ class Pass {
   const PeerAnswerLimits limits_;
   const base::ActorId peer_actor_;
   const Token peer_heads_;
+  const Scope scope_;
   Marks marks_;
+  bool is_partial_ = false;
   absl::optional<base::KeyId> next_ = base::KeyId{};  // None: all is listed.
   absl::optional<CallId> list_call_;
   std::deque<merkle::EntrySummary> wanted_;
   uint64_t found_count_ = 0;
   std::map<CallId, std::vector<merkle::EntrySummary>> fetches_;  // Under way.
-  size_t fetch_size_ = kFetchKeyIdsMax;  // Adapts to how many records an answer holds.
+  size_t fetch_size_ = kFetchKeyIdsMax;      // Adapts to how many records an answer holds.
+  size_t fetch_size_max_ = kFetchKeyIdsMax;  // And this to a peer that is slow.
+  int late_count_ = 0;                       // In a row.
   RepairStats traffic_;
 };
 

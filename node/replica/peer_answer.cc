@@ -96,11 +96,11 @@ absl::StatusOr<ListChangesResponse> AnswerListChanges(ReplicaStore& store,
                                                       const PeerAnswerLimits& limits) {
   ListChangesResponse response{.actor = store.engine().actor()};
   if (request.from == base::KeyId{}) response.marks = store.ledger().Beyond(request.known);
-  SLIP_RETURN_IF_ERROR(store.CheckUndamaged());
+  const bool was_damaged = !store.CheckUndamaged().ok();
   SLIP_ASSIGN_OR_RETURN(response.page,
                         store.changes().List(store.engine(), store.ledger().Expand(request.known),
                                              request.from, limits.message_bytes_max / kEntryBytes));
-  SLIP_RETURN_IF_ERROR(store.CheckUndamaged());
+  response.is_partial = was_damaged || !store.CheckUndamaged().ok();
   return response;
 }
 

@@ -49,8 +49,7 @@ absl::StatusOr<PushRecordsResponse> AnswerPushRecords(ReplicaStore& store,
                                                       const PeerAnswerLimits& limits,
                                                       absl::Time now);
 
-// Lists a page of what the caller lacks. DATA_LOSS while a key is in quarantine: it would be
-// missing.
+// Lists a page of what the caller lacks.
 absl::StatusOr<ListChangesResponse> AnswerListChanges(ReplicaStore& store,
                                                       const ListChangesRequest& request,
                                                       const PeerAnswerLimits& limits);

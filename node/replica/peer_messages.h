@@ -81,6 +81,7 @@ struct ListChangesResponse {
   base::ActorId actor = base::ActorId{0};  // Of the node that answers.
   Marks marks;  // Of the first page: those beyond `known`, from before any entry was looked at.
   ChangePage page;
+  bool is_partial = false;  // Keys in quarantine may be missing.
 };
 
 // What a node has of one key.

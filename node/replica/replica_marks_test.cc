@@ -62,6 +62,7 @@ class MarksTest : public testing::Test {
          .level = level,
          .timeout = absl::Milliseconds(200),
          .first_written = level == Level::kOne ? 0 : version.hlc,
+         .doubted = version,
          .done = [&](const absl::Status& status, std::vector<Superseded> superseded) {
            outcome = status;
            superseded_ = std::move(superseded);
@@ -179,6 +180,32 @@ TEST_F(MarksTest, ATokenOfALostWriteIsRefused) {
   Wipe(0);
   Rest();
   EXPECT_THAT(Await(1, version, Level::kOne), HasReason(kReasonTokenAhead));
+}
+
+TEST_F(MarksTest, ALostWriteIsNotSettledByALaterOneThatLasted) {
+  const base::Version lost = Put(0, "lost");
+  const base::Version kept = Put(0, "kept");
+  ASSERT_OK(cluster_.Read(1, "kept", Level::kQuorum));
+  Wipe(0);
+  cluster_.Run(absl::Seconds(20));
+  ASSERT_TRUE(Covers(2, kept));
+  EXPECT_THAT(Await(2, lost, Level::kQuorum), HasReason(kReasonOutcomeUnknown));
+}
+
+TEST_F(MarksTest, APassAsksASlowPeerForLess) {
+  for (int index = 0; index < 500; ++index) Put(0, absl::StrCat("key", index));
+  Rest();
+  cluster_.interceptor =
+      [](size_t, size_t,
+         const PeerRequest& request) -> absl::optional<absl::StatusOr<PeerResponse>> {
+    const auto* fetch = std::get_if<FetchRecordsRequest>(&request);
+    if (fetch == nullptr || fetch->key_ids.size() <= 10) return absl::nullopt;
+    return absl::DeadlineExceededError("late");
+  };
+  Wipe(2);
+  Rest();
+  EXPECT_TRUE(cluster_.Converged());
+  EXPECT_EQ(cluster_.at(2).repair_stats().failed_session_count, 0);
 }
 
 TEST_F(MarksTest, CatchUpMovesWhatChangedWithoutTheTree) {
@@ -322,6 +349,21 @@ TEST_F(MarksTest, ADifferenceWhereThereCanBeNoneIsAFault) {
   const Faults::Report faults = cluster_.at(2).store().faults().report();
   ASSERT_EQ(faults.count, 1);
   EXPECT_EQ(faults.latest[0].key, "lost");
+}
+
+TEST_F(MarksTest, ATombstoneInQuarantineIsHealed) {
+  cluster_.Delete(0, "to be damaged");
+  Rest();
+  storage::MemoryFileSystem& disk = cluster_.disk(1);
+  const std::vector<std::string> names = disk.ListDirectory("data").value();
+  for (const std::string& name : names) {
+    const size_t offset = disk.Contents("data/" + name).find("to be damaged");
+    if (offset != std::string::npos) disk.FlipBit("data/" + name, offset, 0);
+  }
+  ASSERT_THAT(cluster_.at(1).engine().GetRecord(base::KeyIdOf("to be damaged"), nullptr),
+              StatusIs(absl::StatusCode::kDataLoss));
+  cluster_.Run(absl::Seconds(10));
+  EXPECT_OK(cluster_.at(1).store().CheckUndamaged());
 }
 
 TEST_F(MarksTest, UnderConstantWritesTheTreesAreComparedNowAndThen) {

@@ -132,7 +132,8 @@ class KvService final : public v1::KvService::CallbackService {
             return call->FinishWith(status);
           terms.NoteRead(FromProto(request->version()));
           terms.Tell(*response);
-          terms.WhenTokenReached([call](const absl::Status& status) { call->FinishWith(status); });
+          terms.WhenTokenReached(FromProto(request->version()),
+                                 [call](const absl::Status& status) { call->FinishWith(status); });
         });
   }
 

@@ -75,7 +75,8 @@ class PeerService final : public v1::PeerService::CallbackService {
     return StartSlowCall(
         serving_, context, method, message->SpaceUsedLong(),
         [this, context, method, message, message_bytes, response](UnaryCall* call) {
-          auto request = FromProto(*message);
+          // The message is this call's own, and its records are worth not copying.
+          auto request = FromProto(std::move(const_cast<RequestMessage&>(*message)));
           if (!request.ok()) return call->FinishWith(request.status());
           if constexpr (std::is_same_v<Response, ExchangeRootsResponse>) {
             request->sender_endpoint =

@@ -172,7 +172,7 @@ void Terms::WhenReached(storage::Lsn lsn, Then then) {
       });
 }
 
-void Terms::WhenTokenReached(Then then) const {
+void Terms::WhenTokenReached(const base::Version& doubted, Then then) const {
   if (token_.empty() && level_ == Level::kOne) return then(absl::OkStatus());
   if (const absl::Status status = serving_.replica->CheckVersions(); !status.ok())
     return then(status);
@@ -180,8 +180,11 @@ void Terms::WhenTokenReached(Then then) const {
     if (!status.ok()) return then(status);
     serving_.commits->RunWhenDurable(serving_.replica->store().ExposedLsn(), std::move(then));
   };
-  serving_.Await(
-      {.token = token_, .level = level_, .timeout = Patience(), .done = std::move(done)});
+  serving_.Await({.token = token_,
+                  .level = level_,
+                  .timeout = Patience(),
+                  .doubted = doubted,
+                  .done = std::move(done)});
 }
 
 void Terms::AddTrailers(const absl::Status& status) const {

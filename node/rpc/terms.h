@@ -71,8 +71,8 @@ class Terms {
   // Runs `then`, which must be short, when `lsn` is durable and what was written has reached the
   // level; or with why not.
   void WhenReached(storage::Lsn lsn, Then then);
-  // Runs `then` likewise when all of the token has.
-  void WhenTokenReached(Then then) const;
+  // Runs `then` likewise when all of the token has. `doubted` as in Wait.
+  void WhenTokenReached(const base::Version& doubted, Then then) const;
 
   // Sets those of token, level and superseded that `response` has.
   template <typename Response>

@@ -16,6 +16,8 @@ namespace {
 
 // What a step of the search for damage counts for at least: finding nothing to read is work, too.
 constexpr uint64_t kScrubStepBytesMin = 16 << 10;
+// A node to which nothing happens looks for work so much less often.
+constexpr int kIdlePeriods = 5;
 
 }  // namespace
 
@@ -43,6 +45,8 @@ void Maintenance::Run(FailureHandler on_failure) {
   // Where the system does not allow it, clients wait for background work more often.
   BackgroundPace::LowerPriority();
   absl::Duration pause = options_.period;
+  size_t idle_count = 0;  // Of steps in a row.
+  uint64_t change_count = 0;
   while (true) {
     {
       absl::MutexLock lock(&mutex_);
@@ -56,6 +60,12 @@ void Maintenance::Run(FailureHandler on_failure) {
       return;
     }
     pause = SettleSome() ? absl::ZeroDuration() : pace_.PauseAfter(SteadyNow() - started, *more);
+    const uint64_t count_before = std::exchange(change_count, replica_->tree().mark_count());
+    const bool has_work = *more || pause == absl::ZeroDuration() || periods_to_skip_ > 0 ||
+                          change_count != count_before;
+    idle_count = has_work ? 0 : idle_count + 1;
+    const bool scrubs = last_scrub_rate_ != 0 && !scrub_pass_ended_;
+    if (idle_count > storage::Engine::kRestCalls && !scrubs) pause = kIdlePeriods * options_.period;
   }
 }
 

@@ -113,6 +113,7 @@ absl::StatusOr<ListChangesRequest> FromProto(const v1::ListChangesRequest& messa
 v1::ListChangesResponse ToProto(const ListChangesResponse& response) {
   v1::ListChangesResponse message;
   message.set_actor(static_cast<uint64_t>(response.actor));
+  message.set_is_partial(response.is_partial);
   message.set_marks(response.marks.Pack());
   message.set_entries(PackEntries({}, response.page.entries));
   if (response.page.next.has_value()) message.set_next(std::string(response.page.next->view()));
@@ -122,7 +123,9 @@ v1::ListChangesResponse ToProto(const ListChangesResponse& response) {
 absl::StatusOr<ListChangesResponse> FromProto(const v1::ListChangesResponse& message) {
   absl::StatusOr<Marks> marks = Marks::Unpack(message.marks());
   if (!marks.ok()) return InvalidField("marks", marks.status().message());
-  ListChangesResponse response{.actor = base::ActorId{message.actor()}, .marks = *std::move(marks)};
+  ListChangesResponse response{.actor = base::ActorId{message.actor()},
+                               .marks = *std::move(marks),
+                               .is_partial = message.is_partial()};
   auto& entries = response.page.entries;
   SLIP_ASSIGN_OR_RETURN(entries, UnpackEntries("entries", {}, message.entries()));
   const auto is_before = [](const auto& left, const auto& right) {
