@@ -2,9 +2,8 @@
 //
 //   bazel run --config=opt //tests/bench:cluster_compare [-- --scenario=quorum,join --json=FILE]
 //
-// cluster/scenarios.h says what each figure measures; what is printed are the medians of the
-// rounds. Nothing else should run on the machine. The client and all members share its cores and
-// its disk.
+// cluster/scenarios.h says what each figure measures. It prints the medians of the rounds. Nothing
+// else should run on the machine: the client and all members share its cores and its disk.
 
 #include <algorithm>
 #include <cstddef>

@@ -95,8 +95,11 @@ absl::StatusOr<Healing> MeasureHealing(Bench& bench, Cluster& cluster, const Sub
 
 absl::StatusOr<double> MeasurePlainStream(Bench& bench) {
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Cluster> alone, bench.EmptyCluster(1));
-  return bench.Measure({.workload = "plain_stream"},
-                       bench.LoadOf({.count = kMissedCount}, alone->member(0).address()));
+  const LoadOptions load = bench.LoadOf({.count = kMissedCount}, alone->member(0).address());
+  // A daemon's first writes are slower, which would flatter catch-up.
+  SLIP_RETURN_IF_ERROR(RunPipelineLoad(load).status());
+  SLIP_RETURN_IF_ERROR(alone->AwaitEqual());
+  return bench.Measure({.workload = "plain_stream"}, load);
 }
 
 absl::Status AwaitToken(const Daemon& member, const std::string& token) {

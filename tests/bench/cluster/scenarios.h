@@ -37,8 +37,8 @@ absl::Status MeasureImport(Bench& bench);
 // divide, and seconds from that exchange until all roots are seen to be equal. fetched_records are
 // those that this member took by catch-up or repair, not by push.
 
-// It has missed 100,000 overwrites. The plain stream is as many pipelined puts to an empty daemon
-// without peers.
+// It has missed 100,000 overwrites. The plain stream is as many pipelined overwrites on a daemon
+// without peers and without other keys.
 absl::Status MeasureCatchUp(Bench& bench);
 
 // Unary puts at ONE to another member, from that exchange until those 100,000 have arrived, against
