@@ -3,11 +3,11 @@
 #define SLIPSTREAM_CLI_CLUSTER_COMMANDS_H_
 
 #include "absl/status/statusor.h"
-#include "cli/cluster_report.h"
+#include "cli/report/cluster_report.h"
+#include "cli/report/verdict.h"
 #include "cli/terminal/command_line.h"
 #include "cli/terminal/exit_code.h"
 #include "cli/terminal/session.h"
-#include "cli/verdict.h"
 #include "slipstream/v1/admin.pb.h"
 
 namespace slipstream::cli {

@@ -1,6 +1,6 @@
 // Whether the members agree, in words.
-#ifndef SLIPSTREAM_CLI_VERDICT_H_
-#define SLIPSTREAM_CLI_VERDICT_H_
+#ifndef SLIPSTREAM_CLI_REPORT_VERDICT_H_
+#define SLIPSTREAM_CLI_REPORT_VERDICT_H_
 
 #include <cstdint>
 #include <string>
@@ -46,4 +46,4 @@ std::string DescribeSettled(uint64_t settling_count, uint64_t bucket_count);
 
 }  // namespace slipstream::cli
 
-#endif  // SLIPSTREAM_CLI_VERDICT_H_
+#endif  // SLIPSTREAM_CLI_REPORT_VERDICT_H_

@@ -1,4 +1,4 @@
-#include "cli/connection_error.h"
+#include "cli/report/connection_error.h"
 
 #include "absl/status/status.h"
 #include "base/testing/status_matchers.h"

@@ -1,4 +1,4 @@
-#include "cli/verdict.h"
+#include "cli/report/verdict.h"
 
 #include <algorithm>
 #include <cstdint>
@@ -10,7 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
-#include "cli/connection_error.h"
+#include "cli/report/connection_error.h"
 #include "cli/terminal/text.h"
 #include "slipstream/v1/admin.pb.h"
 

@@ -1,4 +1,4 @@
-#include "cli/connection_error.h"
+#include "cli/report/connection_error.h"
 
 #include <cstddef>
 #include <string>

@@ -1,4 +1,4 @@
-#include "cli/cluster_report.h"
+#include "cli/report/cluster_report.h"
 
 #include <cstdint>
 #include <string>
@@ -10,15 +10,15 @@
 #include "absl/strings/strip.h"
 #include "absl/time/time.h"
 #include "base/version.h"
-#include "cli/connection_error.h"
-#include "cli/health.h"
+#include "cli/report/connection_error.h"
+#include "cli/report/health.h"
+#include "cli/report/verdict.h"
 #include "cli/terminal/duration.h"
 #include "cli/terminal/json.h"
 #include "cli/terminal/paint.h"
 #include "cli/terminal/session.h"
 #include "cli/terminal/table.h"
 #include "cli/terminal/text.h"
-#include "cli/verdict.h"
 #include "slipstream/v1/admin.pb.h"
 
 namespace slipstream::cli {

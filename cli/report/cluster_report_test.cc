@@ -1,11 +1,11 @@
-#include "cli/cluster_report.h"
+#include "cli/report/cluster_report.h"
 
 #include <string>
 
-#include "cli/health.h"
+#include "cli/report/health.h"
+#include "cli/report/verdict.h"
 #include "cli/terminal/json.h"
 #include "cli/terminal/session.h"
-#include "cli/verdict.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "slipstream/v1/admin.pb.h"

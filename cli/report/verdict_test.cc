@@ -1,4 +1,4 @@
-#include "cli/verdict.h"
+#include "cli/report/verdict.h"
 
 #include <cstdint>
 #include <string>

@@ -1,4 +1,4 @@
-#include "cli/health.h"
+#include "cli/report/health.h"
 
 #include <algorithm>
 #include <cstdint>
@@ -12,10 +12,10 @@
 #include "absl/strings/strip.h"
 #include "absl/time/time.h"
 #include "base/version.h"
-#include "cli/connection_error.h"
+#include "cli/report/connection_error.h"
+#include "cli/report/verdict.h"
 #include "cli/terminal/duration.h"
 #include "cli/terminal/text.h"
-#include "cli/verdict.h"
 #include "slipstream/v1/admin.pb.h"
 
 namespace slipstream::cli {

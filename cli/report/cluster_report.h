@@ -1,13 +1,13 @@
 // What a node says of itself and its cluster, as tables for people and JSON for scripts.
-#ifndef SLIPSTREAM_CLI_CLUSTER_REPORT_H_
-#define SLIPSTREAM_CLI_CLUSTER_REPORT_H_
+#ifndef SLIPSTREAM_CLI_REPORT_CLUSTER_REPORT_H_
+#define SLIPSTREAM_CLI_REPORT_CLUSTER_REPORT_H_
 
 #include <string>
 
-#include "cli/health.h"
+#include "cli/report/health.h"
+#include "cli/report/verdict.h"
 #include "cli/terminal/json.h"
 #include "cli/terminal/session.h"
-#include "cli/verdict.h"
 #include "slipstream/v1/admin.pb.h"
 
 namespace slipstream::cli {
@@ -36,4 +36,4 @@ Json MembersJson(const v1::MembersResponse& members);
 
 }  // namespace slipstream::cli
 
-#endif  // SLIPSTREAM_CLI_CLUSTER_REPORT_H_
+#endif  // SLIPSTREAM_CLI_REPORT_CLUSTER_REPORT_H_

@@ -1,6 +1,6 @@
 // Why a connection failed, in the words of a person: gRPC's own text buries it.
-#ifndef SLIPSTREAM_CLI_CONNECTION_ERROR_H_
-#define SLIPSTREAM_CLI_CONNECTION_ERROR_H_
+#ifndef SLIPSTREAM_CLI_REPORT_CONNECTION_ERROR_H_
+#define SLIPSTREAM_CLI_REPORT_CONNECTION_ERROR_H_
 
 #include <string>
 #include <vector>
@@ -32,4 +32,4 @@ absl::Status UnreachableError(const std::vector<FailedEndpoint>& failed);
 
 }  // namespace slipstream::cli
 
-#endif  // SLIPSTREAM_CLI_CONNECTION_ERROR_H_
+#endif  // SLIPSTREAM_CLI_REPORT_CONNECTION_ERROR_H_

@@ -1,4 +1,4 @@
-#include "cli/health.h"
+#include "cli/report/health.h"
 
 #include <cstdint>
 #include <string>

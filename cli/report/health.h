@@ -1,6 +1,6 @@
 // Health: what a node's answers mean for whoever looks after it, in words.
-#ifndef SLIPSTREAM_CLI_HEALTH_H_
-#define SLIPSTREAM_CLI_HEALTH_H_
+#ifndef SLIPSTREAM_CLI_REPORT_HEALTH_H_
+#define SLIPSTREAM_CLI_REPORT_HEALTH_H_
 
 #include <string>
 #include <vector>
@@ -31,4 +31,4 @@ std::string DescribeNewcomer(const v1::Newcomer& newcomer);
 
 }  // namespace slipstream::cli
 
-#endif  // SLIPSTREAM_CLI_HEALTH_H_
+#endif  // SLIPSTREAM_CLI_REPORT_HEALTH_H_
