@@ -19,12 +19,14 @@
 #include "absl/time/time.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
+#include "cli/call_error.h"
 #include "cli/call_events.h"
 #include "cli/pipeline_loop.h"
 #include "cli/report/connection_error.h"
 #include "cli/terminal/duration.h"
 #include "cli/terminal/error_message.h"
-#include "cli/terminal/text.h"
+#include "cli/terms/outcome.h"
+#include "node/marks/level.h"
 #include "node/rpc/grpc_deadline.h"
 #include "node/tls/transport_security.h"
 #include "slipstream/v1/admin.grpc.pb.h"
@@ -38,7 +40,11 @@ constexpr int kMessageBytesMax = 16 << 20;
 // A node whose machine is gone is found out while a call waits long for it, as for a snapshot.
 constexpr int kKeepaliveTimeMs = 10'000;
 constexpr int kKeepaliveTimeoutMs = 10'000;
-constexpr absl::string_view kReasonMetadata = "slipstream-reason";
+// A stream has no deadline, so its node waits this long for a level or a token before it says why.
+constexpr absl::Duration kStreamWait = absl::Seconds(5);
+// Twice the time after which a node tells a watcher that nothing has changed.
+constexpr absl::Duration kWatchSilence = absl::Seconds(10);
+constexpr absl::string_view kLacksTerms = "knows no levels and tokens";
 
 using node::DeadlineAfter;
 
@@ -80,46 +86,6 @@ std::string AwaitConnection(const std::shared_ptr<grpc::Channel>& channel, absl:
   return "";
 }
 
-// Whether a call that got no answer may have changed something.
-enum class Effect { kNone, kWrite };
-
-absl::string_view Uncertainty(Effect effect) {
-  return effect == Effect::kWrite ? "; it is not known whether the write was done" : "";
-}
-
-absl::Status NoAnswerError(absl::string_view endpoint, absl::Duration timeout, Effect effect) {
-  return absl::DeadlineExceededError(absl::StrCat("no answer from ", endpoint, " within ",
-                                                  DescribeDuration(timeout), Uncertainty(effect)));
-}
-
-// Returns the error of a call on a connection that stood when the call began.
-absl::Status ErrorOf(const grpc::Status& status, const grpc::ClientContext& context,
-                     absl::string_view endpoint, Effect effect) {
-  if (status.ok()) return absl::OkStatus();
-  const auto code = static_cast<absl::StatusCode>(status.error_code());
-  const auto& metadata = context.GetServerTrailingMetadata();
-  const auto reason = metadata.find({kReasonMetadata.data(), kReasonMetadata.size()});
-  if (reason != metadata.end()) {
-    return base::WithReason(absl::Status(code, Escape(status.error_message())),
-                            {reason->second.data(), reason->second.size()});
-  }
-  if (code == absl::StatusCode::kUnavailable) {
-    return absl::UnavailableError(
-        absl::StrCat("lost the connection to ", endpoint, Uncertainty(effect)));
-  }
-  if (code == absl::StatusCode::kUnimplemented) {
-    return absl::UnimplementedError(
-        absl::StrCat(endpoint, " does not know this call; is it a Slipstream node?"));
-  }
-  return absl::Status(code, absl::StrCat(endpoint, ": ", Escape(status.error_message())));
-}
-
-struct CallOptions {
-  absl::string_view endpoint;
-  absl::Duration timeout;
-  Effect effect = Effect::kNone;
-};
-
 // Makes one unary call: `method` of `stub`.
 template <typename Stub, typename Request, typename Response>
 absl::StatusOr<Response> Call(grpc::Status (Stub::*method)(grpc::ClientContext*, const Request&,
@@ -130,11 +96,20 @@ absl::StatusOr<Response> Call(grpc::Status (Stub::*method)(grpc::ClientContext*,
   Response response;
   const grpc::Status status = (stub.*method)(&context, request, &response);
   if (status.ok()) return response;
-  if (status.error_code() == grpc::StatusCode::DEADLINE_EXCEEDED) {
-    return NoAnswerError(options.endpoint, options.timeout, options.effect);
-  }
-  return ErrorOf(status, context, options.endpoint, options.effect);
+  return ErrorOf(status, context, options);
 }
+
+// Says of a node that does not know a call what it cannot do.
+absl::Status IfEarlier(const absl::Status& status, const std::string& endpoint,
+                       absl::string_view lack) {
+  if (!absl::IsUnimplemented(status)) return status;
+  return WithMessage(
+      status, absl::StrCat(endpoint, " is of an earlier version, which ", lack, ": update it"));
+}
+
+template <typename Request, typename Response>
+using KvMethod = grpc::Status (v1::KvService::Stub::*)(grpc::ClientContext*, const Request&,
+                                                       Response*);
 
 // The method of the stub that starts a call which a stream answers.
 template <typename Request, typename Response>
@@ -147,25 +122,16 @@ uint32_t ItemsMaxOf(const v1::ListRequest& request) { return request.limit(); }
 void SetItemsMax(uint32_t count, v1::ScanRequest& request) { request.set_page_size(count); }
 void SetItemsMax(uint32_t count, v1::ListRequest& request) { request.set_limit(count); }
 
-// Returns whether a node has certainly not done a call that ended with `status`, and another one
-// may do it.
-bool IsForAnotherNode(const absl::Status& status, Effect effect) {
-  // An earlier version does not know the call.
-  if (absl::IsUnimplemented(status)) return true;
-  if (!absl::IsUnavailable(status)) return false;
-  // A node that is leaving refuses what comes before it looks at it.
-  return effect == Effect::kNone || base::ReasonOf(status) == base::kReasonDraining;
-}
-
 }  // namespace
 
 // The connection to one endpoint, and what is left to try after it.
 class Client::Connection {
  public:
   // `security` is null where nothing is encrypted.
-  Connection(const std::vector<std::string>& endpoints,
-             std::unique_ptr<node::TransportSecurity> security, absl::Duration timeout)
-      : endpoints_(endpoints),
+  Connection(const Nodes& nodes, Terms terms, std::unique_ptr<node::TransportSecurity> security,
+             absl::Duration timeout)
+      : nodes_(nodes),
+        terms_(std::move(terms)),
         security_(std::move(security)),
         credentials_(security_ == nullptr ? grpc::InsecureChannelCredentials()
                                           : security_->ForChannel()),
@@ -173,27 +139,42 @@ class Client::Connection {
 
   const std::string& endpoint() const { return endpoint_; }
   absl::Duration timeout() const { return timeout_; }
+  Terms& terms() { return terms_; }
+  bool has_next() const { return next_ < nodes_.endpoints.size(); }
+  Effect write_effect() const {
+    return terms_.level() == v1::LEVEL_UNSPECIFIED ? Effect::kWrite : Effect::kWriteAtLevel;
+  }
   v1::KvService::Stub& kv() { return *kv_; }
   v1::AdminService::Stub& admin() { return *admin_; }
 
-  // Connects to the next endpoint that answers within its share of the timeout.
+  // Connects to the next endpoint that answers within its share of the timeout, and knows the
+  // terms.
   absl::Status ConnectNext() {
-    const absl::Duration share = timeout_ / static_cast<int64_t>(endpoints_.size());
+    const absl::Duration share = timeout_ / static_cast<int64_t>(nodes_.endpoints.size());
     std::vector<FailedEndpoint> failed;
-    while (next_ < endpoints_.size()) {
-      const std::string& endpoint = endpoints_[next_++];
+    absl::Status refusal;
+    while (has_next()) {
+      const std::string& endpoint = nodes_.endpoints[next_++];
       const std::shared_ptr<grpc::Channel> channel = MakeChannel(endpoint, credentials_);
-      std::string cause = AwaitConnection(channel, share);
-      if (cause.empty()) {
-        endpoint_ = endpoint;
-        kv_ = v1::KvService::NewStub(channel);
-        admin_ = v1::AdminService::NewStub(channel);
-        return absl::OkStatus();
+      if (std::string cause = AwaitConnection(channel, share); !cause.empty()) {
+        if (cause == kClosedConnection) cause = WhyClosed(endpoint, share);
+        failed.push_back({endpoint, std::move(cause)});
+        continue;
       }
-      if (cause == kClosedConnection) cause = WhyClosed(endpoint, share);
-      failed.push_back({endpoint, std::move(cause)});
+      std::unique_ptr<v1::KvService::Stub> kv = v1::KvService::NewStub(channel);
+      if (terms_.are_binding()) {
+        const absl::Status status =
+            Call(&v1::KvService::Stub::Wait, *kv, v1::WaitRequest(), {endpoint, timeout_}).status();
+        refusal = IfEarlier(status, endpoint, kLacksTerms);
+        if (!refusal.ok()) continue;
+      }
+      endpoint_ = endpoint;
+      kv_ = std::move(kv);
+      admin_ = v1::AdminService::NewStub(channel);
+      return absl::OkStatus();
     }
-    return UnreachableError(failed);
+    if (refusal.ok()) return UnreachableError(failed);
+    return WithMessage(refusal, absl::StrCat(refusal.message(), "; nothing was done"));
   }
 
   absl::Status StartOver() {
@@ -204,7 +185,7 @@ class Client::Connection {
   // Returns whether a call that ended with `status` can be made again, and connects to the node
   // that may do it.
   bool Leave(const absl::Status& status, Effect effect) {
-    return next_ < endpoints_.size() && IsForAnotherNode(status, effect) && ConnectNext().ok();
+    return has_next() && IsForAnotherNode(status, effect) && ConnectNext().ok();
   }
 
   // Makes one unary call: `method` of the stub that `stub` returns.
@@ -220,12 +201,47 @@ class Client::Connection {
     }
   }
 
+  // These two make a unary call on the terms.
   template <typename Request, typename Response>
-  absl::StatusOr<Response> AskKv(grpc::Status (v1::KvService::Stub::*method)(grpc::ClientContext*,
-                                                                             const Request&,
-                                                                             Response*),
-                                 const Request& request, Effect effect) {
-    return Ask(&Connection::kv, method, request, effect, timeout_);
+  absl::StatusOr<Response> Read(KvMethod<Request, Response> method, const Request& request,
+                                absl::Duration timeout) {
+    absl::StatusOr<Response> response =
+        Ask(&Connection::kv, method, terms_.Attach(request), Effect::kNone, timeout);
+    SLIP_RETURN_IF_ERROR(Keep(response.ok() ? response->token() : TokenOf(response.status())));
+    return response;
+  }
+
+  template <typename Request, typename Response>
+  absl::StatusOr<Response> Write(KvMethod<Request, Response> method, const Request& request) {
+    absl::StatusOr<Response> response =
+        Ask(&Connection::kv, method, terms_.Attach(request), write_effect(), timeout_);
+    if (const absl::Status& status = response.status(); !status.ok()) {
+      if (!IsRefusalOfTerms(status)) return WithHowToSettle(status);
+      return WithMessage(status, absl::StrCat(status.message(), "; nothing was written"));
+    }
+    // Behind one address, the node that was asked first need not be the one that answers.
+    if (terms_.are_binding() && response->level() == v1::LEVEL_UNSPECIFIED) {
+      return base::WithReason(
+          absl::UnknownError(absl::StrCat(endpoint_, " did the write, but ", kLacksTerms)),
+          node::kReasonOutcomeUnknown);
+    }
+    const absl::Status kept = Keep(response->token());
+    if (kept.ok()) return response;
+    return WithMessage(kept, absl::StrCat("the write was done, but ", kept.message()));
+  }
+
+  absl::Status Keep(absl::string_view token) {
+    SLIP_RETURN_IF_ERROR(terms_.Note(token));
+    return terms_.Save();
+  }
+
+  absl::Status WithHowToSettle(const absl::Status& status) const {
+    return cli::WithHowToSettle(status, terms_.level(), nodes_);
+  }
+
+  // Returns the longest silence to bear with on a stream.
+  absl::Duration Silence(absl::Duration timeout) const {
+    return terms_.are_binding() ? timeout + kStreamWait : timeout;
   }
 
   template <typename Request, typename Response>
@@ -239,7 +255,7 @@ class Client::Connection {
   // returned. `timeout` is the longest silence.
   template <typename Request, typename Response, typename Take>
   absl::Status ReadStream(StartStream<Request, Response> start, const Request& request,
-                          absl::Duration timeout, Take take) {
+                          Effect effect, absl::Duration timeout, Take take) {
     grpc::ClientContext context;
     CallEvents events(context, timeout);
     const auto reader = (kv_.get()->*start)(&context, request, events.queue(), nullptr);
@@ -256,8 +272,8 @@ class Client::Connection {
     reader->Finish(&status, nullptr);
     events.Await();
     if (!taken.ok()) return taken;
-    if (events.timed_out()) return NoAnswerError(endpoint_, timeout, Effect::kNone);
-    return ErrorOf(status, context, endpoint_, Effect::kNone);
+    const CallOptions call{endpoint_, timeout, effect};
+    return events.timed_out() ? NoAnswerError(call) : ErrorOf(status, context, call);
   }
 
   // Hands the items of a listing to `take`, from one node after the other.
@@ -289,9 +305,11 @@ class Client::Connection {
                          absl::Duration timeout, TakeItems take) {
     const bool is_bounded = ItemsMaxOf(request) != 0;
     bool is_complete = false;
-    const absl::Status status =
-        ReadStream(start, request, timeout, [&](const Response& response) -> absl::Status {
+    const absl::Status status = ReadStream(
+        start, terms_.Attach(request), Effect::kNone, Silence(timeout),
+        [&](const Response& response) -> absl::Status {
           is_complete = false;
+          SLIP_RETURN_IF_ERROR(Keep(response.token()));
           SLIP_RETURN_IF_ERROR(take(response.items()));
           request.set_page_token(response.next_page_token());
           if (is_bounded) {
@@ -318,7 +336,8 @@ class Client::Connection {
                                               : std::string(kClosedConnection);
   }
 
-  std::vector<std::string> endpoints_;
+  const Nodes nodes_;
+  Terms terms_;
   const std::unique_ptr<node::TransportSecurity> security_;
   const std::shared_ptr<grpc::ChannelCredentials> credentials_;
   absl::Duration timeout_;
@@ -328,14 +347,15 @@ class Client::Connection {
   std::unique_ptr<v1::AdminService::Stub> admin_;
 };
 
-absl::StatusOr<std::unique_ptr<Client>> Client::Connect(const Nodes& nodes,
-                                                        absl::Duration timeout) {
+absl::StatusOr<std::unique_ptr<Client>> Client::Connect(const Nodes& nodes, absl::Duration timeout,
+                                                        Terms terms) {
   std::unique_ptr<node::TransportSecurity> security;
   if (!nodes.tls_directory.empty()) {
     SLIP_ASSIGN_OR_RETURN(security,
                           node::TransportSecurity::Open(nodes.tls_directory, absl::Now()));
   }
-  auto connection = std::make_unique<Connection>(nodes.endpoints, std::move(security), timeout);
+  auto connection =
+      std::make_unique<Connection>(nodes, std::move(terms), std::move(security), timeout);
   SLIP_RETURN_IF_ERROR(connection->ConnectNext());
   return std::unique_ptr<Client>(new Client(std::move(connection)));
 }
@@ -346,33 +366,62 @@ Client::~Client() = default;
 
 absl::Status Client::StartOver() { return connection_->StartOver(); }
 
+absl::Status Client::MoveOn() {
+  if (connection_->has_next() && connection_->ConnectNext().ok()) return absl::OkStatus();
+  return StartOver();
+}
+
 const std::string& Client::endpoint() const { return connection_->endpoint(); }
 
 absl::StatusOr<v1::GetResponse> Client::Get(absl::string_view key) {
   v1::GetRequest request;
   request.set_key(std::string(key));
-  return connection_->AskKv(&v1::KvService::Stub::Get, request, Effect::kNone);
+  return connection_->Read(&v1::KvService::Stub::Get, request, connection_->timeout());
+}
+
+absl::StatusOr<v1::MultiGetResponse> Client::MultiGet(const v1::MultiGetRequest& request) {
+  return connection_->Read(&v1::KvService::Stub::MultiGet, request, connection_->timeout());
 }
 
 absl::StatusOr<v1::PutResponse> Client::Put(const v1::PutRequest& request) {
-  return connection_->AskKv(&v1::KvService::Stub::Put, request, Effect::kWrite);
+  return connection_->Write(&v1::KvService::Stub::Put, request);
 }
 
 absl::StatusOr<v1::DeleteResponse> Client::Delete(absl::string_view key) {
   v1::DeleteRequest request;
   request.set_key(std::string(key));
-  return connection_->AskKv(&v1::KvService::Stub::Delete, request, Effect::kWrite);
+  return connection_->Write(&v1::KvService::Stub::Delete, request);
 }
 
 absl::StatusOr<v1::TransactResponse> Client::Transact(const v1::TransactRequest& request) {
-  return connection_->AskKv(&v1::KvService::Stub::Transact, request, Effect::kWrite);
+  return connection_->Write(&v1::KvService::Stub::Transact, request);
 }
 
 absl::StatusOr<v1::CountResponse> Client::Count(const v1::KeyRange& range, absl::Duration timeout) {
   v1::CountRequest request;
   *request.mutable_range() = range;
-  return connection_->Ask(&Connection::kv, &v1::KvService::Stub::Count, request, Effect::kNone,
-                          timeout);
+  return connection_->Read(&v1::KvService::Stub::Count, request, timeout);
+}
+
+absl::StatusOr<v1::WaitResponse> Client::Wait(const v1::WaitRequest& request,
+                                              absl::Duration timeout) {
+  absl::StatusOr<v1::WaitResponse> response =
+      Call(&v1::KvService::Stub::Wait, connection_->kv(), request, {endpoint(), timeout});
+  if (absl::IsUnimplemented(response.status()) &&
+      connection_->Leave(response.status(), Effect::kNone)) {
+    return Wait(request, timeout);
+  }
+  SLIP_RETURN_IF_ERROR(IfEarlier(response.status(), endpoint(), kLacksTerms));
+  return response;
+}
+
+absl::StatusOr<v1::ExplainResponse> Client::Explain(absl::string_view key) {
+  v1::ExplainRequest request;
+  request.set_key(std::string(key));
+  absl::StatusOr<v1::ExplainResponse> response =
+      connection_->AskAdmin(&v1::AdminService::Stub::Explain, request, absl::InfiniteDuration());
+  SLIP_RETURN_IF_ERROR(IfEarlier(response.status(), endpoint(), "cannot explain keys"));
+  return response;
 }
 
 absl::StatusOr<v1::StatusResponse> Client::Status() {
@@ -413,28 +462,72 @@ absl::Status Client::List(const v1::ListRequest& request, TakeItems take) {
                                   take);
 }
 
+absl::StatusOr<v1::ScanResponse> Client::ScanPage(const v1::ScanRequest& request) {
+  v1::ScanResponse page;
+  const auto add = [&page](const v1::ScanResponse& response) {
+    page.MergeFrom(response);
+    page.set_next_page_token(response.next_page_token());  // Also an empty one.
+    return absl::OkStatus();
+  };
+  SLIP_RETURN_IF_ERROR(connection_->ReadStream(&v1::KvService::Stub::AsyncScan, request,
+                                               Effect::kNone, connection_->timeout(), add));
+  return page;
+}
+
+absl::Status Client::Watch(const v1::WatchRequest& request,
+                           absl::FunctionRef<absl::Status(const v1::WatchResponse&)> take) {
+  const absl::Status status =
+      connection_->ReadStream(&v1::KvService::Stub::AsyncWatch, request, Effect::kNone,
+                              connection_->timeout() + kWatchSilence, take);
+  if (status.ok()) return absl::UnavailableError(absl::StrCat(endpoint(), " ended the watch"));
+  return IfEarlier(status, endpoint(), "cannot watch keys");
+}
+
 absl::Status Client::DeleteRange(const v1::KeyRange& range,
                                  absl::FunctionRef<absl::Status(uint64_t deleted_count)> take) {
   v1::DeleteRangeRequest request;
   *request.mutable_range() = range;
-  return connection_->ReadStream(
-      &v1::KvService::Stub::AsyncDeleteRange, request, connection_->timeout(),
-      [&](const v1::DeleteRangeResponse& response) { return take(response.deleted_count()); });
+  // Without a level, the caller says how far it came.
+  const Effect effect =
+      connection_->write_effect() == Effect::kWrite ? Effect::kNone : Effect::kWriteAtLevel;
+  return WithHowToSettle(connection_->ReadStream(
+      &v1::KvService::Stub::AsyncDeleteRange, connection_->terms().Attach(request), effect,
+      connection_->Silence(connection_->timeout()),
+      [&](const v1::DeleteRangeResponse& response) -> absl::Status {
+        SLIP_RETURN_IF_ERROR(connection_->Keep(response.token()));
+        return take(response.deleted_count());
+      }));
 }
 
 absl::Status Client::Pipeline(absl::FunctionRef<bool(v1::PipelineRequest&)> next,
                               absl::FunctionRef<absl::Status(const v1::PipelineResponse&)> take) {
   grpc::ClientContext context;
-  CallEvents events(context, connection_->timeout());
+  const CallOptions call{endpoint(), connection_->Silence(connection_->timeout()),
+                         connection_->write_effect()};
+  CallEvents events(context, call.timeout);
   const auto stream = connection_->kv().AsyncPipeline(&context, events.queue(), nullptr);
   PipelineLoop loop(*stream, events);
-  const absl::Status status = loop.Run(next, take);
+  Terms& terms = connection_->terms();
+  absl::Status status = loop.Run(
+      [&](v1::PipelineRequest& group) {
+        if (!next(group)) return false;
+        group = terms.Attach(std::move(group));
+        return true;
+      },
+      [&](const v1::PipelineResponse& response) -> absl::Status {
+        SLIP_RETURN_IF_ERROR(terms.Note(response.token()));
+        return take(response);
+      });
   grpc::Status finished;
   stream->Finish(&finished, nullptr);
   events.Await();
-  if (!status.ok()) return status;
-  if (events.timed_out()) return NoAnswerError(endpoint(), connection_->timeout(), Effect::kWrite);
-  return ErrorOf(finished, context, endpoint(), Effect::kWrite);
+  status.Update(events.timed_out() ? NoAnswerError(call) : ErrorOf(finished, context, call));
+  status.Update(terms.Save());
+  return status;
+}
+
+absl::Status Client::WithHowToSettle(const absl::Status& status) const {
+  return connection_->WithHowToSettle(status);
 }
 
 }  // namespace slipstream::cli

@@ -15,6 +15,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "cli/terminal/session.h"
+#include "cli/terms/terms.h"
 #include "google/protobuf/repeated_ptr_field.h"
 #include "slipstream/v1/admin.pb.h"
 #include "slipstream/v1/kv.pb.h"
@@ -31,7 +32,12 @@ inline constexpr absl::Duration kCountTimeout = absl::Minutes(10);
 // is made again there. So is a call that the node, of an earlier version, does not know:
 // UNIMPLEMENTED says that no endpoint does. Other errors are the server's, with its reason
 // (base::ReasonOf), or UNAVAILABLE for a lost connection and DEADLINE_EXCEEDED when no answer came
-// in time. Not thread-safe.
+// in time.
+//
+// Calls about keys carry the client's terms. If these are binding, no node of an earlier version is
+// spoken to; one that cannot meet them now is left like one that leaves. The token of an answer is
+// saved before the caller sees the answer; that of a pipeline at its end. Errors of writes:
+// terms/outcome.h. Not thread-safe.
 class Client {
  public:
   using Items = google::protobuf::RepeatedPtrField<v1::ScanResponse::Item>;
@@ -42,19 +48,23 @@ class Client {
   // Connects to the first endpoint of `nodes` (at least one) that answers within its share of
   // `timeout`. UNAVAILABLE, with the cause for each, if none does; before that, errors of the own
   // certificate, as node::TransportSecurity::Open. `timeout` is also the longest silence that
-  // later calls bear with.
-  static absl::StatusOr<std::unique_ptr<Client>> Connect(const Nodes& nodes,
-                                                         absl::Duration timeout);
+  // later calls bear with. UNIMPLEMENTED if those that answer are too old for `terms`.
+  static absl::StatusOr<std::unique_ptr<Client>> Connect(const Nodes& nodes, absl::Duration timeout,
+                                                         Terms terms = {});
   ~Client();
 
   // Connects to the first endpoint that can be reached, as Connect did: for another call, when none
   // of them has known one.
   absl::Status StartOver();
 
+  // Connects to the next endpoint that can be reached; after the last, to the first.
+  absl::Status MoveOn();
+
   // The endpoint that is asked.
   const std::string& endpoint() const;
 
   absl::StatusOr<v1::GetResponse> Get(absl::string_view key);
+  absl::StatusOr<v1::MultiGetResponse> MultiGet(const v1::MultiGetRequest& request);
   absl::StatusOr<v1::PutResponse> Put(const v1::PutRequest& request);
   absl::StatusOr<v1::DeleteResponse> Delete(absl::string_view key);
   // ABORTED (TRANSACTION_CONFLICT): a precondition does not hold, nothing was done.
@@ -62,7 +72,11 @@ class Client {
   // Waits for at most `timeout`, not the client's: without a whole index of keys, a node reads all
   // of them.
   absl::StatusOr<v1::CountResponse> Count(const v1::KeyRange& range, absl::Duration timeout);
+  // Waits for at most `timeout`, not the client's. The terms are those of `request`. Only a node of
+  // an earlier version is left for the next.
+  absl::StatusOr<v1::WaitResponse> Wait(const v1::WaitRequest& request, absl::Duration timeout);
   absl::StatusOr<v1::StatusResponse> Status();
+  absl::StatusOr<v1::ExplainResponse> Explain(absl::string_view key);
   // These two wait for at most `timeout`, and never longer than the client's.
   absl::StatusOr<v1::MembersResponse> Members(absl::Duration timeout = absl::InfiniteDuration());
   absl::StatusOr<v1::RootResponse> Root(absl::Duration timeout = absl::InfiniteDuration());
@@ -79,6 +93,13 @@ class Client {
                     absl::Duration timeout = absl::ZeroDuration());
   absl::Status List(const v1::ListRequest& request, TakeItems take);
 
+  // Returns all responses to `request`, which has a page_size, as one. No other node goes on.
+  absl::StatusOr<v1::ScanResponse> ScanPage(const v1::ScanRequest& request);
+
+  // Hands the responses of one node to `take`, until either fails: never returns OK.
+  absl::Status Watch(const v1::WatchRequest& request,
+                     absl::FunctionRef<absl::Status(const v1::WatchResponse&)> take);
+
   // Has the node delete the keys of `range`. From time to time `take` hears how many deletes are
   // durable; an error of it ends the call and is returned, when some more may have been done. No
   // other node goes on.
@@ -90,6 +111,9 @@ class Client {
   // and is returned; groups under way may have been applied.
   absl::Status Pipeline(absl::FunctionRef<bool(v1::PipelineRequest&)> next,
                         absl::FunctionRef<absl::Status(const v1::PipelineResponse&)> take);
+
+  // Returns `status` with the command that settles it, as cli::WithHowToSettle.
+  absl::Status WithHowToSettle(const absl::Status& status) const;
 
  private:
   class Connection;

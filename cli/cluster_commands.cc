@@ -9,18 +9,24 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
+#include "base/arguments.h"
+#include "base/error_reason.h"
 #include "base/status_macros.h"
 #include "cli/client.h"
 #include "cli/report/cluster_report.h"
+#include "cli/report/explanation.h"
 #include "cli/report/health.h"
+#include "cli/report/level_name.h"
 #include "cli/report/verdict.h"
 #include "cli/terminal/command_line.h"
 #include "cli/terminal/duration.h"
 #include "cli/terminal/exit_code.h"
 #include "cli/terminal/json.h"
 #include "cli/terminal/session.h"
+#include "node/marks/level.h"
 #include "node/threads/real_clock.h"
 #include "slipstream/v1/admin.pb.h"
 
@@ -48,14 +54,16 @@ struct Looks {
   v1::RootResponse before;
 };
 
-// Asks for the roots, again while that may show that the members agree.
-absl::StatusOr<Looks> LookAtRoots(Client& client, absl::Duration timeout) {
+// Asks for the roots, again while that may show that the members agree. People are content with
+// an agreement of a moment ago; the other formats speak of equal roots.
+absl::StatusOr<Looks> LookAtRoots(Client& client, OutputFormat format, absl::Duration timeout) {
   const absl::Duration begin = node::SteadyNow();
   Looks looks;
   SLIP_ASSIGN_OR_RETURN(looks.roots, client.Root(timeout));
   while (true) {
     const Agreement agreement = Judge(looks.roots, looks.before).agreement;
     if (agreement == Agreement::kConverged || agreement == Agreement::kSilence) return looks;
+    if (agreement == Agreement::kRecent && format == OutputFormat::kTable) return looks;
     const absl::Duration patience =
         agreement == Agreement::kSettling ? timeout : std::min(timeout, kLookPatience);
     if (node::SteadyNow() + kLookPeriod >= begin + patience) return looks;
@@ -80,6 +88,11 @@ bool IsPassing(const absl::Status& status) {
   return absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status);
 }
 
+absl::Status TimedOut(absl::string_view last, const Session& session) {
+  return absl::DeadlineExceededError(
+      absl::StrCat("timed out after ", DescribeDuration(session.timeout), ": ", last));
+}
+
 // Connects as Client::Connect, also to a node that has only just been started.
 absl::StatusOr<std::unique_ptr<Client>> ConnectPatiently(const Session& session,
                                                          absl::Duration call_timeout) {
@@ -89,6 +102,27 @@ absl::StatusOr<std::unique_ptr<Client>> ConnectPatiently(const Session& session,
     auto client = Client::Connect(session.nodes, call_timeout);
     if (client.ok() || node::SteadyNow() >= deadline) return client;
     absl::SleepFor(kWaitPollPeriod);
+  }
+}
+
+// Asks until the writes of `request` are there, or `deadline` has come.
+absl::StatusOr<v1::WaitResponse> AwaitWrites(const v1::WaitRequest& request,
+                                             absl::Duration deadline, Client& client,
+                                             const Session& session) {
+  std::string last;
+  while (true) {
+    absl::StatusOr<v1::WaitResponse> response =
+        client.Wait(request, std::min(deadline - node::SteadyNow(), kWaitCallTimeout));
+    const absl::Status& status = response.status();
+    if (!IsPassing(status)) return response;
+    const std::string reason = base::ReasonOf(status);
+    // The last call may be too short for an answer.
+    if (last.empty() || !reason.empty() || absl::IsUnavailable(status))
+      last = std::string(status.message());
+    if (node::SteadyNow() + kWaitPollPeriod >= deadline) return TimedOut(last, session);
+    absl::SleepFor(kWaitPollPeriod);
+    // At level one the question is about this node. If none can be reached, the next call says so.
+    if (reason != node::kReasonTokenAhead) client.MoveOn().IgnoreError();
   }
 }
 
@@ -104,11 +138,13 @@ void ClusterCommands::PrintRoots(const v1::RootResponse& roots, const Verdict& v
 absl::StatusOr<ExitCode> ClusterCommands::Root(Session& session) const {
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
                         Client::Connect(session.nodes, session.timeout));
-  SLIP_ASSIGN_OR_RETURN(const Looks looks, LookAtRoots(*client, session.timeout));
+  SLIP_ASSIGN_OR_RETURN(const Looks looks, LookAtRoots(*client, session.format, session.timeout));
   const Verdict verdict = Judge(looks.roots, looks.before);
   if (session.format != OutputFormat::kRaw) {
     PrintRoots(looks.roots, verdict, session);
-  } else if (verdict.converged()) {
+    return verdict.agrees() ? ExitCode::kOk : ExitCode::kNotConverged;
+  }
+  if (verdict.converged()) {
     session.out << absl::BytesToHexString(looks.roots.nodes(0).root()) << "\n";
   } else {
     session.error << "slipctl: " << verdict.text << "\n";
@@ -129,8 +165,8 @@ absl::StatusOr<ExitCode> ClusterCommands::Status(Session& session) const {
   // A node that is too busy for these still has a status.
   absl::StatusOr<v1::MembersResponse> members = client->Members(deadline - node::SteadyNow());
   if (members.ok()) answers.members = *std::move(members);
-  absl::StatusOr<Looks> looks =
-      LookAtRoots(*client, std::min(deadline - node::SteadyNow(), kStatusRootTimeout));
+  absl::StatusOr<Looks> looks = LookAtRoots(
+      *client, session.format, std::min(deadline - node::SteadyNow(), kStatusRootTimeout));
   if (looks.ok()) {
     answers.roots = std::move(looks->roots);
     answers.roots_before = std::move(looks->before);
@@ -141,7 +177,47 @@ absl::StatusOr<ExitCode> ClusterCommands::Status(Session& session) const {
 }
 
 absl::StatusOr<ExitCode> ClusterCommands::Wait(Session& session) const {
-  if (!converged_) return UsageError("say what to wait for: --converged");
+  const bool names_writes = !version_text_.empty() || terms_.has_token_file();
+  if (converged_ && (names_writes || terms_.has_level())) {
+    return UsageError("--converged goes without --version, --level and --token-file");
+  }
+  if (converged_) return WaitForRoots(session);
+  if (names_writes) return WaitForWrites(session);
+  return UsageError("say what to wait for: --converged, --version or --token-file");
+}
+
+absl::StatusOr<ExitCode> ClusterCommands::WaitForWrites(Session& session) const {
+  const absl::Duration deadline = node::SteadyNow() + session.timeout;
+  SLIP_ASSIGN_OR_RETURN(Terms terms, terms_.Open());
+  v1::WaitRequest request = terms.Attach(v1::WaitRequest());
+  Json json;
+  std::string what = "all that the token names";
+  if (!version_text_.empty()) {
+    SLIP_ASSIGN_OR_RETURN(*request.mutable_version(), ParseVersionFlag("--version", version_text_));
+    json["version"] = version_text_;
+    what = absl::StrCat("version ", version_text_);
+  } else if (request.token().empty()) {
+    return absl::FailedPreconditionError(
+        "--token-file: it is missing or empty, and so names nothing to wait for");
+  }
+  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
+                        ConnectPatiently(session, std::min(session.timeout, kWaitCallTimeout)));
+  SLIP_ASSIGN_OR_RETURN(const v1::WaitResponse response,
+                        AwaitWrites(request, deadline, *client, session));
+  SLIP_RETURN_IF_ERROR(terms.Note(response.token()));
+  SLIP_RETURN_IF_ERROR(terms.Save());
+  json["level"] = LevelName(response.level());
+  if (session.format == OutputFormat::kJson) {
+    session.out << Line(json);
+  } else if (response.level() > v1::LEVEL_ONE) {
+    session.out << what << " has reached level " << LevelName(response.level()) << "\n";
+  } else {
+    session.out << what << " has reached " << client->endpoint() << "\n";
+  }
+  return ExitCode::kOk;
+}
+
+absl::StatusOr<ExitCode> ClusterCommands::WaitForRoots(Session& session) const {
   const absl::Duration deadline = node::SteadyNow() + session.timeout;
   const absl::Duration call_timeout = std::min(session.timeout, kWaitCallTimeout);
   SLIP_ASSIGN_OR_RETURN(std::unique_ptr<Client> client, ConnectPatiently(session, call_timeout));
@@ -163,12 +239,19 @@ absl::StatusOr<ExitCode> ClusterCommands::Wait(Session& session) const {
     } else {
       return roots.status();
     }
-    if (node::SteadyNow() + kWaitPollPeriod >= deadline) {
-      return absl::DeadlineExceededError(
-          absl::StrCat("timed out after ", DescribeDuration(session.timeout), ": ", last));
-    }
+    if (node::SteadyNow() + kWaitPollPeriod >= deadline) return TimedOut(last, session);
     absl::SleepFor(kWaitPollPeriod);
   }
+}
+
+absl::StatusOr<ExitCode> ClusterCommands::Explain(Session& session) const {
+  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
+                        Client::Connect(session.nodes, session.timeout));
+  SLIP_ASSIGN_OR_RETURN(const v1::ExplainResponse copies, client->Explain(key_));
+  session.out << (session.format == OutputFormat::kJson
+                      ? Line(ExplanationJson(key_, copies, absl::Now()))
+                      : ExplanationText(key_, copies, absl::Now()));
+  return ExitCode::kOk;
 }
 
 void ClusterCommands::Register(CommandLine& line) {
@@ -181,9 +264,9 @@ void ClusterCommands::Register(CommandLine& line) {
            .help = {.group = "Cluster",
                     .summary = "Say whether all copies agree",
                     .details = "Compares the roots of all members: equal roots mean equal "
-                               "data. Members that take writes\nare looked at again for half "
-                               "a second. Exits with 5 if they do not agree. -o raw prints\n"
-                               "the common root alone.",
+                               "data. While writes are under\nway it says as of when they agree. "
+                               "Exits with 5 if they do not, or if that cannot be told.\n-o raw "
+                               "prints the common root alone.",
                     .examples = {"slipctl root", "slipctl root --verbose", "slipctl root -o raw"}},
            .has_raw_output = true},
           [this](Session& session) { return Root(session); }),
@@ -206,20 +289,42 @@ void ClusterCommands::Register(CommandLine& line) {
                      .examples = {"slipctl members", "slipctl members -o json"}}},
            Members);
   RegisterWait(line);
+  RegisterExplain(line);
+}
+
+void ClusterCommands::RegisterExplain(CommandLine& line) {
+  CLI::App& explain = line.Add(
+      {.name = "explain",
+       .help = {.group = "Cluster",
+                .summary = "Say what each member has of a key",
+                .details = "Asks all members for their version of KEY. Says who wrote the newest "
+                           "and when, and\nwhether a majority has it. Changes nothing.",
+                .examples = {"slipctl explain greeting", "slipctl explain greeting -o json"}}},
+      [this](Session& session) { return Explain(session); });
+  explain.add_option("KEY", key_, "The key, present or not")->required();
 }
 
 void ClusterCommands::RegisterWait(CommandLine& line) {
   CLI::App& wait = line.Add(
       {.name = "wait",
-       .help = {.group = "Cluster",
-                .summary = "Wait until all members agree",
-                .details = "Exits with 0 as soon as all members have the same root, with 124 if "
-                           "they do not within\nthe timeout (default 30s), saying who differs.",
-                .examples = {"slipctl wait --converged",
-                             "slipctl wait --converged --timeout 5m --endpoint 127.0.0.1:7401"}},
+       .help =
+           {.group = "Cluster",
+            .summary = "Wait until all members agree, or have a write",
+            .details =
+                "--converged exits with 0 as soon as all members have the same root, with 124 if "
+                "they do\nnot within the timeout (default 30s), saying who differs.\n\n"
+                "--version waits until a write has reached --level, which settles an unknown "
+                "outcome.\n--token-file does the same for all that a token names.",
+            .examples = {"slipctl wait --converged",
+                         "slipctl wait --version 01a2b3c4d5e60000-9f3c5a7e1b2d4c68 --level quorum",
+                         "slipctl wait --converged --timeout 5m --endpoint 127.0.0.1:7401"}},
        .timeout = kWaitTimeout},
       [this](Session& session) { return Wait(session); });
   wait.add_flag("--converged", converged_, "Wait for equal roots on all members");
+  wait.add_option("--version", version_text_, "Wait for the write with this version")
+      ->type_name("VERSION")
+      ->check(base::WhyNoValue);
+  terms_.AddToRead(wait);
   wait.add_flag("-v,--verbose", verbose_, "Show whole roots");
 }
 

@@ -1,6 +1,8 @@
-// root, status, members and wait: what the cluster is, and whether its copies agree.
+// root, status, members, wait and explain: what the cluster is, and whether its copies agree.
 #ifndef SLIPSTREAM_CLI_CLUSTER_COMMANDS_H_
 #define SLIPSTREAM_CLI_CLUSTER_COMMANDS_H_
+
+#include <string>
 
 #include "absl/status/statusor.h"
 #include "cli/report/cluster_report.h"
@@ -8,6 +10,7 @@
 #include "cli/terminal/command_line.h"
 #include "cli/terminal/exit_code.h"
 #include "cli/terminal/session.h"
+#include "cli/terms/terms_flags.h"
 #include "slipstream/v1/admin.pb.h"
 
 namespace slipstream::cli {
@@ -20,15 +23,22 @@ class ClusterCommands {
 
  private:
   void RegisterWait(CommandLine& line);
+  void RegisterExplain(CommandLine& line);
 
   absl::StatusOr<ExitCode> Root(Session& session) const;
   absl::StatusOr<ExitCode> Status(Session& session) const;
   absl::StatusOr<ExitCode> Wait(Session& session) const;
+  absl::StatusOr<ExitCode> WaitForRoots(Session& session) const;
+  absl::StatusOr<ExitCode> WaitForWrites(Session& session) const;
+  absl::StatusOr<ExitCode> Explain(Session& session) const;
   void PrintRoots(const v1::RootResponse& roots, const Verdict& verdict, Session& session) const;
   Detail detail() const { return verbose_ ? Detail::kAll : Detail::kShort; }
 
   bool verbose_ = false;
   bool converged_ = false;
+  std::string version_text_;
+  TermsFlags terms_;
+  std::string key_;
 };
 
 }  // namespace slipstream::cli

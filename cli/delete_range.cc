@@ -71,14 +71,15 @@ void Report(uint64_t deleted_count, Session& session) {
 
 }  // namespace
 
-absl::StatusOr<ExitCode> DeleteRange(const v1::KeyRange& range, Consent consent, Session& session) {
+absl::StatusOr<ExitCode> DeleteRange(const v1::KeyRange& range, const Terms& terms, Consent consent,
+                                     Session& session) {
   if (consent == Consent::kAsked && !CanAsk()) {
     return UsageError(
         "nobody can be asked whether to delete a range, as standard input or standard error is no "
         "terminal; --yes deletes it without a question");
   }
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
-                        Client::Connect(session.nodes, session.timeout));
+                        Client::Connect(session.nodes, session.timeout, terms));
   SLIP_ASSIGN_OR_RETURN(const uint64_t count, Count(range, *client, session));
   uint64_t deleted_count = 0;
   if (count > 0) {

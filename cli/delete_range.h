@@ -5,6 +5,7 @@
 #include "absl/status/statusor.h"
 #include "cli/terminal/exit_code.h"
 #include "cli/terminal/session.h"
+#include "cli/terms/terms.h"
 #include "slipstream/v1/kv.pb.h"
 
 namespace slipstream::cli {
@@ -16,7 +17,8 @@ enum class Consent {
 
 // Deletes the keys of `range`, which has a condition, and prints how many they were. An error in
 // the middle says how many are gone.
-absl::StatusOr<ExitCode> DeleteRange(const v1::KeyRange& range, Consent consent, Session& session);
+absl::StatusOr<ExitCode> DeleteRange(const v1::KeyRange& range, const Terms& terms, Consent consent,
+                                     Session& session);
 
 }  // namespace slipstream::cli
 

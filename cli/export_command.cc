@@ -46,8 +46,9 @@ absl::StatusOr<ExitCode> ExportCommand::Export(Session& session) const {
   Selection selection;
   SLIP_ASSIGN_OR_RETURN(selection.range, range_.Parse());
   SLIP_ASSIGN_OR_RETURN(selection.format, ParseFormat(format_text_));
+  SLIP_ASSIGN_OR_RETURN(const Terms terms, terms_.Open());
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
-                        Client::Connect(session.nodes, session.timeout));
+                        Client::Connect(session.nodes, session.timeout, terms));
   const absl::Time begin = absl::Now();
   const Interrupt interrupt;
   const bool to_file = file_ != "-";
@@ -156,6 +157,7 @@ void ExportCommand::Register(CommandLine& line) {
       ->type_name("FORMAT");
   range_.AddTo(command);
   command.add_flag("--force", force_, "Replace FILE if it is there");
+  terms_.AddTokenFileTo(command);
 }
 
 }  // namespace slipstream::cli

@@ -15,6 +15,7 @@
 #include "cli/terminal/interrupt.h"
 #include "cli/terminal/progress.h"
 #include "cli/terminal/session.h"
+#include "cli/terms/terms_flags.h"
 #include "cli/transfer/pair.h"
 #include "slipstream/v1/kv.pb.h"
 
@@ -45,6 +46,7 @@ class ExportCommand {
   std::string format_text_ = "jsonl";
   RangeFlags range_;
   bool force_ = false;
+  TermsFlags terms_;
 };
 
 }  // namespace slipstream::cli

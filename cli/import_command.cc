@@ -93,8 +93,9 @@ absl::StatusOr<ExitCode> ImportCommand::Import(Session& session) const {
   SLIP_ASSIGN_OR_RETURN(ReadOptions options, ParseOptions());
   Input file(session.in);
   SLIP_RETURN_IF_ERROR(file.Open(file_));
+  SLIP_ASSIGN_OR_RETURN(const Terms terms, terms_.Open());
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
-                        Client::Connect(session.nodes, session.timeout));
+                        Client::Connect(session.nodes, session.timeout, terms));
   ByteInput input(file.stream());
   if (!keep_going_) {
     const absl::StatusOr<bool> can_repeat = input.ReadAhead(kPipeBytesMax);
@@ -167,6 +168,7 @@ void ImportCommand::Report(const ImportRun& run, const Dialect& dialect, absl::D
     json["elapsed_ms"] = absl::ToInt64Milliseconds(elapsed);
     if (run.expired_count() > 0) json["expired"] = run.expired_count();
     if (run.left_out_count() > 0) json["left_out"] = run.left_out_count();
+    if (run.superseded_count() > 0) json["superseded"] = run.superseded_count();
     session.out << Line(json);
     return;
   }
@@ -178,6 +180,10 @@ void ImportCommand::Report(const ImportRun& run, const Dialect& dialect, absl::D
   }
   if (run.left_out_count() > 0) {
     session.out << "; left out " << FormatCount(run.left_out_count(), "wrong line", "wrong lines");
+  }
+  if (run.superseded_count() > 0) {
+    session.out << "; " << FormatCount(run.superseded_count(), "was", "were")
+                << " superseded by a greater version";
   }
   session.out << "\n";
 }
@@ -212,6 +218,7 @@ void ImportCommand::Register(CommandLine& line) {
       ->type_name("NUMBER");
   import.add_flag("--keep-going", keep_going_,
                   "Leave out lines that are wrong, and check nothing\nbefore the rest is written");
+  terms_.AddToWrite(import);
 }
 
 }  // namespace slipstream::cli

@@ -13,6 +13,7 @@
 #include "cli/terminal/command_line.h"
 #include "cli/terminal/exit_code.h"
 #include "cli/terminal/session.h"
+#include "cli/terms/terms_flags.h"
 #include "cli/transfer/byte_input.h"
 #include "cli/transfer/dialect.h"
 #include "cli/transfer/pair_reader.h"
@@ -45,6 +46,7 @@ class ImportCommand {
   std::string encoding_text_ = "auto";
   uint64_t from_line_ = 1;
   bool keep_going_ = false;
+  TermsFlags terms_;
 };
 
 }  // namespace slipstream::cli

@@ -15,7 +15,10 @@
 #include "base/status_macros.h"
 #include "cli/terminal/error_message.h"
 #include "cli/terminal/text.h"
+#include "cli/terms/outcome.h"
 #include "cli/transfer/dialect.h"
+#include "cli/transfer/item_json.h"
+#include "node/marks/level.h"
 #include "slipstream/v1/kv.pb.h"
 
 namespace slipstream::cli {
@@ -75,6 +78,7 @@ absl::Status ImportRun::TakeResults(const v1::PipelineResponse& response) {
   }
   const std::vector<uint64_t> lines = std::move(in_flight_.front());
   in_flight_.pop_front();
+  superseded_count_ += response.superseded_size();
   for (size_t i = 0; i < lines.size(); ++i) {
     SLIP_RETURN_IF_ERROR(TakeResult(response.results(static_cast<int>(i)), lines[i]));
   }
@@ -86,15 +90,19 @@ absl::Status ImportRun::TakeResult(const v1::PipelineResponse::Result& result, u
     ++done_count_;
     return absl::OkStatus();
   }
-  absl::Status status(
-      static_cast<absl::StatusCode>(result.code()),
-      absl::StrCat("line ", FormatCount(line), " was refused: ", Escape(result.message())));
+  const bool is_unknown = result.reason() == node::kReasonOutcomeUnknown;
+  absl::Status status(static_cast<absl::StatusCode>(result.code()),
+                      absl::StrCat("line ", FormatCount(line),
+                                   is_unknown ? ": " : " was refused: ", Escape(result.message())));
   if (!result.reason().empty()) status = base::WithReason(status, result.reason());
   if (absl::IsInvalidArgument(status) && options_.on_fault == OnFault::kLeaveOut) {
     LeaveOut(status);
     return absl::OkStatus();
   }
   unsure_line_ = line;
+  if (is_unknown) {
+    status = client_.WithHowToSettle(WithUnsettledVersion(status, VersionText(result.version())));
+  }
   return InFile(status);
 }
 

@@ -46,6 +46,7 @@ class ImportRun {
   uint64_t sent_bytes() const { return sent_bytes_; }
   uint64_t expired_count() const { return reader_.expired_count(); }
   uint64_t left_out_count() const { return left_out_count_; }
+  uint64_t superseded_count() const { return superseded_count_; }
 
  private:
   bool SendNext(v1::PipelineRequest& group);
@@ -70,6 +71,7 @@ class ImportRun {
   uint64_t done_count_ = 0;
   uint64_t sent_bytes_ = 0;
   uint64_t left_out_count_ = 0;
+  uint64_t superseded_count_ = 0;
 };
 
 }  // namespace slipstream::cli

@@ -13,9 +13,9 @@
 #include "absl/time/time.h"
 #include "base/arguments.h"
 #include "base/status_macros.h"
-#include "base/version.h"
 #include "cli/client.h"
 #include "cli/delete_range.h"
+#include "cli/report/level_name.h"
 #include "cli/terminal/command_line.h"
 #include "cli/terminal/duration.h"
 #include "cli/terminal/exit_code.h"
@@ -23,6 +23,7 @@
 #include "cli/terminal/json.h"
 #include "cli/terminal/session.h"
 #include "cli/terminal/text.h"
+#include "cli/terms/outcome.h"
 #include "cli/transfer/item_json.h"
 #include "google/protobuf/duration.pb.h"
 #include "slipstream/v1/kv.pb.h"
@@ -38,32 +39,78 @@ void SetTtl(absl::Duration ttl, google::protobuf::Duration& message) {
   message.set_nanos(static_cast<int32_t>(absl::ToInt64Nanoseconds(ttl)));
 }
 
-// Tells the version that a write was given, as the whole answer.
-void PrintVersion(absl::string_view verb, const v1::Version& version, Session& session) {
-  const std::string text = VersionText(version);
-  switch (session.format) {
-    case OutputFormat::kTable:
-      session.out << verb << ", version " << text << "\n";
-      break;
-    case OutputFormat::kJson:
-      session.out << Line(Json{{"version", text}});
-      break;
-    case OutputFormat::kRaw:
-      session.out << text << "\n";
-      break;
+// What the answers to all writes of one key have in common.
+struct Written {
+  std::string version;
+  v1::Level level = v1::LEVEL_UNSPECIFIED;
+  std::string superseded_by;  // Empty: by nothing that is known.
+};
+
+template <typename Response>
+Written WrittenOf(const v1::Version& version, const Response& response) {
+  return {.version = VersionText(version),
+          .level = response.level(),
+          .superseded_by =
+              response.superseded().empty() ? "" : VersionText(response.superseded(0).by())};
+}
+
+template <typename Response>
+absl::StatusOr<Written> WrittenOf(const absl::StatusOr<Response>& response) {
+  if (!response.ok()) return response.status();
+  return WrittenOf(response->version(), *response);
+}
+
+// Gives scripts the version of a write whose outcome is not known; people find it in the message.
+void PrintUnsettled(const absl::Status& status, Session& session) {
+  const std::string version = UnsettledVersionOf(status);
+  if (version.empty()) return;
+  if (session.format == OutputFormat::kJson) {
+    session.out << Line(Json{{"version", version}, {"outcome", "unknown"}});
+  } else if (session.format == OutputFormat::kRaw) {
+    session.out << version << "\n";
   }
 }
 
-// Sends `operation` with the preconditions that `request` holds; returns the version it was given.
-absl::StatusOr<v1::Version> TransactOne(v1::TransactRequest request, v1::Operation operation,
-                                        Client& client) {
+absl::StatusOr<ExitCode> ReportWrite(absl::string_view verb, const absl::StatusOr<Written>& written,
+                                     Session& session) {
+  if (!written.ok()) {
+    PrintUnsettled(written.status(), session);
+    return written.status();
+  }
+  const bool has_level = written->level > v1::LEVEL_ONE;
+  switch (session.format) {
+    case OutputFormat::kTable:
+      session.out << verb << (has_level ? " at level " + LevelName(written->level) : "")
+                  << ", version " << written->version << "\n";
+      break;
+    case OutputFormat::kJson: {
+      Json json{{"version", written->version}};
+      if (has_level) json["level"] = LevelName(written->level);
+      if (!written->superseded_by.empty()) json["superseded_by"] = written->superseded_by;
+      session.out << Line(json);
+      return ExitCode::kOk;
+    }
+    case OutputFormat::kRaw:
+      session.out << written->version << "\n";
+      break;
+  }
+  if (!written->superseded_by.empty()) {
+    session.error << "slipctl: superseded: a member had the greater version "
+                  << written->superseded_by << " already, and that one wins\n";
+  }
+  return ExitCode::kOk;
+}
+
+// Sends `operation` with the preconditions that `request` holds.
+absl::StatusOr<Written> TransactOne(v1::TransactRequest request, v1::Operation operation,
+                                    Client& client) {
   *request.add_operations() = std::move(operation);
   SLIP_ASSIGN_OR_RETURN(const v1::TransactResponse response, client.Transact(request));
   if (response.versions_size() != 1) {
     return absl::InternalError(
         absl::StrCat(client.endpoint(), " answered one write with ", response.versions_size()));
   }
-  return response.versions(0);
+  return WrittenOf(response.versions(0), response);
 }
 
 absl::StatusOr<ExitCode> ReportMissing(absl::string_view key, Session& session) {
@@ -108,22 +155,19 @@ absl::StatusOr<ExitCode> KeyCommands::Put(Session& session) const {
   v1::TransactRequest conditional;
   SLIP_ASSIGN_OR_RETURN(const bool is_conditional, AddPrecondition(conditional));
   SLIP_ASSIGN_OR_RETURN(*request.mutable_value(), ReadValue(session));
+  SLIP_ASSIGN_OR_RETURN(const Terms terms, terms_.Open());
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
-                        Client::Connect(session.nodes, session.timeout));
+                        Client::Connect(session.nodes, session.timeout, terms));
   if (is_conditional) {
     v1::Operation put;
     put.set_kind(v1::OPERATION_KIND_PUT);
     put.set_key(key_);
     put.set_value(std::move(*request.mutable_value()));
     if (request.has_ttl()) *put.mutable_ttl() = request.ttl();
-    SLIP_ASSIGN_OR_RETURN(const v1::Version version,
-                          TransactOne(std::move(conditional), std::move(put), *client));
-    PrintVersion("stored", version, session);
-    return ExitCode::kOk;
+    return ReportWrite("stored", TransactOne(std::move(conditional), std::move(put), *client),
+                       session);
   }
-  SLIP_ASSIGN_OR_RETURN(const v1::PutResponse response, client->Put(request));
-  PrintVersion("stored", response.version(), session);
-  return ExitCode::kOk;
+  return ReportWrite("stored", WrittenOf(client->Put(request)), session);
 }
 
 absl::StatusOr<bool> KeyCommands::AddPrecondition(v1::TransactRequest& request) const {
@@ -137,19 +181,15 @@ absl::StatusOr<bool> KeyCommands::AddPrecondition(v1::TransactRequest& request) 
     precondition.set_present(false);
     return true;
   }
-  const absl::StatusOr<base::Version> version = base::ParseVersion(if_version_);
-  if (!version.ok()) {
-    return UsageError(absl::StrCat("--if-version: ", Quote(if_version_),
-                                   " is no version, <16 hex digits>-<16 hex digits>"));
-  }
-  precondition.mutable_version()->set_hlc(version->hlc);
-  precondition.mutable_version()->set_actor(static_cast<uint64_t>(version->actor));
+  SLIP_ASSIGN_OR_RETURN(*precondition.mutable_version(),
+                        ParseVersionFlag("--if-version", if_version_));
   return true;
 }
 
 absl::StatusOr<ExitCode> KeyCommands::Get(Session& session) const {
+  SLIP_ASSIGN_OR_RETURN(const Terms terms, terms_.Open());
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
-                        Client::Connect(session.nodes, session.timeout));
+                        Client::Connect(session.nodes, session.timeout, terms));
   const absl::StatusOr<v1::GetResponse> response = client->Get(key_);
   if (absl::IsNotFound(response.status())) return ReportMissing(key_, session);
   SLIP_RETURN_IF_ERROR(response.status());
@@ -181,20 +221,17 @@ absl::StatusOr<ExitCode> KeyCommands::Delete(Session& session) const {
   }
   v1::TransactRequest conditional;
   SLIP_ASSIGN_OR_RETURN(const bool is_conditional, AddPrecondition(conditional));
+  SLIP_ASSIGN_OR_RETURN(const Terms terms, terms_.Open());
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
-                        Client::Connect(session.nodes, session.timeout));
+                        Client::Connect(session.nodes, session.timeout, terms));
   if (is_conditional) {
     v1::Operation remove;
     remove.set_kind(v1::OPERATION_KIND_DELETE);
     remove.set_key(key_);
-    SLIP_ASSIGN_OR_RETURN(const v1::Version version,
-                          TransactOne(std::move(conditional), std::move(remove), *client));
-    PrintVersion("deleted", version, session);
-    return ExitCode::kOk;
+    return ReportWrite("deleted", TransactOne(std::move(conditional), std::move(remove), *client),
+                       session);
   }
-  SLIP_ASSIGN_OR_RETURN(const v1::DeleteResponse response, client->Delete(key_));
-  PrintVersion("deleted", response.version(), session);
-  return ExitCode::kOk;
+  return ReportWrite("deleted", WrittenOf(client->Delete(key_)), session);
 }
 
 absl::StatusOr<ExitCode> KeyCommands::DeleteMany(Session& session) const {
@@ -203,28 +240,32 @@ absl::StatusOr<ExitCode> KeyCommands::DeleteMany(Session& session) const {
   }
   if (!if_version_.empty()) return UsageError("--if-version goes with KEY alone");
   SLIP_ASSIGN_OR_RETURN(const v1::KeyRange range, delete_range_.Parse());
-  return DeleteRange(range, yes_ ? Consent::kGiven : Consent::kAsked, session);
+  SLIP_ASSIGN_OR_RETURN(const Terms terms, terms_.Open());
+  return DeleteRange(range, terms, yes_ ? Consent::kGiven : Consent::kAsked, session);
 }
 
 void KeyCommands::RegisterPut(CommandLine& line) {
-  CLI::App& put =
-      line.Add({.name = "put",
-                .aliases = {"set"},
-                .help = {.group = "Keys",
-                         .summary = "Store a value",
-                         .details = "Prints the version that the write was given. With --ttl the "
-                                    "key is gone after that\ntime, up to 365d, by the clock of "
-                                    "the node that takes the write.\n\n--if-absent and "
-                                    "--if-version hold on the node that is asked, alone: another "
-                                    "node\ncan grant the same to somebody else at the same time. "
-                                    "It is no lock for a cluster.\n"
-                                    "Exits with 6 if the condition does not hold.",
-                         .examples = {"slipctl put greeting hello",
-                                      "slipctl put config/limit 100 --if-absent",
-                                      "slipctl put session/7 token --ttl 10m",
-                                      "gzip -c notes.txt | slipctl put notes --value-file -"}},
-                .has_raw_output = true},
-               [this](Session& session) { return Put(session); });
+  CLI::App& put = line.Add(
+      {.name = "put",
+       .aliases = {"set"},
+       .help = {.group = "Keys",
+                .summary = "Store a value",
+                .details = "Prints the version that the write was given. With --ttl the "
+                           "key is gone after that\ntime, up to 365d, by the clock of "
+                           "the node that takes the write.\n\n--if-absent and "
+                           "--if-version hold on the node that is asked, alone: another "
+                           "node\ncan grant the same to somebody else at the same time. "
+                           "It is no lock for a cluster.\n"
+                           "Exits with 6 if the condition does not hold.\n\n"
+                           "--level quorum answers when a majority of the members has the write. "
+                           "Exits with 8 if\nthe outcome is not known, and says how to settle it.",
+                .examples = {"slipctl put greeting hello",
+                             "slipctl put order/17 paid --level quorum",
+                             "slipctl put config/limit 100 --if-absent",
+                             "slipctl put session/7 token --ttl 10m",
+                             "gzip -c notes.txt | slipctl put notes --value-file -"}},
+       .has_raw_output = true},
+      [this](Session& session) { return Put(session); });
   put.add_option("KEY", key_, "The key, 1 to 4,096 bytes")->required();
   value_option_ = put.add_option("VALUE", value_, "The value; may be empty");
   value_file_option_ =
@@ -235,6 +276,7 @@ void KeyCommands::RegisterPut(CommandLine& line) {
   put.add_option("--ttl", ttl_text_, "How long the key is there, as 500ms, 10m or 7d")
       ->type_name("DURATION")
       ->check(base::WhyNoValue);
+  terms_.AddToWrite(put);
 }
 
 void KeyCommands::RegisterDelete(CommandLine& line) {
@@ -261,6 +303,7 @@ void KeyCommands::RegisterDelete(CommandLine& line) {
   remove.get_option("--prefix")->check(WhyEmpty);
   for (const char* bound : {"--from", "--to"}) remove.get_option(bound)->check(base::WhyNoValue);
   remove.add_flag("--yes", yes_, "Do not ask");
+  terms_.AddToWrite(remove);
 }
 
 void KeyCommands::Register(CommandLine& line) {
@@ -270,11 +313,13 @@ void KeyCommands::Register(CommandLine& line) {
        .help = {.group = "Keys",
                 .summary = "Print the value of a key",
                 .details = "Prints the value and a newline; -o raw exactly the value's bytes. "
-                           "Exits with 3 if the key\nis not there.",
+                           "Exits with 3 if the key\nis not there. --level quorum reads the newest "
+                           "that a majority of the members has.",
                 .examples = {"slipctl get greeting", "slipctl get notes -o raw | gunzip"}},
        .has_raw_output = true},
       [this](Session& session) { return Get(session); });
   get.add_option("KEY", key_, "The key")->required();
+  terms_.AddToRead(get);
   RegisterDelete(line);
 }
 

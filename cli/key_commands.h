@@ -10,6 +10,7 @@
 #include "cli/terminal/command_line.h"
 #include "cli/terminal/exit_code.h"
 #include "cli/terminal/session.h"
+#include "cli/terms/terms_flags.h"
 #include "slipstream/v1/kv.pb.h"
 
 namespace slipstream::cli {
@@ -44,6 +45,7 @@ class KeyCommands {
   const CLI::Option* delete_key_option_ = nullptr;
   RangeFlags delete_range_;
   bool yes_ = false;
+  TermsFlags terms_;
 };
 
 }  // namespace slipstream::cli

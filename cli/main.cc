@@ -10,6 +10,7 @@
 #include "absl/strings/string_view.h"
 #include "cli/cert_command.h"
 #include "cli/cluster_commands.h"
+#include "cli/diff_command.h"
 #include "cli/export_command.h"
 #include "cli/import_command.h"
 #include "cli/inspect_command.h"
@@ -19,6 +20,7 @@
 #include "cli/snapshot_command.h"
 #include "cli/terminal/command_line.h"
 #include "cli/terminal/session.h"
+#include "cli/watch_command.h"
 #include "node/tls/transport_security.h"
 
 namespace {
@@ -44,7 +46,9 @@ int main(int argc, char** argv) {
   slipstream::cli::ScanCommands scan_commands;
   slipstream::cli::ImportCommand import_command;
   slipstream::cli::ExportCommand export_command;
+  slipstream::cli::WatchCommand watch_command;
   slipstream::cli::ClusterCommands cluster_commands;
+  slipstream::cli::DiffCommand diff_command;
   slipstream::cli::ProofCommands proof_commands;
   slipstream::cli::SnapshotCommand snapshot_command;
   slipstream::cli::InspectCommand inspect_command;
@@ -54,7 +58,9 @@ int main(int argc, char** argv) {
   scan_commands.Register(line);
   import_command.Register(line);
   export_command.Register(line);
+  watch_command.Register(line);
   cluster_commands.Register(line);
+  diff_command.Register(line);
   proof_commands.Register(line);
   snapshot_command.Register(line);
   inspect_command.Register(line);

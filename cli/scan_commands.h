@@ -10,6 +10,7 @@
 #include "cli/terminal/command_line.h"
 #include "cli/terminal/exit_code.h"
 #include "cli/terminal/session.h"
+#include "cli/terms/terms_flags.h"
 #include "slipstream/v1/kv.pb.h"
 
 namespace slipstream::cli {
@@ -35,6 +36,7 @@ class ScanCommands {
   std::string order_text_ = "key";
   bool reverse_ = false;
   bool keys_only_ = false;
+  TermsFlags terms_;
 };
 
 }  // namespace slipstream::cli

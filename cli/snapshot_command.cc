@@ -18,10 +18,10 @@
 #include "absl/time/time.h"
 #include "base/arguments.h"
 #include "base/digest.h"
-#include "base/error_reason.h"
 #include "base/random.h"
 #include "base/status_macros.h"
 #include "cli/client.h"
+#include "cli/terminal/error_message.h"
 #include "cli/terminal/json.h"
 #include "cli/terminal/text.h"
 #include "node/replica/merkle_entry_hasher.h"
@@ -46,12 +46,6 @@ absl::StatusOr<std::string> AbsolutePath(const std::string& path) {
   std::string normal = absolute.lexically_normal().string();
   while (normal.size() > 1 && normal.back() == '/') normal.pop_back();
   return normal;
-}
-
-// UNAVAILABLE stands for a node that cannot be reached; a device of this machine is another matter.
-absl::Status OfThisMachine(const absl::Status& status) {
-  if (!absl::IsUnavailable(status)) return status;
-  return base::WithReason(absl::UnknownError(status.message()), base::ReasonOf(status));
 }
 
 std::string Keys(uint64_t count) { return FormatCount(count, "key", "keys"); }

@@ -16,6 +16,7 @@
 #include "base/status_macros.h"
 #include "base/version.h"
 #include "cli/inspect/inspect_key_run.h"
+#include "cli/inspect/inspect_marks.h"
 #include "cli/inspect/inspect_run.h"
 #include "cli/inspect/inspect_segment.h"
 #include "cli/inspect/inspect_tables.h"
@@ -23,6 +24,7 @@
 #include "cli/terminal/text.h"
 #include "merkle/leaf.h"
 #include "merkle/proof.h"
+#include "node/marks/marks_file.h"
 #include "storage/format/identity.h"
 #include "storage/format/index_file.h"
 #include "storage/format/key_catalog.h"
@@ -51,6 +53,7 @@ constexpr KnownMagic kKnownMagics[] = {
     {storage::kManifestMagic, FileKind::kManifest, "manifest"},
     {storage::kIdentityMagic, FileKind::kIdentity, "identity"},
     {storage::kSnapshotMagic, FileKind::kSnapshot, "snapshot"},
+    {kMarksMagic, FileKind::kMarks, "marks"},
 };
 
 // `front`: the file's first bytes.
@@ -138,6 +141,8 @@ absl::StatusOr<InspectReport> InspectAs(FileKind kind, absl::string_view front,
       return InspectKeyRun(source, options);
     case FileKind::kKeyCatalog:
       return InspectKeyCatalog(source, options);
+    case FileKind::kMarks:
+      return InspectMarks(source, options);
     case FileKind::kProof:
       return InspectProof(source);
     case FileKind::kZeros: {
@@ -170,6 +175,7 @@ FileKind KindOfName(absl::string_view name) {
   if (name == storage::kIndexFileName) return FileKind::kIndex;
   if (name == storage::kKeyCatalogFileName) return FileKind::kKeyCatalog;
   if (name == storage::kSnapshotFileName) return FileKind::kSnapshot;
+  if (name == node::kMarksFileName) return FileKind::kMarks;
   if (storage::ParseSegmentFileName(name).has_value()) return FileKind::kSegment;
   if (storage::ParseRunFileName(name).has_value()) return FileKind::kRun;
   if (storage::ParseKeyRunFileName(name).has_value()) return FileKind::kKeyRun;

@@ -19,6 +19,7 @@ enum class FileKind {
   kRun,
   kKeyRun,
   kKeyCatalog,
+  kMarks,
   kProof,
   kZeros,
   kUnknown,

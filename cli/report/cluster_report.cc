@@ -12,6 +12,7 @@
 #include "base/version.h"
 #include "cli/report/connection_error.h"
 #include "cli/report/health.h"
+#include "cli/report/level_name.h"
 #include "cli/report/verdict.h"
 #include "cli/terminal/duration.h"
 #include "cli/terminal/json.h"
@@ -19,6 +20,7 @@
 #include "cli/terminal/session.h"
 #include "cli/terminal/table.h"
 #include "cli/terminal/text.h"
+#include "cli/transfer/item_json.h"
 #include "slipstream/v1/admin.pb.h"
 
 namespace slipstream::cli {
@@ -186,10 +188,6 @@ std::string DescribeLists(const v1::StatusResponse& status) {
                       FormatBytes(status.key_index_memory_bytes()), " of memory");
 }
 
-std::string DescribeTime(absl::Time time) {
-  return absl::FormatTime("%Y-%m-%d %H:%M:%E3S UTC", time, absl::UTCTimeZone());
-}
-
 void AddRepairRows(const v1::RepairStats& repair, Table& table) {
   std::string sessions = FormatCount(repair.session_count(), "session", "sessions");
   if (repair.failed_session_count() > 0) {
@@ -207,6 +205,24 @@ void AddRepairRows(const v1::RepairStats& repair, Table& table) {
                     " from the future");
   }
   table.AddRow({"", records});
+}
+
+// In short, only what is out of the ordinary.
+void AddReplicationRows(const v1::ReplicationStatus& replication, Detail detail, Table& table) {
+  const bool all = detail == Detail::kAll;
+  if (all || replication.write_level() > v1::LEVEL_ONE) {
+    table.AddRow({"level", absl::StrCat(LevelName(replication.write_level()),
+                                        ", for writes that name none")});
+  }
+  if (replication.catching_up()) table.AddRow({"catch-up", "under way"});
+  if (all || replication.watcher_count() > 0) {
+    table.AddRow({"watchers", FormatCount(replication.watcher_count())});
+  }
+  if (!all) return;
+  table.AddRow({"faults", FormatCount(replication.fault_count())});
+  for (const v1::Fault& fault : replication.faults()) {
+    table.AddRow({"", absl::StrCat(VersionText(fault.version()), " ", Escape(fault.key()))});
+  }
 }
 
 // The rows that whoever looks for a cause wants.
@@ -261,6 +277,26 @@ Json RepairJson(const v1::RepairStats& repair) {
   json["sent_record_count"] = repair.sent_record_count();
   json["sent_record_bytes"] = repair.sent_record_bytes();
   json["held_back_record_count"] = repair.held_back_record_count();
+  json["pass_count"] = repair.pass_count();
+  return json;
+}
+
+Json ReplicationJson(const v1::ReplicationStatus& replication) {
+  Json json;
+  json["write_level"] = LevelName(replication.write_level());
+  json["vote_problem"] = replication.vote_problem();
+  json["quorum_problem"] = replication.quorum_problem();
+  json["marks_problem"] = replication.marks_problem();
+  json["catching_up"] = replication.catching_up();
+  json["fault_count"] = replication.fault_count();
+  json["faults"] = Json::array();
+  for (const v1::Fault& fault : replication.faults()) {
+    Json one;
+    AddKey(fault.key(), one);
+    one["version"] = VersionText(fault.version());
+    json["faults"].push_back(one);
+  }
+  json["watcher_count"] = replication.watcher_count();
   return json;
 }
 
@@ -340,7 +376,9 @@ std::string RootText(const v1::RootResponse& roots, const Verdict& verdict, Deta
     }
     table.AddRow({OrNothing(node.name()), Escape(node.endpoint()), keys, root});
   }
-  const Tone tone = verdict.converged() ? Tone::kGood : Tone::kWarning;
+  // Writes under way are neither good nor bad.
+  if (verdict.agreement == Agreement::kMoving) colors = Colors::kOff;
+  const Tone tone = verdict.agrees() ? Tone::kGood : Tone::kWarning;
   return absl::StrCat(Paint(verdict.text, tone, colors), "\n\n", table.Render());
 }
 
@@ -359,7 +397,9 @@ Json RootJson(const v1::RootResponse& roots, const Verdict& verdict) {
     if (IsSettling(node)) member["settling"] = true;
     json["nodes"].push_back(member);
   }
-  if (verdict.agreement == Agreement::kMoving) json["writes_under_way"] = true;
+  const bool is_recent = verdict.agreement == Agreement::kRecent;
+  if (is_recent || verdict.agreement == Agreement::kMoving) json["writes_under_way"] = true;
+  if (is_recent) json["agreed_ms_ago"] = roots.agreed_ms_ago();
   return json;
 }
 
@@ -384,6 +424,7 @@ std::string StatusTable(const v1::StatusResponse& status, Detail detail) {
   if (status.disk_bytes() > 0) table.AddRow({"disk", DescribeDisk(status)});
   table.AddRow({"sync", Escape(status.sync_policy())});
   if (status.certificate_expires_at_ms() > 0) table.AddRow({"tls", DescribeCertificate(status)});
+  if (status.has_replication()) AddReplicationRows(status.replication(), detail, table);
   if (detail == Detail::kAll) {
     AddDetails(status, table);
   } else {
@@ -461,6 +502,7 @@ Json StatusJson(const v1::StatusResponse& status) {
   AddKeyIndex(status, json);
   json["certificate_expires_at_ms"] = status.certificate_expires_at_ms();
   json["newcomer_count"] = status.newcomer_count();
+  json["replication"] = status.has_replication() ? ReplicationJson(status.replication()) : Json();
   return json;
 }
 

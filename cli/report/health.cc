@@ -91,6 +91,9 @@ std::string Summarize(const v1::RootResponse& roots, const Verdict& verdict) {
   if (!verdict.common_root.empty()) {
     return absl::StrCat(members, up_count == 1 ? ", with " : " and agree on ", verdict.common_root);
   }
+  if (verdict.agreement == Agreement::kRecent) {
+    return absl::StrCat(members, " and ", DescribeRecent(roots));
+  }
   if (verdict.agreement == Agreement::kMoving) {
     return absl::StrCat(members, "; writes are under way, so that their roots differ all the time");
   }
@@ -134,7 +137,7 @@ void AddDifference(const NodeAnswers& answers, const Verdict& verdict,
         absl::StrCat(verdict.text,
                      ". Repair starts by itself; slipctl wait --converged tells when it is done."));
   }
-  if (verdict.converged()) return;
+  if (verdict.agrees()) return;
   for (const v1::Member& member : answers.members.members()) {
     if (!member.reachable() || member.error().empty()) continue;
     tasks.push_back(absl::StrCat("The last repair with ", Escape(member.name()),
@@ -158,6 +161,33 @@ void AddDamage(const NodeAnswers& answers, std::vector<std::string>& tasks) {
       FormatCount(count, "key is", "keys are"), " damaged on this node's disk and not served. ",
       alone ? "Nobody else has a copy: restore a snapshot, or put the values again."
             : "Repair fetches a copy from another member; check the disk."));
+}
+
+void AddLevels(const v1::ReplicationStatus& replication, std::vector<std::string>& tasks) {
+  if (!replication.quorum_problem().empty()) {
+    tasks.push_back(absl::StrCat(
+        "This node serves at level one alone: ", Escape(replication.quorum_problem()), "."));
+  }
+  if (!replication.vote_problem().empty()) {
+    tasks.push_back(
+        absl::StrCat("This node counts for no quorum: ", Escape(replication.vote_problem()), "."));
+  }
+  if (!replication.marks_problem().empty()) {
+    tasks.push_back(
+        absl::StrCat("This node cannot save its marks: ", Escape(replication.marks_problem()),
+                     ". Check its disk; else it has more to catch up with after its next start."));
+  }
+}
+
+void AddFaults(const v1::ReplicationStatus& replication, std::vector<std::string>& tasks) {
+  if (replication.fault_count() == 0) return;
+  std::vector<std::string> keys;
+  for (const v1::Fault& fault : replication.faults()) keys.push_back(Quote(fault.key()));
+  tasks.push_back(absl::StrCat(
+      "Since it started, this node has lacked ",
+      FormatCount(replication.fault_count(), "write", "writes"), " that it should have had, ",
+      keys.size() < replication.fault_count() ? "the last of " : "of ", absl::StrJoin(keys, ", "),
+      ". That is repaired. Check its disk, and whether an old data directory was put back."));
 }
 
 void AddDisk(const v1::StatusResponse& status, std::vector<std::string>& tasks) {
@@ -213,6 +243,8 @@ Health Examine(NodeAnswers answers) {
   for (const v1::Newcomer& newcomer : answers.members.newcomers()) {
     health.tasks.push_back(DescribeNewcomer(newcomer));
   }
+  AddLevels(answers.status.replication(), health.tasks);
+  AddFaults(answers.status.replication(), health.tasks);
   AddDamage(answers, health.tasks);
   AddDisk(answers.status, health.tasks);
   AddConnections(answers.status, health.tasks);

@@ -10,7 +10,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
+#include "absl/time/time.h"
 #include "cli/report/connection_error.h"
+#include "cli/terminal/duration.h"
 #include "cli/terminal/text.h"
 #include "slipstream/v1/admin.pb.h"
 
@@ -73,6 +75,16 @@ Verdict Converged(const Camp& all) {
           .common_root = root};
 }
 
+// Of members whose marks say that writes are all that their roots differ by.
+Verdict UnderWay(const v1::RootResponse& roots) {
+  if (!roots.has_agreed_ms_ago()) {
+    return {.agreement = Agreement::kMoving,
+            .text = "writes under way: whether the members agree shows when these have arrived"};
+  }
+  return {.agreement = Agreement::kRecent,
+          .text = absl::StrCat("all ", roots.nodes_size(), " members ", DescribeRecent(roots))};
+}
+
 }  // namespace
 
 std::string ShortRoot(absl::string_view root) {
@@ -116,6 +128,7 @@ Verdict Judge(const v1::RootResponse& roots, const v1::RootResponse& before) {
     parts.push_back(absl::StrCat(NameOf(node), " is still working out its root"));
   }
   if (has_common_root && parts.empty()) return Converged(camps.front());
+  if (agreement == Agreement::kDifferent && roots.writes_under_way()) return UnderWay(roots);
   if (agreement == Agreement::kDifferent && AllMoved(roots, before)) {
     agreement = Agreement::kMoving;
     parts.push_back("writes are under way, and the roots change from one look to the next");
@@ -126,6 +139,11 @@ Verdict Judge(const v1::RootResponse& roots, const v1::RootResponse& before) {
   return {.agreement = agreement,
           .text = absl::StrCat("not converged: ", absl::StrJoin(parts, "; ")),
           .common_root = has_common_root ? DescribeRoot(camps.front()) : ""};
+}
+
+std::string DescribeRecent(const v1::RootResponse& roots) {
+  return absl::StrCat("agree as of ", DescribeDuration(absl::Milliseconds(roots.agreed_ms_ago())),
+                      " ago; writes are under way");
 }
 
 std::string DescribeSettled(uint64_t settling_count, uint64_t bucket_count) {

@@ -12,9 +12,10 @@ namespace slipstream::cli {
 
 enum class Agreement {
   kConverged,  // Each member answered, with one root.
+  kRecent,     // Writes are under way, and each member has all that any had a moment ago.
   kSettling,   // A member does not know its own root yet.
   kSilence,    // Not all members answered.
-  kMoving,     // The roots differ, and all of them change: writes are under way.
+  kMoving,     // Writes are under way, so that different roots say nothing.
   kDifferent,
 };
 
@@ -26,6 +27,7 @@ struct Verdict {
   std::string common_root;
 
   bool converged() const { return agreement == Agreement::kConverged; }
+  bool agrees() const { return converged() || agreement == Agreement::kRecent; }
 };
 
 // Returns the first 4 of a root's 32 bytes, "4f2a9c01…": enough to tell a few roots apart.
@@ -40,6 +42,9 @@ bool IsSettling(const v1::RootResponse::NodeRoot& node);
 // Judges what the members answered. Members that take writes are rarely caught at one moment: with
 // the answer `before` this one, if there was any, it tells that from a lasting difference.
 Verdict Judge(const v1::RootResponse& roots, const v1::RootResponse& before = {});
+
+// Returns "agree as of 40 ms ago; writes are under way", of an answer that is judged kRecent.
+std::string DescribeRecent(const v1::RootResponse& roots);
 
 // Returns how much of the Merkle tree is hashed, of which `settling_count` buckets are not: "45 %".
 std::string DescribeSettled(uint64_t settling_count, uint64_t bucket_count);

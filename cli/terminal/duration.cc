@@ -53,4 +53,8 @@ std::string DescribeDuration(absl::Duration duration) {
   return TwoUnits(days, days == 1 ? "day" : "days", hours % 24, "h");
 }
 
+std::string DescribeTime(absl::Time time) {
+  return absl::FormatTime("%Y-%m-%d %H:%M:%E3S UTC", time, absl::UTCTimeZone());
+}
+
 }  // namespace slipstream::cli

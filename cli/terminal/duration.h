@@ -21,6 +21,9 @@ absl::StatusOr<absl::Duration> ParseDuration(absl::string_view text);
 // "2 days 3 h". `duration` must not be negative.
 std::string DescribeDuration(absl::Duration duration);
 
+// Returns "2026-01-31 12:00:00.000 UTC".
+std::string DescribeTime(absl::Time time);
+
 }  // namespace slipstream::cli
 
 #endif  // SLIPSTREAM_CLI_TERMINAL_DURATION_H_

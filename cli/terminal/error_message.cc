@@ -12,4 +12,9 @@ absl::Status WithMessage(const absl::Status& status, absl::string_view message) 
   return reason.empty() ? told : base::WithReason(told, reason);
 }
 
+absl::Status OfThisMachine(const absl::Status& status) {
+  if (!absl::IsUnavailable(status)) return status;
+  return base::WithReason(absl::UnknownError(status.message()), base::ReasonOf(status));
+}
+
 }  // namespace slipstream::cli

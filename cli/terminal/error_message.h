@@ -10,6 +10,10 @@ namespace slipstream::cli {
 // Returns `status`, which must not be OK, with `message`; its code and its reason stay.
 absl::Status WithMessage(const absl::Status& status, absl::string_view message);
 
+// Returns the status of work on a local device. UNAVAILABLE becomes UNKNOWN, as it stands for a
+// node that cannot be reached.
+absl::Status OfThisMachine(const absl::Status& status);
+
 }  // namespace slipstream::cli
 
 #endif  // SLIPSTREAM_CLI_TERMINAL_ERROR_MESSAGE_H_

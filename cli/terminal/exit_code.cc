@@ -3,6 +3,8 @@
 #include "absl/status/status.h"
 #include "absl/strings/cord.h"
 #include "absl/strings/string_view.h"
+#include "base/error_reason.h"
+#include "node/marks/level.h"
 
 namespace slipstream::cli {
 namespace {
@@ -23,6 +25,7 @@ bool IsUsageError(const absl::Status& status) {
 
 ExitCode ExitCodeOf(const absl::Status& status) {
   if (IsUsageError(status)) return ExitCode::kUsage;
+  if (base::ReasonOf(status) == node::kReasonOutcomeUnknown) return ExitCode::kOutcomeUnknown;
   switch (status.code()) {
     case absl::StatusCode::kOk:
       return ExitCode::kOk;

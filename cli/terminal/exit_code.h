@@ -16,6 +16,7 @@ enum class ExitCode : int {
   kNotConverged = 5,
   kConflict = 6,
   kCorrupt = 7,
+  kOutcomeUnknown = 8,
   kTimeout = 124,  // As timeout(1) has it.
 };
 

@@ -16,7 +16,8 @@ constexpr absl::string_view kExitCodes =
     "Exit codes:\n"
     "  0 ok             1 error          2 usage\n"
     "  3 not found      4 unreachable    5 not converged\n"
-    "  6 conflict       7 corrupt        124 timeout\n";
+    "  6 conflict       7 corrupt        8 outcome unknown\n"
+    "  124 timeout\n";
 
 // Returns "-o, --output FORMAT"; positional arguments have their name alone.
 std::string Spelling(const CLI::Option& option) {

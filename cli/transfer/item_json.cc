@@ -9,10 +9,11 @@
 
 namespace slipstream::cli {
 
-std::string VersionText(const v1::Version& version) {
-  return base::ToString(
-      base::Version{.hlc = version.hlc(), .actor = base::ActorId{version.actor()}});
+base::Version VersionOf(const v1::Version& version) {
+  return {.hlc = version.hlc(), .actor = base::ActorId{version.actor()}};
 }
+
+std::string VersionText(const v1::Version& version) { return base::ToString(VersionOf(version)); }
 
 void AddExpiry(uint64_t expires_at_ms, Json& json) {
   if (expires_at_ms != 0) json["expires_at_ms"] = expires_at_ms;

@@ -5,10 +5,13 @@
 #include <cstdint>
 #include <string>
 
+#include "base/version.h"
 #include "cli/terminal/json.h"
 #include "slipstream/v1/kv.pb.h"
 
 namespace slipstream::cli {
+
+base::Version VersionOf(const v1::Version& version);
 
 // Returns "<hlc>-<actor>", as docs/slipctl.md has it.
 std::string VersionText(const v1::Version& version);

@@ -1,0 +1,70 @@
+#include "cli/inspect/inspect_marks.h"
+
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
+#include "base/status_macros.h"
+#include "base/version.h"
+#include "cli/terminal/duration.h"
+#include "cli/terminal/text.h"
+#include "node/marks/marks_file.h"
+
+namespace slipstream::cli {
+namespace {
+
+// A node reads no longer one.
+constexpr uint64_t kFileBytesMax = 64 << 20;
+
+std::string ActorText(base::ActorId actor) { return InspectId(static_cast<uint64_t>(actor)); }
+
+InspectTable VersionsTable(const std::string& name, const node::Token& versions, uint64_t limit) {
+  InspectTable table{.name = name, .columns = {"actor", "hlc", "time"}};
+  for (const base::Version& version : versions) {
+    table.AddRow({ActorText(version.actor), InspectId(version.hlc),
+                  DescribeTime(base::TimeFromHlc(version.hlc))},
+                 limit);
+  }
+  return table;
+}
+
+InspectTable PeersTable(const std::vector<node::Sighting>& peers, uint64_t limit) {
+  InspectTable table{.name = "peers",
+                     .columns = {"node_id", "actor", "durable_lsn", "rolled_back"}};
+  for (const node::Sighting& peer : peers) {
+    table.AddRow({InspectId(peer.node_id), ActorText(peer.actor), peer.lsn, peer.is_rolled_back},
+                 limit);
+  }
+  return table;
+}
+
+}  // namespace
+
+absl::StatusOr<InspectReport> InspectMarks(const InspectSource& source,
+                                           const InspectOptions& options) {
+  InspectReport report{.kind = "marks", .file_bytes = source.size()};
+  if (source.size() > kFileBytesMax) {
+    report.AddDamage(kFileBytesMax, absl::StrCat("longer than ", FormatBytes(kFileBytesMax)));
+    return report;
+  }
+  SLIP_ASSIGN_OR_RETURN(const std::string bytes, source.Read(0, source.size()));
+  const absl::StatusOr<node::MarksFile> file = node::DecodeMarksFile(bytes);
+  if (!file.ok()) {
+    report.AddDamage(0, absl::StripPrefix(file.status().message(), "marks: "));
+    return report;
+  }
+  report.header = {{"actor", ActorText(file->actor)},
+                   {"lsn", file->lsn},
+                   {"votes", file->votes},
+                   {"exact", file->is_exact}};
+  report.tables = {VersionsTable("marks", file->marks.All(), options.limit),
+                   VersionsTable("ahead", file->ahead, options.limit),
+                   VersionsTable("base", file->base, options.limit),
+                   VersionsTable("line", file->line, options.limit),
+                   PeersTable(file->others, options.limit)};
+  return report;
+}
+
+}  // namespace slipstream::cli

@@ -1,0 +1,21 @@
+// The file `marks` as a report. Layout: docs/replication.md.
+#ifndef SLIPSTREAM_CLI_INSPECT_INSPECT_MARKS_H_
+#define SLIPSTREAM_CLI_INSPECT_INSPECT_MARKS_H_
+
+#include <cstdint>
+
+#include "absl/status/statusor.h"
+#include "cli/inspect/inspect_report.h"
+#include "cli/inspect/inspect_source.h"
+
+namespace slipstream::cli {
+
+inline constexpr uint64_t kMarksMagic = 0x4b52414d50494c53;  // "SLIPMARK"
+
+// UNKNOWN if the file cannot be read.
+absl::StatusOr<InspectReport> InspectMarks(const InspectSource& source,
+                                           const InspectOptions& options);
+
+}  // namespace slipstream::cli
+
+#endif  // SLIPSTREAM_CLI_INSPECT_INSPECT_MARKS_H_
