@@ -44,11 +44,11 @@ class FakeNode(grpc.GenericRpcHandler):
     self._server.stop(None).wait()
 
 
-def refuse(code: grpc.StatusCode, message: str, reason: str = ""):
+def refuse(code: grpc.StatusCode, message: str, reason: str = "", version: str = ""):
   """Returns an answer that is an error."""
   def answer(_request: bytes, context) -> bytes:
-    if reason:
-      context.set_trailing_metadata((("slipstream-reason", reason),))
+    trailers = {"slipstream-reason": reason, "slipstream-version": version}
+    context.set_trailing_metadata(tuple((name, text) for name, text in trailers.items() if text))
     context.abort(code, message)
     return b""
   return answer

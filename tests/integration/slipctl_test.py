@@ -666,6 +666,21 @@ class InspectTest(harness.TestCase):
     self.assertEqual(result.code, CORRUPT)
     self.assertIn("failed  offset 4096: frame payload crc", result.text)
 
+  def test_reads_the_marks(self):
+    last = self.inspect(self.segment, "--records", "-o", "json").json["records"][-1]
+    report = self.inspect(os.path.join(self.data, "marks"), "-o", "json").json
+    self.assertEqual((report["kind"], report["header"]["lsn"]), ("marks", last["lsn"]))
+    self.assertEqual([f"{mark['hlc']}-{mark['actor']}" for mark in report["marks"]],
+                     [last["version"]])
+
+  def test_checks_the_marks_unless_they_are_unfinished(self):
+    marks = os.path.join(self.data, "marks")
+    os.truncate(marks, 30)
+    self.assertEqual(self.inspect(self.data).code, CORRUPT)
+    os.rename(marks, marks + ".tmp")
+    self.assertEqual(self.inspect(self.data).code, OK)
+    self.assertEqual(self.inspect(marks + ".tmp", "-o", "json").json["kind"], "marks")
+
   def test_reads_a_proof(self):
     result = self.inspect(self.path("proof.json"), "-o", "json")
     self.assertEqual((result.code, result.json["kind"]), (OK, "proof"))
@@ -713,7 +728,7 @@ class UsageTest(harness.TestCase):
     overview = slipctl("--help")
     self.assertEqual((overview.code, overview.error), (OK, ""))
     for command in ("put", "get", "delete", "scan", "count", "import", "export", "root", "status",
-                    "members", "wait", "prove", "verify", "inspect"):
+                    "members", "wait", "prove", "verify", "inspect", "watch", "diff", "explain"):
       self.assertRegex(overview.text, rf"(?m)^  {command} ")
       result = slipctl(command, "--help")
       self.assertEqual((result.code, result.error), (OK, ""))
@@ -722,7 +737,8 @@ class UsageTest(harness.TestCase):
 
   def test_keeps_help_within_100_columns(self):
     for arguments in ([], ["put"], ["delete"], ["scan"], ["count"], ["import"], ["export"],
-                      ["root"], ["wait"], ["verify"], ["inspect"]):
+                      ["root"], ["wait"], ["verify"], ["inspect"], ["get"], ["watch"], ["diff"],
+                      ["explain"]):
       for line in slipctl(*arguments, "--help").text.splitlines():
         self.assertLessEqual(len(line), 100, line)
 

@@ -1,0 +1,146 @@
+#!/usr/bin/python3
+"""--level, --token-file and wait --version."""
+
+import os
+import pathlib
+import shlex
+import signal
+
+import grpc
+
+from fixture import (ERROR, NOT_FOUND, OK, TIMEOUT, UNKNOWN, UNREACHABLE, USAGE, TestCase, answer,
+                     fake_node, harness, kv, slipctl, wait_until)
+
+PAIR = b"a\t1\n"
+# In this order each finds something to do.
+WRITES = (["put", "a", "1", "--if-absent"], ["delete", "a"], ["put", "a", "1"],
+          ["delete", "--prefix=a", "--yes"], ["import"])
+READS = (["get", "a"], ["scan"], ["scan", "--order=hash"], ["count"], ["export"])
+SOME_VERSION = f"{1:016x}-{2:016x}"
+
+
+class ClusterTest(TestCase):
+
+  def setUp(self):
+    super().setUp()
+    self.nodes = self.await_votes(self.cluster())
+
+  def test_a_quorum_write_outlives_its_node(self):
+    result = self.expect(OK, self.nodes[0], "put", "a", "1", "--level=QUORUM", "-o", "json")
+    self.assertEqual(result.json["level"], "quorum")
+    self.nodes[0].kill()
+    self.assertEqual(self.expect(OK, self.nodes, "get", "a", "--level=quorum").text, "1\n")
+
+  def test_each_write_is_on_all_members_when_it_ends(self):
+    for command in WRITES:
+      self.expect(OK, self.nodes[0], *command, "--level=all", stdin=PAIR)
+      self.expect(NOT_FOUND if command[0] == "delete" else OK, self.nodes[2], "get", "a")
+
+  def test_a_token_leads_from_node_to_node(self):
+    flag = "--token-file=" + self.path("token")
+    for command in WRITES:
+      self.expect(OK, self.nodes[0], *command, flag, stdin=PAIR)
+      self.expect(NOT_FOUND if command[0] == "delete" else OK, self.nodes[1], "get", "a", flag)
+    self.expect(OK, self.nodes[2], "wait", flag, "--level=all")
+
+  def unknown_outcome(self, *command) -> harness.Result:
+    """Writes while the last member is paused, and the first has not noticed that yet."""
+    def attempt():
+      self.nodes[2].signal(signal.SIGCONT)
+      self.await_votes(self.nodes[:1])
+      self.put(self.nodes[0], "a", "0")
+      self.nodes[2].signal(signal.SIGSTOP)
+      result = slipctl(self.nodes[0], *command, "--level=all", stdin=PAIR)
+      return result.code != UNREACHABLE and result
+    result = wait_until(attempt, "a write that is not refused")
+    self.assertEqual(result.code, UNKNOWN, result)
+    return result
+
+  def test_an_unknown_outcome_is_settled_by_the_command_that_it_names(self):
+    for command in WRITES[2:]:
+      settle = shlex.split(self.unknown_outcome(*command).error.split("`")[1])[1:]
+      self.expect(TIMEOUT, self.nodes[0], *settle, "--timeout=1s")
+      self.nodes[2].signal(signal.SIGCONT)
+      self.assertIn("has reached level all", self.expect(OK, self.nodes[0], *settle).text)
+
+
+class NodeTest(TestCase):
+
+  def setUp(self):
+    super().setUp()
+    self.node = self.daemon().start()
+    self.token = pathlib.Path(self.path("token"))
+    self.flag = f"--token-file={self.token}"
+
+  def test_a_minority_refuses_and_the_next_endpoint_is_asked(self):
+    alone = self.daemon("alone", peers=self.fake().endpoint).start()
+    version = self.put(alone, "a", "0")
+    for command in (*WRITES, READS[0]):
+      result = self.expect(UNREACHABLE, alone, *command, "--level=quorum", stdin=PAIR)
+      self.assertIn("LEVEL_UNREACHABLE", result.error)
+    self.put([alone, self.node], "a", "1", "--level=quorum")
+    self.assertEqual(self.expect(OK, alone, "get", "a", "-o", "json").json["version"], version)
+    self.expect(OK, self.node, "get", "a")
+
+  def test_a_write_in_doubt_is_not_made_again(self):
+    unknown = fake_node.refuse(grpc.StatusCode.DEADLINE_EXCEEDED, "late", "OUTCOME_UNKNOWN",
+                               SOME_VERSION)
+    lost = fake_node.refuse(grpc.StatusCode.UNAVAILABLE, "gone")
+    without_level = answer(kv.PutResponse())
+    for put, printed in ((unknown, SOME_VERSION + "\n"), (lost, ""), (without_level, "")):
+      nodes = [self.fake(Wait=answer(kv.WaitResponse()), Put=put), self.node]
+      result = self.expect(UNKNOWN, nodes, "put", "a", "1", "--level=quorum", "-o", "raw")
+      self.assertEqual(result.text, printed)
+    self.expect(NOT_FOUND, self.node, "get", "a")
+
+  def test_tells_what_has_superseded_a_write(self):
+    node = self.fake(Put=answer(kv.PutResponse(superseded=[{"by": {"hlc": 1, "actor": 2}}])))
+    self.assertRegex(self.expect(OK, node, "put", "a", "1").error, f"superseded.*{SOME_VERSION}")
+    result = self.expect(OK, node, "put", "a", "1", "-o", "json")
+    self.assertEqual(result.json["superseded_by"], SOME_VERSION)
+
+  def test_an_earlier_version_is_refused_before_anything_is_written(self):
+    earlier = fake_node.earlier_node(self.node.endpoint)
+    self.addCleanup(earlier.stop)
+    for command in (*([*each, "--level=quorum"] for each in WRITES), ["put", "a", "1", self.flag],
+                    ["wait", "--version", SOME_VERSION], ["watch"], ["explain", "a"]):
+      self.assertIn("of an earlier version", self.expect(ERROR, earlier, *command).error)
+    self.expect(NOT_FOUND, self.node, "get", "a")
+    self.put(earlier, "a", "1", "--level=one")
+    version = self.put([earlier, self.node], "a", "1", "--level=quorum")
+    self.expect(OK, [earlier, self.node], "wait", "--version", version)
+
+  def test_each_command_leaves_a_token(self):
+    for command in (*WRITES, *READS):
+      self.expect(OK, self.node, *command, self.flag, stdin=PAIR)
+      self.assertRegex(self.token.read_text(), r"^s1\S+\n$")
+      self.token.unlink()
+    self.assertEqual([name for name in os.listdir(self.directory) if "token" in name], [])
+
+  def test_a_delete_that_was_seen_is_not_taken_back(self):
+    other = self.daemon("other").start()
+    self.put(other, "a", "old")
+    self.expect(OK, self.node, "delete", "a")
+    self.expect(NOT_FOUND, self.node, "get", "a", self.flag)
+    self.assertIn("TOKEN_AHEAD", self.expect(UNREACHABLE, other, "scan", self.flag).error)
+    self.assertEqual(self.expect(OK, [other, self.node], "scan", self.flag).text, "")
+
+  def test_a_bad_token_file_stops_the_write(self):
+    self.token.write_text("my notes")
+    for path in (self.token, self.directory, self.path("no/such/folder"), "-"):
+      self.expect(ERROR, self.node, "put", "a", "1", f"--token-file={path}")
+    self.assertEqual(self.token.read_text(), "my notes")
+    self.expect(NOT_FOUND, self.node, "get", "a")
+
+  def test_does_not_take_a_missing_token_for_reached(self):
+    self.expect(ERROR, self.node, "wait", self.flag)
+
+  def test_refuses_wrong_flags(self):
+    for command in (["get", "a", "--level=most"], ["get", "a", "--level="],
+                    ["get", "a", "--token-file="], ["wait", "--version=7"], ["wait", "--level=all"],
+                    ["wait", "--converged", "--version", SOME_VERSION]):
+      self.expect(USAGE, self.node, *command)
+
+
+if __name__ == "__main__":
+  harness.main()

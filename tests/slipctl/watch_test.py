@@ -1,0 +1,116 @@
+#!/usr/bin/python3
+"""slipctl watch."""
+
+import json
+import pathlib
+import signal
+import subprocess
+import tempfile
+
+from fixture import (ERROR, OK, SECONDS_MAX, UNREACHABLE, USAGE, TestCase, endpoints, harness,
+                     wait_until)
+
+
+class Watch:
+  """A slipctl watch that has begun."""
+
+  def __init__(self, test: TestCase, nodes, *arguments):
+    self.folder = pathlib.Path(tempfile.mkdtemp(dir=test.directory))
+    with open(self.folder / "out", "wb") as out, open(self.folder / "error", "wb") as error:
+      self.process = subprocess.Popen(
+          [harness.SLIPCTL, "watch", "--timeout=20s", *arguments], stdout=out, stderr=error,
+          cwd=self.folder, env=harness.environment(SLIPCTL_ENDPOINT=endpoints(nodes)))
+    test.addCleanup(self.process.wait)
+    test.addCleanup(self.process.kill)
+    self.until("watching on", "error")
+
+  def until(self, part: str, stream: str = "out") -> str:
+    """Returns all that was printed, as soon as `part` is in it."""
+    wait_until(lambda: part in (self.folder / stream).read_text(), repr(part))
+    return (self.folder / stream).read_text()
+
+
+class NodeTest(TestCase):
+
+  def setUp(self):
+    super().setUp()
+    self.node = self.daemon(listen=f"127.0.0.1:{harness.free_ports(1)[0]}").start()
+    self.token = pathlib.Path(self.path("token"))
+    self.flag = f"--token-file={self.token}"
+
+  def test_prints_the_changes_of_a_range_from_now_on(self):
+    self.put(self.node, "a/old", "0")
+    watch = Watch(self, self.node, "--prefix=a/", "--to=a/z")
+    for key in ("b", "a/z", "a/1"):
+      self.put(self.node, key, "x\ny")
+    self.expect(OK, self.node, "delete", "a/old")
+    self.assertEqual(watch.until("delete\ta/old\n"), "put\ta/1\tx\\ny\ndelete\ta/old\n")
+    self.assertEqual(self.node.status()["replication"]["watcher_count"], 1)
+
+  def test_prints_the_present_state_of_a_key_as_json(self):
+    version = self.put(self.node, "a", b"\xff")
+    self.put(self.node, "ab", "1")
+    watch = Watch(self, self.node, "a", "--present", "-o", "json")
+    self.assertEqual(json.loads(watch.until("\n")), {"event": "put", "key": "a", "value": "/w==",
+                                                     "encoding": "base64", "version": version})
+
+  def test_goes_on_from_its_file(self):
+    self.put(self.node, "stays", "1")
+    self.put(self.node, "goes", "1")
+    first = Watch(self, self.node, "--present", self.flag)
+    wait_until(self.token.exists, "a token")
+    first.process.terminate()
+    self.assertEqual(first.process.wait(SECONDS_MAX), -signal.SIGTERM)
+    self.expect(OK, self.node, "delete", "goes")
+    self.assertEqual(Watch(self, self.node, "--present", self.flag).until("\n"), "delete\tgoes\n")
+
+  def test_waits_for_its_node_to_come_back(self):
+    watch = Watch(self, self.node)
+    self.assertEqual(self.node.stop(), 0)
+    watch.until("trying again", "error")
+    self.put(self.node.start(), "a", "1")
+    watch.until("put\ta\t1\n")
+
+  def test_hands_key_and_value_to_the_command_as_data(self):
+    watch = Watch(self, self.node, "--exec",
+                  'cat > value; echo "$SLIPCTL_EVENT $SLIPCTL_KEY $SLIPCTL_VERSION"')
+    key, value = "\"'; $(echo 1) `echo 2` *", bytes(range(256)) * 4096
+    version = self.put(self.node, key, "--value-file=-", stdin=value)
+    self.assertEqual(watch.until("\n"), f"put {key} {version}\n")
+    self.assertEqual((watch.folder / "value").read_bytes(), value)
+
+  def test_encodes_a_key_that_no_variable_can_hold(self):
+    watch = Watch(self, self.node, "--exec", 'echo "$SLIPCTL_KEY_ENCODING $SLIPCTL_KEY"')
+    self.expect(OK, self.node, "import", stdin=b'{"key":"a\\u0000b","value":"unread"}')
+    self.assertEqual(watch.until("\n"), "base64 YQBi\n")
+
+  def test_gives_a_change_again_at_which_the_command_failed(self):
+    failing = Watch(self, self.node, self.flag, "--exec", "exit 3")
+    self.put(self.node, "a", "1")
+    self.assertEqual(failing.process.wait(SECONDS_MAX), ERROR)
+    failing.until('put of "a": the command exited with 3', "error")
+    Watch(self, self.node, self.flag).until("put\ta\t1\n")
+
+  def test_ends_if_it_cannot_begin(self):
+    for arguments in (["a", "--prefix=b"], [""], ["--exec="], ["--exec=true", "-o", "json"]):
+      self.expect(USAGE, self.node, "watch", *arguments)
+    self.put(self.daemon("other").start(), "a", "1", self.flag)
+    self.assertIn("TOKEN_AHEAD", self.expect(UNREACHABLE, self.node, "watch", self.flag).error)
+
+
+class ClusterTest(TestCase):
+
+  def test_misses_nothing_on_its_way_to_the_next_node(self):
+    nodes = self.await_votes(self.cluster())
+    watch = Watch(self, nodes)
+    self.put(nodes[0], "a", "1", "--level=all")
+    watch.until("put\ta\t1\n")
+    watch.process.send_signal(signal.SIGSTOP)
+    nodes[0].kill()
+    self.expect(OK, nodes[1], "delete", "a")
+    watch.process.send_signal(signal.SIGCONT)
+    watch.until("delete\ta\n")
+
+
+if __name__ == "__main__":
+  harness.main()
