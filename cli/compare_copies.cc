@@ -65,6 +65,8 @@ class NodeKeys {
     catches_up_ = catches_up_ && client_.Wait(request, patience).ok();
   }
 
+  bool catches_up() const { return catches_up_; }
+
   // Sets `side` of each difference to what the node has now.
   absl::Status Read(std::optional<KeyState> Difference::*side,
                     std::vector<Difference>& differences) {
@@ -181,7 +183,9 @@ absl::StatusOr<Compared> CompareNodes(Client& a, Client& b, absl::Duration patie
   }
   SLIP_RETURN_IF_ERROR(merge.Finish());
   SLIP_RETURN_IF_ERROR(recheck.Flush());
-  return Compared{.key_count = merge.key_count(), .changing_count = recheck.changing_count()};
+  return Compared{.key_count = merge.key_count(),
+                  .changing_count = recheck.changing_count(),
+                  .is_caught_up = of_a.catches_up() && of_b.catches_up()};
 }
 
 absl::StatusOr<Compared> CompareSnapshot(const std::string& directory, Client& b,

@@ -15,6 +15,7 @@ namespace slipstream::cli {
 struct Compared {
   uint64_t key_count = 0;       // Of either copy.
   uint64_t changing_count = 0;  // As in Recheck.
+  bool is_caught_up = true;  // No node has failed to confirm that it has the writes of the other.
 };
 
 // Hands the differences that last to `take`. Each client has one endpoint. A node has `patience` to

@@ -72,6 +72,11 @@ std::string Summarize(uint64_t difference_count, const Compared& compared) {
     absl::StrAppend(&text, "; left out ", FormatCount(compared.changing_count),
                     " that changed on both nodes meanwhile");
   }
+  if (difference_count > 0 && !compared.is_caught_up) {
+    absl::StrAppend(&text,
+                    "\nhint: one node did not confirm that it has the other's writes; if it is "
+                    "only behind, a longer --timeout waits for it");
+  }
   return text;
 }
 

@@ -57,6 +57,11 @@ class DiffTest(TestCase):
       self.assertCountEqual([(each["key"], each["a"]) for each in found],
                             [(f"k{i}", None) for i in range(self.KEY_COUNT)])
 
+  def test_says_when_a_node_may_only_be_behind(self):
+    other = self.daemon("other").start().endpoint
+    result = self.expect(DIFFERENT, self.node, "diff", self.node.endpoint, other, "--timeout=8s")
+    self.assertIn("did not confirm", result.error)
+
   def test_refuses_what_is_no_copy(self):
     self.diff(USAGE, self.snapshot, self.snapshot)
     self.diff(USAGE, self.node.endpoint, "n2")
