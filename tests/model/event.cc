@@ -14,7 +14,7 @@ void AddWrites(const State& state, int node, std::vector<Event>& events) {
   Hlc clock = std::max(own.directory.entries[0], own.directory.entries[1]);
   Hlc hlc_max = world.budget.writes;
   for (Hlc write = 1; write <= kWritesMax; ++write) {
-    if (own.run.under_way.Has(write))
+    if (own.life.under_way.Has(write))
       events.push_back({.action = kEndWrite, .node = node, .write = write});
     if (world.writes[write].actor == 0) continue;
     ++hlc_max;
@@ -61,7 +61,7 @@ void AddCalls(const State& state, int node, int peer, std::vector<Event>& events
     if (state.world.budget.slow_passes > 0) add(kBeginPass);
   }
   if (!state.links[node][peer].is_source) return;
-  const Pass& pass = state.nodes[node].run.pass;
+  const Pass& pass = state.nodes[node].life.pass;
   for (int key = 0; key < kKeyCount; ++key) {
     if (pass.unlisted_keys.Has(key)) add(kList, key);
     if (pass.wanted[key] != 0) add(kFetch, key);
@@ -76,9 +76,9 @@ void AddLocalEvents(const State& state, Flaw flaw, int node, std::vector<Event>&
   const Budget& budget = state.world.budget;
   const Node& own = state.nodes[node];
   const auto [left, right] = PeersOf(node);
-  const bool is_idle = own.run.under_way.empty();
+  const bool is_idle = own.life.under_way.empty();
   if (budget.reads > 0) add(kRead);
-  if (!own.run.ledger.votes || !state.Orphans(node).empty()) add(kBeginRound);
+  if (!own.life.ledger.votes || !state.Orphans(node).empty()) add(kBeginRound);
   if (budget.saves > 0) add(kSave);
   if (budget.restarts > 0 && is_idle) add(kRestart);
   if (budget.restarts > 0) add(kCrash);

@@ -103,7 +103,7 @@ std::optional<State> Heal(State state, Flaw flaw) {
     if (state.IsInPass(node))
       state = After(state, {.action = Action::kAbandonPass, .node = node}, flaw);
     for (Hlc write = 1; write <= kWritesMax; ++write) {
-      if (!state.nodes[node].run.under_way.Has(write)) continue;
+      if (!state.nodes[node].life.under_way.Has(write)) continue;
       state = After(state, {.action = Action::kEndWrite, .node = node, .write = write}, flaw);
     }
   }

@@ -15,8 +15,8 @@ class Step {
         flaw_(flaw),
         own_(state->nodes[node]),
         directory_(own_.directory),
-        run_(own_.run),
-        ledger_(run_.ledger),
+        life_(own_.life),
+        ledger_(life_.ledger),
         links_(state->links[node]) {}
 
   void Take(const Event& event) {
@@ -100,17 +100,17 @@ class Step {
                                   .key = static_cast<uint8_t>(event.key),
                                   .is_delete = event.is_delete};
     own_.written.Add(event.write);
-    run_.under_way.Add(event.write);
+    life_.under_way.Add(event.write);
   }
 
   void EndWrite(Hlc ended) {
     Apply(ended);
-    run_.under_way.Remove(ended);
-    run_.unreleased.Add(ended);
+    life_.under_way.Remove(ended);
+    life_.unreleased.Add(ended);
     for (Hlc write = 1; write <= kWritesMax; ++write) {
-      if (run_.under_way.Has(write) && flaw_ != Flaw::kOwnMarkOvertakes) break;
-      if (!run_.unreleased.Has(write)) continue;
-      run_.unreleased.Remove(write);
+      if (life_.under_way.Has(write) && flaw_ != Flaw::kOwnMarkOvertakes) break;
+      if (!life_.unreleased.Has(write)) continue;
+      life_.unreleased.Remove(write);
       world_.writes[write].after = ledger_.marks.all.of[directory_.actor];
       world_.pushes.Add(write);
       RaiseOwn(write);
@@ -151,7 +151,7 @@ class Step {
   }
 
   void AddStretch(Hlc write) {
-    run_.stretches.Add(write);
+    life_.stretches.Add(write);
     SettleStretches();
   }
 
@@ -164,8 +164,8 @@ class Step {
 
   void SettleStretches() {
     for (Hlc write = 1; write <= kWritesMax; ++write) {
-      if (!run_.stretches.Has(write) || !HasReached(world_.writes[write])) continue;
-      run_.stretches.Remove(write);
+      if (!life_.stretches.Has(write) || !HasReached(world_.writes[write])) continue;
+      life_.stretches.Remove(write);
       const Write& pushed = world_.writes[write];
       Raise(pushed.actor, write, pushed.after == 0 ? world_.bases[pushed.actor] : Token{});
       return SettleStretches();  // Another may have waited for this one.
@@ -176,15 +176,15 @@ class Step {
     BeginPass(peer);
     for (int key = 0; key < kKeyCount; ++key) {
       List(peer, key);
-      if (run_.pass.wanted[key] != 0) Fetch(peer, key);
+      if (life_.pass.wanted[key] != 0) Fetch(peer, key);
     }
   }
 
   void BeginPass(int peer) {
     Hear(peer);
     links_[peer].is_source = true;
-    run_.pass = {.noted = state_.ledger(peer).marks, .is_of_round = links_[peer].owes_pass};
-    for (int key = 0; key < kKeyCount; ++key) run_.pass.unlisted_keys.Add(key);
+    life_.pass = {.noted = state_.ledger(peer).marks, .is_of_round = links_[peer].owes_pass};
+    for (int key = 0; key < kKeyCount; ++key) life_.pass.unlisted_keys.Add(key);
   }
 
   void List(int peer, int key) {
@@ -193,25 +193,25 @@ class Step {
     Hlc entry = state_.entries(peer)[key];
     if (flaw_ == Flaw::kPassSkipsTombstones) entry = state_.Live(entry);
     if (entry > known.of[world_.writes[entry].actor] && entry > directory_.entries[key]) {
-      run_.pass.wanted[key] = entry;
+      life_.pass.wanted[key] = entry;
     }
-    run_.pass.unlisted_keys.Remove(key);
-    if (flaw_ == Flaw::kMarksNotedAfterVisit) run_.pass.noted = state_.ledger(peer).marks;
+    life_.pass.unlisted_keys.Remove(key);
+    if (flaw_ == Flaw::kMarksNotedAfterVisit) life_.pass.noted = state_.ledger(peer).marks;
     EndPassIfComplete(peer);
   }
 
   void Fetch(int peer, int key) {
     const Hlc entry = state_.entries(peer)[key];
-    if (entry < run_.pass.wanted[key]) return ForgetPass();
+    if (entry < life_.pass.wanted[key]) return ForgetPass();
     Apply(entry);
-    run_.pass.wanted[key] = 0;
+    life_.pass.wanted[key] = 0;
     EndPassIfComplete(peer);
   }
 
   void EndPassIfComplete(int peer) {
-    if (!run_.pass.unlisted_keys.empty() || run_.pass.wanted != Entries{}) return;
-    AddMarks(run_.pass.noted);
-    if (run_.pass.is_of_round) {
+    if (!life_.pass.unlisted_keys.empty() || life_.pass.wanted != Entries{}) return;
+    AddMarks(life_.pass.noted);
+    if (life_.pass.is_of_round) {
       links_[peer].owes_pass = false;
       if (!state_.IsInRound(node_) || flaw_ == Flaw::kRoundOfOnePass) EndRound();
     }
@@ -219,7 +219,7 @@ class Step {
   }
 
   void ForgetPass() {
-    run_.pass = {};
+    life_.pass = {};
     for (Link& link : links_) link.is_source = false;
   }
 
@@ -235,15 +235,15 @@ class Step {
   void BeginRound() {
     ForgetRound();
     for (const int peer : PeersOf(node_)) links_[peer].owes_pass = true;
-    if (flaw_ != Flaw::kOrphansNeverCovered) run_.orphans = state_.Orphans(node_);
-    if (!run_.orphans.empty()) GiveUpLostWrites();
-    if (flaw_ == Flaw::kOrphansWithoutRound) AddMarks({.all = run_.orphans});
+    if (flaw_ != Flaw::kOrphansNeverCovered) life_.orphans = state_.Orphans(node_);
+    if (!life_.orphans.empty()) GiveUpLostWrites();
+    if (flaw_ == Flaw::kOrphansWithoutRound) AddMarks({.all = life_.orphans});
   }
 
   // History: the writes that the orphans imply, and that no member holds. The two intervals before
   // the round are taken to outlast their pushes.
   void GiveUpLostWrites() {
-    Token implied = run_.orphans;
+    Token implied = life_.orphans;
     for (int depth = 1; depth < kWritesMax; ++depth) {
       for (Actor actor = 1; actor <= kWritesMax; ++actor) {
         if (implied.of[actor] != 0) implied.Add(world_.bases[actor]);
@@ -258,14 +258,14 @@ class Step {
   }
 
   void EndRound() {
-    AddMarks({.all = run_.orphans});
+    AddMarks({.all = life_.orphans});
     ledger_.votes = true;
     ForgetRound();
   }
 
   void ForgetRound() {
-    run_.orphans = {};
-    run_.pass.is_of_round = false;
+    life_.orphans = {};
+    life_.pass.is_of_round = false;
     for (Link& link : links_) link.owes_pass = false;
   }
 
@@ -273,20 +273,20 @@ class Step {
   void Hear(int peer) {
     if (const Node& theirs = state_.nodes[peer]; theirs.is_copied) {
       Sighting& sighting = links_[peer].sighting;
-      const bool has_recovered = theirs.run.was_rolled_back && theirs.run.ledger.votes;
+      const bool has_recovered = theirs.life.was_rolled_back && theirs.life.ledger.votes;
       sighting = {.log_length = theirs.directory.log_length,
-                  .is_of_present_run = true,
-                  .is_rolled_back = ShowsOldCopy(sighting, theirs.run) && !has_recovered};
+                  .is_of_present_life = true,
+                  .is_rolled_back = ShowsOldCopy(sighting, theirs.life) && !has_recovered};
     }
-    if (!run_.was_rolled_back && ShowsOldCopy(state_.links[peer][node_].sighting, run_)) {
-      run_.was_rolled_back = true;
+    if (!life_.was_rolled_back && ShowsOldCopy(state_.links[peer][node_].sighting, life_)) {
+      life_.was_rolled_back = true;
       if (flaw_ != Flaw::kOldCopyVotes) ledger_.votes = false;
     }
   }
 
-  static bool ShowsOldCopy(const Sighting& sighting, const Run& run) {
+  static bool ShowsOldCopy(const Sighting& sighting, const Life& life) {
     return sighting.is_rolled_back ||
-           (!sighting.is_of_present_run && sighting.log_length > run.opened_log_length);
+           (!sighting.is_of_present_life && sighting.log_length > life.opened_log_length);
   }
 
   void Save() { directory_.file = ledger_; }
@@ -329,17 +329,17 @@ class Step {
   int CountSightings() const {
     int count = 0;
     for (const int peer : PeersOf(node_)) {
-      if (ShowsOldCopy(state_.links[peer][node_].sighting, run_)) ++count;
+      if (ShowsOldCopy(state_.links[peer][node_].sighting, life_)) ++count;
     }
     return count;
   }
 
-  // Ends the run, and begins the next from the directory.
+  // Ends the life, and begins the next from the directory.
   void Start() {
-    world_.given_up.bits |= run_.under_way.bits;
+    world_.given_up.bits |= life_.under_way.bits;
     ForgetPass();
     ForgetRound();
-    run_ = {.ledger = directory_.file, .opened_log_length = directory_.log_length};
+    life_ = {.ledger = directory_.file, .opened_log_length = directory_.log_length};
     const Entries& entries = directory_.entries;
     const Hlc last_hlc = *std::max_element(entries.begin(), entries.end());
     if (directory_.actor != 0 && last_hlc != 0) RaiseOwn(last_hlc);
@@ -357,10 +357,10 @@ class Step {
   // may end before the node hears of the restart.
   void OnPeerStarted(int peer) {
     Link& link = links_[peer];
-    link.sighting.is_of_present_run = false;
+    link.sighting.is_of_present_life = false;
     if (flaw_ == Flaw::kPassOutlivesPeer) return;
-    if (link.is_source && !run_.pass.unlisted_keys.empty()) ForgetPass();
-    if (link.owes_pass && !(link.is_source && run_.pass.is_of_round)) ForgetRound();
+    if (link.is_source && !life_.pass.unlisted_keys.empty()) ForgetPass();
+    if (link.owes_pass && !(link.is_source && life_.pass.is_of_round)) ForgetRound();
   }
 
   State& state_;
@@ -369,7 +369,7 @@ class Step {
   const Flaw flaw_;
   Node& own_;
   Directory& directory_;
-  Run& run_;
+  Life& life_;
   Ledger& ledger_;
   std::array<Link, kNodeCount>& links_;
 };

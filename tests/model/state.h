@@ -65,7 +65,7 @@ struct Ledger {
 struct Directory {
   Entries entries{};
   uint8_t log_length = 0;  // Records since the copy was made; 0 without one.
-  Actor actor = 0;         // Of the last run, with its base.
+  Actor actor = 0;         // Of the last life, with its base.
   Token base;
   Ledger file;
 };
@@ -78,7 +78,7 @@ struct Pass {
 };
 
 // What ends with the process.
-struct Run {
+struct Life {
   Ledger ledger;
   Set under_way;   // Own writes that have an HLC, and are not in the log.
   Set unreleased;  // Own writes in the log that wait for one under way.
@@ -91,7 +91,7 @@ struct Run {
 
 struct Node {
   Directory directory;
-  Run run;
+  Life life;
   // The rest is history, which the node does not know.
   bool is_copied = false;
   Set written;
@@ -101,7 +101,7 @@ struct Node {
 // What a node remembers of a peer's log.
 struct Sighting {
   uint8_t log_length = 0;
-  bool is_of_present_run = false;
+  bool is_of_present_life = false;
   bool is_rolled_back = false;
 };
 
@@ -152,7 +152,7 @@ struct State {
   // Returns what `token` implies by the bases that `node` knows.
   Token BasesOf(int node, const Token& token) const;
   Token Heads(int node) const;
-  // Whether it is the actor of some node's present run.
+  // Whether it is the actor of some node's present life.
   bool Runs(Actor actor) const;
   Token Orphans(int node) const;
   bool IsInPass(int node) const;
@@ -160,8 +160,8 @@ struct State {
   // The same for states that differ only in the names of their nodes.
   uint64_t Fingerprint() const;
 
-  Ledger& ledger(int node) { return nodes[node].run.ledger; }
-  const Ledger& ledger(int node) const { return nodes[node].run.ledger; }
+  Ledger& ledger(int node) { return nodes[node].life.ledger; }
+  const Ledger& ledger(int node) const { return nodes[node].life.ledger; }
   const Entries& entries(int node) const { return nodes[node].directory.entries; }
 
   std::array<Node, kNodeCount> nodes{};
