@@ -136,10 +136,9 @@ void Ledger::Add(Stretch stretch) {
 
 void Ledger::Settle() {
   // Not even their bases count: others have covered these orphans without, and heads must agree.
-  const Marks& marks = marks_;
-  std::erase_if(waiting_, [&marks](const Stretch& stretch) {
-    return marks.Of(stretch.actor) >= stretch.through;
-  });
+  for (auto stretch = waiting_.begin(); stretch != waiting_.end();) {
+    stretch = marks_.Of(stretch->actor) >= stretch->through ? waiting_.erase(stretch) : stretch + 1;
+  }
   for (auto stretch = waiting_.begin(); stretch != waiting_.end();) {
     if (marks_.Of(stretch->actor) < stretch->after || !marks_.Covers(stretch->base)) {
       ++stretch;

@@ -55,6 +55,13 @@ absl::StatusOr<std::unique_ptr<ReplicaStore>> ReplicaStore::Open(storage::FileSy
 absl::StatusOr<storage::WriteResult> ReplicaStore::Apply(absl::Span<const storage::Record> records,
                                                          storage::Atomicity atomicity,
                                                          absl::Time now) {
+  if (records.size() > 1) {
+    // Brings the cold entries into memory with reads that go to the disk together. The engine would
+    // wait for each in turn.
+    std::vector<absl::string_view> keys;
+    for (const storage::Record& record : records) keys.push_back(record.key);
+    SLIP_RETURN_IF_ERROR(engine_->GetEntries(keys).status());
+  }
   std::vector<Fault> faults;
   for (const storage::Record& record : records) {
     // The marks first: one that rose after the look at the entry would prove nothing.

@@ -17,11 +17,12 @@ namespace slipstream::bench {
 absl::Status MeasureQuorum(Bench& bench);
 
 // Puts at ONE, unary and pipelined, beside the same on a cluster of the baseline, if there is one.
-// What the peers still lack at the last acknowledgement is not waited for.
+// What the peers still lack at the last acknowledgement is not in the rate: lag_seconds are from
+// there to equal roots.
 absl::Status MeasureOne(Bench& bench);
 
-// Five seconds without a client, after a put at each member: what a member sends (a third of the
-// wire_bytes), and the processor time that it takes, on average.
+// Five seconds without a client, from five after a put at each member: what a member sends (a third
+// of the wire_bytes), and the processor time that it takes, on average.
 absl::Status MeasureIdle(Bench& bench);
 
 // Pipelined puts while 1,000 calls of Watch for another prefix are open on the same member, against

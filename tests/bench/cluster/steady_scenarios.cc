@@ -51,6 +51,10 @@ absl::StatusOr<Rates> MeasureOneOf(Bench& bench, const Subject& subject,
   SLIP_RETURN_IF_ERROR(cluster->AwaitEqual());
   SLIP_ASSIGN_OR_RETURN(rates.pipelined,
                         bench.Measure(subject, bench.LoadOf({.count = 150'000}, unary.address)));
+  const absl::Time end = absl::Now();
+  SLIP_RETURN_IF_ERROR(cluster->AwaitEqual());
+  bench.report().Add({.workload = "one_lag", .system = subject.system},
+                     {{"lag_seconds", absl::ToDoubleSeconds(absl::Now() - end)}});
   return rates;
 }
 
@@ -150,7 +154,7 @@ absl::Status MeasureIdle(Bench& bench) {
   }
   SLIP_RETURN_IF_ERROR(cluster->AwaitEqual());
   const absl::Duration window = absl::Milliseconds(bench.Scaled(5'000));
-  StandBy(window / 5);
+  StandBy(window);
   SLIP_ASSIGN_OR_RETURN(const int64_t bytes_before, cluster->WireBytes());
   const absl::Duration busy_before = ProcessorTimeOf(*cluster);
   const absl::Time start = absl::Now();
