@@ -1,11 +1,12 @@
 #include "tests/sim/client.h"
 
-#include <functional>
 #include <set>
 #include <utility>
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "base/error_reason.h"
+#include "node/marks/level.h"
 #include "tests/sim/value.h"
 
 namespace slipstream::sim {
@@ -13,9 +14,11 @@ namespace {
 
 constexpr size_t kBatchOperationsMax = 5;
 constexpr size_t kLoadOperations = 20;
-// One request in so many goes elsewhere, and is of one of these kinds.
-constexpr uint64_t kMovePeriod = 8;
-constexpr uint64_t kReadPeriod = 3;
+// The writes of a token may be lost for good: it is given up at one refusal in so many.
+constexpr uint64_t kDropPeriod = 3;
+// One request in so many is of one of these kinds.
+constexpr uint64_t kAllPeriod = 8;
+constexpr uint64_t kReadPeriod = 2;
 constexpr uint64_t kDeletePeriod = 4;
 constexpr uint64_t kBatchPeriod = 6;
 constexpr uint64_t kLargeValuePeriod = 40;
@@ -33,22 +36,19 @@ Client::Client(Endpoint endpoint, const ClientConfig& config, std::vector<NodeHo
       hosts_(std::move(hosts)),
       world_(world),
       rng_(rng),
-      node_(rng_.Below(hosts_.size())) {}
+      node_(rng_.Below(hosts_.size())),
+      carries_token_(rng_.Fraction() < config.token_share) {}
 
 void Client::Load(size_t key_count) {
   for (size_t next = 0; next < key_count;) {
-    ClientWrite write{.atomicity = storage::Atomicity::kEach};
+    ClientRequest request{.atomicity = storage::Atomicity::kEach};
     for (size_t count = 0; count < kLoadOperations && next < key_count; ++count, ++next) {
       std::string key = absl::StrCat("loaded", next);
       const uint64_t operation_id = world_->history.Begin(storage::Mutation::Kind::kPut, key);
-      write.operation_ids.push_back(operation_id);
-      write.kinds.push_back(storage::Mutation::Kind::kPut);
-      write.values.push_back(MakeValue(operation_id, key, 0));
-      write.ttls.push_back(absl::InfiniteDuration());
-      write.keys.push_back(std::move(key));
+      request.writes.push_back(
+          {.id = operation_id, .key = key, .value = MakeValue(operation_id, key, 0)});
     }
-    world_->network.Send(endpoint_, node_, Duplicates::kNever,
-                         [host = hosts_[node_], write] { host->Write(write, [](const auto&) {}); });
+    Serve(hosts_[node_], world_, std::move(request), [](const ClientReply&) {});
   }
 }
 
@@ -60,69 +60,78 @@ void Client::Continue() {
 }
 
 void Client::MakeRequest() {
-  if (rng_.OneIn(kMovePeriod)) node_ = rng_.Below(hosts_.size());
-  const uint64_t request = ++request_;
-  world_->scheduler.After(config_.timeout, [this, request] {
-    if (request == request_) Continue();
+  if (rng_.OneIn(config_.move_period)) node_ = rng_.Below(hosts_.size());
+  const uint64_t number = ++request_;
+  world_->scheduler.After(config_.timeout, [this, number] {
+    if (number == request_) OnReply(number, {.status = absl::DeadlineExceededError("no answer")});
   });
-  if (rng_.OneIn(kReadPeriod)) {
-    Read(node_);
-  } else if (rng_.OneIn(kBatchPeriod)) {
-    Write(node_, 2 + rng_.Below(kBatchOperationsMax - 1),
-          rng_.OneIn(4) ? storage::Atomicity::kEach : storage::Atomicity::kAll);
-  } else {
-    Write(node_, 1, storage::Atomicity::kAll);
-  }
+  const auto send_back = [this, node = node_, number](const ClientReply& reply) {
+    world_->network.Send(node, endpoint_, Duplicates::kNever,
+                         [this, number, reply] { OnReply(number, reply); });
+  };
+  ClientRequest request = DrawRequest();
+  is_above_one_ = request.level != node::Level::kOne;
+  // What clients send does not arrive twice: to try again is another operation.
+  world_->network.Send(
+      endpoint_, node_, Duplicates::kNever,
+      [this, host = hosts_[node_], request = std::move(request), send_back]() mutable {
+        Serve(host, world_, std::move(request), send_back);
+      });
 }
 
-void Client::Write(size_t node, size_t operation_count, storage::Atomicity atomicity) {
-  ClientWrite write{.atomicity = atomicity};
+ClientRequest Client::DrawRequest() {
+  ClientRequest request{.token = token_, .patience = config_.timeout * rng_.Fraction()};
+  if (rng_.Fraction() < config_.level_share) {
+    request.level = rng_.OneIn(kAllPeriod) ? node::Level::kAll : node::Level::kQuorum;
+  }
+  const size_t count = rng_.OneIn(kBatchPeriod) ? 2 + rng_.Below(kBatchOperationsMax - 1) : 1;
+  if (rng_.OneIn(kReadPeriod)) {
+    while (request.reads.size() < count) request.reads.push_back(RandomKey());
+    return request;
+  }
+  if (rng_.OneIn(4)) request.atomicity = storage::Atomicity::kEach;
   std::set<std::string> used;
-  for (size_t index = 0; index < operation_count; ++index) {
+  for (size_t index = 0; index < count; ++index) {
     std::string key = RandomKey();
     // A batch may have a key once only.
-    if (!used.insert(key).second && atomicity == storage::Atomicity::kAll) continue;
-    const auto kind = rng_.OneIn(kDeletePeriod) ? storage::Mutation::Kind::kDelete
-                                                : storage::Mutation::Kind::kPut;
-    const uint64_t operation_id = world_->history.Begin(kind, key);
-    const size_t noise_bytes = rng_.OneIn(kLargeValuePeriod)
-                                   ? kLargeValueBytes
-                                   : rng_.Below(config_.value_noise_bytes_max + 1);
-    write.operation_ids.push_back(operation_id);
-    write.kinds.push_back(kind);
-    write.values.push_back(kind == storage::Mutation::Kind::kPut
-                               ? MakeValue(operation_id, key, noise_bytes)
-                               : std::string());
-    const bool expires = kind == storage::Mutation::Kind::kPut && rng_.OneIn(kTtlPeriod);
-    write.ttls.push_back(expires ? kTtlMax * rng_.Fraction() : absl::InfiniteDuration());
-    write.keys.push_back(std::move(key));
+    if (!used.insert(key).second && request.atomicity == storage::Atomicity::kAll) continue;
+    request.writes.push_back(DrawWrite(std::move(key)));
   }
-  // What clients send does not arrive twice: to try again is another operation.
-  world_->network.Send(endpoint_, node, Duplicates::kNever,
-                       [host = hosts_[node], write, reply = ReplyFrom(node, request_)] {
-                         host->Write(write, reply);
-                       });
+  return request;
 }
 
-void Client::Read(size_t node) {
-  world_->network.Send(endpoint_, node, Duplicates::kNever,
-                       [host = hosts_[node], key = RandomKey(), reply = ReplyFrom(node, request_)] {
-                         host->Read(key, reply);
-                       });
+ClientOperation Client::DrawWrite(std::string key) {
+  ClientOperation write{.key = std::move(key)};
+  if (rng_.OneIn(kDeletePeriod)) write.kind = storage::Mutation::Kind::kDelete;
+  write.id = world_->history.Begin(write.kind, write.key);
+  if (write.kind == storage::Mutation::Kind::kDelete) return write;
+  const size_t noise_bytes = rng_.OneIn(kLargeValuePeriod)
+                                 ? kLargeValueBytes
+                                 : rng_.Below(config_.value_noise_bytes_max + 1);
+  write.value = MakeValue(write.id, write.key, noise_bytes);
+  if (rng_.OneIn(kTtlPeriod)) write.ttl = kTtlMax * rng_.Fraction();
+  return write;
 }
 
-std::function<void(const absl::Status&)> Client::ReplyFrom(size_t node, uint64_t request) {
-  return [this, node, request](const absl::Status&) {
-    world_->network.Send(node, endpoint_, Duplicates::kNever,
-                         [this, request] { OnReply(request); });
-  };
-}
-
-void Client::OnReply(uint64_t request) {
+void Client::OnReply(uint64_t request, const ClientReply& reply) {
   if (request != request_) return;  // It has given up on that one.
   ++request_;
-  ++answered_count_;
   Continue();
+  if (!reply.status.ok()) {
+    node_ = rng_.Below(hosts_.size());
+    if (base::ReasonOf(reply.status) == node::kReasonTokenAhead && rng_.OneIn(kDropPeriod)) {
+      token_ = {};
+      world_->Tell(&Checker::OnTokenDropped, endpoint_);
+    }
+    return;
+  }
+  ++answered_count_;
+  if (is_above_one_) ++level_count_;
+  if (!carries_token_) return;
+  token_ = reply.token;
+  for (const auto& [key, version] : reply.versions) {
+    world_->Tell(&Checker::OnTold, endpoint_, key, version);
+  }
 }
 
 std::string Client::RandomKey() { return absl::StrCat("key", rng_.Below(config_.key_count)); }

@@ -13,10 +13,15 @@ namespace {
 constexpr absl::Duration kClogDelayMax = absl::Seconds(2);
 // A disk's fault strikes one of its next calls.
 constexpr uint64_t kDiskCallsMax = 6;
-// One restart in so many has a copy made, or put back, before it.
-constexpr uint64_t kCopyPeriod = 3;
 // One restart in so many finds the clock in 1970.
 constexpr uint64_t kLossPeriod = 5;
+
+// Returns a copy of the host's disk, of one moment and without the writes that are under way.
+std::unique_ptr<storage::MemoryFileSystem> DurablePartOf(NodeHost& host) {
+  std::unique_ptr<storage::MemoryFileSystem> copy = host.disk().Clone();
+  copy->CrashKeeping([](size_t) { return false; });
+  return copy;
+}
 
 }  // namespace
 
@@ -28,6 +33,7 @@ void Nemesis::Heal() {
   is_over_ = true;
   world_->network.MendAll();
   for (NodeHost* const host : hosts_) {
+    if (clones_.contains(host)) Empty(*host);
     host->disk().ClearFaults();
     host->PauseUntil(absl::InfinitePast());
     SetRight(*host);
@@ -53,6 +59,7 @@ void Nemesis::Strike() {
   const std::pair<uint64_t, std::function<void()>> faults[] = {
       {config_.weights.power_loss, [&] { Crash(host, Death::kPowerLoss); }},
       {config_.weights.kill, [&] { Crash(host, Death::kKill); }},
+      {config_.weights.stop, [&] { Crash(host, Death::kStop); }},
       {config_.weights.pause, [&] { host.PauseUntil(world_->scheduler.now() + duration); }},
       {config_.weights.isolation,
        [&] {
@@ -70,7 +77,11 @@ void Nemesis::Strike() {
        }},
       {config_.weights.clog, [&] { Clog(from, to, duration); }},
       {config_.weights.disk_failure, [&] { FailDisk(host, duration); }},
-      {config_.weights.peer_change, [&] { ChangePeers(host, duration); }},
+      {config_.weights.peer_change, [&] { ChangePeers(duration); }},
+      {config_.weights.emptied_disk, [&] { Empty(host); }},
+      {config_.weights.old_copy, [&] { CopyAndPutBack(host, duration); }},
+      {config_.weights.clone, [&] { Clone(*hosts_[from], *hosts_[to], duration); }},
+      {config_.weights.clock_jump, [&] { JumpClock(host, duration); }},
   };
   uint64_t weight_sum = 0;
   for (const auto& [weight, strike] : faults) weight_sum += weight;
@@ -88,21 +99,49 @@ void Nemesis::Crash(NodeHost& host, Death death) {
   host.Crash(death);
   // Often at once: the peers then do not even notice.
   const absl::Duration away =
-      rng_.OneIn(3) ? absl::Milliseconds(10) : config_.duration_max * rng_.Fraction();
+      rng_.OneIn(2) ? absl::Milliseconds(10) : config_.duration_max * rng_.Fraction();
   world_->scheduler.After(away, [this, &host] { Restart(host); });
 }
 
 void Nemesis::Restart(NodeHost& host) {
   if (is_over_ || host.is_up()) return;
   SetClock(host);
-  if (config_.puts_copies_back) {
-    if (rng_.OneIn(kCopyPeriod)) {
-      host.CopyDisk();
-    } else if (rng_.OneIn(kCopyPeriod)) {
-      host.PutCopyBack();
-    }
-  }
   host.Start();
+}
+
+void Nemesis::Empty(NodeHost& host) {
+  Crash(host, Death::kKill);
+  host.ReplaceDisk(std::make_unique<storage::MemoryFileSystem>(), Replacement::kEmpty);
+  // Its copy would bring back what a round has taken for lost, which marks do not survive.
+  copies_.erase(&host);
+  clones_.erase(&host);
+}
+
+void Nemesis::CopyAndPutBack(NodeHost& host, absl::Duration duration) {
+  copies_[&host] = DurablePartOf(host);
+  world_->scheduler.After(duration, [this, &host] {
+    auto copy = copies_.extract(&host);
+    if (is_over_ || copy.empty()) return;
+    Crash(host, Death::kKill);
+    host.ReplaceDisk(std::move(copy.mapped()), Replacement::kOldCopy);
+  });
+}
+
+void Nemesis::Clone(NodeHost& source, NodeHost& target, absl::Duration duration) {
+  Crash(target, Death::kKill);
+  target.ReplaceDisk(DurablePartOf(source), Replacement::kClone);
+  copies_.erase(&target);
+  clones_.insert(&target);
+  world_->scheduler.After(duration, [this, &target] {
+    if (clones_.contains(&target)) Empty(target);
+  });
+}
+
+void Nemesis::JumpClock(NodeHost& host, absl::Duration duration) {
+  SetRight(host);
+  lost_[&host] = config_.clock_step_max * (2 * rng_.Fraction() - 1);
+  host.clock().Step(-lost_[&host]);
+  world_->scheduler.After(duration, [this, &host] { SetRight(host); });
 }
 
 // Before a start: steps the clock a little, or loses it, or sets one right that was lost.
@@ -118,7 +157,6 @@ void Nemesis::SetClock(NodeHost& host) {
   clock.Step(-lost_[&host]);
 }
 
-// Also while the node runs: a clock may go forward at any time.
 void Nemesis::SetRight(NodeHost& host) {
   const auto lost = lost_.find(&host);
   if (lost == lost_.end()) return;
@@ -149,12 +187,14 @@ void Nemesis::FailDisk(NodeHost& host, absl::Duration duration) {
   });
 }
 
-void Nemesis::ChangePeers(NodeHost& host, absl::Duration duration) {
-  // Left alone, it would sign by the clock of 1970, as a single node may.
-  if (lost_.contains(&host)) return;
+// Nodes that agree on fewer members are another cluster, with other majorities, and so is one that
+// is alone. So it is always the same node that disagrees, and it keeps a peer.
+void Nemesis::ChangePeers(absl::Duration duration) {
+  NodeHost& host = *hosts_[0];
+  const std::string& kept = host.endpoints()[1 + rng_.Below(hosts_.size() - 1)];
   std::vector<std::string> peers;
   for (const std::string& endpoint : host.endpoints()) {
-    if (rng_.OneIn(3)) continue;
+    if (endpoint != kept && rng_.OneIn(2)) continue;
     peers.push_back(endpoint);
     std::swap(peers.back(), peers[rng_.Below(peers.size())]);
   }

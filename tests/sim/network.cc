@@ -1,13 +1,15 @@
 #include "tests/sim/network.h"
 
+#include <utility>
+
 namespace slipstream::sim {
 
-void Network::Send(Endpoint from, Endpoint to, Duplicates duplicates, const Delivery& deliver) {
+void Network::Send(Endpoint from, Endpoint to, Duplicates duplicates, Delivery deliver) {
   // Drawn in any case, so that one fault more or less does not change all later ones.
   const bool is_lost = rng_.Fraction() < options_.loss;
   const bool is_duplicated = rng_.Fraction() < options_.duplicate;
-  if (!is_lost) SendOnce(from, to, deliver);
   if (is_duplicated && duplicates == Duplicates::kPossible) SendOnce(from, to, deliver);
+  if (!is_lost) SendOnce(from, to, std::move(deliver));
 }
 
 void Network::Clog(Endpoint from, Endpoint to, absl::Duration delay) {
@@ -23,8 +25,8 @@ void Network::MendAll() {
   clogs_.clear();
 }
 
-void Network::SendOnce(Endpoint from, Endpoint to, const Delivery& deliver) {
-  scheduler_->After(Delay(from, to), [this, from, to, deliver] {
+void Network::SendOnce(Endpoint from, Endpoint to, Delivery deliver) {
+  scheduler_->After(Delay(from, to), [this, from, to, deliver = std::move(deliver)] {
     if (cuts_.count({from, to}) == 0) deliver();
   });
 }

@@ -39,7 +39,7 @@ class Network {
   void set_options(const NetworkOptions& options) { options_ = options; }
 
   // Calls `deliver` when the message arrives: once, never, or twice if that is possible.
-  void Send(Endpoint from, Endpoint to, Duplicates duplicates, const Delivery& deliver);
+  void Send(Endpoint from, Endpoint to, Duplicates duplicates, Delivery deliver);
 
   // Cuts one direction of a link. What is under way on it is lost.
   void Cut(Endpoint from, Endpoint to) { cuts_.insert({from, to}); }
@@ -49,7 +49,7 @@ class Network {
   void MendAll();
 
  private:
-  void SendOnce(Endpoint from, Endpoint to, const Delivery& deliver);
+  void SendOnce(Endpoint from, Endpoint to, Delivery deliver);
   absl::Duration Delay(Endpoint from, Endpoint to);
 
   Scheduler* const scheduler_;

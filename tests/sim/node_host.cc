@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
+#include "base/check.h"
 #include "base/crc32c.h"
 #include "node/wire/wire.h"
 #include "storage/engine.h"
@@ -23,7 +24,7 @@ constexpr absl::Duration kPumpDelayMax = absl::Milliseconds(2);
 constexpr absl::Duration kExpiredGrace = absl::Milliseconds(500);
 constexpr absl::Duration kRestartDelay = absl::Milliseconds(300);
 
-// Calls `use` for each record in a request.
+// Calls `use` for each record in a message.
 template <typename Use>
 void ForEachRecord(const node::PeerRequest& request, Use use) {
   const auto* push = std::get_if<node::PushRecordsRequest>(&request);
@@ -31,6 +32,14 @@ void ForEachRecord(const node::PeerRequest& request, Use use) {
   for (const auto& group : push->groups) {
     for (const storage::Record& record : group) use(record);
   }
+}
+
+template <typename Use>
+void ForEachRecord(const absl::StatusOr<node::PeerResponse>& response, Use use) {
+  const auto* fetched =
+      response.ok() ? std::get_if<node::FetchRecordsResponse>(&*response) : nullptr;
+  if (fetched == nullptr) return;
+  for (const storage::Record& record : fetched->records) use(record);
 }
 
 }  // namespace
@@ -68,6 +77,7 @@ void NodeHost::Start() {
   }
   replica_ = *std::move(replica);
   Record("start", life_, static_cast<uint64_t>(replica_->engine().actor()));
+  clock_.ForgetLead();
   expiry_horizon_ = node::ExpiryHorizon(kExpiredGrace);
   world_->Tell(&Checker::OnStarted, index_, *replica_);
   RunBackground();
@@ -76,9 +86,15 @@ void NodeHost::Start() {
 
 void NodeHost::Crash(Death death) {
   if (!is_up()) return;
-  Record("crash", life_, death == Death::kPowerLoss ? 1 : 0);
+  Record("crash", life_, static_cast<uint64_t>(death));
+  world_->Tell(&Checker::OnCrashed, index_);
   ++life_;
+  watchers_.clear();
+  // On a disk that fails, a stop is a kill.
+  if (death == Death::kStop) replica_->Close().IgnoreError();
   replica_.reset();
+  is_woken_ = false;
+  timer_ = absl::InfiniteFuture();
   calls_.clear();
   waiting_.clear();
   flush_is_scheduled_ = false;
@@ -89,97 +105,52 @@ void NodeHost::Crash(Death death) {
   } else {
     disk_->Kill();
   }
-  world_->Tell(&Checker::OnCrashed, index_);
 }
 
-void NodeHost::PutCopyBack() {
-  if (is_up() || copy_ == nullptr) return;
-  Record("old copy", life_, 0);
-  disk_ = std::move(copy_);
+void NodeHost::ReplaceDisk(std::unique_ptr<storage::MemoryFileSystem> disk,
+                           Replacement replacement) {
+  SLIP_CHECK(!is_up());
+  Record("other disk", life_, static_cast<uint64_t>(replacement));
+  disk_ = std::move(disk);
   disk_->set_write_queue_depth(1 + index_ % 2);
-  world_->Tell(&Checker::OnPutBack, index_);
+  world_->Tell(&Checker::OnReplaced, index_, replacement);
 }
 
 void NodeHost::SetPeers(const std::vector<std::string>& endpoints) {
   if (!is_up()) return;
   Record("peers", life_, endpoints.size());
-  replica_->SetPeers(endpoints, Now());
+  replica_->SetPeers(endpoints, ForwardNow());
   Later(absl::ZeroDuration(), [this] { Pump(); });
 }
 
-void NodeHost::Write(const ClientWrite& write, std::function<void(const absl::Status&)> reply) {
-  if (!is_up()) return;
-  RunUnpaused(life_, [this, write, reply] {
-    std::vector<storage::Mutation> mutations;
-    for (size_t index = 0; index < write.keys.size(); ++index) {
-      const absl::Time expiry = Now() + write.ttls[index];
-      const bool expires = expiry != absl::InfiniteFuture();
-      mutations.push_back(
-          {.kind = write.kinds[index],
-           .key = write.keys[index],
-           .value = write.values[index],
-           .expires_at_ms = expires ? static_cast<uint64_t>(absl::ToUnixMillis(expiry)) : 0});
-    }
-    const auto result = replica_->Write(mutations, write.atomicity, Now());
-    if (!result.ok()) {
-      Record("refuse", write.operation_ids[0], 0, result.status().message());
-      reply(result.status());
-      return;
-    }
-    ExecutedWrite executed{.atomicity = write.atomicity,
-                           .operation_ids = write.operation_ids,
-                           .lsn = replica_->engine().appended_lsn()};
-    for (size_t index = 0; index < mutations.size(); ++index) {
-      executed.records.push_back(
-          {.key = write.keys[index],
-           .value = write.values[index],
-           .version = result->versions[index],
-           .sequence = result->sequences[index],
-           .expires_at_ms = mutations[index].expires_at_ms,
-           .tombstone = write.kinds[index] == storage::Mutation::Kind::kDelete});
-      Record("write", write.operation_ids[index], result->versions[index].hlc, write.keys[index]);
-    }
-    world_->Tell(&Checker::OnExecuted, index_, executed);
-    WhenDurable(result->lsn, [this, executed, reply] {
-      Record("acknowledge", executed.operation_ids[0], executed.records.size());
-      for (size_t index = 0; index < executed.records.size(); ++index) {
-        world_->history.Acknowledge(executed.operation_ids[index], executed.records[index].version);
-      }
-      world_->Tell(&Checker::OnAcknowledged, index_, executed);
-      reply(absl::OkStatus());
-    });
-    if (replica_->has_outgoing()) {
-      Later(kPumpDelayMax * rng_.Fraction(), [this] { Pump(); });
-    }
-  });
+void NodeHost::Admit(const node::Token& token, node::Level level, absl::Duration timeout,
+                     std::function<void(const absl::Status&)> then) {
+  if (replica_->Admits(token, level)) return then(absl::OkStatus());
+  replica_->Admit(token, level, timeout,
+                  [this, then = std::move(then)](const absl::Status& status) {
+                    // The server hands it to another thread.
+                    Later(kPumpDelayMax * rng_.Fraction(), [then, status] { then(status); });
+                  });
+  Wake();
 }
 
-void NodeHost::Read(const std::string& key, std::function<void(const absl::Status&)> reply) {
-  if (!is_up()) return;
-  RunUnpaused(life_, [this, key, reply] {
-    const auto result = replica_->Get(key, Now());
-    if (!result.ok()) {
-      Record("read fails", 0, 0, result.status().message());
-      world_->failures.Report("P2 integrity", absl::StrCat("node ", index_, " cannot read ", key,
-                                                           ": ", result.status().ToString()));
-      return;
-    }
-    Record("read", result->version.hlc, result->found ? 1 : 0, key);
-    world_->Tell(&Checker::OnRead, index_, key, *result);
-    WhenDurable(result->lsn, [this, key, result = *result, reply] {
-      world_->Tell(&Checker::OnReadReleased, index_, key, result);
-      reply(absl::OkStatus());
-    });
+void NodeHost::Wake() {
+  if (!replica_->has_outgoing() || std::exchange(is_woken_, true)) return;
+  Later(kPumpDelayMax * rng_.Fraction(), [this] {
+    is_woken_ = false;
+    Pump();
   });
 }
 
 void NodeHost::Glance() {
-  if (is_up()) world_->Tell(&Checker::OnGlance, index_, *replica_);
+  if (is_up() && replica_->engine().status().ok())
+    world_->Tell(&Checker::OnGlance, index_, *replica_);
 }
 
 void NodeHost::Later(absl::Duration delay, Action action) {
-  world_->scheduler.After(
-      delay, [this, life = life_, action = std::move(action)] { RunUnpaused(life, action); });
+  world_->scheduler.After(delay, [this, life = life_, action = std::move(action)]() mutable {
+    RunUnpaused(life, std::move(action));
+  });
 }
 
 void NodeHost::RunUnpaused(uint64_t life, Action action) {
@@ -268,6 +239,7 @@ void NodeHost::RunBackground() {
   }
   // What the device does not give now, it may give later.
   if (status.ok() && scrubs_ && rng_.OneIn(2)) Scrub().IgnoreError();
+  if (status.ok()) status = replica_->KeepMarks(steady).status();
   if (!status.ok() || !replica_->engine().status().ok()) {
     Fail(status.ok() ? replica_->engine().status() : status);
     return;
@@ -311,36 +283,54 @@ void NodeHost::Fail(const absl::Status& status) {
 }
 
 void NodeHost::Pump() {
-  if (replica_->has_outgoing() || replica_->next_tick() <= Now()) {
-    node::Outbox outbox;
-    const absl::Duration delay = TimeToRead([&] { replica_->Tick(Now(), outbox); });
-    SendCalls(std::move(outbox), delay);
+  if (replica_->has_outgoing() || replica_->next_tick() <= ForwardNow()) {
+    RunProtocol([this](node::Outbox& outbox) { replica_->Tick(ForwardNow(), outbox); });
   }
-  const absl::Time next = replica_->next_tick();
-  if (next == absl::InfiniteFuture()) return;
   const absl::Duration delay =
-      std::max(clock_.TrueDuration(next - Now()), absl::Duration(absl::Microseconds(1)));
-  Later(delay, [this, timer = ++timer_] {
-    if (timer == timer_) Pump();
+      std::max(clock_.TrueDuration(replica_->next_tick() - ForwardNow()), absl::Microseconds(1));
+  const absl::Time timer = world_->scheduler.now() + delay;
+  if (timer >= timer_) return;
+  timer_ = timer;
+  Later(delay, [this, timer] {
+    if (timer != timer_) return;
+    timer_ = absl::InfiniteFuture();
+    Pump();
   });
 }
 
-void NodeHost::SendCalls(node::Outbox outbox, absl::Duration delay) {
+void NodeHost::RunProtocol(absl::FunctionRef<void(node::Outbox&)> step) {
+  replica_->NoteClockLead(clock_.lead());
+  node::Outbox outbox;
+  const absl::Duration delay = TimeToRead([&] { step(outbox); });
   for (node::PeerCall& call : outbox.calls) {
     if (delay == absl::ZeroDuration()) {
-      SendCall(std::move(call));
+      CallForProtocol(std::move(call));
     } else {
-      Later(delay, [this, call = std::move(call)] { SendCall(call); });
+      Later(delay, [this, call = std::move(call)] { CallForProtocol(call); });
     }
   }
+  for (auto& answer : outbox.answers) answer();
+  Wake();
 }
 
-void NodeHost::SendCall(node::PeerCall call) {
+void NodeHost::CallForProtocol(node::PeerCall call) {
+  const node::CallId call_id = call.call_id;
+  Call(std::move(call), [this, call_id](const auto& response, const node::WireBytes& bytes) {
+    RunProtocol([&](node::Outbox& outbox) {
+      replica_->OnReply(call_id, response, bytes, ForwardNow(), outbox);
+    });
+    Pump();
+  });
+}
+
+void NodeHost::Call(node::PeerCall call, OnReply on_reply) {
+  call.call_id = ++last_call_id_;
   std::string bytes = node::EncodeRequest(call.request);
   const size_t kind = call.request.index();
-  calls_[call.call_id] = {.kind = kind, .request_bytes = bytes.size()};
+  calls_[call.call_id] = {
+      .kind = kind, .request_bytes = bytes.size(), .on_reply = std::move(on_reply)};
   Later(call.timeout, [this, call_id = call.call_id] {
-    EndCall(call_id, absl::DeadlineExceededError("no answer"), 0);
+    if (calls_.contains(call_id)) EndCall(call_id, absl::DeadlineExceededError("no answer"), 0);
   });
   WhenDurable(call.release_lsn, [this, call = std::move(call), kind, bytes = std::move(bytes)] {
     ForEachRecord(call.request, [this](const storage::Record& record) {
@@ -380,19 +370,18 @@ void NodeHost::OnRequest(size_t from, const node::PeerCaller& caller, uint64_t l
           "protocol",
           absl::StrCat("node ", index_, " refuses a peer: ", response.status().ToString()));
     }
-    const auto respond = [this, from, life, call_id, lsn, response] {
-      WhenDurable(lsn, [this, from, life, call_id, response] {
-        SendResponse(from, life, call_id, response);
-      });
+    ForEachRecord(*request, [this](const storage::Record& record) {
+      world_->Tell(&Checker::OnRecordReceived, index_, record);
+    });
+    Action respond = [this, from, life, call_id, response = std::move(response)] {
+      SendResponse(from, life, call_id, response);
     };
     if (delay == absl::ZeroDuration()) {
-      respond();
+      WhenDurable(lsn, std::move(respond));
     } else {
-      Later(delay, respond);
+      Later(delay, [this, lsn, respond] { WhenDurable(lsn, respond); });
     }
-    if (replica_->has_outgoing()) {
-      Later(kPumpDelayMax * rng_.Fraction(), [this] { Pump(); });
-    }
+    Wake();
   });
 }
 
@@ -402,11 +391,9 @@ void NodeHost::SendResponse(size_t to, uint64_t life, node::CallId call_id,
   if (!response.ok()) {
     bytes = response.status();
   } else {
-    if (const auto* fetched = std::get_if<node::FetchRecordsResponse>(&*response)) {
-      for (const storage::Record& record : fetched->records) {
-        world_->Tell(&Checker::OnRecordSent, index_, record);
-      }
-    }
+    ForEachRecord(response, [this](const storage::Record& record) {
+      world_->Tell(&Checker::OnRecordSent, index_, record);
+    });
     bytes = node::EncodeResponse(*response);
   }
   Record("response", call_id, to, bytes.ok() ? absl::StrCat(base::Crc32c(*bytes)) : "error");
@@ -435,16 +422,12 @@ void NodeHost::OnResponse(node::CallId call_id, const absl::StatusOr<std::string
 
 void NodeHost::EndCall(node::CallId call_id, absl::StatusOr<node::PeerResponse> response,
                        size_t response_bytes) {
-  const auto call = calls_.find(call_id);
-  if (call == calls_.end()) return;
-  const node::WireBytes bytes{.request = call->second.request_bytes, .response = response_bytes};
-  calls_.erase(call);
-  Record("reply", call_id, response.ok() ? 1 : 0);
-  node::Outbox outbox;
-  const absl::Duration delay =
-      TimeToRead([&] { replica_->OnReply(call_id, std::move(response), bytes, Now(), outbox); });
-  SendCalls(std::move(outbox), delay);
-  Pump();
+  const PendingCall call = std::move(calls_.extract(call_id).mapped());
+  Record("reply", call_id, response.ok() ? 1 : 0, response.status().message());
+  call.on_reply(response, {.request = call.request_bytes, .response = response_bytes});
+  ForEachRecord(response, [this](const storage::Record& record) {
+    world_->Tell(&Checker::OnRecordReceived, index_, record);
+  });
 }
 
 void NodeHost::Record(absl::string_view what, uint64_t a, uint64_t b, absl::string_view text) {

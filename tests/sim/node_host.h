@@ -1,4 +1,4 @@
-// NodeHost: a replica with all that the server gives it, but false: time, a disk, peers, clients.
+// NodeHost: a replica with all that the server gives it, but false: time, a disk, peers.
 //
 // It keeps the output rule as the server does: what depends on a record leaves when the record is
 // durable. It can crash, with or without losing power, pause, and start again on the same disk.
@@ -20,13 +20,17 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "base/random.h"
+#include "node/marks/level.h"
+#include "node/marks/token.h"
 #include "node/replica/replica.h"
 #include "node/replica/replica_types.h"
 #include "node/threads/expiry_horizon.h"
+#include "node/watch/watcher.h"
 #include "storage/entry.h"
 #include "storage/io/memory_file_system.h"
 #include "storage/options.h"
 #include "tests/sim/checkers/checker.h"
+#include "tests/sim/network.h"
 #include "tests/sim/node_clock.h"
 #include "tests/sim/world.h"
 
@@ -42,22 +46,18 @@ struct NodeConfig {
 };
 
 enum class Death {
+  kStop,       // The replica is closed first.
   kKill,       // The disk keeps what was written to it.
   kPowerLoss,  // It loses or tears what was not synced.
-};
-
-struct ClientWrite {
-  storage::Atomicity atomicity = storage::Atomicity::kAll;
-  std::vector<uint64_t> operation_ids;
-  std::vector<storage::Mutation::Kind> kinds;
-  std::vector<std::string> keys;
-  std::vector<std::string> values;
-  std::vector<absl::Duration> ttls;  // Infinite: for ever.
 };
 
 // Not thread-safe; owned by the simulation, which must outlive all that was scheduled.
 class NodeHost {
  public:
+  using Action = std::function<void()>;
+  using OnReply =
+      std::function<void(const absl::StatusOr<node::PeerResponse>&, const node::WireBytes&)>;
+
   // `world` must outlive the host.
   NodeHost(size_t index, const NodeConfig& config, World* world, base::Random rng);
 
@@ -68,10 +68,8 @@ class NodeHost {
   void Start();
   // Does nothing if it is down.
   void Crash(Death death);
-  // Copies the disk of a node that is down; and makes the last such copy, if there is one, its
-  // disk.
-  void CopyDisk() { copy_ = disk_->Clone(); }
-  void PutCopyBack();
+  // Gives a node that is down another disk.
+  void ReplaceDisk(std::unique_ptr<storage::MemoryFileSystem> disk, Replacement replacement);
   // Nothing reaches the node and it does nothing until then.
   void PauseUntil(absl::Time time) { paused_until_ = time; }
 
@@ -83,6 +81,7 @@ class NodeHost {
   // What its next starts do about a damaged log.
   void set_on_damage(storage::OnDamage on_damage) { options_.storage.on_damage = on_damage; }
 
+  size_t index() const { return index_; }
   // Changes with every start and every end.
   uint64_t life() const { return life_; }
   bool is_up() const { return replica_ != nullptr; }
@@ -94,9 +93,6 @@ class NodeHost {
     return {.replica = replica_.get(), .disk = disk_.get(), .directory = "data"};
   }
 
-  // A client's requests, on their arrival; `reply` is called at most once, when it may leave.
-  void Write(const ClientWrite& write, std::function<void(const absl::Status&)> reply);
-  void Read(const std::string& key, std::function<void(const absl::Status&)> reply);
   // Lets the checkers have a look.
   void Glance();
 
@@ -104,20 +100,36 @@ class NodeHost {
   // Searches all there is for damage, if it is up.
   void ScrubAll();
 
- private:
-  using Action = std::function<void()>;
+  // The rest is for those who serve clients, while it is up.
 
+  node::Replica& replica() { return *replica_; }
+  // By client. They end with this life.
+  std::map<Endpoint, node::Watcher>& watchers() { return watchers_; }
+  // Runs `action` after `delay`, if this life still lasts; when it is paused then, after the pause.
+  void Later(absl::Duration delay, Action action);
+  // Runs `action` once `lsn` is durable.
+  void WhenDurable(storage::Lsn lsn, Action action);
+  // Runs `then` when Replica::Admit has decided.
+  void Admit(const node::Token& token, node::Level level, absl::Duration timeout,
+             std::function<void(const absl::Status&)> then);
+  // Sees to it that a tick comes soon, if the replica asks for one.
+  void Wake();
+  // Calls a peer. `on_reply` runs once, if this life lasts.
+  void Call(node::PeerCall call, OnReply on_reply);
+  // Adds to the trace.
+  void Record(absl::string_view what, uint64_t a, uint64_t b, absl::string_view text = "");
+
+ private:
   // A call of this node under way.
   struct PendingCall {
     size_t kind = 0;
     size_t request_bytes = 0;
+    OnReply on_reply;
   };
 
-  // Runs `action` after `delay`, if this life still lasts; when it is paused then, after the pause.
-  void Later(absl::Duration delay, Action action);
+  // The time of the protocol path.
+  absl::Time ForwardNow() const { return Now() + clock_.lead(); }
   void RunUnpaused(uint64_t life, Action action);
-  // Runs `action` once `lsn` is durable.
-  void WhenDurable(storage::Lsn lsn, Action action);
   // Runs `work` and returns how long it takes until the disk has done all reads up to now.
   absl::Duration TimeToRead(absl::FunctionRef<void()> work);
 
@@ -132,8 +144,9 @@ class NodeHost {
 
   // Ticks if something is due, and sees to it that the next tick comes.
   void Pump();
-  void SendCalls(node::Outbox outbox, absl::Duration delay);
-  void SendCall(node::PeerCall call);
+  // Runs `step` on the protocol path, and does what it puts in the outbox.
+  void RunProtocol(absl::FunctionRef<void(node::Outbox&)> step);
+  void CallForProtocol(node::PeerCall call);
   void OnRequest(size_t from, const node::PeerCaller& caller, uint64_t life, node::CallId call_id,
                  size_t kind, const std::string& bytes);
   void SendResponse(size_t to, uint64_t life, node::CallId call_id,
@@ -141,7 +154,6 @@ class NodeHost {
   void OnResponse(node::CallId call_id, const absl::StatusOr<std::string>& bytes);
   void EndCall(node::CallId call_id, absl::StatusOr<node::PeerResponse> response,
                size_t response_bytes);
-  void Record(absl::string_view what, uint64_t a, uint64_t b, absl::string_view text = "");
 
   const size_t index_;
   node::ReplicaOptions options_;
@@ -153,7 +165,6 @@ class NodeHost {
   base::Random replica_rng_;
   NodeClock clock_;
   std::unique_ptr<storage::MemoryFileSystem> disk_;
-  std::unique_ptr<storage::MemoryFileSystem> copy_;  // Null: none was made.
   std::vector<NodeHost*> hosts_;
   std::unique_ptr<node::Replica> replica_;  // Null while it is down.
   uint64_t life_ = 0;
@@ -162,10 +173,13 @@ class NodeHost {
   // Of this life.
   absl::Time disk_busy_until_ = absl::InfinitePast();
   node::ExpiryHorizon expiry_horizon_;
+  std::map<Endpoint, node::Watcher> watchers_;
+  node::CallId last_call_id_ = 0;  // The protocol and each read count by themselves.
   std::map<node::CallId, PendingCall> calls_;
   std::multimap<storage::Lsn, Action> waiting_;  // By what must be durable.
   bool flush_is_scheduled_ = false;
-  uint64_t timer_ = 0;  // Only the timer set last counts.
+  bool is_woken_ = false;
+  absl::Time timer_ = absl::InfiniteFuture();  // Only the earliest counts.
 };
 
 }  // namespace slipstream::sim

@@ -2,11 +2,13 @@
 //
 //   sim_main --seed=N             one seed
 //   sim_main --seed=N --seeds=M   M seeds from N on
+//   sim_main --long ...           long runs in place of short ones
 //
 // Exits with 1 if one fails, after printing the promise that it broke and the end of its trace, and
 // with 2 if an argument is wrong.
 #include <cstdint>
 #include <cstdio>
+#include <ctime>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_format.h"
@@ -20,16 +22,21 @@ namespace {
 struct Arguments {
   uint64_t seed = 1;
   uint64_t seed_count = 1;
+  Length length = Length::kShort;
 };
 
 bool ParseArguments(int count, char** values, Arguments& arguments) {
   for (int index = 1; index < count; ++index) {
     absl::string_view value = values[index];
+    if (value == "--long") {
+      arguments.length = Length::kLong;
+      continue;
+    }
     uint64_t* const number = absl::ConsumePrefix(&value, "--seed=")    ? &arguments.seed
                              : absl::ConsumePrefix(&value, "--seeds=") ? &arguments.seed_count
                                                                        : nullptr;
     if (number == nullptr || !absl::SimpleAtoi(value, number)) {
-      absl::FPrintF(stderr, "%s: not --seed=NUMBER or --seeds=COUNT\n", values[index]);
+      absl::FPrintF(stderr, "%s: not --seed=NUMBER, --seeds=COUNT or --long\n", values[index]);
       return false;
     }
   }
@@ -38,9 +45,11 @@ bool ParseArguments(int count, char** values, Arguments& arguments) {
 
 void Print(const SimulationResult& result) {
   absl::PrintF(
-      "seed=%d trace=%016x operations=%d nodes=%d faults=%d sessions=%d converged_after=%.1fs\n",
+      "seed=%d trace=%016x operations=%d nodes=%d faults=%d sessions=%d converged_after=%.1fs "
+      "above_one=%d evicted=%d checkpoints=%d compacted=%d\n",
       result.seed, result.trace_hash, result.operation_count, result.node_count, result.fault_count,
-      result.repair_session_count, result.converged_after_seconds);
+      result.repair_session_count, result.converged_after_seconds, result.level_count,
+      result.evicted_count, result.checkpoint_count, result.compacted_segment_count);
   if (!result.failure.has_value()) return;
   absl::PrintF("%s\nseed %d broke %s: %s\n", result.trace_tail, result.seed,
                result.failure->invariant, result.failure->what);
@@ -52,14 +61,16 @@ int Main(int count, char** values) {
   uint64_t failure_count = 0;
   uint64_t operation_count = 0;
   for (uint64_t index = 0; index < arguments.seed_count; ++index) {
-    const SimulationResult result = RunSimulation(arguments.seed + index);
+    const SimulationResult result = RunSimulation(arguments.seed + index, arguments.length);
     Print(result);
     std::fflush(stdout);
     operation_count += result.operation_count;
     if (result.failure.has_value()) ++failure_count;
   }
-  absl::PrintF("seeds=%d failures=%d operations=%d\n", arguments.seed_count, failure_count,
-               operation_count);
+  const double cpu_seconds = static_cast<double>(std::clock()) / CLOCKS_PER_SEC;
+  absl::PrintF("seeds=%d failures=%d operations=%d cpu=%.1fs operations_per_second=%.0f\n",
+               arguments.seed_count, failure_count, operation_count, cpu_seconds,
+               static_cast<double>(operation_count) / cpu_seconds);
   return failure_count == 0 ? 0 : 1;
 }
 

@@ -1,49 +1,74 @@
 #include "tests/sim/simulation.h"
 
+#include <malloc.h>
+
 #include <algorithm>
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
-#include "base/digest.h"
 #include "base/random.h"
+#include "node/marks/level.h"
+#include "node/marks/standing.h"
+#include "node/replica/replica.h"
 #include "storage/options.h"
 #include "tests/sim/checkers/batch_checker.h"
 #include "tests/sim/checkers/convergence_checker.h"
+#include "tests/sim/checkers/copies.h"
 #include "tests/sim/checkers/final_state_checker.h"
 #include "tests/sim/checkers/log_checker.h"
+#include "tests/sim/checkers/majority_checker.h"
+#include "tests/sim/checkers/marks_checker.h"
 #include "tests/sim/checkers/output_rule_checker.h"
 #include "tests/sim/checkers/promise_checker.h"
+#include "tests/sim/checkers/register_checker.h"
+#include "tests/sim/checkers/session_checker.h"
 #include "tests/sim/checkers/version_checker.h"
+#include "tests/sim/checkers/watch_checker.h"
 #include "tests/sim/client.h"
 #include "tests/sim/damage.h"
 #include "tests/sim/nemesis.h"
 #include "tests/sim/node_host.h"
 #include "tests/sim/simulation_config.h"
+#include "tests/sim/watch_client.h"
 #include "tests/sim/world.h"
 
 namespace slipstream::sim {
 namespace {
 
 constexpr absl::Duration kGlanceInterval = absl::Milliseconds(500);
-// Within this after the faults the roots must be equal: backing off lasts up to 24 s.
+// Within this after the faults the cluster must be at rest: backing off lasts up to 24 s.
 constexpr absl::Duration kConvergenceMax = absl::Seconds(60);
 constexpr absl::Duration kConvergenceStep = absl::Milliseconds(100);
-// Equal roots must stay equal for this long: nothing is under way any more.
+// It must stay so for this long: nothing is under way any more.
 constexpr absl::Duration kRest = absl::Seconds(3);
 
 absl::Time StartTime() { return absl::FromUnixSeconds(1'800'000'000); }
 
+// Says what `replica` has yet to settle; empty if nothing.
+std::string LagOf(node::Replica& replica, node::Replica& other) {
+  const absl::Status all_vote = replica.CheckLevel(node::Level::kAll);
+  if (!all_vote.ok()) return std::string(all_vote.message());
+  const node::Standing standing = replica.standing();
+  if (standing.heads != other.store().ledger().heads()) return "it has other heads";
+  if (!standing.ahead.empty()) return "it holds writes that are ahead";
+  return standing.needs_repair ? "it needs repair" : "";
+}
+
 // Not thread-safe.
 class Simulation {
  public:
-  explicit Simulation(uint64_t seed)
-      : seed_(seed), rng_(seed), config_(DrawConfig(rng_)), world_(StartTime(), rng_.Fork()) {
+  Simulation(uint64_t seed, Length length)
+      : seed_(seed),
+        rng_(seed),
+        config_(DrawConfig(length, rng_)),
+        world_(StartTime(), rng_.Fork()) {
     for (size_t index = 0; index < config_.nodes.size(); ++index) {
       hosts_.push_back(
           std::make_unique<NodeHost>(index, config_.nodes[index], &world_, rng_.Fork()));
@@ -53,6 +78,10 @@ class Simulation {
     for (size_t index = 0; index < config_.client_count; ++index) {
       clients_.push_back(std::make_unique<Client>(hosts_.size() + index, config_.client,
                                                   host_pointers_, &world_, rng_.Fork()));
+    }
+    for (size_t index = 0; index < config_.watcher_count; ++index) {
+      watchers_.push_back(std::make_unique<WatchClient>(hosts_.size() + clients_.size() + index,
+                                                        host_pointers_, &world_, rng_.Fork()));
     }
     nemesis_ = std::make_unique<Nemesis>(config_.nemesis, host_pointers_, &world_, rng_.Fork());
     MakeCheckers();
@@ -80,7 +109,7 @@ class Simulation {
         std::make_unique<VersionChecker>([this] { return LatestClock(); }, &world_.failures));
     if (crashes_cost == CrashesCost::kNothing) {
       checkers.push_back(std::make_unique<OutputRuleChecker>(
-          [this](size_t node) { return Resting()[node].replica->engine().durable_lsn(); },
+          [this](size_t node) { return hosts_[node]->replica().engine().durable_lsn(); },
           &world_.failures));
     }
     checkers.push_back(std::make_unique<BatchChecker>(&world_.failures));
@@ -88,6 +117,14 @@ class Simulation {
         std::make_unique<FinalStateChecker>(&world_.history, crashes_cost, &world_.failures));
     checkers.push_back(std::make_unique<ConvergenceChecker>(&world_.failures));
     checkers.push_back(std::make_unique<LogChecker>(&world_.failures));
+    auto owned = std::make_unique<Copies>(hosts_.size(), crashes_cost, &world_.failures);
+    Copies* const copies = owned.get();
+    checkers.push_back(std::move(owned));
+    checkers.push_back(std::make_unique<MarksChecker>(copies, &world_.failures));
+    checkers.push_back(std::make_unique<MajorityChecker>(copies, &world_.failures));
+    checkers.push_back(std::make_unique<RegisterChecker>(copies, &world_.failures));
+    checkers.push_back(std::make_unique<SessionChecker>(copies, &world_.failures));
+    checkers.push_back(std::make_unique<WatchChecker>(copies, &world_.failures));
   }
 
   void RunFaults() {
@@ -95,6 +132,7 @@ class Simulation {
     for (const auto& host : hosts_) host->Start();
     if (config_.loaded_key_count != 0) clients_[0]->Load(config_.loaded_key_count);
     for (const auto& client : clients_) client->Start();
+    for (const auto& watcher : watchers_) watcher->Start();
     nemesis_->Start();
     ScheduleGlance();
     RunFor(config_.fault_duration);
@@ -103,6 +141,7 @@ class Simulation {
   void Heal() {
     world_.network.set_options(NetworkOptions{});
     for (const auto& client : clients_) client->Stop();
+    for (const auto& watcher : watchers_) watcher->Stay();
     nemesis_->Heal();
     healed_at_ = world_.scheduler.now();
     // What clients had under way ends, too.
@@ -113,10 +152,12 @@ class Simulation {
 
   void AwaitConvergence() {
     absl::Time equal_since = absl::InfiniteFuture();
+    Failure unrest;
     while (world_.scheduler.now() - healed_at_ < kConvergenceMax) {
       RunFor(kConvergenceStep);
       if (HasFailed()) return;
-      if (!RootsAreEqual()) {
+      if (absl::optional<Failure> found = FindUnrest()) {
+        unrest = *std::move(found);
         equal_since = absl::InfiniteFuture();
         continue;
       }
@@ -125,8 +166,8 @@ class Simulation {
       converged_after_ = equal_since - healed_at_;
       return;
     }
-    world_.failures.Report("P5 convergence",
-                           absl::StrCat("roots differ ", absl::FormatDuration(kConvergenceMax),
+    world_.failures.Report(unrest.invariant,
+                           absl::StrCat(unrest.what, ", ", absl::FormatDuration(kConvergenceMax),
                                         " after all faults have ended"));
   }
 
@@ -159,17 +200,15 @@ class Simulation {
   }
 
   void RunFor(absl::Duration duration) {
-    world_.scheduler.RunUntil(world_.scheduler.now() + duration, [this] {
-      latest_clock_ = std::max(latest_clock_, LatestClock());
-      return HasFailed();
-    });
+    world_.scheduler.RunUntil(world_.scheduler.now() + duration, [this] { return HasFailed(); });
   }
 
   bool HasFailed() const { return world_.failures.first().has_value(); }
 
   absl::Time LatestClock() const {
-    absl::Time latest = latest_clock_;
-    for (const auto& host : hosts_) latest = std::max(latest, host->Now());
+    absl::Time latest = absl::InfinitePast();
+    for (const auto& host : hosts_)
+      latest = std::max(latest, host->clock().ReadAtMost(world_.scheduler.now()));
     return latest;
   }
 
@@ -178,12 +217,23 @@ class Simulation {
                        [](const auto& host) { return host->is_up(); });
   }
 
-  bool RootsAreEqual() {
-    if (!AllAreUp()) return false;
-    const base::Digest root = hosts_[0]->resting().replica->tree().Root();
-    return std::all_of(hosts_.begin(), hosts_.end(), [&root](const auto& host) {
-      return host->resting().replica->tree().Root() == root;
-    });
+  // Returns what keeps the cluster from being at rest, if anything does.
+  absl::optional<Failure> FindUnrest() {
+    if (!AllAreUp()) return Failure{"P8 recovery", "a node is down"};
+    node::Replica& first = hosts_[0]->replica();
+    for (const auto& host : hosts_) {
+      if (host->replica().tree().Root() != first.tree().Root()) {
+        return Failure{"P5 convergence", "roots differ"};
+      }
+    }
+    for (const auto& host : hosts_) {
+      const std::string lag = LagOf(host->replica(), first);
+      if (!lag.empty()) return Failure{"liveness", absl::StrCat("node ", host->index(), ": ", lag)};
+    }
+    for (const auto& watcher : watchers_) {
+      if (!watcher->is_current()) return Failure{"liveness", "a watch is not current"};
+    }
+    return absl::nullopt;
   }
 
   std::vector<RestingNode> Resting() {
@@ -199,11 +249,17 @@ class Simulation {
                             .node_count = hosts_.size(),
                             .converged_after_seconds = absl::ToDoubleSeconds(converged_after_),
                             .failure = world_.failures.first()};
-    for (const auto& client : clients_) result.operation_count += client->answered_count();
+    for (const auto& client : clients_) {
+      result.operation_count += client->answered_count();
+      result.level_count += client->level_count();
+    }
     for (const auto& host : hosts_) {
-      if (host->is_up()) {
-        result.repair_session_count += host->resting().replica->repair_stats().session_count;
-      }
+      if (!host->is_up()) continue;
+      result.repair_session_count += host->replica().repair_stats().session_count;
+      const storage::EngineStats stats = host->replica().engine().stats();
+      result.evicted_count += stats.evicted_count;
+      result.checkpoint_count += stats.checkpoint_count;
+      result.compacted_segment_count += stats.compacted_segment_count;
     }
     if (HasFailed()) result.trace_tail = world_.trace.Tail();
     return result;
@@ -216,18 +272,21 @@ class Simulation {
   std::vector<std::unique_ptr<NodeHost>> hosts_;
   std::vector<NodeHost*> host_pointers_;
   std::vector<std::unique_ptr<Client>> clients_;
+  std::vector<std::unique_ptr<WatchClient>> watchers_;
   std::unique_ptr<Nemesis> nemesis_;
-  absl::Time latest_clock_ = absl::InfinitePast();
   absl::Time healed_at_;
   absl::Duration converged_after_;
 };
 
 }  // namespace
 
-SimulationResult RunSimulation(uint64_t seed) {
+SimulationResult RunSimulation(uint64_t seed, Length length) {
   // One thread cannot deadlock, and looking for it is a quarter of a debug build's time.
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
-  return Simulation(seed).Run();
+  // Each life of a node would have the kernel clear the pages that the last one gave back.
+  ::mallopt(M_MMAP_THRESHOLD, 32 << 20);
+  ::mallopt(M_TRIM_THRESHOLD, 1 << 30);
+  return Simulation(seed, length).Run();
 }
 
 }  // namespace slipstream::sim

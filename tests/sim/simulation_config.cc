@@ -7,6 +7,9 @@ namespace slipstream::sim {
 namespace {
 
 constexpr absl::Duration kSlowDiskCallTimeout = absl::Milliseconds(300);
+// Where clocks are this close, a jump is enough to have records held back.
+constexpr absl::Duration kCloseOffsetMax = absl::Milliseconds(200);
+constexpr absl::Duration kCloseSkewMax = absl::Seconds(2);
 
 absl::Duration DurationBetween(absl::Duration min, absl::Duration max, base::Random& rng) {
   return min + (max - min) * rng.Fraction();
@@ -60,53 +63,87 @@ void SlowDisksDown(SimulationConfig& config, base::Random& rng) {
   }
 }
 
+NetworkOptions DrawNetwork(base::Random& rng) {
+  NetworkOptions network{.delay_max = absl::Milliseconds(1 + rng.Below(10))};
+  if (rng.OneIn(2)) network.loss = rng.Fraction() * rng.Fraction() * 0.1;
+  if (rng.OneIn(2)) network.duplicate = rng.Fraction() * 0.1;
+  if (rng.OneIn(2)) {
+    network.tail = rng.Fraction() * 0.02;
+    network.delay_tail_max = absl::Seconds(1);
+  }
+  return network;
+}
+
+NemesisConfig DrawNemesis(base::Random& rng) {
+  NemesisConfig nemesis;
+  nemesis.gap_max = DurationBetween(absl::Milliseconds(200), absl::Seconds(2), rng);
+  nemesis.duration_max = nemesis.gap_max * (0.5 + 2.5 * rng.Fraction());
+  // Each run its own mixture: some faults are found only where others are rare.
+  FaultWeights& weights = nemesis.weights;
+  for (uint64_t* const weight :
+       {&weights.power_loss, &weights.kill, &weights.stop, &weights.pause, &weights.isolation,
+        &weights.one_way_cut, &weights.partial_partition, &weights.clog, &weights.disk_failure,
+        &weights.peer_change, &weights.emptied_disk, &weights.old_copy, &weights.clone,
+        &weights.clock_jump}) {
+    *weight = rng.OneIn(2) ? 0 : 1 + rng.Below(4);
+  }
+  weights.power_loss += 1;  // One at least must be possible.
+  nemesis.loses_clocks = rng.OneIn(4);
+  if (!rng.OneIn(4)) nemesis.clock_offset_max = kCloseOffsetMax;
+  return nemesis;
+}
+
+ClientConfig DrawClient(base::Random& rng) {
+  return {.key_count = 2 + rng.Below(rng.OneIn(3) ? 6 : 60),
+          .pause_max = absl::Milliseconds(5 + rng.Below(60)),
+          .level_share = rng.OneIn(4) ? 0 : rng.Fraction(),
+          .token_share = rng.OneIn(4) ? 0 : rng.Fraction(),
+          .move_period = 1 + rng.Below(8)};
+}
+
+std::vector<NodeConfig> DrawNodes(absl::Duration clock_offset_max, base::Random& rng) {
+  const size_t node_count = rng.OneIn(3) ? 4 + rng.Below(2) : 3;
+  NodeConfig node{.replica = DrawReplicaOptions(node_count, rng),
+                  .flush_delay_max = absl::Milliseconds(rng.OneIn(8) ? 200 : 1 + rng.Below(10)),
+                  .scrubs = rng.OneIn(2)};
+  if (clock_offset_max == kCloseOffsetMax) node.replica.clock_skew_max = kCloseSkewMax;
+  std::vector<NodeConfig> nodes;
+  for (size_t index = 0; index < node_count; ++index) {
+    node.replica.name = absl::StrCat("name", index);
+    node.clock_offset = clock_offset_max * (2 * rng.Fraction() - 1);
+    if (rng.OneIn(2)) node.clock_offset /= 100;
+    node.clock_drift = (2 * rng.Fraction() - 1) * 0.002;
+    nodes.push_back(node);
+  }
+  return nodes;
+}
+
+void Lengthen(SimulationConfig& config, base::Random& rng) {
+  config.client_count = 16 + rng.Below(32);
+  config.client.key_count = 100 + rng.Below(400);
+  config.client.pause_max /= 2;
+  config.nemesis.gap_max *= 2;
+  config.fault_duration = DurationBetween(absl::Seconds(10), absl::Seconds(20), rng);
+}
+
 }  // namespace
 
-SimulationConfig DrawConfig(base::Random& rng) {
+SimulationConfig DrawConfig(Length length, base::Random& rng) {
   SimulationConfig config;
-  const size_t node_count = 3 + rng.Below(3);
-  const node::ReplicaOptions options = DrawReplicaOptions(node_count, rng);
-  const absl::Duration flush_delay_max =
-      rng.OneIn(8) ? absl::Milliseconds(200) : absl::Milliseconds(1 + rng.Below(10));
-  for (size_t index = 0; index < node_count; ++index) {
-    NodeConfig node{.replica = options, .flush_delay_max = flush_delay_max};
-    node.replica.name = absl::StrCat("name", index);
-    node.clock_offset =
-        config.nemesis.clock_offset_max * (2 * rng.Fraction() - 1) * (rng.OneIn(2) ? 1 : 0.01);
-    node.clock_drift = (2 * rng.Fraction() - 1) * 0.01;
-    config.nodes.push_back(node);
-  }
-  config.client_count = 2 + rng.Below(4);
-  config.client.key_count = 2 + rng.Below(rng.OneIn(2) ? 6 : 60);
-  config.client.pause_max = absl::Milliseconds(5 + rng.Below(100));
-  config.network.delay_max = absl::Milliseconds(1 + rng.Below(10));
-  if (rng.OneIn(2)) config.network.loss = rng.Fraction() * 0.1;
-  if (rng.OneIn(2)) config.network.duplicate = rng.Fraction() * 0.1;
-  if (rng.OneIn(2)) {
-    config.network.tail = 0.02;
-    config.network.delay_tail_max = absl::Seconds(1);
-  }
-  config.nemesis.gap_max = DurationBetween(absl::Milliseconds(200), absl::Seconds(3), rng);
-  // Each run its own mixture: some faults are found only where others are rare.
-  FaultWeights& weights = config.nemesis.weights;
-  for (uint64_t* const weight :
-       {&weights.power_loss, &weights.kill, &weights.pause, &weights.isolation,
-        &weights.one_way_cut, &weights.partial_partition, &weights.clog, &weights.disk_failure,
-        &weights.peer_change}) {
-    *weight = rng.OneIn(4) ? 0 : 1 + rng.Below(4);
-  }
-  weights.pause += 1;  // One at least must be possible.
-  config.nemesis.puts_copies_back = rng.OneIn(3);
-  config.nemesis.loses_clocks = rng.OneIn(4);
+  config.nemesis = DrawNemesis(rng);
+  config.nodes = DrawNodes(config.nemesis.clock_offset_max, rng);
+  config.network = DrawNetwork(rng);
+  config.client_count = 2 + rng.Below(6);
+  config.watcher_count = rng.Below(3);
+  config.client = DrawClient(rng);
   config.fault_duration = DurationBetween(absl::Seconds(1), absl::Seconds(6), rng);
   if (rng.OneIn(2)) config.flip_count = 1 + rng.Below(8);
   config.restarts_damaged = rng.OneIn(2);
-  if (rng.OneIn(2)) {
-    for (NodeConfig& node : config.nodes) node.scrubs = true;
+  if (length == Length::kLong) {
+    Lengthen(config, rng);
+  } else if (config.nodes[0].replica.storage.memory_limit_bytes != 0 && rng.OneIn(6)) {
+    SlowDisksDown(config, rng);
   }
-  // Drawn aside, so that the other runs stay what they were.
-  base::Random aside = rng;
-  if (options.storage.memory_limit_bytes != 0 && aside.OneIn(4)) SlowDisksDown(config, aside);
   return config;
 }
 

@@ -15,9 +15,13 @@
 
 namespace slipstream::sim {
 
+// A long run has many keys, and lives in which spills, merges and compaction meet several faults.
+enum class Length { kShort, kLong };
+
 struct SimulationConfig {
   std::vector<NodeConfig> nodes;
   size_t client_count = 0;
+  size_t watcher_count = 0;
   ClientConfig client;
   size_t loaded_key_count = 0;  // Put at one node in the beginning, before it knows its peers.
   NetworkOptions network;
@@ -29,7 +33,7 @@ struct SimulationConfig {
 };
 
 // Draws a configuration of 3 to 5 nodes.
-SimulationConfig DrawConfig(base::Random& rng);
+SimulationConfig DrawConfig(Length length, base::Random& rng);
 
 }  // namespace slipstream::sim
 

@@ -2,6 +2,7 @@
 #ifndef SLIPSTREAM_TESTS_SIM_WORLD_H_
 #define SLIPSTREAM_TESTS_SIM_WORLD_H_
 
+#include <cstdint>
 #include <memory>
 #include <vector>
 
@@ -32,6 +33,7 @@ struct World {
   Network network;
   FailureLog failures;
   History history;
+  uint64_t last_call_id = 0;  // Of LevelCall.
   std::vector<std::unique_ptr<Checker>> checkers;
 };
 

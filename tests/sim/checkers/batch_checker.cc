@@ -16,10 +16,7 @@ void BatchChecker::OnExecuted(size_t node, const ExecutedWrite& write) {
 }
 
 void BatchChecker::OnStarted(size_t node, node::Replica& replica) {
-  std::map<base::KeyId, base::Version> versions;
-  for (const storage::Entry& entry : EntriesOf(replica.engine())) {
-    versions[entry.key_id] = entry.version;
-  }
+  std::map<base::KeyId, base::Version> versions = VersionsOf(replica.engine());
   for (const std::vector<storage::Record>& batch : batches_[node]) {
     const auto version_of = [&versions](const storage::Record& record) {
       return versions[base::KeyIdOf(record.key)];

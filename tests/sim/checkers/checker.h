@@ -7,15 +7,33 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "base/version.h"
+#include "node/marks/level.h"
 #include "node/replica/replica.h"
 #include "storage/engine.h"
 #include "storage/entry.h"
 #include "storage/io/memory_file_system.h"
+#include "storage/key_list.h"
 
 namespace slipstream::sim {
+
+// Whether a crash may cost what was acknowledged: not under SyncPolicy::kAlways.
+enum class CrashesCost { kNothing, kUnsynced };
+
+// What takes the place of a node's disk.
+enum class Replacement { kEmpty, kOldCopy, kClone };
+
+// A read or write of one key at a level above ONE.
+struct LevelCall {
+  uint64_t id = 0;  // Later calls have greater ones.
+  std::string key;
+  node::Level level = node::Level::kQuorum;
+  bool is_read = false;
+};
 
 // A write as its coordinator carried it out.
 struct ExecutedWrite {
@@ -37,21 +55,31 @@ class Checker {
  public:
   virtual ~Checker() = default;
 
-  // A node carried out a write, and later let go of its acknowledgement.
+  // A node carried out a write, and later let go of it: it has reached ONE.
   virtual void OnExecuted(size_t, const ExecutedWrite&) {}
   virtual void OnAcknowledged(size_t, const ExecutedWrite&) {}
   // A node read a key, and later let go of the result.
   virtual void OnRead(size_t, absl::string_view, const storage::ReadResult&) {}
   virtual void OnReadReleased(size_t, absl::string_view, const storage::ReadResult&) {}
-  // A record leaves a node for a peer.
+  // A call was admitted; and later its node let go of the version that it read or wrote.
+  virtual void OnLevelAsked(const LevelCall&) {}
+  virtual void OnLevelReached(const LevelCall&, const base::Version&) {}
+  // A client was told the version of a key that it read or wrote; it threw its token away.
+  virtual void OnTold(size_t, absl::string_view, const base::Version&) {}
+  virtual void OnTokenDropped(size_t) {}
+  // A client that watches a range opened a stream; a record came on it.
+  virtual void OnWatchOpened(size_t, const storage::ListRange&) {}
+  virtual void OnWatched(size_t, const storage::Record&) {}
+  // A record leaves a node for a peer; a node has dealt with one that came.
   virtual void OnRecordSent(size_t, const storage::Record&) {}
-  // A node ended without warning; and is back, before it has heard from anyone.
+  virtual void OnRecordReceived(size_t, const storage::Record&) {}
+  // A node ends, and its replica is about to go; it is back, before it has heard from anyone.
   virtual void OnCrashed(size_t) {}
   virtual void OnStarted(size_t, node::Replica&) {}
   // A node's disk has been damaged: it is excused for what it has lost.
   virtual void OnDamaged(size_t) {}
-  // An old copy of a node's disk, while it was down, took the disk's place: likewise.
-  virtual void OnPutBack(size_t node) { OnDamaged(node); }
+  // A node that is down got another disk: likewise.
+  virtual void OnReplaced(size_t node, Replacement) { OnDamaged(node); }
   // A node at any moment of a run.
   virtual void OnGlance(size_t, node::Replica&) {}
   // All faults have ended, no client writes any more; and later, perhaps again after a disk was

@@ -22,6 +22,14 @@ std::vector<storage::Entry> EntriesOf(storage::Engine& engine) {
   return entries;
 }
 
+std::map<base::KeyId, base::Version> VersionsOf(storage::Engine& engine) {
+  std::map<base::KeyId, base::Version> versions;
+  for (const storage::Entry& entry : EntriesOf(engine)) {
+    versions.emplace_hint(versions.end(), entry.key_id, entry.version);
+  }
+  return versions;
+}
+
 absl::StatusOr<std::vector<storage::Record>> RecordsOf(storage::Engine& engine) {
   std::vector<storage::Record> records;
   for (const storage::Entry& entry : EntriesOf(engine)) {

@@ -2,11 +2,14 @@
 #ifndef SLIPSTREAM_TESTS_SIM_CHECKERS_DUMP_H_
 #define SLIPSTREAM_TESTS_SIM_CHECKERS_DUMP_H_
 
+#include <map>
 #include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "base/digest.h"
+#include "base/key_id.h"
+#include "base/version.h"
 #include "storage/engine.h"
 #include "storage/entry.h"
 
@@ -14,6 +17,9 @@ namespace slipstream::sim {
 
 // All entries, tombstones too, in key_id order.
 std::vector<storage::Entry> EntriesOf(storage::Engine& engine);
+
+// Their versions.
+std::map<base::KeyId, base::Version> VersionsOf(storage::Engine& engine);
 
 // Their records, in the same order. DATA_LOSS if one does not fit its entry.
 absl::StatusOr<std::vector<storage::Record>> RecordsOf(storage::Engine& engine);

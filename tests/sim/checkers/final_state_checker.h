@@ -11,7 +11,6 @@
 #include "base/version.h"
 #include "storage/entry.h"
 #include "tests/sim/checkers/checker.h"
-#include "tests/sim/checkers/promise_checker.h"
 #include "tests/sim/failure.h"
 #include "tests/sim/history.h"
 

@@ -17,7 +17,7 @@ class LogChecker final : public Checker {
   explicit LogChecker(FailureLog* failures) : failures_(failures) {}
 
   void OnDamaged(size_t node) override { damaged_.insert(node); }
-  void OnPutBack(size_t) override {}  // A sound log.
+  void OnReplaced(size_t, Replacement) override {}  // A sound log.
   void OnQuiesced(const std::vector<RestingNode>& nodes) override;
 
  private:

@@ -23,7 +23,7 @@ void OutputRuleChecker::OnRecordSent(size_t node, const storage::Record& record)
   Check(node, record.key, record.version);
 }
 
-void OutputRuleChecker::OnPutBack(size_t node) {
+void OutputRuleChecker::OnReplaced(size_t node, Replacement) {
   std::erase_if(origins_, [node](const auto& origin) { return origin.second.node == node; });
 }
 

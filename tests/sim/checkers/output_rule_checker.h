@@ -30,7 +30,7 @@ class OutputRuleChecker final : public Checker {
                       const storage::ReadResult& result) override;
   void OnRecordSent(size_t node, const storage::Record& record) override;
   // What it has of them now came back from others, and stands elsewhere in its log.
-  void OnPutBack(size_t node) override;
+  void OnReplaced(size_t node, Replacement) override;
 
  private:
   // Where a record was written first.

@@ -16,9 +16,6 @@
 
 namespace slipstream::sim {
 
-// Whether a crash may cost what was acknowledged: not under SyncPolicy::kAlways.
-enum class CrashesCost { kNothing, kUnsynced };
-
 class PromiseChecker final : public Checker {
  public:
   // `history` and `failures` must outlive the checker.

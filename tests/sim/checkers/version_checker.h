@@ -18,7 +18,7 @@ namespace slipstream::sim {
 
 class VersionChecker final : public Checker {
  public:
-  // `latest_clock` returns the greatest time that any node's clock has shown. `failures` must
+  // `latest_clock` returns a time that no node's clock has gone beyond. `failures` must
   // outlive the checker.
   VersionChecker(std::function<absl::Time()> latest_clock, FailureLog* failures)
       : latest_clock_(std::move(latest_clock)), failures_(failures) {}

@@ -1,0 +1,76 @@
+#include "tests/sim/checkers/marks_checker.h"
+
+#include "absl/strings/str_cat.h"
+#include "base/key_id.h"
+#include "base/version.h"
+#include "node/marks/audit.h"
+#include "node/marks/level.h"
+#include "node/marks/marks.h"
+#include "tests/sim/checkers/dump.h"
+
+namespace slipstream::sim {
+
+void MarksChecker::OnAcknowledged(size_t node, const ExecutedWrite& write) {
+  acknowledged_[node].Add(write.records.back().version);
+}
+
+void MarksChecker::OnCrashed(size_t node) {
+  CheckAudit(node, *replicas_.at(node));
+  if (copies_->crashes_cost() == CrashesCost::kUnsynced) acknowledged_.erase(node);
+}
+
+void MarksChecker::OnStarted(size_t node, node::Replica& replica) {
+  replicas_[node] = &replica;
+  OnGlance(node, replica);
+}
+
+void MarksChecker::OnGlance(size_t node, node::Replica& replica) {
+  if (!damaged_.contains(node)) CheckMarks(node, replica);
+  CheckAudit(node, replica);
+}
+
+void MarksChecker::OnQuiesced(const std::vector<RestingNode>& nodes) {
+  for (size_t node = 0; node < nodes.size(); ++node) {
+    node::Replica& replica = *nodes[node].replica;
+    CheckMarks(node, replica);
+    CheckAudit(node, replica);
+    for (const auto& [writer, token] : acknowledged_) {
+      if (replica.Admits(token, node::Level::kOne)) continue;
+      failures_->Report("liveness",
+                        absl::StrCat("node ", node, " never admits the token of what node ", writer,
+                                     " has acknowledged"));
+    }
+  }
+}
+
+void MarksChecker::CheckMarks(size_t node, node::Replica& replica) {
+  const node::Marks marks = replica.store().ledger().marks();
+  const node::Token ahead = replica.store().ledger().ahead();
+  std::map<base::KeyId, base::Version> versions = VersionsOf(replica.engine());
+  for (const auto& [name, key] : copies_->keys()) {
+    const base::Version held = versions[key.id];
+    if (replica.store().keeper().is_surveyed() && !marks.Covers(held) && !ahead.Covers(held)) {
+      failures_->Report("marks",
+                        absl::StrCat("node ", node, " holds ", name, "@", base::ToString(held),
+                                     ", which is neither covered nor ahead"));
+    }
+    for (auto newer = key.kept.upper_bound(held); newer != key.kept.end(); ++newer) {
+      if (!marks.Covers(*newer)) continue;
+      failures_->Report("marks",
+                        absl::StrCat("node ", node, " covers ", name, "@", base::ToString(*newer),
+                                     ", but holds ", base::ToString(held)));
+    }
+  }
+}
+
+void MarksChecker::CheckAudit(size_t node, node::Replica& replica) {
+  if (damaged_.contains(node)) return;
+  const node::Faults::Report report = replica.store().faults().report();
+  for (const node::Fault& fault : report.latest) {
+    if (copies_->Of(fault.key).lost.contains(fault.version)) continue;
+    failures_->Report("marks", absl::StrCat("the audit of node ", node, " finds that it lacked ",
+                                            fault.key, "@", base::ToString(fault.version)));
+  }
+}
+
+}  // namespace slipstream::sim

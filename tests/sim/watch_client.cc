@@ -1,0 +1,95 @@
+#include "tests/sim/watch_client.h"
+
+#include <utility>
+
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "node/marks/level.h"
+#include "tests/sim/checkers/checker.h"
+
+namespace slipstream::sim {
+namespace {
+
+constexpr absl::Duration kReviewPauseMax = absl::Milliseconds(400);
+constexpr absl::Duration kTurnDelayMax = absl::Milliseconds(30);
+constexpr absl::Duration kPatience = absl::Milliseconds(200);
+// After so many it takes the writes of its token for lost, and begins anew.
+constexpr int kRefusalsMax = 6;
+
+}  // namespace
+
+WatchClient::WatchClient(Endpoint endpoint, std::vector<NodeHost*> hosts, World* world,
+                         base::Random rng)
+    : endpoint_(endpoint),
+      hosts_(std::move(hosts)),
+      world_(world),
+      rng_(rng),
+      range_(storage::RangeOfPrefix(rng_.OneIn(3) ? "key1" : "key")) {}
+
+void WatchClient::Review() {
+  if (!IsOpen() || (!stays_ && rng_.OneIn(2))) {
+    Close();
+    if (NodeHost* const host = hosts_[rng_.Below(hosts_.size())]; host->is_up()) Open(host);
+  }
+  world_->scheduler.After(kReviewPauseMax * rng_.Fraction(), [this] { Review(); });
+}
+
+void WatchClient::Open(NodeHost* host) {
+  host_ = host;
+  life_ = host->life();
+  has_turn_ = true;
+  host->Admit(token_.value_or(node::Token()), node::Level::kOne, kPatience,
+              [this, stream = stream_](const absl::Status& status) {
+                if (stream == stream_) OnAdmitted(status);
+              });
+}
+
+void WatchClient::Close() {
+  if (IsOpen()) host_->watchers().erase(endpoint_);
+  host_ = nullptr;
+  ++stream_;
+}
+
+void WatchClient::OnAdmitted(const absl::Status& status) {
+  host_->Record("watch", endpoint_, token_.has_value() ? 1 : 0, status.message());
+  if (!status.ok()) {
+    if (++refusal_count_ == kRefusalsMax) token_.reset();
+    return Close();
+  }
+  refusal_count_ = 0;
+  if (!token_.has_value()) world_->Tell(&Checker::OnTokenDropped, endpoint_);
+  world_->Tell(&Checker::OnWatchOpened, endpoint_, range_);
+  const node::WatchOptions options{
+      .range = range_, .token = token_, .gives_present = !token_.has_value()};
+  host_->watchers().try_emplace(endpoint_, &host_->replica().store(), options, [this] { Wake(); });
+  has_turn_ = false;
+  Wake();
+}
+
+void WatchClient::Wake() {
+  is_woken_ = std::exchange(has_turn_, true);
+  if (is_woken_) return;
+  host_->Later(kTurnDelayMax * rng_.Fraction(), [this, stream = stream_] {
+    if (stream == stream_) TakeTurn();
+  });
+}
+
+void WatchClient::TakeTurn() {
+  const absl::StatusOr<node::WatchPage> page = host_->watchers().at(endpoint_).Next(host_->Now());
+  if (!page.ok()) return Close();
+  host_->WhenDurable(page->lsn, [this, stream = stream_, page = *page] {
+    if (stream == stream_) OnPage(page);
+  });
+}
+
+void WatchClient::OnPage(const node::WatchPage& page) {
+  for (const auto& record : page.records) {
+    host_->Record("event", endpoint_, record->version.hlc, record->key);
+    world_->Tell(&Checker::OnWatched, endpoint_, *record);
+  }
+  token_ = page.token;
+  has_turn_ = false;
+  if (is_woken_ || !page.is_current) Wake();
+}
+
+}  // namespace slipstream::sim
