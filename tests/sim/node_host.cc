@@ -235,10 +235,12 @@ void NodeHost::RunBackground() {
   }
   absl::Status status;
   for (uint64_t steps = 1 + rng_.Below(kMaintenanceStepsMax); status.ok() && steps > 0; --steps) {
-    status = replica_->engine().Maintain().status();
+    const absl::StatusOr<bool> has_more = replica_->engine().Maintain();
+    status = has_more.status();
+    if (has_more.ok() && !*has_more) break;
   }
   // What the device does not give now, it may give later.
-  if (status.ok() && scrubs_ && rng_.OneIn(2)) Scrub().IgnoreError();
+  if (status.ok() && scrubs_ && rng_.OneIn(4)) Scrub().IgnoreError();
   if (status.ok()) status = replica_->KeepMarks(steady).status();
   if (!status.ok() || !replica_->engine().status().ok()) {
     Fail(status.ok() ? replica_->engine().status() : status);

@@ -21,8 +21,8 @@ class Scheduler {
 
   absl::Time now() const { return now_; }
 
-  // Runs `action` at `time`, at once if that has passed. Of two at one time the earlier put goes
-  // first.
+  // Runs `action` at `time`, at once if that has passed. Of two in one nanosecond the earlier put
+  // goes first.
   void At(absl::Time time, Action action);
   void After(absl::Duration delay, Action action) { At(now_ + delay, std::move(action)); }
 
@@ -31,9 +31,17 @@ class Scheduler {
   void RunUntil(absl::Time end, const std::function<bool()>& stop);
 
  private:
+  struct Turn {
+    int64_t time_ns = 0;
+    uint64_t number = 0;
+    bool operator<(const Turn& other) const {
+      return time_ns != other.time_ns ? time_ns < other.time_ns : number < other.number;
+    }
+  };
+
   absl::Time now_;
   uint64_t action_count_ = 0;
-  std::map<std::pair<absl::Time, uint64_t>, Action> actions_;
+  std::map<Turn, std::pair<absl::Time, Action>> actions_;
 };
 
 }  // namespace slipstream::sim

@@ -1,5 +1,6 @@
-// A fixed set of seeds, for every change. Long runs: bazel run -c opt //tests/sim:sim_main.
+// A fixed set of seeds, for every change. More: bazel run -c opt //tests/sim:sim_main.
 #include <cstdint>
+#include <set>
 
 #include "gtest/gtest.h"
 #include "tests/sim/simulation.h"
@@ -7,35 +8,42 @@
 namespace slipstream::sim {
 namespace {
 
-constexpr uint64_t kBlockSeeds = 25;
-constexpr uint64_t kBlocks = 20;
+testing::AssertionResult KeptAllPromises(const SimulationResult& result) {
+  if (!result.failure.has_value()) return testing::AssertionSuccess();
+  return testing::AssertionFailure()
+         << result.trace_tail << "\nseed " << result.seed << " broke " << result.failure->invariant
+         << ": " << result.failure->what
+         << "\nrun again: bazel run //tests/sim:sim_main -- --seed=" << result.seed;
+}
 
-// A block of seeds a case, so that they spread over the shards of the test.
 class SimTest : public testing::TestWithParam<uint64_t> {};
 
 TEST_P(SimTest, KeepsAllPromises) {
-  for (uint64_t index = 0; index < kBlockSeeds; ++index) {
-    const uint64_t seed = 1 + GetParam() * kBlockSeeds + index;
-    const SimulationResult result = RunSimulation(seed);
-    ASSERT_FALSE(result.failure.has_value())
-        << result.trace_tail << "\nseed " << seed << " broke " << result.failure->invariant << ": "
-        << result.failure->what << "\nrun again: bazel run //tests/sim:sim_main -- --seed=" << seed;
-    EXPECT_GT(result.operation_count, 0);
+  const SimulationResult result = RunSimulation(GetParam());
+  EXPECT_TRUE(KeptAllPromises(result));
+  EXPECT_GT(result.operation_count, 0);
+}
+
+INSTANTIATE_TEST_SUITE_P(Seeds, SimTest, testing::Range<uint64_t>(1, kTestedSeedCount + 1),
+                         testing::PrintToStringParamName());
+
+TEST(LongSimTest, KeepsAllPromisesWhereSpillsCompactionAndFaultsMeet) {
+  const SimulationResult result = RunSimulation(2, Length::kLong);
+  EXPECT_TRUE(KeptAllPromises(result)) << "with --long";
+  // If what seeds draw has changed, another one may be needed.
+  EXPECT_GT(result.level_count, 0);
+  EXPECT_GT(result.evicted_count, 0);
+  EXPECT_GT(result.compacted_segment_count, 0);
+  EXPECT_GT(result.fault_count, result.node_count);
+}
+
+TEST(SimSeedsTest, DecideEverything) {
+  std::set<uint64_t> hashes;
+  for (uint64_t seed = 1; seed <= 4; ++seed) {
+    const uint64_t hash = RunSimulation(seed).trace_hash;
+    EXPECT_EQ(RunSimulation(seed).trace_hash, hash) << seed;
+    EXPECT_TRUE(hashes.insert(hash).second) << seed;
   }
-}
-
-TEST_P(SimTest, ASeedDecidesEverything) {
-  const uint64_t seed = 1 + GetParam() * kBlockSeeds;
-  const SimulationResult first = RunSimulation(seed);
-  const SimulationResult second = RunSimulation(seed);
-  EXPECT_EQ(first.trace_hash, second.trace_hash);
-  EXPECT_EQ(first.operation_count, second.operation_count);
-}
-
-INSTANTIATE_TEST_SUITE_P(Seeds, SimTest, testing::Range<uint64_t>(0, kBlocks));
-
-TEST(SimSeedsTest, AreDifferentRuns) {
-  EXPECT_NE(RunSimulation(1).trace_hash, RunSimulation(2).trace_hash);
 }
 
 }  // namespace

@@ -30,6 +30,7 @@
 #include "tests/sim/checkers/register_checker.h"
 #include "tests/sim/checkers/session_checker.h"
 #include "tests/sim/checkers/version_checker.h"
+#include "tests/sim/checkers/vote_checker.h"
 #include "tests/sim/checkers/watch_checker.h"
 #include "tests/sim/client.h"
 #include "tests/sim/damage.h"
@@ -45,9 +46,9 @@ namespace {
 constexpr absl::Duration kGlanceInterval = absl::Milliseconds(500);
 // Within this after the faults the cluster must be at rest: backing off lasts up to 24 s.
 constexpr absl::Duration kConvergenceMax = absl::Seconds(60);
-constexpr absl::Duration kConvergenceStep = absl::Milliseconds(100);
-// It must stay so for this long: nothing is under way any more.
-constexpr absl::Duration kRest = absl::Seconds(3);
+constexpr absl::Duration kConvergenceStep = absl::Milliseconds(250);
+// It must stay so for this long, in which all nodes exchange their roots once more.
+constexpr absl::Duration kRest = absl::Seconds(1);
 
 absl::Time StartTime() { return absl::FromUnixSeconds(1'800'000'000); }
 
@@ -58,6 +59,7 @@ std::string LagOf(node::Replica& replica, node::Replica& other) {
   const node::Standing standing = replica.standing();
   if (standing.heads != other.store().ledger().heads()) return "it has other heads";
   if (!standing.ahead.empty()) return "it holds writes that are ahead";
+  if (replica.engine().stats().damaged_key_count != 0) return "it has a key in quarantine";
   return standing.needs_repair ? "it needs repair" : "";
 }
 
@@ -121,6 +123,7 @@ class Simulation {
     Copies* const copies = owned.get();
     checkers.push_back(std::move(owned));
     checkers.push_back(std::make_unique<MarksChecker>(copies, &world_.failures));
+    checkers.push_back(std::make_unique<VoteChecker>(copies, &world_.failures));
     checkers.push_back(std::make_unique<MajorityChecker>(copies, &world_.failures));
     checkers.push_back(std::make_unique<RegisterChecker>(copies, &world_.failures));
     checkers.push_back(std::make_unique<SessionChecker>(copies, &world_.failures));

@@ -32,7 +32,7 @@ node::ReplicaOptions DrawReplicaOptions(size_t node_count, base::Random& rng) {
   for (size_t index = 0; index < node_count; ++index) {
     options.peers.push_back(absl::StrCat("node", index));
   }
-  options.gossip_interval = DurationBetween(absl::Milliseconds(200), absl::Seconds(1), rng);
+  options.gossip_interval = DurationBetween(absl::Milliseconds(300), absl::Seconds(1), rng);
   options.call_timeout = DurationBetween(absl::Milliseconds(300), absl::Seconds(3), rng);
   options.sessions_max = 1 + rng.Below(2);
   if (rng.OneIn(2)) options.message_bytes_max = 4096 + rng.Below(16 << 10);

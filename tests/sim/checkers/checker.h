@@ -58,7 +58,7 @@ class Checker {
   // A node carried out a write, and later let go of it: it has reached ONE.
   virtual void OnExecuted(size_t, const ExecutedWrite&) {}
   virtual void OnAcknowledged(size_t, const ExecutedWrite&) {}
-  // A node read a key, and later let go of the result.
+  // A node read a key at ONE; it let go of the result of a read at any level.
   virtual void OnRead(size_t, absl::string_view, const storage::ReadResult&) {}
   virtual void OnReadReleased(size_t, absl::string_view, const storage::ReadResult&) {}
   // A call was admitted; and later its node let go of the version that it read or wrote.

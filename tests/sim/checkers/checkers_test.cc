@@ -1,4 +1,5 @@
-// Each checker must see the breach that it is there for.
+// Each checker must see the breach that it is there for. Those that ask Copies show that in
+// tests/sim/mutants; what they excuse is tested here.
 #include <memory>
 #include <string>
 #include <vector>
@@ -15,11 +16,13 @@
 #include "tests/sim/checkers/batch_checker.h"
 #include "tests/sim/checkers/checker.h"
 #include "tests/sim/checkers/convergence_checker.h"
+#include "tests/sim/checkers/copies.h"
 #include "tests/sim/checkers/dump.h"
 #include "tests/sim/checkers/final_state_checker.h"
 #include "tests/sim/checkers/log_checker.h"
 #include "tests/sim/checkers/output_rule_checker.h"
 #include "tests/sim/checkers/promise_checker.h"
+#include "tests/sim/checkers/session_checker.h"
 #include "tests/sim/checkers/version_checker.h"
 #include "tests/sim/failure.h"
 #include "tests/sim/history.h"
@@ -97,13 +100,14 @@ TEST_F(CheckersTest, PromiseCheckerSeesAReadGoBack) {
 
 TEST_F(CheckersTest, PromiseCheckerSeesAnInventedValue) {
   PromiseChecker checker(&history_, CrashesCost::kNothing, &failures_);
-  checker.OnRead(0, "a", {.found = true, .value = "invented", .version = {.hlc = 1}});
+  checker.OnReadReleased(0, "a", {.found = true, .value = "invented", .version = {.hlc = 1}});
   EXPECT_EQ(Broken(), "P2 integrity");
 }
 
 TEST_F(CheckersTest, PromiseCheckerSeesAValueThatNobodyAskedToWrite) {
   PromiseChecker checker(&history_, CrashesCost::kNothing, &failures_);
-  checker.OnRead(0, "a", {.found = true, .value = MakeValue(77, "a", 5), .version = {.hlc = 1}});
+  checker.OnReadReleased(0, "a",
+                         {.found = true, .value = MakeValue(77, "a", 5), .version = {.hlc = 1}});
   EXPECT_EQ(Broken(), "P2 integrity");
 }
 
@@ -309,6 +313,66 @@ TEST_F(CheckersTest, OutputRuleCheckerSeesAReadThatLeavesTooEarly) {
   checker.OnExecuted(0, write);
   checker.OnReadReleased(0, "a", {.found = true, .version = write.records[0].version});
   EXPECT_EQ(Broken(), "P1 output rule");
+}
+
+// Node 0 has made one write.
+class CopiesTest : public CheckersTest {
+ protected:
+  void SetUp() override {
+    CheckersTest::SetUp();
+    for (size_t node = 0; node < 2; ++node) copies_.OnStarted(node, *replicas_[node]);
+    Store(0, write_.records);
+    copies_.OnExecuted(0, write_);
+  }
+
+  void Sync() { EXPECT_OK(replicas_[0]->engine().Flush(storage::Engine::FlushMode::kSync)); }
+
+  void RestartEmpty() {
+    copies_.OnCrashed(0);
+    auto replica =
+        node::Replica::Open(disks_[0].get(), "empty", replicas_[0]->options(), rngs_[0].get());
+    ASSERT_OK(replica);
+    replicas_[0] = *std::move(replica);
+    copies_.OnStarted(0, *replicas_[0]);
+  }
+
+  Copies copies_{2, CrashesCost::kNothing, &failures_};
+  const ExecutedWrite write_ = MakePut("a", 100);
+  const storage::Record& record_ = write_.records[0];
+};
+
+TEST_F(CopiesTest, CountsAWriteAsDurableOnlyAfterItsSync) {
+  EXPECT_LT(copies_.Of("a").copies[0].durable, record_.version);
+  Sync();
+  EXPECT_EQ(copies_.Of("a").copies[0].durable, record_.version);
+}
+
+TEST_F(CopiesTest, SeesADiskThatWasLeftAloneForget) {
+  Sync();
+  RestartEmpty();
+  EXPECT_EQ(Broken(), "P1 durability");
+}
+
+TEST_F(CopiesTest, ExcusesAWriteThatWasLostWithItsOnlyDisk) {
+  SessionChecker checker(&copies_, &failures_);
+  Sync();
+  checker.OnTold(7, "a", record_.version);
+  copies_.OnReplaced(0, Replacement::kEmpty);
+  RestartEmpty();
+  checker.OnTold(7, "a", {});
+  EXPECT_EQ(Broken(), "");
+}
+
+TEST_F(CopiesTest, ExcusesNoWriteThatIsOnANodeWhichIsDown) {
+  SessionChecker checker(&copies_, &failures_);
+  Store(1, write_.records);
+  copies_.OnRecordReceived(1, record_);
+  checker.OnTold(7, "a", record_.version);
+  copies_.OnCrashed(1);
+  copies_.OnReplaced(0, Replacement::kEmpty);
+  RestartEmpty();
+  checker.OnTold(7, "a", {});
+  EXPECT_EQ(Broken(), "session");
 }
 
 }  // namespace

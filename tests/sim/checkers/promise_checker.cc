@@ -21,6 +21,11 @@ void PromiseChecker::OnRead(size_t node, absl::string_view key, const storage::R
         absl::StrCat("node ", node, " reads ", key, " at version ", base::ToString(result.version),
                      ", but has shown ", base::ToString(floor->second)));
   }
+}
+
+void PromiseChecker::OnReadReleased(size_t node, absl::string_view key,
+                                    const storage::ReadResult& result) {
+  Raise(node, key, result.version);
   if (!result.found) return;
   const absl::StatusOr<uint64_t> operation_id = OperationOf(key, result.value);
   if (!operation_id.ok()) {
@@ -42,11 +47,6 @@ void PromiseChecker::OnRead(size_t node, absl::string_view key, const storage::R
                                    " at version ", base::ToString(result.version), ", not ",
                                    base::ToString(*operation->acknowledged)));
   }
-}
-
-void PromiseChecker::OnReadReleased(size_t node, absl::string_view key,
-                                    const storage::ReadResult& result) {
-  Raise(node, key, result.version);
 }
 
 void PromiseChecker::OnCrashed(size_t node) {

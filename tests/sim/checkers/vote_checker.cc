@@ -1,0 +1,25 @@
+#include "tests/sim/checkers/vote_checker.h"
+
+#include "absl/strings/str_cat.h"
+
+namespace slipstream::sim {
+
+void VoteChecker::OnReplaced(size_t node, Replacement replacement) {
+  if (replacement == Replacement::kEmpty) {
+    excused_.erase(node);
+  } else {
+    excused_.insert(node);
+  }
+}
+
+void VoteChecker::OnGlance(size_t node, node::Replica& replica) {
+  if (excused_.contains(node) || !replica.standing().votes) return;
+  for (const auto& [name, key] : copies_->keys()) {
+    const Copies::Copy& copy = key.copies[node];
+    if (copy.visible >= copy.former || key.lost.contains(copy.former)) continue;
+    failures_->Report("vote", absl::StrCat("node ", node, " votes, but has forgotten ", name, "@",
+                                           base::ToString(copy.former)));
+  }
+}
+
+}  // namespace slipstream::sim

@@ -1,0 +1,79 @@
+"""A test that the simulator finds a fault which is put into one source file of the product."""
+
+load("//bazel:slipstream.bzl", "slipstream_cc_test")
+
+# What the files with faults include.
+_INCLUDED = [
+    "//base:coding",
+    "//base:error_reason",
+    "//base:key_id",
+    "//base:version",
+    "//gossip",
+    "//merkle",
+    "//node/marks",
+    "//node/marks:format",
+    "//node/replica",
+    "//node/watch",
+    "//storage:types",
+    "//storage/engine",
+    "//storage/format",
+]
+
+_SourcesInfo = provider("The source files of a library.", fields = ["files"])
+
+def _sources_impl(_target, ctx):
+    return [_SourcesInfo(files = ctx.rule.files.srcs)]
+
+_sources = aspect(implementation = _sources_impl)
+
+def _mutated_source_impl(ctx):
+    files = {file.basename: file for file in ctx.attr.library[_SourcesInfo].files}
+    source = files[ctx.attr.file]
+    ctx.actions.run(
+        executable = ctx.file._mutate,
+        arguments = [source.path, ctx.attr.right, ctx.attr.wrong, ctx.outputs.out.path],
+        inputs = [source],
+        outputs = [ctx.outputs.out],
+        mnemonic = "Mutate",
+    )
+
+_mutated_source = rule(
+    implementation = _mutated_source_impl,
+    attrs = {
+        "file": attr.string(),
+        "library": attr.label(aspects = [_sources]),
+        "out": attr.output(),
+        "right": attr.string(),
+        "wrong": attr.string(),
+        "_mutate": attr.label(allow_single_file = True, default = "//tests/sim/mutants:mutate.sh"),
+    },
+)
+
+def mutant_test(name, source, right, wrong, breaks, first_seed = 1):
+    """Links the simulator with a changed copy of a file, so the linker leaves the true one out.
+
+    Args:
+      source: its path; it belongs to the library that has the name of its folder.
+      right: text that is in it exactly once, or the build fails.
+      wrong: what takes its place.
+      breaks: the invariants, one of which the simulator must report.
+      first_seed: where the search begins. Any will do; the one that the test prints saves time.
+    """
+    folder, _, file = source.rpartition("/")
+    _mutated_source(
+        name = name + "_source",
+        testonly = True,
+        out = name + ".cc",
+        file = file,
+        library = "//" + folder,
+        right = right,
+        wrong = wrong,
+    )
+    slipstream_cc_test(
+        name = name,
+        size = "medium",
+        args = [str(first_seed)] + ["'%s'" % invariant for invariant in breaks],
+        copts = ["-w"],  # A fault leaves things unused.
+        tags = ["sim"],
+        deps = [":mutant_main"] + _INCLUDED,
+    )
