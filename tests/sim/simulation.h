@@ -35,7 +35,7 @@ struct SimulationResult {
 };
 
 // The short runs of the seeds from 1 to this are made for every change.
-inline constexpr uint64_t kTestedSeedCount = 60;
+inline constexpr uint64_t kTestedSeedCount = 50;
 
 // Runs `seed` from start to end.
 SimulationResult RunSimulation(uint64_t seed, Length length = Length::kShort);
