@@ -251,3 +251,83 @@ tests:
             exp_annotations:
               summary: the certificate of a expires in 10d 0h 0m 0s
               runbook: docs/operating.md#slipstreamcertificateexpires
+
+  - name: a quorum that stays away, and one that is gone while the peers change
+    interval: 1m
+    input_series:
+      - series: 'slipstream_quorum_reachable{instance="a"}'
+        values: 1 0x5
+      - series: 'slipstream_quorum_reachable{instance="b"}'
+        values: 1 0 0 1x3
+    alert_rule_test:
+      - alertname: SlipstreamQuorumUnreachable
+        eval_time: 2m
+      - alertname: SlipstreamQuorumUnreachable
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a}
+            exp_annotations:
+              summary: a refuses calls at level quorum
+              runbook: docs/operating.md#slipstreamquorumunreachable
+
+  - name: a node that gets no vote, and one that catches up in ten minutes
+    interval: 1m
+    input_series:
+      - series: 'slipstream_voting{instance="a"}'
+        values: 0x20
+      - series: 'slipstream_voting{instance="b"}'
+        values: 0x10 1x9
+    alert_rule_test:
+      - alertname: SlipstreamNotVoting
+        eval_time: 10m
+      - alertname: SlipstreamNotVoting
+        eval_time: 16m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations:
+              summary: a counts for no quorum
+              runbook: docs/operating.md#slipstreamnotvoting
+
+  - name: a fault counts for an hour, and an old one not at all
+    interval: 1m
+    input_series:
+      - series: 'slipstream_audit_faults_total{instance="a"}'
+        values: 0x4 1x70
+      - series: 'slipstream_audit_faults_total{instance="b"}'
+        values: 3x75
+      - series: 'process_start_time_seconds{instance="b"}'
+        values: -86400x75
+    alert_rule_test:
+      - alertname: SlipstreamAuditFault
+        eval_time: 4m
+      - alertname: SlipstreamAuditFault
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a}
+            exp_annotations:
+              summary: a lacked writes that it should have had
+              runbook: docs/operating.md#slipstreamauditfault
+      - alertname: SlipstreamAuditFault
+        eval_time: 70m
+
+  - name: a fault before the first scrape, and a start without one
+    interval: 1m
+    input_series:
+      - series: 'slipstream_audit_faults_total{instance="a"}'
+        values: 1x70
+      - series: 'process_start_time_seconds{instance="a"}'
+        values: 0x70
+      - series: 'slipstream_audit_faults_total{instance="b"}'
+        values: 0x70
+      - series: 'process_start_time_seconds{instance="b"}'
+        values: 0x70
+    alert_rule_test:
+      - alertname: SlipstreamAuditFault
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a}
+            exp_annotations:
+              summary: a lacked writes that it should have had
+              runbook: docs/operating.md#slipstreamauditfault
+      - alertname: SlipstreamAuditFault
+        eval_time: 65m

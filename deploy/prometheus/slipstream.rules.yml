@@ -21,6 +21,36 @@ groups:
           summary: "{{ $labels.instance }} gets no answer from {{ $labels.peer }}"
           runbook: docs/operating.md#slipstreampeerunreachable
 
+      - alert: SlipstreamQuorumUnreachable
+        expr: slipstream_quorum_reachable == 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} refuses calls at level quorum"
+          runbook: docs/operating.md#slipstreamquorumunreachable
+
+      # A new node needs time to catch up.
+      - alert: SlipstreamNotVoting
+        expr: slipstream_voting == 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} counts for no quorum"
+          runbook: docs/operating.md#slipstreamnotvoting
+
+      # A fault before the first scrape shows as no increase.
+      - alert: SlipstreamAuditFault
+        expr: >-
+          increase(slipstream_audit_faults_total[1h]) > 0
+          or (slipstream_audit_faults_total > 0 and time() - process_start_time_seconds < 3600)
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} lacked writes that it should have had"
+          runbook: docs/operating.md#slipstreamauditfault
+
       # Of peers that are up: of others nobody knows whether they differ.
       - alert: SlipstreamCopiesDiffer
         expr: slipstream_peer_disagreement_seconds > 600 and slipstream_peer_up == 1
