@@ -169,7 +169,10 @@ TEST_P(ServerListTest, OfNothingIsOneEmptyCompleteAnswer) {
   const Answers<v1::ListResponse> answers = List(server_, {});
   EXPECT_OK(answers.status);
   ASSERT_THAT(answers.responses, SizeIs(1));
-  EXPECT_EQ(answers.responses[0].ByteSizeLong(), 0u);
+  v1::ListResponse response = answers.responses[0];
+  EXPECT_NE(response.token(), "");
+  response.clear_token();
+  EXPECT_EQ(response.ByteSizeLong(), 0u);
 }
 
 TEST_P(ServerListTest, GoesOnAtATokenOnAnyNode) {
