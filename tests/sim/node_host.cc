@@ -116,6 +116,14 @@ void NodeHost::ReplaceDisk(std::unique_ptr<storage::MemoryFileSystem> disk,
   world_->Tell(&Checker::OnReplaced, index_, replacement);
 }
 
+base::Version NodeHost::VersionAfterPowerLoss(const base::KeyId& key_id) const {
+  const std::unique_ptr<storage::MemoryFileSystem> copy = disk_->Clone();
+  copy->CrashKeeping([](size_t) { return false; });
+  base::Random rng(0);
+  const auto replica = node::Replica::Open(copy.get(), kDirectory, options_, &rng);
+  return replica.ok() ? (*replica)->store().VersionOf(key_id) : base::Version{};
+}
+
 void NodeHost::SetPeers(const std::vector<std::string>& endpoints) {
   if (!is_up()) return;
   Record("peers", life_, endpoints.size());

@@ -19,7 +19,9 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
+#include "base/key_id.h"
 #include "base/random.h"
+#include "base/version.h"
 #include "node/marks/level.h"
 #include "node/marks/token.h"
 #include "node/replica/replica.h"
@@ -89,6 +91,9 @@ class NodeHost {
   absl::Time Now() const { return clock_.Read(world_->scheduler.now()); }
   NodeClock& clock() { return clock_; }
   storage::MemoryFileSystem& disk() { return *disk_; }
+  // Opens a copy of the disk without all that is not synced. Zero if it lacks the key, or does not
+  // open.
+  base::Version VersionAfterPowerLoss(const base::KeyId& key_id) const;
   RestingNode resting() {
     return {.replica = replica_.get(), .disk = disk_.get(), .directory = "data"};
   }

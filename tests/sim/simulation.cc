@@ -124,7 +124,10 @@ class Simulation {
     checkers.push_back(std::move(owned));
     checkers.push_back(std::make_unique<MarksChecker>(copies, &world_.failures));
     checkers.push_back(std::make_unique<VoteChecker>(copies, &world_.failures));
-    checkers.push_back(std::make_unique<MajorityChecker>(copies, &world_.failures));
+    const auto read_disk = [this](size_t node, const auto& key_id) {
+      return hosts_[node]->VersionAfterPowerLoss(key_id);
+    };
+    checkers.push_back(std::make_unique<MajorityChecker>(copies, read_disk, &world_.failures));
     checkers.push_back(std::make_unique<RegisterChecker>(copies, &world_.failures));
     checkers.push_back(std::make_unique<SessionChecker>(copies, &world_.failures));
     checkers.push_back(std::make_unique<WatchChecker>(copies, &world_.failures));

@@ -8,14 +8,25 @@
 namespace slipstream::sim {
 
 void MajorityChecker::OnLevelReached(const LevelCall& call, const base::Version& version) {
-  const std::vector<Copies::Copy>& copies = copies_->Of(call.key).copies;
+  const Copies::Key& key = copies_->Of(call.key);
+  const std::vector<Copies::Copy>& copies = key.copies;
+  const size_t needed = call.level == node::Level::kAll ? copies.size() : copies.size() / 2 + 1;
   size_t count = 0;
+  std::vector<size_t> doubtful;
   for (size_t node = 0; node < copies.size(); ++node) {
     // Nobody can know that a disk was lost while its answer was on the way.
     const bool had_it = started_after_[node] >= call.id && copies[node].former >= version;
-    if (copies[node].durable >= version || had_it) ++count;
+    if (copies[node].durable >= version || had_it) {
+      ++count;
+    } else if (copies[node].visible >= version) {
+      doubtful.push_back(node);
+    }
   }
-  if (call.level == node::Level::kAll ? count == copies.size() : 2 * count > copies.size()) return;
+  // For Copies a record is durable with the last of its message. The engine may sync in between.
+  for (const size_t node : doubtful) {
+    if (count < needed && read_disk_(node, key.id) >= version) ++count;
+  }
+  if (count >= needed) return;
   failures_->Report("majority",
                     absl::StrCat(call.key, "@", base::ToString(version),
                                  call.is_read ? " is read" : " is acknowledged", " at level ",

@@ -5,8 +5,11 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
+#include <utility>
 
+#include "base/key_id.h"
 #include "base/version.h"
 #include "tests/sim/checkers/checker.h"
 #include "tests/sim/checkers/copies.h"
@@ -16,8 +19,12 @@ namespace slipstream::sim {
 
 class MajorityChecker final : public Checker {
  public:
-  // Both must outlive the checker.
-  MajorityChecker(Copies* copies, FailureLog* failures) : copies_(copies), failures_(failures) {}
+  // As NodeHost::VersionAfterPowerLoss.
+  using ReadDisk = std::function<base::Version(size_t node, const base::KeyId& key_id)>;
+
+  // The pointers must outlive the checker.
+  MajorityChecker(Copies* copies, ReadDisk read_disk, FailureLog* failures)
+      : copies_(copies), read_disk_(std::move(read_disk)), failures_(failures) {}
 
   void OnLevelAsked(const LevelCall& call) override { last_call_id_ = call.id; }
   void OnLevelReached(const LevelCall& call, const base::Version& version) override;
@@ -25,6 +32,7 @@ class MajorityChecker final : public Checker {
 
  private:
   Copies* const copies_;
+  const ReadDisk read_disk_;
   FailureLog* const failures_;
   uint64_t last_call_id_ = 0;
   std::map<size_t, uint64_t> started_after_;  // The last call before each node's last start.
