@@ -142,14 +142,14 @@ absl::StatusOr<ExitCode> ClusterCommands::Root(Session& session) const {
   const Verdict verdict = Judge(looks.roots, looks.before);
   if (session.format != OutputFormat::kRaw) {
     PrintRoots(looks.roots, verdict, session);
-    return verdict.agrees() ? ExitCode::kOk : ExitCode::kNotConverged;
-  }
-  if (verdict.converged()) {
+  } else if (verdict.converged()) {
     session.out << absl::BytesToHexString(looks.roots.nodes(0).root()) << "\n";
   } else {
     session.error << "slipctl: " << verdict.text << "\n";
   }
-  return verdict.converged() ? ExitCode::kOk : ExitCode::kNotConverged;
+  const bool is_good =
+      session.format == OutputFormat::kTable ? verdict.agrees() : verdict.converged();
+  return is_good ? ExitCode::kOk : ExitCode::kNotConverged;
 }
 
 absl::StatusOr<ExitCode> ClusterCommands::Status(Session& session) const {

@@ -7,6 +7,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "base/error_reason.h"
 #include "base/status_macros.h"
 #include "cli/client.h"
 #include "cli/range_flags.h"
@@ -16,20 +17,38 @@
 #include "cli/terminal/progress.h"
 #include "cli/terminal/question.h"
 #include "cli/terminal/text.h"
+#include "node/marks/level.h"
 
 namespace slipstream::cli {
 namespace {
 
 // Returns how many keys of `range` the node has that is to delete them.
-absl::StatusOr<uint64_t> Count(const v1::KeyRange& range, Client& client, const Session& session) {
-  const absl::StatusOr<v1::CountResponse> response =
+absl::StatusOr<v1::CountResponse> Count(const v1::KeyRange& range, Client& client,
+                                        const Session& session) {
+  absl::StatusOr<v1::CountResponse> response =
       client.Count(range, session.is_timeout_given ? session.timeout : kCountTimeout);
   if (absl::IsUnimplemented(response.status())) {
     return absl::UnimplementedError(absl::StrCat(
         client.endpoint(), " is of an earlier version, which cannot delete ranges: update it"));
   }
-  SLIP_RETURN_IF_ERROR(response.status());
-  return response->count();
+  return response;
+}
+
+// A range may be empty by deletes whose outcome was unknown: waits until they have reached `level`.
+absl::Status AwaitEmpty(const v1::CountResponse& counted, v1::Level level, Client& client,
+                        const Session& session) {
+  v1::WaitRequest request;
+  request.set_token(counted.token());
+  request.set_level(level);
+  const absl::Status status =
+      counted.token().empty()
+          ? base::WithReason(absl::UnavailableError("so soon after a crash it cannot tell whether "
+                                                    "its peers have the deletes; try again"),
+                             node::kReasonOutcomeUnknown)
+          : client.Wait(request, session.timeout).status();
+  if (status.ok()) return status;
+  return WithMessage(status, absl::StrCat("the range is empty on ", client.endpoint(), ", but ",
+                                          status.message()));
 }
 
 // Deletes the keys of `range`, about `count`; returns how many they were.
@@ -80,7 +99,8 @@ absl::StatusOr<ExitCode> DeleteRange(const v1::KeyRange& range, const Terms& ter
   }
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
                         Client::Connect(session.nodes, session.timeout, terms));
-  SLIP_ASSIGN_OR_RETURN(const uint64_t count, Count(range, *client, session));
+  SLIP_ASSIGN_OR_RETURN(const v1::CountResponse counted, Count(range, *client, session));
+  const uint64_t count = counted.count();
   uint64_t deleted_count = 0;
   if (count > 0) {
     const std::string plan =
@@ -92,6 +112,8 @@ absl::StatusOr<ExitCode> DeleteRange(const v1::KeyRange& range, const Terms& ter
       return absl::CancelledError("nothing was deleted");
     }
     SLIP_ASSIGN_OR_RETURN(deleted_count, DeleteCounted(range, count, *client, session));
+  } else if (terms.level() > v1::LEVEL_ONE) {
+    SLIP_RETURN_IF_ERROR(AwaitEmpty(counted, terms.level(), *client, session));
   }
   Report(deleted_count, session);
   return ExitCode::kOk;

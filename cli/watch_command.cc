@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
@@ -93,8 +94,7 @@ class WatchRun {
     absl::Duration pause = kPauseMin;
     for (size_t call_count = 1;; ++call_count) {
       is_answered_ = false;
-      const absl::Status status = client_.Watch(
-          request_, [this](const v1::WatchResponse& response) { return Take(response); });
+      const absl::Status status = Call();
       if (!IsPassing(status)) return status;
       if (!has_begun_ && call_count == session_.nodes.endpoints.size()) return status;
       if (is_answered_) {
@@ -111,6 +111,41 @@ class WatchRun {
   }
 
  private:
+  // Watches on one node.
+  absl::Status Call() {
+    if (request_.present() && !has_begun_) {
+      v1::WatchRequest from_now = request_;
+      from_now.set_present(false);
+      SLIP_RETURN_IF_ERROR(WatchUntilToken(from_now, [this](const v1::WatchResponse& response) {
+        origin_ = response.token();
+        return absl::OkStatus();
+      }));
+    } else if (request_.present()) {
+      // A key that was shown before may be deleted by now: that is among the changes since then.
+      request_.set_token(origin_);
+      SLIP_RETURN_IF_ERROR(WatchUntilToken(
+          request_, [this](const v1::WatchResponse& response) { return Take(response); }));
+      SLIP_RETURN_IF_ERROR(Advance(origin_));
+    }
+    return client_.Watch(request_, [this](const v1::WatchResponse& response) -> absl::Status {
+      SLIP_RETURN_IF_ERROR(Take(response));
+      return Advance(response.token());
+    });
+  }
+
+  // Hands the responses to `take`, up to the first that has a token.
+  absl::Status WatchUntilToken(const v1::WatchRequest& request,
+                               absl::FunctionRef<absl::Status(const v1::WatchResponse&)> take) {
+    bool has_token = false;
+    const absl::Status status =
+        client_.Watch(request, [&](const v1::WatchResponse& response) -> absl::Status {
+          SLIP_RETURN_IF_ERROR(take(response));
+          has_token = !response.token().empty();
+          return has_token ? absl::CancelledError() : absl::OkStatus();
+        });
+    return has_token ? absl::OkStatus() : status;
+  }
+
   // None of its errors is passing.
   absl::Status Take(const v1::WatchResponse& response) {
     if (!std::exchange(is_answered_, true)) {
@@ -130,12 +165,13 @@ class WatchRun {
       }
     }
     if (!session_.out.flush()) return absl::UnknownError("cannot write to standard output");
-    return Advance(response.token());
+    return absl::OkStatus();
   }
 
   // Notes that all before `token` is handled.
   absl::Status Advance(const std::string& token) {
-    if (token.empty() || token == request_.token()) return absl::OkStatus();
+    if (token.empty() || (token == request_.token() && !request_.present()))
+      return absl::OkStatus();
     request_.set_token(token);
     request_.set_present(false);
     if (options_.token_path.empty()) return absl::OkStatus();
@@ -147,6 +183,7 @@ class WatchRun {
   }
 
   v1::WatchRequest request_;  // Of the next call.
+  std::string origin_;        // A token from before the present state was asked for.
   const Options options_;
   Client& client_;
   Session& session_;

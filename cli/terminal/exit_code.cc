@@ -1,5 +1,7 @@
 #include "cli/terminal/exit_code.h"
 
+#include <string>
+
 #include "absl/status/status.h"
 #include "absl/strings/cord.h"
 #include "absl/strings/string_view.h"
@@ -25,7 +27,10 @@ bool IsUsageError(const absl::Status& status) {
 
 ExitCode ExitCodeOf(const absl::Status& status) {
   if (IsUsageError(status)) return ExitCode::kUsage;
-  if (base::ReasonOf(status) == node::kReasonOutcomeUnknown) return ExitCode::kOutcomeUnknown;
+  const std::string reason = base::ReasonOf(status);
+  if (reason == node::kReasonOutcomeUnknown || reason == node::kReasonWriteUntraceable) {
+    return ExitCode::kOutcomeUnknown;
+  }
   switch (status.code()) {
     case absl::StatusCode::kOk:
       return ExitCode::kOk;

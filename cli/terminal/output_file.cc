@@ -55,12 +55,17 @@ absl::StatusOr<std::unique_ptr<OutputFile>> OutputFile::Create(const std::string
     }
     if (on_existing == OnExisting::kRefuse) return ExistsError(path);
   }
-  std::string partial_path = absl::StrCat(path, ".", ::getpid(), ".partial");
-  const int descriptor = ::open(partial_path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC,
-                                readers == Readers::kOwner ? 0600 : 0666);
-  if (descriptor < 0) return WriteError(partial_path, errno);
-  return std::unique_ptr<OutputFile>(
-      new OutputFile(path, std::move(partial_path), on_existing, descriptor));
+  // In a container each run has the same pid, also one that was killed and has left its file.
+  for (pid_t number = ::getpid();; ++number) {
+    std::string partial_path = absl::StrCat(path, ".", number, ".partial");
+    const int descriptor = ::open(partial_path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC,
+                                  readers == Readers::kOwner ? 0600 : 0666);
+    if (descriptor >= 0) {
+      return std::unique_ptr<OutputFile>(
+          new OutputFile(path, std::move(partial_path), on_existing, descriptor));
+    }
+    if (errno != EEXIST) return WriteError(partial_path, errno);
+  }
 }
 
 OutputFile::~OutputFile() {

@@ -18,7 +18,7 @@ enum class Readers { kAll, kOwner };
 // Errors name the path and the system's reason. Not thread-safe.
 class OutputFile {
  public:
-  // Creates a file beside `path`, as `path`.PID.partial. ALREADY_EXISTS if `path` is there and must
+  // Creates a file beside `path`, as `path`.N.partial. ALREADY_EXISTS if `path` is there and must
   // not be replaced; FAILED_PRECONDITION if it is a device, a pipe or a directory; else UNKNOWN.
   static absl::StatusOr<std::unique_ptr<OutputFile>> Create(const std::string& path,
                                                             OnExisting on_existing,

@@ -45,6 +45,13 @@ TEST_F(OutputFileTest, HasItsNameOnlyOnceItIsWhole) {
   EXPECT_EQ(FileCount(), 1);
 }
 
+TEST_F(OutputFileTest, PassesByTheFileOfAnotherRunWithTheSamePid) {
+  ASSERT_OK_AND_ASSIGN(const auto other, OutputFile::Create(path_, OnExisting::kReplace));
+  ASSERT_OK(WriteFile(path_, "new", OnExisting::kReplace));
+  EXPECT_EQ(Contents(), "new");
+  EXPECT_EQ(FileCount(), 2);
+}
+
 TEST_F(OutputFileTest, LeavesNothingBehindWithoutCommit) {
   Write("old");
   {

@@ -37,6 +37,7 @@ inline constexpr absl::string_view kReasonMembersDiffer = "MEMBERS_DIFFER";
 inline constexpr absl::string_view kReasonMemberOld = "MEMBER_OLD";
 inline constexpr absl::string_view kReasonOutcomeUnknown = "OUTCOME_UNKNOWN";
 inline constexpr absl::string_view kReasonTokenAhead = "TOKEN_AHEAD";
+inline constexpr absl::string_view kReasonWriteUntraceable = "WRITE_UNTRACEABLE";
 
 }  // namespace slipstream::node
 

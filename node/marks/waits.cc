@@ -35,9 +35,9 @@ void Waits::Settle(absl::Time now, absl::FunctionRef<absl::Status(Level)> check,
       status = wait.level == Level::kOne ? TokenAhead(wait.token) : OutcomeUnknown(wait, refusal);
     } else if (ledger_.MayBeLost(wait.doubted)) {
       status = base::WithReason(
-          absl::DeadlineExceededError("nobody can tell whether the write has lasted, as its node "
-                                      "lost its disk or its marks; read the key at level quorum"),
-          kReasonOutcomeUnknown);
+          absl::FailedPreconditionError("nobody can tell whether the write has lasted, as its node "
+                                        "lost its disk or its marks; read the key at level quorum"),
+          kReasonWriteUntraceable);
     }
     answers.push_back(
         [done = std::move(wait.done), status, superseded = SupersededOf(wait)]() mutable {

@@ -130,7 +130,7 @@ class FakeNodeTest(TestCase):
   def test_a_recent_agreement_is_good_but_no_convergence(self):
     node = self.busy_node(agreed_ms_ago=40)
     self.assertIn("agree as of 40 ms ago", self.expect(OK, node, "root").text)
-    told = self.expect(OK, node, "root", "-o", "json").json
+    told = self.expect(DIFFERENT, node, "root", "-o", "json").json
     self.assertEqual((told["converged"], told["agreed_ms_ago"]), (False, 40))
     self.assertEqual(self.expect(DIFFERENT, node, "root", "-o", "raw").text, "")
     self.expect(TIMEOUT, node, "wait", "--converged", "--timeout=2s")

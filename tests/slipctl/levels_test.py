@@ -63,6 +63,14 @@ class ClusterTest(TestCase):
       self.nodes[2].signal(signal.SIGCONT)
       self.assertIn("has reached level all", self.expect(OK, self.nodes[0], *settle).text)
 
+  def test_a_range_that_is_deleted_again_waits_for_the_first_deletes(self):
+    command = WRITES[3]
+    self.unknown_outcome(*command)
+    self.expect(UNKNOWN, self.nodes[0], *command, "--level=all")
+    self.nodes[2].signal(signal.SIGCONT)
+    self.expect(OK, self.nodes[0], *command, "--level=all", "--timeout=30s")
+    self.expect(NOT_FOUND, self.nodes[2], "get", "a")
+
 
 class NodeTest(TestCase):
 
@@ -92,6 +100,15 @@ class NodeTest(TestCase):
       result = self.expect(UNKNOWN, nodes, "put", "a", "1", "--level=quorum", "-o", "raw")
       self.assertEqual(result.text, printed)
     self.expect(NOT_FOUND, self.node, "get", "a")
+
+  def test_does_not_wait_for_a_write_that_nobody_can_trace(self):
+    node = self.fake(
+        Wait=fake_node.refuse(grpc.StatusCode.FAILED_PRECONDITION, "lost", "WRITE_UNTRACEABLE"))
+    self.expect(UNKNOWN, node, "wait", "--version", SOME_VERSION)
+
+  def test_an_empty_range_without_a_token_has_reached_no_level(self):
+    node = self.fake(Wait=answer(kv.WaitResponse()), Count=answer(kv.CountResponse()))
+    self.expect(UNKNOWN, node, *WRITES[3], "--level=quorum")
 
   def test_tells_what_has_superseded_a_write(self):
     node = self.fake(Put=answer(kv.PutResponse(superseded=[{"by": {"hlc": 1, "actor": 2}}])))

@@ -71,6 +71,19 @@ class NodeTest(TestCase):
     self.put(self.node.start(), "a", "1")
     watch.until("put\ta\t1\n")
 
+  def test_tells_a_delete_during_a_present_state_that_was_broken_off(self):
+    # More than the connection holds while slipctl stands still at the first key.
+    for index in range(24):
+      self.put(self.node, f"{index:02}", "--value-file=-", stdin=bytes(1 << 20))
+    watch = Watch(self, self.node, "--present", "--exec",
+                  'mkdir once && kill -STOP $PPID; echo "$SLIPCTL_EVENT $SLIPCTL_KEY"')
+    watch.until("put 00\n")
+    self.node.kill()
+    self.expect(OK, self.node.start(), "delete", "00")
+    watch.process.send_signal(signal.SIGCONT)
+    watch.until("starts over", "error")
+    watch.until("put 23\ndelete 00\n")
+
   def test_hands_key_and_value_to_the_command_as_data(self):
     watch = Watch(self, self.node, "--exec",
                   'cat > value; echo "$SLIPCTL_EVENT $SLIPCTL_KEY $SLIPCTL_VERSION"')
