@@ -32,6 +32,8 @@ RepairStats Sum(const RepairStats& left, const RepairStats& right) {
 void BM_Repair(benchmark::State& state) {
   const size_t differences = state.range(0);
   ReplicaCluster cluster(2);
+  // Else catch-up would do the work of the tree.
+  for (const size_t index : {0, 1}) cluster.SetOld(index, true);
   cluster.request_bytes = [](const PeerRequest& request) { return EncodeRequest(request).size(); };
   cluster.response_bytes = [](const PeerResponse& response) {
     return EncodeResponse(response).size();

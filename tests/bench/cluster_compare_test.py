@@ -11,7 +11,7 @@ import unittest
 PROGRAM = os.path.join("tests", "bench", "cluster_compare")
 KEYS = ["workload", "system", "api", "level", "in_flight", "ops_per_s", "p50_us", "p99_us"]
 SCENARIOS = {"quorum", "one", "idle", "watchers", "import", "few_missed", "partition", "catch_up",
-             "catch_up_load", "join"}
+             "partition_cold", "catch_up_load", "join"}
 
 
 def run(*flags):

@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 #include <thread>
+#include <utility>
 
 #include "absl/time/clock.h"
 #include "base/status_macros.h"
@@ -29,13 +30,20 @@ void SignalMajority(Cluster& cluster, int signal) {
   for (const size_t index : {kWriter, kBystander}) kill(cluster.member(index).pid(), signal);
 }
 
+enum class Absence { kStopped, kFrozen };
+
 // Has kAbsent miss `count` overwrites, and leaves it ready and the others frozen. Returns a token
 // of those writes.
-absl::StatusOr<std::string> Divide(const Bench& bench, Cluster& cluster, size_t count) {
+absl::StatusOr<std::string> Divide(const Bench& bench, Cluster& cluster, size_t count,
+                                   Absence absence = Absence::kStopped) {
   const Daemon& writer = cluster.member(kWriter);
   const Daemon& bystander = cluster.member(kBystander);
   Daemon& absent = cluster.member(kAbsent);
-  absent.Stop();
+  if (absence == Absence::kStopped) {
+    absent.Stop();
+  } else {
+    kill(absent.pid(), SIGSTOP);
+  }
   SLIP_RETURN_IF_ERROR(Await("the member to be missed", [&] {
     return writer.ReachedCount() == 1 && bystander.ReachedCount() == 1;
   }));
@@ -52,7 +60,13 @@ absl::StatusOr<std::string> Divide(const Bench& bench, Cluster& cluster, size_t 
     return !root.empty() && root == bystander.Root();
   }));
   SignalMajority(cluster, SIGSTOP);
-  SLIP_RETURN_IF_ERROR(absent.Start());
+  if (absence == Absence::kStopped) {
+    SLIP_RETURN_IF_ERROR(absent.Start());
+  } else {
+    kill(absent.pid(), SIGCONT);
+    SLIP_RETURN_IF_ERROR(
+        Await("the majority to be missed", [&] { return absent.ReachedCount() == 0; }));
+  }
   SLIP_RETURN_IF_ERROR(Await("the tree to settle", [&] { return !absent.Root().empty(); }));
   return token;
 }
@@ -74,6 +88,10 @@ struct Healing {
 
 absl::StatusOr<Healing> MeasureHealing(Bench& bench, Cluster& cluster, const Subject& subject) {
   SLIP_ASSIGN_OR_RETURN(const int64_t bytes_before, cluster.WireBytes());
+  const auto fetched = [&] {
+    return cluster.member(kAbsent).Status().repair().received_record_count();
+  };
+  const uint64_t fetched_before = fetched();
   const absl::Time start = absl::Now();
   SLIP_RETURN_IF_ERROR(Reunite(cluster));
   const absl::Time contact = absl::Now();
@@ -85,11 +103,10 @@ absl::StatusOr<Healing> MeasureHealing(Bench& bench, Cluster& cluster, const Sub
                         .wire_bytes = static_cast<double>(bytes_after - bytes_before)};
   // A pass is counted when it ends, which may be just after its last record.
   SLIP_RETURN_IF_ERROR(cluster.AwaitRest());
-  const v1::RepairStats repair = cluster.member(kAbsent).Status().repair();
   bench.report().Add(subject, {{"contact_seconds", healing.contact_seconds},
                                {"seconds", healing.seconds},
                                {"wire_bytes", healing.wire_bytes},
-                               {"fetched_records", repair.received_record_count()}});
+                               {"fetched_records", fetched() - fetched_before}});
   return healing;
 }
 
@@ -165,12 +182,15 @@ absl::Status MeasurePartition(Bench& bench) {
   SLIP_ASSIGN_OR_RETURN(Cluster* const cluster, bench.FullCluster());
   LoadOptions minority = bench.LoadOf({.count = 5'000}, cluster->member(kAbsent).address());
   minority.first_key_index = minority.operations;
-  SLIP_RETURN_IF_ERROR(Divide(bench, *cluster, minority.operations).status());
-  SLIP_RETURN_IF_ERROR(RunPipelineLoad(minority).status());
-  SLIP_ASSIGN_OR_RETURN(const Healing healing,
-                        MeasureHealing(bench, *cluster, {.workload = "partition"}));
-  bench.report().Add(AtMost(2, "partition: seconds from its end to equal roots"),
-                     healing.contact_seconds + healing.seconds);
+  for (const auto& [absence, workload] :
+       {std::pair{Absence::kFrozen, "partition"}, std::pair{Absence::kStopped, "partition_cold"}}) {
+    SLIP_RETURN_IF_ERROR(Divide(bench, *cluster, minority.operations, absence).status());
+    SLIP_RETURN_IF_ERROR(RunPipelineLoad(minority).status());
+    SLIP_ASSIGN_OR_RETURN(const Healing healing,
+                          MeasureHealing(bench, *cluster, {.workload = workload}));
+    bench.report().Add(AtMost(2, std::string(workload) + ": seconds from its end to equal roots"),
+                       healing.contact_seconds + healing.seconds);
+  }
   return absl::OkStatus();
 }
 

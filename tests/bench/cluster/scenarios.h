@@ -13,7 +13,8 @@
 namespace slipstream::bench {
 
 // Puts at QUORUM beside unary puts to the leader of etcd, both after 1,000 that do not count:
-// unary, pipelined with the same 64 puts in flight (4 groups of 16), and pipelined with 1,536.
+// unary, pipelined with the same 64 puts in flight (4 groups of 16), and pipelined with 1,536. Last
+// and without a bar, one at a time.
 absl::Status MeasureQuorum(Bench& bench);
 
 // Puts at ONE, unary and pipelined, beside the same on a cluster of the baseline, if there is one.
@@ -50,6 +51,8 @@ absl::Status MeasureCatchUpUnderLoad(Bench& bench);
 absl::Status MeasureFewMissed(Bench& bench);
 
 // Each side has overwritten 5,000 keys of its own. The bar is for contact_seconds and seconds.
+// At first the member is frozen instead of stopped; in partition_cold it has restarted, which
+// leaves its entries on disk.
 absl::Status MeasurePartition(Bench& bench);
 
 // It comes back with an empty directory: keys a second, from its start to equal roots.

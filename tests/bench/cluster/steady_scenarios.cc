@@ -131,7 +131,11 @@ absl::Status MeasureQuorum(Bench& bench) {
     SLIP_ASSIGN_OR_RETURN(const double rate, bench.Measure({.workload = run.workload}, load));
     bench.report().Add(run.bar, rate / etcd);
   }
-  return absl::OkStatus();
+  LoadOptions single = bench.LoadOf({.count = 1'000, .group_size = 1, .groups_in_flight = 1},
+                                    cluster->member(0).address());
+  single.is_quorum = true;
+  SLIP_RETURN_IF_ERROR(cluster->AwaitEqual());
+  return bench.Measure({.workload = "quorum_single"}, single).status();
 }
 
 absl::Status MeasureOne(Bench& bench) {
