@@ -71,6 +71,12 @@ TEST(DaemonFlagsTest, DefaultsAreASingleLocalNode) {
   EXPECT_EQ(options.server.maintenance.expired_grace, absl::Hours(1));
 }
 
+TEST(DaemonFlagsTest, TakesOnlyALevelForWrites) {
+  ASSERT_OK_AND_ASSIGN(const DaemonOptions options, Parse({"--write-level=Quorum"}));
+  EXPECT_EQ(options.server.write_level, Level::kQuorum);
+  ExpectRefused("--write-level=most", "none of one, quorum, all");
+}
+
 TEST(DaemonFlagsTest, ReadsEveryFlag) {
   ASSERT_OK_AND_ASSIGN(const DaemonOptions options,
                        Parse({"--listen=127.0.0.1:7401",

@@ -18,6 +18,8 @@ void PassPlan::OnHeads(const std::string& endpoint, const Token& heads, absl::Ti
   if (!ledger_.Covers(source.expected)) {
     if (now < source.expected_by) return;
     source.wanted.Add(source.expected);
+  } else if (!round_.Needs(endpoint)) {
+    source.error = absl::OkStatus();  // Others have brought what that pass was for.
   }
   source.expected = heads;
   source.expected_by = now + patience;
@@ -62,6 +64,7 @@ absl::optional<std::string> PassPlan::NextHealer(bool is_damaged, absl::Time now
 void PassPlan::OnEnded(const std::string& endpoint, const absl::Status& status, absl::Time now,
                        absl::Duration interval) {
   Source& source = sources_[endpoint];
+  source.error = status;
   source.pause = status.ok()
                      ? absl::ZeroDuration()
                      : std::clamp(2 * source.pause, interval / 2, kPauseIntervalsMax * interval);
@@ -69,14 +72,17 @@ void PassPlan::OnEnded(const std::string& endpoint, const absl::Status& status, 
   if (!status.ok()) source.wanted.Add(source.expected);
 }
 
+absl::Status PassPlan::ErrorOf(const std::string& endpoint) const {
+  const auto member = roster_.members().find(endpoint);
+  const auto source = sources_.find(endpoint);
+  if (member == roster_.members().end() || source == sources_.end()) return absl::OkStatus();
+  const bool is_needed = round_.Needs(endpoint) || !ledger_.Covers(source->second.expected);
+  return is_needed && member->second.standing.has_value() ? source->second.error : absl::OkStatus();
+}
+
 bool PassPlan::IsStuck() const {
-  for (const auto& [endpoint, member] : roster_.members()) {
-    const auto source = sources_.find(endpoint);
-    if (!member.standing.has_value() || source == sources_.end()) continue;
-    const bool is_needed = round_.Needs(endpoint) || !ledger_.Covers(source->second.expected);
-    if (is_needed && source->second.pause > absl::ZeroDuration()) return true;
-  }
-  return false;
+  return std::any_of(sources_.begin(), sources_.end(),
+                     [this](const auto& each) { return !ErrorOf(each.first).ok(); });
 }
 
 }  // namespace slipstream::node

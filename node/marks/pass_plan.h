@@ -42,7 +42,9 @@ class PassPlan {
   // After a failure the member is left alone, for up to kPauseIntervalsMax times `interval`.
   void OnEnded(const std::string& endpoint, const absl::Status& status, absl::Time now,
                absl::Duration interval);
-  // Whether the last pass from a reachable member failed, and another is needed.
+  // Returns why the last pass from `endpoint` failed, if it is reachable and another is needed.
+  absl::Status ErrorOf(const std::string& endpoint) const;
+  // Whether some member has such an error.
   bool IsStuck() const;
 
   static constexpr int kPauseIntervalsMax = 8;
@@ -52,7 +54,8 @@ class PassPlan {
     Token wanted;
     Token expected;
     absl::Time expected_by;
-    absl::Duration pause;  // 0 unless the last pass failed.
+    absl::Status error;    // Of the last pass.
+    absl::Duration pause;  // 0 unless that failed.
     absl::Time not_before = absl::InfinitePast();
     uint64_t turn = 0;  // Its last.
   };

@@ -50,7 +50,7 @@ void MarkProtocol::Advance(absl::Time now, Outbox& outbox) {
   if (std::erase_if(strangers_, [now](const auto& each) { return each.second < now; }) > 0)
     must_review_ = true;
   if (std::exchange(must_review_, false)) Review(now);
-  while (pass_.has_value()) {
+  while (pass_.has_value() && now >= pass_rests_until_) {
     absl::optional<PeerRequest> request = pass_->Next(last_call_id_ + 1);
     if (!request.has_value()) break;
     // The peer keeps nothing of what a pass says, so that need not be durable.
@@ -163,10 +163,13 @@ void MarkProtocol::OnGap(const std::string& endpoint) {
 void MarkProtocol::OnReply(CallId call_id, absl::StatusOr<PeerResponse> response,
                            const WireBytes& bytes, absl::Time now, absl::Time wall) {
   if (pass_.has_value() && pass_->Awaits(call_id)) {
-    const absl::Status status = response.ok()
+    const bool is_answered = response.ok();
+    const absl::Status status = is_answered
                                     ? pass_->OnResponse(call_id, *std::move(response), bytes, wall)
                                     : pass_->OnNoResponse(call_id, response.status());
-    if (!status.ok() || pass_->is_complete()) EndPass(status, now);
+    if (!status.ok() || pass_->is_complete()) return EndPass(status, now);
+    // The peer is still at work on that call. Several nodes that ask again at once keep it late.
+    if (!is_answered) pass_rests_until_ = now + gossip_.interval() / 2;
     return;
   }
   for (auto& [endpoint, link] : links_) {

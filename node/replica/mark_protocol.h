@@ -61,6 +61,7 @@ class MarkProtocol {
                absl::Time now, absl::Time wall);
 
   const Roster& roster() const { return roster_; }
+  const PassPlan& plan() const { return plan_; }
   // As Pass::EstimateUnmoved; 0 if there is no pass from `endpoint`.
   uint64_t EstimateUnmoved(const std::string& endpoint) const;
 
@@ -129,6 +130,7 @@ class MarkProtocol {
   absl::optional<Pass> pass_;
   std::string pass_endpoint_;
   uint64_t pass_round_ = 0;
+  absl::Time pass_rests_until_ = absl::InfinitePast();  // It goes on at the next step after that.
   absl::Time asked_for_waits_at_ = absl::InfinitePast();
   absl::Time forming_until_ = absl::InfiniteFuture();
   bool was_rolled_back_ = false;

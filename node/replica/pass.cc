@@ -1,6 +1,7 @@
 #include "node/replica/pass.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 #include <variant>
 
@@ -24,6 +25,10 @@ constexpr size_t kLateDivisor = 8;
 constexpr int kLateAnswersMax = 8;
 // So many entries are walked over in the time of one look-up.
 constexpr double kWalkedPerLookUp = 16;
+// The list runs ahead of the fetches by so many entries, 8 MiB, beside as many that are wanted.
+constexpr size_t kListedMax = 1 << 18;
+// Of a smaller share of the key_ids, two records seldom stand in one page of the log.
+constexpr double kDenseShareMin = 1.0 / 16;
 
 absl::Status InvalidAnswer(absl::string_view what) {
   return base::WithReason(absl::InvalidArgumentError(what), base::kReasonMessageInvalid);
@@ -75,17 +80,31 @@ Pass::Pass(ReplicaStore* store, const Standing& peer, Scope scope, const PeerAns
       scope_(scope) {}
 
 absl::optional<PeerRequest> Pass::Next(CallId call_id) {
+  if (wanted_.empty() && !listed_.empty() && fetches_.size() < kFetchesMax) TakeListed();
   if (!wanted_.empty() && fetches_.size() < kFetchesMax) {
     const auto end = wanted_.begin() + std::min({wanted_.size(), fetch_size_, fetch_size_max_});
-    fetches_[call_id].assign(wanted_.begin(), end);
+    std::vector<merkle::EntrySummary>& asked = fetches_[call_id] = {wanted_.begin(), end};
     wanted_.erase(wanted_.begin(), end);
-    return FetchOf(fetches_[call_id]);
+    // The order of the entries on disk, on both sides.
+    std::sort(asked.begin(), asked.end(),
+              [](const auto& left, const auto& right) { return left.key_id < right.key_id; });
+    return FetchOf(asked);
   }
-  if (!next_.has_value() || list_call_.has_value() || wanted_.size() > kFetchKeyIdsMax)
+  if (!next_.has_value() || list_call_.has_value() || listed_.size() >= kListedMax)
     return absl::nullopt;
   list_call_ = call_id;
   if (scope_ == Scope::kAll) return ListChangesRequest{.from = *next_};
   return ListChangesRequest{.known = store_.ledger().Beyond(peer_heads_).All(), .from = *next_};
+}
+
+void Pass::TakeListed() {
+  wanted_.swap(listed_);
+  const double share = ShareBefore(wanted_.back().key_id) - ShareBefore(wanted_.front().key_id);
+  if (share < kDenseShareMin) return;
+  // Records of one age stand side by side in the peer's log, so that one read brings many.
+  std::sort(wanted_.begin(), wanted_.end(), [](const auto& left, const auto& right) {
+    return std::tie(left.version, left.key_id) < std::tie(right.version, right.key_id);
+  });
 }
 
 absl::Status Pass::OnResponse(CallId call_id, PeerResponse response, const WireBytes& bytes,
@@ -130,9 +149,9 @@ absl::Status Pass::OnListed(ListChangesResponse response) {
   if (next_ == base::KeyId{}) marks_ = std::move(response.marks);
   if (response.is_partial) is_partial_ = true;
   next_ = response.page.next;
-  const size_t count_before = wanted_.size();
+  const size_t count_before = listed_.size();
   if (!response.page.entries.empty()) WantNewer(response.page.entries);
-  found_count_ += wanted_.size() - count_before;
+  found_count_ += listed_.size() - count_before;
   return absl::OkStatus();
 }
 
@@ -142,18 +161,18 @@ void Pass::WantNewer(absl::Span<const merkle::EntrySummary> entries) {
                            static_cast<double>(store_.tree().leaf_count());
   if (own_count > kWalkedPerLookUp * static_cast<double>(entries.size())) {
     for (const merkle::EntrySummary& entry : entries) {
-      if (store_.VersionOf(entry.key_id) < entry.version) wanted_.push_back(entry);
+      if (store_.VersionOf(entry.key_id) < entry.version) listed_.push_back(entry);
     }
     return;
   }
   auto next = entries.begin();
   store_.VisitEntries(range, storage::Engine::kVisitLookEntriesMax, [&](const storage::Entry& own) {
     for (; next != entries.end() && next->key_id <= own.key_id; ++next) {
-      if (next->key_id != own.key_id || next->version > own.version) wanted_.push_back(*next);
+      if (next->key_id != own.key_id || next->version > own.version) listed_.push_back(*next);
     }
     return true;
   });
-  wanted_.insert(wanted_.end(), next, entries.end());
+  listed_.insert(listed_.end(), next, entries.end());
 }
 
 absl::Status Pass::OnFetched(CallId call_id, const FetchRecordsResponse& response, absl::Time now) {

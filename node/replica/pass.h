@@ -57,7 +57,9 @@ class Pass {
   // be asked for less.
   absl::Status OnNoResponse(CallId call_id, const absl::Status& error);
 
-  bool is_complete() const { return !next_.has_value() && wanted_.empty() && fetches_.empty(); }
+  bool is_complete() const {
+    return !next_.has_value() && listed_.empty() && wanted_.empty() && fetches_.empty();
+  }
   const RepairStats& traffic() const { return traffic_; }
   // About how many records are yet to come.
   uint64_t EstimateUnmoved() const;
@@ -65,8 +67,10 @@ class Pass {
  private:
   absl::Status OnListed(ListChangesResponse response);
   absl::Status OnFetched(CallId call_id, const FetchRecordsResponse& response, absl::Time now);
-  // Adds those of `entries` to `wanted_` that are newer than what is here.
+  // Adds those of `entries` to `listed_` that are newer than what is here.
   void WantNewer(absl::Span<const merkle::EntrySummary> entries);
+  // Moves `listed_` to `wanted_`, which is empty.
+  void TakeListed();
 
   ReplicaStore& store_;
   const PeerAnswerLimits limits_;
@@ -77,7 +81,8 @@ class Pass {
   bool is_partial_ = false;
   absl::optional<base::KeyId> next_ = base::KeyId{};  // None: all is listed.
   absl::optional<CallId> list_call_;
-  std::deque<merkle::EntrySummary> wanted_;
+  std::deque<merkle::EntrySummary> listed_;  // To be fetched after `wanted_`; by key_id.
+  std::deque<merkle::EntrySummary> wanted_;  // In the order in which they are fetched.
   uint64_t found_count_ = 0;
   std::map<CallId, std::vector<merkle::EntrySummary>> fetches_;  // Under way.
   size_t fetch_size_ = kFetchKeyIdsMax;      // Adapts to how many records an answer holds.

@@ -1,10 +1,14 @@
 #include "node/replica/peer_answer.h"
 
 #include <algorithm>
+#include <utility>
 #include <vector>
 
+#include "absl/container/flat_hash_set.h"
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "absl/types/span.h"
 #include "base/error_reason.h"
 #include "base/key_id.h"
 #include "base/status_macros.h"
@@ -16,6 +20,8 @@ namespace {
 
 // At least what an entry takes in a message.
 constexpr size_t kEntryBytes = 64;
+// Pushed records that are applied at once. Readers of their shards wait meanwhile.
+constexpr size_t kJoinedMax = 128;
 
 absl::Status CheckKeyCount(size_t count) {
   if (count <= kFetchKeyIdsMax) return absl::OkStatus();
@@ -30,6 +36,19 @@ void NoteSuperseded(ReplicaStore& store, const std::vector<storage::Record>& gro
     const base::Version stored = store.VersionOf(base::KeyIdOf(record.key));
     if (stored > record.version) response.superseded.push_back({record.version.hlc, stored});
   }
+}
+
+// Moves into the first of `groups` those behind it that the engine can take in the same call:
+// single records of different keys. Returns how many groups it holds then.
+size_t JoinSingles(absl::Span<std::vector<storage::Record>> groups) {
+  absl::flat_hash_set<absl::string_view> keys;
+  for (const std::vector<storage::Record>& group : groups.subspan(0, kJoinedMax)) {
+    if (group.size() > 1 || !keys.insert(group.front().key).second) break;
+  }
+  const size_t count = std::max<size_t>(keys.size(), 1);
+  groups[0].reserve(count);
+  for (size_t index = 1; index < count; ++index) groups[0].push_back(std::move(groups[index][0]));
+  return count;
 }
 
 }  // namespace
@@ -62,23 +81,25 @@ absl::StatusOr<FetchRecordsResponse> AnswerFetchRecords(ReplicaStore& store,
 }
 
 absl::StatusOr<PushRecordsResponse> AnswerPushRecords(ReplicaStore& store,
-                                                      const PushRecordsRequest& request,
+                                                      PushRecordsRequest request,
                                                       const PeerAnswerLimits& limits,
                                                       absl::Time now) {
   for (const std::vector<storage::Record>& group : request.groups) {
     SLIP_RETURN_IF_ERROR(CheckGroup(group));
   }
   PushRecordsResponse response;
-  for (const std::vector<storage::Record>& group : request.groups) {
+  std::erase_if(request.groups, [&](const std::vector<storage::Record>& group) {
     const bool is_held_back = std::any_of(group.begin(), group.end(), [&](const auto& record) {
       return MustHoldBack(record, now, limits.clock_skew_max);
     });
-    if (is_held_back) {
-      response.held_back_count += group.size();
-      continue;
-    }
-    SLIP_ASSIGN_OR_RETURN(const storage::WriteResult result,
-                          store.Apply(group, storage::Atomicity::kAll, now));
+    if (is_held_back) response.held_back_count += group.size();
+    return is_held_back;
+  });
+  for (auto rest = absl::MakeSpan(request.groups); !rest.empty();) {
+    const std::vector<storage::Record>& group = rest.front();
+    const auto atomicity = group.size() > 1 ? storage::Atomicity::kAll : storage::Atomicity::kEach;
+    rest.remove_prefix(JoinSingles(rest));
+    SLIP_ASSIGN_OR_RETURN(const storage::WriteResult result, store.Apply(group, atomicity, now));
     response.applied_count += result.applied_count;
     if (request.stretch.through != 0 && result.applied_count < group.size()) {
       NoteSuperseded(store, group, response);

@@ -131,18 +131,18 @@ ExchangeRootsResponse Replica::Describe(storage::Lsn* lsn) {
   return own;
 }
 
-absl::StatusOr<PeerResponse> Replica::Answer(const PeerRequest& request, absl::Time now,
-                                             storage::Lsn* lsn, const PeerCaller& caller) {
+absl::StatusOr<PeerResponse> Replica::Answer(PeerRequest request, absl::Time now, storage::Lsn* lsn,
+                                             const PeerCaller& caller) {
   // In the words of the caller, who shows them.
   SLIP_RETURN_IF_ERROR(gossip::CheckCluster(engine().cluster_name(), caller.cluster_name));
-  SLIP_ASSIGN_OR_RETURN(PeerResponse response, Respond(request, caller, now));
+  SLIP_ASSIGN_OR_RETURN(PeerResponse response, Respond(std::move(request), caller, now));
   // After the state was read: whatever is in the response had been appended by now. A record that a
   // push did not need to apply may be there and not be durable, so this holds for pushes, too.
   *lsn = store_->ExposedLsn();
   return response;
 }
 
-absl::StatusOr<PeerResponse> Replica::Respond(const PeerRequest& request, const PeerCaller& caller,
+absl::StatusOr<PeerResponse> Replica::Respond(PeerRequest request, const PeerCaller& caller,
                                               absl::Time now) {
   const PeerAnswerLimits limits = LimitsOf(options_);
   if (const auto* exchange = std::get_if<ExchangeRootsRequest>(&request)) {
@@ -172,7 +172,7 @@ absl::StatusOr<PeerResponse> Replica::Respond(const PeerRequest& request, const 
     return AnswerReadVersions(*store_, *read);
   }
   absl::StatusOr<PushRecordsResponse> pushed =
-      AnswerPushRecords(*store_, std::get<PushRecordsRequest>(request), limits, now);
+      AnswerPushRecords(*store_, std::get<PushRecordsRequest>(std::move(request)), limits, now);
   if (pushed.ok()) protocol_.OnPushAnswered(caller.node_id, *pushed);
   protocol_.marks().OnMarksRisen();
   store_->feed().Wake();

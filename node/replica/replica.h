@@ -102,7 +102,7 @@ class Replica {
   // Answers `caller`, a peer. The response may leave when durable_lsn() has reached `lsn`.
   // INVALID_ARGUMENT (MESSAGE_INVALID) if the request breaks the protocol, FAILED_PRECONDITION
   // (CLUSTER_FOREIGN) if the caller is of another cluster.
-  absl::StatusOr<PeerResponse> Answer(const PeerRequest& request, absl::Time now, storage::Lsn* lsn,
+  absl::StatusOr<PeerResponse> Answer(PeerRequest request, absl::Time now, storage::Lsn* lsn,
                                       const PeerCaller& caller = {});
   // Who this node is to its peers.
   PeerCaller caller() const;
@@ -208,7 +208,7 @@ class Replica {
   absl::StatusOr<storage::WriteResult> WriteInOrder(
       absl::Span<const storage::Mutation> mutations, storage::Atomicity atomicity,
       absl::FunctionRef<absl::StatusOr<storage::WriteResult>()> write);
-  absl::StatusOr<PeerResponse> Respond(const PeerRequest& request, const PeerCaller& caller,
+  absl::StatusOr<PeerResponse> Respond(PeerRequest request, const PeerCaller& caller,
                                        absl::Time now);
 
   const ReplicaOptions options_;

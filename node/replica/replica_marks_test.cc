@@ -16,6 +16,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/types/optional.h"
 #include "base/error_reason.h"
+#include "base/key_id.h"
 #include "base/testing/status_matchers.h"
 #include "base/version.h"
 #include "gmock/gmock.h"
@@ -23,6 +24,7 @@
 #include "node/marks/audit.h"
 #include "node/marks/ledger.h"
 #include "node/marks/level.h"
+#include "node/replica/peer_answer.h"
 #include "node/replica/peer_messages.h"
 #include "node/replica/replica.h"
 #include "node/replica/replica_store.h"
@@ -189,7 +191,7 @@ TEST_F(MarksTest, ALostWriteIsNotSettledByALaterOneThatLasted) {
   Wipe(0);
   cluster_.Run(absl::Seconds(20));
   ASSERT_TRUE(Covers(2, kept));
-  EXPECT_THAT(Await(2, lost, Level::kQuorum), HasReason(kReasonOutcomeUnknown));
+  EXPECT_THAT(Await(2, lost, Level::kQuorum), HasReason(kReasonWriteUntraceable));
 }
 
 TEST_F(MarksTest, APassAsksASlowPeerForLess) {
@@ -206,6 +208,115 @@ TEST_F(MarksTest, APassAsksASlowPeerForLess) {
   Rest();
   EXPECT_TRUE(cluster_.Converged());
   EXPECT_EQ(cluster_.at(2).repair_stats().failed_session_count, 0);
+}
+
+TEST_F(MarksTest, APassFetchesRecordsOfOneAgeTogether) {
+  cluster_.Kill(2);
+  std::vector<base::KeyId> oldest;
+  for (size_t index = 0; index < kFetchKeyIdsMax + 100; ++index) {
+    Put(0, absl::StrCat(index));
+    if (index < kFetchKeyIdsMax) oldest.push_back(base::KeyIdOf(absl::StrCat(index)));
+  }
+  std::sort(oldest.begin(), oldest.end());
+  Rest();
+  std::vector<base::KeyId> first;
+  cluster_.interceptor = [&](size_t, size_t, const PeerRequest& request) {
+    const auto* fetch = std::get_if<FetchRecordsRequest>(&request);
+    if (fetch != nullptr && first.empty()) first = fetch->key_ids;
+    return absl::nullopt;
+  };
+  cluster_.Start(2);
+  Rest();
+  EXPECT_TRUE(first == oldest);
+  EXPECT_TRUE(cluster_.Converged());
+}
+
+TEST_F(MarksTest, AMemberIsShownWithWhyItsPassFails) {
+  cluster_.interceptor =
+      [](size_t, size_t to,
+         const PeerRequest& request) -> absl::optional<absl::StatusOr<PeerResponse>> {
+    if (to != 0 || !std::holds_alternative<ListChangesRequest>(request)) return absl::nullopt;
+    return absl::StatusOr<PeerResponse>(absl::ResourceExhaustedError("too busy"));
+  };
+  Wipe(2);
+  Rest();
+  EXPECT_THAT(cluster_.at(2).members()[0].repair_error,
+              StatusIs(absl::StatusCode::kResourceExhausted));
+  EXPECT_FALSE(LedgerOf(2).votes()) << "after a pass from node 1 alone";
+  cluster_.interceptor = nullptr;
+  cluster_.Run(absl::Seconds(20));
+  EXPECT_OK(cluster_.at(2).members()[0].repair_error);
+}
+
+TEST_F(MarksTest, AFailedPassIsForgottenWhenAnotherMemberHasHelped) {
+  size_t refusal_count = 0;
+  cluster_.interceptor =
+      [&](size_t, size_t to,
+          const PeerRequest& request) -> absl::optional<absl::StatusOr<PeerResponse>> {
+    if (to != 0 || !std::holds_alternative<ListChangesRequest>(request)) return absl::nullopt;
+    ++refusal_count;
+    return absl::StatusOr<PeerResponse>(absl::ResourceExhaustedError("too busy"));
+  };
+  Put(0, "so that node 2 has a log, and keeps its vote");
+  Rest();
+  cluster_.Kill(2);
+  Put(0, "missed");
+  Rest();
+  cluster_.Start(2);
+  Rest();
+  ASSERT_GT(refusal_count, 0u);
+  ASSERT_TRUE(cluster_.Converged());
+  // As under load: node 0 tells of a write whose push is yet to come.
+  base::Version under_way = Put(0, "k");
+  cluster_.Step();
+  ++under_way.hlc;
+  LedgerOf(0).Raise(under_way);
+  for (refusal_count = 0; refusal_count == 0; cluster_.Run(absl::Milliseconds(10))) {
+    ASSERT_FALSE(cluster_.at(2).standing().needs_repair);
+  }
+}
+
+TEST_F(MarksTest, APassTakesNoListFromAnotherLifeOfItsPeer) {
+  cluster_.interceptor =
+      [](size_t, size_t,
+         const PeerRequest& request) -> absl::optional<absl::StatusOr<PeerResponse>> {
+    if (!std::holds_alternative<ListChangesRequest>(request)) return absl::nullopt;
+    return PeerResponse(ListChangesResponse{.actor = base::ActorId{7}});
+  };
+  Wipe(2);
+  Rest();
+  EXPECT_FALSE(LedgerOf(2).votes());
+}
+
+TEST_F(MarksTest, APassLeavesALatePeerTime) {
+  std::vector<absl::Time> asked_at;
+  cluster_.interceptor =
+      [&](size_t, size_t,
+          const PeerRequest& request) -> absl::optional<absl::StatusOr<PeerResponse>> {
+    if (!std::holds_alternative<ListChangesRequest>(request)) return absl::nullopt;
+    asked_at.push_back(cluster_.now());
+    return absl::StatusOr<PeerResponse>(absl::DeadlineExceededError("late"));
+  };
+  Wipe(2);
+  Rest();
+  ASSERT_GE(asked_at.size(), 2u);
+  EXPECT_GE(asked_at[1] - asked_at[0], cluster_.at(2).options().gossip_interval / 2);
+}
+
+TEST_F(MarksTest, AWriteIsNotSupersededByALaterOneOfTheSamePush) {
+  const auto record = [](const char* key, base::Hlc hlc) {
+    return storage::Record{.key = key, .version = {hlc, base::ActorId{7}}, .sequence = hlc};
+  };
+  const base::Version winner = Put(1, "lost");
+  storage::Lsn lsn = 0;
+  const PushRecordsRequest push{.groups = {{record("k", 1)}, {record("lost", 2)}, {record("k", 3)}},
+                                .stretch = {.actor = base::ActorId{7}, .through = 3}};
+  ASSERT_OK_AND_ASSIGN(const PeerResponse answer,
+                       cluster_.at(1).Answer(push, cluster_.now(), &lsn));
+  const auto& pushed = std::get<PushRecordsResponse>(answer);
+  EXPECT_EQ(pushed.applied_count, 2u);
+  ASSERT_EQ(pushed.superseded.size(), 1u);
+  EXPECT_EQ(pushed.superseded[0].by, winner);
 }
 
 TEST_F(MarksTest, CatchUpMovesWhatChangedWithoutTheTree) {

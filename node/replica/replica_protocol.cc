@@ -490,13 +490,16 @@ void ReplicaProtocol::PublishMembers(absl::Time now) {
     if (is_reachable && peer.clock_ahead.has_value()) {
       clock_differences.push_back(*peer.clock_ahead);
     }
+    absl::Status repair_error = peer.repair_error;
+    // Records that are held back are told as such, with the time until which they are.
+    if (peer.held_back_record_count == 0) repair_error.Update(marks_.plan().ErrorOf(view.endpoint));
     members.push_back({.endpoint = view.endpoint,
                        .self = view.state == gossip::PeerState::kSelf,
                        .reachable = is_reachable,
                        .summary = view.summary,
                        .last_seen = WallAt(view.last_seen),
                        .error = view.error,
-                       .repair_error = peer.repair_error,
+                       .repair_error = std::move(repair_error),
                        .clock_ahead = peer.clock_ahead,
                        .held_back_record_count = peer.held_back_record_count,
                        .last_agreed_at = WallAt(peer.agreement.last_agreed_at()),

@@ -20,6 +20,7 @@ constexpr uint64_t kEntriesPerRead = 300;
 // are hashed between two looks at that.
 constexpr uint64_t kSummaryWorkMax = 500'000;
 constexpr size_t kBucketsPerLook = 256;
+constexpr size_t kBucketsOfLittleEffort = 16;
 
 }  // namespace
 
@@ -120,7 +121,7 @@ NodeSummary ReplicaStore::Summary(absl::string_view name, Effort effort) {
   summary.actor = engine_->actor();
   summary.name = std::string(name);
   const uint64_t work_end = effort == Effort::kMuch ? work() + kSummaryWorkMax : 0;
-  absl::optional<base::Digest> root = tree_.RootWithin(kBucketsPerLook);
+  absl::optional<base::Digest> root = tree_.RootWithin(kBucketsOfLittleEffort);
   while (!root.has_value() && work() < work_end) root = tree_.RootWithin(kBucketsPerLook);
   summary.settling = !root.has_value();
   summary.root = root.has_value() ? *root : *tree_.KeptDigestOf({}, 0);

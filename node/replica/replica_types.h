@@ -105,7 +105,7 @@ struct MemberState {
   absl::optional<NodeSummary> summary;  // The last one heard.
   absl::optional<absl::Time> last_seen;
   absl::Status error;         // Why it is not reachable, or why nothing is exchanged with it.
-  absl::Status repair_error;  // Why the last repair session with it failed, if it did.
+  absl::Status repair_error;  // Why the last repair or pass with it failed, if it did.
   // How far its clock is ahead of this node's at least; negative: behind; none: not known.
   absl::optional<absl::Duration> clock_ahead;
   // Records of it that this node holds back, at least, as their versions are from too far ahead;

@@ -50,9 +50,10 @@ void Serving::NoteWritten(absl::Span<const storage::Mutation> mutations) const {
   if (replica->has_outgoing()) protocol->Wake();
 }
 
-absl::StatusOr<PeerResponse> Serving::Answer(const PeerRequest& request, const PeerCaller& caller,
+absl::StatusOr<PeerResponse> Serving::Answer(PeerRequest request, const PeerCaller& caller,
                                              size_t request_bytes, storage::Lsn* lsn) const {
-  absl::StatusOr<PeerResponse> response = replica->Answer(request, WallNow(), lsn, caller);
+  absl::StatusOr<PeerResponse> response =
+      replica->Answer(std::move(request), WallNow(), lsn, caller);
   commits->NoteAppended(request_bytes);
   if (replica->has_outgoing()) protocol->Wake();
   return response;

@@ -78,7 +78,7 @@ struct Serving {
   // As Replica::Await; `wait` ends on the protocol's thread, where it must be short.
   void Await(Wait wait) const;
   // As Replica::Answer, likewise.
-  absl::StatusOr<PeerResponse> Answer(const PeerRequest& request, const PeerCaller& caller,
+  absl::StatusOr<PeerResponse> Answer(PeerRequest request, const PeerCaller& caller,
                                       size_t request_bytes, storage::Lsn* lsn) const;
   // Sees to it that `mutations`, which the replica has written, get to the disk and to the peers.
   void NoteWritten(absl::Span<const storage::Mutation> mutations) const;
