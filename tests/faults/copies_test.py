@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """A node whose directory is not the one that it left says so, and makes no false majority."""
 
+import glob
 import shutil
 
 import cluster
@@ -76,6 +77,17 @@ class CopiesTest(cluster.TestCase):
     self.write_past(absent, writer=loser)
     shutil.rmtree(loser.directory)
     self.assert_waits_for_the_holder("emptied")
+
+  def test_a_restored_directory_does_not_vote_until_it_has_caught_up(self):
+    loser, absent, _ = self.nodes
+    loser.put(b"before the snapshot", level=kv.LEVEL_ALL)
+    cluster.harness.slipctl("snapshot", "save", self.path("saved"), endpoint=loser.endpoint)
+    [snapshot] = glob.glob(self.path("saved/slip-*"))
+    self.write_past(absent, writer=loser)
+    shutil.rmtree(loser.directory)
+    result = cluster.harness.slipctl("snapshot", "restore", snapshot, "--data-dir", loser.directory)
+    self.assertEqual(result.code, 0, result)
+    self.assert_waits_for_the_holder("restored")
 
   def test_an_old_copy_does_not_vote_until_it_has_caught_up(self):
     loser, absent, _ = self.nodes
