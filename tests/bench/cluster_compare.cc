@@ -36,6 +36,7 @@ constexpr Scenario kScenarios[] = {
     {"watchers", MeasureWatchers},
     {"import", MeasureImport},
     {"partition", MeasurePartition},
+    {"partition_cold", MeasureColdPartition},
     {"few_missed", MeasureFewMissed},
     {"catch_up", MeasureCatchUp},
     {"catch_up_load", MeasureCatchUpUnderLoad},

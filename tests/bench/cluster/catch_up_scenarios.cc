@@ -6,7 +6,6 @@
 #include <memory>
 #include <string>
 #include <thread>
-#include <utility>
 
 #include "absl/time/clock.h"
 #include "base/status_macros.h"
@@ -110,6 +109,19 @@ absl::StatusOr<Healing> MeasureHealing(Bench& bench, Cluster& cluster, const Sub
   return healing;
 }
 
+absl::Status MeasureBothSides(Bench& bench, Absence absence, const std::string& workload) {
+  SLIP_ASSIGN_OR_RETURN(Cluster* const cluster, bench.FullCluster());
+  LoadOptions minority = bench.LoadOf({.count = 5'000}, cluster->member(kAbsent).address());
+  minority.first_key_index = minority.operations;
+  SLIP_RETURN_IF_ERROR(Divide(bench, *cluster, minority.operations, absence).status());
+  SLIP_RETURN_IF_ERROR(RunPipelineLoad(minority).status());
+  SLIP_ASSIGN_OR_RETURN(const Healing healing,
+                        MeasureHealing(bench, *cluster, {.workload = workload}));
+  bench.report().Add(AtMost(2, workload + ": seconds from its end to equal roots"),
+                     healing.contact_seconds + healing.seconds);
+  return absl::OkStatus();
+}
+
 absl::StatusOr<double> MeasurePlainStream(Bench& bench) {
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Cluster> alone, bench.EmptyCluster(1));
   const LoadOptions load = bench.LoadOf({.count = kMissedCount}, alone->member(0).address());
@@ -179,19 +191,11 @@ absl::Status MeasureFewMissed(Bench& bench) {
 }
 
 absl::Status MeasurePartition(Bench& bench) {
-  SLIP_ASSIGN_OR_RETURN(Cluster* const cluster, bench.FullCluster());
-  LoadOptions minority = bench.LoadOf({.count = 5'000}, cluster->member(kAbsent).address());
-  minority.first_key_index = minority.operations;
-  for (const auto& [absence, workload] :
-       {std::pair{Absence::kFrozen, "partition"}, std::pair{Absence::kStopped, "partition_cold"}}) {
-    SLIP_RETURN_IF_ERROR(Divide(bench, *cluster, minority.operations, absence).status());
-    SLIP_RETURN_IF_ERROR(RunPipelineLoad(minority).status());
-    SLIP_ASSIGN_OR_RETURN(const Healing healing,
-                          MeasureHealing(bench, *cluster, {.workload = workload}));
-    bench.report().Add(AtMost(2, std::string(workload) + ": seconds from its end to equal roots"),
-                       healing.contact_seconds + healing.seconds);
-  }
-  return absl::OkStatus();
+  return MeasureBothSides(bench, Absence::kFrozen, "partition");
+}
+
+absl::Status MeasureColdPartition(Bench& bench) {
+  return MeasureBothSides(bench, Absence::kStopped, "partition_cold");
 }
 
 absl::Status MeasureJoin(Bench& bench) {

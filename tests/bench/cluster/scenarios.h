@@ -51,9 +51,11 @@ absl::Status MeasureCatchUpUnderLoad(Bench& bench);
 absl::Status MeasureFewMissed(Bench& bench);
 
 // Each side has overwritten 5,000 keys of its own. The bar is for contact_seconds and seconds.
-// At first the member is frozen instead of stopped; in partition_cold it has restarted, which
-// leaves its entries on disk.
+// The member is frozen instead of stopped, as a partition restarts nobody.
 absl::Status MeasurePartition(Bench& bench);
+
+// The same with a restart, which leaves the member's entries on disk.
+absl::Status MeasureColdPartition(Bench& bench);
 
 // It comes back with an empty directory: keys a second, from its start to equal roots.
 absl::Status MeasureJoin(Bench& bench);
