@@ -207,6 +207,13 @@ void AddRepairMetrics(const Replica& replica, MetricsText& text) {
   text.Add(push.received_record_count, {{"result", "received"}});
 }
 
+void AddTrafficMetrics(const WireBytes& bytes, MetricsText& text) {
+  text.BeginCounter("slipstream_peer_call_bytes_total",
+                    "Messages of this node's calls to peers, without framing.");
+  text.Add(bytes.request, {{"direction", "sent"}});
+  text.Add(bytes.response, {{"direction", "received"}});
+}
+
 void AddMarkMetrics(Replica& replica, MetricsText& text) {
   text.AddGauge("slipstream_voting", "1 if the node counts for a level.",
                 replica.VoteProblem().empty() ? 1 : 0);
@@ -279,6 +286,7 @@ void AddNodeMetrics(const WatchedNode& node, MetricsText& text) {
   AddStateMetrics(node, text);
   AddPeerMetrics(replica, text);
   AddRepairMetrics(replica, text);
+  AddTrafficMetrics(serving.peers->bytes(), text);
   AddMarkMetrics(replica, text);
   AddCallMetrics(*serving.metrics, text);
   AddLoadMetrics(node, text);

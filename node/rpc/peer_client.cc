@@ -130,6 +130,8 @@ class PeerClient::PendingCall {
 
   // Hands over the response and destroys the call.
   void End(absl::StatusOr<PeerResponse> response, const WireBytes& bytes) {
+    client_->request_bytes_ += bytes.request;
+    client_->response_bytes_ += bytes.response;
     reply_(std::move(response), bytes);
     client_->Remove(this);
   }

@@ -4,6 +4,7 @@
 #ifndef SLIPSTREAM_NODE_RPC_PEER_CLIENT_H_
 #define SLIPSTREAM_NODE_RPC_PEER_CLIENT_H_
 
+#include <atomic>
 #include <cstddef>
 #include <memory>
 #include <string>
@@ -39,6 +40,9 @@ class PeerClient final : public PeerTransport {
   void Call(absl::string_view endpoint, PeerRequest request, absl::Duration timeout,
             Reply reply) override ABSL_LOCKS_EXCLUDED(mutex_);
   void SetPeers(const std::vector<std::string>& endpoints) override ABSL_LOCKS_EXCLUDED(mutex_);
+  WireBytes bytes() const override {
+    return {.request = request_bytes_, .response = response_bytes_};
+  }
 
   // Cuts a link, so that calls to `endpoint` are UNAVAILABLE at once, or mends it. For `slipstreamd
   // demo`, which shows what a partition does; nothing else cuts links.
@@ -71,6 +75,8 @@ class PeerClient final : public PeerTransport {
 
   const PeerCaller self_;
   const std::shared_ptr<grpc::ChannelCredentials> credentials_;
+  std::atomic<size_t> request_bytes_ = 0;
+  std::atomic<size_t> response_bytes_ = 0;
   absl::Mutex mutex_;
   absl::flat_hash_map<std::string, Peer> peers_ ABSL_GUARDED_BY(mutex_);  // By endpoint.
   // With the endpoints that they go to.

@@ -22,6 +22,7 @@
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "base/check.h"
+#include "base/key_id.h"
 #include "base/testing/status_matchers.h"
 #include "grpcpp/security/credentials.h"
 #include "gtest/gtest.h"
@@ -180,6 +181,24 @@ TEST_F(PeerClientTest, CallsOnlyWhoIsAPeerNow) {
   EXPECT_TRUE(absl::IsUnavailable(Call()));
   client_.SetPeers({endpoint_});
   EXPECT_OK(Call());
+}
+
+TEST_F(PeerClientTest, CountsTheBytesOfMessages) {
+  names_.SetAddress("127.0.0.1");
+  ASSERT_OK(peer_.Put("key", std::string(5000, 'v')));
+  for (int call = 0; call < 2; ++call) {
+    absl::Notification replied;
+    client_.Call(endpoint_, FetchRecordsRequest{.key_ids = {base::KeyIdOf("key")}}, kTestTimeout,
+                 [&replied](absl::StatusOr<PeerResponse> response, const WireBytes&) {
+                   EXPECT_OK(response);
+                   replied.Notify();
+                 });
+    replied.WaitForNotification();
+  }
+  constexpr size_t kTagAndLengthBytes = 2;
+  EXPECT_EQ(client_.bytes().request, 2 * (kTagAndLengthBytes + sizeof(base::KeyId)));
+  EXPECT_GT(client_.bytes().response, 2 * 5000u);
+  EXPECT_LT(client_.bytes().response, 2 * 5100u);
 }
 
 TEST_F(PeerClientTest, CancelsCallsToWhoIsRemoved) {

@@ -37,6 +37,8 @@ class PeerTransport {
                     Reply reply) = 0;
   // Makes `endpoints` the peers. Calls under way to others are cancelled.
   virtual void SetPeers(const std::vector<std::string>& endpoints) = 0;
+  // Of all calls that have ended.
+  virtual WireBytes bytes() const = 0;
 };
 
 // Thread-safe.

@@ -38,6 +38,7 @@ class FakeTransport : public PeerTransport {
   ~FakeTransport() override { ReplyToAll(absl::UnavailableError("the end")); }
 
   void SetPeers(const std::vector<std::string>&) override {}
+  WireBytes bytes() const override { return {}; }
   void Call(absl::string_view, PeerRequest request, absl::Duration, Reply reply) override {
     absl::MutexLock lock(&mutex_);
     kinds_.push_back(request.index());
