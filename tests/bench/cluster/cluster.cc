@@ -41,10 +41,11 @@ Daemon::~Daemon() {
 }
 
 absl::Status Daemon::Start() {
-  // Not by its flag, which an earlier version would refuse.
+  // Not by their flags, which an earlier version would refuse.
   SLIP_ASSIGN_OR_RETURN(
       process_,
-      ChildProcess::Start({"env", "SLIPSTREAM_LOG_LEVEL=error", options_.program,
+      ChildProcess::Start({"env", "SLIPSTREAM_LOG_LEVEL=error",
+                           "SLIPSTREAM_ADMIN_LISTEN=" + options_.admin_address, options_.program,
                            "--listen=" + options_.address, "--data-dir=" + options_.directory,
                            "--peers=" + options_.peers}));
   grpc::ChannelArguments arguments;
@@ -83,15 +84,33 @@ size_t Daemon::ReachedCount() const {
       [](const v1::Member& member) { return !member.self() && member.reachable(); });
 }
 
+absl::StatusOr<int64_t> Daemon::PayloadBytes() const {
+  SLIP_ASSIGN_OR_RETURN(
+      const std::string lines,
+      ChildProcess::OutputOf({"curl", "--silent", "--show-error", "--fail", "--noproxy", "*",
+                              absl::StrCat("http://", options_.admin_address, "/metrics")}));
+  int64_t sum = 0;
+  for (const absl::string_view line : absl::StrSplit(lines, '\n')) {
+    if (!absl::StartsWith(line, "slipstream_peer_call_bytes_total{")) continue;
+    int64_t bytes = 0;
+    SLIP_CHECK(absl::SimpleAtoi(line.substr(line.rfind(' ')), &bytes));
+    sum += bytes;
+  }
+  if (sum == 0) return absl::UnavailableError("the metrics show no call to a peer");
+  return sum;
+}
+
 absl::StatusOr<std::unique_ptr<Cluster>> Cluster::Start(const Options& options) {
   std::unique_ptr<Cluster> cluster(new Cluster(options.parent));
-  SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> addresses,
-                        FreeAddresses(options.member_count));
+  SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> free,
+                        FreeAddresses(2 * options.member_count));
+  const std::vector<std::string> addresses(free.begin(), free.begin() + options.member_count);
   for (size_t i = 0; i < addresses.size(); ++i) {
     cluster->members_.push_back(std::make_unique<Daemon>(
         Daemon::Options{.program = options.program,
                         .directory = absl::StrCat(cluster->directory_.path(), "/n", i),
                         .address = addresses[i],
+                        .admin_address = free[addresses.size() + i],
                         .peers = absl::StrJoin(addresses, ",")}));
     SLIP_RETURN_IF_ERROR(cluster->member(i).Start());
   }
@@ -137,6 +156,15 @@ absl::StatusOr<int64_t> Cluster::WireBytes() const {
   }
   if (bytes == 0) return absl::UnavailableError("ss shows no traffic between the members");
   return bytes;
+}
+
+absl::StatusOr<int64_t> Cluster::PayloadBytes() const {
+  int64_t sum = 0;
+  for (const std::unique_ptr<Daemon>& member : members_) {
+    SLIP_ASSIGN_OR_RETURN(const int64_t bytes, member->PayloadBytes());
+    sum += bytes;
+  }
+  return sum;
 }
 
 }  // namespace slipstream::bench

@@ -26,6 +26,7 @@ class Daemon {
     std::string program;
     std::string directory;
     std::string address;
+    std::string admin_address;
     std::string peers;
   };
   explicit Daemon(const Options& options) : options_(options) {}
@@ -52,6 +53,8 @@ class Daemon {
   std::string Root() const;
   // How many peers have answered its last exchange of roots.
   size_t ReachedCount() const;
+  // Of the requests and answers of its calls to peers so far.
+  absl::StatusOr<int64_t> PayloadBytes() const;
 
  private:
   const Options options_;
@@ -81,6 +84,8 @@ class Cluster {
 
   // Returns the bytes that TCP has carried, both ways, on the open connections between members.
   absl::StatusOr<int64_t> WireBytes() const;
+  // Returns the bytes of the messages alone, since the members have started.
+  absl::StatusOr<int64_t> PayloadBytes() const;
 
  private:
   explicit Cluster(const std::string& parent) : directory_(parent) {}

@@ -3,7 +3,8 @@
 // Counts are those of --scale=1. One client loads one of three members. Its ops_per_s are puts that
 // were acknowledged; p50_us and p99_us are of a call, or of a whole group. Unless said otherwise,
 // 64 unary calls are in flight, or 6 groups of 256 puts. wire_bytes are all that TCP carries
-// between the members, with the framing and the headers of gRPC.
+// between the members, with the framing and the headers of gRPC; payload_bytes are the messages
+// alone.
 #ifndef SLIPSTREAM_TESTS_BENCH_CLUSTER_SCENARIOS_H_
 #define SLIPSTREAM_TESTS_BENCH_CLUSTER_SCENARIOS_H_
 
@@ -22,8 +23,8 @@ absl::Status MeasureQuorum(Bench& bench);
 // there to equal roots.
 absl::Status MeasureOne(Bench& bench);
 
-// Five seconds without a client, from five after a put at each member: what a member sends (a third
-// of the wire_bytes), and the processor time that it takes, on average.
+// Ten seconds without a client, from five after a put at each member: what a member sends (a third
+// of all bytes), and the processor time that it takes, on average.
 absl::Status MeasureIdle(Bench& bench);
 
 // Pipelined puts while 1,000 calls of Watch for another prefix are open on the same member, against

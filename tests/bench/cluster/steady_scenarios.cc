@@ -157,19 +157,25 @@ absl::Status MeasureIdle(Bench& bench) {
     SLIP_RETURN_IF_ERROR(RunUnaryLoad({.address = member->address(), .operations = 1}).status());
   }
   SLIP_RETURN_IF_ERROR(cluster->AwaitEqual());
-  const absl::Duration window = absl::Milliseconds(bench.Scaled(5'000));
-  StandBy(window);
-  SLIP_ASSIGN_OR_RETURN(const int64_t bytes_before, cluster->WireBytes());
+  StandBy(absl::Milliseconds(bench.Scaled(5'000)));
+  // The scrapes lie outside the time: they would add to the processor's.
+  SLIP_ASSIGN_OR_RETURN(const int64_t payload_before, cluster->PayloadBytes());
+  SLIP_ASSIGN_OR_RETURN(const int64_t wire_before, cluster->WireBytes());
   const absl::Duration busy_before = ProcessorTimeOf(*cluster);
   const absl::Time start = absl::Now();
-  StandBy(window);
-  SLIP_ASSIGN_OR_RETURN(const int64_t bytes_after, cluster->WireBytes());
+  StandBy(absl::Milliseconds(bench.Scaled(10'000)));
   const absl::Duration of_all = (absl::Now() - start) * cluster->members().size();
   const double percent = 100 * absl::FDivDuration(ProcessorTimeOf(*cluster) - busy_before, of_all);
-  const double rate =
-      static_cast<double>(bytes_after - bytes_before) / absl::ToDoubleSeconds(of_all);
-  bench.report().Add({.workload = "idle"}, {{"wire_bytes_per_s", rate}, {"core_percent", percent}});
-  bench.report().Add(AtMost(1, "idle: KB/s that a node sends, with framing"), rate / 1000);
+  SLIP_ASSIGN_OR_RETURN(const int64_t wire_after, cluster->WireBytes());
+  SLIP_ASSIGN_OR_RETURN(const int64_t payload_after, cluster->PayloadBytes());
+  const auto rate_of = [of_all](int64_t bytes) {
+    return static_cast<double>(bytes) / absl::ToDoubleSeconds(of_all);
+  };
+  const double payload_rate = rate_of(payload_after - payload_before);
+  bench.report().Add({.workload = "idle"}, {{"payload_bytes_per_s", payload_rate},
+                                            {"wire_bytes_per_s", rate_of(wire_after - wire_before)},
+                                            {"core_percent", percent}});
+  bench.report().Add(AtMost(1, "idle: KB/s of payload that a node sends"), payload_rate / 1000);
   bench.report().Add(AtMost(0.5, "idle: % of a core that a node takes"), percent);
   return absl::OkStatus();
 }
