@@ -24,6 +24,7 @@
 #include "node/testing/test_server.h"
 #include "node/wire/wire_values.h"
 #include "slipstream/v1/kv.pb.h"
+#include "storage/entry.h"
 
 namespace slipstream::node {
 namespace {
@@ -129,6 +130,22 @@ TEST_F(ServerLevelTest, AnUnknownOutcomeHasItsVersionAndIsSettled) {
       Call(1, &Kv::Wait,
            absl::StrCat("level: LEVEL_QUORUM version {", ToProto(version).DebugString(), "}")));
   EXPECT_OK(Call(2, &Kv::Get, "key: 'k' level: LEVEL_QUORUM"));
+}
+
+TEST_F(ServerLevelTest, AWriteThatHadLostNamesTheWinner) {
+  SetLinks(1, Link::kCut);
+  // Not by a write of node 1, which node 0 might fetch and then outdo.
+  const storage::Record winner{
+      .key = "k",
+      .value = "wins",
+      .version = {base::HlcFromTime(absl::Now() + absl::Seconds(50)), base::ActorId{7}},
+      .sequence = 1};
+  ASSERT_OK(nodes_[1]->server().replica().store().Apply({winner}, storage::Atomicity::kEach,
+                                                        absl::Now()));
+  ASSERT_OK_AND_ASSIGN(const v1::PutResponse put, Call(0, &Kv::Put, "key: 'k' level: LEVEL_ALL"));
+  ASSERT_EQ(put.superseded_size(), 1);
+  EXPECT_EQ(FromProto(put.superseded(0).version()), FromProto(put.version()));
+  EXPECT_EQ(FromProto(put.superseded(0).by()), winner.version);
 }
 
 TEST_F(ServerLevelTest, ARefusedWriteAppendsNothing) {

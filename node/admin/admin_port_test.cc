@@ -6,21 +6,25 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "absl/types/optional.h"
 #include "base/testing/status_matchers.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "node/admin/watched_node.h"
 #include "node/http/http_message.h"
+#include "node/replica/replica_store.h"
 #include "node/server.h"
 #include "node/testing/test_server.h"
 #include "slipstream/v1/kv.pb.h"
+#include "storage/entry.h"
 
 namespace slipstream::node {
 namespace {
 
 using base::testing::StatusIs;
 using ::testing::AllOf;
+using ::testing::ContainsRegex;
 using ::testing::HasSubstr;
 using ::testing::Not;
 
@@ -130,6 +134,38 @@ TEST_F(AdminPortTest, CountsCallsByMethodAndCode) {
                              HasSubstr("slipstream_operations_total" + kv + "\"BatchWrite\"} 3\n"),
                              HasSubstr("duration_seconds_count" + kv + "\"Get\"} 2\n"),
                              HasSubstr("\nslipstream_keys 4\n")));
+  port_->Detach();
+}
+
+TEST_F(AdminPortTest, AFaultIsInTheMetricsAndTheStatus) {
+  TestServer server;
+  Attach(server);
+  ReplicaStore& store = server.server().replica().store();
+  const storage::Record lacking{.key = "lacking", .version = {1, base::ActorId{7}}, .sequence = 1};
+  store.ledger().Raise(lacking.version);
+  EXPECT_OK(store.Apply({lacking}, storage::Atomicity::kEach, absl::Now()));
+  EXPECT_THAT(Get("/metrics").body, HasSubstr("\nslipstream_audit_faults_total 1\n"));
+  port_->Detach();
+  ASSERT_OK_AND_ASSIGN(
+      const v1::StatusResponse status,
+      TestServer::Call(server.admin(), &v1::AdminService::Stub::Status, v1::StatusRequest()));
+  EXPECT_EQ(status.replication().fault_count(), 1);
+  ASSERT_EQ(status.replication().faults_size(), 1);
+  EXPECT_EQ(status.replication().faults(0).key(), "lacking");
+}
+
+TEST_F(AdminPortTest, ACallThatNoPeerAnswersCountsAsSentAlone) {
+  TestServer server;
+  TestServer gone(TestServer::DefaultOptions(), nullptr, /*seed=*/2);
+  ASSERT_OK(gone.server().Drain());
+  ServerOptions options = TestServer::DefaultOptions();
+  options.replica.peers = {gone.address()};
+  server.server().TakeUp(options);
+  Attach(server);
+  EXPECT_OK(server.Root());
+  EXPECT_THAT(Get("/metrics").body,
+              AllOf(ContainsRegex("slipstream_peer_call_bytes_total.direction=.sent.. [1-9]"),
+                    HasSubstr("slipstream_peer_call_bytes_total{direction=\"received\"} 0\n")));
   port_->Detach();
 }
 

@@ -3,6 +3,7 @@
 
 import json
 import pathlib
+import re
 import signal
 import subprocess
 import tempfile
@@ -70,6 +71,18 @@ class NodeTest(TestCase):
     watch.until("trying again", "error")
     self.put(self.node.start(), "a", "1")
     watch.until("put\ta\t1\n")
+
+  def test_is_told_when_it_fell_behind_and_misses_no_key(self):
+    watch = Watch(self, self.node)
+    watch.process.send_signal(signal.SIGSTOP)
+    # More than the connection and the node's queue hold.
+    keys = {f"key{number}" for number in range(240)}
+    path = pathlib.Path(self.path("keys.tsv"))
+    path.write_text("".join(f"{key}\t{'v' * 100_000}\n" for key in keys))
+    self.expect(OK, self.node, "import", str(path))
+    watch.process.send_signal(signal.SIGCONT)
+    watch.until("fell behind", "error")
+    wait_until(lambda: set(re.findall(r"put\t(\w+)\t", watch.until(""))) == keys, "every key")
 
   def test_tells_a_delete_during_a_present_state_that_was_broken_off(self):
     # More than the connection holds while slipctl stands still at the first key.
