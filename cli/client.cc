@@ -40,6 +40,9 @@ constexpr int kMessageBytesMax = 16 << 20;
 // A node whose machine is gone is found out while a call waits long for it, as for a snapshot.
 constexpr int kKeepaliveTimeMs = 10'000;
 constexpr int kKeepaliveTimeoutMs = 10'000;
+// gRPC 1.51 reads errno long after connect(2). Whatever has set it in between then passes for the
+// failure of a connection that was well on its way, so an unknown cause is not believed at once.
+constexpr int kConnectAttemptsMax = 3;
 // A stream has no deadline, so its node waits this long for a level or a token before it says why.
 constexpr absl::Duration kStreamWait = absl::Seconds(5);
 // Twice the time after which a node tells a watcher that nothing has changed.
@@ -57,33 +60,49 @@ std::shared_ptr<grpc::Channel> MakeChannel(
   arguments.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
   // A proxy for the web that the environment names is no way to a database.
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
+  // A new channel is to make a new attempt, not to share the failure of the last.
+  arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
   return grpc::CreateCustomChannel("dns:///" + endpoint, credentials, arguments);
 }
 
-// Returns why a channel that has failed has done so; empty if it has recovered. gRPC tells only
+// Returns why a channel that has failed has done so; OK if it has recovered. gRPC tells only
 // calls, so one is made.
-std::string CauseOfFailure(const std::shared_ptr<grpc::Channel>& channel,
-                           const gpr_timespec& deadline) {
+grpc::Status FailureOf(const std::shared_ptr<grpc::Channel>& channel,
+                       const gpr_timespec& deadline) {
   grpc::ClientContext context;
   context.set_deadline(deadline);
   v1::StatusResponse response;
-  const grpc::Status status =
-      v1::AdminService::NewStub(channel)->Status(&context, v1::StatusRequest(), &response);
-  return status.ok() ? "" : ExplainConnectionFailure(status.error_message());
+  return v1::AdminService::NewStub(channel)->Status(&context, v1::StatusRequest(), &response);
 }
 
-// Waits until `channel` is ready. Returns why it is not, in words; empty if it is.
-std::string AwaitConnection(const std::shared_ptr<grpc::Channel>& channel, absl::Duration timeout) {
-  const gpr_timespec deadline = DeadlineAfter(timeout);
-  grpc_connectivity_state state = channel->GetState(/*try_to_connect=*/true);
-  while (state != GRPC_CHANNEL_READY) {
-    if (state == GRPC_CHANNEL_TRANSIENT_FAILURE) return CauseOfFailure(channel, deadline);
-    if (!channel->WaitForStateChange(state, deadline)) {
-      return absl::StrCat("no answer within ", DescribeDuration(timeout));
-    }
-    state = channel->GetState(/*try_to_connect=*/true);
+// Waits until `channel` is ready, or has failed. Returns its state then, or at `deadline`.
+grpc_connectivity_state AwaitConnection(grpc::Channel& channel, const gpr_timespec& deadline) {
+  grpc_connectivity_state state = channel.GetState(/*try_to_connect=*/true);
+  while (state != GRPC_CHANNEL_READY && state != GRPC_CHANNEL_TRANSIENT_FAILURE &&
+         channel.WaitForStateChange(state, deadline)) {
+    state = channel.GetState(/*try_to_connect=*/true);
   }
-  return "";
+  return state;
+}
+
+// Returns a channel that is ready, or UNAVAILABLE with the cause alone, in words.
+absl::StatusOr<std::shared_ptr<grpc::Channel>> Reach(
+    const std::string& endpoint, const std::shared_ptr<grpc::ChannelCredentials>& credentials,
+    absl::Duration timeout) {
+  const gpr_timespec deadline = DeadlineAfter(timeout);
+  for (int attempt = 1;; ++attempt) {
+    const std::shared_ptr<grpc::Channel> channel = MakeChannel(endpoint, credentials);
+    const grpc_connectivity_state state = AwaitConnection(*channel, deadline);
+    if (state == GRPC_CHANNEL_READY) return channel;
+    if (state != GRPC_CHANNEL_TRANSIENT_FAILURE) {
+      return absl::UnavailableError(absl::StrCat("no answer within ", DescribeDuration(timeout)));
+    }
+    const grpc::Status failure = FailureOf(channel, deadline);
+    if (failure.ok()) return channel;
+    if (HasKnownCause(failure.error_message()) || attempt == kConnectAttemptsMax) {
+      return absl::UnavailableError(ExplainConnectionFailure(failure.error_message()));
+    }
+  }
 }
 
 // Makes one unary call: `method` of `stub`.
@@ -155,13 +174,15 @@ class Client::Connection {
     absl::Status refusal;
     while (has_next()) {
       const std::string& endpoint = nodes_.endpoints[next_++];
-      const std::shared_ptr<grpc::Channel> channel = MakeChannel(endpoint, credentials_);
-      if (std::string cause = AwaitConnection(channel, share); !cause.empty()) {
+      const absl::StatusOr<std::shared_ptr<grpc::Channel>> channel =
+          Reach(endpoint, credentials_, share);
+      if (!channel.ok()) {
+        std::string cause(channel.status().message());
         if (cause == kClosedConnection) cause = WhyClosed(endpoint, share);
         failed.push_back({endpoint, std::move(cause)});
         continue;
       }
-      std::unique_ptr<v1::KvService::Stub> kv = v1::KvService::NewStub(channel);
+      std::unique_ptr<v1::KvService::Stub> kv = v1::KvService::NewStub(*channel);
       if (terms_.are_binding()) {
         const absl::Status status =
             Call(&v1::KvService::Stub::Wait, *kv, v1::WaitRequest(), {endpoint, timeout_}).status();
@@ -170,7 +191,7 @@ class Client::Connection {
       }
       endpoint_ = endpoint;
       kv_ = std::move(kv);
-      admin_ = v1::AdminService::NewStub(channel);
+      admin_ = v1::AdminService::NewStub(*channel);
       return absl::OkStatus();
     }
     if (refusal.ok()) return UnreachableError(failed);

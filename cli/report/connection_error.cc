@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
+#include "absl/types/optional.h"
 #include "cli/terminal/text.h"
 
 namespace slipstream::cli {
@@ -41,6 +42,17 @@ constexpr KnownCause kKnownCauses[] = {
     {"Failed parsing HTTP/2", kNoNode},
     {"wrong version number", kNoTls},
 };
+
+absl::optional<std::string> FindKnownCause(absl::string_view grpc_message) {
+  const size_t untrusted = grpc_message.find(kUntrusted);
+  if (untrusted != absl::string_view::npos) {
+    return Escape(grpc_message.substr(untrusted + kUntrusted.size()));
+  }
+  for (const KnownCause& known : kKnownCauses) {
+    if (absl::StrContains(grpc_message, known.pattern)) return std::string(known.words);
+  }
+  return absl::nullopt;
+}
 
 // Returns the last clause of "a: b: c", without its full stop.
 absl::string_view LastClause(absl::string_view message) {
@@ -83,15 +95,13 @@ std::string RefusedCertificate(absl::string_view identity) {
 }
 
 std::string ExplainConnectionFailure(absl::string_view grpc_message) {
-  const size_t untrusted = grpc_message.find(kUntrusted);
-  if (untrusted != absl::string_view::npos) {
-    return Escape(grpc_message.substr(untrusted + kUntrusted.size()));
-  }
-  for (const KnownCause& known : kKnownCauses) {
-    if (absl::StrContains(grpc_message, known.pattern)) return std::string(known.words);
-  }
+  if (const auto known = FindKnownCause(grpc_message); known.has_value()) return *known;
   const absl::string_view clause = LastClause(grpc_message);
   return clause.empty() ? "the connection failed" : Escape(clause);
+}
+
+bool HasKnownCause(absl::string_view grpc_message) {
+  return FindKnownCause(grpc_message).has_value();
 }
 
 absl::Status UnreachableError(const std::vector<FailedEndpoint>& failed) {

@@ -18,6 +18,8 @@ struct FailedEndpoint {
 // Returns "connection refused", "the name is not known", ... for what gRPC says of a failed
 // attempt; its last clause if none of the known causes is in it.
 std::string ExplainConnectionFailure(absl::string_view grpc_message);
+// Returns whether one of the known causes is in it.
+bool HasKnownCause(absl::string_view grpc_message);
 
 // Causes that are more than gRPC's words.
 inline constexpr absl::string_view kClosedConnection =

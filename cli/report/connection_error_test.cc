@@ -34,6 +34,12 @@ TEST(ConnectionErrorTest, KeepsTheLastClauseOfWhatItDoesNotKnow) {
   EXPECT_EQ(ExplainConnectionFailure(""), "the connection failed");
 }
 
+TEST(ConnectionErrorTest, TellsKnownCausesFromOthers) {
+  EXPECT_TRUE(HasKnownCause("Failed to connect to remote host: Connection refused"));
+  EXPECT_TRUE(HasKnownCause("Custom verification check failed with error: UNAUTHENTICATED: why"));
+  EXPECT_FALSE(HasKnownCause("ipv4:127.0.0.1:1: No such file or directory"));
+}
+
 TEST(ConnectionErrorTest, SaysWhatToLookAt) {
   EXPECT_THAT(UnreachableError({{"127.0.0.1:7400", "connection refused"}}),
               StatusIs(absl::StatusCode::kUnavailable,

@@ -37,6 +37,8 @@ SLIPSTREAMD = os.path.join(_BINARIES, "node", "slipstreamd")
 SLIPCTL = os.path.join(_BINARIES, "cli", "slipctl")
 # Tells the program that it is loaded into a wall clock that is an hour ahead of the kernel's.
 CLOCK_AHEAD = os.path.join(_BINARIES, "tests", "integration", "clock_ahead.so")
+# Makes the first connections of the program that it is loaded into look like failures.
+SPOILED_ERRNO = os.path.join(_BINARIES, "tests", "integration", "spoiled_errno.so")
 
 
 def repository_path(*parts: str) -> str:

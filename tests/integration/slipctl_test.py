@@ -778,6 +778,15 @@ class UnreachableTest(harness.TestCase):
       _, error = waiting.communicate(timeout=harness.START_SECONDS_MAX)
     self.assertEqual((waiting.returncode, error), (OK, b""))
 
+  def test_believes_an_unknown_cause_only_when_it_lasts(self):
+    node = self.daemon().start()
+    spoiled = {"endpoint": node.endpoint, "LD_PRELOAD": harness.SPOILED_ERRNO}
+    passing = slipctl("put", "a", "1", **spoiled, SPOILED_ERRNO_COUNT="2")
+    self.assertEqual((passing.code, passing.error), (OK, ""))
+    lasting = slipctl("get", "a", "--timeout", "60s", **spoiled, SPOILED_ERRNO_COUNT="1000000")
+    self.assertEqual(lasting.code, UNREACHABLE)
+    self.assertIn(f"cannot reach {node.endpoint}: No such file or directory\n", lasting.error)
+
   def test_says_that_a_name_is_not_known(self):
     result = slipctl("get", "a", endpoint="no-such-host.invalid:7400")
     self.assertEqual(result.code, UNREACHABLE)
