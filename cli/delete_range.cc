@@ -7,7 +7,6 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
-#include "base/error_reason.h"
 #include "base/status_macros.h"
 #include "cli/client.h"
 #include "cli/range_flags.h"
@@ -17,7 +16,6 @@
 #include "cli/terminal/progress.h"
 #include "cli/terminal/question.h"
 #include "cli/terminal/text.h"
-#include "node/marks/level.h"
 
 namespace slipstream::cli {
 namespace {
@@ -34,18 +32,15 @@ absl::StatusOr<v1::CountResponse> Count(const v1::KeyRange& range, Client& clien
   return response;
 }
 
-// A range may be empty by deletes whose outcome was unknown: waits until they have reached `level`.
-absl::Status AwaitEmpty(const v1::CountResponse& counted, v1::Level level, Client& client,
-                        const Session& session) {
-  v1::WaitRequest request;
-  request.set_token(counted.token());
-  request.set_level(level);
+// A range may be empty by deletes whose outcome was unknown. A node that finds nothing to delete
+// waits until they have reached the level. It is given a range that can hold no key, as nobody was
+// asked about keys that are put meanwhile.
+absl::Status AwaitEmpty(Client& client) {
+  v1::KeyRange nothing;
+  nothing.set_from("a");
+  nothing.set_to("a");
   const absl::Status status =
-      counted.token().empty()
-          ? base::WithReason(absl::UnavailableError("so soon after a crash it cannot tell whether "
-                                                    "its peers have the deletes; try again"),
-                             node::kReasonOutcomeUnknown)
-          : client.Wait(request, session.timeout).status();
+      client.DeleteRange(nothing, [](uint64_t) { return absl::OkStatus(); });
   if (status.ok()) return status;
   return WithMessage(status, absl::StrCat("the range is empty on ", client.endpoint(), ", but ",
                                           status.message()));
@@ -112,8 +107,8 @@ absl::StatusOr<ExitCode> DeleteRange(const v1::KeyRange& range, const Terms& ter
       return absl::CancelledError("nothing was deleted");
     }
     SLIP_ASSIGN_OR_RETURN(deleted_count, DeleteCounted(range, count, *client, session));
-  } else if (terms.level() > v1::LEVEL_ONE) {
-    SLIP_RETURN_IF_ERROR(AwaitEmpty(counted, terms.level(), *client, session));
+  } else if (terms.level() != v1::LEVEL_ONE) {  // Without one, the node's own holds.
+    SLIP_RETURN_IF_ERROR(AwaitEmpty(*client));
   }
   Report(deleted_count, session);
   return ExitCode::kOk;

@@ -75,6 +75,17 @@ class ServerLevelTest : public testing::Test {
     return TestServer::Call(nodes_[index]->kv(), method, Parse<Request>(request), timeout);
   }
 
+  absl::Status DeleteRange(size_t index, const std::string& request,
+                           absl::Duration timeout = kTestTimeout) {
+    grpc::ClientContext context;
+    context.set_deadline(absl::ToChronoTime(absl::Now() + timeout));
+    const auto reader =
+        nodes_[index]->kv().DeleteRange(&context, Parse<v1::DeleteRangeRequest>(request));
+    for (v1::DeleteRangeResponse response; reader->Read(&response);) {
+    }
+    return FromGrpcStatus(reader->Finish(), context);
+  }
+
   // Of the calls that node `index` makes.
   void SetLinks(size_t index, Link link) {
     for (const auto& node : nodes_) nodes_[index]->server().SetLink(node->address(), link);
@@ -130,6 +141,18 @@ TEST_F(ServerLevelTest, AnUnknownOutcomeHasItsVersionAndIsSettled) {
       Call(1, &Kv::Wait,
            absl::StrCat("level: LEVEL_QUORUM version {", ToProto(version).DebugString(), "}")));
   EXPECT_OK(Call(2, &Kv::Get, "key: 'k' level: LEVEL_QUORUM"));
+}
+
+TEST_F(ServerLevelTest, ARangeThatIsEmptyOnOneNodeHasReachedNoLevel) {
+  ASSERT_OK(Call(0, &Kv::Put, "key: 'k' level: LEVEL_ALL"));
+  SetAllLinks(Link::kCut);
+  const std::string range = "range { from: 'k' } ";
+  ASSERT_OK(DeleteRange(0, range + "level: LEVEL_ONE"));
+  EXPECT_OK(DeleteRange(0, range + "level: LEVEL_ONE"));
+  EXPECT_THAT(DeleteRange(0, range + "level: LEVEL_ALL", kShort), HasReason(kReasonOutcomeUnknown));
+  SetAllLinks(Link::kUp);
+  EXPECT_OK(DeleteRange(0, range + "level: LEVEL_ALL"));
+  EXPECT_THAT(nodes_[1]->Get("k"), StatusIs(absl::StatusCode::kNotFound));
 }
 
 TEST_F(ServerLevelTest, AWriteThatHadLostNamesTheWinner) {

@@ -100,6 +100,9 @@ class DeleteRangeStream final
                           serving().Write(deletes, storage::Atomicity::kEach));
     terms().NoteWritten(written.versions);
     deleted_count_ += deletes.size();
+    // The range may be empty by deletes whose outcome was unknown. Had this call deleted a key, the
+    // marks that cover it would cover this node's earlier deletes too.
+    if (page.is_last && deleted_count_ == 0) terms().AdoptAllRead();
     response.set_deleted_count(deleted_count_);
     return Made{.lsn = std::max(page.lsn, written.lsn), .is_last = page.is_last};
   }

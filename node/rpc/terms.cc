@@ -134,7 +134,11 @@ void Terms::WhenMet(Then then) const {
 }
 
 absl::Status Terms::NoteReadAll(storage::Lsn* lsn) {
-  SLIP_ASSIGN_OR_RETURN(const absl::optional<Token> all, serving_.replica->TokenOfAll(given_, lsn));
+  absl::optional<Token> all;
+  // After a crash each attempt takes the survey a step further.
+  do {
+    SLIP_ASSIGN_OR_RETURN(all, serving_.replica->TokenOfAll(given_, lsn));
+  } while (!all.has_value() && adopts_all_read_);
   has_token_ = all.has_value();
   if (has_token_) token_ = *all;
   return absl::OkStatus();
@@ -149,6 +153,7 @@ void Terms::NoteWritten(absl::Span<const base::Version> versions) {
 }
 
 void Terms::WhenReached(storage::Lsn lsn, Then then) {
+  if (adopts_all_read_) return WhenTokenReached(/*doubted=*/{}, std::move(then));
   if (written_.empty()) return serving_.commits->RunWhenDurable(lsn, std::move(then));
   std::sort(written_.begin(), written_.end());
   Wait::Done done = [this, then = std::move(then)](const absl::Status& status,

@@ -67,6 +67,8 @@ class Terms {
   void NoteRead(const base::Version& version) { token_.Add(version); }
   absl::Status NoteReadAll(storage::Lsn* lsn);
   void NoteWritten(absl::Span<const base::Version> versions);
+  // For a request that finds its work done: what the next NoteReadAll names is to reach the level.
+  void AdoptAllRead() { adopts_all_read_ = level_ != Level::kOne; }
 
   // Runs `then`, which must be short, when `lsn` is durable and what was written has reached the
   // level; or with why not.
@@ -102,6 +104,7 @@ class Terms {
   Token given_;
   Token token_;                                // With what was read and written.
   bool has_token_ = true;                      // Else the node cannot name what was read.
+  bool adopts_all_read_ = false;               // All of `token_` is to reach the level.
   absl::InlinedVector<base::Hlc, 1> written_;  // Those that are yet to reach a level above ONE.
   base::Version last_written_;
   std::vector<Superseded> superseded_;

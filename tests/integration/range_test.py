@@ -268,7 +268,10 @@ class DeleteRangeTest(RangeTest):
       waits.append(context.time_remaining())
       return b""
 
-    fake = fake_node.FakeNode({fake_node.KV + "Count": count})
+    def delete(_request, _context):
+      yield b""
+
+    fake = fake_node.FakeNode({fake_node.KV + "Count": count, fake_node.KV + "DeleteRange": delete})
     self.addCleanup(fake.stop)
     for arguments, seconds in (([], 600), (["--timeout", "20s"], 20)):
       result = slipctl("delete", "--prefix", "a", "--yes", *arguments, endpoint=fake.endpoint)

@@ -106,9 +106,11 @@ class NodeTest(TestCase):
         Wait=fake_node.refuse(grpc.StatusCode.FAILED_PRECONDITION, "lost", "WRITE_UNTRACEABLE"))
     self.expect(UNKNOWN, node, "wait", "--version", SOME_VERSION)
 
-  def test_an_empty_range_without_a_token_has_reached_no_level(self):
-    node = self.fake(Wait=answer(kv.WaitResponse()), Count=answer(kv.CountResponse()))
-    self.expect(UNKNOWN, node, *WRITES[3], "--level=quorum")
+  def test_an_empty_range_is_held_to_the_level_of_the_node(self):
+    alone = self.daemon("alone", peers=self.fake().endpoint, flags=("--write-level=all",)).start()
+    result = self.expect(UNREACHABLE, alone, *WRITES[3])
+    self.assertRegex(result.error, "the range is empty on .*LEVEL_UNREACHABLE")
+    self.expect(OK, alone, *WRITES[3], "--level=one")
 
   def test_tells_what_has_superseded_a_write(self):
     node = self.fake(Put=answer(kv.PutResponse(superseded=[{"by": {"hlc": 1, "actor": 2}}])))
