@@ -29,21 +29,28 @@ Audit::Verdict Audit::Judge(const Standing& own, const Standing& theirs, const R
                             const Ledger& ledger, absl::Time now, absl::Duration interval) {
   const bool is_catching_up = own.is_catching_up || theirs.is_catching_up;
   // A peer that has just come gets some time to connect, and to catch up by itself.
-  if (compared_at_ == absl::InfiniteFuture()) compared_at_ = reached_at_ = now;
+  if (!met_at_.has_value()) met_at_ = reached_at_ = now;
+  compared_at_ = std::min(compared_at_, now);
   if (roster.IsReachedBy(theirs)) reached_at_ = now;
   if (now - reached_at_ >= std::max(interval, kConnectTime) ||
       !IsTraffic(own, theirs, roster, ledger)) {
     cut_at_.reset();
     return {};
   }
-  Verdict verdict{.is_traffic = true,
-                  .needs_tree = !is_catching_up && now - compared_at_ >= kIntervals * interval};
+  const bool is_due =
+      now - compared_at_ >= kIntervals * interval && now - *met_at_ >= kReturnIntervals * interval;
+  Verdict verdict{.is_traffic = true, .needs_tree = is_due && !is_catching_up};
   if (cut_at_.has_value() && !(ledger.Covers(cut_) && ledger.Implies(theirs.heads, cut_)))
     return verdict;
   verdict.covered_as_of = std::exchange(cut_at_, now);
   cut_ = own.heads;
   cut_.Add(theirs.heads);
   return verdict;
+}
+
+void Audit::OnExchangeFailed() {
+  met_at_.reset();
+  cut_at_.reset();
 }
 
 void Faults::Add(Fault fault) {

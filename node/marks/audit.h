@@ -35,12 +35,17 @@ class Audit {
                 const Ledger& ledger, absl::Time now, absl::Duration interval);
   // The roots were equal, or the trees were compared.
   void OnCompared(absl::Time now) { compared_at_ = now; }
+  // The peer is away. The time since the last comparison goes on.
+  void OnExchangeFailed();
 
   // Under constant writes the trees are compared every so many intervals.
   static constexpr int kIntervals = 60;
+  // But not in the first so many after the peer has come, in which its catch-up begins.
+  static constexpr int kReturnIntervals = 4;
 
  private:
   absl::Time compared_at_ = absl::InfiniteFuture();
+  absl::optional<absl::Time> met_at_;  // None while the peer is away.
   absl::Time reached_at_;              // When the peer could last call this node.
   Token cut_;                          // What either covered
   absl::optional<absl::Time> cut_at_;  // then.

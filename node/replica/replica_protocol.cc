@@ -401,7 +401,7 @@ void ReplicaProtocol::OnExchangeReply(CallId call_id, const PendingCall& pending
     OnExchanged(index, std::get<ExchangeRootsResponse>(*response), now, actions);
   } else {
     gossip_.OnExchangeFailed(index, response.status());
-    peers_[index].audit = {};
+    peers_[index].audit.OnExchangeFailed();
   }
   marks_.OnPeersChanged(now);
   if (response.ok()) {
