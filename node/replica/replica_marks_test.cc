@@ -518,6 +518,17 @@ TEST_F(MarksTest, AWriteThatIsVisibleAndNotQueuedYetBlocksTheMark) {
   EXPECT_EQ(cluster_.Get(2, "slow"), "v");
 }
 
+TEST_F(MarksTest, AClientIsToldOfNoWriteThatMayComeToNothing) {
+  Put(0, "k");
+  Replica& replica = cluster_.at(0);
+  const base::Hlc floor = replica.engine().last_hlc();
+  replica.store().order().Begin(floor);
+  storage::Lsn lsn = 0;
+  EXPECT_TRUE(replica.Describe(&lsn).standing->ahead.empty());
+  // As a condition that does not hold ends it.
+  replica.store().order().End(floor, {}, [](const PushBatch&) { ADD_FAILURE() << "no write"; });
+}
+
 TEST_F(MarksTest, BesideWritingThreadsNoMarkIsAheadOfItsWrites) {
   constexpr size_t kThreads = 4;
   std::atomic<size_t> running = kThreads;

@@ -171,7 +171,9 @@ ExchangeRootsResponse ReplicaProtocol::Describe(Purpose purpose) const {
           options_.name, spares ? ReplicaStore::Effort::kLittle : ReplicaStore::Effort::kMuch),
       .standing = marks_.OwnStanding(std::move(heads))};
   if (purpose == Purpose::kClient) {
-    // A write that was acknowledged may still wait for a slower one to be released.
+    // A client waits for what is ahead, so this names no write that may come to nothing. But one
+    // that was acknowledged may still wait for a slower one to be released.
+    own.standing->ahead = {};
     for (const base::Version& version : store_->keeper().Held()) {
       if (!own.standing->heads.Covers(version)) own.standing->ahead.Add(version);
     }
