@@ -166,12 +166,14 @@ absl::StatusOr<Compared> CompareNodes(Client& a, Client& b, absl::Duration patie
                                       const TakeDifference& take) {
   NodeKeys of_a(&a);
   NodeKeys of_b(&b);
-  const auto look = [&](std::vector<Difference>& candidates) -> absl::Status {
+  const auto is_caught_up = [&] { return of_a.catches_up() && of_b.catches_up(); };
+  const auto look = [&](std::vector<Difference>& candidates) -> absl::StatusOr<bool> {
     of_a.CatchUpWith(of_b, patience);
     of_b.CatchUpWith(of_a, patience);
     absl::SleepFor(kLookPause);
     SLIP_RETURN_IF_ERROR(of_a.Read(&Difference::a, candidates));
-    return of_b.Read(&Difference::b, candidates);
+    SLIP_RETURN_IF_ERROR(of_b.Read(&Difference::b, candidates));
+    return is_caught_up();
   };
   Recheck recheck(look, take);
   KeyMerge merge([&] { return of_b.Next(); },
@@ -185,7 +187,7 @@ absl::StatusOr<Compared> CompareNodes(Client& a, Client& b, absl::Duration patie
   SLIP_RETURN_IF_ERROR(recheck.Flush());
   return Compared{.key_count = merge.key_count(),
                   .changing_count = recheck.changing_count(),
-                  .is_caught_up = of_a.catches_up() && of_b.catches_up()};
+                  .is_caught_up = is_caught_up()};
 }
 
 absl::StatusOr<Compared> CompareSnapshot(const std::string& directory, Client& b,

@@ -14,7 +14,7 @@ absl::Status Recheck::Flush() {
     std::vector<Candidate> open = std::exchange(candidates_, {});
     std::vector<Difference> seen;
     for (const Candidate& candidate : open) seen.push_back(candidate.last);
-    SLIP_RETURN_IF_ERROR(look_(seen));
+    SLIP_ASSIGN_OR_RETURN(is_caught_up_, look_(seen));
     for (size_t i = 0; i < open.size(); ++i) {
       SLIP_RETURN_IF_ERROR(Judge(std::move(open[i]), std::move(seen[i])));
     }
@@ -28,7 +28,7 @@ absl::Status Recheck::Judge(Candidate candidate, Difference seen) {
   const bool is_b_new = seen.b != candidate.last.b;
   candidate.has_a_changed |= is_a_new;
   candidate.has_b_changed |= is_b_new;
-  if (candidate.has_a_changed && candidate.has_b_changed) {
+  if (is_caught_up_ && candidate.has_a_changed && candidate.has_b_changed) {
     ++changing_count_;
     return absl::OkStatus();
   }

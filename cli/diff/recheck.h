@@ -1,7 +1,8 @@
 // Recheck: tells the differences that last from those that are writes under way.
 //
 // Two nodes are never read at one moment, and a key that is written all the time may never be
-// caught equal. So a key passes when it is equal at a later look, or has changed on both nodes.
+// caught equal. So a key passes when it is equal at a later look, or has changed on two nodes that
+// get each other's writes.
 #ifndef SLIPSTREAM_CLI_DIFF_RECHECK_H_
 #define SLIPSTREAM_CLI_DIFF_RECHECK_H_
 
@@ -12,6 +13,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "cli/diff/difference.h"
 
 namespace slipstream::cli {
@@ -26,8 +28,9 @@ inline constexpr int kLookCountMax = 8;
 // Errors are those of the two functions. Not thread-safe.
 class Recheck {
  public:
-  // Gives writes time to arrive, and then sets `a` and `b` of each to what the nodes have.
-  using Look = std::function<absl::Status(std::vector<Difference>&)>;
+  // Gives writes time to arrive, and then sets `a` and `b` of each to what the nodes have. Returns
+  // whether each node has confirmed that it has caught up with the other.
+  using Look = std::function<absl::StatusOr<bool>(std::vector<Difference>&)>;
 
   Recheck(Look look, TakeDifference take) : look_(std::move(look)), take_(std::move(take)) {}
 
@@ -53,6 +56,7 @@ class Recheck {
   Look look_;
   TakeDifference take_;
   std::vector<Candidate> candidates_;
+  bool is_caught_up_ = false;  // At the last look.
   uint64_t changing_count_ = 0;
 };
 

@@ -38,12 +38,13 @@ class RecheckTest : public ::testing::Test {
   }
 
   std::vector<Seen> story_ = {{1, 0}};
+  bool is_caught_up_ = true;
   size_t look_count_ = 0;
   size_t taken_count_ = 0;
   Recheck recheck_{[this](std::vector<Difference>& candidates) {
                      ++look_count_;
                      candidates.assign(candidates.size(), Now());
-                     return absl::OkStatus();
+                     return is_caught_up_;
                    },
                    [this](const Difference&) {
                      ++taken_count_;
@@ -60,6 +61,12 @@ TEST_F(RecheckTest, PassesADeleteThatArrives) { EXPECT_FALSE(Lasts({{0, 1}, {0, 
 TEST_F(RecheckTest, CountsAKeyThatIsNeverCaughtEqual) {
   EXPECT_FALSE(Lasts({{2, 1}, {3, 1}, {4, 3}}));
   EXPECT_EQ(recheck_.changing_count(), 1);
+}
+
+TEST_F(RecheckTest, ReportsAKeyThatTwoNodesWriteApart) {
+  is_caught_up_ = false;
+  EXPECT_TRUE(Lasts({{2, 1}, {3, 1}, {4, 3}}));
+  EXPECT_EQ(recheck_.changing_count(), 0);
 }
 
 TEST_F(RecheckTest, ReportsAKeyWhoseWritesNeverArrive) {
