@@ -7,6 +7,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "base/error_reason.h"
 #include "base/status_macros.h"
 #include "cli/client.h"
 #include "cli/range_flags.h"
@@ -16,6 +17,8 @@
 #include "cli/terminal/progress.h"
 #include "cli/terminal/question.h"
 #include "cli/terminal/text.h"
+#include "cli/terms/outcome.h"
+#include "node/marks/level.h"
 
 namespace slipstream::cli {
 namespace {
@@ -39,9 +42,10 @@ absl::Status AwaitEmpty(Client& client) {
   v1::KeyRange nothing;
   nothing.set_from("a");
   nothing.set_to("a");
-  const absl::Status status =
-      client.DeleteRange(nothing, [](uint64_t) { return absl::OkStatus(); });
+  absl::Status status = client.DeleteRange(nothing, [](uint64_t) { return absl::OkStatus(); });
   if (status.ok()) return status;
+  // A refusal would say that nothing is deleted.
+  if (IsRefusalOfTerms(status)) status = base::WithReason(status, node::kReasonOutcomeUnknown);
   return WithMessage(status, absl::StrCat("the range is empty on ", client.endpoint(), ", but ",
                                           status.message()));
 }

@@ -68,6 +68,7 @@ class ClusterTest(TestCase):
     self.unknown_outcome(*command)
     self.expect(UNKNOWN, self.nodes[0], *command, "--level=all")
     self.nodes[2].signal(signal.SIGCONT)
+    self.await_votes(self.nodes[:1])
     self.expect(OK, self.nodes[0], *command, "--level=all", "--timeout=30s")
     self.expect(NOT_FOUND, self.nodes[2], "get", "a")
 
@@ -108,8 +109,8 @@ class NodeTest(TestCase):
 
   def test_an_empty_range_is_held_to_the_level_of_the_node(self):
     alone = self.daemon("alone", peers=self.fake().endpoint, flags=("--write-level=all",)).start()
-    result = self.expect(UNREACHABLE, alone, *WRITES[3])
-    self.assertRegex(result.error, "the range is empty on .*LEVEL_UNREACHABLE")
+    result = self.expect(UNKNOWN, alone, *WRITES[3])
+    self.assertRegex(result.error, "the range is empty on .* level all takes 2 of 2 members")
     self.expect(OK, alone, *WRITES[3], "--level=one")
 
   def test_tells_what_has_superseded_a_write(self):
