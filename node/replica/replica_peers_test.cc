@@ -21,6 +21,7 @@ using base::testing::StatusIs;
 using testing::ElementsAre;
 using testing::Field;
 using testing::IsEmpty;
+using testing::Lt;
 using testing::SizeIs;
 
 // Three replicas. The test is the network of the first, which the others do not call. They tell no
@@ -75,6 +76,56 @@ TEST_F(ReplicaPeersTest, AnAddedPeerGetsWhatWasAndWhatComes) {
   cluster_.Step();
   EXPECT_EQ(cluster_.Get(1, "after"), "2");
   EXPECT_EQ(first().push_stats().pushed_record_count, 1u);
+}
+
+TEST_F(ReplicaPeersTest, AnExchangeBehindManyPushesGetsTheirTime) {
+  const absl::Duration call_timeout = first().options().call_timeout;
+  const auto next_exchange = [this] {
+    now_ += absl::Minutes(1);  // So long that the writes are no load by themselves.
+    return Tick();
+  };
+  SetPeers({"node1"});
+  Answer(Tick());
+  for (int number = 0; number < 1000; ++number) cluster_.Put(0, std::to_string(number), "v");
+  const std::vector<PeerCall> pushes = Tick();
+  const std::vector<PeerCall> behind = next_exchange();
+  EXPECT_THAT(behind, ElementsAre(Field(&PeerCall::timeout, call_timeout)));
+  for (std::vector<PeerCall> calls = pushes; !calls.empty();) calls = Answer(calls);
+  Answer(behind);
+  EXPECT_THAT(next_exchange(), ElementsAre(Field(&PeerCall::timeout, Lt(call_timeout))));
+}
+
+TEST_F(ReplicaPeersTest, AnExchangeThatLoadHasMadeLateIsMadeOnceMore) {
+  const auto run_out = [this](const PeerCall& call) {
+    now_ += call.timeout;
+    Outbox outbox;
+    first().OnReply(call.call_id, absl::DeadlineExceededError("late"), {}, now_, outbox);
+    return std::move(outbox.calls);
+  };
+  SetPeers({"node1"});
+  Answer(Tick());
+  now_ += 2 * first().options().gossip_interval;
+  const PeerCall exchange = Tick().at(0);
+  for (int number = 0; number < 1000; ++number) cluster_.Put(0, std::to_string(number), "v");
+  Tick();
+  const std::vector<PeerCall> again = run_out(exchange);
+  EXPECT_TRUE(first().members()[0].reachable);
+  ASSERT_THAT(again, SizeIs(1));
+  EXPECT_THAT(run_out(again[0]), IsEmpty());
+  EXPECT_FALSE(first().members()[0].reachable);
+}
+
+TEST_F(ReplicaPeersTest, AnExchangeWithAPeerThatHashesGetsAsLong) {
+  SetPeers({"node1"});
+  const PeerCall call = Tick().at(0);
+  storage::Lsn lsn = 0;
+  PeerResponse response = cluster_.at(1).Answer(call.request, now_, &lsn).value();
+  std::get<ExchangeRootsResponse>(response).responder.settling = true;
+  std::get<ExchangeRootsResponse>(response).standing.reset();
+  Outbox outbox;
+  first().OnReply(call.call_id, std::move(response), {}, now_, outbox);
+  now_ += 2 * first().options().gossip_interval;
+  EXPECT_THAT(Tick(), ElementsAre(Field(&PeerCall::timeout, first().options().call_timeout)));
 }
 
 TEST_F(ReplicaPeersTest, ARemovedPeerIsNeitherShownNorCalled) {

@@ -48,6 +48,18 @@ absl::Duration ExchangeTimeout(absl::Duration call_timeout, absl::Duration gossi
   return std::min(call_timeout, std::max(2 * gossip_interval, kExchangeTimeoutMin));
 }
 
+// Under load a peer answers after the pushes that it has taken, and after hashing what they have
+// changed. To count it out for that would fail writes at a level just because there are many.
+bool IsLoaded(gossip::PeerIndex index, const gossip::PeerView& peer, const NodeSummary& own,
+              const auto& pending_calls) {
+  uint64_t pushed_count = 0;
+  for (const auto& [call_id, pending] : pending_calls) {
+    if (pending.peer == index) pushed_count += pending.pushed_record_count;
+  }
+  return peer.state == gossip::PeerState::kReachable &&
+         (pushed_count >= kBusyChanges || own.settling || peer.summary->settling);
+}
+
 // Whether a call's `error` speaks against the peer being there, rather than against the call.
 bool IsOfTransport(const absl::Status& error) {
   return absl::IsUnavailable(error) || absl::IsDeadlineExceeded(error) || absl::IsCancelled(error);
@@ -264,11 +276,13 @@ void ReplicaProtocol::SendCall(const PendingCall& pending, PeerRequest request,
 
 void ReplicaProtocol::SendExchange(PeerIndex index, const NodeSummary& own, absl::Time now,
                                    Outbox& outbox) {
+  const absl::Duration timeout = IsLoaded(index, gossip_.peer(index), own, pending_)
+                                     ? options_.call_timeout
+                                     : ExchangeTimeout(options_.call_timeout, gossip_.interval());
   SendCall({.peer = index, .kind = kExchangeRoots, .sent_at = now},
            ExchangeRootsRequest{
                .sender = own, .sender_endpoint = OwnEndpoint(), .interval = gossip_.interval()},
-           store_->ExposedLsn(), ExchangeTimeout(options_.call_timeout, gossip_.interval()),
-           outbox);
+           store_->ExposedLsn(), timeout, outbox);
 }
 
 void ReplicaProtocol::SendPushes(PeerIndex index, Outbox& outbox) {
@@ -391,6 +405,14 @@ void ReplicaProtocol::OnExchangeReply(CallId call_id, const PendingCall& pending
                                       const absl::StatusOr<PeerResponse>& response, absl::Time now,
                                       Outbox& outbox) {
   const PeerIndex index = pending.peer;
+  const absl::Duration waited = now - pending.sent_at;
+  if (absl::IsDeadlineExceeded(response.status()) && waited < options_.call_timeout &&
+      waited >= ExchangeTimeout(options_.call_timeout, gossip_.interval())) {
+    // The load may have begun after the call.
+    const NodeSummary own = Describe(Purpose::kGossip).responder;
+    if (IsLoaded(index, gossip_.peer(index), own, pending_))
+      return SendExchange(index, own, now, outbox);
+  }
   gossip::GossipActions actions;
   peers_[index].clock_ahead.reset();
   if (response.ok()) {
