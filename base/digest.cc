@@ -7,14 +7,49 @@
 #include <openssl/sha.h>
 
 #include <algorithm>
+#include <array>
+#include <cstddef>
+#include <cstdint>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "base/check.h"
+#include "base/coding.h"
 
 namespace slipstream::base {
+namespace {
+
+// The least that FIPS 180-4, 5.1.1, adds to a message: a byte 0x80, and its length in bits.
+constexpr size_t kLengthBytes = sizeof(uint64_t);
+constexpr size_t kPaddingBytesMin = 1 + kLengthBytes;
+constexpr size_t kBlockBytes = SHA256_CBLOCK;
+constexpr size_t kShortBytesMax = 2 * kBlockBytes - kPaddingBytesMin;
+
+// Keys, leaves and nodes are this short. Padded here, they are hashed in one call, where
+// SHA256_Final makes one for each block and wipes its buffer.
+Digest Sha256OfShort(absl::string_view bytes) {
+  std::array<uint8_t, 2 * kBlockBytes> padded = {};
+  const size_t padded_bytes =
+      bytes.size() + kPaddingBytesMin <= kBlockBytes ? kBlockBytes : 2 * kBlockBytes;
+  std::copy(bytes.begin(), bytes.end(), reinterpret_cast<char*>(padded.data()));
+  padded[bytes.size()] = 0x80;
+  StoreBig64(8 * bytes.size(), &padded[padded_bytes - kLengthBytes]);
+
+  SHA256_CTX context;
+  SLIP_CHECK(SHA256_Init(&context) == 1);
+  SLIP_CHECK(SHA256_Update(&context, padded.data(), padded_bytes) == 1);
+  // The digest is the state after the last block: eight words, highest byte first.
+  Digest digest;
+  for (size_t word = 0; word < 8; word += 2) {
+    StoreBig64((uint64_t{context.h[word]} << 32) | context.h[word + 1], &digest.bytes[4 * word]);
+  }
+  return digest;
+}
+
+}  // namespace
 
 Digest Sha256(absl::string_view bytes) {
+  if (bytes.size() <= kShortBytesMax) return Sha256OfShort(bytes);
   Digest digest;
   SHA256_CTX context;
   SLIP_CHECK(SHA256_Init(&context) == 1);

@@ -1,6 +1,8 @@
-// SHA-256 as everything here uses it, beside the way that OpenSSL recommends (docs/decisions/0012).
+// SHA-256 as everything here uses it, beside the two ways that OpenSSL has (docs/decisions/0012).
 
+#define OPENSSL_SUPPRESS_DEPRECATED
 #include <openssl/evp.h>
+#include <openssl/sha.h>
 
 #include <string>
 
@@ -21,6 +23,20 @@ void BM_Sha256(benchmark::State& state) {
   for (auto unused : state) benchmark::DoNotOptimize(Sha256(bytes));
 }
 BENCHMARK(BM_Sha256)->Apply(Lengths);
+
+// Leaves the padding to OpenSSL at every length.
+void BM_Sha256Final(benchmark::State& state) {
+  const std::string bytes(static_cast<size_t>(state.range(0)), 'b');
+  Digest digest;
+  for (auto unused : state) {
+    SHA256_CTX context;
+    SLIP_CHECK(SHA256_Init(&context) == 1);
+    SLIP_CHECK(SHA256_Update(&context, bytes.data(), bytes.size()) == 1);
+    SLIP_CHECK(SHA256_Final(digest.bytes.data(), &context) == 1);
+    benchmark::DoNotOptimize(digest);
+  }
+}
+BENCHMARK(BM_Sha256Final)->Apply(Lengths);
 
 // Fetched once, the context used again: the fastest that EVP has.
 void BM_Evp(benchmark::State& state) {

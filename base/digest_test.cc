@@ -1,8 +1,11 @@
 #include "base/digest.h"
 
+#include <openssl/evp.h>
+
 #include <string>
 
 #include "absl/strings/string_view.h"
+#include "base/random.h"
 #include "gtest/gtest.h"
 
 namespace slipstream::base {
@@ -19,6 +22,18 @@ TEST(DigestTest, MatchesFips180) {
   EXPECT_EQ(ToHex(Sha256("")), kDigestOfNothing);
   EXPECT_EQ(ToHex(Sha256("abcdbcdecdefdefgefghfghighijhijkijkljklmklmnlmnomnopnopq")),
             "248d6a61d20638b8e5c026930c3e6039a33ce45964ff2167f6ecedd419db06c1");
+}
+
+// Short input is padded by us, and the padding takes a block more from 56 and from 120 bytes on.
+TEST(DigestTest, MatchesOpenSslAtEveryLengthOfUpToFourBlocks) {
+  Random rng(1);
+  for (std::string bytes; bytes.size() <= 256; bytes += static_cast<char>(rng.Below(256))) {
+    Digest expected;
+    ASSERT_EQ(EVP_Digest(bytes.data(), bytes.size(), expected.bytes.data(), nullptr, EVP_sha256(),
+                         nullptr),
+              1);
+    EXPECT_EQ(ToHex(Sha256(bytes)), ToHex(expected)) << bytes.size() << " bytes";
+  }
 }
 
 TEST(DigestTest, CarriesNothingFromOneCallToTheNext) {
