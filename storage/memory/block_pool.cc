@@ -1,6 +1,5 @@
 #include "storage/memory/block_pool.h"
 
-#include <algorithm>
 #include <cstdlib>
 #include <limits>
 
@@ -32,6 +31,7 @@ uint32_t BlockPool::Add() {
       pieces_.reserve(piece + piece / kDirectoryGrowthDivisor + 1);
     }
     pieces_.push_back(NewPiece(piece));
+    piece_bytes_ += BytesOf(piece);
   }
   return block_count_++;
 }
@@ -45,6 +45,10 @@ void BlockPool::Clear() {
   while (!pieces_.empty()) FreeLastPiece();
   pieces_ = std::vector<char*>();
   block_count_ = 0;
+}
+
+uint64_t BlockPool::BytesOf(size_t piece) const {
+  return piece >= kSmallPieces ? kChunkBytes : HeapBytes(BlocksOf(piece) * block_bytes_);
 }
 
 char* BlockPool::NewPiece(size_t piece) {
@@ -61,16 +65,11 @@ void BlockPool::FreeLastPiece() {
     std::free(pieces_.back());
   }
   pieces_.pop_back();
+  piece_bytes_ -= BytesOf(pieces_.size());
 }
 
 uint64_t BlockPool::bytes() const {
-  const size_t small_count = std::min<size_t>(pieces_.size(), kSmallPieces);
-  uint64_t bytes =
-      HeapBytes(pieces_.capacity() * sizeof(char*)) + (pieces_.size() - small_count) * kChunkBytes;
-  for (size_t piece = 0; piece < small_count; ++piece) {
-    bytes += HeapBytes(BlocksOf(piece) * block_bytes_);
-  }
-  return bytes;
+  return HeapBytes(pieces_.capacity() * sizeof(char*)) + piece_bytes_;
 }
 
 }  // namespace slipstream::storage

@@ -63,6 +63,7 @@ class BlockPool {
     return small_piece == 0 ? 1 : size_t{1} << (small_piece - 1);
   }
 
+  uint64_t BytesOf(size_t piece) const;
   char* NewPiece(size_t piece);
   void FreeLastPiece();
 
@@ -70,6 +71,7 @@ class BlockPool {
   const size_t block_bytes_;
   const uint32_t blocks_per_chunk_;
   std::vector<char*> pieces_;
+  uint64_t piece_bytes_ = 0;  // Of all pieces; kept, as each write asks for it.
   uint32_t block_count_ = 0;
 };
 
