@@ -242,6 +242,20 @@ TEST_P(ServerListTest, DeletesARangeSomeKeysAtATime) {
   EXPECT_EQ(again.responses.back().deleted_count(), 0u);
 }
 
+// A search would answer after each step, and takes more than one for so many keys.
+TEST_P(ServerListTest, SearchesNothingToDeleteARangeThatCanHoldNoKey) {
+  PutMany(server_, "key", 2500);
+  v1::DeleteRangeRequest request;
+  request.mutable_range()->set_from("key1");
+  request.mutable_range()->set_to("key1");
+  const Answers<v1::DeleteRangeResponse> answers =
+      ReadAll(server_, &v1::KvService::Stub::DeleteRange, request);
+  EXPECT_OK(answers.status);
+  ASSERT_THAT(answers.responses, SizeIs(1));
+  EXPECT_EQ(answers.responses[0].deleted_count(), 0u);
+  EXPECT_EQ(*Count(server_, ""), 2500u);
+}
+
 TEST_P(ServerListTest, RefusesWhatMakesNoSense) {
   v1::ListRequest list;
   list.mutable_range()->set_from("b");

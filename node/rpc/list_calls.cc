@@ -77,7 +77,9 @@ class DeleteRangeStream final
     SLIP_ASSIGN_OR_RETURN(range_, DeletedRangeOf(request.range(), limits()));
     Replica& replica = *serving().replica;
     // Without an index a list is made by one search after the other, and here no order is wanted.
-    if (replica.engine().ListKeys(range_, storage::KeyOrder::kRising) != nullptr) {
+    // The list of an empty range ends without a search.
+    if (range_.is_empty() ||
+        replica.engine().ListKeys(range_, storage::KeyOrder::kRising) != nullptr) {
       list_.emplace(replica.List({.range = range_, .detail = ListDetail::kKeys}));
     }
     return absl::OkStatus();
@@ -129,7 +131,7 @@ class DeleteRangeStream final
   size_t kept_bytes() const override { return list_.has_value() ? list_->memory_bytes() : 0; }
 
   storage::ListRange range_;
-  absl::optional<ReplicaList> list_;   // None without an index;
+  absl::optional<ReplicaList> list_;   // None where all keys are searched;
   absl::optional<base::KeyId> after_;  // then the last entry that was looked at.
   uint64_t deleted_count_ = 0;
 };
