@@ -178,7 +178,7 @@ class Client::Connection {
           Reach(endpoint, credentials_, share);
       if (!channel.ok()) {
         std::string cause(channel.status().message());
-        if (cause == kClosedConnection) cause = WhyClosed(endpoint, share);
+        if (cause == kClosedAtOnce) cause = WhyClosed(endpoint, share);
         failed.push_back({endpoint, std::move(cause)});
         continue;
       }
@@ -350,11 +350,9 @@ class Client::Connection {
 
   // Returns what is behind a connection that was closed at once.
   std::string WhyClosed(const std::string& endpoint, absl::Duration timeout) const {
-    if (security_ != nullptr) {
-      return RefusedCertificate(InWords(security_->credentials()->identity()));
-    }
-    return node::SpeaksTls(endpoint, timeout) ? std::string(kNeedsTls)
-                                              : std::string(kClosedConnection);
+    if (!node::SpeaksTls(endpoint, timeout)) return std::string(kClosedAtOnce);
+    if (security_ == nullptr) return std::string(kNeedsTls);
+    return RefusedCertificate(InWords(security_->credentials()->identity()));
   }
 
   const Nodes nodes_;

@@ -24,21 +24,27 @@ struct KnownCause {
 constexpr absl::string_view kRefused = "connection refused";
 constexpr absl::string_view kUnknownName = "the name is not known";
 constexpr absl::string_view kNoNode = "something answers there, but no Slipstream node";
-constexpr absl::string_view kNoTls = "it does not speak TLS";
+constexpr absl::string_view kLost = "connection lost";
+constexpr absl::string_view kNoAnswer = "no answer in time";
 constexpr absl::string_view kRefusedCertificate = "it refused the certificate of ";
 // What stands before why the node's certificate does not count.
 constexpr absl::string_view kUntrusted =
     "Custom verification check failed with error: UNAUTHENTICATED: ";
+// gRPC has the same words for the end of a new connection and of one that stood. This is in front
+// of them if it was new.
+constexpr absl::string_view kFailedAttempt = "failed to connect to all addresses";
 
 // The first that matches counts. The patterns are gRPC's and strerror's.
 constexpr KnownCause kKnownCauses[] = {
     {"Connection refused", kRefused},
     {"DNS resolution failed", kUnknownName},
-    {"Deadline Exceeded", "no answer in time"},
+    {"Deadline Exceeded", kNoAnswer},
+    {"keepalive watchdog timeout", kNoAnswer},
     {"No route to host", "no route to the host"},
     {"Network is unreachable", "the network is unreachable"},
-    {"Connection reset by peer", kClosedConnection},
-    {"Socket closed", kClosedConnection},
+    {"Connection reset by peer", kLost},
+    {"Socket closed", kLost},
+    {"Broken pipe", kLost},
     {"Failed parsing HTTP/2", kNoNode},
     {"wrong version number", kNoTls},
 };
@@ -49,7 +55,10 @@ absl::optional<std::string> FindKnownCause(absl::string_view grpc_message) {
     return Escape(grpc_message.substr(untrusted + kUntrusted.size()));
   }
   for (const KnownCause& known : kKnownCauses) {
-    if (absl::StrContains(grpc_message, known.pattern)) return std::string(known.words);
+    if (!absl::StrContains(grpc_message, known.pattern)) continue;
+    const bool never_stood =
+        known.words == kLost && absl::StrContains(grpc_message, kFailedAttempt);
+    return std::string(never_stood ? kClosedAtOnce : known.words);
   }
   return absl::nullopt;
 }
@@ -79,8 +88,10 @@ absl::string_view HintFor(absl::string_view cause) {
   }
   if (cause == kRefused) return "is slipstreamd running there? Start one here with: slipstreamd";
   if (cause == kUnknownName) return "check the spelling in --endpoint or SLIPCTL_ENDPOINT";
-  if (cause == kClosedConnection)
-    return "the node's log tells when it refuses connections, and why";
+  if (cause == kClosedAtOnce) {
+    return "the node has just ended, or has no room for more connections, as its log tells; or it "
+           "is no Slipstream node";
+  }
   if (cause == kNoNode) {
     return "is the port right? slipstreamd names its own when it starts, 7400 if not told "
            "otherwise";

@@ -16,14 +16,15 @@ struct FailedEndpoint {
 };
 
 // Returns "connection refused", "the name is not known", ... for what gRPC says of a failed
-// attempt; its last clause if none of the known causes is in it.
+// attempt or call; its last clause if none of the known causes is in it. It says what was seen, and
+// leaves guesses to hints.
 std::string ExplainConnectionFailure(absl::string_view grpc_message);
 // Returns whether one of the known causes is in it.
 bool HasKnownCause(absl::string_view grpc_message);
 
-// Causes that are more than gRPC's words.
-inline constexpr absl::string_view kClosedConnection =
-    "it closed the connection at once: it has no room for more of them, or is no Slipstream node";
+// Causes that others give, or look for.
+inline constexpr absl::string_view kClosedAtOnce = "connection closed at once";
+inline constexpr absl::string_view kNoTls = "it does not speak TLS";
 inline constexpr absl::string_view kNeedsTls = "it speaks TLS, and no certificate was given";
 // `identity` is whose certificate the node was shown, in words.
 std::string RefusedCertificate(absl::string_view identity);

@@ -1,5 +1,7 @@
 #include "cli/report/connection_error.h"
 
+#include <string>
+
 #include "absl/status/status.h"
 #include "base/testing/status_matchers.h"
 #include "gmock/gmock.h"
@@ -9,7 +11,6 @@ namespace slipstream::cli {
 namespace {
 
 using base::testing::StatusIs;
-using ::testing::HasSubstr;
 
 TEST(ConnectionErrorTest, FindsTheCauseInWhatGrpcSays) {
   EXPECT_EQ(ExplainConnectionFailure("failed to connect to all addresses; last error: UNKNOWN: "
@@ -19,12 +20,18 @@ TEST(ConnectionErrorTest, FindsTheCauseInWhatGrpcSays) {
   EXPECT_EQ(ExplainConnectionFailure("DNS resolution failed for nowhere:1: Domain name not found"),
             "the name is not known");
   EXPECT_EQ(ExplainConnectionFailure("Deadline Exceeded"), "no answer in time");
-  for (const char* closed :
-       {"ipv4:127.0.0.1:1: Socket closed", "recvmsg:Connection reset by peer"}) {
-    EXPECT_THAT(ExplainConnectionFailure(closed), HasSubstr("no room for more"));
-  }
+  EXPECT_EQ(ExplainConnectionFailure("keepalive watchdog timeout"), "no answer in time");
   EXPECT_EQ(ExplainConnectionFailure("last error: UNAVAILABLE: Failed parsing HTTP/2"),
             "something answers there, but no Slipstream node");
+}
+
+TEST(ConnectionErrorTest, TellsALostConnectionFromOneThatNeverStood) {
+  const std::string attempt = "failed to connect to all addresses; last error: UNAVAILABLE: ";
+  for (const char* end :
+       {"Socket closed", "recvmsg:Connection reset by peer", "sendmsg: Broken pipe"}) {
+    EXPECT_EQ(ExplainConnectionFailure(end), "connection lost");
+    EXPECT_EQ(ExplainConnectionFailure(attempt + end), "connection closed at once");
+  }
 }
 
 TEST(ConnectionErrorTest, KeepsTheLastClauseOfWhatItDoesNotKnow) {

@@ -81,6 +81,16 @@ TEST(HealthTest, DoubtsTheAddressOfWhoWasNeverHeard) {
                           "correct its address in --peers."));
 }
 
+TEST(HealthTest, DoesNotTakeForDownWhoTurnsConnectionsAway) {
+  NodeAnswers answers = Cluster(3);
+  Silence(1, "failed to connect to all addresses; last error: x: Socket closed", answers);
+  Silence(2, "failed to connect to all addresses; last error: x: wrong version number", answers);
+  EXPECT_THAT(
+      Examine(answers).tasks,
+      ElementsAre(HasSubstr("connection closed at once. Start it if it is down. If it runs"),
+                  HasSubstr("does not speak TLS. Give --tls-dir to all members")));
+}
+
 TEST(HealthTest, SaysWhyANodeThatAnswersIsLeftOut) {
   NodeAnswers answers = Cluster(2);
   Silence(1, "FAILED_PRECONDITION: it is of the cluster \"b\"; check --peers", answers);

@@ -5,6 +5,8 @@ import hashlib
 import http.client
 import json
 import signal
+import socketserver
+import struct
 import threading
 
 import harness
@@ -26,6 +28,23 @@ def moved_by_repair(nodes: list) -> int:
   """Returns how many records the repair sessions of some nodes have moved."""
   repairs = [node.status()["repair"] for node in nodes]
   return sum(one["received_record_count"] + one["sent_record_count"] for one in repairs)
+
+
+class HangingUpServer(socketserver.ThreadingTCPServer):
+  daemon_threads = True
+
+
+class HangUpOnCall(socketserver.StreamRequestHandler):
+  """Takes a connection of HTTP/2, and closes it at the first call, as a member's death does."""
+
+  PREFACE_BYTES, FRAME_HEADER_BYTES = 24, 9
+  HEADERS, SETTINGS = 1, 4
+
+  def handle(self):
+    self.wfile.write(struct.pack(">3xB5x", self.SETTINGS))
+    self.rfile.read(self.PREFACE_BYTES)
+    while (header := self.rfile.read(self.FRAME_HEADER_BYTES)) and header[3] != self.HEADERS:
+      self.rfile.read(int.from_bytes(header[:3], "big"))
 
 
 class ClusterTest(harness.TestCase):
@@ -191,6 +210,16 @@ class ClusterTest(harness.TestCase):
     text = slipctl("status", endpoint=nodes[0].endpoint).text
     self.assertRegex(text, r"^2 of 3 members are up and agree on root .*\nto do:\n"
                      rf"- n3 \({nodes[2].endpoint}\) has not answered for .*: connection")
+
+  def test_says_that_a_member_went_in_the_middle_of_a_call(self):
+    with HangingUpServer(("127.0.0.1", 0), HangUpOnCall) as member:
+      threading.Thread(target=member.serve_forever).start()
+      try:
+        node = self.daemon(peers=f"127.0.0.1:{member.server_address[1]}").start()
+        wait_until(lambda: ": connection lost." in slipctl("status", endpoint=node.endpoint).text,
+                   10, "the status names the loss")
+      finally:
+        member.shutdown()
 
   def test_lists_its_members(self):
     nodes = self.cluster()

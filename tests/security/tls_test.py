@@ -158,6 +158,21 @@ class TlsTest(harness.TestCase):
     wait_until(lambda: "event=client_refused" in node.log(), 20, "the log says so")
     self.assertRegex(node.log(), "did not let a client in: its certificate [0-9a-f]+ was revoked")
 
+  def test_a_node_without_room_is_not_said_to_refuse_the_certificate(self):
+    node = self.daemon(flags=(f"--tls-dir={self.node_directory}",), descriptor_count_max=64).start()
+    writer = self.make("client", "app", "--role", "writer")
+    host, port = node.endpoint.split(":")
+    for _ in range(100):
+      self.enterContext(socket.create_connection((host, int(port))))
+    refused = slipctl("get", "key", endpoint=node.endpoint, SLIPCTL_TLS_DIR=writer)
+    self.assertIn("no room for more", refused.error)
+    self.assertNotIn("certificate", refused.error)
+
+  def test_a_node_without_a_certificate_is_told_to_look_at_that(self):
+    plain = self.daemon("n2", peers=self.start().endpoint).start()
+    self.assertRegex(" ".join(slipctl("status", endpoint=plain.endpoint).text.split()),
+                     r"has never answered: connection closed at once\. .* --tls-dir")
+
   def test_other_files_among_the_copies_do_not_hide_whom_to_revoke(self):
     self.make("client", "app", "--role", "writer")
     copies = os.path.join(self.authority, "issued")
