@@ -3,6 +3,7 @@
 #include <grpcpp/grpcpp.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -152,8 +153,9 @@ class Client::Connection {
       : nodes_(nodes),
         terms_(std::move(terms)),
         security_(std::move(security)),
-        credentials_(security_ == nullptr ? grpc::InsecureChannelCredentials()
-                                          : security_->ForChannel()),
+        credentials_(security_ == nullptr
+                         ? grpc::InsecureChannelCredentials()
+                         : security_->ForChannel([has_met = has_met_] { *has_met = true; })),
         timeout_(timeout) {}
 
   const std::string& endpoint() const { return endpoint_; }
@@ -174,6 +176,7 @@ class Client::Connection {
     absl::Status refusal;
     while (has_next()) {
       const std::string& endpoint = nodes_.endpoints[next_++];
+      *has_met_ = false;
       const absl::StatusOr<std::shared_ptr<grpc::Channel>> channel =
           Reach(endpoint, credentials_, share);
       if (!channel.ok()) {
@@ -350,14 +353,16 @@ class Client::Connection {
 
   // Returns what is behind a connection that was closed at once.
   std::string WhyClosed(const std::string& endpoint, absl::Duration timeout) const {
-    if (!node::SpeaksTls(endpoint, timeout)) return std::string(kClosedAtOnce);
-    if (security_ == nullptr) return std::string(kNeedsTls);
-    return RefusedCertificate(InWords(security_->credentials()->identity()));
+    if (*has_met_) return RefusedCertificate(InWords(security_->credentials()->identity()));
+    const bool needs_tls = security_ == nullptr && node::SpeaksTls(endpoint, timeout);
+    return std::string(needs_tls ? kNeedsTls : kClosedAtOnce);
   }
 
   const Nodes nodes_;
   Terms terms_;
   const std::unique_ptr<node::TransportSecurity> security_;
+  // Whether the endpoint that was tried last has shown its certificate. Set by gRPC's threads.
+  const std::shared_ptr<std::atomic<bool>> has_met_ = std::make_shared<std::atomic<bool>>(false);
   const std::shared_ptr<grpc::ChannelCredentials> credentials_;
   absl::Duration timeout_;
   size_t next_ = 0;  // Of those that were not tried yet.

@@ -37,16 +37,16 @@ absl::string_view TextOf(grpc::string_ref text) { return {text.data(), text.size
 // Believes everybody, and remembers that there was somebody.
 class AnyVerifier final : public ExternalCertificateVerifier {
  public:
-  explicit AnyVerifier(std::atomic<bool>* asked) : asked_(*asked) {}
+  explicit AnyVerifier(std::shared_ptr<std::atomic<bool>> asked) : asked_(std::move(asked)) {}
   bool Verify(TlsCustomVerificationCheckRequest*, std::function<void(grpc::Status)>,
               grpc::Status*) override {
-    asked_ = true;
+    *asked_ = true;
     return true;
   }
   void Cancel(TlsCustomVerificationCheckRequest*) override {}
 
  private:
-  std::atomic<bool>& asked_;
+  const std::shared_ptr<std::atomic<bool>> asked_;
 };
 
 std::string OwnPem(const Credentials& credentials) {
@@ -86,10 +86,12 @@ class TransportSecurity::ClientVerifier final : public ExternalCertificateVerifi
 
 class TransportSecurity::NodeVerifier final : public ExternalCertificateVerifier {
  public:
-  explicit NodeVerifier(std::shared_ptr<const Current> current) : current_(std::move(current)) {}
+  NodeVerifier(std::shared_ptr<const Current> current, std::function<void()> on_met)
+      : current_(std::move(current)), on_met_(std::move(on_met)) {}
 
   bool Verify(TlsCustomVerificationCheckRequest* request, std::function<void(grpc::Status)>,
               grpc::Status* status) override {
+    if (on_met_) on_met_();
     const absl::StatusOr<Identity> node = current_->Get()->CheckNode(
         TextOf(request->peer_cert()), TextOf(request->peer_cert_full_chain()),
         HostOf(TextOf(request->target_name())), WallNow());
@@ -103,6 +105,7 @@ class TransportSecurity::NodeVerifier final : public ExternalCertificateVerifier
 
  private:
   const std::shared_ptr<const Current> current_;
+  const std::function<void()> on_met_;
 };
 
 TransportSecurity::Current::Current(std::shared_ptr<const Credentials> credentials)
@@ -186,7 +189,8 @@ std::shared_ptr<grpc::ServerCredentials> TransportSecurity::ForServer(
   return grpc::experimental::TlsServerCredentials(options);
 }
 
-std::shared_ptr<grpc::ChannelCredentials> TransportSecurity::ForChannel() const {
+std::shared_ptr<grpc::ChannelCredentials> TransportSecurity::ForChannel(
+    std::function<void()> on_met) const {
   grpc::experimental::TlsChannelCredentialsOptions options;
   options.set_certificate_provider(provider_);
   options.watch_identity_key_cert_pairs();
@@ -196,12 +200,14 @@ std::shared_ptr<grpc::ChannelCredentials> TransportSecurity::ForChannel() const 
   options.set_verify_server_certs(false);
   // The verifier looks at the host of the channel, the only one that calls have.
   options.set_check_call_host(false);
-  options.set_certificate_verifier(ExternalCertificateVerifier::Create<NodeVerifier>(current_));
+  options.set_certificate_verifier(
+      ExternalCertificateVerifier::Create<NodeVerifier>(current_, std::move(on_met)));
   return grpc::experimental::TlsCredentials(options);
 }
 
 bool SpeaksTls(const std::string& endpoint, absl::Duration timeout) {
-  std::atomic<bool> asked = false;
+  // A handshake may outlive its channel.
+  const auto asked = std::make_shared<std::atomic<bool>>(false);
   {
     grpc::experimental::TlsChannelCredentialsOptions options;
     // Any root will do, as in ForChannel.
@@ -211,19 +217,19 @@ bool SpeaksTls(const std::string& endpoint, absl::Duration timeout) {
     options.watch_root_certs();
     options.set_verify_server_certs(false);
     options.set_check_call_host(false);
-    options.set_certificate_verifier(ExternalCertificateVerifier::Create<AnyVerifier>(&asked));
+    options.set_certificate_verifier(ExternalCertificateVerifier::Create<AnyVerifier>(asked));
     grpc::ChannelArguments arguments;
     arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
     const auto channel =
         grpc::CreateCustomChannel(endpoint, grpc::experimental::TlsCredentials(options), arguments);
     const auto deadline = absl::ToChronoTime(WallNow() + timeout);
     grpc_connectivity_state state = channel->GetState(/*try_to_connect=*/true);
-    while (!asked && state != GRPC_CHANNEL_TRANSIENT_FAILURE && state != GRPC_CHANNEL_READY &&
+    while (!*asked && state != GRPC_CHANNEL_TRANSIENT_FAILURE && state != GRPC_CHANNEL_READY &&
            channel->WaitForStateChange(state, deadline)) {
       state = channel->GetState(/*try_to_connect=*/true);
     }
   }
-  return asked;
+  return *asked;
 }
 
 }  // namespace slipstream::node

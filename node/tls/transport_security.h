@@ -59,7 +59,8 @@ class TransportSecurity {
   // may be empty.
   std::shared_ptr<grpc::ServerCredentials> ForServer(
       std::function<void(const absl::Status&)> on_refused) const;
-  std::shared_ptr<grpc::ChannelCredentials> ForChannel() const;
+  // `on_met` is called likewise whenever a handshake has got as far as the node's certificate.
+  std::shared_ptr<grpc::ChannelCredentials> ForChannel(std::function<void()> on_met = {}) const;
 
  private:
   // Shared with the checks that gRPC makes, which outlive this object.

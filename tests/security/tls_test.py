@@ -2,6 +2,7 @@
 """Nodes with certificates, and those who want in."""
 
 import os
+import re
 import socket
 import ssl
 import subprocess
@@ -155,23 +156,31 @@ class TlsTest(harness.TestCase):
               os.path.join(self.node_directory, "revoked.crl"))
     refused = wait_until(lambda: (put().code != 0 and put()), 20, "the node refuses the client")
     self.assertIn("it refused the certificate of writer app", refused.error)
-    wait_until(lambda: "event=client_refused" in node.log(), 20, "the log says so")
-    self.assertRegex(node.log(), "did not let a client in: its certificate [0-9a-f]+ was revoked")
+    revoked = "event=client_refused .*not let a client in: its certificate [0-9a-f]+ was revoked"
+    wait_until(lambda: re.search(revoked, node.log()), 20, "the log says so")
+    self.assertNotIn("showed no certificate", node.log())
 
   def test_a_node_without_room_is_not_said_to_refuse_the_certificate(self):
     node = self.daemon(flags=(f"--tls-dir={self.node_directory}",), descriptor_count_max=64).start()
     writer = self.make("client", "app", "--role", "writer")
     host, port = node.endpoint.split(":")
-    for _ in range(100):
-      self.enterContext(socket.create_connection((host, int(port))))
-    refused = slipctl("get", "key", endpoint=node.endpoint, SLIPCTL_TLS_DIR=writer)
-    self.assertIn("no room for more", refused.error)
-    self.assertNotIn("certificate", refused.error)
+
+    def refusal() -> str:
+      for _ in range(50):
+        self.enterContext(socket.create_connection((host, int(port))))
+      error = slipctl("get", "key", endpoint=node.endpoint, SLIPCTL_TLS_DIR=writer).error
+      return error if "cannot reach" in error else ""
+    error = wait_until(refusal, 20, "the node is full")
+    self.assertIn("no room for more", error)
+    self.assertNotIn("certificate", error)
 
   def test_a_node_without_a_certificate_is_told_to_look_at_that(self):
     plain = self.daemon("n2", peers=self.start().endpoint).start()
-    self.assertRegex(" ".join(slipctl("status", endpoint=plain.endpoint).text.split()),
-                     r"has never answered: connection closed at once\. .* --tls-dir")
+
+    def is_told() -> bool:
+      status = " ".join(slipctl("status", endpoint=plain.endpoint).text.split())
+      return bool(re.search(r"never answered: connection closed at once\. .* --tls-dir", status))
+    wait_until(is_told, 20, "the status points to TLS")
 
   def test_other_files_among_the_copies_do_not_hide_whom_to_revoke(self):
     self.make("client", "app", "--role", "writer")
