@@ -22,10 +22,13 @@ struct KnownCause {
 };
 
 constexpr absl::string_view kRefused = "connection refused";
+constexpr absl::string_view kNoAnswer = "no answer in time";
+constexpr absl::string_view kNoRoute = "no route to the host";
+constexpr absl::string_view kNoNetwork = "the network is unreachable";
 constexpr absl::string_view kUnknownName = "the name is not known";
 constexpr absl::string_view kNoNode = "something answers there, but no Slipstream node";
+constexpr absl::string_view kNoTls = "it does not speak TLS";
 constexpr absl::string_view kLost = "connection lost";
-constexpr absl::string_view kNoAnswer = "no answer in time";
 constexpr absl::string_view kRefusedCertificate = "it refused the certificate of ";
 // What stands before why the node's certificate does not count.
 constexpr absl::string_view kUntrusted =
@@ -40,8 +43,11 @@ constexpr KnownCause kKnownCauses[] = {
     {"DNS resolution failed", kUnknownName},
     {"Deadline Exceeded", kNoAnswer},
     {"keepalive watchdog timeout", kNoAnswer},
-    {"No route to host", "no route to the host"},
-    {"Network is unreachable", "the network is unreachable"},
+    {"timed out", kNoAnswer},
+    {"Timeout occurred", kNoAnswer},
+    {"FD Shutdown", kNoAnswer},
+    {"No route to host", kNoRoute},
+    {"Network is unreachable", kNoNetwork},
     {"Connection reset by peer", kLost},
     {"Socket closed", kLost},
     {"Broken pipe", kLost},
@@ -113,6 +119,20 @@ std::string ExplainConnectionFailure(absl::string_view grpc_message) {
 
 bool HasKnownCause(absl::string_view grpc_message) {
   return FindKnownCause(grpc_message).has_value();
+}
+
+absl::string_view AdviceForMember(absl::string_view cause, bool has_answered) {
+  if (cause == kNoTls) return "Give --tls-dir to all members, or to none.";
+  if (absl::StrContains(cause, "certificate")) return "Run slipctl cert show on both.";
+  if (cause == kClosedAtOnce) {
+    return "Start it if it is down. If it runs, look in its log for refused connections, and "
+           "compare --tls-dir on both.";
+  }
+  if (!has_answered) return "Start it, or correct its address in --peers.";
+  if (cause == kNoAnswer || cause == kNoRoute || cause == kNoNetwork) {
+    return "Start it if it is down, or else check the network; it catches up by itself.";
+  }
+  return "Start it again; it catches up by itself.";
 }
 
 absl::Status UnreachableError(const std::vector<FailedEndpoint>& failed) {

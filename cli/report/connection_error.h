@@ -24,10 +24,12 @@ bool HasKnownCause(absl::string_view grpc_message);
 
 // Causes that others give, or look for.
 inline constexpr absl::string_view kClosedAtOnce = "connection closed at once";
-inline constexpr absl::string_view kNoTls = "it does not speak TLS";
 inline constexpr absl::string_view kNeedsTls = "it speaks TLS, and no certificate was given";
 // `identity` is whose certificate the node was shown, in words.
 std::string RefusedCertificate(absl::string_view identity);
+
+// Returns what to do about a member that its peer cannot reach because of `cause`, in sentences.
+absl::string_view AdviceForMember(absl::string_view cause, bool has_answered);
 
 // Returns UNAVAILABLE: which endpoints (at least one) could not be reached, each with its cause,
 // and, on a line of its own, what to look at first.

@@ -11,6 +11,7 @@ namespace slipstream::cli {
 namespace {
 
 using base::testing::StatusIs;
+using ::testing::HasSubstr;
 
 TEST(ConnectionErrorTest, FindsTheCauseInWhatGrpcSays) {
   EXPECT_EQ(ExplainConnectionFailure("failed to connect to all addresses; last error: UNKNOWN: "
@@ -20,7 +21,11 @@ TEST(ConnectionErrorTest, FindsTheCauseInWhatGrpcSays) {
   EXPECT_EQ(ExplainConnectionFailure("DNS resolution failed for nowhere:1: Domain name not found"),
             "the name is not known");
   EXPECT_EQ(ExplainConnectionFailure("Deadline Exceeded"), "no answer in time");
-  EXPECT_EQ(ExplainConnectionFailure("keepalive watchdog timeout"), "no answer in time");
+  for (const char* silence :
+       {"keepalive watchdog timeout", "Failed to connect to remote host: FD Shutdown",
+        "Timeout occurred", "connection attempt timed out before receiving SETTINGS frame"}) {
+    EXPECT_EQ(ExplainConnectionFailure(silence), "no answer in time");
+  }
   EXPECT_EQ(ExplainConnectionFailure("last error: UNAVAILABLE: Failed parsing HTTP/2"),
             "something answers there, but no Slipstream node");
 }
@@ -52,6 +57,12 @@ TEST(ConnectionErrorTest, SaysWhatToLookAt) {
               StatusIs(absl::StatusCode::kUnavailable,
                        "cannot reach 127.0.0.1:7400: connection refused\n"
                        "hint: is slipstreamd running there? Start one here with: slipstreamd"));
+}
+
+TEST(ConnectionErrorTest, DoesNotTakeForDownAMemberThatMayRun) {
+  EXPECT_THAT(AdviceForMember("its certificate has expired", true), HasSubstr("cert show"));
+  EXPECT_THAT(AdviceForMember("no answer in time", true), HasSubstr("check the network"));
+  EXPECT_THAT(AdviceForMember("no answer in time", false), HasSubstr("--peers"));
 }
 
 TEST(ConnectionErrorTest, NamesTheCauseOfEachEndpoint) {

@@ -110,17 +110,6 @@ std::string DescribeSilence(const v1::MembersResponse& members, absl::string_vie
   return "";
 }
 
-// Returns what to do about a member that does not answer because of `cause`.
-absl::string_view AdviceFor(absl::string_view cause, bool has_answered) {
-  if (cause == kNoTls) return "Give --tls-dir to all members, or to none.";
-  if (cause == kClosedAtOnce) {
-    return "Start it if it is down. If it runs, look in its log for refused connections, and "
-           "compare --tls-dir on both.";
-  }
-  return has_answered ? "Start it again; it catches up by itself."
-                      : "Start it, or correct its address in --peers.";
-}
-
 void AddSilentMembers(const NodeAnswers& answers, std::vector<std::string>& tasks) {
   for (const NodeRoot& node : answers.roots.nodes()) {
     if (node.reachable() || IsSettling(node)) continue;
@@ -135,7 +124,7 @@ void AddSilentMembers(const NodeAnswers& answers, std::vector<std::string>& task
     const std::string why =
         node.error().empty() ? "no answer yet" : ExplainConnectionFailure(node.error());
     tasks.push_back(absl::StrCat(who, silence.empty() ? " has never answered" : " has not answered",
-                                 silence, ": ", why, ". ", AdviceFor(why, !silence.empty())));
+                                 silence, ": ", why, ". ", AdviceForMember(why, !silence.empty())));
   }
 }
 
