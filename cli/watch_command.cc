@@ -178,7 +178,7 @@ class WatchRun {
     // A signal is how a watch ends, and is to leave no half of a file behind.
     const Interrupt interrupt;
     const absl::Status status = WriteTokenFile(options_.token_path, token);
-    if (interrupt.is_noted()) interrupt.Obey();
+    interrupt.End();
     return status;
   }
 

@@ -41,4 +41,9 @@ void Interrupt::Obey() const {
   std::_Exit(128 + noted_signal);  // As a shell would say it, if the signal is blocked.
 }
 
+void Interrupt::End() const {
+  HandleBy(SIG_DFL);
+  if (is_noted()) Obey();
+}
+
 }  // namespace slipstream::cli

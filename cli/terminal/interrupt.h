@@ -16,6 +16,8 @@ class Interrupt {
   bool is_noted() const;
   // Ends the process by the signal that was noted, as its parent expects.
   [[noreturn]] void Obey() const;
+  // For a command that goes on: notes no more, and obeys what was noted. No signal is lost between.
+  void End() const;
 };
 
 }  // namespace slipstream::cli
