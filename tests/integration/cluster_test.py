@@ -50,7 +50,7 @@ class HangUpOnCall(socketserver.StreamRequestHandler):
 class ClusterTest(harness.TestCase):
 
   def test_agrees_on_writes_to_any_member(self):
-    nodes = self.cluster()
+    nodes = self.await_votes(self.cluster())
     for i, node in enumerate(nodes):
       import_lines(node, {f"k{i}/{j}": f"v{j}" for j in range(300)})
     root = self.assert_converged(nodes)
@@ -68,8 +68,12 @@ class ClusterTest(harness.TestCase):
 
   def test_tells_in_the_log_who_comes_and_goes(self):
     nodes = self.cluster()
-    log = nodes[0].log
-    wait_until(lambda: log().count("event=member_up") == 2, 10, "the others are told to answer")
+    wait_until(lambda: nodes[0].log().count("event=member_up") >= 2, 10, "the others answer")
+    # A member that was slow to start has been missed already.
+    past = len(nodes[0].log())
+
+    def log() -> str:
+      return nodes[0].log()[past:]
     nodes[2].kill()
     wait_until(lambda: "event=member_down" in log(), 10, "a killed member is missed")
     line, = [line for line in log().splitlines() if "event=member_down" in line]
@@ -182,8 +186,7 @@ class ClusterTest(harness.TestCase):
     self.assertEqual(result.json["value_digest"], hashlib.sha256(b"v7").hexdigest()[:40])
 
   def test_agrees_while_somebody_writes_now_and_then(self):
-    nodes = self.cluster()
-    self.assert_converged(nodes)
+    nodes = self.await_votes(self.cluster())
     stopping = threading.Event()
 
     def write():
@@ -200,7 +203,7 @@ class ClusterTest(harness.TestCase):
       writer.join()
 
   def test_says_what_is_to_be_done(self):
-    nodes = self.cluster()
+    nodes = self.await_votes(self.cluster())
     root = self.assert_converged(nodes)
     lines = slipctl("status", endpoint=nodes[0].endpoint).text.splitlines()
     self.assertEqual(lines[:3], [f"all 3 members are up and agree on root {root[:8]}… (0 keys)",
@@ -222,7 +225,7 @@ class ClusterTest(harness.TestCase):
         member.shutdown()
 
   def test_lists_its_members(self):
-    nodes = self.cluster()
+    nodes = self.await_votes(self.cluster())
     self.assert_converged(nodes)
     members = slipctl("members", "-o", "json", endpoint=nodes[1].endpoint).json["members"]
     self.assertEqual([member["name"] for member in members], ["n2", "n1", "n3"])

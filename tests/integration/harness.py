@@ -26,7 +26,10 @@ from typing import Callable, List, NamedTuple, Optional
 START_SECONDS_MAX = 20
 STOP_SECONDS_MAX = 20
 CONVERGE_SECONDS_MAX = 30
+VOTE_SECONDS_MAX = 60
 PORT_ATTEMPTS_MAX = 10
+
+NOT_FOUND = 3  # An exit code of slipctl.
 
 READY = re.compile(r"^slipstreamd listening on (\S+:\d+)")
 ADMIN = re.compile(r"event=admin_listening .*endpoint=(\S+)")
@@ -84,6 +87,16 @@ def run(command: List[str], stdin: bytes = b"", seconds: float = 60, **changes: 
   done = subprocess.run(command, input=stdin, capture_output=True, timeout=seconds, check=False,
                         env=environment(**changes))
   return Result(done.returncode, done.stdout, done.stderr.decode(), time.monotonic() - begin)
+
+
+def read_until(terminal: int, end: bytes) -> str:
+  """Returns what comes from `terminal` up to `end`."""
+  shown = b""
+  while end not in shown:
+    if not select.select([terminal], [], [], 20)[0]:
+      raise AssertionError(f"{end} does not come after {shown}")
+    shown += os.read(terminal, 1000)
+  return shown.decode()
 
 
 def slipctl(*arguments, endpoint: Optional[str] = None, stdin: bytes = b"", **changes) -> Result:
@@ -223,7 +236,10 @@ class Daemon:
     return self._end(signal.SIGKILL)
 
   def signal(self, number: int):
+    """Sends a signal. After SIGSTOP, returns when all threads stand still."""
     self._process.send_signal(number)
+    if number == signal.SIGSTOP:
+      os.waitid(os.P_PID, self.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
 
   def _end(self, number: int) -> int:
     if self._process.poll() is None:
@@ -296,6 +312,13 @@ class TestCase(unittest.TestCase):
         for node in nodes:
           node.discard()
     raise AssertionError("no free ports")
+
+  def await_votes(self, nodes: List[Daemon]) -> List[Daemon]:
+    """Returns `nodes` when each counts all the others. Empty nodes have equal roots before that."""
+    for node in nodes:
+      wait_until(lambda: slipctl("get", "none", "--level=all", endpoint=node.endpoint).code
+                 == NOT_FOUND, VOTE_SECONDS_MAX, "all vote")
+    return nodes
 
   def assert_converged(self, nodes: List[Daemon]) -> str:
     """Waits until all nodes have one root, and returns it."""

@@ -14,7 +14,7 @@ import grpc
 
 import fake_node
 import harness
-from harness import slipctl
+from harness import read_until, slipctl
 from slipctl_test import ERROR, OK, TIMEOUT, UNREACHABLE, USAGE, SlipctlTest
 
 # In byte order.
@@ -126,7 +126,7 @@ class CountTest(RangeTest):
     fake = fake_node.FakeNode({})
     self.addCleanup(fake.stop)
     fake.add(fake_node.KV + "Count", fake.silence)
-    result = slipctl("count", "--timeout", "300ms", endpoint=fake.endpoint)
+    result = slipctl("count", "--timeout", "1s", endpoint=fake.endpoint)
     self.assertEqual((result.code, result.text), (TIMEOUT, ""))
 
   def test_bears_with_an_earlier_node_as_long_as_told(self):
@@ -402,16 +402,6 @@ class EndpointsTest(RangeTest):
     result = slipctl("scan", "--keys-only", endpoint=f"{first.endpoint},{second.endpoint}")
     self.assertEqual((result.code, sorted(result.text.splitlines())),
                      (OK, sorted(key.replace("\t", "\\t") for key in KEYS)))
-
-
-def read_until(terminal: int, end: bytes) -> str:
-  """Returns what comes from `terminal` up to `end`."""
-  shown = b""
-  while end not in shown:
-    if not select.select([terminal], [], [], 20)[0]:
-      raise AssertionError(f"{end} does not come after {shown}")
-    shown += os.read(terminal, 1000)
-  return shown.decode()
 
 
 if __name__ == "__main__":

@@ -903,11 +903,11 @@ class FakeNodeTest(harness.TestCase):
   def test_times_out_when_the_node_is_silent(self):
     self.fake.add(fake_node.KV + "Get", self.fake.silence)
     self.fake.add(fake_node.KV + "Put", self.fake.silence)
-    result = slipctl("get", "a", "--timeout", "300ms", endpoint=self.fake.endpoint)
+    result = slipctl("get", "a", "--timeout", "1s", endpoint=self.fake.endpoint)
     self.assertEqual((result.code, result.text), (TIMEOUT, ""))
     self.assertEqual(result.error,
-                     f"slipctl: no answer from {self.fake.endpoint} within 300 ms\n")
-    result = slipctl("put", "a", "1", "--timeout", "300ms", endpoint=self.fake.endpoint)
+                     f"slipctl: no answer from {self.fake.endpoint} within 1 s\n")
+    result = slipctl("put", "a", "1", "--timeout", "1s", endpoint=self.fake.endpoint)
     self.assertEqual(result.code, TIMEOUT)
     self.assertIn("it is not known whether the write was done", result.error)
 
@@ -922,7 +922,7 @@ class FakeNodeTest(harness.TestCase):
     self.fake.add(fake_node.KV + "List", self.fake.silence)
     self.fake.add(fake_node.KV + "Pipeline", self.fake.silence)
     for command in (["scan"], ["import"]):
-      result = slipctl(*command, "--timeout", "300ms", endpoint=self.fake.endpoint,
+      result = slipctl(*command, "--timeout", "1s", endpoint=self.fake.endpoint,
                        stdin=b"a\t1\n")
       self.assertEqual((result.code, result.text), (TIMEOUT, ""), result)
       self.assertLess(result.seconds, 5)

@@ -10,7 +10,7 @@ import signal
 import subprocess
 
 import harness
-from harness import slipctl
+from harness import read_until, slipctl
 from slipctl_test import ERROR, OK, UNREACHABLE, USAGE, VALUE_BYTES_MAX, SlipctlTest
 
 
@@ -134,9 +134,12 @@ class EndedImportTest(harness.TestCase):
     process.send_signal(signal.SIGINT)
     out, error = process.communicate(b"".join(self.LINES[1000:]), timeout=60)
     self.assertEqual((process.returncode, out), (-signal.SIGINT, b""))
-    self.assertEqual(error, b"slipctl: interrupted; all lines before 1,025 are done (1,024 keys); "
-                     b"add --from-line=1025 to go on from there\n")
-    self.assertEqual(self.node.status()["key_count"], 1024)
+    # The 8th group is stored if its reading had begun.
+    done = self.node.status()["key_count"]
+    self.assertIn(done, (7 * 128, 8 * 128))
+    self.assertEqual(error.decode(),
+                     f"slipctl: interrupted; all lines before {done + 1:,} are done ({done:,} keys)"
+                     f"; add --from-line={done + 1} to go on from there\n")
 
   def test_a_node_that_dies_has_all_lines_that_are_called_done(self):
     process = self.start()
@@ -163,7 +166,7 @@ class EndedImportTest(harness.TestCase):
       return bool(select.select([terminal], [], [], 0)[0])
 
     harness.wait_until(shown, 20, "a line of progress")
-    self.assertRegex(os.read(terminal, 1000).decode(), r"^\r\x1b\[Kstored [\d,]+ keys, .*iB/s")
+    self.assertRegex(read_until(terminal, b"iB/s"), r"^\r\x1b\[Kstored [\d,]+ keys, .*iB/s")
     process.communicate(timeout=60)
     self.assertEqual(process.returncode, OK)
 

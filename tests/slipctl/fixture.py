@@ -45,12 +45,6 @@ class TestCase(harness.TestCase):
     """Returns the version."""
     return self.expect(OK, node, "put", "-o", "json", *arguments, **options).json["version"]
 
-  def await_votes(self, nodes: list) -> list:
-    """Returns `nodes` when each counts all the others."""
-    for node in nodes:
-      wait_until(lambda: slipctl(node, "get", "none", "--level=all").code == NOT_FOUND, "all vote")
-    return nodes
-
   def fake(self, **answers) -> fake_node.FakeNode:
     """Returns a node that knows the methods of these names."""
     node = fake_node.FakeNode({service + method: each for method, each in answers.items()
