@@ -2,6 +2,7 @@
 
 load("@rules_cc//cc:defs.bzl", "CcInfo", "cc_binary", "cc_library", "cc_test")
 load("@system_libraries//:flags.bzl", "DEFINES", "LINKOPTS", "MISSING")
+load("@system_libraries//:versions.bzl", "CLANG_VERSION")
 load("//bazel/precompiled:precompiled_headers.bzl", "precompiled_headers")
 
 # Where this repository lies in the workspace that builds it: "" if it is that workspace.
@@ -13,32 +14,25 @@ _FEATURES = [] if _ROOT else ["layering_check"]
 # Here .bazelrc says so. Another workspace has a .bazelrc of its own.
 _LANGUAGE = ["-std=c++20"] if _ROOT else []
 
-# They are for who changes the code, with the compiler that .bazelrc chooses.
-_WARNINGS = ["-w"] if _ROOT else [
+# Warnings are errors only with the compiler that the project is checked with. A later one has new
+# warnings, which must not stop somebody who only wants to install.
+_WARNINGS = ["-w"] if _ROOT or not CLANG_VERSION else [
     "-Wall",
     "-Wextra",
-    "-Werror",
     "-Wthread-safety",
-]
+] + (["-Werror"] if CLANG_VERSION == 14 else [
+    # Options are structs with defaults, of which a caller names a few.
+    "-Wno-missing-field-initializers",
+])
 
-_COPTS = _LANGUAGE + _WARNINGS + select({
-    # Any server of the last ten years. SHA-256 and CRC32C need no more: OpenSSL and ISA-L choose
-    # their instructions at run time.
-    "@platforms//cpu:x86_64": ["-march=x86-64-v2"],
-    "//conditions:default": [],
-})
+# There is no -march: the programs run on every processor of their architecture. OpenSSL and ISA-L
+# choose the instructions for SHA-256 and CRC32C at run time.
+_COPTS = _LANGUAGE + _WARNINGS
 
-# What tests open a hundred thousand times is optimized in their builds too: four times as fast.
-_OPTIMIZED_FOLDERS = [
-    "base",
-    "storage",
-]
-
-# By the kind of a target. A sanitizer's -O1 takes longer for a test's own file than it saves.
-_FASTBUILD_COPTS = {
+# By the kind of a target. Optimizing a test's own file takes longer than it saves.
+_KIND_COPTS = {
     "": [],
-    "_optimized": ["-O1"],
-    "_test": ["-O0"],
+    "_test": ["-O0", "-U_FORTIFY_SOURCE"],
 }
 
 # What files of every layer include. BUILD files name the rest, which tells them apart.
@@ -65,17 +59,11 @@ def _with_everyday(deps):
     everyday = _ABSEIL if folder == "base" else _ABSEIL + _CHECKS
     return {dep: None for dep in deps + everyday}.keys()
 
-def _copts_of(kind):
-    return _COPTS + select({
-        "//bazel:fastbuild": _FASTBUILD_COPTS[kind],
-        "//conditions:default": [],
-    })
-
 def _compilation(copts, deps, kind = ""):
     """Returns copts and deps of a target, with the set of //bazel/precompiled that suits it."""
-    copts = _copts_of(kind) + copts
+    copts = _COPTS + _KIND_COPTS[kind] + copts
     deps = _with_everyday(deps)
-    if _ROOT or native.package_name().split("/")[0] == "bazel":
+    if _ROOT or not CLANG_VERSION or native.package_name().split("/")[0] == "bazel":
         return {"copts": copts, "deps": deps}
     wire = [dep for dep in deps if dep.endswith(("grpc", "_cc_proto", "/rpc", ":test_server"))]
     headers = ("grpc" if wire else "everyday") + kind
@@ -95,7 +83,7 @@ def slipstream_precompiled_headers(name, headers, kind = ""):
     defines = DEFINES.get("gtest", []) if kind == "_test" else []
     precompiled_headers(
         name = name,
-        copts = _copts_of(kind) + ["-D" + one for one in defines],
+        copts = _COPTS + _KIND_COPTS[kind] + ["-D" + one for one in defines],
         headers = headers,
         tags = ["manual"],
         visibility = ["//:base_users"],
@@ -104,10 +92,9 @@ def slipstream_precompiled_headers(name, headers, kind = ""):
 def slipstream_cc_library(name, srcs = None, hdrs = None, copts = [], deps = [], **kwargs):
     """A library; its files are NAME.cc and NAME.h, or the one there is, unless they are named."""
     if srcs == None and hdrs == None:
-        srcs = native.glob([name + ".cc"])
-        hdrs = native.glob([name + ".h"])
-    is_optimized = native.package_name().split("/")[0] in _OPTIMIZED_FOLDERS
-    kwargs.update(_compilation(copts, deps, "_optimized" if is_optimized else ""))
+        srcs = native.glob([name + ".cc"], allow_empty = True)
+        hdrs = native.glob([name + ".h"], allow_empty = True)
+    kwargs.update(_compilation(copts, deps))
     cc_library(
         name = name,
         srcs = srcs,
@@ -160,7 +147,7 @@ def slipstream_cc_test(name, size = "small", srcs = None, copts = [], deps = [],
     )
 
 def slipstream_cc_benchmark(name, copts = [], deps = [], tags = [], **kwargs):
-    """A Google Benchmark of NAME.cc; main() comes with it. Run it with `bazel run --config=opt`."""
+    """A Google Benchmark of NAME.cc; main() comes with it."""
     deps = deps + ["//base/testing:benchmark_main", "//bazel/deps:benchmark"]
     kwargs.update(_compilation(copts, deps))
     cc_binary(
@@ -192,8 +179,8 @@ def slipstream_cc_folder(
       test_options: what a test takes beside that, by its name: a size, shards, data.
       test_tags: of all tests.
     """
-    tests = native.glob(["*_test.cc"], exclude = apart)
-    benchmarks = native.glob(["*_benchmark.cc"], exclude = apart)
+    tests = native.glob(["*_test.cc"], exclude = apart, allow_empty = True)
+    benchmarks = native.glob(["*_benchmark.cc"], exclude = apart, allow_empty = True)
     slipstream_cc_library(
         name = name,
         srcs = internal + native.glob(["*.cc"], exclude = apart + tests + benchmarks),

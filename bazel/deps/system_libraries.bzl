@@ -54,13 +54,12 @@ _HEADERS = {
 
 # What //bazel/precompiled is made of.
 _PRECOMPILED_PACKAGES = [
-    "clang-14",
     "libabsl-dev",
     "libc6-dev",
     "libgmock-dev",
     "libgrpc++-dev",
     "libprotobuf-dev",
-    "libstdc++-12-dev",
+    "libstdc++-*-dev",
     "linux-libc-dev",
     "nlohmann-json3-dev",
 ]
@@ -98,6 +97,10 @@ def _pkg_config(ctx, flag, modules):
         return None
     return [flag for flag in result.stdout.strip().split(" ") if flag]
 
+def _compiler_version(ctx):
+    """Returns the first line that the compiler prints about itself."""
+    return ctx.execute([ctx.os.environ.get("CC", "cc"), "--version"]).stdout.split("\n")[0]
+
 def _system_libraries_impl(ctx):
     linkopts = {}
     defines = {}
@@ -117,8 +120,13 @@ def _system_libraries_impl(ctx):
         linkopts[library] = ["-Wl,--push-state,--as-needed"] + libs + ["-Wl,--pop-state"]
         cflags = _pkg_config(ctx, "--cflags-only-other", modules)
         defines[library] = [flag[len("-D"):] for flag in cflags if flag.startswith("-D")]
-    versions = ctx.execute(["dpkg-query", "--show"] + _PRECOMPILED_PACKAGES).stdout
-    ctx.file("versions.bzl", "PACKAGE_VERSIONS = %r\n" % versions)
+    compiler = _compiler_version(ctx)
+    clang = compiler.partition("clang version ")[2].partition(".")[0]
+    versions = compiler + ctx.execute(["dpkg-query", "--show"] + _PRECOMPILED_PACKAGES).stdout
+    ctx.file(
+        "versions.bzl",
+        "CLANG_VERSION = %r\n\nPACKAGE_VERSIONS = %r\n" % (int(clang) if clang else None, versions),
+    )
     _gather_archives(ctx, linkopts)
     ctx.file("BUILD.bazel", _BUILD)
     ctx.file(
@@ -129,5 +137,6 @@ def _system_libraries_impl(ctx):
 system_libraries = repository_rule(
     implementation = _system_libraries_impl,
     configure = True,
+    environ = ["CC"],
     local = True,
 )
