@@ -19,8 +19,10 @@ def slipstream_repositories():
     local one before it goes to the network.
     """
 
-    # Debian's bazel-rules-cc needs a newer Bazel, so this shim re-exports the native rules.
+    # Debian's bazel-rules-cc needs a newer Bazel, and Debian has no rules_shell, so these two shims
+    # re-export the native rules.
     maybe(_own_folder, name = "rules_cc")
+    maybe(_own_folder, name = "rules_shell")
     maybe(_own_folder, name = "remote_coverage_tools")
     maybe(native.local_repository, name = "rules_java", path = "/usr/share/bazel/rules/java")
     maybe(native.local_repository, name = "rules_proto", path = "/usr/share/bazel/rules/proto")

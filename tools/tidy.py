@@ -21,7 +21,7 @@ CHECKED = re.compile(
     r"(?!.*(^|/)testdata/)"
     r".*(\.(cc|h|proto|py|sh|bzl|js|tsx?|css|md)|BUILD\.bazel|\.bazelrc|WORKSPACE|\.ci/run)$")
 # Repositories and workspaces of their own, which see nothing that is not public.
-NOT_OURS = r"bazel/(rules_cc|remote_coverage_tools)/|tests/outside/bazel/"
+NOT_OURS = r"bazel/(rules_cc|rules_shell|remote_coverage_tools)/|tests/outside/bazel/"
 
 # Where targets stand that programs outside the repository use.
 PUBLIC = frozenset(f"{folder}/BUILD.bazel" for folder in (

@@ -1,6 +1,6 @@
 """A rule that has clang read the system's headers once, for all files that include them."""
 
-load("@rules_cc//cc:defs.bzl", "CcInfo")
+load("@rules_cc//cc:defs.bzl", "CcInfo", "cc_common")
 load("@system_libraries//:versions.bzl", "PACKAGE_VERSIONS")
 
 def _precompiled_headers_impl(ctx):

@@ -1,9 +1,10 @@
 """Bazel 4's native C++ rules under the names that a newer Bazel loads from rules_cc."""
 
-load(":native_cc_info.bzl", "NATIVE_CC_INFO")
+load(":native_globals.bzl", "NATIVE_CC_COMMON", "NATIVE_CC_INFO")
 
 CcInfo = NATIVE_CC_INFO
 cc_binary = native.cc_binary
+cc_common = NATIVE_CC_COMMON
 cc_import = native.cc_import
 cc_library = native.cc_library
 cc_proto_library = native.cc_proto_library

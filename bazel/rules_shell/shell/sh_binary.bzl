@@ -1,0 +1,3 @@
+"""Bazel 4's native sh_binary."""
+
+sh_binary = native.sh_binary

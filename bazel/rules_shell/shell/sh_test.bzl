@@ -1,0 +1,3 @@
+"""Bazel 4's native sh_test."""
+
+sh_test = native.sh_test
