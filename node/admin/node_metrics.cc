@@ -225,6 +225,7 @@ void AddMarkMetrics(Replica& replica, MetricsText& text) {
   text.AddGauge("slipstream_watchers", "Open calls of Watch.", replica.store().feed().size());
 }
 
+// The label "api" repeats "service", which the Prometheus Operator renames for one of its own.
 void AddCallMetrics(const CallMetrics& metrics, MetricsText& text) {
   std::vector<CallMetrics::Totals> totals;
   for (size_t i = 0; i < kMethods.size(); ++i) {
@@ -236,22 +237,27 @@ void AddCallMetrics(const CallMetrics& metrics, MetricsText& text) {
       const uint64_t count = totals[i].code_counts[code];
       const std::string name = absl::StatusCodeToString(static_cast<absl::StatusCode>(code));
       if (count == 0) continue;
-      text.Add(count,
-               {{"service", kMethods[i].service}, {"method", kMethods[i].name}, {"code", name}});
+      text.Add(count, {{"api", kMethods[i].service},
+                       {"service", kMethods[i].service},
+                       {"method", kMethods[i].name},
+                       {"code", name}});
     }
   }
   text.BeginCounter("slipstream_operations_total", "Operations in these calls.");
   for (size_t i = 0; i < kMethods.size(); ++i) {
     if (totals[i].operation_count == 0) continue;
-    text.Add(totals[i].operation_count,
-             {{"service", kMethods[i].service}, {"method", kMethods[i].name}});
+    text.Add(totals[i].operation_count, {{"api", kMethods[i].service},
+                                         {"service", kMethods[i].service},
+                                         {"method", kMethods[i].name}});
   }
   text.BeginHistogram("slipstream_call_duration_seconds",
                       "Time from a call's begin on this node to its answer.");
   for (size_t i = 0; i < kMethods.size(); ++i) {
     if (totals[i].durations.sum == absl::ZeroDuration()) continue;
     text.Add(totals[i].durations, base::kLatencyBounds,
-             {{"service", kMethods[i].service}, {"method", kMethods[i].name}});
+             {{"api", kMethods[i].service},
+              {"service", kMethods[i].service},
+              {"method", kMethods[i].name}});
   }
 }
 
