@@ -9,9 +9,8 @@ import yaml
 
 from containers import Container, Mount, image, new_volume
 from machines import WAIT_SECONDS_MAX, Network
-from shipped import ARCHIVE, PATH, examples, new_directory, run, unpacked_archive
+from shipped import PATH, VERSION, examples, new_directory, run, unpacked_archive
 
-VERSION = ARCHIVE.name.split("-")[1]
 PATIENT = f"--timeout={WAIT_SECONDS_MAX}s"
 
 

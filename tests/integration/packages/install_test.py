@@ -1,16 +1,27 @@
 """An operator follows docs/operating.md on hosts with a bare Debian: with each form of package."""
 
 import json
+import re
 import unittest
 
 import machines
-from shipped import examples, run
+from shipped import DEBS, VERSION, examples, new_directory, run
 
 CONFIGURATION = "etc/slipstream/slipstreamd.toml"
 
 
 def main_pid(host):
   return int(host.shell("systemctl show --property=MainPID --value slipstream"))
+
+
+def renumber(deb, version, directory):
+  """Makes a package in `directory` that differs from `deb` in its version alone."""
+  tree = new_directory()
+  run("dpkg-deb", "--raw-extract", deb, tree)
+  control = tree / "DEBIAN/control"
+  control.write_text(re.sub(rf"(Version:|\(=) {re.escape(VERSION)}", rf"\1 {version}",
+                            control.read_text()))
+  run("dpkg-deb", "-Znone", "--build", tree, directory)
 
 
 class Story:
@@ -139,13 +150,34 @@ class DebianTest(Story, unittest.TestCase):
     self.downloads = bare.path / machines.APT_CACHE
 
     self.run_a_cluster()
-    self.upgrade(examples("operating", "Upgrade")[0])
-
     host = self.hosts[1]
+    self.go_back_to("0.1.0", host)
+    self.upgrade(examples("operating", "Upgrade")[0])
+    self.assertEqual(host.shell("dpkg-query --show --showformat='${Version} ' slipstream slipctl"),
+                     f"{VERSION} {VERSION} ")
+    self.remove_and_install_again(host, install)
+
     host.shell("dpkg --purge slipstream")
     self.assertEqual(main_pid(host), 0)
     self.assertEqual(host.shell("find /etc -name 'slipstream*.*'"), "")
     host.shell("slipctl inspect /var/lib/slipstream")
+
+  def go_back_to(self, version, host):
+    for deb in DEBS:
+      renumber(deb, version, host.root / "root")
+    host.shell("apt-get install --allow-downgrades ./*.deb")
+
+  def remove_and_install_again(self, host, install):
+    host.shell("apt-get remove slipstream")
+    self.assertEqual(main_pid(host), 0)
+    host.shell("cd /packages\n" + install)
+    self.assertNotEqual(main_pid(host), 0, "the node was not started")
+    self.assertEqual(self.slipctl("get missed", at=host.name), "1\n")
+
+    # An upgrade still leaves a node alone that the operator has stopped.
+    host.shell("systemctl stop slipstream; dpkg --install /packages/slipstream_*.deb")
+    self.assertEqual(main_pid(host), 0)
+    host.shell("systemctl start slipstream")
 
 
 class ArchiveTest(Story, unittest.TestCase):

@@ -10,6 +10,7 @@ import harness
 
 PACKAGES = Path(os.environ["PACKAGES"])
 ARCHIVE, = PACKAGES.glob("slipstream-*.tar.gz")
+VERSION = ARCHIVE.name.split("-")[1]
 DEBS = [*PACKAGES.glob("slipstream_*.deb"), *PACKAGES.glob("slipctl_*.deb")]
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
