@@ -2,9 +2,9 @@
 # package.sh [DIRECTORY]: makes the packages there, or in dist. One commit makes the same bytes each
 # time.
 #
-#   slipstream_*.deb      for Debian 12: the daemon and its service
-#   slipctl_*.deb         for Debian 12: the command line
-#   slipstream-*.tar.gz   both, for any Linux with glibc 2.34 or later
+#   slipstream_*.deb      for the Debian that makes it: the daemon and its service
+#   slipctl_*.deb         for the same: the command line
+#   slipstream-*.tar.gz   both; if made on Debian 12, for any Linux with glibc 2.34 or later
 #   libslipstream-dev*    the engine as a static library, in both forms: docs/library.md
 set -euo pipefail
 shopt -s inherit_errexit
@@ -23,6 +23,8 @@ last_commit() {
 
 version=$(sed -n 's/.* kProgramVersion = "\(.*\)";/\1/p' base/program_version.h)
 architecture=$(dpkg --print-architecture)
+# The library works only with the release of Abseil that it was compiled with, such as 20220623.
+abseil=$(pkg-config --modversion absl_base)
 maintainer=$(last_commit '%an <%ae>')
 SOURCE_DATE_EPOCH=$(last_commit %ct)
 export SOURCE_DATE_EPOCH
@@ -39,6 +41,7 @@ compiled_in=(libcli11-dev libfmt-dev libspdlog-dev libtomlplusplus-dev nlohmann-
 fill() {
   sed "s|@VERSION@|$version|; s|@ARCHITECTURE@|$architecture|; s|@KIBIBYTES@|${kibibytes-}|
     s|@MAINTAINER@|$maintainer|; s|@DATE@|$date|; s|@DAY@|$day|
+    s|@ABSEIL@|$abseil|; s|@ABSEIL_NEXT@|$((abseil + 1))|
     s/@LIBRARIES@/${libraries-}/" "$1"
 }
 

@@ -1,8 +1,8 @@
 set(PACKAGE_VERSION "@VERSION@")
 
-# Until 1.0, a new minor version may break programs.
-string(REGEX MATCH "^[0-9]+\\.[0-9]+" _slipstream_minor "${PACKAGE_VERSION}")
-if(PACKAGE_FIND_VERSION VERSION_GREATER_EQUAL _slipstream_minor AND
+# A program that was written for an earlier release of the same major version goes on building.
+string(REGEX MATCH "^[0-9]+" _slipstream_major "${PACKAGE_VERSION}")
+if(PACKAGE_FIND_VERSION VERSION_GREATER_EQUAL _slipstream_major AND
    PACKAGE_FIND_VERSION VERSION_LESS_EQUAL PACKAGE_VERSION)
   set(PACKAGE_VERSION_COMPATIBLE TRUE)
 endif()
