@@ -1,21 +1,24 @@
 #!/usr/bin/python3
-"""Three nodes of a version without marks are upgraded one by one.
+"""Three nodes of a released version are upgraded one by one.
 
-  bazel run //tests/faults:upgrade_test -- --released=PATH_OF_ITS_SLIPSTREAMD
+tests/released/upgrade_test.sh builds that version's daemon, and runs the class that is made for it.
 """
 
 import argparse
 import itertools
 import os
+from pathlib import Path
+
+import grpc
 
 import cluster
-from cluster import kv, outcome_of, wait_for_outcome
+from cluster import harness, kv, outcome_of, wait_for_outcome
 from load import QuorumLoad, SessionLoad
 
 REFUSED_KEY = b"refused"
 
 
-class UpgradeTest(cluster.TestCase):
+class FromVersionWithoutLevelsTest(cluster.TestCase):
 
   def test_writes_flow_throughout_and_levels_work_after_the_last(self):
     self.nodes = self.start_three(released)
@@ -73,9 +76,102 @@ class UpgradeTest(cluster.TestCase):
     self.assert_no_faults(self.nodes)
 
 
+class SecureNode(cluster.Node):
+  """A node that is called with a client's certificate."""
+
+  def __init__(self, directory, client_directory, **options):
+    super().__init__(directory, **options)
+    self._credentials = grpc.ssl_channel_credentials(
+        *(Path(client_directory, name).read_bytes() for name in ("ca.crt", "tls.key", "tls.crt")))
+
+  def start(self):
+    harness.Daemon.start(self)
+    channel = grpc.secure_channel(self.endpoint, self._credentials, [
+        ("grpc.use_local_subchannel_pool", 1), ("grpc.enable_http_proxy", 0)])
+    self.kv = cluster.kv_grpc.KvServiceStub(channel)
+    self._admin = cluster.admin_grpc.AdminServiceStub(channel)
+    return self
+
+
+class PatientLoad(QuorumLoad):
+  """Writers with so much time that a busy machine alone makes none of their calls fail."""
+
+  CALL_SECONDS = cluster.SECONDS_MAX
+
+  def __init__(self, nodes):
+    super().__init__(nodes)
+    self._errors = {node: [] for node in nodes}
+
+  def _step(self, node):
+    try:
+      super()._step(node)
+    except grpc.RpcError as error:
+      self._errors[node].append(error)
+      raise
+
+  def errors_of_next_writes(self, nodes):
+    """Lets the calls end that are under way at `nodes`, and watches the next twenty at each."""
+    self.wait_for_progress(nodes, 1)
+    for node in nodes:
+      self._errors[node].clear()
+    self.wait_for_progress(nodes, 20)
+    return [error for node in nodes for error in self._errors[node]]
+
+
+class FromVersionWithLevelsTest(cluster.TestCase):
+
+  def test_writes_at_quorum_fail_only_while_a_node_restarts_and_none_is_lost(self):
+    nodes = self.start_with_certificates()
+    old_version = nodes[0].report().program_version
+    tokens = {}  # By the key that was written.
+    with PatientLoad(nodes) as load, SessionLoad(nodes) as sessions:
+      self.assertEqual(load.errors_of_next_writes(nodes), [])
+      for node in nodes:
+        key = f"before the upgrade of {node.name}".encode()
+        tokens[key] = node.put(key, key).token
+        self.assertEqual(node.stop(), 0)
+        others = [other for other in nodes if other is not node]
+        self.assertEqual(load.errors_of_next_writes(others), [], f"without {node.name}")
+
+        node.program = cluster.Node.program
+        node.start()
+        cluster.wait_for_votes(nodes)
+        self.assertNotEqual(node.report().program_version, old_version)
+        self.assertEqual(load.errors_of_next_writes(nodes), [], f"after {node.name}")
+        # These clients take their tokens from old nodes to new ones, and back.
+        sessions.wait_for_progress(nodes, 20)
+    for node in nodes:
+      load.check_all(node)
+      for key, token in tokens.items():
+        self.assertEqual(node.get(key, token=token).value, key)
+    cluster.wait_for_agreement(nodes[0])
+    self.assert_no_faults(nodes)
+
+  def cert(self, *arguments):
+    done = harness.slipctl("cert", *arguments, "--ca-dir", self.path("ca"))
+    self.assertEqual(done.code, 0, done)
+
+  def start_with_certificates(self):
+    self.cert("init")
+    self.cert("client", "app", "--role", "admin", "--out", self.path("app"))
+    endpoints = [f"127.0.0.1:{port}" for port in harness.free_ports(3)]
+    nodes = []
+    for name, endpoint in zip(("n1", "n2", "n3"), endpoints):
+      certificates = self.path(f"tls-{name}")
+      self.cert("node", name, "--host", "127.0.0.1", "--out", certificates)
+      node = SecureNode(self.path(name), self.path("app"), name=name, listen=endpoint,
+                        peers=",".join(endpoints),
+                        flags=(*cluster.FLAGS, f"--tls-dir={certificates}"))
+      self.addCleanup(node.discard)
+      node.program = (released,)
+      nodes.append(node.start())
+    cluster.wait_for_votes(nodes)
+    return nodes
+
+
 if __name__ == "__main__":
   parser = argparse.ArgumentParser(description=__doc__)
-  parser.add_argument("--released", required=True, help="a slipstreamd without marks")
+  parser.add_argument("--released", required=True, help="the slipstreamd to upgrade from")
   released = os.path.join(os.environ.get("BUILD_WORKING_DIRECTORY", os.getcwd()),
                           cluster.take_flags(parser).released)
-  cluster.harness.main()
+  harness.main()
