@@ -3,6 +3,7 @@
 # The tests are in the folder packages; a TEST is named like install_test.ArchiveTest.
 #
 # Those that install need root, 3 GB of memory, and the Debian mirror that this machine uses.
+# Without root the others run, and the exit code is 77 if they pass.
 set -euo pipefail
 packages=${1:+$(realpath "$1")}
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
@@ -20,7 +21,7 @@ tests=("${@:2}")
 if [[ ${#tests[@]} -eq 0 ]]; then
   tools/package.sh "$work/again"
   diff --recursive "$packages" "$work/again"
-  tests=(contents_test shell_test install_test container_test)
+  tests=(contents_test processor_test shell_test install_test container_test)
 fi
 
 if [[ $EUID -eq 0 ]]; then
@@ -31,4 +32,6 @@ if [[ $EUID -eq 0 ]]; then
     sh -ec 'mount --types=tmpfs none "$0"; exec "$@"' "$work/tests" "${unittest[@]}" "${tests[@]}"
 else
   "${unittest[@]}" "${tests[@]}"
+  echo "Only root can install the packages and run the containers." >&2
+  exit 77
 fi
