@@ -59,11 +59,12 @@ def _with_everyday(deps):
     everyday = _ABSEIL if folder == "base" else _ABSEIL + _CHECKS
     return {dep: None for dep in deps + everyday}.keys()
 
-def _compilation(copts, deps, kind = ""):
+def _compilation(copts, deps, kind = "", precompiled = True):
     """Returns copts and deps of a target, with the set of //bazel/precompiled that suits it."""
     copts = _COPTS + _KIND_COPTS[kind] + copts
     deps = _with_everyday(deps)
-    if _ROOT or not CLANG_VERSION or native.package_name().split("/")[0] == "bazel":
+    in_bazel = native.package_name().split("/")[0] == "bazel"
+    if not precompiled or _ROOT or not CLANG_VERSION or in_bazel:
         return {"copts": copts, "deps": deps}
     wire = [dep for dep in deps if dep.endswith(("grpc", "_cc_proto", "/rpc", ":test_server"))]
     headers = ("grpc" if wire else "everyday") + kind
@@ -89,17 +90,31 @@ def slipstream_precompiled_headers(name, headers, kind = ""):
         visibility = ["//:base_users"],
     )
 
-def slipstream_cc_library(name, srcs = None, hdrs = None, copts = [], deps = [], **kwargs):
-    """A library; its files are NAME.cc and NAME.h, or the one there is, unless they are named."""
+def slipstream_cc_library(
+        name,
+        srcs = None,
+        hdrs = None,
+        copts = [],
+        deps = [],
+        layering_check = True,
+        **kwargs):
+    """A library; its files are NAME.cc and NAME.h, or the one there is, unless they are named.
+
+    Args:
+      layering_check: False if it includes a header that `tools/setup.sh --build-only` does not
+        install. The check knows only the system's headers that were there at the first build.
+    """
     if srcs == None and hdrs == None:
         srcs = native.glob([name + ".cc"], allow_empty = True)
         hdrs = native.glob([name + ".h"], allow_empty = True)
-    kwargs.update(_compilation(copts, deps))
+
+    # The precompiled headers are made for files with the check.
+    kwargs.update(_compilation(copts, deps, precompiled = layering_check))
     cc_library(
         name = name,
         srcs = srcs,
         hdrs = hdrs,
-        features = _FEATURES,
+        features = _FEATURES if layering_check else [],
         # A shared library of ours would not carry its own dependencies on the system's libraries,
         # and --as-needed would then drop them.
         linkstatic = True,
@@ -303,7 +318,7 @@ def slipstream_system_library(name, defines = [], linkopts = [], **kwargs):
             name = hdrs[0],
             testonly = kwargs.get("testonly", False),
             outs = [name + "_is_missing.h"],
-            cmd = "echo '%s is not installed: run tools/setup.sh' >&2; exit 1" % name,
+            cmd = "echo '%s is not installed: see tools/setup.sh' >&2; exit 1" % name,
             tags = ["manual"],
         )
     cc_library(

@@ -105,8 +105,8 @@ build() {
   section "Setting up and building"
   "$repository/tools/setup.sh" --build-only
   cd "$repository"
-  show "bazel build --config=opt //node:slipstreamd //cli:slipctl"
-  binaries=$(bazel info --config=opt bazel-bin 2>/dev/null)
+  show "bazel build //node:slipstreamd //cli:slipctl"
+  binaries=$(bazel info bazel-bin 2>/dev/null)
 }
 
 # Picks ports below those that the kernel gives to outgoing connections.

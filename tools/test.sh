@@ -1,62 +1,118 @@
 #!/usr/bin/env bash
-# test.sh [BAZEL_FLAG...]: runs every check and test; the last line is "N passed, N failed".
+# test.sh [--all] [BAZEL_FLAG...]: runs the checks and the tests, and names each one that it skips.
+# The last line is "N passed, N failed".
+#
+# --all adds what needs many more packages, root, or another build of the daemon: the tests with the
+# tag all_only, and the scripts below that are called with check_with_all. Those scripts try what
+# ships, so the BAZEL_FLAGs do not apply to them.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
+# With this exit code a check says that it cannot run here, after it has said why.
+readonly cannot_run=77
+
+all=false
+bazel_flags=()
+for argument in "$@"; do
+  if [[ $argument == --all ]]; then all=true; else bazel_flags+=("$argument"); fi
+done
+
 passed=0
 failed=0
+skipped=()
 
+# check NAME COMMAND...
 check() {
-  local name=$1
+  local name=$1 begin=$SECONDS status=0
   shift
-  if "$@"; then
+  "$@" || status=$?
+  if [[ $status -eq 0 ]]; then
     passed=$((passed + 1))
+    echo "PASSED in $((SECONDS - begin)) s: $name"
+  elif [[ $status -eq $cannot_run ]]; then
+    skipped+=("$name (cannot run here; the reason is above)")
   else
     failed=$((failed + 1))
     echo "FAILED: $name" >&2
   fi
 }
 
+# check_with_all NAME COMMAND...
+check_with_all() {
+  if $all; then check "$@"; else skipped+=("$1 (needs --all)"); fi
+}
+
 files() {
   git -c safe.directory='*' ls-files --cached --others --exclude-standard -- "$@" ':!*/testdata/*'
 }
 
-mapfile -t scripts < <(files '*.sh' '*.bash' 'deploy/debian/*/p*' .ci/run)
-mapfile -t python < <(files '*.py')
-mapfile -t python_sources < <(files '*.py' ':!tests' ':!*_test.py')
-events=$(mktemp)
-packages=$(mktemp -d)
-trap 'rm -rf "$events" "$packages"' EXIT
+check_sources() {
+  local scripts python python_sources buf=tools/buf/node_modules/.bin/buf
+  mapfile -t scripts < <(files '*.sh' '*.bash' 'deploy/debian/*/p*' .ci/run)
+  mapfile -t python < <(files '*.py')
+  mapfile -t python_sources < <(files '*.py' ':!tests' ':!*_test.py')
 
+  check "formatting" tools/format.sh --check
+  check "buf lint" "$buf" lint proto
+  # What clients were written against goes on working.
+  check "buf breaking" "$buf" breaking proto --against proto/released.binpb
+  check "shellcheck" shellcheck "${scripts[@]}"
+  check "flake8" flake8 "${python[@]}"
+  check "mypy" mypy --strict --cache-dir=/dev/null "${python_sources[@]}"
+  check "the files in docs/library.md" tests/outside/page_test.sh
+}
+
+run_bazel_tests() {
+  local selection=(-- //...) status=0 tagged test counts tests_passed tests_failed
+  if ! $all; then
+    # By name, as a second --test_tag_filters would replace that of --config=tsan.
+    tagged=$(bazel query 'attr(tags, all_only, tests(//...))') || status=$?
+    for test in $tagged; do
+      selection+=("-$test")
+      skipped+=("$test (needs --all)")
+    done
+    selection=(--build_tests_only "${selection[@]}")
+    skipped+=("building the benchmarks and other programs that no test runs (needs --all)")
+  fi
+
+  # One target that does not build must not hide the others.
+  bazel test --keep_going --show_progress_rate_limit=20 --build_event_json_file="$work/events" \
+    "${bazel_flags[@]}" "${selection[@]}" || status=$?
+  counts=$(python3 tools/test_results.py "$work/events") || counts="0 0" status=1
+  read -r tests_passed tests_failed <<<"$counts"
+  # A broken BUILD file leaves nothing to count.
+  if [[ $status -ne 0 && $tests_failed -eq 0 ]]; then
+    tests_failed=1
+  fi
+  passed=$((passed + tests_passed))
+  failed=$((failed + tests_failed))
+}
+
+check_what_ships() {
+  local packages=$work/packages
+  check_with_all "making the packages" tools/package.sh "$packages"
+  check_with_all "packages and containers" tests/integration/packages_test.sh "$packages"
+  check_with_all "a build from outside with CMake" tests/outside/cmake_test.sh "$packages"
+  check_with_all "a build from outside with Bazel and g++" tests/outside/bazel_test.sh
+  check_with_all "a build with clang 19" tests/outside/clang_test.sh
+  check_with_all "the upgrade from 0.1.0" tests/released/upgrade_test.sh 0.1.0
+  check_with_all "the upgrade from 0.2.0" tests/released/upgrade_test.sh 0.2.0
+}
+
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+
+setup=(tools/setup.sh)
+! $all || setup+=(--all)
 # No test of ours, unless it fails.
-tools/setup.sh || failed=1
-check "tools/format.sh --check" tools/format.sh --check
-check "buf lint" tools/buf/node_modules/.bin/buf lint proto
-# What clients were written against goes on working.
-check "buf breaking" \
-  tools/buf/node_modules/.bin/buf breaking proto --against proto/released.binpb
-check "shellcheck" shellcheck "${scripts[@]}"
-check "flake8" flake8 "${python[@]}"
-check "mypy" mypy --strict --cache-dir=/dev/null "${python_sources[@]}"
-# The packages and programs of others, which are no part of the build below.
-check "tests/outside/page_test.sh" tests/outside/page_test.sh
-check "tests/outside/bazel_test.sh" tests/outside/bazel_test.sh
-check "tools/package.sh" tools/package.sh "$packages"
-check "tests/outside/cmake_test.sh" tests/outside/cmake_test.sh "$packages"
-check "tests/integration/packages_test.sh" tests/integration/packages_test.sh "$packages"
+"${setup[@]}" || { failed=1; echo "FAILED: ${setup[*]}" >&2; }
+check_sources
+run_bazel_tests
+check_what_ships
 
-# One target that does not build must not hide the others.
-status=0
-bazel test --keep_going --show_progress_rate_limit=20 --build_event_json_file="$events" \
-  "$@" //... || status=$?
-counts=$(python3 tools/test_results.py "$events") || counts="0 0" status=1
-read -r tests_passed tests_failed <<<"$counts"
-# A broken BUILD file leaves nothing to count.
-if [[ $status -ne 0 && $tests_failed -eq 0 ]]; then
-  tests_failed=1
-fi
-
-passed=$((passed + tests_passed))
-failed=$((failed + tests_failed))
+for name in "${skipped[@]}"; do
+  echo "SKIPPED: $name"
+done
+echo "${#skipped[@]} skipped"
 echo "$passed passed, $failed failed"
 [[ $failed -eq 0 ]]

@@ -1,6 +1,6 @@
 // cluster_compare: what three daemons on one machine do, beside etcd and an earlier slipstreamd.
 //
-//   bazel run --config=opt //tests/bench:cluster_compare [-- --scenario=quorum,join --json=FILE]
+//   bazel run //tests/bench:cluster_compare [-- --scenario=quorum,join --json=FILE]
 //
 // cluster/scenarios.h says what each figure measures. It prints the medians of the rounds. Nothing
 // else should run on the machine: the client and all members share its cores and its disk.

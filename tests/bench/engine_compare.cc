@@ -1,6 +1,6 @@
 // engine_compare: Slipstream's engine beside LevelDB, LMDB, TKRZW and the bare device.
 //
-//   bazel run --config=opt //tests/bench:engine_compare [-- --workloads=a,b --scale=1 --rounds=3
+//   bazel run //tests/bench:engine_compare [-- --workloads=a,b --scale=1 --rounds=3
 //       --json=FILE --directory=DIR]
 //
 // Each round runs every workload on every engine, each pair in a process of its own (this program

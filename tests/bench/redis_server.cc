@@ -39,7 +39,7 @@ absl::StatusOr<RedisServer> StartRedis(const std::string& directory,
   }
   if (server.ok()) return server;
   return absl::UnavailableError(
-      absl::StrCat("redis, which tools/setup.sh installs: ", server.status().message()));
+      absl::StrCat("redis, which tools/setup.sh --all installs: ", server.status().message()));
 }
 
 }  // namespace slipstream::bench

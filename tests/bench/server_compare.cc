@@ -1,7 +1,7 @@
 // server_compare: what the daemon does through gRPC, against an empty echo and Redis on the same
 // machine.
 //
-//   bazel run --config=opt //tests/bench:server_compare [-- --rounds=3 --scale=1 --json=FILE]
+//   bazel run //tests/bench:server_compare [-- --rounds=3 --scale=1 --json=FILE]
 //
 // Each round starts the servers anew, on loopback and temporary directories, and runs every
 // workload with the same client code; what is printed are the medians of the rounds. Nothing else

@@ -49,7 +49,7 @@ absl::StatusOr<std::string> EtcdCluster::Start() {
          "--logger=zap", "--log-outputs=stderr", "--log-level=error"});
     if (!member.ok())
       return absl::UnavailableError(
-          absl::StrCat(member.status().message(), "; tools/setup.sh installs it"));
+          absl::StrCat(member.status().message(), "; tools/setup.sh --all installs it"));
     members_.push_back(*std::move(member));
   }
   const auto end = addresses.begin() + kMemberCount;
