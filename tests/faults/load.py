@@ -22,6 +22,8 @@ KEYS_PER_READ = 500
 class _Load:
   """Runs `_step` again and again for each client, on a thread each, within a `with` block."""
 
+  tolerated = UNKNOWN
+
   def __init__(self, clients: list):
     self._clients = clients
     self._stopping = threading.Event()
@@ -65,7 +67,7 @@ class _Load:
       try:
         self._step(client)
       except grpc.RpcError as error:
-        if reason_of(error) not in REFUSED and error.code() not in UNKNOWN:
+        if reason_of(error) not in REFUSED and error.code() not in self.tolerated:
           raise
         with self._lock:
           self._failures[reason_of(error)] += 1

@@ -13,9 +13,11 @@ import grpc
 
 import cluster
 from cluster import harness, kv, outcome_of, wait_for_outcome
-from load import QuorumLoad, SessionLoad
+from load import UNKNOWN, QuorumLoad, SessionLoad
 
 REFUSED_KEY = b"refused"
+# gRPC cancels a call that reaches a node just as SIGTERM shuts it down.
+UNKNOWN_AT_STOP = UNKNOWN | {grpc.StatusCode.CANCELLED}
 
 
 class FromVersionWithoutLevelsTest(cluster.TestCase):
@@ -93,10 +95,15 @@ class SecureNode(cluster.Node):
     return self
 
 
+class Sessions(SessionLoad):
+  tolerated = UNKNOWN_AT_STOP
+
+
 class PatientLoad(QuorumLoad):
   """Writers with so much time that a busy machine alone makes none of their calls fail."""
 
   CALL_SECONDS = cluster.SECONDS_MAX
+  tolerated = UNKNOWN_AT_STOP
 
   def __init__(self, nodes):
     super().__init__(nodes)
@@ -124,7 +131,7 @@ class FromVersionWithLevelsTest(cluster.TestCase):
     nodes = self.start_with_certificates()
     old_version = nodes[0].report().program_version
     tokens = {}  # By the key that was written.
-    with PatientLoad(nodes) as load, SessionLoad(nodes) as sessions:
+    with PatientLoad(nodes) as load, Sessions(nodes) as sessions:
       self.assertEqual(load.errors_of_next_writes(nodes), [])
       for node in nodes:
         key = f"before the upgrade of {node.name}".encode()
