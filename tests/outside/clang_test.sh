@@ -1,11 +1,13 @@
 #!/usr/bin/env bash
-# clang_test.sh [TARGET...]: clang 19, the compiler of Debian 13, builds the daemon, or the TARGETs,
-# without a warning.
+# clang_test.sh [TARGET...]: clang 19, the compiler of Debian 13, builds the TARGETs without a
+# warning. The default is a sample, to save time: a program with the whole engine, and the
+# server's own files, which use gRPC and generated code.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
+
+[[ $# -gt 0 ]] || set -- //examples:engine_example //node:server
 
 # Stays for the next run, which builds only what has changed; `bazel clean --expunge` removes it.
 output=$(bazel info output_base)/clang-19
 bazel --batch --output_base="$output" build --symlink_prefix=/ --show_progress_rate_limit=20 \
-  --repo_env=CC=clang-19 --compilation_mode=fastbuild --copt=-Werror --keep_going \
-  "${@-//node:slipstreamd}"
+  --repo_env=CC=clang-19 --compilation_mode=fastbuild --copt=-Werror --keep_going "$@"
