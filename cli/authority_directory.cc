@@ -56,12 +56,12 @@ absl::StatusOr<AuthorityDirectory> AuthorityDirectory::Open(const std::string& p
   if (!certificate_pem.ok()) return certificate_pem.status();
   own.certificate_pem = *std::move(certificate_pem);
   SLIP_ASSIGN_OR_RETURN(own.key_pem, node::ReadPemFile(path + kKeyName));
-  absl::StatusOr<node::Authority> authority = node::Authority::Read(own);
+  absl::StatusOr<std::vector<node::Authority>> authority = node::Authority::ReadAll(own);
   if (!authority.ok()) {
     return absl::Status(authority.status().code(),
                         absl::StrCat(path, ": ", authority.status().message()));
   }
-  return AuthorityDirectory(path, std::move(own.certificate_pem), *std::move(authority));
+  return AuthorityDirectory(path, std::move(own.certificate_pem), std::move(authority->front()));
 }
 
 absl::StatusOr<std::string> AuthorityDirectory::RevokedPem() const {

@@ -115,9 +115,7 @@ absl::Status Server::Open(storage::FileSystem* fs) {
                         Replica::Open(fs, options_.data_directory, options_.replica, &rng_));
   snapshots_ = std::make_unique<SnapshotSaver>(fs, replica_.get(), options_.data_directory);
   const auto on_failure = [this](const absl::Status& status) { ReportFailure(status); };
-  peers_ = std::make_unique<PeerClient>(
-      options_.replica.peers, replica_->caller(),
-      security() == nullptr ? grpc::InsecureChannelCredentials() : security()->ForChannel());
+  peers_ = std::make_unique<PeerClient>(options_.replica.peers, replica_->caller(), security());
   commits_ = std::make_unique<CommitQueue>(
       &replica_->engine(),
       CommitOptions{.sync = options_.replica.storage.sync, .interval = options_.sync_interval},

@@ -252,6 +252,38 @@ tests:
               summary: the certificate of a expires in 10d 0h 0m 0s
               runbook: docs/operating.md#slipstreamcertificateexpires
 
+  - name: a certificate that ends, and one that goes on
+    interval: 1m
+    input_series:
+      - series: 'slipstream_certificate_valid{instance="a"}'
+        values: 1 0
+      - series: 'slipstream_certificate_valid{instance="b"}'
+        values: 1 1
+    alert_rule_test:
+      - alertname: SlipstreamCertificateInvalid
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a}
+            exp_annotations:
+              summary: the certificate of a has ended or was revoked
+              runbook: docs/operating.md#slipstreamcertificateinvalid
+
+  - name: files that stay wrong, and files that are being copied
+    interval: 1m
+    input_series:
+      - series: 'slipstream_certificate_files_wrong{instance="a"}'
+        values: 0 1x6
+      - series: 'slipstream_certificate_files_wrong{instance="b"}'
+        values: 0x5 1 1
+    alert_rule_test:
+      - alertname: SlipstreamCertificateFilesWrong
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations:
+              summary: something is wrong with the certificate files of a
+              runbook: docs/operating.md#slipstreamcertificatefileswrong
+
   - name: a quorum that stays away, and one that is gone while the peers change
     interval: 1m
     input_series:

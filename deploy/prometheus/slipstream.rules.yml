@@ -137,3 +137,20 @@ groups:
         annotations:
           summary: "the certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
           runbook: docs/operating.md#slipstreamcertificateexpires
+
+      - alert: SlipstreamCertificateInvalid
+        expr: slipstream_certificate_valid == 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "the certificate of {{ $labels.instance }} has ended or was revoked"
+          runbook: docs/operating.md#slipstreamcertificateinvalid
+
+      - alert: SlipstreamCertificateFilesWrong
+        expr: slipstream_certificate_files_wrong == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "something is wrong with the certificate files of {{ $labels.instance }}"
+          runbook: docs/operating.md#slipstreamcertificatefileswrong

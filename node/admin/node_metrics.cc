@@ -38,9 +38,19 @@ void AddStateMetrics(const WatchedNode& node, MetricsText& text) {
   text.AddGauge("slipstream_clock_error_seconds",
                 "How far the clock is ahead of those of most members; negative: behind.",
                 replica.clock_error());
+}
+
+// Without certificates the families have no samples.
+void AddCertificateMetrics(const TransportSecurity* security, MetricsText& text) {
   text.BeginGauge("slipstream_certificate_expiry_timestamp_seconds",
-                  "When the node's certificate expires, since 1970.");
-  if (node.security != nullptr) text.Add(node.security->credentials()->certificate().expires_at());
+                  "When the node's certificate expires, or an authority's above it, since 1970.");
+  if (security != nullptr) text.Add(security->credentials()->first_to_end().expires_at());
+  text.BeginGauge("slipstream_certificate_valid",
+                  "1 while the node's certificate counts: it has not ended, and is not revoked.");
+  if (security != nullptr) text.Add(security->credentials()->CheckOwn(WallNow()).ok() ? 1 : 0);
+  text.BeginGauge("slipstream_certificate_files_wrong",
+                  "1 while something is wrong with the files in --tls-dir.");
+  if (security != nullptr) text.Add(security->DirectoryProblem().empty() ? 0 : 1);
 }
 
 void AddKeyMetrics(Replica& replica, const storage::EngineStats& stats, MetricsText& text) {
@@ -290,6 +300,7 @@ void AddNodeMetrics(const WatchedNode& node, MetricsText& text) {
   Replica& replica = *serving.replica;
   const storage::EngineStats stats = replica.engine().stats();
   AddStateMetrics(node, text);
+  AddCertificateMetrics(node.security, text);
   AddPeerMetrics(replica, text);
   AddRepairMetrics(replica, text);
   AddTrafficMetrics(serving.peers->bytes(), text);

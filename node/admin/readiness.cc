@@ -15,6 +15,7 @@ namespace {
 constexpr absl::string_view kLog = "log";
 constexpr absl::string_view kEngine = "engine";
 constexpr absl::string_view kClock = "clock";
+constexpr absl::string_view kTls = "tls";
 constexpr absl::string_view kLeaving = "leaving";
 
 ReadinessCheck CheckEngine(const WatchedNode& node) {
@@ -37,6 +38,14 @@ ReadinessCheck CheckClock(Replica& replica) {
   return {kClock, true, problem.empty() ? "nothing is known to be wrong with it" : problem};
 }
 
+ReadinessCheck CheckTls(const TransportSecurity& security) {
+  const absl::Status own = security.credentials()->CheckOwn(WallNow());
+  const std::string problem = security.DirectoryProblem();
+  return {kTls, own.ok(),
+          absl::StrCat(own.ok() ? "its certificate counts" : own.message(),
+                       problem.empty() ? "" : "; ", problem)};
+}
+
 }  // namespace
 
 std::vector<ReadinessCheck> CheckStartingNode() {
@@ -44,10 +53,12 @@ std::vector<ReadinessCheck> CheckStartingNode() {
 }
 
 std::vector<ReadinessCheck> CheckServingNode(const WatchedNode& node) {
-  return {{kLog, true, "it was read"},
-          CheckEngine(node),
-          CheckClock(*node.serving->replica),
-          {kLeaving, true, "the node stays"}};
+  std::vector<ReadinessCheck> checks = {{kLog, true, "it was read"},
+                                        CheckEngine(node),
+                                        CheckClock(*node.serving->replica),
+                                        {kLeaving, true, "the node stays"}};
+  if (node.security != nullptr) checks.push_back(CheckTls(*node.security));
+  return checks;
 }
 
 std::vector<ReadinessCheck> CheckLeavingNode() {

@@ -1,7 +1,9 @@
 // Whether a node should be sent clients, and why not: what /readyz answers.
 //
 // A full disk is no reason. It stops puts, but not the deletes that free it; and as all members
-// hold the same data, all of them would be taken from their clients at once.
+// hold the same data, all of them would be taken from their clients at once. Nor are
+// certificate files that the node refuses: it works with those before, and all members tend to get
+// the same files.
 #ifndef SLIPSTREAM_NODE_ADMIN_READINESS_H_
 #define SLIPSTREAM_NODE_ADMIN_READINESS_H_
 

@@ -17,46 +17,49 @@ void CertificateWatch::NoteRefused(const absl::Status& why) {
 std::vector<StateEvent> CertificateWatch::Look(TransportSecurity& security, absl::Time now) {
   std::vector<StateEvent> events;
   LookAtFiles(security, now, events);
-  LookAtExpiry(security.credentials()->certificate(), now, events);
+  LookAtOwn(*security.credentials(), now, events);
   LookAtRefusals(now, events);
   return events;
 }
 
 void CertificateWatch::LookAtFiles(TransportSecurity& security, absl::Time now,
                                    std::vector<StateEvent>& events) {
-  const absl::StatusOr<bool> is_new = security.Refresh(now);
-  if (!is_new.ok()) {
-    const std::string wrong(is_new.status().message());
-    wrong_looks_ = wrong == wrong_ ? wrong_looks_ + 1 : 1;
-    wrong_ = wrong;
-    if (wrong_looks_ != kWrongLooksMin) return;
-    events.push_back(
-        {.level = LogLevel::kWarning,
-         .name = "certificates_wrong",
-         .message = absl::StrCat("goes on with the certificates that it has: ", wrong)});
-    return;
+  // An error that lasts becomes the directory's problem.
+  if (security.Refresh(now).value_or(false)) {
+    expiry_told_at_ = absl::InfinitePast();
+    events.push_back({.level = LogLevel::kInfo,
+                      .name = "certificates_taken_up",
+                      .message = absl::StrCat("took up new certificates; the own one counts until ",
+                                              security.credentials()->first_to_end().LastDay())});
   }
-  wrong_.clear();
-  if (!*is_new) return;
-  expiry_told_at_ = absl::InfinitePast();
-  events.push_back({.level = LogLevel::kInfo,
-                    .name = "certificates_taken_up",
-                    .message = absl::StrCat("took up new certificates; the own one counts until ",
-                                            security.credentials()->certificate().LastDay())});
+  const std::string before = std::exchange(directory_problem_, security.DirectoryProblem());
+  if (directory_problem_.empty() || directory_problem_ == before) return;
+  events.push_back(
+      {.level = LogLevel::kWarning, .name = "certificates_wrong", .message = directory_problem_});
 }
 
-void CertificateWatch::LookAtExpiry(const Certificate& own, absl::Time now,
-                                    std::vector<StateEvent>& events) {
-  const absl::Time end = own.expires_at();
-  if (now < end - kExpiryNotice || now - expiry_told_at_ < kExpiryPeriod) return;
+void CertificateWatch::LookAtOwn(const Credentials& credentials, absl::Time now,
+                                 std::vector<StateEvent>& events) {
+  const std::string before =
+      std::exchange(own_problem_, std::string(credentials.CheckOwn(now).message()));
+  const Certificate& first = credentials.first_to_end();
+  if (own_problem_.empty() && now < first.expires_at() - kExpiryNotice) return;
+  if (own_problem_ == before && now - expiry_told_at_ < kExpiryPeriod) return;
   expiry_told_at_ = now;
-  const bool is_over = now >= end;
-  events.push_back({.level = is_over ? LogLevel::kError : LogLevel::kWarning,
-                    .name = "certificate_expires",
-                    .message = absl::StrCat(
-                        "this node's certificate ", is_over ? "expired on " : "expires on ",
-                        own.LastDay(), is_over ? ": nobody can connect to it" : "",
-                        "; slipctl cert node --replace makes a new one, which needs no restart")});
+  StateEvent event{.level = LogLevel::kWarning, .name = "certificate_expires"};
+  if (!own_problem_.empty()) {
+    event.level = LogLevel::kError;
+    event.message = absl::StrCat("nobody can connect to this node: ", own_problem_,
+                                 "; a new certificate needs no restart");
+  } else if (first == credentials.certificate()) {
+    event.message = absl::StrCat("this node's certificate expires on ", first.LastDay(),
+                                 "; slipctl cert renew makes a new one, which needs no restart");
+  } else {
+    event.message =
+        absl::StrCat("this node's certificate expires on ", first.LastDay(), " with its authority ",
+                     first.SubjectInWords(), ", which has to be replaced (docs/security.md)");
+  }
+  events.push_back(std::move(event));
 }
 
 void CertificateWatch::LookAtRefusals(absl::Time now, std::vector<StateEvent>& events) {

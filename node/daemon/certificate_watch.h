@@ -20,8 +20,6 @@ namespace slipstream::node {
 // Not thread-safe, but for NoteRefused.
 class CertificateWatch {
  public:
-  // Files that do not fit together are told of after so many looks: somebody is copying them.
-  static constexpr int kWrongLooksMin = 2;
   // The end of the own certificate is told of from so long before it, once a day.
   static constexpr absl::Duration kExpiryNotice = absl::Hours(30 * 24);
   static constexpr absl::Duration kExpiryPeriod = absl::Hours(24);
@@ -43,11 +41,11 @@ class CertificateWatch {
   };
 
   void LookAtFiles(TransportSecurity& security, absl::Time now, std::vector<StateEvent>& events);
-  void LookAtExpiry(const Certificate& own, absl::Time now, std::vector<StateEvent>& events);
+  void LookAtOwn(const Credentials& credentials, absl::Time now, std::vector<StateEvent>& events);
   void LookAtRefusals(absl::Time now, std::vector<StateEvent>& events) ABSL_LOCKS_EXCLUDED(mutex_);
 
-  std::string wrong_;  // What was wrong with the files at the last look.
-  int wrong_looks_ = 0;
+  std::string directory_problem_;  // At the last look,
+  std::string own_problem_;        // and that of the own certificate.
   absl::Time expiry_told_at_ = absl::InfinitePast();
   absl::Mutex mutex_;
   std::map<std::string, Refusal> refusals_ ABSL_GUARDED_BY(mutex_);  // By why.

@@ -71,6 +71,15 @@ TEST_F(CertificateWatchTest, TellsOfTheEndOnceADay) {
               ElementsAre(AllOf(is_notice, Field(&StateEvent::level, LogLevel::kError))));
 }
 
+TEST_F(CertificateWatchTest, TellsAtOnceThatTheEndHasCome) {
+  const absl::Time end = security_->credentials()->certificate().expires_at();
+  EXPECT_THAT(LookAfter(end - now_ - absl::Seconds(1)),
+              ElementsAre(Field(&StateEvent::level, LogLevel::kWarning)));
+  EXPECT_THAT(LookAfter(absl::Seconds(1)),
+              ElementsAre(Field(&StateEvent::level, LogLevel::kError)));
+  EXPECT_THAT(LookAfter(absl::Seconds(1)), IsEmpty());
+}
+
 TEST_F(CertificateWatchTest, TellsOfTheSameRefusalOnceAMinute) {
   const absl::Status why = absl::UnauthenticatedError("it showed no certificate");
   watch_.NoteRefused(why);

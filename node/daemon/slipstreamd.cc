@@ -220,6 +220,7 @@ DaemonEvent ServeUntilTold(Server& server, DaemonEvents& events, CertificateWatc
     LogNews(server, report, log);
     if (server.security() != nullptr) {
       LogEvents(certificates.Look(*server.security(), WallNow()), log);
+      server.serving().streams->CheckCallers();
     }
   }
   return *event;

@@ -35,12 +35,6 @@ absl::StatusOr<CallGate::Ticket> Callers::Admit(const grpc::CallbackServerContex
   return gate.Enter();
 }
 
-uint64_t Callers::certificate_expires_at_ms() const {
-  if (security_ == nullptr) return 0;
-  return static_cast<uint64_t>(
-      absl::ToUnixMillis(security_->credentials()->certificate().expires_at()));
-}
-
 absl::StatusOr<Identity> Callers::Identify(const grpc::CallbackServerContext& context) const {
   const std::shared_ptr<const grpc::AuthContext> connection = context.auth_context();
   // Each connection has properties, whatever its client showed: the kind of its security, at least.

@@ -2,8 +2,6 @@
 #ifndef SLIPSTREAM_NODE_RPC_CALLERS_H_
 #define SLIPSTREAM_NODE_RPC_CALLERS_H_
 
-#include <cstdint>
-
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "grpcpp/server_context.h"
@@ -32,8 +30,8 @@ class Callers {
   absl::StatusOr<CallGate::Ticket> Admit(const grpc::CallbackServerContext& context, Access access,
                                          CallGate& gate) const;
 
-  // When this node's own certificate ends, in Unix milliseconds; 0: it has none.
-  uint64_t certificate_expires_at_ms() const;
+  // Null: there is none.
+  const TransportSecurity* security() const { return security_; }
 
  private:
   absl::StatusOr<Identity> Identify(const grpc::CallbackServerContext& context) const;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <filesystem>
+#include <memory>
 #include <system_error>
 
 #include "absl/strings/escaping.h"
@@ -17,6 +18,7 @@
 #include "node/rpc/terms.h"
 #include "node/sockets/connection_acceptor.h"
 #include "node/threads/real_clock.h"
+#include "node/tls/transport_security.h"
 #include "node/wire/wire_values.h"
 #include "storage/engine.h"
 #include "storage/io/file_system.h"
@@ -187,6 +189,19 @@ void AddReplication(const Serving& serving, v1::StatusResponse& message) {
   message.set_newcomer_count(replica.newcomers().size());
 }
 
+void AddCertificates(const TransportSecurity& security, v1::StatusResponse& message) {
+  const std::shared_ptr<const Credentials> credentials = security.credentials();
+  message.set_certificate_expires_at_ms(
+      static_cast<uint64_t>(absl::ToUnixMillis(credentials->first_to_end().expires_at())));
+  message.set_certificate_problem(std::string(credentials->CheckOwn(WallNow()).message()));
+  // It names a path, in which any bytes may stand.
+  message.set_tls_directory_problem(absl::Utf8SafeCHexEscape(security.DirectoryProblem()));
+  message.set_certificate_issuer(credentials->certificate().IssuerInWords());
+  for (const Certificate& authority : credentials->trust().authorities()) {
+    message.add_authorities(authority.SubjectInWords());
+  }
+}
+
 // Says who signs, for which cluster, by which clock, and for how long it is believed.
 void AddIdentity(const Serving& serving, v1::StatusResponse& message) {
   Replica& replica = *serving.replica;
@@ -196,7 +211,9 @@ void AddIdentity(const Serving& serving, v1::StatusResponse& message) {
   message.set_cluster_name(engine.cluster_name());
   message.set_clock_error_ms(absl::ToInt64Milliseconds(replica.clock_error()));
   message.set_clock_problem(replica.ClockProblem(WallNow()));
-  message.set_certificate_expires_at_ms(serving.callers->certificate_expires_at_ms());
+  if (const TransportSecurity* const security = serving.callers->security()) {
+    AddCertificates(*security, message);
+  }
 }
 
 }  // namespace

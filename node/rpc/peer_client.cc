@@ -105,11 +105,15 @@ struct Method<v1::ReadVersionsRequest> {
 }  // namespace
 
 struct PeerClient::Connection {
-  Connection(const std::string& endpoint,
-             const std::shared_ptr<grpc::ChannelCredentials>& credentials)
-      : channel(grpc::CreateCustomChannel(endpoint, credentials, PeerChannelArguments())),
+  Connection(const std::string& endpoint, std::shared_ptr<PeerSecurity> tls)
+      : security(std::move(tls)),
+        channel(grpc::CreateCustomChannel(
+            endpoint,
+            security == nullptr ? grpc::InsecureChannelCredentials() : security->credentials(),
+            PeerChannelArguments())),
         stub(v1::PeerService::NewStub(channel)) {}
 
+  const std::shared_ptr<PeerSecurity> security;  // Null: nothing is encrypted.
   const std::shared_ptr<grpc::Channel> channel;
   const std::unique_ptr<v1::PeerService::Stub> stub;
 };
@@ -174,8 +178,8 @@ class MethodCall final : public PeerClient::PendingCall {
 }  // namespace
 
 PeerClient::PeerClient(const std::vector<std::string>& endpoints, PeerCaller self,
-                       std::shared_ptr<grpc::ChannelCredentials> credentials)
-    : self_(std::move(self)), credentials_(std::move(credentials)) {
+                       const TransportSecurity* security)
+    : self_(std::move(self)), security_(security) {
   SetPeers(endpoints);
 }
 
@@ -185,7 +189,7 @@ void PeerClient::SetPeers(const std::vector<std::string>& endpoints) {
   // Channels are made and destroyed outside the lock. One that is never used connects to nothing.
   absl::flat_hash_map<std::string, Peer> peers;
   for (const std::string& endpoint : endpoints) {
-    peers[endpoint].connection = std::make_shared<Connection>(endpoint, credentials_);
+    peers[endpoint].connection = std::make_shared<Connection>(endpoint, NewSecurity());
   }
   absl::MutexLock lock(&mutex_);
   for (auto& [endpoint, peer] : peers) {
@@ -225,6 +229,7 @@ void PeerClient::Call(absl::string_view endpoint, PeerRequest request, absl::Dur
 absl::StatusOr<std::shared_ptr<PeerClient::Connection>> PeerClient::ConnectionTo(
     absl::string_view endpoint) {
   std::shared_ptr<Connection> connection;
+  bool is_outdated = false;
   {
     absl::MutexLock lock(&mutex_);
     const auto found = peers_.find(endpoint);
@@ -233,15 +238,18 @@ absl::StatusOr<std::shared_ptr<PeerClient::Connection>> PeerClient::ConnectionTo
     if (peer.link == Link::kCut) return absl::UnavailableError("the link is cut");
     connection = peer.connection;
     const absl::Duration now = SteadyNow();
-    if (now < peer.next_connection_at) return connection;
-    if (connection->channel->GetState(/*try_to_connect=*/false) != GRPC_CHANNEL_TRANSIENT_FAILURE) {
-      return connection;
-    }
+    is_outdated = connection->security != nullptr && connection->security->IsOutdated(WallNow());
+    const bool has_failed =
+        now >= peer.next_connection_at &&
+        connection->channel->GetState(/*try_to_connect=*/false) == GRPC_CHANNEL_TRANSIENT_FAILURE;
+    if (!is_outdated && !has_failed) return connection;
     peer.next_connection_at = now + kBackoffMin;
   }
   // Not under the lock: gRPC may run replies of other calls here, which take it.
-  auto next = std::make_shared<Connection>(std::string(endpoint), credentials_);
+  auto next = std::make_shared<Connection>(std::string(endpoint),
+                                           is_outdated ? NewSecurity() : connection->security);
   next->channel->GetState(/*try_to_connect=*/true);
+  if (is_outdated) connection = next;
   absl::MutexLock lock(&mutex_);
   if (const auto found = peers_.find(endpoint); found != peers_.end()) {
     found->second.connection.swap(next);

@@ -19,10 +19,7 @@
 #include "node/replica/peer_messages.h"
 #include "node/replica/replica.h"
 #include "node/threads/protocol_loop.h"
-
-namespace grpc {
-class ChannelCredentials;
-}  // namespace grpc
+#include "node/tls/transport_security.h"
 
 namespace slipstream::node {
 
@@ -32,9 +29,10 @@ enum class Link { kUp, kCut };
 // Thread-safe.
 class PeerClient final : public PeerTransport {
  public:
-  // `endpoints` as ReplicaOptions::peers; `self` is who makes the calls.
+  // `endpoints` as ReplicaOptions::peers; `self` is who makes the calls. `security` must outlive
+  // this; null: nothing is encrypted.
   PeerClient(const std::vector<std::string>& endpoints, PeerCaller self,
-             std::shared_ptr<grpc::ChannelCredentials> credentials);
+             const TransportSecurity* security);
   ~PeerClient() override;
 
   void Call(absl::string_view endpoint, PeerRequest request, absl::Duration timeout,
@@ -64,9 +62,13 @@ class PeerClient final : public PeerTransport {
 
   // Returns what a call to a peer goes over; UNAVAILABLE if it is none, or the link is cut. If the
   // connection has failed, so will the call, at once, and the next one gets a new one: gRPC would
-  // look a name up again only after up to two minutes, and no argument changes that.
+  // look a name up again only after up to two minutes, and no argument changes that. A connection
+  // whose certificates are outdated gets no further call.
   absl::StatusOr<std::shared_ptr<Connection>> ConnectionTo(absl::string_view endpoint)
       ABSL_LOCKS_EXCLUDED(mutex_);
+  std::shared_ptr<PeerSecurity> NewSecurity() const {
+    return security_ == nullptr ? nullptr : security_->ForPeer();
+  }
   // Forgets a call and destroys it.
   void Remove(PendingCall* call) ABSL_LOCKS_EXCLUDED(mutex_);
   bool IsIdle() const ABSL_SHARED_LOCKS_REQUIRED(mutex_) {
@@ -74,7 +76,7 @@ class PeerClient final : public PeerTransport {
   }
 
   const PeerCaller self_;
-  const std::shared_ptr<grpc::ChannelCredentials> credentials_;
+  const TransportSecurity* const security_;
   std::atomic<size_t> request_bytes_ = 0;
   std::atomic<size_t> response_bytes_ = 0;
   absl::Mutex mutex_;

@@ -122,7 +122,7 @@ class PeerClientTest : public ::testing::Test {
   PeerClientTest()
       : endpoint_(absl::StrCat("dns://127.0.0.1:", names_.port(),
                                "/peer.test:", peer_.server().endpoint().port)),
-        client_({endpoint_}, PeerCaller{}, grpc::InsecureChannelCredentials()) {}
+        client_({endpoint_}, PeerCaller{}, /*security=*/nullptr) {}
 
   absl::Status Call() {
     ExchangeRootsRequest request;
@@ -222,7 +222,7 @@ TEST(PeerClientAgeTest, NoCallFailsAsItsConnectionGrowsOld) {
   ServerOptions options = TestServer::DefaultOptions();
   options.connection_age_max = absl::Milliseconds(100);
   TestServer peer(options);
-  PeerClient client({peer.address()}, PeerCaller{}, grpc::InsecureChannelCredentials());
+  PeerClient client({peer.address()}, PeerCaller{}, /*security=*/nullptr);
   const storage::Record record{.key = "key",
                                .value = std::string(300 << 10, 'v'),
                                .version = {.hlc = 1, .actor = base::ActorId{1}},

@@ -115,6 +115,17 @@ class PipelineStream final : public grpc::ServerBidiReactor<v1::PipelineRequest,
     Advance();
   }
 
+  void CheckCaller() override {
+    {
+      absl::MutexLock lock(&mutex_);
+      const absl::Status status =
+          serving_.callers->Check(*context_, TraitsOf(Method::kPipeline).access);
+      if (status.ok()) return;
+      EndInput(status);
+    }
+    Advance();
+  }
+
   void OnDone() override {
     serving_.streams->Remove(this);
     delete this;

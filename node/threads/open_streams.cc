@@ -20,4 +20,9 @@ void OpenStreams::DrainAll() {
   for (DrainableStream* stream : streams_) stream->Drain();
 }
 
+void OpenStreams::CheckCallers() {
+  absl::MutexLock lock(&mutex_);
+  for (DrainableStream* const stream : streams_) stream->CheckCaller();
+}
+
 }  // namespace slipstream::node

@@ -1,4 +1,4 @@
-// OpenStreams: the streams that a client may hold open for ever, so that a drain can end them.
+// OpenStreams: the streams that a client may hold open for ever, so that the node can end them.
 #ifndef SLIPSTREAM_NODE_THREADS_OPEN_STREAMS_H_
 #define SLIPSTREAM_NODE_THREADS_OPEN_STREAMS_H_
 
@@ -14,6 +14,9 @@ class DrainableStream {
   virtual ~DrainableStream() = default;
   // Answers what was read, then ends the stream. Must not wait for either.
   virtual void Drain() = 0;
+  // Ends the stream likewise if its client may not make the call any more. One that finds that out
+  // by itself while it is idle, or ends then, needs to do nothing.
+  virtual void CheckCaller() {}
 };
 
 // Thread-safe.
@@ -24,6 +27,7 @@ class OpenStreams {
   // Waits for a Drain of it that is under way.
   void Remove(DrainableStream* stream) ABSL_LOCKS_EXCLUDED(mutex_);
   void DrainAll() ABSL_LOCKS_EXCLUDED(mutex_);
+  void CheckCallers() ABSL_LOCKS_EXCLUDED(mutex_);
 
  private:
   absl::Mutex mutex_;

@@ -1,6 +1,5 @@
 #include "node/tls/authority.h"
 
-#include <arpa/inet.h>
 #include <openssl/asn1.h>
 #include <openssl/bn.h>
 #include <openssl/ec.h>
@@ -13,10 +12,10 @@
 #include <memory>
 #include <utility>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/status_macros.h"
+#include "node/tls/host_name.h"
 
 namespace slipstream::node {
 namespace {
@@ -24,7 +23,6 @@ namespace {
 constexpr int kSerialBits = 127;   // A positive number of 16 bytes.
 constexpr long kVersion3 = 2;      // As X.509 counts.
 constexpr long kListVersion2 = 1;  // Likewise.
-constexpr size_t kHostNameBytesMax = 253;
 constexpr char kOrganization[] = "Slipstream";
 
 KeyPointer MakeKey() {
@@ -94,27 +92,35 @@ void AddName(const NamesPointer& names, int type, absl::string_view bytes) {
   SLIP_CHECK(sk_GENERAL_NAME_push(names.get(), name) > 0);
 }
 
-bool IsHostName(absl::string_view host) {
-  const auto is_allowed = [](char c) {
-    return absl::ascii_isalnum(static_cast<unsigned char>(c)) || c == '.' || c == '-' || c == '_';
-  };
-  return !host.empty() && host.size() <= kHostNameBytesMax &&
-         std::all_of(host.begin(), host.end(), is_allowed);
-}
-
 absl::Status AddHost(const NamesPointer& names, const std::string& host) {
-  char address[sizeof(in6_addr)] = {};
-  if (inet_pton(AF_INET, host.c_str(), address) == 1) {
-    AddName(names, GEN_IPADD, {address, sizeof(in_addr)});
-  } else if (inet_pton(AF_INET6, host.c_str(), address) == 1) {
-    AddName(names, GEN_IPADD, {address, sizeof(in6_addr)});
-  } else if (IsHostName(host)) {
-    AddName(names, GEN_DNS, host);
+  const std::string plain = PlainHost(host);
+  if (const std::string address = AddressBytesOf(plain); !address.empty()) {
+    AddName(names, GEN_IPADD, address);
+  } else if (IsHostName(plain)) {
+    AddName(names, GEN_DNS, plain);
   } else {
     return absl::InvalidArgumentError(
         absl::StrCat("\"", host, "\" is neither the name nor the address of a host"));
   }
   return absl::OkStatus();
+}
+
+// Returns a list that revokes nothing yet, and lacks its dates and signature.
+CrlPointer MakeList(const Certificate& issuer) {
+  CrlPointer crl(X509_CRL_new());
+  SLIP_CHECK(crl != nullptr);
+  SLIP_CHECK(X509_CRL_set_version(crl.get(), kListVersion2) == 1);
+  SLIP_CHECK(X509_CRL_set_issuer_name(crl.get(), X509_get_subject_name(issuer.get())) == 1);
+  // It tells the lists of two authorities with one name apart.
+  if (const ASN1_OCTET_STRING* const key_id = X509_get0_subject_key_id(issuer.get())) {
+    const std::unique_ptr<AUTHORITY_KEYID, decltype(&AUTHORITY_KEYID_free)> key(
+        AUTHORITY_KEYID_new(), &AUTHORITY_KEYID_free);
+    SLIP_CHECK(key != nullptr);
+    key->keyid = ASN1_OCTET_STRING_dup(key_id);
+    SLIP_CHECK(X509_CRL_add1_ext_i2d(crl.get(), NID_authority_key_identifier, key.get(), 0, 0) ==
+               1);
+  }
+  return crl;
 }
 
 void Sign(const Certificate& certificate, const KeyPointer& key) {
@@ -138,13 +144,26 @@ CertifiedKey Authority::Create(absl::string_view cluster, absl::Time now,
   return {.certificate_pem = certificate.ToPem(), .key_pem = ToPem(key)};
 }
 
-absl::StatusOr<Authority> Authority::Read(const CertifiedKey& own) {
+absl::StatusOr<std::vector<Authority>> Authority::ReadAll(const CertifiedKey& own) {
   SLIP_ASSIGN_OR_RETURN(std::vector<Certificate> certificates,
                         Certificate::ReadAll(own.certificate_pem));
-  SLIP_ASSIGN_OR_RETURN(KeyPointer key, ReadKey(own.key_pem));
-  SLIP_RETURN_IF_ERROR(certificates.front().CheckKey(key));
-  return Authority(std::move(certificates.front()), std::move(key));
+  SLIP_ASSIGN_OR_RETURN(std::vector<KeyPointer> keys, ReadKeys(own.key_pem));
+  std::vector<Authority> authorities;
+  for (KeyPointer& key : keys) {
+    const auto found =
+        std::find_if(certificates.begin(), certificates.end(),
+                     [&key](const Certificate& one) { return one.CheckKey(key).ok(); });
+    if (found == certificates.end()) {
+      if (authorities.empty()) return certificates.front().CheckKey(key);
+      continue;
+    }
+    authorities.push_back(Authority(std::move(*found), std::move(key)));
+    certificates.erase(found);
+  }
+  return authorities;
 }
+
+std::string Authority::KeyPem() const { return ToPem(key_); }
 
 std::string Authority::cluster() const {
   char name[kIdentityPartBytesMax + 1] = {};
@@ -155,6 +174,10 @@ std::string Authority::cluster() const {
 
 absl::StatusOr<CertifiedKey> Authority::Issue(const CertificateRequest& request,
                                               absl::Time now) const {
+  if (now >= certificate_.expires_at()) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "the authority ", certificate_.SubjectInWords(), " expired on ", certificate_.LastDay()));
+  }
   const NamesPointer names(GENERAL_NAMES_new(), &GENERAL_NAMES_free);
   SLIP_CHECK(names != nullptr);
   AddName(names, GEN_URI, ToUri(request.identity));
@@ -182,10 +205,7 @@ absl::StatusOr<std::string> Authority::Revoke(absl::string_view revoked_pem,
                                               absl::Time now) const {
   CrlPointer crl;
   if (revoked_pem.empty()) {
-    crl.reset(X509_CRL_new());
-    SLIP_CHECK(crl != nullptr);
-    SLIP_CHECK(X509_CRL_set_version(crl.get(), kListVersion2) == 1);
-    SLIP_CHECK(X509_CRL_set_issuer_name(crl.get(), X509_get_subject_name(certificate_.get())) == 1);
+    crl = MakeList(certificate_);
   } else {
     const BioPointer source = ReadFrom(revoked_pem);
     crl.reset(PEM_read_bio_X509_CRL(source.get(), nullptr, nullptr, nullptr));

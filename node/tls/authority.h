@@ -37,15 +37,18 @@ class Authority {
   // Makes a new one, for the cluster of this name, which must be an IsIdentityPart.
   static CertifiedKey Create(absl::string_view cluster, absl::Time now, absl::Duration valid_for);
 
-  // INVALID_ARGUMENT if one of the two cannot be read, or they do not belong together.
-  static absl::StatusOr<Authority> Read(const CertifiedKey& own);
+  // Returns one for each key of `own` that has its certificate there, in the order of the keys.
+  // INVALID_ARGUMENT if one of the two cannot be read, or the first key has none.
+  static absl::StatusOr<std::vector<Authority>> ReadAll(const CertifiedKey& own);
 
   const Certificate& certificate() const { return certificate_; }
+  std::string KeyPem() const;
   // The name of its cluster.
   std::string cluster() const;
 
   // Makes a key and its certificate, which ends no later than the authority's own.
-  // INVALID_ARGUMENT if a host is neither a name nor an address.
+  // INVALID_ARGUMENT if a host is neither a name nor an address; FAILED_PRECONDITION if the
+  // authority has ended.
   absl::StatusOr<CertifiedKey> Issue(const CertificateRequest& request, absl::Time now) const;
 
   // Returns the revocation list, in PEM, with all that `revoked_pem` (empty: none) revokes, and

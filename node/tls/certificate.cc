@@ -7,7 +7,6 @@
 #include <openssl/x509v3.h>
 
 #include <algorithm>
-#include <ctime>
 #include <memory>
 #include <utility>
 
@@ -16,26 +15,11 @@
 #include "absl/strings/str_join.h"
 #include "absl/types/optional.h"
 #include "base/check.h"
+#include "node/tls/host_name.h"
+#include "node/tls/x509_fields.h"
 
 namespace slipstream::node {
 namespace {
-
-absl::Time TimeOf(const ASN1_TIME* time) {
-  std::tm parts = {};
-  SLIP_CHECK(ASN1_TIME_to_tm(time, &parts) == 1);
-  return absl::FromTM(parts, absl::UTCTimeZone());
-}
-
-std::string TextOf(const X509_NAME* name) {
-  const BioPointer sink = WriteToMemory();
-  X509_NAME_print_ex(sink.get(), name, 0, XN_FLAG_RFC2253);
-  return BytesOf(sink);
-}
-
-std::string TextOf(const ASN1_STRING* string) {
-  return std::string(reinterpret_cast<const char*>(ASN1_STRING_get0_data(string)),
-                     static_cast<size_t>(ASN1_STRING_length(string)));
-}
 
 std::string AddressOf(const ASN1_OCTET_STRING* bytes) {
   const int family = ASN1_STRING_length(bytes) == 4 ? AF_INET : AF_INET6;
@@ -108,15 +92,12 @@ std::vector<std::string> Certificate::hosts() const {
 }
 
 absl::Status Certificate::CheckHost(const std::string& host) const {
-  const bool is_right =
-      X509_check_ip_asc(x509_.get(), host.c_str(), 0) == 1 ||
-      X509_check_host(x509_.get(), host.data(), host.size(),
-                      X509_CHECK_FLAG_NEVER_CHECK_SUBJECT | X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS,
-                      nullptr) == 1;
-  ERR_clear_error();
-  if (is_right) return absl::OkStatus();
-  return absl::NotFoundError(
-      absl::StrCat("its certificate is for ", absl::StrJoin(hosts(), ", "), ", not for ", host));
+  const std::vector<std::string> certified = hosts();
+  const auto stands_for_it = [&host](const std::string& one) { return StandsFor(one, host); };
+  if (std::any_of(certified.begin(), certified.end(), stands_for_it)) return absl::OkStatus();
+  return absl::NotFoundError(absl::StrCat(
+      "its certificate is for ", certified.empty() ? "no host" : absl::StrJoin(certified, ", "),
+      ", not for ", host));
 }
 
 absl::Status Certificate::CheckKey(const KeyPointer& key) const {
@@ -125,6 +106,12 @@ absl::Status Certificate::CheckKey(const KeyPointer& key) const {
   if (is_right) return absl::OkStatus();
   return absl::InvalidArgumentError(
       absl::StrCat("the key is not that of the certificate (", subject(), ")"));
+}
+
+bool Certificate::IsMadeBy(const Certificate& authority) const {
+  const bool is_signed = X509_verify(x509_.get(), X509_get0_pubkey(authority.get())) == 1;
+  ERR_clear_error();
+  return is_signed;
 }
 
 absl::Time Certificate::begins_at() const { return TimeOf(X509_get0_notBefore(x509_.get())); }
@@ -148,6 +135,20 @@ std::string Certificate::serial() const {
 std::string Certificate::subject() const { return TextOf(X509_get_subject_name(x509_.get())); }
 
 std::string Certificate::issuer() const { return TextOf(X509_get_issuer_name(x509_.get())); }
+
+std::string Certificate::SubjectInWords() const {
+  return AuthorityInWords(X509_get_subject_name(get()), X509_get0_subject_key_id(get()));
+}
+
+std::string Certificate::IssuerInWords() const {
+  // An authority that made itself need not say so twice.
+  if (X509_self_signed(get(), /*verify_signature=*/0) == 1) return SubjectInWords();
+  return AuthorityInWords(X509_get_issuer_name(get()), X509_get0_authority_key_id(get()));
+}
+
+bool Certificate::operator==(const Certificate& other) const {
+  return X509_cmp(get(), other.get()) == 0;
+}
 
 std::string Certificate::ToPem() const {
   const BioPointer sink = WriteToMemory();

@@ -28,11 +28,13 @@ class Certificate {
   absl::StatusOr<Identity> identity() const;
   // The names and addresses of the hosts that it is for.
   std::vector<std::string> hosts() const;
-  // OK if it is for `host`, a name or an address; else NOT_FOUND that says whom it is for.
+  // OK if one of them StandsFor `host`; else NOT_FOUND that says whom it is for.
   absl::Status CheckHost(const std::string& host) const;
 
   // INVALID_ARGUMENT unless `key` is its private key.
   absl::Status CheckKey(const KeyPointer& key) const;
+  // Whether `authority` has signed it.
+  bool IsMadeBy(const Certificate& authority) const;
 
   absl::Time begins_at() const;
   absl::Time expires_at() const;
@@ -42,7 +44,12 @@ class Certificate {
   std::string serial() const;
   std::string subject() const;
   std::string issuer() const;
+  // The same two for people, where they are authorities: "CN=shop,O=Slipstream (key 4f2a9c01)".
+  std::string SubjectInWords() const;
+  std::string IssuerInWords() const;
   std::string ToPem() const;
+
+  bool operator==(const Certificate& other) const;
 
   // For functions of OpenSSL, none of which changes it.
   x509_st* get() const { return x509_.get(); }

@@ -4,6 +4,7 @@
 #include <openssl/ssl.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <utility>
@@ -28,6 +29,24 @@ absl::Status OfFile(const std::string& directory, absl::string_view file,
 absl::StatusOr<std::vector<Certificate>> ReadBetween(absl::string_view pem) {
   if (pem.empty()) return std::vector<Certificate>();
   return Certificate::ReadAll(pem);
+}
+
+// Returns the chain of the first of `shown` that lasts longest, if it does for all that `role`
+// needs.
+absl::StatusOr<Chain> FindOwnChain(const Trust& trust, absl::Span<const Certificate> shown,
+                                   Role role, absl::Time now) {
+  const auto find = [&](Side side, absl::Time time) {
+    return trust.FindChain(shown.front(), shown.subspan(1), side, time);
+  };
+  if (role == Role::kPeer) SLIP_RETURN_IF_ERROR(find(Side::kServer, now).status());
+  SLIP_ASSIGN_OR_RETURN(Chain chain, find(Side::kClient, now));
+  // An authority whose certificate was renewed with the same key may be there twice.
+  while (true) {
+    absl::StatusOr<Chain> later =
+        find(Side::kClient, FirstToEnd(chain).expires_at() + absl::Seconds(1));
+    if (!later.ok()) return chain;
+    chain = *std::move(later);
+  }
 }
 
 }  // namespace
@@ -69,30 +88,100 @@ absl::StatusOr<CredentialFiles> ReadCredentialFiles(const std::string& directory
   return files;
 }
 
+Credentials::Credentials(CredentialFiles files, Identity identity, std::vector<Certificate> shown,
+                         Chain chain, Trust trust)
+    : files_(std::move(files)),
+      identity_(std::move(identity)),
+      shown_(std::move(shown)),
+      chain_(std::move(chain)),
+      trust_(std::move(trust)) {
+  for (const RevocationList& list : trust_.lists()) {
+    if (FindSigner(list) != nullptr) continue;
+    stray_list_ = absl::StrCat(kRevokedFile, " has a list that no authority in ", kAuthorityFile,
+                               " or ", kCertificateFile, " has signed, but ", list.IssuerInWords());
+  }
+}
+
+absl::StatusOr<std::shared_ptr<const Credentials>> Credentials::Assemble(
+    const std::string& directory, CredentialFiles files, absl::Time now) {
+  absl::StatusOr<std::vector<Certificate>> authorities =
+      Certificate::ReadAll(files.authorities_pem);
+  SLIP_RETURN_IF_ERROR(OfFile(directory, kAuthorityFile, authorities.status()));
+  absl::StatusOr<std::vector<RevocationList>> lists = RevocationList::ReadAll(files.revoked_pem);
+  SLIP_RETURN_IF_ERROR(OfFile(directory, kRevokedFile, lists.status()));
+  Trust trust(*std::move(authorities), *std::move(lists));
+  absl::StatusOr<std::vector<Certificate>> shown = Certificate::ReadAll(files.certificate_pem);
+  SLIP_RETURN_IF_ERROR(OfFile(directory, kCertificateFile, shown.status()));
+  const absl::StatusOr<Identity> identity = shown->front().identity();
+  SLIP_RETURN_IF_ERROR(OfFile(directory, kCertificateFile, identity.status()));
+  absl::StatusOr<Chain> chain = FindOwnChain(trust, *shown, identity->role, now);
+  SLIP_RETURN_IF_ERROR(OfFile(directory, kCertificateFile, chain.status()));
+  const absl::StatusOr<KeyPointer> key = ReadKey(files.key_pem);
+  SLIP_RETURN_IF_ERROR(OfFile(directory, kKeyFile, key.status()));
+  SLIP_RETURN_IF_ERROR(OfFile(directory, kKeyFile, shown->front().CheckKey(*key)));
+  std::shared_ptr<const Credentials> credentials(new Credentials(
+      std::move(files), *identity, *std::move(shown), *std::move(chain), std::move(trust)));
+  SLIP_RETURN_IF_ERROR(OfFile(directory, kCertificateFile, credentials->NewContext().status()));
+  return credentials;
+}
+
 absl::StatusOr<std::shared_ptr<const Credentials>> Credentials::Check(const std::string& directory,
                                                                       CredentialFiles files,
                                                                       absl::Time now) {
-  // The list of what is revoked is read after the authorities, so that an error is of one file.
-  absl::StatusOr<Trust> trust = Trust::Read(files.authorities_pem, "");
-  SLIP_RETURN_IF_ERROR(OfFile(directory, kAuthorityFile, trust.status()));
-  trust = Trust::Read(files.authorities_pem, files.revoked_pem);
-  SLIP_RETURN_IF_ERROR(OfFile(directory, kRevokedFile, trust.status()));
-  absl::StatusOr<std::vector<Certificate>> chain = Certificate::ReadAll(files.certificate_pem);
-  SLIP_RETURN_IF_ERROR(OfFile(directory, kCertificateFile, chain.status()));
-  const Certificate& own = chain->front();
-  const absl::StatusOr<Identity> identity = own.identity();
-  SLIP_RETURN_IF_ERROR(OfFile(directory, kCertificateFile, identity.status()));
-  const Side side = identity->role == Role::kPeer ? Side::kServer : Side::kClient;
-  SLIP_RETURN_IF_ERROR(
-      OfFile(directory, kCertificateFile,
-             trust->Check(own, absl::MakeConstSpan(*chain).subspan(1), side, now)));
-  const absl::StatusOr<KeyPointer> key = ReadKey(files.key_pem);
-  SLIP_RETURN_IF_ERROR(OfFile(directory, kKeyFile, key.status()));
-  SLIP_RETURN_IF_ERROR(OfFile(directory, kKeyFile, own.CheckKey(*key)));
-  std::shared_ptr<const Credentials> credentials(
-      new Credentials(std::move(files), *identity, *std::move(chain), *std::move(trust)));
-  SLIP_RETURN_IF_ERROR(OfFile(directory, kCertificateFile, credentials->NewContext().status()));
+  SLIP_ASSIGN_OR_RETURN(std::shared_ptr<const Credentials> credentials,
+                        Assemble(directory, std::move(files), now));
+  SLIP_RETURN_IF_ERROR(OfFile(directory, kCertificateFile, credentials->CheckOwn(now)));
   return credentials;
+}
+
+absl::StatusOr<std::shared_ptr<const Credentials>> Credentials::CheckNext(
+    const std::string& directory, CredentialFiles files, absl::Time now) const {
+  const bool is_same_own = files.certificate_pem == files_.certificate_pem;
+  const absl::Time last_valid_at = first_to_end().expires_at() - absl::Seconds(1);
+  absl::StatusOr<std::shared_ptr<const Credentials>> next = Check(directory, files, now);
+  if (!next.ok() && is_same_own) {
+    next = Assemble(directory, std::move(files), std::min(now, last_valid_at));
+  }
+  SLIP_RETURN_IF_ERROR(next.status());
+  SLIP_RETURN_IF_ERROR(OfFile(directory, kRevokedFile, (*next)->CheckListsAgainst(*this)));
+  if (identity_.role == Role::kPeer && (*next)->identity().role != Role::kPeer) {
+    return OfFile(directory, kCertificateFile,
+                  absl::FailedPreconditionError(absl::StrCat(
+                      "its certificate is that of a client, ", InWords((*next)->identity()))));
+  }
+  return next;
+}
+
+absl::Status Credentials::CheckOwn(absl::Time now) const {
+  SLIP_ASSIGN_OR_RETURN(
+      const Chain chain,
+      trust_.FindChain(certificate(), absl::MakeConstSpan(shown_).subspan(1), Side::kClient, now));
+  return trust_.CheckRevoked(chain);
+}
+
+const Certificate* Credentials::FindSigner(const RevocationList& list) const {
+  for (const absl::Span<const Certificate> known :
+       {trust_.authorities(), absl::MakeConstSpan(shown_).subspan(1)}) {
+    for (const Certificate& authority : known) {
+      if (list.IsOf(authority)) return &authority;
+    }
+  }
+  return nullptr;
+}
+
+absl::Status Credentials::CheckListsAgainst(const Credentials& earlier) const {
+  for (const RevocationList& had : earlier.trust_.lists()) {
+    const Certificate* const signer = FindSigner(had);
+    if (signer == nullptr) continue;
+    const auto follows = [&](const RevocationList& list) {
+      return list.made_at() >= had.made_at() && list.IsOf(*signer);
+    };
+    if (std::any_of(trust_.lists().begin(), trust_.lists().end(), follows)) continue;
+    return absl::FailedPreconditionError(
+        absl::StrCat("the list of ", signer->SubjectInWords(),
+                     " is missing or older than before, which would undo revocations"));
+  }
+  return absl::OkStatus();
 }
 
 absl::StatusOr<TlsContextPointer> Credentials::NewContext() const {
@@ -101,7 +190,7 @@ absl::StatusOr<TlsContextPointer> Credentials::NewContext() const {
   bool is_taken = context != nullptr &&
                   SSL_CTX_use_certificate(context.get(), certificate().get()) == 1 &&
                   SSL_CTX_use_PrivateKey(context.get(), key.get()) == 1;
-  for (const Certificate& between : absl::MakeConstSpan(chain_).subspan(1)) {
+  for (const Certificate& between : absl::MakeConstSpan(shown_).subspan(1)) {
     is_taken = is_taken && SSL_CTX_add1_chain_cert(context.get(), between.get()) == 1;
   }
   if (is_taken) return context;
@@ -114,13 +203,13 @@ absl::StatusOr<std::shared_ptr<const Credentials>> Credentials::Load(const std::
   return Check(directory, std::move(files), now);
 }
 
-absl::StatusOr<Identity> Credentials::CheckClient(absl::string_view pem,
+absl::StatusOr<Verified> Credentials::CheckClient(absl::string_view pem,
                                                   absl::string_view between_pem,
                                                   absl::Time now) const {
   if (pem.empty()) return absl::UnauthenticatedError("it showed no certificate");
   SLIP_ASSIGN_OR_RETURN(const std::vector<Certificate> certificates, Certificate::ReadAll(pem));
   const Certificate& certificate = certificates.front();
-  absl::StatusOr<Identity> checked = CheckOther(certificate, between_pem, Side::kClient, now);
+  absl::StatusOr<Verified> checked = CheckOther(certificate, between_pem, Side::kClient, now);
   if (checked.ok()) return checked;
   const absl::StatusOr<Identity> claimed = certificate.identity();
   if (!claimed.ok()) return checked;
@@ -128,35 +217,35 @@ absl::StatusOr<Identity> Credentials::CheckClient(absl::string_view pem,
       absl::StrCat(checked.status().message(), "; it came as ", InWords(*claimed)));
 }
 
-absl::StatusOr<Identity> Credentials::CheckNode(absl::string_view pem,
+absl::StatusOr<Verified> Credentials::CheckNode(absl::string_view pem,
                                                 absl::string_view between_pem,
                                                 const std::string& host, absl::Time now) const {
   SLIP_ASSIGN_OR_RETURN(const std::vector<Certificate> certificates, Certificate::ReadAll(pem));
   const Certificate& certificate = certificates.front();
-  SLIP_ASSIGN_OR_RETURN(Identity identity,
-                        CheckOther(certificate, between_pem, Side::kServer, now));
-  if (identity.role != Role::kPeer) {
+  SLIP_ASSIGN_OR_RETURN(Verified node, CheckOther(certificate, between_pem, Side::kServer, now));
+  if (node.identity.role != Role::kPeer) {
     return absl::UnauthenticatedError(
-        absl::StrCat("its certificate is that of a client, ", InWords(identity)));
+        absl::StrCat("its certificate is that of a client, ", InWords(node.identity)));
   }
   if (const absl::Status status = certificate.CheckHost(host); !status.ok()) {
     return absl::UnauthenticatedError(status.message());
   }
-  return identity;
+  return node;
 }
 
-absl::StatusOr<Identity> Credentials::CheckOther(const Certificate& certificate,
+absl::StatusOr<Verified> Credentials::CheckOther(const Certificate& certificate,
                                                  absl::string_view between_pem, Side side,
                                                  absl::Time now) const {
   SLIP_ASSIGN_OR_RETURN(const std::vector<Certificate> between, ReadBetween(between_pem));
-  SLIP_RETURN_IF_ERROR(trust_.Check(certificate, between, side, now));
+  SLIP_ASSIGN_OR_RETURN(const Chain chain, trust_.FindChain(certificate, between, side, now));
+  SLIP_RETURN_IF_ERROR(trust_.CheckRevoked(chain));
   absl::StatusOr<Identity> identity = certificate.identity();
   if (!identity.ok()) return absl::UnauthenticatedError(identity.status().message());
   if (identity->cluster != identity_.cluster) {
     return absl::UnauthenticatedError(absl::StrCat(
         "its certificate is for the cluster ", identity->cluster, ", not for ", identity_.cluster));
   }
-  return identity;
+  return Verified{.identity = *std::move(identity), .ends_at = FirstToEnd(chain).expires_at()};
 }
 
 }  // namespace slipstream::node

@@ -11,6 +11,7 @@
 
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -44,6 +45,12 @@ struct CredentialFiles {
 
 absl::StatusOr<CredentialFiles> ReadCredentialFiles(const std::string& directory);
 
+// The other side of a connection, whose certificate counts.
+struct Verified {
+  Identity identity;
+  absl::Time ends_at;  // Of the link of its chain that ends first.
+};
+
 // Never changes. Thread-safe.
 class Credentials {
  public:
@@ -55,10 +62,26 @@ class Credentials {
   // ReadCredentialFiles and Check.
   static absl::StatusOr<std::shared_ptr<const Credentials>> Load(const std::string& directory,
                                                                  absl::Time now);
+  // Check, for files that are to take the place of these in a running process. They must not undo
+  // a revocation. The own certificate may have ended or be revoked if it stays the same: what else
+  // is new must count all the same.
+  absl::StatusOr<std::shared_ptr<const Credentials>> CheckNext(const std::string& directory,
+                                                               CredentialFiles files,
+                                                               absl::Time now) const;
 
   const CredentialFiles& files() const { return files_; }
   const Identity& identity() const { return identity_; }
-  const Certificate& certificate() const { return chain_.front(); }
+  const Certificate& certificate() const { return shown_.front(); }
+  const Trust& trust() const { return trust_; }
+  // The own certificate, or an authority's above it if that ends no later.
+  const Certificate& first_to_end() const { return FirstToEnd(chain_); }
+
+  // UNAUTHENTICATED if the own certificate does not count at `now`, with the reason.
+  absl::Status CheckOwn(absl::Time now) const;
+  // Says which revocation list is of no authority in ca.crt or tls.crt; "" if there is none. Such a
+  // list is no reason to refuse the files: it may be left over, or of an authority that only the
+  // certificates of others bring along.
+  const std::string& stray_list() const { return stray_list_; }
 
   // Returns a context whose sessions show the own certificate. INVALID_ARGUMENT if that is of no
   // use for TLS, as with too short a key.
@@ -66,26 +89,33 @@ class Credentials {
 
   // Returns who the other side of a connection is, by the certificate in `pem` and those `between`
   // that it sent along. UNAUTHENTICATED that says what is wrong with it.
-  absl::StatusOr<Identity> CheckClient(absl::string_view pem, absl::string_view between_pem,
+  absl::StatusOr<Verified> CheckClient(absl::string_view pem, absl::string_view between_pem,
                                        absl::Time now) const;
   // Likewise, of a node that was reached as `host`.
-  absl::StatusOr<Identity> CheckNode(absl::string_view pem, absl::string_view between_pem,
+  absl::StatusOr<Verified> CheckNode(absl::string_view pem, absl::string_view between_pem,
                                      const std::string& host, absl::Time now) const;
 
  private:
-  Credentials(CredentialFiles files, Identity identity, std::vector<Certificate> chain, Trust trust)
-      : files_(std::move(files)),
-        identity_(std::move(identity)),
-        chain_(std::move(chain)),
-        trust_(std::move(trust)) {}
+  Credentials(CredentialFiles files, Identity identity, std::vector<Certificate> shown, Chain chain,
+              Trust trust);
 
-  absl::StatusOr<Identity> CheckOther(const Certificate& certificate, absl::string_view between_pem,
+  // Check, but for whether the own certificate is revoked.
+  static absl::StatusOr<std::shared_ptr<const Credentials>> Assemble(const std::string& directory,
+                                                                     CredentialFiles files,
+                                                                     absl::Time now);
+  // Returns the authority in ca.crt or tls.crt that signed `list`; null if there is none.
+  const Certificate* FindSigner(const RevocationList& list) const;
+  // FAILED_PRECONDITION if an authority's list in `earlier` is newer than any of it here.
+  absl::Status CheckListsAgainst(const Credentials& earlier) const;
+  absl::StatusOr<Verified> CheckOther(const Certificate& certificate, absl::string_view between_pem,
                                       Side side, absl::Time now) const;
 
   const CredentialFiles files_;
   const Identity identity_;
-  const std::vector<Certificate> chain_;  // The own one first.
+  const std::vector<Certificate> shown_;  // What tls.crt has: the own one first.
+  const Chain chain_;                     // Of the own one.
   const Trust trust_;
+  std::string stray_list_;
 };
 
 }  // namespace slipstream::node

@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "base/status_macros.h"
 #include "base/testing/status_matchers.h"
 #include "node/tls/testing/test_authority.h"
 
@@ -32,12 +33,20 @@ class CredentialsTest : public ::testing::Test {
 
   // Of a node or client whose directory is `other`, as this one's node sees it.
   absl::StatusOr<Identity> CheckClient(const std::string& other) const {
-    return (*Credentials::Load(directory_, now_))
-        ->CheckClient(*ReadPemFile(other + "/tls.crt"), "", now_);
+    SLIP_ASSIGN_OR_RETURN(const Verified client,
+                          (*Credentials::Load(directory_, now_))
+                              ->CheckClient(*ReadPemFile(other + "/tls.crt"), "", now_));
+    return client.identity;
   }
-  absl::StatusOr<Identity> CheckNode(const std::string& other, const std::string& host) const {
+  absl::StatusOr<Verified> CheckNode(const std::string& other, const std::string& host) const {
     return (*Credentials::Load(directory_, now_))
         ->CheckNode(*ReadPemFile(other + "/tls.crt"), "", host, now_);
+  }
+
+  // What a process with `earlier` makes of the directory at `now`.
+  absl::StatusOr<std::shared_ptr<const Credentials>> Next(const Credentials& earlier,
+                                                          absl::Time now) const {
+    return earlier.CheckNext(directory_, *ReadCredentialFiles(directory_), now);
   }
 
   const absl::Time now_ = absl::Now();
@@ -126,7 +135,7 @@ TEST_F(CredentialsTest, ANodeIsAtItsHostsAlone) {
 TEST_F(CredentialsTest, AClientIsNoNode) {
   const std::string admin = authority_.MakeDirectory(Role::kAdmin, "ann", {.hosts = {"n1"}});
   EXPECT_THAT(CheckNode(admin, "n1"),
-              StatusIs(absl::StatusCode::kUnauthenticated, "its certificate is not for nodes"));
+              StatusIs(absl::StatusCode::kUnauthenticated, HasSubstr("lacks the use serverAuth")));
 }
 
 TEST_F(CredentialsTest, WhatWasRevokedStaysRevoked) {
@@ -140,12 +149,61 @@ TEST_F(CredentialsTest, WhatWasRevokedStaysRevoked) {
                              EndsWith(" was revoked; it came as reader bob of the cluster test"))));
   EXPECT_THAT(CheckClient(eve), StatusIs(absl::StatusCode::kUnauthenticated));
   EXPECT_OK(CheckClient(authority_.MakeDirectory(Role::kReader, "bob")));
-  // Nobody else can revoke anything.
+}
+
+TEST_F(CredentialsTest, AnotherAuthorityOfTheSameNameRevokesNothing) {
+  const std::string bob = authority_.MakeDirectory(Role::kReader, "bob");
   TestAuthority other("test");
   other.Revoke(bob, {directory_});
-  EXPECT_THAT(Load(), StatusIs(absl::StatusCode::kInvalidArgument,
-                               StartsWith(directory_ + "/revoked.crl: its revocation list was not "
-                                                       "signed by")));
+  EXPECT_OK(CheckClient(bob));
+  const std::string words = Certificate::ReadAll(other.certificate_pem())->front().SubjectInWords();
+  EXPECT_THAT((*Credentials::Load(directory_, now_))->stray_list(), EndsWith(words));
+  WriteTestFile(directory_ + "/ca.crt", authority_.certificate_pem() + other.certificate_pem());
+  EXPECT_OK(CheckClient(bob));
+  EXPECT_EQ((*Credentials::Load(directory_, now_))->stray_list(), "");
+}
+
+TEST_F(CredentialsTest, NewFilesUndoNoRevocation) {
+  const std::string path = directory_ + "/revoked.crl";
+  const auto list_of = [this](absl::Time time) { return authority_.EmptyListAt(time); };
+  WriteTestFile(path, list_of(now_));
+  const std::shared_ptr<const Credentials> earlier = *Credentials::Load(directory_, now_);
+  for (const std::string& pem :
+       {std::string(), list_of(now_ - absl::Seconds(1)), TestAuthority("test").EmptyListAt(now_)}) {
+    WriteTestFile(path, pem);
+    EXPECT_THAT(Next(*earlier, now_),
+                StatusIs(absl::StatusCode::kFailedPrecondition, HasSubstr("undo revocations")));
+  }
+  WriteTestFile(path, list_of(now_ + absl::Seconds(1)));
+  EXPECT_OK(Next(*earlier, now_));
+}
+
+TEST_F(CredentialsTest, NewFilesMayRevokeTheOwnCertificate) {
+  const std::shared_ptr<const Credentials> earlier = *Credentials::Load(directory_, now_);
+  authority_.Revoke(directory_, {directory_});
+  EXPECT_THAT(Load(), StatusIs(absl::StatusCode::kUnauthenticated, HasSubstr("was revoked")));
+  const auto next = Next(*earlier, now_);
+  ASSERT_OK(next);
+  EXPECT_THAT((*next)->CheckOwn(now_),
+              StatusIs(absl::StatusCode::kUnauthenticated, HasSubstr("was revoked")));
+}
+
+TEST_F(CredentialsTest, NewListsCountAfterTheOwnCertificateHasEnded) {
+  const std::shared_ptr<const Credentials> earlier = *Credentials::Load(directory_, now_);
+  authority_.Revoke(authority_.MakeDirectory(Role::kReader, "bob"), {directory_});
+  const absl::Time end = earlier->certificate().expires_at();
+  const auto next = Next(*earlier, end);
+  ASSERT_OK(next);
+  EXPECT_EQ((*next)->trust().lists().size(), 1);
+  EXPECT_THAT((*next)->CheckOwn(end),
+              StatusIs(absl::StatusCode::kUnauthenticated, HasSubstr("expired on")));
+}
+
+TEST_F(CredentialsTest, ANodeTakesUpNoCertificateOfAClient) {
+  const std::shared_ptr<const Credentials> earlier = *Credentials::Load(directory_, now_);
+  authority_.Renew(directory_, Role::kAdmin, "ann");
+  EXPECT_THAT(Next(*earlier, now_),
+              StatusIs(absl::StatusCode::kFailedPrecondition, HasSubstr("that of a client")));
 }
 
 }  // namespace

@@ -7,8 +7,11 @@
 #include <openssl/ssl.h>
 #include <openssl/x509.h>
 
+#include <utility>
+
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "base/status_macros.h"
 
 namespace slipstream::node {
 
@@ -38,14 +41,23 @@ std::string BytesOf(const BioPointer& sink) {
 }
 
 absl::StatusOr<KeyPointer> ReadKey(absl::string_view pem) {
+  SLIP_ASSIGN_OR_RETURN(std::vector<KeyPointer> keys, ReadKeys(pem));
+  return std::move(keys.front());
+}
+
+absl::StatusOr<std::vector<KeyPointer>> ReadKeys(absl::string_view pem) {
   const BioPointer source = ReadFrom(pem);
   // Otherwise OpenSSL asks at the terminal.
   const auto no_password = [](char*, int, int, void*) { return -1; };
   ERR_clear_error();
-  KeyPointer key(PEM_read_bio_PrivateKey(source.get(), nullptr, no_password, nullptr));
-  if (key != nullptr) return key;
+  std::vector<KeyPointer> keys;
+  while (KeyPointer key{PEM_read_bio_PrivateKey(source.get(), nullptr, no_password, nullptr)}) {
+    keys.push_back(std::move(key));
+  }
+  const std::string error = TakeOpensslError();
+  if (!keys.empty()) return keys;
   return absl::InvalidArgumentError(
-      absl::StrCat("it holds no private key in PEM without a password: ", TakeOpensslError()));
+      absl::StrCat("it holds no private key in PEM without a password: ", error));
 }
 
 std::string TakeOpensslError() {

@@ -4,6 +4,7 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
@@ -42,6 +43,8 @@ std::string BytesOf(const BioPointer& sink);
 // Returns the private key in `pem`. INVALID_ARGUMENT if there is none that can be read without a
 // password.
 absl::StatusOr<KeyPointer> ReadKey(absl::string_view pem);
+// Likewise all of them, in their order.
+absl::StatusOr<std::vector<KeyPointer>> ReadKeys(absl::string_view pem);
 
 // Returns what OpenSSL says of the first error of this thread since the last call, and forgets all
 // of them.

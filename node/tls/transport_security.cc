@@ -4,9 +4,10 @@
 #include <cstddef>
 #include <cstdlib>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/strip.h"
+#include "absl/types/optional.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
 #include "grpcpp/channel.h"
@@ -23,13 +24,13 @@
 namespace slipstream::node {
 namespace {
 
+using grpc::experimental::CertificateProviderInterface;
+using grpc::experimental::CertificateVerifier;
 using grpc::experimental::ExternalCertificateVerifier;
 using grpc::experimental::TlsCustomVerificationCheckRequest;
 
 // How often gRPC looks for a new certificate, at least.
 constexpr unsigned kLookPeriodSeconds = 1;
-// A client's certificate is looked at again after this: it may have expired.
-constexpr absl::Duration kRecheckPeriod = absl::Minutes(1);
 constexpr size_t kKnownMax = 10'000;
 
 absl::string_view TextOf(grpc::string_ref text) { return {text.data(), text.size()}; }
@@ -53,11 +54,45 @@ std::string OwnPem(const Credentials& credentials) {
   return absl::StrCat(credentials.files().key_pem, "\n", credentials.files().certificate_pem);
 }
 
-// Returns the host of "host:port", "[::1]:port" or a host alone.
-std::string HostOf(absl::string_view target) {
-  if (absl::ConsumePrefix(&target, "[")) return std::string(target.substr(0, target.find(']')));
-  return std::string(target.substr(0, target.rfind(':')));
+// Returns a provider of what is at `path`, now and later. A server must not share one with a
+// channel: when a channel asks for roots and the own certificate, and the server has asked for the
+// latter before, gRPC tells the provider that only roots are wanted, and it never hands out a new
+// certificate again.
+std::shared_ptr<CertificateProviderInterface> NewProvider(const std::string& path) {
+  return std::make_shared<grpc::experimental::FileWatcherCertificateProvider>(path, path, path,
+                                                                              kLookPeriodSeconds);
 }
+
+std::shared_ptr<grpc::ChannelCredentials> ChannelCredentialsOf(
+    std::shared_ptr<CertificateProviderInterface> provider,
+    std::shared_ptr<CertificateVerifier> verifier) {
+  grpc::experimental::TlsChannelCredentialsOptions options;
+  options.set_certificate_provider(std::move(provider));
+  options.watch_identity_key_cert_pairs();
+  // gRPC wants roots even where it checks nothing by them. Given none, it reads the system's, which
+  // takes long and fails where there are none. The own certificate stands in.
+  options.watch_root_certs();
+  options.set_verify_server_certs(false);
+  // The verifier looks at the host of the channel, the only one that calls have.
+  options.set_check_call_host(false);
+  options.set_certificate_verifier(std::move(verifier));
+  return grpc::experimental::TlsCredentials(options);
+}
+
+// A node in a handshake, and what was made of it.
+struct Meeting {
+  // Looks at the node again, by `credentials`.
+  void Check(std::shared_ptr<const Credentials> credentials, absl::Time now) {
+    checked_by = std::move(credentials);
+    node = checked_by->CheckNode(pem, between_pem, host, now);
+  }
+
+  std::string pem;
+  std::string between_pem;
+  std::string host;
+  std::shared_ptr<const Credentials> checked_by;
+  absl::StatusOr<Verified> node;
+};
 
 }  // namespace
 
@@ -69,7 +104,7 @@ class TransportSecurity::ClientVerifier final : public ExternalCertificateVerifi
 
   bool Verify(TlsCustomVerificationCheckRequest* request, std::function<void(grpc::Status)>,
               grpc::Status* status) override {
-    const absl::StatusOr<Identity> client = current_->Get()->CheckClient(
+    const absl::StatusOr<Verified> client = current_->Get()->CheckClient(
         TextOf(request->peer_cert()), TextOf(request->peer_cert_full_chain()), WallNow());
     if (client.ok()) return true;
     if (on_refused_) on_refused_(client.status());
@@ -86,18 +121,20 @@ class TransportSecurity::ClientVerifier final : public ExternalCertificateVerifi
 
 class TransportSecurity::NodeVerifier final : public ExternalCertificateVerifier {
  public:
-  NodeVerifier(std::shared_ptr<const Current> current, std::function<void()> on_met)
+  NodeVerifier(std::shared_ptr<const Current> current, std::function<void(const Meeting&)> on_met)
       : current_(std::move(current)), on_met_(std::move(on_met)) {}
 
   bool Verify(TlsCustomVerificationCheckRequest* request, std::function<void(grpc::Status)>,
               grpc::Status* status) override {
-    if (on_met_) on_met_();
-    const absl::StatusOr<Identity> node = current_->Get()->CheckNode(
-        TextOf(request->peer_cert()), TextOf(request->peer_cert_full_chain()),
-        HostOf(TextOf(request->target_name())), WallNow());
-    if (!node.ok()) {
-      *status =
-          grpc::Status(grpc::StatusCode::UNAUTHENTICATED, std::string(node.status().message()));
+    Meeting meeting;
+    meeting.pem = std::string(TextOf(request->peer_cert()));
+    meeting.between_pem = std::string(TextOf(request->peer_cert_full_chain()));
+    meeting.host = std::string(TextOf(request->target_name()));  // gRPC has taken the port off.
+    meeting.Check(current_->Get(), WallNow());
+    on_met_(meeting);
+    if (!meeting.node.ok()) {
+      *status = grpc::Status(grpc::StatusCode::UNAUTHENTICATED,
+                             std::string(meeting.node.status().message()));
     }
     return true;
   }
@@ -105,7 +142,55 @@ class TransportSecurity::NodeVerifier final : public ExternalCertificateVerifier
 
  private:
   const std::shared_ptr<const Current> current_;
-  const std::function<void()> on_met_;
+  const std::function<void(const Meeting&)> on_met_;
+};
+
+class TransportSecurity::Peer final : public PeerSecurity {
+ public:
+  explicit Peer(std::shared_ptr<const Current> current)
+      : current_(std::move(current)), own_(current_->Get()) {
+    const CredentialFiles& files = own_->files();
+    const auto on_met = [last = last_](const Meeting& meeting) {
+      absl::MutexLock lock(&last->mutex);
+      if (meeting.node.ok()) last->meeting = meeting;
+    };
+    credentials_ = ChannelCredentialsOf(
+        std::make_shared<grpc::experimental::StaticDataCertificateProvider>(
+            files.certificate_pem,
+            std::vector<grpc::experimental::IdentityKeyCertPair>{
+                {.private_key = files.key_pem, .certificate_chain = files.certificate_pem}}),
+        ExternalCertificateVerifier::Create<NodeVerifier>(current_, on_met));
+  }
+
+  const std::shared_ptr<grpc::ChannelCredentials>& credentials() const override {
+    return credentials_;
+  }
+
+  bool IsOutdated(absl::Time now) override {
+    std::shared_ptr<const Credentials> current = current_->Get();
+    if (current != own_ && current->files().certificate_pem != own_->files().certificate_pem) {
+      return true;
+    }
+    absl::MutexLock lock(&last_->mutex);
+    if (!last_->meeting.has_value()) return false;
+    Meeting& meeting = *last_->meeting;
+    if (meeting.node.ok() && (meeting.checked_by != current || now >= meeting.node->ends_at)) {
+      meeting.Check(std::move(current), now);
+    }
+    return !meeting.node.ok();
+  }
+
+ private:
+  // The last handshake that succeeded: new calls go over its connection.
+  struct Last {
+    absl::Mutex mutex;
+    absl::optional<Meeting> meeting ABSL_GUARDED_BY(mutex);
+  };
+
+  const std::shared_ptr<const Current> current_;
+  const std::shared_ptr<const Credentials> own_;
+  const std::shared_ptr<Last> last_ = std::make_shared<Last>();  // Shared with the verifier.
+  std::shared_ptr<grpc::ChannelCredentials> credentials_;
 };
 
 TransportSecurity::Current::Current(std::shared_ptr<const Credentials> credentials)
@@ -144,9 +229,7 @@ absl::StatusOr<std::unique_ptr<TransportSecurity>> TransportSecurity::OpenForNod
 TransportSecurity::TransportSecurity(std::string directory,
                                      std::shared_ptr<const Credentials> credentials)
     : directory_(std::move(directory)),
-      current_(std::make_shared<Current>(std::move(credentials))),
-      provider_(std::make_shared<grpc::experimental::FileWatcherCertificateProvider>(
-          current_->own_path(), current_->own_path(), current_->own_path(), kLookPeriodSeconds)) {}
+      current_(std::make_shared<Current>(std::move(credentials))) {}
 
 absl::StatusOr<Identity> TransportSecurity::IdentifyClient(absl::string_view pem,
                                                            absl::string_view between_pem,
@@ -156,32 +239,51 @@ absl::StatusOr<Identity> TransportSecurity::IdentifyClient(absl::string_view pem
     absl::ReaderMutexLock lock(&known_mutex_);
     const auto found = known_.find(pem);
     if (found != known_.end() && found->second.checked_by == current &&
-        now - found->second.checked_at < kRecheckPeriod) {
-      return found->second.identity;
+        now < found->second.client.ends_at) {
+      return found->second.client.identity;
     }
   }
-  absl::StatusOr<Identity> identity = current->CheckClient(pem, between_pem, now);
-  if (!identity.ok()) return base::WithReason(identity.status(), base::kReasonAccessDenied);
+  const absl::StatusOr<Verified> client = current->CheckClient(pem, between_pem, now);
+  if (!client.ok()) return base::WithReason(client.status(), base::kReasonAccessDenied);
   absl::MutexLock lock(&known_mutex_);
   if (known_.size() >= kKnownMax) known_.clear();
-  known_.insert_or_assign(
-      std::string(pem),
-      Known{.identity = *identity, .checked_by = std::move(current), .checked_at = now});
-  return identity;
+  known_.insert_or_assign(std::string(pem),
+                          Known{.client = *client, .checked_by = std::move(current)});
+  return client->identity;
 }
 
 absl::StatusOr<bool> TransportSecurity::Refresh(absl::Time now) {
+  absl::StatusOr<bool> is_new = TakeUpFiles(now);
+  absl::MutexLock lock(&refusal_mutex_);
+  is_refusal_repeated_ = !is_new.ok() && !refusal_.ok();
+  refusal_ = is_new.status();
+  return is_new;
+}
+
+std::string TransportSecurity::DirectoryProblem() const {
+  {
+    absl::MutexLock lock(&refusal_mutex_);
+    if (is_refusal_repeated_) {
+      return absl::StrCat("the files are refused, and earlier ones stay in use: ",
+                          refusal_.message());
+    }
+  }
+  const std::string stray_list = credentials()->stray_list();
+  return stray_list.empty() ? "" : absl::StrCat(directory_, "/", stray_list);
+}
+
+absl::StatusOr<bool> TransportSecurity::TakeUpFiles(absl::Time now) {
   SLIP_ASSIGN_OR_RETURN(CredentialFiles files, ReadCredentialFiles(directory_));
   if (files == credentials()->files()) return false;
   SLIP_ASSIGN_OR_RETURN(std::shared_ptr<const Credentials> next,
-                        Credentials::Check(directory_, std::move(files), now));
+                        credentials()->CheckNext(directory_, std::move(files), now));
   current_->Set(std::move(next));
   return true;
 }
 
 std::shared_ptr<grpc::ServerCredentials> TransportSecurity::ForServer(
     std::function<void(const absl::Status&)> on_refused) const {
-  grpc::experimental::TlsServerCredentialsOptions options(provider_);
+  grpc::experimental::TlsServerCredentialsOptions options(NewProvider(current_->own_path()));
   options.watch_identity_key_cert_pairs();
   options.set_cert_request_type(GRPC_SSL_REQUEST_CLIENT_CERTIFICATE_BUT_DONT_VERIFY);
   options.set_certificate_verifier(
@@ -191,18 +293,15 @@ std::shared_ptr<grpc::ServerCredentials> TransportSecurity::ForServer(
 
 std::shared_ptr<grpc::ChannelCredentials> TransportSecurity::ForChannel(
     std::function<void()> on_met) const {
-  grpc::experimental::TlsChannelCredentialsOptions options;
-  options.set_certificate_provider(provider_);
-  options.watch_identity_key_cert_pairs();
-  // gRPC wants roots even where it checks nothing by them. Given none, it reads the system's, which
-  // takes long and fails where there are none. The own certificate stands in.
-  options.watch_root_certs();
-  options.set_verify_server_certs(false);
-  // The verifier looks at the host of the channel, the only one that calls have.
-  options.set_check_call_host(false);
-  options.set_certificate_verifier(
-      ExternalCertificateVerifier::Create<NodeVerifier>(current_, std::move(on_met)));
-  return grpc::experimental::TlsCredentials(options);
+  const auto tell = [on_met = std::move(on_met)](const Meeting&) {
+    if (on_met) on_met();
+  };
+  return ChannelCredentialsOf(NewProvider(current_->own_path()),
+                              ExternalCertificateVerifier::Create<NodeVerifier>(current_, tell));
+}
+
+std::shared_ptr<PeerSecurity> TransportSecurity::ForPeer() const {
+  return std::make_shared<Peer>(current_);
 }
 
 bool SpeaksTls(const std::string& endpoint, absl::Duration timeout) {
@@ -210,7 +309,7 @@ bool SpeaksTls(const std::string& endpoint, absl::Duration timeout) {
   const auto asked = std::make_shared<std::atomic<bool>>(false);
   {
     grpc::experimental::TlsChannelCredentialsOptions options;
-    // Any root will do, as in ForChannel.
+    // Any root will do, as in ChannelCredentialsOf.
     options.set_certificate_provider(
         std::make_shared<grpc::experimental::StaticDataCertificateProvider>(
             Authority::Create("none", WallNow(), absl::Hours(1)).certificate_pem));

@@ -23,9 +23,6 @@
 namespace grpc {
 class ChannelCredentials;
 class ServerCredentials;
-namespace experimental {
-class CertificateProviderInterface;
-}  // namespace experimental
 }  // namespace grpc
 
 namespace slipstream::node {
@@ -33,6 +30,18 @@ namespace slipstream::node {
 // Process-wide, before anything of gRPC's and before there are threads: takes TLS 1.2 away, for
 // which gRPC has no option.
 void AllowTls13Alone();
+
+// The TLS of the channels to one peer. A connection goes on with the certificates of its handshake,
+// whatever becomes of them, so somebody has to ask whether it may. Thread-safe.
+class PeerSecurity {
+ public:
+  virtual ~PeerSecurity() = default;
+  // Shows the own certificate of the moment at which this object was made.
+  virtual const std::shared_ptr<grpc::ChannelCredentials>& credentials() const = 0;
+  // Whether there is a new own certificate, or the one that the peer showed counts no more. Then
+  // the next call needs a new channel with a new PeerSecurity. Cheap enough for each call.
+  virtual bool IsOutdated(absl::Time now) = 0;
+};
 
 // Thread-safe, but for Refresh. What it returns may outlive it.
 class TransportSecurity {
@@ -47,13 +56,17 @@ class TransportSecurity {
   std::shared_ptr<const Credentials> credentials() const { return current_->Get(); }
 
   // As Credentials::CheckClient, with the reason ACCESS_DENIED, and cheap enough for each call:
-  // connections outlive certificates. That one has expired may be noticed a minute late.
+  // connections outlive certificates.
   absl::StatusOr<Identity> IdentifyClient(absl::string_view pem, absl::string_view between_pem,
                                           absl::Time now) const ABSL_LOCKS_EXCLUDED(known_mutex_);
 
   // Reads the directory again and takes up what is new: returns whether anything was. Errors as
-  // Credentials::Load; then all stays as it was.
-  absl::StatusOr<bool> Refresh(absl::Time now);
+  // Credentials::CheckNext; then all stays as it was. gRPC shows a new certificate up to a second
+  // later.
+  absl::StatusOr<bool> Refresh(absl::Time now) ABSL_LOCKS_EXCLUDED(refusal_mutex_);
+  // What is wrong with the directory, and what follows from that; "" if nothing is. A refusal
+  // counts once Refresh has failed twice in a row: before that, somebody may be copying the files.
+  std::string DirectoryProblem() const ABSL_LOCKS_EXCLUDED(refusal_mutex_);
 
   // `on_refused` hears, on a thread of gRPC's, why a client was not let in; it must not block, and
   // may be empty.
@@ -61,6 +74,7 @@ class TransportSecurity {
       std::function<void(const absl::Status&)> on_refused) const;
   // `on_met` is called likewise whenever a handshake has got as far as the node's certificate.
   std::shared_ptr<grpc::ChannelCredentials> ForChannel(std::function<void()> on_met = {}) const;
+  std::shared_ptr<PeerSecurity> ForPeer() const;
 
  private:
   // Shared with the checks that gRPC makes, which outlive this object.
@@ -82,18 +96,21 @@ class TransportSecurity {
   };
   class ClientVerifier;
   class NodeVerifier;
+  class Peer;
   // What a client's certificate has turned out to be.
   struct Known {
-    Identity identity;
+    Verified client;
     std::shared_ptr<const Credentials> checked_by;
-    absl::Time checked_at;
   };
 
   TransportSecurity(std::string directory, std::shared_ptr<const Credentials> credentials);
+  absl::StatusOr<bool> TakeUpFiles(absl::Time now);
 
   const std::string directory_;
   const std::shared_ptr<Current> current_;
-  const std::shared_ptr<grpc::experimental::CertificateProviderInterface> provider_;
+  mutable absl::Mutex refusal_mutex_;
+  absl::Status refusal_ ABSL_GUARDED_BY(refusal_mutex_);  // Of the last Refresh.
+  bool is_refusal_repeated_ ABSL_GUARDED_BY(refusal_mutex_) = false;
   mutable absl::Mutex known_mutex_;
   mutable absl::flat_hash_map<std::string, Known> known_ ABSL_GUARDED_BY(known_mutex_);  // By PEM.
 };

@@ -30,6 +30,7 @@ using base::testing::StatusIs;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
+using ::testing::MatchesRegex;
 
 constexpr absl::Duration kTestTimeout = absl::Minutes(1);
 
@@ -105,10 +106,12 @@ TEST_F(TransportSecurityTest, SaysWhyAClientIsNotLetIn) {
   WriteTestFile(foreign + "/ca.crt", other.certificate_pem() + authority_.certificate_pem());
   EXPECT_NE(ConnectWith(foreign), "");
   EXPECT_NE(Connect(grpc::SslCredentials({.pem_root_certs = authority_.certificate_pem()})), "");
-  EXPECT_THAT(refused(),
-              ElementsAre("its certificate was made by another authority, CN=other,O=Slipstream, "
-                          "than CN=test,O=Slipstream; it came as admin eve of the cluster other",
-                          "it showed no certificate"));
+  EXPECT_THAT(
+      refused(),
+      ElementsAre(MatchesRegex("its certificate was made by another authority, "
+                               "CN=other,O=Slipstream .key [0-9a-f]{8}., than CN=test,O=Slipstream "
+                               ".key [0-9a-f]{8}.; it came as admin eve of the cluster other"),
+                  "it showed no certificate"));
 }
 
 TEST_F(TransportSecurityTest, LetsNobodyInWithoutTls) {
@@ -134,6 +137,40 @@ TEST_F(TransportSecurityTest, TakesUpWhatWasRevoked) {
   EXPECT_NE(ConnectWith(reader), "");
   EXPECT_THAT(refused(), ElementsAre(HasSubstr("was revoked")));
   EXPECT_EQ(ConnectWith(authority_.MakeDirectory(Role::kReader, "ann")), "");
+}
+
+TEST_F(TransportSecurityTest, AKnownClientIsRefusedTheMomentItsCertificateEnds) {
+  const std::string pem = *ReadPemFile(authority_.MakeDirectory(Role::kReader, "bob") + "/tls.crt");
+  const absl::Time end = Certificate::ReadAll(pem)->front().expires_at();
+  ASSERT_OK(node_->IdentifyClient(pem, "", end - absl::Seconds(1)));
+  EXPECT_THAT(node_->IdentifyClient(pem, "", end),
+              StatusIs(absl::StatusCode::kUnauthenticated, HasSubstr("expired on")));
+}
+
+TEST_F(TransportSecurityTest, AChannelToAPeerIsOutdatedOnlyByItsOwnTwoCertificates) {
+  const std::string directory =
+      authority_.MakeDirectory(Role::kPeer, "n2", {.valid_for = absl::Hours(48)});
+  const std::unique_ptr<TransportSecurity> n2 = *TransportSecurity::Open(directory, absl::Now());
+  const auto connect = [&] {
+    std::shared_ptr<PeerSecurity> peer = n2->ForPeer();
+    EXPECT_EQ(Connect(peer->credentials()), "");
+    return peer;
+  };
+  const auto is_outdated_after_refresh = [&](PeerSecurity& peer) {
+    EXPECT_THAT(n2->Refresh(absl::Now()), IsOkAndHolds(true));
+    return peer.IsOutdated(absl::Now());
+  };
+  EXPECT_TRUE(connect()->IsOutdated(node_->credentials()->certificate().expires_at()));
+
+  std::shared_ptr<PeerSecurity> peer = connect();
+  authority_.Revoke(authority_.MakeDirectory(Role::kReader, "bob"), {directory});
+  EXPECT_FALSE(is_outdated_after_refresh(*peer));
+  authority_.Renew(directory, Role::kPeer, "n2");
+  EXPECT_TRUE(is_outdated_after_refresh(*peer));
+
+  peer = connect();
+  authority_.Revoke(node_directory_, {directory});
+  EXPECT_TRUE(is_outdated_after_refresh(*peer));
 }
 
 TEST_F(TransportSecurityTest, KeepsWhatItHasWhenTheNewFilesAreWrong) {

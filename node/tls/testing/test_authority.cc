@@ -3,6 +3,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <fstream>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
@@ -23,7 +24,7 @@ void WriteTestFile(const std::string& path, absl::string_view bytes) {
 TestAuthority::TestAuthority(const std::string& cluster)
     : cluster_(cluster),
       own_(Authority::Create(cluster, absl::Now(), absl::Hours(24 * 365))),
-      authority_(*Authority::Read(own_)) {}
+      authority_(std::move(Authority::ReadAll(own_)->front())) {}
 
 std::string TestAuthority::MakeDirectory(Role role, const std::string& name,
                                          const TestCertificate& options) {

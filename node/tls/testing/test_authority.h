@@ -29,6 +29,8 @@ class TestAuthority {
              const TestCertificate& options = {});
   // Revokes the certificate in `of`; the list is written to each of `directories`.
   void Revoke(const std::string& of, const std::vector<std::string>& directories);
+  // Returns a list that revokes nothing.
+  std::string EmptyListAt(absl::Time time) const { return *authority_.Revoke("", {}, time); }
 
   const std::string& certificate_pem() const { return own_.certificate_pem; }
 
