@@ -5,7 +5,9 @@
 #include <system_error>
 
 #include "absl/strings/str_cat.h"
+#include "base/check.h"
 #include "base/status_macros.h"
+#include "cli/pem_files.h"
 #include "cli/terminal/output_file.h"
 #include "cli/terminal/text.h"
 #include "node/tls/credentials.h"
@@ -13,19 +15,12 @@
 namespace slipstream::cli {
 namespace {
 
-constexpr char kKeyName[] = "/ca.key";
-constexpr char kIssuedName[] = "/issued";
+constexpr absl::string_view kKeysFile = "ca.key";
+constexpr absl::string_view kDroppedFile = "dropped.crt";
+constexpr absl::string_view kIssuedFolder = "issued";
 
-// Of a file that is in each directory for --tls-dir too.
-std::string SharedPath(const std::string& directory, absl::string_view name) {
-  return absl::StrCat(directory, "/", name);
-}
-
-absl::Status MakeFolder(const std::string& path) {
-  std::error_code error;
-  std::filesystem::create_directories(path, error);
-  if (!error) return absl::OkStatus();
-  return absl::UnknownError(absl::StrCat("cannot make ", path, ": ", error.message()));
+bool Contains(const std::vector<node::Certificate>& certificates, const node::Certificate& one) {
+  return std::find(certificates.begin(), certificates.end(), one) != certificates.end();
 }
 
 }  // namespace
@@ -34,91 +29,202 @@ absl::StatusOr<AuthorityDirectory> AuthorityDirectory::Create(const std::string&
                                                               absl::string_view cluster,
                                                               absl::Time now,
                                                               absl::Duration valid_for) {
-  SLIP_RETURN_IF_ERROR(MakeFolder(path + kIssuedName));
+  SLIP_RETURN_IF_ERROR(MakeFolder(PathIn(path, kIssuedFolder)));
   const node::CertifiedKey own = node::Authority::Create(cluster, now, valid_for);
   // The key first: an authority without one could not be made anew.
   SLIP_RETURN_IF_ERROR(
-      WriteFile(path + kKeyName, own.key_pem, OnExisting::kRefuse, Readers::kOwner));
+      WriteFile(PathIn(path, kKeysFile), own.key_pem, OnExisting::kRefuse, Readers::kOwner));
   SLIP_RETURN_IF_ERROR(
-      WriteFile(SharedPath(path, node::kAuthorityFile), own.certificate_pem, OnExisting::kRefuse));
+      WriteFile(PathIn(path, node::kAuthorityFile), own.certificate_pem, OnExisting::kRefuse));
   return Open(path);
 }
 
 absl::StatusOr<AuthorityDirectory> AuthorityDirectory::Open(const std::string& path) {
-  node::CertifiedKey own;
-  absl::StatusOr<std::string> certificate_pem =
-      node::ReadPemFile(SharedPath(path, node::kAuthorityFile));
-  if (absl::IsNotFound(certificate_pem.status())) {
-    return absl::FailedPreconditionError(absl::StrCat(certificate_pem.status().message(),
+  AuthorityDirectory directory(path);
+  auto believed = ReadCertificates(PathIn(path, node::kAuthorityFile));
+  if (absl::IsNotFound(believed.status())) {
+    return absl::FailedPreconditionError(absl::StrCat(believed.status().message(),
                                                       "\nhint: slipctl cert init --ca-dir ", path,
                                                       " makes an authority"));
   }
-  if (!certificate_pem.ok()) return certificate_pem.status();
-  own.certificate_pem = *std::move(certificate_pem);
-  SLIP_ASSIGN_OR_RETURN(own.key_pem, node::ReadPemFile(path + kKeyName));
-  absl::StatusOr<std::vector<node::Authority>> authority = node::Authority::ReadAll(own);
-  if (!authority.ok()) {
-    return absl::Status(authority.status().code(),
-                        absl::StrCat(path, ": ", authority.status().message()));
+  SLIP_ASSIGN_OR_RETURN(directory.believed_, std::move(believed));
+  SLIP_ASSIGN_OR_RETURN(const std::string keys_pem, node::ReadPemFile(PathIn(path, kKeysFile)));
+  auto authorities =
+      node::Authority::ReadAll({.certificate_pem = directory.BelievedPem(), .key_pem = keys_pem});
+  SLIP_RETURN_IF_ERROR(OfPath(path, authorities.status()));
+  directory.authorities_ = *std::move(authorities);
+  if (directory.authorities_.size() > 2) {
+    return OfPath(path, absl::InvalidArgumentError("it holds more than two authorities"));
   }
-  return AuthorityDirectory(path, std::move(own.certificate_pem), std::move(authority->front()));
+  if (auto dropped = ReadCertificates(PathIn(path, kDroppedFile));
+      !absl::IsNotFound(dropped.status())) {
+    SLIP_ASSIGN_OR_RETURN(directory.dropped_, std::move(dropped));
+  }
+  SLIP_ASSIGN_OR_RETURN(directory.lists_, ReadRevocationLists(PathIn(path, node::kRevokedFile)));
+  // A crash in Save may have left the list of a dropped authority.
+  for (const node::Certificate& dropped : directory.dropped_) {
+    if (Contains(directory.believed_, dropped)) continue;
+    std::erase_if(directory.lists_, [&dropped](const auto& list) { return list.IsOf(dropped); });
+  }
+  return directory;
 }
 
-absl::StatusOr<std::string> AuthorityDirectory::RevokedPem() const {
-  absl::StatusOr<std::string> pem = node::ReadPemFile(SharedPath(path_, node::kRevokedFile));
-  if (absl::IsNotFound(pem.status())) return "";
-  return pem;
+const node::Certificate& AuthorityDirectory::newest() const {
+  return (stage() == Stage::kAdded ? authorities_.back() : authority()).certificate();
+}
+
+AuthorityDirectory::Stage AuthorityDirectory::stage() const {
+  if (authorities_.size() == 1) return Stage::kAlone;
+  const auto place_of = [this](const node::Authority& one) {
+    return std::find(believed_.begin(), believed_.end(), one.certificate());
+  };
+  return place_of(authority()) < place_of(authorities_.back()) ? Stage::kAdded : Stage::kSwitched;
+}
+
+std::string AuthorityDirectory::BelievedPem() const { return JoinPem(believed_); }
+
+std::string AuthorityDirectory::RevokedPem() const { return JoinPem(lists_); }
+
+bool AuthorityDirectory::Knows(const node::Certificate& authority) const {
+  return Contains(believed_, authority) || Contains(dropped_, authority);
 }
 
 absl::StatusOr<node::CertifiedKey> AuthorityDirectory::Issue(
     const node::CertificateRequest& request, absl::Time now) const {
-  SLIP_ASSIGN_OR_RETURN(node::CertifiedKey issued, authority_.Issue(request, now));
+  SLIP_ASSIGN_OR_RETURN(node::CertifiedKey issued, authority().Issue(request, now));
   SLIP_ASSIGN_OR_RETURN(const std::vector<node::Certificate> certificates,
                         node::Certificate::ReadAll(issued.certificate_pem));
-  SLIP_RETURN_IF_ERROR(MakeFolder(path_ + kIssuedName));
+  const std::string folder = PathIn(path_, kIssuedFolder);
+  SLIP_RETURN_IF_ERROR(MakeFolder(folder));
   // Before anybody has it, so that it can be revoked.
-  SLIP_RETURN_IF_ERROR(
-      WriteFile(absl::StrCat(path_, kIssuedName, "/", certificates.front().serial(), ".crt"),
-                issued.certificate_pem, OnExisting::kRefuse));
+  SLIP_RETURN_IF_ERROR(WriteFile(PathIn(folder, certificates.front().serial() + ".crt"),
+                                 issued.certificate_pem, OnExisting::kRefuse));
+  return issued;
+}
+
+absl::Status AuthorityDirectory::CheckInForce(const node::Certificate& certificate) const {
+  for (const node::Authority& maker : authorities_) {
+    if (!certificate.IsMadeBy(maker.certificate())) continue;
+    const auto revokes = [&](const node::RevocationList& list) {
+      return list.Has(certificate) && list.IsOf(maker.certificate());
+    };
+    if (std::none_of(lists_.begin(), lists_.end(), revokes)) return absl::OkStatus();
+    return absl::FailedPreconditionError(
+        absl::StrCat("its certificate ", certificate.serial(), " was revoked"));
+  }
+  return absl::FailedPreconditionError(absl::StrCat(
+      "its certificate was made by ", certificate.IssuerInWords(), ", which is not in ", path_));
+}
+
+absl::StatusOr<std::vector<node::Certificate>> AuthorityDirectory::Living(absl::Time now) const {
+  SLIP_ASSIGN_OR_RETURN(std::vector<node::Certificate> issued, Issued());
+  std::erase_if(issued, [&](const node::Certificate& certificate) {
+    return now >= certificate.expires_at() || !CheckInForce(certificate).ok();
+  });
   return issued;
 }
 
 absl::StatusOr<std::vector<node::Certificate>> AuthorityDirectory::Issued() const {
+  const std::string folder = PathIn(path_, kIssuedFolder);
   std::vector<node::Certificate> issued;
   std::error_code error;
-  std::filesystem::directory_iterator entry(path_ + kIssuedName, error);
+  std::filesystem::directory_iterator entry(folder, error);
   for (; !error && entry != std::filesystem::directory_iterator(); entry.increment(error)) {
     if (entry->path().extension() != ".crt") continue;
-    const std::string path = entry->path().string();
-    SLIP_ASSIGN_OR_RETURN(const std::string pem, node::ReadPemFile(path));
-    absl::StatusOr<std::vector<node::Certificate>> certificates = node::Certificate::ReadAll(pem);
-    if (!certificates.ok()) {
-      return absl::Status(certificates.status().code(),
-                          absl::StrCat(path, ": ", certificates.status().message()));
-    }
-    issued.push_back(std::move(certificates->front()));
+    SLIP_ASSIGN_OR_RETURN(std::vector<node::Certificate> certificates,
+                          ReadCertificates(entry->path().string()));
+    issued.push_back(std::move(certificates.front()));
   }
   if (!error) return issued;
-  return absl::UnknownError(
-      absl::StrCat("cannot read ", path_, kIssuedName, ": ", error.message()));
+  return absl::UnknownError(absl::StrCat("cannot read ", folder, ": ", error.message()));
 }
 
 absl::StatusOr<std::vector<node::Certificate>> AuthorityDirectory::Revoke(absl::string_view whose,
-                                                                          absl::Time now) const {
-  SLIP_ASSIGN_OR_RETURN(std::vector<node::Certificate> found, Issued());
-  const auto is_of_another = [whose](const node::Certificate& certificate) {
-    const absl::StatusOr<node::Identity> identity = certificate.identity();
-    return certificate.serial() != whose && !(identity.ok() && identity->name == whose);
-  };
-  found.erase(std::remove_if(found.begin(), found.end(), is_of_another), found.end());
-  if (found.empty()) {
+                                                                          absl::Time now) {
+  std::vector<node::Certificate> revoked;
+  for (const node::Authority& maker : authorities_) {
+    SLIP_ASSIGN_OR_RETURN(std::vector<node::Certificate> found, Issued());
+    std::erase_if(found, [&](const node::Certificate& certificate) {
+      const absl::StatusOr<node::Identity> identity = certificate.identity();
+      const bool is_meant =
+          certificate.serial() == whose || (identity.ok() && identity->name == whose);
+      return !is_meant || !certificate.IsMadeBy(maker.certificate());
+    });
+    if (found.empty()) continue;
+    SLIP_RETURN_IF_ERROR(AddToList(maker, found, now));
+    for (node::Certificate& certificate : found) revoked.push_back(std::move(certificate));
+  }
+  if (revoked.empty()) {
     return absl::NotFoundError(absl::StrCat(path_, " has made no certificate for ", Quote(whose)));
   }
-  SLIP_ASSIGN_OR_RETURN(const std::string revoked_pem, RevokedPem());
-  SLIP_ASSIGN_OR_RETURN(const std::string next_pem, authority_.Revoke(revoked_pem, found, now));
   SLIP_RETURN_IF_ERROR(
-      WriteFile(SharedPath(path_, node::kRevokedFile), next_pem, OnExisting::kReplace));
-  return found;
+      WriteFile(PathIn(path_, node::kRevokedFile), RevokedPem(), OnExisting::kReplace));
+  return revoked;
+}
+
+absl::Status AuthorityDirectory::AddToList(const node::Authority& authority,
+                                           const std::vector<node::Certificate>& certificates,
+                                           absl::Time now) {
+  const auto own = std::find_if(lists_.begin(), lists_.end(), [&authority](const auto& list) {
+    return list.IsOf(authority.certificate());
+  });
+  const bool is_first = own == lists_.end();
+  // Nodes refuse a list that is older than the one they have, and a clock may have been set back.
+  SLIP_ASSIGN_OR_RETURN(const std::string pem,
+                        authority.Revoke(is_first ? "" : own->ToPem(), certificates,
+                                         is_first ? now : std::max(now, own->made_at())));
+  SLIP_ASSIGN_OR_RETURN(std::vector<node::RevocationList> next, node::RevocationList::ReadAll(pem));
+  if (!is_first) lists_.erase(own);
+  lists_.push_back(std::move(next.front()));
+  return absl::OkStatus();
+}
+
+absl::Status AuthorityDirectory::AddAuthority(absl::Time now, absl::Duration valid_for) {
+  SLIP_CHECK(stage() == Stage::kAlone);
+  const std::string cluster = authority().cluster();
+  if (!node::IsIdentityPart(cluster)) {
+    return absl::FailedPreconditionError(absl::StrCat(path_, ": the authority's name ",
+                                                      Quote(cluster), " is not that of a cluster"));
+  }
+  const node::CertifiedKey made = node::Authority::Create(cluster, now, valid_for);
+  SLIP_ASSIGN_OR_RETURN(auto certificates, node::Certificate::ReadAll(made.certificate_pem));
+  SLIP_ASSIGN_OR_RETURN(auto authorities, node::Authority::ReadAll(made));
+  believed_.push_back(std::move(certificates.front()));
+  authorities_.push_back(std::move(authorities.front()));
+  return absl::OkStatus();
+}
+
+void AuthorityDirectory::SwitchAuthority() {
+  SLIP_CHECK(stage() == Stage::kAdded);
+  std::swap(authorities_.front(), authorities_.back());
+}
+
+absl::Status AuthorityDirectory::DropAuthority(absl::Time now) {
+  SLIP_CHECK(stage() == Stage::kSwitched);
+  const node::Certificate& old = authorities_.back().certificate();
+  std::erase_if(lists_, [&old](const node::RevocationList& list) { return list.IsOf(old); });
+  const auto place = std::find(believed_.begin(), believed_.end(), old);
+  dropped_.push_back(std::move(*place));
+  believed_.erase(place);
+  authorities_.pop_back();
+  // Even a list of nothing: a copy of a directory must overwrite the old authority's.
+  return AddToList(authority(), {}, now);
+}
+
+absl::Status AuthorityDirectory::Save() const {
+  const auto write = [this](absl::string_view file, const std::string& pem, Readers readers) {
+    if (pem.empty()) return absl::OkStatus();
+    return WriteFile(PathIn(path_, file), pem, OnExisting::kReplace, readers);
+  };
+  std::string keys_pem;
+  for (const node::Authority& one : authorities_) keys_pem += one.KeyPem();
+  // A key without its certificate is passed over, so it comes first and goes last.
+  const bool is_alone = stage() == Stage::kAlone;
+  if (!is_alone) SLIP_RETURN_IF_ERROR(write(kKeysFile, keys_pem, Readers::kOwner));
+  SLIP_RETURN_IF_ERROR(write(kDroppedFile, JoinPem(dropped_), Readers::kAll));
+  SLIP_RETURN_IF_ERROR(write(node::kAuthorityFile, BelievedPem(), Readers::kAll));
+  SLIP_RETURN_IF_ERROR(write(node::kRevokedFile, RevokedPem(), Readers::kAll));
+  return is_alone ? write(kKeysFile, keys_pem, Readers::kOwner) : absl::OkStatus();
 }
 
 }  // namespace slipstream::cli

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cstdint>
 #include <filesystem>
 #include <memory>
 #include <system_error>
@@ -11,6 +10,7 @@
 
 #include "CLI/App.hpp"
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
@@ -18,12 +18,16 @@
 #include "absl/time/clock.h"
 #include "base/arguments.h"
 #include "base/status_macros.h"
+#include "cli/authority_directory.h"
+#include "cli/authority_replacement.h"
+#include "cli/pem_files.h"
 #include "cli/terminal/json.h"
-#include "cli/terminal/output_file.h"
 #include "cli/terminal/table.h"
 #include "cli/terminal/text.h"
+#include "cli/tls_directory.h"
 #include "node/tls/certificate.h"
 #include "node/tls/credentials.h"
+#include "node/tls/host_name.h"
 #include "node/tls/identity.h"
 
 namespace slipstream::cli {
@@ -35,6 +39,21 @@ constexpr absl::Duration kValidFor = absl::Hours(24 * 365);
 constexpr absl::Duration kValidForMax = absl::Hours(24 * 36500);
 // By these every node knows itself, so that `slipctl` on its host needs no other name.
 constexpr std::array<absl::string_view, 3> kOwnHosts = {"localhost", "127.0.0.1", "::1"};
+
+constexpr absl::string_view kActionsInWords =
+    "init, node, client, renew, revoke, show, add-authority, switch-authority or drop-authority";
+// Sets of actions, each with blanks around it.
+constexpr absl::string_view kActions =
+    " init node client renew revoke show add-authority switch-authority drop-authority ";
+constexpr absl::string_view kOfAuthority =
+    " init node client renew revoke add-authority switch-authority drop-authority ";
+constexpr absl::string_view kOfDirectories =
+    " renew add-authority switch-authority drop-authority ";
+
+bool IsAmong(absl::string_view action, absl::string_view actions) {
+  return !absl::StrContains(action, ' ') &&
+         absl::StrContains(actions, absl::StrCat(" ", action, " "));
+}
 
 absl::Status CheckName(absl::string_view what, const std::string& name) {
   if (node::IsIdentityPart(name)) return absl::OkStatus();
@@ -54,6 +73,7 @@ Json CertificateJson(const node::Certificate& certificate, const std::string& pa
   json["hosts"] = certificate.hosts();
   json["subject"] = certificate.subject();
   json["issuer"] = certificate.issuer();
+  json["made_by"] = certificate.IssuerInWords();
   json["serial"] = certificate.serial();
   json["expires_at_ms"] = absl::ToUnixMillis(certificate.expires_at());
   return json;
@@ -62,7 +82,81 @@ Json CertificateJson(const node::Certificate& certificate, const std::string& pa
 // "reader bob of the cluster shop", or what an authority is called.
 std::string Whose(const node::Certificate& certificate) {
   const absl::StatusOr<node::Identity> identity = certificate.identity();
-  return identity.ok() ? node::InWords(*identity) : certificate.subject();
+  return identity.ok() ? node::InWords(*identity) : certificate.SubjectInWords();
+}
+
+// Tells of a certificate that `authority` has just made.
+void PrintMade(const Holder& holder, const AuthorityDirectory& authority, Session& session) {
+  const std::vector<std::string> hosts = holder.certificate.hosts();
+  const bool is_cut_short =
+      holder.certificate.expires_at() == authority.authority().certificate().expires_at();
+  session.out << "made " << holder.path << ", the certificate of " << node::InWords(holder.identity)
+              << (hosts.empty() ? "" : " at ") << absl::StrJoin(hosts, ", ") << ", until "
+              << holder.certificate.LastDay() << (is_cut_short ? ", when the authority ends" : "")
+              << "\n";
+}
+
+Json HoldersJson(const std::vector<Holder>& holders, const AuthorityDirectory& authority) {
+  Json json;
+  json["authority"] = authority.newest().SubjectInWords();
+  json["directories"] = Json::array();
+  for (const Holder& holder : holders) {
+    json["directories"].push_back(CertificateJson(holder.certificate, holder.path));
+  }
+  return json;
+}
+
+// What `show` finds at a path.
+struct Shown {
+  std::string path;  // Of the file with the certificate.
+  std::vector<node::Certificate> certificates;
+  std::vector<std::string> authorities;  // That a directory believes.
+  std::string sooner_end;                // Of an authority above the certificate.
+  std::string warning;
+  absl::Status error;  // What a node or a client would refuse the directory with.
+};
+
+void AddDirectory(const std::string& directory, Shown& shown) {
+  std::error_code ignored;
+  const bool is_authority = std::filesystem::exists(PathIn(directory, "ca.key"), ignored);
+  shown.path = PathIn(directory, is_authority ? node::kAuthorityFile : node::kCertificateFile);
+  // If they cannot be read, one of the errors below says so.
+  if (const auto believed = ReadCertificates(PathIn(directory, node::kAuthorityFile));
+      believed.ok()) {
+    for (const node::Certificate& one : *believed)
+      shown.authorities.push_back(one.SubjectInWords());
+  }
+  if (is_authority) return;
+  const auto credentials = node::Credentials::Load(directory, absl::Now());
+  shown.error = credentials.status();
+  if (!credentials.ok()) return;
+  shown.warning = (*credentials)->stray_list();
+  const node::Certificate& first = (*credentials)->first_to_end();
+  if (first.expires_at() < (*credentials)->certificate().expires_at()) {
+    shown.sooner_end = absl::StrCat(first.LastDay(), ", when ", first.SubjectInWords(), " ends");
+  }
+}
+
+void Print(const Shown& shown, Session& session) {
+  const node::Certificate& certificate = shown.certificates.front();
+  if (session.format == OutputFormat::kJson) {
+    Json json = CertificateJson(certificate, shown.path);
+    json["authorities"] = shown.authorities;
+    if (!shown.sooner_end.empty()) json["sooner_end"] = shown.sooner_end;
+    if (!shown.warning.empty()) json["warning"] = shown.warning;
+    if (!shown.error.ok()) json["error"] = std::string(shown.error.message());
+    session.out << Line(json);
+    return;
+  }
+  Table table({{""}, {""}});
+  table.AddRow({"whose", Whose(certificate)});
+  if (!certificate.hosts().empty()) table.AddRow({"at", absl::StrJoin(certificate.hosts(), ", ")});
+  table.AddRow({"until", shown.sooner_end.empty() ? certificate.LastDay() : shown.sooner_end});
+  table.AddRow({"made by", certificate.IssuerInWords()});
+  table.AddRow({"serial", certificate.serial()});
+  for (const std::string& authority : shown.authorities) table.AddRow({"believes", authority});
+  if (!shown.warning.empty()) table.AddRow({"warning", shown.warning});
+  session.out << table.Render();
 }
 
 }  // namespace
@@ -70,33 +164,44 @@ std::string Whose(const node::Certificate& certificate) {
 absl::Status CertCommand::CheckFlags() const {
   struct Flag {
     absl::string_view name;
-    const std::string& value;
-    absl::string_view needed_by;  // Actions, with blanks around them.
+    bool is_given;
+    absl::string_view needed_by;
     absl::string_view taken_by;
   };
   const Flag flags[] = {
-      {"--ca-dir", authority_path_, " init node client revoke ", " init node client revoke "},
-      {"--out", out_path_, " node client ", " node client "},
-      {"--host", hosts_, " node ", " node "},
-      {"--role", role_, " client ", " client "},
-      {"--cluster-name", cluster_name_, "", " init "},
-      {"--valid-for", valid_for_, "", " init node client "},
+      {"--ca-dir", !authority_path_.empty(), kOfAuthority, kOfAuthority},
+      {"--out", !out_path_.empty(), " node client ", " node client "},
+      {"--host", !hosts_.empty(), " node ", " node "},
+      {"--role", !role_.empty(), " client ", " client "},
+      {"--cluster-name", !cluster_name_.empty(), "", " init "},
+      {"--valid-for", !valid_for_.empty(), "",
+       " init node client renew add-authority switch-authority "},
+      {"--replace", replace_, "", " node client "},
+      {"--force", force_, "", " switch-authority drop-authority "},
   };
-  const std::string action = absl::StrCat(" ", action_, " ");
   for (const Flag& flag : flags) {
-    if (flag.value.empty() && absl::StrContains(flag.needed_by, action)) {
+    if (!flag.is_given && IsAmong(action_, flag.needed_by)) {
       return UsageError(absl::StrCat(action_, " needs ", flag.name));
     }
-    if (!flag.value.empty() && !absl::StrContains(flag.taken_by, action)) {
+    if (flag.is_given && !IsAmong(action_, flag.taken_by)) {
       return UsageError(absl::StrCat(flag.name, " does not go with ", action_));
     }
   }
-  if (name_.empty() != (action_ == "init")) {
-    return UsageError(name_.empty()
-                          ? absl::StrCat(action_, " needs a ", action_ == "show" ? "path" : "name")
-                          : "init takes no name; --cluster-name does");
-  }
   return absl::OkStatus();
+}
+
+absl::Status CertCommand::CheckArguments() const {
+  if (action_ == "init") {
+    if (arguments_.empty()) return absl::OkStatus();
+    return UsageError("init takes no name; --cluster-name does");
+  }
+  const bool takes_many = IsAmong(action_, kOfDirectories);
+  const absl::string_view what = takes_many ? "directory" : action_ == "show" ? "path" : "name";
+  if (arguments_.empty() || std::count(arguments_.begin(), arguments_.end(), "") > 0) {
+    return UsageError(absl::StrCat(action_, " needs a ", what));
+  }
+  if (takes_many || arguments_.size() == 1) return absl::OkStatus();
+  return UsageError(absl::StrCat(action_, " takes one ", what));
 }
 
 absl::StatusOr<absl::Duration> CertCommand::ValidFor(absl::Duration otherwise) const {
@@ -132,14 +237,14 @@ absl::StatusOr<ExitCode> CertCommand::Init(Session& session) const {
 
 absl::StatusOr<ExitCode> CertCommand::MakeForNode(Session& session) const {
   node::CertificateRequest request{
-      .identity = {.cluster = "", .role = node::Role::kPeer, .name = name_}};
+      .identity = {.cluster = "", .role = node::Role::kPeer, .name = arguments_.front()}};
   for (const absl::string_view part : absl::StrSplit(hosts_, ',')) {
-    // As in --endpoint, an IPv6 address may stand in brackets.
-    absl::string_view host = absl::StripAsciiWhitespace(part);
-    if (host.size() > 2 && host.front() == '[' && host.back() == ']') {
-      host = host.substr(1, host.size() - 2);
+    const std::string host = node::PlainHost(absl::StripAsciiWhitespace(part));
+    if (node::AddressBytesOf(host).empty() && !node::IsHostName(host)) {
+      return UsageError(
+          absl::StrCat("--host: ", Quote(part), " is neither the name nor the address of a host"));
     }
-    request.hosts.emplace_back(host);
+    request.hosts.push_back(host);
   }
   for (const absl::string_view host : kOwnHosts) {
     if (std::find(request.hosts.begin(), request.hosts.end(), host) == request.hosts.end()) {
@@ -155,63 +260,85 @@ absl::StatusOr<ExitCode> CertCommand::MakeForClient(Session& session) const {
   if (!role.ok() || *role == node::Role::kPeer) {
     return UsageError(absl::StrCat("--role: ", Quote(role_), " is not reader, writer or admin"));
   }
-  return Make({.identity = {.cluster = "", .role = *role, .name = name_}},
+  return Make({.identity = {.cluster = "", .role = *role, .name = arguments_.front()}},
               "slipctl status --tls-dir ", session);
 }
 
 absl::StatusOr<ExitCode> CertCommand::Make(node::CertificateRequest request,
                                            const std::string& next, Session& session) const {
-  SLIP_RETURN_IF_ERROR(CheckName(action_, name_));
+  SLIP_RETURN_IF_ERROR(CheckName(action_, request.identity.name));
   SLIP_ASSIGN_OR_RETURN(request.valid_for, ValidFor(kValidFor));
   SLIP_ASSIGN_OR_RETURN(const AuthorityDirectory authority,
                         AuthorityDirectory::Open(authority_path_));
   request.identity.cluster = authority.authority().cluster();
-  const auto path_of = [this](absl::string_view file) {
-    return absl::StrCat(out_path_, "/", file);
-  };
   std::error_code error;
-  if (!replace_ && std::filesystem::exists(path_of(node::kCertificateFile), error)) {
+  if (!replace_ && std::filesystem::exists(PathIn(out_path_, node::kCertificateFile), error)) {
     return absl::AlreadyExistsError(absl::StrCat(
         out_path_, " has a certificate already; --replace puts a new one in its place"));
   }
-  SLIP_ASSIGN_OR_RETURN(const std::string revoked_pem, authority.RevokedPem());
-  const absl::StatusOr<node::CertifiedKey> issued = authority.Issue(request, absl::Now());
-  if (absl::IsInvalidArgument(issued.status())) {
-    return UsageError(absl::StrCat("--host: ", issued.status().message()));
-  }
-  if (!issued.ok()) return issued.status();
-  std::filesystem::create_directories(out_path_, error);
-  if (error) {
-    return absl::UnknownError(absl::StrCat("cannot make ", out_path_, ": ", error.message()));
-  }
-  // Whoever reads between the key and its certificate finds that they do not fit, and reads again.
-  SLIP_RETURN_IF_ERROR(
-      WriteFile(path_of(node::kAuthorityFile), authority.certificate_pem(), OnExisting::kReplace));
-  if (!revoked_pem.empty()) {
-    SLIP_RETURN_IF_ERROR(WriteFile(path_of(node::kRevokedFile), revoked_pem, OnExisting::kReplace));
-  }
-  SLIP_RETURN_IF_ERROR(
-      WriteFile(path_of(node::kKeyFile), issued->key_pem, OnExisting::kReplace, Readers::kOwner));
-  SLIP_RETURN_IF_ERROR(
-      WriteFile(path_of(node::kCertificateFile), issued->certificate_pem, OnExisting::kReplace));
-  SLIP_ASSIGN_OR_RETURN(const std::vector<node::Certificate> certificates,
-                        node::Certificate::ReadAll(issued->certificate_pem));
-  const node::Certificate& certificate = certificates.front();
+  SLIP_ASSIGN_OR_RETURN(const Holder made,
+                        WriteCertificate(authority, request, out_path_, absl::Now()));
   if (session.format == OutputFormat::kJson) {
-    session.out << Line(CertificateJson(certificate, out_path_));
+    session.out << Line(CertificateJson(made.certificate, out_path_));
     return ExitCode::kOk;
   }
-  session.out << "made " << out_path_ << ", the certificate of " << node::InWords(request.identity)
-              << (request.hosts.empty() ? "" : " at ") << absl::StrJoin(request.hosts, ", ")
-              << ", until " << certificate.LastDay() << "\nnext: " << next << out_path_ << "\n";
+  PrintMade(made, authority, session);
+  session.out << "next: " << next << out_path_ << "\n";
+  return ExitCode::kOk;
+}
+
+absl::StatusOr<ExitCode> CertCommand::RenewAll(Session& session) const {
+  SLIP_ASSIGN_OR_RETURN(const absl::Duration valid_for, ValidFor(kValidFor));
+  SLIP_ASSIGN_OR_RETURN(const AuthorityDirectory authority,
+                        AuthorityDirectory::Open(authority_path_));
+  SLIP_ASSIGN_OR_RETURN(std::vector<Holder> holders, ReadHolders(authority, arguments_));
+  SLIP_RETURN_IF_ERROR(Renew(authority, valid_for, absl::Now(), holders));
+  if (session.format == OutputFormat::kJson) {
+    session.out << Line(HoldersJson(holders, authority));
+    return ExitCode::kOk;
+  }
+  for (const Holder& holder : holders) PrintMade(holder, authority, session);
+  session.out << "next: copy each directory to where it is used; a node needs no restart\n";
+  return ExitCode::kOk;
+}
+
+absl::StatusOr<ExitCode> CertCommand::ReplaceAuthority(Session& session) const {
+  const bool is_first = action_ == "add-authority";
+  const bool is_last = action_ == "drop-authority";
+  SLIP_ASSIGN_OR_RETURN(const absl::Duration valid_for,
+                        ValidFor(is_first ? kAuthorityValidFor : kValidFor));
+  SLIP_ASSIGN_OR_RETURN(AuthorityDirectory authority, AuthorityDirectory::Open(authority_path_));
+  SLIP_ASSIGN_OR_RETURN(std::vector<Holder> holders, ReadHolders(authority, arguments_));
+  AuthorityReplacement replacement(&authority, &holders, force_ ? nullptr : &session);
+  const absl::Time now = absl::Now();
+  SLIP_RETURN_IF_ERROR(is_first  ? replacement.Add(now, valid_for)
+                       : is_last ? replacement.Drop(now)
+                                 : replacement.Switch(now, valid_for));
+  if (session.format == OutputFormat::kJson) {
+    session.out << Line(HoldersJson(holders, authority));
+    return ExitCode::kOk;
+  }
+  const std::string paths = absl::StrJoin(arguments_, " ");
+  const std::string newest = authority.newest().SubjectInWords();
+  if (is_first) {
+    session.out << "added the new authority " << newest << " to " << paths << "\n";
+  } else if (is_last) {
+    session.out << "dropped the old authority from " << paths << ", and deleted its key; " << newest
+                << " stays\n";
+  } else {
+    for (const Holder& holder : holders) PrintMade(holder, authority, session);
+  }
+  session.out << "next: copy each directory to its node or client\n";
+  if (is_last) return ExitCode::kOk;
+  session.out << "then: slipctl cert " << (is_first ? "switch" : "drop") << "-authority " << paths
+              << " --ca-dir " << authority_path_ << "\n";
   return ExitCode::kOk;
 }
 
 absl::StatusOr<ExitCode> CertCommand::Revoke(Session& session) const {
-  SLIP_ASSIGN_OR_RETURN(const AuthorityDirectory authority,
-                        AuthorityDirectory::Open(authority_path_));
+  SLIP_ASSIGN_OR_RETURN(AuthorityDirectory authority, AuthorityDirectory::Open(authority_path_));
   SLIP_ASSIGN_OR_RETURN(const std::vector<node::Certificate> revoked,
-                        authority.Revoke(name_, absl::Now()));
+                        authority.Revoke(arguments_.front(), absl::Now()));
   const std::string list = absl::StrCat(authority_path_, "/", node::kRevokedFile);
   if (session.format == OutputFormat::kJson) {
     Json json;
@@ -232,52 +359,29 @@ absl::StatusOr<ExitCode> CertCommand::Revoke(Session& session) const {
 }
 
 absl::StatusOr<ExitCode> CertCommand::Show(Session& session) const {
-  std::string path = name_;
+  Shown shown;
+  shown.path = arguments_.front();
   std::error_code ignored;
-  absl::Status status;
-  if (std::filesystem::is_directory(path, ignored)) {
-    const bool is_authority = std::filesystem::exists(absl::StrCat(path, "/ca.key"), ignored);
-    // What a node or a client would say of it.
-    if (!is_authority) status = node::Credentials::Load(path, absl::Now()).status();
-    absl::StrAppend(&path, "/", is_authority ? node::kAuthorityFile : node::kCertificateFile);
-  }
-  SLIP_ASSIGN_OR_RETURN(const std::string pem, node::ReadPemFile(path));
-  const absl::StatusOr<std::vector<node::Certificate>> certificates =
-      node::Certificate::ReadAll(pem);
-  if (!certificates.ok()) {
-    return absl::Status(certificates.status().code(),
-                        absl::StrCat(path, ": ", certificates.status().message()));
-  }
-  if (session.format == OutputFormat::kJson) {
-    Json json = CertificateJson(certificates->front(), path);
-    if (!status.ok()) json["error"] = std::string(status.message());
-    session.out << Line(json);
-  } else {
-    Table table({{""}, {""}});
-    const node::Certificate& certificate = certificates->front();
-    table.AddRow({"whose", Whose(certificate)});
-    if (!certificate.hosts().empty()) {
-      table.AddRow({"at", absl::StrJoin(certificate.hosts(), ", ")});
-    }
-    table.AddRow({"until", certificate.LastDay()});
-    table.AddRow({"made by", certificate.issuer()});
-    table.AddRow({"serial", certificate.serial()});
-    session.out << table.Render();
-  }
-  return status.ok() ? absl::StatusOr<ExitCode>(ExitCode::kOk) : status;
+  if (std::filesystem::is_directory(shown.path, ignored)) AddDirectory(arguments_.front(), shown);
+  SLIP_ASSIGN_OR_RETURN(shown.certificates, ReadCertificates(shown.path));
+  Print(shown, session);
+  SLIP_RETURN_IF_ERROR(shown.error);
+  return ExitCode::kOk;
 }
 
 absl::StatusOr<ExitCode> CertCommand::Run(Session& session) const {
-  constexpr std::array kActions = {"init", "node", "client", "revoke", "show"};
-  if (std::find(kActions.begin(), kActions.end(), action_) == kActions.end()) {
-    return UsageError(absl::StrCat(Quote(action_), " is not init, node, client, revoke or show"));
+  if (!IsAmong(action_, kActions)) {
+    return UsageError(absl::StrCat(Quote(action_), " is not ", kActionsInWords));
   }
   SLIP_RETURN_IF_ERROR(CheckFlags());
+  SLIP_RETURN_IF_ERROR(CheckArguments());
   if (action_ == "init") return Init(session);
   if (action_ == "node") return MakeForNode(session);
   if (action_ == "client") return MakeForClient(session);
+  if (action_ == "renew") return RenewAll(session);
   if (action_ == "revoke") return Revoke(session);
-  return Show(session);
+  if (action_ == "show") return Show(session);
+  return ReplaceAuthority(session);
 }
 
 void CertCommand::Register(CommandLine& line) {
@@ -294,18 +398,27 @@ void CertCommand::Register(CommandLine& line) {
                 "client   makes the directory --out for the client NAME. A reader reads, a "
                 "writer\n"
                 "         writes too, an admin also saves snapshots.\n"
+                "renew    gives the directories NAME... new certificates for the same names and "
+                "hosts.\n"
                 "revoke   revokes all certificates of NAME, or the one with that serial number. "
                 "Copy the\n"
                 "         list it names to every node.\n"
                 "show     tells whose certificate is in a directory or file, and whether it "
-                "counts.",
+                "counts.\n"
+                "add-authority, switch-authority, drop-authority\n"
+                "         replace the authority in three steps, without an outage. Name the "
+                "directories\n"
+                "         of all nodes and clients, and copy them out after each step. The last "
+                "two\n"
+                "         first ask the members whether the step before has arrived.",
             .examples = {"slipctl cert init --ca-dir ca",
                          "slipctl cert node n1 --host n1.example,10.0.0.1 --ca-dir ca --out n1",
                          "slipctl cert client app --role writer --ca-dir ca --out app",
-                         "slipctl cert show app", "slipctl cert revoke app --ca-dir ca"}}},
+                         "slipctl cert renew n1 app --ca-dir ca", "slipctl cert show app",
+                         "slipctl cert revoke app --ca-dir ca"}}},
       [this](Session& session) { return Run(session); });
-  cert.add_option("ACTION", action_, "init, node, client, revoke or show")->required();
-  cert.add_option("NAME", name_, "Whose certificate; for show, a path");
+  cert.add_option("ACTION", action_, "One of those above")->required();
+  cert.add_option("NAME", arguments_, "Whose certificate; or its directory, or several");
   const auto add = [&cert](const char* flag, std::string& value, const char* type,
                            const char* help) {
     cert.add_option(flag, value, help)->type_name(type)->check(base::WhyNoValue);
@@ -319,6 +432,7 @@ void CertCommand::Register(CommandLine& line) {
   add("--valid-for", valid_for_, "DURATION",
       "How long it counts (default 365d; an authority: 3650d)");
   cert.add_flag("--replace", replace_, "Put it in the place of one that is in --out");
+  cert.add_flag("--force", force_, "Switch or drop the authority without asking the members");
 }
 
 }  // namespace slipstream::cli

@@ -1,13 +1,13 @@
-// cert: makes the certificates with which nodes and clients know each other, without a server.
+// cert: makes the certificates with which nodes and clients know each other.
 #ifndef SLIPSTREAM_CLI_CERT_COMMAND_H_
 #define SLIPSTREAM_CLI_CERT_COMMAND_H_
 
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "cli/authority_directory.h"
 #include "cli/terminal/command_line.h"
 #include "cli/terminal/exit_code.h"
 #include "cli/terminal/session.h"
@@ -26,18 +26,22 @@ class CertCommand {
   absl::StatusOr<ExitCode> Init(Session& session) const;
   absl::StatusOr<ExitCode> MakeForNode(Session& session) const;
   absl::StatusOr<ExitCode> MakeForClient(Session& session) const;
+  absl::StatusOr<ExitCode> RenewAll(Session& session) const;
+  // Makes the step of a replacement that `action_` names.
+  absl::StatusOr<ExitCode> ReplaceAuthority(Session& session) const;
   absl::StatusOr<ExitCode> Revoke(Session& session) const;
   absl::StatusOr<ExitCode> Show(Session& session) const;
 
   // Refuses the flags that `action_` does not take, and asks for those that it needs.
   absl::Status CheckFlags() const;
+  absl::Status CheckArguments() const;
   absl::StatusOr<absl::Duration> ValidFor(absl::Duration otherwise) const;
   // Makes a certificate and the directory --out for it, and tells of it; `next` is what to do then.
   absl::StatusOr<ExitCode> Make(node::CertificateRequest request, const std::string& next,
                                 Session& session) const;
 
   std::string action_;
-  std::string name_;  // Or a path, or a serial number.
+  std::vector<std::string> arguments_;  // A name, a serial number, or paths.
   std::string authority_path_;
   std::string out_path_;
   std::string hosts_;
@@ -45,6 +49,7 @@ class CertCommand {
   std::string cluster_name_;
   std::string valid_for_;
   bool replace_ = false;
+  bool force_ = false;
 };
 
 }  // namespace slipstream::cli

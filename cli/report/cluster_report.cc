@@ -356,6 +356,15 @@ std::string DescribeSeen(const v1::Member& member) {
   return text;
 }
 
+void AddCertificates(const v1::StatusResponse& status, Json& json) {
+  json["certificate_expires_at_ms"] = status.certificate_expires_at_ms();
+  json["certificate_problem"] = status.certificate_problem();
+  json["certificate_issuer"] = status.certificate_issuer();
+  json["authorities"] =
+      std::vector<std::string>(status.authorities().begin(), status.authorities().end());
+  json["tls_directory_problem"] = status.tls_directory_problem();
+}
+
 std::string DescribeCertificate(const v1::StatusResponse& status) {
   if (status.certificate_expires_at_ms() <= status.clock_ms()) return "the certificate has ended";
   const uint64_t left_ms = status.certificate_expires_at_ms() - status.clock_ms();
@@ -500,7 +509,7 @@ Json StatusJson(const v1::StatusResponse& status) {
   json["disk_free_bytes"] = status.disk_free_bytes();
   json["disk_bytes"] = status.disk_bytes();
   AddKeyIndex(status, json);
-  json["certificate_expires_at_ms"] = status.certificate_expires_at_ms();
+  AddCertificates(status, json);
   json["newcomer_count"] = status.newcomer_count();
   json["replication"] = status.has_replication() ? ReplicationJson(status.replication()) : Json();
   return json;

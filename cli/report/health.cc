@@ -221,6 +221,15 @@ void AddClock(const v1::StatusResponse& status, std::vector<std::string>& tasks)
 }
 
 void AddCertificate(const v1::StatusResponse& status, std::vector<std::string>& tasks) {
+  if (!status.tls_directory_problem().empty()) {
+    tasks.push_back(absl::StrCat("This node's --tls-dir: ", Escape(status.tls_directory_problem()),
+                                 ". Copy the right files there before the node's next start."));
+  }
+  if (!status.certificate_problem().empty()) {
+    tasks.push_back(absl::StrCat("This node is locked out: ", Escape(status.certificate_problem()),
+                                 ". Stop it, or copy a new certificate to it."));
+    return;
+  }
   if (status.certificate_expires_at_ms() == 0) return;
   const auto end = absl::FromUnixMillis(static_cast<int64_t>(status.certificate_expires_at_ms()));
   const absl::Duration left = end - absl::FromUnixMillis(static_cast<int64_t>(status.clock_ms()));
@@ -228,7 +237,8 @@ void AddCertificate(const v1::StatusResponse& status, std::vector<std::string>& 
   tasks.push_back(absl::StrCat(
       "This node's certificate ",
       left > absl::ZeroDuration() ? absl::StrCat("ends in ", DescribeDuration(left)) : "has ended",
-      ". Make it a new one with slipctl cert node --replace, and copy that to the node."));
+      ". Make it a new one with slipctl cert renew, and copy that to the node. If slipctl cert "
+      "show says that its authority ends then, replace that."));
 }
 
 }  // namespace
