@@ -30,8 +30,8 @@ void Waits::Settle(absl::Time now, absl::FunctionRef<absl::Status(Level)> check,
     const absl::Status refusal = check(wait.level);
     absl::Status status;
     if (!refusal.ok() || !IsReached(wait)) {
-      const bool is_hopeless = wait.first_written != 0 && absl::IsUnavailable(refusal);
-      if (now < waiting.deadline && !is_hopeless) return false;
+      // Also while too few members are left: they may be back in a moment.
+      if (now < waiting.deadline) return false;
       status = wait.level == Level::kOne ? TokenAhead(wait.token) : OutcomeUnknown(wait, refusal);
     } else if (ledger_.MayBeLost(wait.doubted)) {
       status = base::WithReason(

@@ -32,7 +32,7 @@ struct Wait {
   // members that vote must, or it ends with DEADLINE_EXCEEDED (OUTCOME_UNKNOWN).
   Level level = Level::kOne;
   absl::Duration timeout;
-  // Not 0: it is for own writes from this HLC on, and ends as soon as too few members are left.
+  // Not 0: it is for own writes from this HLC on.
   base::Hlc first_written = 0;
   // It is for this write, and its outcome is unknown if Marks::MayBeLost says so. May be zero.
   base::Version doubted = {};

@@ -1,8 +1,12 @@
 // QuorumRead: one read of some keys at a level above ONE.
 //
-// It asks all voters for versions and goes on with the first that are enough. It fetches what one
-// of them has newer, reads this node's copy, and writes back what one of them has older. So what it
-// returns is on enough disks, and no later read of that level returns something older.
+// It asks all voters for versions, and fetches what one of them has newer. When it has done so with
+// enough of them, it reads this node's copy, and writes that back to those that have an older one.
+// It ends when enough have the copy. So what it returns is on enough disks, and no later read of
+// that level returns something older.
+//
+// The two steps need not be with the same peers, and no peer is waited for: each goes on at its own
+// pace. So one that falls silent holds nothing up, at the price that two may send the same record.
 #ifndef SLIPSTREAM_NODE_REPLICA_QUORUM_READ_H_
 #define SLIPSTREAM_NODE_REPLICA_QUORUM_READ_H_
 
@@ -44,7 +48,7 @@ struct QuorumReadOptions {
 // Not thread-safe. Its calls wait for the disk; `now` is the wall clock.
 class QuorumRead {
  public:
-  // As of Replica::GetMany. UNAVAILABLE (LEVEL_UNREACHABLE) if a member that it needs fails.
+  // As of Replica::GetMany. UNAVAILABLE (LEVEL_UNREACHABLE) if too many members fail.
   using Outcome = absl::StatusOr<std::vector<storage::ReadResult>>;
 
   // `store` must outlive the read. `voters` are enough for the level.
@@ -58,23 +62,27 @@ class QuorumRead {
                                   absl::Time now, Outbox& outbox);
 
  private:
-  enum class Phase { kVersions, kFetch, kWriteBack, kOver };
-  // It has one call under way at most, whose id is its index.
+  // What a peer is busy with. It has one call under way at most, whose id is its index.
+  enum class Phase { kVersions, kFetch, kWriteBack, kFailed };
   struct Peer {
     std::string endpoint;
     base::ActorId actor;
-    bool is_chosen = false;
-    bool is_called = false;
+    Phase phase = Phase::kVersions;
+    absl::optional<Phase> called_in;
     std::vector<KeyVersion> versions;
     std::vector<merkle::EntrySummary> to_move;  // In this phase.
   };
 
-  absl::Status TakeResponse(const PeerResponse& response, absl::Time now, Peer& peer);
+  absl::Status TakeResponse(const PeerResponse& response, Phase called_in, absl::Time now,
+                            Peer& peer);
   absl::optional<Outcome> Advance(absl::Time now, Outbox& outbox);
-  void PlanFetches();
-  absl::Status ReadAndPlanWriteBack(absl::Time now);
-  // Calls the chosen peers that have records to move; returns whether any call to one is under way.
-  absl::StatusOr<bool> Move(absl::Time now, Outbox& outbox);
+  // Returns how many peers have got through `phase`.
+  size_t CountDone(Phase phase) const;
+  void PlanFetch(Peer& peer) const;
+  absl::Status ReadOwn(absl::Time now);
+  void PlanWriteBack(Peer& peer) const;
+  // Calls `peer` if it has records to move, and no call under way.
+  absl::Status Move(Peer& peer, absl::Time now, Outbox& outbox);
   void Call(Peer& peer, PeerRequest request, absl::Time now, Outbox& outbox);
   Outcome End(Outcome outcome);
 
@@ -83,11 +91,11 @@ class QuorumRead {
   const PeerAnswerLimits limits_;
   std::vector<base::KeyId> key_ids_;
   std::vector<Peer> peers_;
-  size_t missing_count_;  // Of the peers that it needs.
-  size_t spare_count_;    // So many may fail to tell their versions.
+  const size_t needed_count_;  // Of the peers.
+  size_t spare_count_;         // So many more may fail.
   absl::Time deadline_;
-  Phase phase_ = Phase::kVersions;
-  std::vector<storage::ReadResult> results_;
+  absl::optional<std::vector<storage::ReadResult>> results_;  // This node's copy, once it was read.
+  bool is_over_ = false;
 };
 
 }  // namespace slipstream::node

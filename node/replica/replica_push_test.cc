@@ -227,5 +227,23 @@ TEST_F(ReplicaPushTest, AReplyToNothingIsIgnored) {
   EXPECT_TRUE(outbox.calls.empty());
 }
 
+TEST(ReplicaLevelTest, AWriteWaitsForAMajorityThatComesBackInTime) {
+  ReplicaCluster cluster(3);
+  cluster.Run(absl::Seconds(5));
+  cluster.Isolate(0, true);
+  const base::Version version = cluster.Put(0, "k", "v").versions[0];
+  absl::optional<absl::Status> outcome;
+  cluster.at(0).Await({.token = {version},
+                       .level = Level::kQuorum,
+                       .timeout = absl::Seconds(30),
+                       .first_written = version.hlc,
+                       .done = [&](const absl::Status& status, auto) { outcome = status; }});
+  cluster.Run(absl::Seconds(5));
+  ASSERT_TRUE(absl::IsUnavailable(cluster.at(0).CheckLevel(Level::kQuorum)));
+  cluster.Isolate(0, false);
+  cluster.Run(absl::Seconds(5));
+  EXPECT_EQ(outcome, absl::OkStatus());
+}
+
 }  // namespace
 }  // namespace slipstream::node

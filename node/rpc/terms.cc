@@ -212,11 +212,11 @@ void Terms::Describe(const Superseded& superseded, v1::Superseded& message) cons
 
 void ReadAtLevel(const Serving& serving, const Terms& terms, std::vector<std::string> keys,
                  absl::AnyInvocable<void(QuorumRead::Outcome)> done) {
-  absl::StatusOr<std::unique_ptr<QuorumRead>> begun = serving.replica->Read(
-      {.keys = std::move(keys),
-       .level = terms.level(),
-       .bytes_max = kAnswerBytesMax,
-       .timeout = std::min(terms.Patience(), serving.replica->options().call_timeout)});
+  absl::StatusOr<std::unique_ptr<QuorumRead>> begun =
+      serving.replica->Read({.keys = std::move(keys),
+                             .level = terms.level(),
+                             .bytes_max = kAnswerBytesMax,
+                             .timeout = terms.Patience()});
   if (!begun.ok()) return done(begun.status());
   std::make_shared<ReadRun>(&serving, *std::move(begun), std::move(done))
       ->Step([](QuorumRead& read, Outbox& outbox) { return read.Start(WallNow(), outbox); });
