@@ -96,6 +96,7 @@ void Gossip::OnExchanged(PeerIndex index, const NodeSummary& theirs, const NodeS
   peer.exchanging = false;
   peer.view.last_seen = now;
   peer.view.summary = theirs;
+  const absl::Duration round_trip_before = std::exchange(peer.view.round_trip, {});
   if (const absl::Status status = CheckCluster(theirs.cluster_name, own.cluster_name);
       !status.ok()) {
     LeaveOut(peer, PeerState::kForeign, status);
@@ -120,7 +121,13 @@ void Gossip::OnExchanged(PeerIndex index, const NodeSummary& theirs, const NodeS
       return;
     }
   }
-  if (peer.view.state != PeerState::kReachable) peer.difference.ForgetBackoff();
+  const absl::Duration took = std::min(now - peer.last_exchange, kRoundTripMax);
+  if (peer.view.state == PeerState::kReachable) {
+    peer.view.round_trip = std::min(took, (7 * round_trip_before + took) / 8);
+  } else {
+    peer.view.round_trip = took;
+    peer.difference.ForgetBackoff();
+  }
   peer.view.state = PeerState::kReachable;
   peer.view.error = absl::OkStatus();
   ConsiderSession(index, Occasion::kAnswered, own, now, actions);
@@ -133,6 +140,7 @@ void Gossip::OnExchangeFailed(PeerIndex index, const absl::Status& error) {
   peer.exchanging = false;
   peer.view.state = PeerState::kUnreachable;
   peer.view.error = error;
+  peer.view.round_trip = absl::ZeroDuration();
 }
 
 void Gossip::OnHeard(const NodeSummary& theirs, const NodeSummary& own, absl::Time now,

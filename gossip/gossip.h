@@ -61,7 +61,20 @@ struct PeerView {
   absl::Status error;                   // Why the state is neither kReachable nor kSelf.
   absl::optional<NodeSummary> summary;  // The last one heard.
   absl::optional<absl::Time> last_seen;
+  // How long its exchanges take, up to kRoundTripMax; 0 unless it is reachable. It falls with one
+  // quick answer, and rises only with many slow ones.
+  absl::Duration round_trip;
 };
+
+// The longest link that members can work over.
+inline constexpr absl::Duration kRoundTripMax = absl::Seconds(2);
+
+// Returns the time-out of a call that may take `work` at a peer `round_trip` away. Any call may
+// have to connect first, as connections have a greatest age: TCP, TLS and HTTP/2 take a round trip
+// each.
+inline absl::Duration TimeoutOver(absl::Duration round_trip, absl::Duration work) {
+  return work + 4 * round_trip;
+}
 
 // Not thread-safe; owned by the replica's protocol path. `now` never goes back.
 class Gossip {

@@ -91,6 +91,24 @@ TEST_F(GossipTest, ExchangesWithAllPeersAtOnceAtTheStart) {
   EXPECT_THAT(Tick(), IsEmpty());
 }
 
+TEST_F(GossipTest, ARoundTripFallsAtOnceAndRisesSlowly) {
+  Start(1);
+  const auto answer_after = [this](absl::Duration took) {
+    AwaitExchange(0);
+    now_ += took;
+    Exchange(0, Node(60, "own"));
+    return gossip_->peer(0).round_trip;
+  };
+  EXPECT_EQ(answer_after(absl::Minutes(1)), kRoundTripMax);
+  EXPECT_EQ(answer_after(absl::Milliseconds(100)), absl::Milliseconds(100));
+  const absl::Duration after_one_slow = answer_after(absl::Seconds(1));
+  EXPECT_GT(after_one_slow, absl::Milliseconds(100));
+  EXPECT_LT(after_one_slow, absl::Milliseconds(250));
+  AwaitExchange(0);
+  gossip_->OnExchangeFailed(0, absl::UnavailableError("gone"));
+  EXPECT_EQ(gossip_->peer(0).round_trip, absl::ZeroDuration());
+}
+
 TEST_F(GossipTest, WithoutPeersNothingIsEverDue) {
   Start(0);
   EXPECT_EQ(gossip_->next_tick(), absl::InfiniteFuture());

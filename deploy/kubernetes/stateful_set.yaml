@@ -6,10 +6,9 @@ spec:
   # --peers and the certificate name each of them.
   replicas: 3
   serviceName: slipstream-peers
-  # There is no first node. Updates still go one pod at a time.
+  # There is no first node. Updates still go one pod at a time, each when the last is ready: by then
+  # it has caught up, and counts for a quorum.
   podManagementPolicy: Parallel
-  # A node is ready before it has caught up. This is its time for that, before the next one goes.
-  minReadySeconds: 30
   selector:
     matchLabels:
       app.kubernetes.io/name: slipstream

@@ -16,6 +16,7 @@ constexpr absl::string_view kLog = "log";
 constexpr absl::string_view kEngine = "engine";
 constexpr absl::string_view kClock = "clock";
 constexpr absl::string_view kTls = "tls";
+constexpr absl::string_view kPeers = "peers";
 constexpr absl::string_view kLeaving = "leaving";
 
 ReadinessCheck CheckEngine(const WatchedNode& node) {
@@ -38,6 +39,12 @@ ReadinessCheck CheckClock(Replica& replica) {
   return {kClock, true, problem.empty() ? "nothing is known to be wrong with it" : problem};
 }
 
+ReadinessCheck CheckPeers(const Replica& replica) {
+  const std::string awaited = replica.AwaitedForArrival();
+  if (!awaited.empty()) return {kPeers, false, awaited};
+  return {kPeers, true, "it has caught up with those that it reached at its start"};
+}
+
 ReadinessCheck CheckTls(const TransportSecurity& security) {
   const absl::Status own = security.credentials()->CheckOwn(WallNow());
   const std::string problem = security.DirectoryProblem();
@@ -56,6 +63,7 @@ std::vector<ReadinessCheck> CheckServingNode(const WatchedNode& node) {
   std::vector<ReadinessCheck> checks = {{kLog, true, "it was read"},
                                         CheckEngine(node),
                                         CheckClock(*node.serving->replica),
+                                        CheckPeers(*node.serving->replica),
                                         {kLeaving, true, "the node stays"}};
   if (node.security != nullptr) checks.push_back(CheckTls(*node.security));
   return checks;

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/time/time.h"
 #include "absl/types/optional.h"
 #include "base/version.h"
 #include "node/marks/ledger.h"
@@ -22,8 +23,10 @@ namespace slipstream::node {
 // A member beside this node, as gossip sees it.
 struct Contact {
   std::string endpoint;
-  uint64_t node_id = 0;  // 0: it never answered.
+  uint64_t node_id = 0;   // 0: it never answered.
+  bool is_tried = false;  // An exchange with it has ended, well or not.
   bool is_reachable = false;
+  absl::Duration round_trip;
 };
 
 // Not thread-safe; owned by the replica's protocol path.

@@ -42,14 +42,15 @@ MarkProtocol::MarkProtocol(ReplicaStore* store, const ReplicaOptions* options,
       roster_(store->engine().node_id(), &store->ledger(), store->keeper().others()),
       round_(&roster_, &store->ledger()),
       plan_(&roster_, &store->ledger(), &round_),
-      waits_(actor_, &roster_, &store->ledger()) {}
+      waits_(actor_, &roster_, &store->ledger()),
+      arrival_(actor_, &roster_, &store->ledger(), &round_) {}
 
 void MarkProtocol::Advance(absl::Time now, Outbox& outbox) {
   forming_until_ = std::min(forming_until_, now + kFormingTime);
   TakeInbox(now);
   if (std::erase_if(strangers_, [now](const auto& each) { return each.second < now; }) > 0)
     must_review_ = true;
-  if (std::exchange(must_review_, false)) Review(now);
+  if (std::exchange(must_review_, false) || now >= arrival_.next_review()) Review(now);
   while (pass_.has_value() && now >= pass_rests_until_) {
     absl::optional<PeerRequest> request = pass_->Next(last_call_id_ + 1);
     if (!request.has_value()) break;
@@ -69,8 +70,8 @@ void MarkProtocol::Advance(absl::Time now, Outbox& outbox) {
 }
 
 absl::Time MarkProtocol::next_tick() const {
-  return std::min(waits_.next_deadline(),
-                  std::max(waits_.oldest(), asked_for_waits_at_) + kAskPause);
+  return std::min({waits_.next_deadline(), arrival_.next_review(),
+                   std::max(waits_.oldest(), asked_for_waits_at_) + kAskPause});
 }
 
 void MarkProtocol::TakeInbox(absl::Time now) {
@@ -78,8 +79,9 @@ void MarkProtocol::TakeInbox(absl::Time now) {
   absl::MutexLock lock(&mutex_);
   for (Wait& wait : new_waits_) waits_.Add(std::move(wait), now);
   new_waits_.clear();
-  if (timeout_max_ != absl::InfiniteDuration()) waits_.EndBy(now + timeout_max_);
+  absl::Duration round_trip_max;
   for (const auto& [endpoint, member] : roster_.members()) {
+    round_trip_max = std::max(round_trip_max, member.contact.round_trip);
     const auto asked = asked_.find(member.contact.node_id);
     if (asked == asked_.end()) continue;
     if (asked->second.has_news) Ask(endpoint);
@@ -87,6 +89,8 @@ void MarkProtocol::TakeInbox(absl::Time now) {
     must_review_ = true;
   }
   asked_.clear();
+  if (timeout_max_ != absl::InfiniteDuration())
+    waits_.EndBy(now + timeout_max_ + 2 * round_trip_max);
 }
 
 void MarkProtocol::OnPeersChanged(absl::Time now) {
@@ -97,7 +101,9 @@ void MarkProtocol::OnPeersChanged(absl::Time now) {
     if (peer.summary.has_value() && peer.summary->actor == actor_) continue;
     contacts.push_back({.endpoint = peer.endpoint,
                         .node_id = peer.summary.has_value() ? peer.summary->node_id : 0,
-                        .is_reachable = peer.state == gossip::PeerState::kReachable});
+                        .is_tried = peer.state != gossip::PeerState::kUnknown,
+                        .is_reachable = peer.state == gossip::PeerState::kReachable,
+                        .round_trip = peer.round_trip});
     strangers_.erase(contacts.back().node_id);
   }
   roster_.SetMembers(contacts);
@@ -130,10 +136,12 @@ void MarkProtocol::OnStanding(const std::string& endpoint, CallId call_id,
     forming_until_ = now + kFormingTime;
     plan_.Forget(endpoint);
     plan_.Want(endpoint, standing->heads);
+    arrival_.OnMet(endpoint, standing->heads);
     Ask(endpoint).has_news = true;
   }
-  // Exchanges come a little sooner or later than the interval says.
-  plan_.OnHeads(endpoint, standing->heads, now, gossip_.interval() * 3 / 4);
+  // Exchanges come a little sooner or later than the interval says, and a push may have had to wait
+  // for the answer to the one before it.
+  plan_.OnHeads(endpoint, standing->heads, now, gossip_.interval() * 3 / 4 + RoundTripTo(endpoint));
   plan_.Want(endpoint, waits_.WantedFrom(roster_.members().at(endpoint), now - kAskPause));
 }
 
@@ -202,11 +210,16 @@ void MarkProtocol::SendAsks(Outbox& outbox) {
 
 void MarkProtocol::Send(const std::string& endpoint, PeerRequest request, storage::Lsn release_lsn,
                         Outbox& outbox) {
-  outbox.calls.push_back({.call_id = ++last_call_id_,
-                          .endpoint = endpoint,
-                          .request = std::move(request),
-                          .release_lsn = release_lsn,
-                          .timeout = options_.call_timeout});
+  outbox.calls.push_back(
+      {.call_id = ++last_call_id_,
+       .endpoint = endpoint,
+       .request = std::move(request),
+       .release_lsn = release_lsn,
+       .timeout = gossip::TimeoutOver(RoundTripTo(endpoint), options_.call_timeout)});
+}
+
+absl::Duration MarkProtocol::RoundTripTo(const std::string& endpoint) const {
+  return roster_.members().at(endpoint).contact.round_trip;
 }
 
 void MarkProtocol::Review(absl::Time now) {
@@ -219,6 +232,7 @@ void MarkProtocol::Review(absl::Time now) {
   round_.Review(
       now, strangers_.empty() ? kOrphanIntervals * gossip_.interval() : absl::InfiniteDuration());
   if (!pass_.has_value()) BeginPass(now);
+  arrival_.Review(now);
   Publish(now);
 }
 
@@ -238,6 +252,7 @@ void MarkProtocol::EndPass(const absl::Status& status, absl::Time now) {
   pass_.reset();
   must_review_ = true;
   plan_.OnEnded(pass_endpoint_, status, now, gossip_.interval());
+  arrival_.OnPassEnded(pass_endpoint_, status);
   if (status.ok()) {
     round_.OnPassed(pass_endpoint_, pass_round_);
     TellAll();
@@ -264,7 +279,8 @@ void MarkProtocol::Publish(absl::Time now) {
             .voters = {.member_count = roster_.member_count(), .has_self = roster_.votes()},
             .versions = roster_.CheckVersions(),
             .levels = {absl::OkStatus(), roster_.Check(Level::kQuorum), roster_.Check(Level::kAll)},
-            .is_forming = now < forming_until_};
+            .is_forming = now < forming_until_,
+            .awaited = arrival_.awaited()};
   for (const auto& [endpoint, member] : roster_.members()) {
     if (roster_.Votes(member)) view.voters.peers[endpoint] = member.standing->actor;
   }
@@ -340,6 +356,11 @@ absl::StatusOr<Voters> MarkProtocol::VotersFor(Level level) const {
 bool MarkProtocol::is_forming() const {
   absl::MutexLock lock(&mutex_);
   return view_.is_forming;
+}
+
+std::string MarkProtocol::AwaitedForArrival() const {
+  absl::MutexLock lock(&mutex_);
+  return view_.awaited;
 }
 
 RepairStats MarkProtocol::pass_stats() const {

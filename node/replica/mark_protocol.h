@@ -20,6 +20,7 @@
 #include "absl/types/optional.h"
 #include "base/version.h"
 #include "gossip/gossip.h"
+#include "node/marks/arrival.h"
 #include "node/marks/level.h"
 #include "node/marks/pass_plan.h"
 #include "node/marks/roster.h"
@@ -85,6 +86,8 @@ class MarkProtocol {
   absl::StatusOr<Voters> VotersFor(Level level) const ABSL_LOCKS_EXCLUDED(mutex_);
   // Whether a member has just come, this node too: what Check refuses it may allow in a moment.
   bool is_forming() const ABSL_LOCKS_EXCLUDED(mutex_);
+  // As Arrival::awaited.
+  std::string AwaitedForArrival() const ABSL_LOCKS_EXCLUDED(mutex_);
   RepairStats pass_stats() const ABSL_LOCKS_EXCLUDED(mutex_);
 
  private:
@@ -95,6 +98,7 @@ class MarkProtocol {
     absl::Status versions;
     std::array<absl::Status, 3> levels;
     bool is_forming = true;
+    std::string awaited;
   };
   // Of the exchange of standings with one member.
   struct Link {
@@ -109,6 +113,8 @@ class MarkProtocol {
   void SendAsks(Outbox& outbox);
   void Send(const std::string& endpoint, PeerRequest request, storage::Lsn release_lsn,
             Outbox& outbox);
+  // `endpoint` is a member's.
+  absl::Duration RoundTripTo(const std::string& endpoint) const;
   void NoticeRollBack(const Standing& theirs);
   void Review(absl::Time now);
   // If one is due.
@@ -125,6 +131,7 @@ class MarkProtocol {
   Round round_;
   PassPlan plan_;
   Waits waits_;
+  Arrival arrival_;
   std::map<std::string, Link> links_;         // By endpoint.
   std::map<uint64_t, absl::Time> strangers_;  // Until when each node_id is taken to be there.
   absl::optional<Pass> pass_;

@@ -117,7 +117,7 @@ class Replica {
              absl::AnyInvocable<void(const absl::Status&)> done);
   // Own writes must be durable before they are waited for; what else is, before the client is told.
   void Await(Wait wait) { protocol_.marks().Await(std::move(wait)); }
-  // From now on no wait lasts longer than `timeout`.
+  // From now on no wait lasts longer than `timeout` and two round trips to the farthest member.
   void LimitWaits(absl::Duration timeout) { protocol_.marks().LimitWaits(timeout); }
   // As Roster::Check and CheckVersions.
   absl::Status CheckLevel(Level level) const { return protocol_.marks().Check(level); }
@@ -130,6 +130,10 @@ class Replica {
   absl::StatusOr<absl::optional<Token>> TokenOfAll(const Token& given, storage::Lsn* lsn);
   // Why this node counts for no quorum, in words; empty if it does.
   std::string VoteProblem() const { return has_peers() ? InWords(store_->ledger().doubt()) : ""; }
+  // What it waits for before it should be sent clients, as Arrival::awaited; empty: nothing.
+  std::string AwaitedForArrival() const {
+    return has_peers() ? protocol_.marks().AwaitedForArrival() : "";
+  }
   // This node's, now.
   Standing standing() const { return protocol_.marks().OwnStanding(store_->ledger().heads()); }
   // One bounded step of background work, as LedgerKeeper::Step; some times a second.

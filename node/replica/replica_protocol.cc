@@ -263,26 +263,30 @@ const std::string& ReplicaProtocol::OwnEndpoint() const {
 }
 
 void ReplicaProtocol::SendCall(const PendingCall& pending, PeerRequest request,
-                               storage::Lsn release_lsn, absl::Duration timeout, Outbox& outbox) {
+                               storage::Lsn release_lsn, absl::Duration work, Outbox& outbox) {
   SLIP_CHECK(request.index() == pending.kind);
   const CallId call_id = ++last_call_id_;
   pending_.emplace(call_id, pending);
+  const gossip::PeerView& peer = gossip_.peer(pending.peer);
+  // Nobody knows how far away a peer is that has yet to answer.
+  const absl::Duration round_trip =
+      peer.state == gossip::PeerState::kReachable ? peer.round_trip : gossip::kRoundTripMax;
   outbox.calls.push_back({.call_id = call_id,
-                          .endpoint = gossip_.peer(pending.peer).endpoint,
+                          .endpoint = peer.endpoint,
                           .request = std::move(request),
                           .release_lsn = release_lsn,
-                          .timeout = timeout});
+                          .timeout = gossip::TimeoutOver(round_trip, work)});
 }
 
 void ReplicaProtocol::SendExchange(PeerIndex index, const NodeSummary& own, absl::Time now,
                                    Outbox& outbox) {
-  const absl::Duration timeout = IsLoaded(index, gossip_.peer(index), own, pending_)
-                                     ? options_.call_timeout
-                                     : ExchangeTimeout(options_.call_timeout, gossip_.interval());
+  const absl::Duration work = IsLoaded(index, gossip_.peer(index), own, pending_)
+                                  ? options_.call_timeout
+                                  : ExchangeTimeout(options_.call_timeout, gossip_.interval());
   SendCall({.peer = index, .kind = kExchangeRoots, .sent_at = now},
            ExchangeRootsRequest{
                .sender = own, .sender_endpoint = OwnEndpoint(), .interval = gossip_.interval()},
-           store_->ExposedLsn(), timeout, outbox);
+           store_->ExposedLsn(), work, outbox);
 }
 
 void ReplicaProtocol::SendPushes(PeerIndex index, Outbox& outbox) {
@@ -522,6 +526,7 @@ void ReplicaProtocol::PublishMembers(absl::Time now) {
                        .reachable = is_reachable,
                        .summary = view.summary,
                        .last_seen = WallAt(view.last_seen),
+                       .round_trip = view.round_trip,
                        .error = view.error,
                        .repair_error = std::move(repair_error),
                        .clock_ahead = peer.clock_ahead,

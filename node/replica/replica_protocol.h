@@ -126,8 +126,9 @@ class ReplicaProtocol {
   }
   // Returns what this node is called among its own peers; else where it listens.
   const std::string& OwnEndpoint() const;
+  // The peer has `work` for its answer, beside the time of the way.
   void SendCall(const PendingCall& pending, PeerRequest request, storage::Lsn release_lsn,
-                absl::Duration timeout, Outbox& outbox);
+                absl::Duration work, Outbox& outbox);
   void SendExchange(PeerIndex index, const NodeSummary& own, absl::Time now, Outbox& outbox);
   void SendPushes(PeerIndex index, Outbox& outbox);
   // Drops and starts the sessions that `actions` name.

@@ -45,7 +45,7 @@ struct ReplicaOptions {
   // node's own may be among them: a peer that turns out to be itself is left out.
   std::vector<std::string> peers;
   absl::Duration gossip_interval = absl::Seconds(1);
-  absl::Duration call_timeout = absl::Seconds(5);
+  absl::Duration call_timeout = absl::Seconds(5);  // Beside the way: gossip::TimeoutOver.
   // Records from further ahead of the wall clock than this are held back; and a node with peers
   // whose clock is further off, or behind what it has signed, takes no writes.
   absl::Duration clock_skew_max = absl::Seconds(60);
@@ -104,6 +104,7 @@ struct MemberState {
   bool reachable = false;               // Answered the last exchange of roots.
   absl::optional<NodeSummary> summary;  // The last one heard.
   absl::optional<absl::Time> last_seen;
+  absl::Duration round_trip;  // As gossip::PeerView's.
   absl::Status error;         // Why it is not reachable, or why nothing is exchanged with it.
   absl::Status repair_error;  // Why the last repair or pass with it failed, if it did.
   // How far its clock is ahead of this node's at least; negative: behind; none: not known.

@@ -27,9 +27,11 @@ namespace {
 
 constexpr absl::Duration kBackoffMin = absl::Milliseconds(100);
 constexpr absl::Duration kBackoffMax = absl::Seconds(1);
+// Three round trips of the longest link, and one for a packet that is lost.
+constexpr absl::Duration kConnectTimeout = absl::Seconds(8);
 constexpr absl::Duration kLookUpTimeout = absl::Seconds(5);
 constexpr absl::Duration kKeepaliveTime = absl::Seconds(10);
-constexpr absl::Duration kKeepaliveTimeout = absl::Seconds(5);
+constexpr absl::Duration kKeepaliveTimeout = absl::Seconds(10);
 
 int Milliseconds(absl::Duration duration) {
   return static_cast<int>(absl::ToInt64Milliseconds(duration));
@@ -40,7 +42,7 @@ grpc::ChannelArguments PeerChannelArguments() {
   arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, Milliseconds(kBackoffMin));
   arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, Milliseconds(kBackoffMax));
   // How long one attempt to connect may take, its name notwithstanding.
-  arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, Milliseconds(kBackoffMax));
+  arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, Milliseconds(kConnectTimeout));
   arguments.SetInt(GRPC_ARG_DNS_ARES_QUERY_TIMEOUT_MS, Milliseconds(kLookUpTimeout));
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, Milliseconds(kKeepaliveTime));
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, Milliseconds(kKeepaliveTimeout));

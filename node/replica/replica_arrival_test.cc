@@ -1,0 +1,124 @@
+// When a replica that has started should be sent clients: node/marks/arrival.h.
+
+#include <cstddef>
+#include <memory>
+#include <string>
+#include <variant>
+
+#include "absl/status/status.h"
+#include "absl/time/time.h"
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "node/marks/arrival.h"
+#include "node/replica/peer_messages.h"
+#include "node/replica/replica.h"
+#include "node/testing/replica_cluster.h"
+#include "storage/io/memory_file_system.h"
+
+namespace slipstream::node {
+namespace {
+
+using testing::HasSubstr;
+using testing::IsEmpty;
+
+class ArrivalTest : public testing::Test {
+ protected:
+  ArrivalTest() {
+    cluster_.Put(0, "old", "v");
+    Rest();
+    cluster_.Kill(2);
+    cluster_.Put(0, "new", "v");
+    Rest();
+  }
+
+  void Rest() { cluster_.Run(absl::Seconds(3)); }
+  std::string Awaited(size_t index = 2) { return cluster_.at(index).AwaitedForArrival(); }
+  void Empty() { cluster_.PutBack(2, std::make_unique<storage::MemoryFileSystem>()); }
+  void FailFetches(const absl::Status& error) {
+    cluster_.interceptor = [error](size_t, size_t, const PeerRequest& request) {
+      absl::optional<absl::StatusOr<PeerResponse>> answer;
+      if (std::holds_alternative<FetchRecordsRequest>(request)) answer = error;
+      return answer;
+    };
+  }
+  void SlowFetches() { FailFetches(absl::DeadlineExceededError("late")); }
+  void ExpectArrivalOnceFetchesWork() {
+    Rest();
+    EXPECT_THAT(Awaited(), HasSubstr("it is catching up with node"));
+    cluster_.interceptor = nullptr;
+    Rest();
+    EXPECT_THAT(Awaited(), IsEmpty());
+    EXPECT_EQ(cluster_.Get(2, "new"), "v");
+  }
+
+  ReplicaCluster cluster_{3};
+};
+
+TEST_F(ArrivalTest, ARestartedNodeWaitsForWhatItMissed) {
+  SlowFetches();
+  cluster_.Start(2);
+  EXPECT_THAT(Awaited(), HasSubstr("yet to call"));
+  ExpectArrivalOnceFetchesWork();
+}
+
+TEST_F(ArrivalTest, AnEmptiedNodeWaitsUntilItIsFilledAndVotes) {
+  SlowFetches();
+  Empty();
+  cluster_.Start(2);
+  ExpectArrivalOnceFetchesWork();
+  EXPECT_THAT(cluster_.at(2).VoteProblem(), IsEmpty());
+}
+
+TEST_F(ArrivalTest, AnEmptiedNodeDoesNotWaitForAMemberThatIsDown) {
+  SlowFetches();
+  cluster_.Kill(1);
+  Empty();
+  cluster_.Start(2);
+  ExpectArrivalOnceFetchesWork();
+}
+
+TEST_F(ArrivalTest, AnEmptiedNodeServesWhileItIsCutOffAndNotWhileItFills) {
+  cluster_.Isolate(2, true);
+  Empty();
+  cluster_.Start(2);
+  cluster_.Run(Arrival::kSearchTime - absl::Milliseconds(1));
+  EXPECT_THAT(Awaited(), HasSubstr("reaches no peer"));
+  cluster_.Run(absl::Milliseconds(2));
+  EXPECT_THAT(Awaited(), IsEmpty());
+  SlowFetches();
+  cluster_.Isolate(2, false);
+  ExpectArrivalOnceFetchesWork();
+}
+
+TEST_F(ArrivalTest, ANodeWaitsToBeCalledBackButNotForEver) {
+  cluster_.SetLink(1, 2, false);
+  cluster_.Start(2);
+  cluster_.Run(Arrival::kCallBackTime - absl::Milliseconds(1));
+  EXPECT_EQ(Awaited(), "node1 does not reach it yet");
+  cluster_.Run(absl::Milliseconds(2));
+  EXPECT_THAT(Awaited(), IsEmpty());
+}
+
+TEST_F(ArrivalTest, APassThatCannotSucceedKeepsNoNodeFromItsClients) {
+  FailFetches(absl::DataLossError("damaged"));
+  cluster_.Start(2);
+  Rest();
+  EXPECT_THAT(Awaited(), IsEmpty());
+}
+
+TEST_F(ArrivalTest, NeitherSideOfAHealedPartitionTurnsItsClientsAway) {
+  cluster_.Start(2);
+  Rest();
+  cluster_.Isolate(2, true);
+  cluster_.Put(0, "here", "v");
+  cluster_.Put(2, "there", "v");
+  Rest();
+  SlowFetches();
+  cluster_.Isolate(2, false);
+  Rest();
+  ASSERT_EQ(cluster_.Get(2, "here"), absl::nullopt);
+  for (size_t index = 0; index < 3; ++index) EXPECT_THAT(Awaited(index), IsEmpty());
+}
+
+}  // namespace
+}  // namespace slipstream::node
