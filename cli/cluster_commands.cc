@@ -16,6 +16,7 @@
 #include "base/error_reason.h"
 #include "base/status_macros.h"
 #include "cli/client.h"
+#include "cli/convergence.h"
 #include "cli/report/cluster_report.h"
 #include "cli/report/explanation.h"
 #include "cli/report/health.h"
@@ -34,8 +35,9 @@ namespace slipstream::cli {
 namespace {
 
 constexpr absl::Duration kWaitTimeout = absl::Seconds(30);
-// How long wait bears with silence, of the whole time it has.
-constexpr absl::Duration kWaitCallTimeout = absl::Seconds(2);
+// Wait bears with silence for half of its time, within these bounds. Then it asks another node.
+constexpr absl::Duration kWaitCallTimeoutMin = absl::Seconds(2);
+constexpr absl::Duration kWaitCallTimeoutMax = absl::Seconds(15);
 constexpr absl::Duration kWaitPollPeriod = absl::Milliseconds(100);
 // How long it waits for a node that does not listen yet. A wrong address is told after that.
 constexpr absl::Duration kStartPatience = absl::Seconds(5);
@@ -45,8 +47,8 @@ constexpr absl::Duration kStartPatience = absl::Seconds(5);
 constexpr absl::Duration kLookPeriod = absl::Milliseconds(50);
 constexpr absl::Duration kLookPatience = absl::Milliseconds(500);
 
-// How long status waits for the roots: it has more to tell.
-constexpr absl::Duration kStatusRootTimeout = absl::Seconds(1);
+// How long status asks again for the roots: it has more to tell.
+constexpr absl::Duration kStatusPatience = absl::Seconds(1);
 
 // The last answer to the question for the roots, and the one before it, if there was one.
 struct Looks {
@@ -54,9 +56,11 @@ struct Looks {
   v1::RootResponse before;
 };
 
-// Asks for the roots, again while that may show that the members agree. People are content with
-// an agreement of a moment ago; the other formats speak of equal roots.
-absl::StatusOr<Looks> LookAtRoots(Client& client, OutputFormat format, absl::Duration timeout) {
+// Asks for the roots, and again for up to `patience_max` while that may show that the members
+// agree. People are content with an agreement of a moment ago; the other formats speak of equal
+// roots.
+absl::StatusOr<Looks> LookAtRoots(Client& client, OutputFormat format, absl::Duration timeout,
+                                  absl::Duration patience_max) {
   const absl::Duration begin = node::SteadyNow();
   Looks looks;
   SLIP_ASSIGN_OR_RETURN(looks.roots, client.Root(timeout));
@@ -65,7 +69,7 @@ absl::StatusOr<Looks> LookAtRoots(Client& client, OutputFormat format, absl::Dur
     if (agreement == Agreement::kConverged || agreement == Agreement::kSilence) return looks;
     if (agreement == Agreement::kRecent && format == OutputFormat::kTable) return looks;
     const absl::Duration patience =
-        agreement == Agreement::kSettling ? timeout : std::min(timeout, kLookPatience);
+        agreement == Agreement::kSettling ? patience_max : std::min(patience_max, kLookPatience);
     if (node::SteadyNow() + kLookPeriod >= begin + patience) return looks;
     absl::SleepFor(kLookPeriod);
     absl::StatusOr<v1::RootResponse> roots = client.Root(timeout);
@@ -93,13 +97,17 @@ absl::Status TimedOut(absl::string_view last, const Session& session) {
       absl::StrCat("timed out after ", DescribeDuration(session.timeout), ": ", last));
 }
 
+absl::Duration WaitCallTimeout(const Session& session) {
+  return std::min(session.timeout,
+                  std::clamp(session.timeout / 2, kWaitCallTimeoutMin, kWaitCallTimeoutMax));
+}
+
 // Connects as Client::Connect, also to a node that has only just been started.
-absl::StatusOr<std::unique_ptr<Client>> ConnectPatiently(const Session& session,
-                                                         absl::Duration call_timeout) {
+absl::StatusOr<std::unique_ptr<Client>> ConnectPatiently(const Session& session) {
   const absl::Duration deadline =
       node::SteadyNow() + std::min(session.timeout, kStartPatience) - kWaitPollPeriod;
   while (true) {
-    auto client = Client::Connect(session.nodes, call_timeout);
+    auto client = Client::Connect(session.nodes, WaitCallTimeout(session));
     if (client.ok() || node::SteadyNow() >= deadline) return client;
     absl::SleepFor(kWaitPollPeriod);
   }
@@ -112,7 +120,7 @@ absl::StatusOr<v1::WaitResponse> AwaitWrites(const v1::WaitRequest& request,
   std::string last;
   while (true) {
     absl::StatusOr<v1::WaitResponse> response =
-        client.Wait(request, std::min(deadline - node::SteadyNow(), kWaitCallTimeout));
+        client.Wait(request, std::min(deadline - node::SteadyNow(), WaitCallTimeout(session)));
     const absl::Status& status = response.status();
     if (!IsPassing(status)) return response;
     const std::string reason = base::ReasonOf(status);
@@ -138,7 +146,8 @@ void ClusterCommands::PrintRoots(const v1::RootResponse& roots, const Verdict& v
 absl::StatusOr<ExitCode> ClusterCommands::Root(Session& session) const {
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
                         Client::Connect(session.nodes, session.timeout));
-  SLIP_ASSIGN_OR_RETURN(const Looks looks, LookAtRoots(*client, session.format, session.timeout));
+  SLIP_ASSIGN_OR_RETURN(const Looks looks,
+                        LookAtRoots(*client, session.format, session.timeout, session.timeout));
   const Verdict verdict = Judge(looks.roots, looks.before);
   if (session.format != OutputFormat::kRaw) {
     PrintRoots(looks.roots, verdict, session);
@@ -165,8 +174,9 @@ absl::StatusOr<ExitCode> ClusterCommands::Status(Session& session) const {
   // A node that is too busy for these still has a status.
   absl::StatusOr<v1::MembersResponse> members = client->Members(deadline - node::SteadyNow());
   if (members.ok()) answers.members = *std::move(members);
-  absl::StatusOr<Looks> looks = LookAtRoots(
-      *client, session.format, std::min(deadline - node::SteadyNow(), kStatusRootTimeout));
+  const absl::Duration left = deadline - node::SteadyNow();
+  absl::StatusOr<Looks> looks =
+      LookAtRoots(*client, session.format, left, std::min(left, kStatusPatience));
   if (looks.ok()) {
     answers.roots = std::move(looks->roots);
     answers.roots_before = std::move(looks->before);
@@ -200,8 +210,7 @@ absl::StatusOr<ExitCode> ClusterCommands::WaitForWrites(Session& session) const 
     return absl::FailedPreconditionError(
         "--token-file: it is missing or empty, and so names nothing to wait for");
   }
-  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
-                        ConnectPatiently(session, std::min(session.timeout, kWaitCallTimeout)));
+  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client, ConnectPatiently(session));
   SLIP_ASSIGN_OR_RETURN(const v1::WaitResponse response,
                         AwaitWrites(request, deadline, *client, session));
   SLIP_RETURN_IF_ERROR(terms.Note(response.token()));
@@ -219,27 +228,21 @@ absl::StatusOr<ExitCode> ClusterCommands::WaitForWrites(Session& session) const 
 
 absl::StatusOr<ExitCode> ClusterCommands::WaitForRoots(Session& session) const {
   const absl::Duration deadline = node::SteadyNow() + session.timeout;
-  const absl::Duration call_timeout = std::min(session.timeout, kWaitCallTimeout);
-  SLIP_ASSIGN_OR_RETURN(std::unique_ptr<Client> client, ConnectPatiently(session, call_timeout));
-  std::string last = "no answer";
-  v1::RootResponse before;
+  SLIP_ASSIGN_OR_RETURN(std::unique_ptr<Client> client, ConnectPatiently(session));
+  Convergence convergence(deadline);
   while (true) {
-    absl::StatusOr<v1::RootResponse> roots = client->Root(deadline - node::SteadyNow());
-    if (roots.ok()) {
-      const Verdict verdict = Judge(*roots, before);
-      if (verdict.converged()) {
-        PrintRoots(*roots, verdict, session);
-        return ExitCode::kOk;
-      }
-      last = verdict.text;
-      before = *std::move(roots);
-    } else if (IsPassing(roots.status())) {
-      auto reconnected = Client::Connect(session.nodes, call_timeout);
-      if (reconnected.ok()) client = *std::move(reconnected);
-    } else {
-      return roots.status();
+    const absl::StatusOr<bool> has_converged = convergence.Look(*client);
+    if (has_converged.value_or(false)) {
+      PrintRoots(convergence.roots(), Judge(convergence.roots()), session);
+      return ExitCode::kOk;
     }
-    if (node::SteadyNow() + kWaitPollPeriod >= deadline) return TimedOut(last, session);
+    if (!has_converged.ok() && !IsPassing(has_converged.status())) return has_converged.status();
+    if (node::SteadyNow() + kWaitPollPeriod >= deadline)
+      return TimedOut(convergence.obstacle(), session);
+    if (!has_converged.ok()) {
+      auto reconnected = Client::Connect(session.nodes, WaitCallTimeout(session));
+      if (reconnected.ok()) client = *std::move(reconnected);
+    }
     absl::SleepFor(kWaitPollPeriod);
   }
 }
@@ -311,8 +314,10 @@ void ClusterCommands::RegisterWait(CommandLine& line) {
            {.group = "Cluster",
             .summary = "Wait until all members agree, or have a write",
             .details =
-                "--converged exits with 0 as soon as all members have the same root, with 124 if "
-                "they do\nnot within the timeout (default 30s), saying who differs.\n\n"
+                "--converged exits with 0 as soon as every member has all that was written before, "
+                "and\ncounts for a level: then any one of them may be stopped. Clients may go on "
+                "writing. It\nexits with 124 after the timeout (default 30s), and says what is "
+                "missing.\n\n"
                 "--version waits until a write has reached --level, which settles an unknown "
                 "outcome.\n--token-file does the same for all that a token names.",
             .examples = {"slipctl wait --converged",
@@ -320,7 +325,7 @@ void ClusterCommands::RegisterWait(CommandLine& line) {
                          "slipctl wait --converged --timeout 5m --endpoint 127.0.0.1:7401"}},
        .timeout = kWaitTimeout},
       [this](Session& session) { return Wait(session); });
-  wait.add_flag("--converged", converged_, "Wait for equal roots on all members");
+  wait.add_flag("--converged", converged_, "Wait until every member has caught up, and votes");
   wait.add_option("--version", version_text_, "Wait for the write with this version")
       ->type_name("VERSION")
       ->check(base::WhyNoValue);

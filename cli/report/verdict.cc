@@ -101,6 +101,8 @@ bool IsSettling(const NodeRoot& node) {
 }
 
 Verdict Judge(const v1::RootResponse& roots, const v1::RootResponse& before) {
+  // The marks have told, also of members that are too busy to work out a root.
+  if (roots.has_agreed_ms_ago()) return UnderWay(roots);
   if (roots.settling_bucket_count() > 0) {
     return {.agreement = Agreement::kSettling,
             .text = absl::StrCat(

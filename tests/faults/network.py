@@ -10,7 +10,7 @@ import subprocess
 import sys
 from typing import Iterable, Tuple
 
-_ROUTER = "192.0.2.254"
+ROUTER = "192.0.2.254"
 # Nothing else listens on a host.
 _PORT = 7400
 _INSIDE = "SLIPSTREAM_TEST_IS_ROUTER"
@@ -19,7 +19,8 @@ _INSIDE = "SLIPSTREAM_TEST_IS_ROUTER"
 def become_router():
   """Runs this program again in namespaces of its own, and returns there."""
   if _INSIDE not in os.environ:
-    os.execvpe("unshare", ["unshare", "--map-root-user", "--net", sys.executable, *sys.argv],
+    os.execvpe("unshare", ["unshare", "--map-root-user", "--net", "--mount", sys.executable,
+                           *sys.argv],
                {**os.environ, _INSIDE: "1"})
 
 
@@ -41,9 +42,9 @@ class Host:
     self.prefix = ("nsenter", "--net", f"--target={self._keeper.pid}")
     link = f"host{number}"
     _ip(f"link add {link} type veth peer name uplink netns {self._keeper.pid}",
-        f"address add {_ROUTER} peer {self.address} dev {link}", f"link set {link} up")
-    _ip("link set lo up", f"address add {self.address} peer {_ROUTER} dev uplink",
-        "link set uplink up", f"route add default via {_ROUTER}", prefix=self.prefix)
+        f"address add {ROUTER} peer {self.address} dev {link}", f"link set {link} up")
+    _ip("link set lo up", f"address add {self.address} peer {ROUTER} dev uplink",
+        "link set uplink up", f"route add default via {ROUTER}", prefix=self.prefix)
 
   def close(self):
     self._keeper.communicate()

@@ -127,18 +127,19 @@ class FakeNodeTest(TestCase):
     return self.fake(Status=answer(admin.StatusResponse()),
                      Root=answer(admin.RootResponse(nodes=nodes, writes_under_way=True, **fields)))
 
-  def test_a_recent_agreement_is_good_but_no_convergence(self):
+  def test_a_recent_agreement_is_good_but_no_equal_roots(self):
     node = self.busy_node(agreed_ms_ago=40)
     self.assertIn("agree as of 40 ms ago", self.expect(OK, node, "root").text)
     told = self.expect(DIFFERENT, node, "root", "-o", "json").json
     self.assertEqual((told["converged"], told["agreed_ms_ago"]), (False, 40))
     self.assertEqual(self.expect(DIFFERENT, node, "root", "-o", "raw").text, "")
-    self.expect(TIMEOUT, node, "wait", "--converged", "--timeout=2s")
+    self.assertIn("agree as of 40 ms ago", self.expect(OK, node, "wait", "--converged").text)
     self.assertIn("nothing to do", self.expect(OK, node, "status").text)
 
   def test_writes_under_way_are_neither_agreement_nor_alarm(self):
     node = self.busy_node()
     self.assertRegex(self.expect(DIFFERENT, node, "root").text, "^writes under way")
+    self.expect(TIMEOUT, node, "wait", "--converged", "--timeout=2s")
     self.assertIn("nothing to do", self.expect(OK, node, "status").text)
 
   def test_status_tells_problems_and_faults(self):
