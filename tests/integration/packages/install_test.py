@@ -100,10 +100,10 @@ class Story:
     self.assertIn(self.network.get("https://n3:7480/metrics", *stranger)[0], (401, 403))
 
   def back_up(self):
-    save, restore = examples("operating", "Back up and restore")
+    save, restore, start = examples("operating", "Back up and restore")
     snapshot = self.slipctl(save.removeprefix("slipctl").strip() + " -o raw").strip()
     self.desk.shell(restore.replace("/var/backups/slipstream/slip-0123456789abcdef", snapshot))
-    self.desk.shell("systemctl start slipstream")
+    self.desk.shell(start)
     self.assertEqual(self.slipctl("get missed"), "1\n")
     self.desk.shell("install --directory --owner=slipstream /srv/elsewhere")
     for directory in ("/srv/elsewhere", "/tmp"):
@@ -111,7 +111,7 @@ class Story:
       self.assertRegex(refused.error, "Read-only file system|Permission denied")
 
   def add_a_node(self):
-    certificate, peers, reload = examples("operating", "Add a node")
+    certificate, peers, reload, _ = examples("operating", "Add a node")
     old_peers, = (line for line in self.settings.splitlines() if line.startswith("peers"))
     self.desk.shell(certificate)
     self.join(self.install("n4"), self.settings.replace(old_peers, peers))
