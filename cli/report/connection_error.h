@@ -1,4 +1,4 @@
-// Why a connection failed, in the words of a person: gRPC's own text buries it.
+// What slipctl says of a connection that failed: the cause, and what to do about it.
 #ifndef SLIPSTREAM_CLI_REPORT_CONNECTION_ERROR_H_
 #define SLIPSTREAM_CLI_REPORT_CONNECTION_ERROR_H_
 
@@ -7,6 +7,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "node/rpc/connection_cause.h"
 
 namespace slipstream::cli {
 
@@ -15,15 +16,13 @@ struct FailedEndpoint {
   std::string cause;
 };
 
-// Returns "connection refused", "the name is not known", ... for what gRPC says of a failed
-// attempt or call; its last clause if none of the known causes is in it. It says what was seen, and
-// leaves guesses to hints.
+// As node::CauseOf, fit for a terminal. Nodes of earlier versions pass gRPC's text on as it is.
 std::string ExplainConnectionFailure(absl::string_view grpc_message);
 // Returns whether one of the known causes is in it.
 bool HasKnownCause(absl::string_view grpc_message);
 
 // Causes that others give, or look for.
-inline constexpr absl::string_view kClosedAtOnce = "connection closed at once";
+inline constexpr absl::string_view kClosedAtOnce = node::kCauseClosedAtOnce;
 inline constexpr absl::string_view kNeedsTls = "it speaks TLS, and no certificate was given";
 // `identity` is whose certificate the node was shown, in words.
 std::string RefusedCertificate(absl::string_view identity);

@@ -15,7 +15,8 @@ inline constexpr char kReasonMetadata[] = "slipstream-reason";
 // Returns `status` for a call's Finish, its reason added to the trailing metadata of `context`.
 grpc::Status ToGrpcStatus(const absl::Status& status, grpc::CallbackServerContext* context);
 
-// Returns how a call ended whose context was `context`, with its reason.
+// Returns how a call ended whose context was `context`, with its reason. If the connection has
+// failed, the message is the cause in plain words (connection_cause.h) instead of gRPC's text.
 absl::Status FromGrpcStatus(const grpc::Status& status, const grpc::ClientContext& context);
 
 }  // namespace slipstream::node
