@@ -19,6 +19,7 @@
 #include "base/status_macros.h"
 #include "node/daemon/machine_memory.h"
 #include "node/marks/level.h"
+#include "node/rpc/own_address.h"
 #include "node/sockets/endpoint.h"
 #include "node/threads/maintenance.h"
 #include "node/wire/wire.h"
@@ -158,8 +159,7 @@ absl::Status SetCompression(const std::string& text, storage::Options& options) 
 
 absl::StatusOr<std::string> NodeName(const std::string& text, const Endpoint& listen) {
   if (text.empty()) {
-    char host[HOST_NAME_MAX + 1] = {};
-    if (gethostname(host, sizeof(host) - 1) != 0 || host[0] == '\0') host[0] = '?';
+    const std::string host = HostName();
     // A port that is yet to be chosen makes no name.
     return listen.port == 0 ? absl::StrCat(host, "-pid", getpid())
                             : absl::StrCat(host, "-", listen.port);

@@ -20,6 +20,7 @@
 #include "nlohmann/json.hpp"
 #include "node/rpc/call_metrics.h"
 #include "node/rpc/method.h"
+#include "node/rpc/own_address.h"
 #include "node/threads/real_clock.h"
 #include "storage/engine.h"
 #include "storage/engine_stats.h"
@@ -151,7 +152,7 @@ std::string StateOfServingNode(const Serving& serving, const Maintenance& mainte
       {"phase", "serving"},
       {"name", replica.options().name},
       {"cluster", replica.caller().cluster_name},
-      {"endpoint", serving.listen_address},
+      {"endpoint", OwnAddress(serving)},
       {"version", std::string(base::kProgramVersion)},
       {"uptime_ms", absl::ToInt64Milliseconds(SteadyNow() - serving.started_at)},
       // The tree counts those on disk too, as of when it was last settled.

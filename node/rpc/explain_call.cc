@@ -14,6 +14,7 @@
 #include "base/version.h"
 #include "node/replica/peer_messages.h"
 #include "node/rpc/operations.h"
+#include "node/rpc/own_address.h"
 #include "node/threads/real_clock.h"
 #include "node/wire/wire_values.h"
 #include "storage/entry.h"
@@ -75,7 +76,7 @@ void Explain(const Serving& serving, absl::string_view key, absl::Duration timeo
   const auto question = std::make_shared<Question>(call, response);
   v1::KeyCopy& own = *response->add_copies();
   own.set_name(replica.options().name);
-  own.set_endpoint(serving.listen_address);
+  own.set_endpoint(OwnAddress(serving));
   question->TakeAnswer(replica.Answer(request, WallNow(), question->lsn(), replica.caller()), own);
   if (!replica.has_peers()) own.set_votes(true);
   for (const MemberState& member : replica.members()) {
