@@ -7,7 +7,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "base/status_macros.h"
+#include "google/protobuf/message.h"
 #include "grpc/grpc.h"
+#include "grpc/health/v1/health.pb.h"
 #include "grpc/support/log.h"
 #include "grpcpp/health_check_service_interface.h"
 #include "grpcpp/impl/service_type.h"
@@ -77,6 +79,15 @@ ConnectionAcceptor::Take AddHandOver(grpc::ServerBuilder& builder,
         connection.fd = connection_fd;
         to_grpc->HandleNewConnection(&connection);
       };
+}
+
+// Lets the health service answer for each service by its name, as it does for the whole server.
+void AnnounceServices(grpc::Server& server) {
+  // Reflection describes what is linked in, and nothing else refers to these messages.
+  google::protobuf::LinkMessageReflection<grpc::health::v1::HealthCheckRequest>();
+  for (const char* name : {"KvService", "AdminService", "PeerService"}) {
+    server.GetHealthCheckService()->SetServingStatus(absl::StrCat("slipstream.v1.", name), true);
+  }
 }
 
 }  // namespace
@@ -182,6 +193,7 @@ absl::Status Server::Listen() {
   }
   grpc_server_ = builder.BuildAndStart();
   if (grpc_server_ == nullptr) return absl::InternalError("gRPC does not start");
+  AnnounceServices(*grpc_server_);
   // Only now: gRPC aborts when the last channel of a process without a server ends on one of its
   // own threads, and a channel to a peer may.
   protocol_ = std::make_unique<ProtocolLoop>(replica_.get(), commits_.get(), peers_.get());

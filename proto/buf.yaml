@@ -1,4 +1,8 @@
 version: v2
+modules:
+  - path: .
+    # A standard of gRPC's, and no part of the API that clients compile.
+    excludes: [grpc]
 lint:
   use:
     - STANDARD
