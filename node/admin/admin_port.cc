@@ -73,13 +73,15 @@ void AdminPort::Detach() {
 }
 
 void AdminPort::Answer(HttpRequest request, const HttpReply& reply) {
-  const absl::Status site =
-      CheckSameSite(request, [this](const std::string& host) { return IsOwnName(host); });
+  const bool is_probe = request.path == "/livez" || request.path == "/readyz";
+  // Monitoring asks by names that the node cannot know: those of a service, or of a load balancer.
+  const bool takes_any_name = is_probe || request.path == "/metrics";
+  const absl::Status site = CheckSameSite(
+      request, [&](const std::string& host) { return takes_any_name || IsOwnName(host); });
   if (!site.ok()) return reply({.status = 403, .body = absl::StrCat(site.message(), "\n")});
   if (Gateway::Covers(request)) return gateway_.Answer(std::move(request), reply);
   // What the router has tells how the node is, and nothing of keys. Probes bring no certificate.
-  const bool is_open =
-      request.is_from_loopback || request.path == "/livez" || request.path == "/readyz";
+  const bool is_open = request.is_from_loopback || is_probe;
   const absl::Status known = is_open ? absl::OkStatus() : CheckCertificate(request);
   if (!known.ok()) return reply({.status = 401, .body = absl::StrCat(known.message(), "\n")});
   reply(router_.Answer(request));

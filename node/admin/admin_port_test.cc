@@ -189,10 +189,18 @@ TEST_F(AdminPortTest, WithoutACertificateProbesAreForAllMetricsForLoopbackAndKey
   EXPECT_EQ(status_of("/metrics"), 200);
 }
 
+TEST_F(AdminPortTest, MonitoringMayAskByAnyName) {
+  EXPECT_EQ(Ask({.path = "/metrics", .headers = {{"host", "n1:7480"}}}).status, 200);
+  EXPECT_EQ(Ask({.path = "/livez", .headers = {{"host", "n1:7480"}}}).status, 200);
+  EXPECT_EQ(Ask({.path = "/readyz", .headers = {{"host", "n1:7480"}}}).status, 503);
+}
+
 TEST_F(AdminPortTest, WebPagesOfOthersMayNotUseIt) {
-  HttpRequest request{.path = "/metrics", .headers = {{"host", "evil.example"}}};
-  EXPECT_EQ(Ask(request).status, 403);
-  request.headers = {{"host", "127.0.0.1"}, {"origin", "http://evil.example"}};
+  for (const char* path : {"/", "/page.json", "/v1/kv/key", "/slipstream.v1.KvService/Get"}) {
+    EXPECT_EQ(Ask({.path = path, .headers = {{"host", "evil.example"}}}).status, 403) << path;
+  }
+  const HttpRequest request{.path = "/metrics",
+                            .headers = {{"host", "127.0.0.1"}, {"origin", "http://evil.example"}}};
   EXPECT_EQ(Ask(request).status, 403);
 }
 

@@ -66,9 +66,15 @@ class AdminPortTest(harness.TestCase):
     wrong = ask(node, "/metrics", "DELETE")
     self.assertEqual((wrong.status, wrong.headers["Allow"]), (405, "GET, HEAD"))
 
+  def test_answers_monitoring_by_any_name(self):
+    node = self.daemon(flags=(ADMIN,)).start()
+    for path in ("/livez", "/readyz", "/metrics"):
+      self.assertEqual(ask(node, path, Host="n1:7480").status, 200)
+
   def test_is_closed_to_web_pages_of_others(self):
     node = self.daemon(flags=(ADMIN,)).start()
-    self.assertEqual(ask(node, "/metrics", Host="evil.example").status, 403)
+    for path in ("/", "/page.json", "/v1/kv/key"):
+      self.assertEqual(ask(node, path, Host="evil.example").status, 403)
     self.assertEqual(ask(node, "/metrics", Origin="http://evil.example").status, 403)
     self.assertEqual(ask(node, "/metrics", Origin=f"http://{node.admin()}").status, 200)
 
