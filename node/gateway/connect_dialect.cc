@@ -117,6 +117,11 @@ absl::optional<HttpResponse> ConnectDialect::Reject(const HttpRequest& request) 
 absl::StatusOr<GrpcCall> ConnectDialect::ToCall(const HttpRequest& request) const {
   GrpcCall call;
   SLIP_ASSIGN_OR_RETURN(call.method, MethodAt(request.path));
+  if (!request.query.empty() || request.headers.contains("if-match") ||
+      request.headers.contains("if-none-match")) {
+    return InvalidRequest(
+        "a method takes no query, If-Match or If-None-Match: its whole request stands in the body");
+  }
   if (const absl::string_view text = request.Header("connect-timeout-ms"); !text.empty()) {
     int64_t timeout_ms = 0;
     if (text.size() > kTimeoutDigitsMax || !absl::SimpleAtoi(text, &timeout_ms) || timeout_ms < 1) {

@@ -41,6 +41,21 @@ std::string TraceparentOf(const HttpRequest& request) {
   return SoundTraceparent(request.Header(kTraceparent));
 }
 
+// Refuses the headers that a client means something by, and that no dialect heeds.
+absl::Status CheckHeaders(const HttpRequest& request) {
+  const absl::string_view encoding = request.Header("content-encoding");
+  if (!encoding.empty() && !absl::EqualsIgnoreCase(encoding, "identity")) {
+    return absl::UnimplementedError("the only Content-Encoding is identity");
+  }
+  for (const auto& [name, value] : request.headers) {
+    if (!absl::StartsWith(name, "slipstream-")) continue;
+    return InvalidRequest(absl::StrCat(
+        "a request has no header ", name,
+        ": level, token and ttl stand in the query of a key, and in the body of a method"));
+  }
+  return absl::OkStatus();
+}
+
 HttpResponse ErrorIn(const Dialect& dialect, const absl::Status& error) {
   HttpResponse response = dialect.ToError(error);
   const std::string reason = base::ReasonOf(error);
@@ -86,10 +101,7 @@ absl::Status Gateway::Submit(const Dialect& dialect, HttpRequest request, const 
 }
 
 absl::StatusOr<HttpResponse> Gateway::Forward(const Dialect& dialect, const HttpRequest& request) {
-  const absl::string_view encoding = request.Header("content-encoding");
-  if (!encoding.empty() && !absl::EqualsIgnoreCase(encoding, "identity")) {
-    return absl::UnimplementedError("the only Content-Encoding is identity");
-  }
+  SLIP_RETURN_IF_ERROR(CheckHeaders(request));
   SLIP_ASSIGN_OR_RETURN(const GrpcCall call, dialect.ToCall(request));
   grpc::CompletionQueue queue;
   grpc::ClientContext context;

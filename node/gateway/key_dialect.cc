@@ -1,9 +1,12 @@
 #include "node/gateway/key_dialect.h"
 
+#include <algorithm>
 #include <cstddef>
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
@@ -16,6 +19,7 @@
 #include "base/error_reason.h"
 #include "base/status_macros.h"
 #include "base/version.h"
+#include "node/http/entity_tags.h"
 #include "node/marks/level.h"
 #include "node/marks/token.h"
 #include "node/rpc/terms.h"
@@ -65,7 +69,12 @@ absl::Status ReadTtl(absl::string_view text, v1::Operation& operation) {
 // What is not understood is refused: it may be the rest of a key, or a time to live with a typo.
 absl::StatusOr<Query> ReadQuery(absl::string_view text, v1::Operation& operation) {
   Query query;
+  std::map<absl::string_view, absl::string_view> parts;  // By their names.
   for (absl::string_view part : absl::StrSplit(text, '&', absl::SkipEmpty())) {
+    const absl::string_view name = part.substr(0, part.find('='));
+    if (parts.emplace(name, part).first->second != part) {
+      return InvalidRequest(absl::StrCat(name, ": is given twice, with different values"));
+    }
     if (absl::ConsumePrefix(&part, "level=")) {
       const absl::optional<Level> level = LevelNamed(part);
       if (!level.has_value()) return InvalidRequest("level: is none of one, quorum, all");
@@ -97,7 +106,7 @@ absl::StatusOr<v1::Operation> OperationOf(const HttpRequest& request) {
   return operation;
 }
 
-// Of a request with If-Match or If-None-Match.
+// Of a write with If-Match or If-None-Match.
 absl::StatusOr<v1::Precondition> PreconditionOf(const HttpRequest& request,
                                                 const std::string& key) {
   v1::Precondition precondition;
@@ -117,6 +126,30 @@ absl::StatusOr<v1::Precondition> PreconditionOf(const HttpRequest& request,
     *precondition.mutable_version() = ToProto(*version);
   }
   return precondition;
+}
+
+// OK if the conditions of a read, which are judged when the answer is there, can be understood.
+absl::Status CheckReadConditions(const HttpRequest& request) {
+  for (const char* header : {"If-Match", "If-None-Match"}) {
+    if (ParseEntityTags(request.Header(absl::AsciiStrToLower(header))).has_value()) continue;
+    return InvalidRequest(absl::StrCat(header, " takes * or versions, as ETags have them"));
+  }
+  return absl::OkStatus();
+}
+
+// Returns the status of a read that has found `version`: RFC 9110, 13.2.2. Of a request that has
+// passed CheckReadConditions.
+int StatusOfRead(const HttpRequest& request, const base::Version& version) {
+  const auto has_version = [text = base::ToString(version)](const std::vector<std::string>& tags) {
+    return std::any_of(tags.begin(), tags.end(),
+                       [&](const std::string& tag) { return absl::EqualsIgnoreCase(tag, text); });
+  };
+  if (request.headers.contains("if-match")) {
+    const EntityTags wanted = ParseEntityTags(request.Header("if-match")).value();
+    if (!wanted.is_any && !has_version(wanted.strong)) return 412;
+  }
+  const EntityTags known = ParseEntityTags(request.Header("if-none-match")).value();
+  return known.is_any || has_version(known.strong) || has_version(known.weak) ? 304 : 200;
 }
 
 template <typename Request>
@@ -140,6 +173,22 @@ HttpResponse AnswerWith(const v1::Version& version, const std::string& token) {
   const std::string text = base::ToString(FromProto(version));
   return {.body = text + "\n",
           .headers = {{"ETag", absl::StrCat("\"", text, "\"")}, {"Slipstream-Token", token}}};
+}
+
+HttpResponse AnswerRead(const HttpRequest& request, const v1::GetResponse& got) {
+  HttpResponse answer = AnswerWith(got.version(), got.token());
+  if (got.expires_at_ms() != 0) {
+    answer.headers["Slipstream-Expires-At-Ms"] = absl::StrCat(got.expires_at_ms());
+  }
+  answer.status = StatusOfRead(request, FromProto(got.version()));
+  if (answer.status == 412) {
+    answer.body = absl::StrCat("If-Match does not hold: the key has the version ", answer.body);
+    answer.headers["Slipstream-Reason"] = std::string(base::kReasonTransactionConflict);
+    return answer;
+  }
+  answer.body = answer.status == 304 ? "" : got.value();
+  answer.content_type = "application/octet-stream";
+  return answer;
 }
 
 }  // namespace
@@ -166,7 +215,11 @@ absl::optional<HttpResponse> KeyDialect::Reject(const HttpRequest& request) cons
 absl::StatusOr<GrpcCall> KeyDialect::ToCall(const HttpRequest& request) const {
   SLIP_ASSIGN_OR_RETURN(v1::Operation operation, OperationOf(request));
   SLIP_ASSIGN_OR_RETURN(const Query query, ReadQuery(request.query, operation));
+  if (operation.kind() != v1::OPERATION_KIND_PUT && !request.body.empty()) {
+    return InvalidRequest("only PUT takes a body; a level and a token stand in the query");
+  }
   if (operation.kind() == v1::OPERATION_KIND_GET) {
+    SLIP_RETURN_IF_ERROR(CheckReadConditions(request));
     return CallOf("Get", query, RequestFor<v1::GetRequest>(operation.key()));
   }
   if (request.headers.contains("content-range")) {
@@ -187,7 +240,7 @@ absl::StatusOr<GrpcCall> KeyDialect::ToCall(const HttpRequest& request) const {
   return CallOf("Put", query, std::move(put));
 }
 
-HttpResponse KeyDialect::ToAnswer(const HttpRequest&,
+HttpResponse KeyDialect::ToAnswer(const HttpRequest& request,
                                   const google::protobuf::Message& response) const {
   if (const auto* put = DynamicCastToGenerated<v1::PutResponse>(&response)) {
     return AnswerWith(put->version(), put->token());
@@ -198,14 +251,7 @@ HttpResponse KeyDialect::ToAnswer(const HttpRequest&,
   if (const auto* written = DynamicCastToGenerated<v1::TransactResponse>(&response)) {
     return AnswerWith(written->versions(0), written->token());
   }
-  const v1::GetResponse& got = *DynamicCastToGenerated<v1::GetResponse>(&response);
-  HttpResponse answer = AnswerWith(got.version(), got.token());
-  answer.body = got.value();
-  answer.content_type = "application/octet-stream";
-  if (got.expires_at_ms() != 0) {
-    answer.headers["Slipstream-Expires-At-Ms"] = absl::StrCat(got.expires_at_ms());
-  }
-  return answer;
+  return AnswerRead(request, *DynamicCastToGenerated<v1::GetResponse>(&response));
 }
 
 HttpResponse KeyDialect::ToError(const absl::Status& error) const {

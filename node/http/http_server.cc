@@ -5,6 +5,7 @@
 #include <event2/bufferevent_ssl.h>
 #include <event2/event.h>
 #include <event2/http.h>
+#include <event2/http_struct.h>
 #include <event2/keyvalq_struct.h>
 #include <event2/listener.h>
 #include <sys/eventfd.h>
@@ -25,6 +26,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/types/optional.h"
 #include "base/check.h"
@@ -79,17 +81,29 @@ std::string MethodOf(evhttp_request* request) {
   return found->name;
 }
 
+// Takes the path and the query from the target of a request. If that is a whole URL, its host
+// counts in place of the Host header (RFC 9112, 3.2.2).
+void SetTarget(absl::string_view target, HttpRequest& request) {
+  for (const absl::string_view scheme : {"http://", "https://"}) {
+    if (!absl::StartsWithIgnoreCase(target, scheme)) continue;
+    target.remove_prefix(scheme.size());
+    const absl::string_view authority = target.substr(0, target.find_first_of("/?"));
+    target.remove_prefix(authority.size());
+    request.headers["host"] = std::string(authority);
+  }
+  const absl::string_view path = target.substr(0, target.find('?'));
+  request.path = path.empty() ? "/" : std::string(path);
+  request.query = std::string(absl::StripPrefix(target.substr(path.size()), "?"));
+}
+
 HttpRequest ToPlain(evhttp_request* request) {
   HttpRequest plain{.method = MethodOf(request)};
-  const absl::string_view target = evhttp_request_get_uri(request);
-  const size_t path_end = std::min(target.find('?'), target.size());
-  plain.path = std::string(target.substr(0, path_end));
-  plain.query = std::string(target.substr(std::min(path_end + 1, target.size())));
   for (const evkeyval* header = evhttp_request_get_input_headers(request)->tqh_first;
        header != nullptr; header = header->next.tqe_next) {
     std::string& value = plain.headers[absl::AsciiStrToLower(header->key)];
     absl::StrAppend(&value, value.empty() ? "" : ", ", header->value);
   }
+  SetTarget(evhttp_request_get_uri(request), plain);
   evbuffer* const body = evhttp_request_get_input_buffer(request);
   plain.body.resize(evbuffer_get_length(body));
   evbuffer_remove(body, plain.body.data(), plain.body.size());
@@ -109,6 +123,17 @@ bool IsWellFramed(const HttpRequest& request) {
                          bytes == request.body.size());
 }
 
+// Returns why `request` cannot be handed on; nothing if it can.
+absl::string_view WhyMalformed(const HttpRequest& request) {
+  if (!IsWellFramed(request))
+    return "a body needs one Content-Length, or Transfer-Encoding: chunked";
+  // Who checks the host must not take one of two for it, nor the name of a user.
+  if (request.Header("host").find_first_of(",@") != absl::string_view::npos) {
+    return "a request names one host, and no user";
+  }
+  return "";
+}
+
 // Returns null where evhttp knows it.
 const char* PhraseOf(int status) {
   if (status == 429) return "Too Many Requests";
@@ -120,8 +145,11 @@ void Send(const HttpResponse& response, evhttp_request* request) {
   const auto add = [headers](const char* name, const std::string& value) {
     SLIP_CHECK(evhttp_add_header(headers, name, value.c_str()) == 0);
   };
-  add("Content-Type", response.content_type);
-  add("Content-Length", absl::StrCat(response.body.size()));
+  // With 304 they would be taken for those of the body that the client has.
+  if (response.status != 304) {
+    add("Content-Type", response.content_type);
+    add("Content-Length", absl::StrCat(response.body.size()));
+  }
   add("Cache-Control", "no-store");
   // What is stored here may look like a page or a script: no browser shall take it for one, nor
   // show it in a page of another site.
@@ -337,12 +365,13 @@ class HttpServer::Loop {
     Connection& connection = loop.connections_.at(evhttp_request_get_connection(request));
     connection.is_owed_reply = true;
     connection.received_bytes = evbuffer_get_length(bufferevent_get_input(connection.stream));
+    // evhttp takes a request with a whole URL for one to a proxy, and would close its connection.
+    request->flags &= ~EVHTTP_PROXY_REQUEST;
     HttpRequest plain = ToPlain(request);
-    if (!IsWellFramed(plain)) {
-      return loop.Post({request,
-                        {.status = 400,
-                         .body = "a body needs one Content-Length, or Transfer-Encoding: chunked\n",
-                         .headers = {{"Connection", "close"}}}});
+    if (const absl::string_view why = WhyMalformed(plain); !why.empty()) {
+      return loop.Post(
+          {request,
+           {.status = 400, .body = absl::StrCat(why, "\n"), .headers = {{"Connection", "close"}}}});
     }
     plain.is_from_loopback = IsLoopback(RemoteAddressOf(bufferevent_getfd(connection.stream)));
     if (loop.sessions_.has_value()) {

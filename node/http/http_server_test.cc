@@ -104,7 +104,7 @@ class HttpServerTest : public testing::Test {
           reply({.status = 202,
                  .body = absl::StrCat(request.method, " ", request.path, " ? ", request.query, " ",
                                       request.Header("x-test"), " ", request.body),
-                 .headers = {{"X-Answer", "42"}}});
+                 .headers = {{"X-Answer", "42"}, {"X-Host", std::string(request.Header("host"))}}});
         });
   }
 
@@ -142,6 +142,24 @@ TEST_F(HttpServerTest, AnswersOneRequestAfterTheOtherOnAConnection) {
   for (const char* path : {"/1", "/2"}) {
     client.Send(absl::StrCat("GET ", path, " HTTP/1.1\r\nHost: h\r\n\r\n"));
     EXPECT_THAT(client.Read(11), EndsWith(absl::StrCat("GET ", path, " ?   ")));
+  }
+}
+
+TEST_F(HttpServerTest, ATargetMayBeAUrlWhoseHostCountsAndTheConnectionStays) {
+  Start();
+  const std::string answers =
+      Ask("GET HTTP://a:1/b?c HTTP/1.1\r\nHost: h\r\n\r\n"
+          "GET https://[::1]?d HTTP/1.1\r\nHost: h\r\nConnection: close\r\n\r\n");
+  EXPECT_THAT(answers, AllOf(HasSubstr("\r\nX-Host: a:1\r\n"), HasSubstr("GET /b ? c "),
+                             HasSubstr("\r\nX-Host: [::1]\r\n"), HasSubstr("GET / ? d ")));
+}
+
+TEST_F(HttpServerTest, RefusesAHostThatCanBeReadInTwoWays) {
+  Start();
+  for (const char* head :
+       {"GET / HTTP/1.1\r\nHost: a:1\r\nHost: b", "GET http://a:1@b/ HTTP/1.1\r\nHost: a"}) {
+    EXPECT_THAT(Ask(absl::StrCat(head, "\r\nConnection: close\r\n\r\n")),
+                StartsWith("HTTP/1.1 400 "));
   }
 }
 

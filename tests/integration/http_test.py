@@ -92,6 +92,59 @@ class HttpTest(harness.TestCase):
     self.assertEqual(self.ask("DELETE", "/v1/kv/key", None, {"If-Match": first}).status, 412)
     self.assertEqual(self.ask("GET", "/v1/kv/key").body, b"3")
 
+  def test_conditions_of_a_read(self):
+    old = self.ask("PUT", "/v1/kv/key", b"1").headers["ETag"]
+    new = self.ask("PUT", "/v1/kv/key", b"2").headers["ETag"]
+    for headers, status in (
+        ({"If-None-Match": new}, 304),
+        ({"If-None-Match": f'{old}, "of,another",W/{new}'}, 304),
+        ({"If-None-Match": new.strip('"')}, 304),
+        ({"If-None-Match": "*"}, 304),
+        ({"If-None-Match": f'{old}, "of another"'}, 200),
+        ({"If-Match": f"{old}, {new}"}, 200),
+        ({"If-Match": "*"}, 200),
+        ({"If-Match": old}, 412),
+        ({"If-Match": f"W/{new}"}, 412),
+        ({"If-Match": old, "If-None-Match": new}, 412),
+        ({"If-Match": new, "If-None-Match": new}, 304),
+    ):
+      for method in ("GET", "HEAD"):
+        with self.subTest(method=method, headers=headers):
+          answer = self.ask(method, "/v1/kv/key", None, headers)
+          self.assertEqual((answer.status, answer.headers["ETag"]), (status, new))
+          self.assertEqual(answer.body == b"2", (method, status) == ("GET", 200))
+          self.assertEqual(self.ask(method, "/v1/kv/absent", None, headers).status, 404)
+    self.assertEqual(self.ask("GET", "/v1/kv/key", None, {"If-None-Match": new[:-1]}).status, 400)
+
+  def test_a_304_has_no_body_and_leaves_the_connection_fit_for_more(self):
+    connection = http.client.HTTPConnection(self.node.admin(), timeout=60)
+    self.addCleanup(connection.close)
+    tag = harness.ask(connection, "PUT", "/v1/kv/key", b"value").headers["ETag"]
+    same = harness.ask(connection, "GET", "/v1/kv/key", None, {"If-None-Match": tag})
+    self.assertEqual((same.status, same.headers["Content-Length"]), (304, None))
+    self.assertIn("Slipstream-Token", same.headers)
+    self.assertEqual(harness.ask(connection, "GET", "/v1/kv/key").body, b"value")
+
+  def test_a_target_may_be_a_url_whose_host_is_checked(self):
+    url = f"http://{self.node.admin()}/v1/kv/key"
+    self.assertEqual(self.ask("PUT", url + "?ttl=1h", b"value").status, 200)
+    self.assertEqual(self.ask("GET", url, None, {"Host": "other.example"}).body, b"value")
+    foreign = self.ask("GET", "http://other.example/v1/kv/key", None, {"Host": self.node.admin()})
+    self.assertEqual(foreign.status, 403)
+
+  def test_a_parameter_may_be_given_twice_with_the_same_value(self):
+    self.assertEqual(self.ask("PUT", "/v1/kv/key?ttl=1h&ttl=1h", b"value").status, 200)
+
+  def test_a_method_refuses_what_only_a_key_takes(self):
+    path = "/slipstream.v1.KvService/Put"
+    for query, headers in (("?level=all", {}), ("", {"If-None-Match": "*"}),
+                           ("", {"If-Match": "*"}), ("", {"Slipstream-Token": "s1"})):
+      with self.subTest(query=query, headers=headers):
+        answer = self.ask("POST", path + query, '{"key": "YQ=="}', {**JSON, **headers})
+        self.assertEqual(answer.status, 400, answer)
+        self.assertIn(b"in the body", answer.body)
+    self.assertEqual(self.call("KvService/Count", {})[1]["count"], "0")
+
   def test_what_is_not_understood_is_named_and_writes_nothing(self):
     for method, key, body, headers, status, words in (
         ("POST", "k", b"v", {}, 405, "-X PUT"),
@@ -99,6 +152,11 @@ class HttpTest(harness.TestCase):
         ("PUT", "k" * 4097, b"v", {}, 400, "KEY_SIZE"),
         ("PUT", "100%", b"v", {}, 400, "%25"),
         ("PUT", "k?tll=1m", b"v", {}, 400, "ttl=DURATION"),
+        ("PUT", "k?ttl=1m&ttl=1h", b"v", {}, 400, "ttl: is given twice"),
+        ("PUT", "k?level=all&level=one", b"v", {}, 400, "level: is given twice"),
+        ("PUT", "k", b"v", {"Slipstream-Level": "all"}, 400, "no header slipstream-level"),
+        ("DELETE", "k", b"level=all", {}, 400, "only PUT takes a body"),
+        ("GET", "k", b"level=all", {}, 400, "only PUT takes a body"),
         ("PUT", "k?ttl=soon", b"v", {}, 400, "ttl"),
         ("PUT", "k?ttl=-1s", b"v", {}, 400, "MESSAGE_INVALID"),
         ("PUT", "k", b"v", {"If-Match": ""}, 400, "If-Match"),
