@@ -46,12 +46,17 @@ absl::StatusOr<ExitCode> ExportCommand::Export(Session& session) const {
   Selection selection;
   SLIP_ASSIGN_OR_RETURN(selection.range, range_.Parse());
   SLIP_ASSIGN_OR_RETURN(selection.format, ParseFormat(format_text_));
+  const bool to_file = file_ != "-";
+  if (!to_file && session.format == OutputFormat::kJson &&
+      selection.format != PairFormat::kJsonLines) {
+    return UsageError(absl::StrCat("standard output is either -o json or --format ", format_text_,
+                                   "; leave one out, or name a FILE"));
+  }
   SLIP_ASSIGN_OR_RETURN(const Terms terms, terms_.Open());
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
                         Client::Connect(session.nodes, session.timeout, terms));
   const absl::Time begin = absl::Now();
   const Interrupt interrupt;
-  const bool to_file = file_ != "-";
   const absl::StatusOr<Amount> written =
       to_file ? WriteFile(*client, selection, interrupt, session)
               : WritePairs(*client, selection, interrupt, session, [&](absl::string_view bytes) {

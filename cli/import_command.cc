@@ -8,10 +8,12 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
+#include "base/arguments.h"
 #include "base/status_macros.h"
 #include "cli/client.h"
 #include "cli/import_run.h"
@@ -79,8 +81,10 @@ absl::StatusOr<ReadOptions> ImportCommand::ParseOptions() const {
     return UsageError("--separator: only CSV has one to choose");
   }
   SLIP_ASSIGN_OR_RETURN(options.encoding, ParseEncoding(encoding_text_));
-  if (from_line_ == 0) return UsageError("--from-line: lines are counted from 1");
-  options.from_line = from_line_;
+  if (!absl::SimpleAtoi(from_line_text_, &options.from_line) || options.from_line == 0) {
+    return UsageError(absl::StrCat("--from-line: ", Quote(from_line_text_),
+                                   " is no line; lines are counted from 1"));
+  }
   return options;
 }
 
@@ -209,12 +213,13 @@ void ImportCommand::Register(CommandLine& line) {
       ->type_name("FORMAT");
   import
       .add_option("--separator", separator_text_, "What parts the columns of CSV: ',', ';' or tab")
-      ->type_name("CHARACTER");
+      ->type_name("CHARACTER")
+      ->check(base::WhyNoValue);
   import
       .add_option("--encoding", encoding_text_,
                   "auto, utf-16le, utf-16be, windows-1252,\nor bytes: store them as they are")
       ->type_name("ENCODING");
-  import.add_option("--from-line", from_line_, "Leave out the lines before this one")
+  import.add_option("--from-line", from_line_text_, "Leave out the lines before this one")
       ->type_name("NUMBER");
   import.add_flag("--keep-going", keep_going_,
                   "Leave out lines that are wrong, and check nothing\nbefore the rest is written");

@@ -44,7 +44,7 @@ class ImportCommand {
   std::string format_text_ = "auto";
   std::string separator_text_;
   std::string encoding_text_ = "auto";
-  uint64_t from_line_ = 1;
+  std::string from_line_text_ = "1";
   bool keep_going_ = false;
   TermsFlags terms_;
 };

@@ -31,8 +31,9 @@
 namespace slipstream::cli {
 namespace {
 
-// No node takes a longer value.
+// No node takes a longer value, nor a longer time to live.
 constexpr size_t kValueBytesMax = 8 << 20;
+constexpr absl::Duration kTtlMax = absl::Hours(24 * 3650);
 
 void SetTtl(absl::Duration ttl, google::protobuf::Duration& message) {
   message.set_seconds(absl::IDivDuration(ttl, absl::Seconds(1), &ttl));
@@ -148,7 +149,7 @@ absl::StatusOr<ExitCode> KeyCommands::Put(Session& session) const {
   v1::PutRequest request;
   request.set_key(key_);
   if (!ttl_text_.empty()) {
-    const absl::StatusOr<absl::Duration> ttl = ParseDuration(ttl_text_);
+    const absl::StatusOr<absl::Duration> ttl = ParseDurationUpTo(kTtlMax, ttl_text_);
     if (!ttl.ok()) return UsageError(absl::StrCat("--ttl: ", ttl.status().message()));
     SetTtl(*ttl, *request.mutable_ttl());
   }
@@ -251,7 +252,7 @@ void KeyCommands::RegisterPut(CommandLine& line) {
        .help = {.group = "Keys",
                 .summary = "Store a value",
                 .details = "Prints the version that the write was given. With --ttl the "
-                           "key is gone after that\ntime, up to 365d, by the clock of "
+                           "key is gone after that\ntime, up to 3650d, by the clock of "
                            "the node that takes the write.\n\n--if-absent and "
                            "--if-version hold on the node that is asked, alone: another "
                            "node\ncan grant the same to somebody else at the same time. "

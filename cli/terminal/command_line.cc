@@ -1,5 +1,7 @@
 #include "cli/terminal/command_line.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <functional>
 #include <string>
@@ -26,6 +28,7 @@
 #include "cli/terminal/help.h"
 #include "cli/terminal/session.h"
 #include "cli/terminal/text.h"
+#include "cli/terminal/unheard_input.h"
 
 namespace slipstream::cli {
 namespace {
@@ -101,6 +104,15 @@ std::string FindMeant(const std::string& word, const std::vector<std::string>& c
   return base::Suggest(absl::AsciiStrToLower(word), candidates);
 }
 
+// Returns each variable as NAME=VALUE.
+std::vector<std::string> Environment() {
+  std::vector<std::string> variables;
+  for (char** variable = environ; *variable != nullptr; ++variable) {
+    variables.emplace_back(*variable);
+  }
+  return variables;
+}
+
 }  // namespace
 
 CommandLine::CommandLine() : app_("slipctl speaks to a Slipstream cluster.", "slipctl") {
@@ -155,6 +167,11 @@ ExitCode CommandLine::Run(const std::vector<std::string>& arguments, const Strea
     streams.out << HelpForChosen() << std::flush;
     return ExitCode::kOk;
   } catch (const CLI::CallForVersion& version) {
+    // Else `put KEY VALUE --version V` would store nothing, and end as if it had.
+    if (Chosen() != nullptr) {
+      return ReportUsage(
+          "--version is no flag of this command; slipctl --version shows the version", streams);
+    }
     streams.out << version.what() << "\n" << std::flush;
     return ExitCode::kOk;
   } catch (const CLI::ParseError& error) {
@@ -170,6 +187,13 @@ ExitCode CommandLine::Run(const std::vector<std::string>& arguments, const Strea
   if (Chosen() == nullptr) {
     streams.error << HelpForChosen();
     return ExitCode::kUsage;
+  }
+  const ParsedLine line{.program = app_, .command = *Chosen()->app, .words = arguments};
+  if (const absl::Status heard = CheckAllIsHeard(line); !heard.ok()) {
+    return ReportUsage(heard.message(), streams);
+  }
+  for (const std::string& note : NoteUnheard(line, Environment())) {
+    streams.error << "slipctl: " << note << "\n";
   }
   return RunChosen(streams);
 }

@@ -93,9 +93,11 @@ TEST_F(CommandLineTest, TakesSharedFlagsAfterTheCommand) {
   EXPECT_EQ(format_, OutputFormat::kRaw);
 }
 
-TEST_F(CommandLineTest, TakesTheLastOfARepeatedFlag) {
+TEST_F(CommandLineTest, TakesTheLastOfARepeatedSharedFlagAndSaysSo) {
   EXPECT_EQ(Run({"echo", "x", "-o", "json", "-o", "raw"}), ExitCode::kOk);
   EXPECT_EQ(format_, OutputFormat::kRaw);
+  EXPECT_EQ(error_.str(),
+            "slipctl: --output is given twice, as \"json\" and as \"raw\"; the last one counts\n");
 }
 
 TEST_F(CommandLineTest, TakesTheEndpointFromTheEnvironmentUnlessTheFlagIsGiven) {

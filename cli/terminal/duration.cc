@@ -26,11 +26,15 @@ std::string TwoUnits(int64_t count, absl::string_view unit, int64_t lesser_count
 }  // namespace
 
 absl::StatusOr<absl::Duration> ParseDuration(absl::string_view text) {
+  return ParseDurationUpTo(kDurationMax, text);
+}
+
+absl::StatusOr<absl::Duration> ParseDurationUpTo(absl::Duration max, absl::string_view text) {
   SLIP_ASSIGN_OR_RETURN(const absl::Duration duration, base::ParseDuration(text));
-  if (duration <= absl::ZeroDuration() || duration > kDurationMax) {
+  if (duration <= absl::ZeroDuration() || duration > max) {
     return absl::InvalidArgumentError(
         absl::StrCat("\"", text, "\" is out of range; write more than 0 and at most ",
-                     base::FormatDuration(kDurationMax)));
+                     base::FormatDuration(max)));
   }
   return duration;
 }
