@@ -126,6 +126,7 @@ absl::StatusOr<std::vector<Setting>> ParseConfigFile(const std::string& text,
                     .line = static_cast<int>(key.source().begin.line)};
     if (absl::optional<std::string> value = ValueOf(node); value.has_value()) {
       setting.value = *std::move(value);
+      setting.has_several_values = node.is_array() && node.as_array()->size() > 1;
     } else {
       faults[setting.line] = node.is_table() ? "there are no sections, all keys stand by themselves"
                                              : "must be text, a number, true, false or a list";

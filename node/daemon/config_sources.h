@@ -17,6 +17,7 @@ struct Setting {
   std::string value;   // As its flag takes it.
   std::string origin;  // The flag, the variable or the file; empty: nobody, it is the default.
   int line = 0;        // In the file, from 1; 0: it is in none.
+  bool has_several_values = false;  // The file has an array of more than one.
 };
 
 // Returns the variable that stands for an option: "SLIPSTREAM_DATA_DIR" for "data-dir".

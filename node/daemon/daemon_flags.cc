@@ -1,7 +1,9 @@
 #include "node/daemon/daemon_flags.h"
 
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <array>
+#include <functional>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -304,6 +306,13 @@ absl::StatusOr<absl::optional<std::string>> ParseWords(const std::vector<std::st
   }
   if (const std::vector<std::string> unknown = app.remaining(); !unknown.empty()) {
     return UnknownArgument(app, unknown.front());
+  }
+  // CLI11 refuses a second value by itself, but of a switch it takes the last.
+  for (const CLI::Option* option : app.get_options()) {
+    const std::vector<std::string>& values = option->results();
+    if (std::adjacent_find(values.begin(), values.end(), std::not_equal_to()) != values.end()) {
+      return absl::InvalidArgumentError(absl::StrCat(option->get_name(), " is given twice"));
+    }
   }
   return absl::nullopt;
 }

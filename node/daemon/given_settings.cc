@@ -19,6 +19,8 @@ constexpr absl::string_view kConfig = "config";
 
 std::string NameOf(const CLI::Option* option) { return option->get_lnames().front(); }
 
+bool IsList(const CLI::Option* option) { return absl::EndsWith(option->get_type_name(), ",..."); }
+
 // Whether `option`, null if there is none, may be set where `setting` is.
 bool IsSettable(const CLI::Option* option, const Setting& setting) {
   if (option == nullptr) return false;
@@ -66,10 +68,12 @@ absl::Status GivenSettings::AddFile() {
   SLIP_ASSIGN_OR_RETURN(std::vector<Setting> settings, ReadConfigFile(config->value));
   for (Setting& setting : settings) {
     const CLI::Option* const option = app_->get_option_no_throw(absl::StrCat("--", setting.name));
-    if (IsSettable(option, setting)) {
-      settings_.emplace(setting.name, std::move(setting));
-    } else {
+    if (!IsSettable(option, setting)) {
       faults_.push_back(SayUnknown(setting));
+    } else if (setting.has_several_values && !IsList(option)) {
+      faults_.push_back(absl::StrCat(PlaceOf(setting), ": takes one value, not a list"));
+    } else {
+      settings_.emplace(setting.name, std::move(setting));
     }
   }
   return absl::OkStatus();
@@ -120,8 +124,7 @@ std::vector<DescribedSetting> GivenSettings::Describe(CLI::App& app) const {
       described.form = ValueForm::kSwitch;
       described.setting.value = option->count() > 0 && option->as<bool>() ? "true" : "false";
     } else {
-      const bool is_list = absl::EndsWith(option->get_type_name(), ",...");
-      described.form = is_list ? ValueForm::kList : ValueForm::kText;
+      described.form = IsList(option) ? ValueForm::kList : ValueForm::kText;
       described.setting.value = option->capture_default_str()->get_default_str();
     }
     settings.push_back(std::move(described));

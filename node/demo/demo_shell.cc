@@ -5,11 +5,13 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "absl/time/clock.h"
 #include "base/digest.h"
 #include "base/status_macros.h"
@@ -51,6 +53,37 @@ absl::string_view TakeWord(absl::string_view& text) {
   const absl::string_view word = text.substr(0, text.find_first_of(" \t"));
   text = absl::StripLeadingAsciiWhitespace(text.substr(word.size()));
   return word;
+}
+
+// As TakeWord, but an argument in quotes may have blanks, and comes without the quotes.
+absl::string_view TakeArgument(absl::string_view& text) {
+  text = absl::StripAsciiWhitespace(text);
+  const bool opens = absl::StartsWith(text, "\"") || absl::StartsWith(text, "'");
+  const size_t close = opens ? text.find(text.front(), 1) : absl::string_view::npos;
+  const bool is_quoted = close != absl::string_view::npos &&
+                         (close + 1 == text.size() || absl::ascii_isblank(text[close + 1]));
+  if (!is_quoted) return TakeWord(text);
+  const absl::string_view argument = text.substr(1, close - 1);
+  text = absl::StripLeadingAsciiWhitespace(text.substr(close + 1));
+  return argument;
+}
+
+// Returns the key that `arguments` consist of.
+absl::StatusOr<std::string> OnlyKey(absl::string_view arguments) {
+  const absl::string_view key = TakeArgument(arguments);
+  if (arguments.empty()) return std::string(key);
+  return absl::InvalidArgumentError("give one key; a key with blanks needs quotes around it");
+}
+
+// Returns the first argument that looks like a flag of slipctl, as --ttl or -o; empty if none does.
+absl::string_view FindFlag(absl::string_view arguments) {
+  while (!arguments.empty()) {
+    const bool has_dash = arguments.front() == '-';  // Not one within quotes.
+    const absl::string_view argument = TakeArgument(arguments);
+    const absl::string_view name = absl::StripPrefix(absl::StripPrefix(argument, "-"), "-");
+    if (has_dash && !name.empty() && absl::ascii_isalpha(name.front())) return argument;
+  }
+  return "";
 }
 
 absl::optional<size_t> FindNode(absl::string_view name) {
@@ -161,6 +194,13 @@ absl::StatusOr<DemoShell::Next> DemoShell::Run(absl::string_view line) {
   if (name == "kill") name = "stop";
   for (const Command& command : Commands()) {
     if (command.name != name) continue;
+    if (const absl::string_view flag = FindFlag(line); !flag.empty()) {
+      return absl::InvalidArgumentError(absl::StrCat(
+          "the demo takes no flags, such as ", Printable(flag),
+          "; if it is text, put it in quotes.\nslipctl takes flags; in another terminal: slipctl "
+          "--endpoint ",
+          cluster_.address(0), " --help"));
+    }
     if (command.arguments.empty() != line.empty()) {
       return absl::InvalidArgumentError(
           absl::StrCat("write it as: ", command.name, " ", command.arguments));
@@ -205,8 +245,12 @@ absl::Status DemoShell::Write(absl::string_view arguments) {
 
 absl::Status DemoShell::Put(absl::string_view arguments) {
   v1::PutRequest request;
-  request.set_key(std::string(TakeWord(arguments)));
-  request.set_value(std::string(arguments));
+  request.set_key(std::string(TakeArgument(arguments)));
+  if (arguments.empty()) return absl::InvalidArgumentError("write it as: put KEY VALUE");
+  // The value is the rest of the line; it loses only quotes that stand around all of it.
+  absl::string_view rest = arguments;
+  const absl::string_view first = TakeArgument(rest);
+  request.set_value(std::string(rest.empty() ? first : arguments));
   SLIP_ASSIGN_OR_RETURN(const size_t node, Asked());
   SLIP_RETURN_IF_ERROR(Call(cluster_.kv(node), &v1::KvService::Stub::Put, request).status());
   out_ << "stored through " << DemoCluster::Name(node) << "\n";
@@ -216,12 +260,12 @@ absl::Status DemoShell::Put(absl::string_view arguments) {
 
 absl::Status DemoShell::Get(absl::string_view arguments) {
   std::vector<size_t> nodes = NodesUp();
-  if (asked_.has_value()) {
+  if (asked_.has_value() || nodes.empty()) {
     SLIP_ASSIGN_OR_RETURN(const size_t node, Asked());
     nodes = {node};
   }
   v1::GetRequest request;
-  request.set_key(std::string(arguments));
+  SLIP_ASSIGN_OR_RETURN(*request.mutable_key(), OnlyKey(arguments));
   for (const size_t node : nodes) {
     const absl::StatusOr<v1::GetResponse> response =
         Call(cluster_.kv(node), &v1::KvService::Stub::Get, request);
@@ -234,7 +278,7 @@ absl::Status DemoShell::Get(absl::string_view arguments) {
 
 absl::Status DemoShell::Delete(absl::string_view arguments) {
   v1::DeleteRequest request;
-  request.set_key(std::string(arguments));
+  SLIP_ASSIGN_OR_RETURN(*request.mutable_key(), OnlyKey(arguments));
   SLIP_ASSIGN_OR_RETURN(const size_t node, Asked());
   SLIP_RETURN_IF_ERROR(Call(cluster_.kv(node), &v1::KvService::Stub::Delete, request).status());
   out_ << "deleted through " << DemoCluster::Name(node) << "\n";

@@ -69,6 +69,15 @@ TEST_F(DemoShellTest, AsksOneNodeOrAll) {
   EXPECT_EQ(Run("n1 get color"), "n1  (not there)\n");
 }
 
+TEST_F(DemoShellTest, TakesQuotesAroundAnArgumentAsAShellDoes) {
+  Run("put 'my color' \"red --ttl\"");
+  EXPECT_EQ(Run("n1 get \"my color\""), "n1  red --ttl\n");
+  Run("put sum -5 - 3 -- so");
+  EXPECT_EQ(Run("n1 get sum"), "n1  -5 - 3 -- so\n");
+  Run("put none ''");
+  EXPECT_EQ(Run("n1 get none"), "n1  \n");
+}
+
 TEST_F(DemoShellTest, StopsANodeAndStartsItWithItsData) {
   Run("write 9");
   EXPECT_EQ(Run("stop n2"), "n2 is stopped\n");
@@ -97,6 +106,12 @@ TEST_F(DemoShellTest, SaysWhatWouldBeRight) {
       {"partition n1 | n4", "\"n4\" is none of n1, n2, n3"},
       {"partition n1 | n1", "\"n1\" stands there twice"},
       {"stop n7", "n1, n2 or n3"},
+      {"put color red --ttl 10s", "takes no flags, such as --ttl;"},
+      {"put --level=all color red", "takes no flags, such as --level=all;"},
+      {"n2 get color -o json", "takes no flags, such as -o;"},
+      {"put color", "write it as: put KEY VALUE"},
+      {"delete color size", "give one key"},
+      {"get color size", "give one key"},
   };
   for (const auto& c : cases) {
     EXPECT_THAT(shell_.Run(c.line),
