@@ -61,6 +61,10 @@ struct ServerOptions {
   Level write_level = Level::kOne;                  // Of a write that names none.
   // A watcher that has been sent nothing for so long, and up to a quarter more, is sent its token.
   absl::Duration watch_progress_interval = absl::Seconds(4);
+  // What the responses that wait for all watchers may hold. While they hold over half of it, a
+  // watcher that has left its response for `watch_stall_max` is cancelled.
+  size_t watch_bytes_max = 512 << 20;
+  absl::Duration watch_stall_max = absl::Minutes(5);
   ConnectionOptions connections;
   // A connection that is older takes no new calls: clients make another one, and notice nothing.
   absl::Duration connection_age_max = absl::Hours(1);

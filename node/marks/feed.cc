@@ -59,6 +59,19 @@ void Feed::Wake() {
   }
 }
 
+void Feed::SetView(ClusterView view) {
+  auto shared = std::make_shared<const ClusterView>(std::move(view));
+  absl::MutexLock lock(&mutex_);
+  view_.swap(shared);
+  if (IsCutOff(*view_) == IsCutOff(*shared)) return;
+  for (auto& [id, queue] : queues_) queue.wake();
+}
+
+std::shared_ptr<const ClusterView> Feed::view() const {
+  absl::ReaderMutexLock lock(&mutex_);
+  return view_;
+}
+
 size_t Feed::CountBegun(absl::string_view key) const {
   const auto has_begun = [key](const Place& place) { return place.queue->range.first <= key; };
   return std::partition_point(places_.begin(), places_.end(), has_begun) - places_.begin();

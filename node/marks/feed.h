@@ -1,4 +1,4 @@
-// Feed: hands what a store applies to those who watch its keys.
+// Feed: hands what a store applies to those who watch its keys, and tells them how the node stands.
 //
 // Writers never wait for a watcher. One that does not take its records in time loses them and is
 // told so. A write that nobody watches costs a binary search.
@@ -18,6 +18,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/types/optional.h"
+#include "node/marks/cluster_view.h"
 #include "storage/entry.h"
 #include "storage/key_list.h"
 
@@ -55,6 +56,11 @@ class Feed {
   // it.
   void Wake() ABSL_LOCKS_EXCLUDED(mutex_);
 
+  // Wakes all if the node is cut off by this, or no longer is.
+  void SetView(ClusterView view) ABSL_LOCKS_EXCLUDED(mutex_);
+  // Shared, as each of many watchers asks at each turn.
+  std::shared_ptr<const ClusterView> view() const ABSL_LOCKS_EXCLUDED(mutex_);
+
   size_t size() const { return size_.load(); }
 
  private:
@@ -86,6 +92,8 @@ class Feed {
   std::vector<Place> places_ ABSL_GUARDED_BY(mutex_);  // By the first keys of their ranges.
   std::vector<Id> unwoken_ ABSL_GUARDED_BY(mutex_);
   Id last_id_ ABSL_GUARDED_BY(mutex_) = 0;
+  std::shared_ptr<const ClusterView> view_ ABSL_GUARDED_BY(mutex_) =
+      std::make_shared<const ClusterView>();
 };
 
 }  // namespace slipstream::node

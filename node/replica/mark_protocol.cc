@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "base/status_macros.h"
+#include "node/marks/cluster_view.h"
 #include "node/replica/peer_answer.h"
 
 namespace slipstream::node {
@@ -270,6 +271,7 @@ void MarkProtocol::Publish(absl::Time now) {
   }
   store_.ledger().set_alone(roster_.members().empty() && strangers_.empty());
   store_.keeper().set_others(view.standing.others);
+  store_.feed().SetView(ViewOf(roster_));
   absl::MutexLock lock(&mutex_);
   if (!IsNoNews(view_.standing, view.standing)) TellAll();
   view_ = std::move(view);

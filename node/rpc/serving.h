@@ -54,6 +54,7 @@ struct Serving {
   CallGate* watcher_gate = nullptr;
   WorkerPool* watcher_workers = nullptr;
   ClientWatch* watchers = nullptr;
+  absl::Duration watch_stall_max;  // As that of ServerOptions.
   SnapshotSaver* snapshots = nullptr;
   CallMetrics* metrics = nullptr;
   CallTraces* traces = nullptr;

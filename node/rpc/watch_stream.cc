@@ -11,6 +11,7 @@
 #include "absl/types/optional.h"
 #include "base/check.h"
 #include "base/status_macros.h"
+#include "node/marks/cluster_view.h"
 #include "node/rpc/list_request.h"
 #include "node/rpc/method.h"
 #include "node/rpc/operations.h"
@@ -46,6 +47,10 @@ v1::WatchResponse ResponseOf(const WatchPage& page, absl::Time now) {
   if (page.token.has_value()) response.set_token(ToString(*page.token));
   response.set_fell_behind(page.fell_behind);
   response.set_current(page.is_current);
+  response.set_starts_over(page.starts_over);
+  response.set_cut_off(IsCutOff(*page.view));
+  response.set_reachable_count(static_cast<uint32_t>(page.view->reachable_count));
+  response.set_member_count(static_cast<uint32_t>(page.view->member_count));
   return response;
 }
 
@@ -62,12 +67,13 @@ class WatchStream final : public grpc::ServerWriteReactor<v1::WatchResponse>,
     absl::StatusOr<WatchOptions> options = Enter(request);
     if (!options.ok()) return FinishWith(options.status());
     serving_.streams->Add(this);
+    const bool may_begin = options->starts_over || terms_.AreMet();
     auto begin = [this, options = *std::move(options)](const absl::Status& met) mutable {
       if (!met.ok()) return FinishWith(met);
       watcher_.emplace(&serving_.replica->store(), std::move(options), [this] { Wake(); });
       Submit();
     };
-    terms_.AreMet() ? begin(absl::OkStatus()) : terms_.WhenMet(std::move(begin));
+    may_begin ? begin(absl::OkStatus()) : terms_.WhenMet(std::move(begin));
   }
 
   void OnWriteDone(bool ok) override {
@@ -85,7 +91,12 @@ class WatchStream final : public grpc::ServerWriteReactor<v1::WatchResponse>,
 
   void HandleSilence(absl::Duration now, absl::Duration idle_timeout) override {
     const absl::Duration silence = now - absl::Nanoseconds(sent_at_ns_.load());
-    if (silence >= kWatcherStallMax) context_->TryCancel();
+    // A client may be slow for a reason, and would only have to begin again. So it is cut off only
+    // when others need the room. One that has vanished is found by pings.
+    const CallGate& gate = *serving_.watcher_gate;
+    if (silence >= serving_.watch_stall_max && gate.byte_count() > gate.bytes_max() / 2) {
+      context_->TryCancel();
+    }
     if (silence < idle_timeout) return;
     owes_response_ = true;
     Wake();
@@ -109,7 +120,11 @@ class WatchStream final : public grpc::ServerWriteReactor<v1::WatchResponse>,
     WatchOptions options{.gives_present = request.present()};
     SLIP_ASSIGN_OR_RETURN(options.range,
                           WatchedRangeOf(request, serving_.replica->options().storage.limits));
-    if (!request.token().empty()) options.token = terms_.given();
+    if (request.token().empty()) return options;
+    options.token = terms_.given();
+    options.starts_over =
+        IsOfStartOver(*options.token) ||
+        (request.may_start_over() && IsOutOfReach(serving_.replica->store(), *options.token));
     return options;
   }
 
@@ -144,9 +159,8 @@ class WatchStream final : public grpc::ServerWriteReactor<v1::WatchResponse>,
     if (serving_.watcher_gate->draining()) return DrainingError();
     SLIP_RETURN_IF_ERROR(serving_.callers->Check(*context_, TraitsOf(Method::kWatch).access));
     SLIP_ASSIGN_OR_RETURN(const WatchPage page, watcher_->Next(WallNow()));
-    const bool was_current = std::exchange(is_current_, page.is_current);
-    const bool has_news = !page.records.empty() || page.fell_behind || was_current != is_current_;
-    if (!owes_response_.exchange(false) && !has_news) {
+    is_current_ = page.is_current;
+    if (!owes_response_.exchange(false) && !page.has_news) {
       EndTurn();
       return absl::OkStatus();
     }

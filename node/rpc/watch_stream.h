@@ -4,7 +4,6 @@
 
 #include <cstddef>
 
-#include "absl/time/time.h"
 #include "grpcpp/server_context.h"
 #include "grpcpp/support/server_callback.h"
 #include "node/rpc/serving.h"
@@ -14,8 +13,6 @@ namespace slipstream::node {
 
 // Calls of Watch that a node takes.
 inline constexpr size_t kWatchersMax = 10'000;
-// So long a client may leave a response before its call is cancelled.
-inline constexpr absl::Duration kWatcherStallMax = absl::Minutes(5);
 
 // The result destroys itself when gRPC is done with it; `serving` must outlive it.
 grpc::ServerWriteReactor<v1::WatchResponse>* StartWatch(const Serving* serving,

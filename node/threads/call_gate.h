@@ -73,6 +73,7 @@ class CallGate {
   // Calls that hold a ticket, and their bytes.
   size_t call_count() const { return calls_.load(std::memory_order_relaxed); }
   size_t byte_count() const { return bytes_.load(std::memory_order_relaxed); }
+  size_t bytes_max() const { return bytes_max_.load(std::memory_order_relaxed); }
 
  private:
   void Leave() ABSL_LOCKS_EXCLUDED(idle_mutex_);

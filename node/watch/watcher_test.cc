@@ -4,6 +4,7 @@
 #include <map>
 #include <string>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "absl/types/optional.h"
@@ -11,6 +12,8 @@
 #include "base/testing/status_matchers.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "node/marks/cluster_view.h"
+#include "node/marks/level.h"
 #include "node/marks/token.h"
 #include "node/testing/replica_cluster.h"
 #include "storage/entry.h"
@@ -38,6 +41,7 @@ class WatcherTest : public testing::Test {
     std::vector<std::string> events;
     while (true) {
       const WatchPage page = watcher.Next(cluster_.now()).value();
+      if (page.starts_over) events.push_back("over");
       if (page.fell_behind) events.push_back("behind");
       for (const auto& record : page.records) {
         events.push_back(record->key +
@@ -48,7 +52,7 @@ class WatcherTest : public testing::Test {
     }
   }
 
-  ReplicaCluster cluster_{2};
+  ReplicaCluster cluster_{3};
   absl::optional<Token> token_;
   int wake_count_ = 0;
 };
@@ -120,6 +124,99 @@ TEST_F(WatcherTest, TheTokenStandsStillWhileAKeyIsInQuarantine) {
   cluster_.Run(absl::Seconds(5));
   EXPECT_THAT(Read(watcher), ElementsAre("w/k=t"));
   EXPECT_TRUE(token_->Covers(version));
+}
+
+TEST_F(WatcherTest, TheTokenNamesAWriteOfAnotherRangeOnlyWhenAMajorityHasIt) {
+  Watcher watcher = Watch(0);
+  Read(watcher);
+  cluster_.Isolate(0, true);
+  const base::Version version = cluster_.Put(0, "elsewhere", "1").versions[0];
+  cluster_.Run(absl::Seconds(2));
+  Read(watcher);
+  EXPECT_TRUE(cluster_.at(1).Admits(*token_, Level::kOne));
+  cluster_.Isolate(0, false);
+  cluster_.Run(absl::Seconds(30));
+  Read(watcher);
+  EXPECT_TRUE(token_->Covers(version));
+}
+
+TEST_F(WatcherTest, ATokenIsOutOfReachOnlyIfNoReachableMemberHasIt) {
+  cluster_.SetLink(0, 1, false);
+  cluster_.interceptor = [](size_t from, size_t, const PeerRequest& request) {
+    const bool fetches = from == 1 && std::holds_alternative<FetchRecordsRequest>(request);
+    return fetches ? absl::make_optional<absl::StatusOr<PeerResponse>>(absl::UnavailableError(""))
+                   : absl::nullopt;
+  };
+  const Token token = {cluster_.Put(0, "w/k", "1").versions[0]};
+  EXPECT_FALSE(IsOutOfReach(cluster_.at(0).store(), token));
+  EXPECT_TRUE(IsOutOfReach(cluster_.at(1).store(), token));
+  cluster_.Run(absl::Seconds(2));
+  ASSERT_FALSE(cluster_.at(1).Admits(token, Level::kOne));
+  EXPECT_FALSE(IsOutOfReach(cluster_.at(1).store(), token));
+}
+
+class WatcherOfLostWriteTest : public WatcherTest {
+ protected:
+  // The watcher has seen "w/k=2", which no other node gets, and has missed a delete.
+  WatcherOfLostWriteTest() {
+    cluster_.Put(1, "w/k", "1");
+    cluster_.Put(1, "w/gone", "1");
+    cluster_.Delete(1, "w/long gone");
+    cluster_.Run(absl::Seconds(2));
+    cluster_.Isolate(0, true);
+    Watcher watcher = Watch(0);
+    Read(watcher);
+    cluster_.Put(0, "w/k", "2");
+    cluster_.Delete(1, "w/gone");
+    EXPECT_THAT(Read(watcher), ElementsAre("w/k=2"));
+    EXPECT_TRUE(IsOutOfReach(cluster_.at(1).store(), *token_));
+  }
+};
+
+TEST_F(WatcherOfLostWriteTest, StartsOverWithTheLiveKeysAndTheDeletesSinceItsToken) {
+  Watcher watcher = Watch(1, {.token = token_, .starts_over = true});
+  EXPECT_THAT(Read(watcher), ElementsAre("over", "w/k=1", "w/gone deleted"));
+  EXPECT_TRUE(cluster_.at(1).Admits(*token_, Level::kOne));
+  cluster_.Isolate(0, false);
+  cluster_.Run(absl::Seconds(30));
+  Watcher back = Watch(0, {.token = token_});
+  EXPECT_THAT(Read(back), ElementsAre("w/k=2"));
+}
+
+TEST_F(WatcherOfLostWriteTest, StartsOverAgainIfThatWasBrokenOff) {
+  token_ = Watch(1, {.token = token_, .starts_over = true}).Next(cluster_.now()).value().token;
+  EXPECT_TRUE(IsOfStartOver(*token_));
+  cluster_.Isolate(0, false);
+  cluster_.Run(absl::Seconds(30));
+  EXPECT_FALSE(cluster_.at(0).Admits(*token_, Level::kOne));
+  Watcher watcher = Watch(0, {.token = token_, .starts_over = true});
+  EXPECT_THAT(Read(watcher), ElementsAre("over", "w/k=2", "w/gone deleted"));
+}
+
+TEST_F(WatcherTest, IsWokenAndToldWhenItsNodeLosesTheMajority) {
+  Watcher watcher = Watch(0);
+  Read(watcher);
+  cluster_.Kill(2);
+  cluster_.Run(absl::Seconds(10));
+  EXPECT_FALSE(watcher.Next(cluster_.now()).value().has_news);
+  cluster_.Kill(1);
+  cluster_.Run(absl::Seconds(10));
+  EXPECT_EQ(wake_count_, 1);
+  const WatchPage page = watcher.Next(cluster_.now()).value();
+  EXPECT_TRUE(page.has_news);
+  EXPECT_TRUE(IsCutOff(*page.view));
+  EXPECT_EQ(page.view->reachable_count, 1u);
+  EXPECT_EQ(page.view->member_count, 3u);
+}
+
+TEST(ClusterViewTest, AMajorityOfFiveTakesTwoPeers) {
+  constexpr base::ActorId kActor{7};
+  ClusterView view{.member_count = 5, .marks = {{{30, kActor}}}};
+  EXPECT_EQ(OnMajority(view, {{25, kActor}}), Token());
+  view.marks.push_back({{10, kActor}});
+  view.marks.push_back({{20, kActor}});
+  EXPECT_EQ(OnMajority(view, {{25, kActor}}).Of(kActor), 20u);
+  EXPECT_EQ(OnMajority(view, {{15, kActor}}).Of(kActor), 15u);
 }
 
 TEST_F(WatcherTest, GetsAStreamedCommit) {

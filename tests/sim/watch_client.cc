@@ -13,7 +13,7 @@ namespace {
 constexpr absl::Duration kReviewPauseMax = absl::Milliseconds(400);
 constexpr absl::Duration kTurnDelayMax = absl::Milliseconds(30);
 constexpr absl::Duration kPatience = absl::Milliseconds(200);
-// After so many it takes the writes of its token for lost, and begins anew.
+// After so many it takes the writes of its token for lost, and lets the watch start over.
 constexpr int kRefusalsMax = 6;
 
 }  // namespace
@@ -38,6 +38,11 @@ void WatchClient::Open(NodeHost* host) {
   host_ = host;
   life_ = host->life();
   has_turn_ = true;
+  starts_over_ =
+      token_.has_value() &&
+      (node::IsOfStartOver(*token_) ||
+       (refusal_count_ >= kRefusalsMax && node::IsOutOfReach(host->replica().store(), *token_)));
+  if (starts_over_) return OnAdmitted(absl::OkStatus());
   host->Admit(token_.value_or(node::Token()), node::Level::kOne, kPatience,
               [this, stream = stream_](const absl::Status& status) {
                 if (stream == stream_) OnAdmitted(status);
@@ -53,14 +58,16 @@ void WatchClient::Close() {
 void WatchClient::OnAdmitted(const absl::Status& status) {
   host_->Record("watch", endpoint_, token_.has_value() ? 1 : 0, status.message());
   if (!status.ok()) {
-    if (++refusal_count_ == kRefusalsMax) token_.reset();
+    ++refusal_count_;
     return Close();
   }
   refusal_count_ = 0;
   if (!token_.has_value()) world_->Tell(&Checker::OnTokenDropped, endpoint_);
   world_->Tell(&Checker::OnWatchOpened, endpoint_, range_);
-  const node::WatchOptions options{
-      .range = range_, .token = token_, .gives_present = !token_.has_value()};
+  const node::WatchOptions options{.range = range_,
+                                   .token = token_,
+                                   .gives_present = !token_.has_value(),
+                                   .starts_over = starts_over_};
   host_->watchers().try_emplace(endpoint_, &host_->replica().store(), options, [this] { Wake(); });
   has_turn_ = false;
   Wake();

@@ -55,6 +55,7 @@ class WatchClient {
   uint64_t stream_ = 0;  // Counts them: what was meant for an earlier one is dropped.
   NodeHost* host_ = nullptr;
   uint64_t life_ = 0;
+  bool starts_over_ = false;
   bool has_turn_ = false;
   bool is_woken_ = false;  // During the turn.
 };

@@ -1,5 +1,6 @@
 // WatchChecker: a stream has only keys of its range, and the versions of one key never fall in it.
-// A client that resumes with its token, on whatever node, ends with the final state.
+// A client that resumes with its token, on whatever node, ends with the final state: also one whose
+// watch has started over, and who has dropped nothing for that.
 #ifndef SLIPSTREAM_TESTS_SIM_CHECKERS_WATCH_CHECKER_H_
 #define SLIPSTREAM_TESTS_SIM_CHECKERS_WATCH_CHECKER_H_
 
