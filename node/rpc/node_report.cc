@@ -15,6 +15,7 @@
 #include "merkle/tree.h"
 #include "node/marks/audit.h"
 #include "node/marks/level.h"
+#include "node/rpc/own_address.h"
 #include "node/rpc/terms.h"
 #include "node/sockets/connection_acceptor.h"
 #include "node/threads/real_clock.h"
@@ -224,7 +225,7 @@ v1::StatusResponse ReportStatus(const Serving& serving) {
   const storage::EngineStats stats = engine.stats();
   v1::StatusResponse message;
   message.set_node_name(replica.options().name);
-  message.set_endpoint(serving.listen_address);
+  message.set_endpoint(OwnAddress(serving));
   AddIdentity(serving, message);
   // Any bytes may stand in a path; a Protobuf string holds UTF-8 only.
   message.set_data_directory(absl::Utf8SafeCHexEscape(serving.data_directory));
@@ -292,7 +293,7 @@ v1::MembersResponse ReportMembers(const Serving& serving, const NodeSummary& sel
   v1::MembersResponse message;
   v1::Member& first = *message.add_members();
   first.set_name(self.name);
-  first.set_endpoint(serving.listen_address);
+  first.set_endpoint(OwnAddress(serving));
   first.set_node_id(self.node_id);
   first.set_self(true);
   first.set_reachable(true);

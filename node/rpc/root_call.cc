@@ -22,6 +22,7 @@
 #include "node/marks/vote_check.h"
 #include "node/replica/replica.h"
 #include "node/rpc/node_report.h"
+#include "node/rpc/own_address.h"
 #include "node/threads/real_clock.h"
 
 namespace slipstream::node {
@@ -53,7 +54,7 @@ class RootQuestion {
         began_at_(began_at),
         response_(response),
         call_(call) {
-    *response_->add_nodes() = ReportRoot(self_, serving_.listen_address);
+    *response_->add_nodes() = ReportRoot(self_, OwnAddress(serving_));
   }
 
   void Ask(absl::Duration timeout) {
@@ -248,7 +249,7 @@ void AnswerRoot(const Serving& serving, const v1::RootRequest& request, UnaryCal
   const bool settling = self.responder.settling;
   if (settling) ReportSettling(replica.tree().progress(), *response);
   if (request.local_only() || (settling && !IsBusyMember(replica, self))) {
-    *response->add_nodes() = ReportRoot(self.responder, serving.listen_address);
+    *response->add_nodes() = ReportRoot(self.responder, OwnAddress(serving));
     response->set_converged(!settling);
     return call->FinishWhenDurable(lsn);
   }
