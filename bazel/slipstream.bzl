@@ -25,9 +25,13 @@ _WARNINGS = ["-w"] if _ROOT or not CLANG_VERSION else [
     "-Wno-missing-field-initializers",
 ])
 
+# From version 18 on, clang spells the symbols of some templates otherwise than g++, which has built
+# Debian's libraries. The linker would not find those.
+_SYMBOLS = ["-fclang-abi-compat=17"] if CLANG_VERSION and CLANG_VERSION >= 18 else []
+
 # There is no -march: the programs run on every processor of their architecture. OpenSSL and ISA-L
 # choose the instructions for SHA-256 and CRC32C at run time.
-_COPTS = _LANGUAGE + _WARNINGS
+_COPTS = _LANGUAGE + _SYMBOLS + _WARNINGS
 
 # By the kind of a target. Optimizing a test's own file takes longer than it saves.
 _KIND_COPTS = {
@@ -286,7 +290,7 @@ def slipstream_proto_library(name, src, deps = [], visibility = []):
         name = name + "_cc_proto",
         srcs = [outs[1]],
         hdrs = [outs[0]],
-        copts = _LANGUAGE,
+        copts = _LANGUAGE + _SYMBOLS,
         features = _FEATURES,
         linkstatic = True,
         strip_include_prefix = "/proto",
@@ -297,7 +301,7 @@ def slipstream_proto_library(name, src, deps = [], visibility = []):
         name = name + "_cc_grpc",
         srcs = [outs[3]],
         hdrs = [outs[2]],
-        copts = _LANGUAGE,
+        copts = _LANGUAGE + _SYMBOLS,
         features = _FEATURES,
         linkstatic = True,
         strip_include_prefix = "/proto",
