@@ -148,7 +148,7 @@ def slipstream_cc_portable_binary(name, deps):
             # The linker takes each library from the first folder that has it in any form.
             "-L%s/archives" % archives.workspace_root,
             "-Wl,-rpath,$$ORIGIN/../lib/slipstream",
-        ],
+        ] + LINKOPTS.get("re2", []),
         tags = ["manual"],
         deps = deps + ["//bazel/portable:arc4random"],
     )

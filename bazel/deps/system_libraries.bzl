@@ -39,6 +39,8 @@ _LIBRARIES = {
     "openssl": ["libcrypto"],
     "openssl_ssl": ["libssl"],
     "protobuf": ["protobuf"],
+    # No target: what gRPC's static form needs beyond its own list, on Debian 13.
+    "re2": ["re2"],
     "tkrzw": ["tkrzw"],
     "uring": ["liburing"],
     "zstd": ["libzstd"],
