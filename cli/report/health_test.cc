@@ -223,6 +223,15 @@ TEST(HealthTest, WarnsOfTheEndOfTheCertificate) {
   EXPECT_THAT(Examine(answers).tasks, ElementsAre(HasSubstr("certificate has ended")));
 }
 
+TEST(HealthTest, SaysWhatIsWrongWithTheCertificates) {
+  NodeAnswers answers = Cluster(1);
+  answers.status.set_tls_directory_problem("the files are refused");
+  answers.status.set_certificate_problem("its certificate 4f was revoked");
+  EXPECT_THAT(Examine(answers).tasks,
+              ElementsAre(HasSubstr("--tls-dir: the files are refused"),
+                          HasSubstr("locked out: its certificate 4f was revoked")));
+}
+
 TEST(HealthTest, MentionsRecordsHeldBackOnlyWhileTheyAreMissed) {
   NodeAnswers answers = Cluster(2);
   answers.status.mutable_repair()->set_held_back_record_count(5);
