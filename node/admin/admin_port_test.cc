@@ -127,7 +127,7 @@ TEST_F(AdminPortTest, CountsCallsByMethodAndCode) {
   for (const char* key : {"c", "d", "e"}) *batch.add_operations() = PutOperation(key, "1");
   ASSERT_OK(server.BatchWrite(batch));
   const std::string metrics = Get("/metrics").body;
-  const std::string kv = "{service=\"KvService\",method=";
+  const std::string kv = "{api=\"KvService\",service=\"KvService\",method=";
   EXPECT_THAT(metrics, AllOf(HasSubstr("slipstream_calls_total" + kv + "\"Put\",code=\"OK\"} 1\n"),
                              HasSubstr("slipstream_calls_total" + kv + "\"Get\",code=\"OK\"} 1\n"),
                              HasSubstr("\"Get\",code=\"NOT_FOUND\"} 1\n"),
