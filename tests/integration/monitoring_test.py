@@ -104,6 +104,9 @@ class MembersTest(harness.TestCase):
     node.signal(signal.SIGHUP)
     wait_until(lambda: page(node)["endpoint"] == known_as, SECONDS_MAX, "it finds its address")
     self.assertEqual(ask(node, "explain", "key")["copies"][0]["endpoint"], known_as)
+    self.assertEqual(ask(node, "status")["endpoint"], known_as)
+    self.assertEqual(ask(node, "members")["members"][0]["endpoint"], known_as)
+    self.assertEqual(ask(node, "root")["nodes"][0]["endpoint"], known_as)
 
   def test_a_peer_that_fails_is_told_of_in_plain_words(self):
     node, peer = self.await_votes(self.cluster(2, FLAGS))
