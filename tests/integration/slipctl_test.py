@@ -92,7 +92,7 @@ class PutTest(SlipctlTest):
     self.assertEqual(self.slipctl("scan").text, "")
 
   def test_refuses_a_time_to_live_that_is_none(self):
-    for ttl in ("0s", "-1s", "soon", "8761h"):
+    for ttl in ("0s", "-1s", "soon", "3651d"):
       result = self.slipctl("put", "a", "1", f"--ttl={ttl}")
       self.assertEqual((result.code, result.text), (USAGE, ""))
       self.assertIn(f'slipctl put: --ttl: "{ttl}" is ', result.error)
