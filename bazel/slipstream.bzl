@@ -23,6 +23,9 @@ _WARNINGS = ["-w"] if _ROOT or not CLANG_VERSION else [
 ] + (["-Werror"] if CLANG_VERSION == 14 else [
     # Options are structs with defaults, of which a caller names a few.
     "-Wno-missing-field-initializers",
+    # Debian 12's std::stable_sort calls what its own library deprecates, and Debian 13's Abseil
+    # deprecates functions whose successors Debian 12 lacks.
+    "-Wno-deprecated-declarations",
 ])
 
 # From version 18 on, clang spells the symbols of some templates otherwise than g++, which has built
