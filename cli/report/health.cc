@@ -177,6 +177,16 @@ void AddLevels(const v1::ReplicationStatus& replication, std::vector<std::string
   }
 }
 
+// Of the other members: this node's own trouble with levels is told by AddLevels.
+void AddVotes(const NodeAnswers& answers, std::vector<std::string>& tasks) {
+  const v1::ReplicationStatus& own = answers.status.replication();
+  if (answers.roots.vote_problem().empty()) return;
+  if (!own.quorum_problem().empty() || !own.vote_problem().empty()) return;
+  tasks.push_back(absl::StrCat("Not every member counts for a quorum: ",
+                               Escape(answers.roots.vote_problem()),
+                               ". Stop no node before slipctl wait --converged has returned."));
+}
+
 void AddFaults(const v1::ReplicationStatus& replication, std::vector<std::string>& tasks) {
   if (replication.fault_count() == 0) return;
   std::vector<std::string> keys;
@@ -252,6 +262,7 @@ Health Examine(NodeAnswers answers) {
     health.tasks.push_back(DescribeNewcomer(newcomer));
   }
   AddLevels(answers.status.replication(), health.tasks);
+  AddVotes(answers, health.tasks);
   AddFaults(answers.status.replication(), health.tasks);
   AddDamage(answers, health.tasks);
   AddDisk(answers.status, health.tasks);

@@ -241,5 +241,11 @@ TEST(HealthTest, MentionsRecordsHeldBackOnlyWhileTheyAreMissed) {
               ElementsAre(HasSubstr("n2 has root"), HasSubstr("held back 5 records")));
 }
 
+TEST(HealthTest, HasSomethingToDoWhileAnotherMemberDoesNotCount) {
+  NodeAnswers answers = Cluster(3);
+  answers.roots.set_vote_problem("n2 does not reach n3");
+  EXPECT_THAT(Examine(answers).tasks, ElementsAre(HasSubstr("n2 does not reach n3. Stop no node")));
+}
+
 }  // namespace
 }  // namespace slipstream::cli

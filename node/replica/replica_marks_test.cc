@@ -187,9 +187,7 @@ TEST_F(MarksTest, ATokenOfALostWriteIsRefused) {
 TEST_F(MarksTest, ALostWriteIsNotSettledByALaterOneThatLasted) {
   const base::Version lost = Put(0, "lost");
   const base::Version kept = Put(0, "kept");
-  cluster_.SetLink(1, 2, false);  // So that the majority of the read is the one with the writer.
-  ASSERT_OK(cluster_.Read(1, "kept", Level::kQuorum));
-  cluster_.SetLink(1, 2, true);
+  ASSERT_OK(cluster_.Read(1, "kept", Level::kAll));
   Wipe(0);
   cluster_.Run(absl::Seconds(20));
   ASSERT_TRUE(Covers(2, kept));
