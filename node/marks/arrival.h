@@ -2,8 +2,8 @@
 // be stopped. It has arrived when it has what its peers had, votes, and is reached by them.
 //
 // Only peers that it reaches are waited for, so a node that is cut off arrives too. And it arrives
-// once: after a partition both sides lack writes, and must not all turn their clients away. Only
-// a round for the vote, which fills a node that may be empty, makes it wait again.
+// once: after a partition or an upgrade all members may be catching up at the same time, and must
+// not all turn their clients away.
 #ifndef SLIPSTREAM_NODE_MARKS_ARRIVAL_H_
 #define SLIPSTREAM_NODE_MARKS_ARRIVAL_H_
 
@@ -38,7 +38,8 @@ class Arrival {
 
   // The member at `endpoint` has answered for the first time since it was away, and has `heads`.
   void OnMet(const std::string& endpoint, const Token& heads);
-  void OnPassEnded(const std::string& endpoint, const absl::Status& status);
+  // A pass has taken an answer of that member, with the outcome `status`.
+  void OnPassAnswered(const std::string& endpoint, const absl::Status& status);
   // Looks at all again. The first call is the node's start.
   void Review(absl::Time now);
   // When Review is due even if nothing happens.

@@ -80,9 +80,9 @@ void MarkProtocol::TakeInbox(absl::Time now) {
   absl::MutexLock lock(&mutex_);
   for (Wait& wait : new_waits_) waits_.Add(std::move(wait), now);
   new_waits_.clear();
-  absl::Duration round_trip_max;
+  if (timeout_max_ != absl::InfiniteDuration())
+    waits_.EndBy(now + timeout_max_ + 2 * view_.round_trip_max);
   for (const auto& [endpoint, member] : roster_.members()) {
-    round_trip_max = std::max(round_trip_max, member.contact.round_trip);
     const auto asked = asked_.find(member.contact.node_id);
     if (asked == asked_.end()) continue;
     if (asked->second.has_news) Ask(endpoint);
@@ -90,8 +90,6 @@ void MarkProtocol::TakeInbox(absl::Time now) {
     must_review_ = true;
   }
   asked_.clear();
-  if (timeout_max_ != absl::InfiniteDuration())
-    waits_.EndBy(now + timeout_max_ + 2 * round_trip_max);
 }
 
 void MarkProtocol::OnPeersChanged(absl::Time now) {
@@ -176,6 +174,7 @@ void MarkProtocol::OnReply(CallId call_id, absl::StatusOr<PeerResponse> response
     const absl::Status status = is_answered
                                     ? pass_->OnResponse(call_id, *std::move(response), bytes, wall)
                                     : pass_->OnNoResponse(call_id, response.status());
+    if (is_answered) arrival_.OnPassAnswered(pass_endpoint_, status);
     if (!status.ok() || pass_->is_complete()) return EndPass(status, now);
     // The peer is still at work on that call. Several nodes that ask again at once keep it late.
     if (!is_answered) pass_rests_until_ = now + gossip_.interval() / 2;
@@ -253,7 +252,6 @@ void MarkProtocol::EndPass(const absl::Status& status, absl::Time now) {
   pass_.reset();
   must_review_ = true;
   plan_.OnEnded(pass_endpoint_, status, now, gossip_.interval());
-  arrival_.OnPassEnded(pass_endpoint_, status);
   if (status.ok()) {
     round_.OnPassed(pass_endpoint_, pass_round_);
     TellAll();
@@ -283,6 +281,7 @@ void MarkProtocol::Publish(absl::Time now) {
             .is_forming = now < forming_until_,
             .awaited = arrival_.awaited()};
   for (const auto& [endpoint, member] : roster_.members()) {
+    view.round_trip_max = std::max(view.round_trip_max, member.contact.round_trip);
     if (roster_.Votes(member)) view.voters.peers[endpoint] = member.standing->actor;
   }
   store_.ledger().set_alone(roster_.members().empty() && strangers_.empty());
@@ -363,6 +362,11 @@ bool MarkProtocol::is_forming() const {
 std::string MarkProtocol::AwaitedForArrival() const {
   absl::MutexLock lock(&mutex_);
   return view_.awaited;
+}
+
+absl::Duration MarkProtocol::round_trip_max() const {
+  absl::MutexLock lock(&mutex_);
+  return view_.round_trip_max;
 }
 
 RepairStats MarkProtocol::pass_stats() const {

@@ -88,6 +88,7 @@ class MarkProtocol {
   bool is_forming() const ABSL_LOCKS_EXCLUDED(mutex_);
   // As Arrival::awaited.
   std::string AwaitedForArrival() const ABSL_LOCKS_EXCLUDED(mutex_);
+  absl::Duration round_trip_max() const ABSL_LOCKS_EXCLUDED(mutex_);
   RepairStats pass_stats() const ABSL_LOCKS_EXCLUDED(mutex_);
 
  private:
@@ -99,6 +100,7 @@ class MarkProtocol {
     std::array<absl::Status, 3> levels;
     bool is_forming = true;
     std::string awaited;
+    absl::Duration round_trip_max;
   };
   // Of the exchange of standings with one member.
   struct Link {

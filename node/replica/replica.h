@@ -181,6 +181,8 @@ class Replica {
   bool has_peers() const { return protocol_.has_peers(); }
   // In the order of the peers, which may change: what names a member is its endpoint.
   std::vector<MemberState> members() const { return protocol_.members(); }
+  // To the farthest member that is reachable.
+  absl::Duration round_trip_max() const { return protocol_.marks().round_trip_max(); }
   // As gossip::Newcomers::List.
   std::vector<Newcomer> newcomers() const { return protocol_.newcomers(); }
   // As gossip::OwnClockError.

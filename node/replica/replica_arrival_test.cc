@@ -34,14 +34,14 @@ class ArrivalTest : public testing::Test {
   void Rest() { cluster_.Run(absl::Seconds(3)); }
   std::string Awaited(size_t index = 2) { return cluster_.at(index).AwaitedForArrival(); }
   void Empty() { cluster_.PutBack(2, std::make_unique<storage::MemoryFileSystem>()); }
-  void FailFetches(const absl::Status& error) {
-    cluster_.interceptor = [error](size_t, size_t, const PeerRequest& request) {
+  void AnswerFetches(const absl::StatusOr<PeerResponse>& with) {
+    cluster_.interceptor = [with](size_t, size_t, const PeerRequest& request) {
       absl::optional<absl::StatusOr<PeerResponse>> answer;
-      if (std::holds_alternative<FetchRecordsRequest>(request)) answer = error;
+      if (std::holds_alternative<FetchRecordsRequest>(request)) answer = with;
       return answer;
     };
   }
-  void SlowFetches() { FailFetches(absl::DeadlineExceededError("late")); }
+  void SlowFetches() { AnswerFetches(absl::DeadlineExceededError("late")); }
   void ExpectArrivalOnceFetchesWork() {
     Rest();
     EXPECT_THAT(Awaited(), HasSubstr("it is catching up with node"));
@@ -100,9 +100,33 @@ TEST_F(ArrivalTest, ANodeWaitsToBeCalledBackButNotForEver) {
 }
 
 TEST_F(ArrivalTest, APassThatCannotSucceedKeepsNoNodeFromItsClients) {
-  FailFetches(absl::DataLossError("damaged"));
+  AnswerFetches(PeerResponse(FetchRecordsResponse{.handled_count = 1}));  // The record is damaged.
   cluster_.Start(2);
   Rest();
+  EXPECT_THAT(Awaited(), IsEmpty());
+}
+
+TEST_F(ArrivalTest, ABrokenConnectionDoesNotEndTheWait) {
+  AnswerFetches(absl::UnavailableError("connection lost"));
+  Empty();
+  cluster_.Start(2);
+  ExpectArrivalOnceFetchesWork();
+}
+
+TEST_F(ArrivalTest, ANodeThatServesWithoutAVoteGoesOnWhenItsRoundBegins) {
+  cluster_.Kill(1);
+  Empty();
+  cluster_.Start(2);
+  Rest();
+  cluster_.interceptor = [](size_t, size_t, const PeerRequest& request) {
+    absl::optional<absl::StatusOr<PeerResponse>> answer;
+    if (std::holds_alternative<ListChangesRequest>(request))
+      answer = absl::DeadlineExceededError("late");
+    return answer;
+  };
+  cluster_.Start(1);
+  Rest();
+  ASSERT_FALSE(cluster_.at(2).VoteProblem().empty());
   EXPECT_THAT(Awaited(), IsEmpty());
 }
 

@@ -526,7 +526,6 @@ void ReplicaProtocol::PublishMembers(absl::Time now) {
                        .reachable = is_reachable,
                        .summary = view.summary,
                        .last_seen = WallAt(view.last_seen),
-                       .round_trip = view.round_trip,
                        .error = view.error,
                        .repair_error = std::move(repair_error),
                        .clock_ahead = peer.clock_ahead,

@@ -104,7 +104,6 @@ struct MemberState {
   bool reachable = false;               // Answered the last exchange of roots.
   absl::optional<NodeSummary> summary;  // The last one heard.
   absl::optional<absl::Time> last_seen;
-  absl::Duration round_trip;  // As gossip::PeerView's.
   absl::Status error;         // Why it is not reachable, or why nothing is exchanged with it.
   absl::Status repair_error;  // Why the last repair or pass with it failed, if it did.
   // How far its clock is ahead of this node's at least; negative: behind; none: not known.

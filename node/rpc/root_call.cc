@@ -35,14 +35,6 @@ constexpr absl::Duration kSettlingMax = absl::Seconds(5);
 // How long Root waits until all members have what was under way, likewise.
 constexpr absl::Duration kAgreementWaitMax = absl::Milliseconds(500);
 
-// Returns the round trip to the farthest member that is reachable.
-absl::Duration LongestRoundTrip(const Replica& replica) {
-  absl::Duration longest;
-  for (const MemberState& member : replica.members())
-    longest = std::max(longest, member.round_trip);
-  return longest;
-}
-
 // Asks the peers of one Root call; destroys itself when the last one has answered. Thread-safe.
 class RootQuestion {
  public:
@@ -135,7 +127,7 @@ class RootQuestion {
         response->set_agreed_ms_ago(absl::ToInt64Milliseconds(SteadyNow() - began_at));
       call->FinishWith(absl::OkStatus());
     };
-    const absl::Duration wait_max = kAgreementWaitMax + 2 * LongestRoundTrip(*serving_.replica);
+    const absl::Duration wait_max = kAgreementWaitMax + 2 * serving_.replica->round_trip_max();
     serving_.Await({.token = std::move(cut),
                     .level = Level::kAll,
                     .timeout = std::min(call_->terms().Patience(), wait_max),
@@ -264,7 +256,7 @@ void AnswerRoot(const Serving& serving, const v1::RootRequest& request, UnaryCal
 
 absl::Duration TimeoutOfPeers(const Serving& serving, UnaryCall& call) {
   return std::min(call.terms().Patience(),
-                  gossip::TimeoutOver(LongestRoundTrip(*serving.replica), kPeerWorkMax));
+                  gossip::TimeoutOver(serving.replica->round_trip_max(), kPeerWorkMax));
 }
 
 }  // namespace slipstream::node

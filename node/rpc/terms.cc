@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/types/optional.h"
+#include "gossip/gossip.h"
 #include "node/marks/waits.h"
 #include "node/replica/peer_messages.h"
 #include "node/replica/replica_types.h"
@@ -114,7 +115,9 @@ absl::Status Terms::SetLevel(v1::Level level, Use use) {
 
 absl::Duration Terms::Patience() const {
   const auto deadline = context_.deadline();
-  if (deadline == deadline.max()) return kWaitWithoutDeadline;
+  if (deadline == deadline.max()) {
+    return gossip::TimeoutOver(serving_.replica->round_trip_max(), kWaitWithoutDeadline);
+  }
   const absl::Duration left = absl::FromChrono(deadline) - WallNow();
   return std::clamp(left - std::clamp(left / 5, kMarginMin, kMarginMax), absl::ZeroDuration(),
                     kWaitMax);
@@ -212,11 +215,13 @@ void Terms::Describe(const Superseded& superseded, v1::Superseded& message) cons
 
 void ReadAtLevel(const Serving& serving, const Terms& terms, std::vector<std::string> keys,
                  absl::AnyInvocable<void(QuorumRead::Outcome)> done) {
+  const absl::Duration timeout_max = gossip::TimeoutOver(serving.replica->round_trip_max(),
+                                                         serving.replica->options().call_timeout);
   absl::StatusOr<std::unique_ptr<QuorumRead>> begun =
       serving.replica->Read({.keys = std::move(keys),
                              .level = terms.level(),
                              .bytes_max = kAnswerBytesMax,
-                             .timeout = terms.Patience()});
+                             .timeout = std::min(terms.Patience(), timeout_max)});
   if (!begun.ok()) return done(begun.status());
   std::make_shared<ReadRun>(&serving, *std::move(begun), std::move(done))
       ->Step([](QuorumRead& read, Outbox& outbox) { return read.Start(WallNow(), outbox); });

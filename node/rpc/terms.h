@@ -30,7 +30,8 @@ namespace slipstream::node {
 inline constexpr char kTokenMetadata[] = "slipstream-token";
 inline constexpr char kVersionMetadata[] = "slipstream-version";
 
-// How long a call waits for a token or a level if it has no deadline, and at most.
+// How long a call waits for a token or a level if it has no deadline, beside the way to the
+// farthest member; and at most.
 inline constexpr absl::Duration kWaitWithoutDeadline = absl::Seconds(5);
 inline constexpr absl::Duration kWaitMax = absl::Seconds(30);
 

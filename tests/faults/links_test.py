@@ -69,7 +69,8 @@ class LinksTest(harness.TestCase):
       self.assertNotIn("member_down", node.log()[len(before):])
 
   def test_a_write_in_flight_outlasts_a_majority_that_is_missing_for_a_moment(self):
-    self.start(0, "--gossip-interval=200ms")
+    # With this interval a node notices silence after 4 s, when the write has long begun.
+    self.start(0, "--gossip-interval=2s")
     for link in self.links.values():
       link.is_open.clear()
     with subprocess.Popen(self.command(0, "put", "k", "v", "--level=quorum", PATIENCE),
