@@ -5,6 +5,7 @@
 #include <system_error>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "base/status_macros.h"
 #include "cli/pem_files.h"
@@ -53,6 +54,8 @@ absl::StatusOr<AuthorityDirectory> AuthorityDirectory::Open(const std::string& p
       node::Authority::ReadAll({.certificate_pem = directory.BelievedPem(), .key_pem = keys_pem});
   SLIP_RETURN_IF_ERROR(OfPath(path, authorities.status()));
   directory.authorities_ = *std::move(authorities);
+  const std::vector<absl::string_view> parts = absl::StrSplit(keys_pem, "PRIVATE KEY-----");
+  directory.has_spare_key_ = parts.size() / 2 > directory.authorities_.size();
   if (directory.authorities_.size() > 2) {
     return OfPath(path, absl::InvalidArgumentError("it holds more than two authorities"));
   }

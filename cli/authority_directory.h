@@ -45,6 +45,8 @@ class AuthorityDirectory {
   // The one that was made last.
   const node::Certificate& newest() const;
   Stage stage() const;
+  // Whether a crash in Save has left a key without its authority. The next Save deletes it.
+  bool has_spare_key() const { return has_spare_key_; }
 
   // What ca.crt and revoked.crl hold.
   std::string BelievedPem() const;
@@ -86,6 +88,7 @@ class AuthorityDirectory {
   std::vector<node::Authority> authorities_;  // Those of them whose key is here: one or two.
   std::vector<node::RevocationList> lists_;
   std::vector<node::Certificate> dropped_;
+  bool has_spare_key_ = false;
 };
 
 }  // namespace slipstream::cli

@@ -115,6 +115,11 @@ absl::Status AuthorityReplacement::Switch(absl::Time now, absl::Duration valid_f
 }
 
 absl::Status AuthorityReplacement::Drop(absl::Time now) {
+  // An earlier run may have been interrupted just before it deleted the key.
+  if (authority_.has_spare_key() && authority_.stage() == Stage::kAlone) {
+    SLIP_RETURN_IF_ERROR(authority_.Save());
+    notes_ << "slipctl: deleted a key in " << authority_.path() << " whose authority is gone\n";
+  }
   if (authority_.stage() != Stage::kSwitched) return NotTheNextStep(authority_);
   SLIP_RETURN_IF_ERROR(CheckNobodyIsLeftOut(now));
   for (const Holder& holder : holders_) {
@@ -127,7 +132,14 @@ absl::Status AuthorityReplacement::Drop(absl::Time now) {
   SLIP_RETURN_IF_ERROR(authority_.DropAuthority(now));
   // Before Save, after which the step cannot be made again.
   SLIP_RETURN_IF_ERROR(WriteTrustOfAll());
-  return authority_.Save();
+  SLIP_RETURN_IF_ERROR(authority_.Save());
+  for (const Holder& holder : holders_) {
+    for (const node::Certificate& other : OthersBelievedBy(holder.path, authority_)) {
+      notes_ << "slipctl: " << holder.path << " still believes " << other.SubjectInWords()
+             << ", which is not of " << authority_.path() << "\n";
+    }
+  }
+  return absl::OkStatus();
 }
 
 absl::Status AuthorityReplacement::CheckNobodyIsLeftOut(absl::Time now) const {

@@ -7,6 +7,7 @@
 #ifndef SLIPSTREAM_CLI_AUTHORITY_REPLACEMENT_H_
 #define SLIPSTREAM_CLI_AUTHORITY_REPLACEMENT_H_
 
+#include <ostream>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -22,9 +23,10 @@ namespace slipstream::cli {
 class AuthorityReplacement {
  public:
   // All must outlive this. The members are asked as `session` says; null: they are not asked.
+  // `notes` is told what the operator should know beside the outcome.
   AuthorityReplacement(AuthorityDirectory* authority, std::vector<Holder>* holders,
-                       const Session* session)
-      : authority_(*authority), holders_(*holders), session_(session) {}
+                       const Session* session, std::ostream* notes)
+      : authority_(*authority), holders_(*holders), session_(session), notes_(*notes) {}
 
   // Makes an authority that is valid for so long, and has the holders believe both.
   absl::Status Add(absl::Time now, absl::Duration valid_for);
@@ -40,6 +42,7 @@ class AuthorityReplacement {
   AuthorityDirectory& authority_;
   std::vector<Holder>& holders_;
   const Session* const session_;
+  std::ostream& notes_;
 };
 
 }  // namespace slipstream::cli

@@ -309,7 +309,8 @@ absl::StatusOr<ExitCode> CertCommand::ReplaceAuthority(Session& session) const {
                         ValidFor(is_first ? kAuthorityValidFor : kValidFor));
   SLIP_ASSIGN_OR_RETURN(AuthorityDirectory authority, AuthorityDirectory::Open(authority_path_));
   SLIP_ASSIGN_OR_RETURN(std::vector<Holder> holders, ReadHolders(authority, arguments_));
-  AuthorityReplacement replacement(&authority, &holders, force_ ? nullptr : &session);
+  AuthorityReplacement replacement(&authority, &holders, force_ ? nullptr : &session,
+                                   &session.error);
   const absl::Time now = absl::Now();
   SLIP_RETURN_IF_ERROR(is_first  ? replacement.Add(now, valid_for)
                        : is_last ? replacement.Drop(now)
@@ -354,7 +355,8 @@ absl::StatusOr<ExitCode> CertCommand::Revoke(Session& session) const {
     session.out << "revoked " << certificate.serial() << ", " << Whose(certificate) << "\n";
   }
   session.out << "next: copy " << list
-              << " into the --tls-dir of every node; it counts there within seconds\n";
+              << " into the --tls-dir of every node, and of every client if a node is revoked; it "
+                 "counts there within seconds\n";
   return ExitCode::kOk;
 }
 

@@ -13,10 +13,7 @@
 #include "node/tls/revocation_list.h"
 
 namespace slipstream::cli {
-namespace {
 
-// Returns the authorities that the directory `path` believes beside those of `authority`. None if
-// it has nothing to do with `authority` yet, or its file is damaged: then it starts afresh.
 std::vector<node::Certificate> OthersBelievedBy(const std::string& path,
                                                 const AuthorityDirectory& authority) {
   auto believed = ReadCertificates(PathIn(path, node::kAuthorityFile));
@@ -25,8 +22,6 @@ std::vector<node::Certificate> OthersBelievedBy(const std::string& path,
   if (std::erase_if(*believed, is_known) == 0) return {};
   return *std::move(believed);
 }
-
-}  // namespace
 
 absl::StatusOr<std::vector<Holder>> ReadHolders(const AuthorityDirectory& authority,
                                                 const std::vector<std::string>& paths) {

@@ -27,6 +27,11 @@ struct Holder {
 absl::StatusOr<std::vector<Holder>> ReadHolders(const AuthorityDirectory& authority,
                                                 const std::vector<std::string>& paths);
 
+// Returns the authorities that the directory `path` believes beside those of `authority`. None if
+// it has nothing to do with `authority` yet, or its file is damaged: then it starts afresh.
+std::vector<node::Certificate> OthersBelievedBy(const std::string& path,
+                                                const AuthorityDirectory& authority);
+
 // Gives the directory `path` what `authority` believes and has revoked. Where it already believes
 // `authority`, any that somebody has put beside that stay, with their lists.
 absl::Status WriteTrust(const AuthorityDirectory& authority, const std::string& path);

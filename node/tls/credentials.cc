@@ -174,7 +174,7 @@ absl::Status Credentials::CheckListsAgainst(const Credentials& earlier) const {
     const Certificate* const signer = FindSigner(had);
     if (signer == nullptr) continue;
     const auto follows = [&](const RevocationList& list) {
-      return list.made_at() >= had.made_at() && list.IsOf(*signer);
+      return list.Follows(had) && list.IsOf(*signer);
     };
     if (std::any_of(trust_.lists().begin(), trust_.lists().end(), follows)) continue;
     return absl::FailedPreconditionError(

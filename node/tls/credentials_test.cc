@@ -10,6 +10,8 @@
 #include "absl/time/clock.h"
 #include "base/status_macros.h"
 #include "base/testing/status_matchers.h"
+#include "node/tls/authority.h"
+#include "node/tls/revocation_list.h"
 #include "node/tls/testing/test_authority.h"
 
 namespace slipstream::node {
@@ -197,6 +199,25 @@ TEST_F(CredentialsTest, NewListsCountAfterTheOwnCertificateHasEnded) {
   EXPECT_EQ((*next)->trust().lists().size(), 1);
   EXPECT_THAT((*next)->CheckOwn(end),
               StatusIs(absl::StatusCode::kUnauthenticated, HasSubstr("expired on")));
+}
+
+TEST_F(CredentialsTest, AShorterListOfTheSameSecondIsAStaleOne) {
+  const CertifiedKey own = Authority::Create("shop", now_, absl::Hours(1));
+  const Authority authority = std::move(Authority::ReadAll(own)->front());
+  const auto revoke = [&](const std::string& name, const std::string& earlier) {
+    const auto issued =
+        authority.Issue({.identity = {.cluster = "shop", .role = Role::kReader, .name = name},
+                         .valid_for = absl::Minutes(1)},
+                        now_);
+    return authority.Revoke(earlier, Certificate::ReadAll(issued->certificate_pem).value(), now_)
+        .value();
+  };
+  const std::string first_pem = revoke("ann", "");
+  const auto first = RevocationList::ReadAll(first_pem);
+  const auto second = RevocationList::ReadAll(revoke("bob", first_pem));
+  EXPECT_TRUE(second->front().Follows(first->front()));
+  EXPECT_TRUE(first->front().Follows(first->front()));
+  EXPECT_FALSE(first->front().Follows(second->front()));
 }
 
 TEST_F(CredentialsTest, ANodeTakesUpNoCertificateOfAClient) {

@@ -45,6 +45,12 @@ bool RevocationList::Has(const Certificate& certificate) const {
   return X509_CRL_get0_by_cert(crl_.get(), &entry, certificate.get()) == 1;
 }
 
+bool RevocationList::Follows(const RevocationList& earlier) const {
+  if (made_at() != earlier.made_at()) return made_at() > earlier.made_at();
+  return sk_X509_REVOKED_num(X509_CRL_get_REVOKED(crl_.get())) >=
+         sk_X509_REVOKED_num(X509_CRL_get_REVOKED(earlier.crl_.get()));
+}
+
 absl::Time RevocationList::made_at() const { return TimeOf(X509_CRL_get0_lastUpdate(crl_.get())); }
 
 std::string RevocationList::IssuerInWords() const {

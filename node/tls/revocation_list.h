@@ -27,6 +27,10 @@ class RevocationList {
   // Whether it names `certificate`. That counts only if it IsOf the certificate's authority.
   bool Has(const Certificate& certificate) const;
 
+  // Whether it is `earlier` or has come after it. Dates have whole seconds, so the length settles a
+  // tie.
+  bool Follows(const RevocationList& earlier) const;
+
   absl::Time made_at() const;
   // Who it says that it is of, as Certificate::IssuerInWords.
   std::string IssuerInWords() const;

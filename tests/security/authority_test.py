@@ -102,6 +102,33 @@ class AuthorityTest(certified_cluster.TestCase):
       self.assertIn("refused the certificate", self.ctl(nodes[0], "status", client=client).error)
     self.assert_refused("bob: its certificate", nodes[0], "drop", *ALL, "bob")
 
+  def switch_without_a_cluster(self):
+    self.cert("init", "--ca-dir", "ca")
+    self.make_client("app")
+    self.cert("add-authority", "app", "--ca-dir", "ca")
+    self.cert("switch-authority", "app", "--ca-dir", "ca", "--force")
+
+  def drop_without_a_cluster(self) -> harness.Result:
+    return harness.slipctl("cert", "drop-authority", "app", "--ca-dir", "ca", "--force")
+
+  def test_the_last_step_names_an_authority_that_stays_believed(self):
+    self.switch_without_a_cluster()
+    self.cert("init", "--ca-dir", "other")
+    pathlib.Path("app/ca.crt").write_text(read("app/ca.crt") + read("other/ca.crt"), "ascii")
+    other_id = KEY_ID.search(self.cert("show", "other").text).group()
+    done = self.drop_without_a_cluster()
+    self.assertEqual(done.code, 0, done)
+    self.assertRegex(done.error, f"app still believes .*{re.escape(other_id)}")
+
+  def test_the_last_step_deletes_the_key_that_its_interruption_has_left(self):
+    self.switch_without_a_cluster()
+    both_keys = read("ca/ca.key")
+    self.assertEqual(self.drop_without_a_cluster().code, 0)
+    new_key = read("ca/ca.key")
+    pathlib.Path("ca/ca.key").write_text(both_keys, "ascii")
+    self.assertIn("deleted a key", self.drop_without_a_cluster().error)
+    self.assertEqual(read("ca/ca.key"), new_key)
+
   def test_by_hand_the_bundle_stays_and_an_old_list_stops_no_start(self):
     self.cert("init", "--ca-dir", "old")
     self.cert("init", "--ca-dir", "new")
