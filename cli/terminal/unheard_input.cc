@@ -50,7 +50,9 @@ absl::Status CheckWords(const ParsedLine& line) {
     if (word == "++") return UsageError("if \"++\" is an argument, write -- before it");
     const CLI::Option* const flag = FindFlag(line, word);
     if (flag == nullptr || !TakesValue(*flag) || absl::StrContains(word, '=')) continue;
-    if (++index < words.size() && FindFlag(line, words[index]) != nullptr) {
+    // A short flag is more likely data: "-o" is a good prefix.
+    if (++index < words.size() && absl::StartsWith(words[index], "--") &&
+        FindFlag(line, words[index]) != nullptr) {
       return UsageError(
           absl::StrCat(word, ": ", Quote(words[index]),
                        " is the next flag, not a value; is a variable unset? If it is "

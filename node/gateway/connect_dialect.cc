@@ -117,10 +117,15 @@ absl::optional<HttpResponse> ConnectDialect::Reject(const HttpRequest& request) 
 absl::StatusOr<GrpcCall> ConnectDialect::ToCall(const HttpRequest& request) const {
   GrpcCall call;
   SLIP_ASSIGN_OR_RETURN(call.method, MethodAt(request.path));
-  if (!request.query.empty() || request.headers.contains("if-match") ||
+  // Other parameters mean nothing to the node, as those that get a request past a cache.
+  const auto names = [&request](absl::string_view parameter) {
+    return absl::StrContains(absl::StrCat("&", request.query), absl::StrCat("&", parameter, "="));
+  };
+  if (names("level") || names("token") || names("ttl") || request.headers.contains("if-match") ||
       request.headers.contains("if-none-match")) {
     return InvalidRequest(
-        "a method takes no query, If-Match or If-None-Match: its whole request stands in the body");
+        "a method takes no level, token or ttl in the query, and no condition in a header: its "
+        "whole request stands in the body");
   }
   if (const absl::string_view text = request.Header("connect-timeout-ms"); !text.empty()) {
     int64_t timeout_ms = 0;

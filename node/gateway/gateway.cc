@@ -47,8 +47,9 @@ absl::Status CheckHeaders(const HttpRequest& request) {
   if (!encoding.empty() && !absl::EqualsIgnoreCase(encoding, "identity")) {
     return absl::UnimplementedError("the only Content-Encoding is identity");
   }
-  for (const auto& [name, value] : request.headers) {
-    if (!absl::StartsWith(name, "slipstream-")) continue;
+  for (const char* const name :
+       {"slipstream-level", "slipstream-token", "slipstream-ttl", "slipstream-expires-at-ms"}) {
+    if (!request.headers.contains(name)) continue;
     return InvalidRequest(absl::StrCat(
         "a request has no header ", name,
         ": level, token and ttl stand in the query of a key, and in the body of a method"));

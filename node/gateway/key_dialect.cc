@@ -215,7 +215,8 @@ absl::optional<HttpResponse> KeyDialect::Reject(const HttpRequest& request) cons
 absl::StatusOr<GrpcCall> KeyDialect::ToCall(const HttpRequest& request) const {
   SLIP_ASSIGN_OR_RETURN(v1::Operation operation, OperationOf(request));
   SLIP_ASSIGN_OR_RETURN(const Query query, ReadQuery(request.query, operation));
-  if (operation.kind() != v1::OPERATION_KIND_PUT && !request.body.empty()) {
+  // Some libraries send an empty object with every request.
+  if (operation.kind() != v1::OPERATION_KIND_PUT && !request.body.empty() && request.body != "{}") {
     return InvalidRequest("only PUT takes a body; a level and a token stand in the query");
   }
   if (operation.kind() == v1::OPERATION_KIND_GET) {

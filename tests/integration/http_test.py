@@ -135,6 +135,10 @@ class HttpTest(harness.TestCase):
   def test_a_parameter_may_be_given_twice_with_the_same_value(self):
     self.assertEqual(self.ask("PUT", "/v1/kv/key?ttl=1h&ttl=1h", b"value").status, 200)
 
+  def test_what_a_client_means_nothing_by_is_let_through(self):
+    self.assertEqual(self.ask("DELETE", "/v1/kv/key", b"{}", {"Slipstream-Id": "7"}).status, 200)
+    self.assertEqual(self.ask("POST", "/slipstream.v1.KvService/Count?x=1", "{}", JSON).status, 200)
+
   def test_a_method_refuses_what_only_a_key_takes(self):
     path = "/slipstream.v1.KvService/Put"
     for query, headers in (("?level=all", {}), ("", {"If-None-Match": "*"}),

@@ -31,7 +31,7 @@ class SlipctlTest(harness.TestCase):
         (f"cert node n1 --ca-dir {self.path('ca')} --out {self.path('n1')} --host a --host b",
          "a list is one value with commas"),
         ("scan --prefix --keys-only", '"--keys-only" is the next flag'),
-        ("count --prefix -o=json", '"-o=json" is the next flag'),
+        ("count --prefix --output=json", '"--output=json" is the next flag'),
         ("count ++", "write -- before it"),
         (f"put a/1 new --version {version}", "--version is no flag of this command"),
         ("export --format csv -o json", "either -o json or --format csv"),
@@ -50,6 +50,7 @@ class SlipctlTest(harness.TestCase):
         ("scan --prefix=--yes --keys-only --keys-only", "--yes\n"),
         ("count --prefix --y", "1\n"),
         ("count --prefix ++", "0\n"),
+        ("count --prefix -h", "0\n"),
         ("count -- ++", "0\n"),
     ):
       with self.subTest(line):
