@@ -315,9 +315,11 @@ void ClusterCommands::RegisterWait(CommandLine& line) {
             .summary = "Wait until all members agree, or have a write",
             .details =
                 "--converged exits with 0 as soon as every member has all that was written before, "
-                "and\ncounts for a level: then any one of them may be stopped. Clients may go on "
-                "writing. It\nexits with 124 after the timeout (default 30s), and says what is "
-                "missing.\n\n"
+                "and\ncounts for a level. Then one of three or more members may be stopped. "
+                "Clients "
+                "may go on\nwriting. After the timeout (default 30s) it exits with 124, and says "
+                "what "
+                "is missing.\n\n"
                 "--version waits until a write has reached --level, which settles an unknown "
                 "outcome.\n--token-file does the same for all that a token names.",
             .examples = {"slipctl wait --converged",

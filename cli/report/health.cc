@@ -182,9 +182,9 @@ void AddVotes(const NodeAnswers& answers, std::vector<std::string>& tasks) {
   const v1::ReplicationStatus& own = answers.status.replication();
   if (answers.roots.vote_problem().empty()) return;
   if (!own.quorum_problem().empty() || !own.vote_problem().empty()) return;
-  tasks.push_back(absl::StrCat("Not every member counts for a quorum: ",
-                               Escape(answers.roots.vote_problem()),
-                               ". Stop no node before slipctl wait --converged has returned."));
+  tasks.push_back(
+      absl::StrCat("Not every member counts for a quorum: ", Escape(answers.roots.vote_problem()),
+                   ". Stop no node before slipctl wait --converged has returned."));
 }
 
 void AddFaults(const v1::ReplicationStatus& replication, std::vector<std::string>& tasks) {
