@@ -24,11 +24,12 @@ constexpr size_t kValueBytes = 900 << 10;
 
 class ServerWatchTest : public testing::Test {
  protected:
-  // Leaves the present state unread until another watcher has had many signs of life, each of which
-  // takes as long as a watcher may stall. Returns how many keys it gets after that.
+  // Leaves the present state unread until another watcher has had signs of life for twice as long
+  // as a watcher may stall. Returns how many keys it gets after that.
   size_t CountAfterStall(size_t watch_bytes_max) {
     ServerOptions options = TestServer::DefaultOptions();
-    options.watch_stall_max = options.watch_progress_interval = absl::Milliseconds(100);
+    options.watch_progress_interval = absl::Milliseconds(100);
+    options.watch_stall_max = 10 * options.watch_progress_interval;
     options.watch_bytes_max = watch_bytes_max;
     TestServer node(options);
     for (size_t index = 0; index < kKeyCount; ++index) {
@@ -47,7 +48,7 @@ class ServerWatchTest : public testing::Test {
     v1::WatchResponse response;
     EXPECT_TRUE(slow->Read(&response));
     size_t count = response.events_size();
-    AwaitSignsOfLife(node, 10);
+    AwaitSignsOfLife(node, 20);
     while (count < kKeyCount && slow->Read(&response)) count += response.events_size();
     context.TryCancel();
     return count;

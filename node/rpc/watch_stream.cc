@@ -78,7 +78,7 @@ class WatchStream final : public grpc::ServerWriteReactor<v1::WatchResponse>,
 
   void OnWriteDone(bool ok) override {
     response_ = {};
-    ticket_.RemoveBytes(std::exchange(response_bytes_, 0));
+    ticket_.RemoveBytes(response_bytes_.exchange(0));
     ok ? EndTurn() : FinishWith(absl::CancelledError("the client is gone"));
   }
 
@@ -90,11 +90,13 @@ class WatchStream final : public grpc::ServerWriteReactor<v1::WatchResponse>,
   void Drain() override { Wake(); }
 
   void HandleSilence(absl::Duration now, absl::Duration idle_timeout) override {
+    const bool has_response = response_bytes_ > 0;  // Asked first: its time is set before it.
     const absl::Duration silence = now - absl::Nanoseconds(sent_at_ns_.load());
     // A client may be slow for a reason, and would only have to begin again. So it is cut off only
     // when others need the room. One that has vanished is found by pings.
     const CallGate& gate = *serving_.watcher_gate;
-    if (silence >= serving_.watch_stall_max && gate.byte_count() > gate.bytes_max() / 2) {
+    const bool is_stalled = has_response && silence >= serving_.watch_stall_max;
+    if (is_stalled && gate.byte_count() > gate.bytes_max() / 2) {
       context_->TryCancel();
     }
     if (silence < idle_timeout) return;
@@ -165,9 +167,9 @@ class WatchStream final : public grpc::ServerWriteReactor<v1::WatchResponse>,
       return absl::OkStatus();
     }
     response_ = ResponseOf(page, WallNow());
+    sent_at_ns_ = absl::ToInt64Nanoseconds(SteadyNow());
     response_bytes_ = response_.ByteSizeLong();
     SLIP_RETURN_IF_ERROR(ticket_.AddBytes(response_bytes_));
-    sent_at_ns_ = absl::ToInt64Nanoseconds(SteadyNow());
     serving_.commits->RunWhenDurable(page.lsn, [this](const absl::Status& durable) {
       durable.ok() ? StartWrite(&response_) : FinishWith(durable);
     });
@@ -186,9 +188,9 @@ class WatchStream final : public grpc::ServerWriteReactor<v1::WatchResponse>,
   CallGate::Ticket ticket_;
   absl::optional<Watcher> watcher_;
   v1::WatchResponse response_;
-  size_t response_bytes_ = 0;
   bool is_current_ = false;
 
+  std::atomic<size_t> response_bytes_ = 0;  // Of the one that the client has yet to take.
   std::atomic<bool> is_cancelled_ = false;
   std::atomic<bool> owes_response_ = true;
   std::atomic<int64_t> sent_at_ns_ = absl::ToInt64Nanoseconds(SteadyNow());
