@@ -3,9 +3,9 @@
 #include <grpcpp/grpcpp.h>
 
 #include <algorithm>
-#include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <memory>
 #include <string>
 #include <utility>
@@ -16,95 +16,37 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
 #include "cli/call_error.h"
 #include "cli/call_events.h"
+#include "cli/connector.h"
 #include "cli/pipeline_loop.h"
 #include "cli/report/connection_error.h"
-#include "cli/terminal/duration.h"
 #include "cli/terminal/error_message.h"
 #include "cli/terms/outcome.h"
 #include "node/marks/level.h"
 #include "node/rpc/grpc_deadline.h"
-#include "node/tls/transport_security.h"
+#include "node/threads/real_clock.h"
 #include "slipstream/v1/admin.grpc.pb.h"
 #include "slipstream/v1/kv.grpc.pb.h"
 
 namespace slipstream::cli {
 namespace {
 
-// Above the greatest value, 8 MiB, with its key.
-constexpr int kMessageBytesMax = 16 << 20;
-// A node whose machine is gone is found out while a call waits long for it, as for a snapshot.
-constexpr int kKeepaliveTimeMs = 10'000;
-constexpr int kKeepaliveTimeoutMs = 10'000;
-// gRPC 1.51 reads errno long after connect(2). Whatever has set it in between then passes for the
-// failure of a connection that was well on its way, so an unknown cause is not believed at once.
-constexpr int kConnectAttemptsMax = 3;
 // A stream has no deadline, so its node waits this long for a level or a token before it says why.
 constexpr absl::Duration kStreamWait = absl::Seconds(5);
 // Twice the time after which a node tells a watcher that nothing has changed.
 constexpr absl::Duration kWatchSilence = absl::Seconds(10);
+// For each endpoint: TCP, TLS and HTTP/2 take a round trip each, which may be 1.5 s.
+constexpr absl::Duration kConnectTimeoutMax = absl::Seconds(6);
+constexpr absl::Duration kConnectTimeoutDefault = absl::Seconds(2);
+// After new certificates were of no use, they are not tried for so long.
+constexpr absl::Duration kRenewalPause = absl::Seconds(1);
 constexpr absl::string_view kLacksTerms = "knows no levels and tokens";
 
 using node::DeadlineAfter;
-
-std::shared_ptr<grpc::Channel> MakeChannel(
-    const std::string& endpoint, const std::shared_ptr<grpc::ChannelCredentials>& credentials) {
-  grpc::ChannelArguments arguments;
-  arguments.SetMaxReceiveMessageSize(kMessageBytesMax);
-  arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, kKeepaliveTimeMs);
-  arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kKeepaliveTimeoutMs);
-  arguments.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
-  // A proxy for the web that the environment names is no way to a database.
-  arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
-  // A new channel is to make a new attempt, not to share the failure of the last.
-  arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
-  return grpc::CreateCustomChannel("dns:///" + endpoint, credentials, arguments);
-}
-
-// Returns why a channel that has failed has done so; OK if it has recovered. gRPC tells only
-// calls, so one is made.
-grpc::Status FailureOf(const std::shared_ptr<grpc::Channel>& channel,
-                       const gpr_timespec& deadline) {
-  grpc::ClientContext context;
-  context.set_deadline(deadline);
-  v1::StatusResponse response;
-  return v1::AdminService::NewStub(channel)->Status(&context, v1::StatusRequest(), &response);
-}
-
-// Waits until `channel` is ready, or has failed. Returns its state then, or at `deadline`.
-grpc_connectivity_state AwaitConnection(grpc::Channel& channel, const gpr_timespec& deadline) {
-  grpc_connectivity_state state = channel.GetState(/*try_to_connect=*/true);
-  while (state != GRPC_CHANNEL_READY && state != GRPC_CHANNEL_TRANSIENT_FAILURE &&
-         channel.WaitForStateChange(state, deadline)) {
-    state = channel.GetState(/*try_to_connect=*/true);
-  }
-  return state;
-}
-
-// Returns a channel that is ready, or UNAVAILABLE with the cause alone, in words.
-absl::StatusOr<std::shared_ptr<grpc::Channel>> Reach(
-    const std::string& endpoint, const std::shared_ptr<grpc::ChannelCredentials>& credentials,
-    absl::Duration timeout) {
-  const gpr_timespec deadline = DeadlineAfter(timeout);
-  for (int attempt = 1;; ++attempt) {
-    const std::shared_ptr<grpc::Channel> channel = MakeChannel(endpoint, credentials);
-    const grpc_connectivity_state state = AwaitConnection(*channel, deadline);
-    if (state == GRPC_CHANNEL_READY) return channel;
-    if (state != GRPC_CHANNEL_TRANSIENT_FAILURE) {
-      return absl::UnavailableError(absl::StrCat("no answer within ", DescribeDuration(timeout)));
-    }
-    const grpc::Status failure = FailureOf(channel, deadline);
-    if (failure.ok()) return channel;
-    if (HasKnownCause(failure.error_message()) || attempt == kConnectAttemptsMax) {
-      return absl::UnavailableError(ExplainConnectionFailure(failure.error_message()));
-    }
-  }
-}
 
 // Makes one unary call: `method` of `stub`.
 template <typename Stub, typename Request, typename Response>
@@ -147,15 +89,11 @@ void SetItemsMax(uint32_t count, v1::ListRequest& request) { request.set_limit(c
 // The connection to one endpoint, and what is left to try after it.
 class Client::Connection {
  public:
-  // `security` is null where nothing is encrypted.
-  Connection(const Nodes& nodes, Terms terms, std::unique_ptr<node::TransportSecurity> security,
+  Connection(const Nodes& nodes, Terms terms, std::unique_ptr<Connector> connector,
              absl::Duration timeout)
       : nodes_(nodes),
         terms_(std::move(terms)),
-        security_(std::move(security)),
-        credentials_(security_ == nullptr
-                         ? grpc::InsecureChannelCredentials()
-                         : security_->ForChannel([has_met = has_met_] { *has_met = true; })),
+        connector_(std::move(connector)),
         timeout_(timeout) {}
 
   const std::string& endpoint() const { return endpoint_; }
@@ -172,32 +110,35 @@ class Client::Connection {
   // terms.
   absl::Status ConnectNext() {
     const absl::Duration share = timeout_ / static_cast<int64_t>(nodes_.endpoints.size());
+    const absl::Status refreshed = connector_->Refresh();
     std::vector<FailedEndpoint> failed;
     absl::Status refusal;
     while (has_next()) {
       const std::string& endpoint = nodes_.endpoints[next_++];
-      *has_met_ = false;
       const absl::StatusOr<std::shared_ptr<grpc::Channel>> channel =
-          Reach(endpoint, credentials_, share);
+          connector_->Connect(endpoint, share);
       if (!channel.ok()) {
-        std::string cause(channel.status().message());
-        if (cause == kClosedAtOnce) cause = WhyClosed(endpoint, share);
-        failed.push_back({endpoint, std::move(cause)});
+        failed.push_back({endpoint, std::string(channel.status().message())});
         continue;
       }
-      std::unique_ptr<v1::KvService::Stub> kv = v1::KvService::NewStub(*channel);
       if (terms_.are_binding()) {
         const absl::Status status =
-            Call(&v1::KvService::Stub::Wait, *kv, v1::WaitRequest(), {endpoint, timeout_}).status();
+            Call(&v1::KvService::Stub::Wait, *v1::KvService::NewStub(*channel), v1::WaitRequest(),
+                 {endpoint, timeout_})
+                .status();
         refusal = IfEarlier(status, endpoint, kLacksTerms);
         if (!refusal.ok()) continue;
       }
       endpoint_ = endpoint;
-      kv_ = std::move(kv);
-      admin_ = v1::AdminService::NewStub(*channel);
+      Use(*channel);
       return absl::OkStatus();
     }
-    if (refusal.ok()) return UnreachableError(failed);
+    if (refusal.ok() && refreshed.ok()) return UnreachableError(failed);
+    if (refusal.ok()) {
+      return absl::UnavailableError(
+          absl::StrCat("the new files in --tls-dir are not used: ", refreshed.message(),
+                       "; with the old ones, ", UnreachableError(failed).message()));
+    }
     return WithMessage(refusal, absl::StrCat(refusal.message(), "; nothing was done"));
   }
 
@@ -206,10 +147,37 @@ class Client::Connection {
     return ConnectNext();
   }
 
+  // Connects anew to the same endpoint. If that fails, the old connection stays.
+  absl::Status Reconnect() {
+    const absl::StatusOr<std::shared_ptr<grpc::Channel>> channel =
+        connector_->Connect(endpoint_, timeout_);
+    if (!channel.ok()) {
+      return UnreachableError({{endpoint_, std::string(channel.status().message())}});
+    }
+    Use(*channel);
+    return absl::OkStatus();
+  }
+
+  absl::StatusOr<bool> Renew() {
+    if (node::SteadyNow() < renew_at_) return false;
+    absl::Status status = connector_->Refresh();
+    if (status.ok() && generation_ == connector_->generation()) return false;
+    if (status.ok()) status = Reconnect();
+    if (status.ok()) return true;
+    renew_at_ = node::SteadyNow() + kRenewalPause;
+    return status;
+  }
+
+  // Returns whether a call was refused for a certificate that has now been replaced.
+  bool RenewAfter(const absl::Status& status) {
+    return base::ReasonOf(status) == base::kReasonAccessDenied && Renew().value_or(false);
+  }
+
   // Returns whether a call that ended with `status` can be made again, and connects to the node
   // that may do it.
   bool Leave(const absl::Status& status, Effect effect) {
-    return has_next() && IsForAnotherNode(status, effect) && ConnectNext().ok();
+    return RenewAfter(status) ||
+           (has_next() && IsForAnotherNode(status, effect) && ConnectNext().ok());
   }
 
   // Makes one unary call: `method` of the stub that `stub` returns.
@@ -308,6 +276,7 @@ class Client::Connection {
     bool has_begun = false;
     absl::Status lost;  // How the last node that knew the call has ended it.
     while (true) {
+      const std::string begun_at = request.page_token();
       const absl::Status status = ReadItems(start, request, timeout, [&](const Items& items) {
         has_begun = has_begun || !items.empty();
         return taken = take(items);
@@ -316,6 +285,9 @@ class Client::Connection {
       if (status.ok() || !taken.ok()) return status;
       if (!absl::IsUnimplemented(status)) lost = status;
       if (Leave(status, Effect::kNone)) continue;
+      // A node that is well gives up the call of a client that stands still, as in a pager.
+      const bool is_lost = absl::IsUnavailable(status) || absl::IsCancelled(status);
+      if (is_lost && request.page_token() != begun_at && Reconnect().ok()) continue;
       if (!has_begun || !absl::IsUnimplemented(status)) return status;
       return WithMessage(lost, absl::StrCat(lost.message(), "; ", endpoint_,
                                             " is of an earlier version and cannot go on"));
@@ -351,35 +323,36 @@ class Client::Connection {
     return status;
   }
 
-  // Returns what is behind a connection that was closed at once.
-  std::string WhyClosed(const std::string& endpoint, absl::Duration timeout) const {
-    if (*has_met_) return RefusedCertificate(InWords(security_->credentials()->identity()));
-    const bool needs_tls = security_ == nullptr && node::SpeaksTls(endpoint, timeout);
-    return std::string(needs_tls ? kNeedsTls : kClosedAtOnce);
+  // A call that is under way keeps its channel.
+  void Use(const std::shared_ptr<grpc::Channel>& channel) {
+    generation_ = connector_->generation();
+    kv_ = v1::KvService::NewStub(channel);
+    admin_ = v1::AdminService::NewStub(channel);
   }
 
   const Nodes nodes_;
   Terms terms_;
-  const std::unique_ptr<node::TransportSecurity> security_;
-  // Whether the endpoint that was tried last has shown its certificate. Set by gRPC's threads.
-  const std::shared_ptr<std::atomic<bool>> has_met_ = std::make_shared<std::atomic<bool>>(false);
-  const std::shared_ptr<grpc::ChannelCredentials> credentials_;
+  const std::unique_ptr<Connector> connector_;
   absl::Duration timeout_;
   size_t next_ = 0;  // Of those that were not tried yet.
   std::string endpoint_;
+  uint64_t generation_ = 0;  // The connector's when the connection was made.
+  absl::Duration renew_at_ = -absl::InfiniteDuration();  // On the steady clock.
   std::unique_ptr<v1::KvService::Stub> kv_;
   std::unique_ptr<v1::AdminService::Stub> admin_;
 };
 
+absl::Duration ConnectTimeout(const Session& session) {
+  const auto count = static_cast<int64_t>(session.nodes.endpoints.size());
+  return std::min(session.timeout,
+                  session.is_timeout_given ? kConnectTimeoutMax * count : kConnectTimeoutDefault);
+}
+
 absl::StatusOr<std::unique_ptr<Client>> Client::Connect(const Nodes& nodes, absl::Duration timeout,
                                                         Terms terms) {
-  std::unique_ptr<node::TransportSecurity> security;
-  if (!nodes.tls_directory.empty()) {
-    SLIP_ASSIGN_OR_RETURN(security,
-                          node::TransportSecurity::Open(nodes.tls_directory, absl::Now()));
-  }
+  SLIP_ASSIGN_OR_RETURN(std::unique_ptr<Connector> connector, Connector::Open(nodes.tls_directory));
   auto connection =
-      std::make_unique<Connection>(nodes, std::move(terms), std::move(security), timeout);
+      std::make_unique<Connection>(nodes, std::move(terms), std::move(connector), timeout);
   SLIP_RETURN_IF_ERROR(connection->ConnectNext());
   return std::unique_ptr<Client>(new Client(std::move(connection)));
 }
@@ -394,6 +367,8 @@ absl::Status Client::MoveOn() {
   if (connection_->has_next() && connection_->ConnectNext().ok()) return absl::OkStatus();
   return StartOver();
 }
+
+absl::StatusOr<bool> Client::Renew() { return connection_->Renew(); }
 
 const std::string& Client::endpoint() const { return connection_->endpoint(); }
 
@@ -431,8 +406,9 @@ absl::StatusOr<v1::WaitResponse> Client::Wait(const v1::WaitRequest& request,
                                               absl::Duration timeout) {
   absl::StatusOr<v1::WaitResponse> response =
       Call(&v1::KvService::Stub::Wait, connection_->kv(), request, {endpoint(), timeout});
-  if (absl::IsUnimplemented(response.status()) &&
-      connection_->Leave(response.status(), Effect::kNone)) {
+  if (connection_->RenewAfter(response.status()) ||
+      (absl::IsUnimplemented(response.status()) &&
+       connection_->Leave(response.status(), Effect::kNone))) {
     return Wait(request, timeout);
   }
   SLIP_RETURN_IF_ERROR(IfEarlier(response.status(), endpoint(), kLacksTerms));
@@ -499,10 +475,15 @@ absl::StatusOr<v1::ScanResponse> Client::ScanPage(const v1::ScanRequest& request
 }
 
 absl::Status Client::Watch(const v1::WatchRequest& request,
-                           absl::FunctionRef<absl::Status(const v1::WatchResponse&)> take) {
-  const absl::Status status =
-      connection_->ReadStream(&v1::KvService::Stub::AsyncWatch, request, Effect::kNone,
-                              connection_->timeout() + kWatchSilence, take);
+                           absl::FunctionRef<bool(const v1::WatchResponse&)> take) {
+  bool goes_on = true;
+  const absl::Status status = connection_->ReadStream(
+      &v1::KvService::Stub::AsyncWatch, request, Effect::kNone,
+      connection_->timeout() + kWatchSilence, [&](const v1::WatchResponse& response) {
+        goes_on = take(response);
+        return goes_on ? absl::OkStatus() : absl::CancelledError();
+      });
+  if (!goes_on) return absl::OkStatus();
   if (status.ok()) return absl::UnavailableError(absl::StrCat(endpoint(), " ended the watch"));
   return IfEarlier(status, endpoint(), "cannot watch keys");
 }
@@ -525,27 +506,25 @@ absl::Status Client::DeleteRange(const v1::KeyRange& range,
 
 absl::Status Client::Pipeline(absl::FunctionRef<bool(v1::PipelineRequest&)> next,
                               absl::FunctionRef<absl::Status(const v1::PipelineResponse&)> take) {
-  grpc::ClientContext context;
-  const CallOptions call{endpoint(), connection_->Silence(connection_->timeout()),
-                         connection_->write_effect()};
-  CallEvents events(context, call.timeout);
-  const auto stream = connection_->kv().AsyncPipeline(&context, events.queue(), nullptr);
-  PipelineLoop loop(*stream, events);
   Terms& terms = connection_->terms();
-  absl::Status status = loop.Run(
-      [&](v1::PipelineRequest& group) {
-        if (!next(group)) return false;
-        group = terms.Attach(std::move(group));
-        return true;
-      },
-      [&](const v1::PipelineResponse& response) -> absl::Status {
-        SLIP_RETURN_IF_ERROR(terms.Note(response.token()));
-        return take(response);
-      });
-  grpc::Status finished;
-  stream->Finish(&finished, nullptr);
-  events.Await();
-  status.Update(events.timed_out() ? NoAnswerError(call) : ErrorOf(finished, context, call));
+  const auto next_on_terms = [&](v1::PipelineRequest& group) {
+    if (!next(group)) return false;
+    group = terms.Attach(std::move(group));
+    return true;
+  };
+  const auto note_and_take = [&](const v1::PipelineResponse& response) -> absl::Status {
+    SLIP_RETURN_IF_ERROR(terms.Note(response.token()));
+    return take(response);
+  };
+  // A node that refuses the certificate has done none of the groups that it has not answered.
+  std::deque<v1::PipelineRequest> unanswered;
+  absl::Status status;
+  do {
+    status = RunPipeline(
+        connection_->kv(),
+        {endpoint(), connection_->Silence(connection_->timeout()), connection_->write_effect()},
+        unanswered, next_on_terms, note_and_take);
+  } while (connection_->RenewAfter(status));
   status.Update(terms.Save());
   return status;
 }

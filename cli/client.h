@@ -22,8 +22,9 @@
 
 namespace slipstream::cli {
 
-// The longest wait for a connection of commands that may wait minutes for an answer.
-inline constexpr absl::Duration kConnectTimeout = absl::Seconds(2);
+// Returns the longest wait for a connection, for commands that may wait minutes for an answer.
+absl::Duration ConnectTimeout(const Session& session);
+
 // How long to wait for a count of keys when nothing else is said.
 inline constexpr absl::Duration kCountTimeout = absl::Minutes(10);
 
@@ -33,6 +34,9 @@ inline constexpr absl::Duration kCountTimeout = absl::Minutes(10);
 // UNIMPLEMENTED says that no endpoint does. Other errors are the server's, with its reason
 // (base::ReasonOf), or UNAVAILABLE for a lost connection and DEADLINE_EXCEEDED when no answer came
 // in time.
+//
+// Each new connection has the certificates of that moment. A call that is refused for an old one is
+// made again with the new one.
 //
 // Calls about keys carry the client's terms. If these are binding, no node of an earlier version is
 // spoken to; one that cannot meet them now is left like one that leaves. The token of an answer is
@@ -59,6 +63,11 @@ class Client {
 
   // Connects to the next endpoint that can be reached; after the last, to the first.
   absl::Status MoveOn();
+
+  // If the directory of certificates has changed since the connection was made, connects anew to
+  // the same endpoint, and returns true. A call under way goes on. After an error the old
+  // connection stays.
+  absl::StatusOr<bool> Renew();
 
   // The endpoint that is asked.
   const std::string& endpoint() const;
@@ -96,9 +105,9 @@ class Client {
   // Returns all responses to `request`, which has a page_size, as one. No other node goes on.
   absl::StatusOr<v1::ScanResponse> ScanPage(const v1::ScanRequest& request);
 
-  // Hands the responses of one node to `take`, until either fails: never returns OK.
+  // Hands the responses of one node to `take`, until the call fails or that returns false.
   absl::Status Watch(const v1::WatchRequest& request,
-                     absl::FunctionRef<absl::Status(const v1::WatchResponse&)> take);
+                     absl::FunctionRef<bool(const v1::WatchResponse&)> take);
 
   // Has the node delete the keys of `range`. From time to time `take` hears how many deletes are
   // durable; an error of it ends the call and is returned, when some more may have been done. No

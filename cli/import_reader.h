@@ -18,7 +18,7 @@ namespace slipstream::cli {
 
 // A group has at most so many operations, and so many bytes of keys and values unless it has only
 // one operation.
-inline constexpr int kGroupOperationsMax = 128;
+inline constexpr int kGroupOperationsMax = 1000;
 inline constexpr size_t kGroupBytesMax = 128 << 10;
 
 // Not thread-safe.

@@ -45,9 +45,6 @@ absl::Status ImportRun::Run(const Interrupt& interrupt) {
   absl::Status status = client_.Pipeline(
       [&](v1::PipelineRequest& group) { return !interrupt.is_noted() && SendNext(group); },
       [this](const v1::PipelineResponse& response) { return TakeResults(response); });
-  if (status.ok() && !in_flight_.empty()) {
-    status = absl::UnavailableError(absl::StrCat(client_.endpoint(), " ended the stream early"));
-  }
   if (status.ok() && !read_.ok()) status = InFile(read_);
   if (status.ok() && interrupt.is_noted()) status = absl::CancelledError("interrupted");
   return status.ok() ? status : WithProgress(status);

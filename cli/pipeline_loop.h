@@ -1,49 +1,24 @@
-// PipelineLoop: one call of Pipeline, with groups under way in both directions.
+// One call of Pipeline, with groups under way in both directions.
 #ifndef SLIPSTREAM_CLI_PIPELINE_LOOP_H_
 #define SLIPSTREAM_CLI_PIPELINE_LOOP_H_
 
-#include <grpcpp/grpcpp.h>
+#include <deque>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
-#include "cli/call_events.h"
+#include "cli/call_error.h"
 #include "slipstream/v1/kv.grpc.pb.h"
 
 namespace slipstream::cli {
 
-// Sends and reads at the same time, so that neither side waits for the other to read. Not
-// thread-safe.
-class PipelineLoop {
- public:
-  using Stream = grpc::ClientAsyncReaderWriter<v1::PipelineRequest, v1::PipelineResponse>;
-  using Next = absl::FunctionRef<bool(v1::PipelineRequest&)>;
-  using Take = absl::FunctionRef<absl::Status(const v1::PipelineResponse&)>;
-
-  // `events` are those of `stream`, which was started. Both must outlive this object.
-  PipelineLoop(Stream& stream, CallEvents& events) : stream_(stream), events_(events) {}
-
-  // Returns an error of `take`, as soon as no operation is pending. A broken stream is no
-  // error here: finishing the call tells what broke it.
-  absl::Status Run(Next next, Take take);
-
- private:
-  // Sends the next group if there is room for one more.
-  void StartWrite(Next next);
-  void StartRead();
-  // Waits for one operation; returns whether the stream still stands.
-  bool Advance(Take take, absl::Status& status);
-  // Each operation's tag is the flag that says it is pending.
-  void Settle(const CallEvents::Event& event) { *static_cast<bool*>(event.tag) = false; }
-
-  Stream& stream_;
-  CallEvents& events_;
-  v1::PipelineRequest request_;
-  v1::PipelineResponse response_;
-  int in_flight_ = 0;
-  bool writing_ = false;
-  bool reading_ = false;
-  bool all_sent_ = false;
-};
+// Sends the groups of `unanswered`, then those that `next` makes until it returns false, and hands
+// each answer to `take`. It sends and reads at the same time, so that neither side waits for the
+// other to read. Returns OK when all are answered. Else it returns an error of `take`, or what has
+// ended the call, and leaves the groups without an answer in `unanswered`.
+absl::Status RunPipeline(v1::KvService::Stub& kv, const CallOptions& call,
+                         std::deque<v1::PipelineRequest>& unanswered,
+                         absl::FunctionRef<bool(v1::PipelineRequest&)> next,
+                         absl::FunctionRef<absl::Status(const v1::PipelineResponse&)> take);
 
 }  // namespace slipstream::cli
 

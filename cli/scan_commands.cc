@@ -1,6 +1,5 @@
 #include "cli/scan_commands.h"
 
-#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -80,9 +79,8 @@ absl::StatusOr<ExitCode> ScanCommands::Scan(Session& session) const {
 absl::StatusOr<ExitCode> ScanCommands::Count(Session& session) const {
   SLIP_ASSIGN_OR_RETURN(const v1::KeyRange range, count_range_.Parse());
   SLIP_ASSIGN_OR_RETURN(const Terms terms, terms_.Open());
-  SLIP_ASSIGN_OR_RETURN(
-      const std::unique_ptr<Client> client,
-      Client::Connect(session.nodes, std::min(session.timeout, kConnectTimeout), terms));
+  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
+                        Client::Connect(session.nodes, ConnectTimeout(session), terms));
   SLIP_ASSIGN_OR_RETURN(const uint64_t count, CountKeys(range, session.timeout, *client));
   if (session.format == OutputFormat::kJson) {
     session.out << Line(Json{{"keys", count}});

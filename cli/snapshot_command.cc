@@ -1,6 +1,5 @@
 #include "cli/snapshot_command.h"
 
-#include <algorithm>
 #include <cstdint>
 #include <filesystem>
 #include <memory>
@@ -66,7 +65,7 @@ absl::StatusOr<ExitCode> SnapshotCommand::Save(Session& session) const {
     return UsageError(absl::StrCat(Quote(directory), " is not UTF-8, as the protocol wants it"));
   }
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
-                        Client::Connect(session.nodes, std::min(session.timeout, kConnectTimeout)));
+                        Client::Connect(session.nodes, ConnectTimeout(session)));
   SLIP_ASSIGN_OR_RETURN(const v1::SaveSnapshotResponse saved,
                         client->SaveSnapshot(directory, session.timeout));
   const std::string root = absl::BytesToHexString(saved.root());

@@ -35,6 +35,8 @@ Interrupt::~Interrupt() { HandleBy(SIG_DFL); }
 
 bool Interrupt::is_noted() const { return noted_signal != 0; }
 
+int Interrupt::signal() const { return noted_signal; }
+
 void Interrupt::Obey() const {
   HandleBy(SIG_DFL);
   std::raise(noted_signal);

@@ -14,6 +14,8 @@ class Interrupt {
   Interrupt& operator=(const Interrupt&) = delete;
 
   bool is_noted() const;
+  // The signal that was noted; 0 if none was.
+  int signal() const;
   // Ends the process by the signal that was noted, as its parent expects.
   [[noreturn]] void Obey() const;
   // For a command that goes on: notes no more, and obeys what was noted. No signal is lost between.

@@ -43,6 +43,10 @@ absl::StatusOr<std::string> OpenTokenFile(const std::string& path) {
   // After a write it would be too late to find that its token cannot be kept.
   SLIP_RETURN_IF_ERROR(OutputFile::Create(path, OnExisting::kReplace).status());
   if (found.type() == std::filesystem::file_type::not_found) return "";
+  return ReadTokenFile(path);
+}
+
+absl::StatusOr<std::string> ReadTokenFile(const std::string& path) {
   std::istringstream no_standard_input;
   Input input(no_standard_input);
   SLIP_RETURN_IF_ERROR(input.Open(path));

@@ -15,6 +15,9 @@ namespace slipstream::cli {
 // anything else, or if WriteTokenFile could not replace it.
 absl::StatusOr<std::string> OpenTokenFile(const std::string& path);
 
+// Returns the token in a file that is there, without a look at whether it can be replaced.
+absl::StatusOr<std::string> ReadTokenFile(const std::string& path);
+
 // Replaces the file, durably. A crash leaves the old token or the new one.
 absl::Status WriteTokenFile(const std::string& path, absl::string_view token);
 

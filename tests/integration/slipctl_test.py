@@ -876,11 +876,12 @@ class LeavingNodeTest(harness.TestCase):
     for key in keys:
       self.assertEqual(slipctl("put", key, "1", endpoint=self.node.endpoint).code, OK)
 
-    def scan(_request, context):
+    def scan(request, context):
       token = b"\x01" + hashlib.sha256(keys[9].encode()).digest()[:20]
       items = b"".join(b"\x0a" + bytes([len(key) + 2]) + b"\x0a" + bytes([len(key)]) + key.encode()
                        for key in keys[:10])
-      yield items + b"\x12" + bytes([len(token)]) + token
+      if token not in request:
+        yield items + b"\x12" + bytes([len(token)]) + token
       context.abort(grpc.StatusCode.UNAVAILABLE, "gone")
 
     self.leaving.add(fake_node.KV + "Scan", scan)

@@ -110,33 +110,33 @@ class ImportTest(SlipctlTest):
 class EndedImportTest(harness.TestCase):
   """Imports that end in the middle. They read from a pipe that the test writes to meanwhile."""
 
-  LINES = [b"k%d\t%s\n" % (i, b"x" * 100) for i in range(1, 6001)]
+  LINES = [b"k%d\t%s\n" % (i, b"x" * 100) for i in range(1, 30_001)]
 
   def setUp(self):
     super().setUp()
     self.node = self.daemon().start()
 
   def start(self, **options) -> subprocess.Popen:
-    """Returns an import that has stored 7 groups of 128 lines, and waits for the 8th."""
+    """Returns an import that has stored 7 groups of 1,000 lines, and waits for the 8th."""
     process = subprocess.Popen([harness.SLIPCTL, "import", "--keep-going"], stdin=subprocess.PIPE,
                                stdout=subprocess.PIPE, env=harness.environment(
                                    SLIPCTL_ENDPOINT=self.node.endpoint),
                                **{"stderr": subprocess.PIPE, **options})
     self.addCleanup(process.wait)
     self.addCleanup(process.kill)
-    process.stdin.write(b"".join(self.LINES[:1000]))
+    process.stdin.write(b"".join(self.LINES[:7500]))
     process.stdin.flush()
-    harness.wait_until(lambda: self.node.status()["key_count"] == 896, 20, "7 groups")
+    harness.wait_until(lambda: self.node.status()["key_count"] == 7000, 20, "7 groups")
     return process
 
   def test_an_interrupt_says_how_to_go_on(self):
     process = self.start()
     process.send_signal(signal.SIGINT)
-    out, error = process.communicate(b"".join(self.LINES[1000:]), timeout=60)
+    out, error = process.communicate(b"".join(self.LINES[7500:]), timeout=60)
     self.assertEqual((process.returncode, out), (-signal.SIGINT, b""))
     # The 8th group is stored if its reading had begun.
     done = self.node.status()["key_count"]
-    self.assertIn(done, (7 * 128, 8 * 128))
+    self.assertIn(done, (7000, 8000))
     self.assertEqual(error.decode(),
                      f"slipctl: interrupted; all lines before {done + 1:,} are done ({done:,} keys)"
                      f"; add --from-line={done + 1} to go on from there\n")
@@ -144,13 +144,14 @@ class EndedImportTest(harness.TestCase):
   def test_a_node_that_dies_has_all_lines_that_are_called_done(self):
     process = self.start()
     self.node.kill()
-    out, error = process.communicate(b"".join(self.LINES[1000:]), timeout=60)
+    out, error = process.communicate(b"".join(self.LINES[7500:]), timeout=60)
     self.assertEqual((process.returncode, out), (UNREACHABLE, b""))
     match = re.search(r"lost the connection to .* add --from-line=(\d+) to go on", error.decode())
     self.assertTrue(match, error)
     next_line = int(match.group(1))
     self.node.start()
-    self.assertGreaterEqual(next_line, 897 - 4 * 128)
+    # The window had room for an 8th group only after two answers.
+    self.assertGreaterEqual(next_line, 2001)
     self.assertGreaterEqual(self.node.status()["key_count"], next_line - 1)
 
   def test_shows_progress_on_a_terminal(self):
@@ -158,10 +159,10 @@ class EndedImportTest(harness.TestCase):
     self.addCleanup(os.close, terminal)
     process = self.start(stderr=side)
     os.close(side)
-    lines = iter(self.LINES[1000:])
+    lines = iter(self.LINES[7500:])
 
     def shown() -> bool:
-      process.stdin.write(next(lines))
+      process.stdin.write(b"".join(next(lines) for _ in range(10)))
       process.stdin.flush()
       return bool(select.select([terminal], [], [], 0)[0])
 

@@ -1,12 +1,17 @@
 """What the tests of this folder share."""
 
 import os
+import pathlib
+import subprocess
 import sys
+import tempfile
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))),
-                                "integration"))
+_TESTS = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
+sys.path.insert(0, os.path.join(_TESTS, "integration"))
+sys.path.append(os.path.join(_TESTS, "faults"))
 import fake_node  # noqa: E402
 import harness  # noqa: E402
+from relay import Relay  # noqa: E402
 
 OK, ERROR, USAGE, NOT_FOUND, UNREACHABLE, DIFFERENT, CONFLICT, CORRUPT, UNKNOWN = range(9)
 TIMEOUT = 124
@@ -51,3 +56,71 @@ class TestCase(harness.TestCase):
                                for service in (fake_node.KV, fake_node.ADMIN)})
     self.addCleanup(node.stop)
     return node
+
+  def relay(self, endpoint: str, round_trip_seconds: float = 0) -> Relay:
+    relay = Relay(endpoint, round_trip_seconds)
+    self.addCleanup(relay.close)
+    return relay
+
+  def certify(self, kind: str, name: str, authority: str = "ca") -> str:
+    """Makes the certificate of a node or a client; returns its directory."""
+    folder = f"--ca-dir={self.path(authority)}"
+    if not os.path.exists(self.path(authority)):
+      self.assertEqual(harness.slipctl("cert", "init", folder).code, OK)
+    directory = self.path(f"{authority}-{name}")
+    detail = "--host=127.0.0.1" if kind == "node" else "--role=admin"
+    made = harness.slipctl("cert", kind, name, detail, f"--out={directory}", folder)
+    self.assertEqual(made.code, OK, made)
+    return directory
+
+  def linked_cluster(self):
+    """Starts three nodes with certificates that reach each other through relays.
+
+    Returns the nodes, the relays by the indexes of caller and callee, and the flag with which
+    slipctl gets in.
+    """
+    places = [f"127.0.0.1:{port}" for port in harness.free_ports(3)]
+    links = {(caller, callee): self.relay(places[callee])
+             for caller in range(3) for callee in range(3) if caller != callee}
+    nodes = [self.daemon(f"n{index}", listen=places[index],
+                         peers=",".join(links[way].endpoint for way in links if way[0] == index),
+                         flags=(f"--tls-dir={self.certify('node', f'n{index}')}",)).start()
+             for index in range(3)]
+    flag = f"--tls-dir={self.certify('client', 'app')}"
+    for node in nodes:
+      wait_until(lambda: slipctl(node, flag, "get", "none", "--level=all").code == NOT_FOUND,
+                 "all vote")
+    return nodes, links, flag
+
+
+class Running:
+  """A slipctl that runs beside the test, in a folder of its own."""
+
+  def __init__(self, test: TestCase, nodes, *arguments, prefix: tuple = (), **options):
+    self.folder = pathlib.Path(tempfile.mkdtemp(dir=test.directory))
+    with open(self.folder / "out", "wb") as out, open(self.folder / "error", "wb") as error:
+      self.process = subprocess.Popen(
+          [*prefix, harness.SLIPCTL, *arguments], cwd=self.folder,
+          env=harness.environment(SLIPCTL_ENDPOINT=endpoints(nodes)),
+          **{"stdout": out, "stderr": error, **options})
+    test.enterContext(self.process)
+    test.addCleanup(self.process.kill)
+
+  def read(self, stream: str = "out") -> str:
+    return (self.folder / stream).read_text()
+
+  def until(self, part: str, stream: str = "out") -> str:
+    """Returns all that was printed, as soon as `part` is in it."""
+    try:
+      wait_until(lambda: part in self.read(stream), repr(part))
+    except AssertionError as error:
+      raise AssertionError(f"{error}; slipctl said: {self.read('error')}") from None
+    return self.read(stream)
+
+
+class Watch(Running):
+  """A slipctl watch that has begun."""
+
+  def __init__(self, test: TestCase, nodes, *arguments, timeout: str = "20s", **options):
+    super().__init__(test, nodes, "watch", f"--timeout={timeout}", *arguments, **options)
+    self.until("watching on", "error")

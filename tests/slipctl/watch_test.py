@@ -2,33 +2,22 @@
 """slipctl watch."""
 
 import json
+import os
 import pathlib
+import pty
 import re
+import shutil
 import signal
-import subprocess
-import tempfile
 
-from fixture import (ERROR, OK, SECONDS_MAX, UNREACHABLE, USAGE, TestCase, endpoints, harness,
+from fixture import (ERROR, OK, SECONDS_MAX, UNREACHABLE, USAGE, TestCase, Watch, harness,
                      wait_until)
 
 
-class Watch:
-  """A slipctl watch that has begun."""
-
-  def __init__(self, test: TestCase, nodes, *arguments):
-    self.folder = pathlib.Path(tempfile.mkdtemp(dir=test.directory))
-    with open(self.folder / "out", "wb") as out, open(self.folder / "error", "wb") as error:
-      self.process = subprocess.Popen(
-          [harness.SLIPCTL, "watch", "--timeout=20s", *arguments], stdout=out, stderr=error,
-          cwd=self.folder, env=harness.environment(SLIPCTL_ENDPOINT=endpoints(nodes)))
-    test.addCleanup(self.process.wait)
-    test.addCleanup(self.process.kill)
-    self.until("watching on", "error")
-
-  def until(self, part: str, stream: str = "out") -> str:
-    """Returns all that was printed, as soon as `part` is in it."""
-    wait_until(lambda: part in (self.folder / stream).read_text(), repr(part))
-    return (self.folder / stream).read_text()
+def is_running(pid: int) -> bool:
+  try:
+    return pathlib.Path(f"/proc/{pid}/stat").read_text().rsplit(") ", 1)[1][0] != "Z"
+  except (FileNotFoundError, ProcessLookupError):
+    return False
 
 
 class NodeTest(TestCase):
@@ -122,6 +111,103 @@ class NodeTest(TestCase):
       self.expect(USAGE, self.node, "watch", *arguments)
     self.put(self.daemon("other").start(), "a", "1", self.flag)
     self.assertIn("TOKEN_AHEAD", self.expect(UNREACHABLE, self.node, "watch", self.flag).error)
+
+  def test_tells_each_cause_while_it_waits(self):
+    watch = Watch(self, self.node)
+    self.assertEqual(self.node.stop(), 0)
+    self.assertIn("(DRAINING)", watch.until("connection refused", "error"))
+
+  def restore_under(self, *arguments) -> Watch:
+    """Returns a watch that was shown a write which a restore has undone."""
+    self.put(self.node, "k", "good")
+    snapshot = self.expect(OK, self.node, "snapshot", "save", self.path("backup"), "-o", "json")
+    watch = Watch(self, self.node, self.flag, *arguments)
+    self.put(self.node, "k", "bad")
+    watch.until("put\tk\tbad\n")
+    self.assertEqual(self.node.stop(), 0)
+    shutil.rmtree(self.node.directory)
+    self.expect(OK, self.node, "snapshot", "restore", snapshot.json["path"], "--data-dir",
+                self.node.directory)
+    self.node.start()
+    return watch
+
+  def test_starts_over_after_a_restore(self):
+    watch = self.restore_under()
+    watch.until("it starts over with the present state", "error")
+    watch.until("good")
+    self.put(self.node, "k", "later")
+    self.assertEqual(watch.until("later\n"), "put\tk\tbad\nput\tk\tgood\nput\tk\tlater\n")
+
+  def test_ends_after_a_restore_if_told_to_and_begins_anew_with_the_present_state(self):
+    watch = self.restore_under("--no-start-over")
+    self.assertEqual(watch.process.wait(SECONDS_MAX), UNREACHABLE)
+    watch.until("has passed (TOKEN_AHEAD)", "error")
+    self.assertEqual(Watch(self, self.node, self.flag, "--present").until("\n"), "put\tk\tgood\n")
+
+  def test_writes_its_file_anew_and_ends_if_it_cannot(self):
+    token = pathlib.Path(self.path("state/token"))
+    token.parent.mkdir()
+    watch = Watch(self, self.node, f"--token-file={token}")
+    wait_until(token.exists, "a token")
+    before = token.read_text()
+    token.unlink()
+    watch.until("the token file was removed", "error")
+    wait_until(token.exists, "the token again")
+    self.assertEqual(token.read_text(), before)
+    token.parent.rename(self.path("moved"))
+    self.assertEqual(watch.process.wait(SECONDS_MAX), ERROR)
+    watch.until("cannot write", "error")
+
+  def test_follows_a_name_to_another_address(self):
+    port = self.node.endpoint.rsplit(":", 1)[1]
+    hosts = pathlib.Path(self.path("etc/hosts"))
+    hosts.parent.mkdir()
+    (hosts.parent / "nsswitch.conf").write_text("hosts: files\n")
+    hosts.write_text("127.0.0.1 store.test\n")
+    own_hosts = ("unshare", "--map-root-user", "--mount", "sh", "-c",
+                 'mount --bind "$0" /etc && exec "$@"', hosts.parent)
+    watch = Watch(self, self.node, f"--endpoint=store.test:{port}", prefix=own_hosts)
+    hosts.write_text("127.0.0.2 store.test\n")
+    self.assertEqual(self.node.stop(), 0)
+    self.put(self.daemon(listen=f"127.0.0.2:{port}").start(), "a", "1")
+    watch.until("put\ta\t1\n")
+
+  def run_child(self, script: str):
+    """Returns a watch whose command waits for a shell that has run `script`, and that one's id."""
+    watch = Watch(self, self.node, self.flag, "--exec",
+                  f"sh -c '{script}; echo $$; tail -f /dev/null --pid={os.getpid()} & wait' & wait")
+    self.put(self.node, "a", "1")
+    return watch, int(watch.until("\n"))
+
+  def test_passes_a_signal_on_to_all_of_its_command_and_waits_for_it(self):
+    watch, child = self.run_child('trap "echo tidied; exit" TERM')
+    watch.process.terminate()
+    self.assertEqual(watch.process.wait(SECONDS_MAX), -signal.SIGTERM)
+    self.assertFalse(is_running(child))
+    self.assertEqual(watch.until(""), f"{child}\ntidied\n")
+    Watch(self, self.node, self.flag).until("put\ta\t1\n")
+
+  def test_kills_a_command_that_ignores_the_signal(self):
+    watch, child = self.run_child('trap "" TERM')
+    watch.process.terminate()
+    self.assertEqual(watch.process.wait(SECONDS_MAX), -signal.SIGTERM)
+    self.assertFalse(is_running(child))
+
+  def test_takes_its_command_along_when_it_is_killed(self):
+    watch, child = self.run_child("true")
+    watch.process.kill()
+    wait_until(lambda: not is_running(child), "the command ends")
+
+  def test_lends_its_terminal_to_a_command_that_asks(self):
+    keyboard, terminal = pty.openpty()
+    self.addCleanup(os.close, keyboard)
+    self.addCleanup(os.close, terminal)
+    watch = Watch(self, self.node, "--exec", 'read -r word </dev/tty; echo "$word"',
+                  prefix=("setsid", "--ctty"), stdin=terminal)
+    for word in ("first", "second"):
+      os.write(keyboard, f"{word}\n".encode())
+      self.put(self.node, "a", "1")
+      watch.until(word)
 
 
 class ClusterTest(TestCase):

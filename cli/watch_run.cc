@@ -1,0 +1,230 @@
+#include "cli/watch_run.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "base/error_reason.h"
+#include "base/status_macros.h"
+#include "cli/terminal/error_message.h"
+#include "cli/terminal/interrupt.h"
+#include "cli/terms/outcome.h"
+#include "cli/terms/token_file.h"
+#include "node/marks/level.h"
+#include "node/threads/real_clock.h"
+
+namespace slipstream::cli {
+namespace {
+
+// Before the next attempt; doubled after each that fails.
+constexpr absl::Duration kPauseMin = absl::Milliseconds(50);
+constexpr absl::Duration kPauseMax = absl::Seconds(2);
+// The least time between two looks at the files, and between two searches for a better node.
+constexpr absl::Duration kReviewPause = absl::Seconds(1);
+constexpr absl::Duration kSearchPause = absl::Seconds(10);
+
+constexpr absl::string_view kWritesMissing =
+    "no node in reach has all the writes that the watch has passed";
+
+// Whether another node, or the same one later, may go on with a watch that ended so. A node that is
+// short of memory cancels that of a client that has long taken nothing.
+bool IsPassing(const absl::Status& status) {
+  return absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status) ||
+         absl::IsCancelled(status) || absl::IsResourceExhausted(status) ||
+         absl::IsUnimplemented(status) || IsRefusalOfTerms(status);
+}
+
+absl::string_view WithoutHint(const absl::Status& status) {
+  return status.message().substr(0, status.message().find('\n'));
+}
+
+// Returns the first response to a watch of the keys of `request` from now on.
+absl::StatusOr<v1::WatchResponse> Probe(Client& client, v1::WatchRequest request) {
+  request.clear_token();
+  request.clear_present();
+  v1::WatchResponse first;
+  SLIP_RETURN_IF_ERROR(client.Watch(request, [&first](const v1::WatchResponse& response) {
+    first = response;
+    return first.token().empty();
+  }));
+  return first;
+}
+
+}  // namespace
+
+WatchRun::WatchRun(v1::WatchRequest request, Options options, std::unique_ptr<Client> client,
+                   Session* session)
+    : request_(std::move(request)),
+      options_(std::move(options)),
+      session_(*session),
+      client_(std::move(client)),
+      pause_(kPauseMin) {}
+
+absl::Status WatchRun::Run() {
+  while (true) {
+    const absl::Status failure = Call();
+    SLIP_RETURN_IF_ERROR(own_error_);
+    if (better_client_ != nullptr) {
+      client_ = std::move(better_client_);
+      // What it lacks is on the node that is left, which cannot give it.
+      refusers_.insert(client_->endpoint());
+    }
+    if (failure.ok()) continue;
+    if (base::ReasonOf(failure) == base::kReasonAccessDenied && client_->Renew().value_or(false)) {
+      continue;
+    }
+    if (!IsPassing(failure)) return failure;
+    SLIP_RETURN_IF_ERROR(MoveOn(failure));
+  }
+}
+
+absl::Status WatchRun::Call() {
+  is_answered_ = false;
+  if (request_.present() && !has_begun_) {
+    SLIP_ASSIGN_OR_RETURN(const v1::WatchResponse now, Probe(*client_, request_));
+    origin_ = now.token();
+  }
+  repeats_present_ = request_.present() && has_begun_;
+  if (repeats_present_) request_.set_token(origin_);
+  // Coming back to an endpoint means that all others have been tried.
+  request_.set_may_start_over(refusers_.contains(client_->endpoint()));
+  return client_->Watch(request_, [this](const v1::WatchResponse& response) {
+    const absl::StatusOr<bool> goes_on = Take(response);
+    own_error_ = goes_on.status();
+    return goes_on.value_or(false);
+  });
+}
+
+absl::Status WatchRun::MoveOn(const absl::Status& failure) {
+  const std::string reason = base::ReasonOf(failure);
+  if (reason == node::kReasonTokenAhead) refusers_.insert(client_->endpoint());
+  const size_t round_count = options_.wants_present && !refusers_.empty() ? 2 : 1;
+  if (!has_begun_ && ++failure_count_ >= round_count * session_.nodes.endpoints.size()) {
+    if (reason != node::kReasonTokenAhead) return failure;
+    return WithMessage(failure, absl::StrCat(failure.message(),
+                                             "; if they are lost, remove the "
+                                             "token file and begin anew"));
+  }
+  if (has_begun_ && reason.empty()) {
+    SayOnce(failure.message(), absl::StrCat(failure.message(), "; trying again"));
+  } else if (has_begun_) {
+    SayOnce(absl::StrCat(client_->endpoint(), reason),
+            absl::StrCat(client_->endpoint(), ": ", failure.message(), " (", reason,
+                         "); trying again"));
+  }
+  while (true) {
+    absl::SleepFor(std::exchange(pause_, std::min(2 * pause_, kPauseMax)));
+    const absl::Status status = client_->MoveOn();
+    if (status.ok() || !has_begun_) return status;
+    SayOnce(status.message(), absl::StrCat(WithoutHint(status), "; trying again"));
+  }
+}
+
+absl::StatusOr<bool> WatchRun::Take(const v1::WatchResponse& response) {
+  if (response.starts_over() && !options_.may_start_over) {
+    return base::WithReason(absl::UnavailableError(kWritesMissing), node::kReasonTokenAhead);
+  }
+  Report(response);
+  if (!std::exchange(is_answered_, true)) {
+    has_begun_ = true;
+    refusers_.clear();
+    told_.clear();
+    pause_ = kPauseMin;
+  }
+  if (response.starts_over()) {
+    repeats_present_ = false;
+    // Before an event undoes one that the token in the file has passed. This token claims nothing
+    // of the events that it comes with.
+    SLIP_RETURN_IF_ERROR(Advance(response.token()));
+  }
+  SLIP_RETURN_IF_ERROR(options_.handle(response));
+  if (repeats_present_ && !response.token().empty()) {
+    // A key that was shown before may be deleted by now: that is among the changes since then.
+    SLIP_RETURN_IF_ERROR(Advance(origin_));
+    return false;
+  }
+  SLIP_RETURN_IF_ERROR(Advance(response.token()));
+  // To leave a call before it is current would lose what it has read.
+  return response.current() ? Review(response) : true;
+}
+
+absl::StatusOr<bool> WatchRun::Review(const v1::WatchResponse& response) {
+  if (response.cut_off() && node::SteadyNow() >= search_at_) {
+    better_client_ = FindBetterNode(response.reachable_count());
+    search_at_ = node::SteadyNow() + kSearchPause;
+    if (better_client_ != nullptr) return false;
+  }
+  if (node::SteadyNow() < review_at_) return true;
+  review_at_ = node::SteadyNow() + kReviewPause;
+  if (!options_.token_path.empty() && !request_.present() &&
+      ReadTokenFile(options_.token_path).value_or("") != request_.token()) {
+    SayOnce("token file",
+            "the token file was removed or changed by somebody else; writing it anew");
+    SLIP_RETURN_IF_ERROR(SaveToken());
+  }
+  const absl::StatusOr<bool> is_renewed = client_->Renew();
+  if (!is_renewed.ok()) {
+    const absl::string_view why = WithoutHint(is_renewed.status());
+    SayOnce(why, absl::StrCat("the new files in --tls-dir are not used: ", why));
+  }
+  if (!is_renewed.value_or(false)) return true;
+  Say("took up the new files in --tls-dir");
+  return false;
+}
+
+void WatchRun::Report(const v1::WatchResponse& response) {
+  const std::string& endpoint = client_->endpoint();
+  if (!is_answered_) {
+    is_cut_off_ = false;
+    Say(absl::StrCat("watching on ", endpoint,
+                     repeats_present_ ? "; the present state starts over" : ""));
+  }
+  if (response.starts_over()) {
+    Say(absl::StrCat(kWritesMissing,
+                     "; it starts over with the present state, and a key that does "
+                     "not come again is gone"));
+  }
+  if (response.fell_behind()) Say("fell behind; the last state of each changed key follows");
+  if (std::exchange(is_cut_off_, response.cut_off()) == response.cut_off()) return;
+  Say(absl::StrCat(endpoint, " reaches ", response.reachable_count(), " of ",
+                   response.member_count(), " members",
+                   is_cut_off_ ? "; changes made at the others may be missing" : " again"));
+}
+
+absl::Status WatchRun::Advance(const std::string& token) {
+  if (token.empty() || (token == request_.token() && !request_.present())) return absl::OkStatus();
+  request_.set_token(token);
+  request_.set_present(false);
+  return options_.token_path.empty() ? absl::OkStatus() : SaveToken();
+}
+
+absl::Status WatchRun::SaveToken() const {
+  // A signal is how a watch ends, and is to leave no half of a file behind.
+  const Interrupt interrupt;
+  const absl::Status status = WriteTokenFile(options_.token_path, request_.token());
+  interrupt.End();
+  return status;
+}
+
+std::unique_ptr<Client> WatchRun::FindBetterNode(uint32_t reachable_count) const {
+  absl::StatusOr<std::unique_ptr<Client>> other = Client::Connect(session_.nodes, session_.timeout);
+  if (!other.ok()) return nullptr;
+  // The watch's own endpoint is asked too: its name may lead to another node by now.
+  for (std::set<std::string> asked; asked.insert((*other)->endpoint()).second;) {
+    const absl::StatusOr<v1::WatchResponse> answer = Probe(**other, request_);
+    if (answer.ok() && answer->reachable_count() > reachable_count) return *std::move(other);
+    if (!(*other)->MoveOn().ok()) break;
+  }
+  return nullptr;
+}
+
+void WatchRun::Say(absl::string_view message) const {
+  session_.error << absl::StrCat("slipctl: ", message, "\n");
+}
+
+void WatchRun::SayOnce(absl::string_view cause, absl::string_view message) {
+  if (told_.emplace(cause).second) Say(message);
+}
+
+}  // namespace slipstream::cli

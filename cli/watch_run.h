@@ -1,0 +1,89 @@
+// WatchRun: one watch, over as many calls and nodes as it takes. It gets its events, moves to
+// another node, starts over and says so, or ends with a reason. Rules: docs/watch.md.
+#ifndef SLIPSTREAM_CLI_WATCH_RUN_H_
+#define SLIPSTREAM_CLI_WATCH_RUN_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <set>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "absl/time/time.h"
+#include "cli/client.h"
+#include "cli/terminal/session.h"
+#include "slipstream/v1/kv.pb.h"
+
+namespace slipstream::cli {
+
+// Not thread-safe.
+class WatchRun {
+ public:
+  struct Options {
+    std::string token_path;      // Empty: the token is kept in memory alone.
+    bool wants_present = false;  // Then it may also start over from its first token.
+    bool may_start_over = true;  // Else that ends it.
+    // Handles the events of a response. An error ends the watch.
+    std::function<absl::Status(const v1::WatchResponse&)> handle;
+  };
+
+  // `client` is connected to one of the nodes of `session`, which must outlive this object.
+  WatchRun(v1::WatchRequest request, Options options, std::unique_ptr<Client> client,
+           Session* session);
+
+  // Returns what has ended it. A watch that no endpoint begins is an error; one that has begun
+  // waits for a node as long as it takes.
+  absl::Status Run();
+
+ private:
+  // Watches on one connection. Returns OK if the next call is to be made at once.
+  absl::Status Call();
+  // Connects to the next endpoint after a call has ended with `failure`, or returns why not.
+  absl::Status MoveOn(const absl::Status& failure);
+
+  // These return whether the call goes on. An error ends the watch.
+  absl::StatusOr<bool> Take(const v1::WatchResponse& response);
+  // Sees to what may have changed under the watch: its node's peers, certificates, the token file.
+  absl::StatusOr<bool> Review(const v1::WatchResponse& response);
+
+  // Says what `response` tells beside its events.
+  void Report(const v1::WatchResponse& response);
+  // Notes that all before `token` is handled.
+  absl::Status Advance(const std::string& token);
+  absl::Status SaveToken() const;
+  // Returns a client of a node that reaches more members than so many; null if there is none.
+  std::unique_ptr<Client> FindBetterNode(uint32_t reachable_count) const;
+
+  void Say(absl::string_view message) const;
+  // Says it unless `cause` was told since the last call that was answered.
+  void SayOnce(absl::string_view cause, absl::string_view message);
+
+  v1::WatchRequest request_;  // Of the next call.
+  std::string origin_;        // A token from before the present state was asked for.
+  const Options options_;
+  Session& session_;
+  std::unique_ptr<Client> client_;
+  std::unique_ptr<Client> better_client_;  // Takes its place when the call has ended.
+
+  absl::Status own_error_;        // Of Take: no node can mend it.
+  bool has_begun_ = false;        // Some call was answered.
+  bool is_answered_ = false;      // The last one was.
+  bool is_cut_off_ = false;       // As its last response says.
+  bool repeats_present_ = false;  // It asks for a present state that was broken off.
+  size_t failure_count_ = 0;      // Before the watch has begun.
+  // Since the last answer:
+  std::set<std::string> refusers_;  // The endpoints that lack the writes of the token.
+  std::set<std::string> told_;
+  absl::Duration pause_;  // Before the next attempt.
+  // On the steady clock.
+  absl::Duration review_at_ = -absl::InfiniteDuration();
+  absl::Duration search_at_ = -absl::InfiniteDuration();
+};
+
+}  // namespace slipstream::cli
+
+#endif  // SLIPSTREAM_CLI_WATCH_RUN_H_
