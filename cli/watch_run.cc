@@ -23,6 +23,10 @@ constexpr absl::Duration kPauseMax = absl::Seconds(2);
 // The least time between two looks at the files, and between two searches for a better node.
 constexpr absl::Duration kReviewPause = absl::Seconds(1);
 constexpr absl::Duration kSearchPause = absl::Seconds(10);
+// Events wait during a search. So each endpoint gets no more than the longest link needs, and the
+// pause is some times as long as the search was.
+constexpr absl::Duration kSearchTimeoutMax = absl::Seconds(6);
+constexpr int kPausePerSearch = 4;
 
 constexpr absl::string_view kWritesMissing =
     "no node in reach has all the writes that the watch has passed";
@@ -151,8 +155,10 @@ absl::StatusOr<bool> WatchRun::Take(const v1::WatchResponse& response) {
 
 absl::StatusOr<bool> WatchRun::Review(const v1::WatchResponse& response) {
   if (response.cut_off() && node::SteadyNow() >= search_at_) {
+    const absl::Duration begin = node::SteadyNow();
     better_client_ = FindBetterNode(response.reachable_count());
-    search_at_ = node::SteadyNow() + kSearchPause;
+    const absl::Duration end = node::SteadyNow();
+    search_at_ = end + std::max(kSearchPause, kPausePerSearch * (end - begin));
     if (better_client_ != nullptr) return false;
   }
   if (node::SteadyNow() < review_at_) return true;
@@ -208,7 +214,9 @@ absl::Status WatchRun::SaveToken() const {
 }
 
 std::unique_ptr<Client> WatchRun::FindBetterNode(uint32_t reachable_count) const {
-  absl::StatusOr<std::unique_ptr<Client>> other = Client::Connect(session_.nodes, session_.timeout);
+  const auto count = static_cast<int64_t>(session_.nodes.endpoints.size());
+  absl::StatusOr<std::unique_ptr<Client>> other =
+      Client::Connect(session_.nodes, std::min(session_.timeout, count * kSearchTimeoutMax));
   if (!other.ok()) return nullptr;
   // The watch's own endpoint is asked too: its name may lead to another node by now.
   for (std::set<std::string> asked; asked.insert((*other)->endpoint()).second;) {

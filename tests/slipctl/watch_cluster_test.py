@@ -43,12 +43,15 @@ class WatchClusterTest(TestCase):
 
   def test_starts_over_at_a_survivor_that_lacks_a_write_which_it_has_shown(self):
     self.put(self.nodes[1], self.tls, "w/goes", "1", "--level=all")
-    watch = self.watch(self.nodes[:2])
+    way = self.relay(self.nodes[1].endpoint)
+    way.is_open.clear()  # So that it cannot leave before it has been shown the write.
+    watch = self.watch([self.nodes[0], way], timeout="3s")
     self.cut_first_off()
     self.put(self.nodes[0], self.tls, "w/k", "only here")
     watch.until("only here")
     self.nodes[0].kill()
     self.expect(OK, self.nodes[1], self.tls, "delete", "w/goes", "--level=quorum")
+    way.is_open.set()
     watch.until("starts over", "error")
     self.assertRegex(watch.until("delete\tw/goes\n"), "(?s)only here\n.*put\tw/k\tbefore\n")
     for link in self.first_links():
