@@ -17,8 +17,10 @@ files=$(git -c safe.directory='*' ls-files --cached --others --exclude-standard 
 status=0
 while IFS= read -r file; do
   # A deleted file stays in git's list until it is staged.
-  [[ ! -f $file ]] || clang-format-14 "${clang_format[@]}" "$file" || status=1
-done <<<"$files"
+  [[ ! -f $file ]] || echo "$file"
+done <<<"$files" |
+  xargs --delimiter='\n' --max-args=50 --max-procs="$(nproc)" \
+    clang-format-14 "${clang_format[@]}" || status=1
 
 buf=tools/buf/node_modules/.bin/buf
 if [[ -x $buf ]]; then
