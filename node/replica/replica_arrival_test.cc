@@ -34,15 +34,16 @@ class ArrivalTest : public testing::Test {
   void Rest() { cluster_.Run(absl::Seconds(3)); }
   std::string Awaited(size_t index = 2) { return cluster_.at(index).AwaitedForArrival(); }
   void Empty() { cluster_.PutBack(2, std::make_unique<storage::MemoryFileSystem>()); }
-  void AnswerFetches(const absl::StatusOr<PeerResponse>& with) {
+  template <typename Request>
+  void AnswerEach(const absl::StatusOr<PeerResponse>& with) {
     cluster_.interceptor = [with](size_t, size_t, const PeerRequest& request) {
       absl::optional<absl::StatusOr<PeerResponse>> answer;
-      if (std::holds_alternative<FetchRecordsRequest>(request)) answer = with;
+      if (std::holds_alternative<Request>(request)) answer = with;
       return answer;
     };
   }
-  void SlowFetches() { AnswerFetches(absl::DeadlineExceededError("late")); }
-  void ExpectArrivalOnceFetchesWork() {
+  void SlowFetches() { AnswerEach<FetchRecordsRequest>(absl::DeadlineExceededError("late")); }
+  void ExpectArrivalOnceCallsWork() {
     Rest();
     EXPECT_THAT(Awaited(), HasSubstr("it is catching up with node"));
     cluster_.interceptor = nullptr;
@@ -58,14 +59,14 @@ TEST_F(ArrivalTest, ARestartedNodeWaitsForWhatItMissed) {
   SlowFetches();
   cluster_.Start(2);
   EXPECT_THAT(Awaited(), HasSubstr("yet to call"));
-  ExpectArrivalOnceFetchesWork();
+  ExpectArrivalOnceCallsWork();
 }
 
 TEST_F(ArrivalTest, AnEmptiedNodeWaitsUntilItIsFilledAndVotes) {
   SlowFetches();
   Empty();
   cluster_.Start(2);
-  ExpectArrivalOnceFetchesWork();
+  ExpectArrivalOnceCallsWork();
   EXPECT_THAT(cluster_.at(2).VoteProblem(), IsEmpty());
 }
 
@@ -74,7 +75,7 @@ TEST_F(ArrivalTest, AnEmptiedNodeDoesNotWaitForAMemberThatIsDown) {
   cluster_.Kill(1);
   Empty();
   cluster_.Start(2);
-  ExpectArrivalOnceFetchesWork();
+  ExpectArrivalOnceCallsWork();
 }
 
 TEST_F(ArrivalTest, AnEmptiedNodeServesWhileItIsCutOffAndNotWhileItFills) {
@@ -87,7 +88,7 @@ TEST_F(ArrivalTest, AnEmptiedNodeServesWhileItIsCutOffAndNotWhileItFills) {
   EXPECT_THAT(Awaited(), IsEmpty());
   SlowFetches();
   cluster_.Isolate(2, false);
-  ExpectArrivalOnceFetchesWork();
+  ExpectArrivalOnceCallsWork();
 }
 
 TEST_F(ArrivalTest, ANodeWaitsToBeCalledBackButNotForEver) {
@@ -100,17 +101,18 @@ TEST_F(ArrivalTest, ANodeWaitsToBeCalledBackButNotForEver) {
 }
 
 TEST_F(ArrivalTest, APassThatCannotSucceedKeepsNoNodeFromItsClients) {
-  AnswerFetches(PeerResponse(FetchRecordsResponse{.handled_count = 1}));  // The record is damaged.
+  AnswerEach<FetchRecordsRequest>(
+      PeerResponse(FetchRecordsResponse{.handled_count = 1}));  // The record is damaged.
   cluster_.Start(2);
   Rest();
   EXPECT_THAT(Awaited(), IsEmpty());
 }
 
 TEST_F(ArrivalTest, ABrokenConnectionDoesNotEndTheWait) {
-  AnswerFetches(absl::UnavailableError("connection lost"));
+  AnswerEach<ListChangesRequest>(absl::UnavailableError("connection lost"));
   Empty();
   cluster_.Start(2);
-  ExpectArrivalOnceFetchesWork();
+  ExpectArrivalOnceCallsWork();
 }
 
 TEST_F(ArrivalTest, ANodeThatServesWithoutAVoteGoesOnWhenItsRoundBegins) {
@@ -118,12 +120,7 @@ TEST_F(ArrivalTest, ANodeThatServesWithoutAVoteGoesOnWhenItsRoundBegins) {
   Empty();
   cluster_.Start(2);
   Rest();
-  cluster_.interceptor = [](size_t, size_t, const PeerRequest& request) {
-    absl::optional<absl::StatusOr<PeerResponse>> answer;
-    if (std::holds_alternative<ListChangesRequest>(request))
-      answer = absl::DeadlineExceededError("late");
-    return answer;
-  };
+  AnswerEach<ListChangesRequest>(absl::DeadlineExceededError("late"));
   cluster_.Start(1);
   Rest();
   ASSERT_FALSE(cluster_.at(2).VoteProblem().empty());
