@@ -12,9 +12,9 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
-#include "cli/authority_directory.h"
+#include "cli/cert/authority_directory.h"
+#include "cli/cert/tls_directory.h"
 #include "cli/terminal/session.h"
-#include "cli/tls_directory.h"
 
 namespace slipstream::cli {
 

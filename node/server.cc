@@ -19,7 +19,7 @@
 #include "grpcpp/server.h"
 #include "grpcpp/server_builder.h"
 #include "grpcpp/support/channel_arguments.h"
-#include "node/rpc/admin_service.h"
+#include "node/report/admin_service.h"
 #include "node/rpc/kv_service.h"
 #include "node/rpc/peer_service.h"
 #include "node/rpc/watch_stream.h"

@@ -25,7 +25,7 @@
 #include "merkle/proof.h"
 #include "merkle/tree.h"
 #include "node/replica/replica.h"
-#include "node/rpc/node_report.h"
+#include "node/report/node_report.h"
 #include "node/testing/test_server.h"
 #include "node/wire/wire_values.h"
 #include "slipstream/v1/admin.pb.h"

@@ -1,4 +1,4 @@
-#include "node/rpc/node_report.h"
+#include "node/report/node_report.h"
 
 #include <algorithm>
 #include <cstdint>

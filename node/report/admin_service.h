@@ -1,6 +1,6 @@
 // AdminService: the operator's interface, proto/slipstream/v1/admin.proto.
-#ifndef SLIPSTREAM_NODE_RPC_ADMIN_SERVICE_H_
-#define SLIPSTREAM_NODE_RPC_ADMIN_SERVICE_H_
+#ifndef SLIPSTREAM_NODE_REPORT_ADMIN_SERVICE_H_
+#define SLIPSTREAM_NODE_REPORT_ADMIN_SERVICE_H_
 
 #include <memory>
 
@@ -17,4 +17,4 @@ std::unique_ptr<grpc::Service> MakeAdminService(const Serving* serving);
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_RPC_ADMIN_SERVICE_H_
+#endif  // SLIPSTREAM_NODE_REPORT_ADMIN_SERVICE_H_

@@ -1,7 +1,7 @@
 // The answers of AdminService that need only a look at the node: its status and its members; and
 // what a start found in the log, in words. Knows no gRPC.
-#ifndef SLIPSTREAM_NODE_RPC_NODE_REPORT_H_
-#define SLIPSTREAM_NODE_RPC_NODE_REPORT_H_
+#ifndef SLIPSTREAM_NODE_REPORT_NODE_REPORT_H_
+#define SLIPSTREAM_NODE_REPORT_NODE_REPORT_H_
 
 #include <string>
 #include <vector>
@@ -42,4 +42,4 @@ std::string IdToHex(uint64_t id);
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_RPC_NODE_REPORT_H_
+#endif  // SLIPSTREAM_NODE_REPORT_NODE_REPORT_H_

@@ -1,4 +1,4 @@
-#include "node/rpc/admin_service.h"
+#include "node/report/admin_service.h"
 
 #include <memory>
 
@@ -6,11 +6,11 @@
 #include "absl/status/statusor.h"
 #include "merkle/tree.h"
 #include "node/replica/replica.h"
-#include "node/rpc/explain_call.h"
+#include "node/report/explain_call.h"
+#include "node/report/node_report.h"
+#include "node/report/root_call.h"
 #include "node/rpc/method.h"
-#include "node/rpc/node_report.h"
 #include "node/rpc/operations.h"
-#include "node/rpc/root_call.h"
 #include "node/rpc/unary_call.h"
 #include "node/threads/real_clock.h"
 #include "node/wire/wire_values.h"

@@ -1,4 +1,4 @@
-#include "cli/tls_directory.h"
+#include "cli/cert/tls_directory.h"
 
 #include <algorithm>
 #include <filesystem>
@@ -7,7 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
-#include "cli/pem_files.h"
+#include "cli/cert/pem_files.h"
 #include "cli/terminal/output_file.h"
 #include "node/tls/credentials.h"
 #include "node/tls/revocation_list.h"

@@ -1,4 +1,4 @@
-#include "cli/pem_files.h"
+#include "cli/cert/pem_files.h"
 
 #include <filesystem>
 #include <system_error>

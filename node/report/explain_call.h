@@ -1,6 +1,6 @@
 // AdminService.Explain: what each member has of one key.
-#ifndef SLIPSTREAM_NODE_RPC_EXPLAIN_CALL_H_
-#define SLIPSTREAM_NODE_RPC_EXPLAIN_CALL_H_
+#ifndef SLIPSTREAM_NODE_REPORT_EXPLAIN_CALL_H_
+#define SLIPSTREAM_NODE_REPORT_EXPLAIN_CALL_H_
 
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
@@ -16,4 +16,4 @@ void Explain(const Serving& serving, absl::string_view key, absl::Duration timeo
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_RPC_EXPLAIN_CALL_H_
+#endif  // SLIPSTREAM_NODE_REPORT_EXPLAIN_CALL_H_

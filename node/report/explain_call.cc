@@ -1,4 +1,4 @@
-#include "node/rpc/explain_call.h"
+#include "node/report/explain_call.h"
 
 #include <map>
 #include <memory>

@@ -1,6 +1,6 @@
 // The files of certificates, as `slipctl cert` reads and writes them. Errors name the path.
-#ifndef SLIPSTREAM_CLI_PEM_FILES_H_
-#define SLIPSTREAM_CLI_PEM_FILES_H_
+#ifndef SLIPSTREAM_CLI_CERT_PEM_FILES_H_
+#define SLIPSTREAM_CLI_CERT_PEM_FILES_H_
 
 #include <string>
 #include <vector>
@@ -34,4 +34,4 @@ std::string JoinPem(const std::vector<Item>& items) {
 
 }  // namespace slipstream::cli
 
-#endif  // SLIPSTREAM_CLI_PEM_FILES_H_
+#endif  // SLIPSTREAM_CLI_CERT_PEM_FILES_H_

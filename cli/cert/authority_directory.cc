@@ -1,4 +1,4 @@
-#include "cli/authority_directory.h"
+#include "cli/cert/authority_directory.h"
 
 #include <algorithm>
 #include <filesystem>
@@ -8,7 +8,7 @@
 #include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "base/status_macros.h"
-#include "cli/pem_files.h"
+#include "cli/cert/pem_files.h"
 #include "cli/terminal/output_file.h"
 #include "cli/terminal/text.h"
 #include "node/tls/credentials.h"

@@ -1,6 +1,6 @@
 // Writes what --tls-dir names, the directory of one node or client: node/tls/credentials.h.
-#ifndef SLIPSTREAM_CLI_TLS_DIRECTORY_H_
-#define SLIPSTREAM_CLI_TLS_DIRECTORY_H_
+#ifndef SLIPSTREAM_CLI_CERT_TLS_DIRECTORY_H_
+#define SLIPSTREAM_CLI_CERT_TLS_DIRECTORY_H_
 
 #include <string>
 #include <vector>
@@ -8,7 +8,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "cli/authority_directory.h"
+#include "cli/cert/authority_directory.h"
 #include "node/tls/authority.h"
 #include "node/tls/certificate.h"
 #include "node/tls/identity.h"
@@ -48,4 +48,4 @@ absl::Status Renew(const AuthorityDirectory& authority, absl::Duration valid_for
 
 }  // namespace slipstream::cli
 
-#endif  // SLIPSTREAM_CLI_TLS_DIRECTORY_H_
+#endif  // SLIPSTREAM_CLI_CERT_TLS_DIRECTORY_H_

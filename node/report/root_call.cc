@@ -1,4 +1,4 @@
-#include "node/rpc/root_call.h"
+#include "node/report/root_call.h"
 
 #include <algorithm>
 #include <cstddef>
@@ -21,7 +21,7 @@
 #include "node/marks/token.h"
 #include "node/marks/vote_check.h"
 #include "node/replica/replica.h"
-#include "node/rpc/node_report.h"
+#include "node/report/node_report.h"
 #include "node/rpc/own_address.h"
 #include "node/threads/real_clock.h"
 

@@ -6,8 +6,8 @@
 //   revoked.crl          a list of what each has revoked; missing: nothing yet
 //   dropped.crt          the authorities that were replaced; missing: none yet
 //   issued/SERIAL.crt    each certificate that was made here
-#ifndef SLIPSTREAM_CLI_AUTHORITY_DIRECTORY_H_
-#define SLIPSTREAM_CLI_AUTHORITY_DIRECTORY_H_
+#ifndef SLIPSTREAM_CLI_CERT_AUTHORITY_DIRECTORY_H_
+#define SLIPSTREAM_CLI_CERT_AUTHORITY_DIRECTORY_H_
 
 #include <string>
 #include <utility>
@@ -93,4 +93,4 @@ class AuthorityDirectory {
 
 }  // namespace slipstream::cli
 
-#endif  // SLIPSTREAM_CLI_AUTHORITY_DIRECTORY_H_
+#endif  // SLIPSTREAM_CLI_CERT_AUTHORITY_DIRECTORY_H_

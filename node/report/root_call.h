@@ -1,6 +1,6 @@
 // AdminService.Root: asks all members for their roots, and says whether they agree.
-#ifndef SLIPSTREAM_NODE_RPC_ROOT_CALL_H_
-#define SLIPSTREAM_NODE_RPC_ROOT_CALL_H_
+#ifndef SLIPSTREAM_NODE_REPORT_ROOT_CALL_H_
+#define SLIPSTREAM_NODE_REPORT_ROOT_CALL_H_
 
 #include "absl/time/time.h"
 #include "node/rpc/serving.h"
@@ -19,4 +19,4 @@ absl::Duration TimeoutOfPeers(const Serving& serving, UnaryCall& call);
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_RPC_ROOT_CALL_H_
+#endif  // SLIPSTREAM_NODE_REPORT_ROOT_CALL_H_
