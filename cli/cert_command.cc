@@ -419,7 +419,11 @@ void CertCommand::Register(CommandLine& line) {
                          "slipctl cert renew n1 app --ca-dir ca", "slipctl cert show app",
                          "slipctl cert revoke app --ca-dir ca"}}},
       [this](Session& session) { return Run(session); });
-  cert.add_option("ACTION", action_, "One of those above")->required();
+  // Completion takes its words from this list.
+  cert.add_option("ACTION", action_,
+                  "init, node, client, renew, revoke, show,\nadd-authority, switch-authority or "
+                  "drop-authority")
+      ->required();
   cert.add_option("NAME", arguments_, "Whose certificate; or its directory, or several");
   const auto add = [&cert](const char* flag, std::string& value, const char* type,
                            const char* help) {
