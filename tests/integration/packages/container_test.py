@@ -7,6 +7,7 @@ from pathlib import Path
 
 import yaml
 
+import harness
 from containers import Container, Mount, image, new_volume
 from machines import WAIT_SECONDS_MAX, Network
 from shipped import PATH, VERSION, examples, new_directory, run, unpacked_archive
@@ -132,6 +133,12 @@ class KubernetesTest(unittest.TestCase):
       run("install", f"--mode={mode:o}", file, volume)
     return volume
 
+  def probe(self, network, name, kind):
+    """Returns the status that the kubelet gets: it asks by address, with no certificate."""
+    get = self.container[kind]["httpGet"]
+    url = f"{get['scheme']}://{network.addresses[name]}:{self.ports[get['port']]}{get['path']}"
+    return network.get(url, "--insecure")[0]
+
   def test_the_pods_make_a_cluster_and_pass_their_probes(self):
     names = [f"slipstream-{index}.{self.set['serviceName']}"
              for index in range(self.set["replicas"])]
@@ -148,11 +155,10 @@ class KubernetesTest(unittest.TestCase):
                                       for mount in self.container["volumeMounts"]],
                       user, {one["name"]: one["value"] for one in self.container["env"]})
       pod.start(self, self.container["args"])
-      # As the kubelet asks: by address, with no certificate. The first pod has no peer yet.
-      for kind in ("livenessProbe", "readinessProbe"):
-        get = self.container[kind]["httpGet"]
-        url = f"{get['scheme']}://{network.addresses[name]}:{self.ports[get['port']]}{get['path']}"
-        self.assertEqual(network.get(url, "--insecure")[0], 200, url)
+      self.assertEqual(self.probe(network, name, "livenessProbe"), 200, name)
+    for name in names:
+      harness.wait_until(lambda: self.probe(network, name, "readinessProbe") == 200,
+                         WAIT_SECONDS_MAX, f"{name} is ready")
 
     app = Container(network, names[0], [Mount(desk / "app", "/tls")], user="0:0")
     app.run("slipctl", "put", "a", "1", "--tls-dir=/tls", "--endpoint=slipstream.slipstream:7400",
