@@ -21,7 +21,9 @@ export function standingOf(member: Member, node: Serving): Standing {
   const states = worstStates([member]);
   if (states.includes("differs")) return "differs";
   const settling = member.settling || node.settling;
-  if (settling || states.includes("unknown") || member.comparison_error) {
+  // Under many writes the nodes do without roots, and their marks say that they keep up.
+  const lacksRoot = settling && !states.includes("moving");
+  if (lacksRoot || states.includes("unknown") || member.comparison_error) {
     if ((member.differs_for_ms ?? 0) > PATIENCE_MS) return "differs";
     return settling ? "settling" : "unknown";
   }
