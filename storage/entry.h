@@ -10,12 +10,12 @@
 #include "absl/types/optional.h"
 #include "base/digest.h"
 #include "base/key_id.h"
+#include "base/lsn.h"
 #include "base/version.h"
 
 namespace slipstream::storage {
 
-// A position in the node's log: 1 for its first record, counting records. 0 is before all.
-using Lsn = uint64_t;
+using Lsn = base::Lsn;
 // What depends on it never becomes durable: the engine has failed.
 inline constexpr Lsn kNeverDurable = ~Lsn{0};
 

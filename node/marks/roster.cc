@@ -69,7 +69,7 @@ void Roster::Remember(const Standing& standing) {
 }
 
 bool Roster::OnMark(const std::string& endpoint, base::ActorId actor, const base::Version& mark,
-                    storage::Lsn lsn) {
+                    base::Lsn lsn) {
   const auto found = members_.find(endpoint);
   if (found == members_.end()) return false;
   Member& member = found->second;

@@ -11,12 +11,12 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
+#include "base/lsn.h"
 #include "base/version.h"
 #include "node/marks/ledger.h"
 #include "node/marks/level.h"
 #include "node/marks/standing.h"
 #include "node/marks/token.h"
-#include "storage/entry.h"
 
 namespace slipstream::node {
 
@@ -51,7 +51,7 @@ class Roster {
                    const absl::optional<Standing>& standing);
   // Its life `actor` has answered a push. Returns false if that is not the life that is known.
   bool OnMark(const std::string& endpoint, base::ActorId actor, const base::Version& mark,
-              storage::Lsn lsn);
+              base::Lsn lsn);
 
   // FAILED_PRECONDITION (MEMBER_OLD) if a member has no marks.
   absl::Status CheckVersions() const;

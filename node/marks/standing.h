@@ -5,9 +5,9 @@
 #include <cstdint>
 #include <vector>
 
+#include "base/lsn.h"
 #include "base/version.h"
 #include "node/marks/token.h"
-#include "storage/entry.h"
 
 namespace slipstream::node {
 
@@ -15,7 +15,7 @@ namespace slipstream::node {
 struct Sighting {
   uint64_t node_id = 0;
   base::ActorId actor = base::ActorId{0};  // Of the last life that it has heard from.
-  storage::Lsn lsn = 0;                    // That life's log was durable so far.
+  base::Lsn lsn = 0;                       // That life's log was durable so far.
   bool is_rolled_back = false;             // Its log got shorter, and it has not made up for that.
   bool is_reachable = false;
   friend bool operator==(const Sighting&, const Sighting&) = default;
@@ -25,9 +25,9 @@ struct Standing {
   uint64_t node_id = 0;
   base::ActorId actor = base::ActorId{0};
   Token heads;
-  Token ahead;                  // It may hold versions up to these, beyond its marks.
-  storage::Lsn opened_lsn = 0;  // The end of its log at its start.
-  storage::Lsn lsn = 0;         // Its log is durable so far when this is heard.
+  Token ahead;               // It may hold versions up to these, beyond its marks.
+  base::Lsn opened_lsn = 0;  // The end of its log at its start.
+  base::Lsn lsn = 0;         // Its log is durable so far when this is heard.
   bool votes = false;
   bool was_rolled_back = false;  // It has learned so in this life.
   bool is_catching_up = false;

@@ -115,8 +115,8 @@ storage::Lsn ReplicaStore::ToldLsn() const {
   return std::max(engine_->durable_lsn(), ReleaseLsn(engine_->appended_lsn()));
 }
 
-NodeSummary ReplicaStore::Summary(absl::string_view name, Effort effort) {
-  NodeSummary summary;
+gossip::NodeSummary ReplicaStore::Summary(absl::string_view name, Effort effort) {
+  gossip::NodeSummary summary;
   summary.node_id = engine_->node_id();
   summary.actor = engine_->actor();
   summary.name = std::string(name);

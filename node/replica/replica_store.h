@@ -22,6 +22,7 @@
 #include "base/key_id.h"
 #include "base/random.h"
 #include "base/version.h"
+#include "gossip/node_summary.h"
 #include "merkle/leaf.h"
 #include "merkle/leaf_source.h"
 #include "merkle/tree.h"
@@ -32,7 +33,6 @@
 #include "node/marks/ledger_keeper.h"
 #include "node/marks/token.h"
 #include "node/marks/write_order.h"
-#include "node/replica/peer_messages.h"
 #include "storage/change_observer.h"
 #include "storage/engine.h"
 #include "storage/entry.h"
@@ -85,7 +85,7 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
   // most: if that is not enough, the summary says so, and the next one has less to do.
   // With kLittle, for about a millisecond.
   enum class Effort { kLittle, kMuch };
-  NodeSummary Summary(absl::string_view name, Effort effort);
+  gossip::NodeSummary Summary(absl::string_view name, Effort effort);
 
   // What has been read up to now may be lost in a crash until durable_lsn() has reached this; 0:
   // nothing may, or the sync policy makes no such promise. Never reached once the engine has
