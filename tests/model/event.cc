@@ -45,7 +45,7 @@ void AddPushes(const State& state, Flaw flaw, int node, std::vector<Event>& even
   }
 }
 
-// Passes and repairs begin at any time, which includes the times at which a real node begins them.
+// Catch-ups and audits begin at any time, which includes the times at which real ones do.
 void AddCalls(const State& state, int node, int peer, std::vector<Event>& events) {
   const auto add = [&](Action action, int key = 0) {
     events.push_back({.action = action, .node = node, .peer = peer, .key = key});
@@ -54,19 +54,46 @@ void AddCalls(const State& state, int node, int peer, std::vector<Event>& events
   for (int key = 0; key < kKeyCount; ++key) {
     const Hlc own = state.entries(node)[key];
     const Hlc theirs = state.entries(peer)[key];
-    if (own < theirs && state.Live(own) != state.Live(theirs)) add(kRepair, key);
+    if (own < theirs && state.Live(own) != state.Live(theirs)) add(kHandOver, key);
   }
-  if (!state.IsInPass(node)) {
-    add(kPass);
-    if (state.world.budget.slow_passes > 0) add(kBeginPass);
+  if (!state.IsInCatchUp(node)) {
+    add(kCatchUp);
+    if (state.world.budget.slow_catch_ups > 0) add(kBeginCatchUp);
   }
+}
+
+// Keys are listed in any order, so the sample is any set of them.
+void AddCatchUpSteps(const State& state, Flaw flaw, int node, int peer,
+                     std::vector<Event>& events) {
   if (!state.links[node][peer].is_source) return;
-  const Pass& pass = state.nodes[node].life.pass;
+  const auto add = [&](Action action, int key = 0) {
+    events.push_back({.action = action, .node = node, .peer = peer, .key = key});
+  };
+  const CatchUp& catch_up = state.nodes[node].life.catch_up;
+  const bool may_list = catch_up.uncompared_keys.empty() || flaw == Flaw::kClosingBeforeDescent;
   for (int key = 0; key < kKeyCount; ++key) {
-    if (pass.unlisted_keys.Has(key)) add(kList, key);
-    if (pass.wanted[key] != 0) add(kFetch, key);
+    if (catch_up.unlisted_keys.Has(key) && may_list) add(kList, key);
+    if (catch_up.uncompared_keys.Has(key)) add(kCompare, key);
+    if (catch_up.wanted[key] != 0) add(kFetch, key);
   }
-  add(kAbandonPass);
+  if (state.world.budget.descents > 0 && !catch_up.descends) add(kDescend);
+  add(kAbandonCatchUp);
+}
+
+void AddSnapshots(const State& state, int node, std::vector<Event>& events) {
+  if (state.world.budget.restores == 0 || state.world.snapshot.is_complete) return;
+  for (const int peer : PeersOf(node)) {
+    if (state.nodes[peer].life.takes_snapshot) return;
+  }
+  const bool has_begun = state.nodes[node].life.takes_snapshot;
+  events.push_back({.action = has_begun ? kEndSnapshot : kBeginSnapshot, .node = node});
+}
+
+bool MayRestore(const World& world, Flaw flaw) {
+  for (const Hlc entry : world.snapshot.entries) {
+    if (world.given_up.Has(entry) && flaw != Flaw::kSnapshotOfLostWrite) return false;
+  }
+  return world.snapshot.is_complete;
 }
 
 void AddLocalEvents(const State& state, Flaw flaw, int node, std::vector<Event>& events) {
@@ -88,6 +115,7 @@ void AddLocalEvents(const State& state, Flaw flaw, int node, std::vector<Event>&
   // One disk is lost at a time.
   if (!state.ledger(left).votes || !state.ledger(right).votes) return;
   if (budget.wipes > 0) add(kWipe);
+  if (MayRestore(state.world, flaw)) add(kRestore);
   if (budget.old_copies == 0 || state.nodes[left].is_copied || state.nodes[right].is_copied) return;
   if (own.is_copied) {
     add(kPutCopyBack);
@@ -103,7 +131,11 @@ std::vector<Event> PossibleEvents(const State& state, Flaw flaw) {
   for (int node = 0; node < kNodeCount; ++node) {
     AddWrites(state, node, events);
     AddPushes(state, flaw, node, events);
-    for (const int peer : PeersOf(node)) AddCalls(state, node, peer, events);
+    for (const int peer : PeersOf(node)) {
+      AddCalls(state, node, peer, events);
+      AddCatchUpSteps(state, flaw, node, peer, events);
+    }
+    AddSnapshots(state, node, events);
     AddLocalEvents(state, flaw, node, events);
   }
   return events;
@@ -128,18 +160,22 @@ std::string InWords(const Event& event) {
       return node + " gets the push of " + write;
     case kHoldBack:
       return node + " gets the push of " + write + " and holds the record back";
-    case kPass:
-      return node + " makes a pass from " + peer;
-    case kBeginPass:
-      return node + " begins a pass from " + peer;
+    case kCatchUp:
+      return node + " makes a catch-up from " + peer;
+    case kBeginCatchUp:
+      return node + " begins a catch-up from " + peer;
     case kList:
       return node + " gets the page for " + key + " from " + peer;
+    case kDescend:
+      return node + " stops listing and descends the trees";
+    case kCompare:
+      return node + " compares " + key + " with " + peer;
     case kFetch:
       return node + " fetches " + key + " from " + peer;
-    case kAbandonPass:
-      return node + " abandons its pass";
-    case kRepair:
-      return node + " repairs " + key + " by tree from " + peer;
+    case kAbandonCatchUp:
+      return node + " abandons its catch-up";
+    case kHandOver:
+      return peer + " hands " + key + " over to " + node;
     case kExpire:
       return node + " drops the tombstone of " + key;
     case kBeginRound:
@@ -158,6 +194,12 @@ std::string InWords(const Event& event) {
       return "the directory of " + node + " is copied";
     case kPutCopyBack:
       return node + " starts from the old copy";
+    case kBeginSnapshot:
+      return node + " begins a snapshot";
+    case kEndSnapshot:
+      return node + " ends the snapshot";
+    case kRestore:
+      return node + " is restored from the snapshot";
   }
 }
 

@@ -28,6 +28,11 @@ Violation CheckMarks(const State& state) {
   return std::nullopt;
 }
 
+Violation CheckCatchUp(const State& state) {
+  if (!state.world.has_short_catch_up) return std::nullopt;
+  return "a catch-up has ended without a write that the peer held when it began";
+}
+
 Violation CheckToken(const State& state, Flaw flaw) {
   for (int node = 0; node < kNodeCount; ++node) {
     if (!state.ledger(node).marks.all.Covers(state.world.token)) continue;
@@ -78,8 +83,8 @@ Violation CheckQuorum(const State& state, Flaw flaw) {
   return std::nullopt;
 }
 
-// Lets `node` make the round and the passes that it has a reason for. Returns whether it had one.
-bool CatchUp(State& state, int node, Flaw flaw) {
+// Lets `node` make the round and the catch-ups that it needs. Returns whether it needed any.
+bool TakeTurn(State& state, int node, Flaw flaw) {
   bool is_busy = false;
   for (const int peer : PeersOf(node)) {
     if (!state.nodes[node].is_copied) break;
@@ -90,18 +95,18 @@ bool CatchUp(State& state, int node, Flaw flaw) {
   }
   for (const int peer : PeersOf(node)) {
     const bool lacks = !state.ledger(node).marks.all.Covers(state.Heads(peer));
-    if (!lacks && !state.links[node][peer].owes_pass) continue;
-    state = After(state, {.action = Action::kPass, .node = node, .peer = peer}, flaw);
+    if (!lacks && !state.links[node][peer].owes_catch_up) continue;
+    state = After(state, {.action = Action::kCatchUp, .node = node, .peer = peer}, flaw);
     is_busy = true;
   }
   return is_busy;
 }
 
-// Returns the state in which the cluster comes to rest, if it does. No push or repair helps.
+// Returns the state in which the cluster comes to rest, if it does. No push or audit helps.
 std::optional<State> Heal(State state, Flaw flaw) {
   for (int node = 0; node < kNodeCount; ++node) {
-    if (state.IsInPass(node))
-      state = After(state, {.action = Action::kAbandonPass, .node = node}, flaw);
+    if (state.IsInCatchUp(node))
+      state = After(state, {.action = Action::kAbandonCatchUp, .node = node}, flaw);
     for (Hlc write = 1; write <= kWritesMax; ++write) {
       if (!state.nodes[node].life.under_way.Has(write)) continue;
       state = After(state, {.action = Action::kEndWrite, .node = node, .write = write}, flaw);
@@ -109,7 +114,7 @@ std::optional<State> Heal(State state, Flaw flaw) {
   }
   for (int turn = 0; turn < kHealTurnsMax; ++turn) {
     bool is_busy = false;
-    for (int node = 0; node < kNodeCount; ++node) is_busy |= CatchUp(state, node, flaw);
+    for (int node = 0; node < kNodeCount; ++node) is_busy |= TakeTurn(state, node, flaw);
     if (!is_busy) return state;
   }
   return std::nullopt;
@@ -148,7 +153,7 @@ Violation CheckSameMarks(const State& state, Flaw flaw) {
 
 Violation CheckHeal(const State& before, Flaw flaw) {
   const std::optional<State> state = Heal(before, flaw);
-  if (!state.has_value()) return "left alone, the nodes never stop making passes";
+  if (!state.has_value()) return "left alone, the nodes never stop making catch-ups";
   for (int node = 0; node < kNodeCount; ++node) {
     for (int key = 0; key < kKeyCount; ++key) {
       const Hlc newest = NewestOf(*state, key);
@@ -166,6 +171,8 @@ std::optional<std::string> FindViolation(const State& state, Property property, 
   switch (property) {
     case Property::kMarks:
       return CheckMarks(state);
+    case Property::kCatchUp:
+      return CheckCatchUp(state);
     case Property::kToken:
       return CheckToken(state, flaw);
     case Property::kAudit:

@@ -5,6 +5,8 @@
 namespace slipstream::model {
 namespace {
 
+constexpr Set kAllKeys = {.bits = (1 << kKeyCount) - 1};
+
 // What one node does in one event. Not thread-safe; owned by After().
 class Step {
  public:
@@ -17,6 +19,7 @@ class Step {
         directory_(own_.directory),
         life_(own_.life),
         ledger_(life_.ledger),
+        catch_up_(life_.catch_up),
         links_(state->links[node]) {}
 
   void Take(const Event& event) {
@@ -37,19 +40,23 @@ class Step {
         return AddStretch(event.write);
       case kHoldBack:
         return AddStretch(event.write);
-      case kPass:
-        return MakePass(event.peer);
-      case kBeginPass:
-        --world_.budget.slow_passes;
-        return BeginPass(event.peer);
+      case kCatchUp:
+        return MakeCatchUp(event.peer);
+      case kBeginCatchUp:
+        --world_.budget.slow_catch_ups;
+        return BeginCatchUp(event.peer);
       case kList:
         return List(event.peer, event.key);
+      case kDescend:
+        return Descend();
+      case kCompare:
+        return Compare(event.peer, event.key);
       case kFetch:
         return Fetch(event.peer, event.key);
-      case kAbandonPass:
-        return ForgetPass();
-      case kRepair:
-        return Repair(event.peer, event.key);
+      case kAbandonCatchUp:
+        return ForgetCatchUp();
+      case kHandOver:
+        return HandOver(event.peer, event.key);
       case kExpire:
         directory_.entries[event.key] = 0;
         return;
@@ -71,6 +78,12 @@ class Step {
         return Copy();
       case kPutCopyBack:
         return PutCopyBack();
+      case kBeginSnapshot:
+        return BeginSnapshot();
+      case kEndSnapshot:
+        return EndSnapshot();
+      case kRestore:
+        return Restore();
     }
   }
 
@@ -131,8 +144,14 @@ class Step {
     if (!is_covered) ledger_.ahead.Raise(world_.writes[write].actor, write);
     if (state_.Holds(node_, write)) return;
     if (is_covered) world_.has_fault = true;
-    directory_.entries[world_.writes[write].key] = write;
+    const int key = world_.writes[write].key;
+    if (flaw_ == Flaw::kStaleDigest) life_.stale_digests[key] = directory_.entries[key];
+    directory_.entries[key] = write;
     if (own_.is_copied) ++directory_.log_length;
+    for (const int peer : PeersOf(node_)) {
+      if (state_.links[peer][node_].is_source)
+        state_.nodes[peer].life.catch_up.changed_keys.Add(key);
+    }
   }
 
   void Raise(Actor actor, Hlc hlc, const Token& base) {
@@ -172,69 +191,106 @@ class Step {
     }
   }
 
-  void MakePass(int peer) {
-    BeginPass(peer);
+  void MakeCatchUp(int peer) {
+    BeginCatchUp(peer);
     for (int key = 0; key < kKeyCount; ++key) {
       List(peer, key);
-      if (life_.pass.wanted[key] != 0) Fetch(peer, key);
+      if (catch_up_.wanted[key] != 0) Fetch(peer, key);
     }
   }
 
-  void BeginPass(int peer) {
+  void BeginCatchUp(int peer) {
     Hear(peer);
     links_[peer].is_source = true;
-    life_.pass = {.noted = state_.ledger(peer).marks, .is_of_round = links_[peer].owes_pass};
-    for (int key = 0; key < kKeyCount; ++key) life_.pass.unlisted_keys.Add(key);
+    catch_up_ = {.noted = state_.ledger(peer).marks,
+                 .unlisted_keys = kAllKeys,
+                 .is_of_round = links_[peer].owes_catch_up,
+                 .due = state_.entries(peer)};
   }
 
   void List(int peer, int key) {
+    if (catch_up_.has_lost_peer) return ForgetCatchUp();
     Token known = ledger_.marks.all;
     known.Add(state_.BasesOf(peer, known));
     Hlc entry = state_.entries(peer)[key];
-    if (flaw_ == Flaw::kPassSkipsTombstones) entry = state_.Live(entry);
-    if (entry > known.of[world_.writes[entry].actor] && entry > directory_.entries[key]) {
-      life_.pass.wanted[key] = entry;
-    }
-    life_.pass.unlisted_keys.Remove(key);
-    if (flaw_ == Flaw::kMarksNotedAfterVisit) life_.pass.noted = state_.ledger(peer).marks;
-    EndPassIfComplete(peer);
+    if (flaw_ == Flaw::kCatchUpSkipsTombstones) entry = state_.Live(entry);
+    const bool is_covered = entry <= known.of[world_.writes[entry].actor];
+    if (!is_covered && (!catch_up_.descends || IsInClosingList(key, entry))) Want(key, entry);
+    catch_up_.unlisted_keys.Remove(key);
+    if (flaw_ == Flaw::kMarksNotedAfterVisit) catch_up_.noted = state_.ledger(peer).marks;
+    EndCatchUpIfComplete(peer);
+  }
+
+  // What the descent may have missed: a tombstone, or a put that has replaced one meanwhile. A real
+  // stamp may take more keys for changed. That adds only live entries which the descent has seen.
+  bool IsInClosingList(int key, Hlc entry) const {
+    const Write& write = world_.writes[entry];
+    const bool is_noted = entry <= catch_up_.noted.all.of[write.actor];
+    if (write.is_delete && flaw_ == Flaw::kClosingSkipsUncoveredTombstones) return is_noted;
+    if (write.is_delete && flaw_ != Flaw::kClosingSkipsTombstones) return true;
+    return !is_noted && catch_up_.changed_keys.Has(key) && flaw_ != Flaw::kClosingSkipsChanges;
+  }
+
+  void Descend() {
+    --world_.budget.descents;
+    catch_up_.descends = true;
+    catch_up_.uncompared_keys = kAllKeys;
+  }
+
+  void Compare(int peer, int key) {
+    const Hlc entry = state_.entries(peer)[key];
+    const Hlc digest =
+        flaw_ == Flaw::kStaleDigest ? state_.nodes[peer].life.stale_digests[key] : entry;
+    if (state_.Live(digest) != state_.Live(directory_.entries[key])) Want(key, entry);
+    catch_up_.uncompared_keys.Remove(key);
+    EndCatchUpIfComplete(peer);
+  }
+
+  // A peer that has lost its disk since the sample may offer less than it has listed.
+  void Want(int key, Hlc entry) {
+    if (entry > std::max(directory_.entries[key], catch_up_.wanted[key]))
+      catch_up_.wanted[key] = entry;
   }
 
   void Fetch(int peer, int key) {
     const Hlc entry = state_.entries(peer)[key];
-    if (entry < life_.pass.wanted[key]) return ForgetPass();
+    if (entry < catch_up_.wanted[key]) return ForgetCatchUp();
     Apply(entry);
-    life_.pass.wanted[key] = 0;
-    EndPassIfComplete(peer);
+    catch_up_.wanted[key] = 0;
+    EndCatchUpIfComplete(peer);
   }
 
-  void EndPassIfComplete(int peer) {
-    if (!life_.pass.unlisted_keys.empty() || life_.pass.wanted != Entries{}) return;
-    AddMarks(life_.pass.noted);
-    if (life_.pass.is_of_round) {
-      links_[peer].owes_pass = false;
-      if (!state_.IsInRound(node_) || flaw_ == Flaw::kRoundOfOnePass) EndRound();
+  void EndCatchUpIfComplete(int peer) {
+    if (!catch_up_.unlisted_keys.empty() || !catch_up_.uncompared_keys.empty()) return;
+    if (catch_up_.wanted != Entries{}) return;
+    for (const Hlc write : catch_up_.due) {
+      if (!state_.Holds(node_, write)) world_.has_short_catch_up = true;
     }
-    ForgetPass();
+    AddMarks(catch_up_.noted);
+    if (catch_up_.is_of_round) {
+      links_[peer].owes_catch_up = false;
+      if (!state_.IsInRound(node_) || flaw_ == Flaw::kRoundOfOneCatchUp) EndRound();
+    }
+    ForgetCatchUp();
   }
 
-  void ForgetPass() {
-    life_.pass = {};
+  void ForgetCatchUp() {
+    catch_up_ = {};
     for (Link& link : links_) link.is_source = false;
   }
 
-  void Repair(int peer, int key) {
+  void HandOver(int peer, int key) {
     const Entries& theirs = state_.entries(peer);
     Apply(theirs[key]);
     const bool have_one_root =
         std::equal(theirs.begin(), theirs.end(), directory_.entries.begin(),
                    [this](Hlc left, Hlc right) { return state_.Live(left) == state_.Live(right); });
-    if (have_one_root && flaw_ == Flaw::kTreeGivesMarks) AddMarks(state_.ledger(peer).marks);
+    if (have_one_root && flaw_ == Flaw::kHandOverGivesMarks) AddMarks(state_.ledger(peer).marks);
   }
 
   void BeginRound() {
     ForgetRound();
-    for (const int peer : PeersOf(node_)) links_[peer].owes_pass = true;
+    for (const int peer : PeersOf(node_)) links_[peer].owes_catch_up = true;
     if (flaw_ != Flaw::kOrphansNeverCovered) life_.orphans = state_.Orphans(node_);
     if (!life_.orphans.empty()) GiveUpLostWrites();
     if (flaw_ == Flaw::kOrphansWithoutRound) AddMarks({.all = life_.orphans});
@@ -265,8 +321,8 @@ class Step {
 
   void ForgetRound() {
     life_.orphans = {};
-    life_.pass.is_of_round = false;
-    for (Link& link : links_) link.owes_pass = false;
+    catch_up_.is_of_round = false;
+    for (Link& link : links_) link.owes_catch_up = false;
   }
 
   // Of a standing, the model needs only what tells an old copy.
@@ -302,9 +358,35 @@ class Step {
 
   void Wipe() {
     --world_.budget.wipes;
+    StartInNewDirectory({.marks = flaw_ == Flaw::kMarksOutliveDisk ? ledger_.marks : Marks{}});
+  }
+
+  void BeginSnapshot() {
+    life_.takes_snapshot = true;
+    world_.snapshot = {.marks = ledger_.marks};
+    if (flaw_ == Flaw::kSnapshotMarksAfterEntries)
+      world_.snapshot = {.entries = directory_.entries};
+  }
+
+  void EndSnapshot() {
+    life_.takes_snapshot = false;
+    world_.snapshot.is_complete = true;
+    if (flaw_ == Flaw::kSnapshotMarksAfterEntries) {
+      world_.snapshot.marks = ledger_.marks;
+    } else {
+      world_.snapshot.entries = directory_.entries;
+    }
+  }
+
+  void Restore() {
+    StartInNewDirectory(world_.snapshot);
+    if (--world_.budget.restores == 0) world_.snapshot = {};
+  }
+
+  void StartInNewDirectory(const Snapshot& contents) {
     world_.has_lost_disk = true;
-    directory_ = {.file = {.votes = flaw_ == Flaw::kVoteWithoutRound}};
-    if (flaw_ == Flaw::kMarksOutliveDisk) directory_.file.marks = ledger_.marks;
+    directory_ = {.entries = contents.entries,
+                  .file = {.marks = contents.marks, .votes = flaw_ == Flaw::kVoteWithoutRound}};
     links_ = {};
     Start();
   }
@@ -337,7 +419,7 @@ class Step {
   // Ends the life, and begins the next from the directory.
   void Start() {
     world_.given_up.bits |= life_.under_way.bits;
-    ForgetPass();
+    ForgetCatchUp();
     ForgetRound();
     life_ = {.ledger = directory_.file, .opened_log_length = directory_.log_length};
     const Entries& entries = directory_.entries;
@@ -353,14 +435,15 @@ class Step {
     Save();
   }
 
-  // Only a page names the peer's actor. A pass or round that needs no more pages from that peer
-  // may end before the node hears of the restart.
+  // Only a page names the peer's actor. Descent and fetches go on, and a catch-up or round that
+  // needs no more pages from that peer may end before the node hears of the restart.
   void OnPeerStarted(int peer) {
     Link& link = links_[peer];
     link.sighting.is_of_present_life = false;
-    if (flaw_ == Flaw::kPassOutlivesPeer) return;
-    if (link.is_source && !life_.pass.unlisted_keys.empty()) ForgetPass();
-    if (link.owes_pass && !(link.is_source && life_.pass.is_of_round)) ForgetRound();
+    if (flaw_ == Flaw::kCatchUpOutlivesPeer) return;
+    if (link.is_source && !catch_up_.unlisted_keys.empty()) catch_up_.has_lost_peer = true;
+    const bool may_end = link.is_source && catch_up_.is_of_round && !catch_up_.has_lost_peer;
+    if (link.owes_catch_up && !may_end) ForgetRound();
   }
 
   State& state_;
@@ -371,8 +454,22 @@ class Step {
   Directory& directory_;
   Life& life_;
   Ledger& ledger_;
+  CatchUp& catch_up_;
   std::array<Link, kNodeCount>& links_;
 };
+
+void ForgetUnreadableOfCatchUp(Node& node, const Budget& budget) {
+  CatchUp& catch_up = node.life.catch_up;
+  catch_up.changed_keys.bits &= catch_up.unlisted_keys.bits;
+  if (!catch_up.descends && budget.descents == 0) catch_up.changed_keys = {};
+  for (int key = 0; key < kKeyCount; ++key) {
+    if (catch_up.due[key] <= node.directory.entries[key]) catch_up.due[key] = 0;
+  }
+  if (!catch_up.has_lost_peer) return;
+  catch_up.noted = {};
+  catch_up.changed_keys = {};
+  catch_up.due = {};
+}
 
 // Clears what no later event can read, so that states which differ only there are one.
 void ForgetUnreadable(State& state) {
@@ -384,6 +481,7 @@ void ForgetUnreadable(State& state) {
     if (!can_start) node.directory.file = {};
     if (budget.writes == 0) node.directory.base = {};
     node.confirmed.bits &= ~state.world.acknowledged.bits;
+    ForgetUnreadableOfCatchUp(node, budget);
   }
 }
 

@@ -16,8 +16,8 @@ struct Scenario {
   std::string name;
   Budget budget;
   Flaw flaw = Flaw::kNone;
-  std::vector<Property> properties = {Property::kMarks, Property::kToken, Property::kAudit,
-                                      Property::kQuorum, Property::kHeal};
+  std::vector<Property> properties = {Property::kMarks, Property::kCatchUp, Property::kToken,
+                                      Property::kAudit, Property::kQuorum,  Property::kHeal};
 };
 
 // These must show no violation. The small ones are searched to their end in seconds.

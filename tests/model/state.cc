@@ -83,14 +83,14 @@ Token State::Orphans(int node) const {
   return orphans;
 }
 
-bool State::IsInPass(int node) const {
+bool State::IsInCatchUp(int node) const {
   return std::any_of(links[node].begin(), links[node].end(),
                      [](const Link& link) { return link.is_source; });
 }
 
 bool State::IsInRound(int node) const {
   return std::any_of(links[node].begin(), links[node].end(),
-                     [](const Link& link) { return link.owes_pass; });
+                     [](const Link& link) { return link.owes_catch_up; });
 }
 
 uint64_t State::Fingerprint() const {

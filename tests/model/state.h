@@ -70,11 +70,24 @@ struct Directory {
   Ledger file;
 };
 
-struct Pass {
+// A repair that gives marks. It lists all keys, or it lists a sample, descends the trees, and then
+// gets the closing list for the other keys.
+struct CatchUp {
   Marks noted;
+  Set changed_keys;  // On the peer, since the stamp that it noted with its marks.
   Set unlisted_keys;
+  Set uncompared_keys;  // By the descent.
   Entries wanted{};
+  bool descends = false;
   bool is_of_round = false;
+  bool has_lost_peer = false;  // The next page will tell of a restart.
+  Entries due{};               // History: what the peer held at the beginning.
+};
+
+struct Snapshot {
+  Marks marks;
+  Entries entries{};
+  bool is_complete = false;
 };
 
 // What ends with the process.
@@ -83,10 +96,12 @@ struct Life {
   Set under_way;   // Own writes that have an HLC, and are not in the log.
   Set unreleased;  // Own writes in the log that wait for one under way.
   Set stretches;   // Pushes that wait for the mark to reach them.
-  Pass pass;
+  CatchUp catch_up;
   Token orphans;  // What the present round will cover.
   uint8_t opened_log_length = 0;
   bool was_rolled_back = false;
+  bool takes_snapshot = false;
+  Entries stale_digests{};  // With that flaw only: each entry before its last change.
 };
 
 struct Node {
@@ -107,22 +122,24 @@ struct Sighting {
 
 // All that a node knows of one peer. No other type names a node.
 struct Link {
-  bool is_source = false;  // Of the present pass.
-  bool owes_pass = false;  // In the present round.
+  bool is_source = false;      // Of the present catch-up.
+  bool owes_catch_up = false;  // In the present round.
   Sighting sighting;
 };
 
 // How often each of these may still happen. Other events have no limit.
 struct Budget {
   uint8_t writes = 0;
-  uint8_t deletes = 0;      // Of the writes.
-  uint8_t slow_writes = 0;  // Of the writes: those that take two steps.
-  uint8_t slow_passes = 0;  // Passes that take a step for each page and each fetch.
+  uint8_t deletes = 0;         // Of the writes.
+  uint8_t slow_writes = 0;     // Of the writes: those that take two steps.
+  uint8_t slow_catch_ups = 0;  // Those that take a step for each call.
+  uint8_t descents = 0;        // Of the slow catch-ups.
   uint8_t reads = 0;
   uint8_t saves = 0;
   uint8_t restarts = 0;
   uint8_t wipes = 0;
   uint8_t old_copies = 0;  // At most 1.
+  uint8_t restores = 0;    // All from one snapshot.
 };
 
 // What is no node's: the network, the client, and the history that properties are judged by.
@@ -133,13 +150,15 @@ struct World {
   // Each may arrive at any peer at any time, twice, or never.
   Set pushes;
   Directory copy;
+  Snapshot snapshot;
   Token token;  // The client's, and what it saw when it got it.
   Entries seen{};
   Set acknowledged;  // At QUORUM.
   Set given_up;      // Never reached a log, or taken for lost by a round.
   bool has_lost_disk = false;
-  bool has_unseen_copy = false;  // An old copy runs, and some peer cannot tell.
-  bool has_fault = false;        // The audit has counted one.
+  bool has_unseen_copy = false;     // An old copy runs, and some peer cannot tell.
+  bool has_fault = false;           // The audit has counted one.
+  bool has_short_catch_up = false;  // One has ended without all that was due.
 };
 
 struct State {
@@ -155,7 +174,7 @@ struct State {
   // Whether it is the actor of some node's present life.
   bool Runs(Actor actor) const;
   Token Orphans(int node) const;
-  bool IsInPass(int node) const;
+  bool IsInCatchUp(int node) const;
   bool IsInRound(int node) const;
   // The same for states that differ only in the names of their nodes.
   uint64_t Fingerprint() const;
