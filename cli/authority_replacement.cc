@@ -11,7 +11,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/clock.h"
 #include "base/status_macros.h"
-#include "cli/client.h"
+#include "cli/client/client.h"
 #include "cli/terminal/text.h"
 #include "node/threads/real_clock.h"
 #include "slipstream/v1/admin.pb.h"

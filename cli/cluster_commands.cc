@@ -15,7 +15,7 @@
 #include "base/arguments.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
-#include "cli/client.h"
+#include "cli/client/client.h"
 #include "cli/convergence.h"
 #include "cli/report/cluster_report.h"
 #include "cli/report/explanation.h"
@@ -27,7 +27,7 @@
 #include "cli/terminal/exit_code.h"
 #include "cli/terminal/json.h"
 #include "cli/terminal/session.h"
-#include "node/marks/level.h"
+#include "gossip/marks/level.h"
 #include "node/threads/real_clock.h"
 #include "slipstream/v1/admin.pb.h"
 
@@ -130,7 +130,7 @@ absl::StatusOr<v1::WaitResponse> AwaitWrites(const v1::WaitRequest& request,
     if (node::SteadyNow() + kWaitPollPeriod >= deadline) return TimedOut(last, session);
     absl::SleepFor(kWaitPollPeriod);
     // At level one the question is about this node. If none can be reached, the next call says so.
-    if (reason != node::kReasonTokenAhead) client.MoveOn().IgnoreError();
+    if (reason != gossip::kReasonTokenAhead) client.MoveOn().IgnoreError();
   }
 }
 

@@ -8,7 +8,7 @@
 #include "base/error_reason.h"
 #include "base/status_macros.h"
 #include "cli/report/verdict.h"
-#include "node/marks/level.h"
+#include "gossip/marks/level.h"
 #include "node/threads/real_clock.h"
 #include "slipstream/v1/kv.pb.h"
 
@@ -74,9 +74,9 @@ absl::StatusOr<std::string> Convergence::AwaitAll(const std::string& token, Clie
       client.Wait(request, std::min(deadline_ - node::SteadyNow(), kMarksTimeout)).status();
   const std::string reason = base::ReasonOf(status);
   // Beside a version without levels, equal roots are all there is to wait for.
-  const bool lacks_levels = absl::IsUnimplemented(status) || reason == node::kReasonMemberOld;
+  const bool lacks_levels = absl::IsUnimplemented(status) || reason == gossip::kReasonMemberOld;
   if (status.ok() || (lacks_levels && token.empty())) return "";
-  if (!lacks_levels && reason != node::kReasonOutcomeUnknown) return status;
+  if (!lacks_levels && reason != gossip::kReasonOutcomeUnknown) return status;
   return token.empty() ? "not converged: the roots are equal, but not every member votes yet"
                        : "not converged: not every member has all that was written before the wait";
 }

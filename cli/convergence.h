@@ -11,7 +11,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
-#include "cli/client.h"
+#include "cli/client/client.h"
 #include "slipstream/v1/admin.pb.h"
 
 namespace slipstream::cli {

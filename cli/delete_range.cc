@@ -9,7 +9,8 @@
 #include "absl/strings/str_cat.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
-#include "cli/client.h"
+#include "cli/client/client.h"
+#include "cli/client/outcome.h"
 #include "cli/range_flags.h"
 #include "cli/terminal/error_message.h"
 #include "cli/terminal/interrupt.h"
@@ -17,8 +18,7 @@
 #include "cli/terminal/progress.h"
 #include "cli/terminal/question.h"
 #include "cli/terminal/text.h"
-#include "cli/terms/outcome.h"
-#include "node/marks/level.h"
+#include "gossip/marks/level.h"
 
 namespace slipstream::cli {
 namespace {
@@ -45,7 +45,7 @@ absl::Status AwaitEmpty(Client& client) {
   absl::Status status = client.DeleteRange(nothing, [](uint64_t) { return absl::OkStatus(); });
   if (status.ok()) return status;
   // A refusal would say that nothing is deleted.
-  if (IsRefusalOfTerms(status)) status = base::WithReason(status, node::kReasonOutcomeUnknown);
+  if (IsRefusalOfTerms(status)) status = base::WithReason(status, gossip::kReasonOutcomeUnknown);
   return WithMessage(status, absl::StrCat("the range is empty on ", client.endpoint(), ", but ",
                                           status.message()));
 }

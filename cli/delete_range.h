@@ -3,9 +3,9 @@
 #define SLIPSTREAM_CLI_DELETE_RANGE_H_
 
 #include "absl/status/statusor.h"
+#include "cli/client/terms.h"
 #include "cli/terminal/exit_code.h"
 #include "cli/terminal/session.h"
-#include "cli/terms/terms.h"
 #include "slipstream/v1/kv.pb.h"
 
 namespace slipstream::cli {

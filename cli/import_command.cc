@@ -15,7 +15,7 @@
 #include "absl/time/time.h"
 #include "base/arguments.h"
 #include "base/status_macros.h"
-#include "cli/client.h"
+#include "cli/client/client.h"
 #include "cli/import_run.h"
 #include "cli/terminal/command_line.h"
 #include "cli/terminal/duration.h"

@@ -13,12 +13,12 @@
 #include "absl/time/clock.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
+#include "cli/client/outcome.h"
 #include "cli/terminal/error_message.h"
 #include "cli/terminal/text.h"
-#include "cli/terms/outcome.h"
 #include "cli/transfer/dialect.h"
 #include "cli/transfer/item_json.h"
-#include "node/marks/level.h"
+#include "gossip/marks/level.h"
 #include "slipstream/v1/kv.pb.h"
 
 namespace slipstream::cli {
@@ -87,7 +87,7 @@ absl::Status ImportRun::TakeResult(const v1::PipelineResponse::Result& result, u
     ++done_count_;
     return absl::OkStatus();
   }
-  const bool is_unknown = result.reason() == node::kReasonOutcomeUnknown;
+  const bool is_unknown = result.reason() == gossip::kReasonOutcomeUnknown;
   absl::Status status(static_cast<absl::StatusCode>(result.code()),
                       absl::StrCat("line ", FormatCount(line),
                                    is_unknown ? ": " : " was refused: ", Escape(result.message())));

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "cli/client.h"
+#include "cli/client/client.h"
 #include "cli/import_reader.h"
 #include "cli/terminal/interrupt.h"
 #include "cli/terminal/progress.h"

@@ -10,7 +10,7 @@
 #include "cli/terminal/command_line.h"
 #include "cli/terminal/exit_code.h"
 #include "cli/terminal/session.h"
-#include "cli/terms/terms_flags.h"
+#include "cli/terms_flags.h"
 #include "slipstream/v1/kv.pb.h"
 
 namespace slipstream::cli {

@@ -14,7 +14,7 @@
 #include "base/key_id.h"
 #include "base/status_macros.h"
 #include "base/version.h"
-#include "cli/client.h"
+#include "cli/client/client.h"
 #include "cli/inspect/proof_file.h"
 #include "cli/terminal/command_line.h"
 #include "cli/terminal/exit_code.h"

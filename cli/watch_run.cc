@@ -7,11 +7,11 @@
 #include "absl/time/clock.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
+#include "cli/client/outcome.h"
+#include "cli/client/token_file.h"
 #include "cli/terminal/error_message.h"
 #include "cli/terminal/interrupt.h"
-#include "cli/terms/outcome.h"
-#include "cli/terms/token_file.h"
-#include "node/marks/level.h"
+#include "gossip/marks/level.h"
 #include "node/threads/real_clock.h"
 
 namespace slipstream::cli {
@@ -102,10 +102,10 @@ absl::Status WatchRun::Call() {
 
 absl::Status WatchRun::MoveOn(const absl::Status& failure) {
   const std::string reason = base::ReasonOf(failure);
-  if (reason == node::kReasonTokenAhead) refusers_.insert(client_->endpoint());
+  if (reason == gossip::kReasonTokenAhead) refusers_.insert(client_->endpoint());
   const size_t round_count = options_.wants_present && !refusers_.empty() ? 2 : 1;
   if (!has_begun_ && ++failure_count_ >= round_count * session_.nodes.endpoints.size()) {
-    if (reason != node::kReasonTokenAhead) return failure;
+    if (reason != gossip::kReasonTokenAhead) return failure;
     return WithMessage(failure, absl::StrCat(failure.message(),
                                              "; if they are lost, remove the "
                                              "token file and begin anew"));
@@ -127,7 +127,7 @@ absl::Status WatchRun::MoveOn(const absl::Status& failure) {
 
 absl::StatusOr<bool> WatchRun::Take(const v1::WatchResponse& response) {
   if (response.starts_over() && !options_.may_start_over) {
-    return base::WithReason(absl::UnavailableError(kWritesMissing), node::kReasonTokenAhead);
+    return base::WithReason(absl::UnavailableError(kWritesMissing), gossip::kReasonTokenAhead);
   }
   Report(response);
   if (!std::exchange(is_answered_, true)) {

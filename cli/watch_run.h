@@ -14,7 +14,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
-#include "cli/client.h"
+#include "cli/client/client.h"
 #include "cli/terminal/session.h"
 #include "slipstream/v1/kv.pb.h"
 

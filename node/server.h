@@ -19,13 +19,13 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "base/random.h"
-#include "node/marks/level.h"
+#include "gossip/marks/level.h"
 #include "node/replica/replica.h"
-#include "node/rpc/call_metrics.h"
-#include "node/rpc/call_traces.h"
 #include "node/rpc/callers.h"
 #include "node/rpc/peer_client.h"
 #include "node/rpc/serving.h"
+#include "node/service/call_metrics.h"
+#include "node/service/call_traces.h"
 #include "node/sockets/connection_acceptor.h"
 #include "node/sockets/endpoint.h"
 #include "node/threads/call_gate.h"
@@ -58,7 +58,7 @@ struct ServerOptions {
   std::string data_directory = "./slipstream-data";
   ReplicaOptions replica;
   absl::Duration sync_interval = absl::Seconds(1);  // As CommitOptions::interval.
-  Level write_level = Level::kOne;                  // Of a write that names none.
+  gossip::Level write_level = gossip::Level::kOne;  // Of a write that names none.
   // A watcher that has been sent nothing for so long, and up to a quarter more, is sent its token.
   absl::Duration watch_progress_interval = absl::Seconds(4);
   // What the responses that wait for all watchers may hold. While they hold over half of it, a

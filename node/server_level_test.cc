@@ -17,9 +17,9 @@
 #include "base/version.h"
 #include "gmock/gmock.h"
 #include "google/protobuf/text_format.h"
+#include "gossip/marks/level.h"
+#include "gossip/marks/token.h"
 #include "gtest/gtest.h"
-#include "node/marks/level.h"
-#include "node/marks/token.h"
 #include "node/server.h"
 #include "node/testing/test_server.h"
 #include "node/wire/wire_values.h"
@@ -57,7 +57,7 @@ class ServerLevelTest : public testing::Test {
     options_.watch_progress_interval = absl::Milliseconds(50);
     for (uint64_t index = 0; index < 3; ++index) {
       options_.replica.name = absl::StrCat("n", index);
-      options_.write_level = index == 2 ? Level::kAll : Level::kOne;
+      options_.write_level = index == 2 ? gossip::Level::kAll : gossip::Level::kOne;
       nodes_.push_back(std::make_unique<TestServer>(options_, nullptr, index + 1));
     }
     for (const auto& node : nodes_) options_.replica.peers.push_back(node->address());
@@ -133,7 +133,7 @@ TEST_F(ServerLevelTest, AnUnknownOutcomeHasItsVersionAndIsSettled) {
   v1::PutResponse response;
   const grpc::Status status = nodes_[0]->kv().Put(
       &context_, Parse<v1::PutRequest>("key: 'k' level: LEVEL_QUORUM"), &response);
-  EXPECT_THAT(FromGrpcStatus(status, context_), HasReason(kReasonOutcomeUnknown));
+  EXPECT_THAT(FromGrpcStatus(status, context_), HasReason(gossip::kReasonOutcomeUnknown));
   ASSERT_OK_AND_ASSIGN(const base::Version version,
                        base::ParseVersion(TrailerOf(context_, "slipstream-version")));
   SetAllLinks(Link::kUp);
@@ -149,7 +149,8 @@ TEST_F(ServerLevelTest, ARangeThatIsEmptyOnOneNodeHasReachedNoLevel) {
   const std::string range = "range { from: 'k' } ";
   ASSERT_OK(DeleteRange(0, range + "level: LEVEL_ONE"));
   EXPECT_OK(DeleteRange(0, range + "level: LEVEL_ONE"));
-  EXPECT_THAT(DeleteRange(0, range + "level: LEVEL_ALL", kShort), HasReason(kReasonOutcomeUnknown));
+  EXPECT_THAT(DeleteRange(0, range + "level: LEVEL_ALL", kShort),
+              HasReason(gossip::kReasonOutcomeUnknown));
   SetAllLinks(Link::kUp);
   // No exchange of roots comes, so a token makes the peers fetch what they have missed.
   const std::string token = "token: '" + Call(0, &Kv::Count, "").value().token() + "'";
@@ -176,7 +177,8 @@ TEST_F(ServerLevelTest, AWriteThatHadLostNamesTheWinner) {
 TEST_F(ServerLevelTest, ARefusedWriteAppendsNothing) {
   options_.replica.peers.pop_back();
   nodes_[0]->server().TakeUp(options_);
-  EXPECT_THAT(Call(0, &Kv::Put, "key: 'k' level: LEVEL_QUORUM"), HasReason(kReasonMembersDiffer));
+  EXPECT_THAT(Call(0, &Kv::Put, "key: 'k' level: LEVEL_QUORUM"),
+              HasReason(gossip::kReasonMembersDiffer));
   EXPECT_EQ(nodes_[0]->server().replica().engine().appended_lsn(), 0);
 }
 
@@ -184,7 +186,7 @@ TEST_F(ServerLevelTest, ReadsFindWhatWasNotPushed) {
   SetAllLinks(Link::kCut);
   const std::string token =
       " token: '" + Call(0, &Kv::Put, "key: 'k' value: 'v'").value().token() + "'";
-  EXPECT_THAT(Call(1, &Kv::Get, "key: 'k'" + token, kShort), HasReason(kReasonTokenAhead));
+  EXPECT_THAT(Call(1, &Kv::Get, "key: 'k'" + token, kShort), HasReason(gossip::kReasonTokenAhead));
   SetLinks(1, Link::kUp);
   EXPECT_EQ(Call(1, &Kv::Count, token).value().count(), 1);
   ASSERT_OK(nodes_[0]->Put("k", "newer"));
@@ -198,7 +200,7 @@ TEST_F(ServerLevelTest, AKeyThatIsNotFoundHasTheTokenOfItsDelete) {
   ASSERT_OK_AND_ASSIGN(const v1::Version version, nodes_[0]->Delete("k"));
   v1::GetResponse response;
   EXPECT_FALSE(nodes_[0]->kv().Get(&context_, Parse<v1::GetRequest>("key: 'k'"), &response).ok());
-  EXPECT_EQ(TrailerOf(context_, "slipstream-token"), ToString(Token{FromProto(version)}));
+  EXPECT_EQ(TrailerOf(context_, "slipstream-token"), ToString(gossip::Token{FromProto(version)}));
 }
 
 TEST_F(ServerLevelTest, AGroupHasAnOutcomeForEachOperation) {
@@ -218,9 +220,9 @@ TEST_F(ServerLevelTest, AGroupHasAnOutcomeForEachOperation) {
   nodes_[0]->server().replica().LimitWaits(absl::Milliseconds(10));
   EXPECT_EQ(
       run("token: '" + Call(1, &Kv::Put, "key: 'x'").value().token() + "'").results(0).reason(),
-      kReasonTokenAhead);
+      gossip::kReasonTokenAhead);
   const v1::PipelineResponse unknown = run("level: LEVEL_QUORUM");
-  EXPECT_EQ(unknown.results(0).reason(), kReasonOutcomeUnknown);
+  EXPECT_EQ(unknown.results(0).reason(), gossip::kReasonOutcomeUnknown);
   EXPECT_EQ(unknown.results(0).version().hlc(), unknown.results(1).version().hlc());
   EXPECT_EQ(unknown.results(1).value(), "v");
   stream->WritesDone();

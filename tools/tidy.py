@@ -28,8 +28,8 @@ PUBLIC = frozenset(f"{folder}/BUILD.bazel" for folder in (
     "base", "cli", "node", "proto/slipstream/v1", "storage"))
 
 CPP = r".*\.(cc|h)$"
-REPLICA = r"node/replica/"
-CORE = r"((base|storage|merkle|gossip)/|" + REPLICA + r").*\.(cc|h)$"
+PURE_NODE = r"node/(store|replica|service)/"
+CORE = r"((base|storage|merkle|gossip)/|" + PURE_NODE + r").*\.(cc|h)$"
 CORE_BUT_TESTS = r"(?!.*_(test|benchmark|fuzz)\.cc$)" + CORE
 PROGRAMS_BUT_TESTS = (r"(?!.*_(test|benchmark)\.cc$|.*/testing/)"
                       r"(base|storage|merkle|gossip|node|cli)/.*\.(cc|h)$")

@@ -24,7 +24,7 @@
 #include "cli/terminal/text.h"
 #include "merkle/leaf.h"
 #include "merkle/proof.h"
-#include "node/marks/marks_file.h"
+#include "node/store/marks_file.h"
 #include "storage/format/identity.h"
 #include "storage/format/index_file.h"
 #include "storage/format/key_catalog.h"

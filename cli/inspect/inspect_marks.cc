@@ -10,7 +10,7 @@
 #include "base/version.h"
 #include "cli/terminal/duration.h"
 #include "cli/terminal/text.h"
-#include "node/marks/marks_file.h"
+#include "node/store/marks_file.h"
 
 namespace slipstream::cli {
 namespace {
@@ -20,7 +20,7 @@ constexpr uint64_t kFileBytesMax = 64 << 20;
 
 std::string ActorText(base::ActorId actor) { return InspectId(static_cast<uint64_t>(actor)); }
 
-InspectTable VersionsTable(const std::string& name, const node::Token& versions, uint64_t limit) {
+InspectTable VersionsTable(const std::string& name, const gossip::Token& versions, uint64_t limit) {
   InspectTable table{.name = name, .columns = {"actor", "hlc", "time"}};
   for (const base::Version& version : versions) {
     table.AddRow({ActorText(version.actor), InspectId(version.hlc),
@@ -30,10 +30,10 @@ InspectTable VersionsTable(const std::string& name, const node::Token& versions,
   return table;
 }
 
-InspectTable PeersTable(const std::vector<node::Sighting>& peers, uint64_t limit) {
+InspectTable PeersTable(const std::vector<gossip::Sighting>& peers, uint64_t limit) {
   InspectTable table{.name = "peers",
                      .columns = {"node_id", "actor", "durable_lsn", "rolled_back"}};
-  for (const node::Sighting& peer : peers) {
+  for (const gossip::Sighting& peer : peers) {
     table.AddRow({InspectId(peer.node_id), ActorText(peer.actor), peer.lsn, peer.is_rolled_back},
                  limit);
   }

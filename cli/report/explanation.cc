@@ -12,7 +12,7 @@
 #include "cli/terminal/table.h"
 #include "cli/terminal/text.h"
 #include "cli/transfer/item_json.h"
-#include "node/marks/level.h"
+#include "gossip/marks/level.h"
 #include "storage/entry.h"
 
 namespace slipstream::cli {
@@ -48,7 +48,7 @@ Spread SpreadOf(const v1::ExplainResponse& response) {
     }
   }
   spread.is_on_quorum = spread.holders.size() - spread.uncounted.size() >=
-                        node::MembersNeeded(node::Level::kQuorum, response.copies_size());
+                        gossip::MembersNeeded(gossip::Level::kQuorum, response.copies_size());
   return spread;
 }
 

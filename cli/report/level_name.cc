@@ -1,14 +1,14 @@
 #include "cli/report/level_name.h"
 
-#include "node/marks/level.h"
+#include "gossip/marks/level.h"
 
 namespace slipstream::cli {
 
 std::string LevelName(v1::Level level) {
-  node::Level known = node::Level::kOne;
-  if (level == v1::LEVEL_QUORUM) known = node::Level::kQuorum;
-  if (level == v1::LEVEL_ALL) known = node::Level::kAll;
-  return std::string(node::LevelName(known));
+  gossip::Level known = gossip::Level::kOne;
+  if (level == v1::LEVEL_QUORUM) known = gossip::Level::kQuorum;
+  if (level == v1::LEVEL_ALL) known = gossip::Level::kAll;
+  return std::string(gossip::LevelName(known));
 }
 
 }  // namespace slipstream::cli

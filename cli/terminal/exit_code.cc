@@ -6,7 +6,7 @@
 #include "absl/strings/cord.h"
 #include "absl/strings/string_view.h"
 #include "base/error_reason.h"
-#include "node/marks/level.h"
+#include "gossip/marks/level.h"
 
 namespace slipstream::cli {
 namespace {
@@ -28,7 +28,7 @@ bool IsUsageError(const absl::Status& status) {
 ExitCode ExitCodeOf(const absl::Status& status) {
   if (IsUsageError(status)) return ExitCode::kUsage;
   const std::string reason = base::ReasonOf(status);
-  if (reason == node::kReasonOutcomeUnknown || reason == node::kReasonWriteUntraceable) {
+  if (reason == gossip::kReasonOutcomeUnknown || reason == gossip::kReasonWriteUntraceable) {
     return ExitCode::kOutcomeUnknown;
   }
   switch (status.code()) {

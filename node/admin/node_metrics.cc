@@ -17,8 +17,8 @@
 #include "merkle/tree.h"
 #include "node/admin/readiness.h"
 #include "node/replica/replica.h"
-#include "node/rpc/call_metrics.h"
-#include "node/rpc/method.h"
+#include "node/service/call_metrics.h"
+#include "node/service/method.h"
 #include "node/threads/real_clock.h"
 #include "node/tls/credentials.h"
 #include "storage/engine.h"
@@ -228,7 +228,7 @@ void AddMarkMetrics(Replica& replica, MetricsText& text) {
   text.AddGauge("slipstream_voting", "1 if the node counts for a level.",
                 replica.VoteProblem().empty() ? 1 : 0);
   text.AddGauge("slipstream_quorum_reachable", "1 if the node takes calls at level quorum.",
-                replica.CheckLevel(Level::kQuorum).ok() ? 1 : 0);
+                replica.CheckLevel(gossip::Level::kQuorum).ok() ? 1 : 0);
   text.AddCounter("slipstream_audit_faults_total",
                   "Writes that the node lacked although its marks covered them.",
                   replica.store().faults().report().count);

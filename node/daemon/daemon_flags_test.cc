@@ -73,7 +73,7 @@ TEST(DaemonFlagsTest, DefaultsAreASingleLocalNode) {
 
 TEST(DaemonFlagsTest, TakesOnlyALevelForWrites) {
   ASSERT_OK_AND_ASSIGN(const DaemonOptions options, Parse({"--write-level=Quorum"}));
-  EXPECT_EQ(options.server.write_level, Level::kQuorum);
+  EXPECT_EQ(options.server.write_level, gossip::Level::kQuorum);
   ExpectRefused("--write-level=most", "none of one, quorum, all");
 }
 

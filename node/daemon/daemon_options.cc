@@ -17,8 +17,8 @@
 #include "absl/types/optional.h"
 #include "base/arguments.h"
 #include "base/status_macros.h"
+#include "gossip/marks/level.h"
 #include "node/daemon/machine_memory.h"
-#include "node/marks/level.h"
 #include "node/rpc/own_address.h"
 #include "node/sockets/endpoint.h"
 #include "node/threads/maintenance.h"
@@ -275,7 +275,7 @@ absl::Status SetServer(const FlagTexts& texts, ServerOptions& server) {
                         DurationOf("--gossip-interval", texts.gossip_interval,
                                    {kGossipIntervalMin, kGossipIntervalMax}));
   SLIP_RETURN_IF_ERROR(SetSync(texts.sync, server));
-  const absl::optional<Level> level = LevelNamed(texts.write_level);
+  const absl::optional<gossip::Level> level = gossip::LevelNamed(texts.write_level);
   if (!level.has_value()) {
     return Invalid("--write-level",
                    absl::StrCat("\"", texts.write_level, "\" is none of one, quorum, all"));

@@ -43,9 +43,9 @@
 #include "node/demo/demo.h"
 #include "node/replica/replica_types.h"
 #include "node/report/node_report.h"
-#include "node/rpc/call_traces.h"
-#include "node/rpc/method.h"
 #include "node/server.h"
+#include "node/service/call_traces.h"
+#include "node/service/method.h"
 #include "node/sockets/connection_acceptor.h"
 #include "node/sockets/endpoint.h"
 #include "node/threads/real_clock.h"
@@ -148,8 +148,8 @@ void LogNews(Server& server, StateReport& report, Log& log) {
       .failed_session_count = server.replica().repair_stats().failed_session_count,
       .space_error = server.maintenance().space_error(),
       .clock_problem = server.replica().ClockProblem(WallNow()),
-      .doubt =
-          server.replica().has_peers() ? server.replica().store().ledger().doubt() : Doubt::kNone,
+      .doubt = server.replica().has_peers() ? server.replica().store().ledger().doubt()
+                                            : gossip::Doubt::kNone,
       .was_rolled_back = server.replica().standing().was_rolled_back,
       .faults = server.replica().store().faults().report()};
   LogEvents(report.Look(state, SteadyNow()), log);

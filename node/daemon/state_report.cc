@@ -187,25 +187,27 @@ void StateReport::LookAtNewcomers(const std::vector<Newcomer>& newcomers,
 void StateReport::LookAtVote(const NodeState& state, absl::Duration now,
                              std::vector<StateEvent>& events) {
   if (state.was_rolled_back && !std::exchange(has_told_roll_back_, true)) {
-    events.push_back({LogLevel::kWarning, "old_copy", InWords(Doubt::kRolledBack), ""});
+    events.push_back({LogLevel::kWarning, "old_copy", InWords(gossip::Doubt::kRolledBack), ""});
   }
   if (!first_look_at_.has_value()) first_look_at_ = now;
   // Every node of a new cluster begins so.
-  if (state.doubt == Doubt::kNoMarks && now - *first_look_at_ < kStartGrace) return;
-  if (!Tells(vote_, state.doubt == Doubt::kNone ? 0 : 1, now)) return;
-  events.push_back(state.doubt == Doubt::kNone
+  if (state.doubt == gossip::Doubt::kNoMarks && now - *first_look_at_ < kStartGrace) return;
+  if (!Tells(vote_, state.doubt == gossip::Doubt::kNone ? 0 : 1, now)) return;
+  events.push_back(state.doubt == gossip::Doubt::kNone
                        ? StateEvent{LogLevel::kInfo, "voting",
                                     "the node has caught up, and counts for quorums", ""}
                        : StateEvent{LogLevel::kWarning, "not_voting", InWords(state.doubt), ""});
 }
 
-void StateReport::LookAtFaults(const Faults::Report& faults, std::vector<StateEvent>& events) {
+void StateReport::LookAtFaults(const gossip::Faults::Report& faults,
+                               std::vector<StateEvent>& events) {
   const uint64_t count = faults.count - std::exchange(fault_count_, faults.count);
   if (count == 0) return;
   const size_t named_count = std::min<uint64_t>(count, faults.latest.size());
-  const std::string keys = absl::StrJoin(
-      faults.latest.end() - named_count, faults.latest.end(), ", ",
-      [](std::string* text, const Fault& fault) { *text += storage::QuotedKey(fault.key); });
+  const std::string keys = absl::StrJoin(faults.latest.end() - named_count, faults.latest.end(),
+                                         ", ", [](std::string* text, const gossip::Fault& fault) {
+                                           *text += storage::QuotedKey(fault.key);
+                                         });
   events.push_back(
       {LogLevel::kError, "audit_fault",
        absl::StrCat("the node lacked writes that it should have had, and a peer has brought them; "

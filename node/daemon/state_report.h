@@ -14,23 +14,23 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
+#include "gossip/marks/audit.h"
+#include "gossip/marks/ledger.h"
 #include "node/daemon/log.h"
-#include "node/marks/audit.h"
-#include "node/marks/ledger.h"
 #include "node/replica/replica_types.h"
 
 namespace slipstream::node {
 
 // What a look at the node has found.
 struct NodeState {
-  std::vector<MemberState> members;   // As Replica::members().
-  std::vector<Newcomer> newcomers;    // As Replica::newcomers().
-  uint64_t failed_session_count = 0;  // As RepairStats.
-  absl::Status space_error;           // As Maintenance::space_error().
-  std::string clock_problem;          // As Replica::ClockProblem().
-  Doubt doubt = Doubt::kNone;         // Of a node with peers.
-  bool was_rolled_back = false;       // As Standing's.
-  Faults::Report faults;
+  std::vector<MemberState> members;            // As Replica::members().
+  std::vector<Newcomer> newcomers;             // As Replica::newcomers().
+  uint64_t failed_session_count = 0;           // As RepairStats.
+  absl::Status space_error;                    // As Maintenance::space_error().
+  std::string clock_problem;                   // As Replica::ClockProblem().
+  gossip::Doubt doubt = gossip::Doubt::kNone;  // Of a node with peers.
+  bool was_rolled_back = false;                // As Standing's.
+  gossip::Faults::Report faults;
 };
 
 struct StateEvent {
@@ -87,7 +87,7 @@ class StateReport {
   void LookAtNewcomers(const std::vector<Newcomer>& newcomers, std::vector<StateEvent>& events);
   void LookAtClock(const std::string& problem, absl::Duration now, std::vector<StateEvent>& events);
   void LookAtVote(const NodeState& state, absl::Duration now, std::vector<StateEvent>& events);
-  void LookAtFaults(const Faults::Report& faults, std::vector<StateEvent>& events);
+  void LookAtFaults(const gossip::Faults::Report& faults, std::vector<StateEvent>& events);
 
   bool has_looked_ = false;
   std::map<std::string, Member> members_;  // By endpoint.

@@ -45,9 +45,10 @@ class StateReportTest : public ::testing::Test {
 };
 
 TEST_F(StateReportTest, TellsOfAMissingVoteUnlessItComesAtOnce) {
-  EXPECT_THAT(Look({.doubt = Doubt::kNoMarks}), IsEmpty());
+  EXPECT_THAT(Look({.doubt = gossip::Doubt::kNoMarks}), IsEmpty());
   now_ += StateReport::kStartGrace;
-  EXPECT_THAT(Look({.doubt = Doubt::kNoMarks}), ElementsAre(testing::StartsWith("not_voting: ")));
+  EXPECT_THAT(Look({.doubt = gossip::Doubt::kNoMarks}),
+              ElementsAre(testing::StartsWith("not_voting: ")));
   EXPECT_THAT(Look({.was_rolled_back = true}),
               ElementsAre(testing::StartsWith("old_copy: "), testing::StartsWith("voting: ")));
   EXPECT_THAT(Look({.was_rolled_back = true}), IsEmpty());

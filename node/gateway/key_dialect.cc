@@ -19,9 +19,9 @@
 #include "base/error_reason.h"
 #include "base/status_macros.h"
 #include "base/version.h"
+#include "gossip/marks/level.h"
+#include "gossip/marks/token.h"
 #include "node/http/entity_tags.h"
-#include "node/marks/level.h"
-#include "node/marks/token.h"
 #include "node/rpc/terms.h"
 #include "node/wire/wire_values.h"
 #include "slipstream/v1/kv.pb.h"
@@ -76,12 +76,13 @@ absl::StatusOr<Query> ReadQuery(absl::string_view text, v1::Operation& operation
       return InvalidRequest(absl::StrCat(name, ": is given twice, with different values"));
     }
     if (absl::ConsumePrefix(&part, "level=")) {
-      const absl::optional<Level> level = LevelNamed(part);
+      const absl::optional<gossip::Level> level = gossip::LevelNamed(part);
       if (!level.has_value()) return InvalidRequest("level: is none of one, quorum, all");
       query.level = ToProto(*level);
     } else if (absl::ConsumePrefix(&part, "token=")) {
       query.token = std::string(part);
-      SLIP_RETURN_IF_ERROR(ParseToken(part).status());  // Other bytes may be no string of Protobuf.
+      SLIP_RETURN_IF_ERROR(
+          gossip::ParseToken(part).status());  // Other bytes may be no string of Protobuf.
     } else if (operation.kind() == v1::OPERATION_KIND_PUT && absl::ConsumePrefix(&part, "ttl=")) {
       SLIP_RETURN_IF_ERROR(ReadTtl(part, operation));
     } else {

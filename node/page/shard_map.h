@@ -2,7 +2,7 @@
 // of those that differ has come. What the states mean to an operator: docs/page.md.
 //
 // A shard is known to have been equal when the two roots were, when its two digests were, and as of
-// the replica's last agreement (node/replica/agreement.h). Shards that take writes are rarely
+// the replica's last agreement (gossip/agreement.h). Shards that take writes are rarely
 // caught equal, so it is by these times that a write on its way is told from a difference.
 #ifndef SLIPSTREAM_NODE_PAGE_SHARD_MAP_H_
 #define SLIPSTREAM_NODE_PAGE_SHARD_MAP_H_

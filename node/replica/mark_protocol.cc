@@ -5,7 +5,7 @@
 #include <variant>
 
 #include "base/status_macros.h"
-#include "node/marks/cluster_view.h"
+#include "gossip/marks/cluster_view.h"
 #include "node/replica/peer_answer.h"
 
 namespace slipstream::node {
@@ -21,8 +21,8 @@ constexpr int kStrangerIntervals = 10;
 constexpr size_t kCallersMax = 256;
 
 // Whether peers need not hear of the change from `before` to `after` at once.
-bool IsNoNews(const Standing& before, const Standing& after) {
-  const auto is_same = [](const Sighting& left, const Sighting& right) {
+bool IsNoNews(const gossip::Standing& before, const gossip::Standing& after) {
+  const auto is_same = [](const gossip::Sighting& left, const gossip::Sighting& right) {
     return left.node_id == right.node_id && left.is_reachable == right.is_reachable &&
            left.is_rolled_back == right.is_rolled_back;
   };
@@ -60,7 +60,7 @@ void MarkProtocol::Advance(absl::Time now, Outbox& outbox) {
   }
   const size_t count_before = waits_.size();
   waits_.Settle(
-      now, [this](Level level) { return Check(level); }, outbox.answers);
+      now, [this](gossip::Level level) { return Check(level); }, outbox.answers);
   wait_count_ -= count_before - waits_.size();
   if (now >= std::max(waits_.oldest(), asked_for_waits_at_) + kAskPause) {
     asked_for_waits_at_ = now;
@@ -78,7 +78,7 @@ absl::Time MarkProtocol::next_tick() const {
 void MarkProtocol::TakeInbox(absl::Time now) {
   if (!is_due_.exchange(false)) return;
   absl::MutexLock lock(&mutex_);
-  for (Wait& wait : new_waits_) waits_.Add(std::move(wait), now);
+  for (gossip::Wait& wait : new_waits_) waits_.Add(std::move(wait), now);
   new_waits_.clear();
   if (timeout_max_ != absl::InfiniteDuration())
     waits_.EndBy(now + timeout_max_ + 2 * view_.round_trip_max);
@@ -93,7 +93,7 @@ void MarkProtocol::TakeInbox(absl::Time now) {
 }
 
 void MarkProtocol::OnPeersChanged(absl::Time now) {
-  std::vector<Contact> contacts;
+  std::vector<gossip::Contact> contacts;
   for (gossip::PeerIndex index = 0; index < gossip_.peer_count(); ++index) {
     const gossip::PeerView& peer = gossip_.peer(index);
     // Also while the way to itself fails.
@@ -126,12 +126,12 @@ void MarkProtocol::OnCalled(uint64_t node_id, absl::Duration interval, absl::Tim
 }
 
 void MarkProtocol::OnStanding(const std::string& endpoint, CallId call_id,
-                              const absl::optional<Standing>& standing, absl::Time now) {
+                              const absl::optional<gossip::Standing>& standing, absl::Time now) {
   must_review_ = true;
-  const Roster::Heard heard = roster_.OnStanding(endpoint, call_id, standing);
-  if (heard == Roster::Heard::kIgnored) return;
+  const gossip::Roster::Heard heard = roster_.OnStanding(endpoint, call_id, standing);
+  if (heard == gossip::Roster::Heard::kIgnored) return;
   NoticeRollBack(*standing);
-  if (heard == Roster::Heard::kFirst) {
+  if (heard == gossip::Roster::Heard::kFirst) {
     forming_until_ = now + kFormingTime;
     plan_.Forget(endpoint);
     plan_.Want(endpoint, standing->heads);
@@ -144,18 +144,19 @@ void MarkProtocol::OnStanding(const std::string& endpoint, CallId call_id,
   plan_.Want(endpoint, waits_.WantedFrom(roster_.members().at(endpoint), now - kAskPause));
 }
 
-void MarkProtocol::NoticeRollBack(const Standing& theirs) {
-  for (const Sighting& sighting : theirs.others) {
+void MarkProtocol::NoticeRollBack(const gossip::Standing& theirs) {
+  for (const gossip::Sighting& sighting : theirs.others) {
     if (was_rolled_back_ || sighting.node_id != store_.engine().node_id()) continue;
     const bool knew_more = sighting.actor != actor_ && sighting.lsn > store_.keeper().opened_lsn();
     if (!knew_more && !sighting.is_rolled_back) continue;
     was_rolled_back_ = true;
-    store_.ledger().set_doubt(Doubt::kRolledBack);
+    store_.ledger().set_doubt(gossip::Doubt::kRolledBack);
   }
 }
 
 void MarkProtocol::OnPushed(const std::string& endpoint, const PushRecordsResponse& response) {
-  for (const Superseded& superseded : response.superseded) waits_.NoteSuperseded(superseded);
+  for (const gossip::Superseded& superseded : response.superseded)
+    waits_.NoteSuperseded(superseded);
   if (roster_.OnMark(endpoint, response.actor, {response.mark, actor_}, response.lsn)) {
     store_.keeper().set_others(roster_.Others());
   } else {
@@ -277,7 +278,8 @@ void MarkProtocol::Publish(absl::Time now) {
                          .others = roster_.Others()},
             .voters = {.member_count = roster_.member_count(), .has_self = roster_.votes()},
             .versions = roster_.CheckVersions(),
-            .levels = {absl::OkStatus(), roster_.Check(Level::kQuorum), roster_.Check(Level::kAll)},
+            .levels = {absl::OkStatus(), roster_.Check(gossip::Level::kQuorum),
+                       roster_.Check(gossip::Level::kAll)},
             .is_forming = now < forming_until_,
             .awaited = arrival_.awaited()};
   for (const auto& [endpoint, member] : roster_.members()) {
@@ -286,7 +288,7 @@ void MarkProtocol::Publish(absl::Time now) {
   }
   store_.ledger().set_alone(roster_.members().empty() && strangers_.empty());
   store_.keeper().set_others(view.standing.others);
-  store_.feed().SetView(ViewOf(roster_));
+  store_.feed().SetView(gossip::ViewOf(roster_));
   absl::MutexLock lock(&mutex_);
   if (!IsNoNews(view_.standing, view.standing)) TellAll();
   view_ = std::move(view);
@@ -296,8 +298,8 @@ uint64_t MarkProtocol::EstimateUnmoved(const std::string& endpoint) const {
   return pass_.has_value() && endpoint == pass_endpoint_ ? pass_->EstimateUnmoved() : 0;
 }
 
-Standing MarkProtocol::OwnStanding(Token heads) const {
-  Standing standing;
+gossip::Standing MarkProtocol::OwnStanding(gossip::Token heads) const {
+  gossip::Standing standing;
   {
     absl::MutexLock lock(&mutex_);
     standing = view_.standing;
@@ -324,7 +326,7 @@ void MarkProtocol::OnAsked(uint64_t node_id, const AskStandingRequest& request) 
   is_due_ = true;
 }
 
-void MarkProtocol::Await(Wait wait) {
+void MarkProtocol::Await(gossip::Wait wait) {
   absl::MutexLock lock(&mutex_);
   new_waits_.push_back(std::move(wait));
   ++wait_count_;
@@ -337,8 +339,8 @@ void MarkProtocol::LimitWaits(absl::Duration timeout) {
   is_due_ = true;
 }
 
-absl::Status MarkProtocol::Check(Level level) const {
-  if (level == Level::kOne) return absl::OkStatus();
+absl::Status MarkProtocol::Check(gossip::Level level) const {
+  if (level == gossip::Level::kOne) return absl::OkStatus();
   absl::MutexLock lock(&mutex_);
   return view_.levels[static_cast<size_t>(level)];
 }
@@ -348,7 +350,7 @@ absl::Status MarkProtocol::CheckVersions() const {
   return view_.versions;
 }
 
-absl::StatusOr<Voters> MarkProtocol::VotersFor(Level level) const {
+absl::StatusOr<Voters> MarkProtocol::VotersFor(gossip::Level level) const {
   absl::MutexLock lock(&mutex_);
   SLIP_RETURN_IF_ERROR(view_.levels[static_cast<size_t>(level)]);
   return view_.voters;

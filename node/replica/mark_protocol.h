@@ -20,19 +20,19 @@
 #include "absl/types/optional.h"
 #include "base/version.h"
 #include "gossip/gossip.h"
-#include "node/marks/arrival.h"
-#include "node/marks/level.h"
-#include "node/marks/pass_plan.h"
-#include "node/marks/roster.h"
-#include "node/marks/round.h"
-#include "node/marks/standing.h"
-#include "node/marks/token.h"
-#include "node/marks/waits.h"
+#include "gossip/marks/arrival.h"
+#include "gossip/marks/level.h"
+#include "gossip/marks/pass_plan.h"
+#include "gossip/marks/roster.h"
+#include "gossip/marks/round.h"
+#include "gossip/marks/standing.h"
+#include "gossip/marks/token.h"
+#include "gossip/marks/waits.h"
 #include "node/replica/pass.h"
 #include "node/replica/peer_messages.h"
 #include "node/replica/quorum_read.h"
-#include "node/replica/replica_store.h"
 #include "node/replica/replica_types.h"
+#include "node/store/replica_store.h"
 #include "storage/entry.h"
 
 namespace slipstream::node {
@@ -53,7 +53,7 @@ class MarkProtocol {
   // The node `node_id` has asked for an exchange of roots, as it does every `interval`.
   void OnCalled(uint64_t node_id, absl::Duration interval, absl::Time now);
   void OnStanding(const std::string& endpoint, CallId call_id,
-                  const absl::optional<Standing>& standing, absl::Time now);
+                  const absl::optional<gossip::Standing>& standing, absl::Time now);
   void OnPushed(const std::string& endpoint, const PushRecordsResponse& response);
   // Some own write up to now will not be pushed to `endpoint`.
   void OnGap(const std::string& endpoint);
@@ -61,18 +61,18 @@ class MarkProtocol {
   void OnReply(CallId call_id, absl::StatusOr<PeerResponse> response, const WireBytes& bytes,
                absl::Time now, absl::Time wall);
 
-  const Roster& roster() const { return roster_; }
-  const PassPlan& plan() const { return plan_; }
+  const gossip::Roster& roster() const { return roster_; }
+  const gossip::PassPlan& plan() const { return plan_; }
   // As Pass::EstimateUnmoved; 0 if there is no pass from `endpoint`.
   uint64_t EstimateUnmoved(const std::string& endpoint) const;
 
   // The rest is thread-safe.
 
   // This node's, now. `heads` are its heads, now or earlier.
-  Standing OwnStanding(Token heads) const ABSL_LOCKS_EXCLUDED(mutex_);
+  gossip::Standing OwnStanding(gossip::Token heads) const ABSL_LOCKS_EXCLUDED(mutex_);
   // After the next four, Advance is due.
   void OnAsked(uint64_t node_id, const AskStandingRequest& request) ABSL_LOCKS_EXCLUDED(mutex_);
-  void Await(Wait wait) ABSL_LOCKS_EXCLUDED(mutex_);
+  void Await(gossip::Wait wait) ABSL_LOCKS_EXCLUDED(mutex_);
   void LimitWaits(absl::Duration timeout) ABSL_LOCKS_EXCLUDED(mutex_);
   void OnMarksRisen() {
     if (wait_count_.load() > 0) is_due_ = true;
@@ -80,10 +80,10 @@ class MarkProtocol {
   bool is_due() const { return is_due_.load(); }
 
   // As Roster::Check; OK for ONE.
-  absl::Status Check(Level level) const ABSL_LOCKS_EXCLUDED(mutex_);
+  absl::Status Check(gossip::Level level) const ABSL_LOCKS_EXCLUDED(mutex_);
   absl::Status CheckVersions() const ABSL_LOCKS_EXCLUDED(mutex_);
   // Errors as Check.
-  absl::StatusOr<Voters> VotersFor(Level level) const ABSL_LOCKS_EXCLUDED(mutex_);
+  absl::StatusOr<Voters> VotersFor(gossip::Level level) const ABSL_LOCKS_EXCLUDED(mutex_);
   // Whether a member has just come, this node too: what Check refuses it may allow in a moment.
   bool is_forming() const ABSL_LOCKS_EXCLUDED(mutex_);
   // As Arrival::awaited.
@@ -94,7 +94,7 @@ class MarkProtocol {
  private:
   // What other threads see.
   struct View {
-    Standing standing;  // But for what the store knows.
+    gossip::Standing standing;  // But for what the store knows.
     Voters voters;
     absl::Status versions;
     std::array<absl::Status, 3> levels;
@@ -117,7 +117,7 @@ class MarkProtocol {
             Outbox& outbox);
   // `endpoint` is a member's.
   absl::Duration RoundTripTo(const std::string& endpoint) const;
-  void NoticeRollBack(const Standing& theirs);
+  void NoticeRollBack(const gossip::Standing& theirs);
   void Review(absl::Time now);
   // If one is due.
   void BeginPass(absl::Time now);
@@ -129,11 +129,11 @@ class MarkProtocol {
   const gossip::Gossip& gossip_;
   CallId& last_call_id_;
   const base::ActorId actor_;
-  Roster roster_;
-  Round round_;
-  PassPlan plan_;
-  Waits waits_;
-  Arrival arrival_;
+  gossip::Roster roster_;
+  gossip::Round round_;
+  gossip::PassPlan plan_;
+  gossip::Waits waits_;
+  gossip::Arrival arrival_;
   std::map<std::string, Link> links_;         // By endpoint.
   std::map<uint64_t, absl::Time> strangers_;  // Until when each node_id is taken to be there.
   absl::optional<Pass> pass_;
@@ -150,7 +150,7 @@ class MarkProtocol {
   mutable absl::Mutex mutex_;
   View view_ ABSL_GUARDED_BY(mutex_);
   RepairStats pass_stats_ ABSL_GUARDED_BY(mutex_);
-  std::vector<Wait> new_waits_ ABSL_GUARDED_BY(mutex_);
+  std::vector<gossip::Wait> new_waits_ ABSL_GUARDED_BY(mutex_);
   absl::Duration timeout_max_ ABSL_GUARDED_BY(mutex_) = absl::InfiniteDuration();
   std::map<uint64_t, AskStandingRequest> asked_ ABSL_GUARDED_BY(mutex_);  // By node_id.
 };

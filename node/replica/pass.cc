@@ -10,7 +10,7 @@
 #include "base/coding.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
-#include "node/replica/record_check.h"
+#include "node/store/record_check.h"
 #include "storage/engine.h"
 #include "storage/entry.h"
 
@@ -72,7 +72,8 @@ absl::Status ApplyFetched(ReplicaStore& store, const FetchRecordsResponse& respo
   return absl::OkStatus();
 }
 
-Pass::Pass(ReplicaStore* store, const Standing& peer, Scope scope, const PeerAnswerLimits& limits)
+Pass::Pass(ReplicaStore* store, const gossip::Standing& peer, Scope scope,
+           const PeerAnswerLimits& limits)
     : store_(*store),
       limits_(limits),
       peer_actor_(peer.actor),

@@ -15,14 +15,14 @@
 #include "absl/types/span.h"
 #include "base/key_id.h"
 #include "base/version.h"
+#include "gossip/marks/marks.h"
+#include "gossip/marks/standing.h"
+#include "gossip/marks/token.h"
 #include "merkle/reconcile_message.h"
-#include "node/marks/marks.h"
-#include "node/marks/standing.h"
-#include "node/marks/token.h"
 #include "node/replica/peer_answer.h"
 #include "node/replica/peer_messages.h"
-#include "node/replica/replica_store.h"
 #include "node/replica/replica_types.h"
+#include "node/store/replica_store.h"
 
 namespace slipstream::node {
 
@@ -43,7 +43,8 @@ class Pass {
   enum class Scope { kUncovered, kAll };
 
   // `store` must outlive the pass. `peer` is the standing of whom it asks.
-  Pass(ReplicaStore* store, const Standing& peer, Scope scope, const PeerAnswerLimits& limits);
+  Pass(ReplicaStore* store, const gossip::Standing& peer, Scope scope,
+       const PeerAnswerLimits& limits);
 
   // Returns a request to be sent as the call `call_id`; none if enough are under way.
   absl::optional<PeerRequest> Next(CallId call_id);
@@ -75,9 +76,9 @@ class Pass {
   ReplicaStore& store_;
   const PeerAnswerLimits limits_;
   const base::ActorId peer_actor_;
-  const Token peer_heads_;
+  const gossip::Token peer_heads_;
   const Scope scope_;
-  Marks marks_;
+  gossip::Marks marks_;
   bool is_partial_ = false;
   absl::optional<base::KeyId> next_ = base::KeyId{};  // None: all is listed.
   absl::optional<CallId> list_call_;

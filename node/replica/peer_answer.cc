@@ -12,7 +12,7 @@
 #include "base/error_reason.h"
 #include "base/key_id.h"
 #include "base/status_macros.h"
-#include "node/replica/record_check.h"
+#include "node/store/record_check.h"
 #include "storage/engine.h"
 
 namespace slipstream::node {

@@ -11,8 +11,8 @@
 #include "absl/time/time.h"
 #include "merkle/reconcile.h"
 #include "node/replica/peer_messages.h"
-#include "node/replica/replica_store.h"
 #include "node/replica/replica_types.h"
+#include "node/store/replica_store.h"
 #include "storage/entry.h"
 
 namespace slipstream::node {

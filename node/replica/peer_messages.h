@@ -14,12 +14,12 @@
 #include "base/digest.h"
 #include "base/key_id.h"
 #include "base/version.h"
+#include "gossip/marks/marks.h"
+#include "gossip/marks/standing.h"
+#include "gossip/marks/token.h"
 #include "gossip/node_summary.h"
 #include "merkle/reconcile.h"
-#include "node/marks/change_index.h"
-#include "node/marks/marks.h"
-#include "node/marks/standing.h"
-#include "node/marks/token.h"
+#include "node/store/change_index.h"
 #include "storage/entry.h"
 
 namespace slipstream::node {
@@ -41,7 +41,7 @@ struct ExchangeRootsRequest {
 };
 struct ExchangeRootsResponse {
   NodeSummary responder;
-  absl::optional<Standing> standing = {};  // None: it runs a version without marks.
+  absl::optional<gossip::Standing> standing = {};  // None: it runs a version without marks.
 };
 
 struct FetchRecordsRequest {
@@ -54,7 +54,7 @@ struct FetchRecordsResponse {
 
 struct PushRecordsRequest {
   std::vector<std::vector<storage::Record>> groups;  // Each applied all or nothing.
-  Stretch stretch = {};
+  gossip::Stretch stretch = {};
 };
 struct PushRecordsResponse {
   uint64_t applied_count = 0;
@@ -62,7 +62,7 @@ struct PushRecordsResponse {
   base::ActorId actor = base::ActorId{0};  // Of the node that answers; 0: it does not say.
   base::Hlc mark = 0;                      // Its mark for the actor of the stretch.
   storage::Lsn lsn = 0;                    // As Standing::lsn.
-  std::vector<Superseded> superseded = {};
+  std::vector<gossip::Superseded> superseded = {};
 };
 
 struct AskStandingRequest {
@@ -70,16 +70,17 @@ struct AskStandingRequest {
   base::Version missed;   // It will not push some of its writes up to this one.
 };
 struct AskStandingResponse {
-  Standing standing;
+  gossip::Standing standing;
 };
 
 struct ListChangesRequest {
-  Token known;       // The caller covers this, and what it implies.
-  base::KeyId from;  // Zero for the first page.
+  gossip::Token known;  // The caller covers this, and what it implies.
+  base::KeyId from;     // Zero for the first page.
 };
 struct ListChangesResponse {
   base::ActorId actor = base::ActorId{0};  // Of the node that answers.
-  Marks marks;  // Of the first page: those beyond `known`, from before any entry was looked at.
+  gossip::Marks
+      marks;  // Of the first page: those beyond `known`, from before any entry was looked at.
   ChangePage page;
   bool is_partial = false;  // Keys in quarantine may be missing.
 };

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "node/replica/record_check.h"
+#include "node/store/record_check.h"
 
 namespace slipstream::node {
 namespace {
@@ -77,7 +77,7 @@ uint64_t PushQueue::Add(const std::shared_ptr<const PushBatch>& batch) {
 absl::optional<PushLoad> PushQueue::Take() {
   absl::MutexLock lock(&mutex_);
   PushLoad load;
-  Stretch& stretch = load.request.stretch;
+  gossip::Stretch& stretch = load.request.stretch;
   size_t load_bytes = 0;
   while (!batches_.empty()) {
     const PushBatch& batch = *batches_.front();

@@ -17,8 +17,8 @@
 #include "absl/types/optional.h"
 #include "absl/types/span.h"
 #include "base/version.h"
-#include "node/marks/write_order.h"
 #include "node/replica/peer_messages.h"
+#include "node/store/write_order.h"
 #include "storage/engine.h"
 #include "storage/entry.h"
 

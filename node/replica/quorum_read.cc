@@ -19,7 +19,8 @@ QuorumRead::QuorumRead(ReplicaStore* store, const Voters& voters, QuorumReadOpti
     : store_(*store),
       options_(std::move(options)),
       limits_(limits),
-      needed_count_(MembersNeeded(options_.level, voters.member_count) - (voters.has_self ? 1 : 0)),
+      needed_count_(gossip::MembersNeeded(options_.level, voters.member_count) -
+                    (voters.has_self ? 1 : 0)),
       spare_count_(voters.peers.size() - needed_count_) {
   SLIP_CHECK(needed_count_ <= voters.peers.size());
   for (const std::string& key : options_.keys) key_ids_.push_back(base::KeyIdOf(key));
@@ -47,9 +48,9 @@ absl::optional<QuorumRead::Outcome> QuorumRead::OnReply(
     return absl::nullopt;
   }
   return End(base::WithReason(
-      absl::UnavailableError(absl::StrCat("a read at level ", LevelName(options_.level), " needs ",
-                                          peer.endpoint, ": ", status.message())),
-      kReasonLevelUnreachable));
+      absl::UnavailableError(absl::StrCat("a read at level ", gossip::LevelName(options_.level),
+                                          " needs ", peer.endpoint, ": ", status.message())),
+      gossip::kReasonLevelUnreachable));
 }
 
 absl::Status QuorumRead::TakeResponse(const PeerResponse& response, Phase called_in, absl::Time now,

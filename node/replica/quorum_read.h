@@ -21,12 +21,12 @@
 #include "absl/types/optional.h"
 #include "base/key_id.h"
 #include "base/version.h"
+#include "gossip/marks/level.h"
 #include "merkle/reconcile_message.h"
-#include "node/marks/level.h"
 #include "node/replica/peer_answer.h"
 #include "node/replica/peer_messages.h"
-#include "node/replica/replica_store.h"
 #include "node/replica/replica_types.h"
+#include "node/store/replica_store.h"
 #include "storage/engine_results.h"
 
 namespace slipstream::node {
@@ -40,7 +40,7 @@ struct Voters {
 
 struct QuorumReadOptions {
   std::vector<std::string> keys;  // No more than kFetchKeyIdsMax.
-  Level level = Level::kQuorum;
+  gossip::Level level = gossip::Level::kQuorum;
   size_t bytes_max = 0;  // As of Engine::GetMany.
   absl::Duration timeout;
 };

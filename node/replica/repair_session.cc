@@ -11,7 +11,7 @@
 #include "base/check.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
-#include "node/replica/record_check.h"
+#include "node/store/record_check.h"
 #include "storage/engine.h"
 
 namespace slipstream::node {

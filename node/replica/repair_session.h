@@ -22,8 +22,8 @@
 #include "node/replica/peer_answer.h"
 #include "node/replica/peer_messages.h"
 #include "node/replica/repair_view.h"
-#include "node/replica/replica_store.h"
 #include "node/replica/replica_types.h"
+#include "node/store/replica_store.h"
 #include "storage/entry.h"
 
 namespace slipstream::node {

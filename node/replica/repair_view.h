@@ -15,7 +15,7 @@
 #include "base/digest.h"
 #include "base/key_id.h"
 #include "merkle/reconcile.h"
-#include "node/replica/replica_store.h"
+#include "node/store/replica_store.h"
 #include "storage/entry.h"
 
 namespace slipstream::node {

@@ -179,12 +179,12 @@ absl::StatusOr<PeerResponse> Replica::Respond(PeerRequest request, const PeerCal
   return pushed;
 }
 
-bool Replica::Admits(const Token& token, Level level) const {
+bool Replica::Admits(const gossip::Token& token, gossip::Level level) const {
   return (token.empty() || (CheckVersions().ok() && store_->ledger().Covers(token))) &&
          CheckLevel(level).ok();
 }
 
-void Replica::Admit(Token token, Level level, absl::Duration timeout,
+void Replica::Admit(gossip::Token token, gossip::Level level, absl::Duration timeout,
                     absl::AnyInvocable<void(const absl::Status&)> done) {
   if (Admits(token, level)) return done(absl::OkStatus());
   if (const absl::Status status = CheckVersions(); !status.ok()) return done(status);
@@ -209,13 +209,14 @@ absl::StatusOr<std::unique_ptr<QuorumRead>> Replica::Read(QuorumReadOptions opti
   return std::make_unique<QuorumRead>(store_.get(), voters, std::move(options), LimitsOf(options_));
 }
 
-absl::StatusOr<absl::optional<Token>> Replica::TokenOfAll(const Token& given, storage::Lsn* lsn) {
+absl::StatusOr<absl::optional<gossip::Token>> Replica::TokenOfAll(const gossip::Token& given,
+                                                                  storage::Lsn* lsn) {
   while (true) {
     SLIP_ASSIGN_OR_RETURN(const bool has_more, store_->keeper().Survey());
     if (!has_more) break;
     if (given.empty()) return absl::nullopt;
   }
-  Token held = store_->keeper().Held();
+  gossip::Token held = store_->keeper().Held();
   *lsn = std::max(*lsn, store_->ExposedLsn());
   return held;
 }

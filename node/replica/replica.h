@@ -32,19 +32,19 @@
 #include "base/duration_histogram.h"
 #include "base/random.h"
 #include "gossip/clock_check.h"
+#include "gossip/marks/level.h"
+#include "gossip/marks/standing.h"
+#include "gossip/marks/token.h"
+#include "gossip/marks/waits.h"
 #include "merkle/tree.h"
-#include "node/marks/level.h"
-#include "node/marks/standing.h"
-#include "node/marks/token.h"
-#include "node/marks/waits.h"
-#include "node/replica/key_count.h"
 #include "node/replica/peer_messages.h"
 #include "node/replica/quorum_read.h"
-#include "node/replica/replica_list.h"
 #include "node/replica/replica_protocol.h"
-#include "node/replica/replica_scan.h"
-#include "node/replica/replica_store.h"
 #include "node/replica/replica_types.h"
+#include "node/store/key_count.h"
+#include "node/store/replica_list.h"
+#include "node/store/replica_scan.h"
+#include "node/store/replica_store.h"
 #include "storage/engine.h"
 #include "storage/engine/write_stream.h"
 #include "storage/entry.h"
@@ -111,23 +111,24 @@ class Replica {
   // one of the answers of an Outbox.
 
   // Whether a call with `token` at `level` may begin now.
-  bool Admits(const Token& token, Level level) const;
+  bool Admits(const gossip::Token& token, gossip::Level level) const;
   // Calls `done`, at once or later, when it may, or with why not: errors as Roster::Check and Wait.
-  void Admit(Token token, Level level, absl::Duration timeout,
+  void Admit(gossip::Token token, gossip::Level level, absl::Duration timeout,
              absl::AnyInvocable<void(const absl::Status&)> done);
   // Own writes must be durable before they are waited for; what else is, before the client is told.
-  void Await(Wait wait) { protocol_.marks().Await(std::move(wait)); }
+  void Await(gossip::Wait wait) { protocol_.marks().Await(std::move(wait)); }
   // From now on no wait lasts longer than `timeout` and two round trips to the farthest member.
   void LimitWaits(absl::Duration timeout) { protocol_.marks().LimitWaits(timeout); }
   // As Roster::Check and CheckVersions.
-  absl::Status CheckLevel(Level level) const { return protocol_.marks().Check(level); }
+  absl::Status CheckLevel(gossip::Level level) const { return protocol_.marks().Check(level); }
   absl::Status CheckVersions() const { return protocol_.marks().CheckVersions(); }
   // Begins a read above ONE, which the replica must outlive. Errors as CheckLevel.
   absl::StatusOr<std::unique_ptr<QuorumRead>> Read(QuorumReadOptions options);
   // Returns a token for all that was read up to now, and raises `lsn` to what it speaks of. After a
   // crash that takes the survey. It waits for that if `given`, the client's, is not empty; else it
   // may return none.
-  absl::StatusOr<absl::optional<Token>> TokenOfAll(const Token& given, storage::Lsn* lsn);
+  absl::StatusOr<absl::optional<gossip::Token>> TokenOfAll(const gossip::Token& given,
+                                                           storage::Lsn* lsn);
   // Why this node counts for no quorum, in words; empty if it does.
   std::string VoteProblem() const { return has_peers() ? InWords(store_->ledger().doubt()) : ""; }
   // What it waits for before it should be sent clients, as Arrival::awaited; empty: nothing.
@@ -135,7 +136,9 @@ class Replica {
     return has_peers() ? protocol_.marks().AwaitedForArrival() : "";
   }
   // This node's, now.
-  Standing standing() const { return protocol_.marks().OwnStanding(store_->ledger().heads()); }
+  gossip::Standing standing() const {
+    return protocol_.marks().OwnStanding(store_->ledger().heads());
+  }
   // One bounded step of background work, as LedgerKeeper::Step; some times a second.
   absl::StatusOr<bool> KeepMarks(absl::Duration steady) { return store_->KeepMarks(steady); }
 

@@ -1,4 +1,4 @@
-// When a replica that has started should be sent clients: node/marks/arrival.h.
+// When a replica that has started should be sent clients: gossip/marks/arrival.h.
 
 #include <cstddef>
 #include <memory>
@@ -8,8 +8,8 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "gmock/gmock.h"
+#include "gossip/marks/arrival.h"
 #include "gtest/gtest.h"
-#include "node/marks/arrival.h"
 #include "node/replica/peer_messages.h"
 #include "node/replica/replica.h"
 #include "node/testing/replica_cluster.h"
@@ -82,7 +82,7 @@ TEST_F(ArrivalTest, AnEmptiedNodeServesWhileItIsCutOffAndNotWhileItFills) {
   cluster_.Isolate(2, true);
   Empty();
   cluster_.Start(2);
-  cluster_.Run(Arrival::kSearchTime - absl::Milliseconds(1));
+  cluster_.Run(gossip::Arrival::kSearchTime - absl::Milliseconds(1));
   EXPECT_THAT(Awaited(), HasSubstr("reaches no peer"));
   cluster_.Run(absl::Milliseconds(2));
   EXPECT_THAT(Awaited(), IsEmpty());
@@ -94,7 +94,7 @@ TEST_F(ArrivalTest, AnEmptiedNodeServesWhileItIsCutOffAndNotWhileItFills) {
 TEST_F(ArrivalTest, ANodeWaitsToBeCalledBackButNotForEver) {
   cluster_.SetLink(1, 2, false);
   cluster_.Start(2);
-  cluster_.Run(Arrival::kCallBackTime - absl::Milliseconds(1));
+  cluster_.Run(gossip::Arrival::kCallBackTime - absl::Milliseconds(1));
   EXPECT_EQ(Awaited(), "node1 does not reach it yet");
   cluster_.Run(absl::Milliseconds(2));
   EXPECT_THAT(Awaited(), IsEmpty());

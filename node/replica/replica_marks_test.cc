@@ -20,14 +20,14 @@
 #include "base/testing/status_matchers.h"
 #include "base/version.h"
 #include "gmock/gmock.h"
+#include "gossip/marks/audit.h"
+#include "gossip/marks/ledger.h"
+#include "gossip/marks/level.h"
 #include "gtest/gtest.h"
-#include "node/marks/audit.h"
-#include "node/marks/ledger.h"
-#include "node/marks/level.h"
 #include "node/replica/peer_answer.h"
 #include "node/replica/peer_messages.h"
 #include "node/replica/replica.h"
-#include "node/replica/replica_store.h"
+#include "node/store/replica_store.h"
 #include "node/testing/replica_cluster.h"
 #include "storage/engine.h"
 #include "storage/entry.h"
@@ -37,6 +37,7 @@ namespace slipstream::node {
 namespace {
 
 using base::testing::StatusIs;
+using gossip::Level;
 using testing::HasSubstr;
 
 MATCHER_P(HasReason, reason, "") { return base::ReasonOf(base::testing::GetStatus(arg)) == reason; }
@@ -52,7 +53,7 @@ class MarksTest : public testing::Test {
   base::Version Put(size_t index, absl::string_view key, absl::string_view value = "v") {
     return cluster_.Put(index, key, value).versions[0];
   }
-  Ledger& LedgerOf(size_t index) { return cluster_.at(index).store().ledger(); }
+  gossip::Ledger& LedgerOf(size_t index) { return cluster_.at(index).store().ledger(); }
   bool Covers(size_t index, const base::Version& version) {
     return LedgerOf(index).Covers({version});
   }
@@ -65,7 +66,7 @@ class MarksTest : public testing::Test {
          .timeout = absl::Milliseconds(200),
          .first_written = level == Level::kOne ? 0 : version.hlc,
          .doubted = version,
-         .done = [&](const absl::Status& status, std::vector<Superseded> superseded) {
+         .done = [&](const absl::Status& status, std::vector<gossip::Superseded> superseded) {
            outcome = status;
            superseded_ = std::move(superseded);
          }});
@@ -98,7 +99,7 @@ class MarksTest : public testing::Test {
   }
 
   ReplicaCluster cluster_;
-  std::vector<Superseded> superseded_;
+  std::vector<gossip::Superseded> superseded_;
 };
 
 TEST_F(MarksTest, OnePushToEachReachesEveryLevel) {
@@ -112,9 +113,9 @@ TEST_F(MarksTest, OnePushToEachReachesEveryLevel) {
 TEST_F(MarksTest, ALevelIsUnknownAndThenRefusedWithoutItsMembers) {
   cluster_.Kill(2);
   EXPECT_OK(Await(0, Put(0, "k"), Level::kQuorum));
-  EXPECT_THAT(Await(0, Put(0, "k"), Level::kAll), HasReason(kReasonOutcomeUnknown));
+  EXPECT_THAT(Await(0, Put(0, "k"), Level::kAll), HasReason(gossip::kReasonOutcomeUnknown));
   cluster_.Kill(1);
-  EXPECT_THAT(Await(0, Put(0, "k"), Level::kQuorum), HasReason(kReasonOutcomeUnknown));
+  EXPECT_THAT(Await(0, Put(0, "k"), Level::kQuorum), HasReason(gossip::kReasonOutcomeUnknown));
   Rest();
   EXPECT_THAT(cluster_.at(0).CheckLevel(Level::kQuorum),
               StatusIs(absl::StatusCode::kUnavailable, HasSubstr("node1 is not reachable")));
@@ -132,15 +133,15 @@ TEST_F(MarksTest, AWriteThatHadLostIsToldSo) {
 TEST_F(MarksTest, MembersThatDisagreeRefuseLevels) {
   cluster_.at(1).SetPeers({"node0", "node1"}, cluster_.now());
   Rest();
-  EXPECT_THAT(cluster_.at(0).CheckLevel(Level::kQuorum), HasReason(kReasonMembersDiffer));
-  EXPECT_THAT(cluster_.at(1).CheckLevel(Level::kQuorum), HasReason(kReasonMembersDiffer));
+  EXPECT_THAT(cluster_.at(0).CheckLevel(Level::kQuorum), HasReason(gossip::kReasonMembersDiffer));
+  EXPECT_THAT(cluster_.at(1).CheckLevel(Level::kQuorum), HasReason(gossip::kReasonMembersDiffer));
 }
 
 TEST_F(MarksTest, AMemberWithoutMarksRefusesLevelsAndTokens) {
   cluster_.SetOld(2, true);
   Rest();
   const base::Version version = Put(0, "k");
-  EXPECT_THAT(cluster_.at(0).CheckLevel(Level::kQuorum), HasReason(kReasonMemberOld));
+  EXPECT_THAT(cluster_.at(0).CheckLevel(Level::kQuorum), HasReason(gossip::kReasonMemberOld));
   EXPECT_FALSE(cluster_.at(0).Admits({version}, Level::kOne));
   cluster_.SetOld(2, false);
   Rest();
@@ -157,7 +158,7 @@ TEST_F(MarksTest, AQuorumReadFetchesTheNewestAndWritesItBack) {
   ASSERT_OK(cluster_.Read(0, "own", Level::kQuorum));
   EXPECT_EQ(cluster_.Get(2, "own"), "v");
   cluster_.Kill(2);
-  EXPECT_THAT(cluster_.Read(0, "own", Level::kQuorum), HasReason(kReasonLevelUnreachable));
+  EXPECT_THAT(cluster_.Read(0, "own", Level::kQuorum), HasReason(gossip::kReasonLevelUnreachable));
 }
 
 TEST_F(MarksTest, AQuorumReadOfEqualCopiesMovesNoValue) {
@@ -181,7 +182,7 @@ TEST_F(MarksTest, ATokenOfALostWriteIsRefused) {
   const base::Version version = Put(0, "k");
   Wipe(0);
   Rest();
-  EXPECT_THAT(Await(1, version, Level::kOne), HasReason(kReasonTokenAhead));
+  EXPECT_THAT(Await(1, version, Level::kOne), HasReason(gossip::kReasonTokenAhead));
 }
 
 TEST_F(MarksTest, ALostWriteIsNotSettledByALaterOneThatLasted) {
@@ -191,7 +192,7 @@ TEST_F(MarksTest, ALostWriteIsNotSettledByALaterOneThatLasted) {
   Wipe(0);
   cluster_.Run(absl::Seconds(20));
   ASSERT_TRUE(Covers(2, kept));
-  EXPECT_THAT(Await(2, lost, Level::kQuorum), HasReason(kReasonWriteUntraceable));
+  EXPECT_THAT(Await(2, lost, Level::kQuorum), HasReason(gossip::kReasonWriteUntraceable));
 }
 
 TEST_F(MarksTest, APassAsksASlowPeerForLess) {
@@ -335,23 +336,6 @@ TEST_F(MarksTest, CatchUpMovesWhatChangedWithoutTheTree) {
   EXPECT_EQ(CountCalls<merkle::ReconcileRequest>(), 0);
 }
 
-TEST_F(MarksTest, AListOfChangesLooksOnlyAtBucketsThatChanged) {
-  ReplicaStore& store = cluster_.at(0).store();
-  // Behind the ledger's back, so that only a look at its bucket finds it.
-  const storage::Record hidden{.key = "hidden", .version = {1, base::ActorId{1}}, .sequence = 1};
-  ASSERT_OK(store.engine().Apply({hidden}, storage::Atomicity::kEach, cluster_.now()));
-  const base::Version known = Put(0, "old");
-  for (size_t step = 0; step < 3 * ChangeIndex::kSamplesMax; ++step) {
-    ASSERT_OK(store.KeepMarks(absl::ZeroDuration()));
-    Put(0, "new");
-    if (step == 0)
-      EXPECT_EQ(store.changes().List(store.engine(), {known}, {}, 10)->entries.size(), 1);
-  }
-  const base::Version halfway{known.hlc + ChangeIndex::kSamplesMax, known.actor};
-  EXPECT_EQ(store.changes().List(store.engine(), {halfway}, {}, 10)->entries.size(), 1);
-  EXPECT_EQ(store.changes().List(store.engine(), {}, {}, 10)->entries.size(), 3);
-}
-
 TEST_F(MarksTest, ARecordThatIsHeldBackBlocksTheMark) {
   cluster_.Kill(2);
   cluster_.SetClock(2, -absl::Seconds(70));
@@ -397,8 +381,8 @@ TEST_F(MarksTest, AnEmptiedNodeVotesOnlyAfterItHasHeardEveryMember) {
   cluster_.Start(2);
   Rest();
   EXPECT_THAT(cluster_.at(1).VoteProblem(), HasSubstr("emptied"));
-  EXPECT_THAT(cluster_.Read(1, "k", Level::kQuorum), HasReason(kReasonLevelUnreachable));
-  EXPECT_THAT(cluster_.Read(2, "k", Level::kQuorum), HasReason(kReasonLevelUnreachable));
+  EXPECT_THAT(cluster_.Read(1, "k", Level::kQuorum), HasReason(gossip::kReasonLevelUnreachable));
+  EXPECT_THAT(cluster_.Read(2, "k", Level::kQuorum), HasReason(gossip::kReasonLevelUnreachable));
   cluster_.Start(0);
   Rest();
   EXPECT_OK(cluster_.at(2).CheckLevel(Level::kAll));
@@ -414,7 +398,8 @@ TEST_F(MarksTest, AnOldCopyIsNoticedAlsoByAPeerThatRestarted) {
   Restart(1, std::move(copy));
   Rest();
   EXPECT_THAT(cluster_.at(1).VoteProblem(), HasSubstr("old copy"));
-  EXPECT_THAT(cluster_.at(2).CheckLevel(Level::kQuorum), HasReason(kReasonLevelUnreachable));
+  EXPECT_THAT(cluster_.at(2).CheckLevel(Level::kQuorum),
+              HasReason(gossip::kReasonLevelUnreachable));
   cluster_.Start(0);
   Rest();
   for (size_t index = 0; index < 3; ++index) EXPECT_OK(cluster_.at(index).CheckLevel(Level::kAll));
@@ -424,7 +409,8 @@ TEST_F(MarksTest, ACopyOfAnotherMemberRefusesLevels) {
   Restart(1, cluster_.disk(0).Clone());
   Rest();
   for (size_t index = 0; index < 3; ++index) {
-    EXPECT_THAT(cluster_.at(index).CheckLevel(Level::kQuorum), HasReason(kReasonMembersDiffer));
+    EXPECT_THAT(cluster_.at(index).CheckLevel(Level::kQuorum),
+                HasReason(gossip::kReasonMembersDiffer));
   }
 }
 
@@ -457,7 +443,7 @@ TEST_F(MarksTest, ADifferenceWhereThereCanBeNoneIsAFault) {
   SwallowPush("lost");
   Rest();
   EXPECT_TRUE(cluster_.Converged());
-  const Faults::Report faults = cluster_.at(2).store().faults().report();
+  const gossip::Faults::Report faults = cluster_.at(2).store().faults().report();
   ASSERT_EQ(faults.count, 1);
   EXPECT_EQ(faults.latest[0].key, "lost");
 }
@@ -483,10 +469,10 @@ TEST_F(MarksTest, UnderConstantWritesTheTreesAreComparedNowAndThen) {
     return absl::nullopt;
   };
   SwallowPush("lost");
-  cluster_.Run(absl::Seconds(Audit::kIntervals / 2));
+  cluster_.Run(absl::Seconds(gossip::Audit::kIntervals / 2));
   EXPECT_EQ(CountCalls<merkle::ReconcileRequest>(), 0);
   EXPECT_GT(cluster_.at(0).members()[1].last_agreed_at, cluster_.now() - absl::Seconds(3));
-  cluster_.Run(absl::Seconds(Audit::kIntervals));
+  cluster_.Run(absl::Seconds(gossip::Audit::kIntervals));
   EXPECT_EQ(cluster_.Get(2, "lost"), "v");
   for (size_t index = 0; index < 3; ++index) {
     EXPECT_EQ(cluster_.at(index).store().faults().report().count, index == 2 ? 1 : 0);

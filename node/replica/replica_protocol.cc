@@ -177,7 +177,7 @@ ExchangeRootsResponse ReplicaProtocol::Describe(Purpose purpose) const {
   const bool spares = purpose == Purpose::kGossip &&
                       store_->tree().mark_count() >= busy_change_count_ &&
                       marks_.CheckVersions().ok();
-  Token heads = store_->ledger().heads();
+  gossip::Token heads = store_->ledger().heads();
   ExchangeRootsResponse own{
       .responder = store_->Summary(
           options_.name, spares ? ReplicaStore::Effort::kLittle : ReplicaStore::Effort::kMuch),
@@ -295,7 +295,7 @@ void ReplicaProtocol::SendPushes(PeerIndex index, Outbox& outbox) {
     absl::optional<PushLoad> load = peer.queue->Take();
     if (!load.has_value()) return;
     ++peer.push_call_count;
-    Stretch& stretch = load->request.stretch;
+    gossip::Stretch& stretch = load->request.stretch;
     stretch.actor = store_->engine().actor();
     if (stretch.after == 0) stretch.base = store_->keeper().base();
     SendCall({.peer = index, .kind = kPushRecords, .pushed_record_count = load->record_count},
@@ -384,7 +384,7 @@ void ReplicaProtocol::OnExchanged(PeerIndex index, const ExchangeRootsResponse& 
   const ExchangeRootsResponse own = Describe(Purpose::kGossip);
   const bool has_roots = !own.responder.settling && !theirs.responder.settling;
   const bool is_equal = has_roots && own.responder.root == theirs.responder.root;
-  Audit::Verdict verdict;
+  gossip::Audit::Verdict verdict;
   if (theirs.standing.has_value()) {
     verdict = peer.audit.Judge(*own.standing, *theirs.standing, marks_.roster(), store_->ledger(),
                                now, gossip_.interval());

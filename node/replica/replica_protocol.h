@@ -29,16 +29,16 @@
 #include "absl/types/optional.h"
 #include "base/duration_histogram.h"
 #include "base/random.h"
+#include "gossip/agreement.h"
 #include "gossip/gossip.h"
+#include "gossip/marks/audit.h"
 #include "gossip/newcomers.h"
-#include "node/marks/audit.h"
-#include "node/replica/agreement.h"
 #include "node/replica/mark_protocol.h"
 #include "node/replica/peer_messages.h"
 #include "node/replica/push_queue.h"
 #include "node/replica/repair_session.h"
-#include "node/replica/replica_store.h"
 #include "node/replica/replica_types.h"
+#include "node/store/replica_store.h"
 
 namespace slipstream::node {
 
@@ -109,8 +109,8 @@ class ReplicaProtocol {
     size_t push_call_count = 0;              // Under way.
     std::unique_ptr<RepairSession> session;  // Null if there is none.
     absl::Time session_began_at;
-    Agreement agreement;
-    Audit audit;
+    gossip::Agreement agreement;
+    gossip::Audit audit;
     absl::Status repair_error;
     absl::optional<absl::Duration> clock_ahead;  // As MemberState's.
     uint64_t held_back_record_count = 0;         // In the last session with it.

@@ -234,12 +234,12 @@ TEST(ReplicaLevelTest, AWriteWaitsForAMajorityThatComesBackInTime) {
   const base::Version version = cluster.Put(0, "k", "v").versions[0];
   absl::optional<absl::Status> outcome;
   cluster.at(0).Await({.token = {version},
-                       .level = Level::kQuorum,
+                       .level = gossip::Level::kQuorum,
                        .timeout = absl::Seconds(30),
                        .first_written = version.hlc,
                        .done = [&](const absl::Status& status, auto) { outcome = status; }});
   cluster.Run(absl::Seconds(5));
-  ASSERT_TRUE(absl::IsUnavailable(cluster.at(0).CheckLevel(Level::kQuorum)));
+  ASSERT_TRUE(absl::IsUnavailable(cluster.at(0).CheckLevel(gossip::Level::kQuorum)));
   cluster.Isolate(0, false);
   cluster.Run(absl::Seconds(5));
   EXPECT_EQ(outcome, absl::OkStatus());

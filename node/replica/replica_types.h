@@ -11,8 +11,8 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
+#include "gossip/marks/waits.h"
 #include "gossip/newcomers.h"
-#include "node/marks/waits.h"
 #include "node/replica/peer_messages.h"
 #include "storage/entry.h"
 #include "storage/options.h"
@@ -36,7 +36,8 @@ struct PeerCall {
 
 struct Outbox {
   std::vector<PeerCall> calls;
-  Answers answers;  // To be run when the calls are sent; they may set Replica::has_outgoing.
+  gossip::Answers
+      answers;  // To be run when the calls are sent; they may set Replica::has_outgoing.
 };
 
 struct ReplicaOptions {

@@ -12,9 +12,9 @@
 #include "absl/time/time.h"
 #include "base/digest.h"
 #include "base/program_version.h"
+#include "gossip/marks/audit.h"
+#include "gossip/marks/level.h"
 #include "merkle/tree.h"
-#include "node/marks/audit.h"
-#include "node/marks/level.h"
 #include "node/rpc/own_address.h"
 #include "node/rpc/terms.h"
 #include "node/sockets/connection_acceptor.h"
@@ -168,12 +168,12 @@ v1::ReplicationStatus ReportReplication(const Serving& serving) {
   v1::ReplicationStatus message;
   message.set_write_level(node::ToProto(serving.write_level));
   message.set_vote_problem(replica.VoteProblem());
-  message.set_quorum_problem(std::string(replica.CheckLevel(Level::kQuorum).message()));
+  message.set_quorum_problem(std::string(replica.CheckLevel(gossip::Level::kQuorum).message()));
   message.set_marks_problem(absl::Utf8SafeCHexEscape(store.keeper().save_error().message()));
   message.set_catching_up(replica.standing().is_catching_up);
-  const Faults::Report faults = store.faults().report();
+  const gossip::Faults::Report faults = store.faults().report();
   message.set_fault_count(faults.count);
-  for (const Fault& fault : faults.latest) {
+  for (const gossip::Fault& fault : faults.latest) {
     v1::Fault& added = *message.add_faults();
     added.set_key(fault.key);
     *added.mutable_version() = node::ToProto(fault.version);

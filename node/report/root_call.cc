@@ -15,11 +15,11 @@
 #include "absl/types/optional.h"
 #include "base/status_macros.h"
 #include "gossip/gossip.h"
+#include "gossip/marks/level.h"
+#include "gossip/marks/standing.h"
+#include "gossip/marks/token.h"
+#include "gossip/marks/vote_check.h"
 #include "gossip/node_check.h"
-#include "node/marks/level.h"
-#include "node/marks/standing.h"
-#include "node/marks/token.h"
-#include "node/marks/vote_check.h"
 #include "node/replica/replica.h"
 #include "node/report/node_report.h"
 #include "node/rpc/own_address.h"
@@ -111,7 +111,7 @@ class RootQuestion {
       is_traffic_ = false;
       return;
     }
-    const Standing& theirs = *peer.standing;
+    const gossip::Standing& theirs = *peer.standing;
     const bool is_same_cut =
         theirs.heads == standing_.heads && theirs.ahead.empty() && standing_.ahead.empty();
     if (is_same_cut && (self_.settling || peer.responder.root != self_.root)) is_traffic_ = false;
@@ -120,7 +120,7 @@ class RootQuestion {
   }
 
   // Ends the call when all members cover `cut`, or that takes too long.
-  void AwaitAgreement(Token cut) const {
+  void AwaitAgreement(gossip::Token cut) const {
     auto done = [call = call_, response = response_, began_at = began_at_](
                     const absl::Status& status, auto) {
       if (status.ok())
@@ -129,13 +129,13 @@ class RootQuestion {
     };
     const absl::Duration wait_max = kAgreementWaitMax + 2 * serving_.replica->round_trip_max();
     serving_.Await({.token = std::move(cut),
-                    .level = Level::kAll,
+                    .level = gossip::Level::kAll,
                     .timeout = std::min(call_->terms().Patience(), wait_max),
                     .done = std::move(done)});
   }
 
   void Leave() {
-    Token cut;
+    gossip::Token cut;
     {
       absl::MutexLock lock(&mutex_);
       if (--left_ > 0) return;
@@ -148,10 +148,10 @@ class RootQuestion {
       }
       response_->set_converged(converged);
       response_->set_writes_under_way(!converged && is_traffic_ &&
-                                      serving_.replica->CheckLevel(Level::kAll).ok());
+                                      serving_.replica->CheckLevel(gossip::Level::kAll).ok());
       cut = std::move(cut_);
       if (standings_.size() == static_cast<size_t>(response_->nodes_size())) {
-        response_->set_vote_problem(absl::Utf8SafeCHexEscape(WhyNotAllCount(standings_)));
+        response_->set_vote_problem(absl::Utf8SafeCHexEscape(gossip::WhyNotAllCount(standings_)));
       }
     }
     if (response_->writes_under_way()) {
@@ -201,14 +201,14 @@ class RootQuestion {
 
   const Serving& serving_;
   const NodeSummary self_;
-  const Standing standing_;
+  const gossip::Standing standing_;
   const absl::Duration began_at_;
   v1::RootResponse* const response_;
   UnaryCall* const call_;
   absl::Mutex mutex_;
-  Token cut_ ABSL_GUARDED_BY(mutex_);               // All that the members held when they answered.
+  gossip::Token cut_ ABSL_GUARDED_BY(mutex_);       // All that the members held when they answered.
   bool is_traffic_ ABSL_GUARDED_BY(mutex_) = true;  // Marks say why roots differ, if they do.
-  std::vector<NamedStanding> standings_ ABSL_GUARDED_BY(mutex_);  // Of those that told one.
+  std::vector<gossip::NamedStanding> standings_ ABSL_GUARDED_BY(mutex_);  // Of those that told one.
   size_t left_ ABSL_GUARDED_BY(mutex_) = 0;
   std::vector<v1::RootResponse::NodeRoot> nodes_ ABSL_GUARDED_BY(mutex_);     // By peer.
   std::vector<absl::optional<NodeSummary>> answers_ ABSL_GUARDED_BY(mutex_);  // By peer.

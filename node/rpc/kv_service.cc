@@ -11,11 +11,10 @@
 #include "absl/types/optional.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
-#include "node/marks/level.h"
+#include "gossip/marks/level.h"
 #include "node/replica/peer_answer.h"
 #include "node/replica/quorum_read.h"
 #include "node/rpc/list_calls.h"
-#include "node/rpc/method.h"
 #include "node/rpc/operations.h"
 #include "node/rpc/pipeline_stream.h"
 #include "node/rpc/scan_stream.h"
@@ -23,6 +22,7 @@
 #include "node/rpc/transaction_stream.h"
 #include "node/rpc/unary_call.h"
 #include "node/rpc/watch_stream.h"
+#include "node/service/method.h"
 #include "node/threads/real_clock.h"
 #include "node/wire/wire_values.h"
 #include "slipstream/v1/kv.grpc.pb.h"
@@ -47,7 +47,7 @@ class KvService final : public v1::KvService::CallbackService {
   grpc::ServerUnaryReactor* Get(grpc::CallbackServerContext* context, const v1::GetRequest* request,
                                 v1::GetResponse* response) override {
     return StartKeyCall(serving_, context, Method::kGet, *request, 0, [=, this](UnaryCall* call) {
-      if (call->terms().level() == Level::kOne) {
+      if (call->terms().level() == gossip::Level::kOne) {
         absl::optional<storage::ReadResult> known =
             serving_.replica->GetInMemory(request->key(), WallNow());
         if (known.has_value()) return AnswerGet(*std::move(known), call, response);
@@ -195,7 +195,7 @@ class KvService final : public v1::KvService::CallbackService {
   }
 
   void ReadOne(const std::string& key, UnaryCall* call, v1::GetResponse* response) const {
-    if (call->terms().level() != Level::kOne) {
+    if (call->terms().level() != gossip::Level::kOne) {
       return ReadAtLevel(serving_, call->terms(), {key}, [=](QuorumRead::Outcome reads) {
         if (!reads.ok()) return call->FinishWith(reads.status());
         AnswerGet(std::move(reads->front()), call, response);
@@ -246,7 +246,7 @@ class KvService final : public v1::KvService::CallbackService {
           absl::InvalidArgumentError(absl::StrCat(asked.size(), " keys, of at most ", keys_max)),
           base::kReasonBatchSize));
     }
-    if (call->terms().level() != Level::kOne) {
+    if (call->terms().level() != gossip::Level::kOne) {
       const auto end = asked.begin() + std::min<size_t>(asked.size(), kFetchKeyIdsMax);
       return ReadAtLevel(serving_, call->terms(), {asked.begin(), end},
                          [=](QuorumRead::Outcome reads) {

@@ -8,7 +8,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "node/replica/replica_list.h"
+#include "node/store/replica_list.h"
 #include "slipstream/v1/kv.pb.h"
 #include "storage/key_list.h"
 #include "storage/options.h"

@@ -1,4 +1,4 @@
-#include "node/rpc/method.h"
+#include "node/service/method.h"
 
 #include <string>
 #include <vector>

@@ -13,11 +13,11 @@
 #include "absl/time/time.h"
 #include "base/error_reason.h"
 #include "google/protobuf/arena.h"
-#include "node/marks/level.h"
-#include "node/rpc/call_metrics.h"
-#include "node/rpc/method.h"
+#include "gossip/marks/level.h"
 #include "node/rpc/operations.h"
 #include "node/rpc/terms.h"
+#include "node/service/call_metrics.h"
+#include "node/service/method.h"
 #include "node/threads/call_gate.h"
 #include "node/threads/open_streams.h"
 #include "node/threads/real_clock.h"
@@ -235,7 +235,7 @@ class PipelineStream final : public grpc::ServerBidiReactor<v1::PipelineRequest,
     }
     // Counted above, so that the stream is there until this has run.
     added->terms.WhenReached(lsn, [this, added](const absl::Status& reached) {
-      const bool is_unknown = base::ReasonOf(reached) == kReasonOutcomeUnknown;
+      const bool is_unknown = base::ReasonOf(reached) == gossip::kReasonOutcomeUnknown;
       if (is_unknown) added->run.FailWrites(reached);
       added->terms.Tell(added->response);
       {

@@ -16,8 +16,8 @@
 #include "base/status_macros.h"
 #include "node/replica/replica.h"
 #include "node/rpc/list_request.h"
-#include "node/rpc/method.h"
 #include "node/rpc/paged_stream.h"
+#include "node/service/method.h"
 #include "node/threads/real_clock.h"
 #include "node/wire/wire_values.h"
 

@@ -36,7 +36,7 @@ absl::StatusOr<storage::WriteResult> Serving::CommitStream(
   return result;
 }
 
-void Serving::Await(Wait wait) const {
+void Serving::Await(gossip::Wait wait) const {
   replica->Await(std::move(wait));
   protocol->Wake();
 }

@@ -9,15 +9,15 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "absl/types/span.h"
+#include "gossip/marks/level.h"
+#include "gossip/marks/waits.h"
 #include "grpcpp/server_context.h"
 #include "grpcpp/support/status.h"
-#include "node/marks/level.h"
-#include "node/marks/waits.h"
 #include "node/replica/replica.h"
-#include "node/rpc/call_metrics.h"
-#include "node/rpc/call_traces.h"
 #include "node/rpc/callers.h"
-#include "node/rpc/method.h"
+#include "node/service/call_metrics.h"
+#include "node/service/call_traces.h"
+#include "node/service/method.h"
 #include "node/sockets/connection_acceptor.h"
 #include "node/threads/call_gate.h"
 #include "node/threads/client_watch.h"
@@ -59,7 +59,7 @@ struct Serving {
   CallMetrics* metrics = nullptr;
   CallTraces* traces = nullptr;
   ConnectionAcceptor* connections = nullptr;
-  Level write_level = Level::kOne;  // Of a write that names none.
+  gossip::Level write_level = gossip::Level::kOne;  // Of a write that names none.
   std::string listen_address;
   std::string data_directory;
   absl::Duration started_at;  // On the steady clock.
@@ -77,7 +77,7 @@ struct Serving {
       absl::Span<const storage::Precondition> preconditions, storage::WriteStream& stream,
       storage::Lsn* lsn) const;
   // As Replica::Await; `wait` ends on the protocol's thread, where it must be short.
-  void Await(Wait wait) const;
+  void Await(gossip::Wait wait) const;
   // As Replica::Answer, likewise.
   absl::StatusOr<PeerResponse> Answer(PeerRequest request, const PeerCaller& caller,
                                       size_t request_bytes, storage::Lsn* lsn) const;

@@ -13,7 +13,7 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/types/optional.h"
 #include "gossip/gossip.h"
-#include "node/marks/waits.h"
+#include "gossip/marks/waits.h"
 #include "node/replica/peer_messages.h"
 #include "node/replica/replica_types.h"
 #include "node/threads/real_clock.h"
@@ -90,24 +90,25 @@ class ReadRun : public std::enable_shared_from_this<ReadRun> {
 
 }  // namespace
 
-v1::Level ToProto(Level level) {
-  if (level == Level::kOne) return v1::LEVEL_ONE;
-  return level == Level::kQuorum ? v1::LEVEL_QUORUM : v1::LEVEL_ALL;
+v1::Level ToProto(gossip::Level level) {
+  if (level == gossip::Level::kOne) return v1::LEVEL_ONE;
+  return level == gossip::Level::kQuorum ? v1::LEVEL_QUORUM : v1::LEVEL_ALL;
 }
 
 absl::Status Terms::SetToken(absl::string_view text) {
   if (text.size() > kTokenBytesMax) {
     return InvalidField("token", absl::StrCat(text.size(), " bytes, of at most ", kTokenBytesMax));
   }
-  SLIP_ASSIGN_OR_RETURN(given_, ParseToken(text));
+  SLIP_ASSIGN_OR_RETURN(given_, gossip::ParseToken(text));
   token_ = given_;
   return absl::OkStatus();
 }
 
 absl::Status Terms::SetLevel(v1::Level level, Use use) {
   if (!v1::Level_IsValid(level)) return InvalidField("level", absl::StrCat(level, " is no level"));
-  level_ = use == Use::kWrite ? serving_.write_level : Level::kOne;
-  for (const Level named : {Level::kOne, Level::kQuorum, Level::kAll}) {
+  level_ = use == Use::kWrite ? serving_.write_level : gossip::Level::kOne;
+  for (const gossip::Level named :
+       {gossip::Level::kOne, gossip::Level::kQuorum, gossip::Level::kAll}) {
     if (level == ToProto(named)) level_ = named;
   }
   return absl::OkStatus();
@@ -137,7 +138,7 @@ void Terms::WhenMet(Then then) const {
 }
 
 absl::Status Terms::NoteReadAll(storage::Lsn* lsn) {
-  absl::optional<Token> all;
+  absl::optional<gossip::Token> all;
   // After a crash each attempt takes the survey a step further.
   do {
     SLIP_ASSIGN_OR_RETURN(all, serving_.replica->TokenOfAll(given_, lsn));
@@ -150,7 +151,7 @@ absl::Status Terms::NoteReadAll(storage::Lsn* lsn) {
 void Terms::NoteWritten(absl::Span<const base::Version> versions) {
   for (const base::Version& version : versions) {
     last_written_ = std::max(last_written_, version);
-    if (level_ != Level::kOne) written_.push_back(version.hlc);
+    if (level_ != gossip::Level::kOne) written_.push_back(version.hlc);
   }
   token_.Add(last_written_);
 }
@@ -159,10 +160,11 @@ void Terms::WhenReached(storage::Lsn lsn, Then then) {
   if (adopts_all_read_) return WhenTokenReached(/*doubted=*/{}, std::move(then));
   if (written_.empty()) return serving_.commits->RunWhenDurable(lsn, std::move(then));
   std::sort(written_.begin(), written_.end());
-  Wait::Done done = [this, then = std::move(then)](const absl::Status& status,
-                                                   std::vector<Superseded> superseded) mutable {
+  gossip::Wait::Done done = [this, then = std::move(then)](
+                                const absl::Status& status,
+                                std::vector<gossip::Superseded> superseded) mutable {
     // Writes of other calls may lie between these.
-    std::erase_if(superseded, [this](const Superseded& each) {
+    std::erase_if(superseded, [this](const gossip::Superseded& each) {
       return !std::binary_search(written_.begin(), written_.end(), each.hlc);
     });
     superseded_ = std::move(superseded);
@@ -181,7 +183,7 @@ void Terms::WhenReached(storage::Lsn lsn, Then then) {
 }
 
 void Terms::WhenTokenReached(const base::Version& doubted, Then then) const {
-  if (token_.empty() && level_ == Level::kOne) return then(absl::OkStatus());
+  if (token_.empty() && level_ == gossip::Level::kOne) return then(absl::OkStatus());
   if (const absl::Status status = serving_.replica->CheckVersions(); !status.ok())
     return then(status);
   auto done = [this, then = std::move(then)](const absl::Status& status, auto) mutable {
@@ -208,7 +210,7 @@ std::string Terms::TokenText() const {
   return has_token_ ? ToString(serving_.replica->store().ledger().Shorten(token_)) : "";
 }
 
-void Terms::Describe(const Superseded& superseded, v1::Superseded& message) const {
+void Terms::Describe(const gossip::Superseded& superseded, v1::Superseded& message) const {
   *message.mutable_version() = ToProto(base::Version{superseded.hlc, last_written_.actor});
   *message.mutable_by() = ToProto(superseded.by);
 }

@@ -14,13 +14,13 @@
 #include "absl/types/span.h"
 #include "base/status_macros.h"
 #include "base/version.h"
+#include "gossip/marks/level.h"
+#include "gossip/marks/standing.h"
+#include "gossip/marks/token.h"
 #include "grpcpp/server_context.h"
-#include "node/marks/level.h"
-#include "node/marks/standing.h"
-#include "node/marks/token.h"
 #include "node/replica/quorum_read.h"
-#include "node/rpc/method.h"
 #include "node/rpc/serving.h"
+#include "node/service/method.h"
 #include "slipstream/v1/kv.pb.h"
 #include "storage/entry.h"
 
@@ -35,7 +35,7 @@ inline constexpr char kVersionMetadata[] = "slipstream-version";
 inline constexpr absl::Duration kWaitWithoutDeadline = absl::Seconds(5);
 inline constexpr absl::Duration kWaitMax = absl::Seconds(30);
 
-v1::Level ToProto(Level level);
+v1::Level ToProto(gossip::Level level);
 
 // Thread-compatible. It must live until what it was given to run has run.
 class Terms {
@@ -58,7 +58,7 @@ class Terms {
     return SetToken(request.token());
   }
   // For a request that turns out to write nothing.
-  void DropLevel() { level_ = Level::kOne; }
+  void DropLevel() { level_ = gossip::Level::kOne; }
 
   // As Replica::Admits and Admit. `then` runs on a reader if the terms are met.
   bool AreMet() const { return serving_.replica->Admits(given_, level_); }
@@ -69,7 +69,7 @@ class Terms {
   absl::Status NoteReadAll(storage::Lsn* lsn);
   void NoteWritten(absl::Span<const base::Version> versions);
   // For a request that finds its work done: what the next NoteReadAll names is to reach the level.
-  void AdoptAllRead() { adopts_all_read_ = level_ != Level::kOne; }
+  void AdoptAllRead() { adopts_all_read_ = level_ != gossip::Level::kOne; }
 
   // Runs `then`, which must be short, when `lsn` is durable and what was written has reached the
   // level; or with why not.
@@ -83,32 +83,32 @@ class Terms {
     response.set_token(TokenText());
     if constexpr (requires { response.level(); }) response.set_level(ToProto(level_));
     if constexpr (requires { response.superseded(); }) {
-      for (const Superseded& superseded : superseded_)
+      for (const gossip::Superseded& superseded : superseded_)
         Describe(superseded, *response.add_superseded());
     }
   }
   // For a call that is about to end with `status`: adds what the client needs in spite of it.
   void AddTrailers(const absl::Status& status) const;
 
-  const Token& given() const { return given_; }
-  Level level() const { return level_; }
+  const gossip::Token& given() const { return given_; }
+  gossip::Level level() const { return level_; }
   // How long the call may wait from now, so that its answer comes before the client's deadline.
   absl::Duration Patience() const;
 
  private:
   std::string TokenText() const;
-  void Describe(const Superseded& superseded, v1::Superseded& message) const;
+  void Describe(const gossip::Superseded& superseded, v1::Superseded& message) const;
 
   const Serving& serving_;
   grpc::CallbackServerContext& context_;
-  Level level_ = Level::kOne;
-  Token given_;
-  Token token_;                                // With what was read and written.
+  gossip::Level level_ = gossip::Level::kOne;
+  gossip::Token given_;
+  gossip::Token token_;                        // With what was read and written.
   bool has_token_ = true;                      // Else the node cannot name what was read.
   bool adopts_all_read_ = false;               // All of `token_` is to reach the level.
   absl::InlinedVector<base::Hlc, 1> written_;  // Those that are yet to reach a level above ONE.
   base::Version last_written_;
-  std::vector<Superseded> superseded_;
+  std::vector<gossip::Superseded> superseded_;
 };
 
 constexpr Terms::Use UseOf(Method method) {

@@ -11,16 +11,16 @@
 #include "absl/types/optional.h"
 #include "base/check.h"
 #include "base/status_macros.h"
-#include "node/marks/cluster_view.h"
+#include "gossip/marks/cluster_view.h"
 #include "node/rpc/list_request.h"
-#include "node/rpc/method.h"
 #include "node/rpc/operations.h"
 #include "node/rpc/terms.h"
+#include "node/service/method.h"
+#include "node/store/watcher.h"
 #include "node/threads/call_gate.h"
 #include "node/threads/client_watch.h"
 #include "node/threads/open_streams.h"
 #include "node/threads/real_clock.h"
-#include "node/watch/watcher.h"
 #include "node/wire/wire_values.h"
 #include "storage/key_list.h"
 
@@ -48,7 +48,7 @@ v1::WatchResponse ResponseOf(const WatchPage& page, absl::Time now) {
   response.set_fell_behind(page.fell_behind);
   response.set_current(page.is_current);
   response.set_starts_over(page.starts_over);
-  response.set_cut_off(IsCutOff(*page.view));
+  response.set_cut_off(gossip::IsCutOff(*page.view));
   response.set_reachable_count(static_cast<uint32_t>(page.view->reachable_count));
   response.set_member_count(static_cast<uint32_t>(page.view->member_count));
   return response;

@@ -130,7 +130,7 @@ absl::optional<std::string> ReplicaCluster::Get(size_t index, absl::string_view 
 }
 
 absl::StatusOr<storage::ReadResult> ReplicaCluster::Read(size_t index, absl::string_view key,
-                                                         Level level) {
+                                                         gossip::Level level) {
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<QuorumRead> read,
                         at(index).Read({.keys = {std::string(key)}, .level = level}));
   Outbox outbox;

@@ -21,7 +21,7 @@
 #include "absl/types/optional.h"
 #include "base/digest.h"
 #include "base/random.h"
-#include "node/marks/level.h"
+#include "gossip/marks/level.h"
 #include "node/replica/replica.h"
 #include "storage/entry.h"
 #include "storage/io/memory_file_system.h"
@@ -67,7 +67,8 @@ class ReplicaCluster {
   // What a client reads; none if there is nothing.
   absl::optional<std::string> Get(size_t index, absl::string_view key);
   // What a client reads at `level`, above ONE.
-  absl::StatusOr<storage::ReadResult> Read(size_t index, absl::string_view key, Level level);
+  absl::StatusOr<storage::ReadResult> Read(size_t index, absl::string_view key,
+                                           gossip::Level level);
   base::Digest Root(size_t index);
   bool Converged();
 

@@ -11,7 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
-#include "node/replica/merkle_entry_hasher.h"
+#include "node/store/merkle_entry_hasher.h"
 #include "storage/engine/snapshot_source.h"
 #include "storage/snapshot/snapshot_reader.h"
 

@@ -50,20 +50,6 @@ bool IsIdentityPart(absl::string_view text) {
          std::all_of(text.begin(), text.end(), is_allowed);
 }
 
-bool MayDo(Role role, Access access) {
-  switch (access) {
-    case Access::kRead:
-      return true;
-    case Access::kWrite:
-      return role == Role::kWriter || role == Role::kAdmin;
-    case Access::kAdminister:
-      return role == Role::kAdmin;
-    case Access::kReplicate:
-      return role == Role::kPeer;
-  }
-  return false;
-}
-
 absl::string_view RoleName(Role role) {
   for (const NamedRole& named : kRoles) {
     if (named.role == role) return named.name;

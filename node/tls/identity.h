@@ -4,30 +4,14 @@
 #define SLIPSTREAM_NODE_TLS_IDENTITY_H_
 
 #include <cstddef>
-#include <cstdint>
 #include <string>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "node/service/access.h"
 
 namespace slipstream::node {
-
-// Each client's role may do what the one before it may.
-enum class Role : uint8_t {
-  kReader,
-  kWriter,
-  kAdmin,
-  kPeer,  // A node: it replicates, and may read.
-};
-
-// What a call needs.
-enum class Access : uint8_t {
-  kRead,        // Keys, values, and how the cluster is.
-  kWrite,       // Keys and values.
-  kAdminister,  // What touches the node itself, such as a snapshot on its disk.
-  kReplicate,   // What nodes say to each other.
-};
 
 struct Identity {
   std::string cluster;
@@ -42,8 +26,6 @@ inline constexpr size_t kIdentityPartBytesMax = 64;
 // Returns whether `text` can be the name of a cluster, a node or a client in a certificate:
 // letters, digits, and . _ - after the first character.
 bool IsIdentityPart(absl::string_view text);
-
-bool MayDo(Role role, Access access);
 
 // "reader", "writer", "admin", "peer".
 absl::string_view RoleName(Role role);

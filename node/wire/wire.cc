@@ -15,8 +15,8 @@
 #include "base/key_id.h"
 #include "base/status_macros.h"
 #include "base/version.h"
-#include "node/marks/standing.h"
-#include "node/marks/token.h"
+#include "gossip/marks/standing.h"
+#include "gossip/marks/token.h"
 #include "storage/options.h"
 
 namespace slipstream::node {
@@ -317,10 +317,10 @@ v1::PushRecordsRequest ToProto(PushRecordsRequest request) {
     v1::RecordGroup& records = *message.add_groups();
     for (storage::Record& record : group) *records.add_records() = ToProto(std::move(record));
   }
-  if (const Stretch& stretch = request.stretch; stretch.through != 0) {
+  if (const gossip::Stretch& stretch = request.stretch; stretch.through != 0) {
     *message.mutable_through() = ToProto(base::Version{stretch.through, stretch.actor});
     message.set_after(stretch.after);
-    if (!stretch.base.empty()) message.set_base(PackToken(stretch.base));
+    if (!stretch.base.empty()) message.set_base(gossip::PackToken(stretch.base));
   }
   return message;
 }
@@ -349,7 +349,7 @@ v1::PushRecordsResponse ToProto(const PushRecordsResponse& response) {
   message.set_actor(static_cast<uint64_t>(response.actor));
   message.set_mark(response.mark);
   message.set_lsn(response.lsn);
-  for (const Superseded& superseded : response.superseded) {
+  for (const gossip::Superseded& superseded : response.superseded) {
     v1::Superseded& added = *message.add_superseded();
     added.mutable_version()->set_hlc(superseded.hlc);
     *added.mutable_by() = ToProto(superseded.by);

@@ -8,23 +8,23 @@
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
 #include "base/version.h"
-#include "node/marks/marks.h"
+#include "gossip/marks/marks.h"
 #include "node/wire/wire_values.h"
 
 namespace slipstream::node {
 
-absl::StatusOr<Token> TokenFromBytes(absl::string_view field, absl::string_view bytes) {
-  if (bytes.empty()) return Token();
-  absl::StatusOr<Token> token = UnpackToken(bytes);
+absl::StatusOr<gossip::Token> TokenFromBytes(absl::string_view field, absl::string_view bytes) {
+  if (bytes.empty()) return gossip::Token();
+  absl::StatusOr<gossip::Token> token = gossip::UnpackToken(bytes);
   if (!token.ok()) return InvalidField(field, token.status().message());
   return token;
 }
 
-v1::Standing ToProto(const Standing& standing) {
+v1::Standing ToProto(const gossip::Standing& standing) {
   v1::Standing message;
   message.set_actor(static_cast<uint64_t>(standing.actor));
-  message.set_heads(PackToken(standing.heads));
-  if (!standing.ahead.empty()) message.set_ahead(PackToken(standing.ahead));
+  message.set_heads(gossip::PackToken(standing.heads));
+  if (!standing.ahead.empty()) message.set_ahead(gossip::PackToken(standing.ahead));
   message.set_node_id(standing.node_id);
   message.set_opened_lsn(standing.opened_lsn);
   message.set_lsn(standing.lsn);
@@ -34,7 +34,7 @@ v1::Standing ToProto(const Standing& standing) {
   message.set_needs_repair(standing.needs_repair);
   message.set_has_strangers(standing.has_strangers);
   message.set_member_count(standing.member_count);
-  for (const Sighting& sighting : standing.others) {
+  for (const gossip::Sighting& sighting : standing.others) {
     v1::Sighting& other = *message.add_others();
     other.set_node_id(sighting.node_id);
     other.set_actor(static_cast<uint64_t>(sighting.actor));
@@ -45,21 +45,21 @@ v1::Standing ToProto(const Standing& standing) {
   return message;
 }
 
-absl::StatusOr<Standing> FromProto(const v1::Standing& message) {
+absl::StatusOr<gossip::Standing> FromProto(const v1::Standing& message) {
   if (const size_t count = message.others_size(); count > kSightingsMax) {
     return InvalidField("standing.others",
                         absl::StrCat(count, " nodes, of at most ", kSightingsMax));
   }
-  Standing standing{.node_id = message.node_id(),
-                    .actor = base::ActorId{message.actor()},
-                    .opened_lsn = message.opened_lsn(),
-                    .lsn = message.lsn(),
-                    .votes = message.votes(),
-                    .was_rolled_back = message.was_rolled_back(),
-                    .is_catching_up = message.is_catching_up(),
-                    .needs_repair = message.needs_repair(),
-                    .has_strangers = message.has_strangers(),
-                    .member_count = message.member_count()};
+  gossip::Standing standing{.node_id = message.node_id(),
+                            .actor = base::ActorId{message.actor()},
+                            .opened_lsn = message.opened_lsn(),
+                            .lsn = message.lsn(),
+                            .votes = message.votes(),
+                            .was_rolled_back = message.was_rolled_back(),
+                            .is_catching_up = message.is_catching_up(),
+                            .needs_repair = message.needs_repair(),
+                            .has_strangers = message.has_strangers(),
+                            .member_count = message.member_count()};
   SLIP_ASSIGN_OR_RETURN(standing.heads, TokenFromBytes("standing.heads", message.heads()));
   SLIP_ASSIGN_OR_RETURN(standing.ahead, TokenFromBytes("standing.ahead", message.ahead()));
   for (const v1::Sighting& other : message.others()) {
@@ -98,7 +98,7 @@ absl::StatusOr<AskStandingResponse> FromProto(const v1::AskStandingResponse& mes
 
 v1::ListChangesRequest ToProto(const ListChangesRequest& request) {
   v1::ListChangesRequest message;
-  message.set_known(PackToken(request.known));
+  message.set_known(gossip::PackToken(request.known));
   message.set_from(std::string(request.from.view()));
   return message;
 }
@@ -121,7 +121,7 @@ v1::ListChangesResponse ToProto(const ListChangesResponse& response) {
 }
 
 absl::StatusOr<ListChangesResponse> FromProto(const v1::ListChangesResponse& message) {
-  absl::StatusOr<Marks> marks = Marks::Unpack(message.marks());
+  absl::StatusOr<gossip::Marks> marks = gossip::Marks::Unpack(message.marks());
   if (!marks.ok()) return InvalidField("marks", marks.status().message());
   ListChangesResponse response{.actor = base::ActorId{message.actor()},
                                .marks = *std::move(marks),

@@ -6,8 +6,8 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "node/marks/standing.h"
-#include "node/marks/token.h"
+#include "gossip/marks/standing.h"
+#include "gossip/marks/token.h"
 #include "node/replica/peer_messages.h"
 #include "slipstream/v1/peer.pb.h"
 
@@ -16,9 +16,9 @@ namespace slipstream::node {
 // Members, and those that a node remembers from earlier lives.
 inline constexpr size_t kSightingsMax = 1024;
 
-v1::Standing ToProto(const Standing& standing);
-absl::StatusOr<Standing> FromProto(const v1::Standing& message);
-absl::StatusOr<Token> TokenFromBytes(absl::string_view field, absl::string_view bytes);
+v1::Standing ToProto(const gossip::Standing& standing);
+absl::StatusOr<gossip::Standing> FromProto(const v1::Standing& message);
+absl::StatusOr<gossip::Token> TokenFromBytes(absl::string_view field, absl::string_view bytes);
 
 v1::AskStandingRequest ToProto(const AskStandingRequest& request);
 v1::ListChangesRequest ToProto(const ListChangesRequest& request);

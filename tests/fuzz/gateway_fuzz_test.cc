@@ -15,7 +15,7 @@
 #include "node/gateway/dialect.h"
 #include "node/gateway/key_dialect.h"
 #include "node/http/http_message.h"
-#include "node/rpc/call_traces.h"
+#include "node/service/call_traces.h"
 
 namespace slipstream::node {
 namespace {

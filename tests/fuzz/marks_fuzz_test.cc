@@ -8,18 +8,18 @@
 #include "absl/strings/string_view.h"
 #include "base/check.h"
 #include "base/crc32c.h"
-#include "node/marks/marks_file.h"
-#include "node/marks/token.h"
+#include "gossip/marks/token.h"
+#include "node/store/marks_file.h"
 
 namespace slipstream::node {
 namespace {
 
 void Check(absl::string_view bytes) {
-  for (const auto& token : {ParseToken(bytes), UnpackToken(bytes)}) {
-    if (token.ok()) SLIP_CHECK(ParseToken(ToString(*token)) == token);
+  for (const auto& token : {gossip::ParseToken(bytes), gossip::UnpackToken(bytes)}) {
+    if (token.ok()) SLIP_CHECK(gossip::ParseToken(ToString(*token)) == token);
   }
   std::string head = "SLIPMARK";
-  AppendLittle(base::Crc32c(bytes), head);
+  gossip::AppendLittle(base::Crc32c(bytes), head);
   const auto file = DecodeMarksFile(head + std::string(bytes));
   if (!file.ok()) return;
   const std::string encoded = EncodeMarksFile(*file);

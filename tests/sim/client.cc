@@ -6,7 +6,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "base/error_reason.h"
-#include "node/marks/level.h"
+#include "gossip/marks/level.h"
 #include "tests/sim/value.h"
 
 namespace slipstream::sim {
@@ -70,7 +70,7 @@ void Client::MakeRequest() {
                          [this, number, reply] { OnReply(number, reply); });
   };
   ClientRequest request = DrawRequest();
-  is_above_one_ = request.level != node::Level::kOne;
+  is_above_one_ = request.level != gossip::Level::kOne;
   // What clients send does not arrive twice: to try again is another operation.
   world_->network.Send(
       endpoint_, node_, Duplicates::kNever,
@@ -82,7 +82,7 @@ void Client::MakeRequest() {
 ClientRequest Client::DrawRequest() {
   ClientRequest request{.token = token_, .patience = config_.timeout * rng_.Fraction()};
   if (rng_.Fraction() < config_.level_share) {
-    request.level = rng_.OneIn(kAllPeriod) ? node::Level::kAll : node::Level::kQuorum;
+    request.level = rng_.OneIn(kAllPeriod) ? gossip::Level::kAll : gossip::Level::kQuorum;
   }
   const size_t count = rng_.OneIn(kBatchPeriod) ? 2 + rng_.Below(kBatchOperationsMax - 1) : 1;
   if (rng_.OneIn(kReadPeriod)) {
@@ -119,7 +119,7 @@ void Client::OnReply(uint64_t request, const ClientReply& reply) {
   Continue();
   if (!reply.status.ok()) {
     node_ = rng_.Below(hosts_.size());
-    if (base::ReasonOf(reply.status) == node::kReasonTokenAhead && rng_.OneIn(kDropPeriod)) {
+    if (base::ReasonOf(reply.status) == gossip::kReasonTokenAhead && rng_.OneIn(kDropPeriod)) {
       token_ = {};
       world_->Tell(&Checker::OnTokenDropped, endpoint_);
     }

@@ -12,7 +12,7 @@
 
 #include "absl/time/time.h"
 #include "base/random.h"
-#include "node/marks/token.h"
+#include "gossip/marks/token.h"
 #include "tests/sim/client_call.h"
 #include "tests/sim/network.h"
 #include "tests/sim/node_host.h"
@@ -62,7 +62,7 @@ class Client {
   base::Random rng_;
   size_t node_ = 0;  // Where it likes to go.
   const bool carries_token_;
-  node::Token token_;
+  gossip::Token token_;
   uint64_t request_ = 0;
   bool is_above_one_ = false;  // That request.
   bool is_stopped_ = false;

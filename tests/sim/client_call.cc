@@ -64,7 +64,7 @@ class ClientCall : public std::enable_shared_from_this<ClientCall> {
       world_.history.Acknowledge(executed_.operation_ids[index], executed_.records[index].version);
     }
     world_.Tell(&Checker::OnAcknowledged, host_.index(), executed_);
-    if (request_.level == node::Level::kOne) return End(absl::OkStatus());
+    if (request_.level == gossip::Level::kOne) return End(absl::OkStatus());
     auto done = [call = shared_from_this()](const absl::Status& status, auto) {
       call->End(status);
     };
@@ -77,7 +77,7 @@ class ClientCall : public std::enable_shared_from_this<ClientCall> {
   }
 
   void Read() {
-    if (request_.level != node::Level::kOne) return ReadAtLevel();
+    if (request_.level != gossip::Level::kOne) return ReadAtLevel();
     std::vector<storage::ReadResult> results;
     for (const std::string& key : request_.reads) {
       absl::StatusOr<storage::ReadResult> result = host_.replica().Get(key, host_.Now());
@@ -139,7 +139,7 @@ class ClientCall : public std::enable_shared_from_this<ClientCall> {
   }
 
   void NoteAsked(const std::string& key) {
-    if (request_.level == node::Level::kOne) return;
+    if (request_.level == gossip::Level::kOne) return;
     asked_.push_back({.id = ++world_.last_call_id,
                       .key = key,
                       .level = request_.level,
@@ -154,7 +154,7 @@ class ClientCall : public std::enable_shared_from_this<ClientCall> {
     for (size_t index = 0; index < asked_.size(); ++index) {
       world_.Tell(&Checker::OnLevelReached, asked_[index], versions_.at(index).second);
     }
-    node::Token token = request_.token;
+    gossip::Token token = request_.token;
     for (const auto& [key, version] : versions_) token.Add(version);
     reply_({.versions = std::move(versions_),
             .token = host_.replica().store().ledger().Shorten(std::move(token))});

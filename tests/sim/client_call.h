@@ -12,8 +12,8 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "base/version.h"
-#include "node/marks/level.h"
-#include "node/marks/token.h"
+#include "gossip/marks/level.h"
+#include "gossip/marks/token.h"
 #include "storage/entry.h"
 #include "tests/sim/node_host.h"
 #include "tests/sim/world.h"
@@ -32,15 +32,15 @@ struct ClientRequest {
   std::vector<std::string> reads;  // One of the two is empty.
   std::vector<ClientOperation> writes;
   storage::Atomicity atomicity = storage::Atomicity::kAll;
-  node::Level level = node::Level::kOne;
-  node::Token token;
+  gossip::Level level = gossip::Level::kOne;
+  gossip::Token token;
   absl::Duration patience;  // Of each wait.
 };
 
 struct ClientReply {
   absl::Status status;
   std::vector<std::pair<std::string, base::Version>> versions;  // Read or written, with their keys.
-  node::Token token;
+  gossip::Token token;
 };
 
 // `request` arrives at `host`. Calls `reply` at most once, when the answer may leave.

@@ -131,7 +131,7 @@ void NodeHost::SetPeers(const std::vector<std::string>& endpoints) {
   Later(absl::ZeroDuration(), [this] { Pump(); });
 }
 
-void NodeHost::Admit(const node::Token& token, node::Level level, absl::Duration timeout,
+void NodeHost::Admit(const gossip::Token& token, gossip::Level level, absl::Duration timeout,
                      std::function<void(const absl::Status&)> then) {
   if (replica_->Admits(token, level)) return then(absl::OkStatus());
   replica_->Admit(token, level, timeout,

@@ -22,12 +22,12 @@
 #include "base/key_id.h"
 #include "base/random.h"
 #include "base/version.h"
-#include "node/marks/level.h"
-#include "node/marks/token.h"
+#include "gossip/marks/level.h"
+#include "gossip/marks/token.h"
 #include "node/replica/replica.h"
 #include "node/replica/replica_types.h"
+#include "node/store/watcher.h"
 #include "node/threads/expiry_horizon.h"
-#include "node/watch/watcher.h"
 #include "storage/entry.h"
 #include "storage/io/memory_file_system.h"
 #include "storage/options.h"
@@ -115,7 +115,7 @@ class NodeHost {
   // Runs `action` once `lsn` is durable.
   void WhenDurable(storage::Lsn lsn, Action action);
   // Runs `then` when Replica::Admit has decided.
-  void Admit(const node::Token& token, node::Level level, absl::Duration timeout,
+  void Admit(const gossip::Token& token, gossip::Level level, absl::Duration timeout,
              std::function<void(const absl::Status&)> then);
   // Sees to it that a tick comes soon, if the replica asks for one.
   void Wake();

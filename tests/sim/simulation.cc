@@ -14,8 +14,8 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "base/random.h"
-#include "node/marks/level.h"
-#include "node/marks/standing.h"
+#include "gossip/marks/level.h"
+#include "gossip/marks/standing.h"
 #include "node/replica/replica.h"
 #include "storage/options.h"
 #include "tests/sim/checkers/batch_checker.h"
@@ -54,9 +54,9 @@ absl::Time StartTime() { return absl::FromUnixSeconds(1'800'000'000); }
 
 // Says what `replica` has yet to settle; empty if nothing.
 std::string LagOf(node::Replica& replica, node::Replica& other) {
-  const absl::Status all_vote = replica.CheckLevel(node::Level::kAll);
+  const absl::Status all_vote = replica.CheckLevel(gossip::Level::kAll);
   if (!all_vote.ok()) return std::string(all_vote.message());
-  const node::Standing standing = replica.standing();
+  const gossip::Standing standing = replica.standing();
   if (standing.heads != other.store().ledger().heads()) return "it has other heads";
   if (!standing.ahead.empty()) return "it holds writes that are ahead";
   if (replica.engine().stats().damaged_key_count != 0) return "it has a key in quarantine";

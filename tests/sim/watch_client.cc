@@ -4,7 +4,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "node/marks/level.h"
+#include "gossip/marks/level.h"
 #include "tests/sim/checkers/checker.h"
 
 namespace slipstream::sim {
@@ -43,7 +43,7 @@ void WatchClient::Open(NodeHost* host) {
       (node::IsOfStartOver(*token_) ||
        (refusal_count_ >= kRefusalsMax && node::IsOutOfReach(host->replica().store(), *token_)));
   if (starts_over_) return OnAdmitted(absl::OkStatus());
-  host->Admit(token_.value_or(node::Token()), node::Level::kOne, kPatience,
+  host->Admit(token_.value_or(gossip::Token()), gossip::Level::kOne, kPatience,
               [this, stream = stream_](const absl::Status& status) {
                 if (stream == stream_) OnAdmitted(status);
               });

@@ -11,8 +11,8 @@
 #include "absl/status/status.h"
 #include "absl/types/optional.h"
 #include "base/random.h"
-#include "node/marks/token.h"
-#include "node/watch/watcher.h"
+#include "gossip/marks/token.h"
+#include "node/store/watcher.h"
 #include "storage/key_list.h"
 #include "tests/sim/network.h"
 #include "tests/sim/node_host.h"
@@ -48,8 +48,8 @@ class WatchClient {
   World* const world_;
   base::Random rng_;
   const storage::ListRange range_;
-  absl::optional<node::Token> token_;  // None: it needs the present state.
-  int refusal_count_ = 0;              // Of that token.
+  absl::optional<gossip::Token> token_;  // None: it needs the present state.
+  int refusal_count_ = 0;                // Of that token.
   bool stays_ = false;
 
   uint64_t stream_ = 0;  // Counts them: what was meant for an earlier one is dropped.

@@ -12,7 +12,7 @@
 
 #include "absl/strings/string_view.h"
 #include "base/version.h"
-#include "node/marks/level.h"
+#include "gossip/marks/level.h"
 #include "node/replica/replica.h"
 #include "storage/engine.h"
 #include "storage/entry.h"
@@ -31,7 +31,7 @@ enum class Replacement { kEmpty, kOldCopy, kClone };
 struct LevelCall {
   uint64_t id = 0;  // Later calls have greater ones.
   std::string key;
-  node::Level level = node::Level::kQuorum;
+  gossip::Level level = gossip::Level::kQuorum;
   bool is_read = false;
 };
 

@@ -3,14 +3,14 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "node/marks/level.h"
+#include "gossip/marks/level.h"
 
 namespace slipstream::sim {
 
 void MajorityChecker::OnLevelReached(const LevelCall& call, const base::Version& version) {
   const Copies::Key& key = copies_->Of(call.key);
   const std::vector<Copies::Copy>& copies = key.copies;
-  const size_t needed = call.level == node::Level::kAll ? copies.size() : copies.size() / 2 + 1;
+  const size_t needed = call.level == gossip::Level::kAll ? copies.size() : copies.size() / 2 + 1;
   size_t count = 0;
   std::vector<size_t> doubtful;
   for (size_t node = 0; node < copies.size(); ++node) {
@@ -30,7 +30,7 @@ void MajorityChecker::OnLevelReached(const LevelCall& call, const base::Version&
   failures_->Report("majority",
                     absl::StrCat(call.key, "@", base::ToString(version),
                                  call.is_read ? " is read" : " is acknowledged", " at level ",
-                                 node::LevelName(call.level), ", but is on ", count, " of ",
+                                 gossip::LevelName(call.level), ", but is on ", count, " of ",
                                  copies.size(), " disks"));
 }
 

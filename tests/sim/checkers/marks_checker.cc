@@ -3,9 +3,9 @@
 #include "absl/strings/str_cat.h"
 #include "base/key_id.h"
 #include "base/version.h"
-#include "node/marks/audit.h"
-#include "node/marks/level.h"
-#include "node/marks/marks.h"
+#include "gossip/marks/audit.h"
+#include "gossip/marks/level.h"
+#include "gossip/marks/marks.h"
 #include "tests/sim/checkers/dump.h"
 
 namespace slipstream::sim {
@@ -35,7 +35,7 @@ void MarksChecker::OnQuiesced(const std::vector<RestingNode>& nodes) {
     CheckMarks(node, replica);
     CheckAudit(node, replica);
     for (const auto& [writer, token] : acknowledged_) {
-      if (replica.Admits(token, node::Level::kOne)) continue;
+      if (replica.Admits(token, gossip::Level::kOne)) continue;
       failures_->Report("liveness",
                         absl::StrCat("node ", node, " never admits the token of what node ", writer,
                                      " has acknowledged"));
@@ -44,8 +44,8 @@ void MarksChecker::OnQuiesced(const std::vector<RestingNode>& nodes) {
 }
 
 void MarksChecker::CheckMarks(size_t node, node::Replica& replica) {
-  const node::Marks marks = replica.store().ledger().marks();
-  const node::Token ahead = replica.store().ledger().ahead();
+  const gossip::Marks marks = replica.store().ledger().marks();
+  const gossip::Token ahead = replica.store().ledger().ahead();
   std::map<base::KeyId, base::Version> versions = VersionsOf(replica.engine());
   for (const auto& [name, key] : copies_->keys()) {
     const base::Version held = versions[key.id];
@@ -65,8 +65,8 @@ void MarksChecker::CheckMarks(size_t node, node::Replica& replica) {
 
 void MarksChecker::CheckAudit(size_t node, node::Replica& replica) {
   if (damaged_.contains(node)) return;
-  const node::Faults::Report report = replica.store().faults().report();
-  for (const node::Fault& fault : report.latest) {
+  const gossip::Faults::Report report = replica.store().faults().report();
+  for (const gossip::Fault& fault : report.latest) {
     if (copies_->Of(fault.key).lost.contains(fault.version)) continue;
     failures_->Report("marks", absl::StrCat("the audit of node ", node, " finds that it lacked ",
                                             fault.key, "@", base::ToString(fault.version)));

@@ -9,7 +9,7 @@
 #include <set>
 #include <vector>
 
-#include "node/marks/token.h"
+#include "gossip/marks/token.h"
 #include "tests/sim/checkers/checker.h"
 #include "tests/sim/checkers/copies.h"
 #include "tests/sim/failure.h"
@@ -35,8 +35,8 @@ class MarksChecker final : public Checker {
 
   Copies* const copies_;
   FailureLog* const failures_;
-  std::map<size_t, node::Replica*> replicas_;   // Of the last starts.
-  std::map<size_t, node::Token> acknowledged_;  // By each node, from its present log.
+  std::map<size_t, node::Replica*> replicas_;     // Of the last starts.
+  std::map<size_t, gossip::Token> acknowledged_;  // By each node, from its present log.
   std::set<size_t> damaged_;  // Their marks need not be true until they are repaired.
 };
 

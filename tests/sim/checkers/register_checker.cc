@@ -1,7 +1,7 @@
 #include "tests/sim/checkers/register_checker.h"
 
 #include "absl/strings/str_cat.h"
-#include "node/marks/level.h"
+#include "gossip/marks/level.h"
 
 namespace slipstream::sim {
 
@@ -15,7 +15,7 @@ void RegisterChecker::OnLevelReached(const LevelCall& call, const base::Version&
   returned_[call.key].insert(version);
   const auto floor = floors_.extract(call.id);
   if (floor.empty() || version >= floor.mapped()) return;
-  failures_->Report("register", absl::StrCat("a read at level ", node::LevelName(call.level),
+  failures_->Report("register", absl::StrCat("a read at level ", gossip::LevelName(call.level),
                                              " returns ", call.key, "@", base::ToString(version),
                                              " after ", base::ToString(floor.mapped())));
 }

@@ -1,0 +1,43 @@
+// How a call to a node has failed, in words, and whether another node may be asked.
+#ifndef SLIPSTREAM_CLI_CLIENT_CALL_ERROR_H_
+#define SLIPSTREAM_CLI_CLIENT_CALL_ERROR_H_
+
+#include <grpcpp/grpcpp.h>
+
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "absl/time/time.h"
+
+namespace slipstream::cli {
+
+// Whether a call that got no answer may have changed something.
+enum class Effect {
+  kNone,
+  kWrite,
+  kWriteAtLevel,  // With --level: whatever leaves it in doubt is OUTCOME_UNKNOWN.
+};
+
+struct CallOptions {
+  absl::string_view endpoint;
+  absl::Duration timeout;
+  Effect effect = Effect::kNone;
+};
+
+absl::Status NoAnswerError(const CallOptions& call);
+
+// Returns the error of a call on a connection that stood when the call began.
+absl::Status ErrorOf(const grpc::Status& status, const grpc::ClientContext& context,
+                     const CallOptions& call);
+
+// Returns the token that came with a NOT_FOUND of ErrorOf; empty if none did.
+std::string TokenOf(const absl::Status& status);
+
+// Returns whether a node has certainly not done a call that ended with `status`, and another one
+// may do it.
+bool IsForAnotherNode(const absl::Status& status, Effect effect);
+
+}  // namespace slipstream::cli
+
+#endif  // SLIPSTREAM_CLI_CLIENT_CALL_ERROR_H_

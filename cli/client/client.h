@@ -1,0 +1,137 @@
+// Client: a connection to one node, as blocking calls.
+//
+// It answers at once when nothing listens, and says why in words. gRPC stays behind this header.
+#ifndef SLIPSTREAM_CLI_CLIENT_CLIENT_H_
+#define SLIPSTREAM_CLI_CLIENT_CLIENT_H_
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "absl/time/time.h"
+#include "cli/client/terms.h"
+#include "cli/terminal/session.h"
+#include "google/protobuf/repeated_ptr_field.h"
+#include "slipstream/v1/admin.pb.h"
+#include "slipstream/v1/kv.pb.h"
+
+namespace slipstream::cli {
+
+// Returns the longest wait for a connection, for commands that may wait minutes for an answer.
+absl::Duration ConnectTimeout(const Session& session);
+
+// How long to wait for a count of keys when nothing else is said.
+inline constexpr absl::Duration kCountTimeout = absl::Minutes(10);
+
+// Speaks to the first of some endpoints that can be reached, and to the next one when that node
+// leaves: a call that it cannot have done (all reads, and writes that it refused because of that)
+// is made again there. So is a call that the node, of an earlier version, does not know:
+// UNIMPLEMENTED says that no endpoint does. Other errors are the server's, with its reason
+// (base::ReasonOf), or UNAVAILABLE for a lost connection and DEADLINE_EXCEEDED when no answer came
+// in time.
+//
+// Each new connection has the certificates of that moment. A call that is refused for an old one is
+// made again with the new one.
+//
+// Calls about keys carry the client's terms. If these are binding, no node of an earlier version is
+// spoken to; one that cannot meet them now is left like one that leaves. The token of an answer is
+// saved before the caller sees the answer; that of a pipeline at its end. Errors of writes:
+// terms/outcome.h. Not thread-safe.
+class Client {
+ public:
+  using Items = google::protobuf::RepeatedPtrField<v1::ScanResponse::Item>;
+  // Hears of each response of a listing, also of those without items. An error ends the listing and
+  // is returned by it.
+  using TakeItems = absl::FunctionRef<absl::Status(const Items&)>;
+
+  // Connects to the first endpoint of `nodes` (at least one) that answers within its share of
+  // `timeout`. UNAVAILABLE, with the cause for each, if none does; before that, errors of the own
+  // certificate, as node::TransportSecurity::Open. `timeout` is also the longest silence that
+  // later calls bear with. UNIMPLEMENTED if those that answer are too old for `terms`.
+  static absl::StatusOr<std::unique_ptr<Client>> Connect(const Nodes& nodes, absl::Duration timeout,
+                                                         Terms terms = {});
+  ~Client();
+
+  // Connects to the first endpoint that can be reached, as Connect did: for another call, when none
+  // of them has known one.
+  absl::Status StartOver();
+
+  // Connects to the next endpoint that can be reached; after the last, to the first.
+  absl::Status MoveOn();
+
+  // If the directory of certificates has changed since the connection was made, connects anew to
+  // the same endpoint, and returns true. A call under way goes on. After an error the old
+  // connection stays.
+  absl::StatusOr<bool> Renew();
+
+  // The endpoint that is asked.
+  const std::string& endpoint() const;
+
+  absl::StatusOr<v1::GetResponse> Get(absl::string_view key);
+  absl::StatusOr<v1::MultiGetResponse> MultiGet(const v1::MultiGetRequest& request);
+  absl::StatusOr<v1::PutResponse> Put(const v1::PutRequest& request);
+  absl::StatusOr<v1::DeleteResponse> Delete(absl::string_view key);
+  // ABORTED (TRANSACTION_CONFLICT): a precondition does not hold, nothing was done.
+  absl::StatusOr<v1::TransactResponse> Transact(const v1::TransactRequest& request);
+  // Waits for at most `timeout`, not the client's: without a whole index of keys, a node reads all
+  // of them.
+  absl::StatusOr<v1::CountResponse> Count(const v1::KeyRange& range, absl::Duration timeout);
+  // Waits for at most `timeout`, not the client's. The terms are those of `request`. Only a node of
+  // an earlier version is left for the next.
+  absl::StatusOr<v1::WaitResponse> Wait(const v1::WaitRequest& request, absl::Duration timeout);
+  absl::StatusOr<v1::StatusResponse> Status();
+  absl::StatusOr<v1::ExplainResponse> Explain(absl::string_view key);
+  // These two wait for at most `timeout`, and never longer than the client's.
+  absl::StatusOr<v1::MembersResponse> Members(absl::Duration timeout = absl::InfiniteDuration());
+  absl::StatusOr<v1::RootResponse> Root(absl::Duration timeout = absl::InfiniteDuration());
+  absl::StatusOr<v1::ProveResponse> Prove(absl::string_view key);
+  // `directory` is an absolute path on the node's host. Waits for at most `timeout`, not the
+  // client's: it takes as long as reading all the node's data.
+  absl::StatusOr<v1::SaveSnapshotResponse> SaveSnapshot(absl::string_view directory,
+                                                        absl::Duration timeout);
+
+  // These two hand the items of the listing to `take`. When the node leaves in the middle, the next
+  // one goes on behind the last item; UNAVAILABLE if that is of a version that cannot. Scan bears
+  // with a silence of `timeout`, if that is longer than the client's.
+  absl::Status Scan(const v1::ScanRequest& request, TakeItems take,
+                    absl::Duration timeout = absl::ZeroDuration());
+  absl::Status List(const v1::ListRequest& request, TakeItems take);
+
+  // Returns all responses to `request`, which has a page_size, as one. No other node goes on.
+  absl::StatusOr<v1::ScanResponse> ScanPage(const v1::ScanRequest& request);
+
+  // Hands the responses of one node to `take`, until the call fails or that returns false.
+  absl::Status Watch(const v1::WatchRequest& request,
+                     absl::FunctionRef<bool(const v1::WatchResponse&)> take);
+
+  // Has the node delete the keys of `range`. From time to time `take` hears how many deletes are
+  // durable; an error of it ends the call and is returned, when some more may have been done. No
+  // other node goes on.
+  absl::Status DeleteRange(const v1::KeyRange& range,
+                           absl::FunctionRef<absl::Status(uint64_t deleted_count)> take);
+
+  // Sends the groups that `next` makes until it returns false, a few of them under way at a time,
+  // and hands each answer, in the order of the groups, to `take`. An error of `take` ends the call
+  // and is returned; groups under way may have been applied.
+  absl::Status Pipeline(absl::FunctionRef<bool(v1::PipelineRequest&)> next,
+                        absl::FunctionRef<absl::Status(const v1::PipelineResponse&)> take);
+
+  // Returns `status` with the command that settles it, as cli::WithHowToSettle.
+  absl::Status WithHowToSettle(const absl::Status& status) const;
+
+ private:
+  class Connection;
+
+  explicit Client(std::unique_ptr<Connection> connection);
+
+  std::unique_ptr<Connection> connection_;
+};
+
+}  // namespace slipstream::cli
+
+#endif  // SLIPSTREAM_CLI_CLIENT_CLIENT_H_

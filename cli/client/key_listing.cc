@@ -1,0 +1,61 @@
+#include "cli/client/key_listing.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/status_macros.h"
+
+namespace slipstream::cli {
+
+absl::Status ListKeys(const v1::ListRequest& request, Client& client, std::ostream& error,
+                      Client::TakeItems take) {
+  const absl::Status status = client.List(request, take);
+  if (!absl::IsUnimplemented(status)) return status;
+  SLIP_RETURN_IF_ERROR(client.StartOver());
+  // Only once it has answered: what is no Slipstream node does not know this call either.
+  bool is_told = false;
+  return ScanKeys(request, client, [&](const Client::Items& items) {
+    if (!std::exchange(is_told, true)) {
+      error << "slipctl: " << client.endpoint()
+            << " is of an earlier version: it reads through all keys, and lists them in the order "
+               "of SHA-256(key)\n";
+    }
+    return take(items);
+  });
+}
+
+absl::Status ScanKeys(const v1::ListRequest& request, Client& client, Client::TakeItems take,
+                      absl::Duration timeout) {
+  const v1::KeyRange& range = request.range();
+  if (!range.from().empty() || !range.to().empty() || request.reverse()) {
+    return absl::UnimplementedError(
+        absl::StrCat(client.endpoint(),
+                     " is of an earlier version, which has no --from, --to and --reverse: update "
+                     "it, or use --prefix alone"));
+  }
+  v1::ScanRequest scan;
+  scan.set_prefix(range.prefix());
+  scan.set_page_size(request.limit());
+  scan.set_keys_only(request.detail() != v1::LIST_DETAIL_VALUES);
+  return client.Scan(scan, take, timeout);
+}
+
+absl::StatusOr<uint64_t> CountKeys(const v1::KeyRange& range, absl::Duration timeout,
+                                   Client& client) {
+  const absl::StatusOr<v1::CountResponse> response = client.Count(range, timeout);
+  if (response.ok()) return response->count();
+  if (!absl::IsUnimplemented(response.status())) return response.status();
+  SLIP_RETURN_IF_ERROR(client.StartOver());
+  v1::ListRequest request;
+  *request.mutable_range() = range;
+  request.set_detail(v1::LIST_DETAIL_KEYS);
+  uint64_t count = 0;
+  const auto add = [&](const Client::Items& items) {
+    count += static_cast<uint64_t>(items.size());
+    return absl::OkStatus();
+  };
+  SLIP_RETURN_IF_ERROR(ScanKeys(request, client, add, timeout));
+  return count;
+}
+
+}  // namespace slipstream::cli

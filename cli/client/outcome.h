@@ -1,0 +1,28 @@
+// What an error says of a write: that it was not done, or that nobody knows yet.
+#ifndef SLIPSTREAM_CLI_CLIENT_OUTCOME_H_
+#define SLIPSTREAM_CLI_CLIENT_OUTCOME_H_
+
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "cli/terminal/session.h"
+#include "slipstream/v1/kv.pb.h"
+
+namespace slipstream::cli {
+
+// Returns whether a node has refused a level or a token before it did anything.
+bool IsRefusalOfTerms(const absl::Status& status);
+
+// Returns `status` as the error of a write that was given `version`, and may or may not last.
+absl::Status WithUnsettledVersion(absl::Status status, absl::string_view version);
+// Returns that version; empty for other errors.
+std::string UnsettledVersionOf(const absl::Status& status);
+
+// Adds the command that settles it to such an error, of a write that was asked of `nodes` at
+// `level`. Returns any other as it is.
+absl::Status WithHowToSettle(const absl::Status& status, v1::Level level, const Nodes& nodes);
+
+}  // namespace slipstream::cli
+
+#endif  // SLIPSTREAM_CLI_CLIENT_OUTCOME_H_

@@ -1,0 +1,54 @@
+#include "cli/terms_flags.h"
+
+#include <cstdint>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "base/arguments.h"
+#include "base/version.h"
+#include "cli/report/level_name.h"
+#include "cli/terminal/exit_code.h"
+#include "cli/terminal/text.h"
+
+namespace slipstream::cli {
+
+void TermsFlags::AddBothTo(CLI::App& command, absl::string_view default_level) {
+  command
+      .add_option("--level", level_text_,
+                  absl::StrCat("one, quorum or all (of the members;\ndefault ", default_level, ")"))
+      ->type_name("LEVEL")
+      ->check(base::WhyNoValue);
+  AddTokenFileTo(command);
+}
+
+void TermsFlags::AddTokenFileTo(CLI::App& command) {
+  command
+      .add_option("--token-file", token_path_,
+                  "See all that earlier commands with this file\nwrote or read, on any node")
+      ->type_name("FILE")
+      ->check(base::WhyNoValue);
+}
+
+absl::StatusOr<Terms> TermsFlags::Open() const {
+  if (!has_level()) return Terms::Open(v1::LEVEL_UNSPECIFIED, token_path_);
+  for (const v1::Level level : {v1::LEVEL_ONE, v1::LEVEL_QUORUM, v1::LEVEL_ALL}) {
+    if (absl::EqualsIgnoreCase(level_text_, LevelName(level)))
+      return Terms::Open(level, token_path_);
+  }
+  return UsageError(
+      absl::StrCat("--level: ", Quote(level_text_), " is not a level; write one, quorum or all"));
+}
+
+absl::StatusOr<v1::Version> ParseVersionFlag(const char* flag, absl::string_view text) {
+  const absl::StatusOr<base::Version> parsed = base::ParseVersion(text);
+  if (!parsed.ok()) {
+    return UsageError(
+        absl::StrCat(flag, ": ", Quote(text), " is no version, <16 hex digits>-<16 hex digits>"));
+  }
+  v1::Version version;
+  version.set_hlc(parsed->hlc);
+  version.set_actor(static_cast<uint64_t>(parsed->actor));
+  return version;
+}
+
+}  // namespace slipstream::cli

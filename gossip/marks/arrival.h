@@ -1,0 +1,69 @@
+// Arrival: whether a node that has started should be sent clients yet, and whether the next one may
+// be stopped. It has arrived when it has what its peers had, votes, and is reached by them.
+//
+// Only peers that it reaches are waited for, so a node that is cut off arrives too. And it arrives
+// once: after a partition or an upgrade all members may be catching up at the same time, and must
+// not all turn their clients away.
+#ifndef SLIPSTREAM_GOSSIP_MARKS_ARRIVAL_H_
+#define SLIPSTREAM_GOSSIP_MARKS_ARRIVAL_H_
+
+#include <map>
+#include <set>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/time/time.h"
+#include "absl/types/optional.h"
+#include "base/version.h"
+#include "gossip/marks/ledger.h"
+#include "gossip/marks/roster.h"
+#include "gossip/marks/round.h"
+#include "gossip/marks/token.h"
+
+namespace slipstream::gossip {
+
+// Not thread-safe; owned by the replica's protocol path. `now` never goes back.
+class Arrival {
+ public:
+  // So long a node looks for any peer, before it takes itself for cut off: the network of a new
+  // host or pod may come a moment after its programs.
+  static constexpr absl::Duration kSearchTime = absl::Seconds(10);
+  // So long it waits to be called back. Peers may remember its old address for half a minute, and
+  // some nodes cannot be called at all.
+  static constexpr absl::Duration kCallBackTime = absl::Seconds(60);
+
+  // `actor` is this node's. The others must outlive this object.
+  Arrival(base::ActorId actor, const Roster* roster, const Ledger* ledger, const Round* round)
+      : actor_(actor), roster_(*roster), ledger_(*ledger), round_(*round) {}
+
+  // The member at `endpoint` has answered for the first time since it was away, and has `heads`.
+  void OnMet(const std::string& endpoint, const Token& heads);
+  // A pass has taken an answer of that member, with the outcome `status`.
+  void OnPassAnswered(const std::string& endpoint, const absl::Status& status);
+  // Looks at all again. The first call is the node's start.
+  void Review(absl::Time now);
+  // When Review is due even if nothing happens.
+  absl::Time next_review() const { return next_review_; }
+
+  // What the node waited for at the last Review, in words; empty: nothing.
+  const std::string& awaited() const { return awaited_; }
+
+ private:
+  std::string AwaitedOf(const std::string& endpoint, const Roster::Member& member,
+                        absl::Duration uptime) const;
+
+  const base::ActorId actor_;
+  const Roster& roster_;
+  const Ledger& ledger_;
+  const Round& round_;
+  std::map<std::string, Token> met_with_;  // By endpoint: its heads when they met.
+  std::set<std::string> exhausted_;        // Endpoints that have given all that they can.
+  absl::optional<absl::Time> started_at_;
+  absl::Time next_review_ = absl::InfiniteFuture();
+  bool has_arrived_ = false;
+  std::string awaited_ = "it has yet to call its peers";
+};
+
+}  // namespace slipstream::gossip
+
+#endif  // SLIPSTREAM_GOSSIP_MARKS_ARRIVAL_H_

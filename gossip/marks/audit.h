@@ -1,0 +1,79 @@
+// Audit: tells a difference of two roots that is traffic from one that is a fault, and keeps the
+// faults that were found. Rules: docs/replication.md.
+#ifndef SLIPSTREAM_GOSSIP_MARKS_AUDIT_H_
+#define SLIPSTREAM_GOSSIP_MARKS_AUDIT_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <string>
+
+#include "absl/base/thread_annotations.h"
+#include "absl/synchronization/mutex.h"
+#include "absl/time/time.h"
+#include "absl/types/optional.h"
+#include "base/version.h"
+#include "gossip/marks/ledger.h"
+#include "gossip/marks/roster.h"
+#include "gossip/marks/standing.h"
+#include "gossip/marks/token.h"
+
+namespace slipstream::gossip {
+
+// With one peer. Not thread-safe; owned by the replica's protocol path. `now` never goes back.
+class Audit {
+ public:
+  struct Verdict {
+    bool is_traffic = false;  // If the roots differ, marks say why, and will mend it.
+    bool needs_tree = true;   // If they differ, the trees are to be compared.
+    absl::optional<absl::Time> covered_as_of;  // Each now covers all that either did then.
+  };
+
+  // The roots were exchanged. Each standing has heads from before its root was taken, and what is
+  // ahead from after.
+  Verdict Judge(const Standing& own, const Standing& theirs, const Roster& roster,
+                const Ledger& ledger, absl::Time now, absl::Duration interval);
+  // The roots were equal, or the trees were compared.
+  void OnCompared(absl::Time now) { compared_at_ = now; }
+  // The peer is away. The time since the last comparison goes on.
+  void OnExchangeFailed();
+
+  // Under constant writes the trees are compared every so many intervals.
+  static constexpr int kIntervals = 60;
+  // But not in the first so many after the peer has come, in which its catch-up begins.
+  static constexpr int kReturnIntervals = 4;
+
+ private:
+  absl::Time compared_at_ = absl::InfiniteFuture();
+  absl::optional<absl::Time> met_at_;  // None while the peer is away.
+  absl::Time reached_at_;              // When the peer could last call this node.
+  Token cut_;                          // What either covered
+  absl::optional<absl::Time> cut_at_;  // then.
+};
+
+// A record that a node lacked although its marks covered it.
+struct Fault {
+  std::string key;
+  base::Version version;
+};
+
+// Thread-safe.
+class Faults {
+ public:
+  struct Report {
+    uint64_t count = 0;
+    std::deque<Fault> latest;  // Up to kLatestMax, the oldest first.
+  };
+  static constexpr size_t kLatestMax = 16;
+
+  void Add(Fault fault) ABSL_LOCKS_EXCLUDED(mutex_);
+  Report report() const ABSL_LOCKS_EXCLUDED(mutex_);
+
+ private:
+  mutable absl::Mutex mutex_;
+  Report report_ ABSL_GUARDED_BY(mutex_);
+};
+
+}  // namespace slipstream::gossip
+
+#endif  // SLIPSTREAM_GOSSIP_MARKS_AUDIT_H_

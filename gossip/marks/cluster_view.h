@@ -1,0 +1,32 @@
+// ClusterView: how much of its cluster a node is in touch with, and what those members have. It is
+// the part of the roster that watchers need, as a value that may leave the protocol's thread.
+#ifndef SLIPSTREAM_GOSSIP_MARKS_CLUSTER_VIEW_H_
+#define SLIPSTREAM_GOSSIP_MARKS_CLUSTER_VIEW_H_
+
+#include <cstddef>
+#include <vector>
+
+#include "gossip/marks/token.h"
+
+namespace slipstream::gossip {
+
+class Roster;
+
+struct ClusterView {
+  // Both count this node.
+  size_t member_count = 1;
+  size_t reachable_count = 1;
+  std::vector<Token> marks;  // What each reachable peer has told of its marks.
+};
+
+ClusterView ViewOf(const Roster& roster);
+
+// Returns whether the node reaches no majority. A write at `quorum` may then pass it by.
+bool IsCutOff(const ClusterView& view);
+
+// Returns the part of `own`, which this node covers, that a majority is known to cover.
+Token OnMajority(const ClusterView& view, const Token& own);
+
+}  // namespace slipstream::gossip
+
+#endif  // SLIPSTREAM_GOSSIP_MARKS_CLUSTER_VIEW_H_

@@ -1,0 +1,81 @@
+// Ledger: a node's own marks while it runs, what it holds beyond them, and whether it votes.
+//
+// It speaks of what is visible. Like all that is, it may leave the node only once the log is
+// durable.
+#ifndef SLIPSTREAM_GOSSIP_MARKS_LEDGER_H_
+#define SLIPSTREAM_GOSSIP_MARKS_LEDGER_H_
+
+#include <atomic>
+#include <cstddef>
+#include <string>
+#include <vector>
+
+#include "absl/base/thread_annotations.h"
+#include "absl/synchronization/mutex.h"
+#include "base/version.h"
+#include "gossip/marks/marks.h"
+#include "gossip/marks/standing.h"
+#include "gossip/marks/token.h"
+
+namespace slipstream::gossip {
+
+// Why a node does not vote.
+enum class Doubt { kNone, kNoMarks, kLostRecords, kRolledBack };
+
+// Says what has happened, and what mends it; empty for kNone.
+std::string InWords(Doubt doubt);
+
+// Thread-safe.
+class Ledger {
+ public:
+  // For a node that is alone, what is ahead counts in these two: nobody has more to give it. Its
+  // marks stay as they are, as it may meet a peer again.
+  bool Covers(const Token& token) const;
+  Token Covered() const { return is_alone_.load() ? Held() : heads(); }
+  void set_alone(bool is_alone) { is_alone_.store(is_alone); }
+
+  base::Hlc Of(base::ActorId actor) const;
+  Token heads() const;
+  Token ahead() const;
+  // Returns the heads and what is ahead, of one moment.
+  Token Held() const;
+  Marks marks() const;
+  // As those of Marks.
+  Token Expand(const Token& token) const;
+  bool Implies(const Token& token, const Token& other) const;
+  Marks Beyond(const Token& token) const;
+  bool MayBeLost(const base::Version& version) const;
+  // Returns a token that asks as much of a node as `token`, and is not much longer than the heads.
+  Token Shorten(Token token) const;
+
+  // To be called before a record of another actor becomes visible. Returns whether it was covered.
+  bool NoteHeld(const base::Version& version);
+  // As those of Marks.
+  void Raise(const base::Version& mark, const Token& base = {});
+  void Add(const Marks& marks);
+  void RaiseOver(const Token& orphans);
+  // All records of `stretch` are visible. Raises the mark now, or when it has reached the stretch.
+  void Add(Stretch stretch);
+
+  Doubt doubt() const { return doubt_.load(); }
+  void set_doubt(Doubt doubt) { doubt_.store(doubt); }
+  bool votes() const { return doubt() == Doubt::kNone; }
+
+  // Of more stretches that wait, the oldest is forgotten: catch-up brings its mark.
+  static constexpr size_t kWaitingStretchesMax = 256;
+
+ private:
+  // Takes up the stretches that the marks have reached, and forgets what is no longer ahead.
+  void Settle() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+
+  std::atomic<Doubt> doubt_ = Doubt::kNoMarks;
+  std::atomic<bool> is_alone_ = false;
+  mutable absl::Mutex mutex_;
+  Marks marks_ ABSL_GUARDED_BY(mutex_);
+  Token ahead_ ABSL_GUARDED_BY(mutex_);
+  std::vector<Stretch> waiting_ ABSL_GUARDED_BY(mutex_);
+};
+
+}  // namespace slipstream::gossip
+
+#endif  // SLIPSTREAM_GOSSIP_MARKS_LEDGER_H_

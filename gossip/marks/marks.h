@@ -1,0 +1,68 @@
+// Marks: for each actor, up to which HLC a node has all its writes; and which marks imply others.
+// Start reading node/marks here. Rules: docs/replication.md.
+#ifndef SLIPSTREAM_GOSSIP_MARKS_MARKS_H_
+#define SLIPSTREAM_GOSSIP_MARKS_MARKS_H_
+
+#include <map>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "base/version.h"
+#include "gossip/marks/token.h"
+
+namespace slipstream::gossip {
+
+// Marks only rise. Thread-compatible.
+class Marks {
+ public:
+  // 0 if there is no mark for `actor`.
+  base::Hlc Of(base::ActorId actor) const;
+  bool Covers(const base::Version& version) const { return version.hlc <= Of(version.actor); }
+  bool Covers(const Token& token) const;
+  // The marks that no other implies.
+  const Token& heads() const { return heads_; }
+  Token All() const;
+
+  // Makes the marks cover `mark`, and `base`, which is its actor's or empty.
+  void Raise(const base::Version& mark, const Token& base = {});
+  void Add(const Marks& other);
+  // Makes them cover `orphan`, and so writes before it that may have been lost with a disk.
+  void RaiseOver(const base::Version& orphan);
+  // Whether `version` is covered only in that way, here or at a node whose marks were added.
+  bool MayBeLost(const base::Version& version) const;
+
+  // The next four go by the bases that are known here. They cost what `token` implies.
+
+  // Returns all that a node covers if it covers `token`.
+  Token Expand(const Token& token) const;
+  // Whether such a node covers `other`. Cheap for versions that are in no base.
+  bool Implies(const Token& token, const Token& other) const;
+  // Returns `token` without what the rest of it implies.
+  Token Reduce(const Token& token) const;
+  // Returns the heads, and the marks that such a node may lack.
+  Marks Beyond(const Token& token) const;
+
+  std::string Pack() const;
+  // INVALID_ARGUMENT (MESSAGE_INVALID) if `bytes` are not of Pack.
+  static absl::StatusOr<Marks> Unpack(absl::string_view bytes);
+
+ private:
+  struct Row {
+    base::Hlc hlc = 0;
+    base::Hlc implied = 0;           // The greatest that a base names.
+    base::Hlc sure = ~base::Hlc{0};  // Writes above it may be lost.
+    Token base;
+  };
+
+  void Add(base::ActorId actor, const Row& row);
+  // Returns the bases of the actors of `token`, their bases, and so on.
+  Token BasesOf(const Token& token) const;
+
+  std::map<base::ActorId, Row> rows_;
+  Token heads_;
+};
+
+}  // namespace slipstream::gossip
+
+#endif  // SLIPSTREAM_GOSSIP_MARKS_MARKS_H_

@@ -1,0 +1,51 @@
+#include "gossip/marks/round.h"
+
+#include <utility>
+
+namespace slipstream::gossip {
+
+void Round::Review(absl::Time now, absl::Duration patience) {
+  if (Actors actors = PresentActors(); actors != actors_) {
+    actors_ = std::move(actors);
+    owing_.clear();
+    orphans_ = {};
+  }
+  if (actors_.empty() || !owing_.empty()) return;
+  if (Token orphans = FindOrphans(); orphans != orphans_) {
+    orphans_ = std::move(orphans);
+    orphans_since_ = now;
+  }
+  covered_ = now - orphans_since_ >= patience ? orphans_ : Token();
+  if (ledger_.votes() && covered_.empty()) return;
+  ++number_;
+  for (const auto& [endpoint, actor] : actors_) owing_.insert(endpoint);
+}
+
+void Round::OnPassed(const std::string& endpoint, uint64_t number) {
+  if (number != number_ || PresentActors() != actors_) return;
+  if (owing_.erase(endpoint) == 0 || !owing_.empty()) return;
+  ledger_.RaiseOver(covered_);
+  ledger_.set_doubt(Doubt::kNone);
+}
+
+Round::Actors Round::PresentActors() const {
+  Actors actors;
+  for (const auto& [endpoint, member] : roster_.members()) {
+    if (!member.standing.has_value()) return {};
+    actors[endpoint] = member.standing->actor;
+  }
+  return roster_.CheckMembers().ok() ? actors : Actors();
+}
+
+Token Round::FindOrphans() const {
+  for (const auto& [endpoint, member] : roster_.members()) {
+    if (member.standing->has_strangers) return {};
+  }
+  Token orphans;
+  for (const base::Version& version : ledger_.ahead()) {
+    if (!roster_.Runs(version.actor)) orphans.Add(version);
+  }
+  return orphans;
+}
+
+}  // namespace slipstream::gossip

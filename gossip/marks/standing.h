@@ -1,0 +1,56 @@
+// Standing: what a node tells its peers of its marks, its vote and the other members.
+#ifndef SLIPSTREAM_GOSSIP_MARKS_STANDING_H_
+#define SLIPSTREAM_GOSSIP_MARKS_STANDING_H_
+
+#include <cstdint>
+#include <vector>
+
+#include "base/lsn.h"
+#include "base/version.h"
+#include "gossip/marks/token.h"
+
+namespace slipstream::gossip {
+
+// What one node knows of another.
+struct Sighting {
+  uint64_t node_id = 0;
+  base::ActorId actor = base::ActorId{0};  // Of the last life that it has heard from.
+  base::Lsn lsn = 0;                       // That life's log was durable so far.
+  bool is_rolled_back = false;             // Its log got shorter, and it has not made up for that.
+  bool is_reachable = false;
+  friend bool operator==(const Sighting&, const Sighting&) = default;
+};
+
+struct Standing {
+  uint64_t node_id = 0;
+  base::ActorId actor = base::ActorId{0};
+  Token heads;
+  Token ahead;               // It may hold versions up to these, beyond its marks.
+  base::Lsn opened_lsn = 0;  // The end of its log at its start.
+  base::Lsn lsn = 0;         // Its log is durable so far when this is heard.
+  bool votes = false;
+  bool was_rolled_back = false;  // It has learned so in this life.
+  bool is_catching_up = false;
+  bool needs_repair = false;   // It has a key in quarantine, or its last pass failed.
+  bool has_strangers = false;  // Nodes that are no members call it.
+  uint32_t member_count = 0;   // With itself.
+  std::vector<Sighting> others;
+};
+
+// What a push says of its records: they are all writes of `actor` after one HLC, through another.
+struct Stretch {
+  base::ActorId actor = base::ActorId{0};
+  base::Hlc after = 0;
+  base::Hlc through = 0;  // Not above `after`: it says nothing.
+  Token base;             // The actor's, if `after` is 0.
+};
+
+// A write had lost to a greater version of its key when it came to a member.
+struct Superseded {
+  base::Hlc hlc = 0;
+  base::Version by;
+};
+
+}  // namespace slipstream::gossip
+
+#endif  // SLIPSTREAM_GOSSIP_MARKS_STANDING_H_

@@ -1,0 +1,69 @@
+// Token: a set of writes, named by the greatest version of each actor. What clients carry from node
+// to node, and the form of every short list of marks. Bytes: docs/replication.md.
+#ifndef SLIPSTREAM_GOSSIP_MARKS_TOKEN_H_
+#define SLIPSTREAM_GOSSIP_MARKS_TOKEN_H_
+
+#include <cstddef>
+#include <initializer_list>
+#include <string>
+
+#include "absl/container/inlined_vector.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "base/coding.h"
+#include "base/version.h"
+
+namespace slipstream::gossip {
+
+// Thread-compatible.
+class Token {
+ public:
+  Token() = default;
+  Token(std::initializer_list<base::Version> versions);
+
+  // 0 if it names no write of `actor`.
+  base::Hlc Of(base::ActorId actor) const;
+  bool Covers(const base::Version& version) const { return version.hlc <= Of(version.actor); }
+  bool Covers(const Token& other) const;
+
+  // Makes it cover these too.
+  void Add(const base::Version& version);
+  void Add(const Token& other);
+  // Takes out the actor of `bound`, unless the token goes beyond `bound`.
+  void RemoveThrough(const base::Version& bound);
+
+  // By rising actor; no HLC is 0.
+  const base::Version* begin() const { return versions_.data(); }
+  const base::Version* end() const { return begin() + size(); }
+  size_t size() const { return versions_.size(); }
+  bool empty() const { return versions_.empty(); }
+
+  friend bool operator==(const Token&, const Token&) = default;
+
+ private:
+  // Returns where `actor` stands, or would.
+  size_t IndexOf(base::ActorId actor) const;
+
+  absl::InlinedVector<base::Version, 3> versions_;
+};
+
+// The parts of the formats. What reads returns INVALID_ARGUMENT (MESSAGE_INVALID) for other bytes.
+template <typename T>
+void AppendLittle(T value, std::string& bytes) {
+  bytes.resize(bytes.size() + sizeof(T));
+  base::StoreLittle(value, bytes.data() + bytes.size() - sizeof(T));
+}
+void AppendVersion(const base::Version& version, std::string& bytes);
+base::Version ReadVersion(base::ByteReader& reader);
+std::string PackToken(const Token& token);
+absl::StatusOr<Token> ReadToken(base::ByteReader& reader);
+absl::StatusOr<Token> UnpackToken(absl::string_view bytes);
+
+// The text for clients; never empty.
+std::string ToString(const Token& token);
+// An empty text names no writes.
+absl::StatusOr<Token> ParseToken(absl::string_view text);
+
+}  // namespace slipstream::gossip
+
+#endif  // SLIPSTREAM_GOSSIP_MARKS_TOKEN_H_

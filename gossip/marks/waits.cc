@@ -1,0 +1,115 @@
+#include "gossip/marks/waits.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/error_reason.h"
+
+namespace slipstream::gossip {
+
+void Waits::Add(Wait wait, absl::Time now) {
+  const absl::Time deadline = now + wait.timeout;
+  waiting_.push_back({.wait = std::move(wait), .since = now, .deadline = deadline});
+}
+
+void Waits::NoteSuperseded(const Superseded& superseded) {
+  base::Version& by = superseded_[superseded.hlc];
+  by = std::max(by, superseded.by);
+  if (superseded_.size() > kSupersededMax) superseded_.erase(superseded_.begin());
+}
+
+void Waits::EndBy(absl::Time end) {
+  for (Waiting& waiting : waiting_) waiting.deadline = std::min(waiting.deadline, end);
+}
+
+void Waits::Settle(absl::Time now, absl::FunctionRef<absl::Status(Level)> check, Answers& answers) {
+  waiting_.remove_if([&](Waiting& waiting) {
+    Wait& wait = waiting.wait;
+    const absl::Status refusal = check(wait.level);
+    absl::Status status;
+    if (!refusal.ok() || !IsReached(wait)) {
+      // Also while too few members are left: they may be back in a moment.
+      if (now < waiting.deadline) return false;
+      status = wait.level == Level::kOne ? TokenAhead(wait.token) : OutcomeUnknown(wait, refusal);
+    } else if (ledger_.MayBeLost(wait.doubted)) {
+      status = base::WithReason(
+          absl::FailedPreconditionError("nobody can tell whether the write has lasted, as its node "
+                                        "lost its disk or its marks; read the key at level quorum"),
+          kReasonWriteUntraceable);
+    }
+    answers.push_back(
+        [done = std::move(wait.done), status, superseded = SupersededOf(wait)]() mutable {
+          done(status, std::move(superseded));
+        });
+    return true;
+  });
+}
+
+bool Waits::IsReached(const Wait& wait) const {
+  if (wait.doubted.hlc != 0 && !ledger_.Covers({wait.doubted})) return false;
+  if (wait.level == Level::kOne) return ledger_.Covers(wait.token);
+  return roster_.CountCovering(wait.token) >= MembersNeeded(wait.level, roster_.member_count());
+}
+
+absl::Status Waits::TokenAhead(const Token& token) const {
+  std::string mend =
+      "nor has any member that it reaches: they are on a node that is away, were lost with its "
+      "disk, or are of another cluster";
+  for (const auto& [endpoint, member] : roster_.members()) {
+    if (roster_.Covers(member, token)) mend = absl::StrCat(endpoint, " has them");
+  }
+  return base::WithReason(absl::UnavailableError(absl::StrCat(
+                              "this node does not have all the writes asked for; ", mend)),
+                          kReasonTokenAhead);
+}
+
+absl::Status Waits::OutcomeUnknown(const Wait& wait, const absl::Status& refusal) const {
+  const size_t count = roster_.member_count();
+  const std::string why =
+      !refusal.ok()
+          ? std::string(refusal.message())
+          : absl::StrCat("level ", LevelName(wait.level), " takes ",
+                         MembersNeeded(wait.level, count), " of ", count, " members, and ",
+                         roster_.CountCovering(wait.token), " confirmed it in time");
+  return base::WithReason(
+      absl::DeadlineExceededError(absl::StrCat("the write may or may not last: ", why)),
+      kReasonOutcomeUnknown);
+}
+
+std::vector<Superseded> Waits::SupersededOf(const Wait& wait) const {
+  std::vector<Superseded> found;
+  if (wait.first_written == 0) return found;
+  const base::Hlc last = wait.token.Of(actor_);
+  for (auto each = superseded_.lower_bound(wait.first_written);
+       each != superseded_.end() && each->first <= last; ++each) {
+    found.push_back({.hlc = each->first, .by = each->second});
+  }
+  return found;
+}
+
+Token Waits::WantedFrom(const Roster::Member& member, absl::Time since) const {
+  Token wanted;
+  for (const Waiting& waiting : waiting_) {
+    if (waiting.since > since) break;
+    if (waiting.wait.first_written != 0) continue;
+    for (const base::Version& mark : member.marks) {
+      const base::Version asked{waiting.wait.token.Of(mark.actor), mark.actor};
+      if (asked.hlc <= mark.hlc) wanted.Add(asked);
+    }
+  }
+  return wanted;
+}
+
+absl::Time Waits::oldest() const {
+  return waiting_.empty() ? absl::InfiniteFuture() : waiting_.front().since;
+}
+
+absl::Time Waits::next_deadline() const {
+  absl::Time next = absl::InfiniteFuture();
+  for (const Waiting& waiting : waiting_) next = std::min(next, waiting.deadline);
+  return next;
+}
+
+}  // namespace slipstream::gossip

@@ -1,0 +1,87 @@
+// Waits: the calls of clients that wait until marks cover their token, here or on enough members.
+#ifndef SLIPSTREAM_GOSSIP_MARKS_WAITS_H_
+#define SLIPSTREAM_GOSSIP_MARKS_WAITS_H_
+
+#include <cstddef>
+#include <list>
+#include <map>
+#include <vector>
+
+#include "absl/functional/any_invocable.h"
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "absl/time/time.h"
+#include "base/version.h"
+#include "gossip/marks/ledger.h"
+#include "gossip/marks/level.h"
+#include "gossip/marks/roster.h"
+#include "gossip/marks/standing.h"
+#include "gossip/marks/token.h"
+
+namespace slipstream::gossip {
+
+// What is to be told to clients, with no lock held.
+using Answers = std::vector<absl::AnyInvocable<void()>>;
+
+struct Wait {
+  // Is told which of the client's writes had lost already, as far as members have said so.
+  using Done = absl::AnyInvocable<void(const absl::Status&, std::vector<Superseded>)>;
+
+  Token token;
+  // ONE: this node must cover it, or the wait ends with UNAVAILABLE (TOKEN_AHEAD). Else enough
+  // members that vote must, or it ends with DEADLINE_EXCEEDED (OUTCOME_UNKNOWN).
+  Level level = Level::kOne;
+  absl::Duration timeout;
+  // Not 0: it is for own writes from this HLC on.
+  base::Hlc first_written = 0;
+  // It is for this write, and its outcome is unknown if Marks::MayBeLost says so. May be zero.
+  base::Version doubted = {};
+  Done done;
+};
+
+// Not thread-safe; owned by the replica's protocol path. `now` never goes back.
+class Waits {
+ public:
+  // `actor` is this node's. The others must outlive this object.
+  Waits(base::ActorId actor, const Roster* roster, const Ledger* ledger)
+      : actor_(actor), roster_(*roster), ledger_(*ledger) {}
+
+  void Add(Wait wait, absl::Time now);
+  void NoteSuperseded(const Superseded& superseded);
+  // Lets no present wait last beyond `end`.
+  void EndBy(absl::Time end);
+  // Ends the waits that are over. `check` is Roster::Check, or remembers it.
+  void Settle(absl::Time now, absl::FunctionRef<absl::Status(Level)> check, Answers& answers);
+
+  // Returns what `member` covers of the tokens that have waited for this node since `since`.
+  Token WantedFrom(const Roster::Member& member, absl::Time since) const;
+  // When the oldest began, and when the next runs out; the infinite future if there is none.
+  absl::Time oldest() const;
+  absl::Time next_deadline() const;
+  size_t size() const { return waiting_.size(); }
+
+  // So many of the latest are remembered.
+  static constexpr size_t kSupersededMax = 1 << 14;
+
+ private:
+  struct Waiting {
+    Wait wait;
+    absl::Time since;
+    absl::Time deadline;
+  };
+
+  bool IsReached(const Wait& wait) const;
+  absl::Status TokenAhead(const Token& token) const;
+  absl::Status OutcomeUnknown(const Wait& wait, const absl::Status& refusal) const;
+  std::vector<Superseded> SupersededOf(const Wait& wait) const;
+
+  const base::ActorId actor_;
+  const Roster& roster_;
+  const Ledger& ledger_;
+  std::list<Waiting> waiting_;  // The oldest first.
+  std::map<base::Hlc, base::Version> superseded_;
+};
+
+}  // namespace slipstream::gossip
+
+#endif  // SLIPSTREAM_GOSSIP_MARKS_WAITS_H_

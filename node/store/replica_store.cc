@@ -1,0 +1,198 @@
+#include "node/store/replica_store.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/types/optional.h"
+#include "base/digest.h"
+#include "base/error_reason.h"
+#include "base/status_macros.h"
+#include "storage/format/identity.h"
+
+namespace slipstream::node {
+namespace {
+
+// Entries that are visited and hashed in about the time of a read of the disk.
+constexpr uint64_t kEntriesPerRead = 300;
+// What a summary takes at most, as ReplicaStore::work counts it, and how many buckets of the tree
+// are hashed between two looks at that.
+constexpr uint64_t kSummaryWorkMax = 500'000;
+constexpr size_t kBucketsPerLook = 256;
+constexpr size_t kBucketsOfLittleEffort = 16;
+
+}  // namespace
+
+ReplicaStore::ReplicaStore(storage::SyncPolicy sync, size_t waiting_bytes_max, base::Random* rng)
+    : sync_(sync),
+      run_(1 + rng->Below(UINT64_MAX)),
+      engine_rng_(rng->Fork()),
+      tree_(this),
+      order_(waiting_bytes_max) {}
+
+absl::StatusOr<std::unique_ptr<ReplicaStore>> ReplicaStore::Open(storage::FileSystem* fs,
+                                                                 absl::string_view directory,
+                                                                 const storage::Options& options,
+                                                                 size_t waiting_bytes_max,
+                                                                 base::Random* rng) {
+  // Before the engine writes it anew. What is wrong with it, the engine says.
+  const uint64_t last_actor =
+      storage::ReadIdentity(fs, directory).value_or(storage::Identity{}).actor;
+  std::unique_ptr<ReplicaStore> store(new ReplicaStore(options.sync, waiting_bytes_max, rng));
+  SLIP_ASSIGN_OR_RETURN(store->engine_, storage::Engine::Open(fs, directory, options,
+                                                              &store->engine_rng_, store.get()));
+  store->keeper_ =
+      std::make_unique<LedgerKeeper>(LedgerKeeper::Parts{.fs = fs,
+                                                         .directory = std::string(directory),
+                                                         .engine = store->engine_.get(),
+                                                         .ledger = &store->ledger_,
+                                                         .order = &store->order_,
+                                                         .changes = &store->changes_});
+  SLIP_RETURN_IF_ERROR(store->keeper_->Load(base::ActorId{last_actor}));
+  return store;
+}
+
+absl::StatusOr<storage::WriteResult> ReplicaStore::Apply(absl::Span<const storage::Record> records,
+                                                         storage::Atomicity atomicity,
+                                                         absl::Time now) {
+  if (records.size() > 1) {
+    // Brings the cold entries into memory with reads that go to the disk together. The engine would
+    // wait for each in turn.
+    std::vector<absl::string_view> keys;
+    for (const storage::Record& record : records) keys.push_back(record.key);
+    SLIP_RETURN_IF_ERROR(engine_->GetEntries(keys).status());
+  }
+  std::vector<gossip::Fault> faults;
+  for (const storage::Record& record : records) {
+    // The marks first: one that rose after the look at the entry would prove nothing.
+    if (ledger_.NoteHeld(record.version) && VersionOf(base::KeyIdOf(record.key)) < record.version) {
+      faults.push_back({.key = record.key, .version = record.version});
+    }
+  }
+  absl::ReaderMutexLock lock(&applying_mutex_);
+  absl::StatusOr<storage::WriteResult> result = engine_->Apply(records, atomicity, now);
+  if (result.ok() && result->applied_count == 0) return result;
+  // After an error, too: some may have been applied.
+  for (const storage::Record& record : records) Publish(record);
+  if (!result.ok()) return result;
+  for (gossip::Fault& fault : faults) faults_.Add(std::move(fault));
+  return result;
+}
+
+void ReplicaStore::Publish(const storage::Record& record) {
+  feed_.Publish(record, [&] { return !IsReplaced(record); });
+}
+
+gossip::Token ReplicaStore::Published() {
+  // Two threads may bring one record, and the second raise the mark before the first publishes it.
+  gossip::Token covered = ledger_.Covered();
+  absl::MutexLock barrier(&applying_mutex_);
+  return covered;
+}
+
+bool ReplicaStore::IsReplaced(const storage::Record& record) {
+  return VersionOf(base::KeyIdOf(record.key)) != record.version;
+}
+
+absl::StatusOr<bool> ReplicaStore::KeepMarks(absl::Duration steady) {
+  // A key that enters quarantine, or leaves it, changes the tree.
+  if (const uint64_t count = tree_.mark_count(); checked_change_count_.exchange(count) != count) {
+    is_damaged_ = !CheckUndamaged().ok();
+  }
+  return keeper_->Step(steady);
+}
+
+absl::Status ReplicaStore::CheckUndamaged() {
+  const uint64_t count = engine_->stats().damaged_key_count;
+  if (count == 0) return absl::OkStatus();
+  return base::WithReason(
+      absl::DataLossError(absl::StrCat("the node has keys in quarantine: ", count)),
+      base::kReasonRecordDamaged);
+}
+
+storage::Lsn ReplicaStore::ToldLsn() const {
+  return std::max(engine_->durable_lsn(), ReleaseLsn(engine_->appended_lsn()));
+}
+
+gossip::NodeSummary ReplicaStore::Summary(absl::string_view name, Effort effort) {
+  gossip::NodeSummary summary;
+  summary.node_id = engine_->node_id();
+  summary.actor = engine_->actor();
+  summary.name = std::string(name);
+  const uint64_t work_end = effort == Effort::kMuch ? work() + kSummaryWorkMax : 0;
+  absl::optional<base::Digest> root = tree_.RootWithin(kBucketsOfLittleEffort);
+  while (!root.has_value() && work() < work_end) root = tree_.RootWithin(kBucketsPerLook);
+  summary.settling = !root.has_value();
+  summary.root = root.has_value() ? *root : *tree_.KeptDigestOf({}, 0);
+  summary.key_count = tree_.leaf_count();
+  summary.hlc = engine_->last_hlc();
+  summary.run = run_;
+  summary.cluster_name = engine_->cluster_name();
+  return summary;
+}
+
+storage::Lsn ReplicaStore::ExposedLsn() const {
+  if (!engine_->status().ok()) return storage::kNeverDurable;
+  const storage::Lsn appended = engine_->appended_lsn();
+  return appended > engine_->durable_lsn() ? ReleaseLsn(appended) : 0;
+}
+
+storage::Lsn ReplicaStore::ReleaseLsn(storage::Lsn lsn) const {
+  return sync_ == storage::SyncPolicy::kAlways ? lsn : 0;
+}
+
+base::Version ReplicaStore::VersionOf(const base::KeyId& key_id) {
+  base::Version version;
+  VisitEntries({.first = key_id, .last = key_id}, 1, [&version](const storage::Entry& entry) {
+    version = entry.version;
+    return false;
+  });
+  return version;
+}
+
+void ReplicaStore::OnChange(const base::KeyId& key_id) {
+  tree_.MarkDirty(key_id);
+  changes_.Note(key_id);
+}
+
+void ReplicaStore::VisitLeaves(const base::KeyRange& range,
+                               absl::FunctionRef<bool(const merkle::Leaf&)> visit) const {
+  // Expired entries stay: the floor, before which they would leave the tree, is 0 for now.
+  VisitEntries(range, storage::Engine::kVisitLookEntriesMax, [&visit](const storage::Entry& entry) {
+    return entry.tombstone || visit(LeafOf(entry));
+  });
+}
+
+std::string ReplicaStore::Save(uint8_t shard) { return tree_.Save(shard); }
+
+bool ReplicaStore::Load(uint8_t shard, absl::string_view saved) {
+  return tree_.Load(shard, saved).ok();
+}
+
+uint64_t ReplicaStore::memory_bytes() const { return tree_.memory_bytes(); }
+
+void ReplicaStore::VisitEntries(const base::KeyRange& range, size_t expected_count,
+                                absl::FunctionRef<bool(const storage::Entry&)> visit) const {
+  uint64_t count = 0;
+  const auto visit_counted = [&count, visit](const storage::Entry& entry) {
+    ++count;
+    return visit(entry);
+  };
+  engine_->VisitEntries(range, visit_counted, expected_count).IgnoreError();
+  visited_count_.fetch_add(count, std::memory_order_relaxed);
+}
+
+uint64_t ReplicaStore::work() const {
+  return visited_count_.load(std::memory_order_relaxed) +
+         kEntriesPerRead * engine_->run_read_count();
+}
+
+merkle::Leaf LeafOf(const storage::Entry& entry) {
+  return {.key_id = entry.key_id,
+          .version = entry.version,
+          .expires_at_ms = entry.expires_at_ms,
+          .value_digest = entry.value_digest};
+}
+
+}  // namespace slipstream::node

@@ -1,0 +1,143 @@
+// ReplicaStore: the storage engine, and the Merkle tree and the marks over it, as one thing.
+//
+// The engine tells the tree which keys changed; the tree reads the engine's entries: live ones are
+// in it, tombstones and damaged ones are not. How repair sees both: repair_view.h.
+#ifndef SLIPSTREAM_NODE_STORE_REPLICA_STORE_H_
+#define SLIPSTREAM_NODE_STORE_REPLICA_STORE_H_
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "absl/base/thread_annotations.h"
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "absl/synchronization/mutex.h"
+#include "absl/time/time.h"
+#include "absl/types/span.h"
+#include "base/key_id.h"
+#include "base/random.h"
+#include "base/version.h"
+#include "gossip/marks/audit.h"
+#include "gossip/marks/ledger.h"
+#include "gossip/marks/token.h"
+#include "gossip/node_summary.h"
+#include "merkle/leaf.h"
+#include "merkle/leaf_source.h"
+#include "merkle/tree.h"
+#include "node/store/change_index.h"
+#include "node/store/feed.h"
+#include "node/store/ledger_keeper.h"
+#include "node/store/write_order.h"
+#include "storage/change_observer.h"
+#include "storage/engine.h"
+#include "storage/entry.h"
+#include "storage/io/file_system.h"
+#include "storage/options.h"
+
+namespace slipstream::node {
+
+// Thread-safe.
+class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSource {
+ public:
+  // Opens the engine in `directory` and marks the tree dirty with all it holds. `fs` must outlive
+  // the store; `rng` is called here only. `waiting_bytes_max` is of WriteOrder. Errors as
+  // Engine::Open.
+  static absl::StatusOr<std::unique_ptr<ReplicaStore>> Open(storage::FileSystem* fs,
+                                                            absl::string_view directory,
+                                                            const storage::Options& options,
+                                                            size_t waiting_bytes_max,
+                                                            base::Random* rng);
+
+  storage::Engine& engine() { return *engine_; }
+  merkle::Tree& tree() { return tree_; }
+  gossip::Ledger& ledger() { return ledger_; }
+  LedgerKeeper& keeper() { return *keeper_; }
+  WriteOrder& order() { return order_; }
+  const ChangeIndex& changes() const { return changes_; }
+  Feed& feed() { return feed_; }
+  const gossip::Faults& faults() const { return faults_; }
+
+  // As Engine::Apply; the one way in for records of other nodes. Call Feed::Wake afterwards.
+  absl::StatusOr<storage::WriteResult> Apply(absl::Span<const storage::Record> records,
+                                             storage::Atomicity atomicity, absl::Time now)
+      ABSL_LOCKS_EXCLUDED(applying_mutex_);
+  // Hands `record`, which has become visible, to those who watch its key.
+  void Publish(const storage::Record& record);
+  // Returns Ledger::Covered, with nothing in it that is yet to be published.
+  gossip::Token Published() ABSL_LOCKS_EXCLUDED(applying_mutex_);
+  bool IsReplaced(const storage::Record& record);
+
+  // As LedgerKeeper::Step; also brings is_damaged up to date.
+  absl::StatusOr<bool> KeepMarks(absl::Duration steady);
+  // DATA_LOSS (RECORD_DAMAGED) if a key is in quarantine. May wait for a step of maintenance.
+  absl::Status CheckUndamaged();
+  // What that found the last time.
+  bool is_damaged() const { return is_damaged_.load(); }
+  // Returns Standing::lsn, for an answer that waits for ExposedLsn.
+  storage::Lsn ToldLsn() const;
+
+  // This node now, under `name`, but for its clock. Settles the tree for some tenths of a second at
+  // most: if that is not enough, the summary says so, and the next one has less to do.
+  // With kLittle, for about a millisecond.
+  enum class Effort { kLittle, kMuch };
+  gossip::NodeSummary Summary(absl::string_view name, Effort effort);
+
+  // What has been read up to now may be lost in a crash until durable_lsn() has reached this; 0:
+  // nothing may, or the sync policy makes no such promise. Never reached once the engine has
+  // failed: it may have been read in part.
+  storage::Lsn ExposedLsn() const;
+
+  // `lsn`, or 0 if the sync policy promises nothing.
+  storage::Lsn ReleaseLsn(storage::Lsn lsn) const;
+
+  // The version of the entry of `key_id`; zero if it has none.
+  base::Version VersionOf(const base::KeyId& key_id);
+
+  // Calls `visit` as Engine::VisitEntries does. An error stops the engine: then ExposedLsn keeps
+  // what was seen in part from leaving the node.
+  void VisitEntries(const base::KeyRange& range, size_t expected_count,
+                    absl::FunctionRef<bool(const storage::Entry&)> visit) const;
+
+  // How much has been done up to now, by all threads, to read entries: a read of the disk counts as
+  // much as the entries that could be visited and hashed meanwhile.
+  uint64_t work() const;
+
+  // storage::ChangeObserver, merkle::LeafSource.
+  void OnChange(const base::KeyId& key_id) override;
+  std::string Save(uint8_t shard) override;
+  bool Load(uint8_t shard, absl::string_view saved) override;
+  uint64_t memory_bytes() const override;
+  void VisitLeaves(const base::KeyRange& range,
+                   absl::FunctionRef<bool(const merkle::Leaf&)> visit) const override;
+
+ private:
+  ReplicaStore(storage::SyncPolicy sync, size_t waiting_bytes_max, base::Random* rng);
+
+  const storage::SyncPolicy sync_;
+  const uint64_t run_;       // Not 0.
+  base::Random engine_rng_;  // The engine's own: it is called from threads that flush.
+  merkle::Tree tree_;        // Hears from the engine, so it is there before and after it.
+  ChangeIndex changes_;      // Likewise.
+  std::unique_ptr<storage::Engine> engine_;
+  gossip::Ledger ledger_;
+  WriteOrder order_;
+  std::unique_ptr<LedgerKeeper> keeper_;
+  Feed feed_;
+  gossip::Faults faults_;
+  absl::Mutex applying_mutex_;  // Shared from before a record is applied until it is published.
+  std::atomic<bool> is_damaged_ = false;
+  std::atomic<uint64_t> checked_change_count_ = UINT64_MAX;
+  mutable std::atomic<uint64_t> visited_count_ = 0;
+};
+
+// The leaf that the tree has of `entry`, which is live.
+merkle::Leaf LeafOf(const storage::Entry& entry);
+
+}  // namespace slipstream::node
+
+#endif  // SLIPSTREAM_NODE_STORE_REPLICA_STORE_H_
