@@ -24,6 +24,7 @@
 #include "cli/terminal/json.h"
 #include "cli/terminal/text.h"
 #include "node/store/merkle_entry_hasher.h"
+#include "node/store/snapshot_marks.h"
 #include "slipstream/v1/admin.pb.h"
 #include "storage/format/snapshot_file.h"
 #include "storage/io/posix_file_system.h"
@@ -87,6 +88,9 @@ absl::StatusOr<ExitCode> SnapshotCommand::Verify(Session& session) const {
   const absl::StatusOr<storage::SnapshotFile> file =
       storage::VerifySnapshot(&disk, path, storage::SnapshotReadOptions{}, hasher);
   if (!file.ok()) return OfThisMachine(file.status());
+  if (const absl::Status marks = node::VerifySnapshotMarks(&disk, path); !marks.ok()) {
+    return OfThisMachine(marks);
+  }
   const std::string root = base::ToHex(file->header.root);
   if (session.format == OutputFormat::kJson) {
     session.out << Line(SnapshotJson(path, root, file->header.key_count));
@@ -110,6 +114,12 @@ absl::StatusOr<ExitCode> SnapshotCommand::Restore(Session& session) const {
   const absl::StatusOr<storage::RestoredSnapshot> restored =
       storage::RestoreSnapshot(&disk, path, directory, &rng, absl::Now(), hasher);
   if (!restored.ok()) return OfThisMachine(restored.status());
+  if (const absl::Status marks = node::RestoreSnapshotMarks(&disk, path, *restored, directory);
+      !marks.ok()) {
+    session.error
+        << "slipctl: all keys are restored, but not the marks, so the first repair may take "
+        << "longer: " << marks.message() << "\n";
+  }
   const storage::SnapshotHeader& header = restored->file.header;
   const std::string root = base::ToHex(header.root);
   const std::string node_id = absl::StrFormat("%016x", restored->node_id);

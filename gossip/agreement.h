@@ -2,7 +2,7 @@
 // between them lasted.
 //
 // Nodes that take writes are rarely caught with equal roots, though nothing but what is under way
-// may tell them apart. So a repair session counts too: one that ended well has moved all that it
+// may tell them apart. So an audit counts too: one that ended well has moved all that it
 // found, and the copies agreed on everything written before it began.
 #ifndef SLIPSTREAM_GOSSIP_AGREEMENT_H_
 #define SLIPSTREAM_GOSSIP_AGREEMENT_H_
@@ -19,7 +19,7 @@ class Agreement {
 
   // The roots were compared.
   absl::optional<absl::Duration> OnCompared(bool equal, absl::Time now);
-  // A repair session that began at `begin` has moved all that differed then.
+  // An audit that began at `begin` has moved all that differed then.
   absl::optional<absl::Duration> OnRepaired(absl::Time begin, absl::Time now);
 
   // None: not since this object was made.

@@ -22,8 +22,8 @@ void Difference::Observe(const base::Digest& own, const base::Digest& theirs, ab
   theirs_ = theirs;
 }
 
-void Difference::OnSessionEnded(SessionOutcome outcome, absl::Time now, base::Random& rng) {
-  prompt_ = outcome == SessionOutcome::kRepaired;
+void Difference::OnAuditEnded(AuditOutcome outcome, absl::Time now, base::Random& rng) {
+  prompt_ = outcome == AuditOutcome::kRepaired;
   turn_since_ = std::min(turn_since_, now);
   if (prompt_) {
     ForgetBackoff();

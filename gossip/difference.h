@@ -1,7 +1,7 @@
 // Difference: how long the roots of two nodes have differed, and how the repair of it fares.
 //
-// Whether a repair session may start now is decided here from times alone; which side starts, and
-// how many sessions run, is Gossip's affair.
+// Whether an audit may start now is decided here from times alone; which side starts, and
+// how many audits run, is Gossip's affair.
 #ifndef SLIPSTREAM_GOSSIP_DIFFERENCE_H_
 #define SLIPSTREAM_GOSSIP_DIFFERENCE_H_
 
@@ -11,8 +11,8 @@
 
 namespace slipstream::gossip {
 
-// How a repair session ended.
-enum class SessionOutcome {
+// How an audit ended.
+enum class AuditOutcome {
   kRepaired,  // Some record was newer than what one of the sides had.
   kNothing,   // It ended well and moved nothing new: the difference was on its way otherwise.
   kFailed,
@@ -25,23 +25,23 @@ class Difference {
 
   // Compares the roots as of `now`. Equal ones forget everything, backoff included.
   void Observe(const base::Digest& own, const base::Digest& theirs, absl::Time now);
-  // Makes the next session wait: the longer, the more of them in a row were of no use, but never
+  // Makes the next audit wait: the longer, the more of them in a row were of no use, but never
   // longer than kBackoffIntervalsMax intervals and half as much again for chance. kRepaired makes
   // it prompt instead, until this side has had its turn for kTurnIntervals. Then it waits until the
-  // other side has lost patience: under constant writes a node knows only by a session of its own
+  // other side has lost patience: under constant writes a node knows only by an audit of its own
   // that the copies agree.
-  void OnSessionEnded(SessionOutcome outcome, absl::Time now, base::Random& rng);
+  void OnAuditEnded(AuditOutcome outcome, absl::Time now, base::Random& rng);
   // Another node is repairing it at `now`: patience begins anew, and it is not prompt.
   void OnAttended(absl::Time now);
   // Measures patience by another interval from now on, and begins with no backoff.
   void SetInterval(absl::Duration interval);
-  // A peer that was away and is back deserves a session without delay.
+  // A peer that was away and is back deserves an audit without delay.
   void ForgetBackoff();
 
   bool exists() const { return exists_; }
-  // No session before this.
+  // No audit before this.
   absl::Time not_before() const { return not_before_; }
-  // The last session brought something and the roots differ still: go on at once.
+  // The last audit brought something and the roots differ still: go on at once.
   bool prompt() const { return prompt_; }
   // Nobody seems to repair it: neither root has moved for half an interval, or it has lasted for
   // kPatienceIntervals of them.
@@ -60,7 +60,7 @@ class Difference {
   absl::Time unchanged_since_;  // and are what they are now since then.
   absl::Duration backoff_ = absl::ZeroDuration();
   absl::Time not_before_ = absl::InfinitePast();
-  absl::Time turn_since_ = absl::InfiniteFuture();  // The end of its first session.
+  absl::Time turn_since_ = absl::InfiniteFuture();  // The end of its first audit.
   bool prompt_ = false;
 };
 

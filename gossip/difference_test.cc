@@ -57,8 +57,8 @@ TEST_F(DifferenceTest, BacksOffLongerEachTimeUpToTheBound) {
   difference_.Observe(Root('a'), Root('b'), now_);
   absl::Duration bound = kInterval;
   for (int round = 0; round < 8; ++round) {
-    difference_.OnSessionEnded(round % 2 == 0 ? SessionOutcome::kFailed : SessionOutcome::kNothing,
-                               now_, rng_);
+    difference_.OnAuditEnded(round % 2 == 0 ? AuditOutcome::kFailed : AuditOutcome::kNothing, now_,
+                             rng_);
     EXPECT_GE(difference_.not_before(), now_ + bound);
     EXPECT_LE(difference_.not_before(), now_ + bound * 1.5);
     EXPECT_FALSE(difference_.prompt());
@@ -67,24 +67,24 @@ TEST_F(DifferenceTest, BacksOffLongerEachTimeUpToTheBound) {
   EXPECT_EQ(bound, kInterval * Difference::kBackoffIntervalsMax);
 }
 
-TEST_F(DifferenceTest, ASessionOfUseEndsTheBackoffAndMakesTheNextOnePrompt) {
+TEST_F(DifferenceTest, AnAuditOfUseEndsTheBackoffAndMakesTheNextOnePrompt) {
   difference_.Observe(Root('a'), Root('b'), now_);
-  difference_.OnSessionEnded(SessionOutcome::kFailed, now_, rng_);
-  difference_.OnSessionEnded(SessionOutcome::kRepaired, now_, rng_);
+  difference_.OnAuditEnded(AuditOutcome::kFailed, now_, rng_);
+  difference_.OnAuditEnded(AuditOutcome::kRepaired, now_, rng_);
   EXPECT_LE(difference_.not_before(), now_);
   EXPECT_TRUE(difference_.prompt());
 }
 
 TEST_F(DifferenceTest, EqualRootsForgetTheBackoff) {
   difference_.Observe(Root('a'), Root('b'), now_);
-  difference_.OnSessionEnded(SessionOutcome::kFailed, now_, rng_);
+  difference_.OnAuditEnded(AuditOutcome::kFailed, now_, rng_);
   difference_.Observe(Root('a'), Root('a'), now_);
   EXPECT_LE(difference_.not_before(), now_);
 }
 
 TEST_F(DifferenceTest, AnotherIntervalCountsAtOnce) {
   difference_.Observe(Root('a'), Root('b'), now_);
-  difference_.OnSessionEnded(SessionOutcome::kFailed, now_, rng_);
+  difference_.OnAuditEnded(AuditOutcome::kFailed, now_, rng_);
   difference_.SetInterval(kInterval / 10);
   EXPECT_LE(difference_.not_before(), now_);
   EXPECT_TRUE(difference_.neglected(now_ + kInterval / 20));

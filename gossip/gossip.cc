@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "gossip/node_check.h"
 
@@ -14,15 +13,8 @@ namespace {
 // that no two nodes can excite each other to more than that.
 constexpr int kHurriedPerInterval = 4;
 
-bool Repairs(const NodeSummary& node, const NodeSummary& other) {
+bool Audits(const NodeSummary& node, const NodeSummary& other) {
   return std::count(node.repairs_with.begin(), node.repairs_with.end(), other.node_id) > 0;
-}
-
-// Makes an exchange with each reachable peer due soon, but not before `from`.
-void HurryReachable(Gossip& gossip, absl::Time from) {
-  for (PeerIndex index = 0; index < gossip.peer_count(); ++index) {
-    if (gossip.peer(index).state == PeerState::kReachable) gossip.HurryExchange(index, from);
-  }
 }
 
 }  // namespace
@@ -31,231 +23,182 @@ Gossip::Gossip(const std::vector<std::string>& endpoints, const GossipOptions& o
                base::Random* rng)
     : options_(options), rng_(rng) {
   SLIP_CHECK(options.interval > absl::ZeroDuration());
-  SetPeers(endpoints);
+  SetEndpoints(endpoints);
 }
 
-std::vector<absl::optional<PeerIndex>> Gossip::SetPeers(const std::vector<std::string>& endpoints) {
-  const std::vector<Peer> before = std::exchange(peers_, {});
-  std::vector<absl::optional<PeerIndex>> new_indexes(before.size());
-  session_count_ = 0;
-  for (const std::string& endpoint : endpoints) {
-    const auto is_there = [&endpoint](const Peer& peer) { return peer.view.endpoint == endpoint; };
-    SLIP_CHECK(std::none_of(peers_.begin(), peers_.end(), is_there));
-    if (const auto old = std::find_if(before.begin(), before.end(), is_there);
-        old != before.end()) {
-      new_indexes[old - before.begin()] = peers_.size();
-      session_count_ += old->in_session ? 1 : 0;
-      peers_.push_back(*old);
-      continue;
-    }
-    PeerView view{.endpoint = endpoint,
-                  .error = absl::UnavailableError(absl::StrCat(endpoint, ": not tried yet"))};
-    peers_.push_back(Peer{.view = std::move(view), .difference = Difference(options_.interval)});
-  }
-  return new_indexes;
-}
-
-void Gossip::Tick(absl::Time now, GossipActions& actions) {
-  for (PeerIndex index = 0; index < peers_.size(); ++index) {
-    Peer& peer = peers_[index];
-    if (peer.exchanging || peer.next_exchange > now) continue;
-    peer.exchanging = true;
-    peer.last_exchange = now;
-    // Chance keeps the nodes of a cluster from asking each other in step.
-    peer.next_exchange = now + PauseOf(peer) * (0.9 + 0.2 * rng_->Fraction());
-    actions.exchanges.push_back(index);
-  }
+void Gossip::SetEndpoints(const std::vector<std::string>& endpoints) {
+  members_.SetEndpoints(endpoints);
+  std::erase_if(paces_, [this](const auto& each) { return members_.At(each.first) == nullptr; });
+  for (const std::string& endpoint : endpoints) paces_.try_emplace(endpoint);
+  ForgetWhoHasGone();
 }
 
 void Gossip::SetInterval(absl::Duration interval, absl::Time now) {
   SLIP_CHECK(interval > absl::ZeroDuration());
   options_.interval = interval;
-  for (Peer& peer : peers_) {
-    peer.difference.SetInterval(interval);
-    peer.next_exchange = std::min(peer.next_exchange, now + PauseOf(peer));
+  for (auto& [node_id, comparison] : comparisons_) comparison.difference.SetInterval(interval);
+  for (const Member& member : members_.all()) {
+    Pace& pace = paces_.at(member.endpoint);
+    pace.next_due = std::min(pace.next_due, now + PauseOf(member));
   }
 }
 
-absl::Duration Gossip::PauseOf(const Peer& peer) const {
-  return peer.view.state == PeerState::kSelf ? options_.interval * kSelfIntervals
-                                             : options_.interval;
+std::vector<std::string> Gossip::Tick(absl::Time now) {
+  std::vector<std::string> due;
+  for (const Member& member : members_.all()) {
+    Pace& pace = paces_.at(member.endpoint);
+    if (pace.is_under_way || pace.next_due > now) continue;
+    // Chance keeps the nodes of a cluster from asking each other in step.
+    pace = {.is_under_way = true,
+            .last_began = now,
+            .next_due = now + PauseOf(member) * (0.9 + 0.2 * rng_->Fraction())};
+    due.push_back(member.endpoint);
+  }
+  return due;
+}
+
+absl::Duration Gossip::PauseOf(const Member& member) const {
+  return member.state == PeerState::kSelf ? options_.interval * kSelfIntervals : options_.interval;
 }
 
 absl::Time Gossip::next_tick() const {
   absl::Time next = absl::InfiniteFuture();
-  for (const Peer& peer : peers_) {
-    if (!peer.exchanging) next = std::min(next, peer.next_exchange);
+  for (const auto& [endpoint, pace] : paces_) {
+    if (!pace.is_under_way) next = std::min(next, pace.next_due);
   }
   return next;
 }
 
-void Gossip::OnExchanged(PeerIndex index, const NodeSummary& theirs, const NodeSummary& own,
-                         absl::Time now, GossipActions& actions) {
-  Peer& peer = peers_[index];
-  SLIP_CHECK(peer.exchanging);
-  peer.exchanging = false;
-  peer.view.last_seen = now;
-  peer.view.summary = theirs;
-  const absl::Duration round_trip_before = std::exchange(peer.view.round_trip, {});
-  if (const absl::Status status = CheckCluster(theirs.cluster_name, own.cluster_name);
-      !status.ok()) {
-    LeaveOut(peer, PeerState::kForeign, status);
-    return;
-  }
-  if (theirs.node_id == own.node_id) {
-    if (!IsSameRun(theirs, own)) {
-      LeaveOut(peer, PeerState::kConflict,
-               SharedIdError(peer.view.endpoint, theirs, "this node", own));
-      return;
-    }
-    peer.view.state = PeerState::kSelf;
-    peer.view.error = absl::OkStatus();
-    peer.next_exchange = std::max(peer.next_exchange, now + options_.interval * kSelfIntervals);
-    return;
-  }
-  for (const Peer& other : peers_) {
-    if (&other == &peer || other.view.state != PeerState::kReachable) continue;
-    if (other.view.summary->node_id == theirs.node_id) {
-      LeaveOut(peer, PeerState::kConflict,
-               SharedIdError(peer.view.endpoint, theirs, other.view.endpoint, *other.view.summary));
-      return;
-    }
-  }
-  const absl::Duration took = std::min(now - peer.last_exchange, kRoundTripMax);
-  if (peer.view.state == PeerState::kReachable) {
-    peer.view.round_trip = std::min(took, (7 * round_trip_before + took) / 8);
-  } else {
-    peer.view.round_trip = took;
-    peer.difference.ForgetBackoff();
-  }
-  peer.view.state = PeerState::kReachable;
-  peer.view.error = absl::OkStatus();
-  ConsiderSession(index, Occasion::kAnswered, own, now, actions);
+void Gossip::HurryExchange(const Member& member, absl::Time now) {
+  Pace& pace = paces_.at(member.endpoint);
+  const absl::Time soon = std::max(now, pace.last_began + options_.interval / kHurriedPerInterval);
+  pace.next_due = std::min(pace.next_due, soon);
 }
 
-void Gossip::OnExchangeFailed(PeerIndex index, const absl::Status& error) {
-  Peer& peer = peers_[index];
-  SLIP_CHECK(peer.exchanging);
-  SLIP_CHECK(!error.ok());
-  peer.exchanging = false;
-  peer.view.state = PeerState::kUnreachable;
-  peer.view.error = error;
-  peer.view.round_trip = absl::ZeroDuration();
+void Gossip::HurryReachable(absl::Time from) {
+  for (const Member& member : members_.all()) {
+    if (member.is_reachable()) HurryExchange(member, from);
+  }
 }
 
-void Gossip::OnHeard(const NodeSummary& theirs, const NodeSummary& own, absl::Time now,
-                     GossipActions& actions) {
+void Gossip::OnExchanged(const std::string& endpoint, const NodeSummary& theirs,
+                         const NodeSummary& own, absl::Time now) {
+  Pace& pace = paces_.at(endpoint);
+  const Member& member = *members_.At(endpoint);
+  const bool was_reachable = member.is_reachable();
+  members_.OnAnswered(endpoint, theirs, own, now - pace.last_began, now);
+  EndExchange(endpoint);
+  if (member.is_self) pace.next_due = std::max(pace.next_due, now + PauseOf(member));
+  if (!member.is_reachable()) return;
+  const auto [comparison, is_new] =
+      comparisons_.emplace(theirs.node_id, Comparison{Difference(options_.interval)});
+  if (!was_reachable) comparison->second.difference.ForgetBackoff();
+}
+
+void Gossip::OnExchangeFailed(const std::string& endpoint, const absl::Status& error) {
+  members_.OnSilent(endpoint, error);
+  EndExchange(endpoint);
+}
+
+void Gossip::EndExchange(const std::string& endpoint) {
+  SLIP_CHECK(std::exchange(paces_.at(endpoint).is_under_way, false));
+  ForgetWhoHasGone();
+}
+
+void Gossip::ForgetWhoHasGone() {
+  std::erase_if(comparisons_,
+                [this](const auto& each) { return members_.Find(each.first) == nullptr; });
+}
+
+AuditAction Gossip::Compare(NodeId node_id, Remedy remedy, const NodeSummary& own, absl::Time now) {
+  comparisons_.at(node_id).remedy = remedy;
+  return ConsiderAudit(*members_.Find(node_id)->summary, Occasion::kAnswered, own, now);
+}
+
+AuditAction Gossip::OnHeard(const NodeSummary& theirs, const NodeSummary& own, absl::Time now) {
   // From an endpoint that leads here, or from a copy: the exchange with it will tell.
-  if (theirs.node_id == own.node_id) return;
-  if (Peer* const peer = FindNode(theirs.node_id); peer != nullptr) {
-    const PeerIndex index = peer - peers_.data();
-    // It has restarted, or this is a copy of it: only an exchange tells who is at the endpoint.
-    if (!IsSameRun(theirs, *peer->view.summary)) return HurryExchange(index, now);
-    peer->view.summary = theirs;
-    if (peer->view.state == PeerState::kReachable) {
-      ConsiderSession(index, Occasion::kHeard, own, now, actions);
-    } else {
-      HurryExchange(index, now);
+  if (theirs.node_id == own.node_id) return AuditAction::kNone;
+  const Member* const member = members_.Find(theirs.node_id);
+  if (member == nullptr) {
+    for (const Member& each : members_.all()) {
+      const bool is_silent =
+          each.state == PeerState::kUnknown || each.state == PeerState::kUnreachable;
+      if (is_silent) HurryExchange(each, now);
     }
-    return;
+    return AuditAction::kNone;
   }
-  for (PeerIndex index = 0; index < peers_.size(); ++index) {
-    const PeerState state = peers_[index].view.state;
-    if (state == PeerState::kUnknown || state == PeerState::kUnreachable) HurryExchange(index, now);
+  // Else it has restarted, or this is a copy of it: only an exchange tells who is at the endpoint.
+  if (IsSameRun(theirs, *member->summary)) {
+    members_.OnHeard(*member, theirs);
+    if (member->is_reachable()) return ConsiderAudit(*member->summary, Occasion::kHeard, own, now);
   }
+  HurryExchange(*member, now);
+  return AuditAction::kNone;
 }
 
-void Gossip::OnSessionEnded(PeerIndex index, SessionOutcome outcome, absl::Time now) {
-  Peer& peer = peers_[index];
-  SLIP_CHECK(peer.in_session);
-  peer.in_session = false;
-  --session_count_;
-  peer.difference.OnSessionEnded(outcome, now, *rng_);
-  if (outcome == SessionOutcome::kFailed) HurryExchange(index, now);
-  if (outcome != SessionOutcome::kRepaired) return;
+void Gossip::OnAuditEnded(NodeId node_id, AuditOutcome outcome, absl::Time now) {
+  Comparison& comparison = comparisons_.at(node_id);
+  SLIP_CHECK(std::exchange(comparison.is_audited, false));
+  comparison.difference.OnAuditEnded(outcome, now, *rng_);
+  if (outcome == AuditOutcome::kFailed) HurryExchange(*members_.Find(node_id), now);
   // What was learnt here is news for the others, too.
-  HurryReachable(*this, now);
+  if (outcome == AuditOutcome::kRepaired) HurryReachable(now);
 }
 
-void Gossip::HurryExchange(PeerIndex index, absl::Time now) {
-  Peer& peer = peers_[index];
-  const absl::Time soon =
-      std::max(now, peer.last_exchange + options_.interval / kHurriedPerInterval);
-  peer.next_exchange = std::min(peer.next_exchange, soon);
-}
-
-std::vector<uint64_t> Gossip::RepairsWith() const {
-  std::vector<uint64_t> node_ids;
-  for (const Peer& peer : peers_) {
-    if (peer.view.state != PeerState::kReachable) continue;
-    if (peer.in_session || peer.difference.prompt()) node_ids.push_back(peer.view.summary->node_id);
+std::vector<NodeId> Gossip::RepairsWith() const {
+  std::vector<NodeId> node_ids;
+  for (const auto& [node_id, comparison] : comparisons_) {
+    if (!comparison.is_audited && !comparison.difference.prompt()) continue;
+    if (members_.FindReachable(node_id) != nullptr) node_ids.push_back(node_id);
   }
   return node_ids;
 }
 
-Gossip::Peer* Gossip::FindNode(uint64_t node_id) {
-  Peer* found = nullptr;
-  for (Peer& peer : peers_) {
-    const PeerState state = peer.view.state;
-    if (state != PeerState::kReachable && state != PeerState::kUnreachable) continue;
-    if (!peer.view.summary.has_value() || peer.view.summary->node_id != node_id) continue;
-    // A node that moved stands under its old endpoint, too.
-    if (found == nullptr || state == PeerState::kReachable) found = &peer;
+AuditAction Gossip::ConsiderAudit(const NodeSummary& theirs, Occasion occasion,
+                                  const NodeSummary& own, absl::Time now) {
+  auto& [difference, remedy, is_audited] = comparisons_.at(theirs.node_id);
+  difference.Observe(own.root, theirs.root, now);
+  if (!difference.exists()) return AuditAction::kNone;
+  const bool gives_way = is_audited && Audits(theirs, own) && own.node_id > theirs.node_id;
+  if (is_audited && !gives_way) return AuditAction::kNone;
+  if (gives_way || remedy == Remedy::kMarks || IsAttended(theirs, own)) {
+    is_audited = false;
+    difference.OnAttended(now);
+    return gives_way ? AuditAction::kDrop : AuditAction::kNone;
   }
-  return found;
-}
-
-void Gossip::LeaveOut(Peer& peer, PeerState state, const absl::Status& why) {
-  peer.view.state = state;
-  peer.view.error = why;
-}
-
-void Gossip::ConsiderSession(PeerIndex index, Occasion occasion, const NodeSummary& own,
-                             absl::Time now, GossipActions& actions) {
-  Peer& peer = peers_[index];
-  const NodeSummary& theirs = *peer.view.summary;
-  peer.difference.Observe(own.root, theirs.root, now);
-  if (!peer.difference.exists()) return;
-  if (peer.in_session && Repairs(theirs, own) && own.node_id > theirs.node_id) {
-    peer.in_session = false;
-    --session_count_;
-    actions.dropped_sessions.push_back(index);
-  }
-  if (peer.in_session) return;
-  if (peer.is_attended || IsAttended(peer, own)) return peer.difference.OnAttended(now);
-  if (now < peer.difference.not_before()) return;
-  if (session_count_ >= options_.sessions_max || RepairsSameRoot(peer)) return;
-  const bool steps_in = occasion == Occasion::kAnswered && peer.difference.neglected(now);
-  if (!Starts(peer, own) && !peer.difference.prompt() && !steps_in) return;
-  peer.in_session = true;
-  ++session_count_;
-  actions.sessions.push_back(index);
+  if (now < difference.not_before() || !HasRoomFor(theirs)) return AuditAction::kNone;
+  const bool steps_in = occasion == Occasion::kAnswered && difference.neglected(now);
+  if (!Begins(theirs, own) && !difference.prompt() && !steps_in) return AuditAction::kNone;
+  is_audited = true;
   // If it lasts, the others must hear of it before they take the difference for neglected.
-  HurryReachable(*this, now + options_.interval / kHurriedPerInterval);
+  HurryReachable(now + options_.interval / kHurriedPerInterval);
+  return AuditAction::kBegin;
 }
 
-bool Gossip::Starts(const Peer& peer, const NodeSummary& own) const {
+bool Gossip::Begins(const NodeSummary& theirs, const NodeSummary& own) const {
   // They may well be equal once both are known; if that takes long, the difference is neglected.
-  if (own.settling || peer.view.summary->settling) return false;
-  if (own.node_id > peer.view.summary->node_id) return false;
-  return std::none_of(peers_.begin(), peers_.end(), [&own](const Peer& other) {
-    return other.view.state == PeerState::kReachable && other.view.summary->root == own.root &&
-           other.view.summary->node_id < own.node_id;
+  if (own.settling || theirs.settling || own.node_id > theirs.node_id) return false;
+  return std::none_of(members_.all().begin(), members_.all().end(), [&own](const Member& other) {
+    return other.is_reachable() && other.summary->root == own.root && other.node_id() < own.node_id;
   });
 }
 
-bool Gossip::RepairsSameRoot(const Peer& peer) const {
-  if (peer.view.summary->settling) return false;  // It has no root to share.
-  return std::any_of(peers_.begin(), peers_.end(), [&peer](const Peer& other) {
-    return other.in_session && other.view.summary->root == peer.view.summary->root;
-  });
+bool Gossip::HasRoomFor(const NodeSummary& theirs) const {
+  size_t count = 0;
+  for (const auto& [node_id, comparison] : comparisons_) {
+    if (!comparison.is_audited) continue;
+    // A tree that settles has no root to share.
+    if (!theirs.settling && members_.Find(node_id)->summary->root == theirs.root) return false;
+    ++count;
+  }
+  return count < options_.audits_max;
 }
 
-bool Gossip::IsAttended(const Peer& peer, const NodeSummary& own) const {
-  const std::vector<const NodeSummary*> their_group = GroupOf(*peer.view.summary);
+bool Gossip::IsAttended(const NodeSummary& theirs, const NodeSummary& own) const {
+  const std::vector<const NodeSummary*> their_group = GroupOf(theirs);
   for (const NodeSummary* const here : GroupOf(own)) {
     for (const NodeSummary* const there : their_group) {
-      if (Repairs(*there, *here) || (here != &own && Repairs(*here, *there))) return true;
+      if (Audits(*there, *here) || (here != &own && Audits(*here, *there))) return true;
     }
   }
   return false;
@@ -264,9 +207,9 @@ bool Gossip::IsAttended(const Peer& peer, const NodeSummary& own) const {
 std::vector<const NodeSummary*> Gossip::GroupOf(const NodeSummary& node) const {
   std::vector<const NodeSummary*> group = {&node};
   if (node.settling) return group;
-  for (const Peer& peer : peers_) {
-    if (peer.view.state != PeerState::kReachable) continue;
-    const NodeSummary& other = *peer.view.summary;
+  for (const Member& member : members_.all()) {
+    if (!member.is_reachable()) continue;
+    const NodeSummary& other = *member.summary;
     if (&other != &node && !other.settling && other.root == node.root) group.push_back(&other);
   }
   return group;

@@ -1,6 +1,7 @@
 // Several nodes' Gossip together: one difference has one repair, however long that takes.
 
 #include <cstddef>
+#include <deque>
 #include <string>
 #include <utility>
 #include <vector>
@@ -22,7 +23,7 @@ using testing::SizeIs;
 
 constexpr absl::Duration kLong = absl::Minutes(1);
 
-// Node i is the peer i of all, and has the node_id i + 1. No session ends by itself.
+// Node i is the peer i of all, and has the node_id i + 1. No audit ends by itself.
 class GossipClusterTest : public testing::Test {
  protected:
   // Lets the nodes meet with the root "empty", then gives them `roots`.
@@ -48,35 +49,33 @@ class GossipClusterTest : public testing::Test {
   void RunFor(absl::Duration duration) {
     for (const absl::Time end = now_ + duration; now_ < end; now_ += absl::Milliseconds(10)) {
       for (size_t from = 0; from < nodes_.size(); ++from) {
-        GossipActions due;
-        gossips_[from].Tick(now_, due);
-        for (const PeerIndex to : due.exchanges) Exchange(from, to);
+        for (const std::string& endpoint : gossips_[from].Tick(now_)) {
+          Exchange(from, endpoint.back() - '0');
+        }
       }
     }
   }
 
-  // As between replicas, the answer is made before the one that was asked thinks about a session.
+  // As between replicas, the answer is made before the one that was asked thinks about an audit.
   void Exchange(size_t from, size_t to) {
     const NodeSummary question = SummaryOf(from);
     const NodeSummary answer = SummaryOf(to);
-    GossipActions there;
-    gossips_[to].OnHeard(question, answer, now_, there);
-    Note(to, there);
-    GossipActions here;
-    gossips_[from].OnExchanged(to, answer, question, now_, here);
-    Note(from, here);
+    Note(to, from, gossips_[to].OnHeard(question, answer, now_));
+    gossips_[from].OnExchanged(absl::StrCat("node", to), answer, question, now_);
+    if (to == from) return;
+    Note(from, to, gossips_[from].Compare(answer.node_id, Remedy::kAudit, question, now_));
   }
 
-  void Note(size_t node, const GossipActions& actions) {
-    for (const PeerIndex peer : actions.sessions) begun_.emplace_back(node, peer);
-    for (const PeerIndex peer : actions.dropped_sessions) dropped_.emplace_back(node, peer);
+  void Note(size_t node, size_t peer, AuditAction action) {
+    if (action == AuditAction::kBegin) begun_.emplace_back(node, peer);
+    if (action == AuditAction::kDrop) dropped_.emplace_back(node, peer);
   }
 
   absl::Time now_ = absl::FromUnixSeconds(1'000'000);
   base::Random rng_{1};
   bool tells_repairs_ = true;
   std::vector<NodeSummary> nodes_;
-  std::vector<Gossip> gossips_;
+  std::deque<Gossip> gossips_;
   std::vector<std::pair<size_t, size_t>> begun_;  // By whom, with whom.
   std::vector<std::pair<size_t, size_t>> dropped_;
 };
@@ -99,12 +98,12 @@ TEST_F(GossipClusterTest, WhoHasRepairedGoesOnAlone) {
   RunFor(kLong);
   // The smaller one fails until the greater one steps in.
   for (int round = 0; round < 10 && begun_.back().first == 0; ++round) {
-    gossips_[0].OnSessionEnded(1, SessionOutcome::kFailed, now_);
+    gossips_[0].OnAuditEnded(nodes_[1].node_id, AuditOutcome::kFailed, now_);
     RunFor(kLong);
   }
   ASSERT_THAT(begun_.back(), Pair(1, 0));
   begun_.clear();
-  gossips_[1].OnSessionEnded(0, SessionOutcome::kRepaired, now_);
+  gossips_[1].OnAuditEnded(nodes_[0].node_id, AuditOutcome::kRepaired, now_);
   RunFor(kLong);
   EXPECT_THAT(begun_, ElementsAre(Pair(1, 0)));
 }
@@ -116,7 +115,7 @@ TEST_F(GossipClusterTest, UnderConstantWritesBothSidesGetTheirTurn) {
     for (NodeSummary& node : nodes_) node.root = base::Sha256(absl::StrCat(node.node_id, step));
     RunFor(absl::Milliseconds(100));
     for (const auto& [node, peer] : std::exchange(begun_, {})) {
-      gossips_[node].OnSessionEnded(peer, SessionOutcome::kRepaired, now_);
+      gossips_[node].OnAuditEnded(nodes_[peer].node_id, AuditOutcome::kRepaired, now_);
       ended_at[node] = now_;
     }
     ASSERT_THAT(ended_at, testing::Each(testing::Gt(now_ - absl::Seconds(45))));

@@ -32,6 +32,8 @@ NodeSummary Node(uint64_t node_id, absl::string_view root) {
           .run = node_id * 1000};
 }
 
+std::string EndpointOf(size_t peer) { return "peer" + std::to_string(peer); }
+
 class GossipTest : public testing::Test {
  protected:
   // A node in the middle, so that peers below and above it can be had.
@@ -40,42 +42,49 @@ class GossipTest : public testing::Test {
   Gossip& Start(size_t peer_count) {
     std::vector<std::string> endpoints;
     for (size_t index = 0; index < peer_count; ++index) {
-      endpoints.push_back("peer" + std::to_string(index));
+      endpoints.push_back(EndpointOf(index));
     }
-    gossip_.emplace(endpoints, GossipOptions{.interval = kInterval, .sessions_max = 2}, &rng_);
+    gossip_.emplace(endpoints, GossipOptions{.interval = kInterval, .audits_max = 2}, &rng_);
     return *gossip_;
   }
 
-  std::vector<PeerIndex> Tick() {
-    GossipActions actions;
-    gossip_->Tick(now_, actions);
-    EXPECT_THAT(actions.sessions, IsEmpty());
-    return actions.exchanges;
+  const Member& Peer(size_t peer) const { return gossip_->members().all()[peer]; }
+  size_t NumberOf(const Member* member) const { return member - &Peer(0); }
+
+  std::vector<size_t> Tick() {
+    std::vector<size_t> due;
+    for (const std::string& endpoint : gossip_->Tick(now_)) {
+      due.push_back(NumberOf(gossip_->members().At(endpoint)));
+    }
+    return due;
   }
 
   // Waits until an exchange with `peer` is due; others that are due before are left open.
-  void AwaitExchange(PeerIndex peer) {
+  void AwaitExchange(size_t peer) {
     for (int step = 0; step < 1000; ++step) {
       now_ = std::max(now_, gossip_->next_tick());
-      for (const PeerIndex index : Tick()) {
+      for (const size_t index : Tick()) {
         if (index == peer) return;
-        gossip_->OnExchangeFailed(index, absl::UnavailableError("not of this test"));
+        gossip_->OnExchangeFailed(EndpointOf(index), absl::UnavailableError("not of this test"));
       }
     }
     FAIL() << "no exchange";
   }
 
-  // The sessions that an exchange with `peer`, started already, makes start.
-  std::vector<PeerIndex> Exchange(PeerIndex peer, const NodeSummary& theirs) {
-    GossipActions actions;
-    gossip_->OnExchanged(peer, theirs, own_, now_, actions);
-    return actions.sessions;
+  // The audits that an exchange with `peer`, started already, makes begin.
+  std::vector<size_t> Exchange(size_t peer, const NodeSummary& theirs) {
+    gossip_->OnExchanged(EndpointOf(peer), theirs, own_, now_);
+    if (!Peer(peer).is_reachable()) return {};
+    return Begun(gossip_->Compare(theirs.node_id, Remedy::kAudit, own_, now_), theirs);
   }
 
-  std::vector<PeerIndex> Hear(const NodeSummary& theirs) {
-    GossipActions actions;
-    gossip_->OnHeard(theirs, own_, now_, actions);
-    return actions.sessions;
+  std::vector<size_t> Hear(const NodeSummary& theirs) {
+    return Begun(gossip_->OnHeard(theirs, own_, now_), theirs);
+  }
+
+  std::vector<size_t> Begun(AuditAction action, const NodeSummary& theirs) const {
+    if (action != AuditAction::kBegin) return {};
+    return {NumberOf(gossip_->members().Find(theirs.node_id))};
   }
 
   absl::Time now_ = absl::FromUnixSeconds(1'000'000);
@@ -97,7 +106,7 @@ TEST_F(GossipTest, ARoundTripFallsAtOnceAndRisesSlowly) {
     AwaitExchange(0);
     now_ += took;
     Exchange(0, Node(60, "own"));
-    return gossip_->peer(0).round_trip;
+    return Peer(0).round_trip;
   };
   EXPECT_EQ(answer_after(absl::Minutes(1)), kRoundTripMax);
   EXPECT_EQ(answer_after(absl::Milliseconds(100)), absl::Milliseconds(100));
@@ -105,8 +114,8 @@ TEST_F(GossipTest, ARoundTripFallsAtOnceAndRisesSlowly) {
   EXPECT_GT(after_one_slow, absl::Milliseconds(100));
   EXPECT_LT(after_one_slow, absl::Milliseconds(250));
   AwaitExchange(0);
-  gossip_->OnExchangeFailed(0, absl::UnavailableError("gone"));
-  EXPECT_EQ(gossip_->peer(0).round_trip, absl::ZeroDuration());
+  gossip_->OnExchangeFailed(EndpointOf(0), absl::UnavailableError("gone"));
+  EXPECT_EQ(Peer(0).round_trip, absl::ZeroDuration());
 }
 
 TEST_F(GossipTest, WithoutPeersNothingIsEverDue) {
@@ -138,18 +147,18 @@ TEST_F(GossipTest, HasOneExchangeUnderWayWithAPeer) {
 
 TEST_F(GossipTest, APeerIsReachableIfItAnsweredTheLastExchange) {
   Start(1);
-  EXPECT_EQ(gossip_->peer(0).state, PeerState::kUnknown);
-  EXPECT_FALSE(gossip_->peer(0).error.ok());
+  EXPECT_EQ(Peer(0).state, PeerState::kUnknown);
+  EXPECT_FALSE(Peer(0).error.ok());
   Tick();
   Exchange(0, Node(60, "own"));
-  EXPECT_EQ(gossip_->peer(0).state, PeerState::kReachable);
-  EXPECT_TRUE(gossip_->peer(0).error.ok());
-  EXPECT_EQ(gossip_->peer(0).last_seen, now_);
-  EXPECT_EQ(gossip_->peer(0).summary->node_id, 60);
+  EXPECT_EQ(Peer(0).state, PeerState::kReachable);
+  EXPECT_TRUE(Peer(0).error.ok());
+  EXPECT_EQ(Peer(0).last_seen, now_);
+  EXPECT_EQ(Peer(0).summary->node_id, 60);
   AwaitExchange(0);
-  gossip_->OnExchangeFailed(0, absl::UnavailableError("gone"));
-  EXPECT_EQ(gossip_->peer(0).state, PeerState::kUnreachable);
-  EXPECT_EQ(gossip_->peer(0).error, absl::UnavailableError("gone"));
+  gossip_->OnExchangeFailed(EndpointOf(0), absl::UnavailableError("gone"));
+  EXPECT_EQ(Peer(0).state, PeerState::kUnreachable);
+  EXPECT_EQ(Peer(0).error, absl::UnavailableError("gone"));
   // It is probed on.
   EXPECT_LE(gossip_->next_tick(), now_ + kInterval * 1.1);
 }
@@ -158,8 +167,8 @@ TEST_F(GossipTest, LeavesItselfOut) {
   Start(2);
   Tick();
   EXPECT_THAT(Exchange(0, own_), IsEmpty());
-  EXPECT_EQ(gossip_->peer(0).state, PeerState::kSelf);
-  EXPECT_TRUE(gossip_->peer(0).error.ok());
+  EXPECT_EQ(Peer(0).state, PeerState::kSelf);
+  EXPECT_TRUE(Peer(0).error.ok());
   EXPECT_THAT(Exchange(1, Node(60, "own")), IsEmpty());
   const absl::Time start = now_;
   while (now_ < start + kInterval * (Gossip::kSelfIntervals * 0.8)) {
@@ -177,10 +186,10 @@ TEST_F(GossipTest, ACopyOfTheOwnDataDirectoryIsAConflict) {
     NodeSummary copy = own_;
     copy.run = run;
     EXPECT_THAT(Exchange(0, copy), IsEmpty());
-    EXPECT_EQ(gossip_->peer(0).state, PeerState::kConflict);
-    EXPECT_EQ(gossip_->peer(0).error.code(), absl::StatusCode::kFailedPrecondition);
-    EXPECT_THAT(gossip_->peer(0).error.message(), AllOf(HasSubstr("peer0 answers with node id"),
-                                                        HasSubstr("is a copy of the other")));
+    EXPECT_EQ(Peer(0).state, PeerState::kConflict);
+    EXPECT_EQ(Peer(0).error.code(), absl::StatusCode::kFailedPrecondition);
+    EXPECT_THAT(Peer(0).error.message(), AllOf(HasSubstr("peer0 answers with node id"),
+                                               HasSubstr("is a copy of the other")));
   }
 }
 
@@ -192,13 +201,13 @@ TEST_F(GossipTest, AMemberOfAnotherClusterIsLeftOut) {
     NodeSummary foreign = Node(60, "other");
     foreign.cluster_name = name;
     EXPECT_THAT(Exchange(0, foreign), IsEmpty());
-    EXPECT_EQ(gossip_->peer(0).state, PeerState::kForeign);
-    EXPECT_EQ(base::ReasonOf(gossip_->peer(0).error), base::kReasonClusterForeign);
+    EXPECT_EQ(Peer(0).state, PeerState::kForeign);
+    EXPECT_EQ(base::ReasonOf(Peer(0).error), base::kReasonClusterForeign);
     // It was given the right name, and started again.
     AwaitExchange(0);
     foreign.cluster_name = "here";
     EXPECT_THAT(Exchange(0, foreign), ElementsAre(0));
-    EXPECT_EQ(gossip_->peer(0).state, PeerState::kReachable);
+    EXPECT_EQ(Peer(0).state, PeerState::kReachable);
   }
 }
 
@@ -209,10 +218,9 @@ TEST_F(GossipTest, TwoPeersWithOneNodeIdAreAConflict) {
   NodeSummary copy = Node(60, "other");
   copy.run = 7;
   EXPECT_THAT(Exchange(1, copy), IsEmpty());
-  EXPECT_EQ(gossip_->peer(0).state, PeerState::kReachable);
-  EXPECT_EQ(gossip_->peer(1).state, PeerState::kConflict);
-  EXPECT_THAT(gossip_->peer(1).error.message(),
-              HasSubstr("peer0 has: one data directory is a copy"));
+  EXPECT_EQ(Peer(0).state, PeerState::kReachable);
+  EXPECT_EQ(Peer(1).state, PeerState::kConflict);
+  EXPECT_THAT(Peer(1).error.message(), HasSubstr("peer0 has: one data directory is a copy"));
 }
 
 TEST_F(GossipTest, TwoEndpointsOfOneProcessAreToldFromACopy) {
@@ -220,8 +228,8 @@ TEST_F(GossipTest, TwoEndpointsOfOneProcessAreToldFromACopy) {
   Tick();
   Exchange(0, Node(60, "own"));
   Exchange(1, Node(60, "own"));
-  EXPECT_EQ(gossip_->peer(1).state, PeerState::kConflict);
-  EXPECT_THAT(gossip_->peer(1).error.message(), HasSubstr("peer0 has: both are one process"));
+  EXPECT_EQ(Peer(1).state, PeerState::kConflict);
+  EXPECT_THAT(Peer(1).error.message(), HasSubstr("peer0 has: both are one process"));
 }
 
 TEST_F(GossipTest, AConflictEndsWhenTheFirstHolderOfTheIdIsGone) {
@@ -230,19 +238,19 @@ TEST_F(GossipTest, AConflictEndsWhenTheFirstHolderOfTheIdIsGone) {
   Exchange(0, Node(60, "own"));
   Exchange(1, Node(60, "own"));
   AwaitExchange(0);
-  gossip_->OnExchangeFailed(0, absl::UnavailableError("gone"));
+  gossip_->OnExchangeFailed(EndpointOf(0), absl::UnavailableError("gone"));
   AwaitExchange(1);
   Exchange(1, Node(60, "own"));
-  EXPECT_EQ(gossip_->peer(1).state, PeerState::kReachable);
+  EXPECT_EQ(Peer(1).state, PeerState::kReachable);
 }
 
-TEST_F(GossipTest, EqualRootsNeedNoSession) {
+TEST_F(GossipTest, EqualRootsNeedNoAudit) {
   Start(1);
   Tick();
   EXPECT_THAT(Exchange(0, Node(60, "own")), IsEmpty());
 }
 
-TEST_F(GossipTest, TheSmallerNodeIdStartsASessionAtOnce) {
+TEST_F(GossipTest, TheSmallerNodeIdStartsAnAuditAtOnce) {
   Start(1);
   Tick();
   EXPECT_THAT(Exchange(0, Node(60, "other")), ElementsAre(0));
@@ -258,7 +266,7 @@ TEST_F(GossipTest, TheGreaterNodeIdStartsOnlyIfTheDifferenceIsNeglected) {
   EXPECT_THAT(Exchange(0, Node(40, "another")), ElementsAre(0));
 }
 
-TEST_F(GossipTest, WhileATreeSettlesTheDifferenceMustLastForASession) {
+TEST_F(GossipTest, WhileATreeSettlesTheDifferenceMustLastForAnAudit) {
   Start(1);
   Tick();
   NodeSummary theirs = Node(kOwnId + 1, "theirs");
@@ -285,17 +293,27 @@ TEST_F(GossipTest, OfPeersWithOneRootOnlyOneIsRepairedAtATime) {
   EXPECT_THAT(Exchange(2, Node(62, "third")), ElementsAre(2));
 }
 
-TEST_F(GossipTest, SessionsAreBounded) {
+TEST_F(GossipTest, AuditsAreBounded) {
   Start(4);
   Tick();
   EXPECT_THAT(Exchange(0, Node(60, "a")), ElementsAre(0));
   EXPECT_THAT(Exchange(1, Node(61, "b")), ElementsAre(1));
   EXPECT_THAT(Exchange(2, Node(62, "c")), IsEmpty());
-  gossip_->OnSessionEnded(0, SessionOutcome::kFailed, now_);
+  gossip_->OnAuditEnded(Peer(0).node_id(), AuditOutcome::kFailed, now_);
   EXPECT_THAT(Exchange(3, Node(63, "d")), ElementsAre(3));
 }
 
-TEST_F(GossipTest, APeerHasOneSession) {
+TEST_F(GossipTest, AnAuditOfANodeThatWasReplacedLeavesItsRoom) {
+  Start(2);
+  Tick();
+  EXPECT_THAT(Exchange(0, Node(60, "a")), ElementsAre(0));
+  EXPECT_THAT(Exchange(1, Node(61, "b")), ElementsAre(1));
+  AwaitExchange(0);
+  EXPECT_THAT(Exchange(0, Node(62, "a")), ElementsAre(0));
+  EXPECT_EQ(gossip_->members().Find(60), nullptr);
+}
+
+TEST_F(GossipTest, APeerHasOneAudit) {
   Start(1);
   Tick();
   EXPECT_THAT(Exchange(0, Node(60, "a")), ElementsAre(0));
@@ -303,11 +321,11 @@ TEST_F(GossipTest, APeerHasOneSession) {
   EXPECT_THAT(Exchange(0, Node(60, "b")), IsEmpty());
 }
 
-TEST_F(GossipTest, ASessionThatBroughtNothingIsNotRepeatedAtOnce) {
+TEST_F(GossipTest, AnAuditThatBroughtNothingIsNotRepeatedAtOnce) {
   Start(1);
   Tick();
   EXPECT_THAT(Exchange(0, Node(60, "other")), ElementsAre(0));
-  gossip_->OnSessionEnded(0, SessionOutcome::kNothing, now_);
+  gossip_->OnAuditEnded(Peer(0).node_id(), AuditOutcome::kNothing, now_);
   const absl::Time ended = now_;
   int exchange_count = 0;
   do {
@@ -318,13 +336,13 @@ TEST_F(GossipTest, ASessionThatBroughtNothingIsNotRepeatedAtOnce) {
   EXPECT_LE(exchange_count, 3);
 }
 
-TEST_F(GossipTest, ASessionOfUseHurriesTheExchangesWithAllReachablePeers) {
+TEST_F(GossipTest, AnAuditOfUseHurriesTheExchangesWithAllReachablePeers) {
   Start(3);
   Tick();
   Exchange(0, Node(60, "other"));
   Exchange(1, Node(61, "own"));
-  gossip_->OnExchangeFailed(2, absl::UnavailableError("gone"));
-  gossip_->OnSessionEnded(0, SessionOutcome::kRepaired, now_);
+  gossip_->OnExchangeFailed(EndpointOf(2), absl::UnavailableError("gone"));
+  gossip_->OnAuditEnded(Peer(0).node_id(), AuditOutcome::kRepaired, now_);
   now_ += kInterval / 4;
   EXPECT_THAT(Tick(), ElementsAre(0, 1));
 }
@@ -335,7 +353,7 @@ TEST_F(GossipTest, TheSideThatRepairedGoesOnPromptly) {
   Exchange(0, Node(40, "other"));
   AwaitExchange(0);
   ASSERT_THAT(Exchange(0, Node(40, "other")), ElementsAre(0));
-  gossip_->OnSessionEnded(0, SessionOutcome::kRepaired, now_);
+  gossip_->OnAuditEnded(Peer(0).node_id(), AuditOutcome::kRepaired, now_);
   AwaitExchange(0);
   EXPECT_THAT(Exchange(0, Node(40, "another")), ElementsAre(0));
 }
@@ -345,12 +363,12 @@ TEST_F(GossipTest, APeerThatComesBackIsNotBackedOffFrom) {
   Tick();
   for (int round = 0; round < 4; ++round) {
     while (Exchange(0, Node(60, "other")).empty()) AwaitExchange(0);
-    gossip_->OnSessionEnded(0, SessionOutcome::kFailed, now_);
+    gossip_->OnAuditEnded(Peer(0).node_id(), AuditOutcome::kFailed, now_);
     AwaitExchange(0);
   }
   ASSERT_THAT(Exchange(0, Node(60, "other")), IsEmpty()) << "for 8 intervals at least";
   AwaitExchange(0);
-  gossip_->OnExchangeFailed(0, absl::UnavailableError("gone"));
+  gossip_->OnExchangeFailed(EndpointOf(0), absl::UnavailableError("gone"));
   AwaitExchange(0);
   EXPECT_THAT(Exchange(0, Node(60, "other")), ElementsAre(0));
 }
@@ -361,7 +379,7 @@ TEST_F(GossipTest, AnUnreachablePeerThatIsHeardOfIsAskedSoon) {
   Exchange(0, Node(60, "own"));
   Exchange(1, Node(61, "own"));
   AwaitExchange(0);
-  gossip_->OnExchangeFailed(0, absl::UnavailableError("gone"));
+  gossip_->OnExchangeFailed(EndpointOf(0), absl::UnavailableError("gone"));
   now_ += kInterval / 2;
   EXPECT_THAT(Hear(Node(60, "other")), IsEmpty()) << "it may not be reachable";
   EXPECT_LE(gossip_->next_tick(), now_);
@@ -371,7 +389,7 @@ TEST_F(GossipTest, AnUnknownNodeThatIsHeardOfMakesUnreachablePeersBeAsked) {
   Start(2);
   Tick();
   Exchange(0, Node(60, "own"));
-  gossip_->OnExchangeFailed(1, absl::UnavailableError("not started"));
+  gossip_->OnExchangeFailed(EndpointOf(1), absl::UnavailableError("not started"));
   now_ += kInterval / 2;
   Hear(Node(61, "other"));
   EXPECT_THAT(Tick(), ElementsAre(1));
@@ -387,7 +405,7 @@ TEST_F(GossipTest, WhatAReachablePeerTellsCountsLikeAnExchange) {
 TEST_F(GossipTest, HearingItselfMeansNothing) {
   Start(1);
   Tick();
-  gossip_->OnExchangeFailed(0, absl::UnavailableError("gone"));
+  gossip_->OnExchangeFailed(EndpointOf(0), absl::UnavailableError("gone"));
   const absl::Time next = gossip_->next_tick();
   EXPECT_THAT(Hear(own_), IsEmpty());
   EXPECT_EQ(gossip_->next_tick(), next);
@@ -397,8 +415,8 @@ TEST_F(GossipTest, HurryKeepsAQuarterOfAnIntervalBetweenExchanges) {
   Start(1);
   const absl::Time start = now_;
   Tick();
-  gossip_->OnExchangeFailed(0, absl::UnavailableError("gone"));
-  for (int round = 0; round < 10; ++round) gossip_->HurryExchange(0, now_);
+  gossip_->OnExchangeFailed(EndpointOf(0), absl::UnavailableError("gone"));
+  for (int round = 0; round < 10; ++round) gossip_->HurryExchange(Peer(0), now_);
   EXPECT_EQ(gossip_->next_tick(), start + kInterval / 4);
 }
 

@@ -1,25 +1,29 @@
 // Newcomers: the nodes that have this one among their peers, and are not among its own.
 //
-// Peers are endpoints and callers are node_ids, and only an answer from an endpoint ties the two
+// Peers are endpoints and callers are node ids, and only an answer from an endpoint ties the two
 // together. So an unknown caller may be a member that has not answered yet, was replaced, or can be
-// reached one way only. It counts as a newcomer only when each peer is known to be somebody else.
-// This is for the operator alone: nothing that a node does depends on it.
+// reached one way only. The list serves two readers, who must err in opposite directions:
+// * Marks must not rise over writes that such a node may still bring. For them each unknown caller
+//   counts at once, and for a long time.
+// * The operator is told to add a node. So one is listed only when each peer is known to be
+// somebody
+//   else, and only while it keeps calling.
 #ifndef SLIPSTREAM_GOSSIP_NEWCOMERS_H_
 #define SLIPSTREAM_GOSSIP_NEWCOMERS_H_
 
 #include <cstddef>
-#include <cstdint>
 #include <map>
 #include <string>
 #include <vector>
 
 #include "absl/time/time.h"
 #include "gossip/gossip.h"
+#include "gossip/node_summary.h"
 
 namespace slipstream::gossip {
 
 struct Newcomer {
-  uint64_t node_id = 0;
+  NodeId node_id = 0;
   std::string name;
   std::string endpoint;  // Where it can be reached; its host alone if it does not say.
 };
@@ -27,25 +31,31 @@ struct Newcomer {
 // Not thread-safe; owned by the replica's protocol path. `now` never goes back.
 class Newcomers {
  public:
-  // For so long it must have been calling: the hosts of a cluster are told one after the other.
+  // It is listed when it has called for so long: the hosts of a cluster are told one after the
+  // other.
   static constexpr absl::Duration kPatience = absl::Seconds(3);
-  // It is forgotten after so many of its intervals, and kPatience, without a call.
-  static constexpr int kSilentIntervalsMax = 5;
+  // It is listed for so many of its intervals, and kPatience, after a call.
+  static constexpr int kListedIntervals = 5;
+  // It counts for so many of its intervals or this node's, whichever are longer.
+  static constexpr int kCountedIntervals = 10;
   // Callers that are remembered; more are passed over until there is room.
   static constexpr size_t kCallersMax = 64;
 
   // `gossip` must outlive this object.
-  explicit Newcomers(const Gossip* gossip) : gossip_(gossip) {}
+  explicit Newcomers(const Gossip* gossip) : gossip_(*gossip) {}
 
   // Another node has asked for an exchange, as it does every `interval`. 0: it does not say, being
   // of an earlier version or asking out of turn; then what it said before stands.
   void OnCalled(const Newcomer& node, absl::Duration interval, absl::Time now);
   // Forgets who has become a member, or has stopped calling.
   void Tick(absl::Time now);
-  // The earliest time at which somebody has stopped calling.
+  // The earliest time at which Tick has something to do.
   absl::Time next_tick() const;
 
-  // Returns the newcomers, by node_id.
+  // Whether some unknown caller counts, and whether this one does.
+  bool any() const;
+  bool Counts(NodeId node_id) const;
+  // Returns those that the operator is told of, by node id.
   std::vector<Newcomer> List() const;
 
  private:
@@ -53,15 +63,16 @@ class Newcomers {
     Newcomer node;
     absl::Duration interval;
     absl::Time first_call;
-    absl::Time forget_at;
-    bool is_newcomer = false;  // As of its last call: it may have been replaced since.
+    // The infinite future once they have passed.
+    absl::Time listed_until = absl::InfiniteFuture();
+    absl::Time counted_until = absl::InfiniteFuture();
+    bool is_listed = false;  // As of its last call: it may have been replaced since.
   };
 
-  bool IsMember(const Newcomer& node) const;
   bool MayBeMember(const Caller& caller) const;
 
-  const Gossip* const gossip_;
-  std::map<uint64_t, Caller> callers_;  // By node_id.
+  const Gossip& gossip_;
+  std::map<NodeId, Caller> callers_;
 };
 
 }  // namespace slipstream::gossip

@@ -1,6 +1,7 @@
 #include "gossip/newcomers.h"
 
 #include <cstdint>
+#include <string>
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
@@ -27,11 +28,9 @@ class NewcomersTest : public testing::Test {
   // Lets `duration` pass, in which `caller` calls every interval.
   void RunFor(absl::Duration duration, const absl::optional<Newcomer>& caller) {
     for (const absl::Time end = now_ + duration; now_ < end; now_ += kInterval) {
-      GossipActions actions;
-      gossip_.Tick(now_, actions);
-      for (const PeerIndex peer : actions.exchanges) {
+      for (const std::string& peer : gossip_.Tick(now_)) {
         if (answer_.has_value()) {
-          gossip_.OnExchanged(peer, *answer_, {.node_id = 1}, now_, actions);
+          gossip_.OnExchanged(peer, *answer_, {.node_id = 1}, now_);
         } else {
           gossip_.OnExchangeFailed(peer, absl::UnavailableError("no route"));
         }
@@ -41,7 +40,7 @@ class NewcomersTest : public testing::Test {
     }
   }
 
-  const Newcomer stranger_{.node_id = 4, .name = "n4", .endpoint = "d:1"};
+  const Newcomer unknown_{.node_id = 4, .name = "n4", .endpoint = "d:1"};
   absl::optional<NodeSummary> answer_ = NodeSummary{.node_id = 2, .name = "n2"};  // Of "b:1".
   absl::Time now_ = absl::FromUnixSeconds(1'000'000);
   base::Random rng_{1};
@@ -50,32 +49,42 @@ class NewcomersTest : public testing::Test {
 };
 
 TEST_F(NewcomersTest, NamesWhoKeepsCallingUntilItStops) {
-  RunFor(Newcomers::kPatience, stranger_);
+  RunFor(Newcomers::kPatience, unknown_);
   EXPECT_THAT(newcomers_.List(), IsEmpty());
-  RunFor(kInterval, stranger_);
+  RunFor(kInterval, unknown_);
   EXPECT_THAT(newcomers_.List(), ElementsAre(Field(&Newcomer::name, "n4")));
   newcomers_.Tick(newcomers_.next_tick());
   EXPECT_THAT(newcomers_.List(), IsEmpty());
+  newcomers_.Tick(newcomers_.next_tick());
   EXPECT_EQ(newcomers_.next_tick(), absl::InfiniteFuture());
 }
 
+TEST_F(NewcomersTest, AnUnknownCallerCountsFromItsFirstCallAndLongerThanItIsListed) {
+  RunFor(kInterval, unknown_);
+  EXPECT_TRUE(newcomers_.any());
+  RunFor((Newcomers::kCountedIntervals - 1) * kInterval, absl::nullopt);
+  EXPECT_TRUE(newcomers_.any());
+  RunFor(kInterval, absl::nullopt);
+  EXPECT_FALSE(newcomers_.any());
+}
+
 TEST_F(NewcomersTest, ForgetsWhoBecomesAMemberUnderAnyEndpoint) {
-  RunFor(kLong, stranger_);
-  gossip_.SetPeers({"another name of d:1"});
-  answer_->node_id = stranger_.node_id;
+  RunFor(kLong, unknown_);
+  gossip_.SetEndpoints({"another name of d:1"});
+  answer_->node_id = unknown_.node_id;
   RunFor(kInterval, absl::nullopt);
   EXPECT_THAT(newcomers_.List(), IsEmpty());
 }
 
 TEST_F(NewcomersTest, APeerThatHasNeverAnsweredMayBeTheCaller) {
   answer_.reset();
-  RunFor(kLong, stranger_);
+  RunFor(kLong, unknown_);
   EXPECT_THAT(newcomers_.List(), IsEmpty());
 }
 
 TEST_F(NewcomersTest, APeerThatWasNotAskedSinceMayBeTheCaller) {
   gossip_.SetInterval(absl::Hours(1), now_);
-  RunFor(kLong, stranger_);
+  RunFor(kLong, unknown_);
   EXPECT_THAT(newcomers_.List(), IsEmpty());
 }
 
@@ -87,20 +96,20 @@ TEST_F(NewcomersTest, AMemberThatIsDownHidesOnlyItselfAndWhoReplacesIt) {
     RunFor(kLong, member);
     EXPECT_THAT(newcomers_.List(), IsEmpty()) << member.node_id;
   }
-  RunFor(kLong, stranger_);
+  RunFor(kLong, unknown_);
   EXPECT_THAT(newcomers_.List(), SizeIs(1));
 }
 
 TEST_F(NewcomersTest, ACallOutOfTurnChangesNeitherEndpointNorPace) {
-  newcomers_.OnCalled(stranger_, kLong, now_);
+  newcomers_.OnCalled(unknown_, kLong, now_);
   RunFor(kLong, absl::nullopt);
-  newcomers_.OnCalled({.node_id = stranger_.node_id, .endpoint = "d"}, absl::ZeroDuration(), now_);
+  newcomers_.OnCalled({.node_id = unknown_.node_id, .endpoint = "d"}, absl::ZeroDuration(), now_);
   RunFor(kLong, absl::nullopt);
   EXPECT_THAT(newcomers_.List(), ElementsAre(Field(&Newcomer::endpoint, "d:1")));
 }
 
 TEST_F(NewcomersTest, AreBounded) {
-  gossip_.SetPeers({});
+  gossip_.SetEndpoints({});
   for (const absl::Time now : {now_, now_ + Newcomers::kPatience}) {
     for (uint64_t node_id = 0; node_id <= Newcomers::kCallersMax; ++node_id) {
       newcomers_.OnCalled({.node_id = node_id}, kInterval, now);

@@ -11,9 +11,12 @@
 
 namespace slipstream::gossip {
 
+// Names a data directory: it is drawn when that is made, and is the same in all its lives.
+using NodeId = uint64_t;
+
 // A node at one moment.
 struct NodeSummary {
-  uint64_t node_id = 0;  // Of its data directory, the same in all its lives.
+  NodeId node_id = 0;
   base::ActorId actor = base::ActorId{0};
   std::string name;
   base::Digest root;
@@ -23,8 +26,8 @@ struct NodeSummary {
   uint64_t run = 0;          // Drawn at its start; 0: by a program that draws none.
   std::string cluster_name;  // Empty: its cluster has no name.
   uint64_t clock_ms = 0;     // What its clock showed when it answered; 0: it does not say.
-  // The node_ids with which it has a repair session, or is about to go on with the next.
-  std::vector<uint64_t> repairs_with;
+  // The nodes that it audits, or is about to audit again.
+  std::vector<NodeId> repairs_with;
 };
 
 }  // namespace slipstream::gossip

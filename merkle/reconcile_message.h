@@ -68,6 +68,7 @@ struct ReconcileResponse {
   std::vector<ChildFingerprints> subtrees;
   std::vector<EntryList> lists;       // Of differing children, where few entries are left.
   std::vector<ListVerdict> verdicts;  // Of the lists; none where both sides are equal.
+  bool is_partial = false;            // The answering side has entries that it cannot read.
 };
 
 // Upper bounds of what items take on the wire, by which senders keep messages below their limit.

@@ -17,8 +17,8 @@ namespace slipstream::merkle {
 class ReconcileView {
  public:
   virtual ~ReconcileView() = default;
-  // As Tree::DigestOf. While much has changed, that of a large subtree may be an older one: the
-  // session then misses differences, which the next one finds.
+  // As Tree::DigestOf. Of a large subtree in which much has changed, it may be a digest that equals
+  // no other replica's: the descent then looks into that subtree.
   virtual base::Digest DigestOf(const base::KeyPrefix& prefix) = 0;
   // Returns the entries in `range`, tombstones and expired ones too, in key_id order, but no more
   // than the first `count_max`.

@@ -95,21 +95,22 @@ base::Digest Tree::DigestOf(const base::KeyPrefix& prefix) {
       .digest;
 }
 
-absl::optional<base::Digest> Tree::KeptDigestOf(const base::KeyPrefix& prefix,
-                                                size_t bucket_count_max) {
+absl::optional<Tree::Kept> Tree::KeptDigestOf(const base::KeyPrefix& prefix,
+                                              size_t bucket_count_max) {
   if (prefix.bit_count >= TreeShard::kPrefixBits) {
-    const absl::optional<Subtree> kept =
-        shards_[prefix.bits.shard()]->KeptSubtreeAt(prefix, bucket_count_max);
-    return kept.has_value() ? absl::make_optional(kept->digest) : absl::nullopt;
+    const auto kept = shards_[prefix.bits.shard()]->KeptSubtreeAt(prefix, bucket_count_max);
+    if (!kept.has_value()) return absl::nullopt;
+    return Kept{.digest = kept->subtree.digest, .is_settled = kept->is_settled};
   }
   const size_t count = shards_.size() >> prefix.bit_count;
   const size_t shard_buckets_max = (bucket_count_max + count - 1) / count;
-  return FoldShards(prefix.bits.shard(), count,
-                    [this, shard_buckets_max](size_t index) {
-                      return *shards_[index]->KeptSubtreeAt(PrefixOfShard(index),
-                                                            shard_buckets_max);
-                    })
-      .digest;
+  bool is_settled = true;
+  const Subtree folded = FoldShards(prefix.bits.shard(), count, [&](size_t index) {
+    const auto kept = shards_[index]->KeptSubtreeAt(PrefixOfShard(index), shard_buckets_max);
+    is_settled = is_settled && kept->is_settled;
+    return kept->subtree;
+  });
+  return Kept{.digest = folded.digest, .is_settled = is_settled};
 }
 
 absl::StatusOr<Tree::RootedProof> Tree::Prove(const base::KeyId& key_id) {

@@ -75,7 +75,11 @@ class Tree {
 
   // The same without reading much: settles some `bucket_count_max` buckets, and takes the others as
   // they were last settled. nullopt if `prefix` is deeper than the buckets are: to be read then.
-  absl::optional<base::Digest> KeptDigestOf(const base::KeyPrefix& prefix, size_t bucket_count_max);
+  struct Kept {
+    base::Digest digest;
+    bool is_settled = true;  // Else the digest is an older one, or that of no set of entries.
+  };
+  absl::optional<Kept> KeptDigestOf(const base::KeyPrefix& prefix, size_t bucket_count_max);
 
   // Returns a proof of presence or absence of `key_id` and the root that it proves it against, both
   // of one moment: if others write meanwhile, it tries a few times, then ABORTED (reason

@@ -80,15 +80,15 @@ Subtree TreeShard::SubtreeAt(const base::KeyPrefix& prefix) {
   {
     absl::MutexLock lock(&mutex_);
     if (dirty_.any()) AdaptDepth();
-    if (absl::optional<Subtree> settled = SettledSubtree(prefix, kNoLimit)) return *settled;
+    if (const auto settled = SettledSubtree(prefix, kNoLimit)) return settled->subtree;
   }
   LeafReader reader(source_);
   uint64_t leaf_count = 0;
   return FoldRange(reader, prefix, leaf_count);
 }
 
-absl::optional<Subtree> TreeShard::KeptSubtreeAt(const base::KeyPrefix& prefix,
-                                                 size_t bucket_count_max) {
+absl::optional<TreeShard::Kept> TreeShard::KeptSubtreeAt(const base::KeyPrefix& prefix,
+                                                         size_t bucket_count_max) {
   SLIP_CHECK(prefix.bit_count >= kPrefixBits);
   SLIP_CHECK(prefix.bits.shard() == index_);
   absl::MutexLock lock(&mutex_);
@@ -96,14 +96,15 @@ absl::optional<Subtree> TreeShard::KeptSubtreeAt(const base::KeyPrefix& prefix,
   return SettledSubtree(prefix, DepthSuits(depth_, LeafCountMax()) ? bucket_count_max : 0);
 }
 
-absl::optional<Subtree> TreeShard::SettledSubtree(const base::KeyPrefix& prefix,
-                                                  size_t bucket_count_max) {
+absl::optional<TreeShard::Kept> TreeShard::SettledSubtree(const base::KeyPrefix& prefix,
+                                                          size_t bucket_count_max) {
   const int level = prefix.bit_count - kPrefixBits;
   if (level > depth_) return absl::nullopt;
   const uint32_t node = BucketOf(prefix.bits, level);
   const int below = depth_ - level;
-  SettleBuckets(node << below, ((node + 1) << below) - 1, bucket_count_max);
-  return nodes_[(size_t{1} << level) + node];
+  const size_t count = SettleBuckets(node << below, ((node + 1) << below) - 1, bucket_count_max);
+  return Kept{.subtree = nodes_[(size_t{1} << level) + node],
+              .is_settled = count < bucket_count_max || !dirty_.any()};
 }
 
 DirtySet::Counts TreeShard::counts() const {

@@ -50,7 +50,11 @@ class TreeShard {
 
   // Returns the digest of what lies under `prefix`, which is of this shard, as it is kept, after
   // settling at most `bucket_count_max` buckets there; nullopt if no bucket lies below.
-  absl::optional<Subtree> KeptSubtreeAt(const base::KeyPrefix& prefix, size_t bucket_count_max)
+  struct Kept {
+    Subtree subtree;
+    bool is_settled = false;  // No bucket below it was left dirty.
+  };
+  absl::optional<Kept> KeptSubtreeAt(const base::KeyPrefix& prefix, size_t bucket_count_max)
       ABSL_LOCKS_EXCLUDED(mutex_);
 
   // Hashes the buckets from `first` on, at most `count_max`, and compares them with what is cached;
@@ -87,7 +91,7 @@ class TreeShard {
   uint64_t LeafCountMax() const;
   // Returns the digest of `prefix` after settling at most `bucket_count_max` buckets under it;
   // nullopt if it is deeper than they are.
-  absl::optional<Subtree> SettledSubtree(const base::KeyPrefix& prefix, size_t bucket_count_max)
+  absl::optional<Kept> SettledSubtree(const base::KeyPrefix& prefix, size_t bucket_count_max)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Settles at most `count_max` of the dirty buckets among first <= i <= last; returns how many.
   size_t SettleBuckets(uint32_t first, uint32_t last, size_t count_max)

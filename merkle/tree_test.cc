@@ -330,14 +330,17 @@ TEST(TreeTest, KeptDigestsCostFewBucketsAndLargeOnesMayBeOlder) {
   const base::Digest old_root = tree.Root();
   for (int i = 0; i < 1000; ++i) replica.Set(key_ids[i], RandomRecord(rng, 2));
   const uint64_t dirty_count = tree.progress().dirty_bucket_count;
-  EXPECT_EQ(tree.KeptDigestOf({}, 0), old_root);
+  EXPECT_EQ(tree.KeptDigestOf({}, 0)->digest, old_root);
+  EXPECT_FALSE(tree.KeptDigestOf({}, 0)->is_settled);
   EXPECT_EQ(tree.progress().dirty_bucket_count, dirty_count);
   // A small subtree is settled whole.
   const base::KeyPrefix small = base::MakePrefix(key_ids[0], 9);
-  EXPECT_EQ(tree.KeptDigestOf(small, 64), DigestByDefinition(replica.Leaves(), small));
+  const Tree::Kept kept = tree.KeptDigestOf(small, 64).value();
+  EXPECT_EQ(kept.digest, DigestByDefinition(replica.Leaves(), small));
+  EXPECT_TRUE(kept.is_settled);
   EXPECT_LE(tree.progress().dirty_bucket_count, dirty_count - 1);
   EXPECT_GE(tree.progress().dirty_bucket_count, dirty_count - 64);
-  EXPECT_EQ(tree.KeptDigestOf(base::MakePrefix(key_ids[0], 30), 64), absl::nullopt);
+  EXPECT_FALSE(tree.KeptDigestOf(base::MakePrefix(key_ids[0], 30), 64).has_value());
 }
 
 TEST(TreeTest, DigestOfSettlesWhatLiesBelow) {

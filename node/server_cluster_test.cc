@@ -246,7 +246,7 @@ TEST_F(ServerClusterTest, PeersChangeWhileClientsWriteAndAsk) {
     for (const std::vector<std::string>& peers : lists) {
       options.replica.peers = peers;
       nodes_[0]->server().TakeUp(options);
-      EXPECT_EQ(nodes_[0]->server().replica().members().size(), peers.size());
+      EXPECT_EQ(nodes_[0]->server().replica().cluster().members.size(), peers.size());
       EXPECT_OK(nodes_[0]->Root());
     }
   } while (!is_done);

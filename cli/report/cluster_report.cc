@@ -189,12 +189,12 @@ std::string DescribeLists(const v1::StatusResponse& status) {
 }
 
 void AddRepairRows(const v1::RepairStats& repair, Table& table) {
-  std::string sessions = FormatCount(repair.session_count(), "session", "sessions");
+  std::string repairs = FormatCount(repair.session_count(), "repair", "repairs");
   if (repair.failed_session_count() > 0) {
-    absl::StrAppend(&sessions, " and ", FormatCount(repair.failed_session_count()), " failed");
+    absl::StrAppend(&repairs, " and ", FormatCount(repair.failed_session_count()), " failed");
   }
   table.AddRow(
-      {"repair", absl::StrCat(sessions, ", ",
+      {"repair", absl::StrCat(repairs, ", ",
                               FormatCount(repair.round_trip_count(), "round trip", "round trips"),
                               ", ", FormatBytes(repair.metadata_bytes()), " of metadata")});
   std::string records = absl::StrCat(

@@ -204,7 +204,7 @@ TEST(ClusterReportTest, ShowsAllOfTheStatusInUnitsOfPeople) {
             "the log\n"
             "lists     by an index of keys: 1 MiB, and 16 KiB of memory\n"
             "cache     2,000 hits, 1 miss\n"
-            "repair    2 sessions, 7 round trips, 2 KiB of metadata\n"
+            "repair    2 repairs, 7 round trips, 2 KiB of metadata\n"
             "          fetched 1 record (100 B), sent 0 records (0 B)\n"
             "push      sent 5 records, dropped 0, received 0\n"
             "network   2 connections, room for 1,000 more\n"
@@ -268,7 +268,7 @@ TEST(ClusterReportTest, ShowsWhatIsWrongOnlyWhenItIs) {
   status.add_recovery("read 3 segments");
   const std::string table = StatusTable(status, Detail::kAll);
   EXPECT_THAT(table, HasSubstr("12,345, and 1 deleted, 3 damaged\n"));
-  EXPECT_THAT(table, HasSubstr("2 sessions and 4 failed, 7 round trips"));
+  EXPECT_THAT(table, HasSubstr("2 repairs and 4 failed, 7 round trips"));
   EXPECT_THAT(table, HasSubstr("values    0 B written as 0 B\n"));
   EXPECT_THAT(table, HasSubstr("space     8 MiB dead, 2 MiB expired, 1 MiB to be freed, 3 "
                                "segments compacted, 2 left alone as damaged\n"));

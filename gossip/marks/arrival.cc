@@ -5,29 +5,26 @@
 
 namespace slipstream::gossip {
 
-void Arrival::OnMet(const std::string& endpoint, const Token& heads) {
-  if (has_arrived_) return;
-  met_with_[endpoint] = heads;
-  exhausted_.erase(endpoint);
+void Arrival::OnMet(NodeId node_id, const Token& heads) {
+  if (!has_arrived_) meetings_[node_id] = {.heads = heads};
 }
 
-void Arrival::OnPassAnswered(const std::string& endpoint, const absl::Status& status) {
-  // A key in quarantine, or a record that is held back, fails every pass until somebody mends it.
-  if (absl::IsDataLoss(status) || absl::IsUnavailable(status)) exhausted_.insert(endpoint);
+void Arrival::OnExhausted(NodeId node_id) {
+  if (!has_arrived_) meetings_[node_id].is_exhausted = true;
 }
 
 void Arrival::Review(absl::Time now) {
   if (has_arrived_) return;
   if (!started_at_.has_value()) started_at_ = now;
   const absl::Duration uptime = now - *started_at_;
-  const auto& members = roster_.members();
-  std::erase_if(met_with_, [&](const auto& each) { return !members.contains(each.first); });
-  std::erase_if(exhausted_, [&](const auto& each) { return !members.contains(each); });
+  const auto& members = roster_.members().others();
+  std::erase_if(meetings_,
+                [this](const auto& each) { return roster_.Find(each.first) == nullptr; });
   awaited_.clear();
   bool reaches_any = false;
-  for (const auto& [endpoint, member] : members) {
-    reaches_any = reaches_any || member.contact.is_reachable;
-    if (awaited_.empty()) awaited_ = AwaitedOf(endpoint, member, uptime);
+  for (const Member* const member : members) {
+    reaches_any = reaches_any || member->is_reachable();
+    if (awaited_.empty()) awaited_ = AwaitedOf(*member, uptime);
   }
   const bool is_searching = !members.empty() && !reaches_any && uptime < kSearchTime;
   if (awaited_.empty() && is_searching) awaited_ = "it reaches no peer yet";
@@ -39,20 +36,21 @@ void Arrival::Review(absl::Time now) {
   }
 }
 
-std::string Arrival::AwaitedOf(const std::string& endpoint, const Roster::Member& member,
-                               absl::Duration uptime) const {
-  if (!member.standing.has_value()) {
-    const bool is_pending = !member.contact.is_tried && uptime < kCallBackTime;
+std::string Arrival::AwaitedOf(const Member& member, absl::Duration uptime) const {
+  const std::string& endpoint = member.endpoint;
+  const Roster::Peer* const peer = roster_.Find(member);
+  if (peer == nullptr) {
+    const bool is_pending = member.state == PeerState::kUnknown && uptime < kCallBackTime;
     return is_pending ? absl::StrCat("it is calling ", endpoint) : "";
   }
-  const bool owes_round = !ledger_.votes() && round_.Needs(endpoint);
-  const bool lacks_writes = !ledger_.Covers(met_with_.at(endpoint));
-  if ((owes_round || lacks_writes) && !exhausted_.contains(endpoint)) {
+  const Meeting& meeting = meetings_.at(member.node_id());
+  const bool owes_round = !ledger_.votes() && round_.Needs(member.node_id());
+  if ((owes_round || !ledger_.Covers(meeting.heads)) && !meeting.is_exhausted) {
     return absl::StrCat("it is catching up with ", endpoint);
   }
   // A peer with other --peers may never call.
-  if (uptime < kCallBackTime && !Reaches(*member.standing, actor_) &&
-      member.standing->member_count == roster_.member_count()) {
+  if (uptime < kCallBackTime && !Reaches(peer->standing, actor_) &&
+      peer->standing.member_count == roster_.member_count()) {
     return absl::StrCat(endpoint, " does not reach it yet");
   }
   return "";

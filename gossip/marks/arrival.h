@@ -8,10 +8,8 @@
 #define SLIPSTREAM_GOSSIP_MARKS_ARRIVAL_H_
 
 #include <map>
-#include <set>
 #include <string>
 
-#include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
 #include "base/version.h"
@@ -19,6 +17,8 @@
 #include "gossip/marks/roster.h"
 #include "gossip/marks/round.h"
 #include "gossip/marks/token.h"
+#include "gossip/members.h"
+#include "gossip/node_summary.h"
 
 namespace slipstream::gossip {
 
@@ -36,10 +36,11 @@ class Arrival {
   Arrival(base::ActorId actor, const Roster* roster, const Ledger* ledger, const Round* round)
       : actor_(actor), roster_(*roster), ledger_(*ledger), round_(*round) {}
 
-  // The member at `endpoint` has answered for the first time since it was away, and has `heads`.
-  void OnMet(const std::string& endpoint, const Token& heads);
-  // A pass has taken an answer of that member, with the outcome `status`.
-  void OnPassAnswered(const std::string& endpoint, const absl::Status& status);
+  // A member has answered for the first time since it was away, and has `heads`.
+  void OnMet(NodeId node_id, const Token& heads);
+  // A catch-up has got all from it that can be had, and that was not enough: a key in quarantine,
+  // or a record that is held back, fails every catch-up until somebody mends it.
+  void OnExhausted(NodeId node_id);
   // Looks at all again. The first call is the node's start.
   void Review(absl::Time now);
   // When Review is due even if nothing happens.
@@ -49,15 +50,18 @@ class Arrival {
   const std::string& awaited() const { return awaited_; }
 
  private:
-  std::string AwaitedOf(const std::string& endpoint, const Roster::Member& member,
-                        absl::Duration uptime) const;
+  struct Meeting {
+    Token heads;
+    bool is_exhausted = false;
+  };
+
+  std::string AwaitedOf(const Member& member, absl::Duration uptime) const;
 
   const base::ActorId actor_;
   const Roster& roster_;
   const Ledger& ledger_;
   const Round& round_;
-  std::map<std::string, Token> met_with_;  // By endpoint: its heads when they met.
-  std::set<std::string> exhausted_;        // Endpoints that have given all that they can.
+  std::map<NodeId, Meeting> meetings_;
   absl::optional<absl::Time> started_at_;
   absl::Time next_review_ = absl::InfiniteFuture();
   bool has_arrived_ = false;

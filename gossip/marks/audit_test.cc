@@ -8,6 +8,7 @@
 #include "gossip/marks/ledger.h"
 #include "gossip/marks/roster.h"
 #include "gossip/marks/standing.h"
+#include "gossip/members.h"
 #include "gtest/gtest.h"
 
 namespace slipstream::gossip {
@@ -33,7 +34,8 @@ class AuditTest : public testing::Test {
   }
 
   Ledger ledger_;
-  const Roster roster_{kOwnId, &ledger_, {}};
+  Members members_;
+  const Roster roster_{kOwnId, &members_, &ledger_, {}};
   Audit audit_;
   absl::Time now_ = absl::UnixEpoch();
 };

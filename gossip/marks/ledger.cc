@@ -120,7 +120,7 @@ void Ledger::RaiseOver(const Token& orphans) {
 void Ledger::Add(Stretch stretch) {
   if (stretch.through <= stretch.after) return;
   absl::MutexLock lock(&mutex_);
-  // Joined with those that it touches, so that the pushes during a long pass take one place.
+  // Joined with those that it touches, so that the pushes during a long catch-up take one place.
   std::erase_if(waiting_, [&stretch](const Stretch& other) {
     if (other.actor != stretch.actor) return false;
     if (other.through < stretch.after || stretch.through < other.after) return false;

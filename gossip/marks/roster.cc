@@ -1,8 +1,7 @@
 #include "gossip/marks/roster.h"
 
 #include <algorithm>
-#include <set>
-#include <utility>
+#include <string>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -19,40 +18,39 @@ absl::Status MembersDiffer(absl::string_view what) {
 
 }  // namespace
 
-Roster::Roster(uint64_t node_id, const Ledger* ledger, const std::vector<Sighting>& others)
-    : node_id_(node_id), ledger_(ledger) {
+Roster::Roster(NodeId node_id, const Members* members, const Ledger* ledger,
+               const std::vector<Sighting>& others)
+    : node_id_(node_id), members_(*members), ledger_(*ledger) {
   for (const Sighting& other : others) sightings_[other.node_id] = other;
 }
 
-void Roster::SetMembers(const std::vector<Contact>& contacts) {
-  std::map<std::string, Member> before = std::exchange(members_, {});
-  for (const Contact& contact : contacts) {
-    Member& member = members_[contact.endpoint] = std::move(before[contact.endpoint]);
-    if (!contact.is_reachable || contact.node_id != member.contact.node_id) member.standing.reset();
-    member.contact = contact;
-  }
+void Roster::OnMembersChanged() {
+  std::erase_if(present_,
+                [this](const auto& each) { return members_.FindReachable(each.first) == nullptr; });
+  std::erase_if(old_, [this](NodeId node_id) { return !members_.Has(node_id); });
   // One that never answered may be any of those that an earlier life knew.
-  if (FindNode(0) != nullptr) return;
-  std::erase_if(sightings_, [this](const auto& each) { return FindNode(each.first) == nullptr; });
+  if (members_.Has(0)) return;
+  std::erase_if(sightings_, [this](const auto& each) { return !members_.Has(each.first); });
 }
 
-Roster::Heard Roster::OnStanding(const std::string& endpoint, uint64_t call,
+Roster::Heard Roster::OnStanding(NodeId node_id, uint64_t call,
                                  const absl::optional<Standing>& standing) {
-  const auto found = members_.find(endpoint);
-  if (found == members_.end() || !found->second.contact.is_reachable) return Heard::kIgnored;
-  Member& member = found->second;
-  if (call < member.believed_call) return Heard::kIgnored;
-  member.believed_call = call;
-  member.is_old = !standing.has_value();
-  // Whether another node at this endpoint is a member, gossip has yet to judge.
-  if (member.is_old || standing->node_id != member.contact.node_id) {
-    member.standing.reset();
+  const Peer* const before = Find(node_id);
+  if (members_.FindReachable(node_id) == nullptr) return Heard::kIgnored;
+  if (before != nullptr && call < before->believed_call) return Heard::kIgnored;
+  old_.erase(node_id);
+  if (!standing.has_value()) old_.insert(node_id);
+  // Whether another node at its endpoint is a member, gossip has yet to judge.
+  if (!standing.has_value() || standing->node_id != node_id) {
+    present_.erase(node_id);
     return Heard::kIgnored;
   }
-  const bool is_first = !member.standing.has_value() || member.standing->actor != standing->actor;
-  if (is_first) member.marks = {};
-  member.marks.Add(standing->heads);
-  member.standing = standing;
+  const bool is_first = before == nullptr || before->standing.actor != standing->actor;
+  Peer& peer = present_[node_id];
+  if (is_first) peer.marks = {};
+  peer.marks.Add(standing->heads);
+  peer.standing = *standing;
+  peer.believed_call = call;
   Remember(*standing);
   return is_first ? Heard::kFirst : Heard::kAgain;
 }
@@ -68,24 +66,21 @@ void Roster::Remember(const Standing& standing) {
   if (standing.was_rolled_back && standing.votes) sighting.is_rolled_back = false;
 }
 
-bool Roster::OnMark(const std::string& endpoint, base::ActorId actor, const base::Version& mark,
-                    base::Lsn lsn) {
-  const auto found = members_.find(endpoint);
-  if (found == members_.end()) return false;
-  Member& member = found->second;
-  if (!member.standing.has_value() || member.standing->actor != actor) return false;
-  member.marks.Add(mark);
-  Sighting& sighting = sightings_.at(member.contact.node_id);
+bool Roster::OnMark(NodeId node_id, base::ActorId actor, const base::Version& mark, base::Lsn lsn) {
+  const auto peer = present_.find(node_id);
+  if (peer == present_.end() || peer->second.standing.actor != actor) return false;
+  peer->second.marks.Add(mark);
+  Sighting& sighting = sightings_.at(node_id);
   sighting.lsn = std::max(sighting.lsn, lsn);
   return true;
 }
 
 absl::Status Roster::CheckVersions() const {
-  for (const auto& [endpoint, member] : members_) {
-    if (!member.is_old) continue;
+  for (const Member* const member : members_.others()) {
+    if (!old_.contains(member->node_id())) continue;
     return base::WithReason(
-        absl::FailedPreconditionError(
-            absl::StrCat(endpoint, " runs a version without levels and tokens; upgrade it first")),
+        absl::FailedPreconditionError(absl::StrCat(
+            member->endpoint, " runs a version without levels and tokens; upgrade it first")),
         kReasonMemberOld);
   }
   return absl::OkStatus();
@@ -93,16 +88,18 @@ absl::Status Roster::CheckVersions() const {
 
 absl::Status Roster::CheckMembers() const {
   SLIP_RETURN_IF_ERROR(CheckVersions());
-  std::map<uint64_t, absl::string_view> names = {{node_id_, "this node"}};
-  for (const auto& [endpoint, member] : members_) {
-    if (member.contact.node_id == 0) continue;
-    if (const auto [other, is_new] = names.emplace(member.contact.node_id, endpoint); !is_new) {
+  std::map<NodeId, absl::string_view> names = {{node_id_, "this node"}};
+  for (const Member* const member : members_.others()) {
+    if (member->node_id() == 0) continue;
+    const std::string& endpoint = member->endpoint;
+    if (const auto [other, is_new] = names.emplace(member->node_id(), endpoint); !is_new) {
       return MembersDiffer(absl::StrCat(
           endpoint, " has the node id of ", other->second,
           "; name each node once in --peers, and start a copied node with an empty directory"));
     }
-    if (member.standing.has_value() && !NamesSameMembers(*member.standing)) {
-      return MembersDiffer(absl::StrCat("the ", member.standing->member_count, " members of ",
+    const Peer* const peer = Find(*member);
+    if (peer != nullptr && !NamesSameMembers(peer->standing)) {
+      return MembersDiffer(absl::StrCat("the ", peer->standing.member_count, " members of ",
                                         endpoint, " are not the ", member_count(),
                                         " of this node; give all the same --peers"));
     }
@@ -112,10 +109,8 @@ absl::Status Roster::CheckMembers() const {
 
 // Who cannot be reached may have another node id by now, so only their number counts.
 bool Roster::NamesSameMembers(const Standing& standing) const {
-  std::set<uint64_t> node_ids = {node_id_};
-  for (const auto& [endpoint, member] : members_) {
-    if (member.standing.has_value()) node_ids.insert(member.contact.node_id);
-  }
+  std::set<NodeId> node_ids = {node_id_};
+  for (const auto& [node_id, peer] : present_) node_ids.insert(node_id);
   for (const Sighting& other : standing.others) {
     if (other.is_reachable) node_ids.insert(other.node_id);
   }
@@ -127,40 +122,39 @@ absl::Status Roster::Check(Level level) const {
   constexpr absl::string_view kNoVote = " has yet to catch up with every member";
   std::vector<std::string> missing;
   if (!votes()) missing.push_back(absl::StrCat("this node", kNoVote));
-  for (const auto& [endpoint, member] : members_) {
-    if (Votes(member)) continue;
+  for (const Member* const member : members_.others()) {
+    const Peer* const peer = Find(*member);
+    if (peer != nullptr && Votes(*peer)) continue;
     missing.push_back(
-        absl::StrCat(endpoint, member.standing.has_value() ? kNoVote : " is not reachable"));
+        absl::StrCat(member->endpoint, peer != nullptr ? kNoVote : " is not reachable"));
   }
   const size_t needed = MembersNeeded(level, member_count());
-  if (member_count() - missing.size() >= needed) return absl::OkStatus();
+  if (members_.others().size() + 1 - missing.size() >= needed) return absl::OkStatus();
   return base::WithReason(absl::UnavailableError(absl::StrCat(
                               "level ", LevelName(level), " takes ", needed, " of ", member_count(),
                               " members: ", absl::StrJoin(missing, "; "))),
                           kReasonLevelUnreachable);
 }
 
-bool Roster::Votes(const Member& member) const {
-  return member.standing.has_value() && member.standing->votes &&
-         !sightings_.at(member.contact.node_id).is_rolled_back;
+bool Roster::Votes(const Peer& peer) const {
+  return peer.standing.votes && !sightings_.at(peer.standing.node_id).is_rolled_back;
 }
 
-bool Roster::Covers(const Member& member, const Token& token) const {
-  return member.standing.has_value() && ledger_->Implies(member.marks, token);
+bool Roster::Covers(const Peer& peer, const Token& token) const {
+  return ledger_.Implies(peer.marks, token);
 }
 
 size_t Roster::CountCovering(const Token& token) const {
-  size_t count = votes() && ledger_->Covers(token) ? 1 : 0;
-  for (const auto& [endpoint, member] : members_) {
-    if (Votes(member) && Covers(member, token)) ++count;
+  size_t count = votes() && ledger_.Covers(token) ? 1 : 0;
+  for (const auto& [node_id, peer] : present_) {
+    if (Votes(peer) && Covers(peer, token)) ++count;
   }
   return count;
 }
 
 bool Roster::Runs(base::ActorId actor) const {
-  return std::any_of(members_.begin(), members_.end(), [actor](const auto& each) {
-    return each.second.standing.has_value() && each.second.standing->actor == actor;
-  });
+  return std::any_of(present_.begin(), present_.end(),
+                     [actor](const auto& each) { return each.second.standing.actor == actor; });
 }
 
 bool Roster::IsReachedBy(const Standing& standing) const {
@@ -170,20 +164,23 @@ bool Roster::IsReachedBy(const Standing& standing) const {
 }
 
 std::vector<Sighting> Roster::Others() const {
-  std::map<uint64_t, Sighting> sightings = sightings_;
-  for (const auto& [endpoint, member] : members_) {
-    if (member.standing.has_value()) sightings.at(member.contact.node_id).is_reachable = true;
-  }
   std::vector<Sighting> others;
-  for (const auto& [node_id, sighting] : sightings) others.push_back(sighting);
+  for (const auto& [node_id, sighting] : sightings_) {
+    others.emplace_back(sighting).is_reachable = present_.contains(node_id);
+  }
   return others;
 }
 
-const Roster::Member* Roster::FindNode(uint64_t node_id) const {
-  for (const auto& [endpoint, member] : members_) {
-    if (member.contact.node_id == node_id) return &member;
-  }
-  return nullptr;
+size_t Roster::member_count() const { return members_.others().size() + 1; }
+
+const Roster::Peer* Roster::Find(NodeId node_id) const {
+  const auto peer = present_.find(node_id);
+  return peer == present_.end() ? nullptr : &peer->second;
+}
+
+const Roster::Peer* Roster::Find(const Member& member) const {
+  // A copy of a member has its node id, and is left out.
+  return member.is_reachable() ? Find(member.node_id()) : nullptr;
 }
 
 }  // namespace slipstream::gossip

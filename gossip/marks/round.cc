@@ -18,28 +18,26 @@ void Round::Review(absl::Time now, absl::Duration patience) {
   covered_ = now - orphans_since_ >= patience ? orphans_ : Token();
   if (ledger_.votes() && covered_.empty()) return;
   ++number_;
-  for (const auto& [endpoint, actor] : actors_) owing_.insert(endpoint);
+  for (const auto& [node_id, actor] : actors_) owing_.insert(node_id);
 }
 
-void Round::OnPassed(const std::string& endpoint, uint64_t number) {
+void Round::OnCaughtUp(NodeId node_id, uint64_t number) {
   if (number != number_ || PresentActors() != actors_) return;
-  if (owing_.erase(endpoint) == 0 || !owing_.empty()) return;
+  if (owing_.erase(node_id) == 0 || !owing_.empty()) return;
   ledger_.RaiseOver(covered_);
   ledger_.set_doubt(Doubt::kNone);
 }
 
 Round::Actors Round::PresentActors() const {
   Actors actors;
-  for (const auto& [endpoint, member] : roster_.members()) {
-    if (!member.standing.has_value()) return {};
-    actors[endpoint] = member.standing->actor;
-  }
-  return roster_.CheckMembers().ok() ? actors : Actors();
+  for (const auto& [node_id, peer] : roster_.present()) actors[node_id] = peer.standing.actor;
+  return actors.size() + 1 == roster_.member_count() && roster_.CheckMembers().ok() ? actors
+                                                                                    : Actors();
 }
 
 Token Round::FindOrphans() const {
-  for (const auto& [endpoint, member] : roster_.members()) {
-    if (member.standing->has_strangers) return {};
+  for (const auto& [node_id, peer] : roster_.present()) {
+    if (peer.standing.has_newcomers) return {};
   }
   Token orphans;
   for (const base::Version& version : ledger_.ahead()) {

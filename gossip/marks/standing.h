@@ -8,12 +8,13 @@
 #include "base/lsn.h"
 #include "base/version.h"
 #include "gossip/marks/token.h"
+#include "gossip/node_summary.h"
 
 namespace slipstream::gossip {
 
 // What one node knows of another.
 struct Sighting {
-  uint64_t node_id = 0;
+  NodeId node_id = 0;
   base::ActorId actor = base::ActorId{0};  // Of the last life that it has heard from.
   base::Lsn lsn = 0;                       // That life's log was durable so far.
   bool is_rolled_back = false;             // Its log got shorter, and it has not made up for that.
@@ -22,7 +23,7 @@ struct Sighting {
 };
 
 struct Standing {
-  uint64_t node_id = 0;
+  NodeId node_id = 0;
   base::ActorId actor = base::ActorId{0};
   Token heads;
   Token ahead;               // It may hold versions up to these, beyond its marks.
@@ -31,8 +32,8 @@ struct Standing {
   bool votes = false;
   bool was_rolled_back = false;  // It has learned so in this life.
   bool is_catching_up = false;
-  bool needs_repair = false;   // It has a key in quarantine, or its last pass failed.
-  bool has_strangers = false;  // Nodes that are no members call it.
+  bool needs_repair = false;   // It has a key in quarantine, or its last catch-up failed.
+  bool has_newcomers = false;  // Nodes that are no members call it.
   uint32_t member_count = 0;   // With itself.
   std::vector<Sighting> others;
 };

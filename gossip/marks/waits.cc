@@ -57,8 +57,9 @@ absl::Status Waits::TokenAhead(const Token& token) const {
   std::string mend =
       "nor has any member that it reaches: they are on a node that is away, were lost with its "
       "disk, or are of another cluster";
-  for (const auto& [endpoint, member] : roster_.members()) {
-    if (roster_.Covers(member, token)) mend = absl::StrCat(endpoint, " has them");
+  for (const auto& [node_id, peer] : roster_.present()) {
+    if (!roster_.Covers(peer, token)) continue;
+    mend = absl::StrCat(roster_.members().Find(node_id)->endpoint, " has them");
   }
   return base::WithReason(absl::UnavailableError(absl::StrCat(
                               "this node does not have all the writes asked for; ", mend)),
@@ -89,12 +90,12 @@ std::vector<Superseded> Waits::SupersededOf(const Wait& wait) const {
   return found;
 }
 
-Token Waits::WantedFrom(const Roster::Member& member, absl::Time since) const {
+Token Waits::WantedFrom(const Roster::Peer& peer, absl::Time since) const {
   Token wanted;
   for (const Waiting& waiting : waiting_) {
     if (waiting.since > since) break;
     if (waiting.wait.first_written != 0) continue;
-    for (const base::Version& mark : member.marks) {
+    for (const base::Version& mark : peer.marks) {
       const base::Version asked{waiting.wait.token.Of(mark.actor), mark.actor};
       if (asked.hlc <= mark.hlc) wanted.Add(asked);
     }

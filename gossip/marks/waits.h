@@ -53,8 +53,8 @@ class Waits {
   // Ends the waits that are over. `check` is Roster::Check, or remembers it.
   void Settle(absl::Time now, absl::FunctionRef<absl::Status(Level)> check, Answers& answers);
 
-  // Returns what `member` covers of the tokens that have waited for this node since `since`.
-  Token WantedFrom(const Roster::Member& member, absl::Time since) const;
+  // Returns what `peer` covers of the tokens that have waited for this node since `since`.
+  Token WantedFrom(const Roster::Peer& peer, absl::Time since) const;
   // When the oldest began, and when the next runs out; the infinite future if there is none.
   absl::Time oldest() const;
   absl::Time next_deadline() const;

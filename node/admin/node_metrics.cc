@@ -155,7 +155,7 @@ void AddPeerGauge(const std::vector<MemberState>& members, absl::string_view nam
 }
 
 void AddPeerMetrics(const Replica& replica, MetricsText& text) {
-  const std::vector<MemberState> members = replica.members();
+  const std::vector<MemberState> members = replica.cluster().members;
   const absl::Time now = WallNow();
   const auto always = [](double value) { return absl::make_optional(value); };
   AddPeerGauge(
@@ -194,8 +194,8 @@ void AddRepairMetrics(const Replica& replica, MetricsText& text) {
   text.Add(differences.Read(), differences.bounds());
   const RepairStats repair = replica.repair_stats();
   text.BeginCounter("slipstream_repair_sessions_total", "Repairs that this node has begun.");
-  text.Add(repair.session_count, {{"result", "ok"}});
-  text.Add(repair.failed_session_count, {{"result", "failed"}});
+  text.Add(repair.repair_count, {{"result", "ok"}});
+  text.Add(repair.failed_repair_count, {{"result", "failed"}});
   text.AddCounter("slipstream_repair_round_trips_total", "Calls that they took.",
                   repair.round_trip_count);
   text.AddCounter("slipstream_repair_overhead_bytes_total",

@@ -40,7 +40,7 @@ ReadinessCheck CheckClock(Replica& replica) {
 }
 
 ReadinessCheck CheckPeers(const Replica& replica) {
-  const std::string awaited = replica.AwaitedForArrival();
+  const std::string awaited = replica.cluster().awaited;
   if (!awaited.empty()) return {kPeers, false, awaited};
   return {kPeers, true, "it has caught up with those that it reached at its start"};
 }

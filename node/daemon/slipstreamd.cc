@@ -142,16 +142,16 @@ void LogTracedCall(const TracedCall& call, Log& log) {
 
 // Logs what is new since the last look.
 void LogNews(Server& server, StateReport& report, Log& log) {
-  const NodeState state{
-      .members = server.replica().members(),
-      .newcomers = server.replica().newcomers(),
-      .failed_session_count = server.replica().repair_stats().failed_session_count,
-      .space_error = server.maintenance().space_error(),
-      .clock_problem = server.replica().ClockProblem(WallNow()),
-      .doubt = server.replica().has_peers() ? server.replica().store().ledger().doubt()
-                                            : gossip::Doubt::kNone,
-      .was_rolled_back = server.replica().standing().was_rolled_back,
-      .faults = server.replica().store().faults().report()};
+  const NodeState state{.members = server.replica().cluster().members,
+                        .newcomers = server.replica().cluster().newcomers,
+                        .failed_repair_count = server.replica().repair_stats().failed_repair_count,
+                        .space_error = server.maintenance().space_error(),
+                        .clock_problem = server.replica().ClockProblem(WallNow()),
+                        .doubt = server.replica().has_peers()
+                                     ? server.replica().store().ledger().doubt()
+                                     : gossip::Doubt::kNone,
+                        .was_rolled_back = server.replica().standing().was_rolled_back,
+                        .faults = server.replica().store().faults().report()};
   LogEvents(report.Look(state, SteadyNow()), log);
   for (const TracedCall& call : server.serving().traces->Take()) LogTracedCall(call, log);
 }

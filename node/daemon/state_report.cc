@@ -28,8 +28,8 @@ std::string NameOf(const MemberState& state) {
   return absl::StrCat(state.summary->name, " (", state.endpoint, ")");
 }
 
-// Two sessions, so that one that was broken off is none.
-constexpr uint64_t kFailedSessionsMin = 2;
+// Two repairs, so that one that was broken off is none.
+constexpr uint64_t kFailedRepairsMin = 2;
 
 }  // namespace
 
@@ -51,7 +51,7 @@ std::vector<StateEvent> StateReport::Look(const NodeState& state, absl::Duration
   for (const MemberState& seen : state.members) {
     Member& member = members_[seen.endpoint];
     LookAtPresence(seen, now, member, events);
-    LookAtRepair(seen, state.failed_session_count, now, member, events);
+    LookAtRepair(seen, state.failed_repair_count, now, member, events);
     LookAtHeldBack(seen, now, member, events);
   }
   LookAtNewcomers(state.newcomers, events);
@@ -122,7 +122,7 @@ void StateReport::LookAtPresence(const MemberState& state, absl::Duration now, M
   }
 }
 
-void StateReport::LookAtRepair(const MemberState& state, uint64_t failed_session_count,
+void StateReport::LookAtRepair(const MemberState& state, uint64_t failed_repair_count,
                                absl::Duration now, Member& member,
                                std::vector<StateEvent>& events) {
   bool keeps_failing = member.repair.told != 0;
@@ -133,9 +133,9 @@ void StateReport::LookAtRepair(const MemberState& state, uint64_t failed_session
     member.failing_since.reset();  // There is no repair to judge.
   } else if (!member.failing_since.has_value()) {
     member.failing_since = now;
-    member.failed_session_count = failed_session_count;
+    member.failed_repair_count = failed_repair_count;
   } else if (now - *member.failing_since >= kRepairPatience &&
-             failed_session_count >= member.failed_session_count + kFailedSessionsMin) {
+             failed_repair_count >= member.failed_repair_count + kFailedRepairsMin) {
     keeps_failing = true;
   }
   if (!Tells(member.repair, keeps_failing ? 1 : 0, now)) return;

@@ -23,9 +23,9 @@ namespace slipstream::node {
 
 // What a look at the node has found.
 struct NodeState {
-  std::vector<MemberState> members;            // As Replica::members().
-  std::vector<Newcomer> newcomers;             // As Replica::newcomers().
-  uint64_t failed_session_count = 0;           // As RepairStats.
+  std::vector<MemberState> members;            // As ClusterView::members.
+  std::vector<Newcomer> newcomers;             // As ClusterView::newcomers.
+  uint64_t failed_repair_count = 0;            // As RepairStats.
   absl::Status space_error;                    // As Maintenance::space_error().
   std::string clock_problem;                   // As Replica::ClockProblem().
   gossip::Doubt doubt = gossip::Doubt::kNone;  // Of a node with peers.
@@ -48,7 +48,7 @@ class StateReport {
   static constexpr absl::Duration kPeriod = absl::Minutes(1);
   // For so long after the first look at it no member is missed: nodes start one by one.
   static constexpr absl::Duration kStartGrace = absl::Seconds(3);
-  // For so long sessions with a member must fail, one after the other, to be worth a word.
+  // For so long repairs with a member must fail, one after the other, to be worth a word.
   static constexpr absl::Duration kRepairPatience = absl::Seconds(20);
 
   // Returns what is new since the last look. `now` is of a clock that never goes back.
@@ -67,9 +67,9 @@ class StateReport {
     Topic presence;
     Topic repair;
     Topic holding_back;
-    // While repair with it fails: since when, and what the count of failed sessions was then.
+    // While repair with it fails: since when, and what the count of failed repairs was then.
     absl::optional<absl::Duration> failing_since;
-    uint64_t failed_session_count = 0;
+    uint64_t failed_repair_count = 0;
   };
 
   // Returns whether to tell now that `topic` is in `condition`, and notes that it was told.
@@ -79,7 +79,7 @@ class StateReport {
                   std::vector<StateEvent>& events);
   static void LookAtPresence(const MemberState& state, absl::Duration now, Member& member,
                              std::vector<StateEvent>& events);
-  static void LookAtRepair(const MemberState& state, uint64_t failed_session_count,
+  static void LookAtRepair(const MemberState& state, uint64_t failed_repair_count,
                            absl::Duration now, Member& member, std::vector<StateEvent>& events);
 
   static void LookAtHeldBack(const MemberState& state, absl::Duration now, Member& member,

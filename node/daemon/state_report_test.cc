@@ -129,13 +129,13 @@ TEST_F(StateReportTest, TellsThatRepairKeepsFailing) {
   MemberState member = Up();
   LookAt(member);
   member.repair_error = absl::DeadlineExceededError("no answer in time");
-  EXPECT_THAT(Look({.members = {member}, .failed_session_count = 1}), IsEmpty());
+  EXPECT_THAT(Look({.members = {member}, .failed_repair_count = 1}), IsEmpty());
   now_ += StateReport::kRepairPatience;
-  EXPECT_THAT(Look({.members = {member}, .failed_session_count = 1}), IsEmpty()) << "only one did";
-  EXPECT_THAT(Look({.members = {member}, .failed_session_count = 3}),
+  EXPECT_THAT(Look({.members = {member}, .failed_repair_count = 1}), IsEmpty()) << "only one did";
+  EXPECT_THAT(Look({.members = {member}, .failed_repair_count = 3}),
               ElementsAre("repair_failing: repair with n2 (b:1) keeps failing, so the copies "
                           "differ: no answer in time"));
-  EXPECT_THAT(Look({.members = {member}, .failed_session_count = 4}), IsEmpty());
+  EXPECT_THAT(Look({.members = {member}, .failed_repair_count = 4}), IsEmpty());
   EXPECT_THAT(LookAt(Up()), ElementsAre("repair_works: repair with n2 (b:1) works again"));
 }
 

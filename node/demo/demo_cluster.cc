@@ -155,7 +155,7 @@ void DemoCluster::SetLinks() {
 
 bool DemoCluster::HaveMet() const {
   for (const Node& node : nodes_) {
-    for (const MemberState& member : node.server->replica().members()) {
+    for (const MemberState& member : node.server->replica().cluster().members) {
       if (!member.reachable) return false;
     }
   }

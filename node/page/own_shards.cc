@@ -14,7 +14,7 @@ constexpr uint64_t kDirtyBucketsMax = 16'384;
 
 void OwnShards::LookAt(merkle::Tree& tree, absl::Duration now) {
   const auto kept = [&tree](const base::KeyPrefix& prefix) {
-    return *tree.KeptDigestOf(prefix, /*bucket_count_max=*/0);
+    return tree.KeptDigestOf(prefix, /*bucket_count_max=*/0)->digest;
   };
   looked_at = now;
   settling = tree.progress().dirty_bucket_count > kDirtyBucketsMax;

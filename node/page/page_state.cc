@@ -81,7 +81,7 @@ std::vector<std::string> Problems(Replica& replica, const Maintenance& maintenan
   if (stats.damaged_key_count > 0) {
     problems.push_back(absl::StrCat("Damaged keys, not healed yet: ", stats.damaged_key_count));
   }
-  for (const auto& newcomer : replica.newcomers()) {
+  for (const auto& newcomer : replica.cluster().newcomers) {
     problems.push_back(absl::StrCat(newcomer.name, " (", newcomer.endpoint,
                                     ") calls this node but is not among its peers: add it there."));
   }
@@ -162,8 +162,8 @@ std::string StateOfServingNode(const Serving& serving, const Maintenance& mainte
       {"problems", Problems(replica, maintenance, stats)},
       {"members", members},
       {"sessions",
-       {{"ok_count", repair.session_count},
-        {"failed_count", repair.failed_session_count},
+       {{"ok_count", repair.repair_count},
+        {"failed_count", repair.failed_repair_count},
         {"received_count", repair.received_record_count},
         {"sent_count", repair.sent_record_count}}},
       {"traffic", TrafficJson(serving, repair)},

@@ -15,7 +15,7 @@
 namespace slipstream::node {
 namespace {
 
-// Under constant writes only repair sessions show that copies agree, and those that find nothing
+// Under constant writes only audits show that copies agree, and those that find nothing
 // become rare.
 absl::Duration PatienceAt(absl::Duration gossip_interval) {
   return std::max(absl::Minutes(1), 3 * gossip::Difference::kBackoffIntervalsMax * gossip_interval);
@@ -98,7 +98,7 @@ void ShardSurvey::Run() {
 }
 
 Survey ShardSurvey::Look() {
-  const std::vector<MemberState> members = replica_->members();
+  const std::vector<MemberState> members = replica_->cluster().members;
   const absl::Time wall = WallNow();
   own_.LookAt(replica_->tree(), SteadyNow());
   const bool is_wanted = TakeInterest();

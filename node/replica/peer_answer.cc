@@ -12,6 +12,7 @@
 #include "base/error_reason.h"
 #include "base/key_id.h"
 #include "base/status_macros.h"
+#include "node/replica/repair_view.h"
 #include "node/store/record_check.h"
 #include "storage/engine.h"
 
@@ -116,11 +117,33 @@ absl::StatusOr<ListChangesResponse> AnswerListChanges(ReplicaStore& store,
                                                       const ListChangesRequest& request,
                                                       const PeerAnswerLimits& limits) {
   ListChangesResponse response{.actor = store.engine().actor()};
-  if (request.from == base::KeyId{}) response.marks = store.ledger().Beyond(request.known);
+  if (request.from == base::KeyId{}) {
+    response.marks = store.ledger().Beyond(request.known);
+    response.stamp = store.changes().BeginStamp();
+  }
+  ChangeQuery query = request;
+  query.known = store.ledger().Expand(request.known);
+  query.entries_max = std::min(request.entries_max, limits.message_bytes_max / kEntryBytes);
   const bool was_damaged = !store.CheckUndamaged().ok();
-  SLIP_ASSIGN_OR_RETURN(response.page,
-                        store.changes().List(store.engine(), store.ledger().Expand(request.known),
-                                             request.from, limits.message_bytes_max / kEntryBytes));
+  SLIP_ASSIGN_OR_RETURN(response.page, store.changes().List(store.engine(), query));
+  response.is_partial = was_damaged || !store.CheckUndamaged().ok();
+  return response;
+}
+
+absl::StatusOr<merkle::ReconcileResponse> AnswerReconcile(ReplicaStore& store,
+                                                          const merkle::ReconcileRequest& request,
+                                                          const PeerAnswerLimits& limits) {
+  // A descent begins. It would go down every subtree that is not settled; that of a caller without
+  // entries goes down all of them anyway.
+  if (!request.subtrees.empty() && request.subtrees[0].prefix.bit_count == 0 &&
+      request.subtrees[0].present != 0) {
+    store.SettleTree(ReplicaStore::Effort::kMuch);
+  }
+  const bool was_damaged = !store.CheckUndamaged().ok();
+  RepairView view(&store);
+  SLIP_ASSIGN_OR_RETURN(
+      merkle::ReconcileResponse response,
+      merkle::Respond(view, request, ReconcileLimitsFor(limits.message_bytes_max)));
   response.is_partial = was_damaged || !store.CheckUndamaged().ok();
   return response;
 }

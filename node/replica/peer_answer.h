@@ -1,4 +1,4 @@
-// What a replica answers to the requests of its peers' repair sessions and pushes.
+// What a replica answers to its peers' pushes, repairs and reads.
 //
 // Answered from the state at hand: nothing is kept between calls. Requests may be hostile: what
 // breaks the protocol is refused, whole, before anything is applied.
@@ -30,6 +30,9 @@ inline PeerAnswerLimits LimitsOf(const ReplicaOptions& options) {
 // The key_ids that one request may ask for.
 inline constexpr size_t kFetchKeyIdsMax = 4096;
 
+// After no answer in time, a peer is asked for this part of what it was asked for.
+inline constexpr size_t kLateDivisor = 8;
+
 // The limits of reconciliation that fit the transport's messages.
 merkle::ReconcileLimits ReconcileLimitsFor(size_t message_bytes_max);
 
@@ -53,6 +56,11 @@ absl::StatusOr<PushRecordsResponse> AnswerPushRecords(ReplicaStore& store,
 absl::StatusOr<ListChangesResponse> AnswerListChanges(ReplicaStore& store,
                                                       const ListChangesRequest& request,
                                                       const PeerAnswerLimits& limits);
+
+// Takes a descent of the trees one step further.
+absl::StatusOr<merkle::ReconcileResponse> AnswerReconcile(ReplicaStore& store,
+                                                          const merkle::ReconcileRequest& request,
+                                                          const PeerAnswerLimits& limits);
 
 // DATA_LOSS if one of the keys is in quarantine: "nothing" would be a lie.
 absl::StatusOr<ReadVersionsResponse> AnswerReadVersions(ReplicaStore& store,

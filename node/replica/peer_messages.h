@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
+#include <type_traits>
 #include <variant>
 #include <vector>
 
@@ -73,16 +74,16 @@ struct AskStandingResponse {
   gossip::Standing standing;
 };
 
-struct ListChangesRequest {
-  gossip::Token known;  // The caller covers this, and what it implies.
-  base::KeyId from;     // Zero for the first page.
-};
+// The caller also covers what `known` implies.
+using ListChangesRequest = ChangeQuery;
 struct ListChangesResponse {
   base::ActorId actor = base::ActorId{0};  // Of the node that answers.
   gossip::Marks
       marks;  // Of the first page: those beyond `known`, from before any entry was looked at.
   ChangePage page;
   bool is_partial = false;  // Keys in quarantine may be missing.
+  Stamp stamp =
+      0;  // Of the first page: it began before any entry was looked at. 0: it does not say.
 };
 
 // What a node has of one key.
@@ -108,6 +109,18 @@ using PeerRequest =
 using PeerResponse = std::variant<ExchangeRootsResponse, merkle::ReconcileResponse,
                                   FetchRecordsResponse, PushRecordsResponse, AskStandingResponse,
                                   ListChangesResponse, ReadVersionsResponse>;
+
+// Returns the index of the alternative `Request`.
+template <typename Request, size_t kKind = 0>
+constexpr size_t KindOf() {
+  if constexpr (std::is_same_v<Request, std::variant_alternative_t<kKind, PeerRequest>>) {
+    return kKind;
+  } else {
+    return KindOf<Request, kKind + 1>();
+  }
+}
+template <typename Request>
+using ResponseTo = std::variant_alternative_t<KindOf<Request>(), PeerResponse>;
 
 // Bytes of an encoded request and response, as the transport moved them.
 struct WireBytes {

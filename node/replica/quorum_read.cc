@@ -2,17 +2,20 @@
 
 #include <algorithm>
 #include <utility>
-#include <variant>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "base/check.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
-#include "node/replica/pass.h"
 #include "storage/entry.h"
 
 namespace slipstream::node {
+namespace {
+
+constexpr absl::string_view kNoVote = "it has restarted, or has yet to catch up";
+
+}  // namespace
 
 QuorumRead::QuorumRead(ReplicaStore* store, const Voters& voters, QuorumReadOptions options,
                        const PeerAnswerLimits& limits)
@@ -30,70 +33,92 @@ QuorumRead::QuorumRead(ReplicaStore* store, const Voters& voters, QuorumReadOpti
 
 absl::optional<QuorumRead::Outcome> QuorumRead::Start(absl::Time now, Outbox& outbox) {
   deadline_ = now + options_.timeout;
-  for (Peer& peer : peers_) Call(peer, ReadVersionsRequest{key_ids_}, now, outbox);
-  return Advance(now, outbox);
+  for (Peer& peer : peers_) Call(peer, ReadVersionsRequest{key_ids_}, now);
+  Advance(now);
+  return Conclude(outbox);
 }
 
-absl::optional<QuorumRead::Outcome> QuorumRead::OnReply(
-    CallId call_id, const absl::StatusOr<PeerResponse>& response, absl::Time now, Outbox& outbox) {
-  Peer& peer = peers_[call_id];
-  const Phase called_in = *std::exchange(peer.called_in, absl::nullopt);
-  if (is_over_) return absl::nullopt;
-  const absl::Status status =
-      response.ok() ? TakeResponse(*response, called_in, now, peer) : response.status();
-  if (status.ok()) return Advance(now, outbox);
-  peer.phase = Phase::kFailed;
-  if (spare_count_ > 0) {
-    --spare_count_;
-    return absl::nullopt;
-  }
-  return End(base::WithReason(
-      absl::UnavailableError(absl::StrCat("a read at level ", gossip::LevelName(options_.level),
-                                          " needs ", peer.endpoint, ": ", status.message())),
-      gossip::kReasonLevelUnreachable));
+absl::optional<QuorumRead::Outcome> QuorumRead::OnReply(CallId call_id,
+                                                        absl::StatusOr<PeerResponse> response,
+                                                        absl::Time now, Outbox& outbox) {
+  calls_.OnReply({.call_id = call_id, .response = std::move(response), .at = {now, now}});
+  return Conclude(outbox);
 }
 
-absl::Status QuorumRead::TakeResponse(const PeerResponse& response, Phase called_in, absl::Time now,
-                                      Peer& peer) {
-  constexpr absl::string_view kNoVote = "it has restarted, or has yet to catch up";
-  if (called_in != peer.phase) return absl::OkStatus();  // The read has done without that fetch.
-  if (peer.phase == Phase::kFetch) {
-    const absl::Status status =
-        ApplyFetched(store_, std::get<FetchRecordsResponse>(response), limits_, now, peer.to_move);
-    store_.feed().Wake();
-    return status;
-  }
-  if (peer.phase == Phase::kWriteBack) {
-    const auto& pushed = std::get<PushRecordsResponse>(response);
-    if (pushed.actor != peer.actor) return absl::UnavailableError(kNoVote);
-    if (pushed.held_back_count == 0) return absl::OkStatus();
-    return absl::UnavailableError("it holds a record back, as two clocks are too far apart");
-  }
-  const auto& told = std::get<ReadVersionsResponse>(response);
+absl::optional<QuorumRead::Outcome> QuorumRead::Conclude(Outbox& outbox) {
+  if (outcome_.has_value()) conversation_.reset();
+  if (conversation_.has_value()) calls_.MoveTo(outbox);
+  return std::exchange(outcome_, absl::nullopt);
+}
+
+template <typename Request>
+void QuorumRead::Call(Peer& peer, Request request, absl::Time now) {
+  peer.called_in = peer.phase;
+  Route route{.endpoint = peer.endpoint,
+              .release_lsn = peer.phase == Phase::kWriteBack ? store_.ExposedLsn() : 0,
+              .timeout = std::clamp(deadline_ - now, absl::ZeroDuration(), options_.timeout)};
+  conversation_->Call(std::move(route), std::move(request), [this, &peer](auto reply) {
+    // Else the read has done without that fetch.
+    const bool is_needed = std::exchange(peer.called_in, absl::nullopt) == peer.phase;
+    absl::Status status = reply.response.status();
+    if (status.ok() && is_needed) status = Take(*std::move(reply.response), reply.at.wall, peer);
+    status.ok() ? Advance(reply.at.wall) : Fail(peer, status);
+  });
+}
+
+absl::Status QuorumRead::Take(ReadVersionsResponse told, absl::Time, Peer& peer) {
   if (told.actor != peer.actor || !told.votes) return absl::UnavailableError(kNoVote);
   if (told.versions.size() != key_ids_.size()) {
     return absl::InvalidArgumentError(
         absl::StrCat(told.versions.size(), " versions of ", key_ids_.size(), " keys"));
   }
-  peer.versions = told.versions;
+  peer.versions = std::move(told.versions);
   results_.has_value() ? PlanWriteBack(peer) : PlanFetch(peer);
   return absl::OkStatus();
 }
 
-absl::optional<QuorumRead::Outcome> QuorumRead::Advance(absl::Time now, Outbox& outbox) {
+absl::Status QuorumRead::Take(FetchRecordsResponse records, absl::Time now, Peer& peer) {
+  Fetched fetched;
+  const absl::Status status =
+      ApplyFetched(store_, std::move(records), limits_, now, peer.to_move, fetched);
+  store_.feed().Wake();
+  return status.ok() ? fetched.Shortfall() : status;
+}
+
+absl::Status QuorumRead::Take(const PushRecordsResponse& pushed, absl::Time, Peer& peer) {
+  if (pushed.actor != peer.actor) return absl::UnavailableError(kNoVote);
+  if (pushed.held_back_count == 0) return absl::OkStatus();
+  return absl::UnavailableError("it holds a record back, as two clocks are too far apart");
+}
+
+void QuorumRead::Fail(Peer& peer, const absl::Status& error) {
+  peer.phase = Phase::kFailed;
+  if (spare_count_ > 0) {
+    --spare_count_;
+    return;
+  }
+  outcome_ = base::WithReason(
+      absl::UnavailableError(absl::StrCat("a read at level ", gossip::LevelName(options_.level),
+                                          " needs ", peer.endpoint, ": ", error.message())),
+      gossip::kReasonLevelUnreachable);
+}
+
+void QuorumRead::Advance(absl::Time now) {
+  absl::Status status;
   if (!results_.has_value() && CountDone(Phase::kFetch) >= needed_count_) {
-    if (const absl::Status status = ReadOwn(now); !status.ok()) return End(status);
+    status = ReadOwn(now);
     for (Peer& peer : peers_) {
-      if (peer.phase == Phase::kFetch) PlanWriteBack(peer);
+      if (status.ok() && peer.phase == Phase::kFetch) PlanWriteBack(peer);
     }
   }
-  if (results_.has_value() && CountDone(Phase::kWriteBack) >= needed_count_) {
-    return End(*std::move(results_));
+  if (status.ok() && results_.has_value() && CountDone(Phase::kWriteBack) >= needed_count_) {
+    outcome_ = *std::move(results_);
+    return;
   }
   for (Peer& peer : peers_) {
-    if (const absl::Status status = Move(peer, now, outbox); !status.ok()) return End(status);
+    if (status.ok()) status = Move(peer, now);
   }
-  return absl::nullopt;
+  if (!status.ok()) outcome_ = status;
 }
 
 size_t QuorumRead::CountDone(Phase phase) const {
@@ -131,11 +156,11 @@ void QuorumRead::PlanWriteBack(Peer& peer) const {
   }
 }
 
-absl::Status QuorumRead::Move(Peer& peer, absl::Time now, Outbox& outbox) {
+absl::Status QuorumRead::Move(Peer& peer, absl::Time now) {
   if (peer.phase == Phase::kFailed || peer.called_in.has_value() || peer.to_move.empty())
     return absl::OkStatus();
   if (peer.phase == Phase::kFetch) {
-    Call(peer, FetchOf(peer.to_move), now, outbox);
+    Call(peer, FetchOf(peer.to_move), now);
     return absl::OkStatus();
   }
   SLIP_ASSIGN_OR_RETURN(FetchRecordsResponse own,
@@ -148,23 +173,8 @@ absl::Status QuorumRead::Move(Peer& peer, absl::Time now, Outbox& outbox) {
   PushRecordsRequest push;
   for (storage::Record& record : own.records)
     push.groups.emplace_back().push_back(std::move(record));
-  Call(peer, std::move(push), now, outbox);
+  Call(peer, std::move(push), now);
   return absl::OkStatus();
-}
-
-void QuorumRead::Call(Peer& peer, PeerRequest request, absl::Time now, Outbox& outbox) {
-  peer.called_in = peer.phase;
-  outbox.calls.push_back(
-      {.call_id = static_cast<CallId>(&peer - peers_.data()),
-       .endpoint = peer.endpoint,
-       .request = std::move(request),
-       .release_lsn = peer.phase == Phase::kWriteBack ? store_.ExposedLsn() : 0,
-       .timeout = std::clamp(deadline_ - now, absl::ZeroDuration(), options_.timeout)});
-}
-
-QuorumRead::Outcome QuorumRead::End(Outcome outcome) {
-  is_over_ = true;
-  return outcome;
 }
 
 }  // namespace slipstream::node

@@ -1,9 +1,9 @@
 // QuorumRead: one read of some keys at a level above ONE.
 //
 // It asks all voters for versions, and fetches what one of them has newer. When it has done so with
-// enough of them, it reads this node's copy, and writes that back to those that have an older one.
-// It ends when enough have the copy. So what it returns is on enough disks, and no later read of
-// that level returns something older.
+// enough of them, it reads this node's copy, and sends that to those that have an older one (read
+// repair). It ends when enough have the copy. So what it returns is on enough disks, and no later
+// read of that level returns something older.
 //
 // The two steps need not be with the same peers, and no peer is waited for: each goes on at its own
 // pace. So one that falls silent holds nothing up, at the price that two may send the same record.
@@ -11,7 +11,6 @@
 #define SLIPSTREAM_NODE_REPLICA_QUORUM_READ_H_
 
 #include <cstddef>
-#include <map>
 #include <string>
 #include <vector>
 
@@ -22,7 +21,9 @@
 #include "base/key_id.h"
 #include "base/version.h"
 #include "gossip/marks/level.h"
-#include "merkle/reconcile_message.h"
+#include "node/replica/calls.h"
+#include "node/replica/cluster_view.h"
+#include "node/replica/fetcher.h"
 #include "node/replica/peer_answer.h"
 #include "node/replica/peer_messages.h"
 #include "node/replica/replica_types.h"
@@ -30,13 +31,6 @@
 #include "storage/engine_results.h"
 
 namespace slipstream::node {
-
-// Who counts for a level, at one moment.
-struct Voters {
-  size_t member_count = 1;
-  bool has_self = true;
-  std::map<std::string, base::ActorId> peers;  // By endpoint.
-};
 
 struct QuorumReadOptions {
   std::vector<std::string> keys;  // No more than kFetchKeyIdsMax.
@@ -58,11 +52,11 @@ class QuorumRead {
   // Both append calls, whose ids are this read's own, to `outbox`. One of them returns the outcome,
   // once; later replies are ignored.
   absl::optional<Outcome> Start(absl::Time now, Outbox& outbox);
-  absl::optional<Outcome> OnReply(CallId call_id, const absl::StatusOr<PeerResponse>& response,
+  absl::optional<Outcome> OnReply(CallId call_id, absl::StatusOr<PeerResponse> response,
                                   absl::Time now, Outbox& outbox);
 
  private:
-  // What a peer is busy with. It has one call under way at most, whose id is its index.
+  // What a peer is busy with. It has one call under way at most.
   enum class Phase { kVersions, kFetch, kWriteBack, kFailed };
   struct Peer {
     std::string endpoint;
@@ -70,21 +64,26 @@ class QuorumRead {
     Phase phase = Phase::kVersions;
     absl::optional<Phase> called_in;
     std::vector<KeyVersion> versions;
-    std::vector<merkle::EntrySummary> to_move;  // In this phase.
+    FetchBatch to_move;  // In this phase.
   };
 
-  absl::Status TakeResponse(const PeerResponse& response, Phase called_in, absl::Time now,
-                            Peer& peer);
-  absl::optional<Outcome> Advance(absl::Time now, Outbox& outbox);
+  // Each takes the answer to a call that was made in the present phase of `peer`.
+  absl::Status Take(ReadVersionsResponse told, absl::Time now, Peer& peer);
+  absl::Status Take(FetchRecordsResponse records, absl::Time now, Peer& peer);
+  absl::Status Take(const PushRecordsResponse& pushed, absl::Time now, Peer& peer);
+  void Fail(Peer& peer, const absl::Status& error);
+  void Advance(absl::Time now);
   // Returns how many peers have got through `phase`.
   size_t CountDone(Phase phase) const;
   void PlanFetch(Peer& peer) const;
   absl::Status ReadOwn(absl::Time now);
   void PlanWriteBack(Peer& peer) const;
   // Calls `peer` if it has records to move, and no call under way.
-  absl::Status Move(Peer& peer, absl::Time now, Outbox& outbox);
-  void Call(Peer& peer, PeerRequest request, absl::Time now, Outbox& outbox);
-  Outcome End(Outcome outcome);
+  absl::Status Move(Peer& peer, absl::Time now);
+  template <typename Request>
+  void Call(Peer& peer, Request request, absl::Time now);
+  // Ends a step: returns the outcome, or else appends its calls to `outbox`.
+  absl::optional<Outcome> Conclude(Outbox& outbox);
 
   ReplicaStore& store_;
   const QuorumReadOptions options_;
@@ -95,7 +94,9 @@ class QuorumRead {
   size_t spare_count_;         // So many more may fail.
   absl::Time deadline_;
   absl::optional<std::vector<storage::ReadResult>> results_;  // This node's copy, once it was read.
-  bool is_over_ = false;
+  Calls calls_;
+  absl::optional<Conversation> conversation_{&calls_};  // None: it is over.
+  absl::optional<Outcome> outcome_;                     // Until it was returned.
 };
 
 }  // namespace slipstream::node

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <limits>
 
+#include "base/coding.h"
 #include "merkle/leaf.h"
 #include "merkle/subtree.h"
 #include "merkle/tree.h"
@@ -22,9 +23,12 @@ constexpr size_t kAll = std::numeric_limits<size_t>::max();
 }  // namespace
 
 base::Digest RepairView::DigestOf(const base::KeyPrefix& prefix) {
-  if (const absl::optional<base::Digest> kept =
-          store_->tree().KeptDigestOf(prefix, kSettledBucketsMax)) {
-    return *kept;
+  if (const auto kept = store_->tree().KeptDigestOf(prefix, kSettledBucketsMax)) {
+    if (kept->is_settled) return kept->digest;
+    // A stale digest might hide a write that the marks cover. No other node has this one.
+    base::Digest unsettled;
+    base::StoreLittle(store_->run(), unsettled.bytes.data());
+    return unsettled;
   }
   merkle::SubtreeFolder folder(prefix.bit_count);
   for (const storage::Entry& entry : Read(base::RangeOf(prefix), kAll)) {

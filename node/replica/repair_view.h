@@ -1,4 +1,5 @@
-// RepairView: the store as one step of a repair session, or one answer to it, sees it.
+// RepairView: the store as one step of a descent, or the answer to one, sees it. Each digest is
+// either that of the present entries, or equal to no other node's.
 //
 // A message asks about subtrees in the order of their key_ids, and each look at entries that are on
 // disk costs a read of every run. So what was read is kept until the message is done, and as long

@@ -2,17 +2,14 @@
 
 #include <algorithm>
 #include <utility>
-#include <variant>
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "base/key_id.h"
 #include "base/status_macros.h"
 #include "gossip/node_check.h"
-#include "merkle/reconcile.h"
 #include "node/replica/peer_answer.h"
 #include "node/replica/push_queue.h"
-#include "node/replica/repair_view.h"
 
 namespace slipstream::node {
 namespace {
@@ -126,7 +123,7 @@ absl::StatusOr<merkle::Tree::RootedProof> Replica::Prove(absl::string_view key, 
 NodeSummary Replica::Summary(storage::Lsn* lsn) { return Describe(lsn).responder; }
 
 ExchangeRootsResponse Replica::Describe(storage::Lsn* lsn) {
-  ExchangeRootsResponse own = protocol_.Describe(ReplicaProtocol::Purpose::kClient);
+  ExchangeRootsResponse own = protocol_.roots().Describe(RootExchange::Purpose::kClient);
   *lsn = store_->ExposedLsn();
   return own;
 }
@@ -135,48 +132,12 @@ absl::StatusOr<PeerResponse> Replica::Answer(PeerRequest request, absl::Time now
                                              const PeerCaller& caller) {
   // In the words of the caller, who shows them.
   SLIP_RETURN_IF_ERROR(gossip::CheckCluster(engine().cluster_name(), caller.cluster_name));
-  SLIP_ASSIGN_OR_RETURN(PeerResponse response, Respond(std::move(request), caller, now));
+  SLIP_ASSIGN_OR_RETURN(PeerResponse response,
+                        protocol_.Answer(std::move(request), caller.node_id, now));
   // After the state was read: whatever is in the response had been appended by now. A record that a
   // push did not need to apply may be there and not be durable, so this holds for pushes, too.
   *lsn = store_->ExposedLsn();
   return response;
-}
-
-absl::StatusOr<PeerResponse> Replica::Respond(PeerRequest request, const PeerCaller& caller,
-                                              absl::Time now) {
-  const PeerAnswerLimits limits = LimitsOf(options_);
-  if (const auto* exchange = std::get_if<ExchangeRootsRequest>(&request)) {
-    protocol_.OnHeard(*exchange);
-    using Purpose = ReplicaProtocol::Purpose;
-    // Who asks for a client names no interval.
-    ExchangeRootsResponse own = protocol_.Describe(
-        exchange->interval == absl::ZeroDuration() ? Purpose::kClient : Purpose::kGossip);
-    own.responder.clock_ms = static_cast<uint64_t>(std::max<int64_t>(absl::ToUnixMillis(now), 0));
-    return own;
-  }
-  if (const auto* reconcile = std::get_if<merkle::ReconcileRequest>(&request)) {
-    RepairView view(store_.get());
-    return merkle::Respond(view, *reconcile, ReconcileLimitsFor(limits.message_bytes_max));
-  }
-  if (const auto* fetch = std::get_if<FetchRecordsRequest>(&request)) {
-    return AnswerFetchRecords(*store_, *fetch, limits);
-  }
-  if (const auto* ask = std::get_if<AskStandingRequest>(&request)) {
-    protocol_.marks().OnAsked(caller.node_id, *ask);
-    return AskStandingResponse{.standing = standing()};
-  }
-  if (const auto* list = std::get_if<ListChangesRequest>(&request)) {
-    return AnswerListChanges(*store_, *list, limits);
-  }
-  if (const auto* read = std::get_if<ReadVersionsRequest>(&request)) {
-    return AnswerReadVersions(*store_, *read);
-  }
-  absl::StatusOr<PushRecordsResponse> pushed =
-      AnswerPushRecords(*store_, std::get<PushRecordsRequest>(std::move(request)), limits, now);
-  if (pushed.ok()) protocol_.OnPushAnswered(caller.node_id, *pushed);
-  protocol_.marks().OnMarksRisen();
-  store_->feed().Wake();
-  return pushed;
 }
 
 bool Replica::Admits(const gossip::Token& token, gossip::Level level) const {
@@ -195,7 +156,7 @@ void Replica::Admit(gossip::Token token, gossip::Level level, absl::Duration tim
     };
     return Await({.token = std::move(token), .timeout = timeout, .done = std::move(go_on)});
   }
-  if (!protocol_.marks().is_forming()) return done(refusal);
+  if (!protocol_.view()->is_forming) return done(refusal);
   const absl::Duration grace = std::min(timeout / 2, kFormingWaitMax);
   auto try_again = [=, this, done = std::move(done)](const absl::Status&, auto) mutable {
     if (const absl::Status status = CheckLevel(level); !status.ok()) return done(status);
@@ -205,8 +166,10 @@ void Replica::Admit(gossip::Token token, gossip::Level level, absl::Duration tim
 }
 
 absl::StatusOr<std::unique_ptr<QuorumRead>> Replica::Read(QuorumReadOptions options) {
-  SLIP_ASSIGN_OR_RETURN(const Voters voters, protocol_.marks().VotersFor(options.level));
-  return std::make_unique<QuorumRead>(store_.get(), voters, std::move(options), LimitsOf(options_));
+  const std::shared_ptr<const ClusterView> view = protocol_.view();
+  SLIP_RETURN_IF_ERROR(view->Check(options.level));
+  return std::make_unique<QuorumRead>(store_.get(), view->voters, std::move(options),
+                                      LimitsOf(options_));
 }
 
 absl::StatusOr<absl::optional<gossip::Token>> Replica::TokenOfAll(const gossip::Token& given,
@@ -244,6 +207,12 @@ absl::StatusOr<ScrubStep> Replica::Scrub() {
   return step;
 }
 
+RepairStats Replica::repair_stats() const {
+  RepairStats stats = protocol_.repairer().stats();
+  stats.held_back_record_count += push_stats().held_back_record_count;
+  return stats;
+}
+
 std::string Replica::ClockProblem(absl::Time now) const {
   if (!protocol_.has_peers()) return "";
   return gossip::ClockInWords(ClockAt(now), options_.clock_skew_max);
@@ -269,7 +238,7 @@ absl::StatusOr<storage::WriteResult> Replica::WriteInOrder(
   PushBatch batch;
   if (result.ok() && !result->versions.empty()) {
     const auto needs_record = [this](const storage::Mutation& mutation) {
-      return protocol_.takes_pushes() || store_->feed().Watches(mutation.key);
+      return protocol_.pusher().is_wanted() || store_->feed().Watches(mutation.key);
     };
     if (std::any_of(mutations.begin(), mutations.end(), needs_record)) {
       batch = MakePushBatch(mutations, atomicity, *result, result->lsn);
@@ -282,10 +251,10 @@ absl::StatusOr<storage::WriteResult> Replica::WriteInOrder(
   }
   store_->order().End(floor, std::move(batch), [this](PushBatch released) {
     store_->ledger().Raise({released.through, engine().actor()}, store_->keeper().base());
-    if (protocol_.takes_pushes())
-      protocol_.Push(std::make_shared<const PushBatch>(std::move(released)));
+    if (protocol_.pusher().is_wanted())
+      protocol_.pusher().Push(std::make_shared<const PushBatch>(std::move(released)));
   });
-  protocol_.marks().OnMarksRisen();
+  protocol_.waiter().OnMarksRisen();
   store_->feed().Wake();
   return result;
 }

@@ -37,6 +37,7 @@
 #include "gossip/marks/token.h"
 #include "gossip/marks/waits.h"
 #include "merkle/tree.h"
+#include "node/replica/cluster_view.h"
 #include "node/replica/peer_messages.h"
 #include "node/replica/quorum_read.h"
 #include "node/replica/replica_protocol.h"
@@ -115,13 +116,16 @@ class Replica {
   // Calls `done`, at once or later, when it may, or with why not: errors as Roster::Check and Wait.
   void Admit(gossip::Token token, gossip::Level level, absl::Duration timeout,
              absl::AnyInvocable<void(const absl::Status&)> done);
-  // Own writes must be durable before they are waited for; what else is, before the client is told.
-  void Await(gossip::Wait wait) { protocol_.marks().Await(std::move(wait)); }
+  // Ends `wait` when enough members cover its token. Call it once this node's own writes in the
+  // token are durable; make the rest durable before answering.
+  void Await(gossip::Wait wait) { protocol_.waiter().Await(std::move(wait)); }
   // From now on no wait lasts longer than `timeout` and two round trips to the farthest member.
-  void LimitWaits(absl::Duration timeout) { protocol_.marks().LimitWaits(timeout); }
-  // As Roster::Check and CheckVersions.
-  absl::Status CheckLevel(gossip::Level level) const { return protocol_.marks().Check(level); }
-  absl::Status CheckVersions() const { return protocol_.marks().CheckVersions(); }
+  void LimitWaits(absl::Duration timeout) { protocol_.waiter().LimitWaits(timeout); }
+  // As Roster::Check and CheckVersions. ONE can always be had.
+  absl::Status CheckLevel(gossip::Level level) const {
+    return level == gossip::Level::kOne ? absl::OkStatus() : protocol_.view()->Check(level);
+  }
+  absl::Status CheckVersions() const { return protocol_.view()->versions; }
   // Begins a read above ONE, which the replica must outlive. Errors as CheckLevel.
   absl::StatusOr<std::unique_ptr<QuorumRead>> Read(QuorumReadOptions options);
   // Returns a token for all that was read up to now, and raises `lsn` to what it speaks of. After a
@@ -131,14 +135,8 @@ class Replica {
                                                            storage::Lsn* lsn);
   // Why this node counts for no quorum, in words; empty if it does.
   std::string VoteProblem() const { return has_peers() ? InWords(store_->ledger().doubt()) : ""; }
-  // What it waits for before it should be sent clients, as Arrival::awaited; empty: nothing.
-  std::string AwaitedForArrival() const {
-    return has_peers() ? protocol_.marks().AwaitedForArrival() : "";
-  }
   // This node's, now.
-  gossip::Standing standing() const {
-    return protocol_.marks().OwnStanding(store_->ledger().heads());
-  }
+  gossip::Standing standing() const { return protocol_.standings().Own(store_->ledger().heads()); }
   // One bounded step of background work, as LedgerKeeper::Step; some times a second.
   absl::StatusOr<bool> KeepMarks(absl::Duration steady) { return store_->KeepMarks(steady); }
 
@@ -153,9 +151,9 @@ class Replica {
   // Says how far the `now` of this path is ahead of the wall clock, which was set back; 0 at first.
   void NoteClockLead(absl::Duration lead) { protocol_.NoteClockLead(lead); }
   // Says where this node listens, for peers that do not know it.
-  void NoteListening(std::string endpoint) { protocol_.NoteListening(std::move(endpoint)); }
+  void NoteListening(std::string endpoint) { protocol_.roots().NoteListening(std::move(endpoint)); }
   // Makes `endpoints`, as ReplicaOptions::peers, the peers; call Tick soon. Nothing changes for one
-  // that stays. One that goes is forgotten with its session and its queued writes, and replies to
+  // that stays. One that goes is forgotten with its repairs and its queued writes, and replies to
   // its calls are ignored, also if it has been added again since.
   void SetPeers(const std::vector<std::string>& endpoints, absl::Time now) {
     protocol_.SetPeers(endpoints, now);
@@ -169,9 +167,9 @@ class Replica {
   // Thread-safe.
 
   // Changes ReplicaOptions::gossip_interval, longer than 0, from the next Tick on: call it soon.
-  void SetGossipInterval(absl::Duration interval) { protocol_.SetGossipInterval(interval); }
+  void SetGossipInterval(absl::Duration interval) { protocol_.roots().SetInterval(interval); }
   // Whether writes wait to be pushed or a peer was heard of: call Tick soon.
-  bool has_outgoing() const { return protocol_.has_outgoing(); }
+  bool has_outgoing() const { return protocol_.is_tick_due(); }
   // One bounded step of the search for damage: of Engine::Scrub and Tree::Verify. What is found is
   // quarantined or marked dirty, so that the roots differ and repair begins. Errors as
   // Engine::Scrub.
@@ -182,23 +180,21 @@ class Replica {
   }
   // Whether there is a member beside this node.
   bool has_peers() const { return protocol_.has_peers(); }
-  // In the order of the peers, which may change: what names a member is its endpoint.
-  std::vector<MemberState> members() const { return protocol_.members(); }
-  // To the farthest member that is reachable.
-  absl::Duration round_trip_max() const { return protocol_.marks().round_trip_max(); }
-  // As gossip::Newcomers::List.
-  std::vector<Newcomer> newcomers() const { return protocol_.newcomers(); }
+  // Returns a copy of what this node knows of its cluster.
+  ClusterView cluster() const { return *protocol_.view(); }
+  // As ClusterView's, without the copy.
+  absl::Duration round_trip_max() const { return protocol_.view()->round_trip_max; }
   // As gossip::OwnClockError.
   absl::Duration clock_error() const { return protocol_.clock_error(); }
   // As gossip::ClockInWords of a clock that shows `now`; nothing is wrong for a node without peers.
   std::string ClockProblem(absl::Time now) const;
   // As gossip::CheckClock of a clock that shows `now`; OK for a node without peers.
   absl::Status CheckClock(absl::Time now) const;
-  RepairStats repair_stats() const { return protocol_.repair_stats(); }
-  PushStats push_stats() const { return protocol_.push_stats(); }
-  // As ReplicaProtocol's.
+  RepairStats repair_stats() const;
+  PushStats push_stats() const { return protocol_.pusher().stats(); }
+  // As Repairer's.
   const base::DurationHistogram& difference_durations() const {
-    return protocol_.difference_durations();
+    return protocol_.repairer().difference_durations();
   }
   // As Engine::Close, after the marks are saved.
   absl::Status Close();
@@ -217,8 +213,6 @@ class Replica {
   absl::StatusOr<storage::WriteResult> WriteInOrder(
       absl::Span<const storage::Mutation> mutations, storage::Atomicity atomicity,
       absl::FunctionRef<absl::StatusOr<storage::WriteResult>()> write);
-  absl::StatusOr<PeerResponse> Respond(PeerRequest request, const PeerCaller& caller,
-                                       absl::Time now);
 
   const ReplicaOptions options_;
   const std::unique_ptr<ReplicaStore> store_;

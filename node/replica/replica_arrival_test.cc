@@ -32,7 +32,7 @@ class ArrivalTest : public testing::Test {
   }
 
   void Rest() { cluster_.Run(absl::Seconds(3)); }
-  std::string Awaited(size_t index = 2) { return cluster_.at(index).AwaitedForArrival(); }
+  std::string Awaited(size_t index = 2) { return cluster_.at(index).cluster().awaited; }
   void Empty() { cluster_.PutBack(2, std::make_unique<storage::MemoryFileSystem>()); }
   template <typename Request>
   void AnswerEach(const absl::StatusOr<PeerResponse>& with) {
@@ -100,7 +100,7 @@ TEST_F(ArrivalTest, ANodeWaitsToBeCalledBackButNotForEver) {
   EXPECT_THAT(Awaited(), IsEmpty());
 }
 
-TEST_F(ArrivalTest, APassThatCannotSucceedKeepsNoNodeFromItsClients) {
+TEST_F(ArrivalTest, ACatchUpThatCannotSucceedKeepsNoNodeFromItsClients) {
   AnswerEach<FetchRecordsRequest>(
       PeerResponse(FetchRecordsResponse{.handled_count = 1}));  // The record is damaged.
   cluster_.Start(2);

@@ -195,7 +195,7 @@ TEST_F(MarksTest, ALostWriteIsNotSettledByALaterOneThatLasted) {
   EXPECT_THAT(Await(2, lost, Level::kQuorum), HasReason(gossip::kReasonWriteUntraceable));
 }
 
-TEST_F(MarksTest, APassAsksASlowPeerForLess) {
+TEST_F(MarksTest, ACatchUpAsksASlowPeerForLess) {
   for (int index = 0; index < 500; ++index) Put(0, absl::StrCat("key", index));
   Rest();
   cluster_.interceptor =
@@ -208,10 +208,10 @@ TEST_F(MarksTest, APassAsksASlowPeerForLess) {
   Wipe(2);
   Rest();
   EXPECT_TRUE(cluster_.Converged());
-  EXPECT_EQ(cluster_.at(2).repair_stats().failed_session_count, 0);
+  EXPECT_EQ(cluster_.at(2).repair_stats().failed_repair_count, 0);
 }
 
-TEST_F(MarksTest, APassFetchesRecordsOfOneAgeTogether) {
+TEST_F(MarksTest, ACatchUpFetchesRecordsOfOneAgeTogether) {
   cluster_.Kill(2);
   std::vector<base::KeyId> oldest;
   for (size_t index = 0; index < kFetchKeyIdsMax + 100; ++index) {
@@ -232,7 +232,7 @@ TEST_F(MarksTest, APassFetchesRecordsOfOneAgeTogether) {
   EXPECT_TRUE(cluster_.Converged());
 }
 
-TEST_F(MarksTest, AMemberIsShownWithWhyItsPassFails) {
+TEST_F(MarksTest, AMemberIsShownWithWhyItsCatchUpFails) {
   cluster_.interceptor =
       [](size_t, size_t to,
          const PeerRequest& request) -> absl::optional<absl::StatusOr<PeerResponse>> {
@@ -241,15 +241,15 @@ TEST_F(MarksTest, AMemberIsShownWithWhyItsPassFails) {
   };
   Wipe(2);
   Rest();
-  EXPECT_THAT(cluster_.at(2).members()[0].repair_error,
+  EXPECT_THAT(cluster_.at(2).cluster().members[0].repair_error,
               StatusIs(absl::StatusCode::kResourceExhausted));
-  EXPECT_FALSE(LedgerOf(2).votes()) << "after a pass from node 1 alone";
+  EXPECT_FALSE(LedgerOf(2).votes()) << "after a catch-up from node 1 alone";
   cluster_.interceptor = nullptr;
   cluster_.Run(absl::Seconds(20));
-  EXPECT_OK(cluster_.at(2).members()[0].repair_error);
+  EXPECT_OK(cluster_.at(2).cluster().members[0].repair_error);
 }
 
-TEST_F(MarksTest, AFailedPassIsForgottenWhenAnotherMemberHasHelped) {
+TEST_F(MarksTest, AFailedCatchUpIsForgottenWhenAnotherMemberHasHelped) {
   size_t refusal_count = 0;
   cluster_.interceptor =
       [&](size_t, size_t to,
@@ -277,7 +277,7 @@ TEST_F(MarksTest, AFailedPassIsForgottenWhenAnotherMemberHasHelped) {
   }
 }
 
-TEST_F(MarksTest, APassTakesNoListFromAnotherLifeOfItsPeer) {
+TEST_F(MarksTest, ACatchUpTakesNoListFromAnotherLifeOfItsPeer) {
   cluster_.interceptor =
       [](size_t, size_t,
          const PeerRequest& request) -> absl::optional<absl::StatusOr<PeerResponse>> {
@@ -289,7 +289,7 @@ TEST_F(MarksTest, APassTakesNoListFromAnotherLifeOfItsPeer) {
   EXPECT_FALSE(LedgerOf(2).votes());
 }
 
-TEST_F(MarksTest, APassLeavesALatePeerTime) {
+TEST_F(MarksTest, ACatchUpLeavesALatePeerTime) {
   std::vector<absl::Time> asked_at;
   cluster_.interceptor =
       [&](size_t, size_t,
@@ -471,7 +471,7 @@ TEST_F(MarksTest, UnderConstantWritesTheTreesAreComparedNowAndThen) {
   SwallowPush("lost");
   cluster_.Run(absl::Seconds(gossip::Audit::kIntervals / 2));
   EXPECT_EQ(CountCalls<merkle::ReconcileRequest>(), 0);
-  EXPECT_GT(cluster_.at(0).members()[1].last_agreed_at, cluster_.now() - absl::Seconds(3));
+  EXPECT_GT(cluster_.at(0).cluster().members[1].last_agreed_at, cluster_.now() - absl::Seconds(3));
   cluster_.Run(absl::Seconds(gossip::Audit::kIntervals));
   EXPECT_EQ(cluster_.Get(2, "lost"), "v");
   for (size_t index = 0; index < 3; ++index) {

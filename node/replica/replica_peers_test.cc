@@ -25,7 +25,7 @@ using testing::Lt;
 using testing::SizeIs;
 
 // Three replicas. The test is the network of the first, which the others do not call. They tell no
-// standing, so that each call is of an exchange, a session or a push.
+// standing, so that each call is of an exchange, a repair or a push.
 class ReplicaPeersTest : public testing::Test {
  protected:
   ReplicaPeersTest() {
@@ -55,8 +55,8 @@ class ReplicaPeersTest : public testing::Test {
     return std::move(outbox.calls);
   }
 
-  // Exchanges roots until a session begins, and returns its first call.
-  std::vector<PeerCall> BeginSession() {
+  // Exchanges roots until a repair begins, and returns its first call.
+  std::vector<PeerCall> BeginAudit() {
     std::vector<PeerCall> calls = Answer(Tick());
     if (!calls.empty()) return calls;
     now_ += 2 * first().options().gossip_interval;
@@ -109,10 +109,10 @@ TEST_F(ReplicaPeersTest, AnExchangeThatLoadHasMadeLateIsMadeOnceMore) {
   for (int number = 0; number < 1000; ++number) cluster_.Put(0, std::to_string(number), "v");
   Tick();
   const std::vector<PeerCall> again = run_out(exchange);
-  EXPECT_TRUE(first().members()[0].reachable);
+  EXPECT_TRUE(first().cluster().members[0].reachable);
   ASSERT_THAT(again, SizeIs(1));
   EXPECT_THAT(run_out(again[0]), IsEmpty());
-  EXPECT_FALSE(first().members()[0].reachable);
+  EXPECT_FALSE(first().cluster().members[0].reachable);
 }
 
 TEST_F(ReplicaPeersTest, AnExchangeWithAPeerThatHashesGetsAsLong) {
@@ -132,7 +132,7 @@ TEST_F(ReplicaPeersTest, ARemovedPeerIsNeitherShownNorCalled) {
   SetPeers({"node1", "node2"});
   cluster_.Step();
   SetPeers({"node2"});
-  EXPECT_THAT(first().members(), ElementsAre(Field(&MemberState::endpoint, "node2")));
+  EXPECT_THAT(first().cluster().members, ElementsAre(Field(&MemberState::endpoint, "node2")));
   cluster_.Put(0, "key", "1");
   cluster_.Run(absl::Seconds(10));
   EXPECT_EQ(cluster_.Get(1, "key"), absl::nullopt);
@@ -144,32 +144,32 @@ TEST_F(ReplicaPeersTest, RepliesFindTheirPeerInAnotherPlace) {
   const std::vector<PeerCall> calls = Tick();
   SetPeers({"node2", "node1"});
   Answer(calls);
-  EXPECT_EQ(first().members()[0].summary.value().name, "name2");
-  EXPECT_EQ(first().members()[1].summary.value().name, "name1");
+  EXPECT_EQ(first().cluster().members[0].summary.value().name, "name2");
+  EXPECT_EQ(first().cluster().members[1].summary.value().name, "name1");
 }
 
-TEST_F(ReplicaPeersTest, ASessionGoesOnWhileOthersComeAndGo) {
+TEST_F(ReplicaPeersTest, ARepairGoesOnWhileOthersComeAndGo) {
   cluster_.Put(1, "key", "1");
   SetPeers({"node2", "node1"});
-  std::vector<PeerCall> calls = BeginSession();
+  std::vector<PeerCall> calls = BeginAudit();
   SetPeers({"node1"});
   while (!calls.empty()) calls = Answer(calls);
   EXPECT_EQ(cluster_.Get(0, "key"), "1");
-  EXPECT_EQ(first().repair_stats().session_count, 1u);
+  EXPECT_EQ(first().repair_stats().repair_count, 1u);
 }
 
 TEST_F(ReplicaPeersTest, APeerThatIsAddedAgainBeginsAnewHoweverOften) {
   cluster_.Put(1, "key", "1");
   std::vector<PeerCall> calls;
-  for (size_t round = 0; round < 3 * first().options().sessions_max; ++round) {
+  for (size_t round = 0; round < 3 * first().options().audits_max; ++round) {
     SetPeers({});
     SetPeers({"node1"});
     EXPECT_THAT(Answer(calls), IsEmpty());
-    EXPECT_FALSE(first().members()[0].summary.has_value());
-    calls = BeginSession();
+    EXPECT_FALSE(first().cluster().members[0].summary.has_value());
+    calls = BeginAudit();
     ASSERT_THAT(calls, SizeIs(1));
   }
-  EXPECT_EQ(first().repair_stats().failed_session_count, 0u);
+  EXPECT_EQ(first().repair_stats().failed_repair_count, 0u);
 }
 
 TEST_F(ReplicaPeersTest, WritesOnTheirWayToARemovedPeerCountAsDropped) {
@@ -201,7 +201,7 @@ TEST_F(ReplicaPeersTest, TheSearchForDamageKnowsWhetherAnybodyCanHeal) {
 TEST_F(ReplicaPeersTest, SummariesSayWhoIsBeingRepairedUntilItIsRemoved) {
   cluster_.Put(1, "key", "1");
   SetPeers({"node1"});
-  BeginSession();
+  BeginAudit();
   const auto is_the_peer = ElementsAre(cluster_.at(1).caller().node_id);
   now_ = first().next_tick();
   EXPECT_THAT(std::get<ExchangeRootsRequest>(Tick().at(0).request).sender.repairs_with,
@@ -218,11 +218,11 @@ TEST_F(ReplicaPeersTest, ANodeWithoutPeersKnowsWhoCallsItForAsLongAsThatLasts) {
   first().NoteListening("0.0.0.0:1");
   SetPeers({"node0", "node1"});
   cluster_.Run(absl::Seconds(10));
-  EXPECT_THAT(cluster_.at(1).newcomers(), ElementsAre(Field(&Newcomer::endpoint, "node0")));
-  EXPECT_THAT(first().newcomers(), IsEmpty());
+  EXPECT_THAT(cluster_.at(1).cluster().newcomers, ElementsAre(Field(&Newcomer::endpoint, "node0")));
+  EXPECT_THAT(first().cluster().newcomers, IsEmpty());
   cluster_.Kill(0);
   cluster_.Run(absl::Seconds(10));
-  EXPECT_THAT(cluster_.at(1).newcomers(), IsEmpty());
+  EXPECT_THAT(cluster_.at(1).cluster().newcomers, IsEmpty());
 }
 
 }  // namespace

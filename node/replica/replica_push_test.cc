@@ -39,14 +39,14 @@ class ReplicaPushTest : public testing::Test {
   ReplicaCluster cluster_{3};
 };
 
-TEST_F(ReplicaPushTest, AWriteReachesAllPeersAtOnceWithoutASession) {
+TEST_F(ReplicaPushTest, AWriteReachesAllPeersAtOnceWithoutARepair) {
   cluster_.Put(0, "a", "1");
   cluster_.Delete(1, "b");
   cluster_.Step();
   EXPECT_TRUE(cluster_.Converged());
   for (size_t index = 0; index < 3; ++index) {
     EXPECT_EQ(cluster_.Get(index, "a"), "1");
-    EXPECT_EQ(cluster_.at(index).repair_stats().session_count, 0);
+    EXPECT_EQ(cluster_.at(index).repair_stats().repair_count, 0);
     EXPECT_EQ(cluster_.at(index).engine().stats().tombstone_count, 1);
   }
   EXPECT_EQ(cluster_.at(0).push_stats().pushed_record_count, 2);
@@ -141,7 +141,7 @@ TEST_F(ReplicaPushTest, AFailedPushIsCountedAndTheLossFoundOutSoon) {
   cluster_.Step();
   EXPECT_EQ(cluster_.at(0).push_stats().dropped_record_count, 1);
   cluster_.Run(absl::Milliseconds(300));
-  EXPECT_FALSE(cluster_.at(0).members()[2].reachable);
+  EXPECT_FALSE(cluster_.at(0).cluster().members[2].reachable);
 }
 
 TEST_F(ReplicaPushTest, WhatDoesNotFitTheQueueIsDroppedAndRepaired) {
@@ -172,7 +172,7 @@ TEST_F(ReplicaPushTest, ABatchLargerThanAMessageIsLeftToCatchUp) {
 TEST(ReplicaAloneTest, MakesNoPushesAndIsNeverDue) {
   ReplicaCluster cluster(1);
   cluster.Run(absl::Seconds(5));
-  EXPECT_TRUE(cluster.at(0).members()[0].self);
+  EXPECT_TRUE(cluster.at(0).cluster().members[0].self);
   cluster.Put(0, "a", "1");
   EXPECT_FALSE(cluster.at(0).has_outgoing());
 }
@@ -183,7 +183,7 @@ TEST_F(ReplicaPushTest, MembersTellWhoIsThere) {
   cluster_.Kill(2);
   cluster_.Put(1, "a", "1");
   cluster_.Run(absl::Seconds(3));
-  const std::vector<MemberState> members = cluster_.at(0).members();
+  const std::vector<MemberState> members = cluster_.at(0).cluster().members;
   ASSERT_THAT(members, SizeIs(3));
   EXPECT_TRUE(members[0].self);
   EXPECT_OK(members[0].error);
@@ -209,7 +209,7 @@ TEST_F(ReplicaPushTest, ACopiedDataDirectoryIsReportedAndNotUsed) {
     return PeerResponse(ExchangeRootsResponse{.responder = summary});
   };
   cluster_.Run(absl::Seconds(2));
-  const std::vector<MemberState> members = cluster_.at(0).members();
+  const std::vector<MemberState> members = cluster_.at(0).cluster().members;
   EXPECT_TRUE(members[1].reachable);
   EXPECT_FALSE(members[2].reachable);
   EXPECT_THAT(members[2].error,

@@ -33,13 +33,13 @@ constexpr size_t kReconcileKind = 1;
 constexpr size_t kFetchKind = 2;
 constexpr size_t kPushKind = 3;
 
-// Sums over the replicas of a cluster, as either side may have started a session.
+// Sums over the replicas of a cluster, as either side may have started a repair.
 RepairStats Sum(ReplicaCluster& cluster, size_t replica_count) {
   RepairStats sum;
   for (size_t index = 0; index < replica_count; ++index) {
     const RepairStats stats = cluster.at(index).repair_stats();
-    sum.session_count += stats.session_count;
-    sum.failed_session_count += stats.failed_session_count;
+    sum.repair_count += stats.repair_count;
+    sum.failed_repair_count += stats.failed_repair_count;
     sum.round_trip_count += stats.round_trip_count;
     sum.metadata_bytes += stats.metadata_bytes;
     sum.received_record_count += stats.received_record_count;
@@ -94,12 +94,12 @@ class ReplicaRepairTest : public testing::Test {
 };
 
 // With a peer that has no marks, all is left to the tree.
-class TreeRepairTest : public ReplicaRepairTest {
+class AuditTest : public ReplicaRepairTest {
  protected:
-  TreeRepairTest() { cluster_.SetOld(1, true); }
+  AuditTest() { cluster_.SetOld(1, true); }
 };
 
-TEST_F(TreeRepairTest, MovesExactlyWhatDiffersBothWays) {
+TEST_F(AuditTest, MovesExactlyWhatDiffersBothWays) {
   cluster_.Put(0, "key1", "newer");   // 9 bytes of key and value,
   cluster_.Put(0, "only0", "x");      // 6,
   cluster_.Delete(0, "key2");         // 4;
@@ -116,8 +116,8 @@ TEST_F(TreeRepairTest, MovesExactlyWhatDiffersBothWays) {
     EXPECT_EQ(cluster_.at(index).engine().stats().tombstone_count, 2);
   }
   const RepairStats stats = Sum(cluster_, 2);
-  EXPECT_EQ(stats.session_count, 1);
-  EXPECT_EQ(stats.failed_session_count, 0);
+  EXPECT_EQ(stats.repair_count, 1);
+  EXPECT_EQ(stats.failed_repair_count, 0);
   EXPECT_EQ(stats.received_record_count + stats.sent_record_count, 5);
   EXPECT_EQ(stats.received_record_bytes + stats.sent_record_bytes, 33);
   EXPECT_LE(stats.round_trip_count, 6);
@@ -141,7 +141,7 @@ TEST_F(ReplicaRepairTest, TheNewestOfTwoWritesWinsOnBothSides) {
   }
 }
 
-TEST_F(TreeRepairTest, MovesLargeAmountsInBoundedMessages) {
+TEST_F(AuditTest, MovesLargeAmountsInBoundedMessages) {
   for (int i = 0; i < 3000; ++i) {
     cluster_.Put(i % 2, absl::StrCat("new", i), std::string(1000, 'x'));
   }
@@ -149,11 +149,11 @@ TEST_F(TreeRepairTest, MovesLargeAmountsInBoundedMessages) {
   EXPECT_TRUE(cluster_.Converged());
   const RepairStats stats = Sum(cluster_, 2);
   EXPECT_EQ(stats.received_record_count + stats.sent_record_count, 3000);
-  EXPECT_EQ(stats.session_count, 1);
+  EXPECT_EQ(stats.repair_count, 1);
   EXPECT_GE(stats.round_trip_count, 5) << "either side has more than a message holds";
 }
 
-TEST_F(TreeRepairTest, DoesNotFetchWhatHasComeMeanwhile) {
+TEST_F(AuditTest, DoesNotFetchWhatHasComeMeanwhile) {
   // Each side has more than fits one response.
   for (int i = 0; i < 20; ++i) {
     cluster_.Put(0, absl::StrCat("0-", i), std::string(100'000, 'x'));
@@ -190,7 +190,7 @@ size_t CountItems(const PeerRequest& request) {
   return 0;
 }
 
-TEST_F(TreeRepairTest, APeerThatIsInTimeWithLittleOnlyIsAskedForLittle) {
+TEST_F(AuditTest, APeerThatIsInTimeWithLittleOnlyIsAskedForLittle) {
   for (int i = 0; i < 1000; ++i) cluster_.Put(i % 2, absl::StrCat("new", i), "value");
   cluster_.interceptor =
       [](size_t, size_t,
@@ -200,24 +200,28 @@ TEST_F(TreeRepairTest, APeerThatIsInTimeWithLittleOnlyIsAskedForLittle) {
   };
   Heal();
   EXPECT_TRUE(cluster_.Converged());
-  EXPECT_EQ(Sum(cluster_, 2).failed_session_count, 0);
+  EXPECT_EQ(Sum(cluster_, 2).failed_repair_count, 0);
 }
 
-TEST_F(TreeRepairTest, ASessionThatFailsHasDoneSomethingAndTheNextOneGoesOnPromptly) {
-  for (int i = 0; i < 8000; ++i) cluster_.Put(0, absl::StrCat("new", i), "value");
+TEST_F(AuditTest, ARepairThatFailsHasDoneSomethingAndTheNextOneGoesOnPromptly) {
+  for (int i = 0; i < 16000; ++i) cluster_.Put(0, absl::StrCat("new", i), "value");
   const uint64_t key_count_before = cluster_.at(1).engine().stats().live_key_count;
-  // Each session breaks when it has moved records once.
+  // Each repair breaks when it has moved records once.
   int move_count = 0;
   cluster_.interceptor =
       [&](size_t, size_t,
           const PeerRequest& request) -> absl::optional<absl::StatusOr<PeerResponse>> {
+    const auto* step = std::get_if<merkle::ReconcileRequest>(&request);
+    if (step != nullptr && !step->subtrees.empty() && step->subtrees[0].prefix.bit_count == 0) {
+      move_count = 0;
+    }
     const bool moves = request.index() == kFetchKind || request.index() == kPushKind;
-    if (!moves || ++move_count % 2 == 1) return absl::nullopt;
+    if (!moves || ++move_count == 1) return absl::nullopt;
     return absl::StatusOr<PeerResponse>(absl::InternalError("broken"));
   };
   Heal();
   const RepairStats stats = Sum(cluster_, 2);
-  EXPECT_GE(stats.failed_session_count, 3);
+  EXPECT_GE(stats.failed_repair_count, 3);
   EXPECT_GE(cluster_.at(1).engine().stats().live_key_count, key_count_before + 3000);
   cluster_.Run(absl::Seconds(10));
   EXPECT_TRUE(cluster_.Converged());
@@ -319,9 +323,9 @@ TEST_F(ReplicaRepairTest, FetchedRecordsFromTheFutureAreHeldBackUntilTheirTime) 
   Heal();
   EXPECT_EQ(cluster_.Get(0, "future"), absl::nullopt);
   EXPECT_GT(cluster_.at(0).repair_stats().held_back_record_count, 0);
-  const uint64_t sessions = Sum(cluster_, 2).session_count;
+  const uint64_t repairs = Sum(cluster_, 2).repair_count;
   cluster_.Run(absl::Seconds(30));
-  EXPECT_LE(Sum(cluster_, 2).session_count, sessions + 12) << "it backs off";
+  EXPECT_LE(Sum(cluster_, 2).repair_count, repairs + 12) << "it backs off";
   cluster_.Run(absl::Seconds(40));
   EXPECT_EQ(cluster_.Get(0, "future"), "1");
   EXPECT_TRUE(cluster_.Converged());
@@ -360,7 +364,7 @@ TEST_F(ReplicaRepairTest, APeerTakesWhatIsLeftOfADroppedValueOnceThatHasExpiredF
   EXPECT_EQ(taken, left);
 }
 
-TEST_F(TreeRepairTest, SessionsEndWhenThePeerGoesAndCountAsFailed) {
+TEST_F(AuditTest, RepairsEndWhenThePeerGoesAndCountAsFailed) {
   cluster_.Put(0, "key1", "newer");
   int reconcile_count = 0;
   cluster_.interceptor =
@@ -372,22 +376,22 @@ TEST_F(TreeRepairTest, SessionsEndWhenThePeerGoesAndCountAsFailed) {
   cluster_.Isolate(1, false);
   cluster_.Run(absl::Seconds(20));
   const RepairStats stats = Sum(cluster_, 2);
-  EXPECT_EQ(stats.failed_session_count, 3);
-  EXPECT_EQ(stats.session_count, 1);
+  EXPECT_EQ(stats.failed_repair_count, 3);
+  EXPECT_EQ(stats.repair_count, 1);
   EXPECT_TRUE(cluster_.Converged());
 }
 
-TEST_F(ReplicaRepairTest, SessionsUnderWayAreBounded) {
+TEST_F(ReplicaRepairTest, RepairsUnderWayAreBounded) {
   ReplicaOptions options = ReplicaCluster::DefaultOptions();
-  options.sessions_max = 2;
+  options.audits_max = 2;
   ReplicaCluster cluster(6, options);
   for (size_t index = 0; index < 6; ++index) {
     cluster.Put(index, absl::StrCat("key", index), "value");
   }
-  // One by one the replicas meet all peers; the calls of their sessions are left without answer.
+  // One by one the replicas meet all peers; the calls of their repairs are left without answer.
   Outbox outbox;
   cluster.at(0).Tick(cluster.now(), outbox);
-  size_t session_count = 0;
+  size_t repair_count = 0;
   std::vector<PeerCall> calls = std::move(outbox.calls);
   ASSERT_EQ(calls.size(), 6);
   for (const PeerCall& call : calls) {
@@ -396,15 +400,15 @@ TEST_F(ReplicaRepairTest, SessionsUnderWayAreBounded) {
     Outbox next;
     cluster.at(0).OnReply(call.call_id, PeerResponse(ExchangeRootsResponse{.responder = summary}),
                           WireBytes{}, cluster.now(), next);
-    for (const PeerCall& session_call : next.calls) {
-      EXPECT_EQ(session_call.request.index(), kReconcileKind);
-      ++session_count;
+    for (const PeerCall& repair_call : next.calls) {
+      EXPECT_EQ(repair_call.request.index(), kReconcileKind);
+      ++repair_count;
     }
   }
-  EXPECT_EQ(session_count, 2);
+  EXPECT_EQ(repair_count, 2);
 }
 
-TEST_F(ReplicaRepairTest, SessionCallsWaitForWhatTheyShow) {
+TEST_F(ReplicaRepairTest, RepairCallsWaitForWhatTheyShow) {
   const storage::WriteResult written = cluster_.Put(0, "undurable", "1");
   cluster_.Isolate(1, false);
   std::vector<PeerCall> calls;
@@ -420,14 +424,14 @@ TEST_F(ReplicaRepairTest, SessionCallsWaitForWhatTheyShow) {
       cluster_.at(0).OnReply(call.call_id,
                              PeerResponse(ExchangeRootsResponse{.responder = summary}), WireBytes{},
                              now, next);
-      for (PeerCall& session_call : next.calls) calls.push_back(std::move(session_call));
+      for (PeerCall& repair_call : next.calls) calls.push_back(std::move(repair_call));
     }
   }
   ASSERT_FALSE(calls.empty());
   EXPECT_GE(calls[0].release_lsn, written.lsn);
 }
 
-// Answers that a peer must not give: they end the session, which is counted and reported, and
+// Answers that a peer must not give: they end the repair, which is counted and reported, and
 // nothing else happens. What a record says is checked as in pushes.
 struct HostileAnswer {
   std::string name;
@@ -435,10 +439,9 @@ struct HostileAnswer {
   std::function<PeerResponse(const PeerRequest&)> make;
 };
 
-class HostileAnswerTest : public TreeRepairTest,
-                          public testing::WithParamInterface<HostileAnswer> {};
+class HostileAnswerTest : public AuditTest, public testing::WithParamInterface<HostileAnswer> {};
 
-TEST_P(HostileAnswerTest, EndsTheSession) {
+TEST_P(HostileAnswerTest, EndsTheRepair) {
   for (int i = 0; i < 5; ++i) {
     cluster_.Put(0, absl::StrCat("only0-", i), "value");
     cluster_.Put(1, absl::StrCat("only1-", i), "value");
@@ -454,9 +457,9 @@ TEST_P(HostileAnswerTest, EndsTheSession) {
   };
   Heal();
   ASSERT_GT(hostile_count, 0);
-  EXPECT_GT(Sum(cluster_, 2).failed_session_count, 0);
-  const absl::Status error_0 = cluster_.at(0).members()[1].repair_error;
-  const absl::Status error_1 = cluster_.at(1).members()[0].repair_error;
+  EXPECT_GT(Sum(cluster_, 2).failed_repair_count, 0);
+  const absl::Status error_0 = cluster_.at(0).cluster().members[1].repair_error;
+  const absl::Status error_1 = cluster_.at(1).cluster().members[0].repair_error;
   const absl::Status error = error_0.ok() ? error_1 : error_0;
   EXPECT_THAT(error, StatusIs(absl::StatusCode::kInvalidArgument));
   EXPECT_EQ(base::ReasonOf(error), base::kReasonMessageInvalid);

@@ -82,7 +82,7 @@ class ReplicaThreadsTest : public testing::Test {
         EXPECT_OK(replica.Count({}).Step(/*visited_max=*/100, now));
         storage::Lsn lsn = 0;
         replica.Summary(&lsn);
-        replica.members();
+        replica.cluster();
         replica.repair_stats();
         replica.push_stats();
       }

@@ -50,31 +50,31 @@ struct ReplicaOptions {
   // Records from further ahead of the wall clock than this are held back; and a node with peers
   // whose clock is further off, or behind what it has signed, takes no writes.
   absl::Duration clock_skew_max = absl::Seconds(60);
-  size_t sessions_max = 2;             // Reconciliation sessions under way, at most one a peer.
+  size_t audits_max = 2;     // Under way at a time; at most one with each peer.
+  size_t sample_count = 64;  // Of a list of changes: so many entries tell whether to descend.
   size_t message_bytes_max = 1 << 20;  // A response or push is cut before this, but for one record.
   size_t push_queue_bytes_max = 8 << 20;  // For each peer; beyond, records are left to repair.
   size_t push_calls_max = 2;              // Under way for each peer.
   storage::Options storage;
 };
 
-// Totals since Open, of the sessions that this node started: by tree, and passes that found
-// something.
+// Totals since Open, of the repairs that this node began and that have ended: catch-ups and audits.
 struct RepairStats {
-  uint64_t session_count = 0;         // Ended well.
-  uint64_t failed_session_count = 0;  // Ended early.
-  uint64_t round_trip_count = 0;      // Answered calls.
-  uint64_t metadata_bytes = 0;        // Of their messages, but for keys and values of records.
+  uint64_t repair_count = 0;         // Ended well, but for catch-ups that fetched nothing.
+  uint64_t failed_repair_count = 0;  // Ended early, or as a catch-up without marks.
+  uint64_t round_trip_count = 0;     // Answered calls.
+  uint64_t metadata_bytes = 0;       // Of their messages, but for keys and values of records.
   uint64_t received_record_count = 0;
   uint64_t received_record_bytes = 0;  // Keys and values.
   uint64_t sent_record_count = 0;
   uint64_t sent_record_bytes = 0;
-  // Records that came to this node, in its sessions or by its peers' pushes, from too far ahead.
+  // Records that came to this node, in its repairs or by its peers' pushes, from too far ahead.
   uint64_t held_back_record_count = 0;
-  uint64_t pass_count = 0;  // Of the sessions that ended well.
+  uint64_t catch_up_count = 0;  // Of the repairs that ended well.
 
   void Add(const RepairStats& other) {
-    session_count += other.session_count;
-    failed_session_count += other.failed_session_count;
+    repair_count += other.repair_count;
+    failed_repair_count += other.failed_repair_count;
     round_trip_count += other.round_trip_count;
     metadata_bytes += other.metadata_bytes;
     received_record_count += other.received_record_count;
@@ -82,13 +82,14 @@ struct RepairStats {
     sent_record_count += other.sent_record_count;
     sent_record_bytes += other.sent_record_bytes;
     held_back_record_count += other.held_back_record_count;
-    pass_count += other.pass_count;
+    catch_up_count += other.catch_up_count;
   }
 };
 struct PushStats {
-  uint64_t pushed_record_count = 0;    // Answered for by the peer.
-  uint64_t dropped_record_count = 0;   // Given up; repair brings them over.
-  uint64_t received_record_count = 0;  // Applied.
+  uint64_t pushed_record_count = 0;     // Answered for by the peer.
+  uint64_t dropped_record_count = 0;    // Given up; repair brings them over.
+  uint64_t received_record_count = 0;   // Applied.
+  uint64_t held_back_record_count = 0;  // Came from too far ahead.
 };
 
 // What a step of Replica::Scrub did, and found.
@@ -106,7 +107,7 @@ struct MemberState {
   absl::optional<NodeSummary> summary;  // The last one heard.
   absl::optional<absl::Time> last_seen;
   absl::Status error;         // Why it is not reachable, or why nothing is exchanged with it.
-  absl::Status repair_error;  // Why the last repair or pass with it failed, if it did.
+  absl::Status repair_error;  // Why the last repair with it failed, if it did.
   // How far its clock is ahead of this node's at least; negative: behind; none: not known.
   absl::optional<absl::Duration> clock_ahead;
   // Records of it that this node holds back, at least, as their versions are from too far ahead;
@@ -116,7 +117,7 @@ struct MemberState {
   // As Agreement's, by the wall clock.
   absl::optional<absl::Time> last_agreed_at;
   absl::optional<absl::Time> differs_since;
-  // About how many keys differ still, while this node repairs: RepairSession::EstimateUnmoved.
+  // About how many keys differ still, while this node repairs: Repair::EstimateUnmoved.
   uint64_t differing_key_count = 0;
 };
 

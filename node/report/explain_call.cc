@@ -79,7 +79,7 @@ void Explain(const Serving& serving, absl::string_view key, absl::Duration timeo
   own.set_endpoint(OwnAddress(serving));
   question->TakeAnswer(replica.Answer(request, WallNow(), question->lsn(), replica.caller()), own);
   if (!replica.has_peers()) own.set_votes(true);
-  for (const MemberState& member : replica.members()) {
+  for (const MemberState& member : replica.cluster().members) {
     if (member.self) continue;
     v1::KeyCopy* const copy = response->add_copies();
     copy->set_endpoint(member.endpoint);

@@ -31,9 +31,9 @@ namespace {
 
 v1::RepairStats ToProto(const RepairStats& stats) {
   v1::RepairStats message;
-  message.set_session_count(stats.session_count);
-  message.set_pass_count(stats.pass_count);
-  message.set_failed_session_count(stats.failed_session_count);
+  message.set_session_count(stats.repair_count);
+  message.set_pass_count(stats.catch_up_count);
+  message.set_failed_session_count(stats.failed_repair_count);
   message.set_round_trip_count(stats.round_trip_count);
   message.set_metadata_bytes(stats.metadata_bytes);
   message.set_received_record_count(stats.received_record_count);
@@ -187,7 +187,7 @@ void AddReplication(const Serving& serving, v1::StatusResponse& message) {
   *message.mutable_replication() = ReportReplication(serving);
   *message.mutable_repair() = ToProto(replica.repair_stats());
   *message.mutable_push() = ToProto(replica.push_stats());
-  message.set_newcomer_count(replica.newcomers().size());
+  message.set_newcomer_count(replica.cluster().newcomers.size());
 }
 
 void AddCertificates(const TransportSecurity& security, v1::StatusResponse& message) {
@@ -303,10 +303,10 @@ v1::MembersResponse ReportMembers(const Serving& serving, const NodeSummary& sel
   first.set_cluster_name(self.cluster_name);
   first.set_clock_ahead_ms(0);
   const absl::Time now = WallNow();
-  for (const MemberState& member : serving.replica->members()) {
+  for (const MemberState& member : serving.replica->cluster().members) {
     if (!member.self) *message.add_members() = ReportMember(member, now);
   }
-  for (const Newcomer& newcomer : serving.replica->newcomers()) {
+  for (const Newcomer& newcomer : serving.replica->cluster().newcomers) {
     v1::Newcomer& added = *message.add_newcomers();
     added.set_name(newcomer.name);
     added.set_endpoint(newcomer.endpoint);

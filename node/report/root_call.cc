@@ -50,7 +50,7 @@ class RootQuestion {
   }
 
   void Ask(absl::Duration timeout) {
-    const std::vector<MemberState> members = serving_.replica->members();
+    const std::vector<MemberState> members = serving_.replica->cluster().members;
     {
       absl::MutexLock lock(&mutex_);
       left_ = 1;  // This function, so that no answer ends the call before all are asked.

@@ -22,7 +22,7 @@ std::string OwnAddress(const std::string& listen_address, const std::vector<Memb
 }
 
 std::string OwnAddress(const Serving& serving) {
-  return OwnAddress(serving.listen_address, serving.replica->members());
+  return OwnAddress(serving.listen_address, serving.replica->cluster().members);
 }
 
 std::string HostName() {

@@ -11,7 +11,7 @@
 #include "absl/types/optional.h"
 #include "base/check.h"
 #include "base/status_macros.h"
-#include "gossip/marks/cluster_view.h"
+#include "gossip/marks/majority_view.h"
 #include "node/rpc/list_request.h"
 #include "node/rpc/operations.h"
 #include "node/rpc/terms.h"

@@ -3,15 +3,17 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/coding.h"
 #include "base/status_macros.h"
-#include "storage/entry.h"
 
 namespace slipstream::node {
 namespace {
 
-// Of one page.
+// Of one page, at the least effort.
 constexpr size_t kVisitedMax = 1 << 16;
 constexpr uint64_t kReadsMax = 16;
+// After years of writes in one life. It never ends, which is slow but right.
+constexpr Stamp kLastStamp = ~Stamp{0};
 
 size_t BucketOf(const base::KeyId& key_id) { return key_id.bytes[0] << 8 | key_id.bytes[1]; }
 
@@ -22,6 +24,10 @@ base::KeyRange RangeOfBucket(size_t bucket) {
 
 }  // namespace
 
+double ShareBefore(const base::KeyId& key_id) {
+  return static_cast<double>(base::LoadBig64(key_id.bytes.data())) * 0x1p-64;
+}
+
 void ChangeIndex::Note(const base::KeyId& key_id) {
   const Stamp stamp = stamp_.load();
   buckets_[BucketOf(key_id)].store(stamp, std::memory_order_release);
@@ -30,11 +36,19 @@ void ChangeIndex::Note(const base::KeyId& key_id) {
   if (shard.load(std::memory_order_relaxed) != stamp) shard.store(stamp, std::memory_order_release);
 }
 
+Stamp ChangeIndex::BeginStamp() {
+  Stamp stamp = stamp_.load();
+  while (stamp != kLastStamp) {
+    if (stamp_.compare_exchange_weak(stamp, stamp + 1)) return stamp + 1;
+  }
+  return kLastStamp;
+}
+
 void ChangeIndex::TakeSample(absl::FunctionRef<gossip::Token()> held) {
   absl::MutexLock sampling(&sampling_mutex_);
-  // After years of writes in one life. The last stamp never ends, which is slow but right.
-  if (stamp_.load() == ~Stamp{0}) return;
-  Sample sample{.stamp = stamp_.fetch_add(1), .held = held()};
+  const Stamp next = BeginStamp();
+  if (next == kLastStamp) return;
+  Sample sample{.stamp = next - 1, .held = held()};
   absl::MutexLock lock(&mutex_);
   if (!samples_.empty() && samples_.back().held == sample.held) samples_.pop_back();
   samples_.push_back(std::move(sample));
@@ -52,7 +66,7 @@ void ChangeIndex::TakeSample(absl::FunctionRef<gossip::Token()> held) {
   samples_.erase(samples_.begin() + least);
 }
 
-ChangeIndex::Stamp ChangeIndex::FirstUnknown(const gossip::Token& known) const {
+Stamp ChangeIndex::FirstUnknown(const gossip::Token& known) const {
   absl::MutexLock lock(&mutex_);
   for (auto sample = samples_.rbegin(); sample != samples_.rend(); ++sample) {
     if (known.Covers(sample->held)) return sample->stamp + 1;
@@ -76,14 +90,24 @@ absl::optional<base::KeyRange> ChangeIndex::NextChanged(const base::KeyId& from,
                         .last = RangeOfBucket(end - 1).last};
 }
 
-absl::StatusOr<ChangePage> ChangeIndex::List(storage::Engine& engine, const gossip::Token& known,
-                                             const base::KeyId& from, size_t count_max) const {
-  const Stamp first = FirstUnknown(known);
+bool ChangeIndex::IsAskedFor(const ChangeQuery& query, const storage::Entry& entry) const {
+  if (query.known.Covers(entry.version)) return false;
+  if (!query.descent.has_value() || entry.tombstone) return true;
+  // The descent may have seen a tombstone in its place. Each of the two tests rules that out by
+  // itself: the first where marks are fresh, the second where there are none.
+  return !query.descent->noted.Covers(entry.version) &&
+         buckets_[BucketOf(entry.key_id)].load() >= query.descent->stamp;
+}
+
+absl::StatusOr<ChangePage> ChangeIndex::List(storage::Engine& engine,
+                                             const ChangeQuery& query) const {
+  const Stamp first = FirstUnknown(query.known);
+  const uint64_t effort = std::clamp<uint32_t>(query.effort, 1, kEffortMax);
   const uint64_t reads_before = engine.run_read_count();
-  ChangePage page{.next = from};
+  ChangePage page{.next = query.from};
   size_t visited_count = 0;
   const auto has_room = [&] {
-    return page.entries.size() < count_max && visited_count < kVisitedMax;
+    return page.entries.size() < query.entries_max && visited_count < effort * kVisitedMax;
   };
   do {
     const absl::optional<base::KeyRange> range = NextChanged(*page.next, first);
@@ -95,11 +119,11 @@ absl::StatusOr<ChangePage> ChangeIndex::List(storage::Engine& engine, const goss
         return false;
       }
       ++visited_count;
-      if (!known.Covers(entry.version)) page.entries.push_back({entry.key_id, entry.version});
+      if (IsAskedFor(query, entry)) page.entries.push_back({entry.key_id, entry.version});
       return true;
     }));
   } while (page.next.has_value() && has_room() &&
-           engine.run_read_count() - reads_before < kReadsMax);
+           engine.run_read_count() - reads_before < effort * kReadsMax);
   return page;
 }
 

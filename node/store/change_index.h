@@ -1,8 +1,9 @@
 // ChangeIndex: finds the entries that some marks do not cover, without a look at all others.
 //
-// Each bucket of key_ids has the stamp of its last change. A sample says which versions the store
-// held at most when a stamp ended. Who covers those needs no bucket of that stamp or an earlier
-// one.
+// The key_ids are divided into buckets, and time into numbered stretches, the stamps. Each bucket
+// has the stamp of its last change. Some times a second the index takes a sample: it ends the
+// stamp, and notes which versions the store holds at most. A node that covers those versions needs
+// no bucket of that stamp or an earlier one.
 #ifndef SLIPSTREAM_NODE_STORE_CHANGE_INDEX_H_
 #define SLIPSTREAM_NODE_STORE_CHANGE_INDEX_H_
 
@@ -21,13 +22,38 @@
 #include "gossip/marks/token.h"
 #include "merkle/reconcile_message.h"
 #include "storage/engine.h"
+#include "storage/entry.h"
 
 namespace slipstream::node {
+
+// Counts up in one life of a node.
+using Stamp = uint32_t;
+
+// Says that the caller has descended the trees since `stamp` began, and so has every entry that was
+// live then. It still needs tombstones, which digests do not cover, and what was written since.
+struct Descent {
+  Stamp stamp = 0;
+  gossip::Token noted;  // The store covered this before the descent.
+};
+
+// A page takes up to so many times the least effort, which is some milliseconds.
+inline constexpr uint32_t kEffortMax = 256;
+
+struct ChangeQuery {
+  gossip::Token known = {};  // The caller covers this.
+  base::KeyId from = {};     // Zero for the first page.
+  size_t entries_max = SIZE_MAX;
+  uint32_t effort = 1;
+  absl::optional<Descent> descent = {};
+};
 
 struct ChangePage {
   std::vector<merkle::EntrySummary> entries;  // In key_id order, tombstones too.
   absl::optional<base::KeyId> next;           // Where to go on; none: that was all.
 };
+
+// Returns which share of all key_ids lies before `key_id`.
+double ShareBefore(const base::KeyId& key_id);
 
 // Thread-safe.
 class ChangeIndex {
@@ -37,17 +63,17 @@ class ChangeIndex {
   // Ends the stamp. `held` then returns versions that, with their bases, cover all that is visible.
   void TakeSample(absl::FunctionRef<gossip::Token()> held) ABSL_LOCKS_EXCLUDED(mutex_);
 
-  // Lists, from `from` on, up to `count_max` entries of `engine` that `known` does not cover.
-  // `known` is expanded. Takes some milliseconds, so a page may be empty before the end. Errors as
-  // Engine::VisitEntries.
-  absl::StatusOr<ChangePage> List(storage::Engine& engine, const gossip::Token& known,
-                                  const base::KeyId& from, size_t count_max) const
+  // Ends the stamp without a sample, and returns the next one, which is not 0.
+  Stamp BeginStamp();
+
+  // Lists the entries of `engine` that `query` asks for, whose `known` is expanded. The effort is
+  // bounded, so a page may be empty before the end. Errors as Engine::VisitEntries.
+  absl::StatusOr<ChangePage> List(storage::Engine& engine, const ChangeQuery& query) const
       ABSL_LOCKS_EXCLUDED(mutex_);
 
   static constexpr size_t kSamplesMax = 128;
 
  private:
-  using Stamp = uint32_t;
   struct Sample {
     Stamp stamp = 0;
     gossip::Token held;
@@ -55,6 +81,7 @@ class ChangeIndex {
   static constexpr size_t kBucketCount = 1 << 16;
   static constexpr size_t kBucketsPerShard = kBucketCount / base::kShardCount;
 
+  bool IsAskedFor(const ChangeQuery& query, const storage::Entry& entry) const;
   // Returns the least stamp of a bucket that may hold what `known` does not cover.
   Stamp FirstUnknown(const gossip::Token& known) const ABSL_LOCKS_EXCLUDED(mutex_);
   // Returns the next buckets in a row, from `from` on, that have the stamp `first` or a later one.

@@ -24,11 +24,11 @@ TEST(ChangeIndexTest, LooksOnlyAtBucketsThatChanged) {
     ASSERT_OK(store.KeepMarks(absl::ZeroDuration()));
     cluster.Put(0, "new", "v");
     if (step == 0)
-      EXPECT_EQ(store.changes().List(store.engine(), {known}, {}, 10)->entries.size(), 1);
+      EXPECT_EQ(store.changes().List(store.engine(), {.known = {known}})->entries.size(), 1);
   }
   const base::Version halfway{known.hlc + ChangeIndex::kSamplesMax, known.actor};
-  EXPECT_EQ(store.changes().List(store.engine(), {halfway}, {}, 10)->entries.size(), 1);
-  EXPECT_EQ(store.changes().List(store.engine(), {}, {}, 10)->entries.size(), 3);
+  EXPECT_EQ(store.changes().List(store.engine(), {.known = {halfway}})->entries.size(), 1);
+  EXPECT_EQ(store.changes().List(store.engine(), {.known = {}})->entries.size(), 3);
 }
 
 }  // namespace

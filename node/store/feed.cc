@@ -59,15 +59,15 @@ void Feed::Wake() {
   }
 }
 
-void Feed::SetView(gossip::ClusterView view) {
-  auto shared = std::make_shared<const gossip::ClusterView>(std::move(view));
+void Feed::SetView(gossip::MajorityView view) {
+  auto shared = std::make_shared<const gossip::MajorityView>(std::move(view));
   absl::MutexLock lock(&mutex_);
   view_.swap(shared);
   if (gossip::IsCutOff(*view_) == gossip::IsCutOff(*shared)) return;
   for (auto& [id, queue] : queues_) queue.wake();
 }
 
-std::shared_ptr<const gossip::ClusterView> Feed::view() const {
+std::shared_ptr<const gossip::MajorityView> Feed::view() const {
   absl::ReaderMutexLock lock(&mutex_);
   return view_;
 }

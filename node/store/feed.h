@@ -18,7 +18,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/types/optional.h"
-#include "gossip/marks/cluster_view.h"
+#include "gossip/marks/majority_view.h"
 #include "storage/entry.h"
 #include "storage/key_list.h"
 
@@ -57,9 +57,9 @@ class Feed {
   void Wake() ABSL_LOCKS_EXCLUDED(mutex_);
 
   // Wakes all if the node is cut off by this, or no longer is.
-  void SetView(gossip::ClusterView view) ABSL_LOCKS_EXCLUDED(mutex_);
+  void SetView(gossip::MajorityView view) ABSL_LOCKS_EXCLUDED(mutex_);
   // Shared, as each of many watchers asks at each turn.
-  std::shared_ptr<const gossip::ClusterView> view() const ABSL_LOCKS_EXCLUDED(mutex_);
+  std::shared_ptr<const gossip::MajorityView> view() const ABSL_LOCKS_EXCLUDED(mutex_);
 
   size_t size() const { return size_.load(); }
 
@@ -92,8 +92,8 @@ class Feed {
   std::vector<Place> places_ ABSL_GUARDED_BY(mutex_);  // By the first keys of their ranges.
   std::vector<Id> unwoken_ ABSL_GUARDED_BY(mutex_);
   Id last_id_ ABSL_GUARDED_BY(mutex_) = 0;
-  std::shared_ptr<const gossip::ClusterView> view_ ABSL_GUARDED_BY(mutex_) =
-      std::make_shared<const gossip::ClusterView>();
+  std::shared_ptr<const gossip::MajorityView> view_ ABSL_GUARDED_BY(mutex_) =
+      std::make_shared<const gossip::MajorityView>();
 };
 
 }  // namespace slipstream::node

@@ -85,9 +85,10 @@ absl::StatusOr<bool> LedgerKeeper::Survey() {
   gossip::Ledger& ledger = *parts_.ledger;
   gossip::Token known = ledger.Expand(ledger.Held());
   known.Add(base::Version{~base::Hlc{0}, parts_.engine->actor()});
-  SLIP_ASSIGN_OR_RETURN(
-      const ChangePage page,
-      parts_.changes->List(*parts_.engine, known, survey_from_, kSurveyEntriesMax));
+  SLIP_ASSIGN_OR_RETURN(const ChangePage page,
+                        parts_.changes->List(*parts_.engine, {.known = known,
+                                                              .from = survey_from_,
+                                                              .entries_max = kSurveyEntriesMax}));
   for (const auto& entry : page.entries) ledger.NoteHeld(entry.version);
   if (page.next.has_value()) {
     survey_from_ = *page.next;
@@ -102,6 +103,12 @@ void LedgerKeeper::Save() {
   captured_ = Capture();
   captured_vote_ = captured_->votes;
   WriteCaptured();
+}
+
+std::string LedgerKeeper::MarksForSnapshot() const {
+  MarksFile file{.actor = parts_.engine->actor(), .base = base_, .marks = parts_.ledger->marks()};
+  file.lsn = parts_.engine->appended_lsn();  // After the marks: the log has all that they cover.
+  return EncodeMarksFile(file);
 }
 
 gossip::Token LedgerKeeper::Held() const {

@@ -55,6 +55,9 @@ class LedgerKeeper {
   // Writes the file if the log is durable. A node can do without: see save_error.
   void Save() ABSL_LOCKS_EXCLUDED(step_mutex_);
 
+  // Returns the bytes of a file `marks` that is true of every snapshot pinned after this call.
+  std::string MarksForSnapshot() const;
+
   // Returns versions that cover all that is visible, once the survey is over. Waits for own writes
   // that are under way.
   gossip::Token Held() const;

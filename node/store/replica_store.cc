@@ -5,8 +5,6 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "absl/types/optional.h"
-#include "base/digest.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
 #include "storage/format/identity.h"
@@ -16,7 +14,7 @@ namespace {
 
 // Entries that are visited and hashed in about the time of a read of the disk.
 constexpr uint64_t kEntriesPerRead = 300;
-// What a summary takes at most, as ReplicaStore::work counts it, and how many buckets of the tree
+// What SettleTree takes at most, as ReplicaStore::work counts it, and how many buckets of the tree
 // are hashed between two looks at that.
 constexpr uint64_t kSummaryWorkMax = 500'000;
 constexpr size_t kBucketsPerLook = 256;
@@ -115,16 +113,21 @@ storage::Lsn ReplicaStore::ToldLsn() const {
   return std::max(engine_->durable_lsn(), ReleaseLsn(engine_->appended_lsn()));
 }
 
+absl::optional<base::Digest> ReplicaStore::SettleTree(Effort effort) {
+  const uint64_t work_end = effort == Effort::kMuch ? work() + kSummaryWorkMax : 0;
+  absl::optional<base::Digest> root = tree_.RootWithin(kBucketsOfLittleEffort);
+  while (!root.has_value() && work() < work_end) root = tree_.RootWithin(kBucketsPerLook);
+  return root;
+}
+
 gossip::NodeSummary ReplicaStore::Summary(absl::string_view name, Effort effort) {
   gossip::NodeSummary summary;
   summary.node_id = engine_->node_id();
   summary.actor = engine_->actor();
   summary.name = std::string(name);
-  const uint64_t work_end = effort == Effort::kMuch ? work() + kSummaryWorkMax : 0;
-  absl::optional<base::Digest> root = tree_.RootWithin(kBucketsOfLittleEffort);
-  while (!root.has_value() && work() < work_end) root = tree_.RootWithin(kBucketsPerLook);
+  const absl::optional<base::Digest> root = SettleTree(effort);
   summary.settling = !root.has_value();
-  summary.root = root.has_value() ? *root : *tree_.KeptDigestOf({}, 0);
+  summary.root = root.has_value() ? *root : tree_.KeptDigestOf({}, 0)->digest;
   summary.key_count = tree_.leaf_count();
   summary.hlc = engine_->last_hlc();
   summary.run = run_;

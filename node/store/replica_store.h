@@ -1,7 +1,8 @@
 // ReplicaStore: the storage engine, and the Merkle tree and the marks over it, as one thing.
 //
 // The engine tells the tree which keys changed; the tree reads the engine's entries: live ones are
-// in it, tombstones and damaged ones are not. How repair sees both: repair_view.h.
+// in it, tombstones and damaged ones are not. How a repair sees both:
+// node/replica/repair_view.h.
 #ifndef SLIPSTREAM_NODE_STORE_REPLICA_STORE_H_
 #define SLIPSTREAM_NODE_STORE_REPLICA_STORE_H_
 
@@ -18,7 +19,9 @@
 #include "absl/strings/string_view.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
+#include "absl/types/optional.h"
 #include "absl/types/span.h"
+#include "base/digest.h"
 #include "base/key_id.h"
 #include "base/random.h"
 #include "base/version.h"
@@ -58,7 +61,7 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
   gossip::Ledger& ledger() { return ledger_; }
   LedgerKeeper& keeper() { return *keeper_; }
   WriteOrder& order() { return order_; }
-  const ChangeIndex& changes() const { return changes_; }
+  ChangeIndex& changes() { return changes_; }
   Feed& feed() { return feed_; }
   const gossip::Faults& faults() const { return faults_; }
 
@@ -81,11 +84,14 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
   // Returns Standing::lsn, for an answer that waits for ExposedLsn.
   storage::Lsn ToldLsn() const;
 
-  // This node now, under `name`, but for its clock. Settles the tree for some tenths of a second at
-  // most: if that is not enough, the summary says so, and the next one has less to do.
-  // With kLittle, for about a millisecond.
+  // Settles the tree for some tenths of a second at most; with kLittle, for about a millisecond.
+  // Returns the root if that was enough. Else the next call has less to do.
   enum class Effort { kLittle, kMuch };
+  absl::optional<base::Digest> SettleTree(Effort effort);
+  // This node now, under `name`, but for its clock. Settles the tree, and says if it could not.
   gossip::NodeSummary Summary(absl::string_view name, Effort effort);
+  // As NodeSummary::run.
+  uint64_t run() const { return run_; }
 
   // What has been read up to now may be lost in a crash until durable_lsn() has reached this; 0:
   // nothing may, or the sync policy makes no such promise. Never reached once the engine has

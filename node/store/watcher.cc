@@ -38,7 +38,7 @@ bool IsOfStartOver(const gossip::Token& token) { return token.Covers(kStartOver)
 
 bool IsOutOfReach(ReplicaStore& store, const gossip::Token& token) {
   if (store.ledger().Covers(token)) return false;
-  const std::shared_ptr<const gossip::ClusterView> view = store.feed().view();
+  const std::shared_ptr<const gossip::MajorityView> view = store.feed().view();
   return std::none_of(view->marks.begin(), view->marks.end(), [&](const gossip::Token& marks) {
     return store.ledger().Implies(marks, token);
   });
@@ -56,14 +56,14 @@ Watcher::Watcher(ReplicaStore* store, WatchOptions options, absl::AnyInvocable<v
     // Without what the node lacks: this watch may undo those writes, so the next must give them.
     const gossip::Token known =
         Within(ledger.Expand(options.token.value()), ledger.Expand(goal_), ledger);
-    pass_ = Pass{.known = known, .leaves_out_live = true};
+    catch_up_ = CatchUp{.known = known, .leaves_out_live = true};
     told_ = ledger.Shorten(known);
     told_->Add(kStartOver);
   } else if (options.gives_present) {
     present_.emplace(store, ListOptions{.range = range_});
   } else if (options.token.has_value()) {
     told_ = handed_ = read_ = std::move(options.token);
-    pass_ = Pass{.known = ledger.Expand(*read_)};
+    catch_up_ = CatchUp{.known = ledger.Expand(*read_)};
   } else {
     read_ = goal_;
   }
@@ -72,13 +72,13 @@ Watcher::Watcher(ReplicaStore* store, WatchOptions options, absl::AnyInvocable<v
 absl::StatusOr<WatchPage> Watcher::Next(absl::Time now) {
   WatchPage page{.starts_over = std::exchange(owes_start_over_, false),
                  .view = store_.feed().view()};
-  const bool reads_store = present_.has_value() || pass_.has_value();
+  const bool reads_store = present_.has_value() || catch_up_.has_value();
   // Asked before the feed is read: what was healed by now is in it.
   const bool is_healed = may_lack_key_ && !reads_store && store_.CheckUndamaged().ok();
   if (reads_store && !store_.CheckUndamaged().ok()) may_lack_key_ = true;
   if (present_.has_value()) {
     SLIP_RETURN_IF_ERROR(ReadPresent(now, page));
-  } else if (pass_.has_value()) {
+  } else if (catch_up_.has_value()) {
     SLIP_RETURN_IF_ERROR(ReadMissed(now, page));
   } else {
     ReadFeed(page);
@@ -98,7 +98,7 @@ absl::StatusOr<WatchPage> Watcher::Next(absl::Time now) {
   return page;
 }
 
-bool Watcher::Tell(const gossip::ClusterView& view) {
+bool Watcher::Tell(const gossip::MajorityView& view) {
   if (!handed_.has_value()) return false;
   const gossip::Ledger& ledger = store_.ledger();
   const gossip::Token named = Within(unnamed_, *handed_, ledger);
@@ -127,18 +127,19 @@ absl::Status Watcher::ReadPresent(absl::Time now, WatchPage& page) {
   }
   if (!listed.is_last) return absl::OkStatus();
   present_.reset();
-  if (!pass_.has_value()) EndReading();
+  if (!catch_up_.has_value()) EndReading();
   return absl::OkStatus();
 }
 
 absl::Status Watcher::ReadMissed(absl::Time now, WatchPage& page) {
-  std::vector<base::KeyId>& listed = pass_->listed;
+  std::vector<base::KeyId>& listed = catch_up_->listed;
   if (listed.empty()) {
-    SLIP_ASSIGN_OR_RETURN(
-        const ChangePage changes,
-        store_.changes().List(store_.engine(), pass_->known, *pass_->next, kListedMax));
+    SLIP_ASSIGN_OR_RETURN(const ChangePage changes,
+                          store_.changes().List(store_.engine(), {.known = catch_up_->known,
+                                                                  .from = *catch_up_->next,
+                                                                  .entries_max = kListedMax}));
     for (const auto& entry : changes.entries) listed.push_back(entry.key_id);
-    pass_->next = changes.next;
+    catch_up_->next = changes.next;
   }
   // An entry does not know its key, so those of other ranges are read too.
   std::vector<absl::StatusOr<storage::Record>> records =
@@ -147,15 +148,15 @@ absl::Status Watcher::ReadMissed(absl::Time now, WatchPage& page) {
   for (absl::StatusOr<storage::Record>& record : records) {
     if (!record.ok()) return record.status();
     if (!range_.Contains(record->key)) continue;
-    if (pass_->leaves_out_live && !storage::IsHidden(*record, now)) continue;
+    if (catch_up_->leaves_out_live && !storage::IsHidden(*record, now)) continue;
     page.records.push_back(std::make_shared<const storage::Record>(*std::move(record)));
   }
-  if (listed.empty() && !pass_->next.has_value()) EndReading();
+  if (listed.empty() && !catch_up_->next.has_value()) EndReading();
   return absl::OkStatus();
 }
 
 void Watcher::EndReading() {
-  pass_.reset();
+  catch_up_.reset();
   read_ = goal_;
   may_be_stale_ = true;
 }
@@ -166,7 +167,7 @@ void Watcher::ReadFeed(WatchPage& page) {
   absl::optional<Feed::Records> records = store_.feed().Take(id_);
   if (!records.has_value()) {
     page.fell_behind = true;
-    pass_ = Pass{.known = store_.ledger().Expand(handed_.value_or(gossip::Token()))};
+    catch_up_ = CatchUp{.known = store_.ledger().Expand(handed_.value_or(gossip::Token()))};
     return;
   }
   page.records = *std::move(records);

@@ -12,7 +12,7 @@
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
 #include "base/key_id.h"
-#include "gossip/marks/cluster_view.h"
+#include "gossip/marks/majority_view.h"
 #include "gossip/marks/token.h"
 #include "node/store/feed.h"
 #include "node/store/replica_list.h"
@@ -46,7 +46,7 @@ struct WatchPage {
   bool fell_behind = false;  // The next pages have only the last state of what changed.
   bool is_current = false;   // Else the next page is to be had at once.
   bool starts_over = false;  // It is the first page of a watch that does.
-  std::shared_ptr<const gossip::ClusterView> view;
+  std::shared_ptr<const gossip::MajorityView> view;
   bool has_news = false;  // Else the client needs it only as a sign of life.
   storage::Lsn lsn = 0;   // It may leave when this is durable.
 };
@@ -66,7 +66,7 @@ class Watcher {
 
  private:
   // A catch-up that is under way.
-  struct Pass {
+  struct CatchUp {
     gossip::Token known;
     bool leaves_out_live = false;  // The present state has had them.
     absl::optional<base::KeyId> next = base::KeyId{};
@@ -79,19 +79,19 @@ class Watcher {
   // The present state or a pass is complete.
   void EndReading();
   // Brings `told_` up to `handed_`. Returns whether it names a record of `unnamed_` anew.
-  bool Tell(const gossip::ClusterView& view);
+  bool Tell(const gossip::MajorityView& view);
 
   ReplicaStore& store_;
   const storage::ListRange range_;
   const Feed::Id id_;
-  gossip::Token goal_;                    // The node's heads before `present_` or `pass_` began.
-  absl::optional<gossip::Token> read_;    // All that it covers has been read.
+  gossip::Token goal_;                  // The node's heads before `present_` or `catch_up_` began.
+  absl::optional<gossip::Token> read_;  // All that it covers has been read.
   absl::optional<gossip::Token> handed_;  // The same, but it stands still while `may_lack_key_`.
   absl::optional<gossip::Token> told_;    // The part of that which is WatchPage::token.
   gossip::Token unnamed_;      // The records that were handed out, until `told_` covers them.
   bool may_lack_key_ = false;  // One was in quarantine while the store was read.
   absl::optional<ReplicaList> present_;
-  absl::optional<Pass> pass_;
+  absl::optional<CatchUp> catch_up_;
   bool may_be_stale_ = false;  // The feed may have older records than were read from the store.
   // What the client has been told.
   bool owes_start_over_ = false;

@@ -11,8 +11,8 @@
 #include "base/random.h"
 #include "base/testing/status_matchers.h"
 #include "gmock/gmock.h"
-#include "gossip/marks/cluster_view.h"
 #include "gossip/marks/level.h"
+#include "gossip/marks/majority_view.h"
 #include "gossip/marks/token.h"
 #include "gtest/gtest.h"
 #include "node/testing/replica_cluster.h"
@@ -211,7 +211,7 @@ TEST_F(WatcherTest, IsWokenAndToldWhenItsNodeLosesTheMajority) {
 
 TEST(ClusterViewTest, AMajorityOfFiveTakesTwoPeers) {
   constexpr base::ActorId kActor{7};
-  gossip::ClusterView view{.member_count = 5, .marks = {{{30, kActor}}}};
+  gossip::MajorityView view{.member_count = 5, .marks = {{{30, kActor}}}};
   EXPECT_EQ(gossip::OnMajority(view, {{25, kActor}}), gossip::Token());
   view.marks.push_back({{10, kActor}});
   view.marks.push_back({{20, kActor}});

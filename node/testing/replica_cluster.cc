@@ -223,6 +223,7 @@ absl::StatusOr<PeerResponse> ReplicaCluster::Answer(size_t from, size_t to,
   auto* const exchanged = response.ok() ? std::get_if<ExchangeRootsResponse>(&*response) : nullptr;
   if (exchanged != nullptr && (nodes_[from].is_old || nodes_[to].is_old))
     exchanged->standing.reset();
+  if (observer && response.ok()) observer(from, to, request, *response);
   return response;
 }
 

@@ -81,6 +81,8 @@ class ReplicaCluster {
   using Interceptor = std::function<absl::optional<absl::StatusOr<PeerResponse>>(
       size_t from, size_t to, const PeerRequest& request)>;
   Interceptor interceptor;
+  // Sees each answer that a replica gives, and may change it.
+  std::function<void(size_t from, size_t to, const PeerRequest&, PeerResponse&)> observer;
 
   // Calls delivered up to now: {from, to, index of the request's alternative}.
   struct Delivery {

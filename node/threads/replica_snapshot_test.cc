@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <string>
+#include <variant>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -18,6 +19,7 @@
 #include "gtest/gtest.h"
 #include "node/replica/replica.h"
 #include "node/store/merkle_entry_hasher.h"
+#include "node/store/snapshot_marks.h"
 #include "node/testing/replica_cluster.h"
 #include "node/threads/snapshot_saver.h"
 #include "storage/engine.h"
@@ -55,7 +57,10 @@ class ReplicaSnapshotTest : public testing::Test {
     for (const std::string& name : names) ASSERT_OK(disk.Remove(absl::StrCat("data/", name)));
     base::Random rng(77);
     MerkleEntryHasher hasher;
-    ASSERT_OK(storage::RestoreSnapshot(&disk, snapshot, "data", &rng, cluster_.now(), hasher));
+    ASSERT_OK_AND_ASSIGN(
+        const storage::RestoredSnapshot restored,
+        storage::RestoreSnapshot(&disk, snapshot, "data", &rng, cluster_.now(), hasher));
+    ASSERT_OK(RestoreSnapshotMarks(&disk, snapshot, restored, "data"));
     cluster_.Start(index);
   }
 
@@ -104,6 +109,33 @@ TEST_F(ReplicaSnapshotTest, RestoringAnOldOneBringsNoDeletedKeyBack) {
   cluster_.Run(absl::Seconds(5));
   EXPECT_TRUE(cluster_.Converged());
   EXPECT_THAT(cluster_.Get(0, "key0"), Optional(std::string("put again")));
+}
+
+TEST_F(ReplicaSnapshotTest, RestoredItAsksOnlyForWhatCameAfterItAndDoesNotVoteBefore) {
+  for (int i = 0; i < 100; ++i) cluster_.Delete(0, absl::StrCat("key", i));
+  cluster_.Run(absl::Seconds(5));
+  ASSERT_OK_AND_ASSIGN(const storage::SavedSnapshot saved, Save(2));
+  cluster_.Put(0, "key0", "after it");
+  cluster_.Run(absl::Seconds(5));
+  Restore(2, saved.path);
+  EXPECT_THAT(cluster_.at(2).VoteProblem(), testing::HasSubstr("restored"));
+  size_t listed_count = 0;
+  cluster_.observer = [&](size_t, size_t, const PeerRequest&, const PeerResponse& response) {
+    const auto* list = std::get_if<ListChangesResponse>(&response);
+    if (list != nullptr) listed_count += list->page.entries.size();
+  };
+  cluster_.Run(absl::Seconds(10));
+  EXPECT_TRUE(cluster_.Converged());
+  EXPECT_EQ(listed_count, 1);
+  EXPECT_EQ(cluster_.at(2).VoteProblem(), "");
+}
+
+TEST_F(ReplicaSnapshotTest, DamageToItsMarksIsFound) {
+  ASSERT_OK_AND_ASSIGN(const storage::SavedSnapshot saved, Save(2));
+  EXPECT_OK(VerifySnapshotMarks(&cluster_.disk(2), saved.path));
+  cluster_.disk(2).FlipBit(saved.path + "/marks", 20, 0);
+  EXPECT_THAT(VerifySnapshotMarks(&cluster_.disk(2), saved.path),
+              base::testing::StatusIs(absl::StatusCode::kDataLoss, testing::HasSubstr("/marks: ")));
 }
 
 TEST_F(ReplicaSnapshotTest, PathsThatMayNotBeAreRefused) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <filesystem>
+#include <map>
 #include <system_error>
 
 #include "absl/status/status.h"
@@ -11,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
+#include "node/store/marks_file.h"
 #include "node/store/merkle_entry_hasher.h"
 #include "storage/engine/snapshot_source.h"
 #include "storage/snapshot/snapshot_reader.h"
@@ -76,6 +78,11 @@ absl::StatusOr<storage::SavedSnapshot> SnapshotSaver::Save(absl::string_view dir
                             base::kReasonSnapshotBusy);
   }
   const BusyMark mark(is_busy_);
+  // Before the snapshot is pinned, so that it has all that the marks cover. A key in quarantine is
+  // covered and missing.
+  std::map<std::string, std::string> attachments;
+  attachments.emplace(kMarksFileName, replica_->store().keeper().MarksForSnapshot());
+  if (!replica_->store().CheckUndamaged().ok()) attachments.clear();
   SLIP_ASSIGN_OR_RETURN(const storage::SnapshotSource source, replica_->engine().PinSnapshot());
   MerkleEntryHasher hasher;
   absl::StatusOr<storage::SavedSnapshot> saved = storage::SaveSnapshot(
@@ -83,7 +90,8 @@ absl::StatusOr<storage::SavedSnapshot> SnapshotSaver::Save(absl::string_view dir
       {.node_name = replica_->options().name,
        .now = now,
        .read = {.entry_bytes_max = EntryBytesMax(replica_->options().storage.memory_limit_bytes),
-                .stopped = &is_stopped_}},
+                .stopped = &is_stopped_},
+       .attachments = std::move(attachments)},
       hasher);
   if (!absl::IsCancelled(saved.status())) return saved;
   return base::WithReason(

@@ -266,12 +266,14 @@ v1::ReconcileResponse ToProto(const merkle::ReconcileResponse& response) {
   for (const auto& subtree : response.subtrees) ChildrenToProto(subtree, *message.add_subtrees());
   for (const auto& list : response.lists) ListToProto(list, *message.add_lists());
   for (const auto& verdict : response.verdicts) VerdictToProto(verdict, *message.add_verdicts());
+  message.set_is_partial(response.is_partial);
   return message;
 }
 
 absl::StatusOr<merkle::ReconcileResponse> FromProto(const v1::ReconcileResponse& message) {
   merkle::ReconcileResponse response;
   response.handled_count = message.handled_count();
+  response.is_partial = message.is_partial();
   SLIP_RETURN_IF_ERROR(
       ConvertElements("subtrees", message.subtrees(), ChildrenFromProto, response.subtrees));
   SLIP_RETURN_IF_ERROR(ConvertElements("lists", message.lists(), ListFromProto, response.lists));

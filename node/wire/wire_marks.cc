@@ -32,7 +32,7 @@ v1::Standing ToProto(const gossip::Standing& standing) {
   message.set_was_rolled_back(standing.was_rolled_back);
   message.set_is_catching_up(standing.is_catching_up);
   message.set_needs_repair(standing.needs_repair);
-  message.set_has_strangers(standing.has_strangers);
+  message.set_has_strangers(standing.has_newcomers);
   message.set_member_count(standing.member_count);
   for (const gossip::Sighting& sighting : standing.others) {
     v1::Sighting& other = *message.add_others();
@@ -58,7 +58,7 @@ absl::StatusOr<gossip::Standing> FromProto(const v1::Standing& message) {
                             .was_rolled_back = message.was_rolled_back(),
                             .is_catching_up = message.is_catching_up(),
                             .needs_repair = message.needs_repair(),
-                            .has_strangers = message.has_strangers(),
+                            .has_newcomers = message.has_strangers(),
                             .member_count = message.member_count()};
   SLIP_ASSIGN_OR_RETURN(standing.heads, TokenFromBytes("standing.heads", message.heads()));
   SLIP_ASSIGN_OR_RETURN(standing.ahead, TokenFromBytes("standing.ahead", message.ahead()));
@@ -100,6 +100,12 @@ v1::ListChangesRequest ToProto(const ListChangesRequest& request) {
   v1::ListChangesRequest message;
   message.set_known(gossip::PackToken(request.known));
   message.set_from(std::string(request.from.view()));
+  if (request.entries_max <= UINT32_MAX) message.set_entries_max(request.entries_max);
+  if (request.effort > 1) message.set_effort(request.effort);
+  if (request.descent.has_value()) {
+    message.set_stamp(request.descent->stamp);
+    message.set_noted(gossip::PackToken(request.descent->noted));
+  }
   return message;
 }
 
@@ -107,6 +113,11 @@ absl::StatusOr<ListChangesRequest> FromProto(const v1::ListChangesRequest& messa
   ListChangesRequest request;
   SLIP_ASSIGN_OR_RETURN(request.known, TokenFromBytes("known", message.known()));
   SLIP_ASSIGN_OR_RETURN(request.from, KeyIdFromBytes("from", message.from()));
+  if (message.entries_max() != 0) request.entries_max = message.entries_max();
+  if (message.effort() != 0) request.effort = message.effort();
+  if (message.stamp() == 0) return request;
+  SLIP_ASSIGN_OR_RETURN(gossip::Token noted, TokenFromBytes("noted", message.noted()));
+  request.descent = Descent{.stamp = message.stamp(), .noted = std::move(noted)};
   return request;
 }
 
@@ -114,6 +125,7 @@ v1::ListChangesResponse ToProto(const ListChangesResponse& response) {
   v1::ListChangesResponse message;
   message.set_actor(static_cast<uint64_t>(response.actor));
   message.set_is_partial(response.is_partial);
+  message.set_stamp(response.stamp);
   message.set_marks(response.marks.Pack());
   message.set_entries(PackEntries({}, response.page.entries));
   if (response.page.next.has_value()) message.set_next(std::string(response.page.next->view()));
@@ -125,7 +137,8 @@ absl::StatusOr<ListChangesResponse> FromProto(const v1::ListChangesResponse& mes
   if (!marks.ok()) return InvalidField("marks", marks.status().message());
   ListChangesResponse response{.actor = base::ActorId{message.actor()},
                                .marks = *std::move(marks),
-                               .is_partial = message.is_partial()};
+                               .is_partial = message.is_partial(),
+                               .stamp = message.stamp()};
   auto& entries = response.page.entries;
   SLIP_ASSIGN_OR_RETURN(entries, UnpackEntries("entries", {}, message.entries()));
   const auto is_before = [](const auto& left, const auto& right) {

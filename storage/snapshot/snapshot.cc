@@ -16,6 +16,7 @@
 #include "storage/background/found_damage.h"
 #include "storage/format/identity.h"
 #include "storage/format/manifest.h"
+#include "storage/format/replace_file.h"
 #include "storage/format/segment.h"
 #include "storage/io/aligned_buffer.h"
 #include "storage/log/log_segment.h"
@@ -181,6 +182,9 @@ absl::StatusOr<SavedSnapshot> Save(FileSystem* fs, const SnapshotSource& source,
                                    absl::string_view directory, const std::string& partial_path,
                                    const SnapshotOptions& options, EntryHasher& hasher) {
   SLIP_RETURN_IF_ERROR(fs->CreateDirectory(partial_path));
+  for (const auto& [name, bytes] : options.attachments) {
+    SLIP_RETURN_IF_ERROR(ReplaceFile(fs, partial_path, name, bytes));
+  }
   SLIP_RETURN_IF_ERROR(WriteFiles(fs, source, options.read, partial_path));
   SLIP_ASSIGN_OR_RETURN(const SnapshotContent content,
                         ReadSnapshot(fs, partial_path, options.read, hasher));

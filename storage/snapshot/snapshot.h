@@ -4,6 +4,7 @@
 #ifndef SLIPSTREAM_STORAGE_SNAPSHOT_SNAPSHOT_H_
 #define SLIPSTREAM_STORAGE_SNAPSHOT_SNAPSHOT_H_
 
+#include <map>
 #include <string>
 
 #include "absl/status/statusor.h"
@@ -20,6 +21,9 @@ struct SnapshotOptions {
   std::string node_name;
   absl::Time now;
   SnapshotReadOptions read;
+  // More files for the snapshot to carry, by their names of up to 23 bytes. Storage checks their
+  // lengths, and does not restore them.
+  std::map<std::string, std::string> attachments = {};
 };
 
 struct SavedSnapshot {

@@ -45,11 +45,11 @@ bool ParseArguments(int count, char** values, Arguments& arguments) {
 
 void Print(const SimulationResult& result) {
   absl::PrintF(
-      "seed=%d trace=%016x operations=%d nodes=%d faults=%d sessions=%d converged_after=%.1fs "
+      "seed=%d trace=%016x operations=%d nodes=%d faults=%d repairs=%d converged_after=%.1fs "
       "above_one=%d evicted=%d checkpoints=%d compacted=%d\n",
       result.seed, result.trace_hash, result.operation_count, result.node_count, result.fault_count,
-      result.repair_session_count, result.converged_after_seconds, result.level_count,
-      result.evicted_count, result.checkpoint_count, result.compacted_segment_count);
+      result.repair_count, result.converged_after_seconds, result.level_count, result.evicted_count,
+      result.checkpoint_count, result.compacted_segment_count);
   if (!result.failure.has_value()) return;
   absl::PrintF("%s\nseed %d broke %s: %s\n", result.trace_tail, result.seed,
                result.failure->invariant, result.failure->what);

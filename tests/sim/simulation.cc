@@ -261,7 +261,7 @@ class Simulation {
     }
     for (const auto& host : hosts_) {
       if (!host->is_up()) continue;
-      result.repair_session_count += host->replica().repair_stats().session_count;
+      result.repair_count += host->replica().repair_stats().repair_count;
       const storage::EngineStats stats = host->replica().engine().stats();
       result.evicted_count += stats.evicted_count;
       result.checkpoint_count += stats.checkpoint_count;

@@ -24,7 +24,7 @@ struct SimulationResult {
   uint64_t node_count = 0;
 
   // Of the last lives of the nodes.
-  uint64_t repair_session_count = 0;
+  uint64_t repair_count = 0;
   uint64_t evicted_count = 0;
   uint64_t checkpoint_count = 0;
   uint64_t compacted_segment_count = 0;

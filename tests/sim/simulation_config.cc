@@ -34,7 +34,7 @@ node::ReplicaOptions DrawReplicaOptions(size_t node_count, base::Random& rng) {
   }
   options.gossip_interval = DurationBetween(absl::Milliseconds(300), absl::Seconds(1), rng);
   options.call_timeout = DurationBetween(absl::Milliseconds(300), absl::Seconds(3), rng);
-  options.sessions_max = 1 + rng.Below(2);
+  options.audits_max = 1 + rng.Below(2);
   if (rng.OneIn(2)) options.message_bytes_max = 4096 + rng.Below(16 << 10);
   if (rng.OneIn(3)) options.push_queue_bytes_max = rng.Below(4096);
   options.push_calls_max = 1 + rng.Below(2);

@@ -1,4 +1,4 @@
-#include "gossip/marks/cluster_view.h"
+#include "gossip/marks/majority_view.h"
 
 #include <algorithm>
 #include <functional>
@@ -6,23 +6,24 @@
 #include "base/version.h"
 #include "gossip/marks/level.h"
 #include "gossip/marks/roster.h"
+#include "gossip/members.h"
 
 namespace slipstream::gossip {
 
-ClusterView ViewOf(const Roster& roster) {
-  ClusterView view{.member_count = roster.member_count()};
-  for (const auto& [endpoint, member] : roster.members()) {
-    if (member.contact.is_reachable) ++view.reachable_count;
-    if (member.standing.has_value()) view.marks.push_back(member.marks);
+MajorityView ViewOf(const Roster& roster) {
+  MajorityView view{.member_count = roster.member_count()};
+  for (const Member* const member : roster.members().others()) {
+    if (member->is_reachable()) ++view.reachable_count;
   }
+  for (const auto& [node_id, peer] : roster.present()) view.marks.push_back(peer.marks);
   return view;
 }
 
-bool IsCutOff(const ClusterView& view) {
+bool IsCutOff(const MajorityView& view) {
   return view.reachable_count < MembersNeeded(Level::kQuorum, view.member_count);
 }
 
-Token OnMajority(const ClusterView& view, const Token& own) {
+Token OnMajority(const MajorityView& view, const Token& own) {
   const size_t peer_count = MembersNeeded(Level::kQuorum, view.member_count) - 1;
   if (peer_count == 0) return own;
   Token spread;

@@ -1,7 +1,7 @@
-// ClusterView: how much of its cluster a node is in touch with, and what those members have. It is
+// MajorityView: how much of its cluster a node is in touch with, and what those members have. It is
 // the part of the roster that watchers need, as a value that may leave the protocol's thread.
-#ifndef SLIPSTREAM_GOSSIP_MARKS_CLUSTER_VIEW_H_
-#define SLIPSTREAM_GOSSIP_MARKS_CLUSTER_VIEW_H_
+#ifndef SLIPSTREAM_GOSSIP_MARKS_MAJORITY_VIEW_H_
+#define SLIPSTREAM_GOSSIP_MARKS_MAJORITY_VIEW_H_
 
 #include <cstddef>
 #include <vector>
@@ -12,21 +12,21 @@ namespace slipstream::gossip {
 
 class Roster;
 
-struct ClusterView {
+struct MajorityView {
   // Both count this node.
   size_t member_count = 1;
   size_t reachable_count = 1;
   std::vector<Token> marks;  // What each reachable peer has told of its marks.
 };
 
-ClusterView ViewOf(const Roster& roster);
+MajorityView ViewOf(const Roster& roster);
 
 // Returns whether the node reaches no majority. A write at `quorum` may then pass it by.
-bool IsCutOff(const ClusterView& view);
+bool IsCutOff(const MajorityView& view);
 
 // Returns the part of `own`, which this node covers, that a majority is known to cover.
-Token OnMajority(const ClusterView& view, const Token& own);
+Token OnMajority(const MajorityView& view, const Token& own);
 
 }  // namespace slipstream::gossip
 
-#endif  // SLIPSTREAM_GOSSIP_MARKS_CLUSTER_VIEW_H_
+#endif  // SLIPSTREAM_GOSSIP_MARKS_MAJORITY_VIEW_H_

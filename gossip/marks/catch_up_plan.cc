@@ -1,0 +1,86 @@
+#include "gossip/marks/catch_up_plan.h"
+
+#include <algorithm>
+#include <iterator>
+
+#include "base/version.h"
+#include "gossip/members.h"
+
+namespace slipstream::gossip {
+
+void CatchUpPlan::OnHeads(NodeId node_id, const Token& heads, absl::Time now,
+                          absl::Duration patience) {
+  Source& source = sources_[node_id];
+  // A writer that only the member can reach is always ahead again: catch-ups would have no pause.
+  const bool has_rested = now - source.not_before >= patience / 4;
+  for (const base::Version& head : heads) {
+    if (has_rested && !roster_.Runs(head.actor)) source.wanted.Add(head);
+  }
+  if (!ledger_.Covers(source.expected)) {
+    if (now < source.expected_by) return;
+    source.wanted.Add(source.expected);
+  } else if (!round_.Needs(node_id)) {
+    source.error = absl::OkStatus();  // Others have brought what that catch-up was for.
+  }
+  source.expected = heads;
+  source.expected_by = now + patience;
+}
+
+absl::optional<NodeId> CatchUpPlan::Next(absl::Time now) {
+  std::erase_if(sources_, [this](const auto& each) { return roster_.Find(each.first) == nullptr; });
+  absl::optional<NodeId> next;
+  for (const Member* const member : roster_.members().others()) {
+    if (roster_.Find(*member) == nullptr) continue;
+    const NodeId node_id = member->node_id();
+    const Source& source = sources_[node_id];
+    if (now < source.not_before) continue;
+    if (!round_.Needs(node_id) && ledger_.Covers(source.wanted)) continue;
+    if (!next.has_value() || source.turn < sources_[*next].turn) next = node_id;
+  }
+  if (next.has_value()) {
+    sources_[*next].turn = ++turn_;
+    sources_[*next].wanted = {};
+  }
+  return next;
+}
+
+absl::optional<NodeId> CatchUpPlan::NextHealer(bool is_damaged, absl::Time now,
+                                               absl::Duration interval) {
+  const auto& healers = roster_.present();
+  if (!is_damaged || healers.empty()) {
+    damaged_since_.reset();
+    return absl::nullopt;
+  }
+  const bool is_new = !damaged_since_.has_value();
+  if (!is_new && now < next_healing_) return absl::nullopt;
+  if (is_new) damaged_since_ = now;
+  // At first, the time that an audit takes.
+  next_healing_ = now + std::clamp((now - *damaged_since_) / 2, 4 * interval, 3600 * interval);
+  if (is_new) return absl::nullopt;
+  return std::next(healers.begin(), healing_count_++ % healers.size())->first;
+}
+
+void CatchUpPlan::OnEnded(NodeId node_id, const absl::Status& status, absl::Time now,
+                          absl::Duration interval) {
+  Source& source = sources_[node_id];
+  source.error = status;
+  source.pause = status.ok()
+                     ? absl::ZeroDuration()
+                     : std::clamp(2 * source.pause, interval / 2, kPauseIntervalsMax * interval);
+  source.not_before = now + source.pause;
+  if (!status.ok()) source.wanted.Add(source.expected);
+}
+
+absl::Status CatchUpPlan::ErrorOf(NodeId node_id) const {
+  const auto source = sources_.find(node_id);
+  if (roster_.Find(node_id) == nullptr || source == sources_.end()) return absl::OkStatus();
+  const bool is_needed = round_.Needs(node_id) || !ledger_.Covers(source->second.expected);
+  return is_needed ? source->second.error : absl::OkStatus();
+}
+
+bool CatchUpPlan::IsStuck() const {
+  return std::any_of(sources_.begin(), sources_.end(),
+                     [this](const auto& each) { return !ErrorOf(each.first).ok(); });
+}
+
+}  // namespace slipstream::gossip

@@ -1,0 +1,72 @@
+// CatchUpPlan: decides from which member a node catches up next. What a push is likely to bring is
+// given time to come.
+#ifndef SLIPSTREAM_GOSSIP_MARKS_CATCH_UP_PLAN_H_
+#define SLIPSTREAM_GOSSIP_MARKS_CATCH_UP_PLAN_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+
+#include "absl/status/status.h"
+#include "absl/time/time.h"
+#include "absl/types/optional.h"
+#include "gossip/marks/ledger.h"
+#include "gossip/marks/roster.h"
+#include "gossip/marks/round.h"
+#include "gossip/marks/token.h"
+#include "gossip/node_summary.h"
+
+namespace slipstream::gossip {
+
+// Not thread-safe; owned by the replica's protocol path. `now` never goes back.
+class CatchUpPlan {
+ public:
+  // All must outlive the plan.
+  CatchUpPlan(const Roster* roster, const Ledger* ledger, const Round* round)
+      : roster_(*roster), ledger_(*ledger), round_(*round) {}
+
+  // A member has answered for the first time since it was away or has restarted.
+  void OnMet(NodeId node_id, const Token& heads) { sources_[node_id] = {.wanted = heads}; }
+  // It has told its heads. Pushes get `patience` to bring them.
+  void OnHeads(NodeId node_id, const Token& heads, absl::Time now, absl::Duration patience);
+  // It covers `token`, which is needed now.
+  void Want(NodeId node_id, const Token& token) { sources_[node_id].wanted.Add(token); }
+
+  // Returns from whom to begin a catch-up now, if from anybody. Members take turns.
+  absl::optional<NodeId> Next(absl::Time now);
+  // Returns from whom to heal, if the node has been damaged for a while: an audit does not find a
+  // tombstone in quarantine. The pauses grow, as nobody may have it.
+  absl::optional<NodeId> NextHealer(bool is_damaged, absl::Time now, absl::Duration interval);
+  // After a failure the member is left alone, for up to kPauseIntervalsMax times `interval`.
+  void OnEnded(NodeId node_id, const absl::Status& status, absl::Time now, absl::Duration interval);
+  // Returns why the last catch-up from a member failed, if it is present and another is needed.
+  absl::Status ErrorOf(NodeId node_id) const;
+  // Whether some member has such an error.
+  bool IsStuck() const;
+
+  static constexpr int kPauseIntervalsMax = 8;
+
+ private:
+  struct Source {
+    Token wanted;
+    Token expected;
+    absl::Time expected_by;
+    absl::Status error;    // Of the last catch-up.
+    absl::Duration pause;  // 0 unless that failed.
+    absl::Time not_before = absl::InfinitePast();
+    uint64_t turn = 0;  // Its last.
+  };
+
+  const Roster& roster_;
+  const Ledger& ledger_;
+  const Round& round_;
+  std::map<NodeId, Source> sources_;
+  uint64_t turn_ = 0;
+  absl::optional<absl::Time> damaged_since_;
+  absl::Time next_healing_;
+  size_t healing_count_ = 0;
+};
+
+}  // namespace slipstream::gossip
+
+#endif  // SLIPSTREAM_GOSSIP_MARKS_CATCH_UP_PLAN_H_

@@ -1,0 +1,98 @@
+// Members: who the other nodes of the cluster are, where they listen, and whether they answer.
+//
+// The operator names endpoints. Only an answer from an endpoint tells which node is there, and that
+// may change: a node that has lost its disk comes back with a new node id. This class alone ties
+// the two together. Every other part keeps what it knows of a member under its node id, and drops
+// it when the member has gone.
+#ifndef SLIPSTREAM_GOSSIP_MEMBERS_H_
+#define SLIPSTREAM_GOSSIP_MEMBERS_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "absl/time/time.h"
+#include "absl/types/optional.h"
+#include "gossip/node_summary.h"
+
+namespace slipstream::gossip {
+
+enum class PeerState {
+  kUnknown,      // Not tried yet.
+  kReachable,    // Answered the last exchange.
+  kUnreachable,  // Did not.
+  kSelf,         // The endpoint leads back to this node.
+  // Nothing is moved to or from it, as it answers
+  kConflict,  // with a node id that is another node's.
+  kForeign,   // as a member of another cluster.
+};
+
+struct Member {
+  // 0 if it has never answered.
+  NodeId node_id() const { return summary.has_value() ? summary->node_id : 0; }
+  bool is_reachable() const { return state == PeerState::kReachable; }
+
+  std::string endpoint;
+  PeerState state = PeerState::kUnknown;
+  absl::Status error;                   // Why the state is neither kReachable nor kSelf.
+  absl::optional<NodeSummary> summary;  // The last one heard.
+  bool is_self = false;  // As of its last answer: the way there may have failed since.
+  absl::optional<absl::Time> last_seen;
+  // How long its exchanges take, up to kRoundTripMax; 0 unless it is reachable. It falls with one
+  // quick answer, and rises only with many slow ones.
+  absl::Duration round_trip;
+};
+
+// The longest link that members can work over.
+inline constexpr absl::Duration kRoundTripMax = absl::Seconds(2);
+
+// Returns the time-out of a call that may take `work` at a peer `round_trip` away. Any call may
+// have to connect first, as connections have a greatest age: TCP, TLS and HTTP/2 take a round trip
+// each.
+inline absl::Duration TimeoutOver(absl::Duration round_trip, absl::Duration work) {
+  return work + 4 * round_trip;
+}
+
+// Not thread-safe; owned by Gossip. Pointers to members are good until SetEndpoints.
+class Members {
+ public:
+  Members() = default;
+  Members(const Members&) = delete;
+  Members& operator=(const Members&) = delete;
+
+  // In the order of the endpoints.
+  const std::vector<Member>& all() const { return all_; }
+  // The same without this node.
+  const std::vector<const Member*>& others() const { return others_; }
+  // These return null if there is none. Find returns a member that is reachable, or was the last
+  // time that it answered.
+  const Member* At(absl::string_view endpoint) const;
+  const Member* Find(NodeId node_id) const;
+  const Member* FindReachable(NodeId node_id) const;
+  // Whether some endpoint has last answered with `node_id`, be it one that is left out.
+  bool Has(NodeId node_id) const;
+
+  // Makes `endpoints`, each named once, those of the members. Who stays is known as before.
+  void SetEndpoints(const std::vector<std::string>& endpoints);
+  // The exchange with `endpoint` has been answered after `took`. `own` is this node.
+  void OnAnswered(absl::string_view endpoint, const NodeSummary& theirs, const NodeSummary& own,
+                  absl::Duration took, absl::Time now);
+  void OnSilent(absl::string_view endpoint, const absl::Status& error);
+  // `member` has told its summary by itself.
+  void OnHeard(const Member& member, const NodeSummary& theirs);
+
+ private:
+  Member& Change(absl::string_view endpoint);
+  // Sets the state and the error of `member`, which has just answered.
+  void Judge(const NodeSummary& own, Member& member) const;
+  void ListOthers();
+
+  std::vector<Member> all_;
+  std::vector<const Member*> others_;
+};
+
+}  // namespace slipstream::gossip
+
+#endif  // SLIPSTREAM_GOSSIP_MEMBERS_H_

@@ -1,0 +1,78 @@
+// ClusterView: all that a replica knows of its cluster at one moment, as a value. The protocol path
+// makes one whenever something has changed; every other thread reads the latest.
+#ifndef SLIPSTREAM_NODE_REPLICA_CLUSTER_VIEW_H_
+#define SLIPSTREAM_NODE_REPLICA_CLUSTER_VIEW_H_
+
+#include <array>
+#include <cstddef>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/base/thread_annotations.h"
+#include "absl/status/status.h"
+#include "absl/synchronization/mutex.h"
+#include "absl/time/time.h"
+#include "base/version.h"
+#include "gossip/marks/level.h"
+#include "gossip/marks/standing.h"
+#include "gossip/node_summary.h"
+#include "node/replica/replica_types.h"
+
+namespace slipstream::node {
+
+// Who counts for a consistency level.
+struct Voters {
+  size_t member_count = 1;
+  bool has_self = true;
+  std::map<std::string, base::ActorId> peers;  // By endpoint.
+};
+
+struct ClusterView {
+  // As Roster::Check; OK for ONE.
+  const absl::Status& Check(gossip::Level level) const {
+    return levels[static_cast<size_t>(level)];
+  }
+
+  std::vector<MemberState> members;  // In the order of the peers.
+  std::vector<Newcomer> newcomers;   // As Newcomers::List.
+  absl::Duration round_trip_max;     // To the farthest member that is reachable.
+  std::string awaited;               // As Arrival::awaited.
+
+  Voters voters;
+  absl::Status versions;  // As Roster::CheckVersions.
+  std::array<absl::Status, 3> levels;
+  // A member has just come, or this node has: what Check refuses it may allow in a moment.
+  bool is_forming = true;
+
+  // What this node tells its peers, but for what its store knows.
+  gossip::Standing standing;
+  std::vector<gossip::NodeId> repairs_with;
+};
+
+// Thread-safe.
+class LatestView {
+ public:
+  // Shared, so that a reader keeps its view while the next one is set.
+  std::shared_ptr<const ClusterView> Get() const ABSL_LOCKS_EXCLUDED(mutex_) {
+    absl::MutexLock lock(&mutex_);
+    return view_;
+  }
+
+  void Set(ClusterView view) ABSL_LOCKS_EXCLUDED(mutex_) {
+    auto next = std::make_shared<const ClusterView>(std::move(view));
+    absl::MutexLock lock(&mutex_);
+    view_.swap(next);
+  }
+
+ private:
+  mutable absl::Mutex mutex_;
+  std::shared_ptr<const ClusterView> view_ ABSL_GUARDED_BY(mutex_) =
+      std::make_shared<const ClusterView>();
+};
+
+}  // namespace slipstream::node
+
+#endif  // SLIPSTREAM_NODE_REPLICA_CLUSTER_VIEW_H_

@@ -1,0 +1,87 @@
+// Fetcher: fetches the records that a repair has found to be newer on the peer, and applies them.
+// It does not care how they were found. It has no transport: its owner sends the batches and brings
+// the answers.
+#ifndef SLIPSTREAM_NODE_REPLICA_FETCHER_H_
+#define SLIPSTREAM_NODE_REPLICA_FETCHER_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "absl/types/span.h"
+#include "merkle/reconcile_message.h"
+#include "node/replica/peer_answer.h"
+#include "node/replica/peer_messages.h"
+#include "node/store/replica_store.h"
+
+namespace slipstream::node {
+
+// The entries whose records one call asks for.
+using FetchBatch = std::vector<merkle::EntrySummary>;
+
+FetchRecordsRequest FetchOf(absl::Span<const merkle::EntrySummary> entries);
+
+// What became of the records that were asked for.
+struct Fetched {
+  // OK if this node has them all. Else DATA_LOSS if the peer no longer has one, or UNAVAILABLE.
+  absl::Status Shortfall() const;
+
+  uint64_t record_count = 0;  // That came,
+  uint64_t record_bytes = 0;  // with so many bytes of keys and values.
+  uint64_t applied_count = 0;
+  uint64_t held_back_count = 0;
+  uint64_t lost_count = 0;
+};
+
+// Applies the answer to FetchOf(asked), takes what it has handled out of `asked`, and counts that
+// in `fetched`. `wall` is the wall clock. INVALID_ARGUMENT (MESSAGE_INVALID) if the answer does not
+// fit the request; others as Engine::Apply.
+absl::Status ApplyFetched(ReplicaStore& store, FetchRecordsResponse response,
+                          const PeerAnswerLimits& limits, absl::Time wall, FetchBatch& asked,
+                          Fetched& fetched);
+
+// Not thread-safe; owned by a Repair.
+class Fetcher {
+ public:
+  // `store` must outlive the fetcher.
+  Fetcher(ReplicaStore* store, const PeerAnswerLimits& limits) : store_(*store), limits_(limits) {}
+
+  // The peer has `entries`, and this node has older ones or none.
+  void Want(absl::Span<const merkle::EntrySummary> entries, absl::Time wall);
+  // Returns what to ask for now; nothing if enough calls are under way. While the search goes on,
+  // it waits until a call is worth its round trip. Answer each batch with one of the next two.
+  enum class Search { kGoesOn, kIsOver };
+  FetchBatch Next(Search search);
+  // Errors as ApplyFetched.
+  absl::Status OnFetched(FetchBatch asked, FetchRecordsResponse response, absl::Time wall);
+  // The answer did not come in time. From now on it asks for less.
+  void OnLate(const FetchBatch& asked);
+
+  // Records that are wanted or under way.
+  size_t size() const { return found_.size() + queued_.size() + asked_count_; }
+  // Whether the search should pause.
+  bool is_full() const;
+  const Fetched& fetched() const { return fetched_; }
+
+ private:
+  // Moves `found_` to `queued_`, which is empty.
+  void QueueFound();
+
+  ReplicaStore& store_;
+  const PeerAnswerLimits limits_;
+  std::deque<merkle::EntrySummary> found_;   // To be fetched after `queued_`.
+  std::deque<merkle::EntrySummary> queued_;  // In the order in which they are fetched.
+  size_t call_count_ = 0;                    // Under way,
+  size_t asked_count_ = 0;                   // for so many records.
+  size_t batch_size_ = kFetchKeyIdsMax;      // Adapts to how many records an answer holds.
+  size_t batch_size_max_ = kFetchKeyIdsMax;  // And this to a peer that is slow.
+  Fetched fetched_;
+};
+
+}  // namespace slipstream::node
+
+#endif  // SLIPSTREAM_NODE_REPLICA_FETCHER_H_

@@ -1,0 +1,93 @@
+// Lister: has a peer list the entries that this node's marks do not cover, page by page, and finds
+// those among them that the node lacks. It has no transport: its owner sends the requests and
+// brings the answers, one at a time.
+//
+// Key ids are hashes, so the first entries of the list are a fair sample of it. They tell how long
+// the list is, and how much of it the node holds already. If it holds nearly all of a long list, a
+// descent of the Merkle trees finds the rest for less. After a descent the list goes on with only
+// those entries that the descent cannot have seen. Why that is enough: docs/replication.md.
+#ifndef SLIPSTREAM_NODE_REPLICA_LISTER_H_
+#define SLIPSTREAM_NODE_REPLICA_LISTER_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <utility>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "absl/types/optional.h"
+#include "absl/types/span.h"
+#include "base/key_id.h"
+#include "base/version.h"
+#include "gossip/marks/marks.h"
+#include "gossip/marks/token.h"
+#include "merkle/reconcile_message.h"
+#include "node/replica/peer_messages.h"
+#include "node/store/change_index.h"
+#include "node/store/replica_store.h"
+
+namespace slipstream::node {
+
+struct ListerOptions {
+  base::ActorId peer_actor = base::ActorId{0};
+  // The peer's heads. None: this node has lost entries that its marks cover, so it asks for all.
+  absl::optional<gossip::Token> peer_heads;
+  size_t sample_count = 0;   // 0: it takes no sample.
+  absl::Duration page_time;  // How long the peer should work on one page.
+};
+
+// Not thread-safe; owned by a Repair.
+class Lister {
+ public:
+  // `store` must outlive the lister.
+  Lister(ReplicaStore* store, ListerOptions options)
+      : store_(*store), options_(std::move(options)) {}
+
+  // Not when it is done.
+  ListChangesRequest Next() const;
+  // Takes the answer, which came after `took`, and returns the entries that this node lacks.
+  // ABORTED if the peer has restarted; INVALID_ARGUMENT (MESSAGE_INVALID).
+  absl::StatusOr<std::vector<merkle::EntrySummary>> OnPage(ListChangesResponse response,
+                                                           absl::Duration took);
+  // The answer did not come in time. The peer is given less to do.
+  void OnLate();
+  // A descent that began after the first page has found all that it can.
+  void OnDescended() { has_descended_ = true; }
+
+  bool is_done() const { return !next_.has_value(); }
+  bool is_sampling() const { return !is_done() && listed_count_ < options_.sample_count; }
+  // Whether a descent can shorten the list: the peer's version knows how.
+  bool takes_descent() const { return stamp_ != 0; }
+  // Whether that is also the cheaper way, by the sample.
+  bool PrefersDescent() const;
+  // About how many bytes the rest of the list takes without a descent.
+  double EstimateRestBytes() const;
+  // About how many entries that the node lacks are yet to be listed.
+  uint64_t EstimateUnlisted() const;
+
+  // The peer's marks from before it looked at any entry.
+  const gossip::Marks& noted() const { return noted_; }
+  // Whether the peer had keys in quarantine, which are missing from the list.
+  bool is_partial() const { return is_partial_; }
+
+ private:
+  std::vector<merkle::EntrySummary> Lacking(absl::Span<const merkle::EntrySummary> entries) const;
+  // Returns how many times as long the rest is as what was listed, about.
+  double RestPerListed() const;
+
+  ReplicaStore& store_;
+  const ListerOptions options_;
+  absl::optional<base::KeyId> next_ = base::KeyId{};  // None: all is listed.
+  gossip::Marks noted_;
+  Stamp stamp_ = 0;
+  bool is_partial_ = false;
+  bool has_descended_ = false;
+  uint32_t effort_ = 1;
+  uint64_t listed_count_ = 0;
+  uint64_t lacking_count_ = 0;  // Of those.
+};
+
+}  // namespace slipstream::node
+
+#endif  // SLIPSTREAM_NODE_REPLICA_LISTER_H_

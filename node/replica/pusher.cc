@@ -1,0 +1,130 @@
+#include "node/replica/pusher.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/types/optional.h"
+#include "gossip/marks/standing.h"
+#include "gossip/members.h"
+
+namespace slipstream::node {
+namespace {
+
+// Whether a call's `error` speaks against the peer being there, rather than against the call.
+bool IsOfTransport(const absl::Status& error) {
+  return absl::IsUnavailable(error) || absl::IsDeadlineExceeded(error) || absl::IsCancelled(error);
+}
+
+}  // namespace
+
+void Pusher::Advance() {
+  for (auto& [node_id, link] : links_) {
+    while (link.conversation.call_count() < state_.options.push_calls_max) {
+      absl::optional<PushLoad> load = link.queue.Take();
+      if (!load.has_value()) break;
+      Send(node_id, link, *std::move(load));
+    }
+    if (link.queue.TakeGap()) standings_.OnGap(node_id);
+  }
+}
+
+void Pusher::Send(gossip::NodeId node_id, Link& link, PushLoad load) {
+  gossip::Stretch& stretch = load.request.stretch;
+  stretch.actor = state_.store.engine().actor();
+  if (stretch.after == 0) stretch.base = state_.store.keeper().base();
+  link.record_count += load.record_count;
+  link.conversation.Call(
+      RouteTo(*state_.members().Find(node_id), state_.options.call_timeout, load.release_lsn),
+      std::move(load.request),
+      [this, node_id, count = load.record_count](const Reply<PushRecordsResponse>& reply) {
+        OnReply(node_id, count, reply);
+      });
+}
+
+void Pusher::OnReply(gossip::NodeId node_id, uint64_t record_count,
+                     const Reply<PushRecordsResponse>& reply) {
+  links_.at(node_id).record_count -= record_count;
+  if (!reply.response.ok()) {
+    CountDropped(record_count);
+    standings_.OnGap(node_id);
+    if (!IsOfTransport(reply.response.status())) return;
+    return state_.gossiper.HurryExchange(*state_.members().Find(node_id), reply.at.now);
+  }
+  standings_.OnPushed(node_id, *reply.response);
+  absl::MutexLock lock(&mutex_);
+  stats_.pushed_record_count +=
+      record_count - std::min(reply.response->held_back_count, record_count);
+}
+
+void Pusher::OnMembersChanged() {
+  const gossip::Members& members = state_.members();
+  const auto has_gone = [&members](const auto& each) {
+    return members.Find(each.first) == nullptr;
+  };
+  for (const gossip::Member* const member : members.others()) {
+    if (member->is_reachable()) links_.try_emplace(member->node_id(), state_);
+  }
+  uint64_t dropped_count = 0;
+  {
+    absl::MutexLock lock(&queues_mutex_);
+    queues_.clear();
+    for (auto& [node_id, link] : links_) {
+      if (members.FindReachable(node_id) != nullptr) {
+        link.queue.Open();
+        queues_.push_back(&link.queue);
+      } else {
+        dropped_count += link.queue.Close();
+        if (members.Find(node_id) == nullptr) dropped_count += link.record_count;
+      }
+    }
+    is_wanted_ = !queues_.empty();
+  }
+  std::erase_if(links_, has_gone);
+  absl::MutexLock lock(&mutex_);
+  stats_.dropped_record_count += dropped_count;
+  // A member that has yet to answer may be any of the callers.
+  if (!members.Has(0)) std::erase_if(held_back_counts_, has_gone);
+}
+
+uint64_t Pusher::CountUnderWay(gossip::NodeId node_id) const {
+  return links_.at(node_id).record_count;
+}
+
+void Pusher::Push(const std::shared_ptr<const PushBatch>& batch) {
+  uint64_t dropped_count = 0;
+  {
+    absl::ReaderMutexLock lock(&queues_mutex_);
+    for (PushQueue* const queue : queues_) dropped_count += queue->Add(batch);
+  }
+  if (dropped_count > 0) CountDropped(dropped_count);
+  state_.is_tick_due.store(true, std::memory_order_release);
+}
+
+void Pusher::OnReceived(gossip::NodeId caller, const PushRecordsResponse& response) {
+  absl::MutexLock lock(&mutex_);
+  stats_.received_record_count += response.applied_count;
+  stats_.held_back_record_count += response.held_back_count;
+  const bool has_room =
+      held_back_counts_.size() < kCallersMax || held_back_counts_.contains(caller);
+  if (response.held_back_count > 0 && has_room)
+    held_back_counts_[caller] = response.held_back_count;
+}
+
+uint64_t Pusher::CountHeldBack(gossip::NodeId caller) const {
+  absl::MutexLock lock(&mutex_);
+  const auto found = held_back_counts_.find(caller);
+  return found == held_back_counts_.end() ? 0 : found->second;
+}
+
+PushStats Pusher::stats() const {
+  absl::MutexLock lock(&mutex_);
+  return stats_;
+}
+
+void Pusher::CountDropped(uint64_t record_count) {
+  absl::MutexLock lock(&mutex_);
+  stats_.dropped_record_count += record_count;
+}
+
+}  // namespace slipstream::node

@@ -1,0 +1,85 @@
+// Pusher: the conversation in which a node hands its new writes to each member that it reaches.
+//
+// A push is best effort, and no hinted handoff: nothing is kept for a member that is away, which
+// catches up when it is back. Each record that was queued for a member is counted once, as pushed
+// or as dropped.
+#ifndef SLIPSTREAM_NODE_REPLICA_PUSHER_H_
+#define SLIPSTREAM_NODE_REPLICA_PUSHER_H_
+
+#include <atomic>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <vector>
+
+#include "absl/base/thread_annotations.h"
+#include "absl/synchronization/mutex.h"
+#include "gossip/node_summary.h"
+#include "node/replica/calls.h"
+#include "node/replica/peer_messages.h"
+#include "node/replica/protocol_state.h"
+#include "node/replica/push_queue.h"
+#include "node/replica/replica_types.h"
+#include "node/replica/standing_exchange.h"
+#include "node/store/write_order.h"
+
+namespace slipstream::node {
+
+// Not thread-safe but for the methods that say so; owned by ReplicaProtocol.
+class Pusher {
+ public:
+  // Both must outlive this object.
+  Pusher(ProtocolState* state, StandingExchange* standings)
+      : state_(*state), standings_(*standings) {}
+
+  // Sends what is queued, and tells members of writes that they will not get.
+  void Advance();
+  void OnMembersChanged() ABSL_LOCKS_EXCLUDED(queues_mutex_, mutex_);
+  // Returns how many records that member has yet to answer for.
+  uint64_t CountUnderWay(gossip::NodeId node_id) const;
+
+  // The rest is thread-safe.
+
+  // Whether any member takes pushes: if not, there is no need to make a batch.
+  bool is_wanted() const { return is_wanted_.load(); }
+  // Queues `batch` for every member that takes pushes.
+  void Push(const std::shared_ptr<const PushBatch>& batch) ABSL_LOCKS_EXCLUDED(queues_mutex_);
+  // This node has answered a push of `caller`.
+  void OnReceived(gossip::NodeId caller, const PushRecordsResponse& response)
+      ABSL_LOCKS_EXCLUDED(mutex_);
+  // Returns how many records this node held back of the last push of `caller` that had such.
+  uint64_t CountHeldBack(gossip::NodeId caller) const ABSL_LOCKS_EXCLUDED(mutex_);
+  PushStats stats() const ABSL_LOCKS_EXCLUDED(mutex_);
+
+ private:
+  struct Link {
+    explicit Link(ProtocolState& state)
+        : conversation(&state.calls),
+          queue(state.options.push_queue_bytes_max, state.options.message_bytes_max) {}
+    Conversation conversation;
+    PushQueue queue;
+    uint64_t record_count = 0;  // Under way.
+  };
+
+  void Send(gossip::NodeId node_id, Link& link, PushLoad load);
+  void OnReply(gossip::NodeId node_id, uint64_t record_count,
+               const Reply<PushRecordsResponse>& reply) ABSL_LOCKS_EXCLUDED(mutex_);
+  void CountDropped(uint64_t record_count) ABSL_LOCKS_EXCLUDED(mutex_);
+
+  ProtocolState& state_;
+  StandingExchange& standings_;
+  std::map<gossip::NodeId, Link> links_;
+
+  // Writers hold it shared while they queue, so that no queue goes away under them.
+  absl::Mutex queues_mutex_;
+  std::vector<PushQueue*> queues_ ABSL_GUARDED_BY(queues_mutex_);  // The open ones of `links_`.
+  std::atomic<bool> is_wanted_ = false;
+
+  mutable absl::Mutex mutex_;
+  std::map<gossip::NodeId, uint64_t> held_back_counts_ ABSL_GUARDED_BY(mutex_);
+  PushStats stats_ ABSL_GUARDED_BY(mutex_);
+};
+
+}  // namespace slipstream::node
+
+#endif  // SLIPSTREAM_NODE_REPLICA_PUSHER_H_

@@ -1,0 +1,267 @@
+#include "node/replica/repair.h"
+
+#include <algorithm>
+#include <cmath>
+#include <memory>
+#include <type_traits>
+#include <utility>
+#include <vector>
+
+#include "base/status_macros.h"
+#include "gossip/marks/roster.h"
+#include "gossip/members.h"
+#include "node/replica/peer_answer.h"
+#include "node/replica/peer_messages.h"
+
+namespace slipstream::node {
+namespace {
+
+// With each late answer a request gets smaller; it is of one thing after four.
+constexpr int kLateAnswersMax = 8;
+// The peer should work on a page of its list for this part of a call's time-out.
+constexpr int kPagesPerTimeout = 8;
+// Other work gets this part of an interval between two steps of settling the tree.
+constexpr int kSettlingStepsPerInterval = 16;
+// A descent also finds all that the peer lacks, of which the sample knows nothing. So it is given
+// up when it has cost so many times what the list would.
+constexpr double kDescentBudgetPerList = 2;
+constexpr double kDescentBudgetMin = 16 << 10;
+
+}  // namespace
+
+Repair::Repair(ProtocolState* state, gossip::NodeId node_id, Purpose purpose, absl::Time now)
+    : state_(*state),
+      node_id_(node_id),
+      purpose_(purpose),
+      began_at_(now),
+      conversation_(&state->calls),
+      view_(&state->store),
+      fetcher_(&state->store, LimitsOf(state->options)),
+      hand_over_(&state->store, state->options.message_bytes_max) {
+  const gossip::Roster::Peer* const peer = state_.roster.Find(node_id);
+  if (peer == nullptr) return;
+  ListerOptions options{.peer_actor = peer->standing.actor,
+                        .sample_count = state_.options.sample_count,
+                        .page_time = state_.options.call_timeout / kPagesPerTimeout +
+                                     state_.members().Find(node_id)->round_trip};
+  if (purpose != Purpose::kHealing) options.peer_heads = peer->standing.heads;
+  // An empty node lacks all.
+  if (purpose == Purpose::kCatchUp && state_.store.engine().appended_lsn() == 0) {
+    options.sample_count = 0;
+  }
+  lister_.emplace(&state_.store, std::move(options));
+}
+
+absl::optional<Repair::Outcome> Repair::Advance(const Moment& moment) {
+  if (!error_.ok()) return End();
+  if (rests_until_ > moment.now) return absl::nullopt;
+  rests_until_.reset();
+  while (!is_searching_ && !fetcher_.is_full() && Search(moment.now)) {
+  }
+  Move();
+  if (step_ != Step::kDone || conversation_.call_count() > 0) return absl::nullopt;
+  return End();
+}
+
+bool Repair::Search(absl::Time now) {
+  switch (step_) {
+    case Step::kSample:
+      if (lister_.has_value() && lister_->is_sampling()) {
+        List(now);
+      } else {
+        const bool descends = purpose_ == Purpose::kAudit || lister_->PrefersDescent();
+        step_ = descends ? Step::kSettle : Step::kList;
+      }
+      return true;
+    case Step::kSettle:
+      return Settle(now);
+    case Step::kDescend:
+      Descend();
+      return true;
+    case Step::kList:
+      if (lister_.has_value() && !lister_->is_done()) {
+        List(now);
+      } else {
+        step_ = Step::kDone;
+      }
+      return true;
+    case Step::kDone:
+      break;
+  }
+  return false;
+}
+
+void Repair::List(absl::Time now) {
+  is_searching_ = true;
+  const auto on_page = [this, now](ListChangesResponse page, const Moment& at) -> absl::Status {
+    is_searching_ = false;
+    SLIP_ASSIGN_OR_RETURN(const std::vector<merkle::EntrySummary> lacking,
+                          lister_->OnPage(std::move(page), at.now - now));
+    fetcher_.Want(lacking, at.wall);
+    return absl::OkStatus();
+  };
+  // The peer keeps nothing of what a list or a fetch says, so that need not be durable.
+  Call(lister_->Next(), /*release_lsn=*/0, on_page, [this] {
+    is_searching_ = false;
+    lister_->OnLate();
+  });
+}
+
+// A subtree that is not settled equals nothing, so a descent would go down all of it. The tree is
+// given time for as long as it gains on the writes.
+bool Repair::Settle(absl::Time now) {
+  // After a descent that was cut, the next must not find the same again.
+  if (was_descent_cut_ && fetcher_.size() > 0) return false;
+  if (!state_.store.SettleTree(ReplicaStore::Effort::kMuch).has_value()) {
+    const uint64_t dirty_count = state_.store.tree().progress().dirty_bucket_count;
+    if (dirty_count < std::exchange(dirty_bucket_count_, dirty_count)) {
+      rests_until_ = now + state_.interval() / kSettlingStepsPerInterval;
+      return false;
+    }
+  }
+  reconciler_.emplace(&view_, ReconcileLimitsFor(state_.options.message_bytes_max), &state_.rng);
+  applied_before_descent_ = fetcher_.fetched().applied_count;
+  step_ = Step::kDescend;
+  return true;
+}
+
+void Repair::Descend() {
+  const bool is_over_budget =
+      purpose_ != Purpose::kAudit &&
+      descent_bytes_ > kDescentBudgetMin + kDescentBudgetPerList * lister_->EstimateRestBytes();
+  if (reconciler_->done()) return EndDescent();
+  if (is_over_budget) {
+    reconciler_.reset();
+    step_ = Step::kList;
+    return;
+  }
+  is_searching_ = true;
+  view_.Refresh();
+  const auto on_answer = [this](const merkle::ReconcileResponse& response, const Moment& at) {
+    is_searching_ = false;
+    is_peer_partial_ = is_peer_partial_ || response.is_partial;
+    view_.Refresh();
+    SLIP_RETURN_IF_ERROR(reconciler_->HandleResponse(response));
+    fetcher_.Want(reconciler_->TakeNeeded(), at.wall);
+    // In a catch-up the peer has marks, and gets them by a catch-up of its own.
+    const std::vector<base::KeyId> offered = reconciler_->TakeOffered();
+    if (purpose_ == Purpose::kAudit) hand_over_.Offer(offered);
+    return absl::OkStatus();
+  };
+  merkle::ReconcileRequest request = reconciler_->NextRequest();
+  Call(std::move(request), state_.store.ExposedLsn(), on_answer, [this] {
+    is_searching_ = false;
+    reconciler_->HandleNoResponse();
+  });
+}
+
+void Repair::EndDescent() {
+  was_descent_cut_ = reconciler_->was_cut();
+  reconciler_.reset();
+  step_ = Step::kList;
+  if (!lister_.has_value()) return;
+  if (!was_descent_cut_ && lister_->takes_descent()) return lister_->OnDescended();
+  if (purpose_ == Purpose::kAudit) {
+    if (!lister_->is_done()) lister_.reset();  // The whole list is for a catch-up to pay.
+  } else if (fetcher_.size() > 0 || fetcher_.fetched().applied_count > applied_before_descent_) {
+    step_ = Step::kSettle;
+  }
+}
+
+void Repair::Move() {
+  const bool is_over = step_ == Step::kDone || (step_ == Step::kSettle && was_descent_cut_);
+  const auto search = is_over ? Fetcher::Search::kIsOver : Fetcher::Search::kGoesOn;
+  for (FetchBatch batch = fetcher_.Next(search); !batch.empty(); batch = fetcher_.Next(search)) {
+    // Shared, as one of two functions gets it.
+    const auto asked = std::make_shared<FetchBatch>(std::move(batch));
+    const auto on_records = [this, asked](FetchRecordsResponse records, const Moment& at) {
+      return fetcher_.OnFetched(std::move(*asked), std::move(records), at.wall);
+    };
+    Call(FetchOf(*asked), /*release_lsn=*/0, on_records,
+         [this, asked] { fetcher_.OnLate(*asked); });
+  }
+  if (absl::optional<PushRecordsRequest> push = hand_over_.Next(search)) {
+    const auto on_pushed = [this](const PushRecordsResponse& response, const Moment&) {
+      return hand_over_.OnPushed(response);
+    };
+    Call(*std::move(push), state_.store.ExposedLsn(), on_pushed, [this] { hand_over_.OnLate(); });
+  }
+}
+
+template <typename Request, typename OnResponse, typename OnLate>
+void Repair::Call(Request request, storage::Lsn release_lsn, OnResponse on_response,
+                  OnLate on_late) {
+  auto on_reply = [this, on_response, on_late](Reply<ResponseTo<Request>> reply) {
+    const uint64_t bytes = reply.bytes.request + reply.bytes.response;
+    wire_bytes_ += bytes;
+    if constexpr (std::is_same_v<Request, merkle::ReconcileRequest>) descent_bytes_ += bytes;
+    absl::Status status = reply.response.status();
+    if (status.ok()) {
+      ++round_trip_count_;
+      late_count_ = 0;
+      status = on_response(*std::move(reply.response), reply.at);
+    } else if (Forgives(status, reply.at.now)) {
+      return on_late();
+    }
+    if (std::is_same_v<Request, ListChangesRequest> && purpose_ == Purpose::kAudit &&
+        !status.ok()) {
+      // An audit is the net below the marks, so it goes on without them.
+      is_searching_ = false;
+      return lister_.reset();
+    }
+    error_.Update(status);
+  };
+  conversation_.Call(
+      RouteTo(*state_.members().Find(node_id_), state_.options.call_timeout, release_lsn),
+      std::move(request), std::move(on_reply));
+}
+
+// A peer that is late is asked for less, one that is gone is not.
+bool Repair::Forgives(const absl::Status& error, absl::Time now) {
+  if (!absl::IsDeadlineExceeded(error) || ++late_count_ > kLateAnswersMax) return false;
+  if (state_.members().FindReachable(node_id_) == nullptr) return false;
+  // The peer is still at work on that call. Several nodes that ask again at once keep it late.
+  rests_until_ = now + state_.interval() / 2;
+  return true;
+}
+
+Repair::Outcome Repair::End() {
+  const Fetched& fetched = fetcher_.fetched();
+  Outcome outcome{.error = error_,
+                  .was_of_use = fetched.applied_count + hand_over_.handed().applied_count > 0};
+  if (!error_.ok()) return outcome;
+  outcome.shortfall = fetched.Shortfall();
+  outcome.has_moved_all =
+      outcome.shortfall.ok() && !was_descent_cut_ && !hand_over_.handed().left_some;
+  if (!lister_.has_value()) return outcome;
+  if (lister_->is_partial() || is_peer_partial_) {
+    outcome.shortfall.Update(absl::DataLossError("the peer has keys in quarantine"));
+  }
+  outcome.has_marks = outcome.shortfall.ok();
+  if (outcome.has_marks) state_.store.ledger().Add(lister_->noted());
+  return outcome;
+}
+
+RepairStats Repair::traffic() const {
+  const Fetched& fetched = fetcher_.fetched();
+  const HandOver::Handed& handed = hand_over_.handed();
+  const uint64_t record_bytes = fetched.record_bytes + handed.record_bytes;
+  return {.round_trip_count = round_trip_count_,
+          .metadata_bytes = wire_bytes_ - std::min(wire_bytes_, record_bytes),
+          .received_record_count = fetched.record_count,
+          .received_record_bytes = fetched.record_bytes,
+          .sent_record_count = handed.record_count,
+          .sent_record_bytes = handed.record_bytes,
+          .held_back_record_count = fetched.held_back_count};
+}
+
+uint64_t Repair::EstimateUnmoved(uint64_t key_count) const {
+  const uint64_t found_count = fetcher_.size() + hand_over_.size();
+  // The sample is blind to what marks cover, which is what an audit looks for.
+  if (purpose_ != Purpose::kAudit) return found_count + lister_->EstimateUnlisted();
+  const double unseen_share = reconciler_.has_value() ? reconciler_->UnseenShare() : 0;
+  return found_count +
+         static_cast<uint64_t>(std::ceil(unseen_share * static_cast<double>(key_count)));
+}
+
+}  // namespace slipstream::node

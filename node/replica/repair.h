@@ -1,0 +1,110 @@
+// Repair: one anti-entropy run with one peer, from the first request to the marks. It costs what
+// differs, however that came about. The steps and their reasons: docs/replication.md, "Repair".
+//
+//                  ┌─ the node lacks much of it, or it is short ─────────────┐
+//   sample the list┤                                                         ├─ list the rest ─
+//   marks
+//                  └─ else, and in an audit: settle the tree ─ descend it ───┘
+//
+// Whatever these steps find goes to one Fetcher, which works beside them. So a repair that fails
+// has done its part, and the next one finds less to do.
+#ifndef SLIPSTREAM_NODE_REPLICA_REPAIR_H_
+#define SLIPSTREAM_NODE_REPLICA_REPAIR_H_
+
+#include <cstdint>
+
+#include "absl/status/status.h"
+#include "absl/time/time.h"
+#include "absl/types/optional.h"
+#include "gossip/node_summary.h"
+#include "merkle/reconcile.h"
+#include "node/replica/calls.h"
+#include "node/replica/fetcher.h"
+#include "node/replica/hand_over.h"
+#include "node/replica/lister.h"
+#include "node/replica/protocol_state.h"
+#include "node/replica/repair_view.h"
+#include "node/replica/replica_types.h"
+#include "storage/entry.h"
+
+namespace slipstream::node {
+
+// Not thread-safe; owned by the Repairer, which destroys it when its member has gone.
+class Repair {
+ public:
+  enum class Purpose {
+    kCatchUp,  // Gets what the peer has and this node's marks do not cover.
+    kHealing,  // Gets all that the peer has, as this node has lost what its marks cover.
+    kAudit,    // Compares the trees in any case, and mends the peer too. That needs no marks.
+  };
+
+  struct Outcome {
+    absl::Status error;          // Why it has ended early, if it has.
+    absl::Status shortfall;      // Else why the node may still lack something that the peer has.
+    bool has_marks = false;      // The node has taken the peer's marks over.
+    bool has_moved_all = false;  // Nothing that differed at the beginning was left as it is.
+    bool was_of_use = false;     // Some record was new to one of the sides.
+  };
+
+  // `state` must outlive the repair. But for an audit, the member must be present in the roster.
+  Repair(ProtocolState* state, gossip::NodeId node_id, Purpose purpose, absl::Time now);
+
+  // Makes the calls that can be made now. Returns the outcome when it is over.
+  absl::optional<Outcome> Advance(const Moment& moment);
+  // When Advance is due even if no reply comes.
+  absl::Time next_tick() const { return rests_until_.value_or(absl::InfiniteFuture()); }
+
+  gossip::NodeId node_id() const { return node_id_; }
+  absl::Time began_at() const { return began_at_; }
+  // What was moved up to now. That the repair itself is one, its owner counts.
+  RepairStats traffic() const;
+  // About how many keys differ still, of two copies of `key_count` keys.
+  uint64_t EstimateUnmoved(uint64_t key_count) const;
+
+ private:
+  enum class Step { kSample, kSettle, kDescend, kList, kDone };
+
+  // Makes a call. `on_response` takes the answer and returns a Status; `on_late` prepares to ask
+  // for less.
+  template <typename Request, typename OnResponse, typename OnLate>
+  void Call(Request request, storage::Lsn release_lsn, OnResponse on_response, OnLate on_late);
+  // Returns whether the repair goes on after a call has failed with `error`.
+  bool Forgives(const absl::Status& error, absl::Time now);
+
+  // Takes the search a step further. Returns false if it has to wait.
+  bool Search(absl::Time now);
+  void List(absl::Time now);
+  bool Settle(absl::Time now);
+  void Descend();
+  void EndDescent();
+  void Move();
+  Outcome End();
+
+  ProtocolState& state_;
+  const gossip::NodeId node_id_;
+  const Purpose purpose_;
+  const absl::Time began_at_;
+  Conversation conversation_;
+  absl::optional<Lister> lister_;  // None: the repair gives no marks.
+  RepairView view_;
+  absl::optional<merkle::Reconciler> reconciler_;  // While it descends.
+  Fetcher fetcher_;
+  HandOver hand_over_;
+
+  Step step_ = Step::kSample;
+  bool is_searching_ = false;  // A call of the search is under way.
+  absl::optional<absl::Time> rests_until_;
+  int late_count_ = 0;                        // In a row.
+  uint64_t dirty_bucket_count_ = UINT64_MAX;  // After the last step of settling.
+  uint64_t descent_bytes_ = 0;
+  uint64_t applied_before_descent_ = 0;
+  bool was_descent_cut_ = false;
+  bool is_peer_partial_ = false;  // It had keys in quarantine during the descent.
+  uint64_t round_trip_count_ = 0;
+  uint64_t wire_bytes_ = 0;
+  absl::Status error_;
+};
+
+}  // namespace slipstream::node
+
+#endif  // SLIPSTREAM_NODE_REPLICA_REPAIR_H_

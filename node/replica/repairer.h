@@ -1,0 +1,90 @@
+// Repairer: begins and ends the repairs of one node, and knows how far it agrees with each member.
+//
+// It runs one catch-up at a time, from the member that CatchUpPlan names, and the audits that
+// Gossip asks for. Each is a Repair, and all are counted as one thing.
+#ifndef SLIPSTREAM_NODE_REPLICA_REPAIRER_H_
+#define SLIPSTREAM_NODE_REPLICA_REPAIRER_H_
+
+#include <cstdint>
+#include <map>
+
+#include "absl/base/thread_annotations.h"
+#include "absl/status/status.h"
+#include "absl/synchronization/mutex.h"
+#include "absl/time/time.h"
+#include "absl/types/optional.h"
+#include "base/duration_histogram.h"
+#include "gossip/agreement.h"
+#include "gossip/gossip.h"
+#include "gossip/marks/audit.h"
+#include "gossip/members.h"
+#include "gossip/node_summary.h"
+#include "node/replica/calls.h"
+#include "node/replica/peer_messages.h"
+#include "node/replica/protocol_state.h"
+#include "node/replica/repair.h"
+#include "node/replica/replica_types.h"
+#include "node/replica/standing_exchange.h"
+
+namespace slipstream::node {
+
+// Not thread-safe but for the methods that say so; owned by ReplicaProtocol.
+class Repairer {
+ public:
+  // Both must outlive this object.
+  Repairer(ProtocolState* state, StandingExchange* standings);
+
+  // Takes each repair a step further.
+  void Advance(const Moment& moment);
+  absl::Time next_tick() const;
+  void OnMembersChanged();
+
+  // This node has exchanged roots with a member, which is reachable: begins an audit if one is due.
+  void OnExchanged(const ExchangeRootsResponse& own, const ExchangeRootsResponse& theirs,
+                   absl::Time now);
+  // Does what Gossip has said about the audit of a member.
+  void Take(gossip::AuditAction action, gossip::NodeId node_id, absl::Time now);
+  // If one is due and none is under way.
+  void BeginCatchUp(absl::Time now);
+
+  bool is_catching_up() const { return catch_up_.has_value(); }
+  // Fills in what `state` says of repair and agreement. Its times are those of the protocol path.
+  void Describe(const gossip::Member& member, MemberState& state) const;
+
+  // The rest is thread-safe.
+
+  // Of the repairs that have ended.
+  RepairStats stats() const ABSL_LOCKS_EXCLUDED(mutex_);
+  // How long the differences lasted that have ended, from the first sight of each to agreement.
+  const base::DurationHistogram& difference_durations() const { return difference_durations_; }
+
+ private:
+  struct Peer {
+    gossip::Agreement agreement;
+    gossip::Audit judge;
+    absl::optional<Repair> audit;
+    absl::Status audit_error;             // Of the last one.
+    uint64_t held_back_record_count = 0;  // In the last repair.
+  };
+
+  void EndCatchUp(const Repair::Outcome& outcome, absl::Time now);
+  void EndAudit(Peer& peer, const Repair::Outcome& outcome, absl::Time now);
+  // Counts what `repair` has moved, beside `counts`, and destroys it. Does nothing if there is
+  // none.
+  void Finish(absl::optional<Repair>& repair, RepairStats counts) ABSL_LOCKS_EXCLUDED(mutex_);
+  void NoteDifferenceEnded(const absl::optional<absl::Duration>& lasted);
+
+  ProtocolState& state_;
+  StandingExchange& standings_;
+  std::map<gossip::NodeId, Peer> peers_;
+  absl::optional<Repair> catch_up_;
+  uint64_t catch_up_round_ = 0;  // Round::number when it began.
+
+  base::DurationHistogram difference_durations_;
+  mutable absl::Mutex mutex_;
+  RepairStats stats_ ABSL_GUARDED_BY(mutex_);
+};
+
+}  // namespace slipstream::node
+
+#endif  // SLIPSTREAM_NODE_REPLICA_REPAIRER_H_

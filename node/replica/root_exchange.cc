@@ -1,0 +1,189 @@
+#include "node/replica/root_exchange.h"
+
+#include <algorithm>
+#include <memory>
+
+#include "absl/status/status.h"
+#include "base/version.h"
+#include "gossip/clock_check.h"
+#include "gossip/marks/token.h"
+
+namespace slipstream::node {
+namespace {
+
+// The time an exchange may take at least, however short the interval.
+constexpr absl::Duration kTimeoutMin = absl::Seconds(1);
+
+// A node is busy if so many keys change in such a time: each takes a bucket to be hashed.
+constexpr uint64_t kBusyChanges = 500;
+constexpr absl::Duration kLoadPeriod = absl::Milliseconds(250);
+
+}  // namespace
+
+void RootExchange::Tick(absl::Time now) {
+  std::map<gossip::NodeId, ExchangeRootsRequest> heard;
+  absl::Duration interval;
+  {
+    absl::MutexLock lock(&mutex_);
+    heard.swap(heard_);
+    interval = std::exchange(next_interval_, absl::nullopt).value_or(state_.interval());
+  }
+  if (interval != state_.interval()) state_.gossiper.SetInterval(interval, now);
+  if (heard.empty() && now < next_tick()) return;
+  NoteLoad(now);
+  NodeSummary own = Describe(Purpose::kGossip).responder;
+  for (const auto& [node_id, request] : heard) OnHeard(request, own, now);
+  own.repairs_with = state_.gossiper.RepairsWith();
+  for (const std::string& endpoint : state_.gossiper.Tick(now)) {
+    Send(*state_.members().At(endpoint), own, now);
+  }
+  state_.has_changed = true;
+}
+
+absl::Time RootExchange::next_tick() const {
+  return std::min(state_.gossiper.next_tick(), state_.newcomers.next_tick());
+}
+
+void RootExchange::OnMembersChanged() {
+  std::erase_if(links_,
+                [this](const auto& link) { return state_.members().At(link.first) == nullptr; });
+  for (const gossip::Member& member : state_.members().all()) {
+    links_.try_emplace(member.endpoint, &state_.calls);
+  }
+}
+
+absl::optional<absl::Duration> RootExchange::ClockAhead(const gossip::Member& member) const {
+  return links_.at(member.endpoint).clock_ahead;
+}
+
+void RootExchange::OnHeard(const ExchangeRootsRequest& request, const NodeSummary& own,
+                           absl::Time now) {
+  const gossip::NodeId node_id = request.sender.node_id;
+  if (node_id == own.node_id) return;
+  listeners_.repairer->Take(state_.gossiper.OnHeard(request.sender, own, now), node_id, now);
+  if (state_.roster.Find(node_id) == nullptr && !state_.newcomers.Counts(node_id)) {
+    state_.last_meeting = now;
+  }
+  state_.newcomers.OnCalled(
+      {.node_id = node_id, .name = request.sender.name, .endpoint = request.sender_endpoint},
+      request.interval, now);
+}
+
+void RootExchange::Send(const gossip::Member& member, const NodeSummary& own, absl::Time now) {
+  const absl::Duration work = IsLoaded(member, own) ? state_.options.call_timeout : UsualTimeout();
+  links_.at(member.endpoint)
+      .conversation.Call(
+          RouteTo(member, work, state_.store.ExposedLsn()),
+          ExchangeRootsRequest{
+              .sender = own, .sender_endpoint = OwnEndpoint(), .interval = state_.interval()},
+          [this, endpoint = member.endpoint, now](const Reply<ExchangeRootsResponse>& reply) {
+            const gossip::Member& called = *state_.members().At(endpoint);
+            const absl::Duration took = reply.at.now - now;
+            reply.response.ok() ? OnAnswered(called, reply, took) : OnFailed(called, reply, took);
+          });
+}
+
+void RootExchange::OnAnswered(const gossip::Member& member,
+                              const Reply<ExchangeRootsResponse>& reply, absl::Duration took) {
+  const ExchangeRootsResponse& theirs = *reply.response;
+  absl::optional<absl::Duration>& clock_ahead = links_.at(member.endpoint).clock_ahead;
+  clock_ahead.reset();
+  if (const uint64_t clock_ms = theirs.responder.clock_ms; clock_ms != 0) {
+    clock_ahead = gossip::ClockDifference(absl::FromUnixMillis(static_cast<int64_t>(clock_ms)),
+                                          reply.at.wall, took);
+  }
+  const ExchangeRootsResponse own = Describe(Purpose::kGossip);
+  state_.gossiper.OnExchanged(member.endpoint, theirs.responder, own.responder, reply.at.now);
+  listeners_.on_members_changed();
+  if (!member.is_reachable()) return;
+  listeners_.standings->OnStanding(member.node_id(), reply.call_id, theirs.standing, reply.at.now);
+  listeners_.repairer->OnExchanged(own, theirs, reply.at.now);
+}
+
+void RootExchange::OnFailed(const gossip::Member& member, const Reply<ExchangeRootsResponse>& reply,
+                            absl::Duration took) {
+  const absl::Status& error = reply.response.status();
+  if (absl::IsDeadlineExceeded(error) && took >= UsualTimeout() &&
+      took < state_.options.call_timeout) {
+    // The load may have begun after the call.
+    const NodeSummary own = Describe(Purpose::kGossip).responder;
+    if (IsLoaded(member, own)) return Send(member, own, reply.at.now);
+  }
+  links_.at(member.endpoint).clock_ahead.reset();
+  state_.gossiper.OnExchangeFailed(member.endpoint, error);
+  listeners_.on_members_changed();
+}
+
+// An unreachable peer is to be found again soon after it is back, so an exchange does not wait for
+// its answer much longer than until the next is due.
+absl::Duration RootExchange::UsualTimeout() const {
+  return std::min(state_.options.call_timeout, std::max(2 * state_.interval(), kTimeoutMin));
+}
+
+// Under load a peer answers after the pushes that it has taken, and after hashing what they have
+// changed. To count it out for that would fail writes at a level just because there are many.
+bool RootExchange::IsLoaded(const gossip::Member& member, const NodeSummary& own) const {
+  return member.is_reachable() &&
+         (own.settling || member.summary->settling ||
+          listeners_.pusher->CountUnderWay(member.node_id()) >= kBusyChanges);
+}
+
+void RootExchange::NoteLoad(absl::Time now) {
+  if (now - load_noted_at_ < kLoadPeriod) return;
+  const uint64_t count = state_.store.tree().mark_count();
+  const uint64_t count_before = std::exchange(noted_change_count_, count);
+  const double periods = absl::FDivDuration(now - std::exchange(load_noted_at_, now), kLoadPeriod);
+  const bool was_busy = static_cast<double>(count - count_before) >= periods * kBusyChanges;
+  busy_change_count_ = was_busy ? 0 : count + 4 * kBusyChanges;
+}
+
+const std::string& RootExchange::OwnEndpoint() const {
+  for (const gossip::Member& member : state_.members().all()) {
+    if (member.state == gossip::PeerState::kSelf) return member.endpoint;
+  }
+  return listen_endpoint_;
+}
+
+ExchangeRootsResponse RootExchange::Describe(Purpose purpose) const {
+  ReplicaStore& store = state_.store;
+  const bool spares = purpose == Purpose::kGossip &&
+                      store.tree().mark_count() >= busy_change_count_ &&
+                      state_.view.Get()->versions.ok();
+  gossip::Token heads = store.ledger().heads();
+  ExchangeRootsResponse own{
+      .responder = store.Summary(state_.options.name, spares ? ReplicaStore::Effort::kLittle
+                                                             : ReplicaStore::Effort::kMuch),
+      .standing = listeners_.standings->Own(std::move(heads))};
+  if (purpose == Purpose::kClient) {
+    // A client waits for what is ahead, so this names no write that may come to nothing. But one
+    // that was acknowledged may still wait for a slower one to be released.
+    own.standing->ahead = {};
+    for (const base::Version& version : store.keeper().Held()) {
+      if (!own.standing->heads.Covers(version)) own.standing->ahead.Add(version);
+    }
+  }
+  own.responder.repairs_with = state_.view.Get()->repairs_with;
+  return own;
+}
+
+ExchangeRootsResponse RootExchange::Answer(const ExchangeRootsRequest& request, absl::Time wall) {
+  {
+    absl::MutexLock lock(&mutex_);
+    const gossip::NodeId node_id = request.sender.node_id;
+    if (heard_.size() < kCallersMax || heard_.contains(node_id)) heard_[node_id] = request;
+  }
+  state_.is_tick_due = true;
+  // Who asks for a client names no interval.
+  ExchangeRootsResponse own =
+      Describe(request.interval == absl::ZeroDuration() ? Purpose::kClient : Purpose::kGossip);
+  own.responder.clock_ms = static_cast<uint64_t>(std::max<int64_t>(absl::ToUnixMillis(wall), 0));
+  return own;
+}
+
+void RootExchange::SetInterval(absl::Duration interval) {
+  absl::MutexLock lock(&mutex_);
+  next_interval_ = interval;
+  state_.is_tick_due = true;
+}
+
+}  // namespace slipstream::node

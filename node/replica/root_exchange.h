@@ -1,0 +1,98 @@
+// RootExchange: the conversation in which two nodes tell each other their Merkle roots. It is also
+// the heartbeat, and shows how far apart their clocks are. Gossip says when one is due.
+#ifndef SLIPSTREAM_NODE_REPLICA_ROOT_EXCHANGE_H_
+#define SLIPSTREAM_NODE_REPLICA_ROOT_EXCHANGE_H_
+
+#include <atomic>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "absl/base/thread_annotations.h"
+#include "absl/functional/any_invocable.h"
+#include "absl/synchronization/mutex.h"
+#include "absl/time/time.h"
+#include "absl/types/optional.h"
+#include "gossip/members.h"
+#include "gossip/node_summary.h"
+#include "node/replica/calls.h"
+#include "node/replica/peer_messages.h"
+#include "node/replica/protocol_state.h"
+#include "node/replica/pusher.h"
+#include "node/replica/repairer.h"
+#include "node/replica/standing_exchange.h"
+
+namespace slipstream::node {
+
+// Not thread-safe but for the methods that say so; owned by ReplicaProtocol.
+class RootExchange {
+ public:
+  // Who learns what an exchange has found. All must outlive this object.
+  struct Listeners {
+    absl::AnyInvocable<void()> on_members_changed;
+    const Pusher* pusher = nullptr;
+    StandingExchange* standings = nullptr;
+    Repairer* repairer = nullptr;
+  };
+  RootExchange(ProtocolState* state, Listeners listeners)
+      : state_(*state), listeners_(std::move(listeners)) {}
+
+  // Takes up what other nodes have told, and begins the exchanges that are due.
+  void Tick(absl::Time now) ABSL_LOCKS_EXCLUDED(mutex_);
+  absl::Time next_tick() const;
+  void OnMembersChanged();
+  // Says where this node listens, for peers that do not know it.
+  void NoteListening(std::string endpoint) { listen_endpoint_ = std::move(endpoint); }
+  // As MemberState::clock_ahead.
+  absl::optional<absl::Duration> ClockAhead(const gossip::Member& member) const;
+
+  // The rest is thread-safe.
+
+  // This node, now, but for its clock. While many keys change, gossip does without a root: it would
+  // differ anyway, and take much hashing.
+  enum class Purpose { kGossip, kClient };
+  ExchangeRootsResponse Describe(Purpose purpose) const;
+  // Another node asks for an exchange when the wall clock shows `wall`.
+  ExchangeRootsResponse Answer(const ExchangeRootsRequest& request, absl::Time wall)
+      ABSL_LOCKS_EXCLUDED(mutex_);
+  // Changes the interval from the next Tick on.
+  void SetInterval(absl::Duration interval) ABSL_LOCKS_EXCLUDED(mutex_);
+
+ private:
+  struct Link {
+    explicit Link(Calls* calls) : conversation(calls) {}
+    Conversation conversation;
+    absl::optional<absl::Duration> clock_ahead;
+  };
+
+  // Finds out whether gossip may do without roots.
+  void NoteLoad(absl::Time now);
+  bool IsLoaded(const gossip::Member& member, const NodeSummary& own) const;
+  absl::Duration UsualTimeout() const;
+  // Returns what this node is called among its own peers; else where it listens.
+  const std::string& OwnEndpoint() const;
+  void OnHeard(const ExchangeRootsRequest& request, const NodeSummary& own, absl::Time now);
+  void Send(const gossip::Member& member, const NodeSummary& own, absl::Time now);
+  void OnAnswered(const gossip::Member& member, const Reply<ExchangeRootsResponse>& reply,
+                  absl::Duration took);
+  void OnFailed(const gossip::Member& member, const Reply<ExchangeRootsResponse>& reply,
+                absl::Duration took);
+
+  ProtocolState& state_;
+  Listeners listeners_;
+  std::map<std::string, Link> links_;  // By endpoint, as an exchange is how its node is found out.
+  std::string listen_endpoint_;
+  absl::Time load_noted_at_ = absl::InfinitePast();
+  uint64_t noted_change_count_ = 0;  // Of the tree, then.
+  // From this count of the tree's changes on, gossip does without roots.
+  std::atomic<uint64_t> busy_change_count_ = UINT64_MAX;
+
+  absl::Mutex mutex_;
+  std::map<gossip::NodeId, ExchangeRootsRequest> heard_ ABSL_GUARDED_BY(mutex_);  // The last.
+  absl::optional<absl::Duration> next_interval_ ABSL_GUARDED_BY(mutex_);
+};
+
+}  // namespace slipstream::node
+
+#endif  // SLIPSTREAM_NODE_REPLICA_ROOT_EXCHANGE_H_

@@ -1,0 +1,78 @@
+// StandingExchange: the conversation in which members tell each other their standing: their marks,
+// and whether they count for a quorum. It comes with each exchange of roots, too; this is for what
+// should not wait that long.
+//
+// A node believes only answers to its own calls. So a node with news asks its peers for their
+// standing and says that it has news, and they ask back.
+#ifndef SLIPSTREAM_NODE_REPLICA_STANDING_EXCHANGE_H_
+#define SLIPSTREAM_NODE_REPLICA_STANDING_EXCHANGE_H_
+
+#include <map>
+
+#include "absl/base/thread_annotations.h"
+#include "absl/synchronization/mutex.h"
+#include "absl/time/time.h"
+#include "absl/types/optional.h"
+#include "gossip/marks/standing.h"
+#include "gossip/marks/token.h"
+#include "gossip/node_summary.h"
+#include "node/replica/calls.h"
+#include "node/replica/peer_messages.h"
+#include "node/replica/protocol_state.h"
+
+namespace slipstream::node {
+
+// Not thread-safe but for the methods that say so; owned by ReplicaProtocol.
+class StandingExchange {
+ public:
+  // `state` must outlive this object.
+  explicit StandingExchange(ProtocolState* state) : state_(*state) {}
+
+  // Takes up what other nodes have asked for.
+  void Tick() ABSL_LOCKS_EXCLUDED(mutex_);
+  // Makes the calls that are due, among them those for clients that wait.
+  void Advance(absl::Time now);
+  absl::Time next_tick() const;
+  void OnMembersChanged();
+
+  // A member has answered the call `call_id` with `standing`; none: it has no marks.
+  void OnStanding(gossip::NodeId node_id, CallId call_id,
+                  const absl::optional<gossip::Standing>& standing, absl::Time now);
+  void OnPushed(gossip::NodeId node_id, const PushRecordsResponse& response);
+  // Some own write up to now will not be pushed to that member.
+  void OnGap(gossip::NodeId node_id);
+  // This node has news for all.
+  void TellAll();
+  // Whether a peer has told in this life that this node runs on an old copy of its directory.
+  bool was_rolled_back() const { return was_rolled_back_; }
+
+  // The rest is thread-safe.
+
+  // This node's, now. `heads` are its heads, now or earlier.
+  gossip::Standing Own(gossip::Token heads) const;
+  AskStandingResponse Answer(gossip::NodeId caller, const AskStandingRequest& request)
+      ABSL_LOCKS_EXCLUDED(mutex_);
+
+ private:
+  struct Link {
+    explicit Link(Calls* calls) : conversation(calls) {}
+    Conversation conversation;
+    absl::optional<AskStandingRequest> due;
+  };
+
+  // Makes a call due, and returns what it will say.
+  AskStandingRequest& Ask(gossip::NodeId node_id);
+  void NoticeRollBack(const gossip::Standing& theirs);
+
+  ProtocolState& state_;
+  std::map<gossip::NodeId, Link> links_;
+  absl::Time asked_for_waits_at_ = absl::InfinitePast();
+  bool was_rolled_back_ = false;
+
+  absl::Mutex mutex_;
+  std::map<gossip::NodeId, AskStandingRequest> asked_ ABSL_GUARDED_BY(mutex_);
+};
+
+}  // namespace slipstream::node
+
+#endif  // SLIPSTREAM_NODE_REPLICA_STANDING_EXCHANGE_H_
