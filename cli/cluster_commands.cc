@@ -187,8 +187,8 @@ absl::StatusOr<ExitCode> ClusterCommands::Status(Session& session) const {
 }
 
 absl::StatusOr<ExitCode> ClusterCommands::Wait(Session& session) const {
-  const bool names_writes = !version_text_.empty() || terms_.has_token_file();
-  if (converged_ && (names_writes || terms_.has_level())) {
+  const bool names_writes = !version_text_.empty() || consistency_.has_token_file();
+  if (converged_ && (names_writes || consistency_.has_level())) {
     return UsageError("--converged goes without --version, --level and --token-file");
   }
   if (converged_) return WaitForRoots(session);
@@ -198,8 +198,8 @@ absl::StatusOr<ExitCode> ClusterCommands::Wait(Session& session) const {
 
 absl::StatusOr<ExitCode> ClusterCommands::WaitForWrites(Session& session) const {
   const absl::Duration deadline = node::SteadyNow() + session.timeout;
-  SLIP_ASSIGN_OR_RETURN(Terms terms, terms_.Open());
-  v1::WaitRequest request = terms.Attach(v1::WaitRequest());
+  SLIP_ASSIGN_OR_RETURN(Consistency consistency, consistency_.Open());
+  v1::WaitRequest request = consistency.Attach(v1::WaitRequest());
   Json json;
   std::string what = "all that the token names";
   if (!version_text_.empty()) {
@@ -213,8 +213,8 @@ absl::StatusOr<ExitCode> ClusterCommands::WaitForWrites(Session& session) const 
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client, ConnectPatiently(session));
   SLIP_ASSIGN_OR_RETURN(const v1::WaitResponse response,
                         AwaitWrites(request, deadline, *client, session));
-  SLIP_RETURN_IF_ERROR(terms.Note(response.token()));
-  SLIP_RETURN_IF_ERROR(terms.Save());
+  SLIP_RETURN_IF_ERROR(consistency.Note(response.token()));
+  SLIP_RETURN_IF_ERROR(consistency.Save());
   json["level"] = LevelName(response.level());
   if (session.format == OutputFormat::kJson) {
     session.out << Line(json);
@@ -331,7 +331,7 @@ void ClusterCommands::RegisterWait(CommandLine& line) {
   wait.add_option("--version", version_text_, "Wait for the write with this version")
       ->type_name("VERSION")
       ->check(base::WhyNoValue);
-  terms_.AddToRead(wait);
+  consistency_.AddToRead(wait);
   wait.add_flag("-v,--verbose", verbose_, "Show whole roots");
 }
 

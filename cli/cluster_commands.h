@@ -5,12 +5,12 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "cli/consistency_flags.h"
 #include "cli/report/cluster_report.h"
 #include "cli/report/verdict.h"
 #include "cli/terminal/command_line.h"
 #include "cli/terminal/exit_code.h"
 #include "cli/terminal/session.h"
-#include "cli/terms_flags.h"
 #include "slipstream/v1/admin.pb.h"
 
 namespace slipstream::cli {
@@ -37,7 +37,7 @@ class ClusterCommands {
   bool verbose_ = false;
   bool converged_ = false;
   std::string version_text_;
-  TermsFlags terms_;
+  ConsistencyFlags consistency_;
   std::string key_;
 };
 

@@ -45,7 +45,8 @@ absl::Status AwaitEmpty(Client& client) {
   absl::Status status = client.DeleteRange(nothing, [](uint64_t) { return absl::OkStatus(); });
   if (status.ok()) return status;
   // A refusal would say that nothing is deleted.
-  if (IsRefusalOfTerms(status)) status = base::WithReason(status, gossip::kReasonOutcomeUnknown);
+  if (IsRefusalOfConsistency(status))
+    status = base::WithReason(status, gossip::kReasonOutcomeUnknown);
   return WithMessage(status, absl::StrCat("the range is empty on ", client.endpoint(), ", but ",
                                           status.message()));
 }
@@ -89,15 +90,15 @@ void Report(uint64_t deleted_count, Session& session) {
 
 }  // namespace
 
-absl::StatusOr<ExitCode> DeleteRange(const v1::KeyRange& range, const Terms& terms, Consent consent,
-                                     Session& session) {
+absl::StatusOr<ExitCode> DeleteRange(const v1::KeyRange& range, const Consistency& consistency,
+                                     Consent consent, Session& session) {
   if (consent == Consent::kAsked && !CanAsk()) {
     return UsageError(
         "nobody can be asked whether to delete a range, as standard input or standard error is no "
         "terminal; --yes deletes it without a question");
   }
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
-                        Client::Connect(session.nodes, session.timeout, terms));
+                        Client::Connect(session.nodes, session.timeout, consistency));
   SLIP_ASSIGN_OR_RETURN(const v1::CountResponse counted, Count(range, *client, session));
   const uint64_t count = counted.count();
   uint64_t deleted_count = 0;
@@ -111,7 +112,7 @@ absl::StatusOr<ExitCode> DeleteRange(const v1::KeyRange& range, const Terms& ter
       return absl::CancelledError("nothing was deleted");
     }
     SLIP_ASSIGN_OR_RETURN(deleted_count, DeleteCounted(range, count, *client, session));
-  } else if (terms.level() != v1::LEVEL_ONE) {  // Without one, the node's own holds.
+  } else if (consistency.level() != v1::LEVEL_ONE) {  // Without one, the node's own holds.
     SLIP_RETURN_IF_ERROR(AwaitEmpty(*client));
   }
   Report(deleted_count, session);

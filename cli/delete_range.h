@@ -3,7 +3,7 @@
 #define SLIPSTREAM_CLI_DELETE_RANGE_H_
 
 #include "absl/status/statusor.h"
-#include "cli/client/terms.h"
+#include "cli/client/consistency.h"
 #include "cli/terminal/exit_code.h"
 #include "cli/terminal/session.h"
 #include "slipstream/v1/kv.pb.h"
@@ -17,8 +17,8 @@ enum class Consent {
 
 // Deletes the keys of `range`, which has a condition, and prints how many they were. An error in
 // the middle says how many are gone.
-absl::StatusOr<ExitCode> DeleteRange(const v1::KeyRange& range, const Terms& terms, Consent consent,
-                                     Session& session);
+absl::StatusOr<ExitCode> DeleteRange(const v1::KeyRange& range, const Consistency& consistency,
+                                     Consent consent, Session& session);
 
 }  // namespace slipstream::cli
 

@@ -52,9 +52,9 @@ absl::StatusOr<ExitCode> ExportCommand::Export(Session& session) const {
     return UsageError(absl::StrCat("standard output is either -o json or --format ", format_text_,
                                    "; leave one out, or name a FILE"));
   }
-  SLIP_ASSIGN_OR_RETURN(const Terms terms, terms_.Open());
+  SLIP_ASSIGN_OR_RETURN(const Consistency consistency, consistency_.Open());
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
-                        Client::Connect(session.nodes, session.timeout, terms));
+                        Client::Connect(session.nodes, session.timeout, consistency));
   const absl::Time begin = absl::Now();
   const Interrupt interrupt;
   const absl::StatusOr<Amount> written =
@@ -162,7 +162,7 @@ void ExportCommand::Register(CommandLine& line) {
       ->type_name("FORMAT");
   range_.AddTo(command);
   command.add_flag("--force", force_, "Replace FILE if it is there");
-  terms_.AddTokenFileTo(command);
+  consistency_.AddTokenFileTo(command);
 }
 
 }  // namespace slipstream::cli

@@ -9,13 +9,13 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "cli/client/client.h"
+#include "cli/consistency_flags.h"
 #include "cli/range_flags.h"
 #include "cli/terminal/command_line.h"
 #include "cli/terminal/exit_code.h"
 #include "cli/terminal/interrupt.h"
 #include "cli/terminal/progress.h"
 #include "cli/terminal/session.h"
-#include "cli/terms_flags.h"
 #include "cli/transfer/pair.h"
 #include "slipstream/v1/kv.pb.h"
 
@@ -46,7 +46,7 @@ class ExportCommand {
   std::string format_text_ = "jsonl";
   RangeFlags range_;
   bool force_ = false;
-  TermsFlags terms_;
+  ConsistencyFlags consistency_;
 };
 
 }  // namespace slipstream::cli

@@ -97,9 +97,9 @@ absl::StatusOr<ExitCode> ImportCommand::Import(Session& session) const {
   SLIP_ASSIGN_OR_RETURN(ReadOptions options, ParseOptions());
   Input file(session.in);
   SLIP_RETURN_IF_ERROR(file.Open(file_));
-  SLIP_ASSIGN_OR_RETURN(const Terms terms, terms_.Open());
+  SLIP_ASSIGN_OR_RETURN(const Consistency consistency, consistency_.Open());
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
-                        Client::Connect(session.nodes, session.timeout, terms));
+                        Client::Connect(session.nodes, session.timeout, consistency));
   ByteInput input(file.stream());
   if (!keep_going_) {
     const absl::StatusOr<bool> can_repeat = input.ReadAhead(kPipeBytesMax);
@@ -223,7 +223,7 @@ void ImportCommand::Register(CommandLine& line) {
       ->type_name("NUMBER");
   import.add_flag("--keep-going", keep_going_,
                   "Leave out lines that are wrong, and check nothing\nbefore the rest is written");
-  terms_.AddToWrite(import);
+  consistency_.AddToWrite(import);
 }
 
 }  // namespace slipstream::cli

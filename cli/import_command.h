@@ -9,11 +9,11 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "cli/client/client.h"
+#include "cli/consistency_flags.h"
 #include "cli/import_run.h"
 #include "cli/terminal/command_line.h"
 #include "cli/terminal/exit_code.h"
 #include "cli/terminal/session.h"
-#include "cli/terms_flags.h"
 #include "cli/transfer/byte_input.h"
 #include "cli/transfer/dialect.h"
 #include "cli/transfer/pair_reader.h"
@@ -46,7 +46,7 @@ class ImportCommand {
   std::string encoding_text_ = "auto";
   std::string from_line_text_ = "1";
   bool keep_going_ = false;
-  TermsFlags terms_;
+  ConsistencyFlags consistency_;
 };
 
 }  // namespace slipstream::cli

@@ -156,9 +156,9 @@ absl::StatusOr<ExitCode> KeyCommands::Put(Session& session) const {
   v1::TransactRequest conditional;
   SLIP_ASSIGN_OR_RETURN(const bool is_conditional, AddPrecondition(conditional));
   SLIP_ASSIGN_OR_RETURN(*request.mutable_value(), ReadValue(session));
-  SLIP_ASSIGN_OR_RETURN(const Terms terms, terms_.Open());
+  SLIP_ASSIGN_OR_RETURN(const Consistency consistency, consistency_.Open());
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
-                        Client::Connect(session.nodes, session.timeout, terms));
+                        Client::Connect(session.nodes, session.timeout, consistency));
   if (is_conditional) {
     v1::Operation put;
     put.set_kind(v1::OPERATION_KIND_PUT);
@@ -188,9 +188,9 @@ absl::StatusOr<bool> KeyCommands::AddPrecondition(v1::TransactRequest& request) 
 }
 
 absl::StatusOr<ExitCode> KeyCommands::Get(Session& session) const {
-  SLIP_ASSIGN_OR_RETURN(const Terms terms, terms_.Open());
+  SLIP_ASSIGN_OR_RETURN(const Consistency consistency, consistency_.Open());
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
-                        Client::Connect(session.nodes, session.timeout, terms));
+                        Client::Connect(session.nodes, session.timeout, consistency));
   const absl::StatusOr<v1::GetResponse> response = client->Get(key_);
   if (absl::IsNotFound(response.status())) return ReportMissing(key_, session);
   SLIP_RETURN_IF_ERROR(response.status());
@@ -222,9 +222,9 @@ absl::StatusOr<ExitCode> KeyCommands::Delete(Session& session) const {
   }
   v1::TransactRequest conditional;
   SLIP_ASSIGN_OR_RETURN(const bool is_conditional, AddPrecondition(conditional));
-  SLIP_ASSIGN_OR_RETURN(const Terms terms, terms_.Open());
+  SLIP_ASSIGN_OR_RETURN(const Consistency consistency, consistency_.Open());
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
-                        Client::Connect(session.nodes, session.timeout, terms));
+                        Client::Connect(session.nodes, session.timeout, consistency));
   if (is_conditional) {
     v1::Operation remove;
     remove.set_kind(v1::OPERATION_KIND_DELETE);
@@ -241,8 +241,8 @@ absl::StatusOr<ExitCode> KeyCommands::DeleteMany(Session& session) const {
   }
   if (!if_version_.empty()) return UsageError("--if-version goes with KEY alone");
   SLIP_ASSIGN_OR_RETURN(const v1::KeyRange range, delete_range_.Parse());
-  SLIP_ASSIGN_OR_RETURN(const Terms terms, terms_.Open());
-  return DeleteRange(range, terms, yes_ ? Consent::kGiven : Consent::kAsked, session);
+  SLIP_ASSIGN_OR_RETURN(const Consistency consistency, consistency_.Open());
+  return DeleteRange(range, consistency, yes_ ? Consent::kGiven : Consent::kAsked, session);
 }
 
 void KeyCommands::RegisterPut(CommandLine& line) {
@@ -277,7 +277,7 @@ void KeyCommands::RegisterPut(CommandLine& line) {
   put.add_option("--ttl", ttl_text_, "How long the key is there, as 500ms, 10m or 7d")
       ->type_name("DURATION")
       ->check(base::WhyNoValue);
-  terms_.AddToWrite(put);
+  consistency_.AddToWrite(put);
 }
 
 void KeyCommands::RegisterDelete(CommandLine& line) {
@@ -304,7 +304,7 @@ void KeyCommands::RegisterDelete(CommandLine& line) {
   remove.get_option("--prefix")->check(WhyEmpty);
   for (const char* bound : {"--from", "--to"}) remove.get_option(bound)->check(base::WhyNoValue);
   remove.add_flag("--yes", yes_, "Do not ask");
-  terms_.AddToWrite(remove);
+  consistency_.AddToWrite(remove);
 }
 
 void KeyCommands::Register(CommandLine& line) {
@@ -320,7 +320,7 @@ void KeyCommands::Register(CommandLine& line) {
        .has_raw_output = true},
       [this](Session& session) { return Get(session); });
   get.add_option("KEY", key_, "The key")->required();
-  terms_.AddToRead(get);
+  consistency_.AddToRead(get);
   RegisterDelete(line);
 }
 

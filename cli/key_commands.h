@@ -6,11 +6,11 @@
 
 #include "CLI/App.hpp"
 #include "absl/status/statusor.h"
+#include "cli/consistency_flags.h"
 #include "cli/range_flags.h"
 #include "cli/terminal/command_line.h"
 #include "cli/terminal/exit_code.h"
 #include "cli/terminal/session.h"
-#include "cli/terms_flags.h"
 #include "slipstream/v1/kv.pb.h"
 
 namespace slipstream::cli {
@@ -45,7 +45,7 @@ class KeyCommands {
   const CLI::Option* delete_key_option_ = nullptr;
   RangeFlags delete_range_;
   bool yes_ = false;
-  TermsFlags terms_;
+  ConsistencyFlags consistency_;
 };
 
 }  // namespace slipstream::cli

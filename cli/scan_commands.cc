@@ -64,9 +64,9 @@ absl::StatusOr<ExitCode> ScanCommands::Scan(Session& session) const {
   if (by_hash && (reverse_ || !request.range().from().empty() || !request.range().to().empty())) {
     return UsageError("--from, --to and --reverse go with the order of keys, not --order=hash");
   }
-  SLIP_ASSIGN_OR_RETURN(const Terms terms, terms_.Open());
+  SLIP_ASSIGN_OR_RETURN(const Consistency consistency, consistency_.Open());
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
-                        Client::Connect(session.nodes, session.timeout, terms));
+                        Client::Connect(session.nodes, session.timeout, consistency));
   const auto print = [&](const Client::Items& items) {
     for (const v1::ScanResponse::Item& item : items) Print(item, session);
     return session.out ? absl::OkStatus() : absl::UnknownError("cannot write to standard output");
@@ -78,9 +78,9 @@ absl::StatusOr<ExitCode> ScanCommands::Scan(Session& session) const {
 
 absl::StatusOr<ExitCode> ScanCommands::Count(Session& session) const {
   SLIP_ASSIGN_OR_RETURN(const v1::KeyRange range, count_range_.Parse());
-  SLIP_ASSIGN_OR_RETURN(const Terms terms, terms_.Open());
+  SLIP_ASSIGN_OR_RETURN(const Consistency consistency, consistency_.Open());
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
-                        Client::Connect(session.nodes, ConnectTimeout(session), terms));
+                        Client::Connect(session.nodes, ConnectTimeout(session), consistency));
   SLIP_ASSIGN_OR_RETURN(const uint64_t count, CountKeys(range, session.timeout, *client));
   if (session.format == OutputFormat::kJson) {
     session.out << Line(Json{{"keys", count}});
@@ -120,7 +120,7 @@ void ScanCommands::RegisterScan(CommandLine& line) {
   scan.add_option("--order", order_text_,
                   "key (default), or hash: by SHA-256(key), a search\nthrough all keys")
       ->type_name("ORDER");
-  terms_.AddTokenFileTo(scan);
+  consistency_.AddTokenFileTo(scan);
 }
 
 void ScanCommands::RegisterCount(CommandLine& line) {
@@ -136,7 +136,7 @@ void ScanCommands::RegisterCount(CommandLine& line) {
       [this](Session& session) { return Count(session); });
   count_range_.AddArgumentTo(count);
   count_range_.AddTo(count);
-  terms_.AddTokenFileTo(count);
+  consistency_.AddTokenFileTo(count);
 }
 
 void ScanCommands::Register(CommandLine& line) {

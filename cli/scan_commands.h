@@ -6,11 +6,11 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "cli/consistency_flags.h"
 #include "cli/range_flags.h"
 #include "cli/terminal/command_line.h"
 #include "cli/terminal/exit_code.h"
 #include "cli/terminal/session.h"
-#include "cli/terms_flags.h"
 #include "slipstream/v1/kv.pb.h"
 
 namespace slipstream::cli {
@@ -36,7 +36,7 @@ class ScanCommands {
   std::string order_text_ = "key";
   bool reverse_ = false;
   bool keys_only_ = false;
-  TermsFlags terms_;
+  ConsistencyFlags consistency_;
 };
 
 }  // namespace slipstream::cli

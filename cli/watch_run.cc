@@ -36,7 +36,7 @@ constexpr absl::string_view kWritesMissing =
 bool IsPassing(const absl::Status& status) {
   return absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status) ||
          absl::IsCancelled(status) || absl::IsResourceExhausted(status) ||
-         absl::IsUnimplemented(status) || IsRefusalOfTerms(status);
+         absl::IsUnimplemented(status) || IsRefusalOfConsistency(status);
 }
 
 absl::string_view WithoutHint(const absl::Status& status) {

@@ -2,8 +2,8 @@
 // between them lasted.
 //
 // Nodes that take writes are rarely caught with equal roots, though nothing but what is under way
-// may tell them apart. So an audit counts too: one that ended well has moved all that it
-// found, and the copies agreed on everything written before it began.
+// may tell them apart. So an audit counts too: one that ended well has moved all that it found,
+// and the copies agreed on everything written before it began.
 #ifndef SLIPSTREAM_GOSSIP_AGREEMENT_H_
 #define SLIPSTREAM_GOSSIP_AGREEMENT_H_
 

@@ -1,7 +1,7 @@
-// Difference: how long the roots of two nodes have differed, and how the repair of it fares.
+// Difference: how long the roots of two nodes have differed, and how their audits have fared.
 //
-// Whether an audit may start now is decided here from times alone; which side starts, and
-// how many audits run, is Gossip's affair.
+// It decides from times alone whether an audit may begin now. Which side begins, and how many
+// audits run at once, is for Gossip to decide.
 #ifndef SLIPSTREAM_GOSSIP_DIFFERENCE_H_
 #define SLIPSTREAM_GOSSIP_DIFFERENCE_H_
 

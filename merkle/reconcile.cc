@@ -37,7 +37,7 @@ bool ListIfFew(ReconcileView& view, const base::KeyPrefix& prefix, const Reconci
 
 // Says of the entries under `prefix` as much as a message does: fills `list` with all of them and
 // returns true if they are few, else fills `subtree`.
-bool ListOrFingerprint(ReconcileView& view, const SessionSalt& salt, const base::KeyPrefix& prefix,
+bool ListOrFingerprint(ReconcileView& view, const Salt& salt, const base::KeyPrefix& prefix,
                        const ReconcileLimits& limits, EntryList& list, ChildFingerprints& subtree) {
   if (prefix.bit_count < base::kKeyIdBits) {
     subtree = FingerprintChildren(view, salt, prefix);
@@ -63,8 +63,8 @@ struct ItemAnswer {
   }
 };
 
-ItemAnswer AnswerSubtree(ReconcileView& view, const SessionSalt& salt,
-                         const ChildFingerprints& theirs, const ReconcileLimits& limits) {
+ItemAnswer AnswerSubtree(ReconcileView& view, const Salt& salt, const ChildFingerprints& theirs,
+                         const ReconcileLimits& limits) {
   ItemAnswer answer;
   const ChildFingerprints mine = FingerprintChildren(view, salt, theirs.prefix);
   for (const base::KeyPrefix& child : DifferingChildren(mine, theirs)) {
@@ -79,7 +79,7 @@ ItemAnswer AnswerSubtree(ReconcileView& view, const SessionSalt& salt,
   return answer;
 }
 
-ItemAnswer AnswerList(ReconcileView& view, const SessionSalt& salt, const EntryList& theirs,
+ItemAnswer AnswerList(ReconcileView& view, const Salt& salt, const EntryList& theirs,
                       const ReconcileLimits& limits) {
   ItemAnswer answer;
   // One more than could both be in their list and fit into a verdict: more need not be looked at.
@@ -274,6 +274,8 @@ void Reconciler::HandleNoResponse() {
   SLIP_CHECK(awaiting_response_);
   awaiting_response_ = false;
   items_max_ = std::max<size_t>(1, asked_count() / kLateDivisor);
+  answer_count_ = 0;
+  if (answers_per_doubling_ < limits_.requests_max) answers_per_doubling_ *= 2;
   PutBackAfter(0);
 }
 
@@ -283,6 +285,9 @@ absl::Status Reconciler::HandleResponse(const ReconcileResponse& response) {
   if (absl::Status status = CheckAnswer(response, asked_); !status.ok()) {
     End();
     return status;
+  }
+  if (++answer_count_ % answers_per_doubling_ == 0) {
+    items_max_ = std::min(kRequestItemsMax, 2 * items_max_);
   }
   size_t& items_max = ItemsMaxAt(asked_depth_);
   items_max = response.handled_count < asked_count() ? response.handled_count
@@ -306,7 +311,7 @@ absl::Status Reconciler::HandleResponse(const ReconcileResponse& response) {
   if (!pending_.empty() && request_count_ >= limits_.requests_max) {
     End();
     return InvalidMessage(
-        absl::StrCat("the session is not over after ", request_count_, " requests"));
+        absl::StrCat("the descent is not over after ", request_count_, " requests"));
   }
   return absl::OkStatus();
 }

@@ -1,9 +1,10 @@
-// Reconciliation: finds the entries in which two replicas differ, as pure message handling.
+// Reconciliation: finds the entries in which two replicas differ by a descent of their trees, as
+// pure message handling.
 //
 // The initiator owns a Reconciler and drives it: NextRequest -> transport -> HandleResponse, until
 // it is done. The answering side calls Respond, keeps nothing, pins nothing. All differing subtrees
 // advance in parallel, four bits a half-trip, and where they are too many for one message, the
-// deepest first; both sides compare child digests shortened to 8 bytes under a salt of the session;
+// deepest first; both sides compare child digests shortened to 8 bytes under a salt of the descent;
 // subtrees of a few entries are sent as lists of (key_id, version), tombstones included. Transport,
 // records and applying them are the caller's. Protocol: docs/merkle.md.
 #ifndef SLIPSTREAM_MERKLE_RECONCILE_H_
@@ -31,12 +32,12 @@ struct ReconcileLimits {
   // holds at least one item, whatever that takes: some 2.5 KiB at the default list_entries_max.
   size_t message_bytes_max = 256 << 10;
   // Bound of what making a message takes, as ReconcileView::work counts it: it ends after the item
-  // that reaches this. Some tenths of a second, with entries in memory or on an ordinary disk.
-  uint64_t message_work_max = 1'000'000;
-  // Differences a session hands out before it ends (the next one finds the rest), and subtrees that
+  // that reaches this. Under a second, with entries in memory or on an ordinary disk.
+  uint64_t message_work_max = 2'000'000;
+  // Differences a descent hands out before it ends (the next one finds the rest), and subtrees that
   // it remembers to ask about; 0 counts as 1.
   size_t differences_max = 100'000;
-  // Requests before a session fails: a hostile answer cannot keep it going.
+  // Requests before a descent fails: a hostile answer cannot keep it going.
   size_t requests_max = 10'000;
 };
 
@@ -45,24 +46,24 @@ struct ReconcileLimits {
 absl::StatusOr<ReconcileResponse> Respond(ReconcileView& view, const ReconcileRequest& request,
                                           const ReconcileLimits& limits);
 
-// One session of the side that starts. Not thread-safe; owned by whoever drives it.
+// One descent of the side that starts. Not thread-safe; owned by whoever drives it.
 class Reconciler {
  public:
-  // `view` must outlive the session. `rng` is used here only, for the salt.
+  // `view` must outlive the descent. `rng` is used here only, for the salt.
   Reconciler(ReconcileView* view, const ReconcileLimits& limits, base::Random* rng);
 
-  // True when nothing is left to ask. The session is then over.
+  // True when nothing is left to ask. The descent is then over.
   bool done() const { return !awaiting_response_ && pending_.empty(); }
 
   // Returns the next request. Not done(), and the last request has been answered.
   ReconcileRequest NextRequest();
 
   // The last request got no answer in time: asks for the same again, a few things at a time.
-  // Nothing more than that is asked at once for the rest of the session.
+  // That number doubles again after a row of answers in time, which is twice as long each time.
   void HandleNoResponse();
 
   // Takes the answer to the last request. INVALID_ARGUMENT (reason MESSAGE_INVALID) if it does not
-  // fit it: the session is then over; what was found so far stays valid.
+  // fit it: the descent is then over; what was found so far stays valid.
   absl::Status HandleResponse(const ReconcileResponse& response);
 
   // Takes out what was found since the last call: entries that the peer has and this side lacks or
@@ -74,19 +75,19 @@ class Reconciler {
   // Requests sent so far.
   size_t request_count() const { return request_count_; }
 
-  // The part of all key_ids that lies in subtrees which are known to differ, and which the session
+  // The part of all key_ids that lies in subtrees which are known to differ, and which the descent
   // has yet to look into.
   double UnseenShare() const;
 
-  // Whether a bound may have kept the session from handing out all differences that there were.
+  // Whether a bound may have kept the descent from handing out all differences that there were.
   bool was_cut() const { return was_cut_; }
 
  private:
-  // Ends the session with nothing left to ask.
+  // Ends the descent with nothing left to ask.
   void End();
-  // Asks about `prefixes` next; about what is then too much for one session, not at all.
+  // Asks about `prefixes` next; about what is then too much for one descent, not at all.
   void AskNext(const std::vector<base::KeyPrefix>& prefixes);
-  // Note a difference; true if the session has found as many as it may.
+  // Note a difference; true if the descent has found as many as it may.
   void AddNeeded(const EntrySummary& entry);
   void AddOffered(const base::KeyId& key_id);
   size_t differences_left() const { return limits_.differences_max - found_count_; }
@@ -99,7 +100,7 @@ class Reconciler {
 
   ReconcileView* const view_;
   const ReconcileLimits limits_;
-  SessionSalt salt_;
+  Salt salt_;
   // Disjoint subtrees to ask about. How to is decided when the request is made.
   std::deque<base::KeyPrefix> pending_;
   // The last request, while its answer is awaited, and how many bits the prefixes in it have.
@@ -110,8 +111,10 @@ class Reconciler {
   // such: the deeper, the shorter they are.
   size_t items_max_ = kRequestItemsMax;
   std::map<int, size_t> items_max_at_depth_;
+  size_t answer_count_ = 0;  // In a row.
+  size_t answers_per_doubling_ = 8;
   size_t request_count_ = 0;
-  // Differences found in the whole session.
+  // Differences found in the whole descent.
   size_t found_count_ = 0;
   bool was_cut_ = false;
   std::vector<EntrySummary> needed_;

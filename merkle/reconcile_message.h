@@ -1,4 +1,4 @@
-// The messages of a reconciliation session as plain structs, and the checks of their form.
+// The messages of a descent as plain structs, and the checks of their form.
 //
 // Grammar and meaning: docs/merkle.md, section 4. Their bytes on the wire are the transport's.
 #ifndef SLIPSTREAM_MERKLE_RECONCILE_MESSAGE_H_
@@ -30,7 +30,7 @@ struct EntrySummary {
   friend bool operator==(const EntrySummary&, const EntrySummary&) = default;
 };
 
-using SessionSalt = std::array<uint8_t, 16>;
+using Salt = std::array<uint8_t, 16>;
 
 // The 16 children, one for each value of the next 4 bits, of the subtree at `prefix`.
 struct ChildFingerprints {
@@ -54,7 +54,7 @@ struct ListVerdict {
 
 // Items are handled in the order: subtrees, then lists. No two overlap.
 struct ReconcileRequest {
-  SessionSalt salt = {};
+  Salt salt = {};
   std::vector<ChildFingerprints> subtrees;
   std::vector<EntryList> lists;
 };

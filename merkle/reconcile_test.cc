@@ -432,21 +432,42 @@ TEST_F(ReconcileTest, AfterNoAnswerTheSameIsAskedInSmallerParts) {
   Reconciler session(&left_, {}, &rng_);
   size_t found_count = 0;
   size_t items_max = kRequestItemsMax;
+  size_t answer_count = 0;  // Since the last that was late.
   while (!session.done()) {
     const ReconcileRequest request = session.NextRequest();
     const size_t item_count = count_of(request);
-    ASSERT_LE(item_count, items_max);
+    ASSERT_LE(item_count, items_max << answer_count / 16);
     if (item_count > 20) {
       session.HandleNoResponse();
       items_max = item_count / 8;
+      answer_count = 0;
       continue;
     }
+    ++answer_count;
     ASSERT_OK_AND_ASSIGN(const ReconcileResponse response, Respond(right_, request, {}));
     ASSERT_OK(session.HandleResponse(response));
     found_count += session.TakeNeeded().size() + session.TakeOffered().size();
   }
   EXPECT_LT(items_max, kRequestItemsMax) << "every request was small";
   EXPECT_EQ(found_count, 500u);
+}
+
+TEST_F(ReconcileTest, OneLateAnswerDoesNotSlowAllOfALongDescent) {
+  FillBoth(20'000);
+  Overwrite(10'000);
+  Reconciler descent(&left_, {}, &rng_);
+  descent.NextRequest();
+  descent.HandleNoResponse();
+  size_t found_count = 0;
+  while (!descent.done()) {
+    ASSERT_OK_AND_ASSIGN(const ReconcileResponse response,
+                         Respond(right_, descent.NextRequest(), {}));
+    ASSERT_OK(descent.HandleResponse(response));
+    found_count += descent.TakeNeeded().size() + descent.TakeOffered().size();
+  }
+  EXPECT_EQ(found_count, 10'000u);
+  // One at a time, the 256 subtrees of 8 bits alone would take more.
+  EXPECT_LT(descent.request_count(), 256u);
 }
 
 TEST_F(ReconcileTest, DifferencesAreFoundLongBeforeAllIsCompared) {

@@ -10,8 +10,8 @@
 namespace slipstream::merkle {
 namespace {
 
-uint64_t FingerprintOf(const SessionSalt& salt, const base::Digest& digest) {
-  std::array<char, sizeof(SessionSalt) + sizeof(base::Digest)> input;
+uint64_t FingerprintOf(const Salt& salt, const base::Digest& digest) {
+  std::array<char, sizeof(Salt) + sizeof(base::Digest)> input;
   std::memcpy(input.data(), salt.data(), salt.size());
   std::memcpy(&input[salt.size()], digest.bytes.data(), digest.bytes.size());
   const base::Digest salted = base::Sha256(absl::string_view(input.data(), input.size()));
@@ -20,7 +20,7 @@ uint64_t FingerprintOf(const SessionSalt& salt, const base::Digest& digest) {
 
 }  // namespace
 
-ChildFingerprints FingerprintChildren(ReconcileView& view, const SessionSalt& salt,
+ChildFingerprints FingerprintChildren(ReconcileView& view, const Salt& salt,
                                       const base::KeyPrefix& prefix) {
   ChildFingerprints result{.prefix = prefix, .present = 0, .fingerprints = {}};
   for (uint32_t i = 0; i < kChildCount; ++i) {

@@ -29,7 +29,7 @@ class ReconcileView {
 };
 
 // Returns the fingerprints of the children of `prefix`, which leaves room for kChildBits more bits.
-ChildFingerprints FingerprintChildren(ReconcileView& view, const SessionSalt& salt,
+ChildFingerprints FingerprintChildren(ReconcileView& view, const Salt& salt,
                                       const base::KeyPrefix& prefix);
 
 // Returns the children in which two subtrees of the same prefix differ, in order.

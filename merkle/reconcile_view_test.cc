@@ -35,7 +35,7 @@ TEST(FingerprintChildrenTest, HasOneForEachChildThatIsNotEmpty) {
   replica.Set(KeyIdFrom(0x31), testing::RandomRecord(rng, 1));
   replica.Set(KeyIdFrom(0x32), testing::RandomRecord(rng, 1));
   replica.Set(KeyIdFrom(0xf0), testing::RandomRecord(rng, 1));
-  const ChildFingerprints fingerprints = FingerprintChildren(replica, SessionSalt{}, {});
+  const ChildFingerprints fingerprints = FingerprintChildren(replica, Salt{}, {});
   EXPECT_EQ(fingerprints.present, 0x8008);
   EXPECT_EQ(fingerprints.fingerprints.size(), 2u);
 }
@@ -46,14 +46,14 @@ TEST(FingerprintChildrenTest, LeavesTombstonesOut) {
   testing::FakeRecord record = testing::RandomRecord(rng, 1);
   record.tombstone = true;
   replica.Set(KeyIdFrom(0x31), record);
-  EXPECT_EQ(FingerprintChildren(replica, SessionSalt{}, {}).present, 0);
+  EXPECT_EQ(FingerprintChildren(replica, Salt{}, {}).present, 0);
 }
 
 TEST(FingerprintChildrenTest, IsTheStartOfTheSaltedDigest) {
   base::Random rng(1);
   testing::FakeReplica replica;
   replica.Set(KeyIdFrom(0x31), testing::RandomRecord(rng, 1));
-  SessionSalt salt;
+  Salt salt;
   salt.fill(7);
   const std::string input(16, 7);
   const base::Digest expected =

@@ -139,12 +139,13 @@ absl::Status Server::Open(storage::FileSystem* fs) {
   admin_workers_ = std::make_unique<WorkerPool>(options_.admin_workers);
   watcher_workers_ =
       std::make_unique<WorkerPool>(WorkerPoolOptions{.queued_tasks_max = kWatchersMax});
-  serving_ = {.replica = replica_.get(),
+  service_ = {.replica = replica_.get(), .write_level = options_.write_level};
+  serving_ = {.service = &service_,
+              .replica = replica_.get(),
               .commits = commits_.get(),
               .callers = &callers_,
               .gate = &gate_,
               .workers = workers_.get(),
-              .readers = readers_.get(),
               .peers = peers_.get(),
               .streams = &streams_,
               .transactions = &transactions_,
@@ -156,7 +157,6 @@ absl::Status Server::Open(storage::FileSystem* fs) {
               .snapshots = snapshots_.get(),
               .metrics = &call_metrics_,
               .traces = &call_traces_,
-              .write_level = options_.write_level,
               .data_directory = options_.data_directory,
               .started_at = SteadyNow()};
   peer_serving_ = serving_;
@@ -196,9 +196,10 @@ absl::Status Server::Listen() {
   // Only now: gRPC aborts when the last channel of a process without a server ends on one of its
   // own threads, and a channel to a peer may.
   protocol_ = std::make_unique<ProtocolLoop>(replica_.get(), commits_.get(), peers_.get());
-  for (Serving* const serving : {&serving_, &peer_serving_, &admin_serving_}) {
-    serving->protocol = protocol_.get();
-  }
+  service_.host = &host_.emplace(ServerHost::Parts{.commits = commits_.get(),
+                                                   .readers = readers_.get(),
+                                                   .peers = peers_.get(),
+                                                   .protocol = protocol_.get()});
   acceptor_->Start(std::move(hand_over));
   return absl::OkStatus();
 }

@@ -18,6 +18,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
+#include "absl/types/optional.h"
 #include "base/random.h"
 #include "gossip/marks/level.h"
 #include "node/replica/replica.h"
@@ -26,6 +27,7 @@
 #include "node/rpc/serving.h"
 #include "node/service/call_metrics.h"
 #include "node/service/call_traces.h"
+#include "node/service/service.h"
 #include "node/sockets/connection_acceptor.h"
 #include "node/sockets/endpoint.h"
 #include "node/threads/call_gate.h"
@@ -35,6 +37,7 @@
 #include "node/threads/maintenance.h"
 #include "node/threads/open_streams.h"
 #include "node/threads/protocol_loop.h"
+#include "node/threads/server_host.h"
 #include "node/threads/snapshot_saver.h"
 #include "node/threads/worker_pool.h"
 #include "node/tls/transport_security.h"
@@ -181,6 +184,8 @@ class Server {
   std::unique_ptr<WorkerPool> peer_workers_;
   std::unique_ptr<WorkerPool> admin_workers_;
   std::unique_ptr<WorkerPool> watcher_workers_;
+  absl::optional<ServerHost> host_;
+  Service service_;
   Serving serving_;
   // The same, but with gates and workers that clients cannot fill: however busy they keep the node,
   // its peers and its operators still reach it.

@@ -10,6 +10,7 @@
 #include "base/digest.h"
 #include "base/error_reason.h"
 #include "base/random.h"
+#include "base/status_macros.h"
 #include "base/testing/status_matchers.h"
 #include "gmock/gmock.h"
 #include "google/protobuf/duration.pb.h"
@@ -18,6 +19,7 @@
 #include "node/replica/replica.h"
 #include "node/rpc/operations.h"
 #include "node/server.h"
+#include "node/service/operation.h"
 #include "node/testing/test_server.h"
 #include "node/threads/real_clock.h"
 #include "slipstream/v1/admin.grpc.pb.h"
@@ -55,6 +57,13 @@ v1::Operation WithTtl(v1::Operation operation, const google::protobuf::Duration&
 
 uint64_t NowMs() { return static_cast<uint64_t>(absl::ToUnixMillis(WallNow())); }
 
+// Returns when a put expires that is made at `now`.
+absl::StatusOr<uint64_t> ExpiryOf(const google::protobuf::Duration& ttl, absl::Time now) {
+  const v1::Operation put = WithTtl(PutOperation("k", "v"), ttl);
+  SLIP_ASSIGN_OR_RETURN(const storage::Mutation mutation, MutationOf(OperationOf(put), now));
+  return mutation.expires_at_ms;
+}
+
 TEST(ExpiryOfTest, IsRoundedUpToMilliseconds) {
   const absl::Time now = absl::FromUnixMillis(1000);
   EXPECT_THAT(ExpiryOf(Ttl(0, 1), now), IsOkAndHolds(1001u));
@@ -75,6 +84,7 @@ TEST(ExpiryOfTest, IsBounded) {
     EXPECT_THAT(expiry, StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr("ttl")));
     EXPECT_EQ(base::ReasonOf(expiry.status()), base::kReasonMessageInvalid);
   }
+  EXPECT_THAT(ExpiryOf(Ttl(-1, -500'000'000), now).status().message(), HasSubstr("longer than 0"));
 }
 
 class ServerTtlTest : public ::testing::Test {

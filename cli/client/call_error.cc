@@ -78,7 +78,7 @@ bool IsForAnotherNode(const absl::Status& status, Effect effect) {
   if (!absl::IsUnavailable(status)) return false;
   // A node that is leaving refuses what comes before it looks at it.
   return effect == Effect::kNone || base::ReasonOf(status) == base::kReasonDraining ||
-         IsRefusalOfTerms(status);
+         IsRefusalOfConsistency(status);
 }
 
 }  // namespace slipstream::cli

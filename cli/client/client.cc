@@ -44,7 +44,7 @@ constexpr absl::Duration kConnectTimeoutMax = absl::Seconds(6);
 constexpr absl::Duration kConnectTimeoutDefault = absl::Seconds(2);
 // After new certificates were of no use, they are not tried for so long.
 constexpr absl::Duration kRenewalPause = absl::Seconds(1);
-constexpr absl::string_view kLacksTerms = "knows no levels and tokens";
+constexpr absl::string_view kLacksConsistency = "knows no levels and tokens";
 
 using node::DeadlineAfter;
 
@@ -89,25 +89,25 @@ void SetItemsMax(uint32_t count, v1::ListRequest& request) { request.set_limit(c
 // The connection to one endpoint, and what is left to try after it.
 class Client::Connection {
  public:
-  Connection(const Nodes& nodes, Terms terms, std::unique_ptr<Connector> connector,
+  Connection(const Nodes& nodes, Consistency consistency, std::unique_ptr<Connector> connector,
              absl::Duration timeout)
       : nodes_(nodes),
-        terms_(std::move(terms)),
+        consistency_(std::move(consistency)),
         connector_(std::move(connector)),
         timeout_(timeout) {}
 
   const std::string& endpoint() const { return endpoint_; }
   absl::Duration timeout() const { return timeout_; }
-  Terms& terms() { return terms_; }
+  Consistency& consistency() { return consistency_; }
   bool has_next() const { return next_ < nodes_.endpoints.size(); }
   Effect write_effect() const {
-    return terms_.level() == v1::LEVEL_UNSPECIFIED ? Effect::kWrite : Effect::kWriteAtLevel;
+    return consistency_.level() == v1::LEVEL_UNSPECIFIED ? Effect::kWrite : Effect::kWriteAtLevel;
   }
   v1::KvService::Stub& kv() { return *kv_; }
   v1::AdminService::Stub& admin() { return *admin_; }
 
-  // Connects to the next endpoint that answers within its share of the timeout, and knows the
-  // terms.
+  // Connects to the next endpoint that answers within its share of the timeout, and knows levels
+  // and tokens.
   absl::Status ConnectNext() {
     const absl::Duration share = timeout_ / static_cast<int64_t>(nodes_.endpoints.size());
     const absl::Status refreshed = connector_->Refresh();
@@ -121,12 +121,12 @@ class Client::Connection {
         failed.push_back({endpoint, std::string(channel.status().message())});
         continue;
       }
-      if (terms_.are_binding()) {
+      if (consistency_.is_binding()) {
         const absl::Status status =
             Call(&v1::KvService::Stub::Wait, *v1::KvService::NewStub(*channel), v1::WaitRequest(),
                  {endpoint, timeout_})
                 .status();
-        refusal = IfEarlier(status, endpoint, kLacksTerms);
+        refusal = IfEarlier(status, endpoint, kLacksConsistency);
         if (!refusal.ok()) continue;
       }
       endpoint_ = endpoint;
@@ -193,12 +193,12 @@ class Client::Connection {
     }
   }
 
-  // These two make a unary call on the terms.
+  // These two make a unary call with the level and the token.
   template <typename Request, typename Response>
   absl::StatusOr<Response> Read(KvMethod<Request, Response> method, const Request& request,
                                 absl::Duration timeout) {
     absl::StatusOr<Response> response =
-        Ask(&Connection::kv, method, terms_.Attach(request), Effect::kNone, timeout);
+        Ask(&Connection::kv, method, consistency_.Attach(request), Effect::kNone, timeout);
     SLIP_RETURN_IF_ERROR(Keep(response.ok() ? response->token() : TokenOf(response.status())));
     return response;
   }
@@ -206,15 +206,15 @@ class Client::Connection {
   template <typename Request, typename Response>
   absl::StatusOr<Response> Write(KvMethod<Request, Response> method, const Request& request) {
     absl::StatusOr<Response> response =
-        Ask(&Connection::kv, method, terms_.Attach(request), write_effect(), timeout_);
+        Ask(&Connection::kv, method, consistency_.Attach(request), write_effect(), timeout_);
     if (const absl::Status& status = response.status(); !status.ok()) {
-      if (!IsRefusalOfTerms(status)) return WithHowToSettle(status);
+      if (!IsRefusalOfConsistency(status)) return WithHowToSettle(status);
       return WithMessage(status, absl::StrCat(status.message(), "; nothing was written"));
     }
     // Behind one address, the node that was asked first need not be the one that answers.
-    if (terms_.are_binding() && response->level() == v1::LEVEL_UNSPECIFIED) {
+    if (consistency_.is_binding() && response->level() == v1::LEVEL_UNSPECIFIED) {
       return base::WithReason(
-          absl::UnknownError(absl::StrCat(endpoint_, " did the write, but ", kLacksTerms)),
+          absl::UnknownError(absl::StrCat(endpoint_, " did the write, but ", kLacksConsistency)),
           gossip::kReasonOutcomeUnknown);
     }
     const absl::Status kept = Keep(response->token());
@@ -223,17 +223,17 @@ class Client::Connection {
   }
 
   absl::Status Keep(absl::string_view token) {
-    SLIP_RETURN_IF_ERROR(terms_.Note(token));
-    return terms_.Save();
+    SLIP_RETURN_IF_ERROR(consistency_.Note(token));
+    return consistency_.Save();
   }
 
   absl::Status WithHowToSettle(const absl::Status& status) const {
-    return cli::WithHowToSettle(status, terms_.level(), nodes_);
+    return cli::WithHowToSettle(status, consistency_.level(), nodes_);
   }
 
   // Returns the longest silence to bear with on a stream.
   absl::Duration Silence(absl::Duration timeout) const {
-    return terms_.are_binding() ? timeout + kStreamWait : timeout;
+    return consistency_.is_binding() ? timeout + kStreamWait : timeout;
   }
 
   template <typename Request, typename Response>
@@ -302,7 +302,7 @@ class Client::Connection {
     const bool is_bounded = ItemsMaxOf(request) != 0;
     bool is_complete = false;
     const absl::Status status = ReadStream(
-        start, terms_.Attach(request), Effect::kNone, Silence(timeout),
+        start, consistency_.Attach(request), Effect::kNone, Silence(timeout),
         [&](const Response& response) -> absl::Status {
           is_complete = false;
           SLIP_RETURN_IF_ERROR(Keep(response.token()));
@@ -331,7 +331,7 @@ class Client::Connection {
   }
 
   const Nodes nodes_;
-  Terms terms_;
+  Consistency consistency_;
   const std::unique_ptr<Connector> connector_;
   absl::Duration timeout_;
   size_t next_ = 0;  // Of those that were not tried yet.
@@ -349,10 +349,10 @@ absl::Duration ConnectTimeout(const Session& session) {
 }
 
 absl::StatusOr<std::unique_ptr<Client>> Client::Connect(const Nodes& nodes, absl::Duration timeout,
-                                                        Terms terms) {
+                                                        Consistency consistency) {
   SLIP_ASSIGN_OR_RETURN(std::unique_ptr<Connector> connector, Connector::Open(nodes.tls_directory));
   auto connection =
-      std::make_unique<Connection>(nodes, std::move(terms), std::move(connector), timeout);
+      std::make_unique<Connection>(nodes, std::move(consistency), std::move(connector), timeout);
   SLIP_RETURN_IF_ERROR(connection->ConnectNext());
   return std::unique_ptr<Client>(new Client(std::move(connection)));
 }
@@ -411,7 +411,7 @@ absl::StatusOr<v1::WaitResponse> Client::Wait(const v1::WaitRequest& request,
        connection_->Leave(response.status(), Effect::kNone))) {
     return Wait(request, timeout);
   }
-  SLIP_RETURN_IF_ERROR(IfEarlier(response.status(), endpoint(), kLacksTerms));
+  SLIP_RETURN_IF_ERROR(IfEarlier(response.status(), endpoint(), kLacksConsistency));
   return response;
 }
 
@@ -496,7 +496,7 @@ absl::Status Client::DeleteRange(const v1::KeyRange& range,
   const Effect effect =
       connection_->write_effect() == Effect::kWrite ? Effect::kNone : Effect::kWriteAtLevel;
   return WithHowToSettle(connection_->ReadStream(
-      &v1::KvService::Stub::AsyncDeleteRange, connection_->terms().Attach(request), effect,
+      &v1::KvService::Stub::AsyncDeleteRange, connection_->consistency().Attach(request), effect,
       connection_->Silence(connection_->timeout()),
       [&](const v1::DeleteRangeResponse& response) -> absl::Status {
         SLIP_RETURN_IF_ERROR(connection_->Keep(response.token()));
@@ -506,14 +506,14 @@ absl::Status Client::DeleteRange(const v1::KeyRange& range,
 
 absl::Status Client::Pipeline(absl::FunctionRef<bool(v1::PipelineRequest&)> next,
                               absl::FunctionRef<absl::Status(const v1::PipelineResponse&)> take) {
-  Terms& terms = connection_->terms();
-  const auto next_on_terms = [&](v1::PipelineRequest& group) {
+  Consistency& consistency = connection_->consistency();
+  const auto next_with_consistency = [&](v1::PipelineRequest& group) {
     if (!next(group)) return false;
-    group = terms.Attach(std::move(group));
+    group = consistency.Attach(std::move(group));
     return true;
   };
   const auto note_and_take = [&](const v1::PipelineResponse& response) -> absl::Status {
-    SLIP_RETURN_IF_ERROR(terms.Note(response.token()));
+    SLIP_RETURN_IF_ERROR(consistency.Note(response.token()));
     return take(response);
   };
   // A node that refuses the certificate has done none of the groups that it has not answered.
@@ -523,9 +523,9 @@ absl::Status Client::Pipeline(absl::FunctionRef<bool(v1::PipelineRequest&)> next
     status = RunPipeline(
         connection_->kv(),
         {endpoint(), connection_->Silence(connection_->timeout()), connection_->write_effect()},
-        unanswered, next_on_terms, note_and_take);
+        unanswered, next_with_consistency, note_and_take);
   } while (connection_->RenewAfter(status));
-  status.Update(terms.Save());
+  status.Update(consistency.Save());
   return status;
 }
 

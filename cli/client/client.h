@@ -14,7 +14,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
-#include "cli/client/terms.h"
+#include "cli/client/consistency.h"
 #include "cli/terminal/session.h"
 #include "google/protobuf/repeated_ptr_field.h"
 #include "slipstream/v1/admin.pb.h"
@@ -38,10 +38,10 @@ inline constexpr absl::Duration kCountTimeout = absl::Minutes(10);
 // Each new connection has the certificates of that moment. A call that is refused for an old one is
 // made again with the new one.
 //
-// Calls about keys carry the client's terms. If these are binding, no node of an earlier version is
-// spoken to; one that cannot meet them now is left like one that leaves. The token of an answer is
-// saved before the caller sees the answer; that of a pipeline at its end. Errors of writes:
-// terms/outcome.h. Not thread-safe.
+// Calls about keys carry the client's level and token. If these are binding, no node of an earlier
+// version is spoken to; one that cannot meet them now is left like one that leaves. The token of an
+// answer is saved before the caller sees the answer; that of a pipeline at its end. Errors of
+// writes: outcome.h. Not thread-safe.
 class Client {
  public:
   using Items = google::protobuf::RepeatedPtrField<v1::ScanResponse::Item>;
@@ -52,9 +52,9 @@ class Client {
   // Connects to the first endpoint of `nodes` (at least one) that answers within its share of
   // `timeout`. UNAVAILABLE, with the cause for each, if none does; before that, errors of the own
   // certificate, as node::TransportSecurity::Open. `timeout` is also the longest silence that
-  // later calls bear with. UNIMPLEMENTED if those that answer are too old for `terms`.
+  // later calls bear with. UNIMPLEMENTED if those that answer are too old for `consistency`.
   static absl::StatusOr<std::unique_ptr<Client>> Connect(const Nodes& nodes, absl::Duration timeout,
-                                                         Terms terms = {});
+                                                         Consistency consistency = {});
   ~Client();
 
   // Connects to the first endpoint that can be reached, as Connect did: for another call, when none
@@ -81,8 +81,8 @@ class Client {
   // Waits for at most `timeout`, not the client's: without a whole index of keys, a node reads all
   // of them.
   absl::StatusOr<v1::CountResponse> Count(const v1::KeyRange& range, absl::Duration timeout);
-  // Waits for at most `timeout`, not the client's. The terms are those of `request`. Only a node of
-  // an earlier version is left for the next.
+  // Waits for at most `timeout`, not the client's. Level and token are those of `request`. Only a
+  // node of an earlier version is left for the next.
   absl::StatusOr<v1::WaitResponse> Wait(const v1::WaitRequest& request, absl::Duration timeout);
   absl::StatusOr<v1::StatusResponse> Status();
   absl::StatusOr<v1::ExplainResponse> Explain(absl::string_view key);

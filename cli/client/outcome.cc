@@ -28,7 +28,7 @@ std::string ShellWord(const std::string& text) {
 
 }  // namespace
 
-bool IsRefusalOfTerms(const absl::Status& status) {
+bool IsRefusalOfConsistency(const absl::Status& status) {
   const std::string reason = base::ReasonOf(status);
   return reason == gossip::kReasonLevelUnreachable || reason == gossip::kReasonTokenAhead ||
          reason == gossip::kReasonMembersDiffer || reason == gossip::kReasonMemberOld;

@@ -12,7 +12,7 @@
 namespace slipstream::cli {
 
 // Returns whether a node has refused a level or a token before it did anything.
-bool IsRefusalOfTerms(const absl::Status& status);
+bool IsRefusalOfConsistency(const absl::Status& status);
 
 // Returns `status` as the error of a write that was given `version`, and may or may not last.
 absl::Status WithUnsettledVersion(absl::Status status, absl::string_view version);

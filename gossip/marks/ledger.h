@@ -1,7 +1,8 @@
-// Ledger: a node's own marks while it runs, what it holds beyond them, and whether it votes.
+// Ledger: a running node's own version vector, the writes that it holds beyond that, and whether it
+// counts for a quorum.
 //
-// It speaks of what is visible. Like all that is, it may leave the node only once the log is
-// durable.
+// The ledger speaks of writes that are visible, and some of them may not be on disk yet. So what is
+// read from it may leave the node only once the log is durable.
 #ifndef SLIPSTREAM_GOSSIP_MARKS_LEDGER_H_
 #define SLIPSTREAM_GOSSIP_MARKS_LEDGER_H_
 

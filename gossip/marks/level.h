@@ -1,4 +1,5 @@
-// Level: on how many members a write must be, or how many a read asks. docs/consistency.md.
+// Level: the consistency level of a call. It says on how many members a write must be before it is
+// answered, or how many members a read asks. What each promises: docs/consistency.md.
 #ifndef SLIPSTREAM_GOSSIP_MARKS_LEVEL_H_
 #define SLIPSTREAM_GOSSIP_MARKS_LEVEL_H_
 

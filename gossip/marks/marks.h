@@ -1,5 +1,9 @@
-// Marks: for each actor, up to which HLC a node has all its writes; and which marks imply others.
-// Start reading node/marks here. Rules: docs/replication.md.
+// Marks: a version vector. For each actor, which is one life of one node, it has a watermark: the
+// HLC up to which this node has every write of that actor. Start reading gossip/marks here.
+//
+// A vector with an entry for each restart would grow for ever. So each actor records the vector
+// that it started from, its base, and an entry for the actor implies that base. The few entries
+// that no other implies are the heads. Rules: docs/replication.md.
 #ifndef SLIPSTREAM_GOSSIP_MARKS_MARKS_H_
 #define SLIPSTREAM_GOSSIP_MARKS_MARKS_H_
 

@@ -1,6 +1,7 @@
 #include "gossip/marks/roster.h"
 
 #include <algorithm>
+#include <set>
 #include <string>
 
 #include "absl/strings/str_cat.h"
@@ -27,7 +28,7 @@ Roster::Roster(NodeId node_id, const Members* members, const Ledger* ledger,
 void Roster::OnMembersChanged() {
   std::erase_if(present_,
                 [this](const auto& each) { return members_.FindReachable(each.first) == nullptr; });
-  std::erase_if(old_, [this](NodeId node_id) { return !members_.Has(node_id); });
+  std::erase_if(believed_, [this](const auto& each) { return !members_.Has(each.first); });
   // One that never answered may be any of those that an earlier life knew.
   if (members_.Has(0)) return;
   std::erase_if(sightings_, [this](const auto& each) { return !members_.Has(each.first); });
@@ -35,22 +36,21 @@ void Roster::OnMembersChanged() {
 
 Roster::Heard Roster::OnStanding(NodeId node_id, uint64_t call,
                                  const absl::optional<Standing>& standing) {
-  const Peer* const before = Find(node_id);
   if (members_.FindReachable(node_id) == nullptr) return Heard::kIgnored;
-  if (before != nullptr && call < before->believed_call) return Heard::kIgnored;
-  old_.erase(node_id);
-  if (!standing.has_value()) old_.insert(node_id);
+  Believed& believed = believed_[node_id];
+  if (call < believed.call) return Heard::kIgnored;
+  believed = {.call = call, .is_old = !standing.has_value()};
   // Whether another node at its endpoint is a member, gossip has yet to judge.
   if (!standing.has_value() || standing->node_id != node_id) {
     present_.erase(node_id);
     return Heard::kIgnored;
   }
+  const Peer* const before = Find(node_id);
   const bool is_first = before == nullptr || before->standing.actor != standing->actor;
   Peer& peer = present_[node_id];
   if (is_first) peer.marks = {};
   peer.marks.Add(standing->heads);
   peer.standing = *standing;
-  peer.believed_call = call;
   Remember(*standing);
   return is_first ? Heard::kFirst : Heard::kAgain;
 }
@@ -77,7 +77,8 @@ bool Roster::OnMark(NodeId node_id, base::ActorId actor, const base::Version& ma
 
 absl::Status Roster::CheckVersions() const {
   for (const Member* const member : members_.others()) {
-    if (!old_.contains(member->node_id())) continue;
+    const auto believed = believed_.find(member->node_id());
+    if (believed == believed_.end() || !believed->second.is_old) continue;
     return base::WithReason(
         absl::FailedPreconditionError(absl::StrCat(
             member->endpoint, " runs a version without levels and tokens; upgrade it first")),

@@ -6,7 +6,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
-#include <set>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -29,7 +28,6 @@ class Roster {
   struct Peer {
     Standing standing;  // The last that it told.
     Token marks;        // All that it has told in that life.
-    uint64_t believed_call = 0;
   };
 
   // `members` and `ledger`, this node's, must outlive the roster. `others` is what an earlier life
@@ -73,6 +71,12 @@ class Roster {
   const Peer* Find(const Member& member) const;
 
  private:
+  // The last answer of a member that was believed.
+  struct Believed {
+    uint64_t call = 0;
+    bool is_old = false;  // It runs a version without marks.
+  };
+
   void Remember(const Standing& standing);
   bool NamesSameMembers(const Standing& standing) const;
 
@@ -80,7 +84,7 @@ class Roster {
   const Members& members_;
   const Ledger& ledger_;
   std::map<NodeId, Peer> present_;
-  std::set<NodeId> old_;                  // They run a version without marks.
+  std::map<NodeId, Believed> believed_;   // Of those that are away too.
   std::map<NodeId, Sighting> sightings_;  // Of those that are away too; they outlast a restart.
 };
 

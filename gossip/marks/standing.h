@@ -1,4 +1,5 @@
-// Standing: what a node tells its peers of its marks, its vote and the other members.
+// Standing: what a node tells its peers of itself beside its root. That is its version vector,
+// whether it counts for a quorum, and what it knows of the other members.
 #ifndef SLIPSTREAM_GOSSIP_MARKS_STANDING_H_
 #define SLIPSTREAM_GOSSIP_MARKS_STANDING_H_
 

@@ -1,4 +1,6 @@
-// Waits: the calls of clients that wait until marks cover their token, here or on enough members.
+// Waits: the calls of clients that wait for writes to spread. A call with a session token waits
+// until this node has its writes; a write at a consistency level waits until enough members have
+// it.
 #ifndef SLIPSTREAM_GOSSIP_MARKS_WAITS_H_
 #define SLIPSTREAM_GOSSIP_MARKS_WAITS_H_
 

@@ -331,8 +331,9 @@ absl::Status DemoShell::Heal(absl::string_view) {
   if (!AwaitAgreement(kHealTimeout)) {
     return absl::DeadlineExceededError("the links are mended, but the copies do not agree yet");
   }
+  const uint64_t moved_count = cluster_.RepairedRecordCount() - moved_before;
   out_ << "the copies agree after " << Seconds(SteadyNow() - begin) << "; repair moved "
-       << cluster_.RepairedRecordCount() - moved_before << " records\n";
+       << moved_count << (moved_count == 1 ? " record\n" : " records\n");
   return absl::OkStatus();
 }
 

@@ -19,9 +19,9 @@
 #include "node/gateway/dialect.h"
 #include "node/gateway/key_dialect.h"
 #include "node/rpc/callers.h"
+#include "node/rpc/grpc_consistency.h"
 #include "node/rpc/grpc_deadline.h"
 #include "node/rpc/grpc_status.h"
-#include "node/rpc/terms.h"
 #include "node/service/call_traces.h"
 #include "node/tls/identity.h"
 

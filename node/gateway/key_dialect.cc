@@ -22,7 +22,7 @@
 #include "gossip/marks/level.h"
 #include "gossip/marks/token.h"
 #include "node/http/entity_tags.h"
-#include "node/rpc/terms.h"
+#include "node/rpc/grpc_consistency.h"
 #include "node/wire/wire_values.h"
 #include "slipstream/v1/kv.pb.h"
 

@@ -35,7 +35,7 @@ class ShardComparison {
  private:
   void HandleRows(const merkle::ReconcileResponse& response);
 
-  merkle::SessionSalt salt_;
+  merkle::Salt salt_;
   std::vector<merkle::ChildFingerprints> open_rows_;  // This node's, of rows not compared yet.
   bool knows_rows_ = false;                           // The first request was answered.
   ShardSet differing_;

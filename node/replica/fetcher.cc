@@ -89,14 +89,23 @@ void Fetcher::Want(absl::Span<const merkle::EntrySummary> entries, absl::Time wa
 
 bool Fetcher::is_full() const { return found_.size() >= kFoundMax; }
 
-FetchBatch Fetcher::Next(Search search) {
+FetchBatch Fetcher::Next(Gather gather) {
   if (call_count_ == kCallsMax) return {};
   const size_t batch_size = std::min(batch_size_, batch_size_max_);
-  const size_t worth = search == Search::kIsOver ? 1 : std::min(kWorthACall, batch_size);
-  if (queued_.empty() && found_.size() >= worth) QueueFound();
-  const auto end = queued_.begin() + std::min(queued_.size(), batch_size);
-  FetchBatch batch(queued_.begin(), end);
-  queued_.erase(queued_.begin(), end);
+  const size_t worth = gather == Gather::kNoMore ? 1 : std::min(kWorthACall, batch_size);
+  FetchBatch batch;
+  while (batch.empty() && (!queued_.empty() || found_.size() >= worth)) {
+    if (queued_.empty()) QueueFound();
+    const auto end = queued_.begin() + std::min(queued_.size(), batch_size);
+    batch.assign(queued_.begin(), end);
+    queued_.erase(queued_.begin(), end);
+    // A push or an earlier fetch may have brought some. Where many fit a call, each is small, and
+    // to look them up would cost more than to get them again.
+    if (batch.size() >= kWorthACall) break;
+    std::erase_if(batch, [this](const merkle::EntrySummary& entry) {
+      return store_.VersionOf(entry.key_id) >= entry.version;
+    });
+  }
   // The order of the entries on disk, on both sides.
   std::sort(batch.begin(), batch.end(), IsBefore);
   if (!batch.empty()) ++call_count_;
@@ -129,12 +138,6 @@ absl::Status Fetcher::OnFetched(FetchBatch asked, FetchRecordsResponse response,
   SLIP_RETURN_IF_ERROR(ApplyFetched(store_, std::move(response), limits_, wall, asked, fetched_));
   batch_size_ =
       std::clamp(2 * (asked.empty() ? batch_size_ : handled_count), kBatchSizeMin, kFetchKeyIdsMax);
-  // These are large, or the answer would have held them: a push may have brought them meanwhile.
-  if (asked.size() <= batch_size_) {
-    std::erase_if(asked, [this](const merkle::EntrySummary& entry) {
-      return store_.VersionOf(entry.key_id) >= entry.version;
-    });
-  }
   queued_.insert(queued_.begin(), asked.begin(), asked.end());
   return absl::OkStatus();
 }

@@ -25,6 +25,9 @@ using FetchBatch = std::vector<merkle::EntrySummary>;
 
 FetchRecordsRequest FetchOf(absl::Span<const merkle::EntrySummary> entries);
 
+// Whether more may be found, so that records should wait until a call is worth its round trip.
+enum class Gather { kMore, kNoMore };
+
 // What became of the records that were asked for.
 struct Fetched {
   // OK if this node has them all. Else DATA_LOSS if the peer no longer has one, or UNAVAILABLE.
@@ -52,10 +55,9 @@ class Fetcher {
 
   // The peer has `entries`, and this node has older ones or none.
   void Want(absl::Span<const merkle::EntrySummary> entries, absl::Time wall);
-  // Returns what to ask for now; nothing if enough calls are under way. While the search goes on,
-  // it waits until a call is worth its round trip. Answer each batch with one of the next two.
-  enum class Search { kGoesOn, kIsOver };
-  FetchBatch Next(Search search);
+  // Returns what to ask for now; nothing if enough calls are under way. Answer each batch with one
+  // of the next two.
+  FetchBatch Next(Gather gather);
   // Errors as ApplyFetched.
   absl::Status OnFetched(FetchBatch asked, FetchRecordsResponse response, absl::Time wall);
   // The answer did not come in time. From now on it asks for less.

@@ -16,8 +16,8 @@ void HandOver::Offer(absl::Span<const base::KeyId> key_ids) {
   offered_.insert(offered_.end(), key_ids.begin(), key_ids.end());
 }
 
-absl::optional<PushRecordsRequest> HandOver::Next(Fetcher::Search search) {
-  const bool waits = search == Fetcher::Search::kGoesOn && offered_.size() < batch_size_;
+absl::optional<PushRecordsRequest> HandOver::Next(Gather gather) {
+  const bool waits = gather == Gather::kMore && offered_.size() < batch_size_;
   if (waits || !sent_.empty()) return absl::nullopt;
   PushRecordsRequest request;
   size_t bytes = 0;

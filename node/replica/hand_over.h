@@ -36,7 +36,7 @@ class HandOver {
 
   void Offer(absl::Span<const base::KeyId> key_ids);
   // As Fetcher::Next.
-  absl::optional<PushRecordsRequest> Next(Fetcher::Search search);
+  absl::optional<PushRecordsRequest> Next(Gather gather);
   // INVALID_ARGUMENT (MESSAGE_INVALID) if the answer does not fit the request.
   absl::Status OnPushed(const PushRecordsResponse& response);
   // The answer did not come in time. From now on it sends less.

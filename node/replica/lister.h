@@ -56,6 +56,7 @@ class Lister {
   void OnDescended() { has_descended_ = true; }
 
   bool is_done() const { return !next_.has_value(); }
+  bool has_descended() const { return has_descended_; }
   bool is_sampling() const { return !is_done() && listed_count_ < options_.sample_count; }
   // Whether a descent can shorten the list: the peer's version knows how.
   bool takes_descent() const { return stamp_ != 0; }
@@ -83,7 +84,7 @@ class Lister {
   Stamp stamp_ = 0;
   bool is_partial_ = false;
   bool has_descended_ = false;
-  uint32_t effort_ = 1;
+  uint32_t effort_ = kEffortMax / 16;
   uint64_t listed_count_ = 0;
   uint64_t lacking_count_ = 0;  // Of those.
 };

@@ -119,7 +119,7 @@ absl::StatusOr<ListChangesResponse> AnswerListChanges(ReplicaStore& store,
   ListChangesResponse response{.actor = store.engine().actor()};
   if (request.from == base::KeyId{}) {
     response.marks = store.ledger().Beyond(request.known);
-    response.stamp = store.changes().BeginStamp();
+    response.stamp = store.BeginRepair();
   }
   ChangeQuery query = request;
   query.known = store.ledger().Expand(request.known);

@@ -40,6 +40,8 @@ Repair::Repair(ProtocolState* state, gossip::NodeId node_id, Purpose purpose, ab
       hand_over_(&state->store, state->options.message_bytes_max) {
   const gossip::Roster::Peer* const peer = state_.roster.Find(node_id);
   if (peer == nullptr) return;
+  // Most audits find the marks equal: then a list would cost the peer a search, and give none.
+  if (purpose == Purpose::kAudit && state_.store.ledger().Covers(peer->standing.heads)) return;
   ListerOptions options{.peer_actor = peer->standing.actor,
                         .sample_count = state_.options.sample_count,
                         .page_time = state_.options.call_timeout / kPagesPerTimeout +
@@ -58,7 +60,7 @@ absl::optional<Repair::Outcome> Repair::Advance(const Moment& moment) {
   rests_until_.reset();
   while (!is_searching_ && !fetcher_.is_full() && Search(moment.now)) {
   }
-  Move();
+  Move(moment.now);
   if (step_ != Step::kDone || conversation_.call_count() > 0) return absl::nullopt;
   return End();
 }
@@ -119,6 +121,7 @@ bool Repair::Settle(absl::Time now) {
       return false;
     }
   }
+  dirty_bucket_count_ = UINT64_MAX;
   reconciler_.emplace(&view_, ReconcileLimitsFor(state_.options.message_bytes_max), &state_.rng);
   applied_before_descent_ = fetcher_.fetched().applied_count;
   step_ = Step::kDescend;
@@ -168,10 +171,14 @@ void Repair::EndDescent() {
   }
 }
 
-void Repair::Move() {
-  const bool is_over = step_ == Step::kDone || (step_ == Step::kSettle && was_descent_cut_);
-  const auto search = is_over ? Fetcher::Search::kIsOver : Fetcher::Search::kGoesOn;
-  for (FetchBatch batch = fetcher_.Next(search); !batch.empty(); batch = fetcher_.Next(search)) {
+void Repair::Move(absl::Time now) {
+  // The list that closes a descent seldom finds more, and a slow search must not hold all up.
+  const bool is_urgent = step_ == Step::kDone || (step_ == Step::kSettle && was_descent_cut_) ||
+                         (lister_.has_value() && lister_->has_descended()) ||
+                         now >= moved_at_ + state_.options.call_timeout;
+  if (is_urgent) moved_at_ = now;
+  const auto gather = is_urgent ? Gather::kNoMore : Gather::kMore;
+  for (FetchBatch batch = fetcher_.Next(gather); !batch.empty(); batch = fetcher_.Next(gather)) {
     // Shared, as one of two functions gets it.
     const auto asked = std::make_shared<FetchBatch>(std::move(batch));
     const auto on_records = [this, asked](FetchRecordsResponse records, const Moment& at) {
@@ -180,7 +187,7 @@ void Repair::Move() {
     Call(FetchOf(*asked), /*release_lsn=*/0, on_records,
          [this, asked] { fetcher_.OnLate(*asked); });
   }
-  if (absl::optional<PushRecordsRequest> push = hand_over_.Next(search)) {
+  if (absl::optional<PushRecordsRequest> push = hand_over_.Next(gather)) {
     const auto on_pushed = [this](const PushRecordsResponse& response, const Moment&) {
       return hand_over_.OnPushed(response);
     };
@@ -255,13 +262,17 @@ RepairStats Repair::traffic() const {
           .held_back_record_count = fetched.held_back_count};
 }
 
-uint64_t Repair::EstimateUnmoved(uint64_t key_count) const {
-  const uint64_t found_count = fetcher_.size() + hand_over_.size();
+uint64_t Repair::EstimateUnmoved(uint64_t peer_key_count) const {
+  const uint64_t key_count = state_.store.tree().leaf_count();
+  uint64_t count = fetcher_.size() + hand_over_.size();
   // The sample is blind to what marks cover, which is what an audit looks for.
-  if (purpose_ != Purpose::kAudit) return found_count + lister_->EstimateUnlisted();
-  const double unseen_share = reconciler_.has_value() ? reconciler_->UnseenShare() : 0;
-  return found_count +
-         static_cast<uint64_t>(std::ceil(unseen_share * static_cast<double>(key_count)));
+  if (purpose_ != Purpose::kAudit) {
+    count += lister_->EstimateUnlisted();
+  } else if (reconciler_.has_value()) {
+    const auto all = static_cast<double>(std::max(key_count, peer_key_count));
+    count += static_cast<uint64_t>(std::ceil(reconciler_->UnseenShare() * all));
+  }
+  return std::max(count, peer_key_count - std::min(peer_key_count, key_count));
 }
 
 }  // namespace slipstream::node

@@ -1,10 +1,9 @@
 // Repair: one anti-entropy run with one peer, from the first request to the marks. It costs what
 // differs, however that came about. The steps and their reasons: docs/replication.md, "Repair".
 //
-//                  ┌─ the node lacks much of it, or it is short ─────────────┐
-//   sample the list┤                                                         ├─ list the rest ─
-//   marks
-//                  └─ else, and in an audit: settle the tree ─ descend it ───┘
+//                   ┌─ the node lacks much of it, or it is short ───────┐
+//   sample the list ┤                                                   ├─ list the rest ─ marks
+//                   └─ else, and in an audit: settle the tree, descend ─┘
 //
 // Whatever these steps find goes to one Fetcher, which works beside them. So a repair that fails
 // has done its part, and the next one finds less to do.
@@ -58,8 +57,8 @@ class Repair {
   absl::Time began_at() const { return began_at_; }
   // What was moved up to now. That the repair itself is one, its owner counts.
   RepairStats traffic() const;
-  // About how many keys differ still, of two copies of `key_count` keys.
-  uint64_t EstimateUnmoved(uint64_t key_count) const;
+  // About how many keys differ still, if the peer has `peer_key_count`.
+  uint64_t EstimateUnmoved(uint64_t peer_key_count) const;
 
  private:
   enum class Step { kSample, kSettle, kDescend, kList, kDone };
@@ -77,7 +76,7 @@ class Repair {
   bool Settle(absl::Time now);
   void Descend();
   void EndDescent();
-  void Move();
+  void Move(absl::Time now);
   Outcome End();
 
   ProtocolState& state_;
@@ -94,7 +93,8 @@ class Repair {
   Step step_ = Step::kSample;
   bool is_searching_ = false;  // A call of the search is under way.
   absl::optional<absl::Time> rests_until_;
-  int late_count_ = 0;                        // In a row.
+  absl::Time moved_at_ = began_at_;  // When it last moved what it had found, however little.
+  int late_count_ = 0;               // In a row.
   uint64_t dirty_bucket_count_ = UINT64_MAX;  // After the last step of settling.
   uint64_t descent_bytes_ = 0;
   uint64_t applied_before_descent_ = 0;

@@ -157,8 +157,7 @@ void Repairer::Describe(const gossip::Member& member, MemberState& state) const 
   state.differs_since = peer.agreement.differs_since();
   const absl::optional<Repair>& repair = peer.audit.has_value() ? peer.audit : catch_up_;
   if (!repair.has_value() || repair->node_id() != member.node_id()) return;
-  state.differing_key_count = repair->EstimateUnmoved(
-      std::max(member.summary->key_count, state_.store.tree().leaf_count()));
+  state.differing_key_count = repair->EstimateUnmoved(member.summary->key_count);
 }
 
 RepairStats Repairer::stats() const {

@@ -50,6 +50,8 @@ void ReplicaProtocol::Tick(absl::Time now, Outbox& outbox) {
 }
 
 absl::Time ReplicaProtocol::next_tick() const {
+  // As after SetPeers. A node without peers has no exchange that would bring the review about.
+  if (state_.has_changed) return absl::InfinitePast();
   return std::min({roots_.next_tick(), standings_.next_tick(), repairer_.next_tick(),
                    state_.waits.next_deadline(), state_.arrival.next_review()});
 }
@@ -105,7 +107,7 @@ void ReplicaProtocol::Review(absl::Time now) {
 void ReplicaProtocol::Publish(absl::Time now) {
   const gossip::Roster& roster = state_.roster;
   ClusterView view{.newcomers = state_.newcomers.List(),
-                   .awaited = state_.arrival.awaited(),
+                   .awaited = roster.member_count() == 1 ? "" : state_.arrival.awaited(),
                    .voters = {.member_count = roster.member_count(), .has_self = roster.votes()},
                    .versions = roster.CheckVersions(),
                    .levels = {absl::OkStatus(), roster.Check(gossip::Level::kQuorum),

@@ -52,7 +52,7 @@ absl::Time StandingExchange::next_tick() const {
 
 void StandingExchange::OnMembersChanged() {
   std::erase_if(links_,
-                [this](const auto& link) { return state_.roster.Find(link.first) == nullptr; });
+                [this](const auto& link) { return state_.members().Find(link.first) == nullptr; });
 }
 
 void StandingExchange::OnStanding(gossip::NodeId node_id, CallId call_id,

@@ -15,8 +15,8 @@
 #include "gossip/marks/audit.h"
 #include "gossip/marks/level.h"
 #include "merkle/tree.h"
+#include "node/rpc/grpc_consistency.h"
 #include "node/rpc/own_address.h"
-#include "node/rpc/terms.h"
 #include "node/sockets/connection_acceptor.h"
 #include "node/threads/real_clock.h"
 #include "node/tls/transport_security.h"
@@ -166,7 +166,7 @@ v1::ReplicationStatus ReportReplication(const Serving& serving) {
   Replica& replica = *serving.replica;
   ReplicaStore& store = replica.store();
   v1::ReplicationStatus message;
-  message.set_write_level(node::ToProto(serving.write_level));
+  message.set_write_level(node::ToProto(serving.service->write_level));
   message.set_vote_problem(replica.VoteProblem());
   message.set_quorum_problem(std::string(replica.CheckLevel(gossip::Level::kQuorum).message()));
   message.set_marks_problem(absl::Utf8SafeCHexEscape(store.keeper().save_error().message()));

@@ -2,23 +2,18 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <string>
+#include <memory>
 #include <utility>
 #include <variant>
 #include <vector>
 
-#include "absl/base/thread_annotations.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/escaping.h"
-#include "absl/synchronization/mutex.h"
-#include "absl/types/optional.h"
-#include "base/status_macros.h"
-#include "gossip/gossip.h"
 #include "gossip/marks/level.h"
-#include "gossip/marks/standing.h"
+#include "gossip/marks/root_verdict.h"
 #include "gossip/marks/token.h"
-#include "gossip/marks/vote_check.h"
+#include "gossip/members.h"
 #include "gossip/node_check.h"
 #include "node/replica/replica.h"
 #include "node/report/node_report.h"
@@ -35,184 +30,97 @@ constexpr absl::Duration kSettlingMax = absl::Seconds(5);
 // How long Root waits until all members have what was under way, likewise.
 constexpr absl::Duration kAgreementWaitMax = absl::Milliseconds(500);
 
-// Asks the peers of one Root call; destroys itself when the last one has answered. Thread-safe.
+// Gathers the answers to one Root call. Shared by the calls to the peers, each of which fills in
+// its own answer: when the last lets go, the client is answered. So it needs no lock.
 class RootQuestion {
  public:
   RootQuestion(const Serving* serving, ExchangeRootsResponse self, absl::Duration began_at,
                v1::RootResponse* response, UnaryCall* call)
       : serving_(*serving),
-        self_(std::move(self.responder)),
-        standing_(*std::move(self.standing)),
+        own_{.summary = std::move(self.responder), .standing = std::move(self.standing)},
         began_at_(began_at),
         response_(response),
-        call_(call) {
-    *response_->add_nodes() = ReportRoot(self_, OwnAddress(serving_));
-  }
+        call_(call) {}
+  ~RootQuestion();
 
-  void Ask(absl::Duration timeout) {
-    const std::vector<MemberState> members = serving_.replica->cluster().members;
-    {
-      absl::MutexLock lock(&mutex_);
-      left_ = 1;  // This function, so that no answer ends the call before all are asked.
-      nodes_.resize(members.size());
-      answers_.resize(members.size());
-      cut_ = standing_.heads;
-      cut_.Add(standing_.ahead);
-      standings_.push_back({.name = self_.name, .standing = standing_});
-    }
-    for (size_t peer = 0; peer < members.size(); ++peer) {
-      if (members[peer].self) continue;
-      {
-        absl::MutexLock lock(&mutex_);
-        ++left_;
-        nodes_[peer].set_endpoint(members[peer].endpoint);
-        if (members[peer].summary.has_value()) {
-          nodes_[peer].set_name(members[peer].summary->name);
-        }
-      }
-      serving_.peers->Call(
-          members[peer].endpoint,
-          ExchangeRootsRequest{.sender = self_, .traceparent = call_->traceparent()}, timeout,
-          [this, peer](absl::StatusOr<PeerResponse> response, const WireBytes&) {
-            TakeAnswer(peer, std::move(response));
-          });
-    }
-    Leave();
-  }
+  static void Ask(const std::shared_ptr<RootQuestion>& question, absl::Duration timeout);
 
  private:
-  void TakeAnswer(size_t peer, absl::StatusOr<PeerResponse> response) {
-    {
-      absl::MutexLock lock(&mutex_);
-      v1::RootResponse::NodeRoot& node = nodes_[peer];
-      if (response.ok()) {
-        const NodeSummary& summary = std::get<ExchangeRootsResponse>(*response).responder;
-        // An address of this very node, which the replica has not found out yet.
-        if (gossip::IsSameRun(summary, self_)) {
-          node.clear_endpoint();
-        } else {
-          node = ReportRoot(summary, node.endpoint());
-          answers_[peer] = summary;
-          NoteStanding(std::get<ExchangeRootsResponse>(*response));
-        }
-      } else {
-        SetError(response.status(), node);
-        is_traffic_ = false;
-      }
-    }
-    Leave();
-  }
-
-  void NoteStanding(const ExchangeRootsResponse& peer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
-    if (peer.standing.has_value()) {
-      standings_.push_back({.name = peer.responder.name, .standing = *peer.standing});
-    }
-    if (!peer.standing.has_value() || peer.standing->needs_repair || standing_.needs_repair) {
-      is_traffic_ = false;
-      return;
-    }
-    const gossip::Standing& theirs = *peer.standing;
-    const bool is_same_cut =
-        theirs.heads == standing_.heads && theirs.ahead.empty() && standing_.ahead.empty();
-    if (is_same_cut && (self_.settling || peer.responder.root != self_.root)) is_traffic_ = false;
-    cut_.Add(theirs.heads);
-    cut_.Add(theirs.ahead);
-  }
-
-  // Ends the call when all members cover `cut`, or that takes too long.
-  void AwaitAgreement(gossip::Token cut) const {
-    auto done = [call = call_, response = response_, began_at = began_at_](
-                    const absl::Status& status, auto) {
-      if (status.ok())
-        response->set_agreed_ms_ago(absl::ToInt64Milliseconds(SteadyNow() - began_at));
-      call->FinishWith(absl::OkStatus());
-    };
-    const absl::Duration wait_max = kAgreementWaitMax + 2 * serving_.replica->round_trip_max();
-    serving_.Await({.token = std::move(cut),
-                    .level = gossip::Level::kAll,
-                    .timeout = std::min(call_->terms().Patience(), wait_max),
-                    .done = std::move(done)});
-  }
-
-  void Leave() {
-    gossip::Token cut;
-    {
-      absl::MutexLock lock(&mutex_);
-      if (--left_ > 0) return;
-      LeaveOutStrangers();
-      bool converged = !self_.settling;
-      for (v1::RootResponse::NodeRoot& node : nodes_) {
-        if (node.endpoint().empty()) continue;  // This node.
-        converged = converged && node.reachable() && node.root() == self_.root.view();
-        *response_->add_nodes() = std::move(node);
-      }
-      response_->set_converged(converged);
-      response_->set_writes_under_way(!converged && is_traffic_ &&
-                                      serving_.replica->CheckLevel(gossip::Level::kAll).ok());
-      cut = std::move(cut_);
-      if (standings_.size() == static_cast<size_t>(response_->nodes_size())) {
-        response_->set_vote_problem(absl::Utf8SafeCHexEscape(gossip::WhyNotAllCount(standings_)));
-      }
-    }
-    if (response_->writes_under_way()) {
-      response_->set_token(ToString(cut));
-      AwaitAgreement(std::move(cut));
-    } else {
-      call_->FinishWith(absl::OkStatus());
-    }
-    delete this;
-  }
-
-  static void SetError(const absl::Status& error, v1::RootResponse::NodeRoot& node) {
-    node.set_error(absl::Utf8SafeCHexEscape(error.ToString(absl::StatusToStringMode::kDefault)));
-  }
-
-  // Says of each node that answered but is no member beside the others why it is none: then the
-  // members do not agree, whatever its root is.
-  void LeaveOutStrangers() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
-    for (size_t peer = 0; peer < nodes_.size(); ++peer) {
-      if (!answers_[peer].has_value()) continue;
-      const absl::Status status = CheckMember(peer);
-      if (status.ok()) continue;
-      v1::RootResponse::NodeRoot& node = nodes_[peer];
-      is_traffic_ = false;
-      node.set_reachable(false);
-      node.set_settling(false);
-      node.clear_root();
-      SetError(status, node);
-    }
-  }
-
-  absl::Status CheckMember(size_t peer) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
-    const NodeSummary& node = *answers_[peer];
-    const std::string& endpoint = nodes_[peer].endpoint();
-    SLIP_RETURN_IF_ERROR(gossip::CheckCluster(node.cluster_name, self_.cluster_name));
-    if (node.node_id == self_.node_id) {
-      return gossip::SharedIdError(endpoint, node, "this node", self_);
-    }
-    for (size_t other = 0; other < nodes_.size(); ++other) {
-      const absl::optional<NodeSummary>& answer = answers_[other];
-      if (!answer.has_value() || answer->node_id != node.node_id) continue;
-      if (gossip::IsSameRun(*answer, node)) continue;
-      return gossip::SharedIdError(endpoint, node, nodes_[other].endpoint(), *answer);
-    }
-    return absl::OkStatus();
-  }
+  void Report(const gossip::RootAnswer& peer, const absl::Status& error);
+  // Ends the call when all members cover `held`, or that takes too long.
+  void AwaitAgreement(gossip::Token held) const;
 
   const Serving& serving_;
-  const NodeSummary self_;
-  const gossip::Standing standing_;
+  const gossip::RootAnswer own_;
   const absl::Duration began_at_;
   v1::RootResponse* const response_;
   UnaryCall* const call_;
-  absl::Mutex mutex_;
-  gossip::Token cut_ ABSL_GUARDED_BY(mutex_);       // All that the members held when they answered.
-  bool is_traffic_ ABSL_GUARDED_BY(mutex_) = true;  // Marks say why roots differ, if they do.
-  std::vector<gossip::NamedStanding> standings_ ABSL_GUARDED_BY(mutex_);  // Of those that told one.
-  size_t left_ ABSL_GUARDED_BY(mutex_) = 0;
-  std::vector<v1::RootResponse::NodeRoot> nodes_ ABSL_GUARDED_BY(mutex_);     // By peer.
-  std::vector<absl::optional<NodeSummary>> answers_ ABSL_GUARDED_BY(mutex_);  // By peer.
+  std::vector<gossip::RootAnswer> peers_;
 };
+
+void RootQuestion::Ask(const std::shared_ptr<RootQuestion>& question, absl::Duration timeout) {
+  for (const MemberState& member : question->serving_.replica->cluster().members) {
+    if (member.self) continue;
+    // The name is for a peer that does not answer.
+    question->peers_.push_back({.endpoint = member.endpoint,
+                                .summary = {.name = member.summary.value_or(NodeSummary()).name}});
+  }
+  const ExchangeRootsRequest request{.sender = question->own_.summary,
+                                     .traceparent = question->call_->traceparent()};
+  for (gossip::RootAnswer& peer : question->peers_) {
+    auto take = [question, &peer](absl::StatusOr<PeerResponse> response, const WireBytes&) {
+      peer.error = response.status();
+      if (!response.ok()) return;
+      auto& told = std::get<ExchangeRootsResponse>(*response);
+      peer.summary = std::move(told.responder);
+      peer.standing = std::move(told.standing);
+    };
+    question->serving_.peers->Call(peer.endpoint, request, timeout, std::move(take));
+  }
+}
+
+RootQuestion::~RootQuestion() {
+  // An address of this very node, which the replica has not found out yet.
+  std::erase_if(peers_, [this](const gossip::RootAnswer& peer) {
+    return peer.error.ok() && gossip::IsSameRun(peer.summary, own_.summary);
+  });
+  gossip::RootVerdict verdict = gossip::JudgeRoots(own_, peers_);
+  *response_->add_nodes() = ReportRoot(own_.summary, OwnAddress(serving_));
+  for (size_t index = 0; index < peers_.size(); ++index)
+    Report(peers_[index], verdict.errors[index]);
+  response_->set_converged(verdict.is_converged);
+  response_->set_vote_problem(absl::Utf8SafeCHexEscape(verdict.vote_problem));
+  if (verdict.is_traffic && serving_.replica->CheckLevel(gossip::Level::kAll).ok()) {
+    response_->set_writes_under_way(true);
+    response_->set_token(ToString(verdict.held));
+    AwaitAgreement(std::move(verdict.held));
+  } else {
+    call_->FinishWith(absl::OkStatus());
+  }
+}
+
+void RootQuestion::Report(const gossip::RootAnswer& peer, const absl::Status& error) {
+  v1::RootResponse::NodeRoot& node = *response_->add_nodes();
+  node = ReportRoot(peer.summary, peer.endpoint);
+  if (error.ok()) return;
+  node.set_reachable(false);
+  node.set_settling(false);
+  node.clear_root();
+  node.set_error(absl::Utf8SafeCHexEscape(error.ToString(absl::StatusToStringMode::kDefault)));
+}
+
+void RootQuestion::AwaitAgreement(gossip::Token held) const {
+  auto done = [call = call_, response = response_, began_at = began_at_](const absl::Status& status,
+                                                                         auto) {
+    if (status.ok()) response->set_agreed_ms_ago(absl::ToInt64Milliseconds(SteadyNow() - began_at));
+    call->FinishWith(absl::OkStatus());
+  };
+  const absl::Duration wait_max = kAgreementWaitMax + 2 * serving_.replica->round_trip_max();
+  serving_.service->Await({.token = std::move(held),
+                           .level = gossip::Level::kAll,
+                           .timeout = std::min(call_->consistency().Patience(), wait_max),
+                           .done = std::move(done)});
+}
 
 // Whether writes came while its tree was hashed, and marks can say what the root does not.
 bool IsBusyMember(const Replica& replica, const ExchangeRootsResponse& self) {
@@ -235,7 +143,7 @@ void AnswerRoot(const Serving& serving, const v1::RootRequest& request, UnaryCal
                 v1::RootResponse* response) {
   Replica& replica = *serving.replica;
   const absl::Duration began_at = SteadyNow();
-  const absl::Duration spare = call->terms().Patience() - TimeoutOfPeers(serving, *call);
+  const absl::Duration spare = call->consistency().Patience() - TimeoutOfPeers(serving, *call);
   storage::Lsn lsn = 0;
   ExchangeRootsResponse self = DescribeSettled(replica, std::min(spare, kSettlingMax), &lsn);
   const bool settling = self.responder.settling;
@@ -249,13 +157,14 @@ void AnswerRoot(const Serving& serving, const v1::RootRequest& request, UnaryCal
   serving.commits->RunWhenDurable(lsn, [&serving, call, response, began_at, self = std::move(self)](
                                            const absl::Status& durable) mutable {
     if (!durable.ok()) return call->FinishWith(durable);
-    auto* const question = new RootQuestion(&serving, std::move(self), began_at, response, call);
-    question->Ask(TimeoutOfPeers(serving, *call));
+    RootQuestion::Ask(
+        std::make_shared<RootQuestion>(&serving, std::move(self), began_at, response, call),
+        TimeoutOfPeers(serving, *call));
   });
 }
 
 absl::Duration TimeoutOfPeers(const Serving& serving, UnaryCall& call) {
-  return std::min(call.terms().Patience(),
+  return std::min(call.consistency().Patience(),
                   gossip::TimeoutOver(serving.replica->round_trip_max(), kPeerWorkMax));
 }
 

@@ -6,25 +6,22 @@
 #include <limits>
 #include <memory>
 #include <utility>
-#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
-#include "base/key_id.h"
 #include "base/status_macros.h"
 #include "node/replica/replica.h"
 #include "node/rpc/list_request.h"
 #include "node/rpc/paged_stream.h"
 #include "node/rpc/unary_call.h"
 #include "node/service/method.h"
+#include "node/service/range_delete.h"
 #include "node/service/step_size.h"
 #include "node/threads/call_gate.h"
 #include "node/threads/real_clock.h"
 #include "node/wire/wire_values.h"
-#include "storage/engine.h"
-#include "storage/entry.h"
 #include "storage/key_list.h"
 
 namespace slipstream::node {
@@ -42,7 +39,7 @@ class ListStream final : public PagedStream<v1::ListRequest, v1::ListResponse> {
     return absl::OkStatus();
   }
 
-  absl::StatusOr<Made> Make(size_t visited_max, v1::ListResponse& response) override {
+  absl::StatusOr<CallStep> Make(size_t visited_max, v1::ListResponse& response) override {
     ListBounds bounds;
     bounds.items_max = std::min<uint64_t>(items_left_, bounds.items_max);
     bounds.visited_max = visited_max;
@@ -57,7 +54,7 @@ class ListStream final : public PagedStream<v1::ListRequest, v1::ListResponse> {
     }
     items_left_ -= page.items.size();
     if (!page.is_last) response.set_next_page_token(ListTokenOf(options_, page.last_key));
-    return Made{.lsn = page.lsn, .is_last = page.is_last || items_left_ == 0};
+    return CallStep{.lsn = page.lsn, .is_last = page.is_last || items_left_ == 0};
   }
 
   size_t kept_bytes() const override { return list_->memory_bytes(); }
@@ -74,66 +71,20 @@ class DeleteRangeStream final
 
  private:
   absl::Status Prepare(const v1::DeleteRangeRequest& request) override {
-    SLIP_ASSIGN_OR_RETURN(range_, DeletedRangeOf(request.range(), limits()));
-    Replica& replica = *serving().replica;
-    // Without an index a list is made by one search after the other, and here no order is wanted.
-    // The list of an empty range ends without a search.
-    if (range_.is_empty() ||
-        replica.engine().ListKeys(range_, storage::KeyOrder::kRising) != nullptr) {
-      list_.emplace(replica.List({.range = range_, .detail = ListDetail::kKeys}));
-    }
+    SLIP_ASSIGN_OR_RETURN(storage::ListRange range, DeletedRangeOf(request.range(), limits()));
+    deletion_.emplace(&consistency(), std::move(range));
     return absl::OkStatus();
   }
 
-  absl::StatusOr<Made> Make(size_t visited_max, v1::DeleteRangeResponse& response) override {
-    ListBounds bounds;
-    bounds.items_max = std::min<size_t>(bounds.items_max, limits().batch_operations_max);
-    bounds.bytes_max = std::min<size_t>(bounds.bytes_max, limits().batch_bytes_max);
-    bounds.visited_max = visited_max;
-    SLIP_ASSIGN_OR_RETURN(const ListPage page,
-                          list_.has_value() ? list_->Next(bounds, WallNow()) : ScanOn(bounds));
-    std::vector<storage::Mutation> deletes;
-    for (const ListItem& item : page.items) {
-      deletes.push_back({.kind = storage::Mutation::Kind::kDelete, .key = item.key, .value = {}});
-    }
-    SLIP_RETURN_IF_ERROR(serving().replica->CheckLevel(terms().level()));
-    // Also if there are none yet: a node that takes no writes says so before it searches on.
-    SLIP_ASSIGN_OR_RETURN(const storage::WriteResult written,
-                          serving().Write(deletes, storage::Atomicity::kEach));
-    terms().NoteWritten(written.versions);
-    deleted_count_ += deletes.size();
-    // The range may be empty by deletes whose outcome was unknown. Had this call deleted a key, the
-    // marks that cover it would cover this node's earlier deletes too.
-    if (page.is_last && deleted_count_ == 0) terms().AdoptAllRead();
-    response.set_deleted_count(deleted_count_);
-    return Made{.lsn = std::max(page.lsn, written.lsn), .is_last = page.is_last};
+  absl::StatusOr<CallStep> Make(size_t visited_max, v1::DeleteRangeResponse& response) override {
+    SLIP_ASSIGN_OR_RETURN(const CallStep step, deletion_->Next(visited_max));
+    response.set_deleted_count(deletion_->deleted_count());
+    return step;
   }
 
-  // Returns the next keys of the range in the order of their hashes.
-  absl::StatusOr<ListPage> ScanOn(const ListBounds& bounds) {
-    absl::StatusOr<ScanPage> scanned = serving().replica->Scan({.after = after_,
-                                                                .keys_only = true,
-                                                                .items_max = bounds.items_max,
-                                                                .visited_max = bounds.visited_max},
-                                                               WallNow());
-    // A damaged record is in quarantine now: the next step passes it by.
-    if (absl::IsDataLoss(scanned.status())) return ListPage{};
-    if (!scanned.ok()) return scanned.status();
-    after_ = scanned->last_key_id;
-    ListPage page{.is_last = !after_.has_value(), .lsn = scanned->lsn};
-    for (ScanItem& item : scanned->items) {
-      if (!range_.Contains(item.record.key)) continue;
-      page.items.push_back({.key = std::move(item.record.key)});
-    }
-    return page;
-  }
+  size_t kept_bytes() const override { return deletion_->memory_bytes(); }
 
-  size_t kept_bytes() const override { return list_.has_value() ? list_->memory_bytes() : 0; }
-
-  storage::ListRange range_;
-  absl::optional<ReplicaList> list_;   // None where all keys are searched;
-  absl::optional<base::KeyId> after_;  // then the last entry that was looked at.
-  uint64_t deleted_count_ = 0;
+  absl::optional<RangeDelete> deletion_;
 };
 
 // A Count that is under way.
@@ -156,10 +107,7 @@ void CountOn(const Serving& serving, UnaryCall* call, std::unique_ptr<CountRun> 
     if (!is_over.ok()) return counting->FinishWith(is_over.status());
     if (!*is_over) return CountOn(serving, counting, std::move(run));
     run->response->set_count(run->count.count());
-    storage::Lsn lsn = run->count.lsn();
-    if (const absl::Status status = counting->terms().NoteReadAll(&lsn); !status.ok())
-      return counting->FinishWith(status);
-    counting->FinishWhenReached(lsn, run->response);
+    counting->consistency().WhenAllReadReached(run->count.lsn(), counting->Answer(run->response));
   });
 }
 
@@ -187,9 +135,11 @@ grpc::ServerUnaryReactor* StartCount(const Serving* serving, grpc::CallbackServe
         absl::StatusOr<storage::ListRange> range =
             ListRangeOf(request.range(), serving->replica->options().storage.limits);
         if (!range.ok()) return call->FinishWith(range.status());
-        CountOn(*serving, call,
-                std::make_unique<CountRun>(CountRun{
-                    .count = serving->replica->Count(*std::move(range)), .response = response}));
+        auto run = std::make_unique<CountRun>(
+            CountRun{.count = serving->replica->Count(*std::move(range)), .response = response});
+        call->consistency().WhenMet([=, run = std::move(run)](const absl::Status& met) mutable {
+          met.ok() ? CountOn(*serving, call, std::move(run)) : call->FinishWith(met);
+        });
       });
 }
 

@@ -15,8 +15,8 @@
 #include "grpcpp/server_context.h"
 #include "grpcpp/support/server_callback.h"
 #include "node/rpc/callers.h"
+#include "node/rpc/grpc_consistency.h"
 #include "node/rpc/serving.h"
-#include "node/rpc/terms.h"
 #include "node/service/call_metrics.h"
 #include "node/service/method.h"
 #include "node/service/step_size.h"
@@ -35,7 +35,10 @@ class PagedStream : public grpc::ServerWriteReactor<Response>, public WatchedCal
  public:
   // `serving` must outlive the call.
   PagedStream(const Serving* serving, grpc::CallbackServerContext* context, Method method)
-      : serving_(*serving), context_(context), method_(method), terms_(serving, context) {}
+      : serving_(*serving),
+        context_(context),
+        method_(method),
+        consistency_(serving->service, context) {}
 
   void Start(const Request& request) {
     absl::StatusOr<CallGate::Ticket> ticket =
@@ -46,10 +49,10 @@ class PagedStream : public grpc::ServerWriteReactor<Response>, public WatchedCal
       status = serving_.listings->Add(this);
     }
     if (status.ok()) status = Prepare(request);
-    if (status.ok()) status = terms_.Set(request, UseOf(method_));
+    if (status.ok()) status = consistency_.Read(request, UseOf(method_));
     if (!status.ok()) return FinishWith(status);
-    if (terms_.AreMet()) return MakeNext();
-    terms_.WhenMet([this](const absl::Status& met) { met.ok() ? MakeNext() : FinishWith(met); });
+    consistency_.WhenMet(
+        [this](const absl::Status& met) { met.ok() ? MakeNext() : FinishWith(met); });
   }
 
   void OnWriteDone(bool ok) final {
@@ -75,20 +78,15 @@ class PagedStream : public grpc::ServerWriteReactor<Response>, public WatchedCal
   }
 
  protected:
-  struct Made {
-    storage::Lsn lsn = 0;  // The response may leave when this is durable.
-    bool is_last = false;
-  };
-
   // Checks the request, which is gone afterwards.
   virtual absl::Status Prepare(const Request& request) = 0;
   // Fills the next response, which is empty; looks at `visited_max` entries at most, about.
-  virtual absl::StatusOr<Made> Make(size_t visited_max, Response& response) = 0;
+  virtual absl::StatusOr<CallStep> Make(size_t visited_max, Response& response) = 0;
   // What the stream keeps in memory between two responses.
   virtual size_t kept_bytes() const { return 0; }
 
   const Serving& serving() const { return serving_; }
-  Terms& terms() { return terms_; }
+  GrpcConsistency& consistency() { return consistency_; }
   const storage::Limits& limits() const { return serving_.replica->options().storage.limits; }
 
  private:
@@ -110,17 +108,15 @@ class PagedStream : public grpc::ServerWriteReactor<Response>, public WatchedCal
       return FinishWith(status);
     }
     const absl::Duration begin = SteadyNow();
-    absl::StatusOr<Made> made = Make(step_size_.visited_max(), response_);
+    absl::StatusOr<CallStep> made = Make(step_size_.visited_max(), response_);
     step_size_.Adapt(SteadyNow() - begin);
     if (!made.ok()) return FinishWith(made.status());
-    if (const absl::Status status = terms_.NoteReadAll(&made->lsn); !status.ok())
-      return FinishWith(status);
     const absl::Status held = ticket_.HoldBytes(kept_bytes() + response_.ByteSizeLong());
     if (!held.ok()) return FinishWith(held);
     is_last_ = made->is_last;
-    terms_.WhenReached(made->lsn, [this](const absl::Status& reached) {
+    consistency_.WhenAllReadReached(made->lsn, [this](const absl::Status& reached) {
       if (!reached.ok()) return FinishWith(reached);
-      terms_.Tell(response_);
+      consistency_.Tell(response_);
       sent_at_ns_ = absl::ToInt64Nanoseconds(SteadyNow());
       this->StartWrite(&response_);
     });
@@ -128,14 +124,14 @@ class PagedStream : public grpc::ServerWriteReactor<Response>, public WatchedCal
 
   void FinishWith(const absl::Status& status) {
     serving_.metrics->Add(method_, {.code = status.code(), .duration = SteadyNow() - began_at_});
-    terms_.AddTrailers(status);
+    consistency_.AddTrailers(status);
     this->Finish(serving_.Conclude(context_, method_, status));
   }
 
   const Serving& serving_;
   grpc::CallbackServerContext* const context_;
   const Method method_;
-  Terms terms_;
+  GrpcConsistency consistency_;
   const absl::Duration began_at_ = SteadyNow();
   CallGate::Ticket ticket_;
   StepSize step_size_;

@@ -4,23 +4,29 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
+#include "absl/types/optional.h"
 #include "base/error_reason.h"
+#include "base/status_macros.h"
 #include "google/protobuf/arena.h"
 #include "gossip/marks/level.h"
+#include "node/rpc/grpc_consistency.h"
 #include "node/rpc/operations.h"
-#include "node/rpc/terms.h"
 #include "node/service/call_metrics.h"
+#include "node/service/group_run.h"
 #include "node/service/method.h"
 #include "node/threads/call_gate.h"
 #include "node/threads/open_streams.h"
 #include "node/threads/real_clock.h"
+#include "node/wire/wire_values.h"
 
 namespace slipstream::node {
 namespace {
@@ -28,6 +34,28 @@ namespace {
 // A request's memory is kept for the next one, as long as it is no more than this each time that so
 // much was read into it: what many idle streams keep adds up.
 constexpr size_t kKeptRequestBytesMax = 128 << 10;
+
+void SetError(const absl::Status& status, v1::PipelineResponse::Result& message) {
+  message.set_code(static_cast<int>(status.code()));
+  message.set_message(std::string(status.message()));
+  message.set_reason(base::ReasonOf(status));
+}
+
+void SetResults(std::vector<OperationResult> results, v1::PipelineResponse& response) {
+  response.mutable_results()->Reserve(static_cast<int>(results.size()));
+  for (OperationResult& result : results) {
+    v1::PipelineResponse::Result& message = *response.add_results();
+    if (!result.status.ok()) {
+      SetError(result.status, message);
+    } else if (result.is_absent) {
+      message.set_code(static_cast<int>(absl::StatusCode::kNotFound));
+      message.set_reason(std::string(base::kReasonKeyNotFound));
+    } else {
+      if (!result.value.empty()) message.set_value(std::move(result.value));
+      *message.mutable_version() = ToProto(result.version);
+    }
+  }
+}
 
 // One stream. Thread-safe; destroys itself when gRPC is done with it, which is after Finish, which
 // is when no group is being run or waits to be durable.
@@ -66,12 +94,7 @@ class PipelineStream final : public grpc::ServerBidiReactor<v1::PipelineRequest,
       if (!ok) EndInput(absl::OkStatus());
       has_next_ = ok;
       if (has_next_) {
-        const Operations& operations = next_request_.message.operations();
-        absl::Status status = serving_.callers->Check(*context_, AccessFor(operations));
-        if (status.ok()) {
-          status = CheckBatch(operations, serving_.replica->options().storage.limits);
-        }
-        if (!status.ok()) EndInput(status);
+        if (const absl::Status status = ReadOperations(); !status.ok()) EndInput(status);
       }
       ok = !running_ && TakeNext();
     }
@@ -133,15 +156,14 @@ class PipelineStream final : public grpc::ServerBidiReactor<v1::PipelineRequest,
 
  private:
   struct Group {
-    Group(const Serving* serving, grpc::CallbackServerContext* context,
-          const v1::PipelineRequest* request)
-        : terms(serving, context), run(serving, &terms, request, &response) {}
+    Group(const Service* service, grpc::CallbackServerContext* context)
+        : consistency(service, context) {}
 
     google::protobuf::Arena arena;  // Hundreds of small objects, which leave together.
     v1::PipelineResponse& response =
         *google::protobuf::Arena::CreateMessage<v1::PipelineResponse>(&arena);
-    Terms terms;
-    GroupRun run;
+    GrpcConsistency consistency;
+    absl::optional<GroupRun> run;
     const absl::Duration began_at = SteadyNow();
     size_t bytes = 0;
     bool durable = false;
@@ -150,8 +172,18 @@ class PipelineStream final : public grpc::ServerBidiReactor<v1::PipelineRequest,
   // A message is read into the memory of an earlier one.
   struct Request {
     v1::PipelineRequest message;
-    size_t read_bytes = 0;  // As objects, about, since its memory was counted.
+    std::vector<Operation> operations;  // Of the message, until they are run.
+    size_t read_bytes = 0;              // As objects, about, since its memory was counted.
   };
+
+  // Finds the operations of the group that was read. An error ends the stream.
+  absl::Status ReadOperations() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+    const storage::Limits& limits = serving_.service->limits();
+    std::vector<Operation>& operations = next_request_.operations;
+    SLIP_ASSIGN_OR_RETURN(operations, OperationsOf(next_request_.message.operations(), limits));
+    SLIP_RETURN_IF_ERROR(serving_.callers->Check(*context_, AccessFor(operations)));
+    return CheckBatch(operations, limits);
+  }
 
   // Makes the group that was read, if there is one and it shall be run, the one being run; returns
   // whether it did. A stream that will end with an error begins nothing more.
@@ -173,37 +205,28 @@ class PipelineStream final : public grpc::ServerBidiReactor<v1::PipelineRequest,
   void RunGroups() {
     bool has_more = true;
     while (has_more) {
-      auto group = std::make_unique<Group>(&serving_, context_, &request_.message);
-      const absl::Status status = group->terms.Set(request_.message, Terms::Use::kWrite);
-      if (AccessFor(request_.message.operations()) == Access::kRead) group->terms.DropLevel();
+      auto group = std::make_unique<Group>(serving_.service, context_);
+      const absl::Status status =
+          group->consistency.Read(request_.message, Consistency::Use::kWrite);
+      GroupRun& run = group->run.emplace(&group->consistency, std::move(request_.operations));
       if (!status.ok()) {
-        group->run.Refuse(status);
-      } else if (!group->terms.AreMet()) {
-        return AwaitTerms(std::move(group));
+        run.Refuse(status);
+      } else if (!run.RunAtOnce()) {
+        return run.RunRest([this, group = std::move(group)](const absl::Status& ran) mutable {
+          OnRestRun(ran, std::move(group));
+        });
       }
-      if (!group->run.Run(GroupRun::Reads::kInMemory)) return ReadFromDisk(std::move(group));
       has_more = Place(std::move(group));
     }
   }
 
-  void AwaitTerms(std::unique_ptr<Group> group) {
-    const Terms& terms = group->terms;
-    terms.WhenMet([this, group = std::move(group)](const absl::Status& met) mutable {
-      if (!met.ok()) group->run.Refuse(met);
-      ReadFromDisk(std::move(group));
-    });
-  }
-
-  void ReadFromDisk(std::unique_ptr<Group> group) {
-    const absl::Status status =
-        serving_.readers->Submit([this, group = std::move(group)]() mutable {
-          group->run.Run(GroupRun::Reads::kAlsoFromDisk);
-          // In turn with those who wait for a reader.
-          if (Place(std::move(group)) && !serving_.readers->Submit([this] { RunGroups(); }).ok()) {
-            RunGroups();
-          }
-        });
-    if (status.ok()) return;
+  void OnRestRun(const absl::Status& status, std::unique_ptr<Group> group) {
+    if (status.ok()) {
+      // In turn with those who wait for a reader, or else at once.
+      if (Place(std::move(group)))
+        serving_.service->host->RunOnReader([this](auto) { RunGroups(); });
+      return;
+    }
     {
       absl::MutexLock lock(&mutex_);
       running_ = false;
@@ -216,7 +239,8 @@ class PipelineStream final : public grpc::ServerBidiReactor<v1::PipelineRequest,
   // one in `request_` now.
   bool Place(std::unique_ptr<Group> group) {
     Group* const added = group.get();
-    const storage::Lsn lsn = group->run.lsn();
+    group->response.set_id(request_.message.id());
+    SetResults(group->run->TakeResults(), group->response);
     group->bytes = group->response.ByteSizeLong();
     Forget(request_);
     bool has_more = false;
@@ -234,10 +258,14 @@ class PipelineStream final : public grpc::ServerBidiReactor<v1::PipelineRequest,
       has_more = TakeNext();
     }
     // Counted above, so that the stream is there until this has run.
-    added->terms.WhenReached(lsn, [this, added](const absl::Status& reached) {
+    added->run->WhenReached([this, added](const absl::Status& reached) {
       const bool is_unknown = base::ReasonOf(reached) == gossip::kReasonOutcomeUnknown;
-      if (is_unknown) added->run.FailWrites(reached);
-      added->terms.Tell(added->response);
+      if (is_unknown) {
+        for (const size_t index : added->run->written()) {
+          SetError(reached, *added->response.mutable_results(static_cast<int>(index)));
+        }
+      }
+      added->consistency.Tell(added->response);
       {
         absl::MutexLock lock(&mutex_);
         --undurable_count_;

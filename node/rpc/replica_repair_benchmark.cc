@@ -1,4 +1,4 @@
-// What a repair session moves to mend d differences among 100,000 keys: half of the differences are
+// What an audit moves to mend d differences among 100,000 keys: half of the differences are
 // on either side. Bytes are those of the encoded messages; "metadata" is all but keys and values.
 #include <cstddef>
 #include <cstdint>

@@ -54,7 +54,7 @@ class ScanStream final : public PagedStream<v1::ScanRequest, v1::ScanResponse> {
     return absl::OkStatus();
   }
 
-  absl::StatusOr<Made> Make(size_t visited_max, v1::ScanResponse& response) override {
+  absl::StatusOr<CallStep> Make(size_t visited_max, v1::ScanResponse& response) override {
     ScanOptions options;
     options.key_prefix = prefix_;
     options.after = after_;
@@ -73,7 +73,7 @@ class ScanStream final : public PagedStream<v1::ScanRequest, v1::ScanResponse> {
     items_left_ -= page.items.size();
     after_ = page.last_key_id;
     if (after_.has_value()) response.set_next_page_token(PageTokenOf(*after_));
-    return Made{.lsn = page.lsn, .is_last = !after_.has_value() || items_left_ == 0};
+    return CallStep{.lsn = page.lsn, .is_last = !after_.has_value() || items_left_ == 0};
   }
 
   std::string prefix_;

@@ -9,45 +9,14 @@
 
 namespace slipstream::node {
 
-absl::StatusOr<storage::WriteResult> Serving::Write(absl::Span<const storage::Mutation> mutations,
-                                                    storage::Atomicity atomicity) const {
-  absl::StatusOr<storage::WriteResult> result = replica->Write(mutations, atomicity, WallNow());
-  // One that failed may have held the pushes of others up.
-  NoteWritten(result.ok() ? mutations : mutations.first(0));
-  return result;
-}
-
-absl::StatusOr<storage::WriteResult> Serving::Transact(
-    absl::Span<const storage::Precondition> preconditions,
-    absl::Span<const storage::Mutation> mutations, storage::Lsn* lsn) const {
-  absl::StatusOr<storage::WriteResult> result =
-      replica->Transact(preconditions, mutations, WallNow(), lsn);
-  NoteWritten(result.ok() ? mutations : mutations.first(0));
-  return result;
-}
-
 absl::StatusOr<storage::WriteResult> Serving::CommitStream(
     absl::Span<const storage::Precondition> preconditions, storage::WriteStream& stream,
     storage::Lsn* lsn) const {
   absl::StatusOr<storage::WriteResult> result =
       replica->CommitStream(preconditions, stream, WallNow(), lsn);
   if (result.ok()) commits->NoteAppended(stream.bytes);
-  if (replica->has_outgoing()) protocol->Wake();
+  if (replica->has_outgoing()) service->host->WakeProtocol();
   return result;
-}
-
-void Serving::Await(gossip::Wait wait) const {
-  replica->Await(std::move(wait));
-  protocol->Wake();
-}
-
-void Serving::NoteWritten(absl::Span<const storage::Mutation> mutations) const {
-  size_t bytes = 0;
-  for (const storage::Mutation& mutation : mutations) {
-    bytes += mutation.key.size() + mutation.value.size();
-  }
-  commits->NoteAppended(bytes);
-  if (replica->has_outgoing()) protocol->Wake();
 }
 
 absl::StatusOr<PeerResponse> Serving::Answer(PeerRequest request, const PeerCaller& caller,
@@ -55,7 +24,7 @@ absl::StatusOr<PeerResponse> Serving::Answer(PeerRequest request, const PeerCall
   absl::StatusOr<PeerResponse> response =
       replica->Answer(std::move(request), WallNow(), lsn, caller);
   commits->NoteAppended(request_bytes);
-  if (replica->has_outgoing()) protocol->Wake();
+  if (replica->has_outgoing()) service->host->WakeProtocol();
   return response;
 }
 

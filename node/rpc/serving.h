@@ -9,8 +9,6 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "absl/types/span.h"
-#include "gossip/marks/level.h"
-#include "gossip/marks/waits.h"
 #include "grpcpp/server_context.h"
 #include "grpcpp/support/status.h"
 #include "node/replica/replica.h"
@@ -18,6 +16,7 @@
 #include "node/service/call_metrics.h"
 #include "node/service/call_traces.h"
 #include "node/service/method.h"
+#include "node/service/service.h"
 #include "node/sockets/connection_acceptor.h"
 #include "node/threads/call_gate.h"
 #include "node/threads/client_watch.h"
@@ -33,19 +32,14 @@
 
 namespace slipstream::node {
 
-// An answer's values take no more than this together, unless the first of them does: below the
-// 4 MiB that gRPC clients take unless they are told otherwise.
-inline constexpr size_t kAnswerBytesMax = 3 << 20;
-
 // Thread-safe. The parts must outlive all calls.
 struct Serving {
+  const Service* service = nullptr;
   Replica* replica = nullptr;
   CommitQueue* commits = nullptr;
   const Callers* callers = nullptr;
   CallGate* gate = nullptr;
   WorkerPool* workers = nullptr;  // For what takes long.
-  WorkerPool* readers = nullptr;  // For what may wait for the disk to read records.
-  ProtocolLoop* protocol = nullptr;
   PeerTransport* peers = nullptr;
   OpenStreams* streams = nullptr;
   ClientWatch* transactions = nullptr;
@@ -59,30 +53,18 @@ struct Serving {
   CallMetrics* metrics = nullptr;
   CallTraces* traces = nullptr;
   ConnectionAcceptor* connections = nullptr;
-  gossip::Level write_level = gossip::Level::kOne;  // Of a write that names none.
   std::string listen_address;
   std::string data_directory;
   absl::Duration started_at;  // On the steady clock.
 
-  // As Replica::Write, at the wall clock's time; also sees to it that what was written gets to the
-  // disk and to the peers. Answer the client when commits says that the result's lsn is durable.
-  absl::StatusOr<storage::WriteResult> Write(absl::Span<const storage::Mutation> mutations,
-                                             storage::Atomicity atomicity) const;
-  // As Replica::Transact, likewise.
-  absl::StatusOr<storage::WriteResult> Transact(
-      absl::Span<const storage::Precondition> preconditions,
-      absl::Span<const storage::Mutation> mutations, storage::Lsn* lsn) const;
-  // As Replica::CommitStream, likewise.
+  // As Replica::CommitStream, at the wall clock's time. Also sees to it that what was written gets
+  // to the disk and to the peers.
   absl::StatusOr<storage::WriteResult> CommitStream(
       absl::Span<const storage::Precondition> preconditions, storage::WriteStream& stream,
       storage::Lsn* lsn) const;
-  // As Replica::Await; `wait` ends on the protocol's thread, where it must be short.
-  void Await(gossip::Wait wait) const;
   // As Replica::Answer, likewise.
   absl::StatusOr<PeerResponse> Answer(PeerRequest request, const PeerCaller& caller,
                                       size_t request_bytes, storage::Lsn* lsn) const;
-  // Sees to it that `mutations`, which the replica has written, get to the disk and to the peers.
-  void NoteWritten(absl::Span<const storage::Mutation> mutations) const;
 
   // Returns what to finish a call with that ends with `status`, and notes it for its trace.
   // `duration` as in TracedCall.

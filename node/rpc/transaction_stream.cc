@@ -14,8 +14,8 @@
 #include "base/error_reason.h"
 #include "base/status_macros.h"
 #include "base/version.h"
+#include "node/rpc/grpc_consistency.h"
 #include "node/rpc/operations.h"
-#include "node/rpc/terms.h"
 #include "node/service/call_metrics.h"
 #include "node/service/method.h"
 #include "node/threads/call_gate.h"
@@ -52,7 +52,7 @@ class TransactionStream final
       public WatchedCall {
  public:
   TransactionStream(const Serving* serving, grpc::CallbackServerContext* context)
-      : serving_(*serving), context_(context), terms_(serving, context) {}
+      : serving_(*serving), context_(context), consistency_(serving->service, context) {}
 
   void Start() {
     const absl::Status status = Enter();
@@ -74,14 +74,15 @@ class TransactionStream final
     }
     if (!ok) return Advance();
     // What it reads, or what its commit must compare, may have to come from the disk.
-    const absl::Status status = serving_.readers->Submit([this] { RunAndSettle(); });
-    if (status.ok()) return;
-    {
-      absl::MutexLock lock(&mutex_);
-      running_ = false;
-      End(status);
-    }
-    Advance();
+    serving_.service->host->RunOnReader([this](const absl::Status& status) {
+      if (status.ok()) return RunAndSettle();
+      {
+        absl::MutexLock lock(&mutex_);
+        running_ = false;
+        End(status);
+      }
+      Advance();
+    });
   }
 
   void OnWriteDone(bool ok) override {
@@ -127,24 +128,23 @@ class TransactionStream final
     return serving_.transactions->Add(this);
   }
 
-  // Runs the step that was read when its terms are met.
+  // Runs the step that was read when its token and its level allow.
   void RunAndSettle() {
     absl::Status status;
-    if (request_.has_begin()) status = terms_.SetToken(request_.begin().token());
+    if (request_.has_begin()) status = consistency_.SetToken(request_.begin().token());
     if (request_.has_commit())
-      status = terms_.SetLevel(request_.commit().level(), Terms::Use::kWrite);
-    if (!writes_) terms_.DropLevel();
+      status = consistency_.ReadLevel(request_.commit().level(), Consistency::Use::kWrite);
+    if (!writes_) consistency_.DropLevel();
     if (!status.ok()) return SettleWhenReached({.status = status});
-    if (terms_.AreMet()) return SettleWhenReached(Run());
-    terms_.WhenMet([this](const absl::Status& met) {
+    consistency_.WhenMet([this](const absl::Status& met) {
       SettleWhenReached(met.ok() ? Run() : Outcome{.status = met});
     });
   }
 
   // The answer to a step leaves when it may.
   void SettleWhenReached(const Outcome& outcome) {
-    terms_.WhenReached(outcome.lsn, [this, outcome](const absl::Status& reached) {
-      terms_.Tell(response_);
+    consistency_.WhenReached(outcome.lsn, [this, outcome](const absl::Status& reached) {
+      consistency_.Tell(response_);
       {
         absl::MutexLock lock(&mutex_);
         running_ = false;
@@ -188,26 +188,23 @@ class TransactionStream final
         transaction_->Rollback();
         return absl::OkStatus();
       default:
-        return RunOperation(request_.operation(), &outcome->lsn);
+        return RunOperation(OperationOf(request_.operation()), &outcome->lsn);
     }
   }
 
-  absl::Status RunOperation(const v1::Operation& operation, storage::Lsn* lsn) {
+  absl::Status RunOperation(const Operation& operation, storage::Lsn* lsn) {
     ++operation_count_;
-    SLIP_RETURN_IF_ERROR(CheckKind(operation));
-    SLIP_RETURN_IF_ERROR(serving_.callers->Check(*context_, AccessFor(operation)));
-    if (operation.kind() != v1::OPERATION_KIND_GET) writes_ = true;
-    if (operation.kind() == v1::OPERATION_KIND_PUT) {
-      uint64_t expires_at_ms = 0;
-      if (operation.has_ttl()) {
-        SLIP_ASSIGN_OR_RETURN(expires_at_ms, ExpiryOf(operation.ttl(), WallNow()));
-      }
-      return transaction_->Put(operation.key(), operation.value(), expires_at_ms);
+    SLIP_RETURN_IF_ERROR(CheckForm(operation));
+    SLIP_RETURN_IF_ERROR(serving_.callers->Check(*context_, AccessFor({operation})));
+    if (operation.kind != Operation::Kind::kGet) {
+      writes_ = true;
+      SLIP_ASSIGN_OR_RETURN(const storage::Mutation write, MutationOf(operation, WallNow()));
+      if (operation.kind == Operation::Kind::kDelete) return transaction_->Delete(write.key);
+      return transaction_->Put(write.key, write.value, write.expires_at_ms);
     }
-    if (operation.kind() == v1::OPERATION_KIND_DELETE) return transaction_->Delete(operation.key());
-    SLIP_ASSIGN_OR_RETURN(storage::ReadResult read, transaction_->Get(operation.key()));
+    SLIP_ASSIGN_OR_RETURN(storage::ReadResult read, transaction_->Get(operation.key));
     *lsn = read.lsn;
-    terms_.NoteRead(read.version);
+    consistency_.NoteRead(read.version);
     response_.set_found(read.found);
     response_.set_value(std::move(read.value));
     if (read.found) response_.set_expires_at_ms(read.expires_at_ms);
@@ -221,10 +218,10 @@ class TransactionStream final
         transaction_->CommitWith([&](absl::Span<const storage::Precondition> preconditions,
                                      absl::Span<const storage::Mutation> mutations,
                                      storage::WriteStream* stream) {
-          return stream == nullptr ? serving_.Transact(preconditions, mutations, lsn)
+          return stream == nullptr ? serving_.service->Transact(preconditions, mutations, lsn)
                                    : serving_.CommitStream(preconditions, *stream, lsn);
         }));
-    terms_.NoteWritten(written.versions);
+    consistency_.NoteWritten(written.versions);
     for (const base::Version& version : written.versions) {
       *response_.add_versions() = ToProto(version);
     }
@@ -283,14 +280,14 @@ class TransactionStream final
     serving_.metrics->Add(Method::kTransaction, {.code = status.code(),
                                                  .duration = SteadyNow() - began_at_,
                                                  .operation_count = operation_count_});
-    terms_.AddTrailers(status);
+    consistency_.AddTrailers(status);
     Finish(serving_.Conclude(context_, Method::kTransaction, status));
   }
 
   const Serving& serving_;
   grpc::CallbackServerContext* const context_;
   // Of whoever has the turn.
-  Terms terms_;
+  GrpcConsistency consistency_;
   bool writes_ = false;
   CallGate::Ticket ticket_;
   v1::TransactionRequest request_;

@@ -14,8 +14,8 @@
 #include "grpcpp/support/server_callback.h"
 #include "node/rpc/caller_metadata.h"
 #include "node/rpc/callers.h"
+#include "node/rpc/grpc_consistency.h"
 #include "node/rpc/serving.h"
-#include "node/rpc/terms.h"
 #include "node/service/call_metrics.h"
 #include "node/service/call_traces.h"
 #include "node/service/method.h"
@@ -34,9 +34,9 @@ class UnaryCall final : public grpc::ServerUnaryReactor {
         context_(context),
         method_(method),
         ticket_(std::move(ticket)),
-        terms_(serving, context) {}
+        consistency_(serving->service, context, &ticket_) {}
 
-  Terms& terms() { return terms_; }
+  GrpcConsistency& consistency() { return consistency_; }
 
   // Counts `bytes` that the call holds until its end: see CallGate.
   absl::Status AddBytes(size_t bytes) { return ticket_.AddBytes(bytes); }
@@ -50,7 +50,7 @@ class UnaryCall final : public grpc::ServerUnaryReactor {
     serving_->metrics->Add(
         method_,
         {.code = status.code(), .duration = duration, .operation_count = operation_count_});
-    terms_.AddTrailers(status);
+    consistency_.AddTrailers(status);
     Finish(serving_->Conclude(context_, method_, status, duration));
   }
 
@@ -62,13 +62,18 @@ class UnaryCall final : public grpc::ServerUnaryReactor {
         });
   }
 
-  // Ends the call with `response` when that is durable and its writes have reached their level.
+  // Ends the call well with `response`, which gets the token and the level.
   template <typename Response>
-  void FinishWhenReached(storage::Lsn lsn, Response* response) {
-    terms_.WhenReached(lsn, [this, response](const absl::Status& status) {
-      terms_.Tell(*response);
-      FinishWith(status);
-    });
+  void Succeed(Response& response) {
+    consistency_.Tell(response);
+    FinishWith(absl::OkStatus());
+  }
+  // Returns what does so, or ends the call with the error that it is told.
+  template <typename Response>
+  Then Answer(Response* response) {
+    return [this, response](const absl::Status& status) {
+      status.ok() ? Succeed(*response) : FinishWith(status);
+    };
   }
 
   // What to pass on to calls that are made for this one; may be empty.
@@ -88,7 +93,7 @@ class UnaryCall final : public grpc::ServerUnaryReactor {
   grpc::CallbackServerContext* const context_;
   const Method method_;
   CallGate::Ticket ticket_;
-  Terms terms_;
+  GrpcConsistency consistency_;
   const absl::Duration began_at_ = SteadyNow();
   size_t operation_count_ = 1;
   std::atomic<bool> cancelled_ = false;
@@ -122,24 +127,16 @@ void Continue(WorkerPool& pool, UnaryCall* call, Handle handle) {
   if (!status.ok()) call->FinishWith(status);
 }
 
-// StartCall for a request with a token: `handle(call)` runs when its terms are met.
+// StartCall for a request with a token, and perhaps a level: the call's consistency gets them.
 template <typename Request, typename Handle>
 grpc::ServerUnaryReactor* StartKeyCall(const Serving& serving, grpc::CallbackServerContext* context,
                                        Method method, const Request& request, size_t request_bytes,
                                        Handle handle) {
-  return StartCall(
-      serving, context, method, request_bytes + request.token().size(), [&](UnaryCall* call) {
-        Terms& terms = call->terms();
-        const absl::Status status = terms.Set(request, UseOf(method));
-        if (!status.ok()) return call->FinishWith(status);
-        if constexpr (requires { request.operations(); }) {
-          if (request.operations().empty()) terms.DropLevel();
-        }
-        if (terms.AreMet()) return handle(call);
-        terms.WhenMet([call, handle = std::move(handle)](const absl::Status& met) mutable {
-          met.ok() ? handle(call) : call->FinishWith(met);
-        });
-      });
+  return StartCall(serving, context, method, request_bytes + request.token().size(),
+                   [&](UnaryCall* call) {
+                     const absl::Status status = call->consistency().Read(request, UseOf(method));
+                     status.ok() ? handle(call) : call->FinishWith(status);
+                   });
 }
 
 // StartCall for what takes longer: `handle(call)` runs on a thread of the worker pool.

@@ -12,10 +12,10 @@
 #include "base/check.h"
 #include "base/status_macros.h"
 #include "gossip/marks/majority_view.h"
+#include "node/rpc/grpc_consistency.h"
 #include "node/rpc/list_request.h"
-#include "node/rpc/operations.h"
-#include "node/rpc/terms.h"
 #include "node/service/method.h"
+#include "node/service/operation.h"
 #include "node/store/watcher.h"
 #include "node/threads/call_gate.h"
 #include "node/threads/client_watch.h"
@@ -61,19 +61,19 @@ class WatchStream final : public grpc::ServerWriteReactor<v1::WatchResponse>,
                           public WatchedCall {
  public:
   WatchStream(const Serving* serving, grpc::CallbackServerContext* context)
-      : serving_(*serving), context_(context), terms_(serving, context) {}
+      : serving_(*serving), context_(context), consistency_(serving->service, context) {}
 
   void Start(const v1::WatchRequest& request) {
     absl::StatusOr<WatchOptions> options = Enter(request);
     if (!options.ok()) return FinishWith(options.status());
     serving_.streams->Add(this);
-    const bool may_begin = options->starts_over || terms_.AreMet();
+    const bool starts_over = options->starts_over;
     auto begin = [this, options = *std::move(options)](const absl::Status& met) mutable {
       if (!met.ok()) return FinishWith(met);
       watcher_.emplace(&serving_.replica->store(), std::move(options), [this] { Wake(); });
       Submit();
     };
-    may_begin ? begin(absl::OkStatus()) : terms_.WhenMet(std::move(begin));
+    starts_over ? begin(absl::OkStatus()) : consistency_.WhenMet(std::move(begin));
   }
 
   void OnWriteDone(bool ok) override {
@@ -118,12 +118,12 @@ class WatchStream final : public grpc::ServerWriteReactor<v1::WatchResponse>,
                                                   *serving_.watcher_gate));
     SLIP_RETURN_IF_ERROR(ticket_.AddBytes(request.SpaceUsedLong()));
     SLIP_RETURN_IF_ERROR(serving_.watchers->Add(this));
-    SLIP_RETURN_IF_ERROR(terms_.SetToken(request.token()));
+    SLIP_RETURN_IF_ERROR(consistency_.SetToken(request.token()));
     WatchOptions options{.gives_present = request.present()};
     SLIP_ASSIGN_OR_RETURN(options.range,
                           WatchedRangeOf(request, serving_.replica->options().storage.limits));
     if (request.token().empty()) return options;
-    options.token = terms_.given();
+    options.token = consistency_.given();
     options.starts_over =
         IsOfStartOver(*options.token) ||
         (request.may_start_over() && IsOutOfReach(serving_.replica->store(), *options.token));
@@ -184,7 +184,7 @@ class WatchStream final : public grpc::ServerWriteReactor<v1::WatchResponse>,
   const Serving& serving_;
   grpc::CallbackServerContext* const context_;
   // Of whoever has the turn.
-  Terms terms_;
+  GrpcConsistency consistency_;
   CallGate::Ticket ticket_;
   absl::optional<Watcher> watcher_;
   v1::WatchResponse response_;

@@ -36,6 +36,12 @@ void ChangeIndex::Note(const base::KeyId& key_id) {
   if (shard.load(std::memory_order_relaxed) != stamp) shard.store(stamp, std::memory_order_release);
 }
 
+void ChangeIndex::NoteArriving(absl::Span<const storage::Record> records) {
+  absl::MutexLock lock(&mutex_);
+  const Stamp stamp = stamp_.load();
+  for (const storage::Record& record : records) arrivals_[record.version.actor] = stamp;
+}
+
 Stamp ChangeIndex::BeginStamp() {
   Stamp stamp = stamp_.load();
   while (stamp != kLastStamp) {
@@ -44,32 +50,32 @@ Stamp ChangeIndex::BeginStamp() {
   return kLastStamp;
 }
 
-void ChangeIndex::TakeSample(absl::FunctionRef<gossip::Token()> held) {
-  absl::MutexLock sampling(&sampling_mutex_);
+void ChangeIndex::TakeCensus(absl::FunctionRef<gossip::Token()> held) {
+  absl::MutexLock one_at_a_time(&census_mutex_);
   const Stamp next = BeginStamp();
   if (next == kLastStamp) return;
-  Sample sample{.stamp = next - 1, .held = held()};
+  Census census{.stamp = next - 1, .held = held()};
   absl::MutexLock lock(&mutex_);
-  if (!samples_.empty() && samples_.back().held == sample.held) samples_.pop_back();
-  samples_.push_back(std::move(sample));
-  if (samples_.size() <= kSamplesMax) return;
+  if (!censuses_.empty() && censuses_.back().held == census.held) censuses_.pop_back();
+  censuses_.push_back(std::move(census));
+  if (censuses_.size() <= kCensusesMax) return;
   // The one goes that leaves the least gap for its age.
   size_t least = 0;
   double least_gap = 0;
-  for (size_t index = 1; index + 1 < samples_.size(); ++index) {
-    const double age = samples_.back().stamp - samples_[index].stamp;
-    const double gap = (samples_[index + 1].stamp - samples_[index - 1].stamp) / age;
+  for (size_t index = 1; index + 1 < censuses_.size(); ++index) {
+    const double age = censuses_.back().stamp - censuses_[index].stamp;
+    const double gap = (censuses_[index + 1].stamp - censuses_[index - 1].stamp) / age;
     if (least != 0 && gap >= least_gap) continue;
     least = index;
     least_gap = gap;
   }
-  samples_.erase(samples_.begin() + least);
+  censuses_.erase(censuses_.begin() + least);
 }
 
 Stamp ChangeIndex::FirstUnknown(const gossip::Token& known) const {
   absl::MutexLock lock(&mutex_);
-  for (auto sample = samples_.rbegin(); sample != samples_.rend(); ++sample) {
-    if (known.Covers(sample->held)) return sample->stamp + 1;
+  for (auto census = censuses_.rbegin(); census != censuses_.rend(); ++census) {
+    if (known.Covers(census->held)) return census->stamp + 1;
   }
   return 0;
 }
@@ -90,18 +96,25 @@ absl::optional<base::KeyRange> ChangeIndex::NextChanged(const base::KeyId& from,
                         .last = RangeOfBucket(end - 1).last};
 }
 
-bool ChangeIndex::IsAskedFor(const ChangeQuery& query, const storage::Entry& entry) const {
+bool ChangeIndex::IsAskedFor(const ChangeQuery& query, base::ActorId own,
+                             const storage::Entry& entry) const {
   if (query.known.Covers(entry.version)) return false;
   if (!query.descent.has_value() || entry.tombstone) return true;
-  // The descent may have seen a tombstone in its place. Each of the two tests rules that out by
-  // itself: the first where marks are fresh, the second where there are none.
-  return !query.descent->noted.Covers(entry.version) &&
-         buckets_[BucketOf(entry.key_id)].load() >= query.descent->stamp;
+  // The descent may have seen a tombstone in its place, unless the entry is older than that. Marks
+  // show its age where they are fresh. Where there are none, its bucket or its actor has been
+  // quiet.
+  const auto& [stamp, noted] = *query.descent;
+  if (noted.Covers(entry.version) || buckets_[BucketOf(entry.key_id)].load() < stamp) return false;
+  if (entry.version.actor == own) return true;
+  absl::MutexLock lock(&mutex_);
+  const auto arrival = arrivals_.find(entry.version.actor);
+  return arrival != arrivals_.end() && arrival->second >= stamp;
 }
 
 absl::StatusOr<ChangePage> ChangeIndex::List(storage::Engine& engine,
                                              const ChangeQuery& query) const {
   const Stamp first = FirstUnknown(query.known);
+  const base::ActorId own = engine.actor();
   const uint64_t effort = std::clamp<uint32_t>(query.effort, 1, kEffortMax);
   const uint64_t reads_before = engine.run_read_count();
   ChangePage page{.next = query.from};
@@ -119,7 +132,7 @@ absl::StatusOr<ChangePage> ChangeIndex::List(storage::Engine& engine,
         return false;
       }
       ++visited_count;
-      if (IsAskedFor(query, entry)) page.entries.push_back({entry.key_id, entry.version});
+      if (IsAskedFor(query, own, entry)) page.entries.push_back({entry.key_id, entry.version});
       return true;
     }));
   } while (page.next.has_value() && has_room() &&

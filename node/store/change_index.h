@@ -1,9 +1,9 @@
 // ChangeIndex: finds the entries that some marks do not cover, without a look at all others.
 //
 // The key_ids are divided into buckets, and time into numbered stretches, the stamps. Each bucket
-// has the stamp of its last change. Some times a second the index takes a sample: it ends the
-// stamp, and notes which versions the store holds at most. A node that covers those versions needs
-// no bucket of that stamp or an earlier one.
+// has the stamp of its last change. Some times a second the index ends the stamp and takes a
+// census: which versions the store holds at most. A node that covers those versions needs no
+// bucket of that stamp or an earlier one.
 #ifndef SLIPSTREAM_NODE_STORE_CHANGE_INDEX_H_
 #define SLIPSTREAM_NODE_STORE_CHANGE_INDEX_H_
 
@@ -11,6 +11,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <vector>
 
 #include "absl/base/thread_annotations.h"
@@ -18,7 +19,9 @@
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/types/optional.h"
+#include "absl/types/span.h"
 #include "base/key_id.h"
+#include "base/version.h"
 #include "gossip/marks/token.h"
 #include "merkle/reconcile_message.h"
 #include "storage/engine.h"
@@ -60,10 +63,12 @@ class ChangeIndex {
  public:
   // The entry of `key_id` changed. Called under the lock of its shard.
   void Note(const base::KeyId& key_id);
+  // `records` of other nodes are about to be applied. Until they are, no repair may begin.
+  void NoteArriving(absl::Span<const storage::Record> records) ABSL_LOCKS_EXCLUDED(mutex_);
   // Ends the stamp. `held` then returns versions that, with their bases, cover all that is visible.
-  void TakeSample(absl::FunctionRef<gossip::Token()> held) ABSL_LOCKS_EXCLUDED(mutex_);
+  void TakeCensus(absl::FunctionRef<gossip::Token()> held) ABSL_LOCKS_EXCLUDED(mutex_);
 
-  // Ends the stamp without a sample, and returns the next one, which is not 0.
+  // Ends the stamp without a census, and returns the next one, which is not 0.
   Stamp BeginStamp();
 
   // Lists the entries of `engine` that `query` asks for, whose `known` is expanded. The effort is
@@ -71,17 +76,18 @@ class ChangeIndex {
   absl::StatusOr<ChangePage> List(storage::Engine& engine, const ChangeQuery& query) const
       ABSL_LOCKS_EXCLUDED(mutex_);
 
-  static constexpr size_t kSamplesMax = 128;
+  static constexpr size_t kCensusesMax = 128;
 
  private:
-  struct Sample {
+  struct Census {
     Stamp stamp = 0;
     gossip::Token held;
   };
   static constexpr size_t kBucketCount = 1 << 16;
   static constexpr size_t kBucketsPerShard = kBucketCount / base::kShardCount;
 
-  bool IsAskedFor(const ChangeQuery& query, const storage::Entry& entry) const;
+  bool IsAskedFor(const ChangeQuery& query, base::ActorId own, const storage::Entry& entry) const
+      ABSL_LOCKS_EXCLUDED(mutex_);
   // Returns the least stamp of a bucket that may hold what `known` does not cover.
   Stamp FirstUnknown(const gossip::Token& known) const ABSL_LOCKS_EXCLUDED(mutex_);
   // Returns the next buckets in a row, from `from` on, that have the stamp `first` or a later one.
@@ -90,9 +96,10 @@ class ChangeIndex {
   std::atomic<Stamp> stamp_ = 0;
   std::array<std::atomic<Stamp>, base::kShardCount> shards_ = {};  // The latest of their buckets.
   std::array<std::atomic<Stamp>, kBucketCount> buckets_ = {};
-  absl::Mutex sampling_mutex_;  // One sample at a time.
+  absl::Mutex census_mutex_;  // One census at a time.
   mutable absl::Mutex mutex_;
-  std::vector<Sample> samples_ ABSL_GUARDED_BY(mutex_);  // The older, the further apart.
+  std::vector<Census> censuses_ ABSL_GUARDED_BY(mutex_);  // The older, the further apart.
+  std::map<base::ActorId, Stamp> arrivals_ ABSL_GUARDED_BY(mutex_);  // Of each one's last record.
 };
 
 }  // namespace slipstream::node

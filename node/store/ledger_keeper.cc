@@ -67,7 +67,7 @@ absl::StatusOr<bool> LedgerKeeper::Step(absl::Duration steady) {
   absl::MutexLock lock(&step_mutex_);
   if (const storage::Lsn lsn = parts_.engine->appended_lsn(); !has_more && lsn != sampled_lsn_) {
     sampled_lsn_ = lsn;
-    parts_.changes->TakeSample([this] { return Held(); });
+    parts_.changes->TakeCensus([this] { return Held(); });
   }
   const bool is_due = steady >= next_capture_ && !captured_.has_value();
   if (is_due || captured_vote_ != parts_.ledger->votes()) {

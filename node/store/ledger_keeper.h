@@ -1,6 +1,8 @@
-// LedgerKeeper: carries the ledger from life to life. At the start it judges what of the file
-// `marks` is still true of the log. Then it finds what the file does not name, and writes the file
-// anew.
+// LedgerKeeper: carries a node's version vector over a restart, in the file `marks`.
+//
+// At the start it judges what the file says against the log, which may have lost records. After a
+// crash the log also holds writes that the file does not name; the keeper finds them by a survey of
+// all entries. While the node runs, it writes the file anew about once a second.
 #ifndef SLIPSTREAM_NODE_STORE_LEDGER_KEEPER_H_
 #define SLIPSTREAM_NODE_STORE_LEDGER_KEEPER_H_
 

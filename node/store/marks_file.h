@@ -1,4 +1,5 @@
-// MarksFile: what a node keeps of its marks from life to life. Layout: docs/replication.md.
+// MarksFile: the file `marks`, in which a node keeps its version vector over a restart. Layout:
+// docs/replication.md.
 #ifndef SLIPSTREAM_NODE_STORE_MARKS_FILE_H_
 #define SLIPSTREAM_NODE_STORE_MARKS_FILE_H_
 

@@ -1,5 +1,5 @@
-// MerkleEntryHasher: the Merkle root of a snapshot's entries, for storage, which knows no tree. By
-// docs/merkle.md, as the tree's, so that the two agree. Knows no gRPC: slipctl uses it too.
+// MerkleEntryHasher: computes the Merkle root of a snapshot's entries, for storage, which knows no
+// tree. It follows docs/merkle.md as the tree does, so the two agree. slipctl uses it too.
 #ifndef SLIPSTREAM_NODE_STORE_MERKLE_ENTRY_HASHER_H_
 #define SLIPSTREAM_NODE_STORE_MERKLE_ENTRY_HASHER_H_
 

@@ -1,4 +1,5 @@
-// One page of a listing of a replica's live keys. What it gives and takes: replica.h.
+// ScanStore: makes one page of a scan, which lists a replica's live keys in the order of their
+// hashes.
 #ifndef SLIPSTREAM_NODE_STORE_REPLICA_SCAN_H_
 #define SLIPSTREAM_NODE_STORE_REPLICA_SCAN_H_
 

@@ -69,6 +69,7 @@ absl::StatusOr<storage::WriteResult> ReplicaStore::Apply(absl::Span<const storag
     }
   }
   absl::ReaderMutexLock lock(&applying_mutex_);
+  changes_.NoteArriving(records);
   absl::StatusOr<storage::WriteResult> result = engine_->Apply(records, atomicity, now);
   if (result.ok() && result->applied_count == 0) return result;
   // After an error, too: some may have been applied.
@@ -87,6 +88,11 @@ gossip::Token ReplicaStore::Published() {
   gossip::Token covered = ledger_.Covered();
   absl::MutexLock barrier(&applying_mutex_);
   return covered;
+}
+
+Stamp ReplicaStore::BeginRepair() {
+  absl::MutexLock barrier(&applying_mutex_);
+  return changes_.BeginStamp();
 }
 
 bool ReplicaStore::IsReplaced(const storage::Record& record) {

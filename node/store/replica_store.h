@@ -73,6 +73,9 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
   void Publish(const storage::Record& record);
   // Returns Ledger::Covered, with nothing in it that is yet to be published.
   gossip::Token Published() ABSL_LOCKS_EXCLUDED(applying_mutex_);
+  // Returns the stamp for a peer's Descent. What becomes visible from now on arrives in it or
+  // later.
+  Stamp BeginRepair() ABSL_LOCKS_EXCLUDED(applying_mutex_);
   bool IsReplaced(const storage::Record& record);
 
   // As LedgerKeeper::Step; also brings is_damaged up to date.
@@ -135,7 +138,7 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
   std::unique_ptr<LedgerKeeper> keeper_;
   Feed feed_;
   gossip::Faults faults_;
-  absl::Mutex applying_mutex_;  // Shared from before a record is applied until it is published.
+  absl::Mutex applying_mutex_;  // Shared from before a record is noted until it is published.
   std::atomic<bool> is_damaged_ = false;
   std::atomic<uint64_t> checked_change_count_ = UINT64_MAX;
   mutable std::atomic<uint64_t> visited_count_ = 0;

@@ -13,7 +13,7 @@
 namespace slipstream::node {
 namespace {
 
-// Of one page of a pass.
+// Of one page of a catch-up.
 constexpr size_t kListedMax = 1024;
 constexpr size_t kPageBytesMax = 1 << 20;
 

@@ -1,5 +1,6 @@
-// Watcher: one client's watch of a range. It is a peer that stores nothing: it has marks, gets what
-// is applied, and catches up when it has missed something. docs/watch.md.
+// Watcher: one client's watch of a range of keys. It works like a peer that stores nothing: it has
+// a version vector, is handed each write that the node applies, and catches up when it has missed
+// some. What clients get from it: docs/watch.md.
 #ifndef SLIPSTREAM_NODE_STORE_WATCHER_H_
 #define SLIPSTREAM_NODE_STORE_WATCHER_H_
 
@@ -76,7 +77,7 @@ class Watcher {
   absl::Status ReadPresent(absl::Time now, WatchPage& page);
   absl::Status ReadMissed(absl::Time now, WatchPage& page);
   void ReadFeed(WatchPage& page);
-  // The present state or a pass is complete.
+  // The present state or a catch-up is complete.
   void EndReading();
   // Brings `told_` up to `handed_`. Returns whether it names a record of `unnamed_` anew.
   bool Tell(const gossip::MajorityView& view);

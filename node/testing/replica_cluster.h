@@ -41,6 +41,7 @@ class ReplicaCluster {
   static size_t IndexOf(absl::string_view endpoint);
 
   Replica& at(size_t index) { return *nodes_[index].replica; }
+  bool is_up(size_t index) const { return nodes_[index].replica != nullptr; }
   storage::MemoryFileSystem& disk(size_t index) { return *nodes_[index].disk; }
   absl::Time now() const { return now_; }
   // What the clock of a replica shows: `now`, but for an offset. Set it while the replica is down.
@@ -72,6 +73,8 @@ class ReplicaCluster {
   base::Digest Root(size_t index);
   bool Converged();
 
+  // Has `to` answer a call of `from` at once.
+  absl::StatusOr<PeerResponse> Answer(size_t from, size_t to, const PeerRequest& request);
   // Does what is due now, and all that follows from it at this moment.
   void Step();
   // Lets `duration` pass in steps, from one due moment to the next.
@@ -112,7 +115,6 @@ class ReplicaCluster {
   };
 
   void Deliver(Sent sent);
-  absl::StatusOr<PeerResponse> Answer(size_t from, size_t to, const PeerRequest& request);
   void Enqueue(size_t from, Outbox outbox);
 
   ReplicaOptions options_;

@@ -7,17 +7,12 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/coding.h"
-#include "base/error_reason.h"
 #include "base/status_macros.h"
 
 namespace slipstream::node {
 namespace {
 
 constexpr size_t kPackedVersionBytes = 16;
-
-absl::Status Invalid(absl::string_view message) {
-  return base::WithReason(absl::InvalidArgumentError(message), base::kReasonMessageInvalid);
-}
 
 absl::Status WrongLength(absl::string_view field, size_t bytes, size_t expected) {
   return InvalidField(field, absl::StrCat(bytes, " bytes, must be ", expected));
@@ -68,18 +63,6 @@ absl::StatusOr<merkle::Leaf> LeafFromProto(const v1::ProveResponse::Leaf& messag
 }
 
 }  // namespace
-
-absl::Status InvalidField(absl::string_view field, absl::string_view what) {
-  return Invalid(absl::StrCat(field, ": ", what));
-}
-
-absl::Status InField(absl::string_view field, const absl::Status& status) {
-  return Invalid(absl::StrCat(field, ".", status.message()));
-}
-
-absl::Status InElement(absl::string_view field, size_t index, const absl::Status& status) {
-  return Invalid(absl::StrCat(field, "[", index, "].", status.message()));
-}
 
 v1::Version ToProto(const base::Version& version) {
   v1::Version message;

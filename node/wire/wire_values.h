@@ -17,6 +17,7 @@
 #include "base/version.h"
 #include "merkle/reconcile.h"
 #include "merkle/tree.h"
+#include "node/service/field_error.h"
 #include "slipstream/v1/admin.pb.h"
 #include "slipstream/v1/kv.pb.h"
 #include "slipstream/v1/peer.pb.h"
@@ -31,13 +32,6 @@ inline constexpr size_t kWireValueBytesMax = storage::kValueBytesCeiling;
 
 // All functions here are thread-safe. Those that fail return INVALID_ARGUMENT (MESSAGE_INVALID)
 // naming the field, what it holds and what it may hold.
-
-// Makes such an error for `field`; InField then adds the way to it, innermost first.
-absl::Status InvalidField(absl::string_view field, absl::string_view what);
-// Returns `status`, an error of InvalidField, with "field." before its message.
-absl::Status InField(absl::string_view field, const absl::Status& status);
-// Returns `status` likewise with "field[index]." before its message.
-absl::Status InElement(absl::string_view field, size_t index, const absl::Status& status);
 
 v1::Version ToProto(const base::Version& version);
 base::Version FromProto(const v1::Version& message);

@@ -35,6 +35,7 @@ constexpr Scenario kScenarios[] = {
     {"idle", MeasureIdle},
     {"watchers", MeasureWatchers},
     {"import", MeasureImport},
+    {"repair_cost", MeasureRepairCost},
     {"partition", MeasurePartition},
     {"partition_cold", MeasureColdPartition},
     {"few_missed", MeasureFewMissed},

@@ -11,7 +11,7 @@ import unittest
 PROGRAM = os.path.join("tests", "bench", "cluster_compare")
 KEYS = ["workload", "system", "api", "level", "in_flight", "ops_per_s", "p50_us", "p99_us"]
 SCENARIOS = {"quorum", "one", "idle", "watchers", "import", "few_missed", "partition", "catch_up",
-             "partition_cold", "catch_up_load", "join"}
+             "partition_cold", "catch_up_load", "join", "repair_cost"}
 
 
 def run(*flags):
@@ -35,7 +35,7 @@ class ClusterCompareTest(unittest.TestCase):
   def test_every_scenario_gives_its_rows_and_bars(self):
     rows, judged = self.measure("--rounds=1", "--baseline=node/slipstreamd")
     self.assertEqual(judged, SCENARIOS)
-    self.assertLessEqual(SCENARIOS, {row["workload"] for row in rows})
+    self.assertLessEqual(SCENARIOS, {row["workload"].split(":")[0] for row in rows})
     self.assertCountEqual(
         [(row["system"], row["api"]) for row in rows
          if (row["level"], row["in_flight"]) == ("quorum", 64)],

@@ -7,6 +7,7 @@ tests/released/upgrade_test.sh builds that version's daemon, and runs the class 
 import argparse
 import itertools
 import os
+import shutil
 from pathlib import Path
 
 import grpc
@@ -20,7 +21,37 @@ REFUSED_KEY = b"refused"
 UNKNOWN_AT_STOP = UNKNOWN | {grpc.StatusCode.CANCELLED}
 
 
-class FromVersionWithoutLevelsTest(cluster.TestCase):
+class MixedRepair:
+  """What holds of a node of any released version beside one of this tree."""
+
+  def test_each_repairs_the_other_after_an_absence_and_after_a_loss(self):
+    old, new = self.members([f"127.0.0.1:{port}" for port in harness.free_ports(2)])
+    old.program = (released,)
+    values = {b"key %d" % number: b"first" for number in range(1000)}
+    old.start()
+    new.start().kv.BatchWrite(kv.BatchWriteRequest(operations=[
+        kv.Operation(kind=kv.OPERATION_KIND_PUT, key=key, value=value)
+        for key, value in values.items()]), timeout=cluster.SECONDS_MAX)
+    losses = (lambda node: None,
+              lambda node: Path(node.directory, "marks").unlink(missing_ok=True),
+              lambda node: shutil.rmtree(node.directory))
+    cases = itertools.product(losses, ((old, new), (new, old)))
+    for number, (lose, (absent, present)) in enumerate(cases):
+      cluster.wait_for_agreement(new)
+      self.assertEqual(absent.stop(), 0)
+      lose(absent)
+      changed, deleted = b"key %d" % (2 * number), b"key %d" % (2 * number + 1)
+      values.update({changed: b"second", deleted: b""})
+      present.put(changed, b"second")
+      present.delete(deleted)
+      absent.start()
+      cluster.wait_for_agreement(new)
+      for node in (old, new):
+        self.assertEqual([item.value for item in node.multi_get(list(values)).items],
+                         list(values.values()), f"{node.name}, case {number}")
+
+
+class FromVersionWithoutLevelsTest(MixedRepair, cluster.TestCase):
 
   def test_writes_flow_throughout_and_levels_work_after_the_last(self):
     self.nodes = self.start_three(released)
@@ -125,7 +156,7 @@ class PatientLoad(QuorumLoad):
     return [error for node in nodes for error in self._errors[node]]
 
 
-class FromVersionWithLevelsTest(cluster.TestCase):
+class FromVersionWithLevelsTest(MixedRepair, cluster.TestCase):
 
   def test_writes_at_quorum_fail_only_while_a_node_restarts_and_none_is_lost(self):
     nodes = self.start_with_certificates()

@@ -22,6 +22,7 @@ constexpr uint64_t kReadPeriod = 2;
 constexpr uint64_t kDeletePeriod = 4;
 constexpr uint64_t kBatchPeriod = 6;
 constexpr uint64_t kLargeValuePeriod = 40;
+constexpr uint64_t kRangeDeletePeriod = 50;
 // One put in so many expires, and that soon.
 constexpr uint64_t kTtlPeriod = 5;
 constexpr absl::Duration kTtlMax = absl::Seconds(1);
@@ -39,7 +40,7 @@ Client::Client(Endpoint endpoint, const ClientConfig& config, std::vector<NodeHo
       node_(rng_.Below(hosts_.size())),
       carries_token_(rng_.Fraction() < config.token_share) {}
 
-void Client::Load(size_t key_count) {
+void Client::Load(size_t node, size_t key_count) {
   for (size_t next = 0; next < key_count;) {
     ClientRequest request{.atomicity = storage::Atomicity::kEach};
     for (size_t count = 0; count < kLoadOperations && next < key_count; ++count, ++next) {
@@ -48,7 +49,7 @@ void Client::Load(size_t key_count) {
       request.writes.push_back(
           {.id = operation_id, .key = key, .value = MakeValue(operation_id, key, 0)});
     }
-    Serve(hosts_[node_], world_, std::move(request), [](const ClientReply&) {});
+    Serve(hosts_[node], world_, std::move(request), [](const ClientReply&) {});
   }
 }
 
@@ -80,9 +81,13 @@ void Client::MakeRequest() {
 }
 
 ClientRequest Client::DrawRequest() {
-  ClientRequest request{.token = token_, .patience = config_.timeout * rng_.Fraction()};
+  ClientRequest request{.token = token_, .timeout = config_.timeout * rng_.Fraction()};
   if (rng_.Fraction() < config_.level_share) {
     request.level = rng_.OneIn(kAllPeriod) ? gossip::Level::kAll : gossip::Level::kQuorum;
+  }
+  if (rng_.OneIn(kRangeDeletePeriod)) {
+    request.deleted_prefix = RandomKey();
+    return request;
   }
   const size_t count = rng_.OneIn(kBatchPeriod) ? 2 + rng_.Below(kBatchOperationsMax - 1) : 1;
   if (rng_.OneIn(kReadPeriod)) {
@@ -109,7 +114,7 @@ ClientOperation Client::DrawWrite(std::string key) {
                                  ? kLargeValueBytes
                                  : rng_.Below(config_.value_noise_bytes_max + 1);
   write.value = MakeValue(write.id, write.key, noise_bytes);
-  if (rng_.OneIn(kTtlPeriod)) write.ttl = kTtlMax * rng_.Fraction();
+  if (rng_.OneIn(kTtlPeriod)) write.ttl = absl::Milliseconds(1) + kTtlMax * rng_.Fraction();
   return write;
 }
 

@@ -38,8 +38,8 @@ class Client {
          base::Random rng);
 
   void Start() { Continue(); }
-  // Puts `key_count` keys of its own at one node, all at once.
-  void Load(size_t key_count);
+  // Puts `key_count` keys of its own at `node`, all at once; the same keys each time.
+  void Load(size_t node, size_t key_count);
   // Lets the request under way end, and makes no more.
   void Stop() { is_stopped_ = true; }
   // Requests that succeeded; and those of them that were above ONE.

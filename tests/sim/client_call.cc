@@ -1,139 +1,220 @@
 #include "tests/sim/client_call.h"
 
-#include <algorithm>
 #include <cstddef>
+#include <map>
 #include <memory>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/types/optional.h"
-#include "node/replica/quorum_read.h"
+#include "base/check.h"
+#include "node/service/consistency.h"
+#include "node/service/group_run.h"
+#include "node/service/host.h"
+#include "node/service/key_calls.h"
+#include "node/service/operation.h"
+#include "node/service/range_delete.h"
+#include "node/service/service.h"
+#include "storage/key_list.h"
 #include "tests/sim/checkers/checker.h"
 
 namespace slipstream::sim {
 namespace {
 
-constexpr size_t kAnswerBytesMax = 1 << 20;
+// So few, that the delete of a range takes several steps.
+constexpr size_t kVisitedPerStep = 32;
 
+// Is the protocol, the client and the host of one call, and tells the checkers what it sees of it.
 // Shared by all that it waits for, none of which runs after the node's life. Not thread-safe.
-class ClientCall : public std::enable_shared_from_this<ClientCall> {
+class ClientCall : public node::Host,
+                   public node::Client,
+                   public std::enable_shared_from_this<ClientCall> {
  public:
   ClientCall(NodeHost* host, World* world, ClientRequest request,
              std::function<void(const ClientReply&)> reply)
       : host_(*host), world_(*world), request_(std::move(request)), reply_(std::move(reply)) {}
 
   void Start() {
-    host_.Admit(request_.token, request_.level, request_.patience,
-                [call = shared_from_this()](const absl::Status& status) {
-                  if (!status.ok()) return call->End(status);
-                  call->request_.reads.empty() ? call->Write() : call->Read();
-                });
+    SLIP_CHECK_OK(consistency_.SetToken(ToString(request_.token)));
+    consistency_.SetLevel(request_.level, node::Consistency::Use::kRead);
+    if (!request_.reads.empty()) return Read();
+    if (!request_.deleted_prefix.empty()) return DeleteRange();
+    Write();
+  }
+
+  // node::Client.
+  absl::Time deadline() const override { return deadline_; }
+  bool is_gone() const override { return false; }
+  absl::Status Hold(size_t) override { return absl::OkStatus(); }
+
+  // node::Host.
+  absl::Time Now() override { return host_.Now(); }
+  void WakeProtocol() override { host_.Wake(); }
+  void RunWhenDurable(storage::Lsn lsn, node::Then then) override {
+    host_.WhenDurable(lsn, ActionOf(std::move(then)));
+  }
+
+  void RunOnReader(node::Then then) override {
+    // The checkers look at what a reply has brought as soon as it is handed over.
+    if (is_in_reply_) return then(absl::OkStatus());
+    host_.Soon(ActionOf([this, then = std::move(then)](const absl::Status& status) mutable {
+      for (const std::string& key : request_.reads) NoteAsked(key);
+      then(status);
+    }));
+  }
+
+  void CallPeer(node::PeerCall call,
+                absl::AnyInvocable<void(absl::StatusOr<node::PeerResponse>)> on_reply) override {
+    const auto shared = std::make_shared<decltype(on_reply)>(std::move(on_reply));
+    host_.Call(std::move(call), [self = shared_from_this(), shared](const auto& response, auto) {
+      self->is_in_reply_ = true;
+      (*shared)(response);
+      self->is_in_reply_ = false;
+    });
+  }
+
+  void OnWritten(absl::Span<const storage::Mutation> mutations, storage::Atomicity atomicity,
+                 const storage::WriteResult& result) override {
+    if (mutations.empty()) return;
+    ExecutedWrite write{.atomicity = atomicity, .lsn = host_.replica().engine().appended_lsn()};
+    for (size_t index = 0; index < mutations.size(); ++index) {
+      const storage::Mutation& mutation = mutations[index];
+      const std::string key(mutation.key);
+      const uint64_t id = request_.writes.empty() ? world_.history.Begin(mutation.kind, key)
+                                                  : request_.writes[versions_.size()].id;
+      write.operation_ids.push_back(id);
+      write.records.push_back({.key = key,
+                               .value = std::string(mutation.value),
+                               .version = result.versions[index],
+                               .sequence = result.sequences[index],
+                               .expires_at_ms = mutation.expires_at_ms,
+                               .tombstone = mutation.kind == storage::Mutation::Kind::kDelete});
+      NoteAsked(key);
+      versions_.emplace_back(key, result.versions[index]);
+      host_.Record("write", id, result.versions[index].hlc, key);
+    }
+    world_.Tell(&Checker::OnExecuted, host_.index(), write);
+    executed_.push_back(std::move(write));
+    // Peers may learn of it from then on, whatever becomes of the call.
+    host_.WhenDurable(result.lsn, [self = shared_from_this(), count = executed_.size()] {
+      self->Acknowledge(count);
+    });
   }
 
  private:
-  void Write() {
-    std::vector<storage::Mutation> mutations;
-    for (const ClientOperation& write : request_.writes) {
-      NoteAsked(write.key);
-      mutations.push_back({.kind = write.kind, .key = write.key, .value = write.value});
-      if (write.ttl == absl::InfiniteDuration()) continue;
-      mutations.back().expires_at_ms = absl::ToUnixMillis(host_.Now() + write.ttl);
-    }
-    const auto result = host_.replica().Write(mutations, request_.atomicity, host_.Now());
-    if (!result.ok()) return End(result.status());
-    executed_ = {.atomicity = request_.atomicity, .lsn = host_.replica().engine().appended_lsn()};
-    for (size_t index = 0; index < mutations.size(); ++index) {
-      const ClientOperation& write = request_.writes[index];
-      executed_.operation_ids.push_back(write.id);
-      executed_.records.push_back({.key = write.key,
-                                   .value = write.value,
-                                   .version = result->versions[index],
-                                   .sequence = result->sequences[index],
-                                   .expires_at_ms = mutations[index].expires_at_ms,
-                                   .tombstone = write.kind == storage::Mutation::Kind::kDelete});
-      versions_.emplace_back(write.key, result->versions[index]);
-      host_.Record("write", write.id, result->versions[index].hlc, write.key);
-    }
-    world_.Tell(&Checker::OnExecuted, host_.index(), executed_);
-    host_.WhenDurable(result->lsn, [call = shared_from_this()] { call->AwaitLevel(); });
-    host_.Wake();
+  NodeHost::Action ActionOf(node::Then then) {
+    return [self = shared_from_this(), shared = std::make_shared<node::Then>(std::move(then))] {
+      (*shared)(absl::OkStatus());
+    };
   }
 
-  void AwaitLevel() {
-    for (size_t index = 0; index < executed_.records.size(); ++index) {
-      world_.history.Acknowledge(executed_.operation_ids[index], executed_.records[index].version);
+  node::Then Ending() {
+    return [self = shared_from_this()](const absl::Status& status) { self->End(status); };
+  }
+
+  void Write() {
+    std::vector<node::Operation> operations;
+    for (const ClientOperation& write : request_.writes) {
+      const bool is_put = write.kind == storage::Mutation::Kind::kPut;
+      operations.push_back(
+          {.kind = is_put ? node::Operation::Kind::kPut : node::Operation::Kind::kDelete,
+           .key = write.key,
+           .value = write.value,
+           .ttl = write.ttl});
     }
-    world_.Tell(&Checker::OnAcknowledged, host_.index(), executed_);
-    if (request_.level == gossip::Level::kOne) return End(absl::OkStatus());
-    auto done = [call = shared_from_this()](const absl::Status& status, auto) {
-      call->End(status);
+    if (request_.atomicity == storage::Atomicity::kEach) return RunGroup(std::move(operations));
+    auto done = [end = Ending()](const absl::StatusOr<node::Versions>& versions) mutable {
+      end(versions.status());
     };
-    host_.replica().Await({.token = {executed_.records.back().version},
-                           .level = request_.level,
-                           .timeout = request_.patience,
-                           .first_written = executed_.records.front().version.hlc,
-                           .done = std::move(done)});
-    host_.Wake();
+    if (operations.size() == 1) return ServeWrite(consistency_, operations[0], std::move(done));
+    if (operations.size() % 2 == 0) return ServeBatch(consistency_, operations, std::move(done));
+    ServeTransact(consistency_, {}, operations, std::move(done));
+  }
+
+  void RunGroup(std::vector<node::Operation> operations) {
+    auto answer = [self = shared_from_this()](const absl::Status&) {
+      for (const node::OperationResult& result : self->group_->TakeResults()) {
+        if (!result.status.ok()) return self->End(result.status);
+      }
+      self->group_->WhenReached(self->Ending());
+    };
+    group_.emplace(&consistency_, std::move(operations));
+    group_->RunAtOnce() ? answer(absl::OkStatus()) : group_->RunRest(std::move(answer));
+  }
+
+  void DeleteRange() {
+    deletion_.emplace(&consistency_, storage::RangeOfPrefix(request_.deleted_prefix));
+    consistency_.WhenMet([self = shared_from_this()](const absl::Status& met) {
+      met.ok() ? self->DeleteOn() : self->End(met);
+    });
+  }
+
+  void DeleteOn() {
+    const absl::StatusOr<node::CallStep> step = deletion_->Next(kVisitedPerStep);
+    if (!step.ok()) return End(step.status());
+    consistency_.WhenAllReadReached(step->lsn, [self = shared_from_this(), is_last = step->is_last](
+                                                   const absl::Status& reached) {
+      if (!reached.ok() || is_last) return self->End(reached);
+      self->host_.Soon([self] { self->DeleteOn(); });
+    });
   }
 
   void Read() {
-    if (request_.level != gossip::Level::kOne) return ReadAtLevel();
-    std::vector<storage::ReadResult> results;
-    for (const std::string& key : request_.reads) {
-      absl::StatusOr<storage::ReadResult> result = host_.replica().Get(key, host_.Now());
-      if (!result.ok()) {
-        // An engine that has failed refuses all, until its process leaves.
-        if (!host_.replica().engine().status().ok()) return End(result.status());
-        return world_.failures.Report(
-            "P2 integrity", absl::StrCat("node ", host_.index(), " cannot read ", key, ": ",
-                                         result.status().ToString()));
-      }
-      world_.Tell(&Checker::OnRead, host_.index(), key, *result);
-      results.push_back(*std::move(result));
-    }
-    Release(std::move(results));
-  }
-
-  void ReadAtLevel() {
-    auto read = host_.replica().Read({.keys = request_.reads,
-                                      .level = request_.level,
-                                      .bytes_max = kAnswerBytesMax,
-                                      .timeout = request_.patience});
-    if (!read.ok()) return End(read.status());
-    for (const std::string& key : request_.reads) NoteAsked(key);
-    read_ = *std::move(read);
-    node::Outbox outbox;
-    Continue(read_->Start(host_.Now(), outbox), outbox);
-  }
-
-  // Does what a step of `read_` asks for.
-  void Continue(const absl::optional<node::QuorumRead::Outcome>& outcome, node::Outbox& outbox) {
-    if (outcome.has_value()) return outcome->ok() ? Release(**outcome) : End(outcome->status());
-    for (node::PeerCall& peer_call : outbox.calls) {
-      const node::CallId id = peer_call.call_id;
-      host_.Call(std::move(peer_call), [call = shared_from_this(), id](const auto& response, auto) {
-        node::Outbox next;
-        call->Continue(call->read_->OnReply(id, response, call->host_.Now(), next), next);
+    using Reads = std::vector<storage::ReadResult>;
+    auto done = [self = shared_from_this()](absl::StatusOr<Reads> reads) {
+      self->CheckAgainstLook(reads);
+      if (!reads.ok()) return self->End(reads.status());
+      // As an event of its own, so that the checkers have heard of what the read has fetched.
+      self->host_.Later(absl::ZeroDuration(), [self, reads = *reads] { self->EndRead(reads); });
+    };
+    const std::vector<std::string>& keys = request_.reads;
+    if (request_.level == gossip::Level::kOne) LookAt(keys);
+    if (keys.size() > 1) {
+      ServeMultiGet(consistency_, {keys.begin(), keys.end()}, std::move(done));
+    } else {
+      ServeGet(consistency_, keys[0], [done](absl::StatusOr<storage::ReadResult> read) {
+        read.ok() ? done(Reads{*std::move(read)}) : done(read.status());
       });
     }
   }
 
-  void Release(std::vector<storage::ReadResult> results) {
-    storage::Lsn lsn = 0;
-    for (const storage::ReadResult& result : results) lsn = std::max(lsn, result.lsn);
-    results_ = std::move(results);
-    // As an event of its own, so that the checkers have heard of what the read fetched.
-    host_.Later(absl::ZeroDuration(), [call = shared_from_this(), lsn] {
-      call->host_.WhenDurable(lsn, [call] { call->EndRead(); });
-    });
+  // Shows the checkers what the node has now.
+  void LookAt(const std::vector<std::string>& keys) {
+    for (const std::string& key : keys) {
+      const absl::StatusOr<storage::ReadResult> result = host_.replica().Get(key, host_.Now());
+      if (result.ok()) {
+        world_.Tell(&Checker::OnRead, host_.index(), key, *result);
+        looked_at_[key] = result->version;
+      } else if (host_.replica().engine().status().ok()) {  // One that has failed refuses all.
+        world_.failures.Report("P2 integrity", absl::StrCat("node ", host_.index(), " cannot read ",
+                                                            key, ": ", result.status().ToString()));
+      }
+    }
   }
 
-  void EndRead() {
-    for (size_t index = 0; index < results_.size(); ++index) {
+  // What the service has read later is no older, and no more damaged.
+  void CheckAgainstLook(const absl::StatusOr<std::vector<storage::ReadResult>>& reads) {
+    const std::string node = absl::StrCat("node ", host_.index());
+    if (!reads.ok()) {
+      if (looked_at_.empty() || !absl::IsDataLoss(reads.status())) return;
+      if (!host_.replica().engine().status().ok()) return;
+      return world_.failures.Report(
+          "P2 integrity", absl::StrCat(node, " cannot serve a read: ", reads.status().ToString()));
+    }
+    for (size_t index = 0; index < reads->size(); ++index) {
       const std::string& key = request_.reads[index];
-      host_.Record("read", results_[index].version.hlc, results_[index].found ? 1 : 0, key);
-      world_.Tell(&Checker::OnReadReleased, host_.index(), key, results_[index]);
-      versions_.emplace_back(key, results_[index].version);
+      if ((*reads)[index].version >= looked_at_[key]) continue;
+      world_.failures.Report("P3 order", absl::StrCat(node, " serves an older ", key,
+                                                      " than it had when the call came"));
+    }
+  }
+
+  void EndRead(const std::vector<storage::ReadResult>& results) {
+    for (size_t index = 0; index < results.size(); ++index) {
+      const std::string& key = request_.reads[index];
+      host_.Record("read", results[index].version.hlc, results[index].found ? 1 : 0, key);
+      world_.Tell(&Checker::OnReadReleased, host_.index(), key, results[index]);
+      versions_.emplace_back(key, results[index].version);
     }
     End(absl::OkStatus());
   }
@@ -143,31 +224,57 @@ class ClientCall : public std::enable_shared_from_this<ClientCall> {
     asked_.push_back({.id = ++world_.last_call_id,
                       .key = key,
                       .level = request_.level,
-                      .is_read = request_.writes.empty()});
+                      .is_read = !request_.reads.empty()});
     world_.Tell(&Checker::OnLevelAsked, asked_.back());
+  }
+
+  // The first `count` of `executed_` have left the node.
+  void Acknowledge(size_t count) {
+    for (; acknowledged_count_ < count; ++acknowledged_count_) {
+      const ExecutedWrite& write = executed_[acknowledged_count_];
+      for (size_t index = 0; index < write.records.size(); ++index) {
+        world_.history.Acknowledge(write.operation_ids[index], write.records[index].version);
+      }
+      world_.Tell(&Checker::OnAcknowledged, host_.index(), write);
+    }
   }
 
   void End(const absl::Status& status) {
     host_.Record("answer", request_.writes.empty() ? 0 : request_.writes[0].id,
                  static_cast<uint64_t>(request_.level), status.message());
     if (!status.ok()) return reply_({.status = status});
+    Acknowledge(executed_.size());
     for (size_t index = 0; index < asked_.size(); ++index) {
       world_.Tell(&Checker::OnLevelReached, asked_[index], versions_.at(index).second);
     }
-    gossip::Token token = request_.token;
-    for (const auto& [key, version] : versions_) token.Add(version);
-    reply_({.versions = std::move(versions_),
-            .token = host_.replica().store().ledger().Shorten(std::move(token))});
+    const std::string token = consistency_.TokenText();
+    // After a crash a node cannot name all that it holds, and promises nothing of a range.
+    SLIP_CHECK(!token.empty() || !request_.deleted_prefix.empty());
+    if (token.empty()) versions_.clear();
+    const gossip::Token parsed = gossip::ParseToken(token).value();
+    for (const auto& [key, version] : versions_) {
+      if (host_.replica().store().ledger().Implies(parsed, {version})) continue;
+      world_.failures.Report("session", absl::StrCat("node ", host_.index(), " tells of ", key,
+                                                     ", and its token does not"));
+    }
+    reply_({.versions = std::move(versions_), .token = parsed});
   }
 
   NodeHost& host_;
   World& world_;
   const ClientRequest request_;
   const std::function<void(const ClientReply&)> reply_;
+  const absl::Time deadline_ = host_.Now() + request_.timeout;
+  const node::Service service_{.replica = &host_.replica(), .host = this};
+  node::Consistency consistency_{&service_, this};
+  absl::optional<node::GroupRun> group_;
+  absl::optional<node::RangeDelete> deletion_;
+  bool is_in_reply_ = false;
+
+  std::map<std::string, base::Version> looked_at_;
   std::vector<LevelCall> asked_;
-  ExecutedWrite executed_;
-  std::unique_ptr<node::QuorumRead> read_;
-  std::vector<storage::ReadResult> results_;
+  std::vector<ExecutedWrite> executed_;
+  size_t acknowledged_count_ = 0;
   std::vector<std::pair<std::string, base::Version>> versions_;
 };
 

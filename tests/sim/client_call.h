@@ -1,5 +1,5 @@
-// A client's call on its node, from its admission to its answer: what node/rpc/terms.cc does with
-// threads and gRPC.
+// A client's call on its node, from its arrival to its answer. It runs through node/service, as a
+// call by gRPC does.
 #ifndef SLIPSTREAM_TESTS_SIM_CLIENT_CALL_H_
 #define SLIPSTREAM_TESTS_SIM_CLIENT_CALL_H_
 
@@ -11,6 +11,7 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
+#include "absl/types/optional.h"
 #include "base/version.h"
 #include "gossip/marks/level.h"
 #include "gossip/marks/token.h"
@@ -25,16 +26,18 @@ struct ClientOperation {
   storage::Mutation::Kind kind = storage::Mutation::Kind::kPut;
   std::string key;
   std::string value;
-  absl::Duration ttl = absl::InfiniteDuration();
+  absl::optional<absl::Duration> ttl;
 };
 
 struct ClientRequest {
-  std::vector<std::string> reads;  // One of the two is empty.
+  // It has one of these three.
+  std::vector<std::string> reads;
   std::vector<ClientOperation> writes;
+  std::string deleted_prefix;
   storage::Atomicity atomicity = storage::Atomicity::kAll;
   gossip::Level level = gossip::Level::kOne;
   gossip::Token token;
-  absl::Duration patience;  // Of each wait.
+  absl::Duration timeout;
 };
 
 struct ClientReply {

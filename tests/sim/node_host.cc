@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/crc32c.h"
+#include "merkle/reconcile_message.h"
 #include "node/wire/wire.h"
 #include "storage/engine.h"
 #include "storage/options.h"
@@ -136,15 +137,14 @@ void NodeHost::Admit(const gossip::Token& token, gossip::Level level, absl::Dura
   if (replica_->Admits(token, level)) return then(absl::OkStatus());
   replica_->Admit(token, level, timeout,
                   [this, then = std::move(then)](const absl::Status& status) {
-                    // The server hands it to another thread.
-                    Later(kPumpDelayMax * rng_.Fraction(), [then, status] { then(status); });
+                    Soon([then, status] { then(status); });
                   });
   Wake();
 }
 
 void NodeHost::Wake() {
   if (!replica_->has_outgoing() || std::exchange(is_woken_, true)) return;
-  Later(kPumpDelayMax * rng_.Fraction(), [this] {
+  Soon([this] {
     is_woken_ = false;
     Pump();
   });
@@ -160,6 +160,8 @@ void NodeHost::Later(absl::Duration delay, Action action) {
     RunUnpaused(life, std::move(action));
   });
 }
+
+void NodeHost::Soon(Action action) { Later(kPumpDelayMax * rng_.Fraction(), std::move(action)); }
 
 void NodeHost::RunUnpaused(uint64_t life, Action action) {
   if (life != life_) return;
@@ -337,23 +339,24 @@ void NodeHost::Call(node::PeerCall call, OnReply on_reply) {
   call.call_id = ++last_call_id_;
   std::string bytes = node::EncodeRequest(call.request);
   const size_t kind = call.request.index();
+  const size_t peer =
+      std::find(endpoints().begin(), endpoints().end(), call.endpoint) - endpoints().begin();
   calls_[call.call_id] = {
-      .kind = kind, .request_bytes = bytes.size(), .on_reply = std::move(on_reply)};
+      .peer = peer, .kind = kind, .request_bytes = bytes.size(), .on_reply = std::move(on_reply)};
   Later(call.timeout, [this, call_id = call.call_id] {
     if (calls_.contains(call_id)) EndCall(call_id, absl::DeadlineExceededError("no answer"), 0);
   });
-  WhenDurable(call.release_lsn, [this, call = std::move(call), kind, bytes = std::move(bytes)] {
-    ForEachRecord(call.request, [this](const storage::Record& record) {
-      world_->Tell(&Checker::OnRecordSent, index_, record);
-    });
-    const size_t peer =
-        std::find(endpoints().begin(), endpoints().end(), call.endpoint) - endpoints().begin();
-    Record("request", call.call_id, peer, absl::StrCat(kind, " ", base::Crc32c(bytes)));
-    world_->network.Send(index_, peer, Duplicates::kPossible,
-                         [from = index_, caller = replica_->caller(), to = hosts_[peer],
-                          life = life_, call_id = call.call_id, kind,
-                          bytes] { to->OnRequest(from, caller, life, call_id, kind, bytes); });
-  });
+  WhenDurable(
+      call.release_lsn, [this, call = std::move(call), peer, kind, bytes = std::move(bytes)] {
+        ForEachRecord(call.request, [this](const storage::Record& record) {
+          world_->Tell(&Checker::OnRecordSent, index_, record);
+        });
+        Record("request", call.call_id, peer, absl::StrCat(kind, " ", base::Crc32c(bytes)));
+        world_->network.Send(index_, peer, Duplicates::kPossible,
+                             [from = index_, caller = replica_->caller(), to = hosts_[peer],
+                              life = life_, call_id = call.call_id, kind,
+                              bytes] { to->OnRequest(from, caller, life, call_id, kind, bytes); });
+      });
 }
 
 void NodeHost::OnRequest(size_t from, const node::PeerCaller& caller, uint64_t life,
@@ -434,6 +437,10 @@ void NodeHost::EndCall(node::CallId call_id, absl::StatusOr<node::PeerResponse> 
                        size_t response_bytes) {
   const PendingCall call = std::move(calls_.extract(call_id).mapped());
   Record("reply", call_id, response.ok() ? 1 : 0, response.status().message());
+  if (call.kind == node::KindOf<node::ListChangesRequest>() ||
+      call.kind == node::KindOf<merkle::ReconcileRequest>()) {
+    world_->Tell(&Checker::OnSearched, index_, call.peer, call.request_bytes + response_bytes);
+  }
   call.on_reply(response, {.request = call.request_bytes, .response = response_bytes});
   ForEachRecord(response, [this](const storage::Record& record) {
     world_->Tell(&Checker::OnRecordReceived, index_, record);

@@ -112,6 +112,8 @@ class NodeHost {
   std::map<Endpoint, node::Watcher>& watchers() { return watchers_; }
   // Runs `action` after `delay`, if this life still lasts; when it is paused then, after the pause.
   void Later(absl::Duration delay, Action action);
+  // Runs `action` in a moment, as another thread of the server would.
+  void Soon(Action action);
   // Runs `action` once `lsn` is durable.
   void WhenDurable(storage::Lsn lsn, Action action);
   // Runs `then` when Replica::Admit has decided.
@@ -127,6 +129,7 @@ class NodeHost {
  private:
   // A call of this node under way.
   struct PendingCall {
+    size_t peer = 0;
     size_t kind = 0;
     size_t request_bytes = 0;
     OnReply on_reply;

@@ -13,14 +13,18 @@
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
+#include "base/check.h"
 #include "base/random.h"
 #include "gossip/marks/level.h"
 #include "gossip/marks/standing.h"
 #include "node/replica/replica.h"
+#include "node/store/marks_file.h"
+#include "storage/io/file_system.h"
 #include "storage/options.h"
 #include "tests/sim/checkers/batch_checker.h"
 #include "tests/sim/checkers/convergence_checker.h"
 #include "tests/sim/checkers/copies.h"
+#include "tests/sim/checkers/cost_checker.h"
 #include "tests/sim/checkers/final_state_checker.h"
 #include "tests/sim/checkers/log_checker.h"
 #include "tests/sim/checkers/majority_checker.h"
@@ -50,6 +54,11 @@ constexpr absl::Duration kConvergenceStep = absl::Milliseconds(250);
 // It must stay so for this long, in which all nodes exchange their roots once more.
 constexpr absl::Duration kRest = absl::Seconds(1);
 
+// Of an absence: a list of all keys costs several times what the node may spend.
+constexpr size_t kHeldKeyCount = 1000;
+constexpr uint64_t kMissedKeysMax = 5;
+constexpr absl::Duration kLoadStep = absl::Milliseconds(20);
+
 absl::Time StartTime() { return absl::FromUnixSeconds(1'800'000'000); }
 
 // Says what `replica` has yet to settle; empty if nothing.
@@ -61,6 +70,15 @@ std::string LagOf(node::Replica& replica, node::Replica& other) {
   if (!standing.ahead.empty()) return "it holds writes that are ahead";
   if (replica.engine().stats().damaged_key_count != 0) return "it has a key in quarantine";
   return standing.needs_repair ? "it needs repair" : "";
+}
+
+uint64_t CountTombstones(storage::Engine& engine) {
+  uint64_t count = 0;
+  SLIP_CHECK_OK(engine.VisitEntries(base::RangeOf({}), [&count](const storage::Entry& entry) {
+    if (entry.tombstone) ++count;
+    return true;
+  }));
+  return count;
 }
 
 // Not thread-safe.
@@ -95,6 +113,7 @@ class Simulation {
     if (!HasFailed()) AwaitConvergence();
     if (!HasFailed()) world_.Tell(&Checker::OnQuiesced, Resting());
     if (!HasFailed() && config_.flip_count > 0) RunDamage();
+    if (!HasFailed() && config_.absence.has_value()) RunAbsence(*config_.absence);
     return Result();
   }
 
@@ -119,6 +138,7 @@ class Simulation {
         std::make_unique<FinalStateChecker>(&world_.history, crashes_cost, &world_.failures));
     checkers.push_back(std::make_unique<ConvergenceChecker>(&world_.failures));
     checkers.push_back(std::make_unique<LogChecker>(&world_.failures));
+    checkers.push_back(std::make_unique<CostChecker>(&world_.failures));
     auto owned = std::make_unique<Copies>(hosts_.size(), crashes_cost, &world_.failures);
     Copies* const copies = owned.get();
     checkers.push_back(std::move(owned));
@@ -136,7 +156,7 @@ class Simulation {
   void RunFaults() {
     world_.network.set_options(config_.network);
     for (const auto& host : hosts_) host->Start();
-    if (config_.loaded_key_count != 0) clients_[0]->Load(config_.loaded_key_count);
+    if (config_.loaded_key_count != 0) clients_[0]->Load(0, config_.loaded_key_count);
     for (const auto& client : clients_) client->Start();
     for (const auto& watcher : watchers_) watcher->Start();
     nemesis_->Start();
@@ -197,6 +217,42 @@ class Simulation {
     if (!HasFailed()) world_.Tell(&Checker::OnQuiesced, Resting());
     converged_after_ = std::max(converged_after_, converged_after);
   }
+
+  // Has a node miss a few writes, while it holds many that its marks may not cover.
+  void RunAbsence(Absence absence) {
+    NodeHost& absent = *hosts_[1];
+    clients_[0]->Load(0, kHeldKeyCount);
+    healed_at_ = world_.scheduler.now();
+    const auto has_all = [&] {
+      storage::Engine& engine = absent.replica().engine();
+      if (absent.replica().tree().Root() != hosts_[0]->replica().tree().Root()) return false;
+      return engine.Flush(storage::Engine::FlushMode::kSync).ok();
+    };
+    do {
+      RunFor(kLoadStep);
+    } while (!HasFailed() && !has_all() && world_.scheduler.now() - healed_at_ < kConvergenceMax);
+    if (absence != Absence::kKilledAfterLoad) AwaitConvergence();
+    if (HasFailed()) return;
+    Lag lag{.key_count = 1 + rng_.Below(kMissedKeysMax)};
+    if (absence != Absence::kStopped) {
+      lag.tombstone_count = CountTombstones(absent.replica().engine());
+    }
+    absent.Crash(absence == Absence::kKilledAfterLoad ? Death::kKill : Death::kStop);
+    if (absence == Absence::kWithoutMarks) {
+      const RestingNode node = absent.resting();
+      SLIP_CHECK_OK(node.disk->Remove(storage::JoinPath(node.directory, node::kMarksFileName)));
+    }
+    AwaitOthers();
+    clients_[0]->Load(0, lag.key_count);
+    AwaitOthers();
+    world_.Tell(&Checker::OnFallenBehind, lag);
+    absent.Start();
+    healed_at_ = world_.scheduler.now();
+    if (!HasFailed()) AwaitConvergence();
+  }
+
+  // Gives the nodes that are up the time to agree.
+  void AwaitOthers() { RunFor(5 * config_.nodes[0].replica.gossip_interval); }
 
   void ScheduleGlance() {
     world_.scheduler.After(kGlanceInterval, [this] {

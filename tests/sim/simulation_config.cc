@@ -37,6 +37,8 @@ node::ReplicaOptions DrawReplicaOptions(size_t node_count, base::Random& rng) {
   options.audits_max = 1 + rng.Below(2);
   if (rng.OneIn(2)) options.message_bytes_max = 4096 + rng.Below(16 << 10);
   if (rng.OneIn(3)) options.push_queue_bytes_max = rng.Below(4096);
+  // With a small sample even the few keys of a run are worth a descent.
+  if (rng.OneIn(2)) options.sample_count = 1 + rng.Below(4);
   options.push_calls_max = 1 + rng.Below(2);
   options.storage.sync = DrawSyncPolicy(rng);
   options.storage.limits = {.key_bytes_max = 64,
@@ -143,6 +145,9 @@ SimulationConfig DrawConfig(Length length, base::Random& rng) {
     Lengthen(config, rng);
   } else if (config.nodes[0].replica.storage.memory_limit_bytes != 0 && rng.OneIn(6)) {
     SlowDisksDown(config, rng);
+  } else if (config.nodes[0].replica.sample_count == node::ReplicaOptions().sample_count &&
+             rng.OneIn(3)) {
+    config.absence = static_cast<Absence>(rng.Below(3));
   }
   return config;
 }

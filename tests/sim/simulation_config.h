@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "absl/types/optional.h"
 #include "base/random.h"
 #include "tests/sim/client.h"
 #include "tests/sim/nemesis.h"
@@ -17,6 +18,9 @@ namespace slipstream::sim {
 
 // A long run has many keys, and lives in which spills, merges and compaction meet several faults.
 enum class Length { kShort, kLong };
+
+// How a node comes to lack a few keys of many, for the cost of its repair to be checked.
+enum class Absence { kStopped, kKilledAfterLoad, kWithoutMarks };
 
 struct SimulationConfig {
   std::vector<NodeConfig> nodes;
@@ -30,6 +34,7 @@ struct SimulationConfig {
   // Bits to flip at the end on one disk; and whether its node then starts anew, or just reads.
   size_t flip_count = 0;
   bool restarts_damaged = false;
+  absl::optional<Absence> absence;  // Last of all.
 };
 
 // Draws a configuration of 3 to 5 nodes.

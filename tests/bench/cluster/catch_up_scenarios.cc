@@ -87,10 +87,7 @@ struct Healing {
 
 absl::StatusOr<Healing> MeasureHealing(Bench& bench, Cluster& cluster, const Subject& subject) {
   SLIP_ASSIGN_OR_RETURN(const int64_t bytes_before, cluster.WireBytes());
-  const auto fetched = [&] {
-    return cluster.member(kAbsent).Status().repair().received_record_count();
-  };
-  const uint64_t fetched_before = fetched();
+  const v1::RepairStats before = cluster.member(kAbsent).Status().repair();
   const absl::Time start = absl::Now();
   SLIP_RETURN_IF_ERROR(Reunite(cluster));
   const absl::Time contact = absl::Now();
@@ -100,12 +97,15 @@ absl::StatusOr<Healing> MeasureHealing(Bench& bench, Cluster& cluster, const Sub
   const Healing healing{.contact_seconds = absl::ToDoubleSeconds(contact - start),
                         .seconds = absl::ToDoubleSeconds(end - contact),
                         .wire_bytes = static_cast<double>(bytes_after - bytes_before)};
-  // A pass is counted when it ends, which may be just after its last record.
+  // A repair is counted when it ends, which may be just after its last record.
   SLIP_RETURN_IF_ERROR(cluster.AwaitRest());
+  const v1::RepairStats after = cluster.member(kAbsent).Status().repair();
   bench.report().Add(subject, {{"contact_seconds", healing.contact_seconds},
                                {"seconds", healing.seconds},
                                {"wire_bytes", healing.wire_bytes},
-                               {"fetched_records", fetched() - fetched_before}});
+                               {"metadata_bytes", after.metadata_bytes() - before.metadata_bytes()},
+                               {"fetched_records",
+                                after.received_record_count() - before.received_record_count()}});
   return healing;
 }
 
@@ -129,14 +129,6 @@ absl::StatusOr<double> MeasurePlainStream(Bench& bench) {
   SLIP_RETURN_IF_ERROR(RunPipelineLoad(load).status());
   SLIP_RETURN_IF_ERROR(alone->AwaitEqual());
   return bench.Measure({.workload = "plain_stream"}, load);
-}
-
-absl::Status AwaitToken(const Daemon& member, const std::string& token) {
-  Kv stub(member.channel());
-  v1::WaitRequest request;
-  request.set_token(token);
-  return Await("the missed writes",
-               [&] { return Ask(stub, &Kv::Wait, request).level() != v1::LEVEL_UNSPECIFIED; });
 }
 
 }  // namespace
@@ -166,7 +158,7 @@ absl::Status MeasureCatchUpUnderLoad(Bench& bench) {
   std::atomic<bool> has_arrived = false;
   absl::Status arrival;
   std::thread waiter([&] {
-    arrival = AwaitToken(cluster->member(kAbsent), token);
+    arrival = cluster->member(kAbsent).AwaitToken(token);
     has_arrived = true;
   });
   load.operations = load.key_count;
@@ -206,7 +198,11 @@ absl::Status MeasureJoin(Bench& bench) {
   SLIP_RETURN_IF_ERROR(cluster->AwaitEqual());
   const double seconds = absl::ToDoubleSeconds(absl::Now() - start);
   const double rate = static_cast<double>(bench.Scaled(Bench::kManyKeys)) / seconds;
-  bench.report().Add({.workload = "join"}, {{"ops_per_s", rate}, {"seconds", seconds}});
+  SLIP_RETURN_IF_ERROR(cluster->AwaitRest());
+  const v1::RepairStats repair = cluster->member(kAbsent).Status().repair();
+  bench.report().Add(
+      {.workload = "join"},
+      {{"ops_per_s", rate}, {"seconds", seconds}, {"metadata_bytes", repair.metadata_bytes()}});
   bench.report().Add(AtLeast(100, "join: thousand keys a second"), rate / 1000);
   return absl::OkStatus();
 }

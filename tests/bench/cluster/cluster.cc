@@ -14,6 +14,7 @@
 #include "absl/strings/strip.h"
 #include "base/check.h"
 #include "base/status_macros.h"
+#include "slipstream/v1/kv.grpc.pb.h"
 #include "tests/bench/cluster/await.h"
 #include "tests/bench/free_port.h"
 
@@ -21,6 +22,7 @@ namespace slipstream::bench {
 namespace {
 
 using Admin = v1::AdminService::Stub;
+using Kv = v1::KvService::Stub;
 
 // `line` is what ss says of one connection.
 int64_t BytesOf(absl::string_view line) {
@@ -36,8 +38,9 @@ int64_t BytesOf(absl::string_view line) {
 
 }  // namespace
 
-Daemon::~Daemon() {
+void Daemon::Kill() {
   if (process_ != nullptr) process_->Kill();
+  process_.reset();
 }
 
 absl::Status Daemon::Start() {
@@ -84,6 +87,14 @@ size_t Daemon::ReachedCount() const {
       [](const v1::Member& member) { return !member.self() && member.reachable(); });
 }
 
+absl::Status Daemon::AwaitToken(const std::string& token) const {
+  Kv stub(channel_);
+  v1::WaitRequest request;
+  request.set_token(token);
+  return Await("the missed writes",
+               [&] { return Ask(stub, &Kv::Wait, request).level() != v1::LEVEL_UNSPECIFIED; });
+}
+
 absl::StatusOr<int64_t> Daemon::PayloadBytes() const {
   SLIP_ASSIGN_OR_RETURN(
       const std::string lines,
@@ -122,7 +133,7 @@ absl::Status Cluster::AwaitEqual() const {
   return Await("equal roots", [this] {
     std::set<std::string> roots;
     for (const std::unique_ptr<Daemon>& member : members_) {
-      // To ask for a root during a pass would have the same buckets hashed again and again.
+      // To ask for a root during a catch-up would have the same buckets hashed again and again.
       if (member->Status().replication().catching_up()) return false;
       roots.insert(member->Root());
     }

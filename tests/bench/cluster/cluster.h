@@ -30,17 +30,18 @@ class Daemon {
     std::string peers;
   };
   explicit Daemon(const Options& options) : options_(options) {}
-  // Kills it.
-  ~Daemon();
+  ~Daemon() { Kill(); }
 
   // Returns when it listens.
   absl::Status Start();
   // Sends SIGTERM and waits for the end.
   void Stop() { process_.reset(); }
+  void Kill();
   // Stops it and removes its data.
   void Wipe();
 
   const std::string& address() const { return options_.address; }
+  const std::string& directory() const { return options_.directory; }
 
   // For the rest it must have been started.
   pid_t pid() const { return process_->pid(); }
@@ -53,6 +54,8 @@ class Daemon {
   std::string Root() const;
   // How many peers have answered its last exchange of roots.
   size_t ReachedCount() const;
+  // Waits until it has the writes of `token`.
+  absl::Status AwaitToken(const std::string& token) const;
   // Of the requests and answers of its calls to peers so far.
   absl::StatusOr<int64_t> PayloadBytes() const;
 

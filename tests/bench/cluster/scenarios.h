@@ -34,11 +34,18 @@ absl::Status MeasureWatchers(Bench& bench);
 // `slipctl import` of 300,000 keys: its seconds, and lag_seconds from its end to equal roots.
 absl::Status MeasureImport(Bench& bench);
 
+// What it costs to find 1, 10 and 1,000 overwrites that one of two members has missed, among 10^5
+// and 10^6 keys. That member was stopped, killed just after 100,000 other overwrites, restored from
+// a snapshot, or has lost its file `marks`. The writer restarts too. The figures are of `status`:
+// the bytes are those of both members' repairs but for keys and values, and the round trips are
+// those of the member that made more.
+absl::Status MeasureRepairCost(Bench& bench);
+
 // The rest is on Bench::FullCluster. A member misses writes while it is stopped. It starts again
 // while the others are frozen, so that its recovery is not measured; then they go on.
 // contact_seconds are from there until an exchange of roots is seen to have succeeded across the
 // divide, and seconds from that exchange until all roots are seen to be equal. fetched_records are
-// those that this member took by catch-up or repair, not by push.
+// those that this member took by repair, not by push; metadata_bytes are all else that this took.
 
 // It has missed 100,000 overwrites. The plain stream is as many pipelined overwrites on a daemon
 // without peers and without other keys.

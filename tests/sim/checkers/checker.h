@@ -43,6 +43,12 @@ struct ExecutedWrite {
   storage::Lsn lsn = 0;                  // Of the last of them.
 };
 
+// By how much a node has fallen behind a cluster that is at rest, and has no other fault.
+struct Lag {
+  uint64_t key_count = 0;
+  uint64_t tombstone_count = 0;  // Of the cluster, if the node may have lost its marks for them.
+};
+
 // A node at rest.
 struct RestingNode {
   node::Replica* replica = nullptr;
@@ -80,6 +86,9 @@ class Checker {
   virtual void OnDamaged(size_t) {}
   // A node that is down got another disk: likewise.
   virtual void OnReplaced(size_t node, Replacement) { OnDamaged(node); }
+  // A node is about to return; a call of a node has looked for differences, with so many bytes.
+  virtual void OnFallenBehind(const Lag&) {}
+  virtual void OnSearched(size_t, size_t, size_t) {}
   // A node at any moment of a run.
   virtual void OnGlance(size_t, node::Replica&) {}
   // All faults have ended, no client writes any more; and later, perhaps again after a disk was

@@ -13,6 +13,7 @@ _INCLUDED = [
     "//merkle",
     "//node/replica",
     "//node/service",
+    "//node/service:field_error",
     "//node/store",
     "//node/store:marks_file",
     "//storage:types",

@@ -31,7 +31,7 @@ export function Repairs({ node: { members, sessions } }: { node: Serving }): VNo
   return (
     <Card title="Repairs">
       {repairs.length > 0 ? repairs : <p>No shard is known to need repair.</p>}
-      <h3 class="quiet">Sessions that this node began since its start</h3>
+      <h3 class="quiet">Repairs that this node began since its start</h3>
       <Figures
         values={{
           Finished: whole(sessions.ok_count),

@@ -17,7 +17,7 @@ export interface Serving {
   problems: string[];
   /** The others. */
   members: Member[];
-  /** Repair sessions that this node has begun, and the records that they moved. */
+  /** Repairs that this node has begun, and the records that they moved. */
   sessions: { ok_count: number; failed_count: number; received_count: number; sent_count: number };
   traffic: Traffic;
   memory: Memory;

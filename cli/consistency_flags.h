@@ -1,19 +1,19 @@
-// TermsFlags: --level and --token-file; and versions as flags name them.
-#ifndef SLIPSTREAM_CLI_TERMS_FLAGS_H_
-#define SLIPSTREAM_CLI_TERMS_FLAGS_H_
+// ConsistencyFlags: --level and --token-file; and versions as flags name them.
+#ifndef SLIPSTREAM_CLI_CONSISTENCY_FLAGS_H_
+#define SLIPSTREAM_CLI_CONSISTENCY_FLAGS_H_
 
 #include <string>
 
 #include "CLI/App.hpp"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "cli/client/terms.h"
+#include "cli/client/consistency.h"
 #include "slipstream/v1/kv.pb.h"
 
 namespace slipstream::cli {
 
 // Holds the arguments. Not thread-safe.
-class TermsFlags {
+class ConsistencyFlags {
  public:
   // These add flags to `command`, which this object must outlive: both, or --token-file alone.
   void AddToWrite(CLI::App& command) { AddBothTo(command, "the node's --write-level"); }
@@ -23,8 +23,8 @@ class TermsFlags {
   bool has_level() const { return !level_text_.empty(); }
   bool has_token_file() const { return !token_path_.empty(); }
 
-  // A usage error for an unknown level; others as of Terms::Open.
-  absl::StatusOr<Terms> Open() const;
+  // A usage error for an unknown level; others as of Consistency::Open.
+  absl::StatusOr<Consistency> Open() const;
 
  private:
   void AddBothTo(CLI::App& command, absl::string_view default_level);
@@ -38,4 +38,4 @@ absl::StatusOr<v1::Version> ParseVersionFlag(const char* flag, absl::string_view
 
 }  // namespace slipstream::cli
 
-#endif  // SLIPSTREAM_CLI_TERMS_FLAGS_H_
+#endif  // SLIPSTREAM_CLI_CONSISTENCY_FLAGS_H_

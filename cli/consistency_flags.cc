@@ -1,4 +1,4 @@
-#include "cli/terms_flags.h"
+#include "cli/consistency_flags.h"
 
 #include <cstdint>
 
@@ -12,7 +12,7 @@
 
 namespace slipstream::cli {
 
-void TermsFlags::AddBothTo(CLI::App& command, absl::string_view default_level) {
+void ConsistencyFlags::AddBothTo(CLI::App& command, absl::string_view default_level) {
   command
       .add_option("--level", level_text_,
                   absl::StrCat("one, quorum or all (of the members;\ndefault ", default_level, ")"))
@@ -21,7 +21,7 @@ void TermsFlags::AddBothTo(CLI::App& command, absl::string_view default_level) {
   AddTokenFileTo(command);
 }
 
-void TermsFlags::AddTokenFileTo(CLI::App& command) {
+void ConsistencyFlags::AddTokenFileTo(CLI::App& command) {
   command
       .add_option("--token-file", token_path_,
                   "See all that earlier commands with this file\nwrote or read, on any node")
@@ -29,11 +29,11 @@ void TermsFlags::AddTokenFileTo(CLI::App& command) {
       ->check(base::WhyNoValue);
 }
 
-absl::StatusOr<Terms> TermsFlags::Open() const {
-  if (!has_level()) return Terms::Open(v1::LEVEL_UNSPECIFIED, token_path_);
+absl::StatusOr<Consistency> ConsistencyFlags::Open() const {
+  if (!has_level()) return Consistency::Open(v1::LEVEL_UNSPECIFIED, token_path_);
   for (const v1::Level level : {v1::LEVEL_ONE, v1::LEVEL_QUORUM, v1::LEVEL_ALL}) {
     if (absl::EqualsIgnoreCase(level_text_, LevelName(level)))
-      return Terms::Open(level, token_path_);
+      return Consistency::Open(level, token_path_);
   }
   return UsageError(
       absl::StrCat("--level: ", Quote(level_text_), " is not a level; write one, quorum or all"));

@@ -1,7 +1,7 @@
-// Terms: the level and the token that a command's requests carry, and the token that it leaves to
-// the next command. What they give: docs/consistency.md.
-#ifndef SLIPSTREAM_CLI_CLIENT_TERMS_H_
-#define SLIPSTREAM_CLI_CLIENT_TERMS_H_
+// Consistency: the level and the token that a command's requests carry, and the token that it
+// leaves to the next command. What they give: docs/consistency.md.
+#ifndef SLIPSTREAM_CLI_CLIENT_CONSISTENCY_H_
+#define SLIPSTREAM_CLI_CLIENT_CONSISTENCY_H_
 
 #include <optional>
 #include <string>
@@ -15,18 +15,18 @@
 namespace slipstream::cli {
 
 // Thread-compatible.
-class Terms {
+class Consistency {
  public:
   // The server's own level, and no token.
-  Terms() = default;
+  Consistency() = default;
   // `token_path` may be empty. Errors as of OpenTokenFile.
-  static absl::StatusOr<Terms> Open(v1::Level level, const std::string& token_path);
+  static absl::StatusOr<Consistency> Open(v1::Level level, const std::string& token_path);
 
   v1::Level level() const { return level_; }
   // Whether a node that ignores levels and tokens would break them.
-  bool are_binding() const { return level_ > v1::LEVEL_ONE || !token_path_.empty(); }
+  bool is_binding() const { return level_ > v1::LEVEL_ONE || !token_path_.empty(); }
 
-  // Returns `request` with those of the terms that it has a field for.
+  // Returns `request` with the token, and with the level if it has a field for one.
   template <typename Request>
   Request Attach(Request request) const {
     if constexpr (requires { request.set_level(level_); }) request.set_level(level_);
@@ -50,4 +50,4 @@ class Terms {
 
 }  // namespace slipstream::cli
 
-#endif  // SLIPSTREAM_CLI_CLIENT_TERMS_H_
+#endif  // SLIPSTREAM_CLI_CLIENT_CONSISTENCY_H_

@@ -1,4 +1,4 @@
-#include "cli/client/terms.h"
+#include "cli/client/consistency.h"
 
 #include <utility>
 
@@ -7,17 +7,17 @@
 
 namespace slipstream::cli {
 
-absl::StatusOr<Terms> Terms::Open(v1::Level level, const std::string& token_path) {
-  Terms terms;
-  terms.level_ = level;
-  if (token_path.empty()) return terms;
-  terms.token_path_ = token_path;
-  SLIP_ASSIGN_OR_RETURN(terms.given_, OpenTokenFile(token_path));
-  terms.saved_ = terms.given_;
-  return terms;
+absl::StatusOr<Consistency> Consistency::Open(v1::Level level, const std::string& token_path) {
+  Consistency consistency;
+  consistency.level_ = level;
+  if (token_path.empty()) return consistency;
+  consistency.token_path_ = token_path;
+  SLIP_ASSIGN_OR_RETURN(consistency.given_, OpenTokenFile(token_path));
+  consistency.saved_ = consistency.given_;
+  return consistency;
 }
 
-absl::Status Terms::Note(absl::string_view token) {
+absl::Status Consistency::Note(absl::string_view token) {
   if (token_path_.empty() || token.empty()) return absl::OkStatus();
   SLIP_ASSIGN_OR_RETURN(gossip::Token seen, gossip::ParseToken(token));
   if (seen_.has_value()) seen.Add(*seen_);
@@ -25,7 +25,7 @@ absl::Status Terms::Note(absl::string_view token) {
   return absl::OkStatus();
 }
 
-absl::Status Terms::Save() {
+absl::Status Consistency::Save() {
   if (!seen_.has_value()) return absl::OkStatus();
   std::string text = gossip::ToString(*seen_);
   if (text == saved_) return absl::OkStatus();

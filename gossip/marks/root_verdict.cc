@@ -1,0 +1,56 @@
+#include "gossip/marks/root_verdict.h"
+
+#include "base/status_macros.h"
+#include "gossip/marks/vote_check.h"
+#include "gossip/node_check.h"
+
+namespace slipstream::gossip {
+namespace {
+
+absl::Status CheckMember(const RootAnswer& peer, const NodeSummary& own,
+                         absl::Span<const RootAnswer> peers) {
+  SLIP_RETURN_IF_ERROR(peer.error);
+  const NodeSummary& node = peer.summary;
+  SLIP_RETURN_IF_ERROR(CheckCluster(node.cluster_name, own.cluster_name));
+  if (node.node_id == own.node_id) return SharedIdError(peer.endpoint, node, "this node", own);
+  for (const RootAnswer& other : peers) {
+    if (!other.error.ok() || other.summary.node_id != node.node_id) continue;
+    if (IsSameRun(other.summary, node)) continue;
+    return SharedIdError(peer.endpoint, node, other.endpoint, other.summary);
+  }
+  return absl::OkStatus();
+}
+
+// Whether the marks of the two say why their roots differ, if they do.
+bool MayBeTraffic(const RootAnswer& own, const RootAnswer& peer) {
+  if (!peer.standing.has_value() || peer.standing->needs_repair || own.standing->needs_repair) {
+    return false;
+  }
+  const bool hold_the_same = peer.standing->heads == own.standing->heads &&
+                             peer.standing->ahead.empty() && own.standing->ahead.empty();
+  return !hold_the_same || (!own.summary.settling && peer.summary.root == own.summary.root);
+}
+
+}  // namespace
+
+RootVerdict JudgeRoots(const RootAnswer& own, absl::Span<const RootAnswer> peers) {
+  RootVerdict verdict{.is_converged = !own.summary.settling, .is_traffic = true};
+  std::vector<NamedStanding> standings = {{own.summary.name, *own.standing}};
+  for (const RootAnswer& peer : peers) {
+    const bool is_member = verdict.errors.emplace_back(CheckMember(peer, own.summary, peers)).ok();
+    if (!is_member || peer.summary.settling || peer.summary.root != own.summary.root) {
+      verdict.is_converged = false;
+    }
+    if (!is_member || !MayBeTraffic(own, peer)) verdict.is_traffic = false;
+    if (peer.standing.has_value()) standings.push_back({peer.summary.name, *peer.standing});
+  }
+  if (verdict.is_converged) verdict.is_traffic = false;
+  for (const NamedStanding& each : standings) {
+    verdict.held.Add(each.standing.heads);
+    verdict.held.Add(each.standing.ahead);
+  }
+  if (standings.size() == peers.size() + 1) verdict.vote_problem = WhyNotAllCount(standings);
+  return verdict;
+}
+
+}  // namespace slipstream::gossip

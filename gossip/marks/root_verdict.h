@@ -1,0 +1,40 @@
+// Whether the members agree, judged from what each has told of itself at about one moment. This is
+// the verdict of `slipctl root`.
+#ifndef SLIPSTREAM_GOSSIP_MARKS_ROOT_VERDICT_H_
+#define SLIPSTREAM_GOSSIP_MARKS_ROOT_VERDICT_H_
+
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/types/optional.h"
+#include "absl/types/span.h"
+#include "gossip/marks/standing.h"
+#include "gossip/marks/token.h"
+#include "gossip/node_summary.h"
+
+namespace slipstream::gossip {
+
+// What a node has answered.
+struct RootAnswer {
+  std::string endpoint = {};
+  absl::Status error = {};  // Else it has told the next two.
+  NodeSummary summary = {};
+  absl::optional<Standing> standing = {};  // None: it runs a version without marks.
+};
+
+struct RootVerdict {
+  // For each peer: its error, or why it is no member beside the others, whatever its root is.
+  std::vector<absl::Status> errors;
+  bool is_converged = false;  // All have answered with one root.
+  bool is_traffic = false;    // Else writes under way may be all that tells them apart.
+  Token held;                 // All that the members held when they answered.
+  std::string vote_problem;   // As WhyNotAllCount; empty also unless all have told their standing.
+};
+
+// `own` has a standing, and none of `peers` is that node.
+RootVerdict JudgeRoots(const RootAnswer& own, absl::Span<const RootAnswer> peers);
+
+}  // namespace slipstream::gossip
+
+#endif  // SLIPSTREAM_GOSSIP_MARKS_ROOT_VERDICT_H_

@@ -1,0 +1,54 @@
+#include "node/rpc/grpc_consistency.h"
+
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "absl/types/optional.h"
+#include "base/version.h"
+#include "node/service/field_error.h"
+#include "node/wire/wire_values.h"
+
+namespace slipstream::node {
+namespace {
+
+// gRPC's clients refuse more than 8 KiB of metadata.
+constexpr size_t kTrailerBytesMax = 6 << 10;
+
+}  // namespace
+
+v1::Level ToProto(gossip::Level level) {
+  if (level == gossip::Level::kOne) return v1::LEVEL_ONE;
+  return level == gossip::Level::kQuorum ? v1::LEVEL_QUORUM : v1::LEVEL_ALL;
+}
+
+absl::Status GrpcConsistency::ReadLevel(v1::Level level, Use use) {
+  if (!v1::Level_IsValid(level)) return InvalidField("level", absl::StrCat(level, " is no level"));
+  absl::optional<gossip::Level> named;
+  for (const auto each : {gossip::Level::kOne, gossip::Level::kQuorum, gossip::Level::kAll}) {
+    if (level == ToProto(each)) named = each;
+  }
+  SetLevel(named, use);
+  return absl::OkStatus();
+}
+
+void GrpcConsistency::AddTrailers(const absl::Status& status) const {
+  if (absl::IsNotFound(status)) {
+    const std::string token = TokenText();
+    if (token.size() <= kTrailerBytesMax) context_.AddTrailingMetadata(kTokenMetadata, token);
+  } else if (!status.ok() && last_written().hlc != 0) {
+    context_.AddTrailingMetadata(kVersionMetadata, base::ToString(last_written()));
+  }
+}
+
+absl::Time GrpcConsistency::deadline() const {
+  const auto deadline = context_.deadline();
+  return deadline == deadline.max() ? absl::InfiniteFuture() : absl::FromChrono(deadline);
+}
+
+void GrpcConsistency::Describe(const gossip::Superseded& superseded,
+                               v1::Superseded& message) const {
+  *message.mutable_version() = ToProto(base::Version{superseded.hlc, last_written().actor});
+  *message.mutable_by() = ToProto(superseded.by);
+}
+
+}  // namespace slipstream::node

@@ -1,0 +1,79 @@
+// GrpcConsistency: the Consistency of a call that came by gRPC. It reads the level and the token
+// from a request, and writes them into a response or into the trailers.
+#ifndef SLIPSTREAM_NODE_RPC_GRPC_CONSISTENCY_H_
+#define SLIPSTREAM_NODE_RPC_GRPC_CONSISTENCY_H_
+
+#include <cstddef>
+
+#include "absl/status/status.h"
+#include "absl/time/time.h"
+#include "base/status_macros.h"
+#include "gossip/marks/level.h"
+#include "gossip/marks/standing.h"
+#include "grpcpp/server_context.h"
+#include "node/service/consistency.h"
+#include "node/service/method.h"
+#include "node/service/service.h"
+#include "node/threads/call_gate.h"
+#include "slipstream/v1/kv.pb.h"
+
+namespace slipstream::node {
+
+// Entries of the trailing metadata.
+inline constexpr char kTokenMetadata[] = "slipstream-token";
+inline constexpr char kVersionMetadata[] = "slipstream-version";
+
+v1::Level ToProto(gossip::Level level);
+
+constexpr Consistency::Use UseOf(Method method) {
+  return TraitsOf(method).access == Access::kWrite ? Consistency::Use::kWrite
+                                                   : Consistency::Use::kRead;
+}
+
+// Thread-compatible.
+class GrpcConsistency final : private Client, public Consistency {
+ public:
+  // All must outlive this object. `ticket` counts what the service holds for the call; a stream
+  // that counts its memory by itself gives none.
+  GrpcConsistency(const Service* service, grpc::CallbackServerContext* context,
+                  CallGate::Ticket* ticket = nullptr)
+      : Consistency(service, this), context_(*context), ticket_(ticket) {}
+
+  // INVALID_ARGUMENT (MESSAGE_INVALID) for what is no level, or no token.
+  absl::Status ReadLevel(v1::Level level, Use use);
+  template <typename Request>
+  absl::Status Read(const Request& request, Use use) {
+    if constexpr (requires { request.level(); }) {
+      SLIP_RETURN_IF_ERROR(ReadLevel(request.level(), use));
+    }
+    return SetToken(request.token());
+  }
+
+  // Sets those of token, level and superseded that `response` has.
+  template <typename Response>
+  void Tell(Response& response) const {
+    response.set_token(TokenText());
+    if constexpr (requires { response.level(); }) response.set_level(ToProto(level()));
+    if constexpr (requires { response.superseded(); }) {
+      for (const gossip::Superseded& each : superseded())
+        Describe(each, *response.add_superseded());
+    }
+  }
+  // For a call that is about to end with `status`: adds what the client needs in spite of it.
+  void AddTrailers(const absl::Status& status) const;
+
+ private:
+  absl::Time deadline() const override;
+  bool is_gone() const override { return context_.IsCancelled(); }
+  absl::Status Hold(size_t bytes) override {
+    return ticket_ == nullptr ? absl::OkStatus() : ticket_->AddBytes(bytes);
+  }
+  void Describe(const gossip::Superseded& superseded, v1::Superseded& message) const;
+
+  grpc::CallbackServerContext& context_;
+  CallGate::Ticket* const ticket_;
+};
+
+}  // namespace slipstream::node
+
+#endif  // SLIPSTREAM_NODE_RPC_GRPC_CONSISTENCY_H_

@@ -1,0 +1,124 @@
+#include "node/service/consistency.h"
+
+#include <algorithm>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "base/status_macros.h"
+#include "gossip/marks/waits.h"
+#include "gossip/members.h"
+#include "node/service/field_error.h"
+
+namespace slipstream::node {
+namespace {
+
+// Of the client's time, so much is left for the way back: a fifth, within these bounds.
+constexpr absl::Duration kMarginMin = absl::Milliseconds(2);
+constexpr absl::Duration kMarginMax = absl::Milliseconds(300);
+// Some 3,000 versions.
+constexpr size_t kTokenBytesMax = 64 << 10;
+
+}  // namespace
+
+absl::Status Consistency::SetToken(absl::string_view text) {
+  if (text.size() > kTokenBytesMax) {
+    return InvalidField("token", absl::StrCat(text.size(), " bytes, of at most ", kTokenBytesMax));
+  }
+  SLIP_ASSIGN_OR_RETURN(given_, gossip::ParseToken(text));
+  token_ = given_;
+  return absl::OkStatus();
+}
+
+void Consistency::SetLevel(absl::optional<gossip::Level> level, Use use) {
+  level_ = level.value_or(use == Use::kWrite ? service_.write_level : gossip::Level::kOne);
+}
+
+absl::Duration Consistency::Patience() const {
+  const absl::Time deadline = client_.deadline();
+  if (deadline == absl::InfiniteFuture()) {
+    return gossip::TimeoutOver(service_.replica->round_trip_max(), kWaitWithoutDeadline);
+  }
+  const absl::Duration left = deadline - service_.host->Now();
+  return std::clamp(left - std::clamp(left / 5, kMarginMin, kMarginMax), absl::ZeroDuration(),
+                    kWaitMax);
+}
+
+void Consistency::AwaitMet(Then then) const {
+  const Service& service = service_;  // This object may be gone when Admit returns.
+  auto go_on = [this, then = std::move(then)](const absl::Status& status) mutable {
+    if (!status.ok()) return then(status);
+    // Nothing is written for a client that has given up meanwhile.
+    if (client_.is_gone()) return then(absl::CancelledError("the client is gone"));
+    service_.host->RunOnReader(std::move(then));
+  };
+  service.replica->Admit(given_, level_, Patience(), std::move(go_on));
+  service.host->WakeProtocol();
+}
+
+void Consistency::NoteWritten(absl::Span<const base::Version> versions) {
+  for (const base::Version& version : versions) {
+    last_written_ = std::max(last_written_, version);
+    if (level_ != gossip::Level::kOne) written_.push_back(version.hlc);
+  }
+  token_.Add(last_written_);
+}
+
+void Consistency::WhenReached(storage::Lsn lsn, Then then) {
+  if (written_.empty()) return service_.host->RunWhenDurable(lsn, std::move(then));
+  std::sort(written_.begin(), written_.end());
+  gossip::Wait::Done done = [this, then = std::move(then)](
+                                const absl::Status& status,
+                                std::vector<gossip::Superseded> superseded) mutable {
+    // Writes of other calls may lie between these.
+    std::erase_if(superseded, [this](const gossip::Superseded& each) {
+      return !std::binary_search(written_.begin(), written_.end(), each.hlc);
+    });
+    superseded_ = std::move(superseded);
+    written_.clear();
+    then(status);
+  };
+  service_.host->RunWhenDurable(
+      lsn, [this, done = std::move(done)](const absl::Status& durable) mutable {
+        if (!durable.ok()) return done(durable, {});
+        service_.Await({.token = {last_written_},
+                        .level = level_,
+                        .timeout = Patience(),
+                        .first_written = written_.front(),
+                        .done = std::move(done)});
+      });
+}
+
+void Consistency::WhenAllReadReached(storage::Lsn lsn, Then then) {
+  absl::StatusOr<absl::optional<gossip::Token>> all;
+  // After a crash each attempt takes the survey a step further.
+  do {
+    all = service_.replica->TokenOfAll(given_, &lsn);
+    if (!all.ok()) return then(all.status());
+  } while (!all->has_value() && adopts_all_read_);
+  has_token_ = all->has_value();
+  if (has_token_) token_ = **all;
+  if (adopts_all_read_) return WhenTokenReached(/*doubted=*/{}, std::move(then));
+  WhenReached(lsn, std::move(then));
+}
+
+void Consistency::WhenTokenReached(const base::Version& doubted, Then then) const {
+  if (token_.empty() && level_ == gossip::Level::kOne) return then(absl::OkStatus());
+  if (const absl::Status status = service_.replica->CheckVersions(); !status.ok()) {
+    return then(status);
+  }
+  auto done = [this, then = std::move(then)](const absl::Status& status, auto) mutable {
+    if (!status.ok()) return then(status);
+    service_.host->RunWhenDurable(service_.replica->store().ExposedLsn(), std::move(then));
+  };
+  service_.Await({.token = token_,
+                  .level = level_,
+                  .timeout = Patience(),
+                  .doubted = doubted,
+                  .done = std::move(done)});
+}
+
+std::string Consistency::TokenText() const {
+  return has_token_ ? ToString(service_.replica->store().ledger().Shorten(token_)) : "";
+}
+
+}  // namespace slipstream::node

@@ -1,0 +1,128 @@
+#include "node/service/group_run.h"
+
+#include <algorithm>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "absl/types/optional.h"
+#include "absl/types/span.h"
+#include "base/error_reason.h"
+
+namespace slipstream::node {
+
+GroupRun::GroupRun(Consistency* consistency, std::vector<Operation> operations)
+    : consistency_(*consistency),
+      service_(consistency->service()),
+      operations_(std::move(operations)) {
+  results_.reserve(operations_.size());
+  if (AccessFor(operations_) == Access::kRead) consistency_.DropLevel();
+}
+
+bool GroupRun::RunAtOnce() { return consistency_.IsMet() && Run(Reads::kInMemory); }
+
+void GroupRun::RunRest(Then then) {
+  auto run = [this, then = std::move(then)](const absl::Status& status) mutable {
+    if (status.ok()) Run(Reads::kAlsoFromDisk);
+    then(status);
+  };
+  // A group that has begun is not refused halfway.
+  if (!results_.empty() || consistency_.IsMet()) return service_.host->RunOnReader(std::move(run));
+  consistency_.AwaitMet([this, run = std::move(run)](const absl::Status& met) mutable {
+    if (met.ok()) return run(met);
+    Refuse(met);
+    service_.host->RunOnReader(std::move(run));
+  });
+}
+
+void GroupRun::Refuse(const absl::Status& status) {
+  results_.resize(operations_.size(), {.status = status});
+}
+
+std::vector<OperationResult> GroupRun::TakeResults() {
+  operations_ = std::vector<Operation>();
+  gathered_ = std::vector<storage::Mutation>();
+  return std::move(results_);
+}
+
+bool GroupRun::Run(Reads reads) {
+  while (results_.size() < operations_.size()) {
+    const Operation& operation = operations_[results_.size()];
+    // What the engine would say, but of one operation: it refuses a run of writes as a whole.
+    if (absl::Status status = CheckOperation(operation, service_.limits()); !status.ok()) {
+      results_.push_back({.status = std::move(status)});
+      continue;
+    }
+    if (operation.kind != Operation::Kind::kGet) {
+      Gather(operation);
+      continue;
+    }
+    WriteGathered();  // So that the get sees them.
+    if (auto known = service_.replica->GetInMemory(operation.key, service_.host->Now())) {
+      AnswerGet(*std::move(known));
+    } else if (reads == Reads::kInMemory) {
+      return false;
+    } else {
+      GetConsecutive();
+    }
+  }
+  WriteGathered();
+  return true;
+}
+
+void GroupRun::Gather(const Operation& operation) {
+  // Only a time to live needs the clock.
+  const absl::StatusOr<storage::Mutation> mutation =
+      MutationOf(operation, operation.ttl.has_value() ? service_.host->Now() : absl::UnixEpoch());
+  if (mutation.ok()) {
+    gathered_.push_back(*mutation);
+    written_.push_back(results_.size());
+  }
+  results_.push_back({.status = mutation.status()});
+}
+
+void GroupRun::WriteGathered() {
+  if (gathered_.empty()) return;
+  const absl::StatusOr<storage::WriteResult> result =
+      service_.Write(gathered_, storage::Atomicity::kEach);
+  const size_t first = written_.size() - gathered_.size();
+  for (size_t index = 0; index < gathered_.size(); ++index) {
+    OperationResult& outcome = results_[written_[first + index]];
+    outcome.status = result.status();
+    if (result.ok()) outcome.version = result->versions[index];
+  }
+  gathered_.clear();
+  if (!result.ok()) return written_.resize(first);
+  lsn_ = std::max(lsn_, result->lsn);
+  consistency_.NoteWritten(result->versions);
+}
+
+// Does the next operation, which is a get, and those that follow as long as they are gets.
+void GroupRun::GetConsecutive() {
+  std::vector<absl::string_view> keys;
+  for (const Operation& operation : absl::MakeConstSpan(operations_).subspan(results_.size())) {
+    const bool gets = operation.kind == Operation::Kind::kGet;
+    if (!gets || !CheckOperation(operation, service_.limits()).ok()) break;
+    keys.push_back(operation.key);
+  }
+  for (absl::StatusOr<storage::ReadResult>& read :
+       service_.replica->GetMany(keys, service_.host->Now(), kAnswerBytesMax)) {
+    read.ok() ? AnswerGet(*std::move(read)) : results_.push_back({.status = read.status()});
+  }
+}
+
+void GroupRun::AnswerGet(storage::ReadResult read) {
+  lsn_ = std::max(lsn_, read.lsn);
+  consistency_.NoteRead(read.version);
+  if (read.found && value_bytes_ > 0 && value_bytes_ + read.value.size() > kAnswerBytesMax) {
+    const absl::Status full = absl::ResourceExhaustedError(
+        absl::StrCat("the group's answer is full: ", value_bytes_, " bytes, of ", kAnswerBytesMax,
+                     "; get the rest in another group"));
+    return results_.push_back({.status = base::WithReason(full, base::kReasonAnswerSize)});
+  }
+  value_bytes_ += read.value.size();
+  results_.push_back(
+      {.is_absent = !read.found, .version = read.version, .value = std::move(read.value)});
+}
+
+}  // namespace slipstream::node

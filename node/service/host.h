@@ -1,0 +1,44 @@
+// Host: what the service needs of the process that it runs in. The server gives it threads, the
+// real clock and gRPC; the simulator gives it events.
+#ifndef SLIPSTREAM_NODE_SERVICE_HOST_H_
+#define SLIPSTREAM_NODE_SERVICE_HOST_H_
+
+#include "absl/functional/any_invocable.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "absl/types/span.h"
+#include "node/replica/peer_messages.h"
+#include "node/replica/replica_types.h"
+#include "storage/engine_results.h"
+#include "storage/entry.h"
+
+namespace slipstream::node {
+
+// The next step of a call. It is run once: with OK, or with why the call cannot go on.
+using Then = absl::AnyInvocable<void(const absl::Status&)>;
+
+// Thread-safe.
+class Host {
+ public:
+  virtual ~Host() = default;
+
+  // The wall clock.
+  virtual absl::Time Now() = 0;
+  // Runs `then`, which must be short, when the log is durable up to `lsn`; at once if it is.
+  virtual void RunWhenDurable(storage::Lsn lsn, Then then) = 0;
+  // Runs `then` where it may wait for the disk to read.
+  virtual void RunOnReader(Then then) = 0;
+  // Makes `call` at once, and runs `on_reply`, which must be short, with its outcome.
+  virtual void CallPeer(PeerCall call,
+                        absl::AnyInvocable<void(absl::StatusOr<PeerResponse>)> on_reply) = 0;
+  // The replica has written `mutations`, which are now to reach the disk.
+  virtual void OnWritten(absl::Span<const storage::Mutation> mutations,
+                         storage::Atomicity atomicity, const storage::WriteResult& result) = 0;
+  // Has the replica's protocol path tick soon.
+  virtual void WakeProtocol() = 0;
+};
+
+}  // namespace slipstream::node
+
+#endif  // SLIPSTREAM_NODE_SERVICE_HOST_H_

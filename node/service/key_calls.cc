@@ -1,0 +1,194 @@
+#include "node/service/key_calls.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <string>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "absl/types/optional.h"
+#include "base/error_reason.h"
+#include "base/status_macros.h"
+#include "gossip/marks/level.h"
+#include "node/replica/peer_answer.h"
+#include "node/service/level_read.h"
+#include "storage/entry.h"
+
+namespace slipstream::node {
+namespace {
+
+using Reads = std::vector<storage::ReadResult>;
+
+// Runs `done` with `result` when that may leave the node.
+template <typename Result>
+void Release(Consistency& consistency, storage::Lsn lsn, Result result, Done<Result> done) {
+  consistency.WhenReached(lsn, [result = std::move(result),
+                                done = std::move(done)](const absl::Status& reached) mutable {
+    reached.ok() ? done(std::move(result)) : done(reached);
+  });
+}
+
+// Runs `then` on a reader when the call may begin.
+void WhenMetOnReader(Consistency& consistency, Then then) {
+  if (!consistency.IsMet()) return consistency.AwaitMet(std::move(then));
+  consistency.service().host->RunOnReader(std::move(then));
+}
+
+void AnswerRead(Consistency& consistency, storage::ReadResult read,
+                Done<storage::ReadResult> done) {
+  consistency.NoteRead(read.version);
+  if (const absl::Status held = consistency.client().Hold(read.value.size()); !held.ok()) {
+    return done(held);
+  }
+  const storage::Lsn lsn = read.lsn;
+  if (lsn == 0) return done(std::move(read));
+  Release(consistency, lsn, std::move(read), std::move(done));
+}
+
+// Waits for the disk.
+void ReadOne(Consistency& consistency, absl::string_view key, Done<storage::ReadResult> done) {
+  if (consistency.level() != gossip::Level::kOne) {
+    auto answer = [&consistency, done = std::move(done)](absl::StatusOr<Reads> reads) mutable {
+      if (!reads.ok()) return done(reads.status());
+      AnswerRead(consistency, std::move(reads->front()), std::move(done));
+    };
+    return ReadAtLevel(consistency, {std::string(key)}, std::move(answer));
+  }
+  const Service& service = consistency.service();
+  absl::StatusOr<storage::ReadResult> read = service.replica->Get(key, service.host->Now());
+  if (!read.ok()) return done(read.status());
+  AnswerRead(consistency, *std::move(read), std::move(done));
+}
+
+void AnswerReads(Consistency& consistency, absl::StatusOr<Reads> reads, Done<Reads> done) {
+  if (!reads.ok()) return done(reads.status());
+  storage::Lsn lsn = 0;
+  size_t bytes = 0;
+  size_t count = 0;
+  for (const storage::ReadResult& read : *reads) {
+    if (bytes > 0 && bytes + read.value.size() > kAnswerBytesMax) break;
+    bytes += read.value.size();
+    lsn = std::max(lsn, read.lsn);
+    consistency.NoteRead(read.version);
+    ++count;
+  }
+  reads->resize(count);
+  if (const absl::Status held = consistency.client().Hold(bytes); !held.ok()) return done(held);
+  Release(consistency, lsn, *std::move(reads), std::move(done));
+}
+
+absl::StatusOr<Reads> ReadHere(const Service& service, absl::Span<const absl::string_view> keys) {
+  Reads reads;
+  for (auto& read : service.replica->GetMany(keys, service.host->Now(), kAnswerBytesMax)) {
+    if (!read.ok()) return read.status();
+    reads.push_back(*std::move(read));
+  }
+  return reads;
+}
+
+void AnswerWrite(Consistency& consistency, absl::StatusOr<storage::WriteResult> written,
+                 Done<Versions> done) {
+  if (!written.ok()) return done(written.status());
+  consistency.NoteWritten(written->versions);
+  Release(consistency, written->lsn, std::move(written->versions), std::move(done));
+}
+
+absl::StatusOr<storage::WriteResult> WriteIf(const Service& service,
+                                             absl::Span<const storage::Precondition> preconditions,
+                                             absl::Span<const Operation> operations,
+                                             storage::Lsn* lsn) {
+  // The engine would take more: what a transaction's stream gathers.
+  SLIP_RETURN_IF_ERROR(CheckBatch(operations, service.limits()));
+  SLIP_ASSIGN_OR_RETURN(const std::vector<storage::Mutation> mutations,
+                        MutationsOf(operations, service.host->Now()));
+  return service.Transact(preconditions, mutations, lsn);
+}
+
+}  // namespace
+
+void ServeGet(Consistency& consistency, absl::string_view key, Done<storage::ReadResult> done) {
+  const Service& service = consistency.service();
+  if (consistency.level() == gossip::Level::kOne && consistency.IsMet()) {
+    absl::optional<storage::ReadResult> known =
+        service.replica->GetInMemory(key, service.host->Now());
+    if (known.has_value()) return AnswerRead(consistency, *std::move(known), std::move(done));
+  }
+  WhenMetOnReader(consistency,
+                  [&consistency, key, done = std::move(done)](const absl::Status& met) mutable {
+                    met.ok() ? ReadOne(consistency, key, std::move(done)) : done(met);
+                  });
+}
+
+void ServeMultiGet(Consistency& consistency, std::vector<absl::string_view> keys,
+                   Done<Reads> done) {
+  if (const size_t keys_max = consistency.service().limits().batch_operations_max;
+      keys.size() > keys_max) {
+    return done(base::WithReason(
+        absl::InvalidArgumentError(absl::StrCat(keys.size(), " keys, of at most ", keys_max)),
+        base::kReasonBatchSize));
+  }
+  auto read = [&consistency, keys = std::move(keys),
+               done = std::move(done)](const absl::Status& met) mutable {
+    if (!met.ok()) return done(met);
+    if (consistency.level() == gossip::Level::kOne) {
+      return AnswerReads(consistency, ReadHere(consistency.service(), keys), std::move(done));
+    }
+    ReadAtLevel(consistency, {keys.begin(), keys.begin() + std::min(keys.size(), kFetchKeyIdsMax)},
+                [&consistency, done = std::move(done)](absl::StatusOr<Reads> reads) mutable {
+                  AnswerReads(consistency, std::move(reads), std::move(done));
+                });
+  };
+  WhenMetOnReader(consistency, std::move(read));
+}
+
+void ServeWrite(Consistency& consistency, Operation operation, Done<Versions> done) {
+  consistency.WhenMet([&consistency, operation = std::move(operation),
+                       done = std::move(done)](const absl::Status& met) mutable {
+    if (!met.ok()) return done(met);
+    const Service& service = consistency.service();
+    const absl::StatusOr<storage::Mutation> mutation = MutationOf(operation, service.host->Now());
+    if (!mutation.ok()) return done(mutation.status());
+    AnswerWrite(consistency, service.Write({&*mutation, 1}, storage::Atomicity::kEach),
+                std::move(done));
+  });
+}
+
+void ServeBatch(Consistency& consistency, std::vector<Operation> operations, Done<Versions> done) {
+  if (operations.empty()) consistency.DropLevel();
+  consistency.WhenMet([&consistency, operations = std::move(operations),
+                       done = std::move(done)](const absl::Status& met) mutable {
+    if (!met.ok()) return done(met);
+    const Service& service = consistency.service();
+    const auto mutations = MutationsOf(operations, service.host->Now());
+    if (!mutations.ok()) return done(mutations.status());
+    AnswerWrite(consistency, service.Write(*mutations, storage::Atomicity::kAll), std::move(done));
+  });
+}
+
+void ServeTransact(Consistency& consistency, std::vector<storage::Precondition> preconditions,
+                   std::vector<Operation> operations, Done<Versions> done) {
+  if (operations.empty()) consistency.DropLevel();
+  auto transact = [&consistency, preconditions = std::move(preconditions),
+                   operations = std::move(operations),
+                   done = std::move(done)](const absl::Status& met) mutable {
+    if (!met.ok()) return done(met);
+    const Service& service = consistency.service();
+    storage::Lsn lsn = 0;
+    absl::StatusOr<storage::WriteResult> written =
+        WriteIf(service, preconditions, operations, &lsn);
+    if (written.ok()) return AnswerWrite(consistency, std::move(written), std::move(done));
+    // A conflict tells of records, too.
+    service.host->RunWhenDurable(
+        lsn, [refusal = written.status(), done = std::move(done)](
+                 const absl::Status& durable) mutable { done(durable.ok() ? refusal : durable); });
+  };
+  WhenMetOnReader(consistency, std::move(transact));  // Its preconditions may have to be read.
+}
+
+void ServeWait(Consistency& consistency, const base::Version& version, Then done) {
+  consistency.NoteRead(version);
+  consistency.WhenTokenReached(version, std::move(done));
+}
+
+}  // namespace slipstream::node

@@ -1,0 +1,115 @@
+// What the simulator's clients and hosts never do: give up, and refuse.
+
+#include "node/service/key_calls.h"
+
+#include <cstddef>
+#include <utility>
+
+#include "absl/functional/any_invocable.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "absl/types/optional.h"
+#include "absl/types/span.h"
+#include "base/testing/status_matchers.h"
+#include "gmock/gmock.h"
+#include "gossip/marks/token.h"
+#include "gtest/gtest.h"
+#include "node/service/consistency.h"
+#include "node/service/host.h"
+#include "node/service/service.h"
+#include "node/testing/replica_cluster.h"
+#include "storage/engine.h"
+
+namespace slipstream::node {
+namespace {
+
+// Calls of node 0, with this fixture as their client and their host.
+class KeyCallsTest : public testing::Test, public Client, public Host {
+ protected:
+  KeyCallsTest() { cluster_.Run(absl::Seconds(5)); }
+
+  absl::Time deadline() const override { return cluster_.now() + absl::Seconds(30); }
+  bool is_gone() const override { return is_gone_; }
+  absl::Status Hold(size_t bytes) override {
+    return bytes <= room_ ? absl::OkStatus() : absl::ResourceExhaustedError("no room");
+  }
+
+  absl::Time Now() override { return cluster_.now(); }
+  void RunWhenDurable(storage::Lsn, Then then) override {
+    then(cluster_.at(0).engine().Flush(storage::Engine::FlushMode::kSync).status());
+  }
+  void RunOnReader(Then then) override { then(reader_status_); }
+  void CallPeer(PeerCall, absl::AnyInvocable<void(absl::StatusOr<PeerResponse>)>) override {
+    ADD_FAILURE() << "a call at ONE needs no peer";
+  }
+  void OnWritten(absl::Span<const storage::Mutation>, storage::Atomicity,
+                 const storage::WriteResult&) override {}
+  void WakeProtocol() override {}
+
+  auto Answer() {
+    return [this](const auto& result) {
+      EXPECT_FALSE(answer_.has_value()) << "a second answer";
+      answer_ = result.status();
+    };
+  }
+
+  // Begins a put whose token names a write that node 0 gets only by LetTokenArrive.
+  void BeginPutThatWaits() {
+    cluster_.Isolate(1, true);
+    ASSERT_OK(consistency_.SetToken(ToString(gossip::Token{cluster_.Put(1, "a", "").versions[0]})));
+    cluster_.Step();
+    ServeWrite(consistency_, {.key = "k", .value = "v"}, Answer());
+    ASSERT_FALSE(answer_.has_value());
+  }
+  void LetTokenArrive() {
+    cluster_.Isolate(1, false);
+    cluster_.Run(absl::Seconds(10));
+  }
+
+  ReplicaCluster cluster_{2};
+  const Service service_{.replica = &cluster_.at(0), .host = this};
+  Consistency consistency_{&service_, this};
+  bool is_gone_ = false;
+  size_t room_ = 100;
+  absl::Status reader_status_;
+  absl::optional<absl::Status> answer_;
+};
+
+TEST_F(KeyCallsTest, AWriteIsMadeWhenItsTokenHasArrived) {
+  BeginPutThatWaits();
+  LetTokenArrive();
+  EXPECT_EQ(answer_, absl::OkStatus());
+  EXPECT_EQ(cluster_.Get(0, "k"), "v");
+}
+
+TEST_F(KeyCallsTest, NothingIsWrittenForAClientThatHasGivenUpMeanwhile) {
+  BeginPutThatWaits();
+  is_gone_ = true;
+  LetTokenArrive();
+  EXPECT_TRUE(absl::IsCancelled(answer_.value()));
+  EXPECT_EQ(cluster_.Get(0, "k"), absl::nullopt);
+}
+
+TEST_F(KeyCallsTest, NothingIsWrittenIfNoReaderTakesTheCall) {
+  reader_status_ = absl::UnavailableError("the server stops");
+  ServeTransact(consistency_, {}, {{.key = "k", .value = "v"}}, Answer());
+  EXPECT_EQ(answer_, reader_status_);
+  EXPECT_EQ(cluster_.Get(0, "k"), absl::nullopt);
+}
+
+TEST_F(KeyCallsTest, AnAnswerThatTheClientMayNotHoldIsRefused) {
+  cluster_.Put(0, "a", "12345");
+  cluster_.Put(0, "b", "12345");
+  room_ = 9;
+  ServeMultiGet(consistency_, {"a", "b"}, Answer());
+  EXPECT_TRUE(absl::IsResourceExhausted(std::exchange(answer_, {}).value()));
+  ServeGet(consistency_, "a", Answer());
+  EXPECT_EQ(std::exchange(answer_, {}), absl::OkStatus());
+  room_ = 4;
+  ServeGet(consistency_, "a", Answer());
+  EXPECT_TRUE(absl::IsResourceExhausted(answer_.value()));
+}
+
+}  // namespace
+}  // namespace slipstream::node

@@ -1,0 +1,21 @@
+// ReadAtLevel: runs a QuorumRead on a host.
+#ifndef SLIPSTREAM_NODE_SERVICE_LEVEL_READ_H_
+#define SLIPSTREAM_NODE_SERVICE_LEVEL_READ_H_
+
+#include <string>
+#include <vector>
+
+#include "absl/functional/any_invocable.h"
+#include "node/replica/quorum_read.h"
+#include "node/service/consistency.h"
+
+namespace slipstream::node {
+
+// Reads `keys` at the level of `consistency`, which is met. Waits for the disk. `done` runs once,
+// on any thread.
+void ReadAtLevel(const Consistency& consistency, std::vector<std::string> keys,
+                 absl::AnyInvocable<void(QuorumRead::Outcome)> done);
+
+}  // namespace slipstream::node
+
+#endif  // SLIPSTREAM_NODE_SERVICE_LEVEL_READ_H_

@@ -1,0 +1,66 @@
+#include "node/service/range_delete.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "base/status_macros.h"
+#include "node/replica/replica.h"
+#include "node/store/replica_scan.h"
+
+namespace slipstream::node {
+
+RangeDelete::RangeDelete(Consistency* consistency, storage::ListRange range)
+    : consistency_(*consistency), service_(consistency->service()), range_(std::move(range)) {
+  Replica& replica = *service_.replica;
+  // Without an index a list is made by one search after the other, and here no order is wanted.
+  // The list of an empty range ends without a search.
+  if (range_.is_empty() ||
+      replica.engine().ListKeys(range_, storage::KeyOrder::kRising) != nullptr) {
+    list_.emplace(replica.List({.range = range_, .detail = ListDetail::kKeys}));
+  }
+}
+
+absl::StatusOr<CallStep> RangeDelete::Next(size_t visited_max) {
+  ListBounds bounds;
+  bounds.items_max = std::min<size_t>(bounds.items_max, service_.limits().batch_operations_max);
+  bounds.bytes_max = std::min<size_t>(bounds.bytes_max, service_.limits().batch_bytes_max);
+  bounds.visited_max = visited_max;
+  SLIP_ASSIGN_OR_RETURN(const ListPage page, list_.has_value()
+                                                 ? list_->Next(bounds, service_.host->Now())
+                                                 : ScanOn(bounds));
+  std::vector<storage::Mutation> deletes;
+  for (const ListItem& item : page.items) {
+    deletes.push_back({.kind = storage::Mutation::Kind::kDelete, .key = item.key, .value = {}});
+  }
+  SLIP_RETURN_IF_ERROR(service_.replica->CheckLevel(consistency_.level()));
+  // Also if there are none yet: a node that takes no writes says so before it searches on.
+  SLIP_ASSIGN_OR_RETURN(const storage::WriteResult written,
+                        service_.Write(deletes, storage::Atomicity::kEach));
+  consistency_.NoteWritten(written.versions);
+  deleted_count_ += deletes.size();
+  // The range may be empty by deletes whose outcome was unknown. Had this call deleted a key, the
+  // marks that cover it would cover this node's earlier deletes too.
+  if (page.is_last && deleted_count_ == 0) consistency_.AdoptAllRead();
+  return CallStep{.lsn = std::max(page.lsn, written.lsn), .is_last = page.is_last};
+}
+
+absl::StatusOr<ListPage> RangeDelete::ScanOn(const ListBounds& bounds) {
+  absl::StatusOr<ScanPage> scanned = service_.replica->Scan({.after = after_,
+                                                             .keys_only = true,
+                                                             .items_max = bounds.items_max,
+                                                             .visited_max = bounds.visited_max},
+                                                            service_.host->Now());
+  // A damaged record is in quarantine now: the next step passes it by.
+  if (absl::IsDataLoss(scanned.status())) return ListPage{};
+  if (!scanned.ok()) return scanned.status();
+  after_ = scanned->last_key_id;
+  ListPage page{.is_last = !after_.has_value(), .lsn = scanned->lsn};
+  for (ScanItem& item : scanned->items) {
+    if (range_.Contains(item.record.key)) page.items.push_back({.key = std::move(item.record.key)});
+  }
+  return page;
+}
+
+}  // namespace slipstream::node

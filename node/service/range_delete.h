@@ -1,0 +1,47 @@
+// RangeDelete: deletes the keys of a range, a page at a time. It is not atomic: each key gets a
+// delete of its own.
+#ifndef SLIPSTREAM_NODE_SERVICE_RANGE_DELETE_H_
+#define SLIPSTREAM_NODE_SERVICE_RANGE_DELETE_H_
+
+#include <cstddef>
+#include <cstdint>
+
+#include "absl/status/statusor.h"
+#include "absl/types/optional.h"
+#include "base/key_id.h"
+#include "node/service/consistency.h"
+#include "node/store/replica_list.h"
+#include "storage/entry.h"
+#include "storage/key_list.h"
+
+namespace slipstream::node {
+
+// Not thread-safe.
+class RangeDelete {
+ public:
+  // `consistency` must outlive this object, and be met before the first step.
+  RangeDelete(Consistency* consistency, storage::ListRange range);
+
+  // Deletes the next keys, and looks at some `visited_max` entries at most. Waits for the disk.
+  // Errors as Replica::CheckLevel and Write.
+  absl::StatusOr<CallStep> Next(size_t visited_max);
+
+  uint64_t deleted_count() const { return deleted_count_; }
+  // What it keeps between two steps.
+  size_t memory_bytes() const { return list_.has_value() ? list_->memory_bytes() : 0; }
+
+ private:
+  // Returns the next keys of the range in the order of their hashes.
+  absl::StatusOr<ListPage> ScanOn(const ListBounds& bounds);
+
+  Consistency& consistency_;
+  const Service& service_;
+  const storage::ListRange range_;
+  absl::optional<ReplicaList> list_;   // None where all keys are searched;
+  absl::optional<base::KeyId> after_;  // then the last entry that was looked at.
+  uint64_t deleted_count_ = 0;
+};
+
+}  // namespace slipstream::node
+
+#endif  // SLIPSTREAM_NODE_SERVICE_RANGE_DELETE_H_

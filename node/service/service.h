@@ -1,0 +1,50 @@
+// Service: a replica on its host, as the calls of clients use it. Start reading node/service here.
+//
+// Each call takes the same steps, whatever protocol has brought it: wait until the node has the
+// writes of the client's session token, read or write, wait for the disk, wait for the consistency
+// level. consistency.h has the waits. key_calls.h, group_run.h and range_delete.h have the calls. A
+// protocol only translates requests into their arguments, and their results into answers.
+#ifndef SLIPSTREAM_NODE_SERVICE_SERVICE_H_
+#define SLIPSTREAM_NODE_SERVICE_SERVICE_H_
+
+#include <cstddef>
+
+#include "absl/status/statusor.h"
+#include "absl/types/span.h"
+#include "gossip/marks/level.h"
+#include "gossip/marks/waits.h"
+#include "node/replica/replica.h"
+#include "node/service/host.h"
+#include "storage/engine_results.h"
+#include "storage/entry.h"
+#include "storage/options.h"
+#include "storage/precondition.h"
+
+namespace slipstream::node {
+
+// An answer's values take no more than this together, unless the first of them does: below the
+// 4 MiB that gRPC clients take unless they are told otherwise.
+inline constexpr size_t kAnswerBytesMax = 3 << 20;
+
+// Thread-safe. The replica and the host must outlive all calls.
+struct Service {
+  const storage::Limits& limits() const { return replica->options().storage.limits; }
+
+  // The next three are the replica's, at the host's time. They also see to it that what was written
+  // gets to the disk and to the peers.
+  absl::StatusOr<storage::WriteResult> Write(absl::Span<const storage::Mutation> mutations,
+                                             storage::Atomicity atomicity) const;
+  absl::StatusOr<storage::WriteResult> Transact(
+      absl::Span<const storage::Precondition> preconditions,
+      absl::Span<const storage::Mutation> mutations, storage::Lsn* lsn) const;
+  // `wait` ends on the protocol path, where it must be short.
+  void Await(gossip::Wait wait) const;
+
+  Replica* replica = nullptr;
+  Host* host = nullptr;
+  gossip::Level write_level = gossip::Level::kOne;  // Of a write that names none.
+};
+
+}  // namespace slipstream::node
+
+#endif  // SLIPSTREAM_NODE_SERVICE_SERVICE_H_

@@ -1,0 +1,33 @@
+#include "node/threads/server_host.h"
+
+#include <cstddef>
+#include <memory>
+
+namespace slipstream::node {
+
+void ServerHost::RunOnReader(Then then) {
+  // Shared, as it is also needed when the pool refuses the task.
+  const auto shared = std::make_shared<Then>(std::move(then));
+  const absl::Status status = parts_.readers->Submit([shared] { (*shared)(absl::OkStatus()); });
+  if (!status.ok()) (*shared)(status);
+}
+
+void ServerHost::CallPeer(PeerCall call,
+                          absl::AnyInvocable<void(absl::StatusOr<PeerResponse>)> on_reply) {
+  parts_.peers->Call(call.endpoint, std::move(call.request), call.timeout,
+                     [on_reply = std::move(on_reply)](absl::StatusOr<PeerResponse> response,
+                                                      const WireBytes&) mutable {
+                       on_reply(std::move(response));
+                     });
+}
+
+void ServerHost::OnWritten(absl::Span<const storage::Mutation> mutations, storage::Atomicity,
+                           const storage::WriteResult&) {
+  size_t bytes = 0;
+  for (const storage::Mutation& mutation : mutations) {
+    bytes += mutation.key.size() + mutation.value.size();
+  }
+  parts_.commits->NoteAppended(bytes);
+}
+
+}  // namespace slipstream::node

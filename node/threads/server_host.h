@@ -1,0 +1,45 @@
+// ServerHost: the Host of a running server. It gives node/service the real clock, the commit queue,
+// the pool of readers and the transport to the peers.
+#ifndef SLIPSTREAM_NODE_THREADS_SERVER_HOST_H_
+#define SLIPSTREAM_NODE_THREADS_SERVER_HOST_H_
+
+#include <utility>
+
+#include "node/service/host.h"
+#include "node/threads/commit_queue.h"
+#include "node/threads/protocol_loop.h"
+#include "node/threads/real_clock.h"
+#include "node/threads/worker_pool.h"
+
+namespace slipstream::node {
+
+// Thread-safe.
+class ServerHost final : public Host {
+ public:
+  // All must outlive the calls of clients.
+  struct Parts {
+    CommitQueue* commits = nullptr;
+    WorkerPool* readers = nullptr;
+    PeerTransport* peers = nullptr;
+    ProtocolLoop* protocol = nullptr;
+  };
+  explicit ServerHost(const Parts& parts) : parts_(parts) {}
+
+  absl::Time Now() override { return WallNow(); }
+  void RunWhenDurable(storage::Lsn lsn, Then then) override {
+    parts_.commits->RunWhenDurable(lsn, std::move(then));
+  }
+  void RunOnReader(Then then) override;
+  void CallPeer(PeerCall call,
+                absl::AnyInvocable<void(absl::StatusOr<PeerResponse>)> on_reply) override;
+  void OnWritten(absl::Span<const storage::Mutation> mutations, storage::Atomicity atomicity,
+                 const storage::WriteResult& result) override;
+  void WakeProtocol() override { parts_.protocol->Wake(); }
+
+ private:
+  const Parts parts_;
+};
+
+}  // namespace slipstream::node
+
+#endif  // SLIPSTREAM_NODE_THREADS_SERVER_HOST_H_
