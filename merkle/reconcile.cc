@@ -240,7 +240,7 @@ ReconcileRequest Reconciler::NextRequest() {
   size_t bytes = 0;
   const uint64_t work_end = view_->work() + limits_.message_work_max;
   asked_depth_ = pending_.front().bit_count;
-  const size_t items_max = std::min(items_max_, ItemsMaxAt(asked_depth_));
+  const size_t items_max = std::min({items_max_, paced_items_max_, ItemsMaxAt(asked_depth_)});
   for (size_t count = 0; count < items_max && !pending_.empty(); ++count) {
     const base::KeyPrefix prefix = pending_.front();
     if (prefix.bit_count != asked_depth_) break;
@@ -314,6 +314,11 @@ absl::Status Reconciler::HandleResponse(const ReconcileResponse& response) {
         absl::StrCat("the descent is not over after ", request_count_, " requests"));
   }
   return absl::OkStatus();
+}
+
+void Reconciler::Pace(double factor) {
+  const double count = factor * static_cast<double>(asked_count());
+  paced_items_max_ = static_cast<size_t>(std::clamp<double>(count, 1, kRequestItemsMax));
 }
 
 std::vector<EntrySummary> Reconciler::TakeNeeded() { return std::exchange(needed_, {}); }

@@ -66,6 +66,10 @@ class Reconciler {
   // fit it: the descent is then over; what was found so far stays valid.
   absl::Status HandleResponse(const ReconcileResponse& response);
 
+  // The next request has at most `factor` times as many items as the last, and at least one. For a
+  // caller that times the answers.
+  void Pace(double factor);
+
   // Takes out what was found since the last call: entries that the peer has and this side lacks or
   // has older...
   std::vector<EntrySummary> TakeNeeded();
@@ -111,6 +115,7 @@ class Reconciler {
   // such: the deeper, the shorter they are.
   size_t items_max_ = kRequestItemsMax;
   std::map<int, size_t> items_max_at_depth_;
+  size_t paced_items_max_ = kRequestItemsMax;
   size_t answer_count_ = 0;  // In a row.
   size_t answers_per_doubling_ = 8;
   size_t request_count_ = 0;

@@ -452,6 +452,23 @@ TEST_F(ReconcileTest, AfterNoAnswerTheSameIsAskedInSmallerParts) {
   EXPECT_EQ(found_count, 500u);
 }
 
+TEST_F(ReconcileTest, ARequestGrowsNoFasterThanItIsPaced) {
+  FillBoth(2000);
+  Overwrite(500);
+  Reconciler descent(&left_, {}, &rng_);
+  size_t found_count = 0;
+  for (size_t items_max = 1; !descent.done();) {
+    const ReconcileRequest request = descent.NextRequest();
+    const size_t item_count = request.subtrees.size() + request.lists.size();
+    ASSERT_LE(item_count, items_max);
+    ASSERT_OK(descent.HandleResponse(Respond(right_, request, {}).value()));
+    descent.Pace(2);
+    items_max = 2 * item_count;
+    found_count += descent.TakeNeeded().size() + descent.TakeOffered().size();
+  }
+  EXPECT_EQ(found_count, 500u);
+}
+
 TEST_F(ReconcileTest, OneLateAnswerDoesNotSlowAllOfALongDescent) {
   FillBoth(20'000);
   Overwrite(10'000);

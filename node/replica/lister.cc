@@ -42,13 +42,12 @@ absl::StatusOr<std::vector<merkle::EntrySummary>> Lister::OnPage(ListChangesResp
   is_partial_ = is_partial_ || response.is_partial;
   next_ = page.next;
   listed_count_ += page.entries.size();
-  // The peer has no clock to bound its work by, so this side times it. A full sample says nothing
-  // of that: the peer may have stopped at once.
+  // The peer has no clock to bound its work by, so this side times it. A sample may have been full
+  // after the first read.
   const bool has_filled_sample = listed_count_ == options_.sample_count && !page.entries.empty();
-  if (!has_filled_sample) {
-    const double effort = effort_ * absl::FDivDuration(options_.page_time, took);
-    effort_ = static_cast<uint32_t>(std::clamp<double>(effort, 1, kEffortMax));
-  }
+  const double effort_taken = has_filled_sample ? 1.0 / kReadsPerEffort : effort_;
+  const double effort = effort_taken * absl::FDivDuration(options_.page_time, took);
+  effort_ = static_cast<uint32_t>(std::clamp<double>(effort, 1, kEffortMax));
   std::vector<merkle::EntrySummary> lacking = Lacking(page.entries);
   lacking_count_ += lacking.size();
   return lacking;

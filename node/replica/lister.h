@@ -84,7 +84,7 @@ class Lister {
   Stamp stamp_ = 0;
   bool is_partial_ = false;
   bool has_descended_ = false;
-  uint32_t effort_ = kEffortMax / 16;
+  uint32_t effort_ = 1;
   uint64_t listed_count_ = 0;
   uint64_t lacking_count_ = 0;  // Of those.
 };

@@ -20,6 +20,8 @@ namespace {
 constexpr int kLateAnswersMax = 8;
 // The peer should work on a page of its list for this part of a call's time-out.
 constexpr int kPagesPerTimeout = 8;
+// And on a step of a descent, at most.
+constexpr int kStepsPerTimeout = 3;
 // Other work gets this part of an interval between two steps of settling the tree.
 constexpr int kSettlingStepsPerInterval = 16;
 // A descent also finds all that the peer lacks, of which the sample knows nothing. So it is given
@@ -78,7 +80,7 @@ bool Repair::Search(absl::Time now) {
     case Step::kSettle:
       return Settle(now);
     case Step::kDescend:
-      Descend();
+      Descend(now);
       return true;
     case Step::kList:
       if (lister_.has_value() && !lister_->is_done()) {
@@ -128,7 +130,7 @@ bool Repair::Settle(absl::Time now) {
   return true;
 }
 
-void Repair::Descend() {
+void Repair::Descend(absl::Time now) {
   const bool is_over_budget =
       purpose_ != Purpose::kAudit &&
       descent_bytes_ > kDescentBudgetMin + kDescentBudgetPerList * lister_->EstimateRestBytes();
@@ -140,11 +142,16 @@ void Repair::Descend() {
   }
   is_searching_ = true;
   view_.Refresh();
-  const auto on_answer = [this](const merkle::ReconcileResponse& response, const Moment& at) {
+  const auto on_answer = [this, now](const merkle::ReconcileResponse& response, const Moment& at) {
     is_searching_ = false;
     is_peer_partial_ = is_peer_partial_ || response.is_partial;
     view_.Refresh();
     SLIP_RETURN_IF_ERROR(reconciler_->HandleResponse(response));
+    // A peer with a slow disk must not be swamped: it would count as gone before a late answer
+    // could teach this repair, and the next would begin as large again.
+    const absl::Duration work_time = at.now - now - state_.members().Find(node_id_)->round_trip;
+    reconciler_->Pace(absl::FDivDuration(state_.options.call_timeout / kStepsPerTimeout,
+                                         std::max(work_time, absl::Nanoseconds(1))));
     fetcher_.Want(reconciler_->TakeNeeded(), at.wall);
     // In a catch-up the peer has marks, and gets them by a catch-up of its own.
     const std::vector<base::KeyId> offered = reconciler_->TakeOffered();

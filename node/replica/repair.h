@@ -74,7 +74,7 @@ class Repair {
   bool Search(absl::Time now);
   void List(absl::Time now);
   bool Settle(absl::Time now);
-  void Descend();
+  void Descend(absl::Time now);
   void EndDescent();
   void Move(absl::Time now);
   Outcome End();

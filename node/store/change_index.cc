@@ -11,7 +11,6 @@ namespace {
 
 // Of one page, at the least effort.
 constexpr size_t kVisitedMax = 1 << 16;
-constexpr uint64_t kReadsMax = 16;
 // After years of writes in one life. It never ends, which is slow but right.
 constexpr Stamp kLastStamp = ~Stamp{0};
 
@@ -136,7 +135,7 @@ absl::StatusOr<ChangePage> ChangeIndex::List(storage::Engine& engine,
       return true;
     }));
   } while (page.next.has_value() && has_room() &&
-           engine.run_read_count() - reads_before < effort * kReadsMax);
+           engine.run_read_count() - reads_before < effort * kReadsPerEffort);
   return page;
 }
 

@@ -41,6 +41,7 @@ struct Descent {
 
 // A page takes up to so many times the least effort, which is some milliseconds.
 inline constexpr uint32_t kEffortMax = 256;
+inline constexpr uint64_t kReadsPerEffort = 16;  // Of the disk.
 
 struct ChangeQuery {
   gossip::Token known = {};  // The caller covers this.
