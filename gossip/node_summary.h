@@ -16,16 +16,20 @@ using NodeId = uint64_t;
 
 // A node at one moment.
 struct NodeSummary {
+  // The keys that gets find.
+  uint64_t found_count() const { return key_count - expired_count; }
+
   NodeId node_id = 0;
   base::ActorId actor = base::ActorId{0};
   std::string name;
   base::Digest root;
-  bool settling = false;     // The tree has too much to hash: `root` is an older one, or no node's.
-  uint64_t key_count = 0;    // Live keys: those under `root`.
-  base::Hlc hlc = 0;         // The greatest it has given or seen.
-  uint64_t run = 0;          // Drawn at its start; 0: by a program that draws none.
-  std::string cluster_name;  // Empty: its cluster has no name.
-  uint64_t clock_ms = 0;     // What its clock showed when it answered; 0: it does not say.
+  bool settling = false;   // The tree has too much to hash: `root` is an older one, or no node's.
+  uint64_t key_count = 0;  // Live keys: those under `root`.
+  uint64_t expired_count = 0;  // Of those.
+  base::Hlc hlc = 0;           // The greatest it has given or seen.
+  uint64_t run = 0;            // Drawn at its start; 0: by a program that draws none.
+  std::string cluster_name;    // Empty: its cluster has no name.
+  uint64_t clock_ms = 0;       // What its clock showed when it answered; 0: it does not say.
   // The nodes that it audits, or is about to audit again.
   std::vector<NodeId> repairs_with;
 };

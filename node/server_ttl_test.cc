@@ -239,6 +239,22 @@ TEST_F(ServerTtlTest, TransactionsRefuseATtlOutOfBounds) {
               StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr("ttl: 0 s")));
 }
 
+TEST_F(ServerTtlTest, AKeyThatHasExpiredIsCountedApart) {
+  v1::BatchWriteRequest batch;
+  *batch.add_operations() = PutOperation("stays", "v");
+  *batch.add_operations() = WithTtl(PutOperation("stays an hour", "v"), Ttl(3600));
+  *batch.add_operations() = WithTtl(PutOperation("expires", "v"), Ttl(0, 1));
+  ASSERT_OK(TestServer::Call(server_.kv(), &v1::KvService::Stub::BatchWrite, batch).status());
+  v1::StatusResponse status;
+  for (const absl::Duration end = SteadyNow() + kTestTimeout; status.expired_key_count() == 0;) {
+    ASSERT_LT(SteadyNow(), end);
+    ASSERT_OK_AND_ASSIGN(status, TestServer::Call(server_.admin(), &v1::AdminService::Stub::Status,
+                                                  v1::StatusRequest()));
+  }
+  EXPECT_EQ(status.expired_key_count(), 1u);
+  EXPECT_EQ(status.key_count(), 2u);
+}
+
 // By the real clock and the maintenance thread.
 TEST(ServerExpiryTest, TheSpaceOfAnExpiredValueComesBackInTime) {
   ServerOptions options = TestServer::DefaultOptions();

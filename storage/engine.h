@@ -28,6 +28,7 @@
 #include "storage/engine_results.h"
 #include "storage/engine_stats.h"
 #include "storage/entry.h"
+#include "storage/floor.h"
 #include "storage/io/file_system.h"
 #include "storage/key_list.h"
 #include "storage/options.h"
@@ -170,10 +171,10 @@ class Engine {
   // is not taken for a torn tail; takes a step of a checkpoint or a merge of runs; evicts entries
   // from memory, or brings them back where there is room; copies some of what is current in the
   // segment with the most dead and expired bytes, or drops it; looks at some entries for expired
-  // values, if AllowDroppingExpired was called since. Returns whether there is more to do now.
-  // After kRestCalls that found nothing to do, with no write between them, compaction goes on to
-  // half of the dead share. RESOURCE_EXHAUSTED (DISK_FULL) while there is no space for a segment
-  // and none can be freed.
+  // values, if AllowDroppingExpired or RaiseFloor was called since. Returns whether there is more
+  // to do now. After kRestCalls that found nothing to do, with no write between them, compaction
+  // goes on to half of the dead share. RESOURCE_EXHAUSTED (DISK_FULL) while there is no space for a
+  // segment and none can be freed.
   static constexpr size_t kRestCalls = 64;
   virtual absl::StatusOr<bool> Maintain() = 0;
 
@@ -197,6 +198,18 @@ class Engine {
   // whatever the clock says. What was once allowed stays so until the engine is closed. Nothing at
   // first: how far to trust a clock with that is for the caller to decide.
   virtual void AllowDroppingExpired(absl::Time until) = 0;
+
+  // Forgets, for good, the keys that `floor` makes collectable: docs/collection.md. Each half only
+  // rises. Apply takes no record at or below it but for a key in quarantine. Flushes with kSync.
+  // INVALID_ARGUMENT beyond kClockCeiling; others as Flush, or of the file system.
+  virtual absl::Status RaiseFloor(const Floor& floor) = 0;
+  virtual Floor floor() const = 0;
+
+  // One bounded step of counting the entries that have expired by `now`, if a count is due; returns
+  // whether there is more to do now. Errors as VisitEntries.
+  virtual absl::StatusOr<bool> CountExpired(absl::Time now) = 0;
+  // What the last count has found. EngineStats::live_key_count has them too.
+  virtual uint64_t expired_count() const = 0;
 
   // Whether Maintain leaves compaction alone, for as long as an operator wants the device for
   // himself; dead bytes pile up meanwhile. A full disk is compacted even so. Not at first.

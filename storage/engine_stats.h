@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <string>
 
+#include "storage/floor.h"
 #include "storage/io/file_system.h"
 
 namespace slipstream::storage {
@@ -70,6 +71,10 @@ struct EngineStats {
   double key_index_share = 0;
   uint64_t key_index_bytes = 0;
   uint64_t key_index_memory_bytes = 0;
+  // The observer has heard of all keys that this floor makes collectable.
+  Floor swept_floor;
+  // Of full segments, about: records of collected keys that stay until all older segments are gone.
+  uint64_t remnant_bytes = 0;
 };
 
 }  // namespace slipstream::storage

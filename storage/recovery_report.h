@@ -45,6 +45,7 @@ struct RecoveryReport {
   std::string tail_cause;
   // With OnDamage::kRefuse only what cost no record, or was accepted by an earlier Open.
   std::vector<DamagedRange> damaged;
+  bool floor_damaged = false;  // The store goes on without a floor.
 };
 
 }  // namespace slipstream::storage

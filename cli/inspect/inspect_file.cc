@@ -25,6 +25,7 @@
 #include "merkle/leaf.h"
 #include "merkle/proof.h"
 #include "node/store/marks_file.h"
+#include "storage/format/floor_file.h"
 #include "storage/format/identity.h"
 #include "storage/format/index_file.h"
 #include "storage/format/key_catalog.h"
@@ -51,6 +52,7 @@ constexpr KnownMagic kKnownMagics[] = {
     {storage::kKeyRunMagic, FileKind::kKeyRun, "key run"},
     {storage::kKeyCatalogMagic, FileKind::kKeyCatalog, "key catalog"},
     {storage::kManifestMagic, FileKind::kManifest, "manifest"},
+    {storage::kFloorMagic, FileKind::kFloor, "floor"},
     {storage::kIdentityMagic, FileKind::kIdentity, "identity"},
     {storage::kSnapshotMagic, FileKind::kSnapshot, "snapshot"},
     {kMarksMagic, FileKind::kMarks, "marks"},
@@ -129,6 +131,8 @@ absl::StatusOr<InspectReport> InspectAs(FileKind kind, absl::string_view front,
       return InspectIdentity(source);
     case FileKind::kManifest:
       return InspectManifest(source, options);
+    case FileKind::kFloor:
+      return InspectFloor(source);
     case FileKind::kIndex:
       return InspectIndex(source, options);
     case FileKind::kSnapshot:
@@ -172,6 +176,7 @@ FileKind KindOfName(absl::string_view name) {
   if (name == storage::kIdentityFileName) return FileKind::kIdentity;
   if (name == storage::kManifestFileName) return FileKind::kManifest;
   if (name == storage::kManifestSpareFileName) return FileKind::kZeros;
+  if (name == storage::kFloorFileName) return FileKind::kFloor;
   if (name == storage::kIndexFileName) return FileKind::kIndex;
   if (name == storage::kKeyCatalogFileName) return FileKind::kKeyCatalog;
   if (name == storage::kSnapshotFileName) return FileKind::kSnapshot;

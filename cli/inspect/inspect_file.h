@@ -13,6 +13,7 @@ namespace slipstream::cli {
 enum class FileKind {
   kIdentity,
   kManifest,
+  kFloor,
   kIndex,
   kSnapshot,
   kSegment,

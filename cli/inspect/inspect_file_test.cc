@@ -530,8 +530,8 @@ TEST(InspectFileTest, ShowsTheTornFrameOfARecycledSegment) {
 TEST(InspectFileTest, SaysOfAForeignFileWhatItStartsWithAndWhatOursDo) {
   constexpr absl::string_view kOurs =
       "; ours start with SLIPSEGM (segment), SLIPSRUN (run), SLIPINDX (index), SLIPKEYS (key "
-      "run), SLIPKCAT (key catalog), SLIPMANI (manifest), SLIPIDEN (identity), SLIPSNAP "
-      "(snapshot), SLIPMARK (marks), { (proof) or zeros (prepared segment, spare)\n\n"
+      "run), SLIPKCAT (key catalog), SLIPMANI (manifest), SLIPFLOR (floor), SLIPIDEN (identity), "
+      "SLIPSNAP (snapshot), SLIPMARK (marks), { (proof) or zeros (prepared segment, spare)\n\n"
       "is none of our files\n";
   ASSERT_OK_AND_ASSIGN(const InspectReport elf, Inspect("\177ELF\2\1\1\3, and more"));
   EXPECT_THAT(InspectText("slipctl", elf),

@@ -17,6 +17,7 @@
 #include "base/digest.h"
 #include "base/key_id.h"
 #include "base/status_macros.h"
+#include "storage/format/floor_file.h"
 #include "storage/format/identity.h"
 #include "storage/format/index_file.h"
 #include "storage/format/key_catalog.h"
@@ -299,6 +300,21 @@ absl::StatusOr<InspectReport> InspectIdentity(const InspectSource& source) {
                    {"clean", identity.clean()},
                    {"sync_policy", SyncPolicyValue(identity.sync_policy)},
                    {"cluster_name", ValueIf(!cluster_name.empty(), cluster_name)}};
+  return report;
+}
+
+absl::StatusOr<InspectReport> InspectFloor(const InspectSource& source) {
+  InspectReport report = ReportOf("floor", source);
+  SLIP_ASSIGN_OR_RETURN(const std::string bytes,
+                        source.Read(0, std::min(source.size(), storage::kFloorFileBytesMax)));
+  const auto file = FrontOf<storage::FloorFile>(bytes);
+  const absl::Status status = storage::DecodeFloor(bytes).status();
+  if (IsNewer(status, file.magic == storage::kFloorMagic)) return status;
+  if (!status.ok()) report.AddDamage(0, status.message());
+  if (bytes.size() < storage::kFloorFileBytes) return report;
+  report.header = {{"format_version", uint64_t{file.format_version}},
+                   {"hlc", InspectId(file.hlc)},
+                   {"expiry_horizon_ms", file.expiry_horizon_ms}};
   return report;
 }
 

@@ -13,6 +13,7 @@ namespace slipstream::cli {
 
 // Each: FAILED_PRECONDITION for a newer format, UNKNOWN if the file cannot be read.
 absl::StatusOr<InspectReport> InspectIdentity(const InspectSource& source);
+absl::StatusOr<InspectReport> InspectFloor(const InspectSource& source);
 absl::StatusOr<InspectReport> InspectManifest(const InspectSource& source,
                                               const InspectOptions& options);
 absl::StatusOr<InspectReport> InspectSnapshot(const InspectSource& source,

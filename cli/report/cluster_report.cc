@@ -42,6 +42,9 @@ std::string DescribeRecords(absl::string_view verb, uint64_t count, uint64_t byt
 
 std::string DescribeKeys(const v1::StatusResponse& status) {
   std::string text = FormatCount(status.key_count());
+  if (status.expired_key_count() > 0) {
+    absl::StrAppend(&text, ", and ", FormatCount(status.expired_key_count()), " expired");
+  }
   if (status.tombstone_count() > 0) {
     absl::StrAppend(&text, ", and ", FormatCount(status.tombstone_count()), " deleted");
   }
@@ -460,6 +463,7 @@ Json StatusJson(const v1::StatusResponse& status) {
   json["connection_room_count"] = status.connection_room_count();
   json["sync_policy"] = status.sync_policy();
   json["key_count"] = status.key_count();
+  json["expired_key_count"] = status.expired_key_count();
   json["tombstone_count"] = status.tombstone_count();
   json["damaged_key_count"] = status.damaged_key_count();
   json["segment_count"] = status.segment_count();

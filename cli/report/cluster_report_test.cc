@@ -213,6 +213,13 @@ TEST(ClusterReportTest, ShowsAllOfTheStatusInUnitsOfPeople) {
             "ids       node 0000000000000abc, actor 0000000000000def\n");
 }
 
+TEST(ClusterReportTest, CountsExpiredKeysApart) {
+  v1::StatusResponse status = SomeStatus();
+  status.set_expired_key_count(400'000);
+  EXPECT_THAT(StatusTable(status, Detail::kShort),
+              HasSubstr("keys      12,345, and 400,000 expired, and 1 deleted\n"));
+}
+
 TEST(ClusterReportTest, SaysThatKeysAreStillCounted) {
   v1::StatusResponse status = SomeStatus();
   status.set_key_count_is_settling(true);

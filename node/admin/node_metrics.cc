@@ -19,6 +19,7 @@
 #include "node/replica/replica.h"
 #include "node/service/call_metrics.h"
 #include "node/service/method.h"
+#include "node/store/key_totals.h"
 #include "node/threads/real_clock.h"
 #include "node/tls/credentials.h"
 #include "storage/engine.h"
@@ -54,13 +55,12 @@ void AddCertificateMetrics(const TransportSecurity* security, MetricsText& text)
 }
 
 void AddKeyMetrics(Replica& replica, const storage::EngineStats& stats, MetricsText& text) {
-  // The tree counts those on disk too, as of when it was last settled.
-  const uint64_t key_count = stats.complete
-                                 ? stats.live_key_count
-                                 : std::max(replica.tree().leaf_count(), stats.live_key_count);
-  text.AddGauge("slipstream_keys", "Live keys.", key_count);
-  text.AddGauge("slipstream_cold_keys", "Live keys that are looked up on disk.",
-                key_count - stats.live_key_count);
+  const KeyTotals keys = TotalsOf(replica.store(), stats);
+  text.AddGauge("slipstream_keys", "Keys that a get finds.", keys.found_count());
+  text.AddGauge("slipstream_expired_keys", "Keys that have expired, and are remembered.",
+                keys.expired_count);
+  text.AddGauge("slipstream_cold_keys", "Keys, expired ones too, that are looked up on disk.",
+                keys.cold_count);
   text.AddGauge("slipstream_tombstones", "Deleted keys that are remembered in memory.",
                 stats.tombstone_count);
   text.AddGauge("slipstream_damaged_keys", "Keys whose record is damaged and not healed yet.",

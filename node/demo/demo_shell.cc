@@ -299,7 +299,7 @@ absl::Status DemoShell::Root(absl::string_view) {
     const NodeSummary summary = cluster_.Summary(node);
     roots.push_back(summary.root);
     settling = settling || summary.settling;
-    out_ << "root " << base::ToHex(summary.root).substr(0, 8) << "…  " << summary.key_count
+    out_ << "root " << base::ToHex(summary.root).substr(0, 8) << "…  " << summary.found_count()
          << " keys\n";
   }
   const bool agree = std::all_of(roots.begin(), roots.end(),
@@ -357,7 +357,7 @@ absl::Status DemoShell::ShowStatus(absl::string_view) {
   for (size_t node = 0; node < kDemoNodeCount; ++node) {
     out_ << DemoCluster::Name(node) << "  " << cluster_.address(node) << "  ";
     if (cluster_.is_up(node)) {
-      out_ << cluster_.Summary(node).key_count << " keys\n";
+      out_ << cluster_.Summary(node).found_count() << " keys\n";
     } else {
       out_ << "stopped\n";
     }

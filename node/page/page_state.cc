@@ -21,6 +21,7 @@
 #include "node/rpc/own_address.h"
 #include "node/service/call_metrics.h"
 #include "node/service/method.h"
+#include "node/store/key_totals.h"
 #include "node/threads/real_clock.h"
 #include "storage/engine.h"
 #include "storage/engine_stats.h"
@@ -54,7 +55,8 @@ Json MemberJson(const Survey::Member& member) {
           {"name", summary.has_value() ? summary->name : ""},
           {"reachable", state.reachable},
           {"settling", summary.has_value() && summary->settling},
-          {"key_count", summary.has_value() ? Json(summary->key_count) : Json()},
+          {"key_count", summary.has_value() ? Json(summary->found_count()) : Json()},
+          {"expired_count", summary.has_value() ? summary->expired_count : 0},
           {"seen_ms_ago", MillisecondsSince(state.last_seen, now)},
           {"agreed_ms_ago", MillisecondsSince(state.last_agreed_at, now)},
           {"differs_for_ms", MillisecondsSince(state.differs_since, now)},
@@ -142,33 +144,32 @@ std::string StateOfServingNode(const Serving& serving, const Maintenance& mainte
                                const Survey& survey) {
   Replica& replica = *serving.replica;
   const storage::EngineStats stats = replica.engine().stats();
+  const KeyTotals keys = TotalsOf(replica.store(), stats);
   const RepairStats repair = replica.repair_stats();
   Json members = Json::array();
   for (const Survey::Member& member : survey.members) {
     // The replica knows its own address among the peers only once it has called it.
     if (member.state.endpoint != serving.listen_address) members.push_back(MemberJson(member));
   }
-  const Json state = {
-      {"phase", "serving"},
-      {"name", replica.options().name},
-      {"cluster", replica.caller().cluster_name},
-      {"endpoint", OwnAddress(serving)},
-      {"version", std::string(base::kProgramVersion)},
-      {"uptime_ms", absl::ToInt64Milliseconds(SteadyNow() - serving.started_at)},
-      // The tree counts those on disk too, as of when it was last settled.
-      {"key_count", stats.complete ? stats.live_key_count
-                                   : std::max(replica.tree().leaf_count(), stats.live_key_count)},
-      {"settling", survey.settling},
-      {"problems", Problems(replica, maintenance, stats)},
-      {"members", members},
-      {"sessions",
-       {{"ok_count", repair.repair_count},
-        {"failed_count", repair.failed_repair_count},
-        {"received_count", repair.received_record_count},
-        {"sent_count", repair.sent_record_count}}},
-      {"traffic", TrafficJson(serving, repair)},
-      {"memory", MemoryJson(replica, stats)},
-      {"disk", DiskJson(serving.data_directory, stats)}};
+  const Json state = {{"phase", "serving"},
+                      {"name", replica.options().name},
+                      {"cluster", replica.caller().cluster_name},
+                      {"endpoint", OwnAddress(serving)},
+                      {"version", std::string(base::kProgramVersion)},
+                      {"uptime_ms", absl::ToInt64Milliseconds(SteadyNow() - serving.started_at)},
+                      {"key_count", keys.found_count()},
+                      {"expired_count", keys.expired_count},
+                      {"settling", survey.settling},
+                      {"problems", Problems(replica, maintenance, stats)},
+                      {"members", members},
+                      {"sessions",
+                       {{"ok_count", repair.repair_count},
+                        {"failed_count", repair.failed_repair_count},
+                        {"received_count", repair.received_record_count},
+                        {"sent_count", repair.sent_record_count}}},
+                      {"traffic", TrafficJson(serving, repair)},
+                      {"memory", MemoryJson(replica, stats)},
+                      {"disk", DiskJson(serving.data_directory, stats)}};
   // Names and errors of others may be any bytes.
   return state.dump(-1, ' ', false, Json::error_handler_t::replace);
 }

@@ -18,6 +18,7 @@
 #include "node/rpc/grpc_consistency.h"
 #include "node/rpc/own_address.h"
 #include "node/sockets/connection_acceptor.h"
+#include "node/store/key_totals.h"
 #include "node/threads/real_clock.h"
 #include "node/tls/transport_security.h"
 #include "node/wire/wire_values.h"
@@ -64,7 +65,7 @@ v1::Member ReportMember(const MemberState& member, absl::Time now) {
     message.set_name(member.summary->name);
     message.set_node_id(member.summary->node_id);
     if (!member.summary->settling) message.set_root(std::string(member.summary->root.view()));
-    message.set_key_count(member.summary->key_count);
+    message.set_key_count(member.summary->found_count());
     message.set_cluster_name(member.summary->cluster_name);
   }
   if (member.clock_ahead.has_value()) {
@@ -230,16 +231,14 @@ v1::StatusResponse ReportStatus(const Serving& serving) {
   // Any bytes may stand in a path; a Protobuf string holds UTF-8 only.
   message.set_data_directory(absl::Utf8SafeCHexEscape(serving.data_directory));
   message.set_sync_policy(std::string(SyncPolicyName(replica.options().storage.sync)));
-  // The tree counts those on disk too, as of when it was last settled.
-  const uint64_t key_count = stats.complete
-                                 ? stats.live_key_count
-                                 : std::max(replica.tree().leaf_count(), stats.live_key_count);
-  message.set_key_count(key_count);
+  const KeyTotals keys = TotalsOf(replica.store(), stats);
+  message.set_key_count(keys.found_count());
+  message.set_expired_key_count(keys.expired_count);
   const merkle::Tree::Progress tree = replica.tree().progress();
   message.set_settling_bucket_count(tree.dirty_bucket_count);
   message.set_bucket_count(tree.bucket_count);
   message.set_key_count_is_settling(!stats.complete && tree.dirty_bucket_count != 0);
-  message.set_cold_key_count(key_count - stats.live_key_count);
+  message.set_cold_key_count(keys.cold_count);
   message.set_tombstone_count(stats.tombstone_count);
   message.set_damaged_key_count(stats.damaged_key_count);
   message.set_segment_count(stats.segment_count);
@@ -284,7 +283,7 @@ v1::StatusResponse ReportStatus(const Serving& serving) {
   AddScrub(stats, message);
   AddKeyIndex(stats, replica.options().storage, message);
   message.set_tree_difference_count(replica.tree_difference_count());
-  *message.mutable_memory_forecast() = ForecastMemory(stats, key_count, replica);
+  *message.mutable_memory_forecast() = ForecastMemory(stats, keys.live_count, replica);
   ReportRoom(serving, message);
   return message;
 }
@@ -299,7 +298,7 @@ v1::MembersResponse ReportMembers(const Serving& serving, const NodeSummary& sel
   first.set_reachable(true);
   first.set_last_seen_ms_ago(0);
   if (!self.settling) first.set_root(std::string(self.root.view()));
-  first.set_key_count(self.key_count);
+  first.set_key_count(self.found_count());
   first.set_cluster_name(self.cluster_name);
   first.set_clock_ahead_ms(0);
   const absl::Time now = WallNow();
@@ -319,7 +318,7 @@ v1::RootResponse::NodeRoot ReportRoot(const NodeSummary& summary, absl::string_v
   v1::RootResponse::NodeRoot message;
   message.set_name(summary.name);
   message.set_endpoint(std::string(endpoint));
-  message.set_key_count(summary.key_count);
+  message.set_key_count(summary.found_count());
   if (summary.settling) {
     message.set_settling(true);
     message.set_error("its Merkle tree is settling after many writes; ask again soon");

@@ -135,6 +135,7 @@ gossip::NodeSummary ReplicaStore::Summary(absl::string_view name, Effort effort)
   summary.settling = !root.has_value();
   summary.root = root.has_value() ? *root : tree_.KeptDigestOf({}, 0)->digest;
   summary.key_count = tree_.leaf_count();
+  summary.expired_count = std::min(summary.key_count, engine_->expired_count());
   summary.hlc = engine_->last_hlc();
   summary.run = run_;
   summary.cluster_name = engine_->cluster_name();

@@ -74,11 +74,15 @@ absl::StatusOr<bool> Maintenance::Step() {
     replica_->engine().AllowDroppingExpired(*horizon);
   }
   const bool more_engine = MaintainEngine();
-  if (!more_engine) ScrubSome();
+  bool more_counting = false;
+  if (!more_engine) {
+    ScrubSome();
+    SLIP_ASSIGN_OR_RETURN(more_counting, replica_->engine().CountExpired(WallNow()));
+  }
   TellFoundDamage();
   SLIP_RETURN_IF_ERROR(replica_->engine().status());
   SLIP_ASSIGN_OR_RETURN(const bool more_marks, replica_->KeepMarks(SteadyNow()));
-  return more_engine || more_marks;
+  return more_engine || more_counting || more_marks;
 }
 
 bool Maintenance::SettleSome() {

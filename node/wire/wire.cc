@@ -48,6 +48,7 @@ v1::NodeSummary SummaryToProto(NodeSummary summary) {
   message.set_name(std::move(summary.name));
   message.set_root(std::string((summary.settling ? NoRoot() : summary.root).view()));
   message.set_key_count(summary.key_count);
+  message.set_expired_count(summary.expired_count);
   message.set_hlc(summary.hlc);
   message.set_run(summary.run);
   message.set_cluster_name(std::move(summary.cluster_name));
@@ -78,6 +79,7 @@ absl::StatusOr<NodeSummary> SummaryFromProto(v1::NodeSummary message) {
   summary.actor = base::ActorId{message.actor()};
   summary.name = std::move(*message.mutable_name());
   summary.key_count = message.key_count();
+  summary.expired_count = std::min(message.expired_count(), message.key_count());
   summary.hlc = message.hlc();
   summary.run = message.run();
   summary.cluster_name = std::move(*message.mutable_cluster_name());

@@ -6,18 +6,25 @@
 #include "base/check.h"
 #include "base/key_id.h"
 #include "base/status_macros.h"
+#include "storage/format/record.h"
 #include "storage/format/run_format.h"
 #include "storage/log/log_segment.h"
 #include "storage/sorted_log/run_reader.h"
 
 namespace slipstream::storage {
+namespace {
+
+// How much of a record is its key, only the record says.
+constexpr uint32_t kUsualRemnantBytes = kRecordHeaderBytes + 32;
+
+}  // namespace
 
 Checkpointer::Checkpointer(Parts parts, Index index)
     : parts_(std::move(parts)), index_(std::move(index)) {}
 
 void Checkpointer::StartCheckpoint() {
   SLIP_CHECK(idle());
-  stage_ = Stage::kCollecting;
+  stage_ = Stage::kCapturing;
   next_index_ = index_;
   next_shard_ = 0;
   entries_.clear();
@@ -35,7 +42,10 @@ absl::Status Checkpointer::StartMerge(size_t run_count) {
                                Runs(all.begin(), all.begin() + static_cast<ptrdiff_t>(run_count)),
                                {.node_id = index_.node_id, .run_number = run_number_}));
   settled_dead_bytes_.clear();
+  remnant_bytes_.clear();
   merged_run_count_ = run_count;
+  merge_collects_ = parts_.collector != nullptr && run_count == all.size();
+  if (merge_collects_) parts_.collector->BeginMerge();
   stage_ = Stage::kMerging;
   return absl::OkStatus();
 }
@@ -50,8 +60,8 @@ absl::StatusOr<bool> Checkpointer::Advance(size_t bytes, const Facts& facts) {
   switch (stage_) {
     case Stage::kIdle:
       return false;
-    case Stage::kCollecting:
-      SLIP_RETURN_IF_ERROR(Collect(bytes));
+    case Stage::kCapturing:
+      SLIP_RETURN_IF_ERROR(Capture(bytes));
       return true;
     case Stage::kFinishing:
       if (writer_ != nullptr && !run_is_whole_) {
@@ -80,10 +90,10 @@ absl::StatusOr<bool> Checkpointer::Advance(size_t bytes, const Facts& facts) {
   return false;
 }
 
-absl::Status Checkpointer::Collect(size_t bytes) {
+absl::Status Checkpointer::Capture(size_t bytes) {
   for (size_t done = 0; done < bytes; done += kRunEntryBytes) {
     while (next_entry_ == entries_.size() && next_shard_ < base::kShardCount) {
-      CollectShard(next_shard_++);
+      CaptureShard(next_shard_++);
     }
     if (next_entry_ == entries_.size()) {
       stage_ = Stage::kFinishing;
@@ -94,14 +104,14 @@ absl::Status Checkpointer::Collect(size_t bytes) {
   return absl::OkStatus();
 }
 
-void Checkpointer::CollectShard(int shard) {
+void Checkpointer::CaptureShard(int shard) {
   entries_.clear();
   next_entry_ = 0;
   const auto index = static_cast<uint8_t>(shard);
   KeyDir::Exclusive locked(parts_.keydir, StripeOf(index));
   KeyDir::Shard& state = locked.shard(index);
   state.table.BeginFlush(entries_);
-  state.collected = true;
+  state.captured = true;
   // Whatever this shard's lock lets in from now on is appended behind this.
   const Location position = parts_.log->append_position();
   next_index_.shards[shard] = {.segment_number = position.segment_number,
@@ -134,6 +144,7 @@ absl::Status Checkpointer::CommitCheckpoint(const Facts& facts) {
   EndFlush(/*durable=*/true);
   writer_.reset();
   ++checkpoint_count_;
+  if (parts_.collector != nullptr) parts_.collector->OnCheckpoint();
   return absl::OkStatus();
 }
 
@@ -150,7 +161,11 @@ absl::Status Checkpointer::CommitMerge(const Facts& facts) {
   SLIP_RETURN_IF_ERROR(Commit(std::move(index), std::move(runs), facts));
   for (const auto& [number, bytes] : settled_dead_bytes_) {
     parts_.segment_table->AddDead(number, bytes);
+    if (const uint64_t remnant_bytes = remnant_bytes_[number]; remnant_bytes != 0) {
+      parts_.segment_table->AddRemnants(number, remnant_bytes);
+    }
   }
+  if (merge_collects_) parts_.collector->OnMerged();
   for (size_t i = 0; i < merged_run_count_; ++i) {
     // What is left here is removed by the next start: no index names it.
     parts_.fs->Remove(old_runs[i]->path()).IgnoreError();
@@ -189,7 +204,7 @@ absl::Status Checkpointer::Commit(Index index, Runs runs, const Facts& facts) {
   return absl::OkStatus();
 }
 
-// What the index says of the segments, as of when the shards were collected.
+// What the index says of the segments, as of when the shards were captured.
 std::vector<IndexSegment> Checkpointer::Segments() const {
   std::vector<IndexSegment> segments;
   uint64_t next_number = 1;
@@ -200,13 +215,13 @@ std::vector<IndexSegment> Checkpointer::Segments() const {
                            (sealed.damaged ? kIndexSegmentDamaged : 0);
     segments.push_back({.number = static_cast<uint32_t>(sealed.link.number),
                         .flags = flags,
-                        .dead_bytes = parts_.segment_table->dead_when_collected(sealed.link.number),
+                        .dead_bytes = parts_.segment_table->dead_when_captured(sealed.link.number),
                         .record_bytes = sealed.record_bytes});
     next_number = sealed.link.number + 1;
   }
   const uint64_t last_number = parts_.log->append_position().segment_number;
   for (uint64_t number = next_number; number <= last_number; ++number) {
-    const uint64_t dead_bytes = parts_.segment_table->dead_when_collected(number);
+    const uint64_t dead_bytes = parts_.segment_table->dead_when_captured(number);
     if (dead_bytes == 0) continue;
     segments.push_back({.number = static_cast<uint32_t>(number), .dead_bytes = dead_bytes});
   }
@@ -246,7 +261,14 @@ RunMerge::Verdict Checkpointer::Settle(absl::Span<const RunEntry> newest_first) 
     }
     settled_dead_bytes_[older.location.segment_number] += older.entry.record_bytes;
   }
-  return RunMerge::Verdict::kKeep;
+  const LocatedEntry& newest = newest_first.front().located;
+  if (!merge_collects_ || !parts_.collector->LeavesRuns(newest)) return RunMerge::Verdict::kKeep;
+  const Entry& entry = newest.entry;
+  settled_dead_bytes_[newest.location.segment_number] += entry.record_bytes;
+  const bool has_value = !entry.tombstone && !entry.value_dropped;
+  remnant_bytes_[newest.location.segment_number] +=
+      has_value ? std::min(entry.record_bytes, kUsualRemnantBytes) : entry.record_bytes;
+  return RunMerge::Verdict::kDrop;
 }
 
 void Checkpointer::EndFlush(bool durable) {
@@ -254,9 +276,9 @@ void Checkpointer::EndFlush(bool durable) {
     const auto index = static_cast<uint8_t>(shard);
     KeyDir::Exclusive locked(parts_.keydir, StripeOf(index));
     locked.shard(index).table.EndFlush(durable);
-    locked.shard(index).collected = false;
+    locked.shard(index).captured = false;
   }
-  parts_.segment_table->EndCollection();
+  parts_.segment_table->EndCapture();
 }
 
 void Checkpointer::Abandon() {
@@ -270,7 +292,7 @@ void Checkpointer::Abandon() {
     merge_->Abandon();
   }
   run_is_whole_ = false;
-  if (stage_ == Stage::kCollecting || stage_ == Stage::kFinishing) EndFlush(/*durable=*/false);
+  if (stage_ == Stage::kCapturing || stage_ == Stage::kFinishing) EndFlush(/*durable=*/false);
   writer_.reset();
   merge_.reset();
   entries_.clear();

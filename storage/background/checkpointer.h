@@ -1,6 +1,6 @@
 // Checkpointer: moves what changed in the KeyDir to the Sorted Log, and merges its runs.
 //
-// A checkpoint collects the dirty entries of one shard after the other into a new run and then
+// A checkpoint captures the dirty entries of one shard after the other into a new run and then
 // replaces the index file, which names the runs and where in the log to go on. What a crash at each
 // step leaves: docs/sorted_log.md; why it is one mechanism: docs/decisions/0005.
 #ifndef SLIPSTREAM_STORAGE_BACKGROUND_CHECKPOINTER_H_
@@ -16,6 +16,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
+#include "storage/background/collector.h"
 #include "storage/background/key_indexer.h"
 #include "storage/background/segment_table.h"
 #include "storage/change_observer.h"
@@ -40,8 +41,9 @@ class Checkpointer {
     Log* log = nullptr;
     SortedLog* sorted_log = nullptr;
     SegmentTable* segment_table = nullptr;
-    ChangeObserver* observer = nullptr;  // May be null; so may the next.
+    ChangeObserver* observer = nullptr;  // May be null; so may the next two.
     KeyIndexer* key_indexer = nullptr;
+    Collector* collector = nullptr;
   };
   // What the index says of the engine.
   struct Facts {
@@ -76,11 +78,11 @@ class Checkpointer {
   uint64_t merge_count() const { return merge_count_; }
 
  private:
-  enum class Stage { kIdle, kCollecting, kFinishing, kMerging };
+  enum class Stage { kIdle, kCapturing, kFinishing, kMerging };
 
   absl::StatusOr<bool> Advance(size_t bytes, const Facts& facts);
-  absl::Status Collect(size_t bytes);
-  void CollectShard(int shard);
+  absl::Status Capture(size_t bytes);
+  void CaptureShard(int shard);
   absl::Status AddToRun(const DirtyEntry& entry);
   absl::Status CommitCheckpoint(const Facts& facts);
   absl::Status CommitMerge(const Facts& facts);
@@ -105,7 +107,9 @@ class Checkpointer {
   // Of the merge under way.
   size_t merged_run_count_ = 0;
   std::unique_ptr<RunMerge> merge_;
+  bool merge_collects_ = false;  // It is of all runs, so that a key can leave them.
   std::map<uint64_t, uint64_t> settled_dead_bytes_;  // By segment.
+  std::map<uint64_t, uint64_t> remnant_bytes_;       // Of those.
 
   // Of the run that either makes.
   uint64_t run_number_ = 0;

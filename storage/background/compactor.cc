@@ -23,6 +23,14 @@ constexpr double kUrgentPart = 0.25;
 constexpr double kSurelyExpiredShare = 0.5;
 // At rest it goes on to this part of it.
 constexpr double kRestPart = 0.5;
+// While more than this share of the log is remnants, the oldest segment is next.
+constexpr double kRemnantShareMax = 0.1;
+
+// `all` are the full segments, in order.
+Compactor::Age AgeOf(const SealedSegment& segment, const std::vector<SealedSegment>& all) {
+  const bool is_oldest = all.empty() || segment.link.number == all.front().link.number;
+  return is_oldest ? Compactor::Age::kOldest : Compactor::Age::kYounger;
+}
 
 // Returns whether a file is damaged, ends too early or is gone; a device that fails is none of it.
 bool IsSpoiled(const absl::Status& status) {
@@ -45,15 +53,17 @@ struct Compactor::Usage {
   uint64_t bytes = 0;
   uint64_t live_bytes = 0;     // Of current records.
   uint64_t expired_bytes = 0;  // Of those.
-  bool may_shrink = false;     // Its copies may take less space: not all in it is a
-                               // copy, and current.
+  uint64_t remnant_bytes = 0;  // That would have to be copied too.
+  // Its copies may take less space: not all in it is a copy, and needed.
+  bool may_shrink = false;
 
   // What copying the rest would free.
-  uint64_t reclaimable_bytes() const { return bytes - live_bytes + expired_bytes; }
+  uint64_t reclaimable_bytes() const { return unneeded_bytes() + expired_bytes; }
+  uint64_t unneeded_bytes() const { return bytes - live_bytes - remnant_bytes; }
   double reclaimable_share() const { return ShareOf(reclaimable_bytes()); }
   // The same on a full disk.
   uint64_t surely_reclaimable_bytes() const {
-    return ShareOf(expired_bytes) > kSurelyExpiredShare ? reclaimable_bytes() : bytes - live_bytes;
+    return ShareOf(expired_bytes) > kSurelyExpiredShare ? reclaimable_bytes() : unneeded_bytes();
   }
   double ShareOf(uint64_t part) const {
     return static_cast<double>(part) / static_cast<double>(bytes);
@@ -76,14 +86,22 @@ uint64_t Compactor::LiveBytes(const SealedSegment& segment) const {
   return segment.record_bytes - std::min(segment.record_bytes, table_->dead(segment.link.number));
 }
 
-Compactor::Usage Compactor::UsageOf(const SealedSegment& segment) const {
+uint64_t Compactor::RemnantBytes(const SealedSegment& segment) const {
+  return std::min(segment.record_bytes - LiveBytes(segment), table_->remnants(segment.link.number));
+}
+
+Compactor::Usage Compactor::UsageOf(const SealedSegment& segment, Age age) const {
   const uint64_t live_bytes = LiveBytes(segment);
   const uint64_t expired_bytes = std::min(live_bytes, records_->ExpiredBytes(segment.link.number));
+  // Writers may kill more between the two looks.
+  const uint64_t remnant_bytes =
+      age == Age::kOldest ? 0 : std::min(RemnantBytes(segment), segment.record_bytes - live_bytes);
   return {.bytes = segment.bytes,
           .live_bytes = live_bytes,
           .expired_bytes = expired_bytes,
-          .may_shrink =
-              segment.holds_writes || live_bytes < segment.record_bytes || expired_bytes != 0};
+          .remnant_bytes = remnant_bytes,
+          .may_shrink = segment.holds_writes || live_bytes + remnant_bytes < segment.record_bytes ||
+                        expired_bytes != 0};
 }
 
 absl::StatusOr<bool> Compactor::Step(Effort effort) {
@@ -108,12 +126,14 @@ absl::StatusOr<bool> Compactor::Step(Effort effort) {
   }
   if (CannotBeCompacted(copied.status()) || unreadable) {
     // Damage of what nobody can ask for any more is no reason to keep it.
-    if (LiveBytes(victim_->segment()) != 0 || victim_->segment().holds_commits) {
+    if (MayBeNeeded(victim_->segment(), victim_age_)) {
       GiveUp();
       return true;
     }
     copied = true;
   }
+  // It has more remnants than there was room for. Another segment may fit.
+  if (absl::IsResourceExhausted(copied.status()) && records_->HasFloor()) Release();
   SLIP_RETURN_IF_ERROR(copied.status());
   if (*copied) SLIP_RETURN_IF_ERROR(Drop());
   return true;
@@ -126,18 +146,30 @@ absl::optional<SealedSegment> Compactor::Pick(Effort effort) const {
   double worst_share = 0;
   const bool is_full = effort == Effort::kForDeletes || log_->is_out_of_space();
   const LogRoom room = log_->room();
-  for (const SealedSegment& segment : log_->SealedSegments()) {
-    if (IsUntouchable(segment)) continue;
-    const Usage usage = UsageOf(segment);
+  const std::vector<SealedSegment> all = log_->SealedSegments();
+  uint64_t remnant_bytes = 0;  // The oldest one's too.
+  for (const SealedSegment& segment : all) {
+    const Age age = AgeOf(segment, all);
+    if (IsUntouchable(segment, age)) continue;
+    const Usage usage = UsageOf(segment, age);
+    remnant_bytes += RemnantBytes(segment);
+    total.remnant_bytes += usage.remnant_bytes;
     total.bytes += usage.bytes;
     total.live_bytes += usage.live_bytes;
     total.expired_bytes += usage.expired_bytes;
     const double share =
         usage.ShareOf(is_full ? usage.surely_reclaimable_bytes() : usage.reclaimable_bytes());
     if (!usage.may_shrink || share <= worst_share) continue;
-    if (is_full && !IsSureToFree(segment, usage, room.rest_bytes + room.prepared_bytes)) continue;
+    if (is_full && !IsSureToFree(segment, age, usage, room.rest_bytes + room.prepared_bytes))
+      continue;
     worst_share = share;
     worst = segment;
+  }
+  // Remnants leave only from the oldest segment. To get there may free nothing for a while.
+  const bool has_many_remnants =
+      remnant_bytes != 0 && total.ShareOf(remnant_bytes) > kRemnantShareMax;
+  if (has_many_remnants && worst_share != 1 && !is_full && !IsUntouchable(all[0], Age::kOldest)) {
+    return all[0];
   }
   if (!worst.has_value() || worst_share == 1) return worst;
   if (effort == Effort::kForDeletes) return worst;
@@ -148,10 +180,21 @@ absl::optional<SealedSegment> Compactor::Pick(Effort effort) const {
   return is_due && worst_share > allowed ? worst : absl::nullopt;
 }
 
+// Returns whether `segment` may hold a record that must not be lost unread.
+bool Compactor::MayBeNeeded(const SealedSegment& segment, Age age) const {
+  if (LiveBytes(segment) != 0 || segment.holds_commits) return true;
+  if (!records_->HasFloor()) return false;
+  // Which dead records leave remnants is not known for sure. In the oldest segment, only streamed
+  // ones do, and their Commit is there for as long as they are.
+  if (age != Age::kOldest) return true;
+  std::vector<SealedSegment> all = log_->SealedSegments();
+  if (const absl::optional<SealedSegment> open = log_->OpenSegment()) all.push_back(*open);
+  return std::any_of(all.begin(), all.end(), [](const auto& each) { return each.holds_commits; });
+}
+
 // Returns whether nothing can be done about what is dead in `segment`, or will not be.
-bool Compactor::IsUntouchable(const SealedSegment& segment) const {
-  const bool is_needed = LiveBytes(segment) != 0 || segment.holds_commits;
-  const bool has_failed = failed_.count(segment.link.number) != 0 && is_needed;
+bool Compactor::IsUntouchable(const SealedSegment& segment, Age age) const {
+  const bool has_failed = failed_.count(segment.link.number) != 0 && MayBeNeeded(segment, age);
   return segment.damaged || has_failed || records_->IsPinned(segment.link.number);
 }
 
@@ -165,9 +208,12 @@ uint64_t Compactor::CopyBytes(const Usage& usage) const {
 
 // Returns whether `segment` takes more space than copies of what is current in it, which find room
 // in `room_bytes`: on a full disk a copy that ends halfway would be in its own way.
-bool Compactor::IsSureToFree(const SealedSegment& segment, const Usage& usage,
+bool Compactor::IsSureToFree(const SealedSegment& segment, Age age, const Usage& usage,
                              uint64_t room_bytes) const {
-  if (usage.live_bytes == 0 && !segment.holds_commits) return true;
+  if (!MayBeNeeded(segment, age)) return true;
+  // Any dead record may turn out to leave a remnant.
+  if (records_->HasFloor() && age != Age::kOldest && segment.record_bytes > room_bytes)
+    return false;
   const uint64_t copy_bytes = CopyBytes(usage);
   if (copy_bytes > room_bytes || copy_bytes + kPageBytes > usage.bytes) return false;
   // What a snapshot has linked keeps its space.
@@ -182,16 +228,18 @@ bool Compactor::IsSureToFree(const SealedSegment& segment, const Usage& usage,
 // goes on in one that is as short as the cheapest copy. Returns whether there was anything to do.
 absl::StatusOr<bool> Compactor::StartAnew() {
   const uint64_t prepared_bytes = log_->room().prepared_bytes;
+  const std::vector<SealedSegment> all = log_->SealedSegments();
   std::vector<SealedSegment> segments;
-  if (prepared_bytes == 0) segments = log_->SealedSegments();
+  if (prepared_bytes == 0) segments = all;
   if (const absl::optional<SealedSegment> open = log_->OpenSegment()) segments.push_back(*open);
   constexpr uint64_t kNone = std::numeric_limits<uint64_t>::max();
   const uint64_t room_bytes = prepared_bytes == 0 ? kNone : prepared_bytes - kPageBytes;
   uint64_t copy_bytes = kNone;
   for (const SealedSegment& segment : segments) {
-    const Usage usage = UsageOf(segment);
-    const bool frees =
-        !IsUntouchable(segment) && usage.may_shrink && IsSureToFree(segment, usage, room_bytes);
+    const Age age = AgeOf(segment, all);
+    const Usage usage = UsageOf(segment, age);
+    const bool frees = !IsUntouchable(segment, age) && usage.may_shrink &&
+                       IsSureToFree(segment, age, usage, room_bytes);
     if (frees) copy_bytes = std::min(copy_bytes, CopyBytes(usage));
   }
   if (copy_bytes == kNone) return false;
@@ -202,6 +250,7 @@ absl::StatusOr<bool> Compactor::StartAnew() {
 void Compactor::Take(const SealedSegment& segment) {
   const std::shared_ptr<const File> file = log_->FindFile(segment.link.number);
   victim_.emplace(file, segment);
+  victim_age_ = AgeOf(segment, log_->SealedSegments());
   seen_bytes_ = 0;
   stage_ = Stage::kCopy;
   noted_end_ = std::numeric_limits<uint64_t>::max();
@@ -272,7 +321,8 @@ absl::StatusOr<bool> Compactor::CopySome() {
 
 absl::StatusOr<bool> Compactor::Move(const LocatedRecord& located) {
   const RecordHeader& header = located.record.header;
-  if (IsChange(header)) return records_->MoveIfCurrent(located.record, located.location);
+  if (IsChange(header))
+    return records_->MoveIfNeeded(located.record, located.location, victim_age_);
   if (!IsStreamCommit(header)) return false;
   SLIP_RETURN_IF_ERROR(records_->MoveCommit(located.record, located.location));
   return true;
@@ -283,7 +333,7 @@ absl::StatusOr<bool> Compactor::Move(const LocatedRecord& located) {
 absl::Status Compactor::Drop() {
   const SealedSegment segment = victim_->segment();
   // Before the sync: what it says was given is durable then, so no dot is skipped after a crash.
-  Manifest manifest = records_->Floor();
+  Manifest manifest = records_->GivenSoFar();
   // The copies, and whatever replaced the records that were not copied.
   SLIP_RETURN_IF_ERROR(log_->Flush(Log::Mode::kSync).status());
   // What a blind write to a cold key killed may not be counted as dead yet. But who has seen all
@@ -348,8 +398,10 @@ CompactionStats Compactor::stats() const {
       .compacted_segment_count = compacted_segment_count_.load(std::memory_order_relaxed),
       .failed_segment_count = failed_segment_count_.load(std::memory_order_relaxed)};
   double owed_bytes = 0;
-  for (const SealedSegment& segment : log_->SealedSegments()) {
-    const Usage usage = UsageOf(segment);
+  const std::vector<SealedSegment> all = log_->SealedSegments();
+  for (const SealedSegment& segment : all) {
+    const Usage usage = UsageOf(segment, AgeOf(segment, all));
+    stats.remnant_bytes += RemnantBytes(segment);
     stats.dead_bytes += usage.bytes - usage.live_bytes;
     stats.expired_bytes += usage.expired_bytes;
     if (records_->IsPinned(segment.link.number)) continue;

@@ -39,10 +39,11 @@ struct CompactorOptions {
 };
 
 struct CompactionStats {
-  uint64_t dead_bytes = 0;  // Of sealed segments: all bytes that are no current record's.
+  uint64_t dead_bytes = 0;     // Of sealed segments: all bytes that are no current record's.
+  uint64_t remnant_bytes = 0;  // Of those, about.
   uint64_t expired_bytes =
       0;                    // Of current records there, but of values that may be dropped; about.
-  uint64_t debt_bytes = 0;  // Of both, more than the dead share allows: to be freed.
+  uint64_t debt_bytes = 0;  // What can be freed beyond what the dead share allows: to be freed.
   uint64_t compacted_segment_count = 0;  // In this life.
   uint64_t failed_segment_count = 0;     // Not compacted, as they fail their checks.
 };
@@ -50,13 +51,20 @@ struct CompactionStats {
 // Thread-safe.
 class Compactor {
  public:
+  // Of a segment: whether no other one in use stands before it.
+  enum class Age : uint8_t { kOldest, kYounger };
+
   // What the engine does for compaction. Called from Step alone, under no lock of the log.
   class Records {
    public:
-    // If `record`, which stands at `from`, is the current one of its key: appends a copy of it and
-    // makes that the current one. Returns whether it was. DATA_LOSS if it is current but known to
-    // be damaged; FAILED_PRECONDITION if no segment can hold it; others as Log::EnsureRoom.
-    virtual absl::StatusOr<bool> MoveIfCurrent(const RecordView& record, const Location& from) = 0;
+    // If `record`, which stands at `from` in a segment of `age`, is the current one of its key:
+    // appends a copy of it and makes that the current one. Of a key that was collected it may
+    // append a remnant. Returns whether it has appended. DATA_LOSS if it is current but known to be
+    // damaged; FAILED_PRECONDITION if no segment can hold it; others as Log::EnsureRoom.
+    virtual absl::StatusOr<bool> MoveIfNeeded(const RecordView& record, const Location& from,
+                                              Age age) = 0;
+    // Whether keys may have been collected.
+    virtual bool HasFloor() = 0;
     // Appends a copy of `record`, the Commit of a streamed transaction that stands at `from`, if
     // one of its records may still need it elsewhere. DATA_LOSS if it says what no writer writes;
     // others as Log::EnsureRoom.
@@ -71,7 +79,7 @@ class Compactor {
     // The frame at `place` fails its checks; whose records stand there is not known.
     virtual void OnDamage(const Location& place, absl::string_view cause) = 0;
     // Returns a manifest without gaps that says what was given so far.
-    virtual Manifest Floor() = 0;
+    virtual Manifest GivenSoFar() = 0;
 
    protected:
     ~Records() = default;
@@ -103,11 +111,14 @@ class Compactor {
  private:
   struct Usage;
 
-  Usage UsageOf(const SealedSegment& segment) const;
+  Usage UsageOf(const SealedSegment& segment, Age age) const;
   absl::optional<SealedSegment> Pick(Effort effort) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  bool IsUntouchable(const SealedSegment& segment) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  bool MayBeNeeded(const SealedSegment& segment, Age age) const;
+  bool IsUntouchable(const SealedSegment& segment, Age age) const
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   uint64_t CopyBytes(const Usage& usage) const;
-  bool IsSureToFree(const SealedSegment& segment, const Usage& usage, uint64_t room_bytes) const;
+  bool IsSureToFree(const SealedSegment& segment, Age age, const Usage& usage,
+                    uint64_t room_bytes) const;
   absl::StatusOr<bool> StartAnew() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   absl::Status MakeSpare() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Take(const SealedSegment& segment) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
@@ -118,6 +129,7 @@ class Compactor {
   absl::Status Drop() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   absl::Status Decide(const Manifest& manifest) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   uint64_t LiveBytes(const SealedSegment& segment) const;
+  uint64_t RemnantBytes(const SealedSegment& segment) const;
   void GiveUp() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Release() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
@@ -134,6 +146,7 @@ class Compactor {
   std::vector<SegmentGap> gaps_ ABSL_GUARDED_BY(mutex_);
   bool has_spare_ ABSL_GUARDED_BY(mutex_) = false;
   absl::optional<SegmentReader> victim_ ABSL_GUARDED_BY(mutex_);  // Being copied, or copied.
+  Age victim_age_ ABSL_GUARDED_BY(mutex_) = Age::kYounger;
   // Goes before it, in bounds, to note what the runs are to be searched for.
   absl::optional<SegmentReader> scout_ ABSL_GUARDED_BY(mutex_);
   enum class Stage { kNote, kSearch, kCopy } stage_ ABSL_GUARDED_BY(mutex_) = Stage::kCopy;

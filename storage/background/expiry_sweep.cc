@@ -43,26 +43,31 @@ bool ExpirySweep::may_drop(const Entry& entry) const {
 
 void ExpirySweep::NoteWritten(uint64_t expires_at_ms) { Lower(next_expiry_ms_, expires_at_ms); }
 
-// Begins a sweep if one is due; returns whether it is.
-bool ExpirySweep::Begin() {
+bool ExpirySweep::IsDue() {
+  if (collector_ != nullptr && collector_->WantsSweep()) return true;
   if (steps_to_wait_ != 0) {
     --steps_to_wait_;
     return false;
   }
   const uint64_t until_ms = until_ms_.load(std::memory_order_relaxed);
-  const uint64_t next_expiry_ms = next_expiry_ms_.load(std::memory_order_relaxed);
-  if (until_ms == swept_until_ms_ || until_ms < next_expiry_ms) return false;
-  swept_until_ms_ = until_ms;
+  return until_ms != swept_until_ms_ && until_ms >= next_expiry_ms_.load(std::memory_order_relaxed);
+}
+
+void ExpirySweep::Begin() {
+  swept_until_ms_ = until_ms_.load(std::memory_order_relaxed);
   // Before the first look: what is written from here on is noted, or seen.
   next_expiry_ms_.store(std::numeric_limits<uint64_t>::max(), std::memory_order_relaxed);
   next_key_id_ = {};
   step_count_ = 0;
   is_under_way_ = true;
-  return true;
+  if (collector_ != nullptr) collector_->BeginSweep();
 }
 
 absl::StatusOr<bool> ExpirySweep::Step(Visitor visit_from) {
-  if (!is_under_way_ && !Begin()) return false;
+  if (!is_under_way_) {
+    if (!IsDue()) return false;
+    Begin();
+  }
   ++step_count_;
   for (size_t count = 0; count < kEntriesPerStep;) {
     SLIP_ASSIGN_OR_RETURN(const absl::optional<base::KeyId> next,
@@ -70,7 +75,9 @@ absl::StatusOr<bool> ExpirySweep::Step(Visitor visit_from) {
                             Look(located);
                             return ++count < kEntriesPerStep;
                           }));
+    if (collector_ != nullptr) collector_->TakeSeen();
     if (!next.has_value()) {
+      if (collector_ != nullptr) collector_->EndSweep();
       is_under_way_ = false;
       steps_to_wait_ = kWaitedPerStep * (step_count_ - 1);
       expired_bytes_ = std::exchange(found_bytes_, {});
@@ -82,6 +89,7 @@ absl::StatusOr<bool> ExpirySweep::Step(Visitor visit_from) {
 }
 
 void ExpirySweep::Look(const LocatedEntry& located) {
+  if (collector_ != nullptr) collector_->Look(located);
   const Entry& entry = located.entry;
   if (located.damaged || !CanExpire(entry)) return;
   if (entry.expires_at_ms > swept_until_ms_) {

@@ -2,7 +2,8 @@
 //
 // A record whose value has expired is current: its key keeps its leaf in the Merkle tree. So it
 // does not count as dead, and compaction would not come for it. Now and then all entries are gone
-// through to find such records; no write has to keep an account of them.
+// through to find such records; no write has to keep an account of them. The same walk shows
+// the entries to the Collector.
 #ifndef SLIPSTREAM_STORAGE_BACKGROUND_EXPIRY_SWEEP_H_
 #define SLIPSTREAM_STORAGE_BACKGROUND_EXPIRY_SWEEP_H_
 
@@ -15,6 +16,7 @@
 #include "absl/status/statusor.h"
 #include "absl/types/optional.h"
 #include "base/key_id.h"
+#include "storage/background/collector.h"
 #include "storage/location.h"
 
 namespace slipstream::storage {
@@ -22,7 +24,8 @@ namespace slipstream::storage {
 // AllowDropping, may_drop and NoteWritten are thread-safe; the rest is for one thread at a time.
 class ExpirySweep {
  public:
-  ExpirySweep() = default;
+  // `collector` may be null, and must outlive the sweep.
+  explicit ExpirySweep(Collector* collector = nullptr) : collector_(collector) {}
   ExpirySweep(const ExpirySweep&) = delete;
   ExpirySweep& operator=(const ExpirySweep&) = delete;
 
@@ -41,7 +44,8 @@ class ExpirySweep {
       const base::KeyId& first, absl::FunctionRef<bool(const LocatedEntry&)> visit)>;
   // Looks at the next few entries, if there may be values that may be dropped since the last sweep
   // began; returns whether there are more to look at now. After a long sweep the next one waits for
-  // three times as many calls. Errors as `visit_from`; the next call goes on from there.
+  // three times as many calls, unless the collector wants it. Errors as `visit_from`; the next call
+  // goes on from there.
   absl::StatusOr<bool> Step(Visitor visit_from);
 
   // Returns how many bytes of a segment are records whose value may be dropped, without their
@@ -49,9 +53,11 @@ class ExpirySweep {
   uint64_t expired_bytes(uint64_t segment_number) const;
 
  private:
-  bool Begin();
+  bool IsDue();
+  void Begin();
   void Look(const LocatedEntry& located);
 
+  Collector* const collector_;
   std::atomic<uint64_t> until_ms_{0};
   // No value expires before this but those that the last sweep has found.
   std::atomic<uint64_t> next_expiry_ms_{0};

@@ -7,7 +7,7 @@ namespace slipstream::storage {
 void SegmentTable::AddDead(uint64_t segment_number, uint64_t bytes, Shard shard) {
   if (bytes == 0) return;
   std::atomic<uint64_t>& dead = ChunkFor(segment_number)[segment_number % kChunkNumbers];
-  if (shard == Shard::kNotCollected) {
+  if (shard == Shard::kNotCaptured) {
     dead.fetch_add(bytes, std::memory_order_relaxed);
     return;
   }
@@ -20,13 +20,13 @@ void SegmentTable::Revive(uint64_t segment_number, uint64_t bytes, Shard shard) 
   AddDead(segment_number, 0 - bytes, shard);  // Modulo 2^64.
 }
 
-uint64_t SegmentTable::dead_when_collected(uint64_t segment_number) const {
+uint64_t SegmentTable::dead_when_captured(uint64_t segment_number) const {
   absl::MutexLock lock(&late_mutex_);
   const auto late = late_bytes_.find(segment_number);
   return dead(segment_number) - (late == late_bytes_.end() ? 0 : late->second);
 }
 
-void SegmentTable::EndCollection() {
+void SegmentTable::EndCapture() {
   absl::MutexLock lock(&late_mutex_);
   late_bytes_.clear();
 }
@@ -39,6 +39,7 @@ void SegmentTable::Clear() {
   }
   absl::MutexLock late_lock(&late_mutex_);
   late_bytes_.clear();
+  remnant_bytes_.clear();
 }
 
 uint64_t SegmentTable::dead(uint64_t segment_number) const {
@@ -49,10 +50,22 @@ uint64_t SegmentTable::dead(uint64_t segment_number) const {
   return (*chunk)[segment_number % kChunkNumbers].load(std::memory_order_relaxed);
 }
 
+void SegmentTable::AddRemnants(uint64_t segment_number, uint64_t bytes) {
+  absl::MutexLock lock(&late_mutex_);
+  remnant_bytes_[segment_number] += bytes;
+}
+
+uint64_t SegmentTable::remnants(uint64_t segment_number) const {
+  absl::MutexLock lock(&late_mutex_);
+  const auto found = remnant_bytes_.find(segment_number);
+  return found == remnant_bytes_.end() ? 0 : found->second;
+}
+
 void SegmentTable::Forget(uint64_t segment_number) {
   if (dead(segment_number) == 0) return;
   absl::MutexLock lock(&late_mutex_);
   late_bytes_.erase(segment_number);
+  remnant_bytes_.erase(segment_number);
   ChunkFor(segment_number)[segment_number % kChunkNumbers].store(0, std::memory_order_relaxed);
 }
 

@@ -81,6 +81,9 @@ absl::optional<ReadResult> EngineImpl::FindKept(const base::KeyId& key_id, absl:
   absl::optional<ValueCache::Found> kept = value_cache_.Find(key_id, key);
   if (!kept.has_value()) return absl::nullopt;
   const ValueCache::Origin& origin = kept->origin;
+  if (collector_.Collects({.version = origin.version, .expires_at_ms = origin.expires_at_ms})) {
+    return ReadResult{};
+  }
   ReadResult result{.version = origin.version, .lsn = LsnToAwait(origin.location)};
   if (IsExpired(origin.expires_at_ms, now)) return result;
   result.found = true;
@@ -98,6 +101,7 @@ absl::optional<ReadResult> EngineImpl::GetInMemory(absl::string_view key, absl::
     return lookup.complete ? absl::make_optional<ReadResult>() : absl::nullopt;
   }
   const Entry& entry = lookup.located->entry;
+  if (collector_.Collects(entry)) return ReadResult{};
   if (lookup.located->damaged || !IsHidden(entry, now)) return absl::nullopt;
   return ReadResult{.version = entry.version,
                     .expires_at_ms = entry.value_dropped ? entry.expires_at_ms : 0,
@@ -250,6 +254,8 @@ EngineStats EngineImpl::stats() const {
       .key_index_share = key_indexer_.built_share(),
       .key_index_bytes = key_indexer_.file_bytes(),
       .key_index_memory_bytes = key_index_memory_bytes,
+      .swept_floor = collector_.swept_floor(),
+      .remnant_bytes = compaction.remnant_bytes,
   };
 }
 

@@ -65,7 +65,7 @@ bool VisitIfComplete(KeyDir& keydir, const base::KeyRange& range,
 absl::StatusOr<absl::optional<LocatedEntry>> EngineImpl::FindEntry(const base::KeyId& key_id) {
   for (;;) {
     const KeyDir::Lookup lookup = keydir_.Find(key_id);
-    if (lookup.located.has_value() || lookup.complete) return lookup.located;
+    if (lookup.located.has_value() || lookup.complete) return collector_.Visible(lookup.located);
     const SortedLog::View view = sorted_log_.view();
     absl::StatusOr<absl::optional<RunEntry>> found = view.runs->Find(key_id);
     if (!found.ok()) return StopOver(found.status());
@@ -75,14 +75,16 @@ absl::StatusOr<absl::optional<LocatedEntry>> EngineImpl::FindEntry(const base::K
     KeyDir::Exclusive locked(&keydir_, StripeOf(key_id.shard()));
     if (sorted_log_.generation() != view.generation) continue;
     KeyDir::Shard& shard = locked.shard(key_id.shard());
-    if (absl::optional<LocatedEntry> located = shard.table.Find(key_id)) return located;
+    if (const auto located = shard.table.Find(key_id)) return collector_.Visible(located);
     SLIP_RETURN_IF_ERROR(InsertClean((*found)->located, shard));
-    return (*found)->located;
+    return collector_.Visible((*found)->located);
   }
 }
 
-// Takes the newest entry that the runs have of a key into memory.
+// Takes the newest entry that the runs have of a key into memory. Not a collectable one, whose
+// record may be gone.
 absl::Status EngineImpl::InsertClean(const LocatedEntry& located, KeyDir::Shard& shard) {
+  if (collector_.Collects(located.entry)) return absl::OkStatus();
   SLIP_RETURN_IF_ERROR(hot_.Admit({located.entry.version.actor}, shard));
   const uint64_t bytes_before = shard.table.bytes();
   shard.table.InsertClean(located);
@@ -158,13 +160,13 @@ absl::Status EngineImpl::VisitEntries(const base::KeyRange& range,
                                       absl::FunctionRef<bool(const Entry&)> visit,
                                       size_t expected_count) {
   const size_t look_count = std::clamp<size_t>(expected_count, 1, kVisitLookEntriesMax);
-  const auto visit_undamaged = [visit](const LocatedEntry& located) {
-    return located.damaged || visit(located.entry);
+  const auto visit_visible = [this, visit](const LocatedEntry& located) {
+    return located.damaged || collector_.Collects(located.entry) || visit(located.entry);
   };
   absl::optional<base::KeyId> first = range.first;
   while (first.has_value() && *first <= range.last) {
     const base::KeyRange rest{.first = *first, .last = range.last};
-    SLIP_ASSIGN_OR_RETURN(const Visited visited, VisitSome(rest, look_count, visit_undamaged));
+    SLIP_ASSIGN_OR_RETURN(const Visited visited, VisitSome(rest, look_count, visit_visible));
     if (visited.stopped) return absl::OkStatus();
     first = visited.next;
   }

@@ -64,6 +64,11 @@ absl::StatusOr<Held> EngineImpl::FindHolder(const base::KeyId& key_id, const Rec
     held.located.reset();
     return held;
   }
+  if (!held.is_hot && collector_.Collects(held.located->entry)) {
+    held.located.reset();
+    held.is_collected = true;
+    return held;
+  }
   if (held.located->damaged || !HasVersionOf(held.located->entry, record)) {
     return base::WithReason(
         absl::DataLossError(absl::StrFormat("segment %d offset %d: a damaged record is current",
@@ -78,12 +83,17 @@ uint64_t EngineImpl::ExpiredBytes(uint64_t segment_number) {
   return expiry_sweep_.expired_bytes(segment_number);
 }
 
-absl::StatusOr<bool> EngineImpl::MoveIfCurrent(const RecordView& record, const Location& from) {
+absl::StatusOr<bool> EngineImpl::MoveIfNeeded(const RecordView& record, const Location& from,
+                                              Compactor::Age age) {
   const base::KeyId key_id = base::KeyIdOf(record.key);
   for (;;) {
     SLIP_ASSIGN_OR_RETURN(const Held held, FindHolder(key_id, record, from));
     // Most of what a victim holds is dead: no copy is made, nor room for one, before that is known.
-    if (!held.located.has_value()) return false;
+    if (held.is_collected) {
+      return MoveRemnant(record, key_id, age,
+                         Known{.generation = held.generation, .absent = {true}});
+    }
+    if (!held.located.has_value()) return MoveRemnant(record, key_id, age, absl::nullopt);
     const bool drops_value = expiry_sweep_.may_drop(held.located->entry);
     PendingRecord copy =
         CopyOf(record, held.located->entry, drops_value ? ValueFate::kDropped : ValueFate::kKept);
@@ -127,7 +137,7 @@ void EngineImpl::AddDead(const Location& location, uint64_t record_bytes,
                          const KeyDir::Shard& shard) {
   segment_table_.AddDead(
       location.segment_number, record_bytes,
-      shard.collected ? SegmentTable::Shard::kCollected : SegmentTable::Shard::kNotCollected);
+      shard.captured ? SegmentTable::Shard::kCaptured : SegmentTable::Shard::kNotCaptured);
 }
 
 // Takes back that a streamed record of `shard` counted as dead.
@@ -135,14 +145,14 @@ void EngineImpl::Revive(const Location& location, uint64_t record_bytes,
                         const KeyDir::Shard& shard) {
   segment_table_.Revive(
       location.segment_number, record_bytes,
-      shard.collected ? SegmentTable::Shard::kCollected : SegmentTable::Shard::kNotCollected);
+      shard.captured ? SegmentTable::Shard::kCaptured : SegmentTable::Shard::kNotCaptured);
 }
 
 void EngineImpl::OnDamage(const Location& place, absl::string_view cause) {
   found_damage_.Note(place, cause, nullptr);
 }
 
-Manifest EngineImpl::Floor() {
+Manifest EngineImpl::GivenSoFar() {
   Manifest manifest;
   manifest.header.node_id = identity_.node_id;
   manifest.header.actor = identity_.actor;
@@ -184,14 +194,14 @@ absl::Status EngineImpl::LoadManifest() {
 
 // Makes sure that nothing that a dropped record may have had is given again.
 void EngineImpl::RaiseToManifest() {
-  const ManifestHeader& floor = manifest_.header;
-  clock_.Observe(floor.last_hlc);
-  counts_.last_tx_id = std::max(counts_.last_tx_id.load(), floor.last_tx_id);
-  if (floor.actor != identity_.actor) return;
+  const ManifestHeader& given = manifest_.header;
+  clock_.Observe(given.last_hlc);
+  counts_.last_tx_id = std::max(counts_.last_tx_id.load(), given.last_tx_id);
+  if (given.actor != identity_.actor) return;
   KeyDir::Exclusive locked(&keydir_, kAllStripes);
   for (int shard = 0; shard < base::kShardCount; ++shard) {
     uint64_t& last = locked.shard(static_cast<uint8_t>(shard)).last_sequence;
-    last = std::max(last, floor.last_sequences[static_cast<size_t>(shard)]);
+    last = std::max(last, given.last_sequences[static_cast<size_t>(shard)]);
   }
 }
 

@@ -120,6 +120,7 @@ struct Course {
   bool large_transactions = false;
   bool streams = false;
   bool expiring = false;
+  bool collecting = false;
   size_t write_queue_depth = 1;  // Of the disk: MemoryFileSystem::set_write_queue_depth.
   // In the last of its lives, if nothing crashes.
   uint64_t compacted_segment_count_min = 0;
@@ -132,6 +133,7 @@ void Prepare(const Course& course, Script& script) {
   if (course.large_transactions) script.set_large_transactions();
   if (course.streams) script.set_streams();
   if (course.expiring) script.set_expiring();
+  if (course.collecting) script.set_collecting();
 }
 
 struct StateCounts {
@@ -271,6 +273,23 @@ void AddExpiring(const Options& compacting, std::vector<Course>& plan) {
   AddCourses(expiring, {{1, 9300}, {2, 4400}, {3, 2600}}, plan);
 }
 
+// A floor that rises, so that keys leave memory, the runs and the log.
+void AddCollecting(const Options& compacting, std::vector<Course>& plan) {
+  Course collecting{.name = "Collecting",
+                    .options = compacting,
+                    .step_count = 40,
+                    .maintenance_per_step = 5,
+                    .streams = true,
+                    .expiring = true,
+                    .collecting = true};
+  AddCourses(collecting, {{1, 1200}, {2, 11'000}, {3, 2400}}, plan);
+  collecting.name = "ColdCollecting";
+  collecting.step_count = 24;
+  collecting.options = ColdOptions();
+  collecting.options.compaction_step_bytes = compacting.compaction_step_bytes;
+  AddCourses(collecting, {{1, 22'000}}, plan);
+}
+
 // All courses: the log alone; weak syncs; compaction in steps of a few records, so that writes,
 // kills and restarts come between all of them; keys that leave memory whenever they may.
 std::vector<Course> Plan() {
@@ -308,6 +327,7 @@ std::vector<Course> Plan() {
              plan);
   AddTransactions(compacting, plan);
   AddExpiring(compacting, plan);
+  AddCollecting(compacting, plan);
   return plan;
 }
 
@@ -319,7 +339,7 @@ TEST(CrashPlanTest, HasAHundredThousandStates) {
 
 TEST(CrashPlanTest, ExpiringCoursesDropValues) {
   for (const Course& course : Plan()) {
-    if (!course.expiring) continue;
+    if (!course.expiring || course.collecting) continue;
     MemoryFileSystem fs;
     Script script(&fs, course.options, course.seed);
     Prepare(course, script);

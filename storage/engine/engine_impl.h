@@ -1,28 +1,19 @@
 // EngineImpl: the engine itself, behind engine.h. Nothing but engine*.cc includes this.
 //
-// The way of a write, a get, a checkpoint: docs/storage.md. What the interface names comes with
-// engine.h.
+// The way of a write, a get, a checkpoint: docs/storage.md. What engine.h and engine_parts.h
+// include is not included again.
 #ifndef SLIPSTREAM_STORAGE_ENGINE_ENGINE_IMPL_H_
 #define SLIPSTREAM_STORAGE_ENGINE_ENGINE_IMPL_H_
 
 #include <atomic>
-#include <cstdint>
-#include <memory>
-#include <string>
-#include <vector>
 
 #include "absl/base/thread_annotations.h"
-#include "absl/status/status.h"
-#include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
-#include "absl/time/time.h"
-#include "absl/types/optional.h"
-#include "base/key_id.h"
-#include "base/random.h"
-#include "base/version.h"
 #include "storage/background/checkpointer.h"
 #include "storage/background/cold_search.h"
+#include "storage/background/collector.h"
 #include "storage/background/compactor.h"
+#include "storage/background/expired_count.h"
 #include "storage/background/expiry_sweep.h"
 #include "storage/background/found_damage.h"
 #include "storage/background/key_indexer.h"
@@ -37,13 +28,10 @@
 #include "storage/format/identity.h"
 #include "storage/format/index_file.h"
 #include "storage/format/manifest.h"
-#include "storage/format/record.h"
 #include "storage/format/stream_commit.h"
 #include "storage/log/log.h"
 #include "storage/log/log_recovery.h"
 #include "storage/memory/hot_memory.h"
-#include "storage/memory/keydir.h"
-#include "storage/memory/value_cache.h"
 #include "storage/sorted_log/sorted_log.h"
 
 namespace slipstream::storage {
@@ -88,6 +76,10 @@ class EngineImpl final : public Engine, private Compactor::Records, private Scru
   std::vector<ScrubFinding> TakeFoundDamage() override { return found_damage_.Take(); }
   absl::StatusOr<SnapshotSource> PinSnapshot() override ABSL_LOCKS_EXCLUDED(maintain_mutex_);
   void AllowDroppingExpired(absl::Time until) override;
+  absl::Status RaiseFloor(const Floor& floor) override ABSL_LOCKS_EXCLUDED(maintain_mutex_);
+  Floor floor() const override { return collector_.floor(); }
+  absl::StatusOr<bool> CountExpired(absl::Time now) override ABSL_LOCKS_EXCLUDED(maintain_mutex_);
+  uint64_t expired_count() const override { return expired_count_.count(); }
   void PauseCompaction(bool paused) override { compaction_is_paused_ = paused; }
   absl::Status Close() override ABSL_LOCKS_EXCLUDED(maintain_mutex_);
 
@@ -170,12 +162,13 @@ class EngineImpl final : public Engine, private Compactor::Records, private Scru
   absl::Status MakeMemory() ABSL_LOCKS_EXCLUDED(maintain_mutex_);
   absl::Status CheckpointAtEnd() ABSL_LOCKS_EXCLUDED(maintain_mutex_);
   // Compaction; engine_compact.cc.
-  absl::StatusOr<bool> MoveIfCurrent(const RecordView& record, const Location& from) override;
+  absl::StatusOr<bool> MoveIfNeeded(const RecordView&, const Location&, Compactor::Age) override;
+  bool HasFloor() override { return floor().hlc != 0; }
   absl::Status MoveCommit(const RecordView& record, const Location& from) override;
   uint64_t ExpiredBytes(uint64_t segment_number) override;
   bool IsPinned(uint64_t segment_number) override { return stream_pins_.Pins(segment_number); }
   void OnDamage(const Location& place, absl::string_view cause) override;
-  Manifest Floor() override;
+  Manifest GivenSoFar() override;
   absl::StatusOr<Held> FindHolder(const base::KeyId& key_id, const RecordView& record,
                                   const Location& location);
   void AddDead(const Location& location, uint64_t record_bytes, const KeyDir::Shard& shard);
@@ -183,6 +176,11 @@ class EngineImpl final : public Engine, private Compactor::Records, private Scru
   absl::Status LoadManifest();
   void RaiseToManifest();
   absl::Status SettleKey(absl::string_view key);  // engine_list.cc
+  // Collection; engine_collect.cc.
+  absl::Status LoadFloor(Runs& runs);
+  void UseFloor(const Floor& floor);
+  absl::StatusOr<bool> MoveRemnant(const RecordView& record, const base::KeyId& key_id,
+                                   Compactor::Age age, absl::optional<Known> known);
   // Scrubbing; engine_scrub.cc.
   bool Agrees(const RecordView& record, const Location& location) override;
   absl::StatusOr<absl::optional<base::KeyId>> VisitFrom(
@@ -232,8 +230,10 @@ class EngineImpl final : public Engine, private Compactor::Records, private Scru
   std::unique_ptr<Scrubber> scrubber_;
   FoundDamage found_damage_;
   std::atomic<bool> compaction_is_paused_{false};
-  ExpirySweep expiry_sweep_;  // Its steps, and what they found, under maintain_mutex_.
   HotMemory hot_;
+  Collector collector_{{&keydir_, &hot_, &value_cache_, observer_}};
+  ExpirySweep expiry_sweep_{&collector_};  // The steps of both are under maintain_mutex_.
+  ExpiredCount expired_count_;
   WritersHelp help_;
   StreamPins stream_pins_;
   std::atomic<Lsn> stream_lsn_{0};  // Of the last Commit of one: what it made visible waits for it.

@@ -108,9 +108,8 @@ absl::Status EngineImpl::SettleKey(absl::string_view key) {
     KeyDir::Exclusive locked(&keydir_, StripeOf(key_id.shard()));
     if (!IsKnown({key_id}, known, locked)) continue;
     const absl::optional<LocatedEntry> located = locked.shard(key_id.shard()).table.Find(key_id);
-    if (located.has_value()) {
-      key_indexer_.Note(key_id.shard(), key, absl::nullopt, StateOf(located->entry));
-    }
+    key_indexer_.Note(key_id.shard(), key, absl::nullopt,
+                      located.has_value() ? StateOf(located->entry) : KeyState::kGone);
     return absl::OkStatus();
   }
 }
@@ -128,7 +127,7 @@ absl::StatusOr<std::vector<absl::optional<Entry>>> EngineImpl::GetEntries(
   std::vector<std::pair<base::KeyId, size_t>> cold;  // With the index of its key.
   for (size_t i = 0; i < keys.size(); ++i) {
     if (lookups[i].located.has_value() || lookups[i].complete) {
-      entries[i] = Undamaged(lookups[i].located);
+      entries[i] = Undamaged(collector_.Visible(lookups[i].located));
     } else {
       cold.emplace_back(key_ids[i], i);
     }

@@ -72,6 +72,15 @@ absl::StatusOr<bool> EngineImpl::MaintainSome() {
   return prepared.ok() ? stepped : prepared;
 }
 
+absl::StatusOr<bool> EngineImpl::CountExpired(absl::Time now) {
+  absl::MutexLock lock(&maintain_mutex_);
+  return expired_count_.Step(
+      now, {.appended_lsn = appended_lsn(), .floor = floor()},
+      [this](const base::KeyId& first, absl::FunctionRef<bool(const LocatedEntry&)> visit) {
+        return VisitFrom(first, visit);
+      });
+}
+
 // Takes a step of the index of keys, and of the job whose turn it is; returns whether there is more
 // to do.
 absl::StatusOr<bool> EngineImpl::TakeStep() {

@@ -46,6 +46,10 @@ absl::StatusOr<bool> EngineImpl::MaintainMemory() {
     SLIP_RETURN_IF_ERROR(JudgeDerived(checkpointer_->StartMerge(run_count)));
     return true;
   }
+  if (may_merge && collector_.WantsMerge(sorted_log_.view().runs->file_bytes())) {
+    SLIP_RETURN_IF_ERROR(JudgeDerived(checkpointer_->StartMerge(run_bytes.size())));
+    return true;
+  }
   if (CheckpointIsDue(stats) && run_bytes.size() < kRunsMax) {
     checkpointer_->StartCheckpoint();
     return true;
@@ -132,9 +136,10 @@ uint64_t EngineImpl::CheckpointDebtBytes() const {
 
 bool EngineImpl::CheckpointIsDue(const KeyDirStats& stats) const {
   if (ReplayBytes() >= options_.checkpoint_bytes) return true;
-  // What fills memory can be evicted only after one.
+  // What is collectable, or fills memory, can be evicted only after one.
   const uint64_t budget = hot_.budget();
   const uint64_t entry_count = stats.live_count + stats.tombstone_count + stats.damaged_count;
+  if (collector_.WantsCheckpoint(entry_count)) return true;
   return stats.dirty_count != 0 && hot_.bytes() > budget / 4 * 3 &&
          2 * stats.dirty_count >= entry_count;
 }
@@ -170,6 +175,7 @@ absl::StatusOr<bool> EngineImpl::WarmUpShard(uint8_t index, const SortedLog::Vie
   KeyDir::Shard& shard = locked.shard(index);
   for (const LocatedEntry& located : cold) {
     if (!shard.table.Find(located.entry.key_id).has_value()) {
+      if (collector_.Collects(located.entry)) collector_.PassOver(located);
       SLIP_RETURN_IF_ERROR(InsertClean(located, shard));
     } else if (shard.table.CountShadow(located)) {
       AddDead(located.location, located.entry.record_bytes, shard);

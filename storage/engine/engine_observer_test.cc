@@ -190,6 +190,55 @@ TEST_F(EngineObserverTest, ANewStoreHasNothingToLoad) {
   EXPECT_THAT(tree_->TakeNamed(), IsEmpty());
 }
 
+// Whatever has taken a key out of sight: a sweep, a warm-up or a merge, in this life or before.
+TEST_F(EngineObserverTest, HearsOfEveryKeyThatIsCollected) {
+  for (int round = 1; round <= 300; ++round) {
+    SCOPED_TRACE(absl::StrCat("round ", round));
+    for (uint64_t count = rng_.Below(12); count > 0; --count) {
+      const std::string key = absl::StrCat("key", rng_.Below(40));
+      const Mutation put{.key = key, .value = "value", .expires_at_ms = rng_.Below(2)};
+      ASSERT_OK(engine_->Write({put}, Atomicity::kEach, Noon()));
+    }
+    Delete(absl::StrCat("key", rng_.Below(40)));
+    for (uint64_t count = rng_.Below(20); count > 0; --count) ASSERT_OK(engine_->Maintain());
+    tree_->Settle(*engine_);
+    ASSERT_OK(engine_->RaiseFloor({.hlc = engine_->last_hlc(), .expiry_horizon_ms = 1}));
+    for (uint64_t count = rng_.Below(2) * rng_.Below(12); count > 0; --count) {
+      ASSERT_OK(engine_->Maintain());
+    }
+    if (rng_.Below(2) == 0) {
+      Kill();
+      options_.memory_limit_bytes = rng_.Below(2);
+      Open();
+    }
+    while (engine_->stats().swept_floor != engine_->floor()) ASSERT_OK(engine_->Maintain());
+    ExpectTreeIsRight();
+    if (HasFailure()) return;
+  }
+}
+
+TEST_F(EngineObserverTest, HearsOfKeysThatAMergeCollectsBeforeTheSweepComesToThem) {
+  options_.checkpoint_bytes = 4 << 20;
+  options_.segment_bytes = 1 << 20;
+  options_.memory_limit_bytes = 0;
+  Open();
+  for (uint64_t i = 0; i < 20'000; ++i) {
+    const std::string key = absl::StrCat(i);
+    ASSERT_OK(engine_->Write({{.key = key, .expires_at_ms = 1 + i % 2}}, Atomicity::kEach, Noon()));
+  }
+  ASSERT_OK(engine_->Close());
+  options_.memory_limit_bytes = 1;
+  Open();
+  tree_->Settle(*engine_);
+  // The first floor brings a merge about, which is faster than the sweep for the second.
+  for (const uint64_t horizon_ms : {1, 2}) {
+    ASSERT_OK(engine_->RaiseFloor({.hlc = engine_->last_hlc(), .expiry_horizon_ms = horizon_ms}));
+    while (engine_->stats().swept_floor != engine_->floor()) ASSERT_OK(engine_->Maintain());
+  }
+  tree_->Settle(*engine_);
+  EXPECT_THAT(tree_->hlcs(), ::testing::SizeIs(0));
+}
+
 TEST_F(EngineObserverTest, AfterACleanEndNothingIsNamed) {
   PutAllAndCheckpoint();
   tree_->Settle(*engine_);

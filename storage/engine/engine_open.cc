@@ -15,6 +15,7 @@
 #include "base/error_reason.h"
 #include "base/status_macros.h"
 #include "storage/engine/engine_impl.h"
+#include "storage/format/floor_file.h"
 #include "storage/format/index_file.h"
 #include "storage/format/key_catalog.h"
 #include "storage/format/run_format.h"
@@ -43,8 +44,8 @@ struct Inventory {
 
 bool IsOurs(absl::string_view name) {
   return name == kIdentityFileName || name == kManifestFileName || name == kIndexFileName ||
-         name == kKeyCatalogFileName || ParseSegmentFileName(name).has_value() ||
-         ParseRunFileName(name).has_value();
+         name == kKeyCatalogFileName || name == kFloorFileName ||
+         ParseSegmentFileName(name).has_value() || ParseRunFileName(name).has_value();
 }
 
 Inventory TakeInventory(const std::vector<std::string>& names) {
@@ -286,6 +287,7 @@ absl::Status EngineImpl::Recover(base::Random* rng) {
   }
   Runs runs;
   SLIP_RETURN_IF_ERROR(LoadIndex(runs));
+  SLIP_RETURN_IF_ERROR(LoadFloor(runs));
   SLIP_RETURN_IF_ERROR(key_indexer_.Open(identity_.node_id, EndOf(loaded_)));
   recovery_options.durable_lsn = identity_.durable_lsn;
   if (loaded_.has_value()) {
@@ -308,6 +310,7 @@ absl::Status EngineImpl::Recover(base::Random* rng) {
   recovery.report.clean = identity_.clean();
   recovery.report.manifest_damaged = report_.manifest_damaged;
   recovery.report.identity_damaged = report_.identity_damaged;
+  recovery.report.floor_damaged = report_.floor_damaged;
   report_ = std::move(recovery.report);
   for (const DamagedRange& range : report_.damaged) {
     found_damage_.Know({.segment_number = static_cast<uint32_t>(range.segment_number),
@@ -351,7 +354,8 @@ void EngineImpl::OpenLog(LogTail tail, base::Random rng) {
                                                            .sorted_log = &sorted_log_,
                                                            .segment_table = &segment_table_,
                                                            .observer = observer_,
-                                                           .key_indexer = &key_indexer_},
+                                                           .key_indexer = &key_indexer_,
+                                                           .collector = &collector_},
                                        std::move(index));
     UpdateHotBudget();
   }
@@ -468,8 +472,9 @@ absl::Status EngineImpl::Restore(const RecoveredRecord& recovered) {
     // Of a record and its copy the later one counts: so the segment that compaction was about to
     // empty when a crash came goes on getting empty.
     const LocatedEntry first = *shard.table.Find(key_id);
-    const bool is_copy =
-        first.entry.version == version && first.location < location && !first.damaged;
+    // (The remnant of a streamed record may have the version of a put, and is no copy of it.)
+    const bool is_copy = first.entry.version == version && first.location < location &&
+                         !first.damaged && first.entry.tombstone == located.entry.tombstone;
     const RecordCopy copy{.location = location,
                           .record_bytes = located.entry.record_bytes,
                           .value_dropped = located.entry.value_dropped};

@@ -35,6 +35,7 @@ struct Held {
   absl::optional<LocatedEntry> located;  // nullopt: there is none, the record is not current.
   bool is_hot = false;                   // It is, or would be, in memory.
   uint64_t generation = 0;               // Of the runs in which it was looked for, if not.
+  bool is_collected = false;             // Those have an entry of it, which is collectable.
 };
 
 // Preconditions, with what can be worked out before any lock is taken.

@@ -196,7 +196,7 @@ BegunRead EngineImpl::Begin(SoughtKey sought, absl::string_view key, absl::Time 
     if (!cold.ok()) return Get(key, now);
     found = *cold;
   }
-  if (!found.has_value()) return ReadResult{};
+  if (!found.has_value() || collector_.Collects(found->entry)) return ReadResult{};
   if (found->damaged) return Get(key, now);
   const Lsn lsn = LsnToAwait(found->location);
   if (IsHidden(found->entry, now)) {

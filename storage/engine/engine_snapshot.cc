@@ -12,8 +12,10 @@ namespace slipstream::storage {
 // must fit: the lock keeps the manifest and the segments together.
 absl::StatusOr<SnapshotSource> EngineImpl::PinSnapshot() {
   absl::MutexLock lock(&maintain_mutex_);
-  SnapshotSource source{
-      .directory = directory_, .identity = identity_, .found_damage = &found_damage_};
+  SnapshotSource source{.directory = directory_,
+                        .identity = identity_,
+                        .found_damage = &found_damage_,
+                        .floor = floor()};
   absl::StatusOr<Manifest> manifest = ReadManifest(fs_, directory_);
   if (manifest.ok()) {
     source.manifest = *std::move(manifest);

@@ -89,7 +89,8 @@ absl::Status EngineImpl::CheckGuard(const Guard& guard, absl::Time now,
                                     KeyDir::Exclusive& locked) const {
   for (size_t i = 0; i < guard.key_ids.size(); ++i) {
     const base::KeyId& key_id = guard.key_ids[i];
-    const absl::optional<LocatedEntry> located = locked.shard(key_id.shard()).table.Find(key_id);
+    const absl::optional<LocatedEntry> located =
+        collector_.Visible(locked.shard(key_id.shard()).table.Find(key_id));
     if (located.has_value() && located->damaged) {
       return base::WithReason(
           absl::DataLossError(absl::StrFormat(

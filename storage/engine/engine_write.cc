@@ -273,6 +273,8 @@ bool EngineImpl::Upsert(const LocatedEntry& located, absl::string_view key, KeyD
                     StateOf(located.entry));
   value_cache_.Forget(located.entry.key_id);
   if (located.entry.expires_at_ms != 0) expiry_sweep_.NoteWritten(located.entry.expires_at_ms);
+  expired_count_.NoteWritten(located.entry);
+  collector_.NoteWritten(located.entry);
   if (result.replaced_bytes != 0) AddDead(result.replaced, result.replaced_bytes, shard);
   hot_.NoteChange(shard, bytes_before);
   return true;
@@ -375,6 +377,11 @@ absl::StatusOr<Lsn> EngineImpl::ApplyBatch(const RecordBatch& offered, Atomicity
         shard.last_sequence = std::max(shard.last_sequence, record.header.sequence);
       }
       if (!shard.table.WouldTake(offered.key_ids[i], VersionOf(record.header))) continue;
+      if (record.header.hlc <= floor().hlc) {
+        // A late copy: the tombstone that would refuse it may be gone.
+        const auto held = collector_.Visible(shard.table.Find(offered.key_ids[i]));
+        if (!held.has_value() || !held->damaged) continue;
+      }
       batch.Add(record, offered.key_ids[i]);
     }
     if (batch.records.empty()) return Lsn{0};

@@ -8,6 +8,7 @@
 
 #include "absl/types/optional.h"
 #include "base/version.h"
+#include "storage/floor.h"
 #include "storage/format/identity.h"
 #include "storage/format/manifest.h"
 #include "storage/log/log_segment.h"
@@ -28,6 +29,7 @@ struct SnapshotSource {
   uint64_t damaged_count = 0;
   uint64_t lost_record_count = 0;
   FoundDamage* found_damage = nullptr;  // The engine's: told of more; null: nobody is.
+  Floor floor = {};
 };
 
 }  // namespace slipstream::storage

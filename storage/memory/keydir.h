@@ -59,7 +59,7 @@ class KeyDir {
     // Whether the table has every key of the shard. If not, the runs may have more.
     bool complete = true;
     // Whether a checkpoint under way has what the table had.
-    bool collected = false;
+    bool captured = false;
   };
 
   // What memory knows of a key.

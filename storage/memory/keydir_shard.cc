@@ -292,12 +292,26 @@ size_t KeyDirShard::Evict(size_t bucket_count) {
     if (packed.has(kExpires)) expiries_.Erase(IdOf(packed));
     return true;
   });
-  // The directory of a table that was large once, and actors that nothing names.
-  if (entries_.item_count() == 0) {
-    entries_.Clear();
-    actors_ = ActorTable();
-  }
+  ShrinkIfEmpty();
   return evicted_count;
+}
+
+bool KeyDirShard::EraseIfClean(const base::KeyId& key_id) {
+  const PackedEntry& packed = *FindPacked(key_id);
+  if (packed.has(kDirty) || packed.has(kFlushing)) return false;
+  Count(packed, -1);
+  if (packed.has(kExpires)) expiries_.Erase(key_id);
+  entries_.Erase(key_id);
+  ShrinkIfEmpty();
+  return true;
+}
+
+// Frees the directories of tables that were large once, and actors that nothing names.
+void KeyDirShard::ShrinkIfEmpty() {
+  if (entries_.item_count() != 0) return;
+  entries_.Clear();
+  expiries_.Clear();
+  actors_ = ActorTable();
 }
 
 absl::Status KeyDirShard::Admit(absl::Span<const base::ActorId> actors) {

@@ -118,6 +118,9 @@ class KeyDirShard {
   // buckets of some 128 entries; returns how many. Damaged ones stay. CLOCK (Corbato, 1969).
   size_t Evict(size_t bucket_count);
 
+  // Removes the entry of `key_id`, which has one, if that is clean; returns whether it did.
+  bool EraseIfClean(const base::KeyId& key_id);
+
   uint64_t entry_count() const { return entries_.item_count(); }
   uint64_t dirty_count() const { return dirty_count_; }
   // Of the buckets that Evict goes through.
@@ -139,6 +142,7 @@ class KeyDirShard {
   PackedEntry* FindPacked(const base::KeyId& key_id);
   void Count(const PackedEntry& packed, int delta);
   uint16_t ActorIndex(base::ActorId actor) const;
+  void ShrinkIfEmpty();
   void ForgetActors(absl::Span<const base::ActorId> kept);
   template <typename Change>
   void Redirty(PackedEntry& packed, Change change);

@@ -14,6 +14,7 @@
 #include "base/error_reason.h"
 #include "base/status_macros.h"
 #include "storage/background/found_damage.h"
+#include "storage/format/floor_file.h"
 #include "storage/format/identity.h"
 #include "storage/format/manifest.h"
 #include "storage/format/replace_file.h"
@@ -91,6 +92,7 @@ absl::Status WriteFiles(FileSystem* fs, const SnapshotSource& source,
   if (source.manifest.has_value()) {
     SLIP_RETURN_IF_ERROR(WriteManifest(fs, path, *source.manifest));
   }
+  if (source.floor != Floor{}) SLIP_RETURN_IF_ERROR(WriteFloor(fs, path, source.floor));
   for (const CutSegment& segment : source.log.segments) {
     // On a full disk the manifest may be ahead of the log: recovery removes such a segment.
     if (Drops(source.manifest, segment.number)) continue;

@@ -14,6 +14,7 @@
 #include "base/key_id.h"
 #include "base/status_macros.h"
 #include "storage/format/compression.h"
+#include "storage/format/floor_file.h"
 #include "storage/format/identity.h"
 #include "storage/format/manifest.h"
 #include "storage/format/segment.h"
@@ -51,7 +52,8 @@ absl::Status Judge(const absl::Status& status) {
 // The newest entries of the shards from `first_shard` on, as many as fit.
 class Slice {
  public:
-  Slice(int first_shard, uint64_t bytes_max) : first_shard_(first_shard), bytes_max_(bytes_max) {
+  Slice(int first_shard, uint64_t bytes_max, const Floor& floor)
+      : first_shard_(first_shard), bytes_max_(bytes_max), floor_(floor) {
     for (int i = 0; i < base::kShardCount; ++i) {
       shards_.push_back(std::make_unique<KeyDirShard>(&arena_));
     }
@@ -75,19 +77,19 @@ class Slice {
     const int index = key_id.shard();
     if (index < first_shard_ || index >= end_shard_) return false;
     const absl::optional<LocatedEntry> located = at(index).Find(key_id);
-    return located.has_value() && located->location == location;
+    return located.has_value() && located->location == location &&
+           !IsCollectable(located->entry, floor_);
   }
 
   void AddTo(SnapshotContent& content, EntryHasher& hasher) const {
     for (int index = first_shard_; index < end_shard_; ++index) {
-      const KeyDirShard& shard = at(index);
-      content.key_count += shard.live_count();
-      content.tombstone_count += shard.tombstone_count();
-      shard.Visit(RangeOfShard(static_cast<uint8_t>(index)),
-                  [&hasher](const LocatedEntry& located) {
-                    if (!located.entry.tombstone) hasher.Add(located.entry);
-                    return true;
-                  });
+      at(index).Visit(RangeOfShard(static_cast<uint8_t>(index)), [&](const LocatedEntry& located) {
+        const Entry& entry = located.entry;
+        if (IsCollectable(entry, floor_)) return true;
+        ++(entry.tombstone ? content.tombstone_count : content.key_count);
+        if (!entry.tombstone) hasher.Add(entry);
+        return true;
+      });
     }
   }
 
@@ -105,6 +107,7 @@ class Slice {
 
   const int first_shard_;
   const uint64_t bytes_max_;
+  const Floor floor_;
   int end_shard_ = base::kShardCount;
   uint64_t bytes_ = 0;  // Beyond empty tables.
   ChunkArena arena_;
@@ -116,6 +119,7 @@ struct Frame {
   std::vector<uint64_t> segment_numbers;
   Identity identity;
   std::vector<SegmentGap> gaps;
+  Floor floor;
 };
 
 absl::StatusOr<Frame> ReadFrame(FileSystem* fs, absl::string_view directory) {
@@ -126,6 +130,7 @@ absl::StatusOr<Frame> ReadFrame(FileSystem* fs, absl::string_view directory) {
   }
   std::sort(frame.segment_numbers.begin(), frame.segment_numbers.end());
   SLIP_ASSIGN_OR_RETURN(frame.identity, ReadIdentity(fs, directory));
+  SLIP_ASSIGN_OR_RETURN(frame.floor, ReadFloor(fs, directory));
   absl::StatusOr<Manifest> manifest = ReadManifest(fs, directory);
   if (manifest.ok()) {
     frame.gaps = std::move(manifest->gaps);
@@ -176,9 +181,9 @@ absl::StatusOr<SnapshotContent> Read(FileSystem* fs, absl::string_view directory
   ReadOnlyFileSystem read_only(fs);
   absl::StatusOr<Frame> frame = ReadFrame(&read_only, directory);
   if (!frame.ok()) return Judge(frame.status());
-  SnapshotContent content;
+  SnapshotContent content{.floor = frame->floor};
   for (int shard = 0; shard < base::kShardCount;) {
-    Slice slice(shard, options.entry_bytes_max);
+    Slice slice(shard, options.entry_bytes_max, frame->floor);
     const absl::StatusOr<LogRecovery> recovery = ReadLog(
         &read_only, directory, *frame, [&](const RecordView& record, const Location& location) {
           SLIP_RETURN_IF_ERROR(CheckNotStopped(options));

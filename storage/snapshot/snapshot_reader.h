@@ -17,6 +17,7 @@
 #include "absl/strings/string_view.h"
 #include "base/digest.h"
 #include "storage/entry.h"
+#include "storage/floor.h"
 #include "storage/format/record.h"
 #include "storage/format/snapshot_file.h"
 #include "storage/io/file_system.h"
@@ -43,6 +44,7 @@ struct SnapshotContent {
   uint64_t lost_record_count = 0;  // and the records that they cost.
   std::string damage;              // The first of them in words; empty: none.
   std::vector<DamagedRange> damaged;
+  Floor floor;  // What it makes collectable is in no count, nor in the root.
 };
 
 struct SnapshotReadOptions {
@@ -66,8 +68,8 @@ absl::StatusOr<SnapshotContent> ReadSnapshot(FileSystem* fs, absl::string_view d
                                              const SnapshotReadOptions& options,
                                              EntryHasher& hasher);
 
-// The same; also hands the current record of each key, tombstones and expired ones too, once to
-// `use`, in no particular order.
+// The same; also hands the current record of each key, tombstones and expired ones too unless they
+// are collectable, once to `use`, in no particular order.
 absl::StatusOr<SnapshotContent> ReadSnapshot(FileSystem* fs, absl::string_view directory,
                                              const SnapshotReadOptions& options,
                                              EntryHasher& hasher, OnSnapshotRecord use);

@@ -103,6 +103,7 @@ absl::Status WriteStore(FileSystem* fs, absl::string_view snapshot, absl::string
       ReadSnapshot(fs, snapshot, SnapshotReadOptions{}, hasher,
                    [&writer](const RecordView& view) { return writer.Add(view); }));
   SLIP_RETURN_IF_ERROR(writer.Finish());
+  SLIP_RETURN_IF_ERROR(engine->RaiseFloor(content.floor));
   SLIP_RETURN_IF_ERROR(CheckSnapshotContent(snapshot, restored.file, content));
   SLIP_ASSIGN_OR_RETURN(const base::Digest root, RootOf(*engine, hasher));
   if (root != content.root) {

@@ -31,6 +31,7 @@
 #include "storage/engine.h"
 #include "storage/engine/snapshot_source.h"
 #include "storage/entry.h"
+#include "storage/floor.h"
 #include "storage/format/frame.h"
 #include "storage/format/record.h"
 #include "storage/format/segment.h"
@@ -126,6 +127,25 @@ TEST_F(SnapshotTest, SavingAndReadingEndWhenTheyAreStopped) {
   EXPECT_THAT(SaveSnapshot(&fs_, source, "/other", {.now = Noon(), .read = read}, hasher),
               StatusIs(absl::StatusCode::kCancelled));
   EXPECT_THAT(fs_.ListDirectory("/other"), IsOkAndHolds(IsEmpty())) << "nothing is left of it";
+}
+
+TEST_F(SnapshotTest, CarriesTheFloorAndLeavesOutWhatItMakesCollectable) {
+  Fill();
+  const Floor floor{.hlc = engine_->last_hlc(), .expiry_horizon_ms = 1};
+  ASSERT_OK(engine_->RaiseFloor(floor));
+  ASSERT_OK(Delete("key10"));
+  const std::vector<Entry> entries = AllEntries(*engine_);
+  ASSERT_OK_AND_ASSIGN(const SavedSnapshot saved, Save());
+  EXPECT_EQ(saved.file.header.root, RootOfEntries(entries));
+  EXPECT_EQ(saved.file.header.key_count, 90u - 11);
+  EXPECT_EQ(saved.file.header.tombstone_count, 1u);
+  EXPECT_OK(Verify(&fs_, saved.path));
+
+  ASSERT_OK(Restore(saved.path, "/restored"));
+  ASSERT_OK_AND_ASSIGN(const auto restored,
+                       Engine::Open(&fs_, "/restored", Options{}, &rng_, nullptr));
+  EXPECT_EQ(restored->floor(), floor);
+  EXPECT_EQ(WithoutLengths(AllEntries(*restored)), WithoutLengths(entries));
 }
 
 TEST_F(SnapshotTest, SaysWhatItIs) {

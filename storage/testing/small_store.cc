@@ -48,7 +48,10 @@ struct LoggedRecords {
     const base::KeyId key_id = base::KeyIdOf(record.key);
     const Dot dot(record.header.actor, key_id.shard(), record.header.sequence);
     const std::string what = absl::StrCat(record.key, "=", record.header.value_digest.view());
-    newest[key_id] = std::max(newest[key_id], record.version());
+    const Entry entry = EntryOf(record.header, key_id);
+    if (newest[key_id].version < entry.version) newest[key_id] = entry;
+    // The remnant of a streamed record has a version and a dot that were never given.
+    if (entry.tombstone && IsCollectable(entry, floor)) return absl::OkStatus();
     const auto whole = std::make_pair(dot, what);
     if (versions.emplace(record.version(), whole).first->second != whole) {
       return Wrong("a version was given twice");
@@ -59,7 +62,8 @@ struct LoggedRecords {
     return absl::OkStatus();
   }
 
-  std::map<base::KeyId, base::Version> newest;
+  Floor floor;
+  std::map<base::KeyId, Entry> newest;
   std::map<base::Version, std::pair<Dot, std::string>> versions;
   std::map<Dot, base::Version> dots;
 };
@@ -127,6 +131,12 @@ void Account::Durable(Lsn lsn) {
   durable_lsn_ = lsn;
 }
 
+void Account::Raised(const Floor& floor) {
+  ++revision_;
+  floor_ = {.hlc = std::max(floor_.hlc, floor.hlc),
+            .expiry_horizon_ms = std::max(floor_.expiry_horizon_ms, floor.expiry_horizon_ms)};
+}
+
 absl::Status Account::CheckReopened(Engine& engine) {
   SLIP_ASSIGN_OR_RETURN(const std::vector<Entry> entries, ReadEntries(engine));
   return CheckReopened(engine, entries);
@@ -137,6 +147,16 @@ absl::Status Account::CheckReopened(Engine& engine, absl::Span<const Entry> entr
   const Lsn last_lsn = engine.appended_lsn();
   if (last_lsn < durable_lsn_) {
     return Wrong(absl::StrFormat("ends at LSN %d, but %d was durable", last_lsn, durable_lsn_));
+  }
+  const Floor floor = engine.floor();
+  if (floor.hlc < floor_.hlc || floor.expiry_horizon_ms < floor_.expiry_horizon_ms) {
+    return Wrong("the floor has sunk");
+  }
+  floor_ = floor;
+  for (const Written& write : writes_) {
+    if (write.version.hlc <= floor.hlc && write.lsn > last_lsn) {
+      return Wrong("has lost a write below its floor");
+    }
   }
   for (const auto& [first, last] : batches_) {
     if (first <= last_lsn && last_lsn < last) {
@@ -181,6 +201,12 @@ absl::Status Account::CheckKey(Engine& engine, absl::string_view key) const {
   }
   if (absl::IsUnavailable(read.status())) return read.status();
   if (!read.ok()) return Wrong(absl::StrCat(key, ": ", read.status().ToString()));
+  const bool has_expired = newest->expires && floor_.expiry_horizon_ms != 0;
+  if ((newest->tombstone || has_expired) && newest->version.hlc <= floor_.hlc) {
+    if (!read->found && read->version == base::Version{}) return absl::OkStatus();
+    return Wrong(
+        absl::StrCat(key, ": collectable, but of version ", base::ToString(read->version)));
+  }
   if (newest->expires && !read->found && read->version == newest->version) {
     return CheckDropped(engine, *newest);
   }
@@ -256,7 +282,7 @@ absl::Status CheckEntriesAgainstLog(Engine& engine, absl::Span<const Entry> entr
     SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<File> file, fs->Open(path, OpenMode::kRead));
     SLIP_ASSIGN_OR_RETURN(segment_bytes, file->Size());
   }
-  LoggedRecords logged;
+  LoggedRecords logged{.floor = engine.floor()};
   SLIP_ASSIGN_OR_RETURN(
       const LogRecovery recovery,
       RecoverLog(
@@ -270,11 +296,13 @@ absl::Status CheckEntriesAgainstLog(Engine& engine, absl::Span<const Entry> entr
     return Wrong(absl::StrFormat("the log ends at LSN %d, the engine says %d",
                                  recovery.tail.last_lsn, engine.appended_lsn()));
   }
+  std::erase_if(logged.newest,
+                [&](const auto& each) { return IsCollectable(each.second, logged.floor); });
   if (entries.size() != logged.newest.size()) {
     return Wrong("the log holds other keys than the KeyDir");
   }
   for (const Entry& entry : entries) {
-    if (logged.newest[entry.key_id] != entry.version) {
+    if (logged.newest[entry.key_id].version != entry.version) {
       return Wrong("the KeyDir holds another version");
     }
   }
@@ -310,6 +338,7 @@ absl::Status Script::Run(int step_count, OnError on_error) {
 }
 
 absl::Status Script::Step() {
+  if (is_collecting_ && rng_.Below(6) == 0) return RaiseFloor();
   switch (rng_.Below(12)) {
     case 0:
     case 1:
@@ -423,6 +452,18 @@ absl::Status Script::FlushSome() {
   SLIP_ASSIGN_OR_RETURN(const Lsn durable_lsn, engine_->Flush(mode));
   account_.Durable(durable_lsn);
   return absl::OkStatus();
+}
+
+absl::Status Script::RaiseFloor() {
+  // The clock stands still, so each write takes the next HLC.
+  const base::Hlc last = engine_->last_hlc();
+  Floor floor{.hlc = last - std::min(last, rng_.Below(2) * rng_.Below(8))};
+  if (rng_.Below(2) == 0)
+    floor.expiry_horizon_ms = static_cast<uint64_t>(absl::ToUnixMillis(kExpiry));
+  SLIP_RETURN_IF_ERROR(engine_->RaiseFloor(floor));
+  account_.Raised(floor);
+  account_.Durable(engine_->durable_lsn());
+  return account_.CheckReads(*engine_);
 }
 
 }  // namespace slipstream::storage::testing

@@ -20,6 +20,7 @@
 #include "storage/engine.h"
 #include "storage/engine/write_stream.h"
 #include "storage/entry.h"
+#include "storage/floor.h"
 #include "storage/io/file_system.h"
 #include "storage/options.h"
 
@@ -49,6 +50,9 @@ class Account {
   // Notes that all up to `lsn` was reported durable.
   void Durable(Lsn lsn);
 
+  // Notes a RaiseFloor that succeeded.
+  void Raised(const Floor& floor);
+
   // Checks a newly opened engine: it holds a prefix, in log order, of what was written, not shorter
   // than what was durable, batches whole, no byte invented. Forgets what it lost, which later lives
   // must not bring back. Returns what is wrong. `entries`: all that the engine has, for callers
@@ -56,7 +60,8 @@ class Account {
   absl::Status CheckReopened(Engine& engine);
   absl::Status CheckReopened(Engine& engine, absl::Span<const Entry> entries);
 
-  // Checks that reads return exactly what was written, or of a value that was dropped the digest.
+  // Checks that reads return exactly what was written, or of a value that was dropped the digest,
+  // and nothing of a key that is collectable.
   absl::Status CheckReads(Engine& engine) const;
   absl::Status CheckReads(Engine& engine, absl::Span<const Entry> entries) const;
 
@@ -80,6 +85,7 @@ class Account {
   std::vector<Written> writes_;               // In log order.
   std::vector<std::pair<Lsn, Lsn>> batches_;  // First and last LSN of atomic ones.
   Lsn durable_lsn_ = 0;
+  Floor floor_;
   uint64_t revision_ = 0;
 };
 
@@ -122,6 +128,9 @@ class Script {
   // Makes one put in two expire right after Noon, and lets compaction drop its value.
   void set_expiring() { has_expiring_ = true; }
 
+  // Makes one step in six raise the floor, to the last write or to one some steps before.
+  void set_collecting() { is_collecting_ = true; }
+
   Account& account() { return account_; }
   // Null unless the last Open succeeded.
   Engine* engine() { return engine_.get(); }
@@ -137,6 +146,7 @@ class Script {
   absl::Status StreamSome();
   void MayExpire(Mutation& mutation);
   absl::Status FlushSome();
+  absl::Status RaiseFloor();
 
   FileSystem* const fs_;
   const Options options_;
@@ -145,6 +155,7 @@ class Script {
   bool has_large_transactions_ = false;
   bool has_streams_ = false;
   bool has_expiring_ = false;
+  bool is_collecting_ = false;
   Account account_;
   std::unique_ptr<Engine> engine_;
   std::unique_ptr<WriteStream> stream_;  // Null: none is open.

@@ -25,6 +25,7 @@ Transaction::Transaction(Engine* engine, absl::Time now)
     : engine_(engine),
       limits_(engine->limits()),
       begin_time_(now),
+      floor_(engine->floor()),
       snapshot_(engine->Snapshot()),
       apply_count_(engine->apply_count()) {}
 
@@ -44,6 +45,13 @@ absl::StatusOr<ReadResult> Transaction::Get(absl::string_view key) {
   SLIP_ASSIGN_OR_RETURN(ReadResult read, engine_->Get(key, begin_time_));
   if (!read.found && read.expires_at_ms != 0 && !IsExpired(read.expires_at_ms, begin_time_)) {
     return Conflict(key, "expired after the transaction began, and its value was dropped");
+  }
+  if (const Floor floor = engine_->floor(); read.version.hlc == 0) {
+    const bool horizon_passed = floor != floor_ && floor.expiry_horizon_ms != 0 &&
+                                !IsExpired(floor.expiry_horizon_ms, begin_time_);
+    if (floor.hlc > snapshot_ || horizon_passed) {
+      return Conflict(key, "may have been there when the transaction began, and been collected");
+    }
   }
   SLIP_RETURN_IF_ERROR(NoteRead(key, read));
   // Asked after the read: whatever was applied and shows in it is counted by now.

@@ -46,6 +46,7 @@
 #include "storage/engine.h"
 #include "storage/engine/write_stream.h"
 #include "storage/entry.h"
+#include "storage/floor.h"
 #include "storage/options.h"
 #include "storage/precondition.h"
 
@@ -124,6 +125,7 @@ class Transaction {
   Engine* engine_;
   Limits limits_;
   absl::Time begin_time_;
+  Floor floor_;  // At the beginning.
   base::Hlc snapshot_;
   uint64_t apply_count_;  // Engine::apply_count() at the last look.
   bool open_ = true;

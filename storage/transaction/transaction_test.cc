@@ -485,5 +485,34 @@ TEST_F(TransactionTest, OneThatBeganBeforeTheExpiryIsOverWhenItMeetsADroppedValu
   EXPECT_FALSE(read.found);
 }
 
+TEST_F(TransactionTest, DoesNotMissAKeyThatWasDeletedAndCollectedSinceItBegan) {
+  ASSERT_OK(Put("key", "value"));
+  Transaction transaction = Begin();
+  ASSERT_OK(Delete("key"));
+  ASSERT_OK(engine_->RaiseFloor({.hlc = engine_->last_hlc()}));
+  ExpectConflict(transaction.Get("key").status(), "key");
+  EXPECT_EQ(Value(Begin().Get("key")), "absent");
+}
+
+TEST_F(TransactionTest, DoesNotMissAKeyThatExpiredAndWasCollectedSinceItBegan) {
+  const auto soon_ms = static_cast<uint64_t>(absl::ToUnixMillis(Noon())) + 1;
+  ASSERT_OK(engine_->Write({{.key = "key", .expires_at_ms = soon_ms}}, Atomicity::kEach, Noon()));
+  Transaction transaction = Begin();
+  ASSERT_OK(engine_->RaiseFloor({.hlc = engine_->last_hlc(), .expiry_horizon_ms = soon_ms}));
+  ExpectConflict(transaction.Get("key").status(), "key");
+  EXPECT_EQ(Value(Begin().Get("key")), "absent");
+}
+
+TEST_F(TransactionTest, IsNotDisturbedByAFloorBelowItsBeginning) {
+  ASSERT_OK(Delete("key"));
+  const base::Hlc before = engine_->last_hlc();
+  Transaction transaction = Begin();
+  EXPECT_EQ(Value(transaction.Get("key")), "absent");
+  ASSERT_OK(engine_->RaiseFloor({.hlc = before, .expiry_horizon_ms = 1}));
+  EXPECT_EQ(Value(transaction.Get("key")), "absent");
+  ASSERT_OK(transaction.Put("key", "new"));
+  EXPECT_OK(transaction.Commit(Noon()));
+}
+
 }  // namespace
 }  // namespace slipstream::storage

@@ -11,6 +11,7 @@ export interface Serving {
   version: string;
   uptime_ms: number;
   key_count: number;
+  expired_count: number;
   /** Its tree has too much to hash to be compared. */
   settling: boolean;
   /** What is wrong with the node itself, in words. */
@@ -30,6 +31,7 @@ export interface Member {
   reachable: boolean;
   settling: boolean;
   key_count: number | null;
+  expired_count: number;
   seen_ms_ago: number | null;
   agreed_ms_ago: number | null;
   differs_for_ms: number | null;

@@ -28,7 +28,10 @@ export function standingOf(member: Member, node: Serving): Standing {
     return settling ? "settling" : "unknown";
   }
   // Counts tell of a write that is on its way here before any shard does.
-  return states.includes("moving") || member.key_count !== node.key_count ? "following" : "equal";
+  // The nodes count what has expired at different moments, so that is counted in.
+  const countsDiffer =
+    (member.key_count ?? 0) + member.expired_count !== node.key_count + node.expired_count;
+  return states.includes("moving") || countsDiffer ? "following" : "equal";
 }
 
 function downVerdict(down: Member[], differing: Member[]): Verdict {

@@ -23,6 +23,7 @@ const CASES: [State, Tone, RegExp][] = [
   [third({ settling: true }), "neutral", /cannot be compared yet/],
   [third({ shards: shards("~"), settling: true }), "good", /recent writes.*while clients write/],
   [third({ key_count: 4_812_306 }), "good", /except for recent/],
+  [third({ key_count: 4_812_300, expired_count: 5 }), "good", /^(?!.*recent)/],
   [{ ...third({ shards: unknown }), settling: true }, "neutral", /hashed on this node/],
   [third({ shards: unknown, settling: true, differs_for_ms: 180_000 }), "warning", /3 min ago/],
   [third({ reachable: false }), "bad", /^n3 is unreachable. Nothing has changed/],

@@ -1,0 +1,108 @@
+#include "storage/background/collector.h"
+
+#include "base/key_id.h"
+#include "storage/format/run_format.h"
+
+namespace slipstream::storage {
+namespace {
+
+// A checkpoint is made for the sake of this part of the entries in memory, one in so many.
+constexpr uint64_t kCheckpointDivisor = 8;
+// A merge is made if it frees this part of what it reads: some eighth of the keys, or large values.
+constexpr uint64_t kMergeDivisor = 4;
+
+uint64_t BytesOf(const LocatedEntry& located) {
+  return kRunEntryBytes + located.entry.record_bytes;
+}
+
+}  // namespace
+
+void Collector::Raise(const Floor& floor) {
+  // Who reads one half before and the other after has a floor between the two, which is as right.
+  hlc_ = floor.hlc;
+  horizon_ms_ = floor.expiry_horizon_ms;
+}
+
+bool Collector::WantsSweep() {
+  if (!has_mortals_) swept_floor_ = floor();
+  return swept_floor_ != floor() || (dirty_count_ != 0 && checkpoint_count_ != 0);
+}
+
+void Collector::BeginSweep() {
+  sweeping_floor_ = floor();
+  dirty_count_ = checkpoint_count_ = 0;
+  // Before the first look: what is written from here on is noted, or seen.
+  has_mortals_ = false;
+}
+
+void Collector::Look(const LocatedEntry& located) {
+  if (IsCollectable(located.entry, *sweeping_floor_)) {
+    seen_.push_back(located);
+  } else {
+    NoteWritten(located.entry);
+  }
+}
+
+void Collector::TakeSeen() {
+  for (const LocatedEntry& located : seen_) {
+    const base::KeyId& key_id = located.entry.key_id;
+    KeyDir::Exclusive locked(parts_.keydir, StripeOf(key_id.shard()));
+    KeyDir::Shard& shard = locked.shard(key_id.shard());
+    const absl::optional<LocatedEntry> hot = shard.table.Find(key_id);
+    if (hot.has_value() && hot->entry.version != located.entry.version) continue;
+    if (!hot.has_value()) {
+      PassOver(located);
+      continue;
+    }
+    Announce(located);
+    const uint64_t bytes_before = shard.table.bytes();
+    // The shard stays complete: what it lacks now, the runs have as absent too.
+    if (shard.table.EraseIfClean(key_id)) {
+      unmerged_bytes_ += BytesOf(located);
+    } else {
+      ++dirty_count_;
+    }
+    parts_.hot->NoteChange(shard, bytes_before);
+  }
+  seen_.clear();
+}
+
+void Collector::EndSweep() {
+  swept_floor_ = *sweeping_floor_;
+  sweeping_floor_.reset();
+}
+
+void Collector::PassOver(const LocatedEntry& located) {
+  Announce(located);
+  // Else an earlier sweep has counted it.
+  if (!IsCollectable(located.entry, swept_floor_)) unmerged_bytes_ += BytesOf(located);
+}
+
+// Whoever takes an entry out of the sweep's sight calls this first. Its shard is locked.
+void Collector::Announce(const LocatedEntry& located) {
+  if (IsCollectable(located.entry, swept_floor_)) return;
+  parts_.value_cache->Forget(located.entry.key_id);
+  if (parts_.observer != nullptr) parts_.observer->OnChange(located.entry.key_id);
+}
+
+bool Collector::WantsCheckpoint(uint64_t hot_count) const {
+  return !sweeping_floor_.has_value() && checkpoint_count_ == 0 && dirty_count_ != 0 &&
+         dirty_count_ * kCheckpointDivisor >= hot_count;
+}
+
+bool Collector::WantsMerge(uint64_t run_bytes) const {
+  return !sweeping_floor_.has_value() && unmerged_bytes_ != 0 &&
+         unmerged_bytes_ * kMergeDivisor >= run_bytes;
+}
+
+bool Collector::LeavesRuns(const LocatedEntry& newest) {
+  if (!Collects(newest.entry)) return false;
+  const base::KeyId& key_id = newest.entry.key_id;
+  KeyDir::Exclusive locked(parts_.keydir, StripeOf(key_id.shard()));
+  // An entry in memory counts this one's record as dead when it replaces it, or has done so.
+  if (locked.shard(key_id.shard()).table.Find(key_id).has_value()) return false;
+  Announce(newest);
+  return true;
+}
+
+}  // namespace slipstream::storage

@@ -1,0 +1,99 @@
+// Collector: keeps the floor, and takes the entries that it makes collectable out of the KeyDir and
+// the Sorted Log. How their records leave the log, and why in this order: docs/collection.md.
+//
+// It has no walk of its own. The ExpirySweep shows it the entries, and it asks for the checkpoints
+// and merges that it needs once they are worth their cost.
+#ifndef SLIPSTREAM_STORAGE_BACKGROUND_COLLECTOR_H_
+#define SLIPSTREAM_STORAGE_BACKGROUND_COLLECTOR_H_
+
+#include <atomic>
+#include <cstdint>
+#include <vector>
+
+#include "absl/types/optional.h"
+#include "base/version.h"
+#include "storage/change_observer.h"
+#include "storage/entry.h"
+#include "storage/floor.h"
+#include "storage/location.h"
+#include "storage/memory/hot_memory.h"
+#include "storage/memory/keydir.h"
+#include "storage/memory/value_cache.h"
+
+namespace slipstream::storage {
+
+// Not thread-safe but for the methods that say so; it belongs to whoever does the background work.
+class Collector {
+ public:
+  // All must outlive it.
+  struct Parts {
+    KeyDir* keydir = nullptr;
+    HotMemory* hot = nullptr;
+    ValueCache* value_cache = nullptr;
+    ChangeObserver* observer = nullptr;  // May be null.
+  };
+  explicit Collector(const Parts& parts) : parts_(parts) {}
+
+  // The next four are thread-safe.
+  Floor floor() const { return {.hlc = hlc_.load(), .expiry_horizon_ms = horizon_ms_.load()}; }
+  bool Collects(const Entry& entry) const {
+    return IsMortal(entry) && IsCollectable(entry, floor());
+  }
+  // Returns `located` as a reader sees it.
+  absl::optional<LocatedEntry> Visible(absl::optional<LocatedEntry> located) const {
+    if (located.has_value() && Collects(located->entry)) located.reset();
+    return located;
+  }
+  // `entry` has entered the KeyDir.
+  void NoteWritten(const Entry& entry) {
+    if (IsMortal(entry) && !has_mortals_.load()) has_mortals_ = true;
+  }
+
+  // `floor` is durable, and nowhere below the last.
+  void Raise(const Floor& floor);
+  // The observer has heard of all that this one makes collectable.
+  const Floor& swept_floor() const { return swept_floor_; }
+
+  // A sweep: Look gets each entry under the lock of its shard, and TakeSeen follows without one.
+  bool WantsSweep();
+  void BeginSweep();
+  void Look(const LocatedEntry& located);
+  void TakeSeen();
+  void EndSweep();
+
+  // An entry of the runs is not brought into memory, as it is collectable. Its shard is locked.
+  void PassOver(const LocatedEntry& located);
+
+  // Whether many of the `hot_count` entries in memory wait for a checkpoint before they can leave.
+  bool WantsCheckpoint(uint64_t hot_count) const;
+  void OnCheckpoint() { ++checkpoint_count_; }
+
+  // Whether it pays to merge all runs, which are `run_bytes` long.
+  bool WantsMerge(uint64_t run_bytes) const;
+  // A merge of all runs: whether it leaves out the key of which `newest` is the newest entry.
+  void BeginMerge() { merging_bytes_ = unmerged_bytes_; }
+  bool LeavesRuns(const LocatedEntry& newest);
+  void OnMerged() { unmerged_bytes_ -= merging_bytes_; }
+
+ private:
+  void Announce(const LocatedEntry& located);
+
+  const Parts parts_;
+  std::atomic<base::Hlc> hlc_ = 0;
+  std::atomic<uint64_t> horizon_ms_ = 0;
+  // Whether some entry may be a tombstone, or expire, that no sweep has found collectable.
+  std::atomic<bool> has_mortals_ = true;
+
+  absl::optional<Floor> sweeping_floor_;  // Of the sweep under way.
+  Floor swept_floor_;
+  std::vector<LocatedEntry> seen_;
+  uint64_t dirty_count_ = 0;  // Collectable entries that the last sweep had to leave in memory.
+  uint64_t checkpoint_count_ = 0;  // Since it began.
+  // What a merge of all runs would free, in them and in the log, about; as of the last one's start.
+  uint64_t unmerged_bytes_ = 0;
+  uint64_t merging_bytes_ = 0;
+};
+
+}  // namespace slipstream::storage
+
+#endif  // SLIPSTREAM_STORAGE_BACKGROUND_COLLECTOR_H_

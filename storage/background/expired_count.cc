@@ -1,0 +1,70 @@
+#include "storage/background/expired_count.h"
+
+#include <algorithm>
+#include <cstddef>
+
+#include "base/status_macros.h"
+
+namespace slipstream::storage {
+namespace {
+
+// A shard's lock is held for so many entries, and a step takes some milliseconds.
+constexpr size_t kEntriesPerLook = 1024;
+constexpr size_t kEntriesPerStep = 16 * kEntriesPerLook;
+// Not by the time that a count took, as other work may have come between its steps.
+constexpr absl::Duration kRestPerStep = absl::Milliseconds(100);
+constexpr absl::Duration kRestMin = absl::Milliseconds(250);
+
+}  // namespace
+
+void ExpiredCount::NoteWritten(const Entry& entry) {
+  if (entry.expires_at_ms == 0) return;
+  uint64_t next = next_expiry_ms_.load();
+  while (entry.expires_at_ms < next &&
+         !next_expiry_ms_.compare_exchange_weak(next, entry.expires_at_ms)) {
+  }
+}
+
+bool ExpiredCount::IsDue(absl::Time now, const Store& store) const {
+  if (now < began_at_) return true;  // The clock was set back.
+  if (now < rests_until_) return false;
+  return IsExpired(next_expiry_ms_, now) || (count() != 0 && store != store_);
+}
+
+absl::StatusOr<bool> ExpiredCount::Step(absl::Time now, const Store& store,
+                                        ExpirySweep::Visitor visit_from) {
+  if (!next_key_id_.has_value()) {
+    if (!IsDue(now, store)) return false;
+    // Before the first look: what is written from here on is noted, or seen.
+    next_expiry_ms_ = UINT64_MAX;
+    began_at_ = now;
+    store_ = store;
+    next_key_id_.emplace();
+    found_count_ = step_count_ = 0;
+  }
+  ++step_count_;
+  size_t looked_count = 0;
+  const auto look = [&](const LocatedEntry& located) {
+    Look(located);
+    return ++looked_count % kEntriesPerLook != 0;
+  };
+  while (next_key_id_.has_value()) {
+    if (looked_count >= kEntriesPerStep) return true;
+    SLIP_ASSIGN_OR_RETURN(next_key_id_, visit_from(*next_key_id_, look));
+  }
+  count_ = found_count_;
+  rests_until_ = now + std::max(kRestPerStep * step_count_, kRestMin);
+  return false;
+}
+
+void ExpiredCount::Look(const LocatedEntry& located) {
+  const Entry& entry = located.entry;
+  if (entry.expires_at_ms == 0 || located.damaged || IsCollectable(entry, store_.floor)) return;
+  if (IsHidden(entry, began_at_)) {
+    ++found_count_;
+  } else {
+    NoteWritten(entry);
+  }
+}
+
+}  // namespace slipstream::storage

@@ -1,0 +1,132 @@
+// The engine's side of collection: the floor, and what compaction does with the records of a key
+// that was collected. The rules and their reasons: docs/collection.md.
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/types/span.h"
+#include "base/error_reason.h"
+#include "base/status_macros.h"
+#include "storage/ceilings.h"
+#include "storage/engine/engine_impl.h"
+#include "storage/format/floor_file.h"
+
+namespace slipstream::storage {
+namespace {
+
+// Returns the least record that hides all that `record` hides, if `floor` may have collected it.
+absl::optional<PendingRecord> RemnantOf(const RecordView& record, const Floor& floor) {
+  const RecordHeader& header = record.header;
+  const bool deletes = header.type == RecordType::kDelete;
+  if (floor.hlc == 0 || (!deletes && !IsBehindHorizon(header.expires_at_ms, floor))) {
+    return absl::nullopt;
+  }
+  PendingRecord remnant{.header = header, .key = record.key};
+  if (IsStreamed(header)) {
+    // Only its Commit knows its version. If its key was collected, that is not above the floor.
+    remnant = MakePending(/*deletes=*/true, record.key, "");
+    remnant.header.hlc = floor.hlc;
+    remnant.header.actor = header.actor;
+    remnant.header.sequence = 1;
+  } else if (header.hlc > floor.hlc) {
+    return absl::nullopt;
+  } else if (!deletes) {
+    DropValue(remnant.header);
+  }
+  remnant.header.tx_id = 0;
+  SetCrc(remnant);
+  return remnant;
+}
+
+}  // namespace
+
+absl::Status EngineImpl::RaiseFloor(const Floor& wanted) {
+  if (wanted.hlc > kClockCeiling) {
+    return absl::InvalidArgumentError(
+        absl::StrFormat("a floor at 0x%016x, beyond 0x%016x", wanted.hlc, kClockCeiling));
+  }
+  absl::MutexLock lock(&maintain_mutex_);
+  const Floor old = collector_.floor();
+  const Floor floor{.hlc = std::max(old.hlc, wanted.hlc),
+                    .expiry_horizon_ms = std::max(old.expiry_horizon_ms, wanted.expiry_horizon_ms)};
+  if (floor == old) return absl::OkStatus();
+  // No write gets a version at or below it any more, and all that have one are durable: else a
+  // crash could take back a delete that a reader was told of as final.
+  clock_.Observe(floor.hlc);
+  Snapshot();
+  SLIP_RETURN_IF_ERROR(log_->Flush(Log::Mode::kSync).status());
+  SLIP_RETURN_IF_ERROR(WriteFloor(fs_, directory_, floor));
+  UseFloor(floor);
+  return absl::OkStatus();
+}
+
+void EngineImpl::UseFloor(const Floor& floor) {
+  clock_.Observe(floor.hlc);
+  collector_.Raise(floor);
+  expiry_sweep_.AllowDropping(floor.expiry_horizon_ms);
+}
+
+absl::Status EngineImpl::LoadFloor(Runs& runs) {
+  const absl::StatusOr<Floor> floor = ReadFloor(fs_, directory_);
+  if (floor.ok()) UseFloor(*floor);
+  if (!absl::IsDataLoss(floor.status())) return floor.status();
+  if (options_.on_damage == OnDamage::kRefuse) {
+    return base::WithReason(
+        absl::DataLossError(absl::StrCat(
+            floor.status().message(),
+            ": which deleted keys were forgotten is unknown. A node with peers goes on without it; "
+            "alone, accept the loss to do the same: it costs no key.")),
+        base::kReasonLogDamaged);
+  }
+  report_.floor_damaged = true;
+  // The runs may name records that are gone. The log is right without a floor.
+  runs.clear();
+  SLIP_RETURN_IF_ERROR(DiscardIndex());
+  SLIP_RETURN_IF_ERROR(fs_->Remove(JoinPath(directory_, kFloorFileName)));
+  return fs_->SyncDirectory(directory_);
+}
+
+// No entry that counts points to `record`. Copies its remnant if its key was collected and it may
+// hide a record of an older segment; returns whether it did. `known` is of its key, if that is.
+absl::StatusOr<bool> EngineImpl::MoveRemnant(const RecordView& record, const base::KeyId& key_id,
+                                             Compactor::Age age, absl::optional<Known> known) {
+  absl::optional<PendingRecord> remnant = RemnantOf(record, collector_.floor());
+  if (!remnant.has_value()) return false;
+  const Entry entry = EntryOf(remnant->header, key_id);
+  // A streamed record hides what was written up to its Commit, which stands behind it.
+  const bool stays = age != Compactor::Age::kOldest || IsStreamed(record.header);
+  for (;; known.reset()) {
+    if (!known.has_value()) {
+      SLIP_ASSIGN_OR_RETURN(known, MakeKnown({key_id}));
+    }
+    {
+      KeyDir::Exclusive locked(&keydir_, StripeOf(key_id.shard()));
+      if (!IsKnown({key_id}, *known, locked)) continue;
+      KeyDir::Shard& shard = locked.shard(key_id.shard());
+      const absl::optional<LocatedEntry> hot = shard.table.Find(key_id);
+      if (hot.has_value()) {
+        // Its record is in the log, and hides as much, unless that is the remnant of an earlier
+        // one.
+        const bool may_be_remnant =
+            collector_.Collects(hot->entry) && StateOf(hot->entry) == KeyState::kGone;
+        if (!may_be_remnant || hot->entry.version >= entry.version) return false;
+      } else {
+        const KeyState before = HasValue(record.header) ? KeyState::kMayExpire : KeyState::kGone;
+        key_indexer_.Note(key_id.shard(), record.key, before, KeyState::kGone);
+      }
+      if (!stays) return false;
+      // Under the lock, so that it stands before the next write of its key.
+      SLIP_ASSIGN_OR_RETURN(const Lsn lsn,
+                            log_->TryAppend(absl::MakeSpan(&*remnant, 1), AppendPurpose::kCompact));
+      if (lsn != 0) {
+        AddDead(remnant->location, remnant->bytes(), shard);
+        segment_table_.AddRemnants(remnant->location.segment_number, remnant->bytes());
+        return true;
+      }
+    }
+    SLIP_RETURN_IF_ERROR(log_->EnsureRoom(remnant->bytes(), AppendPurpose::kCompact));
+  }
+}
+
+}  // namespace slipstream::storage
