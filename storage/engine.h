@@ -107,6 +107,10 @@ class Engine {
   // are the ceilings, not this node's smaller settings, so that replicas with other limits agree.
   virtual absl::StatusOr<WriteResult> Apply(absl::Span<const Record> records, Atomicity atomicity,
                                             absl::Time now) = 0;
+  // Apply with kEach of records that are current in a copy with the same floor. Takes those at or
+  // below it too, and a collectable entry yields to them whatever its version. Of collectable
+  // records it takes only a tombstone that is not older than a live entry: that discards the key.
+  virtual absl::StatusOr<WriteResult> Fill(absl::Span<const Record> records, absl::Time now) = 0;
 
   // Reads the value of `key`, hidden if it expired by `now`. DATA_LOSS (RECORD_DAMAGED) if its
   // record fails its checks: the key is then quarantined (out of VisitEntries, so the tree sees the
@@ -159,19 +163,15 @@ class Engine {
       absl::Span<const absl::string_view> keys) = 0;
 
   // Writes out what was appended and, with kSync, makes it durable; returns the new durable_lsn().
-  // As many callers as options.frames_in_flight_max write at the same time, further ones wait;
-  // writers go on meanwhile and fill the next frame. After an error the engine has failed for good:
-  // `status()`.
+  // Up to options.frames_in_flight_max callers write at the same time, further ones wait; writers
+  // fill the next frame meanwhile. After an error the engine has failed for good: `status()`.
   enum class FlushMode { kWrite, kSync };
   virtual absl::StatusOr<Lsn> Flush(FlushMode mode) = 0;
 
-  // One bounded step of background work: stops the engine if its directory is no longer there;
-  // prepares (zeroes and syncs) the next segment; when idle since the last call, writes an empty
-  // frame that bears witness to how far the log is durable, so that later damage of the last frame
-  // is not taken for a torn tail; takes a step of a checkpoint or a merge of runs; evicts entries
-  // from memory, or brings them back where there is room; copies some of what is current in the
-  // segment with the most dead and expired bytes, or drops it; looks at some entries for expired
-  // values, if AllowDroppingExpired or RaiseFloor was called since. Returns whether there is more
+  // One bounded step of background work (docs/storage.md): stops the engine if its directory is
+  // gone; prepares the next segment; when idle, writes an empty frame that bears witness to how far
+  // the log is durable; goes on with a checkpoint, a merge of runs, eviction, warm-up, compaction
+  // or a look at the entries for what has expired or is collectable. Returns whether there is more
   // to do now. After kRestCalls that found nothing to do, with no write between them, compaction
   // goes on to half of the dead share. RESOURCE_EXHAUSTED (DISK_FULL) while there is no space for a
   // segment and none can be freed.
@@ -223,7 +223,7 @@ class Engine {
   virtual Lsn durable_lsn() const = 0;
   // The last record appended.
   virtual Lsn appended_lsn() const = 0;
-  // How often Apply stored something in this life. Counted before it is visible.
+  // How often Apply or Fill stored something in this life. Counted before it is visible.
   virtual uint64_t apply_count() const = 0;
   // About how many reads of runs the calls above have taken: the time of who has no clock.
   virtual uint64_t run_read_count() const = 0;

@@ -12,7 +12,7 @@
 
 namespace slipstream::storage {
 
-// The outcome of a Write or an Apply.
+// The outcome of a Write, an Apply or a Fill.
 struct WriteResult {
   // One for each mutation, in order. (Apply: the versions were given; left empty.)
   absl::InlinedVector<base::Version, 1> versions;

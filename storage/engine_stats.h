@@ -75,6 +75,9 @@ struct EngineStats {
   Floor swept_floor;
   // Of full segments, about: records of collected keys that stay until all older segments are gone.
   uint64_t remnant_bytes = 0;
+  // False only if a higher floor would surely collect nothing more: all tombstones and entries that
+  // expire, in memory or in runs, are collectable already. Maintain makes it false where it can be.
+  bool may_have_mortals = true;
 };
 
 }  // namespace slipstream::storage

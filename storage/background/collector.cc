@@ -1,5 +1,6 @@
 #include "storage/background/collector.h"
 
+#include "base/coding.h"
 #include "base/key_id.h"
 #include "storage/format/run_format.h"
 
@@ -15,7 +16,22 @@ uint64_t BytesOf(const LocatedEntry& located) {
   return kRunEntryBytes + located.entry.record_bytes;
 }
 
+uint64_t FirstBytesOf(const base::KeyId& key_id) {
+  return base::LoadLittle<uint64_t>(key_id.bytes.data());
+}
+
 }  // namespace
+
+void Collector::NoteWritten(const Entry& entry) {
+  if (!IsMortal(entry)) {
+    if (has_mortals_ && FirstBytesOf(entry.key_id) == example_) is_in_doubt_ = true;
+    return;
+  }
+  if (Collects(entry)) is_in_doubt_ = true;
+  if (has_mortals_) return;
+  example_ = FirstBytesOf(entry.key_id);
+  has_mortals_ = true;
+}
 
 void Collector::Raise(const Floor& floor) {
   // Who reads one half before and the other after has a floor between the two, which is as right.
@@ -32,13 +48,14 @@ void Collector::BeginSweep() {
   sweeping_floor_ = floor();
   dirty_count_ = checkpoint_count_ = 0;
   // Before the first look: what is written from here on is noted, or seen.
-  has_mortals_ = false;
+  is_in_doubt_ = false;
+  had_mortals_ = has_mortals_.exchange(false);
 }
 
 void Collector::Look(const LocatedEntry& located) {
   if (IsCollectable(located.entry, *sweeping_floor_)) {
     seen_.push_back(located);
-  } else {
+  } else if (IsMortal(located.entry)) {
     NoteWritten(located.entry);
   }
 }
@@ -49,7 +66,7 @@ void Collector::TakeSeen() {
     KeyDir::Exclusive locked(parts_.keydir, StripeOf(key_id.shard()));
     KeyDir::Shard& shard = locked.shard(key_id.shard());
     const absl::optional<LocatedEntry> hot = shard.table.Find(key_id);
-    if (hot.has_value() && hot->entry.version != located.entry.version) continue;
+    if (hot.has_value() && hot->entry != located.entry) continue;
     if (!hot.has_value()) {
       PassOver(located);
       continue;
@@ -70,6 +87,7 @@ void Collector::TakeSeen() {
 void Collector::EndSweep() {
   swept_floor_ = *sweeping_floor_;
   sweeping_floor_.reset();
+  had_mortals_ = false;
 }
 
 void Collector::PassOver(const LocatedEntry& located) {

@@ -44,15 +44,17 @@ class Collector {
     if (located.has_value() && Collects(located->entry)) located.reset();
     return located;
   }
-  // `entry` has entered the KeyDir.
-  void NoteWritten(const Entry& entry) {
-    if (IsMortal(entry) && !has_mortals_.load()) has_mortals_ = true;
-  }
+  // `entry` has entered the KeyDir. Its shard is locked.
+  void NoteWritten(const Entry& entry);
 
   // `floor` is durable, and nowhere below the last.
   void Raise(const Floor& floor);
   // The observer has heard of all that this one makes collectable.
   const Floor& swept_floor() const { return swept_floor_; }
+  // As EngineStats::may_have_mortals.
+  bool may_have_mortals() const { return has_mortals_ || had_mortals_; }
+  // Whether a sweep may find that there are none, or something to collect under the same floor.
+  bool is_in_doubt() const { return is_in_doubt_; }
 
   // A sweep: Look gets each entry under the lock of its shard, and TakeSeen follows without one.
   bool WantsSweep();
@@ -83,6 +85,10 @@ class Collector {
   std::atomic<uint64_t> horizon_ms_ = 0;
   // Whether some entry may be a tombstone, or expire, that no sweep has found collectable.
   std::atomic<bool> has_mortals_ = true;
+  bool had_mortals_ = false;  // When the sweep under way began.
+  // The first bytes of the key_id of one such entry. While that stays, no sweep need look for one.
+  std::atomic<uint64_t> example_ = 0;
+  std::atomic<bool> is_in_doubt_ = true;
 
   absl::optional<Floor> sweeping_floor_;  // Of the sweep under way.
   Floor swept_floor_;

@@ -14,6 +14,8 @@ namespace {
 constexpr size_t kEntriesPerStep = 1024;
 // Else a large store that always has something new expired would do nothing else in the background.
 constexpr size_t kWaitedPerStep = 3;
+// A key that is deleted and put by turns raises the collector's doubt again and again.
+constexpr size_t kWaitedPerStepInDoubt = 64;
 
 // Whether `entry` has a value that takes space and expires.
 bool CanExpire(const Entry& entry) {
@@ -45,6 +47,11 @@ void ExpirySweep::NoteWritten(uint64_t expires_at_ms) { Lower(next_expiry_ms_, e
 
 bool ExpirySweep::IsDue() {
   if (collector_ != nullptr && collector_->WantsSweep()) return true;
+  if (steps_to_doubt_ != 0) {
+    --steps_to_doubt_;
+  } else if (collector_ != nullptr && collector_->is_in_doubt()) {
+    return true;
+  }
   if (steps_to_wait_ != 0) {
     --steps_to_wait_;
     return false;
@@ -80,6 +87,7 @@ absl::StatusOr<bool> ExpirySweep::Step(Visitor visit_from) {
       if (collector_ != nullptr) collector_->EndSweep();
       is_under_way_ = false;
       steps_to_wait_ = kWaitedPerStep * (step_count_ - 1);
+      steps_to_doubt_ = kWaitedPerStepInDoubt * (step_count_ - 1);
       expired_bytes_ = std::exchange(found_bytes_, {});
       return false;
     }

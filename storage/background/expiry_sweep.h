@@ -44,8 +44,8 @@ class ExpirySweep {
       const base::KeyId& first, absl::FunctionRef<bool(const LocatedEntry&)> visit)>;
   // Looks at the next few entries, if there may be values that may be dropped since the last sweep
   // began; returns whether there are more to look at now. After a long sweep the next one waits for
-  // three times as many calls, unless the collector wants it. Errors as `visit_from`; the next call
-  // goes on from there.
+  // three times as many calls, unless the collector wants it; for its doubt alone, far longer.
+  // Errors as `visit_from`; the next call goes on from there.
   absl::StatusOr<bool> Step(Visitor visit_from);
 
   // Returns how many bytes of a segment are records whose value may be dropped, without their
@@ -62,8 +62,9 @@ class ExpirySweep {
   // No value expires before this but those that the last sweep has found.
   std::atomic<uint64_t> next_expiry_ms_{0};
   bool is_under_way_ = false;
-  size_t step_count_ = 0;     // Of the sweep under way.
-  size_t steps_to_wait_ = 0;  // Before the next one.
+  size_t step_count_ = 0;      // Of the sweep under way.
+  size_t steps_to_wait_ = 0;   // Before the next one.
+  size_t steps_to_doubt_ = 0;  // Before the collector's doubt is worth a sweep.
   base::KeyId next_key_id_;
   uint64_t swept_until_ms_ = 0;                 // What was allowed when the last sweep began.
   std::map<uint64_t, uint64_t> found_bytes_;    // By segment, of the sweep under way.

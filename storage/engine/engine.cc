@@ -256,6 +256,7 @@ EngineStats EngineImpl::stats() const {
       .key_index_memory_bytes = key_index_memory_bytes,
       .swept_floor = collector_.swept_floor(),
       .remnant_bytes = compaction.remnant_bytes,
+      .may_have_mortals = collector_.may_have_mortals(),
   };
 }
 

@@ -41,6 +41,17 @@ absl::optional<PendingRecord> RemnantOf(const RecordView& record, const Floor& f
 
 }  // namespace
 
+bool TakesBelowFloor(const Entry& offered, const absl::optional<LocatedEntry>& held,
+                     const Floor& floor, Intake intake) {
+  const bool is_absent = !held.has_value() || IsCollectable(held->entry, floor);
+  if (!is_absent && offered.version < held->entry.version) return false;
+  if (!is_absent && held->damaged) return true;
+  // A late copy: the tombstone that would refuse it may be gone.
+  if (intake == Intake::kApply) return false;
+  if (IsCollectable(offered, floor)) return offered.tombstone && !is_absent;
+  return is_absent || offered.version > held->entry.version;
+}
+
 absl::Status EngineImpl::RaiseFloor(const Floor& wanted) {
   if (wanted.hlc > kClockCeiling) {
     return absl::InvalidArgumentError(

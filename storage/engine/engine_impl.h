@@ -1,7 +1,5 @@
 // EngineImpl: the engine itself, behind engine.h. Nothing but engine*.cc includes this.
-//
-// The way of a write, a get, a checkpoint: docs/storage.md. What engine.h and engine_parts.h
-// include is not included again.
+// Its ways: docs/storage.md. What engine.h and engine_parts.h include is not included again.
 #ifndef SLIPSTREAM_STORAGE_ENGINE_ENGINE_IMPL_H_
 #define SLIPSTREAM_STORAGE_ENGINE_ENGINE_IMPL_H_
 
@@ -56,6 +54,7 @@ class EngineImpl final : public Engine, private Compactor::Records, private Scru
   void RollBackStream(WriteStream& stream) override;
   absl::StatusOr<WriteResult> Apply(absl::Span<const Record> records, Atomicity atomicity,
                                     absl::Time now) override;
+  absl::StatusOr<WriteResult> Fill(absl::Span<const Record> records, absl::Time now) override;
   absl::StatusOr<ReadResult> Get(absl::string_view key, absl::Time now) override;
   absl::optional<ReadResult> GetInMemory(absl::string_view key, absl::Time now) override;
   std::vector<absl::StatusOr<ReadResult>> GetMany(absl::Span<const absl::string_view> keys,
@@ -116,14 +115,14 @@ class EngineImpl final : public Engine, private Compactor::Records, private Scru
   absl::StatusOr<AppendPurpose> MakeRoom(const RecordBatch& batch, uint64_t payload_bytes);
   absl::StatusOr<Lsn> AppendNew(RecordBatch& batch, AppendPurpose purpose, absl::Time now,
                                 KeyDir::Exclusive& locked);
-  absl::StatusOr<Lsn> ApplyBatch(const RecordBatch& batch, Atomicity atomicity,
-                                 size_t& applied_count);
+  absl::StatusOr<WriteResult> TakeOver(absl::Span<const Record> records, Atomicity, Intake);
+  absl::StatusOr<Lsn> ApplyBatch(const RecordBatch&, Atomicity, Intake, size_t& applied_count);
   // Streams; engine_stream.cc.
   absl::Status StreamBatch(RecordBatch& batch, WriteStream& stream);
   absl::StatusOr<Lsn> AppendCommit(StreamCommit& commit, absl::Time now, KeyDir::Exclusive& locked);
   void PublishStream(const WriteStream& stream, const StreamCommit& commit,
                      KeyDir::Exclusive& locked, WriteResult& result);
-  bool Upsert(const LocatedEntry& located, absl::string_view key, KeyDir::Shard& shard);
+  bool Upsert(const LocatedEntry&, absl::string_view key, Precedence, KeyDir::Shard& shard);
   void Publish(const RecordBatch& batch, KeyDir::Exclusive& locked);
   uint64_t NextTxId() { return counts_.last_tx_id.fetch_add(1, std::memory_order_relaxed) + 1; }
   // Preconditions; engine_transact.cc.

@@ -468,7 +468,7 @@ absl::Status EngineImpl::Restore(const RecoveredRecord& recovered) {
   const base::Version version = record.version();
   SLIP_RETURN_IF_ERROR(hot_.Admit({version.actor}, shard));
   const LocatedEntry located{.entry = EntryOf(record.header, key_id), .location = location};
-  if (!Upsert(located, record.key, shard)) {
+  if (!Upsert(located, record.key, PrecedenceOf(record.header), shard)) {
     // Of a record and its copy the later one counts: so the segment that compaction was about to
     // empty when a crash came goes on getting empty.
     const LocatedEntry first = *shard.table.Find(key_id);

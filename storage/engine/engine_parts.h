@@ -19,6 +19,7 @@
 #include "base/version.h"
 #include "storage/engine_results.h"
 #include "storage/entry.h"
+#include "storage/floor.h"
 #include "storage/format/record.h"
 #include "storage/location.h"
 #include "storage/log/log_bytes.h"
@@ -46,6 +47,17 @@ struct Guard {
   StripeMask stripes = 0;
   bool is_transaction = false;  // What it guards may be larger than a batch.
 };
+
+// Which call hands records over.
+enum class Intake : uint8_t { kApply, kFill };
+
+inline Precedence PrecedenceOf(const RecordHeader& header) {
+  return Overrides(header) ? Precedence::kOverride : Precedence::kVersion;
+}
+
+// Returns whether `offered`, which is at or below `floor`, is stored where its key has `held`.
+bool TakesBelowFloor(const Entry& offered, const absl::optional<LocatedEntry>& held,
+                     const Floor& floor, Intake intake);
 
 // How writers take steps of background work that is late.
 struct WritersHelp {

@@ -229,7 +229,7 @@ void EngineImpl::PublishStream(const WriteStream& stream, const StreamCommit& co
                                            .record_bytes = record.record_bytes,
                                            .tombstone = record.tombstone},
                                  .location = record.location},
-                                stream.keys[i], shard);
+                                stream.keys[i], Precedence::kVersion, shard);
     if (changed) Notify(record.key_id);
     result.versions.push_back(version);
     result.sequences.push_back(sequence);

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/container/flat_hash_map.h"
 #include "absl/strings/str_format.h"
 #include "base/check.h"
 #include "base/digest.h"
@@ -119,6 +120,44 @@ PendingRecord PendingOf(const Record& record) {
     DropValue(pending.header);
   }
   return pending;
+}
+
+// A dot of `actor`, this node's own, that comes back from a replica is never given again.
+void RaiseSequences(const RecordBatch& offered, uint64_t actor, KeyDir::Exclusive& locked) {
+  for (size_t i = 0; i < offered.key_ids.size(); ++i) {
+    const RecordHeader& header = offered.records[i].header;
+    uint64_t& last_sequence = locked.shard(offered.key_ids[i].shard()).last_sequence;
+    if (header.actor == actor) last_sequence = std::max(last_sequence, header.sequence);
+  }
+}
+
+// Returns those records of `offered` that are to be stored. Their keys are known.
+RecordBatch Choose(const RecordBatch& offered, const Floor& floor, Intake intake,
+                   KeyDir::Exclusive& locked) {
+  const auto is_below = [&floor](const PendingRecord& each) {
+    return each.header.hlc <= floor.hlc;
+  };
+  const bool may_override = std::any_of(offered.records.begin(), offered.records.end(), is_below);
+  // A record that overrides must not do so to a newer one of the same batch.
+  absl::flat_hash_map<absl::string_view, LocatedEntry> chosen;
+  RecordBatch batch;
+  for (size_t i = 0; i < offered.key_ids.size(); ++i) {
+    PendingRecord record = offered.records[i];
+    const base::KeyId& key_id = offered.key_ids[i];
+    const Entry entry = EntryOf(record.header, key_id);
+    const KeyDirShard& table = locked.shard(key_id.shard()).table;
+    if (is_below(record)) {
+      const auto earlier = chosen.find(record.key);
+      const auto held = earlier == chosen.end() ? table.Find(key_id) : earlier->second;
+      if (!TakesBelowFloor(entry, held, floor, intake)) continue;
+      record.header.flags |= kRecordFlagOverrides;
+    } else if (!table.WouldTake(key_id, entry.version)) {
+      continue;
+    }
+    if (may_override) chosen[record.key] = {.entry = entry};
+    batch.Add(record, key_id);
+  }
+  return batch;
 }
 
 }  // namespace
@@ -262,9 +301,10 @@ absl::StatusOr<Lsn> EngineImpl::AppendNew(RecordBatch& batch, AppendPurpose purp
 
 // Stores `located` as KeyDirShard::Upsert does, and accounts for its memory and for what is dead by
 // it: what it replaced, or its own record. Returns whether it was taken.
-bool EngineImpl::Upsert(const LocatedEntry& located, absl::string_view key, KeyDir::Shard& shard) {
+bool EngineImpl::Upsert(const LocatedEntry& located, absl::string_view key, Precedence precedence,
+                        KeyDir::Shard& shard) {
   const uint64_t bytes_before = shard.table.bytes();
-  const UpsertResult result = shard.table.Upsert(located);
+  const UpsertResult result = shard.table.Upsert(located, precedence);
   if (!result.taken) {
     AddDead(located.location, located.entry.record_bytes, shard);
     return false;
@@ -290,7 +330,7 @@ void EngineImpl::Publish(const RecordBatch& batch, KeyDir::Exclusive& locked) {
     stored_bytes += record.header.stored_bytes;
     const bool changed =
         Upsert({.entry = EntryOf(record.header, key_id), .location = record.location}, record.key,
-               locked.shard(key_id.shard()));
+               PrecedenceOf(record.header), locked.shard(key_id.shard()));
     if (changed) Notify(key_id);
   }
   counts_.raw_value_bytes.fetch_add(raw_bytes, std::memory_order_relaxed);
@@ -331,6 +371,15 @@ absl::Status EngineImpl::CheckRecords(absl::Span<const Record> records, Atomicit
 
 absl::StatusOr<WriteResult> EngineImpl::Apply(absl::Span<const Record> records, Atomicity atomicity,
                                               absl::Time) {
+  return TakeOver(records, atomicity, Intake::kApply);
+}
+
+absl::StatusOr<WriteResult> EngineImpl::Fill(absl::Span<const Record> records, absl::Time) {
+  return TakeOver(records, Atomicity::kEach, Intake::kFill);
+}
+
+absl::StatusOr<WriteResult> EngineImpl::TakeOver(absl::Span<const Record> records,
+                                                 Atomicity atomicity, Intake intake) {
   SLIP_RETURN_IF_ERROR(CheckRecords(records, atomicity));
   for (const Record& record : records) clock_.Observe(record.version.hlc);
   // Records that need not become visible together go a frame at a time.
@@ -348,16 +397,17 @@ absl::StatusOr<WriteResult> EngineImpl::Apply(absl::Span<const Record> records, 
       if (atomicity == Atomicity::kEach && full) break;
       batch.Add(pending, base::KeyIdOf(record.key));
     }
-    SLIP_ASSIGN_OR_RETURN(const Lsn lsn, ApplyBatch(batch, atomicity, result.applied_count));
+    SLIP_ASSIGN_OR_RETURN(const Lsn lsn,
+                          ApplyBatch(batch, atomicity, intake, result.applied_count));
     if (lsn != 0) result.lsn = lsn;
   }
   return result;
 }
 
-// Appends those records of `offered` that are newer than what is stored, and adds their number to
+// Appends those records of `offered` that are to be stored, and adds their number to
 // `applied_count`. 0 if there are none.
 absl::StatusOr<Lsn> EngineImpl::ApplyBatch(const RecordBatch& offered, Atomicity atomicity,
-                                           size_t& applied_count) {
+                                           Intake intake, size_t& applied_count) {
   HelpIfLate(offered.payload_bytes);
   SLIP_RETURN_IF_ERROR(MakeMemory());
   for (;;) {
@@ -368,22 +418,8 @@ absl::StatusOr<Lsn> EngineImpl::ApplyBatch(const RecordBatch& offered, Atomicity
     SLIP_ASSIGN_OR_RETURN(const Known known, MakeKnown(offered.key_ids));
     KeyDir::Exclusive locked(&keydir_, offered.stripes);
     if (!IsKnown(offered.key_ids, known, locked)) continue;
-    RecordBatch batch;
-    for (size_t i = 0; i < offered.key_ids.size(); ++i) {
-      const PendingRecord& record = offered.records[i];
-      KeyDir::Shard& shard = locked.shard(offered.key_ids[i].shard());
-      // A dot of this node's own that comes back from a replica is never given again.
-      if (record.header.actor == identity_.actor) {
-        shard.last_sequence = std::max(shard.last_sequence, record.header.sequence);
-      }
-      if (!shard.table.WouldTake(offered.key_ids[i], VersionOf(record.header))) continue;
-      if (record.header.hlc <= floor().hlc) {
-        // A late copy: the tombstone that would refuse it may be gone.
-        const auto held = collector_.Visible(shard.table.Find(offered.key_ids[i]));
-        if (!held.has_value() || !held->damaged) continue;
-      }
-      batch.Add(record, offered.key_ids[i]);
-    }
+    RaiseSequences(offered, identity_.actor, locked);
+    RecordBatch batch = Choose(offered, floor(), intake, locked);
     if (batch.records.empty()) return Lsn{0};
     if (atomicity == Atomicity::kAll && batch.records.size() > 1) batch.AddCommit(NextTxId());
     for (PendingRecord& record : batch.records) SetCrc(record);

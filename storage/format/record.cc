@@ -94,8 +94,13 @@ absl::Status CheckCodec(const RecordHeader& header) {
 
 absl::Status CheckHeader(const RecordHeader& header) {
   SLIP_RETURN_IF_ERROR(CheckCodec(header));
-  if ((header.flags & ~(kRecordFlagStreamed | kRecordFlagValueDropped)) != 0) {
+  constexpr uint16_t kKnown = kRecordFlagStreamed | kRecordFlagValueDropped | kRecordFlagOverrides;
+  if ((header.flags & ~kKnown) != 0) {
     return absl::DataLossError(absl::StrFormat("record flags 0x%04x are unknown", header.flags));
+  }
+  if (Overrides(header) && (!IsChange(header) || IsStreamed(header))) {
+    return absl::DataLossError(absl::StrFormat("record that overrides, of type %d and flags 0x%04x",
+                                               static_cast<int>(header.type), header.flags));
   }
   if (HasDroppedValue(header)) SLIP_RETURN_IF_ERROR(CheckDroppedValue(header));
   switch (header.type) {

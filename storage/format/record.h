@@ -32,6 +32,9 @@ enum class Codec : uint8_t { kNone = 0, kLz4 = 1, kZstd = 2 };
 inline constexpr uint16_t kRecordFlagStreamed = 1;
 // Of a Put whose value expired and was left out when compaction copied it: the digest stays.
 inline constexpr uint16_t kRecordFlagValueDropped = 2;
+// Of a change that was stored at or below the floor: it replaces whatever the log has of its key
+// before it, even with a greater version. docs/collection.md says why.
+inline constexpr uint16_t kRecordFlagOverrides = 4;
 
 // The header as it stands on disk.
 struct RecordHeader {
@@ -90,6 +93,9 @@ inline bool IsStreamCommit(const RecordHeader& header) {
 }
 inline bool HasDroppedValue(const RecordHeader& header) {
   return (header.flags & kRecordFlagValueDropped) != 0;
+}
+inline bool Overrides(const RecordHeader& header) {
+  return (header.flags & kRecordFlagOverrides) != 0;
 }
 // Whether the record has a value, be it an empty one, that its digest was made from.
 inline bool HasValue(const RecordHeader& header) {

@@ -103,7 +103,7 @@ TEST(RecordTest, RefusesWhatNoWriterWritesThoughTheChecksumHolds) {
   EXPECT_THAT(DecodeChanged([](RecordHeader& h) { h.type = RecordType{0}; }), refused("type 0"));
   EXPECT_THAT(DecodeChanged([](RecordHeader& h) { h.type = RecordType{5}; }), refused("type 5"));
   EXPECT_THAT(DecodeChanged([](RecordHeader& h) { h.codec = Codec{3}; }), refused("codec 3"));
-  EXPECT_THAT(DecodeChanged([](RecordHeader& h) { h.flags = 4; }), refused("flags 0x0004"));
+  EXPECT_THAT(DecodeChanged([](RecordHeader& h) { h.flags = 8; }), refused("flags 0x0008"));
   EXPECT_THAT(DecodeChanged([](RecordHeader& h) { h.raw_bytes = 6; }), refused("6 raw"));
   EXPECT_THAT(DecodeChanged([](RecordHeader& h) { h.hlc = 0; }), refused("hlc"));
   EXPECT_THAT(DecodeChanged([](RecordHeader& h) { h.hlc = kHlcCeiling + 1; }), refused("hlc"));

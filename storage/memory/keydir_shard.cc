@@ -130,14 +130,16 @@ bool KeyDirShard::YieldsTo(const PackedEntry& packed, const base::Version& versi
   return version > stored || (packed.has(kDamaged) && version == stored);
 }
 
-UpsertResult KeyDirShard::Upsert(const LocatedEntry& located) {
+UpsertResult KeyDirShard::Upsert(const LocatedEntry& located, Precedence precedence) {
   UpsertResult result;
   const base::KeyId& key_id = located.entry.key_id;
   PackedEntry* packed = FindPacked(key_id);
   bool had_expiry = false;
   uint8_t inherited_flags = 0;
   if (packed != nullptr) {
-    if (!YieldsTo(*packed, located.entry.version)) return result;
+    if (precedence == Precedence::kVersion && !YieldsTo(*packed, located.entry.version)) {
+      return result;
+    }
     result.replaced = LocationOf(*packed);
     result.replaced_bytes = static_cast<uint32_t>(packed->record_bytes.get());
     result.replaced_state = StateIn(*packed);

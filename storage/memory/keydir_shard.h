@@ -41,6 +41,12 @@ struct RecordCopy {
   bool value_dropped = false;  // As Entry::value_dropped: only of a key that expires.
 };
 
+// What decides between an entry and one that comes after it.
+enum class Precedence : uint8_t {
+  kVersion,
+  kOverride,  // The later one wins: as kRecordFlagOverrides (record.h).
+};
+
 // The outcome of an Upsert.
 struct UpsertResult {
   bool taken = false;
@@ -72,10 +78,10 @@ class KeyDirShard {
   // not older and that is damaged.
   bool WouldTake(const base::KeyId& key_id, const base::Version& version) const;
 
-  // Stores `located`, dirty, if WouldTake says so; says whether it did, and what it replaced. Its
-  // actor must be admitted, its id's shard byte that of all others, and its fields within
-  // ceilings.h.
-  UpsertResult Upsert(const LocatedEntry& located);
+  // Stores `located`, dirty, if it overrides or WouldTake says so; says whether it did, and what it
+  // replaced. Its actor must be admitted, its id's shard byte that of all others, and its fields
+  // within ceilings.h.
+  UpsertResult Upsert(const LocatedEntry& located, Precedence precedence = Precedence::kVersion);
 
   // Points the entry of `key_id` to `copy`, and makes it dirty, if the record at `from` is still
   // its record; returns whether it was.
