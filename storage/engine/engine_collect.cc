@@ -118,10 +118,11 @@ absl::StatusOr<bool> EngineImpl::MoveRemnant(const RecordView& record, const bas
       const absl::optional<LocatedEntry> hot = shard.table.Find(key_id);
       if (hot.has_value()) {
         // Its record is in the log, and hides as much, unless that is the remnant of an earlier
-        // one.
+        // one. How much a record hides that overrides, its version does not tell.
         const bool may_be_remnant =
             collector_.Collects(hot->entry) && StateOf(hot->entry) == KeyState::kGone;
-        if (!may_be_remnant || hot->entry.version >= entry.version) return false;
+        const bool hides_as_much = !Overrides(record.header) && hot->entry.version >= entry.version;
+        if (!may_be_remnant || hides_as_much) return false;
       } else {
         const KeyState before = HasValue(record.header) ? KeyState::kMayExpire : KeyState::kGone;
         key_indexer_.Note(key_id.shard(), record.key, before, KeyState::kGone);

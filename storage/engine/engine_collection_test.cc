@@ -1,5 +1,6 @@
 // Collection: keys below the floor are gone for every call, free all that they took, and never come
-// back. Crashes are in engine_crash_test.cc, the observer in engine_observer_test.cc.
+// back. Crashes are in engine_crash_test.cc, the observer in engine_observer_test.cc, Fill in
+// storage/fill_test.cc.
 
 #include <algorithm>
 #include <atomic>
@@ -264,6 +265,33 @@ TEST_P(CollectionOfManyTest, CountsWhatHasExpiredAsTimePassesAndKeysChange) {
   EXPECT_EQ(count_at(absl::Seconds(4)), 0);
 }
 
+TEST_P(CollectionOfManyTest, SaysWhetherAHigherFloorMayCollectSomething) {
+  Open();
+  const auto stays_true = [this] {
+    // Long enough for a sweep that waits.
+    for (int step = 0; step < 400; ++step) {
+      if (!engine_->stats().may_have_mortals) return false;
+      EXPECT_OK(engine_->Maintain());
+    }
+    return true;
+  };
+  for (int i = 0; i < 2500; ++i) ASSERT_OK(Put(absl::StrCat("key", i), "value"));
+  EXPECT_FALSE(stays_true());
+  ASSERT_OK(Delete("deleted"));
+  PutExpiring("expires");
+  EXPECT_TRUE(stays_true());
+  ASSERT_OK(engine_->Close());
+  Open();
+  EXPECT_TRUE(stays_true());
+  ASSERT_OK(Put("deleted", "again"));
+  EXPECT_TRUE(stays_true());
+  ASSERT_OK(Put("expires", "no more"));
+  EXPECT_FALSE(stays_true()) << "without a floor";
+  ASSERT_OK(Delete("deleted"));
+  CoverAll();
+  EXPECT_FALSE(stays_true());
+}
+
 TEST_P(CollectionOfManyTest, AStoreOfSessionsLevelsOff) {
   options_.checkpoint_bytes = 1 << 20;
   options_.recent_keys_bytes = 64 << 10;
@@ -480,7 +508,7 @@ TEST_F(CollectionTest, ADamagedFloorIsRefusedOrCostsNoKey) {
 
 // Against the account of what was written, and against a reading of the whole log.
 TEST(CollectionPropertyTest, NoCourseBringsAKeyBackOrLosesOne) {
-  for (uint64_t seed = 1; seed <= 60; ++seed) {
+  for (uint64_t seed = 1; seed <= 120; ++seed) {
     SCOPED_TRACE(absl::StrCat("seed ", seed));
     base::Random rng(seed);
     Options options = rng.Below(2) == 0 ? SmallOptions() : ColdOptions();
@@ -493,7 +521,13 @@ TEST(CollectionPropertyTest, NoCourseBringsAKeyBackOrLosesOne) {
     script.set_expiring();
     if (rng.Below(2) == 0) script.set_streams();
     if (rng.Below(4) == 0) script.set_large_transactions();
+    if (seed % 2 == 0) script.set_filling();
     for (int life = 0; life < 12; ++life) {
+      if (life != 0 && rng.Below(4) == 0) {
+        script.DropEngine();
+        const absl::Status removed = fs.Remove(JoinPath(kDirectory, kIndexFileName));
+        ASSERT_TRUE(removed.ok() || absl::IsNotFound(removed));
+      }
       ASSERT_OK(script.Run(25, Script::OnError::kStop));
       ASSERT_OK(script.engine()->Flush(Engine::FlushMode::kSync));
       ASSERT_OK(script.account().CheckReads(*script.engine()));
@@ -501,6 +535,12 @@ TEST(CollectionPropertyTest, NoCourseBringsAKeyBackOrLosesOne) {
     }
     int step_count = 0;
     while (script.engine()->Maintain().value()) ASSERT_LT(++step_count, 10'000) << "never at rest";
+    const Engine& engine = *script.engine();
+    while (engine.stats().scrub_pass_count == 0) ASSERT_OK(script.engine()->Scrub());
+    EXPECT_EQ(engine.stats().scrub_damaged_count, 0);
+    const std::vector<Entry> entries = AllEntries(*script.engine());
+    EXPECT_EQ(engine.stats().may_have_mortals,
+              std::any_of(entries.begin(), entries.end(), IsMortal));
   }
 }
 

@@ -121,6 +121,7 @@ struct Course {
   bool streams = false;
   bool expiring = false;
   bool collecting = false;
+  bool filling = false;
   size_t write_queue_depth = 1;  // Of the disk: MemoryFileSystem::set_write_queue_depth.
   // In the last of its lives, if nothing crashes.
   uint64_t compacted_segment_count_min = 0;
@@ -134,6 +135,7 @@ void Prepare(const Course& course, Script& script) {
   if (course.streams) script.set_streams();
   if (course.expiring) script.set_expiring();
   if (course.collecting) script.set_collecting();
+  if (course.filling) script.set_filling();
 }
 
 struct StateCounts {
@@ -290,6 +292,23 @@ void AddCollecting(const Options& compacting, std::vector<Course>& plan) {
   AddCourses(collecting, {{1, 22'000}}, plan);
 }
 
+// Keys that are discarded, and filled below the floor.
+void AddFilling(const Options& compacting, std::vector<Course>& plan) {
+  Course filling{.name = "Filling",
+                 .options = compacting,
+                 .step_count = 40,
+                 .maintenance_per_step = 5,
+                 .expiring = true,
+                 .collecting = true,
+                 .filling = true};
+  AddCourses(filling, {{22, 6600}, {79, 2500}}, plan);
+  filling.name = "ColdFilling";
+  filling.step_count = 16;
+  filling.options = ColdOptions();
+  filling.options.compaction_step_bytes = compacting.compaction_step_bytes;
+  AddCourses(filling, {{168, 14'000}}, plan);
+}
+
 // All courses: the log alone; weak syncs; compaction in steps of a few records, so that writes,
 // kills and restarts come between all of them; keys that leave memory whenever they may.
 std::vector<Course> Plan() {
@@ -328,6 +347,7 @@ std::vector<Course> Plan() {
   AddTransactions(compacting, plan);
   AddExpiring(compacting, plan);
   AddCollecting(compacting, plan);
+  AddFilling(compacting, plan);
   return plan;
 }
 
@@ -348,6 +368,26 @@ TEST(CrashPlanTest, ExpiringCoursesDropValues) {
     EXPECT_TRUE(std::any_of(entries.begin(), entries.end(),
                             [](const Entry& entry) { return entry.value_dropped; }))
         << course.name << course.seed;
+  }
+}
+
+TEST(CrashPlanTest, FillingCoursesDiscardAKeyAndFillOneWithASmallerVersion) {
+  for (const Course& course : Plan()) {
+    if (!course.filling) continue;
+    MemoryFileSystem fs;
+    Script script(&fs, course.options, course.seed);
+    Prepare(course, script);
+    ASSERT_OK(script.Run(course.step_count, Script::OnError::kStop));
+    bool discards = false;
+    bool goes_back = false;
+    for (const absl::string_view key : {"key0", "key1", "key2", "key3"}) {
+      const std::vector<Record> history = script.account().HistoryOf(key);
+      for (size_t i = 1; i < history.size(); ++i) {
+        discards |= history[i].tombstone && history[i].version == history[i - 1].version;
+        goes_back |= history[i].version < history[i - 1].version;
+      }
+    }
+    EXPECT_TRUE(discards && goes_back) << course.name << course.seed;
   }
 }
 

@@ -464,8 +464,15 @@ absl::Status EngineImpl::Restore(const RecoveredRecord& recovered) {
     AddDead(location, record.bytes(), shard);
     return absl::OkStatus();
   }
-  if (recovered.fate == RecordFate::kCommitted) Revive(location, record.bytes(), shard);
   const base::Version version = record.version();
+  clock_.Observe(version.hlc);
+  if (record.header.actor == identity_.actor) {
+    shard.last_sequence = std::max(shard.last_sequence, record.header.sequence);
+  }
+  if (recovered.fate == RecordFate::kCommitted) {
+    if (recovered.IsOvertakenBy(shard.table.Find(key_id))) return absl::OkStatus();
+    Revive(location, record.bytes(), shard);
+  }
   SLIP_RETURN_IF_ERROR(hot_.Admit({version.actor}, shard));
   const LocatedEntry located{.entry = EntryOf(record.header, key_id), .location = location};
   if (!Upsert(located, record.key, PrecedenceOf(record.header), shard)) {
@@ -482,10 +489,6 @@ absl::Status EngineImpl::Restore(const RecoveredRecord& recovered) {
       Revive(location, copy.record_bytes, shard);
       AddDead(first.location, first.entry.record_bytes, shard);
     }
-  }
-  clock_.Observe(version.hlc);
-  if (record.header.actor == identity_.actor) {
-    shard.last_sequence = std::max(shard.last_sequence, record.header.sequence);
   }
   return absl::OkStatus();
 }

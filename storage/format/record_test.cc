@@ -192,6 +192,21 @@ TEST(RecordTest, RefusesADroppedValueWhereNoneCanBe) {
   expect_refused(streamed, "");
 }
 
+TEST(RecordTest, OnlyAChangeThatIsNotStreamedOverrides) {
+  EXPECT_OK(DecodeChanged([](RecordHeader& h) { h.flags = kRecordFlagOverrides; }));
+  const auto refused = StatusIs(absl::StatusCode::kDataLoss, HasSubstr("record that overrides"));
+  EXPECT_THAT(DecodeChanged([](RecordHeader& h) {
+                h.flags = kRecordFlagOverrides | kRecordFlagStreamed;
+                h.tx_id = 1;
+              }),
+              refused);
+  EXPECT_THAT(DecodeChanged([](RecordHeader& h) {
+                h.flags = kRecordFlagOverrides;
+                h.type = RecordType::kCommit;
+              }),
+              refused);
+}
+
 TEST(RecordTest, ACompressedValueIsShorterThanTheRawOneAndOfAPut) {
   for (const Codec codec : {Codec::kLz4, Codec::kZstd}) {
     const auto decode = [codec](uint32_t raw_bytes) {

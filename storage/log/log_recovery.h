@@ -73,6 +73,12 @@ struct RecoveredRecord {
   Location location;
   Location effect;  // Where the log says that it applies: at its Commit if it was streamed.
   RecordFate fate = RecordFate::kApplies;
+
+  // Whether it gives way to `held`, the entry that its key has so far, whatever their versions. The
+  // copy of a Commit brings its records late, and what stands behind its effect may override them.
+  bool IsOvertakenBy(const absl::optional<LocatedEntry>& held) const {
+    return held.has_value() && effect < held->location;
+  }
 };
 using OnRecovered = absl::FunctionRef<absl::Status(const RecoveredRecord& recovered)>;
 

@@ -59,14 +59,19 @@ class Slice {
     }
   }
 
-  absl::Status Take(const RecordView& record, const Location& location) {
+  absl::Status Take(const RecoveredRecord& recovered) {
+    const RecordView& record = recovered.record;
     const base::KeyId key_id = base::KeyIdOf(record.key);
     const int index = key_id.shard();
     if (index < first_shard_ || index >= end_shard_) return absl::OkStatus();
     KeyDirShard& shard = at(index);
+    if (recovered.fate == RecordFate::kCommitted && recovered.IsOvertakenBy(shard.Find(key_id))) {
+      return absl::OkStatus();
+    }
     const uint64_t bytes_before = shard.bytes();
     SLIP_RETURN_IF_ERROR(shard.Admit({record.version().actor}));
-    shard.Upsert({.entry = EntryOf(record.header, key_id), .location = location});
+    shard.Upsert({.entry = EntryOf(record.header, key_id), .location = recovered.location},
+                 Overrides(record.header) ? Precedence::kOverride : Precedence::kVersion);
     bytes_ += shard.bytes() - bytes_before;
     while (bytes_ > bytes_max_ && end_shard_ - first_shard_ > 1) GiveUpLastShard();
     return absl::OkStatus();
@@ -141,16 +146,14 @@ absl::StatusOr<Frame> ReadFrame(FileSystem* fs, absl::string_view directory) {
 }
 
 // One pass over what applies of the log.
-absl::StatusOr<LogRecovery> ReadLog(
-    FileSystem* fs, absl::string_view directory, const Frame& frame,
-    absl::FunctionRef<absl::Status(const RecordView& record, const Location& location)> use) {
+absl::StatusOr<LogRecovery> ReadLog(FileSystem* fs, absl::string_view directory, const Frame& frame,
+                                    OnRecovered use) {
   const LogRecoveryOptions options{.node_id = frame.identity.node_id,
                                    .durable_lsn = frame.identity.durable_lsn,
                                    .gaps = frame.gaps};
   return RecoverLog(
       fs, directory, frame.segment_numbers, options, [use](const RecoveredRecord& recovered) {
-        return recovered.fate == RecordFate::kStreamed ? absl::OkStatus()
-                                                       : use(recovered.record, recovered.location);
+        return recovered.fate == RecordFate::kStreamed ? absl::OkStatus() : use(recovered);
       });
 }
 
@@ -184,23 +187,22 @@ absl::StatusOr<SnapshotContent> Read(FileSystem* fs, absl::string_view directory
   SnapshotContent content{.floor = frame->floor};
   for (int shard = 0; shard < base::kShardCount;) {
     Slice slice(shard, options.entry_bytes_max, frame->floor);
-    const absl::StatusOr<LogRecovery> recovery = ReadLog(
-        &read_only, directory, *frame, [&](const RecordView& record, const Location& location) {
+    const absl::StatusOr<LogRecovery> recovery =
+        ReadLog(&read_only, directory, *frame, [&](const RecoveredRecord& each) {
           SLIP_RETURN_IF_ERROR(CheckNotStopped(options));
           // Once is enough.
-          if (shard == 0) SLIP_RETURN_IF_ERROR(CheckValue(directory, record, location));
-          return slice.Take(record, location);
+          if (shard == 0) SLIP_RETURN_IF_ERROR(CheckValue(directory, each.record, each.location));
+          return slice.Take(each);
         });
     if (!recovery.ok()) return Judge(recovery.status());
     if (shard == 0) Describe(*recovery, content);
     slice.AddTo(content, hasher);
     if (use.has_value()) {
       SLIP_RETURN_IF_ERROR(
-          ReadLog(&read_only, directory, *frame,
-                  [&slice, &use](const RecordView& record, const Location& location) {
-                    return slice.IsCurrent(record, location) ? (*use)(record) : absl::OkStatus();
-                  })
-              .status());
+          ReadLog(&read_only, directory, *frame, [&slice, &use](const RecoveredRecord& each) {
+            return slice.IsCurrent(each.record, each.location) ? (*use)(each.record)
+                                                               : absl::OkStatus();
+          }).status());
     }
     shard = slice.end_shard();
   }

@@ -148,6 +148,27 @@ TEST_F(SnapshotTest, CarriesTheFloorAndLeavesOutWhatItMakesCollectable) {
   EXPECT_EQ(WithoutLengths(AllEntries(*restored)), WithoutLengths(entries));
 }
 
+TEST_F(SnapshotTest, HoldsWhatFillHasStoredAndNothingThatItHasDiscarded) {
+  for (uint64_t seed = 1; seed <= 30; ++seed) {
+    SCOPED_TRACE(absl::StrCat("seed ", seed));
+    MemoryFileSystem fs;
+    testing::Script script(&fs, options_, seed);
+    script.set_maintenance_per_step(2);
+    script.set_collecting();
+    script.set_filling();
+    script.set_streams();
+    ASSERT_OK(script.Run(150, testing::Script::OnError::kStop));
+    ASSERT_OK_AND_ASSIGN(const SnapshotSource source, script.engine()->PinSnapshot());
+    ChainHasher hasher;
+    ASSERT_OK_AND_ASSIGN(const SavedSnapshot saved,
+                         SaveSnapshot(&fs, source, kBackup, {.now = Noon()}, hasher));
+    ASSERT_OK(RestoreSnapshot(&fs, saved.path, "/restored", &rng_, Noon(), hasher));
+    ASSERT_OK_AND_ASSIGN(const auto restored,
+                         Engine::Open(&fs, "/restored", Options{}, &rng_, nullptr));
+    EXPECT_OK(script.account().CheckReads(*restored));
+  }
+}
+
 TEST_F(SnapshotTest, SaysWhatItIs) {
   Fill();
   const std::vector<Entry> entries = AllEntries(*engine_);

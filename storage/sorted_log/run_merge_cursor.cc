@@ -8,8 +8,6 @@
 #include "base/check.h"
 #include "base/status_macros.h"
 #include "base/version.h"
-#include "storage/floor.h"
-#include "storage/key_state.h"
 
 namespace slipstream::storage {
 
@@ -55,9 +53,8 @@ absl::Status RunMergeCursor::CheckVersions(absl::Span<const size_t> holders) con
     const base::Version& newer = entries_[i - 1].located.entry.version;
     const base::Version& older = entries_[i].located.entry.version;
     if (older <= newer) continue;
-    // A start may have read the remnant of an earlier delete of a key that was collected.
-    const bool may_be_remnant = StateOf(entries_[i - 1].located.entry) == KeyState::kGone;
-    if (may_be_remnant && IsMortal(entries_[i].located.entry)) continue;
+    // A record that overrides, or the remnant of an earlier delete that a start has read.
+    if (entries_[i].located.location < entries_[i - 1].located.location) continue;
     return absl::DataLossError(absl::StrFormat(
         "%s: key_id %s has version %s, the newer %s only %s", runs_[holders[i]]->path(),
         absl::BytesToHexString(entries_[i].key_id().view()), base::ToString(older),

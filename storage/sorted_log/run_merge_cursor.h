@@ -19,15 +19,16 @@ namespace slipstream::storage {
 // has replaced.
 using Runs = std::vector<std::shared_ptr<const SortedRun>>;
 
-// Starts before the first key. The newer of two runs must hold the newer version of a key, or the
-// same: what was written later went to a run later. Not thread-safe.
+// Starts before the first key. The newer of two runs must hold the newer version of a key, the
+// same, or a record that stands later in the log: what was written later went to a run later. Not
+// thread-safe.
 class RunMergeCursor {
  public:
   // Walks what `runs`, at most kRunsMax, have of `range`.
   RunMergeCursor(Runs runs, const base::KeyRange& range);
 
   // Moves to the next key; to the first one at the start. DATA_LOSS if a page fails its checks, or
-  // an older run holds a newer version; UNAVAILABLE if the device fails.
+  // the runs break that rule; UNAVAILABLE if the device fails.
   absl::Status Next();
 
   // Whether the cursor stands on a key: not at the start, at the end or after an error.

@@ -17,8 +17,8 @@
 
 namespace slipstream::storage {
 
-// An immutable list: a checkpoint or a merge makes another one. The newer of two runs must hold the
-// newer version of a key, or the same. Thread-safe.
+// An immutable list: a checkpoint or a merge makes another one. The runs must be in the order that
+// RunMergeCursor asks for. Thread-safe.
 class RunSet {
  public:
   // `runs` newest first, at most kRunsMax.
@@ -34,7 +34,7 @@ class RunSet {
 
   // Calls `visit` for the newest entry of each key of `range`, in key_id order, tombstones and
   // damaged ones too, until it returns false; returns whether it never did. Fails as Find does, and
-  // with DATA_LOSS if an older run holds a newer version.
+  // with DATA_LOSS if the runs are not in that order.
   absl::StatusOr<bool> VisitRange(const base::KeyRange& range,
                                   absl::FunctionRef<bool(const RunEntry&)> visit) const;
 

@@ -105,29 +105,19 @@ TEST_F(RunSetTest, PresentKeyCostsOneReadWhicheverRunHasIt) {
   EXPECT_LE(reads, expected_.size() * 1045 / 1000);
 }
 
-TEST_F(RunSetTest, OlderRunWithANewerVersionIsReported) {
+TEST_F(RunSetTest, OlderRunWithANewerVersionIsReportedUnlessItsRecordStandsEarlier) {
   const base::KeyId key_id = NumberedKeyId(1);
-  RunEntry put = DrawRunEntry(rng_, key_id, 1);
-  put.located.entry.tombstone = false;
-  Push({{key_id, DrawRunEntry(rng_, key_id, 2)}});
-  Push({{key_id, put}});
-  EXPECT_THAT(RunSet(runs_).VisitRange(kAll, [](const RunEntry&) { return true; }),
-              StatusIs(absl::StatusCode::kDataLoss, HasSubstr("0000000000000001.run: key_id ")));
-}
-
-TEST_F(RunSetTest, AnEarlierDeleteMayStandAboveOnlyWhatCanBeCollected) {
-  const base::KeyId key_id = NumberedKeyId(1);
-  const auto push = [&](uint64_t hlc, bool tombstone) {
+  const auto push = [&](uint64_t hlc, uint32_t segment_number) {
     RunEntry entry = DrawRunEntry(rng_, key_id, hlc);
-    entry.located.entry.tombstone = tombstone;
-    entry.located.entry.expires_at_ms = 0;
+    entry.located.location = {.segment_number = segment_number};
     Push({{key_id, entry}});
     return RunSet(runs_).VisitRange(kAll, [](const RunEntry&) { return true; }).status();
   };
-  EXPECT_OK(push(2, /*tombstone=*/true));
-  EXPECT_OK(push(1, /*tombstone=*/true));
-  EXPECT_OK(push(4, /*tombstone=*/false));
-  EXPECT_THAT(push(3, /*tombstone=*/true), StatusIs(absl::StatusCode::kDataLoss));
+  EXPECT_OK(push(/*hlc=*/2, /*segment_number=*/5));
+  EXPECT_OK(push(/*hlc=*/1, /*segment_number=*/6));
+  EXPECT_OK(push(/*hlc=*/4, /*segment_number=*/4));
+  EXPECT_THAT(push(/*hlc=*/3, /*segment_number=*/3),
+              StatusIs(absl::StatusCode::kDataLoss, HasSubstr("0000000000000003.run: key_id ")));
 }
 
 TEST_F(RunSetTest, DamageIsReportedNotPassedOver) {

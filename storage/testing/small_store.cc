@@ -26,6 +26,7 @@ constexpr uint64_t kValueBytesMax = 700;
 constexpr uint64_t kStreamBytesMax = 10'000;
 
 const absl::Time kExpiry = absl::FromUnixMillis(absl::ToUnixMillis(Noon()) + 1);
+const uint64_t kExpiryMs = static_cast<uint64_t>(absl::ToUnixMillis(kExpiry));
 const base::KeyRange kAllKeys = base::RangeOf(base::KeyPrefix{});
 
 absl::Status Wrong(absl::string_view what) { return absl::InternalError(what); }
@@ -44,13 +45,21 @@ absl::StatusOr<std::vector<Entry>> ReadEntries(Engine& engine) {
 struct LoggedRecords {
   using Dot = std::tuple<uint64_t, uint8_t, uint64_t>;
 
-  absl::Status Note(const RecordView& record) {
+  absl::Status Note(const RecoveredRecord& recovered) {
+    const RecordView& record = recovered.record;
     const base::KeyId key_id = base::KeyIdOf(record.key);
     const Dot dot(record.header.actor, key_id.shard(), record.header.sequence);
     const std::string what = absl::StrCat(record.key, "=", record.header.value_digest.view());
     const Entry entry = EntryOf(record.header, key_id);
-    if (newest[key_id].version < entry.version) newest[key_id] = entry;
-    // The remnant of a streamed record has a version and a dot that were never given.
+    if (Overrides(record.header)) {
+      overridden_before[key_id] = recovered.effect;
+      newest[key_id] = entry;
+    } else if (newest[key_id].version < entry.version &&
+               overridden_before[key_id] < recovered.effect) {
+      newest[key_id] = entry;
+    }
+    // The remnant of a streamed record has a version and a dot that were never given, and the
+    // tombstone that discards a put has those of the put.
     if (entry.tombstone && IsCollectable(entry, floor)) return absl::OkStatus();
     const auto whole = std::make_pair(dot, what);
     if (versions.emplace(record.version(), whole).first->second != whole) {
@@ -64,6 +73,7 @@ struct LoggedRecords {
 
   Floor floor;
   std::map<base::KeyId, Entry> newest;
+  std::map<base::KeyId, Location> overridden_before;
   std::map<base::Version, std::pair<Dot, std::string>> versions;
   std::map<Dot, base::Version> dots;
 };
@@ -109,6 +119,7 @@ void Account::Wrote(absl::Span<const Mutation> mutations, Atomicity atomicity,
                        .tombstone = mutations[i].kind == Mutation::Kind::kDelete,
                        .expires = mutations[i].expires_at_ms != 0,
                        .version = result.versions[i],
+                       .sequence = result.sequences[i],
                        .lsn = first_lsn + i});
   }
 }
@@ -121,8 +132,66 @@ void Account::Committed(absl::Span<const Mutation> streamed, const WriteResult& 
                        .tombstone = streamed[i].kind == Mutation::Kind::kDelete,
                        .expires = streamed[i].expires_at_ms != 0,
                        .version = result.versions[i],
+                       .sequence = result.sequences[i],
                        .lsn = result.lsn});
   }
+}
+
+absl::Status Account::TookOver(absl::Span<const Record> records, Call call,
+                               const WriteResult& result) {
+  ++revision_;
+  size_t taken_count = 0;
+  for (const Record& record : records) {
+    const Written offered{.key = record.key,
+                          .value = record.value,
+                          .tombstone = record.tombstone,
+                          .expires = record.expires_at_ms != 0,
+                          .version = record.version,
+                          .sequence = record.sequence,
+                          .lsn = result.lsn - result.applied_count + taken_count + 1,
+                          .overrides = record.version.hlc <= floor_.hlc};
+    if (!Takes(offered, call)) continue;
+    writes_.push_back(offered);
+    ++taken_count;
+  }
+  if (taken_count == result.applied_count) return absl::OkStatus();
+  return Wrong(absl::StrFormat("stored %d records, not %d", result.applied_count, taken_count));
+}
+
+bool Account::Takes(const Written& offered, Call call) const {
+  if (offered.overrides && call == Call::kApply) return false;
+  const Written* const held = Newest(offered.key);
+  if (held == nullptr || IsGone(*held)) return !IsGone(offered);
+  if (IsGone(offered)) return offered.tombstone && offered.version >= held->version;
+  return offered.version > held->version;
+}
+
+const Account::Written* Account::Newest(absl::string_view key) const {
+  const Written* newest = nullptr;
+  for (const Written& write : writes_) {
+    if (write.key != key) continue;
+    if (newest == nullptr || write.overrides || newest->version < write.version) newest = &write;
+  }
+  return newest;
+}
+
+bool Account::IsGone(const Written& written) const {
+  const bool has_expired = written.expires && floor_.expiry_horizon_ms != 0;
+  return (written.tombstone || has_expired) && written.version.hlc <= floor_.hlc;
+}
+
+std::vector<Record> Account::HistoryOf(absl::string_view key) const {
+  std::vector<Record> history;
+  for (const Written& write : writes_) {
+    if (write.key != key) continue;
+    history.push_back({.key = write.key,
+                       .value = write.value,
+                       .version = write.version,
+                       .sequence = write.sequence,
+                       .expires_at_ms = write.expires ? kExpiryMs : 0,
+                       .tombstone = write.tombstone});
+  }
+  return history;
 }
 
 void Account::Durable(Lsn lsn) {
@@ -154,7 +223,7 @@ absl::Status Account::CheckReopened(Engine& engine, absl::Span<const Entry> entr
   }
   floor_ = floor;
   for (const Written& write : writes_) {
-    if (write.version.hlc <= floor.hlc && write.lsn > last_lsn) {
+    if (!write.overrides && write.version.hlc <= floor.hlc && write.lsn > last_lsn) {
       return Wrong("has lost a write below its floor");
     }
   }
@@ -188,12 +257,7 @@ absl::Status Account::CheckReads(Engine& engine, absl::Span<const Entry> entries
 }
 
 absl::Status Account::CheckKey(Engine& engine, absl::string_view key) const {
-  const Written* newest = nullptr;
-  for (const Written& write : writes_) {
-    if (write.key == key && (newest == nullptr || newest->version < write.version)) {
-      newest = &write;
-    }
-  }
+  const Written* const newest = Newest(key);
   const absl::StatusOr<ReadResult> read = engine.Get(key, Noon());
   // A device that was told to fail may say so.
   if (absl::IsUnavailable(read.status()) || absl::IsResourceExhausted(read.status())) {
@@ -201,8 +265,7 @@ absl::Status Account::CheckKey(Engine& engine, absl::string_view key) const {
   }
   if (absl::IsUnavailable(read.status())) return read.status();
   if (!read.ok()) return Wrong(absl::StrCat(key, ": ", read.status().ToString()));
-  const bool has_expired = newest->expires && floor_.expiry_horizon_ms != 0;
-  if ((newest->tombstone || has_expired) && newest->version.hlc <= floor_.hlc) {
+  if (IsGone(*newest)) {
     if (!read->found && read->version == base::Version{}) return absl::OkStatus();
     return Wrong(
         absl::StrCat(key, ": collectable, but of version ", base::ToString(read->version)));
@@ -290,7 +353,7 @@ absl::Status CheckEntriesAgainstLog(Engine& engine, absl::Span<const Entry> entr
           {.node_id = engine.node_id(), .segment_bytes = segment_bytes, .gaps = manifest.gaps},
           [&logged](const RecoveredRecord& recovered) {
             return recovered.fate == RecordFate::kStreamed ? absl::OkStatus()
-                                                           : logged.Note(recovered.record);
+                                                           : logged.Note(recovered);
           }));
   if (recovery.tail.last_lsn != engine.appended_lsn()) {
     return Wrong(absl::StrFormat("the log ends at LSN %d, the engine says %d",
@@ -339,6 +402,7 @@ absl::Status Script::Run(int step_count, OnError on_error) {
 
 absl::Status Script::Step() {
   if (is_collecting_ && rng_.Below(6) == 0) return RaiseFloor();
+  if (is_filling_ && engine_->floor().hlc != 0 && rng_.Below(3) == 0) return FillSome();
   switch (rng_.Below(12)) {
     case 0:
     case 1:
@@ -412,7 +476,7 @@ absl::Status Script::WriteSome() {
 
 void Script::MayExpire(Mutation& mutation) {
   if (!has_expiring_ || mutation.kind == Mutation::Kind::kDelete || rng_.Below(2) == 0) return;
-  mutation.expires_at_ms = static_cast<uint64_t>(absl::ToUnixMillis(kExpiry));
+  mutation.expires_at_ms = kExpiryMs;
 }
 
 // Adds to the open stream, or opens one; then commits or abandons it, or lets it be.
@@ -458,12 +522,47 @@ absl::Status Script::RaiseFloor() {
   // The clock stands still, so each write takes the next HLC.
   const base::Hlc last = engine_->last_hlc();
   Floor floor{.hlc = last - std::min(last, rng_.Below(2) * rng_.Below(8))};
-  if (rng_.Below(2) == 0)
-    floor.expiry_horizon_ms = static_cast<uint64_t>(absl::ToUnixMillis(kExpiry));
+  if (rng_.Below(2) == 0) floor.expiry_horizon_ms = kExpiryMs;
   SLIP_RETURN_IF_ERROR(engine_->RaiseFloor(floor));
   account_.Raised(floor);
   account_.Durable(engine_->durable_lsn());
   return account_.CheckReads(*engine_);
+}
+
+absl::Status Script::FillSome() {
+  // Few keys, so that each goes through much.
+  const uint64_t key_number = rng_.Below(kKeyCount / 3);
+  std::vector<Record> records = {DrawRecord(key_number)};
+  for (uint64_t count = rng_.Below(3); count > 0; --count) {
+    // Above the floor the engine stores all that are newer than its entry, in whatever order.
+    Record record = DrawRecord(key_number);
+    if (record.version.hlc <= engine_->floor().hlc) records.push_back(std::move(record));
+  }
+  const auto call = rng_.Below(4) == 0 ? Account::Call::kApply : Account::Call::kFill;
+  SLIP_ASSIGN_OR_RETURN(const WriteResult result,
+                        call == Account::Call::kFill
+                            ? engine_->Fill(records, Noon())
+                            : engine_->Apply(records, Atomicity::kEach, Noon()));
+  SLIP_RETURN_IF_ERROR(account_.TookOver(records, call, result));
+  account_.Durable(engine_->durable_lsn());
+  return account_.CheckReads(*engine_);
+}
+
+Record Script::DrawRecord(uint64_t key_number) {
+  const std::string key = absl::StrCat("key", key_number);
+  const std::vector<Record> history = account_.HistoryOf(key);
+  if (!history.empty() && rng_.Below(4) != 0) {
+    if (rng_.Below(2) == 0) return history[rng_.Below(history.size())];
+    const Record& last = history.back();
+    return {.key = key, .version = last.version, .sequence = last.sequence, .tombstone = true};
+  }
+  // All else follows from the key and the HLC, as a version is given once.
+  const base::Hlc hlc = engine_->floor().hlc + 4 - rng_.Below(16);
+  return {.key = key,
+          .value = absl::StrCat("of a peer at ", hlc),
+          .version = {.hlc = hlc, .actor = base::ActorId{key_number + 1}},
+          .sequence = hlc % 1'000'000 + 1,
+          .expires_at_ms = hlc % 3 == 0 ? kExpiryMs : 0};
 }
 
 }  // namespace slipstream::storage::testing

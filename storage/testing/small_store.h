@@ -47,6 +47,12 @@ class Account {
   void Wrote(absl::Span<const Mutation> mutations, Atomicity atomicity, const WriteResult& result);
   // Notes a CommitStream that returned `result`. The views of `streamed` are not kept.
   void Committed(absl::Span<const Mutation> streamed, const WriteResult& result);
+  // Notes a Fill, or else an Apply, that returned `result` and took one frame. Returns what is
+  // wrong if it has stored another number of records than it should.
+  enum class Call { kApply, kFill };
+  absl::Status TookOver(absl::Span<const Record> records, Call call, const WriteResult& result);
+  // Returns all that was ever stored of `key`, as records.
+  std::vector<Record> HistoryOf(absl::string_view key) const;
   // Notes that all up to `lsn` was reported durable.
   void Durable(Lsn lsn);
 
@@ -76,9 +82,14 @@ class Account {
     bool tombstone = false;
     bool expires = false;
     base::Version version;
+    uint64_t sequence = 0;
     Lsn lsn = 0;
+    bool overrides = false;  // It was stored at or below the floor.
   };
 
+  const Written* Newest(absl::string_view key) const;  // Null: none.
+  bool IsGone(const Written& written) const;
+  bool Takes(const Written& offered, Call call) const;
   absl::Status CheckKey(Engine& engine, absl::string_view key) const;
   static absl::Status CheckDropped(Engine& engine, const Written& written);
 
@@ -131,6 +142,10 @@ class Script {
   // Makes one step in six raise the floor, to the last write or to one some steps before.
   void set_collecting() { is_collecting_ = true; }
 
+  // With set_collecting: makes one step in three a Fill or an Apply, of what a key had before, of a
+  // tombstone of that version, or of another actor's records on both sides of the floor.
+  void set_filling() { is_filling_ = true; }
+
   Account& account() { return account_; }
   // Null unless the last Open succeeded.
   Engine* engine() { return engine_.get(); }
@@ -147,6 +162,8 @@ class Script {
   void MayExpire(Mutation& mutation);
   absl::Status FlushSome();
   absl::Status RaiseFloor();
+  absl::Status FillSome();
+  Record DrawRecord(uint64_t key_number);
 
   FileSystem* const fs_;
   const Options options_;
@@ -156,6 +173,7 @@ class Script {
   bool has_streams_ = false;
   bool has_expiring_ = false;
   bool is_collecting_ = false;
+  bool is_filling_ = false;
   Account account_;
   std::unique_ptr<Engine> engine_;
   std::unique_ptr<WriteStream> stream_;  // Null: none is open.
