@@ -2,8 +2,12 @@
 
 #include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "base/check.h"
+#include "gossip/contact.h"
+#include "gossip/difference.h"
+#include "gossip/members.h"
 #include "gossip/node_check.h"
 
 namespace slipstream::gossip {
@@ -19,17 +23,21 @@ bool Audits(const NodeSummary& node, const NodeSummary& other) {
 
 }  // namespace
 
-Gossip::Gossip(const std::vector<std::string>& endpoints, const GossipOptions& options,
+Gossip::Gossip(const std::vector<Contact>& contacts, const GossipOptions& options,
                base::Random* rng)
     : options_(options), rng_(rng) {
   SLIP_CHECK(options.interval > absl::ZeroDuration());
-  SetEndpoints(endpoints);
+  SetContacts(contacts);
 }
 
-void Gossip::SetEndpoints(const std::vector<std::string>& endpoints) {
-  members_.SetEndpoints(endpoints);
+void Gossip::SetContacts(const std::vector<Contact>& contacts) {
+  members_.SetContacts(contacts);
   std::erase_if(paces_, [this](const auto& each) { return members_.At(each.first) == nullptr; });
-  for (const std::string& endpoint : endpoints) paces_.try_emplace(endpoint);
+  for (const Contact& contact : contacts) paces_.try_emplace(contact.endpoint);
+  for (const Member* const member : members_.others()) {
+    if (member->is_reachable())
+      comparisons_.emplace(member->node_id(), Comparison{Difference(options_.interval)});
+  }
   ForgetWhoHasGone();
 }
 
@@ -89,7 +97,7 @@ void Gossip::OnExchanged(const std::string& endpoint, const NodeSummary& theirs,
   members_.OnAnswered(endpoint, theirs, own, now - pace.last_began, now);
   EndExchange(endpoint);
   if (member.is_self) pace.next_due = std::max(pace.next_due, now + PauseOf(member));
-  if (!member.is_reachable()) return;
+  if (!member.is_reachable() || member.role == MemberRole::kOutsider) return;
   const auto [comparison, is_new] =
       comparisons_.emplace(theirs.node_id, Comparison{Difference(options_.interval)});
   if (!was_reachable) comparison->second.difference.ForgetBackoff();
@@ -179,7 +187,8 @@ bool Gossip::Begins(const NodeSummary& theirs, const NodeSummary& own) const {
   // They may well be equal once both are known; if that takes long, the difference is neglected.
   if (own.settling || theirs.settling || own.node_id > theirs.node_id) return false;
   return std::none_of(members_.all().begin(), members_.all().end(), [&own](const Member& other) {
-    return other.is_reachable() && other.summary->root == own.root && other.node_id() < own.node_id;
+    return other.is_reachable() && IsSeated(other.role) && other.summary->root == own.root &&
+           other.node_id() < own.node_id;
   });
 }
 

@@ -24,6 +24,7 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "base/random.h"
+#include "gossip/contact.h"
 #include "gossip/difference.h"
 #include "gossip/members.h"
 #include "gossip/node_summary.h"
@@ -49,14 +50,13 @@ enum class Remedy { kAudit, kMarks };
 class Gossip {
  public:
   // `rng` must outlive this object.
-  Gossip(const std::vector<std::string>& endpoints, const GossipOptions& options,
-         base::Random* rng);
+  Gossip(const std::vector<Contact>& contacts, const GossipOptions& options, base::Random* rng);
 
   const Members& members() const { return members_; }
   absl::Duration interval() const { return options_.interval; }
 
-  // As Members::SetEndpoints. An exchange with an endpoint that goes must not be answered.
-  void SetEndpoints(const std::vector<std::string>& endpoints);
+  // As Members::SetContacts. An exchange with an endpoint that goes must not be answered.
+  void SetContacts(const std::vector<Contact>& contacts);
   // From now on exchanges are due so often; a pause that has begun ends by the shorter interval.
   void SetInterval(absl::Duration interval, absl::Time now);
 

@@ -28,13 +28,13 @@ class GossipClusterTest : public testing::Test {
  protected:
   // Lets the nodes meet with the root "empty", then gives them `roots`.
   void Start(const std::vector<std::string>& roots) {
-    std::vector<std::string> endpoints;
+    std::vector<Contact> contacts;
     while (nodes_.size() < roots.size()) {
-      endpoints.push_back(absl::StrCat("node", nodes_.size()));
+      contacts.push_back({.endpoint = absl::StrCat("node", nodes_.size())});
       nodes_.push_back({.node_id = nodes_.size() + 1, .root = base::Sha256("empty")});
     }
     for (size_t node = 0; node < roots.size(); ++node)
-      gossips_.emplace_back(endpoints, GossipOptions(), &rng_);
+      gossips_.emplace_back(contacts, GossipOptions(), &rng_);
     RunFor(absl::Seconds(2));
     for (size_t node = 0; node < roots.size(); ++node)
       nodes_[node].root = base::Sha256(roots[node]);

@@ -40,11 +40,11 @@ class GossipTest : public testing::Test {
   static constexpr uint64_t kOwnId = 50;
 
   Gossip& Start(size_t peer_count) {
-    std::vector<std::string> endpoints;
+    std::vector<Contact> contacts;
     for (size_t index = 0; index < peer_count; ++index) {
-      endpoints.push_back(EndpointOf(index));
+      contacts.push_back({.endpoint = EndpointOf(index)});
     }
-    gossip_.emplace(endpoints, GossipOptions{.interval = kInterval, .audits_max = 2}, &rng_);
+    gossip_.emplace(contacts, GossipOptions{.interval = kInterval, .audits_max = 2}, &rng_);
     return *gossip_;
   }
 

@@ -2,12 +2,27 @@
 
 #include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "gossip/contact.h"
 #include "gossip/node_check.h"
+#include "gossip/node_summary.h"
 
 namespace slipstream::gossip {
+namespace {
+
+// Whether `node_id`, which answers at `contact`, is admitted in the seat of another contact.
+template <typename Contacts, typename One>
+bool HasTwin(const Contacts& contacts, const One& contact, NodeId node_id) {
+  if (contact.admitted == node_id) return false;
+  return std::any_of(contacts.begin(), contacts.end(), [node_id](const One& other) {
+    return IsSeated(other.role) && other.admitted == node_id;
+  });
+}
+
+}  // namespace
 
 const Member* Members::At(absl::string_view endpoint) const {
   for (const Member& member : all_) {
@@ -37,17 +52,31 @@ bool Members::Has(NodeId node_id) const {
                      [node_id](const Member* member) { return member->node_id() == node_id; });
 }
 
-void Members::SetEndpoints(const std::vector<std::string>& endpoints) {
+bool Members::HasSeatOfSelf() const {
+  return std::any_of(all_.begin(), all_.end(), [](const Member& member) {
+    return member.is_self && member.seat != 0 && IsSeated(member.role);
+  });
+}
+
+void Members::SetContacts(const std::vector<Contact>& contacts) {
   std::vector<Member> members;
-  for (const std::string& endpoint : endpoints) {
-    SLIP_CHECK(std::count(endpoints.begin(), endpoints.end(), endpoint) == 1);
-    if (const Member* const known = At(endpoint)) {
-      members.push_back(*known);
-    } else {
-      members.push_back(
-          {.endpoint = endpoint,
-           .error = absl::UnavailableError(absl::StrCat(endpoint, ": not tried yet"))});
+  for (const Contact& contact : contacts) {
+    SLIP_CHECK(std::none_of(members.begin(), members.end(), [&contact](const Member& other) {
+      return other.endpoint == contact.endpoint;
+    }));
+    const Member* const known = At(contact.endpoint);
+    // Who has answered there may have got another seat since.
+    const bool is_twin = known != nullptr && known->is_reachable() &&
+                         contact.role != MemberRole::kOutsider &&
+                         HasTwin(contacts, contact, known->node_id());
+    Member& member = members.emplace_back(known != nullptr ? *known : Member());
+    if (known == nullptr || is_twin) {
+      member = {.error = absl::UnavailableError(absl::StrCat(contact.endpoint, ": not tried yet"))};
     }
+    member.endpoint = contact.endpoint;
+    member.role = contact.role;
+    member.seat = contact.seat;
+    member.admitted = contact.admitted;
   }
   all_ = std::move(members);
   ListOthers();
@@ -69,6 +98,7 @@ void Members::OnAnswered(absl::string_view endpoint, const NodeSummary& theirs,
 void Members::Judge(const NodeSummary& own, Member& member) const {
   const NodeSummary& theirs = *member.summary;
   member.error = CheckCluster(theirs.cluster_name, own.cluster_name);
+  member.error.Update(CheckClusterId(theirs.cluster_id, own.cluster_id));
   if (!member.error.ok() || IsSameRun(theirs, own)) {
     member.state = member.error.ok() ? PeerState::kSelf : PeerState::kForeign;
     return;
@@ -76,9 +106,15 @@ void Members::Judge(const NodeSummary& own, Member& member) const {
   if (theirs.node_id == own.node_id) {
     member.error = SharedIdError(member.endpoint, theirs, "this node", own);
   }
-  for (const Member& other : all_) {
-    if (&other == &member || !other.is_reachable() || other.node_id() != theirs.node_id) continue;
-    member.error = SharedIdError(member.endpoint, theirs, other.endpoint, *other.summary);
+  const bool is_twin = HasTwin(all_, member, theirs.node_id);
+  for (const Member* const other : others_) {
+    if (other == &member || member.role == MemberRole::kOutsider) continue;
+    const bool is_there = other->is_reachable() && other->node_id() == theirs.node_id;
+    if (!is_there && !(is_twin && other->admitted == theirs.node_id)) continue;
+    // The node that is admitted has the better right.
+    if (member.admitted == theirs.node_id) continue;
+    member.error =
+        SharedIdError(member.endpoint, theirs, other->endpoint, other->summary.value_or(theirs));
   }
   member.state = member.error.ok() ? PeerState::kReachable : PeerState::kConflict;
 }
@@ -105,7 +141,7 @@ Member& Members::Change(absl::string_view endpoint) {
 void Members::ListOthers() {
   others_.clear();
   for (const Member& member : all_) {
-    if (!member.is_self) others_.push_back(&member);
+    if (!member.is_self && member.role != MemberRole::kOutsider) others_.push_back(&member);
   }
 }
 

@@ -15,6 +15,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
+#include "gossip/contact.h"
 #include "gossip/node_summary.h"
 
 namespace slipstream::gossip {
@@ -34,7 +35,12 @@ struct Member {
   NodeId node_id() const { return summary.has_value() ? summary->node_id : 0; }
   bool is_reachable() const { return state == PeerState::kReachable; }
 
+  // As in Contact.
   std::string endpoint;
+  MemberRole role = MemberRole::kVoter;
+  SeatId seat = 0;
+  NodeId admitted = 0;
+
   PeerState state = PeerState::kUnknown;
   absl::Status error;                   // Why the state is neither kReachable nor kSelf.
   absl::optional<NodeSummary> summary;  // The last one heard.
@@ -55,16 +61,16 @@ inline absl::Duration TimeoutOver(absl::Duration round_trip, absl::Duration work
   return work + 4 * round_trip;
 }
 
-// Not thread-safe; owned by Gossip. Pointers to members are good until SetEndpoints.
+// Not thread-safe; owned by Gossip. Pointers to members are good until SetContacts.
 class Members {
  public:
   Members() = default;
   Members(const Members&) = delete;
   Members& operator=(const Members&) = delete;
 
-  // In the order of the endpoints.
+  // In the order of the contacts.
   const std::vector<Member>& all() const { return all_; }
-  // The same without this node.
+  // The same without this node, and without outsiders.
   const std::vector<const Member*>& others() const { return others_; }
   // These return null if there is none. Find returns a member that is reachable, or was the last
   // time that it answered.
@@ -74,8 +80,11 @@ class Members {
   // Whether some endpoint has last answered with `node_id`, be it one that is left out.
   bool Has(NodeId node_id) const;
 
-  // Makes `endpoints`, each named once, those of the members. Who stays is known as before.
-  void SetEndpoints(const std::vector<std::string>& endpoints);
+  // Whether the address of some seat leads to this node.
+  bool HasSeatOfSelf() const;
+
+  // Each endpoint is named once. Who stays is known as before.
+  void SetContacts(const std::vector<Contact>& contacts);
   // The exchange with `endpoint` has been answered after `took`. `own` is this node.
   void OnAnswered(absl::string_view endpoint, const NodeSummary& theirs, const NodeSummary& own,
                   absl::Duration took, absl::Time now);

@@ -44,7 +44,7 @@ class NewcomersTest : public testing::Test {
   absl::optional<NodeSummary> answer_ = NodeSummary{.node_id = 2, .name = "n2"};  // Of "b:1".
   absl::Time now_ = absl::FromUnixSeconds(1'000'000);
   base::Random rng_{1};
-  Gossip gossip_{{"b:1"}, {.interval = kInterval}, &rng_};
+  Gossip gossip_{{{.endpoint = "b:1"}}, {.interval = kInterval}, &rng_};
   Newcomers newcomers_{&gossip_};
 };
 
@@ -70,7 +70,7 @@ TEST_F(NewcomersTest, AnUnknownCallerCountsFromItsFirstCallAndLongerThanItIsList
 
 TEST_F(NewcomersTest, ForgetsWhoBecomesAMemberUnderAnyEndpoint) {
   RunFor(kLong, unknown_);
-  gossip_.SetEndpoints({"another name of d:1"});
+  gossip_.SetContacts({{.endpoint = "another name of d:1"}});
   answer_->node_id = unknown_.node_id;
   RunFor(kInterval, absl::nullopt);
   EXPECT_THAT(newcomers_.List(), IsEmpty());
@@ -109,7 +109,7 @@ TEST_F(NewcomersTest, ACallOutOfTurnChangesNeitherEndpointNorPace) {
 }
 
 TEST_F(NewcomersTest, AreBounded) {
-  gossip_.SetEndpoints({});
+  gossip_.SetContacts({});
   for (const absl::Time now : {now_, now_ + Newcomers::kPatience}) {
     for (uint64_t node_id = 0; node_id <= Newcomers::kCallersMax; ++node_id) {
       newcomers_.OnCalled({.node_id = node_id}, kInterval, now);

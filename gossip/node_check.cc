@@ -1,7 +1,9 @@
 #include "gossip/node_check.h"
 
+#include <cstdint>
 #include <string>
 
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "base/error_reason.h"
@@ -25,6 +27,15 @@ absl::Status CheckCluster(absl::string_view theirs, absl::string_view own) {
   }
   return base::WithReason(
       absl::FailedPreconditionError(absl::StrCat("nothing is exchanged with it: ", what)),
+      base::kReasonClusterForeign);
+}
+
+absl::Status CheckClusterId(uint64_t theirs, uint64_t own) {
+  if (theirs == own || theirs == 0 || own == 0) return absl::OkStatus();
+  return base::WithReason(
+      absl::FailedPreconditionError(
+          "nothing is exchanged with it: it is a member of another cluster, or one of the two was "
+          "removed by force; to move a node, start it with an empty data directory"),
       base::kReasonClusterForeign);
 }
 

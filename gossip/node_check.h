@@ -4,6 +4,8 @@
 #ifndef SLIPSTREAM_GOSSIP_NODE_CHECK_H_
 #define SLIPSTREAM_GOSSIP_NODE_CHECK_H_
 
+#include <cstdint>
+
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "gossip/node_summary.h"
@@ -13,6 +15,9 @@ namespace slipstream::gossip {
 // OK if a node of the cluster `theirs` and this one, of the cluster `own`, are of the same; empty:
 // a cluster without a name. Else FAILED_PRECONDITION (CLUSTER_FOREIGN).
 absl::Status CheckCluster(absl::string_view theirs, absl::string_view own);
+
+// The same of the ids of two clusters; 0: the node has no epoch, and may enter any.
+absl::Status CheckClusterId(uint64_t theirs, uint64_t own);
 
 // Whether both are summaries of one process.
 inline bool IsSameRun(const NodeSummary& one, const NodeSummary& other) {

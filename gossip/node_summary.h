@@ -29,6 +29,7 @@ struct NodeSummary {
   base::Hlc hlc = 0;           // The greatest it has given or seen.
   uint64_t run = 0;            // Drawn at its start; 0: by a program that draws none.
   std::string cluster_name;    // Empty: its cluster has no name.
+  uint64_t cluster_id = 0;     // Of its epoch; 0: it has none.
   uint64_t clock_ms = 0;       // What its clock showed when it answered; 0: it does not say.
   // The nodes that it audits, or is about to audit again.
   std::vector<NodeId> repairs_with;

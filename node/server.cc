@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <memory>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "base/status_macros.h"
 #include "google/protobuf/message.h"
@@ -21,18 +23,19 @@
 #include "grpcpp/support/channel_arguments.h"
 #include "node/report/admin_service.h"
 #include "node/rpc/kv_service.h"
+#include "node/rpc/peer_client.h"
+#include "node/rpc/peer_connection.h"
 #include "node/rpc/peer_service.h"
 #include "node/rpc/watch_stream.h"
 #include "node/sockets/connection_acceptor.h"
 #include "node/sockets/listen_sockets.h"
 #include "node/threads/real_clock.h"
-#include "node/wire/wire.h"
 #include "storage/engine.h"
 
 namespace slipstream::node {
 namespace {
 
-static_assert(kReceiveBytesMax >= kPeerMessageBytesMax);
+static_assert(kReceiveBytesMax >= kPeerReceiveBytesMax);
 
 // How long a node that leaves waits for a token, a level, or a watcher that does not read.
 constexpr absl::Duration kDrainingWaitMax = absl::Seconds(1);
@@ -126,7 +129,7 @@ absl::Status Server::Open(storage::FileSystem* fs) {
                         Replica::Open(fs, options_.data_directory, options_.replica, &rng_));
   snapshots_ = std::make_unique<SnapshotSaver>(fs, replica_.get(), options_.data_directory);
   const auto on_failure = [this](const absl::Status& status) { ReportFailure(status); };
-  peers_ = std::make_unique<PeerClient>(options_.replica.peers, replica_->caller(), security());
+  peers_ = std::make_unique<PeerClient>(replica_->caller(), security());
   commits_ = std::make_unique<CommitQueue>(
       &replica_->engine(),
       CommitOptions{.sync = options_.replica.storage.sync, .interval = options_.sync_interval},
@@ -186,7 +189,7 @@ absl::Status Server::Listen() {
                                      : security()->ForServer(options_.on_client_refused));
   services_.push_back(MakeKvService(&serving_));
   services_.push_back(MakeAdminService(&admin_serving_));
-  services_.push_back(MakePeerService(&peer_serving_));
+  services_.push_back(MakePeerService(&peer_serving_, &peers_->back_channels()));
   for (const std::unique_ptr<grpc::Service>& service : services_) {
     builder.RegisterService(service.get());
   }
@@ -201,6 +204,7 @@ absl::Status Server::Listen() {
                                                    .peers = peers_.get(),
                                                    .protocol = protocol_.get()});
   acceptor_->Start(std::move(hand_over));
+  peers_->KeepBackChannels(&peer_serving_);
   return absl::OkStatus();
 }
 
@@ -235,7 +239,7 @@ absl::Status Server::Drain() {
     grpc_server_->Shutdown(absl::ToChronoTime(WallNow()));
   }
   if (replica_ == nullptr) return absl::OkStatus();
-  // No call is left. What the node asked of its peers is dropped.
+  // No call is left but those of back channels. What the node asked of its peers is dropped.
   if (protocol_ != nullptr) protocol_->Stop();
   peers_->Stop();
   workers_->Stop();
@@ -265,6 +269,8 @@ void Server::TakeUp(const ServerOptions& options) {
   listings_.SetLimits(options.listings);
   acceptor_->SetDescriptorCountMax(options.connections.descriptor_count_max);
 }
+
+void Server::SetLink(absl::string_view endpoint, Link link) { peers_->SetLink(endpoint, link); }
 
 std::shared_ptr<grpc::Channel> Server::OpenLocalChannel() const {
   grpc::ChannelArguments arguments;

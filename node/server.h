@@ -23,7 +23,7 @@
 #include "gossip/marks/level.h"
 #include "node/replica/replica.h"
 #include "node/rpc/callers.h"
-#include "node/rpc/peer_client.h"
+#include "node/rpc/link.h"
 #include "node/rpc/serving.h"
 #include "node/service/call_metrics.h"
 #include "node/service/call_traces.h"
@@ -50,6 +50,8 @@ class Service;
 }  // namespace grpc
 
 namespace slipstream::node {
+
+class PeerClient;
 
 // The longest message that a node takes unless it is told to take more. It holds any message of a
 // peer, whatever that one's limits are; and it is above the limits on values and batches, so that
@@ -134,7 +136,7 @@ class Server {
   const Endpoint& endpoint() const { return endpoint_; }
   Replica& replica() { return *replica_; }
   // As PeerClient::SetLink.
-  void SetLink(absl::string_view endpoint, Link link) { peers_->SetLink(endpoint, link); }
+  void SetLink(absl::string_view endpoint, Link link);
   const Maintenance& maintenance() const { return *maintenance_; }
   const CallGate& gate() const { return gate_; }
   const ClientWatch& transactions() const { return transactions_; }

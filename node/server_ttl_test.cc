@@ -258,7 +258,7 @@ TEST_F(ServerTtlTest, AKeyThatHasExpiredIsCountedApart) {
 // By the real clock and the maintenance thread.
 TEST(ServerExpiryTest, TheSpaceOfAnExpiredValueComesBackInTime) {
   ServerOptions options = TestServer::DefaultOptions();
-  options.maintenance.expired_grace = absl::Milliseconds(40);
+  options.replica.expired_grace = absl::Milliseconds(40);
   TestServer server(options);
   base::Random rng(1);
   const base::Digest empty_root = server.server().replica().tree().Root();

@@ -1,6 +1,7 @@
 #include "gossip/marks/arrival.h"
 
 #include "absl/strings/str_cat.h"
+#include "gossip/contact.h"
 #include "gossip/marks/vote_check.h"
 
 namespace slipstream::gossip {
@@ -23,6 +24,7 @@ void Arrival::Review(absl::Time now) {
   awaited_.clear();
   bool reaches_any = false;
   for (const Member* const member : members) {
+    if (!IsSeated(member->role)) continue;
     reaches_any = reaches_any || member->is_reachable();
     if (awaited_.empty()) awaited_ = AwaitedOf(*member, uptime);
   }
@@ -44,13 +46,20 @@ std::string Arrival::AwaitedOf(const Member& member, absl::Duration uptime) cons
     return is_pending ? absl::StrCat("it is calling ", endpoint) : "";
   }
   const Meeting& meeting = meetings_.at(member.node_id());
-  const bool owes_round = !ledger_.votes() && round_.Needs(member.node_id());
+  // In an epoch, a voter that can be admitted soon is, if that peer votes.
+  const bool owes_round =
+      roster_.has_epoch()
+          ? !roster_.votes() && roster_.Votes(*peer) && roster_.Check(Level::kQuorum).ok() &&
+                (roster_.is_voter() || (!ledger_.votes() && roster_.IsReachedBy(peer->standing)))
+          : !ledger_.votes() && round_.Needs(member.node_id());
   if ((owes_round || !ledger_.Covers(meeting.heads)) && !meeting.is_exhausted) {
     return absl::StrCat("it is catching up with ", endpoint);
   }
-  // A peer with other --peers may never call.
-  if (uptime < kCallBackTime && !Reaches(peer->standing, actor_) &&
-      peer->standing.member_count == roster_.member_count()) {
+  // A peer with other members may never call.
+  const bool is_member = roster_.has_epoch()
+                             ? roster_.is_voter()
+                             : peer->standing.member_count == roster_.member_count();
+  if (uptime < kCallBackTime && is_member && !Reaches(peer->standing, actor_)) {
     return absl::StrCat(endpoint, " does not reach it yet");
   }
   return "";

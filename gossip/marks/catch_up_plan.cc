@@ -2,9 +2,17 @@
 
 #include <algorithm>
 #include <iterator>
+#include <utility>
+#include <vector>
 
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "absl/time/time.h"
+#include "absl/types/optional.h"
 #include "base/version.h"
+#include "gossip/contact.h"
 #include "gossip/members.h"
+#include "gossip/node_summary.h"
 
 namespace slipstream::gossip {
 
@@ -19,22 +27,57 @@ void CatchUpPlan::OnHeads(NodeId node_id, const Token& heads, absl::Time now,
   if (!ledger_.Covers(source.expected)) {
     if (now < source.expected_by) return;
     source.wanted.Add(source.expected);
-  } else if (!round_.Needs(node_id)) {
+  } else if (!round_.Needs(node_id) && !source.was_required) {
     source.error = absl::OkStatus();  // Others have brought what that catch-up was for.
   }
   source.expected = heads;
   source.expected_by = now + patience;
 }
 
+void CatchUpPlan::Postpone(NodeId node_id, absl::Time until) {
+  Source& source = sources_[node_id];
+  source.not_before = until;
+  source.wanted.Add(source.expected);
+}
+
+void CatchUpPlan::ForgetFailures() {
+  for (auto& [node_id, source] : sources_) {
+    source.error = absl::OkStatus();
+    source.pause = absl::ZeroDuration();
+    source.not_before = absl::InfinitePast();
+  }
+}
+
 absl::optional<NodeId> CatchUpPlan::Next(absl::Time now) {
+  if (const absl::optional<NodeId> required = NextRequired(now)) return required;
+  return Take(now, [this](NodeId node_id, const Source& source) {
+    // What a former member has, only the state transfer may bring.
+    return IsSeated(roster_.members().Find(node_id)->role) &&
+           (round_.Needs(node_id) || !ledger_.Covers(source.wanted));
+  });
+}
+
+absl::optional<NodeId> CatchUpPlan::NextRequired(absl::Time now) {
+  for (auto& [node_id, source] : sources_)
+    source.was_required = std::exchange(source.is_required, false);
+  return Take(now, [](NodeId, const Source& source) { return source.was_required; });
+}
+
+// A version without epochs answers whatever the caller's is.
+bool CatchUpPlan::MayServe(const Member& member) const {
+  const Roster::Peer* const peer = roster_.Find(member);
+  return peer != nullptr && (roster_.IsInEpoch(*peer) || !peer->standing.membership.has_value());
+}
+
+absl::optional<NodeId> CatchUpPlan::Take(absl::Time now,
+                                         absl::FunctionRef<bool(NodeId, const Source&)> due) {
   std::erase_if(sources_, [this](const auto& each) { return roster_.Find(each.first) == nullptr; });
   absl::optional<NodeId> next;
   for (const Member* const member : roster_.members().others()) {
-    if (roster_.Find(*member) == nullptr) continue;
+    if (!MayServe(*member)) continue;
     const NodeId node_id = member->node_id();
     const Source& source = sources_[node_id];
-    if (now < source.not_before) continue;
-    if (!round_.Needs(node_id) && ledger_.Covers(source.wanted)) continue;
+    if (now < source.not_before || !due(node_id, source)) continue;
     if (!next.has_value() || source.turn < sources_[*next].turn) next = node_id;
   }
   if (next.has_value()) {
@@ -46,7 +89,10 @@ absl::optional<NodeId> CatchUpPlan::Next(absl::Time now) {
 
 absl::optional<NodeId> CatchUpPlan::NextHealer(bool is_damaged, absl::Time now,
                                                absl::Duration interval) {
-  const auto& healers = roster_.present();
+  std::vector<NodeId> healers;
+  for (const Member* const member : roster_.members().others()) {
+    if (IsSeated(member->role) && MayServe(*member)) healers.push_back(member->node_id());
+  }
   if (!is_damaged || healers.empty()) {
     damaged_since_.reset();
     return absl::nullopt;
@@ -57,7 +103,7 @@ absl::optional<NodeId> CatchUpPlan::NextHealer(bool is_damaged, absl::Time now,
   // At first, the time that an audit takes.
   next_healing_ = now + std::clamp((now - *damaged_since_) / 2, 4 * interval, 3600 * interval);
   if (is_new) return absl::nullopt;
-  return std::next(healers.begin(), healing_count_++ % healers.size())->first;
+  return healers[healing_count_++ % healers.size()];
 }
 
 void CatchUpPlan::OnEnded(NodeId node_id, const absl::Status& status, absl::Time now,
@@ -74,7 +120,8 @@ void CatchUpPlan::OnEnded(NodeId node_id, const absl::Status& status, absl::Time
 absl::Status CatchUpPlan::ErrorOf(NodeId node_id) const {
   const auto source = sources_.find(node_id);
   if (roster_.Find(node_id) == nullptr || source == sources_.end()) return absl::OkStatus();
-  const bool is_needed = round_.Needs(node_id) || !ledger_.Covers(source->second.expected);
+  const bool is_needed = round_.Needs(node_id) || source->second.was_required ||
+                         !ledger_.Covers(source->second.expected);
   return is_needed ? source->second.error : absl::OkStatus();
 }
 

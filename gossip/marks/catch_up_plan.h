@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <map>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
@@ -14,6 +15,7 @@
 #include "gossip/marks/roster.h"
 #include "gossip/marks/round.h"
 #include "gossip/marks/token.h"
+#include "gossip/members.h"
 #include "gossip/node_summary.h"
 
 namespace slipstream::gossip {
@@ -32,8 +34,17 @@ class CatchUpPlan {
   // It covers `token`, which is needed now.
   void Want(NodeId node_id, const Token& token) { sources_[node_id].wanted.Add(token); }
 
+  // The next call of Next takes that member before others, whatever marks say.
+  void Require(NodeId node_id) { sources_[node_id].is_required = true; }
+  // A catch-up from that member has ended early, though nothing is wrong: it is due again `until`.
+  void Postpone(NodeId node_id, absl::Time until);
+  // What has failed in an earlier epoch, or under another floor, need not fail again.
+  void ForgetFailures();
+
   // Returns from whom to begin a catch-up now, if from anybody. Members take turns.
   absl::optional<NodeId> Next(absl::Time now);
+  // The same of those that are required.
+  absl::optional<NodeId> NextRequired(absl::Time now);
   // Returns from whom to heal, if the node has been damaged for a while: an audit does not find a
   // tombstone in quarantine. The pauses grow, as nobody may have it.
   absl::optional<NodeId> NextHealer(bool is_damaged, absl::Time now, absl::Duration interval);
@@ -55,7 +66,13 @@ class CatchUpPlan {
     absl::Duration pause;  // 0 unless that failed.
     absl::Time not_before = absl::InfinitePast();
     uint64_t turn = 0;  // Its last.
+    bool is_required = false;
+    bool was_required = false;  // When the next was last asked for.
   };
+
+  // Returns the member whose turn it is, of those that are `due`.
+  absl::optional<NodeId> Take(absl::Time now, absl::FunctionRef<bool(NodeId, const Source&)> due);
+  bool MayServe(const Member& member) const;
 
   const Roster& roster_;
   const Ledger& ledger_;

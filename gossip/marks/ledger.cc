@@ -1,10 +1,12 @@
 #include "gossip/marks/ledger.h"
 
 #include <algorithm>
+#include <cstddef>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
-#include "absl/strings/string_view.h"
+#include "absl/synchronization/mutex.h"
+#include "base/version.h"
+#include "gossip/marks/token.h"
 
 namespace slipstream::gossip {
 namespace {
@@ -15,16 +17,15 @@ constexpr size_t kShortTokenSize = 8;
 }  // namespace
 
 std::string InWords(Doubt doubt) {
-  constexpr absl::string_view kMend =
-      "; the node counts for no quorum until it has caught up with every member: start them all, "
-      "with the same --peers and no damaged keys";
   switch (doubt) {
     case Doubt::kNoMarks:
-      return absl::StrCat("the data directory is new, emptied, restored or just upgraded", kMend);
+      return "the data directory is new, emptied, restored or just upgraded";
     case Doubt::kLostRecords:
-      return absl::StrCat("the log may have lost records", kMend);
+      return "the log may have lost records";
     case Doubt::kRolledBack:
-      return absl::StrCat("the data directory is an old copy: a peer knew a longer log", kMend);
+      return "the data directory is an old copy: a peer knew a longer log";
+    case Doubt::kReadmitted:
+      return "the node has got a new seat";
     case Doubt::kNone:
       break;
   }
@@ -34,6 +35,7 @@ std::string InWords(Doubt doubt) {
 bool Ledger::Covers(const Token& token) const {
   absl::MutexLock lock(&mutex_);
   for (const base::Version& version : token) {
+    if (version.actor == kEveryActor && version.hlc <= stable()) continue;
     if (!marks_.Covers(version) && !(is_alone_.load() && ahead_.Covers(version))) return false;
   }
   return true;
@@ -42,6 +44,11 @@ bool Ledger::Covers(const Token& token) const {
 base::Hlc Ledger::Of(base::ActorId actor) const {
   absl::MutexLock lock(&mutex_);
   return marks_.Of(actor);
+}
+
+size_t Ledger::mark_count() const {
+  absl::MutexLock lock(&mutex_);
+  return marks_.size();
 }
 
 Token Ledger::heads() const {
@@ -87,6 +94,7 @@ Token Ledger::Held() const {
 }
 
 Token Ledger::Shorten(Token token) const {
+  token.RaiseFloor(token.floor());
   if (token.size() <= kShortTokenSize) return token;
   absl::MutexLock lock(&mutex_);
   return token.size() <= kShortTokenSize + marks_.heads().size() ? token : marks_.Reduce(token);
@@ -102,7 +110,7 @@ bool Ledger::NoteHeld(const base::Version& version) {
 void Ledger::Raise(const base::Version& mark, const Token& base) {
   absl::MutexLock lock(&mutex_);
   marks_.Raise(mark, base);
-  ahead_.RemoveThrough(mark);
+  mark.actor == kEveryActor ? Settle() : ahead_.RemoveThrough(mark);
 }
 
 void Ledger::Add(const Marks& marks) {
@@ -135,12 +143,16 @@ void Ledger::Add(Stretch stretch) {
 }
 
 void Ledger::Settle() {
+  floor_ = marks_.floor();
   // Not even their bases count: others have covered these orphans without, and heads must agree.
   for (auto stretch = waiting_.begin(); stretch != waiting_.end();) {
-    stretch = marks_.Of(stretch->actor) >= stretch->through ? waiting_.erase(stretch) : stretch + 1;
+    stretch = marks_.Covers(base::Version{stretch->through, stretch->actor})
+                  ? waiting_.erase(stretch)
+                  : stretch + 1;
   }
   for (auto stretch = waiting_.begin(); stretch != waiting_.end();) {
-    if (marks_.Of(stretch->actor) < stretch->after || !marks_.Covers(stretch->base)) {
+    if (!marks_.Covers(base::Version{stretch->after, stretch->actor}) ||
+        !marks_.Covers(stretch->base)) {
       ++stretch;
       continue;
     }

@@ -21,9 +21,9 @@
 namespace slipstream::gossip {
 
 // Why a node does not vote.
-enum class Doubt { kNone, kNoMarks, kLostRecords, kRolledBack };
+enum class Doubt { kNone, kNoMarks, kLostRecords, kRolledBack, kReadmitted };
 
-// Says what has happened, and what mends it; empty for kNone.
+// Says what has happened; empty for kNone.
 std::string InWords(Doubt doubt);
 
 // Thread-safe.
@@ -58,6 +58,13 @@ class Ledger {
   // All records of `stretch` are visible. Raises the mark now, or when it has reached the stretch.
   void Add(Stretch stretch);
 
+  // The stable mark: this node has every write of every actor up to here. The floor of its marks
+  // follows a grace later, and a peer's floor up to here is covered meanwhile.
+  base::Hlc stable() const { return stable_.load(); }
+  void set_stable(base::Hlc stable) { stable_.store(stable); }
+  base::Hlc floor() const { return floor_.load(); }
+  size_t mark_count() const;
+
   Doubt doubt() const { return doubt_.load(); }
   void set_doubt(Doubt doubt) { doubt_.store(doubt); }
   bool votes() const { return doubt() == Doubt::kNone; }
@@ -71,6 +78,8 @@ class Ledger {
 
   std::atomic<Doubt> doubt_ = Doubt::kNoMarks;
   std::atomic<bool> is_alone_ = false;
+  std::atomic<base::Hlc> stable_ = 0;
+  std::atomic<base::Hlc> floor_ = 0;  // That of `marks_`.
   mutable absl::Mutex mutex_;
   Marks marks_ ABSL_GUARDED_BY(mutex_);
   Token ahead_ ABSL_GUARDED_BY(mutex_);

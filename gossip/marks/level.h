@@ -36,8 +36,11 @@ inline absl::optional<Level> LevelNamed(absl::string_view name) {
 inline constexpr absl::string_view kReasonLevelUnreachable = "LEVEL_UNREACHABLE";
 inline constexpr absl::string_view kReasonMembersDiffer = "MEMBERS_DIFFER";
 inline constexpr absl::string_view kReasonMemberOld = "MEMBER_OLD";
+inline constexpr absl::string_view kReasonNodeStale = "NODE_STALE";
+inline constexpr absl::string_view kReasonNotAMember = "NOT_A_MEMBER";
 inline constexpr absl::string_view kReasonOutcomeUnknown = "OUTCOME_UNKNOWN";
 inline constexpr absl::string_view kReasonTokenAhead = "TOKEN_AHEAD";
+inline constexpr absl::string_view kReasonTokenTooOld = "TOKEN_TOO_OLD";
 inline constexpr absl::string_view kReasonWriteUntraceable = "WRITE_UNTRACEABLE";
 
 }  // namespace slipstream::gossip

@@ -1,6 +1,7 @@
 #include "gossip/marks/majority_view.h"
 
 #include <algorithm>
+#include <cstddef>
 #include <functional>
 
 #include "base/version.h"
@@ -11,11 +12,14 @@
 namespace slipstream::gossip {
 
 MajorityView ViewOf(const Roster& roster) {
-  MajorityView view{.member_count = roster.member_count()};
+  MajorityView view{.member_count = roster.voter_count(),
+                    .reachable_count = roster.is_voter() ? 1U : 0U,
+                    .is_voter = roster.is_voter()};
   for (const Member* const member : roster.members().others()) {
-    if (member->is_reachable()) ++view.reachable_count;
+    if (member->role != MemberRole::kVoter || !member->is_reachable()) continue;
+    ++view.reachable_count;
+    if (const Roster::Peer* const peer = roster.Find(*member)) view.marks.push_back(peer->marks);
   }
-  for (const auto& [node_id, peer] : roster.present()) view.marks.push_back(peer.marks);
   return view;
 }
 
@@ -24,7 +28,8 @@ bool IsCutOff(const MajorityView& view) {
 }
 
 Token OnMajority(const MajorityView& view, const Token& own) {
-  const size_t peer_count = MembersNeeded(Level::kQuorum, view.member_count) - 1;
+  const size_t peer_count =
+      MembersNeeded(Level::kQuorum, view.member_count) - (view.is_voter ? 1 : 0);
   if (peer_count == 0) return own;
   Token spread;
   if (view.marks.size() < peer_count) return spread;

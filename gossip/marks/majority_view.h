@@ -13,10 +13,11 @@ namespace slipstream::gossip {
 class Roster;
 
 struct MajorityView {
-  // Both count this node.
+  // Of the voters. Both count this node if it is one.
   size_t member_count = 1;
   size_t reachable_count = 1;
-  std::vector<Token> marks;  // What each reachable peer has told of its marks.
+  bool is_voter = true;
+  std::vector<Token> marks;  // What each other voter that is reachable has told of its marks.
 };
 
 MajorityView ViewOf(const Roster& roster);

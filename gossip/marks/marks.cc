@@ -5,6 +5,8 @@
 
 #include "base/coding.h"
 #include "base/status_macros.h"
+#include "base/version.h"
+#include "gossip/marks/token.h"
 
 namespace slipstream::gossip {
 
@@ -25,13 +27,15 @@ Token Marks::All() const {
 }
 
 void Marks::Raise(const base::Version& mark, const Token& base) {
-  if (mark.hlc == 0) return;
+  if (mark.hlc <= floor()) return;
+  if (mark.actor == kEveryActor) return RaiseFloor(mark.hlc);
   Row& row = rows_[mark.actor];
   row.hlc = std::max(row.hlc, mark.hlc);
   if (mark.hlc > row.implied) heads_.Add(mark);
   if (!row.base.empty()) return;
-  row.base = base;
   for (const base::Version& implied : base) {
+    if (implied.hlc <= floor() || implied.actor == kEveryActor) continue;
+    row.base.Add(implied);
     Row& earlier = rows_[implied.actor];
     earlier.hlc = std::max(earlier.hlc, implied.hlc);
     earlier.implied = std::max(earlier.implied, implied.hlc);
@@ -39,12 +43,22 @@ void Marks::Raise(const base::Version& mark, const Token& base) {
   }
 }
 
+void Marks::RaiseFloor(base::Hlc hlc) {
+  std::erase_if(rows_, [hlc](const auto& row) { return row.second.hlc <= hlc; });
+  for (auto& [actor, row] : rows_) {
+    row.base.RaiseFloor(hlc);
+    row.base.RemoveThrough({hlc, kEveryActor});
+  }
+  rows_[kEveryActor].hlc = hlc;
+  heads_.RaiseFloor(hlc);
+}
+
 void Marks::Add(const Marks& other) {
   for (const auto& [actor, row] : other.rows_) Add(actor, row);
 }
 
 void Marks::Add(base::ActorId actor, const Row& row) {
-  if (row.hlc == 0) return;
+  if (row.hlc <= floor()) return;
   Raise({row.hlc, actor}, row.base);
   rows_[actor].sure = std::min(rows_[actor].sure, row.sure);
 }
@@ -54,6 +68,7 @@ void Marks::RaiseOver(const base::Version& orphan) {
 }
 
 bool Marks::MayBeLost(const base::Version& version) const {
+  if (version.hlc != 0 && version.hlc <= floor()) return true;
   const auto row = rows_.find(version.actor);
   return row != rows_.end() && version.hlc > row->second.sure;
 }

@@ -3,10 +3,12 @@
 //
 // A vector with an entry for each restart would grow for ever. So each actor records the vector
 // that it started from, its base, and an entry for the actor implies that base. The few entries
-// that no other implies are the heads. Rules: docs/replication.md.
+// that no other implies are the heads. The floor is the mark of kEveryActor; entries at or below it
+// go. Rules: docs/replication.md.
 #ifndef SLIPSTREAM_GOSSIP_MARKS_MARKS_H_
 #define SLIPSTREAM_GOSSIP_MARKS_MARKS_H_
 
+#include <cstddef>
 #include <map>
 #include <string>
 
@@ -22,18 +24,23 @@ class Marks {
  public:
   // 0 if there is no mark for `actor`.
   base::Hlc Of(base::ActorId actor) const;
-  bool Covers(const base::Version& version) const { return version.hlc <= Of(version.actor); }
+  base::Hlc floor() const { return heads_.floor(); }
+  bool Covers(const base::Version& version) const {
+    return version.hlc <= floor() || version.hlc <= Of(version.actor);
+  }
   bool Covers(const Token& token) const;
   // The marks that no other implies.
   const Token& heads() const { return heads_; }
   Token All() const;
+  size_t size() const { return rows_.size(); }
 
   // Makes the marks cover `mark`, and `base`, which is its actor's or empty.
   void Raise(const base::Version& mark, const Token& base = {});
   void Add(const Marks& other);
   // Makes them cover `orphan`, and so writes before it that may have been lost with a disk.
   void RaiseOver(const base::Version& orphan);
-  // Whether `version` is covered only in that way, here or at a node whose marks were added.
+  // Whether `version` is covered only in that way, here or at a node whose marks were added; or by
+  // the floor, which keeps no such record.
   bool MayBeLost(const base::Version& version) const;
 
   // The next four go by the bases that are known here. They cost what `token` implies.
@@ -60,6 +67,7 @@ class Marks {
   };
 
   void Add(base::ActorId actor, const Row& row);
+  void RaiseFloor(base::Hlc hlc);
   // Returns the bases of the actors of `token`, their bases, and so on.
   Token BasesOf(const Token& token) const;
 

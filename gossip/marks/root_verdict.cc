@@ -1,5 +1,7 @@
 #include "gossip/marks/root_verdict.h"
 
+#include <vector>
+
 #include "base/status_macros.h"
 #include "gossip/marks/vote_check.h"
 #include "gossip/node_check.h"
@@ -12,6 +14,7 @@ absl::Status CheckMember(const RootAnswer& peer, const NodeSummary& own,
   SLIP_RETURN_IF_ERROR(peer.error);
   const NodeSummary& node = peer.summary;
   SLIP_RETURN_IF_ERROR(CheckCluster(node.cluster_name, own.cluster_name));
+  SLIP_RETURN_IF_ERROR(CheckClusterId(node.cluster_id, own.cluster_id));
   if (node.node_id == own.node_id) return SharedIdError(peer.endpoint, node, "this node", own);
   for (const RootAnswer& other : peers) {
     if (!other.error.ok() || other.summary.node_id != node.node_id) continue;
@@ -35,14 +38,15 @@ bool MayBeTraffic(const RootAnswer& own, const RootAnswer& peer) {
 
 RootVerdict JudgeRoots(const RootAnswer& own, absl::Span<const RootAnswer> peers) {
   RootVerdict verdict{.is_converged = !own.summary.settling, .is_traffic = true};
-  std::vector<NamedStanding> standings = {{own.summary.name, *own.standing}};
+  std::vector<NamedStanding> standings = {{own.summary.name, *own.standing, own.role}};
   for (const RootAnswer& peer : peers) {
     const bool is_member = verdict.errors.emplace_back(CheckMember(peer, own.summary, peers)).ok();
     if (!is_member || peer.summary.settling || peer.summary.root != own.summary.root) {
       verdict.is_converged = false;
     }
     if (!is_member || !MayBeTraffic(own, peer)) verdict.is_traffic = false;
-    if (peer.standing.has_value()) standings.push_back({peer.summary.name, *peer.standing});
+    if (peer.standing.has_value())
+      standings.push_back({peer.summary.name, *peer.standing, peer.role});
   }
   if (verdict.is_converged) verdict.is_traffic = false;
   for (const NamedStanding& each : standings) {

@@ -9,6 +9,7 @@
 #include "absl/status/status.h"
 #include "absl/types/optional.h"
 #include "absl/types/span.h"
+#include "gossip/contact.h"
 #include "gossip/marks/standing.h"
 #include "gossip/marks/token.h"
 #include "gossip/node_summary.h"
@@ -21,6 +22,7 @@ struct RootAnswer {
   absl::Status error = {};  // Else it has told the next two.
   NodeSummary summary = {};
   absl::optional<Standing> standing = {};  // None: it runs a version without marks.
+  MemberRole role = MemberRole::kVoter;
 };
 
 struct RootVerdict {

@@ -1,17 +1,41 @@
 #include "gossip/marks/roster.h"
 
 #include <algorithm>
+#include <cstddef>
+#include <cstdint>
 #include <set>
 #include <string>
 
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
+#include "gossip/marks/level.h"
+#include "gossip/marks/standing.h"
+#include "gossip/node_summary.h"
 
 namespace slipstream::gossip {
 namespace {
+
+uint64_t EpochOf(const Standing& standing) {
+  return standing.membership.has_value() ? standing.membership->epoch : 0;
+}
+
+// Whether `standing` left its node before `known` did, though it answers a later call.
+bool IsOutdated(const Standing& standing, const Standing& known) {
+  return standing.actor == known.actor && EpochOf(standing) < EpochOf(known) &&
+         standing.membership.has_value() &&
+         (EpochOf(standing) == 0 ||
+          standing.membership->cluster_id == known.membership->cluster_id);
+}
+
+bool Sees(const Standing& standing, NodeId node_id) {
+  return std::any_of(
+      standing.others.begin(), standing.others.end(),
+      [node_id](const Sighting& other) { return other.node_id == node_id && other.is_reachable; });
+}
 
 absl::Status MembersDiffer(absl::string_view what) {
   return base::WithReason(absl::FailedPreconditionError(what), kReasonMembersDiffer);
@@ -46,6 +70,7 @@ Roster::Heard Roster::OnStanding(NodeId node_id, uint64_t call,
     return Heard::kIgnored;
   }
   const Peer* const before = Find(node_id);
+  if (before != nullptr && IsOutdated(*standing, before->standing)) return Heard::kIgnored;
   const bool is_first = before == nullptr || before->standing.actor != standing->actor;
   Peer& peer = present_[node_id];
   if (is_first) peer.marks = {};
@@ -63,7 +88,8 @@ void Roster::Remember(const Standing& standing) {
                 .is_rolled_back = sighting.is_rolled_back || standing.opened_lsn < sighting.lsn};
   }
   sighting.lsn = std::max(sighting.lsn, standing.lsn);
-  if (standing.was_rolled_back && standing.votes) sighting.is_rolled_back = false;
+  const bool is_ready = standing.membership.has_value() && standing.membership->is_ready;
+  if (standing.was_rolled_back && (standing.votes || is_ready)) sighting.is_rolled_back = false;
 }
 
 bool Roster::OnMark(NodeId node_id, base::ActorId actor, const base::Version& mark, base::Lsn lsn) {
@@ -91,7 +117,8 @@ absl::Status Roster::CheckMembers() const {
   SLIP_RETURN_IF_ERROR(CheckVersions());
   std::map<NodeId, absl::string_view> names = {{node_id_, "this node"}};
   for (const Member* const member : members_.others()) {
-    if (member->node_id() == 0) continue;
+    // An epoch counts each node once. But a copy of this node would count itself, as this one does.
+    if (member->node_id() == 0 || (has_epoch() && member->node_id() != node_id_)) continue;
     const std::string& endpoint = member->endpoint;
     if (const auto [other, is_new] = names.emplace(member->node_id(), endpoint); !is_new) {
       return MembersDiffer(absl::StrCat(
@@ -99,7 +126,7 @@ absl::Status Roster::CheckMembers() const {
           "; name each node once in --peers, and start a copied node with an empty directory"));
     }
     const Peer* const peer = Find(*member);
-    if (peer != nullptr && !NamesSameMembers(peer->standing)) {
+    if (!has_epoch() && peer != nullptr && !NamesSameMembers(peer->standing)) {
       return MembersDiffer(absl::StrCat("the ", peer->standing.member_count, " members of ",
                                         endpoint, " are not the ", member_count(),
                                         " of this node; give all the same --peers"));
@@ -119,26 +146,48 @@ bool Roster::NamesSameMembers(const Standing& standing) const {
 }
 
 absl::Status Roster::Check(Level level) const {
+  SLIP_RETURN_IF_ERROR(electorate_.refusal);
   SLIP_RETURN_IF_ERROR(CheckMembers());
-  constexpr absl::string_view kNoVote = " has yet to catch up with every member";
+  const absl::string_view no_vote =
+      has_epoch() ? " has yet to catch up" : " has yet to catch up with every member";
+  size_t count = votes() ? 1 : 0;
   std::vector<std::string> missing;
-  if (!votes()) missing.push_back(absl::StrCat("this node", kNoVote));
+  if (!votes() && is_voter()) missing.push_back(absl::StrCat("this node", no_vote));
   for (const Member* const member : members_.others()) {
     const Peer* const peer = Find(*member);
-    if (peer != nullptr && Votes(*peer)) continue;
-    missing.push_back(
-        absl::StrCat(member->endpoint, peer != nullptr ? kNoVote : " is not reachable"));
+    if (peer != nullptr && Votes(*peer)) {
+      ++count;
+    } else if (member->role == MemberRole::kVoter) {
+      missing.push_back(
+          absl::StrCat(member->endpoint, peer != nullptr ? no_vote : " is not reachable"));
+    }
   }
-  const size_t needed = MembersNeeded(level, member_count());
-  if (members_.others().size() + 1 - missing.size() >= needed) return absl::OkStatus();
+  const size_t needed = MembersNeeded(level, voter_count());
+  if (count >= needed) return absl::OkStatus();
   return base::WithReason(absl::UnavailableError(absl::StrCat(
-                              "level ", LevelName(level), " takes ", needed, " of ", member_count(),
-                              " members: ", absl::StrJoin(missing, "; "))),
+                              "level ", LevelName(level), " takes ", needed, " of ", voter_count(),
+                              voter_count() == member_count() ? " members: " : " voters: ",
+                              absl::StrJoin(missing, "; "))),
                           kReasonLevelUnreachable);
 }
 
 bool Roster::Votes(const Peer& peer) const {
-  return peer.standing.votes && !sightings_.at(peer.standing.node_id).is_rolled_back;
+  return peer.standing.votes && IsInEpoch(peer) && !IsRolledBack(peer);
+}
+
+bool Roster::votes() const {
+  if (has_epoch()) return electorate_.is_voter && electorate_.is_ready && ledger_.votes();
+  // Who is alone has nobody to catch up with.
+  return members_.others().empty() || ledger_.votes();
+}
+
+bool Roster::IsInEpoch(const Peer& peer) const {
+  return EpochOf(peer.standing) == electorate_.epoch &&
+         (!has_epoch() || peer.standing.membership->cluster_id == electorate_.cluster_id);
+}
+
+bool Roster::IsRolledBack(const Peer& peer) const {
+  return sightings_.at(peer.standing.node_id).is_rolled_back;
 }
 
 bool Roster::Covers(const Peer& peer, const Token& token) const {
@@ -158,10 +207,11 @@ bool Roster::Runs(base::ActorId actor) const {
                      [actor](const auto& each) { return each.second.standing.actor == actor; });
 }
 
-bool Roster::IsReachedBy(const Standing& standing) const {
-  return std::any_of(standing.others.begin(), standing.others.end(), [this](const Sighting& other) {
-    return other.node_id == node_id_ && other.is_reachable;
-  });
+bool Roster::IsReachedBy(const Standing& standing) const { return Sees(standing, node_id_); }
+
+bool Roster::IsSeen(NodeId node_id) const {
+  return std::any_of(present_.begin(), present_.end(),
+                     [node_id](const auto& each) { return Sees(each.second.standing, node_id); });
 }
 
 std::vector<Sighting> Roster::Others() const {
@@ -172,7 +222,9 @@ std::vector<Sighting> Roster::Others() const {
   return others;
 }
 
-size_t Roster::member_count() const { return members_.others().size() + 1; }
+size_t Roster::member_count() const {
+  return has_epoch() ? electorate_.member_count : members_.others().size() + 1;
+}
 
 const Roster::Peer* Roster::Find(NodeId node_id) const {
   const auto peer = present_.find(node_id);

@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -20,6 +21,20 @@
 #include "gossip/node_summary.h"
 
 namespace slipstream::gossip {
+
+// What the epoch says about who counts. Without one, every peer is a voter.
+struct Electorate {
+  uint64_t cluster_id = 0;
+  uint64_t epoch = 0;  // 0: there is none, and of the rest only `refusal` holds.
+  size_t member_count = 0;
+  size_t voter_count = 0;
+  bool is_voter = false;  // This node has a voter's seat,
+  bool is_ready = false;  // and has made the state transfer.
+  // An own write up to here may be below some stable mark, and so never reach the others by
+  // catch-up.
+  base::Hlc unsafe_through = 0;
+  absl::Status refusal = {};  // Why it takes no call above ONE, whoever votes.
+};
 
 // Not thread-safe; owned by the replica's protocol path.
 class Roster {
@@ -36,6 +51,7 @@ class Roster {
          const std::vector<Sighting>& others);
 
   void OnMembersChanged();
+  void set_electorate(Electorate electorate) { electorate_ = std::move(electorate); }
   // A member has answered the call of the number `call`; later calls have greater ones.
   enum class Heard { kIgnored, kFirst, kAgain };
   Heard OnStanding(NodeId node_id, uint64_t call, const absl::optional<Standing>& standing);
@@ -44,14 +60,18 @@ class Roster {
 
   // FAILED_PRECONDITION (MEMBER_OLD) if a member has no marks.
   absl::Status CheckVersions() const;
-  // That, or FAILED_PRECONDITION (MEMBERS_DIFFER) if members disagree on who they are.
+  // That, or FAILED_PRECONDITION (MEMBERS_DIFFER) if two nodes have one id, or if members without
+  // an epoch disagree on who they are.
   absl::Status CheckMembers() const;
   // Of a level above ONE: that, or UNAVAILABLE (LEVEL_UNREACHABLE) if too few vote.
   absl::Status Check(Level level) const;
 
   bool Votes(const Peer& peer) const;
-  // Whether this node does. Who is alone has nobody to catch up with.
-  bool votes() const { return members_.others().empty() || ledger_.votes(); }
+  bool votes() const;
+  // Whether it has this node's epoch, or like this node has none.
+  bool IsInEpoch(const Peer& peer) const;
+  // Whether its log has got shorter, and it has yet to make up for that.
+  bool IsRolledBack(const Peer& peer) const;
   bool Covers(const Peer& peer, const Token& token) const;
   // Returns how many members vote and cover `token`, this node too.
   size_t CountCovering(const Token& token) const;
@@ -59,12 +79,18 @@ class Roster {
   bool Runs(base::ActorId actor) const;
   // Whether `standing` says that its node can call this one.
   bool IsReachedBy(const Standing& standing) const;
+  // Whether some present member can call `node_id`.
+  bool IsSeen(NodeId node_id) const;
   // Returns Standing::others.
   std::vector<Sighting> Others() const;
 
   const Members& members() const { return members_; }
-  // With this node.
+  bool has_epoch() const { return electorate_.epoch != 0; }
+  base::Hlc unsafe_through() const { return electorate_.unsafe_through; }
+  bool is_voter() const { return !has_epoch() || electorate_.is_voter; }
+  // With this node, if it is one.
   size_t member_count() const;
+  size_t voter_count() const { return has_epoch() ? electorate_.voter_count : member_count(); }
   const std::map<NodeId, Peer>& present() const { return present_; }
   // These return null unless that member is present.
   const Peer* Find(NodeId node_id) const;
@@ -83,6 +109,7 @@ class Roster {
   const NodeId node_id_;
   const Members& members_;
   const Ledger& ledger_;
+  Electorate electorate_;
   std::map<NodeId, Peer> present_;
   std::map<NodeId, Believed> believed_;   // Of those that are away too.
   std::map<NodeId, Sighting> sightings_;  // Of those that are away too; they outlast a restart.

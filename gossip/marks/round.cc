@@ -2,6 +2,9 @@
 
 #include <utility>
 
+#include "gossip/contact.h"
+#include "gossip/members.h"
+
 namespace slipstream::gossip {
 
 void Round::Review(absl::Time now, absl::Duration patience) {
@@ -16,7 +19,7 @@ void Round::Review(absl::Time now, absl::Duration patience) {
     orphans_since_ = now;
   }
   covered_ = now - orphans_since_ >= patience ? orphans_ : Token();
-  if (ledger_.votes() && covered_.empty()) return;
+  if ((ledger_.votes() || roster_.has_epoch()) && covered_.empty()) return;
   ++number_;
   for (const auto& [node_id, actor] : actors_) owing_.insert(node_id);
 }
@@ -25,12 +28,15 @@ void Round::OnCaughtUp(NodeId node_id, uint64_t number) {
   if (number != number_ || PresentActors() != actors_) return;
   if (owing_.erase(node_id) == 0 || !owing_.empty()) return;
   ledger_.RaiseOver(covered_);
-  ledger_.set_doubt(Doubt::kNone);
+  if (!roster_.has_epoch()) ledger_.set_doubt(Doubt::kNone);
 }
 
 Round::Actors Round::PresentActors() const {
   Actors actors;
-  for (const auto& [node_id, peer] : roster_.present()) actors[node_id] = peer.standing.actor;
+  for (const Member* const member : roster_.members().others()) {
+    const Roster::Peer* const peer = roster_.Find(*member);
+    if (peer != nullptr && IsSeated(member->role)) actors[member->node_id()] = peer->standing.actor;
+  }
   return actors.size() + 1 == roster_.member_count() && roster_.CheckMembers().ok() ? actors
                                                                                     : Actors();
 }

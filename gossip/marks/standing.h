@@ -4,10 +4,14 @@
 #define SLIPSTREAM_GOSSIP_MARKS_STANDING_H_
 
 #include <cstdint>
+#include <set>
 #include <vector>
 
+#include "absl/types/optional.h"
 #include "base/lsn.h"
 #include "base/version.h"
+#include "gossip/contact.h"
+#include "gossip/marks/floor.h"
 #include "gossip/marks/token.h"
 #include "gossip/node_summary.h"
 
@@ -21,6 +25,23 @@ struct Sighting {
   bool is_rolled_back = false;             // Its log got shorter, and it has not made up for that.
   bool is_reachable = false;
   friend bool operator==(const Sighting&, const Sighting&) = default;
+};
+
+// Where a node stands in its epoch. The words: docs/members.md.
+struct Membership {
+  uint64_t cluster_id = 0;
+  uint64_t epoch = 0;      // 0: it has none.
+  bool is_ready = false;   // It has made the state transfer of this epoch.
+  bool was_ready = false;  // It has made that of the epoch before, at least.
+  bool is_recovering = false;
+  bool is_stale = false;
+  bool is_alone = false;  // It is the only member of its epoch.
+  bool wants_no_vote = false;
+  // What its --peers asks for, or the absence of a non-voter.
+  std::set<NodeId> wants_added = {};
+  std::set<SeatId> wants_removed = {};
+  Floor floor = {};
+  Floor offer = {};  // The floor that it would agree to.
 };
 
 struct Standing {
@@ -37,6 +58,7 @@ struct Standing {
   bool has_newcomers = false;  // Nodes that are no members call it.
   uint32_t member_count = 0;   // With itself.
   std::vector<Sighting> others;
+  absl::optional<Membership> membership = {};  // None: it runs a version without epochs.
 };
 
 // What a push says of its records: they are all writes of `actor` after one HLC, through another.

@@ -11,6 +11,7 @@
 #include "base/crc32c.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
+#include "base/version.h"
 
 namespace slipstream::gossip {
 namespace {
@@ -55,6 +56,15 @@ void Token::Add(const base::Version& version) {
 
 void Token::Add(const Token& other) {
   for (const base::Version& version : other) Add(version);
+}
+
+void Token::RaiseFloor(base::Hlc hlc) {
+  Add(base::Version{hlc, kEveryActor});
+  const auto is_below = [bound = floor()](const base::Version& version) {
+    return version.hlc <= bound && version.actor != kEveryActor &&
+           version.actor != base::ActorId{0};
+  };
+  versions_.erase(std::remove_if(versions_.begin(), versions_.end(), is_below), versions_.end());
 }
 
 void Token::RemoveThrough(const base::Version& bound) {

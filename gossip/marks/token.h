@@ -5,6 +5,7 @@
 #define SLIPSTREAM_GOSSIP_MARKS_TOKEN_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <initializer_list>
 #include <string>
 
@@ -16,6 +17,9 @@
 
 namespace slipstream::gossip {
 
+// A mark for this stands for all actors: it is a floor. No node draws it.
+inline constexpr base::ActorId kEveryActor{~uint64_t{0}};
+
 // Thread-compatible.
 class Token {
  public:
@@ -24,7 +28,10 @@ class Token {
 
   // 0 if it names no write of `actor`.
   base::Hlc Of(base::ActorId actor) const;
-  bool Covers(const base::Version& version) const { return version.hlc <= Of(version.actor); }
+  base::Hlc floor() const { return empty() || end()[-1].actor != kEveryActor ? 0 : end()[-1].hlc; }
+  bool Covers(const base::Version& version) const {
+    return version.hlc <= floor() || version.hlc <= Of(version.actor);
+  }
   bool Covers(const Token& other) const;
 
   // Makes it cover these too.
@@ -32,6 +39,9 @@ class Token {
   void Add(const Token& other);
   // Takes out the actor of `bound`, unless the token goes beyond `bound`.
   void RemoveThrough(const base::Version& bound);
+  // Makes it cover all up to `hlc`, and takes out the actors that its floor then stands for. The
+  // actor 0 stays, as it is a flag and names no write.
+  void RaiseFloor(base::Hlc hlc);
 
   // By rising actor; no HLC is 0.
   const base::Version* begin() const { return versions_.data(); }

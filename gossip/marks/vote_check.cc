@@ -1,8 +1,12 @@
 #include "gossip/marks/vote_check.h"
 
 #include <algorithm>
+#include <string>
 
 #include "absl/strings/str_cat.h"
+#include "absl/types/span.h"
+#include "gossip/contact.h"
+#include "gossip/marks/standing.h"
 
 namespace slipstream::gossip {
 namespace {
@@ -14,19 +18,42 @@ bool Doubts(const Standing& standing, uint64_t node_id) {
   });
 }
 
+// Of members that all run a version with epochs.
+std::string WhyNotOneEpoch(absl::Span<const NamedStanding> members) {
+  const Membership& first = *members[0].standing.membership;
+  for (const auto& [name, standing, role] : members) {
+    const Membership& membership = *standing.membership;
+    if (membership.epoch == 0) return absl::StrCat(name, " has no epoch yet");
+    if (!IsSeated(role)) return absl::StrCat(name, " is not a member");
+    if (membership.epoch != first.epoch) return absl::StrCat(name, " is in another epoch");
+    if (!membership.is_ready || role == MemberRole::kJoining) {
+      return absl::StrCat(name, " has yet to catch up");
+    }
+  }
+  return "";
+}
+
 }  // namespace
 
 std::string WhyNotAllCount(absl::Span<const NamedStanding> members) {
   // Who is alone has nobody to catch up with.
   if (members.size() == 1) return "";
-  for (const auto& [name, standing] : members) {
-    if (standing.member_count == members.size()) continue;
+  const bool have_epochs = std::all_of(members.begin(), members.end(), [](const auto& member) {
+    return member.standing.membership.has_value();
+  });
+  const bool has_epoch = have_epochs && members[0].standing.membership->epoch != 0;
+  if (has_epoch) {
+    if (std::string why = WhyNotOneEpoch(members); !why.empty()) return why;
+  }
+  for (const auto& [name, standing, role] : members) {
+    if (has_epoch || standing.member_count == members.size()) continue;
     return absl::StrCat(name, " has ", standing.member_count, " members, not ", members.size(),
                         "; give all the same --peers");
   }
   // Before the votes: a node that cannot call every member never gets its vote.
   for (const NamedStanding& caller : members) {
     for (const NamedStanding& called : members) {
+      if (caller.role != MemberRole::kVoter && called.role != MemberRole::kVoter) continue;
       if (&called == &caller || Reaches(caller.standing, called.standing.actor)) continue;
       return absl::StrCat(caller.name, " does not reach ", called.name);
     }
@@ -35,10 +62,10 @@ std::string WhyNotAllCount(absl::Span<const NamedStanding> members) {
     const bool is_doubted = std::any_of(members.begin(), members.end(), [&](const auto& other) {
       return Doubts(other.standing, member.standing.node_id);
     });
-    if (member.standing.votes && !is_doubted) continue;
-    return absl::StrCat(member.name, " has yet to catch up with every member");
+    if ((has_epoch || member.standing.votes) && !is_doubted) continue;
+    return absl::StrCat(member.name, " has yet to catch up", has_epoch ? "" : " with every member");
   }
-  return "";
+  return have_epochs ? WhyNotOneEpoch(members) : "";
 }
 
 bool Reaches(const Standing& standing, base::ActorId actor) {

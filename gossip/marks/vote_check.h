@@ -6,6 +6,7 @@
 #include <string>
 
 #include "absl/types/span.h"
+#include "gossip/contact.h"
 #include "gossip/marks/standing.h"
 
 namespace slipstream::gossip {
@@ -13,6 +14,7 @@ namespace slipstream::gossip {
 struct NamedStanding {
   std::string name;
   Standing standing;
+  MemberRole role = MemberRole::kVoter;
 };
 
 // Returns the first reason why not, in words; empty if they do. `members` are all that one of them

@@ -1,11 +1,14 @@
 #include "gossip/marks/waits.h"
 
 #include <algorithm>
+#include <cstddef>
 #include <string>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "base/error_reason.h"
+#include "base/version.h"
+#include "gossip/marks/level.h"
 
 namespace slipstream::gossip {
 
@@ -33,6 +36,17 @@ void Waits::Settle(absl::Time now, absl::FunctionRef<absl::Status(Level)> check,
       // Also while too few members are left: they may be back in a moment.
       if (now < waiting.deadline) return false;
       status = wait.level == Level::kOne ? TokenAhead(wait.token) : OutcomeUnknown(wait, refusal);
+    } else if (wait.first_written != 0 && (wait.first_written <= roster_.unsafe_through() ||
+                                           IsBelowAFloor(wait.first_written))) {
+      status = OutcomeUnknown(
+          wait,
+          absl::AbortedError(
+              "its version is older than what the members have settled; check this node's clock"));
+    } else if (wait.doubted.hlc != 0 && IsBelowAFloor(wait.doubted.hlc)) {
+      status = base::WithReason(
+          absl::FailedPreconditionError("nobody can tell any more whether the write has lasted, as "
+                                        "it is too old; read the key at level quorum"),
+          kReasonWriteUntraceable);
     } else if (ledger_.MayBeLost(wait.doubted)) {
       status = base::WithReason(
           absl::FailedPreconditionError("nobody can tell whether the write has lasted, as its node "
@@ -50,7 +64,15 @@ void Waits::Settle(absl::Time now, absl::FunctionRef<absl::Status(Level)> check,
 bool Waits::IsReached(const Wait& wait) const {
   if (wait.doubted.hlc != 0 && !ledger_.Covers({wait.doubted})) return false;
   if (wait.level == Level::kOne) return ledger_.Covers(wait.token);
-  return roster_.CountCovering(wait.token) >= MembersNeeded(wait.level, roster_.member_count());
+  return roster_.CountCovering(wait.token) >= MembersNeeded(wait.level, roster_.voter_count());
+}
+
+// A floor also covers a write that no member ever got.
+bool Waits::IsBelowAFloor(base::Hlc hlc) const {
+  const auto& peers = roster_.present();
+  return hlc <= ledger_.floor() || std::any_of(peers.begin(), peers.end(), [hlc](const auto& each) {
+           return hlc <= each.second.marks.floor();
+         });
 }
 
 absl::Status Waits::TokenAhead(const Token& token) const {
@@ -67,7 +89,7 @@ absl::Status Waits::TokenAhead(const Token& token) const {
 }
 
 absl::Status Waits::OutcomeUnknown(const Wait& wait, const absl::Status& refusal) const {
-  const size_t count = roster_.member_count();
+  const size_t count = roster_.voter_count();
   const std::string why =
       !refusal.ok()
           ? std::string(refusal.message())

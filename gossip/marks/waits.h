@@ -73,6 +73,7 @@ class Waits {
   };
 
   bool IsReached(const Wait& wait) const;
+  bool IsBelowAFloor(base::Hlc hlc) const;
   absl::Status TokenAhead(const Token& token) const;
   absl::Status OutcomeUnknown(const Wait& wait, const absl::Status& refusal) const;
   std::vector<Superseded> SupersededOf(const Wait& wait) const;

@@ -52,12 +52,31 @@ constexpr std::array kOtherNames = {
     OtherName{"--address", "--listen"},     OtherName{"--addr", "--listen"},
     OtherName{"--data", "--data-dir"},      OtherName{"--dir", "--data-dir"},
     OtherName{"--directory", "--data-dir"}, OtherName{"-d", "--data-dir"},
-    OtherName{"--join", "--peers"},         OtherName{"--seeds", "--peers"},
+    OtherName{"--seed", "--join"},          OtherName{"--seeds", "--peers"},
     OtherName{"--tls", "--tls-dir"},        OtherName{"--cert", "--tls-dir"},
     OtherName{"--name", "--node-name"},     OtherName{"--memory", "--memory-limit"},
 };
 
 bool TakesValue(const CLI::Option* option) { return option->get_items_expected_max() > 0; }
+
+// Who the other members are, and what this node is to them.
+void AddMemberFlags(CLI::App& app, FlagTexts& texts) {
+  app.add_option("--peers", texts.peers,
+                 "All members; this node may be among them. SIGHUP takes up a change. The members\n"
+                 "change when a majority of the voters has the new list.\nDefault: none")
+      ->type_name("HOST:PORT,...");
+  app.add_option("--join", texts.join,
+                 "A member of a running cluster, which this node asks to add it. Once it is a\n"
+                 "member, this changes nothing.\nDefault: none")
+      ->type_name("HOST:PORT");
+  app.add_flag("--non-voter", texts.non_voter,
+               "Join as a non-voter: the node holds all keys and takes writes, but is in no\n"
+               "majority. For machines that are often cut off.");
+  app.add_option("--non-voter-absence-max", texts.non_voter_absence_max,
+                 "Remove a non-voter that no member has reached for so long: 1s to 365d. It takes\n"
+                 "a majority of the voters with this option.\nDefault: off")
+      ->type_name("DURATION");
+}
 
 // How the disk is written and read.
 void AddDiskFlags(CLI::App& app, FlagTexts& texts) {
@@ -112,9 +131,9 @@ void AddStorageFlags(CLI::App& app, FlagTexts& texts) {
                  "work; 0: it is off. SIGHUP takes up a change.\nDefault: 8MiB")
       ->type_name("SIZE");
   app.add_option("--expired-grace", texts.expired_grace,
-                 "How long an expired value stays on disk at least, and how long the node must\n"
-                 "have run before it drops any: 1s to 365d. A clock that is ahead by mistake for\n"
-                 "a shorter time costs no value.\nDefault: 1h")
+                 "How long deleted and expired keys are remembered at least: 1s to 365d. A watch\n"
+                 "can be resumed for so long, and a clock that is ahead by mistake for a shorter\n"
+                 "time costs no value.\nDefault: 1h")
       ->type_name("DURATION");
 }
 
@@ -194,10 +213,7 @@ void AddFlags(CLI::App& app, FlagTexts& texts) {
   app.add_option("--data-dir", texts.data_directory,
                  "Where the data is; created if missing.\nDefault: ./slipstream-data")
       ->type_name("DIR");
-  app.add_option(
-         "--peers", texts.peers,
-         "All members; this node may be among them. SIGHUP takes up a change.\nDefault: none")
-      ->type_name("HOST:PORT,...");
+  AddMemberFlags(app, texts);
   app.add_option(
          "--tls-dir", texts.tls_directory,
          "Directory with the node's certificate, from slipctl cert node: it lets in only who\n"

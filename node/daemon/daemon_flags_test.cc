@@ -68,7 +68,7 @@ TEST(DaemonFlagsTest, DefaultsAreASingleLocalNode) {
   EXPECT_TRUE(options.server.replica.storage.key_index);
   EXPECT_EQ(options.log_format, LogFormat::kText);
   EXPECT_EQ(options.server.maintenance.scrub_bytes_per_second, 8u << 20);
-  EXPECT_EQ(options.server.maintenance.expired_grace, absl::Hours(1));
+  EXPECT_EQ(options.server.replica.expired_grace, absl::Hours(1));
 }
 
 TEST(DaemonFlagsTest, TakesOnlyALevelForWrites) {
@@ -119,7 +119,7 @@ TEST(DaemonFlagsTest, ReadsEveryFlag) {
   EXPECT_EQ(options.server.replica.storage.memory_limit_bytes, 256u << 20);
   EXPECT_EQ(options.server.replica.storage.value_cache_bytes, 0u);
   EXPECT_EQ(options.server.maintenance.scrub_bytes_per_second, 1u << 20);
-  EXPECT_EQ(options.server.maintenance.expired_grace, absl::Minutes(10));
+  EXPECT_EQ(options.server.replica.expired_grace, absl::Minutes(10));
   EXPECT_OK(storage::ValidateOptions(options.server.replica.storage));
 }
 
@@ -136,7 +136,7 @@ TEST(DaemonFlagsTest, AllSizesAndDurationsHaveOneSyntax) {
   EXPECT_EQ(storage.value_cache_bytes, 128u << 20);
   EXPECT_EQ(options.server.maintenance.scrub_bytes_per_second, 65536u);
   EXPECT_EQ(options.server.replica.gossip_interval, absl::Seconds(90));
-  EXPECT_EQ(options.server.maintenance.expired_grace, absl::Hours(24));
+  EXPECT_EQ(options.server.replica.expired_grace, absl::Hours(24));
   EXPECT_EQ(options.server.sync_interval, absl::Seconds(2));
 }
 

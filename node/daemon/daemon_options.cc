@@ -8,6 +8,8 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
@@ -19,6 +21,7 @@
 #include "base/status_macros.h"
 #include "gossip/marks/level.h"
 #include "node/daemon/machine_memory.h"
+#include "node/replica/replica_types.h"
 #include "node/rpc/own_address.h"
 #include "node/sockets/endpoint.h"
 #include "node/threads/maintenance.h"
@@ -258,12 +261,34 @@ absl::Status SetLimits(const FlagTexts& texts, ServerOptions& server) {
   return absl::OkStatus();
 }
 
+absl::Status SetMembers(const FlagTexts& texts, const Endpoint& listen, ReplicaOptions& replica) {
+  SLIP_ASSIGN_OR_RETURN(replica.peers, ParsePeers(texts.peers, listen));
+  replica.is_non_voter = texts.non_voter;
+  if (texts.non_voter_absence_max != "off") {
+    SLIP_ASSIGN_OR_RETURN(replica.non_voter_absence_max,
+                          DurationOf("--non-voter-absence-max", texts.non_voter_absence_max,
+                                     {kExpiredGraceMin, kExpiredGraceMax}));
+  }
+  if (texts.join.empty()) return absl::OkStatus();
+  if (!replica.peers.empty()) {
+    return Invalid(
+        "--join",
+        "cannot stand beside --peers: a node that joins learns the members from the cluster");
+  }
+  const absl::StatusOr<Endpoint> join = ParseEndpoint(texts.join);
+  if (!join.ok()) return Invalid("--join", join.status().message());
+  if (join->port == 0)
+    return Invalid("--join", absl::StrCat("\"", texts.join, "\" has the port 0"));
+  replica.join = ToString(*join);
+  return absl::OkStatus();
+}
+
 absl::Status SetServer(const FlagTexts& texts, ServerOptions& server) {
   absl::StatusOr<Endpoint> listen = ParseEndpoint(texts.listen);
   if (!listen.ok()) return Invalid("--listen", listen.status().message());
   server.listen = *std::move(listen);
   server.data_directory = texts.data_directory;
-  SLIP_ASSIGN_OR_RETURN(server.replica.peers, ParsePeers(texts.peers, server.listen));
+  SLIP_RETURN_IF_ERROR(SetMembers(texts, server.listen, server.replica));
   SLIP_ASSIGN_OR_RETURN(server.replica.name, NodeName(texts.node_name, server.listen));
   if (!texts.cluster_name.empty() && !storage::IsClusterName(texts.cluster_name)) {
     return Invalid("--cluster-name", absl::StrCat("\"", texts.cluster_name, "\" must be 1 to ",
@@ -286,12 +311,13 @@ absl::Status SetServer(const FlagTexts& texts, ServerOptions& server) {
   SLIP_ASSIGN_OR_RETURN(server.maintenance.scrub_bytes_per_second,
                         SizeOf("--scrub-rate", texts.scrub_rate, {0, kScrubRateMax}));
   SLIP_ASSIGN_OR_RETURN(
-      server.maintenance.expired_grace,
+      server.replica.expired_grace,
       DurationOf("--expired-grace", texts.expired_grace, {kExpiredGraceMin, kExpiredGraceMax}));
   // Peers heal what cannot be read; a node alone must be told that losing it is accepted.
-  server.replica.storage.on_damage = texts.accept_data_loss || !server.replica.peers.empty()
-                                         ? storage::OnDamage::kServeRest
-                                         : storage::OnDamage::kRefuse;
+  server.replica.storage.on_damage =
+      texts.accept_data_loss || !server.replica.peers.empty() || !server.replica.join.empty()
+          ? storage::OnDamage::kServeRest
+          : storage::OnDamage::kRefuse;
   return absl::OkStatus();
 }
 

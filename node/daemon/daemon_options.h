@@ -46,6 +46,8 @@ struct FlagTexts {
   std::string admin_listen;
   std::string data_directory = "./slipstream-data";
   std::string peers;
+  std::string join;
+  std::string non_voter_absence_max = "off";
   std::string node_name;
   std::string cluster_name;
   std::string gossip_interval = "1s";
@@ -75,6 +77,7 @@ struct FlagTexts {
   std::string memory_limit;  // Empty: a share of what there is.
   std::string value_cache;   // Empty: a share of the limit.
   std::string tls_directory;
+  bool non_voter = false;
   bool insecure_allow_remote = false;
   bool accept_data_loss = false;
 };

@@ -41,6 +41,7 @@
 #include "node/daemon/service_manager.h"
 #include "node/daemon/state_report.h"
 #include "node/demo/demo.h"
+#include "node/replica/cluster_view.h"
 #include "node/replica/replica_types.h"
 #include "node/report/node_report.h"
 #include "node/server.h"
@@ -48,6 +49,7 @@
 #include "node/service/method.h"
 #include "node/sockets/connection_acceptor.h"
 #include "node/sockets/endpoint.h"
+#include "node/store/members_file.h"
 #include "node/threads/real_clock.h"
 #include "node/threads/scrub_report.h"
 #include "node/tls/transport_security.h"
@@ -142,15 +144,17 @@ void LogTracedCall(const TracedCall& call, Log& log) {
 
 // Logs what is new since the last look.
 void LogNews(Server& server, StateReport& report, Log& log) {
-  const NodeState state{.members = server.replica().cluster().members,
-                        .newcomers = server.replica().cluster().newcomers,
+  const ClusterView cluster = server.replica().cluster();
+  const NodeState state{.members = cluster.members,
+                        .newcomers = cluster.newcomers,
+                        .epoch = cluster.epoch,
                         .failed_repair_count = server.replica().repair_stats().failed_repair_count,
                         .space_error = server.maintenance().space_error(),
                         .clock_problem = server.replica().ClockProblem(WallNow()),
-                        .doubt = server.replica().has_peers()
-                                     ? server.replica().store().ledger().doubt()
-                                     : gossip::Doubt::kNone,
-                        .was_rolled_back = server.replica().standing().was_rolled_back,
+                        .doubt = server.replica().store().ledger().doubt(),
+                        .vote_problem = server.replica().VoteProblem(),
+                        .was_rolled_back = cluster.standing.was_rolled_back,
+                        .discarded_count = server.replica().store().discarder().discarded_count(),
                         .faults = server.replica().store().faults().report()};
   LogEvents(report.Look(state, SteadyNow()), log);
   for (const TracedCall& call : server.serving().traces->Take()) LogTracedCall(call, log);
@@ -293,7 +297,12 @@ absl::StatusOr<std::unique_ptr<Server>> StartServer(storage::FileSystem* fs,
               {{"error", status.ToString()}});
     events.Notify(DaemonEvent::kEngineFailed);
   };
-  return Server::Start(fs, options, absl::Uniform<uint64_t>(absl::BitGen()), on_failure);
+  // Members heal what cannot be read, also those that --peers does not name.
+  ServerOptions told = options;
+  if (ReadMembersFile(fs, options.data_directory).value_or(MembersFile()).epoch.seats.size() > 1) {
+    told.replica.storage.on_damage = storage::OnDamage::kServeRest;
+  }
+  return Server::Start(fs, told, absl::Uniform<uint64_t>(absl::BitGen()), on_failure);
 }
 
 int Serve(const ParsedFlags& flags, const ReadFlags& read, DaemonEvents& events) {

@@ -1,13 +1,18 @@
 #include "node/daemon/state_report.h"
 
 #include <algorithm>
+#include <cstdint>
+#include <map>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
 #include "absl/time/time.h"
+#include "node/replica/epoch_view.h"
 #include "storage/quoted_key.h"
 
 namespace slipstream::node {
@@ -54,7 +59,8 @@ std::vector<StateEvent> StateReport::Look(const NodeState& state, absl::Duration
     LookAtRepair(seen, state.failed_repair_count, now, member, events);
     LookAtHeldBack(seen, now, member, events);
   }
-  LookAtNewcomers(state.newcomers, events);
+  LookAtEpoch(state, now, events);
+  LookAtNewcomers(state, events);
   LookAtClock(state.clock_problem, now, events);
   LookAtVote(state, now, events);
   LookAtFaults(state.faults, events);
@@ -169,17 +175,43 @@ void StateReport::LookAtHeldBack(const MemberState& state, absl::Duration now, M
                        state.endpoint});
 }
 
-void StateReport::LookAtNewcomers(const std::vector<Newcomer>& newcomers,
-                                  std::vector<StateEvent>& events) {
+void StateReport::LookAtEpoch(const NodeState& state, absl::Duration now,
+                              std::vector<StateEvent>& events) {
+  const EpochView& epoch = state.epoch;
+  if (std::exchange(epoch_, epoch.number) != epoch.number) {
+    events.push_back({LogLevel::kInfo, "epoch",
+                      absl::StrCat("the node is in epoch ", epoch.number, " of its cluster"), ""});
+  }
+  // Most end by themselves, as while the hosts are given a new list one after the other.
+  std::map<std::string, absl::Duration> before = std::exchange(problems_, {});
+  for (const std::string& problem : epoch.problems) {
+    absl::Duration& since = problems_[problem] = before.try_emplace(problem, now).first->second;
+    if (now - since < kStartGrace) continue;
+    since = absl::InfiniteDuration();
+    events.push_back({LogLevel::kWarning, "membership", problem, ""});
+  }
+  if (epoch.phase == MemberPhase::kStale || state.discarded_count == discarded_count_) return;
+  const uint64_t count =
+      state.discarded_count - std::exchange(discarded_count_, state.discarded_count);
+  events.push_back({LogLevel::kWarning, "keys_discarded",
+                    absl::StrCat("the node was stale, and has discarded ", count,
+                                 " keys that its cluster no longer has"),
+                    ""});
+}
+
+void StateReport::LookAtNewcomers(const NodeState& state, std::vector<StateEvent>& events) {
   const std::set<uint64_t> told = std::exchange(newcomer_ids_, {});
-  for (const Newcomer& newcomer : newcomers) {
+  for (const Newcomer& newcomer : state.newcomers) {
     newcomer_ids_.insert(newcomer.node_id);
     if (told.contains(newcomer.node_id)) continue;
     events.push_back(
         {LogLevel::kWarning, "newcomer",
          absl::StrCat(newcomer.name, " (", newcomer.endpoint,
-                      ") calls this node but is not among its peers; add it to peers in the "
-                      "configuration file and send SIGHUP, or stop it if it does not belong here"),
+                      ") calls this node but is not among its peers; ",
+                      state.epoch.number != 0
+                          ? absl::StrCat("run `slipctl member add ", newcomer.endpoint, "`")
+                          : "add it to peers in the configuration file and send SIGHUP",
+                      ", or stop it if it does not belong here"),
          newcomer.endpoint});
   }
 }
@@ -192,11 +224,11 @@ void StateReport::LookAtVote(const NodeState& state, absl::Duration now,
   if (!first_look_at_.has_value()) first_look_at_ = now;
   // Every node of a new cluster begins so.
   if (state.doubt == gossip::Doubt::kNoMarks && now - *first_look_at_ < kStartGrace) return;
-  if (!Tells(vote_, state.doubt == gossip::Doubt::kNone ? 0 : 1, now)) return;
-  events.push_back(state.doubt == gossip::Doubt::kNone
+  if (!Tells(vote_, state.vote_problem.empty() ? 0 : 1, now)) return;
+  events.push_back(state.vote_problem.empty()
                        ? StateEvent{LogLevel::kInfo, "voting",
                                     "the node has caught up, and counts for quorums", ""}
-                       : StateEvent{LogLevel::kWarning, "not_voting", InWords(state.doubt), ""});
+                       : StateEvent{LogLevel::kWarning, "not_voting", state.vote_problem, ""});
 }
 
 void StateReport::LookAtFaults(const gossip::Faults::Report& faults,

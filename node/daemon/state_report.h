@@ -17,6 +17,7 @@
 #include "gossip/marks/audit.h"
 #include "gossip/marks/ledger.h"
 #include "node/daemon/log.h"
+#include "node/replica/epoch_view.h"
 #include "node/replica/replica_types.h"
 
 namespace slipstream::node {
@@ -25,11 +26,14 @@ namespace slipstream::node {
 struct NodeState {
   std::vector<MemberState> members;            // As ClusterView::members.
   std::vector<Newcomer> newcomers;             // As ClusterView::newcomers.
+  EpochView epoch;                             // As ClusterView::epoch.
   uint64_t failed_repair_count = 0;            // As RepairStats.
   absl::Status space_error;                    // As Maintenance::space_error().
   std::string clock_problem;                   // As Replica::ClockProblem().
-  gossip::Doubt doubt = gossip::Doubt::kNone;  // Of a node with peers.
+  gossip::Doubt doubt = gossip::Doubt::kNone;  // As Ledger's.
+  std::string vote_problem;                    // As Replica::VoteProblem().
   bool was_rolled_back = false;                // As Standing's.
+  uint64_t discarded_count = 0;                // As Discarder's.
   gossip::Faults::Report faults;
 };
 
@@ -84,7 +88,8 @@ class StateReport {
 
   static void LookAtHeldBack(const MemberState& state, absl::Duration now, Member& member,
                              std::vector<StateEvent>& events);
-  void LookAtNewcomers(const std::vector<Newcomer>& newcomers, std::vector<StateEvent>& events);
+  void LookAtEpoch(const NodeState& state, absl::Duration now, std::vector<StateEvent>& events);
+  void LookAtNewcomers(const NodeState& state, std::vector<StateEvent>& events);
   void LookAtClock(const std::string& problem, absl::Duration now, std::vector<StateEvent>& events);
   void LookAtVote(const NodeState& state, absl::Duration now, std::vector<StateEvent>& events);
   void LookAtFaults(const gossip::Faults::Report& faults, std::vector<StateEvent>& events);
@@ -98,6 +103,9 @@ class StateReport {
   absl::optional<absl::Duration> first_look_at_;
   bool has_told_roll_back_ = false;
   uint64_t fault_count_ = 0;
+  uint64_t epoch_ = 0;
+  std::map<std::string, absl::Duration> problems_;  // Since when; the infinite future once told.
+  uint64_t discarded_count_ = 0;
 };
 
 }  // namespace slipstream::node

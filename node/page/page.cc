@@ -23,7 +23,8 @@ ShardSurvey::Ask AskWhenDurable(const Serving* serving) {
     auto send = [peers = serving->peers, endpoint, request = std::move(request),
                  reply = std::move(reply)](const absl::Status& durable) mutable {
       if (!durable.ok()) return reply(durable, {});
-      peers->Call(endpoint, std::move(request), kAskTimeout, std::move(reply));
+      peers->Call({.endpoint = endpoint, .request = std::move(request), .timeout = kAskTimeout},
+                  std::move(reply));
     };
     serving->commits->RunWhenDurable(serving->replica->engine().appended_lsn(), std::move(send));
   };

@@ -43,7 +43,8 @@ void Conversation::Open(Route route, PeerRequest request, Calls::Handler handler
                           .endpoint = std::move(route.endpoint),
                           .request = std::move(request),
                           .release_lsn = route.release_lsn,
-                          .timeout = route.timeout});
+                          .timeout = route.timeout,
+                          .scope = route.scope});
 }
 
 }  // namespace slipstream::node

@@ -15,9 +15,11 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "absl/types/optional.h"
 #include "gossip/members.h"
 #include "node/replica/peer_messages.h"
 #include "node/replica/replica_types.h"
+#include "node/store/scope.h"
 #include "storage/entry.h"
 
 namespace slipstream::node {
@@ -33,6 +35,7 @@ struct Route {
   std::string endpoint;
   storage::Lsn release_lsn = 0;
   absl::Duration timeout;
+  absl::optional<Scope> scope = {};
 };
 
 // Returns the route to `member`, which gets `work` for its answer beside the time of the way.

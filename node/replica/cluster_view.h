@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -19,15 +20,18 @@
 #include "gossip/marks/level.h"
 #include "gossip/marks/standing.h"
 #include "gossip/node_summary.h"
+#include "node/replica/epoch_view.h"
 #include "node/replica/replica_types.h"
+#include "node/store/scope.h"
 
 namespace slipstream::node {
 
 // Who counts for a consistency level.
 struct Voters {
-  size_t member_count = 1;
+  size_t member_count = 1;  // Of those that are voters, ready or not.
   bool has_self = true;
   std::map<std::string, base::ActorId> peers;  // By endpoint.
+  Scope scope = {};                            // In which that is so.
 };
 
 struct ClusterView {
@@ -47,8 +51,13 @@ struct ClusterView {
   // A member has just come, or this node has: what Check refuses it may allow in a moment.
   bool is_forming = true;
 
+  // The members are getting ready in a new epoch: what Check refuses, it is to allow soon.
+  bool is_changing = false;
+  absl::Status removal;  // Why this node refuses all clients.
+  EpochView epoch;
+  std::set<gossip::NodeId> writers;  // In an epoch: from whom this node takes pushes.
   // What this node tells its peers, but for what its store knows.
-  gossip::Standing standing;
+  gossip::Standing standing = {.membership = gossip::Membership()};
   std::vector<gossip::NodeId> repairs_with;
 };
 

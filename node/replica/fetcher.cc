@@ -69,8 +69,9 @@ absl::Status ApplyFetched(ReplicaStore& store, FetchRecordsResponse response,
   fetched.held_back_count += std::erase_if(response.records, [&](const storage::Record& record) {
     return MustHoldBack(record, wall, limits.clock_skew_max);
   });
-  SLIP_ASSIGN_OR_RETURN(const storage::WriteResult result,
-                        store.Apply(response.records, storage::Atomicity::kEach, wall));
+  SLIP_ASSIGN_OR_RETURN(
+      const storage::WriteResult result,
+      store.Apply(response.records, storage::Atomicity::kEach, wall, limits.scope));
   fetched.applied_count += result.applied_count;
   asked.erase(asked.begin(), end);
   return absl::OkStatus();

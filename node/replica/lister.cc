@@ -4,6 +4,7 @@
 
 #include "absl/status/status.h"
 #include "node/replica/peer_answer.h"
+#include "node/store/scope.h"
 #include "storage/engine.h"
 #include "storage/entry.h"
 
@@ -35,7 +36,12 @@ absl::StatusOr<std::vector<merkle::EntrySummary>> Lister::OnPage(ListChangesResp
   if (page.next.has_value() && page.next <= next_) {
     return merkle::InvalidMessage("list of changes that does not get on");
   }
+  if (!options_.is_full && response.floor > store_.ledger().stable()) {
+    return ScopeChanged("the peer has forgotten deletes that this node may lack");
+  }
   if (next_ == base::KeyId{}) {
+    closed_ = response.closed;
+    stable_ = response.stable;
     noted_ = std::move(response.marks);
     stamp_ = response.stamp;
   }

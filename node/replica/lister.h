@@ -35,6 +35,7 @@ struct ListerOptions {
   absl::optional<gossip::Token> peer_heads;
   size_t sample_count = 0;   // 0: it takes no sample.
   absl::Duration page_time;  // How long the peer should work on one page.
+  bool is_full = false;      // Of a stale node, which takes the peer's state below the floor.
 };
 
 // Not thread-safe; owned by a Repair.
@@ -47,7 +48,8 @@ class Lister {
   // Not when it is done.
   ListChangesRequest Next() const;
   // Takes the answer, which came after `took`, and returns the entries that this node lacks.
-  // ABORTED if the peer has restarted; INVALID_ARGUMENT (MESSAGE_INVALID).
+  // ABORTED if the peer has restarted, or has forgotten deletes that this node may lack;
+  // INVALID_ARGUMENT (MESSAGE_INVALID).
   absl::StatusOr<std::vector<merkle::EntrySummary>> OnPage(ListChangesResponse response,
                                                            absl::Duration took);
   // The answer did not come in time. The peer is given less to do.
@@ -69,6 +71,9 @@ class Lister {
 
   // The peer's marks from before it looked at any entry.
   const gossip::Marks& noted() const { return noted_; }
+  // Likewise.
+  base::Hlc closed() const { return closed_; }
+  base::Hlc stable() const { return stable_; }
   // Whether the peer had keys in quarantine, which are missing from the list.
   bool is_partial() const { return is_partial_; }
 
@@ -81,6 +86,8 @@ class Lister {
   const ListerOptions options_;
   absl::optional<base::KeyId> next_ = base::KeyId{};  // None: all is listed.
   gossip::Marks noted_;
+  base::Hlc closed_ = 0;
+  base::Hlc stable_ = 0;
   Stamp stamp_ = 0;
   bool is_partial_ = false;
   bool has_descended_ = false;

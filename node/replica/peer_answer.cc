@@ -100,7 +100,8 @@ absl::StatusOr<PushRecordsResponse> AnswerPushRecords(ReplicaStore& store,
     const std::vector<storage::Record>& group = rest.front();
     const auto atomicity = group.size() > 1 ? storage::Atomicity::kAll : storage::Atomicity::kEach;
     rest.remove_prefix(JoinSingles(rest));
-    SLIP_ASSIGN_OR_RETURN(const storage::WriteResult result, store.Apply(group, atomicity, now));
+    SLIP_ASSIGN_OR_RETURN(const storage::WriteResult result,
+                          store.Apply(group, atomicity, now, limits.scope));
     response.applied_count += result.applied_count;
     if (request.stretch.through != 0 && result.applied_count < group.size()) {
       NoteSuperseded(store, group, response);
@@ -118,6 +119,10 @@ absl::StatusOr<ListChangesResponse> AnswerListChanges(ReplicaStore& store,
                                                       const PeerAnswerLimits& limits) {
   ListChangesResponse response{.actor = store.engine().actor()};
   if (request.from == base::KeyId{}) {
+    response.stable = store.ledger().stable();
+    // The clock never gives a version at or below its last again.
+    response.closed = store.engine().last_hlc();
+    store.order().AwaitWritten(response.closed);
     response.marks = store.ledger().Beyond(request.known);
     response.stamp = store.BeginRepair();
   }
@@ -127,6 +132,7 @@ absl::StatusOr<ListChangesResponse> AnswerListChanges(ReplicaStore& store,
   const bool was_damaged = !store.CheckUndamaged().ok();
   SLIP_ASSIGN_OR_RETURN(response.page, store.changes().List(store.engine(), query));
   response.is_partial = was_damaged || !store.CheckUndamaged().ok();
+  response.floor = store.engine().floor().hlc;
   return response;
 }
 
@@ -168,6 +174,7 @@ absl::StatusOr<ReadVersionsResponse> AnswerReadVersions(ReplicaStore& store,
     if (record.ok()) take(*record);
     if (!record.ok() && !absl::IsNotFound(record.status())) return record.status();
   }
+  response.floor = store.engine().floor().hlc;
   return response;
 }
 

@@ -9,10 +9,12 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "absl/types/optional.h"
 #include "merkle/reconcile.h"
 #include "node/replica/peer_messages.h"
 #include "node/replica/replica_types.h"
 #include "node/store/replica_store.h"
+#include "node/store/scope.h"
 #include "storage/entry.h"
 
 namespace slipstream::node {
@@ -21,6 +23,7 @@ namespace slipstream::node {
 struct PeerAnswerLimits {
   absl::Duration clock_skew_max;
   size_t message_bytes_max = 0;
+  absl::optional<Scope> scope = {};  // Under which records are applied.
 };
 
 inline PeerAnswerLimits LimitsOf(const ReplicaOptions& options) {

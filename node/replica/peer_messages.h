@@ -18,9 +18,12 @@
 #include "gossip/marks/marks.h"
 #include "gossip/marks/standing.h"
 #include "gossip/marks/token.h"
+#include "gossip/members/epoch.h"
+#include "gossip/members/paxos.h"
 #include "gossip/node_summary.h"
 #include "merkle/reconcile.h"
 #include "node/store/change_index.h"
+#include "node/store/scope.h"
 #include "storage/entry.h"
 
 namespace slipstream::node {
@@ -31,13 +34,16 @@ using gossip::NodeSummary;
 struct PeerCaller {
   uint64_t node_id = 0;      // 0: it does not say.
   std::string cluster_name;  // Empty: its cluster has no name.
+  // Of this call. None: the caller only looks, or runs a version without epochs.
+  absl::optional<Scope> scope = {};
 };
 
 struct ExchangeRootsRequest {
   NodeSummary sender;
   // For a node that does not know the sender. Empty, 0: it does not say.
   std::string sender_endpoint = {};
-  absl::Duration interval = absl::ZeroDuration();  // How often it asks.
+  absl::Duration interval = absl::ZeroDuration();       // How often it asks.
+  absl::optional<gossip::Membership> application = {};  // If it asks to become a member.
   std::string traceparent = {};  // Of the client's call that it is made for; sent as metadata.
 };
 struct ExchangeRootsResponse {
@@ -78,12 +84,15 @@ struct AskStandingResponse {
 using ListChangesRequest = ChangeQuery;
 struct ListChangesResponse {
   base::ActorId actor = base::ActorId{0};  // Of the node that answers.
-  gossip::Marks
-      marks;  // Of the first page: those beyond `known`, from before any entry was looked at.
+  // Of the first page, from before any entry was looked at: the marks beyond `known`.
+  gossip::Marks marks;
   ChangePage page;
   bool is_partial = false;  // Keys in quarantine may be missing.
-  Stamp stamp =
-      0;  // Of the first page: it began before any entry was looked at. 0: it does not say.
+  // Of the first page, likewise; 0: it does not say.
+  Stamp stamp = 0;
+  base::Hlc closed = 0;  // Only a node that is ready tells it.
+  base::Hlc stable = 0;
+  base::Hlc floor = 0;  // After the page was listed: deletes up to here may be missing.
 };
 
 // What a node has of one key.
@@ -100,15 +109,28 @@ struct ReadVersionsResponse {
   base::ActorId actor = base::ActorId{0};  // Of the node that answers.
   bool votes = false;
   std::vector<KeyVersion> versions;  // One for each key_id.
+  base::Hlc floor = 0;               // As in ListChangesResponse.
 };
 
-using PeerRequest =
-    std::variant<ExchangeRootsRequest, merkle::ReconcileRequest, FetchRecordsRequest,
-                 PushRecordsRequest, AskStandingRequest, ListChangesRequest, ReadVersionsRequest>;
+// A step of Paxos; without a ballot, only an exchange of epochs.
+struct ChooseEpochRequest {
+  gossip::Epoch epoch = {};  // The caller's, if the node is to enter it.
+  gossip::Ballot ballot = {};
+  gossip::Epoch proposed = {};
+};
+
+struct ChooseEpochResponse {
+  gossip::Epoch epoch = {};  // Of the node that answers, unless it is the caller's.
+  gossip::Vote vote = {};
+};
+
+using PeerRequest = std::variant<ExchangeRootsRequest, merkle::ReconcileRequest,
+                                 FetchRecordsRequest, PushRecordsRequest, AskStandingRequest,
+                                 ListChangesRequest, ReadVersionsRequest, ChooseEpochRequest>;
 // The alternative has the index of its request's.
 using PeerResponse = std::variant<ExchangeRootsResponse, merkle::ReconcileResponse,
                                   FetchRecordsResponse, PushRecordsResponse, AskStandingResponse,
-                                  ListChangesResponse, ReadVersionsResponse>;
+                                  ListChangesResponse, ReadVersionsResponse, ChooseEpochResponse>;
 
 // Returns the index of the alternative `Request`.
 template <typename Request, size_t kKind = 0>

@@ -5,7 +5,11 @@
 
 #include <atomic>
 #include <cstddef>
+#include <map>
+#include <string>
 
+#include "absl/functional/any_invocable.h"
+#include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "base/random.h"
 #include "gossip/gossip.h"
@@ -13,13 +17,20 @@
 #include "gossip/marks/catch_up_plan.h"
 #include "gossip/marks/roster.h"
 #include "gossip/marks/round.h"
+#include "gossip/marks/standing.h"
 #include "gossip/marks/waits.h"
 #include "gossip/members.h"
+#include "gossip/members/address_book.h"
+#include "gossip/members/change.h"
+#include "gossip/members/epoch.h"
 #include "gossip/newcomers.h"
+#include "gossip/node_summary.h"
 #include "node/replica/calls.h"
 #include "node/replica/cluster_view.h"
 #include "node/replica/replica_types.h"
+#include "node/store/members_file.h"
 #include "node/store/replica_store.h"
+#include "node/store/scope.h"
 
 namespace slipstream::node {
 
@@ -30,6 +41,22 @@ inline constexpr size_t kCallersMax = 256;
 struct ProtocolState {
   const gossip::Members& members() const { return gossiper.members(); }
   absl::Duration interval() const { return gossiper.interval(); }
+  Scope scope() const { return {.cluster_id = epoch.cluster_id, .epoch = epoch.number}; }
+  // The same for a repair that takes records at or below the floor.
+  Scope FillScope() const {
+    return {.cluster_id = epoch.cluster_id, .epoch = epoch.number, .floor = own.floor.hlc};
+  }
+  // Returns the route of a call that moves or compares records. `node_id` is a member's.
+  Route RouteTo(gossip::NodeId node_id, storage::Lsn release_lsn, const Scope& scope) const {
+    Route route = node::RouteTo(*members().Find(node_id), options.call_timeout, release_lsn);
+    route.scope = scope;
+    return route;
+  }
+  // The node has no key left that it has brought from elsewhere. If that cannot be saved, it merges
+  // again.
+  void EndMerging() {
+    is_merging = !store.members().Change([](MembersFile& file) { file.is_merging = false; }).ok();
+  }
 
   // Thread-safe.
   ReplicaStore& store;
@@ -37,10 +64,22 @@ struct ProtocolState {
   LatestView view = {};
   std::atomic<bool> is_tick_due = false;  // Another thread has left something to do.
 
+  std::atomic<bool> is_merging = false;  // As in MembersFile.
+
   base::Random& rng;
+  // Writes a record anew unless its key has changed, as Replica::Transact.
+  absl::AnyInvocable<absl::Status(const storage::Record&, absl::Time)> rewrite;
+  const std::string cluster_name = store.engine().cluster_name();
+  gossip::Epoch epoch = store.members().file().epoch;
+  gossip::Membership own = {};
+  bool has_pooled = false;        // In this life, as all voters were stale.
+  std::string own_endpoint = {};  // As far as it knows; empty before it listens.
+  std::map<std::string, gossip::Candidate> outsiders = {};  // As in Outlook.
   Calls calls = {};
   gossip::Gossip gossiper{
       {}, {.interval = options.gossip_interval, .audits_max = options.audits_max}, &rng};
+  gossip::AddressBook book{store.engine().node_id(), &epoch, &gossiper.members(),
+                           store.members().file().aliases, options.join};
   gossip::Newcomers newcomers{&gossiper};
   gossip::Roster roster{store.engine().node_id(), &gossiper.members(), &store.ledger(),
                         store.keeper().others()};

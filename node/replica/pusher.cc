@@ -35,8 +35,7 @@ void Pusher::Send(gossip::NodeId node_id, Link& link, PushLoad load) {
   if (stretch.after == 0) stretch.base = state_.store.keeper().base();
   link.record_count += load.record_count;
   link.conversation.Call(
-      RouteTo(*state_.members().Find(node_id), state_.options.call_timeout, load.release_lsn),
-      std::move(load.request),
+      state_.RouteTo(node_id, load.release_lsn, state_.scope()), std::move(load.request),
       [this, node_id, count = load.record_count](const Reply<PushRecordsResponse>& reply) {
         OnReply(node_id, count, reply);
       });
@@ -70,7 +69,8 @@ void Pusher::OnMembersChanged() {
     absl::MutexLock lock(&queues_mutex_);
     queues_.clear();
     for (auto& [node_id, link] : links_) {
-      if (members.FindReachable(node_id) != nullptr) {
+      const gossip::Member* const member = members.FindReachable(node_id);
+      if (member != nullptr && IsSeated(member->role)) {
         link.queue.Open();
         queues_.push_back(&link.queue);
       } else {

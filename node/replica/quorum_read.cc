@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
+#include "node/store/scope.h"
 #include "storage/entry.h"
 
 namespace slipstream::node {
@@ -25,6 +26,7 @@ QuorumRead::QuorumRead(ReplicaStore* store, const Voters& voters, QuorumReadOpti
       needed_count_(gossip::MembersNeeded(options_.level, voters.member_count) -
                     (voters.has_self ? 1 : 0)),
       spare_count_(voters.peers.size() - needed_count_) {
+  limits_.scope = voters.scope;
   SLIP_CHECK(needed_count_ <= voters.peers.size());
   for (const std::string& key : options_.keys) key_ids_.push_back(base::KeyIdOf(key));
   for (const auto& [endpoint, actor] : voters.peers)
@@ -56,7 +58,8 @@ void QuorumRead::Call(Peer& peer, Request request, absl::Time now) {
   peer.called_in = peer.phase;
   Route route{.endpoint = peer.endpoint,
               .release_lsn = peer.phase == Phase::kWriteBack ? store_.ExposedLsn() : 0,
-              .timeout = std::clamp(deadline_ - now, absl::ZeroDuration(), options_.timeout)};
+              .timeout = std::clamp(deadline_ - now, absl::ZeroDuration(), options_.timeout),
+              .scope = limits_.scope};
   conversation_->Call(std::move(route), std::move(request), [this, &peer](auto reply) {
     // Else the read has done without that fetch.
     const bool is_needed = std::exchange(peer.called_in, absl::nullopt) == peer.phase;
@@ -68,6 +71,8 @@ void QuorumRead::Call(Peer& peer, Request request, absl::Time now) {
 
 absl::Status QuorumRead::Take(ReadVersionsResponse told, absl::Time, Peer& peer) {
   if (told.actor != peer.actor || !told.votes) return absl::UnavailableError(kNoVote);
+  if (told.floor > store_.ledger().stable()) return ScopeChanged("this node may be stale");
+  peer.floor = told.floor;
   if (told.versions.size() != key_ids_.size()) {
     return absl::InvalidArgumentError(
         absl::StrCat(told.versions.size(), " versions of ", key_ids_.size(), " keys"));
@@ -93,8 +98,13 @@ absl::Status QuorumRead::Take(const PushRecordsResponse& pushed, absl::Time, Pee
 
 void QuorumRead::Fail(Peer& peer, const absl::Status& error) {
   peer.phase = Phase::kFailed;
+  if (IsScopeChange(error)) scope_change_ = error;
   if (spare_count_ > 0) {
     --spare_count_;
+    return;
+  }
+  if (!scope_change_.ok()) {
+    outcome_ = scope_change_;
     return;
   }
   outcome_ = base::WithReason(
@@ -112,7 +122,9 @@ void QuorumRead::Advance(absl::Time now) {
     }
   }
   if (status.ok() && results_.has_value() && CountDone(Phase::kWriteBack) >= needed_count_) {
-    outcome_ = *std::move(results_);
+    // This node's own copy counts in that epoch only.
+    status = store_.CheckScope(*limits_.scope);
+    outcome_ = status.ok() ? Outcome(*std::move(results_)) : Outcome(status);
     return;
   }
   for (Peer& peer : peers_) {
@@ -131,7 +143,8 @@ void QuorumRead::PlanFetch(Peer& peer) const {
   peer.phase = Phase::kFetch;
   for (size_t index = 0; index < key_ids_.size(); ++index) {
     const base::Version& theirs = peer.versions[index].version;
-    if (store_.VersionOf(key_ids_[index]) < theirs)
+    // Up to its floor this node has all, and may have forgotten it.
+    if (theirs.hlc > store_.ledger().floor() && store_.VersionOf(key_ids_[index]) < theirs)
       peer.to_move.push_back({key_ids_[index], theirs});
   }
 }
@@ -152,7 +165,8 @@ void QuorumRead::PlanWriteBack(Peer& peer) const {
   peer.to_move.clear();
   for (size_t index = 0; index < results_->size(); ++index) {
     const base::Version& own = (*results_)[index].version;
-    if (peer.versions[index].version < own) peer.to_move.push_back({key_ids_[index], own});
+    if (own.hlc > peer.floor && peer.versions[index].version < own)
+      peer.to_move.push_back({key_ids_[index], own});
   }
 }
 

@@ -42,7 +42,8 @@ struct QuorumReadOptions {
 // Not thread-safe. Its calls wait for the disk; `now` is the wall clock.
 class QuorumRead {
  public:
-  // As of Replica::GetMany. UNAVAILABLE (LEVEL_UNREACHABLE) if too many members fail.
+  // As of Replica::GetMany. UNAVAILABLE (LEVEL_UNREACHABLE) if too many members fail; ABORTED
+  // (SCOPE_CHANGED) if a new epoch is among the reasons, so that another read may succeed.
   using Outcome = absl::StatusOr<std::vector<storage::ReadResult>>;
 
   // `store` must outlive the read. `voters` are enough for the level.
@@ -64,6 +65,7 @@ class QuorumRead {
     Phase phase = Phase::kVersions;
     absl::optional<Phase> called_in;
     std::vector<KeyVersion> versions;
+    base::Hlc floor = 0;
     FetchBatch to_move;  // In this phase.
   };
 
@@ -87,12 +89,13 @@ class QuorumRead {
 
   ReplicaStore& store_;
   const QuorumReadOptions options_;
-  const PeerAnswerLimits limits_;
+  PeerAnswerLimits limits_;  // With the scope of the voters.
   std::vector<base::KeyId> key_ids_;
   std::vector<Peer> peers_;
   const size_t needed_count_;  // Of the peers.
   size_t spare_count_;         // So many more may fail.
   absl::Time deadline_;
+  absl::Status scope_change_;                                 // If a peer has failed for that.
   absl::optional<std::vector<storage::ReadResult>> results_;  // This node's copy, once it was read.
   Calls calls_;
   absl::optional<Conversation> conversation_{&calls_};  // None: it is over.

@@ -2,16 +2,31 @@
 
 #include <algorithm>
 #include <cmath>
+#include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <type_traits>
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "base/key_id.h"
 #include "base/status_macros.h"
+#include "base/version.h"
+#include "gossip/marks/ledger.h"
 #include "gossip/marks/roster.h"
+#include "gossip/marks/token.h"
 #include "gossip/members.h"
+#include "gossip/node_summary.h"
+#include "node/replica/calls.h"
 #include "node/replica/peer_answer.h"
 #include "node/replica/peer_messages.h"
+#include "node/replica/protocol_state.h"
+#include "node/replica/replica_types.h"
+#include "node/store/replica_store.h"
+#include "node/store/scope.h"
+#include "storage/engine.h"
 
 namespace slipstream::node {
 namespace {
@@ -29,6 +44,42 @@ constexpr int kSettlingStepsPerInterval = 16;
 constexpr double kDescentBudgetPerList = 2;
 constexpr double kDescentBudgetMin = 16 << 10;
 
+constexpr absl::string_view kQuarantine = "the peer has keys in quarantine";
+
+// A node with more keys is taken to have one at or below the floor.
+constexpr size_t kLookedAtMax = 1 << 16;
+
+Scope ScopeFor(const ProtocolState& state, gossip::NodeId node_id, Repair::Purpose purpose) {
+  using Purpose = Repair::Purpose;
+  const gossip::Roster::Peer* const peer = state.roster.Find(node_id);
+  // A version without epochs cannot tell that it is stale.
+  const bool is_vouched_for = peer != nullptr && peer->standing.membership.has_value();
+  const bool has_floor = state.epoch.number != 0 && state.own.floor.hlc != 0;
+  if (purpose == Purpose::kCatchUp || purpose == Purpose::kHealing || !is_vouched_for || !has_floor)
+    return state.scope();
+  Scope scope = state.FillScope();
+  scope.pools = purpose == Purpose::kPooling;
+  return scope;
+}
+
+PeerAnswerLimits LimitsIn(const Scope& scope, const ReplicaOptions& options) {
+  PeerAnswerLimits limits = LimitsOf(options);
+  limits.scope = scope;
+  return limits;
+}
+
+// Whether `store` may have a key that a full repair would discard. A new node has none.
+bool MayHaveOldKeys(ReplicaStore& store, base::Hlc floor) {
+  size_t count = 0;
+  bool may_have = false;
+  store.VisitEntries(base::RangeOf({}), storage::Engine::kVisitLookEntriesMax,
+                     [&](const storage::Entry& entry) {
+                       may_have = ++count > kLookedAtMax || entry.version.hlc <= floor;
+                       return !may_have;
+                     });
+  return may_have;
+}
+
 }  // namespace
 
 Repair::Repair(ProtocolState* state, gossip::NodeId node_id, Purpose purpose, absl::Time now)
@@ -36,10 +87,14 @@ Repair::Repair(ProtocolState* state, gossip::NodeId node_id, Purpose purpose, ab
       node_id_(node_id),
       purpose_(purpose),
       began_at_(now),
+      scope_(ScopeFor(*state, node_id, purpose)),
+      must_descend_(purpose == Purpose::kAudit ||
+                    (purpose == Purpose::kFull && MayHaveOldKeys(state->store, *scope_.floor))),
       conversation_(&state->calls),
       view_(&state->store),
-      fetcher_(&state->store, LimitsOf(state->options)),
+      fetcher_(&state->store, LimitsIn(scope_, state->options)),
       hand_over_(&state->store, state->options.message_bytes_max) {
+  if (state_.epoch.number == 0) error_ = state_.store.members().NoteUnsettledPeer();
   const gossip::Roster::Peer* const peer = state_.roster.Find(node_id);
   if (peer == nullptr) return;
   // Most audits find the marks equal: then a list would cost the peer a search, and give none.
@@ -48,20 +103,29 @@ Repair::Repair(ProtocolState* state, gossip::NodeId node_id, Purpose purpose, ab
                         .sample_count = state_.options.sample_count,
                         .page_time = state_.options.call_timeout / kPagesPerTimeout +
                                      state_.members().Find(node_id)->round_trip};
-  if (purpose != Purpose::kHealing) options.peer_heads = peer->standing.heads;
+  options.is_full = is_of_stale();
+  // A stale node that does not descend trusts no mark either.
+  const bool lists_all = is_of_stale() && !must_descend_;
+  if (purpose != Purpose::kHealing && !lists_all) options.peer_heads = peer->standing.heads;
   // An empty node lacks all.
-  if (purpose == Purpose::kCatchUp && state_.store.engine().appended_lsn() == 0) {
+  if (lists_all || (purpose == Purpose::kCatchUp && state_.store.engine().appended_lsn() == 0)) {
     options.sample_count = 0;
   }
   lister_.emplace(&state_.store, std::move(options));
 }
 
 absl::optional<Repair::Outcome> Repair::Advance(const Moment& moment) {
+  // Records at or below a floor that has risen since were not taken.
+  if (is_of_stale() ? state_.store.floors().heard_hlc() != *scope_.floor
+                    : state_.store.floors().is_stale()) {
+    error_.Update(ScopeChanged("the floor has risen"));
+  }
   if (!error_.ok()) return End();
   if (rests_until_ > moment.now) return absl::nullopt;
   rests_until_.reset();
   while (!is_searching_ && !fetcher_.is_full() && Search(moment.now)) {
   }
+  if (!error_.ok()) return End();
   Move(moment.now);
   if (step_ != Step::kDone || conversation_.call_count() > 0) return absl::nullopt;
   return End();
@@ -73,7 +137,7 @@ bool Repair::Search(absl::Time now) {
       if (lister_.has_value() && lister_->is_sampling()) {
         List(now);
       } else {
-        const bool descends = purpose_ == Purpose::kAudit || lister_->PrefersDescent();
+        const bool descends = must_descend_ || lister_->PrefersDescent();
         step_ = descends ? Step::kSettle : Step::kList;
       }
       return true;
@@ -132,7 +196,7 @@ bool Repair::Settle(absl::Time now) {
 
 void Repair::Descend(absl::Time now) {
   const bool is_over_budget =
-      purpose_ != Purpose::kAudit &&
+      !must_descend_ &&
       descent_bytes_ > kDescentBudgetMin + kDescentBudgetPerList * lister_->EstimateRestBytes();
   if (reconciler_->done()) return EndDescent();
   if (is_over_budget) {
@@ -152,11 +216,7 @@ void Repair::Descend(absl::Time now) {
     const absl::Duration work_time = at.now - now - state_.members().Find(node_id_)->round_trip;
     reconciler_->Pace(absl::FDivDuration(state_.options.call_timeout / kStepsPerTimeout,
                                          std::max(work_time, absl::Nanoseconds(1))));
-    fetcher_.Want(reconciler_->TakeNeeded(), at.wall);
-    // In a catch-up the peer has marks, and gets them by a catch-up of its own.
-    const std::vector<base::KeyId> offered = reconciler_->TakeOffered();
-    if (purpose_ == Purpose::kAudit) hand_over_.Offer(offered);
-    return absl::OkStatus();
+    return TakeFound(at);
   };
   merkle::ReconcileRequest request = reconciler_->NextRequest();
   Call(std::move(request), state_.store.ExposedLsn(), on_answer, [this] {
@@ -165,16 +225,33 @@ void Repair::Descend(absl::Time now) {
   });
 }
 
+absl::Status Repair::TakeFound(const Moment& at) {
+  fetcher_.Want(reconciler_->TakeNeeded(), at.wall);
+  // In a catch-up the peer has marks, and gets them by a catch-up of its own.
+  const std::vector<base::KeyId> offered = reconciler_->TakeOffered();
+  if (purpose_ == Purpose::kAudit) hand_over_.Offer(offered);
+  if (purpose_ != Purpose::kFull) return absl::OkStatus();
+  if (is_peer_partial_) return absl::DataLossError(kQuarantine);
+  SLIP_ASSIGN_OR_RETURN(const uint64_t count, state_.store.Discard(offered, at.wall, scope_));
+  has_discarded_ = has_discarded_ || count > 0;
+  return absl::OkStatus();
+}
+
 void Repair::EndDescent() {
-  was_descent_cut_ = reconciler_->was_cut();
+  // The peer may have an older version of a key that was discarded: only another descent shows it.
+  const bool has_discarded = std::exchange(has_discarded_, false);
+  was_descent_cut_ = reconciler_->was_cut() || has_discarded;
   reconciler_.reset();
   step_ = Step::kList;
   if (!lister_.has_value()) return;
   if (!was_descent_cut_ && lister_->takes_descent()) return lister_->OnDescended();
   if (purpose_ == Purpose::kAudit) {
     if (!lister_->is_done()) lister_.reset();  // The whole list is for a catch-up to pay.
-  } else if (fetcher_.size() > 0 || fetcher_.fetched().applied_count > applied_before_descent_) {
+  } else if (has_discarded || fetcher_.size() > 0 ||
+             fetcher_.fetched().applied_count > applied_before_descent_) {
     step_ = Step::kSettle;
+  } else if (purpose_ == Purpose::kFull) {
+    error_.Update(absl::UnavailableError("the descent was cut short"));
   }
 }
 
@@ -225,9 +302,8 @@ void Repair::Call(Request request, storage::Lsn release_lsn, OnResponse on_respo
     }
     error_.Update(status);
   };
-  conversation_.Call(
-      RouteTo(*state_.members().Find(node_id_), state_.options.call_timeout, release_lsn),
-      std::move(request), std::move(on_reply));
+  conversation_.Call(state_.RouteTo(node_id_, release_lsn, scope_), std::move(request),
+                     std::move(on_reply));
 }
 
 // A peer that is late is asked for less, one that is gone is not.
@@ -249,10 +325,18 @@ Repair::Outcome Repair::End() {
       outcome.shortfall.ok() && !was_descent_cut_ && !hand_over_.handed().left_some;
   if (!lister_.has_value()) return outcome;
   if (lister_->is_partial() || is_peer_partial_) {
-    outcome.shortfall.Update(absl::DataLossError("the peer has keys in quarantine"));
+    outcome.shortfall.Update(absl::DataLossError(kQuarantine));
   }
   outcome.has_marks = outcome.shortfall.ok();
-  if (outcome.has_marks) state_.store.ledger().Add(lister_->noted());
+  // A stale node's marks say nothing of what the others have forgotten.
+  if (!outcome.has_marks || purpose_ == Purpose::kPooling) return outcome;
+  gossip::Ledger& ledger = state_.store.ledger();
+  // The clock must not be below the stable mark, or an own write might be.
+  const base::Hlc stable = std::min(lister_->stable(), state_.store.engine().last_hlc());
+  if (state_.epoch.number != 0) ledger.set_stable(std::max(ledger.stable(), stable));
+  ledger.Add(lister_->noted());
+  if (is_of_stale()) ledger.Raise({*scope_.floor, gossip::kEveryActor});
+  outcome.closed = lister_->closed();
   return outcome;
 }
 

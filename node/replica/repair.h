@@ -15,6 +15,7 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
+#include "base/version.h"
 #include "gossip/node_summary.h"
 #include "merkle/reconcile.h"
 #include "node/replica/calls.h"
@@ -24,6 +25,7 @@
 #include "node/replica/protocol_state.h"
 #include "node/replica/repair_view.h"
 #include "node/replica/replica_types.h"
+#include "node/store/scope.h"
 #include "storage/entry.h"
 
 namespace slipstream::node {
@@ -35,6 +37,8 @@ class Repair {
     kCatchUp,  // Gets what the peer has and this node's marks do not cover.
     kHealing,  // Gets all that the peer has, as this node has lost what its marks cover.
     kAudit,    // Compares the trees in any case, and mends the peer too. That needs no marks.
+    kFull,     // Of a stale node: at or below the floor it takes the peer's state, and discards.
+    kPooling,  // Of a stale node among others: gets all that the peer has, and discards nothing.
   };
 
   struct Outcome {
@@ -43,6 +47,7 @@ class Repair {
     bool has_marks = false;      // The node has taken the peer's marks over.
     bool has_moved_all = false;  // Nothing that differed at the beginning was left as it is.
     bool was_of_use = false;     // Some record was new to one of the sides.
+    base::Hlc closed = 0;        // With the marks: the peer's closed timestamp, if it was ready.
   };
 
   // `state` must outlive the repair. But for an audit, the member must be present in the roster.
@@ -54,6 +59,7 @@ class Repair {
   absl::Time next_tick() const { return rests_until_.value_or(absl::InfiniteFuture()); }
 
   gossip::NodeId node_id() const { return node_id_; }
+  Purpose purpose() const { return purpose_; }
   absl::Time began_at() const { return began_at_; }
   // What was moved up to now. That the repair itself is one, its owner counts.
   RepairStats traffic() const;
@@ -75,14 +81,18 @@ class Repair {
   void List(absl::Time now);
   bool Settle(absl::Time now);
   void Descend(absl::Time now);
+  absl::Status TakeFound(const Moment& at);
   void EndDescent();
   void Move(absl::Time now);
   Outcome End();
+  bool is_of_stale() const { return purpose_ == Purpose::kFull || purpose_ == Purpose::kPooling; }
 
   ProtocolState& state_;
   const gossip::NodeId node_id_;
   const Purpose purpose_;
   const absl::Time began_at_;
+  const Scope scope_;
+  const bool must_descend_;  // Whatever the sample says.
   Conversation conversation_;
   absl::optional<Lister> lister_;  // None: the repair gives no marks.
   RepairView view_;
@@ -98,6 +108,7 @@ class Repair {
   uint64_t dirty_bucket_count_ = UINT64_MAX;  // After the last step of settling.
   uint64_t descent_bytes_ = 0;
   uint64_t applied_before_descent_ = 0;
+  bool has_discarded_ = false;  // In this descent.
   bool was_descent_cut_ = false;
   bool is_peer_partial_ = false;  // It had keys in quarantine during the descent.
   uint64_t round_trip_count_ = 0;

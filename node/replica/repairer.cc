@@ -2,8 +2,23 @@
 
 #include <algorithm>
 #include <array>
+#include <vector>
 
+#include "absl/time/time.h"
+#include "absl/types/optional.h"
+#include "base/version.h"
+#include "gossip/contact.h"
 #include "gossip/difference.h"
+#include "gossip/marks/roster.h"
+#include "gossip/marks/standing.h"
+#include "gossip/marks/token.h"
+#include "gossip/members.h"
+#include "gossip/members/transfer.h"
+#include "gossip/node_summary.h"
+#include "node/replica/protocol_state.h"
+#include "node/replica/seating.h"
+#include "node/replica/standing_exchange.h"
+#include "node/store/scope.h"
 
 namespace slipstream::node {
 namespace {
@@ -15,17 +30,32 @@ constexpr std::array kDifferenceBounds = {
     absl::Minutes(1),         absl::Minutes(2),        absl::Minutes(5),        absl::Minutes(10),
     absl::Minutes(30),        absl::Hours(1)};
 
+constexpr absl::Duration kScopePause = absl::Milliseconds(20);
+
 }  // namespace
 
-Repairer::Repairer(ProtocolState* state, StandingExchange* standings)
-    : state_(*state), standings_(*standings), difference_durations_(kDifferenceBounds) {}
+Repairer::Repairer(ProtocolState* state, StandingExchange* standings, Seating* seating)
+    : state_(*state),
+      standings_(*standings),
+      seating_(*seating),
+      difference_durations_(kDifferenceBounds) {}
 
 void Repairer::Advance(const Moment& moment) {
+  if (moment.now >= retry_at_) {
+    retry_at_ = absl::InfiniteFuture();
+    state_.has_changed = true;
+  }
   if (catch_up_.has_value() && state_.roster.Find(catch_up_->node_id()) == nullptr) {
     EndCatchUp({.error = absl::UnavailableError("the peer is gone")}, moment.now);
   }
   if (catch_up_.has_value()) {
     if (const auto outcome = catch_up_->Advance(moment)) EndCatchUp(*outcome, moment.now);
+  }
+  if (const auto merged = merger_.has_value() ? merger_->Advance() : absl::nullopt) {
+    state_.plan.OnEnded(merger_->node_id(), *merged, moment.now, state_.interval());
+    if (merged->ok()) state_.EndMerging();
+    merger_.reset();
+    state_.has_changed = true;
   }
   for (auto& [node_id, peer] : peers_) {
     if (!peer.audit.has_value()) continue;
@@ -34,7 +64,7 @@ void Repairer::Advance(const Moment& moment) {
 }
 
 absl::Time Repairer::next_tick() const {
-  absl::Time next = catch_up_.has_value() ? catch_up_->next_tick() : absl::InfiniteFuture();
+  absl::Time next = catch_up_.has_value() ? catch_up_->next_tick() : retry_at_;
   for (const auto& [node_id, peer] : peers_) {
     if (peer.audit.has_value()) next = std::min(next, peer.audit->next_tick());
   }
@@ -44,6 +74,7 @@ absl::Time Repairer::next_tick() const {
 void Repairer::OnMembersChanged() {
   const gossip::Members& members = state_.members();
   if (catch_up_.has_value() && members.Find(catch_up_->node_id()) == nullptr) Finish(catch_up_, {});
+  if (merger_.has_value() && members.Find(merger_->node_id()) == nullptr) merger_.reset();
   for (auto& [node_id, peer] : peers_) {
     if (members.FindReachable(node_id) == nullptr) peer.judge.OnExchangeFailed();
     if (members.Find(node_id) == nullptr) Finish(peer.audit, {});
@@ -52,6 +83,27 @@ void Repairer::OnMembersChanged() {
   for (const gossip::Member* const member : members.others()) {
     if (member->is_reachable()) peers_.try_emplace(member->node_id());
   }
+}
+
+void Repairer::OnNewEpoch() {
+  if (catch_up_.has_value()) state_.plan.Postpone(catch_up_->node_id(), absl::InfinitePast());
+  Finish(catch_up_, {});
+  merger_.reset();
+  pooled_.clear();
+}
+
+bool Repairer::IsComparable(const absl::optional<gossip::Standing>& theirs,
+                            const gossip::Standing& own) const {
+  const gossip::Membership& here = *own.membership;
+  if (here.is_stale || state_.is_merging || !seating_.CheckAdded().ok() ||
+      !seating_.CheckNotRemoved().ok())
+    return false;
+  if (!theirs.has_value() || !theirs->membership.has_value()) return true;
+  const gossip::Membership& there = *theirs->membership;
+  const bool is_member =
+      state_.roster.IsReachedBy(*theirs) || here.epoch == 0 || !here.is_recovering;
+  return is_member && !there.is_stale && there.epoch == here.epoch &&
+         there.floor.IsLevelWith(here.floor);
 }
 
 void Repairer::OnExchanged(const ExchangeRootsResponse& own, const ExchangeRootsResponse& theirs,
@@ -65,6 +117,9 @@ void Repairer::OnExchanged(const ExchangeRootsResponse& own, const ExchangeRoots
     verdict = peer.judge.Judge(*own.standing, *theirs.standing, state_.roster,
                                state_.store.ledger(), now, state_.interval());
   }
+  const bool is_seated = IsSeated(state_.members().Find(node_id)->role);
+  if (!is_seated || !IsComparable(theirs.standing, *own.standing))
+    verdict = {.is_traffic = true, .needs_tree = false};
   if (is_equal && theirs.standing.has_value()) {
     verdict.needs_tree = false;
     peer.judge.OnCompared(now);
@@ -87,18 +142,75 @@ void Repairer::Take(gossip::AuditAction action, gossip::NodeId node_id, absl::Ti
 }
 
 void Repairer::BeginCatchUp(absl::Time now) {
-  if (catch_up_.has_value()) return;
-  absl::optional<gossip::NodeId> source =
-      state_.plan.NextHealer(state_.store.is_damaged(), now, state_.interval());
-  const auto purpose = source.has_value() ? Repair::Purpose::kHealing : Repair::Purpose::kCatchUp;
-  if (!source.has_value()) source = state_.plan.Next(now);
+  if (catch_up_.has_value() || merger_.has_value() || !seating_.CheckNotRemoved().ok()) return;
+  if (state_.own.is_stale) return BeginFullRepair(now);
+  if (state_.is_merging) return;
+  if (const auto healer =
+          state_.plan.NextHealer(state_.store.is_damaged(), now, state_.interval())) {
+    return Begin(*healer, Repair::Purpose::kHealing, now);
+  }
+  if (const auto source = state_.plan.Next(now)) Begin(*source, Repair::Purpose::kCatchUp, now);
+}
+
+void Repairer::BeginFullRepair(absl::Time now) {
+  const base::Hlc floor = state_.own.floor.hlc;
+  if (state_.epoch.number == 0 || floor != state_.store.floors().heard_hlc()) return;
+  bool has_source = false;
+  for (const auto& [node_id, peer] : state_.roster.present()) {
+    if (!state_.roster.IsInEpoch(peer)) continue;
+    const gossip::Membership& theirs = *peer.standing.membership;
+    if (theirs.is_stale || theirs.floor.hlc != floor) continue;
+    has_source = true;
+    state_.plan.Require(node_id);
+  }
+  const auto pool = has_source ? absl::nullopt : FindPool();
+  if (pool.has_value() && std::all_of(pool->begin(), pool->end(), [this](gossip::NodeId each) {
+        return pooled_.contains(each);
+      })) {
+    state_.store.ledger().set_stable(floor);
+    state_.store.ledger().Raise({floor, gossip::kEveryActor});
+    state_.has_pooled = state_.has_changed = true;
+    return state_.EndMerging();
+  }
+  for (const gossip::NodeId voter : pool.value_or(std::vector<gossip::NodeId>())) {
+    if (!pooled_.contains(voter)) state_.plan.Require(voter);
+  }
+  const absl::optional<gossip::NodeId> source = state_.plan.NextRequired(now);
   if (!source.has_value()) return;
-  catch_up_.emplace(&state_, *source, purpose, now);
+  if (!has_source) return Begin(*source, Repair::Purpose::kPooling, now);
+  state_.is_merging ? static_cast<void>(merger_.emplace(&state_, *source))
+                    : Begin(*source, Repair::Purpose::kFull, now);
+}
+
+absl::optional<std::vector<gossip::NodeId>> Repairer::FindPool() const {
+  if (!state_.roster.is_voter() || state_.own.is_recovering) return absl::nullopt;
+  std::vector<gossip::NodeId> voters;
+  for (const gossip::Member* const member : state_.members().others()) {
+    if (member->role != gossip::MemberRole::kVoter) continue;
+    const gossip::Roster::Peer* const peer = state_.roster.Find(*member);
+    if (peer == nullptr || !state_.roster.IsInEpoch(*peer)) return absl::nullopt;
+    const gossip::Membership& theirs = *peer->standing.membership;
+    if (!theirs.is_stale || theirs.floor.hlc != state_.own.floor.hlc) return absl::nullopt;
+    voters.push_back(member->node_id());
+  }
+  return voters;
+}
+
+void Repairer::Begin(gossip::NodeId source, Repair::Purpose purpose, absl::Time now) {
+  catch_up_.emplace(&state_, source, purpose, now);
   catch_up_round_ = state_.round.number();
+  source_ = gossip::Believed(state_.roster, *state_.roster.Find(source));
 }
 
 void Repairer::EndCatchUp(const Repair::Outcome& outcome, absl::Time now) {
   const gossip::NodeId node_id = catch_up_->node_id();
+  if (IsScopeChange(outcome.error)) {
+    // Nothing has failed. What the two nodes tell each other next lets them go on.
+    state_.plan.Postpone(node_id, now + kScopePause);
+    retry_at_ = now + kScopePause;
+    standings_.TellAll();
+    return Finish(catch_up_, {});
+  }
   state_.plan.OnEnded(node_id, outcome.error.ok() ? outcome.shortfall : outcome.error, now,
                       state_.interval());
   if (!outcome.shortfall.ok()) state_.arrival.OnExhausted(node_id);
@@ -106,7 +218,12 @@ void Repairer::EndCatchUp(const Repair::Outcome& outcome, absl::Time now) {
     peers_.at(node_id).held_back_record_count = catch_up_->traffic().held_back_record_count;
   }
   if (!outcome.has_marks) return Finish(catch_up_, {.failed_repair_count = 1});
-  state_.round.OnCaughtUp(node_id, catch_up_round_);
+  if (catch_up_->purpose() == Repair::Purpose::kPooling) {
+    pooled_.insert(node_id);
+  } else {
+    state_.round.OnCaughtUp(node_id, catch_up_round_);
+    seating_.OnCaughtUp(*state_.members().Find(node_id), source_, outcome.closed, now);
+  }
   standings_.TellAll();
   // One that finds nothing to fetch, as most do after a start, has repaired nothing.
   const uint64_t count = catch_up_->traffic().received_record_count > 0 ? 1 : 0;
@@ -124,6 +241,7 @@ void Repairer::EndAudit(Peer& peer, const Repair::Outcome& outcome, absl::Time n
     NoteDifferenceEnded(peer.agreement.OnRepaired(peer.audit->began_at(), now));
   }
   if (outcome.has_marks) standings_.TellAll();
+  if (IsScopeChange(outcome.error)) return Finish(peer.audit, {});
   peer.audit_error = outcome.error;
   peer.held_back_record_count = peer.audit->traffic().held_back_record_count;
   if (!outcome.error.ok()) return Finish(peer.audit, {.failed_repair_count = 1});

@@ -7,6 +7,8 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
+#include <vector>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/status/status.h"
@@ -17,13 +19,16 @@
 #include "gossip/agreement.h"
 #include "gossip/gossip.h"
 #include "gossip/marks/audit.h"
+#include "gossip/marks/standing.h"
 #include "gossip/members.h"
 #include "gossip/node_summary.h"
 #include "node/replica/calls.h"
+#include "node/replica/merger.h"
 #include "node/replica/peer_messages.h"
 #include "node/replica/protocol_state.h"
 #include "node/replica/repair.h"
 #include "node/replica/replica_types.h"
+#include "node/replica/seating.h"
 #include "node/replica/standing_exchange.h"
 
 namespace slipstream::node {
@@ -31,13 +36,15 @@ namespace slipstream::node {
 // Not thread-safe but for the methods that say so; owned by ReplicaProtocol.
 class Repairer {
  public:
-  // Both must outlive this object.
-  Repairer(ProtocolState* state, StandingExchange* standings);
+  // All must outlive this object.
+  Repairer(ProtocolState* state, StandingExchange* standings, Seating* seating);
 
   // Takes each repair a step further.
   void Advance(const Moment& moment);
   absl::Time next_tick() const;
   void OnMembersChanged();
+  // Ends the catch-up: what it has found is of the last epoch. An audit ends at its next call.
+  void OnNewEpoch();
 
   // This node has exchanged roots with a member, which is reachable: begins an audit if one is due.
   void OnExchanged(const ExchangeRootsResponse& own, const ExchangeRootsResponse& theirs,
@@ -67,6 +74,14 @@ class Repairer {
     uint64_t held_back_record_count = 0;  // In the last repair.
   };
 
+  // Begins what a stale node needs next: its merger, a full repair, or pooling.
+  void BeginFullRepair(absl::Time now);
+  // Returns the other voters if all of them are present and stale.
+  absl::optional<std::vector<gossip::NodeId>> FindPool() const;
+  void Begin(gossip::NodeId source, Repair::Purpose purpose, absl::Time now);
+  // Whether a difference of roots with `theirs` can mean anything.
+  bool IsComparable(const absl::optional<gossip::Standing>& theirs,
+                    const gossip::Standing& own) const;
   void EndCatchUp(const Repair::Outcome& outcome, absl::Time now);
   void EndAudit(Peer& peer, const Repair::Outcome& outcome, absl::Time now);
   // Counts what `repair` has moved, beside `counts`, and destroys it. Does nothing if there is
@@ -76,9 +91,14 @@ class Repairer {
 
   ProtocolState& state_;
   StandingExchange& standings_;
+  Seating& seating_;
   std::map<gossip::NodeId, Peer> peers_;
   absl::optional<Repair> catch_up_;
-  uint64_t catch_up_round_ = 0;  // Round::number when it began.
+  uint64_t catch_up_round_ = 0;                   // Round::number when it began.
+  gossip::Membership source_;                     // What its member had told then.
+  absl::Time retry_at_ = absl::InfiniteFuture();  // Of one that has ended with its scope.
+  absl::optional<Merger> merger_;
+  std::set<gossip::NodeId> pooled_;  // In this epoch.
 
   base::DurationHistogram difference_durations_;
   mutable absl::Mutex mutex_;

@@ -1,15 +1,26 @@
 #include "node/replica/replica.h"
 
 #include <algorithm>
+#include <memory>
+#include <string>
 #include <utility>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "absl/time/time.h"
 #include "base/key_id.h"
 #include "base/status_macros.h"
+#include "base/version.h"
+#include "gossip/contact.h"
 #include "gossip/node_check.h"
+#include "node/replica/cluster_view.h"
 #include "node/replica/peer_answer.h"
 #include "node/replica/push_queue.h"
+#include "node/store/replica_store.h"
+#include "node/store/scope.h"
+#include "node/store/write_order.h"
+#include "storage/engine.h"
 
 namespace slipstream::node {
 namespace {
@@ -20,11 +31,17 @@ constexpr size_t kMessageBytesMin = 4096;
 constexpr size_t kBucketsPerScrub = 16;
 // How long a call waits for its level while a member has just come.
 constexpr absl::Duration kFormingWaitMax = absl::Milliseconds(1500);
+// With less time left, it no longer waits for the members to get ready in a new epoch.
+constexpr absl::Duration kChangingWaitMin = absl::Milliseconds(50);
 
 absl::Status ValidateOptions(const ReplicaOptions& options) {
   if (options.gossip_interval <= absl::ZeroDuration()) {
     return absl::InvalidArgumentError(absl::StrCat(
         "gossip_interval ", absl::FormatDuration(options.gossip_interval), " must be above 0"));
+  }
+  if (options.expired_grace <= absl::ZeroDuration()) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "expired_grace ", absl::FormatDuration(options.expired_grace), " must be above 0"));
   }
   if (options.message_bytes_max < kMessageBytesMin) {
     return absl::InvalidArgumentError(absl::StrCat("message_bytes_max ", options.message_bytes_max,
@@ -37,18 +54,31 @@ absl::Status ValidateOptions(const ReplicaOptions& options) {
 
 Replica::Replica(const ReplicaOptions& options, std::unique_ptr<ReplicaStore> store,
                  base::Random* rng)
-    : options_(options), store_(std::move(store)), protocol_(store_.get(), options_, rng) {}
+    : options_(options),
+      store_(std::move(store)),
+      protocol_(store_.get(), options_, rng, [this](const storage::Record& record, absl::Time now) {
+        storage::Lsn lsn = 0;
+        return Transact({{.kind = storage::Precondition::Kind::kVersion,
+                          .key = record.key,
+                          .version = record.version}},
+                        {{.key = record.key,
+                          .value = record.value,
+                          .expires_at_ms = record.expires_at_ms}},
+                        now, &lsn)
+            .status();
+      }) {}
 
 absl::StatusOr<std::unique_ptr<Replica>> Replica::Open(storage::FileSystem* fs,
                                                        absl::string_view directory,
                                                        const ReplicaOptions& options,
                                                        base::Random* rng) {
   SLIP_RETURN_IF_ERROR(ValidateOptions(options));
-  storage::Options storage_options = options.storage;
-  storage_options.actor_change = storage::ActorChange::kAlways;
-  SLIP_ASSIGN_OR_RETURN(
-      std::unique_ptr<ReplicaStore> store,
-      ReplicaStore::Open(fs, directory, storage_options, options.push_queue_bytes_max, rng));
+  StoreOptions store_options{.storage = options.storage,
+                             .waiting_bytes_max = options.push_queue_bytes_max,
+                             .expired_grace = options.expired_grace};
+  store_options.storage.actor_change = storage::ActorChange::kAlways;
+  SLIP_ASSIGN_OR_RETURN(std::unique_ptr<ReplicaStore> store,
+                        ReplicaStore::Open(fs, directory, store_options, rng));
   return std::unique_ptr<Replica>(new Replica(options, std::move(store), rng));
 }
 
@@ -132,8 +162,7 @@ absl::StatusOr<PeerResponse> Replica::Answer(PeerRequest request, absl::Time now
                                              const PeerCaller& caller) {
   // In the words of the caller, who shows them.
   SLIP_RETURN_IF_ERROR(gossip::CheckCluster(engine().cluster_name(), caller.cluster_name));
-  SLIP_ASSIGN_OR_RETURN(PeerResponse response,
-                        protocol_.Answer(std::move(request), caller.node_id, now));
+  SLIP_ASSIGN_OR_RETURN(PeerResponse response, protocol_.Answer(std::move(request), caller, now));
   // After the state was read: whatever is in the response had been appended by now. A record that a
   // push did not need to apply may be there and not be durable, so this holds for pushes, too.
   *lsn = store_->ExposedLsn();
@@ -151,15 +180,20 @@ void Replica::Admit(gossip::Token token, gossip::Level level, absl::Duration tim
   if (const absl::Status status = CheckVersions(); !status.ok()) return done(status);
   const absl::Status refusal = CheckLevel(level);
   if (refusal.ok()) {
-    auto go_on = [this, level, done = std::move(done)](const absl::Status& status, auto) mutable {
-      done(status.ok() ? CheckLevel(level) : status);
+    auto go_on = [this, level, timeout, done = std::move(done)](const absl::Status& status,
+                                                                auto) mutable {
+      status.ok() ? Admit({}, level, timeout / 2, std::move(done)) : done(status);
     };
     return Await({.token = std::move(token), .timeout = timeout, .done = std::move(go_on)});
   }
-  if (!protocol_.view()->is_forming) return done(refusal);
-  const absl::Duration grace = std::min(timeout / 2, kFormingWaitMax);
+  const std::shared_ptr<const ClusterView> view = protocol_.view();
+  const bool is_changing = view->is_changing && timeout >= kChangingWaitMin;
+  if (!view->removal.ok() || (!view->is_forming && !is_changing)) return done(refusal);
+  const absl::Duration grace = is_changing ? timeout / 2 : std::min(timeout / 2, kFormingWaitMax);
   auto try_again = [=, this, done = std::move(done)](const absl::Status&, auto) mutable {
-    if (const absl::Status status = CheckLevel(level); !status.ok()) return done(status);
+    const absl::Status status = CheckLevel(level);
+    const bool waits_on = protocol_.view()->is_changing && timeout >= 2 * kChangingWaitMin;
+    if (!status.ok() && !waits_on) return done(status);
     Admit(std::move(token), level, timeout - grace, std::move(done));
   };
   Await({.level = level, .timeout = grace, .done = std::move(try_again)});
@@ -167,7 +201,9 @@ void Replica::Admit(gossip::Token token, gossip::Level level, absl::Duration tim
 
 absl::StatusOr<std::unique_ptr<QuorumRead>> Replica::Read(QuorumReadOptions options) {
   const std::shared_ptr<const ClusterView> view = protocol_.view();
-  SLIP_RETURN_IF_ERROR(view->Check(options.level));
+  if (const absl::Status& refusal = view->Check(options.level); !refusal.ok()) {
+    return view->is_changing ? ScopeChanged(refusal.message()) : refusal;
+  }
   return std::make_unique<QuorumRead>(store_.get(), view->voters, std::move(options),
                                       LimitsOf(options_));
 }
@@ -186,7 +222,11 @@ absl::StatusOr<absl::optional<gossip::Token>> Replica::TokenOfAll(const gossip::
 
 absl::Status Replica::Close() {
   // If it fails, so does Close.
-  if (engine().Flush(storage::Engine::FlushMode::kSync).ok()) store_->keeper().Save();
+  if (engine().Flush(storage::Engine::FlushMode::kSync).ok()) {
+    store_->keeper().Save();
+    // An older file claims less.
+    store_->floors().Save().IgnoreError();
+  }
   return engine().Close();
 }
 
@@ -205,6 +245,18 @@ absl::StatusOr<ScrubStep> Replica::Scrub() {
   step.tree_difference_count = verified.difference_count;
   tree_difference_count_.fetch_add(verified.difference_count, std::memory_order_relaxed);
   return step;
+}
+
+std::string Replica::VoteProblem() const {
+  const std::shared_ptr<const ClusterView> view = protocol_.view();
+  const std::string doubt = InWords(store_->ledger().doubt());
+  const bool is_voter = view->epoch.role == gossip::MemberRole::kVoter;
+  if (!has_peers() || !is_voter || doubt.empty()) return "";
+  return absl::StrCat(doubt, "; the node counts for no quorum until ",
+                      view->epoch.number != 0
+                          ? "a majority of the voters has admitted it, and it has caught up"
+                          : "it has caught up with every member: start them all, with the same "
+                            "--peers and no damaged keys");
 }
 
 RepairStats Replica::repair_stats() const {
@@ -231,9 +283,11 @@ absl::Status Replica::CheckClock(absl::Time now) const {
 absl::StatusOr<storage::WriteResult> Replica::WriteInOrder(
     absl::Span<const storage::Mutation> mutations, storage::Atomicity atomicity,
     absl::FunctionRef<absl::StatusOr<storage::WriteResult>()> write) {
-  const base::Hlc floor = engine().last_hlc();
-  store_->order().Begin(floor);
-  absl::StatusOr<storage::WriteResult> result = write();
+  const base::Hlc last_hlc = engine().last_hlc();
+  store_->order().Begin(last_hlc);
+  // Asked only now: a member that takes over from a removed node waits for the writes under way.
+  absl::StatusOr<storage::WriteResult> result =
+      protocol_.is_removed() ? protocol_.view()->removal : write();
   if (result.ok()) result->lsn = store_->ReleaseLsn(result->lsn);
   PushBatch batch;
   if (result.ok() && !result->versions.empty()) {
@@ -249,7 +303,7 @@ absl::StatusOr<storage::WriteResult> Replica::WriteInOrder(
     batch.after = result->versions.front().hlc - 1;
     batch.through = result->versions.back().hlc;
   }
-  store_->order().End(floor, std::move(batch), [this](PushBatch released) {
+  store_->order().End(last_hlc, std::move(batch), [this](PushBatch released) {
     store_->ledger().Raise({released.through, engine().actor()}, store_->keeper().base());
     if (protocol_.pusher().is_wanted())
       protocol_.pusher().Push(std::make_shared<const PushBatch>(std::move(released)));

@@ -121,12 +121,14 @@ class Replica {
   void Await(gossip::Wait wait) { protocol_.waiter().Await(std::move(wait)); }
   // From now on no wait lasts longer than `timeout` and two round trips to the farthest member.
   void LimitWaits(absl::Duration timeout) { protocol_.waiter().LimitWaits(timeout); }
-  // As Roster::Check and CheckVersions. ONE can always be had.
+  // As Roster::Check and CheckVersions. ONE can be had unless the node was removed.
   absl::Status CheckLevel(gossip::Level level) const {
+    if (protocol_.is_removed()) return protocol_.view()->removal;
     return level == gossip::Level::kOne ? absl::OkStatus() : protocol_.view()->Check(level);
   }
   absl::Status CheckVersions() const { return protocol_.view()->versions; }
-  // Begins a read above ONE, which the replica must outlive. Errors as CheckLevel.
+  // Begins a read above ONE, which the replica must outlive. Errors as CheckLevel, and
+  // ABORTED (SCOPE_CHANGED) while the members enter a new epoch.
   absl::StatusOr<std::unique_ptr<QuorumRead>> Read(QuorumReadOptions options);
   // Returns a token for all that was read up to now, and raises `lsn` to what it speaks of. After a
   // crash that takes the survey. It waits for that if `given`, the client's, is not empty; else it
@@ -134,11 +136,15 @@ class Replica {
   absl::StatusOr<absl::optional<gossip::Token>> TokenOfAll(const gossip::Token& given,
                                                            storage::Lsn* lsn);
   // Why this node counts for no quorum, in words; empty if it does.
-  std::string VoteProblem() const { return has_peers() ? InWords(store_->ledger().doubt()) : ""; }
+  std::string VoteProblem() const;
   // This node's, now.
   gossip::Standing standing() const { return protocol_.standings().Own(store_->ledger().heads()); }
-  // One bounded step of background work, as LedgerKeeper::Step; some times a second.
-  absl::StatusOr<bool> KeepMarks(absl::Duration steady) { return store_->KeepMarks(steady); }
+  // One bounded step of background work, as ReplicaStore::KeepMarks; some times a second.
+  absl::StatusOr<bool> KeepMarks(absl::Duration steady, absl::Time wall) {
+    return store_->KeepMarks(steady, wall);
+  }
+  // Carries `change` out, or plans it, and ends it as one of the answers of an Outbox.
+  void ChangeMembers(MemberChange change) { protocol_.changer().Request(std::move(change)); }
 
   // Protocol path. Not thread-safe among themselves: one owner. `now` never goes back.
 
@@ -152,9 +158,8 @@ class Replica {
   void NoteClockLead(absl::Duration lead) { protocol_.NoteClockLead(lead); }
   // Says where this node listens, for peers that do not know it.
   void NoteListening(std::string endpoint) { protocol_.roots().NoteListening(std::move(endpoint)); }
-  // Makes `endpoints`, as ReplicaOptions::peers, the peers; call Tick soon. Nothing changes for one
-  // that stays. One that goes is forgotten with its repairs and its queued writes, and replies to
-  // its calls are ignored, also if it has been added again since.
+  // Makes `endpoints` the list of ReplicaOptions::peers; call Tick soon. A peer that goes is
+  // forgotten with its repairs and its queued writes, and replies to its calls are ignored.
   void SetPeers(const std::vector<std::string>& endpoints, absl::Time now) {
     protocol_.SetPeers(endpoints, now);
   }

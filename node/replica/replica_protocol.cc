@@ -1,17 +1,34 @@
 #include "node/replica/replica_protocol.h"
 
 #include <algorithm>
+#include <memory>
+#include <string>
+#include <tuple>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "absl/types/optional.h"
+#include "base/error_reason.h"
+#include "base/random.h"
+#include "base/status_macros.h"
 #include "base/version.h"
 #include "gossip/clock_check.h"
 #include "gossip/marks/level.h"
 #include "gossip/marks/majority_view.h"
+#include "gossip/marks/standing.h"
+#include "gossip/members/epoch.h"
 #include "merkle/reconcile_message.h"
+#include "node/replica/cluster_view.h"
+#include "node/replica/epoch_report.h"
 #include "node/replica/peer_answer.h"
+#include "node/replica/peer_messages.h"
+#include "node/replica/protocol_state.h"
+#include "node/store/replica_store.h"
+#include "node/store/scope.h"
 
 namespace slipstream::node {
 namespace {
@@ -27,7 +44,13 @@ bool IsNoNews(const gossip::Standing& before, const gossip::Standing& after) {
     return left.node_id == right.node_id && left.is_reachable == right.is_reachable &&
            left.is_rolled_back == right.is_rolled_back;
   };
-  return before.votes == after.votes && before.member_count == after.member_count &&
+  const auto place_of = [](const gossip::Membership& each) {
+    return std::tie(each.cluster_id, each.epoch, each.is_ready, each.is_recovering, each.is_stale,
+                    each.wants_added, each.wants_removed, each.floor.hlc,
+                    each.floor.expiry_horizon_ms);
+  };
+  return place_of(*before.membership) == place_of(*after.membership) &&
+         before.votes == after.votes && before.member_count == after.member_count &&
          std::equal(before.others.begin(), before.others.end(), after.others.begin(),
                     after.others.end(), is_same);
 }
@@ -35,14 +58,16 @@ bool IsNoNews(const gossip::Standing& before, const gossip::Standing& after) {
 }  // namespace
 
 ReplicaProtocol::ReplicaProtocol(ReplicaStore* store, const ReplicaOptions& options,
-                                 base::Random* rng)
-    : state_{.store = *store, .options = options, .rng = *rng} {
+                                 base::Random* rng, decltype(ProtocolState::rewrite) rewrite)
+    : state_{.store = *store, .options = options, .rng = *rng, .rewrite = std::move(rewrite)} {
   SetPeers(options.peers, absl::InfinitePast());
 }
 
 void ReplicaProtocol::Tick(absl::Time now, Outbox& outbox) {
   // Cleared before anything is looked at: what comes meanwhile sets it again.
   state_.is_tick_due = false;
+  epochs_.Tick(now);
+  changer_.Tick(now);
   roots_.Tick(now);
   standings_.Tick();
   waiter_.Tick(now);
@@ -53,7 +78,7 @@ absl::Time ReplicaProtocol::next_tick() const {
   // As after SetPeers. A node without peers has no exchange that would bring the review about.
   if (state_.has_changed) return absl::InfinitePast();
   return std::min({roots_.next_tick(), standings_.next_tick(), repairer_.next_tick(),
-                   state_.waits.next_deadline(), state_.arrival.next_review()});
+                   state_.waits.next_deadline(), next_review()});
 }
 
 void ReplicaProtocol::OnReply(CallId call_id, absl::StatusOr<PeerResponse> response,
@@ -64,8 +89,8 @@ void ReplicaProtocol::OnReply(CallId call_id, absl::StatusOr<PeerResponse> respo
 }
 
 void ReplicaProtocol::SetPeers(const std::vector<std::string>& endpoints, absl::Time now) {
-  state_.gossiper.SetEndpoints(endpoints);
-  OnMembersChanged();
+  seating_.SetPeers(endpoints, now);
+  state_.has_changed = true;
   state_.newcomers.Tick(now);
   Publish(now);
 }
@@ -76,13 +101,22 @@ void ReplicaProtocol::OnMembersChanged() {
   standings_.OnMembersChanged();
   pusher_.OnMembersChanged();
   repairer_.OnMembersChanged();
+  epochs_.OnMembersChanged();
   state_.has_changed = true;
+}
+
+bool ReplicaProtocol::Enter(const gossip::Epoch& epoch, absl::Time now) {
+  if (!seating_.Enter(epoch, now)) return false;
+  repairer_.OnNewEpoch();
+  pusher_.OnMembersChanged();
+  Publish(now);
+  return true;
 }
 
 void ReplicaProtocol::Advance(absl::Time now, Outbox& outbox) {
   state_.last_meeting = std::min(state_.last_meeting, now);
   pusher_.Advance();
-  if (now >= state_.arrival.next_review()) state_.has_changed = true;
+  if (now >= next_review()) state_.has_changed = true;
   // The review comes first, as a step of a repair may take long. A repair that ends calls for
   // another.
   do {
@@ -91,31 +125,50 @@ void ReplicaProtocol::Advance(absl::Time now, Outbox& outbox) {
   } while (state_.has_changed);
   waiter_.Advance(now, outbox.answers);
   standings_.Advance(now);
+  changer_.MoveTo(outbox.answers);
+  if (auto contacts = seating_.TakeContacts()) outbox.contacts = std::move(contacts);
   state_.calls.MoveTo(outbox);
   state_.store.feed().Wake();
 }
 
 void ReplicaProtocol::Review(absl::Time now) {
   state_.newcomers.Tick(now);
+  state_.own_endpoint = roots_.OwnEndpoint();
+  seating_.Review(now);
   state_.round.Review(now, state_.newcomers.any() ? absl::InfiniteDuration()
                                                   : kOrphanIntervals * state_.interval());
   repairer_.BeginCatchUp(now);
   state_.arrival.Review(now);
   Publish(now);
+  // After that, as this node votes on its own proposal by what it has published.
+  changer_.Review(now);
 }
 
 void ReplicaProtocol::Publish(absl::Time now) {
   const gossip::Roster& roster = state_.roster;
   ClusterView view{.newcomers = state_.newcomers.List(),
                    .awaited = roster.member_count() == 1 ? "" : state_.arrival.awaited(),
-                   .voters = {.member_count = roster.member_count(), .has_self = roster.votes()},
+                   .voters = {.member_count = roster.voter_count(),
+                              .has_self = roster.votes(),
+                              .scope = state_.scope()},
                    .versions = roster.CheckVersions(),
                    .levels = {absl::OkStatus(), roster.Check(gossip::Level::kQuorum),
                               roster.Check(gossip::Level::kAll)},
                    .is_forming = now < state_.last_meeting + kFormingTime,
+                   .is_changing = seating_.IsChanging(now),
+                   .removal = seating_.CheckNotRemoved(),
+                   .epoch = ReportEpoch(state_, seating_, changer_.MakeOutlook(now), now),
                    .standing = OwnStanding(),
                    .repairs_with = state_.gossiper.RepairsWith()};
+  for (const gossip::Seat& seat : state_.epoch.seats) view.writers.insert(seat.node_id);
+  const std::vector<std::string> unknown = state_.book.Unknown();
   for (const gossip::Member& member : state_.members().all()) {
+    if (IsSeated(member.role)) {
+      view.writers.insert(member.node_id());
+    } else if (!member.is_self &&
+               std::count(unknown.begin(), unknown.end(), member.endpoint) == 0) {
+      continue;
+    }
     view.members.push_back(StateOf(member, now));
     view.round_trip_max = std::max(view.round_trip_max, member.round_trip);
     const gossip::Roster::Peer* const peer = roster.Find(member);
@@ -124,11 +177,14 @@ void ReplicaProtocol::Publish(absl::Time now) {
     }
   }
   PublishClockError(view.members);
-  state_.store.ledger().set_alone(state_.members().others().empty() && !state_.newcomers.any());
+  state_.store.ledger().set_alone(state_.members().others().empty() && view.removal.ok() &&
+                                  !state_.newcomers.any());
   state_.store.keeper().set_others(view.standing.others);
   state_.store.feed().SetView(gossip::ViewOf(roster));
   if (!IsNoNews(state_.view.Get()->standing, view.standing)) standings_.TellAll();
+  const bool is_removed = !view.removal.ok();
   state_.view.Set(std::move(view));
+  is_removed_ = is_removed;
 }
 
 void ReplicaProtocol::PublishClockError(const std::vector<MemberState>& members) {
@@ -152,6 +208,7 @@ MemberState ReplicaProtocol::StateOf(const gossip::Member& member, absl::Time no
                     .last_seen = member.last_seen,
                     .error = member.error,
                     .clock_ahead = roots_.ClockAhead(member)};
+  ReportSeat(state_, member, state);
   if (state_.members().Find(member.node_id()) == &member) {
     repairer_.Describe(member, state);
     // Its greatest HLC tells until when its records are held back.
@@ -172,27 +229,70 @@ gossip::Standing ReplicaProtocol::OwnStanding() const {
   return {.node_id = store.engine().node_id(),
           .actor = store.engine().actor(),
           .opened_lsn = store.keeper().opened_lsn(),
-          .votes = store.ledger().votes(),
+          .votes = state_.roster.has_epoch() ? state_.roster.votes() : store.ledger().votes(),
           .was_rolled_back = standings_.was_rolled_back(),
           .is_catching_up = repairer_.is_catching_up(),
           .needs_repair = state_.plan.IsStuck(),
           .has_newcomers = state_.newcomers.any(),
           .member_count = static_cast<uint32_t>(state_.roster.member_count()),
-          .others = state_.roster.Others()};
+          .others = state_.roster.Others(),
+          .membership = state_.own};
 }
 
-absl::StatusOr<PeerResponse> ReplicaProtocol::Answer(PeerRequest request, gossip::NodeId caller,
+absl::StatusOr<PeerResponse> ReplicaProtocol::Answer(PeerRequest request, const PeerCaller& caller,
                                                      absl::Time wall) {
-  ReplicaStore& store = state_.store;
-  const PeerAnswerLimits limits = LimitsOf(state_.options);
   if (const auto* exchange = std::get_if<ExchangeRootsRequest>(&request)) {
     return roots_.Answer(*exchange, wall);
   }
   if (const auto* ask = std::get_if<AskStandingRequest>(&request)) {
-    return standings_.Answer(caller, *ask);
+    return standings_.Answer(caller.node_id, *ask);
   }
+  if (const auto* choose = std::get_if<ChooseEpochRequest>(&request))
+    return epochs_.Answer(*choose);
+
+  // Before and after: an answer is then true of one epoch, and one floor.
+  const bool is_push = std::holds_alternative<PushRecordsRequest>(request);
+  SLIP_RETURN_IF_ERROR(CheckCaller(caller, is_push));
+  if (state_.store.scope().epoch == 0)
+    SLIP_RETURN_IF_ERROR(state_.store.members().NoteUnsettledPeer());
+  SLIP_ASSIGN_OR_RETURN(PeerResponse response, AnswerInScope(std::move(request), caller, wall));
+  SLIP_RETURN_IF_ERROR(CheckCaller(caller, is_push));
+  return response;
+}
+
+absl::Status ReplicaProtocol::CheckCaller(const PeerCaller& caller, bool is_push) const {
+  const std::shared_ptr<const ClusterView> view = state_.view.Get();
+  if (caller.scope.has_value()) {
+    const Scope& scope = *caller.scope;
+    SLIP_RETURN_IF_ERROR(state_.store.CheckScope(scope));
+    if (scope.epoch != view->epoch.number) return ScopeChanged("this node is entering the epoch");
+    if (scope.floor.has_value() && !scope.pools && state_.store.floors().is_stale())
+      return ScopeChanged("this node is stale");
+  }
+  if (!is_push) return absl::OkStatus();
+  if (state_.is_merging) return ScopeChanged("this node has yet to merge its keys");
+  SLIP_RETURN_IF_ERROR(view->removal);
+  // Version 0.1.0 does not say who calls.
+  if (view->epoch.number == 0 || caller.node_id == 0 || view->writers.contains(caller.node_id))
+    return absl::OkStatus();
+  return base::WithReason(
+      absl::FailedPreconditionError("it takes no records from a node that is not a member; add "
+                                    "this one with `slipctl member add`"),
+      gossip::kReasonNotAMember);
+}
+
+absl::StatusOr<PeerResponse> ReplicaProtocol::AnswerInScope(PeerRequest request,
+                                                            const PeerCaller& caller,
+                                                            absl::Time wall) {
+  ReplicaStore& store = state_.store;
+  PeerAnswerLimits limits = LimitsOf(state_.options);
+  limits.scope = caller.scope;
+  // Before any entry is looked at.
+  const std::shared_ptr<const ClusterView> view = state_.view.Get();
   if (const auto* list = std::get_if<ListChangesRequest>(&request)) {
-    return AnswerListChanges(store, *list, limits);
+    SLIP_ASSIGN_OR_RETURN(ListChangesResponse page, AnswerListChanges(store, *list, limits));
+    if (!view->standing.membership->is_ready) page.closed = 0;
+    return page;
   }
   if (const auto* reconcile = std::get_if<merkle::ReconcileRequest>(&request)) {
     return AnswerReconcile(store, *reconcile, limits);
@@ -201,11 +301,13 @@ absl::StatusOr<PeerResponse> ReplicaProtocol::Answer(PeerRequest request, gossip
     return AnswerFetchRecords(store, *fetch, limits);
   }
   if (const auto* read = std::get_if<ReadVersionsRequest>(&request)) {
-    return AnswerReadVersions(store, *read);
+    SLIP_ASSIGN_OR_RETURN(ReadVersionsResponse versions, AnswerReadVersions(store, *read));
+    if (view->epoch.number != 0) versions.votes = versions.votes && view->standing.votes;
+    return versions;
   }
   absl::StatusOr<PushRecordsResponse> pushed =
       AnswerPushRecords(store, std::get<PushRecordsRequest>(std::move(request)), limits, wall);
-  if (pushed.ok()) pusher_.OnReceived(caller, *pushed);
+  if (pushed.ok()) pusher_.OnReceived(caller.node_id, *pushed);
   waiter_.OnMarksRisen();
   store.feed().Wake();
   return pushed;

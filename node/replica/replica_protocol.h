@@ -1,31 +1,38 @@
 // ReplicaProtocol: all that a replica says to its peers by itself, and answers to them.
 //
-// Each conversation is a class of its own: RootExchange, StandingExchange, Pusher and Repairer.
+// Each conversation is a class of its own: RootExchange, StandingExchange, EpochExchange, Pusher
+// and Repairer.
 // This class joins them. It takes them through each step in turn, tells them when the members have
 // changed, and shows other threads the outcome as a ClusterView.
 #ifndef SLIPSTREAM_NODE_REPLICA_REPLICA_PROTOCOL_H_
 #define SLIPSTREAM_NODE_REPLICA_REPLICA_PROTOCOL_H_
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <memory>
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "base/random.h"
 #include "gossip/marks/standing.h"
 #include "gossip/members.h"
+#include "gossip/members/epoch.h"
 #include "gossip/node_summary.h"
 #include "node/replica/calls.h"
 #include "node/replica/cluster_view.h"
+#include "node/replica/epoch_exchange.h"
+#include "node/replica/member_changer.h"
 #include "node/replica/peer_messages.h"
 #include "node/replica/protocol_state.h"
 #include "node/replica/pusher.h"
 #include "node/replica/repairer.h"
 #include "node/replica/replica_types.h"
 #include "node/replica/root_exchange.h"
+#include "node/replica/seating.h"
 #include "node/replica/standing_exchange.h"
 #include "node/replica/waiter.h"
 #include "node/store/replica_store.h"
@@ -36,7 +43,8 @@ namespace slipstream::node {
 class ReplicaProtocol {
  public:
   // `store` and `rng` must outlive this object; `rng` is used by the owner's calls only.
-  ReplicaProtocol(ReplicaStore* store, const ReplicaOptions& options, base::Random* rng);
+  ReplicaProtocol(ReplicaStore* store, const ReplicaOptions& options, base::Random* rng,
+                  decltype(ProtocolState::rewrite) rewrite);
 
   // As Replica's methods of the same names.
   void Tick(absl::Time now, Outbox& outbox);
@@ -49,27 +57,39 @@ class ReplicaProtocol {
   // The rest is thread-safe; of the parts, what they say is.
 
   // Answers `caller` when the wall clock shows `wall`. Errors as those of peer_answer.h.
-  absl::StatusOr<PeerResponse> Answer(PeerRequest request, gossip::NodeId caller, absl::Time wall);
+  absl::StatusOr<PeerResponse> Answer(PeerRequest request, const PeerCaller& caller,
+                                      absl::Time wall);
 
   RootExchange& roots() { return roots_; }
   const StandingExchange& standings() const { return standings_; }
   Pusher& pusher() { return pusher_; }
   const Pusher& pusher() const { return pusher_; }
   const Repairer& repairer() const { return repairer_; }
+  MemberChanger& changer() { return changer_; }
   Waiter& waiter() { return waiter_; }
 
   std::shared_ptr<const ClusterView> view() const { return state_.view.Get(); }
   bool is_tick_due() const { return state_.is_tick_due.load(std::memory_order_acquire); }
-  // The next two are asked at each write, so they take no lock.
+  // The next three are asked at each write, so they take no lock.
   // Whether some endpoint does not lead, or is not known yet to lead, to this node.
   bool has_peers() const { return has_peers_.load(std::memory_order_relaxed); }
+  bool is_removed() const { return is_removed_.load(); }
   absl::Duration clock_error() const {
     return absl::Milliseconds(clock_error_ms_.load(std::memory_order_relaxed));
   }
 
  private:
   Moment MomentAt(absl::Time now) const { return {.now = now, .wall = now - clock_lead_}; }
+  absl::Time next_review() const {
+    return std::min({state_.arrival.next_review(), seating_.next_review(), changer_.next_review()});
+  }
   void OnMembersChanged();
+  bool Enter(const gossip::Epoch& epoch, absl::Time now);
+  // Answers a call that moves or compares records.
+  absl::StatusOr<PeerResponse> AnswerInScope(PeerRequest request, const PeerCaller& caller,
+                                             absl::Time wall);
+  // Whether `caller` may have such a call answered now.
+  absl::Status CheckCaller(const PeerCaller& caller, bool is_push) const;
   // Does what follows from all that has happened.
   void Advance(absl::Time now, Outbox& outbox);
   // Applies the rules that look at the whole cluster.
@@ -80,17 +100,25 @@ class ReplicaProtocol {
   gossip::Standing OwnStanding() const;
 
   ProtocolState state_;
-  StandingExchange standings_{&state_};
+  Seating seating_{&state_, [this] { OnMembersChanged(); }};
+  EpochExchange epochs_{
+      &state_, [this](const gossip::Epoch& epoch, absl::Time now) { return Enter(epoch, now); }};
+  MemberChanger changer_{&state_, &seating_, &epochs_};
+  StandingExchange standings_{&state_, &epochs_};
   Pusher pusher_{&state_, &standings_};
-  Repairer repairer_{&state_, &standings_};
+  Repairer repairer_{&state_, &standings_, &seating_};
   RootExchange roots_{&state_,
                       {.on_members_changed = [this] { OnMembersChanged(); },
                        .pusher = &pusher_,
                        .standings = &standings_,
-                       .repairer = &repairer_}};
+                       .repairer = &repairer_,
+                       .seating = &seating_,
+                       .epochs = &epochs_,
+                       .changer = &changer_}};
   Waiter waiter_{&state_};
   absl::Duration clock_lead_;
   std::atomic<bool> has_peers_ = false;
+  std::atomic<bool> is_removed_ = false;
   std::atomic<int64_t> clock_error_ms_ = 0;
 };
 

@@ -8,12 +8,18 @@
 #include <string>
 #include <vector>
 
+#include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
+#include "gossip/contact.h"
 #include "gossip/marks/waits.h"
+#include "gossip/members/order.h"
 #include "gossip/newcomers.h"
+#include "node/replica/epoch_view.h"
 #include "node/replica/peer_messages.h"
+#include "node/store/scope.h"
 #include "storage/entry.h"
 #include "storage/options.h"
 #include "storage/scrub_progress.h"
@@ -32,19 +38,29 @@ struct PeerCall {
   PeerRequest request;
   storage::Lsn release_lsn = 0;  // Send when durable_lsn() has reached this.
   absl::Duration timeout;
+  absl::optional<Scope> scope = {};  // As PeerCaller::scope.
 };
 
 struct Outbox {
+  // Whom the node calls from now on, if that has changed. The transport is told before the calls.
+  absl::optional<std::vector<gossip::Contact>> contacts;
   std::vector<PeerCall> calls;
-  gossip::Answers
-      answers;  // To be run when the calls are sent; they may set Replica::has_outgoing.
+  // To be run when the calls are sent; they may set Replica::has_outgoing.
+  gossip::Answers answers;
 };
 
 struct ReplicaOptions {
   std::string name;  // For people; need not be unique.
-  // Endpoints of the other members at the start, each once; Replica::SetPeers changes them. This
-  // node's own may be among them: a peer that turns out to be itself is left out.
+  // The list of --peers at the start, each endpoint once; Replica::SetPeers changes it. This node's
+  // own may be among them. What follows from the list: docs/members.md.
   std::vector<std::string> peers;
+  // Where a member listens that this node asks to add it; empty: it does not ask.
+  std::string join;
+  bool is_non_voter = false;  // It joins as one.
+  // So long a non-voter may be away before this node wants it removed.
+  absl::Duration non_voter_absence_max = absl::InfiniteDuration();
+  // So long deleted and expired keys are kept, at least: docs/collection.md.
+  absl::Duration expired_grace = absl::Hours(1);
   absl::Duration gossip_interval = absl::Seconds(1);
   absl::Duration call_timeout = absl::Seconds(5);  // Beside the way: gossip::TimeoutOver.
   // Records from further ahead of the wall clock than this are held back; and a node with peers
@@ -56,6 +72,15 @@ struct ReplicaOptions {
   size_t push_queue_bytes_max = 8 << 20;  // For each peer; beyond, records are left to repair.
   size_t push_calls_max = 2;              // Under way for each peer.
   storage::Options storage;
+};
+
+// An operator's request.
+struct MemberChange {
+  gossip::Order order;
+  bool is_dry_run = false;
+  absl::Duration timeout;
+  // Errors as gossip::Plan; DEADLINE_EXCEEDED if the change may still take effect.
+  absl::AnyInvocable<void(absl::StatusOr<gossip::ChangePlan>)> done;
 };
 
 // Totals since Open, of the repairs that this node began and that have ended: catch-ups and audits.
@@ -119,6 +144,10 @@ struct MemberState {
   absl::optional<absl::Time> differs_since;
   // About how many keys differ still, while this node repairs: Repair::EstimateUnmoved.
   uint64_t differing_key_count = 0;
+  // Its place in the epoch, if there is one.
+  gossip::MemberRole role = gossip::MemberRole::kVoter;
+  std::string member_name = {};
+  MemberPhase phase = MemberPhase::kUnknown;
 };
 
 }  // namespace slipstream::node

@@ -4,9 +4,12 @@
 #include <memory>
 
 #include "absl/status/status.h"
+#include "absl/types/optional.h"
 #include "base/version.h"
 #include "gossip/clock_check.h"
+#include "gossip/contact.h"
 #include "gossip/marks/token.h"
+#include "gossip/members.h"
 
 namespace slipstream::node {
 namespace {
@@ -50,6 +53,11 @@ void RootExchange::OnMembersChanged() {
   for (const gossip::Member& member : state_.members().all()) {
     links_.try_emplace(member.endpoint, &state_.calls);
   }
+  std::erase_if(state_.outsiders, [this](const auto& each) {
+    const gossip::Member* const member = state_.members().At(each.first);
+    return member == nullptr || member->state == gossip::PeerState::kUnreachable ||
+           state_.roster.Find(*member) != nullptr;
+  });
 }
 
 absl::optional<absl::Duration> RootExchange::ClockAhead(const gossip::Member& member) const {
@@ -64,6 +72,13 @@ void RootExchange::OnHeard(const ExchangeRootsRequest& request, const NodeSummar
   if (state_.roster.Find(node_id) == nullptr && !state_.newcomers.Counts(node_id)) {
     state_.last_meeting = now;
   }
+  state_.book.OnCalled(node_id, request.sender_endpoint);
+  if (request.application.has_value()) {
+    // It is about to be added, so the operator need not hear of it.
+    return listeners_.changer->OnApplied(
+        {request.sender_endpoint, request.sender, request.application}, now);
+  }
+  if (state_.epoch.SeatOf(node_id) != nullptr) return;
   state_.newcomers.OnCalled(
       {.node_id = node_id, .name = request.sender.name, .endpoint = request.sender_endpoint},
       request.interval, now);
@@ -74,8 +89,12 @@ void RootExchange::Send(const gossip::Member& member, const NodeSummary& own, ab
   links_.at(member.endpoint)
       .conversation.Call(
           RouteTo(member, work, state_.store.ExposedLsn()),
-          ExchangeRootsRequest{
-              .sender = own, .sender_endpoint = OwnEndpoint(), .interval = state_.interval()},
+          ExchangeRootsRequest{.sender = own,
+                               .sender_endpoint = OwnEndpoint(),
+                               .interval = state_.interval(),
+                               .application = listeners_.seating->is_applying()
+                                                  ? absl::make_optional(state_.own)
+                                                  : absl::nullopt},
           [this, endpoint = member.endpoint, now](const Reply<ExchangeRootsResponse>& reply) {
             const gossip::Member& called = *state_.members().At(endpoint);
             const absl::Duration took = reply.at.now - now;
@@ -95,6 +114,14 @@ void RootExchange::OnAnswered(const gossip::Member& member,
   const ExchangeRootsResponse own = Describe(Purpose::kGossip);
   state_.gossiper.OnExchanged(member.endpoint, theirs.responder, own.responder, reply.at.now);
   listeners_.on_members_changed();
+  const auto membership = theirs.standing.has_value() ? theirs.standing->membership : absl::nullopt;
+  state_.outsiders.erase(member.endpoint);
+  if (member.state == gossip::PeerState::kForeign ||
+      (member.is_reachable() && member.role == gossip::MemberRole::kOutsider)) {
+    state_.outsiders[member.endpoint] = {member.endpoint, theirs.responder, membership};
+    if (membership.has_value()) listeners_.epochs->OnTold(member, *membership);
+    return;
+  }
   if (!member.is_reachable()) return;
   listeners_.standings->OnStanding(member.node_id(), reply.call_id, theirs.standing, reply.at.now);
   listeners_.repairer->OnExchanged(own, theirs, reply.at.now);

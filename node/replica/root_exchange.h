@@ -17,10 +17,13 @@
 #include "gossip/members.h"
 #include "gossip/node_summary.h"
 #include "node/replica/calls.h"
+#include "node/replica/epoch_exchange.h"
+#include "node/replica/member_changer.h"
 #include "node/replica/peer_messages.h"
 #include "node/replica/protocol_state.h"
 #include "node/replica/pusher.h"
 #include "node/replica/repairer.h"
+#include "node/replica/seating.h"
 #include "node/replica/standing_exchange.h"
 
 namespace slipstream::node {
@@ -34,6 +37,9 @@ class RootExchange {
     const Pusher* pusher = nullptr;
     StandingExchange* standings = nullptr;
     Repairer* repairer = nullptr;
+    const Seating* seating = nullptr;
+    EpochExchange* epochs = nullptr;
+    MemberChanger* changer = nullptr;
   };
   RootExchange(ProtocolState* state, Listeners listeners)
       : state_(*state), listeners_(std::move(listeners)) {}
@@ -44,6 +50,8 @@ class RootExchange {
   void OnMembersChanged();
   // Says where this node listens, for peers that do not know it.
   void NoteListening(std::string endpoint) { listen_endpoint_ = std::move(endpoint); }
+  // Returns what this node is called among its own peers; else where it listens.
+  const std::string& OwnEndpoint() const;
   // As MemberState::clock_ahead.
   absl::optional<absl::Duration> ClockAhead(const gossip::Member& member) const;
 
@@ -70,8 +78,6 @@ class RootExchange {
   void NoteLoad(absl::Time now);
   bool IsLoaded(const gossip::Member& member, const NodeSummary& own) const;
   absl::Duration UsualTimeout() const;
-  // Returns what this node is called among its own peers; else where it listens.
-  const std::string& OwnEndpoint() const;
   void OnHeard(const ExchangeRootsRequest& request, const NodeSummary& own, absl::Time now);
   void Send(const gossip::Member& member, const NodeSummary& own, absl::Time now);
   void OnAnswered(const gossip::Member& member, const Reply<ExchangeRootsResponse>& reply,

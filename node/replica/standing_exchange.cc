@@ -62,6 +62,9 @@ void StandingExchange::OnStanding(gossip::NodeId node_id, CallId call_id,
   const gossip::Roster::Heard heard = state_.roster.OnStanding(node_id, call_id, standing);
   if (heard == gossip::Roster::Heard::kIgnored) return;
   NoticeRollBack(*standing);
+  state_.store.floors().NoteConfirmed(standing->heads.Of(state_.store.engine().actor()));
+  if (standing->membership.has_value())
+    epochs_.OnTold(*state_.members().Find(node_id), *standing->membership);
   if (heard == gossip::Roster::Heard::kFirst) {
     state_.last_meeting = now;
     state_.plan.OnMet(node_id, standing->heads);
@@ -92,6 +95,7 @@ void StandingExchange::OnPushed(gossip::NodeId node_id, const PushRecordsRespons
   for (const gossip::Superseded& superseded : response.superseded) {
     state_.waits.NoteSuperseded(superseded);
   }
+  state_.store.floors().NoteConfirmed(response.mark);
   const base::Version mark{response.mark, state_.store.engine().actor()};
   if (state_.roster.OnMark(node_id, response.actor, mark, response.lsn)) {
     state_.store.keeper().set_others(state_.roster.Others());
@@ -117,6 +121,9 @@ AskStandingRequest& StandingExchange::Ask(gossip::NodeId node_id) {
 gossip::Standing StandingExchange::Own(gossip::Token heads) const {
   ReplicaStore& store = state_.store;
   gossip::Standing standing = state_.view.Get()->standing;
+  // The node may have served the state transfer of a new epoch before it had all that `heads`
+  // cover.
+  if (store.scope().epoch != standing.membership->epoch) standing.votes = false;
   // Asked first: a write that ends in between is among what is held.
   const bool is_writing = !store.order().is_idle();
   standing.ahead = store.ledger().Held();

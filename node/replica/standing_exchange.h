@@ -17,6 +17,7 @@
 #include "gossip/marks/token.h"
 #include "gossip/node_summary.h"
 #include "node/replica/calls.h"
+#include "node/replica/epoch_exchange.h"
 #include "node/replica/peer_messages.h"
 #include "node/replica/protocol_state.h"
 
@@ -25,8 +26,9 @@ namespace slipstream::node {
 // Not thread-safe but for the methods that say so; owned by ReplicaProtocol.
 class StandingExchange {
  public:
-  // `state` must outlive this object.
-  explicit StandingExchange(ProtocolState* state) : state_(*state) {}
+  // Both must outlive this object.
+  StandingExchange(ProtocolState* state, EpochExchange* epochs)
+      : state_(*state), epochs_(*epochs) {}
 
   // Takes up what other nodes have asked for.
   void Tick() ABSL_LOCKS_EXCLUDED(mutex_);
@@ -65,6 +67,7 @@ class StandingExchange {
   void NoticeRollBack(const gossip::Standing& theirs);
 
   ProtocolState& state_;
+  EpochExchange& epochs_;
   std::map<gossip::NodeId, Link> links_;
   absl::Time asked_for_waits_at_ = absl::InfinitePast();
   bool was_rolled_back_ = false;

@@ -6,6 +6,7 @@
 #include "absl/status/statusor.h"
 #include "merkle/tree.h"
 #include "node/replica/replica.h"
+#include "node/report/change_call.h"
 #include "node/report/explain_call.h"
 #include "node/report/node_report.h"
 #include "node/report/root_call.h"
@@ -41,6 +42,14 @@ class AdminService final : public v1::AdminService::CallbackService {
       const NodeSummary self = serving_.replica->Summary(&lsn);
       *response = ReportMembers(serving_, self);
       call->FinishWhenDurable(lsn);
+    });
+  }
+
+  grpc::ServerUnaryReactor* ChangeMembers(grpc::CallbackServerContext* context,
+                                          const v1::ChangeMembersRequest* request,
+                                          v1::ChangeMembersResponse* response) override {
+    return StartSlowCall(serving_, context, Method::kChangeMembers, 0, [=, this](UnaryCall* call) {
+      AnswerChangeMembers(serving_, *request, call, response);
     });
   }
 

@@ -91,7 +91,7 @@ void Explain(const Serving& serving, absl::string_view key, absl::Duration timeo
       question->TakeAnswer(member.error, *copy);
       continue;
     }
-    serving.peers->Call(member.endpoint, request, timeout,
+    serving.peers->Call({.endpoint = member.endpoint, .request = request, .timeout = timeout},
                         [question, copy](absl::StatusOr<PeerResponse> answer, const WireBytes&) {
                           question->TakeAnswer(answer, *copy);
                         });

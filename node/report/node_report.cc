@@ -15,6 +15,10 @@
 #include "gossip/marks/audit.h"
 #include "gossip/marks/level.h"
 #include "merkle/tree.h"
+#include "node/replica/cluster_view.h"
+#include "node/replica/epoch_view.h"
+#include "node/replica/replica_types.h"
+#include "node/report/epoch_status.h"
 #include "node/rpc/grpc_consistency.h"
 #include "node/rpc/own_address.h"
 #include "node/sockets/connection_acceptor.h"
@@ -53,10 +57,14 @@ v1::PushStats ToProto(const PushStats& stats) {
   return message;
 }
 
-v1::Member ReportMember(const MemberState& member, absl::Time now) {
+v1::Member ReportMember(const MemberState& member, const EpochView& epoch, absl::Time now) {
   v1::Member message;
   message.set_endpoint(member.endpoint);
   message.set_reachable(member.reachable);
+  message.set_name(member.member_name);
+  message.set_member_name(member.member_name);
+  message.set_role(node::ToProto(member.role, epoch));
+  message.set_phase(node::ToProto(member.phase));
   if (member.last_seen.has_value()) {
     const absl::Duration ago = std::max(now - *member.last_seen, absl::ZeroDuration());
     message.set_last_seen_ms_ago(absl::ToInt64Milliseconds(ago));
@@ -260,6 +268,9 @@ v1::StatusResponse ReportStatus(const Serving& serving) {
     message.add_recovery(std::move(sentence));
   }
   AddReplication(serving, message);
+  const EpochView epoch = replica.cluster().epoch;
+  *message.mutable_epoch() = ToProto(epoch);
+  *message.mutable_collection() = ReportCollection(replica, epoch, stats);
   message.set_program_version(std::string(base::kProgramVersion));
   message.set_raw_value_bytes(stats.raw_value_bytes);
   message.set_stored_value_bytes(stats.stored_value_bytes);
@@ -302,10 +313,15 @@ v1::MembersResponse ReportMembers(const Serving& serving, const NodeSummary& sel
   first.set_cluster_name(self.cluster_name);
   first.set_clock_ahead_ms(0);
   const absl::Time now = WallNow();
-  for (const MemberState& member : serving.replica->cluster().members) {
-    if (!member.self) *message.add_members() = ReportMember(member, now);
+  const ClusterView cluster = serving.replica->cluster();
+  first.set_member_name(cluster.epoch.name);
+  first.set_role(ToProto(cluster.epoch.role, cluster.epoch));
+  first.set_phase(ToProto(cluster.epoch.phase));
+  *message.mutable_epoch() = ToProto(cluster.epoch);
+  for (const MemberState& member : cluster.members) {
+    if (!member.self) *message.add_members() = ReportMember(member, cluster.epoch, now);
   }
-  for (const Newcomer& newcomer : serving.replica->cluster().newcomers) {
+  for (const Newcomer& newcomer : cluster.newcomers) {
     v1::Newcomer& added = *message.add_newcomers();
     added.set_name(newcomer.name);
     added.set_endpoint(newcomer.endpoint);

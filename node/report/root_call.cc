@@ -15,7 +15,9 @@
 #include "gossip/marks/token.h"
 #include "gossip/members.h"
 #include "gossip/node_check.h"
+#include "node/replica/cluster_view.h"
 #include "node/replica/replica.h"
+#include "node/replica/replica_types.h"
 #include "node/report/node_report.h"
 #include "node/rpc/own_address.h"
 #include "node/threads/real_clock.h"
@@ -51,7 +53,7 @@ class RootQuestion {
   void AwaitAgreement(gossip::Token held) const;
 
   const Serving& serving_;
-  const gossip::RootAnswer own_;
+  gossip::RootAnswer own_;
   const absl::Duration began_at_;
   v1::RootResponse* const response_;
   UnaryCall* const call_;
@@ -59,11 +61,15 @@ class RootQuestion {
 };
 
 void RootQuestion::Ask(const std::shared_ptr<RootQuestion>& question, absl::Duration timeout) {
-  for (const MemberState& member : question->serving_.replica->cluster().members) {
+  const ClusterView cluster = question->serving_.replica->cluster();
+  question->own_.role = cluster.epoch.role;
+  for (const MemberState& member : cluster.members) {
     if (member.self) continue;
     // The name is for a peer that does not answer.
-    question->peers_.push_back({.endpoint = member.endpoint,
-                                .summary = {.name = member.summary.value_or(NodeSummary()).name}});
+    question->peers_.push_back(
+        {.endpoint = member.endpoint,
+         .summary = {.name = member.summary.value_or(NodeSummary{.name = member.member_name}).name},
+         .role = member.role});
   }
   const ExchangeRootsRequest request{.sender = question->own_.summary,
                                      .traceparent = question->call_->traceparent()};
@@ -75,7 +81,8 @@ void RootQuestion::Ask(const std::shared_ptr<RootQuestion>& question, absl::Dura
       peer.summary = std::move(told.responder);
       peer.standing = std::move(told.standing);
     };
-    question->serving_.peers->Call(peer.endpoint, request, timeout, std::move(take));
+    question->serving_.peers->Call(
+        {.endpoint = peer.endpoint, .request = request, .timeout = timeout}, std::move(take));
   }
 }
 

@@ -7,13 +7,17 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/string_view.h"
+#include "base/status_macros.h"
+#include "node/replica/peer_messages.h"
 #include "node/sockets/endpoint.h"
+#include "node/wire/wire_members.h"
 
 namespace slipstream::node {
 namespace {
 
 constexpr char kClusterMetadata[] = "slipstream-cluster";
 constexpr char kNodeMetadata[] = "slipstream-node";
+constexpr char kScopeMetadata[] = "slipstream-scope";
 
 }  // namespace
 
@@ -27,12 +31,14 @@ absl::string_view MetadataOf(const grpc::CallbackServerContext& context, const c
 void AddCaller(const PeerCaller& caller, grpc::ClientContext& context) {
   context.AddMetadata(kNodeMetadata, absl::StrCat(absl::Hex(caller.node_id, absl::kZeroPad16)));
   if (!caller.cluster_name.empty()) context.AddMetadata(kClusterMetadata, caller.cluster_name);
+  if (caller.scope.has_value()) context.AddMetadata(kScopeMetadata, ScopeToText(caller.scope));
 }
 
-PeerCaller CallerOf(const grpc::CallbackServerContext& context) {
+absl::StatusOr<PeerCaller> CallerOf(const grpc::CallbackServerContext& context) {
   PeerCaller caller{.cluster_name = std::string(MetadataOf(context, kClusterMetadata))};
   // Who does not say it well is one who does not say.
   if (!absl::SimpleHexAtoi(MetadataOf(context, kNodeMetadata), &caller.node_id)) caller.node_id = 0;
+  SLIP_ASSIGN_OR_RETURN(caller.scope, ScopeFromText(MetadataOf(context, kScopeMetadata)));
   return caller;
 }
 

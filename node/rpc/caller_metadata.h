@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "grpcpp/client_context.h"
 #include "grpcpp/server_context.h"
@@ -17,8 +18,8 @@ absl::string_view MetadataOf(const grpc::CallbackServerContext& context, const c
 // Says in a call that has not begun that `caller` makes it.
 void AddCaller(const PeerCaller& caller, grpc::ClientContext& context);
 
-// Returns who makes a call, as far as it says.
-PeerCaller CallerOf(const grpc::CallbackServerContext& context);
+// Returns who makes a call, as far as it says. Errors as ScopeFromText.
+absl::StatusOr<PeerCaller> CallerOf(const grpc::CallbackServerContext& context);
 
 // What is known of where a caller is.
 struct CallerPlace {

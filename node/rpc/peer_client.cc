@@ -2,17 +2,21 @@
 
 #include <cstddef>
 #include <memory>
+#include <set>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "base/check.h"
+#include "gossip/contact.h"
 #include "grpcpp/channel.h"
 #include "grpcpp/client_context.h"
-#include "grpcpp/create_channel.h"
-#include "grpcpp/security/credentials.h"
-#include "grpcpp/support/channel_arguments.h"
+#include "node/replica/calls.h"
+#include "node/replica/member_changer.h"
+#include "node/replica/peer_messages.h"
+#include "node/replica/replica_types.h"
 #include "node/rpc/caller_metadata.h"
 #include "node/rpc/grpc_deadline.h"
 #include "node/rpc/grpc_status.h"
@@ -25,41 +29,7 @@
 namespace slipstream::node {
 namespace {
 
-constexpr absl::Duration kBackoffMin = absl::Milliseconds(100);
-constexpr absl::Duration kBackoffMax = absl::Seconds(1);
-// Three round trips of the longest link, and one for a packet that is lost.
-constexpr absl::Duration kConnectTimeout = absl::Seconds(8);
-constexpr absl::Duration kLookUpTimeout = absl::Seconds(5);
-constexpr absl::Duration kKeepaliveTime = absl::Seconds(10);
-constexpr absl::Duration kKeepaliveTimeout = absl::Seconds(10);
-
-int Milliseconds(absl::Duration duration) {
-  return static_cast<int>(absl::ToInt64Milliseconds(duration));
-}
-
-grpc::ChannelArguments PeerChannelArguments() {
-  grpc::ChannelArguments arguments;
-  arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, Milliseconds(kBackoffMin));
-  arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, Milliseconds(kBackoffMax));
-  // How long one attempt to connect may take, its name notwithstanding.
-  arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, Milliseconds(kConnectTimeout));
-  arguments.SetInt(GRPC_ARG_DNS_ARES_QUERY_TIMEOUT_MS, Milliseconds(kLookUpTimeout));
-  arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, Milliseconds(kKeepaliveTime));
-  arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, Milliseconds(kKeepaliveTimeout));
-  arguments.SetInt(GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1);
-  arguments.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
-  // A new channel is to make a new attempt. Else its calls wait out the backoff of the last one,
-  // and a peer that refuses connections seems not to answer.
-  arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
-  // Nodes reach each other directly, whatever the environment says about proxies.
-  arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
-  // With no policy for it, gRPC repeats only a call that the peer has never seen: one that met a
-  // connection as it reached its greatest age. For that it must keep the request.
-  arguments.SetInt(GRPC_ARG_ENABLE_RETRIES, 1);
-  arguments.SetInt(GRPC_ARG_PER_RPC_RETRY_BUFFER_SIZE, kPeerMessageBytesMax);
-  arguments.SetMaxReceiveMessageSize(kPeerMessageBytesMax);
-  return arguments;
-}
+absl::Status NoContactError() { return absl::UnavailableError("it is no longer among the peers"); }
 
 // The methods by their request.
 template <typename Request>
@@ -107,21 +77,13 @@ struct Method<v1::ReadVersionsRequest> {
   static void Start(auto* stub, auto... arguments) { stub->ReadVersions(std::move(arguments)...); }
 };
 
-}  // namespace
-
-struct PeerClient::Connection {
-  Connection(const std::string& endpoint, std::shared_ptr<PeerSecurity> tls)
-      : security(std::move(tls)),
-        channel(grpc::CreateCustomChannel(
-            endpoint,
-            security == nullptr ? grpc::InsecureChannelCredentials() : security->credentials(),
-            PeerChannelArguments())),
-        stub(v1::PeerService::NewStub(channel)) {}
-
-  const std::shared_ptr<PeerSecurity> security;  // Null: nothing is encrypted.
-  const std::shared_ptr<grpc::Channel> channel;
-  const std::unique_ptr<v1::PeerService::Stub> stub;
+template <>
+struct Method<v1::ChooseEpochRequest> {
+  using Response = v1::ChooseEpochResponse;
+  static void Start(auto* stub, auto... arguments) { stub->ChooseEpoch(std::move(arguments)...); }
 };
+
+}  // namespace
 
 class PeerClient::PendingCall {
  public:
@@ -131,16 +93,16 @@ class PeerClient::PendingCall {
   void Cancel() { context_.TryCancel(); }
 
  protected:
-  PendingCall(PeerClient* client, absl::Duration timeout, Reply reply)
+  PendingCall(PeerClient* client, const PeerCall& call, Reply reply)
       : client_(client), reply_(std::move(reply)) {
-    context_.set_deadline(DeadlineAfter(timeout));
-    AddCaller(client->self_, context_);
+    context_.set_deadline(DeadlineAfter(call.timeout));
+    PeerCaller caller = client->self_;
+    caller.scope = call.scope;
+    AddCaller(caller, context_);
   }
 
   // Hands over the response and destroys the call.
   void End(absl::StatusOr<PeerResponse> response, const WireBytes& bytes) {
-    client_->request_bytes_ += bytes.request;
-    client_->response_bytes_ += bytes.response;
     reply_(std::move(response), bytes);
     client_->Remove(this);
   }
@@ -156,9 +118,8 @@ namespace {
 template <typename Request>
 class MethodCall final : public PeerClient::PendingCall {
  public:
-  MethodCall(PeerClient* client, Request request, absl::Duration timeout,
-             PeerTransport::Reply reply)
-      : PendingCall(client, timeout, std::move(reply)), request_(std::move(request)) {}
+  MethodCall(PeerClient* client, Request request, const PeerCall& call, PeerTransport::Reply reply)
+      : PendingCall(client, call, std::move(reply)), request_(std::move(request)) {}
 
   void Send(v1::PeerService::Stub* stub) override {
     Method<Request>::Start(stub->async(), &context_, &request_, &response_,
@@ -182,24 +143,35 @@ class MethodCall final : public PeerClient::PendingCall {
 
 }  // namespace
 
-PeerClient::PeerClient(const std::vector<std::string>& endpoints, PeerCaller self,
-                       const TransportSecurity* security)
-    : self_(std::move(self)), security_(security) {
-  SetPeers(endpoints);
-}
+PeerClient::PeerClient(PeerCaller self, const TransportSecurity* security)
+    : self_(std::move(self)),
+      security_(security),
+      back_channels_(self_),
+      keeper_(self_, security) {}
 
 PeerClient::~PeerClient() { Stop(); }
 
-void PeerClient::SetPeers(const std::vector<std::string>& endpoints) {
+void PeerClient::SetContacts(const std::vector<gossip::Contact>& contacts) {
   // Channels are made and destroyed outside the lock. One that is never used connects to nothing.
   absl::flat_hash_map<std::string, Peer> peers;
-  for (const std::string& endpoint : endpoints) {
-    peers[endpoint].connection = std::make_shared<Connection>(endpoint, NewSecurity());
+  absl::flat_hash_set<gossip::NodeId> admitted;
+  std::set<std::string> cannot_call;
+  for (const gossip::Contact& contact : contacts) {
+    Peer& peer = peers[contact.endpoint];
+    peer.admitted = contact.admitted;
+    admitted.insert(contact.admitted);
+    if (contact.endpoint.starts_with(gossip::kNoAddress)) continue;
+    peer.connection =
+        std::make_shared<PeerConnection>(contact.endpoint, NewPeerSecurity(security_));
+    if (contact.needs_back_channel) cannot_call.insert(contact.endpoint);
   }
+  back_channels_.SetAdmitted(std::move(admitted));
+  keeper_.SetEndpoints(std::move(cannot_call));
   absl::MutexLock lock(&mutex_);
   for (auto& [endpoint, peer] : peers) {
     if (const auto stays = peers_.find(endpoint); stays != peers_.end()) {
-      std::swap(peer, stays->second);
+      peer.connection.swap(stays->second.connection);
+      peer.next_connection_at = stays->second.next_connection_at;
     }
   }
   peers_.swap(peers);
@@ -208,51 +180,76 @@ void PeerClient::SetPeers(const std::vector<std::string>& endpoints) {
   }
 }
 
-void PeerClient::Call(absl::string_view endpoint, PeerRequest request, absl::Duration timeout,
-                      Reply reply) {
-  const absl::StatusOr<std::shared_ptr<Connection>> connection = ConnectionTo(endpoint);
-  if (!connection.ok()) return reply(connection.status(), WireBytes());
-  const auto* const exchange = std::get_if<ExchangeRootsRequest>(&request);
-  const std::string traceparent = exchange == nullptr ? "" : exchange->traceparent;
-  PendingCall* const call = std::visit(
-      [&](auto& value) -> PendingCall* {
-        auto message = ToProto(std::move(value));
-        return new MethodCall<decltype(message)>(this, std::move(message), timeout,
-                                                 std::move(reply));
-      },
-      request);
-  if (!traceparent.empty()) call->Trace(traceparent);
-  {
-    absl::MutexLock lock(&mutex_);
-    calls_.emplace(call, endpoint);
-    // It is sent even so: to be cancelled is the shortest way to its reply.
-    if (stopping_ || !peers_.contains(endpoint)) call->Cancel();
+void PeerClient::Call(PeerCall call, Reply reply) {
+  const absl::StatusOr<gossip::NodeId> node = AdmittedAt(call.endpoint);
+  if (!node.ok()) return reply(node.status(), WireBytes());
+  Reply count_and_reply = [this, reply = std::move(reply)](absl::StatusOr<PeerResponse> response,
+                                                           const WireBytes& bytes) mutable {
+    request_bytes_ += bytes.request;
+    response_bytes_ += bytes.response;
+    reply(std::move(response), bytes);
+  };
+  if (back_channels_.IsOpen(*node)) {
+    back_channels_.Call(*node, call, std::move(count_and_reply));
+  } else {
+    Dial(std::move(call), std::move(count_and_reply));
   }
-  call->Send((*connection)->stub.get());
 }
 
-absl::StatusOr<std::shared_ptr<PeerClient::Connection>> PeerClient::ConnectionTo(
+absl::StatusOr<gossip::NodeId> PeerClient::AdmittedAt(absl::string_view endpoint) {
+  absl::MutexLock lock(&mutex_);
+  if (stopping_) return absl::CancelledError("this node stops");
+  const auto found = peers_.find(endpoint);
+  if (found == peers_.end()) return NoContactError();
+  if (cut_endpoints_.contains(endpoint)) return absl::UnavailableError("the link is cut");
+  return found->second.admitted;
+}
+
+void PeerClient::Dial(PeerCall call, Reply reply) {
+  const absl::StatusOr<std::shared_ptr<PeerConnection>> connection = ConnectionTo(call.endpoint);
+  if (!connection.ok()) return reply(connection.status(), WireBytes());
+  const auto* const exchange = std::get_if<ExchangeRootsRequest>(&call.request);
+  const std::string traceparent = exchange == nullptr ? "" : exchange->traceparent;
+  PendingCall* const pending = std::visit(
+      [&](auto& value) -> PendingCall* {
+        auto message = ToProto(std::move(value));
+        return new MethodCall<decltype(message)>(this, std::move(message), call, std::move(reply));
+      },
+      call.request);
+  if (!traceparent.empty()) pending->Trace(traceparent);
+  {
+    absl::MutexLock lock(&mutex_);
+    calls_.emplace(pending, call.endpoint);
+    // It is sent even so: to be cancelled is the shortest way to its reply.
+    if (stopping_ || !peers_.contains(call.endpoint)) pending->Cancel();
+  }
+  pending->Send((*connection)->stub.get());
+}
+
+absl::StatusOr<std::shared_ptr<PeerConnection>> PeerClient::ConnectionTo(
     absl::string_view endpoint) {
-  std::shared_ptr<Connection> connection;
+  std::shared_ptr<PeerConnection> connection;
   bool is_outdated = false;
   {
     absl::MutexLock lock(&mutex_);
     const auto found = peers_.find(endpoint);
-    if (found == peers_.end()) return absl::UnavailableError("it is no longer among the peers");
+    if (found == peers_.end()) return NoContactError();
     Peer& peer = found->second;
-    if (peer.link == Link::kCut) return absl::UnavailableError("the link is cut");
     connection = peer.connection;
+    if (connection == nullptr) {
+      return absl::UnavailableError("it has no address, and no back channel is open");
+    }
     const absl::Duration now = SteadyNow();
-    is_outdated = connection->security != nullptr && connection->security->IsOutdated(WallNow());
+    is_outdated = connection->IsOutdated();
     const bool has_failed =
         now >= peer.next_connection_at &&
         connection->channel->GetState(/*try_to_connect=*/false) == GRPC_CHANNEL_TRANSIENT_FAILURE;
     if (!is_outdated && !has_failed) return connection;
-    peer.next_connection_at = now + kBackoffMin;
+    peer.next_connection_at = now + kPeerBackoffMin;
   }
   // Not under the lock: gRPC may run replies of other calls here, which take it.
-  auto next = std::make_shared<Connection>(std::string(endpoint),
-                                           is_outdated ? NewSecurity() : connection->security);
+  auto next = std::make_shared<PeerConnection>(
+      std::string(endpoint), is_outdated ? NewPeerSecurity(security_) : connection->security);
   next->channel->GetState(/*try_to_connect=*/true);
   if (is_outdated) connection = next;
   absl::MutexLock lock(&mutex_);
@@ -264,15 +261,22 @@ absl::StatusOr<std::shared_ptr<PeerClient::Connection>> PeerClient::ConnectionTo
 
 void PeerClient::SetLink(absl::string_view endpoint, Link link) {
   absl::MutexLock lock(&mutex_);
-  SLIP_CHECK(peers_.contains(endpoint));
-  peers_[endpoint].link = link;
+  if (link == Link::kCut) {
+    cut_endpoints_.emplace(endpoint);
+  } else {
+    cut_endpoints_.erase(endpoint);
+  }
 }
 
 void PeerClient::Stop() {
-  absl::MutexLock lock(&mutex_);
-  stopping_ = true;
-  for (const auto& [call, endpoint] : calls_) call->Cancel();
-  mutex_.Await(absl::Condition(this, &PeerClient::IsIdle));
+  {
+    absl::MutexLock lock(&mutex_);
+    stopping_ = true;
+    for (const auto& [call, endpoint] : calls_) call->Cancel();
+  }
+  back_channels_.Stop();
+  keeper_.Stop();
+  absl::MutexLock lock(&mutex_, absl::Condition(this, &PeerClient::IsIdle));
 }
 
 void PeerClient::Remove(PendingCall* call) {

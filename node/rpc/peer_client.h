@@ -1,6 +1,7 @@
 // PeerClient: the transport to the other members, one gRPC channel each. It connects when it must,
 // fails at once when a peer cannot be reached, and tries again within a second; then the peer's
-// name may have become known, or have another address.
+// name may have become known, or have another address. A peer that has opened a back channel is
+// called through that instead.
 #ifndef SLIPSTREAM_NODE_RPC_PEER_CLIENT_H_
 #define SLIPSTREAM_NODE_RPC_PEER_CLIENT_H_
 
@@ -12,63 +13,73 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/container/flat_hash_map.h"
+#include "absl/container/flat_hash_set.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
+#include "gossip/contact.h"
+#include "node/replica/calls.h"
 #include "node/replica/peer_messages.h"
 #include "node/replica/replica.h"
+#include "node/replica/replica_types.h"
+#include "node/rpc/back_channel_keeper.h"
+#include "node/rpc/back_channels.h"
+#include "node/rpc/link.h"
+#include "node/rpc/peer_connection.h"
+#include "node/rpc/serving.h"
 #include "node/threads/protocol_loop.h"
 #include "node/tls/transport_security.h"
 
 namespace slipstream::node {
 
-// Whether calls get through to a peer.
-enum class Link { kUp, kCut };
-
 // Thread-safe.
 class PeerClient final : public PeerTransport {
  public:
-  // `endpoints` as ReplicaOptions::peers; `self` is who makes the calls. `security` must outlive
+  // It begins without contacts. `self` is who makes the calls. `security` must outlive
   // this; null: nothing is encrypted.
-  PeerClient(const std::vector<std::string>& endpoints, PeerCaller self,
-             const TransportSecurity* security);
+  PeerClient(PeerCaller self, const TransportSecurity* security);
   ~PeerClient() override;
 
-  void Call(absl::string_view endpoint, PeerRequest request, absl::Duration timeout,
-            Reply reply) override ABSL_LOCKS_EXCLUDED(mutex_);
-  void SetPeers(const std::vector<std::string>& endpoints) override ABSL_LOCKS_EXCLUDED(mutex_);
+  void Call(PeerCall call, Reply reply) override ABSL_LOCKS_EXCLUDED(mutex_);
+  void SetContacts(const std::vector<gossip::Contact>& contacts) override
+      ABSL_LOCKS_EXCLUDED(mutex_);
   WireBytes bytes() const override {
     return {.request = request_bytes_, .response = response_bytes_};
   }
+
+  // Those that others open to this node, for PeerService.
+  BackChannels& back_channels() { return back_channels_; }
+  // From now on keeps a back channel open to each contact that needs one: BackChannelKeeper::Start.
+  void KeepBackChannels(const Serving* serving) { keeper_.Start(serving); }
 
   // Cuts a link, so that calls to `endpoint` are UNAVAILABLE at once, or mends it. For `slipstreamd
   // demo`, which shows what a partition does; nothing else cuts links.
   void SetLink(absl::string_view endpoint, Link link) ABSL_LOCKS_EXCLUDED(mutex_);
 
-  // Cancels what is under way and waits for its replies; later calls are CANCELLED. May be called
-  // again; not from a reply.
+  // Cancels what is under way, waits for its replies and ends all back channels; later calls are
+  // CANCELLED. May be called again; not from a reply.
   void Stop() ABSL_LOCKS_EXCLUDED(mutex_);
 
-  struct Connection;  // A channel and its stub.
   class PendingCall;  // One call, from its start to its reply.
 
  private:
   struct Peer {
-    std::shared_ptr<Connection> connection;  // Shared with calls that begin.
-    absl::Duration next_connection_at;       // By the steady clock: not replaced before.
-    Link link = Link::kUp;
+    std::shared_ptr<PeerConnection> connection;  // Shared with calls. Null: it has no address.
+    absl::Duration next_connection_at;           // By the steady clock: not replaced before.
+    gossip::NodeId admitted = 0;
   };
 
-  // Returns what a call to a peer goes over; UNAVAILABLE if it is none, or the link is cut. If the
+  // Returns Contact::admitted of `endpoint`, or why it may not be called.
+  absl::StatusOr<gossip::NodeId> AdmittedAt(absl::string_view endpoint) ABSL_LOCKS_EXCLUDED(mutex_);
+  // Makes a call over this node's own connection.
+  void Dial(PeerCall call, Reply reply) ABSL_LOCKS_EXCLUDED(mutex_);
+  // Returns that connection; UNAVAILABLE if the endpoint is no contact's, or no address. If the
   // connection has failed, so will the call, at once, and the next one gets a new one: gRPC would
   // look a name up again only after up to two minutes, and no argument changes that. A connection
   // whose certificates are outdated gets no further call.
-  absl::StatusOr<std::shared_ptr<Connection>> ConnectionTo(absl::string_view endpoint)
+  absl::StatusOr<std::shared_ptr<PeerConnection>> ConnectionTo(absl::string_view endpoint)
       ABSL_LOCKS_EXCLUDED(mutex_);
-  std::shared_ptr<PeerSecurity> NewSecurity() const {
-    return security_ == nullptr ? nullptr : security_->ForPeer();
-  }
   // Forgets a call and destroys it.
   void Remove(PendingCall* call) ABSL_LOCKS_EXCLUDED(mutex_);
   bool IsIdle() const ABSL_SHARED_LOCKS_REQUIRED(mutex_) {
@@ -79,8 +90,11 @@ class PeerClient final : public PeerTransport {
   const TransportSecurity* const security_;
   std::atomic<size_t> request_bytes_ = 0;
   std::atomic<size_t> response_bytes_ = 0;
+  BackChannels back_channels_;
+  BackChannelKeeper keeper_;
   absl::Mutex mutex_;
   absl::flat_hash_map<std::string, Peer> peers_ ABSL_GUARDED_BY(mutex_);  // By endpoint.
+  absl::flat_hash_set<std::string> cut_endpoints_ ABSL_GUARDED_BY(mutex_);
   // With the endpoints that they go to.
   absl::flat_hash_map<PendingCall*, std::string> calls_ ABSL_GUARDED_BY(mutex_);
   size_t ending_count_ ABSL_GUARDED_BY(mutex_) = 0;  // Calls that are being destroyed.

@@ -7,6 +7,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <thread>
 #include <utility>
@@ -25,10 +26,16 @@
 #include "base/key_id.h"
 #include "base/testing/status_matchers.h"
 #include "grpcpp/security/credentials.h"
+#include "grpcpp/security/server_credentials.h"
+#include "grpcpp/server.h"
+#include "grpcpp/server_builder.h"
 #include "gtest/gtest.h"
+#include "node/replica/peer_messages.h"
+#include "node/rpc/caller_metadata.h"
 #include "node/sockets/endpoint.h"
 #include "node/sockets/listen_sockets.h"
 #include "node/testing/test_server.h"
+#include "node/wire/wire_members.h"
 
 namespace slipstream::node {
 namespace {
@@ -122,7 +129,9 @@ class PeerClientTest : public ::testing::Test {
   PeerClientTest()
       : endpoint_(absl::StrCat("dns://127.0.0.1:", names_.port(),
                                "/peer.test:", peer_.server().endpoint().port)),
-        client_({endpoint_}, PeerCaller{}, /*security=*/nullptr) {}
+        client_(PeerCaller{}, /*security=*/nullptr) {
+    client_.SetContacts({{.endpoint = endpoint_}});
+  }
 
   absl::Status Call() {
     ExchangeRootsRequest request;
@@ -130,7 +139,7 @@ class PeerClientTest : public ::testing::Test {
     request.sender.name = "peer";
     absl::Status status;
     absl::Notification replied;
-    client_.Call(endpoint_, request, kTestTimeout,
+    client_.Call({.endpoint = endpoint_, .request = request, .timeout = kTestTimeout},
                  [&](absl::StatusOr<PeerResponse> response, const WireBytes&) {
                    status = response.status();
                    replied.Notify();
@@ -174,12 +183,12 @@ TEST_F(PeerClientTest, FollowsAPeerToAnotherAddress) {
 TEST_F(PeerClientTest, CallsOnlyWhoIsAPeerNow) {
   names_.SetAddress("127.0.0.1");
   EXPECT_OK(Call());
-  client_.SetPeers({peer_.address(), endpoint_});
+  client_.SetContacts({{.endpoint = peer_.address()}, {.endpoint = endpoint_}});
   EXPECT_OK(Call());
   EXPECT_EQ(names_.question_count(), 1u) << "its connection stays";
-  client_.SetPeers({peer_.address()});
+  client_.SetContacts({{.endpoint = peer_.address()}});
   EXPECT_TRUE(absl::IsUnavailable(Call()));
-  client_.SetPeers({endpoint_});
+  client_.SetContacts({{.endpoint = endpoint_}});
   EXPECT_OK(Call());
 }
 
@@ -188,7 +197,9 @@ TEST_F(PeerClientTest, CountsTheBytesOfMessages) {
   ASSERT_OK(peer_.Put("key", std::string(5000, 'v')));
   for (int call = 0; call < 2; ++call) {
     absl::Notification replied;
-    client_.Call(endpoint_, FetchRecordsRequest{.key_ids = {base::KeyIdOf("key")}}, kTestTimeout,
+    client_.Call({.endpoint = endpoint_,
+                  .request = FetchRecordsRequest{.key_ids = {base::KeyIdOf("key")}},
+                  .timeout = kTestTimeout},
                  [&replied](absl::StatusOr<PeerResponse> response, const WireBytes&) {
                    EXPECT_OK(response);
                    replied.Notify();
@@ -207,22 +218,77 @@ TEST_F(PeerClientTest, CancelsCallsToWhoIsRemoved) {
   ASSERT_OK_AND_ASSIGN(const std::vector<SocketAddress> addresses, Resolve(mute));
   ASSERT_OK_AND_ASSIGN(const ListenSockets sockets, ListenSockets::Open(mute, addresses));
   mute.port = sockets.port();
-  client_.SetPeers({ToString(mute)});
+  client_.SetContacts({{.endpoint = ToString(mute)}});
   absl::Notification replied;
-  client_.Call(ToString(mute), ExchangeRootsRequest(), kTestTimeout,
+  client_.Call(
+      {.endpoint = ToString(mute), .request = ExchangeRootsRequest(), .timeout = kTestTimeout},
+      [&replied](absl::StatusOr<PeerResponse> response, const WireBytes&) {
+        EXPECT_EQ(response.status().code(), absl::StatusCode::kCancelled);
+        replied.Notify();
+      });
+  client_.SetContacts({});
+  replied.WaitForNotification();
+}
+
+TEST_F(PeerClientTest, ALinkMayBeCutBeforeItLeadsToAContact) {
+  names_.SetAddress("127.0.0.1");
+  client_.SetContacts({});
+  client_.SetLink(endpoint_, Link::kCut);
+  client_.SetContacts({{.endpoint = endpoint_}});
+  EXPECT_EQ(Call(), absl::UnavailableError("the link is cut"));
+  client_.SetLink(endpoint_, Link::kUp);
+  EXPECT_OK(Call());
+}
+
+// Ends each call with the scope that it has come in.
+class ScopeEcho final : public v1::PeerService::CallbackService {
+  grpc::ServerUnaryReactor* ChooseEpoch(grpc::CallbackServerContext* context,
+                                        const v1::ChooseEpochRequest*,
+                                        v1::ChooseEpochResponse*) override {
+    grpc::ServerUnaryReactor* const reactor = context->DefaultReactor();
+    reactor->Finish(grpc::Status(grpc::ABORTED, ScopeToText(CallerOf(*context)->scope)));
+    return reactor;
+  }
+};
+
+TEST_F(PeerClientTest, ACallArrivesWithItsScope) {
+  ScopeEcho echo;
+  int port = 0;
+  const std::unique_ptr<grpc::Server> server =
+      grpc::ServerBuilder()
+          .AddListeningPort("127.0.0.1:0", grpc::InsecureServerCredentials(), &port)
+          .RegisterService(&echo)
+          .BuildAndStart();
+  const std::string endpoint = absl::StrCat("127.0.0.1:", port);
+  client_.SetContacts({{.endpoint = endpoint}});
+  absl::Notification replied;
+  client_.Call({.endpoint = endpoint,
+                .request = ChooseEpochRequest(),
+                .timeout = kTestTimeout,
+                .scope = Scope{.cluster_id = 5, .epoch = 6, .floor = 7}},
                [&replied](absl::StatusOr<PeerResponse> response, const WireBytes&) {
-                 EXPECT_EQ(response.status().code(), absl::StatusCode::kCancelled);
+                 EXPECT_EQ(response.status(), absl::AbortedError("5/6/7"));
                  replied.Notify();
                });
-  client_.SetPeers({});
   replied.WaitForNotification();
+  server->Shutdown(absl::ToChronoTime(absl::Now()));
+}
+
+TEST_F(PeerClientTest, APeerRefusesAScopeThatIsNone) {
+  grpc::ClientContext context;
+  SetTestDeadline(context);
+  context.AddMetadata("slipstream-scope", "no/scope");
+  v1::FetchRecordsResponse response;
+  EXPECT_EQ(peer_.peer().FetchRecords(&context, {}, &response).error_code(),
+            grpc::INVALID_ARGUMENT);
 }
 
 TEST(PeerClientAgeTest, NoCallFailsAsItsConnectionGrowsOld) {
   ServerOptions options = TestServer::DefaultOptions();
   options.connection_age_max = absl::Milliseconds(100);
   TestServer peer(options);
-  PeerClient client({peer.address()}, PeerCaller{}, /*security=*/nullptr);
+  PeerClient client(PeerCaller{}, /*security=*/nullptr);
+  client.SetContacts({{.endpoint = peer.address()}});
   const storage::Record record{.key = "key",
                                .value = std::string(300 << 10, 'v'),
                                .version = {.hlc = 1, .actor = base::ActorId{1}},
@@ -231,7 +297,7 @@ TEST(PeerClientAgeTest, NoCallFailsAsItsConnectionGrowsOld) {
   const auto keep_calling = [&](const PeerRequest& request) {
     while (absl::Now() < end) {
       absl::Notification replied;
-      client.Call(peer.address(), request, kTestTimeout,
+      client.Call({.endpoint = peer.address(), .request = request, .timeout = kTestTimeout},
                   [&replied](absl::StatusOr<PeerResponse> response, const WireBytes&) {
                     EXPECT_OK(response.status());
                     replied.Notify();

@@ -9,6 +9,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "node/replica/peer_messages.h"
+#include "node/rpc/back_channels.h"
 #include "node/rpc/caller_metadata.h"
 #include "node/rpc/unary_call.h"
 #include "node/service/method.h"
@@ -22,7 +23,8 @@ namespace {
 // Thread-safe.
 class PeerService final : public v1::PeerService::CallbackService {
  public:
-  explicit PeerService(const Serving* serving) : serving_(*serving) {}
+  PeerService(const Serving* serving, BackChannels* back_channels)
+      : serving_(*serving), back_channels_(*back_channels) {}
 
   grpc::ServerUnaryReactor* ExchangeRoots(grpc::CallbackServerContext* context,
                                           const v1::ExchangeRootsRequest* request,
@@ -66,6 +68,16 @@ class PeerService final : public v1::PeerService::CallbackService {
     return Answer<ReadVersionsResponse>(context, Method::kReadVersions, request, response);
   }
 
+  grpc::ServerUnaryReactor* ChooseEpoch(grpc::CallbackServerContext* context,
+                                        const v1::ChooseEpochRequest* request,
+                                        v1::ChooseEpochResponse* response) override {
+    return Answer<ChooseEpochResponse>(context, Method::kChooseEpoch, request, response);
+  }
+
+  BackChannels::Reactor* BackChannel(grpc::CallbackServerContext* context) override {
+    return back_channels_.Take(&serving_, context);
+  }
+
  private:
   // `Response` is the struct of which `response` is the message.
   template <typename Response, typename RequestMessage, typename ResponseMessage>
@@ -75,6 +87,8 @@ class PeerService final : public v1::PeerService::CallbackService {
     return StartSlowCall(
         serving_, context, method, message->SpaceUsedLong(),
         [this, context, method, message, message_bytes, response](UnaryCall* call) {
+          const absl::StatusOr<PeerCaller> caller = CallerOf(*context);
+          if (!caller.ok()) return call->FinishWith(caller.status());
           // The message is this call's own, and its records are worth not copying.
           auto request = FromProto(std::move(const_cast<RequestMessage&>(*message)));
           if (!request.ok()) return call->FinishWith(request.status());
@@ -83,8 +97,8 @@ class PeerService final : public v1::PeerService::CallbackService {
                 EndpointOf({.said = request->sender_endpoint, .source = context->peer()});
           }
           storage::Lsn lsn = 0;
-          absl::StatusOr<PeerResponse> answer = serving_.Answer(
-              PeerRequest(*std::move(request)), CallerOf(*context), message_bytes, &lsn);
+          absl::StatusOr<PeerResponse> answer =
+              serving_.Answer(PeerRequest(*std::move(request)), *caller, message_bytes, &lsn);
           if (!answer.ok()) return call->FinishWith(answer.status());
           if (method == Method::kExchangeRoots) {
             serving_.connections->KeepRoomFor(EndpointOf({.source = context->peer()}));
@@ -98,12 +112,14 @@ class PeerService final : public v1::PeerService::CallbackService {
   }
 
   const Serving& serving_;
+  BackChannels& back_channels_;
 };
 
 }  // namespace
 
-std::unique_ptr<grpc::Service> MakePeerService(const Serving* serving) {
-  return std::make_unique<PeerService>(serving);
+std::unique_ptr<grpc::Service> MakePeerService(const Serving* serving,
+                                               BackChannels* back_channels) {
+  return std::make_unique<PeerService>(serving, back_channels);
 }
 
 }  // namespace slipstream::node

@@ -13,8 +13,10 @@ class Service;
 
 namespace slipstream::node {
 
-// `serving` must outlive the service.
-std::unique_ptr<grpc::Service> MakePeerService(const Serving* serving);
+class BackChannels;
+
+// Both must outlive the service.
+std::unique_ptr<grpc::Service> MakePeerService(const Serving* serving, BackChannels* back_channels);
 
 }  // namespace slipstream::node
 

@@ -16,6 +16,7 @@
 #include "node/rpc/list_request.h"
 #include "node/service/method.h"
 #include "node/service/operation.h"
+#include "node/store/replica_store.h"
 #include "node/store/watcher.h"
 #include "node/threads/call_gate.h"
 #include "node/threads/client_watch.h"
@@ -124,9 +125,13 @@ class WatchStream final : public grpc::ServerWriteReactor<v1::WatchResponse>,
                           WatchedRangeOf(request, serving_.replica->options().storage.limits));
     if (request.token().empty()) return options;
     options.token = consistency_.given();
+    ReplicaStore& store = serving_.replica->store();
+    const absl::Status age =
+        options.gives_present ? absl::OkStatus() : CheckAge(store, *options.token);
     options.starts_over =
         IsOfStartOver(*options.token) ||
-        (request.may_start_over() && IsOutOfReach(serving_.replica->store(), *options.token));
+        (request.may_start_over() && (!age.ok() || IsOutOfReach(store, *options.token)));
+    if (!options.starts_over) SLIP_RETURN_IF_ERROR(age);
     return options;
   }
 

@@ -1,10 +1,13 @@
 #include "node/service/consistency.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
+#include "gossip/marks/ledger.h"
+#include "gossip/marks/token.h"
 #include "gossip/marks/waits.h"
 #include "gossip/members.h"
 #include "node/service/field_error.h"
@@ -118,7 +121,12 @@ void Consistency::WhenTokenReached(const base::Version& doubted, Then then) cons
 }
 
 std::string Consistency::TokenText() const {
-  return has_token_ ? ToString(service_.replica->store().ledger().Shorten(token_)) : "";
+  if (!has_token_) return "";
+  const gossip::Ledger& ledger = service_.replica->store().ledger();
+  gossip::Token token = token_;
+  // A read that finds nothing may owe that to a delete which only the floor covers.
+  token.RaiseFloor(ledger.floor());
+  return ToString(ledger.Shorten(std::move(token)));
 }
 
 }  // namespace slipstream::node

@@ -3,19 +3,25 @@
 #include <algorithm>
 #include <atomic>
 #include <memory>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/base/thread_annotations.h"
+#include "absl/functional/any_invocable.h"
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
+#include "base/error_reason.h"
+#include "gossip/marks/level.h"
 #include "gossip/members.h"
 #include "node/replica/peer_messages.h"
 #include "node/replica/replica_types.h"
 #include "node/service/host.h"
+#include "node/store/scope.h"
 
 namespace slipstream::node {
 namespace {
@@ -78,22 +84,42 @@ class ReadRun : public std::enable_shared_from_this<ReadRun> {
   std::atomic<bool> has_ended_ = false;
 };
 
-}  // namespace
+// While the members enter a new epoch, a read is made anew so often.
+constexpr int kTriesMax = 64;
 
-void ReadAtLevel(const Consistency& consistency, std::vector<std::string> keys,
-                 absl::AnyInvocable<void(QuorumRead::Outcome)> done) {
+void Try(const Consistency& consistency, std::vector<std::string> keys, int tries_left,
+         ReadRun::Done done) {
   Replica& replica = *consistency.service().replica;
   Host* const host = consistency.service().host;
   const absl::Duration timeout_max =
       gossip::TimeoutOver(replica.round_trip_max(), replica.options().call_timeout);
   absl::StatusOr<std::unique_ptr<QuorumRead>> begun =
-      replica.Read({.keys = std::move(keys),
+      replica.Read({.keys = keys,
                     .level = consistency.level(),
                     .bytes_max = kAnswerBytesMax,
                     .timeout = std::min(consistency.Patience(), timeout_max)});
-  if (!begun.ok()) return done(begun.status());
-  std::make_shared<ReadRun>(host, *std::move(begun), std::move(done))
+  auto conclude = [&consistency, keys = std::move(keys), tries_left,
+                   done = std::move(done)](QuorumRead::Outcome outcome) mutable {
+    if (!IsScopeChange(outcome.status())) return done(std::move(outcome));
+    if (tries_left == 0) {
+      return done(base::WithReason(absl::UnavailableError(outcome.status().message()),
+                                   gossip::kReasonLevelUnreachable));
+    }
+    consistency.AwaitMet([&consistency, keys = std::move(keys), tries_left,
+                          done = std::move(done)](const absl::Status& met) mutable {
+      met.ok() ? Try(consistency, std::move(keys), tries_left - 1, std::move(done)) : done(met);
+    });
+  };
+  if (!begun.ok()) return conclude(begun.status());
+  std::make_shared<ReadRun>(host, *std::move(begun), std::move(conclude))
       ->Step([host](QuorumRead& read, Outbox& outbox) { return read.Start(host->Now(), outbox); });
+}
+
+}  // namespace
+
+void ReadAtLevel(const Consistency& consistency, std::vector<std::string> keys,
+                 absl::AnyInvocable<void(QuorumRead::Outcome)> done) {
+  Try(consistency, std::move(keys), kTriesMax, std::move(done));
 }
 
 }  // namespace slipstream::node

@@ -29,6 +29,7 @@ enum class Method : uint8_t {
   kWatch,
   kStatus,
   kMembers,
+  kChangeMembers,
   kRoot,
   kProve,
   kExplain,
@@ -40,6 +41,8 @@ enum class Method : uint8_t {
   kAskStanding,
   kListChanges,
   kReadVersions,
+  kChooseEpoch,
+  kBackChannel,
 };
 
 struct MethodTraits {
@@ -66,6 +69,7 @@ inline constexpr std::array kMethods = {
     MethodTraits{"KvService", "Watch", Access::kRead},
     MethodTraits{"AdminService", "Status", Access::kRead},
     MethodTraits{"AdminService", "Members", Access::kRead},
+    MethodTraits{"AdminService", "ChangeMembers", Access::kAdminister},
     MethodTraits{"AdminService", "Root", Access::kRead},
     MethodTraits{"AdminService", "Prove", Access::kRead},
     MethodTraits{"AdminService", "Explain", Access::kRead},
@@ -77,8 +81,10 @@ inline constexpr std::array kMethods = {
     MethodTraits{"PeerService", "AskStanding", Access::kReplicate},
     MethodTraits{"PeerService", "ListChanges", Access::kReplicate},
     MethodTraits{"PeerService", "ReadVersions", Access::kReplicate},
+    MethodTraits{"PeerService", "ChooseEpoch", Access::kReplicate},
+    MethodTraits{"PeerService", "BackChannel", Access::kReplicate},
 };
-static_assert(kMethods.size() == static_cast<size_t>(Method::kReadVersions) + 1);
+static_assert(kMethods.size() == static_cast<size_t>(Method::kBackChannel) + 1);
 
 constexpr const MethodTraits& TraitsOf(Method method) {
   return kMethods[static_cast<size_t>(method)];

@@ -28,7 +28,7 @@ TEST(ChangeIndexTest, LooksOnlyAtBucketsThatChanged) {
   ASSERT_OK(store.engine().Apply({hidden}, storage::Atomicity::kEach, cluster.now()));
   const base::Version known = cluster.Put(0, "old", "v").versions[0];
   for (size_t step = 0; step < 3 * ChangeIndex::kCensusesMax; ++step) {
-    ASSERT_OK(store.KeepMarks(absl::ZeroDuration()));
+    ASSERT_OK(store.KeepMarks(absl::ZeroDuration(), absl::UnixEpoch()));
     cluster.Put(0, "new", "v");
     if (step == 0)
       EXPECT_EQ(store.changes().List(store.engine(), {.known = {known}})->entries.size(), 1);

@@ -4,6 +4,8 @@
 #include <cstddef>
 
 #include "base/status_macros.h"
+#include "base/version.h"
+#include "gossip/marks/token.h"
 #include "storage/format/replace_file.h"
 #include "storage/recovery_report.h"
 
@@ -13,7 +15,8 @@ namespace {
 constexpr absl::Duration kSaveInterval = absl::Seconds(1);
 constexpr size_t kSurveyEntriesMax = 1 << 14;
 
-// Whether records may be gone that were durable. Damage that an earlier start accepted is no news.
+}  // namespace
+
 bool HasLostDurable(const storage::RecoveryReport& report) {
   const auto has_lost = [](const storage::DamagedRange& range) {
     return range.lost_count() > 0 || range.is_open_ended;
@@ -21,8 +24,6 @@ bool HasLostDurable(const storage::RecoveryReport& report) {
   return report.new_actor && (report.manifest_damaged || report.log_missing ||
                               std::any_of(report.damaged.begin(), report.damaged.end(), has_lost));
 }
-
-}  // namespace
 
 absl::Status LedgerKeeper::Load(base::ActorId last_actor) {
   opened_lsn_ = parts_.engine->appended_lsn();
@@ -57,6 +58,7 @@ void LedgerKeeper::TakeOver(const MarksFile& file) {
   line_ = file.line;
   line_.Add(base::Version{ledger.Of(file.actor), file.actor});
   base_ = ledger.heads();
+  base_.RemoveThrough({~base::Hlc{0}, gossip::kEveryActor});
   // Their marks will rise, and be heads again.
   for (const gossip::Sighting& other : file.others)
     base_.RemoveThrough({~base::Hlc{0}, other.actor});

@@ -31,6 +31,9 @@
 
 namespace slipstream::node {
 
+// Whether records may be gone that were durable. Damage that an earlier start accepted is no news.
+bool HasLostDurable(const storage::RecoveryReport& report);
+
 // Thread-safe but for Load.
 class LedgerKeeper {
  public:

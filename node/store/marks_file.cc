@@ -1,26 +1,20 @@
 #include "node/store/marks_file.h"
 
 #include <cstdint>
-#include <memory>
+#include <string>
 
 #include "absl/status/status.h"
-#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
 #include "base/coding.h"
-#include "base/crc32c.h"
 #include "base/status_macros.h"
+#include "node/store/sealed_file.h"
 
 namespace slipstream::node {
 namespace {
 
-constexpr absl::string_view kMagic = "SLIPMARK";
-constexpr uint32_t kFormat = 1;
+constexpr SealedFormat kFormat{.name = kMarksFileName, .magic = "SLIPMARK", .version = 1};
 constexpr uint32_t kFlagVotes = 1;
 constexpr uint32_t kFlagExact = 2;
-constexpr uint64_t kFileBytesMax = 64 << 20;
-
-absl::Status Damaged(absl::string_view what) {
-  return absl::DataLossError(absl::StrCat(kMarksFileName, ": ", what));
-}
 
 absl::StatusOr<MarksFile> ReadFields(base::ByteReader& reader) {
   MarksFile file;
@@ -47,7 +41,6 @@ absl::StatusOr<MarksFile> ReadFields(base::ByteReader& reader) {
 
 std::string EncodeMarksFile(const MarksFile& file) {
   std::string body;
-  gossip::AppendLittle(kFormat, body);
   gossip::AppendLittle(file.actor, body);
   gossip::AppendLittle(file.lsn, body);
   gossip::AppendLittle<uint32_t>((file.votes ? kFlagVotes : 0) | (file.is_exact ? kFlagExact : 0),
@@ -63,35 +56,19 @@ std::string EncodeMarksFile(const MarksFile& file) {
     gossip::AppendLittle<uint8_t>(other.is_rolled_back ? 1 : 0, body);
   }
   body += file.marks.Pack();
-  std::string head(kMagic);
-  gossip::AppendLittle(base::Crc32c(body), head);
-  return head + body;
+  return Seal(kFormat, body);
 }
 
 absl::StatusOr<MarksFile> DecodeMarksFile(absl::string_view bytes) {
-  base::ByteReader reader(bytes);
-  if (reader.ReadBytes(kMagic.size()) != kMagic) return Damaged("it does not begin with SLIPMARK");
-  const uint32_t crc = reader.ReadLittle<uint32_t>();
-  if (crc != base::Crc32c(bytes.substr(bytes.size() - reader.remaining()))) {
-    return Damaged("it fails its checksum");
-  }
-  if (const uint32_t format = reader.ReadLittle<uint32_t>(); format != kFormat) {
-    return Damaged(absl::StrCat("format ", format, ", not ", kFormat));
-  }
+  SLIP_ASSIGN_OR_RETURN(const absl::string_view body, Unseal(kFormat, bytes));
+  base::ByteReader reader(body);
   absl::StatusOr<MarksFile> file = ReadFields(reader);
-  if (!file.ok()) return Damaged(file.status().message());
+  if (!file.ok()) return SealedFileDamaged(kFormat, file.status().message());
   return file;
 }
 
 absl::StatusOr<MarksFile> ReadMarksFile(storage::FileSystem* fs, absl::string_view directory) {
-  SLIP_ASSIGN_OR_RETURN(
-      const std::unique_ptr<storage::File> file,
-      fs->Open(storage::JoinPath(directory, kMarksFileName), storage::OpenMode::kRead));
-  SLIP_ASSIGN_OR_RETURN(const uint64_t size, file->Size());
-  if (size > kFileBytesMax)
-    return Damaged(absl::StrCat(size, " bytes, of at most ", kFileBytesMax));
-  std::string bytes(size, '\0');
-  SLIP_RETURN_IF_ERROR(file->Read(0, bytes.size(), bytes.data()));
+  SLIP_ASSIGN_OR_RETURN(const std::string bytes, ReadSealedFile(kFormat, fs, directory));
   return DecodeMarksFile(bytes);
 }
 

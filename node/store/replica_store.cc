@@ -1,12 +1,30 @@
 #include "node/store/replica_store.h"
 
 #include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "absl/synchronization/mutex.h"
+#include "absl/time/time.h"
+#include "absl/types/optional.h"
+#include "absl/types/span.h"
 #include "base/error_reason.h"
+#include "base/key_id.h"
 #include "base/status_macros.h"
+#include "base/version.h"
+#include "gossip/marks/level.h"
+#include "gossip/members/epoch.h"
+#include "node/store/discarder.h"
+#include "node/store/floor_keeper.h"
+#include "node/store/members_keeper.h"
+#include "node/store/scope.h"
+#include "storage/engine.h"
 #include "storage/format/identity.h"
 
 namespace slipstream::node {
@@ -20,7 +38,17 @@ constexpr uint64_t kSummaryWorkMax = 500'000;
 constexpr size_t kBucketsPerLook = 256;
 constexpr size_t kBucketsOfLittleEffort = 16;
 
+// Of the records that are read, and discarded, at once.
+constexpr size_t kDiscardBytesMax = 256 << 10;
+
 }  // namespace
+
+absl::Status StaleError() {
+  return base::WithReason(
+      absl::UnavailableError("this node is stale: it may hold keys that were deleted while it was "
+                             "away, until a member has repaired it"),
+      gossip::kReasonNodeStale);
+}
 
 ReplicaStore::ReplicaStore(storage::SyncPolicy sync, size_t waiting_bytes_max, base::Random* rng)
     : sync_(sync),
@@ -31,14 +59,14 @@ ReplicaStore::ReplicaStore(storage::SyncPolicy sync, size_t waiting_bytes_max, b
 
 absl::StatusOr<std::unique_ptr<ReplicaStore>> ReplicaStore::Open(storage::FileSystem* fs,
                                                                  absl::string_view directory,
-                                                                 const storage::Options& options,
-                                                                 size_t waiting_bytes_max,
+                                                                 const StoreOptions& options,
                                                                  base::Random* rng) {
   // Before the engine writes it anew. What is wrong with it, the engine says.
   const uint64_t last_actor =
       storage::ReadIdentity(fs, directory).value_or(storage::Identity{}).actor;
-  std::unique_ptr<ReplicaStore> store(new ReplicaStore(options.sync, waiting_bytes_max, rng));
-  SLIP_ASSIGN_OR_RETURN(store->engine_, storage::Engine::Open(fs, directory, options,
+  std::unique_ptr<ReplicaStore> store(
+      new ReplicaStore(options.storage.sync, options.waiting_bytes_max, rng));
+  SLIP_ASSIGN_OR_RETURN(store->engine_, storage::Engine::Open(fs, directory, options.storage,
                                                               &store->engine_rng_, store.get()));
   store->keeper_ =
       std::make_unique<LedgerKeeper>(LedgerKeeper::Parts{.fs = fs,
@@ -48,12 +76,23 @@ absl::StatusOr<std::unique_ptr<ReplicaStore>> ReplicaStore::Open(storage::FileSy
                                                          .order = &store->order_,
                                                          .changes = &store->changes_});
   SLIP_RETURN_IF_ERROR(store->keeper_->Load(base::ActorId{last_actor}));
+  store->members_ = std::make_unique<MembersKeeper>(fs, directory, store->engine_.get());
+  SLIP_RETURN_IF_ERROR(store->members_->Load(base::ActorId{last_actor}, store->ledger_));
+  store->floors_ =
+      std::make_unique<FloorKeeper>(FloorKeeper::Parts{.engine = store->engine_.get(),
+                                                       .ledger = &store->ledger_,
+                                                       .members = store->members_.get()},
+                                    options.expired_grace);
+  store->discarder_ = std::make_unique<Discarder>(fs, directory);
+  store->EnterEpoch(store->members_->file().epoch);
   return store;
 }
 
 absl::StatusOr<storage::WriteResult> ReplicaStore::Apply(absl::Span<const storage::Record> records,
                                                          storage::Atomicity atomicity,
-                                                         absl::Time now) {
+                                                         absl::Time now,
+                                                         const absl::optional<Scope>& scope) {
+  const bool fills = scope.has_value() && scope->floor.has_value();
   if (records.size() > 1) {
     // Brings the cold entries into memory with reads that go to the disk together. The engine would
     // wait for each in turn.
@@ -62,21 +101,78 @@ absl::StatusOr<storage::WriteResult> ReplicaStore::Apply(absl::Span<const storag
     SLIP_RETURN_IF_ERROR(engine_->GetEntries(keys).status());
   }
   std::vector<gossip::Fault> faults;
+  // At or below the floor, a key that is absent may have been deleted; and a stale node lacks much.
+  const base::Hlc excused = fills && !floors_->is_stale() ? 0 : floors_->heard_hlc();
   for (const storage::Record& record : records) {
+    if (record.version.hlc <= excused) continue;
     // The marks first: one that rose after the look at the entry would prove nothing.
     if (ledger_.NoteHeld(record.version) && VersionOf(base::KeyIdOf(record.key)) < record.version) {
       faults.push_back({.key = record.key, .version = record.version});
     }
   }
   absl::ReaderMutexLock lock(&applying_mutex_);
+  absl::optional<absl::ReaderMutexLock> floor_lock;
+  if (fills) floor_lock.emplace(&floors_->rise_mutex());
+  if (scope.has_value()) SLIP_RETURN_IF_ERROR(CheckScope(*scope));
   changes_.NoteArriving(records);
-  absl::StatusOr<storage::WriteResult> result = engine_->Apply(records, atomicity, now);
+  absl::StatusOr<storage::WriteResult> result =
+      fills ? engine_->Fill(records, now) : engine_->Apply(records, atomicity, now);
   if (result.ok() && result->applied_count == 0) return result;
   // After an error, too: some may have been applied.
   for (const storage::Record& record : records) Publish(record);
   if (!result.ok()) return result;
   for (gossip::Fault& fault : faults) faults_.Add(std::move(fault));
   return result;
+}
+
+absl::StatusOr<uint64_t> ReplicaStore::Discard(absl::Span<const base::KeyId> key_ids,
+                                               absl::Time now, const Scope& scope) {
+  uint64_t count = 0;
+  while (!key_ids.empty()) {
+    std::vector<storage::Record> unconfirmed;
+    std::vector<storage::Record> tombstones;
+    for (absl::StatusOr<storage::Record>& record : engine_->GetRecords(key_ids, kDiscardBytesMax)) {
+      key_ids.remove_prefix(1);
+      if (absl::IsNotFound(record.status())) continue;
+      SLIP_RETURN_IF_ERROR(record.status());
+      if (record->tombstone || record->version.hlc > *scope.floor) continue;
+      tombstones.push_back({.key = record->key,
+                            .version = record->version,
+                            .sequence = record->sequence,
+                            .tombstone = true});
+      const bool is_unconfirmed =
+          keeper_->IsOwn(record->version.actor) && record->version.hlc > floors_->confirmed();
+      if (is_unconfirmed && !storage::IsHidden(*record, now))
+        unconfirmed.push_back(*std::move(record));
+    }
+    if (tombstones.empty()) continue;
+    SLIP_RETURN_IF_ERROR(discarder_->SetAside(unconfirmed));
+    SLIP_ASSIGN_OR_RETURN(const storage::WriteResult result,
+                          Apply(tombstones, storage::Atomicity::kEach, now, scope));
+    discarder_->NoteDiscarded(result.applied_count);
+    count += result.applied_count;
+  }
+  return count;
+}
+
+void ReplicaStore::EnterEpoch(const gossip::Epoch& epoch) {
+  absl::MutexLock barrier(&applying_mutex_);
+  absl::MutexLock lock(&scope_mutex_);
+  scope_ = {.cluster_id = epoch.cluster_id, .epoch = epoch.number};
+}
+
+Scope ReplicaStore::scope() const {
+  absl::MutexLock lock(&scope_mutex_);
+  return scope_;
+}
+
+absl::Status ReplicaStore::CheckScope(const Scope& scope) const {
+  const Scope own = this->scope();
+  const bool has_epoch = scope.cluster_id == own.cluster_id && scope.epoch == own.epoch;
+  if (has_epoch && (!scope.floor.has_value() || *scope.floor == engine_->floor().hlc))
+    return absl::OkStatus();
+  return ScopeChanged(has_epoch ? "the two nodes have different floors"
+                                : "the two nodes are in different epochs");
 }
 
 void ReplicaStore::Publish(const storage::Record& record) {
@@ -99,12 +195,14 @@ bool ReplicaStore::IsReplaced(const storage::Record& record) {
   return VersionOf(base::KeyIdOf(record.key)) != record.version;
 }
 
-absl::StatusOr<bool> ReplicaStore::KeepMarks(absl::Duration steady) {
+absl::StatusOr<bool> ReplicaStore::KeepMarks(absl::Duration steady, absl::Time wall) {
   // A key that enters quarantine, or leaves it, changes the tree.
   if (const uint64_t count = tree_.mark_count(); checked_change_count_.exchange(count) != count) {
     is_damaged_ = !CheckUndamaged().ok();
   }
-  return keeper_->Step(steady);
+  SLIP_ASSIGN_OR_RETURN(const bool has_more_for_floor, floors_->Step(steady, wall));
+  SLIP_ASSIGN_OR_RETURN(const bool has_more_for_marks, keeper_->Step(steady));
+  return has_more_for_floor || has_more_for_marks;
 }
 
 absl::Status ReplicaStore::CheckUndamaged() {
@@ -139,6 +237,7 @@ gossip::NodeSummary ReplicaStore::Summary(absl::string_view name, Effort effort)
   summary.hlc = engine_->last_hlc();
   summary.run = run_;
   summary.cluster_name = engine_->cluster_name();
+  summary.cluster_id = scope().cluster_id;
   return summary;
 }
 
@@ -168,7 +267,7 @@ void ReplicaStore::OnChange(const base::KeyId& key_id) {
 
 void ReplicaStore::VisitLeaves(const base::KeyRange& range,
                                absl::FunctionRef<bool(const merkle::Leaf&)> visit) const {
-  // Expired entries stay: the floor, before which they would leave the tree, is 0 for now.
+  // Expired entries stay until they are collectable: then the engine no longer shows them.
   VisitEntries(range, storage::Engine::kVisitLookEntriesMax, [&visit](const storage::Entry& entry) {
     return entry.tombstone || visit(LeafOf(entry));
   });

@@ -28,13 +28,18 @@
 #include "gossip/marks/audit.h"
 #include "gossip/marks/ledger.h"
 #include "gossip/marks/token.h"
+#include "gossip/members/epoch.h"
 #include "gossip/node_summary.h"
 #include "merkle/leaf.h"
 #include "merkle/leaf_source.h"
 #include "merkle/tree.h"
 #include "node/store/change_index.h"
+#include "node/store/discarder.h"
 #include "node/store/feed.h"
+#include "node/store/floor_keeper.h"
 #include "node/store/ledger_keeper.h"
+#include "node/store/members_keeper.h"
+#include "node/store/scope.h"
 #include "node/store/write_order.h"
 #include "storage/change_observer.h"
 #include "storage/engine.h"
@@ -44,31 +49,54 @@
 
 namespace slipstream::node {
 
+// UNAVAILABLE (NODE_STALE).
+absl::Status StaleError();
+
+struct StoreOptions {
+  storage::Options storage;
+  size_t waiting_bytes_max = 0;                   // Of WriteOrder.
+  absl::Duration expired_grace = absl::Hours(1);  // Of FloorKeeper.
+};
+
 // Thread-safe.
 class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSource {
  public:
   // Opens the engine in `directory` and marks the tree dirty with all it holds. `fs` must outlive
-  // the store; `rng` is called here only. `waiting_bytes_max` is of WriteOrder. Errors as
-  // Engine::Open.
+  // the store; `rng` is called here only. Errors as Engine::Open.
   static absl::StatusOr<std::unique_ptr<ReplicaStore>> Open(storage::FileSystem* fs,
                                                             absl::string_view directory,
-                                                            const storage::Options& options,
-                                                            size_t waiting_bytes_max,
+                                                            const StoreOptions& options,
                                                             base::Random* rng);
 
   storage::Engine& engine() { return *engine_; }
   merkle::Tree& tree() { return tree_; }
   gossip::Ledger& ledger() { return ledger_; }
   LedgerKeeper& keeper() { return *keeper_; }
+  MembersKeeper& members() { return *members_; }
+  FloorKeeper& floors() { return *floors_; }
+  const Discarder& discarder() const { return *discarder_; }
   WriteOrder& order() { return order_; }
   ChangeIndex& changes() { return changes_; }
   Feed& feed() { return feed_; }
   const gossip::Faults& faults() const { return faults_; }
 
-  // As Engine::Apply; the one way in for records of other nodes. Call Feed::Wake afterwards.
+  // As Engine::Apply; the one way in for records of other nodes. Call Feed::Wake afterwards. With
+  // a floor in `scope` it is Engine::Fill. Errors also as CheckScope.
   absl::StatusOr<storage::WriteResult> Apply(absl::Span<const storage::Record> records,
-                                             storage::Atomicity atomicity, absl::Time now)
+                                             storage::Atomicity atomicity, absl::Time now,
+                                             const absl::optional<Scope>& scope = {})
       ABSL_LOCKS_EXCLUDED(applying_mutex_);
+  // Of a stale node: takes out those of `key_ids` that are live, and at or below the floor of
+  // `scope`. Returns how many. Errors as Apply and Discarder::SetAside.
+  absl::StatusOr<uint64_t> Discard(absl::Span<const base::KeyId> key_ids, absl::Time now,
+                                   const Scope& scope);
+
+  // When this returns, no record of another epoch is applied any more.
+  void EnterEpoch(const gossip::Epoch& epoch) ABSL_LOCKS_EXCLUDED(applying_mutex_);
+  // The present one, without a floor.
+  Scope scope() const ABSL_LOCKS_EXCLUDED(scope_mutex_);
+  // ABORTED (SCOPE_CHANGED) unless the node has the epoch of `scope`, and its floor if it has one.
+  absl::Status CheckScope(const Scope& scope) const;
   // Hands `record`, which has become visible, to those who watch its key.
   void Publish(const storage::Record& record);
   // Returns Ledger::Covered, with nothing in it that is yet to be published.
@@ -78,8 +106,8 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
   Stamp BeginRepair() ABSL_LOCKS_EXCLUDED(applying_mutex_);
   bool IsReplaced(const storage::Record& record);
 
-  // As LedgerKeeper::Step; also brings is_damaged up to date.
-  absl::StatusOr<bool> KeepMarks(absl::Duration steady);
+  // As LedgerKeeper::Step and FloorKeeper::Step; also brings is_damaged up to date.
+  absl::StatusOr<bool> KeepMarks(absl::Duration steady, absl::Time wall);
   // DATA_LOSS (RECORD_DAMAGED) if a key is in quarantine. May wait for a step of maintenance.
   absl::Status CheckUndamaged();
   // What that found the last time.
@@ -136,9 +164,14 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
   gossip::Ledger ledger_;
   WriteOrder order_;
   std::unique_ptr<LedgerKeeper> keeper_;
+  std::unique_ptr<MembersKeeper> members_;
+  std::unique_ptr<FloorKeeper> floors_;
+  std::unique_ptr<Discarder> discarder_;
   Feed feed_;
   gossip::Faults faults_;
   absl::Mutex applying_mutex_;  // Shared from before a record is noted until it is published.
+  mutable absl::Mutex scope_mutex_;
+  Scope scope_ ABSL_GUARDED_BY(scope_mutex_);
   std::atomic<bool> is_damaged_ = false;
   std::atomic<uint64_t> checked_change_count_ = UINT64_MAX;
   mutable std::atomic<uint64_t> visited_count_ = 0;

@@ -5,10 +5,15 @@
 #include <memory>
 #include <utility>
 
+#include "absl/status/status.h"
+#include "base/error_reason.h"
 #include "base/status_macros.h"
 #include "base/version.h"
 #include "gossip/marks/ledger.h"
+#include "gossip/marks/level.h"
+#include "gossip/marks/token.h"
 #include "node/store/change_index.h"
+#include "node/store/replica_store.h"
 
 namespace slipstream::node {
 namespace {
@@ -34,7 +39,15 @@ gossip::Token Within(const gossip::Token& token, const gossip::Token& heads,
 
 }  // namespace
 
-bool IsOfStartOver(const gossip::Token& token) { return token.Covers(kStartOver); }
+bool IsOfStartOver(const gossip::Token& token) { return token.Of(kStartOver.actor) != 0; }
+
+absl::Status CheckAge(ReplicaStore& store, const gossip::Token& token) {
+  if (store.ledger().Expand(token).Covers(store.floors().floor().deletes)) return absl::OkStatus();
+  return base::WithReason(
+      absl::FailedPreconditionError("a key was deleted after this token, and that is forgotten by "
+                                    "now; drop all keys, and watch anew with the present state"),
+      gossip::kReasonTokenTooOld);
+}
 
 bool IsOutOfReach(ReplicaStore& store, const gossip::Token& token) {
   if (store.ledger().Covers(token)) return false;
@@ -70,6 +83,7 @@ Watcher::Watcher(ReplicaStore* store, WatchOptions options, absl::AnyInvocable<v
 }
 
 absl::StatusOr<WatchPage> Watcher::Next(absl::Time now) {
+  if (store_.floors().is_stale()) return StaleError();
   WatchPage page{.starts_over = std::exchange(owes_start_over_, false),
                  .view = store_.feed().view()};
   const bool reads_store = present_.has_value() || catch_up_.has_value();
@@ -146,11 +160,14 @@ absl::Status Watcher::ReadMissed(absl::Time now, WatchPage& page) {
       store_.engine().GetRecords(listed, kPageBytesMax);
   listed.erase(listed.begin(), listed.begin() + records.size());
   for (absl::StatusOr<storage::Record>& record : records) {
+    if (absl::IsNotFound(record.status())) continue;  // It was collected a moment ago.
     if (!record.ok()) return record.status();
     if (!range_.Contains(record->key)) continue;
     if (catch_up_->leaves_out_live && !storage::IsHidden(*record, now)) continue;
     page.records.push_back(std::make_shared<const storage::Record>(*std::move(record)));
   }
+  // After the look, as the floor may have risen during it.
+  if (!catch_up_->leaves_out_live) SLIP_RETURN_IF_ERROR(CheckAge(store_, catch_up_->known));
   if (listed.empty() && !catch_up_->next.has_value()) EndReading();
   return absl::OkStatus();
 }

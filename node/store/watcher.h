@@ -35,6 +35,8 @@ struct WatchOptions {
 
 // Returns whether `token` was given while a watch started over: the next one must do so again.
 bool IsOfStartOver(const gossip::Token& token);
+// FAILED_PRECONDITION (TOKEN_TOO_OLD) if a delete that `token` does not cover has been collected.
+absl::Status CheckAge(ReplicaStore& store, const gossip::Token& token);
 // Returns whether neither `store` nor a peer that it reaches covers `token`.
 bool IsOutOfReach(ReplicaStore& store, const gossip::Token& token);
 
@@ -61,7 +63,8 @@ class Watcher {
   Watcher(const Watcher&) = delete;
   Watcher& operator=(const Watcher&) = delete;
 
-  // A bounded step; the page may be empty. Errors as ReplicaList::Next. A key in quarantine is
+  // A bounded step; the page may be empty. Errors as ReplicaList::Next, CheckAge and StaleError.
+  // A key in quarantine is
   // passed by, and comes when it is healed: the token stands still until then.
   absl::StatusOr<WatchPage> Next(absl::Time now);
 

@@ -1,14 +1,27 @@
 #include "node/testing/replica_cluster.h"
 
 #include <algorithm>
+#include <cstddef>
+#include <memory>
+#include <string>
+#include <utility>
 #include <variant>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "absl/types/optional.h"
 #include "base/check.h"
+#include "base/random.h"
 #include "base/status_macros.h"
+#include "gossip/contact.h"
+#include "gossip/members/order.h"
+#include "node/replica/peer_messages.h"
+#include "node/replica/replica_types.h"
+#include "node/store/scope.h"
 #include "storage/engine.h"
 
 namespace slipstream::node {
@@ -38,6 +51,14 @@ size_t ResponseBytes(const PeerResponse& response) {
   return bytes;
 }
 
+void LeaveOutEpochs(PeerResponse& response) {
+  if (auto* const asked = std::get_if<AskStandingResponse>(&response))
+    asked->standing.membership.reset();
+  auto* const exchanged = std::get_if<ExchangeRootsResponse>(&response);
+  if (exchanged != nullptr && exchanged->standing.has_value())
+    exchanged->standing->membership.reset();
+}
+
 }  // namespace
 
 ReplicaCluster::ReplicaCluster(size_t replica_count, ReplicaOptions options)
@@ -45,11 +66,7 @@ ReplicaCluster::ReplicaCluster(size_t replica_count, ReplicaOptions options)
   for (size_t index = 0; index < replica_count; ++index) {
     options_.peers.push_back(absl::StrCat("node", index));
   }
-  for (size_t index = 0; index < replica_count; ++index) {
-    nodes_.push_back({.disk = std::make_unique<storage::MemoryFileSystem>(),
-                      .rng = std::make_unique<base::Random>(index + 1)});
-    Start(index);
-  }
+  while (nodes_.size() < replica_count) Start(AddNode());
 }
 
 ReplicaOptions ReplicaCluster::DefaultOptions() {
@@ -73,16 +90,38 @@ void ReplicaCluster::Kill(size_t index) {
   nodes_[index].disk->Kill();
 }
 
+absl::StatusOr<gossip::ChangePlan> ReplicaCluster::Change(size_t index, gossip::Order order) {
+  absl::optional<absl::StatusOr<gossip::ChangePlan>> outcome;
+  at(index).ChangeMembers({.order = std::move(order),
+                           .timeout = absl::Seconds(10),
+                           .done = [&outcome](auto plan) { outcome = std::move(plan); }});
+  while (!outcome.has_value()) Run(absl::Milliseconds(10));
+  return *std::move(outcome);
+}
+
 void ReplicaCluster::Start(size_t index) { StartIn(index, ""); }
 
 void ReplicaCluster::StartIn(size_t index, absl::string_view cluster_name) {
+  StartWith(index, [cluster_name](ReplicaOptions& options) {
+    options.storage.cluster_name = std::string(cluster_name);
+  });
+}
+
+size_t ReplicaCluster::AddNode() {
+  nodes_.push_back({.disk = std::make_unique<storage::MemoryFileSystem>(),
+                    .rng = std::make_unique<base::Random>(nodes_.size() + 1)});
+  return nodes_.size() - 1;
+}
+
+void ReplicaCluster::StartWith(size_t index, absl::FunctionRef<void(ReplicaOptions&)> change) {
   Node& node = nodes_[index];
   ReplicaOptions options = options_;
-  options.storage.cluster_name = std::string(cluster_name);
   options.name = absl::StrCat("name", index);
+  change(options);
   auto replica = Replica::Open(node.disk.get(), kDirectory, options, node.rng.get());
   SLIP_CHECK_OK(replica.status());
   node.replica = *std::move(replica);
+  node.replica->NoteListening(absl::StrCat("node", index));
 }
 
 void ReplicaCluster::PutBack(size_t index, std::unique_ptr<storage::MemoryFileSystem> disk) {
@@ -139,7 +178,8 @@ absl::StatusOr<storage::ReadResult> ReplicaCluster::Read(size_t index, absl::str
     const PeerCall call = outbox.calls.at(next);
     const size_t to = IndexOf(call.endpoint);
     deliveries.push_back({.from = index, .to = to, .kind = call.request.index()});
-    outcome = read->OnReply(call.call_id, Answer(index, to, call.request), NowOf(index), outbox);
+    outcome = read->OnReply(call.call_id, Answer(index, to, call.request, call.scope), NowOf(index),
+                            outbox);
   }
   SLIP_RETURN_IF_ERROR(outcome->status());
   return (*outcome)->front();
@@ -160,7 +200,7 @@ void ReplicaCluster::Step() {
     has_more = false;
     for (size_t index = 0; index < nodes_.size(); ++index) {
       if (nodes_[index].replica == nullptr) continue;
-      SLIP_CHECK_OK(at(index).KeepMarks(now_ - absl::UnixEpoch()).status());
+      SLIP_CHECK_OK(at(index).KeepMarks(now_ - absl::UnixEpoch(), NowOf(index)).status());
       if (!at(index).has_outgoing() && at(index).next_tick() > NowOf(index)) continue;
       Outbox outbox;
       at(index).Tick(NowOf(index), outbox);
@@ -198,7 +238,8 @@ void ReplicaCluster::Deliver(Sent sent) {
   if (nodes_[from].replica == nullptr) return;
   deliveries.push_back({.from = from, .to = to, .kind = sent.call.request.index()});
   SLIP_CHECK_OK(at(from).engine().Flush(storage::Engine::FlushMode::kSync).status());
-  const absl::StatusOr<PeerResponse> response = Answer(from, to, sent.call.request);
+  const absl::StatusOr<PeerResponse> response =
+      Answer(from, to, sent.call.request, sent.call.scope);
   const WireBytes bytes{.request = request_bytes(sent.call.request),
                         .response = response.ok() ? response_bytes(*response) : 0};
   Outbox outbox;
@@ -207,8 +248,10 @@ void ReplicaCluster::Deliver(Sent sent) {
 }
 
 absl::StatusOr<PeerResponse> ReplicaCluster::Answer(size_t from, size_t to,
-                                                    const PeerRequest& request) {
-  if (nodes_[to].replica == nullptr || closed_.count({from, to}) > 0) {
+                                                    const PeerRequest& request,
+                                                    const absl::optional<Scope>& scope) {
+  if (nodes_[to].replica == nullptr ||
+      (closed_.contains({from, to}) && !HasBackChannel(to, from))) {
     return absl::UnavailableError("no connection");
   }
   if (interceptor) {
@@ -216,18 +259,30 @@ absl::StatusOr<PeerResponse> ReplicaCluster::Answer(size_t from, size_t to,
     if (answer.has_value()) return *std::move(answer);
   }
   storage::Lsn lsn = 0;
-  absl::StatusOr<PeerResponse> response =
-      at(to).Answer(request, NowOf(to), &lsn, at(from).caller());
+  PeerCaller caller = at(from).caller();
+  if (!nodes_[from].is_old && !nodes_[to].is_old) caller.scope = scope;
+  absl::StatusOr<PeerResponse> response = at(to).Answer(request, NowOf(to), &lsn, caller);
   SLIP_CHECK_OK(at(to).engine().Flush(storage::Engine::FlushMode::kSync).status());
   SLIP_CHECK(lsn <= at(to).engine().durable_lsn());
   auto* const exchanged = response.ok() ? std::get_if<ExchangeRootsResponse>(&*response) : nullptr;
   if (exchanged != nullptr && (nodes_[from].is_old || nodes_[to].is_old))
     exchanged->standing.reset();
+  if (response.ok() && !(nodes_[from].has_epochs && nodes_[to].has_epochs))
+    LeaveOutEpochs(*response);
   if (observer && response.ok()) observer(from, to, request, *response);
   return response;
 }
 
+bool ReplicaCluster::HasBackChannel(size_t opener, size_t to) const {
+  const auto& contacts = nodes_[opener].contacts;
+  return !closed_.contains({opener, to}) &&
+         std::any_of(contacts.begin(), contacts.end(), [to](const gossip::Contact& contact) {
+           return contact.needs_back_channel && IndexOf(contact.endpoint) == to;
+         });
+}
+
 void ReplicaCluster::Enqueue(size_t from, Outbox outbox) {
+  if (outbox.contacts.has_value()) nodes_[from].contacts = *std::move(outbox.contacts);
   for (PeerCall& call : outbox.calls) {
     under_way_.push_back({.from = from, .call = std::move(call)});
   }

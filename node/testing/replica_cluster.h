@@ -15,14 +15,20 @@
 #include <utility>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
 #include "base/digest.h"
 #include "base/random.h"
+#include "gossip/contact.h"
 #include "gossip/marks/level.h"
+#include "gossip/members/order.h"
+#include "node/replica/peer_messages.h"
 #include "node/replica/replica.h"
+#include "node/replica/replica_types.h"
+#include "node/store/scope.h"
 #include "storage/entry.h"
 #include "storage/io/memory_file_system.h"
 
@@ -53,11 +59,21 @@ class ReplicaCluster {
   void Start(size_t index);
   // Starts a replica that was killed as a member of a cluster of that name.
   void StartIn(size_t index, absl::string_view cluster_name);
+  // Starts it with options that `change` has changed.
+  void StartWith(size_t index, absl::FunctionRef<void(ReplicaOptions&)> change);
+  // Returns the index of one more machine. It is down, and among nobody's peers.
+  size_t AddNode();
+  // Has a replica carry `order` out, and lets time pass until it answers.
+  absl::StatusOr<gossip::ChangePlan> Change(size_t index, gossip::Order order);
   // Gives a replica that was killed another disk, such as an old copy of its own.
   void PutBack(size_t index, std::unique_ptr<storage::MemoryFileSystem> disk);
   // From now on a replica tells no standing, as a version without marks: it is repaired by tree.
   void SetOld(size_t index, bool is_old) { nodes_[index].is_old = is_old; }
-  // Whether calls from `from` reach `to`; the answers take the way of the call.
+  // From now on it tells no membership, as a version without epochs: so none is founded.
+  void SetWithoutEpochs(size_t index) { nodes_[index].has_epochs = false; }
+
+  // Whether calls from `from` reach `to`; the answers take the way of the call. They also do
+  // by a back channel that `to` keeps open.
   void SetLink(size_t from, size_t to, bool up);
   void Isolate(size_t index, bool isolated);
 
@@ -74,7 +90,8 @@ class ReplicaCluster {
   bool Converged();
 
   // Has `to` answer a call of `from` at once.
-  absl::StatusOr<PeerResponse> Answer(size_t from, size_t to, const PeerRequest& request);
+  absl::StatusOr<PeerResponse> Answer(size_t from, size_t to, const PeerRequest& request,
+                                      const absl::optional<Scope>& scope = {});
   // Does what is due now, and all that follows from it at this moment.
   void Step();
   // Lets `duration` pass in steps, from one due moment to the next.
@@ -108,6 +125,8 @@ class ReplicaCluster {
     std::unique_ptr<Replica> replica;
     absl::Duration clock_offset;
     bool is_old = false;
+    bool has_epochs = true;
+    std::vector<gossip::Contact> contacts = {};
   };
   struct Sent {
     size_t from = 0;
@@ -115,6 +134,7 @@ class ReplicaCluster {
   };
 
   void Deliver(Sent sent);
+  bool HasBackChannel(size_t opener, size_t to) const;
   void Enqueue(size_t from, Outbox outbox);
 
   ReplicaOptions options_;

@@ -26,8 +26,7 @@ Maintenance::Maintenance(Replica* replica, const MaintenanceOptions& options,
     : replica_(replica),
       options_(options),
       scrub_bytes_per_second_(options.scrub_bytes_per_second),
-      pace_(options.period),
-      expiry_horizon_(options.expired_grace) {
+      pace_(options.period) {
   thread_ = std::thread(
       [this, on_failure = std::move(on_failure)]() mutable { Run(std::move(on_failure)); });
 }
@@ -70,9 +69,6 @@ void Maintenance::Run(FailureHandler on_failure) {
 }
 
 absl::StatusOr<bool> Maintenance::Step() {
-  if (const auto horizon = expiry_horizon_.Observe(WallNow(), SteadyNow())) {
-    replica_->engine().AllowDroppingExpired(*horizon);
-  }
   const bool more_engine = MaintainEngine();
   bool more_counting = false;
   if (!more_engine) {
@@ -81,7 +77,7 @@ absl::StatusOr<bool> Maintenance::Step() {
   }
   TellFoundDamage();
   SLIP_RETURN_IF_ERROR(replica_->engine().status());
-  SLIP_ASSIGN_OR_RETURN(const bool more_marks, replica_->KeepMarks(SteadyNow()));
+  SLIP_ASSIGN_OR_RETURN(const bool more_marks, replica_->KeepMarks(SteadyNow(), WallNow()));
   return more_engine || more_counting || more_marks;
 }
 

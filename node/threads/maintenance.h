@@ -19,7 +19,6 @@
 #include "node/replica/replica.h"
 #include "node/replica/replica_types.h"
 #include "node/threads/background_pace.h"
-#include "node/threads/expiry_horizon.h"
 #include "node/threads/steady_condition.h"
 
 namespace slipstream::node {
@@ -37,8 +36,6 @@ struct MaintenanceOptions {
   uint64_t scrub_bytes_per_second = 8 << 20;
   // From the start of one search through everything to that of the next, at least.
   absl::Duration scrub_pass_period = absl::Seconds(10);
-  // For how long a value must have expired before compaction may drop it; see ExpiryHorizon.
-  absl::Duration expired_grace = absl::Hours(1);
   // Told of each step of the search that found damage, and of what others came across, in the same
   // form; from the thread. May be empty. Must not block.
   std::function<void(const ScrubStep&)> on_damage;
@@ -89,7 +86,6 @@ class Maintenance {
   SteadyCondition stopped_;
   // Of the thread alone.
   BackgroundPace pace_;
-  ExpiryHorizon expiry_horizon_;
   size_t skipped_period_count_ = 0;  // Since the last try.
   size_t periods_to_skip_ = 0;
   absl::Duration next_settling_at_ = absl::ZeroDuration();

@@ -1,9 +1,15 @@
 #include "node/threads/protocol_loop.h"
 
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "absl/types/optional.h"
+#include "node/replica/peer_messages.h"
+#include "node/replica/replica_types.h"
 
 namespace slipstream::node {
 
@@ -41,6 +47,7 @@ void ProtocolLoop::Run() {
   while (true) {
     std::vector<Reply> replies;
     std::vector<PeerCall> released;
+    absl::optional<std::vector<std::string>> peers;
     {
       absl::MutexLock lock(&mutex_);
       changed_.Await(&mutex_, absl::Condition(this, &ProtocolLoop::HasWork),
@@ -49,17 +56,20 @@ void ProtocolLoop::Run() {
       woken_ = false;
       replies.swap(replies_);
       released.swap(released_);
+      peers = next_peers_;
     }
     // A Wake from now on asks for another round: what it is about may come after this Tick.
     wake_requested_.store(false, std::memory_order_release);
     replica_->NoteClockLead(clock_.Now() - WallNow());
-    TakePeers();
+    if (peers.has_value()) replica_->SetPeers(*peers, clock_.Now());
     Outbox outbox;
     for (Reply& reply : replies) {
       replica_->OnReply(reply.call_id, std::move(reply.response), reply.bytes, clock_.Now(),
                         outbox);
     }
     replica_->Tick(clock_.Now(), outbox);
+    if (outbox.contacts.has_value()) transport_->SetContacts(*outbox.contacts);
+    if (peers.has_value()) NotePeersTaken();
     for (PeerCall& call : released) Send(std::move(call));
     for (PeerCall& call : outbox.calls) Release(std::move(call));
     for (auto& answer : outbox.answers) answer();
@@ -67,15 +77,7 @@ void ProtocolLoop::Run() {
   }
 }
 
-void ProtocolLoop::TakePeers() {
-  std::vector<std::string> endpoints;
-  {
-    absl::MutexLock lock(&mutex_);
-    if (!next_peers_.has_value()) return;
-    endpoints = *next_peers_;
-  }
-  transport_->SetPeers(endpoints);
-  replica_->SetPeers(endpoints, clock_.Now());
+void ProtocolLoop::NotePeersTaken() {
   absl::MutexLock lock(&mutex_);
   next_peers_.reset();
 }
@@ -99,12 +101,11 @@ void ProtocolLoop::Release(PeerCall call) {
 }
 
 void ProtocolLoop::Send(PeerCall call) {
-  transport_->Call(
-      call.endpoint, std::move(call.request), call.timeout,
-      [this, call_id = call.call_id](absl::StatusOr<PeerResponse> response,
-                                     const WireBytes& bytes) {
-        AddReply({.call_id = call_id, .response = std::move(response), .bytes = bytes});
-      });
+  const CallId call_id = call.call_id;
+  transport_->Call(std::move(call), [this, call_id](absl::StatusOr<PeerResponse> response,
+                                                    const WireBytes& bytes) {
+    AddReply({.call_id = call_id, .response = std::move(response), .bytes = bytes});
+  });
 }
 
 void ProtocolLoop::AddReply(Reply reply) {

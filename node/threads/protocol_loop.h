@@ -12,12 +12,13 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
-#include "absl/strings/string_view.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
+#include "gossip/contact.h"
 #include "node/replica/peer_messages.h"
 #include "node/replica/replica.h"
+#include "node/replica/replica_types.h"
 #include "node/threads/commit_queue.h"
 #include "node/threads/real_clock.h"
 #include "node/threads/steady_condition.h"
@@ -30,13 +31,12 @@ class PeerTransport {
   using Reply = absl::AnyInvocable<void(absl::StatusOr<PeerResponse>, const WireBytes&)>;
 
   virtual ~PeerTransport() = default;
-  // Sends `request` and runs `reply` once, on any thread: with the response; DEADLINE_EXCEEDED
-  // after `timeout`; UNAVAILABLE at once if `endpoint` cannot be reached, or is no peer's; or the
-  // peer's error.
-  virtual void Call(absl::string_view endpoint, PeerRequest request, absl::Duration timeout,
-                    Reply reply) = 0;
-  // Makes `endpoints` the peers. Calls under way to others are cancelled.
-  virtual void SetPeers(const std::vector<std::string>& endpoints) = 0;
+  // Sends the call's request with its scope, and runs `reply` once, on any thread: with the
+  // response; DEADLINE_EXCEEDED after its timeout; UNAVAILABLE at once if its endpoint cannot be
+  // reached, or is no contact's; or the peer's error.
+  virtual void Call(PeerCall call, Reply reply) = 0;
+  // Says who may be called from now on. Calls under way to others are cancelled.
+  virtual void SetContacts(const std::vector<gossip::Contact>& contacts) = 0;
   // Of all calls that have ended.
   virtual WireBytes bytes() const = 0;
 };
@@ -54,8 +54,8 @@ class ProtocolLoop {
   // Looks soon at what the replica has to send. Cheap when it has been asked to already.
   void Wake() ABSL_LOCKS_EXCLUDED(mutex_);
 
-  // Gives the replica and the transport other peers, between two rounds, so that no call of the one
-  // finds the other with another list. Returns when that is done, or the loop has stopped.
+  // Gives the replica other peers, between two rounds. Returns when the transport has the contacts
+  // that follow from them, or the loop has stopped.
   void SetPeers(std::vector<std::string> endpoints) ABSL_LOCKS_EXCLUDED(mutex_);
 
   // Ends the thread; replies that come later are dropped. May be called again.
@@ -69,8 +69,8 @@ class ProtocolLoop {
   };
 
   void Run() ABSL_LOCKS_EXCLUDED(mutex_);
-  // Takes up what SetPeers waits for, if it does.
-  void TakePeers() ABSL_LOCKS_EXCLUDED(mutex_);
+  // Lets SetPeers return.
+  void NotePeersTaken() ABSL_LOCKS_EXCLUDED(mutex_);
   // Lets `call` be sent when what it speaks of is durable.
   void Release(PeerCall call) ABSL_LOCKS_EXCLUDED(mutex_);
   void Send(PeerCall call);

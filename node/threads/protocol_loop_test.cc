@@ -11,7 +11,6 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "absl/strings/string_view.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/synchronization/notification.h"
 #include "absl/time/time.h"
@@ -19,9 +18,12 @@
 #include "base/random.h"
 #include "base/testing/status_matchers.h"
 #include "gmock/gmock.h"
+#include "gossip/contact.h"
 #include "gtest/gtest.h"
+#include "node/replica/calls.h"
 #include "node/replica/peer_messages.h"
 #include "node/replica/replica.h"
+#include "node/replica/replica_types.h"
 #include "node/threads/commit_queue.h"
 #include "storage/io/memory_file_system.h"
 
@@ -37,11 +39,11 @@ class FakeTransport : public PeerTransport {
  public:
   ~FakeTransport() override { ReplyToAll(absl::UnavailableError("the end")); }
 
-  void SetPeers(const std::vector<std::string>&) override {}
+  void SetContacts(const std::vector<gossip::Contact>&) override {}
   WireBytes bytes() const override { return {}; }
-  void Call(absl::string_view, PeerRequest request, absl::Duration, Reply reply) override {
+  void Call(PeerCall call, Reply reply) override {
     absl::MutexLock lock(&mutex_);
-    kinds_.push_back(request.index());
+    kinds_.push_back(call.request.index());
     replies_.push_back(std::move(reply));
   }
 

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <memory>
+#include <utility>
 
 namespace slipstream::node {
 
@@ -14,7 +15,7 @@ void ServerHost::RunOnReader(Then then) {
 
 void ServerHost::CallPeer(PeerCall call,
                           absl::AnyInvocable<void(absl::StatusOr<PeerResponse>)> on_reply) {
-  parts_.peers->Call(call.endpoint, std::move(call.request), call.timeout,
+  parts_.peers->Call(std::move(call),
                      [on_reply = std::move(on_reply)](absl::StatusOr<PeerResponse> response,
                                                       const WireBytes&) mutable {
                        on_reply(std::move(response));

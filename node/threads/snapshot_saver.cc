@@ -14,6 +14,7 @@
 #include "base/status_macros.h"
 #include "node/store/marks_file.h"
 #include "node/store/merkle_entry_hasher.h"
+#include "node/store/replica_store.h"
 #include "storage/engine/snapshot_source.h"
 #include "storage/snapshot/snapshot_reader.h"
 
@@ -73,6 +74,8 @@ absl::StatusOr<storage::SavedSnapshot> SnapshotSaver::Save(absl::string_view dir
   if (IsWithin(Resolve(directory), Resolve(data_directory_))) {
     return RefusePath(directory, "is in the data directory: a snapshot must be elsewhere");
   }
+  // Its floor would vouch for keys that were deleted.
+  if (replica_->store().floors().is_stale()) return StaleError();
   if (is_busy_.exchange(true)) {
     return base::WithReason(absl::FailedPreconditionError("another snapshot is being saved"),
                             base::kReasonSnapshotBusy);

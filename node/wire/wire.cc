@@ -17,6 +17,7 @@
 #include "base/version.h"
 #include "gossip/marks/standing.h"
 #include "gossip/marks/token.h"
+#include "node/replica/peer_messages.h"
 #include "storage/options.h"
 
 namespace slipstream::node {
@@ -52,6 +53,7 @@ v1::NodeSummary SummaryToProto(NodeSummary summary) {
   message.set_hlc(summary.hlc);
   message.set_run(summary.run);
   message.set_cluster_name(std::move(summary.cluster_name));
+  message.set_cluster_id(summary.cluster_id);
   message.set_clock_ms(summary.clock_ms);
   for (const uint64_t node_id : summary.repairs_with) message.add_repairs_with(node_id);
   return message;
@@ -59,6 +61,7 @@ v1::NodeSummary SummaryToProto(NodeSummary summary) {
 
 absl::StatusOr<NodeSummary> SummaryFromProto(v1::NodeSummary message) {
   NodeSummary summary;
+  summary.cluster_id = message.cluster_id();
   if (message.name().size() > kNodeNameBytesMax) {
     return InvalidField(
         "name", absl::StrCat(message.name().size(), " bytes, of at most ", kNodeNameBytesMax));
@@ -207,6 +210,8 @@ v1::ExchangeRootsRequest ToProto(ExchangeRootsRequest request) {
   *message.mutable_sender() = SummaryToProto(std::move(request.sender));
   message.set_sender_endpoint(std::move(request.sender_endpoint));
   message.set_interval_ms(static_cast<uint32_t>(absl::ToInt64Milliseconds(request.interval)));
+  if (request.application.has_value())
+    *message.mutable_application() = ToProto(*request.application);
   return message;
 }
 
@@ -225,9 +230,13 @@ absl::StatusOr<ExchangeRootsRequest> FromProto(v1::ExchangeRootsRequest message)
     return InvalidField("sender_endpoint",
                         absl::StrCat(bytes, " bytes, of at most ", kEndpointBytesMax));
   }
-  return ExchangeRootsRequest{.sender = *std::move(sender),
-                              .sender_endpoint = std::move(*message.mutable_sender_endpoint()),
-                              .interval = absl::Milliseconds(message.interval_ms())};
+  ExchangeRootsRequest request{.sender = *std::move(sender),
+                               .sender_endpoint = std::move(*message.mutable_sender_endpoint()),
+                               .interval = absl::Milliseconds(message.interval_ms())};
+  if (message.has_application()) {
+    SLIP_ASSIGN_OR_RETURN(request.application, FromProto(message.application()));
+  }
+  return request;
 }
 
 absl::StatusOr<ExchangeRootsResponse> FromProto(v1::ExchangeRootsResponse message) {
@@ -389,7 +398,7 @@ absl::StatusOr<PeerRequest> DecodeRequest(size_t index, absl::string_view bytes)
       Decode<v1::ExchangeRootsRequest, PeerRequest>, Decode<v1::ReconcileRequest, PeerRequest>,
       Decode<v1::FetchRecordsRequest, PeerRequest>,  Decode<v1::PushRecordsRequest, PeerRequest>,
       Decode<v1::AskStandingRequest, PeerRequest>,   Decode<v1::ListChangesRequest, PeerRequest>,
-      Decode<v1::ReadVersionsRequest, PeerRequest>};
+      Decode<v1::ReadVersionsRequest, PeerRequest>,  Decode<v1::ChooseEpochRequest, PeerRequest>};
   static_assert(std::size(kDecoders) == kPeerMessageKinds);
   return kDecoders[index](bytes);
 }
@@ -404,7 +413,8 @@ absl::StatusOr<PeerResponse> DecodeResponse(size_t index, absl::string_view byte
       Decode<v1::PushRecordsResponse, PeerResponse>,
       Decode<v1::AskStandingResponse, PeerResponse>,
       Decode<v1::ListChangesResponse, PeerResponse>,
-      Decode<v1::ReadVersionsResponse, PeerResponse>};
+      Decode<v1::ReadVersionsResponse, PeerResponse>,
+      Decode<v1::ChooseEpochResponse, PeerResponse>};
   static_assert(std::size(kDecoders) == kPeerMessageKinds);
   return kDecoders[index](bytes);
 }

@@ -13,6 +13,7 @@
 #include "absl/strings/string_view.h"
 #include "node/replica/peer_messages.h"
 #include "node/wire/wire_marks.h"
+#include "node/wire/wire_members.h"
 #include "node/wire/wire_values.h"
 #include "slipstream/v1/peer.pb.h"
 

@@ -9,6 +9,8 @@
 #include "base/status_macros.h"
 #include "base/version.h"
 #include "gossip/marks/marks.h"
+#include "node/replica/peer_messages.h"
+#include "node/wire/wire_members.h"
 #include "node/wire/wire_values.h"
 
 namespace slipstream::node {
@@ -42,6 +44,8 @@ v1::Standing ToProto(const gossip::Standing& standing) {
     other.set_is_rolled_back(sighting.is_rolled_back);
     other.set_is_reachable(sighting.is_reachable);
   }
+  if (standing.membership.has_value())
+    *message.mutable_membership() = ToProto(*standing.membership);
   return message;
 }
 
@@ -68,6 +72,9 @@ absl::StatusOr<gossip::Standing> FromProto(const v1::Standing& message) {
                                .lsn = other.lsn(),
                                .is_rolled_back = other.is_rolled_back(),
                                .is_reachable = other.is_reachable()});
+  }
+  if (message.has_membership()) {
+    SLIP_ASSIGN_OR_RETURN(standing.membership, FromProto(message.membership()));
   }
   return standing;
 }
@@ -126,6 +133,9 @@ v1::ListChangesResponse ToProto(const ListChangesResponse& response) {
   message.set_actor(static_cast<uint64_t>(response.actor));
   message.set_is_partial(response.is_partial);
   message.set_stamp(response.stamp);
+  message.set_closed(response.closed);
+  message.set_stable(response.stable);
+  message.set_floor(response.floor);
   message.set_marks(response.marks.Pack());
   message.set_entries(PackEntries({}, response.page.entries));
   if (response.page.next.has_value()) message.set_next(std::string(response.page.next->view()));
@@ -138,7 +148,10 @@ absl::StatusOr<ListChangesResponse> FromProto(const v1::ListChangesResponse& mes
   ListChangesResponse response{.actor = base::ActorId{message.actor()},
                                .marks = *std::move(marks),
                                .is_partial = message.is_partial(),
-                               .stamp = message.stamp()};
+                               .stamp = message.stamp(),
+                               .closed = message.closed(),
+                               .stable = message.stable(),
+                               .floor = message.floor()};
   auto& entries = response.page.entries;
   SLIP_ASSIGN_OR_RETURN(entries, UnpackEntries("entries", {}, message.entries()));
   const auto is_before = [](const auto& left, const auto& right) {
@@ -169,6 +182,7 @@ v1::ReadVersionsResponse ToProto(const ReadVersionsResponse& response) {
   v1::ReadVersionsResponse message;
   message.set_actor(static_cast<uint64_t>(response.actor));
   message.set_votes(response.votes);
+  message.set_floor(response.floor);
   for (const KeyVersion& key : response.versions) {
     v1::KeyVersion& added = *message.add_versions();
     *added.mutable_version() = ToProto(key.version);
@@ -180,7 +194,8 @@ v1::ReadVersionsResponse ToProto(const ReadVersionsResponse& response) {
 }
 
 absl::StatusOr<ReadVersionsResponse> FromProto(const v1::ReadVersionsResponse& message) {
-  ReadVersionsResponse response{.actor = base::ActorId{message.actor()}, .votes = message.votes()};
+  ReadVersionsResponse response{
+      .actor = base::ActorId{message.actor()}, .votes = message.votes(), .floor = message.floor()};
   for (const v1::KeyVersion& key : message.versions()) {
     response.versions.push_back({.version = FromProto(key.version()),
                                  .expires_at_ms = key.expires_at_ms(),

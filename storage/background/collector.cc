@@ -1,5 +1,7 @@
 #include "storage/background/collector.h"
 
+#include <cstdint>
+
 #include "base/coding.h"
 #include "base/key_id.h"
 #include "storage/format/run_format.h"

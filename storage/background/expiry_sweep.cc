@@ -1,5 +1,6 @@
 #include "storage/background/expiry_sweep.h"
 
+#include <cstddef>
 #include <limits>
 #include <utility>
 

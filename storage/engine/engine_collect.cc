@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/types/optional.h"
 #include "absl/types/span.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"

@@ -1,14 +1,21 @@
 // The writing side of EngineImpl: limits, versions, batches.
 
 #include <algorithm>
+#include <cstddef>
+#include <cstdint>
 #include <utility>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/status/statusor.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/string_view.h"
+#include "absl/time/time.h"
+#include "absl/types/span.h"
 #include "base/check.h"
 #include "base/digest.h"
 #include "base/error_reason.h"
+#include "base/key_id.h"
 #include "base/status_macros.h"
 #include "storage/ceilings.h"
 #include "storage/engine/engine_impl.h"

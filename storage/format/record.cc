@@ -1,5 +1,6 @@
 #include "storage/format/record.h"
 
+#include <cstdint>
 #include <cstring>
 
 #include "absl/strings/str_format.h"

@@ -1,6 +1,7 @@
 #include "tests/sim/node_host.h"
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 #include <variant>
 
@@ -8,6 +9,7 @@
 #include "base/check.h"
 #include "base/crc32c.h"
 #include "merkle/reconcile_message.h"
+#include "node/replica/peer_messages.h"
 #include "node/wire/wire.h"
 #include "storage/engine.h"
 #include "storage/options.h"
@@ -55,8 +57,8 @@ NodeHost::NodeHost(size_t index, const NodeConfig& config, World* world, base::R
       rng_(rng),
       replica_rng_(rng_.Fork()),
       clock_(world->scheduler.now(), config.clock_offset, config.clock_drift),
-      disk_(std::make_unique<storage::MemoryFileSystem>()),
-      expiry_horizon_(kExpiredGrace) {
+      disk_(std::make_unique<storage::MemoryFileSystem>()) {
+  options_.expired_grace = kExpiredGrace;
   disk_->set_write_queue_depth(1 + index % 2);
 }
 
@@ -79,7 +81,6 @@ void NodeHost::Start() {
   replica_ = *std::move(replica);
   Record("start", life_, static_cast<uint64_t>(replica_->engine().actor()));
   clock_.ForgetLead();
-  expiry_horizon_ = node::ExpiryHorizon(kExpiredGrace);
   world_->Tell(&Checker::OnStarted, index_, *replica_);
   RunBackground();
   if (is_up()) Pump();
@@ -240,9 +241,6 @@ void NodeHost::RunBackground() {
   }
   if (life != life_) return;
   const absl::Duration steady = world_->scheduler.now() - absl::UnixEpoch();
-  if (const auto horizon = expiry_horizon_.Observe(Now(), steady)) {
-    replica_->engine().AllowDroppingExpired(*horizon);
-  }
   absl::Status status;
   for (uint64_t steps = 1 + rng_.Below(kMaintenanceStepsMax); status.ok() && steps > 0; --steps) {
     const absl::StatusOr<bool> has_more = replica_->engine().Maintain();
@@ -251,7 +249,7 @@ void NodeHost::RunBackground() {
   }
   // What the device does not give now, it may give later.
   if (status.ok() && scrubs_ && rng_.OneIn(4)) Scrub().IgnoreError();
-  if (status.ok()) status = replica_->KeepMarks(steady).status();
+  if (status.ok()) status = replica_->KeepMarks(steady, Now()).status();
   if (!status.ok() || !replica_->engine().status().ok()) {
     Fail(status.ok() ? replica_->engine().status() : status);
     return;
@@ -346,17 +344,19 @@ void NodeHost::Call(node::PeerCall call, OnReply on_reply) {
   Later(call.timeout, [this, call_id = call.call_id] {
     if (calls_.contains(call_id)) EndCall(call_id, absl::DeadlineExceededError("no answer"), 0);
   });
-  WhenDurable(
-      call.release_lsn, [this, call = std::move(call), peer, kind, bytes = std::move(bytes)] {
-        ForEachRecord(call.request, [this](const storage::Record& record) {
-          world_->Tell(&Checker::OnRecordSent, index_, record);
-        });
-        Record("request", call.call_id, peer, absl::StrCat(kind, " ", base::Crc32c(bytes)));
-        world_->network.Send(index_, peer, Duplicates::kPossible,
-                             [from = index_, caller = replica_->caller(), to = hosts_[peer],
-                              life = life_, call_id = call.call_id, kind,
-                              bytes] { to->OnRequest(from, caller, life, call_id, kind, bytes); });
-      });
+  WhenDurable(call.release_lsn,
+              [this, call = std::move(call), peer, kind, bytes = std::move(bytes)] {
+                ForEachRecord(call.request, [this](const storage::Record& record) {
+                  world_->Tell(&Checker::OnRecordSent, index_, record);
+                });
+                Record("request", call.call_id, peer, absl::StrCat(kind, " ", base::Crc32c(bytes)));
+                node::PeerCaller caller = replica_->caller();
+                caller.scope = call.scope;
+                world_->network.Send(
+                    index_, peer, Duplicates::kPossible,
+                    [from = index_, caller, to = hosts_[peer], life = life_, call_id = call.call_id,
+                     kind, bytes] { to->OnRequest(from, caller, life, call_id, kind, bytes); });
+              });
 }
 
 void NodeHost::OnRequest(size_t from, const node::PeerCaller& caller, uint64_t life,

@@ -27,7 +27,6 @@
 #include "node/replica/replica.h"
 #include "node/replica/replica_types.h"
 #include "node/store/watcher.h"
-#include "node/threads/expiry_horizon.h"
 #include "storage/entry.h"
 #include "storage/io/memory_file_system.h"
 #include "storage/options.h"
@@ -180,7 +179,6 @@ class NodeHost {
 
   // Of this life.
   absl::Time disk_busy_until_ = absl::InfinitePast();
-  node::ExpiryHorizon expiry_horizon_;
   std::map<Endpoint, node::Watcher> watchers_;
   node::CallId last_call_id_ = 0;  // The protocol and each read count by themselves.
   std::map<node::CallId, PendingCall> calls_;

@@ -1,4 +1,4 @@
-#include "node/threads/expiry_horizon.h"
+#include "node/store/expiry_horizon.h"
 
 #include "absl/time/time.h"
 #include "absl/types/optional.h"

@@ -1,5 +1,7 @@
 // When a replica that has started should be sent clients: gossip/marks/arrival.h.
 
+#include "gossip/marks/arrival.h"
+
 #include <cstddef>
 #include <memory>
 #include <string>
@@ -8,7 +10,6 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "gmock/gmock.h"
-#include "gossip/marks/arrival.h"
 #include "gtest/gtest.h"
 #include "node/replica/peer_messages.h"
 #include "node/replica/replica.h"

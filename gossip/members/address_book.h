@@ -1,0 +1,85 @@
+// AddressBook: at which endpoint this node calls each member, and what its --peers asks for.
+//
+// The epoch has one address for each seat, but a host may know the same node by another name, or
+// reach it through a relay. So an endpoint of --peers that leads to a member becomes the *alias* of
+// that seat, and is called in its place. Aliases also remember the list: an endpoint without one is
+// new, and one that has left the list names a member that the operator wants out.
+
+#ifndef SLIPSTREAM_GOSSIP_MEMBERS_ADDRESS_BOOK_H_
+#define SLIPSTREAM_GOSSIP_MEMBERS_ADDRESS_BOOK_H_
+
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/string_view.h"
+#include "gossip/contact.h"
+#include "gossip/members.h"
+#include "gossip/members/epoch.h"
+#include "gossip/node_summary.h"
+
+namespace slipstream::gossip {
+
+struct Alias {
+  std::string endpoint;
+  SeatId seat = 0;  // It may be gone: then the endpoint is passed over while it stays in the list.
+  bool was_listed = false;
+
+  friend bool operator==(const Alias&, const Alias&) = default;
+};
+
+// Not thread-safe; owned by the replica's protocol path.
+class AddressBook {
+ public:
+  // `epoch` and `members` must outlive the book. `join` is the endpoint of --join, or empty.
+  AddressBook(NodeId own, const Epoch* epoch, const Members* members, std::vector<Alias> aliases,
+              std::string join)
+      : own_(own),
+        epoch_(*epoch),
+        members_(*members),
+        aliases_(std::move(aliases)),
+        join_(std::move(join)) {}
+
+  // The endpoints of --peers.
+  void set_listed(std::vector<std::string> listed) { listed_ = std::move(listed); }
+  // Brings the aliases up to date with the epoch, and with who has answered where.
+  void Review();
+  // `node_id` has called, and says that it listens at `endpoint`.
+  void OnCalled(NodeId node_id, const std::string& endpoint);
+  // The node has entered another cluster.
+  void Clear() { aliases_.clear(); }
+
+  // Returns whom to call: the members, on request those that the epoch has removed, and whoever
+  // else is named.
+  enum class Formers { kCalled, kLeftOut };
+  std::vector<Contact> Contacts(Formers formers) const;
+  const std::string& EndpointOf(const Seat& seat) const;
+
+  // Returns the listed endpoints that lead to no member, and never have.
+  std::vector<std::string> Unknown() const;
+  // Returns the members that have left the list. An empty list asks for nothing.
+  std::set<SeatId> Unlisted() const;
+
+  const std::vector<Alias>& aliases() const { return aliases_; }
+
+ private:
+  bool IsListed(const std::string& endpoint) const;
+  const Alias* AliasOf(SeatId seat) const;
+  // Returns the seat of which `endpoint` should be the alias; null if none.
+  const Seat* SeatAt(const std::string& endpoint) const;
+
+  const NodeId own_;
+  const Epoch& epoch_;
+  const Members& members_;
+  std::vector<Alias> aliases_;
+  const std::string join_;
+  std::vector<std::string> listed_;
+};
+
+// Whether `endpoint` has a host such as 0.0.0.0, by which no other machine reaches it.
+bool IsWildcard(absl::string_view endpoint);
+
+}  // namespace slipstream::gossip
+
+#endif  // SLIPSTREAM_GOSSIP_MEMBERS_ADDRESS_BOOK_H_

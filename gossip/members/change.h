@@ -1,0 +1,62 @@
+// A change of members as a function: each takes the present epoch, and returns the next one without
+// its being chosen. An error says what the operator can do.
+
+#ifndef SLIPSTREAM_GOSSIP_MEMBERS_CHANGE_H_
+#define SLIPSTREAM_GOSSIP_MEMBERS_CHANGE_H_
+
+#include <cstdint>
+#include <set>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/types/optional.h"
+#include "absl/types/span.h"
+#include "gossip/contact.h"
+#include "gossip/marks/standing.h"
+#include "gossip/members/epoch.h"
+#include "gossip/node_summary.h"
+
+namespace slipstream::gossip {
+
+// A node that has answered, or asked to join.
+struct Candidate {
+  std::string endpoint;
+  NodeSummary summary;
+  absl::optional<Membership> membership;  // None: it runs a version without epochs.
+};
+
+// FAILED_PRECONDITION if `candidate` cannot become a member of the cluster in which `own` is.
+absl::Status CheckCandidate(const Candidate& candidate, const Candidate& own);
+
+// Whether a node that is the only member of its cluster gives that up for the cluster of `theirs`.
+// Of two such nodes one does: the one that has forgotten less.
+bool Yields(const Membership& own, const Membership& theirs);
+
+// Returns epoch 1. It has a voter if one of `founders` wants a vote.
+Epoch Founded(uint64_t cluster_id, absl::Span<const Candidate> founders);
+
+// Returns the epoch after `present`, with the same seats.
+Epoch Following(const Epoch& present);
+
+// Gives `candidate` a new seat with `role`; or, if it has one, that role. A voter stays one where
+// it would be joining. FAILED_PRECONDITION beyond kSeatsMax.
+absl::StatusOr<Epoch> Added(const Epoch& present, const Candidate& candidate, MemberRole role);
+
+// `reachable` has the nodes that may still be asked for what they have written.
+Epoch Removed(const Epoch& present, const std::set<SeatId>& seats,
+              const std::set<NodeId>& reachable);
+
+// Gives the name and the role of `seat` to `candidate`. FAILED_PRECONDITION if that is another
+// member, or has another member's address.
+absl::StatusOr<Epoch> Replaced(const Epoch& present, const Seat& seat, const Candidate& candidate);
+
+// Makes an epoch of `next` that needs no majority of the one before, under a new `cluster_id`.
+Epoch Forced(Epoch next, uint64_t cluster_id);
+
+// FAILED_PRECONDITION if the voters change, and no majority of the new ones is among `ready`.
+absl::Status CheckVoters(const Epoch& present, const Epoch& next, const std::set<NodeId>& ready);
+
+}  // namespace slipstream::gossip
+
+#endif  // SLIPSTREAM_GOSSIP_MEMBERS_CHANGE_H_

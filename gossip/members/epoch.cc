@@ -1,0 +1,157 @@
+#include "gossip/members/epoch.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "base/coding.h"
+#include "base/error_reason.h"
+#include "base/status_macros.h"
+#include "base/version.h"
+#include "gossip/contact.h"
+#include "gossip/marks/token.h"
+#include "gossip/node_summary.h"
+
+namespace slipstream::gossip {
+namespace {
+
+constexpr size_t kTextBytesMax = 512;
+
+absl::Status Invalid(absl::string_view what) {
+  return base::WithReason(absl::InvalidArgumentError(absl::StrCat("the epoch ", what)),
+                          base::kReasonMessageInvalid);
+}
+
+template <typename Matches>
+const Seat* FindSeat(const std::vector<Seat>& seats, Matches matches) {
+  const auto found = std::find_if(seats.begin(), seats.end(), matches);
+  return found == seats.end() ? nullptr : &*found;
+}
+
+std::set<SeatId> VotersOf(const std::vector<Seat>& seats) {
+  std::set<SeatId> voters;
+  for (const Seat& seat : seats) {
+    if (seat.role == MemberRole::kVoter) voters.insert(seat.id);
+  }
+  return voters;
+}
+
+void AppendSeats(const std::vector<Seat>& seats, std::string& bytes) {
+  AppendLittle(static_cast<uint32_t>(seats.size()), bytes);
+  for (const Seat& seat : seats) {
+    AppendLittle(seat.id, bytes);
+    AppendLittle(seat.node_id, bytes);
+    AppendLittle(seat.actor, bytes);
+    AppendLittle(static_cast<uint8_t>(seat.role), bytes);
+    AppendText(seat.name, bytes);
+    AppendText(seat.endpoint, bytes);
+  }
+}
+
+absl::StatusOr<std::vector<Seat>> ReadSeats(base::ByteReader& reader) {
+  const uint32_t count = reader.ReadLittle<uint32_t>();
+  if (count > kSeatsMax) return Invalid(absl::StrCat("has ", count, " seats, over ", kSeatsMax));
+  std::vector<Seat> seats(count);
+  for (auto seat = seats.begin(); seat != seats.end(); ++seat) {
+    seat->id = reader.ReadLittle<SeatId>();
+    seat->node_id = reader.ReadLittle<NodeId>();
+    seat->actor = reader.ReadLittle<base::ActorId>();
+    seat->role = MemberRole{reader.ReadLittle<uint8_t>()};
+    seat->name = std::string(ReadText(reader));
+    seat->endpoint = std::string(ReadText(reader));
+    if (!reader.ok()) return Invalid("is cut short");
+    const bool is_twin = std::any_of(seats.begin(), seat, [&seat](const Seat& other) {
+      return other.id == seat->id || other.node_id == seat->node_id;
+    });
+    if (is_twin) return Invalid("has a seat or a node twice");
+    if (seat->id == 0 || seat->node_id == 0 || !IsSeated(seat->role) || seat->endpoint.empty() ||
+        std::max(seat->name.size(), seat->endpoint.size()) > kTextBytesMax) {
+      return Invalid(absl::StrCat("has a seat that is not valid: ", seat->id));
+    }
+  }
+  if (VotersOf(seats).empty()) return Invalid("has no voter");
+  return seats;
+}
+
+}  // namespace
+
+const Seat* Epoch::Find(SeatId id) const {
+  return FindSeat(seats, [id](const Seat& seat) { return seat.id == id; });
+}
+
+const Seat* Epoch::SeatOf(NodeId node_id) const {
+  return FindSeat(seats, [node_id](const Seat& seat) { return seat.node_id == node_id; });
+}
+
+const Seat* Epoch::Named(absl::string_view text) const {
+  return FindSeat(seats,
+                  [text](const Seat& seat) { return seat.name == text || seat.endpoint == text; });
+}
+
+std::set<SeatId> Epoch::Voters() const { return VotersOf(seats); }
+
+std::set<SeatId> Epoch::EarlierVoters() const { return VotersOf(earlier); }
+
+bool IsEnough(const std::set<SeatId>& sound, const std::set<SeatId>& others,
+              const std::set<SeatId>& voters) {
+  size_t sound_count = 0;
+  size_t answer_count = 0;
+  for (const SeatId voter : voters) {
+    if (sound.contains(voter)) ++sound_count;
+    if (sound.contains(voter) || others.contains(voter)) ++answer_count;
+  }
+  return 2 * sound_count > voters.size() || answer_count == voters.size();
+}
+
+bool Supersedes(const Epoch& heard, const Epoch& present, NodeId node_id) {
+  if (heard.number == 0) return false;
+  if (present.number == 0) return true;
+  if (heard.cluster_id == present.cluster_id) return heard.number > present.number;
+  if (heard.cluster_id == present.forced_from) return false;
+  if (heard.forced_from == present.cluster_id) return heard.SeatOf(node_id) != nullptr;
+  return present.seats.size() == 1 && present.seats[0].node_id == node_id;
+}
+
+std::string PackEpoch(const Epoch& epoch) {
+  std::string bytes;
+  if (epoch.number == 0) return bytes;
+  AppendLittle(epoch.cluster_id, bytes);
+  AppendLittle(epoch.number, bytes);
+  AppendLittle(epoch.forced_from, bytes);
+  AppendLittle<uint8_t>(epoch.is_forced ? 1 : 0, bytes);
+  AppendSeats(epoch.seats, bytes);
+  AppendSeats(epoch.earlier, bytes);
+  return bytes;
+}
+
+absl::StatusOr<Epoch> UnpackEpoch(absl::string_view bytes) {
+  if (bytes.empty()) return Epoch();
+  base::ByteReader reader(bytes);
+  Epoch epoch{.cluster_id = reader.ReadLittle<uint64_t>(),
+              .number = reader.ReadLittle<uint64_t>(),
+              .forced_from = reader.ReadLittle<uint64_t>(),
+              .is_forced = reader.ReadLittle<uint8_t>() != 0};
+  SLIP_ASSIGN_OR_RETURN(epoch.seats, ReadSeats(reader));
+  SLIP_ASSIGN_OR_RETURN(epoch.earlier, ReadSeats(reader));
+  if (reader.remaining() != 0) return Invalid("has bytes after its end");
+  if (epoch.cluster_id == 0 || epoch.number == 0) return Invalid("has no cluster id, or no number");
+  return epoch;
+}
+
+void AppendText(absl::string_view text, std::string& bytes) {
+  AppendLittle(static_cast<uint32_t>(text.size()), bytes);
+  bytes.append(text.data(), text.size());
+}
+
+absl::string_view ReadText(base::ByteReader& reader) {
+  return reader.ReadBytes(reader.ReadLittle<uint32_t>());
+}
+
+}  // namespace slipstream::gossip

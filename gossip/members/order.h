@@ -1,0 +1,44 @@
+// Order: a change of members that an operator asks for, and the plan that follows from it.
+
+#ifndef SLIPSTREAM_GOSSIP_MEMBERS_ORDER_H_
+#define SLIPSTREAM_GOSSIP_MEMBERS_ORDER_H_
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "gossip/members/epoch.h"
+#include "gossip/members/steward.h"
+#include "gossip/node_summary.h"
+
+namespace slipstream::gossip {
+
+struct Order {
+  enum class Kind { kAdd, kRemove, kReplace };
+  Kind kind = Kind::kAdd;
+  std::vector<std::string> members =
+      {};                     // To be removed, or one to be replaced: names or addresses.
+  std::string endpoint = {};  // Of the node that is added, or takes the place.
+  bool wants_no_vote = false;
+  bool may_force = false;
+};
+
+struct ChangePlan {
+  Epoch before;
+  Epoch after;             // The same if there is nothing to do.
+  std::set<NodeId> ready;  // Now.
+};
+
+// `cluster_id` is for a forced epoch, or the first one of a node that is alone. NOT_FOUND for a
+// name that no member has; UNAVAILABLE if a node that is needed does not answer;
+// FAILED_PRECONDITION as those of change.h.
+absl::StatusOr<ChangePlan> Plan(const Order& order, const Outlook& outlook, uint64_t cluster_id);
+
+// Whether `epoch` has what `plan` was for, whatever else has changed.
+bool HasTakenEffect(const ChangePlan& plan, const Epoch& epoch);
+
+}  // namespace slipstream::gossip
+
+#endif  // SLIPSTREAM_GOSSIP_MEMBERS_ORDER_H_

@@ -1,0 +1,71 @@
+#include "gossip/members/stability.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "absl/time/time.h"
+#include "base/version.h"
+#include "gossip/marks/floor.h"
+#include "gossip/members/epoch.h"
+#include "gossip/members/transfer.h"
+#include "gossip/node_summary.h"
+
+namespace slipstream::gossip {
+
+void Stability::OnNewEpoch() {
+  std::erase_if(told_, [this](const auto& each) { return epoch_.SeatOf(each.first) == nullptr; });
+  // The times stay, or frequent epochs would put the next catch-ups off for ever.
+  for (auto& [node_id, told] : told_) told = {.closed_at = told.closed_at};
+}
+
+void Stability::OnCaughtUp(NodeId node_id, base::Hlc closed, absl::Time now) {
+  if (epoch_.SeatOf(node_id) == nullptr) return;
+  Told& told = told_[node_id];
+  told.closed = std::max(told.closed, closed);
+  told.closed_at = now;
+}
+
+void Stability::NoteOffers() {
+  for (const auto& [node_id, peer] : roster_.present()) {
+    if (!roster_.IsInEpoch(peer) || !Believed(roster_, peer).is_ready) continue;
+    told_[node_id].offer.Add(peer.standing.membership->offer);
+  }
+}
+
+base::Hlc Stability::StableMark(base::Hlc last_hlc) const {
+  base::Hlc stable = last_hlc;
+  for (const Seat& seat : epoch_.seats) {
+    if (seat.node_id == own_) continue;
+    const auto told = told_.find(seat.node_id);
+    stable = std::min(stable, told == told_.end() ? 0 : told->second.closed);
+  }
+  return stable;
+}
+
+std::vector<NodeId> Stability::Sources(base::Hlc last_hlc, absl::Duration period, absl::Time now) {
+  std::vector<NodeId> sources;
+  for (const Seat& seat : epoch_.seats) {
+    if (seat.node_id == own_) continue;
+    Told& told = told_[seat.node_id];
+    if (!told.closed_at.has_value()) told.closed_at = now;
+    const Roster::Peer* const peer = roster_.Find(seat.node_id);
+    if (peer == nullptr || !roster_.IsInEpoch(*peer) || !Believed(roster_, *peer).is_ready)
+      continue;
+    if (told.closed < last_hlc && now - *told.closed_at >= period) sources.push_back(seat.node_id);
+  }
+  return sources;
+}
+
+Floor Stability::Agreed(const Floor& own_offer) const {
+  Floor agreed = own_offer;
+  for (const Seat& seat : epoch_.seats) {
+    if (seat.node_id == own_) continue;
+    const auto told = told_.find(seat.node_id);
+    const Floor offer = told == told_.end() ? Floor() : told->second.offer;
+    agreed.hlc = std::min(agreed.hlc, offer.hlc);
+    agreed.expiry_horizon_ms = std::min(agreed.expiry_horizon_ms, offer.expiry_horizon_ms);
+  }
+  return agreed;
+}
+
+}  // namespace slipstream::gossip

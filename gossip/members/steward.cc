@@ -1,0 +1,192 @@
+#include "gossip/members/steward.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <set>
+#include <string>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/statusor.h"
+#include "absl/types/optional.h"
+#include "gossip/contact.h"
+#include "gossip/marks/roster.h"
+#include "gossip/marks/standing.h"
+#include "gossip/members.h"
+#include "gossip/members/address_book.h"
+#include "gossip/members/change.h"
+#include "gossip/members/epoch.h"
+#include "gossip/members/transfer.h"
+#include "gossip/node_summary.h"
+
+namespace slipstream::gossip {
+namespace {
+
+// Founding takes every peer, as nothing has settled yet who the members are.
+absl::optional<Epoch> Founding(const Outlook& outlook, uint64_t cluster_id) {
+  const Roster& roster = outlook.roster;
+  std::vector<Candidate> founders = {outlook.own};
+  for (const Member* const member : roster.members().others()) {
+    const Roster::Peer* const peer = roster.Find(*member);
+    if (peer == nullptr || !peer->standing.membership.has_value() || !roster.IsInEpoch(*peer))
+      return absl::nullopt;
+    // Until it reaches this node, it may yet turn out to have other members.
+    if (!roster.IsReachedBy(peer->standing)) return absl::nullopt;
+    founders.push_back({member->endpoint, *member->summary, peer->standing.membership});
+    founders.back().summary.actor = peer->standing.actor;
+  }
+  const bool is_wanted = founders.size() > 1 || outlook.wants_epoch || !outlook.applicants.empty();
+  if (!is_wanted || !roster.CheckMembers().ok()) return absl::nullopt;
+  std::sort(founders.begin(), founders.end(), [](const Candidate& left, const Candidate& right) {
+    return std::tie(left.summary.name, left.endpoint) <
+           std::tie(right.summary.name, right.endpoint);
+  });
+  Epoch first = Founded(cluster_id, founders);
+  if (first.Voters().empty()) return absl::nullopt;
+  return first;
+}
+
+absl::optional<Epoch> Admission(const Outlook& outlook) {
+  Epoch next = Following(outlook.epoch);
+  for (Seat& seat : next.seats) {
+    const absl::optional<Candidate> holder = outlook.Holder(seat);
+    if (!holder.has_value() || !holder->membership->is_recovering) continue;
+    if (holder->summary.node_id != seat.node_id) {
+      if (next.SeatOf(holder->summary.node_id) != nullptr) continue;
+      // Where nobody is ready, nobody can judge a floor.
+      if (!outlook.Ready().empty() && !CheckCandidate(*holder, outlook.own).ok()) continue;
+    }
+    seat.node_id = holder->summary.node_id;
+    seat.actor = holder->summary.actor;
+  }
+  if (next.seats == outlook.epoch.seats) return absl::nullopt;
+  return next;
+}
+
+// Makes voters of those that have filled, and gives an address to a seat that has none of use.
+absl::optional<Epoch> Completion(const Outlook& outlook) {
+  const std::set<NodeId> ready = outlook.Ready();
+  Epoch next = Following(outlook.epoch);
+  for (Seat& seat : next.seats) {
+    if (!ready.contains(seat.node_id)) continue;
+    if (seat.role == MemberRole::kJoining) seat.role = MemberRole::kVoter;
+    const std::string& called = outlook.book.EndpointOf(seat);
+    if (IsWildcard(seat.endpoint) && !IsWildcard(called) && next.Named(called) == nullptr)
+      seat.endpoint = called;
+  }
+  if (next.seats == outlook.epoch.seats) return absl::nullopt;
+  return next;
+}
+
+// Whether a majority of the voters has a wish for which `has_wish` holds.
+bool IsWanted(const Outlook& outlook, absl::FunctionRef<bool(const Membership&)> has_wish) {
+  size_t count = 0;
+  for (const Seat& seat : outlook.epoch.seats) {
+    const absl::optional<Candidate> holder = outlook.Holder(seat);
+    if (seat.role == MemberRole::kVoter && holder.has_value() && has_wish(*holder->membership))
+      ++count;
+  }
+  return 2 * count > outlook.epoch.Voters().size();
+}
+
+absl::optional<Epoch> Addition(const Outlook& outlook) {
+  std::vector<Candidate> candidates = outlook.applicants;
+  for (const auto& [endpoint, candidate] : outlook.outsiders) {
+    const NodeId node_id = candidate.summary.node_id;
+    const auto wants_it = [node_id](const Membership& each) {
+      return each.wants_added.contains(node_id);
+    };
+    if (IsWanted(outlook, wants_it)) candidates.push_back(candidate);
+  }
+  for (const Candidate& candidate : candidates) {
+    if (outlook.epoch.SeatOf(candidate.summary.node_id) != nullptr) continue;
+    if (!CheckCandidate(candidate, outlook.own).ok()) continue;
+    const auto role =
+        candidate.membership->wants_no_vote ? MemberRole::kNonVoter : MemberRole::kJoining;
+    if (absl::StatusOr<Epoch> next = Added(outlook.epoch, candidate, role); next.ok())
+      return *std::move(next);
+  }
+  return absl::nullopt;
+}
+
+absl::optional<Epoch> Removal(const Outlook& outlook) {
+  const Epoch& epoch = outlook.epoch;
+  std::set<SeatId> unwanted;
+  for (const Seat& seat : epoch.seats) {
+    const auto wants_it = [&seat](const Membership& each) {
+      return each.wants_removed.contains(seat.id);
+    };
+    if (IsWanted(outlook, wants_it)) unwanted.insert(seat.id);
+  }
+  // A list that exchanges one voter for another must not cost a copy meanwhile.
+  const bool is_filling =
+      std::any_of(epoch.seats.begin(), epoch.seats.end(), [&](const Seat& seat) {
+        return seat.role == MemberRole::kJoining && !unwanted.contains(seat.id);
+      });
+  if (is_filling) {
+    for (const SeatId voter : epoch.Voters()) unwanted.erase(voter);
+  }
+  if (unwanted.empty()) return absl::nullopt;
+  return Removed(epoch, unwanted, outlook.Reachable());
+}
+
+}  // namespace
+
+std::set<NodeId> Outlook::Ready() const {
+  std::set<NodeId> ready;
+  if (own.membership->is_ready) ready.insert(own.summary.node_id);
+  for (const auto& [node_id, peer] : roster.present()) {
+    if (roster.IsInEpoch(peer) && Believed(roster, peer).is_ready) ready.insert(node_id);
+  }
+  return ready;
+}
+
+std::set<NodeId> Outlook::Reachable() const {
+  std::set<NodeId> reachable = {own.summary.node_id};
+  for (const auto& [node_id, peer] : roster.present()) reachable.insert(node_id);
+  return reachable;
+}
+
+absl::optional<Candidate> Outlook::Holder(const Seat& seat) const {
+  if (seat.node_id == own.summary.node_id) return own;
+  for (const Member& member : roster.members().all()) {
+    if (member.seat != seat.id) continue;
+    if (member.is_self) return own;
+    const Roster::Peer* const peer = roster.Find(member);
+    if (peer == nullptr || !roster.IsInEpoch(*peer)) break;
+    Candidate holder{member.endpoint, *member.summary, peer->standing.membership};
+    holder.summary.actor = peer->standing.actor;
+    return holder;
+  }
+  return absl::nullopt;
+}
+
+absl::optional<Epoch> DueEpoch(const Outlook& outlook, uint64_t cluster_id) {
+  if (outlook.epoch.number == 0) return Founding(outlook, cluster_id);
+  // A node that is not ready leaves all to those that are.
+  const std::set<NodeId> ready = outlook.Ready();
+  if (!outlook.own.membership->is_ready) return ready.empty() ? Admission(outlook) : absl::nullopt;
+  for (const auto step : {Admission, Completion, Addition, Removal}) {
+    absl::optional<Epoch> next = step(outlook);
+    if (next.has_value() && CheckVoters(outlook.epoch, *next, ready).ok()) return next;
+  }
+  return absl::nullopt;
+}
+
+size_t RankOf(const Outlook& outlook) {
+  const std::set<NodeId> ready = outlook.Ready();
+  const std::set<NodeId> rivals = ready.empty() ? outlook.Reachable() : ready;
+  // Voters come first, as they reach all other voters.
+  const auto order = [&outlook](NodeId node_id) {
+    const Seat* const seat = outlook.epoch.SeatOf(node_id);
+    return std::pair(seat == nullptr || seat->role != MemberRole::kVoter, node_id);
+  };
+  return std::count_if(rivals.begin(), rivals.end(), [&](NodeId rival) {
+    return order(rival) < order(outlook.own.summary.node_id);
+  });
+}
+
+}  // namespace slipstream::gossip

@@ -1,0 +1,52 @@
+// Steward: the changes of members that need no command. It founds the first epoch, admits nodes
+// that are recovering, makes voters of those that have joined, adds who asks for it, and carries
+// out what a majority of the voters wants.
+//
+// Every node has one. They take turns, so that they seldom get in each other's way.
+
+#ifndef SLIPSTREAM_GOSSIP_MEMBERS_STEWARD_H_
+#define SLIPSTREAM_GOSSIP_MEMBERS_STEWARD_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/types/optional.h"
+#include "gossip/marks/roster.h"
+#include "gossip/members/address_book.h"
+#include "gossip/members/change.h"
+#include "gossip/members/epoch.h"
+#include "gossip/node_summary.h"
+
+namespace slipstream::gossip {
+
+// What a node knows at one moment.
+struct Outlook {
+  // Returns the nodes that are present in this epoch, and ready; this one too.
+  std::set<NodeId> Ready() const;
+  std::set<NodeId> Reachable() const;
+  // Returns the node that answers at the address of `seat`, be it this one; none if none does.
+  absl::optional<Candidate> Holder(const Seat& seat) const;
+
+  const Epoch& epoch;
+  const Roster& roster;
+  const AddressBook& book;
+  const std::map<std::string, Candidate>& outsiders;  // By the endpoint at which they answer.
+  Candidate own;
+  std::vector<Candidate> applicants = {};
+  bool wants_epoch = false;  // Even if it is alone.
+};
+
+// Returns the epoch that should follow; none if the present one is right. `cluster_id` is for a
+// first one.
+absl::optional<Epoch> DueEpoch(const Outlook& outlook, uint64_t cluster_id);
+
+// Returns how many nodes are to try before this one does.
+size_t RankOf(const Outlook& outlook);
+
+}  // namespace slipstream::gossip
+
+#endif  // SLIPSTREAM_GOSSIP_MEMBERS_STEWARD_H_

@@ -1,0 +1,66 @@
+#include "gossip/members/transfer.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "absl/time/time.h"
+#include "gossip/contact.h"
+#include "gossip/marks/roster.h"
+#include "gossip/marks/standing.h"
+#include "gossip/members.h"
+#include "gossip/members/epoch.h"
+#include "gossip/node_summary.h"
+
+namespace slipstream::gossip {
+
+void Transfer::OnCaughtUp(SeatId seat, const Membership& before) {
+  caught_up_.insert(seat);
+  if (before.was_ready) sound_.insert(seat);
+  if (before.is_ready) is_from_ready_ = true;
+}
+
+bool Transfer::IsDone(SeatId own, bool was_ready, absl::Time now) const {
+  const auto& others = roster_.members().others();
+  const bool waits = std::any_of(others.begin(), others.end(), [this](const Member* member) {
+    return member->role == MemberRole::kFormer && member->is_reachable() &&
+           !caught_up_.contains(member->seat);
+  });
+  return HasEnough(own, was_ready) && (!waits || now >= farewell_end_);
+}
+
+bool Transfer::HasEnough(SeatId own, bool was_ready) const {
+  std::set<SeatId> sound = sound_;
+  std::set<SeatId> caught_up = caught_up_;
+  (was_ready ? sound : caught_up).insert(own);
+  // No majority stands behind a forced epoch, so each survivor may have a write that others lack.
+  if (epoch_.is_forced) caught_up.merge(std::exchange(sound, {}));
+  return is_from_ready_ || IsEnough(sound, caught_up, epoch_.EarlierVoters());
+}
+
+std::vector<NodeId> Transfer::Sources(SeatId own, bool was_ready) const {
+  const std::set<SeatId> earlier_voters = epoch_.EarlierVoters();
+  std::vector<NodeId> formers;
+  std::vector<NodeId> helpful;
+  for (const Member* const member : roster_.members().others()) {
+    const Roster::Peer* const peer = roster_.Find(*member);
+    if (peer == nullptr || !roster_.IsInEpoch(*peer)) continue;
+    const bool is_new = !caught_up_.contains(member->seat);
+    if (member->role == MemberRole::kFormer && is_new) formers.push_back(member->node_id());
+    if (Believed(roster_, *peer).is_ready || (is_new && earlier_voters.contains(member->seat))) {
+      helpful.push_back(member->node_id());
+    }
+  }
+  if (HasEnough(own, was_ready)) return formers;
+  helpful.insert(helpful.end(), formers.begin(), formers.end());
+  return helpful;
+}
+
+Membership Believed(const Roster& roster, const Roster::Peer& peer) {
+  Membership membership = peer.standing.membership.value_or(Membership());
+  if (roster.IsRolledBack(peer)) membership.is_ready = membership.was_ready = false;
+  return membership;
+}
+
+}  // namespace slipstream::gossip

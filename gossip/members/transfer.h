@@ -1,0 +1,59 @@
+// Transfer: the state transfer of one node into one epoch. After it the node has every write that
+// reached a level in an earlier epoch, and is *ready*.
+//
+// It takes a catch-up, in this epoch, from a member that is ready; or from a majority of the last
+// epoch's voters, who were ready there; or from all of those. Each of them has entered the epoch by
+// then, and so confirms no write of the last one any more.
+
+#ifndef SLIPSTREAM_GOSSIP_MEMBERS_TRANSFER_H_
+#define SLIPSTREAM_GOSSIP_MEMBERS_TRANSFER_H_
+
+#include <set>
+#include <vector>
+
+#include "absl/time/time.h"
+#include "gossip/contact.h"
+#include "gossip/marks/roster.h"
+#include "gossip/marks/standing.h"
+#include "gossip/members/epoch.h"
+#include "gossip/node_summary.h"
+
+namespace slipstream::gossip {
+
+// Not thread-safe; owned by the replica's protocol path, which makes a new one for each epoch.
+class Transfer {
+ public:
+  // Both must outlive this object. The node has entered the epoch at `now`.
+  Transfer(const Epoch* epoch, const Roster* roster, absl::Time now)
+      : epoch_(*epoch), roster_(*roster), farewell_end_(now + kFarewellMax) {}
+
+  // A catch-up from the node at `seat` has ended well. `before` is what that node had told when it
+  // began.
+  void OnCaughtUp(SeatId seat, const Membership& before);
+
+  // `own` is this node's seat, and `was_ready` as in Membership.
+  bool IsDone(SeatId own, bool was_ready, absl::Time now) const;
+  // Returns the members from which a catch-up would help now.
+  std::vector<NodeId> Sources(SeatId own, bool was_ready) const;
+
+  // So long a node that could be ready waits for what a removed member has written last.
+  static constexpr absl::Duration kFarewellMax = absl::Milliseconds(500);
+  absl::Time farewell_end() const { return farewell_end_; }
+
+ private:
+  bool HasEnough(SeatId own, bool was_ready) const;
+
+  const Epoch& epoch_;
+  const Roster& roster_;
+  const absl::Time farewell_end_;
+  bool is_from_ready_ = false;
+  std::set<SeatId> caught_up_;
+  std::set<SeatId> sound_;  // Those of them that were ready in the last epoch.
+};
+
+// Returns what `peer` has told, but for a readiness that an old copy of a directory claims.
+Membership Believed(const Roster& roster, const Roster::Peer& peer);
+
+}  // namespace slipstream::gossip
+
+#endif  // SLIPSTREAM_GOSSIP_MEMBERS_TRANSFER_H_

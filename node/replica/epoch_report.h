@@ -1,0 +1,25 @@
+// Puts what a node knows of its epoch into the words of EpochView.
+
+#ifndef SLIPSTREAM_NODE_REPLICA_EPOCH_REPORT_H_
+#define SLIPSTREAM_NODE_REPLICA_EPOCH_REPORT_H_
+
+#include "absl/time/time.h"
+#include "gossip/members.h"
+#include "gossip/members/steward.h"
+#include "node/replica/epoch_view.h"
+#include "node/replica/protocol_state.h"
+#include "node/replica/replica_types.h"
+#include "node/replica/seating.h"
+
+namespace slipstream::node {
+
+EpochView ReportEpoch(const ProtocolState& state, const Seating& seating,
+                      const gossip::Outlook& outlook, absl::Time now);
+
+// Fills in what `member_state` says of the place of `member` in the epoch.
+void ReportSeat(const ProtocolState& state, const gossip::Member& member,
+                MemberState& member_state);
+
+}  // namespace slipstream::node
+
+#endif  // SLIPSTREAM_NODE_REPLICA_EPOCH_REPORT_H_

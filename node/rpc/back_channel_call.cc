@@ -1,0 +1,153 @@
+#include "node/rpc/back_channel_call.h"
+
+#include <utility>
+#include <variant>
+
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "absl/time/time.h"
+#include "absl/types/optional.h"
+#include "base/error_reason.h"
+#include "base/status_macros.h"
+#include "node/rpc/caller_metadata.h"
+#include "node/service/call_traces.h"
+#include "node/service/method.h"
+#include "node/threads/real_clock.h"
+#include "node/wire/wire.h"
+
+namespace slipstream::node {
+namespace {
+
+// The methods of peers are in the order of the alternatives of PeerRequest.
+constexpr Method MethodOf(size_t kind) {
+  return static_cast<Method>(static_cast<size_t>(Method::kExchangeRoots) + kind);
+}
+static_assert(MethodOf(kPeerMessageKinds) == Method::kBackChannel);
+
+absl::optional<size_t> FindKind(absl::string_view method_name) {
+  for (size_t kind = 0; kind < kPeerMessageKinds; ++kind) {
+    if (TraitsOf(MethodOf(kind)).name == method_name) return kind;
+  }
+  return absl::nullopt;
+}
+
+void SetError(const absl::Status& status, BackAnswer& answer) {
+  answer.clear_response();
+  answer.set_code(status.raw_code());
+  answer.set_message(std::string(status.message()));
+  answer.set_reason(base::ReasonOf(status));
+}
+
+// A call from the gate to its answer. Destroys itself then. Thread-compatible.
+class IncomingCall {
+ public:
+  IncomingCall(const Serving* serving, size_t kind, BackCall call, std::string source,
+               absl::AnyInvocable<void(ServedBackCall)> done)
+      : serving_(*serving),
+        kind_(kind),
+        call_(std::move(call)),
+        source_(std::move(source)),
+        done_(std::move(done)) {
+    served_.answer.set_call_id(call_.call_id());
+  }
+
+  void Start() {
+    if (const absl::Status status = Enter(); !status.ok()) {
+      serving_.metrics->AddUntimed(MethodOf(kind_), status.code());
+      return Conclude(status, absl::ZeroDuration());
+    }
+    const absl::Status status = serving_.workers->Submit([this] { Run(); });
+    if (!status.ok()) Finish(status);
+  }
+
+ private:
+  absl::Status Enter() {
+    SLIP_ASSIGN_OR_RETURN(served_.ticket, serving_.gate->Enter());
+    return served_.ticket.AddBytes(call_.SpaceUsedLong());
+  }
+
+  void Run() {
+    storage::Lsn lsn = 0;
+    if (const absl::Status status = Answer(&lsn); !status.ok()) return Finish(status);
+    serving_.commits->RunWhenDurable(lsn, [this](const absl::Status& status) { Finish(status); });
+  }
+
+  absl::Status Answer(storage::Lsn* lsn) {
+    PeerCaller caller{.node_id = call_.node_id(), .cluster_name = call_.cluster_name()};
+    SLIP_ASSIGN_OR_RETURN(caller.scope, ScopeFromText(call_.scope()));
+    SLIP_ASSIGN_OR_RETURN(PeerRequest request, DecodeRequest(kind_, call_.request()));
+    if (auto* const exchange = std::get_if<ExchangeRootsRequest>(&request)) {
+      exchange->sender_endpoint =
+          EndpointOf({.said = exchange->sender_endpoint, .source = source_});
+    }
+    SLIP_ASSIGN_OR_RETURN(const PeerResponse response,
+                          serving_.Answer(std::move(request), caller, call_.request().size(), lsn));
+    served_.answer.set_response(EncodeResponse(response));
+    return served_.ticket.AddBytes(served_.answer.response().size());
+  }
+
+  void Finish(const absl::Status& status) {
+    const absl::Duration duration = SteadyNow() - began_at_;
+    serving_.metrics->Add(MethodOf(kind_), {.code = status.code(), .duration = duration});
+    Conclude(status, duration);
+  }
+
+  // `duration` as in TracedCall.
+  void Conclude(const absl::Status& status, absl::Duration duration) {
+    const absl::string_view trace_id = TraceIdOf(call_.traceparent());
+    if (!trace_id.empty() && CallTraces::IsNotable(status.code(), duration)) {
+      serving_.traces->Add({.trace_id = std::string(trace_id),
+                            .method = MethodOf(kind_),
+                            .code = status.code(),
+                            .reason = base::ReasonOf(status),
+                            .duration = duration});
+    }
+    if (!status.ok()) SetError(status, served_.answer);
+    done_(std::move(served_));
+    delete this;
+  }
+
+  const Serving& serving_;
+  const size_t kind_;
+  const BackCall call_;
+  const std::string source_;
+  const absl::Duration began_at_ = SteadyNow();
+  absl::AnyInvocable<void(ServedBackCall)> done_;
+  ServedBackCall served_;
+};
+
+}  // namespace
+
+BackCall ToBackCall(const PeerCall& call, const PeerCaller& self) {
+  BackCall message;
+  message.set_method(std::string(TraitsOf(MethodOf(call.request.index())).name));
+  message.set_request(EncodeRequest(call.request));
+  message.set_node_id(self.node_id);
+  message.set_cluster_name(self.cluster_name);
+  message.set_scope(ScopeToText(call.scope));
+  if (const auto* const exchange = std::get_if<ExchangeRootsRequest>(&call.request)) {
+    message.set_traceparent(exchange->traceparent);
+  }
+  return message;
+}
+
+absl::StatusOr<PeerResponse> FromBackAnswer(size_t kind, const BackAnswer& answer) {
+  if (answer.code() == 0) return DecodeResponse(kind, answer.response());
+  const absl::Status status(static_cast<absl::StatusCode>(answer.code()), answer.message());
+  return answer.reason().empty() ? status : base::WithReason(status, answer.reason());
+}
+
+void ServeBackCall(const Serving* serving, BackCall call, std::string source,
+                   absl::AnyInvocable<void(ServedBackCall)> done) {
+  if (const absl::optional<size_t> kind = FindKind(call.method())) {
+    auto* const incoming =
+        new IncomingCall(serving, *kind, std::move(call), std::move(source), std::move(done));
+    return incoming->Start();
+  }
+  ServedBackCall refused;
+  refused.answer.set_call_id(call.call_id());
+  SetError(absl::UnimplementedError("it does not know the method"), refused.answer);
+  done(std::move(refused));
+}
+
+}  // namespace slipstream::node

@@ -1,0 +1,205 @@
+#include "node/store/floor_keeper.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <utility>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/synchronization/mutex.h"
+#include "absl/time/time.h"
+#include "absl/types/optional.h"
+#include "base/status_macros.h"
+#include "base/version.h"
+#include "gossip/marks/floor.h"
+#include "gossip/marks/token.h"
+#include "node/store/ledger_keeper.h"
+#include "node/store/members_file.h"
+#include "storage/engine.h"
+
+namespace slipstream::node {
+namespace {
+
+constexpr int kRisesPerGrace = 4;
+constexpr absl::Duration kSaveInterval = absl::Seconds(10);
+constexpr absl::Duration kRetryPause = absl::Seconds(1);
+constexpr size_t kLookEntriesMax = 1 << 15;
+// So many marks are worth a floor, even if no entry is.
+constexpr size_t kMarksMax = 256;
+// Floor::deletes names so many actors; its own floor stands for the others.
+constexpr size_t kDeletersMax = 16;
+
+void Shorten(gossip::Token& deletes) {
+  while (deletes.size() > kDeletersMax) {
+    const auto named_end = deletes.end() - (deletes.floor() != 0 ? 1 : 0);
+    deletes.RaiseFloor(std::min_element(deletes.begin(), named_end)->hlc);
+  }
+}
+
+storage::Floor ForEngine(const gossip::Floor& floor) {
+  return {.hlc = floor.hlc, .expiry_horizon_ms = floor.expiry_horizon_ms};
+}
+
+}  // namespace
+
+FloorKeeper::FloorKeeper(const Parts& parts, absl::Duration grace)
+    : parts_(parts), grace_(grace), horizon_(grace) {
+  const storage::Floor floor = parts.engine->floor();
+  const MembersFile file = parts.members->file();
+  heard_ = floor_ = {
+      .hlc = floor.hlc, .expiry_horizon_ms = floor.expiry_horizon_ms, .deletes = file.deletes};
+  heard_hlc_ = floor.hlc;
+  confirmed_ = file.confirmed;
+  if (!is_stale()) parts.ledger->Raise({floor.hlc, gossip::kEveryActor});
+}
+
+absl::StatusOr<bool> FloorKeeper::Step(absl::Duration steady, absl::Time wall) {
+  absl::MutexLock lock(&step_mutex_);
+  TakeReading(steady, wall);
+  if (steady < next_try_) return false;
+  if (!survey_.has_value()) BeginSurvey(steady);
+  if (!survey_.has_value()) return false;
+  if (survey_->next.has_value()) SLIP_RETURN_IF_ERROR(Look(*survey_));
+  if (survey_->next.has_value()) return true;
+
+  const Survey survey = *std::exchange(survey_, absl::nullopt);
+  next_survey_ = steady + grace_ / kRisesPerGrace;
+  if (survey.is_needed && !Raise(survey.floor).ok()) next_try_ = steady + kRetryPause;
+  return false;
+}
+
+void FloorKeeper::TakeReading(absl::Duration steady, absl::Time wall) {
+  if (const absl::optional<absl::Time> horizon = horizon_.Observe(wall, steady)) {
+    parts_.engine->AllowDroppingExpired(*horizon);
+    wants_floor_ = parts_.engine->stats().may_have_mortals;
+    absl::MutexLock lock(&mutex_);
+    offer_.expiry_horizon_ms =
+        static_cast<uint64_t>(std::max<int64_t>(0, absl::ToUnixMillis(*horizon)));
+  }
+  if (steady >= next_save_) {
+    next_save_ = steady + std::min(kSaveInterval, grace_ / (2 * kRisesPerGrace));
+    const base::Hlc stable = parts_.ledger->stable();
+    // What could not be saved is not offered: the keeper of the file tells why.
+    const bool is_new =
+        SaveLocked({}).ok() && (stables_.empty() || stables_.back().second != stable);
+    if (is_new) stables_.emplace_back(steady, stable);
+  }
+  while (stables_.size() > 1 && stables_[1].first <= steady - grace_) stables_.pop_front();
+  if (stables_.empty() || stables_.front().first > steady - grace_) return;
+  absl::MutexLock lock(&mutex_);
+  offer_.hlc = stables_.front().second;
+}
+
+absl::Status FloorKeeper::Save() {
+  absl::MutexLock lock(&step_mutex_);
+  return SaveLocked({});
+}
+
+absl::Status FloorKeeper::SaveLocked(const gossip::Token& deletes) {
+  const base::Hlc stable = parts_.ledger->stable();
+  storage::Lsn lsn = 0;
+  if (stable > parts_.members->file().stable) {
+    SLIP_ASSIGN_OR_RETURN(lsn, parts_.engine->Flush(storage::Engine::FlushMode::kSync));
+  }
+  return parts_.members->Change([&](MembersFile& file) {
+    if (file.epoch.number == 0) return;
+    if (stable > file.stable) {
+      file.stable = stable;
+      file.lsn = lsn;
+    }
+    file.confirmed = confirmed_;
+    if (!deletes.empty()) file.deletes = deletes;
+  });
+}
+
+void FloorKeeper::BeginSurvey(absl::Duration steady) {
+  Survey survey;
+  {
+    absl::MutexLock lock(&mutex_);
+    survey = {.floor = heard_, .is_needed = !heard_.IsLevelWith(floor_)};
+    if (!survey.is_needed && steady >= next_survey_ && permitted_.hlc != 0)
+      survey.floor.Add(permitted_);
+    if (survey.floor.IsLevelWith(floor_)) return;
+  }
+  if (parts_.ledger->mark_count() > kMarksMax) survey.is_needed = true;
+  // The others have seen the deletes that a stale node lacks, and have named them.
+  if (is_stale() || !parts_.engine->stats().may_have_mortals) survey.next.reset();
+  survey_ = std::move(survey);
+}
+
+absl::Status FloorKeeper::Look(Survey& survey) const {
+  const storage::Floor floor = ForEngine(survey.floor);
+  const base::KeyRange range{.first = *survey.next, .last = base::RangeOf({}).last};
+  size_t count = 0;
+  survey.next.reset();
+  return parts_.engine->VisitEntries(range, [&](const storage::Entry& entry) {
+    if (++count > kLookEntriesMax) {
+      survey.next = entry.key_id;
+      return false;
+    }
+    if (!storage::IsCollectable(entry, floor)) return true;
+    survey.is_needed = true;
+    survey.floor.deletes.Add(entry.version);
+    return true;
+  });
+}
+
+absl::Status FloorKeeper::Raise(gossip::Floor floor) {
+  Shorten(floor.deletes);
+  // First, so that a crash cannot leave a floor above the stable mark: that is a stale node's.
+  SLIP_RETURN_IF_ERROR(SaveLocked(floor.deletes));
+  {
+    absl::MutexLock lock(&mutex_);
+    floor_.deletes = floor.deletes;
+  }
+  {
+    absl::MutexLock lock(&rise_mutex_);
+    SLIP_RETURN_IF_ERROR(parts_.engine->RaiseFloor(ForEngine(floor)));
+  }
+  if (floor.hlc <= parts_.ledger->stable()) parts_.ledger->Raise({floor.hlc, gossip::kEveryActor});
+  Hear(floor);
+  absl::MutexLock lock(&mutex_);
+  floor_ = std::move(floor);
+  return absl::OkStatus();
+}
+
+void FloorKeeper::Hear(const gossip::Floor& floor) {
+  absl::MutexLock lock(&mutex_);
+  heard_.Add(floor);
+  Shorten(heard_.deletes);
+  heard_hlc_ = heard_.hlc;
+}
+
+void FloorKeeper::Permit(const gossip::Floor& floor) {
+  absl::MutexLock lock(&mutex_);
+  permitted_ = floor;
+}
+
+void FloorKeeper::StartOver(absl::FunctionRef<bool()> enter) {
+  absl::MutexLock step_lock(&step_mutex_);
+  if (!enter()) return;
+  stables_.clear();
+  survey_.reset();
+  absl::MutexLock lock(&mutex_);
+  permitted_ = {};
+  offer_.hlc = 0;
+}
+
+gossip::Floor FloorKeeper::floor() const {
+  absl::MutexLock lock(&mutex_);
+  return floor_;
+}
+
+gossip::Floor FloorKeeper::offer() const {
+  absl::MutexLock lock(&mutex_);
+  return offer_;
+}
+
+bool FloorKeeper::is_behind() const {
+  absl::MutexLock lock(&mutex_);
+  return !heard_.IsLevelWith(floor_);
+}
+
+}  // namespace slipstream::node

@@ -1,0 +1,121 @@
+// FloorKeeper: one node's part in the floor. It says which floor the node would agree to, and
+// raises that of the engine when all members have agreed, or a peer has a higher one.
+//
+// The protocol path tells it what the members say; the work on the disk is done in Step, in the
+// background. Rules: docs/collection.md.
+
+#ifndef SLIPSTREAM_NODE_STORE_FLOOR_KEEPER_H_
+#define SLIPSTREAM_NODE_STORE_FLOOR_KEEPER_H_
+
+#include <algorithm>
+#include <atomic>
+#include <deque>
+#include <utility>
+
+#include "absl/base/thread_annotations.h"
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/synchronization/mutex.h"
+#include "absl/time/time.h"
+#include "absl/types/optional.h"
+#include "base/key_id.h"
+#include "base/version.h"
+#include "gossip/marks/floor.h"
+#include "gossip/marks/ledger.h"
+#include "gossip/marks/token.h"
+#include "node/store/expiry_horizon.h"
+#include "node/store/feed.h"
+#include "node/store/members_keeper.h"
+#include "storage/engine.h"
+
+namespace slipstream::node {
+
+// Thread-safe.
+class FloorKeeper {
+ public:
+  // All must outlive the keeper.
+  struct Parts {
+    storage::Engine* engine = nullptr;
+    gossip::Ledger* ledger = nullptr;
+    MembersKeeper* members = nullptr;
+  };
+  // After the members were loaded. `grace` is longer than 0.
+  FloorKeeper(const Parts& parts, absl::Duration grace);
+
+  // One bounded step of background work. `steady` never goes back. Returns whether there is more to
+  // do now. Errors as Engine::VisitEntries: what fails on a full disk is tried again.
+  absl::StatusOr<bool> Step(absl::Duration steady, absl::Time wall)
+      ABSL_LOCKS_EXCLUDED(step_mutex_);
+  // Makes the stable mark and what peers have confirmed outlast this life. Errors as
+  // MembersKeeper::Change and Engine::Flush.
+  absl::Status Save() ABSL_LOCKS_EXCLUDED(step_mutex_);
+
+  // A member has `floor`, so this node must have it too.
+  void Hear(const gossip::Floor& floor) ABSL_LOCKS_EXCLUDED(mutex_);
+  // All members would agree to `floor`. It is taken if that frees something.
+  void Permit(const gossip::Floor& floor) ABSL_LOCKS_EXCLUDED(mutex_);
+  // Some peer has this node's writes up to `hlc`.
+  void NoteConfirmed(base::Hlc hlc) { confirmed_ = std::max(confirmed_.load(), hlc); }
+  // Runs `enter`, which takes the node into another cluster, and forgets what it had vouched for.
+  void StartOver(absl::FunctionRef<bool()> enter) ABSL_LOCKS_EXCLUDED(step_mutex_, mutex_);
+
+  // That of the engine. Its `deletes` are true from before an entry is collectable.
+  gossip::Floor floor() const ABSL_LOCKS_EXCLUDED(mutex_);
+  // The stable mark that the node had a grace ago, and the least time that its clock has shown
+  // since.
+  gossip::Floor offer() const ABSL_LOCKS_EXCLUDED(mutex_);
+  base::Hlc confirmed() const { return confirmed_.load(); }
+  // The greatest floor that the node has, or has heard of.
+  base::Hlc heard_hlc() const { return heard_hlc_.load(); }
+  // Whether the node may hold keys whose deletes the others have forgotten.
+  bool is_stale() const { return heard_hlc_.load() > parts_.ledger->stable(); }
+  // Whether a floor was heard that the engine does not have yet.
+  bool is_behind() const ABSL_LOCKS_EXCLUDED(mutex_);
+  // Whether the node has run for a grace, and has something that a floor could free.
+  bool wants_floor() const { return wants_floor_.load(); }
+
+  // While this is held shared, the engine's floor does not rise.
+  absl::Mutex& rise_mutex() { return rise_mutex_; }
+
+ private:
+  // A look at all entries, for what `floor` makes collectable.
+  struct Survey {
+    gossip::Floor floor;
+    bool is_needed = false;  // Else the floor is not raised.
+    absl::optional<base::KeyId> next = base::KeyId{};
+  };
+
+  void TakeReading(absl::Duration steady, absl::Time wall)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_);
+  absl::Status SaveLocked(const gossip::Token& deletes) ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_);
+  void BeginSurvey(absl::Duration steady) ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_);
+  absl::Status Look(Survey& survey) const;
+  absl::Status Raise(gossip::Floor floor) ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_);
+
+  const Parts parts_;
+  const absl::Duration grace_;
+  std::atomic<base::Hlc> heard_hlc_ = 0;  // That of `heard_`.
+  std::atomic<base::Hlc> confirmed_ = 0;
+  std::atomic<bool> wants_floor_ = false;
+  absl::Mutex rise_mutex_;
+
+  absl::Mutex step_mutex_;  // Held while the disk works.
+  ExpiryHorizon horizon_ ABSL_GUARDED_BY(step_mutex_);
+  // Stable marks that are on disk, by when they were saved.
+  std::deque<std::pair<absl::Duration, base::Hlc>> stables_ ABSL_GUARDED_BY(step_mutex_);
+  absl::optional<Survey> survey_ ABSL_GUARDED_BY(step_mutex_);
+  absl::Duration next_survey_ ABSL_GUARDED_BY(step_mutex_) = -absl::InfiniteDuration();
+  absl::Duration next_try_ ABSL_GUARDED_BY(step_mutex_) = -absl::InfiniteDuration();
+  absl::Duration next_save_ ABSL_GUARDED_BY(step_mutex_) = -absl::InfiniteDuration();
+
+  mutable absl::Mutex mutex_;
+  gossip::Floor floor_ ABSL_GUARDED_BY(mutex_);
+  gossip::Floor heard_ ABSL_GUARDED_BY(mutex_);  // Not below `floor_`.
+  gossip::Floor permitted_ ABSL_GUARDED_BY(mutex_);
+  gossip::Floor offer_ ABSL_GUARDED_BY(mutex_);
+};
+
+}  // namespace slipstream::node
+
+#endif  // SLIPSTREAM_NODE_STORE_FLOOR_KEEPER_H_

@@ -1,0 +1,88 @@
+#include "node/store/members_file.h"
+
+#include <cstdint>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "base/coding.h"
+#include "base/status_macros.h"
+#include "base/version.h"
+#include "gossip/contact.h"
+#include "gossip/marks/token.h"
+#include "gossip/members/address_book.h"
+#include "gossip/members/epoch.h"
+#include "gossip/members/paxos.h"
+#include "node/store/sealed_file.h"
+#include "storage/io/file_system.h"
+
+namespace slipstream::node {
+namespace {
+
+constexpr SealedFormat kFormat{.name = kMembersFileName, .magic = "SLIPMEMB", .version = 1};
+constexpr uint32_t kFlagPristine = 1;
+constexpr uint32_t kFlagMerging = 2;
+constexpr uint32_t kFlagRemoved = 4;
+
+absl::StatusOr<MembersFile> ReadFields(base::ByteReader& reader) {
+  MembersFile file;
+  file.actor = reader.ReadLittle<base::ActorId>();
+  file.lsn = reader.ReadLittle<base::Lsn>();
+  const uint32_t flags = reader.ReadLittle<uint32_t>();
+  file.is_pristine = (flags & kFlagPristine) != 0;
+  file.is_merging = (flags & kFlagMerging) != 0;
+  file.is_removed = (flags & kFlagRemoved) != 0;
+  file.ready_in = reader.ReadLittle<uint64_t>();
+  file.stable = reader.ReadLittle<base::Hlc>();
+  file.confirmed = reader.ReadLittle<base::Hlc>();
+  SLIP_ASSIGN_OR_RETURN(file.deletes, gossip::ReadToken(reader));
+  SLIP_ASSIGN_OR_RETURN(file.epoch, gossip::UnpackEpoch(gossip::ReadText(reader)));
+  SLIP_ASSIGN_OR_RETURN(file.promise, gossip::UnpackPromise(gossip::ReadText(reader)));
+  while (reader.remaining() > 0) {
+    gossip::Alias& alias = file.aliases.emplace_back();
+    alias.seat = reader.ReadLittle<gossip::SeatId>();
+    alias.was_listed = reader.ReadLittle<uint8_t>() != 0;
+    alias.endpoint = std::string(gossip::ReadText(reader));
+  }
+  if (!reader.ok()) return absl::InvalidArgumentError("it is cut short");
+  return file;
+}
+
+}  // namespace
+
+std::string EncodeMembersFile(const MembersFile& file) {
+  std::string body;
+  gossip::AppendLittle(file.actor, body);
+  gossip::AppendLittle(file.lsn, body);
+  gossip::AppendLittle<uint32_t>((file.is_pristine ? kFlagPristine : 0) |
+                                     (file.is_merging ? kFlagMerging : 0) |
+                                     (file.is_removed ? kFlagRemoved : 0),
+                                 body);
+  gossip::AppendLittle(file.ready_in, body);
+  gossip::AppendLittle(file.stable, body);
+  gossip::AppendLittle(file.confirmed, body);
+  body += gossip::PackToken(file.deletes);
+  gossip::AppendText(gossip::PackEpoch(file.epoch), body);
+  gossip::AppendText(gossip::PackPromise(file.promise), body);
+  for (const gossip::Alias& alias : file.aliases) {
+    gossip::AppendLittle(alias.seat, body);
+    gossip::AppendLittle<uint8_t>(alias.was_listed ? 1 : 0, body);
+    gossip::AppendText(alias.endpoint, body);
+  }
+  return Seal(kFormat, body);
+}
+
+absl::StatusOr<MembersFile> DecodeMembersFile(absl::string_view bytes) {
+  SLIP_ASSIGN_OR_RETURN(const absl::string_view body, Unseal(kFormat, bytes));
+  base::ByteReader reader(body);
+  absl::StatusOr<MembersFile> file = ReadFields(reader);
+  if (!file.ok()) return SealedFileDamaged(kFormat, file.status().message());
+  return file;
+}
+
+absl::StatusOr<MembersFile> ReadMembersFile(storage::FileSystem* fs, absl::string_view directory) {
+  SLIP_ASSIGN_OR_RETURN(const std::string bytes, ReadSealedFile(kFormat, fs, directory));
+  return DecodeMembersFile(bytes);
+}
+
+}  // namespace slipstream::node

@@ -1,0 +1,53 @@
+// MembersFile: the file `members`, in which a node keeps its epoch and what it has promised in it.
+// Layout: docs/members.md.
+
+#ifndef SLIPSTREAM_NODE_STORE_MEMBERS_FILE_H_
+#define SLIPSTREAM_NODE_STORE_MEMBERS_FILE_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "base/lsn.h"
+#include "base/version.h"
+#include "gossip/marks/token.h"
+#include "gossip/members/address_book.h"
+#include "gossip/members/epoch.h"
+#include "gossip/members/paxos.h"
+#include "storage/io/file_system.h"
+
+namespace slipstream::node {
+
+inline constexpr absl::string_view kMembersFileName = "members";
+
+struct MembersFile {
+  base::ActorId actor = base::ActorId{0};  // Of the life that wrote it.
+  base::Lsn lsn = 0;                       // `stable` is true of a log that goes so far.
+  // Since it was made, the directory has exchanged no record with a node outside an epoch. So it is
+  // no old disk of a cluster whose epoch it hears of.
+  bool is_pristine = false;
+  bool is_merging = false;  // It has come from elsewhere, and has yet to write its old keys anew.
+  bool is_removed = false;
+  uint64_t ready_in = 0;    // The last epoch whose state transfer it has made.
+  base::Hlc stable = 0;     // Its stable mark.
+  base::Hlc confirmed = 0;  // Some peer has had its own writes up to here.
+  gossip::Token deletes;    // As in Floor.
+  gossip::Epoch epoch;
+  gossip::Promise promise;
+  std::vector<gossip::Alias> aliases;
+
+  friend bool operator==(const MembersFile&, const MembersFile&) = default;
+};
+
+std::string EncodeMembersFile(const MembersFile& file);
+// DATA_LOSS if `bytes` fail their checks, or are of another format.
+absl::StatusOr<MembersFile> DecodeMembersFile(absl::string_view bytes);
+
+// NOT_FOUND if `directory` has none; others as DecodeMembersFile and the file system.
+absl::StatusOr<MembersFile> ReadMembersFile(storage::FileSystem* fs, absl::string_view directory);
+
+}  // namespace slipstream::node
+
+#endif  // SLIPSTREAM_NODE_STORE_MEMBERS_FILE_H_

@@ -1,0 +1,84 @@
+#include "node/store/members_keeper.h"
+
+#include <utility>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/synchronization/mutex.h"
+#include "base/version.h"
+#include "gossip/marks/ledger.h"
+#include "node/store/ledger_keeper.h"
+#include "node/store/members_file.h"
+#include "storage/format/replace_file.h"
+
+namespace slipstream::node {
+
+absl::Status MembersKeeper::Load(base::ActorId last_actor, gossip::Ledger& ledger) {
+  const storage::RecoveryReport& report = engine_.recovery_report();
+  const base::Hlc floor = engine_.floor().hlc;
+  absl::StatusOr<MembersFile> read = ReadMembersFile(fs_, directory_);
+  if (!read.ok() && !absl::IsNotFound(read.status()) && !absl::IsDataLoss(read.status())) {
+    return read.status();
+  }
+  MembersFile file = read.value_or(MembersFile());
+  if (read.ok()) {
+    absl::MutexLock lock(&mutex_);
+    file_ = file;
+    // A life in between may have lost records, and have died before it could say so here.
+    if (file.actor != last_actor || file.lsn > engine_.appended_lsn()) file.stable = 0;
+  } else {
+    file.is_pristine = report.created;
+    file.deletes.RaiseFloor(floor);
+    // A restored snapshot has all that its node had, and that node was not stale.
+    if (absl::IsNotFound(read.status())) file.stable = floor;
+    if (absl::IsDataLoss(read.status())) ledger.set_doubt(gossip::Doubt::kLostRecords);
+  }
+  if (HasLostDurable(report) || report.floor_damaged) file.stable = 0;
+  if (file.stable != 0) file.actor = engine_.actor();
+  ledger.set_stable(file.stable);
+
+  // A node starts on a full disk too. Then the next start takes it for one that has lost records.
+  Change([&file](MembersFile& saved) { saved = file; }).IgnoreError();
+  absl::MutexLock lock(&mutex_);
+  Set(std::move(file));
+  return absl::OkStatus();
+}
+
+void MembersKeeper::Set(MembersFile file) {
+  is_pristine_ = file.is_pristine;
+  has_accepted_ = file.promise.accepted.number != 0;
+  file_ = std::move(file);
+}
+
+MembersFile MembersKeeper::file() const {
+  absl::MutexLock lock(&mutex_);
+  return file_;
+}
+
+absl::Status MembersKeeper::Change(absl::FunctionRef<void(MembersFile&)> change) {
+  absl::MutexLock lock(&mutex_);
+  MembersFile next = file_;
+  change(next);
+  if (next == file_) return absl::OkStatus();
+  next.actor = engine_.actor();
+  // The directory of an engine that has failed may be another's by now.
+  absl::Status status = engine_.status();
+  if (status.ok())
+    status = storage::ReplaceFile(fs_, directory_, kMembersFileName, EncodeMembersFile(next));
+  if (status.ok()) Set(std::move(next));
+  absl::MutexLock error_lock(&error_mutex_);
+  return save_error_ = status;
+}
+
+absl::Status MembersKeeper::NoteUnsettledPeer() {
+  if (!is_pristine_) return absl::OkStatus();
+  return Change([](MembersFile& file) { file.is_pristine = false; });
+}
+
+absl::Status MembersKeeper::save_error() const {
+  absl::MutexLock lock(&error_mutex_);
+  return save_error_;
+}
+
+}  // namespace slipstream::node

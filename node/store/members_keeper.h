@@ -1,0 +1,68 @@
+// MembersKeeper: has the file `members` in memory, and lets no change count before it is on disk.
+
+#ifndef SLIPSTREAM_NODE_STORE_MEMBERS_KEEPER_H_
+#define SLIPSTREAM_NODE_STORE_MEMBERS_KEEPER_H_
+
+#include <atomic>
+#include <string>
+
+#include "absl/base/thread_annotations.h"
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "absl/synchronization/mutex.h"
+#include "base/version.h"
+#include "gossip/marks/ledger.h"
+#include "node/store/feed.h"
+#include "node/store/members_file.h"
+#include "storage/engine.h"
+#include "storage/io/file_system.h"
+
+namespace slipstream::node {
+
+// Thread-safe but for Load.
+class MembersKeeper {
+ public:
+  // `fs` and `engine` must outlive the keeper.
+  MembersKeeper(storage::FileSystem* fs, absl::string_view directory, storage::Engine* engine)
+      : fs_(fs), directory_(directory), engine_(*engine) {}
+
+  // Reads the file, judges it against the log, and tells `ledger` what follows. `last_actor` is
+  // what the identity said before the engine was opened. A missing or damaged file is no error;
+  // others as the file system.
+  absl::Status Load(base::ActorId last_actor, gossip::Ledger& ledger);
+
+  MembersFile file() const ABSL_LOCKS_EXCLUDED(mutex_);
+
+  // Applies `change` to a copy, and if that differs, syncs it and makes it the file. After an error
+  // of the file system all is as it was.
+  absl::Status Change(absl::FunctionRef<void(MembersFile&)> change) ABSL_LOCKS_EXCLUDED(mutex_);
+
+  // The node is about to exchange records with one that is in no epoch. Errors as Change.
+  absl::Status NoteUnsettledPeer();
+
+  // Whether the node has accepted an epoch that it has yet to enter.
+  bool has_accepted() const { return has_accepted_.load(); }
+  // Why the file could not be written the last time.
+  absl::Status save_error() const ABSL_LOCKS_EXCLUDED(error_mutex_);
+
+ private:
+  void Set(MembersFile file) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+
+  storage::FileSystem* const fs_;
+  const std::string directory_;
+  storage::Engine& engine_;
+  // Of `file_`, for who must not wait for the disk.
+  std::atomic<bool> is_pristine_ = false;
+  std::atomic<bool> has_accepted_ = false;
+
+  mutable absl::Mutex mutex_;  // Held while the disk works: changes are rare, and must not cross.
+  MembersFile file_ ABSL_GUARDED_BY(mutex_);
+
+  mutable absl::Mutex error_mutex_;
+  absl::Status save_error_ ABSL_GUARDED_BY(error_mutex_);
+};
+
+}  // namespace slipstream::node
+
+#endif  // SLIPSTREAM_NODE_STORE_MEMBERS_KEEPER_H_

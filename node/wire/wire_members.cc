@@ -1,0 +1,155 @@
+#include "node/wire/wire_members.h"
+
+#include <algorithm>
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <utility>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/string_view.h"
+#include "absl/types/optional.h"
+#include "base/status_macros.h"
+#include "base/version.h"
+#include "gossip/marks/floor.h"
+#include "gossip/marks/standing.h"
+#include "gossip/marks/token.h"
+#include "gossip/members/epoch.h"
+#include "gossip/members/paxos.h"
+#include "node/replica/peer_messages.h"
+#include "node/service/field_error.h"
+#include "node/store/scope.h"
+#include "node/wire/wire_marks.h"
+
+namespace slipstream::node {
+namespace {
+
+void FloorToProto(const gossip::Floor& floor, v1::Floor& message) {
+  message.set_hlc(floor.hlc);
+  message.set_expiry_horizon_ms(floor.expiry_horizon_ms);
+  if (!floor.deletes.empty()) message.set_deletes(gossip::PackToken(floor.deletes));
+}
+
+absl::StatusOr<gossip::Floor> FloorFromProto(const v1::Floor& message) {
+  gossip::Floor floor{.hlc = message.hlc(), .expiry_horizon_ms = message.expiry_horizon_ms()};
+  SLIP_ASSIGN_OR_RETURN(floor.deletes, TokenFromBytes("floor.deletes", message.deletes()));
+  return floor;
+}
+
+absl::StatusOr<gossip::Epoch> EpochFromBytes(absl::string_view field, absl::string_view bytes) {
+  absl::StatusOr<gossip::Epoch> epoch = gossip::UnpackEpoch(bytes);
+  if (!epoch.ok()) return InvalidField(field, epoch.status().message());
+  return epoch;
+}
+
+}  // namespace
+
+v1::Membership ToProto(const gossip::Membership& membership) {
+  v1::Membership message;
+  message.set_cluster_id(membership.cluster_id);
+  message.set_epoch(membership.epoch);
+  message.set_is_ready(membership.is_ready);
+  message.set_was_ready(membership.was_ready);
+  message.set_is_recovering(membership.is_recovering);
+  message.set_is_stale(membership.is_stale);
+  message.set_is_alone(membership.is_alone);
+  message.set_wants_no_vote(membership.wants_no_vote);
+  message.mutable_wants_added()->Add(membership.wants_added.begin(), membership.wants_added.end());
+  message.mutable_wants_removed()->Add(membership.wants_removed.begin(),
+                                       membership.wants_removed.end());
+  if (membership.floor.hlc != 0) FloorToProto(membership.floor, *message.mutable_floor());
+  if (membership.offer.hlc != 0) FloorToProto(membership.offer, *message.mutable_offer());
+  return message;
+}
+
+absl::StatusOr<gossip::Membership> FromProto(const v1::Membership& message) {
+  const size_t count = std::max(message.wants_added_size(), message.wants_removed_size());
+  if (count > gossip::kSeatsMax) {
+    return InvalidField("membership", absl::StrCat(count, " wishes, over ", gossip::kSeatsMax));
+  }
+  gossip::Membership membership{
+      .cluster_id = message.cluster_id(),
+      .epoch = message.epoch(),
+      .is_ready = message.is_ready(),
+      .was_ready = message.was_ready(),
+      .is_recovering = message.is_recovering(),
+      .is_stale = message.is_stale(),
+      .is_alone = message.is_alone(),
+      .wants_no_vote = message.wants_no_vote(),
+      .wants_added = {message.wants_added().begin(), message.wants_added().end()},
+      .wants_removed = {message.wants_removed().begin(), message.wants_removed().end()}};
+  SLIP_ASSIGN_OR_RETURN(membership.floor, FloorFromProto(message.floor()));
+  SLIP_ASSIGN_OR_RETURN(membership.offer, FloorFromProto(message.offer()));
+  return membership;
+}
+
+v1::ChooseEpochRequest ToProto(const ChooseEpochRequest& request) {
+  v1::ChooseEpochRequest message;
+  message.set_epoch(gossip::PackEpoch(request.epoch));
+  message.set_round(request.ballot.round);
+  message.set_proposer(static_cast<uint64_t>(request.ballot.proposer));
+  message.set_proposed(gossip::PackEpoch(request.proposed));
+  return message;
+}
+
+absl::StatusOr<ChooseEpochRequest> FromProto(const v1::ChooseEpochRequest& message) {
+  ChooseEpochRequest request{
+      .ballot = {.round = message.round(), .proposer = base::ActorId{message.proposer()}}};
+  SLIP_ASSIGN_OR_RETURN(request.epoch, EpochFromBytes("epoch", message.epoch()));
+  SLIP_ASSIGN_OR_RETURN(request.proposed, EpochFromBytes("proposed", message.proposed()));
+  if (request.proposed.number != 0 && request.proposed.number != request.epoch.number + 1) {
+    return InvalidField("proposed", "is not the epoch after the caller's");
+  }
+  return request;
+}
+
+v1::ChooseEpochResponse ToProto(const ChooseEpochResponse& response) {
+  v1::ChooseEpochResponse message;
+  message.set_epoch(gossip::PackEpoch(response.epoch));
+  message.set_node_id(response.vote.node_id);
+  message.set_is_granted(response.vote.is_granted);
+  message.set_is_ready(response.vote.is_ready);
+  message.set_is_recovering(response.vote.is_recovering);
+  message.set_promise(gossip::PackPromise(response.vote.promise));
+  return message;
+}
+
+absl::StatusOr<ChooseEpochResponse> FromProto(const v1::ChooseEpochResponse& message) {
+  absl::StatusOr<gossip::Promise> promise = gossip::UnpackPromise(message.promise());
+  if (!promise.ok()) return InvalidField("promise", promise.status().message());
+  ChooseEpochResponse response{.vote = {.node_id = message.node_id(),
+                                        .is_granted = message.is_granted(),
+                                        .is_ready = message.is_ready(),
+                                        .is_recovering = message.is_recovering(),
+                                        .promise = *std::move(promise)}};
+  SLIP_ASSIGN_OR_RETURN(response.epoch, EpochFromBytes("epoch", message.epoch()));
+  return response;
+}
+
+std::string ScopeToText(const absl::optional<Scope>& scope) {
+  if (!scope.has_value()) return "";
+  std::string text = absl::StrCat(absl::Hex(scope->cluster_id), "/", absl::Hex(scope->epoch));
+  if (scope->floor.has_value()) absl::StrAppend(&text, "/", absl::Hex(*scope->floor));
+  if (scope->pools) absl::StrAppend(&text, "/1");
+  return text;
+}
+
+absl::StatusOr<absl::optional<Scope>> ScopeFromText(absl::string_view text) {
+  if (text.empty()) return absl::nullopt;
+  std::array<uint64_t, 4> numbers = {};
+  size_t count = 0;
+  for (const absl::string_view part : absl::StrSplit(text, '/')) {
+    if (count == numbers.size() || !absl::SimpleHexAtoi(part, &numbers[count++])) {
+      return InvalidField("slipstream-scope", "is not up to four hexadecimal numbers");
+    }
+  }
+  Scope scope{.cluster_id = numbers[0], .epoch = numbers[1], .pools = numbers[3] != 0};
+  if (count > 2) scope.floor = numbers[2];
+  return scope;
+}
+
+}  // namespace slipstream::node
