@@ -11,6 +11,7 @@
 #include "absl/types/optional.h"
 #include "base/version.h"
 #include "gossip/contact.h"
+#include "gossip/marks/standing.h"
 #include "gossip/members.h"
 #include "gossip/node_summary.h"
 
@@ -51,6 +52,9 @@ void CatchUpPlan::ForgetFailures() {
 absl::optional<NodeId> CatchUpPlan::Next(absl::Time now) {
   if (const absl::optional<NodeId> required = NextRequired(now)) return required;
   return Take(now, [this](NodeId node_id, const Source& source) {
+    const absl::optional<Membership>& theirs = roster_.Find(node_id)->standing.membership;
+    // It has forgotten deletes that this node may lack.
+    if (theirs.has_value() && theirs->floor.hlc > ledger_.stable()) return false;
     // What a former member has, only the state transfer may bring.
     return IsSeated(roster_.members().Find(node_id)->role) &&
            (round_.Needs(node_id) || !ledger_.Covers(source.wanted));

@@ -116,16 +116,17 @@ absl::Status Roster::CheckVersions() const {
 absl::Status Roster::CheckMembers() const {
   SLIP_RETURN_IF_ERROR(CheckVersions());
   std::map<NodeId, absl::string_view> names = {{node_id_, "this node"}};
-  for (const Member* const member : members_.others()) {
+  for (const Member& member : members_.all()) {
+    if (member.is_self || member.node_id() == 0) continue;
     // An epoch counts each node once. But a copy of this node would count itself, as this one does.
-    if (member->node_id() == 0 || (has_epoch() && member->node_id() != node_id_)) continue;
-    const std::string& endpoint = member->endpoint;
-    if (const auto [other, is_new] = names.emplace(member->node_id(), endpoint); !is_new) {
+    if (has_epoch() && member.node_id() != node_id_) continue;
+    const std::string& endpoint = member.endpoint;
+    if (const auto [other, is_new] = names.emplace(member.node_id(), endpoint); !is_new) {
       return MembersDiffer(absl::StrCat(
           endpoint, " has the node id of ", other->second,
           "; name each node once in --peers, and start a copied node with an empty directory"));
     }
-    const Peer* const peer = Find(*member);
+    const Peer* const peer = Find(member);
     if (!has_epoch() && peer != nullptr && !NamesSameMembers(peer->standing)) {
       return MembersDiffer(absl::StrCat("the ", peer->standing.member_count, " members of ",
                                         endpoint, " are not the ", member_count(),

@@ -35,7 +35,7 @@ struct Membership {
   bool was_ready = false;  // It has made that of the epoch before, at least.
   bool is_recovering = false;
   bool is_stale = false;
-  bool is_alone = false;  // It is the only member of its epoch.
+  bool is_alone = false;  // It has never been among others, so it may enter another cluster.
   bool wants_no_vote = false;
   // What its --peers asks for, or the absence of a non-voter.
   std::set<NodeId> wants_added = {};

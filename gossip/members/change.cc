@@ -68,7 +68,8 @@ absl::Status CheckCandidate(const Candidate& candidate, const Candidate& own) {
   const Membership& theirs = *candidate.membership;
   if (theirs.epoch != 0 && theirs.cluster_id != own.membership->cluster_id && !theirs.is_alone) {
     return Refuse(candidate,
-                  "is a member of another cluster; start it with an empty data directory");
+                  "has been in another cluster; save its keys with `slipctl export`, and start it "
+                  "with an empty data directory");
   }
   // Its floor would make the members stale, and they would discard what it lacks.
   if (theirs.floor.hlc > own.membership->floor.hlc) {

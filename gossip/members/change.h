@@ -29,7 +29,7 @@ struct Candidate {
 // FAILED_PRECONDITION if `candidate` cannot become a member of the cluster in which `own` is.
 absl::Status CheckCandidate(const Candidate& candidate, const Candidate& own);
 
-// Whether a node that is the only member of its cluster gives that up for the cluster of `theirs`.
+// Whether a node that has always been alone gives its cluster up for the cluster of `theirs`.
 // Of two such nodes one does: the one that has forgotten less.
 bool Yields(const Membership& own, const Membership& theirs);
 

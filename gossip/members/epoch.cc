@@ -110,13 +110,13 @@ bool IsEnough(const std::set<SeatId>& sound, const std::set<SeatId>& others,
   return 2 * sound_count > voters.size() || answer_count == voters.size();
 }
 
-bool Supersedes(const Epoch& heard, const Epoch& present, NodeId node_id) {
+bool Supersedes(const Epoch& heard, const Epoch& present, NodeId node_id, Past past) {
   if (heard.number == 0) return false;
   if (present.number == 0) return true;
   if (heard.cluster_id == present.cluster_id) return heard.number > present.number;
   if (heard.cluster_id == present.forced_from) return false;
   if (heard.forced_from == present.cluster_id) return heard.SeatOf(node_id) != nullptr;
-  return present.seats.size() == 1 && present.seats[0].node_id == node_id;
+  return past == Past::kAlone;
 }
 
 std::string PackEpoch(const Epoch& epoch) {

@@ -64,8 +64,9 @@ bool IsEnough(const std::set<SeatId>& sound, const std::set<SeatId>& others,
               const std::set<SeatId>& voters);
 
 // Whether the node `node_id`, which is in `present`, enters `heard`. Of another cluster that takes
-// an epoch that has gone on without the majority, or a node that was alone.
-bool Supersedes(const Epoch& heard, const Epoch& present, NodeId node_id);
+// an epoch that has gone on without the majority, or a node that has always been alone.
+enum class Past { kAlone, kAmongOthers };
+bool Supersedes(const Epoch& heard, const Epoch& present, NodeId node_id, Past past);
 
 // Empty for no epoch.
 std::string PackEpoch(const Epoch& epoch);

@@ -138,6 +138,13 @@ absl::StatusOr<ChangePlan> Plan(const Order& order, const Outlook& outlook, uint
   if (order.kind == Order::Kind::kRemove) {
     std::set<SeatId> seats;
     for (const std::string& member : order.members) {
+      // One that was removed may have died before the others had taken its writes over.
+      const auto& earlier = plan.before.earlier;
+      const bool has_left =
+          plan.before.Named(member) == nullptr &&
+          std::any_of(earlier.begin(), earlier.end(),
+                      [&member](const Seat& seat) { return seat.name == member; });
+      if (has_left && order.may_force) continue;
       SLIP_ASSIGN_OR_RETURN(const Seat* const seat, FindMember(member, plan.before, outlook.book));
       seats.insert(seat->id);
     }
@@ -145,12 +152,12 @@ absl::StatusOr<ChangePlan> Plan(const Order& order, const Outlook& outlook, uint
   } else {
     SLIP_ASSIGN_OR_RETURN(plan.after, Placement(order, plan.before, outlook));
   }
-  if (plan.after.seats == plan.before.seats) {
+  const absl::Status majority = has_epoch ? CheckMajority(outlook) : absl::OkStatus();
+  if (plan.after.seats == plan.before.seats && (majority.ok() || !order.may_force)) {
     plan.after = plan.before;
     return plan;
   }
-  if (const absl::Status majority = has_epoch ? CheckMajority(outlook) : absl::OkStatus();
-      !majority.ok()) {
+  if (!majority.ok()) {
     if (!order.may_force) return majority;
     SLIP_ASSIGN_OR_RETURN(plan.after, Force(std::move(plan.after), outlook, cluster_id));
     return plan;
@@ -160,6 +167,7 @@ absl::StatusOr<ChangePlan> Plan(const Order& order, const Outlook& outlook, uint
 }
 
 bool HasTakenEffect(const ChangePlan& plan, const Epoch& epoch) {
+  if (plan.after.is_forced && epoch.cluster_id == plan.before.cluster_id) return false;
   for (const Seat& seat : plan.before.seats) {
     if (plan.after.Find(seat.id) == nullptr && epoch.Find(seat.id) != nullptr) return false;
   }

@@ -66,21 +66,6 @@ absl::optional<Epoch> Admission(const Outlook& outlook) {
   return next;
 }
 
-// Makes voters of those that have filled, and gives an address to a seat that has none of use.
-absl::optional<Epoch> Completion(const Outlook& outlook) {
-  const std::set<NodeId> ready = outlook.Ready();
-  Epoch next = Following(outlook.epoch);
-  for (Seat& seat : next.seats) {
-    if (!ready.contains(seat.node_id)) continue;
-    if (seat.role == MemberRole::kJoining) seat.role = MemberRole::kVoter;
-    const std::string& called = outlook.book.EndpointOf(seat);
-    if (IsWildcard(seat.endpoint) && !IsWildcard(called) && next.Named(called) == nullptr)
-      seat.endpoint = called;
-  }
-  if (next.seats == outlook.epoch.seats) return absl::nullopt;
-  return next;
-}
-
 // Whether a majority of the voters has a wish for which `has_wish` holds.
 bool IsWanted(const Outlook& outlook, absl::FunctionRef<bool(const Membership&)> has_wish) {
   size_t count = 0;
@@ -90,6 +75,50 @@ bool IsWanted(const Outlook& outlook, absl::FunctionRef<bool(const Membership&)>
       ++count;
   }
   return 2 * count > outlook.epoch.Voters().size();
+}
+
+std::set<SeatId> Unwanted(const Outlook& outlook) {
+  std::set<SeatId> unwanted;
+  for (const Seat& seat : outlook.epoch.seats) {
+    const auto wants_it = [&seat](const Membership& each) {
+      return each.wants_removed.contains(seat.id);
+    };
+    if (IsWanted(outlook, wants_it)) unwanted.insert(seat.id);
+  }
+  return unwanted;
+}
+
+// Makes voters of those that have filled. Who is unwanted goes with that, as a new voter does not
+// know that the list has ever named it, and would spoil the majority.
+absl::optional<Epoch> Promotion(const Outlook& outlook) {
+  const std::set<NodeId> ready = outlook.Ready();
+  const std::set<NodeId> reachable = outlook.Reachable();
+  Epoch next = Removed(outlook.epoch, Unwanted(outlook), reachable);
+  bool promotes = false;
+  for (Seat& seat : next.seats) {
+    // Its wishes are of this epoch once it is ready.
+    if (seat.role == MemberRole::kVoter && reachable.contains(seat.node_id) &&
+        !ready.contains(seat.node_id))
+      return absl::nullopt;
+    if (seat.role != MemberRole::kJoining || !ready.contains(seat.node_id)) continue;
+    seat.role = MemberRole::kVoter;
+    promotes = true;
+  }
+  if (!promotes) return absl::nullopt;
+  return next;
+}
+
+// Gives the address at which this node calls it to a seat that has none of use.
+absl::optional<Epoch> Addressing(const Outlook& outlook) {
+  Epoch next = Following(outlook.epoch);
+  for (Seat& seat : next.seats) {
+    const std::string& called = outlook.book.EndpointOf(seat);
+    const bool is_better =
+        IsWildcard(seat.endpoint) && !IsWildcard(called) && next.Named(called) == nullptr;
+    if (is_better && outlook.roster.Find(seat.node_id) != nullptr) seat.endpoint = called;
+  }
+  if (next.seats == outlook.epoch.seats) return absl::nullopt;
+  return next;
 }
 
 absl::optional<Epoch> Addition(const Outlook& outlook) {
@@ -114,13 +143,7 @@ absl::optional<Epoch> Addition(const Outlook& outlook) {
 
 absl::optional<Epoch> Removal(const Outlook& outlook) {
   const Epoch& epoch = outlook.epoch;
-  std::set<SeatId> unwanted;
-  for (const Seat& seat : epoch.seats) {
-    const auto wants_it = [&seat](const Membership& each) {
-      return each.wants_removed.contains(seat.id);
-    };
-    if (IsWanted(outlook, wants_it)) unwanted.insert(seat.id);
-  }
+  std::set<SeatId> unwanted = Unwanted(outlook);
   // A list that exchanges one voter for another must not cost a copy meanwhile.
   const bool is_filling =
       std::any_of(epoch.seats.begin(), epoch.seats.end(), [&](const Seat& seat) {
@@ -169,7 +192,7 @@ absl::optional<Epoch> DueEpoch(const Outlook& outlook, uint64_t cluster_id) {
   // A node that is not ready leaves all to those that are.
   const std::set<NodeId> ready = outlook.Ready();
   if (!outlook.own.membership->is_ready) return ready.empty() ? Admission(outlook) : absl::nullopt;
-  for (const auto step : {Admission, Completion, Addition, Removal}) {
+  for (const auto step : {Admission, Promotion, Addressing, Addition, Removal}) {
     absl::optional<Epoch> next = step(outlook);
     if (next.has_value() && CheckVoters(outlook.epoch, *next, ready).ok()) return next;
   }

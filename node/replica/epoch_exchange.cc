@@ -162,7 +162,7 @@ absl::StatusOr<ChooseEpochResponse> EpochExchange::Answer(const ChooseEpochReque
   bool is_behind = false;
   SLIP_RETURN_IF_ERROR(state_.store.members().Change([&](MembersFile& file) {
     if (!is_callers(file.epoch.cluster_id, file.epoch.number)) {
-      is_behind = gossip::Supersedes(request.epoch, file.epoch, node_id);
+      is_behind = gossip::Supersedes(request.epoch, file.epoch, node_id, file.past());
       if (!is_behind) response.epoch = file.epoch;
       return;
     }

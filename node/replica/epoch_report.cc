@@ -1,5 +1,6 @@
 #include "node/replica/epoch_report.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <set>
 #include <string>
@@ -103,6 +104,19 @@ EpochView ReportEpoch(const ProtocolState& state, const Seating& seating,
     } else if (!state.roster.IsSeen(seat.node_id) || state.roster.is_voter()) {
       view.holders.push_back({.name = seat.name, .away = seating.Absence(seat.id, now)});
     }
+  }
+  for (const gossip::Member* const member : state.members().others()) {
+    if (member->role != gossip::MemberRole::kFormer ||
+        member->state != gossip::PeerState::kUnreachable || !ready.empty())
+      continue;
+    const auto seat =
+        std::find_if(epoch.earlier.begin(), epoch.earlier.end(),
+                     [member](const gossip::Seat& each) { return each.id == member->seat; });
+    view.problems.push_back(
+        absl::StrCat("the writes of ", seat->name,
+                     ", which was removed, have yet to be taken over; start it once more, or if it "
+                     "is lost for good, run `slipctl member remove ",
+                     seat->name, " --force`"));
   }
   if (state.has_pooled) {
     view.problems.push_back(

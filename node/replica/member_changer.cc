@@ -124,7 +124,7 @@ void MemberChanger::Review(absl::Time now) {
 
 absl::optional<gossip::Epoch> MemberChanger::FindDue(const gossip::Outlook& outlook,
                                                      absl::Time now) {
-  const bool is_joining = state_.epoch.number == 0 && !state_.options.join.empty();
+  const bool is_joining = state_.epoch.number == 0 && !seating_.CheckAdded().ok();
   if (is_joining || !seating_.CheckNotRemoved().ok() || state_.own_endpoint.empty())
     return absl::nullopt;
   // Drawn only if it is needed, as this is asked often.
@@ -164,7 +164,7 @@ absl::optional<absl::StatusOr<gossip::ChangePlan>> MemberChanger::Serve(Pending&
     state_.has_changed = true;
 
   const gossip::Outlook outlook = MakeOutlook(now);
-  const bool is_alone = state_.members().others().empty() && state_.options.join.empty();
+  const bool is_alone = state_.members().others().empty() && seating_.CheckAdded().ok();
   absl::StatusOr<gossip::ChangePlan> plan =
       state_.epoch.number == 0 && !is_alone ? NotFounded()
                                             : gossip::Plan(change.order, outlook, DrawClusterId());

@@ -25,15 +25,16 @@ absl::optional<absl::Status> Merger::Advance() {
   if (conversation_.call_count() > 0) return absl::nullopt;
   if (!error_.ok() || !next_.has_value()) return error_;
   std::vector<base::KeyId> key_ids;
+  size_t visited_count = 0;
   const base::KeyRange range{.first = *std::exchange(next_, absl::nullopt),
                              .last = base::RangeOf({}).last};
   state_.store.VisitEntries(range, kKeysPerCall, [&](const storage::Entry& entry) {
-    if (key_ids.size() == kKeysPerCall) next_ = entry.key_id;
+    if (++visited_count > kKeysPerCall) next_ = entry.key_id;
     if (next_.has_value()) return false;
     if (!entry.tombstone && entry.version.hlc <= *scope_.floor) key_ids.push_back(entry.key_id);
     return true;
   });
-  if (key_ids.empty()) return state_.store.engine().status();
+  SLIP_RETURN_IF_ERROR(state_.store.engine().status());
   conversation_.Call(
       state_.RouteTo(node_id_, /*release_lsn=*/0, scope_), ReadVersionsRequest{key_ids},
       [this, key_ids](const Reply<ReadVersionsResponse>& reply) {

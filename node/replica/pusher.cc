@@ -88,7 +88,8 @@ void Pusher::OnMembersChanged() {
 }
 
 uint64_t Pusher::CountUnderWay(gossip::NodeId node_id) const {
-  return links_.at(node_id).record_count;
+  const auto link = links_.find(node_id);
+  return link == links_.end() ? 0 : link->second.record_count;
 }
 
 void Pusher::Push(const std::shared_ptr<const PushBatch>& batch) {

@@ -94,7 +94,7 @@ Repair::Repair(ProtocolState* state, gossip::NodeId node_id, Purpose purpose, ab
       view_(&state->store),
       fetcher_(&state->store, LimitsIn(scope_, state->options)),
       hand_over_(&state->store, state->options.message_bytes_max) {
-  if (state_.epoch.number == 0) error_ = state_.store.members().NoteUnsettledPeer();
+  error_ = state_.store.members().EndPristine();
   const gossip::Roster::Peer* const peer = state_.roster.Find(node_id);
   if (peer == nullptr) return;
   // Most audits find the marks equal: then a list would cost the peer a search, and give none.

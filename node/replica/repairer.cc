@@ -155,6 +155,9 @@ void Repairer::BeginCatchUp(absl::Time now) {
 void Repairer::BeginFullRepair(absl::Time now) {
   const base::Hlc floor = state_.own.floor.hlc;
   if (state_.epoch.number == 0 || floor != state_.store.floors().heard_hlc()) return;
+  // A directory that nobody has added may be here by mistake: only a new one is changed.
+  const bool is_new = state_.store.engine().recovery_report().created && !state_.is_merging;
+  if (!is_new && state_.epoch.SeatOf(state_.store.engine().node_id()) == nullptr) return;
   bool has_source = false;
   for (const auto& [node_id, peer] : state_.roster.present()) {
     if (!state_.roster.IsInEpoch(peer)) continue;
@@ -186,8 +189,15 @@ absl::optional<std::vector<gossip::NodeId>> Repairer::FindPool() const {
   if (!state_.roster.is_voter() || state_.own.is_recovering) return absl::nullopt;
   std::vector<gossip::NodeId> voters;
   for (const gossip::Member* const member : state_.members().others()) {
-    if (member->role != gossip::MemberRole::kVoter) continue;
     const gossip::Roster::Peer* const peer = state_.roster.Find(*member);
+    if (member->role != gossip::MemberRole::kVoter) {
+      // A sound non-voter is about to be a source.
+      const bool is_sound = peer != nullptr && peer->standing.membership.has_value() &&
+                            !peer->standing.membership->is_stale;
+      if (IsSeated(member->role) && (is_sound || member->state == gossip::PeerState::kUnknown))
+        return absl::nullopt;
+      continue;
+    }
     if (peer == nullptr || !state_.roster.IsInEpoch(*peer)) return absl::nullopt;
     const gossip::Membership& theirs = *peer->standing.membership;
     if (!theirs.is_stale || theirs.floor.hlc != state_.own.floor.hlc) return absl::nullopt;

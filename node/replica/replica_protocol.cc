@@ -165,7 +165,7 @@ void ReplicaProtocol::Publish(absl::Time now) {
   for (const gossip::Member& member : state_.members().all()) {
     if (IsSeated(member.role)) {
       view.writers.insert(member.node_id());
-    } else if (!member.is_self &&
+    } else if (!member.is_self && member.state != gossip::PeerState::kConflict &&
                std::count(unknown.begin(), unknown.end(), member.endpoint) == 0) {
       continue;
     }
@@ -253,8 +253,9 @@ absl::StatusOr<PeerResponse> ReplicaProtocol::Answer(PeerRequest request, const 
   // Before and after: an answer is then true of one epoch, and one floor.
   const bool is_push = std::holds_alternative<PushRecordsRequest>(request);
   SLIP_RETURN_IF_ERROR(CheckCaller(caller, is_push));
-  if (state_.store.scope().epoch == 0)
-    SLIP_RETURN_IF_ERROR(state_.store.members().NoteUnsettledPeer());
+  if (is_push || state_.store.scope().epoch == 0) {
+    SLIP_RETURN_IF_ERROR(state_.store.members().EndPristine());
+  }
   SLIP_ASSIGN_OR_RETURN(PeerResponse response, AnswerInScope(std::move(request), caller, wall));
   SLIP_RETURN_IF_ERROR(CheckCaller(caller, is_push));
   return response;

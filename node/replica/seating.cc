@@ -56,6 +56,7 @@ Seating::Seating(ProtocolState* state, absl::AnyInvocable<void()> on_contacts_ch
   const MembersFile file = state_.store.members().file();
   ready_in_ = file.ready_in;
   is_removed_ = file.is_removed;
+  has_lost_epoch_ = file.has_lost_epoch;
   saved_aliases_ = file.aliases;
   state_.is_merging = file.is_merging;
   transfer_.emplace(&state_.epoch, &state_.roster, absl::InfinitePast());
@@ -69,7 +70,8 @@ void Seating::SetPeers(std::vector<std::string> endpoints, absl::Time now) {
 }
 
 bool Seating::Enter(const gossip::Epoch& epoch, absl::Time now) {
-  if (!gossip::Supersedes(epoch, state_.epoch, node_id_)) return false;
+  if (!gossip::Supersedes(epoch, state_.epoch, node_id_, state_.store.members().file().past()))
+    return false;
   ReplicaStore& store = state_.store;
   const bool is_from_outside =
       state_.epoch.number == 0 ||
@@ -119,12 +121,11 @@ bool Seating::Enter(const gossip::Epoch& epoch, absl::Time now) {
 
 void Seating::NoteNewCluster(bool is_founder, MembersFile& file) const {
   storage::Engine& engine = state_.store.engine();
-  const bool is_foreign = !is_founder && (file.is_pristine || file.epoch.number != 0);
+  const bool is_foreign = !is_founder && file.is_pristine;
   file.is_merging = is_foreign && engine.appended_lsn() != 0;
   // Any other directory may be an old disk of that cluster, which was right up to its own floor.
   file.stable = is_foreign || state_.store.floors().is_stale() ? 0 : engine.floor().hlc;
-  file.is_pristine = false;
-  file.ready_in = 0;
+  file.has_lost_epoch = false;
   file.epoch = {};
   file.aliases.clear();
 }
@@ -133,6 +134,7 @@ void Seating::NoteEpoch(const gossip::Epoch& epoch, MembersFile& file) const {
   const gossip::Seat* const before = file.epoch.SeatOf(node_id_);
   if (epoch.SeatOf(node_id_) != nullptr) {
     file.is_removed = false;
+    if (epoch.seats.size() > 1) file.is_pristine = false;
   } else if (before != nullptr) {
     // A non-voter that was removed while it was away joins again.
     file.is_removed =
@@ -140,6 +142,7 @@ void Seating::NoteEpoch(const gossip::Epoch& epoch, MembersFile& file) const {
         std::any_of(epoch.earlier.begin(), epoch.earlier.end(),
                     [this](const gossip::Seat& seat) { return seat.node_id == node_id_; });
   }
+  if (epoch.cluster_id != file.epoch.cluster_id) file.ready_in = 0;
   file.epoch = epoch;
   file.promise = {};
 }
@@ -153,6 +156,7 @@ void Seating::Review(absl::Time now) {
   ReviewContacts(now);
   if (state_.epoch.number == 0) return;
   if (state_.store.floors().is_behind()) next_review_ = now + kFloorPause;
+  ReviewMerging();
   ReviewTransfer(now);
   ReviewStability(now);
   Wish(now);
@@ -166,10 +170,20 @@ void Seating::HearFloors() {
     // A directory that the epoch does not name may have its floor from anywhere.
     if (theirs->is_recovering && state_.epoch.SeatOf(node_id) == nullptr) continue;
     state_.store.floors().Hear(theirs->floor);
-    if (state_.is_merging && theirs->floor.hlc == 0 && !state_.store.floors().is_stale()) {
-      state_.EndMerging();
-    }
   }
+}
+
+// In a cluster that has never collected, old records spread as they are. Once the node has a seat,
+// the floor waits for it.
+void Seating::ReviewMerging() {
+  if (!state_.is_merging || OwnSeat() == 0 || state_.store.floors().heard_hlc() != 0) return;
+  size_t count = 1;
+  for (const auto& [node_id, peer] : state_.roster.present()) {
+    if (!state_.roster.IsInEpoch(peer) || state_.epoch.SeatOf(node_id) == nullptr) continue;
+    if (peer.standing.membership->is_ready) return state_.EndMerging();
+    ++count;
+  }
+  if (count == state_.epoch.seats.size()) state_.EndMerging();
 }
 
 void Seating::ReviewTransfer(absl::Time now) {
@@ -281,7 +295,7 @@ void Seating::Describe() {
   own.is_ready = is_admitted && is_sound && ready_in_ == epoch.number && !own.is_stale;
   own.was_ready = epoch.number != 0 && is_sound && ready_in_ + 1 >= epoch.number;
   own.is_recovering = epoch.number != 0 && !is_admitted;
-  own.is_alone = seat != nullptr && epoch.seats.size() == 1;
+  own.is_alone = epoch.number != 0 && state_.store.members().is_pristine();
   own.wants_no_vote = state_.options.is_non_voter;
   own.floor = floors.floor();
   own.offer = floors.offer();
@@ -355,7 +369,13 @@ absl::Duration Seating::Absence(gossip::SeatId seat, absl::Time now) const {
 
 absl::Status Seating::CheckAdded() const {
   if (is_removed_ || state_.epoch.SeatOf(node_id_) != nullptr) return absl::OkStatus();
-  if (state_.epoch.number == 0 && state_.options.join.empty()) return absl::OkStatus();
+  if (state_.epoch.number == 0 && state_.options.join.empty()) {
+    if (!has_lost_epoch_ || !state_.members().others().empty()) return absl::OkStatus();
+    return base::WithReason(
+        absl::UnavailableError("this node has lost its file `members`; wait until a member calls "
+                               "it, or start it with --join"),
+        gossip::kReasonNotAMember);
+  }
   // A node with a new directory is called at the address of its seat.
   const auto& peers = state_.roster.present();
   const bool may_have_seat =

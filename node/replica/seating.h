@@ -73,6 +73,7 @@ class Seating {
   void NoteNewCluster(bool is_founder, MembersFile& file) const;
   void NoteEpoch(const gossip::Epoch& epoch, MembersFile& file) const;
   void HearFloors();
+  void ReviewMerging();
   void ReviewTransfer(absl::Time now);
   void ReviewStability(absl::Time now);
   void ReviewContacts(absl::Time now);
@@ -89,6 +90,7 @@ class Seating {
   absl::AnyInvocable<void()> on_contacts_changed_;
   const gossip::NodeId node_id_;
   uint64_t ready_in_ = 0;
+  bool has_lost_epoch_ = false;  // As of the start.
   bool is_removed_ = false;
   absl::Time leaves_at_ = absl::InfinitePast();  // If it is removed.
   absl::optional<base::Hlc> unsafe_through_;     // As in Electorate; none: not known yet.

@@ -62,7 +62,10 @@ void StandingExchange::OnStanding(gossip::NodeId node_id, CallId call_id,
   const gossip::Roster::Heard heard = state_.roster.OnStanding(node_id, call_id, standing);
   if (heard == gossip::Roster::Heard::kIgnored) return;
   NoticeRollBack(*standing);
-  state_.store.floors().NoteConfirmed(standing->heads.Of(state_.store.engine().actor()));
+  // A floor above this node's stable mark may stand for own writes that the peer never got.
+  if (standing->heads.floor() <= state_.store.ledger().stable()) {
+    state_.store.floors().NoteConfirmed(standing->heads.Of(state_.store.engine().actor()));
+  }
   if (standing->membership.has_value())
     epochs_.OnTold(*state_.members().Find(node_id), *standing->membership);
   if (heard == gossip::Roster::Heard::kFirst) {
@@ -95,7 +98,6 @@ void StandingExchange::OnPushed(gossip::NodeId node_id, const PushRecordsRespons
   for (const gossip::Superseded& superseded : response.superseded) {
     state_.waits.NoteSuperseded(superseded);
   }
-  state_.store.floors().NoteConfirmed(response.mark);
   const base::Version mark{response.mark, state_.store.engine().actor()};
   if (state_.roster.OnMark(node_id, response.actor, mark, response.lsn)) {
     state_.store.keeper().set_others(state_.roster.Others());

@@ -51,12 +51,14 @@ FloorKeeper::FloorKeeper(const Parts& parts, absl::Duration grace)
   heard_ = floor_ = {
       .hlc = floor.hlc, .expiry_horizon_ms = floor.expiry_horizon_ms, .deletes = file.deletes};
   heard_hlc_ = floor.hlc;
+  is_sweeping_ = floor.hlc != 0;
   confirmed_ = file.confirmed;
   if (!is_stale()) parts.ledger->Raise({floor.hlc, gossip::kEveryActor});
 }
 
 absl::StatusOr<bool> FloorKeeper::Step(absl::Duration steady, absl::Time wall) {
   absl::MutexLock lock(&step_mutex_);
+  if (is_sweeping_) is_sweeping_ = parts_.engine->stats().swept_floor != parts_.engine->floor();
   TakeReading(steady, wall);
   if (steady < next_try_) return false;
   if (!survey_.has_value()) BeginSurvey(steady);
@@ -66,7 +68,8 @@ absl::StatusOr<bool> FloorKeeper::Step(absl::Duration steady, absl::Time wall) {
 
   const Survey survey = *std::exchange(survey_, absl::nullopt);
   next_survey_ = steady + grace_ / kRisesPerGrace;
-  if (survey.is_needed && !Raise(survey.floor).ok()) next_try_ = steady + kRetryPause;
+  if (survey.is_needed && IsAllowed(survey.floor) && !Raise(survey.floor).ok())
+    next_try_ = steady + kRetryPause;
   return false;
 }
 
@@ -129,6 +132,12 @@ void FloorKeeper::BeginSurvey(absl::Duration steady) {
   survey_ = std::move(survey);
 }
 
+// A new epoch takes back what the last one has permitted.
+bool FloorKeeper::IsAllowed(const gossip::Floor& floor) const {
+  absl::MutexLock lock(&mutex_);
+  return floor.hlc <= std::max(heard_.hlc, permitted_.hlc);
+}
+
 absl::Status FloorKeeper::Look(Survey& survey) const {
   const storage::Floor floor = ForEngine(survey.floor);
   const base::KeyRange range{.first = *survey.next, .last = base::RangeOf({}).last};
@@ -156,6 +165,7 @@ absl::Status FloorKeeper::Raise(gossip::Floor floor) {
   }
   {
     absl::MutexLock lock(&rise_mutex_);
+    is_sweeping_ = true;
     SLIP_RETURN_IF_ERROR(parts_.engine->RaiseFloor(ForEngine(floor)));
   }
   if (floor.hlc <= parts_.ledger->stable()) parts_.ledger->Raise({floor.hlc, gossip::kEveryActor});

@@ -72,6 +72,8 @@ class FloorKeeper {
   bool is_stale() const { return heard_hlc_.load() > parts_.ledger->stable(); }
   // Whether a floor was heard that the engine does not have yet.
   bool is_behind() const ABSL_LOCKS_EXCLUDED(mutex_);
+  // Whether the tree may still have entries that the floor has made collectable.
+  bool is_sweeping() const { return is_sweeping_.load(); }
   // Whether the node has run for a grace, and has something that a floor could free.
   bool wants_floor() const { return wants_floor_.load(); }
 
@@ -90,6 +92,7 @@ class FloorKeeper {
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_);
   absl::Status SaveLocked(const gossip::Token& deletes) ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_);
   void BeginSurvey(absl::Duration steady) ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_);
+  bool IsAllowed(const gossip::Floor& floor) const ABSL_LOCKS_EXCLUDED(mutex_);
   absl::Status Look(Survey& survey) const;
   absl::Status Raise(gossip::Floor floor) ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_);
 
@@ -98,6 +101,7 @@ class FloorKeeper {
   std::atomic<base::Hlc> heard_hlc_ = 0;  // That of `heard_`.
   std::atomic<base::Hlc> confirmed_ = 0;
   std::atomic<bool> wants_floor_ = false;
+  std::atomic<bool> is_sweeping_ = false;
   absl::Mutex rise_mutex_;
 
   absl::Mutex step_mutex_;  // Held while the disk works.

@@ -23,6 +23,7 @@ constexpr SealedFormat kFormat{.name = kMembersFileName, .magic = "SLIPMEMB", .v
 constexpr uint32_t kFlagPristine = 1;
 constexpr uint32_t kFlagMerging = 2;
 constexpr uint32_t kFlagRemoved = 4;
+constexpr uint32_t kFlagLostEpoch = 8;
 
 absl::StatusOr<MembersFile> ReadFields(base::ByteReader& reader) {
   MembersFile file;
@@ -32,6 +33,7 @@ absl::StatusOr<MembersFile> ReadFields(base::ByteReader& reader) {
   file.is_pristine = (flags & kFlagPristine) != 0;
   file.is_merging = (flags & kFlagMerging) != 0;
   file.is_removed = (flags & kFlagRemoved) != 0;
+  file.has_lost_epoch = (flags & kFlagLostEpoch) != 0;
   file.ready_in = reader.ReadLittle<uint64_t>();
   file.stable = reader.ReadLittle<base::Hlc>();
   file.confirmed = reader.ReadLittle<base::Hlc>();
@@ -54,10 +56,10 @@ std::string EncodeMembersFile(const MembersFile& file) {
   std::string body;
   gossip::AppendLittle(file.actor, body);
   gossip::AppendLittle(file.lsn, body);
-  gossip::AppendLittle<uint32_t>((file.is_pristine ? kFlagPristine : 0) |
-                                     (file.is_merging ? kFlagMerging : 0) |
-                                     (file.is_removed ? kFlagRemoved : 0),
-                                 body);
+  gossip::AppendLittle<uint32_t>(
+      (file.is_pristine ? kFlagPristine : 0) | (file.is_merging ? kFlagMerging : 0) |
+          (file.is_removed ? kFlagRemoved : 0) | (file.has_lost_epoch ? kFlagLostEpoch : 0),
+      body);
   gossip::AppendLittle(file.ready_in, body);
   gossip::AppendLittle(file.stable, body);
   gossip::AppendLittle(file.confirmed, body);

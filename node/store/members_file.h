@@ -23,17 +23,22 @@ namespace slipstream::node {
 inline constexpr absl::string_view kMembersFileName = "members";
 
 struct MembersFile {
+  gossip::Past past() const {
+    return is_pristine ? gossip::Past::kAlone : gossip::Past::kAmongOthers;
+  }
+
   base::ActorId actor = base::ActorId{0};  // Of the life that wrote it.
   base::Lsn lsn = 0;                       // `stable` is true of a log that goes so far.
-  // Since it was made, the directory has exchanged no record with a node outside an epoch. So it is
-  // no old disk of a cluster whose epoch it hears of.
+  // The directory has never had a seat beside others, nor taken records from them. So it is no old
+  // disk of any cluster.
   bool is_pristine = false;
   bool is_merging = false;  // It has come from elsewhere, and has yet to write its old keys anew.
   bool is_removed = false;
-  uint64_t ready_in = 0;    // The last epoch whose state transfer it has made.
-  base::Hlc stable = 0;     // Its stable mark.
-  base::Hlc confirmed = 0;  // Some peer has had its own writes up to here.
-  gossip::Token deletes;    // As in Floor.
+  bool has_lost_epoch = false;  // It had other members when an earlier file was found damaged.
+  uint64_t ready_in = 0;        // The last epoch whose state transfer it has made.
+  base::Hlc stable = 0;         // Its stable mark.
+  base::Hlc confirmed = 0;      // Some peer has had its own writes up to here.
+  gossip::Token deletes;        // As in Floor.
   gossip::Epoch epoch;
   gossip::Promise promise;
   std::vector<gossip::Alias> aliases;

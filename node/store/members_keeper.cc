@@ -1,5 +1,6 @@
 #include "node/store/members_keeper.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/functional/function_ref.h"
@@ -8,13 +9,27 @@
 #include "absl/synchronization/mutex.h"
 #include "base/version.h"
 #include "gossip/marks/ledger.h"
+#include "gossip/marks/token.h"
 #include "node/store/ledger_keeper.h"
 #include "node/store/members_file.h"
 #include "storage/format/replace_file.h"
 
 namespace slipstream::node {
 
-absl::Status MembersKeeper::Load(base::ActorId last_actor, gossip::Ledger& ledger) {
+namespace {
+
+// Whether the marks of an earlier version show a node that has written, and has never met another.
+bool HasBeenAlone(const LedgerKeeper& marks, const gossip::Ledger& ledger) {
+  const gossip::Token held = ledger.Expand(ledger.Held());
+  return !held.empty() && marks.others().empty() &&
+         std::all_of(held.begin(), held.end(),
+                     [&marks](const base::Version& version) { return marks.IsOwn(version.actor); });
+}
+
+}  // namespace
+
+absl::Status MembersKeeper::Load(base::ActorId last_actor, const LedgerKeeper& marks,
+                                 gossip::Ledger& ledger) {
   const storage::RecoveryReport& report = engine_.recovery_report();
   const base::Hlc floor = engine_.floor().hlc;
   absl::StatusOr<MembersFile> read = ReadMembersFile(fs_, directory_);
@@ -28,7 +43,8 @@ absl::Status MembersKeeper::Load(base::ActorId last_actor, gossip::Ledger& ledge
     // A life in between may have lost records, and have died before it could say so here.
     if (file.actor != last_actor || file.lsn > engine_.appended_lsn()) file.stable = 0;
   } else {
-    file.is_pristine = report.created;
+    file.is_pristine = report.created || HasBeenAlone(marks, ledger);
+    file.has_lost_epoch = absl::IsDataLoss(read.status()) && !marks.others().empty();
     file.deletes.RaiseFloor(floor);
     // A restored snapshot has all that its node had, and that node was not stale.
     if (absl::IsNotFound(read.status())) file.stable = floor;
@@ -71,7 +87,7 @@ absl::Status MembersKeeper::Change(absl::FunctionRef<void(MembersFile&)> change)
   return save_error_ = status;
 }
 
-absl::Status MembersKeeper::NoteUnsettledPeer() {
+absl::Status MembersKeeper::EndPristine() {
   if (!is_pristine_) return absl::OkStatus();
   return Change([](MembersFile& file) { file.is_pristine = false; });
 }

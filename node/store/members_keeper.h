@@ -14,6 +14,7 @@
 #include "base/version.h"
 #include "gossip/marks/ledger.h"
 #include "node/store/feed.h"
+#include "node/store/ledger_keeper.h"
 #include "node/store/members_file.h"
 #include "storage/engine.h"
 #include "storage/io/file_system.h"
@@ -30,7 +31,7 @@ class MembersKeeper {
   // Reads the file, judges it against the log, and tells `ledger` what follows. `last_actor` is
   // what the identity said before the engine was opened. A missing or damaged file is no error;
   // others as the file system.
-  absl::Status Load(base::ActorId last_actor, gossip::Ledger& ledger);
+  absl::Status Load(base::ActorId last_actor, const LedgerKeeper& marks, gossip::Ledger& ledger);
 
   MembersFile file() const ABSL_LOCKS_EXCLUDED(mutex_);
 
@@ -38,8 +39,9 @@ class MembersKeeper {
   // of the file system all is as it was.
   absl::Status Change(absl::FunctionRef<void(MembersFile&)> change) ABSL_LOCKS_EXCLUDED(mutex_);
 
-  // The node is about to exchange records with one that is in no epoch. Errors as Change.
-  absl::Status NoteUnsettledPeer();
+  // The node is about to mix its records with another node's. Errors as Change.
+  absl::Status EndPristine();
+  bool is_pristine() const { return is_pristine_.load(); }
 
   // Whether the node has accepted an epoch that it has yet to enter.
   bool has_accepted() const { return has_accepted_.load(); }

@@ -77,7 +77,8 @@ absl::StatusOr<std::unique_ptr<ReplicaStore>> ReplicaStore::Open(storage::FileSy
                                                          .changes = &store->changes_});
   SLIP_RETURN_IF_ERROR(store->keeper_->Load(base::ActorId{last_actor}));
   store->members_ = std::make_unique<MembersKeeper>(fs, directory, store->engine_.get());
-  SLIP_RETURN_IF_ERROR(store->members_->Load(base::ActorId{last_actor}, store->ledger_));
+  SLIP_RETURN_IF_ERROR(
+      store->members_->Load(base::ActorId{last_actor}, *store->keeper_, store->ledger_));
   store->floors_ =
       std::make_unique<FloorKeeper>(FloorKeeper::Parts{.engine = store->engine_.get(),
                                                        .ledger = &store->ledger_,
@@ -229,8 +230,9 @@ gossip::NodeSummary ReplicaStore::Summary(absl::string_view name, Effort effort)
   summary.node_id = engine_->node_id();
   summary.actor = engine_->actor();
   summary.name = std::string(name);
+  const bool is_sweeping = floors_->is_sweeping();
   const absl::optional<base::Digest> root = SettleTree(effort);
-  summary.settling = !root.has_value();
+  summary.settling = !root.has_value() || is_sweeping || floors_->is_sweeping();
   summary.root = root.has_value() ? *root : tree_.KeptDigestOf({}, 0)->digest;
   summary.key_count = tree_.leaf_count();
   summary.expired_count = std::min(summary.key_count, engine_->expired_count());

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/types/optional.h"
 #include "base/check.h"
+#include "base/version.h"
 #include "node/service/consistency.h"
 #include "node/service/group_run.h"
 #include "node/service/host.h"
@@ -203,7 +204,9 @@ class ClientCall : public node::Host,
     }
     for (size_t index = 0; index < reads->size(); ++index) {
       const std::string& key = request_.reads[index];
-      if ((*reads)[index].version >= looked_at_[key]) continue;
+      const base::Version& before = looked_at_[key];
+      if ((*reads)[index].version >= before || before.hlc <= host_.replica().engine().floor().hlc)
+        continue;
       world_.failures.Report("P3 order", absl::StrCat(node, " serves an older ", key,
                                                       " than it had when the call came"));
     }

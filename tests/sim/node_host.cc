@@ -1,15 +1,20 @@
 #include "tests/sim/node_host.h"
 
 #include <algorithm>
+#include <cstddef>
+#include <cstdint>
 #include <memory>
+#include <string>
 #include <utility>
 #include <variant>
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/crc32c.h"
+#include "gossip/contact.h"
 #include "merkle/reconcile_message.h"
 #include "node/replica/peer_messages.h"
+#include "node/store/expiry_horizon.h"
 #include "node/wire/wire.h"
 #include "storage/engine.h"
 #include "storage/options.h"
@@ -24,6 +29,7 @@ constexpr absl::Duration kBackgroundInterval = absl::Milliseconds(100);
 // Steps of maintenance in a row; a checkpoint takes several.
 constexpr uint64_t kMaintenanceStepsMax = 12;
 constexpr absl::Duration kPumpDelayMax = absl::Milliseconds(2);
+// Values are dropped so soon after they expire, also where nothing is collected.
 constexpr absl::Duration kExpiredGrace = absl::Milliseconds(500);
 constexpr absl::Duration kRestartDelay = absl::Milliseconds(300);
 
@@ -45,6 +51,13 @@ void ForEachRecord(const absl::StatusOr<node::PeerResponse>& response, Use use) 
   for (const storage::Record& record : fetched->records) use(record);
 }
 
+void LeaveOutEpochs(node::PeerResponse& response) {
+  if (auto* const asked = std::get_if<node::AskStandingResponse>(&response))
+    asked->standing.membership.reset();
+  if (auto* const exchanged = std::get_if<node::ExchangeRootsResponse>(&response))
+    exchanged->standing->membership.reset();
+}
+
 }  // namespace
 
 NodeHost::NodeHost(size_t index, const NodeConfig& config, World* world, base::Random rng)
@@ -52,18 +65,19 @@ NodeHost::NodeHost(size_t index, const NodeConfig& config, World* world, base::R
       options_(config.replica),
       flush_delay_max_(config.flush_delay_max),
       scrubs_(config.scrubs),
+      has_epochs_(config.has_epochs),
       read_time_(config.read_time),
       world_(world),
       rng_(rng),
       replica_rng_(rng_.Fork()),
       clock_(world->scheduler.now(), config.clock_offset, config.clock_drift),
-      disk_(std::make_unique<storage::MemoryFileSystem>()) {
-  options_.expired_grace = kExpiredGrace;
+      disk_(std::make_unique<storage::MemoryFileSystem>()),
+      expiry_horizon_(kExpiredGrace) {
   disk_->set_write_queue_depth(1 + index % 2);
 }
 
 void NodeHost::Start() {
-  if (is_up()) return;
+  if (is_up() || !is_plugged_in_) return;
   ++life_;
   auto replica = node::Replica::Open(disk_.get(), kDirectory, options_, &replica_rng_);
   if (!replica.ok()) {
@@ -81,6 +95,8 @@ void NodeHost::Start() {
   replica_ = *std::move(replica);
   Record("start", life_, static_cast<uint64_t>(replica_->engine().actor()));
   clock_.ForgetLead();
+  expiry_horizon_ = node::ExpiryHorizon(kExpiredGrace);
+  replica_->NoteListening(endpoint());
   world_->Tell(&Checker::OnStarted, index_, *replica_);
   RunBackground();
   if (is_up()) Pump();
@@ -98,6 +114,8 @@ void NodeHost::Crash(Death death) {
   is_woken_ = false;
   timer_ = absl::InfiniteFuture();
   calls_.clear();
+  contacts_.clear();
+  epoch_ = 0;
   waiting_.clear();
   flush_is_scheduled_ = false;
   paused_until_ = absl::InfinitePast();
@@ -241,6 +259,9 @@ void NodeHost::RunBackground() {
   }
   if (life != life_) return;
   const absl::Duration steady = world_->scheduler.now() - absl::UnixEpoch();
+  if (const auto horizon = expiry_horizon_.Observe(Now(), steady)) {
+    replica_->engine().AllowDroppingExpired(*horizon);
+  }
   absl::Status status;
   for (uint64_t steps = 1 + rng_.Below(kMaintenanceStepsMax); status.ok() && steps > 0; --steps) {
     const absl::StatusOr<bool> has_more = replica_->engine().Maintain();
@@ -312,6 +333,12 @@ void NodeHost::RunProtocol(absl::FunctionRef<void(node::Outbox&)> step) {
   replica_->NoteClockLead(clock_.lead());
   node::Outbox outbox;
   const absl::Duration delay = TimeToRead([&] { step(outbox); });
+  if (outbox.contacts.has_value()) contacts_ = *std::move(outbox.contacts);
+  if (const uint64_t epoch = replica_->store().scope().epoch;
+      std::exchange(epoch_, epoch) != epoch) {
+    Record("epoch", epoch, 0);
+    world_->Tell(&Checker::OnEntered, index_, replica_->store().members().file().epoch);
+  }
   for (node::PeerCall& call : outbox.calls) {
     if (delay == absl::ZeroDuration()) {
       CallForProtocol(std::move(call));
@@ -333,17 +360,36 @@ void NodeHost::CallForProtocol(node::PeerCall call) {
   });
 }
 
+NodeHost* NodeHost::Reach(const std::string& endpoint) const {
+  const auto contact =
+      std::find_if(contacts_.begin(), contacts_.end(),
+                   [&](const gossip::Contact& each) { return each.endpoint == endpoint; });
+  const auto leads_here = [this](const gossip::Contact& each) {
+    return each.needs_back_channel && each.endpoint == this->endpoint();
+  };
+  NodeHost* dialled = nullptr;
+  for (NodeHost* const host : hosts_) {
+    if (host->is_callable_ && host->endpoint() == endpoint) dialled = host;
+    if (contact == contacts_.end() || !host->is_up() ||
+        host->replica_->engine().node_id() != contact->admitted)
+      continue;
+    if (std::any_of(host->contacts_.begin(), host->contacts_.end(), leads_here)) return host;
+  }
+  return dialled;
+}
+
 void NodeHost::Call(node::PeerCall call, OnReply on_reply) {
   call.call_id = ++last_call_id_;
   std::string bytes = node::EncodeRequest(call.request);
   const size_t kind = call.request.index();
-  const size_t peer =
-      std::find(endpoints().begin(), endpoints().end(), call.endpoint) - endpoints().begin();
+  const NodeHost* const called = Reach(call.endpoint);
+  const size_t peer = called == nullptr ? index_ : called->index_;
   calls_[call.call_id] = {
       .peer = peer, .kind = kind, .request_bytes = bytes.size(), .on_reply = std::move(on_reply)};
   Later(call.timeout, [this, call_id = call.call_id] {
     if (calls_.contains(call_id)) EndCall(call_id, absl::DeadlineExceededError("no answer"), 0);
   });
+  if (called == nullptr) return;
   WhenDurable(call.release_lsn,
               [this, call = std::move(call), peer, kind, bytes = std::move(bytes)] {
                 ForEachRecord(call.request, [this](const storage::Record& record) {
@@ -351,7 +397,7 @@ void NodeHost::Call(node::PeerCall call, OnReply on_reply) {
                 });
                 Record("request", call.call_id, peer, absl::StrCat(kind, " ", base::Crc32c(bytes)));
                 node::PeerCaller caller = replica_->caller();
-                caller.scope = call.scope;
+                if (has_epochs_) caller.scope = call.scope;
                 world_->network.Send(
                     index_, peer, Duplicates::kPossible,
                     [from = index_, caller, to = hosts_[peer], life = life_, call_id = call.call_id,
@@ -383,6 +429,7 @@ void NodeHost::OnRequest(size_t from, const node::PeerCaller& caller, uint64_t l
           "protocol",
           absl::StrCat("node ", index_, " refuses a peer: ", response.status().ToString()));
     }
+    if (response.ok() && !has_epochs_) LeaveOutEpochs(*response);
     ForEachRecord(*request, [this](const storage::Record& record) {
       world_->Tell(&Checker::OnRecordReceived, index_, record);
     });

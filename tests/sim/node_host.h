@@ -17,15 +17,18 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "base/key_id.h"
 #include "base/random.h"
 #include "base/version.h"
+#include "gossip/contact.h"
 #include "gossip/marks/level.h"
 #include "gossip/marks/token.h"
 #include "node/replica/replica.h"
 #include "node/replica/replica_types.h"
+#include "node/store/expiry_horizon.h"
 #include "node/store/watcher.h"
 #include "storage/entry.h"
 #include "storage/io/memory_file_system.h"
@@ -44,6 +47,7 @@ struct NodeConfig {
   absl::Duration flush_delay_max = absl::Milliseconds(5);  // Of each of its two halves.
   bool scrubs = false;                                     // Searches for damage all the time.
   absl::Duration read_time;                                // Of one read of the disk.
+  bool has_epochs = true;  // Else it tells its peers what a version without them would.
 };
 
 enum class Death {
@@ -74,7 +78,16 @@ class NodeHost {
   // Nothing reaches the node and it does nothing until then.
   void PauseUntil(absl::Time time) { paused_until_ = time; }
 
-  // The endpoints of all nodes, in the order of their indexes: its peers at every start.
+  // Start does nothing unless it is; at first it is.
+  void set_is_plugged_in(bool is_plugged_in) { is_plugged_in_ = is_plugged_in; }
+  // Else it is behind NAT: only calls down its back channels reach it.
+  bool is_callable() const { return is_callable_; }
+  void set_is_callable(bool is_callable) { is_callable_ = is_callable; }
+
+  // Of its next starts.
+  node::ReplicaOptions& options() { return options_; }
+  std::string endpoint() const { return absl::StrCat("node", index_); }
+  // Its peers at every start.
   const std::vector<std::string>& endpoints() const { return options_.peers; }
   // Gives it other peers for the rest of this life. Does nothing if it is down.
   void SetPeers(const std::vector<std::string>& endpoints);
@@ -153,6 +166,8 @@ class NodeHost {
   void Pump();
   // Runs `step` on the protocol path, and does what it puts in the outbox.
   void RunProtocol(absl::FunctionRef<void(node::Outbox&)> step);
+  // Returns the node that a call to `endpoint` reaches; null if it reaches none.
+  NodeHost* Reach(const std::string& endpoint) const;
   void CallForProtocol(node::PeerCall call);
   void OnRequest(size_t from, const node::PeerCaller& caller, uint64_t life, node::CallId call_id,
                  size_t kind, const std::string& bytes);
@@ -166,6 +181,7 @@ class NodeHost {
   node::ReplicaOptions options_;
   const absl::Duration flush_delay_max_;
   const bool scrubs_;
+  const bool has_epochs_;
   const absl::Duration read_time_;
   World* const world_;
   base::Random rng_;  // Of the host: delays and crashes.
@@ -174,11 +190,16 @@ class NodeHost {
   std::unique_ptr<storage::MemoryFileSystem> disk_;
   std::vector<NodeHost*> hosts_;
   std::unique_ptr<node::Replica> replica_;  // Null while it is down.
+  bool is_plugged_in_ = true;
+  bool is_callable_ = true;
   uint64_t life_ = 0;
   absl::Time paused_until_ = absl::InfinitePast();
 
   // Of this life.
   absl::Time disk_busy_until_ = absl::InfinitePast();
+  node::ExpiryHorizon expiry_horizon_;
+  std::vector<gossip::Contact> contacts_;
+  uint64_t epoch_ = 0;
   std::map<Endpoint, node::Watcher> watchers_;
   node::CallId last_call_id_ = 0;  // The protocol and each read count by themselves.
   std::map<node::CallId, PendingCall> calls_;

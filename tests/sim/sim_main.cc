@@ -3,6 +3,7 @@
 //   sim_main --seed=N             one seed
 //   sim_main --seed=N --seeds=M   M seeds from N on
 //   sim_main --long ...           long runs in place of short ones
+//   sim_main --churn ...          runs in which the members change, and deletes are forgotten
 //
 // Exits with 1 if one fails, after printing the promise that it broke and the end of its trace, and
 // with 2 if an argument is wrong.
@@ -22,21 +23,22 @@ namespace {
 struct Arguments {
   uint64_t seed = 1;
   uint64_t seed_count = 1;
-  Length length = Length::kShort;
+  Kind kind = Kind::kShort;
 };
 
 bool ParseArguments(int count, char** values, Arguments& arguments) {
   for (int index = 1; index < count; ++index) {
     absl::string_view value = values[index];
-    if (value == "--long") {
-      arguments.length = Length::kLong;
+    if (value == "--long" || value == "--churn") {
+      arguments.kind = value == "--long" ? Kind::kLong : Kind::kChurn;
       continue;
     }
     uint64_t* const number = absl::ConsumePrefix(&value, "--seed=")    ? &arguments.seed
                              : absl::ConsumePrefix(&value, "--seeds=") ? &arguments.seed_count
                                                                        : nullptr;
     if (number == nullptr || !absl::SimpleAtoi(value, number)) {
-      absl::FPrintF(stderr, "%s: not --seed=NUMBER, --seeds=COUNT or --long\n", values[index]);
+      absl::FPrintF(stderr, "%s: not --seed=NUMBER, --seeds=COUNT, --long or --churn\n",
+                    values[index]);
       return false;
     }
   }
@@ -46,10 +48,11 @@ bool ParseArguments(int count, char** values, Arguments& arguments) {
 void Print(const SimulationResult& result) {
   absl::PrintF(
       "seed=%d trace=%016x operations=%d nodes=%d faults=%d repairs=%d converged_after=%.1fs "
-      "above_one=%d evicted=%d checkpoints=%d compacted=%d\n",
+      "above_one=%d evicted=%d checkpoints=%d compacted=%d epochs=%d discarded=%d\n",
       result.seed, result.trace_hash, result.operation_count, result.node_count, result.fault_count,
       result.repair_count, result.converged_after_seconds, result.level_count, result.evicted_count,
-      result.checkpoint_count, result.compacted_segment_count);
+      result.checkpoint_count, result.compacted_segment_count, result.epoch_count,
+      result.discarded_count);
   if (!result.failure.has_value()) return;
   absl::PrintF("%s\nseed %d broke %s: %s\n", result.trace_tail, result.seed,
                result.failure->invariant, result.failure->what);
@@ -61,7 +64,7 @@ int Main(int count, char** values) {
   uint64_t failure_count = 0;
   uint64_t operation_count = 0;
   for (uint64_t index = 0; index < arguments.seed_count; ++index) {
-    const SimulationResult result = RunSimulation(arguments.seed + index, arguments.length);
+    const SimulationResult result = RunSimulation(arguments.seed + index, arguments.kind);
     Print(result);
     std::fflush(stdout);
     operation_count += result.operation_count;

@@ -24,11 +24,17 @@ TEST_P(SimTest, KeepsAllPromises) {
   EXPECT_GT(result.operation_count, 0);
 }
 
+TEST_P(SimTest, KeepsAllPromisesWhileMembersChangeAndDeletesAreForgotten) {
+  const SimulationResult result = RunSimulation(GetParam(), Kind::kChurn);
+  EXPECT_TRUE(KeptAllPromises(result)) << "with --churn";
+  EXPECT_GT(result.operation_count, 0);
+}
+
 INSTANTIATE_TEST_SUITE_P(Seeds, SimTest, testing::Range<uint64_t>(1, kTestedSeedCount + 1),
                          testing::PrintToStringParamName());
 
 TEST(LongSimTest, KeepsAllPromisesWhereSpillsCompactionAndFaultsMeet) {
-  const SimulationResult result = RunSimulation(2, Length::kLong);
+  const SimulationResult result = RunSimulation(2, Kind::kLong);
   EXPECT_TRUE(KeptAllPromises(result)) << "with --long";
   // If what seeds draw has changed, another one may be needed.
   EXPECT_GT(result.level_count, 0);

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
@@ -36,6 +37,7 @@
 #include "tests/sim/checkers/version_checker.h"
 #include "tests/sim/checkers/vote_checker.h"
 #include "tests/sim/checkers/watch_checker.h"
+#include "tests/sim/churn.h"
 #include "tests/sim/client.h"
 #include "tests/sim/damage.h"
 #include "tests/sim/nemesis.h"
@@ -84,11 +86,8 @@ uint64_t CountTombstones(storage::Engine& engine) {
 // Not thread-safe.
 class Simulation {
  public:
-  Simulation(uint64_t seed, Length length)
-      : seed_(seed),
-        rng_(seed),
-        config_(DrawConfig(length, rng_)),
-        world_(StartTime(), rng_.Fork()) {
+  Simulation(uint64_t seed, Kind kind)
+      : seed_(seed), rng_(seed), config_(DrawConfig(kind, rng_)), world_(StartTime(), rng_.Fork()) {
     for (size_t index = 0; index < config_.nodes.size(); ++index) {
       hosts_.push_back(
           std::make_unique<NodeHost>(index, config_.nodes[index], &world_, rng_.Fork()));
@@ -342,13 +341,13 @@ class Simulation {
 
 }  // namespace
 
-SimulationResult RunSimulation(uint64_t seed, Length length) {
+SimulationResult RunSimulation(uint64_t seed, Kind kind) {
   // One thread cannot deadlock, and looking for it is a quarter of a debug build's time.
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
   // Each life of a node would have the kernel clear the pages that the last one gave back.
   ::mallopt(M_MMAP_THRESHOLD, 32 << 20);
   ::mallopt(M_TRIM_THRESHOLD, 1 << 30);
-  return Simulation(seed, length).Run();
+  return kind == Kind::kChurn ? RunChurn(seed) : Simulation(seed, kind).Run();
 }
 
 }  // namespace slipstream::sim

@@ -1,6 +1,9 @@
 #include "tests/sim/simulation_config.h"
 
+#include <cstddef>
+
 #include "absl/strings/str_cat.h"
+#include "base/random.h"
 #include "storage/options.h"
 
 namespace slipstream::sim {
@@ -130,7 +133,7 @@ void Lengthen(SimulationConfig& config, base::Random& rng) {
 
 }  // namespace
 
-SimulationConfig DrawConfig(Length length, base::Random& rng) {
+SimulationConfig DrawConfig(Kind kind, base::Random& rng) {
   SimulationConfig config;
   config.nemesis = DrawNemesis(rng);
   config.nodes = DrawNodes(config.nemesis.clock_offset_max, rng);
@@ -141,7 +144,7 @@ SimulationConfig DrawConfig(Length length, base::Random& rng) {
   config.fault_duration = DurationBetween(absl::Seconds(1), absl::Seconds(6), rng);
   if (rng.OneIn(2)) config.flip_count = 1 + rng.Below(8);
   config.restarts_damaged = rng.OneIn(2);
-  if (length == Length::kLong) {
+  if (kind == Kind::kLong) {
     Lengthen(config, rng);
   } else if (config.nodes[0].replica.storage.memory_limit_bytes != 0 && rng.OneIn(6)) {
     SlowDisksDown(config, rng);
@@ -149,6 +152,43 @@ SimulationConfig DrawConfig(Length length, base::Random& rng) {
              rng.OneIn(3)) {
     config.absence = static_cast<Absence>(rng.Below(3));
   }
+  const bool has_epochs = !rng.OneIn(3);
+  for (NodeConfig& node : config.nodes) node.has_epochs = has_epochs;
+  return config;
+}
+
+SimulationConfig DrawChurnConfig(base::Random& rng) {
+  constexpr size_t kFounderCount = 3;
+  constexpr size_t kMachineCount = 5;
+  SimulationConfig config;
+  config.nemesis = DrawNemesis(rng);
+  FaultWeights& weights = config.nemesis.weights;
+  // The operator sees to these, and leaves a majority its data.
+  weights.peer_change = weights.emptied_disk = weights.old_copy = weights.clone = 0;
+  config.nemesis.loses_clocks = false;
+  config.nemesis.gap_max = DurationBetween(absl::Milliseconds(500), absl::Seconds(3), rng);
+  config.nemesis.duration_max = config.nemesis.gap_max * rng.Fraction();
+
+  NodeConfig node = DrawNodes(config.nemesis.clock_offset_max, rng)[0];
+  node.replica.peers.resize(kFounderCount);
+  node.replica.gossip_interval /= 3;
+  node.replica.storage.sync = storage::SyncPolicy::kAlways;
+  node.replica.expired_grace =
+      DurationBetween(absl::Milliseconds(50), absl::Milliseconds(800), rng);
+  if (rng.OneIn(2)) node.replica.non_voter_absence_max = absl::Seconds(1);
+  for (size_t index = 0; index < kMachineCount; ++index) {
+    if (index == kFounderCount) node.replica.peers.clear();
+    node.replica.name = absl::StrCat("name", index);
+    node.clock_offset =
+        config.nemesis.clock_offset_max * (2 * rng.Fraction() - 1) / (rng.OneIn(2) ? 1 : 100);
+    config.nodes.push_back(node);
+  }
+  config.network = DrawNetwork(rng);
+  config.client_count = 2 + rng.Below(3);
+  config.watcher_count = rng.Below(3);
+  config.client = DrawClient(rng);
+  config.client.pause_max *= 2;
+  config.fault_duration = DurationBetween(absl::Seconds(5), absl::Seconds(15), rng);
   return config;
 }
 

@@ -17,7 +17,8 @@
 namespace slipstream::sim {
 
 // A long run has many keys, and lives in which spills, merges and compaction meet several faults.
-enum class Length { kShort, kLong };
+// Only in one with churn (churn.h) do the members change, and is anything collected.
+enum class Kind { kShort, kLong, kChurn };
 
 // How a node comes to lack a few keys of many, for the cost of its repair to be checked.
 enum class Absence { kStopped, kKilledAfterLoad, kWithoutMarks };
@@ -38,7 +39,9 @@ struct SimulationConfig {
 };
 
 // Draws a configuration of 3 to 5 nodes.
-SimulationConfig DrawConfig(Length length, base::Random& rng);
+SimulationConfig DrawConfig(Kind kind, base::Random& rng);
+// Draws five machines, of which three have peers.
+SimulationConfig DrawChurnConfig(base::Random& rng);
 
 }  // namespace slipstream::sim
 

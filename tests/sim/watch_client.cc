@@ -5,6 +5,8 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "gossip/marks/level.h"
+#include "node/store/replica_store.h"
+#include "node/store/watcher.h"
 #include "tests/sim/checkers/checker.h"
 
 namespace slipstream::sim {
@@ -27,21 +29,23 @@ WatchClient::WatchClient(Endpoint endpoint, std::vector<NodeHost*> hosts, World*
       range_(storage::RangeOfPrefix(rng_.OneIn(3) ? "key1" : "key")) {}
 
 void WatchClient::Review() {
-  if (!IsOpen() || (!stays_ && rng_.OneIn(2))) {
+  if (!IsOpen() || !IsAtMember() || (!stays_ && rng_.OneIn(2))) {
     Close();
     if (NodeHost* const host = hosts_[rng_.Below(hosts_.size())]; host->is_up()) Open(host);
   }
   world_->scheduler.After(kReviewPauseMax * rng_.Fraction(), [this] { Review(); });
 }
 
+bool WatchClient::IsAtMember() const { return IsSeated(host_->replica().cluster().epoch.role); }
+
 void WatchClient::Open(NodeHost* host) {
   host_ = host;
   life_ = host->life();
   has_turn_ = true;
-  starts_over_ =
-      token_.has_value() &&
-      (node::IsOfStartOver(*token_) ||
-       (refusal_count_ >= kRefusalsMax && node::IsOutOfReach(host->replica().store(), *token_)));
+  node::ReplicaStore& store = host->replica().store();
+  starts_over_ = token_.has_value() &&
+                 (node::IsOfStartOver(*token_) || !node::CheckAge(store, *token_).ok() ||
+                  (refusal_count_ >= kRefusalsMax && node::IsOutOfReach(store, *token_)));
   if (starts_over_) return OnAdmitted(absl::OkStatus());
   host->Admit(token_.value_or(gossip::Token()), gossip::Level::kOne, kPatience,
               [this, stream = stream_](const absl::Status& status) {
@@ -63,6 +67,7 @@ void WatchClient::OnAdmitted(const absl::Status& status) {
   }
   refusal_count_ = 0;
   if (!token_.has_value()) world_->Tell(&Checker::OnTokenDropped, endpoint_);
+  if (!token_.has_value() || starts_over_) world_->Tell(&Checker::OnWatchStartedOver, endpoint_);
   world_->Tell(&Checker::OnWatchOpened, endpoint_, range_);
   const node::WatchOptions options{.range = range_,
                                    .token = token_,

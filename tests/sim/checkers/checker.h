@@ -13,6 +13,7 @@
 #include "absl/strings/string_view.h"
 #include "base/version.h"
 #include "gossip/marks/level.h"
+#include "gossip/members/epoch.h"
 #include "node/replica/replica.h"
 #include "storage/engine.h"
 #include "storage/entry.h"
@@ -76,6 +77,12 @@ class Checker {
   // A client that watches a range opened a stream; a record came on it.
   virtual void OnWatchOpened(size_t, const storage::ListRange&) {}
   virtual void OnWatched(size_t, const storage::Record&) {}
+  // It has dropped all keys, and is sent the present state.
+  virtual void OnWatchStartedOver(size_t) {}
+
+  // A node has entered an epoch.
+  virtual void OnEntered(size_t, const gossip::Epoch&) {}
+
   // A record leaves a node for a peer; a node has dealt with one that came.
   virtual void OnRecordSent(size_t, const storage::Record&) {}
   virtual void OnRecordReceived(size_t, const storage::Record&) {}

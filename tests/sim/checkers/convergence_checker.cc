@@ -36,6 +36,8 @@ std::string FirstDifference(const std::vector<storage::Record>& left,
 void ConvergenceChecker::OnStarted(size_t node, node::Replica& replica) { OnGlance(node, replica); }
 
 void ConvergenceChecker::OnGlance(size_t node, node::Replica& replica) {
+  // Until then the node says that its tree is settling.
+  if (replica.store().floors().is_sweeping()) return;
   const base::Digest root = replica.tree().Root();
   const std::vector<storage::Entry> entries = EntriesOf(replica.engine());
   if (root != RootByDefinition(entries)) {
@@ -48,7 +50,7 @@ void ConvergenceChecker::OnGlance(size_t node, node::Replica& replica) {
                     [](const storage::Entry& entry) { return !entry.tombstone; }));
   const storage::EngineStats stats = replica.engine().stats();
   if (replica.tree().leaf_count() != live_count ||
-      (stats.complete && stats.live_key_count != live_count)) {
+      (stats.complete && stats.swept_floor.hlc == 0 && stats.live_key_count != live_count)) {
     failures_->Report(
         "P5 honest root",
         absl::StrCat("node ", node, " has ", live_count, " live keys; its tree counts ",
