@@ -21,6 +21,7 @@
 #include "cli/report/explanation.h"
 #include "cli/report/health.h"
 #include "cli/report/level_name.h"
+#include "cli/report/member_list.h"
 #include "cli/report/verdict.h"
 #include "cli/terminal/command_line.h"
 #include "cli/terminal/duration.h"
@@ -58,14 +59,17 @@ struct Looks {
 
 // Asks for the roots, and again for up to `patience_max` while that may show that the members
 // agree. People are content with an agreement of a moment ago; the other formats speak of equal
-// roots.
+// roots. Who is excused by `members` is not waited for.
 absl::StatusOr<Looks> LookAtRoots(Client& client, OutputFormat format, absl::Duration timeout,
-                                  absl::Duration patience_max) {
+                                  absl::Duration patience_max,
+                                  const v1::MembersResponse& members = {}) {
   const absl::Duration begin = node::SteadyNow();
   Looks looks;
   SLIP_ASSIGN_OR_RETURN(looks.roots, client.Root(timeout));
   while (true) {
-    const Agreement agreement = Judge(looks.roots, looks.before).agreement;
+    const Agreement agreement =
+        Judge(WithoutExcused(looks.roots, members), WithoutExcused(looks.before, members))
+            .agreement;
     if (agreement == Agreement::kConverged || agreement == Agreement::kSilence) return looks;
     if (agreement == Agreement::kRecent && format == OutputFormat::kTable) return looks;
     const absl::Duration patience =
@@ -176,7 +180,7 @@ absl::StatusOr<ExitCode> ClusterCommands::Status(Session& session) const {
   if (members.ok()) answers.members = *std::move(members);
   const absl::Duration left = deadline - node::SteadyNow();
   absl::StatusOr<Looks> looks =
-      LookAtRoots(*client, session.format, left, std::min(left, kStatusPatience));
+      LookAtRoots(*client, session.format, left, std::min(left, kStatusPatience), answers.members);
   if (looks.ok()) {
     answers.roots = std::move(looks->roots);
     answers.roots_before = std::move(looks->before);

@@ -5,15 +5,11 @@
 #include "absl/status/statusor.h"
 #include "cli/client/consistency.h"
 #include "cli/terminal/exit_code.h"
+#include "cli/terminal/question.h"
 #include "cli/terminal/session.h"
 #include "slipstream/v1/kv.pb.h"
 
 namespace slipstream::cli {
-
-enum class Consent {
-  kAsked,  // Somebody at the terminal is asked first.
-  kGiven,  // By --yes.
-};
 
 // Deletes the keys of `range`, which has a condition, and prints how many they were. An error in
 // the middle says how many are gone.

@@ -15,6 +15,7 @@
 #include "cli/import_command.h"
 #include "cli/inspect_command.h"
 #include "cli/key_commands.h"
+#include "cli/member_command.h"
 #include "cli/proof_commands.h"
 #include "cli/scan_commands.h"
 #include "cli/snapshot_command.h"
@@ -48,6 +49,7 @@ int main(int argc, char** argv) {
   slipstream::cli::ExportCommand export_command;
   slipstream::cli::WatchCommand watch_command;
   slipstream::cli::ClusterCommands cluster_commands;
+  slipstream::cli::MemberCommand member_command;
   slipstream::cli::DiffCommand diff_command;
   slipstream::cli::ProofCommands proof_commands;
   slipstream::cli::SnapshotCommand snapshot_command;
@@ -60,6 +62,7 @@ int main(int argc, char** argv) {
   export_command.Register(line);
   watch_command.Register(line);
   cluster_commands.Register(line);
+  member_command.Register(line);
   diff_command.Register(line);
   proof_commands.Register(line);
   snapshot_command.Register(line);

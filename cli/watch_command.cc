@@ -119,7 +119,8 @@ void WatchCommand::Register(CommandLine& line) {
                     "Prints put<TAB>KEY<TAB>VALUE and delete<TAB>KEY lines until it is "
                     "ended. The last state of\neach key comes at least once. When the node "
                     "leaves or loses its peers, it goes on with\nanother endpoint. If writes "
-                    "that it has passed are lost, it starts over and says so.\n\n"
+                    "that it has passed are lost, or deletes that it has not seen\nare forgotten, "
+                    "it starts over and says so.\n\n"
                     "--exec runs COMMAND with /bin/sh for each change instead. The value is "
                     "its standard input;\n$SLIPCTL_KEY is the key, $SLIPCTL_EVENT put or "
                     "delete. If it fails, the watch exits with 1.",
@@ -134,8 +135,7 @@ void WatchCommand::Register(CommandLine& line) {
   watch.add_option("--token-file", token_path_, "Go on from this file, and keep it current")
       ->type_name("FILE")
       ->check(base::WhyNoValue);
-  watch.add_flag("--no-start-over", no_start_over_,
-                 "Exit with 4 if writes that the watch\nhas passed are lost");
+  watch.add_flag("--no-start-over", no_start_over_, "Exit with 4 in place of starting over");
   watch.add_option("--exec", command_, "Run this for each change")
       ->type_name("COMMAND")
       ->check(base::WhyNoValue);

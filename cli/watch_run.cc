@@ -30,6 +30,8 @@ constexpr int kPausePerSearch = 4;
 
 constexpr absl::string_view kWritesMissing =
     "no node in reach has all the writes that the watch has passed";
+constexpr absl::string_view kDeletesCollected =
+    "deletes that the watch has not seen are forgotten by now";
 
 // Whether another node, or the same one later, may go on with a watch that ended so. A node that is
 // short of memory cancels that of a client that has long taken nothing.
@@ -78,6 +80,14 @@ absl::Status WatchRun::Run() {
     if (base::ReasonOf(failure) == base::kReasonAccessDenied && client_->Renew().value_or(false)) {
       continue;
     }
+    if (base::ReasonOf(failure) == gossip::kReasonTokenTooOld && !request_.may_start_over()) {
+      if (!options_.may_start_over) {
+        return base::WithReason(absl::UnavailableError(kDeletesCollected),
+                                gossip::kReasonTokenTooOld);
+      }
+      is_token_too_old_ = true;
+      continue;
+    }
     if (!IsPassing(failure)) return failure;
     SLIP_RETURN_IF_ERROR(MoveOn(failure));
   }
@@ -92,7 +102,7 @@ absl::Status WatchRun::Call() {
   repeats_present_ = request_.present() && has_begun_;
   if (repeats_present_) request_.set_token(origin_);
   // Coming back to an endpoint means that all others have been tried.
-  request_.set_may_start_over(refusers_.contains(client_->endpoint()));
+  request_.set_may_start_over(is_token_too_old_ || refusers_.contains(client_->endpoint()));
   return client_->Watch(request_, [this](const v1::WatchResponse& response) {
     const absl::StatusOr<bool> goes_on = Take(response);
     own_error_ = goes_on.status();
@@ -132,6 +142,7 @@ absl::StatusOr<bool> WatchRun::Take(const v1::WatchResponse& response) {
   Report(response);
   if (!std::exchange(is_answered_, true)) {
     has_begun_ = true;
+    is_token_too_old_ = false;
     refusers_.clear();
     told_.clear();
     pause_ = kPauseMin;
@@ -187,7 +198,7 @@ void WatchRun::Report(const v1::WatchResponse& response) {
                      repeats_present_ ? "; the present state starts over" : ""));
   }
   if (response.starts_over()) {
-    Say(absl::StrCat(kWritesMissing,
+    Say(absl::StrCat(is_token_too_old_ ? kDeletesCollected : kWritesMissing,
                      "; it starts over with the present state, and a key that does "
                      "not come again is gone"));
   }

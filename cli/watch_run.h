@@ -69,12 +69,13 @@ class WatchRun {
   std::unique_ptr<Client> client_;
   std::unique_ptr<Client> better_client_;  // Takes its place when the call has ended.
 
-  absl::Status own_error_;        // Of Take: no node can mend it.
-  bool has_begun_ = false;        // Some call was answered.
-  bool is_answered_ = false;      // The last one was.
-  bool is_cut_off_ = false;       // As its last response says.
-  bool repeats_present_ = false;  // It asks for a present state that was broken off.
-  size_t failure_count_ = 0;      // Before the watch has begun.
+  absl::Status own_error_;         // Of Take: no node can mend it.
+  bool has_begun_ = false;         // Some call was answered.
+  bool is_answered_ = false;       // The last one was.
+  bool is_cut_off_ = false;        // As its last response says.
+  bool repeats_present_ = false;   // It asks for a present state that was broken off.
+  bool is_token_too_old_ = false;  // A node has said so since the last answer.
+  size_t failure_count_ = 0;       // Before the watch has begun.
   // Since the last answer:
   std::set<std::string> refusers_;  // The endpoints that lack the writes of the token.
   std::set<std::string> told_;

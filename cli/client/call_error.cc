@@ -23,9 +23,18 @@ std::string Trailer(const grpc::ClientContext& context, const char* name) {
   return found == metadata.end() ? "" : Escape({found->second.data(), found->second.size()});
 }
 
+bool IsHarmless(Effect effect) {
+  return effect == Effect::kNone || effect == Effect::kPlanOfMembers;
+}
+
 // Adds to the error of a call without an answer what that means for a write.
 absl::Status InDoubt(const absl::Status& status, Effect effect) {
-  if (effect == Effect::kNone) return status;
+  if (IsHarmless(effect)) return status;
+  if (effect == Effect::kChangeOfMembers) {
+    return WithMessage(status, absl::StrCat(status.message(),
+                                            "; the change may still be made, as slipctl member "
+                                            "list will show"));
+  }
   const absl::Status told = WithMessage(
       status, absl::StrCat(status.message(), "; it is not known whether the write was done"));
   return effect == Effect::kWrite ? told : base::WithReason(told, gossip::kReasonOutcomeUnknown);
@@ -54,6 +63,11 @@ absl::Status ErrorOf(const grpc::Status& status, const grpc::ClientContext& cont
     error.SetPayload(kTokenPayload, absl::Cord(Trailer(context, kTokenMetadata)));
   }
   if (!reason.empty()) return base::WithReason(error, reason);
+  if ((call.effect == Effect::kPlanOfMembers || call.effect == Effect::kChangeOfMembers) &&
+      (absl::IsUnavailable(error) || absl::IsDeadlineExceeded(error))) {
+    return InDoubt(WithMessage(error, absl::StrCat(call.endpoint, ": ", error.message())),
+                   call.effect);
+  }
   if (absl::IsDeadlineExceeded(error)) return NoAnswerError(call);
   if (absl::IsUnavailable(error)) {
     return InDoubt(WithMessage(error, absl::StrCat("lost the connection to ", call.endpoint)),
@@ -77,7 +91,7 @@ bool IsForAnotherNode(const absl::Status& status, Effect effect) {
   if (absl::IsUnimplemented(status)) return true;
   if (!absl::IsUnavailable(status)) return false;
   // A node that is leaving refuses what comes before it looks at it.
-  return effect == Effect::kNone || base::ReasonOf(status) == base::kReasonDraining ||
+  return IsHarmless(effect) || base::ReasonOf(status) == base::kReasonDraining ||
          IsRefusalOfConsistency(status);
 }
 

@@ -180,6 +180,18 @@ class Client::Connection {
            (has_next() && IsForAnotherNode(status, effect) && ConnectNext().ok());
   }
 
+  // Moves on while the node is no member or stale: before a call that cannot move on by itself.
+  void LeaveUnfit() {
+    while (has_next()) {
+      const absl::StatusOr<v1::MembersResponse> members = Call(
+          &v1::AdminService::Stub::Members, admin(), v1::MembersRequest(), {endpoint_, timeout_});
+      // What keeps a node from answering is for that call to tell.
+      const bool is_unfit = members.ok() && (members->epoch().role() == v1::MEMBER_ROLE_OUTSIDE ||
+                                             members->epoch().phase() == v1::MEMBER_PHASE_STALE);
+      if (!is_unfit || !ConnectNext().ok()) return;
+    }
+  }
+
   // Makes one unary call: `method` of the stub that `stub` returns.
   template <typename Stub, typename Request, typename Response>
   absl::StatusOr<Response> Ask(Stub& (Connection::*stub)(),
@@ -433,6 +445,15 @@ absl::StatusOr<v1::MembersResponse> Client::Members(absl::Duration timeout) {
   return connection_->AskAdmin(&v1::AdminService::Stub::Members, v1::MembersRequest(), timeout);
 }
 
+absl::StatusOr<v1::ChangeMembersResponse> Client::ChangeMembers(
+    const v1::ChangeMembersRequest& request, absl::Duration timeout) {
+  absl::StatusOr<v1::ChangeMembersResponse> response = connection_->Ask(
+      &Connection::admin, &v1::AdminService::Stub::ChangeMembers, request,
+      request.dry_run() ? Effect::kPlanOfMembers : Effect::kChangeOfMembers, timeout);
+  SLIP_RETURN_IF_ERROR(IfEarlier(response.status(), endpoint(), "cannot change the members"));
+  return response;
+}
+
 absl::StatusOr<v1::RootResponse> Client::Root(absl::Duration timeout) {
   return connection_->AskAdmin(&v1::AdminService::Stub::Root, v1::RootRequest(), timeout);
 }
@@ -516,6 +537,7 @@ absl::Status Client::Pipeline(absl::FunctionRef<bool(v1::PipelineRequest&)> next
     SLIP_RETURN_IF_ERROR(consistency.Note(response.token()));
     return take(response);
   };
+  connection_->LeaveUnfit();
   // A node that refuses the certificate has done none of the groups that it has not answered.
   std::deque<v1::PipelineRequest> unanswered;
   absl::Status status;

@@ -90,6 +90,10 @@ class Client {
   absl::StatusOr<v1::MembersResponse> Members(absl::Duration timeout = absl::InfiniteDuration());
   absl::StatusOr<v1::RootResponse> Root(absl::Duration timeout = absl::InfiniteDuration());
   absl::StatusOr<v1::ProveResponse> Prove(absl::string_view key);
+  // Waits for at most `timeout`, not the client's. A change is asked of the next node only if this
+  // one has certainly not begun it.
+  absl::StatusOr<v1::ChangeMembersResponse> ChangeMembers(const v1::ChangeMembersRequest& request,
+                                                          absl::Duration timeout);
   // `directory` is an absolute path on the node's host. Waits for at most `timeout`, not the
   // client's: it takes as long as reading all the node's data.
   absl::StatusOr<v1::SaveSnapshotResponse> SaveSnapshot(absl::string_view directory,
@@ -117,7 +121,8 @@ class Client {
 
   // Sends the groups that `next` makes until it returns false, a few of them under way at a time,
   // and hands each answer, in the order of the groups, to `take`. An error of `take` ends the call
-  // and is returned; groups under way may have been applied.
+  // and is returned; groups under way may have been applied. A node that is no member or stale is
+  // passed by at the start; later no other node goes on.
   absl::Status Pipeline(absl::FunctionRef<bool(v1::PipelineRequest&)> next,
                         absl::FunctionRef<absl::Status(const v1::PipelineResponse&)> take);
 

@@ -31,7 +31,8 @@ std::string ShellWord(const std::string& text) {
 bool IsRefusalOfConsistency(const absl::Status& status) {
   const std::string reason = base::ReasonOf(status);
   return reason == gossip::kReasonLevelUnreachable || reason == gossip::kReasonTokenAhead ||
-         reason == gossip::kReasonMembersDiffer || reason == gossip::kReasonMemberOld;
+         reason == gossip::kReasonMembersDiffer || reason == gossip::kReasonMemberOld ||
+         reason == gossip::kReasonNotAMember || reason == gossip::kReasonNodeStale;
 }
 
 absl::Status WithUnsettledVersion(absl::Status status, absl::string_view version) {

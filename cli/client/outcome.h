@@ -11,7 +11,8 @@
 
 namespace slipstream::cli {
 
-// Returns whether a node has refused a level or a token before it did anything.
+// Returns whether a node has refused a call before it did anything: for its level or its token, or
+// as the node is no member or stale.
 bool IsRefusalOfConsistency(const absl::Status& status);
 
 // Returns `status` as the error of a write that was given `version`, and may or may not last.

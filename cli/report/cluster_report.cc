@@ -10,7 +10,7 @@
 #include "absl/strings/strip.h"
 #include "absl/time/time.h"
 #include "base/version.h"
-#include "cli/report/connection_error.h"
+#include "cli/report/epoch_report.h"
 #include "cli/report/health.h"
 #include "cli/report/level_name.h"
 #include "cli/report/verdict.h"
@@ -29,8 +29,6 @@ namespace {
 using Align = Table::Align;
 
 constexpr absl::string_view kNothing = "-";
-
-std::string Hex(uint64_t number) { return absl::StrFormat("%016x", number); }
 
 std::string OrNothing(absl::string_view text) { return Escape(text.empty() ? kNothing : text); }
 
@@ -236,6 +234,7 @@ void AddDetails(const v1::StatusResponse& status, Table& table) {
   table.AddRow({"writes", Escape(status.log_writes())});
   table.AddRow({"values", DescribeValues(status)});
   table.AddRow({"space", DescribeSpace(status)});
+  if (status.has_collection()) table.AddRow({"floor", DescribeFloor(status.collection())});
   table.AddRow({"scrub", DescribeScrub(status)});
   table.AddRow({"memory", DescribeMemoryParts(status)});
   table.AddRow({"forecast", DescribeForecast(status)});
@@ -258,10 +257,10 @@ void AddDetails(const v1::StatusResponse& status, Table& table) {
     table.AddRow({"clock", DescribeTime(clock)});
   }
   table.AddRow({"HLC", absl::StrCat(DescribeTime(base::TimeFromHlc(status.hlc())), " (",
-                                    Hex(status.hlc()), ")")});
+                                    FormatId(status.hlc()), ")")});
   if (!status.cluster_name().empty()) table.AddRow({"cluster", Escape(status.cluster_name())});
-  table.AddRow(
-      {"ids", absl::StrCat("node ", Hex(status.node_id()), ", actor ", Hex(status.actor()))});
+  table.AddRow({"ids", absl::StrCat("node ", FormatId(status.node_id()), ", actor ",
+                                    FormatId(status.actor()))});
   absl::string_view title = "recovery";
   for (const std::string& line : status.recovery()) {
     table.AddRow({std::string(title), Escape(line)});
@@ -342,23 +341,6 @@ void AddKeyIndex(const v1::StatusResponse& status, Json& json) {
   json["key_index_memory_bytes"] = status.key_index_memory_bytes();
 }
 
-std::string DescribeState(const v1::Member& member) {
-  return absl::StrCat(member.reachable() ? "U" : "D", member.self() ? "*" : "");
-}
-
-std::string DescribeSeen(const v1::Member& member) {
-  if (member.self()) return "now";
-  std::string text = "never";
-  if (member.has_last_seen_ms_ago()) {
-    const absl::Duration ago = absl::Milliseconds(static_cast<int64_t>(member.last_seen_ms_ago()));
-    text = absl::StrCat(DescribeDuration(ago), " ago");
-  }
-  if (!member.error().empty()) {
-    absl::StrAppend(&text, ": ", ExplainConnectionFailure(member.error()));
-  }
-  return text;
-}
-
 void AddCertificates(const v1::StatusResponse& status, Json& json) {
   json["certificate_expires_at_ms"] = status.certificate_expires_at_ms();
   json["certificate_problem"] = status.certificate_problem();
@@ -366,6 +348,14 @@ void AddCertificates(const v1::StatusResponse& status, Json& json) {
   json["authorities"] =
       std::vector<std::string>(status.authorities().begin(), status.authorities().end());
   json["tls_directory_problem"] = status.tls_directory_problem();
+}
+
+// What an earlier version does not tell is null.
+void AddCluster(const v1::StatusResponse& status, Json& json) {
+  json["newcomer_count"] = status.newcomer_count();
+  json["replication"] = status.has_replication() ? ReplicationJson(status.replication()) : Json();
+  json["epoch"] = status.has_epoch() ? EpochJson(status.epoch()) : Json();
+  json["collection"] = status.has_collection() ? CollectionJson(status.collection()) : Json();
 }
 
 std::string DescribeCertificate(const v1::StatusResponse& status) {
@@ -421,6 +411,8 @@ std::string HealthText(const Health& health, Colors colors) {
   std::string text = absl::StrCat(Paint(absl::StripSuffix(summary, "\n"), tone, colors), "\n",
                                   health.tasks.empty() ? "nothing to do\n" : "to do:\n");
   for (const std::string& task : health.tasks) absl::StrAppend(&text, Wrap(task, "- "));
+  if (!health.remarks.empty()) absl::StrAppend(&text, "to know:\n");
+  for (const std::string& remark : health.remarks) absl::StrAppend(&text, Wrap(remark, "- "));
   return text;
 }
 
@@ -431,6 +423,9 @@ std::string StatusTable(const v1::StatusResponse& status, Detail detail) {
   const absl::Duration uptime = absl::Milliseconds(static_cast<int64_t>(status.uptime_ms()));
   table.AddRow({"up", DescribeDuration(uptime)});
   table.AddRow({"version", Escape(status.program_version())});
+  if (status.epoch().number() > 0 || (status.has_epoch() && detail == Detail::kAll)) {
+    table.AddRow({"epoch", DescribeEpoch(status.epoch())});
+  }
   table.AddRow({"keys", DescribeKeys(status)});
   table.AddRow({"data", Escape(status.data_directory())});
   if (status.disk_bytes() > 0) table.AddRow({"disk", DescribeDisk(status)});
@@ -453,8 +448,8 @@ Json StatusJson(const v1::StatusResponse& status) {
   Json json;
   json["node_name"] = status.node_name();
   json["endpoint"] = status.endpoint();
-  json["node_id"] = Hex(status.node_id());
-  json["actor"] = Hex(status.actor());
+  json["node_id"] = FormatId(status.node_id());
+  json["actor"] = FormatId(status.actor());
   json["data_directory"] = status.data_directory();
   json["io_path"] = status.io_path();
   json["read_many"] = status.read_many();
@@ -474,7 +469,7 @@ Json StatusJson(const v1::StatusResponse& status) {
   json["value_cache_miss_count"] = status.value_cache_miss_count();
   json["tree_bytes"] = status.tree_bytes();
   json["uptime_ms"] = status.uptime_ms();
-  json["hlc"] = Hex(status.hlc());
+  json["hlc"] = FormatId(status.hlc());
   json["appended_lsn"] = status.appended_lsn();
   json["durable_lsn"] = status.durable_lsn();
   json["recovery"] = Json::array();
@@ -514,56 +509,7 @@ Json StatusJson(const v1::StatusResponse& status) {
   json["disk_bytes"] = status.disk_bytes();
   AddKeyIndex(status, json);
   AddCertificates(status, json);
-  json["newcomer_count"] = status.newcomer_count();
-  json["replication"] = status.has_replication() ? ReplicationJson(status.replication()) : Json();
-  return json;
-}
-
-std::string MembersTable(const v1::MembersResponse& members) {
-  Table table({{""}, {"NODE"}, {"ENDPOINT"}, {"KEYS", Align::kRight}, {"ROOT"}, {"SEEN"}});
-  uint64_t up_count = 0;
-  for (const v1::Member& member : members.members()) {
-    up_count += member.reachable() ? 1 : 0;
-    const bool heard = !member.root().empty();
-    const absl::string_view no_root = member.reachable() ? "settling" : kNothing;
-    table.AddRow({DescribeState(member), OrNothing(member.name()), Escape(member.endpoint()),
-                  heard ? FormatCount(member.key_count()) : std::string(kNothing),
-                  heard ? ShortRoot(member.root()) : std::string(no_root), DescribeSeen(member)});
-  }
-  std::string text =
-      absl::StrCat(table.Render(), "\n", FormatCount(up_count), " of ",
-                   FormatCount(static_cast<uint64_t>(members.members_size()), "member", "members"),
-                   " up\nU up, D down, * the node that answers; keys and root as last heard\n");
-  for (const v1::Newcomer& newcomer : members.newcomers()) {
-    absl::StrAppend(&text, "\n", Wrap(DescribeNewcomer(newcomer)));
-  }
-  return text;
-}
-
-Json MembersJson(const v1::MembersResponse& members) {
-  Json json;
-  json["members"] = Json::array();
-  for (const v1::Member& member : members.members()) {
-    Json one;
-    one["name"] = member.name();
-    one["endpoint"] = member.endpoint();
-    one["node_id"] = Hex(member.node_id());
-    one["self"] = member.self();
-    one["reachable"] = member.reachable();
-    one["last_seen_ms_ago"] =
-        member.has_last_seen_ms_ago() ? Json(member.last_seen_ms_ago()) : Json();
-    one["root"] = absl::BytesToHexString(member.root());
-    one["keys"] = member.key_count();
-    one["error"] = member.error();
-    json["members"].push_back(one);
-  }
-  for (const v1::Newcomer& newcomer : members.newcomers()) {
-    Json one;
-    one["name"] = newcomer.name();
-    one["endpoint"] = newcomer.endpoint();
-    one["node_id"] = Hex(newcomer.node_id());
-    json["newcomers"].push_back(one);
-  }
+  AddCluster(status, json);
   return json;
 }
 

@@ -22,17 +22,13 @@ std::string RootText(const v1::RootResponse& roots, const Verdict& verdict, Deta
                      Colors colors);
 Json RootJson(const v1::RootResponse& roots, const Verdict& verdict);
 
-// What is to be known first: the summary, and what is to be done.
+// What is to be known first: the summary, what is to be done, and the remarks.
 std::string HealthText(const Health& health, Colors colors);
 
 // Two columns: what, and how much.
 std::string StatusTable(const v1::StatusResponse& status, Detail detail);
 // All fields, under the names that they have in admin.proto; ids and clocks in hexadecimal.
 Json StatusJson(const v1::StatusResponse& status);
-
-// One line for each member, a legend and a line of totals; then the newcomers.
-std::string MembersTable(const v1::MembersResponse& members);
-Json MembersJson(const v1::MembersResponse& members);
 
 }  // namespace slipstream::cli
 

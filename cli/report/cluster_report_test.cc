@@ -300,61 +300,39 @@ TEST(ClusterReportTest, HasEveryFieldOfTheStatusInJson) {
   EXPECT_EQ(json["hlc"], "018bcfe568000003");
 }
 
-v1::MembersResponse SomeMembers() {
-  v1::MembersResponse members;
-  v1::Member& self = *members.add_members();
-  self.set_name("n1");
-  self.set_endpoint("127.0.0.1:7401");
-  self.set_node_id(1);
-  self.set_self(true);
-  self.set_reachable(true);
-  self.set_last_seen_ms_ago(0);
-  self.set_root(std::string(32, 'A'));
-  self.set_key_count(7);
-  v1::Member& down = *members.add_members();
-  down.set_endpoint("127.0.0.1:7402");
-  down.set_error("connection refused");
-  return members;
+TEST(ClusterReportTest, TellsRemarksApartFromTasks) {
+  EXPECT_EQ(HealthText({.summary = "up", .tasks = {}, .remarks = {"n4 is away."}}, Colors::kOff),
+            "up\nnothing to do\nto know:\n- n4 is away.\n");
 }
 
-TEST(ClusterReportTest, ShowsMembersWithALegendAndTotals) {
-  EXPECT_EQ(MembersTable(SomeMembers()),
-            "    NODE  ENDPOINT        KEYS  ROOT       SEEN\n"
-            "U*  n1    127.0.0.1:7401     7  41414141…  now\n"
-            "D   -     127.0.0.1:7402     -  -          never: connection refused\n"
-            "\n"
-            "1 of 2 members up\n"
-            "U up, D down, * the node that answers; keys and root as last heard\n");
-}
-
-TEST(ClusterReportTest, KeepsTheShapeOfMembersForScripts) {
-  EXPECT_EQ(Line(MembersJson(SomeMembers())),
-            R"({"members":[{"name":"n1","endpoint":"127.0.0.1:7401","node_id":"0000000000000001",)"
-            R"("self":true,"reachable":true,"last_seen_ms_ago":0,)"
-            R"("root":"4141414141414141414141414141414141414141414141414141414141414141",)"
-            R"("keys":7,"error":""},{"name":"","endpoint":"127.0.0.1:7402",)"
-            R"("node_id":"0000000000000000","self":false,"reachable":false,)"
-            R"("last_seen_ms_ago":null,"root":"","keys":0,"error":"connection refused"}]})"
-            "\n");
+TEST(ClusterReportTest, ShowsTheEpochAndTheFloor) {
+  v1::StatusResponse status = SomeStatus();
+  EXPECT_TRUE(StatusJson(status)["epoch"].is_null());
+  v1::EpochStatus& epoch = *status.mutable_epoch();
+  EXPECT_THAT(StatusTable(status, Detail::kShort), Not(HasSubstr("epoch")));
+  epoch.set_number(7);
+  epoch.set_voter_count(3);
+  epoch.set_ready_voter_count(3);
+  epoch.set_role(v1::MEMBER_ROLE_NON_VOTER);
+  epoch.set_phase(v1::MEMBER_PHASE_STALE);
+  EXPECT_THAT(StatusTable(status, Detail::kShort),
+              HasSubstr("  7, with 3 voters; this node: non-voter, stale\n"));
+  status.mutable_collection()->set_waiting_key_count(2);
+  status.mutable_collection()->set_waiting_bytes(100);
+  status.mutable_collection()->add_holders()->set_name("n3");
+  EXPECT_THAT(StatusTable(status, Detail::kAll), HasSubstr("none yet; 2 keys wait (100 B)\n"));
+  const Json json = StatusJson(status);
+  EXPECT_EQ(std::ssize(json["epoch"]), v1::EpochStatus::descriptor()->field_count());
+  EXPECT_EQ(std::ssize(json["collection"]), v1::CollectionStatus::descriptor()->field_count());
+  EXPECT_EQ(json["collection"]["holders"].dump(), R"([{"name":"n3","away_ms":null}])");
 }
 
 TEST(ClusterReportTest, ShowsWhoseTreeIsSettling) {
-  v1::MembersResponse members = SomeMembers();
-  members.mutable_members(0)->clear_root();
-  EXPECT_THAT(MembersTable(members), ::testing::HasSubstr("settling  now"));
   v1::RootResponse roots;
   roots.add_nodes()->set_settling(true);
   EXPECT_THAT(RootText(roots, Judge(roots), Detail::kShort, Colors::kOff),
               ::testing::EndsWith("settling\n"));
   EXPECT_EQ(RootJson(roots, Judge(roots))["nodes"][0]["settling"], true);
-}
-
-TEST(ClusterReportTest, ShowsTheNameOfANewcomerAsText) {
-  v1::MembersResponse members = SomeMembers();
-  v1::Newcomer& newcomer = *members.add_newcomers();
-  newcomer.set_name("n4\n");
-  newcomer.set_endpoint("d:1");
-  EXPECT_THAT(MembersTable(members), ::testing::HasSubstr("\n\nn4\\n (d:1) calls this node"));
 }
 
 }  // namespace

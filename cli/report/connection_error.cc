@@ -59,14 +59,19 @@ bool HasKnownCause(absl::string_view grpc_message) {
   return node::FindKnownCause(grpc_message).has_value();
 }
 
-absl::string_view AdviceForMember(absl::string_view cause, bool has_answered) {
+std::string AdviceForMember(absl::string_view cause, bool has_answered,
+                            absl::string_view member_name) {
   if (cause == node::kCauseNoTls) return "Give --tls-dir to all members, or to none.";
   if (absl::StrContains(cause, "certificate")) return "Run slipctl cert show on both.";
   if (cause == kClosedAtOnce) {
     return "Start it if it is down. If it runs, look in its log for refused connections, and "
            "compare --tls-dir on both.";
   }
-  if (!has_answered) return "Start it, or correct its address in --peers.";
+  if (!has_answered && member_name.empty()) return "Start it, or correct its address in --peers.";
+  if (!has_answered) {
+    return absl::StrCat("Start it, or if it has moved, run slipctl member replace ",
+                        Escape(member_name), " ADDRESS.");
+  }
   if (cause == node::kCauseNoAnswer || cause == node::kCauseNoRoute ||
       cause == node::kCauseNoNetwork) {
     return "Start it if it is down, or else check the network; it catches up by itself.";

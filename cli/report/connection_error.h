@@ -28,7 +28,9 @@ inline constexpr absl::string_view kNeedsTls = "it speaks TLS, and no certificat
 std::string RefusedCertificate(absl::string_view identity);
 
 // Returns what to do about a member that its peer cannot reach because of `cause`, in sentences.
-absl::string_view AdviceForMember(absl::string_view cause, bool has_answered);
+// `member_name` is its name in the epoch; empty if there is no epoch.
+std::string AdviceForMember(absl::string_view cause, bool has_answered,
+                            absl::string_view member_name);
 
 // Returns UNAVAILABLE: which endpoints (at least one) could not be reached, each with its cause,
 // and, on a line of its own, what to look at first.

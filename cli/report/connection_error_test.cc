@@ -60,9 +60,11 @@ TEST(ConnectionErrorTest, SaysWhatToLookAt) {
 }
 
 TEST(ConnectionErrorTest, DoesNotTakeForDownAMemberThatMayRun) {
-  EXPECT_THAT(AdviceForMember("its certificate has expired", true), HasSubstr("cert show"));
-  EXPECT_THAT(AdviceForMember("no answer in time", true), HasSubstr("check the network"));
-  EXPECT_THAT(AdviceForMember("no answer in time", false), HasSubstr("--peers"));
+  EXPECT_THAT(AdviceForMember("its certificate has expired", true, ""), HasSubstr("cert show"));
+  EXPECT_THAT(AdviceForMember("no answer in time", true, ""), HasSubstr("check the network"));
+  EXPECT_THAT(AdviceForMember("no answer in time", false, ""), HasSubstr("--peers"));
+  EXPECT_THAT(AdviceForMember("no answer in time", false, "n3"),
+              HasSubstr("slipctl member replace n3 ADDRESS"));
 }
 
 TEST(ConnectionErrorTest, NamesTheCauseOfEachEndpoint) {

@@ -13,6 +13,7 @@
 #include "absl/time/time.h"
 #include "base/version.h"
 #include "cli/report/connection_error.h"
+#include "cli/report/epoch_report.h"
 #include "cli/report/verdict.h"
 #include "cli/terminal/duration.h"
 #include "cli/terminal/text.h"
@@ -41,13 +42,21 @@ std::string DescribeMembers(int up_count, int count) {
   return absl::StrCat(up_count, " of ", count, " members ", up_count == 1 ? "is" : "are", " up");
 }
 
+// Returns what the node knows of the member at `endpoint`; an empty message if nothing.
+const v1::Member& MemberAt(absl::string_view endpoint, const v1::MembersResponse& members) {
+  for (const v1::Member& member : members.members()) {
+    if (member.endpoint() == endpoint) return member;
+  }
+  return v1::Member::default_instance();
+}
+
 // Completes the roots by what the node knows from gossip. While its own tree settles it asks
 // nobody, and a member that is busy with settling may be too late with its answer.
 v1::RootResponse CompleteRoots(const NodeAnswers& answers) {
   v1::RootResponse roots = answers.roots;
   const bool asked_nobody = roots.nodes_size() == 1 && IsSettling(roots.nodes(0));
   for (const v1::Member& member : answers.members.members()) {
-    if (member.self()) continue;
+    if (member.self() || member.role() == v1::MEMBER_ROLE_OUTSIDE) continue;
     const bool is_settling = member.reachable() && member.root().empty();
     if (asked_nobody) {
       NodeRoot& node = *roots.add_nodes();
@@ -100,32 +109,102 @@ std::string Summarize(const v1::RootResponse& roots, const Verdict& verdict) {
   return absl::StrCat(members, ", but do not agree");
 }
 
-// Returns how long `endpoint` has been silent: " for 5 min".
-std::string DescribeSilence(const v1::MembersResponse& members, absl::string_view endpoint) {
-  for (const v1::Member& member : members.members()) {
-    if (member.endpoint() != endpoint || !member.has_last_seen_ms_ago()) continue;
-    const auto ago = absl::Milliseconds(static_cast<int64_t>(member.last_seen_ms_ago()));
-    return absl::StrCat(" for ", DescribeDuration(ago));
-  }
-  return "";
-}
-
-void AddSilentMembers(const NodeAnswers& answers, std::vector<std::string>& tasks) {
+void AddSilentMembers(const NodeAnswers& answers, Health& health) {
   for (const NodeRoot& node : answers.roots.nodes()) {
-    if (node.reachable() || IsSettling(node)) continue;
-    const std::string silence = DescribeSilence(answers.members, node.endpoint());
-    const std::string who =
-        node.name().empty() ? Escape(node.endpoint())
-                            : absl::StrCat(Escape(node.name()), " (", Escape(node.endpoint()), ")");
+    const v1::Member& member = MemberAt(node.endpoint(), answers.members);
+    if (node.reachable() || IsSettling(node) || member.role() == v1::MEMBER_ROLE_OUTSIDE) continue;
+    const std::string& name = member.member_name().empty() ? node.name() : member.member_name();
+    const std::string who = name.empty()
+                                ? Escape(node.endpoint())
+                                : absl::StrCat(Escape(name), " (", Escape(node.endpoint()), ")");
     if (absl::string_view reason = node.error(); absl::ConsumePrefix(&reason, kRefusal)) {
-      tasks.push_back(absl::StrCat(who, " answers, but is left out: ", Escape(reason)));
+      health.tasks.push_back(absl::StrCat(who, " answers, but is left out: ", Escape(reason)));
       continue;
     }
     const std::string why =
         node.error().empty() ? "no answer yet" : ExplainConnectionFailure(node.error());
-    tasks.push_back(absl::StrCat(who, silence.empty() ? " has never answered" : " has not answered",
-                                 silence, ": ", why, ". ", AdviceForMember(why, !silence.empty())));
+    const std::string silence =
+        member.has_last_seen_ms_ago()
+            ? absl::StrCat(" has not answered for ",
+                           DescribeDuration(absl::Milliseconds(member.last_seen_ms_ago())))
+            : " has never answered";
+    const std::string fact = absl::StrCat(who, silence, ": ", why, ". ");
+    if (member.role() == v1::MEMBER_ROLE_NON_VOTER) {
+      health.remarks.push_back(absl::StrCat(fact, "It is a non-voter, so no level needs it."));
+    } else {
+      health.tasks.push_back(absl::StrCat(
+          fact, AdviceForMember(why, member.has_last_seen_ms_ago(), member.member_name())));
+    }
   }
+}
+
+// Of a node that --peers names beside the members.
+void AddOutsider(const v1::Member& member, Health& health) {
+  const std::string endpoint = Escape(member.endpoint());
+  const std::string fact = absl::StrCat("--peers names ", endpoint, ", which is no member. ");
+  if (member.reachable()) {
+    health.tasks.push_back(absl::StrCat(fact, "It is running: add it with slipctl member add ",
+                                        endpoint, ", or stop it."));
+  } else {
+    health.remarks.push_back(absl::StrCat(fact, "It may be taken out of that list."));
+  }
+}
+
+void AddPhase(const v1::Member& member, Health& health) {
+  const absl::string_view phase = DescribePhase(member.phase());
+  if (phase.empty()) return;
+  const std::string fact = absl::StrCat(NameOf(member), " ", phase, ". ");
+  if (member.phase() == v1::MEMBER_PHASE_OLD) {
+    health.tasks.push_back(absl::StrCat(fact, "Update it."));
+  } else if (member.role() == v1::MEMBER_ROLE_VOTER) {
+    health.tasks.push_back(
+        absl::StrCat(fact, "Stop no other voter before slipctl member list shows it as ready."));
+  } else {
+    health.remarks.push_back(absl::StrCat(fact, "No level waits for it."));
+  }
+}
+
+void AddEpoch(const NodeAnswers& answers, Health& health) {
+  const v1::EpochStatus& epoch = answers.status.epoch();
+  for (const std::string& problem : epoch.problems()) health.tasks.push_back(Escape(problem));
+  if (epoch.role() == v1::MEMBER_ROLE_OUTSIDE) {
+    if (!epoch.problems().empty()) return;
+    health.tasks.push_back(absl::StrCat(
+        "This node is no member, and refuses clients. Stop it, or ask a member to add it: slipctl "
+        "member add ",
+        Escape(answers.status.endpoint())));
+    return;
+  }
+  for (const v1::Member& member : answers.members.members()) {
+    if (member.role() == v1::MEMBER_ROLE_OUTSIDE) {
+      AddOutsider(member, health);
+    } else {
+      AddPhase(member, health);
+    }
+  }
+}
+
+void AddCollection(const v1::CollectionStatus& collection, Health& health) {
+  if (!collection.unconfirmed_file().empty()) {
+    const std::string file = Escape(collection.unconfirmed_file());
+    health.tasks.push_back(absl::StrCat(
+        "This node was stale, and has set aside writes of its own that no other member had "
+        "confirmed. Store them again with slipctl import ",
+        file, " if they are wanted, and delete that file."));
+  }
+  if (collection.waiting_key_count() == 0 || collection.holders().empty()) return;
+  std::vector<std::string> overdue;
+  for (const v1::CollectionStatus::Holder& holder : collection.holders()) {
+    if (holder.away_ms() > collection.grace_ms()) overdue.push_back(Escape(holder.name()));
+  }
+  if (overdue.empty()) {
+    health.remarks.push_back(absl::StrCat(DescribeHolders(collection), "."));
+    return;
+  }
+  health.tasks.push_back(absl::StrCat(
+      DescribeHolders(collection), ". They take ", FormatBytes(collection.waiting_bytes()),
+      ". Bring ", absl::StrJoin(overdue, ", "), " back, or release them: slipctl member remove ",
+      absl::StrJoin(overdue, " ")));
 }
 
 void AddDifference(const NodeAnswers& answers, const Verdict& verdict,
@@ -255,13 +334,18 @@ void AddCertificate(const v1::StatusResponse& status, std::vector<std::string>& 
 
 Health Examine(NodeAnswers answers) {
   answers.roots = CompleteRoots(answers);
-  const Verdict verdict = Judge(answers.roots, answers.roots_before);
+  const Verdict verdict = Judge(WithoutExcused(answers.roots, answers.members),
+                                WithoutExcused(answers.roots_before, answers.members));
   Health health{.summary = Summarize(answers.roots, verdict), .tasks = {}};
-  AddSilentMembers(answers, health.tasks);
+  const bool is_outside = answers.status.epoch().role() == v1::MEMBER_ROLE_OUTSIDE;
+  if (is_outside) health.summary = "this node is up, but is no member of its cluster";
+  AddSilentMembers(answers, health);
+  AddEpoch(answers, health);
+  AddCollection(answers.status.collection(), health);
   for (const v1::Newcomer& newcomer : answers.members.newcomers()) {
-    health.tasks.push_back(DescribeNewcomer(newcomer));
+    health.tasks.push_back(DescribeNewcomer(newcomer, answers.members.epoch()));
   }
-  AddLevels(answers.status.replication(), health.tasks);
+  if (!is_outside) AddLevels(answers.status.replication(), health.tasks);
   AddVotes(answers, health.tasks);
   AddFaults(answers.status.replication(), health.tasks);
   AddDamage(answers, health.tasks);
@@ -273,7 +357,23 @@ Health Examine(NodeAnswers answers) {
   return health;
 }
 
-std::string DescribeNewcomer(const v1::Newcomer& newcomer) {
+v1::RootResponse WithoutExcused(v1::RootResponse roots, const v1::MembersResponse& members) {
+  const auto is_excused = [&members](const NodeRoot& node) {
+    const v1::MemberRole role = MemberAt(node.endpoint(), members).role();
+    return !node.reachable() && !IsSettling(node) &&
+           (role == v1::MEMBER_ROLE_NON_VOTER || role == v1::MEMBER_ROLE_OUTSIDE);
+  };
+  auto& nodes = *roots.mutable_nodes();
+  nodes.erase(std::remove_if(nodes.begin(), nodes.end(), is_excused), nodes.end());
+  return roots;
+}
+
+std::string DescribeNewcomer(const v1::Newcomer& newcomer, const v1::EpochStatus& epoch) {
+  if (epoch.number() > 0) {
+    return absl::StrCat(Escape(newcomer.name()), " (", Escape(newcomer.endpoint()),
+                        ") calls this node but is no member. Add it with slipctl member add ",
+                        Escape(newcomer.endpoint()), ", or stop it if it does not belong here.");
+  }
   return absl::StrCat(
       Escape(newcomer.name()), " (", Escape(newcomer.endpoint()),
       ") calls this node but is not among its peers. Add it to peers in this node's configuration "

@@ -21,13 +21,18 @@ struct Health {
   std::string summary;
   // What is to be done, each with its cause; empty if all is well.
   std::vector<std::string> tasks;
+  // What is out of the ordinary, but asks nothing of anybody.
+  std::vector<std::string> remarks = {};
 };
 
 // Knows of other members what the node that answered knows of them.
 Health Examine(NodeAnswers answers);
 
+// Returns `roots` without the nodes whose silence is no fault: non-voters, and what is no member.
+v1::RootResponse WithoutExcused(v1::RootResponse roots, const v1::MembersResponse& members);
+
 // Returns who `newcomer` is, and what to do about it.
-std::string DescribeNewcomer(const v1::Newcomer& newcomer);
+std::string DescribeNewcomer(const v1::Newcomer& newcomer, const v1::EpochStatus& epoch);
 
 }  // namespace slipstream::cli
 

@@ -247,5 +247,107 @@ TEST(HealthTest, HasSomethingToDoWhileAnotherMemberDoesNotCount) {
   EXPECT_THAT(Examine(answers).tasks, ElementsAre(HasSubstr("n2 does not reach n3. Stop no node")));
 }
 
+// As Cluster, in an epoch in which all are ready voters.
+NodeAnswers ClusterWithEpoch(int member_count) {
+  NodeAnswers answers = Cluster(member_count);
+  v1::EpochStatus& epoch = *answers.status.mutable_epoch();
+  epoch.set_number(2);
+  epoch.set_role(v1::MEMBER_ROLE_VOTER);
+  *answers.members.mutable_epoch() = epoch;
+  for (v1::Member& member : *answers.members.mutable_members()) {
+    member.set_member_name(member.name());
+    member.set_role(v1::MEMBER_ROLE_VOTER);
+    member.set_phase(v1::MEMBER_PHASE_READY);
+  }
+  return answers;
+}
+
+TEST(HealthTest, HasEachProblemOfTheEpochToDo) {
+  NodeAnswers answers = ClusterWithEpoch(3);
+  EXPECT_THAT(Examine(answers).tasks, IsEmpty());
+  EXPECT_THAT(Examine(answers).remarks, IsEmpty());
+  answers.status.mutable_epoch()->add_problems("One.");
+  answers.status.mutable_epoch()->add_problems("Two.");
+  EXPECT_THAT(Examine(answers).tasks, ElementsAre("One.", "Two."));
+}
+
+TEST(HealthTest, OnlyRemarksOnANonVoterThatIsAway) {
+  NodeAnswers answers = ClusterWithEpoch(3);
+  Silence(2, "UNAVAILABLE: last error: x: Connection refused", answers);
+  answers.members.mutable_members(2)->set_role(v1::MEMBER_ROLE_JOINING);
+  EXPECT_THAT(Examine(answers).tasks, ElementsAre(HasSubstr("n3 (127.0.0.1:7403) has not")));
+  answers.members.mutable_members(2)->set_role(v1::MEMBER_ROLE_NON_VOTER);
+  const Health health = Examine(answers);
+  EXPECT_EQ(health.summary, "2 of 3 members are up and agree on root 41414141… (7 keys)");
+  EXPECT_THAT(health.tasks, IsEmpty());
+  EXPECT_THAT(health.remarks, ElementsAre(HasSubstr("n3 (127.0.0.1:7403) has not answered")));
+  // Its absence does not hide that the others differ.
+  answers.roots.mutable_nodes(1)->set_root(std::string(32, 'B'));
+  EXPECT_THAT(Examine(answers).tasks, ElementsAre(HasSubstr("n2 has root 42424242")));
+}
+
+TEST(HealthTest, TellsWhoIsNotReady) {
+  NodeAnswers answers = ClusterWithEpoch(4);
+  answers.members.mutable_members(1)->set_phase(v1::MEMBER_PHASE_STALE);
+  answers.members.mutable_members(2)->set_phase(v1::MEMBER_PHASE_OLD);
+  answers.members.mutable_members(3)->set_phase(v1::MEMBER_PHASE_TRANSFERRING);
+  answers.members.mutable_members(3)->set_role(v1::MEMBER_ROLE_JOINING);
+  const Health health = Examine(answers);
+  EXPECT_THAT(health.tasks, ElementsAre(HasSubstr("n2 is stale"),
+                                        "n3 runs a version without epochs. Update it."));
+  EXPECT_THAT(health.remarks, ElementsAre(HasSubstr("n4 is copying")));
+}
+
+TEST(HealthTest, TellsHowToAddWhoIsNoMember) {
+  NodeAnswers answers = ClusterWithEpoch(2);
+  answers.members.mutable_members(1)->set_role(v1::MEMBER_ROLE_OUTSIDE);
+  answers.members.add_newcomers()->set_endpoint("d:1");
+  EXPECT_THAT(Examine(answers).tasks, ElementsAre(HasSubstr("slipctl member add 127.0.0.1:7402"),
+                                                  HasSubstr("slipctl member add d:1")));
+  answers.members.clear_newcomers();
+  answers.members.mutable_members(1)->set_reachable(false);
+  Silence(1, "UNAVAILABLE: last error: x: Connection refused", answers);
+  EXPECT_THAT(Examine(answers).tasks, IsEmpty());
+  EXPECT_THAT(Examine(answers).remarks, ElementsAre(HasSubstr("--peers names 127.0.0.1:7402")));
+}
+
+TEST(HealthTest, ANodeThatWasRemovedIsNotWell) {
+  NodeAnswers answers = ClusterWithEpoch(1);
+  answers.status.mutable_epoch()->set_role(v1::MEMBER_ROLE_OUTSIDE);
+  answers.status.mutable_replication()->set_quorum_problem("it was removed");
+  const Health health = Examine(answers);
+  EXPECT_THAT(health.summary, HasSubstr("is no member"));
+  EXPECT_THAT(health.tasks, ElementsAre(HasSubstr("refuses clients")));
+}
+
+TEST(HealthTest, AHolderOfTheFloorIsSomethingToDoOnlyAfterTheGrace) {
+  constexpr uint64_t kHourMs = 3'600'000;
+  NodeAnswers answers = ClusterWithEpoch(3);
+  v1::CollectionStatus& collection = *answers.status.mutable_collection();
+  collection.add_holders()->set_name("n2");
+  v1::CollectionStatus::Holder& away = *collection.add_holders();
+  away.set_name("n3");
+  away.set_away_ms(3 * kHourMs);
+  EXPECT_THAT(Examine(answers).tasks, IsEmpty());
+  EXPECT_THAT(Examine(answers).remarks, IsEmpty());
+  collection.set_waiting_key_count(1204);
+  collection.set_waiting_bytes(2048);
+  collection.set_grace_ms(3 * kHourMs);
+  const std::string fact =
+      "1,204 deleted keys wait for n2, which is not ready, and for n3, last seen 3 h ago.";
+  EXPECT_THAT(Examine(answers).tasks, IsEmpty());
+  EXPECT_THAT(Examine(answers).remarks, ElementsAre(fact));
+  collection.set_grace_ms(3 * kHourMs - 1);
+  EXPECT_THAT(Examine(answers).tasks,
+              ElementsAre(fact + " They take 2 KiB. Bring n3 back, or release them: slipctl "
+                                 "member remove n3"));
+}
+
+TEST(HealthTest, HasUnconfirmedWritesToDo) {
+  NodeAnswers answers = ClusterWithEpoch(3);
+  answers.status.mutable_collection()->set_unconfirmed_file("/data/aside");
+  EXPECT_THAT(Examine(answers).tasks, ElementsAre(HasSubstr("slipctl import /data/aside")));
+}
+
 }  // namespace
 }  // namespace slipstream::cli

@@ -9,6 +9,11 @@
 
 namespace slipstream::cli {
 
+enum class Consent {
+  kAsked,  // At the terminal.
+  kGiven,  // By --yes.
+};
+
 // Returns whether somebody can be asked: standard input and standard error are a terminal.
 bool CanAsk();
 

@@ -141,6 +141,8 @@ std::string FormatBytes(uint64_t bytes) {
   return absl::StrCat(absl::StripSuffix(digits, ".0"), " ", kUnits[unit]);
 }
 
+std::string FormatId(uint64_t number) { return absl::StrCat(absl::Hex(number, absl::kZeroPad16)); }
+
 std::string Wrap(absl::string_view text, absl::string_view bullet) {
   std::string wrapped;
   std::string line(bullet);

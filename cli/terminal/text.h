@@ -33,6 +33,9 @@ std::string FormatCount(uint64_t count, absl::string_view singular, absl::string
 // 0.
 std::string FormatBytes(uint64_t bytes);
 
+// Returns 16 hexadecimal digits: for ids and clocks.
+std::string FormatId(uint64_t number);
+
 // Returns `text` in lines of at most 80 columns, broken at blanks, each ended by '\n'. The first
 // begins with `bullet`, the others with as many blanks.
 std::string Wrap(absl::string_view text, absl::string_view bullet = "");

@@ -1,0 +1,108 @@
+#include "cli/member_command.h"
+
+#include <memory>
+
+#include "absl/strings/str_cat.h"
+#include "base/arguments.h"
+#include "base/status_macros.h"
+#include "cli/client/client.h"
+#include "cli/member_change.h"
+#include "cli/report/member_list.h"
+#include "cli/terminal/endpoint.h"
+#include "cli/terminal/json.h"
+#include "cli/terminal/question.h"
+#include "cli/terminal/text.h"
+
+namespace slipstream::cli {
+namespace {
+
+absl::StatusOr<std::string> ParseAddress(const std::string& text) {
+  const absl::StatusOr<std::vector<std::string>> endpoints = ParseEndpoints(text);
+  if (!endpoints.ok()) return UsageError(absl::StrCat("ADDRESS: ", endpoints.status().message()));
+  if (endpoints->size() > 1) return UsageError("ADDRESS is that of one node, not a list");
+  return endpoints->front();
+}
+
+absl::StatusOr<ExitCode> List(Session& session) {
+  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
+                        Client::Connect(session.nodes, session.timeout));
+  SLIP_ASSIGN_OR_RETURN(v1::MembersResponse members, client->Members());
+  // A node that was removed knows no members. Its answer stands only if no other gives one.
+  for (size_t count = 1; count < session.nodes.endpoints.size(); ++count) {
+    if (members.epoch().role() != v1::MEMBER_ROLE_OUTSIDE || !client->MoveOn().ok()) break;
+    members = client->Members().value_or(members);
+  }
+  session.out << (session.format == OutputFormat::kJson ? Line(MembersJson(members))
+                                                        : RolesTable(members));
+  return ExitCode::kOk;
+}
+
+}  // namespace
+
+absl::StatusOr<v1::ChangeMembersRequest> MemberCommand::ParseChange() const {
+  v1::ChangeMembersRequest request;
+  if (action_ == "add") {
+    if (arguments_.size() != 1) return UsageError("write: slipctl member add ADDRESS");
+    SLIP_ASSIGN_OR_RETURN(*request.mutable_add()->mutable_endpoint(), ParseAddress(arguments_[0]));
+    request.mutable_add()->set_non_voter(non_voter_);
+  } else if (action_ == "remove") {
+    if (arguments_.empty()) return UsageError("write: slipctl member remove NAME...");
+    for (const std::string& name : arguments_) request.mutable_remove()->add_members(name);
+    request.mutable_remove()->set_force(force_);
+  } else if (action_ == "replace") {
+    if (arguments_.size() != 2) return UsageError("write: slipctl member replace NAME ADDRESS");
+    request.mutable_replace()->set_member(arguments_[0]);
+    SLIP_ASSIGN_OR_RETURN(*request.mutable_replace()->mutable_endpoint(),
+                          ParseAddress(arguments_[1]));
+  } else {
+    return UsageError(absl::StrCat(Quote(action_), " is not list, add, remove or replace"));
+  }
+  return request;
+}
+
+absl::StatusOr<ExitCode> MemberCommand::Run(Session& session) const {
+  if (non_voter_ && action_ != "add") return UsageError("--non-voter goes with add alone");
+  if (force_ && action_ != "remove") return UsageError("--force goes with remove alone");
+  if (action_ == "list") {
+    if (yes_ || !arguments_.empty()) return UsageError("write: slipctl member list");
+    return List(session);
+  }
+  SLIP_ASSIGN_OR_RETURN(const v1::ChangeMembersRequest request, ParseChange());
+  return ChangeMembers(request, yes_ ? Consent::kGiven : Consent::kAsked, session);
+}
+
+void MemberCommand::Register(CommandLine& line) {
+  CLI::App& member = line.Add(
+      {.name = "member",
+       .help = {.group = "Cluster",
+                .summary = "List, add, remove or replace members",
+                .details =
+                    "list                  shows the role and the phase of each member.\n"
+                    "add ADDRESS           adds the node that listens there. It copies all keys, "
+                    "and then votes.\n"
+                    "remove NAME...        takes members out, and says when they may be switched "
+                    "off.\n"
+                    "replace NAME ADDRESS  gives the place of NAME to the node that listens "
+                    "there.\n\n"
+                    "A change shows its plan and asks. Without a terminal and --yes it only shows "
+                    "the plan, and\nexits with 2. Clients may go on writing. The command waits "
+                    "until the change is complete, or\nfor --timeout; the change goes on without "
+                    "it.",
+                .examples = {"slipctl member list", "slipctl member add 10.0.0.4:7400",
+                             "slipctl member remove n3 --yes",
+                             "slipctl member replace n2 10.0.0.5:7400"}}},
+      [this](Session& session) { return Run(session); });
+  member.add_option("ACTION", action_, "list, add, remove or replace")->required();
+  member
+      .add_option("ARGUMENTS", arguments_,
+                  "NAME is the name or the address of a member;\n"
+                  "ADDRESS is HOST:PORT, as the members reach it")
+      ->take_all()
+      ->check(base::WhyNoValue);
+  member.add_flag("--non-voter", non_voter_, "add: it holds all keys, but is in no majority");
+  member.add_flag("--force", force_,
+                  "remove: go on even if no majority is left.\nThat may lose acknowledged writes");
+  member.add_flag("--yes", yes_, "Make the change without a question");
+}
+
+}  // namespace slipstream::cli
