@@ -17,6 +17,7 @@
 #include "base/version.h"
 #include "cli/inspect/inspect_key_run.h"
 #include "cli/inspect/inspect_marks.h"
+#include "cli/inspect/inspect_members.h"
 #include "cli/inspect/inspect_run.h"
 #include "cli/inspect/inspect_segment.h"
 #include "cli/inspect/inspect_tables.h"
@@ -25,6 +26,7 @@
 #include "merkle/leaf.h"
 #include "merkle/proof.h"
 #include "node/store/marks_file.h"
+#include "node/store/members_file.h"
 #include "storage/format/floor_file.h"
 #include "storage/format/identity.h"
 #include "storage/format/index_file.h"
@@ -56,6 +58,7 @@ constexpr KnownMagic kKnownMagics[] = {
     {storage::kIdentityMagic, FileKind::kIdentity, "identity"},
     {storage::kSnapshotMagic, FileKind::kSnapshot, "snapshot"},
     {kMarksMagic, FileKind::kMarks, "marks"},
+    {kMembersMagic, FileKind::kMembers, "members"},
 };
 
 // `front`: the file's first bytes.
@@ -147,6 +150,8 @@ absl::StatusOr<InspectReport> InspectAs(FileKind kind, absl::string_view front,
       return InspectKeyCatalog(source, options);
     case FileKind::kMarks:
       return InspectMarks(source, options);
+    case FileKind::kMembers:
+      return InspectMembers(source, options);
     case FileKind::kProof:
       return InspectProof(source);
     case FileKind::kZeros: {
@@ -181,6 +186,7 @@ FileKind KindOfName(absl::string_view name) {
   if (name == storage::kKeyCatalogFileName) return FileKind::kKeyCatalog;
   if (name == storage::kSnapshotFileName) return FileKind::kSnapshot;
   if (name == node::kMarksFileName) return FileKind::kMarks;
+  if (name == node::kMembersFileName) return FileKind::kMembers;
   if (storage::ParseSegmentFileName(name).has_value()) return FileKind::kSegment;
   if (storage::ParseRunFileName(name).has_value()) return FileKind::kRun;
   if (storage::ParseKeyRunFileName(name).has_value()) return FileKind::kKeyRun;

@@ -21,6 +21,7 @@ enum class FileKind {
   kKeyRun,
   kKeyCatalog,
   kMarks,
+  kMembers,
   kProof,
   kZeros,
   kUnknown,

@@ -20,16 +20,6 @@ constexpr uint64_t kFileBytesMax = 64 << 20;
 
 std::string ActorText(base::ActorId actor) { return InspectId(static_cast<uint64_t>(actor)); }
 
-InspectTable VersionsTable(const std::string& name, const gossip::Token& versions, uint64_t limit) {
-  InspectTable table{.name = name, .columns = {"actor", "hlc", "time"}};
-  for (const base::Version& version : versions) {
-    table.AddRow({ActorText(version.actor), InspectId(version.hlc),
-                  DescribeTime(base::TimeFromHlc(version.hlc))},
-                 limit);
-  }
-  return table;
-}
-
 InspectTable PeersTable(const std::vector<gossip::Sighting>& peers, uint64_t limit) {
   InspectTable table{.name = "peers",
                      .columns = {"node_id", "actor", "durable_lsn", "rolled_back"}};
@@ -41,6 +31,16 @@ InspectTable PeersTable(const std::vector<gossip::Sighting>& peers, uint64_t lim
 }
 
 }  // namespace
+
+InspectTable VersionsTable(const std::string& name, const gossip::Token& versions, uint64_t limit) {
+  InspectTable table{.name = name, .columns = {"actor", "hlc", "time"}};
+  for (const base::Version& version : versions) {
+    table.AddRow({ActorText(version.actor), InspectId(version.hlc),
+                  DescribeTime(base::TimeFromHlc(version.hlc))},
+                 limit);
+  }
+  return table;
+}
 
 absl::StatusOr<InspectReport> InspectMarks(const InspectSource& source,
                                            const InspectOptions& options) {

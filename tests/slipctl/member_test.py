@@ -7,8 +7,8 @@ import signal
 
 import grpc
 
-from fixture import (ERROR, NOT_FOUND, OK, SECONDS_MAX, TIMEOUT, UNREACHABLE, USAGE, Running,
-                     TestCase, admin, answer, fake_node, harness, kv, slipctl, wait_until)
+from fixture import (CORRUPT, ERROR, NOT_FOUND, OK, SECONDS_MAX, TIMEOUT, UNREACHABLE, USAGE,
+                     Running, TestCase, admin, answer, fake_node, harness, kv, slipctl, wait_until)
 
 FLAGS = ("--gossip-interval=100ms",)
 
@@ -107,6 +107,18 @@ class ClusterTest(TestCase):
     forced = self.expect(OK, survivor, "member", "remove", "n2", "n3", "--force", "--yes")
     self.assertIn("are lost", " ".join(forced.text.split()))
     self.put(survivor, "b", "2", "--level=quorum")
+
+  def test_inspect_shows_the_epoch_and_finds_damage(self):
+    epoch = self.nodes[0].status()["epoch"]
+    self.assertEqual(self.nodes[0].stop(), 0)
+    path = os.path.join(self.nodes[0].directory, "members")
+    report = self.expect(OK, self.nodes, "inspect", path, "-o", "json").json
+    self.assertEqual((report["header"]["epoch"], report["header"]["cluster_id"]),
+                     (epoch["number"], epoch["cluster_id"]))
+    self.assertCountEqual([(seat["name"], seat["role"]) for seat in report["members"]],
+                          [(node.name, "voter") for node in self.nodes])
+    os.truncate(path, os.path.getsize(path) - 1)
+    self.expect(CORRUPT, self.nodes, "inspect", self.nodes[0].directory)
 
 
 class FakeTest(TestCase):
