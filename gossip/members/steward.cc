@@ -84,6 +84,15 @@ std::set<SeatId> Unwanted(const Outlook& outlook) {
       return each.wants_removed.contains(seat.id);
     };
     if (IsWanted(outlook, wants_it)) unwanted.insert(seat.id);
+    // A non-voter with a new directory has got a second seat before it was found at its address.
+    const Member* const member = outlook.roster.members().At(outlook.book.EndpointOf(seat));
+    if (seat.role != MemberRole::kNonVoter || member == nullptr ||
+        member->state != PeerState::kConflict)
+      continue;
+    const Seat* const second = outlook.epoch.SeatOf(member->node_id());
+    if (second != nullptr && second->endpoint[0] == kNoAddress &&
+        !outlook.roster.IsSeen(seat.node_id))
+      unwanted.insert(seat.id);
   }
   return unwanted;
 }
@@ -133,6 +142,12 @@ absl::optional<Epoch> Addition(const Outlook& outlook) {
   for (const Candidate& candidate : candidates) {
     if (outlook.epoch.SeatOf(candidate.summary.node_id) != nullptr) continue;
     if (!CheckCandidate(candidate, outlook.own).ok()) continue;
+    // It may well be that member with a new directory, and only cut off for now. A second seat
+    // would leave a voter behind that never answers.
+    const Seat* const there = outlook.epoch.Named(candidate.endpoint);
+    if (there != nullptr &&
+        (there->role != MemberRole::kNonVoter || !candidate.membership->wants_no_vote))
+      continue;
     const auto role =
         candidate.membership->wants_no_vote ? MemberRole::kNonVoter : MemberRole::kJoining;
     if (absl::StatusOr<Epoch> next = Added(outlook.epoch, candidate, role); next.ok())

@@ -61,6 +61,15 @@ void ReportWishes(const ProtocolState& state, const gossip::Outlook& outlook,
                                     name, "`"));
   }
   std::vector<gossip::Candidate> waiting = outlook.applicants;
+  for (const gossip::Candidate& applicant : outlook.applicants) {
+    const gossip::Seat* const there = state.epoch.Named(applicant.endpoint);
+    if (there == nullptr ||
+        (there->role == gossip::MemberRole::kNonVoter && applicant.membership->wants_no_vote))
+      continue;
+    problems.push_back(absl::StrCat(
+        "a node asks to join with the address of ", there->name, ", ", applicant.endpoint,
+        ", but does not answer there; if it is another machine, give it another --listen"));
+  }
   for (const gossip::Seat& seat : state.epoch.seats) {
     const absl::optional<gossip::Candidate> holder = outlook.Holder(seat);
     if (holder.has_value() && holder->summary.node_id != seat.node_id) waiting.push_back(*holder);

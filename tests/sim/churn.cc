@@ -10,6 +10,8 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
 #include "base/random.h"
@@ -131,8 +133,9 @@ class Churn {
       if (found.empty()) continue;
       rested_after_ = world_.scheduler.now() - healed_at;
       if (rested_after_ >= kRestMax)
-        world_.failures.Report("liveness",
-                               absl::StrCat(found, ", a minute after all faults have ended"));
+        world_.failures.Report(
+            "liveness",
+            absl::StrCat(found, ", a minute after all faults have ended", DescribeNodes()));
     }
   }
 
@@ -162,6 +165,27 @@ class Churn {
     const auto is_current = [](const WatchClient& watcher) { return watcher.is_current(); };
     return std::all_of(watchers_.begin(), watchers_.end(), is_current) ? ""
                                                                        : "a watch is not current";
+  }
+
+  std::string DescribeNodes() const {
+    std::string text;
+    for (NodeHost* const host : hosts_) {
+      if (!host->is_up()) continue;
+      const node::ClusterView view = host->replica().cluster();
+      const gossip::Membership& own = *view.standing.membership;
+      absl::StrAppendFormat(
+          &text,
+          "\n  node %d, seat \"%s\": epoch %d, role %d, phase %d, floor %x, stable %x; %s; %s",
+          host->index(), view.epoch.name, own.epoch, static_cast<int>(view.epoch.role),
+          static_cast<int>(view.epoch.phase), own.floor.hlc,
+          host->replica().store().ledger().stable(), view.Check(gossip::Level::kAll).message(),
+          absl::StrJoin(view.epoch.problems, "; "));
+      for (const node::MemberState& member : view.members) {
+        const absl::Status& error = member.error.ok() ? member.repair_error : member.error;
+        if (!error.ok()) absl::StrAppend(&text, "\n    ", member.endpoint, ": ", error.message());
+      }
+    }
+    return text;
   }
 
   std::vector<RestingNode> Members() {

@@ -59,7 +59,10 @@ class ClientCall : public node::Host,
     // The checkers look at what a reply has brought as soon as it is handed over.
     if (is_in_reply_) return then(absl::OkStatus());
     host_.Soon(ActionOf([this, then = std::move(then)](const absl::Status& status) mutable {
-      for (const std::string& key : request_.reads) NoteAsked(key);
+      // A read that is made anew in another epoch has been asked for once.
+      for (size_t index = asked_.size(); index < request_.reads.size(); ++index) {
+        NoteAsked(request_.reads[index]);
+      }
       then(status);
     }));
   }

@@ -47,7 +47,7 @@ std::unique_ptr<storage::MemoryFileSystem> Restored(std::unique_ptr<storage::Mem
                    .path;
     SLIP_CHECK_OK(engine->Close());
   }
-  SLIP_CHECK_OK(disk->RenameDirectory(directory, "before"));
+  SLIP_CHECK_OK(disk->RenameDirectory(directory, absl::StrCat("before", rng.Below(UINT64_MAX))));
   node::MerkleEntryHasher another;
   SLIP_CHECK_OK(storage::RestoreSnapshot(disk.get(), snapshot, directory, &rng, host.Now(), another)
                     .status());

@@ -175,7 +175,7 @@ SimulationConfig DrawChurnConfig(base::Random& rng) {
   node.replica.storage.sync = storage::SyncPolicy::kAlways;
   node.replica.expired_grace =
       DurationBetween(absl::Milliseconds(50), absl::Milliseconds(800), rng);
-  if (rng.OneIn(2)) node.replica.non_voter_absence_max = absl::Seconds(1);
+  if (rng.OneIn(2)) node.replica.non_voter_absence_max = absl::Seconds(3);
   for (size_t index = 0; index < kMachineCount; ++index) {
     if (index == kFounderCount) node.replica.peers.clear();
     node.replica.name = absl::StrCat("name", index);

@@ -67,7 +67,7 @@ void WatchClient::OnAdmitted(const absl::Status& status) {
   }
   refusal_count_ = 0;
   if (!token_.has_value()) world_->Tell(&Checker::OnTokenDropped, endpoint_);
-  if (!token_.has_value() || starts_over_) world_->Tell(&Checker::OnWatchStartedOver, endpoint_);
+  if (!token_.has_value()) world_->Tell(&Checker::OnWatchStartedOver, endpoint_);
   world_->Tell(&Checker::OnWatchOpened, endpoint_, range_);
   const node::WatchOptions options{.range = range_,
                                    .token = token_,
@@ -95,6 +95,7 @@ void WatchClient::TakeTurn() {
 }
 
 void WatchClient::OnPage(const node::WatchPage& page) {
+  if (page.starts_over) world_->Tell(&Checker::OnWatchStartedOver, endpoint_);
   for (const auto& record : page.records) {
     host_->Record("event", endpoint_, record->version.hlc, record->key);
     world_->Tell(&Checker::OnWatched, endpoint_, *record);

@@ -10,12 +10,14 @@ _INCLUDED = [
     "//base:version",
     "//gossip",
     "//gossip/marks",
+    "//gossip/members",
     "//merkle",
     "//node/replica",
     "//node/service",
     "//node/service:field_error",
     "//node/store",
     "//node/store:marks_file",
+    "//node/store:members_file",
     "//storage:types",
     "//storage/engine",
     "//storage/format",
@@ -51,7 +53,7 @@ _mutated_source = rule(
     },
 )
 
-def mutant_test(name, source, right, wrong, breaks, first_seed = 1):
+def mutant_test(name, source, right, wrong, breaks, first_seed = 1, kind = "short"):
     """Links the simulator with a changed copy of a file, so the linker leaves the true one out.
 
     Args:
@@ -60,6 +62,7 @@ def mutant_test(name, source, right, wrong, breaks, first_seed = 1):
       wrong: what takes its place.
       breaks: the invariants, one of which the simulator must report.
       first_seed: where the search begins. Any will do; the one that the test prints saves time.
+      kind: of the runs: "short" or "churn".
     """
     folder, _, file = source.rpartition("/")
     _mutated_source(
@@ -74,7 +77,7 @@ def mutant_test(name, source, right, wrong, breaks, first_seed = 1):
     slipstream_cc_test(
         name = name,
         size = "medium",
-        args = [str(first_seed)] + ["'%s'" % invariant for invariant in breaks],
+        args = [kind, str(first_seed)] + ["'%s'" % invariant for invariant in breaks],
         copts = ["-w"],  # A fault leaves things unused.
         tags = ["sim"],
         deps = [":mutant_main"] + _INCLUDED,
