@@ -43,6 +43,67 @@ tests:
               summary: a gets no answer from b:7400
               runbook: docs/operating.md#slipstreampeerunreachable
 
+  - name: a voter that is away, and a non-voter that is cut off
+    interval: 1m
+    input_series:
+      - series: 'slipstream_non_voter{instance="a"}'
+        values: 0x20
+      - series: 'slipstream_peer_up{instance="a", peer="c:7400"}'
+        values: 0x20
+      - series: 'slipstream_peer_voter{instance="a", peer="c:7400"}'
+        values: 1x20
+      - series: 'slipstream_peer_up{instance="a", peer="b:7400"}'
+        values: 0x20
+      - series: 'slipstream_peer_voter{instance="a", peer="b:7400"}'
+        values: 0x20
+      - series: 'slipstream_peer_disagreement_seconds{instance="a", peer="b:7400"}'
+        values: 0+60x20
+      - series: 'slipstream_non_voter{instance="b"}'
+        values: 1x20
+      - series: 'slipstream_peer_up{instance="b", peer="a:7400"}'
+        values: 0x20
+      - series: 'slipstream_peer_voter{instance="b", peer="a:7400"}'
+        values: 1x20
+    alert_rule_test:
+      - alertname: SlipstreamPeerUnreachable
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a, peer: "c:7400"}
+            exp_annotations:
+              summary: a gets no answer from c:7400
+              runbook: docs/operating.md#slipstreampeerunreachable
+      - alertname: SlipstreamCopiesDiffer
+        eval_time: 20m
+
+  - name: keys that wait for a member beyond the grace, and a member for which none wait
+    interval: 1m
+    input_series:
+      - series: 'slipstream_floor_holder_away_seconds{instance="a", member="n3"}'
+        values: 0+60x90
+      # It answers, and fills.
+      - series: 'slipstream_floor_holder_away_seconds{instance="a", member="n4"}'
+        values: 0x90
+      - series: 'slipstream_collection_grace_seconds{instance="a"}'
+        values: 3600x90
+      - series: 'slipstream_collection_waiting_keys{instance="a"}'
+        values: 1204x90
+      - series: 'slipstream_floor_holder_away_seconds{instance="b", member="n3"}'
+        values: 0+60x90
+      - series: 'slipstream_collection_grace_seconds{instance="b"}'
+        values: 3600x90
+      - series: 'slipstream_collection_waiting_keys{instance="b"}'
+        values: 0x90
+    alert_rule_test:
+      - alertname: SlipstreamCollectionHeld
+        eval_time: 60m
+      - alertname: SlipstreamCollectionHeld
+        eval_time: 70m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a, member: n3}
+            exp_annotations:
+              summary: deleted keys on a wait for n3, last seen 1h 10m 0s ago
+              runbook: docs/operating.md#slipstreamcollectionheld
+
   - name: copies that do not come to agree
     interval: 1m
     input_series:
@@ -284,7 +345,7 @@ tests:
               summary: something is wrong with the certificate files of a
               runbook: docs/operating.md#slipstreamcertificatefileswrong
 
-  - name: a quorum that stays away, and one that is gone while the peers change
+  - name: a quorum that stays away, and one that is gone for a moment
     interval: 1m
     input_series:
       - series: 'slipstream_quorum_reachable{instance="a"}'
@@ -302,13 +363,19 @@ tests:
               summary: a refuses calls at level quorum
               runbook: docs/operating.md#slipstreamquorumunreachable
 
-  - name: a node that gets no vote, and one that catches up in ten minutes
+  - name: a node that gets no vote, one that catches up in ten minutes, and a non-voter
     interval: 1m
     input_series:
       - series: 'slipstream_voting{instance="a"}'
         values: 0x20
       - series: 'slipstream_voting{instance="b"}'
         values: 0x10 1x9
+      - series: 'slipstream_non_voter{instance="a"}'
+        values: 0x20
+      - series: 'slipstream_voting{instance="c"}'
+        values: 0x20
+      - series: 'slipstream_non_voter{instance="c"}'
+        values: 1x20
     alert_rule_test:
       - alertname: SlipstreamNotVoting
         eval_time: 10m

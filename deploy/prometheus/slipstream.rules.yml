@@ -12,8 +12,13 @@ groups:
           summary: "{{ $labels.instance }} does not answer Prometheus"
           runbook: docs/operating.md#slipstreamnodedown
 
+      # A non-voter may be away, and may miss the others. With "unless", the rule also holds for
+      # nodes of a version that tells no roles.
       - alert: SlipstreamPeerUnreachable
-        expr: slipstream_peer_up == 0
+        expr: >-
+          slipstream_peer_up == 0
+          unless slipstream_peer_voter == 0
+          unless ignoring(peer) slipstream_non_voter == 1
         for: 2m
         labels:
           severity: warning
@@ -32,13 +37,25 @@ groups:
 
       # A new node needs time to catch up.
       - alert: SlipstreamNotVoting
-        expr: slipstream_voting == 0
+        expr: slipstream_voting == 0 unless slipstream_non_voter == 1
         for: 15m
         labels:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} counts for no quorum"
           runbook: docs/operating.md#slipstreamnotvoting
+
+      - alert: SlipstreamCollectionHeld
+        expr: >-
+          slipstream_floor_holder_away_seconds
+          > ignoring(member) group_left() slipstream_collection_grace_seconds
+          and ignoring(member) slipstream_collection_waiting_keys > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "deleted keys on {{ $labels.instance }} wait for {{ $labels.member }}, last seen {{ $value | humanizeDuration }} ago"
+          runbook: docs/operating.md#slipstreamcollectionheld
 
       # A fault before the first scrape shows as no increase.
       - alert: SlipstreamAuditFault

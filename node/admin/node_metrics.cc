@@ -14,14 +14,19 @@
 #include "absl/types/optional.h"
 #include "base/duration_histogram.h"
 #include "base/program_version.h"
+#include "gossip/contact.h"
 #include "merkle/tree.h"
 #include "node/admin/readiness.h"
+#include "node/replica/cluster_view.h"
+#include "node/replica/epoch_view.h"
 #include "node/replica/replica.h"
+#include "node/report/epoch_status.h"
 #include "node/service/call_metrics.h"
 #include "node/service/method.h"
 #include "node/store/key_totals.h"
 #include "node/threads/real_clock.h"
 #include "node/tls/credentials.h"
+#include "slipstream/v1/admin.pb.h"
 #include "storage/engine.h"
 #include "storage/engine_stats.h"
 
@@ -154,13 +159,18 @@ void AddPeerGauge(const std::vector<MemberState>& members, absl::string_view nam
   }
 }
 
-void AddPeerMetrics(const Replica& replica, MetricsText& text) {
-  const std::vector<MemberState> members = replica.cluster().members;
+void AddPeerMetrics(const std::vector<MemberState>& members, MetricsText& text) {
   const absl::Time now = WallNow();
   const auto always = [](double value) { return absl::make_optional(value); };
   AddPeerGauge(
       members, "slipstream_peer_up", "1 if the peer answers this node.",
       [&](const MemberState& member) { return always(member.reachable ? 1 : 0); }, text);
+  AddPeerGauge(
+      members, "slipstream_peer_voter", "1 if the peer is a voter.",
+      [&](const MemberState& member) {
+        return always(member.role == gossip::MemberRole::kVoter ? 1 : 0);
+      },
+      text);
   AddPeerGauge(
       members, "slipstream_peer_last_agreement_timestamp_seconds",
       "When the two copies were last known to agree, since 1970.",
@@ -224,9 +234,40 @@ void AddTrafficMetrics(const WireBytes& bytes, MetricsText& text) {
   text.Add(bytes.response, {{"direction", "received"}});
 }
 
-void AddMarkMetrics(Replica& replica, MetricsText& text) {
-  text.AddGauge("slipstream_voting", "1 if the node counts for a level.",
-                replica.VoteProblem().empty() ? 1 : 0);
+void AddEpochMetrics(const EpochView& epoch, MetricsText& text) {
+  text.AddGauge("slipstream_epoch", "The number of the node's epoch; 0: it has none yet.",
+                epoch.number);
+  text.AddGauge("slipstream_voters", "The voters of that epoch.", epoch.voter_count);
+  text.AddGauge("slipstream_ready_voters", "Those of them that the node knows to be ready in it.",
+                epoch.ready_voter_count);
+  text.AddGauge("slipstream_non_voter", "1 if the node is a member that is meant to have no vote.",
+                epoch.role == gossip::MemberRole::kNonVoter ? 1 : 0);
+  text.AddGauge("slipstream_stale", "1 while the node is stale, and makes a full repair.",
+                epoch.phase == MemberPhase::kStale ? 1 : 0);
+}
+
+void AddCollectionMetrics(const v1::CollectionStatus& collection, MetricsText& text) {
+  text.BeginGauge("slipstream_floor_timestamp_seconds",
+                  "Up to when deleted and expired keys are forgotten, since 1970.");
+  if (collection.floor_ms() != 0) text.Add(absl::Milliseconds(collection.floor_ms()));
+  text.AddGauge("slipstream_collection_waiting_keys",
+                "Deleted and expired keys that are still remembered, about.",
+                collection.waiting_key_count());
+  text.AddGauge("slipstream_collection_waiting_bytes",
+                "What they take in memory and in the log, about.", collection.waiting_bytes());
+  text.AddGauge("slipstream_collection_grace_seconds", "For how long they wait in any case.",
+                absl::Milliseconds(collection.grace_ms()));
+  text.BeginGauge("slipstream_floor_holder_away_seconds",
+                  "For how long a member that holds the floor has been away; 0: it is not ready.");
+  for (const v1::CollectionStatus::Holder& holder : collection.holders()) {
+    text.Add(absl::Milliseconds(holder.away_ms()), {{"member", holder.name()}});
+  }
+}
+
+void AddMarkMetrics(Replica& replica, const ClusterView& cluster, MetricsText& text) {
+  // A node that waits to join has no members yet, and would count itself.
+  const bool votes = cluster.voters.has_self && cluster.epoch.role == gossip::MemberRole::kVoter;
+  text.AddGauge("slipstream_voting", "1 if the node counts for a level.", votes ? 1 : 0);
   text.AddGauge("slipstream_quorum_reachable", "1 if the node takes calls at level quorum.",
                 replica.CheckLevel(gossip::Level::kQuorum).ok() ? 1 : 0);
   text.AddCounter("slipstream_audit_faults_total",
@@ -299,12 +340,15 @@ void AddNodeMetrics(const WatchedNode& node, MetricsText& text) {
   const Serving& serving = *node.serving;
   Replica& replica = *serving.replica;
   const storage::EngineStats stats = replica.engine().stats();
+  const ClusterView cluster = replica.cluster();
   AddStateMetrics(node, text);
   AddCertificateMetrics(node.security, text);
-  AddPeerMetrics(replica, text);
+  AddPeerMetrics(cluster.members, text);
   AddRepairMetrics(replica, text);
   AddTrafficMetrics(serving.peers->bytes(), text);
-  AddMarkMetrics(replica, text);
+  AddMarkMetrics(replica, cluster, text);
+  AddEpochMetrics(cluster.epoch, text);
+  AddCollectionMetrics(ReportCollection(replica, cluster.epoch, stats), text);
   AddCallMetrics(*serving.metrics, text);
   AddLoadMetrics(node, text);
   AddKeyMetrics(replica, stats, text);

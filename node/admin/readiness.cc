@@ -17,6 +17,7 @@ constexpr absl::string_view kEngine = "engine";
 constexpr absl::string_view kClock = "clock";
 constexpr absl::string_view kTls = "tls";
 constexpr absl::string_view kPeers = "peers";
+constexpr absl::string_view kMember = "member";
 constexpr absl::string_view kLeaving = "leaving";
 
 ReadinessCheck CheckEngine(const WatchedNode& node) {
@@ -45,6 +46,13 @@ ReadinessCheck CheckPeers(const Replica& replica) {
   return {kPeers, true, "it has caught up with those that it reached at its start"};
 }
 
+// A node that has yet to be added passes: a rollout that would add it waits for its readiness.
+ReadinessCheck CheckMember(const Replica& replica) {
+  const absl::Status removal = replica.cluster().removal;
+  if (!removal.ok()) return {kMember, false, std::string(removal.message())};
+  return {kMember, true, "it was not removed"};
+}
+
 ReadinessCheck CheckTls(const TransportSecurity& security) {
   const absl::Status own = security.credentials()->CheckOwn(WallNow());
   const std::string problem = security.DirectoryProblem();
@@ -60,11 +68,10 @@ std::vector<ReadinessCheck> CheckStartingNode() {
 }
 
 std::vector<ReadinessCheck> CheckServingNode(const WatchedNode& node) {
-  std::vector<ReadinessCheck> checks = {{kLog, true, "it was read"},
-                                        CheckEngine(node),
-                                        CheckClock(*node.serving->replica),
-                                        CheckPeers(*node.serving->replica),
-                                        {kLeaving, true, "the node stays"}};
+  std::vector<ReadinessCheck> checks = {
+      {kLog, true, "it was read"},         CheckEngine(node),
+      CheckClock(*node.serving->replica),  CheckPeers(*node.serving->replica),
+      CheckMember(*node.serving->replica), {kLeaving, true, "the node stays"}};
   if (node.security != nullptr) checks.push_back(CheckTls(*node.security));
   return checks;
 }

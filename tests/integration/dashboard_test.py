@@ -102,6 +102,11 @@ class DashboardTest(harness.TestCase):
     self.assert_shows(node("a", peers={"b": None}) + never,
                       {"Nodes not ready": 1, "Longest disagreement": since_start})
 
+  def test_a_member_that_holds_the_floor_is_shown_once_with_its_longest_absence(self):
+    away = [{"series": f'slipstream_floor_holder_away_seconds{{instance="{name}",member="c"}}',
+             "values": f"{seconds}+0x{MINUTES}"} for name, seconds in (("a", 600), ("b", 60))]
+    self.assert_shows(away, {"Members that hold the floor": 600})
+
   def test_nodes_that_answer_and_do_not_serve_are_counted(self):
     self.assert_shows(node("a") + node("b", ready=0) + node("c", ready=None),
                       {"Nodes not ready": 2})

@@ -125,6 +125,92 @@ class MetricsTest(harness.TestCase):
                        harness.CONVERGE_SECONDS_MAX, "the peer is missed")
 
 
+class EpochTest(harness.TestCase):
+  """What the admin port says while members come and go."""
+
+  FLAGS = ("--gossip-interval=100ms", "--expired-grace=1s", ADMIN)
+
+  def setUp(self):
+    super().setUp()
+    self.nodes = self.cluster(3, flags=self.FLAGS)
+    for node in self.nodes:
+      self.await_metrics(node, slipstream_ready_voters=3, slipstream_voting=1)
+
+  def await_metrics(self, node: harness.Daemon, **values: float):
+    harness.wait_until(lambda: values.items() <= metrics(node).items(), harness.VOTE_SECONDS_MAX,
+                       f"{node.name} shows {values}")
+
+  def do(self, *command: str):
+    result = slipctl(*command, "--timeout=30s", endpoint=self.nodes[0].endpoint)
+    self.assertEqual(result.code, 0, result)
+
+  def test_tells_who_holds_the_floor_until_it_is_removed(self):
+    node = self.nodes[0]
+    away = 'slipstream_floor_holder_away_seconds{member="n3"}'
+    self.nodes[2].kill()
+    deleted_after = int(time.time())
+    self.do("delete", "key")
+    harness.wait_until(lambda: metrics(node).get(away, 0) > 2, harness.CONVERGE_SECONDS_MAX,
+                       "n3 has been away for two graces")
+    held = metrics(node)
+    self.assertEqual([held[f"slipstream_{name}"] for name in (
+        "voters", "ready_voters", "collection_waiting_keys", "collection_grace_seconds", "stale")],
+                     [3, 2, 1, 1, 0])
+    self.assertGreater(held["slipstream_collection_waiting_bytes"], 0)
+    self.assertNotIn("slipstream_floor_timestamp_seconds", held)
+
+    self.do("member", "remove", "n3", "--yes")
+    self.await_metrics(node, slipstream_voters=2, slipstream_collection_waiting_keys=0)
+    released = metrics(node)
+    self.assertGreater(released["slipstream_epoch"], held["slipstream_epoch"])
+    self.assertTrue(deleted_after <= released["slipstream_floor_timestamp_seconds"] <= time.time())
+    self.assertNotIn(away, released)
+
+  def test_tells_a_non_voter_from_a_voter(self):
+    node, voter = self.nodes[:2]
+    edge = self.daemon("edge", flags=(*self.FLAGS, "--non-voter", f"--join={node.endpoint}"))
+    self.await_metrics(edge.start(), slipstream_non_voter=1, slipstream_voting=0,
+                       slipstream_ready=1, slipstream_voters=3)
+    self.await_metrics(node, slipstream_non_voter=0, **{
+        f'slipstream_peer_voter{{peer="{voter.endpoint}"}}': 1,
+        f'slipstream_peer_voter{{peer="{edge.endpoint}"}}': 0})
+
+  def test_an_old_disk_is_stale_until_it_is_repaired(self):
+    node, other, returning = self.nodes
+    self.do("put", "key", "value", "--level=all")
+    returning.stop()
+    shutil.copytree(returning.directory, self.path("old"))
+    returning.start()
+    self.do("delete", "key")
+    for each in self.nodes:
+      harness.wait_until(lambda each=each: "slipstream_floor_timestamp_seconds" in metrics(each),
+                         harness.VOTE_SECONDS_MAX, "the delete is collected")
+    returning.stop()
+    # With the floor that it has heard, and nobody to repair from, it stays stale.
+    shutil.copy(f"{returning.directory}/floor", self.path("old"))
+    shutil.rmtree(returning.directory)
+    shutil.move(self.path("old"), returning.directory)
+    node.stop()
+    other.stop()
+    self.await_metrics(returning.start(), slipstream_stale=1, slipstream_voting=0)
+    refused = ask(returning, "/v1/kv/key?level=quorum")
+    self.assertEqual((refused.status, refused.headers["Slipstream-Reason"]), (503, "NODE_STALE"))
+    node.start()
+    other.start()
+    self.await_metrics(returning, slipstream_stale=0, slipstream_voting=1)
+
+  def test_a_removed_node_is_not_ready_and_sends_clients_elsewhere(self):
+    removed = self.nodes[2]
+    self.await_metrics(removed, slipstream_ready=1)
+    self.do("member", "remove", "n3", "--yes")
+    self.await_metrics(removed, slipstream_ready=0, slipstream_voting=0)
+    readiness = ask(removed, "/readyz")
+    self.assertEqual(readiness.status, 503)
+    self.assertRegex(readiness.text, "FAIL +member +this node was removed")
+    refused = ask(removed, "/v1/kv/key")
+    self.assertEqual((refused.status, refused.headers["Slipstream-Reason"]), (503, "NOT_A_MEMBER"))
+
+
 class QueriesTest(harness.TestCase):
   """The alerts and the dashboard, against what a node gives."""
 
