@@ -16,13 +16,18 @@
 #include "absl/types/optional.h"
 #include "base/duration_histogram.h"
 #include "base/program_version.h"
+#include "gossip/contact.h"
 #include "merkle/tree.h"
 #include "nlohmann/json.hpp"
+#include "node/replica/cluster_view.h"
+#include "node/replica/epoch_view.h"
+#include "node/report/epoch_status.h"
 #include "node/rpc/own_address.h"
 #include "node/service/call_metrics.h"
 #include "node/service/method.h"
 #include "node/store/key_totals.h"
 #include "node/threads/real_clock.h"
+#include "slipstream/v1/admin.pb.h"
 #include "storage/engine.h"
 #include "storage/engine_stats.h"
 
@@ -45,6 +50,45 @@ Json RepairJson(const ShardRepair& repair) {
           {"ended_ms_ago", MillisecondsSince(repair.ended_at, SteadyNow())}};
 }
 
+const char* RoleName(gossip::MemberRole role) {
+  if (!gossip::IsSeated(role)) return "outside";
+  if (role == gossip::MemberRole::kVoter) return "voter";
+  return role == gossip::MemberRole::kJoining ? "joining" : "non-voter";
+}
+
+const char* PhaseName(MemberPhase phase) {
+  switch (phase) {
+    case MemberPhase::kReady:
+      return "ready";
+    case MemberPhase::kTransferring:
+      return "transferring";
+    case MemberPhase::kRecovering:
+      return "recovering";
+    case MemberPhase::kStale:
+      return "stale";
+    case MemberPhase::kOld:
+      return "old";
+    case MemberPhase::kUnknown:
+      break;
+  }
+  return "unknown";
+}
+
+Json SeatJson(gossip::MemberRole role, MemberPhase phase) {
+  return {{"role", RoleName(role)}, {"phase", PhaseName(phase)}};
+}
+
+Json CollectionJson(const v1::CollectionStatus& collection) {
+  Json holders = Json::array();
+  for (const v1::CollectionStatus::Holder& holder : collection.holders()) {
+    holders.push_back({{"name", holder.name()},
+                       {"away_ms", holder.has_away_ms() ? Json(holder.away_ms()) : Json()}});
+  }
+  return {{"waiting_count", collection.waiting_key_count()},
+          {"grace_ms", collection.grace_ms()},
+          {"holders", holders}};
+}
+
 Json MemberJson(const Survey::Member& member) {
   const MemberState& state = member.state;
   const absl::optional<NodeSummary>& summary = state.summary;
@@ -52,7 +96,8 @@ Json MemberJson(const Survey::Member& member) {
   std::string shards;
   for (const ShardState shard : member.shards) shards.push_back(static_cast<char>(shard));
   return {{"endpoint", state.endpoint},
-          {"name", summary.has_value() ? summary->name : ""},
+          {"name", summary.has_value() ? summary->name : state.member_name},
+          {"seat", SeatJson(state.role, state.phase)},
           {"reachable", state.reachable},
           {"settling", summary.has_value() && summary->settling},
           {"key_count", summary.has_value() ? Json(summary->found_count()) : Json()},
@@ -68,7 +113,8 @@ Json MemberJson(const Survey::Member& member) {
           {"repair", RepairJson(member.repair)}};
 }
 
-std::vector<std::string> Problems(Replica& replica, const Maintenance& maintenance,
+std::vector<std::string> Problems(Replica& replica, const ClusterView& cluster,
+                                  const Maintenance& maintenance,
                                   const storage::EngineStats& stats) {
   std::vector<std::string> problems;
   if (const absl::Status engine = replica.engine().status(); !engine.ok()) {
@@ -83,9 +129,13 @@ std::vector<std::string> Problems(Replica& replica, const Maintenance& maintenan
   if (stats.damaged_key_count > 0) {
     problems.push_back(absl::StrCat("Damaged keys, not healed yet: ", stats.damaged_key_count));
   }
-  for (const auto& newcomer : replica.cluster().newcomers) {
-    problems.push_back(absl::StrCat(newcomer.name, " (", newcomer.endpoint,
-                                    ") calls this node but is not among its peers: add it there."));
+  for (const std::string& problem : cluster.epoch.problems) {
+    problems.push_back(absl::StrCat("Check the members: ", problem));
+  }
+  for (const Newcomer& newcomer : cluster.newcomers) {
+    problems.push_back(absl::StrCat(
+        newcomer.name, " calls this node but is not a member: stop it, or run `slipctl member add ",
+        newcomer.endpoint, "`."));
   }
   return problems;
 }
@@ -146,30 +196,36 @@ std::string StateOfServingNode(const Serving& serving, const Maintenance& mainte
   const storage::EngineStats stats = replica.engine().stats();
   const KeyTotals keys = TotalsOf(replica.store(), stats);
   const RepairStats repair = replica.repair_stats();
+  const ClusterView cluster = replica.cluster();
   Json members = Json::array();
   for (const Survey::Member& member : survey.members) {
+    // What --peers names beside the members is among the problems.
+    if (!gossip::IsSeated(member.state.role)) continue;
     // The replica knows its own address among the peers only once it has called it.
     if (member.state.endpoint != serving.listen_address) members.push_back(MemberJson(member));
   }
-  const Json state = {{"phase", "serving"},
-                      {"name", replica.options().name},
-                      {"cluster", replica.caller().cluster_name},
-                      {"endpoint", OwnAddress(serving)},
-                      {"version", std::string(base::kProgramVersion)},
-                      {"uptime_ms", absl::ToInt64Milliseconds(SteadyNow() - serving.started_at)},
-                      {"key_count", keys.found_count()},
-                      {"expired_count", keys.expired_count},
-                      {"settling", survey.settling},
-                      {"problems", Problems(replica, maintenance, stats)},
-                      {"members", members},
-                      {"sessions",
-                       {{"ok_count", repair.repair_count},
-                        {"failed_count", repair.failed_repair_count},
-                        {"received_count", repair.received_record_count},
-                        {"sent_count", repair.sent_record_count}}},
-                      {"traffic", TrafficJson(serving, repair)},
-                      {"memory", MemoryJson(replica, stats)},
-                      {"disk", DiskJson(serving.data_directory, stats)}};
+  const Json state = {
+      {"phase", "serving"},
+      {"name", replica.options().name},
+      {"cluster", replica.caller().cluster_name},
+      {"endpoint", OwnAddress(serving)},
+      {"version", std::string(base::kProgramVersion)},
+      {"uptime_ms", absl::ToInt64Milliseconds(SteadyNow() - serving.started_at)},
+      {"key_count", keys.found_count()},
+      {"expired_count", keys.expired_count},
+      {"settling", survey.settling},
+      {"problems", Problems(replica, cluster, maintenance, stats)},
+      {"seat", SeatJson(cluster.epoch.role, cluster.epoch.phase)},
+      {"collection", CollectionJson(ReportCollection(replica, cluster.epoch, stats))},
+      {"members", members},
+      {"sessions",
+       {{"ok_count", repair.repair_count},
+        {"failed_count", repair.failed_repair_count},
+        {"received_count", repair.received_record_count},
+        {"sent_count", repair.sent_record_count}}},
+      {"traffic", TrafficJson(serving, repair)},
+      {"memory", MemoryJson(replica, stats)},
+      {"disk", DiskJson(serving.data_directory, stats)}};
   // Names and errors of others may be any bytes.
   return state.dump(-1, ' ', false, Json::error_handler_t::replace);
 }

@@ -2,9 +2,10 @@
 import type { VNode } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { LatencyChart, OperationsChart } from "./charts";
+import { floorLines } from "./floor";
 import type { Sample } from "./history";
 import { Members } from "./members";
-import { Sign } from "./parts";
+import { Notice, Sign } from "./parts";
 import { Repairs } from "./repairs";
 import { DiskUse, MemoryUse } from "./resources";
 import { ShardMap } from "./shard_map";
@@ -71,11 +72,9 @@ export function App(): VNode {
           </div>
         </section>
         {node?.problems.map((problem) => (
-          <p key={problem} class="banner bad">
-            <Sign tone="bad" />
-            {problem}
-          </p>
+          <Notice key={problem} tone="bad" text={problem} />
         ))}
+        {node && floorLines(node.collection).map((line) => <Notice key={line.text} {...line} />)}
         {node && <Cards node={node} history={history} />}
       </main>
     </>

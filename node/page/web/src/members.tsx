@@ -1,7 +1,7 @@
 // Who is there, and how each copy stands to this node's.
 import type { VNode } from "preact";
 import { Card, Sign } from "./parts";
-import type { Member, Serving } from "./state";
+import type { Member, Seat, Serving } from "./state";
 import { type Standing, standingOf, type Tone } from "./verdict";
 import { ago, counted, nameOf, whole } from "./words";
 
@@ -13,6 +13,19 @@ const STANDINGS: Record<Standing, [Tone, string]> = {
   differs: ["warning", "Differs"],
   down: ["bad", "Unreachable"],
 };
+
+const NOT_READY: Partial<Record<Seat["phase"], string>> = {
+  transferring: "not ready: copying",
+  recovering: "not ready: recovering",
+  stale: "not ready: stale",
+  old: "not ready: earlier version",
+};
+
+/** Shows nothing of a ready voter. */
+function SeatNote({ seat }: { seat: Seat }): VNode | null {
+  const words = [seat.role !== "voter" && seat.role, NOT_READY[seat.phase]].filter(Boolean);
+  return words.length > 0 ? <small>{words.join(", ")}</small> : null;
+}
 
 function lastNews(member: Member): string {
   if (!member.reachable) {
@@ -38,7 +51,8 @@ function Rows({ member, standing }: { member: Member; standing: Standing }): VNo
     <tbody>
       <tr>
         <th scope="row">
-          {nameOf(member)} {member.name && <small>{member.endpoint}</small>}
+          {nameOf(member)} {member.name && <small>{member.endpoint}</small>}{" "}
+          <SeatNote seat={member.seat} />
         </th>
         <td>
           <span class="standing">
@@ -75,7 +89,7 @@ export function Members({ node }: { node: Serving }): VNode {
         <tbody>
           <tr>
             <th scope="row">
-              {node.name} <small>{node.endpoint}</small>
+              {node.name} <small>{node.endpoint}</small> <SeatNote seat={node.seat} />
             </th>
             <td>This node</td>
             <td class="number">{whole(node.key_count)}</td>

@@ -28,6 +28,19 @@ export function Sign({ tone }: { tone: Tone }): VNode {
   );
 }
 
+/** A line below the verdict. What stands between backticks is shown as a command. */
+export function Notice({ tone, text }: { tone: Tone; text: string }): VNode {
+  const parts = text
+    .split("`")
+    .map((part, index) => (index % 2 ? <code key={part}>{part}</code> : part));
+  return (
+    <p class={`banner ${tone}`}>
+      <Sign tone={tone} />
+      <span>{parts}</span>
+    </p>
+  );
+}
+
 /** Draws what the text beside it says. */
 export function Bar({ share, tone }: { share: number; tone: Tone }): VNode {
   return (

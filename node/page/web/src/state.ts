@@ -16,6 +16,8 @@ export interface Serving {
   settling: boolean;
   /** What is wrong with the node itself, in words. */
   problems: string[];
+  seat: Seat;
+  collection: Collection;
   /** The others. */
   members: Member[];
   /** Repairs that this node has begun, and the records that they moved. */
@@ -25,9 +27,25 @@ export interface Serving {
   disk: Disk;
 }
 
+/** A node's place in the epoch. */
+export interface Seat {
+  role: "voter" | "non-voter" | "joining" | "outside";
+  /** Unknown without an epoch, and of a member that does not answer. */
+  phase: "unknown" | "ready" | "transferring" | "recovering" | "stale" | "old";
+}
+
+export interface Collection {
+  /** Deleted and expired keys that are still remembered. */
+  waiting_count: number;
+  grace_ms: number;
+  /** The members that hold the floor. One that is not away answers, but is not ready. */
+  holders: { name: string; away_ms: number | null }[];
+}
+
 export interface Member {
   endpoint: string;
   name: string;
+  seat: Seat;
   reachable: boolean;
   settling: boolean;
   key_count: number | null;

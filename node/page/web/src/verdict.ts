@@ -49,7 +49,9 @@ function downVerdict(down: Member[], differing: Member[]): Verdict {
   if (differing.length > 0) detail += ` This node also differs from ${namesOf(differing)}.`;
   const differ = count > 0 || differing.length > 0;
   const headline = `${differ ? "The copies differ: " : ""}${namesOf(down)} ${is} unreachable`;
-  return { tone: "bad", headline, detail };
+  // Non-voters are expected to be away at times.
+  const lacksVoter = down.some((member) => member.seat.role !== "non-voter");
+  return { tone: lacksVoter ? "bad" : "warning", headline, detail };
 }
 
 function differingVerdict(differing: Member[]): Verdict {
@@ -74,10 +76,17 @@ function neutral(headline: string, detail: string): Verdict {
 
 function servingVerdict(node: Serving): Verdict {
   const keys = counted(node.key_count, "key");
+  if (node.seat.role === "outside") {
+    return {
+      tone: "bad",
+      headline: "This node is not a member",
+      detail: "It was removed from its cluster, or has yet to be added.",
+    };
+  }
   if (node.members.length === 0) {
     return neutral(
       "This node holds the only copy",
-      `It has ${keys} and no peers. Name other nodes in --peers to replicate.`,
+      `It has ${keys} and no peers. Add other nodes as members to replicate.`,
     );
   }
   const standings = node.members.map((member) => standingOf(member, node));

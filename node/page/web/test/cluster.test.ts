@@ -70,6 +70,21 @@ test("the map shows where a member that answers has other keys", async ({ page, 
   await expect(card(page, "Verdict")).toContainText("This node differs from n2");
 });
 
+test("says who holds the floor, until that member is removed", async ({ page, cluster }) => {
+  const [n1, , n3] = await cluster("n1", "n2", "n3");
+  await expect
+    .poll(async () => (await (await page.request.get(`${n1.url}page.json`)).json()).members)
+    .toMatchObject(Array(2).fill({ seat: { phase: "ready" } }));
+  await n3.stop();
+  await n1.slipctl("delete key");
+  await page.goto(n1.url);
+  await expect(page.getByRole("main")).toContainText("1 deleted key waits for n3, last seen");
+  await expect(page.getByRole("code")).toHaveText("slipctl member remove n3");
+  await n1.slipctl("member remove n3 --yes");
+  await expect(card(page, "Verdict")).toContainText("Both copies agree");
+  await expect(page.getByRole("main")).not.toContainText("waits for");
+});
+
 test("constant writes are charted, and raise no alarm", async ({ page, cluster }) => {
   const [n1, n2] = await cluster("n1", "n2");
   await page.goto(n1.url);

@@ -37,7 +37,7 @@ export class Daemon {
 
   constructor(
     private readonly name: string,
-    private readonly directory: string,
+    readonly directory: string,
     readonly endpoint: string,
     private readonly admin: string,
   ) {}
@@ -72,18 +72,27 @@ export class Daemon {
     if (this.process?.kill(signal)) await once(this.process, "exit");
   }
 
-  async put(keys: string[]): Promise<void> {
-    const done = promisify(execFile)(join(BINARIES, "cli/slipctl"), ["import", "--timeout=30s"], {
+  /** Throws unless the command succeeds. */
+  async slipctl(command: string, input = ""): Promise<void> {
+    const words = [...command.split(" "), "--timeout=30s"];
+    const done = promisify(execFile)(join(BINARIES, "cli/slipctl"), words, {
       env: { SLIPCTL_ENDPOINT: this.endpoint },
     });
-    done.child.stdin?.end(keys.map((key) => `${key}\tsecret\n`).join(""));
+    done.child.stdin?.end(input || undefined);
     await done;
+  }
+
+  put(keys: string[]): Promise<void> {
+    return this.slipctl("import", keys.map((key) => `${key}\tsecret\n`).join(""));
   }
 }
 
 /** Starts all anew, so that `first` reaches `others` but gets nothing that is written to them. */
 export async function withoutRepair(first: Daemon, others: Daemon[]): Promise<void> {
   await Promise.all([first, ...others].map((daemon) => daemon.stop()));
+  // In an epoch the others would call `first`, whatever their lists say.
+  for (const daemon of [first, ...others])
+    rmSync(join(daemon.directory, "members"), { force: true });
   for (const other of others) other.peers = [other];
   await Promise.all(others.map((other) => other.start()));
   first.gossipInterval = "1h";

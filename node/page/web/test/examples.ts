@@ -10,6 +10,7 @@ export function member(number: number, changes: Partial<Member> = {}): Member {
   return {
     endpoint: `db${number}.example:7100`,
     name: `n${number}`,
+    seat: { role: "voter", phase: "ready" },
     reachable: true,
     settling: false,
     key_count: 4_812_305,
@@ -44,6 +45,8 @@ export function node(changes: Partial<Serving> = {}, seconds = 0): Serving {
     expired_count: 0,
     settling: false,
     problems: [],
+    seat: { role: "voter", phase: "ready" },
+    collection: { waiting_count: 0, grace_ms: 3_600_000, holders: [] },
     members: [member(2), member(3)],
     sessions: { ok_count: 214, failed_count: 1, received_count: 1930, sent_count: 88_412 },
     traffic: {

@@ -41,13 +41,18 @@ test("is accessible and fits 320 pixels when all goes wrong", async ({ page, clu
     ...repairing(),
     member(4, { name: "long".repeat(16), reachable: false, error: "refused", shards: shards("?") }),
     member(5, { shards: shards("=x"), repair_error: "no space" }),
-    member(6, { held_back_count: 2 }),
+    member(6, { held_back_count: 2, seat: { role: "non-voter", phase: "stale" } }),
     member(7, { comparison_error: "busy" }),
   ];
   const disk = { ...node().disk, free_bytes: 0 };
-  await show(page, n1.url, [node({ members, disk, problems: ["The disk is full"] })]);
+  const holders = [{ name: "long".repeat(16), away_ms: 2000 }];
+  const collection = { waiting_count: 7, grace_ms: 1000, holders };
+  await show(page, n1.url, [node({ members, disk, collection, problems: ["The disk is full"] })]);
   await expect(page.getByRole("main")).toContainText(
-    /The disk is full.*refused.*no space.*2 records dated.*busy.*Nearly full/,
+    /The disk is full.*7 deleted keys.*refused.*no space.*2 records dated.*busy.*Nearly full/,
+  );
+  await expect(page.getByRole("rowheader", { name: "n6" })).toContainText(
+    "non-voter, not ready: stale",
   );
   for (const [colorScheme, width] of [
     ["light", 1200],

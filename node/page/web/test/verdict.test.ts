@@ -29,6 +29,8 @@ const CASES: [State, Tone, RegExp][] = [
   [third({ reachable: false }), "bad", /^n3 is unreachable. Nothing has changed/],
   [third({ reachable: false, shards: shards("x") }), "bad", /differ: n3 is unreachable. 1 of/],
   [third({ reachable: false, shards: unknown, name: "" }), "bad", /^db3.*cannot tell/],
+  [third({ reachable: false, seat: { role: "non-voter", phase: "unknown" } }), "warning", /^n3 is/],
+  [node({ members: [], seat: { role: "outside", phase: "unknown" } }), "bad", /not a member/],
 ];
 
 for (const [state, tone, words] of CASES) {
