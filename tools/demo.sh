@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # demo.sh [--keep] [--binaries DIR] [--many-keys N]: three nodes on this machine; one is killed,
-# falls behind, comes back and catches up. It loses its disk under load, and no write is lost.
-# Then one node holds N keys (a million) in little memory.
+# falls behind, comes back and catches up. Under load it loses its disk, a member is added and one
+# is removed, and no write is lost. Then one node holds N keys (a million) in little memory.
 # Sets up and builds first, unless --binaries names where node/slipstreamd and cli/slipctl are.
 # --keep leaves the three nodes running and prints what to type.
 set -euo pipefail
@@ -12,7 +12,7 @@ readonly start_seconds_max=30
 readonly start_attempts_max=10
 # While a node is away: 500 keys differ in the end.
 readonly written_keys=200 changed_keys=200 deleted_keys=100
-# What each client writes at least: before a disk is lost, without it, and with a new one.
+# What each client writes at least: before and after each thing that happens to the cluster.
 readonly orders_per_step=10
 readonly wait_seconds_max=90
 
@@ -66,9 +66,10 @@ while [[ $# -gt 0 ]]; do
   shift
 done
 
-# What is running, by node number; empty for a node that is not. The fourth is alone.
-pids=("" "" "" "")
-ports=(0 0 0 0)
+# What is running, by node number; empty for a node that is not. The fifth is alone.
+pids=("" "" "" "" "")
+ports=(0 0 0 0 0)
+member_flags=(--gossip-interval=200ms --write-level=quorum)
 client_pids=()
 work=$(mktemp -d "${TMPDIR:-/tmp}/slipstream-demo.XXXXXX")
 
@@ -93,7 +94,7 @@ clean_up() {
     exit 0
   fi
   stop_clients
-  for i in 0 1 2 3; do stop_node "$i" TERM; done
+  for i in "${!pids[@]}"; do stop_node "$i" TERM; done
   rm -rf "$work"
   exit "$status"
 }
@@ -115,7 +116,7 @@ choose_ports() {
   read -r first_ephemeral _ </proc/sys/net/ipv4/ip_local_port_range
   [[ $first_ephemeral -gt 20000 ]] || first_ephemeral=20000
   local base=$((10000 + RANDOM % (first_ephemeral - 10003)))
-  ports=("$base" $((base + 1)) $((base + 2)) 0)
+  ports=("$base" $((base + 1)) $((base + 2)) 0 0)
   peers="127.0.0.1:${ports[0]},127.0.0.1:${ports[1]},127.0.0.1:${ports[2]}"
 }
 
@@ -136,7 +137,12 @@ start_node() {
 }
 
 start_member() {
-  start_node "$1" --peers="$peers" --gossip-interval=200ms --write-level=quorum
+  start_node "$1" --peers="$peers" "${member_flags[@]}"
+}
+
+# Prints where the node named $1 listens.
+address_of() {
+  sed -n 's/.*listening on \([0-9.:]*\).*/\1/p' "$work/$1.ready"
 }
 
 start_cluster() {
@@ -167,14 +173,27 @@ write_input() {
   fi
 }
 
-# Puts new keys through the node named $1 until stop_clients; prints those that were acknowledged.
+# Puts new keys through the node named $1 until stop_clients; prints those that were acknowledged,
+# and notes the errors of the others in the file `failures`.
 write_orders() {
-  local number=0
+  local number
+  number=$(tail -n 1 "$1.orders" | sed 's/.* //')
   while [[ -e $work/writing ]]; do
     number=$((number + 1))
-    if slipctl put "order:$1:$number" "paid $number" --endpoint "${!1}" &>/dev/null; then
+    if slipctl put "order:$1:$number" "paid $number" --endpoint "${!1}" >/dev/null 2>>failures; then
       printf 'order:%s:%d\tpaid %d\n' "$1" "$number" "$number"
     fi
+  done
+}
+
+# Starts a client for each of the named nodes.
+start_clients() {
+  local name
+  touch writing
+  for name in "$@"; do
+    touch "$name.orders"
+    write_orders "$name" >>"$name.orders" &
+    client_pids+=($!)
   done
 }
 
@@ -189,7 +208,19 @@ wait_for_orders() {
     wait_until "$name acknowledges writes" \
       has_lines "$name.orders" $(($(wc -l <"$name.orders") + orders_per_step))
   done
-  echo "($(cat n?.orders | wc -l) writes acknowledged so far, $(wc -l <n3.orders) of them by n3)"
+  echo "($(cat n?.orders | wc -l) writes acknowledged so far," \
+    "$(wc -l <"$name.orders") of them by $name)"
+}
+
+# Stops the clients, and looks for all acknowledged writes on the node named $1.
+check_orders() {
+  local lost
+  stop_clients
+  show "slipctl wait --converged --timeout 30s --endpoint $n1"
+  show "slipctl scan --prefix order: -o raw --endpoint ${!1} > found.tsv"
+  lost=$(comm -23 <(sort n?.orders) <(sort found.tsv) | wc -l)
+  echo "of $(cat n?.orders | wc -l) acknowledged writes, $lost are lost"
+  [[ $lost -eq 0 ]] || fail "acknowledged writes are lost"
 }
 
 [[ -n $binaries ]] || build
@@ -257,11 +288,7 @@ show "slipctl get $deleted --endpoint $n3" || code=$?
 show "slipctl get news:1 --endpoint $n3"
 
 section "n3 loses its disk while a client writes to each node"
-touch writing n1.orders n2.orders n3.orders
-for name in n1 n2 n3; do
-  write_orders "$name" >>"$name.orders" &
-  client_pids+=($!)
-done
+start_clients n1 n2 n3
 wait_for_orders n1 n2 n3
 echo "\$ kill -KILL ${pids[2]}"
 stop_node 2 KILL
@@ -269,18 +296,31 @@ show "rm -r n3"
 wait_for_orders n1 n2
 start_member 2 || fail "n3 does not start empty: $(cat n3.log)"
 wait_for_orders n3
-stop_clients
-show "slipctl wait --converged --timeout 30s --endpoint $n1"
-show "slipctl scan --prefix order: -o raw --endpoint $n3 > found.tsv"
-lost=$(comm -23 <(sort n?.orders) <(sort found.tsv) | wc -l)
-echo "of $(cat n?.orders | wc -l) acknowledged writes, $lost are lost"
-[[ $lost -eq 0 ]] || fail "acknowledged writes are lost"
+check_orders n3
+
+section "n4 is added and n2 is removed while clients write"
+: >failures
+start_clients n1 n3
+start_node 3 "${member_flags[@]}" || fail "n4 does not start: $(cat n4.log)"
+n4=$(address_of n4)
+wait_for_orders n1 n3
+show "slipctl member add $n4 --yes --timeout 60s --endpoint $n1"
+start_clients n4
+wait_for_orders n1 n3 n4
+show "slipctl member remove n2 --yes --timeout 60s --endpoint $n1"
+echo "\$ kill ${pids[1]}"
+stop_node 1 TERM
+wait_for_orders n1 n3 n4
+show "slipctl member list --endpoint $n1"
+check_orders n4
+[[ ! -s failures ]] || fail "writes failed while the members changed: $(cat failures)"
+echo "(no write failed while the members changed)"
 
 section "A proof that needs no server"
 show "slipctl prove $sample --endpoint $n3 > proof.json"
 root=$(slipctl root -o raw --endpoint "$n1")
 if [[ $keep == false ]]; then
-  for i in 0 1 2; do stop_node "$i" TERM; done
+  for i in 0 2 3; do stop_node "$i" TERM; done
   echo "(all nodes are stopped)"
 fi
 show "slipctl verify proof.json --root $root"
@@ -288,37 +328,37 @@ show "slipctl verify proof.json --root $root"
 section "More keys than fit in memory"
 few_bytes=(--memory-limit=64MiB --value-cache=30MiB)
 echo "\$ slipstreamd ${few_bytes[*]}"
-start_node 3 "${few_bytes[@]}" || fail "n4 does not start: $(cat n4.log)"
-n4=$(sed -n 's/.*listening on \([0-9.:]*\).*/\1/p' n4.ready)
+start_node 4 "${few_bytes[@]}" || fail "n5 does not start: $(cat n5.log)"
+n5=$(address_of n5)
 seq "$many_keys" | sed 's/.*/item:&\tthis is the value of item number &/' >many.tsv
-show "slipctl import many.tsv --timeout 60s --endpoint $n4"
+show "slipctl import many.tsv --timeout 60s --endpoint $n5"
 # Counts every key; status alone counts those on disk as of the tree's last settling.
-many_root=$(slipctl root -o raw --timeout 60s --endpoint "$n4")
-show "slipctl status --endpoint $n4 | grep -E '^(keys|memory|index)'"
-show "slipctl get item:7 --endpoint $n4"
-echo "\$ kill -KILL ${pids[3]}"
-stop_node 3 KILL
+many_root=$(slipctl root -o raw --timeout 60s --endpoint "$n5")
+show "slipctl status --endpoint $n5 | grep -E '^(keys|memory|index)'"
+show "slipctl get item:7 --endpoint $n5"
+echo "\$ kill -KILL ${pids[4]}"
+stop_node 4 KILL
 started=$(date +%s%N)
-start_node 3 "${few_bytes[@]}" || fail "n4 does not start again: $(cat n4.log)"
-n4=$(sed -n 's/.*listening on \([0-9.:]*\).*/\1/p' n4.ready)
+start_node 4 "${few_bytes[@]}" || fail "n5 does not start again: $(cat n5.log)"
+n5=$(address_of n5)
 echo "(ready after $((($(date +%s%N) - started) / 1000000)) ms)"
-show "slipctl get item:$many_keys --endpoint $n4"
-[[ $(slipctl root -o raw --timeout 60s --endpoint "$n4") == "$many_root" ]] ||
+show "slipctl get item:$many_keys --endpoint $n5"
+[[ $(slipctl root -o raw --timeout 60s --endpoint "$n5") == "$many_root" ]] ||
   fail "the root is another one after the restart"
 echo "(the root is what it was)"
-stop_node 3 TERM
+stop_node 4 TERM
 
 if [[ $keep == true ]]; then
   section "The cluster is still running"
   cat <<END
 export PATH="$binaries/cli:\$PATH"
-export SLIPCTL_ENDPOINT=$n1,$n2,$n3
+export SLIPCTL_ENDPOINT=$n1,$n3,$n4
 slipctl root
 slipctl put greeting hello && slipctl get greeting --endpoint $n3
 slipctl status
 slipctl --help
 
-To stop it: kill ${pids[*]}
+To stop it: kill ${pids[0]} ${pids[2]} ${pids[3]}
 and after that: rm -r $work
 END
 fi

@@ -30,18 +30,25 @@ class DemoTest(harness.TestCase):
     text = self.demo()
     agreements = re.findall(r"(?m)^all 3 members agree on root \w+… \(([\d,]+) keys\)$", text)
     counts = [int(count.replace(",", "")) for count in agreements]
-    self.assertEqual(len(counts), 3)
+    self.assertEqual(len(counts), 4)
     self.assertGreaterEqual(counts[0], 10_000)
     self.assertEqual(counts[1], counts[0] + 100)
     self.assertRegex(text, r"(?m)^not converged: n3 does not answer \(.*\); n1")
     repaired = re.search(r"(?m)^the repair +(\S+) keys, .* bytes to find them:$", text)
     self.assertGreaterEqual(int(repaired.group(1).replace(",", "")), 500)
     self.assertRegex(text, r"(?m)^slipctl: key .* not found$")
-    before, without, after = map(int, re.findall(r"(\d+) writes acknowledged", text))
-    self.assertTrue(0 < before < without < after, text)
-    [acknowledged] = re.findall(r"(?m)^of (\d+) acknowledged writes, 0 are lost$", text)
-    self.assertGreaterEqual(int(acknowledged), after)
-    self.assertGreaterEqual(counts[2], counts[1] + int(acknowledged))
+    # Before, during and after the lost disk; before, between and after the changes of members.
+    steps = [int(count) for count in re.findall(r"(\d+) writes acknowledged", text)]
+    self.assertEqual(len(steps), 6, text)
+    self.assertEqual(steps, sorted(set(steps)))
+    totals = re.findall(r"(?m)^of (\d+) acknowledged writes, 0 are lost$", text)
+    self.assertEqual(len(totals), 2, text)
+    for acknowledged, last_step, key_count in zip(map(int, totals), steps[2::3], counts[2:]):
+      self.assertGreaterEqual(acknowledged, last_step)
+      self.assertGreaterEqual(key_count, counts[1] + acknowledged)
+    listed = text[text.index("$ slipctl member list"):]
+    self.assertCountEqual(re.findall(r"(?m)^(n\d)\b.* voter +ready", listed), ["n1", "n3", "n4"])
+    self.assertIn("(no write failed while the members changed)", text)
     self.assertRegex(text, r"(?m)^proven: key .* is present$")
     index = re.search(r"(?m)^index +([\d,]+) keys in memory \(.*?\), ([\d,]+) on disk alone$", text)
     in_memory, on_disk = (int(count.replace(",", "")) for count in index.groups())
