@@ -36,12 +36,16 @@ constexpr Scenario kScenarios[] = {
     {"watchers", MeasureWatchers},
     {"import", MeasureImport},
     {"repair_cost", MeasureRepairCost},
+    {"steady_ttl", MeasureSteadyTtl},
+    {"deleted_at_rest", MeasureDeletedAtRest},
+    {"member_change", MeasureMemberChange},
     {"partition", MeasurePartition},
     {"partition_cold", MeasureColdPartition},
     {"few_missed", MeasureFewMissed},
     {"catch_up", MeasureCatchUp},
     {"catch_up_load", MeasureCatchUpUnderLoad},
     {"join", MeasureJoin},
+    {"join_under_load", MeasureJoinUnderLoad},
 };
 
 absl::Status Measure(Bench& bench, const std::vector<std::string>& names, size_t round_count) {
@@ -68,6 +72,9 @@ int Run(int argc, char** argv) {
   app.add_option("--rounds", round_count, "Rounds to take the median of")->check(CLI::Range(1, 99));
   app.add_option("--scale", options.scale, "Factor on all counts; the bars are meant for 1")
       ->check(CLI::Range(0.0001, 100.0));
+  app.add_option("--steady-seconds", options.steady_seconds,
+                 "How long \"steady_ttl\" writes; 300 by default")
+      ->check(CLI::Range(1, 86'400));
   app.add_option("--json", json, "File for one JSON object a row")->transform(UserPath);
   app.add_option("--directory", options.directory, "Where the data directories go")
       ->transform(UserPath)
@@ -77,7 +84,7 @@ int Run(int argc, char** argv) {
   };
   add_program("--baseline", options.baseline, "An earlier slipstreamd, for the scenario \"one\"");
   add_program("--daemon", options.daemon, "The slipstreamd to measure");
-  add_program("--slipctl", options.slipctl, "The slipctl that imports");
+  add_program("--slipctl", options.slipctl, "The slipctl that imports, and changes members");
   CLI11_PARSE(app, argc, argv);
 
   Bench bench(options);

@@ -11,7 +11,8 @@ import unittest
 PROGRAM = os.path.join("tests", "bench", "cluster_compare")
 KEYS = ["workload", "system", "api", "level", "in_flight", "ops_per_s", "p50_us", "p99_us"]
 SCENARIOS = {"quorum", "one", "idle", "watchers", "import", "few_missed", "partition", "catch_up",
-             "partition_cold", "catch_up_load", "join", "repair_cost"}
+             "partition_cold", "catch_up_load", "join", "repair_cost", "steady_ttl",
+             "deleted_at_rest", "member_change", "join_under_load"}
 
 
 def run(*flags):
@@ -33,7 +34,8 @@ class ClusterCompareTest(unittest.TestCase):
     return rows, set(re.findall(r"(?m)^(\w+): .*: (?:met|MISSED)$", result.stdout))
 
   def test_every_scenario_gives_its_rows_and_bars(self):
-    rows, judged = self.measure("--rounds=1", "--baseline=node/slipstreamd")
+    rows, judged = self.measure("--rounds=1", "--steady-seconds=2",
+                                "--baseline=node/slipstreamd")
     self.assertEqual(judged, SCENARIOS)
     self.assertLessEqual(SCENARIOS, {row["workload"].split(":")[0] for row in rows})
     self.assertCountEqual(

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 
 namespace grpc {
 class ChannelCredentials;
@@ -17,8 +18,8 @@ class ChannelCredentials;
 
 namespace slipstream::bench {
 
-// kEtcdPut is for unary calls only.
-enum class LoadKind { kPut, kGet, kEtcdPut };
+// kEtcdPut is for unary calls only, and kDelete for pipelines.
+enum class LoadKind { kPut, kGet, kEtcdPut, kDelete };
 
 struct LoadOptions {
   std::string address;
@@ -33,7 +34,9 @@ struct LoadOptions {
   std::string tls_directory;   // Of calls by gRPC; empty: nothing is encrypted.
   std::string slipctl;         // The program, for loads of commands.
   bool is_quorum = false;      // Of puts by gRPC; else they name no level.
-  size_t first_key_index = 0;  // Of pipelined puts.
+  size_t first_key_index = 0;  // Of pipelined puts and deletes.
+  absl::Duration ttl;          // Of pipelined puts; 0: they have none.
+  bool counts_failures = false;  // A unary call that fails is counted, and does not end the load.
   // Once true, no more unary calls follow the first ones. May be null.
   const std::atomic<bool>* stop = nullptr;
 };
@@ -44,9 +47,12 @@ struct LoadResult {
   double p50_us = 0;  // Of a call or a group.
   double p99_us = 0;
   double p999_us = 0;
+  double max_us = 0;
+  size_t failed_count = 0;  // These are in the latencies, but not in the rate.
 };
 
-// Makes unary calls on one channel. An error of any call ends the load with it.
+// Makes unary calls on one channel. An error of any call ends the load with it, unless
+// `counts_failures`.
 absl::StatusOr<LoadResult> RunUnaryLoad(const LoadOptions& options);
 
 // Sends groups on `streams` Pipeline streams, each with a connection of its own. For kPut and an

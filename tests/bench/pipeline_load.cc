@@ -1,4 +1,6 @@
 #include <algorithm>
+#include <cstdint>
+#include <ctime>
 #include <deque>
 #include <memory>
 #include <string>
@@ -99,12 +101,18 @@ class PipelineLoad final
 
   void AddOperation(v1::PipelineRequest& request, size_t operation_index, base::Random& rng) {
     v1::Operation& operation = *request.add_operations();
-    if (options_.kind == LoadKind::kPut) {
+    if (options_.kind != LoadKind::kGet) {
       // Every key once before any again, so that gets find what they ask for.
       const size_t key_index = options_.first_key_index + operation_index % options_.key_count;
-      operation.set_kind(v1::OPERATION_KIND_PUT);
       operation.set_key(KeyOf(key_index));
+      if (options_.kind == LoadKind::kDelete) return operation.set_kind(v1::OPERATION_KIND_DELETE);
+      operation.set_kind(v1::OPERATION_KIND_PUT);
       operation.set_value(ValueOf(key_index, options_.value_bytes));
+      if (options_.ttl > absl::ZeroDuration()) {
+        const timespec ttl = absl::ToTimespec(options_.ttl);
+        operation.mutable_ttl()->set_seconds(ttl.tv_sec);
+        operation.mutable_ttl()->set_nanos(static_cast<int32_t>(ttl.tv_nsec));
+      }
       return;
     }
     const size_t key_index = rng.Below(options_.key_count);

@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <atomic>
+#include <cstdio>
 #include <memory>
 #include <string>
 #include <utility>
@@ -50,7 +51,9 @@ class UnaryLoad {
     if (!status_.ok()) return status_;
     const size_t count = std::min(next_operation_.load(), options_.operations);
     latencies_us_.resize(count);
-    return Summarize(count, seconds, std::move(latencies_us_));
+    LoadResult result = Summarize(count - failed_count_, seconds, std::move(latencies_us_));
+    result.failed_count = failed_count_;
+    return result;
   }
 
  private:
@@ -98,7 +101,10 @@ class UnaryLoad {
 
   void OnDone(Slot& slot, const grpc::Status& status) {
     latencies_us_[slot.operation_index] = absl::ToDoubleMicroseconds(absl::Now() - slot.start);
-    if (!status.ok()) {
+    if (!status.ok() && options_.counts_failures) {
+      if (failed_count_++ == 0)
+        absl::FPrintF(stderr, "a call failed: %s\n", status.error_message());
+    } else if (!status.ok()) {
       Stop(absl::UnavailableError(absl::StrCat("call failed: ", status.error_message())));
     } else if (options_.kind == LoadKind::kGet && options_.verifies &&
                slot.get_response.value() != ValueOf(slot.key_index, options_.value_bytes)) {
@@ -121,6 +127,7 @@ class UnaryLoad {
   const std::unique_ptr<etcdserverpb::KV::Stub> etcd_stub_;
   std::vector<std::unique_ptr<Slot>> slots_;
   std::atomic<size_t> next_operation_ = 0;
+  std::atomic<size_t> failed_count_ = 0;
   std::vector<double> latencies_us_;  // Each element has one writer.
   absl::Mutex mutex_;
   size_t remaining_slots_ ABSL_GUARDED_BY(mutex_);
@@ -146,7 +153,8 @@ LoadResult Summarize(size_t operations, double seconds, std::vector<double> late
           .seconds = seconds,
           .p50_us = percentile(0.5),
           .p99_us = percentile(0.99),
-          .p999_us = percentile(0.999)};
+          .p999_us = percentile(0.999),
+          .max_us = latencies_us.back()};
 }
 
 std::shared_ptr<grpc::ChannelCredentials> CredentialsOf(const LoadOptions& options) {

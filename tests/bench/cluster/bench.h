@@ -19,6 +19,7 @@ struct BenchOptions {
   std::string baseline;  // An earlier slipstreamd; may be empty.
   std::string directory = "/tmp";
   double scale = 1;
+  size_t steady_seconds = 300;  // For how long MeasureSteadyTtl writes; not scaled.
 };
 
 // Puts of 100 random bytes under keys of 16, on one connection.

@@ -1,10 +1,13 @@
 #include "tests/bench/cluster/cluster.h"
 
 #include <time.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <filesystem>
+#include <fstream>
 #include <set>
+#include <utility>
 
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
@@ -45,12 +48,15 @@ void Daemon::Kill() {
 
 absl::Status Daemon::Start() {
   // Not by their flags, which an earlier version would refuse.
-  SLIP_ASSIGN_OR_RETURN(
-      process_,
-      ChildProcess::Start({"env", "SLIPSTREAM_LOG_LEVEL=error",
-                           "SLIPSTREAM_ADMIN_LISTEN=" + options_.admin_address, options_.program,
-                           "--listen=" + options_.address, "--data-dir=" + options_.directory,
-                           "--peers=" + options_.peers}));
+  std::vector<std::string> command = {"env",
+                                      "SLIPSTREAM_LOG_LEVEL=error",
+                                      "SLIPSTREAM_ADMIN_LISTEN=" + options_.admin_address,
+                                      options_.program,
+                                      "--listen=" + options_.address,
+                                      "--data-dir=" + options_.directory};
+  if (!options_.peers.empty()) command.push_back("--peers=" + options_.peers);
+  command.insert(command.end(), options_.flags.begin(), options_.flags.end());
+  SLIP_ASSIGN_OR_RETURN(process_, ChildProcess::Start(std::move(command)));
   grpc::ChannelArguments arguments;
   arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
   channel_ = grpc::CreateCustomChannel(address(), grpc::InsecureChannelCredentials(), arguments);
@@ -69,6 +75,15 @@ absl::Duration Daemon::ProcessorTime() const {
   SLIP_CHECK(clock_getcpuclockid(pid(), &clock) == 0);
   SLIP_CHECK(clock_gettime(clock, &time) == 0);
   return absl::DurationFromTimespec(time);
+}
+
+uint64_t Daemon::ResidentBytes() const {
+  std::ifstream statm(absl::StrCat("/proc/", pid(), "/statm"));
+  uint64_t virtual_pages = 0;
+  uint64_t resident_pages = 0;
+  statm >> virtual_pages >> resident_pages;
+  SLIP_CHECK(statm.good());
+  return resident_pages * static_cast<uint64_t>(sysconf(_SC_PAGESIZE));
 }
 
 v1::StatusResponse Daemon::Status() const { return Ask(*admin_, &Admin::Status); }
@@ -112,21 +127,40 @@ absl::StatusOr<int64_t> Daemon::PayloadBytes() const {
 }
 
 absl::StatusOr<std::unique_ptr<Cluster>> Cluster::Start(const Options& options) {
-  std::unique_ptr<Cluster> cluster(new Cluster(options.parent));
+  std::unique_ptr<Cluster> cluster(new Cluster(options));
   SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> free,
                         FreeAddresses(2 * options.member_count));
   const std::vector<std::string> addresses(free.begin(), free.begin() + options.member_count);
   for (size_t i = 0; i < addresses.size(); ++i) {
-    cluster->members_.push_back(std::make_unique<Daemon>(
-        Daemon::Options{.program = options.program,
-                        .directory = absl::StrCat(cluster->directory_.path(), "/n", i),
-                        .address = addresses[i],
-                        .admin_address = free[addresses.size() + i],
-                        .peers = absl::StrJoin(addresses, ",")}));
-    SLIP_RETURN_IF_ERROR(cluster->member(i).Start());
+    SLIP_RETURN_IF_ERROR(cluster->StartDaemon(addresses[i], free[addresses.size() + i],
+                                              absl::StrJoin(addresses, ",")));
   }
   SLIP_RETURN_IF_ERROR(cluster->AwaitRest());
   return cluster;
+}
+
+absl::Status Cluster::StartDaemon(const std::string& address, const std::string& admin_address,
+                                  const std::string& peers) {
+  members_.push_back(std::make_unique<Daemon>(
+      Daemon::Options{.program = options_.program,
+                      .directory = absl::StrCat(directory_.path(), "/n", started_count_++),
+                      .address = address,
+                      .admin_address = admin_address,
+                      .peers = peers,
+                      .flags = options_.flags}));
+  return members_.back()->Start();
+}
+
+absl::StatusOr<Daemon*> Cluster::StartAnother() {
+  SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> free, FreeAddresses(2));
+  SLIP_RETURN_IF_ERROR(StartDaemon(free[0], free[1], /*peers=*/""));
+  return members_.back().get();
+}
+
+void Cluster::Discard(size_t index) {
+  member(index).Kill();
+  member(index).Wipe();
+  members_.erase(members_.begin() + static_cast<ptrdiff_t>(index));
 }
 
 absl::Status Cluster::AwaitEqual() const {

@@ -1,5 +1,6 @@
 // Cluster: daemons on loopback that are each other's peers, and what can be seen of them from
-// outside. But for the log, their settings are the defaults, --sync=always among them.
+// outside. But for the log and Options::flags, their settings are the defaults, --sync=always among
+// them.
 #ifndef SLIPSTREAM_TESTS_BENCH_CLUSTER_CLUSTER_H_
 #define SLIPSTREAM_TESTS_BENCH_CLUSTER_CLUSTER_H_
 
@@ -28,6 +29,7 @@ class Daemon {
     std::string address;
     std::string admin_address;
     std::string peers;
+    std::vector<std::string> flags;
   };
   explicit Daemon(const Options& options) : options_(options) {}
   ~Daemon() { Kill(); }
@@ -49,6 +51,7 @@ class Daemon {
   const std::shared_ptr<grpc::Channel>& channel() const { return channel_; }
   // Of all its threads so far, in the kernel too.
   absl::Duration ProcessorTime() const;
+  uint64_t ResidentBytes() const;
   // Empty if it does not answer; the root also while its tree settles.
   v1::StatusResponse Status() const;
   std::string Root() const;
@@ -73,12 +76,19 @@ class Cluster {
     std::string program;
     std::string parent;  // Of a new directory for the data.
     size_t member_count = 3;
+    std::vector<std::string> flags;  // Of every daemon, beside the usual ones.
   };
   // Returns when they are at rest.
   static absl::StatusOr<std::unique_ptr<Cluster>> Start(const Options& options);
 
   Daemon& member(size_t index) { return *members_[index]; }
   const std::vector<std::unique_ptr<Daemon>>& members() const { return members_; }
+
+  // Starts an empty daemon without peers. It is the last of members(), and the caller is to make
+  // it one.
+  absl::StatusOr<Daemon*> StartAnother();
+  // Kills a daemon that is a member no more, and removes its data.
+  void Discard(size_t index);
 
   // Waits until all have one root. Asks each for its own, which makes none of them call a peer.
   absl::Status AwaitEqual() const;
@@ -91,10 +101,15 @@ class Cluster {
   absl::StatusOr<int64_t> PayloadBytes() const;
 
  private:
-  explicit Cluster(const std::string& parent) : directory_(parent) {}
+  explicit Cluster(const Options& options) : options_(options), directory_(options.parent) {}
 
+  absl::Status StartDaemon(const std::string& address, const std::string& admin_address,
+                           const std::string& peers);
+
+  const Options options_;
   const TemporaryDirectory directory_;
   std::vector<std::unique_ptr<Daemon>> members_;
+  size_t started_count_ = 0;
 };
 
 }  // namespace slipstream::bench

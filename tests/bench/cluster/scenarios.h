@@ -41,6 +41,22 @@ absl::Status MeasureImport(Bench& bench);
 // those of the member that made more.
 absl::Status MeasureRepairCost(Bench& bench);
 
+// Pipelined puts of new keys with a time to live of 20 s, as fast as they are taken, for
+// BenchOptions::steady_seconds. The grace is 5 s. Each fifth of the time has a row, with its rate
+// and with means of what a member holds: entries (keys, expired keys and tombstones), resident
+// memory, and the blocks of its files. The bars compare the last fifth with the third.
+absl::Status MeasureSteadyTtl(Bench& bench);
+
+// 10^6 keys are put and deleted, with a grace of 5 s. The seconds are from the last delete until no
+// member remembers a deleted key. When no KeyDir and no log has changed its size for 15 s, the
+// greatest of each is reported, beside what it was in the empty cluster.
+absl::Status MeasureDeletedAtRest(Bench& bench);
+
+// Unary puts at QUORUM to a member that stays, in a cluster of 100,000 keys. With `slipctl member`
+// a fourth is added, then one is replaced, then one is removed. Who has left is killed when the
+// command returns. Each load lasts from a second before the command until two after it.
+absl::Status MeasureMemberChange(Bench& bench);
+
 // The rest is on Bench::FullCluster. A member misses writes while it is stopped. It starts again
 // while the others are frozen, so that its recovery is not measured; then they go on.
 // contact_seconds are from there until an exchange of roots is seen to have succeeded across the
@@ -67,6 +83,11 @@ absl::Status MeasureColdPartition(Bench& bench);
 
 // It comes back with an empty directory: keys a second, from its start to equal roots.
 absl::Status MeasureJoin(Bench& bench);
+
+// No member is absent here. Unary puts at QUORUM for as long as `slipctl member add` takes to make
+// an empty fourth node a voter, against the same puts before. That node shares the processors and
+// the disk. It is removed afterwards.
+absl::Status MeasureJoinUnderLoad(Bench& bench);
 
 }  // namespace slipstream::bench
 
