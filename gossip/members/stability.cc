@@ -44,6 +44,8 @@ base::Hlc Stability::StableMark(base::Hlc last_hlc) const {
 
 std::vector<NodeId> Stability::Sources(base::Hlc last_hlc, absl::Duration period, absl::Time now) {
   std::vector<NodeId> sources;
+  // All of them, if any is missing: a peer's stable mark stands for a member that is out of reach.
+  if (StableMark(last_hlc) == last_hlc) return sources;
   for (const Seat& seat : epoch_.seats) {
     if (seat.node_id == own_) continue;
     Told& told = told_[seat.node_id];
@@ -51,7 +53,7 @@ std::vector<NodeId> Stability::Sources(base::Hlc last_hlc, absl::Duration period
     const Roster::Peer* const peer = roster_.Find(seat.node_id);
     if (peer == nullptr || !roster_.IsInEpoch(*peer) || !Believed(roster_, *peer).is_ready)
       continue;
-    if (told.closed < last_hlc && now - *told.closed_at >= period) sources.push_back(seat.node_id);
+    if (now - *told.closed_at >= period) sources.push_back(seat.node_id);
   }
   return sources;
 }

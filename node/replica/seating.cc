@@ -219,11 +219,12 @@ void Seating::ReviewStability(absl::Time now) {
   gossip::Ledger& ledger = state_.store.ledger();
   const base::Hlc last_hlc = state_.store.engine().last_hlc();
   ledger.set_stable(std::max(ledger.stable(), stability_.StableMark(last_hlc)));
+  state_.store.floors().Permit(stability_.Agreed(state_.own.offer));
+  if (ledger.stable() >= last_hlc) return;
   const absl::Duration period = state_.options.expired_grace / kClosingsPerGrace;
   for (const gossip::NodeId source : stability_.Sources(last_hlc, period, now)) {
     state_.plan.Require(source);
   }
-  state_.store.floors().Permit(stability_.Agreed(state_.own.offer));
 }
 
 void Seating::OnCaughtUp(const gossip::Member& member, const gossip::Membership& before,

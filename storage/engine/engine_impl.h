@@ -7,11 +7,7 @@
 #include <cstddef>
 
 #include "absl/base/thread_annotations.h"
-#include "absl/status/statusor.h"
-#include "absl/strings/string_view.h"
 #include "absl/synchronization/mutex.h"
-#include "absl/time/time.h"
-#include "absl/types/span.h"
 #include "storage/background/checkpointer.h"
 #include "storage/background/cold_search.h"
 #include "storage/background/collector.h"
