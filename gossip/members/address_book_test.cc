@@ -1,0 +1,127 @@
+#include "gossip/members/address_book.h"
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/time/time.h"
+#include "base/version.h"
+#include "gmock/gmock.h"
+#include "gossip/contact.h"
+#include "gossip/members.h"
+#include "gossip/members/change.h"
+#include "gossip/members/epoch.h"
+#include "gossip/node_summary.h"
+#include "gtest/gtest.h"
+
+namespace slipstream::gossip {
+namespace {
+
+using testing::ElementsAre;
+using testing::IsEmpty;
+using Formers = AddressBook::Formers;
+
+NodeSummary SummaryOf(NodeId node_id) {
+  return {.node_id = node_id, .actor = base::ActorId{node_id}};
+}
+
+// The book of the node 1. The seat `id` has the node `id`, at the address n`id`.
+class AddressBookTest : public testing::Test {
+ protected:
+  AddressBookTest() {
+    for (SeatId id = 1; id <= 3; ++id) {
+      const std::string name = absl::StrCat("n", id);
+      epoch_.seats.push_back({.id = id, .name = name, .endpoint = name, .node_id = id});
+    }
+  }
+
+  void Review() {
+    book_.Review();
+    members_.SetContacts(book_.Contacts(Formers::kLeftOut));
+  }
+  void List(std::vector<std::string> endpoints) {
+    book_.set_listed(std::move(endpoints));
+    Review();
+  }
+  void Answer(const std::string& endpoint, NodeId node_id) {
+    members_.OnAnswered(endpoint, SummaryOf(node_id), SummaryOf(1), absl::ZeroDuration(),
+                        absl::UnixEpoch());
+    Review();
+  }
+  std::vector<std::string> Called(Formers formers = Formers::kLeftOut) const {
+    std::vector<std::string> endpoints;
+    for (const Contact& contact : book_.Contacts(formers)) endpoints.push_back(contact.endpoint);
+    return endpoints;
+  }
+
+  Epoch epoch_{.cluster_id = 7, .number = 1};
+  Members members_;
+  AddressBook book_{1, &epoch_, &members_, {}, ""};
+};
+
+TEST_F(AddressBookTest, WithoutAnEpochTheListIsTheVoters) {
+  epoch_ = {};
+  List({"x"});
+  EXPECT_THAT(book_.Contacts(Formers::kLeftOut), ElementsAre(Contact{"x", MemberRole::kVoter}));
+}
+
+TEST_F(AddressBookTest, AMemberThatLeavesTheListIsUnwantedAndStillCalled) {
+  List({"n2", "n3"});
+  List({"n2"});
+  EXPECT_THAT(book_.Unlisted(), ElementsAre(3));
+  EXPECT_THAT(Called(), ElementsAre("n2", "n3"));
+}
+
+TEST_F(AddressBookTest, AMemberThatWasNeverListedIsNotUnwanted) {
+  List({"n2"});
+  EXPECT_THAT(book_.Unlisted(), IsEmpty());
+}
+
+TEST_F(AddressBookTest, AnEmptyListAsksForNothing) {
+  List({"n2", "n3"});
+  List({});
+  EXPECT_THAT(book_.Unlisted(), IsEmpty());
+  EXPECT_THAT(Called(), ElementsAre("n2", "n3"));
+}
+
+TEST_F(AddressBookTest, AnEndpointThatLeadsToAMemberIsCalledInItsPlace) {
+  List({"n2", "n3"});
+  List({"n2", "relay"});
+  EXPECT_THAT(book_.Unknown(), ElementsAre("relay"));
+  Answer("relay", 3);
+  EXPECT_THAT(Called(), ElementsAre("n2", "relay"));
+  EXPECT_THAT(book_.Unknown(), IsEmpty());
+  EXPECT_THAT(book_.Unlisted(), IsEmpty());
+}
+
+TEST_F(AddressBookTest, AnEndpointThatLeadsToAnotherNodeStaysUnknown) {
+  List({"n2", "n3", "new"});
+  Answer("new", 4);
+  EXPECT_THAT(book_.Unknown(), ElementsAre("new"));
+  EXPECT_EQ(members_.At("new")->role, MemberRole::kOutsider);
+}
+
+TEST_F(AddressBookTest, ARemovedMemberThatIsStillListedIsNotWantedBack) {
+  List({"n2", "n3"});
+  epoch_ = Removed(epoch_, {3}, {});
+  Review();
+  EXPECT_THAT(Called(Formers::kCalled), ElementsAre("n2", "n3"));
+  epoch_ = Following(epoch_);
+  Review();
+  EXPECT_THAT(Called(Formers::kCalled), ElementsAre("n2"));
+  EXPECT_THAT(book_.Unknown(), IsEmpty());
+  List({"n2"});
+  List({"n2", "n3"});
+  EXPECT_THAT(book_.Unknown(), ElementsAre("n3"));
+}
+
+TEST_F(AddressBookTest, OnlyAWildcardAddressYieldsToWhereItsNodeCallsFrom) {
+  epoch_.seats[2].endpoint = "0.0.0.0:1";
+  book_.OnCalled(2, "elsewhere:1");
+  book_.OnCalled(3, "host:1");
+  EXPECT_THAT(Called(), ElementsAre("n2", "host:1"));
+}
+
+}  // namespace
+}  // namespace slipstream::gossip
