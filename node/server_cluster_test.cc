@@ -232,6 +232,12 @@ TEST_F(ServerClusterTest, ValueAtItsCeilingReachesThePeer) {
 
 TEST_F(ServerClusterTest, PeersChangeWhileClientsWriteAndAsk) {
   StartNodes(3);
+  Replica& first = nodes_[0]->server().replica();
+  ASSERT_TRUE(Eventually([&] { return first.cluster().epoch.ready_voter_count == 3; }));
+  ServerOptions options = TestServer::DefaultOptions();
+  ServerOptions of_stranger = options;
+  of_stranger.replica.storage.cluster_name = "other";
+  TestServer stranger(of_stranger, nullptr, /*seed=*/99);
   std::atomic<bool> is_done = false;
   std::thread client([&] {
     for (int i = 0; i < 100; ++i) {
@@ -240,13 +246,13 @@ TEST_F(ServerClusterTest, PeersChangeWhileClientsWriteAndAsk) {
     }
     is_done = true;
   });
-  ServerOptions options = TestServer::DefaultOptions();
-  const std::vector<std::string> lists[] = {{peers_[2], peers_[1]}, {peers_[1]}, {}, peers_};
+  const std::vector<std::string> lists[] = {
+      {peers_[2], peers_[1]}, {peers_[1], stranger.address()}, {}, peers_};
   do {
     for (const std::vector<std::string>& peers : lists) {
       options.replica.peers = peers;
       nodes_[0]->server().TakeUp(options);
-      EXPECT_EQ(nodes_[0]->server().replica().cluster().members.size(), peers.size());
+      EXPECT_EQ(first.cluster().epoch.voter_count, 3) << "one list of three changes no member";
       EXPECT_OK(nodes_[0]->Root());
     }
   } while (!is_done);
@@ -256,6 +262,8 @@ TEST_F(ServerClusterTest, PeersChangeWhileClientsWriteAndAsk) {
   EXPECT_TRUE(Eventually([this] {
     return nodes_[1]->server().serving().connections->CountConnections().open_count <= 4;
   }));
+  EXPECT_TRUE(Eventually(
+      [&] { return stranger.server().serving().connections->CountConnections().open_count <= 1; }));
 }
 
 }  // namespace

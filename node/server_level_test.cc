@@ -175,11 +175,13 @@ TEST_F(ServerLevelTest, AWriteThatHadLostNamesTheWinner) {
 }
 
 TEST_F(ServerLevelTest, ARefusedWriteAppendsNothing) {
-  options_.replica.peers.pop_back();
-  nodes_[0]->server().TakeUp(options_);
-  EXPECT_THAT(Call(0, &Kv::Put, "key: 'k' level: LEVEL_QUORUM"),
-              HasReason(gossip::kReasonMembersDiffer));
-  EXPECT_EQ(nodes_[0]->server().replica().engine().appended_lsn(), 0);
+  // One more node, whose only peer is of another cluster.
+  options_.replica.peers.resize(1);
+  options_.replica.storage.cluster_name = "other";
+  nodes_.push_back(std::make_unique<TestServer>(options_, nullptr, nodes_.size() + 1));
+  EXPECT_THAT(Call(3, &Kv::Put, "key: 'k' level: LEVEL_QUORUM"),
+              HasReason(gossip::kReasonLevelUnreachable));
+  EXPECT_EQ(nodes_[3]->server().replica().engine().appended_lsn(), 0);
 }
 
 TEST_F(ServerLevelTest, ReadsFindWhatWasNotPushed) {

@@ -296,6 +296,20 @@ TEST(DaemonFlagsTest, BoundsTheMembers) {
   ExpectRefused(absl::StrCat("--peers=", absl::StrJoin(peers, ",")), "65 members, of at most 64");
 }
 
+TEST(DaemonFlagsTest, ReadsHowANodeJoins) {
+  ASSERT_OK_AND_ASSIGN(const DaemonOptions options,
+                       Parse({"--join=a:1", "--non-voter", "--non-voter-absence-max=2d"}));
+  EXPECT_EQ(options.server.replica.join, "a:1");
+  EXPECT_TRUE(options.server.replica.is_non_voter);
+  EXPECT_EQ(options.server.replica.non_voter_absence_max, absl::Hours(48));
+  EXPECT_EQ(options.server.replica.storage.on_damage, storage::OnDamage::kServeRest);
+  EXPECT_EQ(Parse({})->server.replica.non_voter_absence_max, absl::InfiniteDuration());
+  ExpectRefused("--join=a:0", "port 0");
+  ExpectRefused("--non-voter-absence-max=999ms", "--non-voter-absence-max");
+  EXPECT_THAT(Parse({"--join=a:1", "--peers=b:1"}),
+              StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr("beside --peers")));
+}
+
 TEST(DaemonFlagsTest, SuggestsTheFlagThatWasMeant) {
   ExpectRefused("--lisen=a:1", "--lisen: there is no such flag; did you mean --listen=HOST:PORT?");
   ExpectRefused("--datadir=d", "did you mean --data-dir=DIR?");
@@ -306,7 +320,8 @@ TEST(DaemonFlagsTest, SuggestsTheFlagThatWasMeant) {
   for (const char* name : {"--data", "--dir"}) {
     ExpectRefused(absl::StrCat(name, "=d"), "did you mean --data-dir=DIR?");
   }
-  ExpectRefused("--join=a:1", "did you mean --peers=HOST:PORT,...?");
+  ExpectRefused("--seeds=a:1", "did you mean --peers=HOST:PORT,...?");
+  ExpectRefused("--seed=a:1", "did you mean --join=HOST:PORT?");
   ExpectRefused("--name=n1", "did you mean --node-name=NAME?");
   ExpectRefused("--frobnicate", "--frobnicate: there is no such flag; --help lists them");
   ExpectRefused("word", "\"word\": there are only flags");

@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
@@ -28,6 +29,8 @@ namespace slipstream::node {
 namespace {
 
 constexpr char kDirectory[] = "data";
+// So often at least the background work is done in --expired-grace.
+constexpr int kStepsPerGrace = 16;
 
 size_t PayloadBytes(const std::vector<storage::Record>& records) {
   size_t bytes = 0;
@@ -194,6 +197,15 @@ bool ReplicaCluster::Converged() {
   return true;
 }
 
+MemberState ReplicaCluster::Seen(size_t index, size_t other) {
+  const std::vector<MemberState> members = at(index).cluster().members;
+  const auto found = std::find_if(members.begin(), members.end(), [other](const MemberState& each) {
+    return each.endpoint == absl::StrCat("node", other);
+  });
+  SLIP_CHECK(found != members.end());
+  return *found;
+}
+
 void ReplicaCluster::Step() {
   bool has_more = true;
   while (has_more) {
@@ -224,6 +236,7 @@ void ReplicaCluster::Run(absl::Duration duration) {
     for (const Node& node : nodes_) {
       if (node.replica == nullptr) continue;
       next = std::min(next, node.replica->next_tick() - node.clock_offset);
+      next = std::min(next, now_ + node.replica->options().expired_grace / kStepsPerGrace);
     }
     if (next >= end) break;
     now_ = next;

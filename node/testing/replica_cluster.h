@@ -88,6 +88,8 @@ class ReplicaCluster {
                                            gossip::Level level);
   base::Digest Root(size_t index);
   bool Converged();
+  // How a replica sees `other`, which it calls.
+  MemberState Seen(size_t index, size_t other);
 
   // Has `to` answer a call of `from` at once.
   absl::StatusOr<PeerResponse> Answer(size_t from, size_t to, const PeerRequest& request,

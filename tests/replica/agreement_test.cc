@@ -21,7 +21,7 @@ constexpr size_t kExchangeRootsKind = 0;
 class ReplicaAgreementTest : public testing::Test {
  protected:
   // What each of the two replicas knows of the other.
-  MemberState Seen(size_t index) { return cluster_.at(index).cluster().members[1 - index]; }
+  MemberState Seen(size_t index) { return cluster_.Seen(index, 1 - index); }
 
   uint64_t EndedDifferenceCount(size_t index) {
     const std::vector<uint64_t> counts = cluster_.at(index).difference_durations().Read().counts;

@@ -24,7 +24,9 @@ using testing::IsEmpty;
 
 class ArrivalTest : public testing::Test {
  protected:
-  ArrivalTest() {
+  enum class Epochs { kFounded, kNone };
+  explicit ArrivalTest(Epochs epochs = Epochs::kFounded) {
+    if (epochs == Epochs::kNone) cluster_.SetWithoutEpochs(2);
     cluster_.Put(0, "old", "v");
     Rest();
     cluster_.Kill(2);
@@ -46,6 +48,7 @@ class ArrivalTest : public testing::Test {
   void SlowFetches() { AnswerEach<FetchRecordsRequest>(absl::DeadlineExceededError("late")); }
   void ExpectArrivalOnceCallsWork() {
     Rest();
+    ASSERT_EQ(cluster_.Get(2, "new"), absl::nullopt) << "else there is nothing to wait for";
     EXPECT_THAT(Awaited(), HasSubstr("it is catching up with node"));
     cluster_.interceptor = nullptr;
     Rest();
@@ -54,6 +57,11 @@ class ArrivalTest : public testing::Test {
   }
 
   ReplicaCluster cluster_{3};
+};
+
+class ArrivalBeforeEpochsTest : public ArrivalTest {
+ protected:
+  ArrivalBeforeEpochsTest() : ArrivalTest(Epochs::kNone) {}
 };
 
 TEST_F(ArrivalTest, ARestartedNodeWaitsForWhatItMissed) {
@@ -92,7 +100,17 @@ TEST_F(ArrivalTest, AnEmptiedNodeServesWhileItIsCutOffAndNotWhileItFills) {
   ExpectArrivalOnceCallsWork();
 }
 
-TEST_F(ArrivalTest, ANodeWaitsToBeCalledBackButNotForEver) {
+TEST_F(ArrivalTest, ANodeWaitsToBeCalledBackUntilItsBackChannelIsOpen) {
+  cluster_.SetLink(1, 2, false);
+  cluster_.Start(2);
+  cluster_.Run(absl::Seconds(1));
+  EXPECT_EQ(Awaited(), "node1 does not reach it yet");
+  cluster_.Run(absl::Seconds(10));
+  EXPECT_THAT(Awaited(), IsEmpty());
+  EXPECT_TRUE(cluster_.Seen(1, 2).reachable);
+}
+
+TEST_F(ArrivalBeforeEpochsTest, ANodeWaitsToBeCalledBackButNotForEver) {
   cluster_.SetLink(1, 2, false);
   cluster_.Start(2);
   cluster_.Run(gossip::Arrival::kCallBackTime - absl::Milliseconds(1));

@@ -72,7 +72,7 @@ TEST(ReplicaClockTest, ANodeThatWasFastOnceTakesNoWritesUntilItsClockIsThere) {
 
   // The other one says what it holds back, of whom and until when.
   cluster.Run(absl::Seconds(30));
-  const MemberState member = cluster.at(1).cluster().members[0];
+  const MemberState member = cluster.Seen(1, 0);
   EXPECT_EQ(member.held_back_record_count, 1u);
   EXPECT_GT(member.held_back_until, cluster.now() + absl::Hours(7));
   EXPECT_LT(member.held_back_until, cluster.now() + absl::Hours(8));
@@ -86,7 +86,7 @@ TEST(ReplicaClockTest, ANodeThatWasFastOnceTakesNoWritesUntilItsClockIsThere) {
   EXPECT_OK(Write(cluster, 0));
   cluster.Run(absl::Seconds(30));
   EXPECT_EQ(cluster.Get(1, "while fast"), "1");
-  EXPECT_EQ(cluster.at(1).cluster().members[0].held_back_record_count, 0u);
+  EXPECT_EQ(cluster.Seen(1, 0).held_back_record_count, 0u);
 }
 
 TEST(ReplicaClockTest, AClockFarFromMostOthersSignsNothing) {
@@ -98,7 +98,7 @@ TEST(ReplicaClockTest, AClockFarFromMostOthersSignsNothing) {
     for (size_t other : {1, 2}) {
       EXPECT_OK(Write(cluster, other));
       EXPECT_EQ(cluster.at(other).ClockProblem(cluster.now()), "");
-      EXPECT_EQ(cluster.at(other).cluster().members[0].clock_ahead, offset);
+      EXPECT_EQ(cluster.Seen(other, 0).clock_ahead, offset);
     }
   }
 }

@@ -40,7 +40,7 @@ TEST(ReplicaIdentityTest, NodesOfDifferentClustersExchangeNothingAndBothSaySo) {
     EXPECT_EQ(cluster.Get(0, "b"), absl::nullopt);
     EXPECT_EQ(cluster.Get(1, "a"), absl::nullopt);
     for (const size_t index : {0, 1}) {
-      const MemberState member = cluster.at(index).cluster().members[1 - index];
+      const MemberState member = cluster.Seen(index, 1 - index);
       EXPECT_FALSE(member.reachable);
       EXPECT_THAT(member.error,
                   StatusIs(absl::StatusCode::kFailedPrecondition, HasSubstr("production")));
@@ -88,7 +88,7 @@ TEST(ReplicaIdentityTest, ACopyOfADataDirectoryIsToldAtBothNodesAndAtAThird) {
   cluster.Start(1);
   cluster.Run(absl::Seconds(3));
   for (const size_t index : {0, 1}) {
-    const MemberState member = cluster.at(index).cluster().members[1 - index];
+    const MemberState member = cluster.Seen(index, 1 - index);
     EXPECT_FALSE(member.reachable);
     EXPECT_FALSE(member.self);
     EXPECT_THAT(member.error, StatusIs(absl::StatusCode::kFailedPrecondition,

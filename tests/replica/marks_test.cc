@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <atomic>
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <memory>
 #include <string>
@@ -44,8 +45,11 @@ MATCHER_P(HasReason, reason, "") { return base::ReasonOf(base::testing::GetStatu
 
 class MarksTest : public testing::Test {
  protected:
-  explicit MarksTest(const ReplicaOptions& options = ReplicaCluster::DefaultOptions())
+  enum class Epochs { kFounded, kNone };
+  explicit MarksTest(const ReplicaOptions& options = ReplicaCluster::DefaultOptions(),
+                     Epochs epochs = Epochs::kFounded)
       : cluster_(3, options) {
+    if (epochs == Epochs::kNone) cluster_.SetWithoutEpochs(2);
     Rest();
   }
 
@@ -102,6 +106,12 @@ class MarksTest : public testing::Test {
   std::vector<gossip::Superseded> superseded_;
 };
 
+// While one member runs a version without epochs, the lists of --peers say who the members are.
+class BeforeEpochsTest : public MarksTest {
+ protected:
+  BeforeEpochsTest() : MarksTest(ReplicaCluster::DefaultOptions(), Epochs::kNone) {}
+};
+
 TEST_F(MarksTest, OnePushToEachReachesEveryLevel) {
   cluster_.deliveries.clear();
   const base::Version version = Put(0, "k");
@@ -130,7 +140,7 @@ TEST_F(MarksTest, AWriteThatHadLostIsToldSo) {
   EXPECT_EQ(superseded_[0].by, winner);
 }
 
-TEST_F(MarksTest, MembersThatDisagreeRefuseLevels) {
+TEST_F(BeforeEpochsTest, MembersThatDisagreeRefuseLevels) {
   cluster_.at(1).SetPeers({"node0", "node1"}, cluster_.now());
   Rest();
   EXPECT_THAT(cluster_.at(0).CheckLevel(Level::kQuorum), HasReason(gossip::kReasonMembersDiffer));
@@ -241,12 +251,11 @@ TEST_F(MarksTest, AMemberIsShownWithWhyItsCatchUpFails) {
   };
   Wipe(2);
   Rest();
-  EXPECT_THAT(cluster_.at(2).cluster().members[0].repair_error,
-              StatusIs(absl::StatusCode::kResourceExhausted));
+  EXPECT_THAT(cluster_.Seen(2, 0).repair_error, StatusIs(absl::StatusCode::kResourceExhausted));
   EXPECT_FALSE(LedgerOf(2).votes()) << "after a catch-up from node 1 alone";
   cluster_.interceptor = nullptr;
   cluster_.Run(absl::Seconds(20));
-  EXPECT_OK(cluster_.at(2).cluster().members[0].repair_error);
+  EXPECT_OK(cluster_.Seen(2, 0).repair_error);
 }
 
 TEST_F(MarksTest, AFailedCatchUpIsForgottenWhenAnotherMemberHasHelped) {
@@ -290,18 +299,20 @@ TEST_F(MarksTest, ACatchUpTakesNoListFromAnotherLifeOfItsPeer) {
 }
 
 TEST_F(MarksTest, ACatchUpLeavesALatePeerTime) {
-  std::vector<absl::Time> asked_at;
+  // By the caller's epoch, as a new one ends a catch-up, and by the caller.
+  std::map<std::pair<uint64_t, size_t>, std::vector<absl::Time>> asked_at;
   cluster_.interceptor =
-      [&](size_t, size_t,
+      [&](size_t from, size_t,
           const PeerRequest& request) -> absl::optional<absl::StatusOr<PeerResponse>> {
     if (!std::holds_alternative<ListChangesRequest>(request)) return absl::nullopt;
-    asked_at.push_back(cluster_.now());
+    asked_at[{cluster_.at(from).store().scope().epoch, from}].push_back(cluster_.now());
     return absl::StatusOr<PeerResponse>(absl::DeadlineExceededError("late"));
   };
   Wipe(2);
   Rest();
-  ASSERT_GE(asked_at.size(), 2u);
-  EXPECT_GE(asked_at[1] - asked_at[0], cluster_.at(2).options().gossip_interval / 2);
+  const std::vector<absl::Time>& times = asked_at[{cluster_.at(2).store().scope().epoch, 2}];
+  ASSERT_GE(times.size(), 2u);
+  EXPECT_GE(times[1] - times[0], cluster_.at(2).options().gossip_interval / 2);
 }
 
 TEST_F(MarksTest, AWriteIsNotSupersededByALaterOneOfTheSamePush) {
@@ -373,7 +384,7 @@ TEST_F(MarksTest, ARestartKeepsTheVoteAndTheTokensAndAddsNoHead) {
   EXPECT_EQ(LedgerOf(1).heads().size(), 1);
 }
 
-TEST_F(MarksTest, AnEmptiedNodeVotesOnlyAfterItHasHeardEveryMember) {
+TEST_F(BeforeEpochsTest, AnEmptiedNodeVotesOnlyAfterItHasHeardEveryMember) {
   cluster_.Kill(2);
   ASSERT_OK(Await(0, Put(0, "k"), Level::kQuorum));
   cluster_.Kill(0);
@@ -405,7 +416,7 @@ TEST_F(MarksTest, AnOldCopyIsNoticedAlsoByAPeerThatRestarted) {
   for (size_t index = 0; index < 3; ++index) EXPECT_OK(cluster_.at(index).CheckLevel(Level::kAll));
 }
 
-TEST_F(MarksTest, ACopyOfAnotherMemberRefusesLevels) {
+TEST_F(BeforeEpochsTest, ACopyOfAnotherMemberRefusesLevels) {
   Restart(1, cluster_.disk(0).Clone());
   Rest();
   for (size_t index = 0; index < 3; ++index) {
@@ -427,7 +438,7 @@ TEST_F(MarksTest, WritesFromBeforeThereWereMarksAreCoveredAfterARound) {
   EXPECT_EQ(cluster_.at(1).repair_stats().received_record_count, 0);
 }
 
-TEST_F(MarksTest, ANodeThatIsAloneTakesItsOwnTokensAndRaisesNoMark) {
+TEST_F(BeforeEpochsTest, ANodeThatIsAloneTakesItsOwnTokensAndRaisesNoMark) {
   const base::Version missed = Put(0, "missed");
   const base::Version held = Put(0, "held");
   ASSERT_OK(cluster_.Read(1, "held", Level::kAll));
@@ -471,7 +482,7 @@ TEST_F(MarksTest, UnderConstantWritesTheTreesAreComparedNowAndThen) {
   SwallowPush("lost");
   cluster_.Run(absl::Seconds(gossip::Audit::kIntervals / 2));
   EXPECT_EQ(CountCalls<merkle::ReconcileRequest>(), 0);
-  EXPECT_GT(cluster_.at(0).cluster().members[1].last_agreed_at, cluster_.now() - absl::Seconds(3));
+  EXPECT_GT(cluster_.Seen(0, 1).last_agreed_at, cluster_.now() - absl::Seconds(3));
   cluster_.Run(absl::Seconds(gossip::Audit::kIntervals));
   EXPECT_EQ(cluster_.Get(2, "lost"), "v");
   for (size_t index = 0; index < 3; ++index) {

@@ -141,7 +141,7 @@ TEST_F(ReplicaPushTest, AFailedPushIsCountedAndTheLossFoundOutSoon) {
   cluster_.Step();
   EXPECT_EQ(cluster_.at(0).push_stats().dropped_record_count, 1);
   cluster_.Run(absl::Milliseconds(300));
-  EXPECT_FALSE(cluster_.at(0).cluster().members[2].reachable);
+  EXPECT_FALSE(cluster_.Seen(0, 2).reachable);
 }
 
 TEST_F(ReplicaPushTest, WhatDoesNotFitTheQueueIsDroppedAndRepaired) {
@@ -172,7 +172,7 @@ TEST_F(ReplicaPushTest, ABatchLargerThanAMessageIsLeftToCatchUp) {
 TEST(ReplicaAloneTest, MakesNoPushesAndIsNeverDue) {
   ReplicaCluster cluster(1);
   cluster.Run(absl::Seconds(5));
-  EXPECT_TRUE(cluster.at(0).cluster().members[0].self);
+  EXPECT_TRUE(cluster.Seen(0, 0).self);
   cluster.Put(0, "a", "1");
   EXPECT_FALSE(cluster.at(0).has_outgoing());
 }
@@ -183,20 +183,18 @@ TEST_F(ReplicaPushTest, MembersTellWhoIsThere) {
   cluster_.Kill(2);
   cluster_.Put(1, "a", "1");
   cluster_.Run(absl::Seconds(3));
-  const std::vector<MemberState> members = cluster_.at(0).cluster().members;
-  ASSERT_THAT(members, SizeIs(3));
-  EXPECT_TRUE(members[0].self);
-  EXPECT_OK(members[0].error);
-  EXPECT_EQ(members[1].endpoint, "node1");
-  EXPECT_TRUE(members[1].reachable);
-  EXPECT_OK(members[1].error);
-  EXPECT_EQ(members[1].summary->name, "name1");
-  EXPECT_EQ(members[1].summary->root, cluster_.Root(1));
-  EXPECT_EQ(members[1].summary->key_count, 1);
-  EXPECT_GE(*members[1].last_seen, cluster_.now() - absl::Seconds(1.1));
-  EXPECT_FALSE(members[2].reachable);
-  EXPECT_THAT(members[2].error, StatusIs(absl::StatusCode::kUnavailable));
-  EXPECT_LE(*members[2].last_seen, cluster_.now() - absl::Seconds(3));
+  EXPECT_THAT(cluster_.at(0).cluster().members, SizeIs(3));
+  EXPECT_TRUE(cluster_.Seen(0, 0).self);
+  EXPECT_OK(cluster_.Seen(0, 0).error);
+  EXPECT_TRUE(cluster_.Seen(0, 1).reachable);
+  EXPECT_OK(cluster_.Seen(0, 1).error);
+  EXPECT_EQ(cluster_.Seen(0, 1).summary->name, "name1");
+  EXPECT_EQ(cluster_.Seen(0, 1).summary->root, cluster_.Root(1));
+  EXPECT_EQ(cluster_.Seen(0, 1).summary->key_count, 1);
+  EXPECT_GE(*cluster_.Seen(0, 1).last_seen, cluster_.now() - absl::Seconds(1.1));
+  EXPECT_FALSE(cluster_.Seen(0, 2).reachable);
+  EXPECT_THAT(cluster_.Seen(0, 2).error, StatusIs(absl::StatusCode::kUnavailable));
+  EXPECT_LE(*cluster_.Seen(0, 2).last_seen, cluster_.now() - absl::Seconds(3));
 }
 
 TEST_F(ReplicaPushTest, ACopiedDataDirectoryIsReportedAndNotUsed) {
@@ -209,10 +207,9 @@ TEST_F(ReplicaPushTest, ACopiedDataDirectoryIsReportedAndNotUsed) {
     return PeerResponse(ExchangeRootsResponse{.responder = summary});
   };
   cluster_.Run(absl::Seconds(2));
-  const std::vector<MemberState> members = cluster_.at(0).cluster().members;
-  EXPECT_TRUE(members[1].reachable);
-  EXPECT_FALSE(members[2].reachable);
-  EXPECT_THAT(members[2].error,
+  EXPECT_TRUE(cluster_.Seen(0, 1).reachable);
+  EXPECT_FALSE(cluster_.Seen(0, 2).reachable);
+  EXPECT_THAT(cluster_.Seen(0, 2).error,
               StatusIs(absl::StatusCode::kFailedPrecondition, HasSubstr("copy of the other")));
   const size_t before = CountPushes(cluster_, 2);
   cluster_.Put(0, "a", "1");

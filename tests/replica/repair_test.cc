@@ -458,8 +458,8 @@ TEST_P(HostileAnswerTest, EndsTheRepair) {
   Heal();
   ASSERT_GT(hostile_count, 0);
   EXPECT_GT(Sum(cluster_, 2).failed_repair_count, 0);
-  const absl::Status error_0 = cluster_.at(0).cluster().members[1].repair_error;
-  const absl::Status error_1 = cluster_.at(1).cluster().members[0].repair_error;
+  const absl::Status error_0 = cluster_.Seen(0, 1).repair_error;
+  const absl::Status error_1 = cluster_.Seen(1, 0).repair_error;
   const absl::Status error = error_0.ok() ? error_1 : error_0;
   EXPECT_THAT(error, StatusIs(absl::StatusCode::kInvalidArgument));
   EXPECT_EQ(base::ReasonOf(error), base::kReasonMessageInvalid);
