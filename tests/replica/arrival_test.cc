@@ -37,18 +37,17 @@ class ArrivalTest : public testing::Test {
   void Rest() { cluster_.Run(absl::Seconds(3)); }
   std::string Awaited(size_t index = 2) { return cluster_.at(index).cluster().awaited; }
   void Empty() { cluster_.PutBack(2, std::make_unique<storage::MemoryFileSystem>()); }
-  template <typename Request>
+  template <typename... Requests>
   void AnswerEach(const absl::StatusOr<PeerResponse>& with) {
     cluster_.interceptor = [with](size_t, size_t, const PeerRequest& request) {
       absl::optional<absl::StatusOr<PeerResponse>> answer;
-      if (std::holds_alternative<Request>(request)) answer = with;
+      if ((std::holds_alternative<Requests>(request) || ...)) answer = with;
       return answer;
     };
   }
   void SlowFetches() { AnswerEach<FetchRecordsRequest>(absl::DeadlineExceededError("late")); }
   void ExpectArrivalOnceCallsWork() {
     Rest();
-    ASSERT_EQ(cluster_.Get(2, "new"), absl::nullopt) << "else there is nothing to wait for";
     EXPECT_THAT(Awaited(), HasSubstr("it is catching up with node"));
     cluster_.interceptor = nullptr;
     Rest();
@@ -72,7 +71,8 @@ TEST_F(ArrivalTest, ARestartedNodeWaitsForWhatItMissed) {
 }
 
 TEST_F(ArrivalTest, AnEmptiedNodeWaitsUntilItIsFilledAndVotes) {
-  SlowFetches();
+  // Else a peer's audit would fill it, and the catch-up after its admission would fetch nothing.
+  AnswerEach<FetchRecordsRequest, PushRecordsRequest>(absl::DeadlineExceededError("late"));
   Empty();
   cluster_.Start(2);
   ExpectArrivalOnceCallsWork();

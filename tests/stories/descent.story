@@ -15,9 +15,12 @@ wait 3s
     b -> a  descend
     b -> a  list what a descent misses: nothing
     b -> a  fetch cart
+    a -> b  propose epoch 2: a b
+    b -> a  list: nothing
+    a -> b  list: nothing
 roots
     a = b
 
-# The repair has given b the marks of a, and with them its vote.
+# The repair has given b the marks of a. The new epoch has admitted it, and so it votes again.
 votes
     a, b

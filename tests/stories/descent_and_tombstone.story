@@ -19,3 +19,6 @@ wait 3s
     b -> a  descend
     b -> a  list what a descent misses: cart
     b -> a  fetch cart
+    a -> b  propose epoch 2: a b
+    b -> a  list: nothing
+    a -> b  list: nothing

@@ -9,12 +9,12 @@ forget
 put b cart 4
     b answers: ok
 
-# Node b lacks the write of a. But a has replaced it by then, and so lists nothing.
+# Each lacks the write of the other. Only a fetches it: b sees in the list that its own is later.
 heal b
 wait 3s
+    b -> a  list: cart
     a -> b  list: cart
     a -> b  fetch cart
-    b -> a  list: nothing
 get a cart
     a answers: 4
 roots

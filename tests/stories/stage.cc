@@ -14,7 +14,9 @@
 #include "base/check.h"
 #include "base/digest.h"
 #include "base/error_reason.h"
+#include "gossip/contact.h"
 #include "gossip/marks/level.h"
+#include "gossip/members/epoch.h"
 #include "merkle/reconcile_message.h"
 #include "node/service/consistency.h"
 #include "node/service/host.h"
@@ -30,6 +32,15 @@ constexpr size_t kNamedKeysMax = 3;
 constexpr absl::Duration kCallTimeout = absl::Seconds(3);
 
 std::string NameOf(size_t node) { return std::string(1, static_cast<char>('a' + node)); }
+
+std::string InWords(const gossip::Epoch& epoch) {
+  std::vector<std::string> names;
+  for (const gossip::Seat& seat : epoch.seats) {
+    const std::string name = NameOf(node::ReplicaCluster::IndexOf(seat.endpoint));
+    names.push_back(seat.role == gossip::MemberRole::kVoter ? name : absl::StrCat("(", name, ")"));
+  }
+  return absl::StrCat("epoch ", epoch.number, ": ", absl::StrJoin(names, " "));
+}
 
 // The host and the client of one call. The disk takes no time.
 class CallHost final : public node::Host, public node::Client {
@@ -47,7 +58,8 @@ class CallHost final : public node::Host, public node::Client {
   void RunOnReader(node::Then then) override { then(absl::OkStatus()); }
   void CallPeer(node::PeerCall call,
                 absl::AnyInvocable<void(absl::StatusOr<node::PeerResponse>)> on_reply) override {
-    on_reply(cluster_.Answer(node_, node::ReplicaCluster::IndexOf(call.endpoint), call.request));
+    on_reply(cluster_.Answer(node_, node::ReplicaCluster::IndexOf(call.endpoint), call.request,
+                             call.scope));
   }
   void OnWritten(absl::Span<const storage::Mutation>, storage::Atomicity,
                  const storage::WriteResult&) override {}
@@ -73,7 +85,7 @@ void Stage::Run(Words words) {
     Run(words.subspan(1));
     lines_.clear();
   } else if (verb == "nodes") {
-    Begin(std::stoul(words.at(1)));
+    Begin(words.subspan(1));
   } else if (verb == "wait") {
     absl::Duration duration;
     SLIP_CHECK(absl::ParseDuration(words.at(1), &duration));
@@ -84,20 +96,34 @@ void Stage::Run(Words words) {
     TellRoots();
   } else if (verb == "votes") {
     TellVotes();
+  } else if (verb == "tombstones") {
+    TellTombstones();
+  } else if (verb == "join") {
+    Join(words.at(1).at(0) - 'a');
   } else {
     RunOnNode(verb, words.at(1).at(0) - 'a', words.subspan(2));
   }
 }
 
-void Stage::Begin(size_t node_count) {
-  node_count_ = node_count;
-  cluster_.emplace(node_count);
+void Stage::Begin(Words arguments) {
+  node_count_ = std::stoul(arguments.at(0));
+  node::ReplicaOptions options = node::ReplicaCluster::DefaultOptions();
+  if (arguments.size() > 1) SLIP_CHECK(absl::ParseDuration(arguments[1], &options.expired_grace));
+  cluster_.emplace(node_count_, options);
   // A node whose log is empty cannot tell a crash from the loss of its records.
-  for (size_t node = 0; node < node_count; ++node) cluster_->Put(node, NameOf(node), "is there");
+  for (size_t node = 0; node < node_count_; ++node) cluster_->Put(node, NameOf(node), "is there");
   cluster_->Run(absl::Seconds(5));
   cluster_->observer = [this](size_t from, size_t to, const auto& request, const auto& response) {
     OnAnswer(from, to, request, response);
   };
+}
+
+void Stage::Join(size_t member) {
+  ++node_count_;
+  cluster_->StartWith(cluster_->AddNode(), [member](node::ReplicaOptions& options) {
+    options.peers.clear();
+    options.join = absl::StrCat("node", member);
+  });
 }
 
 void Stage::RunOnNode(const std::string& verb, size_t node, Words arguments) {
@@ -194,6 +220,17 @@ void Stage::TellVotes() {
   lines_.push_back(absl::StrJoin(voters, ", "));
 }
 
+void Stage::TellTombstones() {
+  std::vector<std::string> counts;
+  for (size_t node = 0; node < node_count_; ++node) {
+    if (!cluster_->is_up(node)) continue;
+    storage::Engine& engine = cluster_->at(node).engine();
+    while (engine.Maintain().value()) continue;
+    counts.push_back(absl::StrCat(NameOf(node), " has ", engine.stats().tombstone_count));
+  }
+  lines_.push_back(absl::StrJoin(counts, ", "));
+}
+
 void Stage::OnAnswer(size_t from, size_t to, const node::PeerRequest& request,
                      const node::PeerResponse& response) {
   std::vector<base::KeyId> key_ids;
@@ -214,6 +251,9 @@ void Stage::OnAnswer(size_t from, size_t to, const node::PeerRequest& request,
     what = "ask for the version of " + Name(read->key_ids);
   } else if (std::holds_alternative<merkle::ReconcileRequest>(request)) {
     what = "descend";
+  } else if (const auto* choose = std::get_if<node::ChooseEpochRequest>(&request)) {
+    if (choose->proposed.number == 0) return;
+    what = "propose " + InWords(choose->proposed);
   } else {
     return;
   }

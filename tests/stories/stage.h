@@ -26,12 +26,15 @@ class Stage {
   using Words = absl::Span<const std::string>;
 
   void Run(Words words);
-  void Begin(size_t node_count);
+  void Begin(Words arguments);
+  // Starts one more node, which asks `member` to add it.
+  void Join(size_t member);
   void RunOnNode(const std::string& verb, size_t node, Words arguments);
   void Call(const std::string& verb, size_t node, Words arguments);
   void Damage(size_t node, const std::string& key);
   void TellRoots();
   void TellVotes();
+  void TellTombstones();
   void OnAnswer(size_t from, size_t to, const node::PeerRequest& request,
                 const node::PeerResponse& response);
   // Returns a few keys by name, and more by their number.

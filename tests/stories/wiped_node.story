@@ -21,10 +21,16 @@ votes
 put c cart 3 quorum
     c answers: LEVEL_UNREACHABLE
 
-# When all members are there, it catches up from each of them. That is a round.
+# A majority of the others admits it by a new epoch. Then each member catches up, and votes.
 start b
 wait 3s
+    b -> a  propose epoch 2: a b c
+    b -> c  propose epoch 2: a b c
+    a -> c  list: nothing
     c -> b  list: nothing
+    a -> b  list: nothing
     c -> a  list: nothing
+    b -> c  list: nothing
+    b -> a  list: nothing
 votes
     a, b, c
