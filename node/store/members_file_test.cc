@@ -48,8 +48,8 @@ std::string Resealed(const std::string& bytes) {
 
 TEST(MembersFileTest, IsDecodedAsItWasEncoded) {
   EXPECT_THAT(DecodeMembersFile(EncodeMembersFile({})), IsOkAndHolds(MembersFile()));
-  for (const auto flag :
-       {&MembersFile::is_pristine, &MembersFile::is_merging, &MembersFile::is_removed}) {
+  for (const auto flag : {&MembersFile::is_pristine, &MembersFile::is_merging,
+                          &MembersFile::is_removed, &MembersFile::has_lost_epoch}) {
     MembersFile file = Example();
     file.*flag = true;
     EXPECT_THAT(DecodeMembersFile(EncodeMembersFile(file)), IsOkAndHolds(file));

@@ -308,6 +308,19 @@ TEST_F(EpochsTest, AnEmptyListChangesNothing) {
   EXPECT_THAT(PutAt(0, "k", Level::kQuorum), HasReason(gossip::kReasonLevelUnreachable));
 }
 
+TEST_F(EpochsTest, AMemberWithoutAListWhoseEpochIsDamagedIsNoMajority) {
+  cluster_.Kill(0);
+  cluster_.disk(0).FlipBit("data/members", 20, 0);
+  cluster_.Isolate(0, true);
+  StartAlone(0, [](ReplicaOptions&) {});
+  Rest();
+  EXPECT_THAT(PutAt(0, "k", Level::kQuorum), StatusIs(absl::StatusCode::kUnavailable));
+  cluster_.Isolate(0, false);
+  Rest();
+  EXPECT_OK(PutAt(0, "k", Level::kAll));
+  EXPECT_EQ(cluster_.Get(2, "k"), "v");
+}
+
 TEST_F(EpochsTest, TwoWipedNodesOfThreeAreNoMajorityButRecoverWithTheThird) {
   cluster_.Kill(0);
   Wipe(1);

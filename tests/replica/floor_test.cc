@@ -42,6 +42,7 @@ namespace slipstream::node {
 namespace {
 
 using base::testing::IsOkAndHolds;
+using base::testing::StatusIs;
 using gossip::Level;
 using testing::Contains;
 using testing::ElementsAre;
@@ -263,6 +264,25 @@ TEST_F(FloorTest, AnOldDiskWithoutItsEpochResurrectsNothing) {
   Restart(2, std::move(old));
   Collect();
   ExpectNothingResurrected();
+}
+
+TEST_F(FloorTest, AnOldDiskThatHasCollectedAloneResurrectsNothing) {
+  PutDoomed();
+  std::unique_ptr<storage::MemoryFileSystem> old = cluster_.disk(2).Clone();
+  ASSERT_OK(old->Remove("data/members"));
+  cluster_.Kill(2);
+  ASSERT_OK(Remove(0, {"name2"}));
+  cluster_.PutBack(2, std::move(old));
+  cluster_.Isolate(2, true);
+  StartAlone(2, [](ReplicaOptions&) {});
+  cluster_.Delete(2, "so that its floor rises");
+  Collect();
+  ASSERT_GT(FloorOf(2), 0);
+  DeleteDoomedAndCollect();
+  cluster_.Isolate(2, false);
+  EXPECT_THAT(Add(0, 2), StatusIs(absl::StatusCode::kFailedPrecondition, HasSubstr("export")));
+  Collect();
+  EXPECT_EQ(DoomedCount(0), 0);
 }
 
 TEST_F(FloorTest, ARestoredSnapshotResurrectsNothing) {
