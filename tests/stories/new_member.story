@@ -1,8 +1,25 @@
-# A new node asks a member to add it. That takes two epochs, each chosen by the two phases of Paxos.
-# In the first it has no vote, and gets all keys. The second makes it a voter.
+# A new node asks a member to add it, and copies the keys meanwhile. It takes two epochs: in the
+# first the node has no vote, and the second makes it a voter. In each, the members catch up anew.
 nodes 2
+quietly load a 100
 join a
 wait 5s
+    c -> b  list: 102 keys
+    c -> b  fetch 102 keys
+    b -> a  propose epoch 2: a b (c)
+    a -> b  list: nothing
+    c -> b  list: nothing
+    a -> b  list: nothing
+    b -> a  list: nothing
+    b -> a  list: nothing
+    c -> b  list: nothing
+    b -> a  propose epoch 3: a b c
+    a -> b  list: nothing
+    b -> a  list: nothing
+    c -> b  list: nothing
+    a -> b  list: nothing
+    b -> a  list: nothing
+    c -> b  list: nothing
 votes
     a, b, c
 
