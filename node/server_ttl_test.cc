@@ -271,15 +271,13 @@ TEST(ServerExpiryTest, TheSpaceOfAnExpiredValueComesBackInTime) {
     ASSERT_OK(TestServer::Call(server.kv(), &v1::KvService::Stub::Put, request).status());
   }
   Replica& replica = server.server().replica();
-  const base::Digest root = replica.tree().Root();
-  EXPECT_NE(root, empty_root);
   const absl::Duration deadline = SteadyNow() + kTestTimeout;
-  // Two of them come back.
-  while (replica.engine().stats().log_bytes > 24 << 20) {
+  // Two of them come back, and the keys are collected.
+  while (replica.engine().stats().log_bytes > 24 << 20 || replica.tree().Root() != empty_root) {
     ASSERT_LT(SteadyNow(), deadline) << replica.engine().stats().log_bytes;
     ASSERT_THAT(server.Get("key0"), StatusIs(absl::StatusCode::kNotFound));
   }
-  EXPECT_EQ(replica.tree().Root(), root);
+  EXPECT_GT(replica.engine().floor().hlc, 0u);
   ASSERT_OK_AND_ASSIGN(
       const v1::StatusResponse status,
       TestServer::Call(server.admin(), &v1::AdminService::Stub::Status, v1::StatusRequest()));
