@@ -7,6 +7,8 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "base/check.h"
+#include "gossip/contact.h"
+#include "node/replica/replica_types.h"
 
 namespace slipstream::node {
 
@@ -19,6 +21,28 @@ std::vector<LivePart> LivePartsOf(Server& server, Log& log) {
       {.options = {"log-level"},
        .take_up = [&log](const DaemonOptions& wanted) { log.SetLevel(wanted.log_level); }},
   };
+}
+
+std::vector<StateEvent> KeepPeersIfEmptied(const ParsedFlags& in_force, const ClusterView& cluster,
+                                           ParsedFlags& wanted) {
+  const std::vector<std::string>& earlier = in_force.options.server.replica.peers;
+  std::vector<std::string>& peers = wanted.options.server.replica.peers;
+  const bool has_other_members =
+      cluster.epoch.number != 0 &&
+      std::any_of(cluster.members.begin(), cluster.members.end(), [](const MemberState& member) {
+        return !member.self && gossip::IsSeated(member.role);
+      });
+  if (!peers.empty() || earlier.empty() || !has_other_members) return {};
+
+  peers = earlier;
+  SLIP_CHECK(wanted.settings.size() == in_force.settings.size());
+  for (size_t i = 0; i < wanted.settings.size(); ++i) {
+    if (wanted.settings[i].setting.name == "peers") wanted.settings[i] = in_force.settings[i];
+  }
+  return {{LogLevel::kError, "config_refused",
+           "peers names no other node, and an empty list changes nothing: the members stay; to "
+           "take one out, run `slipctl member remove NAME`",
+           ""}};
 }
 
 std::vector<StateEvent> Reload::TakeUp(const absl::StatusOr<ParsedFlags>& wanted) {

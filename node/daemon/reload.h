@@ -16,6 +16,7 @@
 #include "node/daemon/daemon_options.h"
 #include "node/daemon/log.h"
 #include "node/daemon/state_report.h"
+#include "node/replica/cluster_view.h"
 #include "node/server.h"
 
 namespace slipstream::node {
@@ -30,6 +31,11 @@ struct LivePart {
 
 // Returns the parts of the daemon, which must outlive them.
 std::vector<LivePart> LivePartsOf(Server& server, Log& log);
+
+// Puts the peers of `in_force` back into `wanted` if that has none while the node's epoch has other
+// members. Returns what to log.
+std::vector<StateEvent> KeepPeersIfEmptied(const ParsedFlags& in_force, const ClusterView& cluster,
+                                           ParsedFlags& wanted);
 
 // Not thread-safe.
 class Reload {

@@ -16,7 +16,6 @@
 #include <utility>
 #include <vector>
 
-#include "absl/functional/function_ref.h"
 #include "absl/random/random.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -213,14 +212,22 @@ void Attach(AdminPort* admin, const Server& server, Log& log) {
 }
 
 // Serves until the operator or a failure ends it; returns which.
-DaemonEvent ServeUntilTold(Server& server, DaemonEvents& events, CertificateWatch& certificates,
-                           absl::FunctionRef<std::vector<StateEvent>()> reload, Log& log) {
+DaemonEvent ServeUntilTold(Server& server, ParsedFlags flags, const ReadFlags& read,
+                           DaemonEvents& events, CertificateWatch& certificates, Log& log) {
+  Reload reload(LivePartsOf(server, log), flags.settings);
   StateReport report;
   absl::optional<DaemonEvent> event;
   for (; event != DaemonEvent::kLeave && event != DaemonEvent::kEngineFailed;
        event = events.Await(kLookPeriod)) {
     if (event == DaemonEvent::kOtherSignal) LogOtherSignal(log);
-    if (event == DaemonEvent::kReload) LogEvents(reload(), log);
+    if (event == DaemonEvent::kReload) {
+      absl::StatusOr<ParsedFlags> wanted = read();
+      if (wanted.ok()) {
+        LogEvents(KeepPeersIfEmptied(flags, server.replica().cluster(), *wanted), log);
+        flags = *wanted;
+      }
+      LogEvents(reload.TakeUp(wanted), log);
+    }
     LogNews(server, report, log);
     if (server.security() != nullptr) {
       LogEvents(certificates.Look(*server.security(), WallNow()), log);
@@ -347,9 +354,7 @@ int Serve(const ParsedFlags& flags, const ReadFlags& read, DaemonEvents& events)
   Attach(front->admin.get(), **server, log);
   PrintReady(**server, options);
   manager.TellReady(ToString((*server)->endpoint()));
-  Reload reload(LivePartsOf(**server, log), flags.settings);
-  const DaemonEvent why = ServeUntilTold(
-      **server, events, certificates, [&] { return reload.TakeUp(read()); }, log);
+  const DaemonEvent why = ServeUntilTold(**server, flags, read, events, certificates, log);
   manager.TellStopping();
   if (front->admin != nullptr) front->admin->Detach();
   return Leave(why, **server, events, log);

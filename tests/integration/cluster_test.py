@@ -301,6 +301,20 @@ class ChangingPeersTest(harness.TestCase):
       for report in self.reports(node):
         self.assertNotIn(gone.endpoint, report)
 
+  def test_an_emptied_list_changes_nothing_and_the_rest_of_the_file_is_taken_up(self):
+    nodes = [self.start(name, []) for name in ("n1", "n2")]
+    self.tell(nodes, nodes)
+    node, other = self.await_votes(nodes)
+    wait_until(lambda: node.status()["epoch"]["number"], 20, "the first epoch")
+    with open(self.path("n1.toml"), "w", encoding="utf-8") as file:
+      file.write('scrub-rate = "1MiB"\n')
+    node.signal(signal.SIGHUP)
+    wait_until(lambda: "again: scrub-rate is 1MiB" in node.log(), 10, "the file is read")
+    self.assertRegex(node.log(), "event=config_refused .*changes nothing.*slipctl member remove")
+    self.assertNotIn("peers is empty", node.log())
+    other.kill()
+    self.assertNotEqual(slipctl("put", "k", "v", "--level=quorum", endpoint=node.endpoint).code, 0)
+
   def test_names_a_newcomer_until_it_is_added(self):
     old = self.start("n1", [])
     new = self.start("n2", [old])
