@@ -3,7 +3,8 @@
 import argparse
 import os
 import sys
-from typing import Callable, List
+from pathlib import Path
+from typing import Callable, Dict, List, Optional
 
 import grpc
 
@@ -15,6 +16,8 @@ kv, kv_grpc, admin, admin_grpc = harness.stubs("kv", "admin")
 
 SECONDS_MAX = harness.CONVERGE_SECONDS_MAX
 FLAGS = ("--gossip-interval=200ms",)
+_ROLES = {admin.MEMBER_ROLE_VOTER: "voter", admin.MEMBER_ROLE_NON_VOTER: "non-voter",
+          admin.MEMBER_ROLE_JOINING: "joining"}
 
 
 def reason_of(error: grpc.RpcError) -> str:
@@ -63,11 +66,14 @@ class Node(harness.Daemon):
   def start(self) -> "Node":
     super().start()
     # The channel of the last run would still be backing off.
-    channel = grpc.insecure_channel(self.endpoint, [("grpc.use_local_subchannel_pool", 1),
-                                                    ("grpc.enable_http_proxy", 0)])
+    channel = self._open_channel([("grpc.use_local_subchannel_pool", 1),
+                                  ("grpc.enable_http_proxy", 0)])
     self.kv = kv_grpc.KvServiceStub(channel)
     self._admin = admin_grpc.AdminServiceStub(channel)
     return self
+
+  def _open_channel(self, options: list) -> grpc.Channel:
+    return grpc.insecure_channel(self.endpoint, options)
 
   def put(self, key: bytes, value: bytes = b"", seconds: float = SECONDS_MAX, **terms):
     return self.kv.Put(kv.PutRequest(key=key, value=value, **terms), timeout=seconds)
@@ -86,6 +92,38 @@ class Node(harness.Daemon):
 
   def roots(self):
     return self._admin.Root(admin.RootRequest(), timeout=SECONDS_MAX)
+
+  def roles(self) -> Dict[str, Optional[str]]:
+    """Returns the role of each member by its name; None for one that is not known to be ready."""
+    members = self._admin.Members(admin.MembersRequest(), timeout=SECONDS_MAX).members
+    return {member.member_name:
+            _ROLES.get(member.role) if member.phase == admin.MEMBER_PHASE_READY else None
+            for member in members if member.role != admin.MEMBER_ROLE_OUTSIDE}
+
+
+class SecureNode(Node):
+  """A node that is called with the certificate in `client_directory`."""
+
+  def __init__(self, directory: str, client_directory: str, **options):
+    super().__init__(directory, **options)
+    self._client_directory = client_directory
+
+  def _open_channel(self, options: list) -> grpc.Channel:
+    files = (Path(self._client_directory, name).read_bytes()
+             for name in ("ca.crt", "tls.key", "tls.crt"))
+    return grpc.secure_channel(self.endpoint, grpc.ssl_channel_credentials(*files), options)
+
+  def slipctl_command(self, *arguments: str) -> List[str]:
+    return [harness.SLIPCTL, *arguments, f"--tls-dir={self._client_directory}",
+            f"--endpoint={self.endpoint}"]
+
+  def slipctl(self, *arguments: str) -> harness.Result:
+    return harness.run(self.slipctl_command(*arguments), seconds=3 * SECONDS_MAX)
+
+
+def wait_for_roles(nodes: List[Node], **roles: Optional[str]):
+  """Waits until each of `nodes` knows the members to be `roles`, as Node.roles gives them."""
+  wait_until_none(lambda: {node.name: known for node in nodes if (known := node.roles()) != roles})
 
 
 def wait_for_votes(nodes: List[Node]):

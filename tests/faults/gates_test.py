@@ -100,14 +100,19 @@ class GatesTest(cluster.TestCase):
 
   def test_wait_is_not_content_with_equal_roots_of_members_that_do_not_count(self):
     endpoints = [f"127.0.0.1:{port}" for port in harness.free_ports(3)]
-    link = self.link(endpoints[1])
-    link.is_open.clear()
-    nodes = self.start_with(endpoints, [endpoints, endpoints, [endpoints[0], link.endpoint]])
+    to_n2, to_n3 = (self.link(endpoint) for endpoint in endpoints[1:])
+    nodes = self.start_with(endpoints, [endpoints, [endpoints[0], to_n3.endpoint],
+                                        [endpoints[0], to_n2.endpoint]])
+    cluster.wait_for_roles(nodes, n1="voter", n2="voter", n3="voter")
+    for link in (to_n2, to_n3):
+      link.is_open.clear()
+    cluster.wait_for_roles(nodes[2:], n1="voter", n2=None, n3="voter")
     cluster.wait_for_agreement(nodes[0])
     done = wait_converged(nodes[0], "6s")
     self.assertEqual(done.code, TIMED_OUT, done)
-    self.assertIn("n3 does not reach n2", done.error)
-    link.is_open.set()
+    self.assertRegex(done.error, "n3 does not reach n2|n2 does not reach n3")
+    # One way is enough: n2 keeps a back channel open for the calls of n3.
+    to_n3.is_open.set()
     self.assertEqual(wait_converged(nodes[0]).code, 0)
     self.assert_next_may_stop(nodes)
 

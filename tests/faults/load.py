@@ -5,16 +5,20 @@ import concurrent.futures
 import itertools
 import random
 import threading
+import time
 from typing import List, Optional
 
 import grpc
 
-from cluster import Node, kv, reason_of, wait_for_outcome, wait_until_none
+from cluster import SECONDS_MAX, Node, kv, reason_of, wait_for_outcome, wait_until_none
 
 # After these, nothing was written.
-REFUSED = {"LEVEL_UNREACHABLE", "MEMBERS_DIFFER", "TOKEN_AHEAD", "CLOCK_WRONG"}
+REFUSED = {"LEVEL_UNREACHABLE", "MEMBERS_DIFFER", "TOKEN_AHEAD", "CLOCK_WRONG", "NOT_A_MEMBER",
+           "NODE_STALE"}
 # The other ways in which a fault may end a call.
 UNKNOWN = {grpc.StatusCode.UNAVAILABLE, grpc.StatusCode.DEADLINE_EXCEEDED}
+# gRPC cancels a call that reaches a node just as SIGTERM shuts it down.
+UNKNOWN_AT_STOP = UNKNOWN | {grpc.StatusCode.CANCELLED}
 BACKOFF_SECONDS = 0.02
 KEYS_PER_READ = 500
 
@@ -143,6 +147,36 @@ class QuorumLoad(_Load):
     key.allowed = {value}
     self._count_success(node)
     return answer.token
+
+
+class PatientLoad(QuorumLoad):
+  """Clients with so much time that a busy machine alone makes none of their calls fail."""
+
+  CALL_SECONDS = SECONDS_MAX
+  tolerated = UNKNOWN_AT_STOP
+
+  def __init__(self, nodes: List[Node]):
+    super().__init__(nodes)
+    # Of each node's longest step: one or two writes, and a read.
+    self.seconds_max = dict.fromkeys(nodes, 0.0)
+    self._errors = {node: [] for node in nodes}
+
+  def take_errors(self, nodes: List[Node]) -> List[str]:
+    """Returns how calls to `nodes` have failed since this was last asked."""
+    with self._lock:
+      errors = [error for node in nodes for error in self._errors[node]]
+      self._errors.update({node: [] for node in nodes})
+    return errors
+
+  def _step(self, node: Node):
+    begin = time.monotonic()
+    try:
+      super()._step(node)
+    except grpc.RpcError as error:
+      with self._lock:
+        self._errors[node].append(f"{node.name}: {reason_of(error)}: {error.details()}")
+      raise
+    self.seconds_max[node] = max(self.seconds_max[node], time.monotonic() - begin)
 
 
 class _Session:

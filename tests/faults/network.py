@@ -5,14 +5,16 @@ Nothing is connected to the machine's network, and all goes with the processes. 
 where users may make namespaces.
 """
 
+import itertools
 import os
 import subprocess
 import sys
-from typing import Iterable, Tuple
+from typing import Iterable, List, Tuple
 
 ROUTER = "192.0.2.254"
 # Nothing else listens on a host.
 _PORT = 7400
+_CALLS = f"ipproto tcp dport {_PORT}"
 _INSIDE = "SLIPSTREAM_TEST_IS_ROUTER"
 
 
@@ -22,6 +24,12 @@ def become_router():
     os.execvpe("unshare", ["unshare", "--map-root-user", "--net", "--mount", sys.executable,
                            *sys.argv],
                {**os.environ, _INSIDE: "1"})
+
+
+def both_ways(left: Iterable[int], right: Iterable[int]) -> List[Tuple[int, int]]:
+  """Returns the ways from each host of `left` to each of `right`, and back."""
+  ways = list(itertools.product(left, right))
+  return ways + [(target, source) for source, target in ways]
 
 
 def _ip(*commands: str, prefix: tuple = ()):
@@ -67,7 +75,7 @@ class Network:
 
   def drop_calls(self, ways: Iterable[Tuple[int, int]]):
     """As a firewall does: the first of each pair cannot call the second, but answers its calls."""
-    self._drop(ways, f"ipproto tcp dport {_PORT}")
+    self._drop(ways, _CALLS)
 
   def _drop(self, ways, selector: str):
     rules = [f"iif host{source + 1} to {self.hosts[target].address} {selector} blackhole"
@@ -76,8 +84,15 @@ class Network:
     self._rules += rules
 
   def heal(self):
-    _ip(*(f"rule delete {rule}" for rule in self._rules))
-    self._rules = []
+    self._delete(self._rules)
+
+  def heal_packets(self):
+    """Undoes drop_packets, and leaves the firewalls."""
+    self._delete([rule for rule in self._rules if _CALLS not in rule])
+
+  def _delete(self, rules: List[str]):
+    _ip(*(f"rule delete {rule}" for rule in rules))
+    self._rules = [rule for rule in self._rules if rule not in rules]
 
   def close(self):
     for host in self.hosts:

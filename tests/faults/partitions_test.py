@@ -14,15 +14,12 @@ import cluster
 import network
 from cluster import kv, outcome_of, wait_for_outcome
 from load import QuorumLoad, SessionLoad
+from network import both_ways
 
 CLOCK_OFFSET = os.path.join(os.path.dirname(os.path.dirname(cluster.harness.SLIPSTREAMD)),
                             "tests", "faults", "clock_offset.so")
 # Two clocks that are off by so much, in either direction, are within the 60 s that nodes bear.
 SKEW_SECONDS = 20
-
-
-def both_ways(left, right):
-  return [*itertools.product(left, right), *itertools.product(right, left)]
 
 
 def clock_file(node) -> str:

@@ -10,15 +10,11 @@ import os
 import shutil
 from pathlib import Path
 
-import grpc
-
 import cluster
 from cluster import harness, kv, outcome_of, wait_for_outcome
-from load import UNKNOWN, QuorumLoad, SessionLoad
+from load import UNKNOWN_AT_STOP, PatientLoad, QuorumLoad, SessionLoad
 
 REFUSED_KEY = b"refused"
-# gRPC cancels a call that reaches a node just as SIGTERM shuts it down.
-UNKNOWN_AT_STOP = UNKNOWN | {grpc.StatusCode.CANCELLED}
 
 
 class MixedRepair:
@@ -109,79 +105,71 @@ class FromVersionWithoutLevelsTest(MixedRepair, cluster.TestCase):
     self.assert_no_faults(self.nodes)
 
 
-class SecureNode(cluster.Node):
-  """A node that is called with a client's certificate."""
-
-  def __init__(self, directory, client_directory, **options):
-    super().__init__(directory, **options)
-    self._credentials = grpc.ssl_channel_credentials(
-        *(Path(client_directory, name).read_bytes() for name in ("ca.crt", "tls.key", "tls.crt")))
-
-  def start(self):
-    harness.Daemon.start(self)
-    channel = grpc.secure_channel(self.endpoint, self._credentials, [
-        ("grpc.use_local_subchannel_pool", 1), ("grpc.enable_http_proxy", 0)])
-    self.kv = cluster.kv_grpc.KvServiceStub(channel)
-    self._admin = cluster.admin_grpc.AdminServiceStub(channel)
-    return self
-
-
 class Sessions(SessionLoad):
   tolerated = UNKNOWN_AT_STOP
-
-
-class PatientLoad(QuorumLoad):
-  """Writers with so much time that a busy machine alone makes none of their calls fail."""
-
-  CALL_SECONDS = cluster.SECONDS_MAX
-  tolerated = UNKNOWN_AT_STOP
-
-  def __init__(self, nodes):
-    super().__init__(nodes)
-    self._errors = {node: [] for node in nodes}
-
-  def _step(self, node):
-    try:
-      super()._step(node)
-    except grpc.RpcError as error:
-      self._errors[node].append(error)
-      raise
-
-  def errors_of_next_writes(self, nodes):
-    """Lets the calls end that are under way at `nodes`, and watches the next twenty at each."""
-    self.wait_for_progress(nodes, 1)
-    for node in nodes:
-      self._errors[node].clear()
-    self.wait_for_progress(nodes, 20)
-    return [error for node in nodes for error in self._errors[node]]
 
 
 class FromVersionWithLevelsTest(MixedRepair, cluster.TestCase):
 
   def test_writes_at_quorum_fail_only_while_a_node_restarts_and_none_is_lost(self):
     nodes = self.start_with_certificates()
-    old_version = nodes[0].report().program_version
     tokens = {}  # By the key that was written.
     with PatientLoad(nodes) as load, Sessions(nodes) as sessions:
-      self.assertEqual(load.errors_of_next_writes(nodes), [])
       for node in nodes:
         key = f"before the upgrade of {node.name}".encode()
         tokens[key] = node.put(key, key).token
-        self.assertEqual(node.stop(), 0)
-        others = [other for other in nodes if other is not node]
-        self.assertEqual(load.errors_of_next_writes(others), [], f"without {node.name}")
-
-        node.program = cluster.Node.program
-        node.start()
-        cluster.wait_for_votes(nodes)
-        self.assertNotEqual(node.report().program_version, old_version)
-        self.assertEqual(load.errors_of_next_writes(nodes), [], f"after {node.name}")
+        self.assertEqual([each.report().epoch.number for each in nodes], [0, 0, 0])
+        self.upgrade(node, nodes, load)
         # These clients take their tokens from old nodes to new ones, and back.
         sessions.wait_for_progress(nodes, 20)
+      cluster.wait_for_roles(nodes, n1="voter", n2="voter", n3="voter")
+      self.assertEqual([node.report().epoch.number for node in nodes], [1, 1, 1])
+      load.wait_for_progress(nodes, 20)
+      self.assertEqual(load.take_errors(nodes), [])
+    for node, (key, token) in itertools.product(nodes, tokens.items()):
+      self.assertEqual(node.get(key, token=token).value, key)
+    self.assert_nothing_is_lost(nodes, load)
+
+  def test_goes_back_before_the_first_collection_and_forward_again(self):
+    nodes = self.start_with_certificates()
+    with PatientLoad(nodes) as load:
+      for program in (cluster.Node.program, (released,), cluster.Node.program):
+        # In an epoch an old member does not count for new ones, so some calls are refused.
+        for node in nodes:
+          self.assertEqual(node.stop(), 0)
+          node.program = program
+          node.start()
+        self.wait_until_converged(nodes[0])
+        if program == cluster.Node.program:
+          cluster.wait_for_roles(nodes, n1="voter", n2="voter", n3="voter")
+          self.assertEqual([node.report().collection.floor_ms for node in nodes], [0, 0, 0])
+        load.wait_for_progress(nodes, 20)
+        load.check_all(nodes[0])
+    self.assert_nothing_is_lost(nodes, load)
+
+  def upgrade(self, node, nodes, load):
+    """No call may fail but those to `node`, until it counts again."""
+    others = [other for other in nodes if other is not node]
+    version = node.report().program_version
+    load.wait_for_progress(nodes, 20)
+    self.assertEqual(load.take_errors(nodes), [], f"before {node.name}")
+    self.assertEqual(node.stop(), 0)
+    load.wait_for_progress(others, 20)
+    node.program = cluster.Node.program
+    node.start()
+    self.assertNotEqual(node.report().program_version, version)
+    self.wait_until_converged(node)
+    load.wait_for_progress(nodes, 2)
+    load.take_errors([node])
+    self.assertEqual(load.take_errors(others), [], f"while {node.name} restarts")
+
+  def wait_until_converged(self, node):
+    done = node.slipctl("wait", "--converged", f"--timeout={cluster.SECONDS_MAX}s")
+    self.assertEqual(done.code, 0, done)
+
+  def assert_nothing_is_lost(self, nodes, load):
     for node in nodes:
       load.check_all(node)
-      for key, token in tokens.items():
-        self.assertEqual(node.get(key, token=token).value, key)
     cluster.wait_for_agreement(nodes[0])
     self.assert_no_faults(nodes)
 
@@ -197,9 +185,9 @@ class FromVersionWithLevelsTest(MixedRepair, cluster.TestCase):
     for name, endpoint in zip(("n1", "n2", "n3"), endpoints):
       certificates = self.path(f"tls-{name}")
       self.cert("node", name, "--host", "127.0.0.1", "--out", certificates)
-      node = SecureNode(self.path(name), self.path("app"), name=name, listen=endpoint,
-                        peers=",".join(endpoints),
-                        flags=(*cluster.FLAGS, f"--tls-dir={certificates}"))
+      node = cluster.SecureNode(self.path(name), self.path("app"), name=name, listen=endpoint,
+                                peers=",".join(endpoints),
+                                flags=(*cluster.FLAGS, f"--tls-dir={certificates}"))
       self.addCleanup(node.discard)
       node.program = (released,)
       nodes.append(node.start())
