@@ -3,7 +3,7 @@ kind: StatefulSet
 metadata:
   name: slipstream
 spec:
-  # --peers and the certificate name each of them.
+  # --peers and the certificate name each of them. To change their number: docs/containers.md.
   replicas: 3
   serviceName: slipstream-peers
   # There is no first node. Updates still go one pod at a time, each when the last is ready: by then

@@ -138,6 +138,11 @@ class Site:
     shutil.rmtree(self.hosts[name].home / name, ignore_errors=True)
     shutil.copytree(self.home / name, self.hosts[name].home / name)
 
+  def put_behind_nat(self, name: str):
+    """No other host can call `name` from now on. The operator's machine still can."""
+    target = list(self.hosts).index(name)
+    self._network.drop_calls((source, target) for source in range(len(self.hosts)))
+
   def close(self):
     for host in self.hosts.values():
       host.close()

@@ -41,9 +41,11 @@ PROCEDURES = {
     ("operating", "Restart one node after the other"): "restart_in_turn",
     ("operating", "Add a node"): "add_a_node",
     ("operating", "Remove a node"): "remove_a_node",
-    ("operating", "Replace a node"): "replace_a_node",
     ("operating", "Back up and restore"): "back_up_and_restore",
     ("operating", "When an alert fires"): "look_from_a_host",
+    ("operating", "Replace a node"): "replace_a_node",
+    ("operating", "Add a machine at the edge"): "add_a_machine_at_the_edge",
+    ("operating", "Go on without a majority"): "go_on_without_a_majority",
 }
 TYPED_ELSEWHERE = {
     # tests/integration/packages/install_test.py
@@ -61,7 +63,7 @@ def eventually(condition, what: str):
 class ProceduresTest(harness.TestCase):
 
   def test_the_cluster_serves_through_every_procedure(self):
-    self.site = hosts.Site(Path(self.directory), ["n1", "n2", "n3", "n4"])
+    self.site = hosts.Site(Path(self.directory), ["n1", "n2", "n3", "n4", "n5", "n6"])
     self.addCleanup(self.site.close)
     self.members = ["n1", "n2", "n3"]
     try:
@@ -90,7 +92,9 @@ class ProceduresTest(harness.TestCase):
       if names:
         said = "".join(self.follow_on(name, step) for name in names)
       else:
-        said = self.site.type(step.text)
+        # Nobody is there to be asked.
+        said = self.site.type(re.sub(r"(?m)^slipctl member (add|remove|replace) .*", r"\g<0> --yes",
+                                     step.text))
     return said
 
   def follow_on(self, name: str, step: manual.Step) -> str:
@@ -178,26 +182,31 @@ class ProceduresTest(harness.TestCase):
       self.follow(wait)
     self.assertFalse(set(self.pids()) & set(pids))
 
-  def add_a_node(self, certificate, peers, reload, wait):
-    self.members.append("n4")
+  def set_up_host(self, name: str, settings: manual.Step):
+    self.follow_on(name, settings)
+    self.follow_on(name, self.install)
+
+  def make_certificate(self, name: str):
+    self.follow(self.certificate._replace(text=self.certificate.text.replace("n4", name)))
+
+  def add_a_node(self, certificate, add):
+    self.certificate, pids = certificate, self.pids()
     self.follow(certificate)
-    self.follow_on("n4", self.settings)
-    self.follow(peers)
-    self.follow_on("n4", self.install)
-    self.follow(reload, wait)
+    self.set_up_host("n4", self.settings)
+    self.follow(add)
+    self.assertEqual(self.pids(), pids)
+    self.members.append("n4")
+    self.await_roles(n1="voter", n2="voter", n3="voter", n4="voter")
     self.assertEqual(self.slipctl("n4", "put", "of four", "1", "--level=all").code, 0)
-    self.allow_refusals()
 
-  def remove_a_node(self, *steps):
-    self.follow(*steps)
+  def remove_a_node(self, remove, switch_off):
+    self.follow(remove, switch_off)
     self.members.remove("n4")
-    eventually(lambda: self.slipctl("n1", "put", "of three", "1", "--level=all").code == 0,
-               "three are all")
-    self.site.type("slipctl wait --converged")
+    self.await_roles(n1="voter", n2="voter", n3="voter")
+    self.assertEqual(self.slipctl("n1", "put", "of three", "1", "--level=all").code, 0)
     self.assertNotIn("n4", " ".join(self.scrape("n1")))
-    self.allow_refusals()
 
-  def replace_a_node(self, empty, wait):
+  def replace_a_node(self, empty, wait, replace):
     node_id = self.slipctl("n3", "status", "-o", "json").json["node_id"]
     written = self.writer.acknowledged.copy()
     self.follow(empty)
@@ -205,6 +214,36 @@ class ProceduresTest(harness.TestCase):
     self.assertLessEqual(written.items(), self.orders_at("n3").items())
     self.follow(wait)
     self.assertNotEqual(self.slipctl("n3", "status", "-o", "json").json["node_id"], node_id)
+
+    self.lose("n3")
+    self.make_certificate("n5")
+    self.set_up_host("n5", self.settings)
+    self.follow(replace)
+    self.members.append("n5")
+    self.await_roles(n1="voter", n2="voter", n3="voter")
+
+  def add_a_machine_at_the_edge(self, lines):
+    self.site.put_behind_nat("n6")
+    self.make_certificate("n6")
+    without_peers = re.sub(r"(?m)^peers = .*\n", "", self.settings.text)
+    self.set_up_host("n6", lines._replace(text=without_peers + lines.text))
+    self.members.append("n6")
+    self.await_roles(n1="voter", n2="voter", n3="voter", n6="non-voter")
+    self.assertEqual(self.slipctl("n6", "put", "at the edge", "1", "--level=all").code, 0)
+
+  def go_on_without_a_majority(self, force):
+    self.writer.close()
+    self.assertEqual(self.writer.failures, [])
+    self.site.type("slipctl wait --converged")
+    self.lose("n2")
+    self.lose("n5")  # It has the name n3.
+    self.follow(force)
+    self.await_roles(n1="voter", n6="non-voter")
+    self.start_writer(written=self.writer.acknowledged)
+
+  def lose(self, name: str):
+    self.site.hosts[name].type("systemctl stop slipstream")
+    self.members.remove(name)
 
   def back_up_and_restore(self, save, restore, start):
     saved = self.writer.acknowledged.copy()
@@ -290,11 +329,16 @@ class ProceduresTest(harness.TestCase):
     goal = count() + 4
     eventually(lambda: count() >= goal, "some exchanges")
 
-  def allow_refusals(self):
-    """The manual says that levels are refused while the members change."""
-    self.writer.await_progress()
-    self.writer.failures = [failure for failure in self.writer.failures
-                            if "MEMBERS_DIFFER" not in failure.error]
+  def await_roles(self, **roles: str):
+    """Waits until all members know each other to be ready, and in these roles."""
+
+    def roles_at(name: str) -> dict:
+      members = self.slipctl(name, "member", "list", "-o", "json").json["members"]
+      return {member["member_name"]: member["phase"] == "ready" and member["role"]
+              for member in members if member["role"] != "outside"}
+
+    for name in self.members:
+      eventually(lambda: roles_at(name) == roles, f"{name} knows {roles}")
 
   def assert_all_is_well(self):
     self.writer.await_progress()

@@ -26,7 +26,7 @@ stop() {
 
 case $* in
   "start slipstream") start ;;
-  "stop slipstream") stop ;;
+  "stop slipstream" | "disable --now slipstream") stop ;;
   "restart slipstream")
     stop
     start

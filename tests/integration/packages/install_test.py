@@ -111,15 +111,13 @@ class Story:
       self.assertRegex(refused.error, "Read-only file system|Permission denied")
 
   def add_a_node(self):
-    certificate, peers, reload, _ = examples("operating", "Add a node")
-    old_peers, = (line for line in self.settings.splitlines() if line.startswith("peers"))
+    certificate, add = examples("operating", "Add a node")
     self.desk.shell(certificate)
-    self.join(self.install("n4"), self.settings.replace(old_peers, peers))
+    self.join(self.install("n4"), self.settings)
     pids = [main_pid(host) for host in self.hosts]
+    self.slipctl(add.removeprefix("slipctl").strip() + " --yes")
     for host in self.hosts:
-      file = host.root / CONFIGURATION
-      file.write_text(file.read_text().replace(old_peers, peers))
-      host.shell(reload)
+      host.shell("systemctl reload slipstream")
       host.await_success("journalctl --unit=slipstream --grep=config_read")
     self.assert_agree(["n1", "n2", "n3", "n4"])
     self.assertEqual(self.slipctl("get missed", at="n4"), "1\n")
