@@ -40,7 +40,7 @@ class CopiesTest(cluster.TestCase):
     return copy
 
   def assert_no_quorum(self, node, reason):
-    self.assertEqual(outcome_of(node.get, KEY, level=kv.LEVEL_QUORUM), reason)
+    self.assertEqual(outcome_of(node.get, KEY, level=kv.LEVEL_QUORUM), reason, node.name)
     self.assertEqual(outcome_of(node.put, KEY, b"refused", level=kv.LEVEL_QUORUM), reason)
 
   def assert_mended(self):
@@ -98,16 +98,19 @@ class CopiesTest(cluster.TestCase):
     replace_directory(loser, copy)
     self.assert_waits_for_the_holder("old copy")
 
-  def test_a_clone_is_told_by_all_and_mended_by_emptying_it(self):
-    original, _, clone = self.nodes
+  def test_a_clone_is_told_counts_once_and_is_mended_by_emptying_it(self):
+    original, other, clone = self.nodes
     original.put(KEY, VALUE, level=kv.LEVEL_ALL)
     copy = self.copy_of(original)
     clone.stop()
     replace_directory(clone, copy)
     clone.start()
-    for node in self.nodes:
+    for node in (original, clone):
       wait_for_words(node, "quorum_problem", "start a copied node with an empty directory")
       self.assert_no_quorum(node, "MEMBERS_DIFFER")
+    # The epoch says which of the two is the member, so the other one fills no seat.
+    cluster.wait_for_outcome("LEVEL_UNREACHABLE", other.get, KEY, level=kv.LEVEL_ALL)
+    for node in self.nodes:
       self.assertFalse(node.roots().converged, node.name)
     clone.stop()
     shutil.rmtree(clone.directory)

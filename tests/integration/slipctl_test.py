@@ -561,7 +561,7 @@ class SnapshotTest(SlipctlTest):
     self.assertEqual(self.offline("verify", saved["path"] + "/", "-o", "json").json, saved)
     segment = os.path.join(saved["path"], f"{1:016x}.log")
     with open(segment, "r+b") as file:
-      offset = file.read(1 << 16).index(b"value42")
+      offset = file.read().index(b"value42")
       file.seek(offset + 3)
       file.write(b"\xee")
     result = self.offline("verify", saved["path"])

@@ -236,8 +236,8 @@ class ProceduresTest(harness.TestCase):
     self.assertEqual(self.writer.failures, [])
     self.site.type("slipctl wait --converged")
     self.lose("n2")
-    self.lose("n5")  # It has the name n3.
-    self.follow(force)
+    self.lose("n5")  # It has taken the place of n3.
+    self.follow(force._replace(text=force.text.replace("n3:", "n5:")))
     self.await_roles(n1="voter", n6="non-voter")
     self.start_writer(written=self.writer.acknowledged)
 
@@ -334,7 +334,8 @@ class ProceduresTest(harness.TestCase):
 
     def roles_at(name: str) -> dict:
       members = self.slipctl(name, "member", "list", "-o", "json").json["members"]
-      return {member["member_name"]: member["phase"] == "ready" and member["role"]
+      return {member["member_name"].removesuffix(f"-{GRPC_PORT}"):
+              member["phase"] == "ready" and member["role"]
               for member in members if member["role"] != "outside"}
 
     for name in self.members:
