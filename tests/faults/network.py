@@ -7,6 +7,7 @@ where users may make namespaces.
 
 import itertools
 import os
+import socket
 import subprocess
 import sys
 from typing import Iterable, List, Tuple
@@ -14,7 +15,7 @@ from typing import Iterable, List, Tuple
 ROUTER = "192.0.2.254"
 # Nothing else listens on a host.
 _PORT = 7400
-_CALLS = f"ipproto tcp dport {_PORT}"
+_CALLS = f"ipproto {socket.IPPROTO_TCP:d} dport {_PORT}"
 _INSIDE = "SLIPSTREAM_TEST_IS_ROUTER"
 
 
