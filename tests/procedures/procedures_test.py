@@ -237,6 +237,7 @@ class ProceduresTest(harness.TestCase):
     self.site.type("slipctl wait --converged")
     self.lose("n2")
     self.lose("n5")  # It has taken the place of n3.
+    self.await_roles(n1="voter", n2=None, n3=None, n6="non-voter")
     self.follow(force._replace(text=force.text.replace("n3:", "n5:")))
     self.await_roles(n1="voter", n6="non-voter")
     self.start_writer(written=self.writer.acknowledged)
@@ -329,13 +330,13 @@ class ProceduresTest(harness.TestCase):
     goal = count() + 4
     eventually(lambda: count() >= goal, "some exchanges")
 
-  def await_roles(self, **roles: str):
-    """Waits until all members know each other to be ready, and in these roles."""
+  def await_roles(self, **roles):
+    """Waits until all members know each other in these roles. None: it is not ready."""
 
     def roles_at(name: str) -> dict:
       members = self.slipctl(name, "member", "list", "-o", "json").json["members"]
       return {member["member_name"].removesuffix(f"-{GRPC_PORT}"):
-              member["phase"] == "ready" and member["role"]
+              member["role"] if member["phase"] == "ready" else None
               for member in members if member["role"] != "outside"}
 
     for name in self.members:
