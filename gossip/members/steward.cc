@@ -192,7 +192,8 @@ absl::optional<Candidate> Outlook::Holder(const Seat& seat) const {
   if (seat.node_id == own.summary.node_id) return own;
   for (const Member& member : roster.members().all()) {
     if (member.seat != seat.id) continue;
-    if (member.is_self) return own;
+    // A copy of a member may run at another member's address, and must not count twice.
+    if (member.is_self && epoch.SeatOf(own.summary.node_id) == nullptr) return own;
     const Roster::Peer* const peer = roster.Find(member);
     if (peer == nullptr || !roster.IsInEpoch(*peer)) break;
     Candidate holder{member.endpoint, *member.summary, peer->standing.membership};

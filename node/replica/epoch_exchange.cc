@@ -96,11 +96,13 @@ void EpochExchange::Propose(gossip::Epoch next, absl::Time now) {
 void EpochExchange::AskAll(absl::Time now) {
   const ChooseEpochRequest request{
       .epoch = state_.epoch, .ballot = proposal_->ballot(), .proposed = proposal_->proposed()};
+  const gossip::NodeId own = state_.store.engine().node_id();
   phase_.emplace(&state_.calls);
   std::vector<std::pair<gossip::SeatId, gossip::Vote>> known;
   for (const auto& [seat, node_id] : proposal_->acceptors()) {
     const gossip::Member* const member = AcceptorAt(seat);
-    if (node_id == state_.store.engine().node_id() || (member != nullptr && member->is_self)) {
+    if (node_id == own ||
+        (member != nullptr && member->is_self && state_.epoch.SeatOf(own) == nullptr)) {
       known.emplace_back(seat, Answer(request).value_or(ChooseEpochResponse()).vote);
     } else if (member == nullptr || !member->is_reachable()) {
       known.emplace_back(seat, gossip::Vote());
