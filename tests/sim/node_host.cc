@@ -115,7 +115,7 @@ void NodeHost::Crash(Death death) {
   timer_ = absl::InfiniteFuture();
   calls_.clear();
   contacts_.clear();
-  epoch_ = 0;
+  epoch_ = ready_in_ = 0;
   waiting_.clear();
   flush_is_scheduled_ = false;
   paused_until_ = absl::InfinitePast();
@@ -334,11 +334,7 @@ void NodeHost::RunProtocol(absl::FunctionRef<void(node::Outbox&)> step) {
   node::Outbox outbox;
   const absl::Duration delay = TimeToRead([&] { step(outbox); });
   if (outbox.contacts.has_value()) contacts_ = *std::move(outbox.contacts);
-  if (const uint64_t epoch = replica_->store().scope().epoch;
-      std::exchange(epoch_, epoch) != epoch) {
-    Record("epoch", epoch, 0);
-    world_->Tell(&Checker::OnEntered, index_, replica_->store().members().file().epoch);
-  }
+  TellOfEpoch();
   for (node::PeerCall& call : outbox.calls) {
     if (delay == absl::ZeroDuration()) {
       CallForProtocol(std::move(call));
@@ -348,6 +344,20 @@ void NodeHost::RunProtocol(absl::FunctionRef<void(node::Outbox&)> step) {
   }
   for (auto& answer : outbox.answers) answer();
   Wake();
+}
+
+void NodeHost::TellOfEpoch() {
+  const uint64_t epoch = replica_->store().scope().epoch;
+  if (std::exchange(epoch_, epoch) != epoch) {
+    Record("epoch", epoch, 0);
+    world_->Tell(&Checker::OnEntered, index_, replica_->store().members().file().epoch);
+  }
+  if (ready_in_ == epoch || !replica_->standing().membership->is_ready ||
+      !replica_->engine().status().ok())
+    return;
+  ready_in_ = epoch;
+  Record("ready", epoch, 0);
+  world_->Tell(&Checker::OnReady, index_, epoch);
 }
 
 void NodeHost::CallForProtocol(node::PeerCall call) {

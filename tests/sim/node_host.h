@@ -168,6 +168,7 @@ class NodeHost {
   void RunProtocol(absl::FunctionRef<void(node::Outbox&)> step);
   // Returns the node that a call to `endpoint` reaches; null if it reaches none.
   NodeHost* Reach(const std::string& endpoint) const;
+  void TellOfEpoch();
   void CallForProtocol(node::PeerCall call);
   void OnRequest(size_t from, const node::PeerCaller& caller, uint64_t life, node::CallId call_id,
                  size_t kind, const std::string& bytes);
@@ -200,6 +201,7 @@ class NodeHost {
   node::ExpiryHorizon expiry_horizon_;
   std::vector<gossip::Contact> contacts_;
   uint64_t epoch_ = 0;
+  uint64_t ready_in_ = 0;
   std::map<Endpoint, node::Watcher> watchers_;
   node::CallId last_call_id_ = 0;  // The protocol and each read count by themselves.
   std::map<node::CallId, PendingCall> calls_;

@@ -80,8 +80,9 @@ class Checker {
   // It has dropped all keys, and is sent the present state.
   virtual void OnWatchStartedOver(size_t) {}
 
-  // A node has entered an epoch.
+  // A node has entered an epoch; it has got ready in the one of that number.
   virtual void OnEntered(size_t, const gossip::Epoch&) {}
+  virtual void OnReady(size_t, uint64_t) {}
 
   // A record leaves a node for a peer; a node has dealt with one that came.
   virtual void OnRecordSent(size_t, const storage::Record&) {}

@@ -34,6 +34,18 @@ void KeepChecker::OnEntered(size_t, const gossip::Epoch& epoch) {
                 [this](const auto& each) { return !members_.contains(node_ids_[each.first]); });
 }
 
+void KeepChecker::OnReady(size_t node, uint64_t epoch) {
+  std::map<base::KeyId, base::Version> versions = VersionsOf(replicas_[node]->engine());
+  for (const auto& [name, key] : keys_) {
+    for (const auto& [number, write] : key.by_epoch) {
+      if (number >= epoch || Honours(name, versions[base::KeyIdOf(name)], write)) continue;
+      failures_->Report("state transfer",
+                        absl::StrCat("node ", node, " is ready in epoch ", epoch, " without ", name,
+                                     "@", base::ToString(write), " of epoch ", number));
+    }
+  }
+}
+
 void KeepChecker::OnExecuted(size_t node, const ExecutedWrite& write) {
   const gossip::Membership membership = *replicas_[node]->standing().membership;
   for (const storage::Record& record : write.records) {
@@ -62,7 +74,9 @@ void KeepChecker::OnLevelAsked(const LevelCall& call) {
 }
 
 void KeepChecker::OnLevelReached(const LevelCall& call, const base::Version& version) {
-  if (version.hlc != 0) keys_[call.key].at_level.insert(version);
+  Key& key = keys_[call.key];
+  if (version.hlc != 0) key.at_level.insert(version);
+  key.by_epoch[epoch_] = std::max(key.by_epoch[epoch_], version);
   const auto owed = asked_.extract(call.id);
   if (owed.empty() || Honours(call.key, version, owed.mapped())) return;
   failures_->Report("register", absl::StrCat("a read at level ", gossip::LevelName(call.level),

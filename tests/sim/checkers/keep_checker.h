@@ -32,6 +32,7 @@ class KeepChecker final : public Checker {
 
   void OnStarted(size_t node, node::Replica& replica) override;
   void OnEntered(size_t node, const gossip::Epoch& epoch) override;
+  void OnReady(size_t node, uint64_t epoch) override;
   void OnDamaged(size_t node) override { written_at_.erase(node); }
   void OnExecuted(size_t node, const ExecutedWrite& write) override;
   void OnAcknowledged(size_t node, const ExecutedWrite& write) override;
@@ -51,6 +52,7 @@ class KeepChecker final : public Checker {
     base::Version greatest_mortal;
     std::set<base::Version> mortals;
     std::set<base::Version> at_level;
+    std::map<uint64_t, base::Version> by_epoch;  // The greatest of those, by the latest epoch then.
   };
 
   bool Honours(const std::string& key, const base::Version& held, const base::Version& write) const;
