@@ -5,6 +5,25 @@
 #include "gossip/marks/vote_check.h"
 
 namespace slipstream::gossip {
+namespace {
+
+// Whether this node is to vote and does not yet, though enough voters are there to admit it.
+bool IsAboutToVote(const Roster& roster, const Ledger& ledger, const Roster::Peer& peer) {
+  // A node with a new directory has no seat yet, but is called at the address of one.
+  const bool has_place =
+      roster.is_voter() || (!ledger.votes() && roster.IsReachedBy(peer.standing));
+  if (roster.votes() || !has_place) return false;
+  size_t count = 0;
+  for (const Member* const member : roster.members().others()) {
+    const Roster::Peer* const other = roster.Find(*member);
+    if (member->role == MemberRole::kVoter && other != nullptr &&
+        other->standing.membership.has_value())
+      ++count;
+  }
+  return 2 * count > roster.voter_count() || count + 1 == roster.voter_count();
+}
+
+}  // namespace
 
 void Arrival::OnMet(NodeId node_id, const Token& heads) {
   if (!has_arrived_) meetings_[node_id] = {.heads = heads};
@@ -46,12 +65,8 @@ std::string Arrival::AwaitedOf(const Member& member, absl::Duration uptime) cons
     return is_pending ? absl::StrCat("it is calling ", endpoint) : "";
   }
   const Meeting& meeting = meetings_.at(member.node_id());
-  // In an epoch, a voter that can be admitted soon is, if that peer votes.
-  const bool owes_round =
-      roster_.has_epoch()
-          ? !roster_.votes() && roster_.Votes(*peer) && roster_.Check(Level::kQuorum).ok() &&
-                (roster_.is_voter() || (!ledger_.votes() && roster_.IsReachedBy(peer->standing)))
-          : !ledger_.votes() && round_.Needs(member.node_id());
+  const bool owes_round = roster_.has_epoch() ? IsAboutToVote(roster_, ledger_, *peer)
+                                              : !ledger_.votes() && round_.Needs(member.node_id());
   if ((owes_round || !ledger_.Covers(meeting.heads)) && !meeting.is_exhausted) {
     return absl::StrCat("it is catching up with ", endpoint);
   }

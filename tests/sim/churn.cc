@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -144,6 +145,9 @@ class Churn {
     const gossip::Epoch& epoch = epochs_->latest();
     if (epoch.number == 0) return "there is no epoch";
     for (const gossip::Seat& seat : epoch.seats) {
+      // It may have been switched off while it was being added.
+      operator_->HostOf(seat).set_is_plugged_in(true);
+      operator_->HostOf(seat).Start();
       if (!operator_->IsReady(seat))
         return absl::StrCat(seat.name, " at ", seat.endpoint, " is not ready in epoch ",
                             epoch.number);
@@ -162,9 +166,21 @@ class Churn {
       if (const absl::Status all = replica.CheckLevel(gossip::Level::kAll); !all.ok())
         return absl::StrCat(name, ": ", all.message());
     }
+    SwitchOffOthers();
     const auto is_current = [](const WatchClient& watcher) { return watcher.is_current(); };
     return std::all_of(watchers_.begin(), watchers_.end(), is_current) ? ""
                                                                        : "a watch is not current";
+  }
+
+  // So the watchers end at members, and those show that they need nobody else.
+  void SwitchOffOthers() {
+    std::set<NodeHost*> others(hosts_.begin(), hosts_.end());
+    for (const gossip::Seat& seat : epochs_->latest().seats) others.erase(&operator_->HostOf(seat));
+    for (NodeHost* const host : hosts_) {
+      if (!others.contains(host)) continue;
+      host->set_is_plugged_in(false);
+      host->Crash(Death::kStop);
+    }
   }
 
   std::string DescribeNodes() const {

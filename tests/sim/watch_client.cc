@@ -29,14 +29,12 @@ WatchClient::WatchClient(Endpoint endpoint, std::vector<NodeHost*> hosts, World*
       range_(storage::RangeOfPrefix(rng_.OneIn(3) ? "key1" : "key")) {}
 
 void WatchClient::Review() {
-  if (!IsOpen() || !IsAtMember() || (!stays_ && rng_.OneIn(2))) {
+  if (!IsOpen() || (!stays_ && rng_.OneIn(2))) {
     Close();
     if (NodeHost* const host = hosts_[rng_.Below(hosts_.size())]; host->is_up()) Open(host);
   }
   world_->scheduler.After(kReviewPauseMax * rng_.Fraction(), [this] { Review(); });
 }
-
-bool WatchClient::IsAtMember() const { return IsSeated(host_->replica().cluster().epoch.role); }
 
 void WatchClient::Open(NodeHost* host) {
   host_ = host;

@@ -30,11 +30,10 @@ class WatchClient {
   // From now on it leaves no stream that works.
   void Stay() { stays_ = true; }
   // Whether its node has nothing more for it.
-  bool is_current() const { return IsOpen() && IsAtMember() && !has_turn_; }
+  bool is_current() const { return IsOpen() && !has_turn_; }
 
  private:
   bool IsOpen() const { return host_ != nullptr && host_->life() == life_; }
-  bool IsAtMember() const;
   // From time to time: opens another stream if it must, or likes to.
   void Review();
   void Open(NodeHost* host);

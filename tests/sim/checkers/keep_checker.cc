@@ -105,6 +105,8 @@ void KeepChecker::OnWatched(size_t client, const storage::Record& record) {
 }
 
 void KeepChecker::OnGlance(size_t node, node::Replica& replica) {
+  // It may have discarded a key, and be about to fetch an older version.
+  if (replica.store().floors().is_stale()) return;
   CheckOwed(node, replica, replica.store().ledger().stable(), "stable mark");
 }
 
