@@ -45,10 +45,11 @@ class StateReportTest : public ::testing::Test {
 };
 
 TEST_F(StateReportTest, TellsOfAMissingVoteUnlessItComesAtOnce) {
-  EXPECT_THAT(Look({.doubt = gossip::Doubt::kNoMarks}), IsEmpty());
+  const NodeState is_new{.doubt = gossip::Doubt::kNoMarks,
+                         .vote_problem = "the data directory is new"};
+  EXPECT_THAT(Look(is_new), IsEmpty());
   now_ += StateReport::kStartGrace;
-  EXPECT_THAT(Look({.doubt = gossip::Doubt::kNoMarks}),
-              ElementsAre(testing::StartsWith("not_voting: ")));
+  EXPECT_THAT(Look(is_new), ElementsAre(testing::StartsWith("not_voting: ")));
   EXPECT_THAT(Look({.was_rolled_back = true}),
               ElementsAre(testing::StartsWith("old_copy: "), testing::StartsWith("voting: ")));
   EXPECT_THAT(Look({.was_rolled_back = true}), IsEmpty());

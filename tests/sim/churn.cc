@@ -40,6 +40,8 @@ namespace {
 constexpr absl::Duration kGlanceInterval = absl::Milliseconds(100);
 constexpr absl::Duration kRestStep = absl::Milliseconds(250);
 constexpr absl::Duration kRestMax = absl::Seconds(60);
+// Long enough for a delete to be forgotten meanwhile.
+constexpr absl::Duration kWatcherAwayMax = absl::Seconds(6);
 constexpr int kRestingStepsMin = 6;
 
 // Not thread-safe.
@@ -62,7 +64,8 @@ class Churn {
       clients_.emplace_back(endpoint++, config_.client, hosts_, &world_, rng_.Fork());
     }
     while (watchers_.size() < config_.watcher_count) {
-      watchers_.emplace_back(endpoint++, hosts_, &world_, rng_.Fork());
+      watchers_.emplace_back(endpoint++, hosts_, &world_, rng_.Fork())
+          .set_away_max(kWatcherAwayMax);
     }
     auto epochs = std::make_unique<EpochChecker>(&world_.failures);
     epochs_ = epochs.get();

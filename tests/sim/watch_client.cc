@@ -17,6 +17,8 @@ constexpr absl::Duration kTurnDelayMax = absl::Milliseconds(30);
 constexpr absl::Duration kPatience = absl::Milliseconds(200);
 // After so many it takes the writes of its token for lost, and lets the watch start over.
 constexpr int kRefusalsMax = 6;
+// One review in so many begins a time away.
+constexpr uint64_t kAwayPeriod = 6;
 
 }  // namespace
 
@@ -29,6 +31,10 @@ WatchClient::WatchClient(Endpoint endpoint, std::vector<NodeHost*> hosts, World*
       range_(storage::RangeOfPrefix(rng_.OneIn(3) ? "key1" : "key")) {}
 
 void WatchClient::Review() {
+  if (!stays_ && away_max_ != absl::ZeroDuration() && rng_.OneIn(kAwayPeriod)) {
+    Close();
+    return world_->scheduler.After(away_max_ * rng_.Fraction(), [this] { Review(); });
+  }
   if (!IsOpen() || (!stays_ && rng_.OneIn(2))) {
     Close();
     if (NodeHost* const host = hosts_[rng_.Below(hosts_.size())]; host->is_up()) Open(host);

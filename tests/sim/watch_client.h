@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/time/time.h"
 #include "absl/types/optional.h"
 #include "base/random.h"
 #include "gossip/marks/token.h"
@@ -27,6 +28,8 @@ class WatchClient {
   WatchClient(Endpoint endpoint, std::vector<NodeHost*> hosts, World* world, base::Random rng);
 
   void Start() { Review(); }
+  // From now on it sometimes has no stream for up to `away_max`.
+  void set_away_max(absl::Duration away_max) { away_max_ = away_max; }
   // From now on it leaves no stream that works.
   void Stay() { stays_ = true; }
   // Whether its node has nothing more for it.
@@ -51,6 +54,7 @@ class WatchClient {
   absl::optional<gossip::Token> token_;  // None: it needs the present state.
   int refusal_count_ = 0;                // Of that token.
   bool stays_ = false;
+  absl::Duration away_max_;
 
   uint64_t stream_ = 0;  // Counts them: what was meant for an earlier one is dropped.
   NodeHost* host_ = nullptr;

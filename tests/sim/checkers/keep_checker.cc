@@ -18,6 +18,11 @@
 #include "tests/sim/checkers/dump.h"
 
 namespace slipstream::sim {
+namespace {
+
+constexpr base::Hlc kAll = ~base::Hlc{0};
+
+}  // namespace
 
 void KeepChecker::OnStarted(size_t node, node::Replica& replica) {
   replicas_[node] = &replica;
@@ -76,6 +81,7 @@ void KeepChecker::OnLevelAsked(const LevelCall& call) {
 void KeepChecker::OnLevelReached(const LevelCall& call, const base::Version& version) {
   Key& key = keys_[call.key];
   if (version.hlc != 0) key.at_level.insert(version);
+  if (!call.is_read) key.written_at_level.insert(version);
   key.by_epoch[epoch_] = std::max(key.by_epoch[epoch_], version);
   const auto owed = asked_.extract(call.id);
   if (owed.empty() || Honours(call.key, version, owed.mapped())) return;
@@ -112,7 +118,7 @@ void KeepChecker::OnGlance(size_t node, node::Replica& replica) {
 
 void KeepChecker::OnQuiesced(const std::vector<RestingNode>& nodes) {
   for (size_t index = 0; index < nodes.size(); ++index) {
-    CheckOwed(index, *nodes[index].replica, ~base::Hlc{0}, "P1 durability");
+    CheckOwed(index, *nodes[index].replica, kAll, "P1 durability");
   }
   std::map<base::KeyId, base::Version> held = VersionsOf(nodes[0].replica->engine());
   for (auto& [client, watched] : watched_) {
@@ -141,7 +147,7 @@ void KeepChecker::CheckOwed(size_t node, node::Replica& replica, base::Hlc hlc,
                             absl::string_view invariant) {
   std::map<base::KeyId, base::Version> versions = VersionsOf(replica.engine());
   for (const auto& [name, key] : keys_) {
-    std::set<base::Version> owed = key.at_level;
+    std::set<base::Version> owed = hlc == kAll ? key.at_level : key.written_at_level;
     for (auto& [writer, written] : written_at_)
       owed.insert(written[name].begin(), written[name].end());
     const base::Version held = versions[base::KeyIdOf(name)];

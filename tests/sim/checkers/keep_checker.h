@@ -3,7 +3,8 @@
 // A node *honours* a write if it has that or a newer one of the key; or nothing, and the write or a
 // newer one was a delete or had a time to live. A write is *owed* once it has reached a level above
 // ONE, or was read there. One at ONE is owed while its node was ready, keeps its disk and stays a
-// member. Of the others nothing is promised.
+// member. Of the others nothing is promised. A stable mark need not cover a write that was only
+// read at a level: it may have come from a node that was no member when it wrote.
 
 #ifndef SLIPSTREAM_TESTS_SIM_CHECKERS_KEEP_CHECKER_H_
 #define SLIPSTREAM_TESTS_SIM_CHECKERS_KEEP_CHECKER_H_
@@ -52,6 +53,7 @@ class KeepChecker final : public Checker {
     base::Version greatest_mortal;
     std::set<base::Version> mortals;
     std::set<base::Version> at_level;
+    std::set<base::Version> written_at_level;    // Of those.
     std::map<uint64_t, base::Version> by_epoch;  // The greatest of those, by the latest epoch then.
   };
 
