@@ -100,11 +100,12 @@ class Churn {
 
  private:
   DeedWeights DrawDeeds() {
-    DeedWeights deeds;
+    DeedWeights deeds{.copy = 4};
     for (uint64_t* const weight :
          {&deeds.join, &deeds.add, &deeds.remove, &deeds.replace, &deeds.empty, &deeds.put_back}) {
       *weight = rng_.OneIn(3) ? 0 : 1 + rng_.Below(4);
     }
+    deeds.put_back *= 3;  // It needs a copy, and a moment at which all is calm.
     return deeds;
   }
 

@@ -187,7 +187,8 @@ SimulationConfig DrawChurnConfig(base::Random& rng) {
   config.client_count = 2 + rng.Below(3);
   config.watcher_count = rng.Below(3);
   config.client = DrawClient(rng);
-  config.client.pause_max *= 2;
+  // Of many keys, one that is deleted stays so for a while.
+  if (!rng.OneIn(4)) config.client.key_count = 50 + rng.Below(100);
   config.fault_duration = DurationBetween(absl::Seconds(5), absl::Seconds(15), rng);
   return config;
 }
