@@ -10,8 +10,8 @@ namespace {
 // Whether this node is to vote and does not yet, though enough voters are there to admit it.
 bool IsAboutToVote(const Roster& roster, const Ledger& ledger, const Roster::Peer& peer) {
   // A node with a new directory has no seat yet, but is called at the address of one.
-  const bool has_place =
-      roster.is_voter() || (!ledger.votes() && roster.IsReachedBy(peer.standing));
+  const bool is_called = roster.members().HasSeatOfSelf() || roster.IsReachedBy(peer.standing);
+  const bool has_place = roster.is_voter() || (!ledger.votes() && is_called);
   if (roster.votes() || !has_place) return false;
   size_t count = 0;
   for (const Member* const member : roster.members().others()) {
@@ -65,6 +65,10 @@ std::string Arrival::AwaitedOf(const Member& member, absl::Duration uptime) cons
     return is_pending ? absl::StrCat("it is calling ", endpoint) : "";
   }
   const Meeting& meeting = meetings_.at(member.node_id());
+  const absl::optional<Membership>& theirs = peer->standing.membership;
+  if (!roster_.has_epoch() && theirs.has_value() && theirs->epoch != 0) {
+    return absl::StrCat("it is learning the epoch from ", endpoint);
+  }
   const bool owes_round = roster_.has_epoch() ? IsAboutToVote(roster_, ledger_, *peer)
                                               : !ledger_.votes() && round_.Needs(member.node_id());
   if ((owes_round || !ledger_.Covers(meeting.heads)) && !meeting.is_exhausted) {

@@ -31,6 +31,13 @@ constexpr size_t kApplicationsMax = 64;
 // node may turn out to be the one that answers there.
 constexpr int kApplicationIntervals = 3;
 
+// Returns how long a node is left alone with a proposal. Its two phases take a round trip each, and
+// so does the news before and after them.
+absl::Duration TurnTime(const ProtocolState& state) {
+  constexpr int kRoundTrips = 6;
+  return state.interval() / 2 + kRoundTrips * state.view.Get()->round_trip_max;
+}
+
 absl::Status NotFounded() {
   return absl::FailedPreconditionError(
       "the cluster has no epoch yet, so --peers alone says who its members are; it gets one when "
@@ -118,7 +125,7 @@ void MemberChanger::Review(absl::Time now) {
   if (!due.has_value()) return due_since_.reset();
   if (!due_since_.has_value()) due_since_ = now;
   const absl::Time turn =
-      std::max(not_before_, *due_since_ + gossip::RankOf(outlook) * state_.interval() / 2);
+      std::max(not_before_, *due_since_ + gossip::RankOf(outlook) * TurnTime(state_));
   now < turn ? ReviewBy(turn) : Propose(*std::move(due), now);
 }
 
@@ -135,13 +142,14 @@ absl::optional<gossip::Epoch> MemberChanger::FindDue(const gossip::Outlook& outl
   // Else it would be chosen with the next change, whenever that comes.
   if (!state_.own.is_ready || !state_.store.members().has_accepted()) return absl::nullopt;
   if (!accepted_since_.has_value()) accepted_since_ = now;
-  if (now < *accepted_since_ + state_.interval()) return absl::nullopt;
+  if (now < *accepted_since_ + 2 * TurnTime(state_)) return absl::nullopt;
   return state_.store.members().file().promise.accepted;
 }
 
 void MemberChanger::Propose(gossip::Epoch next, absl::Time now) {
   pause_ = std::clamp(2 * pause_, kPauseMin, std::max(kPauseMin, 2 * state_.interval()));
   not_before_ = now + pause_ * (1 + state_.rng.Fraction());
+  due_since_.reset();  // Those before this node have their turns again.
   epochs_.Propose(std::move(next), now);
 }
 

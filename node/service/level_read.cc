@@ -93,14 +93,19 @@ void Try(const Consistency& consistency, std::vector<std::string> keys, int trie
   Host* const host = consistency.service().host;
   const absl::Duration timeout_max =
       gossip::TimeoutOver(replica.round_trip_max(), replica.options().call_timeout);
+  const bool misses_voter = !replica.CheckLevel(gossip::Level::kAll).ok();
   absl::StatusOr<std::unique_ptr<QuorumRead>> begun =
       replica.Read({.keys = keys,
                     .level = consistency.level(),
                     .bytes_max = kAnswerBytesMax,
                     .timeout = std::min(consistency.Patience(), timeout_max)});
-  auto conclude = [&consistency, keys = std::move(keys), tries_left,
+  auto conclude = [&consistency, &replica, misses_voter, keys = std::move(keys), tries_left,
                    done = std::move(done)](QuorumRead::Outcome outcome) mutable {
-    if (!IsScopeChange(outcome.status())) return done(std::move(outcome));
+    // A voter that was not asked, as it was not ready, may stand in for one that has failed.
+    const bool has_stand_in =
+        misses_voter && base::ReasonOf(outcome.status()) == gossip::kReasonLevelUnreachable &&
+        (replica.cluster().is_changing || replica.CheckLevel(gossip::Level::kAll).ok());
+    if (!IsScopeChange(outcome.status()) && !has_stand_in) return done(std::move(outcome));
     if (tries_left == 0) {
       return done(base::WithReason(absl::UnavailableError(outcome.status().message()),
                                    gossip::kReasonLevelUnreachable));
