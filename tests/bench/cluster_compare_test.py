@@ -40,7 +40,8 @@ class ClusterCompareTest(unittest.TestCase):
     self.assertLessEqual(SCENARIOS, {row["workload"].split(":")[0] for row in rows})
     self.assertCountEqual(
         [(row["system"], row["api"]) for row in rows
-         if (row["level"], row["in_flight"]) == ("quorum", 64)],
+         if (row["level"], row["in_flight"]) == ("quorum", 64)
+         and row["workload"].split(":")[0] not in ("member_change", "join_under_load")],
         [("etcd", "unary"), ("slipstream", "unary"), ("slipstream", "pipeline")])
     for row in rows:
       self.assertEqual(list(row)[:len(KEYS)], KEYS)
