@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <string>
 
+#include "absl/strings/escaping.h"
 #include "base/version.h"
 #include "gossip/contact.h"
 #include "node/replica/epoch_view.h"
