@@ -67,7 +67,7 @@ void AddMemberFlags(CLI::App& app, FlagTexts& texts) {
       ->type_name("HOST:PORT,...");
   app.add_option("--join", texts.join,
                  "A member of a running cluster, which this node asks to add it. Once it is a\n"
-                 "member, this changes nothing.\nDefault: none")
+                 "member, it no longer asks.\nDefault: none")
       ->type_name("HOST:PORT");
   app.add_flag("--non-voter", texts.non_voter,
                "Join as a non-voter: the node holds all keys and takes writes, but is in no\n"
