@@ -24,6 +24,7 @@
 #include "base/key_id.h"
 #include "base/random.h"
 #include "base/version.h"
+#include "storage/ceilings.h"
 #include "storage/change_observer.h"
 #include "storage/engine_results.h"
 #include "storage/engine_stats.h"
@@ -78,11 +79,11 @@ class Engine {
   // mutations it only compares. Mutations are bounded by Limits::transaction_*; beyond a batch they
   // take several frames of the log. Any number of preconditions a key; together they are bounded as
   // a batch is. The result's lsn covers what was compared as well: 0 if all of it is durable.
-  // DATA_LOSS (RECORD_DAMAGED) for a key in quarantine; others as Write. transaction.h builds on
-  // this.
+  // DATA_LOSS (RECORD_DAMAGED) for a key in quarantine; others as Write. OUT_OF_RANGE if a version
+  // would be above `hlc_max`. transaction.h builds on this.
   virtual absl::StatusOr<WriteResult> Transact(absl::Span<const Precondition> preconditions,
-                                               absl::Span<const Mutation> mutations,
-                                               absl::Time now) = 0;
+                                               absl::Span<const Mutation> mutations, absl::Time now,
+                                               base::Hlc hlc_max = kHlcCeiling) = 0;
 
   // Appends writes that nobody sees before CommitStream: each in order, blind, durable with what
   // commits them. All that a stream has is bounded by Limits::transaction_operations_max and
@@ -112,10 +113,9 @@ class Engine {
   // records it takes only a tombstone that is not older than a live entry: that discards the key.
   virtual absl::StatusOr<WriteResult> Fill(absl::Span<const Record> records, absl::Time now) = 0;
 
-  // Reads the value of `key`, hidden if it expired by `now`. DATA_LOSS (RECORD_DAMAGED) if its
-  // record fails its checks: the key is then quarantined (out of VisitEntries, so the tree sees the
-  // loss) until a Write or an Apply replaces it. INVALID_ARGUMENT, UNAVAILABLE (device).
-  // No disk read if the value cache holds it.
+  // Reads the value of `key`, from the cache or the disk; hidden if it expired by `now`. DATA_LOSS
+  // (RECORD_DAMAGED) if its record fails its checks: the key is then quarantined (out of the tree)
+  // until a Write or an Apply replaces it. INVALID_ARGUMENT, UNAVAILABLE (device).
   virtual absl::StatusOr<ReadResult> Get(absl::string_view key, absl::Time now) = 0;
   // The same for who must not wait for the disk: nullopt if memory alone cannot tell, or `key` is
   // not valid. Ask Get then.
@@ -130,6 +130,8 @@ class Engine {
   // Returns an HLC that every Write made visible before this call is at or below, and every one
   // made visible later above. What Apply makes visible later may be at either side.
   virtual base::Hlc Snapshot() = 0;
+  // Makes the later versions of this life greater than `hlc`, which is below kClockCeiling.
+  virtual void AdvanceClock(base::Hlc hlc) = 0;
 
   // Reads the current record, tombstones and expired ones too, of `key_id`. NOT_FOUND; others as
   // Get. `lsn`, if not null, is set as ReadResult::lsn.
@@ -211,12 +213,10 @@ class Engine {
   // What the last count has found. EngineStats::live_key_count has them too.
   virtual uint64_t expired_count() const = 0;
 
-  // Whether Maintain leaves compaction alone, for as long as an operator wants the device for
-  // himself; dead bytes pile up meanwhile. A full disk is compacted even so. Not at first.
+  // Whether Maintain leaves compaction alone, unless the disk is full. Not at first.
   virtual void PauseCompaction(bool paused) = 0;
 
-  // Flushes with kSync, marks the directory clean and lets go of its lock. Further calls but
-  // destruction are programming errors.
+  // Flushes with kSync, marks the directory clean and unlocks it. Only destruction may follow.
   virtual absl::Status Close() = 0;
 
   // Everything up to here survives a crash. (SyncPolicy kInterval, kNone: what was synced so far.)

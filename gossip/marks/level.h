@@ -11,22 +11,24 @@
 
 namespace slipstream::gossip {
 
-enum class Level { kOne, kQuorum, kAll };
+// SERIAL is a majority too, reached through the leader: docs/serial.md.
+enum class Level { kOne, kQuorum, kAll, kSerial };
 
 // Returns how many of `member_count` members `level` takes.
 constexpr size_t MembersNeeded(Level level, size_t member_count) {
   if (level == Level::kOne) return 1;
-  return level == Level::kQuorum ? member_count / 2 + 1 : member_count;
+  return level == Level::kAll ? member_count : member_count / 2 + 1;
 }
 
 // As flags spell it.
 constexpr absl::string_view LevelName(Level level) {
   if (level == Level::kOne) return "one";
+  if (level == Level::kSerial) return "serial";
   return level == Level::kQuorum ? "quorum" : "all";
 }
 
 inline absl::optional<Level> LevelNamed(absl::string_view name) {
-  for (const Level level : {Level::kOne, Level::kQuorum, Level::kAll}) {
+  for (const Level level : {Level::kOne, Level::kQuorum, Level::kAll, Level::kSerial}) {
     if (absl::EqualsIgnoreCase(name, LevelName(level))) return level;
   }
   return absl::nullopt;
@@ -39,6 +41,7 @@ inline constexpr absl::string_view kReasonMemberOld = "MEMBER_OLD";
 inline constexpr absl::string_view kReasonNodeStale = "NODE_STALE";
 inline constexpr absl::string_view kReasonNotAMember = "NOT_A_MEMBER";
 inline constexpr absl::string_view kReasonOutcomeUnknown = "OUTCOME_UNKNOWN";
+inline constexpr absl::string_view kReasonSerialOneKey = "SERIAL_ONE_KEY";
 inline constexpr absl::string_view kReasonTokenAhead = "TOKEN_AHEAD";
 inline constexpr absl::string_view kReasonTokenTooOld = "TOKEN_TOO_OLD";
 inline constexpr absl::string_view kReasonWriteUntraceable = "WRITE_UNTRACEABLE";

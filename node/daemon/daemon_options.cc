@@ -301,7 +301,7 @@ absl::Status SetServer(const FlagTexts& texts, ServerOptions& server) {
                                    {kGossipIntervalMin, kGossipIntervalMax}));
   SLIP_RETURN_IF_ERROR(SetSync(texts.sync, server));
   const absl::optional<gossip::Level> level = gossip::LevelNamed(texts.write_level);
-  if (!level.has_value()) {
+  if (!level.has_value() || level == gossip::Level::kSerial) {
     return Invalid("--write-level",
                    absl::StrCat("\"", texts.write_level, "\" is none of one, quorum, all"));
   }

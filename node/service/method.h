@@ -18,6 +18,8 @@ enum class Method : uint8_t {
   kDelete,
   kBatchWrite,
   kTransact,
+  kIncrement,
+  kTouch,
   kMultiGet,
   kScan,
   kList,
@@ -42,6 +44,8 @@ enum class Method : uint8_t {
   kListChanges,
   kReadVersions,
   kChooseEpoch,
+  kForward,
+  kConfirm,
   kBackChannel,
 };
 
@@ -58,6 +62,8 @@ inline constexpr std::array kMethods = {
     MethodTraits{"KvService", "Delete", Access::kWrite},
     MethodTraits{"KvService", "BatchWrite", Access::kWrite},
     MethodTraits{"KvService", "Transact", Access::kWrite},
+    MethodTraits{"KvService", "Increment", Access::kWrite},
+    MethodTraits{"KvService", "Touch", Access::kWrite},
     MethodTraits{"KvService", "MultiGet", Access::kRead},
     MethodTraits{"KvService", "Scan", Access::kRead},
     MethodTraits{"KvService", "List", Access::kRead},
@@ -82,6 +88,8 @@ inline constexpr std::array kMethods = {
     MethodTraits{"PeerService", "ListChanges", Access::kReplicate},
     MethodTraits{"PeerService", "ReadVersions", Access::kReplicate},
     MethodTraits{"PeerService", "ChooseEpoch", Access::kReplicate},
+    MethodTraits{"PeerService", "Forward", Access::kReplicate},
+    MethodTraits{"PeerService", "Confirm", Access::kReplicate},
     MethodTraits{"PeerService", "BackChannel", Access::kReplicate},
 };
 static_assert(kMethods.size() == static_cast<size_t>(Method::kBackChannel) + 1);

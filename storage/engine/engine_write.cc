@@ -71,6 +71,12 @@ BatchSize MaxOfBatch(const Limits& limits) {
   return {.operations = limits.batch_operations_max, .bytes = limits.batch_bytes_max};
 }
 
+absl::Status CheckUpTo(base::Hlc hlc, base::Hlc hlc_max) {
+  if (hlc <= hlc_max) return absl::OkStatus();
+  return absl::OutOfRangeError(
+      absl::StrFormat("the clock is at %016x, beyond %016x", hlc, hlc_max));
+}
+
 BatchSize MaxOfTransaction(const Limits& limits) {
   return {.operations = limits.transaction_operations_max,
           .bytes = limits.transaction_buffer_bytes};
@@ -232,7 +238,7 @@ absl::StatusOr<WriteResult> EngineImpl::WriteIf(const Guard& guard,
     KeyDir::Exclusive locked(&keydir_, batch.stripes | guard.stripes);
     if (!IsKnown(guard.key_ids, known, locked)) continue;
     SLIP_RETURN_IF_ERROR(CheckGuard(guard, now, locked));
-    SLIP_ASSIGN_OR_RETURN(result.lsn, AppendNew(batch, purpose, now, locked));
+    SLIP_ASSIGN_OR_RETURN(result.lsn, AppendNew(batch, purpose, now, guard.hlc_max, locked));
     if (result.lsn == 0) continue;
     Publish(batch, locked);
     // To copy what spans frames would take too long under the locks.
@@ -280,8 +286,10 @@ absl::StatusOr<AppendPurpose> EngineImpl::MakeRoom(const RecordBatch& batch,
 // Gives each record a version and a dot, and appends them. 0, or an error, if nothing was appended:
 // then the dots are given back, so that the next ones leave no gap.
 absl::StatusOr<Lsn> EngineImpl::AppendNew(RecordBatch& batch, AppendPurpose purpose, absl::Time now,
-                                          KeyDir::Exclusive& locked) {
-  SLIP_RETURN_IF_ERROR(CheckClock(std::max(clock_.last(), base::HlcFromTime(now))));
+                                          base::Hlc hlc_max, KeyDir::Exclusive& locked) {
+  const base::Hlc least = std::max(clock_.last(), base::HlcFromTime(now));
+  SLIP_RETURN_IF_ERROR(CheckClock(least));
+  SLIP_RETURN_IF_ERROR(CheckUpTo(least, hlc_max));
   for (const base::KeyId& key_id : batch.key_ids) {
     SLIP_RETURN_IF_ERROR(CheckDots(key_id.shard(), locked.shard(key_id.shard()).last_sequence,
                                    batch.key_ids.size()));
@@ -296,7 +304,10 @@ absl::StatusOr<Lsn> EngineImpl::AppendNew(RecordBatch& batch, AppendPurpose purp
     SetCrc(record);
   }
   absl::StatusOr<Lsn> lsn = Lsn{0};
-  if (absl::Status admitted = AdmitAll(batch, locked, hot_); admitted.ok()) {
+  // Another thread may have moved the clock meanwhile.
+  absl::Status admitted = CheckUpTo(batch.records[batch.key_ids.size() - 1].header.hlc, hlc_max);
+  if (admitted.ok()) admitted = AdmitAll(batch, locked, hot_);
+  if (admitted.ok()) {
     lsn = TryAppend(*log_, batch, purpose);
   } else {
     lsn = admitted;
