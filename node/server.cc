@@ -239,7 +239,9 @@ absl::Status Server::Drain() {
     grpc_server_->Shutdown(absl::ToChronoTime(WallNow()));
   }
   if (replica_ == nullptr) return absl::OkStatus();
-  // No call is left but those of back channels. What the node asked of its peers is dropped.
+  // No call is left but those of back channels, which may wait on the protocol path. What the node
+  // asked of its peers is dropped.
+  peers_->CloseBackChannels();
   if (protocol_ != nullptr) protocol_->Stop();
   peers_->Stop();
   workers_->Stop();

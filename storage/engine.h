@@ -24,7 +24,6 @@
 #include "base/key_id.h"
 #include "base/random.h"
 #include "base/version.h"
-#include "storage/ceilings.h"
 #include "storage/change_observer.h"
 #include "storage/engine_results.h"
 #include "storage/engine_stats.h"
@@ -79,11 +78,11 @@ class Engine {
   // mutations it only compares. Mutations are bounded by Limits::transaction_*; beyond a batch they
   // take several frames of the log. Any number of preconditions a key; together they are bounded as
   // a batch is. The result's lsn covers what was compared as well: 0 if all of it is durable.
-  // DATA_LOSS (RECORD_DAMAGED) for a key in quarantine; others as Write. OUT_OF_RANGE if a version
-  // would be above `hlc_max`. transaction.h builds on this.
+  // DATA_LOSS (RECORD_DAMAGED) for a key in quarantine; others as Write. The versions lie `within`,
+  // or it is OUT_OF_RANGE and writes nothing. transaction.h builds on this.
   virtual absl::StatusOr<WriteResult> Transact(absl::Span<const Precondition> preconditions,
                                                absl::Span<const Mutation> mutations, absl::Time now,
-                                               base::Hlc hlc_max = kHlcCeiling) = 0;
+                                               const HlcRange& within = {}) = 0;
 
   // Appends writes that nobody sees before CommitStream: each in order, blind, durable with what
   // commits them. All that a stream has is bounded by Limits::transaction_operations_max and
@@ -130,8 +129,6 @@ class Engine {
   // Returns an HLC that every Write made visible before this call is at or below, and every one
   // made visible later above. What Apply makes visible later may be at either side.
   virtual base::Hlc Snapshot() = 0;
-  // Makes the later versions of this life greater than `hlc`, which is below kClockCeiling.
-  virtual void AdvanceClock(base::Hlc hlc) = 0;
 
   // Reads the current record, tombstones and expired ones too, of `key_id`. NOT_FOUND; others as
   // Get. `lsn`, if not null, is set as ReadResult::lsn.

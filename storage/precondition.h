@@ -24,6 +24,12 @@ struct Precondition {
   absl::string_view value = {};  // For kValue.
 };
 
+// Which HLCs the writes of a Transact may get. The clock is set forward to the range if need be.
+struct HlcRange {
+  base::Hlc after = 0;
+  base::Hlc through = ~base::Hlc{0};
+};
+
 // Returns ABORTED (TRANSACTION_CONFLICT) that names `key`, escaped and cut, and what is with it.
 absl::Status ConflictOver(absl::string_view key, absl::string_view what);
 

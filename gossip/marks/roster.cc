@@ -146,9 +146,13 @@ bool Roster::NamesSameMembers(const Standing& standing) const {
   return standing.member_count == member_count() && node_ids.size() <= member_count();
 }
 
-absl::Status Roster::Check(Level level) const {
+absl::Status Roster::CheckStanding() const {
   SLIP_RETURN_IF_ERROR(electorate_.refusal);
-  SLIP_RETURN_IF_ERROR(CheckMembers());
+  return CheckMembers();
+}
+
+absl::Status Roster::Check(Level level) const {
+  SLIP_RETURN_IF_ERROR(CheckStanding());
   const absl::string_view no_vote =
       has_epoch() ? " has yet to catch up" : " has yet to catch up with every member";
   size_t count = votes() ? 1 : 0;

@@ -63,6 +63,8 @@ class Roster {
   // That, or FAILED_PRECONDITION (MEMBERS_DIFFER) if two nodes have one id, or if members without
   // an epoch disagree on who they are.
   absl::Status CheckMembers() const;
+  // That, or why this node takes no call above ONE, whoever votes.
+  absl::Status CheckStanding() const;
   // Of a level above ONE: that, or UNAVAILABLE (LEVEL_UNREACHABLE) if too few vote.
   absl::Status Check(Level level) const;
 

@@ -42,6 +42,9 @@ struct Membership {
   std::set<SeatId> wants_removed = {};
   Floor floor = {};
   Floor offer = {};  // The floor that it would agree to.
+  // No leader of an earlier epoch has signed a serial write above this, once the node is ready.
+  base::Hlc window_end = 0;
+  bool cannot_lead = false;
 };
 
 struct Standing {

@@ -14,7 +14,9 @@ namespace slipstream::gossip {
 
 void Waits::Add(Wait wait, absl::Time now) {
   const absl::Time deadline = now + wait.timeout;
-  waiting_.push_back({.wait = std::move(wait), .since = now, .deadline = deadline});
+  const uint64_t round = wait.needs_round ? window_.NextRound() : 0;
+  if (wait.term != 0) ++serial_count_;
+  waiting_.push_back({.wait = std::move(wait), .since = now, .deadline = deadline, .round = round});
 }
 
 void Waits::NoteSuperseded(const Superseded& superseded) {
@@ -32,7 +34,9 @@ void Waits::Settle(absl::Time now, absl::FunctionRef<absl::Status(Level)> check,
     Wait& wait = waiting.wait;
     const absl::Status refusal = check(wait.level);
     absl::Status status;
-    if (!refusal.ok() || !IsReached(wait)) {
+    if (wait.term != 0 && wait.term != window_.lead().term) {
+      status = OutcomeUnknown(wait, absl::AbortedError("the leader was replaced meanwhile"));
+    } else if (!refusal.ok() || !IsReached(wait) || !window_.IsOver(waiting.round)) {
       // Also while too few members are left: they may be back in a moment.
       if (now < waiting.deadline) return false;
       status = wait.level == Level::kOne ? TokenAhead(wait.token) : OutcomeUnknown(wait, refusal);
@@ -53,6 +57,7 @@ void Waits::Settle(absl::Time now, absl::FunctionRef<absl::Status(Level)> check,
                                         "lost its disk or its marks; read the key at level quorum"),
           kReasonWriteUntraceable);
     }
+    if (wait.term != 0) --serial_count_;
     answers.push_back(
         [done = std::move(wait.done), status, superseded = SupersededOf(wait)]() mutable {
           done(status, std::move(superseded));

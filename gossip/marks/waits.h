@@ -5,6 +5,7 @@
 #define SLIPSTREAM_GOSSIP_MARKS_WAITS_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <list>
 #include <map>
 #include <vector>
@@ -19,6 +20,7 @@
 #include "gossip/marks/roster.h"
 #include "gossip/marks/standing.h"
 #include "gossip/marks/token.h"
+#include "gossip/marks/window.h"
 
 namespace slipstream::gossip {
 
@@ -38,6 +40,10 @@ struct Wait {
   base::Hlc first_written = 0;
   // It is for this write, and its outcome is unknown if Marks::MayBeLost says so. May be zero.
   base::Version doubted = {};
+  // Not 0: it is for a serial call, and its outcome is unknown once this node no longer leads in
+  // that term.
+  uint64_t term = 0;
+  bool needs_round = false;  // It also waits for a round of the Window.
   Done done;
 };
 
@@ -45,8 +51,8 @@ struct Wait {
 class Waits {
  public:
   // `actor` is this node's. The others must outlive this object.
-  Waits(base::ActorId actor, const Roster* roster, const Ledger* ledger)
-      : actor_(actor), roster_(*roster), ledger_(*ledger) {}
+  Waits(base::ActorId actor, const Roster* roster, const Ledger* ledger, Window* window)
+      : actor_(actor), roster_(*roster), ledger_(*ledger), window_(*window) {}
 
   void Add(Wait wait, absl::Time now);
   void NoteSuperseded(const Superseded& superseded);
@@ -61,6 +67,7 @@ class Waits {
   absl::Time oldest() const;
   absl::Time next_deadline() const;
   size_t size() const { return waiting_.size(); }
+  size_t serial_count() const { return serial_count_; }
 
   // So many of the latest are remembered.
   static constexpr size_t kSupersededMax = 1 << 14;
@@ -70,6 +77,7 @@ class Waits {
     Wait wait;
     absl::Time since;
     absl::Time deadline;
+    uint64_t round = 0;
   };
 
   bool IsReached(const Wait& wait) const;
@@ -81,7 +89,9 @@ class Waits {
   const base::ActorId actor_;
   const Roster& roster_;
   const Ledger& ledger_;
+  Window& window_;
   std::list<Waiting> waiting_;  // The oldest first.
+  size_t serial_count_ = 0;     // Of them.
   std::map<base::Hlc, base::Version> superseded_;
 };
 

@@ -107,6 +107,13 @@ Epoch Following(const Epoch& present) {
   for (const Seat& seat : present.seats) {
     if (seat.role == MemberRole::kVoter) next.earlier.push_back(seat);
   }
+  if (present.LeaderSeat() != nullptr) next.leader = present.leader;
+  return next;
+}
+
+Epoch Elected(const Epoch& present, const NodeSummary& leader) {
+  Epoch next = Following(present);
+  next.leader = {.term = next.number, .node_id = leader.node_id, .actor = leader.actor};
   return next;
 }
 
@@ -162,6 +169,7 @@ absl::StatusOr<Epoch> Replaced(const Epoch& present, const Seat& seat, const Can
 Epoch Forced(Epoch next, uint64_t cluster_id) {
   next.forced_from = std::exchange(next.cluster_id, cluster_id);
   next.is_forced = true;
+  next.leader = {};
   next.earlier = Following(next).earlier;
   return next;
 }

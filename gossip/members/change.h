@@ -36,8 +36,11 @@ bool Yields(const Membership& own, const Membership& theirs);
 // Returns epoch 1. It has a voter if one of `founders` wants a vote.
 Epoch Founded(uint64_t cluster_id, absl::Span<const Candidate> founders);
 
-// Returns the epoch after `present`, with the same seats.
+// Returns the epoch after `present`, with the same seats and the same leader.
 Epoch Following(const Epoch& present);
+
+// The same with a new term, in which `leader` leads.
+Epoch Elected(const Epoch& present, const NodeSummary& leader);
 
 // Gives `candidate` a new seat with `role`; or, if it has one, that role. A voter stays one where
 // it would be joining. FAILED_PRECONDITION beyond kSeatsMax.

@@ -23,6 +23,7 @@ namespace slipstream::gossip {
 namespace {
 
 constexpr size_t kTextBytesMax = 512;
+constexpr size_t kLeaderBytes = 24;
 
 absl::Status Invalid(absl::string_view what) {
   return base::WithReason(absl::InvalidArgumentError(absl::StrCat("the epoch ", what)),
@@ -95,6 +96,11 @@ const Seat* Epoch::Named(absl::string_view text) const {
                   [text](const Seat& seat) { return seat.name == text || seat.endpoint == text; });
 }
 
+const Seat* Epoch::LeaderSeat() const {
+  const Seat* const seat = SeatOf(leader.node_id);
+  return seat != nullptr && seat->role == MemberRole::kVoter ? seat : nullptr;
+}
+
 std::set<SeatId> Epoch::Voters() const { return VotersOf(seats); }
 
 std::set<SeatId> Epoch::EarlierVoters() const { return VotersOf(earlier); }
@@ -128,6 +134,10 @@ std::string PackEpoch(const Epoch& epoch) {
   AppendLittle<uint8_t>(epoch.is_forced ? 1 : 0, bytes);
   AppendSeats(epoch.seats, bytes);
   AppendSeats(epoch.earlier, bytes);
+  if (epoch.leader.term == 0) return bytes;
+  AppendLittle(epoch.leader.term, bytes);
+  AppendLittle(epoch.leader.node_id, bytes);
+  AppendLittle(epoch.leader.actor, bytes);
   return bytes;
 }
 
@@ -140,6 +150,14 @@ absl::StatusOr<Epoch> UnpackEpoch(absl::string_view bytes) {
               .is_forced = reader.ReadLittle<uint8_t>() != 0};
   SLIP_ASSIGN_OR_RETURN(epoch.seats, ReadSeats(reader));
   SLIP_ASSIGN_OR_RETURN(epoch.earlier, ReadSeats(reader));
+  if (reader.remaining() == kLeaderBytes) {
+    epoch.leader = {.term = reader.ReadLittle<uint64_t>(),
+                    .node_id = reader.ReadLittle<NodeId>(),
+                    .actor = reader.ReadLittle<base::ActorId>()};
+    if (epoch.leader.term == 0 || epoch.leader.term > epoch.number) {
+      return Invalid(absl::StrCat("has a leader of the term ", epoch.leader.term));
+    }
+  }
   if (reader.remaining() != 0) return Invalid("has bytes after its end");
   if (epoch.cluster_id == 0 || epoch.number == 0) return Invalid("has no cluster id, or no number");
   return epoch;

@@ -35,12 +35,23 @@ struct Seat {
   friend bool operator==(const Seat&, const Seat&) = default;
 };
 
+// The life of a voter that serves the calls at level SERIAL: docs/serial.md.
+struct Leader {
+  uint64_t term = 0;  // The number of the epoch that has elected it; 0: there is no leader.
+  NodeId node_id = 0;
+  base::ActorId actor = base::ActorId{0};
+
+  friend bool operator==(const Leader&, const Leader&) = default;
+};
+
 struct Epoch {
   // These return null if there is none.
   const Seat* Find(SeatId id) const;
   const Seat* SeatOf(NodeId node_id) const;
   // `text` is a name or an endpoint.
   const Seat* Named(absl::string_view text) const;
+  // A leader that is no voter any more is none.
+  const Seat* LeaderSeat() const;
 
   std::set<SeatId> Voters() const;
   std::set<SeatId> EarlierVoters() const;
@@ -54,6 +65,7 @@ struct Epoch {
   // The id that the cluster had before it last went on without a majority; 0: it never has.
   uint64_t forced_from = 0;
   bool is_forced = false;  // That was by this epoch.
+  Leader leader = {};
 
   friend bool operator==(const Epoch&, const Epoch&) = default;
 };

@@ -19,6 +19,7 @@
 #include "gossip/members/address_book.h"
 #include "gossip/members/change.h"
 #include "gossip/members/epoch.h"
+#include "gossip/members/leadership.h"
 #include "gossip/members/transfer.h"
 #include "gossip/node_summary.h"
 
@@ -38,7 +39,8 @@ absl::optional<Epoch> Founding(const Outlook& outlook, uint64_t cluster_id) {
     founders.push_back({member->endpoint, *member->summary, peer->standing.membership});
     founders.back().summary.actor = peer->standing.actor;
   }
-  const bool is_wanted = founders.size() > 1 || outlook.wants_epoch || !outlook.applicants.empty();
+  const bool is_wanted = founders.size() > 1 || outlook.wants_epoch || outlook.wants_to_lead ||
+                         !outlook.applicants.empty();
   if (!is_wanted || !roster.CheckMembers().ok()) return absl::nullopt;
   std::sort(founders.begin(), founders.end(), [](const Candidate& left, const Candidate& right) {
     return std::tie(left.summary.name, left.endpoint) <
@@ -59,11 +61,24 @@ absl::optional<Epoch> Admission(const Outlook& outlook) {
       // Where nobody is ready, nobody can judge a floor.
       if (!outlook.Ready().empty() && !CheckCandidate(*holder, outlook.own).ok()) continue;
     }
+    // It may have lost writes that it has signed as the leader.
+    if (seat.node_id == next.leader.node_id) next.leader = {};
     seat.node_id = holder->summary.node_id;
     seat.actor = holder->summary.actor;
   }
   if (next.seats == outlook.epoch.seats) return absl::nullopt;
   return next;
+}
+
+bool IsCandidate(const Outlook& outlook) {
+  const SerialRoute route = FindSerialRoute(outlook);
+  return route.kind == SerialRoute::Kind::kCandidate && route.next == outlook.own.summary.node_id;
+}
+
+absl::optional<Epoch> Election(const Outlook& outlook) {
+  // The wish may be older than the epoch.
+  if (!outlook.wants_to_lead || !IsCandidate(outlook)) return absl::nullopt;
+  return Elected(outlook.epoch, outlook.own.summary);
 }
 
 // Whether a majority of the voters has a wish for which `has_wish` holds.
@@ -208,7 +223,7 @@ absl::optional<Epoch> DueEpoch(const Outlook& outlook, uint64_t cluster_id) {
   // A node that is not ready leaves all to those that are.
   const std::set<NodeId> ready = outlook.Ready();
   if (!outlook.own.membership->is_ready) return ready.empty() ? Admission(outlook) : absl::nullopt;
-  for (const auto step : {Admission, Promotion, Addressing, Addition, Removal}) {
+  for (const auto step : {Election, Admission, Promotion, Addressing, Addition, Removal}) {
     absl::optional<Epoch> next = step(outlook);
     if (next.has_value() && CheckVoters(outlook.epoch, *next, ready).ok()) return next;
   }
@@ -216,6 +231,8 @@ absl::optional<Epoch> DueEpoch(const Outlook& outlook, uint64_t cluster_id) {
 }
 
 size_t RankOf(const Outlook& outlook) {
+  // Clients wait, and all nodes have sent their calls here.
+  if (outlook.wants_to_lead) return 0;
   const std::set<NodeId> ready = outlook.Ready();
   const std::set<NodeId> rivals = ready.empty() ? outlook.Reachable() : ready;
   // Voters come first, as they reach all other voters.

@@ -1,6 +1,6 @@
 // Steward: the changes of members that need no command. It founds the first epoch, admits nodes
-// that are recovering, makes voters of those that have joined, adds who asks for it, and carries
-// out what a majority of the voters wants.
+// that are recovering, makes voters of those that have joined, adds who asks for it, carries
+// out what a majority of the voters wants, and has its node elected as the leader.
 //
 // Every node has one. They take turns, so that they seldom get in each other's way.
 
@@ -37,7 +37,8 @@ struct Outlook {
   const std::map<std::string, Candidate>& outsiders;  // By the endpoint at which they answer.
   Candidate own;
   std::vector<Candidate> applicants = {};
-  bool wants_epoch = false;  // Even if it is alone.
+  bool wants_epoch = false;    // Even if it is alone.
+  bool wants_to_lead = false;  // Serial calls wait here for its election.
 };
 
 // Returns the epoch that should follow; none if the present one is right. `cluster_id` is for a

@@ -17,6 +17,7 @@ namespace slipstream::gossip {
 
 void Transfer::OnCaughtUp(SeatId seat, const Membership& before) {
   caught_up_.insert(seat);
+  window_end_ = std::max(window_end_, before.window_end);
   if (before.was_ready) sound_.insert(seat);
   if (before.is_ready) is_from_ready_ = true;
 }

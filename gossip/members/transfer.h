@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "base/version.h"
 #include "gossip/contact.h"
 #include "gossip/marks/roster.h"
 #include "gossip/marks/standing.h"
@@ -31,6 +32,9 @@ class Transfer {
   // began.
   void OnCaughtUp(SeatId seat, const Membership& before);
 
+  // The greatest Membership::window_end of those nodes.
+  base::Hlc window_end() const { return window_end_; }
+
   // `own` is this node's seat, and `was_ready` as in Membership.
   bool IsDone(SeatId own, bool was_ready, absl::Time now) const;
   // Returns the members from which a catch-up would help now.
@@ -47,6 +51,7 @@ class Transfer {
   const Roster& roster_;
   const absl::Time farewell_end_;
   bool is_from_ready_ = false;
+  base::Hlc window_end_ = 0;
   std::set<SeatId> caught_up_;
   std::set<SeatId> sound_;  // Those of them that were ready in the last epoch.
 };

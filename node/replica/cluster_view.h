@@ -19,6 +19,8 @@
 #include "base/version.h"
 #include "gossip/marks/level.h"
 #include "gossip/marks/standing.h"
+#include "gossip/marks/window.h"
+#include "gossip/members/leadership.h"
 #include "gossip/node_summary.h"
 #include "node/replica/epoch_view.h"
 #include "node/replica/replica_types.h"
@@ -47,7 +49,7 @@ struct ClusterView {
 
   Voters voters;
   absl::Status versions;  // As Roster::CheckVersions.
-  std::array<absl::Status, 3> levels;
+  std::array<absl::Status, 4> levels;
   // A member has just come, or this node has: what Check refuses it may allow in a moment.
   bool is_forming = true;
 
@@ -55,6 +57,8 @@ struct ClusterView {
   bool is_changing = false;
   absl::Status removal;  // Why this node refuses all clients.
   EpochView epoch;
+  gossip::SerialRoute serial_route = {};
+  gossip::Lead lead = {};            // Without a term unless this node can serve serial calls now.
   std::set<gossip::NodeId> writers;  // In an epoch: from whom this node takes pushes.
   // What this node tells its peers, but for what its store knows.
   gossip::Standing standing = {.membership = gossip::Membership()};

@@ -28,11 +28,13 @@ struct EpochView {
   uint64_t cluster_id = 0;
   size_t voter_count = 0;
   size_t ready_voter_count = 0;
+  std::string leader;  // Its name; empty if there is none, or it has no majority.
 
   // Of this node.
   std::string name;
   gossip::MemberRole role = gossip::MemberRole::kVoter;
   MemberPhase phase = MemberPhase::kUnknown;
+  bool leads = false;
 
   std::vector<std::string> problems;  // Each a sentence with what to do.
   std::vector<FloorHolder> holders;

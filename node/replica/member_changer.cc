@@ -93,6 +93,7 @@ gossip::Outlook MemberChanger::MakeOutlook(absl::Time now) const {
   }
   outlook.wants_epoch = (state_.store.floors().wants_floor() && !state_.newcomers.any()) ||
                         (!pending_.empty() && pending_.front().plan.has_value());
+  outlook.wants_to_lead = state_.wants_to_lead;
   return outlook;
 }
 

@@ -10,6 +10,8 @@
 #include <variant>
 #include <vector>
 
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
 #include "base/digest.h"
@@ -22,6 +24,7 @@
 #include "gossip/members/paxos.h"
 #include "gossip/node_summary.h"
 #include "merkle/reconcile.h"
+#include "node/replica/command.h"
 #include "node/store/change_index.h"
 #include "node/store/scope.h"
 #include "storage/entry.h"
@@ -124,13 +127,29 @@ struct ChooseEpochResponse {
   gossip::Vote vote = {};
 };
 
-using PeerRequest = std::variant<ExchangeRootsRequest, merkle::ReconcileRequest,
-                                 FetchRecordsRequest, PushRecordsRequest, AskStandingRequest,
-                                 ListChangesRequest, ReadVersionsRequest, ChooseEpochRequest>;
+struct ForwardRequest {
+  std::vector<Command> commands;
+};
+struct ForwardResponse {
+  std::vector<absl::StatusOr<CommandResult>> outcomes;  // One for each command.
+};
+
+struct ConfirmRequest {
+  base::Hlc window_end = 0;
+};
+struct ConfirmResponse {
+  base::ActorId actor = base::ActorId{0};  // Of the node that answers.
+};
+
+using PeerRequest =
+    std::variant<ExchangeRootsRequest, merkle::ReconcileRequest, FetchRecordsRequest,
+                 PushRecordsRequest, AskStandingRequest, ListChangesRequest, ReadVersionsRequest,
+                 ChooseEpochRequest, ForwardRequest, ConfirmRequest>;
 // The alternative has the index of its request's.
-using PeerResponse = std::variant<ExchangeRootsResponse, merkle::ReconcileResponse,
-                                  FetchRecordsResponse, PushRecordsResponse, AskStandingResponse,
-                                  ListChangesResponse, ReadVersionsResponse, ChooseEpochResponse>;
+using PeerResponse =
+    std::variant<ExchangeRootsResponse, merkle::ReconcileResponse, FetchRecordsResponse,
+                 PushRecordsResponse, AskStandingResponse, ListChangesResponse,
+                 ReadVersionsResponse, ChooseEpochResponse, ForwardResponse, ConfirmResponse>;
 
 // Returns the index of the alternative `Request`.
 template <typename Request, size_t kKind = 0>
@@ -143,6 +162,9 @@ constexpr size_t KindOf() {
 }
 template <typename Request>
 using ResponseTo = std::variant_alternative_t<KindOf<Request>(), PeerResponse>;
+
+// The reason of UNAVAILABLE with which a transport says that a call has not left this node.
+inline constexpr absl::string_view kReasonNotSent = "NOT_SENT";
 
 // Bytes of an encoded request and response, as the transport moved them.
 struct WireBytes {

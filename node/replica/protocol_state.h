@@ -19,6 +19,7 @@
 #include "gossip/marks/round.h"
 #include "gossip/marks/standing.h"
 #include "gossip/marks/waits.h"
+#include "gossip/marks/window.h"
 #include "gossip/members.h"
 #include "gossip/members/address_book.h"
 #include "gossip/members/change.h"
@@ -73,6 +74,7 @@ struct ProtocolState {
   gossip::Epoch epoch = store.members().file().epoch;
   gossip::Membership own = {};
   bool has_pooled = false;        // In this life, as all voters were stale.
+  bool wants_to_lead = false;     // As in Outlook.
   std::string own_endpoint = {};  // As far as it knows; empty before it listens.
   std::map<std::string, gossip::Candidate> outsiders = {};  // As in Outlook.
   Calls calls = {};
@@ -85,7 +87,8 @@ struct ProtocolState {
                         store.keeper().others()};
   gossip::Round round{&roster, &store.ledger()};
   gossip::CatchUpPlan plan{&roster, &store.ledger(), &round};
-  gossip::Waits waits{store.engine().actor(), &roster, &store.ledger()};
+  gossip::Window window = {};
+  gossip::Waits waits{store.engine().actor(), &roster, &store.ledger(), &window};
   gossip::Arrival arrival{store.engine().actor(), &roster, &store.ledger(), &round};
   absl::Time last_meeting = absl::InfiniteFuture();  // When a node last came, this one at first.
   bool has_changed = true;                           // Since the rules were last reviewed.

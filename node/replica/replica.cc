@@ -91,12 +91,13 @@ absl::StatusOr<storage::WriteResult> Replica::Write(absl::Span<const storage::Mu
 
 absl::StatusOr<storage::WriteResult> Replica::Transact(
     absl::Span<const storage::Precondition> preconditions,
-    absl::Span<const storage::Mutation> mutations, absl::Time now, storage::Lsn* lsn) {
+    absl::Span<const storage::Mutation> mutations, absl::Time now, storage::Lsn* lsn,
+    const storage::HlcRange& within) {
   *lsn = 0;
   if (!mutations.empty()) SLIP_RETURN_IF_ERROR(CheckClock(now));
   absl::StatusOr<storage::WriteResult> result =
       WriteInOrder(mutations, storage::Atomicity::kAll,
-                   [&] { return engine().Transact(preconditions, mutations, now); });
+                   [&] { return engine().Transact(preconditions, mutations, now, within); });
   // What a conflict tells of had been appended by now.
   *lsn = result.ok() ? result->lsn : store_->ExposedLsn();
   return result;
@@ -167,6 +168,11 @@ absl::StatusOr<PeerResponse> Replica::Answer(PeerRequest request, absl::Time now
   // push did not need to apply may be there and not be durable, so this holds for pushes, too.
   *lsn = store_->ExposedLsn();
   return response;
+}
+
+absl::Status Replica::CheckWriter(const PeerCaller& caller) const {
+  SLIP_RETURN_IF_ERROR(gossip::CheckCluster(store_->engine().cluster_name(), caller.cluster_name));
+  return protocol_.CheckCaller(caller, ReplicaProtocol::Asks::kToWrite);
 }
 
 bool Replica::Admits(const gossip::Token& token, gossip::Level level) const {

@@ -36,8 +36,11 @@
 #include "gossip/marks/standing.h"
 #include "gossip/marks/token.h"
 #include "gossip/marks/waits.h"
+#include "gossip/marks/window.h"
 #include "merkle/tree.h"
 #include "node/replica/cluster_view.h"
+#include "node/replica/command.h"
+#include "node/replica/forwarder.h"
 #include "node/replica/peer_messages.h"
 #include "node/replica/quorum_read.h"
 #include "node/replica/replica_protocol.h"
@@ -79,7 +82,8 @@ class Replica {
   // conflict too, speaks of records that may be lost until durable_lsn() has reached it.
   absl::StatusOr<storage::WriteResult> Transact(
       absl::Span<const storage::Precondition> preconditions,
-      absl::Span<const storage::Mutation> mutations, absl::Time now, storage::Lsn* lsn);
+      absl::Span<const storage::Mutation> mutations, absl::Time now, storage::Lsn* lsn,
+      const storage::HlcRange& within = {});
   // As Engine::CommitStream; `lsn` as Transact. Not pushed: peers get it by catch-up, in parts.
   absl::StatusOr<storage::WriteResult> CommitStream(
       absl::Span<const storage::Precondition> preconditions, storage::WriteStream& stream,
@@ -105,6 +109,8 @@ class Replica {
   // (CLUSTER_FOREIGN) if the caller is of another cluster.
   absl::StatusOr<PeerResponse> Answer(PeerRequest request, absl::Time now, storage::Lsn* lsn,
                                       const PeerCaller& caller = {});
+  // Whether `caller` may have this node write; errors as those of a push.
+  absl::Status CheckWriter(const PeerCaller& caller) const;
   // Who this node is to its peers.
   PeerCaller caller() const;
 
@@ -130,6 +136,12 @@ class Replica {
   // Begins a read above ONE, which the replica must outlive. Errors as CheckLevel, and
   // ABORTED (SCOPE_CHANGED) while the members enter a new epoch.
   absl::StatusOr<std::unique_ptr<QuorumRead>> Read(QuorumReadOptions options);
+  // What this node may sign at level SERIAL now.
+  gossip::Lead lead() const { return protocol_.view()->lead; }
+  // Has the leader run `command`, which must live until `done` runs. Errors: docs/serial.md.
+  void Forward(const Command* command, Forwarded done) {
+    protocol_.forwarder().Forward(command, std::move(done));
+  }
   // Returns a token for all that was read up to now, and raises `lsn` to what it speaks of. After a
   // crash that takes the survey. It waits for that if `given`, the client's, is not empty; else it
   // may return none.

@@ -21,6 +21,7 @@
 #include "gossip/marks/majority_view.h"
 #include "gossip/marks/standing.h"
 #include "gossip/members/epoch.h"
+#include "gossip/members/leadership.h"
 #include "merkle/reconcile_message.h"
 #include "node/replica/cluster_view.h"
 #include "node/replica/epoch_report.h"
@@ -47,7 +48,7 @@ bool IsNoNews(const gossip::Standing& before, const gossip::Standing& after) {
   const auto place_of = [](const gossip::Membership& each) {
     return std::tie(each.cluster_id, each.epoch, each.is_ready, each.is_recovering, each.is_stale,
                     each.wants_added, each.wants_removed, each.floor.hlc,
-                    each.floor.expiry_horizon_ms);
+                    each.floor.expiry_horizon_ms, each.cannot_lead);
   };
   return place_of(*before.membership) == place_of(*after.membership) &&
          before.votes == after.votes && before.member_count == after.member_count &&
@@ -61,6 +62,7 @@ ReplicaProtocol::ReplicaProtocol(ReplicaStore* store, const ReplicaOptions& opti
                                  base::Random* rng, decltype(ProtocolState::rewrite) rewrite)
     : state_{.store = *store, .options = options, .rng = *rng, .rewrite = std::move(rewrite)} {
   SetPeers(options.peers, absl::InfinitePast());
+  confirmer_.OnNewEpoch();
 }
 
 void ReplicaProtocol::Tick(absl::Time now, Outbox& outbox) {
@@ -71,6 +73,7 @@ void ReplicaProtocol::Tick(absl::Time now, Outbox& outbox) {
   roots_.Tick(now);
   standings_.Tick();
   waiter_.Tick(now);
+  forwarder_.Tick(now, waiter_.end());
   Advance(now, outbox);
 }
 
@@ -78,7 +81,7 @@ absl::Time ReplicaProtocol::next_tick() const {
   // As after SetPeers. A node without peers has no exchange that would bring the review about.
   if (state_.has_changed) return absl::InfinitePast();
   return std::min({roots_.next_tick(), standings_.next_tick(), repairer_.next_tick(),
-                   state_.waits.next_deadline(), next_review()});
+                   state_.waits.next_deadline(), forwarder_.next_tick(), next_review()});
 }
 
 void ReplicaProtocol::OnReply(CallId call_id, absl::StatusOr<PeerResponse> response,
@@ -108,6 +111,7 @@ void ReplicaProtocol::OnMembersChanged() {
 bool ReplicaProtocol::Enter(const gossip::Epoch& epoch, absl::Time now) {
   if (!seating_.Enter(epoch, now)) return false;
   repairer_.OnNewEpoch();
+  confirmer_.OnNewEpoch();
   pusher_.OnMembersChanged();
   Publish(now);
   return true;
@@ -116,6 +120,7 @@ bool ReplicaProtocol::Enter(const gossip::Epoch& epoch, absl::Time now) {
 void ReplicaProtocol::Advance(absl::Time now, Outbox& outbox) {
   state_.last_meeting = std::min(state_.last_meeting, now);
   pusher_.Advance();
+  confirmer_.Advance(MomentAt(now));
   if (now >= next_review()) state_.has_changed = true;
   // The review comes first, as a step of a repair may take long. A repair that ends calls for
   // another.
@@ -124,6 +129,7 @@ void ReplicaProtocol::Advance(absl::Time now, Outbox& outbox) {
     repairer_.Advance(MomentAt(now));
   } while (state_.has_changed);
   waiter_.Advance(now, outbox.answers);
+  forwarder_.Advance(now, outbox.answers);
   standings_.Advance(now);
   changer_.MoveTo(outbox.answers);
   if (auto contacts = seating_.TakeContacts()) outbox.contacts = std::move(contacts);
@@ -135,6 +141,7 @@ void ReplicaProtocol::Review(absl::Time now) {
   state_.newcomers.Tick(now);
   state_.own_endpoint = roots_.OwnEndpoint();
   seating_.Review(now);
+  confirmer_.Review();
   state_.round.Review(now, state_.newcomers.any() ? absl::InfiniteDuration()
                                                   : kOrphanIntervals * state_.interval());
   repairer_.BeginCatchUp(now);
@@ -146,20 +153,23 @@ void ReplicaProtocol::Review(absl::Time now) {
 
 void ReplicaProtocol::Publish(absl::Time now) {
   const gossip::Roster& roster = state_.roster;
-  ClusterView view{.newcomers = state_.newcomers.List(),
-                   .awaited = roster.member_count() == 1 ? "" : state_.arrival.awaited(),
-                   .voters = {.member_count = roster.voter_count(),
-                              .has_self = roster.votes(),
-                              .scope = state_.scope()},
-                   .versions = roster.CheckVersions(),
-                   .levels = {absl::OkStatus(), roster.Check(gossip::Level::kQuorum),
-                              roster.Check(gossip::Level::kAll)},
-                   .is_forming = now < state_.last_meeting + kFormingTime,
-                   .is_changing = seating_.IsChanging(now),
-                   .removal = seating_.CheckNotRemoved(),
-                   .epoch = ReportEpoch(state_, seating_, changer_.MakeOutlook(now), now),
-                   .standing = OwnStanding(),
-                   .repairs_with = state_.gossiper.RepairsWith()};
+  state_.own.cannot_lead = state_.epoch.number != 0 && !CanLead(now);
+  const gossip::Outlook outlook = changer_.MakeOutlook(now);
+  ClusterView view{
+      .newcomers = state_.newcomers.List(),
+      .awaited = roster.member_count() == 1 ? "" : state_.arrival.awaited(),
+      .voters = {.member_count = roster.voter_count(),
+                 .has_self = roster.votes(),
+                 .scope = state_.scope()},
+      .versions = roster.CheckVersions(),
+      .levels = {absl::OkStatus(), roster.Check(gossip::Level::kQuorum),
+                 roster.Check(gossip::Level::kAll), roster.Check(gossip::Level::kSerial)},
+      .is_forming = now < state_.last_meeting + kFormingTime,
+      .is_changing = seating_.IsChanging(now),
+      .removal = seating_.CheckNotRemoved(),
+      .epoch = ReportEpoch(state_, seating_, outlook, now),
+      .standing = OwnStanding(),
+      .repairs_with = state_.gossiper.RepairsWith()};
   for (const gossip::Seat& seat : state_.epoch.seats) view.writers.insert(seat.node_id);
   const std::vector<std::string> unknown = state_.book.Unknown();
   for (const gossip::Member& member : state_.members().all()) {
@@ -176,6 +186,7 @@ void ReplicaProtocol::Publish(absl::Time now) {
       view.voters.peers[member.endpoint] = peer->standing.actor;
     }
   }
+  PublishLead(outlook, view);
   PublishClockError(view.members);
   state_.store.ledger().set_alone(state_.members().others().empty() && view.removal.ok() &&
                                   !state_.newcomers.any());
@@ -185,6 +196,25 @@ void ReplicaProtocol::Publish(absl::Time now) {
   const bool is_removed = !view.removal.ok();
   state_.view.Set(std::move(view));
   is_removed_ = is_removed;
+}
+
+bool ReplicaProtocol::CanLead(absl::Time now) const {
+  const gossip::ClockState clock{
+      .now = MomentAt(now).wall,
+      .error = clock_error(),
+      .last_hlc = std::max(state_.store.engine().last_hlc(), state_.own.window_end)};
+  return gossip::CanLead(state_.own, state_.roster) && state_.store.members().save_error().ok() &&
+         (!has_peers() || gossip::CheckClock(clock, state_.options.clock_skew_max).ok());
+}
+
+void ReplicaProtocol::PublishLead(const gossip::Outlook& outlook, ClusterView& view) const {
+  view.serial_route = gossip::FindSerialRoute(outlook);
+  if (view.serial_route.kind != gossip::SerialRoute::Kind::kLeader) return;
+  view.epoch.leader = state_.epoch.LeaderSeat()->name;
+  view.epoch.leads = view.serial_route.next == outlook.own.summary.node_id;
+  if (view.epoch.leads && state_.own.is_ready && view.Check(gossip::Level::kSerial).ok()) {
+    view.lead = state_.window.lead();
+  }
 }
 
 void ReplicaProtocol::PublishClockError(const std::vector<MemberState>& members) {
@@ -249,19 +279,26 @@ absl::StatusOr<PeerResponse> ReplicaProtocol::Answer(PeerRequest request, const 
   }
   if (const auto* choose = std::get_if<ChooseEpochRequest>(&request))
     return epochs_.Answer(*choose);
+  if (const auto* confirm = std::get_if<ConfirmRequest>(&request)) {
+    return confirmer_.Answer(*confirm, caller.scope.value_or(Scope()), wall);
+  }
+  if (std::holds_alternative<ForwardRequest>(request)) {
+    return absl::UnimplementedError("forwarded calls are answered by the service");
+  }
 
   // Before and after: an answer is then true of one epoch, and one floor.
   const bool is_push = std::holds_alternative<PushRecordsRequest>(request);
-  SLIP_RETURN_IF_ERROR(CheckCaller(caller, is_push));
+  const Asks asks = is_push ? Asks::kToWrite : Asks::kToRead;
+  SLIP_RETURN_IF_ERROR(CheckCaller(caller, asks));
   if (is_push || state_.store.scope().epoch == 0) {
     SLIP_RETURN_IF_ERROR(state_.store.members().EndPristine());
   }
   SLIP_ASSIGN_OR_RETURN(PeerResponse response, AnswerInScope(std::move(request), caller, wall));
-  SLIP_RETURN_IF_ERROR(CheckCaller(caller, is_push));
+  SLIP_RETURN_IF_ERROR(CheckCaller(caller, asks));
   return response;
 }
 
-absl::Status ReplicaProtocol::CheckCaller(const PeerCaller& caller, bool is_push) const {
+absl::Status ReplicaProtocol::CheckCaller(const PeerCaller& caller, Asks asks) const {
   const std::shared_ptr<const ClusterView> view = state_.view.Get();
   if (caller.scope.has_value()) {
     const Scope& scope = *caller.scope;
@@ -270,7 +307,7 @@ absl::Status ReplicaProtocol::CheckCaller(const PeerCaller& caller, bool is_push
     if (scope.floor.has_value() && !scope.pools && state_.store.floors().is_stale())
       return ScopeChanged("this node is stale");
   }
-  if (!is_push) return absl::OkStatus();
+  if (asks == Asks::kToRead) return absl::OkStatus();
   if (state_.is_merging) return ScopeChanged("this node has yet to merge its keys");
   SLIP_RETURN_IF_ERROR(view->removal);
   // Version 0.1.0 does not say who calls.

@@ -1,9 +1,9 @@
 // ReplicaProtocol: all that a replica says to its peers by itself, and answers to them.
 //
-// Each conversation is a class of its own: RootExchange, StandingExchange, EpochExchange, Pusher
-// and Repairer.
-// This class joins them. It takes them through each step in turn, tells them when the members have
-// changed, and shows other threads the outcome as a ClusterView.
+// Each conversation is a class of its own: RootExchange, StandingExchange, EpochExchange, Pusher,
+// Repairer, Forwarder and Confirmer. This class joins them. It takes them through each step in
+// turn, tells them when the members have changed, and shows other threads the outcome as a
+// ClusterView.
 #ifndef SLIPSTREAM_NODE_REPLICA_REPLICA_PROTOCOL_H_
 #define SLIPSTREAM_NODE_REPLICA_REPLICA_PROTOCOL_H_
 
@@ -21,10 +21,13 @@
 #include "gossip/marks/standing.h"
 #include "gossip/members.h"
 #include "gossip/members/epoch.h"
+#include "gossip/members/steward.h"
 #include "gossip/node_summary.h"
 #include "node/replica/calls.h"
 #include "node/replica/cluster_view.h"
+#include "node/replica/confirmer.h"
 #include "node/replica/epoch_exchange.h"
+#include "node/replica/forwarder.h"
 #include "node/replica/member_changer.h"
 #include "node/replica/peer_messages.h"
 #include "node/replica/protocol_state.h"
@@ -59,6 +62,9 @@ class ReplicaProtocol {
   // Answers `caller` when the wall clock shows `wall`. Errors as those of peer_answer.h.
   absl::StatusOr<PeerResponse> Answer(PeerRequest request, const PeerCaller& caller,
                                       absl::Time wall);
+  // Whether `caller` may now have a call answered that compares records, or that has them written.
+  enum class Asks { kToRead, kToWrite };
+  absl::Status CheckCaller(const PeerCaller& caller, Asks asks) const;
 
   RootExchange& roots() { return roots_; }
   const StandingExchange& standings() const { return standings_; }
@@ -67,6 +73,7 @@ class ReplicaProtocol {
   const Repairer& repairer() const { return repairer_; }
   MemberChanger& changer() { return changer_; }
   Waiter& waiter() { return waiter_; }
+  Forwarder& forwarder() { return forwarder_; }
 
   std::shared_ptr<const ClusterView> view() const { return state_.view.Get(); }
   bool is_tick_due() const { return state_.is_tick_due.load(std::memory_order_acquire); }
@@ -88,14 +95,14 @@ class ReplicaProtocol {
   // Answers a call that moves or compares records.
   absl::StatusOr<PeerResponse> AnswerInScope(PeerRequest request, const PeerCaller& caller,
                                              absl::Time wall);
-  // Whether `caller` may have such a call answered now.
-  absl::Status CheckCaller(const PeerCaller& caller, bool is_push) const;
   // Does what follows from all that has happened.
   void Advance(absl::Time now, Outbox& outbox);
   // Applies the rules that look at the whole cluster.
   void Review(absl::Time now);
   void Publish(absl::Time now);
+  void PublishLead(const gossip::Outlook& outlook, ClusterView& view) const;
   void PublishClockError(const std::vector<MemberState>& members);
+  bool CanLead(absl::Time now) const;
   MemberState StateOf(const gossip::Member& member, absl::Time now) const;
   gossip::Standing OwnStanding() const;
 
@@ -116,6 +123,8 @@ class ReplicaProtocol {
                        .epochs = &epochs_,
                        .changer = &changer_}};
   Waiter waiter_{&state_};
+  Forwarder forwarder_{&state_};
+  Confirmer confirmer_{&state_};
   absl::Duration clock_lead_;
   std::atomic<bool> has_peers_ = false;
   std::atomic<bool> is_removed_ = false;

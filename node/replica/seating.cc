@@ -55,6 +55,7 @@ Seating::Seating(ProtocolState* state, absl::AnyInvocable<void()> on_contacts_ch
       stability_(node_id_, &state->epoch, &state->roster) {
   const MembersFile file = state_.store.members().file();
   ready_in_ = file.ready_in;
+  state_.own.window_end = file.window_end;
   is_removed_ = file.is_removed;
   has_lost_epoch_ = file.has_lost_epoch;
   saved_aliases_ = file.aliases;
@@ -105,6 +106,8 @@ bool Seating::Enter(const gossip::Epoch& epoch, absl::Time now) {
   state_.epoch = epoch;
   store.EnterEpoch(epoch);
   ready_in_ = entered->ready_in;
+  // The node grants no window of an earlier epoch from now on.
+  state_.own.window_end = entered->window_end;
   if (!is_removed_) leaves_at_ = now + kLeavingTime;
   is_removed_ = entered->is_removed;
   state_.is_merging = entered->is_merging;
@@ -201,13 +204,17 @@ void Seating::ReviewTransfer(absl::Time now) {
   const uint64_t number = state_.epoch.number;
   const bool is_durable = state_.store.ExposedLsn() == 0 ||
                           state_.store.engine().Flush(storage::Engine::FlushMode::kSync).ok();
-  if (!is_durable || !state_.store.members()
-                          .Change([number](MembersFile& file) { file.ready_in = number; })
-                          .ok()) {
+  const base::Hlc window_end = std::max(own.window_end, transfer_->window_end());
+  const auto note_ready = [=](MembersFile& file) {
+    file.ready_in = number;
+    file.window_end = std::max(file.window_end, window_end);
+  };
+  if (!is_durable || !state_.store.members().Change(note_ready).ok()) {
     next_review_ = std::min(next_review_, now + state_.interval());
     return;
   }
   ready_in_ = number;
+  state_.own.window_end = window_end;
   state_.store.ledger().set_doubt(gossip::Doubt::kNone);
   Describe();
   ReviewContacts(now);

@@ -13,7 +13,8 @@ void Waiter::Tick(absl::Time now) {
   for (gossip::Wait& wait : new_waits_) state_.waits.Add(std::move(wait), now);
   new_waits_.clear();
   if (timeout_max_ == absl::InfiniteDuration()) return;
-  state_.waits.EndBy(now + timeout_max_ + 2 * state_.view.Get()->round_trip_max);
+  end_ = now + timeout_max_ + 2 * state_.view.Get()->round_trip_max;
+  state_.waits.EndBy(end_);
 }
 
 void Waiter::Advance(absl::Time now, gossip::Answers& answers) {

@@ -25,6 +25,8 @@ class Waiter {
   void Tick(absl::Time now) ABSL_LOCKS_EXCLUDED(mutex_);
   // Ends the waits that are over.
   void Advance(absl::Time now, gossip::Answers& answers);
+  // By when LimitWaits has all end that waited at the last Tick.
+  absl::Time end() const { return end_; }
 
   // The rest is thread-safe, and makes a tick due.
 
@@ -37,6 +39,7 @@ class Waiter {
 
  private:
   ProtocolState& state_;
+  absl::Time end_ = absl::InfiniteFuture();
   std::atomic<size_t> wait_count_ = 0;
   absl::Mutex mutex_;
   std::vector<gossip::Wait> new_waits_ ABSL_GUARDED_BY(mutex_);

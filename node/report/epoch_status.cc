@@ -49,6 +49,7 @@ v1::EpochStatus ToProto(const EpochView& epoch) {
   message.set_cluster_id(epoch.cluster_id);
   message.set_voter_count(epoch.voter_count);
   message.set_ready_voter_count(epoch.ready_voter_count);
+  message.set_leader(absl::Utf8SafeCHexEscape(epoch.leader));
   message.set_role(ToProto(epoch.role, epoch));
   message.set_phase(ToProto(epoch.phase));
   for (const std::string& problem : epoch.problems)

@@ -12,6 +12,7 @@
 #include "node/rpc/caller_metadata.h"
 #include "node/service/call_traces.h"
 #include "node/service/method.h"
+#include "node/service/serial_call.h"
 #include "node/threads/real_clock.h"
 #include "node/wire/wire.h"
 
@@ -67,23 +68,34 @@ class IncomingCall {
   }
 
   void Run() {
-    storage::Lsn lsn = 0;
-    if (const absl::Status status = Answer(&lsn); !status.ok()) return Finish(status);
-    serving_.commits->RunWhenDurable(lsn, [this](const absl::Status& status) { Finish(status); });
+    if (const absl::Status status = Serve(); !status.ok()) Finish(status);
   }
 
-  absl::Status Answer(storage::Lsn* lsn) {
+  // Sees to it that the call ends, unless it returns an error.
+  absl::Status Serve() {
     PeerCaller caller{.node_id = call_.node_id(), .cluster_name = call_.cluster_name()};
     SLIP_ASSIGN_OR_RETURN(caller.scope, ScopeFromText(call_.scope()));
     SLIP_ASSIGN_OR_RETURN(PeerRequest request, DecodeRequest(kind_, call_.request()));
+    if (auto* const forward = std::get_if<ForwardRequest>(&request)) {
+      ServeForward(*serving_.service, std::move(*forward), caller,
+                   [this](ForwardResponse response) {
+                     served_.answer.set_response(EncodeResponse(std::move(response)));
+                     Finish(absl::OkStatus());
+                   });
+      return absl::OkStatus();
+    }
     if (auto* const exchange = std::get_if<ExchangeRootsRequest>(&request)) {
       exchange->sender_endpoint =
           EndpointOf({.said = exchange->sender_endpoint, .source = source_});
     }
-    SLIP_ASSIGN_OR_RETURN(const PeerResponse response,
-                          serving_.Answer(std::move(request), caller, call_.request().size(), lsn));
+    storage::Lsn lsn = 0;
+    SLIP_ASSIGN_OR_RETURN(
+        const PeerResponse response,
+        serving_.Answer(std::move(request), caller, call_.request().size(), &lsn));
     served_.answer.set_response(EncodeResponse(response));
-    return served_.ticket.AddBytes(served_.answer.response().size());
+    SLIP_RETURN_IF_ERROR(served_.ticket.AddBytes(served_.answer.response().size()));
+    serving_.commits->RunWhenDurable(lsn, [this](const absl::Status& status) { Finish(status); });
+    return absl::OkStatus();
   }
 
   void Finish(const absl::Status& status) {

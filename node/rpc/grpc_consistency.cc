@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/types/optional.h"
 #include "base/version.h"
+#include "node/service/command_run.h"
 #include "node/service/field_error.h"
 #include "node/wire/wire_values.h"
 
@@ -18,13 +19,17 @@ constexpr size_t kTrailerBytesMax = 6 << 10;
 
 v1::Level ToProto(gossip::Level level) {
   if (level == gossip::Level::kOne) return v1::LEVEL_ONE;
+  if (level == gossip::Level::kSerial) return v1::LEVEL_SERIAL;
   return level == gossip::Level::kQuorum ? v1::LEVEL_QUORUM : v1::LEVEL_ALL;
 }
 
-absl::Status GrpcConsistency::ReadLevel(v1::Level level, Use use) {
+absl::Status GrpcConsistency::ReadLevel(v1::Level level, Use use, Keys keys) {
   if (!v1::Level_IsValid(level)) return InvalidField("level", absl::StrCat(level, " is no level"));
+  if (level == v1::LEVEL_SERIAL && keys == Keys::kMany)
+    return NotOneKey("this call is none of them");
   absl::optional<gossip::Level> named;
-  for (const auto each : {gossip::Level::kOne, gossip::Level::kQuorum, gossip::Level::kAll}) {
+  for (const auto each :
+       {gossip::Level::kOne, gossip::Level::kQuorum, gossip::Level::kAll, gossip::Level::kSerial}) {
     if (level == ToProto(each)) named = each;
   }
   SetLevel(named, use);

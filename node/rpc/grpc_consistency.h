@@ -30,6 +30,16 @@ constexpr Consistency::Use UseOf(Method method) {
                                                    : Consistency::Use::kRead;
 }
 
+// Of how many keys a call is, or may be.
+enum class Keys { kOne, kMany };
+
+constexpr Keys KeysOf(Method method) {
+  const bool has_one = method == Method::kGet || method == Method::kPut ||
+                       method == Method::kDelete || method == Method::kTransact ||
+                       method == Method::kIncrement || method == Method::kTouch;
+  return has_one ? Keys::kOne : Keys::kMany;
+}
+
 // Thread-compatible.
 class GrpcConsistency final : private Client, public Consistency {
  public:
@@ -39,12 +49,13 @@ class GrpcConsistency final : private Client, public Consistency {
                   CallGate::Ticket* ticket = nullptr)
       : Consistency(service, this), context_(*context), ticket_(ticket) {}
 
-  // INVALID_ARGUMENT (MESSAGE_INVALID) for what is no level, or no token.
-  absl::Status ReadLevel(v1::Level level, Use use);
+  // INVALID_ARGUMENT: MESSAGE_INVALID for what is no level, or no token; SERIAL_ONE_KEY for the
+  // level SERIAL in a call of many keys.
+  absl::Status ReadLevel(v1::Level level, Use use, Keys keys = Keys::kMany);
   template <typename Request>
-  absl::Status Read(const Request& request, Use use) {
+  absl::Status Read(const Request& request, Use use, Keys keys = Keys::kMany) {
     if constexpr (requires { request.level(); }) {
-      SLIP_RETURN_IF_ERROR(ReadLevel(request.level(), use));
+      SLIP_RETURN_IF_ERROR(ReadLevel(request.level(), use, keys));
     }
     return SetToken(request.token());
   }

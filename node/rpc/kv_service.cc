@@ -1,12 +1,16 @@
 #include "node/rpc/kv_service.h"
 
+#include <cstdint>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/numbers.h"
 #include "base/error_reason.h"
+#include "node/replica/command.h"
+#include "node/replica/forwarder.h"
 #include "node/rpc/list_calls.h"
 #include "node/rpc/operations.h"
 #include "node/rpc/pipeline_stream.h"
@@ -55,6 +59,23 @@ Done<std::vector<storage::ReadResult>> Answer(UnaryCall* call, v1::MultiGetRespo
       item.set_found(read.found);
       if (read.found) SetFound(std::move(read), item);
     }
+    call->Succeed(*response);
+  };
+}
+
+template <typename Response>
+Done<CommandResult> AnswerCommand(UnaryCall* call, Response* response) {
+  return [call, response](const absl::StatusOr<CommandResult>& result) {
+    if (!result.ok()) return call->FinishWith(result.status());
+    if constexpr (requires { response->value(); }) {
+      int64_t sum = 0;
+      if (!absl::SimpleAtoi(result->value, &sum)) {
+        return call->FinishWith(OutcomeUnknown("the leader has answered with no number"));
+      }
+      response->set_value(sum);
+    }
+    *response->mutable_version() = ToProto(result->version);
+    response->set_expires_at_ms(result->expires_at_ms);
     call->Succeed(*response);
   };
 }
@@ -131,6 +152,18 @@ class KvService final : public v1::KvService::CallbackService {
                         transact);
   }
 
+  grpc::ServerUnaryReactor* Increment(grpc::CallbackServerContext* context,
+                                      const v1::IncrementRequest* request,
+                                      v1::IncrementResponse* response) override {
+    return StartCommand(context, Method::kIncrement, *request, response);
+  }
+
+  grpc::ServerUnaryReactor* Touch(grpc::CallbackServerContext* context,
+                                  const v1::TouchRequest* request,
+                                  v1::TouchResponse* response) override {
+    return StartCommand(context, Method::kTouch, *request, response);
+  }
+
   grpc::ServerUnaryReactor* MultiGet(grpc::CallbackServerContext* context,
                                      const v1::MultiGetRequest* request,
                                      v1::MultiGetResponse* response) override {
@@ -188,6 +221,17 @@ class KvService final : public v1::KvService::CallbackService {
   }
 
  private:
+  template <typename Request, typename Response>
+  grpc::ServerUnaryReactor* StartCommand(grpc::CallbackServerContext* context, Method method,
+                                         const Request& request, Response* response) {
+    return StartKeyCall(
+        serving_, context, method, request, request.key().size(), [&](UnaryCall* call) {
+          absl::StatusOr<Command> command = CommandOf(request);
+          if (!command.ok()) return call->FinishWith(command.status());
+          ServeCommand(call->consistency(), *std::move(command), AnswerCommand(call, response));
+        });
+  }
+
   const Serving& serving_;
 };
 

@@ -4,31 +4,54 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "absl/types/optional.h"
 #include "base/status_macros.h"
 #include "node/service/field_error.h"
-#include "node/wire/wire_values.h"
+#include "node/wire/wire_serial.h"
 
 namespace slipstream::node {
 namespace {
 
+template <typename Message>
+absl::StatusOr<absl::optional<absl::Duration>> TtlOf(const Message& message) {
+  if (!message.has_ttl()) return absl::nullopt;
+  constexpr int32_t kNanosecondsMax = 999'999'999;
+  const google::protobuf::Duration& ttl = message.ttl();
+  const absl::Duration duration = absl::Seconds(ttl.seconds()) + absl::Nanoseconds(ttl.nanos());
+  // What is not longer than 0 is refused for that.
+  if (duration > absl::ZeroDuration() && (ttl.nanos() < 0 || ttl.nanos() > kNanosecondsMax)) {
+    return InvalidField("ttl", absl::StrCat(ttl.seconds(), " s and ", ttl.nanos(),
+                                            " ns; the nanoseconds must be 0 to ", kNanosecondsMax));
+  }
+  return duration;
+}
+
 // `Message` has the fields of a put.
 template <typename Message>
 Operation FieldsOf(const Message& message) {
-  Operation operation{.key = message.key(), .value = message.value()};
-  if (!message.has_ttl()) return operation;
-  constexpr int32_t kNanosecondsMax = 999'999'999;
-  const google::protobuf::Duration& ttl = message.ttl();
-  operation.ttl = absl::Seconds(ttl.seconds()) + absl::Nanoseconds(ttl.nanos());
-  // What is not longer than 0 is refused for that.
-  if (*operation.ttl > absl::ZeroDuration() && (ttl.nanos() < 0 || ttl.nanos() > kNanosecondsMax)) {
-    operation.error =
-        InvalidField("ttl", absl::StrCat(ttl.seconds(), " s and ", ttl.nanos(),
-                                         " ns; the nanoseconds must be 0 to ", kNanosecondsMax));
-  }
-  return operation;
+  const absl::StatusOr<absl::optional<absl::Duration>> ttl = TtlOf(message);
+  return {.key = message.key(),
+          .value = message.value(),
+          .ttl = ttl.value_or(absl::nullopt),
+          .error = ttl.status()};
 }
 
 }  // namespace
+
+absl::StatusOr<Command> CommandOf(const v1::IncrementRequest& request) {
+  Command command{.kind = Command::Kind::kIncrement,
+                  .key = request.key(),
+                  .by = request.has_by() ? request.by() : 1,
+                  .must_exist = request.must_exist()};
+  SLIP_ASSIGN_OR_RETURN(command.ttl, TtlOf(request));
+  return command;
+}
+
+absl::StatusOr<Command> CommandOf(const v1::TouchRequest& request) {
+  Command command{.kind = Command::Kind::kTouch, .key = request.key()};
+  SLIP_ASSIGN_OR_RETURN(command.ttl, TtlOf(request));
+  return command;
+}
 
 Operation OperationOf(const v1::PutRequest& request) { return FieldsOf(request); }
 
@@ -56,28 +79,12 @@ absl::StatusOr<std::vector<Operation>> OperationsOf(
 
 absl::StatusOr<std::vector<storage::Precondition>> PreconditionsOf(
     const google::protobuf::RepeatedPtrField<v1::Precondition>& messages) {
-  using Kind = storage::Precondition::Kind;
   std::vector<storage::Precondition> preconditions;
   preconditions.reserve(messages.size());
   for (const v1::Precondition& message : messages) {
-    storage::Precondition precondition{.key = message.key()};
-    switch (message.condition_case()) {
-      case v1::Precondition::kPresent:
-        precondition.kind = message.present() ? Kind::kPresent : Kind::kAbsent;
-        break;
-      case v1::Precondition::kVersion:
-        precondition.kind = Kind::kVersion;
-        precondition.version = FromProto(message.version());
-        break;
-      case v1::Precondition::kValue:
-        precondition.kind = Kind::kValue;
-        precondition.value = message.value();
-        break;
-      case v1::Precondition::CONDITION_NOT_SET:
-        return InElement("preconditions", preconditions.size(),
-                         InvalidField("condition", "is missing"));
-    }
-    preconditions.push_back(precondition);
+    const absl::StatusOr<storage::Precondition> read = FromProto(message);
+    if (!read.ok()) return InElement("preconditions", preconditions.size(), read.status());
+    preconditions.push_back(*read);
   }
   return preconditions;
 }

@@ -7,6 +7,7 @@
 
 #include "absl/status/statusor.h"
 #include "google/protobuf/repeated_ptr_field.h"
+#include "node/replica/command.h"
 #include "node/service/operation.h"
 #include "slipstream/v1/kv.pb.h"
 #include "storage/options.h"
@@ -21,6 +22,10 @@ Operation OperationOf(const v1::Operation& message);
 absl::StatusOr<std::vector<Operation>> OperationsOf(
     const google::protobuf::RepeatedPtrField<v1::Operation>& messages,
     const storage::Limits& limits);
+
+// These own their bytes. INVALID_ARGUMENT (MESSAGE_INVALID) for a ttl that is no duration.
+absl::StatusOr<Command> CommandOf(const v1::IncrementRequest& request);
+absl::StatusOr<Command> CommandOf(const v1::TouchRequest& request);
 
 // INVALID_ARGUMENT (MESSAGE_INVALID) naming the one that has no condition.
 absl::StatusOr<std::vector<storage::Precondition>> PreconditionsOf(

@@ -10,6 +10,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "base/error_reason.h"
 #include "gossip/contact.h"
 #include "grpcpp/channel.h"
 #include "grpcpp/client_context.h"
@@ -30,6 +31,12 @@ namespace slipstream::node {
 namespace {
 
 absl::Status NoContactError() { return absl::UnavailableError("it is no longer among the peers"); }
+
+// Says so where that matters: a forwarded call may be made again only if it has not left.
+absl::Status NotSent(const PeerCall& call, absl::Status error) {
+  if (!std::holds_alternative<ForwardRequest>(call.request)) return error;
+  return base::WithReason(std::move(error), kReasonNotSent);
+}
 
 // The methods by their request.
 template <typename Request>
@@ -81,6 +88,18 @@ template <>
 struct Method<v1::ChooseEpochRequest> {
   using Response = v1::ChooseEpochResponse;
   static void Start(auto* stub, auto... arguments) { stub->ChooseEpoch(std::move(arguments)...); }
+};
+
+template <>
+struct Method<v1::ForwardRequest> {
+  using Response = v1::ForwardResponse;
+  static void Start(auto* stub, auto... arguments) { stub->Forward(std::move(arguments)...); }
+};
+
+template <>
+struct Method<v1::ConfirmRequest> {
+  using Response = v1::ConfirmResponse;
+  static void Start(auto* stub, auto... arguments) { stub->Confirm(std::move(arguments)...); }
 };
 
 }  // namespace
@@ -182,7 +201,7 @@ void PeerClient::SetContacts(const std::vector<gossip::Contact>& contacts) {
 
 void PeerClient::Call(PeerCall call, Reply reply) {
   const absl::StatusOr<gossip::NodeId> node = AdmittedAt(call.endpoint);
-  if (!node.ok()) return reply(node.status(), WireBytes());
+  if (!node.ok()) return reply(NotSent(call, node.status()), WireBytes());
   Reply count_and_reply = [this, reply = std::move(reply)](absl::StatusOr<PeerResponse> response,
                                                            const WireBytes& bytes) mutable {
     request_bytes_ += bytes.request;
@@ -207,7 +226,13 @@ absl::StatusOr<gossip::NodeId> PeerClient::AdmittedAt(absl::string_view endpoint
 
 void PeerClient::Dial(PeerCall call, Reply reply) {
   const absl::StatusOr<std::shared_ptr<PeerConnection>> connection = ConnectionTo(call.endpoint);
-  if (!connection.ok()) return reply(connection.status(), WireBytes());
+  if (!connection.ok()) return reply(NotSent(call, connection.status()), WireBytes());
+  // gRPC would not tell whether it has sent a call that fails.
+  if (std::holds_alternative<ForwardRequest>(call.request) &&
+      (*connection)->channel->GetState(/*try_to_connect=*/true) != GRPC_CHANNEL_READY) {
+    return reply(NotSent(call, absl::UnavailableError("there is no connection to it")),
+                 WireBytes());
+  }
   const auto* const exchange = std::get_if<ExchangeRootsRequest>(&call.request);
   const std::string traceparent = exchange == nullptr ? "" : exchange->traceparent;
   PendingCall* const pending = std::visit(

@@ -53,6 +53,9 @@ class PeerClient final : public PeerTransport {
   // From now on keeps a back channel open to each contact that needs one: BackChannelKeeper::Start.
   void KeepBackChannels(const Serving* serving) { keeper_.Start(serving); }
 
+  // Ends those, when the calls that have come by them are answered.
+  void CloseBackChannels() { keeper_.Stop(); }
+
   // Cuts a link, so that calls to `endpoint` are UNAVAILABLE at once, or mends it. For `slipstreamd
   // demo`, which shows what a partition does; nothing else cuts links.
   void SetLink(absl::string_view endpoint, Link link) ABSL_LOCKS_EXCLUDED(mutex_);

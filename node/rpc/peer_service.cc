@@ -13,6 +13,7 @@
 #include "node/rpc/caller_metadata.h"
 #include "node/rpc/unary_call.h"
 #include "node/service/method.h"
+#include "node/service/serial_call.h"
 #include "node/wire/wire.h"
 #include "slipstream/v1/peer.grpc.pb.h"
 #include "slipstream/v1/peer.pb.h"
@@ -72,6 +73,31 @@ class PeerService final : public v1::PeerService::CallbackService {
                                         const v1::ChooseEpochRequest* request,
                                         v1::ChooseEpochResponse* response) override {
     return Answer<ChooseEpochResponse>(context, Method::kChooseEpoch, request, response);
+  }
+
+  grpc::ServerUnaryReactor* Forward(grpc::CallbackServerContext* context,
+                                    const v1::ForwardRequest* message,
+                                    v1::ForwardResponse* response) override {
+    const auto serve = [this, context, message, response](UnaryCall* call) {
+      const absl::StatusOr<PeerCaller> caller = CallerOf(*context);
+      if (!caller.ok()) return call->FinishWith(caller.status());
+      absl::StatusOr<ForwardRequest> request = FromProto(*message);
+      if (!request.ok()) return call->FinishWith(request.status());
+      call->set_operation_count(request->commands.size());
+      // From here on it is not refused, which would tell the caller that no command has run.
+      ServeForward(*serving_.service, *std::move(request), *caller,
+                   [call, response](ForwardResponse answer) {
+                     *response = ToProto(std::move(answer));
+                     call->FinishWith(absl::OkStatus());
+                   });
+    };
+    return StartSlowCall(serving_, context, Method::kForward, message->ByteSizeLong(), serve);
+  }
+
+  grpc::ServerUnaryReactor* Confirm(grpc::CallbackServerContext* context,
+                                    const v1::ConfirmRequest* request,
+                                    v1::ConfirmResponse* response) override {
+    return Answer<ConfirmResponse>(context, Method::kConfirm, request, response);
   }
 
   BackChannels::Reactor* BackChannel(grpc::CallbackServerContext* context) override {

@@ -218,8 +218,9 @@ class TransactionStream final
         transaction_->CommitWith([&](absl::Span<const storage::Precondition> preconditions,
                                      absl::Span<const storage::Mutation> mutations,
                                      storage::WriteStream* stream) {
-          return stream == nullptr ? serving_.service->Transact(preconditions, mutations, lsn)
-                                   : serving_.CommitStream(preconditions, *stream, lsn);
+          return stream == nullptr
+                     ? serving_.service->Transact(preconditions, mutations, WallNow(), lsn)
+                     : serving_.CommitStream(preconditions, *stream, lsn);
         }));
     consistency_.NoteWritten(written.versions);
     for (const base::Version& version : written.versions) {

@@ -134,7 +134,8 @@ grpc::ServerUnaryReactor* StartKeyCall(const Serving& serving, grpc::CallbackSer
                                        Handle handle) {
   return StartCall(serving, context, method, request_bytes + request.token().size(),
                    [&](UnaryCall* call) {
-                     const absl::Status status = call->consistency().Read(request, UseOf(method));
+                     const absl::Status status =
+                         call->consistency().Read(request, UseOf(method), KeysOf(method));
                      status.ok() ? handle(call) : call->FinishWith(status);
                    });
 }

@@ -66,6 +66,13 @@ void Consistency::NoteWritten(absl::Span<const base::Version> versions) {
   token_.Add(last_written_);
 }
 
+void Consistency::NoteSerial(const CommandResult& result) {
+  token_.Add(result.version);
+  if (result.superseded_by.hlc == 0) return;
+  last_written_ = result.version;
+  superseded_ = {{.hlc = result.version.hlc, .by = result.superseded_by}};
+}
+
 void Consistency::WhenReached(storage::Lsn lsn, Then then) {
   if (written_.empty()) return service_.host->RunWhenDurable(lsn, std::move(then));
   std::sort(written_.begin(), written_.end());

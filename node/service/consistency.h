@@ -18,6 +18,7 @@
 #include "gossip/marks/level.h"
 #include "gossip/marks/standing.h"
 #include "gossip/marks/token.h"
+#include "node/replica/command.h"
 #include "node/service/host.h"
 #include "node/service/service.h"
 #include "storage/entry.h"
@@ -75,6 +76,8 @@ class Consistency {
   // What the answer tells of.
   void NoteRead(const base::Version& version) { token_.Add(version); }
   void NoteWritten(absl::Span<const base::Version> versions);
+  // The leader has run the call, and has waited for all that it takes.
+  void NoteSerial(const CommandResult& result);
   // For a request that finds its work done: all that it has read is to reach the level.
   void AdoptAllRead() { adopts_all_read_ = level_ != gossip::Level::kOne; }
 
@@ -89,6 +92,7 @@ class Consistency {
   // For the answer. The token is empty if the node cannot name what was read.
   std::string TokenText() const;
   gossip::Level level() const { return level_; }
+  bool is_serial() const { return level_ == gossip::Level::kSerial; }
   // Zero if nothing was written.
   const base::Version& last_written() const { return last_written_; }
   // The writes that had lost to a greater version already.

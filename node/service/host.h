@@ -18,6 +18,10 @@ namespace slipstream::node {
 // The next step of a call. It is run once: with OK, or with why the call cannot go on.
 using Then = absl::AnyInvocable<void(const absl::Status&)>;
 
+// The end of a call, likewise.
+template <typename Result>
+using Done = absl::AnyInvocable<void(absl::StatusOr<Result>)>;
+
 // Thread-safe.
 class Host {
  public:

@@ -12,7 +12,9 @@
 #include "base/status_macros.h"
 #include "gossip/marks/level.h"
 #include "node/replica/peer_answer.h"
+#include "node/service/command_run.h"
 #include "node/service/level_read.h"
+#include "node/service/serial_call.h"
 #include "storage/entry.h"
 
 namespace slipstream::node {
@@ -100,14 +102,63 @@ absl::StatusOr<storage::WriteResult> WriteIf(const Service& service,
                                              storage::Lsn* lsn) {
   // The engine would take more: what a transaction's stream gathers.
   SLIP_RETURN_IF_ERROR(CheckBatch(operations, service.limits()));
+  const absl::Time now = service.host->Now();
   SLIP_ASSIGN_OR_RETURN(const std::vector<storage::Mutation> mutations,
-                        MutationsOf(operations, service.host->Now()));
-  return service.Transact(preconditions, mutations, lsn);
+                        MutationsOf(operations, now));
+  return service.Transact(preconditions, mutations, now, lsn);
+}
+
+// Runs `done` with `refusal`, which tells of records, when those are durable.
+template <typename Result>
+void Refuse(const Service& service, storage::Lsn lsn, absl::Status refusal, Done<Result> done) {
+  service.host->RunWhenDurable(
+      lsn, [refusal = std::move(refusal), done = std::move(done)](
+               const absl::Status& durable) mutable { done(durable.ok() ? refusal : durable); });
+}
+
+void ServeSerialGet(Consistency& consistency, absl::string_view key,
+                    Done<storage::ReadResult> done) {
+  auto answer = [&consistency,
+                 done = std::move(done)](absl::StatusOr<CommandResult> result) mutable {
+    if (!result.ok()) return done(result.status());
+    AnswerRead(consistency,
+               {.found = result->found,
+                .value = std::move(result->value),
+                .version = result->version,
+                .expires_at_ms = result->expires_at_ms},
+               std::move(done));
+  };
+  ServeCommand(consistency, {.key = std::string(key)}, std::move(answer));
+}
+
+void ServeSerialWrite(Consistency& consistency,
+                      absl::Span<const storage::Precondition> preconditions,
+                      absl::Span<const Operation> operations, Done<Versions> done) {
+  absl::StatusOr<Command> command = CommandOf(preconditions, operations);
+  if (!command.ok()) return done(command.status());
+  ServeCommand(consistency, *std::move(command),
+               [count = operations.size(),
+                done = std::move(done)](const absl::StatusOr<CommandResult>& result) mutable {
+                 result.ok() ? done(Versions(count, result->version)) : done(result.status());
+               });
+}
+
+// Waits for the disk.
+void RunHere(Consistency& consistency, const Command& command, Done<CommandResult> done) {
+  absl::StatusOr<Effect> effect = RunCommand(consistency.service(), command, /*lead=*/{});
+  if (!effect.ok()) return done(effect.status());
+  if (!effect->refusal.ok()) {
+    consistency.NoteRead(effect->result.version);
+    return Refuse(consistency.service(), effect->lsn, effect->refusal, std::move(done));
+  }
+  consistency.NoteWritten({effect->result.version});
+  Release(consistency, effect->lsn, std::move(effect->result), std::move(done));
 }
 
 }  // namespace
 
 void ServeGet(Consistency& consistency, absl::string_view key, Done<storage::ReadResult> done) {
+  if (consistency.is_serial()) return ServeSerialGet(consistency, key, std::move(done));
   const Service& service = consistency.service();
   if (consistency.level() == gossip::Level::kOne && consistency.IsMet()) {
     absl::optional<storage::ReadResult> known =
@@ -143,6 +194,8 @@ void ServeMultiGet(Consistency& consistency, std::vector<absl::string_view> keys
 }
 
 void ServeWrite(Consistency& consistency, Operation operation, Done<Versions> done) {
+  if (consistency.is_serial())
+    return ServeSerialWrite(consistency, {}, {operation}, std::move(done));
   consistency.WhenMet([&consistency, operation = std::move(operation),
                        done = std::move(done)](const absl::Status& met) mutable {
     if (!met.ok()) return done(met);
@@ -168,6 +221,9 @@ void ServeBatch(Consistency& consistency, std::vector<Operation> operations, Don
 
 void ServeTransact(Consistency& consistency, std::vector<storage::Precondition> preconditions,
                    std::vector<Operation> operations, Done<Versions> done) {
+  if (consistency.is_serial()) {
+    return ServeSerialWrite(consistency, preconditions, operations, std::move(done));
+  }
   if (operations.empty()) consistency.DropLevel();
   auto transact = [&consistency, preconditions = std::move(preconditions),
                    operations = std::move(operations),
@@ -178,12 +234,29 @@ void ServeTransact(Consistency& consistency, std::vector<storage::Precondition> 
     absl::StatusOr<storage::WriteResult> written =
         WriteIf(service, preconditions, operations, &lsn);
     if (written.ok()) return AnswerWrite(consistency, std::move(written), std::move(done));
-    // A conflict tells of records, too.
-    service.host->RunWhenDurable(
-        lsn, [refusal = written.status(), done = std::move(done)](
-                 const absl::Status& durable) mutable { done(durable.ok() ? refusal : durable); });
+    Refuse(service, lsn, written.status(), std::move(done));
   };
   WhenMetOnReader(consistency, std::move(transact));  // Its preconditions may have to be read.
+}
+
+void ServeCommand(Consistency& consistency, Command command, Done<CommandResult> done) {
+  const Service& service = consistency.service();
+  if (const absl::Status status = CheckCommand(command, service.limits()); !status.ok()) {
+    return done(status);
+  }
+  if (!consistency.is_serial()) {
+    return WhenMetOnReader(consistency, [&consistency, command = std::move(command),
+                                         done = std::move(done)](const absl::Status& met) mutable {
+      met.ok() ? RunHere(consistency, command, std::move(done)) : done(met);
+    });
+  }
+  command.token = consistency.given();
+  command.timeout = consistency.Patience();
+  ServeSerial(service, std::move(command),
+              [&consistency, done = std::move(done)](absl::StatusOr<CommandResult> result) mutable {
+                if (result.ok()) consistency.NoteSerial(*result);
+                done(std::move(result));
+              });
 }
 
 void ServeWait(Consistency& consistency, const base::Version& version, Then done) {

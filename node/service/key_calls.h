@@ -3,17 +3,18 @@
 //
 // Each takes the call's Consistency, whose level and token are set, and runs `done` once: on any
 // thread, where it must be short, and perhaps before it returns. The Consistency and the bytes that
-// the arguments refer to must live until then. Errors: docs/errors.md.
+// the arguments refer to must live until then. Only those that may have one key take the level
+// SERIAL. Errors: docs/errors.md.
 #ifndef SLIPSTREAM_NODE_SERVICE_KEY_CALLS_H_
 #define SLIPSTREAM_NODE_SERVICE_KEY_CALLS_H_
 
 #include <vector>
 
 #include "absl/container/inlined_vector.h"
-#include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "base/version.h"
+#include "node/replica/command.h"
 #include "node/service/consistency.h"
 #include "node/service/host.h"
 #include "node/service/operation.h"
@@ -21,9 +22,6 @@
 #include "storage/precondition.h"
 
 namespace slipstream::node {
-
-template <typename Result>
-using Done = absl::AnyInvocable<void(absl::StatusOr<Result>)>;
 
 // One for each write, in their order.
 using Versions = absl::InlinedVector<base::Version, 1>;
@@ -40,6 +38,9 @@ void ServeWrite(Consistency& consistency, Operation operation, Done<Versions> do
 void ServeBatch(Consistency& consistency, std::vector<Operation> operations, Done<Versions> done);
 void ServeTransact(Consistency& consistency, std::vector<storage::Precondition> preconditions,
                    std::vector<Operation> operations, Done<Versions> done);
+
+// An increment or a touch; at level SERIAL, any command. The result of an increment has the sum.
+void ServeCommand(Consistency& consistency, Command command, Done<CommandResult> done);
 
 // Waits until the token and `version`, which may be zero, have reached the level.
 void ServeWait(Consistency& consistency, const base::Version& version, Then done);

@@ -17,21 +17,23 @@ absl::Status BatchTooLarge(size_t size, absl::string_view what, size_t size_max)
                           base::kReasonBatchSize);
 }
 
-// Returns the Unix milliseconds, rounded up, at which `ttl` from `now` is over.
-absl::StatusOr<uint64_t> ExpiryOf(absl::Duration ttl, absl::Time now) {
-  if (ttl <= absl::ZeroDuration() || ttl > kTtlMax) {
-    return InvalidField("ttl", absl::StrCat(absl::ToInt64Seconds(ttl), " s and ",
-                                            absl::ToInt64Nanoseconds(ttl % absl::Seconds(1)),
-                                            " ns, must be longer than 0 and at most ",
-                                            absl::ToInt64Seconds(kTtlMax), " s"));
-  }
-  const absl::Time expiry = now + ttl;
+}  // namespace
+
+absl::Status CheckTtl(absl::Duration ttl) {
+  if (ttl > absl::ZeroDuration() && ttl <= kTtlMax) return absl::OkStatus();
+  return InvalidField("ttl", absl::StrCat(absl::ToInt64Seconds(ttl), " s and ",
+                                          absl::ToInt64Nanoseconds(ttl % absl::Seconds(1)),
+                                          " ns, must be longer than 0 and at most ",
+                                          absl::ToInt64Seconds(kTtlMax), " s"));
+}
+
+uint64_t ExpiryOf(absl::optional<absl::Duration> ttl, absl::Time now) {
+  if (!ttl.has_value()) return 0;
+  const absl::Time expiry = now + *ttl;
   const int64_t expiry_ms = absl::ToUnixMillis(expiry);
   // Whatever the clock says, 0 would mean never.
   return std::max<int64_t>(1, absl::FromUnixMillis(expiry_ms) < expiry ? expiry_ms + 1 : expiry_ms);
 }
-
-}  // namespace
 
 absl::Status CheckKeySize(absl::string_view key, const storage::Limits& limits) {
   if (!key.empty() && key.size() <= limits.key_bytes_max) return absl::OkStatus();
@@ -83,15 +85,13 @@ absl::StatusOr<storage::Mutation> MutationOf(const Operation& operation, absl::T
   if (operation.kind == Operation::Kind::kGet) {
     return InvalidField("kind", "a batch holds puts and deletes only");
   }
-  storage::Mutation mutation{.kind = operation.kind == Operation::Kind::kPut
-                                         ? storage::Mutation::Kind::kPut
-                                         : storage::Mutation::Kind::kDelete,
-                             .key = operation.key,
-                             .value = operation.value};
-  if (operation.ttl.has_value()) {
-    SLIP_ASSIGN_OR_RETURN(mutation.expires_at_ms, ExpiryOf(*operation.ttl, now));
-  }
-  return mutation;
+  if (operation.ttl.has_value()) SLIP_RETURN_IF_ERROR(CheckTtl(*operation.ttl));
+  return storage::Mutation{.kind = operation.kind == Operation::Kind::kPut
+                                       ? storage::Mutation::Kind::kPut
+                                       : storage::Mutation::Kind::kDelete,
+                           .key = operation.key,
+                           .value = operation.value,
+                           .expires_at_ms = ExpiryOf(operation.ttl, now)};
 }
 
 absl::StatusOr<std::vector<storage::Mutation>> MutationsOf(absl::Span<const Operation> operations,

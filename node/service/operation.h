@@ -47,8 +47,13 @@ absl::Status CheckBatch(absl::Span<const Operation> operations, const storage::L
 // What a caller needs for all of `operations`.
 Access AccessFor(absl::Span<const Operation> operations);
 
-// Returns the write that a put or a delete is at `now`. MESSAGE_INVALID unless its time to live is
-// longer than 0 and at most kTtlMax; others as CheckForm. Sizes are left to the engine.
+// MESSAGE_INVALID unless `ttl` is longer than 0 and at most kTtlMax.
+absl::Status CheckTtl(absl::Duration ttl);
+// Returns the Unix milliseconds, rounded up, at which `ttl` from `now` is over; 0 for none.
+uint64_t ExpiryOf(absl::optional<absl::Duration> ttl, absl::Time now);
+
+// Returns the write that a put or a delete is at `now`. Errors as CheckTtl and CheckForm. Sizes are
+// left to the engine.
 absl::StatusOr<storage::Mutation> MutationOf(const Operation& operation, absl::Time now);
 // The same for a batch. Errors name the operation; MESSAGE_INVALID if one is a get.
 absl::StatusOr<std::vector<storage::Mutation>> MutationsOf(absl::Span<const Operation> operations,

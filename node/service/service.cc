@@ -15,9 +15,10 @@ absl::StatusOr<storage::WriteResult> Service::Write(absl::Span<const storage::Mu
 
 absl::StatusOr<storage::WriteResult> Service::Transact(
     absl::Span<const storage::Precondition> preconditions,
-    absl::Span<const storage::Mutation> mutations, storage::Lsn* lsn) const {
+    absl::Span<const storage::Mutation> mutations, absl::Time now, storage::Lsn* lsn,
+    const storage::HlcRange& within) const {
   absl::StatusOr<storage::WriteResult> result =
-      replica->Transact(preconditions, mutations, host->Now(), lsn);
+      replica->Transact(preconditions, mutations, now, lsn, within);
   if (result.ok()) host->OnWritten(mutations, storage::Atomicity::kAll, *result);
   if (replica->has_outgoing()) host->WakeProtocol();
   return result;

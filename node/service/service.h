@@ -2,14 +2,16 @@
 //
 // Each call takes the same steps, whatever protocol has brought it: wait until the node has the
 // writes of the client's session token, read or write, wait for the disk, wait for the consistency
-// level. consistency.h has the waits. key_calls.h, group_run.h and range_delete.h have the calls. A
-// protocol only translates requests into their arguments, and their results into answers.
+// level. consistency.h has the waits. key_calls.h, group_run.h and range_delete.h have the calls,
+// and serial_call.h the way of those at level SERIAL. A protocol only translates requests into
+// their arguments, and their results into answers.
 #ifndef SLIPSTREAM_NODE_SERVICE_SERVICE_H_
 #define SLIPSTREAM_NODE_SERVICE_SERVICE_H_
 
 #include <cstddef>
 
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "absl/types/span.h"
 #include "gossip/marks/level.h"
 #include "gossip/marks/waits.h"
@@ -30,13 +32,14 @@ inline constexpr size_t kAnswerBytesMax = 3 << 20;
 struct Service {
   const storage::Limits& limits() const { return replica->options().storage.limits; }
 
-  // The next three are the replica's, at the host's time. They also see to it that what was written
-  // gets to the disk and to the peers.
+  // The next three are the replica's. They also see to it that what was written gets to the disk
+  // and to the peers.
   absl::StatusOr<storage::WriteResult> Write(absl::Span<const storage::Mutation> mutations,
                                              storage::Atomicity atomicity) const;
   absl::StatusOr<storage::WriteResult> Transact(
       absl::Span<const storage::Precondition> preconditions,
-      absl::Span<const storage::Mutation> mutations, storage::Lsn* lsn) const;
+      absl::Span<const storage::Mutation> mutations, absl::Time now, storage::Lsn* lsn,
+      const storage::HlcRange& within = {}) const;
   // `wait` ends on the protocol path, where it must be short.
   void Await(gossip::Wait wait) const;
 

@@ -24,6 +24,7 @@ constexpr uint32_t kFlagPristine = 1;
 constexpr uint32_t kFlagMerging = 2;
 constexpr uint32_t kFlagRemoved = 4;
 constexpr uint32_t kFlagLostEpoch = 8;
+constexpr uint32_t kFlagWindow = 16;
 
 absl::StatusOr<MembersFile> ReadFields(base::ByteReader& reader) {
   MembersFile file;
@@ -37,6 +38,7 @@ absl::StatusOr<MembersFile> ReadFields(base::ByteReader& reader) {
   file.ready_in = reader.ReadLittle<uint64_t>();
   file.stable = reader.ReadLittle<base::Hlc>();
   file.confirmed = reader.ReadLittle<base::Hlc>();
+  if ((flags & kFlagWindow) != 0) file.window_end = reader.ReadLittle<base::Hlc>();
   SLIP_ASSIGN_OR_RETURN(file.deletes, gossip::ReadToken(reader));
   SLIP_ASSIGN_OR_RETURN(file.epoch, gossip::UnpackEpoch(gossip::ReadText(reader)));
   SLIP_ASSIGN_OR_RETURN(file.promise, gossip::UnpackPromise(gossip::ReadText(reader)));
@@ -58,11 +60,13 @@ std::string EncodeMembersFile(const MembersFile& file) {
   gossip::AppendLittle(file.lsn, body);
   gossip::AppendLittle<uint32_t>(
       (file.is_pristine ? kFlagPristine : 0) | (file.is_merging ? kFlagMerging : 0) |
-          (file.is_removed ? kFlagRemoved : 0) | (file.has_lost_epoch ? kFlagLostEpoch : 0),
+          (file.is_removed ? kFlagRemoved : 0) | (file.has_lost_epoch ? kFlagLostEpoch : 0) |
+          (file.window_end != 0 ? kFlagWindow : 0),
       body);
   gossip::AppendLittle(file.ready_in, body);
   gossip::AppendLittle(file.stable, body);
   gossip::AppendLittle(file.confirmed, body);
+  if (file.window_end != 0) gossip::AppendLittle(file.window_end, body);
   body += gossip::PackToken(file.deletes);
   gossip::AppendText(gossip::PackEpoch(file.epoch), body);
   gossip::AppendText(gossip::PackPromise(file.promise), body);

@@ -38,6 +38,7 @@ struct MembersFile {
   uint64_t ready_in = 0;        // The last epoch whose state transfer it has made.
   base::Hlc stable = 0;         // Its stable mark.
   base::Hlc confirmed = 0;      // Some peer has had its own writes up to here.
+  base::Hlc window_end = 0;     // The greatest that it has granted to a leader, or has taken over.
   gossip::Token deletes;        // As in Floor.
   gossip::Epoch epoch;
   gossip::Promise promise;

@@ -398,7 +398,8 @@ absl::StatusOr<PeerRequest> DecodeRequest(size_t index, absl::string_view bytes)
       Decode<v1::ExchangeRootsRequest, PeerRequest>, Decode<v1::ReconcileRequest, PeerRequest>,
       Decode<v1::FetchRecordsRequest, PeerRequest>,  Decode<v1::PushRecordsRequest, PeerRequest>,
       Decode<v1::AskStandingRequest, PeerRequest>,   Decode<v1::ListChangesRequest, PeerRequest>,
-      Decode<v1::ReadVersionsRequest, PeerRequest>,  Decode<v1::ChooseEpochRequest, PeerRequest>};
+      Decode<v1::ReadVersionsRequest, PeerRequest>,  Decode<v1::ChooseEpochRequest, PeerRequest>,
+      Decode<v1::ForwardRequest, PeerRequest>,       Decode<v1::ConfirmRequest, PeerRequest>};
   static_assert(std::size(kDecoders) == kPeerMessageKinds);
   return kDecoders[index](bytes);
 }
@@ -414,7 +415,9 @@ absl::StatusOr<PeerResponse> DecodeResponse(size_t index, absl::string_view byte
       Decode<v1::AskStandingResponse, PeerResponse>,
       Decode<v1::ListChangesResponse, PeerResponse>,
       Decode<v1::ReadVersionsResponse, PeerResponse>,
-      Decode<v1::ChooseEpochResponse, PeerResponse>};
+      Decode<v1::ChooseEpochResponse, PeerResponse>,
+      Decode<v1::ForwardResponse, PeerResponse>,
+      Decode<v1::ConfirmResponse, PeerResponse>};
   static_assert(std::size(kDecoders) == kPeerMessageKinds);
   return kDecoders[index](bytes);
 }

@@ -14,6 +14,7 @@
 #include "node/replica/peer_messages.h"
 #include "node/wire/wire_marks.h"
 #include "node/wire/wire_members.h"
+#include "node/wire/wire_serial.h"
 #include "node/wire/wire_values.h"
 #include "slipstream/v1/peer.pb.h"
 

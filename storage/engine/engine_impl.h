@@ -46,7 +46,7 @@ class EngineImpl final : public Engine, private Compactor::Records, private Scru
   absl::StatusOr<WriteResult> Write(absl::Span<const Mutation> mutations, Atomicity atomicity,
                                     absl::Time now) override;
   absl::StatusOr<WriteResult> Transact(absl::Span<const Precondition>, absl::Span<const Mutation>,
-                                       absl::Time now, base::Hlc hlc_max) override;
+                                       absl::Time now, const HlcRange& within) override;
   absl::Status Stream(absl::Span<const Mutation> mutations, WriteStream& stream) override;
   absl::StatusOr<ReadResult> ReadStreamed(const StreamedRecord& streamed) override;
   absl::StatusOr<WriteResult> CommitStream(absl::Span<const Precondition> preconditions,
@@ -60,7 +60,6 @@ class EngineImpl final : public Engine, private Compactor::Records, private Scru
   std::vector<absl::StatusOr<ReadResult>> GetMany(absl::Span<const absl::string_view> keys,
                                                   absl::Time now, size_t bytes_max) override;
   base::Hlc Snapshot() override;
-  void AdvanceClock(base::Hlc hlc) override { clock_.Observe(hlc); }
   absl::StatusOr<Record> GetRecord(const base::KeyId& key_id, Lsn* lsn) override;
   std::vector<absl::StatusOr<Record>> GetRecords(absl::Span<const base::KeyId> key_ids,
                                                  size_t bytes_max) override;
@@ -114,7 +113,7 @@ class EngineImpl final : public Engine, private Compactor::Records, private Scru
   absl::StatusOr<WriteResult> WriteIf(const Guard& guard, absl::Span<const Mutation> mutations,
                                       Atomicity atomicity, absl::Time now);
   absl::StatusOr<AppendPurpose> MakeRoom(const RecordBatch& batch, uint64_t payload_bytes);
-  absl::StatusOr<Lsn> AppendNew(RecordBatch&, AppendPurpose, absl::Time now, base::Hlc hlc_max,
+  absl::StatusOr<Lsn> AppendNew(RecordBatch&, AppendPurpose, absl::Time now, const HlcRange& within,
                                 KeyDir::Exclusive&);
   absl::StatusOr<WriteResult> TakeOver(absl::Span<const Record> records, Atomicity, Intake);
   absl::StatusOr<Lsn> ApplyBatch(const RecordBatch&, Atomicity, Intake, size_t& applied_count);

@@ -17,7 +17,6 @@
 #include "base/digest.h"
 #include "base/key_id.h"
 #include "base/version.h"
-#include "storage/ceilings.h"
 #include "storage/engine_results.h"
 #include "storage/entry.h"
 #include "storage/floor.h"
@@ -46,8 +45,8 @@ struct Guard {
   std::vector<base::KeyId> key_ids;              // One each.
   std::vector<base::ValueDigest> value_digests;  // One each; zeros but for kValue.
   StripeMask stripes = 0;
-  bool is_transaction = false;      // What it guards may be larger than a batch.
-  base::Hlc hlc_max = kHlcCeiling;  // Of what it guards.
+  bool is_transaction = false;  // What it guards may be larger than a batch.
+  HlcRange within = {};         // Of what it guards.
 };
 
 // Which call hands records over.

@@ -146,7 +146,7 @@ absl::StatusOr<ReadResult> EngineImpl::ReadStreamed(const StreamedRecord& stream
 absl::StatusOr<WriteResult> EngineImpl::CommitStream(absl::Span<const Precondition> preconditions,
                                                      WriteStream& stream, absl::Time now) {
   if (stream.state != WriteStream::State::kOpen) return IsOver();
-  if (stream.records.empty()) return Transact(preconditions, {}, now);
+  if (stream.records.empty()) return Transact(preconditions, {}, now, /*within=*/{});
   SLIP_ASSIGN_OR_RETURN(const Guard guard, MakeGuard(preconditions));
   StreamCommit commit = CommitOf(stream, identity_.actor);
   const uint64_t commit_bytes = kRecordHeaderBytes + EncodeStreamCommit(commit).size();

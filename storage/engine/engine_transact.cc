@@ -50,9 +50,9 @@ absl::Status CheckOne(const Precondition& precondition, const base::ValueDigest&
 
 absl::StatusOr<WriteResult> EngineImpl::Transact(absl::Span<const Precondition> preconditions,
                                                  absl::Span<const Mutation> mutations,
-                                                 absl::Time now, base::Hlc hlc_max) {
+                                                 absl::Time now, const HlcRange& within) {
   SLIP_ASSIGN_OR_RETURN(Guard guard, MakeGuard(preconditions));
-  guard.hlc_max = hlc_max;
+  guard.within = within;
   if (!mutations.empty()) return WriteIf(guard, mutations, Atomicity::kAll, now);
   for (;;) {
     SLIP_ASSIGN_OR_RETURN(const Known known, MakeKnown(guard.key_ids));

@@ -238,7 +238,7 @@ absl::StatusOr<WriteResult> EngineImpl::WriteIf(const Guard& guard,
     KeyDir::Exclusive locked(&keydir_, batch.stripes | guard.stripes);
     if (!IsKnown(guard.key_ids, known, locked)) continue;
     SLIP_RETURN_IF_ERROR(CheckGuard(guard, now, locked));
-    SLIP_ASSIGN_OR_RETURN(result.lsn, AppendNew(batch, purpose, now, guard.hlc_max, locked));
+    SLIP_ASSIGN_OR_RETURN(result.lsn, AppendNew(batch, purpose, now, guard.within, locked));
     if (result.lsn == 0) continue;
     Publish(batch, locked);
     // To copy what spans frames would take too long under the locks.
@@ -286,10 +286,11 @@ absl::StatusOr<AppendPurpose> EngineImpl::MakeRoom(const RecordBatch& batch,
 // Gives each record a version and a dot, and appends them. 0, or an error, if nothing was appended:
 // then the dots are given back, so that the next ones leave no gap.
 absl::StatusOr<Lsn> EngineImpl::AppendNew(RecordBatch& batch, AppendPurpose purpose, absl::Time now,
-                                          base::Hlc hlc_max, KeyDir::Exclusive& locked) {
-  const base::Hlc least = std::max(clock_.last(), base::HlcFromTime(now));
+                                          const HlcRange& within, KeyDir::Exclusive& locked) {
+  const base::Hlc least = std::max({clock_.last(), base::HlcFromTime(now), within.after});
   SLIP_RETURN_IF_ERROR(CheckClock(least));
-  SLIP_RETURN_IF_ERROR(CheckUpTo(least, hlc_max));
+  SLIP_RETURN_IF_ERROR(CheckUpTo(least + 1, within.through));
+  if (within.after > clock_.last()) clock_.Observe(within.after);
   for (const base::KeyId& key_id : batch.key_ids) {
     SLIP_RETURN_IF_ERROR(CheckDots(key_id.shard(), locked.shard(key_id.shard()).last_sequence,
                                    batch.key_ids.size()));
@@ -305,7 +306,8 @@ absl::StatusOr<Lsn> EngineImpl::AppendNew(RecordBatch& batch, AppendPurpose purp
   }
   absl::StatusOr<Lsn> lsn = Lsn{0};
   // Another thread may have moved the clock meanwhile.
-  absl::Status admitted = CheckUpTo(batch.records[batch.key_ids.size() - 1].header.hlc, hlc_max);
+  absl::Status admitted =
+      CheckUpTo(batch.records[batch.key_ids.size() - 1].header.hlc, within.through);
   if (admitted.ok()) admitted = AdmitAll(batch, locked, hot_);
   if (admitted.ok()) {
     lsn = TryAppend(*log_, batch, purpose);

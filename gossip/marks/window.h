@@ -1,0 +1,81 @@
+// Window: what the leader of serial calls knows of its right to serve them.
+//
+// A leader may have been replaced without knowing it. So it reports a state only after a *round*,
+// in which a majority of the voters has confirmed that they are still in its epoch. And it signs
+// only up to the *end* that a majority has synced in such a round. The next leader learns that end
+// in its state transfer and begins above it, so a write that it has not seen cannot beat one of its
+// own. Rules: docs/serial.md.
+
+#ifndef SLIPSTREAM_GOSSIP_MARKS_WINDOW_H_
+#define SLIPSTREAM_GOSSIP_MARKS_WINDOW_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+
+#include "absl/time/time.h"
+#include "absl/types/optional.h"
+#include "base/version.h"
+#include "gossip/node_summary.h"
+
+namespace slipstream::gossip {
+
+// What a leader may sign in its term.
+struct Lead {
+  uint64_t term = 0;    // 0: this node does not lead.
+  base::Hlc begin = 0;  // No earlier leader has signed above this.
+  base::Hlc end = 0;    // No later one will sign at or below this.
+
+  friend bool operator==(const Lead&, const Lead&) = default;
+};
+
+// What a voter is asked to confirm.
+struct Confirmation {
+  uint64_t round = 0;
+  base::Hlc end = 0;
+};
+
+// Not thread-safe; owned by the replica's protocol path.
+class Window {
+ public:
+  // Begins a term, or with a term of 0 ends one.
+  void SetTerm(uint64_t term, base::Hlc begin);
+  // A majority is of one epoch, of `voter_count` voters. What it has confirmed stays.
+  void OnNewEpoch(size_t voter_count);
+
+  // Returns the number of a round that begins after this call.
+  uint64_t NextRound() { return ++wanted_.round; }
+  // The leader's clock is at `hlc`. Asks for a later end if less than half of the window is left.
+  void KeepAheadOf(base::Hlc hlc);
+
+  // Returns what to ask `voter`, a peer, now; none if a majority, or that voter, has confirmed all.
+  absl::optional<Confirmation> DueFrom(NodeId voter) const;
+  // `voter` has confirmed `confirmation` after `took`.
+  void OnConfirmed(NodeId voter, const Confirmation& confirmation, absl::Duration took);
+  // Returns what lacks only the leader for a majority, if anything. The leader confirms last, so
+  // that an end which only its own wrong clock has made is on no disk.
+  absl::optional<Confirmation> DueFromLeader() const;
+  void OnConfirmedByLeader(const Confirmation& confirmation);
+
+  const Lead& lead() const { return lead_; }
+  bool IsOver(uint64_t round) const { return round <= granted_round_; }
+
+  // How far the end is ahead of the clock when it is asked for. That is more where a round takes
+  // long, or the window would have passed before it is granted.
+  static constexpr absl::Duration kSpanMin = absl::Seconds(1);
+  static constexpr absl::Duration kSpanMax = absl::Seconds(10);
+
+ private:
+  Confirmation granted() const { return {.round = granted_round_, .end = lead_.end}; }
+
+  Lead lead_;
+  Confirmation wanted_;
+  uint64_t granted_round_ = 0;
+  absl::Duration span_ = kSpanMin;
+  size_t voter_count_ = 1;
+  std::map<NodeId, Confirmation> confirmed_;  // By peers, in this epoch.
+};
+
+}  // namespace slipstream::gossip
+
+#endif  // SLIPSTREAM_GOSSIP_MARKS_WINDOW_H_

@@ -1,0 +1,113 @@
+#include "gossip/members/leadership.h"
+
+#include <cstddef>
+#include <set>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "base/error_reason.h"
+#include "gossip/contact.h"
+#include "gossip/marks/level.h"
+#include "gossip/marks/vote_check.h"
+#include "gossip/members.h"
+
+namespace slipstream::gossip {
+namespace {
+
+SerialRoute Unreachable(absl::string_view why) {
+  return {.refusal = base::WithReason(absl::UnavailableError(absl::StrCat("level serial ", why)),
+                                      kReasonLevelUnreachable)};
+}
+
+SerialRoute RouteWithoutEpoch(const Outlook& outlook) {
+  const Roster& roster = outlook.roster;
+  if (roster.members().others().empty()) {
+    return {.kind = SerialRoute::Kind::kCandidate, .next = outlook.own.summary.node_id};
+  }
+  for (const Member* const member : roster.members().others()) {
+    const Roster::Peer* const peer = roster.Find(*member);
+    if (peer == nullptr) {
+      return Unreachable(absl::StrCat("takes an epoch, and the first one takes every member: ",
+                                      member->endpoint, " is not reachable"));
+    }
+    if (peer->standing.membership.has_value()) continue;
+    return {.refusal = base::WithReason(
+                absl::FailedPreconditionError(absl::StrCat(
+                    member->endpoint, " runs a version without level serial; upgrade it first")),
+                kReasonMemberOld)};
+  }
+  return {.kind = SerialRoute::Kind::kFounding};
+}
+
+bool SaysItCanLead(const Roster::Peer& peer) {
+  return peer.standing.membership.has_value() && !peer.standing.membership->cannot_lead;
+}
+
+// Returns the leader if this node reaches it, or else a voter that does; 0 if it has no majority.
+NodeId FindWayToLeader(const Outlook& outlook) {
+  const Leader& leader = outlook.epoch.leader;
+  const Roster& roster = outlook.roster;
+  if (outlook.epoch.LeaderSeat() == nullptr) return 0;
+  if (leader.node_id == outlook.own.summary.node_id) {
+    const bool leads =
+        leader.actor == outlook.own.summary.actor && !outlook.own.membership->cannot_lead;
+    return leads ? leader.node_id : 0;
+  }
+  if (const Roster::Peer* const peer = roster.Find(leader.node_id)) {
+    return peer->standing.actor == leader.actor && SaysItCanLead(*peer) ? leader.node_id : 0;
+  }
+  std::set<NodeId> relays;
+  for (const Seat& seat : outlook.epoch.seats) {
+    const Roster::Peer* const peer = roster.Find(seat.node_id);
+    if (peer != nullptr && roster.Votes(*peer) && Reaches(peer->standing, leader.actor)) {
+      relays.insert(seat.node_id);
+    }
+  }
+  const bool has_majority = 2 * (relays.size() + 1) > roster.voter_count();
+  return has_majority && !relays.empty() ? *relays.begin() : 0;
+}
+
+// All nodes choose alike, so that they do not get in each other's way. 0 if there is none.
+NodeId FindCandidate(const Outlook& outlook) {
+  for (const NodeId node_id : outlook.Ready()) {
+    const bool can_lead = node_id == outlook.own.summary.node_id
+                              ? !outlook.own.membership->cannot_lead
+                              : SaysItCanLead(*outlook.roster.Find(node_id));
+    if (can_lead) return node_id;
+  }
+  return 0;
+}
+
+}  // namespace
+
+SerialRoute FindSerialRoute(const Outlook& outlook) {
+  if (absl::Status refusal = outlook.roster.CheckStanding(); !refusal.ok()) {
+    return {.refusal = std::move(refusal)};
+  }
+  if (outlook.epoch.number == 0) return RouteWithoutEpoch(outlook);
+  if (const NodeId next = FindWayToLeader(outlook); next != 0) {
+    return {.kind = SerialRoute::Kind::kLeader, .next = next};
+  }
+  if (const NodeId next = FindCandidate(outlook); next != 0) {
+    return {.kind = SerialRoute::Kind::kCandidate, .next = next};
+  }
+  if (absl::Status refusal = outlook.roster.Check(Level::kSerial); !refusal.ok()) {
+    return {.refusal = std::move(refusal)};
+  }
+  return Unreachable("takes a leader, and no voter can be it; `slipctl status` on them says why");
+}
+
+bool CanLead(const Membership& own, const Roster& roster) {
+  if (!roster.is_voter() || own.is_recovering || own.is_stale) return false;
+  size_t count = 1;
+  for (const Member* const member : roster.members().others()) {
+    const Roster::Peer* const peer = roster.Find(*member);
+    if (member->role != MemberRole::kVoter || peer == nullptr) continue;
+    if (peer->standing.membership.has_value()) ++count;
+  }
+  return 2 * count > roster.voter_count();
+}
+
+}  // namespace slipstream::gossip

@@ -1,0 +1,36 @@
+// Leadership: where a node sends its calls at level SERIAL, and who is to be elected if there is no
+// leader. A wrong guess here costs time only: what makes the calls safe is in
+// gossip/marks/window.h. Rules: docs/serial.md.
+
+#ifndef SLIPSTREAM_GOSSIP_MEMBERS_LEADERSHIP_H_
+#define SLIPSTREAM_GOSSIP_MEMBERS_LEADERSHIP_H_
+
+#include "absl/status/status.h"
+#include "gossip/marks/roster.h"
+#include "gossip/marks/standing.h"
+#include "gossip/members/epoch.h"
+#include "gossip/members/steward.h"
+#include "gossip/node_summary.h"
+
+namespace slipstream::gossip {
+
+struct SerialRoute {
+  enum class Kind {
+    kLeader,     // `next` is the leader, or reaches it.
+    kCandidate,  // There is none, and `next` is to become it.
+    kFounding,   // The members are about to found their first epoch.
+    kRefused,
+  };
+  Kind kind = Kind::kRefused;
+  NodeId next = 0;  // This node, or a member that is present.
+  absl::Status refusal = {};
+};
+
+SerialRoute FindSerialRoute(const Outlook& outlook);
+
+// Whether a node that stands at `own` and has `roster` could lead, as far as its place goes.
+bool CanLead(const Membership& own, const Roster& roster);
+
+}  // namespace slipstream::gossip
+
+#endif  // SLIPSTREAM_GOSSIP_MEMBERS_LEADERSHIP_H_

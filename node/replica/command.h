@@ -1,0 +1,64 @@
+// Command: a client's call that reads one key, and may write it, in one step. It owns its bytes, as
+// at level SERIAL it travels to the leader.
+#ifndef SLIPSTREAM_NODE_REPLICA_COMMAND_H_
+#define SLIPSTREAM_NODE_REPLICA_COMMAND_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/time/time.h"
+#include "absl/types/optional.h"
+#include "base/version.h"
+#include "gossip/marks/token.h"
+#include "storage/precondition.h"
+
+namespace slipstream::node {
+
+// A storage::Precondition on the key of its command.
+struct Condition {
+  storage::Precondition::Kind kind = storage::Precondition::Kind::kAbsent;
+  base::Version version = {};
+  std::string value = {};
+};
+
+struct Command {
+  enum class Kind : uint8_t { kGet, kPut, kDelete, kIncrement, kTouch, kCompare };
+
+  // Else it does no harm to run it twice.
+  bool may_write() const { return kind != Kind::kGet && kind != Kind::kCompare; }
+  // At least what it takes in a message.
+  size_t MessageBytes() const;
+
+  Kind kind = Kind::kGet;
+  std::string key;
+  std::string value = {};                   // Of a put.
+  absl::optional<absl::Duration> ttl = {};  // Of a put, a touch, or an increment that creates.
+  int64_t by = 0;                           // Of an increment,
+  bool must_exist = false;                  // and whether it refuses an absent key.
+  std::vector<Condition> conditions = {};   // Of a put, a delete or a compare.
+
+  // Of one at level SERIAL.
+  gossip::Token token = {};
+  absl::Duration timeout = {};
+  uint32_t hop_count = 0;  // How often it has been forwarded.
+};
+
+// The key after a command.
+struct CommandResult {
+  bool found = false;
+  std::string value = {};  // Of a get or an increment.
+  base::Version version = {};
+  uint64_t expires_at_ms = 0;
+  base::Version superseded_by = {};  // Not zero: the write had lost to this already.
+};
+
+// A command reaches the leader over one other node at most.
+inline constexpr uint32_t kHopsMax = 2;
+// Of one ForwardRequest.
+inline constexpr size_t kForwardedCountMax = 256;
+
+}  // namespace slipstream::node
+
+#endif  // SLIPSTREAM_NODE_REPLICA_COMMAND_H_

@@ -1,0 +1,102 @@
+#include "node/replica/confirmer.h"
+
+#include <algorithm>
+#include <memory>
+
+#include "absl/status/status.h"
+#include "absl/types/optional.h"
+#include "base/error_reason.h"
+#include "base/status_macros.h"
+#include "base/version.h"
+#include "gossip/marks/roster.h"
+#include "gossip/marks/standing.h"
+#include "gossip/members/epoch.h"
+#include "node/replica/cluster_view.h"
+#include "node/store/members_file.h"
+#include "storage/engine.h"
+
+namespace slipstream::node {
+namespace {
+
+// After a voter has failed to confirm. A wait that lasts brings ticks about.
+constexpr absl::Duration kRetryPause = absl::Milliseconds(20);
+
+}  // namespace
+
+void Confirmer::OnNewEpoch() {
+  links_.clear();
+  state_.window.OnNewEpoch(state_.epoch.Voters().size());
+  Review();
+}
+
+void Confirmer::Review() {
+  const gossip::Leader& leader = state_.epoch.leader;
+  const bool is_named =
+      state_.epoch.LeaderSeat() != nullptr && leader.actor == state_.store.engine().actor();
+  if (is_named && leader.term == state_.window.lead().term) return;
+  if (!is_named || !state_.own.is_ready) return state_.window.SetTerm(0, 0);
+  state_.window.SetTerm(leader.term, state_.own.window_end);
+}
+
+void Confirmer::Advance(const Moment& at) {
+  if (state_.waits.serial_count() == 0 || state_.window.lead().term == 0) return;
+  const base::Hlc last_hlc = state_.store.engine().last_hlc();
+  state_.window.KeepAheadOf(std::max(last_hlc, base::HlcFromTime(at.wall)));
+  ConfirmHere(at);
+  for (const auto& [node_id, peer] : state_.roster.present()) {
+    const absl::optional<gossip::Confirmation> due = state_.window.DueFrom(node_id);
+    if (due.has_value() && state_.roster.Votes(peer)) Ask(peer.standing, *due, at.now);
+  }
+}
+
+void Confirmer::ConfirmHere(const Moment& at) {
+  const absl::optional<gossip::Confirmation> due = state_.window.DueFromLeader();
+  if (!due.has_value() || at.now < not_before_) return;
+  if (!Answer({.window_end = due->end}, state_.scope(), at.wall).ok()) {
+    not_before_ = at.now + kRetryPause;
+    return;
+  }
+  // Calls take the window from the view.
+  if (due->end > state_.window.lead().end) state_.has_changed = true;
+  state_.window.OnConfirmedByLeader(*due);
+}
+
+void Confirmer::Ask(const gossip::Standing& voter, const gossip::Confirmation& due,
+                    absl::Time now) {
+  Link& link = links_.try_emplace(voter.node_id, &state_.calls).first->second;
+  if (link.conversation.call_count() > 0 || now < link.not_before) return;
+  link.conversation.Call(state_.RouteTo(voter.node_id, /*release_lsn=*/0, state_.scope()),
+                         ConfirmRequest{.window_end = due.end},
+                         [this, &link, due, now, node_id = voter.node_id,
+                          actor = voter.actor](const Reply<ConfirmResponse>& reply) {
+                           // Another life may run on an old copy of the directory, which gossip has
+                           // yet to judge.
+                           if (reply.response.ok() && reply.response->actor == actor) {
+                             return state_.window.OnConfirmed(node_id, due, reply.at.now - now);
+                           }
+                           link.not_before = reply.at.now + kRetryPause;
+                         });
+}
+
+absl::StatusOr<ConfirmResponse> Confirmer::Answer(const ConfirmRequest& request, const Scope& scope,
+                                                  absl::Time wall) {
+  // The next leader would have to set its clock there.
+  const absl::Time end_max = wall + state_.options.clock_skew_max + gossip::Window::kSpanMax;
+  if (request.window_end > base::HlcFromTime(end_max)) {
+    return base::WithReason(absl::UnavailableError("the leader's clock is too far ahead"),
+                            base::kReasonClockWrong);
+  }
+  const std::shared_ptr<const ClusterView> view = state_.view.Get();
+  bool is_granted = view->standing.votes && view->voters.scope == scope;
+  // Under the file's lock: who enters the next epoch tells an end that no longer rises for this
+  // one.
+  SLIP_RETURN_IF_ERROR(state_.store.members().Change([&](MembersFile& file) {
+    is_granted =
+        is_granted && file.epoch.cluster_id == scope.cluster_id && file.epoch.number == scope.epoch;
+    if (is_granted) file.window_end = std::max(file.window_end, request.window_end);
+  }));
+  if (!is_granted) return ScopeChanged("this node is no ready voter of the caller's epoch");
+  return ConfirmResponse{.actor = state_.store.engine().actor()};
+}
+
+}  // namespace slipstream::node

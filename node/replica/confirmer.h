@@ -1,0 +1,56 @@
+// Confirmer: the conversation in which the voters confirm to the leader that it still leads, and
+// grant it a window. It makes calls only while serial calls wait. What they mean:
+// gossip/marks/window.h.
+
+#ifndef SLIPSTREAM_NODE_REPLICA_CONFIRMER_H_
+#define SLIPSTREAM_NODE_REPLICA_CONFIRMER_H_
+
+#include <map>
+
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "gossip/marks/standing.h"
+#include "gossip/marks/window.h"
+#include "gossip/node_summary.h"
+#include "node/replica/calls.h"
+#include "node/replica/peer_messages.h"
+#include "node/replica/protocol_state.h"
+#include "node/store/scope.h"
+
+namespace slipstream::node {
+
+// Not thread-safe but for the methods that say so; owned by ReplicaProtocol.
+class Confirmer {
+ public:
+  // `state` must outlive this object.
+  explicit Confirmer(ProtocolState* state) : state_(*state) {}
+
+  void OnNewEpoch();
+  // Begins this node's term once it is ready in it, and ends it with an epoch that names another.
+  void Review();
+  // Asks the voters for what the window lacks.
+  void Advance(const Moment& at);
+
+  // Thread-safe. The end is on disk when this returns. ABORTED (SCOPE_CHANGED) unless this node is
+  // a ready voter in `scope`; UNAVAILABLE (CLOCK_WRONG); others as MembersKeeper::Change.
+  absl::StatusOr<ConfirmResponse> Answer(const ConfirmRequest& request, const Scope& scope,
+                                         absl::Time wall);
+
+ private:
+  struct Link {
+    explicit Link(Calls* calls) : conversation(calls) {}
+    Conversation conversation;
+    absl::Time not_before = absl::InfinitePast();
+  };
+
+  void ConfirmHere(const Moment& at);
+  void Ask(const gossip::Standing& voter, const gossip::Confirmation& due, absl::Time now);
+
+  ProtocolState& state_;
+  std::map<gossip::NodeId, Link> links_;          // Of this epoch.
+  absl::Time not_before_ = absl::InfinitePast();  // This node confirms.
+};
+
+}  // namespace slipstream::node
+
+#endif  // SLIPSTREAM_NODE_REPLICA_CONFIRMER_H_

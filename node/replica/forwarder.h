@@ -1,0 +1,95 @@
+// Forwarder: the conversation in which a node hands serial calls to the leader. It holds them while
+// there is none, and has this node elected if that is its turn.
+//
+// Calls that wait together travel in one message. A call is sent again only if it cannot have
+// written: otherwise its outcome is unknown.
+
+#ifndef SLIPSTREAM_NODE_REPLICA_FORWARDER_H_
+#define SLIPSTREAM_NODE_REPLICA_FORWARDER_H_
+
+#include <cstddef>
+#include <list>
+#include <vector>
+
+#include "absl/base/thread_annotations.h"
+#include "absl/functional/any_invocable.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "absl/synchronization/mutex.h"
+#include "absl/time/time.h"
+#include "absl/types/optional.h"
+#include "gossip/marks/waits.h"
+#include "gossip/node_summary.h"
+#include "node/replica/calls.h"
+#include "node/replica/cluster_view.h"
+#include "node/replica/command.h"
+#include "node/replica/peer_messages.h"
+#include "node/replica/protocol_state.h"
+
+namespace slipstream::node {
+
+// Is told how a command has ended; or none if this node now leads, and is to run it.
+using Forwarded = absl::AnyInvocable<void(absl::optional<absl::StatusOr<CommandResult>>)>;
+
+// UNAVAILABLE (LEVEL_UNREACHABLE): the command has written nothing, and may be sent again.
+absl::Status NotServed(absl::string_view why);
+// DEADLINE_EXCEEDED (OUTCOME_UNKNOWN).
+absl::Status OutcomeUnknown(absl::string_view why);
+
+// Not thread-safe but for the methods that say so; owned by ReplicaProtocol.
+class Forwarder {
+ public:
+  // `state` must outlive this object.
+  explicit Forwarder(ProtocolState* state) : state_(*state) {}
+
+  // Takes up the new commands. None of them all waits beyond `end`.
+  void Tick(absl::Time now, absl::Time end) ABSL_LOCKS_EXCLUDED(mutex_);
+  // Sends, hands back or refuses what waits, as the view says.
+  void Advance(absl::Time now, gossip::Answers& answers);
+  absl::Time next_tick() const { return next_tick_; }
+
+  // Thread-safe. As Replica::Forward.
+  void Forward(const Command* command, Forwarded done) ABSL_LOCKS_EXCLUDED(mutex_);
+
+ private:
+  struct Pending {
+    const Command* command = nullptr;
+    Forwarded done;  // Null once it has ended; the command is gone then.
+    absl::Time deadline = {};
+    absl::Time not_before = absl::InfinitePast();
+    absl::Status refusal = {};  // Of its last try. After one it travels alone.
+  };
+  struct Batch {
+    Batch(Calls* calls, gossip::NodeId to) : conversation(calls), to(to) {}
+    Conversation conversation;
+    gossip::NodeId to;
+    std::vector<Pending> pending;
+    bool is_retry = false;
+  };
+
+  // Returns whether it has dealt with `pending`, which otherwise waits on.
+  bool Dispatch(Pending& pending, const ClusterView& view, absl::Time now);
+  void SendWaiting(gossip::NodeId to, absl::Time now);
+  void Send(std::list<Batch>::iterator batch, absl::Time now);
+  void OnReply(Batch& batch, Reply<ForwardResponse> reply);
+  // Ends what is under way to a node that has gone, or for too long.
+  void GiveUp(absl::Time now);
+  // `pending` may have been run, and no answer will come.
+  void Lose(Pending& pending, absl::string_view why, absl::Time now);
+  void Retry(Pending& pending, absl::Status refusal, absl::Time now);
+  void End(Pending& pending, absl::optional<absl::StatusOr<CommandResult>> outcome);
+
+  ProtocolState& state_;
+  std::list<Pending> waiting_;
+  std::list<Batch> batches_;  // Under way.
+  gossip::Answers answers_;
+  absl::Time next_tick_ = absl::InfiniteFuture();
+
+  absl::Mutex mutex_;
+  std::list<Pending> new_ ABSL_GUARDED_BY(mutex_);
+};
+
+}  // namespace slipstream::node
+
+#endif  // SLIPSTREAM_NODE_REPLICA_FORWARDER_H_
