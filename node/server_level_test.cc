@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -115,6 +116,57 @@ TEST_F(ServerLevelTest, EachKindOfWriteReachesItsLevel) {
     EXPECT_EQ(response.level(), v1::LEVEL_ALL);
   EXPECT_TRUE(reader->Finish().ok());
   EXPECT_EQ(Call(1, &Kv::Count, "").value().count(), 0);
+}
+
+TEST_F(ServerLevelTest, EachCallOfOneKeyIsSerialAtEveryNode) {
+  for (size_t index = 0; index < 3; ++index) {
+    SCOPED_TRACE(index);
+    const std::string key = "level: LEVEL_SERIAL key: 'k' ";
+    const std::string swap =
+        "level: LEVEL_SERIAL preconditions { key: 'k' value: '41' } "
+        "operations { kind: OPERATION_KIND_PUT key: 'k' value: 'text' }";
+    EXPECT_THAT(Call(index, &Kv::Touch, key), HasReason(base::kReasonKeyNotFound));
+    EXPECT_EQ(Call(index, &Kv::Put, key + "value: '42'").value().level(), v1::LEVEL_SERIAL);
+    EXPECT_EQ(Call(index, &Kv::Increment, key).value().value(), 43);
+    EXPECT_THAT(Call(index, &Kv::Transact, swap), HasReason(base::kReasonTransactionConflict));
+    EXPECT_EQ(Call(index, &Kv::Increment, key + "by: -2").value().value(), 41);
+    EXPECT_EQ(Call(index, &Kv::Transact, swap).value().versions_size(), 1);
+    EXPECT_THAT(Call(index, &Kv::Increment, key), HasReason("NOT_A_NUMBER"));
+    const v1::TouchResponse touched = Call(index, &Kv::Touch, key + "ttl { seconds: 600 }").value();
+    const v1::GetResponse got = Call((index + 1) % 3, &Kv::Get, key).value();
+    EXPECT_EQ(got.value(), "text");
+    EXPECT_NE(got.expires_at_ms(), 0);
+    EXPECT_EQ(got.expires_at_ms(), touched.expires_at_ms());
+    EXPECT_EQ(got.token(), touched.token());
+    EXPECT_OK(Call(index, &Kv::Delete, key));
+  }
+}
+
+TEST_F(ServerLevelTest, NoCallOfManyKeysIsSerial) {
+  const std::string serial = "level: LEVEL_SERIAL ";
+  for (const absl::Status& refusal :
+       {Call(0, &Kv::MultiGet, serial + "keys: 'a'").status(),
+        Call(0, &Kv::BatchWrite, serial + "operations { kind: OPERATION_KIND_PUT key: 'a' }")
+            .status(),
+        Call(0, &Kv::Wait, serial).status(), DeleteRange(0, serial + "range { prefix: 'a' }")}) {
+    EXPECT_THAT(refusal, HasReason(gossip::kReasonSerialOneKey));
+  }
+}
+
+TEST_F(ServerLevelTest, IncrementsOfManyThreadsAtOneNodeAreAllCounted) {
+  constexpr int kThreadCount = 8;
+  constexpr int kCountEach = 50;
+  std::vector<std::thread> threads;
+  while (threads.size() < kThreadCount) {
+    threads.emplace_back([this] {
+      for (int count = 0; count < kCountEach; ++count)
+        EXPECT_OK(Call(0, &Kv::Increment, "key: 'k'"));
+    });
+  }
+  for (std::thread& thread : threads) thread.join();
+  EXPECT_EQ(Call(0, &Kv::Increment, "key: 'k' by: 0 level: LEVEL_ALL").value().value(),
+            kThreadCount * kCountEach);
+  EXPECT_EQ(Call(1, &Kv::Get, "key: 'k'").value().value(), absl::StrCat(kThreadCount * kCountEach));
 }
 
 TEST_F(ServerLevelTest, TheDefaultIsTheServersAndNonsenseIsRefused) {

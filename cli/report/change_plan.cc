@@ -112,12 +112,18 @@ std::string DescribeCopies(const Plan& plan) {
     text += Wrap(absl::StrCat(
         Escape(seat.name()), " copies ", FormatCount(plan.key_count(), "key", "keys"), " (about ",
         FormatBytes(plan.data_bytes()), ")", joins ? ", and then becomes a voter." : "."));
+    if (plan.endangered_key_count() == 0) continue;
+    text += Wrap(absl::StrCat(
+        "It has ", FormatCount(plan.endangered_key_count(), "key", "keys"),
+        " already, and may discard old ones that the cluster does not have. To keep those, save "
+        "them with slipctl export first."));
   }
   return text.empty() ? "No keys move.\n" : text;
 }
 
 std::string DescribeForce(const Plan& plan) {
-  const std::string removed = NamesOf(RemovedSeats(plan));
+  std::string removed = NamesOf(RemovedSeats(plan));
+  if (removed.empty()) removed = "the node that was removed before";
   return Wrap(absl::StrCat(
       "This is forced, as no majority is left. Writes that have reached none but ", removed,
       " are lost, also those that were acknowledged at level quorum. Keep ", removed,
@@ -141,7 +147,7 @@ Json SeatsJson(const Seats& seats) {
 }  // namespace
 
 bool ChangesAnything(const Plan& plan) {
-  return !ChangedSeats(plan).empty() || !RemovedSeats(plan).empty();
+  return plan.forced() || !ChangedSeats(plan).empty() || !RemovedSeats(plan).empty();
 }
 
 v1::MemberRole FinalRole(const Seat& seat) {

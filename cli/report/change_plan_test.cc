@@ -95,6 +95,20 @@ TEST(ChangePlanTest, SaysWhatForceMayLose) {
   EXPECT_THAT(PlanText(plan), AllOf(HasSubstr("lost"), HasSubstr("empty")));
 }
 
+TEST(ChangePlanTest, ForceIsAChangeEvenIfItsMemberHasLeftAlready) {
+  Plan plan = PlanOf(1, 1);
+  plan.set_forced(true);
+  EXPECT_TRUE(ChangesAnything(plan));
+  EXPECT_THAT(PlanText(plan), HasSubstr("removed before"));
+}
+
+TEST(ChangePlanTest, WarnsIfANewMemberMayDiscardKeys) {
+  Plan plan = PlanOf(2, 2);
+  *plan.add_after() = SeatOf(3, v1::MEMBER_ROLE_JOINING);
+  plan.set_endangered_key_count(7);
+  EXPECT_THAT(PlanText(plan), AllOf(HasSubstr("It has 7 keys"), HasSubstr("export")));
+}
+
 TEST(ChangePlanTest, ReadinessIsNoChange) {
   Plan plan = PlanOf(3, 3);
   plan.mutable_after(0)->set_ready(false);

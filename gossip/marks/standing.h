@@ -45,6 +45,7 @@ struct Membership {
   // No leader of an earlier epoch has signed a serial write above this, once the node is ready.
   base::Hlc window_end = 0;
   bool cannot_lead = false;
+  bool rejects_leader = false;  // The leader has told it that it cannot lead.
 };
 
 struct Standing {

@@ -14,9 +14,9 @@ namespace slipstream::gossip {
 
 void Waits::Add(Wait wait, absl::Time now) {
   const absl::Time deadline = now + wait.timeout;
-  const uint64_t round = wait.needs_round ? window_.NextRound() : 0;
+  const uint64_t poll = wait.needs_poll ? window_.NextPoll() : 0;
   if (wait.term != 0) ++serial_count_;
-  waiting_.push_back({.wait = std::move(wait), .since = now, .deadline = deadline, .round = round});
+  waiting_.push_back({.wait = std::move(wait), .since = now, .deadline = deadline, .poll = poll});
 }
 
 void Waits::NoteSuperseded(const Superseded& superseded) {
@@ -36,7 +36,7 @@ void Waits::Settle(absl::Time now, absl::FunctionRef<absl::Status(Level)> check,
     absl::Status status;
     if (wait.term != 0 && wait.term != window_.lead().term) {
       status = OutcomeUnknown(wait, absl::AbortedError("the leader was replaced meanwhile"));
-    } else if (!refusal.ok() || !IsReached(wait) || !window_.IsOver(waiting.round)) {
+    } else if (!refusal.ok() || !IsReached(wait) || !window_.IsOver(waiting.poll)) {
       // Also while too few members are left: they may be back in a moment.
       if (now < waiting.deadline) return false;
       status = wait.level == Level::kOne ? TokenAhead(wait.token) : OutcomeUnknown(wait, refusal);

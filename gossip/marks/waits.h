@@ -43,7 +43,7 @@ struct Wait {
   // Not 0: it is for a serial call, and its outcome is unknown once this node no longer leads in
   // that term.
   uint64_t term = 0;
-  bool needs_round = false;  // It also waits for a round of the Window.
+  bool needs_poll = false;  // It also waits for a poll of the Window.
   Done done;
 };
 
@@ -77,7 +77,7 @@ class Waits {
     Wait wait;
     absl::Time since;
     absl::Time deadline;
-    uint64_t round = 0;
+    uint64_t poll = 0;
   };
 
   bool IsReached(const Wait& wait) const;

@@ -9,15 +9,15 @@
 namespace slipstream::gossip {
 namespace {
 
-// So many times as long as a round has taken, the next window lasts.
-constexpr int kRoundsPerSpan = 4;
+// So many times as long as a poll has taken, the next window lasts.
+constexpr int kPollsPerSpan = 4;
 
 base::Hlc After(base::Hlc hlc, absl::Duration duration) {
   return base::HlcFromTime(base::TimeFromHlc(hlc) + duration);
 }
 
 bool Covers(const Confirmation& have, const Confirmation& want) {
-  return have.round >= want.round && have.end >= want.end;
+  return have.poll >= want.poll && have.end >= want.end;
 }
 
 }  // namespace
@@ -48,7 +48,7 @@ absl::optional<Confirmation> Window::DueFrom(NodeId voter) const {
 
 void Window::OnConfirmed(NodeId voter, const Confirmation& confirmation, absl::Duration took) {
   confirmed_[voter] = confirmation;
-  if (confirmation.end > lead_.end) span_ = std::clamp(kRoundsPerSpan * took, kSpanMin, kSpanMax);
+  if (confirmation.end > lead_.end) span_ = std::clamp(kPollsPerSpan * took, kSpanMin, kSpanMax);
 }
 
 absl::optional<Confirmation> Window::DueFromLeader() const {
@@ -61,13 +61,13 @@ absl::optional<Confirmation> Window::DueFromLeader() const {
     std::sort(values.begin(), values.end(), std::greater<>());
     return values[peer_count - 1];
   };
-  const Confirmation due{of_enough(&Confirmation::round), of_enough(&Confirmation::end)};
+  const Confirmation due{of_enough(&Confirmation::poll), of_enough(&Confirmation::end)};
   if (Covers(granted(), due)) return absl::nullopt;
   return due;
 }
 
 void Window::OnConfirmedByLeader(const Confirmation& confirmation) {
-  granted_round_ = std::max(granted_round_, confirmation.round);
+  granted_poll_ = std::max(granted_poll_, confirmation.poll);
   lead_.end = std::max(lead_.end, confirmation.end);
 }
 

@@ -1,8 +1,8 @@
 // Window: what the leader of serial calls knows of its right to serve them.
 //
-// A leader may have been replaced without knowing it. So it reports a state only after a *round*,
+// A leader may have been replaced without knowing it. So it reports a state only after a *poll*,
 // in which a majority of the voters has confirmed that they are still in its epoch. And it signs
-// only up to the *end* that a majority has synced in such a round. The next leader learns that end
+// only up to the *end* that a majority has synced in such a poll. The next leader learns that end
 // in its state transfer and begins above it, so a write that it has not seen cannot beat one of its
 // own. Rules: docs/serial.md.
 
@@ -31,7 +31,7 @@ struct Lead {
 
 // What a voter is asked to confirm.
 struct Confirmation {
-  uint64_t round = 0;
+  uint64_t poll = 0;
   base::Hlc end = 0;
 };
 
@@ -43,8 +43,8 @@ class Window {
   // A majority is of one epoch, of `voter_count` voters. What it has confirmed stays.
   void OnNewEpoch(size_t voter_count);
 
-  // Returns the number of a round that begins after this call.
-  uint64_t NextRound() { return ++wanted_.round; }
+  // Returns the number of a poll that begins after this call.
+  uint64_t NextPoll() { return ++wanted_.poll; }
   // The leader's clock is at `hlc`. Asks for a later end if less than half of the window is left.
   void KeepAheadOf(base::Hlc hlc);
 
@@ -58,19 +58,19 @@ class Window {
   void OnConfirmedByLeader(const Confirmation& confirmation);
 
   const Lead& lead() const { return lead_; }
-  bool IsOver(uint64_t round) const { return round <= granted_round_; }
+  bool IsOver(uint64_t poll) const { return poll <= granted_poll_; }
 
-  // How far the end is ahead of the clock when it is asked for. That is more where a round takes
+  // How far the end is ahead of the clock when it is asked for. That is more where a poll takes
   // long, or the window would have passed before it is granted.
   static constexpr absl::Duration kSpanMin = absl::Seconds(1);
   static constexpr absl::Duration kSpanMax = absl::Seconds(10);
 
  private:
-  Confirmation granted() const { return {.round = granted_round_, .end = lead_.end}; }
+  Confirmation granted() const { return {.poll = granted_poll_, .end = lead_.end}; }
 
   Lead lead_;
   Confirmation wanted_;
-  uint64_t granted_round_ = 0;
+  uint64_t granted_poll_ = 0;
   absl::Duration span_ = kSpanMin;
   size_t voter_count_ = 1;
   std::map<NodeId, Confirmation> confirmed_;  // By peers, in this epoch.

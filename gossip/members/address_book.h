@@ -58,6 +58,10 @@ class AddressBook {
 
   // Returns the listed endpoints that lead to no member, and never have.
   std::vector<std::string> Unknown() const;
+  // Whether --peers or --join names `endpoint`.
+  bool IsNamed(const std::string& endpoint) const {
+    return endpoint == join_ || IsListed(endpoint);
+  }
   // Returns the members that have left the list. An empty list asks for nothing.
   std::set<SeatId> Unlisted() const;
 

@@ -77,6 +77,8 @@ TEST(EpochTest, IsUnpackedAsItWasPacked) {
   epoch.forced_from = 6;
   epoch.is_forced = true;
   EXPECT_THAT(UnpackEpoch(PackEpoch(epoch)), IsOkAndHolds(epoch));
+  epoch.leader = {.term = epoch.number, .node_id = 7, .actor = base::ActorId{8}};
+  EXPECT_THAT(UnpackEpoch(PackEpoch(epoch)), IsOkAndHolds(epoch));
   EXPECT_THAT(UnpackEpoch(PackEpoch(Epoch())), IsOkAndHolds(Epoch()));
 }
 
@@ -97,6 +99,7 @@ TEST(EpochTest, IsRefusedIfItBreaksARule) {
     EXPECT_THAT(UnpackEpoch(PackEpoch(epoch)),
                 StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr(why)));
   };
+  expect_refused("term", [](Epoch& epoch) { epoch.leader.term = epoch.number + 1; });
   expect_refused("no cluster id", [](Epoch& epoch) { epoch.cluster_id = 0; });
   expect_refused("twice", [](Epoch& epoch) { epoch.seats[1].id = epoch.seats[0].id; });
   expect_refused("twice", [](Epoch& epoch) { epoch.seats[1].node_id = epoch.seats[0].node_id; });

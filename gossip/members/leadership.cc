@@ -61,9 +61,12 @@ NodeId FindWayToLeader(const Outlook& outlook) {
   std::set<NodeId> relays;
   for (const Seat& seat : outlook.epoch.seats) {
     const Roster::Peer* const peer = roster.Find(seat.node_id);
-    if (peer != nullptr && roster.Votes(*peer) && Reaches(peer->standing, leader.actor)) {
-      relays.insert(seat.node_id);
-    }
+    // It need not be ready: just after an election few are, and the new leader would be deposed.
+    if (seat.role != MemberRole::kVoter || peer == nullptr ||
+        !peer->standing.membership.has_value())
+      continue;
+    if (roster.IsInEpoch(*peer) && peer->standing.membership->rejects_leader) return 0;
+    if (Reaches(peer->standing, leader.actor)) relays.insert(seat.node_id);
   }
   const bool has_majority = 2 * (relays.size() + 1) > roster.voter_count();
   return has_majority && !relays.empty() ? *relays.begin() : 0;
@@ -108,6 +111,11 @@ bool CanLead(const Membership& own, const Roster& roster) {
     if (peer->standing.membership.has_value()) ++count;
   }
   return 2 * count > roster.voter_count();
+}
+
+bool RejectsLeader(const Epoch& epoch, const Roster& roster) {
+  const Roster::Peer* const leader = roster.Find(epoch.leader.node_id);
+  return leader != nullptr && !SaysItCanLead(*leader);
 }
 
 }  // namespace slipstream::gossip

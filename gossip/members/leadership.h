@@ -30,6 +30,8 @@ SerialRoute FindSerialRoute(const Outlook& outlook);
 
 // Whether a node that stands at `own` and has `roster` could lead, as far as its place goes.
 bool CanLead(const Membership& own, const Roster& roster);
+// Returns Membership::rejects_leader of the node that has `roster`.
+bool RejectsLeader(const Epoch& epoch, const Roster& roster);
 
 }  // namespace slipstream::gossip
 

@@ -51,7 +51,7 @@ absl::StatusOr<Candidate> FindCandidate(const std::string& endpoint, const Outlo
     candidate = {.summary = *member->summary, .membership = peer->standing.membership};
   } else if (!member->is_self) {
     return absl::UnavailableError(
-        absl::StrCat("no node can be had at ", endpoint, ": ", member->error.message()));
+        absl::StrCat("no node answers at ", endpoint, ": ", member->error.message()));
   }
   candidate.endpoint = endpoint;
   SLIP_RETURN_IF_ERROR(CheckCandidate(candidate, outlook.own));
@@ -76,6 +76,16 @@ absl::StatusOr<Epoch> Placement(const Order& order, const Epoch& epoch, const Ou
   if (seat->node_id == candidate.summary.node_id) return Following(epoch);
   candidate.endpoint = seat->endpoint;
   return Replaced(epoch, *seat, candidate);
+}
+
+// A node without an epoch does not tell whether it has always been alone, so it counts too.
+uint64_t CountEndangered(const std::string& endpoint, const Outlook& outlook) {
+  const auto found = outlook.outsiders.find(endpoint);
+  if (found == outlook.outsiders.end() || outlook.own.membership->floor.hlc == 0) return 0;
+  const Candidate& candidate = found->second;
+  const bool is_safe = candidate.membership->is_alone ||
+                       candidate.membership->cluster_id == outlook.epoch.cluster_id;
+  return is_safe ? 0 : candidate.summary.key_count;
 }
 
 // Returns the voters of `epoch` whose address does not answer.
@@ -152,6 +162,7 @@ absl::StatusOr<ChangePlan> Plan(const Order& order, const Outlook& outlook, uint
     plan.after = Removed(plan.before, seats, outlook.Reachable());
   } else {
     SLIP_ASSIGN_OR_RETURN(plan.after, Placement(order, plan.before, outlook));
+    plan.endangered_key_count = CountEndangered(order.endpoint, outlook);
   }
   const absl::Status majority = has_epoch ? CheckMajority(outlook) : absl::OkStatus();
   if (plan.after.seats == plan.before.seats && (majority.ok() || !order.may_force)) {

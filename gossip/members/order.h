@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
 #include "gossip/members/epoch.h"
 #include "gossip/members/steward.h"
 #include "gossip/node_summary.h"
@@ -27,9 +28,15 @@ struct Order {
 
 struct ChangePlan {
   Epoch before;
-  Epoch after;             // The same if there is nothing to do.
-  std::set<NodeId> ready;  // Now.
+  Epoch after;                        // The same if there is nothing to do.
+  std::set<NodeId> ready;             // Now.
+  uint64_t endangered_key_count = 0;  // As in ChangeMembersResponse.
 };
+
+// Why an order has failed, where nothing says it better; reasons as those of base/error_reason.h.
+inline constexpr absl::string_view kReasonMemberUnknown = "MEMBER_UNKNOWN";
+inline constexpr absl::string_view kReasonChangeRefused = "CHANGE_REFUSED";
+inline constexpr absl::string_view kReasonChangePending = "CHANGE_PENDING";
 
 // `cluster_id` is for a forced epoch, or the first one of a node that is alone. NOT_FOUND for a
 // name that no member has; UNAVAILABLE if a node that is needed does not answer;

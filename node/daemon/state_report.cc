@@ -182,6 +182,10 @@ void StateReport::LookAtEpoch(const NodeState& state, absl::Duration now,
     events.push_back({LogLevel::kInfo, "epoch",
                       absl::StrCat("the node is in epoch ", epoch.number, " of its cluster"), ""});
   }
+  if (std::exchange(leader_, epoch.leader) != epoch.leader && !epoch.leader.empty()) {
+    events.push_back({LogLevel::kInfo, "leader",
+                      absl::StrCat(epoch.leader, " is the leader of calls at level serial"), ""});
+  }
   // Most end by themselves, as while the hosts are given a new list one after the other.
   std::map<std::string, absl::Duration> before = std::exchange(problems_, {});
   for (const std::string& problem : epoch.problems) {

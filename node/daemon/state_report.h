@@ -104,6 +104,7 @@ class StateReport {
   bool has_told_roll_back_ = false;
   uint64_t fault_count_ = 0;
   uint64_t epoch_ = 0;
+  std::string leader_;
   std::map<std::string, absl::Duration> problems_;  // Since when; the infinite future once told.
   uint64_t discarded_count_ = 0;
 };

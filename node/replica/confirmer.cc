@@ -80,13 +80,13 @@ void Confirmer::Ask(const gossip::Standing& voter, const gossip::Confirmation& d
 
 absl::StatusOr<ConfirmResponse> Confirmer::Answer(const ConfirmRequest& request, const Scope& scope,
                                                   absl::Time wall) {
-  // The next leader would have to set its clock there.
+  const std::shared_ptr<const ClusterView> view = state_.view.Get();
+  // The next leader would have to set its clock there. A single voter has only its own to go by.
   const absl::Time end_max = wall + state_.options.clock_skew_max + gossip::Window::kSpanMax;
-  if (request.window_end > base::HlcFromTime(end_max)) {
+  if (view->voters.member_count > 1 && request.window_end > base::HlcFromTime(end_max)) {
     return base::WithReason(absl::UnavailableError("the leader's clock is too far ahead"),
                             base::kReasonClockWrong);
   }
-  const std::shared_ptr<const ClusterView> view = state_.view.Get();
   bool is_granted = view->standing.votes && view->voters.scope == scope;
   // Under the file's lock: who enters the next epoch tells an end that no longer rises for this
   // one.

@@ -9,7 +9,6 @@
 #include "absl/strings/str_cat.h"
 #include "base/error_reason.h"
 #include "gossip/marks/level.h"
-#include "gossip/members.h"
 #include "gossip/members/leadership.h"
 
 namespace slipstream::node {
@@ -19,7 +18,9 @@ using RouteKind = gossip::SerialRoute::Kind;
 
 // Between two tries of a command, and two looks at those that wait.
 constexpr absl::Duration kPause = absl::Milliseconds(20);
-// With so many under way, new commands wait and fill the next one.
+// A node that takes longer for a batch is asked whether it is still there.
+constexpr absl::Duration kSlowBatchTime = absl::Milliseconds(250);
+// With so many under way to a node, new commands wait and fill the next one.
 constexpr ptrdiff_t kBatchesMax = 2;
 
 // Whether `error`, of a whole call, shows that none of its commands has run.
@@ -75,7 +76,9 @@ void Forwarder::Advance(absl::Time now, gossip::Answers& answers) {
     if (route.next == state_.store.engine().node_id()) {
       wants_to_lead = route.kind == RouteKind::kCandidate && !waiting_.empty();
     } else if (state_.roster.Find(route.next) != nullptr) {
-      SendWaiting(route.next, now);
+      const gossip::Member& next = *state_.members().Find(route.next);
+      IsOverdue(next, now) ? state_.gossiper.HurryExchange(next, now)
+                           : SendWaiting(route.next, now);
     }
   }
   if (std::exchange(state_.wants_to_lead, wants_to_lead) != wants_to_lead) {
@@ -106,25 +109,38 @@ bool Forwarder::Dispatch(Pending& pending, const ClusterView& view, absl::Time n
   return pending.done == nullptr;
 }
 
+// A write that is sent to a leader which hangs has an unknown outcome. One that waits has none.
+bool Forwarder::IsOverdue(const gossip::Member& member, absl::Time now) const {
+  const absl::Time heard_at = std::max(answered_at_, member.last_seen.value_or(now));
+  return now - heard_at > state_.interval() * 5 / 4 + 2 * member.round_trip;
+}
+
 void Forwarder::SendWaiting(gossip::NodeId to, absl::Time now) {
-  for (auto first = waiting_.begin(); first != waiting_.end();) {
-    const bool is_retry = !first->refusal.ok();
-    const auto is_shared = [](const Batch& batch) { return !batch.is_retry; };
-    if (is_retry ? now < first->not_before
-                 : std::count_if(batches_.begin(), batches_.end(), is_shared) >= kBatchesMax) {
-      ++first;
-      continue;
+  ptrdiff_t shared_count = std::count_if(batches_.begin(), batches_.end(), [to](const Batch& each) {
+    return each.to == to && !each.pending.front().travels_alone;
+  });
+  std::list<Batch> fresh;
+  Batch* shared = nullptr;  // The one that is being filled,
+  size_t bytes = 0;         // and what it would take with the present command.
+  waiting_.remove_if([&](Pending& pending) {
+    if (now < pending.not_before) return false;
+    if (pending.travels_alone) {
+      fresh.emplace_back(&state_.calls, to, now).pending.push_back(std::move(pending));
+      return true;
     }
-    Batch& batch = batches_.emplace_back(&state_.calls, to);
-    batch.is_retry = is_retry;
-    size_t bytes = first->command->MessageBytes();
-    do {
-      batch.pending.push_back(std::move(*first));
-      first = waiting_.erase(first);
-      if (is_retry || first == waiting_.end() || !first->refusal.ok()) break;
-      bytes += first->command->MessageBytes();
-    } while (bytes <= state_.options.message_bytes_max &&
-             batch.pending.size() < kForwardedCountMax);
+    bytes += pending.command->MessageBytes();
+    if (shared == nullptr || bytes > state_.options.message_bytes_max ||
+        shared->pending.size() == kForwardedCountMax) {
+      if (shared_count >= kBatchesMax) return false;
+      ++shared_count;
+      shared = &fresh.emplace_back(&state_.calls, to, now);
+      bytes = pending.command->MessageBytes();
+    }
+    shared->pending.push_back(std::move(pending));
+    return true;
+  });
+  while (!fresh.empty()) {
+    batches_.splice(batches_.end(), fresh, fresh.begin());
     Send(std::prev(batches_.end()), now);
   }
 }
@@ -155,12 +171,14 @@ void Forwarder::OnReply(Batch& batch, Reply<ForwardResponse> reply) {
     error = absl::InvalidArgumentError("it has answered another number of commands");
   }
   const gossip::Member* const member = state_.members().Find(batch.to);
+  if (error.ok()) answered_at_ = now;
   if (!error.ok() && member != nullptr) state_.gossiper.HurryExchange(*member, now);
   for (size_t index = 0; index < batch.pending.size(); ++index) {
     Pending& pending = batch.pending[index];
     if (pending.done == nullptr) continue;
     if (error.ok()) {
       absl::StatusOr<CommandResult>& outcome = reply.response->outcomes[index];
+      pending.travels_alone = true;
       MayPassElsewhere(outcome.status()) ? Retry(pending, outcome.status(), now)
                                          : End(pending, std::move(outcome));
     } else if (IsBeforeAnyCommand(error)) {
@@ -173,7 +191,12 @@ void Forwarder::OnReply(Batch& batch, Reply<ForwardResponse> reply) {
 
 void Forwarder::GiveUp(absl::Time now) {
   batches_.remove_if([&](Batch& batch) {
-    const bool has_gone = state_.roster.Find(batch.to) == nullptr;
+    const bool is_present = state_.roster.Find(batch.to) != nullptr;
+    // The transport may be about to say that the batch has not left.
+    const bool has_gone = !is_present && now - batch.sent_at >= kPause;
+    if (is_present && now - batch.sent_at > kSlowBatchTime && !std::exchange(batch.is_slow, true)) {
+      state_.gossiper.HurryExchange(*state_.members().Find(batch.to), now);
+    }
     bool is_awaited = false;
     for (Pending& pending : batch.pending) {
       if (pending.done != nullptr && (has_gone || now >= pending.deadline)) {
@@ -195,7 +218,8 @@ void Forwarder::Retry(Pending& pending, absl::Status refusal, absl::Time now) {
                       .done = std::exchange(pending.done, nullptr),
                       .deadline = pending.deadline,
                       .not_before = pending.refusal.ok() ? now : now + kPause,
-                      .refusal = std::move(refusal)});
+                      .refusal = std::move(refusal),
+                      .travels_alone = pending.travels_alone});
 }
 
 void Forwarder::End(Pending& pending, absl::optional<absl::StatusOr<CommandResult>> outcome) {

@@ -20,6 +20,7 @@
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
 #include "gossip/marks/waits.h"
+#include "gossip/members.h"
 #include "gossip/node_summary.h"
 #include "node/replica/calls.h"
 #include "node/replica/cluster_view.h"
@@ -58,18 +59,23 @@ class Forwarder {
     Forwarded done;  // Null once it has ended; the command is gone then.
     absl::Time deadline = {};
     absl::Time not_before = absl::InfinitePast();
-    absl::Status refusal = {};  // Of its last try. After one it travels alone.
+    absl::Status refusal = {};   // Of its last try.
+    bool travels_alone = false;  // It was refused by itself, perhaps as it did not fit its batch.
   };
   struct Batch {
-    Batch(Calls* calls, gossip::NodeId to) : conversation(calls), to(to) {}
+    Batch(Calls* calls, gossip::NodeId to, absl::Time now)
+        : conversation(calls), to(to), sent_at(now) {}
     Conversation conversation;
     gossip::NodeId to;
+    absl::Time sent_at;
+    bool is_slow = false;
     std::vector<Pending> pending;
-    bool is_retry = false;
   };
 
   // Returns whether it has dealt with `pending`, which otherwise waits on.
   bool Dispatch(Pending& pending, const ClusterView& view, absl::Time now);
+  // Whether `member` has been silent for longer than one that works would be.
+  bool IsOverdue(const gossip::Member& member, absl::Time now) const;
   void SendWaiting(gossip::NodeId to, absl::Time now);
   void Send(std::list<Batch>::iterator batch, absl::Time now);
   void OnReply(Batch& batch, Reply<ForwardResponse> reply);
@@ -84,6 +90,7 @@ class Forwarder {
   std::list<Pending> waiting_;
   std::list<Batch> batches_;  // Under way.
   gossip::Answers answers_;
+  absl::Time answered_at_ = absl::InfinitePast();  // The last batch.
   absl::Time next_tick_ = absl::InfiniteFuture();
 
   absl::Mutex mutex_;

@@ -9,6 +9,7 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
+#include "base/error_reason.h"
 #include "gossip/marks/waits.h"
 #include "gossip/members.h"
 #include "gossip/members/change.h"
@@ -42,6 +43,13 @@ absl::Status NotFounded() {
   return absl::FailedPreconditionError(
       "the cluster has no epoch yet, so --peers alone says who its members are; it gets one when "
       "all of them run this version, have the same --peers, and reach each other");
+}
+
+absl::Status WithSomeReason(const absl::Status& error) {
+  if (!base::ReasonOf(error).empty()) return error;
+  if (absl::IsNotFound(error)) return base::WithReason(error, gossip::kReasonMemberUnknown);
+  return base::WithReason(error, absl::IsDeadlineExceeded(error) ? gossip::kReasonChangePending
+                                                                 : gossip::kReasonChangeRefused);
 }
 
 }  // namespace
@@ -111,6 +119,7 @@ void MemberChanger::Review(absl::Time now) {
   }
   if (!pending_.empty()) {
     if (absl::optional<absl::StatusOr<gossip::ChangePlan>> outcome = Serve(pending_.front(), now)) {
+      if (!outcome->ok()) *outcome = WithSomeReason(outcome->status());
       answers_.push_back([done = std::move(pending_.front().change.done),
                           outcome = *std::move(outcome)]() mutable { done(std::move(outcome)); });
       pending_.pop_front();

@@ -48,7 +48,7 @@ bool IsNoNews(const gossip::Standing& before, const gossip::Standing& after) {
   const auto place_of = [](const gossip::Membership& each) {
     return std::tie(each.cluster_id, each.epoch, each.is_ready, each.is_recovering, each.is_stale,
                     each.wants_added, each.wants_removed, each.floor.hlc,
-                    each.floor.expiry_horizon_ms, each.cannot_lead);
+                    each.floor.expiry_horizon_ms, each.cannot_lead, each.rejects_leader);
   };
   return place_of(*before.membership) == place_of(*after.membership) &&
          before.votes == after.votes && before.member_count == after.member_count &&
@@ -154,6 +154,7 @@ void ReplicaProtocol::Review(absl::Time now) {
 void ReplicaProtocol::Publish(absl::Time now) {
   const gossip::Roster& roster = state_.roster;
   state_.own.cannot_lead = state_.epoch.number != 0 && !CanLead(now);
+  state_.own.rejects_leader = gossip::RejectsLeader(state_.epoch, roster);
   const gossip::Outlook outlook = changer_.MakeOutlook(now);
   ClusterView view{
       .newcomers = state_.newcomers.List(),

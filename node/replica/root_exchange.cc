@@ -119,7 +119,9 @@ void RootExchange::OnAnswered(const gossip::Member& member,
   if (member.state == gossip::PeerState::kForeign ||
       (member.is_reachable() && member.role == gossip::MemberRole::kOutsider)) {
     state_.outsiders[member.endpoint] = {member.endpoint, theirs.responder, membership};
-    if (membership.has_value()) listeners_.epochs->OnTold(member, *membership);
+    // A node that is only looked at, for an operator who may add it, gives this one no epoch.
+    const bool is_probe = member.seat == 0 && !state_.book.IsNamed(member.endpoint);
+    if (membership.has_value() && !is_probe) listeners_.epochs->OnTold(member, *membership);
     return;
   }
   if (!member.is_reachable()) return;

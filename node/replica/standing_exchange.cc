@@ -62,8 +62,10 @@ void StandingExchange::OnStanding(gossip::NodeId node_id, CallId call_id,
   const gossip::Roster::Heard heard = state_.roster.OnStanding(node_id, call_id, standing);
   if (heard == gossip::Roster::Heard::kIgnored) return;
   NoticeRollBack(*standing);
-  // A floor above this node's stable mark may stand for own writes that the peer never got.
-  if (standing->heads.floor() <= state_.store.ledger().stable()) {
+  // A floor above this node's stable mark may stand for own writes that the peer never got. And
+  // a non-voter may be cut off, removed and made to discard together with this node.
+  if (standing->heads.floor() <= state_.store.ledger().stable() &&
+      state_.members().Find(node_id)->role == gossip::MemberRole::kVoter) {
     state_.store.floors().NoteConfirmed(standing->heads.Of(state_.store.engine().actor()));
   }
   if (standing->membership.has_value())

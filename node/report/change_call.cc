@@ -108,6 +108,7 @@ void AnswerChangeMembers(const Serving& serving, const v1::ChangeMembersRequest&
     if (plan.ok()) {
       AddSeats(plan->before, plan->ready, *response->mutable_before());
       AddSeats(plan->after, plan->ready, *response->mutable_after());
+      response->set_endangered_key_count(plan->endangered_key_count);
       response->set_epoch(plan->after.number);
       response->set_forced(plan->after.forced_from == plan->before.cluster_id);
     }

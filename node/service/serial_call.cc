@@ -100,7 +100,7 @@ class SerialCall : public std::enable_shared_from_this<SerialCall> {
     service_.Await({.level = gossip::Level::kSerial,
                     .timeout = TimeLeft(),
                     .term = lead_.term,
-                    .needs_round = true,
+                    .needs_poll = true,
                     .done = [self = shared_from_this()](const absl::Status& status, auto) {
                       status.ok() ? self->BeginAnew("its window has passed")
                                   : self->OnUnconfirmed();
@@ -120,7 +120,7 @@ class SerialCall : public std::enable_shared_from_this<SerialCall> {
                     .timeout = TimeLeft(),
                     .first_written = has_written ? effect_.result.version.hlc : 0,
                     .term = lead_.term,
-                    .needs_round = !has_written,
+                    .needs_poll = !has_written,
                     .done = std::move(end)});
   }
 

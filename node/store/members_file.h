@@ -37,7 +37,7 @@ struct MembersFile {
   bool has_lost_epoch = false;  // It had other members when an earlier file was found damaged.
   uint64_t ready_in = 0;        // The last epoch whose state transfer it has made.
   base::Hlc stable = 0;         // Its stable mark.
-  base::Hlc confirmed = 0;      // Some peer has had its own writes up to here.
+  base::Hlc confirmed = 0;      // Some voter has had its own writes up to here.
   base::Hlc window_end = 0;     // The greatest that it has granted to a leader, or has taken over.
   gossip::Token deletes;        // As in Floor.
   gossip::Epoch epoch;

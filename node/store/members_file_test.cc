@@ -33,6 +33,7 @@ MembersFile Example() {
           .ready_in = 3,
           .stable = 4,
           .confirmed = 5,
+          .window_end = 9,
           .deletes = {{6, base::ActorId{1}}},
           .epoch = epoch,
           .promise = {.promised = {.round = 8}, .accepted_in = {.round = 7}, .accepted = epoch},

@@ -16,12 +16,14 @@
 #include "absl/strings/strip.h"
 #include "absl/types/optional.h"
 #include "base/check.h"
+#include "base/error_reason.h"
 #include "base/random.h"
 #include "base/status_macros.h"
 #include "gossip/contact.h"
 #include "gossip/members/order.h"
 #include "node/replica/peer_messages.h"
 #include "node/replica/replica_types.h"
+#include "node/service/serial_call.h"
 #include "node/store/scope.h"
 #include "storage/engine.h"
 
@@ -61,6 +63,29 @@ void LeaveOutEpochs(PeerResponse& response) {
   if (exchanged != nullptr && exchanged->standing.has_value())
     exchanged->standing->membership.reset();
 }
+
+class InstantHost final : public Host {
+ public:
+  InstantHost(ReplicaCluster* cluster, size_t index) : cluster_(*cluster), index_(index) {}
+
+  absl::Time Now() override { return cluster_.NowOf(index_); }
+  void RunWhenDurable(storage::Lsn, Then then) override {
+    then(cluster_.at(index_).engine().Flush(storage::Engine::FlushMode::kSync).status());
+  }
+  void RunOnReader(Then then) override { then(absl::OkStatus()); }
+  void CallPeer(PeerCall call,
+                absl::AnyInvocable<void(absl::StatusOr<PeerResponse>)> on_reply) override {
+    on_reply(
+        cluster_.Answer(index_, ReplicaCluster::IndexOf(call.endpoint), call.request, call.scope));
+  }
+  void OnWritten(absl::Span<const storage::Mutation>, storage::Atomicity,
+                 const storage::WriteResult&) override {}
+  void WakeProtocol() override {}
+
+ private:
+  ReplicaCluster& cluster_;
+  const size_t index_;
+};
 
 }  // namespace
 
@@ -124,6 +149,9 @@ void ReplicaCluster::StartWith(size_t index, absl::FunctionRef<void(ReplicaOptio
   auto replica = Replica::Open(node.disk.get(), kDirectory, options, node.rng.get());
   SLIP_CHECK_OK(replica.status());
   node.replica = *std::move(replica);
+  node.host = std::make_unique<InstantHost>(this, index);
+  node.service =
+      std::make_unique<Service>(Service{.replica = node.replica.get(), .host = node.host.get()});
   node.replica->NoteListening(absl::StrCat("node", index));
 }
 
@@ -225,6 +253,10 @@ void ReplicaCluster::Step() {
       Deliver(std::move(sent));
       has_more = true;
     }
+    for (const auto& reply : std::exchange(replies_, {})) {
+      reply();
+      has_more = true;
+    }
   }
 }
 
@@ -251,6 +283,9 @@ void ReplicaCluster::Deliver(Sent sent) {
   if (nodes_[from].replica == nullptr) return;
   deliveries.push_back({.from = from, .to = to, .kind = sent.call.request.index()});
   SLIP_CHECK_OK(at(from).engine().Flush(storage::Engine::FlushMode::kSync).status());
+  if (std::holds_alternative<ForwardRequest>(sent.call.request)) {
+    return DeliverForward(from, to, sent.call);
+  }
   const absl::StatusOr<PeerResponse> response =
       Answer(from, to, sent.call.request, sent.call.scope);
   const WireBytes bytes{.request = request_bytes(sent.call.request),
@@ -260,13 +295,38 @@ void ReplicaCluster::Deliver(Sent sent) {
   Enqueue(from, std::move(outbox));
 }
 
+void ReplicaCluster::DeliverForward(size_t from, size_t to, const PeerCall& call) {
+  const auto reply = [this, from, call_id = call.call_id,
+                      actor = at(from).engine().actor()](absl::StatusOr<PeerResponse> response) {
+    replies_.push_back([=, this] {
+      if (!is_up(from) || at(from).engine().actor() != actor) return;
+      Outbox outbox;
+      at(from).OnReply(call_id, response, {}, NowOf(from), outbox);
+      Enqueue(from, std::move(outbox));
+    });
+  };
+  if (!Reaches(from, to)) {
+    return reply(base::WithReason(absl::UnavailableError("no connection"), kReasonNotSent));
+  }
+  if (interceptor) {
+    if (auto answer = interceptor(from, to, call.request)) return reply(*std::move(answer));
+  }
+  if (PeerResponse none = ForwardResponse(); observer) observer(from, to, call.request, none);
+  ServeForward(service(to), std::get<ForwardRequest>(call.request), at(from).caller(),
+               [this, from, to, reply](ForwardResponse response) {
+                 Reaches(from, to) ? reply(std::move(response))
+                                   : reply(absl::UnavailableError("the connection is lost"));
+               });
+}
+
+bool ReplicaCluster::Reaches(size_t from, size_t to) const {
+  return is_up(to) && (!closed_.contains({from, to}) || HasBackChannel(to, from));
+}
+
 absl::StatusOr<PeerResponse> ReplicaCluster::Answer(size_t from, size_t to,
                                                     const PeerRequest& request,
                                                     const absl::optional<Scope>& scope) {
-  if (nodes_[to].replica == nullptr ||
-      (closed_.contains({from, to}) && !HasBackChannel(to, from))) {
-    return absl::UnavailableError("no connection");
-  }
+  if (!Reaches(from, to)) return absl::UnavailableError("no connection");
   if (interceptor) {
     absl::optional<absl::StatusOr<PeerResponse>> answer = interceptor(from, to, request);
     if (answer.has_value()) return *std::move(answer);

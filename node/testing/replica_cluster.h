@@ -28,6 +28,8 @@
 #include "node/replica/peer_messages.h"
 #include "node/replica/replica.h"
 #include "node/replica/replica_types.h"
+#include "node/service/host.h"
+#include "node/service/service.h"
 #include "node/store/scope.h"
 #include "storage/entry.h"
 #include "storage/io/memory_file_system.h"
@@ -47,6 +49,8 @@ class ReplicaCluster {
   static size_t IndexOf(absl::string_view endpoint);
 
   Replica& at(size_t index) { return *nodes_[index].replica; }
+  // For the calls of clients. Its disk takes no time.
+  const Service& service(size_t index) const { return *nodes_[index].service; }
   bool is_up(size_t index) const { return nodes_[index].replica != nullptr; }
   storage::MemoryFileSystem& disk(size_t index) { return *nodes_[index].disk; }
   absl::Time now() const { return now_; }
@@ -103,7 +107,8 @@ class ReplicaCluster {
   using Interceptor = std::function<absl::optional<absl::StatusOr<PeerResponse>>(
       size_t from, size_t to, const PeerRequest& request)>;
   Interceptor interceptor;
-  // Sees each answer that a replica gives, and may change it.
+  // Sees each answer that a replica gives, and may change it. It sees forwarded calls when they
+  // arrive, with an empty answer.
   std::function<void(size_t from, size_t to, const PeerRequest&, PeerResponse&)> observer;
 
   // Calls delivered up to now: {from, to, index of the request's alternative}.
@@ -125,6 +130,8 @@ class ReplicaCluster {
     std::unique_ptr<storage::MemoryFileSystem> disk;
     std::unique_ptr<base::Random> rng;
     std::unique_ptr<Replica> replica;
+    std::unique_ptr<Host> host;
+    std::unique_ptr<Service> service;
     absl::Duration clock_offset;
     bool is_old = false;
     bool has_epochs = true;
@@ -136,6 +143,8 @@ class ReplicaCluster {
   };
 
   void Deliver(Sent sent);
+  void DeliverForward(size_t from, size_t to, const PeerCall& call);
+  bool Reaches(size_t from, size_t to) const;
   bool HasBackChannel(size_t opener, size_t to) const;
   void Enqueue(size_t from, Outbox outbox);
 
@@ -144,6 +153,7 @@ class ReplicaCluster {
   std::vector<Node> nodes_;
   std::set<std::pair<size_t, size_t>> closed_;  // Links from, to.
   std::deque<Sent> under_way_;
+  std::deque<std::function<void()>> replies_;  // To forwarded calls.
 };
 
 }  // namespace slipstream::node

@@ -60,6 +60,7 @@ v1::Membership ToProto(const gossip::Membership& membership) {
   message.set_wants_no_vote(membership.wants_no_vote);
   message.set_window_end(membership.window_end);
   message.set_cannot_lead(membership.cannot_lead);
+  message.set_rejects_leader(membership.rejects_leader);
   message.mutable_wants_added()->Add(membership.wants_added.begin(), membership.wants_added.end());
   message.mutable_wants_removed()->Add(membership.wants_removed.begin(),
                                        membership.wants_removed.end());
@@ -85,7 +86,8 @@ absl::StatusOr<gossip::Membership> FromProto(const v1::Membership& message) {
       .wants_added = {message.wants_added().begin(), message.wants_added().end()},
       .wants_removed = {message.wants_removed().begin(), message.wants_removed().end()},
       .window_end = message.window_end(),
-      .cannot_lead = message.cannot_lead()};
+      .cannot_lead = message.cannot_lead(),
+      .rejects_leader = message.rejects_leader()};
   SLIP_ASSIGN_OR_RETURN(membership.floor, FloorFromProto(message.floor()));
   SLIP_ASSIGN_OR_RETURN(membership.offer, FloorFromProto(message.offer()));
   return membership;

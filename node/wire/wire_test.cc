@@ -1,6 +1,7 @@
 #include "node/wire/wire.h"
 
 #include <string>
+#include <tuple>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -122,6 +123,40 @@ TEST(WireTest, FieldsKeepTheirValues) {
   EXPECT_EQ(reconcile.subtrees[0].fingerprints, SomeChildren().fingerprints);
   EXPECT_EQ(reconcile.lists[0].prefix, SomeList().prefix);
   EXPECT_EQ(reconcile.lists[0].entries, SomeList().entries);
+}
+
+TEST(WireTest, ACommandKeepsItsFields) {
+  using Is = storage::Precondition::Kind;
+  const base::Version version{.hlc = 3, .actor = base::ActorId{4}};
+  const Command command{
+      .kind = Command::Kind::kCompare,
+      .key = "k",
+      .value = "v",
+      .ttl = absl::Nanoseconds(1),
+      .by = -2,
+      .must_exist = true,
+      .conditions = {{Is::kAbsent}, {Is::kPresent}, {Is::kVersion, version}, {Is::kValue, {}, ""}},
+      .token = {version},
+      .timeout = absl::Milliseconds(5),
+      .hop_count = 2};
+  ASSERT_OK_AND_ASSIGN(const ForwardRequest parsed, FromProto(ToProto(ForwardRequest{{command}})));
+  const auto fields_of = [](const Command& each) {
+    return std::tie(each.kind, each.key, each.value, each.ttl, each.by, each.must_exist, each.token,
+                    each.timeout, each.hop_count);
+  };
+  EXPECT_TRUE(fields_of(parsed.commands.at(0)) == fields_of(command));
+  for (size_t index = 0; index < command.conditions.size(); ++index) {
+    EXPECT_EQ(parsed.commands[0].conditions.at(index).kind, command.conditions[index].kind);
+    EXPECT_EQ(parsed.commands[0].conditions.at(index).version, command.conditions[index].version);
+  }
+  EXPECT_LE(ToProto(ForwardRequest{{command}}).ByteSizeLong(), command.MessageBytes());
+}
+
+TEST(WireTest, BoundsTheCommandsOfOneRequest) {
+  ForwardRequest request{std::vector<Command>(kForwardedCountMax)};
+  EXPECT_OK(FromProto(ToProto(request)));
+  request.commands.emplace_back();
+  EXPECT_THAT(FromProto(ToProto(request)), StatusIs(kInvalid, HasSubstr("commands")));
 }
 
 TEST(WireTest, RefusesBytesThatAreNoMessage) {

@@ -377,6 +377,15 @@ TEST_F(EpochsTest, WithoutAMajorityOnlyForceChangesTheMembers) {
   EXPECT_NE(EpochOf(0).cluster_id, cluster_id);
 }
 
+TEST_F(EpochsTest, ALoneNodeThatIsAskedToAddAMemberOfAClusterStaysAlone) {
+  const size_t lone = StartNew();
+  Rest();
+  EXPECT_THAT(Add(lone, 0), HasReason(gossip::kReasonChangeRefused));
+  EXPECT_THAT(Remove(0, {"nobody"}), HasReason(gossip::kReasonMemberUnknown));
+  Rest();
+  EXPECT_EQ(EpochOf(lone).number, 0);
+}
+
 TEST_F(EpochsTest, ForceIsNotUsedWhileThereIsAMajority) {
   const uint64_t cluster_id = EpochOf(0).cluster_id;
   cluster_.Kill(2);

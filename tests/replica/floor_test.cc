@@ -328,6 +328,38 @@ TEST_F(FloorTest, ARemovedMemberResurrectsNothingAndSetsItsUnconfirmedWritesAsid
             "{\"key\":\"unconfirmed\",\"value\":\"v\"}\n");
 }
 
+TEST_F(FloorTest, AWriteThatOnlyANonVoterHadConfirmedIsSetAside) {
+  for (int count = 0; count < 2; ++count) {
+    StartNew([](ReplicaOptions& options) {
+      options.join = "node0";
+      options.is_non_voter = true;
+    });
+    Rest();
+  }
+  PutDoomed();
+  for (const size_t edge : {3, 4}) cluster_.Isolate(edge, true);
+  cluster_.SetLink(3, 4, true);
+  cluster_.SetLink(4, 3, true);
+  cluster_.Put(3, "of the site", "v");
+  Rest();
+  ASSERT_EQ(cluster_.Get(4, "of the site"), "v");
+  ASSERT_OK(Remove(0, {"name3", "name4"}));
+  DeleteDoomedAndCollect();
+  cluster_.Kill(4);
+  cluster_.Isolate(3, false);
+  Collect();
+  ASSERT_EQ(cluster_.Get(3, "of the site"), absl::nullopt);
+  EXPECT_THAT(cluster_.disk(3).Contents("data/unconfirmed.jsonl"), HasSubstr("of the site"));
+}
+
+TEST_F(FloorTest, ThePlanOfAnAdditionTellsOfKeysThatMayBeDiscarded) {
+  PutDoomed();
+  DeleteDoomedAndCollect();
+  const size_t added = StartNew();
+  cluster_.Put(added, "its own", "v");
+  EXPECT_EQ(Add(0, added).value().endangered_key_count, 1);
+}
+
 TEST_F(FloorTest, AStaleNodeServesNoLevelAndNoWatch) {
   PutDoomed();
   std::unique_ptr<storage::MemoryFileSystem> old = cluster_.disk(2).Clone();

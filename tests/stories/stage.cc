@@ -19,9 +19,7 @@
 #include "gossip/members/epoch.h"
 #include "merkle/reconcile_message.h"
 #include "node/service/consistency.h"
-#include "node/service/host.h"
 #include "node/service/key_calls.h"
-#include "node/service/service.h"
 #include "storage/engine.h"
 #include "storage/io/memory_file_system.h"
 
@@ -39,36 +37,23 @@ std::string InWords(const gossip::Epoch& epoch) {
     const std::string name = NameOf(node::ReplicaCluster::IndexOf(seat.endpoint));
     names.push_back(seat.role == gossip::MemberRole::kVoter ? name : absl::StrCat("(", name, ")"));
   }
-  return absl::StrCat("epoch ", epoch.number, ": ", absl::StrJoin(names, " "));
+  const gossip::Seat* const leader = epoch.LeaderSeat();
+  return absl::StrCat("epoch ", epoch.number, ": ", absl::StrJoin(names, " "),
+                      leader == nullptr
+                          ? ""
+                          : ", led by " + NameOf(node::ReplicaCluster::IndexOf(leader->endpoint)));
 }
 
-// The host and the client of one call. The disk takes no time.
-class CallHost final : public node::Host, public node::Client {
+class PatientClient final : public node::Client {
  public:
-  CallHost(node::ReplicaCluster* cluster, size_t node) : cluster_(*cluster), node_(node) {}
+  explicit PatientClient(absl::Time now) : deadline_(now + kCallTimeout) {}
 
   absl::Time deadline() const override { return deadline_; }
   bool is_gone() const override { return false; }
   absl::Status Hold(size_t) override { return absl::OkStatus(); }
 
-  absl::Time Now() override { return cluster_.now(); }
-  void RunWhenDurable(storage::Lsn, node::Then then) override {
-    then(cluster_.at(node_).engine().Flush(storage::Engine::FlushMode::kSync).status());
-  }
-  void RunOnReader(node::Then then) override { then(absl::OkStatus()); }
-  void CallPeer(node::PeerCall call,
-                absl::AnyInvocable<void(absl::StatusOr<node::PeerResponse>)> on_reply) override {
-    on_reply(cluster_.Answer(node_, node::ReplicaCluster::IndexOf(call.endpoint), call.request,
-                             call.scope));
-  }
-  void OnWritten(absl::Span<const storage::Mutation>, storage::Atomicity,
-                 const storage::WriteResult&) override {}
-  void WakeProtocol() override {}
-
  private:
-  node::ReplicaCluster& cluster_;
-  const size_t node_;
-  const absl::Time deadline_ = cluster_.now() + kCallTimeout;
+  const absl::Time deadline_;
 };
 
 }  // namespace
@@ -159,9 +144,8 @@ void Stage::RunOnNode(const std::string& verb, size_t node, Words arguments) {
 void Stage::Call(const std::string& verb, size_t node, Words arguments) {
   const std::string& key = arguments.at(0);
   keys_[base::KeyIdOf(key)] = key;
-  CallHost host(&*cluster_, node);
-  const node::Service service{.replica = &cluster_->at(node), .host = &host};
-  node::Consistency consistency(&service, &host);
+  PatientClient client(cluster_->now());
+  node::Consistency consistency(&cluster_->service(node), &client);
   SLIP_CHECK_OK(consistency.SetToken(token_));
   consistency.SetLevel(gossip::LevelNamed(arguments.back()), node::Consistency::Use::kRead);
   bool is_answered = false;
@@ -254,6 +238,10 @@ void Stage::OnAnswer(size_t from, size_t to, const node::PeerRequest& request,
   } else if (const auto* choose = std::get_if<node::ChooseEpochRequest>(&request)) {
     if (choose->proposed.number == 0) return;
     what = "propose " + InWords(choose->proposed);
+  } else if (std::holds_alternative<node::ForwardRequest>(request)) {
+    what = "forward the call";
+  } else if (std::holds_alternative<node::ConfirmRequest>(request)) {
+    what = "ask for a confirmation";
   } else {
     return;
   }
