@@ -1,22 +1,29 @@
-// Watchers that take nothing for long, through gRPC.
+// Watchers through gRPC: those that take nothing for long, and those that ask for expiry.
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "base/error_reason.h"
 #include "base/testing/status_matchers.h"
 #include "gmock/gmock.h"
 #include "grpcpp/create_channel.h"
 #include "grpcpp/support/channel_arguments.h"
 #include "gtest/gtest.h"
+#include "node/rpc/grpc_status.h"
 #include "node/server.h"
 #include "node/testing/test_server.h"
 #include "slipstream/v1/kv.pb.h"
 
 namespace slipstream::node {
 namespace {
+
+using testing::ElementsAre;
+using testing::UnorderedElementsAre;
 
 constexpr size_t kKeyCount = 8;
 // A response holds one.
@@ -69,6 +76,90 @@ TEST_F(ServerWatchTest, AStalledWatcherStaysWhileThereIsRoom) {
 
 TEST_F(ServerWatchTest, AStalledWatcherIsCutOffWhenHalfOfTheRoomIsTaken) {
   EXPECT_LT(CountAfterStall(/*watch_bytes_max=*/3 * kValueBytes / 2), kKeyCount);
+}
+
+// Signs of life are so rare that only the timer can bring an expiry.
+class ServerExpiryTest : public testing::Test {
+ protected:
+  // One call of Watch.
+  struct Call {
+    Call(TestServer& node, const v1::WatchRequest& request) {
+      SetTestDeadline(context);
+      reader = node.kv().Watch(&context, request);
+    }
+    ~Call() { context.TryCancel(); }
+
+    // Returns the next events, as "key", "key deleted" or "key deleted expired".
+    std::vector<std::string> ReadEvents() {
+      std::vector<std::string> events;
+      while (events.empty() && reader->Read(&response)) {
+        for (const v1::WatchResponse::Event& event : response.events()) {
+          events.push_back(absl::StrCat(event.key(), event.deleted() ? " deleted" : "",
+                                        event.expired() ? " expired" : ""));
+        }
+      }
+      return events;
+    }
+
+    grpc::ClientContext context;
+    std::unique_ptr<grpc::ClientReader<v1::WatchResponse>> reader;
+    v1::WatchResponse response;
+  };
+
+  static ServerOptions Options() {
+    ServerOptions options = TestServer::DefaultOptions();
+    options.watch_progress_interval = 2 * kTestTimeout;
+    options.watch_bytes_max = 128 << 10;
+    return options;
+  }
+
+  static v1::WatchRequest Asking(const std::string& token = "") {
+    v1::WatchRequest request;
+    request.set_expiry(true);
+    request.set_token(token);
+    return request;
+  }
+
+  void Put(const std::string& key, int64_t ttl_seconds) {
+    v1::PutRequest request;
+    request.set_key(key);
+    request.mutable_ttl()->set_seconds(ttl_seconds);
+    ASSERT_OK(TestServer::Call(node_.kv(), &v1::KvService::Stub::Put, request));
+  }
+
+  TestServer node_{Options()};
+};
+
+TEST_F(ServerExpiryTest, OnlyWhoAsksHearsOfExpiry) {
+  Call asking(node_, Asking());
+  Call plain(node_, {});
+  ASSERT_TRUE(asking.reader->Read(&asking.response));
+  ASSERT_TRUE(plain.reader->Read(&plain.response));
+  EXPECT_TRUE(asking.response.expiry());
+  EXPECT_FALSE(plain.response.expiry());
+  const std::string token = asking.response.token();
+  Put("late", 3600);
+  EXPECT_THAT(asking.ReadEvents(), ElementsAre("late"));
+  EXPECT_THAT(plain.ReadEvents(), ElementsAre("late"));
+  Put("soon", 1);
+  EXPECT_EQ(plain.ReadEvents().size(), 1);
+  // On a slow machine it has expired before it is sent.
+  std::vector<std::string> events = asking.ReadEvents();
+  if (events == std::vector<std::string>{"soon"}) events = asking.ReadEvents();
+  EXPECT_THAT(events, ElementsAre("soon deleted expired"));
+  ASSERT_OK(node_.Delete("late"));
+  EXPECT_THAT(asking.ReadEvents(), ElementsAre("late deleted"));
+  EXPECT_THAT(plain.ReadEvents(), ElementsAre("late deleted"));
+  EXPECT_THAT(Call(node_, Asking(token)).ReadEvents(),
+              UnorderedElementsAre("late deleted", "soon deleted expired"));
+}
+
+TEST_F(ServerExpiryTest, KeysThatWouldTakeHalfOfTheRoomEndTheWatch) {
+  for (int index = 0; index < 20; ++index) Put(absl::StrCat(index, std::string(4000, 'k')), 3600);
+  Call call(node_, Asking());
+  ASSERT_FALSE(call.reader->Read(&call.response));
+  EXPECT_EQ(base::ReasonOf(FromGrpcStatus(call.reader->Finish(), call.context)),
+            base::kReasonTooBusy);
 }
 
 }  // namespace

@@ -1,21 +1,29 @@
 #include "node/rpc/watch_stream.h"
 
 #include <atomic>
+#include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <utility>
 
 #include "absl/base/thread_annotations.h"
+#include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
+#include "absl/time/time.h"
 #include "absl/types/optional.h"
 #include "base/check.h"
+#include "base/error_reason.h"
 #include "base/status_macros.h"
 #include "gossip/marks/majority_view.h"
+#include "grpcpp/alarm.h"
 #include "node/rpc/grpc_consistency.h"
+#include "node/rpc/grpc_deadline.h"
 #include "node/rpc/list_request.h"
 #include "node/service/method.h"
 #include "node/service/operation.h"
+#include "node/store/expiry_watch.h"
 #include "node/store/replica_store.h"
 #include "node/store/watcher.h"
 #include "node/threads/call_gate.h"
@@ -28,6 +36,9 @@
 namespace slipstream::node {
 namespace {
 
+// Room for the keys whose expiry a watcher waits for is taken in such steps.
+constexpr size_t kExpiryStepBytes = 4 << 10;
+
 absl::StatusOr<storage::ListRange> WatchedRangeOf(const v1::WatchRequest& request,
                                                   const storage::Limits& limits) {
   if (!request.has_key()) return ListRangeOf(request.range(), limits);
@@ -35,14 +46,16 @@ absl::StatusOr<storage::ListRange> WatchedRangeOf(const v1::WatchRequest& reques
   return storage::ListRange{.first = request.key(), .end = request.key() + '\0'};
 }
 
-v1::WatchResponse ResponseOf(const WatchPage& page, absl::Time now) {
+v1::WatchResponse ResponseOf(const WatchPage& page, absl::Time now, bool tells_expiry) {
   v1::WatchResponse response;
+  response.set_expiry(tells_expiry);
   for (const auto& record : page.records) {
     v1::WatchResponse::Event& event = *response.add_events();
     event.set_key(record->key);
     *event.mutable_version() = ToProto(record->version);
     event.set_expires_at_ms(record->expires_at_ms);
     event.set_deleted(storage::IsHidden(*record, now));
+    event.set_expired(tells_expiry && event.deleted() && !record->tombstone);
     if (!event.deleted()) event.set_value(record->value);
   }
   if (page.token.has_value()) response.set_token(ToString(*page.token));
@@ -54,6 +67,47 @@ v1::WatchResponse ResponseOf(const WatchPage& page, absl::Time now) {
   response.set_member_count(static_cast<uint32_t>(page.view->member_count));
   return response;
 }
+
+// Calls `ring` from a thread of gRPC, but never after the timer's destruction. Thread-compatible.
+class Timer {
+ public:
+  explicit Timer(absl::AnyInvocable<void()> ring) {
+    absl::MutexLock lock(&state_->mutex);
+    state_->ring = std::move(ring);
+  }
+  ~Timer() {
+    absl::MutexLock lock(&state_->mutex);
+    state_->ring = nullptr;
+  }
+
+  // It rings after `delay`, or earlier.
+  void RingWithin(absl::Duration delay) {
+    const absl::Duration due = SteadyNow() + delay;
+    {
+      absl::MutexLock lock(&state_->mutex);
+      if (state_->due <= due) return;
+      state_->due = due;
+    }
+    alarm_.emplace();  // Cancels the last one.
+    alarm_->Set(DeadlineAfter(delay), [state = state_](bool has_rung) {
+      if (!has_rung) return;
+      absl::MutexLock lock(&state->mutex);
+      state->due = absl::InfiniteDuration();
+      if (state->ring != nullptr) state->ring();
+    });
+  }
+
+ private:
+  struct State {
+    absl::Mutex mutex;  // Held during a ring, so that destruction waits for it.
+    absl::AnyInvocable<void()> ring ABSL_GUARDED_BY(mutex);
+    absl::Duration due ABSL_GUARDED_BY(mutex) = absl::InfiniteDuration();  // By the steady clock.
+  };
+
+  // Shared, as gRPC may call back after the timer is gone.
+  const std::shared_ptr<State> state_ = std::make_shared<State>();
+  absl::optional<grpc::Alarm> alarm_;
+};
 
 // One stream. Thread-safe. It works in turns: a worker makes a response, which waits to be durable
 // and is written. Only whoever has the turn touches what the lock does not guard, or ends the call.
@@ -108,7 +162,9 @@ class WatchStream final : public grpc::ServerWriteReactor<v1::WatchResponse>,
   void OnDone() override {
     serving_.streams->Remove(this);
     serving_.watchers->Remove(this);
-    watcher_.reset();  // Until then the feed may wake the stream.
+    // Until then these may wake the stream.
+    watcher_.reset();
+    timer_.reset();
     delete this;
   }
 
@@ -123,11 +179,17 @@ class WatchStream final : public grpc::ServerWriteReactor<v1::WatchResponse>,
     WatchOptions options{.gives_present = request.present()};
     SLIP_ASSIGN_OR_RETURN(options.range,
                           WatchedRangeOf(request, serving_.replica->options().storage.limits));
+    if (request.expiry()) {
+      options.expiry = ExpiryOptions{.grace = serving_.replica->options().expired_grace,
+                                     .clock_skew_max = serving_.replica->options().clock_skew_max};
+      timer_.emplace([this] { Wake(); });
+    }
     if (request.token().empty()) return options;
     options.token = consistency_.given();
+    SLIP_RETURN_IF_ERROR(consistency_.SetToken(ToString(WritesOf(*options.token))));
     ReplicaStore& store = serving_.replica->store();
     const absl::Status age =
-        options.gives_present ? absl::OkStatus() : CheckAge(store, *options.token);
+        options.gives_present ? absl::OkStatus() : CheckAge(store, options, WallNow());
     options.starts_over =
         IsOfStartOver(*options.token) ||
         (request.may_start_over() && (!age.ok() || IsOutOfReach(store, *options.token)));
@@ -148,7 +210,7 @@ class WatchStream final : public grpc::ServerWriteReactor<v1::WatchResponse>,
   void EndTurn() ABSL_LOCKS_EXCLUDED(mutex_) {
     {
       absl::MutexLock lock(&mutex_);
-      has_turn_ = std::exchange(is_woken_, false) || !is_current_;
+      has_turn_ = std::exchange(is_woken_, false) || has_more_;
       if (!has_turn_) return;
     }
     Submit();
@@ -165,19 +227,46 @@ class WatchStream final : public grpc::ServerWriteReactor<v1::WatchResponse>,
     if (is_cancelled_) return absl::CancelledError("the client is gone");
     if (serving_.watcher_gate->draining()) return DrainingError();
     SLIP_RETURN_IF_ERROR(serving_.callers->Check(*context_, TraitsOf(Method::kWatch).access));
-    SLIP_ASSIGN_OR_RETURN(const WatchPage page, watcher_->Next(WallNow()));
-    is_current_ = page.is_current;
+    const absl::Time now = WallNow();
+    SLIP_ASSIGN_OR_RETURN(const WatchPage page, watcher_->Next(now));
+    SLIP_RETURN_IF_ERROR(HoldExpiryBytes());
+    has_more_ = !page.is_current || page.next_turn <= now;
+    if (!has_more_ && page.next_turn != absl::InfiniteFuture()) {
+      timer_->RingWithin(page.next_turn - WallNow());
+    }
     if (!owes_response_.exchange(false) && !page.has_news) {
       EndTurn();
       return absl::OkStatus();
     }
-    response_ = ResponseOf(page, WallNow());
+    response_ = ResponseOf(page, now, /*tells_expiry=*/timer_.has_value());
     sent_at_ns_ = absl::ToInt64Nanoseconds(SteadyNow());
     response_bytes_ = response_.ByteSizeLong();
     SLIP_RETURN_IF_ERROR(ticket_.AddBytes(response_bytes_));
     serving_.commits->RunWhenDurable(page.lsn, [this](const absl::Status& durable) {
       durable.ok() ? StartWrite(&response_) : FinishWith(durable);
     });
+    return absl::OkStatus();
+  }
+
+  // Such bytes may take half of the gate's, so that they leave room for responses. A watcher whose
+  // keys come and go keeps its room.
+  absl::Status HoldExpiryBytes() {
+    const size_t needed =
+        (watcher_->expiry_bytes() + kExpiryStepBytes - 1) / kExpiryStepBytes * kExpiryStepBytes;
+    if (needed > expiry_bytes_) {
+      const CallGate& gate = *serving_.watcher_gate;
+      if (gate.byte_count() + (needed - expiry_bytes_) > gate.bytes_max() / 2) {
+        return base::WithReason(
+            absl::ResourceExhaustedError("the watches of this node have no room for more keys that "
+                                         "expire; use another node, or watch fewer keys"),
+            base::kReasonTooBusy);
+      }
+      SLIP_RETURN_IF_ERROR(ticket_.AddBytes(needed - expiry_bytes_));
+      expiry_bytes_ = needed;
+    } else if (needed < expiry_bytes_ / 2) {
+      ticket_.RemoveBytes(expiry_bytes_ - needed);
+      expiry_bytes_ = needed;
+    }
     return absl::OkStatus();
   }
 
@@ -193,7 +282,9 @@ class WatchStream final : public grpc::ServerWriteReactor<v1::WatchResponse>,
   CallGate::Ticket ticket_;
   absl::optional<Watcher> watcher_;
   v1::WatchResponse response_;
-  bool is_current_ = false;
+  bool has_more_ = true;         // The next turn is due at once.
+  absl::optional<Timer> timer_;  // Only if the watch tells of expiry.
+  size_t expiry_bytes_ = 0;      // Of those that `ticket_` holds.
 
   std::atomic<size_t> response_bytes_ = 0;  // Of the one that the client has yet to take.
   std::atomic<bool> is_cancelled_ = false;

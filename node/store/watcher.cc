@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <utility>
 
@@ -26,6 +27,19 @@ constexpr size_t kPageBytesMax = 1 << 20;
 // names it.
 constexpr base::Version kStartOver{.hlc = 1, .actor = base::ActorId{0}};
 
+// Any greater mark of that actor is the time of ExpiryWatch::Told, in Unix milliseconds. So a node
+// that cannot tell of expiry refuses such a token too.
+absl::optional<absl::Time> TimeOf(const gossip::Token& token) {
+  const uint64_t ms = std::min<uint64_t>(token.Of(kStartOver.actor), INT64_MAX);
+  if (ms <= kStartOver.hlc) return absl::nullopt;
+  return absl::FromUnixMillis(static_cast<int64_t>(ms));
+}
+
+base::Version MarkOf(absl::Time told) {
+  return {.hlc = std::max(static_cast<uint64_t>(absl::ToUnixMillis(told)), kStartOver.hlc + 1),
+          .actor = kStartOver.actor};
+}
+
 // Returns the part of `token` that a node covers if it covers `heads`.
 gossip::Token Within(const gossip::Token& token, const gossip::Token& heads,
                      const gossip::Ledger& ledger) {
@@ -39,7 +53,14 @@ gossip::Token Within(const gossip::Token& token, const gossip::Token& heads,
 
 }  // namespace
 
-bool IsOfStartOver(const gossip::Token& token) { return token.Of(kStartOver.actor) != 0; }
+bool IsOfStartOver(const gossip::Token& token) {
+  return token.Of(kStartOver.actor) == kStartOver.hlc;
+}
+
+gossip::Token WritesOf(gossip::Token token) {
+  if (TimeOf(token).has_value()) token.RemoveThrough({UINT64_MAX, kStartOver.actor});
+  return token;
+}
 
 absl::Status CheckAge(ReplicaStore& store, const gossip::Token& token) {
   if (store.ledger().Expand(token).Covers(store.floors().floor().deletes)) return absl::OkStatus();
@@ -49,11 +70,19 @@ absl::Status CheckAge(ReplicaStore& store, const gossip::Token& token) {
       gossip::kReasonTokenTooOld);
 }
 
+absl::Status CheckAge(ReplicaStore& store, const WatchOptions& options, absl::Time now) {
+  SLIP_RETURN_IF_ERROR(CheckAge(store, WritesOf(options.token.value())));
+  const absl::optional<absl::Time> told = TimeOf(*options.token);
+  if (!options.expiry.has_value() || !told.has_value()) return absl::OkStatus();
+  return CheckExpiryAge(store, *options.expiry, *told, now);
+}
+
 bool IsOutOfReach(ReplicaStore& store, const gossip::Token& token) {
-  if (store.ledger().Covers(token)) return false;
+  const gossip::Token writes = WritesOf(token);
+  if (store.ledger().Covers(writes)) return false;
   const std::shared_ptr<const gossip::MajorityView> view = store.feed().view();
   return std::none_of(view->marks.begin(), view->marks.end(), [&](const gossip::Token& marks) {
-    return store.ledger().Implies(marks, token);
+    return store.ledger().Implies(marks, writes);
   });
 }
 
@@ -63,6 +92,20 @@ Watcher::Watcher(ReplicaStore* store, WatchOptions options, absl::AnyInvocable<v
       id_(store_.feed().Subscribe(range_, std::move(wake))),
       goal_(store_.ledger().Covered()) {
   const gossip::Ledger& ledger = store_.ledger();
+  if (options.expiry.has_value()) {
+    expiry_ = std::make_unique<ExpiryWatch>(store, range_, *options.expiry);
+  }
+  if (expiry_ != nullptr && !options.starts_over && !options.gives_present) {
+    if (!options.token.has_value()) {
+      expiry_look_back_ = absl::ZeroDuration();
+    } else if (const absl::optional<absl::Time> told = TimeOf(*options.token)) {
+      expiry_->BeginAfter(*told);
+    } else {
+      // The other half of the grace is left for the search.
+      expiry_look_back_ = options.expiry->grace / 2;
+    }
+  }
+  if (options.token.has_value()) options.token = WritesOf(*std::move(options.token));
   if (options.starts_over) {
     owes_start_over_ = true;
     present_.emplace(store, ListOptions{.range = range_});
@@ -90,6 +133,8 @@ absl::StatusOr<WatchPage> Watcher::Next(absl::Time now) {
   // Asked before the feed is read: what was healed by now is in it.
   const bool is_healed = may_lack_key_ && !reads_store && store_.CheckUndamaged().ok();
   if (reads_store && !store_.CheckUndamaged().ok()) may_lack_key_ = true;
+  if (expiry_ != nullptr) SLIP_RETURN_IF_ERROR(PrepareExpiry(reads_store, now));
+  const bool may_skip = may_be_stale_;
   if (present_.has_value()) {
     SLIP_RETURN_IF_ERROR(ReadPresent(now, page));
   } else if (catch_up_.has_value()) {
@@ -103,6 +148,7 @@ absl::StatusOr<WatchPage> Watcher::Next(absl::Time now) {
   for (const auto& record : page.records) unnamed_.Add(record->version);
   const bool names_more = Tell(*page.view);
   page.token = told_;
+  if (expiry_ != nullptr) AddExpiry(page.is_current && !may_skip, now, page);
   const bool is_cut_off = gossip::IsCutOff(*page.view);
   page.has_news = !page.records.empty() || page.fell_behind || page.starts_over || names_more ||
                   page.is_current != was_current_ || is_cut_off != was_cut_off_;
@@ -110,6 +156,25 @@ absl::StatusOr<WatchPage> Watcher::Next(absl::Time now) {
   was_cut_off_ = is_cut_off;
   page.lsn = store_.ExposedLsn();
   return page;
+}
+
+absl::Status Watcher::PrepareExpiry(bool reads_store, absl::Time now) {
+  if (const auto look_back = std::exchange(expiry_look_back_, absl::nullopt)) {
+    expiry_->BeginAfter(now - *look_back);
+  }
+  SLIP_RETURN_IF_ERROR(expiry_->ReadClock(now));
+  return reads_store ? absl::OkStatus() : expiry_->Search(now);
+}
+
+void Watcher::AddExpiry(bool has_whole_feed, absl::Time now, WatchPage& page) {
+  expiry_->NoteShown(page.records, now);
+  // Else the client may be yet to hear that a key was renewed.
+  if (has_whole_feed) expiry_->AddDue(now, page.records);
+  page.is_current = page.is_current && expiry_->IsCurrent(now);
+  page.next_turn = expiry_->NextTurn();
+  if (page.token.has_value() && !IsOfStartOver(*page.token)) {
+    page.token->Add(MarkOf(expiry_->Told(now)));
+  }
 }
 
 bool Watcher::Tell(const gossip::MajorityView& view) {

@@ -4,6 +4,7 @@
 #ifndef SLIPSTREAM_NODE_STORE_WATCHER_H_
 #define SLIPSTREAM_NODE_STORE_WATCHER_H_
 
+#include <cstddef>
 #include <memory>
 #include <vector>
 
@@ -15,6 +16,7 @@
 #include "base/key_id.h"
 #include "gossip/marks/majority_view.h"
 #include "gossip/marks/token.h"
+#include "node/store/expiry_watch.h"
 #include "node/store/feed.h"
 #include "node/store/replica_list.h"
 #include "node/store/replica_store.h"
@@ -31,17 +33,24 @@ struct WatchOptions {
   // Begins with all live keys, and the deletes that `token` does not cover. Unless this is set, the
   // node must cover the token.
   bool starts_over = false;
+  absl::optional<ExpiryOptions> expiry;  // With these, it also tells when keys expire.
 };
 
 // Returns whether `token` was given while a watch started over: the next one must do so again.
 bool IsOfStartOver(const gossip::Token& token);
+// Returns the writes that `token` names: without its time, if its watch told of expiry.
+gossip::Token WritesOf(gossip::Token token);
 // FAILED_PRECONDITION (TOKEN_TOO_OLD) if a delete that `token` does not cover has been collected.
 absl::Status CheckAge(ReplicaStore& store, const gossip::Token& token);
+// The same for the token of `options`, which has one; with `expiry` also as CheckExpiryAge.
+absl::Status CheckAge(ReplicaStore& store, const WatchOptions& options, absl::Time now);
 // Returns whether neither `store` nor a peer that it reaches covers `token`.
 bool IsOutOfReach(ReplicaStore& store, const gossip::Token& token);
 
 struct WatchPage {
-  Feed::Records records;  // The versions of one key never fall, over all pages.
+  // The versions of one key never fall, over all pages. What is hidden at the time that Next was
+  // given is gone; the record of an expiry may lack its value.
+  Feed::Records records;
   // A watch that begins with this misses nothing. Beyond what the watch began with, it names only
   // writes that were handed out or that a majority has, so that it outlasts this node. None until
   // the present state of `gives_present` is complete.
@@ -52,6 +61,8 @@ struct WatchPage {
   std::shared_ptr<const gossip::MajorityView> view;
   bool has_news = false;  // Else the client needs it only as a sign of life.
   storage::Lsn lsn = 0;   // It may leave when this is durable.
+  // The watcher needs a turn then, though nothing wakes it. May be past.
+  absl::Time next_turn = absl::InfiniteFuture();
 };
 
 // Not thread-safe.
@@ -64,9 +75,12 @@ class Watcher {
   Watcher& operator=(const Watcher&) = delete;
 
   // A bounded step; the page may be empty. Errors as ReplicaList::Next, CheckAge and StaleError.
-  // A key in quarantine is
-  // passed by, and comes when it is healed: the token stands still until then.
+  // A key in quarantine is passed by, and comes when it is healed: the token stands still until
+  // then.
   absl::StatusOr<WatchPage> Next(absl::Time now);
+
+  // What it keeps in order to tell of expiry.
+  size_t expiry_bytes() const { return expiry_ == nullptr ? 0 : expiry_->memory_bytes(); }
 
  private:
   // A catch-up that is under way.
@@ -80,6 +94,10 @@ class Watcher {
   absl::Status ReadPresent(absl::Time now, WatchPage& page);
   absl::Status ReadMissed(absl::Time now, WatchPage& page);
   void ReadFeed(WatchPage& page);
+  // Reads the clock for `expiry_`, and lets it search if this turn reads the feed.
+  absl::Status PrepareExpiry(bool reads_store, absl::Time now);
+  // Adds to `page`, which is complete otherwise, what `expiry_` has to tell.
+  void AddExpiry(bool has_whole_feed, absl::Time now, WatchPage& page);
   // The present state or a catch-up is complete.
   void EndReading();
   // Brings `told_` up to `handed_`. Returns whether it names a record of `unnamed_` anew.
@@ -97,6 +115,9 @@ class Watcher {
   absl::optional<ReplicaList> present_;
   absl::optional<CatchUp> catch_up_;
   bool may_be_stale_ = false;  // The feed may have older records than were read from the store.
+  std::unique_ptr<ExpiryWatch> expiry_;  // Null unless it was asked for.
+  // If no token has said from when on to tell of expiry: so long before the first turn.
+  absl::optional<absl::Duration> expiry_look_back_;
   // What the client has been told.
   bool owes_start_over_ = false;
   bool was_current_ = false;
