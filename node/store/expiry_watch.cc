@@ -96,9 +96,10 @@ absl::Status ExpiryWatch::Search(absl::Time now) {
   SLIP_ASSIGN_OR_RETURN(const ListPage page, pass_->list.Next({}, told));
   // After the look, as the floor may have risen during it.
   SLIP_RETURN_IF_ERROR(CheckExpiryAge(store_, options_, told, now));
-  if (!store_.CheckUndamaged().ok()) doubted_ms_ = std::min(doubted_ms_, sought_ms_);
   for (const ListItem& item : page.items) schedule_.Set(item.key, item.version, item.expires_at_ms);
   if (!page.is_last) return absl::OkStatus();
+  // Asked once, as it may wait. A key that was healed during the pass is in the feed.
+  if (!store_.CheckUndamaged().ok()) doubted_ms_ = std::min(doubted_ms_, sought_ms_);
   pass_duration_ = std::max(now - pass_->began_at, absl::ZeroDuration());
   pass_.reset();
   sought_ms_ = kNever;
