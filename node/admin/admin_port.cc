@@ -52,6 +52,9 @@ AdminPort::AdminPort(Endpoint endpoint, const TransportSecurity* security)
                .about = "what that page shows",
                .handle = [this](const HttpRequest&) { return page_.AnswerState(); }});
   router_.Mention({.method = "GET", .path = "/v1/kv/KEY", .about = "a value; also PUT and DELETE"});
+  router_.Mention({.method = "POST", .path = "/v1/increment/KEY", .about = "adds to a number"});
+  router_.Mention({.method = "POST", .path = "/v1/touch/KEY", .about = "sets a new time to live"});
+  router_.Mention({.method = "GET", .path = "/v1/list/PREFIX", .about = "keys, a page at a time"});
   router_.Mention({.method = "POST",
                    .path = "/slipstream.v1.KvService/Get",
                    .about = "a method in JSON; also the others, and those of AdminService"});

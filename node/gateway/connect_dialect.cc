@@ -55,7 +55,8 @@ absl::StatusOr<const MethodDescriptor*> MethodAt(absl::string_view path) {
     if (name == absl::StripPrefix(path, kPrefix)) {
       if (is_unary) return method;
       return absl::UnimplementedError(
-          absl::StrCat(name, " is a stream: it needs gRPC, at the address of --listen"));
+          absl::StrCat(name, " is a stream: it needs gRPC, at the address of --listen",
+                       method->name() == "List" ? "; GET /v1/list/PREFIX gives its pages" : ""));
     }
     if (is_unary) unary.push_back(name);
   }

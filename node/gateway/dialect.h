@@ -1,4 +1,4 @@
-// Dialect: one way to say a unary gRPC call in HTTP. A dialect only translates; the gateway makes
+// Dialect: one way to say a gRPC call in HTTP. A dialect only translates; the gateway makes
 // the call, and the services decide on it. Both dialects for users: docs/http.md.
 #ifndef SLIPSTREAM_NODE_GATEWAY_DIALECT_H_
 #define SLIPSTREAM_NODE_GATEWAY_DIALECT_H_
@@ -16,6 +16,7 @@
 
 namespace slipstream::node {
 
+// Of a unary method, or of KvService.List: its first responses are joined into one.
 struct GrpcCall {
   const google::protobuf::MethodDescriptor* method = nullptr;
   std::unique_ptr<google::protobuf::Message> request;

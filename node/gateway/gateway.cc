@@ -1,5 +1,7 @@
 #include "node/gateway/gateway.h"
 
+#include <cstddef>
+#include <memory>
 #include <string>
 #include <utility>
 
@@ -7,6 +9,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "absl/types/optional.h"
 #include "base/check.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
@@ -24,11 +27,17 @@
 #include "node/rpc/grpc_status.h"
 #include "node/service/call_traces.h"
 #include "node/tls/identity.h"
+#include "slipstream/v1/kv.grpc.pb.h"
+#include "slipstream/v1/kv.pb.h"
 
 namespace slipstream::node {
 namespace {
 
+using google::protobuf::DynamicCastToGenerated;
 using google::protobuf::Message;
+
+// A page of a list ends with the response that brings it to so many bytes.
+constexpr size_t kListPageBytes = 1 << 20;
 
 const Dialect* DialectOf(const HttpRequest& request) {
   static const KeyDialect kKeys;
@@ -63,6 +72,26 @@ HttpResponse ErrorIn(const Dialect& dialect, const absl::Status& error) {
   if (!reason.empty()) response.headers["Slipstream-Reason"] = reason;
   if (reason == base::kReasonTooBusy) response.headers["Retry-After"] = "1";
   return response;
+}
+
+// Joins responses of `reader` into `page`, until the list ends or the page is full.
+grpc::Status ReadPage(grpc::ClientReader<v1::ListResponse>& reader, grpc::ClientContext& context,
+                      v1::ListResponse& page) {
+  size_t bytes = 0;
+  v1::ListResponse part;
+  while (bytes < kListPageBytes && reader.Read(&part)) {
+    // Responses without items have page tokens, which do not add up.
+    if (!part.items().empty()) bytes += part.ByteSizeLong();
+    for (v1::ScanResponse::Item& item : *part.mutable_items()) *page.add_items() = std::move(item);
+    page.set_next_page_token(part.next_page_token());
+    page.set_token(part.token());
+  }
+  if (bytes < kListPageBytes) return reader.Finish();
+  // The page is whole, however the rest of the call ends.
+  context.TryCancel();
+  while (reader.Read(&part)) continue;
+  reader.Finish();
+  return grpc::Status::OK;
 }
 
 }  // namespace
@@ -115,18 +144,28 @@ absl::StatusOr<HttpResponse> Gateway::Forward(const Dialect& dialect, const Http
       absl::StrCat("/", call.method->service()->full_name(), "/", call.method->name());
   const std::unique_ptr<Message> response = NewMessage(call.method->output_type());
   grpc::Status status;
+  std::unique_ptr<grpc::ClientReader<v1::ListResponse>> list_reader;
   {
     absl::ReaderMutexLock lock(&mutex_);
     SLIP_RETURN_IF_ERROR(attached_);
-    // It lives in the memory of the call, as long as `context`.
-    const auto reader = grpc::TemplatedGenericStub<Message, Message>(channel_).PrepareUnaryCall(
-        &context, path, *call.request, &queue);
-    reader->StartCall();
-    reader->Finish(response.get(), &status, /*tag=*/nullptr);
+    if (const auto* list = DynamicCastToGenerated<v1::ListRequest>(call.request.get())) {
+      list_reader = v1::KvService::Stub(channel_).List(&context, *list);
+    } else {
+      // It lives in the memory of the call, as long as `context`.
+      const auto reader = grpc::TemplatedGenericStub<Message, Message>(channel_).PrepareUnaryCall(
+          &context, path, *call.request, &queue);
+      reader->StartCall();
+      reader->Finish(response.get(), &status, /*tag=*/nullptr);
+    }
   }
-  void* tag = nullptr;
-  bool ok = false;
-  SLIP_CHECK(queue.Next(&tag, &ok));
+  if (list_reader != nullptr) {
+    status =
+        ReadPage(*list_reader, context, *DynamicCastToGenerated<v1::ListResponse>(response.get()));
+  } else {
+    void* tag = nullptr;
+    bool ok = false;
+    SLIP_CHECK(queue.Next(&tag, &ok));
+  }
   if (status.ok()) return dialect.ToAnswer(request, *response);
   HttpResponse error = ErrorIn(dialect, FromGrpcStatus(status, context));
   for (const auto& [name, value] : context.GetServerTrailingMetadata()) {

@@ -1,28 +1,24 @@
 #include "node/gateway/key_dialect.h"
 
 #include <algorithm>
-#include <cstddef>
-#include <map>
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
-#include "base/arguments.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
 #include "base/version.h"
-#include "gossip/marks/level.h"
-#include "gossip/marks/token.h"
+#include "node/gateway/key_query.h"
+#include "node/gateway/list_json.h"
 #include "node/http/entity_tags.h"
-#include "node/rpc/grpc_consistency.h"
+#include "node/service/command_run.h"
 #include "node/wire/wire_values.h"
 #include "slipstream/v1/kv.pb.h"
 
@@ -31,80 +27,42 @@ namespace {
 
 using google::protobuf::DynamicCastToGenerated;
 
-constexpr absl::string_view kPrefix = "/v1/kv/";
+// What a path begins with. The rest of it is a key, or a prefix of keys.
+constexpr absl::string_view kValuePath = "/v1/kv/";
+constexpr absl::string_view kIncrementPath = "/v1/increment/";
+constexpr absl::string_view kTouchPath = "/v1/touch/";
+constexpr absl::string_view kListPath = "/v1/list/";
 
-absl::StatusOr<std::string> PercentDecode(absl::string_view text) {
-  std::string bytes;
-  for (size_t i = 0; i < text.size(); ++i) {
-    if (text[i] != '%') {
-      bytes += text[i];
-      continue;
-    }
-    const absl::string_view digits = text.substr(i + 1, 2);
-    if (digits.size() != 2 || !absl::ascii_isxdigit(digits[0]) ||
-        !absl::ascii_isxdigit(digits[1])) {
-      return InvalidRequest("a % in a key needs two hexadecimal digits; the sign itself is %25");
-    }
-    bytes += absl::HexStringToBytes(digits);
-    i += digits.size();
+constexpr absl::string_view kLevelForm = "level=LEVEL";
+constexpr absl::string_view kTokenForm = "token=TOKEN";
+constexpr absl::string_view kTtlForm = "ttl=DURATION";
+
+// Returns which of those paths `request` has; empty if none.
+absl::string_view RouteOf(const HttpRequest& request) {
+  for (const absl::string_view route : {kValuePath, kIncrementPath, kTouchPath, kListPath}) {
+    if (absl::StartsWith(request.path, route)) return route;
   }
-  return bytes;
+  return "";
 }
 
-// What a request says beside its operation.
-struct Query {
-  v1::Level level = v1::LEVEL_UNSPECIFIED;
-  std::string token;
-};
-
-absl::Status ReadTtl(absl::string_view text, v1::Operation& operation) {
-  const absl::StatusOr<absl::Duration> ttl = base::ParseDuration(text);
-  if (!ttl.ok()) return InvalidRequest(absl::StrCat("ttl: ", ttl.status().message()));
-  absl::Duration rest;
-  operation.mutable_ttl()->set_seconds(absl::IDivDuration(*ttl, absl::Seconds(1), &rest));
-  operation.mutable_ttl()->set_nanos(static_cast<int>(absl::ToInt64Nanoseconds(rest)));
-  return absl::OkStatus();
+absl::StatusOr<KeyQuery> QueryOf(const HttpRequest& request) {
+  const absl::string_view route = RouteOf(request);
+  if (route == kListPath) {
+    return ReadKeyQuery(request.query,
+                        {"limit=COUNT", "page_token=PAGE", "values=true", kTokenForm});
+  }
+  if (route == kIncrementPath) {
+    return ReadKeyQuery(request.query,
+                        {"by=NUMBER", kTtlForm, "must_exist=true", kLevelForm, kTokenForm});
+  }
+  if (route == kTouchPath || request.method == "PUT") {
+    return ReadKeyQuery(request.query, {kTtlForm, kLevelForm, kTokenForm});
+  }
+  return ReadKeyQuery(request.query, {kLevelForm, kTokenForm});
 }
 
-// What is not understood is refused: it may be the rest of a key, or a time to live with a typo.
-absl::StatusOr<Query> ReadQuery(absl::string_view text, v1::Operation& operation) {
-  Query query;
-  std::map<absl::string_view, absl::string_view> parts;  // By their names.
-  for (absl::string_view part : absl::StrSplit(text, '&', absl::SkipEmpty())) {
-    const absl::string_view name = part.substr(0, part.find('='));
-    if (parts.emplace(name, part).first->second != part) {
-      return InvalidRequest(absl::StrCat(name, ": is given twice, with different values"));
-    }
-    if (absl::ConsumePrefix(&part, "level=")) {
-      const absl::optional<gossip::Level> level = gossip::LevelNamed(part);
-      if (!level.has_value()) return InvalidRequest("level: is none of one, quorum, all");
-      query.level = ToProto(*level);
-    } else if (absl::ConsumePrefix(&part, "token=")) {
-      query.token = std::string(part);
-      SLIP_RETURN_IF_ERROR(
-          gossip::ParseToken(part).status());  // Other bytes may be no string of Protobuf.
-    } else if (operation.kind() == v1::OPERATION_KIND_PUT && absl::ConsumePrefix(&part, "ttl=")) {
-      SLIP_RETURN_IF_ERROR(ReadTtl(part, operation));
-    } else {
-      return InvalidRequest(
-          "a query has level=LEVEL, token=TOKEN, and for PUT ttl=DURATION; a ? in a key is %3F");
-    }
-  }
-  return query;
-}
-
-absl::StatusOr<v1::Operation> OperationOf(const HttpRequest& request) {
-  v1::Operation operation;
-  SLIP_ASSIGN_OR_RETURN(*operation.mutable_key(),
-                        PercentDecode(absl::StripPrefix(request.path, kPrefix)));
-  if (request.method == "PUT") {
-    operation.set_kind(v1::OPERATION_KIND_PUT);
-    operation.set_value(request.body);
-  } else {
-    operation.set_kind(request.method == "DELETE" ? v1::OPERATION_KIND_DELETE
-                                                  : v1::OPERATION_KIND_GET);
-  }
-  return operation;
+bool HasCondition(const HttpRequest& request) {
+  return request.headers.contains("if-match") || request.headers.contains("if-none-match");
 }
 
 // Of a write with If-Match or If-None-Match.
@@ -154,8 +112,11 @@ int StatusOfRead(const HttpRequest& request, const base::Version& version) {
 }
 
 template <typename Request>
-GrpcCall CallOf(const char* method, const Query& query, Request request) {
-  request.set_level(query.level);
+GrpcCall CallOf(const char* method, const KeyQuery& query, Request request) {
+  if constexpr (requires { request.level(); }) request.set_level(query.level);
+  if constexpr (requires { request.ttl(); }) {
+    if (query.ttl.has_value()) *request.mutable_ttl() = *query.ttl;
+  }
   request.set_token(query.token);
   return {
       .method =
@@ -170,17 +131,79 @@ Request RequestFor(const std::string& key) {
   return request;
 }
 
-HttpResponse AnswerWith(const v1::Version& version, const std::string& token) {
+absl::StatusOr<GrpcCall> ValueCall(const HttpRequest& request, const std::string& key,
+                                   const KeyQuery& query) {
+  const bool puts = request.method == "PUT";
+  if (!puts && request.method != "DELETE") {
+    SLIP_RETURN_IF_ERROR(CheckReadConditions(request));
+    return CallOf("Get", query, RequestFor<v1::GetRequest>(key));
+  }
+  if (request.headers.contains("content-range")) {
+    return InvalidRequest("a value is written whole: leave out Content-Range");
+  }
+  if (HasCondition(request)) {
+    v1::TransactRequest transact;
+    SLIP_ASSIGN_OR_RETURN(*transact.add_preconditions(), PreconditionOf(request, key));
+    v1::Operation& operation = *transact.add_operations();
+    operation.set_kind(puts ? v1::OPERATION_KIND_PUT : v1::OPERATION_KIND_DELETE);
+    operation.set_key(key);
+    if (puts) operation.set_value(request.body);
+    if (query.ttl.has_value()) *operation.mutable_ttl() = *query.ttl;
+    return CallOf("Transact", query, std::move(transact));
+  }
+  if (!puts) return CallOf("Delete", query, RequestFor<v1::DeleteRequest>(key));
+  auto put = RequestFor<v1::PutRequest>(key);
+  put.set_value(request.body);
+  return CallOf("Put", query, std::move(put));
+}
+
+GrpcCall IncrementCall(const std::string& key, const KeyQuery& query) {
+  auto increment = RequestFor<v1::IncrementRequest>(key);
+  if (query.by.has_value()) increment.set_by(*query.by);
+  increment.set_must_exist(query.must_exist);
+  return CallOf("Increment", query, std::move(increment));
+}
+
+absl::StatusOr<GrpcCall> TouchCall(const std::string& key, const KeyQuery& query) {
+  // A parameter that was forgotten must not keep a session for ever.
+  if (!query.has_ttl) {
+    return InvalidRequest("a touch needs ttl=DURATION, or ttl=none to keep the key for ever");
+  }
+  return CallOf("Touch", query, RequestFor<v1::TouchRequest>(key));
+}
+
+v1::ListDetail DetailOf(const KeyQuery& query) {
+  return query.values ? v1::LIST_DETAIL_VALUES : v1::LIST_DETAIL_VERSIONS;
+}
+
+GrpcCall ListCall(const std::string& prefix, const KeyQuery& query) {
+  v1::ListRequest list;
+  list.mutable_range()->set_prefix(prefix);
+  list.set_limit(query.limit);
+  list.set_detail(DetailOf(query));
+  list.set_page_token(query.page_token);
+  return CallOf("List", query, std::move(list));
+}
+
+HttpResponse AnswerWith(const v1::Version& version, const std::string& token,
+                        uint64_t expires_at_ms = 0) {
   const std::string text = base::ToString(FromProto(version));
-  return {.body = text + "\n",
-          .headers = {{"ETag", absl::StrCat("\"", text, "\"")}, {"Slipstream-Token", token}}};
+  HttpResponse answer{
+      .body = text + "\n",
+      .headers = {{"ETag", absl::StrCat("\"", text, "\"")}, {"Slipstream-Token", token}}};
+  if (expires_at_ms != 0) answer.headers["Slipstream-Expires-At-Ms"] = absl::StrCat(expires_at_ms);
+  return answer;
+}
+
+HttpResponse WrongMethod(const HttpRequest& request, const char* allowed, const char* advice) {
+  return {.status = 405,
+          .body = absl::StrCat(RouteOf(request), " takes ", allowed, ", not ", request.method,
+                               advice, "\n"),
+          .headers = {{"Allow", allowed}}};
 }
 
 HttpResponse AnswerRead(const HttpRequest& request, const v1::GetResponse& got) {
-  HttpResponse answer = AnswerWith(got.version(), got.token());
-  if (got.expires_at_ms() != 0) {
-    answer.headers["Slipstream-Expires-At-Ms"] = absl::StrCat(got.expires_at_ms());
-  }
+  HttpResponse answer = AnswerWith(got.version(), got.token(), got.expires_at_ms());
   answer.status = StatusOfRead(request, FromProto(got.version()));
   if (answer.status == 412) {
     answer.body = absl::StrCat("If-Match does not hold: the key has the version ", answer.body);
@@ -194,52 +217,44 @@ HttpResponse AnswerRead(const HttpRequest& request, const v1::GetResponse& got) 
 
 }  // namespace
 
-bool KeyDialect::Covers(const HttpRequest& request) const {
-  return absl::StartsWith(request.path, kPrefix);
-}
+bool KeyDialect::Covers(const HttpRequest& request) const { return !RouteOf(request).empty(); }
 
 absl::optional<HttpResponse> KeyDialect::Reject(const HttpRequest& request) const {
+  const absl::string_view route = RouteOf(request);
+  const bool reads = request.method == "GET" || request.method == "HEAD";
+  if (route == kListPath) {
+    if (reads) return absl::nullopt;
+    return WrongMethod(request, "GET, HEAD", "");
+  }
+  if (route != kValuePath) {
+    if (request.method == "POST") return absl::nullopt;
+    return WrongMethod(request, "POST", "; curl does that with -X POST");
+  }
   const bool has_body = !request.body.empty() || request.headers.contains("content-length") ||
                         request.headers.contains("transfer-encoding");
   if (request.method == "PUT" && !has_body) {
     return HttpResponse{.status = 411, .body = "a PUT needs a value: curl -d VALUE, or -d ''\n"};
   }
-  for (const absl::string_view method : {"GET", "HEAD", "PUT", "DELETE"}) {
-    if (request.method == method) return absl::nullopt;
-  }
-  return HttpResponse{.status = 405,
-                      .body = absl::StrCat("a key takes GET, HEAD, PUT and DELETE, not ",
-                                           request.method, "; curl writes with -X PUT\n"),
-                      .headers = {{"Allow", "GET, HEAD, PUT, DELETE"}}};
+  if (reads || request.method == "PUT" || request.method == "DELETE") return absl::nullopt;
+  return WrongMethod(request, "GET, HEAD, PUT, DELETE", "; curl writes with -X PUT");
 }
 
 absl::StatusOr<GrpcCall> KeyDialect::ToCall(const HttpRequest& request) const {
-  SLIP_ASSIGN_OR_RETURN(v1::Operation operation, OperationOf(request));
-  SLIP_ASSIGN_OR_RETURN(const Query query, ReadQuery(request.query, operation));
+  const absl::string_view route = RouteOf(request);
+  SLIP_ASSIGN_OR_RETURN(const std::string key,
+                        PercentDecode(absl::StripPrefix(request.path, route)));
+  SLIP_ASSIGN_OR_RETURN(const KeyQuery query, QueryOf(request));
   // Some libraries send an empty object with every request.
-  if (operation.kind() != v1::OPERATION_KIND_PUT && !request.body.empty() && request.body != "{}") {
-    return InvalidRequest("only PUT takes a body; a level and a token stand in the query");
+  if (request.method != "PUT" && !request.body.empty() && request.body != "{}") {
+    return InvalidRequest("only PUT takes a body; all parameters stand in the query");
   }
-  if (operation.kind() == v1::OPERATION_KIND_GET) {
-    SLIP_RETURN_IF_ERROR(CheckReadConditions(request));
-    return CallOf("Get", query, RequestFor<v1::GetRequest>(operation.key()));
+  if (route == kValuePath) return ValueCall(request, key, query);
+  if (HasCondition(request)) {
+    return InvalidRequest(absl::StrCat("only ", kValuePath, "KEY takes a condition"));
   }
-  if (request.headers.contains("content-range")) {
-    return InvalidRequest("a value is written whole: leave out Content-Range");
-  }
-  if (request.headers.contains("if-match") || request.headers.contains("if-none-match")) {
-    v1::TransactRequest transact;
-    SLIP_ASSIGN_OR_RETURN(*transact.add_preconditions(), PreconditionOf(request, operation.key()));
-    *transact.add_operations() = std::move(operation);
-    return CallOf("Transact", query, std::move(transact));
-  }
-  if (operation.kind() == v1::OPERATION_KIND_DELETE) {
-    return CallOf("Delete", query, RequestFor<v1::DeleteRequest>(operation.key()));
-  }
-  auto put = RequestFor<v1::PutRequest>(operation.key());
-  put.set_value(std::move(*operation.mutable_value()));
-  if (operation.has_ttl()) *put.mutable_ttl() = operation.ttl();
-  return CallOf("Put", query, std::move(put));
+  if (route == kIncrementPath) return IncrementCall(key, query);
+  if (route == kTouchPath) return TouchCall(key, query);
+  return ListCall(key, query);
 }
 
 HttpResponse KeyDialect::ToAnswer(const HttpRequest& request,
@@ -253,6 +268,19 @@ HttpResponse KeyDialect::ToAnswer(const HttpRequest& request,
   if (const auto* written = DynamicCastToGenerated<v1::TransactResponse>(&response)) {
     return AnswerWith(written->versions(0), written->token());
   }
+  if (const auto* touched = DynamicCastToGenerated<v1::TouchResponse>(&response)) {
+    return AnswerWith(touched->version(), touched->token(), touched->expires_at_ms());
+  }
+  if (const auto* sum = DynamicCastToGenerated<v1::IncrementResponse>(&response)) {
+    HttpResponse answer = AnswerWith(sum->version(), sum->token(), sum->expires_at_ms());
+    answer.body = absl::StrCat(sum->value(), "\n");
+    return answer;
+  }
+  if (const auto* page = DynamicCastToGenerated<v1::ListResponse>(&response)) {
+    return {.body = ListJsonOf(*page, DetailOf(QueryOf(request).value())),
+            .content_type = "application/json",
+            .headers = {{"Slipstream-Token", page->token()}}};
+  }
   return AnswerRead(request, *DynamicCastToGenerated<v1::GetResponse>(&response));
 }
 
@@ -260,6 +288,8 @@ HttpResponse KeyDialect::ToError(const absl::Status& error) const {
   const std::string reason = base::ReasonOf(error);
   int status = HttpStatusOf(error.code());
   if (reason == base::kReasonTransactionConflict) status = 412;
+  // The request is right, but does not fit what the key holds.
+  if (reason == kReasonNotANumber || reason == kReasonNumberOverflow) status = 409;
   // gRPC gives no reason when it refuses a message for its length.
   const bool is_too_long =
       absl::IsResourceExhausted(error) && absl::StrContains(error.message(), "larger than max");

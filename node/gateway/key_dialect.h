@@ -1,4 +1,5 @@
-// KeyDialect: GET, PUT and DELETE of /v1/kv/KEY. A body is a value as it is, and an ETag a version.
+// KeyDialect: the paths below /v1/, which end with a key or a prefix. A body is a value as it is,
+// and an ETag a version.
 #ifndef SLIPSTREAM_NODE_GATEWAY_KEY_DIALECT_H_
 #define SLIPSTREAM_NODE_GATEWAY_KEY_DIALECT_H_
 

@@ -1,6 +1,6 @@
 // Requests of HTTP from hostile bytes: refused in words, or a call whose request fits its method.
 // The lines are the method, the path, the query, a header's name and its value; the rest is the
-// body.
+// body. A list answers with the header's value as a key and a value, whatever bytes it has.
 
 #include <cstddef>
 #include <cstdint>
@@ -16,6 +16,7 @@
 #include "node/gateway/key_dialect.h"
 #include "node/http/http_message.h"
 #include "node/service/call_traces.h"
+#include "slipstream/v1/kv.pb.h"
 
 namespace slipstream::node {
 namespace {
@@ -25,6 +26,11 @@ void Translate(const Dialect& dialect, const HttpRequest& request) {
   const absl::StatusOr<GrpcCall> call = dialect.ToCall(request);
   if (call.ok()) {
     SLIP_CHECK(call->request->GetDescriptor() == call->method->input_type());
+    if (call->method->name() != "List") return;
+    v1::ListResponse page;
+    page.add_items()->set_key(request.headers.begin()->second);
+    page.mutable_items(0)->set_value(request.headers.begin()->second);
+    SLIP_CHECK(dialect.ToAnswer(request, page).status == 200);
     return;
   }
   const int status = dialect.ToError(call.status()).status;

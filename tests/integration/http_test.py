@@ -8,6 +8,7 @@ import itertools
 import json
 import os
 import re
+import ssl
 import time
 import urllib.parse
 
@@ -16,6 +17,7 @@ import grpc
 import harness
 from harness import slipctl, wait_until
 
+EXPIRY = "Slipstream-Expires-At-Ms"
 JSON = {"Content-Type": "application/json"}
 
 
@@ -77,8 +79,117 @@ class HttpTest(harness.TestCase):
     before = int(time.time() * 1000)
     self.ask("PUT", "/v1/kv/key?ttl=1h500ms", b"value")
     after = time.time() * 1000 + 1
-    expiry = int(self.ask("GET", "/v1/kv/key").headers["Slipstream-Expires-At-Ms"])
+    expiry = int(self.ask("GET", "/v1/kv/key").headers[EXPIRY])
     self.assertTrue(before <= expiry - 3_600_500 <= after, (before, expiry, after))
+
+  def test_increments(self):
+    def add(query=""):
+      answer = self.ask("POST", "/v1/increment/a%2Fn" + query)
+      return answer.status, answer.headers["Slipstream-Reason"] or answer.body
+
+    self.assertEqual(add("?must_exist=true"), (404, "KEY_NOT_FOUND"))
+    first = self.ask("POST", "/v1/increment/a/n?ttl=1h")
+    self.assertEqual(first.body, b"1\n")
+    self.assertEqual(add("?by=-5&ttl=9h&must_exist=true"), (200, b"-4\n"))
+    self.assertEqual(add("?by=0"), (200, b"-4\n"))
+    self.assertEqual(add(f"?by={-2**63}"), (409, "NUMBER_OVERFLOW"))
+    got = self.ask("GET", "/v1/kv/a/n")
+    self.assertEqual((got.body, got.headers[EXPIRY]), (b"-4", first.headers[EXPIRY]))
+    self.assertGreater(int(got.headers[EXPIRY]), time.time() * 1000)
+    status, answer = self.call("KvService/Increment", {"key": "YS9u", "by": "6"})
+    self.assertEqual((status, answer["value"]), (200, "2"))
+    self.ask("PUT", "/v1/kv/a/n", b"many")
+    self.assertEqual(add(), (409, "NOT_A_NUMBER"))
+
+  def test_touches(self):
+    self.assertEqual(self.ask("POST", "/v1/touch/key?ttl=1h").status, 404)
+    self.ask("PUT", "/v1/kv/key?ttl=1h", b"value")
+    for ttl, expires in (("2h", True), ("none", False)):
+      touched = self.ask("POST", f"/v1/touch/key?ttl={ttl}")
+      got = self.ask("GET", "/v1/kv/key")
+      self.assertEqual((got.body, got.headers["ETag"], got.headers[EXPIRY]),
+                       (b"value", touched.headers["ETag"], touched.headers[EXPIRY]))
+      self.assertEqual(int(got.headers.get(EXPIRY, 0)) > (time.time() + 3600) * 1000, expires)
+    self.assertNotIn(EXPIRY, got.headers)
+
+  def pages(self, target):
+    """Returns the items of each page of a list."""
+    pages, token = [], ""
+    while token or not pages:
+      answer = self.ask("GET", f"/v1/list/{target}&page_token={token}")
+      self.assertEqual((answer.status, answer.headers["Content-Type"]), (200, "application/json"))
+      page = json.loads(answer.body)
+      pages.append(page["items"])
+      token = page["next_page_token"]
+    return pages
+
+  def test_a_list_comes_in_pages(self):
+    keys = [f"a/{number:04}" for number in range(1050)]
+    pairs = "".join(f"{key}\tv\n" for key in ["a", *keys, "a0"])
+    self.assertEqual(slipctl("import", endpoint=self.node.endpoint, stdin=pairs.encode()).code, 0)
+    for query, sizes in (("", [100] * 10 + [50]), ("limit=1000", [1000, 50])):
+      pages = self.pages("a/?" + query)
+      self.assertEqual(list(map(len, pages)), sizes)
+      self.assertEqual([item["key"] for page in pages for item in page], keys)
+    self.assertEqual(self.pages("b?"), [[]])
+    put = self.ask("PUT", "/v1/kv/0?ttl=1h", b"value")
+    listed = self.ask("GET", f"/v1/list/?limit=1&token={put.headers['Slipstream-Token']}")
+    page = json.loads(listed.body)
+    self.assertEqual(page["items"], [{
+        "key": "0", "version": put.body.decode().strip(),
+        "expires_at_ms": int(self.ask("GET", "/v1/kv/0").headers[EXPIRY])}])
+    self.assertTrue(listed.headers["Slipstream-Token"])
+    of_another = self.ask("GET", f"/v1/list/a?page_token={page['next_page_token']}")
+    self.assertEqual(of_another.status, 400)
+
+  def test_a_list_gives_back_any_bytes(self):
+    def decoded(text, encoding):
+      return base64.b64decode(text) if encoding == "base64" else text.encode()
+
+    texts = (b"", b'"},<script>\\\n\0', "é😀".encode(), b"\xff", b"\xc3", b"\xed\xa0\x80",
+             b"\xc0\x80", bytes(range(256)))
+    pairs = sorted((b"?+ " + text, text) for text in texts)
+    for key, value in pairs:
+      self.ask("PUT", "/v1/kv/" + urllib.parse.quote(key), value)
+    items = sum(self.pages("%3F+%20?values=true&limit=1"), [])
+    self.assertEqual([(decoded(item["key"], item.get("key_encoding")),
+                       decoded(item["value"], item["encoding"])) for item in items], pairs)
+    self.assertIn("é😀", [item["value"] for item in items])
+
+  def test_a_page_of_large_values_ends_early(self):
+    sizes = [300 << 10] * 10 + [8 << 20, 1]
+    for number, size in enumerate(sizes):
+      self.ask("PUT", f"/v1/kv/{number:02}", b"v" * size)
+    pages = [[len(item["value"]) for item in page] for page in self.pages("?values=true")]
+    self.assertEqual(sum(pages, []), sizes)
+    for page in pages:
+      self.assertLessEqual(sum(page[:-1]), (1 if 8 << 20 in page else 2) << 20)
+
+  def test_the_other_routes_name_what_they_do_not_understand(self):
+    for method, target, body, headers, status, words in (
+        ("GET", "increment/k", None, {}, 405, "-X POST"),
+        ("POST", "increment/", None, {}, 400, "KEY_SIZE"),
+        ("POST", "increment/k", b"5", {}, 400, "in the query"),
+        ("POST", "increment/k?by=1.5", None, {}, 400, "by:"),
+        ("POST", f"increment/k?by={2**63}", None, {}, 400, "by:"),
+        ("POST", "increment/k?by", None, {}, 400, "by=NUMBER"),
+        ("POST", "increment/k?must_exist=yes", None, {}, 400, "must_exist:"),
+        ("POST", "increment/k", None, {"If-Match": "*"}, 400, "condition"),
+        ("POST", "increment/k", None, {"Origin": "http://other.example"}, 403, "web pages"),
+        ("POST", "touch/k", None, {}, 400, "ttl=none"),
+        ("POST", "touch/k?ttl=1h&by=1", None, {}, 400, "takes only"),
+        ("DELETE", "list/k", None, {}, 405, "GET, HEAD"),
+        ("GET", "list/k?level=serial", None, {}, 400, "takes only"),
+        ("GET", "list/k?limit=0", None, {}, 400, "1 to 1000"),
+        ("GET", "list/k?limit=1001", None, {}, 400, "1 to 1000"),
+        ("GET", "list/k?page_token=!", None, {}, 400, "page_token"),
+        ("GET", "list/" + "k" * 4097, None, {}, 400, "KEY_SIZE"),
+    ):
+      with self.subTest(method=method, target=target[:40], headers=headers):
+        answer = self.ask(method, "/v1/" + target, body, headers)
+        self.assertEqual(answer.status, status, answer)
+        self.assertIn(words, answer.body.decode())
+    self.assertEqual(self.call("KvService/Count", {})[1]["count"], "0")
 
   def test_conditions(self):
     def put(value, header, tag):
@@ -271,6 +382,67 @@ class HttpTest(harness.TestCase):
     self.node.start()
     kept = slipctl("scan", endpoint=self.node.endpoint).text.split()
     self.assertLessEqual(set(written), set(kept))
+
+
+class RoleTest(harness.TestCase):
+
+  def cert(self, *arguments):
+    done = slipctl("cert", *arguments, "--ca-dir", self.path("ca"))
+    self.assertEqual(done.code, 0, done)
+
+  def test_a_reader_may_list_and_only_a_writer_may_increment_and_touch(self):
+    self.cert("init")
+    self.cert("node", "n1", "--host", "127.0.0.1", "--out", self.path("tls"))
+    node = self.daemon(
+        flags=(f"--tls-dir={self.path('tls')}", "--admin-listen=127.0.0.1:0")).start()
+    requests = (("POST", "/v1/increment/n"), ("POST", "/v1/touch/n?ttl=1h"), ("GET", "/v1/list/"))
+    for role, statuses in (("writer", [200] * 3), ("reader", [403, 403, 200]), ("", [401] * 3)):
+      context = ssl.create_default_context(cafile=self.path("ca/ca.crt"))
+      if role:
+        self.cert("client", role, "--role", role, "--out", self.path(role))
+        context.load_cert_chain(self.path(f"{role}/tls.crt"), self.path(f"{role}/tls.key"))
+      connection = http.client.HTTPSConnection(node.admin(), context=context, timeout=60)
+      self.addCleanup(connection.close)
+      self.assertEqual([harness.ask(connection, *request).status for request in requests], statuses)
+
+
+class SerialTest(harness.TestCase):
+
+  def setUp(self):
+    super().setUp()
+    self.nodes = self.await_votes(
+        self.cluster(3, flags=("--gossip-interval=100ms", "--admin-listen=127.0.0.1:0")))
+    wait_until(lambda: self.ask(0, "GET", "kv/none").status == 404, harness.VOTE_SECONDS_MAX,
+               "there is a leader")
+
+  def ask(self, number, method, path, body=None, headers=None) -> harness.Answer:
+    connection = http.client.HTTPConnection(self.nodes[number % 3].admin(), timeout=60)
+    try:
+      return harness.ask(connection, method, f"/v1/{path}?level=serial", body, headers)
+    finally:
+      connection.close()
+
+  def test_clients_of_three_nodes_share_a_counter_and_a_condition(self):
+    with concurrent.futures.ThreadPoolExecutor(6) as pool:
+      sums = pool.map(lambda number: self.ask(number, "POST", "increment/n").body, range(60))
+      self.assertCountEqual(sums, [b"%d\n" % number for number in range(1, 61)])
+      statuses = [answer.status for answer in pool.map(
+          lambda number: self.ask(number, "PUT", "kv/k", str(number), {"If-None-Match": "*"}),
+          range(6))]
+    self.assertCountEqual(statuses, [200] + [412] * 5)
+    self.assertEqual(self.ask(2, "GET", "kv/k").body, b"%d" % statuses.index(200))
+    self.assertEqual(self.ask(1, "DELETE", "kv/k").status, 200)
+    self.assertEqual(self.ask(0, "GET", "kv/k").status, 404)
+
+  def test_a_node_without_a_majority_refuses(self):
+    for node in self.nodes[1:]:
+      node.kill()
+    wait_until(lambda: self.ask(0, "POST", "increment/n").status == 503, harness.VOTE_SECONDS_MAX,
+               "the node has missed the others")
+    refused = self.ask(0, "PUT", "kv/k", b"v")
+    self.assertEqual((refused.status, refused.headers["Slipstream-Reason"]),
+                     (503, "LEVEL_UNREACHABLE"))
+    self.assertEqual(slipctl("get", "k", endpoint=self.nodes[0].endpoint).code, harness.NOT_FOUND)
 
 
 if __name__ == "__main__":
