@@ -244,6 +244,8 @@ void AddEpochMetrics(const EpochView& epoch, MetricsText& text) {
                 epoch.role == gossip::MemberRole::kNonVoter ? 1 : 0);
   text.AddGauge("slipstream_stale", "1 while the node is stale, and makes a full repair.",
                 epoch.phase == MemberPhase::kStale ? 1 : 0);
+  text.AddGauge("slipstream_leader", "1 if the node is the leader of calls at the level serial.",
+                epoch.leads ? 1 : 0);
 }
 
 void AddCollectionMetrics(const v1::CollectionStatus& collection, MetricsText& text) {

@@ -216,6 +216,7 @@ std::string StateOfServingNode(const Serving& serving, const Maintenance& mainte
       {"settling", survey.settling},
       {"problems", Problems(replica, cluster, maintenance, stats)},
       {"seat", SeatJson(cluster.epoch.role, cluster.epoch.phase)},
+      {"leader", cluster.epoch.leader},
       {"collection", CollectionJson(ReportCollection(replica, cluster.epoch, stats))},
       {"members", members},
       {"sessions",

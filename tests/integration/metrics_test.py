@@ -166,6 +166,21 @@ class EpochTest(harness.TestCase):
     self.assertTrue(deleted_after <= released["slipstream_floor_timestamp_seconds"] <= time.time())
     self.assertNotIn(away, released)
 
+  def test_tells_which_node_leads(self):
+    def leaders(nodes):
+      return [node for node in nodes if metrics(node)["slipstream_leader"] == 1]
+
+    def elect(nodes):
+      harness.wait_until(lambda: ask(nodes[0], "/v1/kv/key?level=serial").status == 404,
+                         harness.VOTE_SECONDS_MAX, "a serial read is answered")
+      harness.wait_until(lambda: len(leaders(nodes)) == 1, harness.VOTE_SECONDS_MAX, "one leads")
+      return leaders(nodes)[0]
+
+    self.assertEqual(leaders(self.nodes), [])
+    first = elect(self.nodes)
+    first.kill()
+    elect([node for node in self.nodes if node is not first])
+
   def test_tells_a_non_voter_from_a_voter(self):
     node, voter = self.nodes[:2]
     edge = self.daemon("edge", flags=(*self.FLAGS, "--non-voter", f"--join={node.endpoint}"))

@@ -21,9 +21,13 @@ const NOT_READY: Partial<Record<Seat["phase"], string>> = {
   old: "not ready: earlier version",
 };
 
-/** Shows nothing of a ready voter. */
-function SeatNote({ seat }: { seat: Seat }): VNode | null {
-  const words = [seat.role !== "voter" && seat.role, NOT_READY[seat.phase]].filter(Boolean);
+/** Shows nothing of a ready voter that is not the leader. */
+function SeatNote({ of, leader }: { of: Member | Serving; leader: string }): VNode | null {
+  const words = [
+    leader !== "" && of.name === leader && "leader",
+    of.seat.role !== "voter" && of.seat.role,
+    NOT_READY[of.seat.phase],
+  ].filter(Boolean);
   return words.length > 0 ? <small>{words.join(", ")}</small> : null;
 }
 
@@ -44,7 +48,8 @@ function trouble(member: Member, standing: Standing): string {
   return member.comparison_error && `Comparison failed: ${member.comparison_error}`;
 }
 
-function Rows({ member, standing }: { member: Member; standing: Standing }): VNode {
+function Rows({ member, node }: { member: Member; node: Serving }): VNode {
+  const standing = standingOf(member, node);
   const [tone, words] = STANDINGS[standing];
   const why = trouble(member, standing);
   return (
@@ -52,7 +57,7 @@ function Rows({ member, standing }: { member: Member; standing: Standing }): VNo
       <tr>
         <th scope="row">
           {nameOf(member)} {member.name && <small>{member.endpoint}</small>}{" "}
-          <SeatNote seat={member.seat} />
+          <SeatNote of={member} leader={node.leader} />
         </th>
         <td>
           <span class="standing">
@@ -89,14 +94,14 @@ export function Members({ node }: { node: Serving }): VNode {
         <tbody>
           <tr>
             <th scope="row">
-              {node.name} <small>{node.endpoint}</small> <SeatNote seat={node.seat} />
+              {node.name} <small>{node.endpoint}</small> <SeatNote of={node} leader={node.leader} />
             </th>
             <td>This node</td>
             <td class="number">{whole(node.key_count)}</td>
           </tr>
         </tbody>
         {node.members.map((member) => (
-          <Rows key={member.endpoint} member={member} standing={standingOf(member, node)} />
+          <Rows key={member.endpoint} member={member} node={node} />
         ))}
       </table>
     </Card>

@@ -17,6 +17,8 @@ export interface Serving {
   /** What is wrong with the node itself, in words. */
   problems: string[];
   seat: Seat;
+  /** The name of the member that serves calls at the level serial; empty if there is none. */
+  leader: string;
   collection: Collection;
   /** The others. */
   members: Member[];

@@ -85,6 +85,20 @@ test("says who holds the floor, until that member is removed", async ({ page, cl
   await expect(page.getByRole("main")).not.toContainText("waits for");
 });
 
+test("names the leader once there is one", async ({ page, cluster }) => {
+  const daemons = await cluster("n1", "n2", "n3");
+  const leader = card(page, "Members").getByRole("rowheader", { name: /leader/ });
+  await page.goto(daemons[0].url);
+  await expect(card(page, "Verdict")).toContainText("All 3 copies agree");
+  await expect(leader).toHaveCount(0);
+  const increment = `${daemons[0].url}v1/increment/key?level=serial`;
+  await expect.poll(async () => (await page.request.post(increment)).status()).toBe(200);
+  for (const daemon of daemons) {
+    await page.goto(daemon.url);
+    await expect(leader).toHaveCount(1);
+  }
+});
+
 test("constant writes are charted, and raise no alarm", async ({ page, cluster }) => {
   const [n1, n2] = await cluster("n1", "n2");
   await page.goto(n1.url);
