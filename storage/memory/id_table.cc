@@ -302,21 +302,33 @@ void IdTable::SetMarks(const Bucket& bucket) {
   }
 }
 
-bool IdTable::Visit(const base::KeyRange& range, absl::FunctionRef<bool(const char*)> visit) const {
-  std::vector<Candidate> candidates;
-  std::vector<Candidate> sorted;
-  const uint64_t last_prefix = LeadingBits(HeadOf(SuffixOf(range.last)), level_);
-  for (uint64_t prefix = LeadingBits(HeadOf(SuffixOf(range.first)), level_); prefix <= last_prefix;
-       ++prefix) {
-    const size_t index = ReverseLow(prefix, level_);
-    candidates.clear();
-    Collect(buckets_[index], range, candidates);
+IdTable::Cursor::Cursor(const IdTable* table, const base::KeyRange* range)
+    : table_(*table),
+      range_(*range),
+      next_prefix_(LeadingBits(HeadOf(SuffixOf(range->first)), table->level_)),
+      last_prefix_(LeadingBits(HeadOf(SuffixOf(range->last)), table->level_)) {}
+
+// Takes up the items of the next prefix that has some; returns whether there is one.
+bool IdTable::Cursor::Refill() {
+  const int level = table_.level_;
+  candidates_.clear();
+  while (candidates_.empty() && next_prefix_ <= last_prefix_) {
+    const size_t index = ReverseLow(next_prefix_++, level);
+    table_.Collect(table_.buckets_[index], range_, candidates_);
     // A split bucket kept the ids that go on with a 0; those with a 1 are in another.
-    if (index < split_) Collect(buckets_[index + (size_t{1} << level_)], range, candidates);
-    Sort(candidates, level_, sorted);
-    for (const Candidate& candidate : sorted) {
-      if (!visit(candidate.item)) return false;
+    if (index < table_.split_) {
+      table_.Collect(table_.buckets_[index + (size_t{1} << level)], range_, candidates_);
     }
+  }
+  Sort(candidates_, level, sorted_);
+  next_ = 0;
+  return !sorted_.empty();
+}
+
+bool IdTable::Visit(const base::KeyRange& range, absl::FunctionRef<bool(const char*)> visit) const {
+  Cursor cursor(this, &range);
+  while (const char* const item = cursor.Next()) {
+    if (!visit(item)) return false;
   }
   return true;
 }
@@ -368,13 +380,16 @@ void IdTable::Collect(const Bucket& bucket, const base::KeyRange& range,
   if (prefix < first_prefix || prefix > last_prefix) return;
   const uint8_t mark_min = prefix == first_prefix ? MarkOf(HeadOf(first), prefix_bits) : 0;
   const uint8_t mark_max = prefix == last_prefix ? MarkOf(HeadOf(last), prefix_bits) : 0xff;
+  const uint64_t first_head = HeadOf(first);
+  const uint64_t last_head = HeadOf(last);
   for (size_t i = 0; i < bucket.item_count; ++i) {
     const uint8_t mark = bucket.blocks[i / kItemsPerBlock].marks[i % kItemsPerBlock];
     if (mark < mark_min || mark > mark_max) continue;
     const char* const item = ItemAt(bucket, i);
-    if (std::memcmp(item, first, kIdSuffixBytes) < 0) continue;
-    if (std::memcmp(item, last, kIdSuffixBytes) > 0) continue;
-    candidates.push_back({.head = HeadOf(item), .item = item});
+    const uint64_t head = HeadOf(item);
+    if (head <= first_head && std::memcmp(item, first, kIdSuffixBytes) < 0) continue;
+    if (head >= last_head && std::memcmp(item, last, kIdSuffixBytes) > 0) continue;
+    candidates.push_back({.head = head, .item = item});
   }
 }
 

@@ -62,6 +62,7 @@ class IdTable {
   bool Visit(const base::KeyRange& range, absl::FunctionRef<bool(const char*)> visit) const;
   // The same for a `visit` that changes items, but for their ids.
   bool VisitMutable(const base::KeyRange& range, absl::FunctionRef<bool(char*)> visit);
+  class Cursor;
 
   // Calls `remove` for each item of `bucket_count` buckets, and removes those for which it returns
   // true; returns how many. `hand` says where to start and is left where the next call should go
@@ -123,6 +124,29 @@ class IdTable {
   uint64_t item_count_ = 0;
   BlockPool pool_;
   uint64_t block_list_bytes_ = 0;  // Of the buckets' lists of blocks.
+};
+
+// Gives the items that Visit would, one at a time. Not thread-safe.
+class IdTable::Cursor {
+ public:
+  // Both must outlive the cursor, and the table must not change meanwhile.
+  Cursor(const IdTable* table, const base::KeyRange* range);
+
+  // Returns the next item, null after the last.
+  const char* Next() {
+    return next_ < sorted_.size() || Refill() ? sorted_[next_++].item : nullptr;
+  }
+
+ private:
+  bool Refill();
+
+  const IdTable& table_;
+  const base::KeyRange& range_;
+  uint64_t next_prefix_;  // Of as many bits as the table's level.
+  const uint64_t last_prefix_;
+  std::vector<Candidate> candidates_;
+  std::vector<Candidate> sorted_;
+  size_t next_ = 0;  // In sorted_.
 };
 
 }  // namespace slipstream::storage

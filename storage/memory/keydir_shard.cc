@@ -358,8 +358,11 @@ bool KeyDirShard::MarkDamaged(const base::KeyId& key_id, const Location& locatio
 
 bool KeyDirShard::Visit(const base::KeyRange& range,
                         absl::FunctionRef<bool(const LocatedEntry&)> visit) const {
-  return entries_.Visit(range, [this, visit](const char* item) {
-    return visit(Unpack(*reinterpret_cast<const PackedEntry*>(item)));
+  // The two tables are walked side by side: a look-up of each expiry would cost more than all else.
+  IdTable::Cursor expiries(&expiries_, &range);
+  return entries_.Visit(range, [this, visit, &expiries](const char* item) {
+    const PackedEntry& packed = *reinterpret_cast<const PackedEntry*>(item);
+    return visit(Unpack(packed, packed.has(kExpires) ? expiries.Next() : nullptr));
   });
 }
 
@@ -418,15 +421,20 @@ base::KeyId KeyDirShard::IdOf(const PackedEntry& packed) const {
 }
 
 LocatedEntry KeyDirShard::Unpack(const PackedEntry& packed) const {
+  return Unpack(packed, packed.has(kExpires) ? expiries_.Find(IdOf(packed)) : nullptr);
+}
+
+// `expiry_item` is what `expiries_` has of the key, if it expires.
+LocatedEntry KeyDirShard::Unpack(const PackedEntry& packed, const char* expiry_item) const {
   LocatedEntry located;
   Entry& entry = located.entry;
   entry.key_id = IdOf(packed);
   entry.version = VersionOf(packed);
   entry.sequence = packed.sequence.get();
   if (packed.has(kExpires)) {
-    const char* const item = expiries_.Find(entry.key_id);
-    SLIP_CHECK(item != nullptr);
-    const PackedExpiry& expiry = *reinterpret_cast<const PackedExpiry*>(item);
+    SLIP_CHECK(expiry_item != nullptr);
+    const PackedExpiry& expiry = *reinterpret_cast<const PackedExpiry*>(expiry_item);
+    SLIP_CHECK(std::memcmp(expiry.id_suffix, packed.id_suffix, kIdSuffixBytes) == 0);
     entry.expires_at_ms = expiry.expires_at_ms.get();
     entry.value_dropped = expiry.value_dropped;
   }

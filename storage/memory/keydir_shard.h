@@ -160,6 +160,7 @@ class KeyDirShard {
   void Pack(const LocatedEntry& located, PackedEntry& packed) const;
   base::KeyId IdOf(const PackedEntry& packed) const;
   LocatedEntry Unpack(const PackedEntry& packed) const;
+  LocatedEntry Unpack(const PackedEntry& packed, const char* expiry_item) const;
   base::Version VersionOf(const PackedEntry& packed) const;
   static Location LocationOf(const PackedEntry& packed);
 
