@@ -1,5 +1,6 @@
 #include "storage/background/collector.h"
 
+#include <algorithm>
 #include <cstdint>
 
 #include "base/coding.h"
@@ -42,13 +43,15 @@ void Collector::Raise(const Floor& floor) {
 }
 
 bool Collector::WantsSweep() {
-  if (!has_mortals_) swept_floor_ = floor();
+  // The sweep under way has yet to find out whether there are mortals.
+  if (!has_mortals_ && !sweeping_floor_.has_value()) swept_floor_ = floor();
   return swept_floor_ != floor() || (dirty_count_ != 0 && checkpoint_count_ != 0);
 }
 
 void Collector::BeginSweep() {
   sweeping_floor_ = floor();
   dirty_count_ = checkpoint_count_ = 0;
+  swept_bytes_ = unmerged_bytes_;
   // Before the first look: what is written from here on is noted, or seen.
   is_in_doubt_ = false;
   had_mortals_ = has_mortals_.exchange(false);
@@ -90,6 +93,7 @@ void Collector::EndSweep() {
   swept_floor_ = *sweeping_floor_;
   sweeping_floor_.reset();
   had_mortals_ = false;
+  waiting_count_ = checkpoint_count_ == 0 ? dirty_count_ : 0;
 }
 
 void Collector::PassOver(const LocatedEntry& located) {
@@ -106,13 +110,22 @@ void Collector::Announce(const LocatedEntry& located) {
 }
 
 bool Collector::WantsCheckpoint(uint64_t hot_count) const {
-  return !sweeping_floor_.has_value() && checkpoint_count_ == 0 && dirty_count_ != 0 &&
-         dirty_count_ * kCheckpointDivisor >= hot_count;
+  return waiting_count_ != 0 && waiting_count_ * kCheckpointDivisor >= hot_count;
+}
+
+void Collector::OnCheckpoint() {
+  ++checkpoint_count_;
+  waiting_count_ = 0;
 }
 
 bool Collector::WantsMerge(uint64_t run_bytes) const {
-  return !sweeping_floor_.has_value() && unmerged_bytes_ != 0 &&
-         unmerged_bytes_ * kMergeDivisor >= run_bytes;
+  const uint64_t bytes = sweeping_floor_.has_value() ? swept_bytes_ : unmerged_bytes_;
+  return bytes != 0 && bytes * kMergeDivisor >= run_bytes;
+}
+
+void Collector::OnMerged() {
+  unmerged_bytes_ -= merging_bytes_;
+  swept_bytes_ -= std::min(swept_bytes_, merging_bytes_);
 }
 
 bool Collector::LeavesRuns(const LocatedEntry& newest) {

@@ -57,6 +57,7 @@ class Collector {
   bool is_in_doubt() const { return is_in_doubt_; }
 
   // A sweep: Look gets each entry under the lock of its shard, and TakeSeen follows without one.
+  // One for a higher floor is wanted until it has ended.
   bool WantsSweep();
   void BeginSweep();
   void Look(const LocatedEntry& located);
@@ -66,16 +67,19 @@ class Collector {
   // An entry of the runs is not brought into memory, as it is collectable. Its shard is locked.
   void PassOver(const LocatedEntry& located);
 
+  // Both wants go by the last whole sweep, and outlast the start of the next: while the floor keeps
+  // rising, one sweep follows the other.
+
   // Whether many of the `hot_count` entries in memory wait for a checkpoint before they can leave.
   bool WantsCheckpoint(uint64_t hot_count) const;
-  void OnCheckpoint() { ++checkpoint_count_; }
+  void OnCheckpoint();
 
   // Whether it pays to merge all runs, which are `run_bytes` long.
   bool WantsMerge(uint64_t run_bytes) const;
   // A merge of all runs: whether it leaves out the key of which `newest` is the newest entry.
   void BeginMerge() { merging_bytes_ = unmerged_bytes_; }
   bool LeavesRuns(const LocatedEntry& newest);
-  void OnMerged() { unmerged_bytes_ -= merging_bytes_; }
+  void OnMerged();
 
  private:
   void Announce(const LocatedEntry& located);
@@ -95,9 +99,11 @@ class Collector {
   std::vector<LocatedEntry> seen_;
   uint64_t dirty_count_ = 0;  // Collectable entries that the last sweep had to leave in memory.
   uint64_t checkpoint_count_ = 0;  // Since it began.
+  uint64_t waiting_count_ = 0;     // The same of the last whole one, until the next checkpoint.
   // What a merge of all runs would free, in them and in the log, about; as of the last one's start.
   uint64_t unmerged_bytes_ = 0;
   uint64_t merging_bytes_ = 0;
+  uint64_t swept_bytes_ = 0;  // Of unmerged_bytes_, what was there before the sweep under way.
 };
 
 }  // namespace slipstream::storage

@@ -90,7 +90,7 @@ absl::StatusOr<bool> ExpirySweep::Step(Visitor visit_from) {
       steps_to_wait_ = kWaitedPerStep * (step_count_ - 1);
       steps_to_doubt_ = kWaitedPerStepInDoubt * (step_count_ - 1);
       expired_bytes_ = std::exchange(found_bytes_, {});
-      return false;
+      return collector_ != nullptr && collector_->WantsSweep();
     }
     next_key_id_ = *next;
   }

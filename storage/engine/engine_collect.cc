@@ -70,6 +70,7 @@ absl::Status EngineImpl::RaiseFloor(const Floor& wanted) {
   SLIP_RETURN_IF_ERROR(log_->Flush(Log::Mode::kSync).status());
   SLIP_RETURN_IF_ERROR(WriteFloor(fs_, directory_, floor));
   UseFloor(floor);
+  UpdateLateness();
   return absl::OkStatus();
 }
 

@@ -143,7 +143,7 @@ class EngineImpl final : public Engine, private Compactor::Records, private Scru
   absl::StatusOr<bool> MaintainSome() ABSL_LOCKS_EXCLUDED(maintain_mutex_);
   absl::StatusOr<bool> TakeStep() ABSL_EXCLUSIVE_LOCKS_REQUIRED(maintain_mutex_);
   void UpdateLateness() ABSL_EXCLUSIVE_LOCKS_REQUIRED(maintain_mutex_);
-  void HelpIfLate(uint64_t bytes) ABSL_LOCKS_EXCLUDED(maintain_mutex_);
+  void HelpIfLate(const RecordBatch& batch) ABSL_LOCKS_EXCLUDED(maintain_mutex_);
   absl::StatusOr<bool> FreeForDeletes() ABSL_LOCKS_EXCLUDED(maintain_mutex_);
   // What may be where; engine_memory.cc.
   absl::StatusOr<bool> MaintainMemory() ABSL_EXCLUSIVE_LOCKS_REQUIRED(maintain_mutex_);

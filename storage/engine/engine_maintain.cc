@@ -2,7 +2,8 @@
 //
 // The owner's thread does, in Maintain. It may get little of the machine while writers keep all
 // cores busy; beyond a bound each of them takes a part of its work upon itself, in proportion to
-// what it writes, so that dead records and the log behind the checkpoint do not grow without end.
+// what it writes, so that dead records, collectable entries and the log behind the checkpoint do
+// not grow without end.
 
 #include <algorithm>
 
@@ -25,6 +26,8 @@ constexpr double kLatestShare = 0.7;
 constexpr double kWrittenPerStepMax = 8;
 // While a checkpoint is late, a step for each two times.
 constexpr double kWrittenPerStepOfCheckpoint = 2;
+// Each time that a writer wants the lock, the owner's thread may hold it, and wait for a core.
+constexpr uint64_t kCollectionStepsAtOnce = 8;
 
 // Returns how many times compaction_step_bytes a writer puts for each step that it takes, if
 // `debt_share` of the log is to be freed; 0: it takes none.
@@ -56,15 +59,7 @@ absl::StatusOr<bool> EngineImpl::MaintainSome() {
   if (const uint64_t appended = log_->stats().appended_bytes; appended != rest_.appended_bytes) {
     rest_ = {.call_count = 0, .appended_bytes = appended};
   }
-  // Before TakeStep, which may always have more to do: compaction waits for what this finds.
-  SLIP_ASSIGN_OR_RETURN(
-      const bool looks_for_expired,
-      expiry_sweep_.Step(
-          [this](const base::KeyId& first, absl::FunctionRef<bool(const LocatedEntry&)> visit) {
-            return VisitFrom(first, visit);
-          }));
-  absl::StatusOr<bool> stepped = TakeStep();
-  if (stepped.ok()) *stepped = *stepped || looks_for_expired;
+  const absl::StatusOr<bool> stepped = TakeStep();
   if (stepped.ok() && !*stepped) ++rest_.call_count;
   if (!stepped.ok() ? !absl::IsResourceExhausted(stepped.status()) : *stepped) return stepped;
   // Nothing went on; if it was for lack of space, say so.
@@ -81,9 +76,17 @@ absl::StatusOr<bool> EngineImpl::CountExpired(absl::Time now) {
       });
 }
 
-// Takes a step of the index of keys, and of the job whose turn it is; returns whether there is more
-// to do.
+// Takes a step of the sweep, of the index of keys, and of the job whose turn it is; returns whether
+// there is more to do.
 absl::StatusOr<bool> EngineImpl::TakeStep() {
+  help_.collection.OnStep();
+  // Beside the jobs, which may always have more to do: they wait for what it finds.
+  SLIP_ASSIGN_OR_RETURN(
+      const bool sweeps,
+      expiry_sweep_.Step(
+          [this](const base::KeyId& first, absl::FunctionRef<bool(const LocatedEntry&)> visit) {
+            return VisitFrom(first, visit);
+          }));
   const absl::StatusOr<bool> indexes = StepKeyIndexer();
   if (!indexes.ok() && !absl::IsResourceExhausted(indexes.status())) return indexes;
   // One job at a time, of those that read the runs in force and change them.
@@ -107,7 +110,9 @@ absl::StatusOr<bool> EngineImpl::TakeStep() {
   const auto has_more = [](const absl::StatusOr<bool>& job) { return job.ok() && *job; };
   if (has_more(more) || has_more(compacted) || has_more(indexes)) return true;
   if (!more.ok()) return more;
-  return compacted.ok() ? indexes : compacted;
+  SLIP_RETURN_IF_ERROR(compacted.status());
+  SLIP_RETURN_IF_ERROR(indexes.status());
+  return sweeps;
 }
 
 // Takes a step towards room for deletes on a full disk; returns whether another may help.
@@ -130,10 +135,41 @@ void EngineImpl::UpdateLateness() {
   if (times == 0 && CheckpointDebtBytes() != 0) times = kWrittenPerStepOfCheckpoint;
   help_.bytes_per_step.store(static_cast<uint64_t>(times * options_.compaction_step_bytes),
                              std::memory_order_relaxed);
+
+  if (!HasFloor()) return;
+  const KeyDirStats hot = keydir_.stats();
+  const uint64_t hot_count = hot.live_count + hot.tombstone_count + hot.damaged_count;
+  const SortedLog::View view = sorted_log_.view();
+  if (!collector_.WantsSweep() && !collector_.WantsCheckpoint(hot_count) &&
+      !collector_.WantsMerge(view.runs->file_bytes())) {
+    return help_.collection.OnRest();
+  }
+  help_.collection.OnWork({.record_count = std::max(hot_count, view.runs->entry_count()),
+                           .bytes = static_cast<uint64_t>(log_bytes)});
 }
 
-// Makes a writer of `bytes` take its part of the background work if that is late.
-void EngineImpl::HelpIfLate(uint64_t bytes) {
+// Makes the writer of `batch` take its part of the background work if that is late.
+void EngineImpl::HelpIfLate(const RecordBatch& batch) {
+  const uint64_t bytes = batch.payload_bytes;
+  // Returns whether there is more to do. An error that lasts is the log's as well, which the write
+  // finds. After any other Maintain takes the same step again, and reports it; but of a dropped
+  // segment's file that could not be removed, which the next start removes.
+  const auto take_step = [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(maintain_mutex_) {
+    const bool has_more = TakeStep().value_or(false);
+    UpdateLateness();
+    return has_more;
+  };
+  CollectionPace& pace = help_.collection;
+  const uint64_t owed_count = pace.Charge({batch.records.size(), bytes});
+  for (uint64_t paid = 0; paid < owed_count && pace.is_late(); paid += kCollectionStepsAtOnce) {
+    absl::MutexLock lock(&maintain_mutex_);
+    if (!pace.is_late()) break;
+    bool has_more = true;
+    for (uint64_t i = 0; i < kCollectionStepsAtOnce && has_more; ++i) has_more = take_step();
+    // On a full disk, say, more tries would only hold the writers up.
+    if (!has_more) pace.OnRest();
+  }
+
   uint64_t bytes_per_help = help_.bytes_per_step.load(std::memory_order_relaxed);
   if (bytes_per_help == 0) return;
   uint64_t unhelped = help_.unhelped_bytes.fetch_add(bytes, std::memory_order_relaxed) + bytes;
@@ -144,11 +180,7 @@ void EngineImpl::HelpIfLate(uint64_t bytes) {
     }
     unhelped -= bytes_per_help;
     absl::MutexLock lock(&maintain_mutex_);
-    // An error that lasts is the log's as well, which the write finds. After any other Maintain
-    // takes the same step again, and reports it; but of a dropped segment's file that could not be
-    // removed, which the next start removes.
-    TakeStep().IgnoreError();
-    UpdateLateness();
+    take_step();
     bytes_per_help = help_.bytes_per_step.load(std::memory_order_relaxed);
   }
 }

@@ -1,5 +1,6 @@
-// Background work that is late: writers take a part of it, so that neither dead records nor the log
-// behind the checkpoint grow without end when nobody calls Maintain often enough.
+// Background work that is late: writers take a part of it, so that dead records, collectable
+// entries and the log behind the checkpoint do not grow without end when nobody calls Maintain
+// often enough.
 
 #include <algorithm>
 #include <cstdint>
@@ -8,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "absl/time/time.h"
 #include "base/testing/status_matchers.h"
 #include "gtest/gtest.h"
 #include "storage/engine.h"
@@ -80,6 +82,59 @@ TEST_F(EngineMaintainTest, WritersTakeALateCheckpoint) {
             12 * options_.checkpoint_bytes);
   EXPECT_GT(engine_->stats().checkpoint_count, 10);
   CheckReads();
+}
+
+// Sessions: each key is new, and ends some rounds later. The floor rises in every round.
+class EngineSessionsTest : public EngineMaintainTest, public ::testing::WithParamInterface<bool> {
+ protected:
+  static constexpr uint64_t kKeysPerRound = 100;
+  static constexpr uint64_t kRoundsAlive = 40;
+  static constexpr uint64_t kLiveCount = kKeysPerRound * kRoundsAlive;
+  static constexpr uint64_t kValueBytes = 100;
+
+  EngineSessionsTest() {
+    options_.segment_bytes = 128 << 10;
+    options_.frame_bytes_target = options_.unflushed_bytes_max = 60 << 10;
+    options_.compaction_step_bytes = 16 << 10;
+  }
+
+  static bool expires() { return GetParam(); }
+  static std::string KeyOf(uint64_t round, uint64_t index) {
+    return absl::StrCat(round, "/", index);
+  }
+
+  void WriteRound(uint64_t round) {
+    const uint64_t now_ms = static_cast<uint64_t>(absl::ToUnixMillis(Noon())) + round;
+    for (uint64_t i = 0; i < kKeysPerRound; ++i) {
+      ASSERT_OK(engine_->Write({{.key = KeyOf(round, i),
+                                 .value = value_,
+                                 .expires_at_ms = expires() ? now_ms + kRoundsAlive : 0}},
+                               Atomicity::kEach, Noon()));
+      if (!expires() && round >= kRoundsAlive) ASSERT_OK(Delete(KeyOf(round - kRoundsAlive, i)));
+    }
+    ASSERT_OK(engine_->RaiseFloor({.hlc = engine_->last_hlc(), .expiry_horizon_ms = now_ms}));
+  }
+
+  const std::string value_ = std::string(kValueBytes, 'x');
+};
+INSTANTIATE_TEST_SUITE_P(Expire, EngineSessionsTest, ::testing::Bool());
+
+// Ten times the live keys are written.
+TEST_P(EngineSessionsTest, WritersKeepMemoryRunsAndLogNearTheLiveKeysWithoutMaintain) {
+  Open();
+  constexpr uint64_t kRoundCount = 10 * kRoundsAlive;
+  for (uint64_t round = 0; round < kRoundCount; ++round) {
+    WriteRound(round);
+    const EngineStats stats = engine_->stats();
+    ASSERT_LT(stats.live_key_count + stats.tombstone_count, 2 * kLiveCount) << round;
+    ASSERT_LT(stats.run_entry_count, 4 * kLiveCount) << round;
+    ASSERT_LT(stats.log_bytes, 5 * kLiveCount * 2 * kValueBytes) << round;
+  }
+  for (uint64_t round = 0; round < kRoundCount; ++round) {
+    EXPECT_EQ(engine_->Get(KeyOf(round, 0), Noon()).value().found,
+              round >= kRoundCount - kRoundsAlive)
+        << round;
+  }
 }
 
 }  // namespace

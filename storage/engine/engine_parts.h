@@ -17,6 +17,7 @@
 #include "base/digest.h"
 #include "base/key_id.h"
 #include "base/version.h"
+#include "storage/background/collection_pace.h"
 #include "storage/engine_results.h"
 #include "storage/entry.h"
 #include "storage/floor.h"
@@ -64,6 +65,7 @@ bool TakesBelowFloor(const Entry& offered, const absl::optional<LocatedEntry>& h
 struct WritersHelp {
   std::atomic<uint64_t> bytes_per_step{0};  // That they put for each step; 0: none is late.
   std::atomic<uint64_t> unhelped_bytes{0};  // Put since the last such step.
+  CollectionPace collection;
 };
 
 // How long nobody has written, in calls of Maintain that found nothing to do.

@@ -230,7 +230,7 @@ absl::StatusOr<WriteResult> EngineImpl::WriteIf(const Guard& guard,
   }
   if (atomicity == Atomicity::kAll && mutations.size() > 1) batch.AddCommit(NextTxId());
   batch.spans_frames = batch.payload_bytes > OneFrameBytesMax(limits);
-  HelpIfLate(batch.payload_bytes);
+  HelpIfLate(batch);
   SLIP_RETURN_IF_ERROR(MakeMemory());
   while (result.lsn == 0) {
     SLIP_ASSIGN_OR_RETURN(const AppendPurpose purpose, MakeRoom(batch, batch.payload_bytes));
@@ -428,7 +428,7 @@ absl::StatusOr<WriteResult> EngineImpl::TakeOver(absl::Span<const Record> record
 // `applied_count`. 0 if there are none.
 absl::StatusOr<Lsn> EngineImpl::ApplyBatch(const RecordBatch& offered, Atomicity atomicity,
                                            Intake intake, size_t& applied_count) {
-  HelpIfLate(offered.payload_bytes);
+  HelpIfLate(offered);
   SLIP_RETURN_IF_ERROR(MakeMemory());
   for (;;) {
     // For all of them and a Commit, though some may be skipped.
