@@ -58,7 +58,8 @@ void Maintenance::Run(FailureHandler on_failure) {
       on_failure(more.status());
       return;
     }
-    pause = SettleSome() ? absl::ZeroDuration() : pace_.PauseAfter(SteadyNow() - started, *more);
+    const bool settles_on = SettleSome(*more ? OtherWork::kWaits : OtherWork::kNone);
+    pause = settles_on ? absl::ZeroDuration() : pace_.PauseAfter(SteadyNow() - started, *more);
     const uint64_t count_before = std::exchange(change_count, replica_->tree().mark_count());
     const bool has_work = *more || pause == absl::ZeroDuration() || periods_to_skip_ > 0 ||
                           change_count != count_before;
@@ -70,24 +71,24 @@ void Maintenance::Run(FailureHandler on_failure) {
 
 absl::StatusOr<bool> Maintenance::Step() {
   const bool more_engine = MaintainEngine();
-  bool more_counting = false;
-  if (!more_engine) {
-    ScrubSome();
-    SLIP_ASSIGN_OR_RETURN(more_counting, replica_->engine().CountExpired(WallNow()));
-  }
+  if (!more_engine) ScrubSome();
+  // Under a steady load the engine always has more. The count has rests of its own.
+  SLIP_ASSIGN_OR_RETURN(const bool more_counting, replica_->engine().CountExpired(WallNow()));
   TellFoundDamage();
   SLIP_RETURN_IF_ERROR(replica_->engine().status());
   SLIP_ASSIGN_OR_RETURN(const bool more_marks, replica_->KeepMarks(SteadyNow(), WallNow()));
   return more_engine || more_counting || more_marks;
 }
 
-bool Maintenance::SettleSome() {
+bool Maintenance::SettleSome(OtherWork other_work) {
   merkle::Tree& tree = replica_->tree();
   if (const absl::Duration now = SteadyNow(); now >= next_settling_at_) {
     const uint64_t mark_count = tree.mark_count();
     clients_write_little_ = mark_count - settled_mark_count_ < options_.buckets_max;
     settled_mark_count_ = mark_count;
     next_settling_at_ = now + options_.period;
+    // It takes as long as dozens of steps, and with the pause after it fills the period.
+    if (!clients_write_little_ && other_work == OtherWork::kWaits) return false;
   } else if (!clients_write_little_) {
     // What is hashed while many keys change is soon to be hashed again.
     return false;

@@ -67,7 +67,8 @@ class Maintenance {
   // Does one burst of work and returns whether there is more; not OK if the engine has failed.
   absl::StatusOr<bool> Step();
   // Hashes some of what has changed in the tree, if that is due; returns whether to go on at once.
-  bool SettleSome();
+  enum class OtherWork { kNone, kWaits };
+  bool SettleSome(OtherWork other_work);
   // Calls the engine's steps, unless it is too early to try again after an error; returns whether
   // there are more.
   bool MaintainEngine() ABSL_LOCKS_EXCLUDED(mutex_);
