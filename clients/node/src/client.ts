@@ -1,0 +1,350 @@
+// The calls of the library: docs/clients.md.
+
+import { type Pairs, windowsOf } from "./bulk";
+import { type Connection, Failure } from "./connection";
+import { hasReason, instead } from "./errors";
+import { Failover, type Kind } from "./failover";
+import { ListDetail } from "./generated/slipstream/v1/ListDetail";
+import { Lock, type LockOptions } from "./lock";
+import { checkDuration } from "./time";
+import { TlsDirectory } from "./tls";
+import { mergeTokens } from "./token";
+import type {
+  ByKey,
+  Bytes,
+  CallOptions,
+  Expected,
+  Item,
+  Level,
+  Version,
+  WriteOptions,
+} from "./types";
+import { Watch, type WatchOptions } from "./watch";
+import * as wire from "./wire";
+
+const TIMEOUT_MS = 10_000;
+const KEYS_PER_CALL_MAX = 1000;
+const ENDPOINT = /^([\w.-]+|\[[\da-f:.]+\]):\d{1,5}$/i;
+
+export interface ClientOptions {
+  /** The directory with ca.crt, tls.crt and tls.key. Without it there is no encryption. */
+  tlsDir?: string;
+  /** By default, writes have the level that the server is set to, and reads "one". */
+  level?: Level;
+  /** How long a call may take, with all its attempts. By default 10 s. */
+  timeoutMs?: number;
+  /** Whether the client reads its own writes at any node. By default it does. */
+  sessionToken?: boolean;
+}
+
+export interface IncrOptions extends WriteOptions {
+  /** May be negative. By default 1. */
+  by?: number | bigint;
+  /** Rejects with KEY_NOT_FOUND in place of creating the key. */
+  mustExist?: boolean;
+}
+
+export interface ScanOptions {
+  prefix?: Bytes;
+  /** Only this key and greater ones. */
+  start?: Bytes;
+  /** Only keys below this one. */
+  end?: Bytes;
+  reverse?: boolean;
+  /** Leaves the values empty. */
+  keysOnly?: boolean;
+  /** For each page of up to 1,000 keys. */
+  timeoutMs?: number;
+}
+
+type Unary = "Get" | "MultiGet" | "Put" | "Delete" | "Transact" | "Increment" | "Touch";
+
+/** An attempt that is given the session token, and hands on the token of each answer. */
+type TokenAttempt<T> = (
+  connection: Connection,
+  limitMs: number,
+  token: string,
+  keep: (answer: string) => void,
+) => Promise<T>;
+
+/** A client of one cluster. A program needs one, and may have many calls under way on it. */
+export class Client {
+  /** The session token. Another client that is given it reads what this one has written. */
+  token = "";
+  readonly #failover: Failover;
+  readonly #level: Level | undefined;
+  readonly #timeoutMs: number;
+  readonly #usesToken: boolean;
+
+  /** Takes HOST:PORT of some nodes, also as one text with commas. Connects at the first call. */
+  constructor(endpoints: string | readonly string[], options: ClientOptions = {}) {
+    const { tlsDir, level, timeoutMs = TIMEOUT_MS, sessionToken = true } = options;
+    const list = typeof endpoints === "string" ? endpoints.split(",") : endpoints;
+    const unique = [...new Set(list.map((endpoint) => endpoint.trim()))];
+    if (unique.length === 0 || !unique.every((endpoint) => ENDPOINT.test(endpoint))) {
+      throw new TypeError(`endpoints are HOST:PORT, not ${JSON.stringify(endpoints)}`);
+    }
+    wire.toLevel(level);
+    this.#level = level;
+    this.#timeoutMs = checkDuration("timeoutMs", timeoutMs);
+    this.#usesToken = sessionToken;
+    const tls = tlsDir === undefined ? undefined : new TlsDirectory(tlsDir);
+    this.#failover = new Failover(unique, tls);
+  }
+
+  /** Ends the watches, and stops renewing the locks. Later calls reject with CLOSED. */
+  close(): void {
+    this.#failover.close();
+  }
+
+  /** Returns null if the key is absent, deleted or expired. */
+  async get(key: Bytes, options: CallOptions = {}): Promise<Item | null> {
+    const request = { key: wire.toBytes(key), level: this.#levelOf(options) };
+    try {
+      return wire.itemOf(request.key, await this.#unary("Get", request, "read", options));
+    } catch (error) {
+      return instead("KEY_NOT_FOUND", null)(error);
+    }
+  }
+
+  /** Returns what `get` would for each of any number of keys, in their order. */
+  async getMany(keys: readonly Bytes[], options: CallOptions = {}): Promise<(Item | null)[]> {
+    const all = keys.map(wire.toBytes);
+    const level = this.#levelOf(options);
+    const items: (Item | null)[] = [];
+    // An answer has at least one item, and ends early when the values fill it.
+    while (items.length < all.length) {
+      const asked = all.slice(items.length, items.length + KEYS_PER_CALL_MAX);
+      const response = await this.#unary("MultiGet", { keys: asked, level }, "read", options);
+      for (const [index, item] of response.items.entries()) {
+        items.push(item.found ? wire.itemOf(asked[index] as Buffer, item) : null);
+      }
+    }
+    return items;
+  }
+
+  async put(key: Bytes, value: Bytes, options: WriteOptions = {}): Promise<Version> {
+    const request = {
+      key: wire.toBytes(key),
+      value: wire.toBytes(value),
+      ttl: wire.toTtl(options.ttlMs),
+      level: this.#levelOf(options),
+    };
+    const response = await this.#unary("Put", request, this.#writeKind(options), options);
+    return wire.versionOf(response.version);
+  }
+
+  /** Deletes a key, whether or not it is there. */
+  async delete(key: Bytes, options: CallOptions = {}): Promise<Version> {
+    const request = { key: wire.toBytes(key), level: this.#levelOf(options) };
+    const response = await this.#unary("Delete", request, this.#writeKind(options), options);
+    return wire.versionOf(response.version);
+  }
+
+  /** Gives a key a new time to live, or with null none. Returns false if the key is absent. */
+  async touch(key: Bytes, ttlMs: number | null, options: CallOptions = {}): Promise<boolean> {
+    if (ttlMs === undefined) throw new TypeError("ttlMs is a number, or null for ever");
+    const ttl = wire.toTtl(ttlMs ?? undefined);
+    const request = { key: wire.toBytes(key), ttl, level: this.#levelOf(options) };
+    const call = this.#unary("Touch", request, this.#writeKind(options), options);
+    return call.then(() => true, instead("KEY_NOT_FOUND", false));
+  }
+
+  /**
+   * Puts any number of pairs through the pipeline, and returns how many. The timeout is for each
+   * part of up to 4,000 pairs. After an error, some of the pairs may have been written.
+   */
+  async putMany(pairs: ByKey<Bytes> | Pairs, options: WriteOptions = {}): Promise<number> {
+    const level = this.#levelOf(options);
+    const source = Symbol.asyncIterator in pairs ? pairs : wire.pairsOf(pairs);
+    let count = 0;
+    for await (const { groups, pairCount } of windowsOf(source, wire.toTtl(options.ttlMs))) {
+      await this.#call("repeatable", options, async (connection, limitMs, token, keep) => {
+        const requests = groups.map((operations) => ({ operations, level, token }));
+        for await (const response of connection.responses("Pipeline", requests, limitMs)) {
+          keep(response.token);
+          const bad = response.results.find(({ code }) => code !== 0);
+          if (bad) throw new Failure(connection.endpoint, bad.code, bad.reason, bad.message);
+        }
+      });
+      count += pairCount;
+    }
+    return count;
+  }
+
+  /** Deletes the keys that begin with a prefix, and returns how many. An error may leave some. */
+  async deletePrefix(prefix: Bytes, options: CallOptions = {}): Promise<number> {
+    const request = { range: { prefix: wire.toBytes(prefix) }, level: this.#levelOf(options) };
+    let count = 0;
+    await this.#call("repeatable", options, async (connection, limitMs, token, keep) => {
+      const before = count;
+      const requests = [{ ...request, token }];
+      for await (const response of connection.responses("DeleteRange", requests, limitMs)) {
+        keep(response.token);
+        count = before + Number(response.deletedCount);
+      }
+    });
+    return count;
+  }
+
+  /**
+   * If all keys have what `expect` says, makes all writes; the value null deletes. Else rejects
+   * with a ConflictError. Below level serial, only the node that is asked compares.
+   */
+  async transact(
+    expect: ByKey<Expected>,
+    write: ByKey<Bytes | null>,
+    options: WriteOptions = {},
+  ): Promise<Version[]> {
+    const request = this.#transaction(expect, write, options);
+    let kind: Kind = request.preconditions.length > 0 ? "once" : this.#writeKind(options);
+    if (request.operations.length === 0) kind = "read";
+    return (await this.#unary("Transact", request, kind, options)).versions.map(wire.versionOf);
+  }
+
+  /**
+   * Writes `value` if the key has what is expected, else returns null. As either argument, null
+   * stands for no value. The level is serial unless `options` name another.
+   */
+  async compareAndSet(
+    key: Bytes,
+    expected: Expected,
+    value: Bytes | null,
+    options: WriteOptions = {},
+  ): Promise<Version | null> {
+    return this.#swap("once", key, expected, value, options);
+  }
+
+  /**
+   * Adds to a decimal number, and returns the sum. An absent key counts as 0, and only then does
+   * `ttlMs` apply. The level is serial unless `options` name another.
+   */
+  async incr(key: Bytes, options: IncrOptions = {}): Promise<bigint> {
+    const request = {
+      key: wire.toBytes(key),
+      by: wire.toInt64(options.by ?? 1),
+      ttl: wire.toTtl(options.ttlMs),
+      level: wire.toLevel(options.level ?? "serial"),
+      mustExist: options.mustExist,
+    };
+    return BigInt((await this.#unary("Increment", request, "once", options)).value);
+  }
+
+  /** Yields the live keys in byte order. It reads the copy of one node, whatever the level. */
+  async *scan(options: ScanOptions = {}): AsyncGenerator<Item, void> {
+    const { prefix = "", start = "", end = "", reverse, keysOnly } = options;
+    const request: wire.Request<"List"> = {
+      range: { prefix: wire.toBytes(prefix), from: wire.toBytes(start), to: wire.toBytes(end) },
+      reverse,
+      limit: KEYS_PER_CALL_MAX,
+      detail: keysOnly ? ListDetail.LIST_DETAIL_VERSIONS : ListDetail.LIST_DETAIL_VALUES,
+    };
+    do {
+      // A call for each page: no deadline runs while the program handles the items.
+      const page = await this.#call("read", options, async (connection, limitMs, token, keep) => {
+        for await (const first of connection.responses("List", [{ ...request, token }], limitMs)) {
+          keep(first.token);
+          return first;
+        }
+      });
+      for (const item of page?.items ?? []) yield wire.itemOf(item.key, item);
+      request.pageToken = page?.nextPageToken;
+    } while (request.pageToken?.length);
+  }
+
+  /** Begins to watch at once. If its node fails, the watch goes on at another until it is closed. */
+  watch(options: WatchOptions = {}): Watch {
+    return new Watch(this.#failover, this.#timeoutOf(options), options);
+  }
+
+  /** Waits for the lock whose key is `name`, and holds it until it is released or lost. */
+  async lock(name: Bytes, options: LockOptions = {}): Promise<Lock> {
+    const key = wire.toBytes(name);
+    return Lock.acquire(
+      {
+        name: JSON.stringify(key.toString()),
+        closed: this.#failover.closed,
+        swap: (kind, expected, value, terms) => this.#swap(kind, key, expected, value, terms),
+      },
+      options,
+    );
+  }
+
+  /** Runs `work` under a lock. Rejects with a LockLostError if the lock was lost meanwhile. */
+  async withLock<T>(
+    name: Bytes,
+    work: (lock: Lock) => T | Promise<T>,
+    options: LockOptions = {},
+  ): Promise<T> {
+    const lock = await this.lock(name, options);
+    let result: T;
+    try {
+      result = await work(lock);
+    } catch (error) {
+      // The error of the work says more. A lock that cannot be released expires.
+      await lock.release().catch(() => {});
+      throw error;
+    }
+    await lock.release();
+    return result;
+  }
+
+  #swap(kind: Kind, key: Bytes, expected: Expected, value: Bytes | null, options: WriteOptions) {
+    const terms = { ...options, level: options.level ?? "serial" };
+    const request = this.#transaction([[key, expected]], [[key, value]], terms);
+    return this.#unary("Transact", request, kind, terms).then(
+      ({ versions }) => wire.versionOf(versions[0]),
+      instead("TRANSACTION_CONFLICT", null),
+    );
+  }
+
+  #transaction(expect: ByKey<Expected>, write: ByKey<Bytes | null>, options: WriteOptions) {
+    const ttl = wire.toTtl(options.ttlMs);
+    return {
+      preconditions: Array.from(wire.pairsOf(expect), (pair) => wire.toPrecondition(...pair)),
+      operations: Array.from(wire.pairsOf(write), (pair) => wire.toOperation(...pair, ttl)),
+      level: this.#levelOf(options),
+    };
+  }
+
+  #unary<M extends Unary>(method: M, request: wire.Request<M>, kind: Kind, options: CallOptions) {
+    return this.#call(kind, options, async (connection, limitMs, token, keep) => {
+      request.token = token;
+      const response = await connection.unary(method, request, limitMs);
+      keep(response.token);
+      return response;
+    });
+  }
+
+  async #call<T>(kind: Kind, options: CallOptions, attempt: TokenAttempt<T>): Promise<T> {
+    try {
+      return await this.#failover.call(kind, this.#timeoutOf(options), (connection, limitMs) => {
+        const sent = this.#usesToken ? this.token : "";
+        const keep = (answer: string) => {
+          if (this.#usesToken) this.token = mergeTokens(this.token, sent, answer);
+        };
+        return attempt(connection, limitMs, sent, keep).catch((error: unknown) => {
+          if (error instanceof Failure) keep(error.token);
+          throw error;
+        });
+      });
+    } catch (error) {
+      // The writes of the token may be lost for good. The program is told once, and can go on.
+      if (hasReason(error, "TOKEN_AHEAD")) this.token = "";
+      throw error;
+    }
+  }
+
+  #levelOf({ level }: CallOptions) {
+    return wire.toLevel(level ?? this.#level);
+  }
+
+  #timeoutOf({ timeoutMs }: CallOptions): number {
+    return timeoutMs === undefined ? this.#timeoutMs : checkDuration("timeoutMs", timeoutMs);
+  }
+
+  /** Done twice, a serial write could undo one that another client has made in between. */
+  #writeKind({ level }: CallOptions): Kind {
+    return (level ?? this.#level) === "serial" ? "once" : "repeatable";
+  }
+}

@@ -1,0 +1,165 @@
+// A connection to one node, and single attempts of calls on it. Nothing is repeated here.
+
+import { isIP } from "node:net";
+import * as grpc from "@grpc/grpc-js";
+import type { ErrorFacts } from "./errors";
+import type { TlsDirectory } from "./tls";
+import { type Method, type Request, type Response, SERVICE } from "./wire";
+
+const CHANNEL_OPTIONS: grpc.ChannelOptions = {
+  "grpc.keepalive_time_ms": 5000,
+  "grpc.keepalive_timeout_ms": 5000,
+  "grpc.keepalive_permit_without_calls": 1,
+  // Above the greatest value, 8 MiB, with its key.
+  "grpc.max_receive_message_length": 16 << 20,
+  // Only the library knows which calls may be repeated.
+  "grpc.enable_retries": 0,
+  "grpc.service_config_disable_resolution": 1,
+  // A proxy for the web that the environment names is no way to a database.
+  "grpc.enable_http_proxy": 0,
+  // A new connection is to make a new attempt, not to share the failure of the last.
+  "grpc.use_local_subchannel_pool": 1,
+  "grpc.enable_channelz": 0,
+};
+
+/** How one attempt has failed. The caller of the library sees only the errors of errors.ts. */
+export class Failure implements ErrorFacts {
+  readonly code: string;
+  readonly reason: string;
+  /** Whether the reason is the node's own word. If not, the node may never have answered. */
+  readonly isAnswer: boolean;
+
+  constructor(
+    readonly endpoint: string,
+    code: grpc.status,
+    reason: string,
+    readonly detail: string,
+    /** The session token that comes with KEY_NOT_FOUND. */
+    readonly token = "",
+  ) {
+    this.code = grpc.status[code];
+    // A level that a node does not know is a wrong field to it.
+    const isOld =
+      code === grpc.status.UNIMPLEMENTED ||
+      (reason === "MESSAGE_INVALID" && detail.startsWith("level"));
+    this.reason = isOld ? "SERVER_OLD" : reason || this.code;
+    this.isAnswer = reason !== "";
+  }
+}
+
+/** The responses of a streaming call. Whoever has one must cancel it in the end. */
+export interface Stream<T> {
+  /** Returns undefined at the end. A node that is silent for `silenceMs` fails the call. */
+  next(silenceMs?: number): Promise<T | undefined>;
+  cancel(): void;
+}
+
+export class Connection {
+  /** When the node last answered, by performance.now(); undefined if it is in doubt. */
+  answeredAt: number | undefined;
+  readonly #channel: grpc.Client;
+  /** Its owner, and the calls under way. */
+  #userCount = 1;
+
+  constructor(
+    readonly endpoint: string,
+    tls: TlsDirectory | undefined,
+  ) {
+    const host = endpoint.replace(/:\d+$/, "").replace(/^\[(.*)\]$/, "$1");
+    const credentials = tls?.credentials(host) ?? grpc.credentials.createInsecure();
+    // gRPC would send an address as the server's name, which TLS forbids. The credentials check
+    // the certificate against the address all the same.
+    const name = tls && isIP(host) ? { "grpc.ssl_target_name_override": "slipstream" } : {};
+    const options = { ...CHANNEL_OPTIONS, ...name };
+    this.#channel = new grpc.Client(`dns:///${endpoint}`, credentials, options);
+  }
+
+  get isReady(): boolean {
+    return this.#channel.getChannel().getConnectivityState(false) === grpc.connectivityState.READY;
+  }
+
+  /** Keeps the connection open until `release`. */
+  hold(): void {
+    this.#userCount++;
+  }
+
+  release(): void {
+    if (--this.#userCount === 0) this.#channel.close();
+  }
+
+  /** Rejects with a Failure. */
+  unary<M extends Method>(method: M, request: Request<M>, limitMs: number): Promise<Response<M>> {
+    const { path, requestSerialize, responseDeserialize } = SERVICE[method];
+    return new Promise((resolve, reject) => {
+      this.#channel.makeUnaryRequest(
+        path,
+        requestSerialize,
+        responseDeserialize,
+        request,
+        { deadline: Date.now() + limitMs },
+        (error, response) =>
+          error ? reject(this.#failureOf(error)) : resolve(response as Response<M>),
+      );
+    });
+  }
+
+  /** Sends all requests of a streaming call. Its responses reject with a Failure. */
+  stream<M extends Method>(
+    method: M,
+    requests: Request<M>[],
+    limitMs = Infinity,
+  ): Stream<Response<M>> {
+    const { path, requestSerialize, responseDeserialize } = SERVICE[method];
+    const call = this.#channel.makeBidiStreamRequest(path, requestSerialize, responseDeserialize, {
+      deadline: Date.now() + limitMs,
+    });
+    this.hold();
+    call.once("status", () => this.release());
+    // gRPC emits an error without destroying the stream, so a later read would not learn of it.
+    let ending: grpc.ServiceError | undefined;
+    call.on("error", (error: grpc.ServiceError) => {
+      ending = error;
+      call.destroy(error);
+    });
+    for (const request of requests) call.write(request);
+    call.end();
+
+    const responses: AsyncIterator<Response<M>, undefined> = call[Symbol.asyncIterator]();
+    const next = async (silenceMs?: number) => {
+      let isSilent = false;
+      const giveUp = () => {
+        isSilent = true;
+        call.cancel();
+      };
+      const timer = silenceMs === undefined ? undefined : setTimeout(giveUp, silenceMs);
+      try {
+        return (await responses.next()).value;
+      } catch (error) {
+        if (!isSilent) throw ending ? this.#failureOf(ending) : error;
+        throw new Failure(this.endpoint, grpc.status.DEADLINE_EXCEEDED, "", "the node is silent");
+      } finally {
+        clearTimeout(timer);
+      }
+    };
+    return { next, cancel: () => call.cancel() };
+  }
+
+  /** Yields the responses of a streaming call. Leaving the loop cancels it. */
+  async *responses<M extends Method>(
+    method: M,
+    requests: Request<M>[],
+    limitMs: number,
+  ): AsyncGenerator<Response<M>, void> {
+    const stream = this.stream(method, requests, limitMs);
+    try {
+      for (let next = await stream.next(); next; next = await stream.next()) yield next;
+    } finally {
+      stream.cancel();
+    }
+  }
+
+  #failureOf({ code, details, metadata }: grpc.ServiceError): Failure {
+    const trailer = (name: string) => String(metadata.get(`slipstream-${name}`)[0] ?? "");
+    return new Failure(this.endpoint, code, trailer("reason"), details, trailer("token"));
+  }
+}

@@ -1,0 +1,170 @@
+// A lock is a key whose value names its holder, with a time to live: docs/serial.md.
+
+import { randomBytes } from "node:crypto";
+import { hostname } from "node:os";
+import { LockHeldError, LockLostError, OutcomeUnknownError, UnavailableError } from "./errors";
+import type { Kind } from "./failover";
+import { backoffMs, checkDuration, pause } from "./time";
+import type { Version } from "./types";
+
+const TTL_MS = 10_000;
+const PAUSE_MS_MAX = 500;
+/** Waiting does not mend these. */
+const LASTING_REASONS = ["SERVER_OLD", "MEMBER_OLD"];
+
+export interface LockOptions {
+  /** How long the lock outlasts a holder that is dead or cut off. By default 10 s. */
+  ttlMs?: number;
+  /** How long to wait for another holder, or for a majority. By default, for ever. */
+  waitMs?: number;
+}
+
+/** @internal The key of a lock. */
+export interface LockKey {
+  readonly name: string;
+  /** Is aborted when the client is closed. */
+  readonly closed: AbortSignal;
+  /** Compares and sets at level serial; null stands for no value. Returns null on a conflict. */
+  swap(
+    kind: Kind,
+    expected: string | null,
+    value: string | null,
+    options: { ttlMs?: number; timeoutMs?: number },
+  ): Promise<Version | null>;
+}
+
+/** A lock that is renewed until it is released or lost. */
+export class Lock {
+  readonly #key: LockKey;
+  readonly #holder: string;
+  readonly #ttlMs: number;
+  readonly #losing = new AbortController();
+  /** Is aborted when the lock is released or lost. */
+  readonly #ending = new AbortController();
+  /** When the key may expire at the earliest, by performance.now(). */
+  #leaseEnd = 0;
+  #leaseTimer: NodeJS.Timeout | undefined;
+  /** Why the last renewal has failed, for the message. */
+  #obstacle = "";
+
+  /** @internal Programs call Client.lock. */
+  static async acquire(key: LockKey, options: LockOptions): Promise<Lock> {
+    const { ttlMs = TTL_MS, waitMs = Infinity } = options;
+    checkDuration("ttlMs", ttlMs);
+    if (!(waitMs >= 0)) throw new RangeError(`waitMs is ${waitMs}, not 0 or more`);
+    const holder = `${hostname()}:${process.pid}:${randomBytes(8).toString("hex")}`;
+    const end = performance.now() + waitMs;
+    let mayBeOurs = false;
+    for (let round = 0; ; round++) {
+      const wasSettled: boolean = !mayBeOurs;
+      let obstacle: Error | undefined;
+      try {
+        let sentAt = performance.now();
+        let grant = await key.swap("once", null, holder, { ttlMs });
+        const isShort = () => performance.now() > sentAt + (ttlMs * 2) / 3;
+        // A renewal adopts a grant whose answer was lost, and lengthens one that came late.
+        if (grant ? isShort() : mayBeOurs) {
+          mayBeOurs = true;
+          sentAt = performance.now();
+          grant = await key.swap("repeatable", holder, holder, { ttlMs });
+        }
+        if (grant && !isShort()) return new Lock(grant.hlc, key, holder, ttlMs, sentAt);
+      } catch (error) {
+        if (error instanceof OutcomeUnknownError) mayBeOurs = true;
+        else if (!isPassing(error)) throw error;
+        obstacle = error;
+      }
+      const leftMs = end - performance.now();
+      // However short the wait, an unknown outcome gets one more try that settles it.
+      if (leftMs <= 0 && !(wasSettled && mayBeOurs)) {
+        const detail = `somebody else holds the lock ${key.name}`;
+        throw obstacle ?? new LockHeldError({ reason: "LOCK_HELD", code: "ABORTED", detail });
+      }
+      await pause(Math.min(backoffMs(round, PAUSE_MS_MAX), leftMs), key.closed);
+    }
+  }
+
+  private constructor(
+    /** Rises from grant to grant. What the lock guards can refuse a lower one than it has seen. */
+    readonly fencingToken: bigint,
+    key: LockKey,
+    holder: string,
+    ttlMs: number,
+    sentAt: number,
+  ) {
+    this.#key = key;
+    this.#holder = holder;
+    this.#ttlMs = ttlMs;
+    this.#extend(sentAt);
+    key.closed.addEventListener("abort", this.#onClosed);
+    if (key.closed.aborted) this.#onClosed();
+    void this.#renew();
+  }
+
+  /** Whether the lock is still held. It looks at the clock, so it is right after a stall too. */
+  get held(): boolean {
+    if (performance.now() >= this.#leaseEnd) this.#lose("it was not renewed in time");
+    return !this.#ending.signal.aborted;
+  }
+
+  /** Is aborted, with a LockLostError, when the lock is lost. */
+  get lost(): AbortSignal {
+    return this.#losing.signal;
+  }
+
+  /** Frees the lock. Rejects with a LockLostError if it was lost before. */
+  async release(): Promise<void> {
+    if (!this.held) return this.lost.throwIfAborted();
+    this.#end();
+    await this.#key.swap("repeatable", this.#holder, null, {});
+  }
+
+  async #renew(): Promise<void> {
+    let pauseMs = 0;
+    while (true) {
+      const dueInMs = this.#leaseEnd - (this.#ttlMs * 2) / 3 - performance.now();
+      await pause(Math.max(dueInMs, pauseMs), this.#ending.signal);
+      const sentAt = performance.now();
+      if (!this.held) return;
+      try {
+        // It may be done twice, as nobody else writes this value.
+        const options = { ttlMs: this.#ttlMs, timeoutMs: this.#leaseEnd - sentAt };
+        const renewal = await this.#key.swap("repeatable", this.#holder, this.#holder, options);
+        if (!renewal) this.#lose("its key is gone, or has another value");
+        else if (this.held) this.#extend(sentAt);
+        pauseMs = 0;
+      } catch (error) {
+        // The lease holds whatever the error, and its end bounds these tries.
+        this.#obstacle = ` (${(error as Error).message})`;
+        pauseMs = backoffMs(1);
+      }
+    }
+  }
+
+  #extend(sentAt: number): void {
+    this.#obstacle = "";
+    this.#leaseEnd = sentAt + this.#ttlMs;
+    clearTimeout(this.#leaseTimer);
+    const expire = () => this.#lose("it was not renewed in time");
+    this.#leaseTimer = setTimeout(expire, this.#leaseEnd - performance.now());
+  }
+
+  readonly #onClosed = () => this.#lose("the client was closed");
+
+  #lose(why: string): void {
+    if (this.#ending.signal.aborted) return;
+    this.#end();
+    const detail = `the lock ${this.#key.name} is lost: ${why}${this.#obstacle}`;
+    this.#losing.abort(new LockLostError({ reason: "LOCK_LOST", code: "ABORTED", detail }));
+  }
+
+  #end(): void {
+    this.#ending.abort();
+    clearTimeout(this.#leaseTimer);
+    this.#key.closed.removeEventListener("abort", this.#onClosed);
+  }
+}
+
+function isPassing(error: unknown): error is UnavailableError {
+  return error instanceof UnavailableError && !LASTING_REASONS.includes(error.reason);
+}

@@ -1,0 +1,27 @@
+// Pauses and time limits. Moments are those of performance.now(), which nobody can set.
+
+import { setTimeout as sleep } from "node:timers/promises";
+
+/** A timer that is set to more fires at once. */
+const TIMER_MS_MAX = 2 ** 31 - 1;
+const PAUSE_MS_MIN = 50;
+
+/** Returns `ms` if a timer can wait that long. */
+export function checkDuration(name: string, ms: number): number {
+  if (typeof ms === "number" && ms > 0 && ms <= TIMER_MS_MAX) return ms;
+  throw new RangeError(`${name} is ${ms}, not above 0 and at most ${TIMER_MS_MAX}`);
+}
+
+/** Waits, but no longer than until the signal is aborted. */
+export async function pause(ms: number, signal: AbortSignal): Promise<void> {
+  try {
+    await sleep(Math.max(ms, 0), undefined, { signal });
+  } catch (error) {
+    if (!signal.aborted) throw error;
+  }
+}
+
+/** Returns the pause after so many earlier ones. Chance keeps clients from coming back at once. */
+export function backoffMs(pauseCount: number, pauseMsMax = 1000): number {
+  return Math.min(PAUSE_MS_MIN * 2 ** pauseCount, pauseMsMax) * (0.5 + Math.random() / 2);
+}

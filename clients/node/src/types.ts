@@ -1,0 +1,40 @@
+// The values that calls take and return.
+
+/** A key or a value. Text stands for its UTF-8. */
+export type Bytes = string | Uint8Array;
+
+/** How many nodes take part in a call: docs/consistency.md. */
+export type Level = "one" | "quorum" | "all" | "serial";
+
+/** Something for each of some keys: a plain object, a Map, or any iterable of pairs. */
+export type ByKey<T> = Readonly<Record<string, T>> | Iterable<readonly [Bytes, T]>;
+
+/** Who wrote a value, and when. The greater version wins: `hlc` first, then `actor`. */
+export interface Version {
+  readonly hlc: bigint;
+  readonly actor: bigint;
+}
+
+/** What a key must have: a value, a version, or with null no value at all. */
+export type Expected = Bytes | Version | null;
+
+/** A key and what it holds. */
+export interface Item {
+  readonly key: Buffer;
+  readonly value: Buffer;
+  readonly version: Version;
+  /** Null: never. */
+  readonly expiresAt: Date | null;
+}
+
+export interface CallOptions {
+  /** In place of the client's level. */
+  level?: Level;
+  /** In place of the client's timeout. */
+  timeoutMs?: number;
+}
+
+export interface WriteOptions extends CallOptions {
+  /** How long the value is there. By default, for ever. */
+  ttlMs?: number;
+}

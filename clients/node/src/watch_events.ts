@@ -1,0 +1,72 @@
+// Turns the responses of a watch into events, so that a copy made of these ends up right.
+
+import type { Item } from "./types";
+import { itemOf, type Response } from "./wire";
+
+/**
+ * - "put", "delete", "expire": the new state of the key.
+ * - "reset": forget all keys; each live one follows. Only a watch without `present` gives it.
+ * - "current": all that the node had has come. Only a watch with `progress` gives it.
+ */
+export type WatchEventKind = "put" | "delete" | "expire" | "reset" | "current";
+
+export interface WatchEvent extends Item {
+  readonly kind: WatchEventKind;
+  /** Whether the kind is "delete" or "expire". */
+  readonly deleted: boolean;
+}
+
+const EMPTY = Buffer.alloc(0);
+
+export class EventMaker {
+  readonly #tellsProgress: boolean;
+  /** The live keys that were shown, as Latin-1. Known only if the watch began with all of them. */
+  readonly #shown: Set<string> | undefined;
+  /** While the state comes anew: the shown keys that have not come again yet. */
+  #missing = new Set<string>();
+  #isCurrent = false;
+
+  constructor({ present, progress }: { present: boolean; progress: boolean }) {
+    this.#shown = present ? new Set() : undefined;
+    this.#tellsProgress = progress;
+  }
+
+  /** All live keys follow. One that has not come by the next `current` is gone. */
+  beginAnew(): void {
+    this.#missing = new Set(this.#shown);
+    this.#isCurrent = false;
+  }
+
+  eventsOf(response: Response<"Watch">): WatchEvent[] {
+    const events: WatchEvent[] = [];
+    if (response.startsOver) {
+      this.beginAnew();
+      if (!this.#shown) events.push(ownEvent("reset"));
+    }
+    for (const event of response.events) {
+      const { key, deleted, expired } = event;
+      const kind = expired ? "expire" : deleted ? "delete" : "put";
+      events.push({ kind, deleted, ...itemOf(key, event) });
+      const name = key.toString("latin1");
+      this.#missing.delete(name);
+      if (deleted) this.#shown?.delete(name);
+      else this.#shown?.add(name);
+    }
+    if (response.current && !this.#isCurrent) {
+      this.#isCurrent = true;
+      for (const name of this.#missing) {
+        this.#shown?.delete(name);
+        events.push(ownEvent("delete", Buffer.from(name, "latin1")));
+      }
+      this.#missing.clear();
+      if (this.#tellsProgress) events.push(ownEvent("current"));
+    }
+    return events;
+  }
+}
+
+/** Returns an event that no write stands behind. */
+function ownEvent(kind: WatchEventKind, key = EMPTY): WatchEvent {
+  const version = { hlc: 0n, actor: 0n };
+  return { kind, deleted: kind === "delete", key, value: EMPTY, version, expiresAt: null };
+}
