@@ -31,6 +31,8 @@ export async function* windowsOf(pairs: Pairs, ttl: Duration | undefined): Async
     pairCount,
   });
   for await (const pair of pairs) {
+    // A text would pass for a pair of its first two letters.
+    if (!Array.isArray(pair)) throw new TypeError("a pair is an array of a key and a value");
     const [key, value] = [toBytes(pair[0]), toBytes(pair[1])];
     const bytes = key.length + value.length;
     let group = groups.at(-1);

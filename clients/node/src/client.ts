@@ -230,8 +230,12 @@ export class Client {
     return BigInt((await this.#unary("Increment", request, "once", options)).value);
   }
 
-  /** Yields the live keys in byte order. It reads the copy of one node, whatever the level. */
+  /**
+   * Yields the live keys in byte order. It reads the copy of one node, whatever the level, and adds
+   * nothing to the session token.
+   */
   async *scan(options: ScanOptions = {}): AsyncGenerator<Item, void> {
+    checkOptions(options);
     const { prefix = "", start = "", end = "", reverse, keysOnly } = options;
     const request: wire.Request<"List"> = {
       range: { prefix: wire.toBytes(prefix), from: wire.toBytes(start), to: wire.toBytes(end) },
@@ -241,9 +245,10 @@ export class Client {
     };
     do {
       // A call for each page: no deadline runs while the program handles the items.
-      const page = await this.#call("read", options, async (connection, limitMs, token, keep) => {
+      const page = await this.#call("read", options, async (connection, limitMs, token) => {
+        // A page's own token is not kept. It names all that the node has, and while a member is
+        // away that may be writes for which no node can vouch: the next page would be refused.
         for await (const first of connection.responses("List", [{ ...request, token }], limitMs)) {
-          keep(first.token);
           return first;
         }
       });
@@ -252,8 +257,9 @@ export class Client {
     } while (request.pageToken?.length);
   }
 
-  /** Begins to watch at once. If its node fails, the watch goes on at another until it is closed. */
+  /** Begins to watch at once. If its node fails, the watch goes on at another. */
   watch(options: WatchOptions = {}): Watch {
+    checkOptions(options);
     return new Watch(this.#failover, this.#timeoutOf(options), options);
   }
 
@@ -346,5 +352,12 @@ export class Client {
   /** Done twice, a serial write could undo one that another client has made in between. */
   #writeKind({ level }: CallOptions): Kind {
     return (level ?? this.#level) === "serial" ? "once" : "repeatable";
+  }
+}
+
+/** A prefix in place of the options would select all keys. */
+function checkOptions(options: object): void {
+  if (typeof options !== "object" || options instanceof Uint8Array) {
+    throw new TypeError("name the keys in an object, such as { prefix }");
   }
 }

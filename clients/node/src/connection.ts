@@ -44,6 +44,7 @@ export class Failure implements ErrorFacts {
       (reason === "MESSAGE_INVALID" && detail.startsWith("level"));
     this.reason = isOld ? "SERVER_OLD" : reason || this.code;
     this.isAnswer = reason !== "";
+    if (isOld) this.detail = `the node's version lacks this (${detail || this.code})`;
   }
 }
 

@@ -32,8 +32,8 @@ def install(folder: str) -> dict:
     sources = shutil.copytree(_PACKAGES.parent, Path(work, "clients/node"),
                               ignore=shutil.ignore_patterns("node_modules", "*.tgz"))
     (sources / "node_modules").symlink_to(_PACKAGES)
-    subprocess.run(["npm", "pack", "--offline", "--loglevel=error"], cwd=sources, check=True,
-                   stdout=2, env={"PATH": path, "HOME": work})
+    subprocess.run(["npm", "pack", "--offline", "--no-update-notifier", "--loglevel=error"],
+                   cwd=sources, check=True, stdout=2, env={"PATH": path, "HOME": work})
     archive, = sources.glob("*.tgz")
     with tarfile.open(archive) as files:
       files.extractall(work)

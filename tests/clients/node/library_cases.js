@@ -1,0 +1,117 @@
+// What the library does in the habits of JavaScript. library_test.py runs this against one node.
+
+const assert = require("node:assert/strict");
+const { once } = require("node:events");
+const { after, test } = require("node:test");
+const { promisify } = require("node:util");
+const { Client, LockLostError, SlipstreamError } = require("slipstream-kv");
+const { SlipstreamStore } = require("slipstream-kv/express");
+
+const HOUR_MS = 3_600_000;
+const { ENDPOINT } = process.env;
+const timeoutMs = 30_000;
+const db = new Client(ENDPOINT, { timeoutMs });
+after(() => db.close());
+
+async function keysOf(prefix) {
+  const keys = [];
+  for await (const { key } of db.scan({ prefix })) keys.push(key.toString());
+  return keys;
+}
+
+test("any bytes are keys and values, as they were when the call began", async () => {
+  const bytes = Uint8Array.from({ length: 256 }, (_, index) => 255 - index);
+  const copy = Buffer.from(bytes);
+  const put = db.put(bytes, bytes);
+  bytes.fill(0);
+  await put;
+  assert.deepEqual((await db.get(copy)).value, copy);
+});
+
+test("pairs come from an object, a Map, and an asynchronous generator", async () => {
+  async function* pairs() {
+    yield ["pairs/c", ""];
+  }
+  for (const source of [{ "pairs/a": "" }, new Map([["pairs/b", ""]]), pairs()]) {
+    assert.equal(await db.putMany(source), 1);
+  }
+  assert.deepEqual(await keysOf("pairs/"), ["pairs/a", "pairs/b", "pairs/c"]);
+});
+
+test("a wrong argument is refused, and not taken for something else", async () => {
+  await db.put("wrong/kept", "1", { ttlMs: HOUR_MS });
+  const before = await db.get("wrong/kept");
+  for (const [type, call] of [
+    [TypeError, () => db.put("wrong/a", 17)],
+    [TypeError, () => db.put("wrong/a", [1, 2])],
+    [TypeError, () => db.putMany({ "wrong/kept": null })],
+    [TypeError, () => db.putMany(["wrong/a", "value"])],
+    [TypeError, () => db.transact({}, { "wrong/kept": undefined })],
+    [TypeError, () => db.compareAndSet("wrong/a", undefined, "")],
+    [TypeError, () => db.touch("wrong/kept")],
+    [TypeError, () => db.scan("wrong/").next()],
+    [TypeError, () => db.watch("wrong/")],
+    [TypeError, () => db.watch({ key: "a", prefix: "b" })],
+    [TypeError, () => new Client([])],
+    [TypeError, () => new Client("http://n1:7400")],
+    [RangeError, () => db.put("wrong/a", "", { ttlMs: Number.NaN })],
+    [RangeError, () => db.put("wrong/a", "", { timeoutMs: Infinity })],
+    [RangeError, () => db.incr("wrong/kept", { by: 2n ** 63n })],
+    [RangeError, () => db.incr("wrong/kept", { by: 0.5 })],
+    [RangeError, () => db.lock("wrong/a", { waitMs: -1 })],
+    [RangeError, () => new SlipstreamStore(ENDPOINT, { prefix: "" })],
+  ]) {
+    await assert.rejects(async () => call(), type, String(call));
+  }
+  assert.deepEqual(await keysOf("wrong/"), ["wrong/kept"]);
+  assert.deepEqual(await db.get("wrong/kept"), before);
+});
+
+test("an error of a watch comes from its loop, and from `ready`", async () => {
+  const watch = db.watch({ token: "nonsense" });
+  await assert.rejects(async () => {
+    for await (const event of watch) assert.fail(event);
+  }, SlipstreamError);
+  await assert.rejects(watch.ready, { reason: "MESSAGE_INVALID" });
+});
+
+test("withLock gives the result or the error of its work, and frees the lock", async () => {
+  assert.equal(await db.withLock("job", (lock) => lock.held), true);
+  const failing = db.withLock("job", () => assert.fail("of the work"), { waitMs: 0 });
+  await assert.rejects(failing, /of the work/);
+  assert.equal(await db.get("job"), null);
+});
+
+test("withLock rejects if the lock was lost during its work", async () => {
+  const other = new Client(ENDPOINT, { timeoutMs });
+  const work = (lock) => Promise.all([once(lock.lost, "abort"), other.close()]);
+  await assert.rejects(other.withLock("lost", work), LockLostError);
+});
+
+test("the store lists, counts and clears the sessions that are not logged out", async () => {
+  const store = new SlipstreamStore(ENDPOINT, { prefix: "store/", timeoutMs });
+  const ask = (method, ...parameters) => promisify(store[method]).call(store, ...parameters);
+  const session = { cookie: {}, user: "ada" };
+  await ask("destroy", "out");
+  for (const sid of ["in", "out", "over"]) await ask("set", sid, session);
+  await ask("touch", "over", { cookie: { expires: new Date(0) } });
+  assert.deepEqual([await ask("all"), await ask("length")], [{ in: session }, 1]);
+  await ask("clear");
+  await ask("set", "in", session);
+  assert.deepEqual([await ask("get", "in"), await ask("length")], [null, 0]);
+  store.close();
+  await assert.rejects(ask("get", "in"), { reason: "CLOSED" });
+});
+
+test("the cookie says how long a session lives", async () => {
+  const store = new SlipstreamStore(ENDPOINT, { timeoutMs });
+  for (const [method, ttlMs] of [
+    ["set", HOUR_MS],
+    ["touch", 2 * HOUR_MS],
+  ]) {
+    const expires = new Date(Date.now() + ttlMs);
+    await promisify(store[method]).call(store, "s", { cookie: { expires } });
+    assert.ok(Math.abs((await db.get("session:s")).expiresAt - expires) < timeoutMs);
+  }
+  store.close();
+});
