@@ -1,10 +1,8 @@
 #!/usr/bin/python3
-"""Clients in other languages, written from the README's API section and the definition of
-the root in docs/merkle.md: nothing here shares code with the node."""
+"""A client on plain gRPC, written from docs/grpc.md and the definition of the root in
+docs/merkle.md: nothing here shares code with the node."""
 
 import hashlib
-import os
-import shutil
 
 import grpc
 
@@ -142,35 +140,6 @@ class RootTest(harness.TestCase):
       slipctl("put", f"k{i}", "v", endpoint=node.endpoint)
       items = self.scan(node)
       self.assertEqual(root_of([leaf_digest(item) for item in items]).hex(), node.root())
-
-
-class NodeClientTest(harness.TestCase):
-
-  def setUp(self):
-    super().setUp()
-    self.folder = harness.repository_path("tests", "integration", "node_client")
-    self.assertTrue(os.path.isdir(os.path.join(self.folder, "node_modules", "@grpc", "grpc-js")),
-                    "run tools/setup.sh: the client's packages are not installed")
-    self.program = shutil.which("node")
-    self.assertIsNotNone(self.program, "run tools/setup.sh: Node.js is not installed")
-
-  def client(self, *arguments: str) -> harness.Result:
-    return harness.run([self.program, os.path.join(self.folder, "client.js"),
-                        harness.repository_path("proto"), *arguments])
-
-  def test_puts_on_one_node_and_gets_from_another(self):
-    nodes = self.cluster(2)
-    put = self.client(nodes[0].endpoint, "put", "from node", "grüße")
-    self.assertEqual((put.code, put.error), (0, ""))
-    self.assert_converged(nodes)
-    got = self.client(nodes[1].endpoint, "get", "from node")
-    self.assertEqual((got.code, got.text), (0, "grüße\n"), got.error)
-    self.assertEqual(slipctl("get", "from node", endpoint=nodes[1].endpoint).text, "grüße\n")
-
-  def test_learns_the_reason_of_an_error(self):
-    node = self.daemon().start()
-    got = self.client(node.endpoint, "get", "absent")
-    self.assertEqual((got.code, got.text, got.error), (1, "", "NOT_FOUND KEY_NOT_FOUND\n"))
 
 
 if __name__ == "__main__":

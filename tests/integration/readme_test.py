@@ -4,11 +4,14 @@ clients. Only the ports are others, as somebody may have the README's."""
 
 import os
 import re
-import shutil
+import sys
 
 import harness
 
-INTERPRETERS = {"sh": None, "python": "/usr/bin/python3", "js": "node"}
+sys.path.insert(0, harness.repository_path("tests", "clients", "node"))
+import node_package  # noqa: E402
+
+INTERPRETERS = {"sh": None, "python": "/usr/bin/python3 -B", "js": "node --input-type=module"}
 
 
 def examples() -> list:
@@ -33,18 +36,17 @@ class ReadmeTest(harness.TestCase):
 
   def test_can_be_typed_as_it_stands(self):
     blocks = examples()
-    self.assertEqual([language for language, _ in blocks], ["sh", "sh", "sh", "python", "js"])
+    self.assertEqual([language for language, _ in blocks], ["sh", "sh", "python", "js"])
     home = self.path("home")
     os.makedirs(home)
-    os.symlink(os.path.abspath("proto"), os.path.join(home, "proto"))
     programs = [os.path.dirname(program) for program in (harness.SLIPSTREAMD, harness.SLIPCTL)]
-    packages = harness.repository_path("tests", "integration", "node_client", "node_modules")
-    node = os.path.dirname(shutil.which("node") or "")
-    done = harness.run(["/bin/bash", "-c", f"cd '{home}'\n{script(blocks)}"], HOME=home,
-                       PATH=":".join([*programs, node, "/usr/bin", "/bin"]), NODE_PATH=packages)
+    path = ":".join([*programs, node_package.install(home)["PATH"]])
+    done = harness.run(["/bin/bash", "-c", f"cd '{home}'\n{script(blocks)}"], HOME=home, PATH=path,
+                       PYTHONPATH=os.path.abspath("clients/python"))
     self.assertEqual(done.code, 0, done)
     # What the shell's get and scan, Python and Node.js print.
-    for line in ("hello", "user:17:name\tAda", "b'1'", "1"):
+    for line in ("hello", "user:17:name\tAda", "b'Ada'", "b'user:18:name' b'Grace'", "run 1",
+                 "run 2", "config/color is blue"):
       self.assertIn(line, done.text.splitlines(), done)
     self.assertIn("proven", done.text, done)
 
