@@ -1,0 +1,161 @@
+"""Takes a call from node to node until one answers, and decides what may be sent again."""
+
+import enum
+import random
+import time
+from collections.abc import Callable, Iterator
+from typing import TypeVar
+
+import grpc
+
+from . import _errors
+from ._connections import Connection, Connections
+from ._errors import Error, OutcomeUnknown, Unavailable
+from ._generated import kv_pb2
+
+T = TypeVar("T")
+# Makes a call on a connection, within so many seconds. Raises grpc.RpcError or Error.
+Attempt = Callable[[Connection, float], T]
+
+# The node has written nothing, and may serve the call a moment later.
+_PASSING = frozenset({"LEVEL_UNREACHABLE", "DRAINING", "TOO_BUSY", "NODE_STALE", "NOT_A_MEMBER"})
+# It is no use to ask this node again in the same call.
+_LASTING = frozenset({"TOKEN_AHEAD", "MEMBER_OLD", "MEMBERS_DIFFER", "CLOCK_WRONG", "SERVER_OLD",
+                      "RECORD_DAMAGED", "DISK_FULL"})
+# No answer has come, or one without a reason.
+_BROKEN = frozenset({"UNAVAILABLE", "DEADLINE_EXCEEDED", "CANCELLED", "INTERNAL", "UNKNOWN"})
+# A write may have been done.
+_UNKNOWN = _BROKEN | {"OUTCOME_UNKNOWN", "ENGINE_FAILED", "DISK_FULL"}
+# These say what a key holds, so they end a call however its earlier attempts went.
+_ANSWERS = frozenset({"KEY_NOT_FOUND", "TRANSACTION_CONFLICT"})
+
+# So many silent nodes use up the timeout of a call.
+_SHARE_COUNT_MAX = 3
+# A connection that has been idle for longer is probed before a call that cannot be repeated.
+_IDLE_SECONDS_MAX = 1.0
+
+
+class Effect(enum.Enum):
+  """What a call does to the keys, and so whether it is sent again after an unknown outcome."""
+  READ = enum.auto()
+  REPEATABLE = enum.auto()  # A write that leaves the same state if it is done twice.
+  ONCE = enum.auto()
+
+
+def pauses(seconds_max: float) -> Iterator[float]:
+  """Yields ever longer pauses, with jitter so that clients do not return all at once."""
+  seconds = 0.05
+  while True:
+    yield seconds * random.uniform(0.5, 1)
+    seconds = min(2 * seconds, seconds_max)
+
+
+class Failover:
+  """Stays with one node until it fails. Thread-safe."""
+
+  def __init__(self, connections: Connections, index: int = 0) -> None:
+    self.connections = connections
+    self.index = index  # Of the endpoint that the next call begins with.
+    self._share_count = min(connections.count, _SHARE_COUNT_MAX)
+
+  def call(self, attempt: Attempt[T], effect: Effect, timeout: float) -> T:
+    """Returns what the first successful attempt returns."""
+    now = time.monotonic()
+    deadline = now + timeout
+    share = timeout / self._share_count
+    is_once = effect is Effect.ONCE
+    index = self.index
+    failures = None
+    while True:
+      connection = None
+      is_sent = False
+      try:
+        connection = self.connections.get(index)
+        answered_at = connection.answered_at
+        if answered_at is None or (is_once and now - answered_at > _IDLE_SECONDS_MAX):
+          # gRPC does not tell whether a call that failed was sent. After a probe that fails, it is
+          # certain that the call was not.
+          connection.stub.Wait(kv_pb2.WaitRequest(), timeout=min(share, deadline - now))
+          now = connection.answered_at = time.monotonic()
+        is_sent = True
+        result = attempt(connection, deadline - now if is_once else min(share, deadline - now))
+        connection.answered_at = now
+        self.index = index
+        return result
+      except (grpc.RpcError, Error, ValueError) as cause:
+        failures = failures or _Failures(self.connections, effect)
+        error = self.explain(cause, connection)
+      goes_on = connection is not None and self.leave(index, connection, error)
+      failures.note(index, error, is_sent=is_sent, goes_on=goes_on)
+      # An attempt in the last moments would only turn a refusal into an unknown outcome.
+      index = failures.await_next(index, deadline - timeout / 10)
+      now = time.monotonic()
+
+  def explain(self, cause: Exception, connection: Connection | None) -> Error:
+    """Returns what an attempt has raised as an Error."""
+    if isinstance(cause, Error):
+      return cause
+    if isinstance(cause, grpc.RpcError) and connection is not None:
+      return _errors.from_rpc(cause, connection.endpoint)
+    if self.connections.closed.is_set():  # gRPC refuses a call on a closed channel with ValueError.
+      return Error("CLOSED", "CANCELLED", "the client is closed")
+    raise cause
+
+  def leave(self, index: int, connection: Connection, error: Error) -> bool:
+    """Moves on from a node if its error is one that another attempt may mend; else false."""
+    reason = error.reason
+    if reason == "ACCESS_DENIED" and self.connections.is_outdated(connection):
+      self.connections.drop(connection)
+    elif reason not in _PASSING and reason not in _LASTING and reason not in _UNKNOWN:
+      return False
+    if reason in _BROKEN:
+      connection.answered_at = None
+    if reason == "UNAVAILABLE":
+      self.connections.drop(connection)
+    if self.index == index:
+      self.index = (index + 1) % self.connections.count
+    return True
+
+
+class _Failures:
+  """The failed attempts of one call. Both methods raise the call's error when it is over."""
+
+  def __init__(self, connections: Connections, effect: Effect) -> None:
+    self._connections = connections
+    self._effect = effect
+    self._pauses = pauses(1.0)
+    self._unasked = set(range(connections.count))  # In this round.
+    self._hopeful = set(range(connections.count))
+    # The last error that had a reason, or else the last of all.
+    self._told = Error("UNAVAILABLE", "UNAVAILABLE", "no node was asked")
+    self._unknown: Error | None = None
+
+  def note(self, index: int, error: Error, *, is_sent: bool, goes_on: bool) -> None:
+    if error.reason in _ANSWERS:
+      raise error
+    if is_sent and error.reason in _UNKNOWN and self._effect is not Effect.READ:
+      self._unknown = error
+    if not goes_on or (self._unknown and self._effect is Effect.ONCE):
+      raise self._outcome_or(error)
+    if error.reason not in _BROKEN or self._told.reason in _BROKEN:
+      self._told = error
+    if error.reason in _LASTING:
+      self._hopeful.discard(index)
+    self._unasked.discard(index)
+
+  def await_next(self, index: int, begin_by: float) -> int:
+    """Returns the endpoint to ask after `index`, with a pause between two rounds."""
+    if self._hopeful and not self._unasked:
+      self._unasked = set(self._hopeful)
+      self._connections.closed.wait(min(next(self._pauses), begin_by - time.monotonic()))
+    if not self._hopeful or time.monotonic() >= begin_by:
+      told = self._told
+      reason = "UNREACHABLE" if told.reason in _BROKEN else told.reason
+      raise self._outcome_or(Unavailable(reason, told.code, told.message, told.endpoint))
+    return min(self._unasked, key=lambda other: (other - index) % self._connections.count)
+
+  def _outcome_or(self, error: Error) -> Error:
+    if self._unknown is None:
+      return error
+    return OutcomeUnknown("OUTCOME_UNKNOWN", self._unknown.code, self._unknown.message,
+                          self._unknown.endpoint)

@@ -1,0 +1,1 @@
+"""Made from kv.proto by generate.sh."""

@@ -1,0 +1,56 @@
+"""Stands before a real node, and spoils the calls that a test names. No kill can be timed so well."""
+
+import collections
+import threading
+from concurrent.futures import ThreadPoolExecutor
+
+import grpc
+
+_STREAMED_ANSWERS = ("DeleteRange", "List", "Pipeline", "Watch")
+
+
+class Proxy(grpc.GenericRpcHandler):
+  """Leads from `endpoint` to a node without TLS."""
+
+  def __init__(self, target: str):
+    # How often each method was called.
+    self.calls = collections.Counter()
+    # For a method, how many of its next calls the node serves while the client gets no answer.
+    self.answers_to_lose = collections.Counter()
+    # For a method, what runs between each answer of the node and the client.
+    self.on_answer = {}
+    self.stopped = threading.Event()
+    self._channel = grpc.insecure_channel(target, [("grpc.enable_http_proxy", 0)])
+    # It answers pings as a node does, so keepalive sees nothing wrong.
+    self._server = grpc.server(ThreadPoolExecutor(16), [self],
+                               options=[("grpc.http2.max_ping_strikes", 0)])
+    self.endpoint = f"127.0.0.1:{self._server.add_insecure_port('127.0.0.1:0')}"
+    self._server.start()
+
+  def close(self):
+    self.stopped.set()
+    self._server.stop(None).wait()
+    self._channel.close()
+
+  def service(self, handler_call_details):
+    path = handler_call_details.method
+    method = path.rpartition("/")[2]
+
+    def relay(requests, context):
+      self.calls[method] += 1
+      loses = self.answers_to_lose[method] > 0
+      self.answers_to_lose[method] -= loses
+      call = self._channel.stream_stream(path)(requests)
+      context.add_callback(call.cancel)
+      try:
+        answers = call if method in _STREAMED_ANSWERS and not loses else list(call)
+        if loses:
+          context.abort(grpc.StatusCode.UNAVAILABLE, "the answer is lost")
+        for answer in answers:
+          self.on_answer.get(method, lambda: None)()
+          yield answer
+      except grpc.RpcError as error:
+        context.set_trailing_metadata(error.trailing_metadata() or ())
+        context.abort(error.code(), error.details())
+
+    return grpc.stream_stream_rpc_method_handler(relay)
