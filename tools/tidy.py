@@ -17,8 +17,8 @@ SOURCE_LINES_MAX = 600
 FUNCTION_LINES_MAX = 70
 
 CHECKED = re.compile(
-    # What others wrote, or what a test reads, keeps its shape.
-    r"(?!.*(^|/)testdata/)"
+    # What others wrote, what protoc generates, or what a test reads, keeps its shape.
+    r"(?!.*(^|/)(testdata|_generated)/)"
     r".*(\.(cc|h|proto|py|sh|bzl|js|tsx?|css|md)|BUILD\.bazel|\.bazelrc|WORKSPACE|\.ci/run)$")
 # Repositories and workspaces of their own, which see nothing that is not public.
 NOT_OURS = r"bazel/(rules_cc|rules_shell|remote_coverage_tools)/|tests/outside/bazel/"

@@ -86,7 +86,8 @@ class Client:
            timeout: float | None = None) -> Iterator[Item]:
     """Yields the live keys with a prefix, from `start` to before `end`, in byte order.
 
-    It reads one node's copy, whatever the client's level. The timeout is for each page.
+    It reads one node's copy, whatever the client's level, and adds nothing to the session token.
+    The timeout is for each page.
     """
     keys = kv_pb2.KeyRange(prefix=to_bytes(prefix), to=to_bytes(end), **{"from": to_bytes(start)})
     detail = kv_pb2.LIST_DETAIL_VERSIONS if keys_only else kv_pb2.LIST_DETAIL_VALUES
@@ -94,15 +95,18 @@ class Client:
                                  limit=_bulk.KEY_COUNT_MAX)
 
     # A call for each page, so that no deadline runs while the caller is busy with an item.
-    def read_page(connection: Connection, seconds: float) -> list[kv_pb2.ListResponse]:
+    def read_page(connection: Connection, seconds: float) -> Any:
       call = connection.stub.List(request, timeout=seconds)
       try:
-        return [next(call, kv_pb2.ListResponse())]
+        return next(call, kv_pb2.ListResponse())
       finally:
         call.cancel()
 
     while True:
-      page, = self._streamed(read_page, [request], Effect.READ, timeout)
+      # The page's own token is not taken. It names all that the node has, and while a member is
+      # away that may be writes for which no node can vouch: the next page would be refused.
+      request.token = self._token.text
+      page = self._call(read_page, Effect.READ, timeout)
       yield from (item_of(item.key, item) for item in page.items)
       if not page.next_page_token:
         return
