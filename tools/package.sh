@@ -6,6 +6,7 @@
 #   slipctl_*.deb         for the same: the command line
 #   slipstream-*.tar.gz   both; if made on Debian 12, for any Linux with glibc 2.34 or later
 #   libslipstream-dev*    the engine as a static library, in both forms: docs/library.md
+#   slipstream?kv-*       the client libraries, by package_clients.sh: docs/clients.md
 set -euo pipefail
 shopt -s inherit_errexit
 
@@ -115,6 +116,7 @@ put_daemon() {
   configuration | put "$1/etc/slipstream/slipstreamd.toml"
   put "$1/lib/systemd/system/slipstream.service" <deploy/systemd/slipstream.service
   put_monitoring "$1/usr"
+  put_api "$1/usr"
   put_notices "$1/usr/share/doc/slipstream" "${compiled_in[@]}"
 }
 
@@ -122,6 +124,14 @@ put_daemon() {
 put_monitoring() {
   put "$1/share/slipstream/slipstream.rules.yml" <deploy/prometheus/slipstream.rules.yml
   put "$1/share/slipstream/slipstream.json" <deploy/grafana/slipstream.json
+}
+
+# Puts what clients in other languages are generated from below the prefix $1.
+put_api() {
+  local file
+  for file in proto/slipstream/v1/{admin,kv}.proto; do
+    put "$1/share/slipstream/$file" <"$file"
+  done
 }
 
 # Fills the tree $1 with the command line for Debian.
@@ -141,6 +151,7 @@ put_portable() {
   put "$1/lib/slipstream/libisal.so.2" <"$(cc -print-file-name=libisal.so.2)"
   put_completions "$1" site-functions
   put_monitoring "$1"
+  put_api "$1"
   configuration | put "$1/share/slipstream/slipstreamd.toml"
   sed 's|/usr/bin/|/usr/local/bin/|' deploy/systemd/slipstream.service |
     put "$1/lib/systemd/system/slipstream.service"
@@ -208,4 +219,5 @@ pack_tar slipstream "$work/portable"
 put_library "$work/libslipstream-dev"
 pack_deb libslipstream-dev
 pack_tar libslipstream-dev "$work/libslipstream-dev/usr"
+tools/package_clients.sh "$directory"
 echo "The packages are in $directory"

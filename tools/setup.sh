@@ -27,14 +27,15 @@ libraries=(
 )
 packages=(
   bazel-bootstrap bazel-rules-java bazel-rules-proto binutils clang dpkg-dev g++ git lld pkgconf
-  protobuf-compiler protobuf-compiler-grpc python3 "${libraries[@]}"
+  protobuf-compiler protobuf-compiler-grpc python3 python3-setuptools python3-wheel
+  "${libraries[@]}"
 )
 
 if $for_tests; then
   # The checks, and the sanitizers.
   packages+=(clang-format-14 flake8 libclang-rt-14-dev mypy shellcheck)
   # What tests call nodes with, and cut their networks with.
-  packages+=(curl iproute2 openssl python3-grpcio python3-protobuf)
+  packages+=(curl iproute2 openssl python3-django python3-grpcio python3-protobuf)
   # A machine may have its own Node.js, which Debian's would not improve.
   command -v node >/dev/null || packages+=(nodejs)
   command -v npm >/dev/null || packages+=(npm ca-certificates)
@@ -54,6 +55,8 @@ if $for_all; then
   )
   # Debian's kubectl cannot be installed beside that of another package.
   command -v kubectl >/dev/null || packages+=(kubernetes-client)
+  # What tests/clients installs the wheel with.
+  packages+=(python3-pip)
   # The browser for the page.
   packages+=(chromium fonts-dejavu-core)
 fi
@@ -105,10 +108,10 @@ install_promtool() (
     tar --extract --directory=/usr/local --strip-components=2 ./usr/bin/promtool
 )
 
-# buf, which lints the API, the client in JavaScript, and what builds and tests the page.
+# buf, which lints the API, the clients in JavaScript, and what builds and tests the page.
 install_npm_packages() {
   local folder
-  for folder in tools/buf tests/integration/node_client node/page/web; do
+  for folder in tools/buf clients/node tests/integration/node_client node/page/web; do
     # npm writes this file last, so an interrupted install is made again.
     [[ $folder/node_modules/.package-lock.json -nt $folder/package-lock.json ]] ||
       npm --prefix "$folder" ci --ignore-scripts --no-audit --no-fund

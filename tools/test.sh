@@ -43,14 +43,15 @@ check_with_all() {
 }
 
 files() {
-  git -c safe.directory='*' ls-files --cached --others --exclude-standard -- "$@" ':!*/testdata/*'
+  git -c safe.directory='*' ls-files --cached --others --exclude-standard -- "$@" \
+    ':!*/testdata/*' ':!*/_generated/*'
 }
 
 check_sources() {
   local scripts python python_sources buf=tools/buf/node_modules/.bin/buf
   mapfile -t scripts < <(files '*.sh' '*.bash' 'deploy/debian/*/p*' .ci/run)
   mapfile -t python < <(files '*.py')
-  mapfile -t python_sources < <(files '*.py' ':!tests' ':!*_test.py')
+  mapfile -t python_sources < <(files '*.py' ':!clients' ':!tests' ':!*_test.py')
 
   check "formatting" tools/format.sh --check
   check "buf lint" "$buf" lint proto
@@ -59,6 +60,10 @@ check_sources() {
   check "shellcheck" shellcheck "${scripts[@]}"
   check "flake8" flake8 "${python[@]}"
   check "mypy" mypy --strict --cache-dir=/dev/null "${python_sources[@]}"
+  check "mypy of the Python library" env --chdir=clients/python \
+    mypy --cache-dir=/dev/null slipstream_kv
+  check "the generated code of the Python library" clients/python/generate.sh --check
+  check "tsc and biome of the Node.js library" npm --prefix clients/node run --silent check
   check "the files in docs/library.md" tests/outside/page_test.sh
 }
 
@@ -92,11 +97,14 @@ check_what_ships() {
   local packages=$work/packages
   check_with_all "making the packages" tools/package.sh "$packages"
   check_with_all "packages and containers" tests/integration/packages_test.sh "$packages"
+  check_with_all "the client libraries, installed" \
+    bazel run //tests/clients:install_test -- --packages="$packages"
   check_with_all "a build from outside with CMake" tests/outside/cmake_test.sh "$packages"
   check_with_all "a build from outside with Bazel and g++" tests/outside/bazel_test.sh
   check_with_all "a build with clang 19" tests/outside/clang_test.sh
   check_with_all "the upgrade from 0.1.0" tests/released/upgrade_test.sh 0.1.0
   check_with_all "the upgrade from 0.2.0" tests/released/upgrade_test.sh 0.2.0
+  check_with_all "the client libraries with 0.2.0" tests/clients/released_test.sh
 }
 
 work=$(mktemp -d)

@@ -102,6 +102,12 @@ class CallsTest(scenario.TestCase):
     for items in (self.db.get_many(keys=list(values)), self.db.scan()):
       self.assertTrue({item["key"]: item["value"] for item in items} == values)
 
+  def test_a_get_of_a_deleted_key_adds_to_the_token_and_a_scan_does_not(self):
+    self.node.put(b"k")
+    self.assertEqual((keys_of(self.db.scan()), self.db.token()), (["k"], ""))
+    token = self.node.delete(b"k").token
+    self.assertEqual((self.db.get(key="k"), self.db.token()), (None, token))
+
   def test_a_refusal_names_its_reason_and_its_node(self):
     self.db.put(key="text", value="one")
     for reason, code, op, fields in (

@@ -95,7 +95,7 @@ class CacheTest(nodes.TestCase):
     self.node.get(b"other")
 
   def test_a_wrong_option_is_named(self):
-    for options in ({"tls": "app"}, {"level": "serial"}):
+    for options in ({"tls": "app"}, {"level": "serial"}, {"prefix": ""}):
       with self.assertRaisesRegex(ValueError, next(iter(options))):
         self.cache_with(**options)
 

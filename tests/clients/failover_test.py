@@ -18,9 +18,9 @@ class FailoverTest(scenario.TestCase):
     super().setUp()
     self.n1, self.n2, self.n3 = self.start_cluster()
 
-  def await_refusal(self, node):
+  def await_refusal(self, node, level):
     cluster.wait_for_outcome("LEVEL_UNREACHABLE", node.multi_get, [b"k"], seconds=SHORT_SECONDS,
-                             level="LEVEL_QUORUM")
+                             level=level)
 
   def test_a_killed_node_costs_no_write_of_a_bulk_load(self):
     db = self.client(*self.nodes, level="quorum")
@@ -32,8 +32,10 @@ class FailoverTest(scenario.TestCase):
     self.assertEqual([item["key"] for item in db.scan(keys_only=True)], keys)
 
   def test_an_increment_passes_a_dead_node_and_the_client_returns_to_one_that_is_back(self):
-    self.n1.kill()
     db = self.client(*self.nodes)
+    db.get(key="n")
+    self.n1.kill()
+    self.await_refusal(self.n2, "LEVEL_ALL")
     self.assertEqual(db.incr(key="n"), "1")
     self.restart(self.n1)
     self.await_agreement()
@@ -76,7 +78,7 @@ class FailoverTest(scenario.TestCase):
 
   def test_in_a_partition_one_goes_on_and_higher_levels_find_the_majority(self):
     self.cut_off(self.n1)
-    self.await_refusal(self.n1)
+    self.await_refusal(self.n1, "LEVEL_QUORUM")
     alone = self.client(self.n1)
     alone.put(key="site", value="1")
     for op, fields in (("put", {"value": "", "level": "quorum"}), ("incr", {}),

@@ -31,8 +31,11 @@ _ANSWERS = frozenset({"KEY_NOT_FOUND", "TRANSACTION_CONFLICT"})
 
 # So many silent nodes use up the timeout of a call.
 _SHARE_COUNT_MAX = 3
-# A connection that has been idle for longer is probed before a call that cannot be repeated.
-_IDLE_SECONDS_MAX = 1.0
+# A connection that has been idle for longer is probed before a call that cannot be repeated. It is
+# so short because gRPC does not notice by itself that an idle connection was closed.
+_IDLE_SECONDS_MAX = 0.01
+# How gRPC says that it had no connection to send a call on. Other words only make us more careful.
+_NOT_SENT = "failed to connect to all addresses"
 
 
 class Effect(enum.Enum):
@@ -73,18 +76,18 @@ class Failover:
         connection = self.connections.get(index)
         answered_at = connection.answered_at
         if answered_at is None or (is_once and now - answered_at > _IDLE_SECONDS_MAX):
-          # gRPC does not tell whether a call that failed was sent. After a probe that fails, it is
-          # certain that the call was not.
+          # A call that fails may have been done. If a probe fails, the call is not even sent.
           connection.stub.Wait(kv_pb2.WaitRequest(), timeout=min(share, deadline - now))
           now = connection.answered_at = time.monotonic()
         is_sent = True
         result = attempt(connection, deadline - now if is_once else min(share, deadline - now))
-        connection.answered_at = now
+        connection.answered_at = time.monotonic()
         self.index = index
         return result
       except (grpc.RpcError, Error, ValueError) as cause:
         failures = failures or _Failures(self.connections, effect)
         error = self.explain(cause, connection)
+      is_sent = is_sent and not error.message.startswith(_NOT_SENT)
       goes_on = connection is not None and self.leave(index, connection, error)
       failures.note(index, error, is_sent=is_sent, goes_on=goes_on)
       # An attempt in the last moments would only turn a refusal into an unknown outcome.

@@ -51,6 +51,8 @@ class Cache(BaseCache):
       raise ValueError(f"unknown OPTIONS of the cache: {', '.join(options)}")
     if self._level not in ("one", "quorum", "all"):
       raise ValueError(f"the level of the cache is one, quorum or all, not {self._level!r}")
+    if _MARKER_PREFIX.startswith(self._prefix):
+      raise ValueError(f"with the prefix {self._prefix!r}, clear would undo logouts")
     self._max_age = min(self._max_age, _TTL_MAX / 2)
 
   def get(self, key: str, default: Any = None, version: int | None = None) -> Any:
