@@ -22,6 +22,9 @@ const CHANNEL_OPTIONS: grpc.ChannelOptions = {
   "grpc.enable_channelz": 0,
 };
 
+/** gRPC for Node.js has no limit of its own on an attempt to connect. */
+const CONNECT_MS_MAX = 10_000;
+
 /** How one attempt has failed. The caller of the library sees only the errors of errors.ts. */
 export class Failure implements ErrorFacts {
   readonly code: string;
@@ -59,6 +62,7 @@ export class Connection {
   /** When the node last answered, by performance.now(); undefined if it is in doubt. */
   answeredAt: number | undefined;
   readonly #channel: grpc.Client;
+  readonly #madeAt = performance.now();
   /** Its owner, and the calls under way. */
   #userCount = 1;
 
@@ -77,6 +81,11 @@ export class Connection {
 
   get isReady(): boolean {
     return this.#channel.getChannel().getConnectivityState(false) === grpc.connectivityState.READY;
+  }
+
+  /** Whether it has had its time to connect, and is not connected. */
+  get isStuck(): boolean {
+    return !this.isReady && performance.now() - this.#madeAt > CONNECT_MS_MAX;
   }
 
   /** Keeps the connection open until `release`. */

@@ -158,7 +158,7 @@ export class Failover {
       // The certificate that was refused may be one that has been replaced.
       return this.#connections.get(connection.endpoint) === connection ? undefined : PASSING;
     }
-    if (failure.reason === "UNAVAILABLE") {
+    if (failure.reason === "UNAVAILABLE" || connection.isStuck) {
       // gRPC would wait longer and longer before it tries again, and keep the old certificate.
       this.#drop(connection);
       this.#refreshTls();

@@ -2,6 +2,8 @@
 
 const assert = require("node:assert/strict");
 const { once } = require("node:events");
+const net = require("node:net");
+const { pipeline } = require("node:stream");
 const { after, test } = require("node:test");
 const { promisify } = require("node:util");
 const { Client, LockLostError, SlipstreamError } = require("slipstream-kv");
@@ -65,6 +67,25 @@ test("a wrong argument is refused, and not taken for something else", async () =
   }
   assert.deepEqual(await keysOf("wrong/"), ["wrong/kept"]);
   assert.deepEqual(await db.get("wrong/kept"), before);
+});
+
+test("an attempt to connect that gets no answer is made anew", { timeout: 50_000 }, async (t) => {
+  const [host, port] = ENDPOINT.split(":");
+  const sockets = [];
+  // As a host that loses power just when it has accepted the first connection, and comes back.
+  const relay = net.createServer((socket) => {
+    if (sockets.push(socket) > 1) pipeline(socket, net.connect(port, host), socket, () => {});
+  });
+  await once(relay.listen(0, "127.0.0.1"), "listening");
+  const client = new Client(`127.0.0.1:${relay.address().port}`, { timeoutMs: 2000 });
+  t.after(() => {
+    client.close();
+    relay.close();
+    for (const socket of sockets) socket.destroy();
+  });
+  let outcome = "UNREACHABLE";
+  while (outcome === "UNREACHABLE") outcome = await client.get("a").catch(({ reason }) => reason);
+  assert.equal(outcome, null);
 });
 
 test("an error of a watch comes from its loop, and from `ready`", async () => {
