@@ -1,4 +1,4 @@
-"""Stands before a real node, and spoils the calls that a test names. No kill can be timed so well."""
+"""Stands before a real node, and spoils the calls that a test names. No kill is so well timed."""
 
 import collections
 import threading
