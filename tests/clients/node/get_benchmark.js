@@ -11,8 +11,8 @@ const { loadSync } = load("@grpc/proto-loader");
 const { Client } = load("slipstream-kv");
 
 const KEY = "get_benchmark";
-const WARM_UP_COUNT = 5000;
-const GET_COUNT = 20_000;
+const WARM_UP_COUNT = 3000;
+const GET_COUNT = 10_000;
 /** The two take turns, so that both meet the same load of the machine. */
 const GETS_PER_TURN = 100;
 
