@@ -57,6 +57,11 @@ if $for_all; then
   command -v kubectl >/dev/null || packages+=(kubernetes-client)
   # What tests/clients installs the wheel with.
   packages+=(python3-pip)
+  # What tests/recipes runs the example in Go with.
+  packages+=(
+    golang-github-golang-protobuf-1-5-dev golang-go golang-google-grpc-dev protoc-gen-go
+    protoc-gen-go-grpc
+  )
   # The browser for the page.
   packages+=(chromium fonts-dejavu-core)
 fi
@@ -108,10 +113,10 @@ install_promtool() (
     tar --extract --directory=/usr/local --strip-components=2 ./usr/bin/promtool
 )
 
-# buf, which lints the API, the clients in JavaScript, and what builds and tests the page.
+# buf, which lints the API, and what builds and tests the library for Node.js and the page.
 install_npm_packages() {
   local folder
-  for folder in tools/buf clients/node tests/integration/node_client node/page/web; do
+  for folder in tools/buf clients/node node/page/web; do
     # npm writes this file last, so an interrupted install is made again.
     [[ $folder/node_modules/.package-lock.json -nt $folder/package-lock.json ]] ||
       npm --prefix "$folder" ci --ignore-scripts --no-audit --no-fund

@@ -52,6 +52,12 @@ class FailoverTest(scenario.TestCase):
     self.assertEqual(db.value_of("k", timeout=3 * SECONDS_MAX), "2")
     self.assertLess(time.monotonic() - begin, 5, "only keepalive has ended a wait for n1")
 
+  def test_keepalive_ends_the_wait_for_a_frozen_node_long_before_the_deadline(self):
+    db = self.client(*self.nodes)
+    db.get(key="k")
+    self.freeze(self.n1)
+    self.assertIsNone(db.begin("get", key="k", timeout=3600).result(SECONDS_MAX))
+
   def test_an_idle_client_does_not_send_its_increment_to_a_frozen_node(self):
     idle, other = self.client(*self.nodes), self.client(self.n1)
     idle.get(key="n")

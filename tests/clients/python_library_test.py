@@ -1,0 +1,75 @@
+#!/usr/bin/python3
+"""What only the Python library has: `with` blocks, lazy iterables, and channels to give back."""
+
+import gc
+import os
+import pickle
+import sys
+
+import nodes
+from nodes import SECONDS_MAX, cluster, harness
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "clients",
+                                "python"))
+import slipstream_kv  # noqa: E402
+
+
+class LibraryTest(nodes.TestCase):
+
+  def setUp(self):
+    super().setUp()
+    self.node = self.start_node()
+    self.db = self.enterContext(slipstream_kv.Client(self.node.endpoint, timeout=SECONDS_MAX))
+
+  def test_any_bytes_are_keys_and_values(self):
+    self.db.put(b"\xff\x00", bytes(range(256)))
+    self.assertEqual([item[:2] for item in self.db.scan(b"\xff")],
+                     [(b"\xff\x00", bytes(range(256)))])
+
+  def test_a_block_releases_its_lock_also_when_it_raises(self):
+    with self.assertRaises(ZeroDivisionError), self.db.lock("job", ttl=3600):
+      raise ZeroDivisionError
+    self.assertIsNone(self.db.get("job"))
+
+  def test_a_block_tells_of_a_lost_lock_unless_it_has_an_error_of_its_own(self):
+    for expected in (slipstream_kv.LockLost, ZeroDivisionError):
+      with self.assertRaises(expected), self.db.lock("job", ttl=3) as lock:
+        self.db.delete("job", level="serial")
+        self.assertTrue(lock.lost.wait(SECONDS_MAX))
+        if expected is ZeroDivisionError:
+          raise ZeroDivisionError
+
+  def test_put_many_writes_before_its_pairs_have_ended(self):
+    def pairs():
+      yield from ((f"k{number}", "") for number in range(5_000))
+      self.assertIsNotNone(self.db.get("k0"))
+
+    self.assertEqual(self.db.put_many(pairs()), 5_000)
+
+  def test_a_watch_that_is_dropped_ends_at_the_node(self):
+    for _ in self.db.watch(progress=True):
+      self.assertEqual(self.node.report().replication.watcher_count, 1)
+      break
+    cluster.wait_until_none(lambda: self.node.report().replication.watcher_count)
+
+  def test_connections_that_were_replaced_are_closed(self):
+    def descriptor_count():
+      gc.collect()
+      return len(os.listdir("/proc/self/fd"))
+
+    self.db.get("k")
+    before = descriptor_count()
+    for _ in range(5):
+      self.node.kill()
+      self.node.start()
+      self.db.get("k")
+    harness.wait_until(lambda: descriptor_count() <= before + 1, SECONDS_MAX, "they are closed")
+
+  def test_an_error_can_be_sent_to_another_process(self):
+    with self.assertRaises(slipstream_kv.Error) as raised:
+      self.db.get("")
+    self.assertEqual(vars(pickle.loads(pickle.dumps(raised.exception))), vars(raised.exception))
+
+
+if __name__ == "__main__":
+  nodes.main()
