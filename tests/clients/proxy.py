@@ -28,8 +28,9 @@ class Proxy(grpc.GenericRpcHandler):
     self._server.start()
 
   def close(self):
+    stopping = self._server.stop(None)  # First, so that no answer that was held gets out.
     self.stopped.set()
-    self._server.stop(None).wait()
+    stopping.wait()
     self._channel.close()
 
   def service(self, handler_call_details):

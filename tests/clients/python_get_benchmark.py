@@ -16,15 +16,13 @@ import slipstream_kv  # noqa: E402
 from slipstream_kv._generated import kv_pb2, kv_pb2_grpc  # noqa: E402
 
 KEY = b"benchmark:get"
-ROUND_COUNT = 100
-GET_COUNT = 200  # Of each kind in a round.
+ROUND_COUNT = 20_000
 
 
 def microseconds_of(get) -> float:
   begin = time.perf_counter()
-  for _ in range(GET_COUNT):
-    get()
-  return (time.perf_counter() - begin) / GET_COUNT * 1e6
+  get()
+  return (time.perf_counter() - begin) * 1e6
 
 
 def main():
