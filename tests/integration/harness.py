@@ -331,7 +331,7 @@ class TestCase(unittest.TestCase):
 
 
 def generate_stubs(target: str, names: tuple = ("kv", "admin")):
-  """Generates the Python client in the folder `target`, as the README says."""
+  """Generates the Python client in the folder `target`, as docs/grpc.md says."""
   subprocess.run(["protoc", "-Iproto", f"--python_out={target}", f"--grpc_out={target}",
                   f"--plugin=protoc-gen-grpc={shutil.which('grpc_python_plugin')}",
                   *(f"slipstream/v1/{name}.proto" for name in names)],

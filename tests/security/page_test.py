@@ -40,7 +40,7 @@ class PageTest(harness.TestCase):
     os.symlink(os.path.abspath("proto"), os.path.join(home, "proto"))
     harness.generate_stubs(stubs)
     programs = [os.path.dirname(program) for program in (harness.SLIPSTREAMD, harness.SLIPCTL)]
-    packages = harness.repository_path("tests", "integration", "node_client", "node_modules")
+    packages = harness.repository_path("clients", "node", "node_modules")
     node = os.path.dirname(shutil.which("node") or "")
     done = harness.run(["/bin/bash", "-c", f"cd '{home}'\n{script()}"], HOME=home,
                        PATH=":".join([*programs, node, "/usr/bin", "/bin"]), NODE_PATH=packages,
