@@ -4,7 +4,7 @@
 import signal
 
 import scenario
-from nodes import SECONDS_MAX
+from nodes import SECONDS_MAX, harness
 
 # Long enough to be renewed on a busy machine.
 TTL_SECONDS = 4
@@ -25,6 +25,14 @@ class OneNodeTest(scenario.TestCase):
     self.holder.unlock(name="job")
     self.assertFalse(self.holder.lock_held(name="job"))
     self.assertGreater(int(self.rival.lock(name="job", wait=0)), self.fencing_token)
+
+  def test_slipctl_waits_for_it_too(self):
+    def try_slipctl():
+      return harness.slipctl("lock", "job", "--no-wait", "--", "true", endpoint=self.node.endpoint)
+
+    self.assertEqual(try_slipctl().code, 6)
+    self.holder.unlock(name="job")
+    self.assertEqual(try_slipctl().code, 0)
 
   def test_a_holder_that_was_paused_knows_that_it_has_lost(self):
     self.holder.process.send_signal(signal.SIGSTOP)
