@@ -426,6 +426,9 @@ std::string StatusTable(const v1::StatusResponse& status, Detail detail) {
   if (status.epoch().number() > 0 || (status.has_epoch() && detail == Detail::kAll)) {
     table.AddRow({"epoch", DescribeEpoch(status.epoch())});
   }
+  if (const std::string& leader = status.epoch().leader(); !leader.empty()) {
+    table.AddRow({"leader", absl::StrCat(Escape(leader), ", for calls at level serial")});
+  }
   table.AddRow({"keys", DescribeKeys(status)});
   table.AddRow({"data", Escape(status.data_directory())});
   if (status.disk_bytes() > 0) table.AddRow({"disk", DescribeDisk(status)});

@@ -317,6 +317,9 @@ TEST(ClusterReportTest, ShowsTheEpochAndTheFloor) {
   epoch.set_phase(v1::MEMBER_PHASE_STALE);
   EXPECT_THAT(StatusTable(status, Detail::kShort),
               HasSubstr("  7, with 3 voters; this node: non-voter, stale\n"));
+  EXPECT_THAT(StatusTable(status, Detail::kAll), Not(HasSubstr("leader")));
+  epoch.set_leader("n2");
+  EXPECT_THAT(StatusTable(status, Detail::kShort), ::testing::ContainsRegex("\nleader +n2,"));
   status.mutable_collection()->set_waiting_key_count(2);
   status.mutable_collection()->set_waiting_bytes(100);
   status.mutable_collection()->add_holders()->set_name("n3");

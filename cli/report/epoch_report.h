@@ -32,7 +32,7 @@ std::string DescribeHolders(const v1::CollectionStatus& collection);
 // Returns where the floor is, and what waits for it.
 std::string DescribeFloor(const v1::CollectionStatus& collection);
 
-// All fields, under the names that they have in admin.proto.
+// All fields, under the names that they have in admin.proto; "leader" only if there is one.
 Json EpochJson(const v1::EpochStatus& epoch);
 Json CollectionJson(const v1::CollectionStatus& collection);
 

@@ -56,7 +56,8 @@ std::string EpochLine(const v1::MembersResponse& members) {
     return absl::StrCat("the node that answers is no member of epoch ", epoch.number(),
                         "; ask one that is");
   }
-  return absl::StrCat("epoch ", epoch.number(), " has ", DescribeVoters(epoch));
+  return absl::StrCat("epoch ", epoch.number(), " has ", DescribeVoters(epoch),
+                      epoch.leader().empty() ? "" : "; the leader is ", Escape(epoch.leader()));
 }
 
 }  // namespace

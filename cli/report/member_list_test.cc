@@ -93,6 +93,14 @@ TEST(MemberListTest, ShowsRolesUnderTheNamesOfTheEpoch) {
   EXPECT_EQ(json["epoch"]["number"], 4);
 }
 
+TEST(MemberListTest, NamesTheLeaderIfThereIsOne) {
+  v1::MembersResponse members = MembersOfAnEpoch();
+  EXPECT_FALSE(MembersJson(members)["epoch"].contains("leader"));
+  members.mutable_epoch()->set_leader("n1\n");
+  EXPECT_THAT(RolesTable(members), EndsWith("; the leader is n1\\n\n"));
+  EXPECT_EQ(MembersJson(members)["epoch"]["leader"], "n1\n");
+}
+
 TEST(MemberListTest, SaysWhyThereAreNoRoles) {
   v1::MembersResponse members = SomeMembers();
   EXPECT_THAT(RolesTable(members), EndsWith("is of an earlier version\n"));
