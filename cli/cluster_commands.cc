@@ -335,7 +335,7 @@ void ClusterCommands::RegisterWait(CommandLine& line) {
   wait.add_option("--version", version_text_, "Wait for the write with this version")
       ->type_name("VERSION")
       ->check(base::WhyNoValue);
-  consistency_.AddToRead(wait);
+  consistency_.AddToRead(wait, ConsistencyFlags::Keys::kMany);
   wait.add_flag("-v,--verbose", verbose_, "Show whole roots");
 }
 

@@ -11,11 +11,18 @@
 #include "cli/terminal/text.h"
 
 namespace slipstream::cli {
+namespace {
 
-void ConsistencyFlags::AddBothTo(CLI::App& command, absl::string_view default_level) {
+absl::string_view LevelsFor(ConsistencyFlags::Keys keys) {
+  return keys == ConsistencyFlags::Keys::kOne ? "one, quorum, all or serial" : "one, quorum or all";
+}
+
+}  // namespace
+
+void ConsistencyFlags::AddBothTo(CLI::App& command, Keys keys, absl::string_view default_level) {
   command
       .add_option("--level", level_text_,
-                  absl::StrCat("one, quorum or all (of the members;\ndefault ", default_level, ")"))
+                  absl::StrCat(LevelsFor(keys), "\n(default ", default_level, ")"))
       ->type_name("LEVEL")
       ->check(base::WhyNoValue);
   AddTokenFileTo(command);
@@ -29,14 +36,20 @@ void ConsistencyFlags::AddTokenFileTo(CLI::App& command) {
       ->check(base::WhyNoValue);
 }
 
-absl::StatusOr<Consistency> ConsistencyFlags::Open() const {
+absl::StatusOr<Consistency> ConsistencyFlags::Open(Keys keys) const {
   if (!has_level()) return Consistency::Open(v1::LEVEL_UNSPECIFIED, token_path_);
   for (const v1::Level level : {v1::LEVEL_ONE, v1::LEVEL_QUORUM, v1::LEVEL_ALL}) {
     if (absl::EqualsIgnoreCase(level_text_, LevelName(level)))
       return Consistency::Open(level, token_path_);
   }
-  return UsageError(
-      absl::StrCat("--level: ", Quote(level_text_), " is not a level; write one, quorum or all"));
+  if (!absl::EqualsIgnoreCase(level_text_, LevelName(v1::LEVEL_SERIAL))) {
+    return UsageError(
+        absl::StrCat("--level: ", Quote(level_text_), " is not a level; write ", LevelsFor(keys)));
+  }
+  if (keys == Keys::kOne) return Consistency::Open(v1::LEVEL_SERIAL, token_path_);
+  return UsageError(absl::StrCat(
+      "--level: serial is only for get, put, delete, incr and touch of one key; write ",
+      LevelsFor(keys)));
 }
 
 absl::StatusOr<v1::Version> ParseVersionFlag(const char* flag, absl::string_view text) {

@@ -15,19 +15,24 @@ namespace slipstream::cli {
 // Holds the arguments. Not thread-safe.
 class ConsistencyFlags {
  public:
+  // What a command is about. Only a call about one key can be serial.
+  enum class Keys { kOne, kMany };
+
   // These add flags to `command`, which this object must outlive: both, or --token-file alone.
-  void AddToWrite(CLI::App& command) { AddBothTo(command, "the node's --write-level"); }
-  void AddToRead(CLI::App& command) { AddBothTo(command, "one"); }
+  void AddToWrite(CLI::App& command, Keys keys) {
+    AddBothTo(command, keys, "the node's --write-level");
+  }
+  void AddToRead(CLI::App& command, Keys keys) { AddBothTo(command, keys, "one"); }
   void AddTokenFileTo(CLI::App& command);
 
   bool has_level() const { return !level_text_.empty(); }
   bool has_token_file() const { return !token_path_.empty(); }
 
-  // A usage error for an unknown level; others as of Consistency::Open.
-  absl::StatusOr<Consistency> Open() const;
+  // A usage error for a level that is unknown, or not for `keys`; others as of Consistency::Open.
+  absl::StatusOr<Consistency> Open(Keys keys = Keys::kMany) const;
 
  private:
-  void AddBothTo(CLI::App& command, absl::string_view default_level);
+  void AddBothTo(CLI::App& command, Keys keys, absl::string_view default_level);
 
   std::string level_text_;
   std::string token_path_;

@@ -223,7 +223,7 @@ void ImportCommand::Register(CommandLine& line) {
       ->type_name("NUMBER");
   import.add_flag("--keep-going", keep_going_,
                   "Leave out lines that are wrong, and check nothing\nbefore the rest is written");
-  consistency_.AddToWrite(import);
+  consistency_.AddToWrite(import, ConsistencyFlags::Keys::kMany);
 }
 
 }  // namespace slipstream::cli

@@ -3,11 +3,13 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
@@ -26,25 +28,40 @@
 #include "cli/terminal/text.h"
 #include "cli/transfer/item_json.h"
 #include "google/protobuf/duration.pb.h"
+#include "google/protobuf/util/time_util.h"
 #include "slipstream/v1/kv.pb.h"
 
 namespace slipstream::cli {
 namespace {
 
+using Keys = ConsistencyFlags::Keys;
+
 // No node takes a longer value, nor a longer time to live.
 constexpr size_t kValueBytesMax = 8 << 20;
 constexpr absl::Duration kTtlMax = absl::Hours(24 * 3650);
+// What touch takes for no time to live.
+constexpr absl::string_view kNever = "never";
 
-void SetTtl(absl::Duration ttl, google::protobuf::Duration& message) {
-  message.set_seconds(absl::IDivDuration(ttl, absl::Seconds(1), &ttl));
-  message.set_nanos(static_cast<int32_t>(absl::ToInt64Nanoseconds(ttl)));
+absl::StatusOr<google::protobuf::Duration> ParseTtl(absl::string_view text) {
+  const absl::StatusOr<absl::Duration> ttl = ParseDurationUpTo(kTtlMax, text);
+  if (!ttl.ok()) return UsageError(absl::StrCat("--ttl: ", ttl.status().message()));
+  return google::protobuf::util::TimeUtil::NanosecondsToDuration(absl::ToInt64Nanoseconds(*ttl));
 }
 
 // What the answers to all writes of one key have in common.
 struct Written {
   std::string version;
   v1::Level level = v1::LEVEL_UNSPECIFIED;
-  std::string superseded_by;  // Empty: by nothing that is known.
+  std::string superseded_by;   // Empty: by nothing that is known.
+  uint64_t expires_at_ms = 0;  // Of an increment or a touch; 0: never.
+  std::optional<int64_t> sum;  // Of an increment.
+};
+
+// A write of one key, for its report.
+struct Write {
+  absl::string_view verb;
+  absl::string_view key;
+  v1::Level level = v1::LEVEL_UNSPECIFIED;  // That was asked for.
 };
 
 template <typename Response>
@@ -58,7 +75,12 @@ Written WrittenOf(const v1::Version& version, const Response& response) {
 template <typename Response>
 absl::StatusOr<Written> WrittenOf(const absl::StatusOr<Response>& response) {
   if (!response.ok()) return response.status();
-  return WrittenOf(response->version(), *response);
+  Written written = WrittenOf(response->version(), *response);
+  if constexpr (requires { response->expires_at_ms(); }) {
+    written.expires_at_ms = response->expires_at_ms();
+  }
+  if constexpr (requires { response->value(); }) written.sum = response->value();
+  return written;
 }
 
 // Gives scripts the version of a write whose outcome is not known; people find it in the message.
@@ -72,28 +94,30 @@ void PrintUnsettled(const absl::Status& status, Session& session) {
   }
 }
 
-absl::StatusOr<ExitCode> ReportWrite(absl::string_view verb, const absl::StatusOr<Written>& written,
+absl::StatusOr<ExitCode> ReportWrite(const Write& write, const absl::StatusOr<Written>& written,
                                      Session& session) {
   if (!written.ok()) {
     PrintUnsettled(written.status(), session);
-    return written.status();
+    return WithHowToRead(written.status(), write.key, write.level, session.nodes);
   }
   const bool has_level = written->level > v1::LEVEL_ONE;
-  switch (session.format) {
-    case OutputFormat::kTable:
-      session.out << verb << (has_level ? " at level " + LevelName(written->level) : "")
-                  << ", version " << written->version << "\n";
-      break;
-    case OutputFormat::kJson: {
-      Json json{{"version", written->version}};
-      if (has_level) json["level"] = LevelName(written->level);
-      if (!written->superseded_by.empty()) json["superseded_by"] = written->superseded_by;
-      session.out << Line(json);
-      return ExitCode::kOk;
-    }
-    case OutputFormat::kRaw:
-      session.out << written->version << "\n";
-      break;
+  if (session.format == OutputFormat::kJson) {
+    Json json;
+    if (written->sum.has_value()) json["value"] = *written->sum;
+    json["version"] = written->version;
+    if (has_level) json["level"] = LevelName(written->level);
+    if (!written->superseded_by.empty()) json["superseded_by"] = written->superseded_by;
+    AddExpiry(written->expires_at_ms, json);
+    session.out << Line(json);
+    return ExitCode::kOk;
+  }
+  if (written->sum.has_value()) {
+    session.out << *written->sum << "\n";
+  } else if (session.format == OutputFormat::kRaw) {
+    session.out << written->version << "\n";
+  } else {
+    session.out << write.verb << (has_level ? " at level " + LevelName(written->level) : "")
+                << ", version " << written->version << "\n";
   }
   if (!written->superseded_by.empty()) {
     session.error << "slipctl: superseded: a member had the greater version "
@@ -126,14 +150,19 @@ absl::StatusOr<ExitCode> ReportMissing(absl::string_view key, Session& session) 
 }
 
 void AddIfVersion(CLI::App& command, std::string& if_version) {
-  command
-      .add_option("--if-version", if_version,
-                  "Only if the key's last write on that node has this version")
+  command.add_option("--if-version", if_version, "Only if the key's last write has this version")
       ->type_name("VERSION")
       ->check(base::WhyNoValue);
 }
 
 }  // namespace
+
+absl::StatusOr<std::unique_ptr<Client>> KeyCommands::Connect(const Session& session) const {
+  SLIP_ASSIGN_OR_RETURN(const Consistency consistency, consistency_.Open(Keys::kOne));
+  const bool waits_longer = consistency.level() == v1::LEVEL_SERIAL && !session.is_timeout_given;
+  return Client::Connect(session.nodes, waits_longer ? kSerialTimeout : session.timeout,
+                         consistency);
+}
 
 absl::StatusOr<std::string> KeyCommands::ReadValue(Session& session) const {
   if (value_file_option_->count() == 0) return value_;
@@ -149,26 +178,23 @@ absl::StatusOr<ExitCode> KeyCommands::Put(Session& session) const {
   v1::PutRequest request;
   request.set_key(key_);
   if (!ttl_text_.empty()) {
-    const absl::StatusOr<absl::Duration> ttl = ParseDurationUpTo(kTtlMax, ttl_text_);
-    if (!ttl.ok()) return UsageError(absl::StrCat("--ttl: ", ttl.status().message()));
-    SetTtl(*ttl, *request.mutable_ttl());
+    SLIP_ASSIGN_OR_RETURN(*request.mutable_ttl(), ParseTtl(ttl_text_));
   }
   v1::TransactRequest conditional;
   SLIP_ASSIGN_OR_RETURN(const bool is_conditional, AddPrecondition(conditional));
   SLIP_ASSIGN_OR_RETURN(*request.mutable_value(), ReadValue(session));
-  SLIP_ASSIGN_OR_RETURN(const Consistency consistency, consistency_.Open());
-  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
-                        Client::Connect(session.nodes, session.timeout, consistency));
+  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client, Connect(session));
+  const Write write{.verb = "stored", .key = key_, .level = client->level()};
   if (is_conditional) {
     v1::Operation put;
     put.set_kind(v1::OPERATION_KIND_PUT);
     put.set_key(key_);
     put.set_value(std::move(*request.mutable_value()));
     if (request.has_ttl()) *put.mutable_ttl() = request.ttl();
-    return ReportWrite("stored", TransactOne(std::move(conditional), std::move(put), *client),
+    return ReportWrite(write, TransactOne(std::move(conditional), std::move(put), *client),
                        session);
   }
-  return ReportWrite("stored", WrittenOf(client->Put(request)), session);
+  return ReportWrite(write, WrittenOf(client->Put(request)), session);
 }
 
 absl::StatusOr<bool> KeyCommands::AddPrecondition(v1::TransactRequest& request) const {
@@ -188,9 +214,7 @@ absl::StatusOr<bool> KeyCommands::AddPrecondition(v1::TransactRequest& request) 
 }
 
 absl::StatusOr<ExitCode> KeyCommands::Get(Session& session) const {
-  SLIP_ASSIGN_OR_RETURN(const Consistency consistency, consistency_.Open());
-  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
-                        Client::Connect(session.nodes, session.timeout, consistency));
+  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client, Connect(session));
   const absl::StatusOr<v1::GetResponse> response = client->Get(key_);
   if (absl::IsNotFound(response.status())) return ReportMissing(key_, session);
   SLIP_RETURN_IF_ERROR(response.status());
@@ -222,17 +246,16 @@ absl::StatusOr<ExitCode> KeyCommands::Delete(Session& session) const {
   }
   v1::TransactRequest conditional;
   SLIP_ASSIGN_OR_RETURN(const bool is_conditional, AddPrecondition(conditional));
-  SLIP_ASSIGN_OR_RETURN(const Consistency consistency, consistency_.Open());
-  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
-                        Client::Connect(session.nodes, session.timeout, consistency));
+  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client, Connect(session));
+  const Write write{.verb = "deleted", .key = key_, .level = client->level()};
   if (is_conditional) {
     v1::Operation remove;
     remove.set_kind(v1::OPERATION_KIND_DELETE);
     remove.set_key(key_);
-    return ReportWrite("deleted", TransactOne(std::move(conditional), std::move(remove), *client),
+    return ReportWrite(write, TransactOne(std::move(conditional), std::move(remove), *client),
                        session);
   }
-  return ReportWrite("deleted", WrittenOf(client->Delete(key_)), session);
+  return ReportWrite(write, WrittenOf(client->Delete(key_)), session);
 }
 
 absl::StatusOr<ExitCode> KeyCommands::DeleteMany(Session& session) const {
@@ -241,8 +264,38 @@ absl::StatusOr<ExitCode> KeyCommands::DeleteMany(Session& session) const {
   }
   if (!if_version_.empty()) return UsageError("--if-version goes with KEY alone");
   SLIP_ASSIGN_OR_RETURN(const v1::KeyRange range, delete_range_.Parse());
-  SLIP_ASSIGN_OR_RETURN(const Consistency consistency, consistency_.Open());
+  SLIP_ASSIGN_OR_RETURN(const Consistency consistency, consistency_.Open(Keys::kMany));
   return DeleteRange(range, consistency, yes_ ? Consent::kGiven : Consent::kAsked, session);
+}
+
+absl::StatusOr<ExitCode> KeyCommands::Increment(Session& session) const {
+  int64_t by = 0;
+  if (!absl::SimpleAtoi(by_text_, &by)) {
+    return UsageError(absl::StrCat("BY: ", Quote(by_text_), " is no whole number of 64 bits"));
+  }
+  v1::IncrementRequest request;
+  request.set_key(key_);
+  request.set_by(by);
+  if (!ttl_text_.empty()) {
+    SLIP_ASSIGN_OR_RETURN(*request.mutable_ttl(), ParseTtl(ttl_text_));
+  }
+  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client, Connect(session));
+  const absl::StatusOr<Written> written = WrittenOf(client->Increment(request));
+  // A script would take the version of an unknown outcome for the sum.
+  if (!written.ok() && session.format == OutputFormat::kRaw) session.format = OutputFormat::kTable;
+  return ReportWrite({.key = key_, .level = client->level()}, written, session);
+}
+
+absl::StatusOr<ExitCode> KeyCommands::Touch(Session& session) const {
+  v1::TouchRequest request;
+  request.set_key(key_);
+  if (ttl_text_ != kNever) {
+    SLIP_ASSIGN_OR_RETURN(*request.mutable_ttl(), ParseTtl(ttl_text_));
+  }
+  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client, Connect(session));
+  const absl::StatusOr<Written> written = WrittenOf(client->Touch(request));
+  if (absl::IsNotFound(written.status())) return ReportMissing(key_, session);
+  return ReportWrite({.verb = "touched", .key = key_, .level = client->level()}, written, session);
 }
 
 void KeyCommands::RegisterPut(CommandLine& line) {
@@ -254,15 +307,15 @@ void KeyCommands::RegisterPut(CommandLine& line) {
                 .details = "Prints the version that the write was given. With --ttl the "
                            "key is gone after that\ntime, up to 3650d, by the clock of "
                            "the node that takes the write.\n\n--if-absent and "
-                           "--if-version hold on the node that is asked, alone: another "
-                           "node\ncan grant the same to somebody else at the same time. "
-                           "It is no lock for a cluster.\n"
+                           "--if-version hold for the whole cluster with --level serial. At "
+                           "any\nother level they hold on the node that is asked, alone: another "
+                           "node can grant the same\nto somebody else at the same time. "
                            "Exits with 6 if the condition does not hold.\n\n"
                            "--level quorum answers when a majority of the members has the write. "
                            "Exits with 8 if\nthe outcome is not known, and says how to settle it.",
                 .examples = {"slipctl put greeting hello",
                              "slipctl put order/17 paid --level quorum",
-                             "slipctl put config/limit 100 --if-absent",
+                             "slipctl put config/limit 100 --if-absent --level serial",
                              "slipctl put session/7 token --ttl 10m",
                              "gzip -c notes.txt | slipctl put notes --value-file -"}},
        .has_raw_output = true},
@@ -272,29 +325,30 @@ void KeyCommands::RegisterPut(CommandLine& line) {
   value_file_option_ =
       put.add_option("--value-file", value_file_, "Take the value from a file; -: standard input")
           ->type_name("FILE");
-  put.add_flag("--if-absent", if_absent_, "Only if the node that is asked does not have the key");
+  put.add_flag("--if-absent", if_absent_, "Only if the key is not there");
   AddIfVersion(put, if_version_);
   put.add_option("--ttl", ttl_text_, "How long the key is there, as 500ms, 10m or 7d")
       ->type_name("DURATION")
       ->check(base::WhyNoValue);
-  consistency_.AddToWrite(put);
+  consistency_.AddToWrite(put, Keys::kOne);
 }
 
 void KeyCommands::RegisterDelete(CommandLine& line) {
   CLI::App& remove = line.Add(
       {.name = "delete",
        .aliases = {"del", "rm"},
-       .help = {.group = "Keys",
-                .summary = "Delete a key, or all keys of a range",
-                .details =
-                    "KEY need not be there. Prints the version that the delete was given. "
-                    "--if-version holds on\nthe node that is asked, alone, as with put. Exits "
-                    "with 6 if it does not.\n\nWith --prefix, --from or --to it says how many "
-                    "keys there are, asks, deletes them, and prints\nhow many they were. If "
-                    "it ends early, the same command goes on.",
-                .examples = {"slipctl delete greeting", "slipctl delete -o json greeting",
-                             "slipctl delete --prefix session/",
-                             "slipctl delete --from 2025-01 --to 2026-01 --yes"}},
+       .help =
+           {.group = "Keys",
+            .summary = "Delete a key, or all keys of a range",
+            .details =
+                "KEY need not be there. Prints the version that the delete was given. "
+                "--if-version holds as\nwith put: for the whole cluster only with --level serial. "
+                "Exits with 6 if it does not.\n\nWith --prefix, --from or --to it says how many "
+                "keys there are, asks, deletes them, and prints\nhow many they were. If "
+                "it ends early, the same command goes on. That cannot be serial.",
+            .examples = {"slipctl delete greeting", "slipctl delete -o json greeting",
+                         "slipctl delete --prefix session/",
+                         "slipctl delete --from 2025-01 --to 2026-01 --yes"}},
        .has_raw_output = true},
       [this](Session& session) { return Delete(session); });
   delete_key_option_ = remove.add_option("KEY", key_, "The key");
@@ -304,24 +358,77 @@ void KeyCommands::RegisterDelete(CommandLine& line) {
   remove.get_option("--prefix")->check(WhyEmpty);
   for (const char* bound : {"--from", "--to"}) remove.get_option(bound)->check(base::WhyNoValue);
   remove.add_flag("--yes", yes_, "Do not ask");
-  consistency_.AddToWrite(remove);
+  consistency_.AddToWrite(remove, Keys::kOne);
+}
+
+void KeyCommands::RegisterIncrement(CommandLine& line) {
+  CLI::App& increment = line.Add(
+      {.name = "incr",
+       .aliases = {"increment"},
+       .help = {.group = "Keys",
+                .summary = "Add to a number, and print the sum",
+                .details =
+                    "The value is a decimal number of 64 bits, and a key that is not there "
+                    "counts as 0.\nAnother value, or a sum that does not fit, is refused.\n\n"
+                    "Use --level serial if clients count at several nodes: at any other "
+                    "level, increments\nat different nodes can overwrite each other. Exits "
+                    "with 8 if the outcome is not known;\nto repeat it then may count twice.",
+                .examples = {"slipctl incr visits --level serial",
+                             "slipctl incr stock/42 -3 --level serial",
+                             "slipctl incr requests/10.0.0.7 --ttl 1m"}},
+       .has_raw_output = true},
+      [this](Session& session) { return Increment(session); });
+  increment.add_option("KEY", key_, "The key")->required();
+  increment.add_option("BY", by_text_, "What to add; may be negative (default 1)");
+  increment.add_option("--ttl", ttl_text_, "How long the key is there, if this creates it")
+      ->type_name("DURATION")
+      ->check(base::WhyNoValue);
+  consistency_.AddToWrite(increment, Keys::kOne);
+}
+
+void KeyCommands::RegisterTouch(CommandLine& line) {
+  CLI::App& touch = line.Add(
+      {.name = "touch",
+       .help = {.group = "Keys",
+                .summary = "Give a key a new time to live",
+                .details =
+                    "Keeps the value, and prints the version that the write was given. Exits "
+                    "with 3 if the key\nis not there. Without --level serial it can undo a "
+                    "put or a delete that another node has\njust taken.",
+                .examples = {"slipctl touch session/7 --ttl 30m",
+                             "slipctl touch session/7 --ttl never --level serial"}},
+       .has_raw_output = true},
+      [this](Session& session) { return Touch(session); });
+  touch.add_option("KEY", key_, "The key")->required();
+  touch
+      .add_option("--ttl", ttl_text_,
+                  "How long the key is there from now on, as 10m;\nnever: it does not expire")
+      ->type_name("DURATION")
+      ->check(base::WhyNoValue)
+      ->required();
+  consistency_.AddToWrite(touch, Keys::kOne);
 }
 
 void KeyCommands::Register(CommandLine& line) {
   RegisterPut(line);
   CLI::App& get = line.Add(
       {.name = "get",
-       .help = {.group = "Keys",
-                .summary = "Print the value of a key",
-                .details = "Prints the value and a newline; -o raw exactly the value's bytes. "
-                           "Exits with 3 if the key\nis not there. --level quorum reads the newest "
-                           "that a majority of the members has.",
-                .examples = {"slipctl get greeting", "slipctl get notes -o raw | gunzip"}},
+       .help =
+           {.group = "Keys",
+            .summary = "Print the value of a key",
+            .details =
+                "Prints the value and a newline; -o raw exactly the value's bytes. "
+                "Exits with 3 if the key\nis not there. --level quorum reads the newest "
+                "that a majority of the members has.\n--level serial reads in one order with all "
+                "serial writes of the key.",
+            .examples = {"slipctl get greeting", "slipctl get notes -o raw | gunzip"}},
        .has_raw_output = true},
       [this](Session& session) { return Get(session); });
   get.add_option("KEY", key_, "The key")->required();
-  consistency_.AddToRead(get);
+  consistency_.AddToRead(get, Keys::kOne);
   RegisterDelete(line);
+  RegisterIncrement(line);
+  RegisterTouch(line);
 }
 
 }  // namespace slipstream::cli

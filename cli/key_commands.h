@@ -1,11 +1,13 @@
-// put, get and delete: a key and its value; and delete of many keys.
+// put, get, delete, incr and touch: a key and its value; and delete of many keys.
 #ifndef SLIPSTREAM_CLI_KEY_COMMANDS_H_
 #define SLIPSTREAM_CLI_KEY_COMMANDS_H_
 
+#include <memory>
 #include <string>
 
 #include "CLI/App.hpp"
 #include "absl/status/statusor.h"
+#include "cli/client/client.h"
 #include "cli/consistency_flags.h"
 #include "cli/range_flags.h"
 #include "cli/terminal/command_line.h"
@@ -24,11 +26,17 @@ class KeyCommands {
  private:
   void RegisterPut(CommandLine& line);
   void RegisterDelete(CommandLine& line);
+  void RegisterIncrement(CommandLine& line);
+  void RegisterTouch(CommandLine& line);
 
   absl::StatusOr<ExitCode> Put(Session& session) const;
   absl::StatusOr<ExitCode> Get(Session& session) const;
   absl::StatusOr<ExitCode> Delete(Session& session) const;
   absl::StatusOr<ExitCode> DeleteMany(Session& session) const;
+  absl::StatusOr<ExitCode> Increment(Session& session) const;
+  absl::StatusOr<ExitCode> Touch(Session& session) const;
+  // Returns a client for calls about one key.
+  absl::StatusOr<std::unique_ptr<Client>> Connect(const Session& session) const;
   absl::StatusOr<std::string> ReadValue(Session& session) const;
   // Returns whether --if-absent or --if-version was given, and if so adds it to `request`.
   absl::StatusOr<bool> AddPrecondition(v1::TransactRequest& request) const;
@@ -42,6 +50,7 @@ class KeyCommands {
   bool if_absent_ = false;
   std::string if_version_;
   std::string ttl_text_;
+  std::string by_text_ = "1";
   const CLI::Option* delete_key_option_ = nullptr;
   RangeFlags delete_range_;
   bool yes_ = false;

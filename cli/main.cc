@@ -15,6 +15,7 @@
 #include "cli/import_command.h"
 #include "cli/inspect_command.h"
 #include "cli/key_commands.h"
+#include "cli/lock_command.h"
 #include "cli/member_command.h"
 #include "cli/proof_commands.h"
 #include "cli/scan_commands.h"
@@ -39,15 +40,13 @@ slipstream::cli::Colors ColorsOfOutput() {
 }  // namespace
 
 int main(int argc, char** argv) {
-  // gRPC would write its own lines beside ours; who looks for them sets the variable.
-  setenv("GRPC_VERBOSITY", "NONE", /*replace=*/0);
-  slipstream::node::AllowTls13Alone();
   std::ios::sync_with_stdio(false);
   slipstream::cli::KeyCommands key_commands;
   slipstream::cli::ScanCommands scan_commands;
   slipstream::cli::ImportCommand import_command;
   slipstream::cli::ExportCommand export_command;
   slipstream::cli::WatchCommand watch_command;
+  slipstream::cli::LockCommand lock_command;
   slipstream::cli::ClusterCommands cluster_commands;
   slipstream::cli::MemberCommand member_command;
   slipstream::cli::DiffCommand diff_command;
@@ -56,11 +55,16 @@ int main(int argc, char** argv) {
   slipstream::cli::InspectCommand inspect_command;
   slipstream::cli::CertCommand cert_command;
   slipstream::cli::CommandLine line;
+  // Only now, as `line` has noted the environment that commands of the user's are to get. gRPC
+  // would write its own lines beside ours; who looks for them sets the variable.
+  setenv("GRPC_VERBOSITY", "NONE", /*replace=*/0);
+  slipstream::node::AllowTls13Alone();
   key_commands.Register(line);
   scan_commands.Register(line);
   import_command.Register(line);
   export_command.Register(line);
   watch_command.Register(line);
+  lock_command.Register(line);
   cluster_commands.Register(line);
   member_command.Register(line);
   diff_command.Register(line);

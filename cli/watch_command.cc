@@ -23,7 +23,10 @@ namespace {
 
 using Event = v1::WatchResponse::Event;
 
-const char* KindOf(const Event& event) { return event.deleted() ? "delete" : "put"; }
+const char* KindOf(const Event& event) {
+  if (event.expired()) return "expire";
+  return event.deleted() ? "delete" : "put";
+}
 
 std::string EventLine(const Event& event, OutputFormat format) {
   if (format != OutputFormat::kJson) {
@@ -84,6 +87,7 @@ absl::StatusOr<v1::WatchRequest> WatchCommand::ParseRequest() const {
   }
   // The present state would leave out what was deleted since the token.
   request.set_present(present_ && request.token().empty());
+  request.set_expiry(expiry_);
   return request;
 }
 
@@ -94,7 +98,7 @@ absl::StatusOr<ExitCode> WatchCommand::Watch(Session& session) const {
   SLIP_ASSIGN_OR_RETURN(v1::WatchRequest request, ParseRequest());
   std::unique_ptr<Shell> shell;
   if (!command_.empty()) {
-    SLIP_ASSIGN_OR_RETURN(shell, Shell::Open());
+    SLIP_ASSIGN_OR_RETURN(shell, Shell::Open(session.environment));
   }
   SLIP_ASSIGN_OR_RETURN(std::unique_ptr<Client> client,
                         Client::Connect(session.nodes, session.timeout));
@@ -121,10 +125,13 @@ void WatchCommand::Register(CommandLine& line) {
                     "leaves or loses its peers, it goes on with\nanother endpoint. If writes "
                     "that it has passed are lost, or deletes that it has not seen\nare forgotten, "
                     "it starts over and says so.\n\n"
+                    "With --expiry it also prints expire<TAB>KEY when the time to live of a key "
+                    "ends.\n\n"
                     "--exec runs COMMAND with /bin/sh for each change instead. The value is "
-                    "its standard input;\n$SLIPCTL_KEY is the key, $SLIPCTL_EVENT put or "
-                    "delete. If it fails, the watch exits with 1.",
+                    "its standard input;\n$SLIPCTL_KEY is the key, $SLIPCTL_EVENT put, "
+                    "delete or expire. If it fails, the watch\nexits with 1.",
                 .examples = {"slipctl watch --prefix config/ --present",
+                             "slipctl watch --prefix service/ --present --expiry",
                              "slipctl watch --prefix order/ --token-file orders.token -o json",
                              "slipctl watch config/motd --exec 'cat > motd.txt'"}}},
       [this](Session& session) { return Watch(session); });
@@ -132,6 +139,7 @@ void WatchCommand::Register(CommandLine& line) {
   range_.AddTo(watch);
   watch.add_flag("--present", present_,
                  "Begin with the keys that are there, unless\nthere is a token to go on from");
+  watch.add_flag("--expiry", expiry_, "Also tell when a key expires");
   watch.add_option("--token-file", token_path_, "Go on from this file, and keep it current")
       ->type_name("FILE")
       ->check(base::WhyNoValue);

@@ -26,6 +26,7 @@ class WatchCommand {
   std::string key_;
   RangeFlags range_;
   bool present_ = false;
+  bool expiry_ = false;
   bool no_start_over_ = false;
   std::string token_path_;
   std::string command_;

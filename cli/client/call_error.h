@@ -16,7 +16,7 @@ namespace slipstream::cli {
 enum class Effect {
   kNone,
   kWrite,
-  kWriteAtLevel,  // With --level: whatever leaves it in doubt is OUTCOME_UNKNOWN.
+  kWriteAtLevel,  // With --level, or an increment: what leaves it in doubt is OUTCOME_UNKNOWN.
   // A node may refuse these two without a reason, so the message of their errors is kept.
   kPlanOfMembers,  // It changes nothing.
   kChangeOfMembers,

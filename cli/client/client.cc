@@ -8,6 +8,7 @@
 #include <deque>
 #include <memory>
 #include <string>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -201,6 +202,9 @@ class Client::Connection {
     while (true) {
       absl::StatusOr<Response> response =
           Call(method, (this->*stub)(), request, {endpoint_, timeout, effect});
+      if (IsForLackOfSerial(response.status())) {
+        response = IfEarlier(absl::UnimplementedError(""), endpoint_, "knows no level serial");
+      }
       if (response.ok() || !Leave(response.status(), effect)) return response;
     }
   }
@@ -217,9 +221,12 @@ class Client::Connection {
 
   template <typename Request, typename Response>
   absl::StatusOr<Response> Write(KvMethod<Request, Response> method, const Request& request) {
+    const Effect effect =
+        std::is_same_v<Request, v1::IncrementRequest> ? Effect::kWriteAtLevel : write_effect();
     absl::StatusOr<Response> response =
-        Ask(&Connection::kv, method, consistency_.Attach(request), write_effect(), timeout_);
+        Ask(&Connection::kv, method, consistency_.Attach(request), effect, timeout_);
     if (const absl::Status& status = response.status(); !status.ok()) {
+      if (absl::IsNotFound(status)) SLIP_RETURN_IF_ERROR(Keep(TokenOf(status)));
       if (!IsRefusalOfConsistency(status)) return WithHowToSettle(status);
       return WithMessage(status, absl::StrCat(status.message(), "; nothing was written"));
     }
@@ -307,6 +314,16 @@ class Client::Connection {
   }
 
  private:
+  // A node takes a level that it does not know for a wrong message. Touch came with this level, and
+  // changes nothing without a key.
+  bool IsForLackOfSerial(const absl::Status& status) {
+    return consistency_.level() == v1::LEVEL_SERIAL &&
+           base::ReasonOf(status) == base::kReasonMessageInvalid &&
+           absl::IsUnimplemented(
+               Call(&v1::KvService::Stub::Touch, kv(), v1::TouchRequest(), {endpoint_, timeout_})
+                   .status());
+  }
+
   // Hands the items that this node gives to `take`, and makes `request` ask for what is left.
   template <typename Request, typename Response>
   absl::Status ReadItems(StartStream<Request, Response> start, Request& request,
@@ -384,6 +401,8 @@ absl::StatusOr<bool> Client::Renew() { return connection_->Renew(); }
 
 const std::string& Client::endpoint() const { return connection_->endpoint(); }
 
+v1::Level Client::level() const { return connection_->consistency().level(); }
+
 absl::StatusOr<v1::GetResponse> Client::Get(absl::string_view key) {
   v1::GetRequest request;
   request.set_key(std::string(key));
@@ -406,6 +425,16 @@ absl::StatusOr<v1::DeleteResponse> Client::Delete(absl::string_view key) {
 
 absl::StatusOr<v1::TransactResponse> Client::Transact(const v1::TransactRequest& request) {
   return connection_->Write(&v1::KvService::Stub::Transact, request);
+}
+
+absl::StatusOr<v1::IncrementResponse> Client::Increment(const v1::IncrementRequest& request) {
+  const auto response = connection_->Write(&v1::KvService::Stub::Increment, request);
+  return response.ok() ? response : IfEarlier(response.status(), endpoint(), "cannot increment");
+}
+
+absl::StatusOr<v1::TouchResponse> Client::Touch(const v1::TouchRequest& request) {
+  const auto response = connection_->Write(&v1::KvService::Stub::Touch, request);
+  return response.ok() ? response : IfEarlier(response.status(), endpoint(), "cannot touch keys");
 }
 
 absl::StatusOr<v1::CountResponse> Client::Count(const v1::KeyRange& range, absl::Duration timeout) {
@@ -498,15 +527,20 @@ absl::StatusOr<v1::ScanResponse> Client::ScanPage(const v1::ScanRequest& request
 absl::Status Client::Watch(const v1::WatchRequest& request,
                            absl::FunctionRef<bool(const v1::WatchResponse&)> take) {
   bool goes_on = true;
+  absl::string_view lack = "cannot watch keys";
   const absl::Status status = connection_->ReadStream(
       &v1::KvService::Stub::AsyncWatch, request, Effect::kNone,
       connection_->timeout() + kWatchSilence, [&](const v1::WatchResponse& response) {
+        if (request.expiry() && !response.expiry()) {
+          lack = "cannot tell of expiry";
+          return absl::UnimplementedError(lack);
+        }
         goes_on = take(response);
         return goes_on ? absl::OkStatus() : absl::CancelledError();
       });
   if (!goes_on) return absl::OkStatus();
   if (status.ok()) return absl::UnavailableError(absl::StrCat(endpoint(), " ended the watch"));
-  return IfEarlier(status, endpoint(), "cannot watch keys");
+  return IfEarlier(status, endpoint(), lack);
 }
 
 absl::Status Client::DeleteRange(const v1::KeyRange& range,

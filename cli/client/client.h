@@ -25,6 +25,10 @@ namespace slipstream::cli {
 // Returns the longest wait for a connection, for commands that may wait minutes for an answer.
 absl::Duration ConnectTimeout(const Session& session);
 
+// How long to wait for a call at level serial when nothing else is said: it may have to wait for
+// the election of a leader.
+inline constexpr absl::Duration kSerialTimeout = absl::Seconds(5);
+
 // How long to wait for a count of keys when nothing else is said.
 inline constexpr absl::Duration kCountTimeout = absl::Minutes(10);
 
@@ -71,6 +75,8 @@ class Client {
 
   // The endpoint that is asked.
   const std::string& endpoint() const;
+  // The level of calls about keys.
+  v1::Level level() const;
 
   absl::StatusOr<v1::GetResponse> Get(absl::string_view key);
   absl::StatusOr<v1::MultiGetResponse> MultiGet(const v1::MultiGetRequest& request);
@@ -78,6 +84,9 @@ class Client {
   absl::StatusOr<v1::DeleteResponse> Delete(absl::string_view key);
   // ABORTED (TRANSACTION_CONFLICT): a precondition does not hold, nothing was done.
   absl::StatusOr<v1::TransactResponse> Transact(const v1::TransactRequest& request);
+  // An increment without an answer is OUTCOME_UNKNOWN at every level, as it must not be repeated.
+  absl::StatusOr<v1::IncrementResponse> Increment(const v1::IncrementRequest& request);
+  absl::StatusOr<v1::TouchResponse> Touch(const v1::TouchRequest& request);
   // Waits for at most `timeout`, not the client's: without a whole index of keys, a node reads all
   // of them.
   absl::StatusOr<v1::CountResponse> Count(const v1::KeyRange& range, absl::Duration timeout);
@@ -110,6 +119,8 @@ class Client {
   absl::StatusOr<v1::ScanResponse> ScanPage(const v1::ScanRequest& request);
 
   // Hands the responses of one node to `take`, until the call fails or that returns false.
+  // UNIMPLEMENTED if the node cannot watch, or cannot tell of expiry although `request` asks for
+  // it.
   absl::Status Watch(const v1::WatchRequest& request,
                      absl::FunctionRef<bool(const v1::WatchResponse&)> take);
 

@@ -11,6 +11,7 @@
 #include "base/error_reason.h"
 #include "cli/report/level_name.h"
 #include "cli/terminal/error_message.h"
+#include "cli/terminal/text.h"
 #include "gossip/marks/level.h"
 
 namespace slipstream::cli {
@@ -24,6 +25,18 @@ std::string ShellWord(const std::string& text) {
   };
   if (std::all_of(text.begin(), text.end(), is_plain)) return text;
   return absl::StrCat("'", absl::StrReplaceAll(text, {{"'", "'\\''"}}), "'");
+}
+
+// Returns the flags of a command that asks `nodes` at `level`.
+std::string FlagsFor(v1::Level level, const Nodes& nodes) {
+  // The server does not say which its own level is. What a majority has, lasts.
+  if (level == v1::LEVEL_UNSPECIFIED) level = v1::LEVEL_QUORUM;
+  std::string flags = absl::StrCat("--level ", LevelName(level), " --endpoint ",
+                                   ShellWord(absl::StrJoin(nodes.endpoints, ",")));
+  if (!nodes.tls_directory.empty()) {
+    absl::StrAppend(&flags, " --tls-dir ", ShellWord(nodes.tls_directory));
+  }
+  return flags;
 }
 
 }  // namespace
@@ -47,17 +60,24 @@ std::string UnsettledVersionOf(const absl::Status& status) {
 absl::Status WithHowToSettle(const absl::Status& status, v1::Level level, const Nodes& nodes) {
   const std::string version = UnsettledVersionOf(status);
   if (version.empty()) return status;
-  // The server does not say which its own level is. What a majority has, lasts.
-  if (level == v1::LEVEL_UNSPECIFIED) level = v1::LEVEL_QUORUM;
-  std::string command =
-      absl::StrCat("slipctl wait --version ", ShellWord(version), " --level ", LevelName(level),
-                   " --endpoint ", ShellWord(absl::StrJoin(nodes.endpoints, ",")));
-  if (!nodes.tls_directory.empty()) {
-    absl::StrAppend(&command, " --tls-dir ", ShellWord(nodes.tls_directory));
-  }
+  const std::string command =
+      absl::StrCat("slipctl wait --version ", ShellWord(version), " ", FlagsFor(level, nodes));
   return WithUnsettledVersion(
       WithMessage(status, absl::StrCat(status.message(), "; to settle it, run `", command, "`")),
       version);
+}
+
+absl::Status WithHowToRead(const absl::Status& status, absl::string_view key, v1::Level level,
+                           const Nodes& nodes) {
+  if (base::ReasonOf(status) != gossip::kReasonOutcomeUnknown ||
+      !UnsettledVersionOf(status).empty()) {
+    return status;
+  }
+  // A key that a terminal cannot show as it is has no word that could be copied from there.
+  const std::string word = Escape(key) == key ? ShellWord(std::string(key)) : "KEY";
+  return WithMessage(
+      status, absl::StrCat(status.message(), "; to see what the key holds, run ", "`slipctl get ",
+                           FlagsFor(level, nodes), " -- ", word, "`"));
 }
 
 }  // namespace slipstream::cli

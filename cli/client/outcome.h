@@ -24,6 +24,11 @@ std::string UnsettledVersionOf(const absl::Status& status);
 // `level`. Returns any other as it is.
 absl::Status WithHowToSettle(const absl::Status& status, v1::Level level, const Nodes& nodes);
 
+// Adds the command that reads `key` to the error of a write whose outcome is not known, and which
+// has no version to wait for. Returns any other as it is.
+absl::Status WithHowToRead(const absl::Status& status, absl::string_view key, v1::Level level,
+                           const Nodes& nodes);
+
 }  // namespace slipstream::cli
 
 #endif  // SLIPSTREAM_CLI_CLIENT_OUTCOME_H_

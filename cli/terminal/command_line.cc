@@ -78,8 +78,10 @@ constexpr Synonym kSynonyms[] = {
     {"start", "slipstreamd"},
     {"-e", "--endpoint"},
     {"backup", "snapshot"},
+    {"decr", "incr KEY -1"},
     {"dump", "scan"},
     {"exists", "get"},
+    {"expire", "touch"},
     {"health", "status"},
     {"load", "import"},
     {"nodes", "members"},
@@ -115,7 +117,8 @@ std::vector<std::string> Environment() {
 
 }  // namespace
 
-CommandLine::CommandLine() : app_("slipctl speaks to a Slipstream cluster.", "slipctl") {
+CommandLine::CommandLine()
+    : environment_(Environment()), app_("slipctl speaks to a Slipstream cluster.", "slipctl") {
   app_.require_subcommand(0, 1);
   app_.option_defaults()->multi_option_policy(CLI::MultiOptionPolicy::TakeLast);
   app_.set_help_flag("-h,--help", "Show this text, or with a command its own");
@@ -137,9 +140,9 @@ CommandLine::CommandLine() : app_("slipctl speaks to a Slipstream cluster.", "sl
   app_.add_option("-o,--output", format_text_, "table, json or raw (default table)")
       ->type_name("FORMAT")
       ->check(CheckedBy(ParseFormat));
-  app_.add_option(
-          "--timeout", timeout_text_,
-          "How long to wait, as 500ms, 2s or 1m\n(default 2s; wait: 30s; count, snapshot: 10m)")
+  app_.add_option("--timeout", timeout_text_,
+                  "How long to wait, as 500ms, 2s or 1m\n(default 2s; serial: 5s; wait: 30s; "
+                  "count, snapshot: 10m)")
       ->type_name("DURATION")
       ->check(CheckedBy(ParseDuration));
 }
@@ -159,6 +162,7 @@ ExitCode CommandLine::Run(const std::vector<std::string>& arguments, const Strea
     return ExitCode::kOk;
   }
   std::vector<std::string> words = Normalize(arguments);
+  CutTail(words);
   // CLI11 takes its arguments from the back.
   std::reverse(words.begin(), words.end());
   try {
@@ -198,6 +202,23 @@ ExitCode CommandLine::Run(const std::vector<std::string>& arguments, const Strea
   return RunChosen(streams);
 }
 
+// CLI11 cannot hand words on as they are: it takes "[a,b]" for a list of two.
+void CommandLine::CutTail(std::vector<std::string>& words) {
+  const auto dashes = std::find(words.begin(), words.end(), "--");
+  if (dashes == words.end()) return;
+  auto name = words.begin();
+  while (name != dashes && absl::StartsWith(*name, "-")) {
+    const CLI::Option* const flag = app_.get_option_no_throw(*name++);
+    if (name != dashes && flag != nullptr && flag->get_items_expected_max() > 0) ++name;
+  }
+  for (const Entry& entry : entries_) {
+    if (entry.spec.help.tail.empty() || !entry.app->check_name(*name)) continue;
+    tail_.assign(dashes + 1, words.end());
+    words.erase(dashes, words.end());
+    return;
+  }
+}
+
 ExitCode CommandLine::RunChosen(const Streams& streams) {
   absl::StatusOr<ExitCode> code = RunEntry(*Chosen(), streams);
   streams.out.flush();
@@ -217,6 +238,8 @@ absl::StatusOr<ExitCode> CommandLine::RunEntry(const Entry& entry, const Streams
   const absl::string_view endpoints = endpoint_text_.empty() ? kEndpointDefault : endpoint_text_;
   SLIP_ASSIGN_OR_RETURN(session.nodes.endpoints, ParseEndpoints(endpoints));
   session.nodes.tls_directory = tls_directory_;
+  session.tail = tail_;
+  session.environment = environment_;
   session.timeout = entry.spec.timeout;
   if (!timeout_text_.empty()) {
     SLIP_ASSIGN_OR_RETURN(session.timeout, ParseDuration(timeout_text_));
@@ -257,7 +280,7 @@ std::string CommandLine::ExplainParseError(const CLI::ParseError& error) const {
   }
   const Entry* entry = Chosen();
   if (entry != nullptr && dynamic_cast<const CLI::RequiredError*>(&error) != nullptr) {
-    return absl::StrCat(error.what(), "; write: ", UsageLine(*entry->app));
+    return absl::StrCat(error.what(), "; write: ", UsageLine({entry->app, &entry->spec.help}));
   }
   return error.what();
 }
@@ -291,6 +314,9 @@ std::string CommandLine::ExplainUnexpected(const std::string& word) const {
 std::string CommandLine::ExplainUnexpectedArgument(const std::string& word,
                                                    const Entry& entry) const {
   const std::string text = absl::StrCat("unexpected argument ", Quote(word));
+  if (!entry.spec.help.tail.empty()) {
+    return absl::StrCat(text, "; write: ", UsageLine({entry.app, &entry.spec.help}));
+  }
   const std::vector<CLI::Option*> options = entry.app->get_options();
   if (std::any_of(options.begin(), options.end(),
                   [](const CLI::Option* option) { return option->get_positional(); })) {

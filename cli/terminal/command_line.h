@@ -46,6 +46,7 @@ struct Streams {
 // Not thread-safe.
 class CommandLine {
  public:
+  // Notes the environment of this moment, for Session::environment.
   CommandLine();
   CommandLine(const CommandLine&) = delete;
   CommandLine& operator=(const CommandLine&) = delete;
@@ -65,6 +66,8 @@ class CommandLine {
     CLI::App* app = nullptr;
   };
 
+  // Moves what is behind "--" from `words` to `tail_`, if they name a command that has a tail.
+  void CutTail(std::vector<std::string>& words);
   ExitCode RunChosen(const Streams& streams);
   absl::StatusOr<ExitCode> RunEntry(const Entry& entry, const Streams& streams);
   // Returns the command that was parsed; null if none was.
@@ -76,12 +79,14 @@ class CommandLine {
   std::string ExplainUnexpectedArgument(const std::string& word, const Entry& entry) const;
   ExitCode ReportUsage(absl::string_view message, const Streams& streams) const;
 
+  const std::vector<std::string> environment_;
   CLI::App app_;
   std::vector<Entry> entries_;  // In the order of the help.
   std::string endpoint_text_;
   std::string tls_directory_;
   std::string timeout_text_;
   std::string format_text_;
+  std::vector<std::string> tail_;
 };
 
 }  // namespace slipstream::cli

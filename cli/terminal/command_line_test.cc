@@ -66,6 +66,17 @@ class CommandLineTest : public ::testing::Test {
   OutputFormat format_ = OutputFormat::kTable;
 };
 
+TEST_F(CommandLineTest, HandsATailOnUnread) {
+  std::vector<std::string> tail;
+  line_.Add({.name = "run", .help = {.tail = "COMMAND"}},
+            [&tail](Session& session) -> absl::StatusOr<ExitCode> {
+              tail = session.tail;
+              return ExitCode::kOk;
+            });
+  EXPECT_EQ(Run({"--timeout", "1s", "run", "--", "[a,b]", "--help", "--", ""}), ExitCode::kOk);
+  EXPECT_THAT(tail, ElementsAre("[a,b]", "--help", "--", ""));
+}
+
 TEST_F(CommandLineTest, RunsACommandWithDefaults) {
   EXPECT_EQ(Run({"echo", "hello"}), ExitCode::kOk);
   EXPECT_EQ(out_.str(), "hello");

@@ -17,6 +17,7 @@ enum class ExitCode : int {
   kConflict = 6,
   kCorrupt = 7,
   kOutcomeUnknown = 8,
+  kLockLost = 9,
   kTimeout = 124,  // As timeout(1) has it.
 };
 

@@ -17,7 +17,7 @@ constexpr absl::string_view kExitCodes =
     "  0 ok             1 error          2 usage\n"
     "  3 not found      4 unreachable    5 not converged\n"
     "  6 conflict       7 corrupt        8 outcome unknown\n"
-    "  124 timeout\n";
+    "  9 lock lost      124 timeout\n";
 
 // Returns "-o, --output FORMAT"; positional arguments have their name alone.
 std::string Spelling(const CLI::Option& option) {
@@ -79,7 +79,8 @@ std::string ProgramHelp(const CLI::App& app, const std::vector<CommandWithHelp>&
   return text;
 }
 
-std::string UsageLine(const CLI::App& command) {
+std::string UsageLine(const CommandWithHelp& described) {
+  const CLI::App& command = *described.app;
   std::string usage = absl::StrCat("slipctl ", command.get_name());
   for (const CLI::Option* option : command.get_options()) {
     if (!option->get_positional()) continue;
@@ -91,12 +92,12 @@ std::string UsageLine(const CLI::App& command) {
     if (option->get_positional() || !option->get_required()) continue;
     absl::StrAppend(&usage, " ", Spelling(*option));
   }
-  return absl::StrCat(usage, " [FLAGS]");
+  return absl::StrCat(usage, " [FLAGS]", described.help->tail.empty() ? "" : " -- ",
+                      described.help->tail);
 }
 
 std::string CommandHelpText(const CommandWithHelp& command, const CLI::App& program) {
-  std::string text =
-      absl::StrCat(command.help->summary, "\n\nUsage: ", UsageLine(*command.app), "\n");
+  std::string text = absl::StrCat(command.help->summary, "\n\nUsage: ", UsageLine(command), "\n");
   if (const std::vector<std::string>& aliases = command.app->get_aliases(); !aliases.empty()) {
     absl::StrAppend(&text, "Also called: ", absl::StrJoin(aliases, ", "), "\n");
   }

@@ -14,6 +14,9 @@ struct CommandHelp {
   std::string summary;                // One line, no full stop.
   std::string details;                // Further lines; may be empty.
   std::vector<std::string> examples;  // At least two.
+  // What the usage line calls the words behind "--". If it is not empty, they are no arguments: the
+  // command gets them unread, as Session::tail.
+  std::string tail;
 };
 
 struct CommandWithHelp {
@@ -25,7 +28,7 @@ struct CommandWithHelp {
 std::string ProgramHelp(const CLI::App& app, const std::vector<CommandWithHelp>& commands);
 
 // Returns "slipctl verify FILE --root HASH [FLAGS]": flags only where they are required.
-std::string UsageLine(const CLI::App& command);
+std::string UsageLine(const CommandWithHelp& described);
 
 // Returns the help of one command: its arguments and flags, and its examples.
 std::string CommandHelpText(const CommandWithHelp& command, const CLI::App& program);

@@ -31,7 +31,11 @@ struct Session {
   absl::Duration timeout;
   bool is_timeout_given = false;  // By --timeout; else it is the command's own.
   OutputFormat format = OutputFormat::kTable;
-  Colors colors = Colors::kOff;  // Of `out`.
+  Colors colors = Colors::kOff;   // Of `out`.
+  std::vector<std::string> tail;  // The words behind "--", of a command that has a tail.
+  // Each NAME=VALUE, as slipctl was given it. The user's commands get this one: the process has set
+  // variables for its own gRPC since, which would change theirs.
+  std::vector<std::string> environment;
   std::istream& in;
   std::ostream& out;    // Data only.
   std::ostream& error;  // Messages.

@@ -38,23 +38,6 @@ absl::Status CannotRun(int error) {
   return absl::UnknownError(absl::StrCat("cannot run the command: ", std::strerror(error)));
 }
 
-std::vector<std::string> EnvironmentWith(const std::map<std::string, std::string>& variables) {
-  std::vector<std::string> entries;
-  for (char** entry = environ; *entry != nullptr; ++entry) {
-    if (!variables.contains(std::string(*entry, std::strcspn(*entry, "="))))
-      entries.push_back(*entry);
-  }
-  for (const auto& [name, value] : variables) entries.push_back(absl::StrCat(name, "=", value));
-  return entries;
-}
-
-std::vector<char*> PointersTo(std::vector<std::string>& words) {
-  std::vector<char*> pointers;
-  for (std::string& word : words) pointers.push_back(word.data());
-  pointers.push_back(nullptr);
-  return pointers;
-}
-
 absl::Status Fill(int descriptor, absl::string_view bytes) {
   for (size_t done = 0; done < bytes.size();) {
     const ssize_t count =
@@ -153,13 +136,31 @@ absl::Status Await(pid_t group, const Interrupt& interrupt) {
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<Shell>> Shell::Open() {
+std::vector<std::string> WithVariables(std::vector<std::string> entries,
+                                       const std::map<std::string, std::string>& variables) {
+  std::erase_if(entries, [&variables](const std::string& entry) {
+    return variables.contains(entry.substr(0, entry.find('=')));
+  });
+  for (const auto& [name, value] : variables) entries.push_back(absl::StrCat(name, "=", value));
+  return entries;
+}
+
+std::vector<char*> PointersTo(std::vector<std::string>& words) {
+  std::vector<char*> pointers;
+  for (std::string& word : words) pointers.push_back(word.data());
+  pointers.push_back(nullptr);
+  return pointers;
+}
+
+absl::StatusOr<std::unique_ptr<Shell>> Shell::Open(std::vector<std::string> environment) {
   // No pipe: writing to one whose reader is gone would end this process without a word.
   int sockets[2];
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, sockets) != 0) return CannotRun(errno);
   const absl::StatusOr<pid_t> guard = Spawn(kGuard, {}, sockets[0]);
   ::close(sockets[0]);
-  if (guard.ok()) return std::unique_ptr<Shell>(new Shell(*guard, sockets[1]));
+  if (guard.ok()) {
+    return std::unique_ptr<Shell>(new Shell(std::move(environment), *guard, sockets[1]));
+  }
   ::close(sockets[1]);
   return guard.status();
 }
@@ -178,7 +179,7 @@ absl::Status Shell::Run(const std::string& command,
   absl::Status status = Fill(descriptor, input);
   const Interrupt interrupt;
   const absl::StatusOr<pid_t> group =
-      status.ok() ? Spawn(command, EnvironmentWith(variables), descriptor) : status;
+      status.ok() ? Spawn(command, WithVariables(environment_, variables), descriptor) : status;
   ::close(descriptor);
   status = group.status();
   if (group.ok()) {

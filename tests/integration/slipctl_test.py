@@ -728,7 +728,8 @@ class UsageTest(harness.TestCase):
     overview = slipctl("--help")
     self.assertEqual((overview.code, overview.error), (OK, ""))
     for command in ("put", "get", "delete", "scan", "count", "import", "export", "root", "status",
-                    "members", "wait", "prove", "verify", "inspect", "watch", "diff", "explain"):
+                    "members", "wait", "prove", "verify", "inspect", "watch", "diff", "explain",
+                    "incr", "touch", "lock"):
       self.assertRegex(overview.text, rf"(?m)^  {command} ")
       result = slipctl(command, "--help")
       self.assertEqual((result.code, result.error), (OK, ""))
@@ -738,7 +739,7 @@ class UsageTest(harness.TestCase):
   def test_keeps_help_within_100_columns(self):
     for arguments in ([], ["put"], ["delete"], ["scan"], ["count"], ["import"], ["export"],
                       ["root"], ["wait"], ["verify"], ["inspect"], ["get"], ["watch"], ["diff"],
-                      ["explain"]):
+                      ["explain"], ["incr"], ["touch"], ["lock"]):
       for line in slipctl(*arguments, "--help").text.splitlines():
         self.assertLessEqual(len(line), 100, line)
 

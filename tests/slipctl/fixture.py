@@ -14,6 +14,7 @@ import harness  # noqa: E402
 from relay import Relay  # noqa: E402
 
 OK, ERROR, USAGE, NOT_FOUND, UNREACHABLE, DIFFERENT, CONFLICT, CORRUPT, UNKNOWN = range(9)
+LOCK_LOST = 9
 TIMEOUT = 124
 SECONDS_MAX = 60
 
@@ -34,6 +35,13 @@ def wait_until(condition, what: str):
   return harness.wait_until(condition, SECONDS_MAX, what)
 
 
+def is_running(pid: int) -> bool:
+  try:
+    return pathlib.Path(f"/proc/{pid}/stat").read_text().rsplit(") ", 1)[1][0] != "Z"
+  except (FileNotFoundError, ProcessLookupError):
+    return False
+
+
 def answer(message):
   """Returns the answer of a fake node that is always `message`."""
   return lambda _request, _context: message.SerializeToString()
@@ -49,6 +57,13 @@ class TestCase(harness.TestCase):
   def put(self, node, *arguments, **options) -> str:
     """Returns the version."""
     return self.expect(OK, node, "put", "-o", "json", *arguments, **options).json["version"]
+
+  def leader(self, nodes) -> harness.Daemon:
+    """Returns the leader, when all of `nodes` name the same."""
+    def named():
+      names = {node.status()["epoch"].get("leader") for node in nodes}
+      return next((node for node in nodes if names == {node.name}), None)
+    return wait_until(named, "all name one leader")
 
   def fake(self, **answers) -> fake_node.FakeNode:
     """Returns a node that knows the methods of these names."""

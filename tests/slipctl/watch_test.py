@@ -10,14 +10,7 @@ import shutil
 import signal
 
 from fixture import (ERROR, OK, SECONDS_MAX, UNREACHABLE, USAGE, TestCase, Watch, harness,
-                     wait_until)
-
-
-def is_running(pid: int) -> bool:
-  try:
-    return pathlib.Path(f"/proc/{pid}/stat").read_text().rsplit(") ", 1)[1][0] != "Z"
-  except (FileNotFoundError, ProcessLookupError):
-    return False
+                     is_running, kv, wait_until)
 
 
 class NodeTest(TestCase):
@@ -36,6 +29,31 @@ class NodeTest(TestCase):
     self.expect(OK, self.node, "delete", "a/old")
     self.assertEqual(watch.until("delete\ta/old\n"), "put\ta/1\tx\\ny\ndelete\ta/old\n")
     self.assertEqual(self.node.status()["replication"]["watcher_count"], 1)
+
+  def test_tells_of_expiry_if_asked_to(self):
+    plain, lines, objects, commands = (Watch(self, self.node, *flags) for flags in (
+        [], ["--expiry"], ["--expiry", "-o", "json"],
+        ["--expiry", "--exec", 'echo "$SLIPCTL_EVENT $SLIPCTL_KEY"']))
+    version = self.put(self.node, "a", "1", "--ttl=2s")
+    lines.until("expire\ta\n")
+    commands.until("expire a\n")
+    event = json.loads(objects.until('"expire"').splitlines()[-1])
+    self.assertEqual((event["event"], event["key"], event["version"]), ("expire", "a", version))
+    self.put(self.node, "b", "1")
+    self.assertNotIn("expire", plain.until("put\tb"))
+
+  def test_passes_by_a_node_that_cannot_tell_of_expiry(self):
+    def ignore_expiry(_request, _context):
+      yield kv.WatchResponse(current=True).SerializeToString()
+    earlier = self.fake(Watch=ignore_expiry)
+    self.assertIn("cannot tell of expiry", self.expect(ERROR, earlier, "watch", "--expiry").error)
+    watch = Watch(self, [earlier, self.node], "--expiry")
+    self.assertEqual(watch.until("\n", "error"), f"slipctl: watching on {self.node.endpoint}\n")
+
+  def test_gives_its_command_no_settings_of_its_own_grpc(self):
+    watch = Watch(self, self.node, "--exec", "env; echo end of it")
+    self.put(self.node, "a", "1")
+    self.assertNotIn("GRPC", watch.until("end of it"))
 
   def test_prints_the_present_state_of_a_key_as_json(self):
     version = self.put(self.node, "a", b"\xff")

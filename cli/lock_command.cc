@@ -1,0 +1,74 @@
+#include "cli/lock_command.h"
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "absl/time/time.h"
+#include "base/arguments.h"
+#include "base/status_macros.h"
+#include "cli/lock/lock_run.h"
+#include "cli/range_flags.h"
+#include "cli/terminal/duration.h"
+
+namespace slipstream::cli {
+namespace {
+
+constexpr absl::Duration kTtlMin = absl::Seconds(1);
+
+absl::StatusOr<absl::Duration> ParseDurationFlag(const char* flag, absl::string_view text) {
+  const absl::StatusOr<absl::Duration> duration = ParseDuration(text);
+  if (duration.ok()) return duration;
+  return UsageError(absl::StrCat(flag, ": ", duration.status().message()));
+}
+
+}  // namespace
+
+absl::StatusOr<ExitCode> LockCommand::Run(Session& session) const {
+  if (session.tail.empty()) {
+    return UsageError("COMMAND is required; write: slipctl lock NAME -- COMMAND");
+  }
+  LockOptions options{.name = name_, .command = session.tail};
+  SLIP_ASSIGN_OR_RETURN(options.ttl, ParseDurationFlag("--ttl", ttl_text_));
+  if (options.ttl < kTtlMin) {
+    return UsageError(absl::StrCat("--ttl: a lock needs at least ", base::FormatDuration(kTtlMin)));
+  }
+  if (no_wait_ && !wait_text_.empty()) return UsageError("give either --wait or --no-wait");
+  if (no_wait_) options.wait = absl::ZeroDuration();
+  if (!wait_text_.empty()) {
+    SLIP_ASSIGN_OR_RETURN(options.wait, ParseDurationFlag("--wait", wait_text_));
+  }
+  return RunUnderLock(options, session);
+}
+
+void LockCommand::Register(CommandLine& line) {
+  CLI::App& lock = line.Add(
+      {.name = "lock",
+       .help = {.group = "Keys",
+                .summary = "Run a command while holding a lock",
+                .details =
+                    "Waits for the lock, runs COMMAND without a shell, renews the lock meanwhile, "
+                    "and releases\nit at the end. Exits with the code of COMMAND. It needs a "
+                    "majority of the voters.\n\n"
+                    "If the lock is lost or cannot be renewed, COMMAND and its children get "
+                    "SIGTERM and then\nSIGKILL before the time to live ends, and the exit code is "
+                    "9. No process that COMMAND has\nstarted outlives it.\n\n"
+                    "$SLIPCTL_FENCING_TOKEN is a number that is greater for each later holder.",
+                .examples = {"slipctl lock migration -- ./migrate.sh",
+                             "slipctl lock nightly --no-wait -- backup --all",
+                             "slipctl lock deploy --wait 5m -- sh -c 'git pull && make install'"},
+                .tail = "COMMAND [ARGUMENTS]"}},
+      [this](Session& session) { return Run(session); });
+  lock.add_option("NAME", name_, "The lock, which is the key of this name")
+      ->required()
+      ->check(WhyEmpty);
+  lock.add_option("--ttl", ttl_text_,
+                  absl::StrCat("How long the lock outlasts a holder that has died\n(default ",
+                               ttl_text_, ")"))
+      ->type_name("DURATION")
+      ->check(base::WhyNoValue);
+  lock.add_option("--wait", wait_text_, "Exit with 124 if the lock is still held after so long")
+      ->type_name("DURATION")
+      ->check(base::WhyNoValue);
+  lock.add_flag("--no-wait", no_wait_, "Exit with 6 if the lock is held");
+}
+
+}  // namespace slipstream::cli
