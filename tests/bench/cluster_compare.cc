@@ -18,6 +18,7 @@
 #include "base/status_macros.h"
 #include "tests/bench/cluster/bench.h"
 #include "tests/bench/cluster/scenarios.h"
+#include "tests/bench/cluster/serial_scenarios.h"
 #include "tests/bench/user_path.h"
 
 namespace slipstream::bench {
@@ -31,6 +32,9 @@ struct Scenario {
 // Those on the full cluster come last, as it would disturb the others.
 constexpr Scenario kScenarios[] = {
     {"quorum", MeasureQuorum},
+    {"serial_cas", MeasureSerialCas},
+    {"serial_incr", MeasureSerialIncrement},
+    {"serial_failover", MeasureSerialFailover},
     {"one", MeasureOne},
     {"idle", MeasureIdle},
     {"watchers", MeasureWatchers},

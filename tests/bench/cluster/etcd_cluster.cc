@@ -27,7 +27,15 @@ bool Leads(const std::string& address) {
 }  // namespace
 
 EtcdCluster::~EtcdCluster() {
-  for (const std::unique_ptr<ChildProcess>& member : members_) member->Kill();
+  for (const std::unique_ptr<ChildProcess>& member : members_) {
+    if (member != nullptr) member->Kill();
+  }
+}
+
+void EtcdCluster::Kill(const std::string& address) {
+  for (size_t i = 0; i < members_.size(); ++i) {
+    if (addresses_[i] == address) std::exchange(members_[i], nullptr)->Kill();
+  }
 }
 
 absl::StatusOr<std::string> EtcdCluster::Start() {
@@ -51,6 +59,7 @@ absl::StatusOr<std::string> EtcdCluster::Start() {
       return absl::UnavailableError(
           absl::StrCat(member.status().message(), "; tools/setup.sh --all installs it"));
     members_.push_back(*std::move(member));
+    addresses_.push_back(addresses[i]);
   }
   const auto end = addresses.begin() + kMemberCount;
   auto leader = end;

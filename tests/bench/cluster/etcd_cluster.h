@@ -22,9 +22,15 @@ class EtcdCluster {
   // Starts the members, and returns the address of their leader: another would only pass puts on.
   absl::StatusOr<std::string> Start();
 
+  // Where the members serve clients, once they are started.
+  const std::vector<std::string>& addresses() const { return addresses_; }
+  // Sends SIGKILL to the member with one of these.
+  void Kill(const std::string& address);
+
  private:
   const TemporaryDirectory directory_;
-  std::vector<std::unique_ptr<ChildProcess>> members_;
+  std::vector<std::unique_ptr<ChildProcess>> members_;  // Null if it was killed.
+  std::vector<std::string> addresses_;
 };
 
 }  // namespace slipstream::bench
