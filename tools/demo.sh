@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # demo.sh [--keep] [--binaries DIR] [--many-keys N]: three nodes on this machine; one is killed,
 # falls behind, comes back and catches up. Under load it loses its disk, a member is added and one
-# is removed, and no write is lost. Then one node holds N keys (a million) in little memory.
+# is removed, and no write is lost. A counter outlasts its leader. Then one node holds N keys (a
+# million) in little memory.
 # Sets up and builds first, unless --binaries names where node/slipstreamd and cli/slipctl are.
 # --keep leaves the three nodes running and prints what to type.
 set -euo pipefail
@@ -58,7 +59,7 @@ while [[ $# -gt 0 ]]; do
       shift
       ;;
     -h | --help)
-      sed -n '2,6s/^# //p' "${BASH_SOURCE[0]}"
+      sed -n '2,7s/^# //p' "${BASH_SOURCE[0]}"
       exit 0
       ;;
     *) fail "unknown argument $1; there are --keep, --binaries DIR and --many-keys N" 2 ;;
@@ -303,6 +304,7 @@ section "n4 is added and n2 is removed while clients write"
 start_clients n1 n3
 start_node 3 "${member_flags[@]}" || fail "n4 does not start: $(cat n4.log)"
 n4=$(address_of n4)
+ports[3]=${n4##*:}
 wait_for_orders n1 n3
 show "slipctl member add $n4 --yes --timeout 60s --endpoint $n1"
 start_clients n4
@@ -315,6 +317,18 @@ show "slipctl member list --endpoint $n1"
 check_orders n4
 [[ ! -s failures ]] || fail "writes failed while the members changed: $(cat failures)"
 echo "(no write failed while the members changed)"
+
+section "A counter at level serial goes on when its leader is killed"
+for endpoint in "$n3" "$n1" "$n4"; do
+  show "slipctl incr visits --level serial --timeout 30s --endpoint $endpoint"
+done
+show "slipctl status --endpoint $n1 | grep ^leader" | tee leader.txt
+leader=$(($(sed -n 's/^leader *n\([0-9]\).*/\1/p' leader.txt) - 1))
+echo "\$ kill -KILL ${pids[leader]}"
+stop_node "$leader" KILL
+show "slipctl incr visits --level serial --timeout 30s --endpoint $n1,$n3,$n4"
+start_node "$leader" "${member_flags[@]}" || fail "the leader does not start again"
+slipctl wait --converged --timeout 30s --endpoint "$n1" >/dev/null
 
 section "A proof that needs no server"
 show "slipctl prove $sample --endpoint $n3 > proof.json"

@@ -49,6 +49,9 @@ class DemoTest(harness.TestCase):
     listed = text[text.index("$ slipctl member list"):]
     self.assertCountEqual(re.findall(r"(?m)^(n\d)\b.* voter +ready", listed), ["n1", "n3", "n4"])
     self.assertIn("(no write failed while the members changed)", text)
+    counted = re.findall(r"(?m)^\$ slipctl incr visits --level serial .*\n(.*)$", text)
+    self.assertEqual(counted, ["1", "2", "3", "4"])
+    self.assertRegex(text, r"(?m)^leader +n\d,.*\n\$ kill -KILL")
     self.assertRegex(text, r"(?m)^proven: key .* is present$")
     index = re.search(r"(?m)^index +([\d,]+) keys in memory \(.*?\), ([\d,]+) on disk alone$", text)
     in_memory, on_disk = (int(count.replace(",", "")) for count in index.groups())
