@@ -1,3 +1,4 @@
+// A read above the level ONE, call by call.
 #include "node/replica/quorum_read.h"
 
 #include <cstddef>
