@@ -23,9 +23,10 @@ BACKOFF_SECONDS = 0.02
 KEYS_PER_READ = 500
 
 
-class _Load:
+class Load:
   """Runs `_step` again and again for each client, on a thread each, within a `with` block."""
 
+  refusals = REFUSED
   tolerated = UNKNOWN
 
   def __init__(self, clients: list):
@@ -71,7 +72,7 @@ class _Load:
       try:
         self._step(client)
       except grpc.RpcError as error:
-        if reason_of(error) not in REFUSED and error.code() not in self.tolerated:
+        if reason_of(error) not in self.refusals and error.code() not in self.tolerated:
           raise
         with self._lock:
           self._failures[reason_of(error)] += 1
@@ -86,7 +87,7 @@ class _Key:
     self.allowed = {None}
 
 
-class QuorumLoad(_Load):
+class QuorumLoad(Load):
   """Clients at each node that write and read at QUORUM. A success is an acknowledged write.
 
   A key is put, then perhaps overwritten or deleted, and then left alone: no later write hides a
@@ -187,7 +188,7 @@ class _Session:
     self.seen = collections.defaultdict(lambda: (0, 0))
 
 
-class SessionLoad(_Load):
+class SessionLoad(Load):
   """Clients that take their tokens to another node for each call, at ONE. A success is a read.
 
   They share their keys. A read must not go back behind what its client has seen, and a write must

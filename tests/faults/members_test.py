@@ -8,15 +8,14 @@ import contextlib
 import json
 import random
 import shutil
-import signal
 import subprocess
-import tempfile
 import unittest
 
 import cluster
 import network
 from cluster import harness, kv, outcome_of, wait_for_outcome, wait_for_roles, wait_until_none
 from load import PatientLoad, QuorumLoad
+from secure_network import SecureNetwork
 
 HOST_COUNT = 6
 PATIENCE = f"--timeout={cluster.SECONDS_MAX}s"
@@ -26,25 +25,13 @@ KEY_COUNT = 1000
 
 
 def setUpModule():
-  global net, certificates
-  net = network.Network(HOST_COUNT)
+  global net
+  net = SecureNetwork(HOST_COUNT)
   unittest.addModuleCleanup(net.close)
-  certificates = unittest.enterModuleContext(tempfile.TemporaryDirectory())
-  commands = [["init"], ["client", "admin", "--role=admin", f"--out={certificates}/admin"]]
-  commands += [["node", f"n{number}", f"--host={host.address}", f"--out={certificates}/n{number}"]
-               for number, host in enumerate(net.hosts, 1)]
-  for command in commands:
-    done = harness.slipctl("cert", *command, f"--ca-dir={certificates}/ca")
-    assert done.code == 0, done
 
 
 def voters(*names: str) -> dict:
   return dict.fromkeys(names, "voter")
-
-
-def cut_off(number: int):
-  others = set(range(HOST_COUNT)) - {number - 1}
-  net.drop_packets(network.both_ways([number - 1], others))
 
 
 def write_all(node, kind, keys):
@@ -67,17 +54,7 @@ class TestCase(cluster.TestCase):
     write_all(self.n1, kv.OPERATION_KIND_PUT, self.keys)
 
   def start(self, number: int, *flags: str, peers: tuple = ()) -> cluster.SecureNode:
-    name, host = f"n{number}", net.hosts[number - 1]
-    node = cluster.SecureNode(
-        self.path(name), f"{certificates}/admin", name=name, listen=host.endpoint,
-        peers=",".join(net.hosts[peer - 1].endpoint for peer in peers),
-        flags=(*cluster.FLAGS, f"--tls-dir={certificates}/{name}", *self.flags, *flags))
-    node.program = (*host.prefix, *node.program)
-    self.addCleanup(self.end, node)
-    return node.start()
-
-  def end(self, node):
-    self.assertIn(node.kill(), (0, -signal.SIGKILL), f"{node.name} has crashed:\n{node.log()}")
+    return net.start(self, number, *self.flags, *flags, peers=peers)
 
   def expect(self, node, *arguments: str) -> str:
     done = node.slipctl(*arguments, PATIENCE)
@@ -129,7 +106,7 @@ class Change:
 
   def test_outlasts_a_partition(self):
     with self.under_way():
-      cut_off(1)
+      net.cut_off(1)
       wait_for_outcome("LEVEL_UNREACHABLE", self.refuse_a_write, self.n1)
       self.wait_until_n2_misses_n1()
       net.heal()
@@ -245,7 +222,7 @@ class EdgeTest(TestCase):
     nodes = [*self.founders, edge]
     with PatientLoad(self.founders) as load:
       self.assert_takes_every_level(edge, b"before")
-      cut_off(4)
+      net.cut_off(4)
       wait_for_outcome("LEVEL_UNREACHABLE", edge.multi_get, [b"probe"], level=kv.LEVEL_QUORUM,
                        seconds=0.3)
       for node, level in ((edge, kv.LEVEL_ONE), (self.n1, kv.LEVEL_ALL)):
@@ -278,7 +255,7 @@ class OldDiskTest(TestCase):
     self.n3.put(self.KEPT, level=kv.LEVEL_ALL)
     self.n3.stop()
     # It has no connection yet, so the kernel keeps nothing to send after the kill.
-    cut_off(3)
+    net.cut_off(3)
     self.n3.start().put(self.UNCONFIRMED, self.VALUE)
     self.n3.kill()
     net.heal()
