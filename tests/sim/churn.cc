@@ -26,10 +26,12 @@
 #include "tests/sim/checkers/epoch_checker.h"
 #include "tests/sim/checkers/keep_checker.h"
 #include "tests/sim/checkers/log_checker.h"
+#include "tests/sim/checkers/serial_checker.h"
 #include "tests/sim/client.h"
 #include "tests/sim/nemesis.h"
 #include "tests/sim/node_host.h"
 #include "tests/sim/operator.h"
+#include "tests/sim/serial_clients.h"
 #include "tests/sim/simulation_config.h"
 #include "tests/sim/watch_client.h"
 #include "tests/sim/world.h"
@@ -50,7 +52,7 @@ class Churn {
   explicit Churn(uint64_t seed)
       : seed_(seed),
         rng_(seed),
-        config_(DrawChurnConfig(rng_)),
+        config_(DrawConfig(seed, Kind::kChurn, rng_)),
         world_(absl::FromUnixSeconds(1'800'000'000), rng_.Fork()) {
     for (const NodeConfig& node : config_.nodes) {
       hosts_.push_back(&owned_hosts_.emplace_back(hosts_.size(), node, &world_, rng_.Fork()));
@@ -73,17 +75,27 @@ class Churn {
     world_.checkers.push_back(std::make_unique<KeepChecker>(&world_.failures));
     world_.checkers.push_back(std::make_unique<ConvergenceChecker>(&world_.failures));
     world_.checkers.push_back(std::make_unique<LogChecker>(&world_.failures));
+    auto serial = std::make_unique<SerialChecker>(/*tolerance=*/nullptr, &world_.failures);
+    serial_checker_ = serial.get();
+    world_.checkers.push_back(std::move(serial));
+    if (config_.serial.client_count != 0) {
+      serial_.emplace(endpoint, config_.serial, hosts_, &world_, rng_.Fork());
+    }
     nemesis_.emplace(config_.nemesis, hosts_, &world_, rng_.Fork());
     operator_.emplace(DrawDeeds(), config_.nemesis.gap_max, hosts_, epochs_, &world_, rng_.Fork());
   }
 
   SimulationResult Run() {
     RunFaults();
+    const uint64_t serial_count = serial_checker_->success_count();
     if (!HasFailed()) Heal();
     if (!HasFailed()) AwaitRest();
+    if (!HasFailed() && serial_.has_value()) ConcludeSerial();
     if (!HasFailed()) world_.Tell(&Checker::OnQuiesced, Members());
     SimulationResult result{.seed = seed_,
                             .trace_hash = world_.trace.hash(),
+                            .serial_count = serial_count,
+                            .term_count = serial_checker_->term_count(),
                             .fault_count = nemesis_->fault_count(),
                             .node_count = epochs_->latest().seats.size(),
                             .epoch_count = epochs_->latest().number,
@@ -110,10 +122,11 @@ class Churn {
   }
 
   void RunFaults() {
-    world_.network.set_options(config_.network);
+    SetUpNetwork(config_, world_);
     for (NodeHost* const host : hosts_) host->Start();
     for (Client& client : clients_) client.Start();
     for (WatchClient& watcher : watchers_) watcher.Start();
+    if (serial_.has_value()) serial_->Start();
     nemesis_->Start();
     operator_->Start();
     ScheduleGlance();
@@ -124,6 +137,7 @@ class Churn {
     world_.network.set_options(NetworkOptions{});
     for (Client& client : clients_) client.Stop();
     for (WatchClient& watcher : watchers_) watcher.Stay();
+    if (serial_.has_value()) serial_->Stop();
     operator_->Stop();
     nemesis_->Heal();
     RunFor(config_.client.timeout);
@@ -142,6 +156,17 @@ class Churn {
             "liveness",
             absl::StrCat(found, ", a minute after all faults have ended", DescribeNodes()));
     }
+  }
+
+  void ConcludeSerial() {
+    std::vector<NodeHost*> members;
+    for (const gossip::Seat& seat : epochs_->latest().seats) {
+      members.push_back(&operator_->HostOf(seat));
+    }
+    const absl::Duration rested_after = rested_after_;
+    serial_->Conclude(members);
+    AwaitRest();
+    rested_after_ = std::max(rested_after_, rested_after);
   }
 
   // Says what keeps the cluster from being at rest; empty if nothing does.
@@ -240,7 +265,10 @@ class Churn {
   std::vector<NodeHost*> hosts_;
   std::deque<Client> clients_;
   std::deque<WatchClient> watchers_;
-  const EpochChecker* epochs_ = nullptr;  // Among the world's checkers.
+  absl::optional<SerialClients> serial_;
+  // Among the world's checkers.
+  const EpochChecker* epochs_ = nullptr;
+  const SerialChecker* serial_checker_ = nullptr;
   absl::optional<Nemesis> nemesis_;
   absl::optional<Operator> operator_;
   uint64_t discarded_count_ = 0;

@@ -15,8 +15,8 @@
 #include "node/service/key_calls.h"
 #include "node/service/operation.h"
 #include "node/service/range_delete.h"
-#include "node/service/service.h"
 #include "storage/key_list.h"
+#include "tests/sim/call_host.h"
 #include "tests/sim/checkers/checker.h"
 
 namespace slipstream::sim {
@@ -26,14 +26,12 @@ namespace {
 constexpr size_t kVisitedPerStep = 32;
 
 // Is the protocol, the client and the host of one call, and tells the checkers what it sees of it.
-// Shared by all that it waits for, none of which runs after the node's life. Not thread-safe.
-class ClientCall : public node::Host,
-                   public node::Client,
-                   public std::enable_shared_from_this<ClientCall> {
+// Not thread-safe.
+class ClientCall : public CallHost, public node::Client {
  public:
   ClientCall(NodeHost* host, World* world, ClientRequest request,
              std::function<void(const ClientReply&)> reply)
-      : host_(*host), world_(*world), request_(std::move(request)), reply_(std::move(reply)) {}
+      : CallHost(host, world), request_(std::move(request)), reply_(std::move(reply)) {}
 
   void Start() {
     SLIP_CHECK_OK(consistency_.SetToken(ToString(request_.token)));
@@ -49,71 +47,46 @@ class ClientCall : public node::Host,
   absl::Status Hold(size_t) override { return absl::OkStatus(); }
 
   // node::Host.
-  absl::Time Now() override { return host_.Now(); }
-  void WakeProtocol() override { host_.Wake(); }
-  void RunWhenDurable(storage::Lsn lsn, node::Then then) override {
-    host_.WhenDurable(lsn, ActionOf(std::move(then)));
-  }
-
   void RunOnReader(node::Then then) override {
     // The checkers look at what a reply has brought as soon as it is handed over.
     if (is_in_reply_) return then(absl::OkStatus());
-    host_.Soon(ActionOf([this, then = std::move(then)](const absl::Status& status) mutable {
+    CallHost::RunOnReader([this, then = std::move(then)](const absl::Status& status) mutable {
       // A read that is made anew in another epoch has been asked for once.
       for (size_t index = asked_.size(); index < request_.reads.size(); ++index) {
         NoteAsked(request_.reads[index]);
       }
       then(status);
-    }));
+    });
   }
 
   void CallPeer(node::PeerCall call,
                 absl::AnyInvocable<void(absl::StatusOr<node::PeerResponse>)> on_reply) override {
-    const auto shared = std::make_shared<decltype(on_reply)>(std::move(on_reply));
-    host_.Call(std::move(call), [self = shared_from_this(), shared](const auto& response, auto) {
-      self->is_in_reply_ = true;
-      (*shared)(response);
-      self->is_in_reply_ = false;
-    });
-  }
-
-  void OnWritten(absl::Span<const storage::Mutation> mutations, storage::Atomicity atomicity,
-                 const storage::WriteResult& result) override {
-    if (mutations.empty()) return;
-    ExecutedWrite write{.atomicity = atomicity, .lsn = host_.replica().engine().appended_lsn()};
-    for (size_t index = 0; index < mutations.size(); ++index) {
-      const storage::Mutation& mutation = mutations[index];
-      const std::string key(mutation.key);
-      const uint64_t id = request_.writes.empty() ? world_.history.Begin(mutation.kind, key)
-                                                  : request_.writes[versions_.size()].id;
-      write.operation_ids.push_back(id);
-      write.records.push_back({.key = key,
-                               .value = std::string(mutation.value),
-                               .version = result.versions[index],
-                               .sequence = result.sequences[index],
-                               .expires_at_ms = mutation.expires_at_ms,
-                               .tombstone = mutation.kind == storage::Mutation::Kind::kDelete});
-      NoteAsked(key);
-      versions_.emplace_back(key, result.versions[index]);
-      host_.Record("write", id, result.versions[index].hlc, key);
-    }
-    world_.Tell(&Checker::OnExecuted, host_.index(), write);
-    executed_.push_back(std::move(write));
-    // Peers may learn of it from then on, whatever becomes of the call.
-    host_.WhenDurable(result.lsn, [self = shared_from_this(), count = executed_.size()] {
-      self->Acknowledge(count);
+    CallHost::CallPeer(std::move(call), [this, on_reply = std::move(on_reply)](auto reply) mutable {
+      is_in_reply_ = true;
+      on_reply(std::move(reply));
+      is_in_reply_ = false;
     });
   }
 
  private:
-  NodeHost::Action ActionOf(node::Then then) {
-    return [self = shared_from_this(), shared = std::make_shared<node::Then>(std::move(then))] {
-      (*shared)(absl::OkStatus());
-    };
+  std::shared_ptr<ClientCall> Shared() {
+    return std::static_pointer_cast<ClientCall>(shared_from_this());
+  }
+
+  void Complete(ExecutedWrite& write) override {
+    for (const storage::Record& record : write.records) {
+      const uint64_t id = request_.writes.empty()
+                              ? world_.history.Begin(storage::Mutation::Kind::kDelete, record.key)
+                              : request_.writes[versions_.size()].id;
+      write.operation_ids.push_back(id);
+      NoteAsked(record.key);
+      versions_.emplace_back(record.key, record.version);
+      host_.Record("write", id, record.version.hlc, record.key);
+    }
   }
 
   node::Then Ending() {
-    return [self = shared_from_this()](const absl::Status& status) { self->End(status); };
+    return [self = Shared()](const absl::Status& status) { self->End(status); };
   }
 
   void Write() {
@@ -136,7 +109,7 @@ class ClientCall : public node::Host,
   }
 
   void RunGroup(std::vector<node::Operation> operations) {
-    auto answer = [self = shared_from_this()](const absl::Status&) {
+    auto answer = [self = Shared()](const absl::Status&) {
       for (const node::OperationResult& result : self->group_->TakeResults()) {
         if (!result.status.ok()) return self->End(result.status);
       }
@@ -148,7 +121,7 @@ class ClientCall : public node::Host,
 
   void DeleteRange() {
     deletion_.emplace(&consistency_, storage::RangeOfPrefix(request_.deleted_prefix));
-    consistency_.WhenMet([self = shared_from_this()](const absl::Status& met) {
+    consistency_.WhenMet([self = Shared()](const absl::Status& met) {
       met.ok() ? self->DeleteOn() : self->End(met);
     });
   }
@@ -156,16 +129,16 @@ class ClientCall : public node::Host,
   void DeleteOn() {
     const absl::StatusOr<node::CallStep> step = deletion_->Next(kVisitedPerStep);
     if (!step.ok()) return End(step.status());
-    consistency_.WhenAllReadReached(step->lsn, [self = shared_from_this(), is_last = step->is_last](
-                                                   const absl::Status& reached) {
-      if (!reached.ok() || is_last) return self->End(reached);
-      self->host_.Soon([self] { self->DeleteOn(); });
-    });
+    consistency_.WhenAllReadReached(
+        step->lsn, [self = Shared(), is_last = step->is_last](const absl::Status& reached) {
+          if (!reached.ok() || is_last) return self->End(reached);
+          self->host_.Soon([self] { self->DeleteOn(); });
+        });
   }
 
   void Read() {
     using Reads = std::vector<storage::ReadResult>;
-    auto done = [self = shared_from_this()](absl::StatusOr<Reads> reads) {
+    auto done = [self = Shared()](absl::StatusOr<Reads> reads) {
       self->CheckAgainstLook(reads);
       if (!reads.ok()) return self->End(reads.status());
       // As an event of its own, so that the checkers have heard of what the read has fetched.
@@ -234,22 +207,11 @@ class ClientCall : public node::Host,
     world_.Tell(&Checker::OnLevelAsked, asked_.back());
   }
 
-  // The first `count` of `executed_` have left the node.
-  void Acknowledge(size_t count) {
-    for (; acknowledged_count_ < count; ++acknowledged_count_) {
-      const ExecutedWrite& write = executed_[acknowledged_count_];
-      for (size_t index = 0; index < write.records.size(); ++index) {
-        world_.history.Acknowledge(write.operation_ids[index], write.records[index].version);
-      }
-      world_.Tell(&Checker::OnAcknowledged, host_.index(), write);
-    }
-  }
-
   void End(const absl::Status& status) {
     host_.Record("answer", request_.writes.empty() ? 0 : request_.writes[0].id,
                  static_cast<uint64_t>(request_.level), status.message());
     if (!status.ok()) return reply_({.status = status});
-    Acknowledge(executed_.size());
+    AcknowledgeAll();
     for (size_t index = 0; index < asked_.size(); ++index) {
       world_.Tell(&Checker::OnLevelReached, asked_[index], versions_.at(index).second);
     }
@@ -266,21 +228,16 @@ class ClientCall : public node::Host,
     reply_({.versions = std::move(versions_), .token = parsed});
   }
 
-  NodeHost& host_;
-  World& world_;
   const ClientRequest request_;
   const std::function<void(const ClientReply&)> reply_;
   const absl::Time deadline_ = host_.Now() + request_.timeout;
-  const node::Service service_{.replica = &host_.replica(), .host = this};
-  node::Consistency consistency_{&service_, this};
+  node::Consistency consistency_{&service(), this};
   absl::optional<node::GroupRun> group_;
   absl::optional<node::RangeDelete> deletion_;
   bool is_in_reply_ = false;
 
   std::map<std::string, base::Version> looked_at_;
   std::vector<LevelCall> asked_;
-  std::vector<ExecutedWrite> executed_;
-  size_t acknowledged_count_ = 0;
   std::vector<std::pair<std::string, base::Version>> versions_;
 };
 

@@ -1,5 +1,6 @@
 #include "tests/sim/nemesis.h"
 
+#include <algorithm>
 #include <functional>
 #include <string>
 #include <utility>
@@ -11,10 +12,13 @@ namespace slipstream::sim {
 namespace {
 
 constexpr absl::Duration kClogDelayMax = absl::Seconds(2);
+constexpr absl::Duration kThawTime = absl::Milliseconds(500);
 // A disk's fault strikes one of its next calls.
 constexpr uint64_t kDiskCallsMax = 6;
 // One restart in so many finds the clock in 1970.
 constexpr uint64_t kLossPeriod = 5;
+// One fault in so many is not aimed at the leader.
+constexpr uint64_t kBystanderPeriod = 3;
 
 // Returns a copy of the host's disk, of one moment and without the writes that are under way.
 std::unique_ptr<storage::MemoryFileSystem> DurablePartOf(NodeHost& host) {
@@ -52,8 +56,8 @@ void Nemesis::ScheduleNext() {
 
 void Nemesis::Strike() {
   ++fault_count_;
-  NodeHost& host = *hosts_[rng_.Below(hosts_.size())];
-  const size_t from = rng_.Below(hosts_.size());
+  NodeHost& host = *hosts_[DrawVictim()];
+  const size_t from = DrawVictim();
   const size_t to = (from + 1 + rng_.Below(hosts_.size() - 1)) % hosts_.size();
   const absl::Duration duration = config_.duration_max * rng_.Fraction();
   const std::pair<uint64_t, std::function<void()>> faults[] = {
@@ -61,14 +65,7 @@ void Nemesis::Strike() {
       {config_.weights.kill, [&] { Crash(host, Death::kKill); }},
       {config_.weights.stop, [&] { Crash(host, Death::kStop); }},
       {config_.weights.pause, [&] { host.PauseUntil(world_->scheduler.now() + duration); }},
-      {config_.weights.isolation,
-       [&] {
-         for (size_t other = 0; other < hosts_.size(); ++other) {
-           if (other == from) continue;
-           Cut(from, other, duration);
-           Cut(other, from, duration);
-         }
-       }},
+      {config_.weights.isolation, [&] { Isolate(from, duration); }},
       {config_.weights.one_way_cut, [&] { Cut(from, to, duration); }},
       {config_.weights.partial_partition,
        [&] {
@@ -82,6 +79,7 @@ void Nemesis::Strike() {
       {config_.weights.old_copy, [&] { CopyAndPutBack(host, duration); }},
       {config_.weights.clone, [&] { Clone(*hosts_[from], *hosts_[to], duration); }},
       {config_.weights.clock_jump, [&] { JumpClock(host, duration); }},
+      {config_.weights.freeze, [&] { Freeze(host, duration); }},
   };
   uint64_t weight_sum = 0;
   for (const auto& [weight, strike] : faults) weight_sum += weight;
@@ -93,6 +91,16 @@ void Nemesis::Strike() {
     }
     drawn -= weight;
   }
+}
+
+size_t Nemesis::DrawVictim() {
+  if (config_.aims_at_leader && !rng_.OneIn(kBystanderPeriod)) {
+    const NodeHost* const leader = *std::max_element(
+        hosts_.begin(), hosts_.end(),
+        [](const NodeHost* left, const NodeHost* right) { return left->term() < right->term(); });
+    if (leader->term() != 0) return leader->index();
+  }
+  return rng_.Below(hosts_.size());
 }
 
 void Nemesis::Crash(NodeHost& host, Death death) {
@@ -162,6 +170,19 @@ void Nemesis::SetRight(NodeHost& host) {
   if (lost == lost_.end()) return;
   host.clock().Step(lost->second);
   lost_.erase(lost);
+}
+
+void Nemesis::Isolate(size_t node, absl::Duration duration) {
+  for (size_t other = 0; other < hosts_.size(); ++other) {
+    if (other == node) continue;
+    Cut(node, other, duration);
+    Cut(other, node, duration);
+  }
+}
+
+void Nemesis::Freeze(NodeHost& host, absl::Duration duration) {
+  host.PauseUntil(world_->scheduler.now() + duration);
+  Isolate(host.index(), duration + kThawTime);
 }
 
 void Nemesis::Cut(size_t from, size_t to, absl::Duration duration) {

@@ -33,6 +33,7 @@ struct FaultWeights {
   uint64_t old_copy = 1;    // A disk is copied, and the copy is put back later.
   uint64_t clone = 1;       // A node runs on a copy of another's disk, until that is emptied.
   uint64_t clock_jump = 1;  // While the node runs; and back again later.
+  uint64_t freeze = 0;  // A pause, after which the node is cut off for a while and hears no news.
 };
 
 struct NemesisConfig {
@@ -41,7 +42,8 @@ struct NemesisConfig {
   absl::Duration duration_max = absl::Seconds(4);       // Of one.
   absl::Duration clock_step_max = absl::Seconds(5);     // Forth or back.
   absl::Duration clock_offset_max = absl::Seconds(15);  // No step at a restart goes beyond.
-  bool loses_clocks = false;  // Some restarts are of a machine whose clock starts in 1970.
+  bool loses_clocks = false;    // Some restarts are of a machine whose clock starts in 1970.
+  bool aims_at_leader = false;  // Most faults then strike the leader of serial calls.
 };
 
 // Not thread-safe; owned by the simulation, which must outlive all that was scheduled.
@@ -59,6 +61,7 @@ class Nemesis {
  private:
   void ScheduleNext();
   void Strike();
+  size_t DrawVictim();
   void Crash(NodeHost& host, Death death);
   void Restart(NodeHost& host);
   void Empty(NodeHost& host);
@@ -67,6 +70,8 @@ class Nemesis {
   void JumpClock(NodeHost& host, absl::Duration duration);
   void SetClock(NodeHost& host);
   void SetRight(NodeHost& host);
+  void Isolate(size_t node, absl::Duration duration);
+  void Freeze(NodeHost& host, absl::Duration duration);
   void Cut(size_t from, size_t to, absl::Duration duration);
   void Clog(size_t from, size_t to, absl::Duration duration);
   void FailDisk(NodeHost& host, absl::Duration duration);

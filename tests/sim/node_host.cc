@@ -11,13 +11,18 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/crc32c.h"
+#include "base/error_reason.h"
 #include "gossip/contact.h"
+#include "gossip/marks/window.h"
 #include "merkle/reconcile_message.h"
 #include "node/replica/peer_messages.h"
+#include "node/service/serial_call.h"
 #include "node/store/expiry_horizon.h"
+#include "node/store/members_file.h"
 #include "node/wire/wire.h"
 #include "storage/engine.h"
 #include "storage/options.h"
+#include "tests/sim/call_host.h"
 #include "tests/sim/network.h"
 #include "tests/sim/trace.h"
 
@@ -49,6 +54,18 @@ void ForEachRecord(const absl::StatusOr<node::PeerResponse>& response, Use use) 
       response.ok() ? std::get_if<node::FetchRecordsResponse>(&*response) : nullptr;
   if (fetched == nullptr) return;
   for (const storage::Record& record : fetched->records) use(record);
+}
+
+// gRPC delivers no call twice. Only forwarded calls rely on that.
+Duplicates DuplicatesOf(size_t kind) {
+  return kind == node::KindOf<node::ForwardRequest>() ? Duplicates::kNever : Duplicates::kPossible;
+}
+
+// Of a machine on which no node runs.
+absl::Status Refusal(size_t kind) {
+  const absl::Status refusal = absl::UnavailableError("refused");
+  if (kind != node::KindOf<node::ForwardRequest>()) return refusal;
+  return base::WithReason(refusal, node::kReasonNotSent);
 }
 
 void LeaveOutEpochs(node::PeerResponse& response) {
@@ -115,7 +132,7 @@ void NodeHost::Crash(Death death) {
   timer_ = absl::InfiniteFuture();
   calls_.clear();
   contacts_.clear();
-  epoch_ = ready_in_ = 0;
+  epoch_ = ready_in_ = term_ = 0;
   waiting_.clear();
   flush_is_scheduled_ = false;
   paused_until_ = absl::InfinitePast();
@@ -352,12 +369,20 @@ void NodeHost::TellOfEpoch() {
     Record("epoch", epoch, 0);
     world_->Tell(&Checker::OnEntered, index_, replica_->store().members().file().epoch);
   }
+  const gossip::Lead lead = replica_->lead();
+  if (std::exchange(term_, lead.term) != lead.term) {
+    Record("term", lead.term, lead.begin);
+    if (lead.term != 0) world_->Tell(&Checker::OnLeading, index_, lead.begin);
+  }
   if (ready_in_ == epoch || !replica_->standing().membership->is_ready ||
       !replica_->engine().status().ok())
     return;
   ready_in_ = epoch;
   Record("ready", epoch, 0);
   world_->Tell(&Checker::OnReady, index_, epoch);
+  if (const auto file = node::ReadMembersFile(disk_.get(), kDirectory); file.ok()) {
+    world_->Tell(&Checker::OnWindowKept, epoch, file->window_end);
+  }
 }
 
 void NodeHost::CallForProtocol(node::PeerCall call) {
@@ -390,6 +415,7 @@ NodeHost* NodeHost::Reach(const std::string& endpoint) const {
 
 void NodeHost::Call(node::PeerCall call, OnReply on_reply) {
   call.call_id = ++last_call_id_;
+  world_->Tell(&Checker::OnPeerCalled, index_, call.request);
   std::string bytes = node::EncodeRequest(call.request);
   const size_t kind = call.request.index();
   const NodeHost* const called = Reach(call.endpoint);
@@ -409,7 +435,7 @@ void NodeHost::Call(node::PeerCall call, OnReply on_reply) {
                 node::PeerCaller caller = replica_->caller();
                 if (has_epochs_) caller.scope = call.scope;
                 world_->network.Send(
-                    index_, peer, Duplicates::kPossible,
+                    index_, peer, DuplicatesOf(kind),
                     [from = index_, caller, to = hosts_[peer], life = life_, call_id = call.call_id,
                      kind, bytes] { to->OnRequest(from, caller, life, call_id, kind, bytes); });
               });
@@ -419,7 +445,7 @@ void NodeHost::OnRequest(size_t from, const node::PeerCaller& caller, uint64_t l
                          node::CallId call_id, size_t kind, const std::string& bytes) {
   if (!is_up()) {
     // Sometimes the machine is there to say so, sometimes it is not.
-    if (rng_.OneIn(2)) SendResponse(from, life, call_id, absl::UnavailableError("refused"));
+    if (rng_.OneIn(2)) SendResponse(from, life, call_id, Refusal(kind));
     return;
   }
   RunUnpaused(life_, [this, from, caller, life, call_id, kind, bytes] {
@@ -429,6 +455,13 @@ void NodeHost::OnRequest(size_t from, const node::PeerCaller& caller, uint64_t l
           "wire",
           absl::StrCat("node ", index_, " cannot decode a request: ", request.status().ToString()));
       return;
+    }
+    if (const auto* const forwarded = std::get_if<node::ForwardRequest>(&*request)) {
+      const auto host = std::make_shared<CallHost>(this, world_);
+      return ServeForward(host->service(), *forwarded, caller,
+                          [this, host, from, life, call_id](node::ForwardResponse response) {
+                            SendResponse(from, life, call_id, std::move(response));
+                          });
     }
     storage::Lsn lsn = 0;
     absl::StatusOr<node::PeerResponse> response;

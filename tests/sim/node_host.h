@@ -99,6 +99,8 @@ class NodeHost {
   // Changes with every start and every end.
   uint64_t life() const { return life_; }
   bool is_up() const { return replica_ != nullptr; }
+  // In which it believes to lead; else 0.
+  uint64_t term() const { return term_; }
   // What its own clock shows.
   absl::Time Now() const { return clock_.Read(world_->scheduler.now()); }
   NodeClock& clock() { return clock_; }
@@ -202,6 +204,7 @@ class NodeHost {
   std::vector<gossip::Contact> contacts_;
   uint64_t epoch_ = 0;
   uint64_t ready_in_ = 0;
+  uint64_t term_ = 0;
   std::map<Endpoint, node::Watcher> watchers_;
   node::CallId last_call_id_ = 0;  // The protocol and each read count by themselves.
   std::map<node::CallId, PendingCall> calls_;

@@ -203,6 +203,12 @@ bool Operator::IsCalm() const {
   });
 }
 
+const gossip::Seat& Operator::AnySeat() {
+  const gossip::Epoch& epoch = epochs_.latest();
+  if (epoch.LeaderSeat() != nullptr && rng_.OneIn(3)) return *epoch.LeaderSeat();
+  return epoch.seats[rng_.Below(epoch.seats.size())];
+}
+
 bool Operator::IsReady(const gossip::Seat& seat) const {
   NodeHost& host = HostOf(seat);
   if (!host.is_up() || host.replica().engine().node_id() != seat.node_id) return false;

@@ -69,9 +69,8 @@ class Operator {
   void Launch(NodeHost& host, Way way);
   // Whether all voters are ready, and no change is under way.
   bool IsCalm() const;
-  const gossip::Seat& AnySeat() {
-    return epochs_.latest().seats[rng_.Below(epochs_.latest().seats.size())];
-  }
+  // That of the leader more often than the others.
+  const gossip::Seat& AnySeat();
 
   const DeedWeights weights_;
   const absl::Duration gap_max_;

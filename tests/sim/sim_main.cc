@@ -4,6 +4,7 @@
 //   sim_main --seed=N --seeds=M   M seeds from N on
 //   sim_main --long ...           long runs in place of short ones
 //   sim_main --churn ...          runs in which the members change, and deletes are forgotten
+//   sim_main --serial ...         runs of serial calls, with faults that aim at their leader
 //
 // Exits with 1 if one fails, after printing the promise that it broke and the end of its trace, and
 // with 2 if an argument is wrong.
@@ -11,6 +12,7 @@
 #include <cstdio>
 #include <ctime>
 
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/string_view.h"
@@ -29,15 +31,16 @@ struct Arguments {
 bool ParseArguments(int count, char** values, Arguments& arguments) {
   for (int index = 1; index < count; ++index) {
     absl::string_view value = values[index];
-    if (value == "--long" || value == "--churn") {
-      arguments.kind = value == "--long" ? Kind::kLong : Kind::kChurn;
+    if (const auto kind =
+            absl::StartsWith(value, "--") ? ParseKind(value.substr(2)) : absl::nullopt) {
+      arguments.kind = *kind;
       continue;
     }
     uint64_t* const number = absl::ConsumePrefix(&value, "--seed=")    ? &arguments.seed
                              : absl::ConsumePrefix(&value, "--seeds=") ? &arguments.seed_count
                                                                        : nullptr;
     if (number == nullptr || !absl::SimpleAtoi(value, number)) {
-      absl::FPrintF(stderr, "%s: not --seed=NUMBER, --seeds=COUNT, --long or --churn\n",
+      absl::FPrintF(stderr, "%s: not --seed=NUMBER, --seeds=COUNT, --long, --churn or --serial\n",
                     values[index]);
       return false;
     }
@@ -48,11 +51,12 @@ bool ParseArguments(int count, char** values, Arguments& arguments) {
 void Print(const SimulationResult& result) {
   absl::PrintF(
       "seed=%d trace=%016x operations=%d nodes=%d faults=%d repairs=%d converged_after=%.1fs "
-      "above_one=%d evicted=%d checkpoints=%d compacted=%d epochs=%d discarded=%d\n",
+      "above_one=%d evicted=%d checkpoints=%d compacted=%d epochs=%d discarded=%d serial=%d "
+      "terms=%d\n",
       result.seed, result.trace_hash, result.operation_count, result.node_count, result.fault_count,
       result.repair_count, result.converged_after_seconds, result.level_count, result.evicted_count,
       result.checkpoint_count, result.compacted_segment_count, result.epoch_count,
-      result.discarded_count);
+      result.discarded_count, result.serial_count, result.term_count);
   if (!result.failure.has_value()) return;
   absl::PrintF("%s\nseed %d broke %s: %s\n", result.trace_tail, result.seed,
                result.failure->invariant, result.failure->what);

@@ -30,6 +30,10 @@ TEST_P(SimTest, KeepsAllPromisesWhileMembersChangeAndDeletesAreForgotten) {
   EXPECT_GT(result.operation_count, 0);
 }
 
+TEST_P(SimTest, KeepsAllPromisesWhileFaultsAimAtTheLeader) {
+  EXPECT_TRUE(KeptAllPromises(RunSimulation(GetParam(), Kind::kSerial))) << "with --serial";
+}
+
 INSTANTIATE_TEST_SUITE_P(Seeds, SimTest, testing::Range<uint64_t>(1, kTestedSeedCount + 1),
                          testing::PrintToStringParamName());
 
@@ -41,6 +45,21 @@ TEST(LongSimTest, KeepsAllPromisesWhereSpillsCompactionAndFaultsMeet) {
   EXPECT_GT(result.evicted_count, 0);
   EXPECT_GT(result.compacted_segment_count, 0);
   EXPECT_GT(result.fault_count, result.node_count);
+}
+
+// A cluster that refuses every call is linearizable, too.
+TEST(SerialSimTest, HasCallsSucceedInMostRunsAndLeadersReplacedInSeveral) {
+  for (const Kind kind : {Kind::kShort, Kind::kChurn, Kind::kSerial}) {
+    int served_count = 0;
+    int replaced_count = 0;
+    for (const uint64_t seed : {3, 7, 11, 15, 19}) {
+      const SimulationResult result = RunSimulation(seed, kind);
+      if (result.serial_count >= 20) ++served_count;
+      if (result.term_count >= 2) ++replaced_count;
+    }
+    EXPECT_GE(served_count, 3) << static_cast<int>(kind);
+    EXPECT_GE(replaced_count, 2) << static_cast<int>(kind);
+  }
 }
 
 TEST(SimSeedsTest, DecideEverything) {

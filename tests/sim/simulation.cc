@@ -33,7 +33,9 @@
 #include "tests/sim/checkers/output_rule_checker.h"
 #include "tests/sim/checkers/promise_checker.h"
 #include "tests/sim/checkers/register_checker.h"
+#include "tests/sim/checkers/serial_checker.h"
 #include "tests/sim/checkers/session_checker.h"
+#include "tests/sim/checkers/tolerance.h"
 #include "tests/sim/checkers/version_checker.h"
 #include "tests/sim/checkers/vote_checker.h"
 #include "tests/sim/checkers/watch_checker.h"
@@ -42,6 +44,7 @@
 #include "tests/sim/damage.h"
 #include "tests/sim/nemesis.h"
 #include "tests/sim/node_host.h"
+#include "tests/sim/serial_clients.h"
 #include "tests/sim/simulation_config.h"
 #include "tests/sim/watch_client.h"
 #include "tests/sim/world.h"
@@ -87,7 +90,10 @@ uint64_t CountTombstones(storage::Engine& engine) {
 class Simulation {
  public:
   Simulation(uint64_t seed, Kind kind)
-      : seed_(seed), rng_(seed), config_(DrawConfig(kind, rng_)), world_(StartTime(), rng_.Fork()) {
+      : seed_(seed),
+        rng_(seed),
+        config_(DrawConfig(seed, kind, rng_)),
+        world_(StartTime(), rng_.Fork()) {
     for (size_t index = 0; index < config_.nodes.size(); ++index) {
       hosts_.push_back(
           std::make_unique<NodeHost>(index, config_.nodes[index], &world_, rng_.Fork()));
@@ -103,6 +109,10 @@ class Simulation {
                                                         host_pointers_, &world_, rng_.Fork()));
     }
     nemesis_ = std::make_unique<Nemesis>(config_.nemesis, host_pointers_, &world_, rng_.Fork());
+    if (config_.serial.client_count != 0) {
+      serial_.emplace(hosts_.size() + clients_.size() + watchers_.size(), config_.serial,
+                      host_pointers_, &world_, rng_.Fork());
+    }
     MakeCheckers();
   }
 
@@ -110,6 +120,7 @@ class Simulation {
     RunFaults();
     if (!HasFailed()) Heal();
     if (!HasFailed()) AwaitConvergence();
+    if (!HasFailed() && serial_.has_value()) ConcludeSerial();
     if (!HasFailed()) world_.Tell(&Checker::OnQuiesced, Resting());
     if (!HasFailed() && config_.flip_count > 0) RunDamage();
     if (!HasFailed() && config_.absence.has_value()) RunAbsence(*config_.absence);
@@ -150,23 +161,31 @@ class Simulation {
     checkers.push_back(std::make_unique<RegisterChecker>(copies, &world_.failures));
     checkers.push_back(std::make_unique<SessionChecker>(copies, &world_.failures));
     checkers.push_back(std::make_unique<WatchChecker>(copies, &world_.failures));
+    auto tolerance = std::make_unique<Tolerance>(hosts_.size(), crashes_cost);
+    auto serial = std::make_unique<SerialChecker>(tolerance.get(), &world_.failures);
+    serial_checker_ = serial.get();
+    checkers.push_back(std::move(tolerance));
+    checkers.push_back(std::move(serial));
   }
 
   void RunFaults() {
-    world_.network.set_options(config_.network);
+    SetUpNetwork(config_, world_);
     for (const auto& host : hosts_) host->Start();
     if (config_.loaded_key_count != 0) clients_[0]->Load(0, config_.loaded_key_count);
     for (const auto& client : clients_) client->Start();
     for (const auto& watcher : watchers_) watcher->Start();
+    if (serial_.has_value()) serial_->Start();
     nemesis_->Start();
     ScheduleGlance();
     RunFor(config_.fault_duration);
+    serial_count_ = serial_checker_->success_count();
   }
 
   void Heal() {
     world_.network.set_options(NetworkOptions{});
     for (const auto& client : clients_) client->Stop();
     for (const auto& watcher : watchers_) watcher->Stay();
+    if (serial_.has_value()) serial_->Stop();
     nemesis_->Heal();
     healed_at_ = world_.scheduler.now();
     // What clients had under way ends, too.
@@ -194,6 +213,14 @@ class Simulation {
     world_.failures.Report(unrest.invariant,
                            absl::StrCat(unrest.what, ", ", absl::FormatDuration(kConvergenceMax),
                                         " after all faults have ended"));
+  }
+
+  void ConcludeSerial() {
+    const absl::Duration converged_after = converged_after_;
+    serial_->Conclude(host_pointers_);
+    healed_at_ = world_.scheduler.now();
+    if (!HasFailed()) AwaitConvergence();
+    converged_after_ = std::max(converged_after_, converged_after);
   }
 
   // Damages one disk; the others then must give back what it has lost.
@@ -306,6 +333,8 @@ class Simulation {
   SimulationResult Result() {
     SimulationResult result{.seed = seed_,
                             .trace_hash = world_.trace.hash(),
+                            .serial_count = serial_count_,
+                            .term_count = serial_checker_->term_count(),
                             .fault_count = nemesis_->fault_count(),
                             .node_count = hosts_.size(),
                             .converged_after_seconds = absl::ToDoubleSeconds(converged_after_),
@@ -334,12 +363,23 @@ class Simulation {
   std::vector<NodeHost*> host_pointers_;
   std::vector<std::unique_ptr<Client>> clients_;
   std::vector<std::unique_ptr<WatchClient>> watchers_;
+  absl::optional<SerialClients> serial_;
+  const SerialChecker* serial_checker_ = nullptr;  // Among the world's checkers.
+  uint64_t serial_count_ = 0;
   std::unique_ptr<Nemesis> nemesis_;
   absl::Time healed_at_;
   absl::Duration converged_after_;
 };
 
 }  // namespace
+
+absl::optional<Kind> ParseKind(absl::string_view name) {
+  if (name == "short") return Kind::kShort;
+  if (name == "long") return Kind::kLong;
+  if (name == "churn") return Kind::kChurn;
+  if (name == "serial") return Kind::kSerial;
+  return absl::nullopt;
+}
 
 SimulationResult RunSimulation(uint64_t seed, Kind kind) {
   // One thread cannot deadlock, and looking for it is a quarter of a debug build's time.

@@ -9,14 +9,18 @@
 #include <cstdint>
 #include <string>
 
+#include "absl/strings/string_view.h"
 #include "absl/types/optional.h"
 #include "tests/sim/simulation_config.h"
 #include "tests/sim/simulation_result.h"
 
 namespace slipstream::sim {
 
-// The short runs, and those with churn, of the seeds from 1 to this are made for every change.
+// All runs but the long ones of the seeds from 1 to this are made for every change.
 inline constexpr uint64_t kTestedSeedCount = 50;
+
+// Returns the kind that is called "short", "long", "churn" or "serial".
+absl::optional<Kind> ParseKind(absl::string_view name);
 
 // Runs `seed` from start to end.
 SimulationResult RunSimulation(uint64_t seed, Kind kind = Kind::kShort);

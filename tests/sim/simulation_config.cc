@@ -1,5 +1,6 @@
 #include "tests/sim/simulation_config.h"
 
+#include <algorithm>
 #include <cstddef>
 
 #include "absl/strings/str_cat.h"
@@ -13,6 +14,11 @@ constexpr absl::Duration kSlowDiskCallTimeout = absl::Milliseconds(300);
 // Where clocks are this close, a jump is enough to have records held back.
 constexpr absl::Duration kCloseOffsetMax = absl::Milliseconds(200);
 constexpr absl::Duration kCloseSkewMax = absl::Seconds(2);
+// By the number of the seed, so that any few seeds have their share.
+constexpr uint64_t kSerialPeriod = 4;
+// There is time for a first leader, and for another.
+constexpr absl::Duration kSerialDurationMin = absl::Seconds(6);
+constexpr absl::Duration kFoundingTime = absl::Milliseconds(300);
 
 absl::Duration DurationBetween(absl::Duration min, absl::Duration max, base::Random& rng) {
   return min + (max - min) * rng.Fraction();
@@ -131,9 +137,7 @@ void Lengthen(SimulationConfig& config, base::Random& rng) {
   config.fault_duration = DurationBetween(absl::Seconds(10), absl::Seconds(20), rng);
 }
 
-}  // namespace
-
-SimulationConfig DrawConfig(Kind kind, base::Random& rng) {
+SimulationConfig DrawFixedConfig(Kind kind, base::Random& rng) {
   SimulationConfig config;
   config.nemesis = DrawNemesis(rng);
   config.nodes = DrawNodes(config.nemesis.clock_offset_max, rng);
@@ -191,6 +195,64 @@ SimulationConfig DrawChurnConfig(base::Random& rng) {
   if (!rng.OneIn(4)) config.client.key_count = 50 + rng.Below(100);
   config.fault_duration = DurationBetween(absl::Seconds(5), absl::Seconds(15), rng);
   return config;
+}
+
+void AddSerialClients(SimulationConfig& config, base::Random& rng) {
+  config.serial = {.client_count = 3 + rng.Below(5),
+                   .key_count = 3 + rng.Below(4),
+                   .pause_max = absl::Milliseconds(20 + rng.Below(200)),
+                   .move_period = 2 + rng.Below(20)};
+  config.nemesis.aims_at_leader = true;
+  // After these the calls are not judged: checkers/tolerance.h.
+  if (!rng.OneIn(4)) config.nemesis.weights.old_copy = config.nemesis.weights.clone = 0;
+  config.fault_duration = std::max(config.fault_duration, kSerialDurationMin);
+  for (NodeConfig& node : config.nodes) node.has_epochs = true;
+}
+
+void FocusOnLeader(SimulationConfig& config, base::Random& rng) {
+  config.client_count = 1;
+  config.client.pause_max *= 10;
+  // Then a write that waits at a leader which is cut off is still waiting when that is back.
+  if (rng.OneIn(2)) config.serial.timeout_max *= 4;
+  config.loaded_key_count = config.flip_count = 0;
+  config.absence.reset();
+  config.fault_duration = DurationBetween(absl::Seconds(8), absl::Seconds(16), rng);
+  config.nemesis.gap_max = DurationBetween(absl::Seconds(2), absl::Seconds(4), rng);
+  config.nemesis.duration_max = DurationBetween(absl::Seconds(1), absl::Seconds(3), rng);
+  FaultWeights& weights = config.nemesis.weights;
+  weights.old_copy = weights.clone = weights.peer_change = 0;
+  weights.emptied_disk /= 2;
+  weights.isolation += 4;
+  weights.pause += 2;
+  weights.freeze += 6;
+  weights.clock_jump += 1;
+  for (NodeConfig& node : config.nodes) {
+    node.replica.gossip_interval /= 3;
+    node.replica.call_timeout /= 2;
+    node.replica.storage.sync = storage::SyncPolicy::kAlways;
+    node.replica.storage.memory_limit_bytes = storage::Options().memory_limit_bytes;
+    node.read_time = absl::ZeroDuration();
+    node.scrubs = false;
+  }
+}
+
+}  // namespace
+
+SimulationConfig DrawConfig(uint64_t seed, Kind kind, base::Random& rng) {
+  SimulationConfig config =
+      kind == Kind::kChurn ? DrawChurnConfig(rng) : DrawFixedConfig(kind, rng);
+  if (kind == Kind::kSerial || seed % kSerialPeriod == kSerialPeriod - 1) {
+    AddSerialClients(config, rng);
+  }
+  if (kind == Kind::kSerial) FocusOnLeader(config, rng);
+  return config;
+}
+
+void SetUpNetwork(const SimulationConfig& config, World& world) {
+  if (config.serial.client_count == 0) return world.network.set_options(config.network);
+  // Serial calls take an epoch. A first call that is lost would put that off beyond the run.
+  world.scheduler.After(kFoundingTime,
+                        [&world, options = config.network] { world.network.set_options(options); });
 }
 
 }  // namespace slipstream::sim

@@ -3,6 +3,7 @@
 #define SLIPSTREAM_TESTS_SIM_SIMULATION_CONFIG_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -13,12 +14,16 @@
 #include "tests/sim/nemesis.h"
 #include "tests/sim/network.h"
 #include "tests/sim/node_host.h"
+#include "tests/sim/serial_clients.h"
+#include "tests/sim/world.h"
 
 namespace slipstream::sim {
 
 // A long run has many keys, and lives in which spills, merges and compaction meet several faults.
 // Only in one with churn (churn.h) do the members change, and is anything collected.
-enum class Kind { kShort, kLong, kChurn };
+// Every fourth seed of these has serial clients too. A run of kSerial has little else, and faults
+// that last long enough for an election.
+enum class Kind { kShort, kLong, kChurn, kSerial };
 
 // How a node comes to lack a few keys of many, for the cost of its repair to be checked.
 enum class Absence { kStopped, kKilledAfterLoad, kWithoutMarks };
@@ -28,6 +33,7 @@ struct SimulationConfig {
   size_t client_count = 0;
   size_t watcher_count = 0;
   ClientConfig client;
+  SerialConfig serial;
   size_t loaded_key_count = 0;  // Put at one node in the beginning, before it knows its peers.
   NetworkOptions network;
   NemesisConfig nemesis;
@@ -38,10 +44,11 @@ struct SimulationConfig {
   absl::optional<Absence> absence;  // Last of all.
 };
 
-// Draws a configuration of 3 to 5 nodes.
-SimulationConfig DrawConfig(Kind kind, base::Random& rng);
-// Draws five machines, of which three have peers.
-SimulationConfig DrawChurnConfig(base::Random& rng);
+// Draws 3 to 5 nodes; with churn five machines, of which three have peers.
+SimulationConfig DrawConfig(uint64_t seed, Kind kind, base::Random& rng);
+
+// Gives the network of `world`, whose run begins, the faults of `config`.
+void SetUpNetwork(const SimulationConfig& config, World& world);
 
 }  // namespace slipstream::sim
 

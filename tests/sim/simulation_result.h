@@ -16,6 +16,9 @@ struct SimulationResult {
   uint64_t trace_hash = 0;
   uint64_t operation_count = 0;  // Requests of clients that succeeded.
   uint64_t level_count = 0;      // Those above ONE.
+  // Serial calls that succeeded before the faults ended, and terms; as far as they were judged.
+  uint64_t serial_count = 0;
+  uint64_t term_count = 0;
   uint64_t fault_count = 0;
   uint64_t node_count = 0;
 

@@ -14,11 +14,13 @@
 #include "base/version.h"
 #include "gossip/marks/level.h"
 #include "gossip/members/epoch.h"
+#include "node/replica/peer_messages.h"
 #include "node/replica/replica.h"
 #include "storage/engine.h"
 #include "storage/entry.h"
 #include "storage/io/memory_file_system.h"
 #include "storage/key_list.h"
+#include "tests/linearizability/call.h"
 
 namespace slipstream::sim {
 
@@ -42,6 +44,17 @@ struct ExecutedWrite {
   std::vector<uint64_t> operation_ids;
   std::vector<storage::Record> records;  // One for each operation.
   storage::Lsn lsn = 0;                  // Of the last of them.
+  // Not 0: the leader of this term has signed it, at level SERIAL. It has one record and no
+  // operation then, as it may only write again what the key holds.
+  uint64_t term = 0;
+};
+
+// A call at level SERIAL, as its client sees it.
+struct SerialCall {
+  uint64_t id = 0;
+  std::string key;
+  linearizability::Call seen;  // In microseconds since the start of the run.
+  base::Version version;       // That it was told.
 };
 
 // By how much a node has fallen behind a cluster that is at rest, and has no other fault.
@@ -71,6 +84,9 @@ class Checker {
   // A call was admitted; and later its node let go of the version that it read or wrote.
   virtual void OnLevelAsked(const LevelCall&) {}
   virtual void OnLevelReached(const LevelCall&, const base::Version&) {}
+  // A client makes a call at level SERIAL; it has the answer, or gives up.
+  virtual void OnSerialBegun(const SerialCall&) {}
+  virtual void OnSerialEnded(const SerialCall&) {}
   // A client was told the version of a key that it read or wrote; it threw its token away.
   virtual void OnTold(size_t, absl::string_view, const base::Version&) {}
   virtual void OnTokenDropped(size_t) {}
@@ -83,6 +99,12 @@ class Checker {
   // A node has entered an epoch; it has got ready in the one of that number.
   virtual void OnEntered(size_t, const gossip::Epoch&) {}
   virtual void OnReady(size_t, uint64_t) {}
+  // A node that has got ready in an epoch has this end of a window on its disk.
+  virtual void OnWindowKept(uint64_t, base::Hlc) {}
+  // A node has begun to lead; it signs above this.
+  virtual void OnLeading(size_t, base::Hlc) {}
+  // A node calls a peer.
+  virtual void OnPeerCalled(size_t, const node::PeerRequest&) {}
 
   // A record leaves a node for a peer; a node has dealt with one that came.
   virtual void OnRecordSent(size_t, const storage::Record&) {}

@@ -14,6 +14,7 @@ namespace slipstream::sim {
 void FinalStateChecker::OnExecuted(size_t, const ExecutedWrite& write) {
   for (const storage::Record& record : write.records) {
     // What a crash took back may be given again.
+    if (write.term != 0) signed_values_[record.version] = record.value;
     if (record.expires_at_ms != 0) {
       expiring_digests_[record.version] = base::DigestOfValue(record.value);
     }
@@ -97,6 +98,8 @@ void FinalStateChecker::CheckRecord(size_t node, const storage::Record& record) 
     }
     return;
   }
+  const auto signed_value = signed_values_.find(record.version);
+  if (signed_value != signed_values_.end() && signed_value->second == record.value) return;
   const absl::StatusOr<uint64_t> operation_id = OperationOf(record.key, record.value);
   const Operation* const operation = operation_id.ok() ? history_->Find(*operation_id) : nullptr;
   if (operation == nullptr || operation->key != record.key ||

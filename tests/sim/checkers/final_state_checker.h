@@ -46,6 +46,8 @@ class FinalStateChecker final : public Checker {
   std::map<std::string, Bound, std::less<>> bounds_;
   // Of values that expire: who dropped one still has its digest.
   std::map<base::Version, base::ValueDigest> expiring_digests_;
+  // Of serial writes. SerialChecker judges whether a client has asked for them.
+  std::map<base::Version, std::string> signed_values_;
 };
 
 }  // namespace slipstream::sim

@@ -15,7 +15,10 @@ void MajorityChecker::OnLevelReached(const LevelCall& call, const base::Version&
   std::vector<size_t> doubtful;
   for (size_t node = 0; node < copies.size(); ++node) {
     // Nobody can know that a disk was lost while its answer was on the way.
-    const bool had_it = started_after_[node] >= call.id && copies[node].former >= version;
+    // A leader knows from earlier answers who has what it reads.
+    const bool was_told_earlier = call.level == gossip::Level::kSerial && call.is_read;
+    const bool had_it =
+        (was_told_earlier || started_after_[node] >= call.id) && copies[node].former >= version;
     if (copies[node].durable >= version || had_it) {
       ++count;
     } else if (copies[node].visible >= version) {

@@ -24,7 +24,8 @@ void VersionChecker::OnExecuted(size_t node, const ExecutedWrite& write) {
                                                     " after HLC ", absl::Hex(last)));
     }
     last = record.version.hlc;
-    if (base::TimeFromHlc(last) > latest_clock_() + kCounterSlack) {
+    if (base::TimeFromHlc(last) >
+        std::max(latest_clock_(), base::TimeFromHlc(term_begin_)) + kCounterSlack) {
       failures_->Report("P3 versions", absl::StrCat("node ", node, " gives ", Describe(record),
                                                     " from ahead of all clocks"));
     }

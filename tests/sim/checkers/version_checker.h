@@ -1,8 +1,9 @@
 // VersionChecker: versions and dots are given once, to one record, in rising order, and not from
-// the future.
+// the future, unless a leader had to begin there.
 #ifndef SLIPSTREAM_TESTS_SIM_CHECKERS_VERSION_CHECKER_H_
 #define SLIPSTREAM_TESTS_SIM_CHECKERS_VERSION_CHECKER_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -27,6 +28,7 @@ class VersionChecker final : public Checker {
   void OnAcknowledged(size_t node, const ExecutedWrite& write) override;
   void OnRecordSent(size_t node, const storage::Record& record) override;
   void OnCrashed(size_t node) override;
+  void OnLeading(size_t, base::Hlc begin) override { term_begin_ = std::max(term_begin_, begin); }
 
  private:
   // A record left a node, so its version and dot are taken for good.
@@ -34,6 +36,7 @@ class VersionChecker final : public Checker {
 
   const std::function<absl::Time()> latest_clock_;
   FailureLog* const failures_;
+  base::Hlc term_begin_ = 0;                  // The greatest.
   std::map<size_t, base::ActorId> actors_;    // Of each node's last write.
   std::map<base::ActorId, base::Hlc> given_;  // The greatest, of this life.
   std::map<base::ActorId, base::Hlc> taken_;  // The greatest that left the node.

@@ -62,7 +62,7 @@ def mutant_test(name, source, right, wrong, breaks, first_seed = 1, kind = "shor
       wrong: what takes its place.
       breaks: the invariants, one of which the simulator must report.
       first_seed: where the search begins. Any will do; the one that the test prints saves time.
-      kind: of the runs: "short" or "churn".
+      kind: of the runs: "short", "churn" or "serial".
     """
     folder, _, file = source.rpartition("/")
     _mutated_source(

@@ -1,4 +1,4 @@
-// The program of every mutant_test: MUTANT short|churn FIRST_SEED INVARIANT...
+// The program of every mutant_test: MUTANT short|churn|serial FIRST_SEED INVARIANT...
 //
 // Exits with 0 as soon as a seed breaks one of the invariants. It takes only the seeds of sim_test,
 // which the true code passes.
@@ -7,7 +7,6 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_format.h"
-#include "absl/strings/string_view.h"
 #include "base/check.h"
 #include "tests/sim/simulation.h"
 
@@ -15,8 +14,7 @@ int main(int argc, char** argv) {
   namespace sim = slipstream::sim;
   uint64_t seed = 0;
   SLIP_CHECK(argc > 3 && absl::SimpleAtoi(argv[2], &seed));
-  const sim::Kind kind =
-      absl::string_view(argv[1]) == "churn" ? sim::Kind::kChurn : sim::Kind::kShort;
+  const sim::Kind kind = sim::ParseKind(argv[1]).value();
   SLIP_CHECK(seed >= 1 && seed <= sim::kTestedSeedCount);
   for (uint64_t left = sim::kTestedSeedCount; left > 0; --left) {
     if (const auto failure = sim::RunSimulation(seed, kind).failure) {
