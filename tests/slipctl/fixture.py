@@ -105,6 +105,9 @@ class TestCase(harness.TestCase):
     for node in nodes:
       wait_until(lambda: slipctl(node, flag, "get", "none", "--level=all").code == NOT_FOUND,
                  "all vote")
+    # A node that is cut off before all have the first epoch may be called past the relays.
+    for node in nodes:
+      wait_until(lambda: slipctl(node, flag, "wait", "--converged").code == OK, "one epoch")
     return nodes, links, flag
 
 

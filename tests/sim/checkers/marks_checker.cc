@@ -15,12 +15,18 @@ void MarksChecker::OnAcknowledged(size_t node, const ExecutedWrite& write) {
 }
 
 void MarksChecker::OnCrashed(size_t node) {
-  CheckAudit(node, *replicas_.at(node));
+  node::Replica& replica = *replicas_.at(node);
+  CheckAudit(node, replica);
+  if (!replica.store().keeper().save_error().ok()) unsaved_.insert(node);
   if (copies_->crashes_cost() == CrashesCost::kUnsynced) acknowledged_.erase(node);
 }
 
 void MarksChecker::OnStarted(size_t node, node::Replica& replica) {
   replicas_[node] = &replica;
+  // A life whose disk never took its marks leaves none: docs/replication.md, "Where it ends".
+  if (unsaved_.erase(node) != 0 && replica.store().ledger().heads().empty()) {
+    acknowledged_.erase(node);
+  }
   OnGlance(node, replica);
 }
 

@@ -1,6 +1,6 @@
 // MarksChecker: a node holds all that its marks cover, and nothing but that and what it says is
 // ahead. Its audit finds no fault without damage. In the end, marks cover every write that was
-// acknowledged by a node which has kept its log.
+// acknowledged by a node which has kept its log and its marks.
 #ifndef SLIPSTREAM_TESTS_SIM_CHECKERS_MARKS_CHECKER_H_
 #define SLIPSTREAM_TESTS_SIM_CHECKERS_MARKS_CHECKER_H_
 
@@ -38,6 +38,7 @@ class MarksChecker final : public Checker {
   std::map<size_t, node::Replica*> replicas_;     // Of the last starts.
   std::map<size_t, gossip::Token> acknowledged_;  // By each node, from its present log.
   std::set<size_t> damaged_;  // Their marks need not be true until they are repaired.
+  std::set<size_t> unsaved_;  // Their last life has failed to save its marks.
 };
 
 }  // namespace slipstream::sim
