@@ -108,9 +108,12 @@ void EpochExchange::AskAll(absl::Time now) {
       known.emplace_back(seat, gossip::Vote());
     } else {
       phase_->Call(RouteTo(*member, state_.options.call_timeout, /*release_lsn=*/0), request,
-                   [this, asked = seat](const Reply<ChooseEpochResponse>& reply) {
-                     const ChooseEpochResponse response =
-                         reply.response.value_or(ChooseEpochResponse());
+                   [this, asked = seat,
+                    expected = member->node_id()](const Reply<ChooseEpochResponse>& reply) {
+                     ChooseEpochResponse response = reply.response.value_or(ChooseEpochResponse());
+                     // Another node may be a copy of one that has voted. Gossip has yet to judge
+                     // it.
+                     if (response.vote.node_id != expected) response.vote = {};
                      if (!Take(response.epoch, reply.at.now))
                        OnVote(asked, response.vote, reply.at.now);
                    });

@@ -361,6 +361,18 @@ TEST_F(EpochsTest, AMemberAndItsCopyCountOnceAndRefuseLevels) {
   EXPECT_THAT(cluster_.at(2).CheckLevel(Level::kAll), HasReason(gossip::kReasonLevelUnreachable));
 }
 
+TEST_F(EpochsTest, ANewDirectoryThatRunsAtTwoAddressesDoesNotVoteTwice) {
+  cluster_.Isolate(1, true);
+  Wipe(2);
+  Restart(0, cluster_.disk(2).Clone());
+  cluster_.Isolate(1, false);
+  Rest();
+  EXPECT_EQ(EpochOf(1).number, 1);
+  Wipe(0);
+  Rest();
+  EXPECT_OK(PutAt(0, "k", Level::kAll));
+}
+
 TEST_F(EpochsTest, WithoutAMajorityOnlyForceChangesTheMembers) {
   const uint64_t cluster_id = EpochOf(0).cluster_id;
   cluster_.Kill(1);
