@@ -244,10 +244,16 @@ absl::StatusOr<ScrubStep> Replica::Scrub() {
   ScrubStep step{.has_peers = has_peers()};
   SLIP_ASSIGN_OR_RETURN(step.store, engine().Scrub());
   absl::MutexLock lock(&scrub_mutex_);
+  const bool was_sweeping = store_->floors().is_sweeping();
   const merkle::Tree::Verified verified = tree().Verify(verify_place_, kBucketsPerScrub);
   verify_place_ = verified.next;
   // Of an engine that fails entries may be missing.
   SLIP_RETURN_IF_ERROR(engine().status());
+  // Until the sweep has told it, the tree has the expired keys that a new floor hides.
+  if (verified.difference_count == 0 || was_sweeping ||
+      engine().stats().swept_floor != engine().floor()) {
+    return step;
+  }
   step.tree_difference_count = verified.difference_count;
   tree_difference_count_.fetch_add(verified.difference_count, std::memory_order_relaxed);
   return step;

@@ -159,6 +159,18 @@ TEST_F(FloorTest, AKeyLeavesEveryNodeOnceItHasExpired) {
   EXPECT_TRUE(cluster_.Converged());
 }
 
+TEST_F(FloorTest, KeysThatTheSweepHasYetToTakeOutOfTheTreeAreNoDamage) {
+  const auto expires_at_ms = static_cast<uint64_t>(absl::ToUnixMillis(cluster_.now() + kGrace));
+  for (size_t index = 0; index < kDoomedCount; ++index) {
+    cluster_.Write(0, {{.key = Doomed(index), .value = "v", .expires_at_ms = expires_at_ms}});
+  }
+  cluster_.Root(0);
+  cluster_.Run(4 * kGrace);
+  ASSERT_GE(cluster_.at(0).engine().floor().expiry_horizon_ms, expires_at_ms);
+  for (int step = 0; step < 100; ++step) ASSERT_OK(cluster_.at(0).Scrub());
+  EXPECT_EQ(cluster_.at(0).tree_difference_count(), 0);
+}
+
 TEST_F(FloorTest, ASilentMemberHoldsTheFloorAndIsNamedUntilItReturns) {
   cluster_.Put(0, "k", "v");
   Rest();
