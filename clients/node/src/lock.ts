@@ -60,7 +60,8 @@ export class Lock {
       let obstacle: Error | undefined;
       try {
         let sentAt = performance.now();
-        let grant = await key.swap("once", null, holder, { ttlMs });
+        // After one unknown outcome a second does no harm, as a renewal follows.
+        let grant = await key.swap(mayBeOurs ? "repeatable" : "once", null, holder, { ttlMs });
         const isShort = () => performance.now() > sentAt + (ttlMs * 2) / 3;
         // A renewal adopts a grant whose answer was lost, and lengthens one that came late.
         if (grant ? isShort() : mayBeOurs) {

@@ -101,7 +101,8 @@ class Lock:
 
   def _try(self, may_be_ours: bool) -> int:
     try:
-      return self._write(None, Effect.ONCE, math.inf)
+      # After one unknown outcome a second does no harm, as a renewal follows.
+      return self._write(None, Effect.REPEATABLE if may_be_ours else Effect.ONCE, math.inf)
     except Conflict:
       if not may_be_ours:
         raise
