@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
@@ -174,6 +175,7 @@ class Churn {
     const gossip::Epoch& epoch = epochs_->latest();
     if (epoch.number == 0) return "there is no epoch";
     for (const gossip::Seat& seat : epoch.seats) {
+      if (IsRefused(seat)) Empty(operator_->HostOf(seat));
       // It may have been switched off while it was being added.
       operator_->HostOf(seat).set_is_plugged_in(true);
       operator_->HostOf(seat).Start();
@@ -199,6 +201,22 @@ class Churn {
     const auto is_current = [](const WatchClient& watcher) { return watcher.is_current(); };
     return std::all_of(watchers_.begin(), watchers_.end(), is_current) ? ""
                                                                        : "a watch is not current";
+  }
+
+  // Whether a member tells the operator to empty the node at `seat`. That happens to a snapshot
+  // with a floor of which only its own node had heard.
+  bool IsRefused(const gossip::Seat& seat) const {
+    const std::string words =
+        absl::StrCat("cannot be admitted: the node at ", seat.endpoint, " has forgotten deletes");
+    return std::any_of(hosts_.begin(), hosts_.end(), [&words](NodeHost* host) {
+      return host->is_up() && host->replica().standing().membership->is_ready &&
+             absl::StrContains(absl::StrJoin(host->replica().cluster().epoch.problems, ""), words);
+    });
+  }
+
+  static void Empty(NodeHost& host) {
+    host.Crash(Death::kStop);
+    host.ReplaceDisk(std::make_unique<storage::MemoryFileSystem>(), Replacement::kEmpty);
   }
 
   // So the watchers end at members, and those show that they need nobody else.

@@ -130,7 +130,9 @@ void KeepChecker::OnQuiesced(const std::vector<RestingNode>& nodes) {
       const bool is_excused = present.hlc == 0
                                   ? !key.at_level.contains(seen) || key.mortals.contains(seen)
                                   : seen > present || !key.at_level.contains(present);
-      if (is_excused) continue;
+      // The present state shows a delete by the key's absence, also one that is then lost.
+      const bool saw_lost_delete = seen.hlc == 0 && key.greatest_mortal > present;
+      if (is_excused || saw_lost_delete) continue;
       failures_->Report(
           "watch", absl::StrCat("client ", client, " ends with ", name, "@", base::ToString(seen),
                                 " in place of ", base::ToString(present)));
