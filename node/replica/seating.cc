@@ -181,10 +181,12 @@ void Seating::HearFloors() {
 void Seating::ReviewMerging() {
   if (!state_.is_merging || OwnSeat() == 0 || state_.store.floors().heard_hlc() != 0) return;
   size_t count = 1;
-  for (const auto& [node_id, peer] : state_.roster.present()) {
-    if (!state_.roster.IsInEpoch(peer) || state_.epoch.SeatOf(node_id) == nullptr) continue;
-    if (peer.standing.membership->is_ready) return state_.EndMerging();
-    ++count;
+  for (const gossip::Member* const member : state_.members().others()) {
+    const gossip::Roster::Peer* const peer = state_.roster.Find(*member);
+    if (peer == nullptr || !state_.roster.IsInEpoch(*peer) || !IsSeated(member->role)) continue;
+    if (peer->standing.membership->is_ready) return state_.EndMerging();
+    // A new directory at a seat's address counts too: its admission may take this node's vote.
+    if (peer->standing.membership->floor.hlc == 0) ++count;
   }
   if (count == state_.epoch.seats.size()) state_.EndMerging();
 }

@@ -522,6 +522,26 @@ TEST_F(FiveMembersTest, AWipedNodeVotesAgainThoughAMemberIsDead) {
   EXPECT_OK(PutAt(1, "k", Level::kQuorum));
 }
 
+TEST_F(FiveMembersTest, ANodeThatBringsKeysGetsReadyThoughAllOthersAreWipedMeanwhile) {
+  cluster_.interceptor =
+      [](size_t, size_t,
+         const PeerRequest& request) -> absl::optional<absl::StatusOr<PeerResponse>> {
+    if (!std::holds_alternative<ListChangesRequest>(request)) return absl::nullopt;
+    return absl::StatusOr<PeerResponse>(absl::ResourceExhaustedError("too busy"));
+  };
+  cluster_.Kill(4);
+  Wipe(0);
+  cluster_.Put(0, "brought", "v");
+  Rest();
+  ASSERT_EQ(EpochOf(0).number, 2);
+  ASSERT_TRUE(cluster_.at(0).store().members().file().is_merging);
+  for (const size_t index : {1, 2, 3, 4}) Wipe(index);
+  cluster_.interceptor = nullptr;
+  Rest();
+  EXPECT_OK(PutAt(0, "k", Level::kAll));
+  EXPECT_EQ(cluster_.Get(1, "brought"), "v");
+}
+
 TEST_F(FiveMembersTest, AWipedNodeIsNoPartOfTheMajorityThatAdmitsIt) {
   cluster_.Kill(3);
   cluster_.Kill(4);
