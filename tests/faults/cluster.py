@@ -90,6 +90,10 @@ class Node(harness.Daemon):
   def report(self):
     return self._admin.Status(admin.StatusRequest(), timeout=SECONDS_MAX)
 
+  def knows_all_voters_ready(self) -> bool:
+    epoch = self.report().epoch
+    return epoch.number > 0 and epoch.ready_voter_count == epoch.voter_count
+
   def roots(self):
     return self._admin.Root(admin.RootRequest(), timeout=SECONDS_MAX)
 
@@ -127,9 +131,16 @@ def wait_for_roles(nodes: List[Node], **roles: Optional[str]):
 
 
 def wait_for_votes(nodes: List[Node]):
-  """Waits until each of the members `nodes` reaches and counts all of them."""
+  """Waits until each of the members `nodes` reaches and counts all of them, in an epoch.
+
+  The levels work a moment before the first epoch. That takes every member, so a fault in that
+  moment would leave the cluster without level serial and without changes of its members.
+  """
   for node in nodes:
     wait_for_outcome("OK", node.multi_get, [b"never written"], level=kv.LEVEL_ALL)
+  # A released version has no epochs, and keeps the others from founding one.
+  if all(node.report().HasField("epoch") for node in nodes):
+    wait_until_none(lambda: [node.name for node in nodes if not node.knows_all_voters_ready()])
 
 
 def wait_for_agreement(node: Node):

@@ -305,7 +305,6 @@ class ChangingPeersTest(harness.TestCase):
     nodes = [self.start(name, []) for name in ("n1", "n2")]
     self.tell(nodes, nodes)
     node, other = self.await_votes(nodes)
-    wait_until(lambda: node.status()["epoch"]["number"], 20, "the first epoch")
     with open(self.path("n1.toml"), "w", encoding="utf-8") as file:
       file.write('scrub-rate = "1MiB"\n')
     node.signal(signal.SIGHUP)

@@ -267,6 +267,10 @@ class Daemon:
       raise AssertionError(f"slipctl status: {result}")
     return result.json
 
+  def knows_all_voters_ready(self) -> bool:
+    epoch = self.status()["epoch"]
+    return epoch["number"] > 0 and epoch["ready_voter_count"] == epoch["voter_count"]
+
   def root(self) -> str:
     """Returns this node's own root."""
     nodes = slipctl("root", "-o", "json", endpoint=self.endpoint).json["nodes"]
@@ -314,10 +318,14 @@ class TestCase(unittest.TestCase):
     raise AssertionError("no free ports")
 
   def await_votes(self, nodes: List[Daemon]) -> List[Daemon]:
-    """Returns `nodes` when each counts all the others. Empty nodes have equal roots before that."""
+    """Returns `nodes` when each counts all the others, in an epoch.
+
+    Empty nodes have equal roots before they count, and they count a moment before the first epoch.
+    """
     for node in nodes:
       wait_until(lambda: slipctl("get", "none", "--level=all", endpoint=node.endpoint).code
                  == NOT_FOUND, VOTE_SECONDS_MAX, "all vote")
+      wait_until(node.knows_all_voters_ready, VOTE_SECONDS_MAX, "all are ready in an epoch")
     return nodes
 
   def assert_converged(self, nodes: List[Daemon]) -> str:
