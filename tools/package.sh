@@ -3,7 +3,7 @@
 # time.
 #
 #   slipstream_*.deb      for the Debian that makes it: the daemon and its service
-#   slipctl_*.deb         for the same: the command line
+#   slipctl_*.deb         for the same: the command line, and the timer for backups
 #   slipstream-*.tar.gz   both; if made on Debian 12, for any Linux with glibc 2.34 or later
 #   libslipstream-dev*    the engine as a static library, in both forms: docs/library.md
 #   slipstream?kv-*       the client libraries, by package_clients.sh: docs/clients.md
@@ -95,6 +95,14 @@ put_completions() {
   put "$1/share/zsh/$2/_slipctl" <deploy/completion/slipctl.zsh
 }
 
+# Puts the systemd units $3... below $1, for programs that are installed below the prefix $2.
+put_units() {
+  local unit
+  for unit in "${@:3}"; do
+    sed "s|/usr/bin/|$2/bin/|" "deploy/systemd/$unit" | put "$1/lib/systemd/system/$unit"
+  done
+}
+
 # Puts the copyright notices of the Debian packages $2... among the documents in $1.
 put_notices() {
   local package
@@ -114,7 +122,7 @@ configuration() {
 put_daemon() {
   put_program "$1/usr" node/slipstreamd 8
   configuration | put "$1/etc/slipstream/slipstreamd.toml"
-  put "$1/lib/systemd/system/slipstream.service" <deploy/systemd/slipstream.service
+  put_units "$1" /usr slipstream.service
   put_monitoring "$1/usr"
   put_api "$1/usr"
   put_notices "$1/usr/share/doc/slipstream" "${compiled_in[@]}"
@@ -138,6 +146,7 @@ put_api() {
 put_client() {
   put_program "$1/usr" cli/slipctl 1
   put_completions "$1/usr" vendor-completions
+  put_units "$1" /usr slipstream-backup.{service,timer}
   put_notices "$1/usr/share/doc/slipctl" "${compiled_in[@]}"
 }
 
@@ -153,8 +162,7 @@ put_portable() {
   put_monitoring "$1"
   put_api "$1"
   configuration | put "$1/share/slipstream/slipstreamd.toml"
-  sed 's|/usr/bin/|/usr/local/bin/|' deploy/systemd/slipstream.service |
-    put "$1/lib/systemd/system/slipstream.service"
+  put_units "$1" /usr/local slipstream.service slipstream-backup.{service,timer}
   put "$1/lib/sysusers.d/slipstream.conf" <deploy/systemd/slipstream.sysusers
 
   packages=$(realpath "$(bazel info output_base)"/external/system_libraries/archives/*.a |

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""An operator follows docs/operating.md and docs/security.md, while clients use the cluster.
+"""An operator follows docs/operating.md, security.md and backups.md, while clients use the cluster.
 
 One cluster goes through all procedures. What each has brought about is seen from outside: by the
 certificate that a port shows, by who gets in, and by a scrape. After each, no write has failed or
@@ -28,7 +28,7 @@ import network  # noqa: E402
 
 GRPC_PORT = 7400
 ADMIN_PORT = 7480
-SNAPSHOT_OF_THE_PAGE = "/var/backups/slipstream/slip-0123456789abcdef"
+SNAPSHOT_OF_THE_PAGE = "backups/slip-20260131T120000Z-0123456789abcdef"
 
 # In the order in which they are gone through, each with the method of ProceduresTest that does so.
 PROCEDURES = {
@@ -41,7 +41,10 @@ PROCEDURES = {
     ("operating", "Restart one node after the other"): "restart_in_turn",
     ("operating", "Add a node"): "add_a_node",
     ("operating", "Remove a node"): "remove_a_node",
-    ("operating", "Back up and restore"): "back_up_and_restore",
+    ("backups", "Fetch a backup"): "fetch_a_backup",
+    ("backups", "Look into a backup"): "look_into_the_backup",
+    ("backups", "Undo a mistake"): "undo_a_mistake",
+    ("backups", "Restore a lost cluster"): "restore",
     ("operating", "When an alert fires"): "look_from_a_host",
     ("operating", "Replace a node"): "replace_a_node",
     ("operating", "Add a machine at the edge"): "add_a_machine_at_the_edge",
@@ -49,7 +52,7 @@ PROCEDURES = {
 }
 TYPED_ELSEWHERE = {
     # tests/integration/packages/install_test.py
-    ("operating", "Install"), ("operating", "Upgrade"),
+    ("operating", "Install"), ("operating", "Upgrade"), ("backups", "Fetch one every day"),
     # tests/security/page_test.py
     ("security", "Three nodes with certificates"), ("security", "The page in a browser"),
     ("security", "Clients in other languages"),
@@ -79,7 +82,7 @@ class ProceduresTest(harness.TestCase):
       raise
 
   def test_no_example_of_the_pages_is_left_out(self):
-    sections = {(page, heading) for page in ("operating", "security")
+    sections = {(page, heading) for page in ("operating", "security", "backups")
                 for heading in manual.headings_with_examples(page)}
     self.assertEqual(sections, PROCEDURES.keys() | TYPED_ELSEWHERE)
 
@@ -93,8 +96,8 @@ class ProceduresTest(harness.TestCase):
         said = "".join(self.follow_on(name, step) for name in names)
       else:
         # Nobody is there to be asked.
-        said = self.site.type(re.sub(r"(?m)^slipctl member (add|remove|replace) .*", r"\g<0> --yes",
-                                     step.text))
+        asking = r"(?m)^slipctl (member (add|remove|replace)|snapshot revert) .*"
+        said = self.site.type(re.sub(asking, r"\g<0> --yes", step.text))
     return said
 
   def follow_on(self, name: str, step: manual.Step) -> str:
@@ -246,22 +249,51 @@ class ProceduresTest(harness.TestCase):
     self.site.hosts[name].type("systemctl stop slipstream")
     self.members.remove(name)
 
-  def back_up_and_restore(self, save, restore, start):
-    saved = self.writer.acknowledged.copy()
+  def fetch_a_backup(self, fetch, save):
+    self.users = {f"user:{number}": f"name {number}" for number in range(500)}
+    (self.site.home / "users.tsv").write_text(
+        "".join(f"{key}\t{value}\n" for key, value in self.users.items()))
+    self.site.type("slipctl import users.tsv")
+    self.saved = self.writer.acknowledged.copy()
     self.site.type("slipctl wait --converged")
-    path = re.search(r"/var/backups/slipstream/\S+[0-9a-f]", self.follow(save)).group()
-    self.writer.await_progress()
+    for _ in ("the first time", "and again"):
+      listed = self.follow(fetch)
+      self.follow(save)
+    _, self.snapshot = sorted((self.site.home / "backups").glob("slip-*"))
+    self.assertIn(self.snapshot.name, listed)
+
+  def with_the_backup(self, step: manual.Step) -> manual.Step:
+    return step._replace(text=step.text.replace(SNAPSHOT_OF_THE_PAGE, str(self.snapshot)))
+
+  def look_into_the_backup(self, get):
+    self.site.type("slipctl put greeting later --level all")
+    self.assertEqual(self.follow(self.with_the_backup(get)), "hello\n")
+
+  def undo_a_mistake(self, revert):
+    # The first time, n3 is away with the keys; the second time, with their tombstones.
+    n3, mistake = self.site.hosts["n3"], "slipctl delete --prefix user: --yes --level "
+    for before, after in (("", mistake + "quorum"), (mistake + "all", "")):
+      self.site.type(before)
+      n3.type("systemctl stop slipstream")
+      self.site.type(after)
+      self.assertEqual(self.keys_at("n1", "user:"), {})
+      self.follow(self.with_the_backup(revert))
+      n3.type("systemctl start slipstream")
+      self.site.type("slipctl wait --converged")
+      for name in self.members:
+        self.assertEqual(self.keys_at(name, "user:"), self.users, name)
+        self.assertEqual(self.slipctl(name, "get", "greeting").text, "later\n", name)
+
+  def restore(self, restore, start):
     self.writer.close()
     self.watcher.await_keys(self.writer.acknowledged)
     later = max(self.writer.acknowledged)
-    source, = (host.snapshots for host in self.site.hosts.values() if any(host.snapshots.iterdir()))
     for name in self.members:
-      if self.site.hosts[name].snapshots != source:
-        shutil.copytree(source, self.site.hosts[name].snapshots, dirs_exist_ok=True)
-    self.follow(restore._replace(text=restore.text.replace(SNAPSHOT_OF_THE_PAGE, path)), start)
+      shutil.copytree(self.snapshot, self.site.hosts[name].snapshots / "last")
+    self.follow(restore, restore, start)
     self.site.type("slipctl wait --converged")
     restored = self.orders_at("n1")
-    self.assertLessEqual(saved.items(), restored.items())
+    self.assertLessEqual(self.saved.items(), restored.items())
     self.assertNotIn(later, restored)
     self.assertEqual(self.writer.failures, [])
     self.start_writer(written=restored)
@@ -279,7 +311,10 @@ class ProceduresTest(harness.TestCase):
                            endpoint=f"{name}:{GRPC_PORT}")
 
   def orders_at(self, name: str) -> dict:
-    done = self.slipctl(name, "scan", clients.PREFIX, "-o", "json")
+    return self.keys_at(name, clients.PREFIX)
+
+  def keys_at(self, name: str, prefix: str) -> dict:
+    done = self.slipctl(name, "scan", prefix, "-o", "json")
     self.assertEqual(done.code, 0, done)
     return {item["key"]: item["value"] for item in map(json.loads, done.text.splitlines())}
 

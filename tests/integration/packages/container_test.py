@@ -87,13 +87,19 @@ class ComposeTest(unittest.TestCase):
       self.assertIn("\nslipstream_keys 1\n", metrics)
 
 
+def render(folder):
+  """Returns the specs of a Kustomize base, by kind and name."""
+  rendered = run("kubectl", "kustomize", folder, HOME=str(new_directory()), PATH=os.environ["PATH"])
+  return {(one["kind"], one["metadata"]["name"]): one.get("spec")
+          for one in yaml.safe_load_all(rendered)}
+
+
 class KubernetesTest(unittest.TestCase):
 
   def setUp(self):
-    rendered = run("kubectl", "kustomize", "deploy/kubernetes", HOME=str(new_directory()),
-                   PATH=os.environ["PATH"])
-    self.specs = {(one["kind"], one["metadata"]["name"]): one.get("spec")
-                  for one in yaml.safe_load_all(rendered)}
+    self.specs = render("deploy/kubernetes") | render("deploy/kubernetes/backup")
+    job = self.specs["CronJob", "slipstream-backup"]["jobTemplate"]
+    self.backup = job["spec"]["template"]
     self.set = self.specs["StatefulSet", "slipstream"]
     self.pod = self.set["template"]["spec"]
     self.container, = self.pod["containers"]
@@ -115,11 +121,22 @@ class KubernetesTest(unittest.TestCase):
                           self.ports.values())
     self.assertRegex(self.container["image"], f"/slipstream:{VERSION}$")
 
-  def test_the_pod_has_what_restricted_pod_security_asks_for(self):
-    context = {**self.pod["securityContext"], **self.container["securityContext"]}
+  def test_the_backup_may_call_the_nodes_and_is_not_taken_for_one(self):
+    labels = self.set["template"]["metadata"]["labels"]
+    policy = self.specs["NetworkPolicy", "slipstream-backup"]
+    self.assertEqual(policy["podSelector"]["matchLabels"], labels)
+    self.assertEqual(policy["ingress"], [{
+        "from": [{"podSelector": {"matchLabels": self.backup["metadata"]["labels"]}}],
+        "ports": [{"port": self.ports["grpc"]}]}])
+    self.assertFalse(labels.items() <= self.backup["metadata"]["labels"].items())
+    self.assertEqual(self.backup["spec"]["containers"][0]["image"], self.container["image"])
+
+  def test_the_pods_have_what_restricted_pod_security_asks_for(self):
     asked = {"runAsNonRoot": True, "allowPrivilegeEscalation": False,
              "capabilities": {"drop": ["ALL"]}, "seccompProfile": {"type": "RuntimeDefault"}}
-    self.assertEqual({key: context.get(key) for key in asked}, asked)
+    for pod in (self.pod, self.backup["spec"]):
+      context = {**pod["securityContext"], **pod["containers"][0]["securityContext"]}
+      self.assertEqual({key: context.get(key) for key in asked}, asked)
 
   def test_the_arguments_pass_the_check(self):
     run(unpacked_archive() / "bin/slipstreamd", "config", "check", *self.container["args"])
@@ -144,7 +161,8 @@ class KubernetesTest(unittest.TestCase):
              for index in range(self.set["replicas"])]
     network = Network(self, names, aliases={"slipstream.slipstream": names[1]})  # The Service.
     desk = new_directory()
-    run("env", f"--chdir={desk}", "bash", "-ec", examples("containers", "Kubernetes")[0],
+    run("env", f"--chdir={desk}", "bash", "-ec",
+        examples("containers", "Kubernetes")[0] + examples("containers", "Back up")[0],
         PATH=f"{unpacked_archive()}/bin:{PATH}")
     secret = self.volume((desk / "nodes").iterdir(),
                          self.pod["volumes"][0]["secret"]["defaultMode"])
@@ -164,3 +182,17 @@ class KubernetesTest(unittest.TestCase):
     app.run("slipctl", "put", "a", "1", "--tls-dir=/tls", "--endpoint=slipstream.slipstream:7400",
             PATIENT)
     self.assertEqual(agreeing_keys(pod), [1, 1, 1])
+    self.back_up(network, names[0], desk / "backup")
+
+  def back_up(self, network, host, certificate):
+    pod = self.backup["spec"]
+    container, = pod["containers"]
+    mode = pod["volumes"][0]["secret"]["defaultMode"]
+    volumes = {"tls": self.volume(certificate.iterdir(), mode), "backups": self.volume([])}
+    job = Container(network, host, [Mount(volumes[mount["name"]], mount["mountPath"])
+                                    for mount in container["volumeMounts"]],
+                    "{runAsUser}:{runAsGroup}".format(**pod["securityContext"]))
+    job.run(*container["command"])
+    snapshot, = volumes["backups"].glob("slip-*")
+    self.assertEqual(run(unpacked_archive() / "bin/slipctl", "get", "a", "--snapshot", snapshot),
+                     "1\n")

@@ -29,6 +29,10 @@ class DebianTest(unittest.TestCase):
     run("systemd-analyze", "security", "--offline=true", "--threshold=15",
         unpacked_debs() / "lib/systemd/system/slipstream.service")
 
+  def test_the_exposure_of_the_backup_is_at_most_two(self):
+    run("systemd-analyze", "security", "--offline=true", "--threshold=20",
+        unpacked_debs() / "lib/systemd/system/slipstream-backup.service")
+
 
 class ArchiveTest(harness.TestCase):
 

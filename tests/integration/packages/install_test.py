@@ -100,9 +100,16 @@ class Story:
     self.assertIn(self.network.get("https://n3:7480/metrics", *stranger)[0], (401, 403))
 
   def back_up(self):
-    save, restore, start = examples("operating", "Back up and restore")
-    snapshot = self.slipctl(save.removeprefix("slipctl").strip() + " -o raw").strip()
-    self.desk.shell(restore.replace("/var/backups/slipstream/slip-0123456789abcdef", snapshot))
+    certificate, timer = examples("backups", "Fetch one every day")
+    self.desk.shell(certificate + timer + "systemctl is-active slipstream-backup.timer")
+    self.desk.shell("echo KEEP=1 >>/etc/slipstream/backup.env; systemctl start slipstream-backup")
+    fetched, = self.desk.shell("echo /var/lib/slipstream-backup/slip-*").split()
+    self.assertEqual(self.desk.shell(f"slipctl get missed --snapshot={fetched}"), "1\n")
+
+    _, save = examples("backups", "Fetch a backup")
+    restore, start = examples("backups", "Restore a lost cluster")
+    saved = self.slipctl(save.removeprefix("slipctl").strip() + " -o raw").strip()
+    self.desk.shell(f"ln --symbolic {saved} /var/backups/slipstream/last\n{restore}")
     self.desk.shell(start)
     self.assertEqual(self.slipctl("get missed"), "1\n")
     self.desk.shell("install --directory --owner=slipstream /srv/elsewhere")
