@@ -487,10 +487,8 @@ absl::StatusOr<v1::RootResponse> Client::Root(absl::Duration timeout) {
   return connection_->AskAdmin(&v1::AdminService::Stub::Root, v1::RootRequest(), timeout);
 }
 
-absl::StatusOr<v1::SaveSnapshotResponse> Client::SaveSnapshot(absl::string_view directory,
-                                                              absl::Duration timeout) {
-  v1::SaveSnapshotRequest request;
-  request.set_directory(std::string(directory));
+absl::StatusOr<v1::SaveSnapshotResponse> Client::SaveSnapshot(
+    const v1::SaveSnapshotRequest& request, absl::Duration timeout) {
   // Another node would save it on another host.
   return Call(&v1::AdminService::Stub::SaveSnapshot, connection_->admin(), request,
               {endpoint(), timeout});

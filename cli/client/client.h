@@ -103,9 +103,8 @@ class Client {
   // one has certainly not begun it.
   absl::StatusOr<v1::ChangeMembersResponse> ChangeMembers(const v1::ChangeMembersRequest& request,
                                                           absl::Duration timeout);
-  // `directory` is an absolute path on the node's host. Waits for at most `timeout`, not the
-  // client's: it takes as long as reading all the node's data.
-  absl::StatusOr<v1::SaveSnapshotResponse> SaveSnapshot(absl::string_view directory,
+  // Waits for at most `timeout`, not the client's: it takes as long as reading all the node's data.
+  absl::StatusOr<v1::SaveSnapshotResponse> SaveSnapshot(const v1::SaveSnapshotRequest& request,
                                                         absl::Duration timeout);
 
   // These two hand the items of the listing to `take`. When the node leaves in the middle, the next

@@ -17,7 +17,7 @@
 #include "cli/diff/recheck.h"
 #include "cli/terminal/error_message.h"
 #include "cli/transfer/item_json.h"
-#include "node/store/merkle_entry_hasher.h"
+#include "node/backup/merkle_entry_hasher.h"
 #include "storage/entry.h"
 #include "storage/format/record.h"
 #include "storage/io/posix_file_system.h"

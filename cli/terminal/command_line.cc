@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -21,6 +22,7 @@
 #include "base/program_version.h"
 #include "base/status_macros.h"
 #include "base/suggest.h"
+#include "cli/terminal/action.h"
 #include "cli/terminal/completion.h"
 #include "cli/terminal/duration.h"
 #include "cli/terminal/endpoint.h"
@@ -106,6 +108,17 @@ std::string FindMeant(const std::string& word, const std::vector<std::string>& c
   return base::Suggest(absl::AsciiStrToLower(word), candidates);
 }
 
+// Returns "save, list or verify"; nothing if `command` has no actions.
+std::string ActionsOf(const CLI::App& command) {
+  const std::vector<const CLI::App*> actions = command.get_subcommands({});
+  std::string text;
+  for (const CLI::App* action : actions) {
+    if (!text.empty()) text += action == actions.back() ? " or " : ", ";
+    text += action->get_name();
+  }
+  return text;
+}
+
 // Returns each variable as NAME=VALUE.
 std::vector<std::string> Environment() {
   std::vector<std::string> variables;
@@ -148,7 +161,24 @@ CommandLine::CommandLine()
 }
 
 CLI::App& CommandLine::Add(const CommandSpec& spec, Command run) {
-  CLI::App* app = app_.add_subcommand(spec.name, spec.help.summary);
+  return AddTo(app_, spec, std::move(run));
+}
+
+void CommandLine::AddWithActions(const CommandSpec& spec,
+                                 std::vector<std::unique_ptr<Action>> actions) {
+  CLI::App& command = Add(spec, [this](Session&) {
+    return UsageError(absl::StrCat("say what to do: ", ActionsOf(*Chosen()->app)));
+  });
+  for (std::unique_ptr<Action>& action : actions) {
+    Arguments arguments(&AddTo(command, action->Describe(),
+                               [&one = *action](Session& session) { return one.Run(session); }));
+    action->AddArguments(arguments);
+    actions_.push_back(std::move(action));
+  }
+}
+
+CLI::App& CommandLine::AddTo(CLI::App& parent, const CommandSpec& spec, Command run) {
+  CLI::App* app = parent.add_subcommand(spec.name, spec.help.summary);
   for (const std::string& alias : spec.aliases) app->alias(alias);
   app->set_help_flag();
   app->fallthrough();
@@ -163,6 +193,7 @@ ExitCode CommandLine::Run(const std::vector<std::string>& arguments, const Strea
   }
   std::vector<std::string> words = Normalize(arguments);
   CutTail(words);
+  MoveActionUp(words);
   // CLI11 takes its arguments from the back.
   std::reverse(words.begin(), words.end());
   try {
@@ -202,15 +233,36 @@ ExitCode CommandLine::Run(const std::vector<std::string>& arguments, const Strea
   return RunChosen(streams);
 }
 
+CommandLine::Words::iterator CommandLine::SkipFlags(Words::iterator begin, Words::iterator end,
+                                                    const CLI::App* command) const {
+  std::vector<const CLI::App*> owners;
+  if (command != nullptr) owners = command->get_subcommands({});
+  owners.push_back(&app_);
+  while (begin != end && absl::StartsWith(*begin, "-")) {
+    const bool has_value = std::any_of(owners.begin(), owners.end(), [&](const CLI::App* owner) {
+      const CLI::Option* const flag = owner->get_option_no_throw(*begin);
+      return flag != nullptr && flag->get_items_expected_max() > 0;
+    });
+    if (++begin != end && has_value) ++begin;
+  }
+  return begin;
+}
+
+void CommandLine::MoveActionUp(Words& words) const {
+  const auto name = SkipFlags(words.begin(), words.end(), nullptr);
+  if (name == words.end()) return;
+  for (const CLI::App* command : app_.get_subcommands({})) {
+    if (!command->check_name(*name) || command->get_subcommands({}).empty()) continue;
+    const auto action = SkipFlags(name + 1, words.end(), command);
+    if (action != words.end()) std::rotate(name + 1, action, action + 1);
+  }
+}
+
 // CLI11 cannot hand words on as they are: it takes "[a,b]" for a list of two.
 void CommandLine::CutTail(std::vector<std::string>& words) {
   const auto dashes = std::find(words.begin(), words.end(), "--");
   if (dashes == words.end()) return;
-  auto name = words.begin();
-  while (name != dashes && absl::StartsWith(*name, "-")) {
-    const CLI::Option* const flag = app_.get_option_no_throw(*name++);
-    if (name != dashes && flag != nullptr && flag->get_items_expected_max() > 0) ++name;
-  }
+  const auto name = SkipFlags(words.begin(), dashes, nullptr);
   for (const Entry& entry : entries_) {
     if (entry.spec.help.tail.empty() || !entry.app->check_name(*name)) continue;
     tail_.assign(dashes + 1, words.end());
@@ -255,10 +307,9 @@ absl::StatusOr<ExitCode> CommandLine::RunEntry(const Entry& entry, const Streams
 }
 
 const CommandLine::Entry* CommandLine::Chosen() const {
-  for (const Entry& entry : entries_) {
-    if (entry.app->parsed()) return &entry;
-  }
-  return nullptr;
+  const auto chosen = std::find_if(entries_.rbegin(), entries_.rend(),
+                                   [](const Entry& entry) { return entry.app->parsed(); });
+  return chosen == entries_.rend() ? nullptr : &*chosen;
 }
 
 std::string CommandLine::HelpForChosen() const {
@@ -266,7 +317,9 @@ std::string CommandLine::HelpForChosen() const {
     return CommandHelpText({entry->app, &entry->spec.help}, app_);
   }
   std::vector<CommandWithHelp> commands;
-  for (const Entry& entry : entries_) commands.push_back({entry.app, &entry.spec.help});
+  for (const Entry& entry : entries_) {
+    if (entry.app->get_parent() == &app_) commands.push_back({entry.app, &entry.spec.help});
+  }
   return ProgramHelp(app_, commands);
 }
 
@@ -299,7 +352,7 @@ std::string CommandLine::ExplainUnexpected(const std::string& word) const {
     if (entry != nullptr) add_flags(*entry->app);
     add_flags(app_);
   } else {
-    for (const Entry& one : entries_) candidates.push_back(one.spec.name);
+    for (const CLI::App* one : app_.get_subcommands({})) candidates.push_back(one->get_name());
   }
   const std::string name = word.substr(0, word.find('='));
   std::string text = absl::StrCat("unknown ", flag ? "flag " : "command ", Quote(name));
@@ -313,6 +366,9 @@ std::string CommandLine::ExplainUnexpected(const std::string& word) const {
 
 std::string CommandLine::ExplainUnexpectedArgument(const std::string& word,
                                                    const Entry& entry) const {
+  if (const std::string actions = ActionsOf(*entry.app); !actions.empty()) {
+    return absl::StrCat(Quote(word), " is not ", actions);
+  }
   const std::string text = absl::StrCat("unexpected argument ", Quote(word));
   if (!entry.spec.help.tail.empty()) {
     return absl::StrCat(text, "; write: ", UsageLine({entry.app, &entry.spec.help}));
@@ -330,8 +386,7 @@ std::string CommandLine::ExplainUnexpectedArgument(const std::string& word,
 
 ExitCode CommandLine::ReportUsage(absl::string_view message, const Streams& streams) const {
   const Entry* entry = Chosen();
-  const std::string program =
-      entry == nullptr ? "slipctl" : absl::StrCat("slipctl ", entry->spec.name);
+  const std::string program = FullName(entry == nullptr ? app_ : *entry->app);
   streams.error << program << ": " << message << "\nsee: " << program << " --help\n";
   return ExitCode::kUsage;
 }

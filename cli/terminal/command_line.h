@@ -8,6 +8,7 @@
 #include <functional>
 #include <istream>
 #include <map>
+#include <memory>
 #include <ostream>
 #include <string>
 #include <vector>
@@ -16,6 +17,8 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
+#include "cli/terminal/action.h"
+#include "cli/terminal/command_spec.h"
 #include "cli/terminal/exit_code.h"
 #include "cli/terminal/help.h"
 #include "cli/terminal/session.h"
@@ -27,14 +30,6 @@ inline constexpr absl::string_view kEndpointVariable = "SLIPCTL_ENDPOINT";
 inline constexpr absl::string_view kTlsDirectoryVariable = "SLIPCTL_TLS_DIR";
 
 using Command = std::function<absl::StatusOr<ExitCode>(Session&)>;
-
-struct CommandSpec {
-  std::string name;
-  std::vector<std::string> aliases;  // What other tools call it.
-  CommandHelp help;
-  absl::Duration timeout = absl::Seconds(2);  // When --timeout is not given.
-  bool has_raw_output = false;
-};
 
 struct Streams {
   std::istream& in;
@@ -54,6 +49,8 @@ class CommandLine {
   // Adds a command that does `run`. The command's own arguments are added to what is returned,
   // which this object owns; their targets must outlive it.
   CLI::App& Add(const CommandSpec& spec, Command run);
+  // Adds a command whose first argument names one of `actions`.
+  void AddWithActions(const CommandSpec& spec, std::vector<std::unique_ptr<Action>> actions);
 
   // Parses `arguments` (without the program's name) and runs the command that they name. Each error
   // is written once, to `streams.error`.
@@ -66,11 +63,20 @@ class CommandLine {
     CLI::App* app = nullptr;
   };
 
+  using Words = std::vector<std::string>;
+
+  CLI::App& AddTo(CLI::App& parent, const CommandSpec& spec, Command run);
+  // Returns the first word from `begin` on that is neither a flag nor the value of one. The flags
+  // are those of all commands, and those of the actions of `command`, which may be null.
+  Words::iterator SkipFlags(Words::iterator begin, Words::iterator end,
+                            const CLI::App* command) const;
+  // Moves the action in `words` up to its command, so that its flags may stand before it.
+  void MoveActionUp(Words& words) const;
   // Moves what is behind "--" from `words` to `tail_`, if they name a command that has a tail.
   void CutTail(std::vector<std::string>& words);
   ExitCode RunChosen(const Streams& streams);
   absl::StatusOr<ExitCode> RunEntry(const Entry& entry, const Streams& streams);
-  // Returns the command that was parsed; null if none was.
+  // Returns the action that was parsed, or else the command; null if none was.
   const Entry* Chosen() const;
   std::string HelpForChosen() const;
   // Returns what is wrong with a command line that CLI11 refused with `error`.
@@ -81,7 +87,8 @@ class CommandLine {
 
   const std::vector<std::string> environment_;
   CLI::App app_;
-  std::vector<Entry> entries_;  // In the order of the help.
+  std::vector<Entry> entries_;  // In the order of the help; actions follow their command.
+  std::vector<std::unique_ptr<Action>> actions_;
   std::string endpoint_text_;
   std::string tls_directory_;
   std::string timeout_text_;

@@ -39,6 +39,12 @@ const CLI::Option* NextArgument(const Place& place) {
   return nullptr;
 }
 
+// Returns the program or the command that the next word must name a part of; null if there is none.
+const CLI::App* AwaitsName(const CLI::App& program, const Place& place) {
+  if (place.command == nullptr) return &program;
+  return place.command->get_subcommands({}).empty() ? nullptr : place.command;
+}
+
 Place Follow(const CLI::App& program, absl::Span<const std::string> words) {
   Place place{.options = program.get_options()};
   for (const std::string& word : words) {
@@ -47,10 +53,10 @@ Place Follow(const CLI::App& program, absl::Span<const std::string> words) {
     } else if (IsFlag(place, word) && word != "-") {
       place.is_behind_flags = word == "--";
       place.awaits_value = FlagWithValue(place, word);
-    } else if (place.command != nullptr) {
+    } else if (const CLI::App* const parent = AwaitsName(program, place); parent == nullptr) {
       ++place.argument_count;
     } else {
-      for (const CLI::App* command : program.get_subcommands({})) {
+      for (const CLI::App* command : parent->get_subcommands({})) {
         if (!command->check_name(word)) continue;
         place.command = command;
         for (const CLI::Option* option : command->get_options()) place.options.push_back(option);
@@ -86,9 +92,9 @@ std::string Flags(const Place& place) {
   return lines;
 }
 
-std::string Commands(const CLI::App& program) {
+std::string Commands(const CLI::App& parent) {
   std::string lines;
-  for (const CLI::App* command : program.get_subcommands({})) {
+  for (const CLI::App* command : parent.get_subcommands({})) {
     absl::StrAppend(&lines, command->get_name(), "\t", command->get_description(), "\n");
   }
   return lines;
@@ -105,7 +111,8 @@ std::string Completions(const CLI::App& program, absl::Span<const std::string> w
     if (equals == std::string::npos) return Flags(place);
     return Values(FlagWithValue(place, typed.substr(0, equals)));
   }
-  return place.command == nullptr ? Commands(program) : Values(NextArgument(place));
+  const CLI::App* const parent = AwaitsName(program, place);
+  return parent != nullptr ? Commands(*parent) : Values(NextArgument(place));
 }
 
 }  // namespace slipstream::cli

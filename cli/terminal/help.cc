@@ -55,6 +55,14 @@ void AppendOptions(absl::string_view heading, const CLI::App& app, bool position
   }
 }
 
+void AppendActions(const CLI::App& command, std::string& text) {
+  const std::vector<const CLI::App*> actions = command.get_subcommands({});
+  if (!actions.empty()) absl::StrAppend(&text, "\nActions:\n");
+  for (const CLI::App* action : actions) {
+    AppendEntry(action->get_name(), action->get_description(), text);
+  }
+}
+
 void AppendExamples(const std::vector<std::string>& examples, std::string& text) {
   absl::StrAppend(&text, "\nExamples:\n");
   for (const std::string& example : examples) absl::StrAppend(&text, "  ", example, "\n");
@@ -79,9 +87,16 @@ std::string ProgramHelp(const CLI::App& app, const std::vector<CommandWithHelp>&
   return text;
 }
 
+std::string FullName(const CLI::App& command) {
+  const CLI::App* const parent = command.get_parent();
+  return parent == nullptr ? command.get_name()
+                           : absl::StrCat(FullName(*parent), " ", command.get_name());
+}
+
 std::string UsageLine(const CommandWithHelp& described) {
   const CLI::App& command = *described.app;
-  std::string usage = absl::StrCat("slipctl ", command.get_name());
+  std::string usage = FullName(command);
+  if (!command.get_subcommands({}).empty()) absl::StrAppend(&usage, " ACTION [ARGUMENTS]");
   for (const CLI::Option* option : command.get_options()) {
     if (!option->get_positional()) continue;
     const std::string& name = option->get_name();
@@ -102,6 +117,7 @@ std::string CommandHelpText(const CommandWithHelp& command, const CLI::App& prog
     absl::StrAppend(&text, "Also called: ", absl::StrJoin(aliases, ", "), "\n");
   }
   if (!command.help->details.empty()) absl::StrAppend(&text, "\n", command.help->details, "\n");
+  AppendActions(*command.app, text);
   AppendOptions("Arguments", *command.app, /*positional=*/true, text);
   AppendOptions("Flags", *command.app, /*positional=*/false, text);
   AppendOptions("Flags of all commands", program, /*positional=*/false, text);

@@ -230,6 +230,7 @@ absl::Status Replica::Close() {
   // If it fails, so does Close.
   if (engine().Flush(storage::Engine::FlushMode::kSync).ok()) {
     store_->keeper().Save();
+    store_->restore_watch().Save();
     // An older file claims less.
     store_->floors().Save().IgnoreError();
   }

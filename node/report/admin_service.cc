@@ -13,7 +13,6 @@
 #include "node/rpc/unary_call.h"
 #include "node/service/method.h"
 #include "node/service/operation.h"
-#include "node/threads/real_clock.h"
 #include "node/wire/wire_values.h"
 #include "slipstream/v1/admin.grpc.pb.h"
 #include "slipstream/v1/admin.pb.h"
@@ -89,14 +88,13 @@ class AdminService final : public v1::AdminService::CallbackService {
   grpc::ServerUnaryReactor* SaveSnapshot(grpc::CallbackServerContext* context,
                                          const v1::SaveSnapshotRequest* request,
                                          v1::SaveSnapshotResponse* response) override {
-    return StartSlowCall(serving_, context, Method::kSaveSnapshot, 0,
-                         [this, request, response](UnaryCall* call) {
-                           const absl::StatusOr<storage::SavedSnapshot> saved =
-                               serving_.snapshots->Save(request->directory(), WallNow());
-                           if (saved.ok()) *response = ReportSnapshot(*saved);
-                           // What it tells of is durable already.
-                           call->FinishWith(saved.status());
-                         });
+    return StartSlowCall(serving_, context, Method::kSaveSnapshot, 0, [=, this](UnaryCall* call) {
+      const absl::StatusOr<storage::SavedSnapshot> saved =
+          serving_.snapshots->Save(request->directory(), OrderSnapshot(serving_, request->force()));
+      if (saved.ok()) *response = ReportSnapshot(serving_, *saved);
+      // What it tells of is durable already.
+      call->FinishWith(saved.status());
+    });
   }
 
  private:

@@ -10,11 +10,13 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/time/time.h"
+#include "absl/types/optional.h"
 #include "base/digest.h"
 #include "base/program_version.h"
 #include "gossip/marks/audit.h"
 #include "gossip/marks/level.h"
 #include "merkle/tree.h"
+#include "node/backup/if_behind.h"
 #include "node/replica/cluster_view.h"
 #include "node/replica/epoch_view.h"
 #include "node/replica/replica_types.h"
@@ -23,6 +25,8 @@
 #include "node/rpc/own_address.h"
 #include "node/sockets/connection_acceptor.h"
 #include "node/store/key_totals.h"
+#include "node/store/restored_file.h"
+#include "node/threads/backup_problem.h"
 #include "node/threads/real_clock.h"
 #include "node/tls/transport_security.h"
 #include "node/wire/wire_values.h"
@@ -212,10 +216,26 @@ void AddCertificates(const TransportSecurity& security, v1::StatusResponse& mess
   }
 }
 
+// The kernel takes any bytes for a name; a Protobuf string holds UTF-8 only.
+std::string HostNameAsText() { return absl::CHexEscape(HostName()); }
+
+void AddBackups(const Serving& serving, v1::StatusResponse& message) {
+  v1::BackupStatus& backup = *message.mutable_backup();
+  backup.set_problem(std::string(CheckFitForBackup(*serving.replica, WallNow()).message()));
+  backup.set_last_at_ms(static_cast<uint64_t>(serving.snapshots->last_backup_at_ms()));
+  const absl::optional<RestoredFile> restored = serving.replica->store().restore_watch().report();
+  if (!restored.has_value()) return;
+  v1::RestoreStatus& restore = *message.mutable_restore();
+  restore.set_snapshot_at_ms(restored->snapshot_at_ms);
+  restore.set_deleted_key_count(restored->deleted_key_count);
+  restore.set_replaced_key_count(restored->replaced_key_count);
+}
+
 // Says who signs, for which cluster, by which clock, and for how long it is believed.
 void AddIdentity(const Serving& serving, v1::StatusResponse& message) {
   Replica& replica = *serving.replica;
   const storage::Engine& engine = replica.engine();
+  message.set_host_name(HostNameAsText());
   message.set_node_id(engine.node_id());
   message.set_actor(static_cast<uint64_t>(engine.actor()));
   message.set_cluster_name(engine.cluster_name());
@@ -268,6 +288,7 @@ v1::StatusResponse ReportStatus(const Serving& serving) {
     message.add_recovery(std::move(sentence));
   }
   AddReplication(serving, message);
+  AddBackups(serving, message);
   const EpochView epoch = replica.cluster().epoch;
   *message.mutable_epoch() = ToProto(epoch);
   *message.mutable_collection() = ReportCollection(replica, epoch, stats);
@@ -350,8 +371,18 @@ void ReportSettling(const merkle::Tree::Progress& progress, v1::RootResponse& re
   response.set_bucket_count(progress.bucket_count);
 }
 
-v1::SaveSnapshotResponse ReportSnapshot(const storage::SavedSnapshot& saved) {
+SnapshotOrder OrderSnapshot(const Serving& serving, bool force) {
+  return {.now = WallNow(),
+          .if_behind = force ? IfBehind::kAllow : IfBehind::kRefuse,
+          .host_name = HostName(),
+          .endpoint = OwnAddress(serving)};
+}
+
+v1::SaveSnapshotResponse ReportSnapshot(const Serving& serving,
+                                        const storage::SavedSnapshot& saved) {
   v1::SaveSnapshotResponse message;
+  message.set_node_name(serving.replica->options().name);
+  message.set_host_name(HostNameAsText());
   message.set_path(saved.path);
   message.set_root(std::string(saved.file.header.root.view()));
   message.set_key_count(saved.file.header.key_count);

@@ -10,6 +10,7 @@
 #include "merkle/tree.h"
 #include "node/replica/replica.h"
 #include "node/rpc/serving.h"
+#include "node/threads/snapshot_saver.h"
 #include "slipstream/v1/admin.pb.h"
 #include "storage/options.h"
 #include "storage/recovery_report.h"
@@ -29,7 +30,10 @@ v1::RootResponse::NodeRoot ReportRoot(const NodeSummary& summary, absl::string_v
 // Says in `response` how far the answering node's tree has settled.
 void ReportSettling(const merkle::Tree::Progress& progress, v1::RootResponse& response);
 
-v1::SaveSnapshotResponse ReportSnapshot(const storage::SavedSnapshot& saved);
+// Returns the order for a snapshot of this node, now; `force` as in SaveSnapshotRequest.
+SnapshotOrder OrderSnapshot(const Serving& serving, bool force);
+v1::SaveSnapshotResponse ReportSnapshot(const Serving& serving,
+                                        const storage::SavedSnapshot& saved);
 
 // A sentence for each thing that is worth telling; empty if the log was as it should be.
 std::vector<std::string> RecoveryInWords(const storage::RecoveryReport& report);

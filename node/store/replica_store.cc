@@ -23,6 +23,7 @@
 #include "node/store/discarder.h"
 #include "node/store/floor_keeper.h"
 #include "node/store/members_keeper.h"
+#include "node/store/restore_watch.h"
 #include "node/store/scope.h"
 #include "storage/engine.h"
 #include "storage/format/identity.h"
@@ -85,6 +86,8 @@ absl::StatusOr<std::unique_ptr<ReplicaStore>> ReplicaStore::Open(storage::FileSy
                                                        .members = store->members_.get()},
                                     options.expired_grace);
   store->discarder_ = std::make_unique<Discarder>(fs, directory);
+  store->restore_watch_ = std::make_unique<RestoreWatch>(fs, directory, store->engine_.get());
+  SLIP_RETURN_IF_ERROR(store->restore_watch_->Load());
   store->EnterEpoch(store->members_->file().epoch);
   return store;
 }
@@ -116,8 +119,9 @@ absl::StatusOr<storage::WriteResult> ReplicaStore::Apply(absl::Span<const storag
   if (fills) floor_lock.emplace(&floors_->rise_mutex());
   if (scope.has_value()) SLIP_RETURN_IF_ERROR(CheckScope(*scope));
   changes_.NoteArriving(records);
-  absl::StatusOr<storage::WriteResult> result =
-      fills ? engine_->Fill(records, now) : engine_->Apply(records, atomicity, now);
+  absl::StatusOr<storage::WriteResult> result = restore_watch_->Watch(records, now, [&] {
+    return fills ? engine_->Fill(records, now) : engine_->Apply(records, atomicity, now);
+  });
   if (result.ok() && result->applied_count == 0) return result;
   // After an error, too: some may have been applied.
   for (const storage::Record& record : records) Publish(record);
@@ -201,6 +205,7 @@ absl::StatusOr<bool> ReplicaStore::KeepMarks(absl::Duration steady, absl::Time w
   if (const uint64_t count = tree_.mark_count(); checked_change_count_.exchange(count) != count) {
     is_damaged_ = !CheckUndamaged().ok();
   }
+  restore_watch_->Step(wall);
   SLIP_ASSIGN_OR_RETURN(const bool has_more_for_floor, floors_->Step(steady, wall));
   SLIP_ASSIGN_OR_RETURN(const bool has_more_for_marks, keeper_->Step(steady));
   return has_more_for_floor || has_more_for_marks;

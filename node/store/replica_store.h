@@ -39,6 +39,7 @@
 #include "node/store/floor_keeper.h"
 #include "node/store/ledger_keeper.h"
 #include "node/store/members_keeper.h"
+#include "node/store/restore_watch.h"
 #include "node/store/scope.h"
 #include "node/store/write_order.h"
 #include "storage/change_observer.h"
@@ -75,6 +76,7 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
   MembersKeeper& members() { return *members_; }
   FloorKeeper& floors() { return *floors_; }
   const Discarder& discarder() const { return *discarder_; }
+  RestoreWatch& restore_watch() { return *restore_watch_; }
   WriteOrder& order() { return order_; }
   ChangeIndex& changes() { return changes_; }
   Feed& feed() { return feed_; }
@@ -106,7 +108,7 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
   Stamp BeginRepair() ABSL_LOCKS_EXCLUDED(applying_mutex_);
   bool IsReplaced(const storage::Record& record);
 
-  // As LedgerKeeper::Step and FloorKeeper::Step; also brings is_damaged up to date.
+  // As Step of LedgerKeeper, FloorKeeper and RestoreWatch; also brings is_damaged up to date.
   absl::StatusOr<bool> KeepMarks(absl::Duration steady, absl::Time wall);
   // DATA_LOSS (RECORD_DAMAGED) if a key is in quarantine. May wait for a step of maintenance.
   absl::Status CheckUndamaged();
@@ -167,6 +169,7 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
   std::unique_ptr<MembersKeeper> members_;
   std::unique_ptr<FloorKeeper> floors_;
   std::unique_ptr<Discarder> discarder_;
+  std::unique_ptr<RestoreWatch> restore_watch_;
   Feed feed_;
   gossip::Faults faults_;
   absl::Mutex applying_mutex_;  // Shared from before a record is noted until it is published.

@@ -17,9 +17,9 @@
 #include "base/testing/status_matchers.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "node/backup/merkle_entry_hasher.h"
+#include "node/backup/snapshot_marks.h"
 #include "node/replica/replica.h"
-#include "node/store/merkle_entry_hasher.h"
-#include "node/store/snapshot_marks.h"
 #include "node/testing/replica_cluster.h"
 #include "node/threads/snapshot_saver.h"
 #include "storage/engine.h"
@@ -46,7 +46,7 @@ class ReplicaSnapshotTest : public testing::Test {
 
   absl::StatusOr<storage::SavedSnapshot> Save(size_t index) {
     SnapshotSaver saver(&cluster_.disk(index), &cluster_.at(index), "data");
-    return saver.Save(kBackup, cluster_.now());
+    return saver.Save(kBackup, {.now = cluster_.now()});
   }
 
   // Replaces the data directory of a replica by what the snapshot on its disk holds.
@@ -142,12 +142,12 @@ TEST_F(ReplicaSnapshotTest, PathsThatMayNotBeAreRefused) {
   SnapshotSaver saver(&cluster_.disk(0), &cluster_.at(0), "/srv/data/");
   for (const absl::string_view path :
        {"", "relative", "/srv/data", "/srv/data/", "/srv/data/backup", "/srv/x/../data/./b"}) {
-    EXPECT_THAT(saver.Save(path, cluster_.now()),
+    EXPECT_THAT(saver.Save(path, {.now = cluster_.now()}),
                 base::testing::StatusIs(absl::StatusCode::kInvalidArgument))
         << path;
   }
-  EXPECT_OK(saver.Save("/srv/data-backup", cluster_.now()));
-  EXPECT_OK(saver.Save("/srv", cluster_.now()));
+  EXPECT_OK(saver.Save("/srv/data-backup", {.now = cluster_.now()}));
+  EXPECT_OK(saver.Save("/srv", {.now = cluster_.now()}));
 }
 
 }  // namespace

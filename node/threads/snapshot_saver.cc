@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstdint>
 #include <filesystem>
-#include <map>
 #include <system_error>
 
 #include "absl/status/status.h"
@@ -12,10 +11,12 @@
 #include "absl/strings/str_cat.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
+#include "gossip/marks/level.h"
+#include "node/backup/merkle_entry_hasher.h"
+#include "node/backup/origin_file.h"
 #include "node/store/marks_file.h"
-#include "node/store/merkle_entry_hasher.h"
 #include "node/store/replica_store.h"
-#include "storage/engine/snapshot_source.h"
+#include "node/threads/backup_problem.h"
 #include "storage/snapshot/snapshot_reader.h"
 
 namespace slipstream::node {
@@ -66,36 +67,62 @@ class BusyMark {
 
 }  // namespace
 
+absl::StatusOr<PinnedSnapshot> SnapshotSaver::Pin(const SnapshotOrder& order) {
+  ReplicaStore& store = replica_->store();
+  absl::Status fitness = CheckFitForBackup(*replica_, order.now);
+  if (order.if_behind == IfBehind::kRefuse) SLIP_RETURN_IF_ERROR(fitness);
+  // Before the snapshot is pinned, so that it has all that the marks cover. A key in quarantine is
+  // covered and missing.
+  PinnedSnapshot pinned{.created_at = order.now};
+  pinned.attachments.emplace(kMarksFileName, store.keeper().MarksForSnapshot());
+  if (!store.CheckUndamaged().ok()) pinned.attachments.clear();
+  SLIP_ASSIGN_OR_RETURN(pinned.source, replica_->engine().PinSnapshot());
+  // It may have heard of a floor meanwhile.
+  if (store.floors().is_stale()) fitness = StaleError();
+  if (order.if_behind == IfBehind::kRefuse) SLIP_RETURN_IF_ERROR(fitness);
+  if (base::ReasonOf(fitness) == gossip::kReasonNodeStale) {
+    // They would vouch for keys that were deleted. Without them, a node that is restored from the
+    // snapshot is stale in its turn.
+    pinned.source.floor = {};
+    pinned.attachments.clear();
+  }
+  pinned.was_forced = !fitness.ok();
+  pinned.attachments.emplace(kOriginFileName,
+                             EncodeOriginFile({.cluster_id = store.scope().cluster_id,
+                                               .host_name = order.host_name,
+                                               .endpoint = order.endpoint,
+                                               .problem = std::string(fitness.message())}));
+  return pinned;
+}
+
+void SnapshotSaver::NoteBackup(const PinnedSnapshot& pinned) {
+  if (!pinned.was_forced) last_backup_at_ms_ = absl::ToUnixMillis(pinned.created_at);
+}
+
 absl::StatusOr<storage::SavedSnapshot> SnapshotSaver::Save(absl::string_view directory,
-                                                           absl::Time now) {
+                                                           const SnapshotOrder& order) {
   if (!absl::StartsWith(directory, "/")) return RefusePath(directory, "is no absolute path");
   // The system would take it for the end of the path.
   if (absl::StrContains(directory, '\0')) return RefusePath(directory, "has a byte 0 in it");
   if (IsWithin(Resolve(directory), Resolve(data_directory_))) {
     return RefusePath(directory, "is in the data directory: a snapshot must be elsewhere");
   }
-  // Its floor would vouch for keys that were deleted.
-  if (replica_->store().floors().is_stale()) return StaleError();
   if (is_busy_.exchange(true)) {
     return base::WithReason(absl::FailedPreconditionError("another snapshot is being saved"),
                             base::kReasonSnapshotBusy);
   }
   const BusyMark mark(is_busy_);
-  // Before the snapshot is pinned, so that it has all that the marks cover. A key in quarantine is
-  // covered and missing.
-  std::map<std::string, std::string> attachments;
-  attachments.emplace(kMarksFileName, replica_->store().keeper().MarksForSnapshot());
-  if (!replica_->store().CheckUndamaged().ok()) attachments.clear();
-  SLIP_ASSIGN_OR_RETURN(const storage::SnapshotSource source, replica_->engine().PinSnapshot());
+  SLIP_ASSIGN_OR_RETURN(const PinnedSnapshot pinned, Pin(order));
   MerkleEntryHasher hasher;
   absl::StatusOr<storage::SavedSnapshot> saved = storage::SaveSnapshot(
-      fs_, source, directory,
+      fs_, pinned.source, directory,
       {.node_name = replica_->options().name,
-       .now = now,
+       .now = pinned.created_at,
        .read = {.entry_bytes_max = EntryBytesMax(replica_->options().storage.memory_limit_bytes),
                 .stopped = &is_stopped_},
-       .attachments = std::move(attachments)},
+       .attachments = pinned.attachments},
       hasher);
+  if (saved.ok()) NoteBackup(pinned);
   if (!absl::IsCancelled(saved.status())) return saved;
   return base::WithReason(
       absl::UnavailableError("the node is shutting down, and the snapshot was not finished"),

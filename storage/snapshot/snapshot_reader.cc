@@ -39,6 +39,19 @@ absl::string_view NameOf(absl::string_view path) {
   return slash == absl::string_view::npos ? path : path.substr(slash + 1);
 }
 
+// Whether file systems and file managers put `name` into directories unasked. Nothing reads it.
+bool IsOfTheSystem(absl::string_view name) {
+  return absl::StartsWith(name, ".") || name == "lost+found" || name == "Thumbs.db" ||
+         name == "desktop.ini";
+}
+
+bool Names(const SnapshotFile& file, absl::string_view name) {
+  const auto found = std::partition_point(
+      file.members.begin(), file.members.end(),
+      [name](const SnapshotMember& member) { return member.name_view() < name; });
+  return found != file.members.end() && found->name_view() == name;
+}
+
 // What is no error of the device is one of the snapshot: files that are not there, not ours, of
 // another length than they must have, or that a node would remove.
 absl::Status Judge(const absl::Status& status) {
@@ -246,8 +259,7 @@ absl::StatusOr<SnapshotFile> CheckSnapshotFiles(FileSystem* fs, absl::string_vie
     return absl::NotFoundError(absl::StrCat(directory, ": there is no such directory"));
   }
   SLIP_RETURN_IF_ERROR(names.status());
-  const absl::string_view name = NameOf(directory);
-  if (absl::EndsWith(name, kSnapshotPartialSuffix)) {
+  if (absl::EndsWith(NameOf(directory), kSnapshotPartialSuffix)) {
     return absl::FailedPreconditionError(
         absl::StrCat(directory, " is a snapshot that was never finished"));
   }
@@ -259,17 +271,9 @@ absl::StatusOr<SnapshotFile> CheckSnapshotFiles(FileSystem* fs, absl::string_vie
   for (const SnapshotMember& member : file.members) {
     SLIP_RETURN_IF_ERROR(CheckMember(fs, directory, member));
   }
-  for (const std::string& each : *names) {
-    const bool listed =
-        std::any_of(file.members.begin(), file.members.end(),
-                    [&each](const SnapshotMember& member) { return member.name_view() == each; });
-    if (!listed && each != kSnapshotFileName) {
-      return Damaged(absl::StrCat(JoinPath(directory, each), " does not belong to the snapshot"));
-    }
-  }
-  if (const std::string expected = SnapshotDirectoryName(file.header.root); name != expected) {
-    return Damaged(absl::StrCat(directory, ": its file says root ", base::ToHex(file.header.root),
-                                ", so its name must be ", expected));
+  for (const std::string& name : *names) {
+    if (name == kSnapshotFileName || IsOfTheSystem(name) || Names(file, name)) continue;
+    return Damaged(absl::StrCat(JoinPath(directory, name), " does not belong to the snapshot"));
   }
   return file;
 }

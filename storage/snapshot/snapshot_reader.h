@@ -74,9 +74,10 @@ absl::StatusOr<SnapshotContent> ReadSnapshot(FileSystem* fs, absl::string_view d
                                              const SnapshotReadOptions& options,
                                              EntryHasher& hasher, OnSnapshotRecord use);
 
-// Returns what the file of the snapshot in `directory` says, if it, the directory's name, its files
-// and their content agree. DATA_LOSS (SNAPSHOT_DAMAGED) naming what differs; NOT_FOUND if it is no
-// snapshot; FAILED_PRECONDITION if it was never finished; others as ReadSnapshot.
+// Returns what the file of the snapshot in `directory` says, if it, the other files and their
+// content agree. The directory may have any name but that of an unfinished one. DATA_LOSS
+// (SNAPSHOT_DAMAGED) naming what differs; NOT_FOUND if it is no snapshot; FAILED_PRECONDITION if it
+// was never finished; others as ReadSnapshot.
 absl::StatusOr<SnapshotFile> VerifySnapshot(FileSystem* fs, absl::string_view directory,
                                             const SnapshotReadOptions& options,
                                             EntryHasher& hasher);

@@ -481,10 +481,21 @@ TEST_F(SnapshotOnDiskTest, FilesThatAreMissingCutOrOfNobodyAreNamed) {
   EXPECT_THAT(Verify(&fs_, path_), StatusIs(absl::StatusCode::kDataLoss, HasSubstr("/index")));
 }
 
-TEST_F(SnapshotOnDiskTest, AnotherNameIsFound) {
-  ASSERT_OK(fs_.RenameDirectory(path_, "/backup/slip-0000000000000000"));
-  EXPECT_THAT(Verify(&fs_, "/backup/slip-0000000000000000"),
-              StatusIs(absl::StatusCode::kDataLoss, HasSubstr("its name must be slip-")));
+TEST_F(SnapshotOnDiskTest, MayHaveAnyNameButThatOfAnUnfinishedOne) {
+  ASSERT_OK(fs_.RenameDirectory(path_, "/backup/monday"));
+  EXPECT_OK(Verify(&fs_, "/backup/monday"));
+  ASSERT_OK(fs_.RenameDirectory("/backup/monday", "/backup/monday.partial"));
+  EXPECT_THAT(Verify(&fs_, "/backup/monday.partial/"),
+              StatusIs(absl::StatusCode::kFailedPrecondition, HasSubstr("never finished")));
+}
+
+TEST_F(SnapshotOnDiskTest, WhatAMountOrAFileManagerAddsDoesNoHarm) {
+  ASSERT_OK(fs_.CreateDirectory(JoinPath(path_, "lost+found")));
+  for (const char* name : {".DS_Store", "._0000000000000001.log", "Thumbs.db", "desktop.ini"}) {
+    fs_.Install(JoinPath(path_, name), "x");
+  }
+  EXPECT_OK(Verify(&fs_, path_));
+  EXPECT_OK(Restore(path_, "/new"));
 }
 
 TEST_F(SnapshotOnDiskTest, WhatIsNoSnapshotIsNotFound) {

@@ -18,7 +18,7 @@
 #include "base/random.h"
 #include "base/testing/status_matchers.h"
 #include "gtest/gtest.h"
-#include "node/store/merkle_entry_hasher.h"
+#include "node/backup/merkle_entry_hasher.h"
 #include "storage/engine.h"
 #include "storage/engine/snapshot_source.h"
 #include "storage/format/snapshot_file.h"

@@ -23,11 +23,11 @@
 #include "gossip/marks/token.h"
 #include "gtest/gtest.h"
 #include "merkle/reconcile_message.h"
+#include "node/backup/merkle_entry_hasher.h"
+#include "node/backup/snapshot_marks.h"
 #include "node/replica/epoch_view.h"
 #include "node/replica/peer_messages.h"
 #include "node/replica/replica.h"
-#include "node/store/merkle_entry_hasher.h"
-#include "node/store/snapshot_marks.h"
 #include "node/store/watcher.h"
 #include "node/testing/replica_cluster.h"
 #include "node/threads/snapshot_saver.h"
@@ -300,8 +300,9 @@ TEST_F(FloorTest, AnOldDiskThatHasCollectedAloneResurrectsNothing) {
 TEST_F(FloorTest, ARestoredSnapshotResurrectsNothing) {
   PutDoomed();
   storage::MemoryFileSystem& disk = cluster_.disk(2);
-  ASSERT_OK_AND_ASSIGN(const storage::SavedSnapshot saved,
-                       SnapshotSaver(&disk, &cluster_.at(2), "data").Save("/old", cluster_.now()));
+  ASSERT_OK_AND_ASSIGN(
+      const storage::SavedSnapshot saved,
+      SnapshotSaver(&disk, &cluster_.at(2), "data").Save("/old", {.now = cluster_.now()}));
   DeleteDoomedAndCollect();
   cluster_.Kill(2);
   ASSERT_OK_AND_ASSIGN(const std::vector<std::string> names, disk.ListDirectory("data"));

@@ -1,4 +1,4 @@
-#include "node/store/snapshot_marks.h"
+#include "node/backup/snapshot_marks.h"
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"

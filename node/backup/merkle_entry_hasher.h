@@ -1,7 +1,7 @@
 // MerkleEntryHasher: computes the Merkle root of a snapshot's entries, for storage, which knows no
 // tree. It follows docs/merkle.md as the tree does, so the two agree. slipctl uses it too.
-#ifndef SLIPSTREAM_NODE_STORE_MERKLE_ENTRY_HASHER_H_
-#define SLIPSTREAM_NODE_STORE_MERKLE_ENTRY_HASHER_H_
+#ifndef SLIPSTREAM_NODE_BACKUP_MERKLE_ENTRY_HASHER_H_
+#define SLIPSTREAM_NODE_BACKUP_MERKLE_ENTRY_HASHER_H_
 
 #include "base/digest.h"
 #include "merkle/subtree.h"
@@ -22,4 +22,4 @@ class MerkleEntryHasher final : public storage::EntryHasher {
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_STORE_MERKLE_ENTRY_HASHER_H_
+#endif  // SLIPSTREAM_NODE_BACKUP_MERKLE_ENTRY_HASHER_H_

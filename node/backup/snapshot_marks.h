@@ -1,8 +1,8 @@
 // The marks that a snapshot carries. With them, a restored node asks its peers only for what was
 // written after the snapshot. They are an ordinary file `marks` among the snapshot's files. A
 // snapshot may have none, and is whole without: docs/storage_format.md, "Snapshot".
-#ifndef SLIPSTREAM_NODE_STORE_SNAPSHOT_MARKS_H_
-#define SLIPSTREAM_NODE_STORE_SNAPSHOT_MARKS_H_
+#ifndef SLIPSTREAM_NODE_BACKUP_SNAPSHOT_MARKS_H_
+#define SLIPSTREAM_NODE_BACKUP_SNAPSHOT_MARKS_H_
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
@@ -24,4 +24,4 @@ absl::Status RestoreSnapshotMarks(storage::FileSystem* fs, absl::string_view sna
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_STORE_SNAPSHOT_MARKS_H_
+#endif  // SLIPSTREAM_NODE_BACKUP_SNAPSHOT_MARKS_H_

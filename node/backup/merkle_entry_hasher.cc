@@ -1,4 +1,4 @@
-#include "node/store/merkle_entry_hasher.h"
+#include "node/backup/merkle_entry_hasher.h"
 
 #include "merkle/leaf.h"
 

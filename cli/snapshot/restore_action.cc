@@ -1,0 +1,104 @@
+#include "cli/snapshot/restore_action.h"
+
+#include <cstdint>
+#include <string>
+
+#include "absl/random/random.h"
+#include "absl/strings/string_view.h"
+#include "absl/time/clock.h"
+#include "base/digest.h"
+#include "base/random.h"
+#include "base/status_macros.h"
+#include "cli/snapshot/snapshot_words.h"
+#include "cli/terminal/error_message.h"
+#include "cli/terminal/json.h"
+#include "cli/terminal/text.h"
+#include "node/backup/merkle_entry_hasher.h"
+#include "node/backup/snapshot_info.h"
+#include "node/backup/snapshot_marks.h"
+#include "storage/io/posix_file_system.h"
+#include "storage/snapshot/snapshot_restore.h"
+
+namespace slipstream::cli {
+namespace {
+
+constexpr absl::string_view kPeersWin =
+    "A peer that has later writes will delete or replace these keys again. To take a running "
+    "cluster back, use `slipctl snapshot revert`.";
+
+void Show(const node::SnapshotInfo& info, const std::string& directory, uint64_t node_id,
+          Session& session) {
+  const std::string root = base::ToHex(info.file.header.root);
+  if (session.format == OutputFormat::kJson) {
+    Json json = SnapshotJson(info);
+    json["path"] = directory;
+    json["node_id"] = FormatId(node_id);
+    session.out << Line(json);
+  } else if (session.format == OutputFormat::kRaw) {
+    session.out << root << "\n";
+  } else {
+    session.out << "restored " << directory << ", "
+                << FormatCount(info.file.header.key_count, "key", "keys") << ", root " << root
+                << ", as new node " << FormatId(node_id) << "\nthe snapshot was "
+                << DescribeOrigin(info) << "\n"
+                << Wrap(kPeersWin);
+  }
+}
+
+class RestoreAction final : public Action {
+ public:
+  CommandSpec Describe() const override {
+    return {.name = "restore",
+            .help = {.summary = "Make the data directory of a new node from a snapshot",
+                     .details = "Needs no server, and is meant for a cluster that is lost. Keys "
+                                "that were deleted since the\nsnapshot are deleted again when the "
+                                "new node meets a member that knows of it. To undo a\nmistake in "
+                                "a running cluster, use slipctl snapshot revert.",
+                     .examples = {"slipctl snapshot restore /backup/slip-0123456789abcdef "
+                                  "--data-dir /data",
+                                  "slipctl snapshot restore latest --data-dir new -o json"}},
+            .has_raw_output = true};
+  }
+
+  void AddArguments(Arguments& arguments) override {
+    arguments.AddPositional({.name = "PATH", .help = "The snapshot, on this machine"}, &path_);
+    arguments.AddOption({.name = "--data-dir",
+                         .type = "DIRECTORY",
+                         .help = "Where to restore it: a directory that is empty or\nnot there"},
+                        &data_directory_);
+  }
+
+  absl::StatusOr<ExitCode> Run(Session& session) const override {
+    if (data_directory_.empty()) return UsageError("say where to restore it to: --data-dir");
+    SLIP_ASSIGN_OR_RETURN(const std::string path, AbsolutePath(path_));
+    SLIP_ASSIGN_OR_RETURN(const std::string directory, AbsolutePath(data_directory_));
+    storage::PosixFileSystem disk;
+    const absl::StatusOr<node::SnapshotInfo> info = node::ReadSnapshotInfo(&disk, path);
+    if (!info.ok()) return OfThisMachine(info.status());
+    WarnIfForced(*info, session.error);
+    node::MerkleEntryHasher hasher;
+    absl::BitGen seeds;
+    base::Random rng(absl::Uniform<uint64_t>(seeds));
+    const absl::StatusOr<storage::RestoredSnapshot> restored =
+        storage::RestoreSnapshot(&disk, path, directory, &rng, absl::Now(), hasher);
+    if (!restored.ok()) return OfThisMachine(restored.status());
+    if (const absl::Status marks = node::RestoreSnapshotMarks(&disk, path, *restored, directory);
+        !marks.ok()) {
+      session.error
+          << "slipctl: all keys are restored, but not the marks, so the first repair may take "
+          << "longer: " << marks.message() << "\n";
+    }
+    Show(*info, directory, restored->node_id, session);
+    return ExitCode::kOk;
+  }
+
+ private:
+  std::string path_;
+  std::string data_directory_;
+};
+
+}  // namespace
+
+std::unique_ptr<Action> MakeRestoreAction() { return std::make_unique<RestoreAction>(); }
+
+}  // namespace slipstream::cli

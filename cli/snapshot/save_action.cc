@@ -1,0 +1,89 @@
+#include "cli/snapshot/save_action.h"
+
+#include <string>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "base/status_macros.h"
+#include "cli/client/backup_node.h"
+#include "cli/client/client.h"
+#include "cli/snapshot/snapshot_words.h"
+#include "cli/terminal/json.h"
+#include "cli/terminal/text.h"
+#include "node/backup/if_behind.h"
+#include "slipstream/v1/admin.pb.h"
+
+namespace slipstream::cli {
+namespace {
+
+// Version 0.2.0 names neither its node nor its host, so `endpoint` is always shown.
+void Show(const v1::SaveSnapshotResponse& saved, const std::string& endpoint, Session& session) {
+  const std::string root = absl::BytesToHexString(saved.root());
+  if (session.format == OutputFormat::kJson) {
+    Json json{{"path", saved.path()}, {"root", root}, {"keys", saved.key_count()}};
+    if (!saved.node_name().empty()) json["node"] = saved.node_name();
+    if (!saved.host_name().empty()) json["host"] = saved.host_name();
+    json["endpoint"] = endpoint;
+    session.out << Line(json);
+  } else if (session.format == OutputFormat::kRaw) {
+    session.out << saved.path() << "\n";
+  } else {
+    session.out << (saved.was_there() ? "already there: " : "saved ") << Escape(saved.path())
+                << ", " << FormatCount(saved.key_count(), "key", "keys") << ", root " << root
+                << "\nit is on "
+                << (saved.host_name().empty() ? "" : Escape(saved.host_name()) + ", ")
+                << "the host of the node at " << endpoint << "\n";
+  }
+}
+
+class SaveAction final : public Action {
+ public:
+  CommandSpec Describe() const override {
+    return {
+        .name = "save",
+        .help = {.summary = "Have a node save a snapshot on its own host",
+                 .details = "The snapshot becomes DIR/slip-..., named by its root. Full segments "
+                            "of the log are hard links.\nA node that is recovering, stale or far "
+                            "behind refuses, and the next endpoint is asked.",
+                 .examples = {"slipctl snapshot save /backup",
+                              "slipctl snapshot save /backup -o json --endpoint 127.0.0.1:7401"}},
+        .timeout = kSnapshotTimeout,
+        .has_raw_output = true};
+  }
+
+  void AddArguments(Arguments& arguments) override {
+    arguments.AddPositional({.name = "DIR", .help = "Where to save it, on the node's host"},
+                            &directory_);
+    allow_behind_.AddTo(arguments);
+  }
+
+  absl::StatusOr<ExitCode> Run(Session& session) const override {
+    SLIP_ASSIGN_OR_RETURN(const std::string directory, AbsolutePath(directory_));
+    if (!IsUtf8(directory)) {
+      return UsageError(absl::StrCat(Quote(directory), " is not UTF-8, as the protocol wants it"));
+    }
+    SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
+                          Client::Connect(session.nodes, ConnectTimeout(session)));
+    v1::SaveSnapshotResponse saved;
+    const auto ask = [&](node::IfBehind if_behind) -> absl::Status {
+      v1::SaveSnapshotRequest request;
+      request.set_directory(directory);
+      request.set_force(if_behind == node::IfBehind::kAllow);
+      SLIP_ASSIGN_OR_RETURN(saved, client->SaveSnapshot(request, session.timeout));
+      return absl::OkStatus();
+    };
+    SLIP_RETURN_IF_ERROR(AskNodesForBackup(*client, session, allow_behind_.value(), ask));
+    Show(saved, client->endpoint(), session);
+    return ExitCode::kOk;
+  }
+
+ private:
+  std::string directory_;
+  AllowBehindFlag allow_behind_;
+};
+
+}  // namespace
+
+std::unique_ptr<Action> MakeSaveAction() { return std::make_unique<SaveAction>(); }
+
+}  // namespace slipstream::cli
