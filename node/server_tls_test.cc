@@ -50,6 +50,7 @@ const std::map<std::string, Access>& AccessOfMethods() {
       {"slipstream.v1.AdminService.Root", Access::kRead},
       {"slipstream.v1.AdminService.Prove", Access::kRead},
       {"slipstream.v1.AdminService.SaveSnapshot", Access::kAdminister},
+      {"slipstream.v1.AdminService.FetchSnapshot", Access::kRead},
       {"slipstream.v1.AdminService.ChangeMembers", Access::kAdminister},
       {"slipstream.v1.PeerService.ExchangeRoots", Access::kReplicate},
       {"slipstream.v1.PeerService.Reconcile", Access::kReplicate},

@@ -1,5 +1,6 @@
 #include "node/report/admin_service.h"
 
+#include <atomic>
 #include <memory>
 
 #include "absl/status/status.h"
@@ -8,6 +9,7 @@
 #include "node/replica/replica.h"
 #include "node/report/change_call.h"
 #include "node/report/explain_call.h"
+#include "node/report/fetch_call.h"
 #include "node/report/node_report.h"
 #include "node/report/root_call.h"
 #include "node/rpc/unary_call.h"
@@ -97,8 +99,13 @@ class AdminService final : public v1::AdminService::CallbackService {
     });
   }
 
+  FetchReactor* FetchSnapshot(grpc::CallbackServerContext* context) override {
+    return StartFetch(&serving_, context, &fetch_pin_count_);
+  }
+
  private:
   const Serving& serving_;
+  std::atomic<int> fetch_pin_count_ = 0;
 };
 
 }  // namespace
