@@ -43,6 +43,7 @@ constexpr Scenario kScenarios[] = {
     {"steady_ttl", MeasureSteadyTtl},
     {"deleted_at_rest", MeasureDeletedAtRest},
     {"member_change", MeasureMemberChange},
+    {"fetch", MeasureFetch},
     {"partition", MeasurePartition},
     {"partition_cold", MeasureColdPartition},
     {"few_missed", MeasureFewMissed},
@@ -88,7 +89,7 @@ int Run(int argc, char** argv) {
   };
   add_program("--baseline", options.baseline, "An earlier slipstreamd, for the scenario \"one\"");
   add_program("--daemon", options.daemon, "The slipstreamd to measure");
-  add_program("--slipctl", options.slipctl, "The slipctl that imports, and changes members");
+  add_program("--slipctl", options.slipctl, "The slipctl that runs the commands");
   CLI11_PARSE(app, argc, argv);
 
   Bench bench(options);

@@ -13,7 +13,7 @@ KEYS = ["workload", "system", "api", "level", "in_flight", "ops_per_s", "p50_us"
 SCENARIOS = {"serial_cas", "serial_incr", "serial_failover",
              "quorum", "one", "idle", "watchers", "import", "few_missed", "partition", "catch_up",
              "partition_cold", "catch_up_load", "join", "repair_cost", "steady_ttl",
-             "deleted_at_rest", "member_change", "join_under_load"}
+             "deleted_at_rest", "member_change", "join_under_load", "fetch"}
 
 
 def run(*flags):

@@ -57,6 +57,13 @@ absl::Status MeasureDeletedAtRest(Bench& bench);
 // command returns. Each load lasts from a second before the command until two after it.
 absl::Status MeasureMemberChange(Bench& bench);
 
+// `slipctl snapshot fetch` of one daemon without peers, which has 10^6 keys of 1 KiB. The first is
+// beside `cp` of the same segments, with and without the `sync` that makes the copy as durable.
+// The next is after 1 % of the keys were overwritten. Then unary puts go on during another first
+// fetch, against the mean of the same puts before and after. That slipctl shares the processors and
+// the disk, so it is also measured under `nice`.
+absl::Status MeasureFetch(Bench& bench);
+
 // The rest is on Bench::FullCluster. A member misses writes while it is stopped. It starts again
 // while the others are frozen, so that its recovery is not measured; then they go on.
 // contact_seconds are from there until an exchange of roots is seen to have succeeded across the
