@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "cli/snapshot/fetch_action.h"
 #include "cli/snapshot/list_action.h"
 #include "cli/snapshot/restore_action.h"
 #include "cli/snapshot/save_action.h"
@@ -15,6 +16,7 @@ namespace slipstream::cli {
 void RegisterSnapshotCommand(CommandLine& line) {
   // In the order of the help.
   std::vector<std::unique_ptr<Action>> actions;
+  actions.push_back(MakeFetchAction());
   actions.push_back(MakeSaveAction());
   actions.push_back(MakeListAction());
   actions.push_back(MakeVerifyAction());
@@ -26,7 +28,7 @@ void RegisterSnapshotCommand(CommandLine& line) {
                 .details = "A snapshot is the data of one node at one moment, as a directory. It "
                            "may be renamed, copied\nor reached by a link. Each action has a help "
                            "of its own.",
-                .examples = {"slipctl snapshot save /backup", "slipctl snapshot list /backup",
+                .examples = {"slipctl snapshot fetch /backup", "slipctl snapshot list /backup",
                              "slipctl snapshot restore --help"}}},
       std::move(actions));
 }

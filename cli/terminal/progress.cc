@@ -34,15 +34,18 @@ double ShareOf(const Amount& amount) {
 }  // namespace
 
 std::string DescribeAmount(const Amount& amount, absl::Duration elapsed) {
-  std::string text = FormatCount(amount.key_count);
-  if (amount.key_count_total.has_value()) {
-    absl::StrAppend(&text, " of ", FormatCount(*amount.key_count_total));
+  std::string text;
+  if (amount.has_keys) {
+    text = FormatCount(amount.key_count);
+    if (amount.key_count_total.has_value()) {
+      absl::StrAppend(&text, " of ", FormatCount(*amount.key_count_total));
+    }
+    absl::StrAppend(&text, " keys");
   }
-  absl::StrAppend(&text, " keys");
   const double seconds = absl::ToDoubleSeconds(elapsed);
   // Deletes, for one, have none.
   if (amount.bytes > 0 || amount.bytes_total.has_value()) {
-    absl::StrAppend(&text, ", ", FormatBytes(amount.bytes));
+    absl::StrAppend(&text, text.empty() ? "" : ", ", FormatBytes(amount.bytes));
     if (amount.bytes_total.has_value()) {
       absl::StrAppend(&text, " of ", FormatBytes(*amount.bytes_total));
     }

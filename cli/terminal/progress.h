@@ -18,6 +18,7 @@ struct Amount {
   uint64_t bytes = 0;
   std::optional<uint64_t> key_count_total;
   std::optional<uint64_t> bytes_total;
+  bool has_keys = true;  // Else the work is on bytes alone.
 };
 
 // Returns "1,234 keys, 12 MiB of 40 MiB, 4 MiB/s, 7 s left"; without bytes, "1,234 keys".

@@ -23,6 +23,12 @@ TEST(DescribeAmountTest, LeavesOutBytesWhereThereAreNone) {
   EXPECT_EQ(DescribeAmount({.key_count = 25}, absl::Seconds(1)), "25 keys");
 }
 
+TEST(DescribeAmountTest, LeavesOutKeysWhereThereAreNone) {
+  EXPECT_EQ(
+      DescribeAmount({.bytes = 1024, .bytes_total = 4096, .has_keys = false}, absl::Seconds(1)),
+      "1 KiB of 4 KiB, 1 KiB/s, 3 s left");
+}
+
 TEST(DescribeAmountTest, PromisesNothingAtTheBeginOrBeyondTheEnd) {
   EXPECT_EQ(DescribeAmount({.bytes_total = 2048}, absl::Seconds(1)), "0 keys, 0 B of 2 KiB, 0 B/s");
   EXPECT_EQ(DescribeAmount({.bytes_total = 2048}, absl::ZeroDuration()), "0 keys, 0 B of 2 KiB");

@@ -1,0 +1,150 @@
+#include "cli/fetch/backup_directory.h"
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstring>
+#include <filesystem>
+#include <system_error>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "absl/time/time.h"
+#include "base/digest.h"
+#include "base/status_macros.h"
+#include "storage/format/identity.h"
+#include "storage/snapshot/partial_snapshot.h"
+
+namespace slipstream::cli {
+namespace {
+
+// Hidden, so that DIR/* are the snapshots.
+constexpr absl::string_view kLockName = ".fetch.lock";
+constexpr absl::string_view kPartialName = "fetch.partial";
+// What a snapshot is called while it is removed.
+constexpr absl::string_view kPrunedName = "pruned.partial";
+constexpr size_t kRootDigitCount = 16;
+
+// Returns the name of a fetched snapshot, and the one that it gets if that is taken.
+std::array<std::string, 2> NamesFor(const storage::SnapshotHeader& header) {
+  const absl::Time time = absl::FromUnixMillis(static_cast<int64_t>(header.created_at_ms));
+  const auto name = [&](const char* format) {
+    return absl::StrCat("slip-", absl::FormatTime(format, time, absl::UTCTimeZone()), "-",
+                        base::ToHex(header.root).substr(0, kRootDigitCount));
+  };
+  return {name("%Y%m%dT%H%M%SZ"), name("%Y%m%dT%H%M%E3SZ")};
+}
+
+bool HasFetchedName(const node::SnapshotInfo& info) {
+  const std::array<std::string, 2> names = NamesFor(info.file.header);
+  const std::string name = std::filesystem::path(info.path).filename();
+  return std::find(names.begin(), names.end(), name) != names.end();
+}
+
+// A cluster that has lost all its data and begun anew has its old name, but another id.
+bool AreOfOneCluster(const node::SnapshotInfo& a, const node::SnapshotInfo& b) {
+  return a.cluster_name == b.cluster_name && a.origin.has_value() && b.origin.has_value() &&
+         a.origin->cluster_id == b.origin->cluster_id;
+}
+
+bool Exists(const std::string& path) {
+  std::error_code error;
+  return std::filesystem::exists(std::filesystem::symlink_status(path, error));
+}
+
+// Whether `path` is a directory of nothing but files, and neither it nor they are symbolic links.
+bool IsPlain(const std::string& path) {
+  std::error_code error;
+  if (!std::filesystem::is_directory(std::filesystem::symlink_status(path, error))) return false;
+  for (std::filesystem::directory_iterator each(path, error), end; !error && each != end;
+       each.increment(error)) {
+    if (!std::filesystem::is_regular_file(each->symlink_status(error))) return false;
+  }
+  return !error;
+}
+
+// Of a link it removes the link alone.
+absl::Status RemoveAll(const std::string& path) {
+  std::error_code error;
+  std::filesystem::remove_all(path, error);
+  if (!error) return absl::OkStatus();
+  return absl::UnknownError(absl::StrCat("remove ", path, ": ", error.message()));
+}
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<BackupDirectory>> BackupDirectory::Open(storage::FileSystem* fs,
+                                                                       const std::string& path) {
+  if (Exists(storage::JoinPath(path, storage::kIdentityFileName))) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        path, " is a snapshot or a data directory: name a directory that is to hold snapshots"));
+  }
+  SLIP_RETURN_IF_ERROR(fs->CreateDirectory(path));
+  std::unique_ptr<BackupDirectory> directory(new BackupDirectory(fs, path));
+  SLIP_RETURN_IF_ERROR(directory->Lock());
+  SLIP_RETURN_IF_ERROR(RemoveAll(storage::JoinPath(path, kPrunedName)));
+  const std::string partial_path = directory->partial_path();
+  if (!IsPlain(partial_path)) SLIP_RETURN_IF_ERROR(RemoveAll(partial_path));
+  SLIP_ASSIGN_OR_RETURN(node::SnapshotList list, node::ListSnapshots(fs, path));
+  for (auto info = list.snapshots.rbegin(); info != list.snapshots.rend(); ++info) {
+    if (IsPlain(info->path)) directory->earlier_.push_back(std::move(*info));
+  }
+  return directory;
+}
+
+BackupDirectory::~BackupDirectory() {
+  if (lock_descriptor_ >= 0) ::close(lock_descriptor_);
+}
+
+absl::Status BackupDirectory::Lock() {
+  const std::string path = storage::JoinPath(path_, kLockName);
+  lock_descriptor_ = ::open(path.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+  if (lock_descriptor_ >= 0 && ::flock(lock_descriptor_, LOCK_EX | LOCK_NB) == 0) {
+    return absl::OkStatus();
+  }
+  const int error = errno;
+  return absl::FailedPreconditionError(
+      error == EWOULDBLOCK ? absl::StrCat("another fetch into ", path_, " is under way")
+                           : absl::StrCat("lock ", path, ": ", std::strerror(error)));
+}
+
+std::string BackupDirectory::partial_path() const { return storage::JoinPath(path_, kPartialName); }
+
+absl::StatusOr<std::string> BackupDirectory::Name(const storage::SnapshotFile& file) {
+  std::string path;
+  for (const std::string& name : NamesFor(file.header)) {
+    path = storage::JoinPath(path_, name);
+    if (Exists(path)) continue;
+    SLIP_RETURN_IF_ERROR(storage::NameSnapshot(fs_, partial_path(), file, path));
+    return path;
+  }
+  return absl::AlreadyExistsError(
+      absl::StrCat(path, " is there already: does the node's clock stand still?"));
+}
+
+absl::Status BackupDirectory::Prune(const node::SnapshotInfo& fetched, uint32_t keep_count,
+                                    absl::FunctionRef<void(const std::string& path)> removed) {
+  if (fetched.was_forced()) return absl::OkStatus();
+  const std::string pruned_path = storage::JoinPath(path_, kPrunedName);
+  uint32_t kept_count = 1;
+  for (const node::SnapshotInfo& info : earlier_) {
+    if (!HasFetchedName(info) || !AreOfOneCluster(info, fetched)) continue;
+    // The user may have renamed or removed it during the fetch.
+    if (!IsPlain(info.path)) continue;
+    if (kept_count < keep_count) {
+      if (!info.was_forced()) ++kept_count;
+      continue;
+    }
+    SLIP_RETURN_IF_ERROR(fs_->RenameDirectory(info.path, pruned_path));
+    removed(info.path);
+    SLIP_RETURN_IF_ERROR(RemoveAll(pruned_path));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace slipstream::cli

@@ -1,0 +1,217 @@
+#include "cli/fetch/fetch_run.h"
+
+#include <algorithm>
+#include <atomic>
+#include <chrono>
+#include <cstddef>
+#include <future>
+#include <memory>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "absl/time/time.h"
+#include "base/error_reason.h"
+#include "base/status_macros.h"
+#include "cli/client/backup_node.h"
+#include "cli/client/client.h"
+#include "cli/fetch/fetch_call.h"
+#include "cli/terminal/error_message.h"
+#include "cli/terminal/interrupt.h"
+#include "cli/terminal/progress.h"
+#include "cli/terminal/text.h"
+#include "node/backup/merkle_entry_hasher.h"
+#include "node/backup/origin_file.h"
+#include "node/backup/snapshot_marks.h"
+#include "storage/io/disk_full.h"
+#include "storage/snapshot/partial_snapshot.h"
+#include "storage/snapshot/snapshot_copy.h"
+
+namespace slipstream::cli {
+namespace {
+
+// Well below the least silence that a node bears with, which is 1 s.
+constexpr auto kTick = std::chrono::milliseconds(100);
+
+// Whether the node, or the way to it, may be well again in a moment.
+bool MayPass(const absl::Status& status) {
+  const std::string reason = base::ReasonOf(status);
+  if (!reason.empty()) {
+    return reason == base::kReasonDraining || reason == base::kReasonSnapshotBusy ||
+           reason == base::kReasonTooBusy;
+  }
+  // gRPC tells of a stream that was reset by the last two.
+  return absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status) ||
+         absl::IsCancelled(status) || absl::IsInternal(status);
+}
+
+void PutFirst(const std::string& endpoint, Nodes& nodes) {
+  std::stable_partition(nodes.endpoints.begin(), nodes.endpoints.end(),
+                        [&endpoint](const std::string& each) { return each == endpoint; });
+}
+
+class FetchRun {
+ public:
+  FetchRun(storage::FileSystem* fs, BackupDirectory& directory, node::IfBehind if_behind,
+           const Session& session)
+      : fs_(fs),
+        directory_(directory),
+        if_behind_(if_behind),
+        session_(session),
+        nodes_(session.nodes) {}
+
+  absl::StatusOr<FetchedSnapshot> Run() {
+    // Only the node of an earlier snapshot has the same segments.
+    if (!directory_.earlier().empty() && directory_.earlier().front().origin.has_value()) {
+      PutFirst(directory_.earlier().front().origin->endpoint, nodes_);
+    }
+    absl::StatusOr<std::unique_ptr<FetchCall>> call = Begin();
+    SLIP_RETURN_IF_ERROR(call.status());
+    for (int retry = 0;; ++retry) {
+      absl::Status failure = call.status();
+      if (call.ok()) {
+        absl::StatusOr<FetchedSnapshot> fetched = Fetch(**call);
+        if (fetched.ok()) return fetched;
+        failure = (*call)->failure();
+        if (failure.ok() || absl::IsDataLoss(failure)) return Abandon(fetched.status());
+        call->reset();
+      }
+      // A node that has just started again is recovering for a moment.
+      const bool may_pass = MayPass(failure) || absl::IsUnavailable(failure);
+      if (!may_pass || retry == kFetchRetriesMax) {
+        session_.error << "slipctl: " << WhatStays() << "\n";
+        return failure;
+      }
+      if (call.ok()) session_.error << "slipctl: " << failure.message() << "; trying again\n";
+      absl::SleepFor(session_.timeout / (1 << (kFetchRetriesMax - retry)));
+      call = Begin();
+    }
+  }
+
+ private:
+  // Begins a call at the first endpoint that will give a snapshot.
+  absl::StatusOr<std::unique_ptr<FetchCall>> Begin() {
+    const absl::Duration connect_timeout = ConnectTimeout(session_);
+    SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
+                          Client::Connect(nodes_, connect_timeout));
+    absl::StatusOr<std::unique_ptr<FetchCall>> call;
+    const auto ask = [&](node::IfBehind if_behind) -> absl::Status {
+      for (size_t asked_count = 1;; ++asked_count) {
+        call = FetchCall::Begin({.endpoint = client->endpoint(),
+                                 .tls_directory = nodes_.tls_directory,
+                                 .connect_timeout = connect_timeout,
+                                 .timeout = session_.timeout,
+                                 .if_behind = if_behind});
+        const bool is_for_another = MayPass(call.status()) || absl::IsUnimplemented(call.status());
+        if (!is_for_another || asked_count == nodes_.endpoints.size()) return call.status();
+        SLIP_RETURN_IF_ERROR(client->MoveOn());
+      }
+    };
+    SLIP_RETURN_IF_ERROR(AskNodesForBackup(*client, session_, if_behind_, ask));
+    PutFirst(client->endpoint(), nodes_);
+    return call;
+  }
+
+  absl::StatusOr<FetchedSnapshot> Fetch(FetchCall& call) {
+    const uint64_t moved_before = progress_.moved_bytes;
+    SLIP_ASSIGN_OR_RETURN(const storage::CopiedSnapshot copied, Copy(call));
+    for (const std::string& path : copied.damaged_paths) {
+      session_.error << "slipctl: warning: " << Escape(path)
+                     << " is damaged, and so is each snapshot that shares this file; the new one "
+                        "does not use it\n";
+    }
+    SLIP_RETURN_IF_ERROR(CheckAttachments());
+    SLIP_ASSIGN_OR_RETURN(const std::string path, directory_.Name(copied.file));
+    if (const absl::Status ended = call.End(); !ended.ok()) {
+      session_.error << "slipctl: the snapshot is whole, but the node may not have noted the "
+                     << "backup: " << ended.message() << "\n";
+    }
+    FetchedSnapshot fetched{
+        .moved_bytes = progress_.moved_bytes,
+        // What an attempt before this one has brought counts as moved.
+        .reused_bytes = copied.reused_bytes - std::min(copied.reused_bytes, moved_before)};
+    SLIP_ASSIGN_OR_RETURN(fetched.info, node::ReadSnapshotInfo(fs_, path));
+    return fetched;
+  }
+
+  // Copies on a thread of its own, while this one attends to the user and to the node.
+  absl::StatusOr<storage::CopiedSnapshot> Copy(FetchCall& call) {
+    std::atomic<bool> is_stopped = false;
+    storage::SnapshotCopyOptions options{.read = {.stopped = &is_stopped}};
+    for (const node::SnapshotInfo& info : directory_.earlier()) {
+      options.earlier.push_back(info.path);
+    }
+    const Interrupt interrupt;
+    const uint64_t moved_before = progress_.moved_bytes;
+    auto copied = std::async(std::launch::async, [&] {
+      node::MerkleEntryHasher hasher;
+      return storage::CopySnapshot(fs_, call.plan(), directory_.partial_path(), options, call,
+                                   hasher, progress_);
+    });
+    {
+      Progress fetching(session_.error, "fetching");
+      Progress verifying(session_.error, "verifying");
+      while (copied.wait_for(kTick) != std::future_status::ready) {
+        if (interrupt.is_noted()) {
+          is_stopped = true;
+          call.Cancel();
+        }
+        call.KeepAlive();
+        const uint64_t moved = progress_.moved_bytes - moved_before;
+        const uint64_t missing = progress_.missing_bytes;
+        if (missing == 0) {
+          verifying.Show({.has_keys = false});
+        } else {
+          fetching.Show({.bytes = moved, .bytes_total = moved + missing, .has_keys = false});
+        }
+      }
+    }
+    if (interrupt.is_noted()) session_.error << "slipctl: interrupted; " << WhatStays() << "\n";
+    interrupt.End();
+    return copied.get();
+  }
+
+  // Storage knows these files only by their lengths.
+  absl::Status CheckAttachments() const {
+    const std::string path = directory_.partial_path();
+    SLIP_RETURN_IF_ERROR(node::VerifySnapshotMarks(fs_, path));
+    const absl::Status origin = node::ReadOriginFile(fs_, path).status();
+    return absl::IsNotFound(origin) ? absl::OkStatus() : origin;
+  }
+
+  std::string WhatStays() const {
+    return absl::StrCat("no snapshot was made; the same command goes on with what is in ",
+                        directory_.partial_path());
+  }
+
+  // Returns `status`, which another attempt would not mend, in words for the user.
+  absl::Status Abandon(const absl::Status& status) const {
+    const bool is_full = storage::IsDiskFull(status);
+    if (!is_full && !absl::IsDataLoss(status)) return OfThisMachine(status);
+    // Nobody else could write to a disk that was left full.
+    const absl::Status removed = storage::RemovePartial(fs_, directory_.partial_path());
+    if (!removed.ok()) session_.error << "slipctl: " << removed.message() << "\n";
+    if (!is_full) return status;
+    return WithMessage(
+        status, absl::StrCat("the disk of this machine is full, and no snapshot was made; earlier "
+                             "ones are as they were: ",
+                             status.message()));
+  }
+
+  storage::FileSystem* const fs_;
+  BackupDirectory& directory_;
+  const node::IfBehind if_behind_;
+  const Session& session_;
+  Nodes nodes_;  // In the order in which they are asked.
+  storage::SnapshotCopyProgress progress_;
+};
+
+}  // namespace
+
+absl::StatusOr<FetchedSnapshot> FetchSnapshot(storage::FileSystem* fs, BackupDirectory& directory,
+                                              node::IfBehind if_behind, const Session& session) {
+  return FetchRun(fs, directory, if_behind, session).Run();
+}
+
+}  // namespace slipstream::cli

@@ -1,0 +1,109 @@
+#include "cli/snapshot/fetch_action.h"
+
+#include <sys/stat.h>
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/time/time.h"
+#include "base/digest.h"
+#include "base/status_macros.h"
+#include "cli/client/backup_node.h"
+#include "cli/fetch/backup_directory.h"
+#include "cli/fetch/fetch_run.h"
+#include "cli/snapshot/snapshot_words.h"
+#include "cli/terminal/error_message.h"
+#include "cli/terminal/json.h"
+#include "cli/terminal/text.h"
+#include "storage/io/posix_file_system.h"
+
+namespace slipstream::cli {
+namespace {
+
+constexpr absl::Duration kSilenceMax = absl::Seconds(30);
+
+void Show(const FetchedSnapshot& fetched, const std::vector<std::string>& pruned,
+          Session& session) {
+  const node::SnapshotInfo& info = fetched.info;
+  if (session.format == OutputFormat::kJson) {
+    Json json = SnapshotJson(info);
+    json["moved_bytes"] = fetched.moved_bytes;
+    json["reused_bytes"] = fetched.reused_bytes;
+    json["pruned"] = pruned;
+    session.out << Line(json);
+  } else if (session.format == OutputFormat::kRaw) {
+    session.out << info.path << "\n";
+  } else {
+    session.out << "fetched " << Escape(info.path) << ", "
+                << FormatCount(info.file.header.key_count, "key", "keys") << ", root "
+                << base::ToHex(info.file.header.root) << "\nit was " << DescribeOrigin(info)
+                << "\nmoved " << FormatBytes(fetched.moved_bytes) << ", reused "
+                << FormatBytes(fetched.reused_bytes) << "\n";
+    for (const std::string& path : pruned) session.out << "pruned " << Escape(path) << "\n";
+  }
+}
+
+class FetchAction final : public Action {
+ public:
+  CommandSpec Describe() const override {
+    return {.name = "fetch",
+            .help = {.summary = "Bring a snapshot of a node to this machine",
+                     .details = "The snapshot is verified, and becomes DIR/slip-DATE-ROOT. Only "
+                                "what earlier snapshots in DIR\nlack is moved, and each stays "
+                                "whole by itself. After a break, the same command goes on.\nA "
+                                "reader's certificate is enough.",
+                     .examples = {"slipctl snapshot fetch /backup",
+                                  "slipctl snapshot fetch /backup --keep 7 -o raw"}},
+            .timeout = kSilenceMax,
+            .has_raw_output = true};
+  }
+
+  void AddArguments(Arguments& arguments) override {
+    arguments.AddPositional({.name = "DIR", .help = "Where to put it, on this machine"},
+                            &directory_);
+    arguments.AddOption({.name = "--keep",
+                         .type = "COUNT",
+                         .help = "Afterwards, remove fetched snapshots of this cluster\n"
+                                 "but for the newest COUNT. Renamed ones stay"},
+                        &keep_);
+    allow_behind_.AddTo(arguments);
+  }
+
+  absl::StatusOr<ExitCode> Run(Session& session) const override {
+    uint32_t keep_count = 0;
+    if (!keep_.empty() && (!absl::SimpleAtoi(keep_, &keep_count) || keep_count == 0)) {
+      return UsageError(absl::StrCat("--keep: ", Quote(keep_), " is no count of 1 or more"));
+    }
+    SLIP_ASSIGN_OR_RETURN(const std::string path, AbsolutePath(directory_));
+    // A snapshot holds all keys and values.
+    ::umask(S_IRWXG | S_IRWXO);
+    storage::PosixFileSystem disk;
+    const absl::StatusOr<std::unique_ptr<BackupDirectory>> directory =
+        BackupDirectory::Open(&disk, path);
+    if (!directory.ok()) return OfThisMachine(directory.status());
+    SLIP_ASSIGN_OR_RETURN(const FetchedSnapshot fetched,
+                          FetchSnapshot(&disk, **directory, allow_behind_.value(), session));
+    std::vector<std::string> pruned;
+    const auto note = [&pruned](const std::string& each) { pruned.push_back(each); };
+    const absl::Status status =
+        keep_count == 0 ? absl::OkStatus() : (*directory)->Prune(fetched.info, keep_count, note);
+    Show(fetched, pruned, session);
+    if (status.ok()) return ExitCode::kOk;
+    return absl::UnknownError(absl::StrCat(
+        "the snapshot is whole, but an earlier one was not pruned: ", status.message()));
+  }
+
+ private:
+  std::string directory_;
+  std::string keep_;
+  AllowBehindFlag allow_behind_;
+};
+
+}  // namespace
+
+std::unique_ptr<Action> MakeFetchAction() { return std::make_unique<FetchAction>(); }
+
+}  // namespace slipstream::cli
