@@ -2,10 +2,9 @@
 
 #include <algorithm>
 #include <atomic>
-#include <chrono>
 #include <cstddef>
-#include <future>
 #include <memory>
+#include <thread>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -31,8 +30,9 @@
 namespace slipstream::cli {
 namespace {
 
+constexpr absl::Duration kTick = absl::Milliseconds(10);
 // Well below the least silence that a node bears with, which is 1 s.
-constexpr auto kTick = std::chrono::milliseconds(100);
+constexpr uint64_t kTicksPerKeepAlive = 20;
 
 // Whether the node, or the way to it, may be well again in a moment.
 bool MayPass(const absl::Status& status) {
@@ -144,20 +144,24 @@ class FetchRun {
     }
     const Interrupt interrupt;
     const uint64_t moved_before = progress_.moved_bytes;
-    auto copied = std::async(std::launch::async, [&] {
+    absl::StatusOr<storage::CopiedSnapshot> copied;
+    std::atomic<bool> is_done = false;
+    std::thread copier([&] {
       node::MerkleEntryHasher hasher;
-      return storage::CopySnapshot(fs_, call.plan(), directory_.partial_path(), options, call,
-                                   hasher, progress_);
+      copied = storage::CopySnapshot(fs_, call.plan(), directory_.partial_path(), options, call,
+                                     hasher, progress_);
+      is_done = true;
     });
     {
       Progress fetching(session_.error, "fetching");
       Progress verifying(session_.error, "verifying");
-      while (copied.wait_for(kTick) != std::future_status::ready) {
+      for (uint64_t tick = 1; !is_done; ++tick) {
+        absl::SleepFor(kTick);
         if (interrupt.is_noted()) {
           is_stopped = true;
           call.Cancel();
         }
-        call.KeepAlive();
+        if (tick % kTicksPerKeepAlive == 0) call.KeepAlive();
         const uint64_t moved = progress_.moved_bytes - moved_before;
         const uint64_t missing = progress_.missing_bytes;
         if (missing == 0) {
@@ -167,9 +171,10 @@ class FetchRun {
         }
       }
     }
+    copier.join();
     if (interrupt.is_noted()) session_.error << "slipctl: interrupted; " << WhatStays() << "\n";
     interrupt.End();
-    return copied.get();
+    return copied;
   }
 
   // Storage knows these files only by their lengths.
