@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstring>
 #include <memory>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -49,6 +51,13 @@ absl::Status Judge(const absl::Status& status) {
   return Damaged(status.message());
 }
 
+// Adds the current entry of a key to the counts and the root.
+void Count(const Entry& entry, SnapshotContent& content, EntryHasher& hasher) {
+  if (IsCollectable(entry, content.floor)) return;
+  ++(entry.tombstone ? content.tombstone_count : content.key_count);
+  if (!entry.tombstone) hasher.Add(entry);
+}
+
 // The newest entries of the shards from `first_shard` on, as many as fit.
 class Slice {
  public:
@@ -89,10 +98,7 @@ class Slice {
   void AddTo(SnapshotContent& content, EntryHasher& hasher) const {
     for (int index = first_shard_; index < end_shard_; ++index) {
       at(index).Visit(RangeOfShard(static_cast<uint8_t>(index)), [&](const LocatedEntry& located) {
-        const Entry& entry = located.entry;
-        if (IsCollectable(entry, floor_)) return true;
-        ++(entry.tombstone ? content.tombstone_count : content.key_count);
-        if (!entry.tombstone) hasher.Add(entry);
+        Count(located.entry, content, hasher);
         return true;
       });
     }
@@ -210,6 +216,83 @@ absl::StatusOr<SnapshotContent> Read(FileSystem* fs, absl::string_view directory
   return content;
 }
 
+// What a row of the sorter begins with. The key and the value follow, as far as they are wanted.
+struct Change {
+  RecordHeader header;
+  Location location;
+  Location effect;
+  uint64_t is_committed = 0;
+};
+static_assert(std::has_unique_object_representations_v<Change>, "its bytes are copied");
+
+// The current record of one key, among those of its changes that were seen so far.
+class CurrentRecord {
+ public:
+  bool IsOf(absl::string_view key_id) const { return key_id == key_id_.view(); }
+  bool is_empty() const { return row_.empty(); }
+
+  // Takes the next change of the key in the log, and decides as Slice::Take does.
+  void Take(const RowSorter::Row& row) {
+    Change next;
+    std::memcpy(&next, row.payload.data(), sizeof(next));
+    if (!is_empty()) {
+      if (next.is_committed != 0 && next.effect < change_.location) return;
+      const bool is_newer = RecordView{.header = next.header}.version() > record().version();
+      if (!is_newer && !Overrides(next.header)) return;
+    }
+    std::memcpy(key_id_.bytes.data(), row.key.data(), key_id_.bytes.size());
+    change_ = next;
+    row_.assign(row.payload.data(), row.payload.size());
+  }
+
+  // Follows the last change of the key; leaves this object empty.
+  absl::Status Finish(SnapshotContent& content, EntryHasher& hasher, OnSnapshotRecord use) {
+    const Entry entry = EntryOf(change_.header, key_id_);
+    Count(entry, content, hasher);
+    const bool is_used = !record().key.empty() && !IsCollectable(entry, content.floor);
+    absl::Status status = is_used ? use(record()) : absl::OkStatus();
+    row_.clear();
+    return status;
+  }
+
+ private:
+  RecordView record() const {
+    const absl::string_view wanted = absl::string_view(row_).substr(sizeof(Change));
+    const absl::string_view key = wanted.substr(0, change_.header.key_bytes);
+    return {.header = change_.header, .key = key, .value = wanted.substr(key.size())};
+  }
+
+  base::KeyId key_id_;
+  Change change_;
+  std::string row_;
+};
+
+// Adds all changes of the log to `sorter`.
+absl::StatusOr<SnapshotContent> SortLog(FileSystem* fs, absl::string_view directory,
+                                        RowSorter& sorter, WhatIsWanted wanted) {
+  const absl::StatusOr<Frame> frame = ReadFrame(fs, directory);
+  if (!frame.ok()) return Judge(frame.status());
+  absl::Status added;  // Its error is none of the snapshot.
+  std::string payload;
+  const absl::StatusOr<LogRecovery> recovery =
+      ReadLog(fs, directory, *frame, [&](const RecoveredRecord& each) {
+        const RecordView& record = each.record;
+        SLIP_RETURN_IF_ERROR(CheckValue(directory, record, each.location));
+        const Change change{record.header, each.location, each.effect,
+                            each.fate == RecordFate::kCommitted};
+        payload.assign(reinterpret_cast<const char*>(&change), sizeof(change));
+        const Wanted part = wanted(record.key);
+        if (part != Wanted::kNothing) absl::StrAppend(&payload, record.key);
+        if (part == Wanted::kKeyAndValue) absl::StrAppend(&payload, record.value);
+        return added = sorter.Add({.key = base::KeyIdOf(record.key).view(), .payload = payload});
+      });
+  SLIP_RETURN_IF_ERROR(added);
+  if (!recovery.ok()) return Judge(recovery.status());
+  SnapshotContent content{.floor = frame->floor};
+  Describe(*recovery, content);
+  return content;
+}
+
 absl::Status CheckMember(FileSystem* fs, absl::string_view directory,
                          const SnapshotMember& member) {
   const std::string path = JoinPath(directory, member.name_view());
@@ -238,6 +321,24 @@ absl::StatusOr<SnapshotContent> ReadSnapshot(FileSystem* fs, absl::string_view d
                                              const SnapshotReadOptions& options,
                                              EntryHasher& hasher, OnSnapshotRecord use) {
   return Read(fs, directory, options, hasher, use);
+}
+
+absl::StatusOr<SnapshotContent> ReadSnapshotSorted(FileSystem* fs, absl::string_view directory,
+                                                   RowSorter& sorter, EntryHasher& hasher,
+                                                   WhatIsWanted wanted, OnSnapshotRecord use) {
+  ReadOnlyFileSystem read_only(fs);
+  SLIP_ASSIGN_OR_RETURN(SnapshotContent content, SortLog(&read_only, directory, sorter, wanted));
+  CurrentRecord current;
+  while (true) {
+    SLIP_ASSIGN_OR_RETURN(const absl::optional<RowSorter::Row> row, sorter.Next());
+    if (!current.is_empty() && !(row.has_value() && current.IsOf(row->key))) {
+      SLIP_RETURN_IF_ERROR(current.Finish(content, hasher, use));
+    }
+    if (!row.has_value()) break;
+    current.Take(*row);
+  }
+  content.root = hasher.Finish();
+  return content;
 }
 
 absl::StatusOr<SnapshotFile> CheckSnapshotFiles(FileSystem* fs, absl::string_view directory) {

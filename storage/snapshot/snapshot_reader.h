@@ -2,7 +2,8 @@
 // holds it against what the snapshot says of itself. Neither writes anything, nor needs an engine.
 //
 // Memory is bounded whatever the snapshot holds: where its entries do not fit, the log is read
-// again for each part of the shards that do.
+// again for each part of the shards that do. A caller that has room on a disk lends it to
+// ReadSnapshotSorted, which reads the log once.
 #ifndef SLIPSTREAM_STORAGE_SNAPSHOT_SNAPSHOT_READER_H_
 #define SLIPSTREAM_STORAGE_SNAPSHOT_SNAPSHOT_READER_H_
 
@@ -15,6 +16,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "absl/types/optional.h"
 #include "base/digest.h"
 #include "storage/entry.h"
 #include "storage/floor.h"
@@ -73,6 +75,33 @@ absl::StatusOr<SnapshotContent> ReadSnapshot(FileSystem* fs, absl::string_view d
 absl::StatusOr<SnapshotContent> ReadSnapshot(FileSystem* fs, absl::string_view directory,
                                              const SnapshotReadOptions& options,
                                              EntryHasher& hasher, OnSnapshotRecord use);
+
+// Puts more rows in order than fit in memory.
+class RowSorter {
+ public:
+  struct Row {
+    absl::string_view key;
+    absl::string_view payload;
+  };
+
+  virtual ~RowSorter() = default;
+  // Copies `row`. Not after Next.
+  virtual absl::Status Add(const Row& row) = 0;
+  // Returns the rows by the bytes of their keys, those of one key as they were added; then nothing.
+  // A row is valid until the next call.
+  virtual absl::StatusOr<absl::optional<Row>> Next() = 0;
+};
+
+// How much of the record of a key is needed.
+enum class Wanted { kNothing, kKey, kKeyAndValue };
+using WhatIsWanted = absl::FunctionRef<Wanted(absl::string_view key)>;
+
+// As ReadSnapshot, but hands to `use` only what is wanted, and in key_id order. Each change in the
+// log passes through `sorter`, an empty one, with 124 bytes and what is wanted of it. Errors of
+// `sorter` are returned as they are.
+absl::StatusOr<SnapshotContent> ReadSnapshotSorted(FileSystem* fs, absl::string_view directory,
+                                                   RowSorter& sorter, EntryHasher& hasher,
+                                                   WhatIsWanted wanted, OnSnapshotRecord use);
 
 // Returns what the file of the snapshot in `directory` says, if it, the directory's name, its files
 // and their content agree. DATA_LOSS (SNAPSHOT_DAMAGED) naming what differs; NOT_FOUND if it is no
