@@ -41,11 +41,11 @@ constexpr size_t kPipeBytesMax = 64 << 20;
 // How often the clock is asked.
 constexpr uint64_t kPairsBetweenShows = 1024;
 
-absl::StatusOr<std::optional<PairFormat>> ParseFormat(absl::string_view text) {
-  if (text == "auto") return std::optional<PairFormat>();
-  if (text == "tsv") return std::optional(PairFormat::kTsv);
-  if (text == "csv") return std::optional(PairFormat::kCsv);
-  if (text == "jsonl") return std::optional(PairFormat::kJsonLines);
+absl::StatusOr<std::optional<ImportFormat>> ParseFormat(absl::string_view text) {
+  if (text == "auto") return std::optional<ImportFormat>();
+  if (text == "tsv") return std::optional(ImportFormat::kTsv);
+  if (text == "csv") return std::optional(ImportFormat::kCsv);
+  if (text == "jsonl") return std::optional(ImportFormat::kJsonLines);
   return UsageError(
       absl::StrCat("--format: ", Quote(text), " is not a form; write auto, tsv, csv or jsonl"));
 }
@@ -77,7 +77,7 @@ absl::StatusOr<ReadOptions> ImportCommand::ParseOptions() const {
   SLIP_ASSIGN_OR_RETURN(options.dialect.format, ParseFormat(format_text_));
   SLIP_ASSIGN_OR_RETURN(options.dialect.separator, ParseSeparator(separator_text_));
   if (options.dialect.separator.has_value() &&
-      options.dialect.format.value_or(PairFormat::kCsv) != PairFormat::kCsv) {
+      options.dialect.format.value_or(ImportFormat::kCsv) != ImportFormat::kCsv) {
     return UsageError("--separator: only CSV has one to choose");
   }
   SLIP_ASSIGN_OR_RETURN(options.encoding, ParseEncoding(encoding_text_));
@@ -166,8 +166,8 @@ void ImportCommand::Report(const ImportRun& run, const Dialect& dialect, absl::D
                            Session& session) const {
   if (session.format == OutputFormat::kJson) {
     Json json;
-    json["put"] = delete_ ? 0 : run.done_count();
-    json["deleted"] = delete_ ? run.done_count() : 0;
+    json["put"] = run.put_count();
+    json["deleted"] = run.deleted_count();
     json["bytes"] = run.sent_bytes();
     json["elapsed_ms"] = absl::ToInt64Milliseconds(elapsed);
     if (run.expired_count() > 0) json["expired"] = run.expired_count();
@@ -176,9 +176,13 @@ void ImportCommand::Report(const ImportRun& run, const Dialect& dialect, absl::D
     session.out << Line(json);
     return;
   }
-  session.out << (delete_ ? "deleted " : "stored ") << FormatCount(run.done_count(), "key", "keys")
-              << " (" << FormatBytes(run.sent_bytes()) << ") in " << DescribeDuration(elapsed);
-  if (dialect.format != PairFormat::kTsv) session.out << ", read as " << DescribeDialect(dialect);
+  if (!delete_) session.out << "stored " << FormatCount(run.put_count(), "key", "keys");
+  if (delete_ || run.deleted_count() > 0) {
+    session.out << (delete_ ? "deleted " : " and deleted ")
+                << FormatCount(run.deleted_count(), "key", "keys");
+  }
+  session.out << " (" << FormatBytes(run.sent_bytes()) << ") in " << DescribeDuration(elapsed);
+  if (dialect.format != ImportFormat::kTsv) session.out << ", read as " << DescribeDialect(dialect);
   if (run.expired_count() > 0) {
     session.out << "; left out " << FormatCount(run.expired_count()) << " that had expired";
   }

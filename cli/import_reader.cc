@@ -52,7 +52,7 @@ absl::StatusOr<bool> ImportReader::Fetch(absl::Time now) {
 void ImportReader::AddOperation(absl::Time now, v1::PipelineRequest& group) const {
   v1::Operation& operation = *group.add_operations();
   operation.mutable_key()->assign(pending_.key.data(), pending_.key.size());
-  if (mode_ == ImportMode::kDelete) {
+  if (mode_ == ImportMode::kDelete || pending_.is_delete) {
     operation.set_kind(v1::OPERATION_KIND_DELETE);
     return;
   }

@@ -79,6 +79,14 @@ TEST(ImportReaderTest, MakesDeletes) {
   EXPECT_EQ(import.group.operations(1).key(), "c");
 }
 
+TEST(ImportReaderTest, MakesDeletesAmongPuts) {
+  TextImport import("{\"key\":\"a\",\"delete\":true}\n{\"key\":\"b\",\"value\":\"\"}\n");
+  ASSERT_THAT(import.Next(), IsOkAndHolds(true));
+  ASSERT_EQ(import.group.operations_size(), 2);
+  EXPECT_EQ(import.group.operations(0).kind(), v1::OPERATION_KIND_DELETE);
+  EXPECT_EQ(import.group.operations(1).kind(), v1::OPERATION_KIND_PUT);
+}
+
 TEST(ImportReaderTest, GivesWhatIsLeftOfTheTimeToLive) {
   TextImport import(
       "{\"key\":\"gone\",\"value\":\"\",\"expires_at_ms\":10000}\n"

@@ -56,10 +56,11 @@ bool ImportRun::SendNext(v1::PipelineRequest& group) {
   // What was read before the error is still brought to an end.
   read_ = more.status();
   if (!more.ok() || !*more) return false;
+  std::vector<Sent>& sent = in_flight_.emplace_back();
   for (const v1::Operation& operation : group.operations()) {
+    sent.push_back({lines[sent.size()], operation.kind() == v1::OPERATION_KIND_DELETE});
     sent_bytes_ += operation.key().size() + operation.value().size();
   }
-  in_flight_.push_back(std::move(lines));
   progress_.Show({.key_count = done_count_,
                   .bytes = input_.read_bytes(),
                   .bytes_total = input_.total_bytes()});
@@ -73,30 +74,31 @@ absl::Status ImportRun::TakeResults(const v1::PipelineResponse& response) {
                                             FormatCount(response.results_size()), " of ",
                                             FormatCount(sent_count, "line", "lines")));
   }
-  const std::vector<uint64_t> lines = std::move(in_flight_.front());
+  const std::vector<Sent> sent = std::move(in_flight_.front());
   in_flight_.pop_front();
   superseded_count_ += response.superseded_size();
-  for (size_t i = 0; i < lines.size(); ++i) {
-    SLIP_RETURN_IF_ERROR(TakeResult(response.results(static_cast<int>(i)), lines[i]));
+  for (size_t i = 0; i < sent.size(); ++i) {
+    SLIP_RETURN_IF_ERROR(TakeResult(response.results(static_cast<int>(i)), sent[i]));
   }
   return absl::OkStatus();
 }
 
-absl::Status ImportRun::TakeResult(const v1::PipelineResponse::Result& result, uint64_t line) {
+absl::Status ImportRun::TakeResult(const v1::PipelineResponse::Result& result, const Sent& sent) {
   if (result.code() == 0) {
     ++done_count_;
+    if (sent.is_delete) ++deleted_count_;
     return absl::OkStatus();
   }
   const bool is_unknown = result.reason() == gossip::kReasonOutcomeUnknown;
   absl::Status status(static_cast<absl::StatusCode>(result.code()),
-                      absl::StrCat("line ", FormatCount(line),
+                      absl::StrCat("line ", FormatCount(sent.line),
                                    is_unknown ? ": " : " was refused: ", Escape(result.message())));
   if (!result.reason().empty()) status = base::WithReason(status, result.reason());
   if (absl::IsInvalidArgument(status) && options_.on_fault == OnFault::kLeaveOut) {
     LeaveOut(status);
     return absl::OkStatus();
   }
-  unsure_line_ = line;
+  unsure_line_ = sent.line;
   if (is_unknown) {
     status = client_.WithHowToSettle(WithUnsettledVersion(status, VersionText(result.version())));
   }
@@ -118,13 +120,13 @@ absl::Status ImportRun::InFile(const absl::Status& status) const {
 
 absl::Status ImportRun::WithProgress(const absl::Status& status) const {
   uint64_t line = unsure_line_;
-  if (line == 0) line = in_flight_.empty() ? reader_.next_line() : in_flight_.front().front();
+  if (line == 0) line = in_flight_.empty() ? reader_.next_line() : in_flight_.front().front().line;
   std::string done = "no line is surely done";
   if (done_count_ > 0) {
     // The rest of a file of CSV may look like something else.
     const Dialect& dialect = pairs_.dialect();
     const std::string flag =
-        dialect.format == PairFormat::kCsv ? absl::StrCat(FlagOf(dialect), " ") : "";
+        dialect.format == ImportFormat::kCsv ? absl::StrCat(FlagOf(dialect), " ") : "";
     done = absl::StrCat("all lines before ", FormatCount(line), " are done (",
                         FormatCount(done_count_, "key", "keys"), "); add ", flag,
                         "--from-line=", line, " to go on from there");

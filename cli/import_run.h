@@ -42,16 +42,22 @@ class ImportRun {
   // on from there; CANCELLED if `interrupt` notes a signal.
   absl::Status Run(const Interrupt& interrupt);
 
-  uint64_t done_count() const { return done_count_; }
+  uint64_t put_count() const { return done_count_ - deleted_count_; }
+  uint64_t deleted_count() const { return deleted_count_; }
   uint64_t sent_bytes() const { return sent_bytes_; }
   uint64_t expired_count() const { return reader_.expired_count(); }
   uint64_t left_out_count() const { return left_out_count_; }
   uint64_t superseded_count() const { return superseded_count_; }
 
  private:
+  struct Sent {
+    uint64_t line = 0;
+    bool is_delete = false;
+  };
+
   bool SendNext(v1::PipelineRequest& group);
   absl::Status TakeResults(const v1::PipelineResponse& response);
-  absl::Status TakeResult(const v1::PipelineResponse::Result& result, uint64_t line);
+  absl::Status TakeResult(const v1::PipelineResponse::Result& result, const Sent& sent);
   void LeaveOut(const absl::Status& fault);
   // Puts the file's name before the message.
   absl::Status InFile(const absl::Status& status) const;
@@ -65,10 +71,11 @@ class ImportRun {
   Options options_;
   ImportReader reader_;
   absl::Status read_;  // How reading ended.
-  // The line of each operation that is not answered yet, a list for each group.
-  std::deque<std::vector<uint64_t>> in_flight_;
+  // The operations that are not answered yet, a list for each group.
+  std::deque<std::vector<Sent>> in_flight_;
   uint64_t unsure_line_ = 0;  // Of the operation that was refused; 0: none was.
   uint64_t done_count_ = 0;
+  uint64_t deleted_count_ = 0;  // Of those that are done.
   uint64_t sent_bytes_ = 0;
   uint64_t left_out_count_ = 0;
   uint64_t superseded_count_ = 0;

@@ -15,6 +15,7 @@
 #include "absl/strings/strip.h"
 #include "base/status_macros.h"
 #include "cli/terminal/text.h"
+#include "cli/transfer/formula.h"
 
 namespace slipstream::cli {
 namespace {
@@ -136,23 +137,37 @@ absl::StatusOr<PairParser::Outcome> CsvParser::TakeColumns(const TextLine& line,
           absl::StrCat("is a heading, but not the first line; --from-line=", line.number,
                        " leaves out what is above it"));
     }
-    return CheckNames();
+    return TakeOtherNames();
   }
   SLIP_RETURN_IF_ERROR(CheckColumnCount(line));
   pair = {.key = columns_[key_column_]};
   if (mode_ == ImportMode::kPut) pair.value = columns_[value_column_];
+  SLIP_RETURN_IF_ERROR(Decode(pair));
   return Outcome::kPair;
 }
 
-absl::StatusOr<PairParser::Outcome> CsvParser::CheckNames() const {
-  for (const absl::string_view name : columns_) {
-    for (const absl::string_view meaning : {"key_encoding", "encoding", "expires_at_ms"}) {
-      if (!absl::EqualsIgnoreCase(absl::StripAsciiWhitespace(name), meaning)) continue;
-      return absl::InvalidArgumentError(
-          absl::StrCat("names a column ", Quote(name), ", which only JSON Lines can have"));
-    }
+absl::StatusOr<PairParser::Outcome> CsvParser::TakeOtherNames() {
+  for (size_t i = 0; i < columns_.size(); ++i) {
+    const std::string name = absl::AsciiStrToLower(absl::StripAsciiWhitespace(columns_[i]));
+    if (name == "encoding") encoding_column_ = i;
+    if (name != "key_encoding" && name != "expires_at_ms") continue;
+    return absl::InvalidArgumentError(
+        absl::StrCat("names a column ", Quote(columns_[i]), ", which only JSON Lines can have"));
   }
   return Outcome::kNothing;
+}
+
+absl::Status CsvParser::Decode(Pair& pair) const {
+  if (encoding_column_.value_or(columns_.size()) >= columns_.size()) return absl::OkStatus();
+  const absl::string_view encoding = columns_[*encoding_column_];
+  if (encoding.empty()) return absl::OkStatus();
+  if (encoding != kApostropheEncoding) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("has the encoding ", Quote(encoding), ", which only JSON Lines can have"));
+  }
+  absl::ConsumePrefix(&pair.key, kApostrophe);
+  absl::ConsumePrefix(&pair.value, kApostrophe);
+  return absl::OkStatus();
 }
 
 absl::Status CsvParser::CheckColumnCount(const TextLine& line) const {

@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -40,8 +41,10 @@ class CsvParser : public PairParser {
   absl::StatusOr<absl::string_view> TakeQuoted(absl::string_view& row);
   // Takes the row for the heading, if it is one, and returns whether it is.
   bool TakeHeading();
-  // Refuses a heading whose other columns would change what key and value mean.
-  absl::StatusOr<Outcome> CheckNames() const;
+  // Looks for other columns of the heading that would change what key and value mean.
+  absl::StatusOr<Outcome> TakeOtherNames();
+  // Undoes what the column "encoding" says was done to `pair`.
+  absl::Status Decode(Pair& pair) const;
   absl::StatusOr<Outcome> TakeColumns(const TextLine& line, Pair& pair);
   absl::Status CheckColumnCount(const TextLine& line) const;
 
@@ -56,6 +59,7 @@ class CsvParser : public PairParser {
   bool skips_spaces_ = false;  // Before each column.
   size_t key_column_ = 0;
   size_t value_column_ = 1;
+  std::optional<size_t> encoding_column_;
   size_t column_count_ = 2;  // Further ones must be empty.
 };
 

@@ -55,7 +55,15 @@ TEST(CsvParserTest, FindsTheColumnsThatTheHeadingNames) {
   EXPECT_THAT(Parse("key,value,id\na,1,7,x\n"), Refuses("has 4 columns, not 3"));
   EXPECT_THAT(Parse("id,key,value\n7,a\n"), Refuses("has no \",\" between key and value"));
   EXPECT_THAT(Parse("key,value,encoding\na,MQ==,base64\n"),
-              Refuses("names a column \"encoding\", which only JSON Lines can have"));
+              Refuses("has the encoding \"base64\", which only JSON Lines can have"));
+  EXPECT_THAT(Parse("key,value,expires_at_ms\na,1,5\n"),
+              Refuses("names a column \"expires_at_ms\", which only JSON Lines can have"));
+}
+
+TEST(CsvParserTest, DropsAnApostropheOnlyWhereTheRowSaysSo) {
+  EXPECT_THAT(Parse("key,value,encoding\n''a,'=1,apostrophe\n'b,'=2,\nc,'=3\n"),
+              IsOkAndHolds(ElementsAre(Pair("'a", "=1"), Pair("'b", "'=2"), Pair("c", "'=3"))));
+  EXPECT_THAT(Parse("key,value\na,'=1\n"), IsOkAndHolds(ElementsAre(Pair("a", "'=1"))));
 }
 
 TEST(CsvParserTest, SkipsSpacesBehindSeparatorsIfTheHeadingHasThem) {

@@ -58,7 +58,7 @@ struct Reading {
 
 Reading Read(const std::vector<TextLine>& sample, const Dialect& dialect) {
   std::unique_ptr<PairParser> parser;
-  if (dialect.format == PairFormat::kTsv) {
+  if (dialect.format == ImportFormat::kTsv) {
     parser = std::make_unique<TsvParser>(TsvOptions{.refuses_doubt = false, .keeps_cr = true});
   } else {
     parser = std::make_unique<CsvParser>(dialect.separator, ImportMode::kPut);
@@ -97,16 +97,17 @@ absl::Status TwoReadings(const Reading& one, const Reading& other) {
                    "; say which, with ", FlagOf(one.dialect), " or ", FlagOf(other.dialect)));
 }
 
-absl::StatusOr<Dialect> ChooseSeparator(const std::vector<TextLine>& sample, PairFormat with_tabs) {
+absl::StatusOr<Dialect> ChooseSeparator(const std::vector<TextLine>& sample,
+                                        ImportFormat with_tabs) {
   std::vector<Reading> readings;
   for (const char separator : kSeparators) {
-    const PairFormat format = separator == '\t' ? with_tabs : PairFormat::kCsv;
+    const ImportFormat format = separator == '\t' ? with_tabs : ImportFormat::kCsv;
     Reading reading = Read(sample, {.format = format, .separator = separator});
     if (!reading.lines.empty()) readings.push_back(std::move(reading));
   }
   // Its parser will say what is missing.
   if (readings.empty()) {
-    return with_tabs == PairFormat::kTsv ? Dialect() : Dialect{PairFormat::kCsv, ','};
+    return with_tabs == ImportFormat::kTsv ? Dialect() : Dialect{ImportFormat::kCsv, ','};
   }
   std::stable_sort(readings.begin(), readings.end(), [](const Reading& one, const Reading& other) {
     return Rank(one) > Rank(other);
@@ -156,20 +157,20 @@ bool IsJson(absl::string_view line) {
 }  // namespace
 
 absl::StatusOr<Dialect> DetectDialect(const TextHead& head, const DialectHints& hints) {
-  if (hints.separator.has_value()) return Dialect{PairFormat::kCsv, *hints.separator};
-  const bool is_csv = hints.format == PairFormat::kCsv;
+  if (hints.separator.has_value()) return Dialect{ImportFormat::kCsv, *hints.separator};
+  const bool is_csv = hints.format == ImportFormat::kCsv;
   if (hints.format.has_value() && !is_csv) return Dialect{.format = *hints.format};
   const std::vector<TextLine> sample = SampleOf(head);
   if (sample.empty()) return Dialect();
   const TextLine& first = sample.front();
-  if (!is_csv && IsJson(first.text)) return Dialect{.format = PairFormat::kJsonLines};
+  if (!is_csv && IsJson(first.text)) return Dialect{.format = ImportFormat::kJsonLines};
   // Any line is a key.
   if (!is_csv && hints.mode == ImportMode::kDelete) return Dialect();
   const char separator = NamedSeparator(first);
   if (separator == '\0') {
-    return ChooseSeparator(sample, is_csv ? PairFormat::kCsv : PairFormat::kTsv);
+    return ChooseSeparator(sample, is_csv ? ImportFormat::kCsv : ImportFormat::kTsv);
   }
-  if (separator != '\t' || is_csv) return Dialect{PairFormat::kCsv, separator};
+  if (separator != '\t' || is_csv) return Dialect{ImportFormat::kCsv, separator};
   // Alone it can be no heading.
   if (sample.size() == 1) return Dialect();
   return absl::InvalidArgumentError(absl::StrCat(
@@ -179,23 +180,23 @@ absl::StatusOr<Dialect> DetectDialect(const TextHead& head, const DialectHints& 
 
 std::optional<Dialect> NamedDialect(const TextHead& head, const DialectHints& hints) {
   const std::vector<TextLine> sample = SampleOf(head);
-  if (sample.empty() || hints.format.value_or(PairFormat::kCsv) != PairFormat::kCsv) {
+  if (sample.empty() || hints.format.value_or(ImportFormat::kCsv) != ImportFormat::kCsv) {
     return std::nullopt;
   }
   const char separator = NamedSeparator(sample.front());
   if (separator == '\0' || hints.separator.value_or(separator) != separator) return std::nullopt;
-  return Dialect{PairFormat::kCsv, separator};
+  return Dialect{ImportFormat::kCsv, separator};
 }
 
 std::string DescribeDialect(const Dialect& dialect) {
   switch (dialect.format) {
-    case PairFormat::kTsv:
+    case ImportFormat::kTsv:
       return "tab-separated lines";
-    case PairFormat::kCsv:
+    case ImportFormat::kCsv:
       return dialect.separator == '\t'
                  ? "CSV with TABs"
                  : absl::StrCat("CSV with \"", std::string(1, dialect.separator), "\"");
-    case PairFormat::kJsonLines:
+    case ImportFormat::kJsonLines:
       return "JSON Lines";
   }
   return "";
@@ -203,13 +204,13 @@ std::string DescribeDialect(const Dialect& dialect) {
 
 std::string FlagOf(const Dialect& dialect) {
   switch (dialect.format) {
-    case PairFormat::kTsv:
+    case ImportFormat::kTsv:
       return "--format=tsv";
-    case PairFormat::kCsv:
+    case ImportFormat::kCsv:
       return dialect.separator == '\t'
                  ? "--separator=tab"
                  : absl::StrCat("--separator='", std::string(1, dialect.separator), "'");
-    case PairFormat::kJsonLines:
+    case ImportFormat::kJsonLines:
       return "--format=jsonl";
   }
   return "";

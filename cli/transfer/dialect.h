@@ -12,14 +12,14 @@
 namespace slipstream::cli {
 
 struct Dialect {
-  PairFormat format = PairFormat::kTsv;
+  ImportFormat format = ImportFormat::kTsv;
   char separator = '\t';  // Between the columns of CSV: ',', ';' or a TAB.
 };
 
 // What the user says about a file.
 struct DialectHints {
   ImportMode mode = ImportMode::kPut;
-  std::optional<PairFormat> format;
+  std::optional<ImportFormat> format;
   std::optional<char> separator;  // Only CSV has one to choose.
 };
 

@@ -70,11 +70,11 @@ TEST(DialectTest, NamesWhatCouldBeMeantInTwoWays) {
 }
 
 TEST(DialectTest, LooksOnlyForWhatWasNotSaid) {
-  EXPECT_EQ(Detect("a,b\tc\n", {.format = PairFormat::kTsv}), "--format=tsv");
+  EXPECT_EQ(Detect("a,b\tc\n", {.format = ImportFormat::kTsv}), "--format=tsv");
   EXPECT_EQ(Detect("a,b\tc\n", {.separator = ','}), "--separator=','");
-  EXPECT_EQ(Detect("key\tvalue\na\t1\n", {.format = PairFormat::kCsv}), "--separator=tab");
-  EXPECT_EQ(Detect("a;1\n", {.format = PairFormat::kCsv}), "--separator=';'");
-  EXPECT_EQ(Detect("a\n", {.format = PairFormat::kCsv}), "--separator=','");
+  EXPECT_EQ(Detect("key\tvalue\na\t1\n", {.format = ImportFormat::kCsv}), "--separator=tab");
+  EXPECT_EQ(Detect("a;1\n", {.format = ImportFormat::kCsv}), "--separator=';'");
+  EXPECT_EQ(Detect("a\n", {.format = ImportFormat::kCsv}), "--separator=','");
 }
 
 TEST(DialectTest, TakesAnyLineForAKeyToDelete) {
@@ -86,8 +86,8 @@ TEST(DialectTest, TakesAnyLineForAKeyToDelete) {
 TEST(DialectTest, GoesByTheBeginningOfALineThatIsCut) {
   const std::string longest(64 << 10, 'x');
   for (const auto& [begin, format] :
-       {std::pair("a\t", PairFormat::kTsv), std::pair("a,\"", PairFormat::kCsv),
-        std::pair("{\"key\":\"", PairFormat::kJsonLines)}) {
+       {std::pair("a\t", ImportFormat::kTsv), std::pair("a,\"", ImportFormat::kCsv),
+        std::pair("{\"key\":\"", ImportFormat::kJsonLines)}) {
     const std::string text = absl::StrCat(begin, longest);
     const auto dialect = DetectDialect({.text = text, .is_all = false}, {});
     ASSERT_OK(dialect);

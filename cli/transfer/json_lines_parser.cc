@@ -40,7 +40,7 @@ absl::StatusOr<absl::string_view> BytesOf(const Json& object, const std::string&
 // Returns 0 if `object` does not expire.
 absl::StatusOr<uint64_t> ExpiryOf(const Json& object) {
   const auto member = object.find("expires_at_ms");
-  if (member == object.end()) return uint64_t{0};
+  if (member == object.end() || member->is_null()) return uint64_t{0};
   if (!member->is_number_unsigned()) {
     return WrongMember("expires_at_ms", "is no count of milliseconds");
   }
@@ -52,7 +52,7 @@ absl::Status CheckNames(const Json& object) {
   for (const auto& member : object.items()) {
     const std::string& name = member.key();
     if (name == "key" || name == "key_encoding" || name == "value" || name == "encoding" ||
-        name == "expires_at_ms" || name == "version" || name == "found") {
+        name == "expires_at_ms" || name == "version" || name == "found" || name == "delete") {
       continue;
     }
     return WrongMember(name, "import does not know");
@@ -78,7 +78,14 @@ absl::StatusOr<PairParser::Outcome> JsonLinesParser::Take(const TextLine& line, 
   SLIP_RETURN_IF_ERROR(CheckNames(object_));
   pair = Pair();
   SLIP_ASSIGN_OR_RETURN(pair.key, BytesOf(object_, "key", "key_encoding", key_));
-  if (mode_ == ImportMode::kDelete) return Outcome::kPair;
+  if (const auto member = object_.find("delete"); member != object_.end()) {
+    if (!member->is_boolean()) return WrongMember("delete", "is neither true nor false");
+    pair.is_delete = member->get<bool>();
+    if (pair.is_delete && object_.contains("value")) {
+      return WrongMember("value", "a key to delete cannot have");
+    }
+  }
+  if (pair.is_delete || mode_ == ImportMode::kDelete) return Outcome::kPair;
   SLIP_ASSIGN_OR_RETURN(pair.value, BytesOf(object_, "value", "encoding", value_));
   SLIP_ASSIGN_OR_RETURN(pair.expires_at_ms, ExpiryOf(object_));
   return Outcome::kPair;

@@ -39,6 +39,8 @@ TEST(JsonLinesParserTest, ReadsWhenAKeyExpires) {
   EXPECT_EQ(pair.expires_at_ms, 5u);
   ASSERT_OK(parser.Take({.text = "{\"key\":\"a\",\"value\":\"1\"}"}, pair));
   EXPECT_EQ(pair.expires_at_ms, 0u);
+  ASSERT_OK(parser.Take({.text = R"({"key":"a","value":"1","expires_at_ms":null})"}, pair));
+  EXPECT_EQ(pair.expires_at_ms, 0u);
 }
 
 TEST(JsonLinesParserTest, NeedsOnlyKeysToDelete) {
@@ -51,6 +53,9 @@ TEST(JsonLinesParserTest, SaysWhatIsWrong) {
       {"{", "is not a whole JSON object"},
       {"[{\"key\":\"a\",\"value\":\"1\"}]", "is not a whole JSON object"},
       {"{\"key\":\"a\",\"value\":\"\xff\"}", "is not UTF-8"},
+      {R"({"key":"a","delete":1})", "is neither true nor false"},
+      {R"({"key":"a","delete":false})", "has no member \"value\""},
+      {R"({"key":"a","value":"1","delete":true})", "a key to delete cannot have"},
       {"{\"value\":\"1\"}", "has no member \"key\""},
       {"{\"found\":false,\"key\":\"a\"}", "has no member \"value\""},
       {"{\"key\":\"a\",\"value\":1}", "has a member \"value\" that is not a string"},

@@ -13,12 +13,22 @@ struct Pair {
   absl::string_view key;
   absl::string_view value;
   uint64_t expires_at_ms = 0;  // Unix milliseconds; 0: never.
+  bool is_delete = false;      // The key is to be deleted, and has no value.
 };
 
+// What export writes.
 enum class PairFormat {
-  kTsv,        // KEY<TAB>VALUE
-  kCsv,        // As RFC 4180 and spreadsheets have it, also with other separators than commas.
-  kJsonLines,  // An object a line, as `slipctl scan -o json` prints it.
+  kTsv,          // KEY<TAB>VALUE
+  kCsv,          // As RFC 4180 and spreadsheets have it, also with other separators than commas.
+  kJsonLines,    // An object a line, as `slipctl scan -o json` prints it.
+  kSpreadsheet,  // CSV in which no cell is a formula: formula.h.
+};
+
+// What import reads: docs/import.md.
+enum class ImportFormat {
+  kTsv,
+  kCsv,
+  kJsonLines,
 };
 
 enum class ImportMode {

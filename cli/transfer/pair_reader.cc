@@ -25,14 +25,14 @@ namespace {
 std::unique_ptr<PairParser> MakeParser(const Dialect& dialect, const ReadOptions& options) {
   const ImportMode mode = options.dialect.mode;
   switch (dialect.format) {
-    case PairFormat::kTsv:
+    case ImportFormat::kTsv:
       return std::make_unique<TsvParser>(
           TsvOptions{.mode = mode,
                      .refuses_doubt = !options.dialect.format.has_value(),
                      .keeps_cr = options.encoding == TextEncoding::kBytes});
-    case PairFormat::kCsv:
+    case ImportFormat::kCsv:
       return std::make_unique<CsvParser>(dialect.separator, mode);
-    case PairFormat::kJsonLines:
+    case ImportFormat::kJsonLines:
       return std::make_unique<JsonLinesParser>(mode);
   }
   return nullptr;
@@ -106,7 +106,7 @@ PairReader::PairReader(std::unique_ptr<TextLines> lines, std::unique_ptr<PairPar
       parser_(std::move(parser)),
       dialect_(dialect),
       // JSON is UTF-8, or no JSON; and a key to delete that is none is not there.
-      checks_text_(!options.encoding.has_value() && dialect.format != PairFormat::kJsonLines &&
+      checks_text_(!options.encoding.has_value() && dialect.format != ImportFormat::kJsonLines &&
                    options.dialect.mode == ImportMode::kPut) {
   if (options.finds_repeats && options.dialect.mode == ImportMode::kPut) duplicates_.emplace();
 }

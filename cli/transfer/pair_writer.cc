@@ -7,8 +7,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
 #include "cli/terminal/json.h"
 #include "cli/terminal/text.h"
+#include "cli/transfer/formula.h"
 #include "cli/transfer/item_json.h"
 
 namespace slipstream::cli {
@@ -41,10 +43,19 @@ std::string Quoted(absl::string_view text) {
   return absl::StrCat("\"", absl::StrReplaceAll(text, {{"\"", "\"\""}}), "\"");
 }
 
+std::string QuotedAsText(absl::string_view cell) {
+  const bool is_marked = IsFormula(cell) || absl::StartsWith(cell, kApostrophe);
+  return Quoted(absl::StrCat(is_marked ? kApostrophe : "", cell));
+}
+
 }  // namespace
 
 void AppendHeading(PairFormat format, std::string& text) {
   if (format == PairFormat::kCsv) absl::StrAppend(&text, "key,value\n");
+  // Without the mark, Excel takes the text for that of an old code page.
+  if (format == PairFormat::kSpreadsheet) {
+    absl::StrAppend(&text, kByteOrderMark, "key,value,encoding\n");
+  }
 }
 
 absl::Status AppendPair(const v1::ScanResponse::Item& item, PairFormat format, std::string& text) {
@@ -62,10 +73,40 @@ absl::Status AppendPair(const v1::ScanResponse::Item& item, PairFormat format, s
   }
   if (format == PairFormat::kTsv) {
     absl::StrAppend(&text, item.key(), "\t", item.value(), "\n");
-  } else {
+  } else if (format == PairFormat::kCsv) {
     absl::StrAppend(&text, Quoted(item.key()), ",", Quoted(item.value()), "\n");
+  } else if (IsFormula(item.key()) || IsFormula(item.value())) {
+    absl::StrAppend(&text, QuotedAsText(item.key()), ",", QuotedAsText(item.value()), ",",
+                    kApostropheEncoding, "\n");
+  } else {
+    absl::StrAppend(&text, Quoted(item.key()), ",", Quoted(item.value()), ",\n");
   }
   return absl::OkStatus();
+}
+
+void AppendDelete(absl::string_view key, std::string& text) {
+  Json json;
+  AddKey(key, json);
+  json["delete"] = true;
+  absl::StrAppend(&text, Line(json));
+}
+
+void FormulaWarning::Add(const v1::ScanResponse::Item& item) {
+  if (format_ != PairFormat::kCsv && format_ != PairFormat::kTsv) return;
+  const auto is_run = [this](absl::string_view cell) {
+    // Tab-separated lines have a cell's own quotes where a spreadsheet takes them away.
+    return IsFormula(format_ == PairFormat::kTsv ? absl::StripPrefix(cell, "\"") : cell);
+  };
+  if (!is_run(item.key()) && !is_run(item.value())) return;
+  if (count_++ == 0) first_key_ = item.key();
+}
+
+std::string FormulaWarning::Text() const {
+  if (count_ == 0) return "";
+  return absl::StrCat("slipctl: a spreadsheet would run a formula in ",
+                      FormatCount(count_, "row", "rows"), ", first in that of the key ",
+                      Quote(first_key_),
+                      "; --format=csv --spreadsheet writes such cells as text\n");
 }
 
 }  // namespace slipstream::cli

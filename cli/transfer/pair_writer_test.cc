@@ -38,7 +38,7 @@ std::string AwkwardText(base::Random& rng, absl::string_view alphabet) {
 }
 
 // Writes many keys in `format`, and expects to read the same.
-void CheckRoundTrip(PairFormat format, absl::string_view alphabet) {
+void CheckRoundTrip(PairFormat format, ImportFormat read_as, absl::string_view alphabet) {
   base::Random rng(1);
   for (int file = 0; file < 300; ++file) {
     std::string text;
@@ -49,7 +49,7 @@ void CheckRoundTrip(PairFormat format, absl::string_view alphabet) {
                          AwkwardText(rng, alphabet));
       ASSERT_OK(AppendPair(Item(pairs.back().first, pairs.back().second), format, text));
     }
-    ASSERT_THAT(testing::ReadText(text, {.dialect = {.format = format}}), IsOkAndHolds(pairs))
+    ASSERT_THAT(testing::ReadText(text, {.dialect = {.format = read_as}}), IsOkAndHolds(pairs))
         << text;
     // What is not said is found out, or asked for, but never mistaken.
     const auto guessed = testing::ReadText(text);
@@ -60,9 +60,47 @@ void CheckRoundTrip(PairFormat format, absl::string_view alphabet) {
 }
 
 TEST(PairWriterTest, WritesWhatIsReadBackExactly) {
-  CheckRoundTrip(PairFormat::kJsonLines, absl::string_view("a\t\n\r\"\\,;{}\0\xff\xc3\xa4 ", 16));
-  CheckRoundTrip(PairFormat::kCsv, "a\t\n\r\"\\,;{} ");
-  CheckRoundTrip(PairFormat::kTsv, "a\"\\,;{} ");
+  CheckRoundTrip(PairFormat::kJsonLines, ImportFormat::kJsonLines,
+                 absl::string_view("a\t\n\r\"\\,;{}\0\xff\xc3\xa4 ", 16));
+  CheckRoundTrip(PairFormat::kSpreadsheet, ImportFormat::kCsv, "''=-1\t\n\", ");
+  CheckRoundTrip(PairFormat::kCsv, ImportFormat::kCsv, "a\t\n\r\"\\,;{} ");
+  CheckRoundTrip(PairFormat::kTsv, ImportFormat::kTsv, "a\"\\,;{} ");
+}
+
+TEST(PairWriterTest, WritesFormulasAsTextForASpreadsheet) {
+  std::string text;
+  for (const auto& item : {Item("'a", "=1+1"), Item("@b", "-5"), Item("'c", "-5")}) {
+    ASSERT_OK(AppendPair(item, PairFormat::kSpreadsheet, text));
+  }
+  EXPECT_EQ(text, R"("''a","'=1+1",apostrophe
+"'@b","-5",apostrophe
+"'c","-5",
+)");
+}
+
+TEST(PairWriterTest, WarnsOfFormulasWhereASpreadsheetWouldRunThem) {
+  const auto warning_of = [](PairFormat format) {
+    FormulaWarning warning(format);
+    for (const auto& item :
+         {Item("a", "-5"), Item("b", "=1"), Item("=c", ""), Item("d", "\"=1\"")}) {
+      warning.Add(item);
+    }
+    return warning.Text();
+  };
+  EXPECT_THAT(warning_of(PairFormat::kCsv), HasSubstr("2 rows, first in that of the key \"b\""));
+  EXPECT_THAT(warning_of(PairFormat::kTsv), HasSubstr("3 rows"));
+  EXPECT_EQ(warning_of(PairFormat::kSpreadsheet), "");
+  EXPECT_EQ(warning_of(PairFormat::kJsonLines), "");
+}
+
+TEST(PairWriterTest, WritesADeleteOfAnyKey) {
+  std::string text;
+  AppendDelete("\xff", text);
+  JsonLinesParser parser(ImportMode::kPut);
+  Pair pair;
+  ASSERT_OK(parser.Take({.text = text}, pair));
+  EXPECT_EQ(pair.key, "\xff");
+  EXPECT_TRUE(pair.is_delete);
 }
 
 TEST(PairWriterTest, CarriesExpiryInJson) {

@@ -52,8 +52,8 @@ class SlowBuffer : public std::streambuf {
 };
 
 ReadOptions OptionsOf(uint8_t byte) {
-  static constexpr std::array<std::optional<PairFormat>, 4> kFormats = {
-      std::nullopt, PairFormat::kTsv, PairFormat::kCsv, PairFormat::kJsonLines};
+  static constexpr std::array<std::optional<ImportFormat>, 4> kFormats = {
+      std::nullopt, ImportFormat::kTsv, ImportFormat::kCsv, ImportFormat::kJsonLines};
   static constexpr std::array<std::optional<TextEncoding>, 8> kEncodings = {
       std::nullopt,
       TextEncoding::kBytes,
