@@ -2,11 +2,11 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <memory>
 #include <optional>
 #include <utility>
 #include <vector>
 
-#include "absl/container/btree_set.h"
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
@@ -15,13 +15,8 @@
 #include "base/status_macros.h"
 #include "cli/diff/key_merge.h"
 #include "cli/diff/recheck.h"
-#include "cli/terminal/error_message.h"
+#include "cli/offline/snapshot_keys.h"
 #include "cli/transfer/item_json.h"
-#include "node/backup/merkle_entry_hasher.h"
-#include "storage/entry.h"
-#include "storage/format/record.h"
-#include "storage/io/posix_file_system.h"
-#include "storage/snapshot/snapshot_reader.h"
 
 namespace slipstream::cli {
 namespace {
@@ -31,6 +26,12 @@ constexpr uint32_t kPageKeysMax = 4096;
 constexpr size_t kReadKeysMax = 500;
 // Before each look. It is all that writes get where marks cannot tell that they have arrived.
 constexpr absl::Duration kLookPause = absl::Milliseconds(200);
+
+ListedKey ListedKeyOf(const v1::ScanResponse::Item& item) {
+  return {.key_id = base::KeyIdOf(item.key()),
+          .key = item.key(),
+          .state = {VersionOf(item.version()), item.expires_at_ms(), item.value_digest()}};
+}
 
 // The keys of one node. Each page is a call of its own, so that none is open while the other copy
 // is read. Not thread-safe.
@@ -50,11 +51,7 @@ class NodeKeys {
       SLIP_ASSIGN_OR_RETURN(page_, client_.ScanPage(request));
       index_ = 0;
     }
-    const v1::ScanResponse::Item& item = page_.items(index_++);
-    return ListedKey{
-        .key_id = base::KeyIdOf(item.key()),
-        .key = item.key(),
-        .state = {VersionOf(item.version()), item.expires_at_ms(), item.value_digest()}};
+    return ListedKeyOf(page_.items(index_++));
   }
 
   // Waits until this node has all that `other` had at its last page. One that fails at that, as
@@ -99,67 +96,6 @@ class NodeKeys {
   bool catches_up_ = true;
 };
 
-// A snapshot is read in parts. Each gives its entries, in order and without keys, and then its
-// records, in any order: these name what the node lacks. Not thread-safe.
-class SnapshotComparison final : public storage::EntryHasher {
- public:
-  // `client` must outlive this object.
-  SnapshotComparison(Client* client, TakeDifference take)
-      : node_(client),
-        take_(std::move(take)),
-        merge_([this] { return node_.Next(); },
-               [this](Difference found) { return Take(std::move(found)); }) {}
-
-  absl::StatusOr<Compared> Run(const std::string& directory) {
-    storage::PosixFileSystem disk;
-    const auto file = storage::CheckSnapshotFiles(&disk, directory);
-    SLIP_RETURN_IF_ERROR(OfThisMachine(file.status()));
-    const auto content =
-        storage::ReadSnapshot(&disk, directory, {}, *this,
-                              [this](const storage::RecordView& record) { return Name(record); });
-    SLIP_RETURN_IF_ERROR(merged_);
-    SLIP_RETURN_IF_ERROR(OfThisMachine(content.status()));
-    SLIP_RETURN_IF_ERROR(storage::CheckSnapshotContent(directory, *file, *content));
-    SLIP_RETURN_IF_ERROR(merge_.Finish());
-    return Compared{.key_count = merge_.key_count()};
-  }
-
-  void Add(const storage::Entry& entry) override {
-    hasher_.Add(entry);
-    if (!merged_.ok()) return;
-    merged_ = merge_.Add({.key_id = entry.key_id, .state = StateOf(entry)});
-  }
-
-  base::Digest Finish() override { return hasher_.Finish(); }
-
- private:
-  static KeyState StateOf(const storage::Entry& entry) {
-    return {entry.version, entry.expires_at_ms, std::string(entry.value_digest.view())};
-  }
-
-  absl::Status Take(Difference difference) {
-    if (!difference.key.empty()) return take_(std::move(difference));
-    unnamed_.insert(difference.key_id);
-    return absl::OkStatus();
-  }
-
-  absl::Status Name(const storage::RecordView& record) {
-    if (!merged_.ok() || unnamed_.empty()) return merged_;
-    const base::KeyId key_id = base::KeyIdOf(record.key);
-    if (unnamed_.erase(key_id) == 0) return absl::OkStatus();
-    return take_({.key_id = key_id,
-                  .key = std::string(record.key),
-                  .a = StateOf(storage::EntryOf(record.header, key_id))});
-  }
-
-  NodeKeys node_;
-  TakeDifference take_;
-  KeyMerge merge_;
-  absl::Status merged_;  // Add cannot return it.
-  node::MerkleEntryHasher hasher_;
-  absl::btree_set<base::KeyId> unnamed_;  // At most the entries of one part.
-};
-
 }  // namespace
 
 absl::StatusOr<Compared> CompareNodes(Client& a, Client& b, absl::Duration patience,
@@ -192,7 +128,19 @@ absl::StatusOr<Compared> CompareNodes(Client& a, Client& b, absl::Duration patie
 
 absl::StatusOr<Compared> CompareSnapshot(const std::string& directory, Client& b,
                                          const TakeDifference& take) {
-  return SnapshotComparison(&b, take).Run(directory);
+  v1::ListRequest request;
+  request.set_detail(v1::LIST_DETAIL_VERSIONS);
+  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<SnapshotKeys> of_a,
+                        SnapshotKeys::Open(directory, request, KeyOrder::kHash, absl::Now()));
+  NodeKeys of_b(&b);
+  KeyMerge merge([&] { return of_b.Next(); }, take);
+  while (true) {
+    SLIP_ASSIGN_OR_RETURN(const std::optional<SnapshotKeys::Item> item, of_a->Next());
+    if (!item.has_value()) break;
+    SLIP_RETURN_IF_ERROR(merge.Add(ListedKeyOf(*item)));
+  }
+  SLIP_RETURN_IF_ERROR(merge.Finish());
+  return Compared{.key_count = merge.key_count()};
 }
 
 }  // namespace slipstream::cli

@@ -23,8 +23,7 @@ struct Compared {
 absl::StatusOr<Compared> CompareNodes(Client& a, Client& b, absl::Duration patience,
                                       const TakeDifference& take);
 
-// The snapshot in `directory` is A. It is verified on the way, with the errors of
-// storage::VerifySnapshot: some damage shows only after the last difference.
+// The snapshot in `directory` is A. It is verified first, with the errors of SnapshotKeys::Open.
 absl::StatusOr<Compared> CompareSnapshot(const std::string& directory, Client& b,
                                          const TakeDifference& take);
 

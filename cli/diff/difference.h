@@ -25,7 +25,7 @@ struct KeyState {
 
 struct Difference {
   base::KeyId key_id;
-  std::string key;  // Empty while it is not known: the entries of a snapshot have none.
+  std::string key;
   std::optional<KeyState> a;
   std::optional<KeyState> b;
 };

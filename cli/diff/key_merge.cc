@@ -9,7 +9,6 @@ absl::Status KeyMerge::Add(ListedKey of_a) {
   ++key_count_;
   Difference both{.key_id = of_a.key_id, .key = std::move(of_a.key), .a = std::move(of_a.state)};
   if (of_b_.has_value() && of_b_->key_id == both.key_id) {
-    both.key = std::move(of_b_->key);
     both.b = std::move(of_b_->state);
     of_b_.reset();
   }

@@ -17,14 +17,14 @@ namespace slipstream::cli {
 
 struct ListedKey {
   base::KeyId key_id;
-  std::string key;  // As in Difference.
+  std::string key;
   KeyState state;
 };
 
 // Returns the next key of a listing; nothing at its end, however often it is asked.
 using NextKey = std::function<absl::StatusOr<std::optional<ListedKey>>()>;
 
-// Is handed the keys of A, as a snapshot can only be read so, and fetches those of B. Errors are
+// Is handed the keys of A, and fetches those of B. Errors are
 // those of the two functions. Not thread-safe.
 class KeyMerge {
  public:
