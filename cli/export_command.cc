@@ -8,11 +8,15 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
+#include "base/arguments.h"
 #include "base/status_macros.h"
 #include "cli/client/client.h"
 #include "cli/client/key_listing.h"
+#include "cli/offline/snapshot_keys.h"
+#include "cli/terminal/action.h"
 #include "cli/terminal/command_line.h"
 #include "cli/terminal/duration.h"
 #include "cli/terminal/exit_code.h"
@@ -24,6 +28,7 @@
 #include "cli/terminal/text.h"
 #include "cli/transfer/pair.h"
 #include "cli/transfer/pair_writer.h"
+#include "node/backup/if_behind.h"
 #include "slipstream/v1/admin.pb.h"
 #include "slipstream/v1/kv.pb.h"
 
@@ -33,7 +38,7 @@ namespace {
 constexpr size_t kPieceBytes = 256 << 10;
 
 absl::StatusOr<PairFormat> ParseFormat(absl::string_view text) {
-  if (text == "jsonl") return PairFormat::kJsonLines;
+  if (text.empty() || text == "jsonl") return PairFormat::kJsonLines;
   if (text == "tsv") return PairFormat::kTsv;
   if (text == "csv") return PairFormat::kCsv;
   return UsageError(
@@ -42,24 +47,31 @@ absl::StatusOr<PairFormat> ParseFormat(absl::string_view text) {
 
 }  // namespace
 
+absl::StatusOr<PairFormat> ExportCommand::ChooseFormat() const {
+  SLIP_ASSIGN_OR_RETURN(const PairFormat format, ParseFormat(format_text_));
+  if (!spreadsheet_) return format;
+  if (format_text_.empty() || format == PairFormat::kCsv) return PairFormat::kSpreadsheet;
+  return UsageError("--spreadsheet: only CSV is written for one; leave out --format");
+}
+
 absl::StatusOr<ExitCode> ExportCommand::Export(Session& session) const {
-  Selection selection;
-  SLIP_ASSIGN_OR_RETURN(selection.range, range_.Parse());
-  SLIP_ASSIGN_OR_RETURN(selection.format, ParseFormat(format_text_));
+  v1::ListRequest request;
+  SLIP_ASSIGN_OR_RETURN(*request.mutable_range(), range_.Parse());
+  request.set_detail(v1::LIST_DETAIL_VALUES);
+  SLIP_ASSIGN_OR_RETURN(const PairFormat format, ChooseFormat());
   const bool to_file = file_ != "-";
-  if (!to_file && session.format == OutputFormat::kJson &&
-      selection.format != PairFormat::kJsonLines) {
-    return UsageError(absl::StrCat("standard output is either -o json or --format ", format_text_,
+  if (!to_file && session.format == OutputFormat::kJson && format != PairFormat::kJsonLines) {
+    return UsageError(absl::StrCat("standard output is either -o json or ",
+                                   spreadsheet_ ? "--spreadsheet" : "--format " + format_text_,
                                    "; leave one out, or name a FILE"));
   }
-  SLIP_ASSIGN_OR_RETURN(const Consistency consistency, consistency_.Open());
-  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
-                        Client::Connect(session.nodes, session.timeout, consistency));
   const absl::Time begin = absl::Now();
+  SLIP_ASSIGN_OR_RETURN(const Source source,
+                        snapshot_.is_given() ? OpenSnapshot(request) : OpenNode(request, session));
   const Interrupt interrupt;
   const absl::StatusOr<Amount> written =
-      to_file ? WriteFile(*client, selection, interrupt, session)
-              : WritePairs(*client, selection, interrupt, session, [&](absl::string_view bytes) {
+      to_file ? WriteFile(source, format, interrupt, session)
+              : WritePairs(source, format, interrupt, session, [&](absl::string_view bytes) {
                   session.out << bytes;
                   return session.out ? absl::OkStatus()
                                      : absl::UnknownError("cannot write to standard output");
@@ -84,7 +96,43 @@ absl::StatusOr<ExitCode> ExportCommand::Export(Session& session) const {
   return ExitCode::kOk;
 }
 
-absl::StatusOr<Amount> ExportCommand::WriteFile(Client& client, const Selection& selection,
+absl::StatusOr<ExportCommand::Source> ExportCommand::OpenNode(const v1::ListRequest& request,
+                                                              Session& session) const {
+  SLIP_ASSIGN_OR_RETURN(const Consistency consistency, consistency_.Open());
+  // Shared, as a std::function must be copyable.
+  SLIP_ASSIGN_OR_RETURN(const std::shared_ptr<Client> client,
+                        Client::Connect(session.nodes, session.timeout, consistency));
+  SLIP_ASSIGN_OR_RETURN(const v1::StatusResponse node_status,
+                        MoveToNodeForBackup(*client, session, allow_behind_.value()));
+  // Without a whole index, each part of a list in byte order is a search through all keys.
+  const bool by_hash = node_status.key_index_share() < 1 && request.range().from().empty() &&
+                       request.range().to().empty();
+  Source source;
+  if (!range_.is_given()) source.key_count = node_status.key_count();
+  source.list = [client, request, by_hash, &session](Client::TakeItems take) {
+    if (!by_hash) return ListKeys(request, *client, session.error, take);
+    session.error << "slipctl: " << client->endpoint()
+                  << " has no whole index of keys: it reads through all keys, and lists them in "
+                     "the order of SHA-256(key)\n";
+    return ScanKeys(request, *client, take);
+  };
+  return source;
+}
+
+absl::StatusOr<ExportCommand::Source> ExportCommand::OpenSnapshot(
+    const v1::ListRequest& request) const {
+  if (allow_behind_.value() == node::IfBehind::kAllow) {
+    return UsageError("--allow-behind is about a node, and --snapshot asks none");
+  }
+  if (file_ != "-") SLIP_RETURN_IF_ERROR(CheckOutsideSnapshot(file_, snapshot_.path()));
+  // Shared, as a std::function must be copyable.
+  SLIP_ASSIGN_OR_RETURN(const std::shared_ptr<SnapshotKeys> keys,
+                        snapshot_.Open(request, consistency_));
+  return Source{.list = [keys](Client::TakeItems take) { return keys->List(take); },
+                .key_count = keys->key_count()};
+}
+
+absl::StatusOr<Amount> ExportCommand::WriteFile(const Source& source, PairFormat format,
                                                 const Interrupt& interrupt,
                                                 Session& session) const {
   const absl::StatusOr<std::unique_ptr<OutputFile>> file =
@@ -93,7 +141,7 @@ absl::StatusOr<Amount> ExportCommand::WriteFile(Client& client, const Selection&
     return absl::AlreadyExistsError(absl::StrCat(file.status().message(), "; --force replaces it"));
   }
   SLIP_RETURN_IF_ERROR(file.status());
-  SLIP_ASSIGN_OR_RETURN(const Amount written, WritePairs(client, selection, interrupt, session,
+  SLIP_ASSIGN_OR_RETURN(const Amount written, WritePairs(source, format, interrupt, session,
                                                          [&](absl::string_view bytes) {
                                                            return (*file)->Append(bytes);
                                                          }));
@@ -101,15 +149,13 @@ absl::StatusOr<Amount> ExportCommand::WriteFile(Client& client, const Selection&
   return written;
 }
 
-absl::StatusOr<Amount> ExportCommand::WritePairs(Client& client, const Selection& selection,
+absl::StatusOr<Amount> ExportCommand::WritePairs(const Source& source, PairFormat format,
                                                  const Interrupt& interrupt, Session& session,
                                                  const Write& write) const {
-  SLIP_ASSIGN_OR_RETURN(const v1::StatusResponse node_status, client.Status());
   Progress progress(session.error, "exported");
-  Amount amount;
-  if (!range_.is_given()) amount.key_count_total = node_status.key_count();
+  Amount amount{.key_count_total = source.key_count};
   std::string text;
-  AppendHeading(selection.format, text);
+  AppendHeading(format, text);
   const auto flush = [&] {
     amount.bytes += text.size();
     progress.Show(amount);
@@ -117,29 +163,22 @@ absl::StatusOr<Amount> ExportCommand::WritePairs(Client& client, const Selection
     text.clear();
     return status;
   };
-  v1::ListRequest request;
-  *request.mutable_range() = selection.range;
-  request.set_detail(v1::LIST_DETAIL_VALUES);
+  FormulaWarning formulas(format);
   const auto append = [&](const Client::Items& items) -> absl::Status {
     if (interrupt.is_noted()) return absl::CancelledError("interrupted");
     for (const v1::ScanResponse::Item& item : items) {
-      SLIP_RETURN_IF_ERROR(AppendPair(item, selection.format, text));
+      SLIP_RETURN_IF_ERROR(AppendPair(item, format, text));
+      formulas.Add(item);
       ++amount.key_count;
       if (text.size() >= kPieceBytes) SLIP_RETURN_IF_ERROR(flush());
     }
     return absl::OkStatus();
   };
-  // Without a whole index, each part of a list in byte order is a search through all keys.
-  if (node_status.key_index_share() < 1 && selection.range.from().empty() &&
-      selection.range.to().empty()) {
-    session.error << "slipctl: " << client.endpoint()
-                  << " has no whole index of keys: it reads through all keys, and lists them in "
-                     "the order of SHA-256(key)\n";
-    SLIP_RETURN_IF_ERROR(ScanKeys(request, client, append));
-  } else {
-    SLIP_RETURN_IF_ERROR(ListKeys(request, client, session.error, append));
-  }
+  SLIP_RETURN_IF_ERROR(source.list(append));
   SLIP_RETURN_IF_ERROR(flush());
+  if (const std::string warning = formulas.Text(); !warning.empty()) {
+    progress.Say(absl::StripSuffix(warning, "\n"));
+  }
   return amount;
 }
 
@@ -155,14 +194,19 @@ void ExportCommand::Register(CommandLine& line) {
                     "its name only when it is whole. --timeout is the longest silence, not "
                     "the\nwhole time.",
                 .examples = {"slipctl export backup.jsonl",
-                             "slipctl export --prefix user/ --format=csv users.csv"}}},
+                             "slipctl export --prefix user/ --format=csv users.csv",
+                             "slipctl export --snapshot /backup/latest --prefix user/"}}},
       [this](Session& session) { return Export(session); });
   command.add_option("FILE", file_, "Where to write; -, as by default: standard output");
   command.add_option("--format", format_text_, "jsonl, tsv or csv (default jsonl)")
-      ->type_name("FORMAT");
+      ->type_name("FORMAT")
+      ->check(base::WhyNoValue);
+  command.add_flag("--spreadsheet", spreadsheet_, "Write CSV in which a spreadsheet runs no cell");
   range_.AddTo(command);
   command.add_flag("--force", force_, "Replace FILE if it is there");
   consistency_.AddTokenFileTo(command);
+  allow_behind_.AddTo(Arguments(&command));
+  snapshot_.AddTo(command);
 }
 
 }  // namespace slipstream::cli

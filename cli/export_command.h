@@ -2,15 +2,19 @@
 #ifndef SLIPSTREAM_CLI_EXPORT_COMMAND_H_
 #define SLIPSTREAM_CLI_EXPORT_COMMAND_H_
 
+#include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "cli/client/backup_node.h"
 #include "cli/client/client.h"
 #include "cli/consistency_flags.h"
 #include "cli/range_flags.h"
+#include "cli/snapshot_flag.h"
 #include "cli/terminal/command_line.h"
 #include "cli/terminal/exit_code.h"
 #include "cli/terminal/interrupt.h"
@@ -29,24 +33,31 @@ class ExportCommand {
 
  private:
   using Write = std::function<absl::Status(absl::string_view bytes)>;
-  struct Selection {
-    v1::KeyRange range;
-    PairFormat format = PairFormat::kJsonLines;
+  // The keys to write: those of a node, or of a snapshot.
+  struct Source {
+    std::function<absl::Status(Client::TakeItems take)> list;
+    std::optional<uint64_t> key_count;  // If it is known.
   };
 
   absl::StatusOr<ExitCode> Export(Session& session) const;
-  absl::StatusOr<Amount> WriteFile(Client& client, const Selection& selection,
+  absl::StatusOr<PairFormat> ChooseFormat() const;
+  absl::StatusOr<Source> OpenNode(const v1::ListRequest& request, Session& session) const;
+  absl::StatusOr<Source> OpenSnapshot(const v1::ListRequest& request) const;
+  absl::StatusOr<Amount> WriteFile(const Source& source, PairFormat format,
                                    const Interrupt& interrupt, Session& session) const;
   // Hands the text of all pairs to `write`, in pieces. CANCELLED if `interrupt` notes a signal.
-  absl::StatusOr<Amount> WritePairs(Client& client, const Selection& selection,
+  absl::StatusOr<Amount> WritePairs(const Source& source, PairFormat format,
                                     const Interrupt& interrupt, Session& session,
                                     const Write& write) const;
 
   std::string file_ = "-";
-  std::string format_text_ = "jsonl";
+  std::string format_text_;
+  bool spreadsheet_ = false;
   RangeFlags range_;
   bool force_ = false;
   ConsistencyFlags consistency_;
+  AllowBehindFlag allow_behind_;
+  SnapshotFlag snapshot_;
 };
 
 }  // namespace slipstream::cli

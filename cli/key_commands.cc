@@ -18,6 +18,7 @@
 #include "cli/client/client.h"
 #include "cli/client/outcome.h"
 #include "cli/delete_range.h"
+#include "cli/offline/snapshot_keys.h"
 #include "cli/report/level_name.h"
 #include "cli/terminal/command_line.h"
 #include "cli/terminal/duration.h"
@@ -149,6 +150,24 @@ absl::StatusOr<ExitCode> ReportMissing(absl::string_view key, Session& session) 
   return ExitCode::kNotFound;
 }
 
+absl::StatusOr<std::optional<v1::GetResponse>> ReadFromSnapshot(
+    const std::string& key, const SnapshotFlag& snapshot, const ConsistencyFlags& consistency) {
+  v1::ListRequest request;
+  request.mutable_range()->set_from(key);
+  request.mutable_range()->set_to(key + '\0');
+  const absl::StatusOr<std::unique_ptr<SnapshotKeys>> keys = snapshot.Open(request, consistency);
+  // Exit code 3 would tell a script that the snapshot lacks the key.
+  if (absl::IsNotFound(keys.status())) return absl::UnknownError(keys.status().message());
+  SLIP_RETURN_IF_ERROR(keys.status());
+  SLIP_ASSIGN_OR_RETURN(std::optional<SnapshotKeys::Item> item, (*keys)->Next());
+  if (!item.has_value()) return std::nullopt;
+  v1::GetResponse response;
+  response.set_value(std::move(*item->mutable_value()));
+  *response.mutable_version() = item->version();
+  response.set_expires_at_ms(item->expires_at_ms());
+  return response;
+}
+
 void AddIfVersion(CLI::App& command, std::string& if_version) {
   command.add_option("--if-version", if_version, "Only if the key's last write has this version")
       ->type_name("VERSION")
@@ -213,11 +232,18 @@ absl::StatusOr<bool> KeyCommands::AddPrecondition(v1::TransactRequest& request) 
   return true;
 }
 
-absl::StatusOr<ExitCode> KeyCommands::Get(Session& session) const {
+absl::StatusOr<std::optional<v1::GetResponse>> KeyCommands::Read(const Session& session) const {
+  if (snapshot_.is_given()) return ReadFromSnapshot(key_, snapshot_, consistency_);
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client, Connect(session));
-  const absl::StatusOr<v1::GetResponse> response = client->Get(key_);
-  if (absl::IsNotFound(response.status())) return ReportMissing(key_, session);
+  absl::StatusOr<v1::GetResponse> response = client->Get(key_);
+  if (absl::IsNotFound(response.status())) return std::nullopt;
   SLIP_RETURN_IF_ERROR(response.status());
+  return *std::move(response);
+}
+
+absl::StatusOr<ExitCode> KeyCommands::Get(Session& session) const {
+  SLIP_ASSIGN_OR_RETURN(const std::optional<v1::GetResponse> response, Read(session));
+  if (!response.has_value()) return ReportMissing(key_, session);
   switch (session.format) {
     case OutputFormat::kTable:
       session.out << response->value() << "\n";
@@ -421,11 +447,13 @@ void KeyCommands::Register(CommandLine& line) {
                 "Exits with 3 if the key\nis not there. --level quorum reads the newest "
                 "that a majority of the members has.\n--level serial reads in one order with all "
                 "serial writes of the key.",
-            .examples = {"slipctl get greeting", "slipctl get notes -o raw | gunzip"}},
+            .examples = {"slipctl get greeting", "slipctl get notes -o raw | gunzip",
+                         "slipctl get greeting --snapshot /backup/slip-0123456789abcdef"}},
        .has_raw_output = true},
       [this](Session& session) { return Get(session); });
   get.add_option("KEY", key_, "The key")->required();
   consistency_.AddToRead(get, Keys::kOne);
+  snapshot_.AddTo(get);
   RegisterDelete(line);
   RegisterIncrement(line);
   RegisterTouch(line);

@@ -3,6 +3,7 @@
 #define SLIPSTREAM_CLI_KEY_COMMANDS_H_
 
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "CLI/App.hpp"
@@ -10,6 +11,7 @@
 #include "cli/client/client.h"
 #include "cli/consistency_flags.h"
 #include "cli/range_flags.h"
+#include "cli/snapshot_flag.h"
 #include "cli/terminal/command_line.h"
 #include "cli/terminal/exit_code.h"
 #include "cli/terminal/session.h"
@@ -37,6 +39,8 @@ class KeyCommands {
   absl::StatusOr<ExitCode> Touch(Session& session) const;
   // Returns a client for calls about one key.
   absl::StatusOr<std::unique_ptr<Client>> Connect(const Session& session) const;
+  // Reads the key at a node, or in the snapshot; nothing if it is not there.
+  absl::StatusOr<std::optional<v1::GetResponse>> Read(const Session& session) const;
   absl::StatusOr<std::string> ReadValue(Session& session) const;
   // Returns whether --if-absent or --if-version was given, and if so adds it to `request`.
   absl::StatusOr<bool> AddPrecondition(v1::TransactRequest& request) const;
@@ -55,6 +59,7 @@ class KeyCommands {
   RangeFlags delete_range_;
   bool yes_ = false;
   ConsistencyFlags consistency_;
+  SnapshotFlag snapshot_;
 };
 
 }  // namespace slipstream::cli

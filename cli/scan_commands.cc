@@ -12,6 +12,7 @@
 #include "base/status_macros.h"
 #include "cli/client/client.h"
 #include "cli/client/key_listing.h"
+#include "cli/offline/snapshot_keys.h"
 #include "cli/terminal/json.h"
 #include "cli/terminal/text.h"
 #include "cli/transfer/item_json.h"
@@ -64,24 +65,44 @@ absl::StatusOr<ExitCode> ScanCommands::Scan(Session& session) const {
   if (by_hash && (reverse_ || !request.range().from().empty() || !request.range().to().empty())) {
     return UsageError("--from, --to and --reverse go with the order of keys, not --order=hash");
   }
-  SLIP_ASSIGN_OR_RETURN(const Consistency consistency, consistency_.Open());
-  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
-                        Client::Connect(session.nodes, session.timeout, consistency));
   const auto print = [&](const Client::Items& items) {
     for (const v1::ScanResponse::Item& item : items) Print(item, session);
     return session.out ? absl::OkStatus() : absl::UnknownError("cannot write to standard output");
   };
+  if (snapshot_.is_given()) {
+    SLIP_ASSIGN_OR_RETURN(
+        const std::unique_ptr<SnapshotKeys> keys,
+        snapshot_.Open(request, consistency_, by_hash ? KeyOrder::kHash : KeyOrder::kBytes));
+    SLIP_RETURN_IF_ERROR(keys->List(print));
+    return ExitCode::kOk;
+  }
+  SLIP_ASSIGN_OR_RETURN(const Consistency consistency, consistency_.Open());
+  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
+                        Client::Connect(session.nodes, session.timeout, consistency));
   SLIP_RETURN_IF_ERROR(by_hash ? ScanKeys(request, *client, print)
                                : ListKeys(request, *client, session.error, print));
   return ExitCode::kOk;
 }
 
-absl::StatusOr<ExitCode> ScanCommands::Count(Session& session) const {
-  SLIP_ASSIGN_OR_RETURN(const v1::KeyRange range, count_range_.Parse());
+absl::StatusOr<uint64_t> ScanCommands::CountOf(const v1::KeyRange& range,
+                                               const Session& session) const {
+  if (snapshot_.is_given()) {
+    v1::ListRequest request;
+    *request.mutable_range() = range;
+    request.set_detail(v1::LIST_DETAIL_KEYS);
+    SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<SnapshotKeys> keys,
+                          snapshot_.Open(request, consistency_));
+    return keys->key_count();
+  }
   SLIP_ASSIGN_OR_RETURN(const Consistency consistency, consistency_.Open());
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
                         Client::Connect(session.nodes, ConnectTimeout(session), consistency));
-  SLIP_ASSIGN_OR_RETURN(const uint64_t count, CountKeys(range, session.timeout, *client));
+  return CountKeys(range, session.timeout, *client);
+}
+
+absl::StatusOr<ExitCode> ScanCommands::Count(Session& session) const {
+  SLIP_ASSIGN_OR_RETURN(const v1::KeyRange range, count_range_.Parse());
+  SLIP_ASSIGN_OR_RETURN(const uint64_t count, CountOf(range, session));
   if (session.format == OutputFormat::kJson) {
     session.out << Line(Json{{"keys", count}});
   } else {
@@ -107,7 +128,8 @@ void ScanCommands::RegisterScan(CommandLine& line) {
                     "all of them there, use --order=hash.",
                 .examples = {"slipctl scan user: --limit 10",
                              "slipctl scan --from 2026-01 --to 2026-02 --reverse",
-                             "slipctl scan --keys-only > keys.txt"}},
+                             "slipctl scan --keys-only > keys.txt",
+                             "slipctl scan user: --snapshot /backup/slip-0123456789abcdef"}},
        .has_raw_output = true},
       [this](Session& session) { return Scan(session); });
   scan_range_.AddArgumentTo(scan);
@@ -121,6 +143,7 @@ void ScanCommands::RegisterScan(CommandLine& line) {
                   "key (default), or hash: by SHA-256(key), a search\nthrough all keys")
       ->type_name("ORDER");
   consistency_.AddTokenFileTo(scan);
+  snapshot_.AddTo(scan);
 }
 
 void ScanCommands::RegisterCount(CommandLine& line) {
@@ -137,6 +160,7 @@ void ScanCommands::RegisterCount(CommandLine& line) {
   count_range_.AddArgumentTo(count);
   count_range_.AddTo(count);
   consistency_.AddTokenFileTo(count);
+  snapshot_.AddTo(count);
 }
 
 void ScanCommands::Register(CommandLine& line) {

@@ -2,12 +2,14 @@
 #ifndef SLIPSTREAM_CLI_SCAN_COMMANDS_H_
 #define SLIPSTREAM_CLI_SCAN_COMMANDS_H_
 
+#include <cstdint>
 #include <string>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "cli/consistency_flags.h"
 #include "cli/range_flags.h"
+#include "cli/snapshot_flag.h"
 #include "cli/terminal/command_line.h"
 #include "cli/terminal/exit_code.h"
 #include "cli/terminal/session.h"
@@ -27,6 +29,7 @@ class ScanCommands {
 
   absl::StatusOr<ExitCode> Scan(Session& session) const;
   absl::StatusOr<ExitCode> Count(Session& session) const;
+  absl::StatusOr<uint64_t> CountOf(const v1::KeyRange& range, const Session& session) const;
   absl::StatusOr<v1::ListRequest> ParseRequest(OutputFormat format) const;
   void Print(const v1::ScanResponse::Item& item, Session& session) const;
 
@@ -37,6 +40,7 @@ class ScanCommands {
   bool reverse_ = false;
   bool keys_only_ = false;
   ConsistencyFlags consistency_;
+  SnapshotFlag snapshot_;
 };
 
 }  // namespace slipstream::cli

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "cli/revert_action.h"
 #include "cli/snapshot/list_action.h"
 #include "cli/snapshot/restore_action.h"
 #include "cli/snapshot/save_action.h"
@@ -18,6 +19,7 @@ void RegisterSnapshotCommand(CommandLine& line) {
   actions.push_back(MakeSaveAction());
   actions.push_back(MakeListAction());
   actions.push_back(MakeVerifyAction());
+  actions.push_back(MakeRevertAction());
   actions.push_back(MakeRestoreAction());
   line.AddWithActions(
       {.name = "snapshot",

@@ -47,7 +47,54 @@ class MixedRepair:
                          list(values.values()), f"{node.name}, case {number}")
 
 
-class FromVersionWithoutLevelsTest(MixedRepair, cluster.TestCase):
+class OldSnapshot:
+  """What holds of a snapshot that any released version has saved."""
+
+  def test_its_snapshot_is_listed_exported_and_reverted_to(self):
+    def run(*arguments) -> harness.Result:
+      done = harness.slipctl(*arguments, f"--timeout={cluster.SECONDS_MAX}s",
+                             endpoint=nodes[0].endpoint)
+      self.assertEqual(done.code, 0, done)
+      return done
+
+    def delete_some():
+      for key in list(values)[::2]:
+        nodes[0].delete(key)
+
+    nodes = self.start_three(released)
+    values = {b"key %02d" % number: b"value %d" % number for number in range(20)}
+    for key, value in values.items():
+      nodes[0].put(key, value)
+    snapshot = run("snapshot", "save", self.path("backup"), "-o", "raw").text.strip()
+    self.assertEqual(run("snapshot", "list", self.path("backup"), "-o", "raw").text.strip(),
+                     snapshot)
+    self.assertEqual(run("export", "--snapshot", snapshot, "--format=tsv").out,
+                     b"".join(b"%s\t%s\n" % pair for pair in values.items()))
+    revert = ("snapshot", "revert", snapshot, "--yes", "-o", "json", "--undo-file")
+    delete_some()
+    if self.can_be_reverted:
+      cluster.wait_for_votes(nodes)
+      self.assertEqual(run(*revert, self.path("undo at old")).json["put_back"], 10)
+      delete_some()
+    else:
+      refused = harness.slipctl(*revert, self.path("undo"), f"--timeout={cluster.SECONDS_MAX}s",
+                                endpoint=nodes[0].endpoint)
+      self.assertEqual(refused.code, 1, refused)
+      self.assertIn("earlier version", refused.error)
+    for node in nodes:
+      self.assertEqual(node.stop(), 0)
+      node.program = cluster.Node.program
+      node.start()
+    cluster.wait_for_roles(nodes, n1="voter", n2="voter", n3="voter")
+    cluster.wait_for_votes(nodes)
+    self.assertEqual(run(*revert, self.path("undo"), "--level=all").json["put_back"], 10)
+    for node in nodes:
+      self.assertEqual([item.value for item in node.multi_get(list(values)).items],
+                       list(values.values()))
+
+
+class FromVersionWithoutLevelsTest(MixedRepair, OldSnapshot, cluster.TestCase):
+  can_be_reverted = False
 
   def test_writes_flow_throughout_and_levels_work_after_the_last(self):
     self.nodes = self.start_three(released)
@@ -109,7 +156,8 @@ class Sessions(SessionLoad):
   tolerated = UNKNOWN_AT_STOP
 
 
-class FromVersionWithLevelsTest(MixedRepair, cluster.TestCase):
+class FromVersionWithLevelsTest(MixedRepair, OldSnapshot, cluster.TestCase):
+  can_be_reverted = True
 
   def test_writes_at_quorum_fail_only_while_a_node_restarts_and_none_is_lost(self):
     nodes = self.start_with_certificates()

@@ -1,0 +1,50 @@
+// RevertPlan: the writes that make a range of a node equal to a snapshot's. Making it changes
+// nothing.
+#ifndef SLIPSTREAM_CLI_REVERT_PLAN_H_
+#define SLIPSTREAM_CLI_REVERT_PLAN_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "cli/client/client.h"
+#include "cli/offline/snapshot_keys.h"
+#include "cli/revert/change.h"
+#include "cli/terminal/progress.h"
+#include "slipstream/v1/kv.pb.h"
+
+namespace slipstream::cli {
+
+// Some keys, of which the first few are kept to be shown.
+struct KeyTally {
+  static constexpr size_t kExamplesMax = 3;
+
+  void Add(const std::string& key);
+
+  uint64_t count = 0;
+  std::vector<std::string> examples;
+};
+
+struct RevertScope {
+  v1::KeyRange range;
+  bool is_missing_only = false;  // Keys that the node has stay as they are.
+};
+
+struct RevertPlan {
+  uint64_t change_count() const;
+
+  ByKind<KeyTally> changes;
+  uint64_t equal_count = 0;    // Keys that need no write; with is_missing_only, that both have.
+  uint64_t expired_count = 0;  // Keys of the snapshot that have expired, and count as absent.
+};
+
+// Compares `snapshot`, the keys of the range in byte order, with what `node` has, and adds a change
+// to `queue` for each that differs.
+absl::StatusOr<RevertPlan> MakeRevertPlan(const RevertScope& scope, SnapshotKeys& snapshot,
+                                          Client& node, ChangeQueue& queue, Progress& progress);
+
+}  // namespace slipstream::cli
+
+#endif  // SLIPSTREAM_CLI_REVERT_PLAN_H_
