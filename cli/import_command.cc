@@ -27,11 +27,11 @@
 #include "cli/terminal/progress.h"
 #include "cli/terminal/session.h"
 #include "cli/terminal/text.h"
-#include "cli/transfer/byte_input.h"
 #include "cli/transfer/dialect.h"
 #include "cli/transfer/pair.h"
 #include "cli/transfer/pair_reader.h"
-#include "cli/transfer/text_decoder.h"
+#include "cli/transfer/text/byte_input.h"
+#include "cli/transfer/text/text_decoder.h"
 
 namespace slipstream::cli {
 namespace {
@@ -43,11 +43,10 @@ constexpr uint64_t kPairsBetweenShows = 1024;
 
 absl::StatusOr<std::optional<ImportFormat>> ParseFormat(absl::string_view text) {
   if (text == "auto") return std::optional<ImportFormat>();
-  if (text == "tsv") return std::optional(ImportFormat::kTsv);
-  if (text == "csv") return std::optional(ImportFormat::kCsv);
-  if (text == "jsonl") return std::optional(ImportFormat::kJsonLines);
-  return UsageError(
-      absl::StrCat("--format: ", Quote(text), " is not a form; write auto, tsv, csv or jsonl"));
+  if (const std::optional<ImportFormat> format = FormatOfFlag(text)) return format;
+  return UsageError(absl::StrCat("--format: ", Quote(text),
+                                 " is not a form; write auto, tsv, csv, "
+                                 "jsonl, json, consul, etcd, env or properties"));
 }
 
 absl::StatusOr<std::optional<TextEncoding>> ParseEncoding(absl::string_view text) {
@@ -69,21 +68,48 @@ absl::StatusOr<std::optional<char>> ParseSeparator(absl::string_view text) {
       absl::StrCat("--separator: ", Quote(text), " parts no columns; write ',', ';' or tab"));
 }
 
+// Versions that know only these forms do not name them in JSON, and scripts may compare all of it.
+bool IsUnnamedInJson(ImportFormat format) {
+  return format == ImportFormat::kTsv || format == ImportFormat::kCsv ||
+         format == ImportFormat::kJsonLines;
+}
+
 }  // namespace
+
+absl::StatusOr<DialectHints> ImportCommand::ParseHints() const {
+  DialectHints hints;
+  hints.mode = delete_ ? ImportMode::kDelete : ImportMode::kPut;
+  hints.file_name = file_;
+  hints.columns = columns_;
+  // --no-heading wins, as it is added to a command that is to go on further down.
+  if (heading_) hints.first_row = FirstRow::kHeading;
+  if (no_heading_) hints.first_row = FirstRow::kPair;
+  SLIP_ASSIGN_OR_RETURN(hints.format, ParseFormat(format_text_));
+  SLIP_ASSIGN_OR_RETURN(hints.separator, ParseSeparator(separator_text_));
+  const ImportFormat format = hints.format.value_or(ImportFormat::kCsv);
+  if (format == ImportFormat::kCsv) return hints;
+  if (hints.separator.has_value()) return UsageError("--separator: only CSV has one to choose");
+  if (heading_) return UsageError("--heading: only CSV has one; it may have TABs too");
+  if (columns_.is_given() && format != ImportFormat::kJsonLines &&
+      format != ImportFormat::kJsonEntries) {
+    return UsageError(absl::StrCat(columns_.key.empty() ? "--value-column" : "--key-column",
+                                   ": only csv, jsonl and json have any to choose"));
+  }
+  return hints;
+}
 
 absl::StatusOr<ReadOptions> ImportCommand::ParseOptions() const {
   ReadOptions options;
-  options.dialect.mode = delete_ ? ImportMode::kDelete : ImportMode::kPut;
-  SLIP_ASSIGN_OR_RETURN(options.dialect.format, ParseFormat(format_text_));
-  SLIP_ASSIGN_OR_RETURN(options.dialect.separator, ParseSeparator(separator_text_));
-  if (options.dialect.separator.has_value() &&
-      options.dialect.format.value_or(ImportFormat::kCsv) != ImportFormat::kCsv) {
-    return UsageError("--separator: only CSV has one to choose");
-  }
+  options.key_prefix = key_prefix_;
+  SLIP_ASSIGN_OR_RETURN(options.dialect, ParseHints());
   SLIP_ASSIGN_OR_RETURN(options.encoding, ParseEncoding(encoding_text_));
   if (!absl::SimpleAtoi(from_line_text_, &options.from_line) || options.from_line == 0) {
     return UsageError(absl::StrCat("--from-line: ", Quote(from_line_text_),
                                    " is no line; lines are counted from 1"));
+  }
+  if (!absl::SimpleAtoi(from_entry_text_, &options.from_entry) || options.from_entry == 0) {
+    return UsageError(absl::StrCat("--from-entry: ", Quote(from_entry_text_),
+                                   " is no entry; entries are counted from 1"));
   }
   return options;
 }
@@ -128,10 +154,13 @@ absl::Status ImportCommand::Check(ByteInput& input, const ReadOptions& options,
     SLIP_ASSIGN_OR_RETURN(const bool more, pairs->Next(pair));
     if (!more) {
       if (const PairReader::Repeats& repeats = pairs->repeats(); repeats.count > 0) {
-        progress.Say(absl::StrCat(
-            "slipctl: ", file_name(), ": ", FormatCount(repeats.count, "line has", "lines have"),
-            " a key that stood above with another value, first line ", FormatCount(repeats.line),
-            " that of line ", FormatCount(repeats.earlier_line), "; the last value counts"));
+        progress.Say(
+            absl::StrCat("slipctl: ", file_name(), ": ",
+                         FormatCount(repeats.count, pairs->place_word(), pairs->places_word()),
+                         repeats.count == 1 ? " has" : " have",
+                         " a key that stood above with another value, first ", pairs->place_word(),
+                         " ", FormatCount(repeats.place), " that of ", pairs->place_word(), " ",
+                         FormatCount(repeats.earlier_place), "; the last value counts"));
       }
       return input.Rewind();
     }
@@ -153,17 +182,21 @@ absl::StatusOr<ExitCode> ImportCommand::Store(ByteInput& input, const ReadOption
                  .file_name = file_name()});
   const Interrupt interrupt;
   const absl::Status status = run.Run(interrupt);
+  for (const std::string& remark : (*pairs)->Remarks()) {
+    progress.Say(absl::StrCat("slipctl: ", file_name(), ": ", remark));
+  }
   if (absl::IsCancelled(status) && interrupt.is_noted()) {
     progress.Say(absl::StrCat("slipctl: ", status.message()));
     interrupt.Obey();
   }
   SLIP_RETURN_IF_ERROR(status);
-  Report(run, (*pairs)->dialect(), absl::Now() - begin, session);
+  Report(run, **pairs, absl::Now() - begin, session);
   return run.left_out_count() > 0 ? ExitCode::kError : ExitCode::kOk;
 }
 
-void ImportCommand::Report(const ImportRun& run, const Dialect& dialect, absl::Duration elapsed,
+void ImportCommand::Report(const ImportRun& run, const PairReader& pairs, absl::Duration elapsed,
                            Session& session) const {
+  const Dialect& dialect = pairs.dialect();
   if (session.format == OutputFormat::kJson) {
     Json json;
     json["put"] = run.put_count();
@@ -173,6 +206,7 @@ void ImportCommand::Report(const ImportRun& run, const Dialect& dialect, absl::D
     if (run.expired_count() > 0) json["expired"] = run.expired_count();
     if (run.left_out_count() > 0) json["left_out"] = run.left_out_count();
     if (run.superseded_count() > 0) json["superseded"] = run.superseded_count();
+    if (!IsUnnamedInJson(dialect.format)) json["format"] = std::string(FlagValueOf(dialect.format));
     session.out << Line(json);
     return;
   }
@@ -187,7 +221,9 @@ void ImportCommand::Report(const ImportRun& run, const Dialect& dialect, absl::D
     session.out << "; left out " << FormatCount(run.expired_count()) << " that had expired";
   }
   if (run.left_out_count() > 0) {
-    session.out << "; left out " << FormatCount(run.left_out_count(), "wrong line", "wrong lines");
+    session.out << "; left out "
+                << FormatCount(run.left_out_count(), absl::StrCat("wrong ", pairs.place_word()),
+                               absl::StrCat("wrong ", pairs.places_word()));
   }
   if (run.superseded_count() > 0) {
     session.out << "; " << FormatCount(run.superseded_count(), "was", "were")
@@ -201,20 +237,40 @@ void ImportCommand::Register(CommandLine& line) {
       {.name = "import",
        .help = {.group = "Keys",
                 .summary = "Store or delete many keys",
-                .details =
-                    "Reads KEY<TAB>VALUE lines, CSV with key and value, or JSON Lines as export "
-                    "writes them,\nand tells them apart by itself; with --delete a key a line. A "
-                    "file is checked as a whole\nbefore anything is written. If the command ends "
-                    "early, it says how to go on.",
+                .details = "Reads KEY<TAB>VALUE lines, CSV, JSON Lines as export writes them, a "
+                           "JSON array or object, the\n"
+                           "output of consul kv export and etcdctl get -w json, .env and "
+                           ".properties files, and tells\n"
+                           "them apart by itself; with --delete a key a line. A file is checked as "
+                           "a whole before\n"
+                           "anything is written. If the command ends early, it says how to go on.",
                 .examples = {"slipctl import users.csv",
+                             "slipctl import --key-column Code --value-column Name countries.csv",
+                             "slipctl import --key-prefix shop/ .env",
+                             "consul kv export | slipctl import",
                              "slipctl export --endpoint old:7400 | slipctl import --endpoint "
                              "new:7400",
                              "slipctl import --delete old-keys.txt"}}},
       [this](Session& session) { return Import(session); });
   import.add_option("FILE", file_, "What to read; -, as by default: standard input");
   import.add_flag("--delete", delete_, "Delete keys, one a line");
-  import.add_option("--format", format_text_, "auto, tsv, csv or jsonl (default auto)")
+  import
+      .add_option("--format", format_text_,
+                  "auto, tsv, csv, jsonl, json, consul, etcd,\nenv or properties (default auto)")
       ->type_name("FORMAT");
+  import.add_option("--key-prefix", key_prefix_, "Put this before each key")
+      ->type_name("PREFIX")
+      ->check(base::WhyNoValue);
+  import
+      .add_option("--key-column", columns_.key,
+                  "The column with the keys: a name, or a number from 1")
+      ->type_name("COLUMN")
+      ->check(base::WhyNoValue);
+  import.add_option("--value-column", columns_.value, "The column with the values")
+      ->type_name("COLUMN")
+      ->check(base::WhyNoValue);
+  import.add_flag("--heading", heading_, "Leave out the first row of CSV");
+  import.add_flag("--no-heading", no_heading_, "Take the first row for a key, whatever it says");
   import
       .add_option("--separator", separator_text_, "What parts the columns of CSV: ',', ';' or tab")
       ->type_name("CHARACTER")
@@ -224,6 +280,9 @@ void ImportCommand::Register(CommandLine& line) {
                   "auto, utf-16le, utf-16be, windows-1252,\nor bytes: store them as they are")
       ->type_name("ENCODING");
   import.add_option("--from-line", from_line_text_, "Leave out the lines before this one")
+      ->type_name("NUMBER");
+  import
+      .add_option("--from-entry", from_entry_text_, "The same for the entries of a JSON document")
       ->type_name("NUMBER");
   import.add_flag("--keep-going", keep_going_,
                   "Leave out lines that are wrong, and check nothing\nbefore the rest is written");

@@ -14,9 +14,10 @@
 #include "cli/terminal/command_line.h"
 #include "cli/terminal/exit_code.h"
 #include "cli/terminal/session.h"
-#include "cli/transfer/byte_input.h"
 #include "cli/transfer/dialect.h"
+#include "cli/transfer/pair.h"
 #include "cli/transfer/pair_reader.h"
+#include "cli/transfer/text/byte_input.h"
 
 namespace slipstream::cli {
 
@@ -29,11 +30,12 @@ class ImportCommand {
  private:
   absl::StatusOr<ExitCode> Import(Session& session) const;
   absl::StatusOr<ReadOptions> ParseOptions() const;
+  absl::StatusOr<DialectHints> ParseHints() const;
   // Reads all of `input`, and goes back to its start. Returns the first thing that is wrong.
   absl::Status Check(ByteInput& input, const ReadOptions& options, Session& session) const;
   absl::StatusOr<ExitCode> Store(ByteInput& input, const ReadOptions& options, Client& client,
                                  Session& session) const;
-  void Report(const ImportRun& run, const Dialect& dialect, absl::Duration elapsed,
+  void Report(const ImportRun& run, const PairReader& pairs, absl::Duration elapsed,
               Session& session) const;
   std::string file_name() const { return file_ == "-" ? "standard input" : file_; }
   // Puts the file's name before the message.
@@ -45,6 +47,11 @@ class ImportCommand {
   std::string separator_text_;
   std::string encoding_text_ = "auto";
   std::string from_line_text_ = "1";
+  std::string from_entry_text_ = "1";
+  std::string key_prefix_;
+  ColumnChoice columns_;
+  bool heading_ = false;
+  bool no_heading_ = false;
   bool keep_going_ = false;
   ConsistencyFlags consistency_;
 };

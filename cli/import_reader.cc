@@ -14,7 +14,7 @@
 namespace slipstream::cli {
 
 absl::StatusOr<bool> ImportReader::Next(absl::Time now, v1::PipelineRequest& group,
-                                        std::vector<uint64_t>& lines) {
+                                        std::vector<uint64_t>& places) {
   group.set_id(++group_count_);
   size_t bytes = 0;
   while (error_.ok() && group.operations_size() < kGroupOperationsMax) {
@@ -22,12 +22,12 @@ absl::StatusOr<bool> ImportReader::Next(absl::Time now, v1::PipelineRequest& gro
     error_ = more.status();
     if (!error_.ok() || !*more) break;
     bytes += pending_.key.size() + pending_.value.size();
-    if (bytes > kGroupBytesMax && !lines.empty()) break;
+    if (bytes > kGroupBytesMax && !places.empty()) break;
     AddOperation(now, group);
-    lines.push_back(pairs_.line());
+    places.push_back(pairs_.place());
     is_pending_ = false;
   }
-  if (!lines.empty()) return true;
+  if (!places.empty()) return true;
   SLIP_RETURN_IF_ERROR(error_);
   return false;
 }
@@ -64,8 +64,8 @@ void ImportReader::AddOperation(absl::Time now, v1::PipelineRequest& group) cons
   operation.mutable_ttl()->set_nanos(static_cast<int32_t>(left_ms % 1000 * 1'000'000));
 }
 
-uint64_t ImportReader::next_line() const {
-  return is_pending_ || !error_.ok() ? pairs_.line() : pairs_.next_line();
+uint64_t ImportReader::next_place() const {
+  return is_pending_ || !error_.ok() ? pairs_.place() : pairs_.next_place();
 }
 
 }  // namespace slipstream::cli

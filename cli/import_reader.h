@@ -32,15 +32,15 @@ class ImportReader {
   ImportReader(PairReader& pairs, ImportMode mode, LeaveOut leave_out)
       : pairs_(pairs), mode_(mode), leave_out_(std::move(leave_out)) {}
 
-  // Puts the next pairs into `group`, and the line of each into `lines`; both must be empty. A pair
-  // that has expired at `now` is left out, any other gets what is left of its time to live. Returns
-  // false when nothing is left. Errors are those of PairReader, when all pairs before them were
-  // handed out.
+  // Puts the next pairs into `group`, and the place of each into `places`; both must be empty. A
+  // pair that has expired at `now` is left out, any other gets what is left of its time to live.
+  // Returns false when nothing is left. Errors are those of PairReader, when all pairs before them
+  // were handed out.
   absl::StatusOr<bool> Next(absl::Time now, v1::PipelineRequest& group,
-                            std::vector<uint64_t>& lines);
+                            std::vector<uint64_t>& places);
 
-  // All lines before this one were handed out or left out.
-  uint64_t next_line() const;
+  // All places before this one were handed out or left out.
+  uint64_t next_place() const;
   uint64_t expired_count() const { return expired_count_; }
 
  private:

@@ -11,8 +11,8 @@
 #include "absl/time/time.h"
 #include "base/check.h"
 #include "base/testing/status_matchers.h"
-#include "cli/transfer/byte_input.h"
 #include "cli/transfer/pair_reader.h"
+#include "cli/transfer/text/byte_input.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "slipstream/v1/kv.pb.h"
@@ -66,7 +66,7 @@ TEST(ImportReaderTest, MakesPutsAndKnowsTheirLines) {
   EXPECT_EQ(import.group.operations(1).value(), "2");
   EXPECT_FALSE(import.group.operations(1).has_ttl());
   EXPECT_THAT(import.lines, ElementsAre(1, 3));
-  EXPECT_EQ(import.reader().next_line(), 4u);
+  EXPECT_EQ(import.reader().next_place(), 4u);
   EXPECT_THAT(import.Next(), IsOkAndHolds(false));
 }
 
@@ -104,7 +104,7 @@ TEST(ImportReaderTest, FillsGroupsToTheirBound) {
   TextImport import(text);
   ASSERT_THAT(import.Next(), IsOkAndHolds(true));
   EXPECT_EQ(import.group.operations_size(), kGroupOperationsMax);
-  EXPECT_EQ(import.reader().next_line(), kGroupOperationsMax + 1);
+  EXPECT_EQ(import.reader().next_place(), kGroupOperationsMax + 1);
   ASSERT_THAT(import.Next(), IsOkAndHolds(true));
   EXPECT_THAT(import.lines, ElementsAre(kGroupOperationsMax + 1));
 }
@@ -114,7 +114,7 @@ TEST(ImportReaderTest, PutsALargeValueIntoAGroupOfItsOwn) {
   TextImport import(absl::StrCat("a\t1\nb\t", large, "\nc\t3\n"));
   ASSERT_THAT(import.Next(), IsOkAndHolds(true));
   EXPECT_THAT(import.lines, ElementsAre(1));
-  EXPECT_EQ(import.reader().next_line(), 2u);
+  EXPECT_EQ(import.reader().next_place(), 2u);
   ASSERT_THAT(import.Next(), IsOkAndHolds(true));
   EXPECT_THAT(import.lines, ElementsAre(2));
   EXPECT_EQ(import.group.operations(0).value(), large);
@@ -128,7 +128,7 @@ TEST(ImportReaderTest, HandsOverAllLinesBeforeTheOneThatIsWrong) {
   EXPECT_THAT(import.lines, ElementsAre(1, 2));
   EXPECT_THAT(import.Next(), StatusIs(absl::StatusCode::kInvalidArgument,
                                       "line 3 has no TAB between key and value: \"no tab\""));
-  EXPECT_EQ(import.reader().next_line(), 3u);
+  EXPECT_EQ(import.reader().next_place(), 3u);
 }
 
 TEST(ImportReaderTest, LeavesOutWrongLinesIfItMay) {

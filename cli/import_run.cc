@@ -27,6 +27,16 @@ namespace {
 // More would hide what else is to be said.
 constexpr uint64_t kFaultsShownMax = 20;
 
+// The rest of a file may look like something else, and its first row is no heading.
+std::string FlagsForTheRest(const Dialect& dialect) {
+  if (dialect.format != ImportFormat::kCsv && dialect.format != ImportFormat::kEnv &&
+      dialect.format != ImportFormat::kProperties) {
+    return "";
+  }
+  return absl::StrCat(FlagOf(dialect),
+                      dialect.first_row == FirstRow::kHeading ? " --no-heading " : " ");
+}
+
 }  // namespace
 
 ImportRun::ImportRun(PairReader& pairs, const ByteInput& input, Client& client, Progress& progress,
@@ -51,14 +61,14 @@ absl::Status ImportRun::Run(const Interrupt& interrupt) {
 }
 
 bool ImportRun::SendNext(v1::PipelineRequest& group) {
-  std::vector<uint64_t> lines;
-  const absl::StatusOr<bool> more = reader_.Next(absl::Now(), group, lines);
+  std::vector<uint64_t> places;
+  const absl::StatusOr<bool> more = reader_.Next(absl::Now(), group, places);
   // What was read before the error is still brought to an end.
   read_ = more.status();
   if (!more.ok() || !*more) return false;
   std::vector<Sent>& sent = in_flight_.emplace_back();
   for (const v1::Operation& operation : group.operations()) {
-    sent.push_back({lines[sent.size()], operation.kind() == v1::OPERATION_KIND_DELETE});
+    sent.push_back({places[sent.size()], operation.kind() == v1::OPERATION_KIND_DELETE});
     sent_bytes_ += operation.key().size() + operation.value().size();
   }
   progress_.Show({.key_count = done_count_,
@@ -70,9 +80,9 @@ bool ImportRun::SendNext(v1::PipelineRequest& group) {
 absl::Status ImportRun::TakeResults(const v1::PipelineResponse& response) {
   const size_t sent_count = in_flight_.empty() ? 0 : in_flight_.front().size();
   if (static_cast<size_t>(response.results_size()) != sent_count) {
-    return absl::InternalError(absl::StrCat(client_.endpoint(), " answered ",
-                                            FormatCount(response.results_size()), " of ",
-                                            FormatCount(sent_count, "line", "lines")));
+    return absl::InternalError(
+        absl::StrCat(client_.endpoint(), " answered ", FormatCount(response.results_size()), " of ",
+                     FormatCount(sent_count, pairs_.place_word(), pairs_.places_word())));
   }
   const std::vector<Sent> sent = std::move(in_flight_.front());
   in_flight_.pop_front();
@@ -91,14 +101,14 @@ absl::Status ImportRun::TakeResult(const v1::PipelineResponse::Result& result, c
   }
   const bool is_unknown = result.reason() == gossip::kReasonOutcomeUnknown;
   absl::Status status(static_cast<absl::StatusCode>(result.code()),
-                      absl::StrCat("line ", FormatCount(sent.line),
+                      absl::StrCat(pairs_.place_word(), " ", FormatCount(sent.place),
                                    is_unknown ? ": " : " was refused: ", Escape(result.message())));
   if (!result.reason().empty()) status = base::WithReason(status, result.reason());
   if (absl::IsInvalidArgument(status) && options_.on_fault == OnFault::kLeaveOut) {
     LeaveOut(status);
     return absl::OkStatus();
   }
-  unsure_line_ = sent.line;
+  unsure_place_ = sent.place;
   if (is_unknown) {
     status = client_.WithHowToSettle(WithUnsettledVersion(status, VersionText(result.version())));
   }
@@ -109,7 +119,8 @@ void ImportRun::LeaveOut(const absl::Status& fault) {
   if (left_out_count_ < kFaultsShownMax) {
     progress_.Say(absl::StrCat("slipctl: ", InFile(fault).message()));
   } else if (left_out_count_ == kFaultsShownMax) {
-    progress_.Say("slipctl: further lines that are left out are only counted");
+    progress_.Say(absl::StrCat("slipctl: further ", pairs_.places_word(),
+                               " that are left out are only counted"));
   }
   ++left_out_count_;
 }
@@ -119,17 +130,15 @@ absl::Status ImportRun::InFile(const absl::Status& status) const {
 }
 
 absl::Status ImportRun::WithProgress(const absl::Status& status) const {
-  uint64_t line = unsure_line_;
-  if (line == 0) line = in_flight_.empty() ? reader_.next_line() : in_flight_.front().front().line;
-  std::string done = "no line is surely done";
+  uint64_t place = unsure_place_;
+  if (place == 0)
+    place = in_flight_.empty() ? reader_.next_place() : in_flight_.front().front().place;
+  std::string done = absl::StrCat("no ", pairs_.place_word(), " is surely done");
   if (done_count_ > 0) {
-    // The rest of a file of CSV may look like something else.
-    const Dialect& dialect = pairs_.dialect();
-    const std::string flag =
-        dialect.format == ImportFormat::kCsv ? absl::StrCat(FlagOf(dialect), " ") : "";
-    done = absl::StrCat("all lines before ", FormatCount(line), " are done (",
-                        FormatCount(done_count_, "key", "keys"), "); add ", flag,
-                        "--from-line=", line, " to go on from there");
+    done = absl::StrCat("all ", pairs_.places_word(), " before ", FormatCount(place), " are done (",
+                        FormatCount(done_count_, "key", "keys"), "); add ",
+                        FlagsForTheRest(pairs_.dialect()), "--from-", pairs_.place_word(), "=",
+                        place, " to go on from there");
   }
   return WithMessage(status, absl::StrCat(status.message(), "; ", done));
 }

@@ -13,9 +13,9 @@
 #include "cli/import_reader.h"
 #include "cli/terminal/interrupt.h"
 #include "cli/terminal/progress.h"
-#include "cli/transfer/byte_input.h"
 #include "cli/transfer/pair.h"
 #include "cli/transfer/pair_reader.h"
+#include "cli/transfer/text/byte_input.h"
 #include "slipstream/v1/kv.pb.h"
 
 namespace slipstream::cli {
@@ -51,7 +51,7 @@ class ImportRun {
 
  private:
   struct Sent {
-    uint64_t line = 0;
+    uint64_t place = 0;
     bool is_delete = false;
   };
 
@@ -73,7 +73,7 @@ class ImportRun {
   absl::Status read_;  // How reading ended.
   // The operations that are not answered yet, a list for each group.
   std::deque<std::vector<Sent>> in_flight_;
-  uint64_t unsure_line_ = 0;  // Of the operation that was refused; 0: none was.
+  uint64_t unsure_place_ = 0;  // Of the operation that was refused; 0: none was.
   uint64_t done_count_ = 0;
   uint64_t deleted_count_ = 0;  // Of those that are done.
   uint64_t sent_bytes_ = 0;

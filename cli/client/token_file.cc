@@ -11,7 +11,7 @@
 #include "cli/terminal/input.h"
 #include "cli/terminal/output_file.h"
 #include "cli/terminal/text.h"
-#include "cli/transfer/text_decoder.h"
+#include "cli/transfer/text/text_decoder.h"
 #include "gossip/marks/token.h"
 
 namespace slipstream::cli {

@@ -3,12 +3,14 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/string_view.h"
@@ -115,13 +117,54 @@ bool CsvParser::TakeHeading() {
   }
   if (key_column == columns_.size()) return false;
   if (value_column == columns_.size() && mode_ == ImportMode::kPut) return false;
-  has_heading_ = true;
-  skips_spaces_ = std::any_of(columns_.begin() + 1, columns_.end(),
-                              [](absl::string_view name) { return absl::StartsWith(name, " "); });
+  NoteHeading();
   key_column_ = key_column;
   value_column_ = value_column;
   column_count_ = columns_.size();
   return true;
+}
+
+void CsvParser::NoteHeading() {
+  has_heading_ = true;
+  skips_spaces_ = std::any_of(columns_.begin() + 1, columns_.end(),
+                              [](absl::string_view name) { return absl::StartsWith(name, " "); });
+}
+
+absl::StatusOr<std::optional<size_t>> CsvParser::FindColumn(absl::string_view choice,
+                                                            absl::string_view name) {
+  if (size_t number = 0; absl::SimpleAtoi(choice, &number)) {
+    if (number >= 1 && number <= columns_.size()) return number - 1;
+    return absl::NotFoundError(absl::StrCat("has no column ", number));
+  }
+  const auto is_it = [wanted = choice.empty() ? name : choice](absl::string_view column) {
+    return absl::EqualsIgnoreCase(absl::StripAsciiWhitespace(column), wanted);
+  };
+  const auto count = std::count_if(columns_.begin(), columns_.end(), is_it);
+  if (count == 1) {
+    NoteHeading();
+    return std::find_if(columns_.begin(), columns_.end(), is_it) - columns_.begin();
+  }
+  if (choice.empty()) return std::nullopt;
+  return absl::NotFoundError(
+      absl::StrCat(count == 0 ? "has no column " : "has more than one column ", Quote(choice)));
+}
+
+absl::Status CsvParser::ChooseColumns() {
+  SLIP_ASSIGN_OR_RETURN(std::optional<size_t> key, FindColumn(layout_.columns.key, "key"));
+  SLIP_ASSIGN_OR_RETURN(std::optional<size_t> value, FindColumn(layout_.columns.value, "value"));
+  if (columns_.size() == 2) {
+    if (!key.has_value()) key = 1 - *value;
+    if (!value.has_value()) value = 1 - *key;
+  }
+  if (!key.has_value() || (!value.has_value() && mode_ == ImportMode::kPut)) {
+    return absl::NotFoundError(
+        absl::StrCat("has ", FormatCount(columns_.size(), "column", "columns"), ", so that ",
+                     key.has_value() ? "--value" : "--key", "-column is needed too"));
+  }
+  key_column_ = *key;
+  value_column_ = value.value_or(0);
+  column_count_ = columns_.size();
+  return absl::OkStatus();
 }
 
 absl::StatusOr<PairParser::Outcome> CsvParser::TakeColumns(const TextLine& line, Pair& pair) {
@@ -130,14 +173,27 @@ absl::StatusOr<PairParser::Outcome> CsvParser::TakeColumns(const TextLine& line,
                                                 absl::StrCat("sep=", std::string(1, separator_)))) {
     return Outcome::kNothing;
   }
+  const bool is_chosen = layout_.columns.is_given();
+  if (row_count_ == 0 && is_chosen) {
+    if (const absl::Status status = ChooseColumns(); !status.ok()) {
+      return absl::FailedPreconditionError(absl::StrCat("line ", FormatCount(line.number), " ",
+                                                        status.message(), ": ", Quote(line.text)));
+    }
+  }
   ++row_count_;
-  if (!has_heading_ && row_count_ <= kRowsAboveHeadingMax && TakeHeading()) {
+  if (!has_heading_ && !is_chosen && layout_.first_row != FirstRow::kPair &&
+      row_count_ <= kRowsAboveHeadingMax && TakeHeading()) {
     if (row_count_ > 1) {
       return absl::InvalidArgumentError(
           absl::StrCat("is a heading, but not the first line; --from-line=", line.number,
                        " leaves out what is above it"));
     }
     return TakeOtherNames();
+  }
+  if (row_count_ == 1 && (has_heading_ || layout_.first_row == FirstRow::kHeading)) {
+    NoteHeading();
+    const bool is_ours = absl::EqualsIgnoreCase(columns_[key_column_], "key");
+    return is_ours ? TakeOtherNames() : Outcome::kNothing;
   }
   SLIP_RETURN_IF_ERROR(CheckColumnCount(line));
   pair = {.key = columns_[key_column_]};
@@ -175,9 +231,11 @@ absl::Status CsvParser::CheckColumnCount(const TextLine& line) const {
   // Spreadsheets save as many columns as the widest row has.
   while (count > column_count_ && columns_[count - 1].empty()) --count;
   if (count > column_count_) {
-    return absl::InvalidArgumentError(absl::StrCat("has ", count, " columns, not ", column_count_,
-                                                   "; what holds a ", NameOf(separator_),
-                                                   " belongs into quotes: ", Quote(line.text)));
+    const bool is_first = row_count_ == (has_heading_ ? 2 : 1) && !layout_.columns.is_given();
+    return absl::InvalidArgumentError(absl::StrCat(
+        "has ", count, " columns, not ", column_count_,
+        is_first ? "; --key-column and --value-column choose two, and " : "; ", "what holds a ",
+        NameOf(separator_), " belongs into quotes: ", Quote(line.text)));
   }
   const size_t last =
       mode_ == ImportMode::kPut ? std::max(key_column_, value_column_) : key_column_;

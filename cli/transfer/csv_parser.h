@@ -10,6 +10,7 @@
 #include <deque>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -17,16 +18,24 @@
 #include "absl/strings/string_view.h"
 #include "cli/transfer/pair.h"
 #include "cli/transfer/pair_parser.h"
-#include "cli/transfer/text_lines.h"
+#include "cli/transfer/text/text_lines.h"
 
 namespace slipstream::cli {
 
-// A first row that has the names "key" and "value", in any case, says where these columns are; all
-// others are left out then. So are empty rows, and a row "sep=;" at the top, by which spreadsheets
-// name their separator. To delete, only the key matters. Not thread-safe.
+// What the user says about the columns.
+struct CsvLayout {
+  ColumnChoice columns = {};
+  FirstRow first_row = FirstRow::kUnknown;
+};
+
+// Unless `layout` says otherwise, a first row that has the names "key" and "value", in any case,
+// says where these columns are; all others are left out then. So are empty rows, and a row "sep=;"
+// at the top, by which spreadsheets name their separator. To delete, only the key matters. Not
+// thread-safe.
 class CsvParser : public PairParser {
  public:
-  CsvParser(char separator, ImportMode mode) : separator_(separator), mode_(mode) {}
+  CsvParser(char separator, ImportMode mode, CsvLayout layout = {})
+      : separator_(separator), mode_(mode), layout_(std::move(layout)) {}
 
   absl::StatusOr<Outcome> Take(const TextLine& line, Pair& pair) override;
 
@@ -41,6 +50,12 @@ class CsvParser : public PairParser {
   absl::StatusOr<absl::string_view> TakeQuoted(absl::string_view& row);
   // Takes the row for the heading, if it is one, and returns whether it is.
   bool TakeHeading();
+  void NoteHeading();
+  // Finds the columns of layout_ in the first row, which is a heading if it names one.
+  absl::Status ChooseColumns();
+  // Returns the column that `choice` means; if that is empty, the one called `name`, if any.
+  absl::StatusOr<std::optional<size_t>> FindColumn(absl::string_view choice,
+                                                   absl::string_view name);
   // Looks for other columns of the heading that would change what key and value mean.
   absl::StatusOr<Outcome> TakeOtherNames();
   // Undoes what the column "encoding" says was done to `pair`.
@@ -50,6 +65,7 @@ class CsvParser : public PairParser {
 
   char separator_;
   ImportMode mode_;
+  CsvLayout layout_;
   bool is_open_ = false;
   std::string open_row_;  // The lines of a row that had an open quote.
   std::vector<absl::string_view> columns_;

@@ -3,13 +3,13 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <memory>
 #include <optional>
 #include <string>
 #include <tuple>
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/ascii.h"
@@ -17,26 +17,51 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
-#include "cli/terminal/json.h"
+#include "base/status_macros.h"
 #include "cli/terminal/text.h"
 #include "cli/transfer/csv_parser.h"
+#include "cli/transfer/heading.h"
+#include "cli/transfer/json_dialect.h"
 #include "cli/transfer/pair_parser.h"
+#include "cli/transfer/settings_dialect.h"
 #include "cli/transfer/tsv_parser.h"
 
 namespace slipstream::cli {
 namespace {
 
 constexpr size_t kSampleLinesMax = 100;
+constexpr size_t kTitleLinesMax = 10;
 // The rarer one is within text, the surer it parts columns.
 constexpr absl::string_view kSeparators = "\t;,";
 
+struct FormatNames {
+  ImportFormat format;
+  absl::string_view flag_value;
+  absl::string_view description;
+};
+constexpr FormatNames kFormatNames[] = {
+    {ImportFormat::kTsv, "tsv", "tab-separated lines"},
+    {ImportFormat::kCsv, "csv", "CSV"},
+    {ImportFormat::kJsonLines, "jsonl", "JSON Lines"},
+    {ImportFormat::kJsonEntries, "json", "a list of JSON objects"},
+    {ImportFormat::kJsonObject, "json", "a JSON object"},
+    {ImportFormat::kConsul, "consul", "an export of Consul"},
+    {ImportFormat::kEtcd, "etcd", "an export of etcd"},
+    {ImportFormat::kEnv, "env", "a .env file"},
+    {ImportFormat::kProperties, "properties", "a .properties file"},
+};
+
+const FormatNames& NamesOf(ImportFormat format) {
+  return *absl::c_find_if(kFormatNames,
+                          [format](const FormatNames& names) { return names.format == format; });
+}
+
 // Returns the lines of `head` that are not empty. One that is cut says little, unless it is all
 // there is.
-std::vector<TextLine> SampleOf(const TextHead& head) {
+std::vector<TextLine> SampleOf(const TextHead& head, size_t lines_max) {
   std::vector<TextLine> lines;
   absl::string_view rest = head.text;
-  for (uint64_t number = head.line_number; !rest.empty() && lines.size() < kSampleLinesMax;
-       ++number) {
+  for (uint64_t number = head.line_number; !rest.empty() && lines.size() < lines_max; ++number) {
     const size_t end = rest.find('\n');
     const bool has_end = end != absl::string_view::npos;
     if (!has_end && !head.is_all && !lines.empty()) break;
@@ -47,32 +72,33 @@ std::vector<TextLine> SampleOf(const TextHead& head) {
   return lines;
 }
 
-// How the sample reads in one dialect.
+// How the sample reads as a table in one dialect.
 struct Reading {
   Dialect dialect;
   std::vector<TextLine> lines = {};  // Those that end a pair.
+  std::vector<std::pair<std::string, std::string>> pairs = {};
   uint64_t fault_count = 0;
   // Some key holds a separator that would part columns more surely.
   bool is_doubtful = false;
+  bool has_heading = false;
 };
 
-Reading Read(const std::vector<TextLine>& sample, const Dialect& dialect) {
-  std::unique_ptr<PairParser> parser;
-  if (dialect.format == ImportFormat::kTsv) {
-    parser = std::make_unique<TsvParser>(TsvOptions{.refuses_doubt = false, .keeps_cr = true});
-  } else {
-    parser = std::make_unique<CsvParser>(dialect.separator, ImportMode::kPut);
-  }
+Reading Read(const std::vector<TextLine>& sample, const Dialect& dialect,
+             const ColumnChoice& columns) {
+  TsvParser tsv({.refuses_doubt = false, .keeps_cr = true});
+  CsvParser csv(dialect.separator, ImportMode::kPut, {.columns = columns});
+  PairParser& parser = dialect.format == ImportFormat::kTsv ? static_cast<PairParser&>(tsv) : csv;
   const absl::string_view surer = kSeparators.substr(0, kSeparators.find(dialect.separator));
   Reading reading{.dialect = dialect};
   bool is_unfinished = false;
   for (const TextLine& line : sample) {
     Pair pair;
-    const absl::StatusOr<PairParser::Outcome> outcome = parser->Take(line, pair);
+    const absl::StatusOr<PairParser::Outcome> outcome = parser.Take(line, pair);
     if (!outcome.ok()) ++reading.fault_count;
     is_unfinished = outcome.ok() && *outcome == PairParser::Outcome::kUnfinished;
     if (!outcome.ok() || *outcome != PairParser::Outcome::kPair) continue;
     reading.lines.push_back(line);
+    reading.pairs.emplace_back(pair.key, pair.value);
     // What stands in quotes was meant to be in the key.
     reading.is_doubtful =
         reading.is_doubtful || (!absl::StartsWith(line.text, "\"") &&
@@ -80,6 +106,7 @@ Reading Read(const std::vector<TextLine>& sample, const Dialect& dialect) {
   }
   // The first value may be longer than the sample.
   if (is_unfinished && reading.lines.empty()) reading.lines.push_back(sample.front());
+  reading.has_heading = csv.has_heading();
   return reading;
 }
 
@@ -89,131 +116,209 @@ std::tuple<bool, size_t, bool> Rank(const Reading& reading) {
   return {is_whole, is_whole ? 0 : reading.lines.size(), !reading.is_doubtful};
 }
 
-absl::Status TwoReadings(const Reading& one, const Reading& other) {
-  const TextLine& line = other.lines.front();
-  return absl::InvalidArgumentError(
-      absl::StrCat("line ", FormatCount(line.number), " could be ", DescribeDialect(one.dialect),
-                   " or ", DescribeDialect(other.dialect), ": ", Quote(line.text),
-                   "; say which, with ", FlagOf(one.dialect), " or ", FlagOf(other.dialect)));
-}
-
-absl::StatusOr<Dialect> ChooseSeparator(const std::vector<TextLine>& sample,
-                                        ImportFormat with_tabs) {
+// Returns the readings that find a pair, the best one first.
+std::vector<Reading> ReadTables(const std::vector<TextLine>& sample, ImportFormat with_tabs,
+                                const ColumnChoice& columns) {
   std::vector<Reading> readings;
   for (const char separator : kSeparators) {
     const ImportFormat format = separator == '\t' ? with_tabs : ImportFormat::kCsv;
-    Reading reading = Read(sample, {.format = format, .separator = separator});
+    Reading reading = Read(sample, {.format = format, .separator = separator}, columns);
     if (!reading.lines.empty()) readings.push_back(std::move(reading));
-  }
-  // Its parser will say what is missing.
-  if (readings.empty()) {
-    return with_tabs == ImportFormat::kTsv ? Dialect() : Dialect{ImportFormat::kCsv, ','};
   }
   std::stable_sort(readings.begin(), readings.end(), [](const Reading& one, const Reading& other) {
     return Rank(one) > Rank(other);
   });
+  return readings;
+}
+
+absl::StatusOr<Dialect> ChooseSeparator(const std::vector<TextLine>& sample, ImportFormat with_tabs,
+                                        const ColumnChoice& columns) {
+  const std::vector<Reading> readings = ReadTables(sample, with_tabs, columns);
+  if (readings.empty()) {
+    // Its parser will say what is missing, or that there are too many columns.
+    const std::vector<Reading> wide = ReadTables(sample, with_tabs, {"1", "2"});
+    if (!wide.empty() && wide[0].fault_count == 0) return wide[0].dialect;
+    return with_tabs == ImportFormat::kTsv ? Dialect() : Dialect{ImportFormat::kCsv, ','};
+  }
   if (readings.size() > 1) {
     const Reading& best = readings[0];
     const Reading& next = readings[1];
     const bool is_close = best.is_doubtful && 2 * next.lines.size() >= best.lines.size();
-    if (is_close || Rank(best) == Rank(next)) return TwoReadings(best, next);
+    if (is_close || Rank(best) == Rank(next)) {
+      return TwoReadings(next.lines.front(), best.dialect, next.dialect);
+    }
   }
   return readings[0].dialect;
 }
 
-// Returns the separator that the first line names, as "sep=;" or by a heading. Else '\0'.
-char NamedSeparator(const TextLine& first) {
-  const absl::string_view text = absl::StripSuffix(first.text, "\r");
+// Returns the separator that `line` names, as "sep=;" or by a heading. Else '\0'.
+char NamedSeparator(const TextLine& line, const ColumnChoice& columns) {
+  const absl::string_view text = absl::StripSuffix(line.text, "\r");
   if (text.size() == 5 && absl::StartsWithIgnoreCase(text, "sep=") &&
       absl::StrContains(kSeparators, text[4])) {
     return text[4];
   }
   for (const char separator : kSeparators) {
-    CsvParser parser(separator, ImportMode::kPut);
-    Pair pair;
     // Whatever else may be wrong with the line.
-    parser.Take(first, pair).IgnoreError();
-    if (parser.has_heading()) return separator;
+    if (Read({line}, {ImportFormat::kCsv, separator}, columns).has_heading) return separator;
   }
   return '\0';
 }
 
-// Returns whether `line` is, or was meant to be, the first of a file of JSON.
-bool IsJson(absl::string_view line) {
-  // No TAB: it would be white space, but also the end of a key.
-  while (absl::ConsumeSuffix(&line, "\r") || absl::ConsumeSuffix(&line, " ")) {
-  }
-  while (absl::ConsumePrefix(&line, " ")) {
-  }
-  if (absl::StartsWith(line, "{") && absl::EndsWith(line, "}") &&
-      Json::accept(line.begin(), line.end())) {
-    return true;
-  }
-  if (absl::StrContains(line, '\t')) return false;
-  return line == "{" || line == "[" || absl::StartsWith(line, "{\"") ||
-         absl::StartsWith(line, "[{");
-}
-
-}  // namespace
-
-absl::StatusOr<Dialect> DetectDialect(const TextHead& head, const DialectHints& hints) {
+absl::StatusOr<Dialect> DetectTable(const std::vector<TextLine>& sample, ImportFormat with_tabs,
+                                    const DialectHints& hints) {
   if (hints.separator.has_value()) return Dialect{ImportFormat::kCsv, *hints.separator};
-  const bool is_csv = hints.format == ImportFormat::kCsv;
-  if (hints.format.has_value() && !is_csv) return Dialect{.format = *hints.format};
-  const std::vector<TextLine> sample = SampleOf(head);
-  if (sample.empty()) return Dialect();
   const TextLine& first = sample.front();
-  if (!is_csv && IsJson(first.text)) return Dialect{.format = ImportFormat::kJsonLines};
-  // Any line is a key.
-  if (!is_csv && hints.mode == ImportMode::kDelete) return Dialect();
-  const char separator = NamedSeparator(first);
-  if (separator == '\0') {
-    return ChooseSeparator(sample, is_csv ? ImportFormat::kCsv : ImportFormat::kTsv);
+  const char separator = NamedSeparator(first, hints.columns);
+  if (separator == '\0') return ChooseSeparator(sample, with_tabs, hints.columns);
+  if (separator != '\t' || with_tabs == ImportFormat::kCsv) {
+    return Dialect{ImportFormat::kCsv, separator};
   }
-  if (separator != '\t' || is_csv) return Dialect{ImportFormat::kCsv, separator};
   // Alone it can be no heading.
-  if (sample.size() == 1) return Dialect();
+  if (sample.size() == 1 || hints.first_row == FirstRow::kPair) return Dialect();
   return absl::InvalidArgumentError(absl::StrCat(
       "line ", FormatCount(first.number), " could be a heading or a pair: ", Quote(first.text),
       "; --format=csv leaves it out, --format=tsv stores it"));
 }
 
-std::optional<Dialect> NamedDialect(const TextHead& head, const DialectHints& hints) {
-  const std::vector<TextLine> sample = SampleOf(head);
-  if (sample.empty() || hints.format.value_or(ImportFormat::kCsv) != ImportFormat::kCsv) {
-    return std::nullopt;
+// Settles what the first row of a table is, if nobody has said it.
+void JudgeFirstRow(const TextHead& head, const DialectHints& hints, Dialect& dialect) {
+  dialect.first_row = hints.first_row;
+  if (hints.first_row != FirstRow::kUnknown) return;
+  const Reading reading = Read(SampleOf(head, kSampleLinesMax), dialect, hints.columns);
+  const HeadingGuess guess = GuessHeading(reading.pairs);
+  if (reading.has_heading) return;
+  for (size_t i = 1; i < std::min(reading.pairs.size(), kTitleLinesMax); ++i) {
+    if (guess == HeadingGuess::kSure) break;
+    if (GuessHeading({reading.pairs.begin() + i, reading.pairs.end()}) != HeadingGuess::kSure)
+      continue;
+    const TextLine& line = reading.lines[i];
+    dialect.remark =
+        absl::StrCat("line ", FormatCount(line.number),
+                     " is taken for a key, but may be a heading below a title: ",
+                     Quote(absl::StripSuffix(line.text, "\r")), "; --from-line=", line.number + 1,
+                     " leaves both out, --no-heading says that it is none");
+    return;
   }
-  const char separator = NamedSeparator(sample.front());
-  if (separator == '\0' || hints.separator.value_or(separator) != separator) return std::nullopt;
-  return Dialect{ImportFormat::kCsv, separator};
+  if (guess == HeadingGuess::kNone) return;
+  const TextLine& line = reading.lines.front();
+  // Tab-separated lines are what programs write, and further down an import may be going on.
+  const bool is_heading = guess == HeadingGuess::kSure && dialect.format == ImportFormat::kCsv &&
+                          head.line_number == 1 && reading.fault_count == 0;
+  if (is_heading) dialect.first_row = FirstRow::kHeading;
+  dialect.remark = absl::StrCat(
+      "line ", FormatCount(line.number),
+      is_heading ? " is left out as a heading: " : " is taken for a key, but may be a heading: ",
+      Quote(absl::StripSuffix(line.text, "\r")),
+      is_heading ? "; --no-heading takes it for a key"
+                 : "; --heading leaves it out, --no-heading says that it is none");
 }
 
-std::string DescribeDialect(const Dialect& dialect) {
-  switch (dialect.format) {
-    case ImportFormat::kTsv:
-      return "tab-separated lines";
-    case ImportFormat::kCsv:
-      return dialect.separator == '\t'
-                 ? "CSV with TABs"
-                 : absl::StrCat("CSV with \"", std::string(1, dialect.separator), "\"");
-    case ImportFormat::kJsonLines:
-      return "JSON Lines";
+absl::StatusOr<std::optional<ImportFormat>> DetectSettingsIn(const TextHead& head,
+                                                             const DialectHints& hints) {
+  // Any line is a key to delete.
+  TableFit table{.is_whole = true};
+  if (hints.mode == ImportMode::kPut) {
+    const std::vector<TextLine> sample = SampleOf(head, kSampleLinesMax);
+    if (NamedSeparator(sample.front(), {}) != '\0') return std::nullopt;
+    const std::vector<Reading> readings = ReadTables(sample, ImportFormat::kTsv, {});
+    table = readings.empty() ? TableFit()
+                             : TableFit{.pair_count = readings[0].lines.size(),
+                                        .is_whole = readings[0].fault_count == 0,
+                                        .dialect = readings[0].dialect};
   }
-  return "";
+  // Comments alone may fill a sample.
+  return DetectSettings(SampleOf(head, head.text.size()), hints, table);
+}
+
+// A comment, or a fence of Markdown, is no pair in any form, and hides that JSON follows.
+absl::Status CheckNoJsonBelow(const std::vector<TextLine>& sample) {
+  const absl::string_view first = sample.front().text;
+  if (sample.size() == 1 || first.find_first_of(kSeparators) != absl::string_view::npos ||
+      !(absl::StartsWith(first, "//") || absl::StartsWith(first, "```")) ||
+      !BeginsJson(sample[1].text, ImportMode::kPut)) {
+    return absl::OkStatus();
+  }
+  return absl::InvalidArgumentError(absl::StrCat("line ", FormatCount(sample.front().number),
+                                                 " stands above JSON, but is none: ", Quote(first),
+                                                 "; --from-line=", sample[1].number,
+                                                 " leaves it out"));
+}
+
+}  // namespace
+
+absl::StatusOr<Dialect> DetectDialect(const TextHead& head, const DialectHints& hints) {
+  bool is_csv = hints.format == ImportFormat::kCsv || hints.separator.has_value();
+  const bool is_json = hints.format == ImportFormat::kJsonEntries;
+  if (hints.format.has_value() && !is_csv && !is_json) return Dialect{.format = *hints.format};
+  const std::vector<TextLine> sample = SampleOf(head, kSampleLinesMax);
+  if (sample.empty() && hints.separator.has_value()) {
+    return Dialect{ImportFormat::kCsv, *hints.separator};
+  }
+  if (sample.empty() && !is_json) return Dialect();
+  if (is_json || (!is_csv && BeginsJson(sample.front().text, hints.mode))) {
+    SLIP_ASSIGN_OR_RETURN(const ImportFormat format, DetectJson(head, hints));
+    return Dialect{.format = format};
+  }
+  is_csv = is_csv || hints.columns.is_given() || hints.first_row == FirstRow::kHeading;
+  if (!is_csv) {
+    SLIP_ASSIGN_OR_RETURN(const std::optional<ImportFormat> format, DetectSettingsIn(head, hints));
+    if (format.has_value()) return Dialect{.format = *format};
+    if (hints.mode == ImportMode::kDelete) return Dialect();
+    SLIP_RETURN_IF_ERROR(CheckNoJsonBelow(sample));
+  }
+  SLIP_ASSIGN_OR_RETURN(
+      Dialect dialect,
+      DetectTable(sample, is_csv ? ImportFormat::kCsv : ImportFormat::kTsv, hints));
+  JudgeFirstRow(head, hints, dialect);
+  return dialect;
+}
+
+std::optional<Dialect> NamedDialect(const TextHead& head, const DialectHints& hints) {
+  if (hints.format.value_or(ImportFormat::kCsv) != ImportFormat::kCsv) return std::nullopt;
+  for (const TextLine& line : SampleOf(head, hints.columns.is_given() ? kTitleLinesMax : 1)) {
+    const char separator = NamedSeparator(line, hints.columns);
+    if (separator != '\0' && hints.separator.value_or(separator) == separator) {
+      return Dialect{ImportFormat::kCsv, separator};
+    }
+  }
+  return std::nullopt;
+}
+
+absl::Status TwoReadings(const TextLine& line, const Dialect& one, const Dialect& other) {
+  return absl::InvalidArgumentError(
+      absl::StrCat("line ", FormatCount(line.number), " could be ", DescribeDialect(one), " or ",
+                   DescribeDialect(other), ": ", Quote(line.text), "; say which, with ",
+                   FlagOf(one), " or ", FlagOf(other)));
+}
+
+bool IsDocument(ImportFormat format) {
+  return format == ImportFormat::kJsonEntries || format == ImportFormat::kJsonObject ||
+         format == ImportFormat::kConsul || format == ImportFormat::kEtcd;
+}
+
+std::optional<ImportFormat> FormatOfFlag(absl::string_view name) {
+  for (const FormatNames& names : kFormatNames) {
+    if (names.flag_value == name) return names.format;
+  }
+  return std::nullopt;
+}
+
+absl::string_view FlagValueOf(ImportFormat format) { return NamesOf(format).flag_value; }
+
+std::string DescribeDialect(const Dialect& dialect) {
+  const absl::string_view name = NamesOf(dialect.format).description;
+  if (dialect.format != ImportFormat::kCsv) return std::string(name);
+  if (dialect.separator == '\t') return absl::StrCat(name, " with TABs");
+  return absl::StrCat(name, " with \"", std::string(1, dialect.separator), "\"");
 }
 
 std::string FlagOf(const Dialect& dialect) {
-  switch (dialect.format) {
-    case ImportFormat::kTsv:
-      return "--format=tsv";
-    case ImportFormat::kCsv:
-      return dialect.separator == '\t'
-                 ? "--separator=tab"
-                 : absl::StrCat("--separator='", std::string(1, dialect.separator), "'");
-    case ImportFormat::kJsonLines:
-      return "--format=jsonl";
+  if (dialect.format != ImportFormat::kCsv) {
+    return absl::StrCat("--format=", FlagValueOf(dialect.format));
   }
-  return "";
+  if (dialect.separator == '\t') return "--separator=tab";
+  return absl::StrCat("--separator='", std::string(1, dialect.separator), "'");
 }
 
 }  // namespace slipstream::cli

@@ -19,12 +19,13 @@ class DuplicateKeys {
  public:
   explicit DuplicateKeys(size_t keys_max = kKeysRememberedMax) : keys_max_(keys_max) {}
 
-  // Returns the first line on which the key stood, if it had another value or expiry there; else 0.
-  uint64_t Add(const Pair& pair, uint64_t line);
+  // Returns the first place at which the key stood, if it had another value or expiry there; else
+  // 0.
+  uint64_t Add(const Pair& pair, uint64_t place);
 
  private:
   struct Seen {
-    uint64_t line : 40;
+    uint64_t place : 40;
     uint64_t value_hash : 24;
   };
 

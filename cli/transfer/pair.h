@@ -3,6 +3,7 @@
 #define SLIPSTREAM_CLI_TRANSFER_PAIR_H_
 
 #include <cstdint>
+#include <string>
 
 #include "absl/strings/string_view.h"
 
@@ -29,6 +30,28 @@ enum class ImportFormat {
   kTsv,
   kCsv,
   kJsonLines,
+  kJsonEntries,  // Objects as in JSON Lines, in an array or over several lines.
+  kJsonObject,   // One object, whose names are the keys.
+  kConsul,
+  kEtcd,
+  kEnv,
+  kProperties,
+};
+
+// The columns of CSV, or the members of JSON, that hold key and value: each a name, or for CSV a
+// number from 1. Empty: not said.
+struct ColumnChoice {
+  std::string key = {};
+  std::string value = {};
+
+  bool is_given() const { return !key.empty() || !value.empty(); }
+};
+
+// What the first row of CSV is.
+enum class FirstRow {
+  kUnknown,  // A heading if it names the columns of key and value.
+  kHeading,
+  kPair,
 };
 
 enum class ImportMode {

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -15,7 +16,13 @@
 #include "base/status_macros.h"
 #include "cli/terminal/text.h"
 #include "cli/transfer/csv_parser.h"
+#include "cli/transfer/env_parser.h"
+#include "cli/transfer/json_document.h"
 #include "cli/transfer/json_lines_parser.h"
+#include "cli/transfer/line_source.h"
+#include "cli/transfer/pair_parser.h"
+#include "cli/transfer/properties_parser.h"
+#include "cli/transfer/text/text_lines.h"
 #include "cli/transfer/tsv_parser.h"
 #include "storage/ceilings.h"
 
@@ -31,11 +38,46 @@ std::unique_ptr<PairParser> MakeParser(const Dialect& dialect, const ReadOptions
                      .refuses_doubt = !options.dialect.format.has_value(),
                      .keeps_cr = options.encoding == TextEncoding::kBytes});
     case ImportFormat::kCsv:
-      return std::make_unique<CsvParser>(dialect.separator, mode);
+      return std::make_unique<CsvParser>(dialect.separator, mode,
+                                         CsvLayout{options.dialect.columns, dialect.first_row});
     case ImportFormat::kJsonLines:
-      return std::make_unique<JsonLinesParser>(mode);
+      return std::make_unique<JsonLinesParser>(mode, options.dialect.columns);
+    case ImportFormat::kEnv:
+      return std::make_unique<EnvParser>();
+    case ImportFormat::kProperties:
+      return std::make_unique<PropertiesParser>(options.encoding.has_value()
+                                                    ? PropertiesParser::Text::kDecoded
+                                                    : PropertiesParser::Text::kUtf8OrLatin1);
+    case ImportFormat::kJsonEntries:
+    case ImportFormat::kJsonObject:
+    case ImportFormat::kConsul:
+    case ImportFormat::kEtcd:
+      break;
   }
   return nullptr;
+}
+
+absl::StatusOr<std::unique_ptr<PairSource>> OpenDocument(std::unique_ptr<TextLines> lines,
+                                                         ImportFormat format,
+                                                         const ReadOptions& options) {
+  auto document = std::make_unique<JsonDocument>(std::move(lines), format, options.dialect.mode,
+                                                 options.dialect.columns);
+  while (document->next_place() < options.from_entry) {
+    Pair left_out;
+    const absl::StatusOr<bool> more = document->Next(left_out);
+    if (absl::IsInvalidArgument(more.status())) continue;
+    SLIP_RETURN_IF_ERROR(more.status());
+    if (*more) continue;
+    return absl::InvalidArgumentError(absl::StrCat("there is no entry ", options.from_entry,
+                                                   ", only ", FormatCount(document->place())));
+  }
+  return document;
+}
+
+// The parsers of the other forms give UTF-8, or bytes that were meant to be none.
+bool TakesAnyBytes(ImportFormat format) {
+  return format == ImportFormat::kTsv || format == ImportFormat::kCsv ||
+         format == ImportFormat::kEnv;
 }
 
 absl::Status CheckSizes(const Pair& pair) {
@@ -96,39 +138,50 @@ absl::StatusOr<std::unique_ptr<PairReader>> PairReader::Open(ByteInput& input,
     SLIP_ASSIGN_OR_RETURN(dialect, DetectDialect(head, options.dialect));
     parser = MakeParser(*dialect, options);
   }
-  return std::unique_ptr<PairReader>(
-      new PairReader(std::move(lines), std::move(parser), *dialect, options));
+  std::unique_ptr<PairSource> source;
+  if (IsDocument(dialect->format)) {
+    SLIP_ASSIGN_OR_RETURN(source, OpenDocument(std::move(lines), dialect->format, options));
+  } else if (options.from_entry > 1) {
+    return absl::InvalidArgumentError(absl::StrCat("is read by lines, as ",
+                                                   DescribeDialect(*dialect),
+                                                   "; write --from-line for --from-entry"));
+  } else {
+    source = std::make_unique<LineSource>(std::move(lines), std::move(parser));
+  }
+  return std::unique_ptr<PairReader>(new PairReader(std::move(source), *dialect, options));
 }
 
-PairReader::PairReader(std::unique_ptr<TextLines> lines, std::unique_ptr<PairParser> parser,
-                       const Dialect& dialect, const ReadOptions& options)
-    : lines_(std::move(lines)),
-      parser_(std::move(parser)),
+PairReader::PairReader(std::unique_ptr<PairSource> source, const Dialect& dialect,
+                       const ReadOptions& options)
+    : source_(std::move(source)),
       dialect_(dialect),
-      // JSON is UTF-8, or no JSON; and a key to delete that is none is not there.
-      checks_text_(!options.encoding.has_value() && dialect.format != ImportFormat::kJsonLines &&
-                   options.dialect.mode == ImportMode::kPut) {
+      // A key to delete that is no text is not there.
+      checks_text_(!options.encoding.has_value() && TakesAnyBytes(dialect.format) &&
+                   options.dialect.mode == ImportMode::kPut),
+      key_prefix_(options.key_prefix) {
   if (options.finds_repeats && options.dialect.mode == ImportMode::kPut) duplicates_.emplace();
 }
 
 absl::StatusOr<bool> PairReader::Next(Pair& pair) {
-  TextLine line;
-  while (true) {
-    SLIP_ASSIGN_OR_RETURN(const bool more, lines_->Next(line));
-    if (!more) {
-      if (!std::exchange(is_unfinished_, false)) return false;
-      return Fault(absl::InvalidArgumentError("opens a quote that is not closed"));
-    }
-    if (!is_unfinished_) line_ = line.number;
-    const absl::StatusOr<PairParser::Outcome> outcome = parser_->Take(line, pair);
-    is_unfinished_ = outcome.ok() && *outcome == PairParser::Outcome::kUnfinished;
-    if (!outcome.ok()) return Fault(outcome.status());
-    if (*outcome != PairParser::Outcome::kPair) continue;
-    const absl::Status status = Check(pair);
-    if (!status.ok()) return Fault(status);
-    NoteIfRepeated(pair);
-    return true;
+  const absl::StatusOr<bool> more = source_->Next(pair);
+  if (absl::IsInvalidArgument(more.status())) return Fault(more.status());
+  if (!more.ok() || !*more) return more;
+  absl::Status status = Check(pair);
+  if (status.ok() && !key_prefix_.empty()) {
+    key_ = absl::StrCat(key_prefix_, pair.key);
+    pair.key = key_;
+    status = CheckSizes(pair);
   }
+  if (!status.ok()) return Fault(status);
+  NoteIfRepeated(pair);
+  return true;
+}
+
+std::vector<std::string> PairReader::Remarks() const {
+  std::vector<std::string> remarks;
+  if (!dialect_.remark.empty()) remarks.push_back(dialect_.remark);
+  source_->AddRemarks(remarks);
+  return remarks;
 }
 
 absl::Status PairReader::Check(const Pair& pair) const {
@@ -142,15 +195,16 @@ absl::Status PairReader::Check(const Pair& pair) const {
 
 void PairReader::NoteIfRepeated(const Pair& pair) {
   if (!duplicates_.has_value()) return;
-  const uint64_t earlier_line = duplicates_->Add(pair, line_);
-  if (earlier_line == 0) return;
-  if (repeats_.count == 0) repeats_ = {.count = 0, .line = line_, .earlier_line = earlier_line};
+  const uint64_t earlier_place = duplicates_->Add(pair, place());
+  if (earlier_place == 0) return;
+  if (repeats_.count == 0)
+    repeats_ = {.count = 0, .place = place(), .earlier_place = earlier_place};
   ++repeats_.count;
 }
 
 absl::Status PairReader::Fault(const absl::Status& status) const {
   const absl::Status named =
-      absl::InvalidArgumentError(absl::StrCat("line ", FormatCount(line_), " ", status.message()));
+      absl::InvalidArgumentError(absl::StrCat(source_->DescribePlace(), " ", status.message()));
   const std::string reason = base::ReasonOf(status);
   return reason.empty() ? named : base::WithReason(named, reason);
 }

@@ -3,14 +3,16 @@
 #include <memory>
 #include <sstream>
 #include <string>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/string_view.h"
 #include "base/error_reason.h"
 #include "base/testing/status_matchers.h"
-#include "cli/transfer/byte_input.h"
 #include "cli/transfer/testing/read_text.h"
+#include "cli/transfer/text/byte_input.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
@@ -51,6 +53,69 @@ TEST(PairReaderTest, ReadsTheSameFromEveryForm) {
        }) {
     EXPECT_THAT(ReadText(text), IsOkAndHolds(ElementsAre(Pair("a", "1"), Pair("b", "2")))) << text;
   }
+}
+
+TEST(PairReaderTest, ReadsEachFormAsWindowsAndEditorsSaveIt) {
+  for (const std::string text : {
+           "Name,Code\na,1\nb,2\n",
+           "{\n  \"a\": 1,\n  \"b\": \"2\"\n}\n",
+           "[\n  {\n    \"key\": \"a\", \"value\": 1\n  },\n{\"key\":\"b\",\"value\":2}]\n",
+           "{\n  \"key\": \"a\",\n  \"value\": \"1\"\n}\n{\n\"key\":\"b\",\"value\":\"2\"}\n",
+           "[\n\t{\"key\":\"a\",\"flags\":0,\"value\":\"MQ==\"},\n"
+           "\t{\"key\":\"b\",\"flags\":0,\"value\":\"Mg==\"}\n]\n",
+           "{\"header\":{\"cluster_id\":1},\"kvs\":[{\"key\":\"YQ==\",\"value\":\"MQ==\"},"
+           "{\"key\":\"Yg==\",\"value\":\"Mg==\"}]}\n",
+           "export a=1\n# two\nb=\"2\"\n",
+           "! one\na = \\\n  1\nb: 2\n",
+       }) {
+    const std::string crlf = absl::StrReplaceAll(text, {{"\n", "\r\n"}});
+    for (const std::string& saved :
+         {text, crlf, "\xef\xbb\xbf" + crlf, Utf16(crlf), Utf16(crlf).substr(2), "\n" + text + "\n",
+          text.substr(0, text.size() - 1), absl::StrReplaceAll(text, {{"\n", "\r"}})}) {
+      EXPECT_THAT(ReadText(saved), IsOkAndHolds(ElementsAre(Pair("a", "1"), Pair("b", "2"))))
+          << saved;
+    }
+  }
+}
+
+TEST(PairReaderTest, LeavesOutOnlyAHeadingThatIsSureOrSaid) {
+  const auto first_key = [](absl::string_view text, const ReadOptions& options = {}) {
+    return ReadText(text, options).value().at(0).first;
+  };
+  EXPECT_EQ(first_key("Name,Code\na,1\n", {.dialect = {.first_row = FirstRow::kPair}}), "Name");
+  EXPECT_EQ(first_key("key,value\na,1\n", {.dialect = {.first_row = FirstRow::kPair}}), "key");
+  EXPECT_EQ(first_key("Name\tCode\na\t1\n"), "Name");
+  EXPECT_EQ(first_key("x,1\nName,Code\na,1\n", {.from_line = 2}), "Name");
+  EXPECT_EQ(first_key("Ort,Land\na,1\n"), "Ort");
+  EXPECT_EQ(first_key("Ort\tLand\na\t1\n", {.dialect = {.first_row = FirstRow::kHeading}}), "a");
+}
+
+TEST(PairReaderTest, ChoosesColumnsByNameOrNumber) {
+  const char* text = "Name;Size;Code\nChile;1,5;CL\nPeru;2;PE\n";
+  const auto both = IsOkAndHolds(ElementsAre(Pair("CL", "Chile"), Pair("PE", "Peru")));
+  EXPECT_THAT(ReadText(text, {.dialect = {.columns = {"code", "1"}}}), both);
+  EXPECT_THAT(ReadText(text, {.dialect = {.columns = {"3", "1"}}}), both);
+  EXPECT_THAT(ReadText("Name,Code\nChile,CL\nPeru,PE\n", {.dialect = {.columns = {"Code"}}}), both);
+  EXPECT_THAT(ReadText(absl::StrCat("Title\n", text),
+                       {.dialect = {.columns = {"Code", "Name"}}, .from_line = 4}),
+              IsOkAndHolds(ElementsAre(Pair("PE", "Peru"))));
+  EXPECT_THAT(ReadText(text, {.dialect = {.mode = ImportMode::kDelete, .columns = {"Code"}}}),
+              IsOkAndHolds(ElementsAre(Pair("CL", ""), Pair("PE", ""))));
+  EXPECT_THAT(ReadText("a,b,c\n1,2,3\n"), Refuses("--key-column and --value-column choose two"));
+  for (const auto& [columns, message] :
+       {std::pair(ColumnChoice{"Id", "Name"}, "line 1 has no column \"Id\""),
+        std::pair(ColumnChoice{"4", "1"}, "line 1 has no column 4"),
+        std::pair(ColumnChoice{"Code"}, "--value-column is needed too")}) {
+    EXPECT_THAT(ReadText(text, {.dialect = {.columns = columns}}),
+                StatusIs(absl::StatusCode::kFailedPrecondition, HasSubstr(message)));
+  }
+}
+
+TEST(PairReaderTest, PutsThePrefixBeforeEachKey) {
+  const ReadOptions options{.key_prefix = "p/"};
+  EXPECT_THAT(ReadText("a\t1\n", options), IsOkAndHolds(ElementsAre(Pair("p/a", "1"))));
+  EXPECT_THAT(ReadText("\t1\n", options), Refuses("has a key of 0 bytes"));
+  EXPECT_THAT(ReadText(std::string(4095, 'k') + "\t1\n", options), Refuses("of 4,097 bytes"));
 }
 
 TEST(PairReaderTest, RefusesTextThatIsNotUtf8UnlessItIsToldWhatItIs) {
@@ -98,8 +163,8 @@ TEST(PairReaderTest, CountsKeysThatComeAgainWithAnotherValue) {
   cli::Pair pair;
   for (int i = 0; i < 5; ++i) EXPECT_THAT(reader->Next(pair), IsOkAndHolds(true));
   EXPECT_EQ(reader->repeats().count, 2u);
-  EXPECT_EQ(reader->repeats().line, 4u);
-  EXPECT_EQ(reader->repeats().earlier_line, 1u);
+  EXPECT_EQ(reader->repeats().place, 4u);
+  EXPECT_EQ(reader->repeats().earlier_place, 1u);
 }
 
 TEST(PairReaderTest, BeginsAtALine) {
@@ -118,11 +183,11 @@ TEST(PairReaderTest, GoesOnBehindAWrongLineAndKnowsWhereItIs) {
   cli::Pair pair;
   ASSERT_THAT(reader->Next(pair), IsOkAndHolds(true));
   EXPECT_THAT(reader->Next(pair), Refuses("line 2 has no \",\""));
-  EXPECT_EQ(reader->line(), 2u);
+  EXPECT_EQ(reader->place(), 2u);
   ASSERT_THAT(reader->Next(pair), IsOkAndHolds(true));
   EXPECT_EQ(pair.value, "2\n3");
-  EXPECT_EQ(reader->line(), 3u);
-  EXPECT_EQ(reader->next_line(), 5u);
+  EXPECT_EQ(reader->place(), 3u);
+  EXPECT_EQ(reader->next_place(), 5u);
   ASSERT_THAT(reader->Next(pair), IsOkAndHolds(true));
   EXPECT_THAT(reader->Next(pair), Refuses("line 6 opens a quote that is not closed"));
   EXPECT_THAT(reader->Next(pair), IsOkAndHolds(false));

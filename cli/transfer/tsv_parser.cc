@@ -34,7 +34,8 @@ absl::Status CheckDoubt(const Pair& pair) {
     return absl::InvalidArgumentError(
         absl::StrCat("has ", tab_count + 1,
                      " TABs, so that it is not clear where the key ends; "
-                     "--format=tsv ends it at the first: ",
+                     "--format=tsv ends it at the first, --key-column and --value-column choose "
+                     "two columns: ",
                      Quote(pair.key)));
   }
   const bool has_quoted_key = HasQuotes(pair.key);

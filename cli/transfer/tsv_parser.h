@@ -7,7 +7,7 @@
 #include "absl/strings/string_view.h"
 #include "cli/transfer/pair.h"
 #include "cli/transfer/pair_parser.h"
-#include "cli/transfer/text_lines.h"
+#include "cli/transfer/text/text_lines.h"
 
 namespace slipstream::cli {
 

@@ -1,7 +1,8 @@
 // Whatever file is given to `slipctl import`: what is read is within the limits, does not depend on
 // how the bytes arrive, and is the same when it is exported and read again.
 //
-// Input: a byte of options (2 bits the form, 3 bits the encoding, 1 bit to delete), then the file.
+// Input: a byte of options (2 bits the form, 3 bits the encoding, 1 bit to delete, 2 more bits
+// the form), then the file.
 
 #include <algorithm>
 #include <array>
@@ -20,11 +21,12 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "base/check.h"
-#include "cli/transfer/byte_input.h"
+#include "cli/transfer/dialect.h"
 #include "cli/transfer/pair.h"
 #include "cli/transfer/pair_reader.h"
 #include "cli/transfer/pair_writer.h"
-#include "cli/transfer/text_decoder.h"
+#include "cli/transfer/text/byte_input.h"
+#include "cli/transfer/text/text_decoder.h"
 #include "slipstream/v1/kv.pb.h"
 
 namespace slipstream::cli {
@@ -52,8 +54,24 @@ class SlowBuffer : public std::streambuf {
 };
 
 ReadOptions OptionsOf(uint8_t byte) {
-  static constexpr std::array<std::optional<ImportFormat>, 4> kFormats = {
-      std::nullopt, ImportFormat::kTsv, ImportFormat::kCsv, ImportFormat::kJsonLines};
+  static const auto& kHints = *new std::array<DialectHints, 16>{{
+      {},
+      {.format = ImportFormat::kTsv},
+      {.format = ImportFormat::kCsv},
+      {.format = ImportFormat::kJsonLines},
+      {.format = ImportFormat::kJsonEntries},
+      {.format = ImportFormat::kConsul},
+      {.format = ImportFormat::kEtcd},
+      {.format = ImportFormat::kEnv},
+      {.format = ImportFormat::kProperties},
+      {.columns = {.key = "a", .value = "b"}},
+      {.columns = {.key = "2"}},
+      {.columns = {.value = "3"}, .first_row = FirstRow::kHeading},
+      {.first_row = FirstRow::kHeading},
+      {.first_row = FirstRow::kPair},
+      {.file_name = ".env"},
+      {.file_name = ".properties"},
+  }};
   static constexpr std::array<std::optional<TextEncoding>, 8> kEncodings = {
       std::nullopt,
       TextEncoding::kBytes,
@@ -64,7 +82,7 @@ ReadOptions OptionsOf(uint8_t byte) {
       std::nullopt,
       std::nullopt};
   ReadOptions options;
-  options.dialect.format = kFormats[byte & 3];
+  options.dialect = kHints[(byte & 3) | (byte >> 6 << 2)];
   options.encoding = kEncodings[byte >> 2 & 7];
   options.dialect.mode = (byte & 32) != 0 ? ImportMode::kDelete : ImportMode::kPut;
   return options;
@@ -76,14 +94,14 @@ std::vector<ReadPair> ReadAll(std::istream& stream, const ReadOptions& options) 
   ByteInput input(stream);
   const auto reader = PairReader::Open(input, options);
   if (!reader.ok()) return pairs;
-  uint64_t line = 0;
+  uint64_t place = 0;
   while (true) {
     Pair pair;
     const absl::StatusOr<bool> more = (*reader)->Next(pair);
     if (!more.ok() && !absl::IsInvalidArgument(more.status())) return pairs;
     if (more.ok() && !*more) return pairs;
-    SLIP_CHECK((*reader)->line() >= line);
-    line = (*reader)->line();
+    SLIP_CHECK((*reader)->place() >= place);
+    place = (*reader)->place();
     if (!more.ok()) continue;
     SLIP_CHECK(!pair.key.empty());
     SLIP_CHECK(pair.key.size() <= 4096);

@@ -6,6 +6,7 @@ import json
 import os
 import re
 import select
+import shlex
 import signal
 import subprocess
 
@@ -55,6 +56,54 @@ class ImportTest(SlipctlTest):
       self.assertEqual(self.slipctl("get", "note", "-o", "raw").out, b'line 1\nsay "hi"')
       self.assertEqual(self.node.status()["key_count"], 2)
 
+  def test_moves_in_from_other_stores_and_names_the_form(self):
+    files = [
+        ("consul", "an export of Consul", "1 key has flags",
+         b'[{"key":"k","flags":7,"value":"eWVz"}]'),
+        ("etcd", "an export of etcd", "1 key has a lease.*\n.*etcd had more keys",
+         b'{"kvs":[{"key":"aw==","mod_revision":2,"value":"eWVz","lease":5}],"more":true}'),
+        ("json", "a JSON object", "^$", b'{"k": "yes"}'),
+        ("env", "a .env file", "^$", b"export k='yes'"),
+        ("properties", "a .properties file", "^$", b"! one\nk = y\\\n  es"),
+    ]
+    for name, form, remarks, text in files:
+      result = self.slipctl("import", "--key-prefix", f"{name}/", stdin=text)
+      self.assertRegex(result.text, f"^stored 1 key .*, read as {form}\n$")
+      self.assertRegex(result.error, remarks)
+      self.assertEqual(self.slipctl("get", f"{name}/k").text, "yes\n")
+      result = self.slipctl("import", "--key-prefix", f"{name}/", "--delete", f"--format={name}",
+                            "-o", "json", stdin=text)
+      self.assertEqual((result.json["deleted"], result.json["format"]), (1, name))
+    self.assertEqual(self.slipctl("scan").text, "")
+
+  def test_says_what_it_makes_of_a_heading(self):
+    result = self.slipctl("import", stdin=b"Name,Code\nChile,CL\n")
+    self.assertIn('line 1 is left out as a heading: "Name,Code"; --no-heading', result.error)
+    result = self.slipctl("import", stdin=b"Peru,PE\nMali,ML\n")
+    self.assertIn('line 1 is taken for a key, but may be a heading: "Peru,PE"', result.error)
+    result = self.slipctl("import", "--heading", "--key-column=2", stdin=b"Land,Wahl\nTogo,TG\n")
+    self.assertEqual((result.code, result.error), (OK, ""))
+    self.assertEqual(self.slipctl("scan").text, "Chile\tCL\nMali\tML\nPeru\tPE\nTG\tTogo\n")
+
+  def test_counts_deletes_apart(self):
+    lines = b'{"key":"a","value":"1"}\n{"key":"b","value":"2"}\n{"key":"a","delete":true}\n'
+    self.assertRegex(self.slipctl("import", stdin=lines).text, "^stored 2 keys and deleted 1 key ")
+    result = self.slipctl("import", "-o", "json", stdin=lines)
+    self.assertEqual((result.json["put"], result.json["deleted"]), (2, 1))
+    self.assertEqual(self.slipctl("scan").text, "b\t2\n")
+
+  def test_goes_on_with_the_flags_that_it_names(self):
+    long = "x" * (VALUE_BYTES_MAX + 1)
+    for text, flags, rest in (
+        (f'{{"a":1,"b":"{long}","c":3}}', [], "--from-entry=2"),
+        (f"h,h\na,1\nb,{long}\nc,3\n", ["--heading"], "--separator=',' --no-heading --from-line=3"),
+    ):
+      result = self.slipctl("import", *flags, stdin=text.encode())
+      self.assertIn(f"are done (1 key); add {rest} to go on", result.error)
+      result = self.slipctl("import", *flags, *shlex.split(rest), "-o", "json",
+                            stdin=text.replace(long, "2").encode())
+      self.assertEqual((result.code, result.json["put"]), (OK, 2))
+
   def test_writes_nothing_if_a_line_is_wrong(self):
     lines = b"a\t1\nb\t2\nwrong\nc\t3\n"
     path = self.path("lines")
@@ -96,7 +145,8 @@ class ImportTest(SlipctlTest):
 
   def test_refuses_options_that_are_none(self):
     for arguments in (["--format=xml"], ["--encoding=latin"], ["--separator=x"], ["--from-line=0"],
-                      ["--format=tsv", "--separator=,"]):
+                      ["--format=tsv", "--separator=,"], ["--from-entry=0"], ["--key-prefix="],
+                      ["--format=env", "--key-column=1"], ["--format=tsv", "--heading"]):
       result = self.slipctl("import", *arguments, stdin=b"a\t1\n")
       self.assertEqual((result.code, result.text), (USAGE, ""), arguments)
       self.assertIn(arguments[-1].split("=")[0], result.error)

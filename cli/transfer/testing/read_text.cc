@@ -7,10 +7,10 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "base/status_macros.h"
-#include "cli/transfer/byte_input.h"
 #include "cli/transfer/pair.h"
-#include "cli/transfer/text_decoder.h"
-#include "cli/transfer/text_lines.h"
+#include "cli/transfer/text/byte_input.h"
+#include "cli/transfer/text/text_decoder.h"
+#include "cli/transfer/text/text_lines.h"
 
 namespace slipstream::cli::testing {
 

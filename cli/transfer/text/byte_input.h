@@ -1,6 +1,6 @@
 // ByteInput: the bytes of a file or a pipe in pieces, and from the start again where that can be.
-#ifndef SLIPSTREAM_CLI_TRANSFER_BYTE_INPUT_H_
-#define SLIPSTREAM_CLI_TRANSFER_BYTE_INPUT_H_
+#ifndef SLIPSTREAM_CLI_TRANSFER_TEXT_BYTE_INPUT_H_
+#define SLIPSTREAM_CLI_TRANSFER_TEXT_BYTE_INPUT_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -48,4 +48,4 @@ class ByteInput {
 
 }  // namespace slipstream::cli
 
-#endif  // SLIPSTREAM_CLI_TRANSFER_BYTE_INPUT_H_
+#endif  // SLIPSTREAM_CLI_TRANSFER_TEXT_BYTE_INPUT_H_

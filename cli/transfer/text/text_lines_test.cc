@@ -1,4 +1,4 @@
-#include "cli/transfer/text_lines.h"
+#include "cli/transfer/text/text_lines.h"
 
 #include <optional>
 #include <sstream>
@@ -8,7 +8,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "base/testing/status_matchers.h"
-#include "cli/transfer/byte_input.h"
+#include "cli/transfer/text/byte_input.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 

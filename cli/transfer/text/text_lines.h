@@ -1,9 +1,9 @@
 // TextLines: the lines of an input, decoded to UTF-8, one at a time.
 //
-// What a line means is for the parsers (pair_parser.h). Memory grows with the longest line, not
-// with the input.
-#ifndef SLIPSTREAM_CLI_TRANSFER_TEXT_LINES_H_
-#define SLIPSTREAM_CLI_TRANSFER_TEXT_LINES_H_
+// What a line means is for the parsers (cli/transfer/pair_parser.h). Memory grows with the longest
+// line, not with the input.
+#ifndef SLIPSTREAM_CLI_TRANSFER_TEXT_TEXT_LINES_H_
+#define SLIPSTREAM_CLI_TRANSFER_TEXT_TEXT_LINES_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -14,8 +14,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "cli/transfer/byte_input.h"
-#include "cli/transfer/text_decoder.h"
+#include "cli/transfer/text/byte_input.h"
+#include "cli/transfer/text/text_decoder.h"
 
 namespace slipstream::cli {
 
@@ -50,6 +50,10 @@ class TextLines {
   // Reads the next line, which stays until the next call. Returns false at the end.
   absl::StatusOr<bool> Next(TextLine& line);
 
+  // For text in which lines mean nothing: reads what comes next, which stays until the next call.
+  // Returns nothing at the end.
+  absl::StatusOr<absl::string_view> NextPiece();
+
   TextEncoding encoding() const { return encoding_; }
   uint64_t line_count() const { return line_count_; }  // Of lines read.
 
@@ -74,4 +78,4 @@ class TextLines {
 
 }  // namespace slipstream::cli
 
-#endif  // SLIPSTREAM_CLI_TRANSFER_TEXT_LINES_H_
+#endif  // SLIPSTREAM_CLI_TRANSFER_TEXT_TEXT_LINES_H_

@@ -1,4 +1,4 @@
-#include "cli/transfer/text_lines.h"
+#include "cli/transfer/text/text_lines.h"
 
 #include <algorithm>
 #include <cstddef>
@@ -113,6 +113,17 @@ absl::StatusOr<bool> TextLines::Next(TextLine& line) {
   line = {.text = text.substr(0, end), .number = ++line_count_, .has_end = has_end};
   offset_ += line.text.size() + (has_end ? 1 : 0);
   return true;
+}
+
+absl::StatusOr<absl::string_view> TextLines::NextPiece() {
+  bool has_more = true;
+  while (has_more && rest().empty()) {
+    SLIP_ASSIGN_OR_RETURN(has_more, Fill());
+  }
+  const absl::string_view piece = rest();
+  offset_ = text_.size();
+  line_count_ += std::count(piece.begin(), piece.end(), '\n');
+  return piece;
 }
 
 }  // namespace slipstream::cli

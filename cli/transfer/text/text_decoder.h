@@ -1,6 +1,6 @@
 // TextDecoder: the encodings that people's files have, as UTF-8. Pure: bytes in, text out.
-#ifndef SLIPSTREAM_CLI_TRANSFER_TEXT_DECODER_H_
-#define SLIPSTREAM_CLI_TRANSFER_TEXT_DECODER_H_
+#ifndef SLIPSTREAM_CLI_TRANSFER_TEXT_TEXT_DECODER_H_
+#define SLIPSTREAM_CLI_TRANSFER_TEXT_TEXT_DECODER_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -60,4 +60,4 @@ class TextDecoder {
 
 }  // namespace slipstream::cli
 
-#endif  // SLIPSTREAM_CLI_TRANSFER_TEXT_DECODER_H_
+#endif  // SLIPSTREAM_CLI_TRANSFER_TEXT_TEXT_DECODER_H_

@@ -1,4 +1,4 @@
-#include "cli/transfer/byte_input.h"
+#include "cli/transfer/text/byte_input.h"
 
 #include <istream>
 #include <sstream>

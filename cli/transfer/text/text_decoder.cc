@@ -1,4 +1,4 @@
-#include "cli/transfer/text_decoder.h"
+#include "cli/transfer/text/text_decoder.h"
 
 #include <algorithm>
 #include <array>

@@ -1,0 +1,55 @@
+#include "cli/transfer/env_parser.h"
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "base/testing/status_matchers.h"
+#include "cli/transfer/testing/read_text.h"
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+
+namespace slipstream::cli {
+namespace {
+
+using base::testing::IsOkAndHolds;
+using base::testing::StatusIs;
+using ::testing::HasSubstr;
+using testing::Pairs;
+using testing::ReadText;
+
+auto Refuses(const char* message) {
+  return StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr(message));
+}
+
+absl::StatusOr<Pairs> Parse(absl::string_view text) {
+  return ReadText(text, {.dialect = {.format = ImportFormat::kEnv}});
+}
+
+TEST(EnvParserTest, ReadsValuesWithoutQuotes) {
+  EXPECT_THAT(Parse("# a\n\n export  A = 1 2 # b\nB=#fff\nC= # c\nD=$A=\\n\nexport=it's"),
+              IsOkAndHolds(Pairs{
+                  {"A", "1 2"}, {"B", "#fff"}, {"C", ""}, {"D", "$A=\\n"}, {"export", "it's"}}));
+}
+
+TEST(EnvParserTest, KnowsEscapesOnlyInDoubleQuotes) {
+  EXPECT_THAT(Parse(R"(A=" \n\"\\\$\q # ${B}" # c
+B='\n"\')"),
+              IsOkAndHolds(Pairs{{"A", " \n\"\\$\\q # ${B}"}, {"B", "\\n\"\\"}}));
+}
+
+TEST(EnvParserTest, ReadsAValueOfSeveralLines) {
+  EXPECT_THAT(Parse("A=\"1 \r\n\r\n# 2\r\nB=3\"\r\nC='\n'"),
+              IsOkAndHolds(Pairs{{"A", "1 \n\n# 2\nB=3"}, {"C", "\n"}}));
+}
+
+TEST(EnvParserTest, SaysWhatIsWrong) {
+  EXPECT_THAT(Parse("A=1\nB\n"), Refuses("line 2 is not NAME=VALUE"));
+  EXPECT_THAT(Parse("set A=1\n"), Refuses("line 1 is not NAME=VALUE"));
+  EXPECT_THAT(Parse("A='it''s'\n"), Refuses("line 1 has text behind its closing quote"));
+  EXPECT_THAT(Parse("A=1\nB=\"2\nC=3\n"), Refuses("line 2 opens a quote that is not closed"));
+  EXPECT_THAT(Parse("A=\xe4\n"), Refuses("line 1 is not UTF-8"));
+}
+
+}  // namespace
+
+}  // namespace slipstream::cli
