@@ -45,6 +45,15 @@ absl::StatusOr<PairFormat> ParseFormat(absl::string_view text) {
       absl::StrCat("--format: ", Quote(text), " is not a form; write jsonl, tsv or csv"));
 }
 
+// A listing goes on at another node when its own leaves, and ends early if that one lacks keys.
+absl::Status CheckSuccessor(Client& client) {
+  SLIP_ASSIGN_OR_RETURN(const v1::StatusResponse status, client.Status());
+  if (status.backup().problem().empty()) return absl::OkStatus();
+  return absl::UnavailableError(absl::StrCat(
+      "the export may lack keys, as it went on at ", client.endpoint(),
+      ", which says: ", Escape(status.backup().problem()), "; run it again"));
+}
+
 }  // namespace
 
 absl::StatusOr<PairFormat> ExportCommand::ChooseFormat() const {
@@ -109,12 +118,19 @@ absl::StatusOr<ExportCommand::Source> ExportCommand::OpenNode(const v1::ListRequ
                        request.range().to().empty();
   Source source;
   if (!range_.is_given()) source.key_count = node_status.key_count();
-  source.list = [client, request, by_hash, &session](Client::TakeItems take) {
+  const auto list = [client, request, by_hash, &session](Client::TakeItems take) {
     if (!by_hash) return ListKeys(request, *client, session.error, take);
     session.error << "slipctl: " << client->endpoint()
                   << " has no whole index of keys: it reads through all keys, and lists them in "
                      "the order of SHA-256(key)\n";
     return ScanKeys(request, *client, take);
+  };
+  source.list = [this, client, list](Client::TakeItems take) -> absl::Status {
+    const std::string first_endpoint = client->endpoint();
+    SLIP_RETURN_IF_ERROR(list(take));
+    const bool is_trusted = client->endpoint() == first_endpoint ||
+                            allow_behind_.value() == node::IfBehind::kAllow;
+    return is_trusted ? absl::OkStatus() : CheckSuccessor(*client);
   };
   return source;
 }

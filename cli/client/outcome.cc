@@ -19,6 +19,8 @@ namespace {
 
 constexpr absl::string_view kVersionPayload = "slipstream.cli/version";
 
+}  // namespace
+
 std::string ShellWord(const std::string& text) {
   const auto is_plain = [](char c) {
     return absl::ascii_isalnum(c) || absl::StrContains("/.,:_-", c);
@@ -27,7 +29,6 @@ std::string ShellWord(const std::string& text) {
   return absl::StrCat("'", absl::StrReplaceAll(text, {{"'", "'\\''"}}), "'");
 }
 
-// Returns the flags of a command that asks `nodes` at `level`.
 std::string FlagsFor(v1::Level level, const Nodes& nodes) {
   // The server does not say which its own level is. What a majority has, lasts.
   if (level == v1::LEVEL_UNSPECIFIED) level = v1::LEVEL_QUORUM;
@@ -38,8 +39,6 @@ std::string FlagsFor(v1::Level level, const Nodes& nodes) {
   }
   return flags;
 }
-
-}  // namespace
 
 bool IsRefusalOfConsistency(const absl::Status& status) {
   const std::string reason = base::ReasonOf(status);

@@ -11,6 +11,11 @@
 
 namespace slipstream::cli {
 
+// For a command that the user is to type: `text` as one word of a shell, and the flags that ask
+// `nodes` at `level`.
+std::string ShellWord(const std::string& text);
+std::string FlagsFor(v1::Level level, const Nodes& nodes);
+
 // Returns whether a node has refused a call before it did anything: for its level or its token, or
 // as the node is no member or stale.
 bool IsRefusalOfConsistency(const absl::Status& status);

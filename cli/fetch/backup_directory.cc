@@ -46,10 +46,16 @@ bool HasFetchedName(const node::SnapshotInfo& info) {
   return std::find(names.begin(), names.end(), name) != names.end();
 }
 
-// A cluster that has lost all its data and begun anew has its old name, but another id.
+// A cluster that has lost all its data and begun anew has its old name, but another id. A node alone
+// may have no cluster id, and then has another node id.
 bool AreOfOneCluster(const node::SnapshotInfo& a, const node::SnapshotInfo& b) {
-  return a.cluster_name == b.cluster_name && a.origin.has_value() && b.origin.has_value() &&
-         a.origin->cluster_id == b.origin->cluster_id;
+  if (a.cluster_name != b.cluster_name || !a.origin.has_value() || !b.origin.has_value()) {
+    return false;
+  }
+  if (a.origin->cluster_id == 0 || b.origin->cluster_id == 0) {
+    return a.file.header.node_id == b.file.header.node_id;
+  }
+  return a.origin->cluster_id == b.origin->cluster_id;
 }
 
 bool Exists(const std::string& path) {
@@ -134,6 +140,8 @@ absl::Status BackupDirectory::Prune(const node::SnapshotInfo& fetched, uint32_t 
   uint32_t kept_count = 1;
   for (const node::SnapshotInfo& info : earlier_) {
     if (!HasFetchedName(info) || !AreOfOneCluster(info, fetched)) continue;
+    // It may be the last copy of what the node has lost to damage.
+    if (info.file.header.lost_record_count < fetched.file.header.lost_record_count) continue;
     // The user may have renamed or removed it during the fetch.
     if (!IsPlain(info.path)) continue;
     if (kept_count < keep_count) {

@@ -51,6 +51,14 @@ void PutFirst(const std::string& endpoint, Nodes& nodes) {
                         [&endpoint](const std::string& each) { return each == endpoint; });
 }
 
+// A node that cannot say counts as one that reaches its peers: the fetch will tell what is wrong.
+bool IsCutOff(Client& client) {
+  const absl::StatusOr<v1::MembersResponse> response = client.Members();
+  if (!response.ok() || response->members_size() < 2) return false;
+  return std::none_of(response->members().begin(), response->members().end(),
+                      [](const v1::Member& each) { return !each.self() && each.reachable(); });
+}
+
 class FetchRun {
  public:
   FetchRun(storage::FileSystem* fs, BackupDirectory& directory, node::IfBehind if_behind,
@@ -66,6 +74,18 @@ class FetchRun {
     if (!directory_.earlier().empty() && directory_.earlier().front().origin.has_value()) {
       PutFirst(directory_.earlier().front().origin->endpoint, nodes_);
     }
+    while (true) {
+      absl::StatusOr<FetchedSnapshot> fetched = FetchWithRetries();
+      if (!absl::IsDataLoss(fetched.status()) || nodes_.endpoints.size() == 1) return fetched;
+      // Damage on one node must not stop all backups.
+      session_.error << "slipctl: passed over " << nodes_.endpoints.front() << ": "
+                     << fetched.status().message() << "\n";
+      nodes_.endpoints.erase(nodes_.endpoints.begin());
+    }
+  }
+
+ private:
+  absl::StatusOr<FetchedSnapshot> FetchWithRetries() {
     absl::StatusOr<std::unique_ptr<FetchCall>> call = Begin();
     SLIP_RETURN_IF_ERROR(call.status());
     for (int retry = 0;; ++retry) {
@@ -74,8 +94,8 @@ class FetchRun {
         absl::StatusOr<FetchedSnapshot> fetched = Fetch(**call);
         if (fetched.ok()) return fetched;
         failure = (*call)->failure();
-        if (failure.ok() || absl::IsDataLoss(failure)) return Abandon(fetched.status());
         call->reset();
+        if (failure.ok() || absl::IsDataLoss(failure)) return Abandon(fetched.status());
       }
       // A node that has just started again is recovering for a moment.
       const bool may_pass = MayPass(failure) || absl::IsUnavailable(failure);
@@ -89,12 +109,26 @@ class FetchRun {
     }
   }
 
- private:
+  // A node that is cut off does not know that it is behind, so any other is better. If all are, the
+  // client comes back to the first.
+  absl::Status LeaveNodesThatAreCutOff(Client& client) const {
+    for (size_t left = nodes_.endpoints.size(); IsCutOff(client); --left) {
+      if (left == 0) {
+        session_.error << "slipctl: warning: " << client.endpoint()
+                       << " reaches none of its peers, and may lack their latest writes\n";
+        break;
+      }
+      SLIP_RETURN_IF_ERROR(client.MoveOn());
+    }
+    return absl::OkStatus();
+  }
+
   // Begins a call at the first endpoint that will give a snapshot.
   absl::StatusOr<std::unique_ptr<FetchCall>> Begin() {
     const absl::Duration connect_timeout = ConnectTimeout(session_);
     SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
                           Client::Connect(nodes_, connect_timeout));
+    SLIP_RETURN_IF_ERROR(LeaveNodesThatAreCutOff(*client));
     absl::StatusOr<std::unique_ptr<FetchCall>> call;
     const auto ask = [&](node::IfBehind if_behind) -> absl::Status {
       for (size_t asked_count = 1;; ++asked_count) {

@@ -1,15 +1,12 @@
 #include "cli/revert/revert_report.h"
 
-#include <algorithm>
 #include <cstdint>
 
-#include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/str_replace.h"
 #include "absl/strings/string_view.h"
 #include "cli/report/level_name.h"
+#include "cli/client/outcome.h"
 #include "cli/snapshot/snapshot_words.h"
 #include "cli/terminal/table.h"
 #include "cli/terminal/text.h"
@@ -45,22 +42,9 @@ std::string DescribeScope(const RevertScope& scope) {
                       scope.is_missing_only ? ", as far as they are missing" : "");
 }
 
-std::string ShellWord(const std::string& text) {
-  const auto is_plain = [](char c) {
-    return absl::ascii_isalnum(c) || absl::StrContains("/.,:_-", c);
-  };
-  if (std::all_of(text.begin(), text.end(), is_plain)) return text;
-  return absl::StrCat("'", absl::StrReplaceAll(text, {{"'", "'\\''"}}), "'");
-}
-
 std::string UndoCommand(const RevertReport& report) {
-  std::string command = absl::StrCat("slipctl import ", ShellWord(report.undo_path), " --level ",
-                                     LevelName(report.level), " --endpoint ",
-                                     ShellWord(absl::StrJoin(report.nodes.endpoints, ",")));
-  if (!report.nodes.tls_directory.empty()) {
-    absl::StrAppend(&command, " --tls-dir ", ShellWord(report.nodes.tls_directory));
-  }
-  return command;
+  return absl::StrCat("slipctl import ", ShellWord(report.undo_path), " ",
+                      FlagsFor(report.level, report.nodes));
 }
 
 // Says where the reverted range is known to be.

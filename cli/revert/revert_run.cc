@@ -33,15 +33,25 @@ std::string DescribeCluster(const std::string& name) {
 }
 
 // Returns why the snapshot seems to be of another cluster than `node`; empty if it does not.
-std::string WhyForeign(const node::SnapshotInfo& snapshot, RevertNode& node) {
+absl::StatusOr<std::string> WhyForeign(const node::SnapshotInfo& snapshot, RevertNode& node) {
   const std::string& endpoint = node.client().endpoint();
   if (snapshot.cluster_name != node.status().cluster_name()) {
     return absl::StrCat(Escape(snapshot.path), " is of ", DescribeCluster(snapshot.cluster_name),
                         ", and ", endpoint, " of ", DescribeCluster(node.status().cluster_name()));
   }
-  const uint64_t saved_id = snapshot.origin.has_value() ? snapshot.origin->cluster_id : 0;
+  // An earlier version has made it, and the name is all that it tells.
+  if (!snapshot.origin.has_value()) return "";
+  const uint64_t saved_id = snapshot.origin->cluster_id;
   const uint64_t id = node.status().epoch().cluster_id();
-  if (saved_id == 0 || id == 0 || saved_id == id) return "";
+  if (saved_id == 0 || id == 0) {
+    SLIP_ASSIGN_OR_RETURN(const v1::MembersResponse response, node.client().Members());
+    for (const v1::Member& member : response.members()) {
+      if (member.node_id() == snapshot.file.header.node_id) return "";
+    }
+    return absl::StrCat(Escape(snapshot.path), " is of a node that is neither ", endpoint,
+                        " nor one of its peers; a node also gets a new id when it is restored");
+  }
+  if (saved_id == id) return "";
   return absl::StrCat(Escape(snapshot.path), " is of the cluster with the id ", FormatId(saved_id),
                       ", and ", endpoint, " of that with the id ", FormatId(id),
                       "; a cluster also gets a new id when all of it is restored, or members are "
@@ -94,7 +104,7 @@ class RevertRun {
 
  private:
   absl::Status CheckCluster() {
-    const std::string why = WhyForeign(report_.snapshot, node_);
+    SLIP_ASSIGN_OR_RETURN(const std::string why, WhyForeign(report_.snapshot, node_));
     if (why.empty()) return absl::OkStatus();
     if (options_.allows_other_cluster) {
       Warn(why);

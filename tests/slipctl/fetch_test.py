@@ -30,6 +30,12 @@ def lines(prefix: str, count: int) -> bytes:
                   for number in range(count))
 
 
+def rot(segment: pathlib.Path):
+  with open(segment, "r+b") as file:
+    file.seek(MIB)
+    file.write(b"rot" * 4096)
+
+
 def call_fetch(endpoint: str, requests):
   channel = grpc.insecure_channel(endpoint, options=(("grpc.enable_http_proxy", 0),))
   return channel.stream_stream(FETCH, Request.SerializeToString, Response.FromString)(
@@ -149,9 +155,7 @@ class FetchTest(FetchTestCase):
   def test_names_a_damaged_earlier_file_and_does_without_it(self):
     node = self.filled(MANY)
     segment = min(pathlib.Path(self.fetch(node).json["path"]).glob("*.log"))
-    with open(segment, "r+b") as file:
-      file.seek(MIB)
-      file.write(b"rot" * 4096)
+    rot(segment)
     result = self.fetch(node)
     self.assertIn(f"{segment} is damaged", result.error)
     self.assertEqual(self.verify(result.json["path"])["root"], node.root())
@@ -165,6 +169,20 @@ class FetchTest(FetchTestCase):
     nodes = [self.filled(1, name="n1"), self.filled(2, name="n2")]
     self.fetch(nodes[1])
     self.assertEqual(self.fetch(nodes).json["keys"], 2)
+
+  def test_passes_over_a_node_whose_log_is_damaged(self):
+    damaged = self.filled(MANY, name="damaged")
+    rot(min(pathlib.Path(damaged.directory).glob("*.log")))
+    result = self.fetch([damaged, self.filled(3)])
+    self.assertIn(f"passed over {damaged.endpoint}", result.error)
+    self.assertEqual(result.json["keys"], 3)
+
+  def test_takes_a_node_that_is_cut_off_only_if_there_is_no_other(self):
+    node, peer = self.await_votes(self.cluster(2))
+    peer.kill()
+    wait_until(lambda: slipctl(node, "get", "k", "--level=all").code == UNREACHABLE, "it knows")
+    self.assertIn("reaches none of its peers", self.fetch(node).error)
+    self.assertEqual(self.fetch([node, self.filled(3, name="other")]).json["keys"], 3)
 
   def test_a_full_disk_ends_it_and_earlier_snapshots_stay(self):
     node = self.filled(10)
@@ -210,13 +228,36 @@ class KeepTest(FetchTestCase):
   def test_a_snapshot_of_a_node_that_is_behind_pushes_no_good_one_out(self):
     node = self.filled(3)
     good = self.fetch(node).json["path"]
-    behind = self.daemon("behind", peers=self.fake().endpoint).start()
+    self.assertEqual(node.stop(), 0)
+    behind = self.daemon("behind", peers=self.fake().endpoint)
+    shutil.copytree(node.directory, behind.directory, ignore=shutil.ignore_patterns("marks"))
+    behind.start()
+    node.start()
     self.assertIn("NODE_BEHIND", self.fetch(behind, code=UNREACHABLE).error)
     forced = self.fetch(behind, "--allow-behind", "--keep=1").json["path"]
     newer = self.fetch([behind, node], "--keep=2").json["path"]
     self.assertEqual(self.held(), {good, forced, newer})
     newest = self.fetch(node, "--keep=2").json["path"]
     self.assertEqual(self.held(), {newer, newest})
+
+  def test_a_node_alone_that_has_lost_its_disk_pushes_nothing_out(self):
+    node = self.filled(3)
+    good = self.fetch(node).json["path"]
+    self.assertEqual(node.stop(), 0)
+    shutil.rmtree(node.directory)
+    self.assertEqual(self.fetch(node.start(), "--keep=1").json["pruned"], [])
+    self.assertIn(good, self.held())
+
+  def test_a_snapshot_that_lacks_records_pushes_no_whole_one_out(self):
+    node = self.filled(MANY)
+    good = self.fetch(node).json["path"]
+    self.assertEqual(node.stop(), 0)
+    rot(min(pathlib.Path(node.directory).glob("*.log")))
+    for derived in pathlib.Path(node.directory).glob("index"):  # So the start reads the whole log.
+      derived.unlink()
+    result = self.fetch(node.start(), "--keep=1")
+    self.assertIn(good, self.held())
+    self.assertRegex(result.error, "may lack keys|is damaged")
 
 
 class BreakTest(FetchTestCase):
