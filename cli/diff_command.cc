@@ -33,7 +33,6 @@ absl::StatusOr<Copy> ParseCopy(const std::string& word) {
   const absl::StatusOr<std::vector<std::string>> endpoints = ParseEndpoints(word);
   if (!is_path && endpoints.ok() && endpoints->size() == 1)
     return Copy{.endpoint = endpoints->front()};
-  // The name of a snapshot is checked, so a link to it is followed.
   std::error_code error;
   const std::filesystem::path directory = std::filesystem::canonical(word, error);
   if (!error) return Copy{.directory = directory.string()};

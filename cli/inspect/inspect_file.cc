@@ -15,6 +15,7 @@
 #include "base/key_id.h"
 #include "base/status_macros.h"
 #include "base/version.h"
+#include "cli/inspect/inspect_backup.h"
 #include "cli/inspect/inspect_key_run.h"
 #include "cli/inspect/inspect_marks.h"
 #include "cli/inspect/inspect_members.h"
@@ -25,8 +26,10 @@
 #include "cli/terminal/text.h"
 #include "merkle/leaf.h"
 #include "merkle/proof.h"
+#include "node/backup/origin_file.h"
 #include "node/store/marks_file.h"
 #include "node/store/members_file.h"
+#include "node/store/restored_file.h"
 #include "storage/format/floor_file.h"
 #include "storage/format/identity.h"
 #include "storage/format/index_file.h"
@@ -59,6 +62,8 @@ constexpr KnownMagic kKnownMagics[] = {
     {storage::kSnapshotMagic, FileKind::kSnapshot, "snapshot"},
     {kMarksMagic, FileKind::kMarks, "marks"},
     {kMembersMagic, FileKind::kMembers, "members"},
+    {kOriginMagic, FileKind::kOrigin, "origin"},
+    {kRestoredMagic, FileKind::kRestored, "restored"},
 };
 
 // `front`: the file's first bytes.
@@ -152,6 +157,10 @@ absl::StatusOr<InspectReport> InspectAs(FileKind kind, absl::string_view front,
       return InspectMarks(source, options);
     case FileKind::kMembers:
       return InspectMembers(source, options);
+    case FileKind::kOrigin:
+      return InspectOrigin(source);
+    case FileKind::kRestored:
+      return InspectRestored(source);
     case FileKind::kProof:
       return InspectProof(source);
     case FileKind::kZeros: {
@@ -187,6 +196,8 @@ FileKind KindOfName(absl::string_view name) {
   if (name == storage::kSnapshotFileName) return FileKind::kSnapshot;
   if (name == node::kMarksFileName) return FileKind::kMarks;
   if (name == node::kMembersFileName) return FileKind::kMembers;
+  if (name == node::kOriginFileName) return FileKind::kOrigin;
+  if (name == node::kRestoredFileName) return FileKind::kRestored;
   if (storage::ParseSegmentFileName(name).has_value()) return FileKind::kSegment;
   if (storage::ParseRunFileName(name).has_value()) return FileKind::kRun;
   if (storage::ParseKeyRunFileName(name).has_value()) return FileKind::kKeyRun;

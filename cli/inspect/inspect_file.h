@@ -22,6 +22,8 @@ enum class FileKind {
   kKeyCatalog,
   kMarks,
   kMembers,
+  kOrigin,
+  kRestored,
   kProof,
   kZeros,
   kUnknown,

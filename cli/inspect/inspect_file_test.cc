@@ -531,8 +531,8 @@ TEST(InspectFileTest, SaysOfAForeignFileWhatItStartsWithAndWhatOursDo) {
   constexpr absl::string_view kOurs =
       "; ours start with SLIPSEGM (segment), SLIPSRUN (run), SLIPINDX (index), SLIPKEYS (key "
       "run), SLIPKCAT (key catalog), SLIPMANI (manifest), SLIPFLOR (floor), SLIPIDEN (identity), "
-      "SLIPSNAP (snapshot), SLIPMARK (marks), SLIPMEMB (members), { (proof) or zeros (prepared "
-      "segment, spare)\n\nis none of our files\n";
+      "SLIPSNAP (snapshot), SLIPMARK (marks), SLIPMEMB (members), SLIPORIG (origin), SLIPREST "
+      "(restored), { (proof) or zeros (prepared segment, spare)\n\nis none of our files\n";
   ASSERT_OK_AND_ASSIGN(const InspectReport elf, Inspect("\177ELF\2\1\1\3, and more"));
   EXPECT_THAT(InspectText("slipctl", elf),
               HasSubstr(absl::StrCat("starts with the bytes 7f454c4602010103", kOurs)));

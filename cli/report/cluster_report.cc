@@ -1,5 +1,6 @@
 #include "cli/report/cluster_report.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 
@@ -358,6 +359,31 @@ void AddCluster(const v1::StatusResponse& status, Json& json) {
   json["collection"] = status.has_collection() ? CollectionJson(status.collection()) : Json();
 }
 
+void AddBackups(const v1::StatusResponse& status, Json& json) {
+  const v1::BackupStatus& backup = status.backup();
+  const v1::RestoreStatus& restore = status.restore();
+  json["backup"] = status.has_backup()
+                       ? Json{{"problem", backup.problem()}, {"last_at_ms", backup.last_at_ms()}}
+                       : Json();
+  json["restore"] = status.has_restore()
+                        ? Json{{"snapshot_at_ms", restore.snapshot_at_ms()},
+                               {"deleted_key_count", restore.deleted_key_count()},
+                               {"replaced_key_count", restore.replaced_key_count()}}
+                        : Json();
+  json["host_name"] = status.host_name();
+}
+
+// "the last of this node was 3 h 5 min ago"
+std::string DescribeBackup(const v1::StatusResponse& status) {
+  const uint64_t last_at_ms = status.backup().last_at_ms();
+  const uint64_t age_ms = std::max(status.clock_ms(), last_at_ms) - last_at_ms;
+  const std::string last = last_at_ms == 0
+                               ? "none of this node since it started"
+                               : absl::StrCat("the last of this node was ",
+                                              DescribeDuration(absl::Milliseconds(age_ms)), " ago");
+  return status.backup().problem().empty() ? last : absl::StrCat(last, "; it refuses one now");
+}
+
 std::string DescribeCertificate(const v1::StatusResponse& status) {
   if (status.certificate_expires_at_ms() <= status.clock_ms()) return "the certificate has ended";
   const uint64_t left_ms = status.certificate_expires_at_ms() - status.clock_ms();
@@ -434,6 +460,7 @@ std::string StatusTable(const v1::StatusResponse& status, Detail detail) {
   if (status.disk_bytes() > 0) table.AddRow({"disk", DescribeDisk(status)});
   table.AddRow({"sync", Escape(status.sync_policy())});
   if (status.certificate_expires_at_ms() > 0) table.AddRow({"tls", DescribeCertificate(status)});
+  if (status.has_backup()) table.AddRow({"backup", DescribeBackup(status)});
   if (status.has_replication()) AddReplicationRows(status.replication(), detail, table);
   if (detail == Detail::kAll) {
     AddDetails(status, table);
@@ -513,6 +540,7 @@ Json StatusJson(const v1::StatusResponse& status) {
   AddKeyIndex(status, json);
   AddCertificates(status, json);
   AddCluster(status, json);
+  AddBackups(status, json);
   return json;
 }
 

@@ -277,6 +277,17 @@ void AddFaults(const v1::ReplicationStatus& replication, std::vector<std::string
       ". That is repaired. Check its disk, and whether an old data directory was put back."));
 }
 
+void AddRestore(const v1::RestoreStatus& restore, std::vector<std::string>& tasks) {
+  if (restore.deleted_key_count() + restore.replaced_key_count() == 0) return;
+  const absl::Time made = absl::FromUnixMillis(static_cast<int64_t>(restore.snapshot_at_ms()));
+  tasks.push_back(absl::StrCat(
+      "This node was restored from a snapshot of ", DescribeTime(made),
+      ". Of its keys, peers have deleted ", FormatCount(restore.deleted_key_count()),
+      " and replaced ", FormatCount(restore.replaced_key_count()),
+      " again, by writes from before the restore. If you want them back, run slipctl snapshot "
+      "revert with that snapshot. This notice ends by itself after a day."));
+}
+
 void AddDisk(const v1::StatusResponse& status, std::vector<std::string>& tasks) {
   const uint64_t free_bytes = status.disk_free_bytes();
   if (free_bytes >= std::min(kFreeBytesMin, status.disk_bytes() / kFreeDivisor)) return;
@@ -348,6 +359,7 @@ Health Examine(NodeAnswers answers) {
   if (!is_outside) AddLevels(answers.status.replication(), health.tasks);
   AddVotes(answers, health.tasks);
   AddFaults(answers.status.replication(), health.tasks);
+  AddRestore(answers.status.restore(), health.tasks);
   AddDamage(answers, health.tasks);
   AddDisk(answers.status, health.tasks);
   AddConnections(answers.status, health.tasks);

@@ -1,6 +1,7 @@
 #include "cli/snapshot/restore_action.h"
 
 #include <cstdint>
+#include <ostream>
 #include <string>
 
 #include "absl/random/random.h"
@@ -16,6 +17,7 @@
 #include "node/backup/merkle_entry_hasher.h"
 #include "node/backup/snapshot_info.h"
 #include "node/backup/snapshot_marks.h"
+#include "node/store/restored_file.h"
 #include "storage/io/posix_file_system.h"
 #include "storage/snapshot/snapshot_restore.h"
 
@@ -42,6 +44,37 @@ void Show(const node::SnapshotInfo& info, const std::string& directory, uint64_t
                 << ", as new node " << FormatId(node_id) << "\nthe snapshot was "
                 << DescribeOrigin(info) << "\n"
                 << Wrap(kPeersWin);
+  }
+}
+
+// No key depends on `origin`, so damage to it must not keep a lost cluster from its data.
+absl::StatusOr<node::SnapshotInfo> ReadInfo(storage::FileSystem* fs, const std::string& path,
+                                            std::ostream& error) {
+  absl::StatusOr<node::SnapshotInfo> whole = node::ReadSnapshotInfo(fs, path);
+  if (!absl::IsDataLoss(whole.status())) return whole;
+  SLIP_ASSIGN_OR_RETURN(node::SnapshotInfo info, node::ReadSnapshotInfoButOrigin(fs, path));
+  error << "slipctl: warning: it is not known where the snapshot was made, nor whether its node "
+        << "was behind: " << whole.status().message() << "\n";
+  return info;
+}
+
+// Adds to the restored `directory` what a node can do without, and warns of what it cannot add.
+void AddNodeFiles(storage::FileSystem* fs, const std::string& snapshot,
+                  const storage::RestoredSnapshot& restored, const std::string& directory,
+                  std::ostream& error) {
+  const absl::Status marks = node::RestoreSnapshotMarks(fs, snapshot, restored, directory);
+  if (!marks.ok()) {
+    error << "slipctl: all keys are restored, but not the marks, so the first repair may take "
+          << "longer: " << marks.message() << "\n";
+  }
+  const absl::Status noted = node::WriteRestoredFile(
+      fs, directory,
+      {.snapshot_at_ms = restored.file.header.created_at_ms,
+       .snapshot_hlc = restored.file.header.last_hlc,
+       .restored_at_ms = static_cast<uint64_t>(absl::ToUnixMillis(absl::Now()))});
+  if (!noted.ok()) {
+    error << "slipctl: all keys are restored, but the node will not tell if its peers delete them "
+          << "again: " << noted.message() << "\n";
   }
 }
 
@@ -73,7 +106,7 @@ class RestoreAction final : public Action {
     SLIP_ASSIGN_OR_RETURN(const std::string path, AbsolutePath(path_));
     SLIP_ASSIGN_OR_RETURN(const std::string directory, AbsolutePath(data_directory_));
     storage::PosixFileSystem disk;
-    const absl::StatusOr<node::SnapshotInfo> info = node::ReadSnapshotInfo(&disk, path);
+    const absl::StatusOr<node::SnapshotInfo> info = ReadInfo(&disk, path, session.error);
     if (!info.ok()) return OfThisMachine(info.status());
     WarnIfForced(*info, session.error);
     node::MerkleEntryHasher hasher;
@@ -82,12 +115,7 @@ class RestoreAction final : public Action {
     const absl::StatusOr<storage::RestoredSnapshot> restored =
         storage::RestoreSnapshot(&disk, path, directory, &rng, absl::Now(), hasher);
     if (!restored.ok()) return OfThisMachine(restored.status());
-    if (const absl::Status marks = node::RestoreSnapshotMarks(&disk, path, *restored, directory);
-        !marks.ok()) {
-      session.error
-          << "slipctl: all keys are restored, but not the marks, so the first repair may take "
-          << "longer: " << marks.message() << "\n";
-    }
+    AddNodeFiles(&disk, path, *restored, directory, session.error);
     Show(*info, directory, restored->node_id, session);
     return ExitCode::kOk;
   }

@@ -52,6 +52,15 @@ TEST_F(CompletionTest, CountsArgumentsBetweenFlags) {
   EXPECT_EQ(After({"copy", "in", "-", ""}), "");
 }
 
+TEST_F(CompletionTest, OffersActionsAndThenTheirOwnArguments) {
+  CLI::App* const load = program_.add_subcommand("disk")->add_subcommand("load", "Load it");
+  load->add_option("PATH", text_, "From where");
+  load->add_flag("--fast", "Hurry");
+  EXPECT_EQ(After({"disk", ""}), "load\tLoad it\n");
+  EXPECT_EQ(After({"disk", "load", ""}), ":files\n");
+  EXPECT_EQ(After({"disk", "load", "--"}), "--output\ttable, json or raw\n--fast\tHurry\n");
+}
+
 TEST_F(CompletionTest, KnowsNoFlagsBehindTwoDashes) {
   EXPECT_EQ(After({"copy", "--", "--key", "-"}), ":files\n");
 }

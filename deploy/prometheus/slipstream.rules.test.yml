@@ -430,3 +430,39 @@ tests:
               runbook: docs/operating.md#slipstreamauditfault
       - alertname: SlipstreamAuditFault
         eval_time: 65m
+
+  - name: a backup of one member counts for 26 hours, though that member restarts
+    interval: 1h
+    input_series:
+      - series: 'slipstream_last_backup_timestamp_seconds{job="slipstream", instance="a"}'
+        values: 0x9 36000 0x40
+      - series: 'slipstream_last_backup_timestamp_seconds{job="slipstream", instance="b"}'
+        values: 0x39 144000x10
+    alert_rule_test:
+      - alertname: SlipstreamBackupOld
+        eval_time: 35h
+      - alertname: SlipstreamBackupOld
+        eval_time: 37h
+        exp_alerts:
+          - exp_labels: {severity: warning, job: slipstream}
+            exp_annotations:
+              summary: no member of slipstream has given a backup for 26 hours
+              runbook: docs/operating.md#slipstreambackupold
+      - alertname: SlipstreamBackupOld
+        eval_time: 41h
+
+  - name: a new cluster has 26 hours for its first backup
+    interval: 1h
+    input_series:
+      - series: 'slipstream_last_backup_timestamp_seconds{job="slipstream", instance="a"}'
+        values: _x30 0x30
+    alert_rule_test:
+      - alertname: SlipstreamBackupOld
+        eval_time: 55h
+      - alertname: SlipstreamBackupOld
+        eval_time: 57h
+        exp_alerts:
+          - exp_labels: {severity: warning, job: slipstream}
+            exp_annotations:
+              summary: no member of slipstream has given a backup for 26 hours
+              runbook: docs/operating.md#slipstreambackupold

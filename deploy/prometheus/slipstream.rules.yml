@@ -171,3 +171,16 @@ groups:
         annotations:
           summary: "something is wrong with the certificate files of {{ $labels.instance }}"
           runbook: docs/operating.md#slipstreamcertificatefileswrong
+
+      # A backup of any member will do. A node forgets its last one when it restarts, so the rule
+      # looks back; and it leaves a cluster alone that was not there yet when one was due.
+      - alert: SlipstreamBackupOld
+        expr: >-
+          time() - max by (job) (max_over_time(slipstream_last_backup_timestamp_seconds[26h]))
+          > 26 * 3600
+          and count by (job) (last_over_time(slipstream_last_backup_timestamp_seconds[7d] offset 26h))
+        labels:
+          severity: warning
+        annotations:
+          summary: "no member of {{ $labels.job }} has given a backup for 26 hours"
+          runbook: docs/operating.md#slipstreambackupold

@@ -44,6 +44,9 @@ void AddStateMetrics(const WatchedNode& node, MetricsText& text) {
   text.AddGauge("slipstream_clock_error_seconds",
                 "How far the clock is ahead of those of most members; negative: behind.",
                 replica.clock_error());
+  text.AddGauge("slipstream_last_backup_timestamp_seconds",
+                "The moment of the last backup of this node, since 1970; 0: none since its start.",
+                absl::FromUnixMillis(node.serving->snapshots->last_backup_at_ms()));
 }
 
 // Without certificates the families have no samples.

@@ -41,7 +41,8 @@ uint64_t SnapshotInfo::bytes() const {
   return sum;
 }
 
-absl::StatusOr<SnapshotInfo> ReadSnapshotInfo(storage::FileSystem* fs, absl::string_view path) {
+absl::StatusOr<SnapshotInfo> ReadSnapshotInfoButOrigin(storage::FileSystem* fs,
+                                                       absl::string_view path) {
   SnapshotInfo info{.path = std::string(path)};
   SLIP_ASSIGN_OR_RETURN(info.file, storage::CheckSnapshotFiles(fs, path));
 
@@ -51,7 +52,11 @@ absl::StatusOr<SnapshotInfo> ReadSnapshotInfo(storage::FileSystem* fs, absl::str
   }
   SLIP_RETURN_IF_ERROR(identity.status());
   info.cluster_name = storage::ClusterNameOf(*identity);
+  return info;
+}
 
+absl::StatusOr<SnapshotInfo> ReadSnapshotInfo(storage::FileSystem* fs, absl::string_view path) {
+  SLIP_ASSIGN_OR_RETURN(SnapshotInfo info, ReadSnapshotInfoButOrigin(fs, path));
   absl::StatusOr<OriginFile> origin = ReadOriginFile(fs, path);
   if (absl::IsNotFound(origin.status())) return info;
   if (absl::IsDataLoss(origin.status())) {

@@ -36,6 +36,9 @@ struct SnapshotInfo {
 // Errors as storage::CheckSnapshotFiles; also DATA_LOSS (SNAPSHOT_DAMAGED), naming the file, if
 // `identity` or `origin` fails its checks.
 absl::StatusOr<SnapshotInfo> ReadSnapshotInfo(storage::FileSystem* fs, absl::string_view path);
+// The same, as if it had no `origin`.
+absl::StatusOr<SnapshotInfo> ReadSnapshotInfoButOrigin(storage::FileSystem* fs,
+                                                       absl::string_view path);
 
 // A directory that is named like a snapshot or has a file `snapshot`, and cannot be used.
 struct UnusableSnapshot {

@@ -154,7 +154,8 @@ void LogNews(Server& server, StateReport& report, Log& log) {
                         .vote_problem = server.replica().VoteProblem(),
                         .was_rolled_back = cluster.standing.was_rolled_back,
                         .discarded_count = server.replica().store().discarder().discarded_count(),
-                        .faults = server.replica().store().faults().report()};
+                        .faults = server.replica().store().faults().report(),
+                        .restored = server.replica().store().restore_watch().report()};
   LogEvents(report.Look(state, SteadyNow()), log);
   for (const TracedCall& call : server.serving().traces->Take()) LogTracedCall(call, log);
 }

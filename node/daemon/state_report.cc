@@ -64,6 +64,7 @@ std::vector<StateEvent> StateReport::Look(const NodeState& state, absl::Duration
   LookAtClock(state.clock_problem, now, events);
   LookAtVote(state, now, events);
   LookAtFaults(state.faults, events);
+  if (state.restored.has_value()) LookAtRestore(*state.restored, now, events);
   if (Tells(disk_, state.space_error.ok() ? 0 : 1, now)) {
     events.push_back(
         state.space_error.ok()
@@ -250,6 +251,21 @@ void StateReport::LookAtFaults(const gossip::Faults::Report& faults,
                     "check its disk: ",
                     keys,
                     count > named_count ? absl::StrCat(" and ", count - named_count, " more") : ""),
+       ""});
+}
+
+void StateReport::LookAtRestore(const RestoredFile& restored, absl::Duration now,
+                                std::vector<StateEvent>& events) {
+  const uint64_t count = restored.deleted_key_count + restored.replaced_key_count;
+  if (std::exchange(undone_count_, count) != count) undone_since_ = now;
+  if (!undone_since_.has_value() || now - *undone_since_ < kRestoreCalm) return;
+  undone_since_.reset();
+  events.push_back(
+      {LogLevel::kWarning, "restore_undone",
+       absl::StrCat("of the keys that this node has from a snapshot, peers have deleted ",
+                    restored.deleted_key_count, " and replaced ", restored.replaced_key_count,
+                    ", by writes from before the restore; to take the cluster back to the "
+                    "snapshot, run `slipctl snapshot revert`"),
        ""});
 }
 

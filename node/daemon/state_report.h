@@ -19,6 +19,7 @@
 #include "node/daemon/log.h"
 #include "node/replica/epoch_view.h"
 #include "node/replica/replica_types.h"
+#include "node/store/restored_file.h"
 
 namespace slipstream::node {
 
@@ -35,6 +36,7 @@ struct NodeState {
   bool was_rolled_back = false;                // As Standing's.
   uint64_t discarded_count = 0;                // As Discarder's.
   gossip::Faults::Report faults;
+  absl::optional<RestoredFile> restored = {};  // As RestoreWatch::report().
 };
 
 struct StateEvent {
@@ -54,6 +56,8 @@ class StateReport {
   static constexpr absl::Duration kStartGrace = absl::Seconds(3);
   // For so long repairs with a member must fail, one after the other, to be worth a word.
   static constexpr absl::Duration kRepairPatience = absl::Seconds(20);
+  // For so long the number of restored keys that are gone must stand still, to be told in one line.
+  static constexpr absl::Duration kRestoreCalm = absl::Seconds(2);
 
   // Returns what is new since the last look. `now` is of a clock that never goes back.
   std::vector<StateEvent> Look(const NodeState& state, absl::Duration now);
@@ -93,6 +97,8 @@ class StateReport {
   void LookAtClock(const std::string& problem, absl::Duration now, std::vector<StateEvent>& events);
   void LookAtVote(const NodeState& state, absl::Duration now, std::vector<StateEvent>& events);
   void LookAtFaults(const gossip::Faults::Report& faults, std::vector<StateEvent>& events);
+  void LookAtRestore(const RestoredFile& restored, absl::Duration now,
+                     std::vector<StateEvent>& events);
 
   bool has_looked_ = false;
   std::map<std::string, Member> members_;  // By endpoint.
@@ -107,6 +113,8 @@ class StateReport {
   std::string leader_;
   std::map<std::string, absl::Duration> problems_;  // Since when; the infinite future once told.
   uint64_t discarded_count_ = 0;
+  uint64_t undone_count_ = 0;                    // Of restored keys, at the last look,
+  absl::optional<absl::Duration> undone_since_;  // and since when, unless that was told.
 };
 
 }  // namespace slipstream::node

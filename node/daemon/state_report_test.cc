@@ -55,6 +55,21 @@ TEST_F(StateReportTest, TellsOfAMissingVoteUnlessItComesAtOnce) {
   EXPECT_THAT(Look({.was_rolled_back = true}), IsEmpty());
 }
 
+TEST_F(StateReportTest, TellsInOneLineHowManyRestoredKeysAreGone) {
+  NodeState state{.restored = RestoredFile()};
+  for (const uint64_t count : {0, 0, 100, 500}) {
+    now_ += StateReport::kRestoreCalm;
+    state.restored->deleted_key_count = count;
+    state.restored->replaced_key_count = count / 100;
+    EXPECT_THAT(Look(state), IsEmpty());
+  }
+  now_ += StateReport::kRestoreCalm;
+  EXPECT_THAT(Look(state), ElementsAre(testing::MatchesRegex(
+                               "restore_undone: .*deleted 500 and replaced 5,.*snapshot revert`")));
+  now_ += kLater;
+  EXPECT_THAT(Look(state), IsEmpty());
+}
+
 TEST_F(StateReportTest, NamesTheKeysOfNewFaults) {
   EXPECT_THAT(Look({.faults = {5, {{.key = "a"}}}}),
               ElementsAre(testing::EndsWith(": \"a\" and 4 more")));

@@ -235,6 +235,8 @@ void AddBackups(const Serving& serving, v1::StatusResponse& message) {
 void AddIdentity(const Serving& serving, v1::StatusResponse& message) {
   Replica& replica = *serving.replica;
   const storage::Engine& engine = replica.engine();
+  message.set_node_name(replica.options().name);
+  message.set_endpoint(OwnAddress(serving));
   message.set_host_name(HostNameAsText());
   message.set_node_id(engine.node_id());
   message.set_actor(static_cast<uint64_t>(engine.actor()));
@@ -253,8 +255,6 @@ v1::StatusResponse ReportStatus(const Serving& serving) {
   storage::Engine& engine = replica.engine();
   const storage::EngineStats stats = engine.stats();
   v1::StatusResponse message;
-  message.set_node_name(replica.options().name);
-  message.set_endpoint(OwnAddress(serving));
   AddIdentity(serving, message);
   // Any bytes may stand in a path; a Protobuf string holds UTF-8 only.
   message.set_data_directory(absl::Utf8SafeCHexEscape(serving.data_directory));

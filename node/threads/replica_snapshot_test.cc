@@ -20,6 +20,8 @@
 #include "node/backup/merkle_entry_hasher.h"
 #include "node/backup/snapshot_marks.h"
 #include "node/replica/replica.h"
+#include "node/store/restore_watch.h"
+#include "node/store/restored_file.h"
 #include "node/testing/replica_cluster.h"
 #include "node/threads/snapshot_saver.h"
 #include "storage/engine.h"
@@ -61,8 +63,14 @@ class ReplicaSnapshotTest : public testing::Test {
         const storage::RestoredSnapshot restored,
         storage::RestoreSnapshot(&disk, snapshot, "data", &rng, cluster_.now(), hasher));
     ASSERT_OK(RestoreSnapshotMarks(&disk, snapshot, restored, "data"));
+    ASSERT_OK(WriteRestoredFile(
+        &disk, "data",
+        {.snapshot_hlc = restored.file.header.last_hlc,
+         .restored_at_ms = static_cast<uint64_t>(absl::ToUnixMillis(cluster_.now()))}));
     cluster_.Start(index);
   }
+
+  RestoreWatch& Watch(size_t index) { return cluster_.at(index).store().restore_watch(); }
 
   ReplicaCluster cluster_{3};
 };
@@ -128,6 +136,39 @@ TEST_F(ReplicaSnapshotTest, RestoredItAsksOnlyForWhatCameAfterItAndDoesNotVoteBe
   EXPECT_TRUE(cluster_.Converged());
   EXPECT_EQ(listed_count, 1);
   EXPECT_EQ(cluster_.at(2).VoteProblem(), "");
+}
+
+TEST_F(ReplicaSnapshotTest, RestoredItCountsWhatEarlierWritesTakeAwayAndNothingElse) {
+  ASSERT_OK_AND_ASSIGN(const storage::SavedSnapshot saved, Save(2));
+  for (int i = 0; i < 50; ++i) cluster_.Delete(0, absl::StrCat("key", i));
+  for (int i = 50; i < 60; ++i) cluster_.Put(1, absl::StrCat("key", i), "new");
+  cluster_.Put(0, "key60", "old60");
+  cluster_.Put(0, "not in the snapshot", "new");
+  cluster_.Run(absl::Seconds(5));
+  Restore(2, saved.path);
+  cluster_.Run(absl::Seconds(10));
+  cluster_.Delete(0, "key70");
+  cluster_.Put(1, "key71", "after the restore");
+  cluster_.Run(absl::Seconds(5));
+  ASSERT_TRUE(cluster_.Converged());
+  cluster_.Kill(2);
+  cluster_.Start(2);
+  EXPECT_EQ(Watch(2).report().value().deleted_key_count, 50);
+  EXPECT_EQ(Watch(2).report().value().replaced_key_count, 10);
+  EXPECT_EQ(Watch(0).report(), absl::nullopt);
+}
+
+TEST_F(ReplicaSnapshotTest, TheWatchEndsADayAfterTheFirstStartAndLeavesNoFile) {
+  ASSERT_OK_AND_ASSIGN(const storage::SavedSnapshot saved, Save(2));
+  Restore(2, saved.path);
+  const absl::Time start = cluster_.now() + 7 * RestoreWatch::kWatchTime;
+  Watch(2).Step(start);
+  Watch(2).Step(start + RestoreWatch::kWatchTime - absl::Seconds(1));
+  EXPECT_NE(Watch(2).report(), absl::nullopt);
+  Watch(2).Step(start + RestoreWatch::kWatchTime);
+  EXPECT_EQ(Watch(2).report(), absl::nullopt);
+  EXPECT_THAT(ReadRestoredFile(&cluster_.disk(2), "data"),
+              base::testing::StatusIs(absl::StatusCode::kNotFound));
 }
 
 TEST_F(ReplicaSnapshotTest, DamageToItsMarksIsFound) {

@@ -536,11 +536,14 @@ class SnapshotTest(SlipctlTest):
     result = self.slipctl("snapshot", "save", self.backup)
     path = os.path.join(self.backup, f"slip-{root[:16]}")
     self.assertEqual((result.code, result.error), (OK, ""))
-    self.assertEqual(result.text, f"saved {path}, 99 keys, root {root}\n")
+    host = socket.gethostname()
+    where = f"it is on {host}, the host of the node at {self.node.endpoint}\n"
+    self.assertEqual(result.text, f"saved {path}, 99 keys, root {root}\n{where}")
     self.assertEqual(os.listdir(self.backup), [f"slip-{root[:16]}"])
     result = self.slipctl("snapshot", "save", self.backup)
-    self.assertEqual(result.text, f"already there: {path}, 99 keys, root {root}\n")
-    self.assertEqual(self.save(), {"path": path, "root": root, "keys": 99})
+    self.assertEqual(result.text, f"already there: {path}, 99 keys, root {root}\n{where}")
+    self.assertEqual(self.save(), {"path": path, "root": root, "keys": 99, "node": self.node.name,
+                                   "host": host, "endpoint": self.node.endpoint})
     result = self.slipctl("snapshot", "save", self.backup, "-o", "raw")
     self.assertEqual(result.text, path + "\n")
 
@@ -556,9 +559,10 @@ class SnapshotTest(SlipctlTest):
     saved = self.save()
     result = self.offline("verify", saved["path"])
     self.assertEqual((result.code, result.error), (OK, ""))
-    self.assertEqual(result.text,
-                     f"verified {saved['path']}, 99 keys, root {saved['root']}\n")
-    self.assertEqual(self.offline("verify", saved["path"] + "/", "-o", "json").json, saved)
+    self.assertEqual(result.text.splitlines()[0],
+                     f"verified {saved['path']}, 99 keys, root {saved['root']}")
+    verified = self.offline("verify", saved["path"] + "/", "-o", "json").json
+    self.assertEqual({name: verified[name] for name in saved}, saved)
     segment = os.path.join(saved["path"], f"{1:016x}.log")
     with open(segment, "r+b") as file:
       offset = file.read().index(b"value42")

@@ -14,6 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
+#include "base/error_reason.h"
 #include "base/random.h"
 #include "base/status_macros.h"
 #include "base/testing/status_matchers.h"
@@ -23,11 +24,13 @@
 #include "gossip/marks/token.h"
 #include "gtest/gtest.h"
 #include "merkle/reconcile_message.h"
+#include "node/backup/if_behind.h"
 #include "node/backup/merkle_entry_hasher.h"
 #include "node/backup/snapshot_marks.h"
 #include "node/replica/epoch_view.h"
 #include "node/replica/peer_messages.h"
 #include "node/replica/replica.h"
+#include "node/store/restored_file.h"
 #include "node/store/watcher.h"
 #include "node/testing/replica_cluster.h"
 #include "node/threads/snapshot_saver.h"
@@ -313,10 +316,34 @@ TEST_F(FloorTest, ARestoredSnapshotResurrectsNothing) {
       const storage::RestoredSnapshot restored,
       storage::RestoreSnapshot(&disk, saved.path, "data", &rng, cluster_.now(), hasher));
   ASSERT_OK(RestoreSnapshotMarks(&disk, saved.path, restored, "data"));
+  ASSERT_OK(WriteRestoredFile(
+      &disk, "data",
+      {.snapshot_hlc = restored.file.header.last_hlc,
+       .restored_at_ms = static_cast<uint64_t>(absl::ToUnixMillis(cluster_.now()))}));
   cluster_.Start(2);
   ASSERT_EQ(DoomedCount(2), kDoomedCount);
   Collect();
   ExpectNothingResurrected();
+  EXPECT_EQ(cluster_.at(2).store().restore_watch().report().value().deleted_key_count,
+            kDoomedCount);
+}
+
+TEST_F(FloorTest, AStaleNodeGivesASnapshotOnlyIfForcedAndThatVouchesForNothing) {
+  PutDoomed();
+  DeleteDoomedAndCollect();
+  Replica& replica = cluster_.at(2);
+  SnapshotSaver saver(&cluster_.disk(2), &replica, "data");
+  ASSERT_OK_AND_ASSIGN(const PinnedSnapshot sound, saver.Pin({.now = cluster_.now()}));
+  ASSERT_NE(sound.source.floor.hlc, 0);
+  EXPECT_THAT(sound.attachments, ElementsAre(testing::Key("marks"), testing::Key("origin")));
+
+  // As after a start that has found records lost.
+  replica.store().ledger().set_stable(0);
+  EXPECT_EQ(base::ReasonOf(saver.Pin({.now = cluster_.now()}).status()), gossip::kReasonNodeStale);
+  ASSERT_OK_AND_ASSIGN(const PinnedSnapshot forced,
+                       saver.Pin({.now = cluster_.now(), .if_behind = IfBehind::kAllow}));
+  EXPECT_EQ(forced.source.floor, storage::Floor());
+  EXPECT_THAT(forced.attachments, ElementsAre(testing::Pair("origin", HasSubstr("is stale"))));
 }
 
 TEST_F(FloorTest, ARemovedMemberResurrectsNothingAndSetsItsUnconfirmedWritesAside) {
