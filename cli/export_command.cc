@@ -49,9 +49,9 @@ absl::StatusOr<PairFormat> ParseFormat(absl::string_view text) {
 absl::Status CheckSuccessor(Client& client) {
   SLIP_ASSIGN_OR_RETURN(const v1::StatusResponse status, client.Status());
   if (status.backup().problem().empty()) return absl::OkStatus();
-  return absl::UnavailableError(absl::StrCat(
-      "the export may lack keys, as it went on at ", client.endpoint(),
-      ", which says: ", Escape(status.backup().problem()), "; run it again"));
+  return absl::UnavailableError(
+      absl::StrCat("the export may lack keys, as it went on at ", client.endpoint(),
+                   ", which says: ", Escape(status.backup().problem()), "; run it again"));
 }
 
 }  // namespace
@@ -75,8 +75,8 @@ absl::StatusOr<ExitCode> ExportCommand::Export(Session& session) const {
                                    "; leave one out, or name a FILE"));
   }
   const absl::Time begin = absl::Now();
-  SLIP_ASSIGN_OR_RETURN(const Source source,
-                        snapshot_.is_given() ? OpenSnapshot(request) : OpenNode(request, session));
+  SLIP_ASSIGN_OR_RETURN(const Source source, snapshot_.is_given() ? OpenSnapshot(request, session)
+                                                                  : OpenNode(request, session));
   const Interrupt interrupt;
   const absl::StatusOr<Amount> written =
       to_file ? WriteFile(source, format, interrupt, session)
@@ -128,22 +128,22 @@ absl::StatusOr<ExportCommand::Source> ExportCommand::OpenNode(const v1::ListRequ
   source.list = [this, client, list](Client::TakeItems take) -> absl::Status {
     const std::string first_endpoint = client->endpoint();
     SLIP_RETURN_IF_ERROR(list(take));
-    const bool is_trusted = client->endpoint() == first_endpoint ||
-                            allow_behind_.value() == node::IfBehind::kAllow;
+    const bool is_trusted =
+        client->endpoint() == first_endpoint || allow_behind_.value() == node::IfBehind::kAllow;
     return is_trusted ? absl::OkStatus() : CheckSuccessor(*client);
   };
   return source;
 }
 
-absl::StatusOr<ExportCommand::Source> ExportCommand::OpenSnapshot(
-    const v1::ListRequest& request) const {
+absl::StatusOr<ExportCommand::Source> ExportCommand::OpenSnapshot(const v1::ListRequest& request,
+                                                                  Session& session) const {
   if (allow_behind_.value() == node::IfBehind::kAllow) {
     return UsageError("--allow-behind is about a node, and --snapshot asks none");
   }
   if (file_ != "-") SLIP_RETURN_IF_ERROR(CheckOutsideSnapshot(file_, snapshot_.path()));
   // Shared, as a std::function must be copyable.
   SLIP_ASSIGN_OR_RETURN(const std::shared_ptr<SnapshotKeys> keys,
-                        snapshot_.Open(request, consistency_));
+                        snapshot_.Open(request, consistency_, session.error));
   return Source{.list = [keys](Client::TakeItems take) { return keys->List(take); },
                 .key_count = keys->key_count()};
 }

@@ -42,7 +42,7 @@ class ExportCommand {
   absl::StatusOr<ExitCode> Export(Session& session) const;
   absl::StatusOr<PairFormat> ChooseFormat() const;
   absl::StatusOr<Source> OpenNode(const v1::ListRequest& request, Session& session) const;
-  absl::StatusOr<Source> OpenSnapshot(const v1::ListRequest& request) const;
+  absl::StatusOr<Source> OpenSnapshot(const v1::ListRequest& request, Session& session) const;
   absl::StatusOr<Amount> WriteFile(const Source& source, PairFormat format,
                                    const Interrupt& interrupt, Session& session) const;
   // Hands the text of all pairs to `write`, in pieces. CANCELLED if `interrupt` notes a signal.

@@ -150,12 +150,15 @@ absl::StatusOr<ExitCode> ReportMissing(absl::string_view key, Session& session) 
   return ExitCode::kNotFound;
 }
 
-absl::StatusOr<std::optional<v1::GetResponse>> ReadFromSnapshot(
-    const std::string& key, const SnapshotFlag& snapshot, const ConsistencyFlags& consistency) {
+absl::StatusOr<std::optional<v1::GetResponse>> ReadFromSnapshot(const std::string& key,
+                                                                const SnapshotFlag& snapshot,
+                                                                const ConsistencyFlags& consistency,
+                                                                std::ostream& error) {
   v1::ListRequest request;
   request.mutable_range()->set_from(key);
   request.mutable_range()->set_to(key + '\0');
-  const absl::StatusOr<std::unique_ptr<SnapshotKeys>> keys = snapshot.Open(request, consistency);
+  const absl::StatusOr<std::unique_ptr<SnapshotKeys>> keys =
+      snapshot.Open(request, consistency, error);
   // Exit code 3 would tell a script that the snapshot lacks the key.
   if (absl::IsNotFound(keys.status())) return absl::UnknownError(keys.status().message());
   SLIP_RETURN_IF_ERROR(keys.status());
@@ -233,7 +236,7 @@ absl::StatusOr<bool> KeyCommands::AddPrecondition(v1::TransactRequest& request) 
 }
 
 absl::StatusOr<std::optional<v1::GetResponse>> KeyCommands::Read(const Session& session) const {
-  if (snapshot_.is_given()) return ReadFromSnapshot(key_, snapshot_, consistency_);
+  if (snapshot_.is_given()) return ReadFromSnapshot(key_, snapshot_, consistency_, session.error);
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client, Connect(session));
   absl::StatusOr<v1::GetResponse> response = client->Get(key_);
   if (absl::IsNotFound(response.status())) return std::nullopt;

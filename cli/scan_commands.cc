@@ -70,9 +70,9 @@ absl::StatusOr<ExitCode> ScanCommands::Scan(Session& session) const {
     return session.out ? absl::OkStatus() : absl::UnknownError("cannot write to standard output");
   };
   if (snapshot_.is_given()) {
-    SLIP_ASSIGN_OR_RETURN(
-        const std::unique_ptr<SnapshotKeys> keys,
-        snapshot_.Open(request, consistency_, by_hash ? KeyOrder::kHash : KeyOrder::kBytes));
+    SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<SnapshotKeys> keys,
+                          snapshot_.Open(request, consistency_, session.error,
+                                         by_hash ? KeyOrder::kHash : KeyOrder::kBytes));
     SLIP_RETURN_IF_ERROR(keys->List(print));
     return ExitCode::kOk;
   }
@@ -91,7 +91,7 @@ absl::StatusOr<uint64_t> ScanCommands::CountOf(const v1::KeyRange& range,
     *request.mutable_range() = range;
     request.set_detail(v1::LIST_DETAIL_KEYS);
     SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<SnapshotKeys> keys,
-                          snapshot_.Open(request, consistency_));
+                          snapshot_.Open(request, consistency_, session.error));
     return keys->key_count();
   }
   SLIP_ASSIGN_OR_RETURN(const Consistency consistency, consistency_.Open());

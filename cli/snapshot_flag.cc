@@ -2,7 +2,11 @@
 
 #include "absl/time/clock.h"
 #include "base/arguments.h"
+#include "base/status_macros.h"
+#include "cli/snapshot/snapshot_words.h"
 #include "cli/terminal/exit_code.h"
+#include "node/backup/snapshot_info.h"
+#include "storage/io/posix_file_system.h"
 
 namespace slipstream::cli {
 
@@ -13,14 +17,20 @@ void SnapshotFlag::AddTo(CLI::App& command) {
 }
 
 absl::StatusOr<std::unique_ptr<SnapshotKeys>> SnapshotFlag::Open(
-    const v1::ListRequest& request, const ConsistencyFlags& consistency, KeyOrder order) const {
+    const v1::ListRequest& request, const ConsistencyFlags& consistency, std::ostream& error,
+    KeyOrder order) const {
   if (consistency.has_level()) {
     return UsageError("--level says how many members are asked, and --snapshot asks none");
   }
   if (consistency.has_token_file()) {
     return UsageError("--token-file has a node wait for writes, and --snapshot asks no node");
   }
-  return SnapshotKeys::Open(path_, request, order, absl::Now());
+  SLIP_ASSIGN_OR_RETURN(std::unique_ptr<SnapshotKeys> keys,
+                        SnapshotKeys::Open(path_, request, order, absl::Now()));
+  storage::PosixFileSystem disk;
+  SLIP_ASSIGN_OR_RETURN(const node::SnapshotInfo info, node::ReadSnapshotInfo(&disk, path_));
+  WarnIfIncomplete(info, error);
+  return keys;
 }
 
 }  // namespace slipstream::cli

@@ -3,6 +3,7 @@
 #define SLIPSTREAM_CLI_SNAPSHOT_FLAG_H_
 
 #include <memory>
+#include <ostream>
 #include <string>
 
 #include "CLI/App.hpp"
@@ -22,10 +23,11 @@ class SnapshotFlag {
   bool is_given() const { return !path_.empty(); }
   const std::string& path() const { return path_; }
 
-  // Returns the keys that `request` asks for. A usage error if `consistency` has a flag; others as
-  // of SnapshotKeys::Open.
+  // Returns the keys that `request` asks for, and warns on `error` if some may be missing. A usage
+  // error if `consistency` has a flag; others as of SnapshotKeys::Open.
   absl::StatusOr<std::unique_ptr<SnapshotKeys>> Open(const v1::ListRequest& request,
                                                      const ConsistencyFlags& consistency,
+                                                     std::ostream& error,
                                                      KeyOrder order = KeyOrder::kBytes) const;
 
  private:

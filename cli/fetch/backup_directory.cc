@@ -46,8 +46,8 @@ bool HasFetchedName(const node::SnapshotInfo& info) {
   return std::find(names.begin(), names.end(), name) != names.end();
 }
 
-// A cluster that has lost all its data and begun anew has its old name, but another id. A node alone
-// may have no cluster id, and then has another node id.
+// A cluster that has lost all its data and begun anew has its old name, but another id. A node
+// alone may have no cluster id, and then has another node id.
 bool AreOfOneCluster(const node::SnapshotInfo& a, const node::SnapshotInfo& b) {
   if (a.cluster_name != b.cluster_name || !a.origin.has_value() || !b.origin.has_value()) {
     return false;

@@ -116,7 +116,7 @@ std::string DescribeCopies(const Plan& plan) {
     text += Wrap(absl::StrCat(
         "It has ", FormatCount(plan.endangered_key_count(), "key", "keys"),
         " already, and may discard old ones that the cluster does not have. To keep those, save "
-        "them with slipctl export first."));
+        "them with slipctl export --allow-behind first."));
   }
   return text.empty() ? "No keys move.\n" : text;
 }

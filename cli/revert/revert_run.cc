@@ -162,11 +162,7 @@ class RevertRun {
           "no range is given, so ALL KEYS go back, and EVERY WRITE since the snapshot is undone; "
           "--prefix, --from and --to name a range");
     }
-    WarnIfForced(report_.snapshot, session_.error);
-    if (const uint64_t count = report_.snapshot.file.header.lost_record_count; count > 0) {
-      Warn(absl::StrCat("the snapshot may lack keys or hold old values: its node had lost ",
-                        FormatCount(count, "record", "records"), " to damage"));
-    }
+    WarnIfIncomplete(report_.snapshot, session_.error);
   }
 
   absl::StatusOr<std::unique_ptr<UndoFile>> CreateUndoFile() const {

@@ -86,6 +86,8 @@ class FetchAction final : public Action {
     if (!directory.ok()) return OfThisMachine(directory.status());
     SLIP_ASSIGN_OR_RETURN(const FetchedSnapshot fetched,
                           FetchSnapshot(&disk, **directory, allow_behind_.value(), session));
+    // Of a forced one, the choice of the node has warned.
+    if (!fetched.info.was_forced()) WarnIfIncomplete(fetched.info, session.error);
     std::vector<std::string> pruned;
     const auto note = [&pruned](const std::string& each) { pruned.push_back(each); };
     const absl::Status status =

@@ -46,7 +46,7 @@ Json ListJson(const node::SnapshotList& list) {
 }
 
 void Warn(const node::SnapshotList& list, std::ostream& error) {
-  for (const node::SnapshotInfo& info : list.snapshots) WarnIfForced(info, error);
+  for (const node::SnapshotInfo& info : list.snapshots) WarnIfIncomplete(info, error);
   for (const node::UnusableSnapshot& each : list.unusable) {
     error << "slipctl: " << Escape(each.path)
           << (each.is_unfinished ? " is unfinished: it is being made, or was broken off"

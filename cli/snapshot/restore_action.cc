@@ -108,7 +108,7 @@ class RestoreAction final : public Action {
     storage::PosixFileSystem disk;
     const absl::StatusOr<node::SnapshotInfo> info = ReadInfo(&disk, path, session.error);
     if (!info.ok()) return OfThisMachine(info.status());
-    WarnIfForced(*info, session.error);
+    WarnIfIncomplete(*info, session.error);
     node::MerkleEntryHasher hasher;
     absl::BitGen seeds;
     base::Random rng(absl::Uniform<uint64_t>(seeds));

@@ -38,7 +38,12 @@ std::string DescribeOrigin(const node::SnapshotInfo& info) {
   return Escape(text);
 }
 
-void WarnIfForced(const node::SnapshotInfo& info, std::ostream& error) {
+void WarnIfIncomplete(const node::SnapshotInfo& info, std::ostream& error) {
+  if (const uint64_t count = info.file.header.lost_record_count; count > 0) {
+    error << "slipctl: warning: " << Escape(info.path)
+          << " may lack keys or hold old values. Its node had lost "
+          << FormatCount(count, "record", "records") << " to damage\n";
+  }
   if (!info.was_forced()) return;
   error << "slipctl: warning: " << Escape(info.path)
         << " may lack keys or hold deleted ones. It was made although its node said: "

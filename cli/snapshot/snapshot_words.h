@@ -28,9 +28,9 @@ std::string DescribeMoment(const node::SnapshotInfo& info);
 std::string DescribeOrigin(const node::SnapshotInfo& info);
 
 // Writes a warning to `error` if the snapshot was made of a node that was behind.
-void WarnIfForced(const node::SnapshotInfo& info, std::ostream& error);
+void WarnIfIncomplete(const node::SnapshotInfo& info, std::ostream& error);
 
-// Returns its path, root and number of keys, and all of DescribeOrigin and WarnIfForced.
+// Returns its path, root and number of keys, and all of DescribeOrigin and WarnIfIncomplete.
 Json SnapshotJson(const node::SnapshotInfo& info);
 
 }  // namespace slipstream::cli

@@ -46,7 +46,7 @@ class VerifyAction final : public Action {
     SLIP_ASSIGN_OR_RETURN(const std::string path, AbsolutePath(path_));
     const absl::StatusOr<node::SnapshotInfo> info = Verify(path);
     if (!info.ok()) return OfThisMachine(info.status());
-    WarnIfForced(*info, session.error);
+    WarnIfIncomplete(*info, session.error);
     const std::string root = base::ToHex(info->file.header.root);
     if (session.format == OutputFormat::kJson) {
       session.out << Line(SnapshotJson(*info));

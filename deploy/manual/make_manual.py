@@ -71,8 +71,8 @@ def slipstreamd(program: str) -> Iterator[str]:
     yield from paragraph(block.lines)
 
 
-def slipctl_command(program: str, name: str) -> Iterator[str]:
-  summary, usage, *blocks = read_help(program, name)
+def slipctl_command(program: str, *names: str) -> Iterator[str]:
+  summary, usage, *blocks = read_help(program, *names)
   yield ".SS " + escaped(usage.lines[0].removeprefix("Usage: "))
   yield from paragraph([summary.lines[0] + ".", *usage.lines[1:]])
   for block in blocks:
@@ -80,6 +80,10 @@ def slipctl_command(program: str, name: str) -> Iterator[str]:
       yield from examples(block.lines)
     elif block.heading != "Flags of all commands":
       yield from paragraph(block.lines)
+  for block in blocks:
+    if block.heading == "Actions":
+      for action in re.findall(r"(?m)^  (\w+)", "\n".join(block.lines)):
+        yield from slipctl_command(program, *names, action)
 
 
 def slipctl(program: str) -> Iterator[str]:

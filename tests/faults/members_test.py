@@ -67,7 +67,7 @@ class TestCase(cluster.TestCase):
   def exported_keys(self, nodes) -> set:
     """Returns the keys that `nodes` export, when they agree. All must export the same."""
     cluster.wait_for_agreement(nodes[0])
-    exports = {self.expect(node, "export") for node in nodes}
+    exports = {self.expect(node, "export", "--allow-behind") for node in nodes}
     self.assertEqual(len(exports), 1, "the exports differ")
     self.assert_no_faults(nodes)
     return {json.loads(line)["key"].encode() for line in exports.pop().splitlines()}

@@ -235,6 +235,7 @@ class KeepTest(FetchTestCase):
     node.start()
     self.assertIn("NODE_BEHIND", self.fetch(behind, code=UNREACHABLE).error)
     forced = self.fetch(behind, "--allow-behind", "--keep=1").json["path"]
+    self.assertIn("may lack keys", self.expect(OK, node, "count", "--snapshot", forced).error)
     newer = self.fetch([behind, node], "--keep=2").json["path"]
     self.assertEqual(self.held(), {good, forced, newer})
     newest = self.fetch(node, "--keep=2").json["path"]

@@ -114,7 +114,9 @@ class Story:
     self.assertEqual(self.slipctl("get missed"), "1\n")
     self.desk.shell("install --directory --owner=slipstream /srv/elsewhere")
     for directory in ("/srv/elsewhere", "/tmp"):
-      refused = self.desk.attempt(f"slipctl --tls-dir=admin snapshot save {directory}")
+      # The node is recovering from its restore, and would refuse for that.
+      refused = self.desk.attempt(
+          f"slipctl --tls-dir=admin snapshot save --allow-behind {directory}")
       self.assertRegex(refused.error, "Read-only file system|Permission denied")
 
   def add_a_node(self):
