@@ -27,10 +27,10 @@ std::string DescribeMoment(const node::SnapshotInfo& info);
 // (id 0123456789abcdef)", without the parts that the snapshot does not know.
 std::string DescribeOrigin(const node::SnapshotInfo& info);
 
-// Writes a warning to `error` if the snapshot was made of a node that was behind.
+// Writes a warning to `error` if the node of the snapshot was behind, or had lost records.
 void WarnIfIncomplete(const node::SnapshotInfo& info, std::ostream& error);
 
-// Returns its path, root and number of keys, and all of DescribeOrigin and WarnIfIncomplete.
+// Returns its path, root and number of keys, all of DescribeOrigin, and why it was forced.
 Json SnapshotJson(const node::SnapshotInfo& info);
 
 }  // namespace slipstream::cli

@@ -325,7 +325,9 @@ class TestCase(unittest.TestCase):
     for node in nodes:
       wait_until(lambda: slipctl("get", "none", "--level=all", endpoint=node.endpoint).code
                  == NOT_FOUND, VOTE_SECONDS_MAX, "all vote")
-      wait_until(node.knows_all_voters_ready, VOTE_SECONDS_MAX, "all are ready in an epoch")
+      # A node alone founds no epoch until it needs one.
+      if len(slipctl("members", "-o", "json", endpoint=node.endpoint).json["members"]) > 1:
+        wait_until(node.knows_all_voters_ready, VOTE_SECONDS_MAX, "all are ready in an epoch")
     return nodes
 
   def assert_converged(self, nodes: List[Daemon]) -> str:

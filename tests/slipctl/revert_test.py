@@ -351,8 +351,8 @@ class OtherClusterTest(RevertCase):
     self.assertEqual(self.held(ours), {"key": "theirs"})
 
   def test_another_name_needs_force(self):
-    ours, theirs = (self.daemon(name, flags=(f"--cluster-name={name}",)).start()
-                    for name in ("shop", "staging"))
+    ours, theirs = self.await_votes([self.daemon(name, flags=(f"--cluster-name={name}",)).start()
+                                     for name in ("shop", "staging")])
     self.assert_needs_force(ours, theirs, '"staging"')
 
   def test_another_id_needs_force(self):
@@ -360,7 +360,7 @@ class OtherClusterTest(RevertCase):
     self.assert_needs_force(ours, theirs, "new id")
 
   def test_another_node_alone_needs_force(self):
-    ours, theirs = (self.daemon(name).start() for name in ("shop", "staging"))
+    ours, theirs = self.await_votes([self.daemon(name).start() for name in ("shop", "staging")])
     self.assert_needs_force(ours, theirs, "nor one of its peers")
 
 
