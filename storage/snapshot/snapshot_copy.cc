@@ -164,10 +164,10 @@ class Copy {
       SLIP_RETURN_IF_ERROR(fs_->SyncDirectory(path_));
       const absl::StatusOr<SnapshotContent> content =
           ReadSnapshot(fs_, path_, options_.read, hasher);
-      absl::StatusOr<SnapshotFile> file = content.status();
+      absl::StatusOr<SnapshotFile> file =
+          content.ok() ? DescribeSnapshot(fs_, path_, plan_, *content) : content.status();
       std::set<uint64_t> suspects;
       if (content.ok()) {
-        file = DescribeSnapshot(fs_, path_, plan_, *content);
         // Also damage that costs no record: it would be handed on to every later snapshot.
         for (const DamagedRange& range : content->damaged) {
           if (reused_.contains(range.segment_number)) suspects.insert(range.segment_number);
@@ -197,7 +197,11 @@ class Copy {
     absl::optional<AlignedBuffer> earlier_buffer;
     SLIP_ASSIGN_OR_RETURN(const absl::string_view fetched, Read(path, reuse.bytes, fetched_buffer));
     const absl::StatusOr<absl::string_view> earlier = Read(reuse.path, reuse.bytes, earlier_buffer);
-    if (!earlier.ok() || *earlier != fetched) copied_.damaged_paths.push_back(reuse.path);
+    // If the node's own file is the worse one, the earlier one is all the more precious.
+    const bool is_to_blame =
+        !earlier.ok() ||
+        (*earlier != fetched && SoundStartOf(*earlier).size() <= SoundStartOf(fetched).size());
+    if (is_to_blame) copied_.damaged_paths.push_back(reuse.path);
     return absl::OkStatus();
   }
 

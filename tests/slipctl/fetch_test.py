@@ -121,7 +121,7 @@ class FetchTest(FetchTestCase):
     self.assertEqual(set(written), {OK})
     self.assertEqual(self.verify(fetched["path"])["root"], fetched["root"])
     restored = self.daemon("restored")
-    self.expect(OK, restored, "snapshot", "restore", fetched["path"], "--data-dir",
+    self.expect(OK, nodes, "snapshot", "restore", fetched["path"], "--data-dir",
                 restored.directory)
     self.assertEqual(int(self.expect(OK, restored.start(), "count", "k").text), 2000)
     keys = self.expect(OK, restored, "keys", "w", "-o", "raw").text.split()
@@ -250,15 +250,15 @@ class KeepTest(FetchTestCase):
     self.assertIn(good, self.held())
 
   def test_a_snapshot_that_lacks_records_pushes_no_whole_one_out(self):
-    node = self.filled(MANY)
+    node = self.filled(MANY, flags=("--accept-data-loss",))
     good = self.fetch(node).json["path"]
     self.assertEqual(node.stop(), 0)
     rot(min(pathlib.Path(node.directory).glob("*.log")))
-    for derived in pathlib.Path(node.directory).glob("index"):  # So the start reads the whole log.
-      derived.unlink()
+    pathlib.Path(node.directory, "index").unlink(missing_ok=True)  # So the start reads all.
     result = self.fetch(node.start(), "--keep=1")
     self.assertIn(good, self.held())
-    self.assertRegex(result.error, "may lack keys|is damaged")
+    self.assertIn("may lack keys", result.error)
+    self.assertNotIn("is damaged", result.error)
 
 
 class BreakTest(FetchTestCase):

@@ -7,6 +7,7 @@ import pathlib
 import shutil
 
 import fixture
+import grpc
 from fixture import CORRUPT, ERROR, NOT_FOUND, OK, USAGE, harness
 
 READS = (["export"], ["get", "k7"], ["scan"], ["count"])
@@ -81,6 +82,21 @@ class ReadSnapshotTest(fixture.TestCase):
       self.expect(USAGE, self.node, *command, "--snapshot", snapshot)
     # To a script, 3 would say that the key is not there.
     self.expect(ERROR, self.node, "get", "k1", "--snapshot", self.path("none"))
+
+  def test_export_that_goes_on_at_a_node_that_is_behind_fails(self):
+    def leave(request, context):
+      yield fixture.fake_node.refuse(grpc.StatusCode.UNAVAILABLE, "", "DRAINING")(request, context)
+
+    def end(_request, _context):
+      yield b""
+
+    def status(**fields):
+      return fixture.answer(fixture.admin.StatusResponse(key_index_share=1, **fields))
+
+    nodes = [self.fake(Status=status(), List=leave),
+             self.fake(Status=status(backup={"problem": "lags"}), List=end)]
+    self.assertIn("lags", self.expect(fixture.UNREACHABLE, nodes, "export", self.path("out")).error)
+    self.assertFalse(os.path.exists(self.path("out")))
 
   def test_export_warns_of_formulas_or_writes_them_as_text(self):
     self.put(self.node, "sum", "=1+1")
