@@ -124,7 +124,7 @@ class FetchTest(FetchTestCase):
     self.expect(OK, nodes, "snapshot", "restore", fetched["path"], "--data-dir",
                 restored.directory)
     self.assertEqual(int(self.expect(OK, restored.start(), "count", "k").text), 2000)
-    keys = self.expect(OK, restored, "keys", "w", "-o", "raw").text.split()
+    keys = self.expect(OK, restored, "scan", "--keys-only", "w").text.split()
     self.assertEqual(keys, [f"w{number:06}" for number in range(max(len(keys), least))])
 
   def test_the_next_moves_what_is_new_and_is_whole_by_itself(self):
