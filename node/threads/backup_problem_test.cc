@@ -58,6 +58,8 @@ TEST_F(BackupProblemTest, ANewClusterHasNoneOnceItHasMet) {
 }
 
 TEST_F(BackupProblemTest, AMemberWhosePeersAreDownHasNoneEvenAfterARestart) {
+  // A crash before the first record looks like the loss of all.
+  cluster_.Put(0, "key", "v");
   cluster_.Run(absl::Seconds(5));
   for (size_t index = 0; index < 3; ++index) cluster_.Kill(index);
   cluster_.Start(0);
