@@ -8,7 +8,9 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -16,16 +18,24 @@
 #include "absl/strings/string_view.h"
 #include "cli/transfer/pair.h"
 #include "cli/transfer/pair_parser.h"
-#include "cli/transfer/text_lines.h"
+#include "cli/transfer/text/text_lines.h"
 
 namespace slipstream::cli {
 
-// A first row that has the names "key" and "value", in any case, says where these columns are; all
-// others are left out then. So are empty rows, and a row "sep=;" at the top, by which spreadsheets
-// name their separator. To delete, only the key matters. Not thread-safe.
+// What the user says about the columns.
+struct CsvLayout {
+  ColumnChoice columns = {};
+  FirstRow first_row = FirstRow::kUnknown;
+};
+
+// Unless `layout` says otherwise, a first row that has the names "key" and "value", in any case,
+// says where these columns are; all others are left out then. So are empty rows, and a row "sep=;"
+// at the top, by which spreadsheets name their separator. To delete, only the key matters. Not
+// thread-safe.
 class CsvParser : public PairParser {
  public:
-  CsvParser(char separator, ImportMode mode) : separator_(separator), mode_(mode) {}
+  CsvParser(char separator, ImportMode mode, CsvLayout layout = {})
+      : separator_(separator), mode_(mode), layout_(std::move(layout)) {}
 
   absl::StatusOr<Outcome> Take(const TextLine& line, Pair& pair) override;
 
@@ -40,13 +50,22 @@ class CsvParser : public PairParser {
   absl::StatusOr<absl::string_view> TakeQuoted(absl::string_view& row);
   // Takes the row for the heading, if it is one, and returns whether it is.
   bool TakeHeading();
-  // Refuses a heading whose other columns would change what key and value mean.
-  absl::StatusOr<Outcome> CheckNames() const;
+  void NoteHeading();
+  // Finds the columns of layout_ in the first row, which is a heading if it names one.
+  absl::Status ChooseColumns();
+  // Returns the column that `choice` means; if that is empty, the one called `name`, if any.
+  absl::StatusOr<std::optional<size_t>> FindColumn(absl::string_view choice,
+                                                   absl::string_view name);
+  // Looks for other columns of the heading that would change what key and value mean.
+  absl::StatusOr<Outcome> TakeOtherNames();
+  // Undoes what the column "encoding" says was done to `pair`.
+  absl::Status Decode(Pair& pair) const;
   absl::StatusOr<Outcome> TakeColumns(const TextLine& line, Pair& pair);
   absl::Status CheckColumnCount(const TextLine& line) const;
 
   char separator_;
   ImportMode mode_;
+  CsvLayout layout_;
   bool is_open_ = false;
   std::string open_row_;  // The lines of a row that had an open quote.
   std::vector<absl::string_view> columns_;
@@ -56,6 +75,7 @@ class CsvParser : public PairParser {
   bool skips_spaces_ = false;  // Before each column.
   size_t key_column_ = 0;
   size_t value_column_ = 1;
+  std::optional<size_t> encoding_column_;
   size_t column_count_ = 2;  // Further ones must be empty.
 };
 

@@ -17,9 +17,11 @@
 #include "base/testing/status_matchers.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "node/backup/merkle_entry_hasher.h"
+#include "node/backup/snapshot_marks.h"
 #include "node/replica/replica.h"
-#include "node/store/merkle_entry_hasher.h"
-#include "node/store/snapshot_marks.h"
+#include "node/store/restore_watch.h"
+#include "node/store/restored_file.h"
 #include "node/testing/replica_cluster.h"
 #include "node/threads/snapshot_saver.h"
 #include "storage/engine.h"
@@ -46,7 +48,7 @@ class ReplicaSnapshotTest : public testing::Test {
 
   absl::StatusOr<storage::SavedSnapshot> Save(size_t index) {
     SnapshotSaver saver(&cluster_.disk(index), &cluster_.at(index), "data");
-    return saver.Save(kBackup, cluster_.now());
+    return saver.Save(kBackup, {.now = cluster_.now()});
   }
 
   // Replaces the data directory of a replica by what the snapshot on its disk holds.
@@ -61,8 +63,14 @@ class ReplicaSnapshotTest : public testing::Test {
         const storage::RestoredSnapshot restored,
         storage::RestoreSnapshot(&disk, snapshot, "data", &rng, cluster_.now(), hasher));
     ASSERT_OK(RestoreSnapshotMarks(&disk, snapshot, restored, "data"));
+    ASSERT_OK(WriteRestoredFile(
+        &disk, "data",
+        {.snapshot_hlc = restored.file.header.last_hlc,
+         .restored_at_ms = static_cast<uint64_t>(absl::ToUnixMillis(cluster_.now()))}));
     cluster_.Start(index);
   }
+
+  RestoreWatch& Watch(size_t index) { return cluster_.at(index).store().restore_watch(); }
 
   ReplicaCluster cluster_{3};
 };
@@ -130,6 +138,39 @@ TEST_F(ReplicaSnapshotTest, RestoredItAsksOnlyForWhatCameAfterItAndDoesNotVoteBe
   EXPECT_EQ(cluster_.at(2).VoteProblem(), "");
 }
 
+TEST_F(ReplicaSnapshotTest, RestoredItCountsWhatEarlierWritesTakeAwayAndNothingElse) {
+  ASSERT_OK_AND_ASSIGN(const storage::SavedSnapshot saved, Save(2));
+  for (int i = 0; i < 50; ++i) cluster_.Delete(0, absl::StrCat("key", i));
+  for (int i = 50; i < 60; ++i) cluster_.Put(1, absl::StrCat("key", i), "new");
+  cluster_.Put(0, "key60", "old60");
+  cluster_.Put(0, "not in the snapshot", "new");
+  cluster_.Run(absl::Seconds(5));
+  Restore(2, saved.path);
+  cluster_.Run(absl::Seconds(10));
+  cluster_.Delete(0, "key70");
+  cluster_.Put(1, "key71", "after the restore");
+  cluster_.Run(absl::Seconds(5));
+  ASSERT_TRUE(cluster_.Converged());
+  cluster_.Kill(2);
+  cluster_.Start(2);
+  EXPECT_EQ(Watch(2).report().value().deleted_key_count, 50);
+  EXPECT_EQ(Watch(2).report().value().replaced_key_count, 10);
+  EXPECT_EQ(Watch(0).report(), absl::nullopt);
+}
+
+TEST_F(ReplicaSnapshotTest, TheWatchEndsADayAfterTheFirstStartAndLeavesNoFile) {
+  ASSERT_OK_AND_ASSIGN(const storage::SavedSnapshot saved, Save(2));
+  Restore(2, saved.path);
+  const absl::Time start = cluster_.now() + 7 * RestoreWatch::kWatchTime;
+  Watch(2).Step(start);
+  Watch(2).Step(start + RestoreWatch::kWatchTime - absl::Seconds(1));
+  EXPECT_NE(Watch(2).report(), absl::nullopt);
+  Watch(2).Step(start + RestoreWatch::kWatchTime);
+  EXPECT_EQ(Watch(2).report(), absl::nullopt);
+  EXPECT_THAT(ReadRestoredFile(&cluster_.disk(2), "data"),
+              base::testing::StatusIs(absl::StatusCode::kNotFound));
+}
+
 TEST_F(ReplicaSnapshotTest, DamageToItsMarksIsFound) {
   ASSERT_OK_AND_ASSIGN(const storage::SavedSnapshot saved, Save(2));
   EXPECT_OK(VerifySnapshotMarks(&cluster_.disk(2), saved.path));
@@ -142,12 +183,12 @@ TEST_F(ReplicaSnapshotTest, PathsThatMayNotBeAreRefused) {
   SnapshotSaver saver(&cluster_.disk(0), &cluster_.at(0), "/srv/data/");
   for (const absl::string_view path :
        {"", "relative", "/srv/data", "/srv/data/", "/srv/data/backup", "/srv/x/../data/./b"}) {
-    EXPECT_THAT(saver.Save(path, cluster_.now()),
+    EXPECT_THAT(saver.Save(path, {.now = cluster_.now()}),
                 base::testing::StatusIs(absl::StatusCode::kInvalidArgument))
         << path;
   }
-  EXPECT_OK(saver.Save("/srv/data-backup", cluster_.now()));
-  EXPECT_OK(saver.Save("/srv", cluster_.now()));
+  EXPECT_OK(saver.Save("/srv/data-backup", {.now = cluster_.now()}));
+  EXPECT_OK(saver.Save("/srv", {.now = cluster_.now()}));
 }
 
 }  // namespace
