@@ -1,6 +1,5 @@
 #include "cli/transfer/csv_parser.h"
 
-#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "base/testing/status_matchers.h"
@@ -13,19 +12,14 @@ namespace slipstream::cli {
 namespace {
 
 using base::testing::IsOkAndHolds;
-using base::testing::StatusIs;
 using ::testing::ElementsAre;
-using ::testing::HasSubstr;
 using ::testing::Pair;
+using testing::Refuses;
 
 absl::StatusOr<testing::Pairs> Parse(absl::string_view text, char separator = ',',
                                      ImportMode mode = ImportMode::kPut) {
   CsvParser parser(separator, mode);
   return testing::ParseText(parser, text);
-}
-
-auto Refuses(const char* message) {
-  return StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr(message));
 }
 
 TEST(CsvParserTest, ReadsColumnsWithAndWithoutQuotes) {

@@ -22,10 +22,7 @@ using base::testing::StatusIs;
 using ::testing::HasSubstr;
 using testing::Pairs;
 using testing::ReadText;
-
-auto Refuses(const char* message) {
-  return StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr(message));
-}
+using testing::Refuses;
 
 auto Breaks(const char* message) {
   return StatusIs(absl::StatusCode::kFailedPrecondition, HasSubstr(message));

@@ -26,10 +26,7 @@ using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::Pair;
 using testing::ReadText;
-
-auto Refuses(const char* message) {
-  return StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr(message));
-}
+using testing::Refuses;
 
 // `text`, which must be ASCII, as Windows calls "Unicode".
 std::string Utf16(absl::string_view text) {

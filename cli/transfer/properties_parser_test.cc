@@ -1,6 +1,5 @@
 #include "cli/transfer/properties_parser.h"
 
-#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "base/testing/status_matchers.h"
@@ -12,14 +11,10 @@ namespace slipstream::cli {
 namespace {
 
 using base::testing::IsOkAndHolds;
-using base::testing::StatusIs;
 using ::testing::HasSubstr;
 using testing::Pairs;
 using testing::ReadText;
-
-auto Refuses(const char* message) {
-  return StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr(message));
-}
+using testing::Refuses;
 
 absl::StatusOr<Pairs> Parse(absl::string_view text) {
   return ReadText(text, {.dialect = {.format = ImportFormat::kProperties}});

@@ -15,16 +15,12 @@ using base::testing::IsOkAndHolds;
 using base::testing::StatusIs;
 using ::testing::AllOf;
 using ::testing::ElementsAre;
-using ::testing::HasSubstr;
 using ::testing::Pair;
+using testing::Refuses;
 
 absl::StatusOr<testing::Pairs> Parse(absl::string_view text, const TsvOptions& options = {}) {
   TsvParser parser(options);
   return testing::ParseText(parser, text);
-}
-
-auto Refuses(const char* message) {
-  return StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr(message));
 }
 
 TEST(TsvParserTest, TakesBytesAsTheyAre) {

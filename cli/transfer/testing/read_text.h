@@ -6,10 +6,13 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "base/testing/status_matchers.h"
 #include "cli/transfer/pair_parser.h"
 #include "cli/transfer/pair_reader.h"
+#include "gmock/gmock.h"
 
 namespace slipstream::cli::testing {
 
@@ -20,6 +23,11 @@ absl::StatusOr<Pairs> ParseText(PairParser& parser, absl::string_view text);
 
 // Returns the pairs that a PairReader finds in `text`, or its first error.
 absl::StatusOr<Pairs> ReadText(absl::string_view text, const ReadOptions& options = {});
+
+// Matches the error for a wrong line or entry, if its text holds `message`.
+inline auto Refuses(const char* message) {
+  return base::testing::StatusIs(absl::StatusCode::kInvalidArgument, ::testing::HasSubstr(message));
+}
 
 }  // namespace slipstream::cli::testing
 
