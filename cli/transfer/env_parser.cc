@@ -33,7 +33,12 @@ absl::StatusOr<PairParser::Outcome> EnvParser::Take(const TextLine& line, Pair& 
     value_.push_back('\n');
     return TakeQuoted(text, pair);
   }
-  text = absl::StripLeadingAsciiWhitespace(text);
+  // Files that were joined have a byte order mark where each of them begins.
+  text = absl::StripLeadingAsciiWhitespace(absl::StripPrefix(text, "\xef\xbb\xbf"));
+  // An editor shows a new line behind the CR, which would pass for a part of a value or a comment.
+  if (absl::StrContains(absl::StripTrailingAsciiWhitespace(text), '\r')) {
+    return absl::InvalidArgumentError(absl::StrCat("has a CR within it: ", Quote(text)));
+  }
   if (text.empty() || text.front() == '#') return Outcome::kNothing;
   const size_t equals = text.find('=');
   absl::string_view name = absl::StripAsciiWhitespace(text.substr(0, equals));

@@ -44,6 +44,16 @@ TEST(EnvParserTest, SaysWhatIsWrong) {
   EXPECT_THAT(Parse("A=\xe4\n"), Refuses("line 1 is not UTF-8"));
 }
 
+TEST(EnvParserTest, LeavesOutTheByteOrderMarksOfJoinedFiles) {
+  EXPECT_THAT(Parse("A=1\n\ufeffB=2\n\ufeff# c\n"), IsOkAndHolds(Pairs{{"A", "1"}, {"B", "2"}}));
+}
+
+TEST(EnvParserTest, RefusesACrThatWouldHideALine) {
+  EXPECT_THAT(Parse("A=1\nB=2\rC=3\n"), Refuses("line 2 has a CR"));
+  EXPECT_THAT(Parse("# 5\" disk\rA=1\r"), Refuses("line 1 has a CR"));
+  EXPECT_THAT(Parse("A=1\r\r\n"), IsOkAndHolds(Pairs{{"A", "1"}}));
+}
+
 }  // namespace
 
 }  // namespace slipstream::cli

@@ -64,7 +64,10 @@ absl::Status Unescape(absl::string_view& text, absl::string_view ends, std::stri
 }  // namespace
 
 absl::StatusOr<PairParser::Outcome> PropertiesParser::Take(const TextLine& line, Pair& pair) {
-  absl::string_view text = SkipBlanks(absl::StripSuffix(line.text, "\r"));
+  absl::string_view text = absl::StripSuffix(line.text, "\r");
+  // Files that were joined have a byte order mark where each of them begins.
+  if (joined_.empty()) absl::ConsumePrefix(&text, "\xef\xbb\xbf");
+  text = SkipBlanks(text);
   // Java would end the line at the CR, also that of a comment.
   if (text.find_first_of(absl::string_view("\r\0", 2)) != absl::string_view::npos) {
     joined_.clear();

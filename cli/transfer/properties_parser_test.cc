@@ -48,6 +48,10 @@ TEST(PropertiesParserTest, ReadsLatin1WhereItIsNotUtf8AndSaysSo) {
   EXPECT_THAT(parser.Remark(), HasSubstr("1 line is not UTF-8"));
 }
 
+TEST(PropertiesParserTest, LeavesOutTheByteOrderMarksOfJoinedFiles) {
+  EXPECT_THAT(Parse("a=1\n\ufeffb=2\n\ufeff# c\n"), IsOkAndHolds(Pairs{{"a", "1"}, {"b", "2"}}));
+}
+
 }  // namespace
 
 }  // namespace slipstream::cli
