@@ -158,5 +158,26 @@ TEST(DialectTest, GoesByTheBeginningOfALineThatIsCut) {
   }
 }
 
+TEST(DialectTest, TakesNoSettingsOrCommentsOfANamedFileForATable) {
+  for (const ImportMode mode : {ImportMode::kPut, ImportMode::kDelete}) {
+    EXPECT_EQ(Detect("hosts: a,b\n", {.mode = mode, .file_name = "a.properties"}),
+              "--format=properties");
+    EXPECT_EQ(Detect("# Copy, then edit\n", {.mode = mode, .file_name = ".env"}), "--format=env");
+  }
+  EXPECT_EQ(Detect("user:1\n", {.mode = ImportMode::kDelete, .file_name = "a.properties"}),
+            "--format=tsv");
+}
+
+TEST(DialectTest, KnowsJsonWhateverItsWhiteSpace) {
+  for (const ImportMode mode : {ImportMode::kPut, ImportMode::kDelete}) {
+    for (const char* text : {"[ {\n  \"key\" : \"a\"\n} ]\n", "{ \"a\": 1,\n  \"b\": 2 }\n",
+                             "[{\"key\":\"a\",\t\"value\":\"1\"}]\n"}) {
+      EXPECT_EQ(Detect(text, {.mode = mode}), "--format=json") << text;
+    }
+  }
+  EXPECT_EQ(Detect("[\"a\",1]\n", {.mode = ImportMode::kDelete}), "--format=tsv");
+  EXPECT_EQ(Detect("[{\"a\":1}]\t[2]\n"), "--format=tsv");
+}
+
 }  // namespace
 }  // namespace slipstream::cli

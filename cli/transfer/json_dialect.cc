@@ -136,19 +136,17 @@ bool BeginsJson(absl::string_view line, ImportMode mode) {
   }
   while (absl::ConsumePrefix(&line, " ")) {
   }
-  if (absl::StartsWith(line, "{") && absl::EndsWith(line, "}") &&
-      Json::accept(line.begin(), line.end())) {
-    return true;
-  }
+  const std::string dense = absl::StrReplaceAll(line, {{" ", ""}, {"\t", ""}});
+  const bool is_closed = (absl::StartsWith(line, "{") && absl::EndsWith(line, "}")) ||
+                         (absl::StartsWith(dense, "[{") && absl::EndsWith(line, "]"));
+  if (is_closed && Json::accept(line.begin(), line.end())) return true;
   if (absl::StrContains(line, '\t')) return false;
-  if (line == "{" || line == "[" || absl::StartsWith(line, "{\"") || absl::StartsWith(line, "[{")) {
+  if (line == "{" || line == "[" || absl::StartsWith(line, "[{") || dense == "[{" ||
+      absl::StartsWith(dense, "{\"") || absl::StartsWith(dense, "[{\"")) {
     return true;
   }
   // In a list of keys to delete, any other line is a key.
-  if (mode == ImportMode::kDelete) return false;
-  const std::string dense = absl::StrReplaceAll(line, {{" ", ""}});
-  return dense == "[]" || dense == "[{" || absl::StartsWith(dense, "{\"") ||
-         absl::StartsWith(dense, "[{\"") || absl::StartsWith(dense, "[\"");
+  return mode == ImportMode::kPut && (dense == "[]" || absl::StartsWith(dense, "[\""));
 }
 
 absl::StatusOr<ImportFormat> DetectJson(const TextHead& head, const DialectHints& hints) {

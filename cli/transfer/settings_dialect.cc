@@ -49,6 +49,11 @@ bool IsAssignment(const TextLine& line) {
   return Assigns(absl::StripPrefix(absl::StripLeadingAsciiWhitespace(line.text), "export "), "=");
 }
 
+// A colon without a blank behind it is common within keys, as in "user:1".
+bool AssignsByColon(const TextLine& line) {
+  return Assigns(line.text, ":") && absl::StartsWith(line.text.substr(line.text.find(':')), ": ");
+}
+
 // How the lines read in one form.
 struct Reading {
   std::vector<std::pair<std::string, std::string>> pairs;
@@ -107,7 +112,8 @@ absl::StatusOr<std::optional<ImportFormat>> DetectSettings(const std::vector<Tex
   const auto first = absl::c_find_if_not(lines, IsComment);
   const bool assigns = first != lines.end() && IsAssignment(*first);
   const std::optional<ImportFormat> named = FormatOfName(hints.file_name);
-  if (named.has_value() && (assigns || !table.is_whole)) return named;
+  if (named.has_value() && (assigns || !table.is_whole || first == lines.end())) return named;
+  if (named == ImportFormat::kProperties && AssignsByColon(*first)) return named;
   if (!assigns) return std::nullopt;
   const Reading env = Read(lines, EnvParser());
   if (table.is_whole) {
