@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -24,6 +25,8 @@ namespace {
 
 // Further down, a row "key","value" is one like any other.
 constexpr uint64_t kRowsAboveHeadingMax = 10;
+// Each column takes memory, also an empty one. Spreadsheets have up to 16,384.
+constexpr size_t kColumnsMax = 65'536;
 
 std::string NameOf(char separator) {
   return separator == '\t' ? "TAB" : absl::StrCat("\"", absl::string_view(&separator, 1), "\"");
@@ -35,6 +38,12 @@ bool HasOpenQuote(absl::string_view text) {
 }
 
 bool IsBlank(absl::string_view column) { return absl::StripAsciiWhitespace(column).empty(); }
+
+bool HasName(const std::vector<absl::string_view>& columns, absl::string_view name) {
+  return std::any_of(columns.begin(), columns.end(), [name](absl::string_view column) {
+    return absl::EqualsIgnoreCase(absl::StripAsciiWhitespace(column), name);
+  });
+}
 
 }  // namespace
 
@@ -84,6 +93,10 @@ absl::Status CsvParser::Split(absl::string_view row) {
     }
     columns_.push_back(column);
     if (row.empty()) return absl::OkStatus();
+    if (columns_.size() == kColumnsMax) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("has more than ", FormatCount(kColumnsMax), " columns"));
+    }
     row.remove_prefix(1);  // The separator.
   }
 }
@@ -132,10 +145,11 @@ void CsvParser::NoteHeading() {
 
 absl::StatusOr<std::optional<size_t>> CsvParser::FindColumn(absl::string_view choice,
                                                             absl::string_view name) {
-  if (size_t number = 0; absl::SimpleAtoi(choice, &number)) {
-    if (number >= 1 && number <= columns_.size()) return number - 1;
-    return absl::NotFoundError(absl::StrCat("has no column ", number));
-  }
+  if (choice.empty() && layout_.first_row == FirstRow::kPair) return std::nullopt;
+  size_t number = 0;
+  const bool is_number = absl::SimpleAtoi(choice, &number);
+  // Any other number may be a name, as that of a year is.
+  if (is_number && number >= 1 && number <= columns_.size()) return number - 1;
   const auto is_it = [wanted = choice.empty() ? name : choice](absl::string_view column) {
     return absl::EqualsIgnoreCase(absl::StripAsciiWhitespace(column), wanted);
   };
@@ -145,6 +159,7 @@ absl::StatusOr<std::optional<size_t>> CsvParser::FindColumn(absl::string_view ch
     return std::find_if(columns_.begin(), columns_.end(), is_it) - columns_.begin();
   }
   if (choice.empty()) return std::nullopt;
+  if (is_number && count == 0) return absl::NotFoundError(absl::StrCat("has no column ", number));
   return absl::NotFoundError(
       absl::StrCat(count == 0 ? "has no column " : "has more than one column ", Quote(choice)));
 }
@@ -161,6 +176,11 @@ absl::Status CsvParser::ChooseColumns() {
         absl::StrCat("has ", FormatCount(columns_.size(), "column", "columns"), ", so that ",
                      key.has_value() ? "--value" : "--key", "-column is needed too"));
   }
+  // The names "key" and "value" make a heading, whichever columns are chosen.
+  if (layout_.first_row != FirstRow::kPair && HasName(columns_, "key") &&
+      HasName(columns_, "value")) {
+    NoteHeading();
+  }
   key_column_ = *key;
   value_column_ = value.value_or(0);
   column_count_ = columns_.size();
@@ -168,7 +188,11 @@ absl::Status CsvParser::ChooseColumns() {
 }
 
 absl::StatusOr<PairParser::Outcome> CsvParser::TakeColumns(const TextLine& line, Pair& pair) {
-  if (std::all_of(columns_.begin(), columns_.end(), IsBlank)) return Outcome::kNothing;
+  // Blanks in quotes are a key, as export writes it.
+  const bool has_quoted_key = row_count_ > 0 && key_column_ < columns_.size() &&
+                              !columns_[key_column_].empty() && absl::StrContains(line.text, '"');
+  if (!has_quoted_key && std::all_of(columns_.begin(), columns_.end(), IsBlank))
+    return Outcome::kNothing;
   if (row_count_ == 0 && absl::EqualsIgnoreCase(absl::StripSuffix(line.text, "\r"),
                                                 absl::StrCat("sep=", std::string(1, separator_)))) {
     return Outcome::kNothing;

@@ -1,5 +1,7 @@
 #include "cli/transfer/csv_parser.h"
 
+#include <string>
+
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "base/testing/status_matchers.h"
@@ -91,6 +93,17 @@ TEST(CsvParserTest, GoesOnBehindAWrongRow) {
 TEST(CsvParserTest, TakesTheFirstColumnToDelete) {
   EXPECT_THAT(Parse("key,value\na\n\"b\nc\",1\n", ',', ImportMode::kDelete),
               IsOkAndHolds(ElementsAre(Pair("a", ""), Pair("b\nc", ""))));
+}
+
+TEST(CsvParserTest, KeepsAKeyOfBlanksInQuotes) {
+  EXPECT_THAT(Parse("key,value\n\" \",\"\"\n\"\n\",\" \"\n\"\",\"\"\n , \n"),
+              IsOkAndHolds(ElementsAre(Pair(" ", ""), Pair("\n", " "))));
+}
+
+TEST(CsvParserTest, HoldsARowAgainstTheLimitOfColumns) {
+  const std::string widest = "a,1" + std::string(65'536 - 2, ',');
+  EXPECT_THAT(Parse(widest), IsOkAndHolds(ElementsAre(Pair("a", "1"))));
+  EXPECT_THAT(Parse(widest + ",").status(), Refuses("has more than 65,536 columns"));
 }
 
 }  // namespace

@@ -74,6 +74,17 @@ absl::StatusOr<std::unique_ptr<PairSource>> OpenDocument(std::unique_ptr<TextLin
   return document;
 }
 
+// Returns the dialect of `line` if it is a heading below a title. An import of CSV that goes on is
+// given its separator; in any other file such a line may be a pair.
+std::optional<Dialect> DialectBelowTitle(const TextLine& line, const DialectHints& hints) {
+  constexpr uint64_t kHeadingLineMax = 10;
+  if (line.number > kHeadingLineMax || !hints.separator.has_value() ||
+      hints.first_row != FirstRow::kUnknown) {
+    return std::nullopt;
+  }
+  return NamedDialect({.text = line.text, .line_number = line.number, .is_all = true}, hints);
+}
+
 // The parsers of the other forms give UTF-8, or bytes that were meant to be none.
 bool TakesAnyBytes(ImportFormat format) {
   return format == ImportFormat::kTsv || format == ImportFormat::kCsv ||
@@ -129,6 +140,10 @@ absl::StatusOr<std::unique_ptr<PairReader>> PairReader::Open(ByteInput& input,
     if (!more) {
       return absl::InvalidArgumentError(absl::StrCat("there is no line ", options.from_line,
                                                      ", only ", FormatCount(lines->line_count())));
+    }
+    if (!dialect.has_value()) {
+      dialect = DialectBelowTitle(line, options.dialect);
+      if (dialect.has_value()) parser = MakeParser(*dialect, options);
     }
     Pair left_out;
     if (parser != nullptr) parser->Take(line, left_out).IgnoreError();

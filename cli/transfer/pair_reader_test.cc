@@ -190,5 +190,30 @@ TEST(PairReaderTest, GoesOnBehindAWrongLineAndKnowsWhereItIs) {
   EXPECT_THAT(reader->Next(pair), IsOkAndHolds(false));
 }
 
+TEST(PairReaderTest, TakesANumberBeyondTheColumnsForAName) {
+  EXPECT_THAT(ReadText("Land,2019,2020\nChile,1,2\n", {.dialect = {.columns = {"1", "2020"}}}),
+              IsOkAndHolds(ElementsAre(Pair("Chile", "2"))));
+}
+
+TEST(PairReaderTest, KeepsAFirstRowThatIsSaidToBeNoHeading) {
+  EXPECT_THAT(
+      ReadText("type,value\n", {.dialect = {.columns = {"1"}, .first_row = FirstRow::kPair}}),
+      IsOkAndHolds(ElementsAre(Pair("type", "value"))));
+}
+
+TEST(PairReaderTest, KnowsTheHeadingOfExportIfColumnsAreChosenByNumber) {
+  EXPECT_THAT(
+      ReadText("key,value,encoding\nname,'=1,apostrophe\n", {.dialect = {.columns = {"1", "2"}}}),
+      IsOkAndHolds(ElementsAre(Pair("name", "=1"))));
+}
+
+TEST(PairReaderTest, GoesOnWithTheHeadingThatStandsBelowATitle) {
+  const char* text = "Title\nvalue,key,encoding\n1,a,\n'=2,b,apostrophe\n";
+  EXPECT_THAT(ReadText(text, {.dialect = {.separator = ','}, .from_line = 4}),
+              IsOkAndHolds(ElementsAre(Pair("b", "=2"))));
+  EXPECT_THAT(ReadText(text, {.dialect = {.separator = ','}, .from_line = 2}),
+              IsOkAndHolds(ElementsAre(Pair("a", "1"), Pair("b", "=2"))));
+}
+
 }  // namespace
 }  // namespace slipstream::cli
