@@ -179,7 +179,8 @@ void AddLimitFlags(CLI::App& app, FlagTexts& texts) {
                  "SIGHUP takes up a change.\nDefault: 30s")
       ->type_name("DURATION");
   app.add_option("--reader-silence-max", texts.reader_silence_max,
-                 "How long the client of a list or a scan may leave an answer: 1s to 1d.\n"
+                 "How long the client of a list or a scan may leave an answer, and that of\n"
+                 "a snapshot fetch may say nothing: 1s to 1d.\n"
                  "SIGHUP takes up a change.\nDefault: 1h")
       ->type_name("DURATION");
 }
