@@ -86,6 +86,16 @@ uint64_t CountTombstones(storage::Engine& engine) {
   return count;
 }
 
+// Returns how many live keys of `peer` are missing on `node`, or older there.
+uint64_t CountLacking(node::Replica& node, node::Replica& peer) {
+  uint64_t count = 0;
+  SLIP_CHECK_OK(peer.engine().VisitEntries(base::RangeOf({}), [&](const storage::Entry& entry) {
+    if (!entry.tombstone && node.store().VersionOf(entry.key_id) < entry.version) ++count;
+    return true;
+  }));
+  return count;
+}
+
 // Not thread-safe.
 class Simulation {
  public:
@@ -259,7 +269,8 @@ class Simulation {
     } while (!HasFailed() && !has_all() && world_.scheduler.now() - healed_at_ < kConvergenceMax);
     if (absence != Absence::kKilledAfterLoad) AwaitConvergence();
     if (HasFailed()) return;
-    Lag lag{.key_count = 1 + rng_.Below(kMissedKeysMax)};
+    const size_t missed_count = 1 + rng_.Below(kMissedKeysMax);
+    Lag lag;
     if (absence != Absence::kStopped) {
       lag.tombstone_count = CountTombstones(absent.replica().engine());
     }
@@ -269,10 +280,13 @@ class Simulation {
       SLIP_CHECK_OK(node.disk->Remove(storage::JoinPath(node.directory, node::kMarksFileName)));
     }
     AwaitOthers();
-    clients_[0]->Load(0, lag.key_count);
+    clients_[0]->Load(0, missed_count);
     AwaitOthers();
-    world_.Tell(&Checker::OnFallenBehind, lag);
     absent.Start();
+    if (HasFailed()) return;
+    // A start may find damage that nobody had read, and that costs the node more keys.
+    lag.key_count = CountLacking(absent.replica(), hosts_[0]->replica());
+    world_.Tell(&Checker::OnFallenBehind, lag);
     healed_at_ = world_.scheduler.now();
     if (!HasFailed()) AwaitConvergence();
   }
