@@ -30,7 +30,8 @@
 namespace slipstream::node {
 namespace {
 
-constexpr size_t kChunkBytes = 1 << 20;
+// The writes of clients wait for the disk behind the read of a chunk.
+constexpr size_t kChunkBytes = 128 << 10;
 
 // Returns the node's root if that is certainly the one of `source`.
 absl::optional<base::Digest> RootOf(Replica& replica, const storage::SnapshotSource& source) {
