@@ -63,6 +63,14 @@ class ServerLevelTest : public testing::Test {
     }
     for (const auto& node : nodes_) options_.replica.peers.push_back(node->address());
     for (const auto& node : nodes_) node->server().TakeUp(options_);
+    // The levels work a moment before the first epoch, whose founding a cut link would stop.
+    const absl::Time deadline = absl::Now() + kTestTimeout;
+    for (const auto& node : nodes_) {
+      while (node->server().replica().cluster().epoch.ready_voter_count < 3) {
+        ASSERT_LT(absl::Now(), deadline) << "the members do not get ready in an epoch";
+        std::this_thread::yield();
+      }
+    }
     for (size_t index = 0; index < 3; ++index)
       ASSERT_OK(Call(index, &Kv::Wait, "level: LEVEL_ALL"));
     SetTestDeadline(context_);
@@ -316,7 +324,7 @@ TEST_F(ServerLevelTest, AWatchHasProgressAndEventsAndEndsWithItsNode) {
   EXPECT_THAT(FromGrpcStatus(reader->Finish(), context_), HasReason(base::kReasonDraining));
 }
 
-TEST_F(ServerLevelTest, RootTellsWritesUnderWayFromAFault) {
+TEST_F(ServerLevelTest, RootDoesNotTakeAFaultForWritesUnderWay) {
   SetAllLinks(Link::kCut);
   ASSERT_OK_AND_ASSIGN(const v1::Version version, nodes_[0]->Put("k", "v"));
   Replica& writer = nodes_[0]->server().replica();
@@ -326,7 +334,12 @@ TEST_F(ServerLevelTest, RootTellsWritesUnderWayFromAFault) {
   SetLinks(1, Link::kUp);
   const v1::RootResponse fault = nodes_[1]->Root().value();
   EXPECT_FALSE(fault.converged() || fault.writes_under_way());
-  ASSERT_OK(nodes_[0]->Put("k", "newer"));
+}
+
+TEST_F(ServerLevelTest, RootTellsOfWritesUnderWay) {
+  SetAllLinks(Link::kCut);
+  ASSERT_OK(nodes_[0]->Put("k", "v"));
+  SetLinks(1, Link::kUp);
   const v1::RootResponse traffic = nodes_[1]->Root().value();
   EXPECT_TRUE(traffic.writes_under_way());
   EXPECT_FALSE(traffic.has_agreed_ms_ago());  // Node 2 cannot fetch it.
