@@ -92,15 +92,33 @@ absl::Status EngineImpl::InsertClean(const LocatedEntry& located, KeyDir::Shard&
   return absl::OkStatus();
 }
 
-// Does for many keys at once what FindEntry does, if they ascend; what it leaves out, FindEntry
-// still finds.
-absl::Status EngineImpl::FindEntries(absl::Span<const base::KeyId> key_ids) {
-  const SortedLog::View view = sorted_log_.view();
-  std::vector<base::KeyId> open;  // No run so far has these.
-  for (const base::KeyId& key_id : key_ids) {
-    const KeyDir::Lookup lookup = keydir_.Find(key_id);
-    if (!lookup.located.has_value() && !lookup.complete) open.push_back(key_id);
+// Does for many keys what FindEntry does. They wait together for memory, and for the disk.
+absl::StatusOr<FoundEntries> EngineImpl::FindEntries(absl::Span<const base::KeyId> key_ids) {
+  const std::vector<KeyDir::Lookup> lookups = keydir_.FindMany(key_ids);
+  const auto is_cold = [&lookups](size_t i) {
+    return !lookups[i].located.has_value() && !lookups[i].complete;
+  };
+  std::vector<base::KeyId> cold;
+  for (size_t i = 0; i < key_ids.size(); ++i) {
+    if (is_cold(i)) cold.push_back(key_ids[i]);
   }
+  if (cold.size() > 1) LoadCold(std::move(cold)).IgnoreError();  // FindEntry meets the same error.
+  FoundEntries found(key_ids.size());
+  for (size_t i = 0; i < key_ids.size(); ++i) {
+    if (is_cold(i)) {
+      SLIP_ASSIGN_OR_RETURN(found[i], FindEntry(key_ids[i]));
+    } else {
+      found[i] = collector_.Visible(lookups[i].located);
+    }
+  }
+  return found;
+}
+
+// Brings entries from the runs into memory; what it leaves out, FindEntry still finds.
+absl::Status EngineImpl::LoadCold(std::vector<base::KeyId> key_ids) {
+  const SortedLog::View view = sorted_log_.view();
+  std::vector<base::KeyId> open = std::move(key_ids);  // No run so far has these.
+  std::sort(open.begin(), open.end());
   std::vector<LocatedEntry> found;
   for (const std::shared_ptr<const SortedRun>& run : view.runs->runs()) {
     RunPageBuffer pages(kPagesAtOnce, RunPageBuffer::Missing::kOne);
@@ -137,9 +155,12 @@ absl::Status EngineImpl::FindEntries(absl::Span<const base::KeyId> key_ids) {
 // Brings what the runs have of `key_ids` into memory.
 absl::StatusOr<Known> EngineImpl::MakeKnown(absl::Span<const base::KeyId> key_ids) {
   Known known{.generation = sorted_log_.generation()};
-  for (const base::KeyId& key_id : key_ids) {
-    SLIP_ASSIGN_OR_RETURN(const absl::optional<LocatedEntry> located, FindEntry(key_id));
+  if (key_ids.size() == 1) {
+    SLIP_ASSIGN_OR_RETURN(const absl::optional<LocatedEntry> located, FindEntry(key_ids[0]));
     known.absent.push_back(!located.has_value());
+  } else if (!key_ids.empty()) {
+    SLIP_ASSIGN_OR_RETURN(const FoundEntries found, FindEntries(key_ids));
+    for (const auto& located : found) known.absent.push_back(!located.has_value());
   }
   return known;
 }

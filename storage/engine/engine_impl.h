@@ -132,7 +132,8 @@ class EngineImpl final : public Engine, private Compactor::Records, private Scru
   // Memory and runs as one; engine_cold.cc.
   absl::StatusOr<absl::optional<LocatedEntry>> FindEntry(const base::KeyId& key_id);
   absl::Status InsertClean(const LocatedEntry& located, KeyDir::Shard& shard);
-  absl::Status FindEntries(absl::Span<const base::KeyId> key_ids);
+  absl::StatusOr<FoundEntries> FindEntries(absl::Span<const base::KeyId> key_ids);
+  absl::Status LoadCold(std::vector<base::KeyId> key_ids);
   absl::StatusOr<Known> MakeKnown(absl::Span<const base::KeyId> key_ids);
   bool IsKnown(absl::Span<const base::KeyId> key_ids, const Known& known,
                KeyDir::Exclusive& locked) const;

@@ -122,26 +122,10 @@ absl::StatusOr<std::vector<absl::optional<Entry>>> EngineImpl::GetEntries(
     SLIP_RETURN_IF_ERROR(CheckKeySize(key, kKeyBytesCeiling));
     key_ids.push_back(base::KeyIdOf(key));
   }
-  const std::vector<KeyDir::Lookup> lookups = keydir_.FindMany(key_ids);
-  std::vector<absl::optional<Entry>> entries(keys.size());
-  std::vector<std::pair<base::KeyId, size_t>> cold;  // With the index of its key.
-  for (size_t i = 0; i < keys.size(); ++i) {
-    if (lookups[i].located.has_value() || lookups[i].complete) {
-      entries[i] = Undamaged(collector_.Visible(lookups[i].located));
-    } else {
-      cold.emplace_back(key_ids[i], i);
-    }
-  }
-  std::sort(cold.begin(), cold.end());
-  std::vector<base::KeyId> cold_ids;
-  for (const auto& [key_id, index] : cold) cold_ids.push_back(key_id);
-  if (!cold.empty()) {
-    FindEntries(cold_ids).IgnoreError();  // The look-ups below meet the same error.
-  }
-  for (const auto& [key_id, index] : cold) {
-    SLIP_ASSIGN_OR_RETURN(const absl::optional<LocatedEntry> located, FindEntry(key_id));
-    entries[index] = Undamaged(located);
-  }
+  SLIP_ASSIGN_OR_RETURN(const FoundEntries found, FindEntries(key_ids));
+  std::vector<absl::optional<Entry>> entries;
+  entries.reserve(found.size());
+  for (const absl::optional<LocatedEntry>& located : found) entries.push_back(Undamaged(located));
   return entries;
 }
 

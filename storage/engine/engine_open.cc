@@ -332,14 +332,16 @@ absl::Status EngineImpl::Recover(base::Random* rng) {
 
 // Makes what works on the log, which goes on at `tail`.
 void EngineImpl::OpenLog(LogTail tail, base::Random rng) {
-  const LogOptions log_options{.node_id = identity_.node_id,
-                               .segment_bytes = options_.segment_bytes,
-                               .first_segment_bytes = FirstSegmentBytes(options_),
-                               .frame_bytes_target = options_.frame_bytes_target,
-                               .unflushed_bytes_max = options_.unflushed_bytes_max,
-                               .frames_in_flight_max = options_.frames_in_flight_max,
-                               .reserve_segments = options_.reserve_segments,
-                               .directory_lock = lock_.get()};
+  const LogOptions log_options{
+      .node_id = identity_.node_id,
+      .segment_bytes = options_.segment_bytes,
+      .first_segment_bytes = FirstSegmentBytes(options_),
+      .frame_bytes_target = options_.frame_bytes_target,
+      .unflushed_bytes_max = options_.unflushed_bytes_max,
+      .frames_in_flight_max = options_.frames_in_flight_max,
+      .reserve_segments = options_.reserve_segments,
+      .directory_lock = lock_.get(),
+      .zero_writes = options_.sync == SyncPolicy::kAlways ? ZeroWrites::kShort : ZeroWrites::kLong};
   log_ = std::make_unique<Log>(fs_, directory_, log_options, rng, std::move(tail));
   Index index = loaded_.has_value() ? loaded_->index : Index{};
   index.node_id = identity_.node_id;

@@ -174,6 +174,9 @@ absl::Status CheckClock(base::Hlc last);
 // FAILED_PRECONDITION if `shard` cannot give `count` dots after `last_sequence`.
 absl::Status CheckDots(uint8_t shard, uint64_t last_sequence, uint64_t count);
 
+// What FindEntries found: one for each key.
+using FoundEntries = std::vector<absl::optional<LocatedEntry>>;
+
 // What MakeKnown learned of some keys.
 struct Known {
   uint64_t generation = 0;   // Of the runs, before the look at them.

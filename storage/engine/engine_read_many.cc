@@ -86,14 +86,15 @@ std::vector<absl::Status> ReadFiles(FileSystem* fs, absl::Span<WaitingRead> wait
 
 std::vector<absl::StatusOr<Record>> EngineImpl::GetRecords(absl::Span<const base::KeyId> key_ids,
                                                            size_t bytes_max) {
-  FindEntries(key_ids).IgnoreError();  // The single look-ups meet the same error.
+  // If that fails, the single reads below meet the same error.
+  const FoundEntries entries = FindEntries(key_ids).value_or(FoundEntries(key_ids.size()));
   std::vector<absl::StatusOr<Record>> records;
   std::vector<WaitingRead> waiting;
   size_t bytes = 0;
   for (const base::KeyId& key_id : key_ids) {
-    const absl::StatusOr<absl::optional<LocatedEntry>> found = FindEntry(key_id);
-    if (found.ok() && found->has_value() && !(*found)->damaged) {
-      const LocatedEntry& located = **found;
+    const absl::optional<LocatedEntry>& found = entries[records.size()];
+    if (found.has_value() && !found->damaged) {
+      const LocatedEntry& located = *found;
       bytes += located.entry.record_bytes;
       if (bytes > bytes_max && !records.empty()) break;
       absl::StatusOr<StartedLogRead> read =
@@ -104,7 +105,10 @@ std::vector<absl::StatusOr<Record>> EngineImpl::GetRecords(absl::Span<const base
         continue;
       }
     }
-    records.push_back(GetRecord(key_id, nullptr));
+    const absl::StatusOr<Record>& record = records.emplace_back(GetRecord(key_id, nullptr));
+    if (found.has_value() || !record.ok()) continue;
+    bytes += record->key.size() + record->value.size();
+    if (bytes > bytes_max) break;
   }
   const std::vector<absl::Status> statuses = ReadFiles(fs_, absl::MakeSpan(waiting));
   size_t value_bytes = 0;

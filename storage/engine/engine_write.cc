@@ -295,6 +295,7 @@ absl::StatusOr<Lsn> EngineImpl::AppendNew(RecordBatch& batch, AppendPurpose purp
     SLIP_RETURN_IF_ERROR(CheckDots(key_id.shard(), locked.shard(key_id.shard()).last_sequence,
                                    batch.key_ids.size()));
     // What Publish searches comes from memory while the log is appended to.
+    value_cache_.Prefetch(key_id);
     locked.shard(key_id.shard()).table.Prefetch(key_id, IdTable::Part::kList);
   }
   for (size_t i = 0; i < batch.key_ids.size(); ++i) {

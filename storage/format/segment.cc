@@ -19,7 +19,6 @@ namespace {
 constexpr size_t kCrcedFrom = offsetof(SegmentHeader, format_version);
 constexpr absl::string_view kSegmentSuffix = ".log";
 constexpr size_t kNumberDigits = 16;
-constexpr size_t kZeroBytesPerWrite = 1 << 20;
 
 uint32_t RecycledMarkCrc(const RecycledMark& mark) {
   constexpr size_t kFrom = offsetof(RecycledMark, reserved);
@@ -96,9 +95,10 @@ absl::optional<uint64_t> ParseSegmentFileName(absl::string_view name) {
 
 std::string TemporaryName(absl::string_view name) { return absl::StrCat(name, ".tmp"); }
 
-absl::Status WriteZeros(File* file, uint64_t begin, uint64_t end) {
+absl::Status WriteZeros(File* file, uint64_t begin, uint64_t end, ZeroWrites writes) {
   if (begin == end) return absl::OkStatus();
-  AlignedBuffer zeros(std::min<uint64_t>(kZeroBytesPerWrite, end - begin));
+  const uint64_t bytes_per_write = writes == ZeroWrites::kShort ? 128 << 10 : 1 << 20;
+  AlignedBuffer zeros(std::min(bytes_per_write, end - begin));
   std::memset(zeros.data(), 0, zeros.capacity());
   for (uint64_t offset = begin; offset < end; offset += zeros.capacity()) {
     const size_t count = std::min<uint64_t>(zeros.capacity(), end - offset);
@@ -108,12 +108,13 @@ absl::Status WriteZeros(File* file, uint64_t begin, uint64_t end) {
 }
 
 absl::StatusOr<std::unique_ptr<File>> CreateSegment(FileSystem* fs, absl::string_view directory,
-                                                    uint64_t number, uint64_t segment_bytes) {
+                                                    uint64_t number, uint64_t segment_bytes,
+                                                    ZeroWrites writes) {
   const std::string path = JoinPath(directory, SegmentFileName(number));
   const std::string temporary_path = TemporaryName(path);
   SLIP_ASSIGN_OR_RETURN(std::unique_ptr<File> file,
                         fs->OpenDirect(temporary_path, OpenMode::kCreate));
-  absl::Status status = WriteZeros(file.get(), 0, segment_bytes);
+  absl::Status status = WriteZeros(file.get(), 0, segment_bytes, writes);
   if (status.ok()) status = fs->Rename(temporary_path, path);
   if (!status.ok()) {
     // The first error is the one to report; Open removes what is left here.

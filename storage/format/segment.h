@@ -114,14 +114,20 @@ absl::optional<uint64_t> ParseSegmentFileName(absl::string_view name);
 // Returns the name under which a file is made whole before it is renamed to `name`.
 std::string TemporaryName(absl::string_view name);
 
+// Long writes fill a file sooner. But a sync of another file waits for the one that the device has
+// begun, so short ones keep the slowest syncs quick.
+enum class ZeroWrites { kLong, kShort };
+
 // Writes zeros to `file` from `begin` to `end`, multiples of kPageBytes, and makes them durable.
-absl::Status WriteZeros(File* file, uint64_t begin, uint64_t end);
+absl::Status WriteZeros(File* file, uint64_t begin, uint64_t end,
+                        ZeroWrites writes = ZeroWrites::kLong);
 
 // Creates the file of segment `number`, full of zeros and durable, in `directory`, and returns it
 // open for direct I/O. On error removes what it made, if it can, so that a full disk gets its space
 // back.
 absl::StatusOr<std::unique_ptr<File>> CreateSegment(FileSystem* fs, absl::string_view directory,
-                                                    uint64_t number, uint64_t segment_bytes);
+                                                    uint64_t number, uint64_t segment_bytes,
+                                                    ZeroWrites writes = ZeroWrites::kLong);
 
 }  // namespace slipstream::storage
 

@@ -349,9 +349,9 @@ absl::StatusOr<std::unique_ptr<LogSegment>> Log::MakeSegment(uint64_t bytes) {
   segment->number = next_segment_number_;
   segment->bytes = bytes;
   absl::StatusOr<std::unique_ptr<File>> file =
-      CreateSegment(fs_, directory_, segment->number, segment->bytes);
+      CreateSegment(fs_, directory_, segment->number, segment->bytes, options_.zero_writes);
   if (IsShortOfDescriptors(file.status()) && used_.GiveUpDescriptors()) {
-    file = CreateSegment(fs_, directory_, segment->number, segment->bytes);
+    file = CreateSegment(fs_, directory_, segment->number, segment->bytes, options_.zero_writes);
   }
   if (IsShortOfDescriptors(file.status())) return file.status();
   if (IsDiskFull(file.status())) {

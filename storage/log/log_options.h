@@ -7,6 +7,7 @@
 #include <cstdint>
 
 #include "absl/types/optional.h"
+#include "storage/format/segment.h"
 #include "storage/io/file_system.h"
 
 namespace slipstream::storage {
@@ -23,6 +24,7 @@ struct LogOptions {
   size_t open_files_max = 128;    // Of full segments, kept open to be read again.
   // Says whether the directory is still there, as long as the log is used; null: nobody asks.
   const DirectoryLock* directory_lock = nullptr;
+  ZeroWrites zero_writes = ZeroWrites::kLong;  // Of new segments.
 };
 
 // Returns how long a segment is at least, but for one that is made in need: any append fits into

@@ -143,6 +143,13 @@ uint32_t ValueCache::ChangeCountOf(Part& part, uint64_t tail) {
   return part.early_change_count + (part.slots.empty() ? 0 : SlotOf(part, tail).change_count);
 }
 
+void ValueCache::Prefetch(const base::KeyId& key_id) {
+  if (!is_on()) return;
+  Part& part = PartOf(key_id);
+  absl::MutexLock lock(&part.mutex);
+  if (!part.slots.empty()) __builtin_prefetch(&SlotOf(part, TailOf(key_id)), /*rw=*/1);
+}
+
 ValueCache::Lease ValueCache::LeaseFor(const base::KeyId& key_id) {
   if (!is_on()) return {};
   Part& part = PartOf(key_id);

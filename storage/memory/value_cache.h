@@ -70,6 +70,9 @@ class ValueCache {
   // Returns a copy of what is kept of `key`, whose id is `key_id`.
   absl::optional<Found> Find(const base::KeyId& key_id, absl::string_view key);
 
+  // Makes the processor fetch what Forget and InsertWritten of `key_id` read first.
+  void Prefetch(const base::KeyId& key_id);
+
   // To be taken before the look for the entry whose value will be inserted.
   Lease LeaseFor(const base::KeyId& key_id);
 
