@@ -32,6 +32,8 @@ constexpr uint64_t kReserveDivisor = 4;
 // Of the reserve, for the hosts that room is kept for.
 constexpr uint64_t kExpectedDivisor = 8;
 constexpr size_t kExpectedHostsMax = 256;
+// Descriptors that are looked at in one system call, when connections are counted.
+constexpr size_t kPolledMax = 1024;
 
 uint64_t DescriptorLimit() {
   rlimit limit = {};
@@ -116,14 +118,24 @@ void ConnectionAcceptor::KeepRoomFor(const std::string& host) {
 ConnectionAcceptor::Use ConnectionAcceptor::CountConnections() const {
   // Whoever was handed a connection closes it without a word, but the system knows which are open.
   Use use;
-  for (int fd = 0; fd < descriptor_count_max_; ++fd) {
-    sockaddr_storage peer = {};
-    socklen_t length = sizeof(peer);
-    if (getpeername(fd, reinterpret_cast<sockaddr*>(&peer), &length) == 0) {
-      if (LocalPort(fd) == port_) ++use.open_count;
-    } else if (errno == EBADF) {
-      ++use.room_count;
+  const int count = descriptor_count_max_;
+  std::vector<pollfd> descriptors;
+  for (int fd = 0; fd < count; ++fd) {
+    descriptors.push_back({.fd = fd, .events = 0, .revents = 0});
+    if (descriptors.size() < kPolledMax && fd + 1 < count) continue;
+    // One call finds those that are closed, which most are. If it fails, each is asked.
+    (void)poll(descriptors.data(), descriptors.size(), /*timeout=*/0);
+    for (const pollfd& each : descriptors) {
+      sockaddr_storage peer = {};
+      socklen_t length = sizeof(peer);
+      const bool is_closed = (each.revents & POLLNVAL) != 0;
+      if (!is_closed && getpeername(each.fd, reinterpret_cast<sockaddr*>(&peer), &length) == 0) {
+        if (LocalPort(each.fd) == port_) ++use.open_count;
+      } else if (is_closed || errno == EBADF) {
+        ++use.room_count;
+      }
     }
+    descriptors.clear();
   }
   return use;
 }

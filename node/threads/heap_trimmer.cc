@@ -12,6 +12,9 @@ namespace slipstream::node {
 namespace {
 
 constexpr absl::Duration kPeriod = absl::Milliseconds(100);
+// So many bytes below the limit, the looks are rarer: they are much of what an idle node does.
+constexpr uint64_t kFarBytes = 1 << 30;
+constexpr absl::Duration kFarPeriod = absl::Seconds(1);
 // From one trim to the next, in durations of the first: a fiftieth of the time at most.
 constexpr int kPausePerTrim = 50;
 // What malloc maps by itself, and how much it keeps free at the end of an arena. By default both
@@ -51,13 +54,16 @@ HeapTrimmer::~HeapTrimmer() {
 
 void HeapTrimmer::Run(uint64_t bytes_max) {
   TrimPace pace(bytes_max);
+  absl::Duration period = kPeriod;
   while (true) {
     {
       absl::MutexLock lock(&mutex_);
-      if (stopped_.Await(&mutex_, absl::Condition(&stopping_), kPeriod)) return;
+      if (stopped_.Await(&mutex_, absl::Condition(&stopping_), period)) return;
     }
     const absl::Duration started = SteadyNow();
-    if (!pace.IsDue(started, OwnMemoryBytes())) continue;
+    const uint64_t bytes = OwnMemoryBytes();
+    period = bytes + kFarBytes < bytes_max ? kFarPeriod : kPeriod;
+    if (!pace.IsDue(started, bytes)) continue;
     malloc_trim(/*pad=*/0);
     const absl::Duration ended = SteadyNow();
     pace.NoteTrim(ended, ended - started, OwnMemoryBytes());
