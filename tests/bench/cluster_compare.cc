@@ -31,6 +31,9 @@ struct Scenario {
 
 // Those on the full cluster come last, as it would disturb the others.
 constexpr Scenario kScenarios[] = {
+    {"copies", MeasureCopies},
+    {"many_members", MeasureManyMembers},
+    {"most_members", MeasureMostMembers},
     {"quorum", MeasureQuorum},
     {"serial_cas", MeasureSerialCas},
     {"serial_incr", MeasureSerialIncrement},

@@ -48,6 +48,7 @@ struct LoadResult {
   double p99_us = 0;
   double p999_us = 0;
   double max_us = 0;
+  absl::Time ended_at;      // When the last answer had come.
   size_t failed_count = 0;  // These are in the latencies, but not in the rate.
 };
 

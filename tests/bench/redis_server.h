@@ -6,7 +6,6 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "absl/strings/string_view.h"
 #include "tests/bench/child_process.h"
 
 namespace slipstream::bench {
@@ -16,11 +15,20 @@ struct RedisServer {
   std::string address;  // "127.0.0.1:PORT".
 };
 
-// Starts one on a free port of loopback, with its append-only file, and nothing else, in
-// `directory`; returns when it takes connections. `appendfsync` is "everysec" or "always". The
-// program is the one of Debian's redis-tools, which calls it redis-check-rdb: what it does depends
-// on the name by which it is called. UNAVAILABLE if it cannot be started.
-absl::StatusOr<RedisServer> StartRedis(const std::string& directory, absl::string_view appendfsync);
+// The program of Debian's redis-tools, which calls it so: what it does depends on the name by which
+// it is called.
+inline constexpr char kRedisProgram[] = "redis-check-rdb";
+
+struct RedisOptions {
+  std::string directory;    // For its append-only file, and nothing else.
+  std::string appendfsync;  // "everysec" or "always".
+  std::string program = kRedisProgram;
+  std::string primary = {};  // The address of the server whose replica it is; may be empty.
+};
+
+// Starts one on a free port of loopback, and returns when it takes connections. UNAVAILABLE if it
+// cannot be started.
+absl::StatusOr<RedisServer> StartRedis(const RedisOptions& options);
 
 }  // namespace slipstream::bench
 

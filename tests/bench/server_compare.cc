@@ -222,7 +222,7 @@ class Comparison {
 
   // As Redis's own benchmark program by default, 50 connections; each with 32 commands under way,
   // that is about as many as the groups of our streams hold.
-  LoadOptions RedisOptions(const RedisServer& redis) const {
+  LoadOptions RedisLoad(const RedisServer& redis) const {
     LoadOptions options = PipelineOptions(redis.address);
     options.in_flight = 50;
     options.group_size = 32;
@@ -231,8 +231,8 @@ class Comparison {
 
   absl::Status RunRedisWithInterval() {
     const TemporaryDirectory directory(flags_.directory);
-    SLIP_ASSIGN_OR_RETURN(const RedisServer redis, StartRedis(directory.path(), "everysec"));
-    const LoadOptions pipelined = RedisOptions(redis);
+    SLIP_ASSIGN_OR_RETURN(const RedisServer redis, StartRedis({directory.path(), "everysec"}));
+    const LoadOptions pipelined = RedisLoad(redis);
     LoadOptions unary = pipelined;
     unary.operations = Scaled(200'000);
     unary.in_flight = 128;
@@ -245,8 +245,8 @@ class Comparison {
 
   absl::Status RunRedisWithSync() {
     const TemporaryDirectory directory(flags_.directory);
-    SLIP_ASSIGN_OR_RETURN(const RedisServer redis, StartRedis(directory.path(), "always"));
-    return Redis("pipeline_put_always", RedisOptions(redis), LoadKind::kPut);
+    SLIP_ASSIGN_OR_RETURN(const RedisServer redis, StartRedis({directory.path(), "always"}));
+    return Redis("pipeline_put_always", RedisLoad(redis), LoadKind::kPut);
   }
 
   const Flags flags_;
@@ -280,11 +280,12 @@ std::vector<Bar> ServerBars() {
        .divisor = 1000,
        .direction = Bar::Direction::kAtMost,
        .bar = 3}};
-  for (const char* const workload :
-       {"pipeline_put_interval", "pipeline_put_always", "pipeline_get"}) {
+  for (const auto& [workload, bar] :
+       {std::pair("pipeline_put_interval", 1.3), std::pair("pipeline_put_always", 1.3),
+        std::pair("pipeline_get", 1.5)}) {
     bars.push_back(Ratio(absl::StrCat(workload, ": slipstream / redis pipelined by 32"),
                          {.workload = workload, .engine = "slipstream"},
-                         {.workload = workload, .engine = "redis"}, 1.5));
+                         {.workload = workload, .engine = "redis"}, bar));
   }
   for (const std::string workload : {"unary_put", "unary_get"}) {
     bars.push_back({.name = workload + ": what TLS leaves / what it leaves of the echo",

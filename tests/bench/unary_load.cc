@@ -144,6 +144,7 @@ std::string ValueOf(size_t index, size_t value_bytes) {
 
 LoadResult Summarize(size_t operations, double seconds, std::vector<double> latencies_us) {
   SLIP_CHECK(!latencies_us.empty());
+  const absl::Time ended_at = absl::Now();
   std::sort(latencies_us.begin(), latencies_us.end());
   const auto percentile = [&latencies_us](double fraction) {
     return latencies_us[static_cast<size_t>(fraction *
@@ -154,7 +155,8 @@ LoadResult Summarize(size_t operations, double seconds, std::vector<double> late
           .p50_us = percentile(0.5),
           .p99_us = percentile(0.99),
           .p999_us = percentile(0.999),
-          .max_us = latencies_us.back()};
+          .max_us = latencies_us.back(),
+          .ended_at = ended_at};
 }
 
 std::shared_ptr<grpc::ChannelCredentials> CredentialsOf(const LoadOptions& options) {

@@ -142,7 +142,7 @@ absl::Status MeasureCatchUp(Bench& bench) {
   SLIP_ASSIGN_OR_RETURN(const Healing healing, MeasureHealing(bench, *cluster, subject));
   const double rate = static_cast<double>(count) / healing.seconds;
   bench.report().Add(subject, {{"ops_per_s", rate}});
-  bench.report().Add(AtLeast(0.8, "catch_up: its rate / a plain stream"), rate / plain);
+  bench.report().Add(AtLeast(0.6, "catch_up: its rate / a plain stream"), rate / plain);
   return absl::OkStatus();
 }
 

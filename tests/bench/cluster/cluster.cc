@@ -126,7 +126,7 @@ absl::StatusOr<int64_t> Daemon::PayloadBytes() const {
   return sum;
 }
 
-absl::StatusOr<std::unique_ptr<Cluster>> Cluster::Start(const Options& options) {
+absl::StatusOr<std::unique_ptr<Cluster>> Cluster::Launch(const Options& options) {
   std::unique_ptr<Cluster> cluster(new Cluster(options));
   SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> free,
                         FreeAddresses(2 * options.member_count));
@@ -135,8 +135,19 @@ absl::StatusOr<std::unique_ptr<Cluster>> Cluster::Start(const Options& options) 
     SLIP_RETURN_IF_ERROR(cluster->StartDaemon(addresses[i], free[addresses.size() + i],
                                               absl::StrJoin(addresses, ",")));
   }
+  return cluster;
+}
+
+absl::StatusOr<std::unique_ptr<Cluster>> Cluster::Start(const Options& options) {
+  SLIP_ASSIGN_OR_RETURN(std::unique_ptr<Cluster> cluster, Launch(options));
   SLIP_RETURN_IF_ERROR(cluster->AwaitRest());
   return cluster;
+}
+
+absl::Duration Cluster::ProcessorTime() const {
+  absl::Duration sum;
+  for (const std::unique_ptr<Daemon>& member : members_) sum += member->ProcessorTime();
+  return sum;
 }
 
 absl::Status Cluster::StartDaemon(const std::string& address, const std::string& admin_address,

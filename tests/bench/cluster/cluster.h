@@ -78,6 +78,8 @@ class Cluster {
     size_t member_count = 3;
     std::vector<std::string> flags;  // Of every daemon, beside the usual ones.
   };
+  // Returns when they listen.
+  static absl::StatusOr<std::unique_ptr<Cluster>> Launch(const Options& options);
   // Returns when they are at rest.
   static absl::StatusOr<std::unique_ptr<Cluster>> Start(const Options& options);
 
@@ -95,6 +97,8 @@ class Cluster {
   // Waits until, besides, all reach each other and vote.
   absl::Status AwaitRest() const;
 
+  // The sum of all members'.
+  absl::Duration ProcessorTime() const;
   // Returns the bytes that TCP has carried, both ways, on the open connections between members.
   absl::StatusOr<int64_t> WireBytes() const;
   // Returns the bytes of the messages alone, since the members have started.

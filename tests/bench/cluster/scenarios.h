@@ -13,6 +13,20 @@
 
 namespace slipstream::bench {
 
+// Pipelined puts of 10^6 new keys, until every copy has them on its disk: on a lone node, on three,
+// and on Redis with two replicas and `appendfsync always`. On Valkey too, if `valkey-server` is in
+// the PATH. The clients are those of server_compare. writer_us and peer_us are the processor time
+// of one put.
+absl::Status MeasureCopies(Bench& bench);
+
+// 32 members. form_cpu_seconds are the processor time of all, from their start until a put at ALL
+// succeeds in the first epoch. spread_cpu_seconds are that of 30,000 pipelined puts until all have
+// them, beside the same with three members. Last, ten seconds without a client, as in MeasureIdle.
+absl::Status MeasureManyMembers(Bench& bench);
+
+// The same with 64 members, the most that a cluster may have. Its only bar is that no repair fails.
+absl::Status MeasureMostMembers(Bench& bench);
+
 // Puts at QUORUM beside unary puts to the leader of etcd, both after 1,000 that do not count:
 // unary, pipelined with the same 64 puts in flight (4 groups of 16), and pipelined with 1,536. Last
 // and without a bar, one at a time.

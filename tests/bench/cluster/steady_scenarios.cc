@@ -58,12 +58,6 @@ absl::StatusOr<Rates> MeasureOneOf(Bench& bench, const Subject& subject,
   return rates;
 }
 
-absl::Duration ProcessorTimeOf(const Cluster& cluster) {
-  absl::Duration sum;
-  for (const std::unique_ptr<Daemon>& member : cluster.members()) sum += member->ProcessorTime();
-  return sum;
-}
-
 // An open call of Watch for keys that no load writes. Not thread-safe.
 class Watcher {
  public:
@@ -115,7 +109,7 @@ absl::Status MeasureQuorum(Bench& bench) {
     Puts puts;
     Bar bar;
   } runs[] = {
-      {"quorum", Puts::Unary(10'000), AtLeast(1.5, "quorum: unary / etcd")},
+      {"quorum", Puts::Unary(10'000), AtLeast(2, "quorum: unary / etcd")},
       {"quorum",
        {.count = 30'000, .group_size = 16, .groups_in_flight = 4},
        AtLeast(5, "quorum: pipelined, 64 in flight / etcd")},
@@ -161,11 +155,11 @@ absl::Status MeasureIdle(Bench& bench) {
   // The scrapes lie outside the time: they would add to the processor's.
   SLIP_ASSIGN_OR_RETURN(const int64_t payload_before, cluster->PayloadBytes());
   SLIP_ASSIGN_OR_RETURN(const int64_t wire_before, cluster->WireBytes());
-  const absl::Duration busy_before = ProcessorTimeOf(*cluster);
+  const absl::Duration busy_before = cluster->ProcessorTime();
   const absl::Time start = absl::Now();
   StandBy(absl::Milliseconds(bench.Scaled(10'000)));
   const absl::Duration of_all = (absl::Now() - start) * cluster->members().size();
-  const double percent = 100 * absl::FDivDuration(ProcessorTimeOf(*cluster) - busy_before, of_all);
+  const double percent = 100 * absl::FDivDuration(cluster->ProcessorTime() - busy_before, of_all);
   SLIP_ASSIGN_OR_RETURN(const int64_t wire_after, cluster->WireBytes());
   SLIP_ASSIGN_OR_RETURN(const int64_t payload_after, cluster->PayloadBytes());
   const auto rate_of = [of_all](int64_t bytes) {
@@ -176,7 +170,7 @@ absl::Status MeasureIdle(Bench& bench) {
                                             {"wire_bytes_per_s", rate_of(wire_after - wire_before)},
                                             {"core_percent", percent}});
   bench.report().Add(AtMost(1, "idle: KB/s of payload that a node sends"), payload_rate / 1000);
-  bench.report().Add(AtMost(0.5, "idle: % of a core that a node takes"), percent);
+  bench.report().Add(AtMost(0.4, "idle: % of a core that a node takes"), percent);
   return absl::OkStatus();
 }
 

@@ -1,0 +1,205 @@
+// The scenarios with many keys, and with many members.
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "base/status_macros.h"
+#include "slipstream/v1/kv.grpc.pb.h"
+#include "tests/bench/child_process.h"
+#include "tests/bench/cluster/await.h"
+#include "tests/bench/cluster/scenarios.h"
+#include "tests/bench/redis_server.h"
+#include "tests/bench/temporary_directory.h"
+
+namespace slipstream::bench {
+namespace {
+
+using Kv = v1::KvService::Stub;
+
+constexpr char kValkeyProgram[] = "valkey-server";
+constexpr size_t kSpreadCount = 30'000;
+// At any scale, so many members take turns at gossip.
+constexpr size_t kManyMembersMin = 7;
+
+// When that put succeeds, every member has all earlier writes of `writer` on its disk.
+absl::Status AwaitPutAtAll(const Daemon& writer) {
+  Kv stub(writer.channel());
+  v1::PutRequest request;
+  request.set_key("last");
+  request.set_level(v1::LEVEL_ALL);
+  return Await("a put at the level all",
+               [&] { return Ask(stub, &Kv::Put, request).level() == v1::LEVEL_ALL; });
+}
+
+// Returns the seconds from the start of a load until now.
+double SecondsSince(const LoadResult& load) {
+  return load.seconds + absl::ToDoubleSeconds(absl::Now() - load.ended_at);
+}
+
+struct Copied {
+  double rate = 0;
+  double writer_us = 0;
+  double peer_us = 0;
+};
+
+absl::StatusOr<Copied> CopyToMembers(Bench& bench, size_t member_count) {
+  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Cluster> cluster, bench.EmptyCluster(member_count));
+  const Daemon& writer = cluster->member(0);
+  LoadOptions load = bench.LoadOf({.count = Bench::kManyKeys}, writer.address());
+  load.streams = 2;
+  const absl::Duration all_before = cluster->ProcessorTime();
+  const absl::Duration writer_before = writer.ProcessorTime();
+  SLIP_ASSIGN_OR_RETURN(const LoadResult result, RunPipelineLoad(load));
+  SLIP_RETURN_IF_ERROR(AwaitPutAtAll(writer));
+  const auto count = static_cast<double>(load.operations);
+  const double rate = count / SecondsSince(result);
+  const absl::Duration of_writer = writer.ProcessorTime() - writer_before;
+  const absl::Duration of_peers = cluster->ProcessorTime() - all_before - of_writer;
+  SLIP_RETURN_IF_ERROR(cluster->AwaitEqual());
+  return Copied{
+      .rate = rate,
+      .writer_us = absl::ToDoubleMicroseconds(of_writer) / count,
+      .peer_us =
+          absl::ToDoubleMicroseconds(of_peers / std::max<size_t>(member_count - 1, 1)) / count};
+}
+
+// Waits until `server` answers `command` with something that has `words`.
+absl::Status AwaitAnswer(const RedisServer& server, const std::string& command,
+                         const std::string& words) {
+  return Await(words, [&] {
+    const absl::StatusOr<std::string> answer =
+        ChildProcess::OutputOf({"redis-cli", "-u", "redis://" + server.address, command});
+    return answer.ok() && absl::StrContains(*answer, words);
+  });
+}
+
+absl::StatusOr<double> CopyToReplicas(Bench& bench, const std::string& program) {
+  std::deque<TemporaryDirectory> directories;
+  std::vector<RedisServer> servers;
+  while (servers.size() < 3) {
+    SLIP_ASSIGN_OR_RETURN(
+        RedisServer server,
+        StartRedis({.directory = directories.emplace_back(bench.options().directory).path(),
+                    .appendfsync = "always",
+                    .program = program,
+                    .primary = servers.empty() ? "" : servers[0].address}));
+    servers.push_back(std::move(server));
+  }
+  const auto replicas = absl::MakeConstSpan(servers).subspan(1);
+  for (const RedisServer& replica : replicas) {
+    SLIP_RETURN_IF_ERROR(AwaitAnswer(replica, "info", "master_link_status:up"));
+    // Until then it does not sync what it is sent.
+    SLIP_RETURN_IF_ERROR(AwaitAnswer(replica, "info", "aof_rewrite_in_progress:0"));
+  }
+  const LoadOptions load = bench.LoadOf(
+      {.count = Bench::kManyKeys, .group_size = 32, .groups_in_flight = 50}, servers[0].address);
+  SLIP_ASSIGN_OR_RETURN(const LoadResult result, RunRedisLoad(load));
+  for (const RedisServer& replica : replicas) {
+    SLIP_RETURN_IF_ERROR(AwaitAnswer(replica, "dbsize", absl::StrCat(load.operations, "\n")));
+  }
+  return static_cast<double>(load.operations) / SecondsSince(result);
+}
+
+struct Crowd {
+  double form_seconds = 0;  // Of the processors, like the next.
+  double spread_seconds = 0;
+  double idle_percent = 0;
+  double failed_repair_count = 0;
+};
+
+absl::StatusOr<Crowd> MeasureCrowd(Bench& bench, const std::string& workload, size_t member_count) {
+  const absl::Time start = absl::Now();
+  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Cluster> cluster,
+                        Cluster::Launch({.program = bench.options().daemon,
+                                         .parent = bench.options().directory,
+                                         .member_count = member_count}));
+  const Daemon& writer = cluster->member(0);
+  SLIP_RETURN_IF_ERROR(
+      Await("the first epoch", [&] { return writer.Status().epoch().number() != 0; }));
+  SLIP_RETURN_IF_ERROR(AwaitPutAtAll(writer));
+  const double wall_seconds = absl::ToDoubleSeconds(absl::Now() - start);
+  Crowd crowd{.form_seconds = absl::ToDoubleSeconds(cluster->ProcessorTime())};
+  SLIP_RETURN_IF_ERROR(cluster->AwaitRest());
+  StandBy(absl::Milliseconds(bench.Scaled(2'000)));
+
+  const absl::Duration before_load = cluster->ProcessorTime();
+  SLIP_RETURN_IF_ERROR(
+      RunPipelineLoad(bench.LoadOf({.count = kSpreadCount}, writer.address())).status());
+  SLIP_RETURN_IF_ERROR(AwaitPutAtAll(writer));
+  crowd.spread_seconds = absl::ToDoubleSeconds(cluster->ProcessorTime() - before_load);
+  SLIP_RETURN_IF_ERROR(cluster->AwaitEqual());
+  if (member_count == 3) return crowd;
+
+  StandBy(absl::Milliseconds(bench.Scaled(5'000)));
+  const absl::Duration before_rest = cluster->ProcessorTime();
+  const absl::Time rest_start = absl::Now();
+  StandBy(absl::Milliseconds(bench.Scaled(10'000)));
+  crowd.idle_percent = 100 * absl::FDivDuration(cluster->ProcessorTime() - before_rest,
+                                                (absl::Now() - rest_start) * member_count);
+  for (const std::unique_ptr<Daemon>& member : cluster->members()) {
+    crowd.failed_repair_count +=
+        static_cast<double>(member->Status().repair().failed_session_count());
+  }
+  bench.report().Add({.workload = workload}, {{"form_seconds", wall_seconds},
+                                              {"form_cpu_seconds", crowd.form_seconds},
+                                              {"spread_cpu_seconds", crowd.spread_seconds},
+                                              {"core_percent", crowd.idle_percent},
+                                              {"failed_repairs", crowd.failed_repair_count}});
+  return crowd;
+}
+
+}  // namespace
+
+absl::Status MeasureCopies(Bench& bench) {
+  Report& report = bench.report();
+  SLIP_ASSIGN_OR_RETURN(const Copied lone, CopyToMembers(bench, 1));
+  report.Add({.workload = "copies:lone"},
+             {{"ops_per_s", lone.rate}, {"writer_us", lone.writer_us}});
+  SLIP_ASSIGN_OR_RETURN(const Copied three, CopyToMembers(bench, 3));
+  report.Add(
+      {.workload = "copies"},
+      {{"ops_per_s", three.rate}, {"writer_us", three.writer_us}, {"peer_us", three.peer_us}});
+  report.Add(AtMost(1.3, "copies: processor time of the writer / a lone node"),
+             three.writer_us / lone.writer_us);
+  report.Add(AtMost(0.7, "copies: processor time of a peer / a lone node"),
+             three.peer_us / lone.writer_us);
+  SLIP_ASSIGN_OR_RETURN(const double redis, CopyToReplicas(bench, kRedisProgram));
+  report.Add({.workload = "copies", .system = "redis"}, {{"ops_per_s", redis}});
+  report.Add(AtLeast(1.2, "copies: three nodes / redis with two replicas"), three.rate / redis);
+  if (!ChildProcess::OutputOf({"sh", "-c", absl::StrCat("command -v ", kValkeyProgram)}).ok()) {
+    return absl::OkStatus();
+  }
+  SLIP_ASSIGN_OR_RETURN(const double valkey, CopyToReplicas(bench, kValkeyProgram));
+  report.Add({.workload = "copies", .system = "valkey"}, {{"ops_per_s", valkey}});
+  report.Add(AtLeast(1.2, "copies: three nodes / valkey with two replicas"), three.rate / valkey);
+  return absl::OkStatus();
+}
+
+absl::Status MeasureManyMembers(Bench& bench) {
+  Report& report = bench.report();
+  SLIP_ASSIGN_OR_RETURN(const Crowd three, MeasureCrowd(bench, "many_members", 3));
+  report.Add({.workload = "many_members:three"}, {{"spread_cpu_seconds", three.spread_seconds}});
+  const size_t count = std::clamp<size_t>(bench.Scaled(32), kManyMembersMin, 32);
+  SLIP_ASSIGN_OR_RETURN(const Crowd many, MeasureCrowd(bench, "many_members", count));
+  report.Add(AtMost(15, "many_members: seconds of processor time to form"), many.form_seconds);
+  report.Add(AtMost(15, "many_members: processor time to spread keys / that of three"),
+             many.spread_seconds / three.spread_seconds);
+  report.Add(AtMost(1, "many_members: % of a core that an idle node takes"), many.idle_percent);
+  return absl::OkStatus();
+}
+
+absl::Status MeasureMostMembers(Bench& bench) {
+  const size_t count = std::clamp<size_t>(bench.Scaled(64), kManyMembersMin, 64);
+  SLIP_ASSIGN_OR_RETURN(const Crowd most, MeasureCrowd(bench, "most_members", count));
+  bench.report().Add(AtMost(0, "most_members: repairs that fail"), most.failed_repair_count);
+  return absl::OkStatus();
+}
+
+}  // namespace slipstream::bench
