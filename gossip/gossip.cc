@@ -32,11 +32,12 @@ Gossip::Gossip(const std::vector<Contact>& contacts, const GossipOptions& option
 
 void Gossip::SetContacts(const std::vector<Contact>& contacts) {
   members_.SetContacts(contacts);
+  CountTurns();
   std::erase_if(paces_, [this](const auto& each) { return members_.At(each.first) == nullptr; });
   for (const Contact& contact : contacts) paces_.try_emplace(contact.endpoint);
   for (const Member* const member : members_.others()) {
     if (member->is_reachable())
-      comparisons_.emplace(member->node_id(), Comparison{Difference(options_.interval)});
+      comparisons_.emplace(member->node_id(), Comparison{Difference(cycle())});
   }
   ForgetWhoHasGone();
 }
@@ -44,7 +45,7 @@ void Gossip::SetContacts(const std::vector<Contact>& contacts) {
 void Gossip::SetInterval(absl::Duration interval, absl::Time now) {
   SLIP_CHECK(interval > absl::ZeroDuration());
   options_.interval = interval;
-  for (auto& [node_id, comparison] : comparisons_) comparison.difference.SetInterval(interval);
+  for (auto& [node_id, comparison] : comparisons_) comparison.difference.SetInterval(cycle());
   for (const Member& member : members_.all()) {
     Pace& pace = paces_.at(member.endpoint);
     pace.next_due = std::min(pace.next_due, now + PauseOf(member));
@@ -56,17 +57,31 @@ std::vector<std::string> Gossip::Tick(absl::Time now) {
   for (const Member& member : members_.all()) {
     Pace& pace = paces_.at(member.endpoint);
     if (pace.is_under_way || pace.next_due > now) continue;
-    // Chance keeps the nodes of a cluster from asking each other in step.
-    pace = {.is_under_way = true,
-            .last_began = now,
-            .next_due = now + PauseOf(member) * (0.9 + 0.2 * rng_->Fraction())};
+    pace.next_due = now + DrawPause(member, pace);
+    pace.is_under_way = true;
+    pace.last_began = now;
     due.push_back(member.endpoint);
   }
   return due;
 }
 
 absl::Duration Gossip::PauseOf(const Member& member) const {
-  return member.state == PeerState::kSelf ? options_.interval * kSelfIntervals : options_.interval;
+  return member.state == PeerState::kSelf ? options_.interval * kSelfIntervals : cycle();
+}
+
+// Chance keeps the nodes of a cluster from asking each other in step.
+absl::Duration Gossip::DrawPause(const Member& member, const Pace& before) {
+  const double chance = rng_->Fraction();
+  if (turn_count_ == 1) return PauseOf(member) * (0.9 + 0.2 * chance);
+  // A node calls all its peers when it starts. From then on they are spread over the cycle.
+  const bool is_first = before.last_began == absl::InfinitePast();
+  return std::max(options_.interval, PauseOf(member) * (is_first ? chance : 0.75 + 0.5 * chance));
+}
+
+void Gossip::CountTurns() {
+  const int turn_count = std::max(1, static_cast<int>(members_.others().size()) / kFanout);
+  if (std::exchange(turn_count_, turn_count) == turn_count) return;
+  for (auto& [node_id, comparison] : comparisons_) comparison.difference.SetInterval(cycle());
 }
 
 absl::Time Gossip::next_tick() const {
@@ -81,11 +96,18 @@ void Gossip::HurryExchange(const Member& member, absl::Time now) {
   Pace& pace = paces_.at(member.endpoint);
   const absl::Time soon = std::max(now, pace.last_began + options_.interval / kHurriedPerInterval);
   pace.next_due = std::min(pace.next_due, soon);
+  pace.failure_count = 0;
+}
+
+void Gossip::HurryInTurn(const Member& member, absl::Time from) {
+  Pace& pace = paces_.at(member.endpoint);
+  const absl::Time soon = std::max(from, pace.last_began + cycle() / kHurriedPerInterval);
+  pace.next_due = std::min(pace.next_due, soon);
 }
 
 void Gossip::HurryReachable(absl::Time from) {
   for (const Member& member : members_.all()) {
-    if (member.is_reachable()) HurryExchange(member, from);
+    if (member.is_reachable()) HurryInTurn(member, from);
   }
 }
 
@@ -95,17 +117,46 @@ void Gossip::OnExchanged(const std::string& endpoint, const NodeSummary& theirs,
   const Member& member = *members_.At(endpoint);
   const bool was_reachable = member.is_reachable();
   members_.OnAnswered(endpoint, theirs, own, now - pace.last_began, now);
+  pace.failure_count = 0;
+  CountTurns();
   EndExchange(endpoint);
   if (member.is_self) pace.next_due = std::max(pace.next_due, now + PauseOf(member));
   if (!member.is_reachable() || member.role == MemberRole::kOutsider) return;
   const auto [comparison, is_new] =
-      comparisons_.emplace(theirs.node_id, Comparison{Difference(options_.interval)});
+      comparisons_.emplace(theirs.node_id, Comparison{Difference(cycle())});
   if (!was_reachable) comparison->second.difference.ForgetBackoff();
 }
 
 void Gossip::OnExchangeFailed(const std::string& endpoint, const absl::Status& error) {
+  const bool was_reachable = members_.At(endpoint)->is_reachable();
   members_.OnSilent(endpoint, error);
   EndExchange(endpoint);
+  if (turn_count_ == 1) return;
+  if (was_reachable && SeemsCutOff()) {
+    for (const Member* const member : members_.others()) {
+      if (member->is_reachable()) HurryExchange(*member, paces_.at(endpoint).last_began);
+    }
+  }
+  // It may be back in a moment, and is not left alone for a whole cycle before it has failed often.
+  Pace& pace = paces_.at(endpoint);
+  const int interval_count = 1 << pace.failure_count;
+  if (interval_count >= turn_count_) return;
+  ++pace.failure_count;
+  const absl::Duration pause = interval_count * options_.interval * (1 + rng_->Fraction() / 2);
+  pace.next_due = std::min(pace.next_due, pace.last_began + pause);
+}
+
+bool Gossip::SeemsCutOff() const {
+  absl::Time last_answer = absl::InfinitePast();
+  for (const Member* const member : members_.others()) {
+    last_answer = std::max(last_answer, member->last_seen.value_or(last_answer));
+  }
+  const auto has_failed_since = [&](const Member* member) {
+    const Pace& pace = paces_.at(member->endpoint);
+    return !member->is_reachable() && !pace.is_under_way && pace.last_began > last_answer;
+  };
+  const std::vector<const Member*>& others = members_.others();
+  return std::count_if(others.begin(), others.end(), has_failed_since) >= kFanout;
 }
 
 void Gossip::EndExchange(const std::string& endpoint) {
@@ -131,7 +182,7 @@ AuditAction Gossip::OnHeard(const NodeSummary& theirs, const NodeSummary& own, a
     for (const Member& each : members_.all()) {
       const bool is_silent =
           each.state == PeerState::kUnknown || each.state == PeerState::kUnreachable;
-      if (is_silent) HurryExchange(each, now);
+      if (is_silent) HurryInTurn(each, now);
     }
     return AuditAction::kNone;
   }

@@ -2,8 +2,9 @@
 // reading gossip/ here.
 //
 // A pure object: it has no transport, no thread and no clock. Its owner calls it with what
-// happened, and does what it returns. Every interval it wants an exchange of NodeSummary with each
-// peer, which is at once the heartbeat and the comparison of roots. An audit is the anti-entropy
+// happened, and does what it returns. It wants exchanges of NodeSummary, which are at once the
+// heartbeat and the comparison of roots: in every interval with each peer, or if there are many,
+// with a few of them in turn. An audit is the anti-entropy
 // repair for roots that differ although the marks do not say why. How a repair goes, and what a
 // record is, Gossip does not know.
 //
@@ -54,6 +55,10 @@ class Gossip {
 
   const Members& members() const { return members_; }
   absl::Duration interval() const { return options_.interval; }
+  // How many intervals it takes to exchange roots with every peer once: 1 for up to five peers, and
+  // beyond that so many that about kFanout have their turn in each. That time is the cycle.
+  int turn_count() const { return turn_count_; }
+  absl::Duration cycle() const { return turn_count_ * options_.interval; }
 
   // As Members::SetContacts. An exchange with an endpoint that goes must not be answered.
   void SetContacts(const std::vector<Contact>& contacts);
@@ -86,6 +91,7 @@ class Gossip {
   // An endpoint that led to this node is asked again every so many intervals: it may lead to
   // another one later.
   static constexpr int kSelfIntervals = 60;
+  static constexpr int kFanout = 3;
 
  private:
   // Of the exchanges with one endpoint.
@@ -93,6 +99,7 @@ class Gossip {
     bool is_under_way = false;
     absl::Time last_began = absl::InfinitePast();
     absl::Time next_due = absl::InfinitePast();
+    int failure_count = 0;  // In a row, since there was a reason to hurry.
   };
   // Of this node's root with one member's.
   struct Comparison {
@@ -106,7 +113,14 @@ class Gossip {
 
   // Returns how long to wait between two exchanges with `member`, but for chance.
   absl::Duration PauseOf(const Member& member) const;
+  // Returns how long after the exchange that begins now the next one is due.
+  absl::Duration DrawPause(const Member& member, const Pace& before);
   void EndExchange(const std::string& endpoint);
+  // Whether the exchanges with several members have failed since the last answer of any.
+  bool SeemsCutOff() const;
+  void CountTurns();
+  // As HurryExchange, for a reason that holds for many members at once, and so is paced by cycles.
+  void HurryInTurn(const Member& member, absl::Time from);
   // Makes an exchange with each reachable member due soon, but not before `from`.
   void HurryReachable(absl::Time from);
   void ForgetWhoHasGone();
@@ -123,6 +137,7 @@ class Gossip {
   GossipOptions options_;
   base::Random* const rng_;
   Members members_;
+  int turn_count_ = 1;
   std::map<std::string, Pace> paces_;  // By endpoint, as an exchange is how its node is found out.
   std::map<NodeId, Comparison> comparisons_;
 };

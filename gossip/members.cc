@@ -22,19 +22,25 @@ bool HasTwin(const Contacts& contacts, const One& contact, NodeId node_id) {
   });
 }
 
+// Returns where `node_id` begins in `sorted`, or would.
+auto FirstWith(const std::vector<std::pair<NodeId, const Member*>>& sorted, NodeId node_id) {
+  return std::partition_point(sorted.begin(), sorted.end(),
+                              [node_id](const auto& each) { return each.first < node_id; });
+}
+
 }  // namespace
 
 const Member* Members::At(absl::string_view endpoint) const {
-  for (const Member& member : all_) {
-    if (member.endpoint == endpoint) return &member;
-  }
-  return nullptr;
+  const auto found = by_endpoint_.find(endpoint);
+  return found == by_endpoint_.end() ? nullptr : found->second;
 }
 
 const Member* Members::Find(NodeId node_id) const {
   const Member* found = nullptr;
-  for (const Member* const member : others_) {
-    if (!member->summary.has_value() || member->node_id() != node_id) continue;
+  for (auto each = FirstWith(by_node_id_, node_id);
+       each != by_node_id_.end() && each->first == node_id; ++each) {
+    const Member* const member = each->second;
+    if (!member->summary.has_value()) continue;
     if (member->is_reachable()) return member;
     // A node that has moved stands under its old endpoint, too.
     if (member->state == PeerState::kUnreachable) found = member;
@@ -48,8 +54,8 @@ const Member* Members::FindReachable(NodeId node_id) const {
 }
 
 bool Members::Has(NodeId node_id) const {
-  return std::any_of(others_.begin(), others_.end(),
-                     [node_id](const Member* member) { return member->node_id() == node_id; });
+  const auto found = FirstWith(by_node_id_, node_id);
+  return found != by_node_id_.end() && found->first == node_id;
 }
 
 bool Members::HasSeatOfSelf() const {
@@ -78,7 +84,9 @@ void Members::SetContacts(const std::vector<Contact>& contacts) {
     member.seat = contact.seat;
     member.admitted = contact.admitted;
   }
+  by_endpoint_.clear();
   all_ = std::move(members);
+  for (const Member& member : all_) by_endpoint_[member.endpoint] = &member;
   ListOthers();
 }
 
@@ -143,6 +151,10 @@ void Members::ListOthers() {
   for (const Member& member : all_) {
     if (!member.is_self && member.role != MemberRole::kOutsider) others_.push_back(&member);
   }
+  by_node_id_.clear();
+  for (const Member* const member : others_) by_node_id_.emplace_back(member->node_id(), member);
+  // Those of one node id stay in the order of `all_`, which is that of their addresses.
+  std::sort(by_node_id_.begin(), by_node_id_.end());
 }
 
 }  // namespace slipstream::gossip

@@ -9,8 +9,10 @@
 
 #include <cstdint>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
@@ -100,6 +102,9 @@ class Members {
 
   std::vector<Member> all_;
   std::vector<const Member*> others_;
+  // For look-ups, which the rules make for each member in turn.
+  absl::flat_hash_map<absl::string_view, const Member*> by_endpoint_;  // Of `all_`.
+  std::vector<std::pair<NodeId, const Member*>> by_node_id_;           // Of `others_`, sorted.
 };
 
 }  // namespace slipstream::gossip

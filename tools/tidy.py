@@ -28,7 +28,7 @@ PUBLIC = frozenset(f"{folder}/BUILD.bazel" for folder in (
     "base", "cli", "node", "proto/slipstream/v1", "storage"))
 
 CPP = r".*\.(cc|h)$"
-PURE_NODE = r"node/(store|replica|service)/"
+PURE_NODE = r"node/(store|record|replica|service)/"
 CORE = r"((base|storage|merkle|gossip)/|" + PURE_NODE + r").*\.(cc|h)$"
 CORE_BUT_TESTS = r"(?!.*_(test|benchmark|fuzz)\.cc$)" + CORE
 PROGRAMS_BUT_TESTS = (r"(?!.*_(test|benchmark)\.cc$|.*/testing/)"

@@ -27,12 +27,29 @@ void CatchUpPlan::OnHeads(NodeId node_id, const Token& heads, absl::Time now,
   }
   if (!ledger_.Covers(source.expected)) {
     if (now < source.expected_by) return;
+    if (IsGettingOn(source)) return Await(now + patience, source);
     source.wanted.Add(source.expected);
   } else if (!round_.Needs(node_id) && !source.was_required) {
     source.error = absl::OkStatus();  // Others have brought what that catch-up was for.
   }
   source.expected = heads;
-  source.expected_by = now + patience;
+  Await(now + patience, source);
+}
+
+bool CatchUpPlan::IsGettingOn(const Source& source) const {
+  return std::all_of(
+      source.expected.begin(), source.expected.end(), [&](const base::Version& head) {
+        return ledger_.Covers({head}) ||
+               (roster_.Runs(head.actor) && ledger_.Of(head.actor) > source.had.Of(head.actor));
+      });
+}
+
+void CatchUpPlan::Await(absl::Time until, Source& source) const {
+  source.expected_by = until;
+  source.had = {};
+  for (const base::Version& head : source.expected) {
+    source.had.Add(base::Version{ledger_.Of(head.actor), head.actor});
+  }
 }
 
 void CatchUpPlan::Postpone(NodeId node_id, absl::Time until) {

@@ -29,7 +29,8 @@ class CatchUpPlan {
 
   // A member has answered for the first time since it was away or has restarted.
   void OnMet(NodeId node_id, const Token& heads) { sources_[node_id] = {.wanted = heads}; }
-  // It has told its heads. Pushes get `patience` to bring them.
+  // It has told its heads. Pushes get `patience` to bring them, and as much again for as long as
+  // they get on.
   void OnHeads(NodeId node_id, const Token& heads, absl::Time now, absl::Duration patience);
   // It covers `token`, which is needed now.
   void Want(NodeId node_id, const Token& token) { sources_[node_id].wanted.Add(token); }
@@ -62,6 +63,7 @@ class CatchUpPlan {
     Token wanted;
     Token expected;
     absl::Time expected_by;
+    Token had;             // This node's marks for those actors, when that time was set.
     absl::Status error;    // Of the last catch-up.
     absl::Duration pause;  // 0 unless that failed.
     absl::Time not_before = absl::InfinitePast();
@@ -72,6 +74,9 @@ class CatchUpPlan {
 
   // Returns the member whose turn it is, of those that are `due`.
   absl::optional<NodeId> Take(absl::Time now, absl::FunctionRef<bool(NodeId, const Source&)> due);
+  // Whether each mark that is short of what `source` expects has risen meanwhile.
+  bool IsGettingOn(const Source& source) const;
+  void Await(absl::Time until, Source& source) const;
   bool MayServe(const Member& member) const;
 
   const Roster& roster_;

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <set>
 #include <string>
 
 #include "absl/status/status.h"
@@ -138,12 +137,13 @@ absl::Status Roster::CheckMembers() const {
 
 // Who cannot be reached may have another node id by now, so only their number counts.
 bool Roster::NamesSameMembers(const Standing& standing) const {
-  std::set<NodeId> node_ids = {node_id_};
-  for (const auto& [node_id, peer] : present_) node_ids.insert(node_id);
-  for (const Sighting& other : standing.others) {
-    if (other.is_reachable) node_ids.insert(other.node_id);
-  }
-  return standing.member_count == member_count() && node_ids.size() <= member_count();
+  const auto is_further = [this](const Sighting& other) {
+    return other.is_reachable && other.node_id != node_id_ && !present_.contains(other.node_id);
+  };
+  if (standing.member_count != member_count()) return false;
+  const size_t further_count =
+      std::count_if(standing.others.begin(), standing.others.end(), is_further);
+  return 1 + present_.size() + further_count <= member_count();
 }
 
 absl::Status Roster::CheckStanding() const {
@@ -217,6 +217,19 @@ bool Roster::IsReachedBy(const Standing& standing) const { return Sees(standing,
 bool Roster::IsSeen(NodeId node_id) const {
   return std::any_of(present_.begin(), present_.end(),
                      [node_id](const auto& each) { return Sees(each.second.standing, node_id); });
+}
+
+std::vector<const Member*> Roster::Disputed(const Standing& standing) const {
+  std::vector<const Member*> disputed;
+  const Peer* const before = Find(standing.node_id);
+  if (before == nullptr) return disputed;
+  for (const Sighting& other : standing.others) {
+    const Member* const member = members_.Find(other.node_id);
+    if (member == nullptr || member->is_reachable() == other.is_reachable) continue;
+    // A link that is cut for good is no news.
+    if (Sees(before->standing, other.node_id) != other.is_reachable) disputed.push_back(member);
+  }
+  return disputed;
 }
 
 std::vector<Sighting> Roster::Others() const {

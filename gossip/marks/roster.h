@@ -83,6 +83,10 @@ class Roster {
   bool IsReachedBy(const Standing& standing) const;
   // Whether some present member can call `node_id`.
   bool IsSeen(NodeId node_id) const;
+  // Returns the members that the node of `standing` has lost or found since its last one, and of
+  // which this node thinks otherwise. To be asked before OnStanding.
+  std::vector<const Member*> Disputed(const Standing& standing) const;
+
   // Returns Standing::others.
   std::vector<Sighting> Others() const;
 

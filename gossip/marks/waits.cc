@@ -67,6 +67,7 @@ void Waits::Settle(absl::Time now, absl::FunctionRef<absl::Status(Level)> check,
 }
 
 bool Waits::IsReached(const Wait& wait) const {
+  if (wait.is_throttled) return !outruns_peers_;
   if (wait.doubted.hlc != 0 && !ledger_.Covers({wait.doubted})) return false;
   if (wait.level == Level::kOne) return ledger_.Covers(wait.token);
   return roster_.CountCovering(wait.token) >= MembersNeeded(wait.level, roster_.voter_count());
@@ -131,7 +132,10 @@ Token Waits::WantedFrom(const Roster::Peer& peer, absl::Time since) const {
 }
 
 absl::Time Waits::oldest() const {
-  return waiting_.empty() ? absl::InfiniteFuture() : waiting_.front().since;
+  for (const Waiting& waiting : waiting_) {
+    if (!waiting.wait.is_throttled) return waiting.since;
+  }
+  return absl::InfiniteFuture();
 }
 
 absl::Time Waits::next_deadline() const {

@@ -44,6 +44,8 @@ struct Wait {
   // that term.
   uint64_t term = 0;
   bool needs_poll = false;  // It also waits for a poll of the Window.
+  // It is for nothing but Backpressure to end. Its outcome says nothing of any write.
+  bool is_throttled = false;
   Done done;
 };
 
@@ -56,6 +58,8 @@ class Waits {
 
   void Add(Wait wait, absl::Time now);
   void NoteSuperseded(const Superseded& superseded);
+  // Says whether throttled waits go on.
+  void set_outruns_peers(bool outruns_peers) { outruns_peers_ = outruns_peers; }
   // Lets no present wait last beyond `end`.
   void EndBy(absl::Time end);
   // Ends the waits that are over. `check` is Roster::Check, or remembers it.
@@ -63,7 +67,8 @@ class Waits {
 
   // Returns what `peer` covers of the tokens that have waited for this node since `since`.
   Token WantedFrom(const Roster::Peer& peer, absl::Time since) const;
-  // When the oldest began, and when the next runs out; the infinite future if there is none.
+  // When the oldest began that is not throttled, and when the next runs out; the infinite future
+  // if there is none.
   absl::Time oldest() const;
   absl::Time next_deadline() const;
   size_t size() const { return waiting_.size(); }
@@ -93,6 +98,7 @@ class Waits {
   std::list<Waiting> waiting_;  // The oldest first.
   size_t serial_count_ = 0;     // Of them.
   std::map<base::Hlc, base::Version> superseded_;
+  bool outruns_peers_ = false;
 };
 
 }  // namespace slipstream::gossip

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 #include <tuple>
@@ -81,24 +82,37 @@ absl::optional<Epoch> Election(const Outlook& outlook) {
   return Elected(outlook.epoch, outlook.own.summary);
 }
 
-// Whether a majority of the voters has a wish for which `has_wish` holds.
-bool IsWanted(const Outlook& outlook, absl::FunctionRef<bool(const Membership&)> has_wish) {
-  size_t count = 0;
+// Returns what a majority of the voters has in their `wishes`.
+template <typename Id>
+std::set<Id> Wanted(const Outlook& outlook, std::set<Id> Membership::*wishes) {
+  std::set<Id> wanted;
+  const auto& peers = outlook.roster.present();
+  const auto has_wish = [wishes](const auto& each) {
+    const absl::optional<Membership>& membership = each.second.standing.membership;
+    return membership.has_value() && !((*membership).*wishes).empty();
+  };
+  // Seldom anybody has one, and this is asked at every review.
+  if (((*outlook.own.membership).*wishes).empty() &&
+      std::none_of(peers.begin(), peers.end(), has_wish)) {
+    return wanted;
+  }
+  const size_t voter_count = outlook.epoch.Voters().size();
+  std::map<Id, size_t> counts;
   for (const Seat& seat : outlook.epoch.seats) {
     const absl::optional<Candidate> holder = outlook.Holder(seat);
-    if (seat.role == MemberRole::kVoter && holder.has_value() && has_wish(*holder->membership))
-      ++count;
+    if (seat.role != MemberRole::kVoter || !holder.has_value()) continue;
+    for (const Id id : (*holder->membership).*wishes) {
+      if (2 * ++counts[id] > voter_count) wanted.insert(id);
+    }
   }
-  return 2 * count > outlook.epoch.Voters().size();
+  return wanted;
 }
 
 std::set<SeatId> Unwanted(const Outlook& outlook) {
+  const std::set<SeatId> wanted_out = Wanted(outlook, &Membership::wants_removed);
   std::set<SeatId> unwanted;
   for (const Seat& seat : outlook.epoch.seats) {
-    const auto wants_it = [&seat](const Membership& each) {
-      return each.wants_removed.contains(seat.id);
-    };
-    if (IsWanted(outlook, wants_it)) unwanted.insert(seat.id);
+    if (wanted_out.contains(seat.id)) unwanted.insert(seat.id);
     // A non-voter with a new directory has got a second seat before it was found at its address.
     const Member* const member = outlook.roster.members().At(outlook.book.EndpointOf(seat));
     if (seat.role != MemberRole::kNonVoter || member == nullptr ||
@@ -147,12 +161,9 @@ absl::optional<Epoch> Addressing(const Outlook& outlook) {
 
 absl::optional<Epoch> Addition(const Outlook& outlook) {
   std::vector<Candidate> candidates = outlook.applicants;
+  const std::set<NodeId> wanted = Wanted(outlook, &Membership::wants_added);
   for (const auto& [endpoint, candidate] : outlook.outsiders) {
-    const NodeId node_id = candidate.summary.node_id;
-    const auto wants_it = [node_id](const Membership& each) {
-      return each.wants_added.contains(node_id);
-    };
-    if (IsWanted(outlook, wants_it)) candidates.push_back(candidate);
+    if (wanted.contains(candidate.summary.node_id)) candidates.push_back(candidate);
   }
   for (const Candidate& candidate : candidates) {
     if (outlook.epoch.SeatOf(candidate.summary.node_id) != nullptr) continue;

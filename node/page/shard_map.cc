@@ -24,7 +24,7 @@ void ShardMap::OnLook(const MemberState& member, absl::Time wall) {
   const bool comparable =
       member.summary.has_value() && !member.summary->settling && !own_->settling;
   const bool same_root = comparable && own_->root == member.summary->root;
-  const bool is_root_fresh = member.last_seen >= wall - kRootAgeMax;
+  const bool is_root_fresh = member.last_seen >= wall - root_age_max_;
   for (Shard& shard : shards_) {
     if (agreement_counts) shard.NoteEqual(agreed_at);
     // An old root does not overrule a comparison.

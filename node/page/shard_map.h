@@ -45,8 +45,9 @@ class ShardMap {
   static constexpr absl::Duration kRootAgeMax = absl::Seconds(2);
 
   // `own` must outlive the map. A shard that takes writes differs if it has not been known to be
-  // equal for `patience`.
-  ShardMap(const OwnShards* own, absl::Duration patience) : own_(own), patience_(patience) {}
+  // equal for `patience`. Among many members a root may be older by `root_delay`.
+  ShardMap(const OwnShards* own, absl::Duration patience, absl::Duration root_delay = {})
+      : own_(own), patience_(patience), root_age_max_(kRootAgeMax + root_delay) {}
 
   // Takes what the replica knows of the member. `wall` is the wall clock's time of the look.
   void OnLook(const MemberState& member, absl::Time wall);
@@ -75,6 +76,7 @@ class ShardMap {
 
   const OwnShards* const own_;
   const absl::Duration patience_;
+  const absl::Duration root_age_max_;
   std::array<Shard, base::kShardCount> shards_;
   bool reachable_ = false;
   bool worth_asking_ = false;

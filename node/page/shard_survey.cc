@@ -17,8 +17,8 @@ namespace {
 
 // Under constant writes only audits show that copies agree, and those that find nothing
 // become rare.
-absl::Duration PatienceAt(absl::Duration gossip_interval) {
-  return std::max(absl::Minutes(1), 3 * gossip::Difference::kBackoffIntervalsMax * gossip_interval);
+absl::Duration PatienceAt(absl::Duration gossip_cycle) {
+  return std::max(absl::Minutes(1), 3 * gossip::Difference::kBackoffIntervalsMax * gossip_cycle);
 }
 
 }  // namespace
@@ -98,19 +98,20 @@ void ShardSurvey::Run() {
 }
 
 Survey ShardSurvey::Look() {
-  const std::vector<MemberState> members = replica_->cluster().members;
+  const ClusterView cluster = replica_->cluster();
   const absl::Time wall = WallNow();
   own_.LookAt(replica_->tree(), SteadyNow());
   const bool is_wanted = TakeInterest();
-  const absl::Duration patience = PatienceAt(replica_->options().gossip_interval);
+  const absl::Duration patience = PatienceAt(cluster.gossip_cycle);
+  const absl::Duration root_delay = cluster.gossip_delay * 5 / 4;
 
   // What stays behind here is of those who are members no more.
   std::map<std::string, ShardMap> former = std::exchange(maps_, {});
   std::map<std::string, Question> questions;
-  for (const MemberState& member : members) {
+  for (const MemberState& member : cluster.members) {
     if (member.self) continue;
     maps_.insert(former.extract(member.endpoint));
-    ShardMap& map = maps_.try_emplace(member.endpoint, &own_, patience).first->second;
+    ShardMap& map = maps_.try_emplace(member.endpoint, &own_, patience, root_delay).first->second;
     map.OnLook(member, wall);
     if (!is_wanted || !map.WantsComparison()) continue;
     questions.emplace(member.endpoint, Question{.comparison = {own_.digests, rng_}});
@@ -118,7 +119,7 @@ Survey ShardSurvey::Look() {
   Pose(questions);
 
   Survey survey{.settling = own_.settling};
-  for (const MemberState& member : members) {
+  for (const MemberState& member : cluster.members) {
     if (member.self) continue;
     ShardMap& map = maps_.at(member.endpoint);
     absl::Status error;

@@ -44,6 +44,8 @@ struct ClusterView {
 
   std::vector<MemberState> members;  // In the order of the peers.
   std::vector<Newcomer> newcomers;   // As Newcomers::List.
+  absl::Duration gossip_cycle;       // As Gossip::cycle.
+  absl::Duration gossip_delay;       // By so much that is longer than the interval.
   absl::Duration round_trip_max;     // To the farthest member that is reachable.
   std::string awaited;               // As Arrival::awaited.
 

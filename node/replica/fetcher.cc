@@ -7,8 +7,8 @@
 #include "absl/strings/str_cat.h"
 #include "base/key_id.h"
 #include "base/status_macros.h"
+#include "node/record/record_check.h"
 #include "node/store/change_index.h"
-#include "node/store/record_check.h"
 #include "storage/engine.h"
 #include "storage/entry.h"
 

@@ -6,8 +6,8 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "merkle/reconcile_message.h"
+#include "node/record/record_check.h"
 #include "node/replica/peer_answer.h"
-#include "node/store/record_check.h"
 #include "storage/entry.h"
 
 namespace slipstream::node {
@@ -31,7 +31,7 @@ absl::optional<PushRecordsRequest> HandOver::Next(Gather gather) {
         if (bytes > message_bytes_max_ && !sent_.empty()) break;
         sent_.push_back(offered_.front());
         handed_.record_bytes += PayloadBytes(*record);
-        request.groups.push_back({*std::move(record)});
+        request.groups.Add({RefTo(*record)});
       } else {
         handed_.left_some = true;
       }

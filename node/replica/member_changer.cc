@@ -109,7 +109,7 @@ void MemberChanger::Review(absl::Time now) {
   next_review_ = absl::InfiniteFuture();
   std::erase_if(applications_, [&](const auto& each) {
     return state_.epoch.SeatOf(each.first) != nullptr ||
-           now > each.second.last_at + kPatience + kApplicationIntervals * state_.interval();
+           now > each.second.last_at + kPatience + kApplicationIntervals * state_.gossiper.cycle();
   });
   if (tried_in_ != state_.epoch.number) {
     tried_in_ = state_.epoch.number;

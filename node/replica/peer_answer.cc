@@ -12,8 +12,8 @@
 #include "base/error_reason.h"
 #include "base/key_id.h"
 #include "base/status_macros.h"
+#include "node/record/record_check.h"
 #include "node/replica/repair_view.h"
-#include "node/store/record_check.h"
 #include "storage/engine.h"
 
 namespace slipstream::node {
@@ -31,7 +31,7 @@ absl::Status CheckKeyCount(size_t count) {
                           base::kReasonMessageInvalid);
 }
 
-void NoteSuperseded(ReplicaStore& store, const std::vector<storage::Record>& group,
+void NoteSuperseded(ReplicaStore& store, absl::Span<const storage::Record> group,
                     PushRecordsResponse& response) {
   for (const storage::Record& record : group) {
     const base::Version stored = store.VersionOf(base::KeyIdOf(record.key));
@@ -39,16 +39,40 @@ void NoteSuperseded(ReplicaStore& store, const std::vector<storage::Record>& gro
   }
 }
 
-// Moves into the first of `groups` those behind it that the engine can take in the same call:
-// single records of different keys. Returns how many groups it holds then.
-size_t JoinSingles(absl::Span<std::vector<storage::Record>> groups) {
+// Records that are unpacked into the memory of earlier ones. Not thread-safe.
+class Unpacked {
+ public:
+  void Add(const RecordGroups& groups, size_t index) {
+    groups.Visit(index, [this](const RecordRef& record) {
+      if (count_ == records_.size()) records_.emplace_back();
+      Assign(record, records_[count_++]);
+    });
+  }
+  void Clear() { count_ = 0; }
+
+  absl::Span<const storage::Record> records() const { return {records_.data(), count_}; }
+
+ private:
+  std::vector<storage::Record> records_;
+  size_t count_ = 0;
+};
+
+// Unpacks the first of the groups with these `indexes`, and those behind it that the engine can
+// take in the same call: single records of different keys. Returns how many groups that are.
+size_t JoinSingles(const RecordGroups& groups, absl::Span<const size_t> indexes,
+                   Unpacked& unpacked) {
+  indexes = indexes.subspan(0, kJoinedMax);
   absl::flat_hash_set<absl::string_view> keys;
-  for (const std::vector<storage::Record>& group : groups.subspan(0, kJoinedMax)) {
-    if (group.size() > 1 || !keys.insert(group.front().key).second) break;
+  if (indexes.size() > 1) keys.reserve(indexes.size());
+  for (const size_t index : indexes) {
+    if (groups[index].record_count > 1 || indexes.size() == 1) break;
+    bool is_new = false;
+    groups.Visit(index, [&](const RecordRef& record) { is_new = keys.insert(record.key).second; });
+    if (!is_new) break;
   }
   const size_t count = std::max<size_t>(keys.size(), 1);
-  groups[0].reserve(count);
-  for (size_t index = 1; index < count; ++index) groups[0].push_back(std::move(groups[index][0]));
+  unpacked.Clear();
+  for (const size_t index : indexes.first(count)) unpacked.Add(groups, index);
   return count;
 }
 
@@ -82,24 +106,32 @@ absl::StatusOr<FetchRecordsResponse> AnswerFetchRecords(ReplicaStore& store,
 }
 
 absl::StatusOr<PushRecordsResponse> AnswerPushRecords(ReplicaStore& store,
-                                                      PushRecordsRequest request,
+                                                      const PushRecordsRequest& request,
                                                       const PeerAnswerLimits& limits,
                                                       absl::Time now) {
-  for (const std::vector<storage::Record>& group : request.groups) {
-    SLIP_RETURN_IF_ERROR(CheckGroup(group));
-  }
+  const RecordGroups& groups = request.groups;
   PushRecordsResponse response;
-  std::erase_if(request.groups, [&](const std::vector<storage::Record>& group) {
-    const bool is_held_back = std::any_of(group.begin(), group.end(), [&](const auto& record) {
-      return MustHoldBack(record, now, limits.clock_skew_max);
-    });
-    if (is_held_back) response.held_back_count += group.size();
-    return is_held_back;
-  });
-  for (auto rest = absl::MakeSpan(request.groups); !rest.empty();) {
-    const std::vector<storage::Record>& group = rest.front();
-    const auto atomicity = group.size() > 1 ? storage::Atomicity::kAll : storage::Atomicity::kEach;
-    rest.remove_prefix(JoinSingles(rest));
+  Unpacked unpacked;
+  std::vector<size_t> taken;  // The groups that are not held back.
+  const auto must_hold_back = [&](const storage::Record& record) {
+    return MustHoldBack(record, now, limits.clock_skew_max);
+  };
+  for (size_t index = 0; index < groups.size(); ++index) {
+    unpacked.Clear();
+    unpacked.Add(groups, index);
+    const absl::Span<const storage::Record> group = unpacked.records();
+    SLIP_RETURN_IF_ERROR(CheckGroup(group));
+    if (std::any_of(group.begin(), group.end(), must_hold_back)) {
+      response.held_back_count += group.size();
+    } else {
+      taken.push_back(index);
+    }
+  }
+  for (auto rest = absl::MakeConstSpan(taken); !rest.empty();) {
+    const auto atomicity =
+        groups[rest[0]].record_count > 1 ? storage::Atomicity::kAll : storage::Atomicity::kEach;
+    rest.remove_prefix(JoinSingles(groups, rest, unpacked));
+    const absl::Span<const storage::Record> group = unpacked.records();
     SLIP_ASSIGN_OR_RETURN(const storage::WriteResult result,
                           store.Apply(group, atomicity, now, limits.scope));
     response.applied_count += result.applied_count;

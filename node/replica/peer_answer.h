@@ -51,7 +51,7 @@ absl::StatusOr<FetchRecordsResponse> AnswerFetchRecords(ReplicaStore& store,
 // Applies each group but those with a record from the future, which are held back whole. If none
 // is, the stretch counts for the marks.
 absl::StatusOr<PushRecordsResponse> AnswerPushRecords(ReplicaStore& store,
-                                                      PushRecordsRequest request,
+                                                      const PushRecordsRequest& request,
                                                       const PeerAnswerLimits& limits,
                                                       absl::Time now);
 

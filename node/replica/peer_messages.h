@@ -24,6 +24,7 @@
 #include "gossip/members/paxos.h"
 #include "gossip/node_summary.h"
 #include "merkle/reconcile.h"
+#include "node/record/record_groups.h"
 #include "node/replica/command.h"
 #include "node/store/change_index.h"
 #include "node/store/scope.h"
@@ -63,7 +64,7 @@ struct FetchRecordsResponse {
 };
 
 struct PushRecordsRequest {
-  std::vector<std::vector<storage::Record>> groups;  // Each applied all or nothing.
+  RecordGroups groups;
   gossip::Stretch stretch = {};
 };
 struct PushRecordsResponse {

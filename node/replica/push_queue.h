@@ -17,12 +17,18 @@
 #include "absl/types/optional.h"
 #include "absl/types/span.h"
 #include "base/version.h"
+#include "gossip/backpressure.h"
+#include "node/record/record_groups.h"
 #include "node/replica/peer_messages.h"
 #include "node/store/write_order.h"
 #include "storage/engine.h"
 #include "storage/entry.h"
 
 namespace slipstream::node {
+
+// Returns what `result` says became of the mutation at `index`. It views that mutation's bytes.
+RecordRef RecordWritten(absl::Span<const storage::Mutation> mutations,
+                        const storage::WriteResult& result, size_t index);
 
 // Makes the batch for what `result` says became of `mutations`.
 PushBatch MakePushBatch(absl::Span<const storage::Mutation> mutations, storage::Atomicity atomicity,
@@ -55,21 +61,25 @@ class PushQueue {
   // Shared: the same batch stands in the queues of all peers.
   uint64_t Add(const std::shared_ptr<const PushBatch>& batch) ABSL_LOCKS_EXCLUDED(mutex_);
 
-  // Takes out as many of the oldest groups as a message holds; none if nothing is queued. A load
-  // ends at a gap. Its stretch has no actor and no base.
-  absl::optional<PushLoad> Take() ABSL_LOCKS_EXCLUDED(mutex_);
+  // Takes out as many of the oldest groups as a message and `bytes_target` hold, and one at least;
+  // none if nothing is queued. A load ends at a gap. Its stretch has no actor and no base.
+  absl::optional<PushLoad> Take(size_t bytes_target = SIZE_MAX) ABSL_LOCKS_EXCLUDED(mutex_);
+
+  // Long if the queue is more than half full.
+  gossip::Backlog backlog() const ABSL_LOCKS_EXCLUDED(mutex_);
+
   // Returns whether writes have missed the queue since the last call, as it was closed or gave them
   // up.
   bool TakeGap() { return has_gap_.exchange(false); }
 
  private:
-  bool FitsMessage(const std::vector<storage::Record>& group) const;
+  bool FitsMessage(const RecordGroups::Group& group) const;
 
   const size_t queue_bytes_max_;
   const size_t message_bytes_max_;
   std::atomic<bool> is_open_ = false;
   std::atomic<bool> has_gap_ = false;
-  absl::Mutex mutex_;
+  mutable absl::Mutex mutex_;
   base::Hlc passed_ ABSL_GUARDED_BY(mutex_) =
       0;  // The greatest HLC that was taken, or will not be.
   std::deque<std::shared_ptr<const PushBatch>> batches_ ABSL_GUARDED_BY(mutex_);

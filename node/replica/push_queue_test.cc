@@ -58,7 +58,7 @@ TEST_F(PushQueueTest, ABatchKeepsWhatWasWritten) {
        .sequence = 1,
        .expires_at_ms = 5},
       {.key = "b", .version = {101, base::ActorId{7}}, .sequence = 2, .tombstone = true}};
-  EXPECT_EQ(batch.groups[0], expected);
+  EXPECT_EQ(batch.groups.Unpack(0), expected);
   EXPECT_EQ(MakePushBatch(mutations, storage::Atomicity::kEach, ResultOf(2), 9).groups.size(), 2);
 }
 
@@ -72,8 +72,8 @@ TEST_F(PushQueueTest, TakesOldestFirstWithTheGreatestLsn) {
   EXPECT_EQ(load->release_lsn, 7);
   EXPECT_EQ(load->record_count, 3);
   ASSERT_EQ(load->request.groups.size(), 2);
-  EXPECT_EQ(load->request.groups[0][0].value, "1");
-  EXPECT_EQ(load->request.groups[1][1].value, "3");
+  EXPECT_EQ(load->request.groups.Unpack(0)[0].value, "1");
+  EXPECT_EQ(load->request.groups.Unpack(1)[1].value, "3");
   EXPECT_FALSE(queue_.Take().has_value());
 }
 
@@ -93,7 +93,7 @@ TEST_F(PushQueueTest, ARecordLargerThanAMessageGoesAlone) {
   const std::string large(kMessageBytes * 2, 'x');
   EXPECT_EQ(queue_.Add(Batch({"1", large, "2"}, storage::Atomicity::kEach)), 0);
   EXPECT_EQ(queue_.Take()->record_count, 1);
-  EXPECT_EQ(queue_.Take()->request.groups[0][0].value, large);
+  EXPECT_EQ(queue_.Take()->request.groups.Unpack(0)[0].value, large);
   EXPECT_EQ(queue_.Take()->record_count, 1);
 }
 
@@ -131,6 +131,24 @@ TEST_F(PushQueueTest, CloseCountsOnlyWhatWasNotTaken) {
   queue_.Add(Batch({half, half, half}, storage::Atomicity::kEach));
   queue_.Take();
   EXPECT_EQ(queue_.Close(), 2);
+}
+
+TEST_F(PushQueueTest, CutsALoadAtItsTargetButSendsAGroupThatFitsAMessage) {
+  const std::string value(500, 'x');
+  queue_.Add(Batch({value, value}, storage::Atomicity::kEach));
+  EXPECT_EQ(queue_.Add(Batch({value, value, value}, storage::Atomicity::kAll)), 0);
+  EXPECT_EQ(queue_.Take(/*bytes_target=*/1000)->record_count, 1);
+  EXPECT_EQ(queue_.Take(/*bytes_target=*/1000)->record_count, 1);
+  EXPECT_EQ(queue_.Take(/*bytes_target=*/1000)->record_count, 3);
+}
+
+TEST_F(PushQueueTest, HasALongBacklogWhenItIsMoreThanHalfFull) {
+  const auto batch = Batch({std::string(kQueueBytes / 3, 'x')}, storage::Atomicity::kAll);
+  EXPECT_EQ(queue_.backlog(), gossip::Backlog::kNone);
+  queue_.Add(batch);
+  EXPECT_EQ(queue_.backlog(), gossip::Backlog::kShort);
+  queue_.Add(batch);
+  EXPECT_EQ(queue_.backlog(), gossip::Backlog::kLong);
 }
 
 }  // namespace

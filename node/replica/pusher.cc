@@ -11,6 +11,9 @@
 namespace slipstream::node {
 namespace {
 
+// Of one load for each member together: with many of them, each load is smaller than a message.
+constexpr size_t kLoadsBytesTarget = 16 << 20;
+
 // Whether a call's `error` speaks against the peer being there, rather than against the call.
 bool IsOfTransport(const absl::Status& error) {
   return absl::IsUnavailable(error) || absl::IsDeadlineExceeded(error) || absl::IsCancelled(error);
@@ -18,15 +21,24 @@ bool IsOfTransport(const absl::Status& error) {
 
 }  // namespace
 
-void Pusher::Advance() {
+void Pusher::Advance(absl::Time now) {
+  bool outruns_peers = false;
+  next_tick_ = absl::InfiniteFuture();
   for (auto& [node_id, link] : links_) {
     while (link.conversation.call_count() < state_.options.push_calls_max) {
-      absl::optional<PushLoad> load = link.queue.Take();
+      absl::optional<PushLoad> load = link.queue.Take(kLoadsBytesTarget / links_.size());
       if (!load.has_value()) break;
       Send(node_id, link, *std::move(load));
     }
     if (link.queue.TakeGap()) standings_.OnGap(node_id);
+    // A non-voter may be a machine at the edge, on a slow link.
+    const bool votes = state_.members().Find(node_id)->role == gossip::MemberRole::kVoter;
+    const gossip::Backlog backlog = votes ? link.queue.backlog() : gossip::Backlog::kNone;
+    if (link.pressure.Observe(backlog, state_.gossiper.turn_count(), now)) outruns_peers = true;
+    next_tick_ = std::min(next_tick_, link.pressure.next_tick());
   }
+  outruns_peers_.store(outruns_peers, std::memory_order_relaxed);
+  state_.waits.set_outruns_peers(outruns_peers);
 }
 
 void Pusher::Send(gossip::NodeId node_id, Link& link, PushLoad load) {

@@ -14,6 +14,7 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
+#include "gossip/backpressure.h"
 #include "gossip/node_summary.h"
 #include "node/replica/calls.h"
 #include "node/replica/peer_messages.h"
@@ -32,8 +33,10 @@ class Pusher {
   Pusher(ProtocolState* state, StandingExchange* standings)
       : state_(*state), standings_(*standings) {}
 
-  // Sends what is queued, and tells members of writes that they will not get.
-  void Advance();
+  // Sends what is queued, tells members of writes that they will not get, and finds out whether
+  // writers should wait.
+  void Advance(absl::Time now);
+  absl::Time next_tick() const { return next_tick_; }
   void OnMembersChanged() ABSL_LOCKS_EXCLUDED(queues_mutex_, mutex_);
   // Returns how many records that member has yet to answer for.
   uint64_t CountUnderWay(gossip::NodeId node_id) const;
@@ -42,6 +45,8 @@ class Pusher {
 
   // Whether any member takes pushes: if not, there is no need to make a batch.
   bool is_wanted() const { return is_wanted_.load(); }
+  // Whether Backpressure says so of some voter.
+  bool outruns_peers() const { return outruns_peers_.load(std::memory_order_relaxed); }
   // Queues `batch` for every member that takes pushes.
   void Push(const std::shared_ptr<const PushBatch>& batch) ABSL_LOCKS_EXCLUDED(queues_mutex_);
   // This node has answered a push of `caller`.
@@ -58,6 +63,7 @@ class Pusher {
           queue(state.options.push_queue_bytes_max, state.options.message_bytes_max) {}
     Conversation conversation;
     PushQueue queue;
+    gossip::Backpressure pressure;
     uint64_t record_count = 0;  // Under way.
   };
 
@@ -69,6 +75,8 @@ class Pusher {
   ProtocolState& state_;
   StandingExchange& standings_;
   std::map<gossip::NodeId, Link> links_;
+  absl::Time next_tick_ = absl::InfiniteFuture();
+  std::atomic<bool> outruns_peers_ = false;
 
   // Writers hold it shared while they queue, so that no queue goes away under them.
   absl::Mutex queues_mutex_;

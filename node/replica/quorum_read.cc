@@ -185,8 +185,7 @@ absl::Status QuorumRead::Move(Peer& peer, absl::Time now) {
   }
   peer.to_move.erase(peer.to_move.begin(), peer.to_move.begin() + own.handled_count);
   PushRecordsRequest push;
-  for (storage::Record& record : own.records)
-    push.groups.emplace_back().push_back(std::move(record));
+  for (const storage::Record& record : own.records) push.groups.Add({RefTo(record)});
   Call(peer, std::move(push), now);
   return absl::OkStatus();
 }

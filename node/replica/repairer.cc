@@ -115,7 +115,7 @@ void Repairer::OnExchanged(const ExchangeRootsResponse& own, const ExchangeRoots
   gossip::Audit::Verdict verdict;
   if (theirs.standing.has_value()) {
     verdict = peer.judge.Judge(*own.standing, *theirs.standing, state_.roster,
-                               state_.store.ledger(), now, state_.interval());
+                               state_.store.ledger(), now, state_.gossiper.cycle());
   }
   const bool is_seated = IsSeated(state_.members().Find(node_id)->role);
   if (!is_seated || !IsComparable(theirs.standing, *own.standing))
@@ -234,9 +234,10 @@ void Repairer::EndCatchUp(const Repair::Outcome& outcome, absl::Time now) {
     state_.round.OnCaughtUp(node_id, catch_up_round_);
     seating_.OnCaughtUp(*state_.members().Find(node_id), source_, outcome.closed, now);
   }
-  standings_.TellAll();
-  // One that finds nothing to fetch, as most do after a start, has repaired nothing.
+  // One that finds nothing to fetch, as most do after a start, has repaired nothing. Each member
+  // makes one from each other then, so that is no news for many.
   const uint64_t count = catch_up_->traffic().received_record_count > 0 ? 1 : 0;
+  if (count > 0 || state_.gossiper.turn_count() == 1) standings_.TellAll();
   Finish(catch_up_, {.repair_count = count, .catch_up_count = count});
 }
 

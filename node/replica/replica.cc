@@ -304,14 +304,14 @@ absl::StatusOr<storage::WriteResult> Replica::WriteInOrder(
   if (result.ok()) result->lsn = store_->ReleaseLsn(result->lsn);
   PushBatch batch;
   if (result.ok() && !result->versions.empty()) {
-    const auto needs_record = [this](const storage::Mutation& mutation) {
-      return protocol_.pusher().is_wanted() || store_->feed().Watches(mutation.key);
-    };
-    if (std::any_of(mutations.begin(), mutations.end(), needs_record)) {
+    if (protocol_.pusher().is_wanted() && !mutations.empty()) {
       batch = MakePushBatch(mutations, atomicity, *result, result->lsn);
     }
-    for (const std::vector<storage::Record>& group : batch.groups) {
-      for (const storage::Record& record : group) store_->Publish(record);
+    for (size_t index = 0; index < mutations.size(); ++index) {
+      if (!store_->feed().Watches(mutations[index].key)) continue;
+      storage::Record record;
+      Assign(RecordWritten(mutations, *result, index), record);
+      store_->Publish(record);
     }
     batch.after = result->versions.front().hlc - 1;
     batch.through = result->versions.back().hlc;

@@ -127,6 +127,8 @@ class Replica {
   void Await(gossip::Wait wait) { protocol_.waiter().Await(std::move(wait)); }
   // From now on no wait lasts longer than `timeout` and two round trips to the farthest member.
   void LimitWaits(absl::Duration timeout) { protocol_.waiter().LimitWaits(timeout); }
+  // Whether a voter is so far behind the pushes that writers should wait: gossip/backpressure.h.
+  bool outruns_peers() const { return protocol_.pusher().outruns_peers(); }
   // As Roster::Check and CheckVersions. ONE can be had unless the node was removed.
   absl::Status CheckLevel(gossip::Level level) const {
     if (protocol_.is_removed()) return protocol_.view()->removal;

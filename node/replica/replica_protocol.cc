@@ -37,10 +37,25 @@ namespace {
 // After a member has come: until all have connected to it, and it has made a short round.
 constexpr absl::Duration kFormingTime = absl::Seconds(2);
 // So long an orphan waits for its actor to be heard of.
-constexpr int kOrphanIntervals = 2;
+constexpr int kOrphanCycles = 2;
+
+// Returns those of a standing's sightings whose changes all peers are to hear of at once. Among
+// many members there would be a storm of calls whenever one comes or goes. That spreads by gossip
+// then, unless it is the leader, for whom clients wait.
+std::vector<gossip::Sighting> Urgent(std::vector<gossip::Sighting> others,
+                                     const ProtocolState& state) {
+  if (state.gossiper.turn_count() == 1) return others;
+  std::erase_if(others, [&state](const gossip::Sighting& other) {
+    return other.node_id != state.epoch.leader.node_id && !other.is_rolled_back;
+  });
+  return others;
+}
 
 // Whether peers need not hear of the change from `before` to `after` at once.
-bool IsNoNews(const gossip::Standing& before, const gossip::Standing& after) {
+bool IsNoNews(const gossip::Standing& before, const gossip::Standing& after,
+              const ProtocolState& state) {
+  const std::vector<gossip::Sighting> seen_before = Urgent(before.others, state);
+  const std::vector<gossip::Sighting> seen_after = Urgent(after.others, state);
   const auto is_same = [](const gossip::Sighting& left, const gossip::Sighting& right) {
     return left.node_id == right.node_id && left.is_reachable == right.is_reachable &&
            left.is_rolled_back == right.is_rolled_back;
@@ -52,8 +67,8 @@ bool IsNoNews(const gossip::Standing& before, const gossip::Standing& after) {
   };
   return place_of(*before.membership) == place_of(*after.membership) &&
          before.votes == after.votes && before.member_count == after.member_count &&
-         std::equal(before.others.begin(), before.others.end(), after.others.begin(),
-                    after.others.end(), is_same);
+         std::equal(seen_before.begin(), seen_before.end(), seen_after.begin(), seen_after.end(),
+                    is_same);
 }
 
 }  // namespace
@@ -80,8 +95,9 @@ void ReplicaProtocol::Tick(absl::Time now, Outbox& outbox) {
 absl::Time ReplicaProtocol::next_tick() const {
   // As after SetPeers. A node without peers has no exchange that would bring the review about.
   if (state_.has_changed) return absl::InfinitePast();
-  return std::min({roots_.next_tick(), standings_.next_tick(), repairer_.next_tick(),
-                   state_.waits.next_deadline(), forwarder_.next_tick(), next_review()});
+  return std::min({roots_.next_tick(), standings_.next_tick(), pusher_.next_tick(),
+                   repairer_.next_tick(), state_.waits.next_deadline(), forwarder_.next_tick(),
+                   next_review()});
 }
 
 void ReplicaProtocol::OnReply(CallId call_id, absl::StatusOr<PeerResponse> response,
@@ -119,7 +135,7 @@ bool ReplicaProtocol::Enter(const gossip::Epoch& epoch, absl::Time now) {
 
 void ReplicaProtocol::Advance(absl::Time now, Outbox& outbox) {
   state_.last_meeting = std::min(state_.last_meeting, now);
-  pusher_.Advance();
+  pusher_.Advance(now);
   confirmer_.Advance(MomentAt(now));
   if (now >= next_review()) state_.has_changed = true;
   // The review comes first, as a step of a repair may take long. A repair that ends calls for
@@ -143,7 +159,7 @@ void ReplicaProtocol::Review(absl::Time now) {
   seating_.Review(now);
   confirmer_.Review();
   state_.round.Review(now, state_.newcomers.any() ? absl::InfiniteDuration()
-                                                  : kOrphanIntervals * state_.interval());
+                                                  : kOrphanCycles * state_.gossiper.cycle());
   repairer_.BeginCatchUp(now);
   state_.arrival.Review(now);
   Publish(now);
@@ -158,6 +174,8 @@ void ReplicaProtocol::Publish(absl::Time now) {
   const gossip::Outlook outlook = changer_.MakeOutlook(now);
   ClusterView view{
       .newcomers = state_.newcomers.List(),
+      .gossip_cycle = state_.gossiper.cycle(),
+      .gossip_delay = state_.gossiper.cycle() - state_.interval(),
       .awaited = roster.member_count() == 1 ? "" : state_.arrival.awaited(),
       .voters = {.member_count = roster.voter_count(),
                  .has_self = roster.votes(),
@@ -193,7 +211,7 @@ void ReplicaProtocol::Publish(absl::Time now) {
                                   !state_.newcomers.any());
   state_.store.keeper().set_others(view.standing.others);
   state_.store.feed().SetView(gossip::ViewOf(roster));
-  if (!IsNoNews(state_.view.Get()->standing, view.standing)) standings_.TellAll();
+  if (!IsNoNews(state_.view.Get()->standing, view.standing, state_)) standings_.TellAll();
   const bool is_removed = !view.removal.ok();
   state_.view.Set(std::move(view));
   is_removed_ = is_removed;
@@ -345,7 +363,7 @@ absl::StatusOr<PeerResponse> ReplicaProtocol::AnswerInScope(PeerRequest request,
     return versions;
   }
   absl::StatusOr<PushRecordsResponse> pushed =
-      AnswerPushRecords(store, std::get<PushRecordsRequest>(std::move(request)), limits, wall);
+      AnswerPushRecords(store, std::get<PushRecordsRequest>(request), limits, wall);
   if (pushed.ok()) pusher_.OnReceived(caller.node_id, *pushed);
   waiter_.OnMarksRisen();
   store.feed().Wake();

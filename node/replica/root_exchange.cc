@@ -21,6 +21,15 @@ constexpr absl::Duration kTimeoutMin = absl::Seconds(1);
 constexpr uint64_t kBusyChanges = 500;
 constexpr absl::Duration kLoadPeriod = absl::Milliseconds(250);
 
+// Only a majority tells whose clock it was, and this node may sign with a wrong one meanwhile.
+void HurryIfClockHasJumped(absl::Duration jump, absl::Time now, ProtocolState& state) {
+  if (state.gossiper.turn_count() == 1) return;
+  if (absl::AbsDuration(jump) < state.options.clock_skew_max / 2) return;
+  for (const gossip::Member* const member : state.members().others()) {
+    if (member->is_reachable()) state.gossiper.HurryExchange(*member, now);
+  }
+}
+
 }  // namespace
 
 void RootExchange::Tick(absl::Time now) {
@@ -69,6 +78,12 @@ void RootExchange::OnHeard(const ExchangeRootsRequest& request, const NodeSummar
   const gossip::NodeId node_id = request.sender.node_id;
   if (node_id == own.node_id) return;
   listeners_.repairer->Take(state_.gossiper.OnHeard(request.sender, own, now), node_id, now);
+  // Gossip knows no endpoint of a caller, so a node with a new id would have to wait for its turn.
+  const gossip::Member* const there = state_.members().At(request.sender_endpoint);
+  if (there != nullptr && state_.members().Find(node_id) == nullptr &&
+      state_.gossiper.turn_count() > 1) {
+    state_.gossiper.HurryExchange(*there, now);
+  }
   if (state_.roster.Find(node_id) == nullptr && !state_.newcomers.Counts(node_id)) {
     state_.last_meeting = now;
   }
@@ -85,13 +100,14 @@ void RootExchange::OnHeard(const ExchangeRootsRequest& request, const NodeSummar
 }
 
 void RootExchange::Send(const gossip::Member& member, const NodeSummary& own, absl::Time now) {
-  const absl::Duration work = IsLoaded(member, own) ? state_.options.call_timeout : UsualTimeout();
+  const absl::Duration work =
+      IsLoaded(member, own) ? state_.options.call_timeout : UsualTimeout(member);
   links_.at(member.endpoint)
       .conversation.Call(
           RouteTo(member, work, state_.store.ExposedLsn()),
           ExchangeRootsRequest{.sender = own,
                                .sender_endpoint = OwnEndpoint(),
-                               .interval = state_.interval(),
+                               .interval = state_.gossiper.cycle(),
                                .application = listeners_.seating->is_applying()
                                                   ? absl::make_optional(state_.own)
                                                   : absl::nullopt},
@@ -106,10 +122,13 @@ void RootExchange::OnAnswered(const gossip::Member& member,
                               const Reply<ExchangeRootsResponse>& reply, absl::Duration took) {
   const ExchangeRootsResponse& theirs = *reply.response;
   absl::optional<absl::Duration>& clock_ahead = links_.at(member.endpoint).clock_ahead;
-  clock_ahead.reset();
+  const absl::optional<absl::Duration> ahead_before = std::exchange(clock_ahead, absl::nullopt);
   if (const uint64_t clock_ms = theirs.responder.clock_ms; clock_ms != 0) {
     clock_ahead = gossip::ClockDifference(absl::FromUnixMillis(static_cast<int64_t>(clock_ms)),
                                           reply.at.wall, took);
+  }
+  if (ahead_before.has_value() && clock_ahead.has_value()) {
+    HurryIfClockHasJumped(*clock_ahead - *ahead_before, reply.at.now, state_);
   }
   const ExchangeRootsResponse own = Describe(Purpose::kGossip);
   state_.gossiper.OnExchanged(member.endpoint, theirs.responder, own.responder, reply.at.now);
@@ -132,7 +151,7 @@ void RootExchange::OnAnswered(const gossip::Member& member,
 void RootExchange::OnFailed(const gossip::Member& member, const Reply<ExchangeRootsResponse>& reply,
                             absl::Duration took) {
   const absl::Status& error = reply.response.status();
-  if (absl::IsDeadlineExceeded(error) && took >= UsualTimeout() &&
+  if (absl::IsDeadlineExceeded(error) && took >= UsualTimeout(member) &&
       took < state_.options.call_timeout) {
     // The load may have begun after the call.
     const NodeSummary own = Describe(Purpose::kGossip).responder;
@@ -144,9 +163,12 @@ void RootExchange::OnFailed(const gossip::Member& member, const Reply<ExchangeRo
 }
 
 // An unreachable peer is to be found again soon after it is back, so an exchange does not wait for
-// its answer much longer than until the next is due.
-absl::Duration RootExchange::UsualTimeout() const {
-  return std::min(state_.options.call_timeout, std::max(2 * state_.interval(), kTimeoutMin));
+// its answer much longer than until the next is due. A leader that hangs holds clients up, and gets
+// no more time among many members than among few.
+absl::Duration RootExchange::UsualTimeout(const gossip::Member& member) const {
+  const bool leads = member.is_reachable() && member.node_id() == state_.epoch.leader.node_id;
+  const absl::Duration pause = leads ? state_.interval() : state_.gossiper.cycle();
+  return std::min(state_.options.call_timeout, std::max(2 * pause, kTimeoutMin));
 }
 
 // Under load a peer answers after the pushes that it has taken, and after hashing what they have

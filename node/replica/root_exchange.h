@@ -77,7 +77,7 @@ class RootExchange {
   // Finds out whether gossip may do without roots.
   void NoteLoad(absl::Time now);
   bool IsLoaded(const gossip::Member& member, const NodeSummary& own) const;
-  absl::Duration UsualTimeout() const;
+  absl::Duration UsualTimeout(const gossip::Member& member) const;
   void OnHeard(const ExchangeRootsRequest& request, const NodeSummary& own, absl::Time now);
   void Send(const gossip::Member& member, const NodeSummary& own, absl::Time now);
   void OnAnswered(const gossip::Member& member, const Reply<ExchangeRootsResponse>& reply,

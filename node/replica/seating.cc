@@ -111,7 +111,9 @@ bool Seating::Enter(const gossip::Epoch& epoch, absl::Time now) {
   if (!is_removed_) leaves_at_ = now + kLeavingTime;
   is_removed_ = entered->is_removed;
   state_.is_merging = entered->is_merging;
-  transfer_.emplace(&state_.epoch, &state_.roster, now);
+  // Among many members, the news that a removed one has entered the epoch may wait for its turn.
+  const absl::Duration news_time = (state_.gossiper.cycle() - state_.interval()) / 5;
+  transfer_.emplace(&state_.epoch, &state_.roster, now + news_time);
   stability_.OnNewEpoch();
   store.floors().Permit({});
   state_.plan.ForgetFailures();
@@ -282,7 +284,9 @@ bool Seating::NeedsBackChannel(const gossip::Contact& contact, absl::Time now) {
     return false;
   }
   const auto since = unreached_since_.find(contact.endpoint);
-  if (since != unreached_since_.end() && now >= since->second + kCallBackTime) return true;
+  // Among many members, what the peer has told may be older.
+  const absl::Duration patience = kCallBackTime + state_.gossiper.cycle() - state_.interval();
+  if (since != unreached_since_.end() && now >= since->second + patience) return true;
   if (state_.roster.IsReachedBy(peer->standing) || state_.epoch.SeatOf(node_id_) == nullptr) {
     unreached_since_.erase(contact.endpoint);
   } else {

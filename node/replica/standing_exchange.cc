@@ -1,6 +1,7 @@
 #include "node/replica/standing_exchange.h"
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 
 #include "base/version.h"
@@ -11,7 +12,17 @@ namespace slipstream::node {
 namespace {
 
 // A wait that pushes have not ended after so long makes the node ask its peers, and again so often.
+// Between two such times it counts once for each of Gossip::turn_count.
 constexpr absl::Duration kAskPause = absl::Milliseconds(25);
+// Between two other calls to one member, for each turn but the first: few members keep none.
+constexpr absl::Duration kDistancePerTurn = absl::Milliseconds(100);
+
+// Whether serial calls may be waiting, on any node, for the news that leads to the next leader.
+bool IsBetweenLeaders(const ProtocolState& state) {
+  if (state.epoch.leader.node_id == 0) return false;
+  const std::shared_ptr<const ClusterView> view = state.view.Get();
+  return view->is_changing || view->serial_route.kind != gossip::SerialRoute::Kind::kLeader;
+}
 
 }  // namespace
 
@@ -26,28 +37,47 @@ void StandingExchange::Tick() {
 }
 
 void StandingExchange::Advance(absl::Time now) {
-  if (now >= next_tick()) {
+  if (now >= NextForWaits()) {
     asked_for_waits_at_ = now;
-    for (const auto& [node_id, peer] : state_.roster.present()) Ask(node_id);
+    for (const auto& [node_id, peer] : state_.roster.present()) {
+      Ask(node_id);
+      links_.at(node_id).not_before = now;
+    }
   }
+  next_call_ = absl::InfiniteFuture();
   for (auto& [node_id, link] : links_) {
     if (!link.due.has_value() || link.conversation.call_count() > 0) continue;
     if (state_.roster.Find(node_id) == nullptr) continue;
-    const AskStandingRequest request = *std::exchange(link.due, absl::nullopt);
-    const storage::Lsn lsn = request.missed.hlc == 0 ? 0 : state_.store.ExposedLsn();
-    link.conversation.Call(
-        RouteTo(*state_.members().Find(node_id), state_.options.call_timeout, lsn), request,
-        [this, asked = node_id](const Reply<AskStandingResponse>& reply) {
-          // A failure is for the next exchange of roots to judge, which also brings what was
-          // missed.
-          if (!reply.response.ok()) return;
-          OnStanding(asked, reply.call_id, reply.response->standing, reply.at.now);
-        });
+    if (now >= link.not_before || IsBetweenLeaders(state_)) {
+      Send(node_id, link, now);
+    } else {
+      next_call_ = std::min(next_call_, link.not_before);
+    }
   }
 }
 
-absl::Time StandingExchange::next_tick() const {
-  return std::max(state_.waits.oldest(), asked_for_waits_at_) + kAskPause;
+void StandingExchange::Send(gossip::NodeId node_id, Link& link, absl::Time now) {
+  const int turn_count = state_.gossiper.turn_count();
+  link.not_before = now + (turn_count - 1) * std::min(kDistancePerTurn, state_.interval() / 10);
+  const AskStandingRequest request = *std::exchange(link.due, absl::nullopt);
+  const storage::Lsn lsn = request.missed.hlc == 0 ? 0 : state_.store.ExposedLsn();
+  link.conversation.Call(
+      RouteTo(*state_.members().Find(node_id), state_.options.call_timeout, lsn), request,
+      [this, node_id, turn_count](const Reply<AskStandingResponse>& reply) {
+        // A failure is for the next exchange of roots to judge, which also brings what was missed.
+        if (reply.response.ok()) {
+          OnStanding(node_id, reply.call_id, reply.response->standing, reply.at.now);
+        } else if (turn_count > 1) {
+          state_.gossiper.HurryExchange(*state_.members().Find(node_id), reply.at.now);
+        }
+      });
+}
+
+absl::Time StandingExchange::next_tick() const { return std::min(NextForWaits(), next_call_); }
+
+absl::Time StandingExchange::NextForWaits() const {
+  return std::max(state_.waits.oldest() + kAskPause,
+                  asked_for_waits_at_ + state_.gossiper.turn_count() * kAskPause);
 }
 
 void StandingExchange::OnMembersChanged() {
@@ -59,6 +89,12 @@ void StandingExchange::OnStanding(gossip::NodeId node_id, CallId call_id,
                                   const absl::optional<gossip::Standing>& standing,
                                   absl::Time now) {
   state_.has_changed = true;
+  // So the loss of a member, or its return, spreads faster than each node's own turns come.
+  if (standing.has_value() && state_.gossiper.turn_count() > 1) {
+    for (const gossip::Member* const member : state_.roster.Disputed(*standing)) {
+      state_.gossiper.HurryExchange(*member, now);
+    }
+  }
   const gossip::Roster::Heard heard = state_.roster.OnStanding(node_id, call_id, standing);
   if (heard == gossip::Roster::Heard::kIgnored) return;
   NoticeRollBack(*standing);
@@ -76,10 +112,10 @@ void StandingExchange::OnStanding(gossip::NodeId node_id, CallId call_id,
     state_.arrival.OnMet(node_id, standing->heads);
     Ask(node_id).has_news = true;
   }
-  // Exchanges come a little sooner or later than the interval says, and a push may have had to wait
+  // Exchanges come a little sooner or later than the cycle says, and a push may have had to wait
   // for the answer to the one before it.
   const absl::Duration patience =
-      state_.interval() * 3 / 4 + state_.members().Find(node_id)->round_trip;
+      state_.gossiper.cycle() * 3 / 4 + state_.members().Find(node_id)->round_trip;
   state_.plan.OnHeads(node_id, standing->heads, now, patience);
   state_.plan.Want(node_id, state_.waits.WantedFrom(*state_.roster.Find(node_id), now - kAskPause));
 }

@@ -3,7 +3,8 @@
 // should not wait that long.
 //
 // A node believes only answers to its own calls. So a node with news asks its peers for their
-// standing and says that it has news, and they ask back.
+// standing and says that it has news, and they ask back. Among many members such calls keep a
+// distance, so that one call carries all the news of a while.
 #ifndef SLIPSTREAM_NODE_REPLICA_STANDING_EXCHANGE_H_
 #define SLIPSTREAM_NODE_REPLICA_STANDING_EXCHANGE_H_
 
@@ -60,16 +61,21 @@ class StandingExchange {
     explicit Link(Calls* calls) : conversation(calls) {}
     Conversation conversation;
     absl::optional<AskStandingRequest> due;
+    absl::Time not_before = absl::InfinitePast();
   };
 
   // Makes a call due, and returns what it will say.
   AskStandingRequest& Ask(gossip::NodeId node_id);
+  // When the members are asked next for clients that wait.
+  absl::Time NextForWaits() const;
+  void Send(gossip::NodeId node_id, Link& link, absl::Time now);
   void NoticeRollBack(const gossip::Standing& theirs);
 
   ProtocolState& state_;
   EpochExchange& epochs_;
   std::map<gossip::NodeId, Link> links_;
   absl::Time asked_for_waits_at_ = absl::InfinitePast();
+  absl::Time next_call_ = absl::InfiniteFuture();  // Of those that keep their distance.
   bool was_rolled_back_ = false;
 
   absl::Mutex mutex_;

@@ -16,13 +16,13 @@
 #include "gossip/members/epoch.h"
 #include "gossip/members/order.h"
 #include "gossip/node_summary.h"
+#include "node/record/record_check.h"
 #include "node/replica/replica.h"
 #include "node/report/epoch_status.h"
 #include "node/service/field_error.h"
 #include "node/service/operation.h"
 #include "node/sockets/endpoint.h"
 #include "node/store/key_totals.h"
-#include "node/store/record_check.h"
 #include "node/store/replica_store.h"
 
 namespace slipstream::node {

@@ -3,17 +3,20 @@
 #include <cstddef>
 #include <memory>
 #include <set>
+#include <type_traits>
 #include <utility>
 #include <variant>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "base/error_reason.h"
 #include "gossip/contact.h"
 #include "grpcpp/channel.h"
 #include "grpcpp/client_context.h"
+#include "grpcpp/generic/generic_stub.h"
 #include "node/replica/calls.h"
 #include "node/replica/member_changer.h"
 #include "node/replica/peer_messages.h"
@@ -38,6 +41,15 @@ absl::Status NotSent(const PeerCall& call, absl::Status error) {
   return base::WithReason(std::move(error), kReasonNotSent);
 }
 
+// Returns a buffer that owns `bytes`, without a copy.
+grpc::ByteBuffer BufferOf(std::string bytes) {
+  auto* const owned = new std::string(std::move(bytes));
+  const grpc::Slice slice(
+      owned->data(), owned->size(), [](void* each) { delete static_cast<std::string*>(each); },
+      owned);
+  return {&slice, 1};
+}
+
 // The methods by their request.
 template <typename Request>
 struct Method;
@@ -58,12 +70,6 @@ template <>
 struct Method<v1::FetchRecordsRequest> {
   using Response = v1::FetchRecordsResponse;
   static void Start(auto* stub, auto... arguments) { stub->FetchRecords(std::move(arguments)...); }
-};
-
-template <>
-struct Method<v1::PushRecordsRequest> {
-  using Response = v1::PushRecordsResponse;
-  static void Start(auto* stub, auto... arguments) { stub->PushRecords(std::move(arguments)...); }
 };
 
 template <>
@@ -107,7 +113,7 @@ struct Method<v1::ConfirmRequest> {
 class PeerClient::PendingCall {
  public:
   virtual ~PendingCall() = default;
-  virtual void Send(v1::PeerService::Stub* stub) = 0;
+  virtual void Send(const PeerConnection& connection) = 0;
   void Trace(const std::string& traceparent) { context_.AddMetadata(kTraceparent, traceparent); }
   void Cancel() { context_.TryCancel(); }
 
@@ -121,8 +127,17 @@ class PeerClient::PendingCall {
   }
 
   // Hands over the response and destroys the call.
-  void End(absl::StatusOr<PeerResponse> response, const WireBytes& bytes) {
-    reply_(std::move(response), bytes);
+  template <typename Message>
+  void TakeAnswer(const grpc::Status& status, size_t request_bytes, Message&& message) {
+    WireBytes bytes{.request = request_bytes};
+    if (status.ok()) {
+      bytes.response = message.ByteSizeLong();
+      auto response = FromProto(std::forward<Message>(message));
+      response.ok() ? reply_(PeerResponse(*std::move(response)), bytes)
+                    : reply_(response.status(), bytes);
+    } else {
+      reply_(FromGrpcStatus(status, context_), bytes);
+    }
     client_->Remove(this);
   }
 
@@ -140,24 +155,39 @@ class MethodCall final : public PeerClient::PendingCall {
   MethodCall(PeerClient* client, Request request, const PeerCall& call, PeerTransport::Reply reply)
       : PendingCall(client, call, std::move(reply)), request_(std::move(request)) {}
 
-  void Send(v1::PeerService::Stub* stub) override {
-    Method<Request>::Start(stub->async(), &context_, &request_, &response_,
-                           [this](const grpc::Status& status) { TakeAnswer(status); });
+  void Send(const PeerConnection& connection) override {
+    Method<Request>::Start(connection.stub->async(), &context_, &request_, &response_,
+                           [this](const grpc::Status& status) {
+                             TakeAnswer(status, request_.ByteSizeLong(), std::move(response_));
+                           });
   }
 
  private:
-  void TakeAnswer(const grpc::Status& status) {
-    if (!status.ok()) {
-      return End(FromGrpcStatus(status, context_), {.request = request_.ByteSizeLong()});
-    }
-    const WireBytes bytes{.request = request_.ByteSizeLong(), .response = response_.ByteSizeLong()};
-    auto response = FromProto(std::move(response_));
-    if (!response.ok()) return End(response.status(), bytes);
-    End(PeerResponse(*std::move(response)), bytes);
-  }
-
   const Request request_;
   typename Method<Request>::Response response_;
+};
+
+// A call of PushRecords, whose request is encoded already.
+class PushCall final : public PeerClient::PendingCall {
+ public:
+  PushCall(PeerClient* client, const PeerCall& call, PeerTransport::Reply reply)
+      : PendingCall(client, call, std::move(reply)),
+        request_(BufferOf(EncodeRequest(call.request))),
+        request_bytes_(request_.Length()) {}
+
+  void Send(const PeerConnection& connection) override {
+    grpc::TemplatedGenericStub<grpc::ByteBuffer, v1::PushRecordsResponse>(connection.channel)
+        .UnaryCall(&context_,
+                   absl::StrCat("/", v1::PeerService::service_full_name(), "/PushRecords"),
+                   grpc::StubOptions(), &request_, &response_, [this](const grpc::Status& status) {
+                     TakeAnswer(status, request_bytes_, std::move(response_));
+                   });
+  }
+
+ private:
+  const grpc::ByteBuffer request_;
+  const size_t request_bytes_;
+  v1::PushRecordsResponse response_;
 };
 
 }  // namespace
@@ -237,8 +267,13 @@ void PeerClient::Dial(PeerCall call, Reply reply) {
   const std::string traceparent = exchange == nullptr ? "" : exchange->traceparent;
   PendingCall* const pending = std::visit(
       [&](auto& value) -> PendingCall* {
-        auto message = ToProto(std::move(value));
-        return new MethodCall<decltype(message)>(this, std::move(message), call, std::move(reply));
+        if constexpr (std::is_same_v<decltype(value), PushRecordsRequest&>) {
+          return new PushCall(this, call, std::move(reply));
+        } else {
+          auto message = ToProto(std::move(value));
+          return new MethodCall<decltype(message)>(this, std::move(message), call,
+                                                   std::move(reply));
+        }
       },
       call.request);
   if (!traceparent.empty()) pending->Trace(traceparent);
@@ -248,7 +283,7 @@ void PeerClient::Dial(PeerCall call, Reply reply) {
     // It is sent even so: to be cancelled is the shortest way to its reply.
     if (stopping_ || !peers_.contains(call.endpoint)) pending->Cancel();
   }
-  pending->Send((*connection)->stub.get());
+  pending->Send(**connection);
 }
 
 absl::StatusOr<std::shared_ptr<PeerConnection>> PeerClient::ConnectionTo(

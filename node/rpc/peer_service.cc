@@ -12,6 +12,7 @@
 #include "node/rpc/back_channels.h"
 #include "node/rpc/caller_metadata.h"
 #include "node/rpc/unary_call.h"
+#include "node/service/field_error.h"
 #include "node/service/method.h"
 #include "node/service/serial_call.h"
 #include "node/wire/wire.h"
@@ -21,8 +22,29 @@
 namespace slipstream::node {
 namespace {
 
+// A larger request may be many times as large as objects, and is measured as those.
+constexpr size_t kSmallRequestBytesMax = 4096;
+
+absl::StatusOr<PeerRequest> DecodePush(const grpc::ByteBuffer& buffer) {
+  grpc::Slice slice;
+  if (const grpc::Status status = buffer.DumpToSingleSlice(&slice); !status.ok()) {
+    return InvalidField("message", status.error_message());
+  }
+  return DecodeRequest(KindOf<PushRecordsRequest>(),
+                       {reinterpret_cast<const char*>(slice.begin()), slice.size()});
+}
+
+// The generated CallbackService, but that a push comes as bytes.
+using Stubs = v1::PeerService;
+using GossipMethods = Stubs::WithCallbackMethod_ExchangeRoots<
+    Stubs::WithCallbackMethod_AskStanding<Stubs::WithCallbackMethod_BackChannel<Stubs::Service>>>;
+using RepairMethods = Stubs::WithCallbackMethod_ListChanges<Stubs::WithCallbackMethod_Reconcile<
+    Stubs::WithCallbackMethod_FetchRecords<Stubs::WithCallbackMethod_ReadVersions<GossipMethods>>>>;
+using EpochMethods = Stubs::WithCallbackMethod_ChooseEpoch<
+    Stubs::WithCallbackMethod_Forward<Stubs::WithCallbackMethod_Confirm<RepairMethods>>>;
+
 // Thread-safe.
-class PeerService final : public v1::PeerService::CallbackService {
+class PeerService final : public Stubs::WithRawCallbackMethod_PushRecords<EpochMethods> {
  public:
   PeerService(const Serving* serving, BackChannels* back_channels)
       : serving_(*serving), back_channels_(*back_channels) {}
@@ -46,9 +68,25 @@ class PeerService final : public v1::PeerService::CallbackService {
   }
 
   grpc::ServerUnaryReactor* PushRecords(grpc::CallbackServerContext* context,
-                                        const v1::PushRecordsRequest* request,
-                                        v1::PushRecordsResponse* response) override {
-    return Answer<PushRecordsResponse>(context, Method::kPushRecords, request, response);
+                                        const grpc::ByteBuffer* request,
+                                        grpc::ByteBuffer* response) override {
+    const auto serve = [this, context, request, response](UnaryCall* call) {
+      const absl::StatusOr<PeerCaller> caller = CallerOf(*context);
+      if (!caller.ok()) return call->FinishWith(caller.status());
+      absl::StatusOr<PeerRequest> push = DecodePush(*request);
+      if (!push.ok()) return call->FinishWith(push.status());
+      storage::Lsn lsn = 0;
+      const absl::StatusOr<PeerResponse> answer =
+          serving_.Answer(*std::move(push), *caller, request->Length(), &lsn);
+      if (!answer.ok()) return call->FinishWith(answer.status());
+      const grpc::Slice bytes(EncodeResponse(*answer));
+      *response = grpc::ByteBuffer(&bytes, 1);
+      if (const absl::Status status = call->AddBytes(bytes.size()); !status.ok()) {
+        return call->FinishWith(status);
+      }
+      call->FinishWhenDurable(lsn);
+    };
+    return StartSlowCall(serving_, context, Method::kPushRecords, request->Length(), serve);
   }
 
   grpc::ServerUnaryReactor* AskStanding(grpc::CallbackServerContext* context,
@@ -111,7 +149,8 @@ class PeerService final : public v1::PeerService::CallbackService {
                                    const RequestMessage* message, ResponseMessage* response) {
     const size_t message_bytes = message->ByteSizeLong();
     return StartSlowCall(
-        serving_, context, method, message->SpaceUsedLong(),
+        serving_, context, method,
+        message_bytes <= kSmallRequestBytesMax ? message_bytes : message->SpaceUsedLong(),
         [this, context, method, message, message_bytes, response](UnaryCall* call) {
           const absl::StatusOr<PeerCaller> caller = CallerOf(*context);
           if (!caller.ok()) return call->FinishWith(caller.status());

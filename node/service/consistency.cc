@@ -6,6 +6,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
+#include "gossip/backpressure.h"
 #include "gossip/marks/ledger.h"
 #include "gossip/marks/token.h"
 #include "gossip/marks/waits.h"
@@ -73,7 +74,22 @@ void Consistency::NoteSerial(const CommandResult& result) {
   superseded_ = {{.hlc = result.version.hlc, .by = result.superseded_by}};
 }
 
+Then Consistency::Throttled(Then then) const {
+  return [this, then = std::move(then)](const absl::Status& status) mutable {
+    if (!status.ok() || !service_.replica->outruns_peers()) return then(status);
+    // The write stands, however this wait ends.
+    auto done = [then = std::move(then)](const absl::Status&, auto) mutable {
+      then(absl::OkStatus());
+    };
+    service_.Await({.timeout = std::min(Patience() / 2, gossip::Backpressure::kPatienceMax),
+                    .is_throttled = true,
+                    .done = std::move(done)});
+  };
+}
+
 void Consistency::WhenReached(storage::Lsn lsn, Then then) {
+  if (last_written_.hlc != 0 && service_.replica->outruns_peers())
+    then = Throttled(std::move(then));
   if (written_.empty()) return service_.host->RunWhenDurable(lsn, std::move(then));
   std::sort(written_.begin(), written_.end());
   gossip::Wait::Done done = [this, then = std::move(then)](

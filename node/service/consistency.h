@@ -82,7 +82,7 @@ class Consistency {
   void AdoptAllRead() { adopts_all_read_ = level_ != gossip::Level::kOne; }
 
   // Runs `then`, which must be short, when `lsn` is durable and what was written has reached the
-  // level; or with why not.
+  // level; or with why not. A call that has written also waits while the node outruns its peers.
   void WhenReached(storage::Lsn lsn, Then then);
   // The same for an answer that may speak of any key. After a crash it waits for the disk.
   void WhenAllReadReached(storage::Lsn lsn, Then then);
@@ -105,6 +105,9 @@ class Consistency {
   absl::Duration Patience() const;
 
  private:
+  // Returns what runs `then` when the node no longer outruns its peers.
+  Then Throttled(Then then) const;
+
   const Service& service_;
   Client& client_;
   gossip::Level level_ = gossip::Level::kOne;

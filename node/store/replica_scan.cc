@@ -10,7 +10,7 @@
 #include "absl/types/span.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
-#include "node/store/record_check.h"
+#include "node/record/record_check.h"
 #include "storage/engine.h"
 
 namespace slipstream::node {

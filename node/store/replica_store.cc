@@ -97,13 +97,6 @@ absl::StatusOr<storage::WriteResult> ReplicaStore::Apply(absl::Span<const storag
                                                          absl::Time now,
                                                          const absl::optional<Scope>& scope) {
   const bool fills = scope.has_value() && scope->floor.has_value();
-  if (records.size() > 1) {
-    // Brings the cold entries into memory with reads that go to the disk together. The engine would
-    // wait for each in turn.
-    std::vector<absl::string_view> keys;
-    for (const storage::Record& record : records) keys.push_back(record.key);
-    SLIP_RETURN_IF_ERROR(engine_->GetEntries(keys).status());
-  }
   std::vector<gossip::Fault> faults;
   // At or below the floor, a key that is absent may have been deleted; and a stale node lacks much.
   const base::Hlc excused = fills && !floors_->is_stale() ? 0 : floors_->heard_hlc();

@@ -1,7 +1,6 @@
 #include "node/store/write_order.h"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 #include "base/check.h"
@@ -10,16 +9,23 @@ namespace slipstream::node {
 namespace {
 
 // Makes one of two batches whose HLCs are interleaved.
-void Join(PushBatch other, PushBatch& batch) {
+void Join(const PushBatch& other, PushBatch& batch) {
   batch.after = std::min(batch.after, other.after);
   batch.through = std::max(batch.through, other.through);
   batch.release_lsn = std::max(batch.release_lsn, other.release_lsn);
   batch.bytes += other.bytes;
-  if (other.groups.empty() || batch.groups.empty()) return batch.groups.clear();
-  std::move(other.groups.begin(), other.groups.end(), std::back_inserter(batch.groups));
-  std::sort(batch.groups.begin(), batch.groups.end(), [](const auto& left, const auto& right) {
-    return left.front().version < right.front().version;
-  });
+  const RecordGroups own = std::exchange(batch.groups, {});
+  if (own.empty() || other.groups.empty()) return;
+  batch.groups.Reserve(own.size() + other.groups.size(),
+                       own.bytes().size() + other.groups.bytes().size());
+  size_t next = 0;  // Of `own`.
+  for (size_t index = 0; index < other.groups.size(); ++index) {
+    while (next < own.size() && own[next].first_hlc < other.groups[index].first_hlc) {
+      batch.groups.AddFrom(own, next++);
+    }
+    batch.groups.AddFrom(other.groups, index);
+  }
+  while (next < own.size()) batch.groups.AddFrom(own, next++);
 }
 
 }  // namespace
@@ -46,13 +52,13 @@ void WriteOrder::End(base::Hlc floor, PushBatch batch, absl::FunctionRef<void(Pu
 }
 
 void WriteOrder::Insert(PushBatch batch) {
-  if (bytes_ > bytes_max_) batch.groups.clear();
+  if (bytes_ > bytes_max_) batch.groups = {};
   bytes_ += batch.bytes;
   auto place = std::partition_point(ended_.begin(), ended_.end(), [&batch](const PushBatch& other) {
     return other.through <= batch.after;
   });
   while (place != ended_.end() && place->after < batch.through) {
-    Join(std::move(*place), batch);
+    Join(*place, batch);
     place = ended_.erase(place);
   }
   if (place == ended_.end()) return ended_.push_back(std::move(batch));

@@ -15,6 +15,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/synchronization/mutex.h"
 #include "base/version.h"
+#include "node/record/record_groups.h"
 #include "storage/entry.h"
 
 namespace slipstream::node {
@@ -22,7 +23,7 @@ namespace slipstream::node {
 // Own writes on their way to the peers.
 struct PushBatch {
   // By the HLC of their first records; each is applied all or nothing. Empty: they are not pushed.
-  std::vector<std::vector<storage::Record>> groups;
+  RecordGroups groups;
   storage::Lsn release_lsn = 0;
   size_t bytes = 0;  // At least what `groups` take in messages.
   // The HLCs of the writes are after the one and up to the other. Once the batch is released, the

@@ -14,7 +14,7 @@ namespace {
 
 PushBatch BatchOf(const std::vector<base::Hlc>& hlcs) {
   PushBatch batch{.bytes = 10, .after = hlcs.front() - 1, .through = hlcs.back()};
-  for (const base::Hlc hlc : hlcs) batch.groups.push_back({{.version = {.hlc = hlc}}});
+  for (const base::Hlc hlc : hlcs) batch.groups.Add({RecordRef{.version = {.hlc = hlc}}});
   return batch;
 }
 
@@ -25,7 +25,9 @@ class WriteOrderTest : public testing::Test {
     std::string text;
     order_.End(floor, std::move(batch), [&text](const PushBatch& released) {
       absl::StrAppend(&text, "(", released.after, ",", released.through, "]");
-      for (const auto& group : released.groups) absl::StrAppend(&text, group[0].version.hlc);
+      for (size_t index = 0; index < released.groups.size(); ++index) {
+        absl::StrAppend(&text, released.groups.Unpack(index)[0].version.hlc);
+      }
     });
     return text;
   }

@@ -43,7 +43,9 @@ size_t PayloadBytes(const std::vector<storage::Record>& records) {
 size_t RequestBytes(const PeerRequest& request) {
   size_t bytes = ReplicaCluster::kMessageOverheadBytes;
   if (const auto* push = std::get_if<PushRecordsRequest>(&request)) {
-    for (const auto& group : push->groups) bytes += PayloadBytes(group);
+    for (size_t index = 0; index < push->groups.size(); ++index) {
+      bytes += PayloadBytes(push->groups.Unpack(index));
+    }
   }
   return bytes;
 }

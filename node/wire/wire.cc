@@ -197,6 +197,33 @@ absl::StatusOr<Variant> Decode(absl::string_view bytes) {
   return Variant(*std::move(value));
 }
 
+// Returns a push without its groups.
+v1::PushRecordsRequest StretchToProto(const gossip::Stretch& stretch) {
+  v1::PushRecordsRequest message;
+  if (stretch.through == 0) return message;
+  *message.mutable_through() = ToProto(base::Version{stretch.through, stretch.actor});
+  message.set_after(stretch.after);
+  if (!stretch.base.empty()) message.set_base(gossip::PackToken(stretch.base));
+  return message;
+}
+
+// Takes the groups over as they are. Protobuf reads the fields behind them. It reads the whole of
+// a push that another encoder has laid out otherwise, and of one to be refused, to name the field.
+absl::StatusOr<PeerRequest> DecodePush(absl::string_view bytes) {
+  absl::string_view rest = bytes;
+  size_t record_count = 0;
+  RecordGroups groups = RecordGroups::TakeFront(rest, [&record_count](const RecordRef& record) {
+    return ++record_count <= kPeerElementsMax && CheckRecordFields(record).ok();
+  });
+  absl::StatusOr<PeerRequest> request = Decode<v1::PushRecordsRequest, PeerRequest>(rest);
+  if (groups.empty()) return request;
+  if (!request.ok() || !std::get<PushRecordsRequest>(*request).groups.empty()) {
+    return Decode<v1::PushRecordsRequest, PeerRequest>(bytes);
+  }
+  std::get<PushRecordsRequest>(*request).groups = std::move(groups);
+  return request;
+}
+
 absl::Status CheckSize(absl::string_view bytes) {
   if (bytes.size() <= kPeerMessageBytesMax) return absl::OkStatus();
   return InvalidField("message",
@@ -324,16 +351,13 @@ absl::StatusOr<FetchRecordsResponse> FromProto(v1::FetchRecordsResponse message)
   return response;
 }
 
-v1::PushRecordsRequest ToProto(PushRecordsRequest request) {
-  v1::PushRecordsRequest message;
-  for (std::vector<storage::Record>& group : request.groups) {
-    v1::RecordGroup& records = *message.add_groups();
-    for (storage::Record& record : group) *records.add_records() = ToProto(std::move(record));
-  }
-  if (const gossip::Stretch& stretch = request.stretch; stretch.through != 0) {
-    *message.mutable_through() = ToProto(base::Version{stretch.through, stretch.actor});
-    message.set_after(stretch.after);
-    if (!stretch.base.empty()) message.set_base(gossip::PackToken(stretch.base));
+v1::PushRecordsRequest ToProto(const PushRecordsRequest& request) {
+  v1::PushRecordsRequest message = StretchToProto(request.stretch);
+  for (size_t index = 0; index < request.groups.size(); ++index) {
+    v1::RecordGroup& group = *message.add_groups();
+    for (storage::Record& record : request.groups.Unpack(index)) {
+      *group.add_records() = ToProto(std::move(record));
+    }
   }
   return message;
 }
@@ -347,8 +371,9 @@ absl::StatusOr<PushRecordsRequest> FromProto(v1::PushRecordsRequest message) {
     SLIP_RETURN_IF_ERROR(ConvertElements("records", *group.mutable_records(), TakeRecord, records));
     return records;
   };
-  SLIP_RETURN_IF_ERROR(
-      ConvertElements("groups", *message.mutable_groups(), take_group, request.groups));
+  std::vector<std::vector<storage::Record>> groups;
+  SLIP_RETURN_IF_ERROR(ConvertElements("groups", *message.mutable_groups(), take_group, groups));
+  for (const std::vector<storage::Record>& group : groups) request.groups.Add(group);
   const base::Version through = FromProto(message.through());
   request.stretch = {.actor = through.actor, .after = message.after(), .through = through.hlc};
   SLIP_ASSIGN_OR_RETURN(request.stretch.base, TokenFromBytes("base", message.base()));
@@ -384,6 +409,9 @@ absl::StatusOr<PushRecordsResponse> FromProto(const v1::PushRecordsResponse& mes
 }
 
 std::string EncodeRequest(const PeerRequest& request) {
+  if (const auto* const push = std::get_if<PushRecordsRequest>(&request)) {
+    return absl::StrCat(push->groups.bytes(), StretchToProto(push->stretch).SerializeAsString());
+  }
   return std::visit([](const auto& value) { return ToProto(value).SerializeAsString(); }, request);
 }
 
@@ -396,7 +424,7 @@ absl::StatusOr<PeerRequest> DecodeRequest(size_t index, absl::string_view bytes)
   SLIP_RETURN_IF_ERROR(CheckSize(bytes));
   constexpr absl::StatusOr<PeerRequest> (*kDecoders[])(absl::string_view) = {
       Decode<v1::ExchangeRootsRequest, PeerRequest>, Decode<v1::ReconcileRequest, PeerRequest>,
-      Decode<v1::FetchRecordsRequest, PeerRequest>,  Decode<v1::PushRecordsRequest, PeerRequest>,
+      Decode<v1::FetchRecordsRequest, PeerRequest>,  DecodePush,
       Decode<v1::AskStandingRequest, PeerRequest>,   Decode<v1::ListChangesRequest, PeerRequest>,
       Decode<v1::ReadVersionsRequest, PeerRequest>,  Decode<v1::ChooseEpochRequest, PeerRequest>,
       Decode<v1::ForwardRequest, PeerRequest>,       Decode<v1::ConfirmRequest, PeerRequest>};

@@ -34,7 +34,7 @@ inline constexpr size_t kRepairsWithMax = 64;     // As many as a cluster has me
 v1::ExchangeRootsRequest ToProto(ExchangeRootsRequest request);
 v1::ReconcileRequest ToProto(const merkle::ReconcileRequest& request);
 v1::FetchRecordsRequest ToProto(const FetchRecordsRequest& request);
-v1::PushRecordsRequest ToProto(PushRecordsRequest request);
+v1::PushRecordsRequest ToProto(const PushRecordsRequest& request);
 v1::ExchangeRootsResponse ToProto(ExchangeRootsResponse response);
 v1::ReconcileResponse ToProto(const merkle::ReconcileResponse& response);
 v1::FetchRecordsResponse ToProto(FetchRecordsResponse response);
@@ -53,6 +53,7 @@ absl::StatusOr<PushRecordsResponse> FromProto(const v1::PushRecordsResponse& mes
 // by the method called, so `index`, below kPeerMessageKinds, says it.
 inline constexpr size_t kPeerMessageKinds = std::variant_size_v<PeerRequest>;
 static_assert(kPeerMessageKinds == std::variant_size_v<PeerResponse>);
+// A push takes this way over gRPC, too: its records are not made into messages on either side.
 std::string EncodeRequest(const PeerRequest& request);
 std::string EncodeResponse(const PeerResponse& response);
 absl::StatusOr<PeerRequest> DecodeRequest(size_t index, absl::string_view bytes);

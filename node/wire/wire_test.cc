@@ -8,6 +8,7 @@
 
 #include "absl/status/status.h"
 #include "base/error_reason.h"
+#include "base/random.h"
 #include "base/testing/status_matchers.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -320,6 +321,75 @@ TEST(WireTest, RefusesVerdictOutsideOfItsPrefix) {
   verdict.set_bit_count(4);
   verdict.set_wanted(std::string(20, '\xb0'));
   EXPECT_THAT(FromProto(message), StatusIs(kInvalid, HasSubstr("verdicts[0].wanted")));
+}
+
+// Has every field at random, with lengths and numbers on both sides of a varint's steps.
+storage::Record DrawRecord(base::Random& rng) {
+  const auto number = [&rng] { return rng.Below(UINT64_MAX) >> rng.Below(64); };
+  storage::Record record{.key = std::string(1 + rng.Below(200), 'k'),
+                         .version = {.hlc = 1 + number(), .actor = base::ActorId{rng.Below(2)}},
+                         .sequence = 1 + number(),
+                         .expires_at_ms = rng.OneIn(2) ? 0 : number(),
+                         .tombstone = rng.OneIn(3)};
+  if (!record.tombstone) record.value.assign(rng.Below(rng.OneIn(8) ? 20'000 : 200), 'v');
+  if (rng.OneIn(4)) record.dropped_digest.emplace().bytes.fill(7);
+  return record;
+}
+
+PushRecordsRequest DrawPush(base::Random& rng) {
+  PushRecordsRequest push;
+  for (uint64_t left = rng.Below(4); left > 0; --left) {
+    std::vector<storage::Record> group(1 + rng.Below(3));
+    for (storage::Record& record : group) record = DrawRecord(rng);
+    push.groups.Add(group);
+    EXPECT_EQ(push.groups.Unpack(push.groups.size() - 1), group);
+  }
+  if (rng.OneIn(2)) push.stretch = {.actor = base::ActorId{3}, .after = rng.Below(2), .through = 9};
+  return push;
+}
+
+TEST(WireTest, APushHasTheBytesThatProtobufGivesIt) {
+  base::Random rng(1);
+  for (int round = 0; round < 300; ++round) {
+    const PushRecordsRequest push = DrawPush(rng);
+    ASSERT_EQ(EncodeRequest(push), ToProto(push).SerializeAsString()) << round;
+  }
+}
+
+TEST(WireTest, APushWithChangedBytesIsReadOrRefusedAsByProtobuf) {
+  base::Random rng(2);
+  int read_count = 0;
+  int refused_count = 0;
+  for (int round = 0; round < 3000; ++round) {
+    std::string bytes = EncodeRequest(DrawPush(rng));
+    // Only the bytes between keys and values make a difference.
+    for (char& byte : bytes) {
+      if (byte != 'k' && byte != 'v' && rng.OneIn(100)) byte = static_cast<char>(rng.Below(256));
+    }
+    v1::PushRecordsRequest message;
+    const absl::StatusOr<PushRecordsRequest> expected =
+        message.ParseFromString(bytes) ? FromProto(message) : absl::InvalidArgumentError("");
+    const absl::StatusOr<PeerRequest> read = DecodeRequest(kPushRecords, bytes);
+    ASSERT_EQ(read.ok(), expected.ok()) << round;
+    if (read.ok()) ASSERT_EQ(EncodeRequest(*read), EncodeRequest(*expected)) << round;
+    ++(read.ok() ? read_count : refused_count);
+  }
+  EXPECT_GT(read_count, 300);
+  EXPECT_GT(refused_count, 300);
+}
+
+TEST(WireTest, ReadsAPushThatAnotherEncoderHasLaidOutOtherwise) {
+  const std::string first = EncodeRequest(PushRecordsRequest{{{SomeRecord("a")}}});
+  const std::string stretch = EncodeRequest(PushRecordsRequest{.stretch = {.through = 9}});
+  v1::PushRecordsRequest second = ToProto(PushRecordsRequest{{{SomeRecord("b")}}});
+  v1::Record& record = *second.mutable_groups(0)->mutable_records(0);
+  v1::Record::GetReflection()->MutableUnknownFields(&record)->AddVarint(/*number=*/99, 1);
+
+  ASSERT_OK_AND_ASSIGN(const PeerRequest read,
+                       DecodeRequest(kPushRecords, first + stretch + second.SerializeAsString()));
+  EXPECT_EQ(EncodeRequest(read),
+            EncodeRequest(PushRecordsRequest{.groups = {{SomeRecord("a")}, {SomeRecord("b")}},
+                                             .stretch = {.through = 9}}));
 }
 
 }  // namespace

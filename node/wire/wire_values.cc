@@ -89,21 +89,25 @@ v1::Record ToProto(storage::Record record) {
   return message;
 }
 
-absl::StatusOr<storage::Record> FromProto(v1::Record message) {
-  if (message.key().empty() || message.key().size() > kWireKeyBytesMax) {
+absl::Status CheckRecordFields(const RecordRef& record) {
+  if (record.key.empty() || record.key.size() > kWireKeyBytesMax) {
     return InvalidField("key",
-                        absl::StrCat(message.key().size(), " bytes, of 1 to ", kWireKeyBytesMax));
+                        absl::StrCat(record.key.size(), " bytes, of 1 to ", kWireKeyBytesMax));
   }
-  if (message.value().size() > kWireValueBytesMax) {
+  if (record.value.size() > kWireValueBytesMax) {
     return InvalidField(
-        "value", absl::StrCat(message.value().size(), " bytes, of at most ", kWireValueBytesMax));
+        "value", absl::StrCat(record.value.size(), " bytes, of at most ", kWireValueBytesMax));
   }
-  if (message.tombstone() && !message.value().empty()) {
+  if (record.tombstone && !record.value.empty()) {
     return InvalidField("value",
-                        absl::StrCat(message.value().size(), " bytes in a tombstone, must be 0"));
+                        absl::StrCat(record.value.size(), " bytes in a tombstone, must be 0"));
   }
-  if (message.version().hlc() == 0) return InvalidField("version.hlc", "must not be 0");
-  if (message.sequence() == 0) return InvalidField("sequence", "must not be 0");
+  if (record.version.hlc == 0) return InvalidField("version.hlc", "must not be 0");
+  if (record.sequence == 0) return InvalidField("sequence", "must not be 0");
+  return absl::OkStatus();
+}
+
+absl::StatusOr<storage::Record> FromProto(v1::Record message) {
   storage::Record record;
   record.key = std::move(*message.mutable_key());
   record.value = std::move(*message.mutable_value());
@@ -111,6 +115,7 @@ absl::StatusOr<storage::Record> FromProto(v1::Record message) {
   record.sequence = message.sequence();
   record.expires_at_ms = message.expires_at_ms();
   record.tombstone = message.tombstone();
+  SLIP_RETURN_IF_ERROR(CheckRecordFields(RefTo(record)));
   if (!message.dropped_value_digest().empty()) {
     SLIP_ASSIGN_OR_RETURN(
         record.dropped_digest,

@@ -17,6 +17,7 @@
 #include "base/version.h"
 #include "merkle/reconcile.h"
 #include "merkle/tree.h"
+#include "node/record/record_groups.h"
 #include "node/service/field_error.h"
 #include "slipstream/v1/admin.pb.h"
 #include "slipstream/v1/kv.pb.h"
@@ -38,6 +39,8 @@ base::Version FromProto(const v1::Version& message);
 
 v1::Record ToProto(storage::Record record);
 absl::StatusOr<storage::Record> FromProto(v1::Record message);
+// What that asks of a record, but for the length of its digest.
+absl::Status CheckRecordFields(const RecordRef& record);
 
 v1::ProveResponse ToProto(const merkle::Tree::RootedProof& proof);
 absl::StatusOr<merkle::Tree::RootedProof> FromProto(const v1::ProveResponse& message);

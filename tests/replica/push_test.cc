@@ -81,7 +81,7 @@ TEST_F(ReplicaPushTest, ABatchIsOneGroup) {
   cluster_.at(0).Tick(cluster_.now(), outbox);
   const auto& push = std::get<PushRecordsRequest>(outbox.calls[0].request);
   ASSERT_THAT(push.groups, SizeIs(1));
-  EXPECT_THAT(push.groups[0], SizeIs(2));
+  EXPECT_THAT(push.groups.Unpack(0), SizeIs(2));
 }
 
 TEST_F(ReplicaPushTest, ATransactionIsOneGroupAndAConflictPushesNothing) {
@@ -95,7 +95,7 @@ TEST_F(ReplicaPushTest, ATransactionIsOneGroupAndAConflictPushesNothing) {
   cluster_.at(0).Tick(cluster_.now(), outbox);
   const auto& push = std::get<PushRecordsRequest>(outbox.calls[0].request);
   ASSERT_THAT(push.groups, SizeIs(1));
-  EXPECT_THAT(push.groups[0], SizeIs(2));
+  EXPECT_THAT(push.groups.Unpack(0), SizeIs(2));
   // The conflict tells of records that are not durable: its answer has to wait for them.
   lsn = 0;
   EXPECT_THAT(cluster_.at(0).Transact({absent}, pair, cluster_.now(), &lsn),

@@ -346,8 +346,11 @@ class AnswerTest : public ReplicaTest {
     return std::get<Response>(*std::move(response));
   }
 
-  absl::StatusOr<PushRecordsResponse> Push(std::vector<std::vector<storage::Record>> groups) {
-    return Ask<PushRecordsResponse>(PushRecordsRequest{.groups = std::move(groups)});
+  absl::StatusOr<PushRecordsResponse> Push(
+      const std::vector<std::vector<storage::Record>>& groups) {
+    PushRecordsRequest request;
+    for (const std::vector<storage::Record>& group : groups) request.groups.Add(group);
+    return Ask<PushRecordsResponse>(std::move(request));
   }
 
   base::Hlc current_ = base::HlcFromTime(now());

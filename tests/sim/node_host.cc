@@ -19,6 +19,7 @@
 #include "node/service/serial_call.h"
 #include "node/store/expiry_horizon.h"
 #include "node/store/members_file.h"
+#include "node/store/scope.h"
 #include "node/wire/wire.h"
 #include "storage/engine.h"
 #include "storage/options.h"
@@ -43,8 +44,8 @@ template <typename Use>
 void ForEachRecord(const node::PeerRequest& request, Use use) {
   const auto* push = std::get_if<node::PushRecordsRequest>(&request);
   if (push == nullptr) return;
-  for (const auto& group : push->groups) {
-    for (const storage::Record& record : group) use(record);
+  for (size_t index = 0; index < push->groups.size(); ++index) {
+    for (const storage::Record& record : push->groups.Unpack(index)) use(record);
   }
 }
 
@@ -84,6 +85,7 @@ NodeHost::NodeHost(size_t index, const NodeConfig& config, World* world, base::R
       scrubs_(config.scrubs),
       has_epochs_(config.has_epochs),
       read_time_(config.read_time),
+      step_time_(config.step_time),
       world_(world),
       rng_(rng),
       replica_rng_(rng_.Fork()),
@@ -136,7 +138,7 @@ void NodeHost::Crash(Death death) {
   waiting_.clear();
   flush_is_scheduled_ = false;
   paused_until_ = absl::InfinitePast();
-  disk_busy_until_ = absl::InfinitePast();
+  busy_until_ = absl::InfinitePast();
   if (death == Death::kPowerLoss) {
     disk_->Crash(&rng_);
   } else {
@@ -218,14 +220,14 @@ void NodeHost::WhenDurable(storage::Lsn lsn, Action action) {
   ScheduleFlush();
 }
 
-absl::Duration NodeHost::TimeToRead(absl::FunctionRef<void()> work) {
+absl::Duration NodeHost::TimeToDo(absl::FunctionRef<void()> work) {
   using Operation = storage::MemoryFileSystem::Operation;
   const uint64_t reads_before = disk_->call_count(Operation::kRead);
   work();
   const uint64_t read_count = disk_->call_count(Operation::kRead) - reads_before;
   const absl::Time now = world_->scheduler.now();
-  disk_busy_until_ = std::max(disk_busy_until_, now) + read_time_ * read_count;
-  return disk_busy_until_ - now;
+  busy_until_ = std::max(busy_until_, now) + step_time_ + read_time_ * read_count;
+  return busy_until_ - now;
 }
 
 void NodeHost::ScheduleFlush() {
@@ -349,7 +351,7 @@ void NodeHost::Pump() {
 void NodeHost::RunProtocol(absl::FunctionRef<void(node::Outbox&)> step) {
   replica_->NoteClockLead(clock_.lead());
   node::Outbox outbox;
-  const absl::Duration delay = TimeToRead([&] { step(outbox); });
+  const absl::Duration delay = TimeToDo([&] { step(outbox); });
   if (outbox.contacts.has_value()) contacts_ = *std::move(outbox.contacts);
   TellOfEpoch();
   for (node::PeerCall& call : outbox.calls) {
@@ -466,7 +468,7 @@ void NodeHost::OnRequest(size_t from, const node::PeerCaller& caller, uint64_t l
     storage::Lsn lsn = 0;
     absl::StatusOr<node::PeerResponse> response;
     const absl::Duration delay =
-        TimeToRead([&] { response = replica_->Answer(*request, Now(), &lsn, caller); });
+        TimeToDo([&] { response = replica_->Answer(*request, Now(), &lsn, caller); });
     if (!response.ok() && absl::IsInvalidArgument(response.status())) {
       world_->failures.Report(
           "protocol",
@@ -527,6 +529,10 @@ void NodeHost::EndCall(node::CallId call_id, absl::StatusOr<node::PeerResponse> 
                        size_t response_bytes) {
   const PendingCall call = std::move(calls_.extract(call_id).mapped());
   Record("reply", call_id, response.ok() ? 1 : 0, response.status().message());
+  ++world_->traffic.call_count;
+  // A call that meets a new epoch is refused as a matter of course.
+  if (!response.ok() && !node::IsScopeChange(response.status())) ++world_->traffic.failed_count;
+  world_->traffic.bytes += call.request_bytes + response_bytes;
   if (call.kind == node::KindOf<node::ListChangesRequest>() ||
       call.kind == node::KindOf<merkle::ReconcileRequest>()) {
     world_->Tell(&Checker::OnSearched, index_, call.peer, call.request_bytes + response_bytes);

@@ -47,6 +47,8 @@ struct NodeConfig {
   absl::Duration flush_delay_max = absl::Milliseconds(5);  // Of each of its two halves.
   bool scrubs = false;                                     // Searches for damage all the time.
   absl::Duration read_time;                                // Of one read of the disk.
+  // Of the processor, for a call that it answers and for a step of its protocol path.
+  absl::Duration step_time = {};
   bool has_epochs = true;  // Else it tells its peers what a version without them would.
 };
 
@@ -152,8 +154,9 @@ class NodeHost {
   // The time of the protocol path.
   absl::Time ForwardNow() const { return Now() + clock_.lead(); }
   void RunUnpaused(uint64_t life, Action action);
-  // Runs `work` and returns how long it takes until the disk has done all reads up to now.
-  absl::Duration TimeToRead(absl::FunctionRef<void()> work);
+  // Runs `work` and returns how long it takes until the processor and the disk have done all up to
+  // now.
+  absl::Duration TimeToDo(absl::FunctionRef<void()> work);
 
   void ScheduleFlush();
   void Flush(storage::Engine::FlushMode mode);
@@ -186,6 +189,7 @@ class NodeHost {
   const bool scrubs_;
   const bool has_epochs_;
   const absl::Duration read_time_;
+  const absl::Duration step_time_;
   World* const world_;
   base::Random rng_;  // Of the host: delays and crashes.
   base::Random replica_rng_;
@@ -199,7 +203,7 @@ class NodeHost {
   absl::Time paused_until_ = absl::InfinitePast();
 
   // Of this life.
-  absl::Time disk_busy_until_ = absl::InfinitePast();
+  absl::Time busy_until_ = absl::InfinitePast();
   node::ExpiryHorizon expiry_horizon_;
   std::vector<gossip::Contact> contacts_;
   uint64_t epoch_ = 0;

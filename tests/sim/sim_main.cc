@@ -5,6 +5,7 @@
 //   sim_main --long ...           long runs in place of short ones
 //   sim_main --churn ...          runs in which the members change, and deletes are forgotten
 //   sim_main --serial ...         runs of serial calls, with faults that aim at their leader
+//   sim_main --wide ...           runs of 7 to 10 nodes, which take turns at gossip
 //
 // Exits with 1 if one fails, after printing the promise that it broke and the end of its trace, and
 // with 2 if an argument is wrong.
@@ -40,7 +41,8 @@ bool ParseArguments(int count, char** values, Arguments& arguments) {
                              : absl::ConsumePrefix(&value, "--seeds=") ? &arguments.seed_count
                                                                        : nullptr;
     if (number == nullptr || !absl::SimpleAtoi(value, number)) {
-      absl::FPrintF(stderr, "%s: not --seed=NUMBER, --seeds=COUNT, --long, --churn or --serial\n",
+      absl::FPrintF(stderr,
+                    "%s: not --seed=NUMBER, --seeds=COUNT, --long, --churn, --serial or --wide\n",
                     values[index]);
       return false;
     }

@@ -47,6 +47,17 @@ TEST(LongSimTest, KeepsAllPromisesWhereSpillsCompactionAndFaultsMeet) {
   EXPECT_GT(result.fault_count, result.node_count);
 }
 
+class WideSimTest : public testing::TestWithParam<uint64_t> {};
+
+TEST_P(WideSimTest, KeepsAllPromisesWhileNodesTakeTurnsAtGossip) {
+  const SimulationResult result = RunSimulation(GetParam(), Kind::kWide);
+  EXPECT_TRUE(KeptAllPromises(result)) << "with --wide";
+  EXPECT_GT(result.operation_count, 0);
+}
+
+INSTANTIATE_TEST_SUITE_P(Seeds, WideSimTest, testing::Range<uint64_t>(1, 13),
+                         testing::PrintToStringParamName());
+
 // A cluster that refuses every call is linearizable, too.
 TEST(SerialSimTest, HasCallsSucceedInMostRunsAndLeadersReplacedInSeveral) {
   for (const Kind kind : {Kind::kShort, Kind::kChurn, Kind::kSerial}) {

@@ -392,6 +392,7 @@ absl::optional<Kind> ParseKind(absl::string_view name) {
   if (name == "long") return Kind::kLong;
   if (name == "churn") return Kind::kChurn;
   if (name == "serial") return Kind::kSerial;
+  if (name == "wide") return Kind::kWide;
   return absl::nullopt;
 }
 

@@ -112,8 +112,9 @@ ClientConfig DrawClient(base::Random& rng) {
           .move_period = 1 + rng.Below(8)};
 }
 
-std::vector<NodeConfig> DrawNodes(absl::Duration clock_offset_max, base::Random& rng) {
-  const size_t node_count = rng.OneIn(3) ? 4 + rng.Below(2) : 3;
+std::vector<NodeConfig> DrawNodes(Kind kind, absl::Duration clock_offset_max, base::Random& rng) {
+  size_t node_count = rng.OneIn(3) ? 4 + rng.Below(2) : 3;
+  if (kind == Kind::kWide) node_count = 7 + rng.Below(4);
   NodeConfig node{.replica = DrawReplicaOptions(node_count, rng),
                   .flush_delay_max = absl::Milliseconds(rng.OneIn(8) ? 200 : 1 + rng.Below(10)),
                   .scrubs = rng.OneIn(2)};
@@ -140,7 +141,7 @@ void Lengthen(SimulationConfig& config, base::Random& rng) {
 SimulationConfig DrawFixedConfig(Kind kind, base::Random& rng) {
   SimulationConfig config;
   config.nemesis = DrawNemesis(rng);
-  config.nodes = DrawNodes(config.nemesis.clock_offset_max, rng);
+  config.nodes = DrawNodes(kind, config.nemesis.clock_offset_max, rng);
   config.network = DrawNetwork(rng);
   config.client_count = 2 + rng.Below(6);
   config.watcher_count = rng.Below(3);
@@ -173,7 +174,7 @@ SimulationConfig DrawChurnConfig(base::Random& rng) {
   config.nemesis.gap_max = DurationBetween(absl::Milliseconds(500), absl::Seconds(3), rng);
   config.nemesis.duration_max = config.nemesis.gap_max * rng.Fraction();
 
-  NodeConfig node = DrawNodes(config.nemesis.clock_offset_max, rng)[0];
+  NodeConfig node = DrawNodes(Kind::kChurn, config.nemesis.clock_offset_max, rng)[0];
   node.replica.peers.resize(kFounderCount);
   node.replica.gossip_interval /= 3;
   node.replica.storage.sync = storage::SyncPolicy::kAlways;

@@ -23,7 +23,8 @@ namespace slipstream::sim {
 // Only in one with churn (churn.h) do the members change, and is anything collected.
 // Every fourth seed of these has serial clients too. A run of kSerial has little else, and faults
 // that last long enough for an election.
-enum class Kind { kShort, kLong, kChurn, kSerial };
+// A wide run is a short one with so many nodes that they take turns at gossip.
+enum class Kind { kShort, kLong, kChurn, kSerial, kWide };
 
 // How a node comes to lack a few keys of many, for the cost of its repair to be checked.
 enum class Absence { kStopped, kKilledAfterLoad, kWithoutMarks };
@@ -44,7 +45,8 @@ struct SimulationConfig {
   absl::optional<Absence> absence;  // Last of all.
 };
 
-// Draws 3 to 5 nodes; with churn five machines, of which three have peers.
+// Draws 3 to 5 nodes, or 7 to 10 for a wide run; with churn five machines, of which three have
+// peers.
 SimulationConfig DrawConfig(uint64_t seed, Kind kind, base::Random& rng);
 
 // Gives the network of `world`, whose run begins, the faults of `config`.

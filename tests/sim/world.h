@@ -17,6 +17,13 @@
 
 namespace slipstream::sim {
 
+// Of the calls between nodes that have ended.
+struct Traffic {
+  uint64_t call_count = 0;
+  uint64_t failed_count = 0;
+  uint64_t bytes = 0;  // Of requests and responses.
+};
+
 // Not thread-safe; owned by the simulation.
 struct World {
   World(absl::Time start, base::Random network_rng)
@@ -33,6 +40,7 @@ struct World {
   Network network;
   FailureLog failures;
   History history;
+  Traffic traffic;
   uint64_t last_call_id = 0;  // Of LevelCall.
   std::vector<std::unique_ptr<Checker>> checkers;
 };

@@ -220,8 +220,9 @@ void Stage::OnAnswer(size_t from, size_t to, const node::PeerRequest& request,
   std::vector<base::KeyId> key_ids;
   std::string what;
   if (const auto* push = std::get_if<node::PushRecordsRequest>(&request)) {
-    for (const auto& group : push->groups) {
-      for (const storage::Record& record : group) key_ids.push_back(base::KeyIdOf(record.key));
+    for (size_t index = 0; index < push->groups.size(); ++index) {
+      for (const storage::Record& record : push->groups.Unpack(index))
+        key_ids.push_back(base::KeyIdOf(record.key));
     }
     what = "push " + Name(key_ids);
   } else if (const auto* list = std::get_if<node::ListChangesRequest>(&request)) {

@@ -12,6 +12,7 @@ _INCLUDED = [
     "//gossip/marks",
     "//gossip/members",
     "//merkle",
+    "//node/record",
     "//node/replica",
     "//node/service",
     "//node/service:field_error",

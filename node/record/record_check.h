@@ -1,6 +1,6 @@
 // What a replica asks of a record that a peer hands it, beyond what the wire's form says.
-#ifndef SLIPSTREAM_NODE_STORE_RECORD_CHECK_H_
-#define SLIPSTREAM_NODE_STORE_RECORD_CHECK_H_
+#ifndef SLIPSTREAM_NODE_RECORD_RECORD_CHECK_H_
+#define SLIPSTREAM_NODE_RECORD_RECORD_CHECK_H_
 
 #include <cstddef>
 
@@ -11,6 +11,10 @@
 #include "storage/entry.h"
 
 namespace slipstream::node {
+
+// Version, sequence, expiry, the digest of a dropped value, and what Protobuf adds to a record
+// alone in its group.
+inline constexpr size_t kRecordOverheadBytes = 120;
 
 // All functions here are thread-safe.
 
@@ -37,4 +41,4 @@ size_t MessageBytes(const storage::Record& record);
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_STORE_RECORD_CHECK_H_
+#endif  // SLIPSTREAM_NODE_RECORD_RECORD_CHECK_H_

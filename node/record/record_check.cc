@@ -1,4 +1,4 @@
-#include "node/store/record_check.h"
+#include "node/record/record_check.h"
 
 #include "absl/container/flat_hash_set.h"
 #include "absl/strings/str_cat.h"
@@ -10,10 +10,6 @@
 
 namespace slipstream::node {
 namespace {
-
-// Version, sequence, expiry, the digest of a dropped value, and what Protobuf adds to a record
-// alone in its group.
-constexpr size_t kMessageOverheadBytes = 120;
 
 absl::Status InvalidRecord(absl::string_view what) {
   return base::WithReason(absl::InvalidArgumentError(absl::StrCat("record: ", what)),
@@ -73,7 +69,7 @@ size_t PayloadBytes(const storage::Record& record) {
 }
 
 size_t MessageBytes(const storage::Record& record) {
-  return PayloadBytes(record) + kMessageOverheadBytes;
+  return PayloadBytes(record) + kRecordOverheadBytes;
 }
 
 }  // namespace slipstream::node

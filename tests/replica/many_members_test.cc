@@ -1,0 +1,119 @@
+// So many members that they take turns at gossip.
+#include <cstddef>
+#include <set>
+#include <string>
+
+#include "absl/synchronization/mutex.h"
+#include "absl/time/time.h"
+#include "base/testing/status_matchers.h"
+#include "gossip/gossip.h"
+#include "gossip/marks/level.h"
+#include "gtest/gtest.h"
+#include "node/replica/command.h"
+#include "node/replica/peer_messages.h"
+#include "node/service/serial_call.h"
+#include "tests/replica/epoch_fixture.h"
+
+namespace slipstream::node {
+namespace {
+
+constexpr size_t kCount = 25;
+constexpr absl::Duration kCycle = absl::Seconds((kCount - 1) / gossip::Gossip::kFanout);
+constexpr size_t kLast = kCount - 1;
+
+class ManyMembersTest : public EpochFixture {
+ protected:
+  ManyMembersTest() : EpochFixture(kCount, ReplicaCluster::DefaultOptions()) {
+    absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
+    Rest();
+    cluster_.deliveries.clear();
+  }
+
+  size_t CountReaching(size_t other) {
+    size_t count = 0;
+    for (size_t index = 0; index < kCount; ++index) {
+      if (index != other && cluster_.Seen(index, other).reachable) ++count;
+    }
+    return count;
+  }
+
+  // Returns how long it took.
+  absl::StatusOr<absl::Duration> PutSerially(size_t index) {
+    const absl::Time start = cluster_.now();
+    absl::optional<absl::Status> outcome;
+    ServeSerial(cluster_.service(index),
+                {.kind = Command::Kind::kPut, .key = "k", .timeout = absl::Seconds(10)},
+                [&outcome](auto result) { outcome = result.status(); });
+    for (cluster_.Step(); !outcome.has_value();) cluster_.Run(absl::Milliseconds(20));
+    if (!outcome->ok()) return *outcome;
+    return cluster_.now() - start;
+  }
+};
+
+TEST_F(ManyMembersTest, ANodeCallsAFewPeersInAnIntervalAndEachInACycle) {
+  cluster_.Run(kCycle * 5 / 4);
+  std::multiset<size_t> called;
+  for (const ReplicaCluster::Delivery& each : cluster_.deliveries) {
+    if (each.from == 0) called.insert(each.to);
+  }
+  for (size_t other = 1; other < kCount; ++other) {
+    EXPECT_GE(called.count(other), 1) << other;
+    EXPECT_LE(called.count(other), 2) << other;
+  }
+}
+
+TEST_F(ManyMembersTest, AllHearOfALossWithinHalfACycleAndWithoutAStormOfCalls) {
+  cluster_.Kill(kLast);
+  cluster_.Run(kCycle / 2);
+  EXPECT_EQ(CountReaching(kLast), 0);
+  EXPECT_LT(cluster_.deliveries.size(), kCount * kCount);
+}
+
+TEST_F(ManyMembersTest, AllReachAMemberWithinASecondOfItsReturn) {
+  cluster_.Kill(kLast);
+  cluster_.Run(3 * kCycle);
+  cluster_.Put(0, "missed", "1");
+  cluster_.Start(kLast);
+  cluster_.Run(absl::Seconds(1));
+  EXPECT_EQ(CountReaching(kLast), kCount - 1);
+  EXPECT_EQ(cluster_.Get(kLast, "missed"), "1");
+}
+
+TEST_F(ManyMembersTest, ALeaderThatIsKilledIsReplacedWithinHalfACycle) {
+  ASSERT_OK(PutSerially(0));
+  Rest();
+  size_t leader = 0;
+  while (!ViewOf(leader).leads) ++leader;
+  cluster_.Kill(leader);
+  ASSERT_OK_AND_ASSIGN(const absl::Duration took, PutSerially((leader + 1) % kCount));
+  EXPECT_LT(took, kCycle / 2);
+}
+
+TEST_F(ManyMembersTest, AMemberIsRemovedAndWritesAtAllGoOn) {
+  ASSERT_OK(Remove(0, {"name24"}));
+  cluster_.Kill(kLast);
+  EXPECT_OK(PutAt(0, "k", gossip::Level::kAll));
+}
+
+TEST_F(ManyMembersTest, ANodeThatIsCutOffKnowsItWithinHalfACycle) {
+  cluster_.Isolate(0, true);
+  cluster_.Run(kCycle / 2);
+  for (size_t other = 1; other < kCount; ++other) EXPECT_FALSE(cluster_.Seen(0, other).reachable);
+}
+
+TEST_F(ManyMembersTest, AMemberThatIsWipedBeforeAnybodyMissesItIsMetWithinASecond) {
+  Wipe(kLast);
+  cluster_.Run(absl::Seconds(1));
+  for (size_t index = 0; index < kLast; ++index) {
+    EXPECT_EQ(cluster_.Seen(index, kLast).summary->node_id, cluster_.at(kLast).engine().node_id());
+  }
+}
+
+TEST_F(ManyMembersTest, ANodeWhoseClockJumpsAheadStopsSigningWithinTwoSeconds) {
+  cluster_.SetClock(0, absl::Hours(24));
+  cluster_.Run(absl::Seconds(2));
+  EXPECT_THAT(cluster_.at(0).CheckClock(cluster_.NowOf(0)), HasReason("CLOCK_WRONG"));
+}
+
+}  // namespace
+}  // namespace slipstream::node

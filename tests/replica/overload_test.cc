@@ -1,0 +1,125 @@
+// A writer whose peers take its pushes more slowly than it makes them.
+#include <cstddef>
+#include <deque>
+#include <string>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/time/time.h"
+#include "absl/types/optional.h"
+#include "base/testing/status_matchers.h"
+#include "gossip/backpressure.h"
+#include "gtest/gtest.h"
+#include "node/replica/replica.h"
+#include "node/service/consistency.h"
+#include "node/service/key_calls.h"
+#include "node/testing/replica_cluster.h"
+
+namespace slipstream::node {
+namespace {
+
+// A push holds one such value, and a queue 20.
+constexpr size_t kValueBytes = 3000;
+
+ReplicaOptions SmallQueues() {
+  ReplicaOptions options = ReplicaCluster::DefaultOptions();
+  options.message_bytes_max = 4096;
+  options.push_queue_bytes_max = 64 << 10;
+  return options;
+}
+
+class PatientClient final : public Client {
+ public:
+  absl::Time deadline() const override { return absl::InfiniteFuture(); }
+  bool is_gone() const override { return false; }
+  absl::Status Hold(size_t) override { return absl::OkStatus(); }
+};
+
+class OverloadTest : public testing::Test {
+ protected:
+  OverloadTest() { cluster_.Run(absl::Seconds(3)); }
+
+  // The first pushes of these writes are held up, so the rest stay in the queues.
+  void WriteAhead(size_t count) {
+    for (size_t index = 0; index < count; ++index) {
+      cluster_.Put(0, std::to_string(index), std::string(kValueBytes, 'v'));
+    }
+    Outbox outbox;
+    writer().Tick(cluster_.now(), outbox);
+    Hold(std::move(outbox));
+  }
+
+  // Lets those arrive that are held up now, and holds up the next.
+  void Deliver() {
+    for (const PeerCall& call : std::exchange(held_, {})) {
+      Outbox outbox;
+      const size_t to = ReplicaCluster::IndexOf(call.endpoint);
+      writer().OnReply(call.call_id, cluster_.Answer(0, to, call.request, call.scope), {},
+                       cluster_.now(), outbox);
+      Hold(std::move(outbox));
+    }
+  }
+
+  void Hold(Outbox outbox) {
+    for (PeerCall& call : outbox.calls) held_.push_back(std::move(call));
+    for (auto& answer : outbox.answers) answer();
+  }
+
+  void BeginPut() {
+    ServeWrite(consistency_, {.key = "k", .value = "v"},
+               [this](auto versions) { outcome_ = versions.status(); });
+    cluster_.Step();
+  }
+
+  Replica& writer() { return cluster_.at(0); }
+
+  ReplicaCluster cluster_{3, SmallQueues()};
+  std::deque<PeerCall> held_;
+  PatientClient client_;
+  Consistency consistency_{&cluster_.service(0), &client_};
+  absl::optional<absl::Status> outcome_;
+};
+
+TEST_F(OverloadTest, AWriteIsAnsweredAtOnceWhileTheQueuesAreShort) {
+  WriteAhead(8);
+  BeginPut();
+  EXPECT_EQ(outcome_, absl::OkStatus());
+}
+
+TEST_F(OverloadTest, AWriteIsAnsweredWhenThePeersHaveTakenEnough) {
+  WriteAhead(14);
+  BeginPut();
+  EXPECT_EQ(outcome_, absl::nullopt);
+  Deliver();
+  EXPECT_EQ(outcome_, absl::OkStatus());
+}
+
+TEST_F(OverloadTest, AWriteDoesNotWaitLongForPeersThatTakeNothing) {
+  WriteAhead(14);
+  BeginPut();
+  cluster_.Run(gossip::Backpressure::kPatiencePerTurn / 2);
+  EXPECT_EQ(outcome_, absl::nullopt);
+  cluster_.Run(gossip::Backpressure::kPatiencePerTurn);
+  EXPECT_EQ(outcome_, absl::OkStatus());
+  EXPECT_FALSE(writer().outruns_peers());
+}
+
+TEST_F(OverloadTest, NoCatchUpFetchesWhatPushesKeepBringing) {
+  WriteAhead(20);
+  while (!held_.empty()) {
+    Deliver();
+    cluster_.Run(absl::Milliseconds(500));
+  }
+  EXPECT_TRUE(cluster_.Converged());
+  EXPECT_EQ(cluster_.at(1).repair_stats().received_record_count, 0);
+}
+
+TEST_F(OverloadTest, ACatchUpFetchesWhatPushesHaveStoppedBringing) {
+  WriteAhead(20);
+  Deliver();
+  cluster_.Run(absl::Seconds(4));
+  EXPECT_TRUE(cluster_.Converged());
+}
+
+}  // namespace
+}  // namespace slipstream::node
