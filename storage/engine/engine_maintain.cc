@@ -47,15 +47,19 @@ absl::StatusOr<bool> EngineImpl::Maintain() {
 }
 
 absl::StatusOr<bool> EngineImpl::MaintainSome() {
-  absl::MutexLock lock(&maintain_mutex_);
   SLIP_RETURN_IF_ERROR(log_->CheckDirectory());
-  UpdateLateness();
+  {
+    absl::MutexLock lock(&maintain_mutex_);
+    UpdateLateness();
+  }
+  // Not under the lock: a segment takes long to prepare, and writers that help would wait for it.
   // On a full disk compaction comes first: each try to prepare a segment writes until it fails.
   absl::StatusOr<bool> prepared = false;
   if (!log_->is_out_of_space()) {
     prepared = log_->Maintain();
     if (!prepared.ok() ? !absl::IsResourceExhausted(prepared.status()) : *prepared) return prepared;
   }
+  absl::MutexLock lock(&maintain_mutex_);
   if (const uint64_t appended = log_->stats().appended_bytes; appended != rest_.appended_bytes) {
     rest_ = {.call_count = 0, .appended_bytes = appended};
   }

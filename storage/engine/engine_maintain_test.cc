@@ -3,9 +3,12 @@
 // often enough.
 
 #include <algorithm>
+#include <chrono>
 #include <cstdint>
+#include <future>
 #include <map>
 #include <string>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
@@ -135,6 +138,24 @@ TEST_P(EngineSessionsTest, WritersKeepMemoryRunsAndLogNearTheLiveKeysWithoutMain
               round >= kRoundCount - kRoundsAlive)
         << round;
   }
+}
+
+// Whoever asks for the engine's figures takes the lock that a writer needs to help.
+TEST_F(EngineMaintainTest, NobodyWaitsWhileMaintainPreparesASegment) {
+  Open();
+  PutSome(100);
+  std::vector<std::future<EngineStats>> asked;
+  bool has_waited = false;
+  fs_.set_write_hook([&] {
+    if (has_waited) return;
+    asked.push_back(std::async(std::launch::async, [this] { return engine_->stats(); }));
+    has_waited = asked.back().wait_for(std::chrono::seconds(30)) == std::future_status::timeout;
+  });
+  // Writers prepare only the segment that they need, so the next one is the first thing to do.
+  EXPECT_OK(engine_->Maintain());
+  fs_.set_write_hook({});
+  EXPECT_FALSE(asked.empty());
+  EXPECT_FALSE(has_waited);
 }
 
 }  // namespace

@@ -97,6 +97,9 @@ absl::Status Log::DropSegment(uint64_t segment_number) {
   const absl::Status removed = fs_->Remove(JoinPath(directory_, SegmentFileName(segment_number)));
   // Whoever removed it before did no harm.
   if (!removed.ok() && !absl::IsNotFound(removed)) return removed;
+  // Whoever prepares a segment holds the lock for long. If it has just missed this space, its
+  // next try finds it.
+  if (!is_out_of_space()) return absl::OkStatus();
   absl::MutexLock prepare_lock(&prepare_mutex_);
   NoteSpace(absl::OkStatus());
   return absl::OkStatus();
