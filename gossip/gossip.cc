@@ -17,6 +17,12 @@ namespace {
 // that no two nodes can excite each other to more than that.
 constexpr int kHurriedPerInterval = 4;
 
+int TurnsFor(size_t peer_count) {
+  return std::max(1, static_cast<int>(peer_count) / Gossip::kFanout);
+}
+
+bool IsVoter(const Member* member) { return member->role == MemberRole::kVoter; }
+
 bool Audits(const NodeSummary& node, const NodeSummary& other) {
   return std::count(node.repairs_with.begin(), node.repairs_with.end(), other.node_id) > 0;
 }
@@ -79,7 +85,7 @@ absl::Duration Gossip::DrawPause(const Member& member, const Pace& before) {
 }
 
 void Gossip::CountTurns() {
-  const int turn_count = std::max(1, static_cast<int>(members_.others().size()) / kFanout);
+  const int turn_count = TurnsFor(members_.others().size());
   if (std::exchange(turn_count_, turn_count) == turn_count) return;
   for (auto& [node_id, comparison] : comparisons_) comparison.difference.SetInterval(cycle());
 }
@@ -139,9 +145,14 @@ void Gossip::OnExchangeFailed(const std::string& endpoint, const absl::Status& e
   }
   // It may be back in a moment, and is not left alone for a whole cycle before it has failed often.
   Pace& pace = paces_.at(endpoint);
-  const int interval_count = 1 << pace.failure_count;
+  // A majority may wait for a voter, so non-voters do not lengthen its pause.
+  const std::vector<const Member*>& others = members_.others();
+  const size_t voter_count = std::count_if(others.begin(), others.end(), IsVoter);
+  const int interval_count_max =
+      IsVoter(members_.At(endpoint)) ? TurnsFor(voter_count) : turn_count_;
+  const int interval_count = std::min(1 << pace.failure_count, interval_count_max);
   if (interval_count >= turn_count_) return;
-  ++pace.failure_count;
+  if (interval_count < interval_count_max) ++pace.failure_count;
   const absl::Duration pause = interval_count * options_.interval * (1 + rng_->Fraction() / 2);
   pace.next_due = std::min(pace.next_due, pace.last_began + pause);
 }

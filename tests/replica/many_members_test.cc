@@ -115,5 +115,41 @@ TEST_F(ManyMembersTest, ANodeWhoseClockJumpsAheadStopsSigningWithinTwoSeconds) {
   EXPECT_THAT(cluster_.at(0).CheckClock(cluster_.NowOf(0)), HasReason("CLOCK_WRONG"));
 }
 
+// Three voters, and many machines at the edge.
+class FewVotersTest : public EpochFixture {
+ protected:
+  FewVotersTest() : EpochFixture(3, ReplicaCluster::DefaultOptions()) {
+    absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
+    for (size_t count = 3; count < kCount; ++count) {
+      StartNew([](ReplicaOptions& options) {
+        options.join = "node0";
+        options.is_non_voter = true;
+      });
+    }
+    cluster_.Run(5 * kCycle);
+    EXPECT_EQ(EpochOf(0).seats.size(), kCount);
+  }
+
+  void SetLinksOfFirstVoter(bool up) {
+    for (const size_t other : {1, 2}) {
+      cluster_.SetLink(0, other, up);
+      cluster_.SetLink(other, 0, up);
+    }
+  }
+};
+
+// No non-voter loses or finds anybody, so there is no gossip to tell of it.
+TEST_F(FewVotersTest, VotersFindEachOtherWithinTwoIntervalsOfAPartitionsEnd) {
+  for (int round = 0; round < 3; ++round) {
+    SetLinksOfFirstVoter(false);
+    cluster_.Run(4 * kCycle);
+    ASSERT_THAT(PutAt(0, "k", gossip::Level::kQuorum), HasReason("LEVEL_UNREACHABLE"));
+    SetLinksOfFirstVoter(true);
+    cluster_.Run(absl::Seconds(2));
+    ASSERT_TRUE(cluster_.Seen(0, 1).reachable && cluster_.Seen(0, 2).reachable);
+    ASSERT_OK(PutAt(0, "k", gossip::Level::kAll));
+  }
+}
+
 }  // namespace
 }  // namespace slipstream::node
