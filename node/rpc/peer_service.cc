@@ -25,7 +25,7 @@ namespace {
 // A larger request may be many times as large as objects, and is measured as those.
 constexpr size_t kSmallRequestBytesMax = 4096;
 
-absl::StatusOr<PeerRequest> DecodePush(const grpc::ByteBuffer& buffer) {
+absl::StatusOr<PeerRequest> PushOf(const grpc::ByteBuffer& buffer) {
   grpc::Slice slice;
   if (const grpc::Status status = buffer.DumpToSingleSlice(&slice); !status.ok()) {
     return InvalidField("message", status.error_message());
@@ -73,7 +73,7 @@ class PeerService final : public Stubs::WithRawCallbackMethod_PushRecords<EpochM
     const auto serve = [this, context, request, response](UnaryCall* call) {
       const absl::StatusOr<PeerCaller> caller = CallerOf(*context);
       if (!caller.ok()) return call->FinishWith(caller.status());
-      absl::StatusOr<PeerRequest> push = DecodePush(*request);
+      absl::StatusOr<PeerRequest> push = PushOf(*request);
       if (!push.ok()) return call->FinishWith(push.status());
       storage::Lsn lsn = 0;
       const absl::StatusOr<PeerResponse> answer =

@@ -351,6 +351,7 @@ absl::StatusOr<FetchRecordsResponse> FromProto(v1::FetchRecordsResponse message)
   return response;
 }
 
+// EncodeRequest does without it. Tests hold the bytes of RecordGroups against this message's.
 v1::PushRecordsRequest ToProto(const PushRecordsRequest& request) {
   v1::PushRecordsRequest message = StretchToProto(request.stretch);
   for (size_t index = 0; index < request.groups.size(); ++index) {

@@ -1,5 +1,5 @@
 // Peer messages from hostile bytes: refused, or a message whose encoding is stable. The first byte
-// chooses the message: 0 to 6 a request, 7 to 13 a response.
+// chooses the message: the first kPeerMessageKinds values a request, the next a response.
 
 #include <cstddef>
 #include <cstdint>
