@@ -23,6 +23,7 @@
 #include "cli/terminal/command_line.h"
 #include "cli/terminal/session.h"
 #include "cli/watch_command.h"
+#include "node/tls/openssl_exit.h"
 #include "node/tls/transport_security.h"
 
 namespace {
@@ -40,6 +41,7 @@ slipstream::cli::Colors ColorsOfOutput() {
 }  // namespace
 
 int main(int argc, char** argv) {
+  slipstream::node::KeepOpenSslAtExit();
   std::ios::sync_with_stdio(false);
   slipstream::cli::KeyCommands key_commands;
   slipstream::cli::ScanCommands scan_commands;

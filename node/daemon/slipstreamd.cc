@@ -51,6 +51,7 @@
 #include "node/store/members_file.h"
 #include "node/threads/real_clock.h"
 #include "node/threads/scrub_report.h"
+#include "node/tls/openssl_exit.h"
 #include "node/tls/transport_security.h"
 #include "storage/engine.h"
 #include "storage/io/file_system.h"
@@ -395,6 +396,7 @@ int Run(const std::vector<std::string>& arguments, const std::vector<std::string
 }  // namespace slipstream::node
 
 int main(int argc, char** argv) {
+  slipstream::node::KeepOpenSslAtExit();
   // Debian builds Abseil with its search for lock cycles on, a graph under one lock for the whole
   // process that each nested Lock updates. Tests keep it; what serves does without.
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
