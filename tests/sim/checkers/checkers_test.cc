@@ -375,5 +375,50 @@ TEST_F(CopiesTest, ExcusesNoWriteThatIsOnANodeWhichIsDown) {
   EXPECT_EQ(Broken(), "session");
 }
 
+// Five nodes, each of which loses all that it has when it restarts.
+class SharedCopiesTest : public CheckersTest {
+ protected:
+  void Give(const ExecutedWrite& write, const std::vector<size_t>& nodes) {
+    for (const size_t node : nodes) copies_.OnExecuted(node, write);
+  }
+
+  void Restart(size_t node) {
+    copies_.OnCrashed(node);
+    copies_.OnStarted(node, *replicas_[0]);
+  }
+
+  base::Version SharedOf(size_t node) { return copies_.Of("a").copies[node].shared; }
+
+  Copies copies_{5, CrashesCost::kUnsynced, &failures_};
+  const ExecutedWrite older_ = MakePut("a", 100);
+  const ExecutedWrite newer_ = MakePut("a", 200);
+};
+
+TEST_F(SharedCopiesTest, IsTheNewestWriteThatAMajorityHad) {
+  Give(older_, {0, 1, 2});
+  Give(newer_, {0, 1});
+  Restart(0);
+  EXPECT_EQ(SharedOf(0), older_.records[0].version);
+  EXPECT_EQ(copies_.Of("a").copies[0].former, newer_.records[0].version);
+}
+
+TEST_F(SharedCopiesTest, LeavesOutAWriteThatSpreadOnlyAfterItWasForgotten) {
+  Give(older_, {0, 1});
+  Restart(0);
+  Give(older_, {2, 3, 4});
+  Restart(0);
+  EXPECT_EQ(SharedOf(0), base::Version{});
+}
+
+TEST_F(SharedCopiesTest, LastsOverRestartsUntilTooFewOthersHaveTheWrite) {
+  Give(older_, {0, 1, 2, 3});
+  Restart(0);
+  Restart(0);
+  Restart(1);
+  EXPECT_EQ(SharedOf(0), older_.records[0].version);
+  Restart(2);
+  EXPECT_EQ(SharedOf(0), base::Version{});
+}
+
 }  // namespace
 }  // namespace slipstream::sim

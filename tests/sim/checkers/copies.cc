@@ -1,11 +1,29 @@
 #include "tests/sim/checkers/copies.h"
 
 #include <algorithm>
+#include <functional>
 
 #include "absl/strings/str_cat.h"
 #include "tests/sim/checkers/dump.h"
 
 namespace slipstream::sim {
+namespace {
+
+// Lowers `shared` of each copy to what the others have now.
+void LimitShared(std::vector<Copies::Copy>& copies) {
+  const size_t needed = copies.size() / 2;
+  if (needed == 0) return;
+  for (Copies::Copy& own : copies) {
+    std::vector<base::Version> others;
+    for (const Copies::Copy& copy : copies) {
+      if (&copy != &own) others.push_back(copy.durable);
+    }
+    std::sort(others.begin(), others.end(), std::greater());
+    own.shared = std::min(own.shared, others[needed - 1]);
+  }
+}
+
+}  // namespace
 
 void Copies::OnExecuted(size_t node, const ExecutedWrite& write) {
   for (const storage::Record& record : write.records) {
@@ -30,6 +48,7 @@ void Copies::OnCrashed(size_t node) {
 void Copies::OnStarted(size_t node, node::Replica& replica) {
   const bool must_keep = !nodes_[node].is_excused && crashes_cost_ == CrashesCost::kNothing;
   nodes_[node] = {.replica = &replica};
+  for (Node& each : nodes_) NoteSyncs(each);
   std::map<base::KeyId, base::Version> versions = VersionsOf(replica.engine());
   for (auto& [name, key] : keys_) {
     Copy& own = key.copies[node];
@@ -39,7 +58,11 @@ void Copies::OnStarted(size_t node, node::Replica& replica) {
                         absl::StrCat("node ", node, " restarts without ", name, "@",
                                      base::ToString(own.durable), ", which was durable"));
     }
-    own = {.visible = found, .durable = found, .former = std::max(own.former, own.durable)};
+    own = {.visible = found,
+           .durable = found,
+           .former = std::max(own.former, own.durable),
+           .shared = std::max(own.shared, own.durable)};
+    LimitShared(key.copies);
     // A node that is down counts with all that it may have, until its own start tells.
     base::Version greatest;
     for (const Copy& copy : key.copies) greatest = std::max(greatest, copy.visible);

@@ -31,6 +31,8 @@ class Copies final : public Checker {
     base::Version visible;
     base::Version durable;  // Under a weak sync policy: what is visible.
     base::Version former;   // The greatest that was durable in an earlier run.
+    // As much of `former` as enough others have had ever since to make a majority with this node.
+    base::Version shared;
   };
   struct Key {
     base::KeyId id;

@@ -5,6 +5,7 @@
 namespace slipstream::sim {
 
 void VoteChecker::OnReplaced(size_t node, Replacement replacement) {
+  in_epoch_.erase(node);
   if (replacement == Replacement::kEmpty) {
     excused_.erase(node);
   } else {
@@ -16,9 +17,10 @@ void VoteChecker::OnGlance(size_t node, node::Replica& replica) {
   if (excused_.contains(node) || !replica.standing().votes) return;
   for (const auto& [name, key] : copies_->keys()) {
     const Copies::Copy& copy = key.copies[node];
-    if (copy.visible >= copy.former || key.lost.contains(copy.former)) continue;
+    const base::Version owed = in_epoch_.contains(node) ? copy.shared : copy.former;
+    if (copy.visible >= owed || key.lost.contains(owed)) continue;
     failures_->Report("vote", absl::StrCat("node ", node, " votes, but has forgotten ", name, "@",
-                                           base::ToString(copy.former)));
+                                           base::ToString(owed)));
   }
 }
 
