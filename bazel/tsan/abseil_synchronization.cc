@@ -166,7 +166,10 @@ SLIP_WRAP(bool, CondVarWaitWithDeadline,
 
 SLIP_WRAP(void, Notify, "_ZN4absl7debian312Notification6NotifyEv", absl::Notification* self) {
   __tsan_release(self);
+  // The notifier evaluates the condition of who waits, on the waiter's stack and after the release.
+  __tsan_mutex_pre_signal(self, 0);
   RealNotify(self);
+  __tsan_mutex_post_signal(self, 0);
 }
 
 SLIP_WRAP(void, WaitForNotification, "_ZNK4absl7debian312Notification19WaitForNotificationEv",
