@@ -8,6 +8,10 @@
 
 #include <sanitizer/tsan_interface.h>
 
+#include <atomic>
+#include <cstdint>
+
+#include "absl/status/status.h"
 #include "absl/synchronization/blocking_counter.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/synchronization/notification.h"
@@ -204,6 +208,16 @@ SLIP_WRAP(void, CounterWait, "_ZN4absl7debian315BlockingCounter4WaitEv",
           absl::BlockingCounter* self) {
   RealCounterWait(self);
   __tsan_acquire(self);
+}
+
+// Copies of an error share its text, and the last one frees it. They are counted down here, where
+// ThreadSanitizer sees it. `tagged` is the address of what they share, plus one.
+SLIP_WRAP(void, UnrefStatus, "_ZN4absl7debian36Status15UnrefNonInlinedEm", uintptr_t tagged) {
+  // NOLINTNEXTLINE(performance-no-int-to-ptr): Abseil keeps it as a number.
+  auto* const shared = reinterpret_cast<absl::status_internal::StatusRep*>(tagged - 1);
+  if (shared->ref.fetch_sub(1, std::memory_order_acq_rel) > 1) return;
+  shared->ref.store(1, std::memory_order_relaxed);
+  RealUnrefStatus(tagged);
 }
 
 }  // namespace slipstream::bazel
