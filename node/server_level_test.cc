@@ -36,7 +36,10 @@ using Kv = v1::KvService::Stub;
 // For calls that are to run out of time.
 constexpr absl::Duration kShort = absl::Milliseconds(1500);
 
-MATCHER_P(HasReason, reason, "") { return base::ReasonOf(base::testing::GetStatus(arg)) == reason; }
+MATCHER_P(HasReason, reason, "") {
+  *result_listener << "which is " << base::testing::GetStatus(arg);
+  return base::ReasonOf(base::testing::GetStatus(arg)) == reason;
+}
 
 template <typename Message>
 Message Parse(const std::string& text) {
@@ -63,10 +66,12 @@ class ServerLevelTest : public testing::Test {
     }
     for (const auto& node : nodes_) options_.replica.peers.push_back(node->address());
     for (const auto& node : nodes_) node->server().TakeUp(options_);
-    // The levels work a moment before the first epoch, whose founding a cut link would stop.
+    // The levels work a moment before the first epoch. A cut link would stop its founding, and a
+    // catch-up that is left over would fetch what a test keeps from a node.
     const absl::Time deadline = absl::Now() + kTestTimeout;
     for (const auto& node : nodes_) {
-      while (node->server().replica().cluster().epoch.ready_voter_count < 3) {
+      const Replica& replica = node->server().replica();
+      while (replica.cluster().epoch.ready_voter_count < 3 || replica.standing().is_catching_up) {
         ASSERT_LT(absl::Now(), deadline) << "the members do not get ready in an epoch";
         std::this_thread::yield();
       }

@@ -55,6 +55,11 @@ void CatchUpPlan::Await(absl::Time until, Source& source) const {
 void CatchUpPlan::Postpone(NodeId node_id, absl::Time until) {
   Source& source = sources_[node_id];
   source.not_before = until;
+  WantAgain(source);
+}
+
+void CatchUpPlan::WantAgain(Source& source) {
+  source.wanted.Add(source.pursued);
   source.wanted.Add(source.expected);
 }
 
@@ -102,8 +107,9 @@ absl::optional<NodeId> CatchUpPlan::Take(absl::Time now,
     if (!next.has_value() || source.turn < sources_[*next].turn) next = node_id;
   }
   if (next.has_value()) {
-    sources_[*next].turn = ++turn_;
-    sources_[*next].wanted = {};
+    Source& source = sources_[*next];
+    source.turn = ++turn_;
+    source.pursued = std::exchange(source.wanted, {});
   }
   return next;
 }
@@ -135,7 +141,15 @@ void CatchUpPlan::OnEnded(NodeId node_id, const absl::Status& status, absl::Time
                      ? absl::ZeroDuration()
                      : std::clamp(2 * source.pause, interval / 2, kPauseIntervalsMax * interval);
   source.not_before = now + source.pause;
-  if (!status.ok()) source.wanted.Add(source.expected);
+  if (!status.ok()) WantAgain(source);
+}
+
+absl::Time CatchUpPlan::NextPauseEnd(absl::Time now) const {
+  absl::Time end = absl::InfiniteFuture();
+  for (const auto& [node_id, source] : sources_) {
+    if (source.not_before > now) end = std::min(end, source.not_before);
+  }
+  return end;
 }
 
 absl::Status CatchUpPlan::ErrorOf(NodeId node_id) const {

@@ -51,6 +51,8 @@ class CatchUpPlan {
   absl::optional<NodeId> NextHealer(bool is_damaged, absl::Time now, absl::Duration interval);
   // After a failure the member is left alone, for up to kPauseIntervalsMax times `interval`.
   void OnEnded(NodeId node_id, const absl::Status& status, absl::Time now, absl::Duration interval);
+  // Returns when the next member that is left alone may be taken again; else the infinite future.
+  absl::Time NextPauseEnd(absl::Time now) const;
   // Returns why the last catch-up from a member failed, if it is present and another is needed.
   absl::Status ErrorOf(NodeId node_id) const;
   // Whether some member has such an error.
@@ -61,6 +63,7 @@ class CatchUpPlan {
  private:
   struct Source {
     Token wanted;
+    Token pursued;  // What was wanted when the last catch-up began.
     Token expected;
     absl::Time expected_by;
     Token had;             // This node's marks for those actors, when that time was set.
@@ -77,6 +80,8 @@ class CatchUpPlan {
   // Whether each mark that is short of what `source` expects has risen meanwhile.
   bool IsGettingOn(const Source& source) const;
   void Await(absl::Time until, Source& source) const;
+  // Makes what an unfinished catch-up was for wanted again.
+  static void WantAgain(Source& source);
   bool MayServe(const Member& member) const;
 
   const Roster& roster_;

@@ -3,6 +3,7 @@
 #ifndef SLIPSTREAM_NODE_REPLICA_PROTOCOL_STATE_H_
 #define SLIPSTREAM_NODE_REPLICA_PROTOCOL_STATE_H_
 
+#include <algorithm>
 #include <atomic>
 #include <cstddef>
 #include <map>
@@ -42,6 +43,9 @@ inline constexpr size_t kCallersMax = 256;
 struct ProtocolState {
   const gossip::Members& members() const { return gossiper.members(); }
   absl::Duration interval() const { return gossiper.interval(); }
+  // What the pauses of repairs are counted in. Clients may wait for one, so they do not grow with a
+  // long interval.
+  absl::Duration repair_interval() const { return std::min(interval(), absl::Seconds(1)); }
   Scope scope() const { return {.cluster_id = epoch.cluster_id, .epoch = epoch.number}; }
   // The same for a repair that takes records at or below the floor.
   Scope FillScope() const {

@@ -183,7 +183,7 @@ bool Repair::Settle(absl::Time now) {
   if (!state_.store.SettleTree(ReplicaStore::Effort::kMuch).has_value()) {
     const uint64_t dirty_count = state_.store.tree().progress().dirty_bucket_count;
     if (dirty_count < std::exchange(dirty_bucket_count_, dirty_count)) {
-      rests_until_ = now + state_.interval() / kSettlingStepsPerInterval;
+      rests_until_ = now + state_.repair_interval() / kSettlingStepsPerInterval;
       return false;
     }
   }
@@ -311,7 +311,7 @@ bool Repair::Forgives(const absl::Status& error, absl::Time now) {
   if (!absl::IsDeadlineExceeded(error) || ++late_count_ > kLateAnswersMax) return false;
   if (state_.members().FindReachable(node_id_) == nullptr) return false;
   // The peer is still at work on that call. Several nodes that ask again at once keep it late.
-  rests_until_ = now + state_.interval() / 2;
+  rests_until_ = now + state_.repair_interval() / 2;
   return true;
 }
 

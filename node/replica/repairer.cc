@@ -52,7 +52,7 @@ void Repairer::Advance(const Moment& moment) {
     if (const auto outcome = catch_up_->Advance(moment)) EndCatchUp(*outcome, moment.now);
   }
   if (const auto merged = merger_.has_value() ? merger_->Advance() : absl::nullopt) {
-    state_.plan.OnEnded(merger_->node_id(), *merged, moment.now, state_.interval());
+    state_.plan.OnEnded(merger_->node_id(), *merged, moment.now, state_.repair_interval());
     if (merged->ok()) state_.EndMerging();
     merger_.reset();
     state_.has_changed = true;
@@ -142,6 +142,7 @@ void Repairer::Take(gossip::AuditAction action, gossip::NodeId node_id, absl::Ti
 }
 
 void Repairer::BeginCatchUp(absl::Time now) {
+  retry_at_ = state_.plan.NextPauseEnd(now);
   if (catch_up_.has_value() || merger_.has_value() || !seating_.CheckNotRemoved().ok()) return;
   if (state_.own.is_stale) return BeginFullRepair(now);
   if (state_.is_merging) return;
@@ -217,12 +218,11 @@ void Repairer::EndCatchUp(const Repair::Outcome& outcome, absl::Time now) {
   if (IsScopeChange(outcome.error)) {
     // Nothing has failed. What the two nodes tell each other next lets them go on.
     state_.plan.Postpone(node_id, now + kScopePause);
-    retry_at_ = now + kScopePause;
     standings_.TellAll();
     return Finish(catch_up_, {});
   }
   state_.plan.OnEnded(node_id, outcome.error.ok() ? outcome.shortfall : outcome.error, now,
-                      state_.interval());
+                      state_.repair_interval());
   if (!outcome.shortfall.ok()) state_.arrival.OnExhausted(node_id);
   if (outcome.error.ok()) {
     peers_.at(node_id).held_back_record_count = catch_up_->traffic().held_back_record_count;

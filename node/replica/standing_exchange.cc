@@ -59,13 +59,15 @@ void StandingExchange::Advance(absl::Time now) {
 void StandingExchange::Send(gossip::NodeId node_id, Link& link, absl::Time now) {
   const int turn_count = state_.gossiper.turn_count();
   link.not_before = now + (turn_count - 1) * std::min(kDistancePerTurn, state_.interval() / 10);
-  const AskStandingRequest request = *std::exchange(link.due, absl::nullopt);
+  AskStandingRequest request = *std::exchange(link.due, absl::nullopt);
+  request.missed = link.missed;
   const storage::Lsn lsn = request.missed.hlc == 0 ? 0 : state_.store.ExposedLsn();
   link.conversation.Call(
       RouteTo(*state_.members().Find(node_id), state_.options.call_timeout, lsn), request,
-      [this, node_id, turn_count](const Reply<AskStandingResponse>& reply) {
-        // A failure is for the next exchange of roots to judge, which also brings what was missed.
+      [this, node_id, turn_count, missed = link.missed](const Reply<AskStandingResponse>& reply) {
+        // A failure is for the next exchange of roots to judge.
         if (reply.response.ok()) {
+          if (Link& answered = links_.at(node_id); answered.missed == missed) answered.missed = {};
           OnStanding(node_id, reply.call_id, reply.response->standing, reply.at.now);
         } else if (turn_count > 1) {
           state_.gossiper.HurryExchange(*state_.members().Find(node_id), reply.at.now);
@@ -146,7 +148,8 @@ void StandingExchange::OnPushed(gossip::NodeId node_id, const PushRecordsRespons
 
 void StandingExchange::OnGap(gossip::NodeId node_id) {
   const base::ActorId actor = state_.store.engine().actor();
-  Ask(node_id).missed = {state_.store.ledger().Of(actor), actor};
+  Ask(node_id);
+  links_.at(node_id).missed = {state_.store.ledger().Of(actor), actor};
 }
 
 void StandingExchange::TellAll() {

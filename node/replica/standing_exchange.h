@@ -14,6 +14,7 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
+#include "base/version.h"
 #include "gossip/marks/standing.h"
 #include "gossip/marks/token.h"
 #include "gossip/node_summary.h"
@@ -62,6 +63,7 @@ class StandingExchange {
     Conversation conversation;
     absl::optional<AskStandingRequest> due;
     absl::Time not_before = absl::InfinitePast();
+    base::Version missed = {};  // Every call tells it, until one is answered.
   };
 
   // Makes a call due, and returns what it will say.

@@ -45,9 +45,13 @@ class ArrivalTest : public testing::Test {
       return answer;
     };
   }
-  void SlowFetches() { AnswerEach<FetchRecordsRequest>(absl::DeadlineExceededError("late")); }
+  // Pushes too: else a peer's audit would fill the node.
+  void SlowRecords() {
+    AnswerEach<FetchRecordsRequest, PushRecordsRequest>(absl::DeadlineExceededError("late"));
+  }
   void ExpectArrivalOnceCallsWork() {
     Rest();
+    ASSERT_EQ(cluster_.Get(2, "new"), absl::nullopt);
     EXPECT_THAT(Awaited(), HasSubstr("it is catching up with node"));
     cluster_.interceptor = nullptr;
     Rest();
@@ -64,15 +68,14 @@ class ArrivalBeforeEpochsTest : public ArrivalTest {
 };
 
 TEST_F(ArrivalTest, ARestartedNodeWaitsForWhatItMissed) {
-  SlowFetches();
+  SlowRecords();
   cluster_.Start(2);
   EXPECT_THAT(Awaited(), HasSubstr("yet to call"));
   ExpectArrivalOnceCallsWork();
 }
 
 TEST_F(ArrivalTest, AnEmptiedNodeWaitsUntilItIsFilledAndVotes) {
-  // Else a peer's audit would fill it, and the catch-up after its admission would fetch nothing.
-  AnswerEach<FetchRecordsRequest, PushRecordsRequest>(absl::DeadlineExceededError("late"));
+  SlowRecords();
   Empty();
   cluster_.Start(2);
   ExpectArrivalOnceCallsWork();
@@ -80,7 +83,7 @@ TEST_F(ArrivalTest, AnEmptiedNodeWaitsUntilItIsFilledAndVotes) {
 }
 
 TEST_F(ArrivalTest, AnEmptiedNodeDoesNotWaitForAMemberThatIsDown) {
-  SlowFetches();
+  SlowRecords();
   cluster_.Kill(1);
   Empty();
   cluster_.Start(2);
@@ -95,7 +98,7 @@ TEST_F(ArrivalTest, AnEmptiedNodeServesWhileItIsCutOffAndNotWhileItFills) {
   EXPECT_THAT(Awaited(), HasSubstr("reaches no peer"));
   cluster_.Run(absl::Milliseconds(2));
   EXPECT_THAT(Awaited(), IsEmpty());
-  SlowFetches();
+  SlowRecords();
   cluster_.Isolate(2, false);
   ExpectArrivalOnceCallsWork();
 }
@@ -128,7 +131,8 @@ TEST_F(ArrivalTest, ACatchUpThatCannotSucceedKeepsNoNodeFromItsClients) {
 }
 
 TEST_F(ArrivalTest, ABrokenConnectionDoesNotEndTheWait) {
-  AnswerEach<ListChangesRequest>(absl::UnavailableError("connection lost"));
+  AnswerEach<ListChangesRequest, FetchRecordsRequest, PushRecordsRequest>(
+      absl::UnavailableError("connection lost"));
   Empty();
   cluster_.Start(2);
   ExpectArrivalOnceCallsWork();
@@ -153,7 +157,7 @@ TEST_F(ArrivalTest, NeitherSideOfAHealedPartitionTurnsItsClientsAway) {
   cluster_.Put(0, "here", "v");
   cluster_.Put(2, "there", "v");
   Rest();
-  SlowFetches();
+  SlowRecords();
   cluster_.Isolate(2, false);
   Rest();
   ASSERT_EQ(cluster_.Get(2, "here"), absl::nullopt);

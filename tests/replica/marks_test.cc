@@ -1,9 +1,8 @@
-// Marks between replicas: levels, tokens, catch-up, lines that break, and the audit.
+// Marks between replicas: levels, tokens, lines that break, and the audit.
 
 #include <algorithm>
 #include <atomic>
 #include <cstddef>
-#include <cstdint>
 #include <map>
 #include <memory>
 #include <string>
@@ -16,7 +15,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/optional.h"
-#include "base/error_reason.h"
 #include "base/key_id.h"
 #include "base/testing/status_matchers.h"
 #include "base/version.h"
@@ -25,7 +23,6 @@
 #include "gossip/marks/ledger.h"
 #include "gossip/marks/level.h"
 #include "gtest/gtest.h"
-#include "node/replica/peer_answer.h"
 #include "node/replica/peer_messages.h"
 #include "node/replica/replica.h"
 #include "node/store/replica_store.h"
@@ -33,6 +30,7 @@
 #include "storage/engine.h"
 #include "storage/entry.h"
 #include "storage/io/memory_file_system.h"
+#include "tests/replica/marks_fixture.h"
 
 namespace slipstream::node {
 namespace {
@@ -41,58 +39,8 @@ using base::testing::StatusIs;
 using gossip::Level;
 using testing::HasSubstr;
 
-MATCHER_P(HasReason, reason, "") { return base::ReasonOf(base::testing::GetStatus(arg)) == reason; }
-
-class MarksTest : public testing::Test {
+class MarksTest : public MarksFixture {
  protected:
-  enum class Epochs { kFounded, kNone };
-  explicit MarksTest(const ReplicaOptions& options = ReplicaCluster::DefaultOptions(),
-                     Epochs epochs = Epochs::kFounded)
-      : cluster_(3, options) {
-    if (epochs == Epochs::kNone) cluster_.SetWithoutEpochs(2);
-    Rest();
-  }
-
-  void Rest() { cluster_.Run(absl::Seconds(5)); }
-  base::Version Put(size_t index, absl::string_view key, absl::string_view value = "v") {
-    return cluster_.Put(index, key, value).versions[0];
-  }
-  gossip::Ledger& LedgerOf(size_t index) { return cluster_.at(index).store().ledger(); }
-  bool Covers(size_t index, const base::Version& version) {
-    return LedgerOf(index).Covers({version});
-  }
-
-  absl::Status Await(size_t index, const base::Version& version, Level level) {
-    absl::optional<absl::Status> outcome;
-    cluster_.at(index).Await(
-        {.token = {version},
-         .level = level,
-         .timeout = absl::Milliseconds(200),
-         .first_written = level == Level::kOne ? 0 : version.hlc,
-         .doubted = version,
-         .done = [&](const absl::Status& status, std::vector<gossip::Superseded> superseded) {
-           outcome = status;
-           superseded_ = std::move(superseded);
-         }});
-    cluster_.Step();
-    if (!outcome.has_value()) cluster_.Run(absl::Milliseconds(201));
-    return outcome.value();
-  }
-
-  void Restart(size_t index, std::unique_ptr<storage::MemoryFileSystem> disk = nullptr) {
-    cluster_.Kill(index);
-    if (disk != nullptr) cluster_.PutBack(index, std::move(disk));
-    cluster_.Start(index);
-  }
-  void Wipe(size_t index) { Restart(index, std::make_unique<storage::MemoryFileSystem>()); }
-
-  template <typename Request>
-  size_t CountCalls() {
-    return std::count_if(
-        cluster_.deliveries.begin(), cluster_.deliveries.end(),
-        [](const auto& call) { return call.kind == PeerRequest(Request()).index(); });
-  }
-
   // Node 2 takes a push for answered and applies nothing, as a fault of the program might.
   void SwallowPush(absl::string_view key) {
     const base::Version version = Put(0, key);
@@ -101,15 +49,12 @@ class MarksTest : public testing::Test {
     cluster_.Step();
     cluster_.SetLink(0, 2, true);
   }
-
-  ReplicaCluster cluster_;
-  std::vector<gossip::Superseded> superseded_;
 };
 
 // While one member runs a version without epochs, the lists of --peers say who the members are.
-class BeforeEpochsTest : public MarksTest {
+class BeforeEpochsTest : public MarksFixture {
  protected:
-  BeforeEpochsTest() : MarksTest(ReplicaCluster::DefaultOptions(), Epochs::kNone) {}
+  BeforeEpochsTest() : MarksFixture(ReplicaCluster::DefaultOptions(), Epochs::kNone) {}
 };
 
 TEST_F(MarksTest, OnePushToEachReachesEveryLevel) {
@@ -205,116 +150,6 @@ TEST_F(MarksTest, ALostWriteIsNotSettledByALaterOneThatLasted) {
   EXPECT_THAT(Await(2, lost, Level::kQuorum), HasReason(gossip::kReasonWriteUntraceable));
 }
 
-TEST_F(MarksTest, ACatchUpAsksASlowPeerForLess) {
-  for (int index = 0; index < 500; ++index) Put(0, absl::StrCat("key", index));
-  Rest();
-  cluster_.interceptor =
-      [](size_t, size_t,
-         const PeerRequest& request) -> absl::optional<absl::StatusOr<PeerResponse>> {
-    const auto* fetch = std::get_if<FetchRecordsRequest>(&request);
-    if (fetch == nullptr || fetch->key_ids.size() <= 10) return absl::nullopt;
-    return absl::DeadlineExceededError("late");
-  };
-  Wipe(2);
-  Rest();
-  EXPECT_TRUE(cluster_.Converged());
-  EXPECT_EQ(cluster_.at(2).repair_stats().failed_repair_count, 0);
-}
-
-TEST_F(MarksTest, ACatchUpFetchesRecordsOfOneAgeTogether) {
-  cluster_.Kill(2);
-  std::vector<base::KeyId> oldest;
-  for (size_t index = 0; index < kFetchKeyIdsMax + 100; ++index) {
-    Put(0, absl::StrCat(index));
-    if (index < kFetchKeyIdsMax) oldest.push_back(base::KeyIdOf(absl::StrCat(index)));
-  }
-  std::sort(oldest.begin(), oldest.end());
-  Rest();
-  std::vector<base::KeyId> first;
-  cluster_.interceptor = [&](size_t, size_t, const PeerRequest& request) {
-    const auto* fetch = std::get_if<FetchRecordsRequest>(&request);
-    if (fetch != nullptr && first.empty()) first = fetch->key_ids;
-    return absl::nullopt;
-  };
-  cluster_.Start(2);
-  Rest();
-  EXPECT_TRUE(first == oldest);
-  EXPECT_TRUE(cluster_.Converged());
-}
-
-TEST_F(MarksTest, AMemberIsShownWithWhyItsCatchUpFails) {
-  cluster_.interceptor =
-      [](size_t, size_t to,
-         const PeerRequest& request) -> absl::optional<absl::StatusOr<PeerResponse>> {
-    if (to != 0 || !std::holds_alternative<ListChangesRequest>(request)) return absl::nullopt;
-    return absl::StatusOr<PeerResponse>(absl::ResourceExhaustedError("too busy"));
-  };
-  Wipe(2);
-  Rest();
-  EXPECT_THAT(cluster_.Seen(2, 0).repair_error, StatusIs(absl::StatusCode::kResourceExhausted));
-  EXPECT_FALSE(LedgerOf(2).votes()) << "after a catch-up from node 1 alone";
-  cluster_.interceptor = nullptr;
-  cluster_.Run(absl::Seconds(20));
-  EXPECT_OK(cluster_.Seen(2, 0).repair_error);
-}
-
-TEST_F(MarksTest, AFailedCatchUpIsForgottenWhenAnotherMemberHasHelped) {
-  size_t refusal_count = 0;
-  cluster_.interceptor =
-      [&](size_t, size_t to,
-          const PeerRequest& request) -> absl::optional<absl::StatusOr<PeerResponse>> {
-    if (to != 0 || !std::holds_alternative<ListChangesRequest>(request)) return absl::nullopt;
-    ++refusal_count;
-    return absl::StatusOr<PeerResponse>(absl::ResourceExhaustedError("too busy"));
-  };
-  Put(0, "so that node 2 has a log, and keeps its vote");
-  Rest();
-  cluster_.Kill(2);
-  Put(0, "missed");
-  Rest();
-  cluster_.Start(2);
-  Rest();
-  ASSERT_GT(refusal_count, 0u);
-  ASSERT_TRUE(cluster_.Converged());
-  // As under load: node 0 tells of a write whose push is yet to come.
-  base::Version under_way = Put(0, "k");
-  cluster_.Step();
-  ++under_way.hlc;
-  LedgerOf(0).Raise(under_way);
-  for (refusal_count = 0; refusal_count == 0; cluster_.Run(absl::Milliseconds(10))) {
-    ASSERT_FALSE(cluster_.at(2).standing().needs_repair);
-  }
-}
-
-TEST_F(MarksTest, ACatchUpTakesNoListFromAnotherLifeOfItsPeer) {
-  cluster_.interceptor =
-      [](size_t, size_t,
-         const PeerRequest& request) -> absl::optional<absl::StatusOr<PeerResponse>> {
-    if (!std::holds_alternative<ListChangesRequest>(request)) return absl::nullopt;
-    return PeerResponse(ListChangesResponse{.actor = base::ActorId{7}});
-  };
-  Wipe(2);
-  Rest();
-  EXPECT_FALSE(LedgerOf(2).votes());
-}
-
-TEST_F(MarksTest, ACatchUpLeavesALatePeerTime) {
-  // By the caller's epoch, as a new one ends a catch-up, and by the caller.
-  std::map<std::pair<uint64_t, size_t>, std::vector<absl::Time>> asked_at;
-  cluster_.interceptor =
-      [&](size_t from, size_t,
-          const PeerRequest& request) -> absl::optional<absl::StatusOr<PeerResponse>> {
-    if (!std::holds_alternative<ListChangesRequest>(request)) return absl::nullopt;
-    asked_at[{cluster_.at(from).store().scope().epoch, from}].push_back(cluster_.now());
-    return absl::StatusOr<PeerResponse>(absl::DeadlineExceededError("late"));
-  };
-  Wipe(2);
-  Rest();
-  const std::vector<absl::Time>& times = asked_at[{cluster_.at(2).store().scope().epoch, 2}];
-  ASSERT_GE(times.size(), 2u);
-  EXPECT_GE(times[1] - times[0], cluster_.at(2).options().gossip_interval / 2);
-}
-
 TEST_F(MarksTest, AWriteIsNotSupersededByALaterOneOfTheSamePush) {
   const auto record = [](const char* key, base::Hlc hlc) {
     return storage::Record{.key = key, .version = {hlc, base::ActorId{7}}, .sequence = hlc};
@@ -329,22 +164,6 @@ TEST_F(MarksTest, AWriteIsNotSupersededByALaterOneOfTheSamePush) {
   EXPECT_EQ(pushed.applied_count, 2u);
   ASSERT_EQ(pushed.superseded.size(), 1u);
   EXPECT_EQ(pushed.superseded[0].by, winner);
-}
-
-TEST_F(MarksTest, CatchUpMovesWhatChangedWithoutTheTree) {
-  for (int index = 0; index < 2000; ++index) Put(0, absl::StrCat("key", index));
-  Rest();
-  cluster_.Kill(2);
-  Put(0, "key1", "new");
-  // No digest has this one.
-  const base::Version tombstone = cluster_.Delete(1, "never there").versions[0];
-  Rest();
-  cluster_.Start(2);
-  Rest();
-  EXPECT_TRUE(cluster_.Converged());
-  EXPECT_EQ(cluster_.at(2).Get("never there", cluster_.now())->version, tombstone);
-  EXPECT_EQ(cluster_.at(2).repair_stats().received_record_count, 2);
-  EXPECT_EQ(CountCalls<merkle::ReconcileRequest>(), 0);
 }
 
 TEST_F(MarksTest, ARecordThatIsHeldBackBlocksTheMark) {
@@ -563,9 +382,9 @@ TEST_F(MarksTest, BesideWritingThreadsNoMarkIsAheadOfItsWrites) {
   }
 }
 
-class SmallMessagesTest : public MarksTest {
+class SmallMessagesTest : public MarksFixture {
  protected:
-  SmallMessagesTest() : MarksTest(Options()) {}
+  SmallMessagesTest() : MarksFixture(Options()) {}
 
   static ReplicaOptions Options() {
     ReplicaOptions options = ReplicaCluster::DefaultOptions();
