@@ -58,7 +58,8 @@ class ClusterTest(scenario.TestCase):
 
   def test_it_outlasts_the_death_of_the_leader(self):
     self.client(self.n1).incr(key="elects")
-    leader, = (node for node in self.nodes if node.name == self.n1.report().epoch.leader)
+    name = harness.wait_until(lambda: self.n1.report().epoch.leader, SECONDS_MAX, "n1 knows it")
+    leader, = (node for node in self.nodes if node.name == name)
     others = [node for node in self.nodes if node is not leader]
     holder, ttl = self.client(leader, *others), 3 * TTL_SECONDS
     holder.lock(name="job", ttl=ttl)

@@ -119,9 +119,8 @@ class ClusterTest(harness.TestCase):
     self.assertEqual(listing(nodes[2]), listing(nodes[0]))
 
     # Only what differed has moved: at most once in each direction between n3 and either other.
-    moved = moved_by_repair(nodes) - before
-    self.assertGreaterEqual(moved, 150)
-    self.assertLessEqual(moved, 4 * 150)
+    wait_until(lambda: moved_by_repair(nodes) - before >= 150, 10, "the repairs have ended")
+    self.assertLessEqual(moved_by_repair(nodes) - before, 4 * 150)
 
   def test_fills_a_member_that_lost_everything(self):
     nodes = self.cluster()

@@ -68,7 +68,7 @@ class StartTest(harness.TestCase):
   def test_serves_although_the_service_manager_is_gone(self):
     node = self.daemon(variables={"NOTIFY_SOCKET": self.path("gone")}).start()
     self.assertEqual(slipctl("root", endpoint=node.endpoint).code, 0)
-    self.assertIn("event=notify_failed", node.log())
+    harness.wait_until(lambda: "event=notify_failed" in node.log(), 10, "the failure is told")
 
   def test_starts_alone_without_a_list_of_peers(self):
     node = self.daemon().start()

@@ -180,7 +180,9 @@ class FetchTest(FetchTestCase):
   def test_takes_a_node_that_is_cut_off_only_if_there_is_no_other(self):
     node, peer = self.await_votes(self.cluster(2))
     peer.kill()
-    wait_until(lambda: slipctl(node, "get", "k", "--level=all").code == UNREACHABLE, "it knows")
+    # A call at a level fails earlier than the node gives its peer up.
+    wait_until(lambda: not all(member["reachable"] for member in
+                               slipctl(node, "members", "-o", "json").json["members"]), "it knows")
     self.assertIn("reaches none of its peers", self.fetch(node).error)
     self.assertEqual(self.fetch([node, self.filled(3, name="other")]).json["keys"], 3)
 
