@@ -213,6 +213,8 @@ void AddSerialClients(SimulationConfig& config, base::Random& rng) {
 void FocusOnLeader(SimulationConfig& config, base::Random& rng) {
   config.client_count = 1;
   config.client.pause_max *= 10;
+  // Then a fault mostly finds a write that waits at the leader.
+  config.serial.client_count += 6;
   // Then a write that waits at a leader which is cut off is still waiting when that is back.
   if (rng.OneIn(2)) config.serial.timeout_max *= 4;
   config.loaded_key_count = config.flip_count = 0;
