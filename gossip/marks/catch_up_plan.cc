@@ -16,10 +16,17 @@
 #include "gossip/node_summary.h"
 
 namespace slipstream::gossip {
+namespace {
+
+// A member gets so many times the patience for a push to catch up by itself.
+constexpr int kPatiencesForBases = 8;
+
+}  // namespace
 
 void CatchUpPlan::OnHeads(NodeId node_id, const Token& heads, absl::Time now,
                           absl::Duration patience) {
   Source& source = sources_[node_id];
+  NoteUnexplained(heads, now + kPatiencesForBases * patience, source);
   // A writer that only the member can reach is always ahead again: catch-ups would have no pause.
   const bool has_rested = now - source.not_before >= patience / 4;
   for (const base::Version& head : heads) {
@@ -34,6 +41,25 @@ void CatchUpPlan::OnHeads(NodeId node_id, const Token& heads, absl::Time now,
   }
   source.expected = heads;
   Await(now + patience, source);
+}
+
+void CatchUpPlan::NoteUnexplained(const Token& heads, absl::Time until, Source& source) const {
+  Token unexplained;
+  for (const base::Version& head : ledger_.heads()) {
+    const bool is_past =
+        head.actor != kEveryActor && head.actor != actor_ && !roster_.Runs(head.actor);
+    if (is_past && !heads.Covers(head)) unexplained.Add(head);
+  }
+  if (unexplained == source.unexplained) return;
+  source.explain_at = unexplained.empty() ? absl::InfiniteFuture() : until;
+  source.unexplained = std::move(unexplained);
+}
+
+bool CatchUpPlan::NeedsBase(const Source& source, absl::Time now) const {
+  if (now < source.explain_at) return false;
+  const Token heads = ledger_.heads();
+  return std::any_of(source.unexplained.begin(), source.unexplained.end(),
+                     [&](const base::Version& head) { return heads.Of(head.actor) == head.hlc; });
 }
 
 bool CatchUpPlan::IsGettingOn(const Source& source) const {
@@ -73,13 +99,13 @@ void CatchUpPlan::ForgetFailures() {
 
 absl::optional<NodeId> CatchUpPlan::Next(absl::Time now) {
   if (const absl::optional<NodeId> required = NextRequired(now)) return required;
-  return Take(now, [this](NodeId node_id, const Source& source) {
+  return Take(now, [this, now](NodeId node_id, const Source& source) {
     const absl::optional<Membership>& theirs = roster_.Find(node_id)->standing.membership;
     // It has forgotten deletes that this node may lack.
     if (theirs.has_value() && theirs->floor.hlc > ledger_.stable()) return false;
     // What a former member has, only the state transfer may bring.
     return IsSeated(roster_.members().Find(node_id)->role) &&
-           (round_.Needs(node_id) || !ledger_.Covers(source.wanted));
+           (round_.Needs(node_id) || !ledger_.Covers(source.wanted) || NeedsBase(source, now));
   });
 }
 
@@ -141,7 +167,8 @@ void CatchUpPlan::OnEnded(NodeId node_id, const absl::Status& status, absl::Time
                      ? absl::ZeroDuration()
                      : std::clamp(2 * source.pause, interval / 2, kPauseIntervalsMax * interval);
   source.not_before = now + source.pause;
-  if (!status.ok()) WantAgain(source);
+  if (!status.ok()) return WantAgain(source);
+  if (now >= source.explain_at) source.explain_at = absl::InfiniteFuture();
 }
 
 absl::Time CatchUpPlan::NextPauseEnd(absl::Time now) const {

@@ -23,9 +23,9 @@ namespace slipstream::gossip {
 // Not thread-safe; owned by the replica's protocol path. `now` never goes back.
 class CatchUpPlan {
  public:
-  // All must outlive the plan.
-  CatchUpPlan(const Roster* roster, const Ledger* ledger, const Round* round)
-      : roster_(*roster), ledger_(*ledger), round_(*round) {}
+  // `actor` is this node's. The others must outlive the plan.
+  CatchUpPlan(base::ActorId actor, const Roster* roster, const Ledger* ledger, const Round* round)
+      : actor_(actor), roster_(*roster), ledger_(*ledger), round_(*round) {}
 
   // A member has answered for the first time since it was away or has restarted.
   void OnMet(NodeId node_id, const Token& heads) { sources_[node_id] = {.wanted = heads}; }
@@ -70,13 +70,20 @@ class CatchUpPlan {
     absl::Status error;    // Of the last catch-up.
     absl::Duration pause;  // 0 unless that failed.
     absl::Time not_before = absl::InfinitePast();
-    uint64_t turn = 0;  // Its last.
+    // This node's heads of past actors that the member's heads do not cover.
+    Token unexplained;
+    absl::Time explain_at = absl::InfiniteFuture();  // From then on a catch-up is due for them.
+    uint64_t turn = 0;                               // Its last.
     bool is_required = false;
     bool was_required = false;  // When the next was last asked for.
   };
 
   // Returns the member whose turn it is, of those that are `due`.
   absl::optional<NodeId> Take(absl::Time now, absl::FunctionRef<bool(NodeId, const Source&)> due);
+  // The member may only lag. If that lasts, it may know a base that this node lacks.
+  void NoteUnexplained(const Token& heads, absl::Time until, Source& source) const;
+  // Whether it has lasted, and no other member has brought the base meanwhile.
+  bool NeedsBase(const Source& source, absl::Time now) const;
   // Whether each mark that is short of what `source` expects has risen meanwhile.
   bool IsGettingOn(const Source& source) const;
   void Await(absl::Time until, Source& source) const;
@@ -84,6 +91,7 @@ class CatchUpPlan {
   static void WantAgain(Source& source);
   bool MayServe(const Member& member) const;
 
+  const base::ActorId actor_;
   const Roster& roster_;
   const Ledger& ledger_;
   const Round& round_;

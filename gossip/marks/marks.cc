@@ -119,9 +119,13 @@ Token Marks::Reduce(const Token& token) const {
 
 Marks Marks::Beyond(const Token& token) const {
   const Token known = Expand(token);
+  const auto is_named = [&token](const base::Version& implied) {
+    return token.Of(implied.actor) == implied.hlc;
+  };
   Marks beyond;
   for (const auto& [actor, row] : rows_) {
-    if (row.hlc > row.implied || row.hlc > known.Of(actor)) beyond.Add(actor, row);
+    const bool explains = std::any_of(row.base.begin(), row.base.end(), is_named);
+    if (row.hlc > row.implied || row.hlc > known.Of(actor) || explains) beyond.Add(actor, row);
   }
   return beyond;
 }

@@ -51,7 +51,8 @@ class Marks {
   bool Implies(const Token& token, const Token& other) const;
   // Returns `token` without what the rest of it implies.
   Token Reduce(const Token& token) const;
-  // Returns the heads, and the marks that such a node may lack.
+  // Returns the heads, the marks that such a node may lack, and those whose bases it may lack: the
+  // ones that imply a version which `token` names.
   Marks Beyond(const Token& token) const;
 
   std::string Pack() const;

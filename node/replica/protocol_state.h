@@ -90,7 +90,7 @@ struct ProtocolState {
   gossip::Roster roster{store.engine().node_id(), &gossiper.members(), &store.ledger(),
                         store.keeper().others()};
   gossip::Round round{&roster, &store.ledger()};
-  gossip::CatchUpPlan plan{&roster, &store.ledger(), &round};
+  gossip::CatchUpPlan plan{store.engine().actor(), &roster, &store.ledger(), &round};
   gossip::Window window = {};
   gossip::Waits waits{store.engine().actor(), &roster, &store.ledger(), &window};
   gossip::Arrival arrival{store.engine().actor(), &roster, &store.ledger(), &round};

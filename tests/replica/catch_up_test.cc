@@ -159,6 +159,31 @@ TEST_F(CatchUpTest, CatchUpMovesWhatChangedWithoutTheTree) {
   EXPECT_EQ(CountCalls<merkle::ReconcileRequest>(), 0);
 }
 
+TEST_F(CatchUpTest, ANodeThatHasAMarkWithoutItsBaseGetsThatToo) {
+  const base::Hlc hlc = base::HlcFromTime(cluster_.now());
+  const base::Version first{hlc, base::ActorId{7}};
+  const base::Version second{hlc + 1, base::ActorId{8}};
+  for (size_t index = 0; index < 3; ++index) {
+    LedgerOf(index).Raise(first);
+    // Node 0 has covered the second life as an orphan.
+    index == 0 ? LedgerOf(index).RaiseOver({second}) : LedgerOf(index).Raise(second, {first});
+    LedgerOf(index).Raise({hlc + 2, base::ActorId{9}}, {second});
+  }
+  ASSERT_TRUE(LedgerOf(0).heads().Covers(first));
+  // Its own head is ahead of what each answer says, which must not put the catch-up off.
+  cluster_.observer = [this](size_t from, size_t, const PeerRequest& request, PeerResponse&) {
+    if (from == 0 && std::holds_alternative<ExchangeRootsRequest>(request)) Put(0, "busy");
+  };
+  cluster_.Run(absl::Seconds(15));
+  EXPECT_FALSE(LedgerOf(0).heads().Covers(first));
+  cluster_.observer = nullptr;
+  Rest();
+  EXPECT_EQ(LedgerOf(0).heads(), LedgerOf(1).heads());
+  cluster_.deliveries.clear();
+  cluster_.Run(absl::Seconds(15));
+  EXPECT_EQ(CountCalls<ListChangesRequest>(), 0u);
+}
+
 // No exchange of roots comes to help. Node 1 has missed the push of a write of node 0, and can
 // catch up from no other node.
 class LongIntervalTest : public MarksFixture {
