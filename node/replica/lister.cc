@@ -1,6 +1,7 @@
 #include "node/replica/lister.h"
 
 #include <algorithm>
+#include <cmath>
 
 #include "absl/status/status.h"
 #include "node/replica/peer_answer.h"
@@ -24,7 +25,7 @@ ListChangesRequest Lister::Next() const {
   if (options_.peer_heads.has_value()) {
     request.known = store_.ledger().Beyond(*options_.peer_heads).All();
   }
-  if (is_sampling()) request.entries_max = options_.sample_count - listed_count_;
+  if (is_sampling()) request.entries_max = sample_count() - listed_count_;
   if (has_descended_) request.descent = Descent{.stamp = stamp_, .noted = noted_.heads()};
   return request;
 }
@@ -45,17 +46,24 @@ absl::StatusOr<std::vector<merkle::EntrySummary>> Lister::OnPage(ListChangesResp
     noted_ = std::move(response.marks);
     stamp_ = response.stamp;
   }
+  const bool is_of_sample = is_sampling();
   is_partial_ = is_partial_ || response.is_partial;
   next_ = page.next;
   listed_count_ += page.entries.size();
   // The peer has no clock to bound its work by, so this side times it. A sample may have been full
   // after the first read.
-  const bool has_filled_sample = listed_count_ == options_.sample_count && !page.entries.empty();
+  const bool has_filled_sample = listed_count_ == sample_count() && !page.entries.empty();
   const double effort_taken = has_filled_sample ? 1.0 / kReadsPerEffort : effort_;
   const double effort = effort_taken * absl::FDivDuration(options_.page_time, took);
   effort_ = static_cast<uint32_t>(std::clamp<double>(effort, 1, kEffortMax));
   std::vector<merkle::EntrySummary> lacking = Lacking(page.entries);
   lacking_count_ += lacking.size();
+  if (is_of_sample && !is_sampling() && !sampled_.has_value()) {
+    const ListEstimate rest = EstimateRest();
+    const ListEstimate whole{rest.entry_count + static_cast<double>(listed_count_),
+                             rest.lacking_count + static_cast<double>(lacking_count_)};
+    if (IsDescentCheaper(whole)) sampled_ = whole;
+  }
   return lacking;
 }
 
@@ -85,23 +93,27 @@ std::vector<merkle::EntrySummary> Lister::Lacking(
   return lacking;
 }
 
-double Lister::RestPerListed() const {
-  return is_done() ? 0 : 1 / std::max(ShareBefore(*next_), 0x1p-32) - 1;
+ListEstimate Lister::EstimateRest() const {
+  if (is_done()) return {};
+  if (options_.sampled.has_value() && listed_count_ <= sample_count()) return *options_.sampled;
+  const double rest_per_listed = 1 / std::max(ShareBefore(*next_), 0x1p-32) - 1;
+  return {.entry_count = rest_per_listed * static_cast<double>(listed_count_),
+          .lacking_count = rest_per_listed * static_cast<double>(lacking_count_)};
 }
 
-double Lister::EstimateRestBytes() const {
-  return RestPerListed() * static_cast<double>(listed_count_) * kListedBytes;
-}
+double Lister::EstimateRestBytes() const { return EstimateRest().entry_count * kListedBytes; }
 
 uint64_t Lister::EstimateUnlisted() const {
-  return has_descended_ ? 0 : static_cast<uint64_t>(RestPerListed() * lacking_count_);
+  return has_descended_ ? 0 : static_cast<uint64_t>(EstimateRest().lacking_count);
 }
 
-bool Lister::PrefersDescent() const {
+bool Lister::PrefersDescent() const { return IsDescentCheaper(EstimateRest()); }
+
+bool Lister::IsDescentCheaper(const ListEstimate& list) const {
   // A descent to nothing costs about as much as half a sample.
   const double descent_bytes = kListedBytes * static_cast<double>(options_.sample_count) / 2 +
-                               kDescentBytes * static_cast<double>(EstimateUnlisted());
-  return takes_descent() && descent_bytes < EstimateRestBytes();
+                               kDescentBytes * std::floor(list.lacking_count);
+  return takes_descent() && descent_bytes < kListedBytes * list.entry_count;
 }
 
 }  // namespace slipstream::node

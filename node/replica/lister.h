@@ -29,6 +29,12 @@
 
 namespace slipstream::node {
 
+// About how long a list, or a part of it, is.
+struct ListEstimate {
+  double entry_count = 0;
+  double lacking_count = 0;  // Of those, the ones that this node lacks.
+};
+
 struct ListerOptions {
   base::ActorId peer_actor = base::ActorId{0};
   // The peer's heads. None: this node has lost entries that its marks cover, so it asks for all.
@@ -36,6 +42,8 @@ struct ListerOptions {
   size_t sample_count = 0;   // 0: it takes no sample.
   absl::Duration page_time;  // How long the peer should work on one page.
   bool is_full = false;      // Of a stale node, which takes the peer's state below the floor.
+  // Stands in for the sample: Lister::sampled() of the catch-up that this one begins again.
+  absl::optional<ListEstimate> sampled = {};
 };
 
 // Not thread-safe; owned by a Repair.
@@ -59,7 +67,7 @@ class Lister {
 
   bool is_done() const { return !next_.has_value(); }
   bool has_descended() const { return has_descended_; }
-  bool is_sampling() const { return !is_done() && listed_count_ < options_.sample_count; }
+  bool is_sampling() const { return !is_done() && listed_count_ < sample_count(); }
   // Whether a descent can shorten the list: the peer's version knows how.
   bool takes_descent() const { return stamp_ != 0; }
   // Whether that is also the cheaper way, by the sample.
@@ -68,6 +76,8 @@ class Lister {
   double EstimateRestBytes() const;
   // About how many entries that the node lacks are yet to be listed.
   uint64_t EstimateUnlisted() const;
+  // What the sample says of the whole list, if a descent is cheaper than listing it anew.
+  const absl::optional<ListEstimate>& sampled() const { return sampled_; }
 
   // The peer's marks from before it looked at any entry.
   const gossip::Marks& noted() const { return noted_; }
@@ -79,11 +89,14 @@ class Lister {
 
  private:
   std::vector<merkle::EntrySummary> Lacking(absl::Span<const merkle::EntrySummary> entries) const;
-  // Returns how many times as long the rest is as what was listed, about.
-  double RestPerListed() const;
+  ListEstimate EstimateRest() const;
+  bool IsDescentCheaper(const ListEstimate& list) const;
+  // The peer notes its marks with the first page, and a page cannot be asked to be empty.
+  size_t sample_count() const { return options_.sampled.has_value() ? 1 : options_.sample_count; }
 
   ReplicaStore& store_;
   const ListerOptions options_;
+  absl::optional<ListEstimate> sampled_ = options_.sampled;
   absl::optional<base::KeyId> next_ = base::KeyId{};  // None: all is listed.
   gossip::Marks noted_;
   base::Hlc closed_ = 0;

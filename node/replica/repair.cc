@@ -82,7 +82,8 @@ bool MayHaveOldKeys(ReplicaStore& store, base::Hlc floor) {
 
 }  // namespace
 
-Repair::Repair(ProtocolState* state, gossip::NodeId node_id, Purpose purpose, absl::Time now)
+Repair::Repair(ProtocolState* state, gossip::NodeId node_id, Purpose purpose, absl::Time now,
+               absl::optional<ListEstimate> sampled)
     : state_(*state),
       node_id_(node_id),
       purpose_(purpose),
@@ -110,6 +111,8 @@ Repair::Repair(ProtocolState* state, gossip::NodeId node_id, Purpose purpose, ab
   // An empty node lacks all.
   if (lists_all || (purpose == Purpose::kCatchUp && state_.store.engine().appended_lsn() == 0)) {
     options.sample_count = 0;
+  } else if (purpose == Purpose::kCatchUp) {
+    options.sampled = sampled;
   }
   lister_.emplace(&state_.store, std::move(options));
 }
@@ -338,6 +341,10 @@ Repair::Outcome Repair::End() {
   if (is_of_stale()) ledger.Raise({*scope_.floor, gossip::kEveryActor});
   outcome.closed = lister_->closed();
   return outcome;
+}
+
+absl::optional<ListEstimate> Repair::sampled() const {
+  return purpose_ == Purpose::kCatchUp ? lister_->sampled() : absl::nullopt;
 }
 
 RepairStats Repair::traffic() const {

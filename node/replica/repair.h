@@ -51,7 +51,9 @@ class Repair {
   };
 
   // `state` must outlive the repair. But for an audit, the member must be present in the roster.
-  Repair(ProtocolState* state, gossip::NodeId node_id, Purpose purpose, absl::Time now);
+  // `sampled` is that of the catch-up which this one begins again, if any.
+  Repair(ProtocolState* state, gossip::NodeId node_id, Purpose purpose, absl::Time now,
+         absl::optional<ListEstimate> sampled = absl::nullopt);
 
   // Makes the calls that can be made now. Returns the outcome when it is over.
   absl::optional<Outcome> Advance(const Moment& moment);
@@ -61,6 +63,8 @@ class Repair {
   gossip::NodeId node_id() const { return node_id_; }
   Purpose purpose() const { return purpose_; }
   absl::Time began_at() const { return began_at_; }
+  // What saves a catch-up its sample, if it has to begin again.
+  absl::optional<ListEstimate> sampled() const;
   // What was moved up to now. That the repair itself is one, its owner counts.
   RepairStats traffic() const;
   // About how many keys differ still, if the peer has `peer_key_count`.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 #include <vector>
 
 #include "absl/time/time.h"
@@ -76,7 +77,10 @@ void Repairer::OnMembersChanged() {
   if (catch_up_.has_value() && members.Find(catch_up_->node_id()) == nullptr) Finish(catch_up_, {});
   if (merger_.has_value() && members.Find(merger_->node_id()) == nullptr) merger_.reset();
   for (auto& [node_id, peer] : peers_) {
-    if (members.FindReachable(node_id) == nullptr) peer.judge.OnExchangeFailed();
+    if (members.FindReachable(node_id) == nullptr) {
+      peer.judge.OnExchangeFailed();
+      peer.sampled.reset();
+    }
     if (members.Find(node_id) == nullptr) Finish(peer.audit, {});
   }
   std::erase_if(peers_, [&](const auto& each) { return members.Find(each.first) == nullptr; });
@@ -86,8 +90,7 @@ void Repairer::OnMembersChanged() {
 }
 
 void Repairer::OnNewEpoch() {
-  if (catch_up_.has_value()) state_.plan.Postpone(catch_up_->node_id(), absl::InfinitePast());
-  Finish(catch_up_, {});
+  if (catch_up_.has_value()) PostponeCatchUp(absl::InfinitePast());
   merger_.reset();
   pooled_.clear();
 }
@@ -208,7 +211,8 @@ absl::optional<std::vector<gossip::NodeId>> Repairer::FindPool() const {
 }
 
 void Repairer::Begin(gossip::NodeId source, Repair::Purpose purpose, absl::Time now) {
-  catch_up_.emplace(&state_, source, purpose, now);
+  catch_up_.emplace(&state_, source, purpose, now,
+                    std::exchange(peers_[source].sampled, absl::nullopt));
   catch_up_round_ = state_.round.number();
   source_ = gossip::Believed(state_.roster, *state_.roster.Find(source));
 }
@@ -217,9 +221,8 @@ void Repairer::EndCatchUp(const Repair::Outcome& outcome, absl::Time now) {
   const gossip::NodeId node_id = catch_up_->node_id();
   if (IsScopeChange(outcome.error)) {
     // Nothing has failed. What the two nodes tell each other next lets them go on.
-    state_.plan.Postpone(node_id, now + kScopePause);
-    standings_.TellAll();
-    return Finish(catch_up_, {});
+    PostponeCatchUp(now + kScopePause);
+    return standings_.TellAll();
   }
   state_.plan.OnEnded(node_id, outcome.error.ok() ? outcome.shortfall : outcome.error, now,
                       state_.repair_interval());
@@ -228,6 +231,8 @@ void Repairer::EndCatchUp(const Repair::Outcome& outcome, absl::Time now) {
     peers_.at(node_id).held_back_record_count = catch_up_->traffic().held_back_record_count;
   }
   if (!outcome.has_marks) return Finish(catch_up_, {.failed_repair_count = 1});
+  // With the new marks, each member's list is another.
+  for (auto& [each, peer] : peers_) peer.sampled.reset();
   if (catch_up_->purpose() == Repair::Purpose::kPooling) {
     pooled_.insert(node_id);
   } else {
@@ -239,6 +244,13 @@ void Repairer::EndCatchUp(const Repair::Outcome& outcome, absl::Time now) {
   const uint64_t count = catch_up_->traffic().received_record_count > 0 ? 1 : 0;
   if (count > 0 || state_.gossiper.turn_count() == 1) standings_.TellAll();
   Finish(catch_up_, {.repair_count = count, .catch_up_count = count});
+}
+
+void Repairer::PostponeCatchUp(absl::Time time) {
+  const gossip::NodeId node_id = catch_up_->node_id();
+  state_.plan.Postpone(node_id, time);
+  peers_[node_id].sampled = catch_up_->sampled();
+  Finish(catch_up_, {});
 }
 
 void Repairer::EndAudit(Peer& peer, const Repair::Outcome& outcome, absl::Time now) {

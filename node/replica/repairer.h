@@ -23,6 +23,7 @@
 #include "gossip/members.h"
 #include "gossip/node_summary.h"
 #include "node/replica/calls.h"
+#include "node/replica/lister.h"
 #include "node/replica/merger.h"
 #include "node/replica/peer_messages.h"
 #include "node/replica/protocol_state.h"
@@ -72,6 +73,8 @@ class Repairer {
     absl::optional<Repair> audit;
     absl::Status audit_error;             // Of the last one.
     uint64_t held_back_record_count = 0;  // In the last repair.
+    // Of a catch-up that has to begin again, although nothing has failed.
+    absl::optional<ListEstimate> sampled;
   };
 
   // Begins what a stale node needs next: its merger, a full repair, or pooling.
@@ -83,6 +86,8 @@ class Repairer {
   bool IsComparable(const absl::optional<gossip::Standing>& theirs,
                     const gossip::Standing& own) const;
   void EndCatchUp(const Repair::Outcome& outcome, absl::Time now);
+  // Ends the catch-up, which is then due again from `time` on.
+  void PostponeCatchUp(absl::Time time);
   void EndAudit(Peer& peer, const Repair::Outcome& outcome, absl::Time now);
   // Counts what `repair` has moved, beside `counts`, and destroys it. Does nothing if there is
   // none.

@@ -25,6 +25,7 @@
 #include "node/replica/peer_messages.h"
 #include "node/replica/repair_view.h"
 #include "node/replica/replica.h"
+#include "node/store/scope.h"
 #include "node/testing/replica_cluster.h"
 #include "storage/engine.h"
 
@@ -100,6 +101,27 @@ TEST_F(DescentTest, FindsAFewKeysWithoutListingTheRestAndGivesMarks) {
   EXPECT_EQ(cluster_.at(1).VoteProblem(), "");
   EXPECT_EQ(listed_count_, sample_count());
   EXPECT_EQ(cluster_.at(1).repair_stats().received_record_count, 1);
+}
+
+TEST_F(DescentTest, TakesNoSecondSampleWhenItHasToBeginAgain) {
+  const base::Version last = cluster_.Put(0, KeyBeyondSample("key"), "new").versions[0];
+  size_t cuts_left = 2;
+  cluster_.interceptor =
+      [&](size_t from, size_t,
+          const PeerRequest& request) -> absl::optional<absl::StatusOr<PeerResponse>> {
+    const auto* list = std::get_if<ListChangesRequest>(&request);
+    if (from != 1 || list == nullptr || !list->descent.has_value() || cuts_left == 0) {
+      return absl::nullopt;
+    }
+    --cuts_left;
+    return ScopeChanged("this node is entering the epoch");
+  };
+  Return();
+  EXPECT_EQ(cuts_left, 0);
+  EXPECT_TRUE(cluster_.Converged());
+  EXPECT_TRUE(Covers(last));
+  // Each new beginning lists one entry, with which the peer's marks come.
+  EXPECT_EQ(listed_count_, sample_count() + 2);
 }
 
 TEST_F(DescentTest, ListsNoMoreWhenThePeerHasNoMarksEither) {
