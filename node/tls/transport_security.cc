@@ -1,5 +1,7 @@
 #include "node/tls/transport_security.h"
 
+#include <sys/stat.h>
+
 #include <atomic>
 #include <cstddef>
 #include <cstdlib>
@@ -7,6 +9,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "absl/types/optional.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
@@ -32,6 +35,34 @@ using grpc::experimental::TlsCustomVerificationCheckRequest;
 // How often gRPC looks for a new certificate, at least.
 constexpr unsigned kLookPeriodSeconds = 1;
 constexpr size_t kKnownMax = 10'000;
+// Files are replaced one by one. That may take so long, and is looked at so often meanwhile.
+constexpr absl::Duration kReplacingTime = absl::Seconds(2);
+constexpr absl::Duration kReplacingLookPeriod = absl::Milliseconds(20);
+
+bool WasJustChanged(const std::string& directory) {
+  // The directory itself tells of a file that is gone.
+  for (const absl::string_view file :
+       {absl::string_view("."), kAuthorityFile, kCertificateFile, kKeyFile, kRevokedFile}) {
+    struct stat facts;
+    if (stat(absl::StrCat(directory, "/", file).c_str(), &facts) != 0) continue;
+    const absl::Duration age = WallNow() - absl::TimeFromTimespec(facts.st_ctim);
+    if (absl::AbsDuration(age) < kReplacingTime) return true;
+  }
+  return false;
+}
+
+// Credentials::Load, which gives a replacement that is under way the time to end.
+absl::StatusOr<std::shared_ptr<const Credentials>> LoadWhenReplaced(const std::string& directory,
+                                                                    absl::Time now) {
+  for (absl::Duration waited;; waited += kReplacingLookPeriod) {
+    absl::StatusOr<std::shared_ptr<const Credentials>> credentials =
+        Credentials::Load(directory, now + waited);
+    if (credentials.ok() || waited >= kReplacingTime || !WasJustChanged(directory)) {
+      return credentials;
+    }
+    absl::SleepFor(kReplacingLookPeriod);
+  }
+}
 
 absl::string_view TextOf(grpc::string_ref text) { return {text.data(), text.size()}; }
 
@@ -211,7 +242,7 @@ void AllowTls13Alone() {
 absl::StatusOr<std::unique_ptr<TransportSecurity>> TransportSecurity::Open(
     const std::string& directory, absl::Time now) {
   SLIP_ASSIGN_OR_RETURN(std::shared_ptr<const Credentials> credentials,
-                        Credentials::Load(directory, now));
+                        LoadWhenReplaced(directory, now));
   return std::unique_ptr<TransportSecurity>(
       new TransportSecurity(directory, std::move(credentials)));
 }

@@ -2,9 +2,12 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <sys/inotify.h>
+#include <unistd.h>
 
 #include <memory>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -171,6 +174,25 @@ TEST_F(TransportSecurityTest, AChannelToAPeerIsOutdatedOnlyByItsOwnTwoCertificat
   peer = connect();
   authority_.Revoke(node_directory_, {directory});
   EXPECT_TRUE(is_outdated_after_refresh(*peer));
+}
+
+TEST_F(TransportSecurityTest, OpensADirectoryWhoseFilesAreBeingReplaced) {
+  const std::string directory = authority_.MakeDirectory(Role::kReader, "bob");
+  const CredentialFiles next = *ReadCredentialFiles(authority_.MakeDirectory(Role::kReader, "eve"));
+  WriteTestFile(directory + "/tls.key", next.key_pem);
+  const int events = inotify_init1(IN_CLOEXEC);
+  ASSERT_GE(inotify_add_watch(events, (directory + "/tls.key").c_str(), IN_CLOSE_NOWRITE), 0);
+  // The certificate follows only when the new key has been read with the old one.
+  std::thread renewal([&] {
+    inotify_event event;
+    EXPECT_GT(read(events, &event, sizeof(event)), 0);
+    WriteTestFile(directory + "/tls.crt", next.certificate_pem);
+  });
+  const auto security = TransportSecurity::Open(directory, absl::Now());
+  renewal.join();
+  close(events);
+  ASSERT_OK(security);
+  EXPECT_EQ((*security)->credentials()->files(), next);
 }
 
 TEST_F(TransportSecurityTest, KeepsWhatItHasWhenTheNewFilesAreWrong) {
