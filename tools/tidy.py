@@ -54,6 +54,10 @@ BANS = [
     Ban(r"\b\w+With(Timeout|Deadline)\(|\bwait_(for|until)\(|\bset_deadline\(absl::",
         "wait by the steady clock: node/threads/steady_condition.h", where=PROGRAMS_BUT_TESTS,
         allowed=frozenset({"node/threads/steady_condition.cc"})),
+    # These return a share in what another thread replaces. A temporary gives it up too early.
+    Ban(r"(\bfor \([^;{]* :|(&|string_view) \w+ =)\s[\w.>*-]*"
+        r"\b(view|view\.Get|credentials)\(\)(\.runs)?->",
+        "keep the shared pointer in a variable while you use what it points to"),
     Ban(r"\bDISABLED_|\bGTEST_SKIP\b", "mend the test or delete it"),
 ]
 

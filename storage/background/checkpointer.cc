@@ -34,7 +34,7 @@ void Checkpointer::StartCheckpoint() {
 
 absl::Status Checkpointer::StartMerge(size_t run_count) {
   SLIP_CHECK(idle());
-  const Runs& all = parts_.sorted_log->view().runs->runs();
+  const Runs all = parts_.sorted_log->runs();
   SLIP_CHECK(run_count <= all.size());
   run_number_ = NextRunNumber();
   SLIP_ASSIGN_OR_RETURN(
@@ -130,7 +130,7 @@ absl::Status Checkpointer::AddToRun(const DirtyEntry& entry) {
 }
 
 absl::Status Checkpointer::CommitCheckpoint(const Facts& facts) {
-  Runs runs = parts_.sorted_log->view().runs->runs();
+  Runs runs = parts_.sorted_log->runs();
   if (writer_ != nullptr) {
     SLIP_ASSIGN_OR_RETURN(std::shared_ptr<const SortedRun> run,
                           SortedRun::Open(parts_.fs, parts_.directory,
@@ -149,7 +149,7 @@ absl::Status Checkpointer::CommitCheckpoint(const Facts& facts) {
 }
 
 absl::Status Checkpointer::CommitMerge(const Facts& facts) {
-  const Runs old_runs = parts_.sorted_log->view().runs->runs();
+  const Runs old_runs = parts_.sorted_log->runs();
   SLIP_ASSIGN_OR_RETURN(std::shared_ptr<const SortedRun> run,
                         SortedRun::Open(parts_.fs, parts_.directory,
                                         {.node_id = index_.node_id, .run_number = run_number_}));

@@ -65,7 +65,7 @@ TEST(CheckpointerTest, WritesWhatIsDirtyAndOnlyThat) {
   EXPECT_OK(keydir.Check());
   for (uint64_t number = 0; number < 10; ++number) keydir.Put(number);
   ASSERT_OK(keydir.Checkpoint());
-  EXPECT_EQ(keydir.sorted_log().view().runs->runs().front()->entry_count(), 10u);
+  EXPECT_EQ(keydir.sorted_log().runs().front()->entry_count(), 10u);
   EXPECT_OK(keydir.Check());
   EXPECT_EQ(keydir.checkpointer().checkpoint_count(), 2u);
 }
@@ -295,7 +295,7 @@ TEST(CheckpointerTest, EveryDeadRecordIsCountedOnce) {
     base::Random rng(seed);
     const uint64_t key_count = 1 + rng.Below(60);
     for (int step = 0; step < 60; ++step) {
-      const size_t run_count = keydir.sorted_log().view().runs->runs().size();
+      const size_t run_count = keydir.sorted_log().runs().size();
       switch (rng.Below(6)) {
         case 0:
           keydir.EvictAll();
@@ -319,7 +319,7 @@ TEST(CheckpointerTest, EveryDeadRecordIsCountedOnce) {
       for (const auto& [location, count] : keydir.DeadCounts()) ASSERT_LE(count, 1);
     }
     ASSERT_OK(keydir.Checkpoint());
-    if (const size_t run_count = keydir.sorted_log().view().runs->runs().size(); run_count > 1) {
+    if (const size_t run_count = keydir.sorted_log().runs().size(); run_count > 1) {
       ASSERT_OK(keydir.Merge(run_count));
     }
     for (const auto& [location, count] : keydir.DeadCounts()) ASSERT_EQ(count, 1);

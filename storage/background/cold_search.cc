@@ -11,7 +11,7 @@ ColdSearch::ColdSearch(FileSystem* fs, KeyDir* keydir, const SortedLog* sorted_l
     : fs_(fs), keydir_(keydir), sorted_log_(sorted_log), bytes_max_(bytes_max) {}
 
 bool ColdSearch::IsNeeded() const {
-  return !sorted_log_->view().runs->runs().empty() && !keydir_->stats().complete;
+  return !sorted_log_->runs().empty() && !keydir_->stats().complete;
 }
 
 bool ColdSearch::Note(const RecordView& record, const Location& from) {

@@ -109,7 +109,7 @@ absl::Status Scrubber::TakeUpSegment(ScrubProgress& progress) {
     return absl::OkStatus();
   }
   stage_ = Stage::kRuns;
-  for (const auto& run : sorted_log_->view().runs->runs()) {
+  for (const auto& run : sorted_log_->runs()) {
     run_number_last_ = std::max(run_number_last_, run->number());
   }
   return absl::OkStatus();
@@ -259,7 +259,7 @@ absl::Status Scrubber::StepRuns(ScrubProgress& progress) {
 // Returns the oldest run that this pass has not had; null if there is none.
 std::shared_ptr<const SortedRun> Scrubber::NextRun() const {
   std::shared_ptr<const SortedRun> next;
-  for (const auto& run : sorted_log_->view().runs->runs()) {
+  for (const auto& run : sorted_log_->runs()) {
     if (run->number() <= run_number_ || run->number() > run_number_last_) continue;
     if (next == nullptr || run->number() < next->number()) next = run;
   }
@@ -267,8 +267,8 @@ std::shared_ptr<const SortedRun> Scrubber::NextRun() const {
 }
 
 bool Scrubber::IsInForce(const SortedRun& run) const {
-  const SortedLog::View view = sorted_log_->view();
-  return std::any_of(view.runs->runs().begin(), view.runs->runs().end(),
+  const Runs runs = sorted_log_->runs();
+  return std::any_of(runs.begin(), runs.end(),
                      [&run](const auto& each) { return each.get() == &run; });
 }
 

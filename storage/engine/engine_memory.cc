@@ -37,7 +37,7 @@ absl::StatusOr<bool> EngineImpl::MaintainMemory() {
   const bool may_evict_more = hot_.Evict(stats, &keydir_);
   if (!checkpointer_->idle()) return StepCheckpointer();
   std::vector<uint64_t> run_bytes;
-  for (const auto& run : sorted_log_.view().runs->runs()) run_bytes.push_back(run->file_bytes());
+  for (const auto& run : sorted_log_.runs()) run_bytes.push_back(run->file_bytes());
   // A merge saves reads and memory, but keeps compaction off for all its time.
   const bool can_wait = compaction_is_late_ && run_bytes.size() < kRunsTooMany;
   const bool may_merge =
@@ -206,7 +206,7 @@ absl::Status EngineImpl::CheckpointAtEnd() {
   if (checkpointer_->is_merging()) checkpointer_->Abandon();
   while (status.ok() && !checkpointer_->idle()) status = StepCheckpointer().status();
   if (status.ok() && ReplayBytes() > options_.checkpoint_bytes / kCloseDivisor &&
-      sorted_log_.view().runs->runs().size() < kRunsMax) {
+      sorted_log_.runs().size() < kRunsMax) {
     checkpointer_->StartCheckpoint();
     while (status.ok() && !checkpointer_->idle()) status = StepCheckpointer().status();
   }

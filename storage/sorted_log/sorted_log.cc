@@ -16,6 +16,11 @@ uint64_t SortedLog::generation() const {
   return view_.generation;
 }
 
+Runs SortedLog::runs() const {
+  absl::ReaderMutexLock lock(&mutex_);
+  return view_.runs->runs();
+}
+
 void SortedLog::Replace(Runs runs) {
   auto run_set = std::make_shared<const RunSet>(std::move(runs));
   absl::MutexLock lock(&mutex_);

@@ -27,6 +27,8 @@ class SortedLog {
 
   View view() const ABSL_LOCKS_EXCLUDED(mutex_);
   uint64_t generation() const ABSL_LOCKS_EXCLUDED(mutex_);
+  // Returns a copy of the list, newest first, which stays whole while another is put in force.
+  Runs runs() const ABSL_LOCKS_EXCLUDED(mutex_);
 
   // Puts `runs`, newest first, in force.
   void Replace(Runs runs) ABSL_LOCKS_EXCLUDED(mutex_);

@@ -1,6 +1,7 @@
 #include "storage/sorted_log/sorted_log.h"
 
 #include <memory>
+#include <utility>
 
 #include "base/random.h"
 #include "base/testing/status_matchers.h"
@@ -40,6 +41,22 @@ TEST(SortedLogTest, EveryChangeIsANewGenerationAndLeavesOldViewsAsTheyAre) {
   ASSERT_OK(found);
   EXPECT_TRUE(found->has_value());
   EXPECT_TRUE(sorted_log.view().runs->runs().empty());
+}
+
+TEST(SortedLogTest, AListOfRunsKeepsItsRunsWhenAnotherIsPutInForce) {
+  MemoryFileSystem fs;
+  base::Random rng(1);
+  ASSERT_OK_AND_ASSIGN(std::shared_ptr<const SortedRun> run,
+                       testing::BuildRun(&fs, testing::DrawRunContent(rng, 3), 1));
+  const std::weak_ptr<const SortedRun> watched = run;
+  SortedLog sorted_log;
+  sorted_log.Replace({std::move(run)});
+  for (const auto& listed : sorted_log.runs()) {
+    sorted_log.Replace({});
+    ASSERT_FALSE(watched.expired());
+    EXPECT_EQ(listed->number(), 1u);
+  }
+  EXPECT_TRUE(watched.expired());
 }
 
 }  // namespace
