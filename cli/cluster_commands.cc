@@ -92,7 +92,7 @@ absl::StatusOr<ExitCode> Members(Session& session) {
 }
 
 // What wait lives through: the nodes that it waits for come and go.
-bool IsPassing(const absl::Status& status) {
+bool IsNodeAway(const absl::Status& status) {
   return absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status);
 }
 
@@ -126,7 +126,7 @@ absl::StatusOr<v1::WaitResponse> AwaitWrites(const v1::WaitRequest& request,
     absl::StatusOr<v1::WaitResponse> response =
         client.Wait(request, std::min(deadline - node::SteadyNow(), WaitCallTimeout(session)));
     const absl::Status& status = response.status();
-    if (!IsPassing(status)) return response;
+    if (!IsNodeAway(status)) return response;
     const std::string reason = base::ReasonOf(status);
     // The last call may be too short for an answer.
     if (last.empty() || !reason.empty() || absl::IsUnavailable(status))
@@ -240,7 +240,7 @@ absl::StatusOr<ExitCode> ClusterCommands::WaitForRoots(Session& session) const {
       PrintRoots(convergence.roots(), Judge(convergence.roots()), session);
       return ExitCode::kOk;
     }
-    if (!has_converged.ok() && !IsPassing(has_converged.status())) return has_converged.status();
+    if (!has_converged.ok() && !IsNodeAway(has_converged.status())) return has_converged.status();
     if (node::SteadyNow() + kWaitPollPeriod >= deadline)
       return TimedOut(convergence.obstacle(), session);
     if (!has_converged.ok()) {

@@ -37,7 +37,7 @@ namespace {
 
 constexpr size_t kPieceBytes = 256 << 10;
 
-absl::StatusOr<PairFormat> ParseFormat(absl::string_view text) {
+absl::StatusOr<PairFormat> ParseExportFormat(absl::string_view text) {
   if (text.empty() || text == "jsonl") return PairFormat::kJsonLines;
   if (text == "tsv") return PairFormat::kTsv;
   if (text == "csv") return PairFormat::kCsv;
@@ -57,7 +57,7 @@ absl::Status CheckSuccessor(Client& client) {
 }  // namespace
 
 absl::StatusOr<PairFormat> ExportCommand::ChooseFormat() const {
-  SLIP_ASSIGN_OR_RETURN(const PairFormat format, ParseFormat(format_text_));
+  SLIP_ASSIGN_OR_RETURN(const PairFormat format, ParseExportFormat(format_text_));
   if (!spreadsheet_) return format;
   if (format_text_.empty() || format == PairFormat::kCsv) return PairFormat::kSpreadsheet;
   return UsageError("--spreadsheet: only CSV is written for one; leave out --format");

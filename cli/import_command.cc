@@ -41,7 +41,7 @@ constexpr size_t kPipeBytesMax = 64 << 20;
 // How often the clock is asked.
 constexpr uint64_t kPairsBetweenShows = 1024;
 
-absl::StatusOr<std::optional<ImportFormat>> ParseFormat(absl::string_view text) {
+absl::StatusOr<std::optional<ImportFormat>> ParseImportFormat(absl::string_view text) {
   if (text == "auto") return std::optional<ImportFormat>();
   if (const std::optional<ImportFormat> format = FormatOfFlag(text)) return format;
   return UsageError(absl::StrCat("--format: ", Quote(text),
@@ -84,7 +84,7 @@ absl::StatusOr<DialectHints> ImportCommand::ParseHints() const {
   // --no-heading wins, as it is added to a command that is to go on further down.
   if (heading_) hints.first_row = FirstRow::kHeading;
   if (no_heading_) hints.first_row = FirstRow::kPair;
-  SLIP_ASSIGN_OR_RETURN(hints.format, ParseFormat(format_text_));
+  SLIP_ASSIGN_OR_RETURN(hints.format, ParseImportFormat(format_text_));
   SLIP_ASSIGN_OR_RETURN(hints.separator, ParseSeparator(separator_text_));
   const ImportFormat format = hints.format.value_or(ImportFormat::kCsv);
   if (format == ImportFormat::kCsv) return hints;

@@ -5,6 +5,8 @@ Prints `path:line: message` for each finding in the files that git tracks or wou
 with 1 if there is any. The allow-lists below may only shrink.
 """
 
+import collections
+import itertools
 import os
 import re
 import subprocess
@@ -94,6 +96,11 @@ COMMENT_OR_LITERAL = re.compile(
     # Not the apostrophes of 1'000'000.
     r"|(?<![0-9a-fA-F])'(?:\\.|[^'\\\n])+'",
     re.DOTALL)
+# Its name, unless it is an alias. By clang-format's layout it begins in the first column.
+DECLARATION = re.compile(
+    r"^(?!template\b|static_assert\b|using\b|namespace\b)(?=[A-Za-z\[])"
+    r"(?:[^\n=(){};<]|<[^\n={};]*>)*?(?<![\w:])(?!alignas\b)(\w+)(?: final)?(?:[(\[{;]| [={:])",
+    re.MULTILINE)
 
 
 def blank(match: re.Match[str]) -> str:
@@ -161,6 +168,37 @@ def check_cpp(path: str, text: str) -> Iterator[tuple[int, str]]:
       yield number, f"a function of {length} lines, at most {FUNCTION_LINES_MAX}"
 
 
+def local_names(code: str) -> Iterator[tuple[int, str]]:
+  """Yields (line, name) for what the anonymous namespaces declare."""
+  for block in re.finditer(r"^namespace \{$.*?^\} +$", code, re.MULTILINE | re.DOTALL):
+    for match in DECLARATION.finditer(code, block.start(), block.end()):
+      yield code.count("\n", 0, match.start()) + 1, match.group(1)
+
+
+def check_unity(texts: dict[str, str]) -> Iterator[tuple[str, int, str]]:
+  """Yields (path, line, message) for each local name that means something else in a neighbour.
+
+  A unity build joins the files of a folder, and a call could then go to the wrong function.
+  """
+  of_headers: set[str] = set()
+  folders: dict[str, dict[str, str]] = collections.defaultdict(dict)
+  for path, text in texts.items():
+    if re.match(PROGRAMS_BUT_TESTS, path):
+      code = COMMENT_OR_LITERAL.sub(blank, text)
+      if path.endswith(".h"):
+        of_headers.update(DECLARATION.findall(code))
+      else:
+        folders[os.path.dirname(path)][path] = code
+
+  for folder in folders.values():
+    names = {path: {name: line for line, name in local_names(folder[path])} for path in folder}
+    for path, other in itertools.permutations(folder, 2):
+      for name, line in names[path].items():
+        hides = name in of_headers and re.search(rf"(?<![\w.>:]){name}\b", folder[other])
+        if hides or name in names[other]:
+          yield path, line, f"{name}: {other} has another of this name; share it, or rename it"
+
+
 def check_prose(text: str) -> Iterator[tuple[int, str]]:
   """Yields (line, message) for lines of prose that are too long; tables and examples may be."""
   in_example = False
@@ -210,17 +248,18 @@ def main() -> int:
   if not paths:
     print(f"{root}: git lists no files to check", file=sys.stderr)
     return 1
-  findings = 0
-  for path in sorted(paths):
+  texts = {}
+  for path in paths:
     try:
       with open(os.path.join(root, path), encoding="utf-8") as file:
-        text = file.read()
+        texts[path] = file.read()
     except FileNotFoundError:  # Deleted, and not yet in git.
       continue
-    for line, message in sorted(check(path, text)):
-      print(f"{path}:{line}: {message}")
-      findings += 1
-  print(f"{len(paths)} files, {findings} findings")
+  findings = [(path, *finding) for path, text in texts.items() for finding in check(path, text)]
+  findings += check_unity(texts)
+  for path, line, message in sorted(findings):
+    print(f"{path}:{line}: {message}")
+  print(f"{len(paths)} files, {len(findings)} findings")
   return 1 if findings else 0
 
 

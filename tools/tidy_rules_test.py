@@ -76,6 +76,23 @@ INNOCENTS = [
     ("storage/BUILD.bazel", PRIVATE + '"//visibility:' + 'public"'),
 ]
 
+# Each declares the name Same.
+LOCALS = [
+    "constexpr int Same = 1;",
+    "constexpr char Same[] = {1};",
+    "const std::vector<int> Same{1};",
+    "void Same(int a) {\n  Inner(a);\n}",
+    "absl::StatusOr<std::optional<Pair>> Same(\n    int a);",
+    "std::function<void(int)> Same();",
+    "template <typename T>\nstruct Same;",
+    "class Same final : public Base {\n};",
+    "enum class Same { kOne };",
+]
+
+
+def local(declaration):
+  return f"namespace a {{\nnamespace {{\n{declaration}\n}}  // namespace\n}}  // namespace a\n"
+
 
 class TidyTest(unittest.TestCase):
 
@@ -90,6 +107,33 @@ class TidyTest(unittest.TestCase):
     for path, text in INNOCENTS:
       with self.subTest(path=path, text=text[:60]):
         self.assertEqual(list(tidy.check(path, text)), [])
+
+  def test_sees_a_local_name_in_two_files_of_a_folder(self):
+    for declaration in LOCALS:
+      with self.subTest(declaration):
+        texts = {"node/a.cc": local("int Same(long a);"), "node/b.cc": local(declaration)}
+        found = {path: message for path, _, message in tidy.check_unity(texts)}
+        self.assertIn("Same: node/b.cc", found["node/a.cc"])
+        self.assertIn("Same: node/a.cc", found["node/b.cc"])
+
+  def test_sees_a_local_name_that_hides_what_a_neighbour_takes_from_a_header(self):
+    texts = {"node/rpc/c.h": "int Same(int a);", "node/a.cc": local("int Same(long a);")}
+    self.assertEqual(list(tidy.check_unity({**texts, "node/b.cc": "int b = c.Same(1);"})), [])
+    (path, line, message), = tidy.check_unity({**texts, "node/b.cc": "int b = Same(1);"})
+    self.assertEqual((path, line), ("node/a.cc", 3))
+    self.assertIn("Same: node/b.cc", message)
+
+  def test_lets_local_names_pass_that_are_never_joined_or_do_not_clash(self):
+    same = local("int Same(long a);\nint Same(int a);")
+    for path, text in [
+        ("node/b_test.cc", same),
+        ("node/rpc/b.cc", same),
+        ("node/b.cc", local("Same Other(Same a) {\n  Same(a);\n}")),
+        ("node/b.cc", local("// Same(1)\nvoid Other::Same() {}")),
+        ("node/b.cc", local("") + "int Same(char a);\n"),
+    ]:
+      with self.subTest(path=path, text=text):
+        self.assertEqual(list(tidy.check_unity({"node/a.cc": same, path: text})), [])
 
   def test_names_the_line(self):
     self.assertEqual([line for line, _ in tidy.check("base/a.cc", "\n\nint i = rand();")], [3])

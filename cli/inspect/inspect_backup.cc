@@ -12,11 +12,9 @@
 namespace slipstream::cli {
 namespace {
 
-// A node reads no longer one. What is cut off here fails the checksum.
-constexpr uint64_t kFileBytesMax = 64 << 20;
-
+// What is cut off here fails the checksum.
 absl::StatusOr<std::string> ReadWhole(const InspectSource& source) {
-  return source.Read(0, std::min(source.size(), kFileBytesMax));
+  return source.Read(0, std::min(source.size(), kSealedFileBytesMax));
 }
 
 }  // namespace

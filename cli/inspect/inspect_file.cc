@@ -84,7 +84,7 @@ InspectReport ReportOnForeign(const InspectSource& source, absl::string_view fro
   return report;
 }
 
-std::string WordFor(merkle::Presence presence) {
+std::string PresenceWord(merkle::Presence presence) {
   return presence == merkle::Presence::kPresent ? "present" : "absent";
 }
 
@@ -104,7 +104,7 @@ absl::StatusOr<InspectReport> InspectProof(const InspectSource& source) {
   }
   report.header = {{"key", InspectKey{file->key}},
                    {"root", base::ToHex(file->root)},
-                   {"presence", WordFor(file->presence)},
+                   {"presence", PresenceWord(file->presence)},
                    {"sibling_count", uint64_t{file->proof.siblings.size()}}};
   if (file->proof.end.has_value()) {
     const merkle::Leaf& leaf = *file->proof.end;
@@ -118,8 +118,8 @@ absl::StatusOr<InspectReport> InspectProof(const InspectSource& source) {
   if (!presence.ok()) {
     report.AddDamage(0, absl::StrCat("not proven: ", presence.status().message()));
   } else if (*presence != file->presence) {
-    report.AddDamage(0, absl::StrCat("not proven: the file says ", WordFor(file->presence),
-                                     ", its proof ", WordFor(*presence)));
+    report.AddDamage(0, absl::StrCat("not proven: the file says ", PresenceWord(file->presence),
+                                     ", its proof ", PresenceWord(*presence)));
   }
   return report;
 }

@@ -24,7 +24,7 @@ using storage::KeyBlock;
 using storage::KeyRunHeader;
 using storage::KeyState;
 
-std::string WordFor(KeyState state) {
+std::string StateWord(KeyState state) {
   switch (state) {
     case KeyState::kGone:
       return "gone";
@@ -159,7 +159,8 @@ class KeyRunInspector {
       if (state == KeyState::kGone) ++gone_count_;
       if (state == KeyState::kMayExpire) ++may_expire_count_;
       if (!options_.records || !keys_.TakesRow(options_.limit)) continue;
-      keys_.AddRow({offset, InspectKey{std::string(keys.key(i))}, WordFor(state)}, options_.limit);
+      keys_.AddRow({offset, InspectKey{std::string(keys.key(i))}, StateWord(state)},
+                   options_.limit);
     }
   }
 

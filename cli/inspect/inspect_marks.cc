@@ -15,16 +15,11 @@
 namespace slipstream::cli {
 namespace {
 
-// A node reads no longer one.
-constexpr uint64_t kFileBytesMax = 64 << 20;
-
-std::string ActorText(base::ActorId actor) { return InspectId(static_cast<uint64_t>(actor)); }
-
 InspectTable PeersTable(const std::vector<gossip::Sighting>& peers, uint64_t limit) {
   InspectTable table{.name = "peers",
                      .columns = {"node_id", "actor", "durable_lsn", "rolled_back"}};
   for (const gossip::Sighting& peer : peers) {
-    table.AddRow({InspectId(peer.node_id), ActorText(peer.actor), peer.lsn, peer.is_rolled_back},
+    table.AddRow({InspectId(peer.node_id), InspectId(peer.actor), peer.lsn, peer.is_rolled_back},
                  limit);
   }
   return table;
@@ -35,7 +30,7 @@ InspectTable PeersTable(const std::vector<gossip::Sighting>& peers, uint64_t lim
 InspectTable VersionsTable(const std::string& name, const gossip::Token& versions, uint64_t limit) {
   InspectTable table{.name = name, .columns = {"actor", "hlc", "time"}};
   for (const base::Version& version : versions) {
-    table.AddRow({ActorText(version.actor), InspectId(version.hlc),
+    table.AddRow({InspectId(version.actor), InspectId(version.hlc),
                   DescribeTime(base::TimeFromHlc(version.hlc))},
                  limit);
   }
@@ -45,8 +40,9 @@ InspectTable VersionsTable(const std::string& name, const gossip::Token& version
 absl::StatusOr<InspectReport> InspectMarks(const InspectSource& source,
                                            const InspectOptions& options) {
   InspectReport report{.kind = "marks", .file_bytes = source.size()};
-  if (source.size() > kFileBytesMax) {
-    report.AddDamage(kFileBytesMax, absl::StrCat("longer than ", FormatBytes(kFileBytesMax)));
+  if (source.size() > kSealedFileBytesMax) {
+    report.AddDamage(kSealedFileBytesMax,
+                     absl::StrCat("longer than ", FormatBytes(kSealedFileBytesMax)));
     return report;
   }
   SLIP_ASSIGN_OR_RETURN(const std::string bytes, source.Read(0, source.size()));
@@ -55,7 +51,7 @@ absl::StatusOr<InspectReport> InspectMarks(const InspectSource& source,
     report.AddDamage(0, absl::StripPrefix(file.status().message(), "marks: "));
     return report;
   }
-  report.header = {{"actor", ActorText(file->actor)},
+  report.header = {{"actor", InspectId(file->actor)},
                    {"lsn", file->lsn},
                    {"votes", file->votes},
                    {"exact", file->is_exact}};

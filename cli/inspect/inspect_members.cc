@@ -14,11 +14,6 @@
 namespace slipstream::cli {
 namespace {
 
-// A node reads no longer one.
-constexpr uint64_t kFileBytesMax = 64 << 20;
-
-std::string ActorText(base::ActorId actor) { return InspectId(static_cast<uint64_t>(actor)); }
-
 // A seat has none of the other roles.
 std::string RoleText(gossip::MemberRole role) {
   if (role == gossip::MemberRole::kVoter) return "voter";
@@ -31,7 +26,7 @@ InspectTable SeatsTable(const std::string& name, const std::vector<gossip::Seat>
                      .columns = {"seat", "name", "endpoint", "role", "node_id", "actor"}};
   for (const gossip::Seat& seat : seats) {
     table.AddRow({seat.id, Escape(seat.name), Escape(seat.endpoint), RoleText(seat.role),
-                  InspectId(seat.node_id), ActorText(seat.actor)},
+                  InspectId(seat.node_id), InspectId(seat.actor)},
                  limit);
   }
   return table;
@@ -46,12 +41,12 @@ InspectTable AliasesTable(const std::vector<gossip::Alias>& aliases, uint64_t li
 }
 
 InspectValue BallotValue(const gossip::Ballot& ballot) {
-  return ValueIf(ballot.round != 0, absl::StrCat(ballot.round, "-", ActorText(ballot.proposer)));
+  return ValueIf(ballot.round != 0, absl::StrCat(ballot.round, "-", InspectId(ballot.proposer)));
 }
 
 std::vector<InspectField> HeaderOf(const node::MembersFile& file) {
   const gossip::Epoch& epoch = file.epoch;
-  return {{"actor", ActorText(file.actor)},
+  return {{"actor", InspectId(file.actor)},
           {"lsn", file.lsn},
           {"epoch", epoch.number},
           {"cluster_id", ValueIf(epoch.number != 0, InspectId(epoch.cluster_id))},
@@ -72,8 +67,9 @@ std::vector<InspectField> HeaderOf(const node::MembersFile& file) {
 absl::StatusOr<InspectReport> InspectMembers(const InspectSource& source,
                                              const InspectOptions& options) {
   InspectReport report{.kind = "members", .file_bytes = source.size()};
-  if (source.size() > kFileBytesMax) {
-    report.AddDamage(kFileBytesMax, absl::StrCat("longer than ", FormatBytes(kFileBytesMax)));
+  if (source.size() > kSealedFileBytesMax) {
+    report.AddDamage(kSealedFileBytesMax,
+                     absl::StrCat("longer than ", FormatBytes(kSealedFileBytesMax)));
     return report;
   }
   SLIP_ASSIGN_OR_RETURN(const std::string bytes, source.Read(0, source.size()));

@@ -14,6 +14,7 @@
 
 #include "absl/strings/string_view.h"
 #include "absl/types/optional.h"
+#include "base/version.h"
 #include "cli/terminal/json.h"
 
 namespace slipstream::cli {
@@ -23,6 +24,8 @@ inline constexpr uint64_t kInspectLimitDefault = 100;
 inline constexpr uint64_t kInspectLimitMax = 1'000'000;
 // Further damage of a file is only counted.
 inline constexpr size_t kInspectDamageMax = 1000;
+// A node reads no longer file of marks, of members or of a backup.
+inline constexpr uint64_t kSealedFileBytesMax = 64 << 20;
 
 struct InspectOptions {
   std::string name;      // Of the file, without its directory: may tell kind and number.
@@ -86,6 +89,9 @@ struct InspectReport {
 
 // Returns `number` as 16 hexadecimal digits: for ids, clocks and incarnations.
 std::string InspectId(uint64_t number);
+inline std::string InspectId(base::ActorId actor) {
+  return InspectId(static_cast<uint64_t>(actor));
+}
 
 // Returns the report on the file at `path` as lines of text.
 std::string InspectText(absl::string_view path, const InspectReport& report);

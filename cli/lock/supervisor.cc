@@ -31,7 +31,7 @@ constexpr int kExitCannotRun = 126;
 constexpr int kExitNoSuchProgram = 127;
 
 // Says why `program` does not run, and returns the exit code for that.
-int CannotRun(const std::string& program, int error) {
+int ReportCannotRun(const std::string& program, int error) {
   absl::FPrintF(stderr, "slipctl: cannot run %s: %s\n", Quote(program), std::strerror(error));
   return error == ENOENT ? kExitNoSuchProgram : kExitCannotRun;
 }
@@ -46,7 +46,7 @@ class Supervisor {
     ::sigemptyset(&signals);
     ::sigaddset(&signals, SIGCHLD);
     child_signals_ = ::signalfd(-1, &signals, SFD_NONBLOCK | SFD_CLOEXEC);
-    if (child_signals_ < 0) Exited(CannotRun(options_.words.front(), errno));
+    if (child_signals_ < 0) Exited(ReportCannotRun(options_.words.front(), errno));
   }
 
   JobEnd Run() {
@@ -87,7 +87,7 @@ class Supervisor {
   void Start(uint64_t fencing_token) {
     const pid_t self = ::getpid();
     const pid_t child = ::fork();
-    if (child < 0) return Exited(CannotRun(options_.words.front(), errno));
+    if (child < 0) return Exited(ReportCannotRun(options_.words.front(), errno));
     if (child == 0) BecomeCommand(self, fencing_token);
     command_ = child;
     // The command stays in slipctl's process group, and so has the terminal as if it had been typed
@@ -106,7 +106,7 @@ class Supervisor {
     const std::vector<char*> variables = PointersTo(environment);
     ::sigprocmask(SIG_SETMASK, &mask_of_command_, nullptr);
     ::execvpe(arguments.front(), arguments.data(), variables.data());
-    ::_exit(CannotRun(words.front(), errno));
+    ::_exit(ReportCannotRun(words.front(), errno));
   }
 
   void Reap() {

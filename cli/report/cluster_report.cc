@@ -29,10 +29,6 @@ namespace {
 
 using Align = Table::Align;
 
-constexpr absl::string_view kNothing = "-";
-
-std::string OrNothing(absl::string_view text) { return Escape(text.empty() ? kNothing : text); }
-
 // "fetched 1,000 records (64 KiB)"
 std::string DescribeRecords(absl::string_view verb, uint64_t count, uint64_t bytes) {
   return absl::StrCat(verb, " ", FormatCount(count, "record", "records"), " (", FormatBytes(bytes),
@@ -396,13 +392,13 @@ std::string RootText(const v1::RootResponse& roots, const Verdict& verdict, Deta
                      Colors colors) {
   Table table({{"NODE"}, {"ENDPOINT"}, {"KEYS", Align::kRight}, {"ROOT"}});
   for (const v1::RootResponse::NodeRoot& node : roots.nodes()) {
-    std::string keys(kNothing);
+    std::string keys(kEmptyCell);
     std::string root = IsSettling(node) ? "settling" : "unreachable";
     if (node.reachable()) {
       keys = FormatCount(node.key_count());
       root = detail == Detail::kAll ? absl::BytesToHexString(node.root()) : ShortRoot(node.root());
     }
-    table.AddRow({OrNothing(node.name()), Escape(node.endpoint()), keys, root});
+    table.AddRow({TextCell(node.name()), Escape(node.endpoint()), keys, root});
   }
   // Writes under way are neither good nor bad.
   if (verdict.agreement == Agreement::kMoving) colors = Colors::kOff;

@@ -28,7 +28,7 @@ struct Spread {
   bool is_on_quorum = false;
 };
 
-std::string NameOf(const v1::KeyCopy& copy) {
+std::string NameOfCopy(const v1::KeyCopy& copy) {
   return Escape(copy.name().empty() ? copy.endpoint() : copy.name());
 }
 
@@ -39,12 +39,12 @@ Spread SpreadOf(const v1::ExplainResponse& response) {
   }
   for (const v1::KeyCopy& copy : response.copies()) {
     if (!copy.error().empty()) {
-      spread.silent.push_back(NameOf(copy));
+      spread.silent.push_back(NameOfCopy(copy));
     } else if (VersionOf(copy.version()) < VersionOf(spread.newest.version())) {
-      spread.behind.push_back(NameOf(copy));
+      spread.behind.push_back(NameOfCopy(copy));
     } else if (copy.has_version()) {
-      spread.holders.push_back(NameOf(copy));
-      if (!copy.votes()) spread.uncounted.push_back(NameOf(copy));
+      spread.holders.push_back(NameOfCopy(copy));
+      if (!copy.votes()) spread.uncounted.push_back(NameOfCopy(copy));
     }
   }
   spread.is_on_quorum = spread.holders.size() - spread.uncounted.size() >=
@@ -80,7 +80,7 @@ std::string DescribeWrite(absl::string_view key, const v1::KeyCopy& copy, absl::
   return text;
 }
 
-std::string DescribeHolders(const Spread& spread, size_t member_count) {
+std::string DescribeSpread(const Spread& spread, size_t member_count) {
   if (member_count == 1) return "The only member has that version.";
   if (spread.holders.size() == member_count) {
     return absl::StrCat("All ", member_count, " members have that version.");
@@ -102,7 +102,7 @@ std::string SayOf(const std::vector<std::string>& names, absl::string_view what)
 std::string CopiesTable(const v1::ExplainResponse& response, absl::Time now) {
   Table table({{"NODE"}, {"STATE"}, {"VERSION"}, {"BY"}, {"WHEN"}});
   for (const v1::KeyCopy& copy : response.copies()) {
-    table.AddRow({NameOf(copy), StateOf(copy, now),
+    table.AddRow({NameOfCopy(copy), StateOf(copy, now),
                   copy.has_version() ? VersionText(copy.version()) : "-",
                   copy.writer().empty() ? "-" : Escape(copy.writer()),
                   copy.has_version() ? DescribeMoment(WrittenAt(copy), now) : "-"});
@@ -128,7 +128,7 @@ std::string ExplanationText(absl::string_view key, const v1::ExplainResponse& re
   if (spread.newest.has_version()) {
     text = absl::StrCat(
         Wrap(DescribeWrite(key, spread.newest, now)),
-        Wrap(DescribeHolders(spread, response.copies_size())),
+        Wrap(DescribeSpread(spread, response.copies_size())),
         SayOf(spread.behind, "not have it yet."),
         SayOf(spread.uncounted, "not count for a quorum yet; slipctl status there says why."));
   } else {
@@ -138,7 +138,7 @@ std::string ExplanationText(absl::string_view key, const v1::ExplainResponse& re
   for (const v1::KeyCopy& copy : response.copies()) {
     if (copy.error().empty()) continue;
     text +=
-        SayOf({NameOf(copy)},
+        SayOf({NameOfCopy(copy)},
               absl::StrCat("not say what it has: ", ExplainConnectionFailure(copy.error()), "."));
   }
   return absl::StrCat(text, "\n", CopiesTable(response, now));

@@ -19,10 +19,6 @@ namespace {
 
 using Align = Table::Align;
 
-constexpr absl::string_view kNothing = "-";
-
-std::string OrNothing(absl::string_view text) { return Escape(text.empty() ? kNothing : text); }
-
 std::string DescribeState(const v1::Member& member) {
   return absl::StrCat(member.reachable() ? "U" : "D", member.self() ? "*" : "");
 }
@@ -68,9 +64,9 @@ std::string MembersTable(const v1::MembersResponse& members) {
   for (const v1::Member& member : members.members()) {
     up_count += member.reachable() ? 1 : 0;
     const bool heard = !member.root().empty();
-    const absl::string_view no_root = member.reachable() ? "settling" : kNothing;
-    table.AddRow({DescribeState(member), OrNothing(member.name()), Escape(member.endpoint()),
-                  heard ? FormatCount(member.key_count()) : std::string(kNothing),
+    const absl::string_view no_root = member.reachable() ? "settling" : kEmptyCell;
+    table.AddRow({DescribeState(member), TextCell(member.name()), Escape(member.endpoint()),
+                  heard ? FormatCount(member.key_count()) : std::string(kEmptyCell),
                   heard ? ShortRoot(member.root()) : std::string(no_root), DescribeSeen(member)});
   }
   return absl::StrCat(
@@ -84,10 +80,10 @@ std::string RolesTable(const v1::MembersResponse& members) {
   Table table({{"NAME"}, {"ENDPOINT"}, {"ROLE"}, {"PHASE"}, {"KEYS", Align::kRight}, {"SEEN"}});
   for (const v1::Member& member : members.members()) {
     const bool heard = member.self() || member.has_last_seen_ms_ago();
-    table.AddRow({OrNothing(member.member_name().empty() ? member.name() : member.member_name()),
-                  Escape(member.endpoint()), OrNothing(RoleName(member.role())),
-                  member.reachable() ? OrNothing(PhaseName(member.phase())) : "down",
-                  heard ? FormatCount(member.key_count()) : std::string(kNothing),
+    table.AddRow({TextCell(member.member_name().empty() ? member.name() : member.member_name()),
+                  Escape(member.endpoint()), TextCell(RoleName(member.role())),
+                  member.reachable() ? TextCell(PhaseName(member.phase())) : "down",
+                  heard ? FormatCount(member.key_count()) : std::string(kEmptyCell),
                   DescribeSeen(member)});
   }
   return absl::StrCat(table.Render(), "\n", EpochLine(members), "\n", DescribeNewcomers(members));

@@ -25,8 +25,8 @@ namespace {
 
 constexpr absl::Duration kSilenceMax = absl::Seconds(30);
 
-void Show(const FetchedSnapshot& fetched, const std::vector<std::string>& pruned,
-          Session& session) {
+void ShowFetched(const FetchedSnapshot& fetched, const std::vector<std::string>& pruned,
+                 Session& session) {
   const node::SnapshotInfo& info = fetched.info;
   if (session.format == OutputFormat::kJson) {
     Json json = SnapshotJson(info);
@@ -92,7 +92,7 @@ class FetchAction final : public Action {
     const auto note = [&pruned](const std::string& each) { pruned.push_back(each); };
     const absl::Status status =
         keep_count == 0 ? absl::OkStatus() : (*directory)->Prune(fetched.info, keep_count, note);
-    Show(fetched, pruned, session);
+    ShowFetched(fetched, pruned, session);
     if (status.ok()) return ExitCode::kOk;
     return absl::UnknownError(absl::StrCat(
         "the snapshot is whole, but an earlier one was not pruned: ", status.message()));

@@ -28,8 +28,8 @@ constexpr absl::string_view kPeersWin =
     "A peer that has later writes will delete or replace these keys again. To take a running "
     "cluster back, use `slipctl snapshot revert`.";
 
-void Show(const node::SnapshotInfo& info, const std::string& directory, uint64_t node_id,
-          Session& session) {
+void ShowRestored(const node::SnapshotInfo& info, const std::string& directory, uint64_t node_id,
+                  Session& session) {
   const std::string root = base::ToHex(info.file.header.root);
   if (session.format == OutputFormat::kJson) {
     Json json = SnapshotJson(info);
@@ -116,7 +116,7 @@ class RestoreAction final : public Action {
         storage::RestoreSnapshot(&disk, path, directory, &rng, absl::Now(), hasher);
     if (!restored.ok()) return OfThisMachine(restored.status());
     AddNodeFiles(&disk, path, *restored, directory, session.error);
-    Show(*info, directory, restored->node_id, session);
+    ShowRestored(*info, directory, restored->node_id, session);
     return ExitCode::kOk;
   }
 

@@ -17,7 +17,8 @@ namespace slipstream::cli {
 namespace {
 
 // Version 0.2.0 names neither its node nor its host, so `endpoint` is always shown.
-void Show(const v1::SaveSnapshotResponse& saved, const std::string& endpoint, Session& session) {
+void ShowSaved(const v1::SaveSnapshotResponse& saved, const std::string& endpoint,
+               Session& session) {
   const std::string root = absl::BytesToHexString(saved.root());
   if (session.format == OutputFormat::kJson) {
     Json json{{"path", saved.path()}, {"root", root}, {"keys", saved.key_count()}};
@@ -73,7 +74,7 @@ class SaveAction final : public Action {
       return absl::OkStatus();
     };
     SLIP_RETURN_IF_ERROR(AskNodesForBackup(*client, session, allow_behind_.value(), ask));
-    Show(saved, client->endpoint(), session);
+    ShowSaved(saved, client->endpoint(), session);
     return ExitCode::kOk;
   }
 

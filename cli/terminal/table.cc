@@ -12,6 +12,8 @@
 
 namespace slipstream::cli {
 
+std::string TextCell(absl::string_view text) { return Escape(text.empty() ? kEmptyCell : text); }
+
 Table::Table(std::vector<Column> columns) : columns_(std::move(columns)) {}
 
 void Table::AddRow(std::vector<std::string> cells) {

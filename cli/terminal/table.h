@@ -5,7 +5,15 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/string_view.h"
+
 namespace slipstream::cli {
+
+// What a cell shows if there is nothing to show.
+inline constexpr absl::string_view kEmptyCell = "-";
+
+// Returns `text`, escaped, or kEmptyCell if it is empty.
+std::string TextCell(absl::string_view text);
 
 // Collects rows and renders them with two spaces between columns. Not thread-safe.
 class Table {

@@ -17,8 +17,8 @@ namespace slipstream::cli {
 namespace {
 
 // In double quotes: what may follow a backslash, and what the two stand for.
-constexpr absl::string_view kEscaped = "nrt\"\\$";
-constexpr absl::string_view kUnescaped = "\n\r\t\"\\$";
+constexpr absl::string_view kEnvEscaped = "nrt\"\\$";
+constexpr absl::string_view kEnvUnescaped = "\n\r\t\"\\$";
 
 // A "#" begins a comment only behind a blank: colours and addresses have one within.
 absl::string_view WithoutComment(absl::string_view text) {
@@ -64,9 +64,9 @@ absl::StatusOr<PairParser::Outcome> EnvParser::Take(const TextLine& line, Pair& 
 absl::StatusOr<PairParser::Outcome> EnvParser::TakeQuoted(absl::string_view text, Pair& pair) {
   while (!text.empty() && text.front() != quote_) {
     const size_t escape = quote_ == '"' && text.size() > 1 && text.front() == '\\'
-                              ? kEscaped.find(text[1])
+                              ? kEnvEscaped.find(text[1])
                               : absl::string_view::npos;
-    value_.push_back(escape == absl::string_view::npos ? text.front() : kUnescaped[escape]);
+    value_.push_back(escape == absl::string_view::npos ? text.front() : kEnvUnescaped[escape]);
     text.remove_prefix(escape == absl::string_view::npos ? 1 : 2);
   }
   if (text.empty() && value_.size() <= kLineBytesMax) return Outcome::kUnfinished;

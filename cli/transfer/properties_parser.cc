@@ -23,8 +23,8 @@ namespace {
 
 constexpr absl::string_view kBlanks = " \t\f";
 // Behind a backslash, any other character stands for itself.
-constexpr absl::string_view kEscaped = "tnrf";
-constexpr absl::string_view kUnescaped = "\t\n\r\f";
+constexpr absl::string_view kPropertiesEscaped = "tnrf";
+constexpr absl::string_view kPropertiesUnescaped = "\t\n\r\f";
 
 absl::string_view SkipBlanks(absl::string_view text) {
   return text.substr(std::min(text.size(), text.find_first_not_of(kBlanks)));
@@ -54,8 +54,10 @@ absl::Status Unescape(absl::string_view& text, absl::string_view ends, std::stri
       continue;
     }
     const bool is_escaped = text.size() > 1 && absl::ConsumePrefix(&text, "\\");
-    const size_t escape = is_escaped ? kEscaped.find(text.front()) : absl::string_view::npos;
-    unescaped.push_back(escape == absl::string_view::npos ? text.front() : kUnescaped[escape]);
+    const size_t escape =
+        is_escaped ? kPropertiesEscaped.find(text.front()) : absl::string_view::npos;
+    unescaped.push_back(escape == absl::string_view::npos ? text.front()
+                                                          : kPropertiesUnescaped[escape]);
     text.remove_prefix(1);
   }
   return absl::OkStatus();

@@ -55,14 +55,14 @@ bool AssignsByColon(const TextLine& line) {
 }
 
 // How the lines read in one form.
-struct Reading {
+struct SettingsReading {
   std::vector<std::pair<std::string, std::string>> pairs;
   std::vector<TextLine> lines;  // On which the pairs begin.
   bool is_whole = true;
 };
 
-Reading Read(const std::vector<TextLine>& lines, PairParser&& parser) {
-  Reading reading;
+SettingsReading ReadSettings(const std::vector<TextLine>& lines, PairParser&& parser) {
+  SettingsReading reading;
   TextLine begin;
   bool is_unfinished = false;
   for (const TextLine& line : lines) {
@@ -78,7 +78,7 @@ Reading Read(const std::vector<TextLine>& lines, PairParser&& parser) {
   return reading;
 }
 
-bool HasNamesOfVariables(const Reading& env) {
+bool HasNamesOfVariables(const SettingsReading& env) {
   return absl::c_any_of(env.lines, IsExport) ||
          (!env.pairs.empty() && absl::c_all_of(env.pairs, [](const auto& pair) {
            return absl::c_all_of(pair.first, [](char c) {
@@ -88,8 +88,8 @@ bool HasNamesOfVariables(const Reading& env) {
 }
 
 // For lines that make sense as .properties, and whose names are not those of variables.
-absl::StatusOr<std::optional<ImportFormat>> EnvOrProperties(const Reading& env,
-                                                            const Reading& properties) {
+absl::StatusOr<std::optional<ImportFormat>> EnvOrProperties(const SettingsReading& env,
+                                                            const SettingsReading& properties) {
   const bool has_dots = absl::c_any_of(
       properties.pairs, [](const auto& pair) { return absl::StrContains(pair.first, '.'); });
   // To Java, quotes are data.
@@ -115,7 +115,7 @@ absl::StatusOr<std::optional<ImportFormat>> DetectSettings(const std::vector<Tex
   if (named.has_value() && (assigns || !table.is_whole || first == lines.end())) return named;
   if (named == ImportFormat::kProperties && AssignsByColon(*first)) return named;
   if (!assigns) return std::nullopt;
-  const Reading env = Read(lines, EnvParser());
+  const SettingsReading env = ReadSettings(lines, EnvParser());
   if (table.is_whole) {
     // HOSTS=a,b is no key with a value. But a key may end with "=", as base64 does.
     const bool is_doubtful = table.dialect.format == ImportFormat::kCsv && env.is_whole &&
@@ -124,7 +124,8 @@ absl::StatusOr<std::optional<ImportFormat>> DetectSettings(const std::vector<Tex
     if (!is_doubtful) return std::nullopt;
     return TwoReadings(*first, {.format = ImportFormat::kEnv}, table.dialect);
   }
-  const Reading properties = Read(lines, PropertiesParser(PropertiesParser::Text::kUtf8OrLatin1));
+  const SettingsReading properties =
+      ReadSettings(lines, PropertiesParser(PropertiesParser::Text::kUtf8OrLatin1));
   // Any text is a file of .properties; one that is meant to be has a sign behind each key.
   if (!HasNamesOfVariables(env) && absl::c_all_of(properties.lines, [](const TextLine& line) {
         return Assigns(line.text, "=:");

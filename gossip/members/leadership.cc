@@ -73,7 +73,7 @@ NodeId FindWayToLeader(const Outlook& outlook) {
 }
 
 // All nodes choose alike, so that they do not get in each other's way. 0 if there is none.
-NodeId FindCandidate(const Outlook& outlook) {
+NodeId FindNextLeader(const Outlook& outlook) {
   for (const NodeId node_id : outlook.Ready()) {
     const bool can_lead = node_id == outlook.own.summary.node_id
                               ? !outlook.own.membership->cannot_lead
@@ -93,7 +93,7 @@ SerialRoute FindSerialRoute(const Outlook& outlook) {
   if (const NodeId next = FindWayToLeader(outlook); next != 0) {
     return {.kind = SerialRoute::Kind::kLeader, .next = next};
   }
-  if (const NodeId next = FindCandidate(outlook); next != 0) {
+  if (const NodeId next = FindNextLeader(outlook); next != 0) {
     return {.kind = SerialRoute::Kind::kCandidate, .next = next};
   }
   if (absl::Status refusal = outlook.roster.Check(Level::kSerial); !refusal.ok()) {

@@ -40,7 +40,7 @@ constexpr absl::string_view kOpening =
 constexpr size_t kColumnMax = 50;
 
 // A string of JSON is one of TOML.
-std::string Quoted(absl::string_view text) {
+std::string TomlString(absl::string_view text) {
   return nlohmann::json(std::string(text))
       .dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
 }
@@ -49,13 +49,13 @@ std::string Quoted(absl::string_view text) {
 std::string TomlLine(const DescribedSetting& described) {
   const Setting& setting = described.setting;
   std::string value = setting.value;
-  if (described.form == ValueForm::kText) value = Quoted(value);
+  if (described.form == ValueForm::kText) value = TomlString(value);
   if (described.form == ValueForm::kList) {
     const std::vector<absl::string_view> items = absl::StrSplit(value, ',', absl::SkipWhitespace());
     value = absl::StrCat("[",
                          absl::StrJoin(items, ", ",
                                        [](std::string* out, absl::string_view item) {
-                                         out->append(Quoted(absl::StripAsciiWhitespace(item)));
+                                         out->append(TomlString(absl::StripAsciiWhitespace(item)));
                                        }),
                          "]");
   }

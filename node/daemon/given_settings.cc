@@ -17,14 +17,14 @@ namespace {
 // The one option that a variable may hold and a file may not: it names the file.
 constexpr absl::string_view kConfig = "config";
 
-std::string NameOf(const CLI::Option* option) { return option->get_lnames().front(); }
+std::string LongNameOf(const CLI::Option* option) { return option->get_lnames().front(); }
 
 bool IsList(const CLI::Option* option) { return absl::EndsWith(option->get_type_name(), ",..."); }
 
 // Whether `option`, null if there is none, may be set where `setting` is.
 bool IsSettable(const CLI::Option* option, const Setting& setting) {
   if (option == nullptr) return false;
-  return option->get_configurable() || (setting.line == 0 && NameOf(option) == kConfig);
+  return option->get_configurable() || (setting.line == 0 && LongNameOf(option) == kConfig);
 }
 
 // Returns how people find `setting`, up to its value.
@@ -45,7 +45,7 @@ GivenSettings::GivenSettings(const CLI::App* app, FlagMeant flag_meant)
     : app_(app), flag_meant_(std::move(flag_meant)) {
   for (const CLI::Option* const option : app->get_options()) {
     if (option->count() == 0) continue;
-    const std::string name = NameOf(option);
+    const std::string name = LongNameOf(option);
     settings_[name] = {
         .name = name, .value = option->results().back(), .origin = absl::StrCat("--", name)};
   }
@@ -115,7 +115,7 @@ std::vector<DescribedSetting> GivenSettings::Describe(CLI::App& app) const {
   std::vector<DescribedSetting> settings;
   for (CLI::Option* const option : app.get_options()) {
     if (!option->get_configurable()) continue;
-    DescribedSetting described{.setting = {.name = NameOf(option)},
+    DescribedSetting described{.setting = {.name = LongNameOf(option)},
                                .help = option->get_description()};
     if (const Setting* const given = Find(described.setting.name); given != nullptr) {
       described.setting = *given;

@@ -33,7 +33,7 @@ constexpr uint32_t kSegmentBytes = 8 << 20;
 constexpr absl::Duration kGossipInterval = absl::Milliseconds(100);
 // Nodes that have not met by then do so while the first command is typed.
 constexpr absl::Duration kMeetingTimeout = absl::Milliseconds(500);
-constexpr absl::Duration kPollPeriod = absl::Milliseconds(5);
+constexpr absl::Duration kMeetingPollPeriod = absl::Milliseconds(5);
 constexpr int kReconnectMs = 100;
 
 absl::Status SystemError(absl::string_view what, int error) {
@@ -72,7 +72,7 @@ absl::StatusOr<std::unique_ptr<DemoCluster>> DemoCluster::Start() {
     SLIP_RETURN_IF_ERROR(cluster->StartNode(node));
   }
   const absl::Duration deadline = SteadyNow() + kMeetingTimeout;
-  while (!cluster->HaveMet() && SteadyNow() < deadline) absl::SleepFor(kPollPeriod);
+  while (!cluster->HaveMet() && SteadyNow() < deadline) absl::SleepFor(kMeetingPollPeriod);
   return cluster;
 }
 

@@ -49,7 +49,7 @@ absl::optional<base::Digest> RootOf(Replica& replica, const storage::SnapshotSou
   return summary.root;
 }
 
-v1::SnapshotPlan ToProto(const storage::SnapshotPlan& plan) {
+v1::SnapshotPlan PlanToProto(const storage::SnapshotPlan& plan) {
   v1::SnapshotPlan proto;
   proto.set_node_name(plan.node_name);
   proto.set_created_at_ms(plan.created_at_ms);
@@ -168,7 +168,7 @@ class FetchCall final : public FetchReactor, public DrainableStream, public Watc
                                                 .now = pinned_->created_at,
                                                 .attachments = pinned_->attachments});
     if (!pinned_->was_forced) plan.root = RootOf(*serving_.replica, pinned_->source);
-    *response_.mutable_plan() = ToProto(plan);
+    *response_.mutable_plan() = PlanToProto(plan);
     // A chunk is in the buffer, in the response, and on its way.
     SLIP_RETURN_IF_ERROR(ticket_.HoldBytes(std::max(response_.ByteSizeLong(), 3 * kChunkBytes)));
     buffer_.emplace(kChunkBytes);

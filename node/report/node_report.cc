@@ -38,7 +38,7 @@
 namespace slipstream::node {
 namespace {
 
-v1::RepairStats ToProto(const RepairStats& stats) {
+v1::RepairStats StatsToProto(const RepairStats& stats) {
   v1::RepairStats message;
   message.set_session_count(stats.repair_count);
   message.set_pass_count(stats.catch_up_count);
@@ -53,7 +53,7 @@ v1::RepairStats ToProto(const RepairStats& stats) {
   return message;
 }
 
-v1::PushStats ToProto(const PushStats& stats) {
+v1::PushStats StatsToProto(const PushStats& stats) {
   v1::PushStats message;
   message.set_pushed_record_count(stats.pushed_record_count);
   message.set_dropped_record_count(stats.dropped_record_count);
@@ -67,8 +67,8 @@ v1::Member ReportMember(const MemberState& member, const EpochView& epoch, absl:
   message.set_reachable(member.reachable);
   message.set_name(member.member_name);
   message.set_member_name(member.member_name);
-  message.set_role(node::ToProto(member.role, epoch));
-  message.set_phase(node::ToProto(member.phase));
+  message.set_role(ToProto(member.role, epoch));
+  message.set_phase(ToProto(member.phase));
   if (member.last_seen.has_value()) {
     const absl::Duration ago = std::max(now - *member.last_seen, absl::ZeroDuration());
     message.set_last_seen_ms_ago(absl::ToInt64Milliseconds(ago));
@@ -179,7 +179,7 @@ v1::ReplicationStatus ReportReplication(const Serving& serving) {
   Replica& replica = *serving.replica;
   ReplicaStore& store = replica.store();
   v1::ReplicationStatus message;
-  message.set_write_level(node::ToProto(serving.service->write_level));
+  message.set_write_level(ToProto(serving.service->write_level));
   message.set_vote_problem(replica.VoteProblem());
   message.set_quorum_problem(std::string(replica.CheckLevel(gossip::Level::kQuorum).message()));
   message.set_marks_problem(absl::Utf8SafeCHexEscape(store.keeper().save_error().message()));
@@ -189,7 +189,7 @@ v1::ReplicationStatus ReportReplication(const Serving& serving) {
   for (const gossip::Fault& fault : faults.latest) {
     v1::Fault& added = *message.add_faults();
     added.set_key(fault.key);
-    *added.mutable_version() = node::ToProto(fault.version);
+    *added.mutable_version() = ToProto(fault.version);
   }
   message.set_watcher_count(store.feed().size());
   return message;
@@ -198,8 +198,8 @@ v1::ReplicationStatus ReportReplication(const Serving& serving) {
 void AddReplication(const Serving& serving, v1::StatusResponse& message) {
   const Replica& replica = *serving.replica;
   *message.mutable_replication() = ReportReplication(serving);
-  *message.mutable_repair() = ToProto(replica.repair_stats());
-  *message.mutable_push() = ToProto(replica.push_stats());
+  *message.mutable_repair() = StatsToProto(replica.repair_stats());
+  *message.mutable_push() = StatsToProto(replica.push_stats());
   message.set_newcomer_count(replica.cluster().newcomers.size());
 }
 

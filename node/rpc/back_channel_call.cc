@@ -32,7 +32,7 @@ absl::optional<size_t> FindKind(absl::string_view method_name) {
   return absl::nullopt;
 }
 
-void SetError(const absl::Status& status, BackAnswer& answer) {
+void SetAnswerError(const absl::Status& status, BackAnswer& answer) {
   answer.clear_response();
   answer.set_code(status.raw_code());
   answer.set_message(std::string(status.message()));
@@ -114,7 +114,7 @@ class IncomingCall {
                             .reason = base::ReasonOf(status),
                             .duration = duration});
     }
-    if (!status.ok()) SetError(status, served_.answer);
+    if (!status.ok()) SetAnswerError(status, served_.answer);
     done_(std::move(served_));
     delete this;
   }
@@ -158,7 +158,7 @@ void ServeBackCall(const Serving* serving, BackCall call, std::string source,
   }
   ServedBackCall refused;
   refused.answer.set_call_id(call.call_id());
-  SetError(absl::UnimplementedError("it does not know the method"), refused.answer);
+  SetAnswerError(absl::UnimplementedError("it does not know the method"), refused.answer);
   done(std::move(refused));
 }
 

@@ -19,7 +19,7 @@ namespace {
 
 // A page token is this byte, the first bytes of a digest of the range and the order, and the last
 // key. Clients do not look into it. Those of scans begin with another byte.
-constexpr char kTokenVersion = 2;
+constexpr char kListTokenVersion = 2;
 constexpr size_t kTokenDigestBytes = 8;
 
 // Returns how the tokens of a list begin.
@@ -30,7 +30,7 @@ std::string TokenHead(const storage::ListRange& range, storage::KeyOrder order) 
       order == storage::KeyOrder::kRising ? "rising" : "falling",
       range.end.has_value() ? " to " : " all ", absl::string_view(first_bytes, sizeof(first_bytes)),
       range.first, range.end.value_or("")));
-  return absl::StrCat(absl::string_view(&kTokenVersion, 1),
+  return absl::StrCat(absl::string_view(&kListTokenVersion, 1),
                       digest.view().substr(0, kTokenDigestBytes));
 }
 
@@ -39,7 +39,7 @@ absl::StatusOr<std::string> ParseToken(absl::string_view token, const storage::L
                                        storage::KeyOrder order) {
   const std::string head = TokenHead(range, order);
   const absl::string_view key = token.substr(std::min(token.size(), head.size()));
-  const bool is_token = token[0] == kTokenVersion && token.size() >= head.size();
+  const bool is_token = token[0] == kListTokenVersion && token.size() >= head.size();
   if (is_token && !absl::StartsWith(token, head)) {
     return InvalidField("page_token",
                         "is of another list; send it with the range and the reverse of the call "

@@ -52,58 +52,58 @@ grpc::ByteBuffer BufferOf(std::string bytes) {
 
 // The methods by their request.
 template <typename Request>
-struct Method;
+struct StubMethod;
 
 template <>
-struct Method<v1::ExchangeRootsRequest> {
+struct StubMethod<v1::ExchangeRootsRequest> {
   using Response = v1::ExchangeRootsResponse;
   static void Start(auto* stub, auto... arguments) { stub->ExchangeRoots(std::move(arguments)...); }
 };
 
 template <>
-struct Method<v1::ReconcileRequest> {
+struct StubMethod<v1::ReconcileRequest> {
   using Response = v1::ReconcileResponse;
   static void Start(auto* stub, auto... arguments) { stub->Reconcile(std::move(arguments)...); }
 };
 
 template <>
-struct Method<v1::FetchRecordsRequest> {
+struct StubMethod<v1::FetchRecordsRequest> {
   using Response = v1::FetchRecordsResponse;
   static void Start(auto* stub, auto... arguments) { stub->FetchRecords(std::move(arguments)...); }
 };
 
 template <>
-struct Method<v1::AskStandingRequest> {
+struct StubMethod<v1::AskStandingRequest> {
   using Response = v1::AskStandingResponse;
   static void Start(auto* stub, auto... arguments) { stub->AskStanding(std::move(arguments)...); }
 };
 
 template <>
-struct Method<v1::ListChangesRequest> {
+struct StubMethod<v1::ListChangesRequest> {
   using Response = v1::ListChangesResponse;
   static void Start(auto* stub, auto... arguments) { stub->ListChanges(std::move(arguments)...); }
 };
 
 template <>
-struct Method<v1::ReadVersionsRequest> {
+struct StubMethod<v1::ReadVersionsRequest> {
   using Response = v1::ReadVersionsResponse;
   static void Start(auto* stub, auto... arguments) { stub->ReadVersions(std::move(arguments)...); }
 };
 
 template <>
-struct Method<v1::ChooseEpochRequest> {
+struct StubMethod<v1::ChooseEpochRequest> {
   using Response = v1::ChooseEpochResponse;
   static void Start(auto* stub, auto... arguments) { stub->ChooseEpoch(std::move(arguments)...); }
 };
 
 template <>
-struct Method<v1::ForwardRequest> {
+struct StubMethod<v1::ForwardRequest> {
   using Response = v1::ForwardResponse;
   static void Start(auto* stub, auto... arguments) { stub->Forward(std::move(arguments)...); }
 };
 
 template <>
-struct Method<v1::ConfirmRequest> {
+struct StubMethod<v1::ConfirmRequest> {
   using Response = v1::ConfirmResponse;
   static void Start(auto* stub, auto... arguments) { stub->Confirm(std::move(arguments)...); }
 };
@@ -156,15 +156,15 @@ class MethodCall final : public PeerClient::PendingCall {
       : PendingCall(client, call, std::move(reply)), request_(std::move(request)) {}
 
   void Send(const PeerConnection& connection) override {
-    Method<Request>::Start(connection.stub->async(), &context_, &request_, &response_,
-                           [this](const grpc::Status& status) {
-                             TakeAnswer(status, request_.ByteSizeLong(), std::move(response_));
-                           });
+    StubMethod<Request>::Start(connection.stub->async(), &context_, &request_, &response_,
+                               [this](const grpc::Status& status) {
+                                 TakeAnswer(status, request_.ByteSizeLong(), std::move(response_));
+                               });
   }
 
  private:
   const Request request_;
-  typename Method<Request>::Response response_;
+  typename StubMethod<Request>::Response response_;
 };
 
 // A call of PushRecords, whose request is encoded already.

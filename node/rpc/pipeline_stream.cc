@@ -35,7 +35,7 @@ namespace {
 // much was read into it: what many idle streams keep adds up.
 constexpr size_t kKeptRequestBytesMax = 128 << 10;
 
-void SetError(const absl::Status& status, v1::PipelineResponse::Result& message) {
+void SetResultError(const absl::Status& status, v1::PipelineResponse::Result& message) {
   message.set_code(static_cast<int>(status.code()));
   message.set_message(std::string(status.message()));
   message.set_reason(base::ReasonOf(status));
@@ -46,7 +46,7 @@ void SetResults(std::vector<OperationResult> results, v1::PipelineResponse& resp
   for (OperationResult& result : results) {
     v1::PipelineResponse::Result& message = *response.add_results();
     if (!result.status.ok()) {
-      SetError(result.status, message);
+      SetResultError(result.status, message);
     } else if (result.is_absent) {
       message.set_code(static_cast<int>(absl::StatusCode::kNotFound));
       message.set_reason(std::string(base::kReasonKeyNotFound));
@@ -262,7 +262,7 @@ class PipelineStream final : public grpc::ServerBidiReactor<v1::PipelineRequest,
       const bool is_unknown = base::ReasonOf(reached) == gossip::kReasonOutcomeUnknown;
       if (is_unknown) {
         for (const size_t index : added->run->written()) {
-          SetError(reached, *added->response.mutable_results(static_cast<int>(index)));
+          SetResultError(reached, *added->response.mutable_results(static_cast<int>(index)));
         }
       }
       added->consistency.Tell(added->response);

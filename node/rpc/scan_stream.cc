@@ -25,14 +25,14 @@ namespace slipstream::node {
 namespace {
 
 // A page token is this byte and the last key_id. Clients do not look into it.
-constexpr char kTokenVersion = 1;
+constexpr char kScanTokenVersion = 1;
 
 std::string PageTokenOf(const base::KeyId& last) {
-  return absl::StrCat(absl::string_view(&kTokenVersion, 1), last.view());
+  return absl::StrCat(absl::string_view(&kScanTokenVersion, 1), last.view());
 }
 
 absl::StatusOr<base::KeyId> ParsePageToken(absl::string_view token) {
-  if (token[0] != kTokenVersion) {
+  if (token[0] != kScanTokenVersion) {
     return InvalidField("page_token", "is none that a scan has returned");
   }
   return KeyIdFromBytes("page_token", token.substr(1));

@@ -25,7 +25,7 @@ namespace {
 using Kind = Command::Kind;
 
 // A try fails only as another write of the key has succeeded.
-constexpr int kTriesMax = 1000;
+constexpr int kCommandTriesMax = 1000;
 // So that it fits into a message between peers.
 constexpr size_t kCommandBytesMax = storage::kValueBytesCeiling + storage::kKeyBytesCeiling + 2048;
 
@@ -229,7 +229,7 @@ absl::Status CheckCommand(const Command& command, const storage::Limits& limits)
 
 absl::StatusOr<Effect> RunCommand(const Service& service, const Command& command,
                                   const gossip::Lead& lead) {
-  for (int tries = 0; tries < kTriesMax; ++tries) {
+  for (int tries = 0; tries < kCommandTriesMax; ++tries) {
     absl::StatusOr<Effect> effect = Attempt(&service, &command, lead).Run();
     if (!IsConflict(effect.status())) return effect;
   }

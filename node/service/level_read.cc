@@ -85,7 +85,7 @@ class ReadRun : public std::enable_shared_from_this<ReadRun> {
 };
 
 // While the members enter a new epoch, a read is made anew so often.
-constexpr int kTriesMax = 64;
+constexpr int kReadTriesMax = 64;
 
 void Try(const Consistency& consistency, std::vector<std::string> keys, int tries_left,
          ReadRun::Done done) {
@@ -124,7 +124,7 @@ void Try(const Consistency& consistency, std::vector<std::string> keys, int trie
 
 void ReadAtLevel(const Consistency& consistency, std::vector<std::string> keys,
                  absl::AnyInvocable<void(QuorumRead::Outcome)> done) {
-  Try(consistency, std::move(keys), kTriesMax, std::move(done));
+  Try(consistency, std::move(keys), kReadTriesMax, std::move(done));
 }
 
 }  // namespace slipstream::node

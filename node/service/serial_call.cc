@@ -24,7 +24,7 @@ namespace slipstream::node {
 namespace {
 
 // So often a call begins anew, as a window has passed or a term has ended.
-constexpr int kTriesMax = 64;
+constexpr int kSerialTriesMax = 64;
 
 // Whether the present thread may wait for the disk to read.
 enum class Thread { kReader, kAny };
@@ -60,7 +60,8 @@ class SerialCall : public std::enable_shared_from_this<SerialCall> {
 
   // Nothing was written for the client. `cause` says why, if there is no time for another try.
   void BeginAnew(absl::string_view cause) {
-    if (++try_count_ < kTriesMax && TimeLeft() > absl::ZeroDuration()) return Begin(Thread::kAny);
+    if (++try_count_ < kSerialTriesMax && TimeLeft() > absl::ZeroDuration())
+      return Begin(Thread::kAny);
     done_(NotServed(absl::StrCat("no leader has served the call in time: ", cause)));
   }
 

@@ -23,7 +23,7 @@ namespace slipstream::node {
 namespace {
 
 constexpr int kRisesPerGrace = 4;
-constexpr absl::Duration kSaveInterval = absl::Seconds(10);
+constexpr absl::Duration kFloorSaveInterval = absl::Seconds(10);
 constexpr absl::Duration kRetryPause = absl::Seconds(1);
 constexpr size_t kLookEntriesMax = 1 << 15;
 // So many marks are worth a floor, even if no entry is.
@@ -82,7 +82,7 @@ void FloorKeeper::TakeReading(absl::Duration steady, absl::Time wall) {
         static_cast<uint64_t>(std::max<int64_t>(0, absl::ToUnixMillis(*horizon)));
   }
   if (steady >= next_save_) {
-    next_save_ = steady + std::min(kSaveInterval, grace_ / (2 * kRisesPerGrace));
+    next_save_ = steady + std::min(kFloorSaveInterval, grace_ / (2 * kRisesPerGrace));
     const base::Hlc stable = parts_.ledger->stable();
     // What could not be saved is not offered: the keeper of the file tells why.
     const bool is_new =

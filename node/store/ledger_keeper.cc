@@ -12,7 +12,7 @@
 namespace slipstream::node {
 namespace {
 
-constexpr absl::Duration kSaveInterval = absl::Seconds(1);
+constexpr absl::Duration kLedgerSaveInterval = absl::Seconds(1);
 constexpr size_t kSurveyEntriesMax = 1 << 14;
 
 }  // namespace
@@ -73,7 +73,7 @@ absl::StatusOr<bool> LedgerKeeper::Step(absl::Duration steady) {
   }
   const bool is_due = steady >= next_capture_ && !captured_.has_value();
   if (is_due || captured_vote_ != parts_.ledger->votes()) {
-    next_capture_ = steady + kSaveInterval;
+    next_capture_ = steady + kLedgerSaveInterval;
     captured_ = Capture();
     captured_vote_ = captured_->votes;
   }

@@ -12,11 +12,11 @@
 namespace slipstream::node {
 namespace {
 
-constexpr SealedFormat kFormat{.name = kMarksFileName, .magic = "SLIPMARK", .version = 1};
+constexpr SealedFormat kMarksFormat{.name = kMarksFileName, .magic = "SLIPMARK", .version = 1};
 constexpr uint32_t kFlagVotes = 1;
 constexpr uint32_t kFlagExact = 2;
 
-absl::StatusOr<MarksFile> ReadFields(base::ByteReader& reader) {
+absl::StatusOr<MarksFile> ReadMarksFields(base::ByteReader& reader) {
   MarksFile file;
   file.actor = reader.ReadLittle<base::ActorId>();
   file.lsn = reader.ReadLittle<storage::Lsn>();
@@ -56,19 +56,19 @@ std::string EncodeMarksFile(const MarksFile& file) {
     gossip::AppendLittle<uint8_t>(other.is_rolled_back ? 1 : 0, body);
   }
   body += file.marks.Pack();
-  return Seal(kFormat, body);
+  return Seal(kMarksFormat, body);
 }
 
 absl::StatusOr<MarksFile> DecodeMarksFile(absl::string_view bytes) {
-  SLIP_ASSIGN_OR_RETURN(const absl::string_view body, Unseal(kFormat, bytes));
+  SLIP_ASSIGN_OR_RETURN(const absl::string_view body, Unseal(kMarksFormat, bytes));
   base::ByteReader reader(body);
-  absl::StatusOr<MarksFile> file = ReadFields(reader);
-  if (!file.ok()) return SealedFileDamaged(kFormat, file.status().message());
+  absl::StatusOr<MarksFile> file = ReadMarksFields(reader);
+  if (!file.ok()) return SealedFileDamaged(kMarksFormat, file.status().message());
   return file;
 }
 
 absl::StatusOr<MarksFile> ReadMarksFile(storage::FileSystem* fs, absl::string_view directory) {
-  SLIP_ASSIGN_OR_RETURN(const std::string bytes, ReadSealedFile(kFormat, fs, directory));
+  SLIP_ASSIGN_OR_RETURN(const std::string bytes, ReadSealedFile(kMarksFormat, fs, directory));
   return DecodeMarksFile(bytes);
 }
 

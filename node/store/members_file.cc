@@ -19,14 +19,14 @@
 namespace slipstream::node {
 namespace {
 
-constexpr SealedFormat kFormat{.name = kMembersFileName, .magic = "SLIPMEMB", .version = 1};
+constexpr SealedFormat kMembersFormat{.name = kMembersFileName, .magic = "SLIPMEMB", .version = 1};
 constexpr uint32_t kFlagPristine = 1;
 constexpr uint32_t kFlagMerging = 2;
 constexpr uint32_t kFlagRemoved = 4;
 constexpr uint32_t kFlagLostEpoch = 8;
 constexpr uint32_t kFlagWindow = 16;
 
-absl::StatusOr<MembersFile> ReadFields(base::ByteReader& reader) {
+absl::StatusOr<MembersFile> ReadMembersFields(base::ByteReader& reader) {
   MembersFile file;
   file.actor = reader.ReadLittle<base::ActorId>();
   file.lsn = reader.ReadLittle<base::Lsn>();
@@ -75,19 +75,19 @@ std::string EncodeMembersFile(const MembersFile& file) {
     gossip::AppendLittle<uint8_t>(alias.was_listed ? 1 : 0, body);
     gossip::AppendText(alias.endpoint, body);
   }
-  return Seal(kFormat, body);
+  return Seal(kMembersFormat, body);
 }
 
 absl::StatusOr<MembersFile> DecodeMembersFile(absl::string_view bytes) {
-  SLIP_ASSIGN_OR_RETURN(const absl::string_view body, Unseal(kFormat, bytes));
+  SLIP_ASSIGN_OR_RETURN(const absl::string_view body, Unseal(kMembersFormat, bytes));
   base::ByteReader reader(body);
-  absl::StatusOr<MembersFile> file = ReadFields(reader);
-  if (!file.ok()) return SealedFileDamaged(kFormat, file.status().message());
+  absl::StatusOr<MembersFile> file = ReadMembersFields(reader);
+  if (!file.ok()) return SealedFileDamaged(kMembersFormat, file.status().message());
   return file;
 }
 
 absl::StatusOr<MembersFile> ReadMembersFile(storage::FileSystem* fs, absl::string_view directory) {
-  SLIP_ASSIGN_OR_RETURN(const std::string bytes, ReadSealedFile(kFormat, fs, directory));
+  SLIP_ASSIGN_OR_RETURN(const std::string bytes, ReadSealedFile(kMembersFormat, fs, directory));
   return DecodeMembersFile(bytes);
 }
 

@@ -19,7 +19,7 @@ namespace {
 constexpr size_t kKeysAtOnceMax = 1000;
 
 using Keys = absl::Span<const absl::string_view>;
-using Entries = absl::Span<const absl::optional<storage::Entry>>;
+using EntrySpan = absl::Span<const absl::optional<storage::Entry>>;
 
 // Returns the keys of `range` that come after `key`, if that is not empty.
 storage::ListRange RestOf(storage::ListRange range, storage::KeyOrder order,
@@ -37,7 +37,7 @@ bool IsLive(const absl::optional<storage::Entry>& entry, absl::Time now) {
   return entry.has_value() && !storage::IsHidden(*entry, now);
 }
 
-void AddVersions(Keys keys, Entries entries, absl::Time now, ListPage& page) {
+void AddVersions(Keys keys, EntrySpan entries, absl::Time now, ListPage& page) {
   for (size_t i = 0; i < keys.size(); ++i) {
     if (!IsLive(entries[i], now)) continue;
     page.items.push_back({.key = std::string(keys[i]),
@@ -55,7 +55,7 @@ absl::Status ValueError(absl::string_view key, const absl::Status& status) {
 
 // Adds those of `keys` that are live, with their values, until `page` is full. Returns how many of
 // `keys` were dealt with.
-absl::StatusOr<size_t> AddValues(storage::Engine& engine, Keys keys, Entries entries,
+absl::StatusOr<size_t> AddValues(storage::Engine& engine, Keys keys, EntrySpan entries,
                                  size_t bytes_max, absl::Time now, ListPage& page) {
   std::vector<absl::string_view> live_keys;
   std::vector<size_t> places;  // Of them in `keys`.

@@ -9,7 +9,8 @@
 namespace slipstream::node {
 namespace {
 
-constexpr SealedFormat kFormat{.name = kRestoredFileName, .magic = kRestoredMagic, .version = 1};
+constexpr SealedFormat kRestoredFormat{
+    .name = kRestoredFileName, .magic = kRestoredMagic, .version = 1};
 
 }  // namespace
 
@@ -19,11 +20,11 @@ std::string EncodeRestoredFile(const RestoredFile& file) {
                                file.ends_at_ms, file.deleted_key_count, file.replaced_key_count}) {
     gossip::AppendLittle(field, body);
   }
-  return Seal(kFormat, body);
+  return Seal(kRestoredFormat, body);
 }
 
 absl::StatusOr<RestoredFile> DecodeRestoredFile(absl::string_view bytes) {
-  SLIP_ASSIGN_OR_RETURN(const absl::string_view body, Unseal(kFormat, bytes));
+  SLIP_ASSIGN_OR_RETURN(const absl::string_view body, Unseal(kRestoredFormat, bytes));
   base::ByteReader reader(body);
   const RestoredFile file{.snapshot_at_ms = reader.ReadLittle<uint64_t>(),
                           .snapshot_hlc = reader.ReadLittle<base::Hlc>(),
@@ -32,12 +33,12 @@ absl::StatusOr<RestoredFile> DecodeRestoredFile(absl::string_view bytes) {
                           .deleted_key_count = reader.ReadLittle<uint64_t>(),
                           .replaced_key_count = reader.ReadLittle<uint64_t>()};
   if (reader.ok() && reader.remaining() == 0) return file;
-  return SealedFileDamaged(kFormat, "its fields do not end where it does");
+  return SealedFileDamaged(kRestoredFormat, "its fields do not end where it does");
 }
 
 absl::StatusOr<RestoredFile> ReadRestoredFile(storage::FileSystem* fs,
                                               absl::string_view directory) {
-  SLIP_ASSIGN_OR_RETURN(const std::string bytes, ReadSealedFile(kFormat, fs, directory));
+  SLIP_ASSIGN_OR_RETURN(const std::string bytes, ReadSealedFile(kRestoredFormat, fs, directory));
   return DecodeRestoredFile(bytes);
 }
 

@@ -64,7 +64,7 @@ absl::StatusOr<std::shared_ptr<const Credentials>> LoadWhenReplaced(const std::s
   }
 }
 
-absl::string_view TextOf(grpc::string_ref text) { return {text.data(), text.size()}; }
+absl::string_view ViewOf(grpc::string_ref text) { return {text.data(), text.size()}; }
 
 // Believes everybody, and remembers that there was somebody.
 class AnyVerifier final : public ExternalCertificateVerifier {
@@ -136,7 +136,7 @@ class TransportSecurity::ClientVerifier final : public ExternalCertificateVerifi
   bool Verify(TlsCustomVerificationCheckRequest* request, std::function<void(grpc::Status)>,
               grpc::Status* status) override {
     const absl::StatusOr<Verified> client = current_->Get()->CheckClient(
-        TextOf(request->peer_cert()), TextOf(request->peer_cert_full_chain()), WallNow());
+        ViewOf(request->peer_cert()), ViewOf(request->peer_cert_full_chain()), WallNow());
     if (client.ok()) return true;
     if (on_refused_) on_refused_(client.status());
     *status =
@@ -158,9 +158,9 @@ class TransportSecurity::NodeVerifier final : public ExternalCertificateVerifier
   bool Verify(TlsCustomVerificationCheckRequest* request, std::function<void(grpc::Status)>,
               grpc::Status* status) override {
     Meeting meeting;
-    meeting.pem = std::string(TextOf(request->peer_cert()));
-    meeting.between_pem = std::string(TextOf(request->peer_cert_full_chain()));
-    meeting.host = std::string(TextOf(request->target_name()));  // gRPC has taken the port off.
+    meeting.pem = std::string(ViewOf(request->peer_cert()));
+    meeting.between_pem = std::string(ViewOf(request->peer_cert_full_chain()));
+    meeting.host = std::string(ViewOf(request->target_name()));  // gRPC has taken the port off.
     meeting.Check(current_->Get(), WallNow());
     on_met_(meeting);
     if (!meeting.node.ok()) {

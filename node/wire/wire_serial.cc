@@ -32,7 +32,7 @@ constexpr std::array kKinds = {v1::COMMAND_KIND_GET,    v1::COMMAND_KIND_PUT,
                                v1::COMMAND_KIND_TOUCH,  v1::COMMAND_KIND_COMPARE};
 static_assert(kKinds.size() == static_cast<size_t>(Command::Kind::kCompare) + 1);
 
-absl::Status CheckCount(absl::string_view field, size_t count) {
+absl::Status CheckForwardedCount(absl::string_view field, size_t count) {
   if (count <= kForwardedCountMax) return absl::OkStatus();
   return InvalidField(field, absl::StrCat(count, " elements, of at most ", kForwardedCountMax));
 }
@@ -145,7 +145,7 @@ v1::ForwardResponse ToProto(ForwardResponse response) {
 }
 
 absl::StatusOr<ForwardRequest> FromProto(v1::ForwardRequest message) {
-  SLIP_RETURN_IF_ERROR(CheckCount("commands", message.commands_size()));
+  SLIP_RETURN_IF_ERROR(CheckForwardedCount("commands", message.commands_size()));
   ForwardRequest request;
   for (v1::Command& each : *message.mutable_commands()) {
     absl::StatusOr<Command> command = CommandFromProto(each);
@@ -156,7 +156,7 @@ absl::StatusOr<ForwardRequest> FromProto(v1::ForwardRequest message) {
 }
 
 absl::StatusOr<ForwardResponse> FromProto(v1::ForwardResponse message) {
-  SLIP_RETURN_IF_ERROR(CheckCount("outcomes", message.outcomes_size()));
+  SLIP_RETURN_IF_ERROR(CheckForwardedCount("outcomes", message.outcomes_size()));
   ForwardResponse response;
   for (v1::CommandOutcome& each : *message.mutable_outcomes()) {
     response.outcomes.push_back(OutcomeFromProto(each));

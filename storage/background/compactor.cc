@@ -38,7 +38,7 @@ bool IsSpoiled(const absl::Status& status) {
 }
 
 // Returns whether `status` tells of damage that is not in quarantine already.
-bool IsDamage(const absl::Status& status) {
+bool IsNewDamage(const absl::Status& status) {
   return IsSpoiled(status) && base::ReasonOf(status) != base::kReasonRecordDamaged;
 }
 
@@ -119,7 +119,7 @@ absl::StatusOr<bool> Compactor::Step(Effort effort) {
   const bool unreadable =
       (absl::IsUnavailable(copied.status()) || absl::IsPermissionDenied(copied.status())) &&
       log_->status().ok();
-  if (IsDamage(copied.status())) {
+  if (IsNewDamage(copied.status())) {
     records_->OnDamage({.segment_number = static_cast<uint32_t>(victim_->segment().link.number),
                         .offset = static_cast<uint32_t>(victim_->next_offset())},
                        copied.status().message());

@@ -10,7 +10,7 @@ namespace {
 
 // A shard's lock is held for so many entries, and a step takes some milliseconds.
 constexpr size_t kEntriesPerLook = 1024;
-constexpr size_t kEntriesPerStep = 16 * kEntriesPerLook;
+constexpr size_t kCountedEntriesPerStep = 16 * kEntriesPerLook;
 // Not by the time that a count took, as other work may have come between its steps.
 constexpr absl::Duration kRestPerStep = absl::Milliseconds(100);
 constexpr absl::Duration kRestMin = absl::Milliseconds(250);
@@ -49,7 +49,7 @@ absl::StatusOr<bool> ExpiredCount::Step(absl::Time now, const Store& store,
     return ++looked_count % kEntriesPerLook != 0;
   };
   while (next_key_id_.has_value()) {
-    if (looked_count >= kEntriesPerStep) return true;
+    if (looked_count >= kCountedEntriesPerStep) return true;
     SLIP_ASSIGN_OR_RETURN(next_key_id_, visit_from(*next_key_id_, look));
   }
   count_ = found_count_;

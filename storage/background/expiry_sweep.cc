@@ -12,7 +12,7 @@ namespace slipstream::storage {
 namespace {
 
 // In one step: a shard's lock is held meanwhile.
-constexpr size_t kEntriesPerStep = 1024;
+constexpr size_t kSweptEntriesPerStep = 1024;
 // Else a large store that always has something new expired would do nothing else in the background.
 constexpr size_t kWaitedPerStep = 3;
 // A key that is deleted and put by turns raises the collector's doubt again and again.
@@ -77,11 +77,11 @@ absl::StatusOr<bool> ExpirySweep::Step(Visitor visit_from) {
     Begin();
   }
   ++step_count_;
-  for (size_t count = 0; count < kEntriesPerStep;) {
+  for (size_t count = 0; count < kSweptEntriesPerStep;) {
     SLIP_ASSIGN_OR_RETURN(const absl::optional<base::KeyId> next,
                           visit_from(next_key_id_, [this, &count](const LocatedEntry& located) {
                             Look(located);
-                            return ++count < kEntriesPerStep;
+                            return ++count < kSweptEntriesPerStep;
                           }));
     if (collector_ != nullptr) collector_->TakeSeen();
     if (!next.has_value()) {

@@ -15,9 +15,9 @@
 namespace slipstream::storage {
 namespace {
 
-constexpr size_t kCrcedFrom = offsetof(FloorFile, format_version);
+constexpr size_t kFloorCrcedFrom = offsetof(FloorFile, format_version);
 
-absl::Status Damaged(absl::string_view what) {
+absl::Status FloorDamaged(absl::string_view what) {
   return base::WithReason(absl::DataLossError(what), base::kReasonLogDamaged);
 }
 
@@ -26,22 +26,22 @@ absl::Status Damaged(absl::string_view what) {
 std::string EncodeFloor(const Floor& floor) {
   const FloorFile file{.hlc = floor.hlc, .expiry_horizon_ms = floor.expiry_horizon_ms};
   std::string bytes(reinterpret_cast<const char*>(&file), sizeof(file));
-  base::StoreLittle(base::Crc32c(absl::string_view(bytes).substr(kCrcedFrom)),
+  base::StoreLittle(base::Crc32c(absl::string_view(bytes).substr(kFloorCrcedFrom)),
                     bytes.data() + offsetof(FloorFile, crc32c));
   return bytes;
 }
 
 absl::StatusOr<Floor> DecodeFloor(absl::string_view bytes) {
   const absl::Status wrong_size =
-      Damaged(absl::StrFormat("floor of %d bytes, not %d", bytes.size(), kFloorFileBytes));
+      FloorDamaged(absl::StrFormat("floor of %d bytes, not %d", bytes.size(), kFloorFileBytes));
   if (bytes.size() < kFloorFileBytes) return wrong_size;
   FloorFile file;
   bytes.copy(reinterpret_cast<char*>(&file), sizeof(file));
   if (file.magic != kFloorMagic) {
-    return Damaged(absl::StrFormat("floor magic 0x%016x != 0x%016x", file.magic, kFloorMagic));
+    return FloorDamaged(absl::StrFormat("floor magic 0x%016x != 0x%016x", file.magic, kFloorMagic));
   }
-  if (const uint32_t crc = base::Crc32c(bytes.substr(kCrcedFrom)); crc != file.crc32c) {
-    return Damaged(absl::StrFormat("floor crc 0x%08x != 0x%08x", crc, file.crc32c));
+  if (const uint32_t crc = base::Crc32c(bytes.substr(kFloorCrcedFrom)); crc != file.crc32c) {
+    return FloorDamaged(absl::StrFormat("floor crc 0x%08x != 0x%08x", crc, file.crc32c));
   }
   if (file.format_version > kFloorFormatVersion) {
     return base::WithReason(absl::FailedPreconditionError(absl::StrFormat(
@@ -50,7 +50,8 @@ absl::StatusOr<Floor> DecodeFloor(absl::string_view bytes) {
                             base::kReasonDirectoryForeign);
   }
   if (bytes.size() != kFloorFileBytes) return wrong_size;
-  if (file.hlc > kClockCeiling) return Damaged(absl::StrFormat("floor at HLC 0x%016x", file.hlc));
+  if (file.hlc > kClockCeiling)
+    return FloorDamaged(absl::StrFormat("floor at HLC 0x%016x", file.hlc));
   return Floor{.hlc = file.hlc, .expiry_horizon_ms = file.expiry_horizon_ms};
 }
 

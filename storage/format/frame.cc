@@ -12,7 +12,7 @@ namespace slipstream::storage {
 namespace {
 
 // The header's CRC covers what follows the CRC.
-constexpr size_t kCrcedFrom = offsetof(FrameHeader, incarnation);
+constexpr size_t kFrameCrcedFrom = offsetof(FrameHeader, incarnation);
 
 // The transaction whose records stand next to each other around this one; 0: none. The records of a
 // streamed one stand each for itself.
@@ -77,7 +77,7 @@ std::vector<PlacedRecord> WholeTransactions(const std::vector<PlacedRecord>& rec
 
 uint32_t FrameHeaderCrc(const FrameHeader& header) {
   const absl::string_view bytes(reinterpret_cast<const char*>(&header), sizeof(header));
-  return base::Crc32c(bytes.substr(kCrcedFrom));
+  return base::Crc32c(bytes.substr(kFrameCrcedFrom));
 }
 
 absl::StatusOr<FrameHeader> DecodeFrameHeader(absl::string_view bytes) {

@@ -16,18 +16,18 @@
 namespace slipstream::storage {
 namespace {
 
-constexpr size_t kCrcedFrom = offsetof(Identity, format_version);
+constexpr size_t kIdentityCrcedFrom = offsetof(Identity, format_version);
 
 uint32_t IdentityCrc(const Identity& identity) {
   const absl::string_view bytes(reinterpret_cast<const char*>(&identity), sizeof(identity));
-  return base::Crc32c(bytes.substr(kCrcedFrom));
+  return base::Crc32c(bytes.substr(kIdentityCrcedFrom));
 }
 
-absl::Status Foreign(absl::string_view what) {
+absl::Status ForeignDirectory(absl::string_view what) {
   return base::WithReason(absl::FailedPreconditionError(what), base::kReasonDirectoryForeign);
 }
 
-absl::Status Damaged(absl::string_view what) {
+absl::Status IdentityDamaged(absl::string_view what) {
   return base::WithReason(absl::DataLossError(what), base::kReasonLogDamaged);
 }
 
@@ -73,21 +73,23 @@ absl::StatusOr<Identity> DecodeIdentity(absl::string_view bytes) {
     const std::string problem =
         absl::StrFormat("identity magic 0x%016x != 0x%016x", identity.magic, kIdentityMagic);
     const bool is_ours = bytes.size() == kIdentityBytes && IdentityCrc(identity) == identity.crc32c;
-    return is_ours ? Damaged(problem)
-                   : Foreign(absl::StrCat(problem, ": not a slipstream directory"));
+    return is_ours ? IdentityDamaged(problem)
+                   : ForeignDirectory(absl::StrCat(problem, ": not a slipstream directory"));
   }
   if (bytes.size() != kIdentityBytes) {
-    return Damaged(absl::StrFormat("identity of %d bytes, not %d", bytes.size(), kIdentityBytes));
+    return IdentityDamaged(
+        absl::StrFormat("identity of %d bytes, not %d", bytes.size(), kIdentityBytes));
   }
   if (const uint32_t crc = IdentityCrc(identity); crc != identity.crc32c) {
-    return Damaged(absl::StrFormat("identity crc 0x%08x != 0x%08x", crc, identity.crc32c));
+    return IdentityDamaged(absl::StrFormat("identity crc 0x%08x != 0x%08x", crc, identity.crc32c));
   }
   if (identity.format_version > kFormatVersion) {
-    return Foreign(absl::StrFormat("format version %d; this program reads versions up to %d",
-                                   identity.format_version, kFormatVersion));
+    return ForeignDirectory(
+        absl::StrFormat("format version %d; this program reads versions up to %d",
+                        identity.format_version, kFormatVersion));
   }
   if (!IsSyncPolicy(identity.sync_policy)) {
-    return Damaged(
+    return IdentityDamaged(
         absl::StrFormat("identity with sync policy %d", static_cast<int>(identity.sync_policy)));
   }
   return identity;
@@ -104,7 +106,7 @@ absl::StatusOr<Identity> ReadIdentity(FileSystem* fs, absl::string_view director
   if (identity.ok()) return identity;
   if (absl::IsFailedPrecondition(identity.status()) && !HasMagic(bytes)) {
     SLIP_ASSIGN_OR_RETURN(const bool holds_segments, HoldsSegments(fs, directory));
-    if (holds_segments) return Damaged(absl::StrCat(path, ": nothing of it can be read"));
+    if (holds_segments) return IdentityDamaged(absl::StrCat(path, ": nothing of it can be read"));
   }
   return base::WithReason(
       absl::Status(identity.status().code(), absl::StrCat(path, ": ", identity.status().message())),

@@ -16,7 +16,7 @@
 namespace slipstream::storage {
 namespace {
 
-constexpr size_t kCrcedFrom = offsetof(IndexHeader, format_version);
+constexpr size_t kIndexCrcedFrom = offsetof(IndexHeader, format_version);
 constexpr size_t kBytesPerWrite = 1 << 20;
 
 template <typename T>
@@ -24,32 +24,34 @@ absl::string_view AsBytes(const T& value) {
   return {reinterpret_cast<const char*>(&value), sizeof(value)};
 }
 
-absl::Status Damaged(absl::string_view what) {
+absl::Status IndexDamaged(absl::string_view what) {
   return absl::DataLossError(absl::StrCat(kIndexFileName, ": ", what));
 }
 
 absl::StatusOr<IndexHeader> DecodeHeader(absl::string_view bytes) {
   IndexHeader header;
   if (bytes.size() < sizeof(header)) {
-    return Damaged(absl::StrFormat("%d bytes, less than a header", bytes.size()));
+    return IndexDamaged(absl::StrFormat("%d bytes, less than a header", bytes.size()));
   }
   std::memcpy(&header, bytes.data(), sizeof(header));
   if (header.magic != kIndexMagic) {
-    return Damaged(absl::StrFormat("magic 0x%016x != 0x%016x", header.magic, kIndexMagic));
+    return IndexDamaged(absl::StrFormat("magic 0x%016x != 0x%016x", header.magic, kIndexMagic));
   }
-  if (const uint32_t crc = base::Crc32c(AsBytes(header).substr(kCrcedFrom)); crc != header.crc32c) {
-    return Damaged(absl::StrFormat("header crc 0x%08x != 0x%08x", crc, header.crc32c));
+  if (const uint32_t crc = base::Crc32c(AsBytes(header).substr(kIndexCrcedFrom));
+      crc != header.crc32c) {
+    return IndexDamaged(absl::StrFormat("header crc 0x%08x != 0x%08x", crc, header.crc32c));
   }
   if (header.format_version != kIndexFormatVersion) {
-    return Damaged(absl::StrFormat("format version %d", header.format_version));
+    return IndexDamaged(absl::StrFormat("format version %d", header.format_version));
   }
   if (header.file_bytes != bytes.size()) {
-    return Damaged(absl::StrFormat("%d bytes, not %d", bytes.size(), header.file_bytes));
+    return IndexDamaged(absl::StrFormat("%d bytes, not %d", bytes.size(), header.file_bytes));
   }
   if (const uint32_t crc = base::Crc32c(bytes.substr(sizeof(header))); crc != header.body_crc32c) {
-    return Damaged(absl::StrFormat("body crc 0x%08x != 0x%08x", crc, header.body_crc32c));
+    return IndexDamaged(absl::StrFormat("body crc 0x%08x != 0x%08x", crc, header.body_crc32c));
   }
-  if (header.run_count > kRunsMax) return Damaged(absl::StrFormat("%d runs", header.run_count));
+  if (header.run_count > kRunsMax)
+    return IndexDamaged(absl::StrFormat("%d runs", header.run_count));
   return header;
 }
 
@@ -75,7 +77,7 @@ class FileWriter {
     SLIP_RETURN_IF_ERROR(WriteBuffer());
     header.file_bytes = offset_;
     header.body_crc32c = body_crc32c_;
-    header.crc32c = base::Crc32c(AsBytes(header).substr(kCrcedFrom));
+    header.crc32c = base::Crc32c(AsBytes(header).substr(kIndexCrcedFrom));
     SLIP_RETURN_IF_ERROR(file_->Write(0, AsBytes(header)));
     return file_->SyncData();
   }
@@ -181,8 +183,8 @@ absl::StatusOr<LoadedIndex> DecodeIndex(std::string bytes) {
     derived = reader.ReadBytes(reader.ReadLittle<uint32_t>());
   }
   if (!reader.ok() || reader.remaining() != 0) {
-    return Damaged(absl::StrFormat("the counts %d and %d do not fit %d bytes", header.run_count,
-                                   header.segment_count, header.file_bytes));
+    return IndexDamaged(absl::StrFormat("the counts %d and %d do not fit %d bytes",
+                                        header.run_count, header.segment_count, header.file_bytes));
   }
   return loaded;
 }

@@ -12,7 +12,7 @@
 namespace slipstream::storage {
 namespace {
 
-constexpr size_t kCrcBytes = sizeof(uint32_t);
+constexpr size_t kBlockCrcBytes = sizeof(uint32_t);
 // What a block has at least for each byte of the next one's separator.
 constexpr size_t kBytesPerSeparatorByte = 32;
 // The lowest bits of a key's second number.
@@ -58,7 +58,7 @@ absl::string_view SeparatorOf(absl::string_view last, absl::string_view first) {
 
 void KeyBlockBuilder::Add(absl::string_view key, KeyState state) {
   if (last_key_.empty()) {
-    bytes_.assign(kCrcBytes, '\0');
+    bytes_.assign(kBlockCrcBytes, '\0');
     key_count_ = 0;
     raw_bytes_ = 0;
   }
@@ -81,7 +81,7 @@ bool KeyBlockBuilder::IsFull(absl::string_view separator) const {
 
 absl::string_view KeyBlockBuilder::Finish() {
   SLIP_CHECK(!empty());
-  const uint32_t crc = base::Crc32c(absl::string_view(bytes_).substr(kCrcBytes));
+  const uint32_t crc = base::Crc32c(absl::string_view(bytes_).substr(kBlockCrcBytes));
   base::StoreLittle(crc, bytes_.data());
   last_key_.clear();
   return bytes_;
@@ -89,10 +89,10 @@ absl::string_view KeyBlockBuilder::Finish() {
 
 absl::Status KeyBlock::Decode(absl::string_view bytes) {
   entries_.clear();
-  if (bytes.size() <= kCrcBytes) {
+  if (bytes.size() <= kBlockCrcBytes) {
     return absl::DataLossError(absl::StrFormat("key block of %d bytes", bytes.size()));
   }
-  absl::string_view rest = bytes.substr(kCrcBytes);
+  absl::string_view rest = bytes.substr(kBlockCrcBytes);
   const auto stored = base::LoadLittle<uint32_t>(bytes.data());
   if (const uint32_t crc = base::Crc32c(rest); crc != stored) {
     return absl::DataLossError(absl::StrFormat("key block crc 0x%08x != 0x%08x", crc, stored));

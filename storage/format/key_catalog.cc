@@ -13,10 +13,10 @@
 namespace slipstream::storage {
 namespace {
 
-constexpr size_t kCrcedFrom = offsetof(KeyCatalogHeader, format_version);
+constexpr size_t kCatalogCrcedFrom = offsetof(KeyCatalogHeader, format_version);
 constexpr size_t kFileBytesMax = sizeof(KeyCatalogHeader) + kKeyCatalogRunsMax * sizeof(uint64_t);
 
-absl::Status Damaged(absl::string_view what) {
+absl::Status CatalogDamaged(absl::string_view what) {
   return absl::DataLossError(absl::StrCat(kKeyCatalogFileName, ": ", what));
 }
 
@@ -33,7 +33,7 @@ std::string EncodeKeyCatalog(const KeyCatalog& catalog) {
   for (const uint64_t number : catalog.run_numbers) {
     bytes.append(reinterpret_cast<const char*>(&number), sizeof(number));
   }
-  header.crc32c = base::Crc32c(absl::string_view(bytes).substr(kCrcedFrom));
+  header.crc32c = base::Crc32c(absl::string_view(bytes).substr(kCatalogCrcedFrom));
   std::memcpy(bytes.data(), &header, sizeof(header));
   return bytes;
 }
@@ -41,21 +41,22 @@ std::string EncodeKeyCatalog(const KeyCatalog& catalog) {
 absl::StatusOr<KeyCatalog> DecodeKeyCatalog(absl::string_view bytes) {
   KeyCatalogHeader header;
   if (bytes.size() < sizeof(header)) {
-    return Damaged(absl::StrFormat("%d bytes, less than a header", bytes.size()));
+    return CatalogDamaged(absl::StrFormat("%d bytes, less than a header", bytes.size()));
   }
   std::memcpy(&header, bytes.data(), sizeof(header));
   if (header.magic != kKeyCatalogMagic) {
-    return Damaged(absl::StrFormat("magic 0x%016x != 0x%016x", header.magic, kKeyCatalogMagic));
+    return CatalogDamaged(
+        absl::StrFormat("magic 0x%016x != 0x%016x", header.magic, kKeyCatalogMagic));
   }
-  if (const uint32_t crc = base::Crc32c(bytes.substr(kCrcedFrom)); crc != header.crc32c) {
-    return Damaged(absl::StrFormat("crc 0x%08x != 0x%08x", crc, header.crc32c));
+  if (const uint32_t crc = base::Crc32c(bytes.substr(kCatalogCrcedFrom)); crc != header.crc32c) {
+    return CatalogDamaged(absl::StrFormat("crc 0x%08x != 0x%08x", crc, header.crc32c));
   }
   if (header.format_version != kKeyCatalogFormatVersion) {
-    return Damaged(absl::StrFormat("format version %d", header.format_version));
+    return CatalogDamaged(absl::StrFormat("format version %d", header.format_version));
   }
   if (header.run_count > kKeyCatalogRunsMax ||
       bytes.size() != sizeof(header) + header.run_count * sizeof(uint64_t)) {
-    return Damaged(absl::StrFormat("%d runs in %d bytes", header.run_count, bytes.size()));
+    return CatalogDamaged(absl::StrFormat("%d runs in %d bytes", header.run_count, bytes.size()));
   }
   KeyCatalog catalog{.node_id = header.node_id,
                      .next_run_number = header.next_run_number,
@@ -66,8 +67,8 @@ absl::StatusOr<KeyCatalog> DecodeKeyCatalog(absl::string_view bytes) {
   for (uint32_t i = 0; i < header.run_count; ++i) {
     catalog.run_numbers.push_back(reader.ReadLittle<uint64_t>());
     if (catalog.run_numbers.back() == 0 || catalog.run_numbers.back() >= header.next_run_number) {
-      return Damaged(absl::StrFormat("run %d, of numbers below %d", catalog.run_numbers.back(),
-                                     header.next_run_number));
+      return CatalogDamaged(absl::StrFormat("run %d, of numbers below %d",
+                                            catalog.run_numbers.back(), header.next_run_number));
     }
   }
   return catalog;

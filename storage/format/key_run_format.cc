@@ -14,11 +14,11 @@
 namespace slipstream::storage {
 namespace {
 
-constexpr size_t kCrcedFrom = offsetof(KeyRunHeader, format_version);
+constexpr size_t kKeyRunCrcedFrom = offsetof(KeyRunHeader, format_version);
 constexpr absl::string_view kKeyRunSuffix = ".keys";
-constexpr size_t kNumberDigits = 16;
+constexpr size_t kKeyRunNumberDigits = 16;
 
-absl::Status CheckPlaces(const KeyRunHeader& header) {
+absl::Status CheckKeyRunPlaces(const KeyRunHeader& header) {
   const uint64_t fences_end = header.fences_offset + header.fences_bytes;
   const bool is_sound = header.fences_offset >= kPageBytes && fences_end > header.fences_offset &&
                         header.file_bytes >= fences_end &&
@@ -37,7 +37,7 @@ absl::Status CheckPlaces(const KeyRunHeader& header) {
 std::string EncodeKeyRunHeader(KeyRunHeader header) {
   std::string page(kPageBytes, '\0');
   std::memcpy(page.data(), &header, sizeof(header));
-  header.crc32c = base::Crc32c(absl::string_view(page).substr(kCrcedFrom));
+  header.crc32c = base::Crc32c(absl::string_view(page).substr(kKeyRunCrcedFrom));
   std::memcpy(page.data(), &header, sizeof(header));
   return page;
 }
@@ -50,7 +50,7 @@ absl::StatusOr<KeyRunHeader> DecodeKeyRunHeader(absl::string_view page) {
     return absl::DataLossError(
         absl::StrFormat("key run magic 0x%016x != 0x%016x", header.magic, kKeyRunMagic));
   }
-  if (const uint32_t crc = base::Crc32c(page.substr(kCrcedFrom)); crc != header.crc32c) {
+  if (const uint32_t crc = base::Crc32c(page.substr(kKeyRunCrcedFrom)); crc != header.crc32c) {
     return absl::DataLossError(
         absl::StrFormat("key run header crc 0x%08x != 0x%08x", crc, header.crc32c));
   }
@@ -61,7 +61,7 @@ absl::StatusOr<KeyRunHeader> DecodeKeyRunHeader(absl::string_view page) {
                             header.format_version, kKeyRunFormatVersion)),
         base::kReasonDirectoryForeign);
   }
-  if (const absl::Status status = CheckPlaces(header); !status.ok()) return status;
+  if (const absl::Status status = CheckKeyRunPlaces(header); !status.ok()) return status;
   return header;
 }
 
@@ -136,9 +136,9 @@ std::string KeyRunFileName(uint64_t number) {
 }
 
 absl::optional<uint64_t> ParseKeyRunFileName(absl::string_view name) {
-  if (name.size() != kNumberDigits + kKeyRunSuffix.size()) return absl::nullopt;
+  if (name.size() != kKeyRunNumberDigits + kKeyRunSuffix.size()) return absl::nullopt;
   uint64_t number = 0;
-  if (!absl::SimpleHexAtoi(name.substr(0, kNumberDigits), &number)) return absl::nullopt;
+  if (!absl::SimpleHexAtoi(name.substr(0, kKeyRunNumberDigits), &number)) return absl::nullopt;
   // The number's own spelling is the only one: no capitals, no sign, no prefix.
   if (number == 0 || name != KeyRunFileName(number)) return absl::nullopt;
   return number;

@@ -17,14 +17,14 @@
 namespace slipstream::storage {
 namespace {
 
-constexpr size_t kCrcedFrom = offsetof(ManifestHeader, format_version);
+constexpr size_t kManifestCrcedFrom = offsetof(ManifestHeader, format_version);
 constexpr uint64_t kSpareBytesMin = 64 << 10;
 
 uint64_t ManifestBytes(uint64_t gap_count) {
   return kManifestHeaderBytes + gap_count * kSegmentGapBytes;
 }
 
-absl::Status Damaged(absl::string_view what) {
+absl::Status ManifestDamaged(absl::string_view what) {
   return base::WithReason(absl::DataLossError(what), base::kReasonLogDamaged);
 }
 
@@ -36,7 +36,7 @@ absl::Status CheckGap(const SegmentGap& gap, uint64_t floor) {
   const bool ends = previous.end_offset % kPageBytes == 0 &&
                     previous.end_offset <= kSegmentBytesMax && previous.last_lsn <= gap.last_lsn;
   if (numbers && ends) return absl::OkStatus();
-  return Damaged(absl::StrFormat(
+  return ManifestDamaged(absl::StrFormat(
       "manifest with a gap from segment %d to %d, LSN %d, after segment %d offset %d, LSN %d",
       gap.first_number, gap.last_number, gap.last_lsn, previous.number, previous.end_offset,
       previous.last_lsn));
@@ -50,7 +50,7 @@ absl::Status CheckManifest(const Manifest& manifest) {
   }
   for (const uint64_t sequence : manifest.header.last_sequences) {
     if (sequence > kSequenceCeiling) {
-      return Damaged(absl::StrFormat("manifest with a sequence of %d", sequence));
+      return ManifestDamaged(absl::StrFormat("manifest with a sequence of %d", sequence));
     }
   }
   return absl::OkStatus();
@@ -105,25 +105,25 @@ std::string EncodeManifest(const Manifest& manifest) {
     std::memcpy(bytes.data() + kManifestHeaderBytes, manifest.gaps.data(),
                 manifest.gaps.size() * kSegmentGapBytes);
   }
-  header.crc32c = base::Crc32c(absl::string_view(bytes).substr(kCrcedFrom));
+  header.crc32c = base::Crc32c(absl::string_view(bytes).substr(kManifestCrcedFrom));
   std::memcpy(bytes.data(), &header, sizeof(header));
   return bytes;
 }
 
 absl::StatusOr<Manifest> DecodeManifest(absl::string_view bytes) {
   if (bytes.size() < kManifestHeaderBytes) {
-    return Damaged(
+    return ManifestDamaged(
         absl::StrFormat("manifest of %d bytes, less than %d", bytes.size(), kManifestHeaderBytes));
   }
   Manifest manifest;
   ManifestHeader& header = manifest.header;
   std::memcpy(&header, bytes.data(), sizeof(header));
   if (header.magic != kManifestMagic) {
-    return Damaged(
+    return ManifestDamaged(
         absl::StrFormat("manifest magic 0x%016x != 0x%016x", header.magic, kManifestMagic));
   }
-  if (const uint32_t crc = base::Crc32c(bytes.substr(kCrcedFrom)); crc != header.crc32c) {
-    return Damaged(absl::StrFormat("manifest crc 0x%08x != 0x%08x", crc, header.crc32c));
+  if (const uint32_t crc = base::Crc32c(bytes.substr(kManifestCrcedFrom)); crc != header.crc32c) {
+    return ManifestDamaged(absl::StrFormat("manifest crc 0x%08x != 0x%08x", crc, header.crc32c));
   }
   if (header.format_version > kManifestFormatVersion) {
     return base::WithReason(
@@ -133,7 +133,7 @@ absl::StatusOr<Manifest> DecodeManifest(absl::string_view bytes) {
         base::kReasonDirectoryForeign);
   }
   if (header.gap_count > kManifestGapsMax || bytes.size() != ManifestBytes(header.gap_count)) {
-    return Damaged(
+    return ManifestDamaged(
         absl::StrFormat("manifest of %d gaps in %d bytes", header.gap_count, bytes.size()));
   }
   manifest.gaps.resize(header.gap_count);

@@ -11,7 +11,7 @@
 namespace slipstream::storage {
 namespace {
 
-constexpr size_t kCrcBytes = sizeof(RecordHeader::crc32c);
+constexpr size_t kRecordCrcBytes = sizeof(RecordHeader::crc32c);
 
 // Checks what a Put and a Delete have in common and what tells them apart.
 absl::Status CheckChange(const RecordHeader& header) {
@@ -139,7 +139,7 @@ void DropValue(RecordHeader& header) {
 
 uint32_t RecordCrc(const RecordHeader& header, absl::string_view key, absl::string_view value) {
   const absl::string_view header_bytes(reinterpret_cast<const char*>(&header), sizeof(header));
-  uint32_t crc = base::Crc32c(header_bytes.substr(kCrcBytes));
+  uint32_t crc = base::Crc32c(header_bytes.substr(kRecordCrcBytes));
   crc = base::ExtendCrc32c(crc, key);
   return base::ExtendCrc32c(crc, value);
 }
@@ -163,7 +163,7 @@ absl::StatusOr<RecordView> DecodeRecord(absl::string_view bytes) {
   record.key = bytes.substr(kRecordHeaderBytes, record.header.key_bytes);
   record.value =
       bytes.substr(kRecordHeaderBytes + record.header.key_bytes, record.header.stored_bytes);
-  const uint32_t crc = base::Crc32c(bytes.substr(kCrcBytes, record_bytes - kCrcBytes));
+  const uint32_t crc = base::Crc32c(bytes.substr(kRecordCrcBytes, record_bytes - kRecordCrcBytes));
   if (crc != record.header.crc32c) {
     return absl::DataLossError(
         absl::StrFormat("record crc 0x%08x != 0x%08x", crc, record.header.crc32c));

@@ -18,7 +18,7 @@ namespace {
 constexpr size_t kHeaderCrcedFrom = offsetof(RunHeader, format_version);
 constexpr size_t kPageCrcedFrom = offsetof(RunPageHeader, entry_count);
 constexpr absl::string_view kRunSuffix = ".run";
-constexpr size_t kNumberDigits = 16;
+constexpr size_t kRunNumberDigits = 16;
 
 uint64_t WholePages(uint64_t bytes) { return (bytes + kPageBytes - 1) / kPageBytes * kPageBytes; }
 
@@ -29,7 +29,7 @@ const char* EntryAt(const char* page, size_t index) {
 // Both are the first bytes of packed entries.
 int CompareKeyIds(const char* a, const char* b) { return std::memcmp(a, b, base::kKeyIdBytes); }
 
-absl::Status CheckPlaces(const RunHeader& header) {
+absl::Status CheckRunPlaces(const RunHeader& header) {
   if (header.entry_count > kRunEntriesMax) {
     return absl::DataLossError(absl::StrFormat("run header with %d entries, more than %d",
                                                header.entry_count, kRunEntriesMax));
@@ -92,7 +92,7 @@ absl::StatusOr<RunHeader> DecodeRunHeader(absl::string_view page) {
     return absl::DataLossError(absl::StrFormat("run header with page_bytes %d, entry_bytes %d",
                                                header.page_bytes, header.entry_bytes));
   }
-  SLIP_RETURN_IF_ERROR(CheckPlaces(header));
+  SLIP_RETURN_IF_ERROR(CheckRunPlaces(header));
   return header;
 }
 
@@ -203,9 +203,9 @@ absl::StatusOr<RunPageView> DecodeRunPage(absl::string_view page, const RunPageH
 std::string RunFileName(uint64_t number) { return absl::StrFormat("%016x%s", number, kRunSuffix); }
 
 absl::optional<uint64_t> ParseRunFileName(absl::string_view name) {
-  if (name.size() != kNumberDigits + kRunSuffix.size()) return absl::nullopt;
+  if (name.size() != kRunNumberDigits + kRunSuffix.size()) return absl::nullopt;
   uint64_t number = 0;
-  if (!absl::SimpleHexAtoi(name.substr(0, kNumberDigits), &number)) return absl::nullopt;
+  if (!absl::SimpleHexAtoi(name.substr(0, kRunNumberDigits), &number)) return absl::nullopt;
   // The number's own spelling is the only one: no capitals, no sign, no prefix.
   if (number == 0 || name != RunFileName(number)) return absl::nullopt;
   return number;

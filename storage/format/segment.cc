@@ -16,9 +16,9 @@
 namespace slipstream::storage {
 namespace {
 
-constexpr size_t kCrcedFrom = offsetof(SegmentHeader, format_version);
+constexpr size_t kSegmentCrcedFrom = offsetof(SegmentHeader, format_version);
 constexpr absl::string_view kSegmentSuffix = ".log";
-constexpr size_t kNumberDigits = 16;
+constexpr size_t kSegmentNumberDigits = 16;
 
 uint32_t RecycledMarkCrc(const RecycledMark& mark) {
   constexpr size_t kFrom = offsetof(RecycledMark, reserved);
@@ -32,7 +32,7 @@ std::string EncodeSegmentHeader(SegmentHeader header, bool is_recycled) {
   std::string page = is_recycled ? EncodeRecycledPage(header.segment_number, header.incarnation)
                                  : std::string(kPageBytes, '\0');
   std::memcpy(page.data(), &header, sizeof(header));
-  header.crc32c = base::Crc32c(absl::string_view(page).substr(kCrcedFrom));
+  header.crc32c = base::Crc32c(absl::string_view(page).substr(kSegmentCrcedFrom));
   std::memcpy(page.data(), &header, sizeof(header));
   return page;
 }
@@ -62,7 +62,7 @@ absl::StatusOr<SegmentHeader> DecodeSegmentHeader(absl::string_view page) {
     return absl::DataLossError(
         absl::StrFormat("segment magic 0x%016x != 0x%016x", header.magic, kSegmentMagic));
   }
-  if (const uint32_t crc = base::Crc32c(page.substr(kCrcedFrom)); crc != header.crc32c) {
+  if (const uint32_t crc = base::Crc32c(page.substr(kSegmentCrcedFrom)); crc != header.crc32c) {
     return absl::DataLossError(
         absl::StrFormat("segment header crc 0x%08x != 0x%08x", crc, header.crc32c));
   }
@@ -85,9 +85,9 @@ std::string SegmentFileName(uint64_t number) {
 }
 
 absl::optional<uint64_t> ParseSegmentFileName(absl::string_view name) {
-  if (name.size() != kNumberDigits + kSegmentSuffix.size()) return absl::nullopt;
+  if (name.size() != kSegmentNumberDigits + kSegmentSuffix.size()) return absl::nullopt;
   uint64_t number = 0;
-  if (!absl::SimpleHexAtoi(name.substr(0, kNumberDigits), &number)) return absl::nullopt;
+  if (!absl::SimpleHexAtoi(name.substr(0, kSegmentNumberDigits), &number)) return absl::nullopt;
   // The number's own spelling is the only one: no capitals, no sign, no prefix.
   if (number == 0 || name != SegmentFileName(number)) return absl::nullopt;
   return number;

@@ -14,14 +14,14 @@
 namespace slipstream::storage {
 namespace {
 
-constexpr size_t kCrcedFrom = offsetof(SnapshotHeader, format_version);
+constexpr size_t kSnapshotCrcedFrom = offsetof(SnapshotHeader, format_version);
 constexpr size_t kRootDigitsInName = 16;
 
-absl::Status Damaged(absl::string_view what) {
+absl::Status SnapshotDamaged(absl::string_view what) {
   return base::WithReason(absl::DataLossError(what), base::kReasonSnapshotDamaged);
 }
 
-absl::Status Foreign(absl::string_view what) {
+absl::Status ForeignSnapshot(absl::string_view what) {
   return base::WithReason(absl::FailedPreconditionError(what), base::kReasonDirectoryForeign);
 }
 
@@ -31,7 +31,7 @@ absl::Status CheckMembers(const std::vector<SnapshotMember>& members) {
     // It becomes part of a path.
     if (name.empty() || name.size() == member.name.size() ||
         name.find('/') != absl::string_view::npos) {
-      return Damaged("snapshot file with a file name that no writer writes");
+      return SnapshotDamaged("snapshot file with a file name that no writer writes");
     }
   }
   const auto by_name = [](const SnapshotMember& a, const SnapshotMember& b) {
@@ -40,7 +40,7 @@ absl::Status CheckMembers(const std::vector<SnapshotMember>& members) {
   if (std::adjacent_find(members.begin(), members.end(), by_name) == members.end()) {
     return absl::OkStatus();
   }
-  return Damaged("snapshot file whose file names do not ascend");
+  return SnapshotDamaged("snapshot file whose file names do not ascend");
 }
 
 }  // namespace
@@ -73,7 +73,7 @@ std::string EncodeSnapshotFile(const SnapshotFile& file) {
     bytes.append(reinterpret_cast<const char*>(&member), sizeof(member));
   }
   std::memcpy(bytes.data(), &header, sizeof(header));
-  header.crc32c = base::Crc32c(absl::string_view(bytes).substr(kCrcedFrom));
+  header.crc32c = base::Crc32c(absl::string_view(bytes).substr(kSnapshotCrcedFrom));
   std::memcpy(bytes.data(), &header, sizeof(header));
   return bytes;
 }
@@ -83,26 +83,29 @@ absl::StatusOr<SnapshotFile> DecodeSnapshotFile(absl::string_view bytes) {
   SnapshotHeader& header = file.header;
   bytes.copy(reinterpret_cast<char*>(&header), sizeof(header));
   if (bytes.size() >= sizeof(header.magic) && header.magic != kSnapshotMagic) {
-    return Foreign(absl::StrFormat("snapshot magic 0x%016x != 0x%016x: not a slipstream snapshot",
-                                   header.magic, kSnapshotMagic));
+    return ForeignSnapshot(
+        absl::StrFormat("snapshot magic 0x%016x != 0x%016x: not a slipstream snapshot",
+                        header.magic, kSnapshotMagic));
   }
   if (bytes.size() < sizeof(header)) {
-    return Damaged(
+    return SnapshotDamaged(
         absl::StrFormat("snapshot file of %d bytes, less than %d", bytes.size(), sizeof(header)));
   }
-  if (const uint32_t crc = base::Crc32c(bytes.substr(kCrcedFrom)); crc != header.crc32c) {
-    return Damaged(absl::StrFormat("snapshot file crc 0x%08x != 0x%08x", crc, header.crc32c));
+  if (const uint32_t crc = base::Crc32c(bytes.substr(kSnapshotCrcedFrom)); crc != header.crc32c) {
+    return SnapshotDamaged(
+        absl::StrFormat("snapshot file crc 0x%08x != 0x%08x", crc, header.crc32c));
   }
   if (header.format_version > kSnapshotFormatVersion) {
-    return Foreign(
+    return ForeignSnapshot(
         absl::StrFormat("snapshot of format version %d; this program reads versions up to %d",
                         header.format_version, kSnapshotFormatVersion));
   }
   if (header.node_name_bytes > kSnapshotNodeNameBytesMax || header.file_count > kSnapshotFilesMax ||
       bytes.size() != sizeof(header) + header.node_name_bytes +
                           size_t{header.file_count} * sizeof(SnapshotMember)) {
-    return Damaged(absl::StrFormat("snapshot file of %d files and a name of %d bytes in %d bytes",
-                                   header.file_count, header.node_name_bytes, bytes.size()));
+    return SnapshotDamaged(
+        absl::StrFormat("snapshot file of %d files and a name of %d bytes in %d bytes",
+                        header.file_count, header.node_name_bytes, bytes.size()));
   }
   file.node_name = std::string(bytes.substr(sizeof(header), header.node_name_bytes));
   file.members.resize(header.file_count);

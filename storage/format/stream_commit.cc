@@ -11,7 +11,7 @@
 namespace slipstream::storage {
 namespace {
 
-absl::Status Damaged(absl::string_view what) {
+absl::Status CommitDamaged(absl::string_view what) {
   return absl::DataLossError(absl::StrFormat("commit of a streamed transaction %s", what));
 }
 
@@ -25,9 +25,9 @@ absl::StatusOr<uint64_t> CheckExtents(const std::vector<StreamExtent>& extents) 
                           extent.first_offset <= extent.last_offset &&
                           extent.last_offset < kSegmentBytesMax && extent.record_count != 0;
     if (!is_whole) {
-      return Damaged(absl::StrFormat("with %d records from %d to %d of segment %d",
-                                     extent.record_count, extent.first_offset, extent.last_offset,
-                                     extent.segment_number));
+      return CommitDamaged(absl::StrFormat("with %d records from %d to %d of segment %d",
+                                           extent.record_count, extent.first_offset,
+                                           extent.last_offset, extent.segment_number));
     }
     last_number = extent.segment_number;
     record_count += extent.record_count;
@@ -43,8 +43,8 @@ absl::StatusOr<uint64_t> CheckShards(const std::vector<StreamShard>& shards) {
                           shard.record_count != 0 && shard.last_sequence <= kSequenceCeiling &&
                           shard.record_count <= kSequenceCeiling - shard.last_sequence;
     if (!is_whole) {
-      return Damaged(absl::StrFormat("with %d records after sequence %d of shard %d",
-                                     shard.record_count, shard.last_sequence, shard.shard));
+      return CommitDamaged(absl::StrFormat("with %d records after sequence %d of shard %d",
+                                           shard.record_count, shard.last_sequence, shard.shard));
     }
     last_shard = shard.shard;
     record_count += shard.record_count;
@@ -68,8 +68,8 @@ absl::StatusOr<RecordHeader> StreamCommit::Resolve(const RecordHeader& streamed,
   const bool is_ours = IsStreamed(streamed) && streamed.tx_id == tx_id && streamed.actor == actor;
   if (!is_ours || found == shards.end() || found->shard != shard ||
       streamed.sequence > found->record_count || streamed.hlc > record_count()) {
-    return Damaged(absl::StrFormat("that does not count its record %d, the %d. of shard %d",
-                                   streamed.hlc, streamed.sequence, shard));
+    return CommitDamaged(absl::StrFormat("that does not count its record %d, the %d. of shard %d",
+                                         streamed.hlc, streamed.sequence, shard));
   }
   RecordHeader header = streamed;
   header.crc32c = 0;
@@ -115,14 +115,14 @@ absl::StatusOr<StreamCommit> DecodeStreamCommit(const RecordView& record) {
   const absl::string_view value = record.value;
   StreamCommitHeader header;
   if (value.size() < sizeof(header)) {
-    return Damaged(absl::StrFormat("of %d bytes", value.size()));
+    return CommitDamaged(absl::StrFormat("of %d bytes", value.size()));
   }
   std::memcpy(&header, value.data(), sizeof(header));
   const uint64_t extents_bytes = uint64_t{header.extent_count} * kStreamExtentBytes;
   const uint64_t shards_bytes = uint64_t{header.shard_count} * kStreamShardBytes;
   if (value.size() != sizeof(header) + extents_bytes + shards_bytes) {
-    return Damaged(absl::StrFormat("of %d extents and %d shards in %d bytes", header.extent_count,
-                                   header.shard_count, value.size()));
+    return CommitDamaged(absl::StrFormat("of %d extents and %d shards in %d bytes",
+                                         header.extent_count, header.shard_count, value.size()));
   }
   StreamCommit commit{
       .tx_id = record.header.tx_id,
@@ -138,8 +138,8 @@ absl::StatusOr<StreamCommit> DecodeStreamCommit(const RecordView& record) {
   SLIP_ASSIGN_OR_RETURN(const uint64_t in_shards, CheckShards(commit.shards));
   const uint64_t count = record.header.sequence;
   if (in_extents != count || in_shards != count || commit.hlc + count > kHlcCeiling) {
-    return Damaged(absl::StrFormat("of %d records: %d in its segments, %d in its shards", count,
-                                   in_extents, in_shards));
+    return CommitDamaged(absl::StrFormat("of %d records: %d in its segments, %d in its shards",
+                                         count, in_extents, in_shards));
   }
   return commit;
 }

@@ -27,7 +27,7 @@ constexpr mode_t kDirectoryMode = 0750;
 // Each costs a few pages.
 constexpr size_t kIdleRingsMax = 16;
 
-std::string ParentOf(const std::string& path) {
+std::string DirectoryOf(const std::string& path) {
   const size_t slash = path.rfind('/');
   return slash == std::string::npos ? "." : path.substr(0, slash + 1);
 }
@@ -36,7 +36,7 @@ std::string ParentOf(const std::string& path) {
 std::string DescribePermissions(const std::string& path) {
   const std::string who = absl::StrFormat("this process has uid %d", ::geteuid());
   struct stat found;
-  for (const std::string& candidate : {path, ParentOf(path)}) {
+  for (const std::string& candidate : {path, DirectoryOf(path)}) {
     if (::stat(candidate.c_str(), &found) != 0) continue;
     return absl::StrFormat("%s; %s belongs to uid %d with mode %04o", who, candidate, found.st_uid,
                            found.st_mode & 07777);
@@ -333,7 +333,7 @@ absl::Status PosixFileSystem::CreateDirectory(absl::string_view path) {
     if (::mkdir(prefix.c_str(), kDirectoryMode) != 0 && errno != EEXIST) {
       return ErrnoToStatus(errno, "mkdir", prefix);
     }
-    SLIP_RETURN_IF_ERROR(SyncDirectory(ParentOf(prefix)));
+    SLIP_RETURN_IF_ERROR(SyncDirectory(DirectoryOf(prefix)));
   }
   return absl::OkStatus();
 }
@@ -387,7 +387,7 @@ absl::Status PosixFileSystem::RenameDirectory(absl::string_view from, absl::stri
     if (errno == ENOTEMPTY) errno = EEXIST;
     return ErrnoToStatus(errno, "rename", source);
   }
-  return SyncDirectory(ParentOf(target));
+  return SyncDirectory(DirectoryOf(target));
 }
 
 absl::Status PosixFileSystem::RemoveDirectory(absl::string_view path) {

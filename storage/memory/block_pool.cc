@@ -10,7 +10,7 @@ namespace slipstream::storage {
 namespace {
 
 // The directory of pieces grows by this part of itself, so that little of it is spare.
-constexpr size_t kDirectoryGrowthDivisor = 8;
+constexpr size_t kPiecesGrowthDivisor = 8;
 
 }  // namespace
 
@@ -28,7 +28,7 @@ uint32_t BlockPool::Add() {
   const size_t piece = PlaceOf(block_count_).piece;
   if (piece == pieces_.size()) {
     if (piece == pieces_.capacity()) {
-      pieces_.reserve(piece + piece / kDirectoryGrowthDivisor + 1);
+      pieces_.reserve(piece + piece / kPiecesGrowthDivisor + 1);
     }
     pieces_.push_back(NewPiece(piece));
     piece_bytes_ += BytesOf(piece);

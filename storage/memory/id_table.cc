@@ -20,7 +20,7 @@ constexpr size_t kCacheLineBytes = 64;
 // longer list.
 constexpr uint64_t kItemsPerBucketTarget = 128;
 // The directory of buckets grows by this part of itself, so that little of it is spare.
-constexpr size_t kDirectoryGrowthDivisor = 8;
+constexpr size_t kBucketsGrowthDivisor = 8;
 // Bits of a key_id that can choose a bucket, so that the 64 bits after the shard byte have a mark
 // beyond them.
 constexpr int kLevelMax = 48;
@@ -245,7 +245,7 @@ void IdTable::RemoveBlock(uint32_t number) {
 void IdTable::SplitOne() {
   SLIP_CHECK(level_ < kLevelMax);
   if (buckets_.size() == buckets_.capacity()) {
-    buckets_.reserve(buckets_.size() + buckets_.size() / kDirectoryGrowthDivisor + 1);
+    buckets_.reserve(buckets_.size() + buckets_.size() / kBucketsGrowthDivisor + 1);
   }
   buckets_.emplace_back();
   Bucket& lower = buckets_[split_];

@@ -9,7 +9,7 @@
 namespace slipstream::storage {
 namespace {
 
-constexpr uint64_t kPagesPerRead = kRunCursorBytesPerRead / kPageBytes;
+constexpr uint64_t kCursorPagesPerRead = kRunCursorBytesPerRead / kPageBytes;
 
 }  // namespace
 
@@ -80,7 +80,7 @@ absl::Status RunCursor::LoadPage() {
 }
 
 absl::Status RunCursor::FillBuffer() {
-  const uint64_t count = std::min(kPagesPerRead, end_page_ - next_page_);
+  const uint64_t count = std::min(kCursorPagesPerRead, end_page_ - next_page_);
   if (!buffer_ || buffer_->capacity() < count * kPageBytes) buffer_.emplace(count * kPageBytes);
   buffered_ = {};
   const RunPageRange pages{.first = next_page_, .end = next_page_ + count};

@@ -13,7 +13,7 @@ namespace {
 
 constexpr size_t kWantedMin = 16;
 // Pages that one read takes where at least two of them are wanted, on average.
-constexpr uint64_t kPagesPerRead = 16;
+constexpr uint64_t kSearchPagesPerRead = 16;
 // Else, pages that are read at once, wherever they are.
 constexpr size_t kPagesAhead = 32;
 
@@ -46,9 +46,9 @@ void RunSearch::StartRun() {
   pages_.reset();
   if (run_index_ == runs_->runs().size()) return;
   const uint64_t page_count = runs_->runs()[run_index_]->page_count();
-  is_dense_ = open_.size() * kPagesPerRead >= 2 * page_count;
+  is_dense_ = open_.size() * kSearchPagesPerRead >= 2 * page_count;
   if (is_dense_) {
-    pages_.emplace(kPagesPerRead, RunPageBuffer::Missing::kAll);
+    pages_.emplace(kSearchPagesPerRead, RunPageBuffer::Missing::kAll);
   } else {
     pages_.emplace(kPagesAhead, RunPageBuffer::Missing::kOne);
   }
