@@ -181,6 +181,27 @@ def slipstream_cc_benchmark(name, copts = [], deps = [], tags = [], **kwargs):
         **kwargs
     )
 
+def _unity(name, srcs):
+    """Returns the sources to compile for the files srcs of a folder: themselves, or all as one.
+
+    In a unity build the compiler reads a folder's headers once, not once for each file. That
+    suits those who build once and edit nothing, so another workspace always gets it.
+    """
+    if len(srcs) < 2:
+        return srcs
+    unit = name + ".unity.cc"
+    native.genrule(
+        name = name + "_unity",
+        srcs = srcs,
+        outs = [unit],
+        cmd = """for file in $(SRCS); do echo "#line 1 \\"$$file\\""; cat $$file; done >$@""",
+        tags = ["manual"],
+        visibility = ["//visibility:private"],
+    )
+    if _ROOT:
+        return [unit]
+    return select({"//bazel:unity": [unit], "//conditions:default": srcs})
+
 def slipstream_cc_folder(
         name,
         apart = [],
@@ -203,9 +224,10 @@ def slipstream_cc_folder(
     """
     tests = native.glob(["*_test.cc"], exclude = apart, allow_empty = True)
     benchmarks = native.glob(["*_benchmark.cc"], exclude = apart, allow_empty = True)
+    srcs = native.glob(["*.cc"], exclude = apart + tests + benchmarks)
     slipstream_cc_library(
         name = name,
-        srcs = internal + native.glob(["*.cc"], exclude = apart + tests + benchmarks),
+        srcs = internal + _unity(name, srcs),
         hdrs = hdrs + native.glob(["*.h"], exclude = apart + internal),
         deps = deps,
         **kwargs
