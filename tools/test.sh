@@ -93,6 +93,21 @@ run_bazel_tests() {
   failed=$((failed + tests_failed))
 }
 
+begin_to_build_ahead() {
+  local output_base
+  # The scripts cannot ask for this while Bazel runs the tests.
+  output_base=$(bazel info output_base)
+  OUTPUT_BASE=$output_base setsid tools/build_ahead.sh </dev/null >"$work/ahead" 2>&1 &
+  ahead=$!
+}
+
+finish_building_ahead() {
+  [[ -n $ahead ]] || return 0
+  wait "$ahead" || echo "tools/build_ahead.sh failed; the checks will build what they need." >&2
+  ahead=
+  cat "$work/ahead"
+}
+
 check_what_ships() {
   local packages=$work/packages
   check_with_all "making the packages" tools/package.sh "$packages"
@@ -100,20 +115,24 @@ check_what_ships() {
   check_with_all "the client libraries, installed" \
     bazel run //tests/clients:install_test -- --packages="$packages"
   check_with_all "a build from outside with CMake" tests/outside/cmake_test.sh "$packages"
-  check_with_all "a build from outside with Bazel and g++" tests/outside/bazel_test.sh
-  check_with_all "a build with clang 19" tests/outside/clang_test.sh
   check_with_all "the upgrade from 0.1.0" tests/released/upgrade_test.sh 0.1.0
   check_with_all "the upgrade from 0.2.0" tests/released/upgrade_test.sh 0.2.0
   check_with_all "the client libraries with 0.2.0" tests/clients/released_test.sh
+  finish_building_ahead
+  check_with_all "a build from outside with Bazel and g++" tests/outside/bazel_test.sh
+  check_with_all "a build with clang 19" tests/outside/clang_test.sh
 }
 
 work=$(mktemp -d)
-trap 'rm -rf "$work"' EXIT
+# The process group of build_ahead.sh, while it may run.
+ahead=
+trap '[[ -z $ahead ]] || kill -- "-$ahead" 2>/dev/null || true; rm -rf "$work"' EXIT
 
 setup=(tools/setup.sh)
 ! $all || setup+=(--all)
 # No test of ours, unless it fails.
 "${setup[@]}" || { failed=1; echo "FAILED: ${setup[*]}" >&2; }
+if $all; then begin_to_build_ahead; fi
 check_sources
 run_bazel_tests
 check_what_ships

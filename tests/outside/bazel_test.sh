@@ -1,14 +1,14 @@
 #!/usr/bin/env bash
-# bazel_test.sh: another workspace takes this repository as docs/library.md says. It runs a program
-# with the engine, and a node with a client.
+# bazel_test.sh [--build-only]: another workspace takes this repository as docs/library.md says. It
+# runs a program with the engine, and a node with two clients.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
 # Stays for the next run, which builds only what has changed; `bazel clean --expunge` removes it.
-outside=$(bazel info output_base)/outside
+outside=${OUTPUT_BASE:-$(bazel info output_base)}/outside
 repository=$outside/slipstream.git
 workspace=$outside/workspace
-bazel=(bazel --output_base="$outside/output")
+bazel=(bazel --batch --output_base="$outside/output")
 
 # What stands in this tree, as a commit of its own. So a change can be tried before it is committed,
 # and the history may be cut, as in a shallow clone. The same files make the same commit.
@@ -25,9 +25,12 @@ cp tests/outside/first_store.cc "$workspace"
 sed -i "s|COMMIT|$commit|; s|URL|file://$repository|" "$workspace/WORKSPACE"
 cd "$workspace"
 
-store=$(mktemp -d)
-trap '"${bazel[@]}" shutdown; rm -rf "$store"' EXIT
 # Debian switches sandbox_debug on, which says much about each action.
-said=$("${bazel[@]}" run --nosandbox_debug //:first_store -- "$store")
+flags=(--nosandbox_debug --show_progress_rate_limit=20)
+[[ $* != --build-only ]] || exec "${bazel[@]}" build "${flags[@]}" //...
+
+store=$(mktemp -d)
+trap 'rm -rf "$store"' EXIT
+said=$("${bazel[@]}" run "${flags[@]}" //:first_store -- "$store")
 [[ $said == hello ]] || { echo "first_store said: $said"; exit 1; }
-"${bazel[@]}" test --nosandbox_debug --test_output=errors //...
+"${bazel[@]}" test "${flags[@]}" --test_output=errors //...

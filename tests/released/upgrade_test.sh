@@ -1,42 +1,17 @@
 #!/usr/bin/env bash
-# upgrade_test.sh VERSION: builds the daemon of a released version, and upgrades a cluster of it to
-# this tree: tests/faults/upgrade_test.py. Ends with 77 if this clone lacks the version's commit.
+# upgrade_test.sh VERSION: upgrades a cluster of a released version to this tree:
+# tests/faults/upgrade_test.py. Ends with 77 if this clone lacks the version's commit.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
 case $* in
-  0.1.0) commit=0ae8f426a64aca828c39f7a16e608f05603d58c2 test=FromVersionWithoutLevelsTest ;;
-  0.2.0) commit=65b7fa199543c0b9c29cc0f3802af6e3f34a6521 test=FromVersionWithLevelsTest ;;
+  0.1.0) test=FromVersionWithoutLevelsTest ;;
+  0.2.0) test=FromVersionWithLevelsTest ;;
   *)
     echo "usage: tests/released/upgrade_test.sh 0.1.0|0.2.0" >&2
     exit 2
     ;;
 esac
 
-# A commit never changes, so its daemon is kept for all later runs, and for all clones.
-daemon=${XDG_CACHE_HOME:-$HOME/.cache}/slipstream/$commit/slipstreamd
-# The tree may belong to another user, as in a container; git is only asked to read it.
-git=(git -c safe.directory='*')
-
-build_daemon() (
-  work=$(mktemp -d)
-  trap 'chmod -R u+w "$work"; rm -rf "$work"' EXIT
-  mkdir "$work/tree"
-  "${git[@]}" archive "$commit" | tar --extract --directory="$work/tree"
-  cd "$work/tree"
-  # Only this mode leaves all files of those versions unoptimized.
-  bazel --batch --output_base="$work/output" build --show_progress_rate_limit=20 \
-    --compilation_mode=dbg --copt=-g0 //node:slipstreamd
-  # A copy that was interrupted must not pass for the daemon.
-  install -D bazel-bin/node/slipstreamd "$daemon.$$"
-  mv "$daemon.$$" "$daemon"
-)
-
-if [[ ! -x $daemon ]]; then
-  if ! "${git[@]}" cat-file -e "$commit" 2>/dev/null; then
-    echo "This clone lacks commit $commit, version $1. To get it: git fetch --unshallow" >&2
-    exit 77
-  fi
-  build_daemon
-fi
+daemon=$(tests/released/daemon.sh "$1")
 bazel run //tests/faults:upgrade_test -- --released="$daemon" "$test"

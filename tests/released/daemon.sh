@@ -1,0 +1,48 @@
+#!/usr/bin/env bash
+# daemon.sh VERSION: prints the path of the daemon of a released version, which it builds if need
+# be. Ends with 77 if this clone lacks the version's commit.
+set -euo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/../.."
+
+case $* in
+  0.1.0) commit=0ae8f426a64aca828c39f7a16e608f05603d58c2 ;;
+  0.2.0) commit=65b7fa199543c0b9c29cc0f3802af6e3f34a6521 ;;
+  *)
+    echo "usage: tests/released/daemon.sh 0.1.0|0.2.0" >&2
+    exit 2
+    ;;
+esac
+
+# A commit never changes, so its daemon is kept for all later runs, and for all clones.
+folder=${XDG_CACHE_HOME:-$HOME/.cache}/slipstream/$commit
+daemon=$folder/slipstreamd
+# The tree may belong to another user, as in a container; git is only asked to read it.
+git=(git -c safe.directory='*')
+
+build_daemon() (
+  work=$(mktemp -d)
+  trap 'chmod -R u+w "$work"; rm -rf "$work"' EXIT
+  mkdir "$work/tree"
+  "${git[@]}" archive "$commit" | tar --extract --directory="$work/tree"
+  cd "$work/tree"
+  # Only this mode leaves all files of those versions unoptimized.
+  bazel --batch --output_base="$work/output" build --show_progress_rate_limit=20 \
+    --compilation_mode=dbg --copt=-g0 //node:slipstreamd
+  # A copy that was interrupted must not pass for the daemon.
+  install bazel-bin/node/slipstreamd "$daemon.part"
+  mv "$daemon.part" "$daemon"
+)
+
+# If another run is building it, this one waits for that.
+mkdir -p "$folder"
+exec {lock}<"$folder"
+flock "$lock"
+
+if [[ ! -x $daemon ]]; then
+  if ! "${git[@]}" cat-file -e "$commit" 2>/dev/null; then
+    echo "This clone lacks commit $commit, version $1. To get it: git fetch --unshallow" >&2
+    exit 77
+  fi
+  build_daemon >&2
+fi
+echo "$daemon"
