@@ -187,7 +187,7 @@ def _unity(name, srcs):
     In a unity build the compiler reads a folder's headers once, not once for each file. That
     suits those who build once and edit nothing, so another workspace always gets it.
     """
-    if len(srcs) < 2:
+    if len(srcs) < 2 or native.package_name().startswith("tests/"):
         return srcs
     unit = name + ".unity.cc"
     native.genrule(

@@ -95,9 +95,9 @@ run_bazel_tests() {
 
 begin_to_build_ahead() {
   local output_base
-  # The scripts cannot ask for this while Bazel runs the tests.
-  output_base=$(bazel info output_base)
-  OUTPUT_BASE=$output_base setsid tools/build_ahead.sh </dev/null >"$work/ahead" 2>&1 &
+  # If Bazel does not work, the checks report that.
+  output_base=$(bazel info output_base) || return 0
+  SLIPSTREAM_OUTPUT_BASE=$output_base setsid tools/build_ahead.sh </dev/null >"$work/ahead" 2>&1 &
   ahead=$!
 }
 

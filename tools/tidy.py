@@ -99,7 +99,8 @@ COMMENT_OR_LITERAL = re.compile(
 # Its name, unless it is an alias. By clang-format's layout it begins in the first column.
 DECLARATION = re.compile(
     r"^(?!template\b|static_assert\b|using\b|namespace\b)(?=[A-Za-z\[])"
-    r"(?:[^\n=(){};<]|<[^\n={};]*>)*?(?<![\w:])(?!alignas\b)(\w+)(?: final)?(?:[(\[{;]| [={:])",
+    r"(?:[^\n=(){};<]|<[^\n={};]*>)*?(?<![\w:])(?!alignas\b)(\w+)(?: final)?"
+    r"(?:[(\[{;]| [={]|\s+: )",
     re.MULTILINE)
 
 

@@ -86,6 +86,7 @@ LOCALS = [
     "std::function<void(int)> Same();",
     "template <typename T>\nstruct Same;",
     "class Same final : public Base {\n};",
+    "class Same final\n    : public Base {\n};",
     "enum class Same { kOne };",
 ]
 

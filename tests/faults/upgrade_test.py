@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Three nodes of a released version are upgraded one by one.
 
-tests/released/upgrade_test.sh builds that version's daemon, and runs the class that is made for it.
+tests/released/upgrade_test.sh gets that version's daemon, and runs the class that is made for it.
 """
 
 import argparse

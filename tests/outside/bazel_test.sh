@@ -5,7 +5,8 @@ set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
 # Stays for the next run, which builds only what has changed; `bazel clean --expunge` removes it.
-outside=${OUTPUT_BASE:-$(bazel info output_base)}/outside
+# tools/test.sh sets the variable, for the time in which its tests keep Bazel from answering.
+outside=${SLIPSTREAM_OUTPUT_BASE:-$(bazel info output_base)}/outside
 repository=$outside/slipstream.git
 workspace=$outside/workspace
 bazel=(bazel --batch --output_base="$outside/output")
