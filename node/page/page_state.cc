@@ -214,6 +214,7 @@ std::string StateOfServingNode(const Serving& serving, const Maintenance& mainte
       {"key_count", keys.found_count()},
       {"expired_count", keys.expired_count},
       {"settling", survey.settling},
+      {"patience_ms", absl::ToInt64Milliseconds(survey.patience)},
       {"problems", Problems(replica, cluster, maintenance, stats)},
       {"seat", SeatJson(cluster.epoch.role, cluster.epoch.phase)},
       {"leader", cluster.epoch.leader},

@@ -9,7 +9,8 @@ void ShardMap::Shard::NoteEqual(absl::Duration at) {
   if (at >= unequal_at) unequal_since = unequal_at = kNever;
 }
 
-void ShardMap::OnLook(const MemberState& member, absl::Time wall) {
+void ShardMap::OnLook(const MemberState& member, absl::Time wall, const AgeLimits& limits) {
+  patience_ = limits.patience;
   const absl::Duration now = own_->looked_at;
   const uint64_t run = member.summary.has_value() ? member.summary->run : 0;
   // Who comes back may hold anything: writes of its own, or an empty disk.
@@ -24,7 +25,7 @@ void ShardMap::OnLook(const MemberState& member, absl::Time wall) {
   const bool comparable =
       member.summary.has_value() && !member.summary->settling && !own_->settling;
   const bool same_root = comparable && own_->root == member.summary->root;
-  const bool is_root_fresh = member.last_seen >= wall - root_age_max_;
+  const bool is_root_fresh = member.last_seen >= wall - kRootAgeMax - limits.root_delay;
   for (Shard& shard : shards_) {
     if (agreement_counts) shard.NoteEqual(agreed_at);
     // An old root does not overrule a comparison.

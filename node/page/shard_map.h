@@ -44,13 +44,19 @@ class ShardMap {
   // A member's root that is older than this is no reason not to ask.
   static constexpr absl::Duration kRootAgeMax = absl::Seconds(2);
 
-  // `own` must outlive the map. A shard that takes writes differs if it has not been known to be
-  // equal for `patience`. Among many members a root may be older by `root_delay`.
-  ShardMap(const OwnShards* own, absl::Duration patience, absl::Duration root_delay = {})
-      : own_(own), patience_(patience), root_age_max_(kRootAgeMax + root_delay) {}
+  // They follow the cycle of gossip, which changes with the members and with the interval.
+  struct AgeLimits {
+    // A shard that takes writes differs if it has not been known to be equal for this long.
+    absl::Duration patience;
+    // Among many members, a root may be older than kRootAgeMax by this much.
+    absl::Duration root_delay;
+  };
+
+  // `own` must outlive the map.
+  explicit ShardMap(const OwnShards* own) : own_(own) {}
 
   // Takes what the replica knows of the member. `wall` is the wall clock's time of the look.
-  void OnLook(const MemberState& member, absl::Time wall);
+  void OnLook(const MemberState& member, absl::Time wall, const AgeLimits& limits);
   // Whether to ask the member would tell anything.
   bool WantsComparison() const;
   void OnCompared(const ShardSet& differing);
@@ -75,8 +81,7 @@ class ShardMap {
   ShardState StateOf(int index) const;
 
   const OwnShards* const own_;
-  const absl::Duration patience_;
-  const absl::Duration root_age_max_;
+  absl::Duration patience_;  // As of the last look.
   std::array<Shard, base::kShardCount> shards_;
   bool reachable_ = false;
   bool worth_asking_ = false;

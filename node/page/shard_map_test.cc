@@ -34,7 +34,7 @@ class ShardMapTest : public testing::Test {
     }
     if (second.written.any()) own_.root = base::Sha256(own_.root->view());
     if (member_.reachable && gossips_) member_.last_seen = wall_;
-    map_.OnLook(member_, wall_);
+    map_.OnLook(member_, wall_, limits_);
     wanted_ = map_.WantsComparison();
     if (wanted_ && second.differing.has_value()) map_.OnCompared(*second.differing);
     std::string states;
@@ -45,7 +45,8 @@ class ShardMapTest : public testing::Test {
   absl::Time wall_ = absl::FromUnixSeconds(1'700'000'000);
   OwnShards own_{.root = base::Digest{}};
   MemberState member_{.reachable = true, .summary = NodeSummary{.run = 1}};
-  ShardMap map_{&own_, absl::Seconds(kPatienceSeconds)};
+  ShardMap::AgeLimits limits_{.patience = absl::Seconds(kPatienceSeconds)};
+  ShardMap map_{&own_};
   bool gossips_ = true;
   bool wanted_ = false;
 };
@@ -115,6 +116,28 @@ TEST_F(ShardMapTest, WritesToAllShardsNeedNoQuestionUntilAgreementIsOverdue) {
     ASSERT_FALSE(wanted_);
   }
   EXPECT_EQ(Look({.written = kAll, .differing = kAll}), "xxxx");
+}
+
+TEST_F(ShardMapTest, PatienceGrowsWithTheCycle) {
+  Look();
+  limits_.patience *= 2;
+  for (int i = 0; i < 2 * kPatienceSeconds; ++i) {
+    ASSERT_EQ(Look({.written = kAll, .differing = kAll}), "~~~~");
+  }
+  EXPECT_EQ(Look({.written = kAll, .differing = kAll}), "xxxx");
+}
+
+TEST_F(ShardMapTest, AnEqualRootNeedsNoQuestionUntilTheNextOneIsOverdue) {
+  Look();
+  gossips_ = false;
+  limits_.root_delay = absl::Seconds(20);
+  const absl::Time due = wall_ + ShardMap::kRootAgeMax + limits_.root_delay;
+  while (wall_ < due) {
+    Look();
+    ASSERT_FALSE(wanted_);
+  }
+  Look();
+  EXPECT_TRUE(wanted_);
 }
 
 TEST_F(ShardMapTest, WhatWasKnownEndsWithTheMembersRun) {

@@ -102,8 +102,8 @@ Survey ShardSurvey::Look() {
   const absl::Time wall = WallNow();
   own_.LookAt(replica_->tree(), SteadyNow());
   const bool is_wanted = TakeInterest();
-  const absl::Duration patience = PatienceAt(cluster.gossip_cycle);
-  const absl::Duration root_delay = cluster.gossip_delay * 5 / 4;
+  const ShardMap::AgeLimits limits{.patience = PatienceAt(cluster.gossip_cycle),
+                                   .root_delay = cluster.gossip_delay * 5 / 4};
 
   // What stays behind here is of those who are members no more.
   std::map<std::string, ShardMap> former = std::exchange(maps_, {});
@@ -111,14 +111,14 @@ Survey ShardSurvey::Look() {
   for (const MemberState& member : cluster.members) {
     if (member.self) continue;
     maps_.insert(former.extract(member.endpoint));
-    ShardMap& map = maps_.try_emplace(member.endpoint, &own_, patience, root_delay).first->second;
-    map.OnLook(member, wall);
+    ShardMap& map = maps_.try_emplace(member.endpoint, &own_).first->second;
+    map.OnLook(member, wall, limits);
     if (!is_wanted || !map.WantsComparison()) continue;
     questions.emplace(member.endpoint, Question{.comparison = {own_.digests, rng_}});
   }
   Pose(questions);
 
-  Survey survey{.settling = own_.settling};
+  Survey survey{.settling = own_.settling, .patience = limits.patience};
   for (const MemberState& member : cluster.members) {
     if (member.self) continue;
     ShardMap& map = maps_.at(member.endpoint);

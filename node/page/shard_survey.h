@@ -36,6 +36,7 @@ struct Survey {
   };
   std::vector<Member> members;  // But for this node.
   bool settling = false;        // As OwnShards'.
+  absl::Duration patience;      // As in ShardMap::AgeLimits.
 };
 
 // Thread-safe.

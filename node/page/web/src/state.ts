@@ -14,6 +14,8 @@ export interface Serving {
   expired_count: number;
   /** Its tree has too much to hash to be compared. */
   settling: boolean;
+  /** Roots that have differed for longer are a difference, even if no shard can be compared. */
+  patience_ms: number;
   /** What is wrong with the node itself, in words. */
   problems: string[];
   seat: Seat;

@@ -13,9 +13,6 @@ export interface Verdict {
   detail: string;
 }
 
-/** Roots that have differed for longer are a difference, even if no shard can be compared. */
-const PATIENCE_MS = 60_000;
-
 export function standingOf(member: Member, node: Serving): Standing {
   if (!member.reachable) return "down";
   const states = worstStates([member]);
@@ -24,7 +21,7 @@ export function standingOf(member: Member, node: Serving): Standing {
   // Under many writes the nodes do without roots, and their marks say that they keep up.
   const lacksRoot = settling && !states.includes("moving");
   if (lacksRoot || states.includes("unknown") || member.comparison_error) {
-    if ((member.differs_for_ms ?? 0) > PATIENCE_MS) return "differs";
+    if ((member.differs_for_ms ?? 0) > node.patience_ms) return "differs";
     return settling ? "settling" : "unknown";
   }
   // Counts tell of a write that is on its way here before any shard does.

@@ -44,6 +44,7 @@ export function node(changes: Partial<Serving> = {}, seconds = 0): Serving {
     key_count: 4_812_305,
     expired_count: 0,
     settling: false,
+    patience_ms: 60_000,
     problems: [],
     seat: { role: "voter", phase: "ready" },
     leader: "",

@@ -5,6 +5,7 @@ import { member, node, shards } from "./examples";
 
 const third = (changes: Partial<Member>) => node({ members: [member(2), member(3, changes)] });
 const unknown = "?".repeat(256);
+const longUnsettled = third({ shards: unknown, settling: true, differs_for_ms: 180_000 });
 
 const CASES: [State, Tone, RegExp][] = [
   [{ phase: "starting" }, "neutral", /is starting/],
@@ -25,7 +26,8 @@ const CASES: [State, Tone, RegExp][] = [
   [third({ key_count: 4_812_306 }), "good", /except for recent/],
   [third({ key_count: 4_812_300, expired_count: 5 }), "good", /^(?!.*recent)/],
   [{ ...third({ shards: unknown }), settling: true }, "neutral", /hashed on this node/],
-  [third({ shards: unknown, settling: true, differs_for_ms: 180_000 }), "warning", /3 min ago/],
+  [longUnsettled, "warning", /3 min ago/],
+  [{ ...longUnsettled, patience_ms: 180_000 }, "neutral", /still being hashed/],
   [third({ reachable: false }), "bad", /^n3 is unreachable. Nothing has changed/],
   [third({ reachable: false, shards: shards("x") }), "bad", /differ: n3 is unreachable. 1 of/],
   [third({ reachable: false, shards: unknown, name: "" }), "bad", /^db3.*cannot tell/],
