@@ -103,6 +103,7 @@ begin_to_build_ahead() {
 
 finish_building_ahead() {
   [[ -n $ahead ]] || return 0
+  echo "Waiting for tools/build_ahead.sh, which gets on only while a processor is idle."
   wait "$ahead" || echo "tools/build_ahead.sh failed; the checks will build what they need." >&2
   ahead=
   cat "$work/ahead"

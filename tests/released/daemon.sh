@@ -36,7 +36,10 @@ build_daemon() (
 # If another run is building it, this one waits for that.
 mkdir -p "$folder"
 exec {lock}<"$folder"
-flock "$lock"
+if ! flock --nonblock "$lock"; then
+  echo "Waiting for another process, which builds the daemon of $1." >&2
+  flock "$lock"
+fi
 
 if [[ ! -x $daemon ]]; then
   if ! "${git[@]}" cat-file -e "$commit" 2>/dev/null; then
