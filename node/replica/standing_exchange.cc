@@ -61,15 +61,21 @@ void StandingExchange::Send(gossip::NodeId node_id, Link& link, absl::Time now) 
   link.not_before = now + (turn_count - 1) * std::min(kDistancePerTurn, state_.interval() / 10);
   AskStandingRequest request = *std::exchange(link.due, absl::nullopt);
   request.missed = link.missed;
+  request.has_news |= std::exchange(link.has_lost_news, false);
   const storage::Lsn lsn = request.missed.hlc == 0 ? 0 : state_.store.ExposedLsn();
   link.conversation.Call(
       RouteTo(*state_.members().Find(node_id), state_.options.call_timeout, lsn), request,
-      [this, node_id, turn_count, missed = link.missed](const Reply<AskStandingResponse>& reply) {
+      [this, node_id, turn_count, request,
+       is_retry = link.is_retry](const Reply<AskStandingResponse>& reply) {
+        Link& called = links_.at(node_id);
         // A failure is for the next exchange of roots to judge.
         if (reply.response.ok()) {
-          if (Link& answered = links_.at(node_id); answered.missed == missed) answered.missed = {};
+          if (called.missed == request.missed) called.missed = {};
           OnStanding(node_id, reply.call_id, reply.response->standing, reply.at.now);
         } else if (turn_count > 1) {
+          called.has_lost_news = request.has_news;
+          // Else retries and exchanges would set each other off for as long as the calls fail.
+          if (is_retry) return;
           state_.gossiper.HurryExchange(*state_.members().Find(node_id), reply.at.now);
         }
       });
@@ -114,6 +120,8 @@ void StandingExchange::OnStanding(gossip::NodeId node_id, CallId call_id,
     state_.arrival.OnMet(node_id, standing->heads);
     Ask(node_id).has_news = true;
   }
+  // Among few members, the peer's own next exchange tells it as soon.
+  if (state_.gossiper.turn_count() > 1) Retry(node_id);
   // Exchanges come a little sooner or later than the cycle says, and a push may have had to wait
   // for the answer to the one before it.
   const absl::Duration patience =
@@ -158,7 +166,16 @@ void StandingExchange::TellAll() {
 
 AskStandingRequest& StandingExchange::Ask(gossip::NodeId node_id) {
   Link& link = links_.try_emplace(node_id, &state_.calls).first->second;
+  link.is_retry = false;
   return link.due.has_value() ? *link.due : link.due.emplace();
+}
+
+void StandingExchange::Retry(gossip::NodeId node_id) {
+  Link& link = links_.try_emplace(node_id, &state_.calls).first->second;
+  if (link.due.has_value() || link.conversation.call_count() > 0) return;
+  if (!link.has_lost_news && link.missed.hlc == 0) return;
+  link.due.emplace();
+  link.is_retry = true;
 }
 
 gossip::Standing StandingExchange::Own(gossip::Token heads) const {

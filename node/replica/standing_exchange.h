@@ -63,11 +63,15 @@ class StandingExchange {
     Conversation conversation;
     absl::optional<AskStandingRequest> due;
     absl::Time not_before = absl::InfinitePast();
-    base::Version missed = {};  // Every call tells it, until one is answered.
+    base::Version missed = {};   // Every call tells it, until one is answered.
+    bool has_lost_news = false;  // A call with news has failed. The next one tells it.
+    bool is_retry = false;       // The call is due for nothing but what a failed one told.
   };
 
   // Makes a call due, and returns what it will say.
   AskStandingRequest& Ask(gossip::NodeId node_id);
+  // Makes a call due if a failed one had something to tell. For when the member has answered.
+  void Retry(gossip::NodeId node_id);
   // When the members are asked next for clients that wait.
   absl::Time NextForWaits() const;
   void Send(gossip::NodeId node_id, Link& link, absl::Time now);

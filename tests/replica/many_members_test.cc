@@ -2,7 +2,9 @@
 #include <cstddef>
 #include <set>
 #include <string>
+#include <variant>
 
+#include "absl/status/status.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "base/testing/status_matchers.h"
@@ -35,6 +37,18 @@ class ManyMembersTest : public EpochFixture {
       if (index != other && cluster_.Seen(index, other).reachable) ++count;
     }
     return count;
+  }
+
+  // From now on these calls of the last member fail, and all other calls are answered.
+  template <typename... Requests>
+  void LoseCallsOfLast() {
+    cluster_.interceptor =
+        [](size_t from, size_t,
+           const PeerRequest& request) -> absl::optional<absl::StatusOr<PeerResponse>> {
+      if (from != kLast || !(std::holds_alternative<Requests>(request) || ...))
+        return absl::nullopt;
+      return absl::UnavailableError("the connection is lost");
+    };
   }
 
   // Returns how long it took.
@@ -77,6 +91,48 @@ TEST_F(ManyMembersTest, AllReachAMemberWithinASecondOfItsReturn) {
   cluster_.Run(absl::Seconds(1));
   EXPECT_EQ(CountReaching(kLast), kCount - 1);
   EXPECT_EQ(cluster_.Get(kLast, "missed"), "1");
+}
+
+TEST_F(ManyMembersTest, AWriteSpreadsSoonThoughItsPushesAndTheWordOfThemAreLost) {
+  LoseCallsOfLast<PushRecordsRequest, AskStandingRequest>();
+  cluster_.Put(kLast, "k", "v");
+  cluster_.Step();
+  ASSERT_EQ(cluster_.Get(0, "k"), absl::nullopt);
+  cluster_.interceptor = nullptr;
+  cluster_.Run(kCycle / 4);
+  EXPECT_TRUE(cluster_.Converged());
+}
+
+TEST_F(ManyMembersTest, NewsThatIsLostIsToldAgainUntilItArrives) {
+  cluster_.Kill(kLast);
+  LoseCallsOfLast<AskStandingRequest>();
+  cluster_.Start(kLast);
+  cluster_.Run(3 * kCycle);
+  cluster_.interceptor = nullptr;
+  std::multiset<size_t> told;
+  cluster_.observer = [&told](size_t from, size_t to, const PeerRequest& request, PeerResponse&) {
+    const auto* const asked = std::get_if<AskStandingRequest>(&request);
+    if (from == kLast && asked != nullptr && asked->has_news) told.insert(to);
+  };
+  cluster_.Run(3 * kCycle);
+  for (size_t index = 0; index < kLast; ++index) EXPECT_EQ(told.count(index), 1) << index;
+}
+
+TEST_F(ManyMembersTest, RetriesThatKeepFailingComeAboutOnceInACycle) {
+  LoseCallsOfLast<PushRecordsRequest, AskStandingRequest>();
+  cluster_.Put(kLast, "k", "v");
+  cluster_.Run(5 * kCycle);
+  cluster_.deliveries.clear();
+  cluster_.Run(kCycle * 5 / 4);
+  std::multiset<size_t> asked;
+  for (const ReplicaCluster::Delivery& each : cluster_.deliveries) {
+    if (each.from == kLast && each.kind == PeerRequest(AskStandingRequest()).index())
+      asked.insert(each.to);
+  }
+  for (size_t index = 0; index < kLast; ++index) {
+    EXPECT_GE(asked.count(index), 1) << index;
+    EXPECT_LE(asked.count(index), 2) << index;
+  }
 }
 
 TEST_F(ManyMembersTest, ALeaderThatIsKilledIsReplacedWithinHalfACycle) {
