@@ -32,10 +32,14 @@ class FailoverTest(scenario.TestCase):
     self.assertEqual([item["key"] for item in db.scan(keys_only=True)], keys)
 
   def test_an_increment_passes_a_dead_node_and_the_client_returns_to_one_that_is_back(self):
-    db = self.client(*self.nodes)
+    db, other = self.client(*self.nodes), self.client(self.n1)
     db.get(key="n")
     self.n1.kill()
     self.await_refusal(self.n2, "LEVEL_ALL")
+    # All that can take less than the 10 ms for which Python trusts an answer. This call takes more,
+    # but less than the second after which Node.js would ask even on a connection that is open.
+    with self.assert_fails("Unavailable", "UNREACHABLE"):
+      other.incr(key="n", timeout=0.3)
     self.assertEqual(db.incr(key="n"), "1")
     self.restart(self.n1)
     self.await_agreement()
