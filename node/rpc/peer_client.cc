@@ -12,6 +12,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "absl/types/optional.h"
 #include "base/error_reason.h"
 #include "gossip/contact.h"
 #include "grpcpp/channel.h"
@@ -22,6 +23,7 @@
 #include "node/replica/peer_messages.h"
 #include "node/replica/replica_types.h"
 #include "node/rpc/caller_metadata.h"
+#include "node/rpc/connection_cause.h"
 #include "node/rpc/grpc_deadline.h"
 #include "node/rpc/grpc_status.h"
 #include "node/service/call_traces.h"
@@ -41,13 +43,12 @@ absl::Status NotSent(const PeerCall& call, absl::Status error) {
   return base::WithReason(std::move(error), kReasonNotSent);
 }
 
-// Returns a buffer that owns `bytes`, without a copy.
-grpc::ByteBuffer BufferOf(std::string bytes) {
+// Returns a slice that owns `bytes`, without a copy.
+grpc::Slice SliceOf(std::string bytes) {
   auto* const owned = new std::string(std::move(bytes));
-  const grpc::Slice slice(
+  return grpc::Slice(
       owned->data(), owned->size(), [](void* each) { delete static_cast<std::string*>(each); },
       owned);
-  return {&slice, 1};
 }
 
 // The methods by their request.
@@ -108,42 +109,71 @@ struct StubMethod<v1::ConfirmRequest> {
   static void Start(auto* stub, auto... arguments) { stub->Confirm(std::move(arguments)...); }
 };
 
+// All of a call but its request.
+struct Envelope {
+  std::string endpoint;
+  gpr_timespec deadline;
+  absl::optional<Scope> scope;
+  std::string traceparent;  // May be empty.
+  bool may_be_repeated = false;
+  PeerTransport::Reply reply;
+};
+
 }  // namespace
 
 class PeerClient::PendingCall {
  public:
   virtual ~PendingCall() = default;
   virtual void Send(const PeerConnection& connection) = 0;
-  void Trace(const std::string& traceparent) { context_.AddMetadata(kTraceparent, traceparent); }
   void Cancel() { context_.TryCancel(); }
+  const std::string& endpoint() const { return envelope_.endpoint; }
 
  protected:
-  PendingCall(PeerClient* client, const PeerCall& call, Reply reply)
-      : client_(client), reply_(std::move(reply)) {
-    context_.set_deadline(DeadlineAfter(call.timeout));
+  PendingCall(PeerClient* client, Envelope envelope)
+      : client_(client), envelope_(std::move(envelope)) {
+    context_.set_deadline(envelope_.deadline);
     PeerCaller caller = client->self_;
-    caller.scope = call.scope;
+    caller.scope = envelope_.scope;
     AddCaller(caller, context_);
+    if (!envelope_.traceparent.empty()) context_.AddMetadata(kTraceparent, envelope_.traceparent);
   }
 
-  // Hands over the response and destroys the call.
+  // Hands over the response, or repeats the call, and destroys this.
   template <typename Message>
   void TakeAnswer(const grpc::Status& status, size_t request_bytes, Message&& message) {
     WireBytes bytes{.request = request_bytes};
     if (status.ok()) {
       bytes.response = message.ByteSizeLong();
       auto response = FromProto(std::forward<Message>(message));
-      response.ok() ? reply_(PeerResponse(*std::move(response)), bytes)
-                    : reply_(response.status(), bytes);
+      response.ok() ? envelope_.reply(PeerResponse(*std::move(response)), bytes)
+                    : envelope_.reply(response.status(), bytes);
     } else {
-      reply_(FromGrpcStatus(status, context_), bytes);
+      RepeatOrFail(FromGrpcStatus(status, context_), bytes);
     }
     client_->Remove(this);
   }
 
   PeerClient* const client_;
   grpc::ClientContext context_;
-  Reply reply_;
+
+ private:
+  // Returns a new call with the same request.
+  virtual PendingCall* NewAttempt(Envelope envelope) const = 0;
+
+  // A lost connection does not show that the peer is gone. gRPC closes an old connection as soon as
+  // it has written the last answer. If a ping of ours crosses that, the peer's kernel resets the
+  // connection, and the answer may never be read.
+  void RepeatOrFail(const absl::Status& error, const WireBytes& bytes) {
+    if (!envelope_.may_be_repeated || error != absl::UnavailableError(kCauseLost)) {
+      return envelope_.reply(error, bytes);
+    }
+    const auto connection = client_->ConnectionTo(endpoint());
+    if (!connection.ok()) return envelope_.reply(connection.status(), bytes);
+    envelope_.may_be_repeated = false;
+    client_->Start(NewAttempt(std::move(envelope_)), **connection);
+  }
+
+  Envelope envelope_;
 };
 
 namespace {
@@ -152,8 +182,8 @@ namespace {
 template <typename Request>
 class MethodCall final : public PeerClient::PendingCall {
  public:
-  MethodCall(PeerClient* client, Request request, const PeerCall& call, PeerTransport::Reply reply)
-      : PendingCall(client, call, std::move(reply)), request_(std::move(request)) {}
+  MethodCall(PeerClient* client, Envelope envelope, Request request)
+      : PendingCall(client, std::move(envelope)), request_(std::move(request)) {}
 
   void Send(const PeerConnection& connection) override {
     StubMethod<Request>::Start(connection.stub->async(), &context_, &request_, &response_,
@@ -163,6 +193,10 @@ class MethodCall final : public PeerClient::PendingCall {
   }
 
  private:
+  PendingCall* NewAttempt(Envelope envelope) const override {
+    return new MethodCall(client_, std::move(envelope), request_);
+  }
+
   const Request request_;
   typename StubMethod<Request>::Response response_;
 };
@@ -170,23 +204,25 @@ class MethodCall final : public PeerClient::PendingCall {
 // A call of PushRecords, whose request is encoded already.
 class PushCall final : public PeerClient::PendingCall {
  public:
-  PushCall(PeerClient* client, const PeerCall& call, PeerTransport::Reply reply)
-      : PendingCall(client, call, std::move(reply)),
-        request_(BufferOf(EncodeRequest(call.request))),
-        request_bytes_(request_.Length()) {}
+  PushCall(PeerClient* client, Envelope envelope, grpc::Slice encoded)
+      : PendingCall(client, std::move(envelope)), encoded_(std::move(encoded)) {}
 
   void Send(const PeerConnection& connection) override {
     grpc::TemplatedGenericStub<grpc::ByteBuffer, v1::PushRecordsResponse>(connection.channel)
         .UnaryCall(&context_,
                    absl::StrCat("/", v1::PeerService::service_full_name(), "/PushRecords"),
                    grpc::StubOptions(), &request_, &response_, [this](const grpc::Status& status) {
-                     TakeAnswer(status, request_bytes_, std::move(response_));
+                     TakeAnswer(status, encoded_.size(), std::move(response_));
                    });
   }
 
  private:
-  const grpc::ByteBuffer request_;
-  const size_t request_bytes_;
+  PendingCall* NewAttempt(Envelope envelope) const override {
+    return new PushCall(client_, std::move(envelope), encoded_);
+  }
+
+  const grpc::Slice encoded_;
+  const grpc::ByteBuffer request_{&encoded_, 1};
   v1::PushRecordsResponse response_;
 };
 
@@ -257,33 +293,40 @@ absl::StatusOr<gossip::NodeId> PeerClient::AdmittedAt(absl::string_view endpoint
 void PeerClient::Dial(PeerCall call, Reply reply) {
   const absl::StatusOr<std::shared_ptr<PeerConnection>> connection = ConnectionTo(call.endpoint);
   if (!connection.ok()) return reply(NotSent(call, connection.status()), WireBytes());
+  const bool is_forwarded = std::holds_alternative<ForwardRequest>(call.request);
   // gRPC would not tell whether it has sent a call that fails.
-  if (std::holds_alternative<ForwardRequest>(call.request) &&
+  if (is_forwarded &&
       (*connection)->channel->GetState(/*try_to_connect=*/true) != GRPC_CHANNEL_READY) {
     return reply(NotSent(call, absl::UnavailableError("there is no connection to it")),
                  WireBytes());
   }
   const auto* const exchange = std::get_if<ExchangeRootsRequest>(&call.request);
-  const std::string traceparent = exchange == nullptr ? "" : exchange->traceparent;
+  Envelope envelope{.endpoint = std::move(call.endpoint),
+                    .deadline = DeadlineAfter(call.timeout),
+                    .scope = call.scope,
+                    .traceparent = exchange == nullptr ? "" : exchange->traceparent,
+                    .may_be_repeated = !is_forwarded,
+                    .reply = std::move(reply)};
   PendingCall* const pending = std::visit(
       [&](auto& value) -> PendingCall* {
         if constexpr (std::is_same_v<decltype(value), PushRecordsRequest&>) {
-          return new PushCall(this, call, std::move(reply));
+          return new PushCall(this, std::move(envelope), SliceOf(EncodeRequest(call.request)));
         } else {
-          auto message = ToProto(std::move(value));
-          return new MethodCall<decltype(message)>(this, std::move(message), call,
-                                                   std::move(reply));
+          return new MethodCall(this, std::move(envelope), ToProto(std::move(value)));
         }
       },
       call.request);
-  if (!traceparent.empty()) pending->Trace(traceparent);
+  Start(pending, **connection);
+}
+
+void PeerClient::Start(PendingCall* call, const PeerConnection& connection) {
   {
     absl::MutexLock lock(&mutex_);
-    calls_.emplace(pending, call.endpoint);
+    calls_.emplace(call, call->endpoint());
     // It is sent even so: to be cancelled is the shortest way to its reply.
-    if (stopping_ || !peers_.contains(call.endpoint)) pending->Cancel();
+    if (stopping_ || !peers_.contains(call->endpoint())) call->Cancel();
   }
-  pending->Send(**connection);
+  call->Send(connection);
 }
 
 absl::StatusOr<std::shared_ptr<PeerConnection>> PeerClient::ConnectionTo(

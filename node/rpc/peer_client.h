@@ -1,6 +1,7 @@
 // PeerClient: the transport to the other members, one gRPC channel each. It connects when it must,
 // fails at once when a peer cannot be reached, and tries again within a second; then the peer's
-// name may have become known, or have another address. A peer that has opened a back channel is
+// name may have become known, or have another address. A call that loses its connection is repeated
+// once within its timeout, unless it is a forwarded one. A peer that has opened a back channel is
 // called through that instead.
 #ifndef SLIPSTREAM_NODE_RPC_PEER_CLIENT_H_
 #define SLIPSTREAM_NODE_RPC_PEER_CLIENT_H_
@@ -64,7 +65,7 @@ class PeerClient final : public PeerTransport {
   // CANCELLED. May be called again; not from a reply.
   void Stop() ABSL_LOCKS_EXCLUDED(mutex_);
 
-  class PendingCall;  // One call, from its start to its reply.
+  class PendingCall;  // One attempt at a call, from its start to its end.
 
  private:
   struct Peer {
@@ -83,6 +84,8 @@ class PeerClient final : public PeerTransport {
   // whose certificates are outdated gets no further call.
   absl::StatusOr<std::shared_ptr<PeerConnection>> ConnectionTo(absl::string_view endpoint)
       ABSL_LOCKS_EXCLUDED(mutex_);
+  // Sends a call, and owns it until Remove.
+  void Start(PendingCall* call, const PeerConnection& connection) ABSL_LOCKS_EXCLUDED(mutex_);
   // Forgets a call and destroys it.
   void Remove(PendingCall* call) ABSL_LOCKS_EXCLUDED(mutex_);
   bool IsIdle() const ABSL_SHARED_LOCKS_REQUIRED(mutex_) {

@@ -5,6 +5,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -25,16 +26,21 @@
 #include "base/check.h"
 #include "base/key_id.h"
 #include "base/testing/status_matchers.h"
+#include "grpcpp/generic/async_generic_service.h"
 #include "grpcpp/security/credentials.h"
 #include "grpcpp/security/server_credentials.h"
 #include "grpcpp/server.h"
 #include "grpcpp/server_builder.h"
+#include "grpcpp/server_posix.h"
 #include "gtest/gtest.h"
 #include "node/replica/peer_messages.h"
 #include "node/rpc/caller_metadata.h"
+#include "node/rpc/grpc_status.h"
+#include "node/sockets/connection_acceptor.h"
 #include "node/sockets/endpoint.h"
 #include "node/sockets/listen_sockets.h"
 #include "node/testing/test_server.h"
+#include "node/wire/wire.h"
 #include "node/wire/wire_members.h"
 
 namespace slipstream::node {
@@ -124,6 +130,26 @@ class FakeNameServer {
   std::thread thread_;
 };
 
+// Makes a call and waits for its end.
+absl::Status StatusOfCall(PeerClient& client, PeerCall call) {
+  absl::Status status;
+  absl::Notification replied;
+  client.Call(std::move(call), [&](absl::StatusOr<PeerResponse> response, const WireBytes&) {
+    status = response.status();
+    replied.Notify();
+  });
+  replied.WaitForNotification();
+  return status;
+}
+
+PeerRequest LargePush() {
+  const storage::Record record{.key = "key",
+                               .value = std::string(300 << 10, 'v'),
+                               .version = {.hlc = 1, .actor = base::ActorId{1}},
+                               .sequence = 1};
+  return PushRecordsRequest{.groups = {{record}}};
+}
+
 class PeerClientTest : public ::testing::Test {
  protected:
   PeerClientTest()
@@ -137,15 +163,8 @@ class PeerClientTest : public ::testing::Test {
     ExchangeRootsRequest request;
     request.sender.node_id = 1;
     request.sender.name = "peer";
-    absl::Status status;
-    absl::Notification replied;
-    client_.Call({.endpoint = endpoint_, .request = request, .timeout = kTestTimeout},
-                 [&](absl::StatusOr<PeerResponse> response, const WireBytes&) {
-                   status = response.status();
-                   replied.Notify();
-                 });
-    replied.WaitForNotification();
-    return status;
+    return StatusOfCall(client_,
+                        {.endpoint = endpoint_, .request = request, .timeout = kTestTimeout});
   }
 
   // Calls until there is an answer, and returns how long that took.
@@ -283,32 +302,125 @@ TEST_F(PeerClientTest, APeerRefusesAScopeThatIsNone) {
             grpc::INVALID_ARGUMENT);
 }
 
+// A peer that can end its connection in place of an answer. For one call at a time.
+class HangingUpPeer final : public grpc::CallbackGenericService {
+ public:
+  HangingUpPeer()
+      : server_(grpc::ServerBuilder().RegisterCallbackGenericService(this).BuildAndStart()) {
+    ListenSockets sockets = ListenSockets::Open(endpoint_, Resolve(endpoint_).value()).value();
+    endpoint_.port = sockets.port();
+    acceptor_ = std::make_unique<ConnectionAcceptor>(std::move(sockets), ConnectionOptions());
+    acceptor_->Start([this](int connection_fd) {
+      connection_fd_ = connection_fd;
+      grpc::AddInsecureChannelFromFd(server_.get(), connection_fd);
+    });
+  }
+
+  std::string endpoint() const { return ToString(endpoint_); }
+  void HangUpOnNext(int call_count) { hang_up_count_ = call_count; }
+  int call_count() const { return call_count_; }
+
+  // What a call ends with if its connection stays.
+  static absl::Status AnswerTo(const Scope& scope, size_t request_bytes) {
+    return absl::UnavailableError(absl::StrCat(request_bytes, " bytes in ", ScopeToText(scope)));
+  }
+
+ private:
+  class Reactor final : public grpc::ServerGenericBidiReactor {
+   public:
+    Reactor(HangingUpPeer* peer, grpc::CallbackServerContext* context)
+        : peer_(peer), context_(context) {
+      StartRead(&request_);
+    }
+    void OnReadDone(bool) override {
+      ++peer_->call_count_;
+      if (peer_->hang_up_count_-- > 0) SLIP_CHECK(shutdown(peer_->connection_fd_, SHUT_WR) == 0);
+      Finish(ToGrpcStatus(AnswerTo(*CallerOf(*context_)->scope, request_.Length()), context_));
+    }
+    void OnDone() override { delete this; }
+
+   private:
+    HangingUpPeer* const peer_;
+    grpc::CallbackServerContext* const context_;
+    grpc::ByteBuffer request_;
+  };
+
+  Reactor* CreateReactor(grpc::GenericCallbackServerContext* context) override {
+    return new Reactor(this, context);
+  }
+
+  Endpoint endpoint_{.host = "127.0.0.1"};
+  std::atomic<int> connection_fd_ = -1;  // The newest.
+  std::atomic<int> hang_up_count_ = 0;
+  std::atomic<int> call_count_ = 0;
+  const std::unique_ptr<grpc::Server> server_;
+  std::unique_ptr<ConnectionAcceptor> acceptor_;
+};
+
+class PeerClientRepeatTest : public ::testing::Test {
+ protected:
+  static constexpr Scope kScope{.cluster_id = 5, .epoch = 6, .floor = 7};
+
+  PeerClientRepeatTest() { client_.SetContacts({{.endpoint = peer_.endpoint()}}); }
+
+  absl::Status Call(const PeerRequest& request) {
+    return StatusOfCall(client_, {.endpoint = peer_.endpoint(),
+                                  .request = request,
+                                  .timeout = kTestTimeout,
+                                  .scope = kScope});
+  }
+  static absl::Status AnswerTo(const PeerRequest& request) {
+    return HangingUpPeer::AnswerTo(kScope, EncodeRequest(request).size());
+  }
+
+  const PeerRequest fetch_ = FetchRecordsRequest{.key_ids = {base::KeyIdOf("key")}};
+  HangingUpPeer peer_;
+  PeerClient client_{PeerCaller{}, /*security=*/nullptr};
+};
+
+TEST_F(PeerClientRepeatTest, RepeatsACallThatLosesItsConnection) {
+  for (const PeerRequest& request : {fetch_, LargePush()}) {
+    peer_.HangUpOnNext(1);
+    EXPECT_EQ(Call(request), AnswerTo(request));
+  }
+  EXPECT_EQ(peer_.call_count(), 4);
+}
+
+TEST_F(PeerClientRepeatTest, RepeatsItOnlyOnce) {
+  peer_.HangUpOnNext(2);
+  EXPECT_EQ(Call(fetch_), absl::UnavailableError("connection lost"));
+  EXPECT_EQ(peer_.call_count(), 2);
+}
+
+TEST_F(PeerClientRepeatTest, DoesNotRepeatWhatThePeerRefuses) {
+  EXPECT_EQ(Call(fetch_), AnswerTo(fetch_));
+  EXPECT_EQ(peer_.call_count(), 1);
+}
+
+TEST_F(PeerClientRepeatTest, DoesNotRepeatAForwardedCall) {
+  ASSERT_EQ(Call(fetch_), AnswerTo(fetch_));  // A forwarded call needs a connection that stands.
+  peer_.HangUpOnNext(1);
+  EXPECT_EQ(Call(ForwardRequest()), absl::UnavailableError("connection lost"));
+  EXPECT_EQ(peer_.call_count(), 2);
+}
+
 TEST(PeerClientAgeTest, NoCallFailsAsItsConnectionGrowsOld) {
   ServerOptions options = TestServer::DefaultOptions();
   options.connection_age_max = absl::Milliseconds(100);
   TestServer peer(options);
   PeerClient client(PeerCaller{}, /*security=*/nullptr);
   client.SetContacts({{.endpoint = peer.address()}});
-  const storage::Record record{.key = "key",
-                               .value = std::string(300 << 10, 'v'),
-                               .version = {.hlc = 1, .actor = base::ActorId{1}},
-                               .sequence = 1};
   const absl::Time end = absl::Now() + 40 * options.connection_age_max;
   const auto keep_calling = [&](const PeerRequest& request) {
     while (absl::Now() < end) {
-      absl::Notification replied;
-      client.Call({.endpoint = peer.address(), .request = request, .timeout = kTestTimeout},
-                  [&replied](absl::StatusOr<PeerResponse> response, const WireBytes&) {
-                    EXPECT_OK(response.status());
-                    replied.Notify();
-                  });
-      replied.WaitForNotification();
+      EXPECT_OK(StatusOfCall(
+          client, {.endpoint = peer.address(), .request = request, .timeout = kTestTimeout}));
     }
   };
   std::vector<std::thread> callers;
   for (int i = 0; i < 3; ++i) {
     callers.emplace_back(keep_calling, ExchangeRootsRequest());
-    callers.emplace_back(keep_calling, PushRecordsRequest{.groups = {{record}}});
+    callers.emplace_back(keep_calling, LargePush());
   }
   for (std::thread& caller : callers) caller.join();
 }

@@ -33,7 +33,8 @@ class PeerTransport {
   virtual ~PeerTransport() = default;
   // Sends the call's request with its scope, and runs `reply` once, on any thread: with the
   // response; DEADLINE_EXCEEDED after its timeout; UNAVAILABLE at once if its endpoint cannot be
-  // reached, or is no contact's; or the peer's error.
+  // reached, or is no contact's; or the peer's error. Any request but a ForwardRequest may arrive
+  // twice.
   virtual void Call(PeerCall call, Reply reply) = 0;
   // Says who may be called from now on. Calls under way to others are cancelled.
   virtual void SetContacts(const std::vector<gossip::Contact>& contacts) = 0;

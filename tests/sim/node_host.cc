@@ -57,7 +57,7 @@ void ForEachRecord(const absl::StatusOr<node::PeerResponse>& response, Use use) 
   for (const storage::Record& record : fetched->records) use(record);
 }
 
-// gRPC delivers no call twice. Only forwarded calls rely on that.
+// As PeerTransport::Call promises.
 Duplicates DuplicatesOf(size_t kind) {
   return kind == node::KindOf<node::ForwardRequest>() ? Duplicates::kNever : Duplicates::kPossible;
 }
