@@ -171,7 +171,9 @@ TEST(ServerLimitsTest, NewLimitsNeedNoRestart) {
 
 TEST(ServerLimitsTest, AnOldConnectionGivesWayWithoutHarm) {
   ServerOptions options = TestServer::DefaultOptions();
-  options.connection_age_max = absl::Milliseconds(20);
+  // The least that the daemon takes. gRPC repeats a call only once, so with much less a call on a
+  // busy machine could find two connections old.
+  options.connection_age_max = absl::Seconds(1);
   TestServer server(options);
   OpenPipeline pipeline(server);
   const absl::Time deadline = absl::Now() + kTestTimeout;
