@@ -162,7 +162,8 @@ class PeerClient::PendingCall {
 
   // A lost connection does not show that the peer is gone. gRPC closes an old connection as soon as
   // it has written the last answer. If a ping of ours crosses that, the peer's kernel resets the
-  // connection, and the answer may never be read.
+  // connection, and the answer may never be read. Where a connection breaks without notice, the
+  // repeat may fail with it.
   void RepeatOrFail(const absl::Status& error, const WireBytes& bytes) {
     if (!envelope_.may_be_repeated || error != absl::UnavailableError(kCauseLost)) {
       return envelope_.reply(error, bytes);

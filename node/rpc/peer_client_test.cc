@@ -302,7 +302,8 @@ TEST_F(PeerClientTest, APeerRefusesAScopeThatIsNone) {
             grpc::INVALID_ARGUMENT);
 }
 
-// A peer that can end its connection in place of an answer. For one call at a time.
+// A peer that can end its connection as an old one ends, but with the last answer lost. For one
+// call at a time.
 class HangingUpPeer final : public grpc::CallbackGenericService {
  public:
   HangingUpPeer()
@@ -334,7 +335,7 @@ class HangingUpPeer final : public grpc::CallbackGenericService {
     }
     void OnReadDone(bool) override {
       ++peer_->call_count_;
-      if (peer_->hang_up_count_-- > 0) SLIP_CHECK(shutdown(peer_->connection_fd_, SHUT_WR) == 0);
+      if (peer_->hang_up_count_-- > 0) peer_->HangUp();
       Finish(ToGrpcStatus(AnswerTo(*CallerOf(*context_)->scope, request_.Length()), context_));
     }
     void OnDone() override { delete this; }
@@ -347,6 +348,14 @@ class HangingUpPeer final : public grpc::CallbackGenericService {
 
   Reactor* CreateReactor(grpc::GenericCallbackServerContext* context) override {
     return new Reactor(this, context);
+  }
+
+  void HangUp() const {
+    // RFC 9113, 6.8: the calls under way go on, and new ones need another connection.
+    constexpr uint8_t kGoAway[] = {0, 0, 8, 7, 0, 0, 0, 0, 0, 0x7f, 0xff, 0xff, 0xff, 0, 0, 0, 0};
+    const int connection_fd = connection_fd_;
+    SLIP_CHECK(write(connection_fd, kGoAway, sizeof(kGoAway)) == sizeof(kGoAway));
+    SLIP_CHECK(shutdown(connection_fd, SHUT_WR) == 0);
   }
 
   Endpoint endpoint_{.host = "127.0.0.1"};
