@@ -27,10 +27,11 @@ absl::Status RecordDamaged(const Location& location, absl::string_view problem) 
 
 }  // namespace
 
-absl::Status DecodeCurrent(const Entry& entry, Check check, CurrentRecord& current) {
-  SLIP_ASSIGN_OR_RETURN(current.record, DecodeRecord(current.bytes->view()));
+absl::Status DecodeCurrent(const Entry& entry, absl::string_view bytes, Check check,
+                           CurrentRecord& current) {
+  SLIP_ASSIGN_OR_RETURN(current.record, DecodeRecord(bytes));
   const RecordView& record = current.record;
-  if (record.bytes() != current.bytes->count || !IsRecordOf(entry, record)) {
+  if (record.bytes() != bytes.size() || !IsRecordOf(entry, record)) {
     return absl::DataLossError(absl::StrFormat("another record stands here, of version %s",
                                                base::ToString(record.version())));
   }
@@ -168,7 +169,7 @@ absl::StatusOr<CurrentRecord> EngineImpl::ReadCurrent(const base::KeyId& key_id,
     if (!status.ok() && !absl::IsOutOfRange(status) && !absl::IsNotFound(status)) return status;
     if (status.ok()) {
       current.bytes = *std::move(bytes);
-      status = DecodeCurrent(located->entry, check, current);
+      status = DecodeCurrent(located->entry, current.bytes->view(), check, current);
     }
     if (status.ok()) return current;
     if (!Quarantine(*located)) continue;

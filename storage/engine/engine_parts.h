@@ -103,7 +103,7 @@ enum class Check : uint8_t { kChecksum, kDigest };
 // The current record of a key, read and checked.
 struct CurrentRecord {
   absl::optional<Entry> entry;  // nullopt: there is none.
-  // What `record` points into; nullopt for one that was not read.
+  // What `record` points into; nullopt if it was not read, or together with others.
   absl::optional<LogBytes> bytes;
   RecordView record;
   Location location;
@@ -152,9 +152,10 @@ struct Visited {
   bool stopped = false;              // By what it called.
 };
 
-// Decodes current.bytes into current.record, compares it with what the KeyDir says, and
+// Decodes `bytes` into current.record, compares it with what the KeyDir says, and
 // decompresses its value.
-absl::Status DecodeCurrent(const Entry& entry, Check check, CurrentRecord& current);
+absl::Status DecodeCurrent(const Entry& entry, absl::string_view bytes, Check check,
+                           CurrentRecord& current);
 
 // Returns what a peer is told of `current`, which has an entry and was read.
 Record RecordOf(const CurrentRecord& current);

@@ -6,80 +6,32 @@
 // Compressed values may be many times as long as their records. So results end also once their
 // values are longer together than what may be read.
 
-#include <algorithm>
-#include <cstring>
 #include <utility>
 #include <variant>
 
 #include "absl/types/span.h"
+#include "base/status_macros.h"
 #include "storage/engine/engine_impl.h"
+#include "storage/log/log_read.h"
 
 namespace slipstream::storage {
 namespace {
 
-// What one read takes at most of records whose pages lie next to each other.
-constexpr uint64_t kJoinedBytesMax = 64 << 10;
-
-// Reads that are made as one: those of `waiting` with these indexes.
-struct JoinedRead {
-  std::vector<size_t> indexes;
-  uint64_t begin = 0;
-  uint64_t end = 0;
-  absl::optional<AlignedBuffer> buffer;  // None for one alone, which is read where it is wanted.
-};
-
-// Returns which of `waiting` go to the disk, in the order of the files, neighbours joined.
-std::vector<JoinedRead> JoinReads(absl::Span<const WaitingRead> waiting) {
-  std::vector<size_t> indexes;
-  for (size_t i = 0; i < waiting.size(); ++i) {
-    if (waiting[i].read.file != nullptr) indexes.push_back(i);
-  }
-  std::sort(indexes.begin(), indexes.end(), [waiting](size_t a, size_t b) {
-    return waiting[a].located.location < waiting[b].located.location;
-  });
-  std::vector<JoinedRead> joined;
-  for (const size_t i : indexes) {
-    const uint64_t begin = waiting[i].read.offset;
-    const uint64_t end = begin + waiting[i].read.bytes.pages.capacity();
-    const bool goes_on = !joined.empty() && begin <= joined.back().end &&
-                         waiting[joined.back().indexes.back()].read.file == waiting[i].read.file &&
-                         std::max(end, joined.back().end) - joined.back().begin <= kJoinedBytesMax;
-    if (!goes_on) joined.push_back({.indexes = {}, .begin = begin, .end = end, .buffer = {}});
-    joined.back().end = std::max(end, joined.back().end);
-    joined.back().indexes.push_back(i);
-  }
-  return joined;
+JoinedReads ReadTogether(FileSystem* fs, absl::Span<const WaitingRead> waiting) {
+  std::vector<const StartedLogRead*> reads;
+  reads.reserve(waiting.size());
+  for (const WaitingRead& one : waiting) reads.push_back(&one.read);
+  return JoinedReads(fs, reads);
 }
 
-// Reads from the files what `waiting` waits for, all at once. Returns how that went, one each.
-std::vector<absl::Status> ReadFiles(FileSystem* fs, absl::Span<WaitingRead> waiting) {
-  std::vector<JoinedRead> joined = JoinReads(waiting);
-  std::vector<FileRead> reads;
-  for (JoinedRead& each : joined) {
-    const WaitingRead& first = waiting[each.indexes.front()];
-    const size_t count = each.end - each.begin;
-    if (each.indexes.size() > 1) each.buffer.emplace(count);
-    AlignedBuffer& pages =
-        each.buffer.has_value() ? *each.buffer : waiting[each.indexes.front()].read.bytes.pages;
-    reads.push_back({.file = first.read.file.get(),
-                     .offset = each.begin,
-                     .count = count,
-                     .destination = pages.data(),
-                     .status = {}});
-  }
-  if (!reads.empty()) fs->ReadMany(absl::MakeSpan(reads));
-  std::vector<absl::Status> statuses(waiting.size());
-  for (size_t i = 0; i < joined.size(); ++i) {
-    for (const size_t index : joined[i].indexes) {
-      statuses[index] = reads[i].status;
-      if (!joined[i].buffer.has_value() || !reads[i].status.ok()) continue;
-      StartedLogRead& read = waiting[index].read;
-      const size_t place = read.offset - joined[i].begin + read.bytes.start;
-      std::memcpy(read.bytes.pages.data() + read.bytes.start, joined[i].buffer->data() + place,
-                  read.bytes.count);
-    }
-  }
-  return statuses;
+// Returns the record that `one` has waited for, which points into `bytes`.
+absl::StatusOr<CurrentRecord> DecodeAwaited(const WaitingRead& one,
+                                            const absl::StatusOr<absl::string_view>& bytes) {
+  SLIP_RETURN_IF_ERROR(bytes.status());
+  CurrentRecord current{
+      .entry = one.located.entry, .location = one.located.location, .lsn = one.lsn};
+  SLIP_RETURN_IF_ERROR(DecodeCurrent(one.located.entry, *bytes, Check::kChecksum, current));
+  return current;
 }
 
 }  // namespace
@@ -101,7 +53,7 @@ std::vector<absl::StatusOr<Record>> EngineImpl::GetRecords(absl::Span<const base
           log_->StartRead(located.location, located.entry.record_bytes);
       if (read.ok()) {
         waiting.push_back({.index = records.size(), .located = located, .read = *std::move(read)});
-        records.push_back(absl::UnknownError("not read yet"));
+        records.emplace_back();
         continue;
       }
     }
@@ -110,20 +62,17 @@ std::vector<absl::StatusOr<Record>> EngineImpl::GetRecords(absl::Span<const base
     bytes += record->key.size() + record->value.size();
     if (bytes > bytes_max) break;
   }
-  const std::vector<absl::Status> statuses = ReadFiles(fs_, absl::MakeSpan(waiting));
+  const JoinedReads reads = ReadTogether(fs_, waiting);
   size_t value_bytes = 0;
   for (size_t i = 0; i < waiting.size(); ++i) {
-    WaitingRead& one = waiting[i];
+    const WaitingRead& one = waiting[i];
     if (value_bytes > bytes_max) {
       records.resize(one.index, absl::UnknownError(""));
       return records;
     }
-    CurrentRecord current{.entry = one.located.entry, .location = one.located.location};
-    current.bytes = std::move(one.read.bytes);
-    const bool is_read =
-        statuses[i].ok() && DecodeCurrent(one.located.entry, Check::kChecksum, current).ok();
+    const absl::StatusOr<CurrentRecord> current = DecodeAwaited(one, reads.bytes(i));
     absl::StatusOr<Record>& record = records[one.index];
-    record = is_read ? RecordOf(current) : GetRecord(key_ids[one.index], nullptr);
+    record = current.ok() ? RecordOf(*current) : GetRecord(key_ids[one.index], nullptr);
     if (record.ok()) value_bytes += record->value.size();
   }
   return records;
@@ -151,7 +100,7 @@ std::vector<absl::StatusOr<ReadResult>> EngineImpl::GetMany(
     if (wait != nullptr) {
       wait->index = results.size();
       waiting.push_back(std::move(*wait));
-      results.push_back(absl::UnknownError("not read yet"));
+      results.emplace_back();
     } else {
       results.push_back(std::move(*result));
     }
@@ -220,26 +169,18 @@ BegunRead EngineImpl::Begin(SoughtKey sought, absl::string_view key, absl::Time 
 void EngineImpl::FinishReads(absl::Span<WaitingRead> waiting,
                              absl::Span<const absl::string_view> keys, absl::Time now,
                              size_t bytes_max, std::vector<absl::StatusOr<ReadResult>>& results) {
-  const std::vector<absl::Status> statuses = ReadFiles(fs_, waiting);
+  const JoinedReads reads = ReadTogether(fs_, waiting);
   size_t value_bytes = 0;
   for (size_t i = 0; i < waiting.size(); ++i) {
-    WaitingRead& one = waiting[i];
+    const WaitingRead& one = waiting[i];
     if (value_bytes > bytes_max) {
       results.resize(one.index, absl::UnknownError(""));
       return;
     }
-    absl::Status status = statuses[i];
-    CurrentRecord current{
-        .entry = one.located.entry, .location = one.located.location, .lsn = one.lsn};
-    current.bytes = std::move(one.read.bytes);
-    if (status.ok()) status = DecodeCurrent(one.located.entry, Check::kChecksum, current);
+    const absl::StatusOr<CurrentRecord> current = DecodeAwaited(one, reads.bytes(i));
     const absl::string_view key = keys[one.index];
     absl::StatusOr<ReadResult>& result = results[one.index];
-    if (status.ok()) {
-      result = Reveal(one.key_id, one.lease, key, current, now);
-    } else {
-      result = Get(key, now);
-    }
+    result = current.ok() ? Reveal(one.key_id, one.lease, key, *current, now) : Get(key, now);
     if (result.ok()) value_bytes += result->value.size();
   }
 }

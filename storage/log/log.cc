@@ -272,21 +272,22 @@ void Log::UseNextSegment() {
 
 absl::StatusOr<LogBytes> Log::Read(const Location& location, size_t count) const {
   SLIP_ASSIGN_OR_RETURN(StartedLogRead read, StartRead(location, count));
-  AlignedBuffer& pages = read.bytes.pages;
-  if (read.file != nullptr) {
-    SLIP_RETURN_IF_ERROR(read.file->Read(read.offset, pages.capacity(), pages.data()));
-  }
-  return std::move(read.bytes);
+  if (read.bytes.has_value()) return *std::move(read.bytes);
+  LogBytes bytes = read.Allocate();
+  AlignedBuffer& pages = bytes.pages;
+  SLIP_RETURN_IF_ERROR(read.file->Read(read.pages_begin(), pages.capacity(), pages.data()));
+  return bytes;
 }
 
 absl::StatusOr<StartedLogRead> Log::StartRead(const Location& location, size_t count) const {
-  const size_t start = location.offset % kPageBytes;
-  const size_t pages_bytes = (start + count + kPageBytes - 1) / kPageBytes * kPageBytes;
-  StartedLogRead read{
-      .bytes = {.pages = AlignedBuffer(pages_bytes), .start = start, .count = count}};
+  StartedLogRead read{.location = location, .count = count};
   const bool written = PositionOf(location.segment_number, location.offset) <
                        written_position_.load(std::memory_order_acquire);
-  if (!written && ReadFromFrames(location, count, read.bytes.pages.data() + start)) return read;
+  if (!written) {
+    LogBytes& bytes = read.bytes.emplace(read.Allocate());
+    if (ReadFromFrames(location, count, bytes.pages.data() + bytes.start)) return read;
+    read.bytes.reset();
+  }
   // If it was in no frame, it has been written meanwhile. No frame shares a page with another, so
   // these pages do not change under the read.
   const std::shared_ptr<LogSegment> segment = used_.Find(location.segment_number);
@@ -294,7 +295,6 @@ absl::StatusOr<StartedLogRead> Log::StartRead(const Location& location, size_t c
     return absl::NotFoundError(absl::StrFormat("segment %d was dropped", location.segment_number));
   }
   SLIP_ASSIGN_OR_RETURN(read.file, used_.Open(segment));
-  read.offset = location.offset - start;
   return read;
 }
 

@@ -1,20 +1,54 @@
-// A read of the log that has begun: see Log::StartRead.
+// Reads of the log that have begun (Log::StartRead), and the way to finish many of them together.
 #ifndef SLIPSTREAM_STORAGE_LOG_LOG_READ_H_
 #define SLIPSTREAM_STORAGE_LOG_LOG_READ_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <vector>
 
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "absl/types/optional.h"
+#include "absl/types/span.h"
+#include "storage/io/aligned_buffer.h"
 #include "storage/io/file_system.h"
+#include "storage/location.h"
 #include "storage/log/log_bytes.h"
 
 namespace slipstream::storage {
 
-// A read but for the reading of the file, if it takes that.
+// A read but for the reading of the file, if it takes that. It has either `bytes` or `file`.
 struct StartedLogRead {
-  LogBytes bytes;                    // Complete if `file` is null.
-  std::shared_ptr<const File> file;  // To be read into bytes.pages, all of them, at:
-  uint64_t offset = 0;
+  // The offsets in the segment between which its pages lie.
+  uint64_t pages_begin() const;
+  uint64_t pages_end() const;
+  // Returns room for those pages.
+  LogBytes Allocate() const;
+
+  Location location;
+  size_t count = 0;
+  absl::optional<LogBytes> bytes = {};    // If the log had them in memory.
+  std::shared_ptr<const File> file = {};  // Shared, as the segment may be dropped meanwhile.
+};
+
+// The bytes of many reads. Neighbours in the log share one read of the disk and its buffer, so that
+// a small record does not take a page of memory. Thread-compatible.
+class JoinedReads {
+ public:
+  // What one read of the disk takes at most, unless a single record is longer.
+  static constexpr uint64_t kBytesMax = 64 << 10;
+
+  // Finishes all `reads` at once. They must outlive this object.
+  JoinedReads(FileSystem* fs, absl::Span<const StartedLogRead* const> reads);
+
+  // The bytes of reads[index], valid as long as this object. Errors as File::Read, which may be due
+  // to a neighbour's pages.
+  const absl::StatusOr<absl::string_view>& bytes(size_t index) const { return bytes_[index]; }
+
+ private:
+  std::vector<AlignedBuffer> buffers_;
+  std::vector<absl::StatusOr<absl::string_view>> bytes_;
 };
 
 }  // namespace slipstream::storage
