@@ -80,8 +80,11 @@ base::Digest Tree::Root() {
 }
 
 absl::optional<base::Digest> Tree::RootWithin(size_t bucket_count_max) {
-  // A shard that somebody else settles is waited for: else its entries might be left out.
-  if (SettleShards(&TreeShard::Settle, bucket_count_max) == bucket_count_max) return absl::nullopt;
+  // A shard that somebody else settles is waited for, or its entries might be left out. It comes
+  // last, so that two threads hash side by side and not in turns.
+  size_t left = bucket_count_max;
+  left -= SettleShards(&TreeShard::SettleUnlessBusy, left);
+  if (SettleShards(&TreeShard::Settle, left) == left) return absl::nullopt;
   return Root();
 }
 

@@ -250,6 +250,23 @@ TEST(TreeTest, ThreadsThatSettleDoNotWaitForEachOther) {
   EXPECT_EQ(tree.Root(), source.RootByDefinition());
 }
 
+TEST(TreeTest, AStepTowardsTheRootTakesTheShardsThatNobodySettles) {
+  HookedSource source;
+  Tree tree(&source);
+  for (const uint8_t shard : {0, 1, 2}) {
+    const base::KeyId key_id{.bytes = {shard}};
+    source.Put(key_id, 1);
+    tree.MarkDirty(key_id);
+  }
+  bool acted = false;
+  source.set_after_visit([&] {
+    if (std::exchange(acted, true)) return;
+    std::thread([&tree] { EXPECT_EQ(tree.RootWithin(2), absl::nullopt); }).join();
+  });
+  EXPECT_FALSE(tree.Settle(1));
+  EXPECT_EQ(tree.RootWithin(1), source.RootByDefinition());
+}
+
 TEST(TreeTest, SettleDoesNoMoreThanItIsToldAndEndsClean) {
   base::Random rng(1);
   HookedSource source;
