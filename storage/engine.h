@@ -160,6 +160,9 @@ class Engine {
   // VisitEntries; INVALID_ARGUMENT.
   virtual absl::StatusOr<std::vector<absl::optional<Entry>>> GetEntries(
       absl::Span<const absl::string_view> keys) = 0;
+  // Reads the entries of `key_ids` into memory together, for calls to come, unless others would
+  // have to leave for them. Returns whether it did. Those calls report what fails here.
+  virtual bool LoadEntries(absl::Span<const base::KeyId> /*key_ids*/) { return false; }
 
   // Writes out what was appended and, with kSync, makes it durable; returns the new durable_lsn().
   // Up to options.frames_in_flight_max callers write at the same time, further ones wait; writers

@@ -4,6 +4,7 @@
 #include <cmath>
 
 #include "absl/status/status.h"
+#include "node/replica/fetcher.h"
 #include "node/replica/peer_answer.h"
 #include "node/store/scope.h"
 #include "storage/engine.h"
@@ -76,7 +77,10 @@ std::vector<merkle::EntrySummary> Lister::Lacking(
   const base::KeyRange range{.first = entries.front().key_id, .last = entries.back().key_id};
   const double own_count = (ShareBefore(range.last) - ShareBefore(range.first)) *
                            static_cast<double>(store_.tree().leaf_count());
-  if (own_count > kWalkedPerLookUp * static_cast<double>(entries.size())) {
+  const bool is_sparse = own_count > kWalkedPerLookUp * static_cast<double>(entries.size());
+  // The records come in another order, in which each would cost a read of its entry's page.
+  const bool is_loaded = store_.engine().LoadEntries(FetchOf(entries).key_ids);
+  if (is_loaded || is_sparse) {
     for (const merkle::EntrySummary& entry : entries) {
       if (store_.VersionOf(entry.key_id) < entry.version) lacking.push_back(entry);
     }

@@ -48,16 +48,36 @@ bool VisitBoth(const KeyDirShard& table, absl::Span<const LocatedEntry> cold,
 }
 
 // Visits what the first shard of `range` has of it if that is all in memory; returns whether it is.
-bool VisitIfComplete(KeyDir& keydir, const base::KeyRange& range,
+bool VisitIfInMemory(KeyDir& keydir, const base::KeyRange& range,
                      absl::FunctionRef<bool(const LocatedEntry&)> visit, Visited& visited) {
   const uint8_t index = range.first.shard();
   const base::KeyRange part = Intersect(RangeOfShard(index), range);
   KeyDir::Exclusive locked(&keydir, StripeOf(index));
   const KeyDir::Shard& shard = locked.shard(index);
-  if (!shard.complete) return false;
-  visited.stopped = !shard.table.Visit(part, visit);
+  if (part.first == part.last) {
+    const absl::optional<LocatedEntry> located = shard.table.Find(part.first);
+    if (!located.has_value() && !shard.complete) return false;
+    visited.stopped = located.has_value() && !visit(*located);
+  } else {
+    if (!shard.complete) return false;
+    visited.stopped = !shard.table.Visit(part, visit);
+  }
   visited.next = base::Successor(part.last);
   return true;
+}
+
+bool IsCold(const KeyDir::Lookup& lookup) {
+  return !lookup.located.has_value() && !lookup.complete;
+}
+
+// Returns those of `key_ids` about which memory says nothing, by their `lookups`.
+std::vector<base::KeyId> ColdOf(absl::Span<const base::KeyId> key_ids,
+                                absl::Span<const KeyDir::Lookup> lookups) {
+  std::vector<base::KeyId> cold;
+  for (size_t i = 0; i < key_ids.size(); ++i) {
+    if (IsCold(lookups[i])) cold.push_back(key_ids[i]);
+  }
+  return cold;
 }
 
 }  // namespace
@@ -65,7 +85,7 @@ bool VisitIfComplete(KeyDir& keydir, const base::KeyRange& range,
 absl::StatusOr<absl::optional<LocatedEntry>> EngineImpl::FindEntry(const base::KeyId& key_id) {
   for (;;) {
     const KeyDir::Lookup lookup = keydir_.Find(key_id);
-    if (lookup.located.has_value() || lookup.complete) return collector_.Visible(lookup.located);
+    if (!IsCold(lookup)) return collector_.Visible(lookup.located);
     const SortedLog::View view = sorted_log_.view();
     absl::StatusOr<absl::optional<RunEntry>> found = view.runs->Find(key_id);
     if (!found.ok()) return StopOver(found.status());
@@ -95,23 +115,27 @@ absl::Status EngineImpl::InsertClean(const LocatedEntry& located, KeyDir::Shard&
 // Does for many keys what FindEntry does. They wait together for memory, and for the disk.
 absl::StatusOr<FoundEntries> EngineImpl::FindEntries(absl::Span<const base::KeyId> key_ids) {
   const std::vector<KeyDir::Lookup> lookups = keydir_.FindMany(key_ids);
-  const auto is_cold = [&lookups](size_t i) {
-    return !lookups[i].located.has_value() && !lookups[i].complete;
-  };
-  std::vector<base::KeyId> cold;
-  for (size_t i = 0; i < key_ids.size(); ++i) {
-    if (is_cold(i)) cold.push_back(key_ids[i]);
-  }
+  std::vector<base::KeyId> cold = ColdOf(key_ids, lookups);
   if (cold.size() > 1) LoadCold(std::move(cold)).IgnoreError();  // FindEntry meets the same error.
   FoundEntries found(key_ids.size());
   for (size_t i = 0; i < key_ids.size(); ++i) {
-    if (is_cold(i)) {
+    if (IsCold(lookups[i])) {
       SLIP_ASSIGN_OR_RETURN(found[i], FindEntry(key_ids[i]));
     } else {
       found[i] = collector_.Visible(lookups[i].located);
     }
   }
   return found;
+}
+
+bool EngineImpl::LoadEntries(absl::Span<const base::KeyId> key_ids) {
+  // Before the look-ups, which would spare their entries from eviction at the cost of the clients'.
+  if (!hot_.HasRoomFor(key_ids.size())) return false;
+  std::vector<base::KeyId> cold = ColdOf(key_ids, keydir_.FindMany(key_ids));
+  if (cold.empty()) return false;
+  // LoadCold gives up when the runs change.
+  const uint64_t generation = sorted_log_.generation();
+  return LoadCold(std::move(cold)).ok() && sorted_log_.generation() == generation;
 }
 
 // Brings entries from the runs into memory; what it leaves out, FindEntry still finds.
@@ -124,10 +148,9 @@ absl::Status EngineImpl::LoadCold(std::vector<base::KeyId> key_ids) {
     RunPageBuffer pages(kPagesAtOnce, RunPageBuffer::Missing::kOne);
     size_t kept = 0;
     for (size_t next = 0; next < open.size();) {
-      const size_t end = std::min(open.size(), next + kPagesAtOnce);
-      SLIP_RETURN_IF_ERROR(
-          run->ReadAhead(fs_, absl::MakeConstSpan(open).subspan(next, end - next), pages));
-      for (; next < end; ++next) {
+      SLIP_ASSIGN_OR_RETURN(const size_t count,
+                            run->ReadAhead(fs_, absl::MakeConstSpan(open).subspan(next), pages));
+      for (const size_t end = next + count; next < end; ++next) {
         SLIP_ASSIGN_OR_RETURN(const absl::optional<RunEntry> entry, run->Find(open[next], pages));
         if (entry.has_value()) {
           found.push_back(entry->located);
@@ -194,13 +217,13 @@ absl::Status EngineImpl::VisitEntries(const base::KeyRange& range,
   return absl::OkStatus();
 }
 
-// Visits the beginning of `range`: a shard that is in memory, or what one look at the runs finds,
+// Visits the beginning of `range`: what memory has all of, or what one look at the runs finds,
 // of which it collects `look_count` entries: their pages are read with no lock held, and merged
 // with what is in memory under it.
 absl::StatusOr<Visited> EngineImpl::VisitSome(const base::KeyRange& range, size_t look_count,
                                               absl::FunctionRef<bool(const LocatedEntry&)> visit) {
   Visited visited{.next = range.first};
-  if (VisitIfComplete(keydir_, range, visit, visited)) return visited;
+  if (VisitIfInMemory(keydir_, range, visit, visited)) return visited;
   const SortedLog::View view = sorted_log_.view();
   std::vector<LocatedEntry> cold;
   const absl::StatusOr<bool> all =

@@ -32,6 +32,7 @@
 namespace slipstream::storage {
 namespace {
 
+using base::testing::IsOkAndHolds;
 using base::testing::StatusIs;
 using testing::AllEntries;
 using testing::CheckEntriesAgainstLog;
@@ -90,6 +91,24 @@ class EngineColdTest : public ::testing::Test {
 
   void ExpectAll(absl::string_view value) {
     for (int i = 0; i < kKeyCount; ++i) ASSERT_EQ(Get(KeyOf(i)).value, absl::StrCat(value, i)) << i;
+  }
+
+  void ReopenWithRoom() {
+    ASSERT_OK(engine_->Close());
+    Options roomy = ColdOptions();
+    roomy.memory_limit_bytes = 0;
+    Open(roomy);
+  }
+
+  absl::StatusOr<base::Version> VisitOne(absl::string_view key) {
+    base::Version version;
+    const base::KeyId key_id = base::KeyIdOf(key);
+    const absl::Status status = engine_->VisitEntries({key_id, key_id}, [&](const Entry& entry) {
+      version = entry.version;
+      return true;
+    });
+    if (!status.ok()) return status;
+    return version;
   }
 
   void Kill() {
@@ -272,15 +291,38 @@ TEST_F(EngineColdTest, DamageBeforeTheCheckpointIsFoundWhenItIsRead) {
 
 TEST_F(EngineColdTest, WithRoomEverythingComesBackToMemory) {
   PutAll("value");
-  ASSERT_OK(engine_->Close());
-  Options roomy = ColdOptions();
-  roomy.memory_limit_bytes = 0;
-  Open(roomy);
+  ReopenWithRoom();
   EXPECT_FALSE(engine_->stats().complete);
   Settle();
   EXPECT_TRUE(engine_->stats().complete);
   EXPECT_EQ(engine_->stats().live_key_count, static_cast<uint64_t>(kKeyCount));
   ExpectAll("value");
+}
+
+TEST_F(EngineColdTest, LoadedEntriesAreVisitedWithoutARead) {
+  const base::Version cold = Put("cold", "value");
+  PutAll("value");
+  ReopenWithRoom();
+  const base::Version hot = Delete(KeyOf(0));
+  EXPECT_TRUE(engine_->LoadEntries({base::KeyIdOf("cold"), base::KeyIdOf(KeyOf(0))}));
+  fs_->InjectFault({.operation = MemoryFileSystem::Operation::kRead, .lasting = true});
+  EXPECT_THAT(VisitOne("cold"), IsOkAndHolds(cold));
+  EXPECT_THAT(VisitOne(KeyOf(0)), IsOkAndHolds(hot));
+  EXPECT_FALSE(engine_->LoadEntries({base::KeyIdOf("cold")})) << "as there is nothing to read";
+}
+
+TEST_F(EngineColdTest, NoEntriesAreLoadedWithoutRoom) {
+  PutAll("value");
+  EXPECT_FALSE(engine_->LoadEntries({base::KeyIdOf(KeyOf(0))}));
+  EXPECT_EQ(engine_->stats().live_key_count, 0u);
+}
+
+TEST_F(EngineColdTest, WhatFailsToLoadIsReportedByTheLookUp) {
+  PutAll("value");
+  ReopenWithRoom();
+  fs_->InjectFault({.operation = MemoryFileSystem::Operation::kRead, .lasting = true});
+  EXPECT_FALSE(engine_->LoadEntries({base::KeyIdOf(KeyOf(0))}));
+  EXPECT_THAT(VisitOne(KeyOf(0)), StatusIs(absl::StatusCode::kUnavailable));
 }
 
 TEST_F(EngineColdTest, WithoutDerivedFilesTheLogIsEnough) {

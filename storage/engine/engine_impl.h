@@ -69,6 +69,7 @@ class EngineImpl final : public Engine, private Compactor::Records, private Scru
   std::unique_ptr<KeyList> ListKeys(const ListRange& range, KeyOrder order) override;
   absl::StatusOr<std::vector<absl::optional<Entry>>> GetEntries(
       absl::Span<const absl::string_view> keys) override;
+  bool LoadEntries(absl::Span<const base::KeyId> key_ids) override;
   absl::StatusOr<Lsn> Flush(FlushMode mode) override;
   absl::StatusOr<bool> Maintain() override ABSL_LOCKS_EXCLUDED(maintain_mutex_);
   absl::StatusOr<ScrubProgress> Scrub() override { return scrubber_->Step(); }
@@ -107,7 +108,6 @@ class EngineImpl final : public Engine, private Compactor::Records, private Scru
   absl::Status BeginLife(base::Random* rng, uint64_t damage_id);
   absl::Status Restore(const RecoveredRecord& recovered);
   absl::Status NotifyAll();
-
   // Writing; engine_write.cc.
   absl::Status CheckRecords(absl::Span<const Record> records, Atomicity atomicity) const;
   absl::StatusOr<WriteResult> WriteIf(const Guard& guard, absl::Span<const Mutation> mutations,

@@ -19,8 +19,6 @@ namespace {
 
 // What a step of a checkpoint or a merge reads or writes.
 constexpr size_t kBytesPerStep = 256 << 10;
-// What an entry takes in memory, about.
-constexpr uint64_t kBytesPerEntry = 71;
 // Checkpoints between two tries to merge on a full disk.
 constexpr uint64_t kCheckpointsPerMergeTry = 4;
 // A clean end is worth a checkpoint if this part of checkpoint_bytes would be read again.
@@ -147,10 +145,9 @@ bool EngineImpl::CheckpointIsDue(const KeyDirStats& stats) const {
 // Brings all of one shard into memory if there is room; returns whether there may be more to do.
 absl::StatusOr<bool> EngineImpl::WarmUp() {
   const SortedLog::View view = sorted_log_.view();
-  const uint64_t budget = hot_.budget();
   // Twice the mean and a few: what comes in must not have to leave at once.
   const uint64_t entry_count = 2 * view.runs->entry_count() / base::kShardCount + 16;
-  if (hot_.bytes() + entry_count * kBytesPerEntry > budget / 5 * 4) return false;
+  if (!hot_.HasRoomFor(entry_count)) return false;
   for (int turn = 0; turn < base::kShardCount; ++turn) {
     const uint8_t index = sweeps_.next_warmed_shard;
     const bool complete = [&] {

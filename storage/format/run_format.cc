@@ -27,7 +27,13 @@ const char* EntryAt(const char* page, size_t index) {
 }
 
 // Both are the first bytes of packed entries.
-int CompareKeyIds(const char* a, const char* b) { return std::memcmp(a, b, base::kKeyIdBytes); }
+// The first eight bytes of two hashes nearly always decide, which saves a call of memcmp.
+int CompareKeyIds(const char* a, const char* b) {
+  const uint64_t head_a = base::LoadBig64(a);
+  const uint64_t head_b = base::LoadBig64(b);
+  if (head_a != head_b) return head_a < head_b ? -1 : 1;
+  return std::memcmp(a, b, base::kKeyIdBytes);
+}
 
 absl::Status CheckRunPlaces(const RunHeader& header) {
   if (header.entry_count > kRunEntriesMax) {

@@ -11,8 +11,14 @@ constexpr int kShardsPerSweep = 32;
 // Beyond the budget by this part of it and so many bytes, writers help before they go on.
 constexpr uint64_t kHardDivisor = 20;
 constexpr uint64_t kHardBytes = 16 << 10;
+// What an entry takes in memory, about.
+constexpr uint64_t kBytesPerEntry = 71;
 
 }  // namespace
+
+bool HotMemory::HasRoomFor(uint64_t entry_count) const {
+  return bytes() + entry_count * kBytesPerEntry <= budget() / 5 * 4;
+}
 
 bool HotMemory::IsFarBeyondBudget() const {
   const uint64_t budget = this->budget();

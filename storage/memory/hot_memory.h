@@ -22,6 +22,8 @@ class HotMemory {
   uint64_t evicted_count() const { return evicted_count_.load(std::memory_order_relaxed); }
   void SetBudget(uint64_t bytes) { budget_.store(bytes, std::memory_order_relaxed); }
 
+  // Whether so many more entries would leave a fifth of the budget free.
+  bool HasRoomFor(uint64_t entry_count) const;
   // Whether writers must wait until some entries have left.
   bool IsFarBeyondBudget() const;
 

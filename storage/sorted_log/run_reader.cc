@@ -194,8 +194,7 @@ absl::StatusOr<absl::optional<RunEntry>> SortedRun::Find(const base::KeyId& key_
   const RunPageRange pages = PagesOfKey(key_id);
   for (uint64_t page = pages.end; page-- > pages.first;) {
     if (!PageMayContain(page, key_id)) continue;
-    SLIP_ASSIGN_OR_RETURN(const absl::string_view bytes, Buffered(page, buffer));
-    SLIP_ASSIGN_OR_RETURN(const RunPageView view, DecodePage(bytes, page));
+    SLIP_ASSIGN_OR_RETURN(const RunPageView view, Buffered(page, buffer));
     const size_t index = view.LowerBound(key_id);
     if (index < view.entry_count() && view.key_id(index) == key_id) return view.entry(index);
     // A key_id within the page, and not there, is not on an earlier one.
@@ -204,10 +203,10 @@ absl::StatusOr<absl::optional<RunEntry>> SortedRun::Find(const base::KeyId& key_
   return absl::nullopt;
 }
 
-absl::StatusOr<absl::string_view> SortedRun::Buffered(uint64_t page_index,
-                                                      RunPageBuffer& buffer) const {
-  auto found = std::lower_bound(buffer.pages_.begin(), buffer.pages_.end(), page_index);
-  if (found == buffer.pages_.end() || *found != page_index) {
+absl::StatusOr<RunPageView> SortedRun::Buffered(uint64_t page_index, RunPageBuffer& buffer) const {
+  auto found = std::partition_point(buffer.pages_.begin(), buffer.pages_.end(),
+                                    [=](const auto& page) { return page.index < page_index; });
+  if (found == buffer.pages_.end() || found->index != page_index) {
     const uint64_t wanted_count =
         buffer.missing_ == RunPageBuffer::Missing::kAll ? buffer.page_count_ : 1;
     const RunPageRange pages{.first = page_index,
@@ -215,33 +214,50 @@ absl::StatusOr<absl::string_view> SortedRun::Buffered(uint64_t page_index,
     buffer.pages_.clear();
     if (!buffer.bytes_) buffer.bytes_.emplace(buffer.page_count_ * kPageBytes);
     SLIP_RETURN_IF_ERROR(ReadPages(pages, buffer.bytes_->data()));
-    for (uint64_t page = pages.first; page < pages.end; ++page) buffer.pages_.push_back(page);
+    for (uint64_t page = pages.first; page < pages.end; ++page) buffer.pages_.push_back({page});
     buffer.read_bytes_ += buffer.pages_.size() * kPageBytes;
     found = buffer.pages_.begin();
   }
-  const auto place = static_cast<size_t>(found - buffer.pages_.begin());
-  return buffer.bytes_->view().substr(place * kPageBytes, kPageBytes);
+  if (!found->view.has_value()) {
+    const auto place = static_cast<size_t>(found - buffer.pages_.begin());
+    const absl::string_view bytes = buffer.bytes_->view().substr(place * kPageBytes, kPageBytes);
+    SLIP_ASSIGN_OR_RETURN(found->view, DecodePage(bytes, page_index));
+  }
+  return *found->view;
 }
 
-absl::Status SortedRun::ReadAhead(FileSystem* fs, absl::Span<const base::KeyId> key_ids,
-                                  RunPageBuffer& buffer) const {
-  std::vector<uint64_t>& pages = buffer.pages_;
+size_t SortedRun::ChoosePages(absl::Span<const base::KeyId> key_ids, RunPageBuffer& buffer) const {
+  std::vector<RunPageBuffer::Page>& pages = buffer.pages_;
   pages.clear();
-  for (const base::KeyId& key_id : key_ids) {
-    const RunPageRange candidates = PagesOfKey(key_id);
+  for (size_t i = 0; i < key_ids.size(); ++i) {
+    const RunPageRange candidates = PagesOfKey(key_ids[i]);
     for (uint64_t page = candidates.first; page < candidates.end; ++page) {
-      const bool is_new = pages.empty() || pages.back() < page;
-      if (pages.size() == buffer.page_count_) break;
-      if (is_new && PageMayContain(page, key_id)) pages.push_back(page);
+      const bool is_new = pages.empty() || pages.back().index < page;
+      if (!is_new || !PageMayContain(page, key_ids[i])) continue;
+      // Where fences are equal, the first key alone may want more pages than there is room for.
+      if (pages.size() == buffer.page_count_) return std::max<size_t>(i, 1);
+      pages.push_back({page});
     }
   }
+  return key_ids.size();
+}
+
+absl::StatusOr<size_t> SortedRun::ReadAhead(FileSystem* fs, absl::Span<const base::KeyId> key_ids,
+                                            RunPageBuffer& buffer) const {
+  const size_t key_count = ChoosePages(key_ids, buffer);
+  std::vector<RunPageBuffer::Page>& pages = buffer.pages_;
+  if (pages.empty()) return key_count;
   if (!buffer.bytes_) buffer.bytes_.emplace(buffer.page_count_ * kPageBytes);
   std::vector<FileRead> reads;
-  for (const uint64_t page : pages) {
+  for (size_t i = 0; i < pages.size(); ++i) {
+    if (i > 0 && pages[i].index == pages[i - 1].index + 1) {
+      reads.back().count += kPageBytes;
+      continue;
+    }
     reads.push_back({.file = file_.get(),
-                     .offset = (1 + page) * kPageBytes,
+                     .offset = (1 + pages[i].index) * kPageBytes,
                      .count = kPageBytes,
-                     .destination = buffer.bytes_->data() + reads.size() * kPageBytes,
+                     .destination = buffer.bytes_->data() + i * kPageBytes,
                      .status = {}});
   }
   fs->ReadMany(absl::MakeSpan(reads));
@@ -251,7 +267,7 @@ absl::Status SortedRun::ReadAhead(FileSystem* fs, absl::Span<const base::KeyId> 
     return read.status;
   }
   buffer.read_bytes_ += pages.size() * kPageBytes;
-  return absl::OkStatus();
+  return key_count;
 }
 
 absl::Status SortedRun::ReadPages(const RunPageRange& pages, char* destination) const {

@@ -53,9 +53,14 @@ class RunPageBuffer {
  private:
   friend class SortedRun;
 
+  struct Page {
+    uint64_t index = 0;
+    absl::optional<RunPageView> view = {};  // Once it has passed its checks.
+  };
+
   const size_t page_count_;
   const Missing missing_;
-  std::vector<uint64_t> pages_;  // Ascending; bytes_ has them in this order.
+  std::vector<Page> pages_;  // Ascending; bytes_ has them in this order.
   absl::optional<AlignedBuffer> bytes_;
   uint64_t read_bytes_ = 0;
 };
@@ -81,11 +86,12 @@ class SortedRun {
   absl::StatusOr<absl::optional<RunEntry>> Find(const base::KeyId& key_id,
                                                 RunPageBuffer& buffer) const;
 
-  // Reads the pages to `buffer` that look-ups of `key_ids`, which ascend, would read, all at once
-  // and as many as it has room for; of pages whose fences are equal it may leave some out. Checks
-  // nothing. UNAVAILABLE if the device fails.
-  absl::Status ReadAhead(FileSystem* fs, absl::Span<const base::KeyId> key_ids,
-                         RunPageBuffer& buffer) const;
+  // Reads the pages to `buffer` that look-ups of `key_ids`, which ascend, would read: all at once,
+  // and neighbours as one. Returns for how many of the first `key_ids` it had room, at least one if
+  // there is one. Of pages whose fences are equal it may leave some out. Checks nothing.
+  // UNAVAILABLE if the device fails.
+  absl::StatusOr<size_t> ReadAhead(FileSystem* fs, absl::Span<const base::KeyId> key_ids,
+                                   RunPageBuffer& buffer) const;
 
   // Returns the pages that can hold entries of `range`; empty if none can.
   RunPageRange PagesOf(const base::KeyRange& range) const;
@@ -123,8 +129,10 @@ class SortedRun {
   // Returns the pages that can hold `key_id`: one, unless 8 bytes of it are those of a fence.
   RunPageRange PagesOfKey(const base::KeyId& key_id) const;
   bool PageMayContain(uint64_t page_index, const base::KeyId& key_id) const;
-  // Returns the bytes of a page that is in `buffer`, or is read there.
-  absl::StatusOr<absl::string_view> Buffered(uint64_t page_index, RunPageBuffer& buffer) const;
+  // Returns a page that is in `buffer`, or is read there. It is checked once for each read.
+  absl::StatusOr<RunPageView> Buffered(uint64_t page_index, RunPageBuffer& buffer) const;
+  // Lists in `buffer` the pages that ReadAhead reads, and returns what that does.
+  size_t ChoosePages(absl::Span<const base::KeyId> key_ids, RunPageBuffer& buffer) const;
 
   const std::string path_;
   const std::unique_ptr<File> file_;

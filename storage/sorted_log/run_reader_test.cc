@@ -4,6 +4,7 @@
 #include <iterator>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
@@ -44,6 +45,22 @@ class RunReaderTest : public ::testing::Test {
       EXPECT_TRUE(run.MayContain(key_id));
       ASSERT_OK_AND_ASSIGN(const absl::optional<RunEntry> found, run.Find(key_id));
       EXPECT_EQ(found, entry);
+    }
+  }
+
+  // Looks all of `content` up in order, with `page_count` pages read ahead at a time.
+  void ExpectHoldsReadingAhead(const SortedRun& run, const RunContent& content, size_t page_count) {
+    std::vector<base::KeyId> key_ids;
+    for (const auto& [key_id, entry] : content) key_ids.push_back(key_id);
+    RunPageBuffer pages(page_count, RunPageBuffer::Missing::kOne);
+    for (absl::Span<const base::KeyId> rest = key_ids; !rest.empty();) {
+      ASSERT_OK_AND_ASSIGN(const size_t count, run.ReadAhead(&fs_, rest, pages));
+      ASSERT_GT(count, 0u);
+      for (const base::KeyId& key_id : rest.first(count)) {
+        ASSERT_OK_AND_ASSIGN(const absl::optional<RunEntry> found, run.Find(key_id, pages));
+        EXPECT_EQ(found, content.at(key_id));
+      }
+      rest.remove_prefix(count);
     }
   }
 
@@ -104,6 +121,32 @@ TEST_F(RunReaderTest, PresentKeyCostsOneReadAndAbsentKeySeldomAny) {
   EXPECT_LT(may_contain, 300u);  // 1.5 %
 }
 
+TEST_F(RunReaderTest, NeighbouringPagesAreReadAheadAsOne) {
+  const RunContent content = DrawRunContent(rng_, 20 * kRunEntriesPerPage);
+  ASSERT_OK_AND_ASSIGN(const std::shared_ptr<const SortedRun> run, BuildRun(&fs_, content, 1));
+  // A key from the middle of each page but the third.
+  RunContent wanted;
+  for (size_t page = 0; page < 20; ++page) {
+    if (page != 2) wanted.insert(*std::next(content.begin(), page * kRunEntriesPerPage + 20));
+  }
+  const uint64_t before = fs_.call_count(Operation::kRead);
+  ExpectHoldsReadingAhead(*run, wanted, 8);
+  // Pages 0 to 1 with 3 to 8, then 9 to 16, then 17 to 19.
+  EXPECT_EQ(fs_.call_count(Operation::kRead) - before, 4u);
+}
+
+TEST_F(RunReaderTest, APageThatIsReadAgainIsCheckedAgain) {
+  const RunContent content = DrawRunContent(rng_, 10);
+  ASSERT_OK_AND_ASSIGN(const std::shared_ptr<const SortedRun> run, BuildRun(&fs_, content, 1));
+  const base::KeyId key_id = content.begin()->first;
+  RunPageBuffer pages(1, RunPageBuffer::Missing::kOne);
+  ASSERT_OK(run->Find(key_id, pages));
+  fs_.FlipBit(kPath, kPageBytes + 100, 3);
+  ASSERT_OK(run->ReadAhead(&fs_, {key_id}, pages));
+  EXPECT_THAT(run->Find(key_id, pages), StatusIs(absl::StatusCode::kDataLoss));
+  EXPECT_THAT(run->Find(key_id, pages), StatusIs(absl::StatusCode::kDataLoss));
+}
+
 TEST_F(RunReaderTest, MemoryIsAtMostWhatTheDesignAllows) {
   const uint64_t count = 100'000;
   ASSERT_OK_AND_ASSIGN(const std::shared_ptr<const SortedRun> run,
@@ -126,6 +169,7 @@ TEST_F(RunReaderTest, TiesOfTheFenceAreFoundOnWhicheverPage) {
       ASSERT_OK_AND_ASSIGN(const std::shared_ptr<const SortedRun> run,
                            BuildRun(&fs_, content, before * 1000 + tied + 1));
       ExpectHolds(*run, content);
+      ExpectHoldsReadingAhead(*run, content, 1);
       for (const RunFence fence : {99, 100, 150, 200, 250, 300, 359, 400}) {
         const base::KeyId absent = TiedKeyId(fence, 255);
         ASSERT_OK_AND_ASSIGN(const absl::optional<RunEntry> found, run->Find(absent));

@@ -59,8 +59,8 @@ absl::Status RunSearch::ReadAhead(const SortedRun& run) {
   const size_t end = std::min(open_.size(), next_ + kPagesAhead);
   std::vector<base::KeyId> key_ids;
   for (size_t i = next_; i < end; ++i) key_ids.push_back(wanted_[open_[i]].key_id);
-  SLIP_RETURN_IF_ERROR(run.ReadAhead(fs_, key_ids, *pages_));
-  ahead_end_ = end;
+  SLIP_ASSIGN_OR_RETURN(const size_t count, run.ReadAhead(fs_, key_ids, *pages_));
+  ahead_end_ = next_ + count;
   return absl::OkStatus();
 }
 

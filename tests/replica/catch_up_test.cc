@@ -70,6 +70,33 @@ TEST_F(CatchUpTest, ACatchUpFetchesRecordsOfOneAgeTogether) {
   EXPECT_TRUE(cluster_.Converged());
 }
 
+TEST_F(CatchUpTest, ARestartedNodeHasTheListedEntriesInMemoryBeforeItFetches) {
+  constexpr size_t kCount = 2000;
+  cluster_.Kill(2);
+  cluster_.StartWith(2,
+                     [](ReplicaOptions& options) { options.storage.checkpoint_bytes = 64 << 10; });
+  for (size_t index = 0; index < kCount; ++index) Put(0, absl::StrCat(index));
+  Rest();
+  for (bool more = true; more;) {
+    ASSERT_OK_AND_ASSIGN(more, cluster_.at(2).engine().Maintain());
+  }
+  cluster_.Kill(2);
+  for (size_t index = 0; index < kCount; ++index) Put(0, absl::StrCat(index), "missed");
+  Rest();
+  absl::optional<uint64_t> hot_count;
+  cluster_.interceptor = [&](size_t, size_t, const PeerRequest& request) {
+    if (std::holds_alternative<FetchRecordsRequest>(request) && !hot_count.has_value()) {
+      hot_count = cluster_.at(2).engine().stats().live_key_count;
+    }
+    return absl::nullopt;
+  };
+  cluster_.Start(2);
+  ASSERT_LT(cluster_.at(2).engine().stats().live_key_count, kCount / 2);
+  Rest();
+  EXPECT_EQ(hot_count, kCount);
+  EXPECT_TRUE(cluster_.Converged());
+}
+
 TEST_F(CatchUpTest, AMemberIsShownWithWhyItsCatchUpFails) {
   cluster_.interceptor =
       [](size_t, size_t to,
