@@ -51,6 +51,14 @@ void Step(base::Random& rng, const std::vector<base::KeyId>& pool, base::Hlc hlc
   }
 }
 
+void PutInThreeShards(HookedSource& source, Tree& tree) {
+  for (const uint8_t shard : {0, 1, 2}) {
+    const base::KeyId key_id{.bytes = {shard}};
+    source.Put(key_id, 1);
+    tree.MarkDirty(key_id);
+  }
+}
+
 TEST(TreeTest, EmptyTreeHasTheZeroRoot) {
   FakeReplica replica;
   EXPECT_TRUE(replica.tree().Root().is_zero());
@@ -234,11 +242,7 @@ TEST(TreeTest, DirtyNeighborsAreReadTogether) {
 TEST(TreeTest, ThreadsThatSettleDoNotWaitForEachOther) {
   HookedSource source;
   Tree tree(&source);
-  for (const uint8_t shard : {0, 1, 2}) {
-    const base::KeyId key_id{.bytes = {shard}};
-    source.Put(key_id, 1);
-    tree.MarkDirty(key_id);
-  }
+  PutInThreeShards(source, tree);
   // While the first is in one shard, another settles the others, though it may settle more.
   bool acted = false;
   source.set_after_visit([&] {
@@ -253,11 +257,7 @@ TEST(TreeTest, ThreadsThatSettleDoNotWaitForEachOther) {
 TEST(TreeTest, AStepTowardsTheRootTakesTheShardsThatNobodySettles) {
   HookedSource source;
   Tree tree(&source);
-  for (const uint8_t shard : {0, 1, 2}) {
-    const base::KeyId key_id{.bytes = {shard}};
-    source.Put(key_id, 1);
-    tree.MarkDirty(key_id);
-  }
+  PutInThreeShards(source, tree);
   bool acted = false;
   source.set_after_visit([&] {
     if (std::exchange(acted, true)) return;

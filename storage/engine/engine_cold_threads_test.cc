@@ -136,26 +136,34 @@ TEST(EngineColdThreadsTest, WhatWasAcknowledgedIsSeenWhereverItIs) {
 class ColdMomentTest : public ::testing::Test {
  protected:
   void SetUp() override {
-    Options options = ColdOptions();
-    options.value_cache_bytes = 0;
-    options.compression = Compression::kNone;  // Or what fills the log would not.
-    ASSERT_OK_AND_ASSIGN(engine_, Engine::Open(&fs_, kDirectory, options, &rng_, nullptr));
+    Open(ColdOptions());
     for (size_t i = 0; i < 300; ++i) Put(KeyOf(i), "1");
     Settle();
+  }
+
+  void Open(Options options) {
+    options.value_cache_bytes = 0;
+    options.compression = Compression::kNone;  // Or what fills the log would not.
+    engine_.reset();
+    ASSERT_OK_AND_ASSIGN(engine_, Engine::Open(&fs_, kDirectory, options, &rng_, nullptr));
   }
 
   void Put(absl::string_view key, absl::string_view value) {
     ASSERT_OK(engine_->Write({{.key = key, .value = value}}, Atomicity::kEach, Noon()));
   }
 
-  // Steps until there is nothing to do, with a checkpoint before, so that everything has left
-  // memory.
-  void Settle() {
+  // Steps until there is nothing to do, with a checkpoint before.
+  void Checkpoint() {
     // As many bytes as a checkpoint follows.
     for (int i = 0; i < 40; ++i) Put("filler", std::string(900, static_cast<char>(i)));
     for (bool more = true; more;) {
       ASSERT_OK_AND_ASSIGN(more, engine_->Maintain());
     }
+  }
+
+  // Makes everything leave memory.
+  void Settle() {
+    Checkpoint();
     ASSERT_EQ(engine_->stats().live_key_count, 0u);
   }
 
@@ -176,6 +184,35 @@ TEST_F(ColdMomentTest, WhatAReadTookFromAnOldRunDoesNotHideTheNewOne) {
   EXPECT_GE(NumberIn(engine_->Get(KeyOf(5), Noon())), 1u);
   ASSERT_TRUE(within_next_read_ == nullptr);
   EXPECT_EQ(NumberIn(engine_->Get(KeyOf(5), Noon())), 2u);
+}
+
+TEST_F(ColdMomentTest, ALoadGivesUpWhenTheRunsChange) {
+  ASSERT_OK(engine_->Close());
+  Options roomy = ColdOptions();
+  roomy.memory_limit_bytes = 0;
+  Open(roomy);
+  ASSERT_TRUE(engine_->LoadEntries({base::KeyIdOf(KeyOf(4))}));
+  within_next_read_ = [this] {
+    Put(KeyOf(5), "2");
+    Checkpoint();
+  };
+  EXPECT_FALSE(engine_->LoadEntries({base::KeyIdOf(KeyOf(5))}));
+  ASSERT_TRUE(within_next_read_ == nullptr);
+  EXPECT_EQ(NumberIn(engine_->Get(KeyOf(5), Noon())), 2u);
+}
+
+TEST_F(ColdMomentTest, WhatABatchTookFromAnOldRunDoesNotHideTheNewOne) {
+  const std::string first = KeyOf(5);
+  const std::string second = KeyOf(6);
+  within_next_read_ = [this, &first] {
+    Put(first, "2");
+    Settle();
+  };
+  ASSERT_OK(engine_->Transact({{.kind = Precondition::Kind::kPresent, .key = first},
+                               {.kind = Precondition::Kind::kPresent, .key = second}},
+                              {{.key = second, .value = "3"}}, Noon()));
+  ASSERT_TRUE(within_next_read_ == nullptr);
+  EXPECT_EQ(NumberIn(engine_->Get(first, Noon())), 2u);
 }
 
 TEST_F(ColdMomentTest, AVisitSeesWhatLeavesMemoryMeanwhile) {
