@@ -55,13 +55,16 @@ void Pusher::Send(gossip::NodeId node_id, Link& link, PushLoad load) {
 
 void Pusher::OnReply(gossip::NodeId node_id, uint64_t record_count,
                      const Reply<PushRecordsResponse>& reply) {
-  links_.at(node_id).record_count -= record_count;
+  Link& link = links_.at(node_id);
+  link.record_count -= record_count;
   if (!reply.response.ok()) {
+    link.pressure.OnFailed();
     CountDropped(record_count);
     standings_.OnGap(node_id);
     if (!IsOfTransport(reply.response.status())) return;
     return state_.gossiper.HurryExchange(*state_.members().Find(node_id), reply.at.now);
   }
+  link.pressure.OnPushed(reply.at.now);
   standings_.OnPushed(node_id, *reply.response);
   absl::MutexLock lock(&mutex_);
   stats_.pushed_record_count +=

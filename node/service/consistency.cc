@@ -81,7 +81,7 @@ Then Consistency::Throttled(Then then) const {
     auto done = [then = std::move(then)](const absl::Status&, auto) mutable {
       then(absl::OkStatus());
     };
-    service_.Await({.timeout = std::min(Patience() / 2, gossip::Backpressure::kPatienceMax),
+    service_.Await({.timeout = std::min(Patience() / 2, gossip::Backpressure::kHoldMax),
                     .is_throttled = true,
                     .done = std::move(done)});
   };

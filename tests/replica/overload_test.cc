@@ -104,6 +104,29 @@ TEST_F(OverloadTest, AWriteDoesNotWaitLongForPeersThatTakeNothing) {
   EXPECT_FALSE(writer().outruns_peers());
 }
 
+TEST_F(OverloadTest, PeersThatTakePushesLateSlowTheWriterButHoldNoAnswerForLong) {
+  WriteAhead(20);
+  cluster_.Run(2 * gossip::Backpressure::kPatiencePerTurn);
+  ASSERT_FALSE(writer().outruns_peers());
+  Deliver();
+  BeginPut();
+  cluster_.Run(gossip::Backpressure::kHoldMax / 2);
+  EXPECT_EQ(outcome_, absl::nullopt);
+  cluster_.Run(gossip::Backpressure::kHoldMax);
+  EXPECT_EQ(outcome_, absl::OkStatus());
+  EXPECT_TRUE(writer().outruns_peers());
+}
+
+TEST_F(OverloadTest, NobodyWaitsForPeersWhosePushesFail) {
+  WriteAhead(20);
+  ASSERT_TRUE(writer().outruns_peers());
+  for (const PeerCall& call : held_) {
+    Outbox outbox;
+    writer().OnReply(call.call_id, absl::DeadlineExceededError("late"), {}, cluster_.now(), outbox);
+  }
+  EXPECT_FALSE(writer().outruns_peers());
+}
+
 TEST_F(OverloadTest, NoCatchUpFetchesWhatPushesKeepBringing) {
   WriteAhead(20);
   while (!held_.empty()) {
