@@ -15,7 +15,13 @@
 
 namespace slipstream::gossip {
 
-void Transfer::OnCaughtUp(SeatId seat, const Membership& before) {
+void Transfer::OnCaughtUp(SeatId seat, base::ActorId actor, const Membership& before) {
+  // Catch-ups run one at a time, so the repeats begin after this loss. A voter that the epoch
+  // admits calls for none, as its loss came before them all. A removed one that was ready has lost
+  // nothing. Sound voters are not read again: they had all that they confirmed.
+  const bool has_lost =
+      before.is_recovering && !before.was_ready && epoch_.EarlierVoters().contains(seat);
+  if (has_lost && recovering_.insert(actor).second) caught_up_ = sound_;
   caught_up_.insert(seat);
   window_end_ = std::max(window_end_, before.window_end);
   if (before.was_ready) sound_.insert(seat);
@@ -60,7 +66,10 @@ std::vector<NodeId> Transfer::Sources(SeatId own, bool was_ready) const {
 
 Membership Believed(const Roster& roster, const Roster::Peer& peer) {
   Membership membership = peer.standing.membership.value_or(Membership());
-  if (roster.IsRolledBack(peer)) membership.is_ready = membership.was_ready = false;
+  if (roster.IsRolledBack(peer)) {
+    membership.is_ready = membership.was_ready = false;
+    membership.is_recovering = true;
+  }
   return membership;
 }
 

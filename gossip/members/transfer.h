@@ -4,6 +4,9 @@
 // It takes a catch-up, in this epoch, from a member that is ready; or from a majority of the last
 // epoch's voters, who were ready there; or from all of those. Each of them has entered the epoch by
 // then, and so confirms no write of the last one any more.
+//
+// Writes move between those voters meanwhile. So when one turns out to have lost its data, the
+// catch-ups from the others are made again: it may have passed a write on to them before.
 
 #ifndef SLIPSTREAM_GOSSIP_MEMBERS_TRANSFER_H_
 #define SLIPSTREAM_GOSSIP_MEMBERS_TRANSFER_H_
@@ -28,9 +31,9 @@ class Transfer {
   Transfer(const Epoch* epoch, const Roster* roster, absl::Time now)
       : epoch_(*epoch), roster_(*roster), farewell_end_(now + kFarewellMax) {}
 
-  // A catch-up from the node at `seat` has ended well. `before` is what that node had told when it
-  // began.
-  void OnCaughtUp(SeatId seat, const Membership& before);
+  // A catch-up from `actor`, the node at `seat`, has ended well. `before` is what that node had
+  // told when it began.
+  void OnCaughtUp(SeatId seat, base::ActorId actor, const Membership& before);
 
   // The greatest Membership::window_end of those nodes.
   base::Hlc window_end() const { return window_end_; }
@@ -53,7 +56,8 @@ class Transfer {
   bool is_from_ready_ = false;
   base::Hlc window_end_ = 0;
   std::set<SeatId> caught_up_;
-  std::set<SeatId> sound_;  // Those of them that were ready in the last epoch.
+  std::set<SeatId> sound_;              // Those of them that were ready in the last epoch.
+  std::set<base::ActorId> recovering_;  // The voters' lives whose loss is taken into account.
 };
 
 // Returns what `peer` has told, but for a readiness that an old copy of a directory claims.

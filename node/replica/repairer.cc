@@ -214,7 +214,9 @@ void Repairer::Begin(gossip::NodeId source, Repair::Purpose purpose, absl::Time 
   catch_up_.emplace(&state_, source, purpose, now,
                     std::exchange(peers_[source].sampled, absl::nullopt));
   catch_up_round_ = state_.round.number();
-  source_ = gossip::Believed(state_.roster, *state_.roster.Find(source));
+  const gossip::Roster::Peer& peer = *state_.roster.Find(source);
+  source_ = gossip::Believed(state_.roster, peer);
+  source_actor_ = peer.standing.actor;
 }
 
 void Repairer::EndCatchUp(const Repair::Outcome& outcome, absl::Time now) {
@@ -237,7 +239,8 @@ void Repairer::EndCatchUp(const Repair::Outcome& outcome, absl::Time now) {
     pooled_.insert(node_id);
   } else {
     state_.round.OnCaughtUp(node_id, catch_up_round_);
-    seating_.OnCaughtUp(*state_.members().Find(node_id), source_, outcome.closed, now);
+    seating_.OnCaughtUp(*state_.members().Find(node_id), source_actor_, source_, outcome.closed,
+                        now);
   }
   // One that finds nothing to fetch, as most do after a start, has repaired nothing. Each member
   // makes one from each other then, so that is no news for many.

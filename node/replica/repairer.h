@@ -101,6 +101,7 @@ class Repairer {
   absl::optional<Repair> catch_up_;
   uint64_t catch_up_round_ = 0;                   // Round::number when it began.
   gossip::Membership source_;                     // What its member had told then.
+  base::ActorId source_actor_ = {};               // Likewise.
   absl::Time retry_at_ = absl::InfiniteFuture();  // As CatchUpPlan::NextPauseEnd.
   absl::optional<Merger> merger_;
   std::set<gossip::NodeId> pooled_;  // In this epoch.

@@ -238,10 +238,10 @@ void Seating::ReviewStability(absl::Time now) {
   }
 }
 
-void Seating::OnCaughtUp(const gossip::Member& member, const gossip::Membership& before,
-                         base::Hlc closed, absl::Time now) {
+void Seating::OnCaughtUp(const gossip::Member& member, base::ActorId actor,
+                         const gossip::Membership& before, base::Hlc closed, absl::Time now) {
   if (before.epoch != state_.epoch.number || before.cluster_id != state_.epoch.cluster_id) return;
-  transfer_->OnCaughtUp(member.seat, before);
+  transfer_->OnCaughtUp(member.seat, actor, before);
   stability_.OnCaughtUp(member.node_id(), closed, now);
 }
 

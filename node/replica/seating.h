@@ -46,10 +46,10 @@ class Seating {
   // When Review is due even if nothing happens.
   absl::Time next_review() const { return next_review_; }
 
-  // A catch-up from `member` has ended well. `before` is what it had told when that began, and
-  // `closed` its closed timestamp.
-  void OnCaughtUp(const gossip::Member& member, const gossip::Membership& before, base::Hlc closed,
-                  absl::Time now);
+  // A catch-up from `member` has ended well. `actor` and `before` are what it had told when that
+  // began, and `closed` is its closed timestamp.
+  void OnCaughtUp(const gossip::Member& member, base::ActorId actor,
+                  const gossip::Membership& before, base::Hlc closed, absl::Time now);
 
   // Also calls `endpoint`, which an operator has named; empty: no longer. Returns whether that is
   // new.
