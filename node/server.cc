@@ -236,6 +236,7 @@ absl::Status Server::Drain() {
     admin_gate_.AwaitIdle(deadline - SteadyNow());
     watcher_gate_.AwaitIdle(std::min(kDrainingWaitMax, deadline - SteadyNow()));
     acceptor_->Stop();  // What gRPC is handed later would never be closed.
+    if (acceptor_->CountConnections().open_count > 0) gate_.Linger(options_.drain_linger);
     grpc_server_->Shutdown(absl::ToChronoTime(WallNow()));
   }
   if (replica_ == nullptr) return absl::OkStatus();

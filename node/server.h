@@ -95,8 +95,11 @@ struct ServerOptions {
   // Reads that wait for the disk: as many as a device likes to have at once.
   WorkerPoolOptions readers = {.thread_count = 16};
   MaintenanceOptions maintenance;
-  // How long calls under way may go on after Drain, before they are cancelled.
+  // How long Drain waits for calls under way.
   absl::Duration drain_timeout = absl::Seconds(5);
+  // How long Drain goes on refusing calls on open connections once the port is closed. A refused
+  // write can go to another node, while one that meets the end of its connection is in doubt.
+  absl::Duration drain_linger = absl::Milliseconds(250);
 };
 
 // A client of gRPC's takes no longer message than this unless it is told to.
@@ -122,10 +125,10 @@ class Server {
   Server& operator=(const Server&) = delete;
 
   // Takes no new calls, ends a snapshot that is being saved and makes all that was acknowledged
-  // durable; waits for calls under way up to drain_timeout, then cancels them; makes the rest
-  // durable and closes the store. Returns what closing it returned.
+  // durable; waits for calls under way up to drain_timeout, closes the port, lingers, then cancels
+  // what is left; makes the rest durable and closes the store. Returns what closing it returned.
   absl::Status Drain();
-  // Lets Drain, now or later, cancel the calls under way at once.
+  // Lets Drain, now or later, cancel the calls under way at once, and not linger.
   void HurryDrain();
 
   // Takes up, of `options`, what can change while it serves: the peers, the interval of gossip, the

@@ -38,6 +38,20 @@ namespace {
 using base::testing::StatusIs;
 using storage::MemoryFileSystem;
 
+bool ConnectSocket(int socket_fd, TestServer& server) {
+  sockaddr_in address = {};
+  address.sin_family = AF_INET;
+  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  address.sin_port = htons(server.server().endpoint().port);
+  return connect(socket_fd, reinterpret_cast<sockaddr*>(&address), sizeof(address)) == 0;
+}
+
+bool IsListening(TestServer& server) {
+  const int socket_fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  const absl::Cleanup close_socket = [socket_fd] { close(socket_fd); };
+  return ConnectSocket(socket_fd, server);
+}
+
 TEST(ServerDrainTest, WhatWasAcknowledgedIsThereInTheNextLife) {
   MemoryFileSystem disk;
   for (const auto sync :
@@ -94,22 +108,46 @@ TEST(ServerDrainTest, IdlePipelineEndsAtOnce) {
   EXPECT_EQ(base::ReasonOf(status), base::kReasonDraining);
 }
 
-TEST(ServerDrainTest, IdleConnectionsDoNotHoldItUp) {
+TEST(ServerDrainTest, IdleConnectionsHoldItUpOnlyWhileItLingers) {
   ServerOptions options = TestServer::DefaultOptions();
+  options.drain_linger = ServerOptions().drain_linger;
   options.drain_timeout = kTestTimeout;
   TestServer server(options);
   // A connection whose client does not look at it: it says nothing, not even as HTTP/2.
   const int socket_fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
   const absl::Cleanup close_socket = [socket_fd] { close(socket_fd); };
-  sockaddr_in address = {};
-  address.sin_family = AF_INET;
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  address.sin_port = htons(server.server().endpoint().port);
-  ASSERT_EQ(connect(socket_fd, reinterpret_cast<sockaddr*>(&address), sizeof(address)), 0);
+  ASSERT_TRUE(ConnectSocket(socket_fd, server));
   ASSERT_OK(server.Put("key", "value"));
   const absl::Time before = absl::Now();
   EXPECT_OK(server.server().Drain());
   EXPECT_LT(absl::Now() - before, options.drain_timeout / 2);
+  EXPECT_GE(absl::Now() - before, absl::Milliseconds(250));  // As docs/log.md says.
+}
+
+TEST(ServerDrainTest, RefusesCallsOnOpenConnectionsAfterThePortIsClosedUntilHurried) {
+  ServerOptions options = TestServer::DefaultOptions();
+  options.drain_linger = kTestTimeout;
+  TestServer server(options);
+  ASSERT_OK(server.Put("key", "value"));
+  const absl::Time deadline = absl::Now() + options.drain_linger / 2;
+  std::thread drainer([&] { EXPECT_OK(server.server().Drain()); });
+  while (server.Get("key").ok()) std::this_thread::yield();
+  while (IsListening(server) && absl::Now() < deadline) std::this_thread::yield();
+  for (int i = 0; i < 20; ++i) {
+    EXPECT_EQ(base::ReasonOf(server.Put("key", "late").status()), base::kReasonDraining);
+  }
+  server.server().HurryDrain();
+  drainer.join();
+  EXPECT_LT(absl::Now(), deadline);
+}
+
+TEST(ServerDrainTest, DoesNotLingerWithoutConnections) {
+  ServerOptions options = TestServer::DefaultOptions();
+  options.drain_linger = kTestTimeout;
+  TestServer server(options);
+  const absl::Time before = absl::Now();
+  EXPECT_OK(server.server().Drain());
+  EXPECT_LT(absl::Now() - before, options.drain_linger / 2);
 }
 
 TEST(ServerDrainTest, CallsUnderWayAreCancelledAfterTheTimeout) {

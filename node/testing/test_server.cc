@@ -19,6 +19,7 @@ ServerOptions TestServer::DefaultOptions() {
   options.replica.name = "n1";
   options.replica.gossip_interval = absl::Milliseconds(20);
   options.replica.storage.segment_bytes = 8 << 20;
+  options.drain_linger = absl::ZeroDuration();
   return options;
 }
 

@@ -65,6 +65,11 @@ void CallGate::AwaitIdle(absl::Duration timeout) {
   idle_.Await(&idle_mutex_, absl::Condition(this, &CallGate::IsIdleOrStopped), timeout);
 }
 
+void CallGate::Linger(absl::Duration time) {
+  absl::MutexLock lock(&idle_mutex_);
+  idle_.Await(&idle_mutex_, absl::Condition(this, &CallGate::IsStopped), time);
+}
+
 void CallGate::StopAwaiting() {
   absl::MutexLock lock(&idle_mutex_);
   stopped_.store(true);

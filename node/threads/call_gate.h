@@ -67,7 +67,9 @@ class CallGate {
   bool draining() const { return draining_.load(); }
   // After StartDraining: waits until nobody is inside, for `timeout` at most.
   void AwaitIdle(absl::Duration timeout) ABSL_LOCKS_EXCLUDED(idle_mutex_);
-  // Ends AwaitIdle, now and later, whoever is inside.
+  // After StartDraining: waits for `time`, in which calls that are on their way get their refusal.
+  void Linger(absl::Duration time) ABSL_LOCKS_EXCLUDED(idle_mutex_);
+  // Ends AwaitIdle and Linger, now and later, whoever is inside.
   void StopAwaiting() ABSL_LOCKS_EXCLUDED(idle_mutex_);
 
   // Calls that hold a ticket, and their bytes.
@@ -77,15 +79,16 @@ class CallGate {
 
  private:
   void Leave() ABSL_LOCKS_EXCLUDED(idle_mutex_);
-  bool IsIdleOrStopped() const { return calls_.load() == 0 || stopped_.load(); }
+  bool IsStopped() const { return stopped_.load(); }
+  bool IsIdleOrStopped() const { return calls_.load() == 0 || IsStopped(); }
 
   std::atomic<size_t> calls_max_;
   std::atomic<size_t> bytes_max_;
   std::atomic<size_t> calls_ = 0;
   std::atomic<size_t> bytes_ = 0;
   std::atomic<bool> draining_ = false;
-  std::atomic<bool> stopped_ = false;  // AwaitIdle waits no longer.
-  absl::Mutex idle_mutex_;             // Guards nothing: AwaitIdle looks and sleeps under it.
+  std::atomic<bool> stopped_ = false;  // AwaitIdle and Linger wait no longer.
+  absl::Mutex idle_mutex_;             // Guards nothing: they look and sleep under it.
   SteadyCondition idle_;
 };
 
