@@ -1,7 +1,8 @@
 // Fixed-width integers as bytes: little-endian for our files, big-endian for what is hashed.
 //
 // `ByteReader` walks bytes that may be damaged or hostile and never reads past their end.
-// Wire messages are Protobuf and do not use this. Layouts: docs/storage_format.md, docs/merkle.md.
+// Wire messages are Protobuf and do not use this. Layouts: docs/internals/storage_format.md,
+// docs/internals/merkle.md.
 #ifndef SLIPSTREAM_BASE_CODING_H_
 #define SLIPSTREAM_BASE_CODING_H_
 

@@ -156,15 +156,15 @@ absl::StatusOr<ExitCode> ProofCommands::Verify(Session& session) const {
 }
 
 void ProofCommands::Register(CommandLine& line) {
-  CLI::App& prove =
-      line.Add({.name = "prove",
-                .help = {.group = "Proofs",
-                         .summary = "Write a proof that a key is there, or not",
-                         .details = "Prints the proof as JSON; its format is in docs/merkle.md.",
-                         .examples = {"slipctl prove greeting > proof.json",
-                                      "slipctl prove nobody -o json | jq .presence"}},
-                .has_raw_output = true},
-               [this](Session& session) { return Prove(session); });
+  CLI::App& prove = line.Add(
+      {.name = "prove",
+       .help = {.group = "Proofs",
+                .summary = "Write a proof that a key is there, or not",
+                .details = "Prints the proof as JSON; its format is in docs/internals/merkle.md.",
+                .examples = {"slipctl prove greeting > proof.json",
+                             "slipctl prove nobody -o json | jq .presence"}},
+       .has_raw_output = true},
+      [this](Session& session) { return Prove(session); });
   prove.add_option("KEY", key_, "The key, there or not")->required();
   CLI::App& verify =
       line.Add({.name = "verify",

@@ -1,5 +1,5 @@
 // The Merkle root as mathematics: the digests of a leaf and of an inner node. Nothing else decides
-// a root, so any language can recompute one with SHA-256. Definition: docs/merkle.md.
+// a root, so any language can recompute one with SHA-256. Definition: docs/internals/merkle.md.
 #ifndef SLIPSTREAM_MERKLE_LEAF_H_
 #define SLIPSTREAM_MERKLE_LEAF_H_
 

@@ -1,5 +1,5 @@
 // Proof: shows, with nothing but a root and SHA-256, that a key is present with a certain version
-// and value digest, or that it is absent. Format and verification: docs/merkle.md.
+// and value digest, or that it is absent. Format and verification: docs/internals/merkle.md.
 #ifndef SLIPSTREAM_MERKLE_PROOF_H_
 #define SLIPSTREAM_MERKLE_PROOF_H_
 

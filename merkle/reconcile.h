@@ -6,7 +6,7 @@
 // advance in parallel, four bits a half-trip, and where they are too many for one message, the
 // deepest first; both sides compare child digests shortened to 8 bytes under a salt of the descent;
 // subtrees of a few entries are sent as lists of (key_id, version), tombstones included. Transport,
-// records and applying them are the caller's. Protocol: docs/merkle.md.
+// records and applying them are the caller's. Protocol: docs/internals/merkle.md.
 #ifndef SLIPSTREAM_MERKLE_RECONCILE_H_
 #define SLIPSTREAM_MERKLE_RECONCILE_H_
 

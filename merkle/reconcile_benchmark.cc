@@ -1,5 +1,5 @@
 // What a session costs on the wire: two replicas of n keys, d of them overwritten, half on each
-// side. The table of docs/merkle.md, section 4.5.
+// side. The table of docs/internals/merkle.md, section 4.5.
 #include <cstdint>
 #include <memory>
 #include <vector>

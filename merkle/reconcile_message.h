@@ -1,6 +1,7 @@
 // The messages of a descent as plain structs, and the checks of their form.
 //
-// Grammar and meaning: docs/merkle.md, section 4. Their bytes on the wire are the transport's.
+// Grammar and meaning: docs/internals/merkle.md, section 4. Their bytes on the wire are the
+// transport's.
 #ifndef SLIPSTREAM_MERKLE_RECONCILE_MESSAGE_H_
 #define SLIPSTREAM_MERKLE_RECONCILE_MESSAGE_H_
 

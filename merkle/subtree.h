@@ -1,8 +1,8 @@
 // Subtree: the digest of a subtree together with what joining it to its sibling takes, and the
 // folder that computes one from sorted leaves in one pass.
 //
-// A parent's digest depends on whether its children are empty, one leaf or more (docs/merkle.md,
-// section 1), which a bare digest does not tell.
+// A parent's digest depends on whether its children are empty, one leaf or more
+// (docs/internals/merkle.md, section 1), which a bare digest does not tell.
 #ifndef SLIPSTREAM_MERKLE_SUBTREE_H_
 #define SLIPSTREAM_MERKLE_SUBTREE_H_
 

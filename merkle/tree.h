@@ -3,7 +3,7 @@
 // It caches digests of prefixes, not of entries: one per bucket of some 16 to 64 entries and the
 // inner ones above. A change marks its bucket dirty; settling reads the dirty buckets from the
 // LeafSource and hashes. The root depends on the entries alone: neither on the tree's shape nor on
-// the order of changes. Definition and pictures: docs/merkle.md.
+// the order of changes. Definition and pictures: docs/internals/merkle.md.
 #ifndef SLIPSTREAM_MERKLE_TREE_H_
 #define SLIPSTREAM_MERKLE_TREE_H_
 

@@ -166,7 +166,7 @@ TEST(TreeSaveTest, ALoadedTreeReadsOnlyWhatIsDirty) {
   EXPECT_LE(source.visited_count, 5 * 2 * TreeShard::kLeavesPerBucketMax);
 }
 
-// The layout of docs/merkle.md, byte by byte.
+// The layout of docs/internals/merkle.md, byte by byte.
 TEST(TreeSaveTest, SavesDepthDigestCountAndFlagsOfEachBucket) {
   FakeReplica replica;
   const std::string empty = replica.tree().Save(7);

@@ -1,7 +1,7 @@
 // TreeShard: the part of the Merkle tree below one first byte of key_id.
 //
 // A complete binary tree of cached digests over 2^depth buckets. The depth follows the number of
-// entries. Pictures and the argument why no change is lost: docs/merkle.md, section 2.
+// entries. Pictures and the argument why no change is lost: docs/internals/merkle.md, section 2.
 #ifndef SLIPSTREAM_MERKLE_TREE_SHARD_H_
 #define SLIPSTREAM_MERKLE_TREE_SHARD_H_
 
@@ -66,7 +66,7 @@ class TreeShard {
   };
   Verified Verify(uint32_t first, size_t count_max) ABSL_LOCKS_EXCLUDED(mutex_);
 
-  // As Tree::Save and Tree::Load. Layout: docs/merkle.md, section 2.
+  // As Tree::Save and Tree::Load. Layout: docs/internals/merkle.md, section 2.
   std::string Save() const ABSL_LOCKS_EXCLUDED(mutex_);
   absl::Status Load(absl::string_view saved) ABSL_LOCKS_EXCLUDED(mutex_);
 

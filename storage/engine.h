@@ -1,10 +1,11 @@
 // Engine: one node's durable map from keys to versioned values. Start reading storage/ here.
 //
-// A log of frames is the single source of truth (docs/storage_format.md). Where each key's current
-// record is, the KeyDir says for hot keys, in memory, and the Sorted Log for cold ones, in files
-// that are derived from the log (docs/sorted_log.md). The engine starts no thread and reads no
-// clock: time is an argument, and background work is a step (`Flush`, `Maintain`) that its owner
-// calls. It knows neither peers nor the Merkle tree: a ChangeObserver hears which keys changed.
+// A log of frames is the single source of truth (docs/internals/storage_format.md). Where each
+// key's current record is, the KeyDir says for hot keys, in memory, and the Sorted Log for cold
+// ones, in files that are derived from the log (docs/internals/sorted_log.md). The engine starts no
+// thread and reads no clock: time is an argument, and background work is a step (`Flush`,
+// `Maintain`) that its owner calls. It knows neither peers nor the Merkle tree: a ChangeObserver
+// hears which keys changed.
 #ifndef SLIPSTREAM_STORAGE_ENGINE_H_
 #define SLIPSTREAM_STORAGE_ENGINE_H_
 
@@ -170,13 +171,13 @@ class Engine {
   enum class FlushMode { kWrite, kSync };
   virtual absl::StatusOr<Lsn> Flush(FlushMode mode) = 0;
 
-  // One bounded step of background work (docs/storage.md): stops the engine if its directory is
-  // gone; prepares the next segment; when idle, writes an empty frame that bears witness to how far
-  // the log is durable; goes on with a checkpoint, a merge of runs, eviction, warm-up, compaction
-  // or a look at the entries for what has expired or is collectable. Returns whether there is more
-  // to do now. After kRestCalls that found nothing to do, with no write between them, compaction
-  // goes on to half of the dead share. RESOURCE_EXHAUSTED (DISK_FULL) while there is no space for a
-  // segment and none can be freed.
+  // One bounded step of background work (docs/internals/storage.md): stops the engine if its
+  // directory is gone; prepares the next segment; when idle, writes an empty frame that bears
+  // witness to how far the log is durable; goes on with a checkpoint, a merge of runs, eviction,
+  // warm-up, compaction or a look at the entries for what has expired or is collectable. Returns
+  // whether there is more to do now. After kRestCalls that found nothing to do, with no write
+  // between them, compaction goes on to half of the dead share. RESOURCE_EXHAUSTED (DISK_FULL)
+  // while there is no space for a segment and none can be freed.
   static constexpr size_t kRestCalls = 64;
   virtual absl::StatusOr<bool> Maintain() = 0;
 
@@ -201,9 +202,9 @@ class Engine {
   // first: how far to trust a clock with that is for the caller to decide.
   virtual void AllowDroppingExpired(absl::Time until) = 0;
 
-  // Forgets, for good, the keys that `floor` makes collectable: docs/collection.md. Each half only
-  // rises. Apply takes no record at or below it but for a key in quarantine. Flushes with kSync.
-  // INVALID_ARGUMENT beyond kClockCeiling; others as Flush, or of the file system.
+  // Forgets, for good, the keys that `floor` makes collectable: docs/internals/collection.md. Each
+  // half only rises. Apply takes no record at or below it but for a key in quarantine. Flushes with
+  // kSync. INVALID_ARGUMENT beyond kClockCeiling; others as Flush, or of the file system.
   virtual absl::Status RaiseFloor(const Floor& floor) = 0;
   virtual Floor floor() const = 0;
 

@@ -1,4 +1,4 @@
-// Floor: up to where a store may forget deleted and expired keys. See docs/collection.md.
+// Floor: up to where a store may forget deleted and expired keys. See docs/internals/collection.md.
 #ifndef SLIPSTREAM_STORAGE_FLOOR_H_
 #define SLIPSTREAM_STORAGE_FLOOR_H_
 

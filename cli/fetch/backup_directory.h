@@ -1,6 +1,6 @@
 // BackupDirectory: the directory that snapshots are fetched into: its lock, the names in it, and
-// which of its snapshots may be removed. What a crash leaves: docs/storage_format.md, "A fetched
-// snapshot".
+// which of its snapshots may be removed. What a crash leaves: docs/internals/storage_format.md, "A
+// fetched snapshot".
 #ifndef SLIPSTREAM_CLI_FETCH_BACKUP_DIRECTORY_H_
 #define SLIPSTREAM_CLI_FETCH_BACKUP_DIRECTORY_H_
 

@@ -1,5 +1,5 @@
 // The files `origin` of a snapshot and `restored` of a data directory as reports. Layout:
-// docs/storage_format.md.
+// docs/internals/storage_format.md.
 #ifndef SLIPSTREAM_CLI_INSPECT_INSPECT_BACKUP_H_
 #define SLIPSTREAM_CLI_INSPECT_INSPECT_BACKUP_H_
 

@@ -1,4 +1,4 @@
-// InspectKeyRun: a run of the key index as a report. Layout: docs/key_index.md.
+// InspectKeyRun: a run of the key index as a report. Layout: docs/internals/key_index.md.
 #ifndef SLIPSTREAM_CLI_INSPECT_INSPECT_KEY_RUN_H_
 #define SLIPSTREAM_CLI_INSPECT_INSPECT_KEY_RUN_H_
 

@@ -1,4 +1,4 @@
-// The file `marks` as a report. Layout: docs/replication.md.
+// The file `marks` as a report. Layout: docs/internals/replication.md.
 #ifndef SLIPSTREAM_CLI_INSPECT_INSPECT_MARKS_H_
 #define SLIPSTREAM_CLI_INSPECT_INSPECT_MARKS_H_
 

@@ -1,4 +1,4 @@
-// InspectRun: a run of the Sorted Log as a report. Layout: docs/sorted_log.md.
+// InspectRun: a run of the Sorted Log as a report. Layout: docs/internals/sorted_log.md.
 #ifndef SLIPSTREAM_CLI_INSPECT_INSPECT_RUN_H_
 #define SLIPSTREAM_CLI_INSPECT_INSPECT_RUN_H_
 

@@ -1,4 +1,4 @@
-// InspectSegment: a segment of the log as a report. Layout: docs/storage_format.md.
+// InspectSegment: a segment of the log as a report. Layout: docs/internals/storage_format.md.
 //
 // Looks at one file alone, and so does not decide what damage means for the log: that a bad frame
 // at the end was torn by a crash is known only from the files beside it

@@ -1,5 +1,6 @@
 // The files that are written whole, as reports: identity, manifest, index, key catalog, snapshot.
-// Layouts: docs/storage_format.md, docs/sorted_log.md, docs/key_index.md.
+// Layouts: docs/internals/storage_format.md, docs/internals/sorted_log.md,
+// docs/internals/key_index.md.
 //
 // What fails its checksum is shown nevertheless, as far as its length allows.
 #ifndef SLIPSTREAM_CLI_INSPECT_INSPECT_TABLES_H_

@@ -1,5 +1,5 @@
 // The file that `slipctl prove` writes and `slipctl verify` reads: a proof with the key that it is
-// about, as JSON. Format: docs/merkle.md, "The proof file".
+// about, as JSON. Format: docs/internals/merkle.md, "The proof file".
 #ifndef SLIPSTREAM_CLI_INSPECT_PROOF_FILE_H_
 #define SLIPSTREAM_CLI_INSPECT_PROOF_FILE_H_
 

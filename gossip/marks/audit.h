@@ -1,6 +1,7 @@
 // Audit: decides when two nodes must compare their Merkle trees. Roots differ all the time while
 // writes are under way, and the marks then say why. Where they do not, something is wrong. A record
-// that a node lacked although its marks covered it is kept as a Fault. Rules: docs/replication.md.
+// that a node lacked although its marks covered it is kept as a Fault. Rules:
+// docs/internals/replication.md.
 #ifndef SLIPSTREAM_GOSSIP_MARKS_AUDIT_H_
 #define SLIPSTREAM_GOSSIP_MARKS_AUDIT_H_
 

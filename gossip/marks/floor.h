@@ -1,4 +1,4 @@
-// Floor: up to where the members forget deleted and expired keys. See docs/collection.md.
+// Floor: up to where the members forget deleted and expired keys. See docs/internals/collection.md.
 
 #ifndef SLIPSTREAM_GOSSIP_MARKS_FLOOR_H_
 #define SLIPSTREAM_GOSSIP_MARKS_FLOOR_H_

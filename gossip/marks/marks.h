@@ -4,7 +4,7 @@
 // A vector with an entry for each restart would grow for ever. So each actor records the vector
 // that it started from, its base, and an entry for the actor implies that base. The few entries
 // that no other implies are the heads. The floor is the mark of kEveryActor; entries at or below it
-// go. Rules: docs/replication.md.
+// go. Rules: docs/internals/replication.md.
 #ifndef SLIPSTREAM_GOSSIP_MARKS_MARKS_H_
 #define SLIPSTREAM_GOSSIP_MARKS_MARKS_H_
 

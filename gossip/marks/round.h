@@ -1,7 +1,7 @@
 // Round: a catch-up from every other member. After it a node holds all that the cluster held when
 // the round began. So its marks may cover orphans, the writes whose own node can no longer vouch
 // for them. Until there is an epoch, a node that may have lost data also regains its vote by a
-// round. Why: docs/replication.md.
+// round. Why: docs/internals/replication.md.
 #ifndef SLIPSTREAM_GOSSIP_MARKS_ROUND_H_
 #define SLIPSTREAM_GOSSIP_MARKS_ROUND_H_
 

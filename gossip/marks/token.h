@@ -1,6 +1,6 @@
 // Token: a set of writes, named by the greatest version of each actor. Clients carry one from node
 // to node as their session token, and every short list of marks has this form too. Bytes:
-// docs/replication.md.
+// docs/internals/replication.md.
 #ifndef SLIPSTREAM_GOSSIP_MARKS_TOKEN_H_
 #define SLIPSTREAM_GOSSIP_MARKS_TOKEN_H_
 

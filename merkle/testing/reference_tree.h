@@ -1,5 +1,5 @@
-// The root and proofs straight from the definition (docs/merkle.md, section 1), with no regard for
-// speed: what the tree is checked against. For tests.
+// The root and proofs straight from the definition (docs/internals/merkle.md, section 1), with no
+// regard for speed: what the tree is checked against. For tests.
 #ifndef SLIPSTREAM_MERKLE_TESTING_REFERENCE_TREE_H_
 #define SLIPSTREAM_MERKLE_TESTING_REFERENCE_TREE_H_
 

@@ -1,5 +1,6 @@
 // MerkleEntryHasher: computes the Merkle root of a snapshot's entries, for storage, which knows no
-// tree. It follows docs/merkle.md as the tree does, so the two agree. slipctl uses it too.
+// tree. It follows docs/internals/merkle.md as the tree does, so the two agree. slipctl uses it
+// too.
 #ifndef SLIPSTREAM_NODE_BACKUP_MERKLE_ENTRY_HASHER_H_
 #define SLIPSTREAM_NODE_BACKUP_MERKLE_ENTRY_HASHER_H_
 

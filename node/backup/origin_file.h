@@ -1,5 +1,5 @@
 // OriginFile: the file `origin` of a snapshot, which says where it was made, and whether its node
-// was behind. A snapshot is whole without it. Layout: docs/storage_format.md, "Snapshot".
+// was behind. A snapshot is whole without it. Layout: docs/internals/storage_format.md, "Snapshot".
 #ifndef SLIPSTREAM_NODE_BACKUP_ORIGIN_FILE_H_
 #define SLIPSTREAM_NODE_BACKUP_ORIGIN_FILE_H_
 

@@ -17,7 +17,7 @@ using namespace std::string_literals;
 
 constexpr SealedFormat kFormat{.name = "origin", .magic = "SLIPORIG", .version = 1};
 
-// As docs/storage_format.md has it.
+// As docs/internals/storage_format.md has it.
 std::string Body() {
   return "\x08\x07\x06\x05\x04\x03\x02\x01"s + "\3\0\0\0db1"s + "\5\0\0\0x:740"s + "\2\0\0\0no"s;
 }

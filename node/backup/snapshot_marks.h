@@ -1,6 +1,6 @@
 // The marks that a snapshot carries. With them, a restored node asks its peers only for what was
 // written after the snapshot. They are an ordinary file `marks` among the snapshot's files. A
-// snapshot may have none, and is whole without: docs/storage_format.md, "Snapshot".
+// snapshot may have none, and is whole without: docs/internals/storage_format.md, "Snapshot".
 #ifndef SLIPSTREAM_NODE_BACKUP_SNAPSHOT_MARKS_H_
 #define SLIPSTREAM_NODE_BACKUP_SNAPSHOT_MARKS_H_
 

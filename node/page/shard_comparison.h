@@ -1,5 +1,5 @@
 // ShardComparison: finds the shards in which a peer differs, with the Reconcile call that repair
-// uses (docs/merkle.md), so that every release can answer. It moves no record.
+// uses (docs/internals/merkle.md), so that every release can answer. It moves no record.
 //
 // A peer answers one level below what it is asked. Asked about shards, it would have to read their
 // entries. So it is asked about the root, as if this node were empty, and answers for each row of

@@ -5,7 +5,8 @@
 // Key ids are hashes, so the first entries of the list are a fair sample of it. They tell how long
 // the list is, and how much of it the node holds already. If it holds nearly all of a long list, a
 // descent of the Merkle trees finds the rest for less. After a descent the list goes on with only
-// those entries that the descent cannot have seen. Why that is enough: docs/replication.md.
+// those entries that the descent cannot have seen. Why that is enough:
+// docs/internals/replication.md.
 #ifndef SLIPSTREAM_NODE_REPLICA_LISTER_H_
 #define SLIPSTREAM_NODE_REPLICA_LISTER_H_
 

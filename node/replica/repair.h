@@ -1,5 +1,6 @@
 // Repair: one anti-entropy run with one peer, from the first request to the marks. It costs what
-// differs, however that came about. The steps and their reasons: docs/replication.md, "Repair".
+// differs, however that came about. The steps and their reasons: docs/internals/replication.md,
+// "Repair".
 //
 //                   ┌─ the node lacks much of it, or it is short ───────┐
 //   sample the list ┤                                                   ├─ list the rest ─ marks

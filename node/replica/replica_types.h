@@ -59,7 +59,7 @@ struct ReplicaOptions {
   bool is_non_voter = false;  // It joins as one.
   // So long a non-voter may be away before this node wants it removed.
   absl::Duration non_voter_absence_max = absl::InfiniteDuration();
-  // So long deleted and expired keys are kept, at least: docs/collection.md.
+  // So long deleted and expired keys are kept, at least: docs/internals/collection.md.
   absl::Duration expired_grace = absl::Hours(1);
   absl::Duration gossip_interval = absl::Seconds(1);
   absl::Duration call_timeout = absl::Seconds(5);  // Beside the way: gossip::TimeoutOver.

@@ -2,7 +2,7 @@
 // raises that of the engine when all members have agreed, or a peer has a higher one.
 //
 // The protocol path tells it what the members say; the work on the disk is done in Step, in the
-// background. Rules: docs/collection.md.
+// background. Rules: docs/internals/collection.md.
 
 #ifndef SLIPSTREAM_NODE_STORE_FLOOR_KEEPER_H_
 #define SLIPSTREAM_NODE_STORE_FLOOR_KEEPER_H_

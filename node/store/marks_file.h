@@ -1,5 +1,5 @@
 // MarksFile: the file `marks`, in which a node keeps its version vector over a restart. Layout:
-// docs/replication.md.
+// docs/internals/replication.md.
 #ifndef SLIPSTREAM_NODE_STORE_MARKS_FILE_H_
 #define SLIPSTREAM_NODE_STORE_MARKS_FILE_H_
 

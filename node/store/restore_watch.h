@@ -2,7 +2,8 @@
 // replace by writes from before the restore. That is how replication works, but it undoes the
 // restore of an operator who wanted those keys back, and who must hear of it.
 //
-// The counts outlast a restart in the file `restored`: docs/storage_format.md, "Restored".
+// The counts outlast a restart in the file `restored`: docs/internals/storage_format.md,
+// "Restored".
 #ifndef SLIPSTREAM_NODE_STORE_RESTORE_WATCH_H_
 #define SLIPSTREAM_NODE_STORE_RESTORE_WATCH_H_
 

@@ -1,5 +1,5 @@
 // RestoredFile: the file `restored`, which says for a time that a data directory was made of a
-// snapshot, and what has become of its keys. Layout: docs/storage_format.md, "Restored".
+// snapshot, and what has become of its keys. Layout: docs/internals/storage_format.md, "Restored".
 #ifndef SLIPSTREAM_NODE_STORE_RESTORED_FILE_H_
 #define SLIPSTREAM_NODE_STORE_RESTORED_FILE_H_
 

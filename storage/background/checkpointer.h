@@ -2,7 +2,7 @@
 //
 // A checkpoint captures the dirty entries of one shard after the other into a new run and then
 // replaces the index file, which names the runs and where in the log to go on. What a crash at each
-// step leaves: docs/sorted_log.md; why it is one mechanism: docs/decisions/0005.
+// step leaves: docs/internals/sorted_log.md; why it is one mechanism: docs/decisions/0005.
 #ifndef SLIPSTREAM_STORAGE_BACKGROUND_CHECKPOINTER_H_
 #define SLIPSTREAM_STORAGE_BACKGROUND_CHECKPOINTER_H_
 

@@ -2,7 +2,8 @@
 //
 // While collection has work, it owes a step for every so many records that are written. Whoever
 // takes a step pays some of that debt. Beyond a debt that is small beside the store, collection is
-// late, and the writers take the steps. The figures: docs/storage_format.md, "Who does the work".
+// late, and the writers take the steps. The figures: docs/internals/storage_format.md, "Who does
+// the work".
 #ifndef SLIPSTREAM_STORAGE_BACKGROUND_COLLECTION_PACE_H_
 #define SLIPSTREAM_STORAGE_BACKGROUND_COLLECTION_PACE_H_
 

@@ -1,5 +1,6 @@
 // Collector: keeps the floor, and takes the entries that it makes collectable out of the KeyDir and
-// the Sorted Log. How their records leave the log, and why in this order: docs/collection.md.
+// the Sorted Log. How their records leave the log, and why in this order:
+// docs/internals/collection.md.
 //
 // It has no walk of its own. The ExpirySweep shows it the entries, and it asks for the checkpoints
 // and merges that it needs once they are worth their cost.

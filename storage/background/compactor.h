@@ -3,8 +3,8 @@
 //
 // It copies what is current in the worst segment to the end of the log, notes in the manifest that
 // the segment is dropped, and removes its file; the order of these steps, and what a crash between
-// them leaves: docs/storage_format.md, "Compaction". Which record is current, and how its copy
-// comes into use, is the engine's to say.
+// them leaves: docs/internals/storage_format.md, "Compaction". Which record is current, and how its
+// copy comes into use, is the engine's to say.
 #ifndef SLIPSTREAM_STORAGE_BACKGROUND_COMPACTOR_H_
 #define SLIPSTREAM_STORAGE_BACKGROUND_COMPACTOR_H_
 

@@ -1,7 +1,7 @@
 // KeyIndexer: the engine's index of keys, if it has one, and what keeps it up with the log.
 //
 // Recent keys move to the disk when there are many, or a checkpoint is due. Where the index is
-// missing it is built of what the log has: docs/key_index.md, "Building".
+// missing it is built of what the log has: docs/internals/key_index.md, "Building".
 #ifndef SLIPSTREAM_STORAGE_BACKGROUND_KEY_INDEXER_H_
 #define SLIPSTREAM_STORAGE_BACKGROUND_KEY_INDEXER_H_
 

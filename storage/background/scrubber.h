@@ -4,7 +4,7 @@
 // one bounded step at a time. Where a segment fails its checks, it asks the engine to read each
 // record of a current entry that stands there, as a read does; that of nobody is only counted. What
 // is current, and what happens to a key whose record is damaged, is the engine's to say. Who calls
-// how often decides the pace. docs/storage_format.md, "Scrubbing".
+// how often decides the pace. docs/internals/storage_format.md, "Scrubbing".
 #ifndef SLIPSTREAM_STORAGE_BACKGROUND_SCRUBBER_H_
 #define SLIPSTREAM_STORAGE_BACKGROUND_SCRUBBER_H_
 

@@ -1,5 +1,5 @@
 // The engine's side of collection: the floor, and what compaction does with the records of a key
-// that was collected. The rules and their reasons: docs/collection.md.
+// that was collected. The rules and their reasons: docs/internals/collection.md.
 
 #include <algorithm>
 

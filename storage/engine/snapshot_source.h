@@ -1,5 +1,5 @@
 // SnapshotSource: one moment of an engine, as files: what a snapshot is made from. What the files
-// of a snapshot are, and why that is consistent: docs/storage_format.md, "Snapshot".
+// of a snapshot are, and why that is consistent: docs/internals/storage_format.md, "Snapshot".
 #ifndef SLIPSTREAM_STORAGE_ENGINE_SNAPSHOT_SOURCE_H_
 #define SLIPSTREAM_STORAGE_ENGINE_SNAPSHOT_SOURCE_H_
 

@@ -3,7 +3,7 @@
 // The only place that knows LZ4 and zstd. A record says which codec made its stored bytes, so a
 // store may hold values of all codecs, whatever the policy is now. Digests, limits and what goes to
 // peers are about the raw value; a record's checksum is about the stored bytes. Layout:
-// docs/storage_format.md.
+// docs/internals/storage_format.md.
 #ifndef SLIPSTREAM_STORAGE_FORMAT_COMPRESSION_H_
 #define SLIPSTREAM_STORAGE_FORMAT_COMPRESSION_H_
 

@@ -1,4 +1,5 @@
-// The file `floor`: up to where a directory has forgotten keys. Layout: docs/storage_format.md.
+// The file `floor`: up to where a directory has forgotten keys. Layout:
+// docs/internals/storage_format.md.
 #ifndef SLIPSTREAM_STORAGE_FORMAT_FLOOR_FILE_H_
 #define SLIPSTREAM_STORAGE_FORMAT_FLOOR_FILE_H_
 

@@ -27,7 +27,7 @@ std::string WithChecksum(std::string bytes) {
   return bytes;
 }
 
-// By the table in docs/storage_format.md. Every later version must read this.
+// By the table in docs/internals/storage_format.md. Every later version must read this.
 std::string VersionOne() {
   return WithChecksum("SLIPFLOR" +
                       absl::HexStringToBytes("00000000"

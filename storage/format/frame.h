@@ -2,7 +2,7 @@
 //
 // Here are the layout and the decoding of one frame out of bytes that may be damaged. Which frame
 // must stand where, and what a bad one means, is decided in segment_scan.h. Layout:
-// docs/storage_format.md.
+// docs/internals/storage_format.md.
 #ifndef SLIPSTREAM_STORAGE_FORMAT_FRAME_H_
 #define SLIPSTREAM_STORAGE_FORMAT_FRAME_H_
 

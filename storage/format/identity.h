@@ -1,4 +1,5 @@
-// Identity: who a data directory is, and in which of its lives. Layout: docs/storage_format.md.
+// Identity: who a data directory is, and in which of its lives. Layout:
+// docs/internals/storage_format.md.
 #ifndef SLIPSTREAM_STORAGE_FORMAT_IDENTITY_H_
 #define SLIPSTREAM_STORAGE_FORMAT_IDENTITY_H_
 

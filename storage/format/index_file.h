@@ -1,6 +1,6 @@
 // IndexFile: what a checkpoint leaves beside its runs, so that the next start reads them and the
 // log behind them only. Derived: without it, the log is read from its beginning. Layout and the
-// order of a checkpoint's steps: docs/sorted_log.md.
+// order of a checkpoint's steps: docs/internals/sorted_log.md.
 #ifndef SLIPSTREAM_STORAGE_FORMAT_INDEX_FILE_H_
 #define SLIPSTREAM_STORAGE_FORMAT_INDEX_FILE_H_
 

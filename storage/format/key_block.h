@@ -1,6 +1,6 @@
 // A block of a key run: some keys in byte order, each without what it shares with the one before.
 //
-// Layout: docs/key_index.md. Decoding trusts nothing.
+// Layout: docs/internals/key_index.md. Decoding trusts nothing.
 #ifndef SLIPSTREAM_STORAGE_FORMAT_KEY_BLOCK_H_
 #define SLIPSTREAM_STORAGE_FORMAT_KEY_BLOCK_H_
 

@@ -1,7 +1,7 @@
 // The key catalog: the file that names the key runs in force, and says up to where in the log they
 // hold every key.
 //
-// Layout, and what a crash leaves at each step: docs/key_index.md.
+// Layout, and what a crash leaves at each step: docs/internals/key_index.md.
 #ifndef SLIPSTREAM_STORAGE_FORMAT_KEY_CATALOG_H_
 #define SLIPSTREAM_STORAGE_FORMAT_KEY_CATALOG_H_
 

@@ -1,7 +1,7 @@
 // A key run: keys in byte order in one file, made of blocks and the fences between them.
 //
-// Derived from the log: to delete it loses no data. Layout: docs/key_index.md. The blocks:
-// key_block.h.
+// Derived from the log: to delete it loses no data. Layout: docs/internals/key_index.md. The
+// blocks: key_block.h.
 #ifndef SLIPSTREAM_STORAGE_FORMAT_KEY_RUN_FORMAT_H_
 #define SLIPSTREAM_STORAGE_FORMAT_KEY_RUN_FORMAT_H_
 

@@ -2,7 +2,8 @@
 //
 // The records of a dropped segment are gone, and with them what recovery would have learnt from
 // them: where the segment before ends, the greatest HLC, tx_id and dots. The file says so instead.
-// Without a file nothing was dropped. Layout, and when it is written: docs/storage_format.md.
+// Without a file nothing was dropped. Layout, and when it is written:
+// docs/internals/storage_format.md.
 #ifndef SLIPSTREAM_STORAGE_FORMAT_MANIFEST_H_
 #define SLIPSTREAM_STORAGE_FORMAT_MANIFEST_H_
 

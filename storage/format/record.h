@@ -1,7 +1,7 @@
 // Record: one change to one key, or the end of a transaction, as bytes in the log.
 //
 // A 80-byte header, the key, the value. Decoding trusts nothing: the bytes may come from a damaged
-// disk. Frames, which hold records, are in frame.h. Layout: docs/storage_format.md.
+// disk. Frames, which hold records, are in frame.h. Layout: docs/internals/storage_format.md.
 #ifndef SLIPSTREAM_STORAGE_FORMAT_RECORD_H_
 #define SLIPSTREAM_STORAGE_FORMAT_RECORD_H_
 
@@ -33,7 +33,7 @@ inline constexpr uint16_t kRecordFlagStreamed = 1;
 // Of a Put whose value expired and was left out when compaction copied it: the digest stays.
 inline constexpr uint16_t kRecordFlagValueDropped = 2;
 // Of a change that was stored at or below the floor: it replaces whatever the log has of its key
-// before it, even with a greater version. docs/collection.md says why.
+// before it, even with a greater version. docs/internals/collection.md says why.
 inline constexpr uint16_t kRecordFlagOverrides = 4;
 
 // The header as it stands on disk.

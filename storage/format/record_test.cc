@@ -61,7 +61,7 @@ TEST(RecordTest, DecodesWhatWasEncoded) {
 }
 
 TEST(RecordTest, BytesAreThoseOfTheDocument) {
-  // docs/storage_format.md, "Record": every number little-endian, at its offset.
+  // docs/internals/storage_format.md, "Record": every number little-endian, at its offset.
   const std::string bytes = Encode(PutHeader("k", "v"), "k", "v");
   EXPECT_EQ(absl::BytesToHexString(bytes.substr(4)),
             "01"                                        // type

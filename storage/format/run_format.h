@@ -2,7 +2,7 @@
 //
 // Here are the layout of a run's pages, their encoding, and the decoding of bytes that may be
 // damaged. run_writer.h makes a run, run_reader.h looks keys up in it, run_cursor.h walks it. A run
-// is derived from the log: to delete it loses no data. Layout: docs/sorted_log.md.
+// is derived from the log: to delete it loses no data. Layout: docs/internals/sorted_log.md.
 #ifndef SLIPSTREAM_STORAGE_FORMAT_RUN_FORMAT_H_
 #define SLIPSTREAM_STORAGE_FORMAT_RUN_FORMAT_H_
 

@@ -1,6 +1,6 @@
 // Segment: one file of the log: its name, its header page, and how it comes into being.
 //
-// What stands after the header page is frame.h's. Layout: docs/storage_format.md.
+// What stands after the header page is frame.h's. Layout: docs/internals/storage_format.md.
 #ifndef SLIPSTREAM_STORAGE_FORMAT_SEGMENT_H_
 #define SLIPSTREAM_STORAGE_FORMAT_SEGMENT_H_
 

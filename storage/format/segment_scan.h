@@ -1,8 +1,8 @@
 // ScanSegment: reads one segment after a crash, and tells a torn tail from damage.
 //
 // Pure: bytes in, records and findings out, so that it can be fuzzed and enumerated. The rule and
-// its reasons: docs/storage_format.md, "The tail rule". What the findings mean for the log as a
-// whole is decided in log_recovery.h.
+// its reasons: docs/internals/storage_format.md, "The tail rule". What the findings mean for the
+// log as a whole is decided in log_recovery.h.
 #ifndef SLIPSTREAM_STORAGE_FORMAT_SEGMENT_SCAN_H_
 #define SLIPSTREAM_STORAGE_FORMAT_SEGMENT_SCAN_H_
 

@@ -1,5 +1,5 @@
 // SnapshotFile: what a snapshot says of itself, in its file `snapshot`: of which node and moment it
-// is, its root, and which files belong to it. Layout: docs/storage_format.md, "Snapshot".
+// is, its root, and which files belong to it. Layout: docs/internals/storage_format.md, "Snapshot".
 #ifndef SLIPSTREAM_STORAGE_FORMAT_SNAPSHOT_FILE_H_
 #define SLIPSTREAM_STORAGE_FORMAT_SNAPSHOT_FILE_H_
 

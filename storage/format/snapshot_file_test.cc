@@ -21,7 +21,7 @@ namespace {
 using base::testing::StatusIs;
 using ::testing::HasSubstr;
 
-// The example of docs/storage_format.md.
+// The example of docs/internals/storage_format.md.
 SnapshotFile Example() {
   return {.header = {.root = base::Sha256("root"),
                      .node_id = 0x0102030405060708,

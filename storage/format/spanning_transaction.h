@@ -3,7 +3,7 @@
 //
 // Its records wait here until it is known whether they apply. They stand next to each other in the
 // log, and a start cuts off what has no end, so that one that anything follows was committed, even
-// where its Commit is damaged or gone. docs/storage_format.md, "Transactions".
+// where its Commit is damaged or gone. docs/internals/storage_format.md, "Transactions".
 #ifndef SLIPSTREAM_STORAGE_FORMAT_SPANNING_TRANSACTION_H_
 #define SLIPSTREAM_STORAGE_FORMAT_SPANNING_TRANSACTION_H_
 

@@ -6,7 +6,7 @@
 // both from 1. None applies, and each counts as dead, until the Commit is there, which says what to
 // add to these numbers, and where the records stand. So versions and dots are given at the commit,
 // as those of every other write are, and a transaction that was rolled back leaves no gap among
-// them. Layout and the rules: docs/storage_format.md, "Streamed transactions".
+// them. Layout and the rules: docs/internals/storage_format.md, "Streamed transactions".
 #ifndef SLIPSTREAM_STORAGE_FORMAT_STREAM_COMMIT_H_
 #define SLIPSTREAM_STORAGE_FORMAT_STREAM_COMMIT_H_
 

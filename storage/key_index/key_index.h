@@ -2,7 +2,7 @@
 //
 // Whoever changes a key's state says so under the lock of its shard, so that of two things said of
 // a key the later one is true. A list merges what memory and the runs say. The catalog names the
-// runs for the next start. Formats, and what a crash leaves: docs/key_index.md.
+// runs for the next start. Formats, and what a crash leaves: docs/internals/key_index.md.
 //
 // An index that is missing, damaged or behind the log is built anew: what happens from then on is
 // said as ever, and the log before that is read into layers that lie below.

@@ -1,6 +1,6 @@
 // KeyRun: one key run, open for reading. Its fences are in memory, its blocks on disk.
 //
-// Layout: docs/key_index.md. Who makes one: key_run_writer.h.
+// Layout: docs/internals/key_index.md. Who makes one: key_run_writer.h.
 #ifndef SLIPSTREAM_STORAGE_KEY_INDEX_KEY_RUN_H_
 #define SLIPSTREAM_STORAGE_KEY_INDEX_KEY_RUN_H_
 

@@ -1,7 +1,7 @@
 // KeyRunWriter: makes a key run out of keys that come in rising order.
 //
 // Blocks go to the disk as they fill; the fences stay in memory until Finish. A run means nothing
-// before the catalog names it, so it is written under its own name: docs/key_index.md.
+// before the catalog names it, so it is written under its own name: docs/internals/key_index.md.
 #ifndef SLIPSTREAM_STORAGE_KEY_INDEX_KEY_RUN_WRITER_H_
 #define SLIPSTREAM_STORAGE_KEY_INDEX_KEY_RUN_WRITER_H_
 

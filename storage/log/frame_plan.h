@@ -1,7 +1,7 @@
 // FramePlan: which frames and segments a transaction too large for one frame will take.
 //
 // Pure arithmetic on lengths, so that room can be made before a lock is taken and the same answer
-// be found again under it. What such frames mean: docs/storage_format.md, "Transactions".
+// be found again under it. What such frames mean: docs/internals/storage_format.md, "Transactions".
 #ifndef SLIPSTREAM_STORAGE_LOG_FRAME_PLAN_H_
 #define SLIPSTREAM_STORAGE_LOG_FRAME_PLAN_H_
 

@@ -2,8 +2,9 @@
 // that no frame ever reached, and whether one is missing behind the log's end.
 //
 // Segments are made one after the other, each durably before the next, and none is left out. So
-// each that is there says of all before it that they were there. The rules: docs/storage_format.md,
-// "Missing segments". Part of log_recovery; nothing else includes this.
+// each that is there says of all before it that they were there. The rules:
+// docs/internals/storage_format.md, "Missing segments". Part of log_recovery; nothing else includes
+// this.
 #ifndef SLIPSTREAM_STORAGE_LOG_LOG_INVENTORY_H_
 #define SLIPSTREAM_STORAGE_LOG_LOG_INVENTORY_H_
 

@@ -4,7 +4,7 @@
 // and those that compaction dropped, are removed, so that a crash within it makes no difference to
 // the next run.
 // A transaction that the log ends within is cut off.
-// The rules: docs/storage_format.md.
+// The rules: docs/internals/storage_format.md.
 #ifndef SLIPSTREAM_STORAGE_LOG_LOG_RECOVERY_H_
 #define SLIPSTREAM_STORAGE_LOG_LOG_RECOVERY_H_
 

@@ -93,8 +93,8 @@ struct LogCut {
   Lsn last_lsn = 0;
 };
 
-// What an append is for: how much it leaves when the disk is full (docs/storage_format.md, "A full
-// disk").
+// What an append is for: how much it leaves when the disk is full
+// (docs/internals/storage_format.md, "A full disk").
 enum class AppendPurpose : uint8_t {
   kWrite,    // The reserve, and some room for deletes.
   kDelete,   // The reserve.

@@ -1,5 +1,5 @@
 // Which segments of a plan this machine has already, in earlier snapshots or in an unfinished one.
-// The rules: docs/storage_format.md, "A fetched snapshot".
+// The rules: docs/internals/storage_format.md, "A fetched snapshot".
 #ifndef SLIPSTREAM_STORAGE_SNAPSHOT_EARLIER_SEGMENTS_H_
 #define SLIPSTREAM_STORAGE_SNAPSHOT_EARLIER_SEGMENTS_H_
 

@@ -1,6 +1,7 @@
 // The steps by which a directory becomes a snapshot, the same whether its segments come from this
-// machine (snapshot.h) or from another (snapshot_copy.h). Their order: docs/storage_format.md,
-// "Snapshot". `path` is the unfinished directory; errors are the file system's unless named.
+// machine (snapshot.h) or from another (snapshot_copy.h). Their order:
+// docs/internals/storage_format.md, "Snapshot". `path` is the unfinished directory; errors are the
+// file system's unless named.
 #ifndef SLIPSTREAM_STORAGE_SNAPSHOT_PARTIAL_SNAPSHOT_H_
 #define SLIPSTREAM_STORAGE_SNAPSHOT_PARTIAL_SNAPSHOT_H_
 

@@ -1,6 +1,6 @@
 // SaveSnapshot: writes a moment of an engine to a directory of its own, hard links where it can.
-// What is in it, and in what order it is written: docs/storage_format.md, "Snapshot". Reading and
-// verifying one: snapshot_reader.h; a data directory from one: snapshot_restore.h.
+// What is in it, and in what order it is written: docs/internals/storage_format.md, "Snapshot".
+// Reading and verifying one: snapshot_reader.h; a data directory from one: snapshot_restore.h.
 #ifndef SLIPSTREAM_STORAGE_SNAPSHOT_SNAPSHOT_H_
 #define SLIPSTREAM_STORAGE_SNAPSHOT_SNAPSHOT_H_
 

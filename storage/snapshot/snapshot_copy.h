@@ -1,6 +1,6 @@
 // CopySnapshot: makes the files of a snapshot by the plan of a node on another machine, and asks
 // that node only for what this machine lacks. It knows no network. What a crash at each step
-// leaves: docs/storage_format.md, "A fetched snapshot".
+// leaves: docs/internals/storage_format.md, "A fetched snapshot".
 #ifndef SLIPSTREAM_STORAGE_SNAPSHOT_SNAPSHOT_COPY_H_
 #define SLIPSTREAM_STORAGE_SNAPSHOT_SNAPSHOT_COPY_H_
 

@@ -1,5 +1,6 @@
 // SnapshotPlan: what a snapshot will consist of, as plain values that can be sent to another
-// machine. The bytes of the segments are not in it. The files: docs/storage_format.md, "Snapshot".
+// machine. The bytes of the segments are not in it. The files: docs/internals/storage_format.md,
+// "Snapshot".
 #ifndef SLIPSTREAM_STORAGE_SNAPSHOT_SNAPSHOT_PLAN_H_
 #define SLIPSTREAM_STORAGE_SNAPSHOT_SNAPSHOT_PLAN_H_
 

@@ -1,7 +1,8 @@
 // RunMerge: makes one run out of several, in steps of bounded work.
 //
 // Whoever merges learns of each key's entries and so can settle what a blind write left open: which
-// bytes of the log are dead. The way of a merge and what a crash leaves: docs/sorted_log.md.
+// bytes of the log are dead. The way of a merge and what a crash leaves:
+// docs/internals/sorted_log.md.
 #ifndef SLIPSTREAM_STORAGE_SORTED_LOG_RUN_MERGE_H_
 #define SLIPSTREAM_STORAGE_SORTED_LOG_RUN_MERGE_H_
 

@@ -2,7 +2,7 @@
 //
 // Its fences and filter are in memory, its pages on disk: a key that is there costs one read of one
 // page, a key that is not costs none but for the filter's rare false positives. RunSet puts runs
-// one above the other; RunCursor walks one. Layout: docs/sorted_log.md.
+// one above the other; RunCursor walks one. Layout: docs/internals/sorted_log.md.
 #ifndef SLIPSTREAM_STORAGE_SORTED_LOG_RUN_READER_H_
 #define SLIPSTREAM_STORAGE_SORTED_LOG_RUN_READER_H_
 

@@ -2,7 +2,7 @@
 //
 // Data pages go to the disk as they fill; fences and filter, 72 bytes for each page of 46 entries,
 // stay in memory until Finish. The run appears under its name whole or not at all. What is written,
-// and when: docs/sorted_log.md.
+// and when: docs/internals/sorted_log.md.
 #ifndef SLIPSTREAM_STORAGE_SORTED_LOG_RUN_WRITER_H_
 #define SLIPSTREAM_STORAGE_SORTED_LOG_RUN_WRITER_H_
 

@@ -1,5 +1,5 @@
 // Reconciliation against a peer that sends whatever the input says: both sides return errors, with
-// the right reason, and stay within their bounds. docs/merkle.md, section 4.3.
+// the right reason, and stay within their bounds. docs/internals/merkle.md, section 4.3.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>

@@ -1,8 +1,8 @@
 // The format of the key index, version 1, byte for byte: a run, and a catalog that names it. Every
 // later version must read these files.
 //
-// They are read twice: by the engine's code, and here by docs/key_index.md alone. If a test of the
-// writers fails on purpose, the file as it is now lies in TEST_UNDECLARED_OUTPUTS_DIR.
+// They are read twice: by the engine's code, and here by docs/internals/key_index.md alone. If a
+// test of the writers fails on purpose, the file as it is now lies in TEST_UNDECLARED_OUTPUTS_DIR.
 
 #include <cstdint>
 #include <cstdlib>

@@ -41,8 +41,8 @@ namespace {
 
 constexpr absl::string_view kDirectory = "/data";
 constexpr absl::string_view kGolden = "tests/golden/storage_v1";
-// A value of each codec. Made from docs/storage_format.md by other code than the engine's; written
-// anew they may differ, as the libraries are free to compress better.
+// A value of each codec. Made from docs/internals/storage_format.md by other code than the
+// engine's; written anew they may differ, as the libraries are free to compress better.
 constexpr absl::string_view kGoldenCodecs = "tests/golden/storage_v1_codecs";
 // What compaction left of ten segments: a manifest, and the segments that are in use.
 constexpr absl::string_view kGoldenCompacted = "tests/golden/storage_v1_compacted";

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 """A client on plain gRPC, written from docs/grpc.md and the definition of the root in
-docs/merkle.md: nothing here shares code with the node."""
+docs/internals/merkle.md: nothing here shares code with the node."""
 
 import hashlib
 

@@ -10,7 +10,7 @@
 
 namespace slipstream::model {
 
-// The one thing in which a search departs from docs/replication.md.
+// The one thing in which a search departs from docs/internals/replication.md.
 enum class Flaw {
   kNone,
   // A rule is broken.

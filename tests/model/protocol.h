@@ -1,4 +1,4 @@
-// The rules of docs/replication.md: what each event does. They share no code with node/.
+// The rules of docs/internals/replication.md: what each event does. They share no code with node/.
 #ifndef SLIPSTREAM_TESTS_MODEL_PROTOCOL_H_
 #define SLIPSTREAM_TESTS_MODEL_PROTOCOL_H_
 

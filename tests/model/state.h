@@ -1,5 +1,6 @@
 // State: a cluster of three nodes and two keys at one moment. Start here; what changes a state is
-// in protocol.h. The words are those of docs/replication.md. All types are thread-compatible.
+// in protocol.h. The words are those of docs/internals/replication.md. All types are
+// thread-compatible.
 #ifndef SLIPSTREAM_TESTS_MODEL_STATE_H_
 #define SLIPSTREAM_TESTS_MODEL_STATE_H_
 

@@ -11,7 +11,7 @@
 namespace slipstream::sim {
 
 struct Failure {
-  std::string invariant;  // As in docs/guarantees.md, with a name: "P1 durability".
+  std::string invariant;  // As in docs/internals/guarantees.md, with a name: "P1 durability".
   std::string what;
 };
 

@@ -1,4 +1,4 @@
-"""The session token of a client. Its bytes: docs/replication.md."""
+"""The session token of a client. Its bytes: docs/internals/replication.md."""
 
 import base64
 import struct

@@ -15,7 +15,8 @@ namespace {
 // More than Slipstream's log takes for a key.
 constexpr uint64_t kFileBytesPerKey = 320;
 constexpr double kSeconds = 5;
-// A block of the index has 512 of these keys, some 2 KiB, and begins anywhere: docs/key_index.md.
+// A block of the index has 512 of these keys, some 2 KiB, and begins anywhere:
+// docs/internals/key_index.md.
 constexpr size_t kIndexBlockPages = 2;
 
 }  // namespace

@@ -2,8 +2,8 @@
 // of marks, levels, tokens and watches. It looks at engines only, never at marks.
 //
 // A write is *lost* once no node has it or a newer one of its key. Nothing is promised of it from
-// then on, even if a late message brings it back: "Where it ends" in docs/replication.md. So that
-// this excuses no fault, a disk that was left alone must keep all that was durable (P1).
+// then on, even if a late message brings it back: "Where it ends" in docs/internals/replication.md.
+// So that this excuses no fault, a disk that was left alone must keep all that was durable (P1).
 #ifndef SLIPSTREAM_TESTS_SIM_CHECKERS_COPIES_H_
 #define SLIPSTREAM_TESTS_SIM_CHECKERS_COPIES_H_
 

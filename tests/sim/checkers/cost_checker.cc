@@ -5,7 +5,7 @@
 namespace slipstream::sim {
 namespace {
 
-// What a node may spend with each peer: docs/replication.md, "What a repair costs".
+// What a node may spend with each peer: docs/internals/replication.md, "What a repair costs".
 constexpr uint64_t kFixedBytes = 4000;
 constexpr uint64_t kBytesPerDifference = 1000;
 constexpr uint64_t kBytesPerTombstone = 36;

@@ -23,7 +23,8 @@ void MarksChecker::OnCrashed(size_t node) {
 
 void MarksChecker::OnStarted(size_t node, node::Replica& replica) {
   replicas_[node] = &replica;
-  // A life whose disk never took its marks leaves none: docs/replication.md, "Where it ends".
+  // A life whose disk never took its marks leaves none: docs/internals/replication.md, "Where it
+  // ends".
   if (unsaved_.erase(node) != 0 && replica.store().ledger().heads().empty()) {
     acknowledged_.erase(node);
   }

@@ -28,7 +28,7 @@ class RegisterChecker final : public Checker {
 
  private:
   // Whether a node votes that has forgotten `version` as it runs on an old copy. It does so until
-  // it meets a peer that knows better: "Where it ends" in docs/replication.md.
+  // it meets a peer that knows better: "Where it ends" in docs/internals/replication.md.
   bool IsForgottenByOldCopy(absl::string_view key, const base::Version& version);
 
   Copies* const copies_;
