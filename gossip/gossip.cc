@@ -7,8 +7,8 @@
 #include "base/check.h"
 #include "gossip/contact.h"
 #include "gossip/difference.h"
-#include "gossip/members.h"
 #include "gossip/node_check.h"
+#include "gossip/peer_table.h"
 
 namespace slipstream::gossip {
 namespace {

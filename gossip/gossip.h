@@ -27,8 +27,8 @@
 #include "base/random.h"
 #include "gossip/contact.h"
 #include "gossip/difference.h"
-#include "gossip/members.h"
 #include "gossip/node_summary.h"
+#include "gossip/peer_table.h"
 
 namespace slipstream::gossip {
 
@@ -53,14 +53,14 @@ class Gossip {
   // `rng` must outlive this object.
   Gossip(const std::vector<Contact>& contacts, const GossipOptions& options, base::Random* rng);
 
-  const Members& members() const { return members_; }
+  const PeerTable& members() const { return members_; }
   absl::Duration interval() const { return options_.interval; }
   // How many intervals it takes to exchange roots with every peer once: 1 for up to five peers, and
   // beyond that so many that about kFanout have their turn in each. That time is the cycle.
   int turn_count() const { return turn_count_; }
   absl::Duration cycle() const { return turn_count_ * options_.interval; }
 
-  // As Members::SetContacts. An exchange with an endpoint that goes must not be answered.
+  // As PeerTable::SetContacts. An exchange with an endpoint that goes must not be answered.
   void SetContacts(const std::vector<Contact>& contacts);
   // From now on exchanges are due so often; a pause that has begun ends by the shorter interval.
   void SetInterval(absl::Duration interval, absl::Time now);
@@ -136,7 +136,7 @@ class Gossip {
 
   GossipOptions options_;
   base::Random* const rng_;
-  Members members_;
+  PeerTable members_;
   int turn_count_ = 1;
   std::map<std::string, Pace> paces_;  // By endpoint, as an exchange is how its node is found out.
   std::map<NodeId, Comparison> comparisons_;

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "gossip/members.h"
+#include "gossip/peer_table.h"
 
 namespace slipstream::gossip {
 namespace {

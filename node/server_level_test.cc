@@ -71,7 +71,7 @@ class ServerLevelTest : public testing::Test {
     const absl::Time deadline = absl::Now() + kTestTimeout;
     for (const auto& node : nodes_) {
       const Replica& replica = node->server().replica();
-      while (replica.cluster().epoch.ready_voter_count < 3 || replica.standing().is_catching_up) {
+      while (replica.cluster().epoch.ready_voter_count < 3 || replica.heartbeat().is_catching_up) {
         ASSERT_LT(absl::Now(), deadline) << "the members do not get ready in an epoch";
         std::this_thread::yield();
       }

@@ -8,19 +8,20 @@ namespace slipstream::gossip {
 namespace {
 
 // Whether this node is to vote and does not yet, though enough voters are there to admit it.
-bool IsAboutToVote(const Roster& roster, const Ledger& ledger, const Roster::Peer& peer) {
+bool IsAboutToVote(const PeerMarks& peer_marks, const Ledger& ledger, const PeerMarks::Peer& peer) {
   // A node with a new directory has no seat yet, but is called at the address of one.
-  const bool is_called = roster.members().HasSeatOfSelf() || roster.IsReachedBy(peer.standing);
-  const bool has_place = roster.is_voter() || (!ledger.votes() && is_called);
-  if (roster.votes() || !has_place) return false;
+  const bool is_called =
+      peer_marks.members().HasSeatOfSelf() || peer_marks.IsReachedBy(peer.heartbeat);
+  const bool has_place = peer_marks.is_voter() || (!ledger.votes() && is_called);
+  if (peer_marks.votes() || !has_place) return false;
   size_t count = 0;
-  for (const Member* const member : roster.members().others()) {
-    const Roster::Peer* const other = roster.Find(*member);
+  for (const Member* const member : peer_marks.members().others()) {
+    const PeerMarks::Peer* const other = peer_marks.Find(*member);
     if (member->role == MemberRole::kVoter && other != nullptr &&
-        other->standing.membership.has_value())
+        other->heartbeat.progress.has_value())
       ++count;
   }
-  return 2 * count > roster.voter_count() || count + 1 == roster.voter_count();
+  return 2 * count > peer_marks.voter_count() || count + 1 == peer_marks.voter_count();
 }
 
 }  // namespace
@@ -37,9 +38,9 @@ void Arrival::Review(absl::Time now) {
   if (has_arrived_) return;
   if (!started_at_.has_value()) started_at_ = now;
   const absl::Duration uptime = now - *started_at_;
-  const auto& members = roster_.members().others();
+  const auto& members = peer_marks_.members().others();
   std::erase_if(meetings_,
-                [this](const auto& each) { return roster_.Find(each.first) == nullptr; });
+                [this](const auto& each) { return peer_marks_.Find(each.first) == nullptr; });
   awaited_.clear();
   bool reaches_any = false;
   for (const Member* const member : members) {
@@ -50,7 +51,7 @@ void Arrival::Review(absl::Time now) {
   const bool is_searching = !members.empty() && !reaches_any && uptime < kSearchTime;
   if (awaited_.empty() && is_searching) awaited_ = "it reaches no peer yet";
   // A node that may be empty, and is cut off, has its filling still before it.
-  if (awaited_.empty() && (reaches_any || roster_.votes())) has_arrived_ = true;
+  if (awaited_.empty() && (reaches_any || peer_marks_.votes())) has_arrived_ = true;
   next_review_ = absl::InfiniteFuture();
   for (const absl::Duration limit : {kCallBackTime, kSearchTime}) {
     if (!has_arrived_ && uptime < limit) next_review_ = *started_at_ + limit;
@@ -59,26 +60,27 @@ void Arrival::Review(absl::Time now) {
 
 std::string Arrival::AwaitedOf(const Member& member, absl::Duration uptime) const {
   const std::string& endpoint = member.endpoint;
-  const Roster::Peer* const peer = roster_.Find(member);
+  const PeerMarks::Peer* const peer = peer_marks_.Find(member);
   if (peer == nullptr) {
     const bool is_pending = member.state == PeerState::kUnknown && uptime < kCallBackTime;
     return is_pending ? absl::StrCat("it is calling ", endpoint) : "";
   }
   const Meeting& meeting = meetings_.at(member.node_id());
-  const absl::optional<Membership>& theirs = peer->standing.membership;
-  if (!roster_.has_epoch() && theirs.has_value() && theirs->epoch != 0) {
+  const absl::optional<EpochProgress>& theirs = peer->heartbeat.progress;
+  if (!peer_marks_.has_epoch() && theirs.has_value() && theirs->epoch != 0) {
     return absl::StrCat("it is learning the epoch from ", endpoint);
   }
-  const bool owes_round = roster_.has_epoch() ? IsAboutToVote(roster_, ledger_, *peer)
-                                              : !ledger_.votes() && round_.Needs(member.node_id());
+  const bool owes_round = peer_marks_.has_epoch()
+                              ? IsAboutToVote(peer_marks_, ledger_, *peer)
+                              : !ledger_.votes() && round_.Needs(member.node_id());
   if ((owes_round || !ledger_.Covers(meeting.heads)) && !meeting.is_exhausted) {
     return absl::StrCat("it is catching up with ", endpoint);
   }
   // A peer with other members may never call.
-  const bool is_member = roster_.has_epoch()
-                             ? roster_.is_voter()
-                             : peer->standing.member_count == roster_.member_count();
-  if (uptime < kCallBackTime && is_member && !Reaches(peer->standing, actor_)) {
+  const bool is_member = peer_marks_.has_epoch()
+                             ? peer_marks_.is_voter()
+                             : peer->heartbeat.member_count == peer_marks_.member_count();
+  if (uptime < kCallBackTime && is_member && !Reaches(peer->heartbeat, actor_)) {
     return absl::StrCat(endpoint, " does not reach it yet");
   }
   return "";

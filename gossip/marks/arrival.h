@@ -14,11 +14,11 @@
 #include "absl/types/optional.h"
 #include "base/version.h"
 #include "gossip/marks/ledger.h"
-#include "gossip/marks/roster.h"
+#include "gossip/marks/peer_marks.h"
 #include "gossip/marks/round.h"
 #include "gossip/marks/token.h"
-#include "gossip/members.h"
 #include "gossip/node_summary.h"
+#include "gossip/peer_table.h"
 
 namespace slipstream::gossip {
 
@@ -33,8 +33,9 @@ class Arrival {
   static constexpr absl::Duration kCallBackTime = absl::Seconds(60);
 
   // `actor` is this node's. The others must outlive this object.
-  Arrival(base::ActorId actor, const Roster* roster, const Ledger* ledger, const Round* round)
-      : actor_(actor), roster_(*roster), ledger_(*ledger), round_(*round) {}
+  Arrival(base::ActorId actor, const PeerMarks* peer_marks, const Ledger* ledger,
+          const Round* round)
+      : actor_(actor), peer_marks_(*peer_marks), ledger_(*ledger), round_(*round) {}
 
   // A member has answered for the first time since it was away, and has `heads`.
   void OnMet(NodeId node_id, const Token& heads);
@@ -58,7 +59,7 @@ class Arrival {
   std::string AwaitedOf(const Member& member, absl::Duration uptime) const;
 
   const base::ActorId actor_;
-  const Roster& roster_;
+  const PeerMarks& peer_marks_;
   const Ledger& ledger_;
   const Round& round_;
   std::map<NodeId, Meeting> meetings_;

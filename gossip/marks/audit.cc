@@ -10,7 +10,7 @@ namespace {
 
 constexpr absl::Duration kConnectTime = absl::Milliseconds(500);
 
-bool IsTraffic(const Standing& own, const Standing& theirs, const Roster& roster,
+bool IsTraffic(const Heartbeat& own, const Heartbeat& theirs, const PeerMarks& peer_marks,
                const Ledger& ledger) {
   if (own.needs_repair || theirs.needs_repair) return false;
   if (!ledger.Implies(own.heads, theirs.heads) || !ledger.Implies(theirs.heads, own.heads))
@@ -19,21 +19,22 @@ bool IsTraffic(const Standing& own, const Standing& theirs, const Roster& roster
   Token ahead = own.ahead;
   ahead.Add(theirs.ahead);
   return std::any_of(ahead.begin(), ahead.end(), [&](const base::Version& version) {
-    return version.actor == own.actor || roster.Runs(version.actor);
+    return version.actor == own.actor || peer_marks.Runs(version.actor);
   });
 }
 
 }  // namespace
 
-Audit::Verdict Audit::Judge(const Standing& own, const Standing& theirs, const Roster& roster,
-                            const Ledger& ledger, absl::Time now, absl::Duration interval) {
+Audit::Verdict Audit::Judge(const Heartbeat& own, const Heartbeat& theirs,
+                            const PeerMarks& peer_marks, const Ledger& ledger, absl::Time now,
+                            absl::Duration interval) {
   const bool is_catching_up = own.is_catching_up || theirs.is_catching_up;
   // A peer that has just come gets some time to connect, and to catch up by itself.
   if (!met_at_.has_value()) met_at_ = reached_at_ = now;
   compared_at_ = std::min(compared_at_, now);
-  if (roster.IsReachedBy(theirs)) reached_at_ = now;
+  if (peer_marks.IsReachedBy(theirs)) reached_at_ = now;
   if (now - reached_at_ >= std::max(interval, kConnectTime) ||
-      !IsTraffic(own, theirs, roster, ledger)) {
+      !IsTraffic(own, theirs, peer_marks, ledger)) {
     cut_at_.reset();
     return {};
   }

@@ -15,9 +15,9 @@
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
 #include "base/version.h"
+#include "gossip/marks/heartbeat.h"
 #include "gossip/marks/ledger.h"
-#include "gossip/marks/roster.h"
-#include "gossip/marks/standing.h"
+#include "gossip/marks/peer_marks.h"
 #include "gossip/marks/token.h"
 
 namespace slipstream::gossip {
@@ -31,9 +31,9 @@ class Audit {
     absl::optional<absl::Time> covered_as_of;  // Each now covers all that either did then.
   };
 
-  // The roots were exchanged. Each standing has heads from before its root was taken, and what is
+  // The roots were exchanged. Each heartbeat has heads from before its root was taken, and what is
   // ahead from after.
-  Verdict Judge(const Standing& own, const Standing& theirs, const Roster& roster,
+  Verdict Judge(const Heartbeat& own, const Heartbeat& theirs, const PeerMarks& peer_marks,
                 const Ledger& ledger, absl::Time now, absl::Duration interval);
   // The roots were equal, or the trees were compared.
   void OnCompared(absl::Time now) { compared_at_ = now; }

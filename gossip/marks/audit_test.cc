@@ -5,10 +5,10 @@
 #include "absl/time/time.h"
 #include "base/check.h"
 #include "base/version.h"
+#include "gossip/marks/heartbeat.h"
 #include "gossip/marks/ledger.h"
-#include "gossip/marks/roster.h"
-#include "gossip/marks/standing.h"
-#include "gossip/members.h"
+#include "gossip/marks/peer_marks.h"
+#include "gossip/peer_table.h"
 #include "gtest/gtest.h"
 
 namespace slipstream::gossip {
@@ -22,11 +22,12 @@ class AuditTest : public testing::Test {
  protected:
   // Returns after how many exchanges the trees are to be compared; 0 if not within `count`.
   int ExchangesUntilTree(int count) {
-    const Standing theirs{.heads = {{5, base::ActorId{2}}},
-                          .others = {{.node_id = kOwnId, .is_reachable = true}}};
+    const Heartbeat theirs{.heads = {{5, base::ActorId{2}}},
+                           .others = {{.node_id = kOwnId, .is_reachable = true}}};
     for (int number = 1; number <= count; ++number) {
       now_ += kInterval;
-      const Audit::Verdict verdict = audit_.Judge({}, theirs, roster_, ledger_, now_, kInterval);
+      const Audit::Verdict verdict =
+          audit_.Judge({}, theirs, peer_marks_, ledger_, now_, kInterval);
       SLIP_CHECK(verdict.is_traffic);
       if (verdict.needs_tree) return number;
     }
@@ -34,8 +35,8 @@ class AuditTest : public testing::Test {
   }
 
   Ledger ledger_;
-  Members members_;
-  const Roster roster_{kOwnId, &members_, &ledger_, {}};
+  PeerTable members_;
+  const PeerMarks peer_marks_{kOwnId, &members_, &ledger_, {}};
   Audit audit_;
   absl::Time now_ = absl::UnixEpoch();
 };

@@ -11,9 +11,9 @@
 #include "absl/types/optional.h"
 #include "base/version.h"
 #include "gossip/contact.h"
-#include "gossip/marks/standing.h"
-#include "gossip/members.h"
+#include "gossip/marks/heartbeat.h"
 #include "gossip/node_summary.h"
+#include "gossip/peer_table.h"
 
 namespace slipstream::gossip {
 namespace {
@@ -30,7 +30,7 @@ void CatchUpPlan::OnHeads(NodeId node_id, const Token& heads, absl::Time now,
   // A writer that only the member can reach is always ahead again: catch-ups would have no pause.
   const bool has_rested = now - source.not_before >= patience / 4;
   for (const base::Version& head : heads) {
-    if (has_rested && !roster_.Runs(head.actor)) source.wanted.Add(head);
+    if (has_rested && !peer_marks_.Runs(head.actor)) source.wanted.Add(head);
   }
   if (!ledger_.Covers(source.expected)) {
     if (now < source.expected_by) return;
@@ -47,7 +47,7 @@ void CatchUpPlan::NoteUnexplained(const Token& heads, absl::Time until, Source& 
   Token unexplained;
   for (const base::Version& head : ledger_.heads()) {
     const bool is_past =
-        head.actor != kEveryActor && head.actor != actor_ && !roster_.Runs(head.actor);
+        head.actor != kEveryActor && head.actor != actor_ && !peer_marks_.Runs(head.actor);
     if (is_past && !heads.Covers(head)) unexplained.Add(head);
   }
   if (unexplained == source.unexplained) return;
@@ -66,7 +66,7 @@ bool CatchUpPlan::IsGettingOn(const Source& source) const {
   return std::all_of(
       source.expected.begin(), source.expected.end(), [&](const base::Version& head) {
         return ledger_.Covers({head}) ||
-               (roster_.Runs(head.actor) && ledger_.Of(head.actor) > source.had.Of(head.actor));
+               (peer_marks_.Runs(head.actor) && ledger_.Of(head.actor) > source.had.Of(head.actor));
       });
 }
 
@@ -100,11 +100,11 @@ void CatchUpPlan::ForgetFailures() {
 absl::optional<NodeId> CatchUpPlan::Next(absl::Time now) {
   if (const absl::optional<NodeId> required = NextRequired(now)) return required;
   return Take(now, [this, now](NodeId node_id, const Source& source) {
-    const absl::optional<Membership>& theirs = roster_.Find(node_id)->standing.membership;
+    const absl::optional<EpochProgress>& theirs = peer_marks_.Find(node_id)->heartbeat.progress;
     // It has forgotten deletes that this node may lack.
     if (theirs.has_value() && theirs->floor.hlc > ledger_.stable()) return false;
     // What a former member has, only the state transfer may bring.
-    return IsSeated(roster_.members().Find(node_id)->role) &&
+    return IsSeated(peer_marks_.members().Find(node_id)->role) &&
            (round_.Needs(node_id) || !ledger_.Covers(source.wanted) || NeedsBase(source, now));
   });
 }
@@ -117,15 +117,16 @@ absl::optional<NodeId> CatchUpPlan::NextRequired(absl::Time now) {
 
 // A version without epochs answers whatever the caller's is.
 bool CatchUpPlan::MayServe(const Member& member) const {
-  const Roster::Peer* const peer = roster_.Find(member);
-  return peer != nullptr && (roster_.IsInEpoch(*peer) || !peer->standing.membership.has_value());
+  const PeerMarks::Peer* const peer = peer_marks_.Find(member);
+  return peer != nullptr && (peer_marks_.IsInEpoch(*peer) || !peer->heartbeat.progress.has_value());
 }
 
 absl::optional<NodeId> CatchUpPlan::Take(absl::Time now,
                                          absl::FunctionRef<bool(NodeId, const Source&)> due) {
-  std::erase_if(sources_, [this](const auto& each) { return roster_.Find(each.first) == nullptr; });
+  std::erase_if(sources_,
+                [this](const auto& each) { return peer_marks_.Find(each.first) == nullptr; });
   absl::optional<NodeId> next;
-  for (const Member* const member : roster_.members().others()) {
+  for (const Member* const member : peer_marks_.members().others()) {
     if (!MayServe(*member)) continue;
     const NodeId node_id = member->node_id();
     const Source& source = sources_[node_id];
@@ -143,7 +144,7 @@ absl::optional<NodeId> CatchUpPlan::Take(absl::Time now,
 absl::optional<NodeId> CatchUpPlan::NextHealer(bool is_damaged, absl::Time now,
                                                absl::Duration interval) {
   std::vector<NodeId> healers;
-  for (const Member* const member : roster_.members().others()) {
+  for (const Member* const member : peer_marks_.members().others()) {
     if (IsSeated(member->role) && MayServe(*member)) healers.push_back(member->node_id());
   }
   if (!is_damaged || healers.empty()) {
@@ -181,7 +182,7 @@ absl::Time CatchUpPlan::NextPauseEnd(absl::Time now) const {
 
 absl::Status CatchUpPlan::ErrorOf(NodeId node_id) const {
   const auto source = sources_.find(node_id);
-  if (roster_.Find(node_id) == nullptr || source == sources_.end()) return absl::OkStatus();
+  if (peer_marks_.Find(node_id) == nullptr || source == sources_.end()) return absl::OkStatus();
   const bool is_needed = round_.Needs(node_id) || source->second.was_required ||
                          !ledger_.Covers(source->second.expected);
   return is_needed ? source->second.error : absl::OkStatus();

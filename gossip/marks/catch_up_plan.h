@@ -12,11 +12,11 @@
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
 #include "gossip/marks/ledger.h"
-#include "gossip/marks/roster.h"
+#include "gossip/marks/peer_marks.h"
 #include "gossip/marks/round.h"
 #include "gossip/marks/token.h"
-#include "gossip/members.h"
 #include "gossip/node_summary.h"
+#include "gossip/peer_table.h"
 
 namespace slipstream::gossip {
 
@@ -24,8 +24,9 @@ namespace slipstream::gossip {
 class CatchUpPlan {
  public:
   // `actor` is this node's. The others must outlive the plan.
-  CatchUpPlan(base::ActorId actor, const Roster* roster, const Ledger* ledger, const Round* round)
-      : actor_(actor), roster_(*roster), ledger_(*ledger), round_(*round) {}
+  CatchUpPlan(base::ActorId actor, const PeerMarks* peer_marks, const Ledger* ledger,
+              const Round* round)
+      : actor_(actor), peer_marks_(*peer_marks), ledger_(*ledger), round_(*round) {}
 
   // A member has answered for the first time since it was away or has restarted.
   void OnMet(NodeId node_id, const Token& heads) { sources_[node_id] = {.wanted = heads}; }
@@ -92,7 +93,7 @@ class CatchUpPlan {
   bool MayServe(const Member& member) const;
 
   const base::ActorId actor_;
-  const Roster& roster_;
+  const PeerMarks& peer_marks_;
   const Ledger& ledger_;
   const Round& round_;
   std::map<NodeId, Source> sources_;

@@ -14,8 +14,8 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
 #include "base/version.h"
+#include "gossip/marks/heartbeat.h"
 #include "gossip/marks/marks.h"
-#include "gossip/marks/standing.h"
 #include "gossip/marks/token.h"
 
 namespace slipstream::gossip {

@@ -2,8 +2,8 @@
 
 #include "base/version.h"
 #include "gmock/gmock.h"
+#include "gossip/marks/heartbeat.h"
 #include "gossip/marks/marks.h"
-#include "gossip/marks/standing.h"
 #include "gossip/marks/token.h"
 #include "gtest/gtest.h"
 

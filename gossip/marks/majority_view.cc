@@ -6,19 +6,20 @@
 
 #include "base/version.h"
 #include "gossip/marks/level.h"
-#include "gossip/marks/roster.h"
-#include "gossip/members.h"
+#include "gossip/marks/peer_marks.h"
+#include "gossip/peer_table.h"
 
 namespace slipstream::gossip {
 
-MajorityView ViewOf(const Roster& roster) {
-  MajorityView view{.member_count = roster.voter_count(),
-                    .reachable_count = roster.is_voter() ? 1U : 0U,
-                    .is_voter = roster.is_voter()};
-  for (const Member* const member : roster.members().others()) {
+MajorityView ViewOf(const PeerMarks& peer_marks) {
+  MajorityView view{.member_count = peer_marks.voter_count(),
+                    .reachable_count = peer_marks.is_voter() ? 1U : 0U,
+                    .is_voter = peer_marks.is_voter()};
+  for (const Member* const member : peer_marks.members().others()) {
     if (member->role != MemberRole::kVoter || !member->is_reachable()) continue;
     ++view.reachable_count;
-    if (const Roster::Peer* const peer = roster.Find(*member)) view.marks.push_back(peer->marks);
+    if (const PeerMarks::Peer* const peer = peer_marks.Find(*member))
+      view.marks.push_back(peer->marks);
   }
   return view;
 }

@@ -1,5 +1,5 @@
 // MajorityView: how much of its cluster a node is in touch with, and what those members have. It is
-// the part of the roster that watchers need, as a value that may leave the protocol's thread.
+// the part of PeerMarks that watchers need, as a value that may leave the protocol's thread.
 #ifndef SLIPSTREAM_GOSSIP_MARKS_MAJORITY_VIEW_H_
 #define SLIPSTREAM_GOSSIP_MARKS_MAJORITY_VIEW_H_
 
@@ -10,7 +10,7 @@
 
 namespace slipstream::gossip {
 
-class Roster;
+class PeerMarks;
 
 struct MajorityView {
   // Of the voters. Both count this node if it is one.
@@ -20,7 +20,7 @@ struct MajorityView {
   std::vector<Token> marks;  // What each other voter that is reachable has told of its marks.
 };
 
-MajorityView ViewOf(const Roster& roster);
+MajorityView ViewOf(const PeerMarks& peer_marks);
 
 // Returns whether the node reaches no majority. A write at `quorum` may then pass it by.
 bool IsCutOff(const MajorityView& view);

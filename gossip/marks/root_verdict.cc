@@ -26,11 +26,11 @@ absl::Status CheckMember(const RootAnswer& peer, const NodeSummary& own,
 
 // Whether the marks of the two say why their roots differ, if they do.
 bool MayBeTraffic(const RootAnswer& own, const RootAnswer& peer) {
-  if (!peer.standing.has_value() || peer.standing->needs_repair || own.standing->needs_repair) {
+  if (!peer.heartbeat.has_value() || peer.heartbeat->needs_repair || own.heartbeat->needs_repair) {
     return false;
   }
-  const bool hold_the_same = peer.standing->heads == own.standing->heads &&
-                             peer.standing->ahead.empty() && own.standing->ahead.empty();
+  const bool hold_the_same = peer.heartbeat->heads == own.heartbeat->heads &&
+                             peer.heartbeat->ahead.empty() && own.heartbeat->ahead.empty();
   return !hold_the_same || (!own.summary.settling && peer.summary.root == own.summary.root);
 }
 
@@ -38,22 +38,22 @@ bool MayBeTraffic(const RootAnswer& own, const RootAnswer& peer) {
 
 RootVerdict JudgeRoots(const RootAnswer& own, absl::Span<const RootAnswer> peers) {
   RootVerdict verdict{.is_converged = !own.summary.settling, .is_traffic = true};
-  std::vector<NamedStanding> standings = {{own.summary.name, *own.standing, own.role}};
+  std::vector<NamedHeartbeat> heartbeats = {{own.summary.name, *own.heartbeat, own.role}};
   for (const RootAnswer& peer : peers) {
     const bool is_member = verdict.errors.emplace_back(CheckMember(peer, own.summary, peers)).ok();
     if (!is_member || peer.summary.settling || peer.summary.root != own.summary.root) {
       verdict.is_converged = false;
     }
     if (!is_member || !MayBeTraffic(own, peer)) verdict.is_traffic = false;
-    if (peer.standing.has_value())
-      standings.push_back({peer.summary.name, *peer.standing, peer.role});
+    if (peer.heartbeat.has_value())
+      heartbeats.push_back({peer.summary.name, *peer.heartbeat, peer.role});
   }
   if (verdict.is_converged) verdict.is_traffic = false;
-  for (const NamedStanding& each : standings) {
-    verdict.held.Add(each.standing.heads);
-    verdict.held.Add(each.standing.ahead);
+  for (const NamedHeartbeat& each : heartbeats) {
+    verdict.held.Add(each.heartbeat.heads);
+    verdict.held.Add(each.heartbeat.ahead);
   }
-  if (standings.size() == peers.size() + 1) verdict.vote_problem = WhyNotAllCount(standings);
+  if (heartbeats.size() == peers.size() + 1) verdict.vote_problem = WhyNotAllCount(heartbeats);
   return verdict;
 }
 

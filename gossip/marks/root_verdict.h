@@ -10,7 +10,7 @@
 #include "absl/types/optional.h"
 #include "absl/types/span.h"
 #include "gossip/contact.h"
-#include "gossip/marks/standing.h"
+#include "gossip/marks/heartbeat.h"
 #include "gossip/marks/token.h"
 #include "gossip/node_summary.h"
 
@@ -21,7 +21,7 @@ struct RootAnswer {
   std::string endpoint = {};
   absl::Status error = {};  // Else it has told the next two.
   NodeSummary summary = {};
-  absl::optional<Standing> standing = {};  // None: it runs a version without marks.
+  absl::optional<Heartbeat> heartbeat = {};  // None: it runs a version without marks.
   MemberRole role = MemberRole::kVoter;
 };
 
@@ -31,10 +31,10 @@ struct RootVerdict {
   bool is_converged = false;  // All have answered with one root.
   bool is_traffic = false;    // Else writes under way may be all that tells them apart.
   Token held;                 // All that the members held when they answered.
-  std::string vote_problem;   // As WhyNotAllCount; empty also unless all have told their standing.
+  std::string vote_problem;   // As WhyNotAllCount; empty also unless all have told their heartbeat.
 };
 
-// `own` has a standing, and none of `peers` is that node.
+// `own` has a heartbeat, and none of `peers` is that node.
 RootVerdict JudgeRoots(const RootAnswer& own, absl::Span<const RootAnswer> peers);
 
 }  // namespace slipstream::gossip

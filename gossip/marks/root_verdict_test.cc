@@ -14,7 +14,7 @@ constexpr base::ActorId kWriter{7};
 
 RootAnswer Node(NodeId node_id, absl::string_view root, base::Hlc mark) {
   return {.summary = {.node_id = node_id, .root = base::Sha256(root), .run = node_id},
-          .standing = Standing{.heads = {{mark, kWriter}}}};
+          .heartbeat = Heartbeat{.heads = {{mark, kWriter}}}};
 }
 
 TEST(RootVerdictTest, EqualRootsAreAgreement) {

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "gossip/contact.h"
-#include "gossip/members.h"
+#include "gossip/peer_table.h"
 
 namespace slipstream::gossip {
 
@@ -19,7 +19,7 @@ void Round::Review(absl::Time now, absl::Duration patience) {
     orphans_since_ = now;
   }
   covered_ = now - orphans_since_ >= patience ? orphans_ : Token();
-  if ((ledger_.votes() || roster_.has_epoch()) && covered_.empty()) return;
+  if ((ledger_.votes() || peer_marks_.has_epoch()) && covered_.empty()) return;
   ++number_;
   for (const auto& [node_id, actor] : actors_) owing_.insert(node_id);
 }
@@ -28,26 +28,28 @@ void Round::OnCaughtUp(NodeId node_id, uint64_t number) {
   if (number != number_ || PresentActors() != actors_) return;
   if (owing_.erase(node_id) == 0 || !owing_.empty()) return;
   ledger_.RaiseOver(covered_);
-  if (!roster_.has_epoch()) ledger_.set_doubt(Doubt::kNone);
+  if (!peer_marks_.has_epoch()) ledger_.set_doubt(Doubt::kNone);
 }
 
 Round::Actors Round::PresentActors() const {
   Actors actors;
-  for (const Member* const member : roster_.members().others()) {
-    const Roster::Peer* const peer = roster_.Find(*member);
-    if (peer != nullptr && IsSeated(member->role)) actors[member->node_id()] = peer->standing.actor;
+  for (const Member* const member : peer_marks_.members().others()) {
+    const PeerMarks::Peer* const peer = peer_marks_.Find(*member);
+    if (peer != nullptr && IsSeated(member->role))
+      actors[member->node_id()] = peer->heartbeat.actor;
   }
-  return actors.size() + 1 == roster_.member_count() && roster_.CheckMembers().ok() ? actors
-                                                                                    : Actors();
+  return actors.size() + 1 == peer_marks_.member_count() && peer_marks_.CheckMembers().ok()
+             ? actors
+             : Actors();
 }
 
 Token Round::FindOrphans() const {
-  for (const auto& [node_id, peer] : roster_.present()) {
-    if (peer.standing.has_newcomers) return {};
+  for (const auto& [node_id, peer] : peer_marks_.present()) {
+    if (peer.heartbeat.has_newcomers) return {};
   }
   Token orphans;
   for (const base::Version& version : ledger_.ahead()) {
-    if (!roster_.Runs(version.actor)) orphans.Add(version);
+    if (!peer_marks_.Runs(version.actor)) orphans.Add(version);
   }
   return orphans;
 }

@@ -12,7 +12,7 @@
 #include "absl/time/time.h"
 #include "base/version.h"
 #include "gossip/marks/ledger.h"
-#include "gossip/marks/roster.h"
+#include "gossip/marks/peer_marks.h"
 #include "gossip/marks/token.h"
 #include "gossip/node_summary.h"
 
@@ -22,7 +22,7 @@ namespace slipstream::gossip {
 class Round {
  public:
   // Both must outlive the round.
-  Round(const Roster* roster, Ledger* ledger) : roster_(*roster), ledger_(*ledger) {}
+  Round(const PeerMarks* peer_marks, Ledger* ledger) : peer_marks_(*peer_marks), ledger_(*ledger) {}
 
   // Begins a round if one is needed and possible, and gives up one that no longer is. Orphans wait
   // for `patience`, as their actor may yet be heard of: for ever while newcomers call this node.
@@ -41,7 +41,7 @@ class Round {
   Actors PresentActors() const;
   Token FindOrphans() const;
 
-  const Roster& roster_;
+  const PeerMarks& peer_marks_;
   Ledger& ledger_;
   Actors actors_;
   Token orphans_;

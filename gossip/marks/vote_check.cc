@@ -6,27 +6,27 @@
 #include "absl/strings/str_cat.h"
 #include "absl/types/span.h"
 #include "gossip/contact.h"
-#include "gossip/marks/standing.h"
+#include "gossip/marks/heartbeat.h"
 
 namespace slipstream::gossip {
 namespace {
 
-// Whether the node of `standing` has found that the log of `node_id` got shorter.
-bool Doubts(const Standing& standing, uint64_t node_id) {
-  return std::any_of(standing.others.begin(), standing.others.end(), [&](const Sighting& other) {
+// Whether the node of `heartbeat` has found that the log of `node_id` got shorter.
+bool Doubts(const Heartbeat& heartbeat, uint64_t node_id) {
+  return std::any_of(heartbeat.others.begin(), heartbeat.others.end(), [&](const Sighting& other) {
     return other.node_id == node_id && other.is_rolled_back;
   });
 }
 
 // Of members that all run a version with epochs.
-std::string WhyNotOneEpoch(absl::Span<const NamedStanding> members) {
-  const Membership& first = *members[0].standing.membership;
-  for (const auto& [name, standing, role] : members) {
-    const Membership& membership = *standing.membership;
-    if (membership.epoch == 0) return absl::StrCat(name, " has no epoch yet");
+std::string WhyNotOneEpoch(absl::Span<const NamedHeartbeat> members) {
+  const EpochProgress& first = *members[0].heartbeat.progress;
+  for (const auto& [name, heartbeat, role] : members) {
+    const EpochProgress& progress = *heartbeat.progress;
+    if (progress.epoch == 0) return absl::StrCat(name, " has no epoch yet");
     if (!IsSeated(role)) return absl::StrCat(name, " is not a member");
-    if (membership.epoch != first.epoch) return absl::StrCat(name, " is in another epoch");
-    if (!membership.is_ready || role == MemberRole::kJoining) {
+    if (progress.epoch != first.epoch) return absl::StrCat(name, " is in another epoch");
+    if (!progress.is_ready || role == MemberRole::kJoining) {
       return absl::StrCat(name, " has yet to catch up");
     }
   }
@@ -35,42 +35,42 @@ std::string WhyNotOneEpoch(absl::Span<const NamedStanding> members) {
 
 }  // namespace
 
-std::string WhyNotAllCount(absl::Span<const NamedStanding> members) {
+std::string WhyNotAllCount(absl::Span<const NamedHeartbeat> members) {
   // Who is alone has nobody to catch up with.
   if (members.size() == 1) return "";
   const bool have_epochs = std::all_of(members.begin(), members.end(), [](const auto& member) {
-    return member.standing.membership.has_value();
+    return member.heartbeat.progress.has_value();
   });
-  const bool has_epoch = have_epochs && members[0].standing.membership->epoch != 0;
+  const bool has_epoch = have_epochs && members[0].heartbeat.progress->epoch != 0;
   if (has_epoch) {
     if (std::string why = WhyNotOneEpoch(members); !why.empty()) return why;
   }
-  for (const auto& [name, standing, role] : members) {
-    if (has_epoch || standing.member_count == members.size()) continue;
-    return absl::StrCat(name, " has ", standing.member_count, " members, not ", members.size(),
+  for (const auto& [name, heartbeat, role] : members) {
+    if (has_epoch || heartbeat.member_count == members.size()) continue;
+    return absl::StrCat(name, " has ", heartbeat.member_count, " members, not ", members.size(),
                         "; give all the same --peers");
   }
   // Before the votes: a node that cannot call every member never gets its vote.
-  for (const NamedStanding& caller : members) {
-    for (const NamedStanding& called : members) {
+  for (const NamedHeartbeat& caller : members) {
+    for (const NamedHeartbeat& called : members) {
       if (caller.role != MemberRole::kVoter && called.role != MemberRole::kVoter) continue;
-      if (&called == &caller || Reaches(caller.standing, called.standing.actor)) continue;
+      if (&called == &caller || Reaches(caller.heartbeat, called.heartbeat.actor)) continue;
       return absl::StrCat(caller.name, " does not reach ", called.name);
     }
   }
-  for (const NamedStanding& member : members) {
+  for (const NamedHeartbeat& member : members) {
     const bool is_doubted = std::any_of(members.begin(), members.end(), [&](const auto& other) {
-      return Doubts(other.standing, member.standing.node_id);
+      return Doubts(other.heartbeat, member.heartbeat.node_id);
     });
-    if ((has_epoch || member.standing.votes) && !is_doubted) continue;
+    if ((has_epoch || member.heartbeat.votes) && !is_doubted) continue;
     return absl::StrCat(member.name, " has yet to catch up", has_epoch ? "" : " with every member");
   }
   return have_epochs ? WhyNotOneEpoch(members) : "";
 }
 
-bool Reaches(const Standing& standing, base::ActorId actor) {
+bool Reaches(const Heartbeat& heartbeat, base::ActorId actor) {
   return std::any_of(
-      standing.others.begin(), standing.others.end(),
+      heartbeat.others.begin(), heartbeat.others.end(),
       [actor](const Sighting& other) { return other.actor == actor && other.is_reachable; });
 }
 

@@ -7,22 +7,22 @@
 
 #include "absl/types/span.h"
 #include "gossip/contact.h"
-#include "gossip/marks/standing.h"
+#include "gossip/marks/heartbeat.h"
 
 namespace slipstream::gossip {
 
-struct NamedStanding {
+struct NamedHeartbeat {
   std::string name;
-  Standing standing;
+  Heartbeat heartbeat;
   MemberRole role = MemberRole::kVoter;
 };
 
 // Returns the first reason why not, in words; empty if they do. `members` are all that one of them
 // knows, itself too.
-std::string WhyNotAllCount(absl::Span<const NamedStanding> members);
+std::string WhyNotAllCount(absl::Span<const NamedHeartbeat> members);
 
-// Whether the node of `standing` can call the present life, `actor`, of another one.
-bool Reaches(const Standing& standing, base::ActorId actor);
+// Whether the node of `heartbeat` can call the present life, `actor`, of another one.
+bool Reaches(const Heartbeat& heartbeat, base::ActorId actor);
 
 }  // namespace slipstream::gossip
 

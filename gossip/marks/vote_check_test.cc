@@ -10,46 +10,47 @@ namespace slipstream::gossip {
 namespace {
 
 // n1, n2 and n3, which vote and reach each other.
-std::vector<NamedStanding> Healthy() {
-  std::vector<NamedStanding> members;
+std::vector<NamedHeartbeat> Healthy() {
+  std::vector<NamedHeartbeat> members;
   for (uint64_t id = 1; id <= 3; ++id) {
-    Standing standing{.node_id = id, .actor = base::ActorId{id}, .votes = true, .member_count = 3};
+    Heartbeat heartbeat{
+        .node_id = id, .actor = base::ActorId{id}, .votes = true, .member_count = 3};
     for (uint64_t other = 1; other <= 3; ++other) {
       if (other == id) continue;
-      standing.others.push_back(
+      heartbeat.others.push_back(
           {.node_id = other, .actor = base::ActorId{other}, .is_reachable = true});
     }
-    members.push_back({.name = absl::StrCat("n", id), .standing = standing});
+    members.push_back({.name = absl::StrCat("n", id), .heartbeat = heartbeat});
   }
   return members;
 }
 
 TEST(VoteCheckTest, FindsNothingAmongHealthyMembersOrAlone) {
   EXPECT_EQ(WhyNotAllCount(Healthy()), "");
-  EXPECT_EQ(WhyNotAllCount({NamedStanding{.name = "alone"}}), "");
+  EXPECT_EQ(WhyNotAllCount({NamedHeartbeat{.name = "alone"}}), "");
 }
 
 TEST(VoteCheckTest, NamesWhoDoesNotVote) {
-  std::vector<NamedStanding> members = Healthy();
-  members[2].standing.votes = false;
+  std::vector<NamedHeartbeat> members = Healthy();
+  members[2].heartbeat.votes = false;
   EXPECT_EQ(WhyNotAllCount(members), "n3 has yet to catch up with every member");
 }
 
 TEST(VoteCheckTest, NamesAnOldCopyThatOnlyAPeerHasNoticed) {
-  std::vector<NamedStanding> members = Healthy();
-  members[0].standing.others[0].is_rolled_back = true;
+  std::vector<NamedHeartbeat> members = Healthy();
+  members[0].heartbeat.others[0].is_rolled_back = true;
   EXPECT_EQ(WhyNotAllCount(members), "n2 has yet to catch up with every member");
 }
 
 TEST(VoteCheckTest, DoesNotTakeAnEarlierLifeForReached) {
-  std::vector<NamedStanding> members = Healthy();
-  members[1].standing.others[1].actor = base::ActorId{33};
+  std::vector<NamedHeartbeat> members = Healthy();
+  members[1].heartbeat.others[1].actor = base::ActorId{33};
   EXPECT_EQ(WhyNotAllCount(members), "n2 does not reach n3");
 }
 
 TEST(VoteCheckTest, NamesWhoHasOtherMembers) {
-  std::vector<NamedStanding> members = Healthy();
-  members[1].standing.member_count = 2;
+  std::vector<NamedHeartbeat> members = Healthy();
+  members[1].heartbeat.member_count = 2;
   EXPECT_EQ(WhyNotAllCount(members), "n2 has 2 members, not 3; give all the same --peers");
 }
 

@@ -40,7 +40,7 @@ void Waits::Settle(absl::Time now, absl::FunctionRef<absl::Status(Level)> check,
       // Also while too few members are left: they may be back in a moment.
       if (now < waiting.deadline) return false;
       status = wait.level == Level::kOne ? TokenAhead(wait.token) : OutcomeUnknown(wait, refusal);
-    } else if (wait.first_written != 0 && (wait.first_written <= roster_.unsafe_through() ||
+    } else if (wait.first_written != 0 && (wait.first_written <= peer_marks_.unsafe_through() ||
                                            IsBelowAFloor(wait.first_written))) {
       status = OutcomeUnknown(
           wait,
@@ -70,12 +70,13 @@ bool Waits::IsReached(const Wait& wait) const {
   if (wait.is_throttled) return !outruns_peers_;
   if (wait.doubted.hlc != 0 && !ledger_.Covers({wait.doubted})) return false;
   if (wait.level == Level::kOne) return ledger_.Covers(wait.token);
-  return roster_.CountCovering(wait.token) >= MembersNeeded(wait.level, roster_.voter_count());
+  return peer_marks_.CountCovering(wait.token) >=
+         MembersNeeded(wait.level, peer_marks_.voter_count());
 }
 
 // A floor also covers a write that no member ever got.
 bool Waits::IsBelowAFloor(base::Hlc hlc) const {
-  const auto& peers = roster_.present();
+  const auto& peers = peer_marks_.present();
   return hlc <= ledger_.floor() || std::any_of(peers.begin(), peers.end(), [hlc](const auto& each) {
            return hlc <= each.second.marks.floor();
          });
@@ -85,9 +86,9 @@ absl::Status Waits::TokenAhead(const Token& token) const {
   std::string mend =
       "nor has any member that it reaches: they are on a node that is away, were lost with its "
       "disk, or are of another cluster";
-  for (const auto& [node_id, peer] : roster_.present()) {
-    if (!roster_.Covers(peer, token)) continue;
-    mend = absl::StrCat(roster_.members().Find(node_id)->endpoint, " has them");
+  for (const auto& [node_id, peer] : peer_marks_.present()) {
+    if (!peer_marks_.Covers(peer, token)) continue;
+    mend = absl::StrCat(peer_marks_.members().Find(node_id)->endpoint, " has them");
   }
   return base::WithReason(absl::UnavailableError(absl::StrCat(
                               "this node does not have all the writes asked for; ", mend)),
@@ -95,13 +96,13 @@ absl::Status Waits::TokenAhead(const Token& token) const {
 }
 
 absl::Status Waits::OutcomeUnknown(const Wait& wait, const absl::Status& refusal) const {
-  const size_t count = roster_.voter_count();
+  const size_t count = peer_marks_.voter_count();
   const std::string why =
       !refusal.ok()
           ? std::string(refusal.message())
           : absl::StrCat("level ", LevelName(wait.level), " takes ",
                          MembersNeeded(wait.level, count), " of ", count, " members, and ",
-                         roster_.CountCovering(wait.token), " confirmed it in time");
+                         peer_marks_.CountCovering(wait.token), " confirmed it in time");
   return base::WithReason(
       absl::DeadlineExceededError(absl::StrCat("the write may or may not last: ", why)),
       kReasonOutcomeUnknown);
@@ -118,7 +119,7 @@ std::vector<Superseded> Waits::SupersededOf(const Wait& wait) const {
   return found;
 }
 
-Token Waits::WantedFrom(const Roster::Peer& peer, absl::Time since) const {
+Token Waits::WantedFrom(const PeerMarks::Peer& peer, absl::Time since) const {
   Token wanted;
   for (const Waiting& waiting : waiting_) {
     if (waiting.since > since) break;

@@ -15,10 +15,10 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "base/version.h"
+#include "gossip/marks/heartbeat.h"
 #include "gossip/marks/ledger.h"
 #include "gossip/marks/level.h"
-#include "gossip/marks/roster.h"
-#include "gossip/marks/standing.h"
+#include "gossip/marks/peer_marks.h"
 #include "gossip/marks/token.h"
 #include "gossip/marks/window.h"
 
@@ -53,8 +53,8 @@ struct Wait {
 class Waits {
  public:
   // `actor` is this node's. The others must outlive this object.
-  Waits(base::ActorId actor, const Roster* roster, const Ledger* ledger, Window* window)
-      : actor_(actor), roster_(*roster), ledger_(*ledger), window_(*window) {}
+  Waits(base::ActorId actor, const PeerMarks* peer_marks, const Ledger* ledger, Window* window)
+      : actor_(actor), peer_marks_(*peer_marks), ledger_(*ledger), window_(*window) {}
 
   void Add(Wait wait, absl::Time now);
   void NoteSuperseded(const Superseded& superseded);
@@ -62,11 +62,11 @@ class Waits {
   void set_outruns_peers(bool outruns_peers) { outruns_peers_ = outruns_peers; }
   // Lets no present wait last beyond `end`.
   void EndBy(absl::Time end);
-  // Ends the waits that are over. `check` is Roster::Check, or remembers it.
+  // Ends the waits that are over. `check` is PeerMarks::Check, or remembers it.
   void Settle(absl::Time now, absl::FunctionRef<absl::Status(Level)> check, Answers& answers);
 
   // Returns what `peer` covers of the tokens that have waited for this node since `since`.
-  Token WantedFrom(const Roster::Peer& peer, absl::Time since) const;
+  Token WantedFrom(const PeerMarks::Peer& peer, absl::Time since) const;
   // When the oldest began that is not throttled, and when the next runs out; the infinite future
   // if there is none.
   absl::Time oldest() const;
@@ -92,7 +92,7 @@ class Waits {
   std::vector<Superseded> SupersededOf(const Wait& wait) const;
 
   const base::ActorId actor_;
-  const Roster& roster_;
+  const PeerMarks& peer_marks_;
   const Ledger& ledger_;
   Window& window_;
   std::list<Waiting> waiting_;  // The oldest first.

@@ -9,10 +9,10 @@
 #include "absl/strings/match.h"
 #include "absl/strings/string_view.h"
 #include "gossip/contact.h"
-#include "gossip/members.h"
 #include "gossip/members/epoch.h"
 #include "gossip/node_check.h"
 #include "gossip/node_summary.h"
+#include "gossip/peer_table.h"
 
 namespace slipstream::gossip {
 

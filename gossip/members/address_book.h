@@ -15,9 +15,9 @@
 
 #include "absl/strings/string_view.h"
 #include "gossip/contact.h"
-#include "gossip/members.h"
 #include "gossip/members/epoch.h"
 #include "gossip/node_summary.h"
+#include "gossip/peer_table.h"
 
 namespace slipstream::gossip {
 
@@ -33,7 +33,7 @@ struct Alias {
 class AddressBook {
  public:
   // `epoch` and `members` must outlive the book. `join` is the endpoint of --join, or empty.
-  AddressBook(NodeId own, const Epoch* epoch, const Members* members, std::vector<Alias> aliases,
+  AddressBook(NodeId own, const Epoch* epoch, const PeerTable* members, std::vector<Alias> aliases,
               std::string join)
       : own_(own),
         epoch_(*epoch),
@@ -75,7 +75,7 @@ class AddressBook {
 
   const NodeId own_;
   const Epoch& epoch_;
-  const Members& members_;
+  const PeerTable& members_;
   std::vector<Alias> aliases_;
   const std::string join_;
   std::vector<std::string> listed_;

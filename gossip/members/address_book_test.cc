@@ -9,10 +9,10 @@
 #include "base/version.h"
 #include "gmock/gmock.h"
 #include "gossip/contact.h"
-#include "gossip/members.h"
 #include "gossip/members/change.h"
 #include "gossip/members/epoch.h"
 #include "gossip/node_summary.h"
+#include "gossip/peer_table.h"
 #include "gtest/gtest.h"
 
 namespace slipstream::gossip {
@@ -56,7 +56,7 @@ class AddressBookTest : public testing::Test {
   }
 
   Epoch epoch_{.cluster_id = 7, .number = 1};
-  Members members_;
+  PeerTable members_;
   AddressBook book_{1, &epoch_, &members_, {}, ""};
 };
 

@@ -16,7 +16,7 @@
 #include "absl/types/span.h"
 #include "base/status_macros.h"
 #include "gossip/contact.h"
-#include "gossip/marks/standing.h"
+#include "gossip/marks/heartbeat.h"
 #include "gossip/members/epoch.h"
 #include "gossip/node_check.h"
 #include "gossip/node_summary.h"
@@ -62,17 +62,17 @@ absl::Status Refuse(const Candidate& candidate, absl::string_view why) {
 
 absl::Status CheckCandidate(const Candidate& candidate, const Candidate& own) {
   SLIP_RETURN_IF_ERROR(CheckCluster(candidate.summary.cluster_name, own.summary.cluster_name));
-  if (!candidate.membership.has_value()) {
+  if (!candidate.progress.has_value()) {
     return Refuse(candidate, "runs a version without epochs; upgrade it first");
   }
-  const Membership& theirs = *candidate.membership;
-  if (theirs.epoch != 0 && theirs.cluster_id != own.membership->cluster_id && !theirs.is_alone) {
+  const EpochProgress& theirs = *candidate.progress;
+  if (theirs.epoch != 0 && theirs.cluster_id != own.progress->cluster_id && !theirs.is_alone) {
     return Refuse(candidate,
                   "has been in another cluster; save its keys with `slipctl export`, and start it "
                   "with an empty data directory");
   }
   // Its floor would make the members stale, and they would discard what it lacks.
-  if (theirs.floor.hlc > own.membership->floor.hlc) {
+  if (theirs.floor.hlc > own.progress->floor.hlc) {
     return Refuse(candidate,
                   "has forgotten deletes up to a later time than this cluster; save its keys with "
                   "`slipctl export`, and start it with an empty data directory");
@@ -80,7 +80,7 @@ absl::Status CheckCandidate(const Candidate& candidate, const Candidate& own) {
   return absl::OkStatus();
 }
 
-bool Yields(const Membership& own, const Membership& theirs) {
+bool Yields(const EpochProgress& own, const EpochProgress& theirs) {
   if (!own.is_alone) return false;
   if (!theirs.is_alone) return own.floor.hlc <= theirs.floor.hlc;
   return std::tie(own.floor.hlc, own.cluster_id) < std::tie(theirs.floor.hlc, theirs.cluster_id);
@@ -94,7 +94,7 @@ Epoch Founded(uint64_t cluster_id, absl::Span<const Candidate> founders) {
   // Each of them has counted for a level up to now.
   first.earlier = first.seats;
   for (size_t index = 0; index < founders.size(); ++index) {
-    if (founders[index].membership->wants_no_vote) first.seats[index].role = MemberRole::kNonVoter;
+    if (founders[index].progress->wants_no_vote) first.seats[index].role = MemberRole::kNonVoter;
   }
   return first;
 }

@@ -13,7 +13,7 @@
 #include "absl/types/optional.h"
 #include "absl/types/span.h"
 #include "gossip/contact.h"
-#include "gossip/marks/standing.h"
+#include "gossip/marks/heartbeat.h"
 #include "gossip/members/epoch.h"
 #include "gossip/node_summary.h"
 
@@ -23,7 +23,7 @@ namespace slipstream::gossip {
 struct Candidate {
   std::string endpoint;
   NodeSummary summary;
-  absl::optional<Membership> membership;  // None: it runs a version without epochs.
+  absl::optional<EpochProgress> progress;  // None: it runs a version without epochs.
 };
 
 // FAILED_PRECONDITION if `candidate` cannot become a member of the cluster in which `own` is.
@@ -31,7 +31,7 @@ absl::Status CheckCandidate(const Candidate& candidate, const Candidate& own);
 
 // Whether a node that has always been alone gives its cluster up for the cluster of `theirs`.
 // Of two such nodes one does: the one that has forgotten less.
-bool Yields(const Membership& own, const Membership& theirs);
+bool Yields(const EpochProgress& own, const EpochProgress& theirs);
 
 // Returns epoch 1. It has a voter if one of `founders` wants a vote.
 Epoch Founded(uint64_t cluster_id, absl::Span<const Candidate> founders);

@@ -10,7 +10,7 @@
 #include "base/version.h"
 #include "gmock/gmock.h"
 #include "gossip/contact.h"
-#include "gossip/marks/standing.h"
+#include "gossip/marks/heartbeat.h"
 #include "gossip/members/epoch.h"
 #include "gossip/node_summary.h"
 #include "gtest/gtest.h"
@@ -26,12 +26,12 @@ auto IsRefused(const char* why) {
   return StatusIs(absl::StatusCode::kFailedPrecondition, HasSubstr(why));
 }
 
-Candidate Node(NodeId node_id, const Membership& membership = {}) {
+Candidate Node(NodeId node_id, const EpochProgress& progress = {}) {
   return {.endpoint = absl::StrCat("host", node_id, ":1"),
           .summary = {.node_id = node_id,
                       .actor = base::ActorId{100 * node_id},
                       .name = absl::StrCat("n", node_id)},
-          .membership = membership};
+          .progress = progress};
 }
 
 std::vector<std::string> Names(const std::vector<Seat>& seats) {
@@ -131,13 +131,13 @@ TEST(CandidateTest, IsRefusedWithWhatToDo) {
               IsRefused("another cluster"));
   EXPECT_THAT(CheckCandidate(Node(2, {.floor = {.hlc = 51}}), own), IsRefused("slipctl export"));
   Candidate old = Node(2);
-  old.membership.reset();
+  old.progress.reset();
   EXPECT_THAT(CheckCandidate(old, own), IsRefused("upgrade it"));
 }
 
 TEST(CandidateTest, OfTwoLoneNodesTheOneYieldsThatHasForgottenLess) {
   const auto lone = [](uint64_t cluster_id, base::Hlc floor) {
-    return Membership{.cluster_id = cluster_id, .is_alone = true, .floor = {.hlc = floor}};
+    return EpochProgress{.cluster_id = cluster_id, .is_alone = true, .floor = {.hlc = floor}};
   };
   EXPECT_TRUE(Yields(lone(8, 10), lone(7, 20)));
   EXPECT_FALSE(Yields(lone(7, 20), lone(8, 10)));

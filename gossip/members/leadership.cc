@@ -11,7 +11,7 @@
 #include "gossip/contact.h"
 #include "gossip/marks/level.h"
 #include "gossip/marks/vote_check.h"
-#include "gossip/members.h"
+#include "gossip/peer_table.h"
 
 namespace slipstream::gossip {
 namespace {
@@ -22,17 +22,17 @@ SerialRoute Unreachable(absl::string_view why) {
 }
 
 SerialRoute RouteWithoutEpoch(const Outlook& outlook) {
-  const Roster& roster = outlook.roster;
-  if (roster.members().others().empty()) {
+  const PeerMarks& peer_marks = outlook.peer_marks;
+  if (peer_marks.members().others().empty()) {
     return {.kind = SerialRoute::Kind::kCandidate, .next = outlook.own.summary.node_id};
   }
-  for (const Member* const member : roster.members().others()) {
-    const Roster::Peer* const peer = roster.Find(*member);
+  for (const Member* const member : peer_marks.members().others()) {
+    const PeerMarks::Peer* const peer = peer_marks.Find(*member);
     if (peer == nullptr) {
       return Unreachable(absl::StrCat("takes an epoch, and the first one takes every member: ",
                                       member->endpoint, " is not reachable"));
     }
-    if (peer->standing.membership.has_value()) continue;
+    if (peer->heartbeat.progress.has_value()) continue;
     return {.refusal = base::WithReason(
                 absl::FailedPreconditionError(absl::StrCat(
                     member->endpoint, " runs a version without level serial; upgrade it first")),
@@ -41,34 +41,33 @@ SerialRoute RouteWithoutEpoch(const Outlook& outlook) {
   return {.kind = SerialRoute::Kind::kFounding};
 }
 
-bool SaysItCanLead(const Roster::Peer& peer) {
-  return peer.standing.membership.has_value() && !peer.standing.membership->cannot_lead;
+bool SaysItCanLead(const PeerMarks::Peer& peer) {
+  return peer.heartbeat.progress.has_value() && !peer.heartbeat.progress->cannot_lead;
 }
 
 // Returns the leader if this node reaches it, or else a voter that does; 0 if it has no majority.
 NodeId FindWayToLeader(const Outlook& outlook) {
   const Leader& leader = outlook.epoch.leader;
-  const Roster& roster = outlook.roster;
+  const PeerMarks& peer_marks = outlook.peer_marks;
   if (outlook.epoch.LeaderSeat() == nullptr) return 0;
   if (leader.node_id == outlook.own.summary.node_id) {
     const bool leads =
-        leader.actor == outlook.own.summary.actor && !outlook.own.membership->cannot_lead;
+        leader.actor == outlook.own.summary.actor && !outlook.own.progress->cannot_lead;
     return leads ? leader.node_id : 0;
   }
-  if (const Roster::Peer* const peer = roster.Find(leader.node_id)) {
-    return peer->standing.actor == leader.actor && SaysItCanLead(*peer) ? leader.node_id : 0;
+  if (const PeerMarks::Peer* const peer = peer_marks.Find(leader.node_id)) {
+    return peer->heartbeat.actor == leader.actor && SaysItCanLead(*peer) ? leader.node_id : 0;
   }
   std::set<NodeId> relays;
   for (const Seat& seat : outlook.epoch.seats) {
-    const Roster::Peer* const peer = roster.Find(seat.node_id);
+    const PeerMarks::Peer* const peer = peer_marks.Find(seat.node_id);
     // It need not be ready: just after an election few are, and the new leader would be deposed.
-    if (seat.role != MemberRole::kVoter || peer == nullptr ||
-        !peer->standing.membership.has_value())
+    if (seat.role != MemberRole::kVoter || peer == nullptr || !peer->heartbeat.progress.has_value())
       continue;
-    if (roster.IsInEpoch(*peer) && peer->standing.membership->rejects_leader) return 0;
-    if (Reaches(peer->standing, leader.actor)) relays.insert(seat.node_id);
+    if (peer_marks.IsInEpoch(*peer) && peer->heartbeat.progress->rejects_leader) return 0;
+    if (Reaches(peer->heartbeat, leader.actor)) relays.insert(seat.node_id);
   }
-  const bool has_majority = 2 * (relays.size() + 1) > roster.voter_count();
+  const bool has_majority = 2 * (relays.size() + 1) > peer_marks.voter_count();
   return has_majority && !relays.empty() ? *relays.begin() : 0;
 }
 
@@ -76,8 +75,8 @@ NodeId FindWayToLeader(const Outlook& outlook) {
 NodeId FindNextLeader(const Outlook& outlook) {
   for (const NodeId node_id : outlook.Ready()) {
     const bool can_lead = node_id == outlook.own.summary.node_id
-                              ? !outlook.own.membership->cannot_lead
-                              : SaysItCanLead(*outlook.roster.Find(node_id));
+                              ? !outlook.own.progress->cannot_lead
+                              : SaysItCanLead(*outlook.peer_marks.Find(node_id));
     if (can_lead) return node_id;
   }
   return 0;
@@ -86,7 +85,7 @@ NodeId FindNextLeader(const Outlook& outlook) {
 }  // namespace
 
 SerialRoute FindSerialRoute(const Outlook& outlook) {
-  if (absl::Status refusal = outlook.roster.CheckStanding(); !refusal.ok()) {
+  if (absl::Status refusal = outlook.peer_marks.CheckSelf(); !refusal.ok()) {
     return {.refusal = std::move(refusal)};
   }
   if (outlook.epoch.number == 0) return RouteWithoutEpoch(outlook);
@@ -96,25 +95,25 @@ SerialRoute FindSerialRoute(const Outlook& outlook) {
   if (const NodeId next = FindNextLeader(outlook); next != 0) {
     return {.kind = SerialRoute::Kind::kCandidate, .next = next};
   }
-  if (absl::Status refusal = outlook.roster.Check(Level::kSerial); !refusal.ok()) {
+  if (absl::Status refusal = outlook.peer_marks.Check(Level::kSerial); !refusal.ok()) {
     return {.refusal = std::move(refusal)};
   }
   return Unreachable("takes a leader, and no voter can be it; `slipctl status` on them says why");
 }
 
-bool CanLead(const Membership& own, const Roster& roster) {
-  if (!roster.is_voter() || own.is_recovering || own.is_stale) return false;
+bool CanLead(const EpochProgress& own, const PeerMarks& peer_marks) {
+  if (!peer_marks.is_voter() || own.is_recovering || own.is_stale) return false;
   size_t count = 1;
-  for (const Member* const member : roster.members().others()) {
-    const Roster::Peer* const peer = roster.Find(*member);
+  for (const Member* const member : peer_marks.members().others()) {
+    const PeerMarks::Peer* const peer = peer_marks.Find(*member);
     if (member->role != MemberRole::kVoter || peer == nullptr) continue;
-    if (peer->standing.membership.has_value()) ++count;
+    if (peer->heartbeat.progress.has_value()) ++count;
   }
-  return 2 * count > roster.voter_count();
+  return 2 * count > peer_marks.voter_count();
 }
 
-bool RejectsLeader(const Epoch& epoch, const Roster& roster) {
-  const Roster::Peer* const leader = roster.Find(epoch.leader.node_id);
+bool RejectsLeader(const Epoch& epoch, const PeerMarks& peer_marks) {
+  const PeerMarks::Peer* const leader = peer_marks.Find(epoch.leader.node_id);
   return leader != nullptr && !SaysItCanLead(*leader);
 }
 

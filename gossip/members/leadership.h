@@ -6,8 +6,8 @@
 #define SLIPSTREAM_GOSSIP_MEMBERS_LEADERSHIP_H_
 
 #include "absl/status/status.h"
-#include "gossip/marks/roster.h"
-#include "gossip/marks/standing.h"
+#include "gossip/marks/heartbeat.h"
+#include "gossip/marks/peer_marks.h"
 #include "gossip/members/epoch.h"
 #include "gossip/members/steward.h"
 #include "gossip/node_summary.h"
@@ -28,10 +28,10 @@ struct SerialRoute {
 
 SerialRoute FindSerialRoute(const Outlook& outlook);
 
-// Whether a node that stands at `own` and has `roster` could lead, as far as its place goes.
-bool CanLead(const Membership& own, const Roster& roster);
-// Returns Membership::rejects_leader of the node that has `roster`.
-bool RejectsLeader(const Epoch& epoch, const Roster& roster);
+// Whether a node that stands at `own` and has `peer_marks` could lead, as far as its place goes.
+bool CanLead(const EpochProgress& own, const PeerMarks& peer_marks);
+// Returns EpochProgress::rejects_leader of the node that has `peer_marks`.
+bool RejectsLeader(const Epoch& epoch, const PeerMarks& peer_marks);
 
 }  // namespace slipstream::gossip
 

@@ -19,12 +19,12 @@
 #include "base/status_macros.h"
 #include "gossip/contact.h"
 #include "gossip/marks/level.h"
-#include "gossip/members.h"
 #include "gossip/members/address_book.h"
 #include "gossip/members/change.h"
 #include "gossip/members/epoch.h"
 #include "gossip/members/steward.h"
 #include "gossip/node_summary.h"
+#include "gossip/peer_table.h"
 
 namespace slipstream::gossip {
 namespace {
@@ -41,14 +41,14 @@ absl::StatusOr<const Seat*> FindMember(const std::string& text, const Epoch& epo
 }
 
 absl::StatusOr<Candidate> FindCandidate(const std::string& endpoint, const Outlook& outlook) {
-  const Member* const member = outlook.roster.members().At(endpoint);
+  const Member* const member = outlook.peer_marks.members().At(endpoint);
   if (member == nullptr)
     return absl::UnavailableError(absl::StrCat(endpoint, " has not been called yet"));
   Candidate candidate = outlook.own;
   if (const auto outsider = outlook.outsiders.find(endpoint); outsider != outlook.outsiders.end()) {
     candidate = outsider->second;
-  } else if (const Roster::Peer* const peer = outlook.roster.Find(*member)) {
-    candidate = {.summary = *member->summary, .membership = peer->standing.membership};
+  } else if (const PeerMarks::Peer* const peer = outlook.peer_marks.Find(*member)) {
+    candidate = {.summary = *member->summary, .progress = peer->heartbeat.progress};
   } else if (!member->is_self) {
     return absl::UnavailableError(
         absl::StrCat("no node answers at ", endpoint, ": ", member->error.message()));
@@ -67,8 +67,8 @@ absl::StatusOr<Epoch> Placement(const Order& order, const Epoch& epoch, const Ou
   const Seat* const there = FindMember(order.endpoint, epoch, outlook.book).value_or(nullptr);
   if (seat == nullptr && (there == nullptr || there->node_id == candidate.summary.node_id)) {
     const bool gets_vote =
-        !order.wants_no_vote && (!candidate.membership->wants_no_vote ||
-                                 epoch.SeatOf(candidate.summary.node_id) != nullptr);
+        !order.wants_no_vote &&
+        (!candidate.progress->wants_no_vote || epoch.SeatOf(candidate.summary.node_id) != nullptr);
     return Added(epoch, candidate, gets_vote ? MemberRole::kJoining : MemberRole::kNonVoter);
   }
   if (seat == nullptr) seat = there;
@@ -81,10 +81,10 @@ absl::StatusOr<Epoch> Placement(const Order& order, const Epoch& epoch, const Ou
 // A node without an epoch does not tell whether it has always been alone, so it counts too.
 uint64_t CountEndangered(const std::string& endpoint, const Outlook& outlook) {
   const auto found = outlook.outsiders.find(endpoint);
-  if (found == outlook.outsiders.end() || outlook.own.membership->floor.hlc == 0) return 0;
+  if (found == outlook.outsiders.end() || outlook.own.progress->floor.hlc == 0) return 0;
   const Candidate& candidate = found->second;
-  const bool is_safe = candidate.membership->is_alone ||
-                       candidate.membership->cluster_id == outlook.epoch.cluster_id;
+  const bool is_safe =
+      candidate.progress->is_alone || candidate.progress->cluster_id == outlook.epoch.cluster_id;
   return is_safe ? 0 : candidate.summary.key_count;
 }
 

@@ -26,9 +26,9 @@ void Stability::OnCaughtUp(NodeId node_id, base::Hlc closed, absl::Time now) {
 }
 
 void Stability::NoteOffers() {
-  for (const auto& [node_id, peer] : roster_.present()) {
-    if (!roster_.IsInEpoch(peer) || !Believed(roster_, peer).is_ready) continue;
-    told_[node_id].offer.Add(peer.standing.membership->offer);
+  for (const auto& [node_id, peer] : peer_marks_.present()) {
+    if (!peer_marks_.IsInEpoch(peer) || !Believed(peer_marks_, peer).is_ready) continue;
+    told_[node_id].offer.Add(peer.heartbeat.progress->offer);
   }
 }
 
@@ -50,8 +50,8 @@ std::vector<NodeId> Stability::Sources(base::Hlc last_hlc, absl::Duration period
     if (seat.node_id == own_) continue;
     Told& told = told_[seat.node_id];
     if (!told.closed_at.has_value()) told.closed_at = now;
-    const Roster::Peer* const peer = roster_.Find(seat.node_id);
-    if (peer == nullptr || !roster_.IsInEpoch(*peer) || !Believed(roster_, *peer).is_ready)
+    const PeerMarks::Peer* const peer = peer_marks_.Find(seat.node_id);
+    if (peer == nullptr || !peer_marks_.IsInEpoch(*peer) || !Believed(peer_marks_, *peer).is_ready)
       continue;
     if (now - *told.closed_at >= period) sources.push_back(seat.node_id);
   }

@@ -15,7 +15,7 @@
 #include "absl/types/optional.h"
 #include "base/version.h"
 #include "gossip/marks/floor.h"
-#include "gossip/marks/roster.h"
+#include "gossip/marks/peer_marks.h"
 #include "gossip/members/epoch.h"
 #include "gossip/node_summary.h"
 
@@ -25,8 +25,8 @@ namespace slipstream::gossip {
 class Stability {
  public:
   // Both must outlive this object. `own` is this node.
-  Stability(NodeId own, const Epoch* epoch, const Roster* roster)
-      : own_(own), epoch_(*epoch), roster_(*roster) {}
+  Stability(NodeId own, const Epoch* epoch, const PeerMarks* peer_marks)
+      : own_(own), epoch_(*epoch), peer_marks_(*peer_marks) {}
 
   // What was told in the last epoch counts no more.
   void OnNewEpoch();
@@ -52,7 +52,7 @@ class Stability {
 
   const NodeId own_;
   const Epoch& epoch_;
-  const Roster& roster_;
+  const PeerMarks& peer_marks_;
   std::map<NodeId, Told> told_;
 };
 

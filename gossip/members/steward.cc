@@ -14,35 +14,35 @@
 #include "absl/status/statusor.h"
 #include "absl/types/optional.h"
 #include "gossip/contact.h"
-#include "gossip/marks/roster.h"
-#include "gossip/marks/standing.h"
-#include "gossip/members.h"
+#include "gossip/marks/heartbeat.h"
+#include "gossip/marks/peer_marks.h"
 #include "gossip/members/address_book.h"
 #include "gossip/members/change.h"
 #include "gossip/members/epoch.h"
 #include "gossip/members/leadership.h"
 #include "gossip/members/transfer.h"
 #include "gossip/node_summary.h"
+#include "gossip/peer_table.h"
 
 namespace slipstream::gossip {
 namespace {
 
 // Founding takes every peer, as nothing has settled yet who the members are.
 absl::optional<Epoch> Founding(const Outlook& outlook, uint64_t cluster_id) {
-  const Roster& roster = outlook.roster;
+  const PeerMarks& peer_marks = outlook.peer_marks;
   std::vector<Candidate> founders = {outlook.own};
-  for (const Member* const member : roster.members().others()) {
-    const Roster::Peer* const peer = roster.Find(*member);
-    if (peer == nullptr || !peer->standing.membership.has_value() || !roster.IsInEpoch(*peer))
+  for (const Member* const member : peer_marks.members().others()) {
+    const PeerMarks::Peer* const peer = peer_marks.Find(*member);
+    if (peer == nullptr || !peer->heartbeat.progress.has_value() || !peer_marks.IsInEpoch(*peer))
       return absl::nullopt;
     // Until it reaches this node, it may yet turn out to have other members.
-    if (!roster.IsReachedBy(peer->standing)) return absl::nullopt;
-    founders.push_back({member->endpoint, *member->summary, peer->standing.membership});
-    founders.back().summary.actor = peer->standing.actor;
+    if (!peer_marks.IsReachedBy(peer->heartbeat)) return absl::nullopt;
+    founders.push_back({member->endpoint, *member->summary, peer->heartbeat.progress});
+    founders.back().summary.actor = peer->heartbeat.actor;
   }
   const bool is_wanted = founders.size() > 1 || outlook.wants_epoch || outlook.wants_to_lead ||
                          !outlook.applicants.empty();
-  if (!is_wanted || !roster.CheckMembers().ok()) return absl::nullopt;
+  if (!is_wanted || !peer_marks.CheckMembers().ok()) return absl::nullopt;
   std::sort(founders.begin(), founders.end(), [](const Candidate& left, const Candidate& right) {
     return std::tie(left.summary.name, left.endpoint) <
            std::tie(right.summary.name, right.endpoint);
@@ -56,7 +56,7 @@ absl::optional<Epoch> Admission(const Outlook& outlook) {
   Epoch next = Following(outlook.epoch);
   for (Seat& seat : next.seats) {
     const absl::optional<Candidate> holder = outlook.Holder(seat);
-    if (!holder.has_value() || !holder->membership->is_recovering) continue;
+    if (!holder.has_value() || !holder->progress->is_recovering) continue;
     if (holder->summary.node_id != seat.node_id) {
       if (next.SeatOf(holder->summary.node_id) != nullptr) continue;
       // Where nobody is ready, nobody can judge a floor.
@@ -84,15 +84,15 @@ absl::optional<Epoch> Election(const Outlook& outlook) {
 
 // Returns what a majority of the voters has in their `wishes`.
 template <typename Id>
-std::set<Id> Wanted(const Outlook& outlook, std::set<Id> Membership::*wishes) {
+std::set<Id> Wanted(const Outlook& outlook, std::set<Id> EpochProgress::*wishes) {
   std::set<Id> wanted;
-  const auto& peers = outlook.roster.present();
+  const auto& peers = outlook.peer_marks.present();
   const auto has_wish = [wishes](const auto& each) {
-    const absl::optional<Membership>& membership = each.second.standing.membership;
-    return membership.has_value() && !((*membership).*wishes).empty();
+    const absl::optional<EpochProgress>& progress = each.second.heartbeat.progress;
+    return progress.has_value() && !((*progress).*wishes).empty();
   };
   // Seldom anybody has one, and this is asked at every review.
-  if (((*outlook.own.membership).*wishes).empty() &&
+  if (((*outlook.own.progress).*wishes).empty() &&
       std::none_of(peers.begin(), peers.end(), has_wish)) {
     return wanted;
   }
@@ -101,7 +101,7 @@ std::set<Id> Wanted(const Outlook& outlook, std::set<Id> Membership::*wishes) {
   for (const Seat& seat : outlook.epoch.seats) {
     const absl::optional<Candidate> holder = outlook.Holder(seat);
     if (seat.role != MemberRole::kVoter || !holder.has_value()) continue;
-    for (const Id id : (*holder->membership).*wishes) {
+    for (const Id id : (*holder->progress).*wishes) {
       if (2 * ++counts[id] > voter_count) wanted.insert(id);
     }
   }
@@ -109,18 +109,18 @@ std::set<Id> Wanted(const Outlook& outlook, std::set<Id> Membership::*wishes) {
 }
 
 std::set<SeatId> Unwanted(const Outlook& outlook) {
-  const std::set<SeatId> wanted_out = Wanted(outlook, &Membership::wants_removed);
+  const std::set<SeatId> wanted_out = Wanted(outlook, &EpochProgress::wants_removed);
   std::set<SeatId> unwanted;
   for (const Seat& seat : outlook.epoch.seats) {
     if (wanted_out.contains(seat.id)) unwanted.insert(seat.id);
     // A non-voter with a new directory has got a second seat before it was found at its address.
-    const Member* const member = outlook.roster.members().At(outlook.book.EndpointOf(seat));
+    const Member* const member = outlook.peer_marks.members().At(outlook.book.EndpointOf(seat));
     if (seat.role != MemberRole::kNonVoter || member == nullptr ||
         member->state != PeerState::kConflict)
       continue;
     const Seat* const second = outlook.epoch.SeatOf(member->node_id());
     if (second != nullptr && second->endpoint[0] == kNoAddress &&
-        !outlook.roster.IsSeen(seat.node_id))
+        !outlook.peer_marks.IsSeen(seat.node_id))
       unwanted.insert(seat.id);
   }
   return unwanted;
@@ -153,7 +153,7 @@ absl::optional<Epoch> Addressing(const Outlook& outlook) {
     const std::string& called = outlook.book.EndpointOf(seat);
     const bool is_better =
         IsWildcard(seat.endpoint) && !IsWildcard(called) && next.Named(called) == nullptr;
-    if (is_better && outlook.roster.Find(seat.node_id) != nullptr) seat.endpoint = called;
+    if (is_better && outlook.peer_marks.Find(seat.node_id) != nullptr) seat.endpoint = called;
   }
   if (next.seats == outlook.epoch.seats) return absl::nullopt;
   return next;
@@ -161,7 +161,7 @@ absl::optional<Epoch> Addressing(const Outlook& outlook) {
 
 absl::optional<Epoch> Addition(const Outlook& outlook) {
   std::vector<Candidate> candidates = outlook.applicants;
-  const std::set<NodeId> wanted = Wanted(outlook, &Membership::wants_added);
+  const std::set<NodeId> wanted = Wanted(outlook, &EpochProgress::wants_added);
   for (const auto& [endpoint, candidate] : outlook.outsiders) {
     if (wanted.contains(candidate.summary.node_id)) candidates.push_back(candidate);
   }
@@ -172,10 +172,10 @@ absl::optional<Epoch> Addition(const Outlook& outlook) {
     // would leave a voter behind that never answers.
     const Seat* const there = outlook.epoch.Named(candidate.endpoint);
     if (there != nullptr &&
-        (there->role != MemberRole::kNonVoter || !candidate.membership->wants_no_vote))
+        (there->role != MemberRole::kNonVoter || !candidate.progress->wants_no_vote))
       continue;
     const auto role =
-        candidate.membership->wants_no_vote ? MemberRole::kNonVoter : MemberRole::kJoining;
+        candidate.progress->wants_no_vote ? MemberRole::kNonVoter : MemberRole::kJoining;
     if (absl::StatusOr<Epoch> next = Added(outlook.epoch, candidate, role); next.ok())
       return *std::move(next);
   }
@@ -201,29 +201,29 @@ absl::optional<Epoch> Removal(const Outlook& outlook) {
 
 std::set<NodeId> Outlook::Ready() const {
   std::set<NodeId> ready;
-  if (own.membership->is_ready) ready.insert(own.summary.node_id);
-  for (const auto& [node_id, peer] : roster.present()) {
-    if (roster.IsInEpoch(peer) && Believed(roster, peer).is_ready) ready.insert(node_id);
+  if (own.progress->is_ready) ready.insert(own.summary.node_id);
+  for (const auto& [node_id, peer] : peer_marks.present()) {
+    if (peer_marks.IsInEpoch(peer) && Believed(peer_marks, peer).is_ready) ready.insert(node_id);
   }
   return ready;
 }
 
 std::set<NodeId> Outlook::Reachable() const {
   std::set<NodeId> reachable = {own.summary.node_id};
-  for (const auto& [node_id, peer] : roster.present()) reachable.insert(node_id);
+  for (const auto& [node_id, peer] : peer_marks.present()) reachable.insert(node_id);
   return reachable;
 }
 
 absl::optional<Candidate> Outlook::Holder(const Seat& seat) const {
   if (seat.node_id == own.summary.node_id) return own;
-  for (const Member& member : roster.members().all()) {
+  for (const Member& member : peer_marks.members().all()) {
     if (member.seat != seat.id) continue;
     // A copy of a member may run at another member's address, and must not count twice.
     if (member.is_self && epoch.SeatOf(own.summary.node_id) == nullptr) return own;
-    const Roster::Peer* const peer = roster.Find(member);
-    if (peer == nullptr || !roster.IsInEpoch(*peer)) break;
-    Candidate holder{member.endpoint, *member.summary, peer->standing.membership};
-    holder.summary.actor = peer->standing.actor;
+    const PeerMarks::Peer* const peer = peer_marks.Find(member);
+    if (peer == nullptr || !peer_marks.IsInEpoch(*peer)) break;
+    Candidate holder{member.endpoint, *member.summary, peer->heartbeat.progress};
+    holder.summary.actor = peer->heartbeat.actor;
     return holder;
   }
   return absl::nullopt;
@@ -233,7 +233,7 @@ absl::optional<Epoch> DueEpoch(const Outlook& outlook, uint64_t cluster_id) {
   if (outlook.epoch.number == 0) return Founding(outlook, cluster_id);
   // A node that is not ready leaves all to those that are.
   const std::set<NodeId> ready = outlook.Ready();
-  if (!outlook.own.membership->is_ready) return ready.empty() ? Admission(outlook) : absl::nullopt;
+  if (!outlook.own.progress->is_ready) return ready.empty() ? Admission(outlook) : absl::nullopt;
   for (const auto step : {Election, Admission, Promotion, Addressing, Addition, Removal}) {
     absl::optional<Epoch> next = step(outlook);
     if (next.has_value() && CheckVoters(outlook.epoch, *next, ready).ok()) return next;

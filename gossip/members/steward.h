@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "absl/types/optional.h"
-#include "gossip/marks/roster.h"
+#include "gossip/marks/peer_marks.h"
 #include "gossip/members/address_book.h"
 #include "gossip/members/change.h"
 #include "gossip/members/epoch.h"
@@ -32,7 +32,7 @@ struct Outlook {
   absl::optional<Candidate> Holder(const Seat& seat) const;
 
   const Epoch& epoch;
-  const Roster& roster;
+  const PeerMarks& peer_marks;
   const AddressBook& book;
   const std::map<std::string, Candidate>& outsiders;  // By the endpoint at which they answer.
   Candidate own;

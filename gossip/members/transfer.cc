@@ -7,15 +7,15 @@
 
 #include "absl/time/time.h"
 #include "gossip/contact.h"
-#include "gossip/marks/roster.h"
-#include "gossip/marks/standing.h"
-#include "gossip/members.h"
+#include "gossip/marks/heartbeat.h"
+#include "gossip/marks/peer_marks.h"
 #include "gossip/members/epoch.h"
 #include "gossip/node_summary.h"
+#include "gossip/peer_table.h"
 
 namespace slipstream::gossip {
 
-void Transfer::OnCaughtUp(SeatId seat, base::ActorId actor, const Membership& before) {
+void Transfer::OnCaughtUp(SeatId seat, base::ActorId actor, const EpochProgress& before) {
   // Catch-ups run one at a time, so the repeats begin after this loss. A voter that the epoch
   // admits calls for none, as its loss came before them all. A removed one that was ready has lost
   // nothing. Sound voters are not read again: they had all that they confirmed.
@@ -29,7 +29,7 @@ void Transfer::OnCaughtUp(SeatId seat, base::ActorId actor, const Membership& be
 }
 
 bool Transfer::IsDone(SeatId own, bool was_ready, absl::Time now) const {
-  const auto& others = roster_.members().others();
+  const auto& others = peer_marks_.members().others();
   const bool waits = std::any_of(others.begin(), others.end(), [this](const Member* member) {
     return member->role == MemberRole::kFormer && member->is_reachable() &&
            !caught_up_.contains(member->seat);
@@ -50,12 +50,13 @@ std::vector<NodeId> Transfer::Sources(SeatId own, bool was_ready) const {
   const std::set<SeatId> earlier_voters = epoch_.EarlierVoters();
   std::vector<NodeId> formers;
   std::vector<NodeId> helpful;
-  for (const Member* const member : roster_.members().others()) {
-    const Roster::Peer* const peer = roster_.Find(*member);
-    if (peer == nullptr || !roster_.IsInEpoch(*peer)) continue;
+  for (const Member* const member : peer_marks_.members().others()) {
+    const PeerMarks::Peer* const peer = peer_marks_.Find(*member);
+    if (peer == nullptr || !peer_marks_.IsInEpoch(*peer)) continue;
     const bool is_new = !caught_up_.contains(member->seat);
     if (member->role == MemberRole::kFormer && is_new) formers.push_back(member->node_id());
-    if (Believed(roster_, *peer).is_ready || (is_new && earlier_voters.contains(member->seat))) {
+    if (Believed(peer_marks_, *peer).is_ready ||
+        (is_new && earlier_voters.contains(member->seat))) {
       helpful.push_back(member->node_id());
     }
   }
@@ -64,13 +65,13 @@ std::vector<NodeId> Transfer::Sources(SeatId own, bool was_ready) const {
   return helpful;
 }
 
-Membership Believed(const Roster& roster, const Roster::Peer& peer) {
-  Membership membership = peer.standing.membership.value_or(Membership());
-  if (roster.IsRolledBack(peer)) {
-    membership.is_ready = membership.was_ready = false;
-    membership.is_recovering = true;
+EpochProgress Believed(const PeerMarks& peer_marks, const PeerMarks::Peer& peer) {
+  EpochProgress progress = peer.heartbeat.progress.value_or(EpochProgress());
+  if (peer_marks.IsRolledBack(peer)) {
+    progress.is_ready = progress.was_ready = false;
+    progress.is_recovering = true;
   }
-  return membership;
+  return progress;
 }
 
 }  // namespace slipstream::gossip

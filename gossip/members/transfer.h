@@ -17,8 +17,8 @@
 #include "absl/time/time.h"
 #include "base/version.h"
 #include "gossip/contact.h"
-#include "gossip/marks/roster.h"
-#include "gossip/marks/standing.h"
+#include "gossip/marks/heartbeat.h"
+#include "gossip/marks/peer_marks.h"
 #include "gossip/members/epoch.h"
 #include "gossip/node_summary.h"
 
@@ -28,17 +28,17 @@ namespace slipstream::gossip {
 class Transfer {
  public:
   // Both must outlive this object. The node has entered the epoch at `now`.
-  Transfer(const Epoch* epoch, const Roster* roster, absl::Time now)
-      : epoch_(*epoch), roster_(*roster), farewell_end_(now + kFarewellMax) {}
+  Transfer(const Epoch* epoch, const PeerMarks* peer_marks, absl::Time now)
+      : epoch_(*epoch), peer_marks_(*peer_marks), farewell_end_(now + kFarewellMax) {}
 
   // A catch-up from `actor`, the node at `seat`, has ended well. `before` is what that node had
   // told when it began.
-  void OnCaughtUp(SeatId seat, base::ActorId actor, const Membership& before);
+  void OnCaughtUp(SeatId seat, base::ActorId actor, const EpochProgress& before);
 
-  // The greatest Membership::window_end of those nodes.
+  // The greatest EpochProgress::window_end of those nodes.
   base::Hlc window_end() const { return window_end_; }
 
-  // `own` is this node's seat, and `was_ready` as in Membership.
+  // `own` is this node's seat, and `was_ready` as in EpochProgress.
   bool IsDone(SeatId own, bool was_ready, absl::Time now) const;
   // Returns the members from which a catch-up would help now.
   std::vector<NodeId> Sources(SeatId own, bool was_ready) const;
@@ -51,7 +51,7 @@ class Transfer {
   bool HasEnough(SeatId own, bool was_ready) const;
 
   const Epoch& epoch_;
-  const Roster& roster_;
+  const PeerMarks& peer_marks_;
   const absl::Time farewell_end_;
   bool is_from_ready_ = false;
   base::Hlc window_end_ = 0;
@@ -61,7 +61,7 @@ class Transfer {
 };
 
 // Returns what `peer` has told, but for a readiness that an old copy of a directory claims.
-Membership Believed(const Roster& roster, const Roster::Peer& peer);
+EpochProgress Believed(const PeerMarks& peer_marks, const PeerMarks::Peer& peer);
 
 }  // namespace slipstream::gossip
 

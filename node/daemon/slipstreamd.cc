@@ -153,7 +153,7 @@ void LogNews(Server& server, StateReport& report, Log& log) {
                         .clock_problem = server.replica().ClockProblem(WallNow()),
                         .doubt = server.replica().store().ledger().doubt(),
                         .vote_problem = server.replica().VoteProblem(),
-                        .was_rolled_back = cluster.standing.was_rolled_back,
+                        .was_rolled_back = cluster.heartbeat.was_rolled_back,
                         .discarded_count = server.replica().store().discarder().discarded_count(),
                         .faults = server.replica().store().faults().report(),
                         .restored = server.replica().store().restore_watch().report()};

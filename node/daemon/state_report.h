@@ -33,7 +33,7 @@ struct NodeState {
   std::string clock_problem;                   // As Replica::ClockProblem().
   gossip::Doubt doubt = gossip::Doubt::kNone;  // As Ledger's.
   std::string vote_problem;                    // As Replica::VoteProblem().
-  bool was_rolled_back = false;                // As Standing's.
+  bool was_rolled_back = false;                // As Heartbeat's.
   uint64_t discarded_count = 0;                // As Discarder's.
   gossip::Faults::Report faults;
   absl::optional<RestoredFile> restored = {};  // As RestoreWatch::report().

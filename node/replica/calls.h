@@ -16,7 +16,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
-#include "gossip/members.h"
+#include "gossip/peer_table.h"
 #include "node/replica/peer_messages.h"
 #include "node/replica/replica_types.h"
 #include "node/store/scope.h"

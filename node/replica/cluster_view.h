@@ -17,8 +17,8 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "base/version.h"
+#include "gossip/marks/heartbeat.h"
 #include "gossip/marks/level.h"
-#include "gossip/marks/standing.h"
 #include "gossip/marks/window.h"
 #include "gossip/members/leadership.h"
 #include "gossip/node_summary.h"
@@ -37,7 +37,7 @@ struct Voters {
 };
 
 struct ClusterView {
-  // As Roster::Check; OK for ONE.
+  // As PeerMarks::Check; OK for ONE.
   const absl::Status& Check(gossip::Level level) const {
     return levels[static_cast<size_t>(level)];
   }
@@ -50,7 +50,7 @@ struct ClusterView {
   std::string awaited;               // As Arrival::awaited.
 
   Voters voters;
-  absl::Status versions;  // As Roster::CheckVersions.
+  absl::Status versions;  // As PeerMarks::CheckVersions.
   std::array<absl::Status, 4> levels;
   // A member has just come, or this node has: what Check refuses it may allow in a moment.
   bool is_forming = true;
@@ -63,7 +63,7 @@ struct ClusterView {
   gossip::Lead lead = {};            // Without a term unless this node can serve serial calls now.
   std::set<gossip::NodeId> writers;  // In an epoch: from whom this node takes pushes.
   // What this node tells its peers, but for what its store knows.
-  gossip::Standing standing = {.membership = gossip::Membership()};
+  gossip::Heartbeat heartbeat = {.progress = gossip::EpochProgress()};
   std::vector<gossip::NodeId> repairs_with;
 };
 

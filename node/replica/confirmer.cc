@@ -8,8 +8,8 @@
 #include "base/error_reason.h"
 #include "base/status_macros.h"
 #include "base/version.h"
-#include "gossip/marks/roster.h"
-#include "gossip/marks/standing.h"
+#include "gossip/marks/heartbeat.h"
+#include "gossip/marks/peer_marks.h"
 #include "gossip/members/epoch.h"
 #include "node/replica/cluster_view.h"
 #include "node/store/members_file.h"
@@ -43,9 +43,9 @@ void Confirmer::Advance(const Moment& at) {
   const base::Hlc last_hlc = state_.store.engine().last_hlc();
   state_.window.KeepAheadOf(std::max(last_hlc, base::HlcFromTime(at.wall)));
   ConfirmHere(at);
-  for (const auto& [node_id, peer] : state_.roster.present()) {
+  for (const auto& [node_id, peer] : state_.peer_marks.present()) {
     const absl::optional<gossip::Confirmation> due = state_.window.DueFrom(node_id);
-    if (due.has_value() && state_.roster.Votes(peer)) Ask(peer.standing, *due, at.now);
+    if (due.has_value() && state_.peer_marks.Votes(peer)) Ask(peer.heartbeat, *due, at.now);
   }
 }
 
@@ -61,7 +61,7 @@ void Confirmer::ConfirmHere(const Moment& at) {
   state_.window.OnConfirmedByLeader(*due);
 }
 
-void Confirmer::Ask(const gossip::Standing& voter, const gossip::Confirmation& due,
+void Confirmer::Ask(const gossip::Heartbeat& voter, const gossip::Confirmation& due,
                     absl::Time now) {
   Link& link = links_.try_emplace(voter.node_id, &state_.calls).first->second;
   if (link.conversation.call_count() > 0 || now < link.not_before) return;
@@ -87,7 +87,7 @@ absl::StatusOr<ConfirmResponse> Confirmer::Answer(const ConfirmRequest& request,
     return base::WithReason(absl::UnavailableError("the leader's clock is too far ahead"),
                             base::kReasonClockWrong);
   }
-  bool is_granted = view->standing.votes && view->voters.scope == scope;
+  bool is_granted = view->heartbeat.votes && view->voters.scope == scope;
   // Under the file's lock: who enters the next epoch tells an end that no longer rises for this
   // one.
   SLIP_RETURN_IF_ERROR(state_.store.members().Change([&](MembersFile& file) {

@@ -9,7 +9,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "gossip/marks/standing.h"
+#include "gossip/marks/heartbeat.h"
 #include "gossip/marks/window.h"
 #include "gossip/node_summary.h"
 #include "node/replica/calls.h"
@@ -44,7 +44,7 @@ class Confirmer {
   };
 
   void ConfirmHere(const Moment& at);
-  void Ask(const gossip::Standing& voter, const gossip::Confirmation& due, absl::Time now);
+  void Ask(const gossip::Heartbeat& voter, const gossip::Confirmation& due, absl::Time now);
 
   ProtocolState& state_;
   std::map<gossip::NodeId, Link> links_;          // Of this epoch.

@@ -13,12 +13,12 @@
 #include "absl/time/time.h"
 #include "base/status_macros.h"
 #include "gossip/contact.h"
-#include "gossip/marks/standing.h"
-#include "gossip/members.h"
+#include "gossip/marks/heartbeat.h"
 #include "gossip/members/change.h"
 #include "gossip/members/epoch.h"
 #include "gossip/members/paxos.h"
 #include "gossip/node_summary.h"
+#include "gossip/peer_table.h"
 #include "node/replica/calls.h"
 #include "node/replica/cluster_view.h"
 #include "node/replica/peer_messages.h"
@@ -53,8 +53,8 @@ void EpochExchange::OnMembersChanged() {
                 [this](const auto& each) { return state_.members().At(each.first) == nullptr; });
 }
 
-void EpochExchange::OnTold(const gossip::Member& member, const gossip::Membership& theirs) {
-  const gossip::Membership& own = state_.own;
+void EpochExchange::OnTold(const gossip::Member& member, const gossip::EpochProgress& theirs) {
+  const gossip::EpochProgress& own = state_.own;
   if (theirs.cluster_id == own.cluster_id && theirs.epoch == own.epoch) return;
   const bool is_foreign =
       own.epoch != 0 && theirs.epoch != 0 && theirs.cluster_id != own.cluster_id;
@@ -159,7 +159,7 @@ const gossip::Member* EpochExchange::AcceptorAt(gossip::SeatId seat) const {
 absl::StatusOr<ChooseEpochResponse> EpochExchange::Answer(const ChooseEpochRequest& request) {
   const gossip::NodeId node_id = state_.store.engine().node_id();
   const std::shared_ptr<const ClusterView> view = state_.view.Get();
-  const gossip::Membership& own = *view->standing.membership;
+  const gossip::EpochProgress& own = *view->heartbeat.progress;
   const auto is_callers = [&request](uint64_t cluster_id, uint64_t number) {
     return cluster_id == request.epoch.cluster_id && number == request.epoch.number;
   };

@@ -17,10 +17,10 @@
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
 #include "gossip/contact.h"
-#include "gossip/marks/standing.h"
-#include "gossip/members.h"
+#include "gossip/marks/heartbeat.h"
 #include "gossip/members/epoch.h"
 #include "gossip/members/paxos.h"
+#include "gossip/peer_table.h"
 #include "node/replica/calls.h"
 #include "node/replica/peer_messages.h"
 #include "node/replica/protocol_state.h"
@@ -39,7 +39,7 @@ class EpochExchange {
   void OnMembersChanged();
 
   // The node at `member` has told `theirs`. If its epoch is another, the two exchange theirs.
-  void OnTold(const gossip::Member& member, const gossip::Membership& theirs);
+  void OnTold(const gossip::Member& member, const gossip::EpochProgress& theirs);
 
   // Tries once to have `next` chosen. What is chosen instead is entered all the same.
   void Propose(gossip::Epoch next, absl::Time now);

@@ -11,13 +11,13 @@
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
 #include "gossip/contact.h"
-#include "gossip/marks/roster.h"
-#include "gossip/marks/standing.h"
-#include "gossip/members.h"
+#include "gossip/marks/heartbeat.h"
+#include "gossip/marks/peer_marks.h"
 #include "gossip/members/change.h"
 #include "gossip/members/epoch.h"
 #include "gossip/members/steward.h"
 #include "gossip/node_summary.h"
+#include "gossip/peer_table.h"
 #include "node/replica/epoch_view.h"
 #include "node/replica/protocol_state.h"
 #include "node/replica/replica_types.h"
@@ -26,13 +26,13 @@
 namespace slipstream::node {
 namespace {
 
-MemberPhase PhaseOf(const absl::optional<gossip::Membership>& membership, uint64_t epoch) {
+MemberPhase PhaseOf(const absl::optional<gossip::EpochProgress>& progress, uint64_t epoch) {
   if (epoch == 0) return MemberPhase::kUnknown;
-  if (!membership.has_value()) return MemberPhase::kOld;
-  if (membership->is_recovering || membership->epoch == 0) return MemberPhase::kRecovering;
-  if (membership->is_stale) return MemberPhase::kStale;
-  return membership->is_ready && membership->epoch == epoch ? MemberPhase::kReady
-                                                            : MemberPhase::kTransferring;
+  if (!progress.has_value()) return MemberPhase::kOld;
+  if (progress->is_recovering || progress->epoch == 0) return MemberPhase::kRecovering;
+  if (progress->is_stale) return MemberPhase::kStale;
+  return progress->is_ready && progress->epoch == epoch ? MemberPhase::kReady
+                                                        : MemberPhase::kTransferring;
 }
 
 // Says where --peers differs from the epoch, and who cannot be added.
@@ -64,7 +64,7 @@ void ReportWishes(const ProtocolState& state, const gossip::Outlook& outlook,
   for (const gossip::Candidate& applicant : outlook.applicants) {
     const gossip::Seat* const there = state.epoch.Named(applicant.endpoint);
     if (there == nullptr ||
-        (there->role == gossip::MemberRole::kNonVoter && applicant.membership->wants_no_vote))
+        (there->role == gossip::MemberRole::kNonVoter && applicant.progress->wants_no_vote))
       continue;
     problems.push_back(absl::StrCat(
         "a node asks to join with the address of ", there->name, ", ", applicant.endpoint,
@@ -108,9 +108,9 @@ EpochView ReportEpoch(const ProtocolState& state, const Seating& seating,
     if (seat.node_id == outlook.own.summary.node_id) {
       view.name = seat.name;
       view.role = seat.role;
-    } else if (state.roster.Find(seat.node_id) != nullptr) {
+    } else if (state.peer_marks.Find(seat.node_id) != nullptr) {
       if (!ready.contains(seat.node_id)) view.holders.push_back({.name = seat.name});
-    } else if (!state.roster.IsSeen(seat.node_id) || state.roster.is_voter()) {
+    } else if (!state.peer_marks.IsSeen(seat.node_id) || state.peer_marks.is_voter()) {
       view.holders.push_back({.name = seat.name, .away = seating.Absence(seat.id, now)});
     }
   }
@@ -142,8 +142,8 @@ void ReportSeat(const ProtocolState& state, const gossip::Member& member,
   const gossip::Seat* const seat = state.epoch.Find(member.seat);
   if (seat == nullptr) return;
   member_state.member_name = seat->name;
-  if (const gossip::Roster::Peer* const peer = state.roster.Find(member)) {
-    member_state.phase = PhaseOf(peer->standing.membership, state.epoch.number);
+  if (const gossip::PeerMarks::Peer* const peer = state.peer_marks.Find(member)) {
+    member_state.phase = PhaseOf(peer->heartbeat.progress, state.epoch.number);
   }
 }
 

@@ -4,8 +4,8 @@
 #define SLIPSTREAM_NODE_REPLICA_EPOCH_REPORT_H_
 
 #include "absl/time/time.h"
-#include "gossip/members.h"
 #include "gossip/members/steward.h"
+#include "gossip/peer_table.h"
 #include "node/replica/epoch_view.h"
 #include "node/replica/protocol_state.h"
 #include "node/replica/replica_types.h"

@@ -75,7 +75,7 @@ void Forwarder::Advance(absl::Time now, gossip::Answers& answers) {
     const gossip::SerialRoute& route = view->serial_route;
     if (route.next == state_.store.engine().node_id()) {
       wants_to_lead = route.kind == RouteKind::kCandidate && !waiting_.empty();
-    } else if (state_.roster.Find(route.next) != nullptr) {
+    } else if (state_.peer_marks.Find(route.next) != nullptr) {
       const gossip::Member& next = *state_.members().Find(route.next);
       IsOverdue(next, now) ? state_.gossiper.HurryExchange(next, now)
                            : SendWaiting(route.next, now);
@@ -191,7 +191,7 @@ void Forwarder::OnReply(Batch& batch, Reply<ForwardResponse> reply) {
 
 void Forwarder::GiveUp(absl::Time now) {
   batches_.remove_if([&](Batch& batch) {
-    const bool is_present = state_.roster.Find(batch.to) != nullptr;
+    const bool is_present = state_.peer_marks.Find(batch.to) != nullptr;
     // The transport may be about to say that the batch has not left.
     const bool has_gone = !is_present && now - batch.sent_at >= kPause;
     if (is_present && now - batch.sent_at > kSlowBatchTime && !std::exchange(batch.is_slow, true)) {

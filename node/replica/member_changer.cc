@@ -11,12 +11,12 @@
 #include "absl/types/optional.h"
 #include "base/error_reason.h"
 #include "gossip/marks/waits.h"
-#include "gossip/members.h"
 #include "gossip/members/change.h"
 #include "gossip/members/epoch.h"
 #include "gossip/members/order.h"
 #include "gossip/members/steward.h"
 #include "gossip/node_summary.h"
+#include "gossip/peer_table.h"
 #include "node/replica/replica_types.h"
 #include "storage/engine.h"
 
@@ -82,7 +82,7 @@ void MemberChanger::OnApplied(gossip::Candidate applicant, absl::Time now) {
 gossip::Outlook MemberChanger::MakeOutlook(absl::Time now) const {
   storage::Engine& engine = state_.store.engine();
   gossip::Outlook outlook{.epoch = state_.epoch,
-                          .roster = state_.roster,
+                          .peer_marks = state_.peer_marks,
                           .book = state_.book,
                           .outsiders = state_.outsiders,
                           .own = {.endpoint = state_.own_endpoint,
@@ -90,7 +90,7 @@ gossip::Outlook MemberChanger::MakeOutlook(absl::Time now) const {
                                               .actor = engine.actor(),
                                               .name = state_.options.name,
                                               .cluster_name = state_.cluster_name},
-                                  .membership = state_.own}};
+                                  .progress = state_.own}};
   for (const auto& [node_id, application] : applications_) {
     const gossip::Member* const there = state_.members().At(application.applicant.endpoint);
     const bool may_be_seated =

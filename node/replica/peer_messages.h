@@ -17,8 +17,8 @@
 #include "base/digest.h"
 #include "base/key_id.h"
 #include "base/version.h"
+#include "gossip/marks/heartbeat.h"
 #include "gossip/marks/marks.h"
-#include "gossip/marks/standing.h"
 #include "gossip/marks/token.h"
 #include "gossip/members/epoch.h"
 #include "gossip/members/paxos.h"
@@ -46,13 +46,13 @@ struct ExchangeRootsRequest {
   NodeSummary sender;
   // For a node that does not know the sender. Empty, 0: it does not say.
   std::string sender_endpoint = {};
-  absl::Duration interval = absl::ZeroDuration();       // How often it asks.
-  absl::optional<gossip::Membership> application = {};  // If it asks to become a member.
+  absl::Duration interval = absl::ZeroDuration();          // How often it asks.
+  absl::optional<gossip::EpochProgress> application = {};  // If it asks to become a member.
   std::string traceparent = {};  // Of the client's call that it is made for; sent as metadata.
 };
 struct ExchangeRootsResponse {
   NodeSummary responder;
-  absl::optional<gossip::Standing> standing = {};  // None: it runs a version without marks.
+  absl::optional<gossip::Heartbeat> heartbeat = {};  // None: it runs a version without marks.
 };
 
 struct FetchRecordsRequest {
@@ -72,16 +72,16 @@ struct PushRecordsResponse {
   uint64_t held_back_count = 0;
   base::ActorId actor = base::ActorId{0};  // Of the node that answers; 0: it does not say.
   base::Hlc mark = 0;                      // Its mark for the actor of the stretch.
-  storage::Lsn lsn = 0;                    // As Standing::lsn.
+  storage::Lsn lsn = 0;                    // As Heartbeat::lsn.
   std::vector<gossip::Superseded> superseded = {};
 };
 
 struct AskStandingRequest {
-  bool has_news = false;  // The caller's own standing has changed.
+  bool has_news = false;  // The caller's own heartbeat has changed.
   base::Version missed;   // It will not push some of its writes up to this one.
 };
 struct AskStandingResponse {
-  gossip::Standing standing;
+  gossip::Heartbeat heartbeat;
 };
 
 // The caller also covers what `known` implies.

@@ -16,17 +16,17 @@
 #include "gossip/gossip.h"
 #include "gossip/marks/arrival.h"
 #include "gossip/marks/catch_up_plan.h"
-#include "gossip/marks/roster.h"
+#include "gossip/marks/heartbeat.h"
+#include "gossip/marks/peer_marks.h"
 #include "gossip/marks/round.h"
-#include "gossip/marks/standing.h"
 #include "gossip/marks/waits.h"
 #include "gossip/marks/window.h"
-#include "gossip/members.h"
 #include "gossip/members/address_book.h"
 #include "gossip/members/change.h"
 #include "gossip/members/epoch.h"
 #include "gossip/newcomers.h"
 #include "gossip/node_summary.h"
+#include "gossip/peer_table.h"
 #include "node/replica/calls.h"
 #include "node/replica/cluster_view.h"
 #include "node/replica/replica_types.h"
@@ -41,7 +41,7 @@ inline constexpr size_t kCallersMax = 256;
 
 // Not thread-safe but for the members that say so; owned by ReplicaProtocol.
 struct ProtocolState {
-  const gossip::Members& members() const { return gossiper.members(); }
+  const gossip::PeerTable& members() const { return gossiper.members(); }
   absl::Duration interval() const { return gossiper.interval(); }
   // What the pauses of repairs are counted in. Clients may wait for one, so they do not grow with a
   // long interval.
@@ -76,7 +76,7 @@ struct ProtocolState {
   absl::AnyInvocable<absl::Status(const storage::Record&, absl::Time)> rewrite;
   const std::string cluster_name = store.engine().cluster_name();
   gossip::Epoch epoch = store.members().file().epoch;
-  gossip::Membership own = {};
+  gossip::EpochProgress own = {};
   bool has_pooled = false;        // In this life, as all voters were stale.
   bool wants_to_lead = false;     // As in Outlook.
   std::string own_endpoint = {};  // As far as it knows; empty before it listens.
@@ -87,13 +87,13 @@ struct ProtocolState {
   gossip::AddressBook book{store.engine().node_id(), &epoch, &gossiper.members(),
                            store.members().file().aliases, options.join};
   gossip::Newcomers newcomers{&gossiper};
-  gossip::Roster roster{store.engine().node_id(), &gossiper.members(), &store.ledger(),
-                        store.keeper().others()};
-  gossip::Round round{&roster, &store.ledger()};
-  gossip::CatchUpPlan plan{store.engine().actor(), &roster, &store.ledger(), &round};
+  gossip::PeerMarks peer_marks{store.engine().node_id(), &gossiper.members(), &store.ledger(),
+                               store.keeper().others()};
+  gossip::Round round{&peer_marks, &store.ledger()};
+  gossip::CatchUpPlan plan{store.engine().actor(), &peer_marks, &store.ledger(), &round};
   gossip::Window window = {};
-  gossip::Waits waits{store.engine().actor(), &roster, &store.ledger(), &window};
-  gossip::Arrival arrival{store.engine().actor(), &roster, &store.ledger(), &round};
+  gossip::Waits waits{store.engine().actor(), &peer_marks, &store.ledger(), &window};
+  gossip::Arrival arrival{store.engine().actor(), &peer_marks, &store.ledger(), &round};
   absl::Time last_meeting = absl::InfiniteFuture();  // When a node last came, this one at first.
   bool has_changed = true;                           // Since the rules were last reviewed.
 };

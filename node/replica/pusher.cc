@@ -5,8 +5,8 @@
 
 #include "absl/status/status.h"
 #include "absl/types/optional.h"
-#include "gossip/marks/standing.h"
-#include "gossip/members.h"
+#include "gossip/marks/heartbeat.h"
+#include "gossip/peer_table.h"
 
 namespace slipstream::node {
 namespace {
@@ -30,7 +30,7 @@ void Pusher::Advance(absl::Time now) {
       if (!load.has_value()) break;
       Send(node_id, link, *std::move(load));
     }
-    if (link.queue.TakeGap()) standings_.OnGap(node_id);
+    if (link.queue.TakeGap()) heartbeats_.OnGap(node_id);
     // A non-voter may be a machine at the edge, on a slow link.
     const bool votes = state_.members().Find(node_id)->role == gossip::MemberRole::kVoter;
     const gossip::Backlog backlog = votes ? link.queue.backlog() : gossip::Backlog::kNone;
@@ -60,19 +60,19 @@ void Pusher::OnReply(gossip::NodeId node_id, uint64_t record_count,
   if (!reply.response.ok()) {
     link.pressure.OnFailed();
     CountDropped(record_count);
-    standings_.OnGap(node_id);
+    heartbeats_.OnGap(node_id);
     if (!IsOfTransport(reply.response.status())) return;
     return state_.gossiper.HurryExchange(*state_.members().Find(node_id), reply.at.now);
   }
   link.pressure.OnPushed(reply.at.now);
-  standings_.OnPushed(node_id, *reply.response);
+  heartbeats_.OnPushed(node_id, *reply.response);
   absl::MutexLock lock(&mutex_);
   stats_.pushed_record_count +=
       record_count - std::min(reply.response->held_back_count, record_count);
 }
 
 void Pusher::OnMembersChanged() {
-  const gossip::Members& members = state_.members();
+  const gossip::PeerTable& members = state_.members();
   const auto has_gone = [&members](const auto& each) {
     return members.Find(each.first) == nullptr;
   };

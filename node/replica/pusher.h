@@ -17,11 +17,11 @@
 #include "gossip/backpressure.h"
 #include "gossip/node_summary.h"
 #include "node/replica/calls.h"
+#include "node/replica/heartbeat_exchange.h"
 #include "node/replica/peer_messages.h"
 #include "node/replica/protocol_state.h"
 #include "node/replica/push_queue.h"
 #include "node/replica/replica_types.h"
-#include "node/replica/standing_exchange.h"
 #include "node/store/write_order.h"
 
 namespace slipstream::node {
@@ -30,8 +30,8 @@ namespace slipstream::node {
 class Pusher {
  public:
   // Both must outlive this object.
-  Pusher(ProtocolState* state, StandingExchange* standings)
-      : state_(*state), standings_(*standings) {}
+  Pusher(ProtocolState* state, HeartbeatExchange* heartbeats)
+      : state_(*state), heartbeats_(*heartbeats) {}
 
   // Sends what is queued, tells members of writes that they will not get, and finds out whether
   // writers should wait.
@@ -73,7 +73,7 @@ class Pusher {
   void CountDropped(uint64_t record_count) ABSL_LOCKS_EXCLUDED(mutex_);
 
   ProtocolState& state_;
-  StandingExchange& standings_;
+  HeartbeatExchange& heartbeats_;
   std::map<gossip::NodeId, Link> links_;
   absl::Time next_tick_ = absl::InfiniteFuture();
   std::atomic<bool> outruns_peers_ = false;

@@ -15,10 +15,10 @@
 #include "base/status_macros.h"
 #include "base/version.h"
 #include "gossip/marks/ledger.h"
-#include "gossip/marks/roster.h"
+#include "gossip/marks/peer_marks.h"
 #include "gossip/marks/token.h"
-#include "gossip/members.h"
 #include "gossip/node_summary.h"
+#include "gossip/peer_table.h"
 #include "node/replica/calls.h"
 #include "node/replica/peer_answer.h"
 #include "node/replica/peer_messages.h"
@@ -51,9 +51,9 @@ constexpr size_t kLookedAtMax = 1 << 16;
 
 Scope ScopeFor(const ProtocolState& state, gossip::NodeId node_id, Repair::Purpose purpose) {
   using Purpose = Repair::Purpose;
-  const gossip::Roster::Peer* const peer = state.roster.Find(node_id);
+  const gossip::PeerMarks::Peer* const peer = state.peer_marks.Find(node_id);
   // A version without epochs cannot tell that it is stale.
-  const bool is_vouched_for = peer != nullptr && peer->standing.membership.has_value();
+  const bool is_vouched_for = peer != nullptr && peer->heartbeat.progress.has_value();
   const bool has_floor = state.epoch.number != 0 && state.own.floor.hlc != 0;
   if (purpose == Purpose::kCatchUp || purpose == Purpose::kHealing || !is_vouched_for || !has_floor)
     return state.scope();
@@ -96,18 +96,18 @@ Repair::Repair(ProtocolState* state, gossip::NodeId node_id, Purpose purpose, ab
       fetcher_(&state->store, LimitsIn(scope_, state->options)),
       hand_over_(&state->store, state->options.message_bytes_max) {
   error_ = state_.store.members().EndPristine();
-  const gossip::Roster::Peer* const peer = state_.roster.Find(node_id);
+  const gossip::PeerMarks::Peer* const peer = state_.peer_marks.Find(node_id);
   if (peer == nullptr) return;
   // Most audits find the marks equal: then a list would cost the peer a search, and give none.
-  if (purpose == Purpose::kAudit && state_.store.ledger().Covers(peer->standing.heads)) return;
-  ListerOptions options{.peer_actor = peer->standing.actor,
+  if (purpose == Purpose::kAudit && state_.store.ledger().Covers(peer->heartbeat.heads)) return;
+  ListerOptions options{.peer_actor = peer->heartbeat.actor,
                         .sample_count = state_.options.sample_count,
                         .page_time = state_.options.call_timeout / kPagesPerTimeout +
                                      state_.members().Find(node_id)->round_trip};
   options.is_full = is_of_stale();
   // A stale node that does not descend trusts no mark either.
   const bool lists_all = is_of_stale() && !must_descend_;
-  if (purpose != Purpose::kHealing && !lists_all) options.peer_heads = peer->standing.heads;
+  if (purpose != Purpose::kHealing && !lists_all) options.peer_heads = peer->heartbeat.heads;
   // An empty node lacks all.
   if (lists_all || (purpose == Purpose::kCatchUp && state_.store.engine().appended_lsn() == 0)) {
     options.sample_count = 0;

@@ -51,7 +51,7 @@ class Repair {
     base::Hlc closed = 0;        // With the marks: the peer's closed timestamp, if it was ready.
   };
 
-  // `state` must outlive the repair. But for an audit, the member must be present in the roster.
+  // `state` must outlive the repair. But for an audit, the member must be present in PeerMarks.
   // `sampled` is that of the catch-up which this one begins again, if any.
   Repair(ProtocolState* state, gossip::NodeId node_id, Purpose purpose, absl::Time now,
          absl::optional<ListEstimate> sampled = absl::nullopt);

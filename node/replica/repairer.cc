@@ -10,15 +10,15 @@
 #include "base/version.h"
 #include "gossip/contact.h"
 #include "gossip/difference.h"
-#include "gossip/marks/roster.h"
-#include "gossip/marks/standing.h"
+#include "gossip/marks/heartbeat.h"
+#include "gossip/marks/peer_marks.h"
 #include "gossip/marks/token.h"
-#include "gossip/members.h"
 #include "gossip/members/transfer.h"
 #include "gossip/node_summary.h"
+#include "gossip/peer_table.h"
+#include "node/replica/heartbeat_exchange.h"
 #include "node/replica/protocol_state.h"
 #include "node/replica/seating.h"
-#include "node/replica/standing_exchange.h"
 #include "node/store/scope.h"
 
 namespace slipstream::node {
@@ -35,9 +35,9 @@ constexpr absl::Duration kScopePause = absl::Milliseconds(20);
 
 }  // namespace
 
-Repairer::Repairer(ProtocolState* state, StandingExchange* standings, Seating* seating)
+Repairer::Repairer(ProtocolState* state, HeartbeatExchange* heartbeats, Seating* seating)
     : state_(*state),
-      standings_(*standings),
+      heartbeats_(*heartbeats),
       seating_(*seating),
       difference_durations_(kDifferenceBounds) {}
 
@@ -46,7 +46,7 @@ void Repairer::Advance(const Moment& moment) {
     retry_at_ = absl::InfiniteFuture();
     state_.has_changed = true;
   }
-  if (catch_up_.has_value() && state_.roster.Find(catch_up_->node_id()) == nullptr) {
+  if (catch_up_.has_value() && state_.peer_marks.Find(catch_up_->node_id()) == nullptr) {
     EndCatchUp({.error = absl::UnavailableError("the peer is gone")}, moment.now);
   }
   if (catch_up_.has_value()) {
@@ -73,7 +73,7 @@ absl::Time Repairer::next_tick() const {
 }
 
 void Repairer::OnMembersChanged() {
-  const gossip::Members& members = state_.members();
+  const gossip::PeerTable& members = state_.members();
   if (catch_up_.has_value() && members.Find(catch_up_->node_id()) == nullptr) Finish(catch_up_, {});
   if (merger_.has_value() && members.Find(merger_->node_id()) == nullptr) merger_.reset();
   for (auto& [node_id, peer] : peers_) {
@@ -95,16 +95,16 @@ void Repairer::OnNewEpoch() {
   pooled_.clear();
 }
 
-bool Repairer::IsComparable(const absl::optional<gossip::Standing>& theirs,
-                            const gossip::Standing& own) const {
-  const gossip::Membership& here = *own.membership;
+bool Repairer::IsComparable(const absl::optional<gossip::Heartbeat>& theirs,
+                            const gossip::Heartbeat& own) const {
+  const gossip::EpochProgress& here = *own.progress;
   if (here.is_stale || state_.is_merging || !seating_.CheckAdded().ok() ||
       !seating_.CheckNotRemoved().ok())
     return false;
-  if (!theirs.has_value() || !theirs->membership.has_value()) return true;
-  const gossip::Membership& there = *theirs->membership;
+  if (!theirs.has_value() || !theirs->progress.has_value()) return true;
+  const gossip::EpochProgress& there = *theirs->progress;
   const bool is_member =
-      state_.roster.IsReachedBy(*theirs) || here.epoch == 0 || !here.is_recovering;
+      state_.peer_marks.IsReachedBy(*theirs) || here.epoch == 0 || !here.is_recovering;
   return is_member && !there.is_stale && there.epoch == here.epoch &&
          there.floor.IsLevelWith(here.floor);
 }
@@ -116,14 +116,14 @@ void Repairer::OnExchanged(const ExchangeRootsResponse& own, const ExchangeRoots
   const bool has_roots = !own.responder.settling && !theirs.responder.settling;
   const bool is_equal = has_roots && own.responder.root == theirs.responder.root;
   gossip::Audit::Verdict verdict;
-  if (theirs.standing.has_value()) {
-    verdict = peer.judge.Judge(*own.standing, *theirs.standing, state_.roster,
+  if (theirs.heartbeat.has_value()) {
+    verdict = peer.judge.Judge(*own.heartbeat, *theirs.heartbeat, state_.peer_marks,
                                state_.store.ledger(), now, state_.gossiper.cycle());
   }
   const bool is_seated = IsSeated(state_.members().Find(node_id)->role);
-  if (!is_seated || !IsComparable(theirs.standing, *own.standing))
+  if (!is_seated || !IsComparable(theirs.heartbeat, *own.heartbeat))
     verdict = {.is_traffic = true, .needs_tree = false};
-  if (is_equal && theirs.standing.has_value()) {
+  if (is_equal && theirs.heartbeat.has_value()) {
     verdict.needs_tree = false;
     peer.judge.OnCompared(now);
     peer.audit_error = absl::OkStatus();  // No audit may ever come to clear it.
@@ -163,9 +163,9 @@ void Repairer::BeginFullRepair(absl::Time now) {
   const bool is_new = state_.store.engine().recovery_report().created && !state_.is_merging;
   if (!is_new && state_.epoch.SeatOf(state_.store.engine().node_id()) == nullptr) return;
   bool has_source = false;
-  for (const auto& [node_id, peer] : state_.roster.present()) {
-    if (!state_.roster.IsInEpoch(peer)) continue;
-    const gossip::Membership& theirs = *peer.standing.membership;
+  for (const auto& [node_id, peer] : state_.peer_marks.present()) {
+    if (!state_.peer_marks.IsInEpoch(peer)) continue;
+    const gossip::EpochProgress& theirs = *peer.heartbeat.progress;
     if (theirs.is_stale || theirs.floor.hlc != floor) continue;
     has_source = true;
     state_.plan.Require(node_id);
@@ -190,20 +190,20 @@ void Repairer::BeginFullRepair(absl::Time now) {
 }
 
 absl::optional<std::vector<gossip::NodeId>> Repairer::FindPool() const {
-  if (!state_.roster.is_voter() || state_.own.is_recovering) return absl::nullopt;
+  if (!state_.peer_marks.is_voter() || state_.own.is_recovering) return absl::nullopt;
   std::vector<gossip::NodeId> voters;
   for (const gossip::Member* const member : state_.members().others()) {
-    const gossip::Roster::Peer* const peer = state_.roster.Find(*member);
+    const gossip::PeerMarks::Peer* const peer = state_.peer_marks.Find(*member);
     if (member->role != gossip::MemberRole::kVoter) {
       // A sound non-voter is about to be a source.
-      const bool is_sound = peer != nullptr && peer->standing.membership.has_value() &&
-                            !peer->standing.membership->is_stale;
+      const bool is_sound = peer != nullptr && peer->heartbeat.progress.has_value() &&
+                            !peer->heartbeat.progress->is_stale;
       if (IsSeated(member->role) && (is_sound || member->state == gossip::PeerState::kUnknown))
         return absl::nullopt;
       continue;
     }
-    if (peer == nullptr || !state_.roster.IsInEpoch(*peer)) return absl::nullopt;
-    const gossip::Membership& theirs = *peer->standing.membership;
+    if (peer == nullptr || !state_.peer_marks.IsInEpoch(*peer)) return absl::nullopt;
+    const gossip::EpochProgress& theirs = *peer->heartbeat.progress;
     if (!theirs.is_stale || theirs.floor.hlc != state_.own.floor.hlc) return absl::nullopt;
     voters.push_back(member->node_id());
   }
@@ -214,9 +214,9 @@ void Repairer::Begin(gossip::NodeId source, Repair::Purpose purpose, absl::Time 
   catch_up_.emplace(&state_, source, purpose, now,
                     std::exchange(peers_[source].sampled, absl::nullopt));
   catch_up_round_ = state_.round.number();
-  const gossip::Roster::Peer& peer = *state_.roster.Find(source);
-  source_ = gossip::Believed(state_.roster, peer);
-  source_actor_ = peer.standing.actor;
+  const gossip::PeerMarks::Peer& peer = *state_.peer_marks.Find(source);
+  source_ = gossip::Believed(state_.peer_marks, peer);
+  source_actor_ = peer.heartbeat.actor;
 }
 
 void Repairer::EndCatchUp(const Repair::Outcome& outcome, absl::Time now) {
@@ -224,7 +224,7 @@ void Repairer::EndCatchUp(const Repair::Outcome& outcome, absl::Time now) {
   if (IsScopeChange(outcome.error)) {
     // Nothing has failed. What the two nodes tell each other next lets them go on.
     PostponeCatchUp(now + kScopePause);
-    return standings_.TellAll();
+    return heartbeats_.TellAll();
   }
   state_.plan.OnEnded(node_id, outcome.error.ok() ? outcome.shortfall : outcome.error, now,
                       state_.repair_interval());
@@ -245,7 +245,7 @@ void Repairer::EndCatchUp(const Repair::Outcome& outcome, absl::Time now) {
   // One that finds nothing to fetch, as most do after a start, has repaired nothing. Each member
   // makes one from each other then, so that is no news for many.
   const uint64_t count = catch_up_->traffic().received_record_count > 0 ? 1 : 0;
-  if (count > 0 || state_.gossiper.turn_count() == 1) standings_.TellAll();
+  if (count > 0 || state_.gossiper.turn_count() == 1) heartbeats_.TellAll();
   Finish(catch_up_, {.repair_count = count, .catch_up_count = count});
 }
 
@@ -266,7 +266,7 @@ void Repairer::EndAudit(Peer& peer, const Repair::Outcome& outcome, absl::Time n
   if (outcome.has_moved_all) {
     NoteDifferenceEnded(peer.agreement.OnRepaired(peer.audit->began_at(), now));
   }
-  if (outcome.has_marks) standings_.TellAll();
+  if (outcome.has_marks) heartbeats_.TellAll();
   if (IsScopeChange(outcome.error)) return Finish(peer.audit, {});
   peer.audit_error = outcome.error;
   peer.held_back_record_count = peer.audit->traffic().held_back_record_count;

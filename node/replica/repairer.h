@@ -19,10 +19,11 @@
 #include "gossip/agreement.h"
 #include "gossip/gossip.h"
 #include "gossip/marks/audit.h"
-#include "gossip/marks/standing.h"
-#include "gossip/members.h"
+#include "gossip/marks/heartbeat.h"
 #include "gossip/node_summary.h"
+#include "gossip/peer_table.h"
 #include "node/replica/calls.h"
+#include "node/replica/heartbeat_exchange.h"
 #include "node/replica/lister.h"
 #include "node/replica/merger.h"
 #include "node/replica/peer_messages.h"
@@ -30,7 +31,6 @@
 #include "node/replica/repair.h"
 #include "node/replica/replica_types.h"
 #include "node/replica/seating.h"
-#include "node/replica/standing_exchange.h"
 
 namespace slipstream::node {
 
@@ -38,7 +38,7 @@ namespace slipstream::node {
 class Repairer {
  public:
   // All must outlive this object.
-  Repairer(ProtocolState* state, StandingExchange* standings, Seating* seating);
+  Repairer(ProtocolState* state, HeartbeatExchange* heartbeats, Seating* seating);
 
   // Takes each repair a step further.
   void Advance(const Moment& moment);
@@ -83,8 +83,8 @@ class Repairer {
   absl::optional<std::vector<gossip::NodeId>> FindPool() const;
   void Begin(gossip::NodeId source, Repair::Purpose purpose, absl::Time now);
   // Whether a difference of roots with `theirs` can mean anything.
-  bool IsComparable(const absl::optional<gossip::Standing>& theirs,
-                    const gossip::Standing& own) const;
+  bool IsComparable(const absl::optional<gossip::Heartbeat>& theirs,
+                    const gossip::Heartbeat& own) const;
   void EndCatchUp(const Repair::Outcome& outcome, absl::Time now);
   // Ends the catch-up, which is then due again from `time` on.
   void PostponeCatchUp(absl::Time time);
@@ -95,12 +95,12 @@ class Repairer {
   void NoteDifferenceEnded(const absl::optional<absl::Duration>& lasted);
 
   ProtocolState& state_;
-  StandingExchange& standings_;
+  HeartbeatExchange& heartbeats_;
   Seating& seating_;
   std::map<gossip::NodeId, Peer> peers_;
   absl::optional<Repair> catch_up_;
   uint64_t catch_up_round_ = 0;                   // Round::number when it began.
-  gossip::Membership source_;                     // What its member had told then.
+  gossip::EpochProgress source_;                  // What its member had told then.
   base::ActorId source_actor_ = {};               // Likewise.
   absl::Time retry_at_ = absl::InfiniteFuture();  // As CatchUpPlan::NextPauseEnd.
   absl::optional<Merger> merger_;

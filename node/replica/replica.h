@@ -32,8 +32,8 @@
 #include "base/duration_histogram.h"
 #include "base/random.h"
 #include "gossip/clock_check.h"
+#include "gossip/marks/heartbeat.h"
 #include "gossip/marks/level.h"
-#include "gossip/marks/standing.h"
 #include "gossip/marks/token.h"
 #include "gossip/marks/waits.h"
 #include "gossip/marks/window.h"
@@ -102,7 +102,7 @@ class Replica {
   absl::StatusOr<merkle::Tree::RootedProof> Prove(absl::string_view key, storage::Lsn* lsn);
   // This node's root, key count and clock, now; `lsn` as in ReadResult.
   NodeSummary Summary(storage::Lsn* lsn);
-  // The same with its standing.
+  // The same with its heartbeat.
   ExchangeRootsResponse Describe(storage::Lsn* lsn);
   // Answers `caller`, a peer. The response may leave when durable_lsn() has reached `lsn`.
   // INVALID_ARGUMENT (MESSAGE_INVALID) if the request breaks the protocol, FAILED_PRECONDITION
@@ -119,7 +119,8 @@ class Replica {
 
   // Whether a call with `token` at `level` may begin now.
   bool Admits(const gossip::Token& token, gossip::Level level) const;
-  // Calls `done`, at once or later, when it may, or with why not: errors as Roster::Check and Wait.
+  // Calls `done`, at once or later, when it may, or with why not: errors as PeerMarks::Check and
+  // Wait.
   void Admit(gossip::Token token, gossip::Level level, absl::Duration timeout,
              absl::AnyInvocable<void(const absl::Status&)> done);
   // Ends `wait` when enough members cover its token. Call it once this node's own writes in the
@@ -129,7 +130,7 @@ class Replica {
   void LimitWaits(absl::Duration timeout) { protocol_.waiter().LimitWaits(timeout); }
   // Whether a voter is so far behind the pushes that writers should wait: gossip/backpressure.h.
   bool outruns_peers() const { return protocol_.pusher().outruns_peers(); }
-  // As Roster::Check and CheckVersions. ONE can be had unless the node was removed.
+  // As PeerMarks::Check and CheckVersions. ONE can be had unless the node was removed.
   absl::Status CheckLevel(gossip::Level level) const {
     if (protocol_.is_removed()) return protocol_.view()->removal;
     return level == gossip::Level::kOne ? absl::OkStatus() : protocol_.view()->Check(level);
@@ -152,7 +153,9 @@ class Replica {
   // Why this node counts for no quorum, in words; empty if it does.
   std::string VoteProblem() const;
   // This node's, now.
-  gossip::Standing standing() const { return protocol_.standings().Own(store_->ledger().heads()); }
+  gossip::Heartbeat heartbeat() const {
+    return protocol_.heartbeats().Own(store_->ledger().heads());
+  }
   // One bounded step of background work, as ReplicaStore::KeepMarks; some times a second.
   absl::StatusOr<bool> KeepMarks(absl::Duration steady, absl::Time wall) {
     return store_->KeepMarks(steady, wall);

@@ -17,9 +17,9 @@
 #include "base/status_macros.h"
 #include "base/version.h"
 #include "gossip/clock_check.h"
+#include "gossip/marks/heartbeat.h"
 #include "gossip/marks/level.h"
 #include "gossip/marks/majority_view.h"
-#include "gossip/marks/standing.h"
 #include "gossip/members/epoch.h"
 #include "gossip/members/leadership.h"
 #include "merkle/reconcile_message.h"
@@ -39,7 +39,7 @@ constexpr absl::Duration kFormingTime = absl::Seconds(2);
 // So long an orphan waits for its actor to be heard of.
 constexpr int kOrphanCycles = 2;
 
-// Returns those of a standing's sightings whose changes all peers are to hear of at once. Among
+// Returns those of a heartbeat's sightings whose changes all peers are to hear of at once. Among
 // many members there would be a storm of calls whenever one comes or goes. That spreads by gossip
 // then, unless it is the leader, for whom clients wait.
 std::vector<gossip::Sighting> Urgent(std::vector<gossip::Sighting> others,
@@ -52,7 +52,7 @@ std::vector<gossip::Sighting> Urgent(std::vector<gossip::Sighting> others,
 }
 
 // Whether peers need not hear of the change from `before` to `after` at once.
-bool IsNoNews(const gossip::Standing& before, const gossip::Standing& after,
+bool IsNoNews(const gossip::Heartbeat& before, const gossip::Heartbeat& after,
               const ProtocolState& state) {
   const std::vector<gossip::Sighting> seen_before = Urgent(before.others, state);
   const std::vector<gossip::Sighting> seen_after = Urgent(after.others, state);
@@ -60,13 +60,13 @@ bool IsNoNews(const gossip::Standing& before, const gossip::Standing& after,
     return left.node_id == right.node_id && left.is_reachable == right.is_reachable &&
            left.is_rolled_back == right.is_rolled_back;
   };
-  const auto place_of = [](const gossip::Membership& each) {
+  const auto place_of = [](const gossip::EpochProgress& each) {
     return std::tie(each.cluster_id, each.epoch, each.is_ready, each.is_recovering, each.is_stale,
                     each.wants_added, each.wants_removed, each.floor.hlc,
                     each.floor.expiry_horizon_ms, each.cannot_lead, each.rejects_leader);
   };
-  return place_of(*before.membership) == place_of(*after.membership) &&
-         before.votes == after.votes && before.member_count == after.member_count &&
+  return place_of(*before.progress) == place_of(*after.progress) && before.votes == after.votes &&
+         before.member_count == after.member_count &&
          std::equal(seen_before.begin(), seen_before.end(), seen_after.begin(), seen_after.end(),
                     is_same);
 }
@@ -86,7 +86,7 @@ void ReplicaProtocol::Tick(absl::Time now, Outbox& outbox) {
   epochs_.Tick(now);
   changer_.Tick(now);
   roots_.Tick(now);
-  standings_.Tick();
+  heartbeats_.Tick();
   waiter_.Tick(now);
   forwarder_.Tick(now, waiter_.end());
   Advance(now, outbox);
@@ -95,7 +95,7 @@ void ReplicaProtocol::Tick(absl::Time now, Outbox& outbox) {
 absl::Time ReplicaProtocol::next_tick() const {
   // As after SetPeers. A node without peers has no exchange that would bring the review about.
   if (state_.has_changed) return absl::InfinitePast();
-  return std::min({roots_.next_tick(), standings_.next_tick(), pusher_.next_tick(),
+  return std::min({roots_.next_tick(), heartbeats_.next_tick(), pusher_.next_tick(),
                    repairer_.next_tick(), state_.waits.next_deadline(), forwarder_.next_tick(),
                    next_review()});
 }
@@ -115,9 +115,9 @@ void ReplicaProtocol::SetPeers(const std::vector<std::string>& endpoints, absl::
 }
 
 void ReplicaProtocol::OnMembersChanged() {
-  state_.roster.OnMembersChanged();
+  state_.peer_marks.OnMembersChanged();
   roots_.OnMembersChanged();
-  standings_.OnMembersChanged();
+  heartbeats_.OnMembersChanged();
   pusher_.OnMembersChanged();
   repairer_.OnMembersChanged();
   epochs_.OnMembersChanged();
@@ -146,7 +146,7 @@ void ReplicaProtocol::Advance(absl::Time now, Outbox& outbox) {
   } while (state_.has_changed);
   waiter_.Advance(now, outbox.answers);
   forwarder_.Advance(now, outbox.answers);
-  standings_.Advance(now);
+  heartbeats_.Advance(now);
   changer_.MoveTo(outbox.answers);
   if (auto contacts = seating_.TakeContacts()) outbox.contacts = std::move(contacts);
   state_.calls.MoveTo(outbox);
@@ -168,26 +168,26 @@ void ReplicaProtocol::Review(absl::Time now) {
 }
 
 void ReplicaProtocol::Publish(absl::Time now) {
-  const gossip::Roster& roster = state_.roster;
+  const gossip::PeerMarks& peer_marks = state_.peer_marks;
   state_.own.cannot_lead = state_.epoch.number != 0 && !CanLead(now);
-  state_.own.rejects_leader = gossip::RejectsLeader(state_.epoch, roster);
+  state_.own.rejects_leader = gossip::RejectsLeader(state_.epoch, peer_marks);
   const gossip::Outlook outlook = changer_.MakeOutlook(now);
   ClusterView view{
       .newcomers = state_.newcomers.List(),
       .gossip_cycle = state_.gossiper.cycle(),
       .gossip_delay = state_.gossiper.cycle() - state_.interval(),
-      .awaited = roster.member_count() == 1 ? "" : state_.arrival.awaited(),
-      .voters = {.member_count = roster.voter_count(),
-                 .has_self = roster.votes(),
+      .awaited = peer_marks.member_count() == 1 ? "" : state_.arrival.awaited(),
+      .voters = {.member_count = peer_marks.voter_count(),
+                 .has_self = peer_marks.votes(),
                  .scope = state_.scope()},
-      .versions = roster.CheckVersions(),
-      .levels = {absl::OkStatus(), roster.Check(gossip::Level::kQuorum),
-                 roster.Check(gossip::Level::kAll), roster.Check(gossip::Level::kSerial)},
+      .versions = peer_marks.CheckVersions(),
+      .levels = {absl::OkStatus(), peer_marks.Check(gossip::Level::kQuorum),
+                 peer_marks.Check(gossip::Level::kAll), peer_marks.Check(gossip::Level::kSerial)},
       .is_forming = now < state_.last_meeting + kFormingTime,
       .is_changing = seating_.IsChanging(now),
       .removal = seating_.CheckNotRemoved(),
       .epoch = ReportEpoch(state_, seating_, outlook, now),
-      .standing = OwnStanding(),
+      .heartbeat = OwnHeartbeat(),
       .repairs_with = state_.gossiper.RepairsWith()};
   for (const gossip::Seat& seat : state_.epoch.seats) view.writers.insert(seat.node_id);
   const std::vector<std::string> unknown = state_.book.Unknown();
@@ -200,18 +200,18 @@ void ReplicaProtocol::Publish(absl::Time now) {
     }
     view.members.push_back(StateOf(member, now));
     view.round_trip_max = std::max(view.round_trip_max, member.round_trip);
-    const gossip::Roster::Peer* const peer = roster.Find(member);
-    if (peer != nullptr && roster.Votes(*peer)) {
-      view.voters.peers[member.endpoint] = peer->standing.actor;
+    const gossip::PeerMarks::Peer* const peer = peer_marks.Find(member);
+    if (peer != nullptr && peer_marks.Votes(*peer)) {
+      view.voters.peers[member.endpoint] = peer->heartbeat.actor;
     }
   }
   PublishLead(outlook, view);
   PublishClockError(view.members);
   state_.store.ledger().set_alone(state_.members().others().empty() && view.removal.ok() &&
                                   !state_.newcomers.any());
-  state_.store.keeper().set_others(view.standing.others);
-  state_.store.feed().SetView(gossip::ViewOf(roster));
-  if (!IsNoNews(state_.view.Get()->standing, view.standing, state_)) standings_.TellAll();
+  state_.store.keeper().set_others(view.heartbeat.others);
+  state_.store.feed().SetView(gossip::ViewOf(peer_marks));
+  if (!IsNoNews(state_.view.Get()->heartbeat, view.heartbeat, state_)) heartbeats_.TellAll();
   const bool is_removed = !view.removal.ok();
   state_.view.Set(std::move(view));
   is_removed_ = is_removed;
@@ -222,7 +222,8 @@ bool ReplicaProtocol::CanLead(absl::Time now) const {
       .now = MomentAt(now).wall,
       .error = clock_error(),
       .last_hlc = std::max(state_.store.engine().last_hlc(), state_.own.window_end)};
-  return gossip::CanLead(state_.own, state_.roster) && state_.store.members().save_error().ok() &&
+  return gossip::CanLead(state_.own, state_.peer_marks) &&
+         state_.store.members().save_error().ok() &&
          (!has_peers() || gossip::CheckClock(clock, state_.options.clock_skew_max).ok());
 }
 
@@ -273,19 +274,20 @@ MemberState ReplicaProtocol::StateOf(const gossip::Member& member, absl::Time no
   return state;
 }
 
-gossip::Standing ReplicaProtocol::OwnStanding() const {
+gossip::Heartbeat ReplicaProtocol::OwnHeartbeat() const {
   ReplicaStore& store = state_.store;
-  return {.node_id = store.engine().node_id(),
-          .actor = store.engine().actor(),
-          .opened_lsn = store.keeper().opened_lsn(),
-          .votes = state_.roster.has_epoch() ? state_.roster.votes() : store.ledger().votes(),
-          .was_rolled_back = standings_.was_rolled_back(),
-          .is_catching_up = repairer_.is_catching_up(),
-          .needs_repair = state_.plan.IsStuck(),
-          .has_newcomers = state_.newcomers.any(),
-          .member_count = static_cast<uint32_t>(state_.roster.member_count()),
-          .others = state_.roster.Others(),
-          .membership = state_.own};
+  return {
+      .node_id = store.engine().node_id(),
+      .actor = store.engine().actor(),
+      .opened_lsn = store.keeper().opened_lsn(),
+      .votes = state_.peer_marks.has_epoch() ? state_.peer_marks.votes() : store.ledger().votes(),
+      .was_rolled_back = heartbeats_.was_rolled_back(),
+      .is_catching_up = repairer_.is_catching_up(),
+      .needs_repair = state_.plan.IsStuck(),
+      .has_newcomers = state_.newcomers.any(),
+      .member_count = static_cast<uint32_t>(state_.peer_marks.member_count()),
+      .others = state_.peer_marks.Others(),
+      .progress = state_.own};
 }
 
 absl::StatusOr<PeerResponse> ReplicaProtocol::Answer(PeerRequest request, const PeerCaller& caller,
@@ -294,7 +296,7 @@ absl::StatusOr<PeerResponse> ReplicaProtocol::Answer(PeerRequest request, const 
     return roots_.Answer(*exchange, wall);
   }
   if (const auto* ask = std::get_if<AskStandingRequest>(&request)) {
-    return standings_.Answer(caller.node_id, *ask);
+    return heartbeats_.Answer(caller.node_id, *ask);
   }
   if (const auto* choose = std::get_if<ChooseEpochRequest>(&request))
     return epochs_.Answer(*choose);
@@ -348,7 +350,7 @@ absl::StatusOr<PeerResponse> ReplicaProtocol::AnswerInScope(PeerRequest request,
   const std::shared_ptr<const ClusterView> view = state_.view.Get();
   if (const auto* list = std::get_if<ListChangesRequest>(&request)) {
     SLIP_ASSIGN_OR_RETURN(ListChangesResponse page, AnswerListChanges(store, *list, limits));
-    if (!view->standing.membership->is_ready) page.closed = 0;
+    if (!view->heartbeat.progress->is_ready) page.closed = 0;
     return page;
   }
   if (const auto* reconcile = std::get_if<merkle::ReconcileRequest>(&request)) {
@@ -359,7 +361,7 @@ absl::StatusOr<PeerResponse> ReplicaProtocol::AnswerInScope(PeerRequest request,
   }
   if (const auto* read = std::get_if<ReadVersionsRequest>(&request)) {
     SLIP_ASSIGN_OR_RETURN(ReadVersionsResponse versions, AnswerReadVersions(store, *read));
-    if (view->epoch.number != 0) versions.votes = versions.votes && view->standing.votes;
+    if (view->epoch.number != 0) versions.votes = versions.votes && view->heartbeat.votes;
     return versions;
   }
   absl::StatusOr<PushRecordsResponse> pushed =

@@ -1,6 +1,6 @@
 // ReplicaProtocol: all that a replica says to its peers by itself, and answers to them.
 //
-// Each conversation is a class of its own: RootExchange, StandingExchange, EpochExchange, Pusher,
+// Each conversation is a class of its own: RootExchange, HeartbeatExchange, EpochExchange, Pusher,
 // Repairer, Forwarder and Confirmer. This class joins them. It takes them through each step in
 // turn, tells them when the members have changed, and shows other threads the outcome as a
 // ClusterView.
@@ -18,16 +18,17 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "base/random.h"
-#include "gossip/marks/standing.h"
-#include "gossip/members.h"
+#include "gossip/marks/heartbeat.h"
 #include "gossip/members/epoch.h"
 #include "gossip/members/steward.h"
 #include "gossip/node_summary.h"
+#include "gossip/peer_table.h"
 #include "node/replica/calls.h"
 #include "node/replica/cluster_view.h"
 #include "node/replica/confirmer.h"
 #include "node/replica/epoch_exchange.h"
 #include "node/replica/forwarder.h"
+#include "node/replica/heartbeat_exchange.h"
 #include "node/replica/member_changer.h"
 #include "node/replica/peer_messages.h"
 #include "node/replica/protocol_state.h"
@@ -36,7 +37,6 @@
 #include "node/replica/replica_types.h"
 #include "node/replica/root_exchange.h"
 #include "node/replica/seating.h"
-#include "node/replica/standing_exchange.h"
 #include "node/replica/waiter.h"
 #include "node/store/replica_store.h"
 
@@ -67,7 +67,7 @@ class ReplicaProtocol {
   absl::Status CheckCaller(const PeerCaller& caller, Asks asks) const;
 
   RootExchange& roots() { return roots_; }
-  const StandingExchange& standings() const { return standings_; }
+  const HeartbeatExchange& heartbeats() const { return heartbeats_; }
   Pusher& pusher() { return pusher_; }
   const Pusher& pusher() const { return pusher_; }
   const Repairer& repairer() const { return repairer_; }
@@ -104,20 +104,20 @@ class ReplicaProtocol {
   void PublishClockError(const std::vector<MemberState>& members);
   bool CanLead(absl::Time now) const;
   MemberState StateOf(const gossip::Member& member, absl::Time now) const;
-  gossip::Standing OwnStanding() const;
+  gossip::Heartbeat OwnHeartbeat() const;
 
   ProtocolState state_;
   Seating seating_{&state_, [this] { OnMembersChanged(); }};
   EpochExchange epochs_{
       &state_, [this](const gossip::Epoch& epoch, absl::Time now) { return Enter(epoch, now); }};
   MemberChanger changer_{&state_, &seating_, &epochs_};
-  StandingExchange standings_{&state_, &epochs_};
-  Pusher pusher_{&state_, &standings_};
-  Repairer repairer_{&state_, &standings_, &seating_};
+  HeartbeatExchange heartbeats_{&state_, &epochs_};
+  Pusher pusher_{&state_, &heartbeats_};
+  Repairer repairer_{&state_, &heartbeats_, &seating_};
   RootExchange roots_{&state_,
                       {.on_members_changed = [this] { OnMembersChanged(); },
                        .pusher = &pusher_,
-                       .standings = &standings_,
+                       .heartbeats = &heartbeats_,
                        .repairer = &repairer_,
                        .seating = &seating_,
                        .epochs = &epochs_,

@@ -9,7 +9,7 @@
 #include "gossip/clock_check.h"
 #include "gossip/contact.h"
 #include "gossip/marks/token.h"
-#include "gossip/members.h"
+#include "gossip/peer_table.h"
 
 namespace slipstream::node {
 namespace {
@@ -65,7 +65,7 @@ void RootExchange::OnMembersChanged() {
   std::erase_if(state_.outsiders, [this](const auto& each) {
     const gossip::Member* const member = state_.members().At(each.first);
     return member == nullptr || member->state == gossip::PeerState::kUnreachable ||
-           state_.roster.Find(*member) != nullptr;
+           state_.peer_marks.Find(*member) != nullptr;
   });
 }
 
@@ -84,7 +84,7 @@ void RootExchange::OnHeard(const ExchangeRootsRequest& request, const NodeSummar
       state_.gossiper.turn_count() > 1) {
     state_.gossiper.HurryExchange(*there, now);
   }
-  if (state_.roster.Find(node_id) == nullptr && !state_.newcomers.Counts(node_id)) {
+  if (state_.peer_marks.Find(node_id) == nullptr && !state_.newcomers.Counts(node_id)) {
     state_.last_meeting = now;
   }
   state_.book.OnCalled(node_id, request.sender_endpoint);
@@ -133,18 +133,19 @@ void RootExchange::OnAnswered(const gossip::Member& member,
   const ExchangeRootsResponse own = Describe(Purpose::kGossip);
   state_.gossiper.OnExchanged(member.endpoint, theirs.responder, own.responder, reply.at.now);
   listeners_.on_members_changed();
-  const auto membership = theirs.standing.has_value() ? theirs.standing->membership : absl::nullopt;
+  const auto progress = theirs.heartbeat.has_value() ? theirs.heartbeat->progress : absl::nullopt;
   state_.outsiders.erase(member.endpoint);
   if (member.state == gossip::PeerState::kForeign ||
       (member.is_reachable() && member.role == gossip::MemberRole::kOutsider)) {
-    state_.outsiders[member.endpoint] = {member.endpoint, theirs.responder, membership};
+    state_.outsiders[member.endpoint] = {member.endpoint, theirs.responder, progress};
     // A node that is only looked at, for an operator who may add it, gives this one no epoch.
     const bool is_probe = member.seat == 0 && !state_.book.IsNamed(member.endpoint);
-    if (membership.has_value() && !is_probe) listeners_.epochs->OnTold(member, *membership);
+    if (progress.has_value() && !is_probe) listeners_.epochs->OnTold(member, *progress);
     return;
   }
   if (!member.is_reachable()) return;
-  listeners_.standings->OnStanding(member.node_id(), reply.call_id, theirs.standing, reply.at.now);
+  listeners_.heartbeats->OnHeartbeat(member.node_id(), reply.call_id, theirs.heartbeat,
+                                     reply.at.now);
   listeners_.repairer->OnExchanged(own, theirs, reply.at.now);
 }
 
@@ -204,13 +205,13 @@ ExchangeRootsResponse RootExchange::Describe(Purpose purpose) const {
   ExchangeRootsResponse own{
       .responder = store.Summary(state_.options.name, spares ? ReplicaStore::Effort::kLittle
                                                              : ReplicaStore::Effort::kMuch),
-      .standing = listeners_.standings->Own(std::move(heads))};
+      .heartbeat = listeners_.heartbeats->Own(std::move(heads))};
   if (purpose == Purpose::kClient) {
     // A client waits for what is ahead, so this names no write that may come to nothing. But one
     // that was acknowledged may still wait for a slower one to be released.
-    own.standing->ahead = {};
+    own.heartbeat->ahead = {};
     for (const base::Version& version : store.keeper().Held()) {
-      if (!own.standing->heads.Covers(version)) own.standing->ahead.Add(version);
+      if (!own.heartbeat->heads.Covers(version)) own.heartbeat->ahead.Add(version);
     }
   }
   own.responder.repairs_with = state_.view.Get()->repairs_with;

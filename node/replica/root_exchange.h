@@ -14,17 +14,17 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
-#include "gossip/members.h"
 #include "gossip/node_summary.h"
+#include "gossip/peer_table.h"
 #include "node/replica/calls.h"
 #include "node/replica/epoch_exchange.h"
+#include "node/replica/heartbeat_exchange.h"
 #include "node/replica/member_changer.h"
 #include "node/replica/peer_messages.h"
 #include "node/replica/protocol_state.h"
 #include "node/replica/pusher.h"
 #include "node/replica/repairer.h"
 #include "node/replica/seating.h"
-#include "node/replica/standing_exchange.h"
 
 namespace slipstream::node {
 
@@ -35,7 +35,7 @@ class RootExchange {
   struct Listeners {
     absl::AnyInvocable<void()> on_members_changed;
     const Pusher* pusher = nullptr;
-    StandingExchange* standings = nullptr;
+    HeartbeatExchange* heartbeats = nullptr;
     Repairer* repairer = nullptr;
     const Seating* seating = nullptr;
     EpochExchange* epochs = nullptr;

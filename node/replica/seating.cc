@@ -17,16 +17,16 @@
 #include "base/status_macros.h"
 #include "base/version.h"
 #include "gossip/contact.h"
+#include "gossip/marks/heartbeat.h"
 #include "gossip/marks/ledger.h"
 #include "gossip/marks/level.h"
-#include "gossip/marks/roster.h"
-#include "gossip/marks/standing.h"
+#include "gossip/marks/peer_marks.h"
 #include "gossip/marks/token.h"
-#include "gossip/members.h"
 #include "gossip/members/address_book.h"
 #include "gossip/members/epoch.h"
 #include "gossip/members/transfer.h"
 #include "gossip/node_summary.h"
+#include "gossip/peer_table.h"
 #include "node/replica/protocol_state.h"
 #include "node/store/floor_keeper.h"
 #include "node/store/members_file.h"
@@ -52,7 +52,7 @@ Seating::Seating(ProtocolState* state, absl::AnyInvocable<void()> on_contacts_ch
     : state_(*state),
       on_contacts_changed_(std::move(on_contacts_changed)),
       node_id_(state->store.engine().node_id()),
-      stability_(node_id_, &state->epoch, &state->roster) {
+      stability_(node_id_, &state->epoch, &state->peer_marks) {
   const MembersFile file = state_.store.members().file();
   ready_in_ = file.ready_in;
   state_.own.window_end = file.window_end;
@@ -60,7 +60,7 @@ Seating::Seating(ProtocolState* state, absl::AnyInvocable<void()> on_contacts_ch
   has_lost_epoch_ = file.has_lost_epoch;
   saved_aliases_ = file.aliases;
   state_.is_merging = file.is_merging;
-  transfer_.emplace(&state_.epoch, &state_.roster, absl::InfinitePast());
+  transfer_.emplace(&state_.epoch, &state_.peer_marks, absl::InfinitePast());
 }
 
 void Seating::SetPeers(std::vector<std::string> endpoints, absl::Time now) {
@@ -113,7 +113,7 @@ bool Seating::Enter(const gossip::Epoch& epoch, absl::Time now) {
   state_.is_merging = entered->is_merging;
   // Among many members, the news that a removed one has entered the epoch may wait for its turn.
   const absl::Duration news_time = (state_.gossiper.cycle() - state_.interval()) / 5;
-  transfer_.emplace(&state_.epoch, &state_.roster, now + news_time);
+  transfer_.emplace(&state_.epoch, &state_.peer_marks, now + news_time);
   stability_.OnNewEpoch();
   store.floors().Permit({});
   state_.plan.ForgetFailures();
@@ -168,8 +168,8 @@ void Seating::Review(absl::Time now) {
 }
 
 void Seating::HearFloors() {
-  for (const auto& [node_id, peer] : state_.roster.present()) {
-    const absl::optional<gossip::Membership>& theirs = peer.standing.membership;
+  for (const auto& [node_id, peer] : state_.peer_marks.present()) {
+    const absl::optional<gossip::EpochProgress>& theirs = peer.heartbeat.progress;
     if (!theirs.has_value() || theirs->epoch == 0 || theirs->cluster_id != state_.epoch.cluster_id)
       continue;
     // A directory that the epoch does not name may have its floor from anywhere.
@@ -184,17 +184,17 @@ void Seating::ReviewMerging() {
   if (!state_.is_merging || OwnSeat() == 0 || state_.store.floors().heard_hlc() != 0) return;
   size_t count = 1;
   for (const gossip::Member* const member : state_.members().others()) {
-    const gossip::Roster::Peer* const peer = state_.roster.Find(*member);
-    if (peer == nullptr || !state_.roster.IsInEpoch(*peer) || !IsSeated(member->role)) continue;
-    if (peer->standing.membership->is_ready) return state_.EndMerging();
+    const gossip::PeerMarks::Peer* const peer = state_.peer_marks.Find(*member);
+    if (peer == nullptr || !state_.peer_marks.IsInEpoch(*peer) || !IsSeated(member->role)) continue;
+    if (peer->heartbeat.progress->is_ready) return state_.EndMerging();
     // A new directory at a seat's address counts too: its admission may take this node's vote.
-    if (peer->standing.membership->floor.hlc == 0) ++count;
+    if (peer->heartbeat.progress->floor.hlc == 0) ++count;
   }
   if (count == state_.epoch.seats.size()) state_.EndMerging();
 }
 
 void Seating::ReviewTransfer(absl::Time now) {
-  const gossip::Membership& own = state_.own;
+  const gossip::EpochProgress& own = state_.own;
   if (own.is_ready || own.is_recovering || own.is_stale || state_.is_merging) return;
   if (!transfer_->IsDone(OwnSeat(), own.was_ready, now)) {
     for (const gossip::NodeId source : transfer_->Sources(OwnSeat(), own.was_ready)) {
@@ -239,7 +239,7 @@ void Seating::ReviewStability(absl::Time now) {
 }
 
 void Seating::OnCaughtUp(const gossip::Member& member, base::ActorId actor,
-                         const gossip::Membership& before, base::Hlc closed, absl::Time now) {
+                         const gossip::EpochProgress& before, base::Hlc closed, absl::Time now) {
   if (before.epoch != state_.epoch.number || before.cluster_id != state_.epoch.cluster_id) return;
   transfer_->OnCaughtUp(member.seat, actor, before);
   stability_.OnCaughtUp(member.node_id(), closed, now);
@@ -277,9 +277,9 @@ void Seating::ReviewContacts(absl::Time now) {
 // Once it is open, the peer reaches this node by it. So it stays until the peer is gone.
 bool Seating::NeedsBackChannel(const gossip::Contact& contact, absl::Time now) {
   const gossip::Member* const member = state_.members().At(contact.endpoint);
-  const gossip::Roster::Peer* const peer =
-      member == nullptr ? nullptr : state_.roster.Find(*member);
-  if (peer == nullptr || contact.seat == 0 || !peer->standing.membership.has_value()) {
+  const gossip::PeerMarks::Peer* const peer =
+      member == nullptr ? nullptr : state_.peer_marks.Find(*member);
+  if (peer == nullptr || contact.seat == 0 || !peer->heartbeat.progress.has_value()) {
     unreached_since_.erase(contact.endpoint);
     return false;
   }
@@ -287,7 +287,7 @@ bool Seating::NeedsBackChannel(const gossip::Contact& contact, absl::Time now) {
   // Among many members, what the peer has told may be older.
   const absl::Duration patience = kCallBackTime + state_.gossiper.cycle() - state_.interval();
   if (since != unreached_since_.end() && now >= since->second + patience) return true;
-  if (state_.roster.IsReachedBy(peer->standing) || state_.epoch.SeatOf(node_id_) == nullptr) {
+  if (state_.peer_marks.IsReachedBy(peer->heartbeat) || state_.epoch.SeatOf(node_id_) == nullptr) {
     unreached_since_.erase(contact.endpoint);
   } else {
     unreached_since_.try_emplace(contact.endpoint, now);
@@ -302,7 +302,7 @@ void Seating::Describe() {
   const bool is_sound = state_.store.ledger().votes();
   const bool is_admitted =
       seat != nullptr && (is_sound || seat->actor == state_.store.engine().actor());
-  gossip::Membership& own = state_.own;
+  gossip::EpochProgress& own = state_.own;
   own.cluster_id = epoch.cluster_id;
   own.epoch = epoch.number;
   own.is_stale = floors.is_stale();
@@ -316,7 +316,7 @@ void Seating::Describe() {
   if (own.is_recovering && !is_removed_) unsafe_through_.reset();
   if (is_admitted && !unsafe_through_.has_value())
     unsafe_through_ = is_sound || epoch.number == 1 ? 0 : FindUnsafeBound();
-  state_.roster.set_electorate(
+  state_.peer_marks.set_quorum_rule(
       {.cluster_id = epoch.cluster_id,
        .epoch = epoch.number,
        .member_count = epoch.seats.size(),
@@ -330,11 +330,11 @@ void Seating::Describe() {
 // No stable mark is above what a member that is ready has seen, and none rises in this epoch
 // without this node.
 absl::optional<base::Hlc> Seating::FindUnsafeBound() const {
-  for (const auto& [node_id, peer] : state_.roster.present()) {
-    const gossip::Membership theirs = gossip::Believed(state_.roster, peer);
+  for (const auto& [node_id, peer] : state_.peer_marks.present()) {
+    const gossip::EpochProgress theirs = gossip::Believed(state_.peer_marks, peer);
     if (theirs.epoch != state_.epoch.number || !theirs.is_ready) continue;
     base::Hlc bound = 0;
-    for (const gossip::Token* const held : {&peer.standing.heads, &peer.standing.ahead}) {
+    for (const gossip::Token* const held : {&peer.heartbeat.heads, &peer.heartbeat.ahead}) {
       for (const base::Version& version : *held) bound = std::max(bound, version.hlc);
     }
     return bound;
@@ -353,7 +353,7 @@ absl::Status Seating::Refusal() const {
 }
 
 void Seating::Wish(absl::Time now) {
-  gossip::Membership& own = state_.own;
+  gossip::EpochProgress& own = state_.own;
   const std::vector<std::string> unknown = state_.book.Unknown();
   own.wants_added.clear();
   for (const std::string& endpoint : unknown) {
@@ -370,7 +370,7 @@ void Seating::Wish(absl::Time now) {
     if (member->is_reachable()) seen_at = now;
     if (member->role == gossip::MemberRole::kNonVoter &&
         Absence(member->seat, now) >= state_.options.non_voter_absence_max &&
-        !state_.roster.IsSeen(member->admitted)) {
+        !state_.peer_marks.IsSeen(member->admitted)) {
       own.wants_removed.insert(member->seat);
     }
   }
@@ -391,9 +391,9 @@ absl::Status Seating::CheckAdded() const {
         gossip::kReasonNotAMember);
   }
   // A node with a new directory is called at the address of its seat.
-  const auto& peers = state_.roster.present();
+  const auto& peers = state_.peer_marks.present();
   const bool may_have_seat =
-      peers.empty() || state_.roster.IsSeen(node_id_) || state_.members().HasSeatOfSelf();
+      peers.empty() || state_.peer_marks.IsSeen(node_id_) || state_.members().HasSeatOfSelf();
   if (state_.epoch.number != 0 && may_have_seat) return absl::OkStatus();
   const std::string mend =
       is_applying()
@@ -419,19 +419,20 @@ bool Seating::is_applying() const {
 }
 
 bool Seating::IsChanging(absl::Time now) const {
-  const gossip::Roster& roster = state_.roster;
-  size_t present_count = roster.is_voter() ? 1 : 0;
-  bool is_someone_late = (roster.is_voter() && !roster.votes()) || !unsafe_through_.has_value();
+  const gossip::PeerMarks& peer_marks = state_.peer_marks;
+  size_t present_count = peer_marks.is_voter() ? 1 : 0;
+  bool is_someone_late =
+      (peer_marks.is_voter() && !peer_marks.votes()) || !unsafe_through_.has_value();
   for (const gossip::Member* const member : state_.members().others()) {
-    const gossip::Roster::Peer* const peer = roster.Find(*member);
-    if (peer == nullptr || !peer->standing.membership.has_value()) continue;
-    if (peer->standing.membership->epoch > state_.epoch.number) return true;
+    const gossip::PeerMarks::Peer* const peer = peer_marks.Find(*member);
+    if (peer == nullptr || !peer->heartbeat.progress.has_value()) continue;
+    if (peer->heartbeat.progress->epoch > state_.epoch.number) return true;
     if (member->role != gossip::MemberRole::kVoter) continue;
     ++present_count;
-    is_someone_late = is_someone_late || !roster.Votes(*peer);
+    is_someone_late = is_someone_late || !peer_marks.Votes(*peer);
   }
   return state_.epoch.number != 0 && CheckAdded().ok() && !state_.own.is_stale && is_someone_late &&
-         2 * present_count > roster.voter_count() &&
+         2 * present_count > peer_marks.voter_count() &&
          now < entered_at_.value_or(now) + kChangeTimeMax;
 }
 

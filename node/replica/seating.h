@@ -16,13 +16,13 @@
 #include "absl/types/optional.h"
 #include "base/version.h"
 #include "gossip/contact.h"
-#include "gossip/marks/standing.h"
-#include "gossip/members.h"
+#include "gossip/marks/heartbeat.h"
 #include "gossip/members/address_book.h"
 #include "gossip/members/epoch.h"
 #include "gossip/members/stability.h"
 #include "gossip/members/transfer.h"
 #include "gossip/node_summary.h"
+#include "gossip/peer_table.h"
 #include "node/replica/protocol_state.h"
 #include "node/store/members_file.h"
 
@@ -49,7 +49,7 @@ class Seating {
   // A catch-up from `member` has ended well. `actor` and `before` are what it had told when that
   // began, and `closed` is its closed timestamp.
   void OnCaughtUp(const gossip::Member& member, base::ActorId actor,
-                  const gossip::Membership& before, base::Hlc closed, absl::Time now);
+                  const gossip::EpochProgress& before, base::Hlc closed, absl::Time now);
 
   // Also calls `endpoint`, which an operator has named; empty: no longer. Returns whether that is
   // new.
@@ -78,7 +78,7 @@ class Seating {
   void ReviewStability(absl::Time now);
   void ReviewContacts(absl::Time now);
   bool NeedsBackChannel(const gossip::Contact& contact, absl::Time now);
-  // Brings ProtocolState::own and the roster up to date.
+  // Brings ProtocolState::own and PeerMarks up to date.
   void Describe();
   absl::optional<base::Hlc> FindUnsafeBound() const;
   absl::Status Refusal() const;
@@ -93,7 +93,7 @@ class Seating {
   bool has_lost_epoch_ = false;  // As of the start.
   bool is_removed_ = false;
   absl::Time leaves_at_ = absl::InfinitePast();  // If it is removed.
-  absl::optional<base::Hlc> unsafe_through_;     // As in Electorate; none: not known yet.
+  absl::optional<base::Hlc> unsafe_through_;     // As in QuorumRule; none: not known yet.
   absl::optional<gossip::Transfer> transfer_;
   gossip::Stability stability_;
   std::vector<gossip::Alias> saved_aliases_;

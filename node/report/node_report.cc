@@ -183,7 +183,7 @@ v1::ReplicationStatus ReportReplication(const Serving& serving) {
   message.set_vote_problem(replica.VoteProblem());
   message.set_quorum_problem(std::string(replica.CheckLevel(gossip::Level::kQuorum).message()));
   message.set_marks_problem(absl::Utf8SafeCHexEscape(store.keeper().save_error().message()));
-  message.set_catching_up(replica.standing().is_catching_up);
+  message.set_catching_up(replica.heartbeat().is_catching_up);
   const gossip::Faults::Report faults = store.faults().report();
   message.set_fault_count(faults.count);
   for (const gossip::Fault& fault : faults.latest) {

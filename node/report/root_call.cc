@@ -13,8 +13,8 @@
 #include "gossip/marks/level.h"
 #include "gossip/marks/root_verdict.h"
 #include "gossip/marks/token.h"
-#include "gossip/members.h"
 #include "gossip/node_check.h"
+#include "gossip/peer_table.h"
 #include "node/replica/cluster_view.h"
 #include "node/replica/replica.h"
 #include "node/replica/replica_types.h"
@@ -39,7 +39,7 @@ class RootQuestion {
   RootQuestion(const Serving* serving, ExchangeRootsResponse self, absl::Duration began_at,
                v1::RootResponse* response, UnaryCall* call)
       : serving_(*serving),
-        own_{.summary = std::move(self.responder), .standing = std::move(self.standing)},
+        own_{.summary = std::move(self.responder), .heartbeat = std::move(self.heartbeat)},
         began_at_(began_at),
         response_(response),
         call_(call) {}
@@ -79,7 +79,7 @@ void RootQuestion::Ask(const std::shared_ptr<RootQuestion>& question, absl::Dura
       if (!response.ok()) return;
       auto& told = std::get<ExchangeRootsResponse>(*response);
       peer.summary = std::move(told.responder);
-      peer.standing = std::move(told.standing);
+      peer.heartbeat = std::move(told.heartbeat);
     };
     question->serving_.peers->Call(
         {.endpoint = peer.endpoint, .request = request, .timeout = timeout}, std::move(take));
@@ -131,7 +131,7 @@ void RootQuestion::AwaitAgreement(gossip::Token held) const {
 
 // Whether writes came while its tree was hashed, and marks can say what the root does not.
 bool IsBusyMember(const Replica& replica, const ExchangeRootsResponse& self) {
-  return replica.has_peers() && !self.standing->ahead.empty();
+  return replica.has_peers() && !self.heartbeat->ahead.empty();
 }
 
 // Describes the node once the tree has settled, or is still settling after `patience`.

@@ -10,7 +10,7 @@
 #include "gossip/marks/ledger.h"
 #include "gossip/marks/token.h"
 #include "gossip/marks/waits.h"
-#include "gossip/members.h"
+#include "gossip/peer_table.h"
 #include "node/service/field_error.h"
 
 namespace slipstream::node {

@@ -17,7 +17,7 @@
 #include "absl/types/optional.h"
 #include "base/error_reason.h"
 #include "gossip/marks/level.h"
-#include "gossip/members.h"
+#include "gossip/peer_table.h"
 #include "node/replica/peer_messages.h"
 #include "node/replica/replica_types.h"
 #include "node/service/host.h"

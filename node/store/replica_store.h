@@ -114,7 +114,7 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
   absl::Status CheckUndamaged();
   // What that found the last time.
   bool is_damaged() const { return is_damaged_.load(); }
-  // Returns Standing::lsn, for an answer that waits for ExposedLsn.
+  // Returns Heartbeat::lsn, for an answer that waits for ExposedLsn.
   storage::Lsn ToldLsn() const;
 
   // Settles the tree for some tenths of a second at most; with kLittle, for about a millisecond.

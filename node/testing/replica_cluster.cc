@@ -60,10 +60,10 @@ size_t ResponseBytes(const PeerResponse& response) {
 
 void LeaveOutEpochs(PeerResponse& response) {
   if (auto* const asked = std::get_if<AskStandingResponse>(&response))
-    asked->standing.membership.reset();
+    asked->heartbeat.progress.reset();
   auto* const exchanged = std::get_if<ExchangeRootsResponse>(&response);
-  if (exchanged != nullptr && exchanged->standing.has_value())
-    exchanged->standing->membership.reset();
+  if (exchanged != nullptr && exchanged->heartbeat.has_value())
+    exchanged->heartbeat->progress.reset();
 }
 
 class InstantHost final : public Host {
@@ -341,7 +341,7 @@ absl::StatusOr<PeerResponse> ReplicaCluster::Answer(size_t from, size_t to,
   SLIP_CHECK(lsn <= at(to).engine().durable_lsn());
   auto* const exchanged = response.ok() ? std::get_if<ExchangeRootsResponse>(&*response) : nullptr;
   if (exchanged != nullptr && (nodes_[from].is_old || nodes_[to].is_old))
-    exchanged->standing.reset();
+    exchanged->heartbeat.reset();
   if (response.ok() && !(nodes_[from].has_epochs && nodes_[to].has_epochs))
     LeaveOutEpochs(*response);
   if (observer && response.ok()) observer(from, to, request, *response);

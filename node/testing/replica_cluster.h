@@ -71,9 +71,9 @@ class ReplicaCluster {
   absl::StatusOr<gossip::ChangePlan> Change(size_t index, gossip::Order order);
   // Gives a replica that was killed another disk, such as an old copy of its own.
   void PutBack(size_t index, std::unique_ptr<storage::MemoryFileSystem> disk);
-  // From now on a replica tells no standing, as a version without marks: it is repaired by tree.
+  // From now on a replica tells no heartbeat, as a version without marks: it is repaired by tree.
   void SetOld(size_t index, bool is_old) { nodes_[index].is_old = is_old; }
-  // From now on it tells no membership, as a version without epochs: so none is founded.
+  // From now on it tells no progress, as a version without epochs: so none is founded.
   void SetWithoutEpochs(size_t index) { nodes_[index].has_epochs = false; }
 
   // Whether calls from `from` reach `to`; the answers take the way of the call. They also do

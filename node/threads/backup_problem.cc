@@ -50,7 +50,7 @@ absl::Status CheckFitForBackup(Replica& replica, absl::Time now) {
         "yet to catch up with its peers");
   }
   // Otherwise it is the peer that lacks what differs.
-  if (!cluster.standing.is_catching_up && !cluster.standing.needs_repair) return absl::OkStatus();
+  if (!cluster.heartbeat.is_catching_up && !cluster.heartbeat.needs_repair) return absl::OkStatus();
   for (const MemberState& member : cluster.members) {
     const uint64_t count = CountKeysBehind(member, replica.tree().leaf_count(), now);
     if (count <= kBehindKeysMax) continue;

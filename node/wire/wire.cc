@@ -15,7 +15,7 @@
 #include "base/key_id.h"
 #include "base/status_macros.h"
 #include "base/version.h"
-#include "gossip/marks/standing.h"
+#include "gossip/marks/heartbeat.h"
 #include "gossip/marks/token.h"
 #include "node/replica/peer_messages.h"
 #include "storage/options.h"
@@ -245,7 +245,7 @@ v1::ExchangeRootsRequest ToProto(ExchangeRootsRequest request) {
 v1::ExchangeRootsResponse ToProto(ExchangeRootsResponse response) {
   v1::ExchangeRootsResponse message;
   *message.mutable_responder() = SummaryToProto(std::move(response.responder));
-  if (response.standing.has_value()) *message.mutable_standing() = ToProto(*response.standing);
+  if (response.heartbeat.has_value()) *message.mutable_standing() = ToProto(*response.heartbeat);
   return message;
 }
 
@@ -272,7 +272,7 @@ absl::StatusOr<ExchangeRootsResponse> FromProto(v1::ExchangeRootsResponse messag
   if (!responder.ok()) return InField("responder", responder.status());
   ExchangeRootsResponse response{.responder = *std::move(responder)};
   if (message.has_standing()) {
-    SLIP_ASSIGN_OR_RETURN(response.standing, FromProto(message.standing()));
+    SLIP_ASSIGN_OR_RETURN(response.heartbeat, FromProto(message.standing()));
   }
   return response;
 }

@@ -22,21 +22,21 @@ absl::StatusOr<gossip::Token> TokenFromBytes(absl::string_view field, absl::stri
   return token;
 }
 
-v1::Standing ToProto(const gossip::Standing& standing) {
+v1::Standing ToProto(const gossip::Heartbeat& heartbeat) {
   v1::Standing message;
-  message.set_actor(static_cast<uint64_t>(standing.actor));
-  message.set_heads(gossip::PackToken(standing.heads));
-  if (!standing.ahead.empty()) message.set_ahead(gossip::PackToken(standing.ahead));
-  message.set_node_id(standing.node_id);
-  message.set_opened_lsn(standing.opened_lsn);
-  message.set_lsn(standing.lsn);
-  message.set_votes(standing.votes);
-  message.set_was_rolled_back(standing.was_rolled_back);
-  message.set_is_catching_up(standing.is_catching_up);
-  message.set_needs_repair(standing.needs_repair);
-  message.set_has_strangers(standing.has_newcomers);
-  message.set_member_count(standing.member_count);
-  for (const gossip::Sighting& sighting : standing.others) {
+  message.set_actor(static_cast<uint64_t>(heartbeat.actor));
+  message.set_heads(gossip::PackToken(heartbeat.heads));
+  if (!heartbeat.ahead.empty()) message.set_ahead(gossip::PackToken(heartbeat.ahead));
+  message.set_node_id(heartbeat.node_id);
+  message.set_opened_lsn(heartbeat.opened_lsn);
+  message.set_lsn(heartbeat.lsn);
+  message.set_votes(heartbeat.votes);
+  message.set_was_rolled_back(heartbeat.was_rolled_back);
+  message.set_is_catching_up(heartbeat.is_catching_up);
+  message.set_needs_repair(heartbeat.needs_repair);
+  message.set_has_strangers(heartbeat.has_newcomers);
+  message.set_member_count(heartbeat.member_count);
+  for (const gossip::Sighting& sighting : heartbeat.others) {
     v1::Sighting& other = *message.add_others();
     other.set_node_id(sighting.node_id);
     other.set_actor(static_cast<uint64_t>(sighting.actor));
@@ -44,39 +44,38 @@ v1::Standing ToProto(const gossip::Standing& standing) {
     other.set_is_rolled_back(sighting.is_rolled_back);
     other.set_is_reachable(sighting.is_reachable);
   }
-  if (standing.membership.has_value())
-    *message.mutable_membership() = ToProto(*standing.membership);
+  if (heartbeat.progress.has_value()) *message.mutable_membership() = ToProto(*heartbeat.progress);
   return message;
 }
 
-absl::StatusOr<gossip::Standing> FromProto(const v1::Standing& message) {
+absl::StatusOr<gossip::Heartbeat> FromProto(const v1::Standing& message) {
   if (const size_t count = message.others_size(); count > kSightingsMax) {
     return InvalidField("standing.others",
                         absl::StrCat(count, " nodes, of at most ", kSightingsMax));
   }
-  gossip::Standing standing{.node_id = message.node_id(),
-                            .actor = base::ActorId{message.actor()},
-                            .opened_lsn = message.opened_lsn(),
-                            .lsn = message.lsn(),
-                            .votes = message.votes(),
-                            .was_rolled_back = message.was_rolled_back(),
-                            .is_catching_up = message.is_catching_up(),
-                            .needs_repair = message.needs_repair(),
-                            .has_newcomers = message.has_strangers(),
-                            .member_count = message.member_count()};
-  SLIP_ASSIGN_OR_RETURN(standing.heads, TokenFromBytes("standing.heads", message.heads()));
-  SLIP_ASSIGN_OR_RETURN(standing.ahead, TokenFromBytes("standing.ahead", message.ahead()));
+  gossip::Heartbeat heartbeat{.node_id = message.node_id(),
+                              .actor = base::ActorId{message.actor()},
+                              .opened_lsn = message.opened_lsn(),
+                              .lsn = message.lsn(),
+                              .votes = message.votes(),
+                              .was_rolled_back = message.was_rolled_back(),
+                              .is_catching_up = message.is_catching_up(),
+                              .needs_repair = message.needs_repair(),
+                              .has_newcomers = message.has_strangers(),
+                              .member_count = message.member_count()};
+  SLIP_ASSIGN_OR_RETURN(heartbeat.heads, TokenFromBytes("standing.heads", message.heads()));
+  SLIP_ASSIGN_OR_RETURN(heartbeat.ahead, TokenFromBytes("standing.ahead", message.ahead()));
   for (const v1::Sighting& other : message.others()) {
-    standing.others.push_back({.node_id = other.node_id(),
-                               .actor = base::ActorId{other.actor()},
-                               .lsn = other.lsn(),
-                               .is_rolled_back = other.is_rolled_back(),
-                               .is_reachable = other.is_reachable()});
+    heartbeat.others.push_back({.node_id = other.node_id(),
+                                .actor = base::ActorId{other.actor()},
+                                .lsn = other.lsn(),
+                                .is_rolled_back = other.is_rolled_back(),
+                                .is_reachable = other.is_reachable()});
   }
   if (message.has_membership()) {
-    SLIP_ASSIGN_OR_RETURN(standing.membership, FromProto(message.membership()));
+    SLIP_ASSIGN_OR_RETURN(heartbeat.progress, FromProto(message.membership()));
   }
-  return standing;
+  return heartbeat;
 }
 
 v1::AskStandingRequest ToProto(const AskStandingRequest& request) {
@@ -92,14 +91,14 @@ absl::StatusOr<AskStandingRequest> FromProto(const v1::AskStandingRequest& messa
 
 v1::AskStandingResponse ToProto(const AskStandingResponse& response) {
   v1::AskStandingResponse message;
-  *message.mutable_standing() = ToProto(response.standing);
+  *message.mutable_standing() = ToProto(response.heartbeat);
   return message;
 }
 
 absl::StatusOr<AskStandingResponse> FromProto(const v1::AskStandingResponse& message) {
   if (!message.has_standing()) return InvalidField("standing", "is missing");
   AskStandingResponse response;
-  SLIP_ASSIGN_OR_RETURN(response.standing, FromProto(message.standing()));
+  SLIP_ASSIGN_OR_RETURN(response.heartbeat, FromProto(message.standing()));
   return response;
 }
 

@@ -1,4 +1,4 @@
-// The part of wire.h that is about marks: standings, changes, versions. Errors as there.
+// The part of wire.h that is about marks: heartbeats, changes, versions. Errors as there.
 #ifndef SLIPSTREAM_NODE_WIRE_WIRE_MARKS_H_
 #define SLIPSTREAM_NODE_WIRE_WIRE_MARKS_H_
 
@@ -6,7 +6,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "gossip/marks/standing.h"
+#include "gossip/marks/heartbeat.h"
 #include "gossip/marks/token.h"
 #include "node/replica/peer_messages.h"
 #include "slipstream/v1/peer.pb.h"
@@ -16,8 +16,8 @@ namespace slipstream::node {
 // Members, and those that a node remembers from earlier lives.
 inline constexpr size_t kSightingsMax = 1024;
 
-v1::Standing ToProto(const gossip::Standing& standing);
-absl::StatusOr<gossip::Standing> FromProto(const v1::Standing& message);
+v1::Standing ToProto(const gossip::Heartbeat& heartbeat);
+absl::StatusOr<gossip::Heartbeat> FromProto(const v1::Standing& message);
 absl::StatusOr<gossip::Token> TokenFromBytes(absl::string_view field, absl::string_view bytes);
 
 v1::AskStandingRequest ToProto(const AskStandingRequest& request);

@@ -16,7 +16,7 @@
 #include "base/status_macros.h"
 #include "base/version.h"
 #include "gossip/marks/floor.h"
-#include "gossip/marks/standing.h"
+#include "gossip/marks/heartbeat.h"
 #include "gossip/marks/token.h"
 #include "gossip/members/epoch.h"
 #include "gossip/members/paxos.h"
@@ -48,33 +48,33 @@ absl::StatusOr<gossip::Epoch> EpochFromBytes(absl::string_view field, absl::stri
 
 }  // namespace
 
-v1::Membership ToProto(const gossip::Membership& membership) {
+v1::Membership ToProto(const gossip::EpochProgress& progress) {
   v1::Membership message;
-  message.set_cluster_id(membership.cluster_id);
-  message.set_epoch(membership.epoch);
-  message.set_is_ready(membership.is_ready);
-  message.set_was_ready(membership.was_ready);
-  message.set_is_recovering(membership.is_recovering);
-  message.set_is_stale(membership.is_stale);
-  message.set_is_alone(membership.is_alone);
-  message.set_wants_no_vote(membership.wants_no_vote);
-  message.set_window_end(membership.window_end);
-  message.set_cannot_lead(membership.cannot_lead);
-  message.set_rejects_leader(membership.rejects_leader);
-  message.mutable_wants_added()->Add(membership.wants_added.begin(), membership.wants_added.end());
-  message.mutable_wants_removed()->Add(membership.wants_removed.begin(),
-                                       membership.wants_removed.end());
-  if (membership.floor.hlc != 0) FloorToProto(membership.floor, *message.mutable_floor());
-  if (membership.offer.hlc != 0) FloorToProto(membership.offer, *message.mutable_offer());
+  message.set_cluster_id(progress.cluster_id);
+  message.set_epoch(progress.epoch);
+  message.set_is_ready(progress.is_ready);
+  message.set_was_ready(progress.was_ready);
+  message.set_is_recovering(progress.is_recovering);
+  message.set_is_stale(progress.is_stale);
+  message.set_is_alone(progress.is_alone);
+  message.set_wants_no_vote(progress.wants_no_vote);
+  message.set_window_end(progress.window_end);
+  message.set_cannot_lead(progress.cannot_lead);
+  message.set_rejects_leader(progress.rejects_leader);
+  message.mutable_wants_added()->Add(progress.wants_added.begin(), progress.wants_added.end());
+  message.mutable_wants_removed()->Add(progress.wants_removed.begin(),
+                                       progress.wants_removed.end());
+  if (progress.floor.hlc != 0) FloorToProto(progress.floor, *message.mutable_floor());
+  if (progress.offer.hlc != 0) FloorToProto(progress.offer, *message.mutable_offer());
   return message;
 }
 
-absl::StatusOr<gossip::Membership> FromProto(const v1::Membership& message) {
+absl::StatusOr<gossip::EpochProgress> FromProto(const v1::Membership& message) {
   const size_t count = std::max(message.wants_added_size(), message.wants_removed_size());
   if (count > gossip::kSeatsMax) {
     return InvalidField("membership", absl::StrCat(count, " wishes, over ", gossip::kSeatsMax));
   }
-  gossip::Membership membership{
+  gossip::EpochProgress progress{
       .cluster_id = message.cluster_id(),
       .epoch = message.epoch(),
       .is_ready = message.is_ready(),
@@ -88,9 +88,9 @@ absl::StatusOr<gossip::Membership> FromProto(const v1::Membership& message) {
       .window_end = message.window_end(),
       .cannot_lead = message.cannot_lead(),
       .rejects_leader = message.rejects_leader()};
-  SLIP_ASSIGN_OR_RETURN(membership.floor, FloorFromProto(message.floor()));
-  SLIP_ASSIGN_OR_RETURN(membership.offer, FloorFromProto(message.offer()));
-  return membership;
+  SLIP_ASSIGN_OR_RETURN(progress.floor, FloorFromProto(message.floor()));
+  SLIP_ASSIGN_OR_RETURN(progress.offer, FloorFromProto(message.offer()));
+  return progress;
 }
 
 v1::ChooseEpochRequest ToProto(const ChooseEpochRequest& request) {

@@ -8,15 +8,15 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/optional.h"
-#include "gossip/marks/standing.h"
+#include "gossip/marks/heartbeat.h"
 #include "node/replica/peer_messages.h"
 #include "node/store/scope.h"
 #include "slipstream/v1/peer.pb.h"
 
 namespace slipstream::node {
 
-v1::Membership ToProto(const gossip::Membership& membership);
-absl::StatusOr<gossip::Membership> FromProto(const v1::Membership& message);
+v1::Membership ToProto(const gossip::EpochProgress& progress);
+absl::StatusOr<gossip::EpochProgress> FromProto(const v1::Membership& message);
 
 v1::ChooseEpochRequest ToProto(const ChooseEpochRequest& request);
 v1::ChooseEpochResponse ToProto(const ChooseEpochResponse& response);

@@ -137,7 +137,7 @@ TEST_F(CatchUpTest, AFailedCatchUpIsForgottenWhenAnotherMemberHasHelped) {
   ++under_way.hlc;
   LedgerOf(0).Raise(under_way);
   for (refusal_count = 0; refusal_count == 0; cluster_.Run(absl::Milliseconds(10))) {
-    ASSERT_FALSE(cluster_.at(2).standing().needs_repair);
+    ASSERT_FALSE(cluster_.at(2).heartbeat().needs_repair);
   }
 }
 

@@ -324,8 +324,8 @@ TEST_F(MarksTest, AWriteThatIsVisibleAndNotQueuedYetBlocksTheMark) {
     replica.store().order().Begin(floor);
     replica.store().order().End(floor, {.after = floor, .through = floor + 1},
                                 [](const PushBatch&) { ADD_FAILURE() << "released out of turn"; });
-    EXPECT_FALSE(replica.standing().heads.Covers(version));
-    EXPECT_FALSE(replica.standing().ahead.empty());
+    EXPECT_FALSE(replica.heartbeat().heads.Covers(version));
+    EXPECT_FALSE(replica.heartbeat().ahead.empty());
     return false;
   });
   writer.join();
@@ -340,7 +340,7 @@ TEST_F(MarksTest, AClientIsToldOfNoWriteThatMayComeToNothing) {
   const base::Hlc floor = replica.engine().last_hlc();
   replica.store().order().Begin(floor);
   storage::Lsn lsn = 0;
-  EXPECT_TRUE(replica.Describe(&lsn).standing->ahead.empty());
+  EXPECT_TRUE(replica.Describe(&lsn).heartbeat->ahead.empty());
   // As a condition that does not hold ends it.
   replica.store().order().End(floor, {}, [](const PushBatch&) { ADD_FAILURE() << "no write"; });
 }

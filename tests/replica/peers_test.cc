@@ -25,7 +25,7 @@ using testing::Lt;
 using testing::SizeIs;
 
 // Three replicas. The test is the network of the first, which the others do not call. They tell no
-// standing, so that each call is of an exchange, a repair or a push.
+// heartbeat, so that each call is of an exchange, a repair or a push.
 class ReplicaPeersTest : public testing::Test {
  protected:
   ReplicaPeersTest() {
@@ -49,7 +49,7 @@ class ReplicaPeersTest : public testing::Test {
       Replica& peer = cluster_.at(ReplicaCluster::IndexOf(call.endpoint));
       PeerResponse response = peer.Answer(call.request, now_, &lsn).value();
       if (auto* exchanged = std::get_if<ExchangeRootsResponse>(&response))
-        exchanged->standing.reset();
+        exchanged->heartbeat.reset();
       first().OnReply(call.call_id, std::move(response), {}, now_, outbox);
     }
     return std::move(outbox.calls);
@@ -121,7 +121,7 @@ TEST_F(ReplicaPeersTest, AnExchangeWithAPeerThatHashesGetsAsLong) {
   storage::Lsn lsn = 0;
   PeerResponse response = cluster_.at(1).Answer(call.request, now_, &lsn).value();
   std::get<ExchangeRootsResponse>(response).responder.settling = true;
-  std::get<ExchangeRootsResponse>(response).standing.reset();
+  std::get<ExchangeRootsResponse>(response).heartbeat.reset();
   Outbox outbox;
   first().OnReply(call.call_id, std::move(response), {}, now_, outbox);
   now_ += 2 * first().options().gossip_interval;

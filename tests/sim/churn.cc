@@ -209,7 +209,7 @@ class Churn {
     const std::string words =
         absl::StrCat("cannot be admitted: the node at ", seat.endpoint, " has forgotten deletes");
     return std::any_of(hosts_.begin(), hosts_.end(), [&words](NodeHost* host) {
-      return host->is_up() && host->replica().standing().membership->is_ready &&
+      return host->is_up() && host->replica().heartbeat().progress->is_ready &&
              absl::StrContains(absl::StrJoin(host->replica().cluster().epoch.problems, ""), words);
     });
   }
@@ -235,7 +235,7 @@ class Churn {
     for (NodeHost* const host : hosts_) {
       if (!host->is_up()) continue;
       const node::ClusterView view = host->replica().cluster();
-      const gossip::Membership& own = *view.standing.membership;
+      const gossip::EpochProgress& own = *view.heartbeat.progress;
       absl::StrAppendFormat(
           &text,
           "\n  node %d, seat \"%s\": epoch %d, role %d, phase %d, floor %x, stable %x; %s; %s",

@@ -71,9 +71,9 @@ absl::Status Refusal(size_t kind) {
 
 void LeaveOutEpochs(node::PeerResponse& response) {
   if (auto* const asked = std::get_if<node::AskStandingResponse>(&response))
-    asked->standing.membership.reset();
+    asked->heartbeat.progress.reset();
   if (auto* const exchanged = std::get_if<node::ExchangeRootsResponse>(&response))
-    exchanged->standing->membership.reset();
+    exchanged->heartbeat->progress.reset();
 }
 
 }  // namespace
@@ -376,7 +376,7 @@ void NodeHost::TellOfEpoch() {
     Record("term", lead.term, lead.begin);
     if (lead.term != 0) world_->Tell(&Checker::OnLeading, index_, lead.begin);
   }
-  if (ready_in_ == epoch || !replica_->standing().membership->is_ready ||
+  if (ready_in_ == epoch || !replica_->heartbeat().progress->is_ready ||
       !replica_->engine().status().ok())
     return;
   ready_in_ = epoch;

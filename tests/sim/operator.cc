@@ -17,7 +17,7 @@
 #include "base/check.h"
 #include "base/random.h"
 #include "gossip/contact.h"
-#include "gossip/marks/standing.h"
+#include "gossip/marks/heartbeat.h"
 #include "gossip/members/epoch.h"
 #include "gossip/members/order.h"
 #include "node/backup/merkle_entry_hasher.h"
@@ -212,8 +212,8 @@ const gossip::Seat& Operator::AnySeat() {
 bool Operator::IsReady(const gossip::Seat& seat) const {
   NodeHost& host = HostOf(seat);
   if (!host.is_up() || host.replica().engine().node_id() != seat.node_id) return false;
-  const gossip::Membership membership = *host.replica().standing().membership;
-  return membership.is_ready && membership.epoch == epochs_.latest().number;
+  const gossip::EpochProgress progress = *host.replica().heartbeat().progress;
+  return progress.is_ready && progress.epoch == epochs_.latest().number;
 }
 
 NodeHost& Operator::HostOf(const gossip::Seat& seat) const {

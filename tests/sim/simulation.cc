@@ -16,8 +16,8 @@
 #include "absl/time/time.h"
 #include "base/check.h"
 #include "base/random.h"
+#include "gossip/marks/heartbeat.h"
 #include "gossip/marks/level.h"
-#include "gossip/marks/standing.h"
 #include "node/replica/replica.h"
 #include "node/store/marks_file.h"
 #include "storage/io/file_system.h"
@@ -70,11 +70,11 @@ absl::Time StartTime() { return absl::FromUnixSeconds(1'800'000'000); }
 std::string LagOf(node::Replica& replica, node::Replica& other) {
   const absl::Status all_vote = replica.CheckLevel(gossip::Level::kAll);
   if (!all_vote.ok()) return std::string(all_vote.message());
-  const gossip::Standing standing = replica.standing();
-  if (standing.heads != other.store().ledger().heads()) return "it has other heads";
-  if (!standing.ahead.empty()) return "it holds writes that are ahead";
+  const gossip::Heartbeat heartbeat = replica.heartbeat();
+  if (heartbeat.heads != other.store().ledger().heads()) return "it has other heads";
+  if (!heartbeat.ahead.empty()) return "it holds writes that are ahead";
   if (replica.engine().stats().damaged_key_count != 0) return "it has a key in quarantine";
-  return standing.needs_repair ? "it needs repair" : "";
+  return heartbeat.needs_repair ? "it needs repair" : "";
 }
 
 uint64_t CountTombstones(storage::Engine& engine) {

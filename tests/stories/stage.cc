@@ -198,7 +198,7 @@ void Stage::TellRoots() {
 void Stage::TellVotes() {
   std::vector<std::string> voters;
   for (size_t node = 0; node < node_count_; ++node) {
-    if (cluster_->is_up(node) && cluster_->at(node).standing().votes)
+    if (cluster_->is_up(node) && cluster_->at(node).heartbeat().votes)
       voters.push_back(NameOf(node));
   }
   lines_.push_back(absl::StrJoin(voters, ", "));

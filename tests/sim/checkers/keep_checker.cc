@@ -11,8 +11,8 @@
 #include "absl/strings/string_view.h"
 #include "base/key_id.h"
 #include "base/version.h"
+#include "gossip/marks/heartbeat.h"
 #include "gossip/marks/level.h"
-#include "gossip/marks/standing.h"
 #include "gossip/members/epoch.h"
 #include "node/replica/replica.h"
 #include "tests/sim/checkers/dump.h"
@@ -52,11 +52,10 @@ void KeepChecker::OnReady(size_t node, uint64_t epoch) {
 }
 
 void KeepChecker::OnExecuted(size_t node, const ExecutedWrite& write) {
-  const gossip::Membership membership = *replicas_[node]->standing().membership;
+  const gossip::EpochProgress progress = *replicas_[node]->heartbeat().progress;
   for (const storage::Record& record : write.records) {
     Key& key = keys_[record.key];
-    if (membership.is_ready && membership.epoch == epoch_)
-      signed_when_ready_.insert(record.version);
+    if (progress.is_ready && progress.epoch == epoch_) signed_when_ready_.insert(record.version);
     if (!record.tombstone && record.expires_at_ms == 0) continue;
     key.mortals.insert(record.version);
     key.greatest_mortal = std::max(key.greatest_mortal, record.version);
@@ -64,7 +63,7 @@ void KeepChecker::OnExecuted(size_t node, const ExecutedWrite& write) {
 }
 
 void KeepChecker::OnAcknowledged(size_t node, const ExecutedWrite& write) {
-  const bool is_current = replicas_[node]->standing().membership->epoch == epoch_;
+  const bool is_current = replicas_[node]->heartbeat().progress->epoch == epoch_;
   for (const storage::Record& record : write.records) {
     if (signed_when_ready_.erase(record.version) == 0 || !is_current ||
         !members_.contains(node_ids_[node]))

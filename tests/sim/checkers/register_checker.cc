@@ -25,7 +25,7 @@ bool RegisterChecker::IsForgottenByOldCopy(absl::string_view key, const base::Ve
     const node::Replica* const replica = copies_->replica(node);
     if (replacement != Replacement::kOldCopy || replica == nullptr) continue;
     const Copies::Copy& copy = copies_->Of(key).copies[node];
-    if (copy.visible < version && version <= copy.former && replica->standing().votes) return true;
+    if (copy.visible < version && version <= copy.former && replica->heartbeat().votes) return true;
   }
   return false;
 }

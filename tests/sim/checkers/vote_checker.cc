@@ -14,7 +14,7 @@ void VoteChecker::OnReplaced(size_t node, Replacement replacement) {
 }
 
 void VoteChecker::OnGlance(size_t node, node::Replica& replica) {
-  if (excused_.contains(node) || !replica.standing().votes) return;
+  if (excused_.contains(node) || !replica.heartbeat().votes) return;
   for (const auto& [name, key] : copies_->keys()) {
     const Copies::Copy& copy = key.copies[node];
     const base::Version owed = in_epoch_.contains(node) ? copy.shared : copy.former;

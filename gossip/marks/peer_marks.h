@@ -1,7 +1,7 @@
-// Roster: what the other members have told of their marks. From that follow which writes each of
+// PeerMarks: what the other members have told of their marks. From that follow which writes each of
 // them has, and who counts for a consistency level.
-#ifndef SLIPSTREAM_GOSSIP_MARKS_ROSTER_H_
-#define SLIPSTREAM_GOSSIP_MARKS_ROSTER_H_
+#ifndef SLIPSTREAM_GOSSIP_MARKS_PEER_MARKS_H_
+#define SLIPSTREAM_GOSSIP_MARKS_PEER_MARKS_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -13,17 +13,17 @@
 #include "absl/types/optional.h"
 #include "base/lsn.h"
 #include "base/version.h"
+#include "gossip/marks/heartbeat.h"
 #include "gossip/marks/ledger.h"
 #include "gossip/marks/level.h"
-#include "gossip/marks/standing.h"
 #include "gossip/marks/token.h"
-#include "gossip/members.h"
 #include "gossip/node_summary.h"
+#include "gossip/peer_table.h"
 
 namespace slipstream::gossip {
 
 // What the epoch says about who counts. Without one, every peer is a voter.
-struct Electorate {
+struct QuorumRule {
   uint64_t cluster_id = 0;
   uint64_t epoch = 0;  // 0: there is none, and of the rest only `refusal` holds.
   size_t member_count = 0;
@@ -37,24 +37,24 @@ struct Electorate {
 };
 
 // Not thread-safe; owned by the replica's protocol path.
-class Roster {
+class PeerMarks {
  public:
-  // A member that is present: it is reachable, and has told its standing.
+  // A member that is present: it is reachable, and has told its heartbeat.
   struct Peer {
-    Standing standing;  // The last that it told.
-    Token marks;        // All that it has told in that life.
+    Heartbeat heartbeat;  // The last that it told.
+    Token marks;          // All that it has told in that life.
   };
 
-  // `members` and `ledger`, this node's, must outlive the roster. `others` is what an earlier life
+  // `members` and `ledger`, this node's, must outlive PeerMarks. `others` is what an earlier life
   // knew.
-  Roster(NodeId node_id, const Members* members, const Ledger* ledger,
-         const std::vector<Sighting>& others);
+  PeerMarks(NodeId node_id, const PeerTable* members, const Ledger* ledger,
+            const std::vector<Sighting>& others);
 
   void OnMembersChanged();
-  void set_electorate(Electorate electorate) { electorate_ = std::move(electorate); }
+  void set_quorum_rule(QuorumRule quorum_rule) { quorum_rule_ = std::move(quorum_rule); }
   // A member has answered the call of the number `call`; later calls have greater ones.
   enum class Heard { kIgnored, kFirst, kAgain };
-  Heard OnStanding(NodeId node_id, uint64_t call, const absl::optional<Standing>& standing);
+  Heard OnHeartbeat(NodeId node_id, uint64_t call, const absl::optional<Heartbeat>& heartbeat);
   // Its life `actor` has answered a push. Returns false if that is not the life that is known.
   bool OnMark(NodeId node_id, base::ActorId actor, const base::Version& mark, base::Lsn lsn);
 
@@ -64,7 +64,7 @@ class Roster {
   // an epoch disagree on who they are.
   absl::Status CheckMembers() const;
   // That, or why this node takes no call above ONE, whoever votes.
-  absl::Status CheckStanding() const;
+  absl::Status CheckSelf() const;
   // Of a level above ONE: that, or UNAVAILABLE (LEVEL_UNREACHABLE) if too few vote.
   absl::Status Check(Level level) const;
 
@@ -79,24 +79,24 @@ class Roster {
   size_t CountCovering(const Token& token) const;
   // Whether `actor` is that of a present member.
   bool Runs(base::ActorId actor) const;
-  // Whether `standing` says that its node can call this one.
-  bool IsReachedBy(const Standing& standing) const;
+  // Whether `heartbeat` says that its node can call this one.
+  bool IsReachedBy(const Heartbeat& heartbeat) const;
   // Whether some present member can call `node_id`.
   bool IsSeen(NodeId node_id) const;
-  // Returns the members that the node of `standing` has lost or found since its last one, and of
-  // which this node thinks otherwise. To be asked before OnStanding.
-  std::vector<const Member*> Disputed(const Standing& standing) const;
+  // Returns the members that the node of `heartbeat` has lost or found since its last one, and of
+  // which this node thinks otherwise. To be asked before OnHeartbeat.
+  std::vector<const Member*> Disputed(const Heartbeat& heartbeat) const;
 
-  // Returns Standing::others.
+  // Returns Heartbeat::others.
   std::vector<Sighting> Others() const;
 
-  const Members& members() const { return members_; }
-  bool has_epoch() const { return electorate_.epoch != 0; }
-  base::Hlc unsafe_through() const { return electorate_.unsafe_through; }
-  bool is_voter() const { return !has_epoch() || electorate_.is_voter; }
+  const PeerTable& members() const { return members_; }
+  bool has_epoch() const { return quorum_rule_.epoch != 0; }
+  base::Hlc unsafe_through() const { return quorum_rule_.unsafe_through; }
+  bool is_voter() const { return !has_epoch() || quorum_rule_.is_voter; }
   // With this node, if it is one.
   size_t member_count() const;
-  size_t voter_count() const { return has_epoch() ? electorate_.voter_count : member_count(); }
+  size_t voter_count() const { return has_epoch() ? quorum_rule_.voter_count : member_count(); }
   const std::map<NodeId, Peer>& present() const { return present_; }
   // These return null unless that member is present.
   const Peer* Find(NodeId node_id) const;
@@ -109,13 +109,13 @@ class Roster {
     bool is_old = false;  // It runs a version without marks.
   };
 
-  void Remember(const Standing& standing);
-  bool NamesSameMembers(const Standing& standing) const;
+  void Remember(const Heartbeat& heartbeat);
+  bool NamesSameMembers(const Heartbeat& heartbeat) const;
 
   const NodeId node_id_;
-  const Members& members_;
+  const PeerTable& members_;
   const Ledger& ledger_;
-  Electorate electorate_;
+  QuorumRule quorum_rule_;
   std::map<NodeId, Peer> present_;
   std::map<NodeId, Believed> believed_;   // Of those that are away too.
   std::map<NodeId, Sighting> sightings_;  // Of those that are away too; they outlast a restart.
@@ -123,4 +123,4 @@ class Roster {
 
 }  // namespace slipstream::gossip
 
-#endif  // SLIPSTREAM_GOSSIP_MARKS_ROSTER_H_
+#endif  // SLIPSTREAM_GOSSIP_MARKS_PEER_MARKS_H_

@@ -1,7 +1,7 @@
-// Standing: what a node tells its peers of itself beside its root. That is its version vector,
+// Heartbeat: what a node tells its peers of itself beside its root. That is its version vector,
 // whether it counts for a quorum, and what it knows of the other members.
-#ifndef SLIPSTREAM_GOSSIP_MARKS_STANDING_H_
-#define SLIPSTREAM_GOSSIP_MARKS_STANDING_H_
+#ifndef SLIPSTREAM_GOSSIP_MARKS_HEARTBEAT_H_
+#define SLIPSTREAM_GOSSIP_MARKS_HEARTBEAT_H_
 
 #include <cstdint>
 #include <set>
@@ -28,7 +28,7 @@ struct Sighting {
 };
 
 // Where a node stands in its epoch. The words: docs/members.md.
-struct Membership {
+struct EpochProgress {
   uint64_t cluster_id = 0;
   uint64_t epoch = 0;      // 0: it has none.
   bool is_ready = false;   // It has made the state transfer of this epoch.
@@ -48,7 +48,7 @@ struct Membership {
   bool rejects_leader = false;  // The leader has told it that it cannot lead.
 };
 
-struct Standing {
+struct Heartbeat {
   NodeId node_id = 0;
   base::ActorId actor = base::ActorId{0};
   Token heads;
@@ -62,7 +62,7 @@ struct Standing {
   bool has_newcomers = false;  // Nodes that are no members call it.
   uint32_t member_count = 0;   // With itself.
   std::vector<Sighting> others;
-  absl::optional<Membership> membership = {};  // None: it runs a version without epochs.
+  absl::optional<EpochProgress> progress = {};  // None: it runs a version without epochs.
 };
 
 // What a push says of its records: they are all writes of `actor` after one HLC, through another.
@@ -81,4 +81,4 @@ struct Superseded {
 
 }  // namespace slipstream::gossip
 
-#endif  // SLIPSTREAM_GOSSIP_MARKS_STANDING_H_
+#endif  // SLIPSTREAM_GOSSIP_MARKS_HEARTBEAT_H_

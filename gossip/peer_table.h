@@ -1,11 +1,11 @@
-// Members: who the other nodes of the cluster are, where they listen, and whether they answer.
+// PeerTable: who the other nodes of the cluster are, where they listen, and whether they answer.
 //
 // The operator names endpoints. Only an answer from an endpoint tells which node is there, and that
 // may change: a node that has lost its disk comes back with a new node id. This class alone ties
 // the two together. Every other part keeps what it knows of a member under its node id, and drops
 // it when the member has gone.
-#ifndef SLIPSTREAM_GOSSIP_MEMBERS_H_
-#define SLIPSTREAM_GOSSIP_MEMBERS_H_
+#ifndef SLIPSTREAM_GOSSIP_PEER_TABLE_H_
+#define SLIPSTREAM_GOSSIP_PEER_TABLE_H_
 
 #include <cstdint>
 #include <string>
@@ -64,11 +64,11 @@ inline absl::Duration TimeoutOver(absl::Duration round_trip, absl::Duration work
 }
 
 // Not thread-safe; owned by Gossip. Pointers to members are good until SetContacts.
-class Members {
+class PeerTable {
  public:
-  Members() = default;
-  Members(const Members&) = delete;
-  Members& operator=(const Members&) = delete;
+  PeerTable() = default;
+  PeerTable(const PeerTable&) = delete;
+  PeerTable& operator=(const PeerTable&) = delete;
 
   // In the order of the contacts.
   const std::vector<Member>& all() const { return all_; }
@@ -109,4 +109,4 @@ class Members {
 
 }  // namespace slipstream::gossip
 
-#endif  // SLIPSTREAM_GOSSIP_MEMBERS_H_
+#endif  // SLIPSTREAM_GOSSIP_PEER_TABLE_H_

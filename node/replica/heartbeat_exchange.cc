@@ -1,4 +1,4 @@
-#include "node/replica/standing_exchange.h"
+#include "node/replica/heartbeat_exchange.h"
 
 #include <algorithm>
 #include <memory>
@@ -6,7 +6,7 @@
 
 #include "base/version.h"
 #include "gossip/marks/ledger.h"
-#include "gossip/marks/roster.h"
+#include "gossip/marks/peer_marks.h"
 
 namespace slipstream::node {
 namespace {
@@ -26,20 +26,20 @@ bool IsBetweenLeaders(const ProtocolState& state) {
 
 }  // namespace
 
-void StandingExchange::Tick() {
+void HeartbeatExchange::Tick() {
   absl::MutexLock lock(&mutex_);
   for (const auto& [node_id, request] : std::exchange(asked_, {})) {
-    if (state_.roster.Find(node_id) == nullptr) continue;
+    if (state_.peer_marks.Find(node_id) == nullptr) continue;
     if (request.has_news) Ask(node_id);
     state_.plan.Want(node_id, {request.missed});
     state_.has_changed = true;
   }
 }
 
-void StandingExchange::Advance(absl::Time now) {
+void HeartbeatExchange::Advance(absl::Time now) {
   if (now >= NextForWaits()) {
     asked_for_waits_at_ = now;
-    for (const auto& [node_id, peer] : state_.roster.present()) {
+    for (const auto& [node_id, peer] : state_.peer_marks.present()) {
       Ask(node_id);
       links_.at(node_id).not_before = now;
     }
@@ -47,7 +47,7 @@ void StandingExchange::Advance(absl::Time now) {
   next_call_ = absl::InfiniteFuture();
   for (auto& [node_id, link] : links_) {
     if (!link.due.has_value() || link.conversation.call_count() > 0) continue;
-    if (state_.roster.Find(node_id) == nullptr) continue;
+    if (state_.peer_marks.Find(node_id) == nullptr) continue;
     if (now >= link.not_before || IsBetweenLeaders(state_)) {
       Send(node_id, link, now);
     } else {
@@ -56,7 +56,7 @@ void StandingExchange::Advance(absl::Time now) {
   }
 }
 
-void StandingExchange::Send(gossip::NodeId node_id, Link& link, absl::Time now) {
+void HeartbeatExchange::Send(gossip::NodeId node_id, Link& link, absl::Time now) {
   const int turn_count = state_.gossiper.turn_count();
   link.not_before = now + (turn_count - 1) * std::min(kDistancePerTurn, state_.interval() / 10);
   AskStandingRequest request = *std::exchange(link.due, absl::nullopt);
@@ -71,7 +71,7 @@ void StandingExchange::Send(gossip::NodeId node_id, Link& link, absl::Time now) 
         // A failure is for the next exchange of roots to judge.
         if (reply.response.ok()) {
           if (called.missed == request.missed) called.missed = {};
-          OnStanding(node_id, reply.call_id, reply.response->standing, reply.at.now);
+          OnHeartbeat(node_id, reply.call_id, reply.response->heartbeat, reply.at.now);
         } else if (turn_count > 1) {
           called.has_lost_news = request.has_news;
           // Else retries and exchanges would set each other off for as long as the calls fail.
@@ -81,43 +81,43 @@ void StandingExchange::Send(gossip::NodeId node_id, Link& link, absl::Time now) 
       });
 }
 
-absl::Time StandingExchange::next_tick() const { return std::min(NextForWaits(), next_call_); }
+absl::Time HeartbeatExchange::next_tick() const { return std::min(NextForWaits(), next_call_); }
 
-absl::Time StandingExchange::NextForWaits() const {
+absl::Time HeartbeatExchange::NextForWaits() const {
   return std::max(state_.waits.oldest() + kAskPause,
                   asked_for_waits_at_ + state_.gossiper.turn_count() * kAskPause);
 }
 
-void StandingExchange::OnMembersChanged() {
+void HeartbeatExchange::OnMembersChanged() {
   std::erase_if(links_,
                 [this](const auto& link) { return state_.members().Find(link.first) == nullptr; });
 }
 
-void StandingExchange::OnStanding(gossip::NodeId node_id, CallId call_id,
-                                  const absl::optional<gossip::Standing>& standing,
-                                  absl::Time now) {
+void HeartbeatExchange::OnHeartbeat(gossip::NodeId node_id, CallId call_id,
+                                    const absl::optional<gossip::Heartbeat>& heartbeat,
+                                    absl::Time now) {
   state_.has_changed = true;
   // So the loss of a member, or its return, spreads faster than each node's own turns come.
-  if (standing.has_value() && state_.gossiper.turn_count() > 1) {
-    for (const gossip::Member* const member : state_.roster.Disputed(*standing)) {
+  if (heartbeat.has_value() && state_.gossiper.turn_count() > 1) {
+    for (const gossip::Member* const member : state_.peer_marks.Disputed(*heartbeat)) {
       state_.gossiper.HurryExchange(*member, now);
     }
   }
-  const gossip::Roster::Heard heard = state_.roster.OnStanding(node_id, call_id, standing);
-  if (heard == gossip::Roster::Heard::kIgnored) return;
-  NoticeRollBack(*standing);
+  const gossip::PeerMarks::Heard heard = state_.peer_marks.OnHeartbeat(node_id, call_id, heartbeat);
+  if (heard == gossip::PeerMarks::Heard::kIgnored) return;
+  NoticeRollBack(*heartbeat);
   // A floor above this node's stable mark may stand for own writes that the peer never got. And
   // a non-voter may be cut off, removed and made to discard together with this node.
-  if (standing->heads.floor() <= state_.store.ledger().stable() &&
+  if (heartbeat->heads.floor() <= state_.store.ledger().stable() &&
       state_.members().Find(node_id)->role == gossip::MemberRole::kVoter) {
-    state_.store.floors().NoteConfirmed(standing->heads.Of(state_.store.engine().actor()));
+    state_.store.floors().NoteConfirmed(heartbeat->heads.Of(state_.store.engine().actor()));
   }
-  if (standing->membership.has_value())
-    epochs_.OnTold(*state_.members().Find(node_id), *standing->membership);
-  if (heard == gossip::Roster::Heard::kFirst) {
+  if (heartbeat->progress.has_value())
+    epochs_.OnTold(*state_.members().Find(node_id), *heartbeat->progress);
+  if (heard == gossip::PeerMarks::Heard::kFirst) {
     state_.last_meeting = now;
-    state_.plan.OnMet(node_id, standing->heads);
-    state_.arrival.OnMet(node_id, standing->heads);
+    state_.plan.OnMet(node_id, heartbeat->heads);
+    state_.arrival.OnMet(node_id, heartbeat->heads);
     Ask(node_id).has_news = true;
   }
   // Among few members, the peer's own next exchange tells it as soon.
@@ -126,11 +126,12 @@ void StandingExchange::OnStanding(gossip::NodeId node_id, CallId call_id,
   // for the answer to the one before it.
   const absl::Duration patience =
       state_.gossiper.cycle() * 3 / 4 + state_.members().Find(node_id)->round_trip;
-  state_.plan.OnHeads(node_id, standing->heads, now, patience);
-  state_.plan.Want(node_id, state_.waits.WantedFrom(*state_.roster.Find(node_id), now - kAskPause));
+  state_.plan.OnHeads(node_id, heartbeat->heads, now, patience);
+  state_.plan.Want(node_id,
+                   state_.waits.WantedFrom(*state_.peer_marks.Find(node_id), now - kAskPause));
 }
 
-void StandingExchange::NoticeRollBack(const gossip::Standing& theirs) {
+void HeartbeatExchange::NoticeRollBack(const gossip::Heartbeat& theirs) {
   ReplicaStore& store = state_.store;
   for (const gossip::Sighting& sighting : theirs.others) {
     if (was_rolled_back_ || sighting.node_id != store.engine().node_id()) continue;
@@ -142,35 +143,35 @@ void StandingExchange::NoticeRollBack(const gossip::Standing& theirs) {
   }
 }
 
-void StandingExchange::OnPushed(gossip::NodeId node_id, const PushRecordsResponse& response) {
+void HeartbeatExchange::OnPushed(gossip::NodeId node_id, const PushRecordsResponse& response) {
   for (const gossip::Superseded& superseded : response.superseded) {
     state_.waits.NoteSuperseded(superseded);
   }
   const base::Version mark{response.mark, state_.store.engine().actor()};
-  if (state_.roster.OnMark(node_id, response.actor, mark, response.lsn)) {
-    state_.store.keeper().set_others(state_.roster.Others());
+  if (state_.peer_marks.OnMark(node_id, response.actor, mark, response.lsn)) {
+    state_.store.keeper().set_others(state_.peer_marks.Others());
   } else {
     Ask(node_id);
   }
 }
 
-void StandingExchange::OnGap(gossip::NodeId node_id) {
+void HeartbeatExchange::OnGap(gossip::NodeId node_id) {
   const base::ActorId actor = state_.store.engine().actor();
   Ask(node_id);
   links_.at(node_id).missed = {state_.store.ledger().Of(actor), actor};
 }
 
-void StandingExchange::TellAll() {
-  for (const auto& [node_id, peer] : state_.roster.present()) Ask(node_id).has_news = true;
+void HeartbeatExchange::TellAll() {
+  for (const auto& [node_id, peer] : state_.peer_marks.present()) Ask(node_id).has_news = true;
 }
 
-AskStandingRequest& StandingExchange::Ask(gossip::NodeId node_id) {
+AskStandingRequest& HeartbeatExchange::Ask(gossip::NodeId node_id) {
   Link& link = links_.try_emplace(node_id, &state_.calls).first->second;
   link.is_retry = false;
   return link.due.has_value() ? *link.due : link.due.emplace();
 }
 
-void StandingExchange::Retry(gossip::NodeId node_id) {
+void HeartbeatExchange::Retry(gossip::NodeId node_id) {
   Link& link = links_.try_emplace(node_id, &state_.calls).first->second;
   if (link.due.has_value() || link.conversation.call_count() > 0) return;
   if (!link.has_lost_news && link.missed.hlc == 0) return;
@@ -178,26 +179,27 @@ void StandingExchange::Retry(gossip::NodeId node_id) {
   link.is_retry = true;
 }
 
-gossip::Standing StandingExchange::Own(gossip::Token heads) const {
+gossip::Heartbeat HeartbeatExchange::Own(gossip::Token heads) const {
   ReplicaStore& store = state_.store;
-  gossip::Standing standing = state_.view.Get()->standing;
+  gossip::Heartbeat heartbeat = state_.view.Get()->heartbeat;
   // The node may have served the state transfer of a new epoch before it had all that `heads`
   // cover.
-  if (store.scope().epoch != standing.membership->epoch) standing.votes = false;
+  if (store.scope().epoch != heartbeat.progress->epoch) heartbeat.votes = false;
   // Asked first: a write that ends in between is among what is held.
   const bool is_writing = !store.order().is_idle();
-  standing.ahead = store.ledger().Held();
-  if (is_writing) standing.ahead.Add(base::Version{heads.Of(standing.actor) + 1, standing.actor});
-  for (const base::Version& head : heads) standing.ahead.RemoveThrough(head);
-  standing.heads = std::move(heads);
-  standing.others = store.keeper().others();
-  standing.lsn = store.ToldLsn();
-  standing.needs_repair = standing.needs_repair || store.is_damaged();
-  return standing;
+  heartbeat.ahead = store.ledger().Held();
+  if (is_writing)
+    heartbeat.ahead.Add(base::Version{heads.Of(heartbeat.actor) + 1, heartbeat.actor});
+  for (const base::Version& head : heads) heartbeat.ahead.RemoveThrough(head);
+  heartbeat.heads = std::move(heads);
+  heartbeat.others = store.keeper().others();
+  heartbeat.lsn = store.ToldLsn();
+  heartbeat.needs_repair = heartbeat.needs_repair || store.is_damaged();
+  return heartbeat;
 }
 
-AskStandingResponse StandingExchange::Answer(gossip::NodeId caller,
-                                             const AskStandingRequest& request) {
+AskStandingResponse HeartbeatExchange::Answer(gossip::NodeId caller,
+                                              const AskStandingRequest& request) {
   if (request.has_news || request.missed.hlc != 0) {
     absl::MutexLock lock(&mutex_);
     if (asked_.size() < kCallersMax) {
@@ -207,7 +209,7 @@ AskStandingResponse StandingExchange::Answer(gossip::NodeId caller,
       state_.is_tick_due = true;
     }
   }
-  return {.standing = Own(state_.store.ledger().heads())};
+  return {.heartbeat = Own(state_.store.ledger().heads())};
 }
 
 }  // namespace slipstream::node

@@ -1,4 +1,4 @@
-#include "gossip/members.h"
+#include "gossip/peer_table.h"
 
 #include <algorithm>
 #include <utility>
@@ -30,12 +30,12 @@ auto FirstWith(const std::vector<std::pair<NodeId, const Member*>>& sorted, Node
 
 }  // namespace
 
-const Member* Members::At(absl::string_view endpoint) const {
+const Member* PeerTable::At(absl::string_view endpoint) const {
   const auto found = by_endpoint_.find(endpoint);
   return found == by_endpoint_.end() ? nullptr : found->second;
 }
 
-const Member* Members::Find(NodeId node_id) const {
+const Member* PeerTable::Find(NodeId node_id) const {
   const Member* found = nullptr;
   for (auto each = FirstWith(by_node_id_, node_id);
        each != by_node_id_.end() && each->first == node_id; ++each) {
@@ -48,23 +48,23 @@ const Member* Members::Find(NodeId node_id) const {
   return found;
 }
 
-const Member* Members::FindReachable(NodeId node_id) const {
+const Member* PeerTable::FindReachable(NodeId node_id) const {
   const Member* const member = Find(node_id);
   return member != nullptr && member->is_reachable() ? member : nullptr;
 }
 
-bool Members::Has(NodeId node_id) const {
+bool PeerTable::Has(NodeId node_id) const {
   const auto found = FirstWith(by_node_id_, node_id);
   return found != by_node_id_.end() && found->first == node_id;
 }
 
-bool Members::HasSeatOfSelf() const {
+bool PeerTable::HasSeatOfSelf() const {
   return std::any_of(all_.begin(), all_.end(), [](const Member& member) {
     return member.is_self && member.seat != 0 && IsSeated(member.role);
   });
 }
 
-void Members::SetContacts(const std::vector<Contact>& contacts) {
+void PeerTable::SetContacts(const std::vector<Contact>& contacts) {
   std::vector<Member> members;
   for (const Contact& contact : contacts) {
     SLIP_CHECK(std::none_of(members.begin(), members.end(), [&contact](const Member& other) {
@@ -90,8 +90,8 @@ void Members::SetContacts(const std::vector<Contact>& contacts) {
   ListOthers();
 }
 
-void Members::OnAnswered(absl::string_view endpoint, const NodeSummary& theirs,
-                         const NodeSummary& own, absl::Duration took, absl::Time now) {
+void PeerTable::OnAnswered(absl::string_view endpoint, const NodeSummary& theirs,
+                           const NodeSummary& own, absl::Duration took, absl::Time now) {
   Member& member = Change(endpoint);
   took = std::min(took, kRoundTripMax);
   if (member.is_reachable()) took = std::min(took, (7 * member.round_trip + took) / 8);
@@ -103,7 +103,7 @@ void Members::OnAnswered(absl::string_view endpoint, const NodeSummary& theirs,
   ListOthers();
 }
 
-void Members::Judge(const NodeSummary& own, Member& member) const {
+void PeerTable::Judge(const NodeSummary& own, Member& member) const {
   const NodeSummary& theirs = *member.summary;
   member.error = CheckCluster(theirs.cluster_name, own.cluster_name);
   member.error.Update(CheckClusterId(theirs.cluster_id, own.cluster_id));
@@ -127,7 +127,7 @@ void Members::Judge(const NodeSummary& own, Member& member) const {
   member.state = member.error.ok() ? PeerState::kReachable : PeerState::kConflict;
 }
 
-void Members::OnSilent(absl::string_view endpoint, const absl::Status& error) {
+void PeerTable::OnSilent(absl::string_view endpoint, const absl::Status& error) {
   SLIP_CHECK(!error.ok());
   Member& member = Change(endpoint);
   member.state = PeerState::kUnreachable;
@@ -135,18 +135,18 @@ void Members::OnSilent(absl::string_view endpoint, const absl::Status& error) {
   member.round_trip = absl::ZeroDuration();
 }
 
-void Members::OnHeard(const Member& member, const NodeSummary& theirs) {
+void PeerTable::OnHeard(const Member& member, const NodeSummary& theirs) {
   SLIP_CHECK(member.node_id() == theirs.node_id);
   Change(member.endpoint).summary = theirs;
 }
 
-Member& Members::Change(absl::string_view endpoint) {
+Member& PeerTable::Change(absl::string_view endpoint) {
   const Member* const member = At(endpoint);
   SLIP_CHECK(member != nullptr);
   return all_[member - all_.data()];
 }
 
-void Members::ListOthers() {
+void PeerTable::ListOthers() {
   others_.clear();
   for (const Member& member : all_) {
     if (!member.is_self && member.role != MemberRole::kOutsider) others_.push_back(&member);

@@ -1,12 +1,12 @@
-// StandingExchange: the conversation in which members tell each other their standing: their marks,
-// and whether they count for a quorum. It comes with each exchange of roots, too; this is for what
-// should not wait that long.
+// HeartbeatExchange: the conversation in which members tell each other their heartbeat: their
+// marks, and whether they count for a quorum. It comes with each exchange of roots, too; this is
+// for what should not wait that long.
 //
 // A node believes only answers to its own calls. So a node with news asks its peers for their
-// standing and says that it has news, and they ask back. Among many members such calls keep a
+// heartbeat and says that it has news, and they ask back. Among many members such calls keep a
 // distance, so that one call carries all the news of a while.
-#ifndef SLIPSTREAM_NODE_REPLICA_STANDING_EXCHANGE_H_
-#define SLIPSTREAM_NODE_REPLICA_STANDING_EXCHANGE_H_
+#ifndef SLIPSTREAM_NODE_REPLICA_HEARTBEAT_EXCHANGE_H_
+#define SLIPSTREAM_NODE_REPLICA_HEARTBEAT_EXCHANGE_H_
 
 #include <map>
 
@@ -15,7 +15,7 @@
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
 #include "base/version.h"
-#include "gossip/marks/standing.h"
+#include "gossip/marks/heartbeat.h"
 #include "gossip/marks/token.h"
 #include "gossip/node_summary.h"
 #include "node/replica/calls.h"
@@ -26,10 +26,10 @@
 namespace slipstream::node {
 
 // Not thread-safe but for the methods that say so; owned by ReplicaProtocol.
-class StandingExchange {
+class HeartbeatExchange {
  public:
   // Both must outlive this object.
-  StandingExchange(ProtocolState* state, EpochExchange* epochs)
+  HeartbeatExchange(ProtocolState* state, EpochExchange* epochs)
       : state_(*state), epochs_(*epochs) {}
 
   // Takes up what other nodes have asked for.
@@ -39,9 +39,9 @@ class StandingExchange {
   absl::Time next_tick() const;
   void OnMembersChanged();
 
-  // A member has answered the call `call_id` with `standing`; none: it has no marks.
-  void OnStanding(gossip::NodeId node_id, CallId call_id,
-                  const absl::optional<gossip::Standing>& standing, absl::Time now);
+  // A member has answered the call `call_id` with `heartbeat`; none: it has no marks.
+  void OnHeartbeat(gossip::NodeId node_id, CallId call_id,
+                   const absl::optional<gossip::Heartbeat>& heartbeat, absl::Time now);
   void OnPushed(gossip::NodeId node_id, const PushRecordsResponse& response);
   // Some own write up to now will not be pushed to that member.
   void OnGap(gossip::NodeId node_id);
@@ -53,7 +53,7 @@ class StandingExchange {
   // The rest is thread-safe.
 
   // This node's, now. `heads` are its heads, now or earlier.
-  gossip::Standing Own(gossip::Token heads) const;
+  gossip::Heartbeat Own(gossip::Token heads) const;
   AskStandingResponse Answer(gossip::NodeId caller, const AskStandingRequest& request)
       ABSL_LOCKS_EXCLUDED(mutex_);
 
@@ -75,7 +75,7 @@ class StandingExchange {
   // When the members are asked next for clients that wait.
   absl::Time NextForWaits() const;
   void Send(gossip::NodeId node_id, Link& link, absl::Time now);
-  void NoticeRollBack(const gossip::Standing& theirs);
+  void NoticeRollBack(const gossip::Heartbeat& theirs);
 
   ProtocolState& state_;
   EpochExchange& epochs_;
@@ -90,4 +90,4 @@ class StandingExchange {
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_REPLICA_STANDING_EXCHANGE_H_
+#endif  // SLIPSTREAM_NODE_REPLICA_HEARTBEAT_EXCHANGE_H_
