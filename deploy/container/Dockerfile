@@ -1,6 +1,6 @@
 # The context is the directory of the packages:
 #
-#   tools/package.sh && docker build --tag slipstream:0.3.0 --file deploy/container/Dockerfile dist
+#   tools/package.sh && docker build --tag slipstream:0.4.0 --file deploy/container/Dockerfile dist
 
 ARG BASE=debian:bookworm-slim
 FROM ${BASE}
