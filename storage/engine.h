@@ -2,10 +2,9 @@
 //
 // A log of frames is the single source of truth (docs/internals/storage_format.md). Where each
 // key's current record is, the KeyDir says for hot keys, in memory, and the Sorted Log for cold
-// ones, in files that are derived from the log (docs/internals/sorted_log.md). The engine starts no
-// thread and reads no clock: time is an argument, and background work is a step (`Flush`,
-// `Maintain`) that its owner calls. It knows neither peers nor the Merkle tree: a ChangeObserver
-// hears which keys changed.
+// ones, in files that are derived from the log. The engine starts no thread and reads no clock:
+// time is an argument, and background work is a step (`Flush`, `Maintain`) that its owner calls.
+// It knows neither peers nor the Merkle tree: a ChangeObserver hears which keys changed.
 #ifndef SLIPSTREAM_STORAGE_ENGINE_H_
 #define SLIPSTREAM_STORAGE_ENGINE_H_
 

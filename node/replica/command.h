@@ -8,6 +8,10 @@
 #include <string>
 #include <vector>
 
+#include "absl/functional/any_invocable.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
 #include "base/version.h"
@@ -53,6 +57,14 @@ struct CommandResult {
   uint64_t expires_at_ms = 0;
   base::Version superseded_by = {};  // Not zero: the write had lost to this already.
 };
+
+// Is told how a command has ended; or none if this node now leads, and is to run it.
+using Forwarded = absl::AnyInvocable<void(absl::optional<absl::StatusOr<CommandResult>>)>;
+
+// UNAVAILABLE (LEVEL_UNREACHABLE): the command has written nothing, and may be sent again.
+absl::Status NotServed(absl::string_view why);
+// DEADLINE_EXCEEDED (OUTCOME_UNKNOWN).
+absl::Status OutcomeUnknown(absl::string_view why);
 
 // A command reaches the leader over one other node at most.
 inline constexpr uint32_t kHopsMax = 2;

@@ -37,16 +37,6 @@ bool MayPassElsewhere(const absl::Status& error) {
 
 }  // namespace
 
-absl::Status NotServed(absl::string_view why) {
-  return base::WithReason(absl::UnavailableError(why), gossip::kReasonLevelUnreachable);
-}
-
-absl::Status OutcomeUnknown(absl::string_view why) {
-  return base::WithReason(
-      absl::DeadlineExceededError(absl::StrCat("the write may or may not last: ", why)),
-      gossip::kReasonOutcomeUnknown);
-}
-
 void Forwarder::Forward(const Command* command, Forwarded done) {
   absl::MutexLock lock(&mutex_);
   new_.push_back({.command = command, .done = std::move(done)});

@@ -30,14 +30,6 @@
 
 namespace slipstream::node {
 
-// Is told how a command has ended; or none if this node now leads, and is to run it.
-using Forwarded = absl::AnyInvocable<void(absl::optional<absl::StatusOr<CommandResult>>)>;
-
-// UNAVAILABLE (LEVEL_UNREACHABLE): the command has written nothing, and may be sent again.
-absl::Status NotServed(absl::string_view why);
-// DEADLINE_EXCEEDED (OUTCOME_UNKNOWN).
-absl::Status OutcomeUnknown(absl::string_view why);
-
 // Not thread-safe but for the methods that say so; owned by ReplicaProtocol.
 class Forwarder {
  public:

@@ -1,6 +1,7 @@
 #include "node/replica/replica.h"
 
 #include <algorithm>
+#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
@@ -17,6 +18,7 @@
 #include "node/replica/cluster_view.h"
 #include "node/replica/peer_answer.h"
 #include "node/replica/push_queue.h"
+#include "node/replica/replica_protocol.h"
 #include "node/store/replica_store.h"
 #include "node/store/scope.h"
 #include "node/store/write_order.h"
@@ -50,23 +52,26 @@ absl::Status ValidateOptions(const ReplicaOptions& options) {
   return absl::OkStatus();
 }
 
+// Writes `record` with a new version, unless its key has changed.
+absl::Status WriteAnew(Replica* replica, const storage::Record& record, absl::Time now) {
+  const storage::Precondition unchanged{
+      .kind = storage::Precondition::Kind::kVersion, .key = record.key, .version = record.version};
+  const storage::Mutation put{
+      .key = record.key, .value = record.value, .expires_at_ms = record.expires_at_ms};
+  storage::Lsn lsn = 0;
+  return replica->Transact({unchanged}, {put}, now, &lsn).status();
+}
+
 }  // namespace
 
 Replica::Replica(const ReplicaOptions& options, std::unique_ptr<ReplicaStore> store,
                  base::Random* rng)
     : options_(options),
       store_(std::move(store)),
-      protocol_(store_.get(), options_, rng, [this](const storage::Record& record, absl::Time now) {
-        storage::Lsn lsn = 0;
-        return Transact({{.kind = storage::Precondition::Kind::kVersion,
-                          .key = record.key,
-                          .version = record.version}},
-                        {{.key = record.key,
-                          .value = record.value,
-                          .expires_at_ms = record.expires_at_ms}},
-                        now, &lsn)
-            .status();
-      }) {}
+      protocol_(std::make_unique<ReplicaProtocol>(store_.get(), options_, rng,
+                                                  std::bind_front(&WriteAnew, this))) {}
+
+Replica::~Replica() = default;
 
 absl::StatusOr<std::unique_ptr<Replica>> Replica::Open(storage::FileSystem* fs,
                                                        absl::string_view directory,
@@ -154,7 +159,7 @@ absl::StatusOr<merkle::Tree::RootedProof> Replica::Prove(absl::string_view key, 
 NodeSummary Replica::Summary(storage::Lsn* lsn) { return Describe(lsn).responder; }
 
 ExchangeRootsResponse Replica::Describe(storage::Lsn* lsn) {
-  ExchangeRootsResponse own = protocol_.roots().Describe(RootExchange::Purpose::kClient);
+  ExchangeRootsResponse own = protocol_->roots().Describe(RootExchange::Purpose::kClient);
   *lsn = store_->ExposedLsn();
   return own;
 }
@@ -163,7 +168,7 @@ absl::StatusOr<PeerResponse> Replica::Answer(PeerRequest request, absl::Time now
                                              const PeerCaller& caller) {
   // In the words of the caller, who shows them.
   SLIP_RETURN_IF_ERROR(gossip::CheckCluster(engine().cluster_name(), caller.cluster_name));
-  SLIP_ASSIGN_OR_RETURN(PeerResponse response, protocol_.Answer(std::move(request), caller, now));
+  SLIP_ASSIGN_OR_RETURN(PeerResponse response, protocol_->Answer(std::move(request), caller, now));
   // After the state was read: whatever is in the response had been appended by now. A record that a
   // push did not need to apply may be there and not be durable, so this holds for pushes, too.
   *lsn = store_->ExposedLsn();
@@ -172,7 +177,7 @@ absl::StatusOr<PeerResponse> Replica::Answer(PeerRequest request, absl::Time now
 
 absl::Status Replica::CheckWriter(const PeerCaller& caller) const {
   SLIP_RETURN_IF_ERROR(gossip::CheckCluster(store_->engine().cluster_name(), caller.cluster_name));
-  return protocol_.CheckCaller(caller, ReplicaProtocol::Asks::kToWrite);
+  return protocol_->CheckCaller(caller, ReplicaProtocol::Asks::kToWrite);
 }
 
 bool Replica::Admits(const gossip::Token& token, gossip::Level level) const {
@@ -192,13 +197,13 @@ void Replica::Admit(gossip::Token token, gossip::Level level, absl::Duration tim
     };
     return Await({.token = std::move(token), .timeout = timeout, .done = std::move(go_on)});
   }
-  const std::shared_ptr<const ClusterView> view = protocol_.view();
+  const std::shared_ptr<const ClusterView> view = protocol_->view();
   const bool is_changing = view->is_changing && timeout >= kChangingWaitMin;
   if (!view->removal.ok() || (!view->is_forming && !is_changing)) return done(refusal);
   const absl::Duration grace = is_changing ? timeout / 2 : std::min(timeout / 2, kFormingWaitMax);
   auto try_again = [=, this, done = std::move(done)](const absl::Status&, auto) mutable {
     const absl::Status status = CheckLevel(level);
-    const bool waits_on = protocol_.view()->is_changing && timeout >= 2 * kChangingWaitMin;
+    const bool waits_on = protocol_->view()->is_changing && timeout >= 2 * kChangingWaitMin;
     if (!status.ok() && !waits_on) return done(status);
     Admit(std::move(token), level, timeout - grace, std::move(done));
   };
@@ -206,7 +211,7 @@ void Replica::Admit(gossip::Token token, gossip::Level level, absl::Duration tim
 }
 
 absl::StatusOr<std::unique_ptr<QuorumRead>> Replica::Read(QuorumReadOptions options) {
-  const std::shared_ptr<const ClusterView> view = protocol_.view();
+  const std::shared_ptr<const ClusterView> view = protocol_->view();
   if (const absl::Status& refusal = view->Check(options.level); !refusal.ok()) {
     return view->is_changing ? ScopeChanged(refusal.message()) : refusal;
   }
@@ -261,7 +266,7 @@ absl::StatusOr<ScrubStep> Replica::Scrub() {
 }
 
 std::string Replica::VoteProblem() const {
-  const std::shared_ptr<const ClusterView> view = protocol_.view();
+  const std::shared_ptr<const ClusterView> view = protocol_->view();
   const std::string doubt = InWords(store_->ledger().doubt());
   const bool is_voter = view->epoch.role == gossip::MemberRole::kVoter;
   if (!has_peers() || !is_voter || doubt.empty()) return "";
@@ -273,13 +278,13 @@ std::string Replica::VoteProblem() const {
 }
 
 RepairStats Replica::repair_stats() const {
-  RepairStats stats = protocol_.repairer().stats();
+  RepairStats stats = protocol_->repairer().stats();
   stats.held_back_record_count += push_stats().held_back_record_count;
   return stats;
 }
 
 std::string Replica::ClockProblem(absl::Time now) const {
-  if (!protocol_.has_peers()) return "";
+  if (!protocol_->has_peers()) return "";
   return gossip::ClockInWords(ClockAt(now), options_.clock_skew_max);
 }
 
@@ -289,8 +294,74 @@ gossip::ClockState Replica::ClockAt(absl::Time now) const {
 
 // Refuses what the clock may not sign. Who is alone has nobody to agree with.
 absl::Status Replica::CheckClock(absl::Time now) const {
-  if (!protocol_.has_peers()) return absl::OkStatus();
+  if (!protocol_->has_peers()) return absl::OkStatus();
   return gossip::CheckClock(ClockAt(now), options_.clock_skew_max);
+}
+
+void Replica::Await(gossip::Wait wait) { protocol_->waiter().Await(std::move(wait)); }
+
+void Replica::LimitWaits(absl::Duration timeout) { protocol_->waiter().LimitWaits(timeout); }
+
+bool Replica::outruns_peers() const { return protocol_->pusher().outruns_peers(); }
+
+absl::Status Replica::CheckLevel(gossip::Level level) const {
+  if (protocol_->is_removed()) return protocol_->view()->removal;
+  return level == gossip::Level::kOne ? absl::OkStatus() : protocol_->view()->Check(level);
+}
+
+absl::Status Replica::CheckVersions() const { return protocol_->view()->versions; }
+
+gossip::Lead Replica::lead() const { return protocol_->view()->lead; }
+
+void Replica::Forward(const Command* command, Forwarded done) {
+  protocol_->forwarder().Forward(command, std::move(done));
+}
+
+gossip::Heartbeat Replica::heartbeat() const {
+  return protocol_->heartbeats().Own(store_->ledger().heads());
+}
+
+void Replica::ChangeMembers(MemberChange change) {
+  protocol_->changer().Request(std::move(change));
+}
+
+void Replica::Tick(absl::Time now, Outbox& outbox) { protocol_->Tick(now, outbox); }
+
+absl::Time Replica::next_tick() const { return protocol_->next_tick(); }
+
+void Replica::NoteClockLead(absl::Duration lead) { protocol_->NoteClockLead(lead); }
+
+void Replica::NoteListening(std::string endpoint) {
+  protocol_->roots().NoteListening(std::move(endpoint));
+}
+
+void Replica::SetPeers(const std::vector<std::string>& endpoints, absl::Time now) {
+  protocol_->SetPeers(endpoints, now);
+}
+
+void Replica::OnReply(CallId call_id, absl::StatusOr<PeerResponse> response, const WireBytes& bytes,
+                      absl::Time now, Outbox& outbox) {
+  protocol_->OnReply(call_id, std::move(response), bytes, now, outbox);
+}
+
+void Replica::SetGossipInterval(absl::Duration interval) {
+  protocol_->roots().SetInterval(interval);
+}
+
+bool Replica::has_outgoing() const { return protocol_->is_tick_due(); }
+
+bool Replica::has_peers() const { return protocol_->has_peers(); }
+
+ClusterView Replica::cluster() const { return *protocol_->view(); }
+
+absl::Duration Replica::round_trip_max() const { return protocol_->view()->round_trip_max; }
+
+absl::Duration Replica::clock_error() const { return protocol_->clock_error(); }
+
+PushStats Replica::push_stats() const { return protocol_->pusher().stats(); }
+
+const base::DurationHistogram& Replica::difference_durations() const {
+  return protocol_->repairer().difference_durations();
 }
 
 absl::StatusOr<storage::WriteResult> Replica::WriteInOrder(
@@ -300,11 +371,11 @@ absl::StatusOr<storage::WriteResult> Replica::WriteInOrder(
   store_->order().Begin(last_hlc);
   // Asked only now: a member that takes over from a removed node waits for the writes under way.
   absl::StatusOr<storage::WriteResult> result =
-      protocol_.is_removed() ? protocol_.view()->removal : write();
+      protocol_->is_removed() ? protocol_->view()->removal : write();
   if (result.ok()) result->lsn = store_->ReleaseLsn(result->lsn);
   PushBatch batch;
   if (result.ok() && !result->versions.empty()) {
-    if (protocol_.pusher().is_wanted() && !mutations.empty()) {
+    if (protocol_->pusher().is_wanted() && !mutations.empty()) {
       batch = MakePushBatch(mutations, atomicity, *result, result->lsn);
     }
     for (size_t index = 0; index < mutations.size(); ++index) {
@@ -318,10 +389,10 @@ absl::StatusOr<storage::WriteResult> Replica::WriteInOrder(
   }
   store_->order().End(last_hlc, std::move(batch), [this](PushBatch released) {
     store_->ledger().Raise({released.through, engine().actor()}, store_->keeper().base());
-    if (protocol_.pusher().is_wanted())
-      protocol_.pusher().Push(std::make_shared<const PushBatch>(std::move(released)));
+    if (protocol_->pusher().is_wanted())
+      protocol_->pusher().Push(std::make_shared<const PushBatch>(std::move(released)));
   });
-  protocol_.waiter().OnMarksRisen();
+  protocol_->waiter().OnMarksRisen();
   store_->feed().Wake();
   return result;
 }

@@ -40,10 +40,8 @@
 #include "merkle/tree.h"
 #include "node/replica/cluster_view.h"
 #include "node/replica/command.h"
-#include "node/replica/forwarder.h"
 #include "node/replica/peer_messages.h"
 #include "node/replica/quorum_read.h"
-#include "node/replica/replica_protocol.h"
 #include "node/replica/replica_types.h"
 #include "node/store/key_count.h"
 #include "node/store/replica_list.h"
@@ -58,6 +56,8 @@
 
 namespace slipstream::node {
 
+class ReplicaProtocol;
+
 // Thread-safe but for the protocol path, as said below.
 class Replica {
  public:
@@ -69,6 +69,7 @@ class Replica {
                                                        base::Random* rng);
   Replica(const Replica&) = delete;
   Replica& operator=(const Replica&) = delete;
+  ~Replica();
 
   // Data path. Thread-safe.
 
@@ -125,26 +126,21 @@ class Replica {
              absl::AnyInvocable<void(const absl::Status&)> done);
   // Ends `wait` when enough members cover its token. Call it once this node's own writes in the
   // token are durable; make the rest durable before answering.
-  void Await(gossip::Wait wait) { protocol_.waiter().Await(std::move(wait)); }
+  void Await(gossip::Wait wait);
   // From now on no wait lasts longer than `timeout` and two round trips to the farthest member.
-  void LimitWaits(absl::Duration timeout) { protocol_.waiter().LimitWaits(timeout); }
+  void LimitWaits(absl::Duration timeout);
   // Whether a voter is so far behind the pushes that writers should wait: gossip/backpressure.h.
-  bool outruns_peers() const { return protocol_.pusher().outruns_peers(); }
+  bool outruns_peers() const;
   // As PeerMarks::Check and CheckVersions. ONE can be had unless the node was removed.
-  absl::Status CheckLevel(gossip::Level level) const {
-    if (protocol_.is_removed()) return protocol_.view()->removal;
-    return level == gossip::Level::kOne ? absl::OkStatus() : protocol_.view()->Check(level);
-  }
-  absl::Status CheckVersions() const { return protocol_.view()->versions; }
+  absl::Status CheckLevel(gossip::Level level) const;
+  absl::Status CheckVersions() const;
   // Begins a read above ONE, which the replica must outlive. Errors as CheckLevel, and
   // ABORTED (SCOPE_CHANGED) while the members enter a new epoch.
   absl::StatusOr<std::unique_ptr<QuorumRead>> Read(QuorumReadOptions options);
   // What this node may sign at level SERIAL now.
-  gossip::Lead lead() const { return protocol_.view()->lead; }
+  gossip::Lead lead() const;
   // Has the leader run `command`, which must live until `done` runs. Errors: docs/serial.md.
-  void Forward(const Command* command, Forwarded done) {
-    protocol_.forwarder().Forward(command, std::move(done));
-  }
+  void Forward(const Command* command, Forwarded done);
   // Returns a token for all that was read up to now, and raises `lsn` to what it speaks of. After a
   // crash that takes the survey. It waits for that if `given`, the client's, is not empty; else it
   // may return none.
@@ -153,45 +149,39 @@ class Replica {
   // Why this node counts for no quorum, in words; empty if it does.
   std::string VoteProblem() const;
   // This node's, now.
-  gossip::Heartbeat heartbeat() const {
-    return protocol_.heartbeats().Own(store_->ledger().heads());
-  }
+  gossip::Heartbeat heartbeat() const;
   // One bounded step of background work, as ReplicaStore::KeepMarks; some times a second.
   absl::StatusOr<bool> KeepMarks(absl::Duration steady, absl::Time wall) {
     return store_->KeepMarks(steady, wall);
   }
   // Carries `change` out, or plans it, and ends it as one of the answers of an Outbox.
-  void ChangeMembers(MemberChange change) { protocol_.changer().Request(std::move(change)); }
+  void ChangeMembers(MemberChange change);
 
   // Protocol path. Not thread-safe among themselves: one owner. `now` never goes back.
 
   // Does what is due by `now`: exchanges of roots, pushes of queued writes. Appends calls to
   // `outbox`.
-  void Tick(absl::Time now, Outbox& outbox) { protocol_.Tick(now, outbox); }
+  void Tick(absl::Time now, Outbox& outbox);
   // The earliest time at which Tick has something to do, but for what has_outgoing tells. Ask again
   // after each Tick and OnReply.
-  absl::Time next_tick() const { return protocol_.next_tick(); }
+  absl::Time next_tick() const;
   // Says how far the `now` of this path is ahead of the wall clock, which was set back; 0 at first.
-  void NoteClockLead(absl::Duration lead) { protocol_.NoteClockLead(lead); }
+  void NoteClockLead(absl::Duration lead);
   // Says where this node listens, for peers that do not know it.
-  void NoteListening(std::string endpoint) { protocol_.roots().NoteListening(std::move(endpoint)); }
+  void NoteListening(std::string endpoint);
   // Makes `endpoints` the list of ReplicaOptions::peers; call Tick soon. A peer that goes is
   // forgotten with its repairs and its queued writes, and replies to its calls are ignored.
-  void SetPeers(const std::vector<std::string>& endpoints, absl::Time now) {
-    protocol_.SetPeers(endpoints, now);
-  }
+  void SetPeers(const std::vector<std::string>& endpoints, absl::Time now);
   // Takes the answer to a call of an earlier Outbox; `bytes` may be zero if nothing arrived.
   void OnReply(CallId call_id, absl::StatusOr<PeerResponse> response, const WireBytes& bytes,
-               absl::Time now, Outbox& outbox) {
-    protocol_.OnReply(call_id, std::move(response), bytes, now, outbox);
-  }
+               absl::Time now, Outbox& outbox);
 
   // Thread-safe.
 
   // Changes ReplicaOptions::gossip_interval, longer than 0, from the next Tick on: call it soon.
-  void SetGossipInterval(absl::Duration interval) { protocol_.roots().SetInterval(interval); }
+  void SetGossipInterval(absl::Duration interval);
   // Whether writes wait to be pushed or a peer was heard of: call Tick soon.
-  bool has_outgoing() const { return protocol_.is_tick_due(); }
+  bool has_outgoing() const;
   // One bounded step of the search for damage: of Engine::Scrub and Tree::Verify. What is found is
   // quarantined or marked dirty, so that the roots differ and repair begins. Errors as
   // Engine::Scrub.
@@ -201,23 +191,21 @@ class Replica {
     return tree_difference_count_.load(std::memory_order_relaxed);
   }
   // Whether there is a member beside this node.
-  bool has_peers() const { return protocol_.has_peers(); }
+  bool has_peers() const;
   // Returns a copy of what this node knows of its cluster.
-  ClusterView cluster() const { return *protocol_.view(); }
+  ClusterView cluster() const;
   // As ClusterView's, without the copy.
-  absl::Duration round_trip_max() const { return protocol_.view()->round_trip_max; }
+  absl::Duration round_trip_max() const;
   // As gossip::OwnClockError.
-  absl::Duration clock_error() const { return protocol_.clock_error(); }
+  absl::Duration clock_error() const;
   // As gossip::ClockInWords of a clock that shows `now`; nothing is wrong for a node without peers.
   std::string ClockProblem(absl::Time now) const;
   // As gossip::CheckClock of a clock that shows `now`; OK for a node without peers.
   absl::Status CheckClock(absl::Time now) const;
   RepairStats repair_stats() const;
-  PushStats push_stats() const { return protocol_.pusher().stats(); }
+  PushStats push_stats() const;
   // As Repairer's.
-  const base::DurationHistogram& difference_durations() const {
-    return protocol_.repairer().difference_durations();
-  }
+  const base::DurationHistogram& difference_durations() const;
   // As Engine::Close, after the marks are saved.
   absl::Status Close();
   ReplicaStore& store() { return *store_; }
@@ -238,7 +226,7 @@ class Replica {
 
   const ReplicaOptions options_;
   const std::unique_ptr<ReplicaStore> store_;
-  ReplicaProtocol protocol_;
+  const std::unique_ptr<ReplicaProtocol> protocol_;
 
   absl::Mutex scrub_mutex_;
   merkle::Tree::VerifyPlace verify_place_ ABSL_GUARDED_BY(scrub_mutex_);

@@ -10,7 +10,6 @@
 #include "absl/strings/numbers.h"
 #include "base/error_reason.h"
 #include "node/replica/command.h"
-#include "node/replica/forwarder.h"
 #include "node/rpc/list_calls.h"
 #include "node/rpc/operations.h"
 #include "node/rpc/pipeline_stream.h"

@@ -16,7 +16,6 @@
 #include "gossip/marks/heartbeat.h"
 #include "gossip/marks/level.h"
 #include "gossip/marks/window.h"
-#include "node/replica/forwarder.h"
 #include "node/service/command_run.h"
 #include "node/service/consistency.h"
 

@@ -1,6 +1,5 @@
 // EngineImpl: the engine itself, behind engine.h. Nothing but engine*.cc includes this.
-// Its ways: docs/internals/storage.md. What engine.h and engine_parts.h include is not included
-// again.
+// See docs/internals/storage.md. What engine.h and engine_parts.h include is not included again.
 #ifndef SLIPSTREAM_STORAGE_ENGINE_ENGINE_IMPL_H_
 #define SLIPSTREAM_STORAGE_ENGINE_ENGINE_IMPL_H_
 
