@@ -181,13 +181,12 @@ def slipstream_cc_benchmark(name, copts = [], deps = [], tags = [], **kwargs):
         **kwargs
     )
 
-def _unity(name, srcs):
-    """Returns the sources to compile for the files srcs of a folder: themselves, or all as one.
+def _unity(name, srcs, mutated):
+    """Returns the sources to compile for the files srcs of a folder: all as one, or themselves.
 
-    In a unity build the compiler reads a folder's headers once, not once for each file. That
-    suits those who build once and edit nothing, so another workspace always gets it.
+    In a unity build the compiler reads a folder's headers once, not once for each file.
     """
-    if len(srcs) < 2 or native.package_name().startswith("tests/"):
+    if len(srcs) < 2:
         return srcs
     unit = name + ".unity.cc"
     native.genrule(
@@ -200,12 +199,15 @@ def _unity(name, srcs):
     )
     if _ROOT:
         return [unit]
-    return select({"//bazel:unity": [unit], "//conditions:default": srcs})
+    if mutated:
+        return select({"//bazel:unity_all": [unit], "//conditions:default": srcs})
+    return select({"//bazel:unity_off": srcs, "//conditions:default": [unit]})
 
 def slipstream_cc_folder(
         name,
         apart = [],
         internal = [],
+        mutated = False,
         hdrs = [],
         deps = [],
         test_deps = [],
@@ -217,6 +219,7 @@ def slipstream_cc_folder(
     Args:
       apart: files that belong to other targets of the folder.
       internal: headers that only this folder may include.
+      mutated: True if //tests/sim/mutants replaces single objects of this library.
       hdrs: headers of another folder that are defined here.
       test_deps: what tests and benchmarks include beside deps.
       test_options: what a test takes beside that, by its name: a size, shards, data.
@@ -227,7 +230,7 @@ def slipstream_cc_folder(
     srcs = native.glob(["*.cc"], exclude = apart + tests + benchmarks)
     slipstream_cc_library(
         name = name,
-        srcs = internal + _unity(name, srcs),
+        srcs = internal + _unity(name, srcs, mutated),
         hdrs = hdrs + native.glob(["*.h"], exclude = apart + internal),
         deps = deps,
         **kwargs

@@ -35,6 +35,9 @@ CORE = r"((base|storage|merkle|gossip)/|" + PURE_NODE + r").*\.(cc|h)$"
 CORE_BUT_TESTS = r"(?!.*_(test|benchmark|fuzz)\.cc$)" + CORE
 PROGRAMS_BUT_TESTS = (r"(?!.*_(test|benchmark)\.cc$|.*/testing/)"
                       r"(base|storage|merkle|gossip|node|cli)/.*\.(cc|h)$")
+# The files that a unity build may join with their neighbours, unless they have a main().
+JOINED = (PROGRAMS_BUT_TESTS +
+          r"|(?!.*_test\.cc$)tests/(bench(?!/engine)|linearizability|model/\w+|sim)/.*\.(cc|h)$")
 TESTS = r"(tests/.*|.*_test)\.(cc|h)$"
 
 
@@ -182,20 +185,23 @@ def check_unity(texts: dict[str, str]) -> Iterator[tuple[str, int, str]]:
   A unity build joins the files of a folder, and a call could then go to the wrong function.
   """
   of_headers: set[str] = set()
+  of_test_headers: set[str] = set()
   folders: dict[str, dict[str, str]] = collections.defaultdict(dict)
   for path, text in texts.items():
-    if re.match(PROGRAMS_BUT_TESTS, path):
+    if re.match(JOINED, path) and "\nint main(" not in text:
       code = COMMENT_OR_LITERAL.sub(blank, text)
-      if path.endswith(".h"):
-        of_headers.update(DECLARATION.findall(code))
-      else:
+      if path.endswith(".cc"):
         folders[os.path.dirname(path)][path] = code
+      else:
+        (of_test_headers if path.startswith("tests/") else of_headers).update(
+            DECLARATION.findall(code))
 
   for folder in folders.values():
     names = {path: {name: line for line, name in local_names(folder[path])} for path in folder}
     for path, other in itertools.permutations(folder, 2):
       for name, line in names[path].items():
-        hides = name in of_headers and re.search(rf"(?<![\w.>:]){name}\b", folder[other])
+        declared = name in of_headers or (path.startswith("tests/") and name in of_test_headers)
+        hides = declared and re.search(rf"(?<![\w.>:]){name}\b", folder[other])
         if hides or name in names[other]:
           yield path, line, f"{name}: {other} has another of this name; share it, or rename it"
 

@@ -54,17 +54,8 @@ _HEADERS = {
     "tomlplusplus": ("/usr/include/toml++/toml.h", []),
 }
 
-# What //bazel/precompiled is made of.
-_PRECOMPILED_PACKAGES = [
-    "libabsl-dev",
-    "libc6-dev",
-    "libgmock-dev",
-    "libgrpc++-dev",
-    "libprotobuf-dev",
-    "libstdc++-*-dev",
-    "linux-libc-dev",
-    "nlohmann-json3-dev",
-]
+# The Debian packages that objects and generated code are made of, or made with.
+_BUILD_PACKAGES = ["*-dev", "binutils", "clang*", "g++*", "lld*", "protobuf-compiler*"]
 
 # No program that ships links these.
 _FOR_TESTS = ["benchmark", "gtest", "gtest_main", "leveldb", "lmdb", "tkrzw"]
@@ -103,6 +94,15 @@ def _compiler_version(ctx):
     """Returns the first line that the compiler prints about itself."""
     return ctx.execute([ctx.os.environ.get("CC", "cc"), "--version"]).stdout.split("\n")[0]
 
+def _package_versions(ctx):
+    """Returns a line for each package that the build uses; without dpkg, for each library."""
+    if not ctx.which("dpkg-query"):
+        return [str(_pkg_config(ctx, "--modversion", modules)) for modules in _LIBRARIES.values()]
+
+    # dpkg also lists packages that it has only heard of, without a version.
+    lines = ctx.execute(["dpkg-query", "--show"] + _BUILD_PACKAGES).stdout.splitlines()
+    return [line for line in lines if not line.endswith("\t")]
+
 def _system_libraries_impl(ctx):
     linkopts = {}
     defines = {}
@@ -124,7 +124,7 @@ def _system_libraries_impl(ctx):
         defines[library] = [flag[len("-D"):] for flag in cflags if flag.startswith("-D")]
     compiler = _compiler_version(ctx)
     clang = compiler.partition("clang version ")[2].partition(".")[0]
-    versions = compiler + ctx.execute(["dpkg-query", "--show"] + _PRECOMPILED_PACKAGES).stdout
+    versions = "\n".join([compiler] + _package_versions(ctx))
     ctx.file(
         "versions.bzl",
         "CLANG_VERSION = %r\n\nPACKAGE_VERSIONS = %r\n" % (int(clang) if clang else None, versions),

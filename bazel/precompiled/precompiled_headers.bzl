@@ -1,7 +1,6 @@
 """A rule that has clang read the system's headers once, for all files that include them."""
 
 load("@rules_cc//cc:defs.bzl", "CcInfo", "cc_common")
-load("@system_libraries//:versions.bzl", "PACKAGE_VERSIONS")
 
 def _precompiled_headers_impl(ctx):
     toolchain = ctx.attr._cc_toolchain[cc_common.CcToolchainInfo]
@@ -33,8 +32,7 @@ def _precompiled_headers_impl(ctx):
         arguments = [arguments],
         inputs = toolchain.all_files,
         outputs = [output],
-        # Bazel does not see the system's headers change, and clang refuses a stale result.
-        env = {"PACKAGE_VERSIONS": PACKAGE_VERSIONS, "PWD": "/proc/self/cwd"},
+        env = {"PWD": "/proc/self/cwd"},
         mnemonic = "Precompile",
     )
     files = depset([output])

@@ -11,5 +11,5 @@ cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 # tools/test.sh sets the variable, for the time in which its tests keep Bazel from answering.
 output=${SLIPSTREAM_OUTPUT_BASE:-$(bazel info output_base)}/clang-19
 bazel --batch --output_base="$output" build --symlink_prefix=/ --show_progress_rate_limit=20 \
-  --repo_env=CC=clang-19 --compilation_mode=fastbuild --define=unity=on --copt=-Werror \
+  --repo_env=CC=clang-19 --compilation_mode=fastbuild --define=unity=all --copt=-Werror \
   --keep_going "$@"

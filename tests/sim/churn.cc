@@ -40,7 +40,7 @@
 namespace slipstream::sim {
 namespace {
 
-constexpr absl::Duration kGlanceInterval = absl::Milliseconds(100);
+constexpr absl::Duration kChurnGlanceInterval = absl::Milliseconds(100);
 constexpr absl::Duration kRestStep = absl::Milliseconds(250);
 constexpr absl::Duration kRestMax = absl::Seconds(60);
 // Long enough for a delete to be forgotten meanwhile.
@@ -259,7 +259,7 @@ class Churn {
   }
 
   void ScheduleGlance() {
-    world_.scheduler.After(kGlanceInterval, [this] {
+    world_.scheduler.After(kChurnGlanceInterval, [this] {
       NodeHost& host = *hosts_[rng_.Below(hosts_.size())];
       host.Glance();
       if (host.is_up())

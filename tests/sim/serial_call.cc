@@ -33,10 +33,10 @@ std::string TextOf(const linearizability::Value& value) {
 }
 
 // Not thread-safe.
-class Call : public CallHost, public node::Client {
+class RunningSerialCall : public CallHost, public node::Client {
  public:
-  Call(NodeHost* host, World* world, SerialRequest request,
-       std::function<void(const SerialReply&)> reply)
+  RunningSerialCall(NodeHost* host, World* world, SerialRequest request,
+                    std::function<void(const SerialReply&)> reply)
       : CallHost(host, world), request_(std::move(request)), reply_(std::move(reply)) {}
 
   void Start() {
@@ -67,7 +67,9 @@ class Call : public CallHost, public node::Client {
   absl::Status Hold(size_t) override { return absl::OkStatus(); }
 
  private:
-  std::shared_ptr<Call> Shared() { return std::static_pointer_cast<Call>(shared_from_this()); }
+  std::shared_ptr<RunningSerialCall> Shared() {
+    return std::static_pointer_cast<RunningSerialCall>(shared_from_this());
+  }
 
   absl::optional<absl::Duration> Ttl() const {
     return request_.what.has_ttl ? absl::make_optional(request_.ttl) : absl::nullopt;
@@ -151,7 +153,8 @@ class Call : public CallHost, public node::Client {
 void Serve(NodeHost* host, World* world, SerialRequest request,
            std::function<void(const SerialReply&)> reply) {
   if (!host->is_up()) return reply({.outcome = Outcome::kRefused, .error = "the node is down"});
-  const auto call = std::make_shared<Call>(host, world, std::move(request), std::move(reply));
+  const auto call =
+      std::make_shared<RunningSerialCall>(host, world, std::move(request), std::move(reply));
   host->Later(absl::ZeroDuration(), [call] { call->Start(); });
 }
 

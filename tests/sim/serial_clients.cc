@@ -30,7 +30,7 @@ constexpr Use kUses[] = {
      true},
 };
 
-constexpr absl::Duration kTtlMax = absl::Seconds(2);
+constexpr absl::Duration kSerialTtlMax = absl::Seconds(2);
 // One compare-and-set in so many deletes.
 constexpr uint64_t kReleasePeriod = 5;
 // After the faults a voter may have to wait until its clock has caught up with the last window.
@@ -111,11 +111,12 @@ SerialRequest SerialClients::DrawRequest(Client& client) {
   const Use& use = UseOf(key_index);
   // Most are impatient, or they would sit out each fault in one call.
   const absl::Duration timeout_max = config_.timeout_max / (rng_.OneIn(3) ? 1 : 10);
-  SerialRequest request{.key = KeyOf(key_index),
-                        .what = {.kind = use.kinds[rng_.Below(std::size(use.kinds))]},
-                        .ttl = absl::Milliseconds(1) + kTtlMax * rng_.Fraction() * rng_.Fraction(),
-                        .token = client.token,
-                        .timeout = timeout_max * (0.1 + 0.9 * rng_.Fraction())};
+  SerialRequest request{
+      .key = KeyOf(key_index),
+      .what = {.kind = use.kinds[rng_.Below(std::size(use.kinds))]},
+      .ttl = absl::Milliseconds(1) + kSerialTtlMax * rng_.Fraction() * rng_.Fraction(),
+      .token = client.token,
+      .timeout = timeout_max * (0.1 + 0.9 * rng_.Fraction())};
   linearizability::Request& what = request.what;
   if (what.kind == Kind::kCompareAndSet) what.expected = client.seen[request.key];
   if (what.kind == Kind::kIncrement) what.value = 1;

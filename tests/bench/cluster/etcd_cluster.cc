@@ -17,7 +17,7 @@ namespace {
 
 constexpr size_t kMemberCount = 3;
 
-bool Leads(const std::string& address) {
+bool IsEtcdLeader(const std::string& address) {
   using Stub = etcdserverpb::Maintenance::Stub;
   Stub stub(grpc::CreateChannel(address, grpc::InsecureChannelCredentials()));
   const etcdserverpb::StatusResponse status = Ask(stub, &Stub::Status);
@@ -64,7 +64,7 @@ absl::StatusOr<std::string> EtcdCluster::Start() {
   const auto end = addresses.begin() + kMemberCount;
   auto leader = end;
   SLIP_RETURN_IF_ERROR(Await("a leader of etcd", [&] {
-    leader = std::find_if(addresses.begin(), end, Leads);
+    leader = std::find_if(addresses.begin(), end, IsEtcdLeader);
     return leader != end;
   }));
   return *leader;

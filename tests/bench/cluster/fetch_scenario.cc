@@ -19,7 +19,7 @@ namespace slipstream::bench {
 namespace {
 
 // More than a load makes during a fetch.
-constexpr size_t kPutsMax = 10'000'000;
+constexpr size_t kFetchPutsMax = 10'000'000;
 
 struct Fetched {
   double seconds = 0;
@@ -88,7 +88,7 @@ absl::StatusOr<double> RateDuringFetch(Bench& bench, const Daemon& daemon, LoadO
                                        const std::vector<std::string>& words) {
   const TemporaryDirectory backups(bench.options().directory);
   std::atomic<bool> has_ended = false;
-  load.operations = kPutsMax;
+  load.operations = kFetchPutsMax;
   load.stop = &has_ended;
   absl::StatusOr<double> rate;
   std::thread client([&] { rate = bench.Measure({.workload = workload}, load); });

@@ -17,7 +17,7 @@ namespace slipstream::bench {
 namespace {
 
 // The members: the one that takes the writes and the commands, and the next to go.
-constexpr size_t kWriter = 0;
+constexpr size_t kLoadedNode = 0;
 constexpr size_t kLeaver = 1;
 
 // More than a load makes within the timeout of a command.
@@ -27,7 +27,7 @@ constexpr size_t kPutsMax = 10'000'000;
 absl::Status ChangeMembers(const Bench& bench, Cluster& cluster, std::vector<std::string> words) {
   words.insert(words.begin(), {bench.options().slipctl, "member"});
   words.insert(words.end(),
-               {"--yes", "--timeout=5m", "--endpoint=" + cluster.member(kWriter).address()});
+               {"--yes", "--timeout=5m", "--endpoint=" + cluster.member(kLoadedNode).address()});
   return ChildProcess::OutputOf(std::move(words)).status();
 }
 
@@ -60,7 +60,7 @@ absl::Status AwaitReadyVoters(const Cluster& cluster) {
 }
 
 LoadOptions QuorumLoad(const Bench& bench, Cluster& cluster) {
-  LoadOptions load = bench.LoadOf(Puts::Unary(20'000), cluster.member(kWriter).address());
+  LoadOptions load = bench.LoadOf(Puts::Unary(20'000), cluster.member(kLoadedNode).address());
   load.is_quorum = true;
   return load;
 }
@@ -115,7 +115,7 @@ absl::Status MeasureMemberChange(Bench& bench) {
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Cluster> owned, bench.EmptyCluster());
   Cluster& cluster = *owned;
   SLIP_RETURN_IF_ERROR(
-      RunPipelineLoad(bench.LoadOf({.count = 100'000}, cluster.member(kWriter).address()))
+      RunPipelineLoad(bench.LoadOf({.count = 100'000}, cluster.member(kLoadedNode).address()))
           .status());
   SLIP_RETURN_IF_ERROR(MeasureChange(bench, cluster, "add", [&] { return Add(bench, cluster); }));
   SLIP_RETURN_IF_ERROR(

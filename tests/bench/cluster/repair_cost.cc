@@ -19,15 +19,16 @@
 namespace slipstream::bench {
 namespace {
 
-constexpr size_t kWriter = 0;
-constexpr size_t kAbsent = 1;
+constexpr size_t kRepairSource = 0;
+constexpr size_t kRepairTarget = 1;
 constexpr size_t kLoadCount = 100'000;
 
-enum class Absence { kStopped, kKilled, kRestored, kWithoutMarks };
-constexpr std::pair<Absence, const char*> kAbsences[] = {{Absence::kStopped, "stopped"},
-                                                         {Absence::kKilled, "killed"},
-                                                         {Absence::kRestored, "restored"},
-                                                         {Absence::kWithoutMarks, "no_marks"}};
+enum class AbsenceKind { kStopped, kKilled, kRestored, kWithoutMarks };
+constexpr std::pair<AbsenceKind, const char*> kAbsences[] = {
+    {AbsenceKind::kStopped, "stopped"},
+    {AbsenceKind::kKilled, "killed"},
+    {AbsenceKind::kRestored, "restored"},
+    {AbsenceKind::kWithoutMarks, "no_marks"}};
 
 struct Cost {
   double bytes = 0;
@@ -35,7 +36,7 @@ struct Cost {
 };
 
 absl::Status Overwrite(const Bench& bench, Cluster& cluster, size_t count, size_t key_count) {
-  LoadOptions load = bench.LoadOf({}, cluster.member(kWriter).address());
+  LoadOptions load = bench.LoadOf({}, cluster.member(kRepairSource).address());
   load.operations = count;
   load.key_count = key_count;
   return RunPipelineLoad(load).status();
@@ -56,17 +57,17 @@ absl::Status Restore(const Bench& bench, Daemon& member) {
 
 // Waits until the absent member covers the writer's last write of `key`.
 absl::Status AwaitKey(Cluster& cluster, const std::string& key) {
-  v1::KvService::Stub writer(cluster.member(kWriter).channel());
+  v1::KvService::Stub writer(cluster.member(kRepairSource).channel());
   v1::GetRequest request;
   request.set_key(key);
-  return cluster.member(kAbsent).AwaitToken(
-      Ask(writer, &v1::KvService::Stub::Get, request).token());
+  return cluster.member(kRepairTarget)
+      .AwaitToken(Ask(writer, &v1::KvService::Stub::Get, request).token());
 }
 
-absl::Status TakeAway(const Bench& bench, Cluster& cluster, Absence absence, size_t key_count) {
-  Daemon& absent = cluster.member(kAbsent);
-  if (absence == Absence::kRestored) return Restore(bench, absent);
-  if (absence == Absence::kKilled) {
+absl::Status TakeAway(const Bench& bench, Cluster& cluster, AbsenceKind absence, size_t key_count) {
+  Daemon& absent = cluster.member(kRepairTarget);
+  if (absence == AbsenceKind::kRestored) return Restore(bench, absent);
+  if (absence == AbsenceKind::kKilled) {
     SLIP_RETURN_IF_ERROR(Overwrite(bench, cluster, bench.Scaled(kLoadCount), key_count));
     // Not by the roots: hashing would give the member the time to save its marks.
     SLIP_RETURN_IF_ERROR(AwaitKey(cluster, KeyOf((bench.Scaled(kLoadCount) - 1) % key_count)));
@@ -74,16 +75,16 @@ absl::Status TakeAway(const Bench& bench, Cluster& cluster, Absence absence, siz
     return absl::OkStatus();
   }
   absent.Stop();
-  if (absence == Absence::kWithoutMarks) std::filesystem::remove(absent.directory() + "/marks");
+  if (absence == AbsenceKind::kWithoutMarks) std::filesystem::remove(absent.directory() + "/marks");
   return absl::OkStatus();
 }
 
-absl::StatusOr<Cost> MeasureCost(const Bench& bench, Cluster& cluster, Absence absence,
+absl::StatusOr<Cost> MeasureCost(const Bench& bench, Cluster& cluster, AbsenceKind absence,
                                  size_t missed_count, size_t key_count) {
   SLIP_RETURN_IF_ERROR(TakeAway(bench, cluster, absence, key_count));
   SLIP_RETURN_IF_ERROR(Overwrite(bench, cluster, missed_count, key_count));
   // The writer forgets what it was to push, and which entries have changed of late.
-  cluster.member(kWriter).Stop();
+  cluster.member(kRepairSource).Stop();
   for (const auto& member : cluster.members()) SLIP_RETURN_IF_ERROR(member->Start());
   SLIP_RETURN_IF_ERROR(cluster.AwaitRest());
   // Repairs that follow from the first count too.

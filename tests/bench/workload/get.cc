@@ -24,8 +24,8 @@
 namespace slipstream::bench {
 namespace {
 
-constexpr size_t kKeyCount = 2'000'000;
-constexpr size_t kValueBytes = 100;
+constexpr size_t kGetKeyCount = 2'000'000;
+constexpr size_t kGetValueBytes = 100;
 constexpr size_t kCachedGetCount = 4'000'000;
 constexpr size_t kDiskGetCount = 400'000;
 // Room for all values and what a cache keeps beside each, in all its parts.
@@ -51,13 +51,13 @@ absl::Status CheckCacheWasRead(const TimedPart& part, uint64_t hit_count) {
 }
 
 absl::StatusOr<std::vector<ResultRow>> GetCached(const WorkloadRun& run) {
-  const size_t key_count = run.Scaled(kKeyCount);
-  const DataSet data(DataSet::Kind::kIncompressible, kValueBytes);
+  const size_t key_count = run.Scaled(kGetKeyCount);
+  const DataSet data(DataSet::Kind::kIncompressible, kGetValueBytes);
   SLIP_ASSIGN_OR_RETURN(
       const std::unique_ptr<EngineUnderTest> engine,
       OpenEngine(run.engine, {.directory = run.directory,
                               .key_count = key_count,
-                              .value_bytes = kValueBytes,
+                              .value_bytes = kGetValueBytes,
                               .cache_bytes = kCacheBytesMin + key_count * kCacheBytesPerKey}));
   SLIP_RETURN_IF_ERROR(Fill(*engine, data, key_count));
   SLIP_RETURN_IF_ERROR(engine->Settle());
@@ -91,15 +91,15 @@ absl::Status CheckDiskWasRead(const TimedPart& part, uint64_t bytes_before) {
 }
 
 absl::StatusOr<std::vector<ResultRow>> GetFromDisk(const WorkloadRun& run, bool is_cold) {
-  const size_t key_count = run.Scaled(kKeyCount);
+  const size_t key_count = run.Scaled(kGetKeyCount);
   if (run.engine == kDevice) return ReadValuesFromDevice(run, key_count);
-  const DataSet data(DataSet::Kind::kIncompressible, kValueBytes);
+  const DataSet data(DataSet::Kind::kIncompressible, kGetValueBytes);
   SLIP_ASSIGN_OR_RETURN(
       const std::unique_ptr<EngineUnderTest> engine,
       OpenEngine(run.engine,
                  {.directory = run.directory,
                   .key_count = key_count,
-                  .value_bytes = kValueBytes,
+                  .value_bytes = kGetValueBytes,
                   .memory_limit_bytes = is_cold ? key_count * kColdMemoryBytesPerKey : 0}));
   if (!engine->figures().reads_are_direct) {
     return absl::UnimplementedError("the directory's file system has no direct I/O");

@@ -23,9 +23,9 @@
 namespace slipstream::bench {
 namespace {
 
-constexpr size_t kKeyCount = 2'000'000;
+constexpr size_t kLoadKeyCount = 2'000'000;
 // Every so many keys one is read back when the clock has stopped.
-constexpr uint64_t kVerifiedStep = 16;
+constexpr uint64_t kLoadVerifiedStep = 16;
 // Below, what the heap rounds up to is more than what a key takes.
 constexpr size_t kKeysForMemoryMin = 100'000;
 
@@ -50,7 +50,7 @@ absl::Status PutRange(EngineUnderTest& engine, const WorkloadRun& run, const Dat
 }
 
 absl::StatusOr<std::vector<ResultRow>> Load(const WorkloadRun& run, const LoadSpec& spec) {
-  const size_t key_count = run.Scaled(kKeyCount);
+  const size_t key_count = run.Scaled(kLoadKeyCount);
   const DataSet data(spec.kind, spec.value_bytes, spec.keys);
   SLIP_ASSIGN_OR_RETURN(
       const std::unique_ptr<EngineUnderTest> engine,
@@ -76,7 +76,7 @@ absl::StatusOr<std::vector<ResultRow>> Load(const WorkloadRun& run, const LoadSp
     row.bytes_per_key = grown / static_cast<double>(counted);
   }
   SLIP_RETURN_IF_ERROR(
-      VerifySample(*engine, data, {.key_count = key_count, .step = kVerifiedStep}));
+      VerifySample(*engine, data, {.key_count = key_count, .step = kLoadVerifiedStep}));
   SLIP_RETURN_IF_ERROR(engine->Close());
   return std::vector<ResultRow>{row};
 }

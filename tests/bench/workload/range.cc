@@ -26,8 +26,8 @@
 namespace slipstream::bench {
 namespace {
 
-constexpr size_t kKeyCount = 2'000'000;
-constexpr size_t kValueBytes = 100;
+constexpr size_t kRangeKeyCount = 2'000'000;
+constexpr size_t kRangeValueBytes = 100;
 constexpr size_t kShortListCount = 20'000;
 // All keys are listed again until so much time has passed.
 constexpr double kLongListsSeconds = 2;
@@ -42,10 +42,10 @@ enum class Source {
 absl::StatusOr<std::unique_ptr<EngineUnderTest>> MakeStore(const WorkloadRun& run,
                                                            const DataSet& data, size_t key_count,
                                                            FillOrder order, Source source) {
-  SLIP_ASSIGN_OR_RETURN(
-      std::unique_ptr<EngineUnderTest> engine,
-      OpenEngine(run.engine,
-                 {.directory = run.directory, .key_count = key_count, .value_bytes = kValueBytes}));
+  SLIP_ASSIGN_OR_RETURN(std::unique_ptr<EngineUnderTest> engine,
+                        OpenEngine(run.engine, {.directory = run.directory,
+                                                .key_count = key_count,
+                                                .value_bytes = kRangeValueBytes}));
   if (source == Source::kDevice && !engine->figures().reads_are_direct) {
     return absl::UnimplementedError("the directory's file system has no direct I/O");
   }
@@ -58,20 +58,20 @@ absl::StatusOr<std::unique_ptr<EngineUnderTest>> MakeStore(const WorkloadRun& ru
 // Fails unless `value_count` values were read from the device since it had given `bytes_before`.
 absl::Status CheckDeviceWasRead(uint64_t value_count, uint64_t bytes_before) {
   const uint64_t bytes = FiguresOfThisProcess().device_read_bytes - bytes_before;
-  if (bytes >= value_count * kValueBytes) return absl::OkStatus();
+  if (bytes >= value_count * kRangeValueBytes) return absl::OkStatus();
   return absl::InternalError(absl::StrCat("only ", bytes, " bytes were read from the device for ",
                                           value_count, " values"));
 }
 
 absl::StatusOr<std::vector<ResultRow>> ListPrefixes(const WorkloadRun& run) {
-  const size_t key_count = run.Scaled(kKeyCount);
+  const size_t key_count = run.Scaled(kRangeKeyCount);
   const size_t list_count = run.Scaled(kShortListCount);
   constexpr size_t kCount = BenchKey::kCountWithPrefix;
   if (run.engine == kDevice) {
     return ReadListsFromDevice(
         run, {.key_count = key_count, .list_count = list_count, .value_count = kCount});
   }
-  const DataSet data(DataSet::Kind::kIncompressible, kValueBytes, BenchKey::Kind::kRising);
+  const DataSet data(DataSet::Kind::kIncompressible, kRangeValueBytes, BenchKey::Kind::kRising);
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<EngineUnderTest> engine,
                         MakeStore(run, data, key_count, FillOrder::kShuffled, Source::kDevice));
   const auto make_operation = [&data, key_count](size_t thread_index) {
@@ -102,9 +102,9 @@ struct LongList {
 };
 
 absl::StatusOr<std::vector<ResultRow>> ListAll(const WorkloadRun& run, const LongList& list) {
-  const size_t key_count = run.Scaled(kKeyCount);
+  const size_t key_count = run.Scaled(kRangeKeyCount);
   if (run.engine == kDevice) return ReadValuesFromDevice(run, key_count);
-  const DataSet data(DataSet::Kind::kIncompressible, kValueBytes, BenchKey::Kind::kRising);
+  const DataSet data(DataSet::Kind::kIncompressible, kRangeValueBytes, BenchKey::Kind::kRising);
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<EngineUnderTest> engine,
                         MakeStore(run, data, key_count, list.fill, list.source));
   const std::unique_ptr<EngineSession> session = engine->NewSession();

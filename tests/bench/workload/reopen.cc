@@ -23,13 +23,14 @@
 namespace slipstream::bench {
 namespace {
 
-constexpr size_t kKeyCount = 5'000'000;
-constexpr size_t kValueBytes = 100;
-constexpr uint64_t kVerifiedStep = 50;
+constexpr size_t kReopenKeyCount = 5'000'000;
+constexpr size_t kReopenValueBytes = 100;
+constexpr uint64_t kReopenVerifiedStep = 50;
 
 EngineOptions OptionsFor(const WorkloadRun& run) {
-  return {
-      .directory = run.directory, .key_count = run.Scaled(kKeyCount), .value_bytes = kValueBytes};
+  return {.directory = run.directory,
+          .key_count = run.Scaled(kReopenKeyCount),
+          .value_bytes = kReopenValueBytes};
 }
 
 // Where the first process leaves the root for the second.
@@ -48,8 +49,8 @@ absl::Status WriteUntilKilled(EngineUnderTest& engine, const DataSet& data, size
 }
 
 absl::Status Prepare(const WorkloadRun& run, bool is_killed, const std::function<void()>& ready) {
-  const size_t key_count = run.Scaled(kKeyCount);
-  const DataSet data(DataSet::Kind::kIncompressible, kValueBytes);
+  const size_t key_count = run.Scaled(kReopenKeyCount);
+  const DataSet data(DataSet::Kind::kIncompressible, kReopenValueBytes);
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<EngineUnderTest> engine,
                         OpenEngine(run.engine, OptionsFor(run)));
   SLIP_RETURN_IF_ERROR(Fill(*engine, data, key_count));
@@ -72,8 +73,8 @@ absl::Status CheckRoot(const WorkloadRun& run, const std::string& root) {
 }
 
 absl::StatusOr<std::vector<ResultRow>> Reopen(const WorkloadRun& run, bool is_killed) {
-  const size_t key_count = run.Scaled(kKeyCount);
-  const DataSet data(DataSet::Kind::kIncompressible, kValueBytes);
+  const size_t key_count = run.Scaled(kReopenKeyCount);
+  const DataSet data(DataSet::Kind::kIncompressible, kReopenValueBytes);
   std::unique_ptr<EngineUnderTest> engine;
   std::string root;
   TimedPart part;
@@ -87,7 +88,7 @@ absl::StatusOr<std::vector<ResultRow>> Reopen(const WorkloadRun& run, bool is_ki
   const ResultRow measured = RowOf(part, run.directory);
   if (!is_killed) SLIP_RETURN_IF_ERROR(CheckRoot(run, root));
   SLIP_RETURN_IF_ERROR(
-      VerifySample(*engine, data, {.key_count = key_count, .step = kVerifiedStep}));
+      VerifySample(*engine, data, {.key_count = key_count, .step = kReopenVerifiedStep}));
   SLIP_RETURN_IF_ERROR(engine->Close());
   return std::vector<ResultRow>{{.rss_bytes = measured.rss_bytes,
                                  .disk_bytes = measured.disk_bytes,

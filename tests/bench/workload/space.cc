@@ -26,7 +26,7 @@ constexpr size_t kOverwrittenKeyCount = 1'000'000;
 constexpr size_t kRandomPutCount = 2'000'000;
 constexpr size_t kOverwrittenValueBytes = 1024;
 constexpr uint32_t kOverwriteCount = 3;
-constexpr uint64_t kVerifiedStep = 16;
+constexpr uint64_t kSpaceVerifiedStep = 16;
 
 constexpr size_t kLimitedKeyCount = 20'000'000;
 constexpr size_t kLimitedValueBytes = 100;
@@ -79,9 +79,9 @@ absl::StatusOr<std::vector<ResultRow>> OverwriteThrice(const WorkloadRun& run) {
   SLIP_RETURN_IF_ERROR(RunTimed([&] { return engine->Settle(); }, part));
   SLIP_RETURN_IF_ERROR(RunTimed([&] { return engine->Compact(); }, part));
   const ResultRow row = RowOf(part, run.directory);
-  SLIP_RETURN_IF_ERROR(
-      VerifySample(*engine, data,
-                   {.key_count = key_count, .step = kVerifiedStep, .generation = kOverwriteCount}));
+  SLIP_RETURN_IF_ERROR(VerifySample(
+      *engine, data,
+      {.key_count = key_count, .step = kSpaceVerifiedStep, .generation = kOverwriteCount}));
   SLIP_RETURN_IF_ERROR(engine->Close());
   return std::vector<ResultRow>{row};
 }
@@ -106,7 +106,7 @@ absl::StatusOr<std::vector<ResultRow>> PutWhileCompacting(const WorkloadRun& run
   }
   const ResultRow with_row = RowOf(with, run.directory);
   SLIP_RETURN_IF_ERROR(
-      VerifySample(*engine, data, {.key_count = key_count, .step = kVerifiedStep}));
+      VerifySample(*engine, data, {.key_count = key_count, .step = kSpaceVerifiedStep}));
   SLIP_RETURN_IF_ERROR(engine->Close());
   return std::vector<ResultRow>{with_row, without_row};
 }
@@ -136,7 +136,7 @@ absl::StatusOr<std::vector<ResultRow>> StayBelowLimit(const WorkloadRun& run) {
   SLIP_RETURN_IF_ERROR(RunTimed([&] { return engine->Compact(); }, part));
   SLIP_RETURN_IF_ERROR(VerifySample(*engine, data,
                                     {.key_count = key_count,
-                                     .step = kVerifiedStep,
+                                     .step = kSpaceVerifiedStep,
                                      .generation = 1,
                                      .thread_count = run.thread_count}));
   ResultRow row = RowOf(part, run.directory);

@@ -20,7 +20,7 @@
 namespace slipstream::bench {
 namespace {
 
-constexpr size_t kValueBytes = 100;
+constexpr size_t kSyncValueBytes = 100;
 // LMDB has one writer at a time and no group commit: more threads would only take longer.
 constexpr size_t kLmdbPutsMax = 10'000;
 
@@ -28,11 +28,11 @@ absl::StatusOr<std::vector<ResultRow>> PutDurably(const WorkloadRun& run, size_t
                                                   size_t full_count) {
   const size_t key_count =
       run.Scaled(run.engine == kLmdb ? std::min(full_count, kLmdbPutsMax) : full_count);
-  const DataSet data(DataSet::Kind::kIncompressible, kValueBytes);
+  const DataSet data(DataSet::Kind::kIncompressible, kSyncValueBytes);
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<EngineUnderTest> engine,
                         OpenEngine(run.engine, {.directory = run.directory,
                                                 .key_count = key_count,
-                                                .value_bytes = kValueBytes,
+                                                .value_bytes = kSyncValueBytes,
                                                 .durability = Durability::kEveryPut}));
   TimedPart part;
   const auto make_operation = [writer_count, &data](size_t thread_index) {

@@ -20,8 +20,8 @@
 namespace slipstream::bench {
 namespace {
 
-constexpr size_t kKeyCount = 2'000'000;
-constexpr size_t kValueBytes = 100;
+constexpr size_t kYcsbKeyCount = 2'000'000;
+constexpr size_t kYcsbValueBytes = 100;
 constexpr size_t kOperationCount = 2'000'000;
 constexpr double kTheta = 0.99;
 // For the engines with a cache of their own; the others have the page cache.
@@ -43,14 +43,14 @@ Operation MixOf(size_t seed, uint64_t put_period, const ZipfIndexes& indexes, co
 }
 
 absl::StatusOr<std::vector<ResultRow>> RunMix(const WorkloadRun& run, uint64_t put_period) {
-  const size_t key_count = run.Scaled(kKeyCount);
+  const size_t key_count = run.Scaled(kYcsbKeyCount);
   const size_t operation_count = run.Scaled(kOperationCount);
-  const DataSet data(DataSet::Kind::kIncompressible, kValueBytes);
+  const DataSet data(DataSet::Kind::kIncompressible, kYcsbValueBytes);
   const ZipfIndexes indexes(key_count, kTheta);
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<EngineUnderTest> engine,
                         OpenEngine(run.engine, {.directory = run.directory,
                                                 .key_count = key_count,
-                                                .value_bytes = kValueBytes,
+                                                .value_bytes = kYcsbValueBytes,
                                                 .cache_bytes = kCacheBytes}));
   SLIP_RETURN_IF_ERROR(Fill(*engine, data, key_count));
   SLIP_RETURN_IF_ERROR(engine->Settle());
