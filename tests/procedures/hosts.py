@@ -143,6 +143,14 @@ class Site:
     target = list(self.hosts).index(name)
     self._network.drop_calls((source, target) for source in range(len(self.hosts)))
 
+  def disconnect(self, name: str):
+    """Cuts `name` off from the other hosts, until `reconnect` is called."""
+    index = list(self.hosts).index(name)
+    self._network.drop_packets(network.both_ways([index], set(range(len(self.hosts))) - {index}))
+
+  def reconnect(self):
+    self._network.heal_packets()
+
   def close(self):
     for host in self.hosts.values():
       host.close()

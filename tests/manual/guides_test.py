@@ -1,0 +1,142 @@
+#!/usr/bin/python3
+"""A new user follows each guide in docs/guides, on hosts that are network namespaces.
+
+Every example is typed where the guide says, except those that build and install packages.
+tests/integration/packages tries the packages, with the command that the guides must also show.
+A process can set up only one site of hosts, so name one test on the command line.
+"""
+
+import json
+import os
+import shutil
+import signal
+import socket
+import sys
+from pathlib import Path
+from typing import List
+
+# Bazel runs a link to this file; the guides are in the tree that the link leads to.
+_ROOT = Path(__file__).resolve().parents[2]
+sys.path[:0] = [str(_ROOT / "tests" / folder)
+                for folder in ("procedures", "integration", "faults", "clients/node")]
+import harness  # noqa: E402
+import hosts  # noqa: E402
+import manual  # noqa: E402
+import network  # noqa: E402
+import node_package  # noqa: E402
+
+APPLICATION_PORT = 3000
+
+
+def eventually(condition, what: str):
+  harness.wait_until(condition, harness.VOTE_SECONDS_MAX, what)
+
+
+def is_listening(name: str) -> bool:
+  with socket.socket() as connection:
+    return connection.connect_ex((name, APPLICATION_PORT)) == 0
+
+
+class GuidesTest(harness.TestCase):
+
+  def test_sessions_outlast_a_site(self):
+    node_package.install(self.directory)  # Node.js finds it there from the home of each host.
+    self.open_guide("sessions", ["a1", "a2", "b1"])
+    self.start_cluster(non_voter_count=0)
+
+    install, program, start, log_in = self.steps("Run the application")
+    self.assertEqual(install.text, "npm install express express-session ./slipstream-kv-*.tgz\n")
+    for name in program.host_names(self.names):
+      self.copy_client_certificate(name)
+      (self.site.hosts[name].home / "app.mjs").write_text(program.text)
+    self.follow(start)
+    eventually(lambda: all(map(is_listening, self.names)), "the applications listen")
+    self.assertEqual(self.follow(log_in).splitlines()[-1], '"ada"')
+
+    stop, log_out, start_again, ask = self.steps("Lose a site")
+    self.follow(stop)
+    self.assertEqual(self.follow(log_out), '"ada"')
+    self.follow(start_again)
+    self.assertEqual(self.follow(ask).splitlines()[-1], "null")
+    self.assertEqual(self.unread, [])
+
+  def test_configuration_reaches_every_host(self):
+    self.open_guide("configuration", ["n1", "n2", "n3", "web1"])
+    self.start_cluster(non_voter_count=1)
+
+    watch, publish, look = self.steps("Keep a file current")
+    self.follow(watch)
+    self.follow(publish)
+    for host in self.site.hosts.values():
+      eventually(lambda: "app.conf" in host.type("ls /etc"), f"{host.name} has the file")
+    self.assertEqual(self.follow(look), "color = blue\n" * 4)
+
+    change, restart_and_read = self.steps("Cut a host off")
+    self.site.disconnect("web1")
+    self.follow(change)
+    self.assertEqual(self.follow(restart_and_read).strip(), "color = blue")
+    self.site.reconnect()
+    eventually(lambda: self.follow(look) == "color = green\n" * 4, "all files have changed")
+    self.assertEqual(self.unread, [])
+
+  def test_a_machine_behind_nat_works_offline(self):
+    self.open_guide("edge", ["n1", "n2", "n3", "shop1"])
+    self.site.put_behind_nat("shop1")
+    self.start_cluster(non_voter_count=1)
+
+    publish, sell, collect = self.steps("Work offline")
+    self.follow(publish)
+    self.copy_client_certificate("shop1")
+    self.site.disconnect("shop1")
+    self.assertEqual(self.follow(sell).splitlines()[0], "3.50")
+    self.assertEqual(self.site.type("slipctl count sale/ -o raw").strip(), "0")
+    self.site.reconnect()
+    self.assertEqual(self.follow(collect).splitlines()[-1], "sale/shop1/0001\ttea")
+    self.assertEqual(self.unread, [])
+
+  def open_guide(self, guide: str, names: List[str]):
+    self.page, self.names = f"guides/{guide}", names
+    self.unread = manual.headings_with_examples(self.page)
+    self.site = hosts.Site(Path(self.directory), names)
+    self.addCleanup(self.site.close)
+    _, install = self.steps("Install")
+    self.assertIn(f"```sh\n{install.text}```", Path("docs/operating.md").read_text("utf-8"))
+
+  def steps(self, heading: str) -> List[manual.Step]:
+    self.assertEqual(self.unread.pop(0), heading)
+    return manual.steps(self.page, heading)
+
+  def start_cluster(self, non_voter_count: int):
+    certificates, *settings, start, wait = self.steps("Start the cluster")
+    self.follow(certificates)
+    for step in settings:
+      for name in step.host_names(self.names):
+        self.site.hosts[name].configure(step.text)
+    for name in start.host_names(self.names):
+      self.site.copy_to_host(name)
+      self.site.hosts[name].type(start.text.replace(f"{self.names[0]}/", f"{name}/"))
+    self.follow(wait)
+    roles = ["non-voter"] * non_voter_count + ["voter"] * 3
+    eventually(lambda: self.ready_roles() == roles, "all members are ready")
+
+  def ready_roles(self) -> List[str]:
+    members = json.loads(self.site.type("slipctl member list -o json"))["members"]
+    return sorted(member["role"] for member in members if member["phase"] == "ready")
+
+  def copy_client_certificate(self, name: str):
+    shutil.copytree(self.site.home / "app", self.site.hosts[name].home / "app")
+
+  def follow(self, step: manual.Step) -> str:
+    """Returns what the step prints. A job that it leaves running ends with the test."""
+    places = [self.site.hosts[name] for name in step.host_names(self.names)] or [self.site]
+    if not step.text.endswith("&\n"):
+      return "".join(place.type(step.text) for place in places)
+    for place in places:
+      self.addCleanup(os.kill, int(place.type(step.text + "echo $!")), signal.SIGKILL)
+    return ""
+
+
+if __name__ == "__main__":
+  network.become_router()
+  os.chdir(_ROOT)
+  harness.main()
