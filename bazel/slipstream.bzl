@@ -1,8 +1,10 @@
 """Every rule of the project, so that flags and features are set in one place."""
 
 load("@rules_cc//cc:defs.bzl", "CcInfo", "cc_binary", "cc_library", "cc_test")
+load("@rules_shell//shell:sh_test.bzl", "sh_test")
 load("@system_libraries//:flags.bzl", "DEFINES", "LINKOPTS", "MISSING")
 load("@system_libraries//:versions.bzl", "CLANG_VERSION")
+load("//bazel:unity.bzl", "joined_sources", "joined_tests")
 load("//bazel/precompiled:precompiled_headers.bzl", "precompiled_headers")
 
 # Where this repository lies in the workspace that builds it: "" if it is that workspace.
@@ -157,7 +159,7 @@ def slipstream_cc_portable_binary(name, deps):
     )
 
 def slipstream_cc_test(name, size = "small", srcs = None, copts = [], deps = [], **kwargs):
-    """A GoogleTest of NAME.cc; main(), gtest, gmock and status_matchers.h come with it."""
+    """A program of NAME.cc alone; main(), gtest, gmock and status_matchers.h come with it."""
     deps = deps + ["//base/testing:status_matchers", "//bazel/deps:gtest_main"]
     kwargs.update(_compilation(copts, deps, "_test"))
     cc_test(
@@ -167,6 +169,34 @@ def slipstream_cc_test(name, size = "small", srcs = None, copts = [], deps = [],
         features = _FEATURES,
         **kwargs
     )
+
+def slipstream_cc_tests(name = "test_program", apart = [], deps = [], options = {}, tags = []):
+    """One program of all NAME_test.cc of a folder, and for each a test NAME_test that runs it.
+
+    Args:
+      apart: files that belong to other targets of the folder.
+      options: what a test takes, by its name: a size, shards, data, other tags.
+      tags: of all tests.
+    """
+    srcs = native.glob(["*_test.cc"], exclude = apart, allow_empty = True)
+    if not srcs:
+        return
+    deps = deps + [
+        "//base/testing:folder_main",
+        "//base/testing:status_matchers",
+        "//bazel/deps:gtest",
+    ]
+    cc_binary(
+        name = name,
+        testonly = True,
+        srcs = joined_tests(name, srcs),
+        features = _FEATURES,
+        **_compilation([], deps, "_test")
+    )
+    for src in srcs:
+        test = src[:-len(".cc")]
+        attributes = dict({"size": "small", "tags": tags}, **options.get(test, {}))
+        sh_test(name = test, srcs = [name], args = [src], **attributes)
 
 def slipstream_cc_benchmark(name, copts = [], deps = [], tags = [], **kwargs):
     """A Google Benchmark of NAME.cc; main() comes with it."""
@@ -180,28 +210,6 @@ def slipstream_cc_benchmark(name, copts = [], deps = [], tags = [], **kwargs):
         tags = tags + ["benchmark"],
         **kwargs
     )
-
-def _unity(name, srcs, mutated):
-    """Returns the sources to compile for the files srcs of a folder: all as one, or themselves.
-
-    In a unity build the compiler reads a folder's headers once, not once for each file.
-    """
-    if len(srcs) < 2:
-        return srcs
-    unit = name + ".unity.cc"
-    native.genrule(
-        name = name + "_unity",
-        srcs = srcs,
-        outs = [unit],
-        cmd = """for file in $(SRCS); do echo "#line 1 \\"$$file\\""; cat $$file; done >$@""",
-        tags = ["manual"],
-        visibility = ["//visibility:private"],
-    )
-    if _ROOT:
-        return [unit]
-    if mutated:
-        return select({"//bazel:unity_all": [unit], "//conditions:default": srcs})
-    return select({"//bazel:unity_off": srcs, "//conditions:default": [unit]})
 
 def slipstream_cc_folder(
         name,
@@ -230,18 +238,17 @@ def slipstream_cc_folder(
     srcs = native.glob(["*.cc"], exclude = apart + tests + benchmarks)
     slipstream_cc_library(
         name = name,
-        srcs = internal + _unity(name, srcs, mutated),
+        srcs = internal + joined_sources(name, srcs, mutated and not _ROOT),
         hdrs = hdrs + native.glob(["*.h"], exclude = apart + internal),
         deps = deps,
         **kwargs
     )
-    for test in tests:
-        slipstream_cc_test(
-            name = test[:-len(".cc")],
-            tags = test_tags,
-            deps = [":" + name] + deps + test_deps,
-            **test_options.get(test[:-len(".cc")], {})
-        )
+    slipstream_cc_tests(
+        apart = apart,
+        options = test_options,
+        tags = test_tags,
+        deps = [":" + name] + deps + test_deps,
+    )
     for benchmark in benchmarks:
         slipstream_cc_benchmark(
             name = benchmark[:-len(".cc")],

@@ -79,7 +79,7 @@ TEST_F(ServerWatchTest, AStalledWatcherIsCutOffWhenHalfOfTheRoomIsTaken) {
 }
 
 // Signs of life are so rare that only the timer can bring an expiry.
-class ServerExpiryTest : public testing::Test {
+class ServerWatchExpiryTest : public testing::Test {
  protected:
   // One call of Watch.
   struct Call {
@@ -130,7 +130,7 @@ class ServerExpiryTest : public testing::Test {
   TestServer node_{Options()};
 };
 
-TEST_F(ServerExpiryTest, OnlyWhoAsksHearsOfExpiry) {
+TEST_F(ServerWatchExpiryTest, OnlyWhoAsksHearsOfExpiry) {
   Call asking(node_, Asking());
   Call plain(node_, {});
   ASSERT_TRUE(asking.reader->Read(&asking.response));
@@ -154,7 +154,7 @@ TEST_F(ServerExpiryTest, OnlyWhoAsksHearsOfExpiry) {
               UnorderedElementsAre("late deleted", "soon deleted expired"));
 }
 
-TEST_F(ServerExpiryTest, KeysThatWouldTakeHalfOfTheRoomEndTheWatch) {
+TEST_F(ServerWatchExpiryTest, KeysThatWouldTakeHalfOfTheRoomEndTheWatch) {
   for (int index = 0; index < 20; ++index) Put(absl::StrCat(index, std::string(4000, 'k')), 3600);
   Call call(node_, Asking());
   ASSERT_FALSE(call.reader->Read(&call.response));

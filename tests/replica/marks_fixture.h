@@ -22,10 +22,9 @@
 #include "node/replica/replica_types.h"
 #include "node/testing/replica_cluster.h"
 #include "storage/io/memory_file_system.h"
+#include "tests/replica/has_reason.h"
 
 namespace slipstream::node {
-
-MATCHER_P(HasReason, reason, "") { return base::ReasonOf(base::testing::GetStatus(arg)) == reason; }
 
 // Not thread-safe.
 class MarksFixture : public testing::Test {

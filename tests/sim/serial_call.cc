@@ -25,7 +25,7 @@
 namespace slipstream::sim {
 namespace {
 
-using linearizability::Kind;
+using CallKind = linearizability::Kind;
 using linearizability::Outcome;
 
 std::string TextOf(const linearizability::Value& value) {
@@ -44,19 +44,19 @@ class RunningSerialCall : public CallHost, public node::Client {
     consistency_.SetLevel(asked_.level, node::Consistency::Use::kRead);
     world_.Tell(&Checker::OnLevelAsked, asked_);
     switch (request_.what.kind) {
-      case Kind::kGet:
+      case CallKind::kGet:
         return ServeGet(consistency_, request_.key,
                         [self = Shared()](const absl::StatusOr<storage::ReadResult>& read) {
                           if (!read.ok()) return self->Fail(read.status());
                           self->Succeed(read->version, read->found ? &read->value : nullptr);
                         });
-      case Kind::kIncrement:
+      case CallKind::kIncrement:
         return RunCommand(node::Command::Kind::kIncrement);
-      case Kind::kTouch:
+      case CallKind::kTouch:
         return RunCommand(node::Command::Kind::kTouch);
-      case Kind::kPut:
-      case Kind::kDelete:
-      case Kind::kCompareAndSet:
+      case CallKind::kPut:
+      case CallKind::kDelete:
+      case CallKind::kCompareAndSet:
         return Write();
     }
   }
@@ -86,7 +86,7 @@ class RunningSerialCall : public CallHost, public node::Client {
     auto done = [self = Shared()](const absl::StatusOr<node::Versions>& versions) {
       versions.ok() ? self->Succeed(versions->front(), nullptr) : self->Fail(versions.status());
     };
-    if (what.kind != Kind::kCompareAndSet) return ServeWrite(consistency_, operation, done);
+    if (what.kind != CallKind::kCompareAndSet) return ServeWrite(consistency_, operation, done);
     const storage::Precondition precondition{
         .kind = what.expected.has_value() ? Is::kValue : Is::kAbsent,
         .key = request_.key,
@@ -118,12 +118,12 @@ class RunningSerialCall : public CallHost, public node::Client {
 
   void Fail(const absl::Status& error) {
     const std::string reason = base::ReasonOf(error);
-    const Kind kind = request_.what.kind;
+    const CallKind kind = request_.what.kind;
     Outcome outcome = Outcome::kRefused;
-    if (reason == gossip::kReasonOutcomeUnknown && kind != Kind::kGet) {
+    if (reason == gossip::kReasonOutcomeUnknown && kind != CallKind::kGet) {
       outcome = Outcome::kUnknown;
-    } else if ((reason == base::kReasonTransactionConflict && kind == Kind::kCompareAndSet) ||
-               (reason == base::kReasonKeyNotFound && kind == Kind::kTouch)) {
+    } else if ((reason == base::kReasonTransactionConflict && kind == CallKind::kCompareAndSet) ||
+               (reason == base::kReasonKeyNotFound && kind == CallKind::kTouch)) {
       outcome = Outcome::kFailed;
     } else if (!absl::IsUnavailable(error) && !absl::IsFailedPrecondition(error)) {
       Report(error.ToString());
@@ -144,7 +144,7 @@ class RunningSerialCall : public CallHost, public node::Client {
   const LevelCall asked_{.id = ++world_.last_call_id,
                          .key = request_.key,
                          .level = gossip::Level::kSerial,
-                         .is_read = request_.what.kind == Kind::kGet};
+                         .is_read = request_.what.kind == CallKind::kGet};
   node::Consistency consistency_{&service(), this};
 };
 

@@ -9,24 +9,26 @@
 namespace slipstream::sim {
 namespace {
 
-using linearizability::Kind;
+using CallKind = linearizability::Kind;
 using linearizability::Outcome;
 
 // What a key is for, and the calls that it gets, each equally often.
 struct Use {
   absl::string_view name;
-  Kind kinds[6];
+  CallKind kinds[6];
   bool has_ttl = false;
 };
 
 constexpr Use kUses[] = {
     {"register",
-     {Kind::kGet, Kind::kGet, Kind::kPut, Kind::kDelete, Kind::kCompareAndSet,
-      Kind::kCompareAndSet}},
+     {CallKind::kGet, CallKind::kGet, CallKind::kPut, CallKind::kDelete, CallKind::kCompareAndSet,
+      CallKind::kCompareAndSet}},
     {"counter",
-     {Kind::kGet, Kind::kGet, Kind::kGet, Kind::kIncrement, Kind::kIncrement, Kind::kIncrement}},
+     {CallKind::kGet, CallKind::kGet, CallKind::kGet, CallKind::kIncrement, CallKind::kIncrement,
+      CallKind::kIncrement}},
     {"lease",
-     {Kind::kGet, Kind::kGet, Kind::kGet, Kind::kGet, Kind::kCompareAndSet, Kind::kTouch},
+     {CallKind::kGet, CallKind::kGet, CallKind::kGet, CallKind::kGet, CallKind::kCompareAndSet,
+      CallKind::kTouch},
      true},
 };
 
@@ -69,7 +71,7 @@ void SerialClients::Conclude(const std::vector<NodeHost*>& members) {
     requests.push_back({.key = KeyOf(index), .timeout = config_.timeout_max});
   }
   requests.push_back({.key = "key-conclusion",
-                      .what = {.kind = Kind::kIncrement, .value = 1},
+                      .what = {.kind = CallKind::kIncrement, .value = 1},
                       .timeout = config_.timeout_max});
   const absl::Time deadline = world_.scheduler.now() + kConclusionMax;
   Client& client = clients_.back();
@@ -118,13 +120,13 @@ SerialRequest SerialClients::DrawRequest(Client& client) {
       .token = client.token,
       .timeout = timeout_max * (0.1 + 0.9 * rng_.Fraction())};
   linearizability::Request& what = request.what;
-  if (what.kind == Kind::kCompareAndSet) what.expected = client.seen[request.key];
-  if (what.kind == Kind::kIncrement) what.value = 1;
-  if (what.kind == Kind::kPut ||
-      (what.kind == Kind::kCompareAndSet && !rng_.OneIn(kReleasePeriod))) {
+  if (what.kind == CallKind::kCompareAndSet) what.expected = client.seen[request.key];
+  if (what.kind == CallKind::kIncrement) what.value = 1;
+  if (what.kind == CallKind::kPut ||
+      (what.kind == CallKind::kCompareAndSet && !rng_.OneIn(kReleasePeriod))) {
     what.value = static_cast<int64_t>(last_call_id_ + 1);
   }
-  what.has_ttl = use.has_ttl && (what.value.has_value() || what.kind == Kind::kTouch);
+  what.has_ttl = use.has_ttl && (what.value.has_value() || what.kind == CallKind::kTouch);
   return request;
 }
 
@@ -161,8 +163,8 @@ void SerialClients::OnReply(Client& client, SerialCall call, const SerialReply& 
   world_.Tell(&Checker::OnSerialEnded, call);
   if (client.carries_token) client.token = reply.token;
   const linearizability::Request& what = call.seen.request;
-  if (reply.outcome == Outcome::kOk && what.kind != Kind::kTouch) {
-    client.seen[call.key] = what.kind == Kind::kGet ? reply.result : what.value;
+  if (reply.outcome == Outcome::kOk && what.kind != CallKind::kTouch) {
+    client.seen[call.key] = what.kind == CallKind::kGet ? reply.result : what.value;
   }
   Continue(client);
 }
