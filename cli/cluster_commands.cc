@@ -196,6 +196,7 @@ absl::StatusOr<ExitCode> ClusterCommands::Wait(Session& session) const {
     return UsageError("--converged goes without --version, --level and --token-file");
   }
   if (converged_) return WaitForRoots(session);
+  if (voters_) return UsageError("--voters goes with --converged");
   if (names_writes) return WaitForWrites(session);
   return UsageError("say what to wait for: --converged, --version or --token-file");
 }
@@ -233,7 +234,9 @@ absl::StatusOr<ExitCode> ClusterCommands::WaitForWrites(Session& session) const 
 absl::StatusOr<ExitCode> ClusterCommands::WaitForRoots(Session& session) const {
   const absl::Duration deadline = node::SteadyNow() + session.timeout;
   SLIP_ASSIGN_OR_RETURN(std::unique_ptr<Client> client, ConnectPatiently(session));
-  Convergence convergence(deadline);
+  v1::RootRequest request;
+  request.set_voters_only(voters_);
+  Convergence convergence(request, deadline);
   while (true) {
     const absl::StatusOr<bool> has_converged = convergence.Look(*client);
     if (has_converged.value_or(false)) {
@@ -332,6 +335,8 @@ void ClusterCommands::RegisterWait(CommandLine& line) {
        .timeout = kWaitTimeout},
       [this](Session& session) { return Wait(session); });
   wait.add_flag("--converged", converged_, "Wait until every member has caught up, and votes");
+  wait.add_flag("--voters", voters_,
+                "With --converged: leave out the non-voters, which may be off");
   wait.add_option("--version", version_text_, "Wait for the write with this version")
       ->type_name("VERSION")
       ->check(base::WhyNoValue);

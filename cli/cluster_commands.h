@@ -36,6 +36,7 @@ class ClusterCommands {
 
   bool verbose_ = false;
   bool converged_ = false;
+  bool voters_ = false;
   std::string version_text_;
   ConsistencyFlags consistency_;
   std::string key_;

@@ -24,7 +24,7 @@ constexpr absl::Duration kMarksTimeout = absl::Seconds(5);
 
 absl::StatusOr<bool> Convergence::Look(Client& client) {
   const absl::Duration began_at = node::SteadyNow();
-  SLIP_ASSIGN_OR_RETURN(v1::RootResponse roots, client.Root(deadline_ - began_at));
+  SLIP_ASSIGN_OR_RETURN(v1::RootResponse roots, client.Root(deadline_ - began_at, request_));
   const v1::RootResponse before = std::exchange(roots_, std::move(roots));
   SLIP_ASSIGN_OR_RETURN(const std::string obstacle, FindObstacle(before, began_at, client));
   if (obstacle.empty()) return true;

@@ -19,7 +19,9 @@ namespace slipstream::cli {
 // Not thread-safe. Times are of the steady clock.
 class Convergence {
  public:
-  explicit Convergence(absl::Duration deadline) : deadline_(deadline) {}
+  // `request` says which members count.
+  Convergence(const v1::RootRequest& request, absl::Duration deadline)
+      : request_(request), deadline_(deadline) {}
 
   // Asks the members once more. Returns whether they have converged; errors as Client::Root.
   absl::StatusOr<bool> Look(Client& client);
@@ -36,6 +38,7 @@ class Convergence {
   // Returns why not all members vote and have `token`, by the answering node; empty: they do.
   absl::StatusOr<std::string> AwaitAll(const std::string& token, Client& client) const;
 
+  const v1::RootRequest request_;
   const absl::Duration deadline_;
   v1::RootResponse roots_;
   std::string obstacle_ = "no answer";

@@ -21,6 +21,7 @@
 #include "cli/terminal/interrupt.h"
 #include "cli/terminal/json.h"
 #include "cli/terminal/progress.h"
+#include "cli/terminal/text.h"
 #include "node/threads/real_clock.h"
 
 namespace slipstream::cli {
@@ -134,14 +135,14 @@ void PrintJson(const Plan& plan, const std::string& state, Session& session) {
 }
 
 // Shows `plan`, and returns OK if it is to be carried out.
-absl::Status Propose(const Plan& plan, Consent consent, Session& session) {
+absl::Status Propose(const Plan& plan, const std::string& text, Consent consent, Session& session) {
   if (consent == Consent::kAsked && CanAsk()) {
     // Standard output may be a file, and who is asked has to see the plan.
-    session.error << PlanText(plan) << "\n";
+    session.error << text << "\n";
     if (IsAnsweredYes("Go on?", session.in, session.error)) return absl::OkStatus();
     return absl::CancelledError("nothing was changed");
   }
-  if (session.format == OutputFormat::kTable) session.out << PlanText(plan) << "\n" << std::flush;
+  if (session.format == OutputFormat::kTable) session.out << text << "\n" << std::flush;
   if (consent == Consent::kGiven) return absl::OkStatus();
   PrintJson(plan, "planned", session);
   return UsageError(
@@ -160,7 +161,7 @@ absl::StatusOr<ExitCode> ChangeMembers(v1::ChangeMembersRequest request, Consent
   SLIP_ASSIGN_OR_RETURN(Plan plan, client->ChangeMembers(request, call_timeout));
   const bool changes = ChangesAnything(plan);
   if (changes) {
-    SLIP_RETURN_IF_ERROR(Propose(plan, consent, session));
+    SLIP_RETURN_IF_ERROR(Propose(plan, PlanText(plan), consent, session));
   } else {
     session.error << "slipctl: the members are so already; nothing has to change\n";
   }
@@ -177,6 +178,29 @@ absl::StatusOr<ExitCode> ChangeMembers(v1::ChangeMembersRequest request, Consent
   SLIP_RETURN_IF_ERROR(reached.status());
   PrintJson(plan, "done", session);
   if (session.format == OutputFormat::kTable) session.out << *reached << "\n";
+  return ExitCode::kOk;
+}
+
+absl::StatusOr<ExitCode> StartOver(Consent consent, Session& session) {
+  if (session.nodes.endpoints.size() != 1)
+    return UsageError("start-over is for one node: name it alone with --endpoint");
+  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
+                        Client::Connect(session.nodes, ConnectTimeout(session)));
+  v1::ChangeMembersRequest request;
+  request.mutable_start_over();
+  request.set_dry_run(true);
+  SLIP_ASSIGN_OR_RETURN(Plan plan, client->ChangeMembers(request, session.timeout));
+  const std::string text =
+      absl::StrCat("The node at ", client->endpoint(), " moves its ",
+                   FormatCount(plan.key_count(), "key", "keys"),
+                   " to the folder set-aside in its data directory.\nIt goes on as a new node, and "
+                   "counts for no level until the members have filled it.\n");
+  SLIP_RETURN_IF_ERROR(Propose(plan, text, consent, session));
+  request.set_dry_run(false);
+  SLIP_ASSIGN_OR_RETURN(plan, client->ChangeMembers(request, session.timeout));
+  PrintJson(plan, "under way", session);
+  if (session.format == OutputFormat::kTable)
+    session.out << "it starts over; slipctl wait --converged on a member tells when it is back\n";
   return ExitCode::kOk;
 }
 

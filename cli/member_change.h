@@ -16,6 +16,9 @@ namespace slipstream::cli {
 absl::StatusOr<ExitCode> ChangeMembers(v1::ChangeMembersRequest request, Consent consent,
                                        Session& session);
 
+// Has the one node of `session` set its data aside, after a question as that of ChangeMembers.
+absl::StatusOr<ExitCode> StartOver(Consent consent, Session& session);
+
 }  // namespace slipstream::cli
 
 #endif  // SLIPSTREAM_CLI_MEMBER_CHANGE_H_

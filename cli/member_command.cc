@@ -55,7 +55,8 @@ absl::StatusOr<v1::ChangeMembersRequest> MemberCommand::ParseChange() const {
     SLIP_ASSIGN_OR_RETURN(*request.mutable_replace()->mutable_endpoint(),
                           ParseAddress(arguments_[1]));
   } else {
-    return UsageError(absl::StrCat(Quote(action_), " is not list, add, remove or replace"));
+    return UsageError(
+        absl::StrCat(Quote(action_), " is not list, add, remove, replace or start-over"));
   }
   return request;
 }
@@ -67,8 +68,14 @@ absl::StatusOr<ExitCode> MemberCommand::Run(Session& session) const {
     if (yes_ || !arguments_.empty()) return UsageError("write: slipctl member list");
     return List(session);
   }
+  const Consent consent = yes_ ? Consent::kGiven : Consent::kAsked;
+  if (action_ == "start-over") {
+    if (!arguments_.empty())
+      return UsageError("write: slipctl member start-over --endpoint ADDRESS");
+    return StartOver(consent, session);
+  }
   SLIP_ASSIGN_OR_RETURN(const v1::ChangeMembersRequest request, ParseChange());
-  return ChangeMembers(request, yes_ ? Consent::kGiven : Consent::kAsked, session);
+  return ChangeMembers(request, consent, session);
 }
 
 void MemberCommand::Register(CommandLine& line) {
@@ -83,7 +90,9 @@ void MemberCommand::Register(CommandLine& line) {
                     "remove NAME...        takes members out, and says when they may be switched "
                     "off.\n"
                     "replace NAME ADDRESS  gives the place of NAME to the node that listens "
-                    "there.\n\n"
+                    "there.\n"
+                    "start-over            has the node at --endpoint set its data aside, and be "
+                    "filled anew.\n\n"
                     "A change shows its plan and asks. Without a terminal and --yes it only shows "
                     "the plan, and\nexits with 2. Clients may go on writing. The command waits "
                     "until the change is complete, or\nfor --timeout; the change goes on without "
@@ -92,7 +101,7 @@ void MemberCommand::Register(CommandLine& line) {
                              "slipctl member remove n3 --yes",
                              "slipctl member replace n2 10.0.0.5:7400"}}},
       [this](Session& session) { return Run(session); });
-  member.add_option("ACTION", action_, "list, add, remove or replace")->required();
+  member.add_option("ACTION", action_, "list, add, remove, replace or start-over")->required();
   member
       .add_option("ARGUMENTS", arguments_,
                   "NAME is the name or the address of a member;\n"

@@ -51,6 +51,8 @@ absl::Duration OwnClockError(std::vector<absl::Duration> differences, size_t mem
 }
 
 absl::Status CheckClock(const ClockState& clock, absl::Duration skew_max) {
+  const absl::Time next = base::TimeFromHlc(clock.last_hlc);
+  if (clock.is_cut_off && next >= absl::FromUnixSeconds(kEarliestSeconds)) return absl::OkStatus();
   if (clock.now < absl::FromUnixSeconds(kEarliestSeconds)) {
     return Refuse(
         absl::StrCat("its clock shows ", InUtc(clock.now),
@@ -62,15 +64,13 @@ absl::Status CheckClock(const ClockState& clock, absl::Duration skew_max) {
                                " those of most members; set it right, and write to another node "
                                "until then"));
   }
-  const absl::Time next = base::TimeFromHlc(clock.last_hlc);
   if (next > clock.now + skew_max) {
     return Refuse(absl::StrCat(
         "its next version would be ", Distance(next - clock.now),
-        " its clock, as a clock was ahead once, and its peers would hold the write back; write to "
-        "another node. It takes writes again from ",
+        " its clock; write to another node, and set this clock right if it is behind. If a clock "
+        "was ahead once, the node takes writes again from ",
         InUtc(next - skew_max),
-        " on, or at once if it is started with an empty data directory, which its peers fill but "
-        "for the records that they hold back (slipctl members)"));
+        " on, or at once after `slipctl member start-over`, which sets its data aside"));
   }
   return absl::OkStatus();
 }
@@ -78,6 +78,10 @@ absl::Status CheckClock(const ClockState& clock, absl::Duration skew_max) {
 std::string ClockInWords(const ClockState& clock, absl::Duration skew_max) {
   if (const absl::Status status = CheckClock(clock, skew_max); !status.ok()) {
     return std::string(status.message());
+  }
+  if (const absl::Duration lag = clock.now - base::TimeFromHlc(clock.last_hlc); lag < -skew_max) {
+    return absl::StrCat("its clock is ", Distance(lag),
+                        " its last write: new writes may lose to older ones, and expire early");
   }
   if (absl::AbsDuration(clock.error) <= kClockErrorMax) return "";
   return absl::StrCat("its clock is ", Distance(clock.error),

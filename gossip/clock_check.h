@@ -22,8 +22,9 @@ namespace slipstream::gossip {
 absl::Duration ClockDifference(absl::Time theirs, absl::Time received, absl::Duration round_trip);
 
 // Returns how far this node's clock is ahead of the median of the clocks of the `member_count`
-// members, itself among them; negative: behind. `differences` are those of the peers whose clocks
-// are known. 0 if these and its own are no majority, or of two halves either may be right.
+// nodes that judge it, which are the voters and itself; negative: behind. `differences` are those
+// of the peers whose clocks are known. 0 if these and its own are no majority, or of two halves
+// either may be right.
 absl::Duration OwnClockError(std::vector<absl::Duration> differences, size_t member_count);
 
 // What a node knows of its clock.
@@ -31,6 +32,9 @@ struct ClockState {
   absl::Time now;          // What it shows.
   absl::Duration error;    // As OwnClockError.
   base::Hlc last_hlc = 0;  // The greatest that the node has given or seen: its next one is above.
+  // The node is a non-voter that reaches no voter. It has no time server then, and its clients have
+  // no other node.
+  bool is_cut_off = false;
 };
 
 // A clock that is off by more than this is worth a word.
@@ -39,6 +43,7 @@ inline constexpr absl::Duration kClockErrorMax = absl::Milliseconds(500);
 // OK if the clock may sign what clients write. Else UNAVAILABLE (CLOCK_WRONG), so that they go to
 // another node: it is off by more than `skew_max`, it was never set, or the next version would lie
 // more than that ahead of it. The message says how far, until when, and what to do.
+// A node that is cut off may sign with a clock that is behind: its versions go on from the last.
 absl::Status CheckClock(const ClockState& clock, absl::Duration skew_max);
 
 // Returns what is wrong with the clock, in words; empty: nothing that is known.

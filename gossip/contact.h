@@ -30,8 +30,9 @@ inline constexpr char kNoAddress = '@';
 struct Contact {
   std::string endpoint;
   MemberRole role = MemberRole::kVoter;
-  SeatId seat = 0;      // 0: it has none, or there is no epoch.
-  NodeId admitted = 0;  // Whom the epoch has in that seat.
+  SeatId seat = 0;            // 0: it has none, or there is no epoch.
+  NodeId admitted = 0;        // Whom the epoch has in that seat.
+  MachineNames machine = {};  // Of that node.
   // That node cannot call this one, which therefore keeps a back channel open to it.
   bool needs_back_channel = false;
 

@@ -62,6 +62,8 @@ class Gossip {
 
   // As PeerTable::SetContacts. An exchange with an endpoint that goes must not be answered.
   void SetContacts(const std::vector<Contact>& contacts);
+  // As PeerTable::SetForked.
+  void SetForked(const Member& member, bool is_forked) { members_.SetForked(member, is_forked); }
   // From now on exchanges are due so often; a pause that has begun ends by the shorter interval.
   void SetInterval(absl::Duration interval, absl::Time now);
 

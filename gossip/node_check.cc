@@ -34,17 +34,33 @@ absl::Status CheckClusterId(uint64_t theirs, uint64_t own) {
   if (theirs == own || theirs == 0 || own == 0) return absl::OkStatus();
   return base::WithReason(
       absl::FailedPreconditionError(
-          "nothing is exchanged with it: it is a member of another cluster, or one of the two was "
-          "removed by force; to move a node, start it with an empty data directory"),
+          "nothing is exchanged with it: it is a member of another cluster; to move a node, run "
+          "`slipctl member start-over` on it, which sets its data aside"),
       base::kReasonClusterForeign);
+}
+
+absl::Status ForkError() {
+  return base::WithReason(
+      absl::FailedPreconditionError(
+          "nothing is exchanged with it: the cluster has forked, as an old copy of a data "
+          "directory has changed the members by itself; run `slipctl member start-over` on each "
+          "node of the side that is the old copy, which sets its data aside"),
+      base::kReasonClusterForeign);
+}
+
+absl::Status OtherMachineError(absl::string_view endpoint, const NodeSummary& node) {
+  return absl::FailedPreconditionError(
+      absl::StrCat("the node ", node.name,
+                   " has this member's address, but another --node-name or certificate; if it is "
+                   "to take the member's place, run `slipctl member replace ",
+                   endpoint, " ", endpoint, "`"));
 }
 
 absl::Status SharedIdError(absl::string_view endpoint, const NodeSummary& node,
                            absl::string_view other_name, const NodeSummary& other) {
   absl::string_view why =
-      "one data directory is a copy of the other, and nothing is exchanged; stop one of the two "
-      "and "
-      "start it with an empty directory, which the other members fill";
+      "one data directory is a copy of the other, and nothing is exchanged; run `slipctl member "
+      "start-over` on the copy, which sets its data aside";
   if (IsSameRun(node, other)) {
     why = node.run != 0 ? "both are one process; name it once in --peers"
                         : "one data directory is a copy of the other, or both are one process";

@@ -19,6 +19,12 @@ absl::Status CheckCluster(absl::string_view theirs, absl::string_view own);
 // The same of the ids of two clusters; 0: the node has no epoch, and may enter any.
 absl::Status CheckClusterId(uint64_t theirs, uint64_t own);
 
+// FAILED_PRECONDITION (CLUSTER_FOREIGN): neither node's epoch descends from that of the other.
+absl::Status ForkError();
+
+// FAILED_PRECONDITION: `node` answers at `endpoint`, the address of a member with other names.
+absl::Status OtherMachineError(absl::string_view endpoint, const NodeSummary& node);
+
 // Whether both are summaries of one process.
 inline bool IsSameRun(const NodeSummary& one, const NodeSummary& other) {
   return one.node_id == other.node_id && one.run == other.run;

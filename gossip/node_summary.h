@@ -14,6 +14,19 @@ namespace slipstream::gossip {
 // Names a data directory: it is drawn when that is made, and is the same in all its lives.
 using NodeId = uint64_t;
 
+// The names by which a machine is known again after it has lost its data directory.
+struct MachineNames {
+  std::string certificate = {};  // Empty if the node has none.
+  std::string node = {};         // Empty unless --node-name gives it.
+  friend bool operator==(const MachineNames&, const MachineNames&) = default;
+};
+
+// Whether a new directory with `names` may be the machine that had `known`.
+inline bool MayBeSameMachine(const MachineNames& names, const MachineNames& known) {
+  return (known.certificate.empty() || known.certificate == names.certificate) &&
+         (known.node.empty() || known.node == names.node);
+}
+
 // A node at one moment.
 struct NodeSummary {
   // The keys that gets find.
@@ -33,6 +46,7 @@ struct NodeSummary {
   uint64_t clock_ms = 0;       // What its clock showed when it answered; 0: it does not say.
   // The nodes that it audits, or is about to audit again.
   std::vector<NodeId> repairs_with;
+  MachineNames machine = {};
 };
 
 }  // namespace slipstream::gossip

@@ -83,6 +83,7 @@ void PeerTable::SetContacts(const std::vector<Contact>& contacts) {
     member.role = contact.role;
     member.seat = contact.seat;
     member.admitted = contact.admitted;
+    member.machine = contact.machine;
   }
   by_endpoint_.clear();
   all_ = std::move(members);
@@ -107,9 +108,13 @@ void PeerTable::Judge(const NodeSummary& own, Member& member) const {
   const NodeSummary& theirs = *member.summary;
   member.error = CheckCluster(theirs.cluster_name, own.cluster_name);
   member.error.Update(CheckClusterId(theirs.cluster_id, own.cluster_id));
+  if (member.forked_run == theirs.run) member.error.Update(ForkError());
   if (!member.error.ok() || IsSameRun(theirs, own)) {
     member.state = member.error.ok() ? PeerState::kSelf : PeerState::kForeign;
     return;
+  }
+  if (theirs.node_id != member.admitted && !MayBeSameMachine(theirs.machine, member.machine)) {
+    member.error = OtherMachineError(member.endpoint, theirs);
   }
   if (theirs.node_id == own.node_id) {
     member.error = SharedIdError(member.endpoint, theirs, "this node", own);
@@ -133,6 +138,11 @@ void PeerTable::OnSilent(absl::string_view endpoint, const absl::Status& error) 
   member.state = PeerState::kUnreachable;
   member.error = error;
   member.round_trip = absl::ZeroDuration();
+}
+
+void PeerTable::SetForked(const Member& member, bool is_forked) {
+  Change(member.endpoint).forked_run =
+      is_forked ? absl::make_optional(member.summary->run) : absl::nullopt;
 }
 
 void PeerTable::OnHeard(const Member& member, const NodeSummary& theirs) {

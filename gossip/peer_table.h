@@ -28,26 +28,29 @@ enum class PeerState {
   kUnreachable,  // Did not.
   kSelf,         // The endpoint leads back to this node.
   // Nothing is moved to or from it, as it answers
-  kConflict,  // with a node id that is another node's.
-  kForeign,   // as a member of another cluster.
+  kConflict,  // with a node id that is another node's, or at the address of another machine.
+  kForeign,   // as a member of another cluster, or of a fork of this one.
 };
 
 struct Member {
   // 0 if it has never answered.
   NodeId node_id() const { return summary.has_value() ? summary->node_id : 0; }
   bool is_reachable() const { return state == PeerState::kReachable; }
+  bool is_forked() const { return state == PeerState::kForeign && forked_run == summary->run; }
 
   // As in Contact.
   std::string endpoint;
   MemberRole role = MemberRole::kVoter;
   SeatId seat = 0;
   NodeId admitted = 0;
+  MachineNames machine;
 
   PeerState state = PeerState::kUnknown;
   absl::Status error;                   // Why the state is neither kReachable nor kSelf.
   absl::optional<NodeSummary> summary;  // The last one heard.
   bool is_self = false;  // As of its last answer: the way there may have failed since.
   absl::optional<absl::Time> last_seen;
+  absl::optional<uint64_t> forked_run;  // The NodeSummary::run that was found to be in a fork.
   // How long its exchanges take, up to kRoundTripMax; 0 unless it is reachable. It falls with one
   // quick answer, and rises only with many slow ones.
   absl::Duration round_trip;
@@ -91,6 +94,9 @@ class PeerTable {
   void OnAnswered(absl::string_view endpoint, const NodeSummary& theirs, const NodeSummary& own,
                   absl::Duration took, absl::Time now);
   void OnSilent(absl::string_view endpoint, const absl::Status& error);
+  // Says whether the process that has last answered at `member` is in an epoch of another lineage.
+  // That takes effect with its next answer.
+  void SetForked(const Member& member, bool is_forked);
   // `member` has told its summary by itself.
   void OnHeard(const Member& member, const NodeSummary& theirs);
 

@@ -483,8 +483,9 @@ absl::StatusOr<v1::ChangeMembersResponse> Client::ChangeMembers(
   return response;
 }
 
-absl::StatusOr<v1::RootResponse> Client::Root(absl::Duration timeout) {
-  return connection_->AskAdmin(&v1::AdminService::Stub::Root, v1::RootRequest(), timeout);
+absl::StatusOr<v1::RootResponse> Client::Root(absl::Duration timeout,
+                                              const v1::RootRequest& request) {
+  return connection_->AskAdmin(&v1::AdminService::Stub::Root, request, timeout);
 }
 
 absl::StatusOr<v1::SaveSnapshotResponse> Client::SaveSnapshot(

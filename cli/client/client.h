@@ -97,7 +97,8 @@ class Client {
   absl::StatusOr<v1::ExplainResponse> Explain(absl::string_view key);
   // These two wait for at most `timeout`, and never longer than the client's.
   absl::StatusOr<v1::MembersResponse> Members(absl::Duration timeout = absl::InfiniteDuration());
-  absl::StatusOr<v1::RootResponse> Root(absl::Duration timeout = absl::InfiniteDuration());
+  absl::StatusOr<v1::RootResponse> Root(absl::Duration timeout = absl::InfiniteDuration(),
+                                        const v1::RootRequest& request = {});
   absl::StatusOr<v1::ProveResponse> Prove(absl::string_view key);
   // Waits for at most `timeout`, not the client's. A change is asked of the next node only if this
   // one has certainly not begun it.

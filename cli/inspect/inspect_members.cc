@@ -59,7 +59,9 @@ std::vector<InspectField> HeaderOf(const node::MembersFile& file) {
           {"stable", InspectId(file.stable)},
           {"confirmed", InspectId(file.confirmed)},
           {"promised", BallotValue(file.promise.promised)},
-          {"accepted_in", BallotValue(file.promise.accepted_in)}};
+          {"accepted_in", BallotValue(file.promise.accepted_in)},
+          {"tag", ValueIf(epoch.has_lineage(), InspectId(epoch.tag))},
+          {"pooled", file.is_pooled}};
 }
 
 }  // namespace

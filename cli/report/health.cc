@@ -167,6 +167,7 @@ void AddPhase(const v1::Member& member, Health& health) {
 void AddEpoch(const NodeAnswers& answers, Health& health) {
   const v1::EpochStatus& epoch = answers.status.epoch();
   for (const std::string& problem : epoch.problems()) health.tasks.push_back(Escape(problem));
+  for (const std::string& remark : epoch.remarks()) health.remarks.push_back(Escape(remark));
   if (epoch.role() == v1::MEMBER_ROLE_OUTSIDE) {
     if (!epoch.problems().empty()) return;
     health.tasks.push_back(absl::StrCat(

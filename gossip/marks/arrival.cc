@@ -2,6 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "gossip/contact.h"
+#include "gossip/marks/features.h"
 #include "gossip/marks/vote_check.h"
 
 namespace slipstream::gossip {
@@ -18,7 +19,7 @@ bool IsAboutToVote(const PeerMarks& peer_marks, const Ledger& ledger, const Peer
   for (const Member* const member : peer_marks.members().others()) {
     const PeerMarks::Peer* const other = peer_marks.Find(*member);
     if (member->role == MemberRole::kVoter && other != nullptr &&
-        other->heartbeat.progress.has_value())
+        KnowsEpochs(other->heartbeat.progress))
       ++count;
   }
   return 2 * count > peer_marks.voter_count() || count + 1 == peer_marks.voter_count();
@@ -66,13 +67,14 @@ std::string Arrival::AwaitedOf(const Member& member, absl::Duration uptime) cons
     return is_pending ? absl::StrCat("it is calling ", endpoint) : "";
   }
   const Meeting& meeting = meetings_.at(member.node_id());
-  const absl::optional<EpochProgress>& theirs = peer->heartbeat.progress;
-  if (!peer_marks_.has_epoch() && theirs.has_value() && theirs->epoch != 0) {
+  if (peer_marks_.IsDisputed(member.node_id())) return "";
+  if (!peer_marks_.has_epoch() && peer->heartbeat.progress.epoch != 0) {
     return absl::StrCat("it is learning the epoch from ", endpoint);
   }
-  const bool owes_round = peer_marks_.has_epoch()
-                              ? IsAboutToVote(peer_marks_, ledger_, *peer)
-                              : !ledger_.votes() && round_.Needs(member.node_id());
+  const bool owes_round =
+      peer_marks_.has_epoch()
+          ? IsAboutToVote(peer_marks_, ledger_, *peer)
+          : !ledger_.votes() && (round_.Needs(member.node_id()) || peer_marks_.CanFound());
   if ((owes_round || !ledger_.Covers(meeting.heads)) && !meeting.is_exhausted) {
     return absl::StrCat("it is catching up with ", endpoint);
   }

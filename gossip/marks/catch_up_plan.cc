@@ -11,6 +11,7 @@
 #include "absl/types/optional.h"
 #include "base/version.h"
 #include "gossip/contact.h"
+#include "gossip/marks/features.h"
 #include "gossip/marks/heartbeat.h"
 #include "gossip/node_summary.h"
 #include "gossip/peer_table.h"
@@ -100,9 +101,9 @@ void CatchUpPlan::ForgetFailures() {
 absl::optional<NodeId> CatchUpPlan::Next(absl::Time now) {
   if (const absl::optional<NodeId> required = NextRequired(now)) return required;
   return Take(now, [this, now](NodeId node_id, const Source& source) {
-    const absl::optional<EpochProgress>& theirs = peer_marks_.Find(node_id)->heartbeat.progress;
+    const EpochProgress& theirs = peer_marks_.Find(node_id)->heartbeat.progress;
     // It has forgotten deletes that this node may lack.
-    if (theirs.has_value() && theirs->floor.hlc > ledger_.stable()) return false;
+    if (theirs.floor.hlc > ledger_.stable()) return false;
     // What a former member has, only the state transfer may bring.
     return IsSeated(peer_marks_.members().Find(node_id)->role) &&
            (round_.Needs(node_id) || !ledger_.Covers(source.wanted) || NeedsBase(source, now));
@@ -118,7 +119,8 @@ absl::optional<NodeId> CatchUpPlan::NextRequired(absl::Time now) {
 // A version without epochs answers whatever the caller's is.
 bool CatchUpPlan::MayServe(const Member& member) const {
   const PeerMarks::Peer* const peer = peer_marks_.Find(member);
-  return peer != nullptr && (peer_marks_.IsInEpoch(*peer) || !peer->heartbeat.progress.has_value());
+  return peer != nullptr &&
+         (peer_marks_.IsInEpoch(*peer) || !KnowsEpochs(peer->heartbeat.progress));
 }
 
 absl::optional<NodeId> CatchUpPlan::Take(absl::Time now,

@@ -7,7 +7,6 @@
 #include <set>
 #include <vector>
 
-#include "absl/types/optional.h"
 #include "base/lsn.h"
 #include "base/version.h"
 #include "gossip/contact.h"
@@ -27,16 +26,33 @@ struct Sighting {
   friend bool operator==(const Sighting&, const Sighting&) = default;
 };
 
+// What a node can say to its peers. Only features.h compares these.
+enum class Protocol : uint32_t {
+  kRoots = 1,    // Version 0.1.0.
+  kMarks = 2,    // Version 0.2.0.
+  kEpochs = 3,   // Version 0.3.0.
+  kLineage = 4,  // Version 0.4.0.
+};
+
 // Where a node stands in its epoch. The words: docs/members.md.
 struct EpochProgress {
+  Protocol protocol = Protocol::kLineage;
   uint64_t cluster_id = 0;
   uint64_t epoch = 0;      // 0: it has none.
+  uint64_t tag = 0;        // As Epoch::tag.
   bool is_ready = false;   // It has made the state transfer of this epoch.
   bool was_ready = false;  // It has made that of the epoch before, at least.
   bool is_recovering = false;
   bool is_stale = false;
   bool is_alone = false;  // It has never been among others, so it may enter another cluster.
   bool wants_no_vote = false;
+  bool is_applying = false;  // The node asks to be added.
+  bool was_member = false;   // The node has been ready in some epoch of its cluster.
+  // The node has taken writes by itself, or is a non-voter whose voters are now of another cluster.
+  // If it is added, it merges its keys into those of the members.
+  bool brings_keys = false;
+  bool is_pooled = false;      // The node's lack of a key proves no delete: gossip/members/pool.h.
+  bool has_set_aside = false;  // The node keeps discarded data for the operator to look at.
   // What its --peers asks for, or the absence of a non-voter.
   std::set<NodeId> wants_added = {};
   std::set<SeatId> wants_removed = {};
@@ -47,6 +63,11 @@ struct EpochProgress {
   bool cannot_lead = false;
   bool rejects_leader = false;  // The leader has told it that it cannot lead.
 };
+
+// Whether two nodes have the same epoch, or both have none.
+inline bool ShareEpoch(const EpochProgress& one, const EpochProgress& other) {
+  return one.cluster_id == other.cluster_id && one.epoch == other.epoch && one.tag == other.tag;
+}
 
 struct Heartbeat {
   NodeId node_id = 0;
@@ -62,7 +83,7 @@ struct Heartbeat {
   bool has_newcomers = false;  // Nodes that are no members call it.
   uint32_t member_count = 0;   // With itself.
   std::vector<Sighting> others;
-  absl::optional<EpochProgress> progress = {};  // None: it runs a version without epochs.
+  EpochProgress progress = {};
 };
 
 // What a push says of its records: they are all writes of `actor` after one HLC, through another.

@@ -11,22 +11,20 @@
 #include "absl/strings/string_view.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
+#include "gossip/marks/features.h"
 #include "gossip/marks/heartbeat.h"
 #include "gossip/marks/level.h"
+#include "gossip/marks/vote_check.h"
 #include "gossip/node_summary.h"
 
 namespace slipstream::gossip {
 namespace {
 
-uint64_t EpochOf(const Heartbeat& heartbeat) {
-  return heartbeat.progress.has_value() ? heartbeat.progress->epoch : 0;
-}
-
 // Whether `heartbeat` left its node before `known` did, though it answers a later call.
 bool IsOutdated(const Heartbeat& heartbeat, const Heartbeat& known) {
-  return heartbeat.actor == known.actor && EpochOf(heartbeat) < EpochOf(known) &&
-         heartbeat.progress.has_value() &&
-         (EpochOf(heartbeat) == 0 || heartbeat.progress->cluster_id == known.progress->cluster_id);
+  const EpochProgress& told = heartbeat.progress;
+  return heartbeat.actor == known.actor && told.epoch < known.progress.epoch && KnowsEpochs(told) &&
+         (told.epoch == 0 || told.cluster_id == known.progress.cluster_id);
 }
 
 bool Sees(const Heartbeat& heartbeat, NodeId node_id) {
@@ -61,7 +59,8 @@ PeerMarks::Heard PeerMarks::OnHeartbeat(NodeId node_id, uint64_t call,
   if (members_.FindReachable(node_id) == nullptr) return Heard::kIgnored;
   Believed& believed = believed_[node_id];
   if (call < believed.call) return Heard::kIgnored;
-  believed = {.call = call, .is_old = !heartbeat.has_value()};
+  believed = {.call = call,
+              .protocol = heartbeat.has_value() ? heartbeat->progress.protocol : Protocol::kRoots};
   // Whether another node at its endpoint is a member, gossip has yet to judge.
   if (!heartbeat.has_value() || heartbeat->node_id != node_id) {
     present_.erase(node_id);
@@ -86,7 +85,7 @@ void PeerMarks::Remember(const Heartbeat& heartbeat) {
                 .is_rolled_back = sighting.is_rolled_back || heartbeat.opened_lsn < sighting.lsn};
   }
   sighting.lsn = std::max(sighting.lsn, heartbeat.lsn);
-  const bool is_ready = heartbeat.progress.has_value() && heartbeat.progress->is_ready;
+  const bool is_ready = heartbeat.progress.is_ready;
   if (heartbeat.was_rolled_back && (heartbeat.votes || is_ready)) sighting.is_rolled_back = false;
 }
 
@@ -100,10 +99,33 @@ bool PeerMarks::OnMark(NodeId node_id, base::ActorId actor, const base::Version&
   return true;
 }
 
+absl::optional<Protocol> PeerMarks::CommonProtocol() const {
+  Protocol common = EpochProgress().protocol;
+  for (const Member* const member : members_.others()) {
+    const auto believed = believed_.find(member->node_id());
+    if (believed == believed_.end()) return absl::nullopt;
+    common = std::min(common, believed->second.protocol);
+  }
+  return common;
+}
+
+// Founding takes every peer, as nothing has settled yet who the members are.
+bool PeerMarks::CanFound() const {
+  const auto takes_part = [this](const Member* member) {
+    const Peer* const peer = Find(*member);
+    // Until a peer reaches this node, it may yet turn out to have other members.
+    return peer != nullptr && KnowsEpochs(peer->heartbeat.progress) && IsInEpoch(*peer) &&
+           IsReachedBy(peer->heartbeat);
+  };
+  return !has_epoch() &&
+         std::all_of(members_.others().begin(), members_.others().end(), takes_part) &&
+         CheckMembers().ok();
+}
+
 absl::Status PeerMarks::CheckVersions() const {
   for (const Member* const member : members_.others()) {
     const auto believed = believed_.find(member->node_id());
-    if (believed == believed_.end() || !believed->second.is_old) continue;
+    if (believed == believed_.end() || KnowsMarks(believed->second.protocol)) continue;
     return base::WithReason(
         absl::FailedPreconditionError(absl::StrCat(
             member->endpoint, " runs a version without levels and tokens; upgrade it first")),
@@ -118,12 +140,12 @@ absl::Status PeerMarks::CheckMembers() const {
   for (const Member& member : members_.all()) {
     if (member.is_self || member.node_id() == 0) continue;
     // An epoch counts each node once. But a copy of this node would count itself, as this one does.
-    if (has_epoch() && member.node_id() != node_id_) continue;
+    if (has_epoch() && (member.node_id() != node_id_ || IsOriginal())) continue;
     const std::string& endpoint = member.endpoint;
     if (const auto [other, is_new] = names.emplace(member.node_id(), endpoint); !is_new) {
       return MembersDiffer(absl::StrCat(
           endpoint, " has the node id of ", other->second,
-          "; name each node once in --peers, and start a copied node with an empty directory"));
+          "; name each node once in --peers, and run `slipctl member start-over` on a copy"));
     }
     const Peer* const peer = Find(member);
     if (!has_epoch() && peer != nullptr && !NamesSameMembers(peer->heartbeat)) {
@@ -135,7 +157,16 @@ absl::Status PeerMarks::CheckMembers() const {
   return absl::OkStatus();
 }
 
-// Who cannot be reached may have another node id by now, so only their number counts.
+bool PeerMarks::IsOriginal() const {
+  const size_t count = is_voter() ? 1 : 0;
+  size_t witness_count = 0;
+  for (const auto& [node_id, peer] : present_) {
+    if (Votes(peer) && Reaches(peer.heartbeat, quorum_rule_.actor)) ++witness_count;
+  }
+  return witness_count > 0 && 2 * (count + witness_count) > voter_count();
+}
+
+// An unreachable member may have a new node id, so only the number of such members counts.
 bool PeerMarks::NamesSameMembers(const Heartbeat& heartbeat) const {
   const auto is_further = [this](const Sighting& other) {
     return other.is_reachable && other.node_id != node_id_ && !present_.contains(other.node_id);
@@ -187,8 +218,9 @@ bool PeerMarks::votes() const {
 }
 
 bool PeerMarks::IsInEpoch(const Peer& peer) const {
-  return EpochOf(peer.heartbeat) == quorum_rule_.epoch &&
-         (!has_epoch() || peer.heartbeat.progress->cluster_id == quorum_rule_.cluster_id);
+  const EpochProgress& theirs = peer.heartbeat.progress;
+  return theirs.epoch == quorum_rule_.epoch && theirs.cluster_id == quorum_rule_.cluster_id &&
+         theirs.tag == quorum_rule_.tag && !IsDisputed(peer.heartbeat.node_id);
 }
 
 bool PeerMarks::IsRolledBack(const Peer& peer) const {
@@ -214,22 +246,29 @@ bool PeerMarks::Runs(base::ActorId actor) const {
 
 bool PeerMarks::IsReachedBy(const Heartbeat& heartbeat) const { return Sees(heartbeat, node_id_); }
 
+bool PeerMarks::ReachesVoter() const {
+  return std::any_of(members_.others().begin(), members_.others().end(),
+                     [this](const Member* member) {
+                       return member->role == MemberRole::kVoter && Find(*member) != nullptr;
+                     });
+}
+
 bool PeerMarks::IsSeen(NodeId node_id) const {
   return std::any_of(present_.begin(), present_.end(),
                      [node_id](const auto& each) { return Sees(each.second.heartbeat, node_id); });
 }
 
-std::vector<const Member*> PeerMarks::Disputed(const Heartbeat& heartbeat) const {
-  std::vector<const Member*> disputed;
+std::vector<const Member*> PeerMarks::SeenOtherwise(const Heartbeat& heartbeat) const {
+  std::vector<const Member*> differing;
   const Peer* const before = Find(heartbeat.node_id);
-  if (before == nullptr) return disputed;
+  if (before == nullptr) return differing;
   for (const Sighting& other : heartbeat.others) {
     const Member* const member = members_.Find(other.node_id);
     if (member == nullptr || member->is_reachable() == other.is_reachable) continue;
     // A link that is cut for good is no news.
-    if (Sees(before->heartbeat, other.node_id) != other.is_reachable) disputed.push_back(member);
+    if (Sees(before->heartbeat, other.node_id) != other.is_reachable) differing.push_back(member);
   }
-  return disputed;
+  return differing;
 }
 
 std::vector<Sighting> PeerMarks::Others() const {

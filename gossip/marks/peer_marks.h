@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -25,7 +26,9 @@ namespace slipstream::gossip {
 // What the epoch says about who counts. Without one, every peer is a voter.
 struct QuorumRule {
   uint64_t cluster_id = 0;
-  uint64_t epoch = 0;  // 0: there is none, and of the rest only `refusal` holds.
+  uint64_t epoch = 0;  // 0: there is none, and the counts and flags do not hold.
+  uint64_t tag = 0;
+  base::ActorId actor = base::ActorId{0};  // Of this node.
   size_t member_count = 0;
   size_t voter_count = 0;
   bool is_voter = false;  // This node has a voter's seat,
@@ -33,7 +36,8 @@ struct QuorumRule {
   // An own write up to here may be below some stable mark, and so never reach the others by
   // catch-up.
   base::Hlc unsafe_through = 0;
-  absl::Status refusal = {};  // Why it takes no call above ONE, whoever votes.
+  absl::Status refusal = {};       // Why it takes no call above ONE, whoever votes.
+  std::set<NodeId> disputed = {};  // The members whose floor this node does not believe.
 };
 
 // Not thread-safe; owned by the replica's protocol path.
@@ -58,6 +62,11 @@ class PeerMarks {
   // Its life `actor` has answered a push. Returns false if that is not the life that is known.
   bool OnMark(NodeId node_id, base::ActorId actor, const base::Version& mark, base::Lsn lsn);
 
+  // Returns what all members can do; none unless each has answered since this node started.
+  absl::optional<Protocol> CommonProtocol() const;
+  // Whether there is no epoch, and nothing keeps the members from founding the first.
+  bool CanFound() const;
+
   // FAILED_PRECONDITION (MEMBER_OLD) if a member has no marks.
   absl::Status CheckVersions() const;
   // That, or FAILED_PRECONDITION (MEMBERS_DIFFER) if two nodes have one id, or if members without
@@ -70,7 +79,8 @@ class PeerMarks {
 
   bool Votes(const Peer& peer) const;
   bool votes() const;
-  // Whether it has this node's epoch, or like this node has none.
+  bool IsDisputed(NodeId node_id) const { return quorum_rule_.disputed.contains(node_id); }
+  // Whether `peer` has this node's epoch, or like this node has none, and is not disputed.
   bool IsInEpoch(const Peer& peer) const;
   // Whether its log has got shorter, and it has yet to make up for that.
   bool IsRolledBack(const Peer& peer) const;
@@ -81,11 +91,13 @@ class PeerMarks {
   bool Runs(base::ActorId actor) const;
   // Whether `heartbeat` says that its node can call this one.
   bool IsReachedBy(const Heartbeat& heartbeat) const;
+  // Whether another voter is present.
+  bool ReachesVoter() const;
   // Whether some present member can call `node_id`.
   bool IsSeen(NodeId node_id) const;
   // Returns the members that the node of `heartbeat` has lost or found since its last one, and of
   // which this node thinks otherwise. To be asked before OnHeartbeat.
-  std::vector<const Member*> Disputed(const Heartbeat& heartbeat) const;
+  std::vector<const Member*> SeenOtherwise(const Heartbeat& heartbeat) const;
 
   // Returns Heartbeat::others.
   std::vector<Sighting> Others() const;
@@ -106,11 +118,13 @@ class PeerMarks {
   // The last answer of a member that was believed.
   struct Believed {
     uint64_t call = 0;
-    bool is_old = false;  // It runs a version without marks.
+    Protocol protocol = Protocol::kRoots;
   };
 
   void Remember(const Heartbeat& heartbeat);
   bool NamesSameMembers(const Heartbeat& heartbeat) const;
+  // Whether the voters call this process, and not a copy of it.
+  bool IsOriginal() const;
 
   const NodeId node_id_;
   const PeerTable& members_;

@@ -40,6 +40,8 @@ class Round {
   // Returns the actors of all other members; empty unless all are there and agree on who they are.
   Actors PresentActors() const;
   Token FindOrphans() const;
+  // Members that all know epochs get their votes by founding one.
+  bool GivesVote() const;
 
   const PeerMarks& peer_marks_;
   Ledger& ledger_;

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/types/span.h"
 #include "gossip/contact.h"
+#include "gossip/marks/features.h"
 #include "gossip/marks/heartbeat.h"
 
 namespace slipstream::gossip {
@@ -20,12 +21,12 @@ bool Doubts(const Heartbeat& heartbeat, uint64_t node_id) {
 
 // Of members that all run a version with epochs.
 std::string WhyNotOneEpoch(absl::Span<const NamedHeartbeat> members) {
-  const EpochProgress& first = *members[0].heartbeat.progress;
+  const EpochProgress& first = members[0].heartbeat.progress;
   for (const auto& [name, heartbeat, role] : members) {
-    const EpochProgress& progress = *heartbeat.progress;
+    const EpochProgress& progress = heartbeat.progress;
     if (progress.epoch == 0) return absl::StrCat(name, " has no epoch yet");
     if (!IsSeated(role)) return absl::StrCat(name, " is not a member");
-    if (progress.epoch != first.epoch) return absl::StrCat(name, " is in another epoch");
+    if (!ShareEpoch(progress, first)) return absl::StrCat(name, " is in another epoch");
     if (!progress.is_ready || role == MemberRole::kJoining) {
       return absl::StrCat(name, " has yet to catch up");
     }
@@ -39,9 +40,9 @@ std::string WhyNotAllCount(absl::Span<const NamedHeartbeat> members) {
   // Who is alone has nobody to catch up with.
   if (members.size() == 1) return "";
   const bool have_epochs = std::all_of(members.begin(), members.end(), [](const auto& member) {
-    return member.heartbeat.progress.has_value();
+    return KnowsEpochs(member.heartbeat.progress);
   });
-  const bool has_epoch = have_epochs && members[0].heartbeat.progress->epoch != 0;
+  const bool has_epoch = have_epochs && members[0].heartbeat.progress.epoch != 0;
   if (has_epoch) {
     if (std::string why = WhyNotOneEpoch(members); !why.empty()) return why;
   }

@@ -15,6 +15,19 @@
 #include "gossip/peer_table.h"
 
 namespace slipstream::gossip {
+namespace {
+
+bool HasAddress(const std::string& endpoint) {
+  return !endpoint.empty() && endpoint[0] != kNoAddress;
+}
+
+// Whether some node has answered the last call to `member`, which may be null.
+bool HasAnswered(const Member* member) {
+  return member != nullptr && member->state != PeerState::kUnknown &&
+         member->state != PeerState::kUnreachable;
+}
+
+}  // namespace
 
 void AddressBook::Review() {
   if (epoch_.number == 0) return;
@@ -29,17 +42,99 @@ void AddressBook::Review() {
   });
   for (Alias& alias : aliases_) alias.was_listed = alias.was_listed || IsListed(alias.endpoint);
 
-  std::vector<std::string> named = listed_;
-  if (!join_.empty()) named.push_back(join_);
-  for (const std::string& endpoint : named) {
+  const auto has_gone = [this](const auto& each) { return epoch_.Find(each.first) == nullptr; };
+  std::erase_if(calls_, has_gone);
+  std::erase_if(agreed_, has_gone);
+  for (const Seat& seat : epoch_.seats) {
+    if (seat.node_id != own_) FollowMove(seat);
+  }
+  for (const std::string& endpoint : listed_) {
     const bool is_known = std::any_of(aliases_.begin(), aliases_.end(), [&](const Alias& alias) {
       return alias.endpoint == endpoint;
     });
     const Seat* const seat = is_known ? nullptr : SeatAt(endpoint);
-    if (seat == nullptr) continue;
-    std::erase_if(aliases_, [seat](const Alias& alias) { return alias.seat == seat->id; });
-    aliases_.push_back({.endpoint = endpoint, .seat = seat->id, .was_listed = IsListed(endpoint)});
+    if (seat != nullptr) SetAlias(*seat, endpoint);
   }
+}
+
+void AddressBook::FollowMove(const Seat& seat) {
+  const Member* const called = members_.At(EndpointOf(seat));
+  const bool is_found = HasAnswered(called) && called->node_id() == seat.node_id;
+  if (is_found && called->endpoint == seat.endpoint) agreed_[seat.id] = seat.endpoint;
+  const auto call = calls_.find(seat.id);
+  const bool is_unreached = call != calls_.end() && call->second.is_unreached;
+  if (is_found && !is_unreached) return;
+  for (const Member& other : members_.all()) {
+    if (other.node_id() != seat.node_id || &other == called || !HasAnswered(&other) ||
+        other.state == PeerState::kForeign || !HasAddress(other.endpoint))
+      continue;
+    // A node that is found, and says that it is not reached, answers by its back channel. As long
+    // as the old address may answer, any other may be that of a clone.
+    const bool is_better = is_found ? other.endpoint == call->second.endpoint &&
+                                          !IsListed(called->endpoint) &&
+                                          IsSameRun(*other.summary, *called->summary)
+                                    : Misses(EndpointOf(seat), seat) ||
+                                          (epoch_.SeatOf(own_) == nullptr &&
+                                           IsNamed(other.endpoint) && !IsNamed(EndpointOf(seat)));
+    if (is_better) return SetAlias(seat, other.endpoint);
+  }
+}
+
+void AddressBook::SetAlias(const Seat& seat, const std::string& endpoint) {
+  std::erase_if(aliases_, [&](const Alias& alias) {
+    return alias.seat == seat.id || alias.endpoint == endpoint;
+  });
+  aliases_.push_back({.endpoint = endpoint, .seat = seat.id, .was_listed = IsListed(endpoint)});
+}
+
+bool AddressBook::Misses(const std::string& endpoint, const Seat& seat) const {
+  if (!HasAddress(endpoint)) return true;
+  const Member* const member = members_.At(endpoint);
+  if (HasAnswered(member)) return member->node_id() != seat.node_id;
+  return member != nullptr && member->state == PeerState::kUnreachable;
+}
+
+bool AddressBook::IsDisplaced(const Seat& seat) const {
+  const std::string& endpoint = EndpointOf(seat);
+  if (const Member* const member = members_.At(endpoint); member != nullptr && member->is_self) {
+    return epoch_.SeatOf(own_) != nullptr ||
+           !MayBeSameMachine(member->summary->machine, seat.machine);
+  }
+  return std::any_of(aliases_.begin(), aliases_.end(), [&](const Alias& alias) {
+    if (alias.seat == seat.id || alias.endpoint != endpoint) return false;
+    const Seat* const other = epoch_.Find(alias.seat);
+    return other != nullptr && other->node_id != own_;
+  });
+}
+
+bool AddressBook::MayHaveMoved(const Seat& seat) const {
+  const std::string& called = EndpointOf(seat);
+  const auto call = calls_.find(seat.id);
+  const auto agreed = agreed_.find(seat.id);
+  // Two voters may each reach a host at one of its addresses only. The first then gives way.
+  return called != seat.endpoint && call != calls_.end() && call->second.endpoint == called &&
+         (agreed == agreed_.end() || agreed->second != called);
+}
+
+bool AddressBook::HasMoved(const Seat& seat) const {
+  return MayHaveMoved(seat) && Misses(seat.endpoint, seat);
+}
+
+std::vector<std::string> AddressBook::Leads(const Seat& seat) const {
+  const std::string& endpoint = EndpointOf(seat);
+  const Member* const called = members_.At(endpoint);
+  std::vector<std::string> leads;
+  if (MayHaveMoved(seat)) leads.push_back(seat.endpoint);
+  // An endpoint of --peers that is only silent is where the operator wants the member called.
+  if (IsListed(endpoint) && !(HasAnswered(called) && called->node_id() != seat.node_id))
+    return leads;
+  if (Misses(endpoint, seat)) leads.insert(leads.end(), {endpoint, seat.endpoint});
+  const auto call = calls_.find(seat.id);
+  if (call != calls_.end() && call->second.is_unreached) leads.push_back(call->second.endpoint);
+  // This node has that member's address, so the two may have swapped theirs.
+  const Seat* const own = epoch_.SeatOf(own_);
+  if (own != nullptr && called != nullptr && called->is_self) leads.push_back(own->endpoint);
+  return leads;
 }
 
 const Seat* AddressBook::SeatAt(const std::string& endpoint) const {
@@ -58,9 +153,12 @@ const Seat* AddressBook::SeatAt(const std::string& endpoint) const {
                                                                                       : seat;
 }
 
-void AddressBook::OnCalled(NodeId node_id, const std::string& endpoint) {
+void AddressBook::OnCalled(NodeId node_id, const Call& call) {
   const Seat* const seat = epoch_.SeatOf(node_id);
-  if (seat == nullptr || endpoint.empty() || !IsWildcard(EndpointOf(*seat))) return;
+  const std::string& endpoint = call.endpoint;
+  if (seat == nullptr || endpoint.empty()) return;
+  calls_[seat->id] = call;
+  if (!IsWildcard(EndpointOf(*seat))) return;
   const bool is_free = std::none_of(aliases_.begin(), aliases_.end(), [&](const Alias& alias) {
     return alias.endpoint == endpoint || alias.seat == seat->id;
   });
@@ -80,8 +178,8 @@ std::vector<Contact> AddressBook::Contacts(Formers formers) const {
   for (const Seat& seat : epoch_.seats) {
     if (seat.node_id == own_) continue;
     const std::string& endpoint = EndpointOf(seat);
-    add({is_called(endpoint) ? kNoAddress + seat.name : endpoint, seat.role, seat.id,
-         seat.node_id});
+    add({is_called(endpoint) || IsDisplaced(seat) ? kNoAddress + seat.name : endpoint, seat.role,
+         seat.id, seat.node_id, seat.machine});
   }
   for (const Seat& seat : epoch_.earlier) {
     const bool has_left = epoch_.Find(seat.id) == nullptr && epoch_.SeatOf(seat.node_id) == nullptr;
@@ -94,7 +192,13 @@ std::vector<Contact> AddressBook::Contacts(Formers formers) const {
     if (alias != aliases_.end() && epoch_.Find(alias->seat) == nullptr) continue;
     add({endpoint, epoch_.number == 0 ? MemberRole::kVoter : MemberRole::kOutsider});
   }
-  if (!join_.empty() && epoch_.SeatOf(own_) == nullptr) add({join_, MemberRole::kOutsider});
+  for (const std::string& endpoint : join_) add({endpoint, MemberRole::kOutsider});
+  for (const Seat& seat : epoch_.seats) {
+    if (seat.node_id == own_) continue;
+    for (const std::string& lead : Leads(seat)) {
+      if (HasAddress(lead)) add({lead, MemberRole::kOutsider});
+    }
+  }
   return contacts;
 }
 
@@ -125,6 +229,30 @@ std::set<SeatId> AddressBook::Unlisted() const {
     if (alias.was_listed && !IsListed(alias.endpoint)) unlisted.insert(seat->id);
   }
   return unlisted;
+}
+
+bool AddressBook::ListsAllVoters() const {
+  return epoch_.number != 0 &&
+         std::all_of(epoch_.seats.begin(), epoch_.seats.end(), [this](const Seat& seat) {
+           const Member* const member = members_.At(EndpointOf(seat));
+           return member != nullptr && !member->is_self &&
+                  (seat.role != MemberRole::kVoter || IsListed(member->endpoint));
+         });
+}
+
+bool AddressBook::ListsSelf() const {
+  return std::any_of(members_.all().begin(), members_.all().end(), [this](const Member& member) {
+    return member.is_self && IsListed(member.endpoint);
+  });
+}
+
+bool AddressBook::NamesOthers() const {
+  const auto is_other = [this](const std::string& endpoint) {
+    const Member* const member = members_.At(endpoint);
+    return member == nullptr || !member->is_self;
+  };
+  return std::any_of(listed_.begin(), listed_.end(), is_other) ||
+         std::any_of(join_.begin(), join_.end(), is_other);
 }
 
 bool AddressBook::IsListed(const std::string& endpoint) const {

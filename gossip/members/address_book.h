@@ -4,10 +4,15 @@
 // reach it through a relay. So an endpoint of --peers that leads to a member becomes the *alias* of
 // that seat, and is called in its place. Aliases also remember the list: an endpoint without one is
 // new, and one that has left the list names a member that the operator wants out.
+//
+// A seat belongs to a node id. When its address no longer answers with that id and another one
+// does, the other becomes its alias too.
 
 #ifndef SLIPSTREAM_GOSSIP_MEMBERS_ADDRESS_BOOK_H_
 #define SLIPSTREAM_GOSSIP_MEMBERS_ADDRESS_BOOK_H_
 
+#include <algorithm>
+#include <map>
 #include <set>
 #include <string>
 #include <utility>
@@ -32,9 +37,9 @@ struct Alias {
 // Not thread-safe; owned by the replica's protocol path.
 class AddressBook {
  public:
-  // `epoch` and `members` must outlive the book. `join` is the endpoint of --join, or empty.
+  // `epoch` and `members` must outlive the book. `join` has the endpoints of --join.
   AddressBook(NodeId own, const Epoch* epoch, const PeerTable* members, std::vector<Alias> aliases,
-              std::string join)
+              std::vector<std::string> join)
       : own_(own),
         epoch_(*epoch),
         members_(*members),
@@ -45,8 +50,12 @@ class AddressBook {
   void set_listed(std::vector<std::string> listed) { listed_ = std::move(listed); }
   // Brings the aliases up to date with the epoch, and with who has answered where.
   void Review();
-  // `node_id` has called, and says that it listens at `endpoint`.
-  void OnCalled(NodeId node_id, const std::string& endpoint);
+  // What a member says when it calls.
+  struct Call {
+    std::string endpoint;       // Where it listens.
+    bool is_unreached = false;  // This node has failed to call it back for a while.
+  };
+  void OnCalled(NodeId node_id, const Call& call);
   // The node has entered another cluster.
   void Clear() { aliases_.clear(); }
 
@@ -55,12 +64,22 @@ class AddressBook {
   enum class Formers { kCalled, kLeftOut };
   std::vector<Contact> Contacts(Formers formers) const;
   const std::string& EndpointOf(const Seat& seat) const;
+  // Whether the node of `seat` says that it listens where it is called, and has left the address
+  // that the epoch has.
+  bool HasMoved(const Seat& seat) const;
+  // Whether --peers names all voters, and no seat has the address of this node.
+  bool ListsAllVoters() const;
+  // Whether an endpoint of --peers has led to this node.
+  bool ListsSelf() const;
+  // Whether --peers or --join names another node.
+  bool NamesOthers() const;
+  const std::vector<std::string>& join() const { return join_; }
 
   // Returns the listed endpoints that lead to no member, and never have.
   std::vector<std::string> Unknown() const;
   // Whether --peers or --join names `endpoint`.
   bool IsNamed(const std::string& endpoint) const {
-    return endpoint == join_ || IsListed(endpoint);
+    return std::count(join_.begin(), join_.end(), endpoint) > 0 || IsListed(endpoint);
   }
   // Returns the members that have left the list. An empty list asks for nothing.
   std::set<SeatId> Unlisted() const;
@@ -72,12 +91,24 @@ class AddressBook {
   const Alias* AliasOf(SeatId seat) const;
   // Returns the seat of which `endpoint` should be the alias; null if none.
   const Seat* SeatAt(const std::string& endpoint) const;
+  void SetAlias(const Seat& seat, const std::string& endpoint);
+  void FollowMove(const Seat& seat);
+  // Whether `endpoint` has been tried, and has not answered as the node of `seat`.
+  bool Misses(const std::string& endpoint, const Seat& seat) const;
+  // Whether the endpoint of `seat` is now that of another member, or of this node.
+  bool IsDisplaced(const Seat& seat) const;
+  bool MayHaveMoved(const Seat& seat) const;
+  // Returns the other endpoints at which to look for the node of `seat`.
+  std::vector<std::string> Leads(const Seat& seat) const;
 
   const NodeId own_;
   const Epoch& epoch_;
   const PeerTable& members_;
   std::vector<Alias> aliases_;
-  const std::string join_;
+  std::map<SeatId, Call> calls_;  // The last of each member.
+  // The last endpoint of each seat at which this node has called it while the epoch had the same.
+  std::map<SeatId, std::string> agreed_;
+  const std::vector<std::string> join_;
   std::vector<std::string> listed_;
 };
 

@@ -57,7 +57,7 @@ class AddressBookTest : public testing::Test {
 
   Epoch epoch_{.cluster_id = 7, .number = 1};
   PeerTable members_;
-  AddressBook book_{1, &epoch_, &members_, {}, ""};
+  AddressBook book_{1, &epoch_, &members_, {}, {}};
 };
 
 TEST_F(AddressBookTest, WithoutAnEpochTheListIsTheVoters) {
@@ -118,8 +118,8 @@ TEST_F(AddressBookTest, ARemovedMemberThatIsStillListedIsNotWantedBack) {
 
 TEST_F(AddressBookTest, OnlyAWildcardAddressYieldsToWhereItsNodeCallsFrom) {
   epoch_.seats[2].endpoint = "0.0.0.0:1";
-  book_.OnCalled(2, "elsewhere:1");
-  book_.OnCalled(3, "host:1");
+  book_.OnCalled(2, {"elsewhere:1"});
+  book_.OnCalled(3, {"host:1"});
   EXPECT_THAT(Called(), ElementsAre("n2", "host:1"));
 }
 

@@ -16,6 +16,7 @@
 #include "absl/types/span.h"
 #include "base/status_macros.h"
 #include "gossip/contact.h"
+#include "gossip/marks/features.h"
 #include "gossip/marks/heartbeat.h"
 #include "gossip/members/epoch.h"
 #include "gossip/node_check.h"
@@ -26,6 +27,15 @@ namespace {
 
 // The ids of the seats that an epoch makes begin at its number times this.
 constexpr SeatId kSeatIdsPerEpoch = 2 * kSeatsMax;
+
+constexpr absl::string_view kStartOverAdvice =
+    "; run `slipctl member start-over` on it, which sets its data aside";
+
+template <typename Element>
+void AppendBounded(Element element, size_t count_max, std::vector<Element>& list) {
+  if (list.size() == count_max) list.erase(list.begin());
+  list.push_back(element);
+}
 
 SeatId NewSeatId(const Epoch& next) {
   SeatId id = next.number * kSeatIdsPerEpoch;
@@ -51,7 +61,9 @@ void AddSeat(const Candidate& candidate, MemberRole role, Epoch& next) {
                         .endpoint = has_address ? candidate.endpoint : kNoAddress + name,
                         .node_id = candidate.summary.node_id,
                         .actor = candidate.summary.actor,
-                        .role = role});
+                        .role = role,
+                        .machine = candidate.summary.machine,
+                        .may_merge = candidate.progress.brings_keys && next.number > 1});
 }
 
 absl::Status Refuse(const Candidate& candidate, absl::string_view why) {
@@ -62,27 +74,34 @@ absl::Status Refuse(const Candidate& candidate, absl::string_view why) {
 
 absl::Status CheckCandidate(const Candidate& candidate, const Candidate& own) {
   SLIP_RETURN_IF_ERROR(CheckCluster(candidate.summary.cluster_name, own.summary.cluster_name));
-  if (!candidate.progress.has_value()) {
+  if (!KnowsEpochs(candidate.progress)) {
     return Refuse(candidate, "runs a version without epochs; upgrade it first");
   }
-  const EpochProgress& theirs = *candidate.progress;
-  if (theirs.epoch != 0 && theirs.cluster_id != own.progress->cluster_id && !theirs.is_alone) {
-    return Refuse(candidate,
-                  "has been in another cluster; save its keys with `slipctl export`, and start it "
-                  "with an empty data directory");
+  const EpochProgress& theirs = candidate.progress;
+  // A node alone founds its first epoch with a lineage.
+  const bool has_lineage = own.progress.tag != 0 || own.progress.epoch == 0;
+  if (has_lineage && !KnowsLineage(theirs)) {
+    return Refuse(candidate, "runs an older version than the members; upgrade it first");
   }
-  // Its floor would make the members stale, and they would discard what it lacks.
-  if (theirs.floor.hlc > own.progress->floor.hlc) {
+  if (has_lineage && theirs.brings_keys) return absl::OkStatus();
+  if (IsOfOtherCluster(theirs, own.progress)) {
+    return Refuse(candidate, absl::StrCat("has been in another cluster", kStartOverAdvice));
+  }
+  if (theirs.floor.hlc > own.progress.floor.hlc) {
     return Refuse(candidate,
-                  "has forgotten deletes up to a later time than this cluster; save its keys with "
-                  "`slipctl export`, and start it with an empty data directory");
+                  absl::StrCat("has forgotten deletes up to a later time than this cluster",
+                               kStartOverAdvice));
   }
   return absl::OkStatus();
 }
 
+bool IsOfOtherCluster(const EpochProgress& theirs, const EpochProgress& own) {
+  return theirs.epoch != 0 && theirs.cluster_id != own.cluster_id && !theirs.is_alone;
+}
+
 bool Yields(const EpochProgress& own, const EpochProgress& theirs) {
   if (!own.is_alone) return false;
-  if (!theirs.is_alone) return own.floor.hlc <= theirs.floor.hlc;
+  if (!theirs.is_alone) return true;
   return std::tie(own.floor.hlc, own.cluster_id) < std::tie(theirs.floor.hlc, theirs.cluster_id);
 }
 
@@ -94,7 +113,7 @@ Epoch Founded(uint64_t cluster_id, absl::Span<const Candidate> founders) {
   // Each of them has counted for a level up to now.
   first.earlier = first.seats;
   for (size_t index = 0; index < founders.size(); ++index) {
-    if (founders[index].progress->wants_no_vote) first.seats[index].role = MemberRole::kNonVoter;
+    if (founders[index].progress.wants_no_vote) first.seats[index].role = MemberRole::kNonVoter;
   }
   return first;
 }
@@ -103,7 +122,10 @@ Epoch Following(const Epoch& present) {
   Epoch next{.cluster_id = present.cluster_id,
              .number = present.number + 1,
              .seats = present.seats,
-             .forced_from = present.forced_from};
+             .forced_from = present.forced_from,
+             .tag = present.tag,
+             .ancestors = present.ancestors,
+             .expelled = present.expelled};
   for (const Seat& seat : present.seats) {
     if (seat.role == MemberRole::kVoter) next.earlier.push_back(seat);
   }
@@ -144,6 +166,23 @@ Epoch Removed(const Epoch& present, const std::set<SeatId>& seats,
   return next;
 }
 
+Epoch Expelled(const Epoch& present, Epoch next) {
+  for (const Seat& seat : present.seats) {
+    if (next.SeatOf(seat.node_id) == nullptr)
+      AppendBounded(seat.node_id, kExpelledMax, next.expelled);
+  }
+  return next;
+}
+
+void Admit(const NodeSummary& node, Seat& seat) {
+  if (node.node_id != seat.node_id) {
+    seat.machine = node.machine;
+    seat.may_merge = false;
+  }
+  seat.node_id = node.node_id;
+  seat.actor = node.actor;
+}
+
 absl::StatusOr<Epoch> Replaced(const Epoch& present, const Seat& seat, const Candidate& candidate) {
   for (const Seat* const other :
        {present.SeatOf(candidate.summary.node_id), present.Named(candidate.endpoint)}) {
@@ -152,8 +191,7 @@ absl::StatusOr<Epoch> Replaced(const Epoch& present, const Seat& seat, const Can
   }
   Epoch next = Following(present);
   Seat successor = seat;
-  successor.node_id = candidate.summary.node_id;
-  successor.actor = candidate.summary.actor;
+  Admit(candidate.summary, successor);
   if (candidate.endpoint != seat.endpoint) {
     // Members forget with the old id under which other address they have called it.
     successor.id = NewSeatId(next);
@@ -172,6 +210,21 @@ Epoch Forced(Epoch next, uint64_t cluster_id) {
   next.leader = {};
   next.earlier = Following(next).earlier;
   return next;
+}
+
+Epoch Tagged(const Epoch& present, Epoch next, uint64_t tag, Protocol common) {
+  // Another proposer has made it, and a voter has accepted it.
+  if (next.tag != present.tag) return next;
+  const bool has_changed = present.number != 0 && next.seats != present.seats;
+  if (present.has_lineage() ? has_changed : !has_changed && KnowsLineage(common)) {
+    next.tag = tag;
+    if (present.number != 0)
+      AppendBounded({present.tag, present.number}, kAncestorsMax, next.ancestors);
+  }
+  std::erase_if(next.expelled, [&next](NodeId node_id) { return next.SeatOf(node_id) != nullptr; });
+  if (next.has_lineage()) return next;
+  // What the shorter format lacks must be gone on this node too.
+  return UnpackEpoch(PackEpoch(next)).value_or(next);
 }
 
 absl::Status CheckVoters(const Epoch& present, const Epoch& next, const std::set<NodeId>& ready) {

@@ -10,7 +10,6 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "absl/types/optional.h"
 #include "absl/types/span.h"
 #include "gossip/contact.h"
 #include "gossip/marks/heartbeat.h"
@@ -23,11 +22,14 @@ namespace slipstream::gossip {
 struct Candidate {
   std::string endpoint;
   NodeSummary summary;
-  absl::optional<EpochProgress> progress;  // None: it runs a version without epochs.
+  EpochProgress progress;
 };
 
 // FAILED_PRECONDITION if `candidate` cannot become a member of the cluster in which `own` is.
 absl::Status CheckCandidate(const Candidate& candidate, const Candidate& own);
+
+// Whether `theirs` is of a member of another cluster than that of `own`.
+bool IsOfOtherCluster(const EpochProgress& theirs, const EpochProgress& own);
 
 // Whether a node that has always been alone gives its cluster up for the cluster of `theirs`.
 // Of two such nodes one does: the one that has forgotten less.
@@ -50,12 +52,22 @@ absl::StatusOr<Epoch> Added(const Epoch& present, const Candidate& candidate, Me
 Epoch Removed(const Epoch& present, const std::set<SeatId>& seats,
               const std::set<NodeId>& reachable);
 
+// Returns `next` with the nodes of `present` that it lacks among the expelled.
+Epoch Expelled(const Epoch& present, Epoch next);
+
+// Admits the present life of `node` in `seat`.
+void Admit(const NodeSummary& node, Seat& seat);
+
 // Gives the name and the role of `seat` to `candidate`. FAILED_PRECONDITION if that is another
 // member, or has another member's address.
 absl::StatusOr<Epoch> Replaced(const Epoch& present, const Seat& seat, const Candidate& candidate);
 
 // Makes an epoch of `next` that needs no majority of the one before, under a new `cluster_id`.
 Epoch Forced(Epoch next, uint64_t cluster_id);
+
+// The last step in making `next`: gives it `tag`, which is random and not 0, if a seat has changed.
+// A lineage begins only if all members know lineages, and the epoch brings no further member.
+Epoch Tagged(const Epoch& present, Epoch next, uint64_t tag, Protocol common);
 
 // FAILED_PRECONDITION if the voters change, and no majority of the new ones is among `ready`.
 absl::Status CheckVoters(const Epoch& present, const Epoch& next, const std::set<NodeId>& ready);

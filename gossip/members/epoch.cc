@@ -81,6 +81,51 @@ absl::StatusOr<std::vector<Seat>> ReadSeats(base::ByteReader& reader) {
   return seats;
 }
 
+void AppendLineage(const Epoch& epoch, std::string& bytes) {
+  AppendLittle(epoch.tag, bytes);
+  AppendLittle(static_cast<uint32_t>(epoch.ancestors.size()), bytes);
+  for (const Ancestor& ancestor : epoch.ancestors) {
+    AppendLittle(ancestor.tag, bytes);
+    AppendLittle(ancestor.last_number, bytes);
+  }
+  AppendLittle(static_cast<uint32_t>(epoch.expelled.size()), bytes);
+  for (const NodeId node_id : epoch.expelled) AppendLittle(node_id, bytes);
+  for (const auto* const seats : {&epoch.seats, &epoch.earlier}) {
+    for (const Seat& seat : *seats) {
+      AppendLittle<uint8_t>(seat.may_merge ? 1 : 0, bytes);
+      AppendText(seat.machine.certificate, bytes);
+      AppendText(seat.machine.node, bytes);
+    }
+  }
+}
+
+absl::Status ReadLineage(base::ByteReader& reader, Epoch& epoch) {
+  epoch.tag = reader.ReadLittle<uint64_t>();
+  const uint32_t ancestor_count = reader.ReadLittle<uint32_t>();
+  if (ancestor_count > kAncestorsMax)
+    return Invalid(absl::StrCat("has ", ancestor_count, " ancestors"));
+  epoch.ancestors.resize(ancestor_count);
+  for (Ancestor& ancestor : epoch.ancestors) {
+    ancestor = {.tag = reader.ReadLittle<uint64_t>(), .last_number = reader.ReadLittle<uint64_t>()};
+  }
+  const uint32_t expelled_count = reader.ReadLittle<uint32_t>();
+  if (expelled_count > kExpelledMax)
+    return Invalid(absl::StrCat("expels ", expelled_count, " nodes"));
+  epoch.expelled.resize(expelled_count);
+  for (NodeId& node_id : epoch.expelled) node_id = reader.ReadLittle<NodeId>();
+  for (auto* const seats : {&epoch.seats, &epoch.earlier}) {
+    for (Seat& seat : *seats) {
+      seat.may_merge = reader.ReadLittle<uint8_t>() != 0;
+      seat.machine = {std::string(ReadText(reader)), std::string(ReadText(reader))};
+      if (std::max(seat.machine.certificate.size(), seat.machine.node.size()) > kTextBytesMax) {
+        return Invalid(absl::StrCat("has a seat with too long a name: ", seat.id));
+      }
+    }
+  }
+  if (!reader.ok()) return Invalid("is cut short");
+  return epoch.has_lineage() ? absl::OkStatus() : Invalid("has a lineage without a tag");
+}
+
 }  // namespace
 
 const Seat* Epoch::Find(SeatId id) const {
@@ -105,6 +150,10 @@ std::set<SeatId> Epoch::Voters() const { return VotersOf(seats); }
 
 std::set<SeatId> Epoch::EarlierVoters() const { return VotersOf(earlier); }
 
+bool Epoch::HasExpelled(NodeId node_id) const {
+  return std::count(expelled.begin(), expelled.end(), node_id) > 0;
+}
+
 bool IsEnough(const std::set<SeatId>& sound, const std::set<SeatId>& others,
               const std::set<SeatId>& voters) {
   size_t sound_count = 0;
@@ -116,13 +165,12 @@ bool IsEnough(const std::set<SeatId>& sound, const std::set<SeatId>& others,
   return 2 * sound_count > voters.size() || answer_count == voters.size();
 }
 
-bool Supersedes(const Epoch& heard, const Epoch& present, NodeId node_id, Past past) {
-  if (heard.number == 0) return false;
-  if (present.number == 0) return true;
-  if (heard.cluster_id == present.cluster_id) return heard.number > present.number;
-  if (heard.cluster_id == present.forced_from) return false;
-  if (heard.forced_from == present.cluster_id) return heard.SeatOf(node_id) != nullptr;
-  return past == Past::kAlone;
+bool Descends(const Epoch& later, const Epoch& earlier) {
+  if (later.cluster_id != earlier.cluster_id) return false;
+  if (later.tag == earlier.tag) return later.number >= earlier.number;
+  return std::any_of(later.ancestors.begin(), later.ancestors.end(), [&](const Ancestor& ancestor) {
+    return ancestor.tag == earlier.tag && ancestor.last_number >= earlier.number;
+  });
 }
 
 std::string PackEpoch(const Epoch& epoch) {
@@ -134,10 +182,11 @@ std::string PackEpoch(const Epoch& epoch) {
   AppendLittle<uint8_t>(epoch.is_forced ? 1 : 0, bytes);
   AppendSeats(epoch.seats, bytes);
   AppendSeats(epoch.earlier, bytes);
-  if (epoch.leader.term == 0) return bytes;
+  if (epoch.leader.term == 0 && !epoch.has_lineage()) return bytes;
   AppendLittle(epoch.leader.term, bytes);
   AppendLittle(epoch.leader.node_id, bytes);
   AppendLittle(epoch.leader.actor, bytes);
+  if (epoch.has_lineage()) AppendLineage(epoch, bytes);
   return bytes;
 }
 
@@ -150,11 +199,13 @@ absl::StatusOr<Epoch> UnpackEpoch(absl::string_view bytes) {
               .is_forced = reader.ReadLittle<uint8_t>() != 0};
   SLIP_ASSIGN_OR_RETURN(epoch.seats, ReadSeats(reader));
   SLIP_ASSIGN_OR_RETURN(epoch.earlier, ReadSeats(reader));
-  if (reader.remaining() == kLeaderBytes) {
+  if (reader.remaining() >= kLeaderBytes) {
     epoch.leader = {.term = reader.ReadLittle<uint64_t>(),
                     .node_id = reader.ReadLittle<NodeId>(),
                     .actor = reader.ReadLittle<base::ActorId>()};
-    if (epoch.leader.term == 0 || epoch.leader.term > epoch.number) {
+    if (reader.remaining() != 0) SLIP_RETURN_IF_ERROR(ReadLineage(reader, epoch));
+    const bool has_none = epoch.has_lineage() && epoch.leader == Leader();
+    if ((epoch.leader.term == 0 && !has_none) || epoch.leader.term > epoch.number) {
       return Invalid(absl::StrCat("has a leader of the term ", epoch.leader.term));
     }
   }

@@ -22,6 +22,9 @@
 namespace slipstream::gossip {
 
 inline constexpr size_t kSeatsMax = 64;
+// An epoch forgets the oldest of more ancestors, and of more nodes that were expelled.
+inline constexpr size_t kAncestorsMax = 1024;
+inline constexpr size_t kExpelledMax = 256;
 
 struct Seat {
   SeatId id = 0;
@@ -31,6 +34,11 @@ struct Seat {
   // The life of that node which was admitted. A later one that may have lost writes is recovering.
   base::ActorId actor = base::ActorId{0};
   MemberRole role = MemberRole::kVoter;  // One for which IsSeated holds.
+
+  // Only an epoch with a lineage has the rest.
+  MachineNames machine = {};
+  // The seat was made for a node that brings keys, and that node has yet to get ready.
+  bool may_merge = false;
 
   friend bool operator==(const Seat&, const Seat&) = default;
 };
@@ -44,6 +52,14 @@ struct Leader {
   friend bool operator==(const Leader&, const Leader&) = default;
 };
 
+// Earlier epochs with one tag.
+struct Ancestor {
+  uint64_t tag = 0;
+  uint64_t last_number = 0;
+
+  friend bool operator==(const Ancestor&, const Ancestor&) = default;
+};
+
 struct Epoch {
   // These return null if there is none.
   const Seat* Find(SeatId id) const;
@@ -55,6 +71,11 @@ struct Epoch {
 
   std::set<SeatId> Voters() const;
   std::set<SeatId> EarlierVoters() const;
+  // Whether all members have run a version with lineages. Earlier ones cannot read such an epoch.
+  bool has_lineage() const { return tag != 0; }
+  // Whether `node_id` has the only seat.
+  bool IsOnlyOf(NodeId node_id) const { return seats.size() == 1 && seats[0].node_id == node_id; }
+  bool HasExpelled(NodeId node_id) const;
 
   uint64_t cluster_id = 0;
   uint64_t number = 0;  // 0: this is no epoch.
@@ -67,6 +88,11 @@ struct Epoch {
   bool is_forced = false;  // That was by this epoch.
   Leader leader = {};
 
+  // Only an epoch with a lineage has the rest. The tag is drawn whenever a seat changes.
+  uint64_t tag = 0;
+  std::vector<Ancestor> ancestors = {};  // The oldest first.
+  std::vector<NodeId> expelled = {};  // An operator has removed these, so they do not join again.
+
   friend bool operator==(const Epoch&, const Epoch&) = default;
 };
 
@@ -75,10 +101,9 @@ struct Epoch {
 bool IsEnough(const std::set<SeatId>& sound, const std::set<SeatId>& others,
               const std::set<SeatId>& voters);
 
-// Whether the node `node_id`, which is in `present`, enters `heard`. Of another cluster that takes
-// an epoch that has gone on without the majority, or a node that has always been alone.
-enum class Past { kAlone, kAmongOthers };
-bool Supersedes(const Epoch& heard, const Epoch& present, NodeId node_id, Past past);
+// Whether `later` is `earlier`, or has followed from it. If neither of two epochs of one cluster
+// descends from the other, the cluster has forked.
+bool Descends(const Epoch& later, const Epoch& earlier);
 
 // Empty for no epoch.
 std::string PackEpoch(const Epoch& epoch);

@@ -50,26 +50,6 @@ TEST(EpochTest, EnoughIsAMajorityThatIsSoundOrEveryVoter) {
   EXPECT_FALSE(IsEnough({1, 8}, {2, 9}, {1, 2, 3})) << "8 and 9 are no voters";
 }
 
-TEST(EpochTest, InOneClusterOnlyAGreaterEpochIsEntered) {
-  EXPECT_TRUE(Supersedes(WithVoters(3, 7, 4), WithVoters(3, 7, 3), 10, Past::kAmongOthers));
-  EXPECT_FALSE(Supersedes(WithVoters(3, 7, 3), WithVoters(3, 7, 3), 10, Past::kAmongOthers));
-  EXPECT_TRUE(Supersedes(WithVoters(3), Epoch(), 10, Past::kAmongOthers));
-  EXPECT_FALSE(Supersedes(Epoch(), Epoch(), 10, Past::kAmongOthers));
-}
-
-TEST(EpochTest, OnlyANodeThatHasAlwaysBeenAloneEntersAnotherCluster) {
-  EXPECT_TRUE(Supersedes(WithVoters(3, 8, 1), WithVoters(1), 10, Past::kAlone));
-  EXPECT_FALSE(Supersedes(WithVoters(3, 8, 9), WithVoters(1), 10, Past::kAmongOthers));
-}
-
-TEST(EpochTest, AForcedEpochTakesItsSurvivorsAlongAndNeverGoesBack) {
-  Epoch forced = WithVoters(1, 8, 4);
-  forced.forced_from = 7;
-  EXPECT_TRUE(Supersedes(forced, WithVoters(3), 10, Past::kAmongOthers));
-  EXPECT_FALSE(Supersedes(forced, WithVoters(3), 20, Past::kAmongOthers));
-  EXPECT_FALSE(Supersedes(WithVoters(3, 7, 9), forced, 10, Past::kAmongOthers));
-}
-
 TEST(EpochTest, IsUnpackedAsItWasPacked) {
   Epoch epoch = WithVoters(kSeatsMax);
   epoch.seats[1].role = MemberRole::kNonVoter;

@@ -9,6 +9,7 @@
 #include "absl/strings/string_view.h"
 #include "base/error_reason.h"
 #include "gossip/contact.h"
+#include "gossip/marks/features.h"
 #include "gossip/marks/level.h"
 #include "gossip/marks/vote_check.h"
 #include "gossip/peer_table.h"
@@ -32,7 +33,7 @@ SerialRoute RouteWithoutEpoch(const Outlook& outlook) {
       return Unreachable(absl::StrCat("takes an epoch, and the first one takes every member: ",
                                       member->endpoint, " is not reachable"));
     }
-    if (peer->heartbeat.progress.has_value()) continue;
+    if (KnowsEpochs(peer->heartbeat.progress)) continue;
     return {.refusal = base::WithReason(
                 absl::FailedPreconditionError(absl::StrCat(
                     member->endpoint, " runs a version without level serial; upgrade it first")),
@@ -42,7 +43,7 @@ SerialRoute RouteWithoutEpoch(const Outlook& outlook) {
 }
 
 bool SaysItCanLead(const PeerMarks::Peer& peer) {
-  return peer.heartbeat.progress.has_value() && !peer.heartbeat.progress->cannot_lead;
+  return KnowsEpochs(peer.heartbeat.progress) && !peer.heartbeat.progress.cannot_lead;
 }
 
 // Returns the leader if this node reaches it, or else a voter that does; 0 if it has no majority.
@@ -52,7 +53,7 @@ NodeId FindWayToLeader(const Outlook& outlook) {
   if (outlook.epoch.LeaderSeat() == nullptr) return 0;
   if (leader.node_id == outlook.own.summary.node_id) {
     const bool leads =
-        leader.actor == outlook.own.summary.actor && !outlook.own.progress->cannot_lead;
+        leader.actor == outlook.own.summary.actor && !outlook.own.progress.cannot_lead;
     return leads ? leader.node_id : 0;
   }
   if (const PeerMarks::Peer* const peer = peer_marks.Find(leader.node_id)) {
@@ -62,9 +63,10 @@ NodeId FindWayToLeader(const Outlook& outlook) {
   for (const Seat& seat : outlook.epoch.seats) {
     const PeerMarks::Peer* const peer = peer_marks.Find(seat.node_id);
     // It need not be ready: just after an election few are, and the new leader would be deposed.
-    if (seat.role != MemberRole::kVoter || peer == nullptr || !peer->heartbeat.progress.has_value())
+    if (seat.role != MemberRole::kVoter || peer == nullptr ||
+        !KnowsEpochs(peer->heartbeat.progress))
       continue;
-    if (peer_marks.IsInEpoch(*peer) && peer->heartbeat.progress->rejects_leader) return 0;
+    if (peer_marks.IsInEpoch(*peer) && peer->heartbeat.progress.rejects_leader) return 0;
     if (Reaches(peer->heartbeat, leader.actor)) relays.insert(seat.node_id);
   }
   const bool has_majority = 2 * (relays.size() + 1) > peer_marks.voter_count();
@@ -75,7 +77,7 @@ NodeId FindWayToLeader(const Outlook& outlook) {
 NodeId FindNextLeader(const Outlook& outlook) {
   for (const NodeId node_id : outlook.Ready()) {
     const bool can_lead = node_id == outlook.own.summary.node_id
-                              ? !outlook.own.progress->cannot_lead
+                              ? !outlook.own.progress.cannot_lead
                               : SaysItCanLead(*outlook.peer_marks.Find(node_id));
     if (can_lead) return node_id;
   }
@@ -107,7 +109,7 @@ bool CanLead(const EpochProgress& own, const PeerMarks& peer_marks) {
   for (const Member* const member : peer_marks.members().others()) {
     const PeerMarks::Peer* const peer = peer_marks.Find(*member);
     if (member->role != MemberRole::kVoter || peer == nullptr) continue;
-    if (peer->heartbeat.progress.has_value()) ++count;
+    if (KnowsEpochs(peer->heartbeat.progress)) ++count;
   }
   return 2 * count > peer_marks.voter_count();
 }

@@ -45,8 +45,14 @@ absl::StatusOr<Candidate> FindCandidate(const std::string& endpoint, const Outlo
   if (member == nullptr)
     return absl::UnavailableError(absl::StrCat(endpoint, " has not been called yet"));
   Candidate candidate = outlook.own;
+  // A node behind NAT can only call.
+  const auto applicant =
+      std::find_if(outlook.applicants.begin(), outlook.applicants.end(),
+                   [&endpoint](const Candidate& each) { return each.endpoint == endpoint; });
   if (const auto outsider = outlook.outsiders.find(endpoint); outsider != outlook.outsiders.end()) {
     candidate = outsider->second;
+  } else if (applicant != outlook.applicants.end()) {
+    candidate = *applicant;
   } else if (const PeerMarks::Peer* const peer = outlook.peer_marks.Find(*member)) {
     candidate = {.summary = *member->summary, .progress = peer->heartbeat.progress};
   } else if (!member->is_self) {
@@ -65,10 +71,13 @@ absl::StatusOr<Epoch> Placement(const Order& order, const Epoch& epoch, const Ou
   }
   SLIP_ASSIGN_OR_RETURN(Candidate candidate, FindCandidate(order.endpoint, outlook));
   const Seat* const there = FindMember(order.endpoint, epoch, outlook.book).value_or(nullptr);
-  if (seat == nullptr && (there == nullptr || there->node_id == candidate.summary.node_id)) {
+  const bool is_heir = there != nullptr && there->node_id != candidate.summary.node_id &&
+                       MayBeSameMachine(candidate.summary.machine, there->machine) &&
+                       !IsOfOtherCluster(candidate.progress, outlook.own.progress);
+  if (seat == nullptr && !is_heir) {
     const bool gets_vote =
         !order.wants_no_vote &&
-        (!candidate.progress->wants_no_vote || epoch.SeatOf(candidate.summary.node_id) != nullptr);
+        (!candidate.progress.wants_no_vote || epoch.SeatOf(candidate.summary.node_id) != nullptr);
     return Added(epoch, candidate, gets_vote ? MemberRole::kJoining : MemberRole::kNonVoter);
   }
   if (seat == nullptr) seat = there;
@@ -78,13 +87,13 @@ absl::StatusOr<Epoch> Placement(const Order& order, const Epoch& epoch, const Ou
   return Replaced(epoch, *seat, candidate);
 }
 
-// A node without an epoch does not tell whether it has always been alone, so it counts too.
+// Returns the keys of a new member that may be an old disk of this cluster.
 uint64_t CountEndangered(const std::string& endpoint, const Outlook& outlook) {
   const auto found = outlook.outsiders.find(endpoint);
-  if (found == outlook.outsiders.end() || outlook.own.progress->floor.hlc == 0) return 0;
+  if (found == outlook.outsiders.end() || outlook.own.progress.floor.hlc == 0) return 0;
   const Candidate& candidate = found->second;
-  const bool is_safe =
-      candidate.progress->is_alone || candidate.progress->cluster_id == outlook.epoch.cluster_id;
+  const bool is_safe = candidate.progress.is_alone || candidate.progress.brings_keys ||
+                       candidate.progress.cluster_id == outlook.epoch.cluster_id;
   return is_safe ? 0 : candidate.summary.key_count;
 }
 
@@ -133,9 +142,7 @@ absl::StatusOr<Epoch> Force(Epoch next, const Outlook& outlook, uint64_t cluster
   }
   for (Seat& seat : next.seats) {
     const absl::optional<Candidate> holder = outlook.Holder(seat);
-    if (!holder.has_value()) continue;
-    seat.node_id = holder->summary.node_id;
-    seat.actor = holder->summary.actor;
+    if (holder.has_value()) Admit(holder->summary, seat);
   }
   return Forced(std::move(next), cluster_id);
 }
@@ -164,6 +171,7 @@ absl::StatusOr<ChangePlan> Plan(const Order& order, const Outlook& outlook, uint
     SLIP_ASSIGN_OR_RETURN(plan.after, Placement(order, plan.before, outlook));
     plan.endangered_key_count = CountEndangered(order.endpoint, outlook);
   }
+  plan.after = Expelled(plan.before, std::move(plan.after));
   const absl::Status majority = has_epoch ? CheckMajority(outlook) : absl::OkStatus();
   if (plan.after.seats == plan.before.seats && (majority.ok() || !order.may_force)) {
     plan.after = plan.before;

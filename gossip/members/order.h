@@ -17,7 +17,8 @@
 namespace slipstream::gossip {
 
 struct Order {
-  enum class Kind { kAdd, kRemove, kReplace };
+  // kStartOver is of the node that is asked, and takes no plan.
+  enum class Kind { kAdd, kRemove, kReplace, kStartOver };
   Kind kind = Kind::kAdd;
   std::vector<std::string> members =
       {};                     // To be removed, or one to be replaced: names or addresses.

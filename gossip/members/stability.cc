@@ -28,7 +28,7 @@ void Stability::OnCaughtUp(NodeId node_id, base::Hlc closed, absl::Time now) {
 void Stability::NoteOffers() {
   for (const auto& [node_id, peer] : peer_marks_.present()) {
     if (!peer_marks_.IsInEpoch(peer) || !Believed(peer_marks_, peer).is_ready) continue;
-    told_[node_id].offer.Add(peer.heartbeat.progress->offer);
+    told_[node_id].offer.Add(peer.heartbeat.progress.offer);
   }
 }
 
@@ -49,7 +49,10 @@ std::vector<NodeId> Stability::Sources(base::Hlc last_hlc, absl::Duration period
   for (const Seat& seat : epoch_.seats) {
     if (seat.node_id == own_) continue;
     Told& told = told_[seat.node_id];
-    if (!told.closed_at.has_value()) told.closed_at = now;
+    // A non-voter may never run for a whole period.
+    const bool is_urgent =
+        epoch_.SeatOf(own_)->role == MemberRole::kNonVoter && seat.role == MemberRole::kVoter;
+    if (!told.closed_at.has_value()) told.closed_at = is_urgent ? now - period : now;
     const PeerMarks::Peer* const peer = peer_marks_.Find(seat.node_id);
     if (peer == nullptr || !peer_marks_.IsInEpoch(*peer) || !Believed(peer_marks_, *peer).is_ready)
       continue;
@@ -61,6 +64,8 @@ std::vector<NodeId> Stability::Sources(base::Hlc last_hlc, absl::Duration period
 Floor Stability::Agreed(const Floor& own_offer) const {
   Floor agreed = own_offer;
   for (const Seat& seat : epoch_.seats) {
+    // An old copy of that node could merge too, and must find every tombstone still there.
+    if (seat.may_merge) return {};
     if (seat.node_id == own_) continue;
     const auto told = told_.find(seat.node_id);
     const Floor offer = told == told_.end() ? Floor() : told->second.offer;

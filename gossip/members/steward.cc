@@ -12,8 +12,11 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
 #include "absl/types/optional.h"
+#include "base/status_macros.h"
 #include "gossip/contact.h"
+#include "gossip/marks/features.h"
 #include "gossip/marks/heartbeat.h"
 #include "gossip/marks/peer_marks.h"
 #include "gossip/members/address_book.h"
@@ -27,22 +30,18 @@
 namespace slipstream::gossip {
 namespace {
 
-// Founding takes every peer, as nothing has settled yet who the members are.
 absl::optional<Epoch> Founding(const Outlook& outlook, uint64_t cluster_id) {
   const PeerMarks& peer_marks = outlook.peer_marks;
+  if (!peer_marks.CanFound()) return absl::nullopt;
   std::vector<Candidate> founders = {outlook.own};
   for (const Member* const member : peer_marks.members().others()) {
     const PeerMarks::Peer* const peer = peer_marks.Find(*member);
-    if (peer == nullptr || !peer->heartbeat.progress.has_value() || !peer_marks.IsInEpoch(*peer))
-      return absl::nullopt;
-    // Until it reaches this node, it may yet turn out to have other members.
-    if (!peer_marks.IsReachedBy(peer->heartbeat)) return absl::nullopt;
     founders.push_back({member->endpoint, *member->summary, peer->heartbeat.progress});
     founders.back().summary.actor = peer->heartbeat.actor;
   }
   const bool is_wanted = founders.size() > 1 || outlook.wants_epoch || outlook.wants_to_lead ||
                          !outlook.applicants.empty();
-  if (!is_wanted || !peer_marks.CheckMembers().ok()) return absl::nullopt;
+  if (!is_wanted) return absl::nullopt;
   std::sort(founders.begin(), founders.end(), [](const Candidate& left, const Candidate& right) {
     return std::tie(left.summary.name, left.endpoint) <
            std::tie(right.summary.name, right.endpoint);
@@ -56,7 +55,7 @@ absl::optional<Epoch> Admission(const Outlook& outlook) {
   Epoch next = Following(outlook.epoch);
   for (Seat& seat : next.seats) {
     const absl::optional<Candidate> holder = outlook.Holder(seat);
-    if (!holder.has_value() || !holder->progress->is_recovering) continue;
+    if (!holder.has_value() || !holder->progress.is_recovering) continue;
     if (holder->summary.node_id != seat.node_id) {
       if (next.SeatOf(holder->summary.node_id) != nullptr) continue;
       // Where nobody is ready, nobody can judge a floor.
@@ -64,8 +63,7 @@ absl::optional<Epoch> Admission(const Outlook& outlook) {
     }
     // It may have lost writes that it has signed as the leader.
     if (seat.node_id == next.leader.node_id) next.leader = {};
-    seat.node_id = holder->summary.node_id;
-    seat.actor = holder->summary.actor;
+    Admit(holder->summary, seat);
   }
   if (next.seats == outlook.epoch.seats) return absl::nullopt;
   return next;
@@ -88,11 +86,10 @@ std::set<Id> Wanted(const Outlook& outlook, std::set<Id> EpochProgress::*wishes)
   std::set<Id> wanted;
   const auto& peers = outlook.peer_marks.present();
   const auto has_wish = [wishes](const auto& each) {
-    const absl::optional<EpochProgress>& progress = each.second.heartbeat.progress;
-    return progress.has_value() && !((*progress).*wishes).empty();
+    return !(each.second.heartbeat.progress.*wishes).empty();
   };
   // Seldom anybody has one, and this is asked at every review.
-  if (((*outlook.own.progress).*wishes).empty() &&
+  if ((outlook.own.progress.*wishes).empty() &&
       std::none_of(peers.begin(), peers.end(), has_wish)) {
     return wanted;
   }
@@ -101,7 +98,7 @@ std::set<Id> Wanted(const Outlook& outlook, std::set<Id> EpochProgress::*wishes)
   for (const Seat& seat : outlook.epoch.seats) {
     const absl::optional<Candidate> holder = outlook.Holder(seat);
     if (seat.role != MemberRole::kVoter || !holder.has_value()) continue;
-    for (const Id id : (*holder->progress).*wishes) {
+    for (const Id id : holder->progress.*wishes) {
       if (2 * ++counts[id] > voter_count) wanted.insert(id);
     }
   }
@@ -109,21 +106,19 @@ std::set<Id> Wanted(const Outlook& outlook, std::set<Id> EpochProgress::*wishes)
 }
 
 std::set<SeatId> Unwanted(const Outlook& outlook) {
-  const std::set<SeatId> wanted_out = Wanted(outlook, &EpochProgress::wants_removed);
-  std::set<SeatId> unwanted;
-  for (const Seat& seat : outlook.epoch.seats) {
-    if (wanted_out.contains(seat.id)) unwanted.insert(seat.id);
-    // A non-voter with a new directory has got a second seat before it was found at its address.
-    const Member* const member = outlook.peer_marks.members().At(outlook.book.EndpointOf(seat));
-    if (seat.role != MemberRole::kNonVoter || member == nullptr ||
-        member->state != PeerState::kConflict)
-      continue;
-    const Seat* const second = outlook.epoch.SeatOf(member->node_id());
-    if (second != nullptr && second->endpoint[0] == kNoAddress &&
-        !outlook.peer_marks.IsSeen(seat.node_id))
-      unwanted.insert(seat.id);
-  }
+  std::set<SeatId> unwanted = Wanted(outlook, &EpochProgress::wants_removed);
+  std::erase_if(unwanted, [&outlook](SeatId id) { return outlook.epoch.Find(id) == nullptr; });
   return unwanted;
+}
+
+// Begins the lineage once all members know lineages.
+absl::optional<Epoch> Upgrade(const Outlook& outlook) {
+  if (outlook.epoch.has_lineage()) return absl::nullopt;
+  const bool is_known =
+      KnowsLineage(outlook.peer_marks.CommonProtocol().value_or(Protocol::kRoots));
+  // A node that is being added may yet have to merge, by the rules without a lineage.
+  if (!is_known || outlook.Ready() != outlook.Reachable()) return absl::nullopt;
+  return Following(outlook.epoch);
 }
 
 // Makes voters of those that have filled. Who is unwanted goes with that, as a new voter does not
@@ -138,46 +133,88 @@ absl::optional<Epoch> Promotion(const Outlook& outlook) {
     if (seat.role == MemberRole::kVoter && reachable.contains(seat.node_id) &&
         !ready.contains(seat.node_id))
       return absl::nullopt;
-    if (seat.role != MemberRole::kJoining || !ready.contains(seat.node_id)) continue;
-    seat.role = MemberRole::kVoter;
+    const bool is_joining = seat.role == MemberRole::kJoining;
+    if ((!is_joining && !seat.may_merge) || !ready.contains(seat.node_id)) continue;
+    if (is_joining) seat.role = MemberRole::kVoter;
+    seat.may_merge = false;
     promotes = true;
   }
   if (!promotes) return absl::nullopt;
   return next;
 }
 
-// Gives the address at which this node calls it to a seat that has none of use.
+// Gives a seat the address to which its node has moved. Only voters propose that, as a non-voter
+// may know a member by an address of its own network.
 absl::optional<Epoch> Addressing(const Outlook& outlook) {
   Epoch next = Following(outlook.epoch);
-  for (Seat& seat : next.seats) {
+  for (const Seat& seat : outlook.epoch.seats) {
     const std::string& called = outlook.book.EndpointOf(seat);
-    const bool is_better =
+    if (called == seat.endpoint || outlook.peer_marks.Find(seat.node_id) == nullptr) continue;
+    const bool is_first =
         IsWildcard(seat.endpoint) && !IsWildcard(called) && next.Named(called) == nullptr;
-    if (is_better && outlook.peer_marks.Find(seat.node_id) != nullptr) seat.endpoint = called;
+    if (!is_first && !(outlook.peer_marks.is_voter() && outlook.book.HasMoved(seat))) continue;
+    for (Seat& each : next.seats) {
+      if (each.endpoint == called) each.endpoint = kNoAddress + each.name;
+      if (each.id == seat.id) each.endpoint = called;
+    }
   }
   if (next.seats == outlook.epoch.seats) return absl::nullopt;
   return next;
 }
 
+// Keeps the names up to date by which a member's machine is known.
+absl::optional<Epoch> Naming(const Outlook& outlook) {
+  if (!outlook.epoch.has_lineage()) return absl::nullopt;
+  Epoch next = Following(outlook.epoch);
+  for (Seat& seat : next.seats) {
+    const PeerMarks::Peer* const peer = outlook.peer_marks.Find(seat.node_id);
+    if (peer == nullptr || !outlook.peer_marks.IsInEpoch(*peer)) continue;
+    seat.machine = outlook.peer_marks.members().Find(seat.node_id)->summary->machine;
+  }
+  if (next.seats == outlook.epoch.seats) return absl::nullopt;
+  return next;
+}
+
+// Returns the one silent seat whose machine `applicant` is, installed anew; else null.
+const Seat* FindInheritance(const Candidate& applicant, const Outlook& outlook) {
+  if (applicant.progress.was_member) return nullptr;
+  const Seat* found = nullptr;
+  for (const Seat& seat : outlook.epoch.seats) {
+    // A default name has the host's name in it, which many machines may share.
+    const bool is_same = seat.machine == applicant.summary.machine &&
+                         (!seat.machine.node.empty() || (seat.endpoint == applicant.endpoint &&
+                                                         seat.name == applicant.summary.name));
+    if (is_same && std::exchange(found, &seat) != nullptr) return nullptr;
+  }
+  const bool is_free = found != nullptr && !outlook.Reachable().contains(found->node_id) &&
+                       !outlook.peer_marks.IsSeen(found->node_id) &&
+                       (found->role == MemberRole::kNonVoter) == applicant.progress.wants_no_vote;
+  return is_free ? found : nullptr;
+}
+
+absl::StatusOr<Epoch> Seated(Candidate candidate, const Outlook& outlook) {
+  SLIP_RETURN_IF_ERROR(CheckApplicant(candidate, outlook));
+  if (const Seat* const seat = FindInheritance(candidate, outlook)) {
+    // Machines behind one router have one address.
+    if (outlook.epoch.Named(candidate.endpoint) != nullptr) candidate.endpoint = seat->endpoint;
+    return Replaced(outlook.epoch, *seat, candidate);
+  }
+  return Added(outlook.epoch, candidate,
+               candidate.progress.wants_no_vote ? MemberRole::kNonVoter : MemberRole::kJoining);
+}
+
 absl::optional<Epoch> Addition(const Outlook& outlook) {
-  std::vector<Candidate> candidates = outlook.applicants;
+  std::vector<Candidate> candidates;
+  for (const Candidate& applicant : outlook.applicants) {
+    if (!outlook.epoch.HasExpelled(applicant.summary.node_id)) candidates.push_back(applicant);
+  }
   const std::set<NodeId> wanted = Wanted(outlook, &EpochProgress::wants_added);
   for (const auto& [endpoint, candidate] : outlook.outsiders) {
     if (wanted.contains(candidate.summary.node_id)) candidates.push_back(candidate);
   }
   for (const Candidate& candidate : candidates) {
     if (outlook.epoch.SeatOf(candidate.summary.node_id) != nullptr) continue;
-    if (!CheckCandidate(candidate, outlook.own).ok()) continue;
-    // It may well be that member with a new directory, and only cut off for now. A second seat
-    // would leave a voter behind that never answers.
-    const Seat* const there = outlook.epoch.Named(candidate.endpoint);
-    if (there != nullptr &&
-        (there->role != MemberRole::kNonVoter || !candidate.progress->wants_no_vote))
-      continue;
-    const auto role =
-        candidate.progress->wants_no_vote ? MemberRole::kNonVoter : MemberRole::kJoining;
-    if (absl::StatusOr<Epoch> next = Added(outlook.epoch, candidate, role); next.ok())
-      return *std::move(next);
+    if (absl::StatusOr<Epoch> next = Seated(candidate, outlook); next.ok()) return *std::move(next);
   }
   return absl::nullopt;
 }
@@ -201,7 +238,7 @@ absl::optional<Epoch> Removal(const Outlook& outlook) {
 
 std::set<NodeId> Outlook::Ready() const {
   std::set<NodeId> ready;
-  if (own.progress->is_ready) ready.insert(own.summary.node_id);
+  if (own.progress.is_ready) ready.insert(own.summary.node_id);
   for (const auto& [node_id, peer] : peer_marks.present()) {
     if (peer_marks.IsInEpoch(peer) && Believed(peer_marks, peer).is_ready) ready.insert(node_id);
   }
@@ -229,12 +266,36 @@ absl::optional<Candidate> Outlook::Holder(const Seat& seat) const {
   return absl::nullopt;
 }
 
+absl::Status CheckApplicant(const Candidate& applicant, const Outlook& outlook) {
+  SLIP_RETURN_IF_ERROR(CheckCandidate(applicant, outlook.own));
+  const std::string& endpoint = applicant.endpoint;
+  if (IsOfOtherCluster(applicant.progress, outlook.own.progress)) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("the node ", applicant.summary.name,
+                     " is a non-voter of another cluster, as after a restore of the voters; to "
+                     "take it back with its writes, run `slipctl member add ",
+                     endpoint, " --non-voter`"));
+  }
+  // The applicant may well be that member with a new directory, and only cut off for now. A second
+  // seat would leave a voter behind that never answers.
+  const Seat* const there = outlook.epoch.Named(endpoint);
+  if (there == nullptr || !MayBeSameMachine(applicant.summary.machine, there->machine) ||
+      (there->role == MemberRole::kNonVoter && applicant.progress.wants_no_vote) ||
+      FindInheritance(applicant, outlook) != nullptr) {
+    return absl::OkStatus();
+  }
+  return absl::FailedPreconditionError(absl::StrCat(
+      "a node asks to join with the address of ", there->name, ", ", endpoint,
+      ", but does not answer there; if it is another machine, give it another --listen"));
+}
+
 absl::optional<Epoch> DueEpoch(const Outlook& outlook, uint64_t cluster_id) {
   if (outlook.epoch.number == 0) return Founding(outlook, cluster_id);
   // A node that is not ready leaves all to those that are.
   const std::set<NodeId> ready = outlook.Ready();
-  if (!outlook.own.progress->is_ready) return ready.empty() ? Admission(outlook) : absl::nullopt;
-  for (const auto step : {Election, Admission, Promotion, Addressing, Addition, Removal}) {
+  if (!outlook.own.progress.is_ready) return ready.empty() ? Admission(outlook) : absl::nullopt;
+  for (const auto step :
+       {Election, Admission, Promotion, Upgrade, Addressing, Naming, Addition, Removal}) {
     absl::optional<Epoch> next = step(outlook);
     if (next.has_value() && CheckVoters(outlook.epoch, *next, ready).ok()) return next;
   }

@@ -41,6 +41,9 @@ struct Outlook {
   bool wants_to_lead = false;  // Serial calls wait here for its election.
 };
 
+// FAILED_PRECONDITION if `applicant` is not added without a command.
+absl::Status CheckApplicant(const Candidate& applicant, const Outlook& outlook);
+
 // Returns the epoch that should follow; none if the present one is right. `cluster_id` is for a
 // first one.
 absl::optional<Epoch> DueEpoch(const Outlook& outlook, uint64_t cluster_id);

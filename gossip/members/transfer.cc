@@ -66,7 +66,7 @@ std::vector<NodeId> Transfer::Sources(SeatId own, bool was_ready) const {
 }
 
 EpochProgress Believed(const PeerMarks& peer_marks, const PeerMarks::Peer& peer) {
-  EpochProgress progress = peer.heartbeat.progress.value_or(EpochProgress());
+  EpochProgress progress = peer.heartbeat.progress;
   if (peer_marks.IsRolledBack(peer)) {
     progress.is_ready = progress.was_ready = false;
     progress.is_recovering = true;

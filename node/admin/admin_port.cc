@@ -65,6 +65,7 @@ void AdminPort::Attach(const WatchedNode& node, std::shared_ptr<grpc::Channel> c
   page_.Attach(node.serving, node.maintenance);
   absl::MutexLock lock(&mutex_);
   node_ = node;
+  leaving_ = false;
 }
 
 void AdminPort::Detach() {

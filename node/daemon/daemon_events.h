@@ -16,6 +16,7 @@ enum class DaemonEvent : char {
   kOtherSignal,   // SIGUSR1 or SIGUSR2, which would end the process.
   kEngineFailed,  // This and the next one are told by Notify.
   kDrained,
+  kReopen,  // Nobody tells this: the main thread finds that the store asks for it.
 };
 
 // Thread-safe, but for Await, which one thread calls.

@@ -65,10 +65,12 @@ void AddMemberFlags(CLI::App& app, FlagTexts& texts) {
                  "All members; this node may be among them. SIGHUP takes up a change. The members\n"
                  "change when a majority of the voters has the new list.\nDefault: none")
       ->type_name("HOST:PORT,...");
-  app.add_option("--join", texts.join,
-                 "A member of a running cluster, which this node asks to add it. Once it is a\n"
-                 "member, it no longer asks.\nDefault: none")
-      ->type_name("HOST:PORT");
+  app.add_option(
+         "--join", texts.join,
+         "Members of the cluster. A new node asks them to add it, and a member finds the\n"
+         "others there when their addresses have changed. All nodes may have the same list.\n"
+         "Default: none")
+      ->type_name("HOST:PORT,...");
   app.add_flag("--non-voter", texts.non_voter,
                "Join as a non-voter: the node holds all keys and takes writes, but is in no\n"
                "majority. For machines that are often cut off.");

@@ -298,8 +298,8 @@ TEST(DaemonFlagsTest, BoundsTheMembers) {
 
 TEST(DaemonFlagsTest, ReadsHowANodeJoins) {
   ASSERT_OK_AND_ASSIGN(const DaemonOptions options,
-                       Parse({"--join=a:1", "--non-voter", "--non-voter-absence-max=2d"}));
-  EXPECT_EQ(options.server.replica.join, "a:1");
+                       Parse({"--join=a:1,b:2", "--non-voter", "--non-voter-absence-max=2d"}));
+  EXPECT_THAT(options.server.replica.join, testing::ElementsAre("a:1", "b:2"));
   EXPECT_TRUE(options.server.replica.is_non_voter);
   EXPECT_EQ(options.server.replica.non_voter_absence_max, absl::Hours(48));
   EXPECT_EQ(options.server.replica.storage.on_damage, storage::OnDamage::kServeRest);
@@ -321,7 +321,7 @@ TEST(DaemonFlagsTest, SuggestsTheFlagThatWasMeant) {
     ExpectRefused(absl::StrCat(name, "=d"), "did you mean --data-dir=DIR?");
   }
   ExpectRefused("--seeds=a:1", "did you mean --peers=HOST:PORT,...?");
-  ExpectRefused("--seed=a:1", "did you mean --join=HOST:PORT?");
+  ExpectRefused("--seed=a:1", "did you mean --join=HOST:PORT,...?");
   ExpectRefused("--name=n1", "did you mean --node-name=NAME?");
   ExpectRefused("--frobnicate", "--frobnicate: there is no such flag; --help lists them");
   ExpectRefused("word", "\"word\": there are only flags");

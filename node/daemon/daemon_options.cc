@@ -90,32 +90,34 @@ absl::StatusOr<int> CountOf(absl::string_view flag, absl::string_view text) {
   return Invalid(flag, absl::StrCat("\"", text, "\" must be a whole number from 1 on"));
 }
 
-absl::StatusOr<std::vector<std::string>> ParsePeers(const std::string& text, const Endpoint& self) {
+absl::StatusOr<std::vector<std::string>> ParseMembers(absl::string_view flag,
+                                                      const std::string& text,
+                                                      const Endpoint& self) {
   std::vector<std::string> peers;
   if (text.empty()) return peers;
   const std::vector<std::string> words = absl::StrSplit(text, ',');
   if (words.size() > kPeersMax + 1) {
-    return Invalid("--peers", absl::StrCat(words.size(), " members, of at most ", kPeersMax + 1));
+    return Invalid(flag, absl::StrCat(words.size(), " members, of at most ", kPeersMax + 1));
   }
   for (size_t index = 0; index < words.size(); ++index) {
     const absl::string_view word = absl::StripAsciiWhitespace(words[index]);
     if (word.find_first_of(" \t\n;") != absl::string_view::npos) {
-      return Invalid("--peers", absl::StrCat("\"", word,
-                                             "\": members are separated by commas, as in "
-                                             "10.0.0.1:7400,10.0.0.2:7400"));
+      return Invalid(flag, absl::StrCat("\"", word,
+                                        "\": members are separated by commas, as in "
+                                        "10.0.0.1:7400,10.0.0.2:7400"));
     }
     const absl::StatusOr<Endpoint> peer = ParseEndpoint(word);
     if (!peer.ok()) {
-      return Invalid("--peers", absl::StrCat("peer ", index + 1, ", ", peer.status().message()));
+      return Invalid(flag, absl::StrCat("peer ", index + 1, ", ", peer.status().message()));
     }
     if (peer->port == 0) {
-      return Invalid("--peers",
+      return Invalid(flag,
                      absl::StrCat("peer ", index + 1, ", \"", word, "\": port 0 is nobody's"));
     }
-    if (*peer == self) continue;
     const std::string name = ToString(*peer);
     if (std::find(peers.begin(), peers.end(), name) != peers.end()) {
-      return Invalid("--peers", absl::StrCat("\"", name, "\" is listed twice"));
+      if (*peer == self) continue;
+      return Invalid(flag, absl::StrCat("\"", name, "\" is listed twice"));
     }
     peers.push_back(name);
   }
@@ -262,7 +264,8 @@ absl::Status SetLimits(const FlagTexts& texts, ServerOptions& server) {
 }
 
 absl::Status SetMembers(const FlagTexts& texts, const Endpoint& listen, ReplicaOptions& replica) {
-  SLIP_ASSIGN_OR_RETURN(replica.peers, ParsePeers(texts.peers, listen));
+  SLIP_ASSIGN_OR_RETURN(replica.peers, ParseMembers("--peers", texts.peers, listen));
+  replica.is_in_peers = std::erase(replica.peers, ToString(listen)) > 0;
   replica.is_non_voter = texts.non_voter;
   if (texts.non_voter_absence_max != "off") {
     SLIP_ASSIGN_OR_RETURN(replica.non_voter_absence_max,
@@ -275,11 +278,7 @@ absl::Status SetMembers(const FlagTexts& texts, const Endpoint& listen, ReplicaO
         "--join",
         "cannot stand beside --peers: a node that joins learns the members from the cluster");
   }
-  const absl::StatusOr<Endpoint> join = ParseEndpoint(texts.join);
-  if (!join.ok()) return Invalid("--join", join.status().message());
-  if (join->port == 0)
-    return Invalid("--join", absl::StrCat("\"", texts.join, "\" has the port 0"));
-  replica.join = ToString(*join);
+  SLIP_ASSIGN_OR_RETURN(replica.join, ParseMembers("--join", texts.join, listen));
   return absl::OkStatus();
 }
 
@@ -290,6 +289,7 @@ absl::Status SetServer(const FlagTexts& texts, ServerOptions& server) {
   server.data_directory = texts.data_directory;
   SLIP_RETURN_IF_ERROR(SetMembers(texts, server.listen, server.replica));
   SLIP_ASSIGN_OR_RETURN(server.replica.name, NodeName(texts.node_name, server.listen));
+  if (!texts.node_name.empty()) server.replica.machine.node = server.replica.name;
   if (!texts.cluster_name.empty() && !storage::IsClusterName(texts.cluster_name)) {
     return Invalid("--cluster-name", absl::StrCat("\"", texts.cluster_name, "\" must be 1 to ",
                                                   storage::kClusterNameBytesMax,

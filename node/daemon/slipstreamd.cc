@@ -164,6 +164,7 @@ void LogNews(Server& server, StateReport& report, Log& log) {
 // Drains the server, and hears meanwhile what the operator wants.
 absl::Status Drain(Server& server, DaemonEvents& events, Log& log) {
   absl::Status closed;
+  bool was_told = false;
   std::thread drainer([&] {
     closed = server.Drain();
     events.Notify(DaemonEvent::kDrained);
@@ -173,8 +174,11 @@ absl::Status Drain(Server& server, DaemonEvents& events, Log& log) {
     if (event != DaemonEvent::kLeave) continue;
     log.Write(LogLevel::kInfo, "draining", "told to leave again: cancels the calls under way");
     server.HurryDrain();
+    was_told = true;
   }
   drainer.join();
+  // A server that is opened again must hear of it too.
+  if (was_told) events.Notify(DaemonEvent::kLeave);
   return closed;
 }
 
@@ -231,6 +235,7 @@ DaemonEvent ServeUntilTold(Server& server, ParsedFlags flags, const ReadFlags& r
       LogEvents(reload.TakeUp(wanted), log);
     }
     LogNews(server, report, log);
+    if (server.replica().store().must_reopen()) return DaemonEvent::kReopen;
     if (server.security() != nullptr) {
       LogEvents(certificates.Look(*server.security(), WallNow()), log);
       server.serving().streams->CheckCallers();
@@ -254,6 +259,19 @@ int Leave(DaemonEvent why, Server& server, DaemonEvents& events, Log& log) {
   }
   log.Write(LogLevel::kInfo, "stopped", "all that was written is on disk");
   return kExitOk;
+}
+
+// Ends the server, so that the next one can make the change that its store asks for.
+absl::Status CloseForReopening(Server& server, DaemonEvents& events, Log& log) {
+  if (server.replica().store().members().saved()->reopening == Reopening::kStartOver) {
+    log.Write(LogLevel::kWarning, "starting_over",
+              "sets its data aside, and goes on as a new node that the members fill",
+              {{"data", server.replica().store().discarder().folder()}});
+  } else {
+    log.Write(LogLevel::kInfo, "reopening",
+              "opens its data again, to merge it into that of the cluster");
+  }
+  return Drain(server, events, log);
 }
 
 // Tells what the start has found that the operator may not expect.
@@ -344,22 +362,34 @@ int Serve(const ParsedFlags& flags, const ReadFlags& read, DaemonEvents& events)
     return kExitError;
   }
   server_options.security = front->security.get();
+  if (front->security != nullptr)
+    server_options.replica.machine.certificate = front->security->credentials()->identity().name;
   const ServiceManager manager = FindServiceManager(log);
-  absl::StatusOr<std::unique_ptr<Server>> server;
-  manager.ExtendTimeoutDuring([&] { server = StartServer(&fs, server_options, events, log); },
-                              WorkClockOfThisThread());
-  if (!server.ok()) {
-    Refuse(server.status());
-    return kExitError;
+  while (true) {
+    absl::StatusOr<std::unique_ptr<Server>> server;
+    manager.ExtendTimeoutDuring([&] { server = StartServer(&fs, server_options, events, log); },
+                                WorkClockOfThisThread());
+    if (!server.ok()) {
+      Refuse(server.status());
+      return kExitError;
+    }
+    LogStart(options, (*server)->replica(), fs, log);
+    Attach(front->admin.get(), **server, log);
+    PrintReady(**server, options);
+    manager.TellReady(ToString((*server)->endpoint()));
+
+    const DaemonEvent why = ServeUntilTold(**server, flags, read, events, certificates, log);
+    if (why != DaemonEvent::kReopen) manager.TellStopping();
+    if (front->admin != nullptr) front->admin->Detach();
+    if (why != DaemonEvent::kReopen) return Leave(why, **server, events, log);
+    server_options.listen.port = (*server)->endpoint().port;
+    if (const absl::Status closed = CloseForReopening(**server, events, log); !closed.ok()) {
+      Refuse(closed);
+      return kExitError;
+    }
+    // The next server begins with the first options, and takes up what has changed since.
+    events.Notify(DaemonEvent::kReload);
   }
-  LogStart(options, (*server)->replica(), fs, log);
-  Attach(front->admin.get(), **server, log);
-  PrintReady(**server, options);
-  manager.TellReady(ToString((*server)->endpoint()));
-  const DaemonEvent why = ServeUntilTold(**server, flags, read, events, certificates, log);
-  manager.TellStopping();
-  if (front->admin != nullptr) front->admin->Detach();
-  return Leave(why, **server, events, log);
 }
 
 int Run(const std::vector<std::string>& arguments, const std::vector<std::string>& environment) {

@@ -50,6 +50,7 @@ Page::~Page() = default;
 void Page::Attach(const Serving* serving, const Maintenance* maintenance) {
   absl::MutexLock lock(&mutex_);
   node_ = std::make_unique<Node>(serving, maintenance);
+leaving_ = false;
 }
 
 void Page::Detach() {

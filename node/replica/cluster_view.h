@@ -45,7 +45,7 @@ struct ClusterView {
   std::vector<MemberState> members;  // In the order of the peers.
   std::vector<Newcomer> newcomers;   // As Newcomers::List.
   absl::Duration gossip_cycle;       // As Gossip::cycle.
-  absl::Duration gossip_delay;       // By so much that is longer than the interval.
+  absl::Duration gossip_delay;       // The gossip cycle minus the gossip interval.
   absl::Duration round_trip_max;     // To the farthest member that is reachable.
   std::string awaited;               // As Arrival::awaited.
 
@@ -60,8 +60,9 @@ struct ClusterView {
   absl::Status removal;  // Why this node refuses all clients.
   EpochView epoch;
   gossip::SerialRoute serial_route = {};
-  gossip::Lead lead = {};            // Without a term unless this node can serve serial calls now.
-  std::set<gossip::NodeId> writers;  // In an epoch: from whom this node takes pushes.
+  gossip::Lead lead = {};             // Without a term unless this node can serve serial calls now.
+  std::set<gossip::NodeId> writers;   // In an epoch: from whom this node takes pushes.
+  std::set<gossip::NodeId> disputed;  // As in FloorVerdict.
   // What this node tells its peers, but for what its store knows.
   gossip::Heartbeat heartbeat = {.progress = gossip::EpochProgress()};
   std::vector<gossip::NodeId> repairs_with;

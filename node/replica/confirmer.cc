@@ -91,8 +91,8 @@ absl::StatusOr<ConfirmResponse> Confirmer::Answer(const ConfirmRequest& request,
   // Under the file's lock: who enters the next epoch tells an end that no longer rises for this
   // one.
   SLIP_RETURN_IF_ERROR(state_.store.members().Change([&](MembersFile& file) {
-    is_granted =
-        is_granted && file.epoch.cluster_id == scope.cluster_id && file.epoch.number == scope.epoch;
+    is_granted = is_granted && file.epoch.cluster_id == scope.cluster_id &&
+                 file.epoch.number == scope.epoch && file.epoch.tag == scope.tag;
     if (is_granted) file.window_end = std::max(file.window_end, request.window_end);
   }));
   if (!is_granted) return ScopeChanged("this node is no ready voter of the caller's epoch");

@@ -22,6 +22,7 @@
 #include "node/replica/calls.h"
 #include "node/replica/cluster_view.h"
 #include "node/replica/peer_messages.h"
+#include "node/replica/seating.h"
 #include "node/store/members_file.h"
 
 namespace slipstream::node {
@@ -38,14 +39,34 @@ void EpochExchange::Tick(absl::Time now) {
     absl::MutexLock lock(&mutex_);
     heard.swap(heard_);
   }
-  for (const gossip::Epoch& epoch : heard) Take(epoch, now);
+  for (const gossip::Epoch& epoch : heard) Take(epoch, gossip::Delivery::kOffered, now);
 }
 
-bool EpochExchange::Take(const gossip::Epoch& epoch, absl::Time now) {
-  if (!enter_(epoch, now)) return false;
+bool EpochExchange::Take(const gossip::Epoch& epoch, gossip::Delivery delivery, absl::Time now) {
+  if (!enter_(epoch, delivery, now)) return false;
   phase_.reset();
   proposal_.reset();
   return true;
+}
+
+bool EpochExchange::TakeAnswer(const std::string& endpoint, const ChooseEpochResponse& response,
+                               absl::Time now) {
+  const gossip::Epoch& theirs = response.epoch;
+  if (theirs.number == 0) return false;
+  // Without lineages, only this tells the old copy of a node that was alone from the last member.
+  const gossip::PeerMarks::Peer* const peer = state_.peer_marks.Find(response.vote.node_id);
+  if (peer != nullptr && peer->heartbeat.progress.is_alone && theirs.seats.size() == 1 &&
+      state_.epoch.seats.size() > 1)
+    return false;
+  if (Take(theirs, gossip::Delivery::kFetched, now)) return true;
+  const gossip::Member* const member = state_.members().At(endpoint);
+  if (member == nullptr || !member->summary.has_value() ||
+      member->node_id() != response.vote.node_id)
+    return false;
+  const bool is_fork = theirs.cluster_id == state_.epoch.cluster_id &&
+                       !Descends(theirs, state_.epoch) && !Descends(state_.epoch, theirs);
+  state_.gossiper.SetForked(*member, is_fork);
+  return false;
 }
 
 void EpochExchange::OnMembersChanged() {
@@ -55,10 +76,12 @@ void EpochExchange::OnMembersChanged() {
 
 void EpochExchange::OnTold(const gossip::Member& member, const gossip::EpochProgress& theirs) {
   const gossip::EpochProgress& own = state_.own;
-  if (theirs.cluster_id == own.cluster_id && theirs.epoch == own.epoch) return;
+  if (ShareEpoch(theirs, own)) return state_.gossiper.SetForked(member, false);
   const bool is_foreign =
       own.epoch != 0 && theirs.epoch != 0 && theirs.cluster_id != own.cluster_id;
-  const bool may_learn = is_foreign ? gossip::Yields(own, theirs) : theirs.epoch > own.epoch;
+  // The members of a cluster that has gone on by force have another id too.
+  const bool may_learn =
+      theirs.epoch != 0 && (!is_foreign || !theirs.is_alone || gossip::Yields(own, theirs));
   if (member.seat != 0 || may_learn) Exchange(member);
 }
 
@@ -68,9 +91,9 @@ void EpochExchange::Exchange(const gossip::Member& member) {
   // A node that is sent an epoch enters it, so only those get one whose address the epoch has.
   conversation.Call(RouteTo(member, state_.options.call_timeout, /*release_lsn=*/0),
                     ChooseEpochRequest{.epoch = member.seat != 0 ? state_.epoch : gossip::Epoch()},
-                    [this](const Reply<ChooseEpochResponse>& reply) {
+                    [this, endpoint = member.endpoint](const Reply<ChooseEpochResponse>& reply) {
                       // A failure is for the next exchange of roots to mend.
-                      if (reply.response.ok()) Take(reply.response->epoch, reply.at.now);
+                      if (reply.response.ok()) TakeAnswer(endpoint, *reply.response, reply.at.now);
                     });
 }
 
@@ -108,13 +131,13 @@ void EpochExchange::AskAll(absl::Time now) {
       known.emplace_back(seat, gossip::Vote());
     } else {
       phase_->Call(RouteTo(*member, state_.options.call_timeout, /*release_lsn=*/0), request,
-                   [this, asked = seat,
+                   [this, asked = seat, endpoint = member->endpoint,
                     expected = member->node_id()](const Reply<ChooseEpochResponse>& reply) {
                      ChooseEpochResponse response = reply.response.value_or(ChooseEpochResponse());
                      // Another node may be a copy of one that has voted. Gossip has yet to judge
                      // it.
-                     if (response.vote.node_id != expected) response.vote = {};
-                     if (!Take(response.epoch, reply.at.now))
+                     if (response.vote.node_id != expected) response = {};
+                     if (!TakeAnswer(endpoint, response, reply.at.now))
                        OnVote(asked, response.vote, reply.at.now);
                    });
     }
@@ -142,7 +165,7 @@ bool EpochExchange::OnVote(gossip::SeatId seat, const gossip::Vote& vote, absl::
 }
 
 void EpochExchange::Announce(const gossip::Epoch& epoch, absl::Time now) {
-  if (!Take(epoch, now)) return;
+  if (!Take(epoch, gossip::Delivery::kMade, now)) return;
   for (const gossip::Member& member : state_.members().all()) {
     if (member.seat != 0) Exchange(member);
   }
@@ -159,19 +182,21 @@ const gossip::Member* EpochExchange::AcceptorAt(gossip::SeatId seat) const {
 absl::StatusOr<ChooseEpochResponse> EpochExchange::Answer(const ChooseEpochRequest& request) {
   const gossip::NodeId node_id = state_.store.engine().node_id();
   const std::shared_ptr<const ClusterView> view = state_.view.Get();
-  const gossip::EpochProgress& own = *view->heartbeat.progress;
-  const auto is_callers = [&request](uint64_t cluster_id, uint64_t number) {
-    return cluster_id == request.epoch.cluster_id && number == request.epoch.number;
+  const gossip::EpochProgress& own = view->heartbeat.progress;
+  const auto is_callers = [&request](uint64_t cluster_id, uint64_t number, uint64_t tag) {
+    return cluster_id == request.epoch.cluster_id && number == request.epoch.number &&
+           tag == request.epoch.tag;
   };
   ChooseEpochResponse response{.vote = {.node_id = node_id}};
   bool is_behind = false;
   SLIP_RETURN_IF_ERROR(state_.store.members().Change([&](MembersFile& file) {
-    if (!is_callers(file.epoch.cluster_id, file.epoch.number)) {
-      is_behind = gossip::Supersedes(request.epoch, file.epoch, node_id, file.past());
+    if (!is_callers(file.epoch.cluster_id, file.epoch.number, file.epoch.tag)) {
+      is_behind = JudgeEntry(request.epoch, gossip::Delivery::kOffered, file, state_) !=
+                  gossip::Entry::kNone;
       if (!is_behind) response.epoch = file.epoch;
       return;
     }
-    if (request.ballot.round == 0 || !is_callers(own.cluster_id, own.epoch)) return;
+    if (request.ballot.round == 0 || !is_callers(own.cluster_id, own.epoch, own.tag)) return;
     // Without an epoch nobody is ready, so the first one takes all.
     response.vote.is_granted = file.promise.Grant(request.ballot, request.proposed);
     response.vote.is_ready = own.is_ready;

@@ -18,6 +18,7 @@
 #include "absl/types/optional.h"
 #include "gossip/contact.h"
 #include "gossip/marks/heartbeat.h"
+#include "gossip/members/entry.h"
 #include "gossip/members/epoch.h"
 #include "gossip/members/paxos.h"
 #include "gossip/peer_table.h"
@@ -31,7 +32,7 @@ namespace slipstream::node {
 class EpochExchange {
  public:
   // `state` must outlive this object. `enter` is as Seating::Enter.
-  using Enter = absl::AnyInvocable<bool(const gossip::Epoch&, absl::Time)>;
+  using Enter = absl::AnyInvocable<bool(const gossip::Epoch&, gossip::Delivery, absl::Time)>;
   EpochExchange(ProtocolState* state, Enter enter) : state_(*state), enter_(std::move(enter)) {}
 
   // Enters what other nodes have told.
@@ -53,7 +54,9 @@ class EpochExchange {
 
  private:
   // Enters `epoch` if it may, which ends a proposal. Returns whether it has.
-  bool Take(const gossip::Epoch& epoch, absl::Time now);
+  bool Take(const gossip::Epoch& epoch, gossip::Delivery delivery, absl::Time now);
+  // The same of the epoch in an answer from `endpoint`, which may show a fork.
+  bool TakeAnswer(const std::string& endpoint, const ChooseEpochResponse& response, absl::Time now);
   void Exchange(const gossip::Member& member);
   // Begins a phase of the proposal.
   void AskAll(absl::Time now);

@@ -11,6 +11,7 @@
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
 #include "gossip/contact.h"
+#include "gossip/marks/features.h"
 #include "gossip/marks/heartbeat.h"
 #include "gossip/marks/peer_marks.h"
 #include "gossip/members/change.h"
@@ -26,13 +27,70 @@
 namespace slipstream::node {
 namespace {
 
-MemberPhase PhaseOf(const absl::optional<gossip::EpochProgress>& progress, uint64_t epoch) {
-  if (epoch == 0) return MemberPhase::kUnknown;
-  if (!progress.has_value()) return MemberPhase::kOld;
-  if (progress->is_recovering || progress->epoch == 0) return MemberPhase::kRecovering;
-  if (progress->is_stale) return MemberPhase::kStale;
-  return progress->is_ready && progress->epoch == epoch ? MemberPhase::kReady
-                                                        : MemberPhase::kTransferring;
+MemberPhase PhaseOf(const gossip::EpochProgress& progress, const gossip::Epoch& epoch) {
+  if (epoch.number == 0) return MemberPhase::kUnknown;
+  if (epoch.has_lineage() ? !KnowsLineage(progress) : !KnowsEpochs(progress))
+    return MemberPhase::kOld;
+  if (progress.is_recovering || progress.epoch == 0) return MemberPhase::kRecovering;
+  if (progress.is_stale) return MemberPhase::kStale;
+  return progress.is_ready && progress.epoch == epoch.number && progress.tag == epoch.tag
+             ? MemberPhase::kReady
+             : MemberPhase::kTransferring;
+}
+
+// Says which members are not believed, and which keep data for the operator.
+void ReportAccidents(const ProtocolState& state, std::vector<std::string>& problems) {
+  for (const gossip::Member* const member : state.members().others()) {
+    const gossip::Seat* const seat = state.epoch.Find(member->seat);
+    const gossip::PeerMarks::Peer* const peer = state.peer_marks.Find(*member);
+    if (seat == nullptr) continue;
+    if (member->is_forked())
+      problems.push_back(absl::StrCat(seat->name, ": ", member->error.message()));
+    if (peer == nullptr) continue;
+    if (state.peer_marks.IsDisputed(member->node_id())) {
+      problems.push_back(
+          absl::StrCat(seat->name,
+                       " has forgotten deletes that this node has not seen, so one of the two is "
+                       "an old copy or a clone, and they exchange nothing; start all voters, and "
+                       "if this stays, run `slipctl member start-over` on the copy"));
+    }
+    if (peer->heartbeat.progress.has_set_aside) {
+      problems.push_back(absl::StrCat(
+          seat->name, " has set data aside; `slipctl status` on that node says where"));
+    }
+  }
+  if (state.own.brings_keys && !state.own.is_alone) {
+    problems.push_back(
+        "this non-voter finds another cluster where its voters were; if they were restored from a "
+        "backup, `slipctl status` on one of them has the command that takes it back with its "
+        "writes");
+  }
+}
+
+// Says which flags have no effect, and which are missing.
+void ReportFlags(const ProtocolState& state, EpochView& view) {
+  if (state.options.is_non_voter && view.role != gossip::MemberRole::kNonVoter &&
+      !state.own.is_recovering) {
+    view.problems.push_back(
+        absl::StrCat("--non-voter has no effect, as this node is a voter already; remove the flag",
+                     view.voter_count == 1
+                         ? ""
+                         : absl::StrCat(", or run `slipctl member add ",
+                                        state.epoch.Named(view.name)->endpoint, " --non-voter`")));
+  }
+  for (const std::string& endpoint : state.book.join()) {
+    const gossip::Member* const member = state.members().At(endpoint);
+    if (member == nullptr || member->seat != 0 || member->state != gossip::PeerState::kForeign ||
+        state.own.brings_keys)
+      continue;
+    view.problems.push_back(
+        absl::StrCat("--join names ", endpoint, ", but ", member->error.message()));
+  }
+  if (state.epoch.seats.size() > 1 && !state.book.NamesOthers()) {
+    view.remarks.push_back(
+        "this node would serve by itself if it lost its disk, as no flag names another member; add "
+        "--join with their addresses to its configuration");
+  }
 }
 
 // Says where --peers differs from the epoch, and who cannot be added.
@@ -60,37 +118,42 @@ void ReportWishes(const ProtocolState& state, const gossip::Outlook& outlook,
                                     "it, or by `slipctl member remove ",
                                     name, "`"));
   }
-  std::vector<gossip::Candidate> waiting = outlook.applicants;
+  const auto report = [&problems](const absl::Status& refusal) {
+    if (!refusal.ok())
+      problems.push_back(absl::StrCat("a node cannot be admitted: ", refusal.message()));
+  };
   for (const gossip::Candidate& applicant : outlook.applicants) {
-    const gossip::Seat* const there = state.epoch.Named(applicant.endpoint);
-    if (there == nullptr ||
-        (there->role == gossip::MemberRole::kNonVoter && applicant.progress->wants_no_vote))
+    if (!state.epoch.HasExpelled(applicant.summary.node_id)) {
+      report(gossip::CheckApplicant(applicant, outlook));
       continue;
+    }
     problems.push_back(absl::StrCat(
-        "a node asks to join with the address of ", there->name, ", ", applicant.endpoint,
-        ", but does not answer there; if it is another machine, give it another --listen"));
+        "the node ", applicant.summary.name,
+        " was removed, and asks to join; switch it off, or run `slipctl member start-over` on it"));
   }
   for (const gossip::Seat& seat : state.epoch.seats) {
     const absl::optional<gossip::Candidate> holder = outlook.Holder(seat);
-    if (holder.has_value() && holder->summary.node_id != seat.node_id) waiting.push_back(*holder);
-  }
-  for (const gossip::Candidate& candidate : waiting) {
-    const absl::Status refusal = gossip::CheckCandidate(candidate, outlook.own);
-    if (!refusal.ok())
-      problems.push_back(absl::StrCat("a node cannot be admitted: ", refusal.message()));
+    if (holder.has_value() && holder->summary.node_id != seat.node_id)
+      report(gossip::CheckCandidate(*holder, outlook.own));
   }
 }
 
 }  // namespace
 
 EpochView ReportEpoch(const ProtocolState& state, const Seating& seating,
-                      const gossip::Outlook& outlook, absl::Time now) {
+                      const ContactKeeper& contacts, const gossip::Outlook& outlook,
+                      absl::Time now) {
   const gossip::Epoch& epoch = state.epoch;
   EpochView view{.number = epoch.number, .cluster_id = epoch.cluster_id};
-  for (const absl::Status& status : {seating.CheckNotRemoved(), seating.CheckAdded()}) {
-    if (!status.ok()) view.problems.emplace_back(status.message());
+  if (!TakesPart(state.phase)) {
+    view.problems.emplace_back(seating.refusal().message());
+    view.role = gossip::MemberRole::kOutsider;
   }
-  if (!view.problems.empty()) view.role = gossip::MemberRole::kOutsider;
+  if (const Discarder& discarder = state.store.discarder(); discarder.has_folder()) {
+    view.problems.push_back(absl::StrCat(
+        "this node has set data aside that its cluster does not have, in ", discarder.folder(),
+        "; take from it what you need (docs/troubleshooting.md), and delete that folder"));
+  }
   if (const absl::Status error = state.store.members().save_error(); !error.ok()) {
     view.problems.push_back(
         absl::StrCat("the file `members` cannot be written, so this node takes no part in changes "
@@ -99,7 +162,7 @@ EpochView ReportEpoch(const ProtocolState& state, const Seating& seating,
   }
   if (epoch.number == 0 || view.role == gossip::MemberRole::kOutsider) return view;
 
-  view.phase = PhaseOf(state.own, epoch.number);
+  view.phase = PhaseOf(state.own, epoch);
   const std::set<gossip::NodeId> ready = outlook.Ready();
   for (const gossip::Seat& seat : epoch.seats) {
     const bool is_voter = seat.role == gossip::MemberRole::kVoter;
@@ -111,7 +174,7 @@ EpochView ReportEpoch(const ProtocolState& state, const Seating& seating,
     } else if (state.peer_marks.Find(seat.node_id) != nullptr) {
       if (!ready.contains(seat.node_id)) view.holders.push_back({.name = seat.name});
     } else if (!state.peer_marks.IsSeen(seat.node_id) || state.peer_marks.is_voter()) {
-      view.holders.push_back({.name = seat.name, .away = seating.Absence(seat.id, now)});
+      view.holders.push_back({.name = seat.name, .away = contacts.Absence(seat.id, now)});
     }
   }
   for (const gossip::Member* const member : state.members().others()) {
@@ -127,11 +190,14 @@ EpochView ReportEpoch(const ProtocolState& state, const Seating& seating,
                      "is lost for good, run `slipctl member remove ",
                      seat->name, " --force`"));
   }
-  if (state.has_pooled) {
+  if (seating.has_pooled()) {
     view.problems.push_back(
         "all voters were stale, so they have pooled their keys, and some that were deleted may be "
-        "back; check the data, and restart this node to end this notice");
+        "back; check the data, and once all members are back, restart this node to end this "
+        "notice");
   }
+  ReportAccidents(state, view.problems);
+  ReportFlags(state, view);
   if (state.own.is_ready) ReportWishes(state, outlook, view.problems);
   return view;
 }
@@ -143,7 +209,7 @@ void ReportSeat(const ProtocolState& state, const gossip::Member& member,
   if (seat == nullptr) return;
   member_state.member_name = seat->name;
   if (const gossip::PeerMarks::Peer* const peer = state.peer_marks.Find(member)) {
-    member_state.phase = PhaseOf(peer->heartbeat.progress, state.epoch.number);
+    member_state.phase = PhaseOf(peer->heartbeat.progress, state.epoch);
   }
 }
 

@@ -14,7 +14,8 @@
 namespace slipstream::node {
 
 EpochView ReportEpoch(const ProtocolState& state, const Seating& seating,
-                      const gossip::Outlook& outlook, absl::Time now);
+                      const ContactKeeper& contacts, const gossip::Outlook& outlook,
+                      absl::Time now);
 
 // Fills in what `member_state` says of the place of `member` in the epoch.
 void ReportSeat(const ProtocolState& state, const gossip::Member& member,

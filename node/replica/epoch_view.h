@@ -37,6 +37,7 @@ struct EpochView {
   bool leads = false;
 
   std::vector<std::string> problems;  // Each a sentence with what to do.
+  std::vector<std::string> remarks;   // Likewise, but nothing is broken yet.
   std::vector<FloorHolder> holders;
 };
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/version.h"
+#include "gossip/marks/features.h"
 #include "gossip/marks/ledger.h"
 #include "gossip/marks/peer_marks.h"
 
@@ -99,21 +100,20 @@ void HeartbeatExchange::OnHeartbeat(gossip::NodeId node_id, CallId call_id,
   state_.has_changed = true;
   // So the loss of a member, or its return, spreads faster than each node's own turns come.
   if (heartbeat.has_value() && state_.gossiper.turn_count() > 1) {
-    for (const gossip::Member* const member : state_.peer_marks.Disputed(*heartbeat)) {
+    for (const gossip::Member* const member : state_.peer_marks.SeenOtherwise(*heartbeat)) {
       state_.gossiper.HurryExchange(*member, now);
     }
   }
   const gossip::PeerMarks::Heard heard = state_.peer_marks.OnHeartbeat(node_id, call_id, heartbeat);
   if (heard == gossip::PeerMarks::Heard::kIgnored) return;
-  NoticeRollBack(*heartbeat);
   // A floor above this node's stable mark may stand for own writes that the peer never got. And
   // a non-voter may be cut off, removed and made to discard together with this node.
   if (heartbeat->heads.floor() <= state_.store.ledger().stable() &&
       state_.members().Find(node_id)->role == gossip::MemberRole::kVoter) {
     state_.store.floors().NoteConfirmed(heartbeat->heads.Of(state_.store.engine().actor()));
   }
-  if (heartbeat->progress.has_value())
-    epochs_.OnTold(*state_.members().Find(node_id), *heartbeat->progress);
+  if (KnowsEpochs(heartbeat->progress))
+    epochs_.OnTold(*state_.members().Find(node_id), heartbeat->progress);
   if (heard == gossip::PeerMarks::Heard::kFirst) {
     state_.last_meeting = now;
     state_.plan.OnMet(node_id, heartbeat->heads);
@@ -129,18 +129,6 @@ void HeartbeatExchange::OnHeartbeat(gossip::NodeId node_id, CallId call_id,
   state_.plan.OnHeads(node_id, heartbeat->heads, now, patience);
   state_.plan.Want(node_id,
                    state_.waits.WantedFrom(*state_.peer_marks.Find(node_id), now - kAskPause));
-}
-
-void HeartbeatExchange::NoticeRollBack(const gossip::Heartbeat& theirs) {
-  ReplicaStore& store = state_.store;
-  for (const gossip::Sighting& sighting : theirs.others) {
-    if (was_rolled_back_ || sighting.node_id != store.engine().node_id()) continue;
-    const bool knew_more =
-        sighting.actor != store.engine().actor() && sighting.lsn > store.keeper().opened_lsn();
-    if (!knew_more && !sighting.is_rolled_back) continue;
-    was_rolled_back_ = true;
-    store.ledger().set_doubt(gossip::Doubt::kRolledBack);
-  }
 }
 
 void HeartbeatExchange::OnPushed(gossip::NodeId node_id, const PushRecordsResponse& response) {
@@ -184,7 +172,7 @@ gossip::Heartbeat HeartbeatExchange::Own(gossip::Token heads) const {
   gossip::Heartbeat heartbeat = state_.view.Get()->heartbeat;
   // The node may have served the state transfer of a new epoch before it had all that `heads`
   // cover.
-  if (store.scope().epoch != heartbeat.progress->epoch) heartbeat.votes = false;
+  if (store.scope().epoch != heartbeat.progress.epoch) heartbeat.votes = false;
   // Asked first: a write that ends in between is among what is held.
   const bool is_writing = !store.order().is_idle();
   heartbeat.ahead = store.ledger().Held();

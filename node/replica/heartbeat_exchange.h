@@ -47,8 +47,6 @@ class HeartbeatExchange {
   void OnGap(gossip::NodeId node_id);
   // This node has news for all.
   void TellAll();
-  // Whether a peer has told in this life that this node runs on an old copy of its directory.
-  bool was_rolled_back() const { return was_rolled_back_; }
 
   // The rest is thread-safe.
 
@@ -75,14 +73,12 @@ class HeartbeatExchange {
   // When the members are asked next for clients that wait.
   absl::Time NextForWaits() const;
   void Send(gossip::NodeId node_id, Link& link, absl::Time now);
-  void NoticeRollBack(const gossip::Heartbeat& theirs);
 
   ProtocolState& state_;
   EpochExchange& epochs_;
   std::map<gossip::NodeId, Link> links_;
   absl::Time asked_for_waits_at_ = absl::InfinitePast();
   absl::Time next_call_ = absl::InfiniteFuture();  // Of those that keep their distance.
-  bool was_rolled_back_ = false;
 
   absl::Mutex mutex_;
   std::map<gossip::NodeId, AskStandingRequest> asked_ ABSL_GUARDED_BY(mutex_);

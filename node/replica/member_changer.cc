@@ -80,21 +80,11 @@ void MemberChanger::OnApplied(gossip::Candidate applicant, absl::Time now) {
 }
 
 gossip::Outlook MemberChanger::MakeOutlook(absl::Time now) const {
-  storage::Engine& engine = state_.store.engine();
-  gossip::Outlook outlook{.epoch = state_.epoch,
-                          .peer_marks = state_.peer_marks,
-                          .book = state_.book,
-                          .outsiders = state_.outsiders,
-                          .own = {.endpoint = state_.own_endpoint,
-                                  .summary = {.node_id = engine.node_id(),
-                                              .actor = engine.actor(),
-                                              .name = state_.options.name,
-                                              .cluster_name = state_.cluster_name},
-                                  .progress = state_.own}};
+  gossip::Outlook outlook = state_.outlook();
   for (const auto& [node_id, application] : applications_) {
     const gossip::Member* const there = state_.members().At(application.applicant.endpoint);
     const bool may_be_seated =
-        state_.members().Has(node_id) ||
+        state_.members().FindReachable(node_id) != nullptr ||
         (there != nullptr && there->seat != 0 &&
          now < application.first_at + kApplicationIntervals * state_.interval());
     if (!may_be_seated) outlook.applicants.push_back(application.applicant);
@@ -123,7 +113,7 @@ void MemberChanger::Review(absl::Time now) {
       answers_.push_back([done = std::move(pending_.front().change.done),
                           outcome = *std::move(outcome)]() mutable { done(std::move(outcome)); });
       pending_.pop_front();
-      seating_.SetProbe("");
+      contacts_.SetProbe("");
       state_.has_changed = true;
     }
     ReviewBy(now + kPauseMin);
@@ -141,12 +131,10 @@ void MemberChanger::Review(absl::Time now) {
 
 absl::optional<gossip::Epoch> MemberChanger::FindDue(const gossip::Outlook& outlook,
                                                      absl::Time now) {
-  const bool is_joining = state_.epoch.number == 0 && !seating_.CheckAdded().ok();
-  if (is_joining || !seating_.CheckNotRemoved().ok() || state_.own_endpoint.empty())
-    return absl::nullopt;
+  if (!TakesPart(state_.phase) || state_.own_endpoint.empty()) return absl::nullopt;
   // Drawn only if it is needed, as this is asked often.
   if (absl::optional<gossip::Epoch> due = gossip::DueEpoch(outlook, /*cluster_id=*/1)) {
-    if (due->number == 1) due->cluster_id = DrawClusterId();
+    if (due->number == 1) due->cluster_id = DrawId();
     return due;
   }
   // Else it would be chosen with the next change, whenever that comes.
@@ -160,12 +148,33 @@ void MemberChanger::Propose(gossip::Epoch next, absl::Time now) {
   pause_ = std::clamp(2 * pause_, kPauseMin, std::max(kPauseMin, 2 * state_.interval()));
   not_before_ = now + pause_ * (1 + state_.rng.Fraction());
   due_since_.reset();  // Those before this node have their turns again.
-  epochs_.Propose(std::move(next), now);
+  epochs_.Propose(Tagged(std::move(next)), now);
+}
+
+gossip::Epoch MemberChanger::Tagged(gossip::Epoch next) {
+  return gossip::Tagged(state_.epoch, std::move(next), DrawId(),
+                        state_.peer_marks.CommonProtocol().value_or(gossip::Protocol::kRoots));
+}
+
+absl::StatusOr<gossip::ChangePlan> MemberChanger::StartOver(const MemberChange& change) {
+  const bool has_others = !state_.members().others().empty() || state_.book.NamesOthers() ||
+                          state_.newcomers.any() || !TakesPart(state_.phase);
+  if (!has_others) {
+    return absl::FailedPreconditionError(
+        "this node knows no other that could fill it; give it --join, and restart it first");
+  }
+  if (!change.is_dry_run && !seating_.Reopen(Reopening::kStartOver)) {
+    return absl::UnavailableError(
+        "the file `members` cannot be written; `slipctl status` says why");
+  }
+  return gossip::ChangePlan{
+      .before = state_.epoch, .after = state_.epoch, .ready = state_.outlook().Ready()};
 }
 
 absl::optional<absl::StatusOr<gossip::ChangePlan>> MemberChanger::Serve(Pending& pending,
                                                                         absl::Time now) {
   const MemberChange& change = pending.change;
+  if (change.order.kind == gossip::Order::Kind::kStartOver) return StartOver(change);
   if (pending.plan.has_value() && gossip::HasTakenEffect(*pending.plan, state_.epoch)) {
     pending.plan->after = state_.epoch;
     return *pending.plan;
@@ -176,16 +185,16 @@ absl::optional<absl::StatusOr<gossip::ChangePlan>> MemberChanger::Serve(Pending&
             ? "the voters have not agreed in time; the change may still take effect"
             : "other changes took all the time");
   }
-  if (const absl::Status removal = seating_.CheckNotRemoved(); !removal.ok()) return removal;
+  if (HasLeft(state_.phase)) return seating_.refusal();
   const bool is_patient = now < pending.since + std::min(kPatience, change.timeout / 2);
-  if (!change.order.endpoint.empty() && seating_.SetProbe(change.order.endpoint))
+  if (!change.order.endpoint.empty() && contacts_.SetProbe(change.order.endpoint))
     state_.has_changed = true;
 
   const gossip::Outlook outlook = MakeOutlook(now);
-  const bool is_alone = state_.members().others().empty() && seating_.CheckAdded().ok();
-  absl::StatusOr<gossip::ChangePlan> plan =
-      state_.epoch.number == 0 && !is_alone ? NotFounded()
-                                            : gossip::Plan(change.order, outlook, DrawClusterId());
+  const bool is_alone = state_.phase == gossip::Phase::kAlone;
+  absl::StatusOr<gossip::ChangePlan> plan = state_.epoch.number == 0 && !is_alone
+                                                ? NotFounded()
+                                                : gossip::Plan(change.order, outlook, DrawId());
   if (!plan.ok()) {
     // A name is not likely to come, and after a proposal the outcome is no longer a refusal.
     const bool waits = pending.plan.has_value() || (is_patient && !absl::IsNotFound(plan.status()));
@@ -200,7 +209,7 @@ absl::optional<absl::StatusOr<gossip::ChangePlan>> MemberChanger::Serve(Pending&
 
   pending.plan = *plan;
   if (state_.epoch.number == 0 || epochs_.is_proposing() || now < not_before_) return absl::nullopt;
-  plan->after.is_forced ? epochs_.Announce(plan->after, now) : Propose(plan->after, now);
+  plan->after.is_forced ? epochs_.Announce(Tagged(plan->after), now) : Propose(plan->after, now);
   return absl::nullopt;
 }
 

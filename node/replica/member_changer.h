@@ -32,8 +32,9 @@ namespace slipstream::node {
 class MemberChanger {
  public:
   // All must outlive this object.
-  MemberChanger(ProtocolState* state, Seating* seating, EpochExchange* epochs)
-      : state_(*state), seating_(*seating), epochs_(*epochs) {}
+  MemberChanger(ProtocolState* state, Seating* seating, ContactKeeper* contacts,
+                EpochExchange* epochs)
+      : state_(*state), seating_(*seating), contacts_(*contacts), epochs_(*epochs) {}
 
   // Takes up the new requests.
   void Tick(absl::Time now) ABSL_LOCKS_EXCLUDED(mutex_);
@@ -67,11 +68,15 @@ class MemberChanger {
   // Returns what the steward finds due, or what an earlier proposer has left half chosen.
   absl::optional<gossip::Epoch> FindDue(const gossip::Outlook& outlook, absl::Time now);
   void Propose(gossip::Epoch next, absl::Time now);
-  uint64_t DrawClusterId() { return 1 + state_.rng.Below(UINT64_MAX); }
+  gossip::Epoch Tagged(gossip::Epoch next);
+  absl::StatusOr<gossip::ChangePlan> StartOver(const MemberChange& change);
+  // For a cluster id or a tag.
+  uint64_t DrawId() { return 1 + state_.rng.Below(UINT64_MAX); }
   void ReviewBy(absl::Time time) { next_review_ = std::min(next_review_, time); }
 
   ProtocolState& state_;
   Seating& seating_;
+  ContactKeeper& contacts_;
   EpochExchange& epochs_;
   std::deque<Pending> pending_;
   gossip::Answers answers_;

@@ -48,6 +48,7 @@ struct ExchangeRootsRequest {
   std::string sender_endpoint = {};
   absl::Duration interval = absl::ZeroDuration();          // How often it asks.
   absl::optional<gossip::EpochProgress> application = {};  // If it asks to become a member.
+  bool is_unreached = false;                               // As in AddressBook::Call.
   std::string traceparent = {};  // Of the client's call that it is made for; sent as metadata.
 };
 struct ExchangeRootsResponse {

@@ -24,6 +24,8 @@
 #include "gossip/members/address_book.h"
 #include "gossip/members/change.h"
 #include "gossip/members/epoch.h"
+#include "gossip/members/phase.h"
+#include "gossip/members/steward.h"
 #include "gossip/newcomers.h"
 #include "gossip/node_summary.h"
 #include "gossip/peer_table.h"
@@ -46,10 +48,15 @@ struct ProtocolState {
   // What the pauses of repairs are counted in. Clients may wait for one, so they do not grow with a
   // long interval.
   absl::Duration repair_interval() const { return std::min(interval(), absl::Seconds(1)); }
-  Scope scope() const { return {.cluster_id = epoch.cluster_id, .epoch = epoch.number}; }
+  Scope scope() const {
+    return {.cluster_id = epoch.cluster_id, .epoch = epoch.number, .tag = epoch.tag};
+  }
   // The same for a repair that takes records at or below the floor.
   Scope FillScope() const {
-    return {.cluster_id = epoch.cluster_id, .epoch = epoch.number, .floor = own.floor.hlc};
+    return {.cluster_id = epoch.cluster_id,
+            .epoch = epoch.number,
+            .tag = epoch.tag,
+            .floor = own.floor.hlc};
   }
   // Returns the route of a call that moves or compares records. `node_id` is a member's.
   Route RouteTo(gossip::NodeId node_id, storage::Lsn release_lsn, const Scope& scope) const {
@@ -57,10 +64,19 @@ struct ProtocolState {
     route.scope = scope;
     return route;
   }
-  // The node has no key left that it has brought from elsewhere. If that cannot be saved, it merges
-  // again.
-  void EndMerging() {
-    is_merging = !store.members().Change([](MembersFile& file) { file.is_merging = false; }).ok();
+  // What this node knows now, but for who applies and what it wants.
+  gossip::Outlook outlook() const {
+    return {.epoch = epoch,
+            .peer_marks = peer_marks,
+            .book = book,
+            .outsiders = outsiders,
+            .own = {.endpoint = own_endpoint,
+                    .summary = {.node_id = store.engine().node_id(),
+                                .actor = store.engine().actor(),
+                                .name = options.name,
+                                .cluster_name = cluster_name,
+                                .machine = options.machine},
+                    .progress = own}};
   }
 
   // Thread-safe.
@@ -69,15 +85,13 @@ struct ProtocolState {
   LatestView view = {};
   std::atomic<bool> is_tick_due = false;  // Another thread has left something to do.
 
-  std::atomic<bool> is_merging = false;  // As in MembersFile.
-
   base::Random& rng;
   // Writes a record anew unless its key has changed, as Replica::Transact.
   absl::AnyInvocable<absl::Status(const storage::Record&, absl::Time)> rewrite;
   const std::string cluster_name = store.engine().cluster_name();
   gossip::Epoch epoch = store.members().file().epoch;
+  gossip::Phase phase = gossip::Phase::kAlone;  // Only Seating sets it.
   gossip::EpochProgress own = {};
-  bool has_pooled = false;        // In this life, as all voters were stale.
   bool wants_to_lead = false;     // As in Outlook.
   std::string own_endpoint = {};  // As far as it knows; empty before it listens.
   std::map<std::string, gossip::Candidate> outsiders = {};  // As in Outlook.

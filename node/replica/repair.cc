@@ -14,6 +14,7 @@
 #include "base/key_id.h"
 #include "base/status_macros.h"
 #include "base/version.h"
+#include "gossip/marks/features.h"
 #include "gossip/marks/ledger.h"
 #include "gossip/marks/peer_marks.h"
 #include "gossip/marks/token.h"
@@ -53,7 +54,7 @@ Scope ScopeFor(const ProtocolState& state, gossip::NodeId node_id, Repair::Purpo
   using Purpose = Repair::Purpose;
   const gossip::PeerMarks::Peer* const peer = state.peer_marks.Find(node_id);
   // A version without epochs cannot tell that it is stale.
-  const bool is_vouched_for = peer != nullptr && peer->heartbeat.progress.has_value();
+  const bool is_vouched_for = peer != nullptr && KnowsEpochs(peer->heartbeat.progress);
   const bool has_floor = state.epoch.number != 0 && state.own.floor.hlc != 0;
   if (purpose == Purpose::kCatchUp || purpose == Purpose::kHealing || !is_vouched_for || !has_floor)
     return state.scope();
@@ -106,7 +107,7 @@ Repair::Repair(ProtocolState* state, gossip::NodeId node_id, Purpose purpose, ab
                                      state_.members().Find(node_id)->round_trip};
   options.is_full = is_of_stale();
   // A stale node that does not descend trusts no mark either.
-  const bool lists_all = is_of_stale() && !must_descend_;
+  const bool lists_all = (is_of_stale() && !must_descend_) || purpose == Purpose::kUniting;
   if (purpose != Purpose::kHealing && !lists_all) options.peer_heads = peer->heartbeat.heads;
   // An empty node lacks all.
   if (lists_all || (purpose == Purpose::kCatchUp && state_.store.engine().appended_lsn() == 0)) {

@@ -40,6 +40,8 @@ class Repair {
     kAudit,    // Compares the trees in any case, and mends the peer too. That needs no marks.
     kFull,     // Of a stale node: at or below the floor it takes the peer's state, and discards.
     kPooling,  // Of a stale node among others: gets all that the peer has, and discards nothing.
+    kFullFromPooled,  // Like kFull, but the peer has pooled, so nothing is discarded.
+    kUniting,  // Of a node that has pooled: gets all that the peer has, also below the floor.
   };
 
   struct Outcome {
@@ -90,7 +92,10 @@ class Repair {
   void EndDescent();
   void Move(absl::Time now);
   Outcome End();
-  bool is_of_stale() const { return purpose_ == Purpose::kFull || purpose_ == Purpose::kPooling; }
+  bool is_of_stale() const {
+    return purpose_ == Purpose::kFull || purpose_ == Purpose::kFullFromPooled ||
+           purpose_ == Purpose::kPooling;
+  }
 
   ProtocolState& state_;
   const gossip::NodeId node_id_;

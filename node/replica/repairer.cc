@@ -10,6 +10,7 @@
 #include "base/version.h"
 #include "gossip/contact.h"
 #include "gossip/difference.h"
+#include "gossip/marks/features.h"
 #include "gossip/marks/heartbeat.h"
 #include "gossip/marks/peer_marks.h"
 #include "gossip/marks/token.h"
@@ -54,7 +55,7 @@ void Repairer::Advance(const Moment& moment) {
   }
   if (const auto merged = merger_.has_value() ? merger_->Advance() : absl::nullopt) {
     state_.plan.OnEnded(merger_->node_id(), *merged, moment.now, state_.repair_interval());
-    if (merged->ok()) state_.EndMerging();
+    if (merged->ok()) seating_.EndMerging();
     merger_.reset();
     state_.has_changed = true;
   }
@@ -92,20 +93,19 @@ void Repairer::OnMembersChanged() {
 void Repairer::OnNewEpoch() {
   if (catch_up_.has_value()) PostponeCatchUp(absl::InfinitePast());
   merger_.reset();
-  pooled_.clear();
+  pool_.Reset();
 }
 
 bool Repairer::IsComparable(const absl::optional<gossip::Heartbeat>& theirs,
                             const gossip::Heartbeat& own) const {
-  const gossip::EpochProgress& here = *own.progress;
-  if (here.is_stale || state_.is_merging || !seating_.CheckAdded().ok() ||
-      !seating_.CheckNotRemoved().ok())
+  const gossip::EpochProgress& here = own.progress;
+  if (here.is_stale || state_.store.members().saved()->is_merging || !TakesPart(state_.phase))
     return false;
-  if (!theirs.has_value() || !theirs->progress.has_value()) return true;
-  const gossip::EpochProgress& there = *theirs->progress;
+  if (!theirs.has_value() || !KnowsEpochs(theirs->progress)) return true;
+  const gossip::EpochProgress& there = theirs->progress;
   const bool is_member =
       state_.peer_marks.IsReachedBy(*theirs) || here.epoch == 0 || !here.is_recovering;
-  return is_member && !there.is_stale && there.epoch == here.epoch &&
+  return is_member && !there.is_stale && ShareEpoch(there, here) &&
          there.floor.IsLevelWith(here.floor);
 }
 
@@ -146,9 +146,10 @@ void Repairer::Take(gossip::AuditAction action, gossip::NodeId node_id, absl::Ti
 
 void Repairer::BeginCatchUp(absl::Time now) {
   retry_at_ = state_.plan.NextPauseEnd(now);
-  if (catch_up_.has_value() || merger_.has_value() || !seating_.CheckNotRemoved().ok()) return;
+  if (catch_up_.has_value() || merger_.has_value() || HasLeft(state_.phase)) return;
   if (state_.own.is_stale) return BeginFullRepair(now);
-  if (state_.is_merging) return;
+  if (state_.store.members().saved()->is_merging) return;
+  if (state_.own.is_pooled && state_.own.is_ready && BeginUniting(now)) return;
   if (const auto healer =
           state_.plan.NextHealer(state_.store.is_damaged(), now, state_.interval())) {
     return Begin(*healer, Repair::Purpose::kHealing, now);
@@ -159,55 +160,61 @@ void Repairer::BeginCatchUp(absl::Time now) {
 void Repairer::BeginFullRepair(absl::Time now) {
   const base::Hlc floor = state_.own.floor.hlc;
   if (state_.epoch.number == 0 || floor != state_.store.floors().heard_hlc()) return;
+  const bool is_merging = state_.store.members().saved()->is_merging;
   // A directory that nobody has added may be here by mistake: only a new one is changed.
-  const bool is_new = state_.store.engine().recovery_report().created && !state_.is_merging;
+  const bool is_new = state_.store.engine().recovery_report().created && !is_merging;
   if (!is_new && state_.epoch.SeatOf(state_.store.engine().node_id()) == nullptr) return;
   bool has_source = false;
   for (const auto& [node_id, peer] : state_.peer_marks.present()) {
     if (!state_.peer_marks.IsInEpoch(peer)) continue;
-    const gossip::EpochProgress& theirs = *peer.heartbeat.progress;
+    const gossip::EpochProgress& theirs = peer.heartbeat.progress;
     if (theirs.is_stale || theirs.floor.hlc != floor) continue;
     has_source = true;
     state_.plan.Require(node_id);
   }
-  const auto pool = has_source ? absl::nullopt : FindPool();
-  if (pool.has_value() && std::all_of(pool->begin(), pool->end(), [this](gossip::NodeId each) {
-        return pooled_.contains(each);
-      })) {
-    state_.store.ledger().set_stable(floor);
-    state_.store.ledger().Raise({floor, gossip::kEveryActor});
-    state_.has_pooled = state_.has_changed = true;
-    return state_.EndMerging();
-  }
-  for (const gossip::NodeId voter : pool.value_or(std::vector<gossip::NodeId>())) {
-    if (!pooled_.contains(voter)) state_.plan.Require(voter);
-  }
+  if (!has_source) return BeginPooling(now);
   const absl::optional<gossip::NodeId> source = state_.plan.NextRequired(now);
   if (!source.has_value()) return;
-  if (!has_source) return Begin(*source, Repair::Purpose::kPooling, now);
-  state_.is_merging ? static_cast<void>(merger_.emplace(&state_, *source))
-                    : Begin(*source, Repair::Purpose::kFull, now);
+  pool_.Reset();
+  if (is_merging) {
+    merger_.emplace(&state_, *source);
+  } else if (!state_.peer_marks.Find(*source)->heartbeat.progress.is_pooled) {
+    Begin(*source, Repair::Purpose::kFull, now);
+  } else if (seating_.SetPooled(true)) {
+    Begin(*source, Repair::Purpose::kFullFromPooled, now);
+  }
 }
 
-absl::optional<std::vector<gossip::NodeId>> Repairer::FindPool() const {
-  if (!state_.peer_marks.is_voter() || state_.own.is_recovering) return absl::nullopt;
-  std::vector<gossip::NodeId> voters;
-  for (const gossip::Member* const member : state_.members().others()) {
-    const gossip::PeerMarks::Peer* const peer = state_.peer_marks.Find(*member);
-    if (member->role != gossip::MemberRole::kVoter) {
-      // A sound non-voter is about to be a source.
-      const bool is_sound = peer != nullptr && peer->heartbeat.progress.has_value() &&
-                            !peer->heartbeat.progress->is_stale;
-      if (IsSeated(member->role) && (is_sound || member->state == gossip::PeerState::kUnknown))
-        return absl::nullopt;
-      continue;
-    }
-    if (peer == nullptr || !state_.peer_marks.IsInEpoch(*peer)) return absl::nullopt;
-    const gossip::EpochProgress& theirs = *peer->heartbeat.progress;
-    if (!theirs.is_stale || theirs.floor.hlc != state_.own.floor.hlc) return absl::nullopt;
-    voters.push_back(member->node_id());
+void Repairer::BeginPooling(absl::Time now) {
+  if (!state_.peer_marks.is_voter() || state_.own.is_recovering) return;
+  const base::Hlc floor = state_.own.floor.hlc;
+  const absl::optional<std::vector<gossip::NodeId>> missing = pool_.FromStaleVoters(floor);
+  if (!missing.has_value()) return;
+  for (const gossip::NodeId voter : *missing) state_.plan.Require(voter);
+  if (const auto source = state_.plan.NextRequired(now))
+    return Begin(*source, Repair::Purpose::kPooling, now);
+  if (!missing->empty() || !seating_.SetPooled(true)) return;
+  pool_.Reset();
+  state_.store.ledger().set_stable(floor);
+  state_.store.ledger().Raise({floor, gossip::kEveryActor});
+  seating_.EndMerging();
+}
+
+bool Repairer::BeginUniting(absl::Time now) {
+  const absl::optional<std::vector<gossip::NodeId>> missing =
+      pool_.FromAllMembers(state_.own.floor.hlc);
+  if (!missing.has_value()) return false;
+  if (missing->empty()) {
+    // What the pass has fetched must be on disk before others discard on this node's word.
+    if (state_.store.engine().Flush(storage::Engine::FlushMode::kSync).ok() &&
+        seating_.SetPooled(false))
+      pool_.Reset();
+    return false;
   }
-  return voters;
+  for (const gossip::NodeId member : *missing) state_.plan.Require(member);
+  const absl::optional<gossip::NodeId> source = state_.plan.NextRequired(now);
+  if (source.has_value()) Begin(*source, Repair::Purpose::kUniting, now);
+  return source.has_value();
 }
 
 void Repairer::Begin(gossip::NodeId source, Repair::Purpose purpose, absl::Time now) {
@@ -235,9 +242,10 @@ void Repairer::EndCatchUp(const Repair::Outcome& outcome, absl::Time now) {
   if (!outcome.has_marks) return Finish(catch_up_, {.failed_repair_count = 1});
   // With the new marks, each member's list is another.
   for (auto& [each, peer] : peers_) peer.sampled.reset();
-  if (catch_up_->purpose() == Repair::Purpose::kPooling) {
-    pooled_.insert(node_id);
-  } else {
+  const Repair::Purpose purpose = catch_up_->purpose();
+  if (purpose == Repair::Purpose::kPooling || purpose == Repair::Purpose::kUniting)
+    pool_.OnFetched(node_id);
+  if (purpose != Repair::Purpose::kPooling) {
     state_.round.OnCaughtUp(node_id, catch_up_round_);
     seating_.OnCaughtUp(*state_.members().Find(node_id), source_actor_, source_, outcome.closed,
                         now);

@@ -20,6 +20,7 @@
 #include "gossip/gossip.h"
 #include "gossip/marks/audit.h"
 #include "gossip/marks/heartbeat.h"
+#include "gossip/members/pool.h"
 #include "gossip/node_summary.h"
 #include "gossip/peer_table.h"
 #include "node/replica/calls.h"
@@ -79,8 +80,10 @@ class Repairer {
 
   // Begins what a stale node needs next: its merger, a full repair, or pooling.
   void BeginFullRepair(absl::Time now);
-  // Returns the other voters if all of them are present and stale.
-  absl::optional<std::vector<gossip::NodeId>> FindPool() const;
+  // These take a pass of the Pool a step further. BeginUniting returns whether it has begun a
+  // repair.
+  void BeginPooling(absl::Time now);
+  bool BeginUniting(absl::Time now);
   void Begin(gossip::NodeId source, Repair::Purpose purpose, absl::Time now);
   // Whether a difference of roots with `theirs` can mean anything.
   bool IsComparable(const absl::optional<gossip::Heartbeat>& theirs,
@@ -104,7 +107,7 @@ class Repairer {
   base::ActorId source_actor_ = {};               // Likewise.
   absl::Time retry_at_ = absl::InfiniteFuture();  // As CatchUpPlan::NextPauseEnd.
   absl::optional<Merger> merger_;
-  std::set<gossip::NodeId> pooled_;  // In this epoch.
+  gossip::Pool pool_{&state_.peer_marks};
 
   base::DurationHistogram difference_durations_;
   mutable absl::Mutex mutex_;

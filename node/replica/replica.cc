@@ -289,7 +289,10 @@ std::string Replica::ClockProblem(absl::Time now) const {
 }
 
 gossip::ClockState Replica::ClockAt(absl::Time now) const {
-  return {.now = now, .error = clock_error(), .last_hlc = store_->engine().last_hlc()};
+  return {.now = now,
+          .error = clock_error(),
+          .last_hlc = store_->engine().last_hlc(),
+          .is_cut_off = protocol_->is_cut_off()};
 }
 
 // Refuses what the clock may not sign. Who is alone has nobody to agree with.

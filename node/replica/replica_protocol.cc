@@ -62,13 +62,20 @@ bool IsNoNews(const gossip::Heartbeat& before, const gossip::Heartbeat& after,
   };
   const auto place_of = [](const gossip::EpochProgress& each) {
     return std::tie(each.cluster_id, each.epoch, each.is_ready, each.is_recovering, each.is_stale,
-                    each.wants_added, each.wants_removed, each.floor.hlc,
+                    each.is_pooled, each.wants_added, each.wants_removed, each.floor.hlc,
                     each.floor.expiry_horizon_ms, each.cannot_lead, each.rejects_leader);
   };
-  return place_of(*before.progress) == place_of(*after.progress) && before.votes == after.votes &&
+  return place_of(before.progress) == place_of(after.progress) && before.votes == after.votes &&
          before.member_count == after.member_count &&
          std::equal(seen_before.begin(), seen_before.end(), seen_after.begin(), seen_after.end(),
                     is_same);
+}
+
+absl::Status CheckUndisputed(const PeerCaller& caller, const ClusterView& view) {
+  if (!view.disputed.contains(caller.node_id)) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      "it does not believe this node's floor, and exchanges no records with it; `slipctl status` "
+      "there says more");
 }
 
 }  // namespace
@@ -108,7 +115,8 @@ void ReplicaProtocol::OnReply(CallId call_id, absl::StatusOr<PeerResponse> respo
 }
 
 void ReplicaProtocol::SetPeers(const std::vector<std::string>& endpoints, absl::Time now) {
-  seating_.SetPeers(endpoints, now);
+  state_.book.set_listed(endpoints);
+  seating_.Settle(now);
   state_.has_changed = true;
   state_.newcomers.Tick(now);
   Publish(now);
@@ -124,8 +132,8 @@ void ReplicaProtocol::OnMembersChanged() {
   state_.has_changed = true;
 }
 
-bool ReplicaProtocol::Enter(const gossip::Epoch& epoch, absl::Time now) {
-  if (!seating_.Enter(epoch, now)) return false;
+bool ReplicaProtocol::Enter(const gossip::Epoch& epoch, gossip::Delivery delivery, absl::Time now) {
+  if (!seating_.Enter(epoch, delivery, now)) return false;
   repairer_.OnNewEpoch();
   confirmer_.OnNewEpoch();
   pusher_.OnMembersChanged();
@@ -148,7 +156,7 @@ void ReplicaProtocol::Advance(absl::Time now, Outbox& outbox) {
   forwarder_.Advance(now, outbox.answers);
   heartbeats_.Advance(now);
   changer_.MoveTo(outbox.answers);
-  if (auto contacts = seating_.TakeContacts()) outbox.contacts = std::move(contacts);
+  if (auto contacts = contacts_.TakeChanged()) outbox.contacts = std::move(contacts);
   state_.calls.MoveTo(outbox);
   state_.store.feed().Wake();
 }
@@ -161,7 +169,7 @@ void ReplicaProtocol::Review(absl::Time now) {
   state_.round.Review(now, state_.newcomers.any() ? absl::InfiniteDuration()
                                                   : kOrphanCycles * state_.gossiper.cycle());
   repairer_.BeginCatchUp(now);
-  state_.arrival.Review(now);
+  if (TakesPart(state_.phase)) state_.arrival.Review(now);
   Publish(now);
   // After that, as this node votes on its own proposal by what it has published.
   changer_.Review(now);
@@ -176,7 +184,7 @@ void ReplicaProtocol::Publish(absl::Time now) {
       .newcomers = state_.newcomers.List(),
       .gossip_cycle = state_.gossiper.cycle(),
       .gossip_delay = state_.gossiper.cycle() - state_.interval(),
-      .awaited = peer_marks.member_count() == 1 ? "" : state_.arrival.awaited(),
+      .awaited = Awaited(),
       .voters = {.member_count = peer_marks.voter_count(),
                  .has_self = peer_marks.votes(),
                  .scope = state_.scope()},
@@ -185,15 +193,16 @@ void ReplicaProtocol::Publish(absl::Time now) {
                  peer_marks.Check(gossip::Level::kAll), peer_marks.Check(gossip::Level::kSerial)},
       .is_forming = now < state_.last_meeting + kFormingTime,
       .is_changing = seating_.IsChanging(now),
-      .removal = seating_.CheckNotRemoved(),
-      .epoch = ReportEpoch(state_, seating_, outlook, now),
+      .removal = HasLeft(state_.phase) ? seating_.refusal() : absl::OkStatus(),
+      .epoch = ReportEpoch(state_, seating_, contacts_, outlook, now),
+      .disputed = seating_.disputed(),
       .heartbeat = OwnHeartbeat(),
       .repairs_with = state_.gossiper.RepairsWith()};
   for (const gossip::Seat& seat : state_.epoch.seats) view.writers.insert(seat.node_id);
   const std::vector<std::string> unknown = state_.book.Unknown();
   for (const gossip::Member& member : state_.members().all()) {
     if (IsSeated(member.role)) {
-      view.writers.insert(member.node_id());
+      if (member.state != gossip::PeerState::kConflict) view.writers.insert(member.node_id());
     } else if (!member.is_self && member.state != gossip::PeerState::kConflict &&
                std::count(unknown.begin(), unknown.end(), member.endpoint) == 0) {
       continue;
@@ -206,7 +215,7 @@ void ReplicaProtocol::Publish(absl::Time now) {
     }
   }
   PublishLead(outlook, view);
-  PublishClockError(view.members);
+  PublishClockError(view);
   state_.store.ledger().set_alone(state_.members().others().empty() && view.removal.ok() &&
                                   !state_.newcomers.any());
   state_.store.keeper().set_others(view.heartbeat.others);
@@ -237,15 +246,30 @@ void ReplicaProtocol::PublishLead(const gossip::Outlook& outlook, ClusterView& v
   }
 }
 
-void ReplicaProtocol::PublishClockError(const std::vector<MemberState>& members) {
+std::string ReplicaProtocol::Awaited() const {
+  const gossip::EpochProgress& own = state_.own;
+  if (own.is_applying && state_.phase == gossip::Phase::kOutside) return "it has asked to join";
+  if (!TakesPart(state_.phase) || state_.peer_marks.member_count() == 1) return "";
+  return state_.arrival.awaited();
+}
+
+// Only voters judge a clock: the non-voters of a site may all come up with the same wrong time.
+void ReplicaProtocol::PublishClockError(const ClusterView& view) {
   std::vector<absl::Duration> differences;
   size_t other_count = 0;
-  for (const MemberState& member : members) {
-    if (!member.self) ++other_count;
+  size_t judge_count = 1;
+  for (const MemberState& member : view.members) {
+    if (member.self) continue;
+    ++other_count;
+    if (member.role != gossip::MemberRole::kVoter) continue;
+    ++judge_count;
     if (member.reachable && member.clock_ahead.has_value())
       differences.push_back(*member.clock_ahead);
   }
-  const absl::Duration error = gossip::OwnClockError(std::move(differences), 1 + other_count);
+  const absl::Duration error = gossip::OwnClockError(std::move(differences), judge_count);
+  is_cut_off_.store(
+      view.epoch.role == gossip::MemberRole::kNonVoter && !state_.peer_marks.ReachesVoter(),
+      std::memory_order_relaxed);
   has_peers_.store(other_count > 0, std::memory_order_relaxed);
   clock_error_ms_.store(absl::ToInt64Milliseconds(error), std::memory_order_relaxed);
 }
@@ -281,7 +305,7 @@ gossip::Heartbeat ReplicaProtocol::OwnHeartbeat() const {
       .actor = store.engine().actor(),
       .opened_lsn = store.keeper().opened_lsn(),
       .votes = state_.peer_marks.has_epoch() ? state_.peer_marks.votes() : store.ledger().votes(),
-      .was_rolled_back = heartbeats_.was_rolled_back(),
+      .was_rolled_back = seating_.was_rolled_back(),
       .is_catching_up = repairer_.is_catching_up(),
       .needs_repair = state_.plan.IsStuck(),
       .has_newcomers = state_.newcomers.any(),
@@ -292,14 +316,18 @@ gossip::Heartbeat ReplicaProtocol::OwnHeartbeat() const {
 
 absl::StatusOr<PeerResponse> ReplicaProtocol::Answer(PeerRequest request, const PeerCaller& caller,
                                                      absl::Time wall) {
+  if (state_.store.must_reopen())
+    return absl::UnavailableError("it is opening its data directory again");
   if (const auto* exchange = std::get_if<ExchangeRootsRequest>(&request)) {
     return roots_.Answer(*exchange, wall);
   }
   if (const auto* ask = std::get_if<AskStandingRequest>(&request)) {
     return heartbeats_.Answer(caller.node_id, *ask);
   }
-  if (const auto* choose = std::get_if<ChooseEpochRequest>(&request))
+  if (const auto* choose = std::get_if<ChooseEpochRequest>(&request)) {
+    if (choose->ballot.round != 0) SLIP_RETURN_IF_ERROR(CheckUndisputed(caller, *view()));
     return epochs_.Answer(*choose);
+  }
   if (const auto* confirm = std::get_if<ConfirmRequest>(&request)) {
     return confirmer_.Answer(*confirm, caller.scope.value_or(Scope()), wall);
   }
@@ -311,7 +339,8 @@ absl::StatusOr<PeerResponse> ReplicaProtocol::Answer(PeerRequest request, const 
   const bool is_push = std::holds_alternative<PushRecordsRequest>(request);
   const Asks asks = is_push ? Asks::kToWrite : Asks::kToRead;
   SLIP_RETURN_IF_ERROR(CheckCaller(caller, asks));
-  if (is_push || state_.store.scope().epoch == 0) {
+  const bool only_looks = std::holds_alternative<ReadVersionsRequest>(request);
+  if (is_push || (state_.store.scope().epoch == 0 && !only_looks)) {
     SLIP_RETURN_IF_ERROR(state_.store.members().EndPristine());
   }
   SLIP_ASSIGN_OR_RETURN(PeerResponse response, AnswerInScope(std::move(request), caller, wall));
@@ -328,8 +357,10 @@ absl::Status ReplicaProtocol::CheckCaller(const PeerCaller& caller, Asks asks) c
     if (scope.floor.has_value() && !scope.pools && state_.store.floors().is_stale())
       return ScopeChanged("this node is stale");
   }
+  SLIP_RETURN_IF_ERROR(CheckUndisputed(caller, *view));
   if (asks == Asks::kToRead) return absl::OkStatus();
-  if (state_.is_merging) return ScopeChanged("this node has yet to merge its keys");
+  if (state_.store.members().saved()->is_merging)
+    return ScopeChanged("this node has yet to merge its keys");
   SLIP_RETURN_IF_ERROR(view->removal);
   // Version 0.1.0 does not say who calls.
   if (view->epoch.number == 0 || caller.node_id == 0 || view->writers.contains(caller.node_id))
@@ -350,7 +381,7 @@ absl::StatusOr<PeerResponse> ReplicaProtocol::AnswerInScope(PeerRequest request,
   const std::shared_ptr<const ClusterView> view = state_.view.Get();
   if (const auto* list = std::get_if<ListChangesRequest>(&request)) {
     SLIP_ASSIGN_OR_RETURN(ListChangesResponse page, AnswerListChanges(store, *list, limits));
-    if (!view->heartbeat.progress->is_ready) page.closed = 0;
+    if (!view->heartbeat.progress.is_ready) page.closed = 0;
     return page;
   }
   if (const auto* reconcile = std::get_if<merkle::ReconcileRequest>(&request)) {

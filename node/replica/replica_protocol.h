@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -26,6 +27,7 @@
 #include "node/replica/calls.h"
 #include "node/replica/cluster_view.h"
 #include "node/replica/confirmer.h"
+#include "node/replica/contact_keeper.h"
 #include "node/replica/epoch_exchange.h"
 #include "node/replica/forwarder.h"
 #include "node/replica/heartbeat_exchange.h"
@@ -77,10 +79,13 @@ class ReplicaProtocol {
 
   std::shared_ptr<const ClusterView> view() const { return state_.view.Get(); }
   bool is_tick_due() const { return state_.is_tick_due.load(std::memory_order_acquire); }
-  // The next three are asked at each write, so they take no lock.
+  // The next four are asked at each write, so they take no lock.
   // Whether some endpoint does not lead, or is not known yet to lead, to this node.
   bool has_peers() const { return has_peers_.load(std::memory_order_relaxed); }
   bool is_removed() const { return is_removed_.load(); }
+  bool is_cut_off() const {
+    return is_cut_off_.load(std::memory_order_relaxed);
+  }  // As in ClockState.
   absl::Duration clock_error() const {
     return absl::Milliseconds(clock_error_ms_.load(std::memory_order_relaxed));
   }
@@ -91,7 +96,7 @@ class ReplicaProtocol {
     return std::min({state_.arrival.next_review(), seating_.next_review(), changer_.next_review()});
   }
   void OnMembersChanged();
-  bool Enter(const gossip::Epoch& epoch, absl::Time now);
+  bool Enter(const gossip::Epoch& epoch, gossip::Delivery delivery, absl::Time now);
   // Answers a call that moves or compares records.
   absl::StatusOr<PeerResponse> AnswerInScope(PeerRequest request, const PeerCaller& caller,
                                              absl::Time wall);
@@ -101,16 +106,18 @@ class ReplicaProtocol {
   void Review(absl::Time now);
   void Publish(absl::Time now);
   void PublishLead(const gossip::Outlook& outlook, ClusterView& view) const;
-  void PublishClockError(const std::vector<MemberState>& members);
+  void PublishClockError(const ClusterView& view);
+  // Returns ClusterView::awaited.
+  std::string Awaited() const;
   bool CanLead(absl::Time now) const;
   MemberState StateOf(const gossip::Member& member, absl::Time now) const;
   gossip::Heartbeat OwnHeartbeat() const;
 
   ProtocolState state_;
-  Seating seating_{&state_, [this] { OnMembersChanged(); }};
-  EpochExchange epochs_{
-      &state_, [this](const gossip::Epoch& epoch, absl::Time now) { return Enter(epoch, now); }};
-  MemberChanger changer_{&state_, &seating_, &epochs_};
+  ContactKeeper contacts_{&state_, [this] { OnMembersChanged(); }};
+  Seating seating_{&state_, &contacts_};
+  EpochExchange epochs_{&state_, std::bind_front(&ReplicaProtocol::Enter, this)};
+  MemberChanger changer_{&state_, &seating_, &contacts_, &epochs_};
   HeartbeatExchange heartbeats_{&state_, &epochs_};
   Pusher pusher_{&state_, &heartbeats_};
   Repairer repairer_{&state_, &heartbeats_, &seating_};
@@ -119,7 +126,7 @@ class ReplicaProtocol {
                        .pusher = &pusher_,
                        .heartbeats = &heartbeats_,
                        .repairer = &repairer_,
-                       .seating = &seating_,
+                       .contacts = &contacts_,
                        .epochs = &epochs_,
                        .changer = &changer_}};
   Waiter waiter_{&state_};
@@ -128,6 +135,7 @@ class ReplicaProtocol {
   absl::Duration clock_lead_;
   std::atomic<bool> has_peers_ = false;
   std::atomic<bool> is_removed_ = false;
+  std::atomic<bool> is_cut_off_ = false;
   std::atomic<int64_t> clock_error_ms_ = 0;
 };
 

@@ -50,12 +50,14 @@ struct Outbox {
 };
 
 struct ReplicaOptions {
-  std::string name;  // For people; need not be unique.
+  std::string name;              // For people; need not be unique.
+  gossip::MachineNames machine;  // Its `node` is `name`, or empty.
   // The list of --peers at the start, each endpoint once; Replica::SetPeers changes it. This node's
   // own may be among them. What follows from the list: docs/members.md.
   std::vector<std::string> peers;
-  // Where a member listens that this node asks to add it; empty: it does not ask.
-  std::string join;
+  bool is_in_peers = false;  // The flag --peers named this node too, even if `peers` does not.
+  // The list of --join: where this node looks for its cluster, and asks to be added.
+  std::vector<std::string> join;
   bool is_non_voter = false;  // It joins as one.
   // So long a non-voter may be away before this node wants it removed.
   absl::Duration non_voter_absence_max = absl::InfiniteDuration();

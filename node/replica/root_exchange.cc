@@ -8,6 +8,7 @@
 #include "base/version.h"
 #include "gossip/clock_check.h"
 #include "gossip/contact.h"
+#include "gossip/marks/features.h"
 #include "gossip/marks/token.h"
 #include "gossip/peer_table.h"
 
@@ -87,11 +88,11 @@ void RootExchange::OnHeard(const ExchangeRootsRequest& request, const NodeSummar
   if (state_.peer_marks.Find(node_id) == nullptr && !state_.newcomers.Counts(node_id)) {
     state_.last_meeting = now;
   }
-  state_.book.OnCalled(node_id, request.sender_endpoint);
+  state_.book.OnCalled(node_id, {request.sender_endpoint, request.is_unreached});
   if (request.application.has_value()) {
     // It is about to be added, so the operator need not hear of it.
     return listeners_.changer->OnApplied(
-        {request.sender_endpoint, request.sender, request.application}, now);
+        {request.sender_endpoint, request.sender, *request.application}, now);
   }
   if (state_.epoch.SeatOf(node_id) != nullptr) return;
   state_.newcomers.OnCalled(
@@ -105,12 +106,13 @@ void RootExchange::Send(const gossip::Member& member, const NodeSummary& own, ab
   links_.at(member.endpoint)
       .conversation.Call(
           RouteTo(member, work, state_.store.ExposedLsn()),
-          ExchangeRootsRequest{.sender = own,
-                               .sender_endpoint = OwnEndpoint(),
-                               .interval = state_.gossiper.cycle(),
-                               .application = listeners_.seating->is_applying()
-                                                  ? absl::make_optional(state_.own)
-                                                  : absl::nullopt},
+          ExchangeRootsRequest{
+              .sender = own,
+              .sender_endpoint = OwnEndpoint(),
+              .interval = state_.gossiper.cycle(),
+              .application =
+                  state_.own.is_applying ? absl::make_optional(state_.own) : absl::nullopt,
+              .is_unreached = listeners_.contacts->HasBackChannel(member.endpoint)},
           [this, endpoint = member.endpoint, now](const Reply<ExchangeRootsResponse>& reply) {
             const gossip::Member& called = *state_.members().At(endpoint);
             const absl::Duration took = reply.at.now - now;
@@ -133,14 +135,19 @@ void RootExchange::OnAnswered(const gossip::Member& member,
   const ExchangeRootsResponse own = Describe(Purpose::kGossip);
   state_.gossiper.OnExchanged(member.endpoint, theirs.responder, own.responder, reply.at.now);
   listeners_.on_members_changed();
-  const auto progress = theirs.heartbeat.has_value() ? theirs.heartbeat->progress : absl::nullopt;
+  const auto progress =
+      theirs.heartbeat.has_value() ? theirs.heartbeat->progress : gossip::ProgressWithoutEpochs();
   state_.outsiders.erase(member.endpoint);
-  if (member.state == gossip::PeerState::kForeign ||
+  const bool is_other_machine = member.state == gossip::PeerState::kConflict &&
+                                state_.epoch.SeatOf(member.node_id()) == nullptr &&
+                                !MayBeSameMachine(theirs.responder.machine, member.machine);
+  if (member.state == gossip::PeerState::kForeign || is_other_machine ||
       (member.is_reachable() && member.role == gossip::MemberRole::kOutsider)) {
     state_.outsiders[member.endpoint] = {member.endpoint, theirs.responder, progress};
     // A node that is only looked at, for an operator who may add it, gives this one no epoch.
-    const bool is_probe = member.seat == 0 && !state_.book.IsNamed(member.endpoint);
-    if (progress.has_value() && !is_probe) listeners_.epochs->OnTold(member, *progress);
+    const bool is_probe =
+        (member.seat == 0 || is_other_machine) && !state_.book.IsNamed(member.endpoint);
+    if (KnowsEpochs(progress) && !is_probe) listeners_.epochs->OnTold(member, progress);
     return;
   }
   if (!member.is_reachable()) return;
@@ -214,6 +221,7 @@ ExchangeRootsResponse RootExchange::Describe(Purpose purpose) const {
       if (!own.heartbeat->heads.Covers(version)) own.heartbeat->ahead.Add(version);
     }
   }
+  own.responder.machine = state_.options.machine;
   own.responder.repairs_with = state_.view.Get()->repairs_with;
   return own;
 }

@@ -17,6 +17,7 @@
 #include "gossip/node_summary.h"
 #include "gossip/peer_table.h"
 #include "node/replica/calls.h"
+#include "node/replica/contact_keeper.h"
 #include "node/replica/epoch_exchange.h"
 #include "node/replica/heartbeat_exchange.h"
 #include "node/replica/member_changer.h"
@@ -24,7 +25,6 @@
 #include "node/replica/protocol_state.h"
 #include "node/replica/pusher.h"
 #include "node/replica/repairer.h"
-#include "node/replica/seating.h"
 
 namespace slipstream::node {
 
@@ -37,7 +37,7 @@ class RootExchange {
     const Pusher* pusher = nullptr;
     HeartbeatExchange* heartbeats = nullptr;
     Repairer* repairer = nullptr;
-    const Seating* seating = nullptr;
+    const ContactKeeper* contacts = nullptr;
     EpochExchange* epochs = nullptr;
     MemberChanger* changer = nullptr;
   };

@@ -49,6 +49,8 @@ absl::StatusOr<gossip::Order> OrderOf(const v1::ChangeMembersRequest& request) {
     order = {.kind = Kind::kReplace, .members = {request.replace().member()}};
     SLIP_ASSIGN_OR_RETURN(order.endpoint,
                           CheckedEndpoint("replace.endpoint", request.replace().endpoint()));
+  } else if (request.has_start_over()) {
+    order.kind = Kind::kStartOver;
   } else if (request.has_remove()) {
     const auto& members = request.remove().members();
     if (members.empty() || static_cast<size_t>(members.size()) > gossip::kSeatsMax) {
@@ -110,7 +112,8 @@ void AnswerChangeMembers(const Serving& serving, const v1::ChangeMembersRequest&
       AddSeats(plan->after, plan->ready, *response->mutable_after());
       response->set_endangered_key_count(plan->endangered_key_count);
       response->set_epoch(plan->after.number);
-      response->set_forced(plan->after.forced_from == plan->before.cluster_id);
+      response->set_forced(plan->after.forced_from != 0 &&
+                           plan->after.forced_from == plan->before.cluster_id);
     }
     call->FinishWith(plan.status());
   };

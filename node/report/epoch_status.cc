@@ -54,6 +54,7 @@ v1::EpochStatus ToProto(const EpochView& epoch) {
   message.set_phase(ToProto(epoch.phase));
   for (const std::string& problem : epoch.problems)
     message.add_problems(absl::Utf8SafeCHexEscape(problem));
+  for (const std::string& remark : epoch.remarks) message.add_remarks(remark);
   return message;
 }
 

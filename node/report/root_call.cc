@@ -45,7 +45,8 @@ class RootQuestion {
         call_(call) {}
   ~RootQuestion();
 
-  static void Ask(const std::shared_ptr<RootQuestion>& question, absl::Duration timeout);
+  static void Ask(const std::shared_ptr<RootQuestion>& question, const v1::RootRequest& asked,
+                  absl::Duration timeout);
 
  private:
   void Report(const gossip::RootAnswer& peer, const absl::Status& error);
@@ -60,11 +61,13 @@ class RootQuestion {
   std::vector<gossip::RootAnswer> peers_;
 };
 
-void RootQuestion::Ask(const std::shared_ptr<RootQuestion>& question, absl::Duration timeout) {
+void RootQuestion::Ask(const std::shared_ptr<RootQuestion>& question, const v1::RootRequest& asked,
+                       absl::Duration timeout) {
   const ClusterView cluster = question->serving_.replica->cluster();
   question->own_.role = cluster.epoch.role;
   for (const MemberState& member : cluster.members) {
-    if (member.self) continue;
+    if (member.self || (asked.voters_only() && member.role == gossip::MemberRole::kNonVoter))
+      continue;
     // The name is for a peer that does not answer.
     question->peers_.push_back(
         {.endpoint = member.endpoint,
@@ -161,13 +164,14 @@ void AnswerRoot(const Serving& serving, const v1::RootRequest& request, UnaryCal
     return call->FinishWhenDurable(lsn);
   }
   // The peers learn this node's root too: only when it is durable.
-  serving.commits->RunWhenDurable(lsn, [&serving, call, response, began_at, self = std::move(self)](
-                                           const absl::Status& durable) mutable {
-    if (!durable.ok()) return call->FinishWith(durable);
-    RootQuestion::Ask(
-        std::make_shared<RootQuestion>(&serving, std::move(self), began_at, response, call),
-        TimeoutOfPeers(serving, *call));
-  });
+  serving.commits->RunWhenDurable(
+      lsn, [&serving, request, call, response, began_at,
+            self = std::move(self)](const absl::Status& durable) mutable {
+        if (!durable.ok()) return call->FinishWith(durable);
+        RootQuestion::Ask(
+            std::make_shared<RootQuestion>(&serving, std::move(self), began_at, response, call),
+            request, TimeoutOfPeers(serving, *call));
+      });
 }
 
 absl::Duration TimeoutOfPeers(const Serving& serving, UnaryCall& call) {

@@ -38,6 +38,10 @@ void Shorten(gossip::Token& deletes) {
   }
 }
 
+uint64_t HorizonMillis(absl::Time horizon) {
+  return static_cast<uint64_t>(std::max<int64_t>(0, absl::ToUnixMillis(horizon)));
+}
+
 storage::Floor ForEngine(const gossip::Floor& floor) {
   return {.hlc = floor.hlc, .expiry_horizon_ms = floor.expiry_horizon_ms};
 }
@@ -63,7 +67,12 @@ absl::StatusOr<bool> FloorKeeper::Step(absl::Duration steady, absl::Time wall) {
   if (steady < next_try_) return false;
   if (!survey_.has_value()) BeginSurvey(steady);
   if (!survey_.has_value()) return false;
-  if (survey_->next.has_value()) SLIP_RETURN_IF_ERROR(Look(*survey_));
+  if (survey_->next.has_value() && survey_->unconfirmed.empty())
+    SLIP_RETURN_IF_ERROR(Look(*survey_));
+  if (!KeepDeletes(*survey_).ok()) {
+    next_try_ = steady + kRetryPause;
+    return false;
+  }
   if (survey_->next.has_value()) return true;
 
   const Survey survey = *std::exchange(survey_, absl::nullopt);
@@ -78,8 +87,7 @@ void FloorKeeper::TakeReading(absl::Duration steady, absl::Time wall) {
     parts_.engine->AllowDroppingExpired(*horizon);
     wants_floor_ = parts_.engine->stats().may_have_mortals;
     absl::MutexLock lock(&mutex_);
-    offer_.expiry_horizon_ms =
-        static_cast<uint64_t>(std::max<int64_t>(0, absl::ToUnixMillis(*horizon)));
+    offer_.expiry_horizon_ms = HorizonMillis(*horizon);
   }
   if (steady >= next_save_) {
     next_save_ = steady + std::min(kFloorSaveInterval, grace_ / (2 * kRisesPerGrace));
@@ -88,6 +96,9 @@ void FloorKeeper::TakeReading(absl::Duration steady, absl::Time wall) {
     const bool is_new =
         SaveLocked({}).ok() && (stables_.empty() || stables_.back().second != stable);
     if (is_new) stables_.emplace_back(steady, stable);
+    absl::MutexLock lock(&mutex_);
+    if (is_new) prompt_offer_.hlc = stable;
+    prompt_offer_.expiry_horizon_ms = HorizonMillis(wall - grace_);
   }
   while (stables_.size() > 1 && stables_[1].first <= steady - grace_) stables_.pop_front();
   if (stables_.empty() || stables_.front().first > steady - grace_) return;
@@ -127,8 +138,8 @@ void FloorKeeper::BeginSurvey(absl::Duration steady) {
     if (survey.floor.IsLevelWith(floor_)) return;
   }
   if (parts_.ledger->mark_count() > kMarksMax) survey.is_needed = true;
-  // The others have seen the deletes that a stale node lacks, and have named them.
-  if (is_stale() || !parts_.engine->stats().may_have_mortals) survey.next.reset();
+  survey.is_of_stale = is_stale();
+  if (!parts_.engine->stats().may_have_mortals) survey.next.reset();
   survey_ = std::move(survey);
 }
 
@@ -150,9 +161,28 @@ absl::Status FloorKeeper::Look(Survey& survey) const {
     }
     if (!storage::IsCollectable(entry, floor)) return true;
     survey.is_needed = true;
-    survey.floor.deletes.Add(entry.version);
+    // The others have named the deletes that they have seen. They may have missed those of a stale
+    // node.
+    if (!survey.is_of_stale) {
+      survey.floor.deletes.Add(entry.version);
+    } else if (entry.tombstone && IsUnconfirmed(entry.version)) {
+      survey.unconfirmed.push_back(entry.key_id);
+    }
     return true;
   });
+}
+
+absl::Status FloorKeeper::KeepDeletes(Survey& survey) const {
+  std::vector<storage::Record> deletes;
+  for (const base::KeyId& key_id : survey.unconfirmed) {
+    absl::StatusOr<storage::Record> record = parts_.engine->GetRecord(key_id, nullptr);
+    if (absl::IsNotFound(record.status()) || absl::IsDataLoss(record.status())) continue;
+    SLIP_RETURN_IF_ERROR(record.status());
+    if (record->tombstone) deletes.push_back(*std::move(record));
+  }
+  SLIP_RETURN_IF_ERROR(parts_.discarder->KeepUnconfirmed(deletes));
+  survey.unconfirmed.clear();
+  return absl::OkStatus();
 }
 
 absl::Status FloorKeeper::Raise(gossip::Floor floor) {
@@ -187,14 +217,14 @@ void FloorKeeper::Permit(const gossip::Floor& floor) {
   permitted_ = floor;
 }
 
-void FloorKeeper::StartOver(absl::FunctionRef<bool()> enter) {
+void FloorKeeper::ChangeCluster(absl::FunctionRef<bool()> enter) {
   absl::MutexLock step_lock(&step_mutex_);
   if (!enter()) return;
   stables_.clear();
   survey_.reset();
   absl::MutexLock lock(&mutex_);
   permitted_ = {};
-  offer_.hlc = 0;
+  offer_.hlc = prompt_offer_.hlc = 0;
 }
 
 gossip::Floor FloorKeeper::floor() const {
@@ -205,6 +235,11 @@ gossip::Floor FloorKeeper::floor() const {
 gossip::Floor FloorKeeper::offer() const {
   absl::MutexLock lock(&mutex_);
   return offer_;
+}
+
+gossip::Floor FloorKeeper::prompt_offer() const {
+  absl::MutexLock lock(&mutex_);
+  return prompt_offer_;
 }
 
 bool FloorKeeper::is_behind() const {

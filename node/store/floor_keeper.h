@@ -11,6 +11,7 @@
 #include <atomic>
 #include <deque>
 #include <utility>
+#include <vector>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/functional/function_ref.h"
@@ -24,8 +25,10 @@
 #include "gossip/marks/floor.h"
 #include "gossip/marks/ledger.h"
 #include "gossip/marks/token.h"
+#include "node/store/discarder.h"
 #include "node/store/expiry_horizon.h"
 #include "node/store/feed.h"
+#include "node/store/ledger_keeper.h"
 #include "node/store/members_keeper.h"
 #include "storage/engine.h"
 
@@ -39,6 +42,8 @@ class FloorKeeper {
     storage::Engine* engine = nullptr;
     gossip::Ledger* ledger = nullptr;
     MembersKeeper* members = nullptr;
+    const LedgerKeeper* marks = nullptr;
+    Discarder* discarder = nullptr;
   };
   // After the members were loaded. `grace` is longer than 0.
   FloorKeeper(const Parts& parts, absl::Duration grace);
@@ -58,14 +63,20 @@ class FloorKeeper {
   // Some peer has this node's writes up to `hlc`.
   void NoteConfirmed(base::Hlc hlc) { confirmed_ = std::max(confirmed_.load(), hlc); }
   // Runs `enter`, which takes the node into another cluster, and forgets what it had vouched for.
-  void StartOver(absl::FunctionRef<bool()> enter) ABSL_LOCKS_EXCLUDED(step_mutex_, mutex_);
+  void ChangeCluster(absl::FunctionRef<bool()> enter) ABSL_LOCKS_EXCLUDED(step_mutex_, mutex_);
 
   // That of the engine. Its `deletes` are true from before an entry is collectable.
   gossip::Floor floor() const ABSL_LOCKS_EXCLUDED(mutex_);
   // The stable mark that the node had a grace ago, and the least time that its clock has shown
   // since.
   gossip::Floor offer() const ABSL_LOCKS_EXCLUDED(mutex_);
-  base::Hlc confirmed() const { return confirmed_.load(); }
+  // The same without the wait for a grace. A non-voter offers this, as it may never run for so
+  // long, and the voters' offers see to the grace.
+  gossip::Floor prompt_offer() const ABSL_LOCKS_EXCLUDED(mutex_);
+  // Whether `version` is of a write of this node that no voter is known to have.
+  bool IsUnconfirmed(const base::Version& version) const {
+    return version.hlc > confirmed_ && parts_.marks->IsOwn(version.actor);
+  }
   // The greatest floor that the node has, or has heard of.
   base::Hlc heard_hlc() const { return heard_hlc_.load(); }
   // Whether the node may hold keys whose deletes the others have forgotten.
@@ -86,6 +97,8 @@ class FloorKeeper {
     gossip::Floor floor;
     bool is_needed = false;  // Else the floor is not raised.
     absl::optional<base::KeyId> next = base::KeyId{};
+    bool is_of_stale = false;
+    std::vector<base::KeyId> unconfirmed = {};  // Own deletes that are yet to be set aside.
   };
 
   void TakeReading(absl::Duration steady, absl::Time wall)
@@ -94,6 +107,7 @@ class FloorKeeper {
   void BeginSurvey(absl::Duration steady) ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_);
   bool IsAllowed(const gossip::Floor& floor) const ABSL_LOCKS_EXCLUDED(mutex_);
   absl::Status Look(Survey& survey) const;
+  absl::Status KeepDeletes(Survey& survey) const;
   absl::Status Raise(gossip::Floor floor) ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_);
 
   const Parts parts_;
@@ -118,6 +132,7 @@ class FloorKeeper {
   gossip::Floor heard_ ABSL_GUARDED_BY(mutex_);  // Not below `floor_`.
   gossip::Floor permitted_ ABSL_GUARDED_BY(mutex_);
   gossip::Floor offer_ ABSL_GUARDED_BY(mutex_);
+  gossip::Floor prompt_offer_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace slipstream::node

@@ -19,12 +19,16 @@
 namespace slipstream::node {
 namespace {
 
-constexpr SealedFormat kMembersFormat{.name = kMembersFileName, .magic = "SLIPMEMB", .version = 1};
+constexpr SealedFormat kMembersFormat{.name = kMembersFileName, .magic = "SLIPMEMB", .version = 2};
 constexpr uint32_t kFlagPristine = 1;
 constexpr uint32_t kFlagMerging = 2;
 constexpr uint32_t kFlagRemoved = 4;
 constexpr uint32_t kFlagLostEpoch = 8;
 constexpr uint32_t kFlagWindow = 16;
+constexpr uint32_t kFlagExpectsCluster = 64;
+constexpr uint32_t kFlagPooled = 128;
+constexpr uint32_t kFlagStartOver = 256;
+constexpr uint32_t kFlagDropFloor = 512;
 
 absl::StatusOr<MembersFile> ReadMembersFields(base::ByteReader& reader) {
   MembersFile file;
@@ -35,6 +39,10 @@ absl::StatusOr<MembersFile> ReadMembersFields(base::ByteReader& reader) {
   file.is_merging = (flags & kFlagMerging) != 0;
   file.is_removed = (flags & kFlagRemoved) != 0;
   file.has_lost_epoch = (flags & kFlagLostEpoch) != 0;
+  file.expects_cluster = (flags & kFlagExpectsCluster) != 0;
+  file.is_pooled = (flags & kFlagPooled) != 0;
+  if ((flags & kFlagDropFloor) != 0) file.reopening = Reopening::kDropFloor;
+  if ((flags & kFlagStartOver) != 0) file.reopening = Reopening::kStartOver;
   file.ready_in = reader.ReadLittle<uint64_t>();
   file.stable = reader.ReadLittle<base::Hlc>();
   file.confirmed = reader.ReadLittle<base::Hlc>();
@@ -61,6 +69,9 @@ std::string EncodeMembersFile(const MembersFile& file) {
   gossip::AppendLittle<uint32_t>(
       (file.is_pristine ? kFlagPristine : 0) | (file.is_merging ? kFlagMerging : 0) |
           (file.is_removed ? kFlagRemoved : 0) | (file.has_lost_epoch ? kFlagLostEpoch : 0) |
+          (file.expects_cluster ? kFlagExpectsCluster : 0) | (file.is_pooled ? kFlagPooled : 0) |
+          (file.reopening == Reopening::kStartOver ? kFlagStartOver : 0) |
+          (file.reopening == Reopening::kDropFloor ? kFlagDropFloor : 0) |
           (file.window_end != 0 ? kFlagWindow : 0),
       body);
   gossip::AppendLittle(file.ready_in, body);
@@ -75,7 +86,10 @@ std::string EncodeMembersFile(const MembersFile& file) {
     gossip::AppendLittle<uint8_t>(alias.was_listed ? 1 : 0, body);
     gossip::AppendText(alias.endpoint, body);
   }
-  return Seal(kMembersFormat, body);
+  // Until there is a lineage, the node may go back to a version that reads only format 1.
+  SealedFormat format = kMembersFormat;
+  if (!file.epoch.has_lineage() && !file.promise.accepted.has_lineage()) format.version = 1;
+  return Seal(format, body);
 }
 
 absl::StatusOr<MembersFile> DecodeMembersFile(absl::string_view bytes) {

@@ -22,24 +22,28 @@ namespace slipstream::node {
 
 inline constexpr absl::string_view kMembersFileName = "members";
 
-struct MembersFile {
-  gossip::Past past() const {
-    return is_pristine ? gossip::Past::kAlone : gossip::Past::kAmongOthers;
-  }
+// What is done to a data directory before it is next opened: reopening.h.
+enum class Reopening { kNone, kStartOver, kDropFloor };
 
+struct MembersFile {
   base::ActorId actor = base::ActorId{0};  // Of the life that wrote it.
   base::Lsn lsn = 0;                       // `stable` is true of a log that goes so far.
   // The directory has never had a seat beside others, nor taken records from them. So it is no old
   // disk of any cluster.
   bool is_pristine = false;
+  // The directory is pristine, and has taken all its writes while its flags named other nodes.
+  bool expects_cluster = false;
   bool is_merging = false;  // It has come from elsewhere, and has yet to write its old keys anew.
   bool is_removed = false;
-  bool has_lost_epoch = false;  // It had other members when an earlier file was found damaged.
-  uint64_t ready_in = 0;        // The last epoch whose state transfer it has made.
-  base::Hlc stable = 0;         // Its stable mark.
-  base::Hlc confirmed = 0;      // Some voter has had its own writes up to here.
-  base::Hlc window_end = 0;     // The greatest that it has granted to a leader, or has taken over.
-  gossip::Token deletes;        // As in Floor.
+  // The node had other members when an earlier file was found damaged, or when it started over.
+  bool has_lost_epoch = false;
+  bool is_pooled = false;  // As in EpochProgress.
+  Reopening reopening = Reopening::kNone;
+  uint64_t ready_in = 0;     // The last epoch whose state transfer it has made.
+  base::Hlc stable = 0;      // Its stable mark.
+  base::Hlc confirmed = 0;   // Some voter has had its own writes up to here.
+  base::Hlc window_end = 0;  // The greatest that it has granted to a leader, or has taken over.
+  gossip::Token deletes;     // As in Floor.
   gossip::Epoch epoch;
   gossip::Promise promise;
   std::vector<gossip::Alias> aliases;

@@ -1,6 +1,7 @@
 #include "node/store/members_keeper.h"
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 
 #include "absl/functional/function_ref.h"
@@ -62,9 +63,14 @@ absl::Status MembersKeeper::Load(base::ActorId last_actor, const LedgerKeeper& m
 }
 
 void MembersKeeper::Set(MembersFile file) {
-  is_pristine_ = file.is_pristine;
-  has_accepted_ = file.promise.accepted.number != 0;
   file_ = std::move(file);
+  absl::MutexLock lock(&saved_mutex_);
+  saved_ = std::make_shared<const MembersFile>(file_);
+}
+
+std::shared_ptr<const MembersFile> MembersKeeper::saved() const {
+  absl::MutexLock lock(&saved_mutex_);
+  return saved_;
 }
 
 MembersFile MembersKeeper::file() const {
@@ -83,17 +89,17 @@ absl::Status MembersKeeper::Change(absl::FunctionRef<void(MembersFile&)> change)
   if (status.ok())
     status = storage::ReplaceFile(fs_, directory_, kMembersFileName, EncodeMembersFile(next));
   if (status.ok()) Set(std::move(next));
-  absl::MutexLock error_lock(&error_mutex_);
+  absl::MutexLock error_lock(&saved_mutex_);
   return save_error_ = status;
 }
 
 absl::Status MembersKeeper::EndPristine() {
-  if (!is_pristine_) return absl::OkStatus();
+  if (!saved()->is_pristine) return absl::OkStatus();
   return Change([](MembersFile& file) { file.is_pristine = false; });
 }
 
 absl::Status MembersKeeper::save_error() const {
-  absl::MutexLock lock(&error_mutex_);
+  absl::MutexLock lock(&saved_mutex_);
   return save_error_;
 }
 

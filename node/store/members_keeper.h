@@ -3,7 +3,7 @@
 #ifndef SLIPSTREAM_NODE_STORE_MEMBERS_KEEPER_H_
 #define SLIPSTREAM_NODE_STORE_MEMBERS_KEEPER_H_
 
-#include <atomic>
+#include <memory>
 #include <string>
 
 #include "absl/base/thread_annotations.h"
@@ -41,12 +41,13 @@ class MembersKeeper {
 
   // The node is about to mix its records with another node's. Errors as Change.
   absl::Status EndPristine();
-  bool is_pristine() const { return is_pristine_.load(); }
-
+  // The file as of the last change that has ended. Unlike file(), this never waits for the disk.
+  // Shared, so that a reader keeps it during the next change.
+  std::shared_ptr<const MembersFile> saved() const ABSL_LOCKS_EXCLUDED(saved_mutex_);
   // Whether the node has accepted an epoch that it has yet to enter.
-  bool has_accepted() const { return has_accepted_.load(); }
+  bool has_accepted() const { return saved()->promise.accepted.number != 0; }
   // Why the file could not be written the last time.
-  absl::Status save_error() const ABSL_LOCKS_EXCLUDED(error_mutex_);
+  absl::Status save_error() const ABSL_LOCKS_EXCLUDED(saved_mutex_);
 
  private:
   void Set(MembersFile file) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
@@ -54,15 +55,12 @@ class MembersKeeper {
   storage::FileSystem* const fs_;
   const std::string directory_;
   storage::Engine& engine_;
-  // Of `file_`, for who must not wait for the disk.
-  std::atomic<bool> is_pristine_ = false;
-  std::atomic<bool> has_accepted_ = false;
-
   mutable absl::Mutex mutex_;  // Held while the disk works: changes are rare, and must not cross.
   MembersFile file_ ABSL_GUARDED_BY(mutex_);
 
-  mutable absl::Mutex error_mutex_;
-  absl::Status save_error_ ABSL_GUARDED_BY(error_mutex_);
+  mutable absl::Mutex saved_mutex_;
+  std::shared_ptr<const MembersFile> saved_ ABSL_GUARDED_BY(saved_mutex_);
+  absl::Status save_error_ ABSL_GUARDED_BY(saved_mutex_);
 };
 
 }  // namespace slipstream::node

@@ -23,6 +23,7 @@
 #include "node/store/discarder.h"
 #include "node/store/floor_keeper.h"
 #include "node/store/members_keeper.h"
+#include "node/store/reopening.h"
 #include "node/store/restore_watch.h"
 #include "node/store/scope.h"
 #include "storage/engine.h"
@@ -44,13 +45,6 @@ constexpr size_t kDiscardBytesMax = 256 << 10;
 
 }  // namespace
 
-absl::Status StaleError() {
-  return base::WithReason(
-      absl::UnavailableError("this node is stale: it may hold keys that were deleted while it was "
-                             "away, until a member has repaired it"),
-      gossip::kReasonNodeStale);
-}
-
 ReplicaStore::ReplicaStore(storage::SyncPolicy sync, size_t waiting_bytes_max, base::Random* rng)
     : sync_(sync),
       run_(1 + rng->Below(UINT64_MAX)),
@@ -62,12 +56,14 @@ absl::StatusOr<std::unique_ptr<ReplicaStore>> ReplicaStore::Open(storage::FileSy
                                                                  absl::string_view directory,
                                                                  const StoreOptions& options,
                                                                  base::Random* rng) {
+  storage::Options engine_options = options.storage;
+  SLIP_RETURN_IF_ERROR(PrepareReopening(fs, directory, engine_options));
   // Before the engine writes it anew. What is wrong with it, the engine says.
   const uint64_t last_actor =
       storage::ReadIdentity(fs, directory).value_or(storage::Identity{}).actor;
   std::unique_ptr<ReplicaStore> store(
       new ReplicaStore(options.storage.sync, options.waiting_bytes_max, rng));
-  SLIP_ASSIGN_OR_RETURN(store->engine_, storage::Engine::Open(fs, directory, options.storage,
+  SLIP_ASSIGN_OR_RETURN(store->engine_, storage::Engine::Open(fs, directory, engine_options,
                                                               &store->engine_rng_, store.get()));
   store->keeper_ =
       std::make_unique<LedgerKeeper>(LedgerKeeper::Parts{.fs = fs,
@@ -80,12 +76,14 @@ absl::StatusOr<std::unique_ptr<ReplicaStore>> ReplicaStore::Open(storage::FileSy
   store->members_ = std::make_unique<MembersKeeper>(fs, directory, store->engine_.get());
   SLIP_RETURN_IF_ERROR(
       store->members_->Load(base::ActorId{last_actor}, *store->keeper_, store->ledger_));
+  store->discarder_ = std::make_unique<Discarder>(fs, directory);
   store->floors_ =
       std::make_unique<FloorKeeper>(FloorKeeper::Parts{.engine = store->engine_.get(),
                                                        .ledger = &store->ledger_,
-                                                       .members = store->members_.get()},
+                                                       .members = store->members_.get(),
+                                                       .marks = store->keeper_.get(),
+                                                       .discarder = store->discarder_.get()},
                                     options.expired_grace);
-  store->discarder_ = std::make_unique<Discarder>(fs, directory);
   store->restore_watch_ = std::make_unique<RestoreWatch>(fs, directory, store->engine_.get());
   SLIP_RETURN_IF_ERROR(store->restore_watch_->Load());
   store->EnterEpoch(store->members_->file().epoch);
@@ -99,7 +97,8 @@ absl::StatusOr<storage::WriteResult> ReplicaStore::Apply(absl::Span<const storag
   const bool fills = scope.has_value() && scope->floor.has_value();
   std::vector<gossip::Fault> faults;
   // At or below the floor, a key that is absent may have been deleted; and a stale node lacks much.
-  const base::Hlc excused = fills && !floors_->is_stale() ? 0 : floors_->heard_hlc();
+  const base::Hlc excused =
+      fills && !floors_->is_stale() && !members_->saved()->is_pooled ? 0 : floors_->heard_hlc();
   for (const storage::Record& record : records) {
     if (record.version.hlc <= excused) continue;
     // The marks first: one that rose after the look at the entry would prove nothing.
@@ -128,6 +127,7 @@ absl::StatusOr<uint64_t> ReplicaStore::Discard(absl::Span<const base::KeyId> key
   uint64_t count = 0;
   while (!key_ids.empty()) {
     std::vector<storage::Record> unconfirmed;
+    std::vector<storage::Record> others;
     std::vector<storage::Record> tombstones;
     for (absl::StatusOr<storage::Record>& record : engine_->GetRecords(key_ids, kDiscardBytesMax)) {
       key_ids.remove_prefix(1);
@@ -138,13 +138,13 @@ absl::StatusOr<uint64_t> ReplicaStore::Discard(absl::Span<const base::KeyId> key
                             .version = record->version,
                             .sequence = record->sequence,
                             .tombstone = true});
-      const bool is_unconfirmed =
-          keeper_->IsOwn(record->version.actor) && record->version.hlc > floors_->confirmed();
-      if (is_unconfirmed && !storage::IsHidden(*record, now))
-        unconfirmed.push_back(*std::move(record));
+      if (storage::IsHidden(*record, now)) continue;
+      (floors_->IsUnconfirmed(record->version) ? unconfirmed : others)
+          .push_back(*std::move(record));
     }
     if (tombstones.empty()) continue;
-    SLIP_RETURN_IF_ERROR(discarder_->SetAside(unconfirmed));
+    SLIP_RETURN_IF_ERROR(discarder_->KeepUnconfirmed(unconfirmed));
+    SLIP_RETURN_IF_ERROR(discarder_->KeepDiscarded(others));
     SLIP_ASSIGN_OR_RETURN(const storage::WriteResult result,
                           Apply(tombstones, storage::Atomicity::kEach, now, scope));
     discarder_->NoteDiscarded(result.applied_count);
@@ -156,7 +156,7 @@ absl::StatusOr<uint64_t> ReplicaStore::Discard(absl::Span<const base::KeyId> key
 void ReplicaStore::EnterEpoch(const gossip::Epoch& epoch) {
   absl::MutexLock barrier(&applying_mutex_);
   absl::MutexLock lock(&scope_mutex_);
-  scope_ = {.cluster_id = epoch.cluster_id, .epoch = epoch.number};
+  scope_ = {.cluster_id = epoch.cluster_id, .epoch = epoch.number, .tag = epoch.tag};
 }
 
 Scope ReplicaStore::scope() const {
@@ -166,7 +166,8 @@ Scope ReplicaStore::scope() const {
 
 absl::Status ReplicaStore::CheckScope(const Scope& scope) const {
   const Scope own = this->scope();
-  const bool has_epoch = scope.cluster_id == own.cluster_id && scope.epoch == own.epoch;
+  const bool has_epoch =
+      scope.cluster_id == own.cluster_id && scope.epoch == own.epoch && scope.tag == own.tag;
   if (has_epoch && (!scope.floor.has_value() || *scope.floor == engine_->floor().hlc))
     return absl::OkStatus();
   return ScopeChanged(has_epoch ? "the two nodes have different floors"
@@ -199,6 +200,7 @@ absl::StatusOr<bool> ReplicaStore::KeepMarks(absl::Duration steady, absl::Time w
     is_damaged_ = !CheckUndamaged().ok();
   }
   restore_watch_->Step(wall);
+  discarder_->Refresh();
   SLIP_ASSIGN_OR_RETURN(const bool has_more_for_floor, floors_->Step(steady, wall));
   SLIP_ASSIGN_OR_RETURN(const bool has_more_for_marks, keeper_->Step(steady));
   return has_more_for_floor || has_more_for_marks;

@@ -29,6 +29,7 @@
 #include "gossip/marks/ledger.h"
 #include "gossip/marks/token.h"
 #include "gossip/members/epoch.h"
+#include "gossip/members/phase.h"
 #include "gossip/node_summary.h"
 #include "merkle/leaf.h"
 #include "merkle/leaf_source.h"
@@ -50,8 +51,7 @@
 
 namespace slipstream::node {
 
-// UNAVAILABLE (NODE_STALE).
-absl::Status StaleError();
+using gossip::StaleError;
 
 struct StoreOptions {
   storage::Options storage;
@@ -81,6 +81,8 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
   ChangeIndex& changes() { return changes_; }
   Feed& feed() { return feed_; }
   const gossip::Faults& faults() const { return faults_; }
+  // Whether the owner has to close the store and open it again: reopening.h.
+  bool must_reopen() const { return members_->saved()->reopening != Reopening::kNone; }
 
   // As Engine::Apply; the one way in for records of other nodes. Call Feed::Wake afterwards. With
   // a floor in `scope` it is Engine::Fill. Errors also as CheckScope.
@@ -89,7 +91,7 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
                                              const absl::optional<Scope>& scope = {})
       ABSL_LOCKS_EXCLUDED(applying_mutex_);
   // Of a stale node: takes out those of `key_ids` that are live, and at or below the floor of
-  // `scope`. Returns how many. Errors as Apply and Discarder::SetAside.
+  // `scope`. Returns how many. Keeps a copy of each first. Errors as Apply and the file system.
   absl::StatusOr<uint64_t> Discard(absl::Span<const base::KeyId> key_ids, absl::Time now,
                                    const Scope& scope);
 
@@ -167,8 +169,8 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
   WriteOrder order_;
   std::unique_ptr<LedgerKeeper> keeper_;
   std::unique_ptr<MembersKeeper> members_;
-  std::unique_ptr<FloorKeeper> floors_;
   std::unique_ptr<Discarder> discarder_;
+  std::unique_ptr<FloorKeeper> floors_;
   std::unique_ptr<RestoreWatch> restore_watch_;
   Feed feed_;
   gossip::Faults faults_;

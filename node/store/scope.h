@@ -19,10 +19,11 @@ namespace slipstream::node {
 struct Scope {
   uint64_t cluster_id = 0;
   uint64_t epoch = 0;
+  uint64_t tag = 0;  // As Epoch::tag.
   // Of a full repair or an audit. Then records at or below it are taken too, so neither node may
   // have another floor, and the one that is asked must not be stale.
   absl::optional<base::Hlc> floor = {};
-  bool pools = false;  // It may be stale, as all voters are.
+  bool pools = false;  // Lets a stale peer answer, because no voter is current.
 
   friend bool operator==(const Scope&, const Scope&) = default;
 };

@@ -39,7 +39,8 @@ absl::StatusOr<absl::string_view> Unseal(const SealedFormat& format, absl::strin
   if (crc != base::Crc32c(bytes.substr(bytes.size() - reader.remaining()))) {
     return SealedFileDamaged(format, "it fails its checksum");
   }
-  if (const uint32_t version = reader.ReadLittle<uint32_t>(); version != format.version) {
+  if (const uint32_t version = reader.ReadLittle<uint32_t>();
+      version == 0 || version > format.version) {
     return SealedFileDamaged(format, absl::StrCat("format ", version, ", not ", format.version));
   }
   return reader.ReadBytes(reader.remaining());

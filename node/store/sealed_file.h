@@ -17,7 +17,7 @@ namespace slipstream::node {
 struct SealedFormat {
   absl::string_view name;  // Of the file.
   absl::string_view magic;
-  uint32_t version = 0;
+  uint32_t version = 0;  // Unseal also takes the earlier ones, from 1 on.
 };
 
 std::string Seal(const SealedFormat& format, absl::string_view body);

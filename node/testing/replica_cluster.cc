@@ -20,6 +20,7 @@
 #include "base/random.h"
 #include "base/status_macros.h"
 #include "gossip/contact.h"
+#include "gossip/marks/features.h"
 #include "gossip/members/order.h"
 #include "node/replica/peer_messages.h"
 #include "node/replica/replica_types.h"
@@ -60,10 +61,10 @@ size_t ResponseBytes(const PeerResponse& response) {
 
 void LeaveOutEpochs(PeerResponse& response) {
   if (auto* const asked = std::get_if<AskStandingResponse>(&response))
-    asked->heartbeat.progress.reset();
+    asked->heartbeat.progress = gossip::ProgressWithoutEpochs();
   auto* const exchanged = std::get_if<ExchangeRootsResponse>(&response);
   if (exchanged != nullptr && exchanged->heartbeat.has_value())
-    exchanged->heartbeat->progress.reset();
+    exchanged->heartbeat->progress = gossip::ProgressWithoutEpochs();
 }
 
 class InstantHost final : public Host {
@@ -157,6 +158,18 @@ void ReplicaCluster::StartWith(size_t index, absl::FunctionRef<void(ReplicaOptio
   node.replica->NoteListening(absl::StrCat("node", index));
 }
 
+void ReplicaCluster::Reopen(size_t index) {
+  const ReplicaOptions options = at(index).options();
+  SLIP_CHECK_OK(at(index).Close());
+  Kill(index);
+  StartWith(index, [&options](ReplicaOptions& next) { next = options; });
+}
+
+void ReplicaCluster::SwapAddresses(size_t one, size_t other) {
+  SLIP_CHECK(!is_up(one) && !is_up(other));
+  std::swap(nodes_[one].disk, nodes_[other].disk);
+}
+
 void ReplicaCluster::PutBack(size_t index, std::unique_ptr<storage::MemoryFileSystem> disk) {
   SLIP_CHECK(nodes_[index].replica == nullptr);
   nodes_[index].disk = std::move(disk);
@@ -242,6 +255,7 @@ void ReplicaCluster::Step() {
     has_more = false;
     for (size_t index = 0; index < nodes_.size(); ++index) {
       if (nodes_[index].replica == nullptr) continue;
+      if (at(index).store().must_reopen()) Reopen(index);
       SLIP_CHECK_OK(at(index).KeepMarks(now_ - absl::UnixEpoch(), NowOf(index)).status());
       if (!at(index).has_outgoing() && at(index).next_tick() > NowOf(index)) continue;
       Outbox outbox;
@@ -281,8 +295,8 @@ void ReplicaCluster::Run(absl::Duration duration) {
 
 void ReplicaCluster::Deliver(Sent sent) {
   const size_t from = sent.from;
-  const size_t to = IndexOf(sent.call.endpoint);
   if (nodes_[from].replica == nullptr) return;
+  const size_t to = Resolve(from, sent.call.endpoint);
   deliveries.push_back({.from = from, .to = to, .kind = sent.call.request.index()});
   SLIP_CHECK_OK(at(from).engine().Flush(storage::Engine::FlushMode::kSync).status());
   if (std::holds_alternative<ForwardRequest>(sent.call.request)) {
@@ -321,8 +335,20 @@ void ReplicaCluster::DeliverForward(size_t from, size_t to, const PeerCall& call
                });
 }
 
+size_t ReplicaCluster::Resolve(size_t from, const std::string& endpoint) const {
+  for (const gossip::Contact& contact : nodes_[from].contacts) {
+    for (size_t to = 0; to < nodes_.size() && contact.endpoint == endpoint; ++to) {
+      if (is_up(to) && nodes_[to].replica->engine().node_id() == contact.admitted &&
+          HasBackChannel(to, from))
+        return to;
+    }
+  }
+  return endpoint[0] == gossip::kNoAddress ? nodes_.size() : IndexOf(endpoint);
+}
+
 bool ReplicaCluster::Reaches(size_t from, size_t to) const {
-  return is_up(to) && (!closed_.contains({from, to}) || HasBackChannel(to, from));
+  return to < nodes_.size() && is_up(to) &&
+         (!closed_.contains({from, to}) || HasBackChannel(to, from));
 }
 
 absl::StatusOr<PeerResponse> ReplicaCluster::Answer(size_t from, size_t to,
@@ -352,7 +378,7 @@ bool ReplicaCluster::HasBackChannel(size_t opener, size_t to) const {
   const auto& contacts = nodes_[opener].contacts;
   return !closed_.contains({opener, to}) &&
          std::any_of(contacts.begin(), contacts.end(), [to](const gossip::Contact& contact) {
-           return contact.needs_back_channel && IndexOf(contact.endpoint) == to;
+           return contact.needs_back_channel && contact.endpoint == absl::StrCat("node", to);
          });
 }
 

@@ -71,6 +71,8 @@ class ReplicaCluster {
   absl::StatusOr<gossip::ChangePlan> Change(size_t index, gossip::Order order);
   // Gives a replica that was killed another disk, such as an old copy of its own.
   void PutBack(size_t index, std::unique_ptr<storage::MemoryFileSystem> disk);
+  // Moves the disks of two replicas that are down to each other's index, and so to its address.
+  void SwapAddresses(size_t one, size_t other);
   // From now on a replica tells no heartbeat, as a version without marks: it is repaired by tree.
   void SetOld(size_t index, bool is_old) { nodes_[index].is_old = is_old; }
   // From now on it tells no progress, as a version without epochs: so none is founded.
@@ -143,6 +145,9 @@ class ReplicaCluster {
   };
 
   void Deliver(Sent sent);
+  void Reopen(size_t index);
+  // Returns whom a call of `from` to `endpoint` is for; the count of replicas if it is for none.
+  size_t Resolve(size_t from, const std::string& endpoint) const;
   void DeliverForward(size_t from, size_t to, const PeerCall& call);
   bool Reaches(size_t from, size_t to) const;
   bool HasBackChannel(size_t opener, size_t to) const;

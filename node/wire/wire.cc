@@ -54,6 +54,8 @@ v1::NodeSummary SummaryToProto(NodeSummary summary) {
   message.set_run(summary.run);
   message.set_cluster_name(std::move(summary.cluster_name));
   message.set_cluster_id(summary.cluster_id);
+  message.set_certificate_name(std::move(summary.machine.certificate));
+  message.set_is_name_given(!summary.machine.node.empty());
   message.set_clock_ms(summary.clock_ms);
   for (const uint64_t node_id : summary.repairs_with) message.add_repairs_with(node_id);
   return message;
@@ -66,6 +68,8 @@ absl::StatusOr<NodeSummary> SummaryFromProto(v1::NodeSummary message) {
     return InvalidField(
         "name", absl::StrCat(message.name().size(), " bytes, of at most ", kNodeNameBytesMax));
   }
+  if (message.certificate_name().size() > kNodeNameBytesMax)
+    return InvalidField("certificate_name", "is too long");
   if (!message.cluster_name().empty() && !storage::IsClusterName(message.cluster_name())) {
     return InvalidField("cluster_name", "is no name of a cluster");
   }
@@ -81,6 +85,7 @@ absl::StatusOr<NodeSummary> SummaryFromProto(v1::NodeSummary message) {
   summary.node_id = message.node_id();
   summary.actor = base::ActorId{message.actor()};
   summary.name = std::move(*message.mutable_name());
+  summary.machine = {message.certificate_name(), message.is_name_given() ? summary.name : ""};
   summary.key_count = message.key_count();
   summary.expired_count = std::min(message.expired_count(), message.key_count());
   summary.hlc = message.hlc();
@@ -237,6 +242,7 @@ v1::ExchangeRootsRequest ToProto(ExchangeRootsRequest request) {
   *message.mutable_sender() = SummaryToProto(std::move(request.sender));
   message.set_sender_endpoint(std::move(request.sender_endpoint));
   message.set_interval_ms(static_cast<uint32_t>(absl::ToInt64Milliseconds(request.interval)));
+  message.set_is_unreached(request.is_unreached);
   if (request.application.has_value())
     *message.mutable_application() = ToProto(*request.application);
   return message;
@@ -259,7 +265,8 @@ absl::StatusOr<ExchangeRootsRequest> FromProto(v1::ExchangeRootsRequest message)
   }
   ExchangeRootsRequest request{.sender = *std::move(sender),
                                .sender_endpoint = std::move(*message.mutable_sender_endpoint()),
-                               .interval = absl::Milliseconds(message.interval_ms())};
+                               .interval = absl::Milliseconds(message.interval_ms()),
+                               .is_unreached = message.is_unreached()};
   if (message.has_application()) {
     SLIP_ASSIGN_OR_RETURN(request.application, FromProto(message.application()));
   }

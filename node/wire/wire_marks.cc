@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
 #include "base/version.h"
+#include "gossip/marks/features.h"
 #include "gossip/marks/marks.h"
 #include "node/replica/peer_messages.h"
 #include "node/wire/wire_members.h"
@@ -44,7 +45,7 @@ v1::Standing ToProto(const gossip::Heartbeat& heartbeat) {
     other.set_is_rolled_back(sighting.is_rolled_back);
     other.set_is_reachable(sighting.is_reachable);
   }
-  if (heartbeat.progress.has_value()) *message.mutable_membership() = ToProto(*heartbeat.progress);
+  if (KnowsEpochs(heartbeat.progress)) *message.mutable_membership() = ToProto(heartbeat.progress);
   return message;
 }
 
@@ -72,6 +73,7 @@ absl::StatusOr<gossip::Heartbeat> FromProto(const v1::Standing& message) {
                                 .is_rolled_back = other.is_rolled_back(),
                                 .is_reachable = other.is_reachable()});
   }
+  heartbeat.progress = gossip::ProgressWithoutEpochs();
   if (message.has_membership()) {
     SLIP_ASSIGN_OR_RETURN(heartbeat.progress, FromProto(message.membership()));
   }

@@ -52,12 +52,19 @@ v1::Membership ToProto(const gossip::EpochProgress& progress) {
   v1::Membership message;
   message.set_cluster_id(progress.cluster_id);
   message.set_epoch(progress.epoch);
+  message.set_tag(progress.tag);
+  message.set_protocol(static_cast<uint32_t>(progress.protocol));
   message.set_is_ready(progress.is_ready);
   message.set_was_ready(progress.was_ready);
   message.set_is_recovering(progress.is_recovering);
   message.set_is_stale(progress.is_stale);
   message.set_is_alone(progress.is_alone);
   message.set_wants_no_vote(progress.wants_no_vote);
+  message.set_is_applying(progress.is_applying);
+  message.set_was_member(progress.was_member);
+  message.set_brings_keys(progress.brings_keys);
+  message.set_is_pooled(progress.is_pooled);
+  message.set_has_set_aside(progress.has_set_aside);
   message.set_window_end(progress.window_end);
   message.set_cannot_lead(progress.cannot_lead);
   message.set_rejects_leader(progress.rejects_leader);
@@ -75,14 +82,21 @@ absl::StatusOr<gossip::EpochProgress> FromProto(const v1::Membership& message) {
     return InvalidField("membership", absl::StrCat(count, " wishes, over ", gossip::kSeatsMax));
   }
   gossip::EpochProgress progress{
+      .protocol = std::max(gossip::Protocol{message.protocol()}, gossip::Protocol::kEpochs),
       .cluster_id = message.cluster_id(),
       .epoch = message.epoch(),
+      .tag = message.tag(),
       .is_ready = message.is_ready(),
       .was_ready = message.was_ready(),
       .is_recovering = message.is_recovering(),
       .is_stale = message.is_stale(),
       .is_alone = message.is_alone(),
       .wants_no_vote = message.wants_no_vote(),
+      .is_applying = message.is_applying(),
+      .was_member = message.was_member(),
+      .brings_keys = message.brings_keys(),
+      .is_pooled = message.is_pooled(),
+      .has_set_aside = message.has_set_aside(),
       .wants_added = {message.wants_added().begin(), message.wants_added().end()},
       .wants_removed = {message.wants_removed().begin(), message.wants_removed().end()},
       .window_end = message.window_end(),
@@ -139,6 +153,7 @@ absl::StatusOr<ChooseEpochResponse> FromProto(const v1::ChooseEpochResponse& mes
 std::string ScopeToText(const absl::optional<Scope>& scope) {
   if (!scope.has_value()) return "";
   std::string text = absl::StrCat(absl::Hex(scope->cluster_id), "/", absl::Hex(scope->epoch));
+  if (scope->tag != 0) absl::StrAppend(&text, ".", absl::Hex(scope->tag));
   if (scope->floor.has_value()) absl::StrAppend(&text, "/", absl::Hex(*scope->floor));
   if (scope->pools) absl::StrAppend(&text, "/1");
   return text;
@@ -148,12 +163,16 @@ absl::StatusOr<absl::optional<Scope>> ScopeFromText(absl::string_view text) {
   if (text.empty()) return absl::nullopt;
   std::array<uint64_t, 4> numbers = {};
   size_t count = 0;
-  for (const absl::string_view part : absl::StrSplit(text, '/')) {
+  uint64_t tag = 0;
+  for (absl::string_view part : absl::StrSplit(text, '/')) {
+    const size_t dot = part.find('.');
+    if (count == 1 && dot != part.npos && absl::SimpleHexAtoi(part.substr(dot + 1), &tag))
+      part = part.substr(0, dot);
     if (count == numbers.size() || !absl::SimpleHexAtoi(part, &numbers[count++])) {
       return InvalidField("slipstream-scope", "is not up to four hexadecimal numbers");
     }
   }
-  Scope scope{.cluster_id = numbers[0], .epoch = numbers[1], .pools = numbers[3] != 0};
+  Scope scope{.cluster_id = numbers[0], .epoch = numbers[1], .tag = tag, .pools = numbers[3] != 0};
   if (count > 2) scope.floor = numbers[2];
   return scope;
 }

@@ -15,6 +15,7 @@
 #include "base/error_reason.h"
 #include "base/status_macros.h"
 #include "storage/engine/engine_impl.h"
+#include "storage/format/file_names.h"
 #include "storage/format/floor_file.h"
 #include "storage/format/index_file.h"
 #include "storage/format/key_catalog.h"
@@ -42,12 +43,6 @@ struct Inventory {
   std::vector<std::string> other_names;
 };
 
-bool IsOurs(absl::string_view name) {
-  return name == kIdentityFileName || name == kManifestFileName || name == kIndexFileName ||
-         name == kKeyCatalogFileName || name == kFloorFileName ||
-         ParseSegmentFileName(name).has_value() || ParseRunFileName(name).has_value();
-}
-
 Inventory TakeInventory(const std::vector<std::string>& names) {
   Inventory inventory;
   for (const std::string& name : names) {
@@ -60,7 +55,7 @@ Inventory TakeInventory(const std::vector<std::string>& names) {
       inventory.segment_numbers.push_back(*number);
     } else if (const absl::optional<uint64_t> run_number = ParseRunFileName(name)) {
       inventory.run_numbers.push_back(*run_number);
-    } else if (name == TemporaryName(finished) && IsOurs(finished)) {
+    } else if (name == TemporaryName(finished) && IsStoreFileName(finished)) {
       inventory.temporary_names.push_back(name);
     } else if (name == kIndexFileName) {
       // Derived: says nothing about whose directory it is.
@@ -68,6 +63,10 @@ Inventory TakeInventory(const std::vector<std::string>& names) {
       inventory.other_names.push_back(name);
     }
   }
+  // A store whose files were set aside was here before, so what else is here has its owner's
+  // consent.
+  if (std::count(names.begin(), names.end(), kSetAsideDirectoryName) > 0)
+    inventory.other_names.clear();
   std::sort(inventory.segment_numbers.begin(), inventory.segment_numbers.end());
   return inventory;
 }

@@ -85,7 +85,7 @@ class EpochsTest : public EpochFixture {
 
   size_t StartNonVoter() {
     const size_t index = StartNew([](ReplicaOptions& options) {
-      options.join = "node0";
+      options.join = {"node0"};
       options.is_non_voter = true;
     });
     Rest();
@@ -145,7 +145,7 @@ TEST_F(EpochsTest, AnAddedNodeBecomesAVoterOnlyWhenItHasAllKeys) {
 
 TEST_F(EpochsTest, ANodeJoinsByItselfWhileAMemberIsDead) {
   cluster_.Kill(2);
-  const size_t added = StartNew([](ReplicaOptions& options) { options.join = "node1"; });
+  const size_t added = StartNew([](ReplicaOptions& options) { options.join = {"node1"}; });
   EXPECT_THAT(cluster_.at(added).CheckLevel(Level::kQuorum),
               StatusIs(absl::StatusCode::kUnavailable));
   Rest();
@@ -454,7 +454,7 @@ TEST_F(EpochsTest, ANonVoterWritesAtEveryLevelAndWhileItIsCutOff) {
 TEST_F(EpochsTest, ANodeThatCannotBeCalledJoinsAndWorksFully) {
   const size_t hidden = cluster_.AddNode();
   for (size_t index = 0; index < 3; ++index) cluster_.SetLink(index, hidden, false);
-  StartAlone(hidden, [](ReplicaOptions& options) { options.join = "node0"; });
+  StartAlone(hidden, [](ReplicaOptions& options) { options.join = {"node0"}; });
   cluster_.Run(absl::Seconds(30));
   EXPECT_EQ(MembersOf(0), kFour);
   EXPECT_OK(PutAt(hidden, "from there", Level::kAll));

@@ -194,7 +194,7 @@ TEST_F(FloorTest, ASilentMemberHoldsTheFloorAndIsNamedUntilItReturns) {
 
 TEST_F(FloorTest, ANonVoterThatIsCutOffHoldsTheFloorAndLosesNoWrite) {
   const size_t edge = StartNew([](ReplicaOptions& options) {
-    options.join = "node0";
+    options.join = {"node0"};
     options.is_non_voter = true;
   });
   ++node_count_;
@@ -371,7 +371,7 @@ TEST_F(FloorTest, ARemovedMemberResurrectsNothingAndSetsItsUnconfirmedWritesAsid
 TEST_F(FloorTest, AWriteThatOnlyANonVoterHadConfirmedIsSetAside) {
   for (int count = 0; count < 2; ++count) {
     StartNew([](ReplicaOptions& options) {
-      options.join = "node0";
+      options.join = {"node0"};
       options.is_non_voter = true;
     });
     Rest();

@@ -178,7 +178,7 @@ class FewVotersTest : public EpochFixture {
     absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
     for (size_t count = 3; count < kCount; ++count) {
       StartNew([](ReplicaOptions& options) {
-        options.join = "node0";
+        options.join = {"node0"};
         options.is_non_voter = true;
       });
     }

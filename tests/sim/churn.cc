@@ -175,7 +175,6 @@ class Churn {
     const gossip::Epoch& epoch = epochs_->latest();
     if (epoch.number == 0) return "there is no epoch";
     for (const gossip::Seat& seat : epoch.seats) {
-      if (IsRefused(seat)) Empty(operator_->HostOf(seat));
       // It may have been switched off while it was being added.
       operator_->HostOf(seat).set_is_plugged_in(true);
       operator_->HostOf(seat).Start();
@@ -203,22 +202,6 @@ class Churn {
                                                                        : "a watch is not current";
   }
 
-  // Whether a member tells the operator to empty the node at `seat`. That happens to a snapshot
-  // with a floor of which only its own node had heard.
-  bool IsRefused(const gossip::Seat& seat) const {
-    const std::string words =
-        absl::StrCat("cannot be admitted: the node at ", seat.endpoint, " has forgotten deletes");
-    return std::any_of(hosts_.begin(), hosts_.end(), [&words](NodeHost* host) {
-      return host->is_up() && host->replica().heartbeat().progress->is_ready &&
-             absl::StrContains(absl::StrJoin(host->replica().cluster().epoch.problems, ""), words);
-    });
-  }
-
-  static void Empty(NodeHost& host) {
-    host.Crash(Death::kStop);
-    host.ReplaceDisk(std::make_unique<storage::MemoryFileSystem>(), Replacement::kEmpty);
-  }
-
   // So the watchers end at members, and those show that they need nobody else.
   void SwitchOffOthers() {
     std::set<NodeHost*> others(hosts_.begin(), hosts_.end());
@@ -235,7 +218,7 @@ class Churn {
     for (NodeHost* const host : hosts_) {
       if (!host->is_up()) continue;
       const node::ClusterView view = host->replica().cluster();
-      const gossip::EpochProgress& own = *view.heartbeat.progress;
+      const gossip::EpochProgress& own = view.heartbeat.progress;
       absl::StrAppendFormat(
           &text,
           "\n  node %d, seat \"%s\": epoch %d, role %d, phase %d, floor %x, stable %x; %s; %s",

@@ -13,6 +13,7 @@
 #include "base/crc32c.h"
 #include "base/error_reason.h"
 #include "gossip/contact.h"
+#include "gossip/marks/features.h"
 #include "gossip/marks/window.h"
 #include "merkle/reconcile_message.h"
 #include "node/replica/peer_messages.h"
@@ -71,9 +72,9 @@ absl::Status Refusal(size_t kind) {
 
 void LeaveOutEpochs(node::PeerResponse& response) {
   if (auto* const asked = std::get_if<node::AskStandingResponse>(&response))
-    asked->heartbeat.progress.reset();
+    asked->heartbeat.progress = gossip::ProgressWithoutEpochs();
   if (auto* const exchanged = std::get_if<node::ExchangeRootsResponse>(&response))
-    exchanged->heartbeat->progress.reset();
+    exchanged->heartbeat->progress = gossip::ProgressWithoutEpochs();
 }
 
 }  // namespace
@@ -125,6 +126,8 @@ void NodeHost::Crash(Death death) {
   if (!is_up()) return;
   Record("crash", life_, static_cast<uint64_t>(death));
   world_->Tell(&Checker::OnCrashed, index_);
+  if (replica_->store().members().saved()->reopening == node::Reopening::kStartOver)
+    world_->Tell(&Checker::OnReplaced, index_, Replacement::kEmpty);
   ++life_;
   watchers_.clear();
   // On a disk that fails, a stop is a kill.
@@ -332,6 +335,11 @@ void NodeHost::Fail(const absl::Status& status) {
   Later(kRestartDelay, [this] { Start(); });
 }
 
+void NodeHost::Reopen() {
+  Crash(Death::kStop);
+  Start();
+}
+
 void NodeHost::Pump() {
   if (replica_->has_outgoing() || replica_->next_tick() <= ForwardNow()) {
     RunProtocol([this](node::Outbox& outbox) { replica_->Tick(ForwardNow(), outbox); });
@@ -361,6 +369,7 @@ void NodeHost::RunProtocol(absl::FunctionRef<void(node::Outbox&)> step) {
       Later(delay, [this, call = std::move(call)] { CallForProtocol(call); });
     }
   }
+  if (replica_->store().must_reopen()) Later(kRestartDelay * rng_.Fraction(), [this] { Reopen(); });
   for (auto& answer : outbox.answers) answer();
   Wake();
 }
@@ -376,7 +385,7 @@ void NodeHost::TellOfEpoch() {
     Record("term", lead.term, lead.begin);
     if (lead.term != 0) world_->Tell(&Checker::OnLeading, index_, lead.begin);
   }
-  if (ready_in_ == epoch || !replica_->heartbeat().progress->is_ready ||
+  if (ready_in_ == epoch || !replica_->heartbeat().progress.is_ready ||
       !replica_->engine().status().ok())
     return;
   ready_in_ = epoch;

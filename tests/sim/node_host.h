@@ -166,6 +166,8 @@ class NodeHost {
   absl::StatusOr<node::ScrubStep> Scrub();
   // The engine has failed: the process leaves and is started anew.
   void Fail(const absl::Status& status);
+  // As the daemon does when the store asks for it.
+  void Reopen();
 
   // Ticks if something is due, and sees to it that the next tick comes.
   void Pump();

@@ -188,7 +188,8 @@ void Operator::Launch(NodeHost& host, Way way) {
     if (seat.role == gossip::MemberRole::kVoter && &HostOf(seat) != &host)
       members.push_back(HostOf(seat).endpoint());
   }
-  host.options().join = way == Way::kJoin ? members[rng_.Below(members.size())] : "";
+  host.options().join.clear();
+  if (way == Way::kJoin) host.options().join = {members[rng_.Below(members.size())]};
   host.options().peers = way == Way::kJoin ? std::vector<std::string>() : members;
   host.set_is_plugged_in(true);
   host.Start();
@@ -212,7 +213,7 @@ const gossip::Seat& Operator::AnySeat() {
 bool Operator::IsReady(const gossip::Seat& seat) const {
   NodeHost& host = HostOf(seat);
   if (!host.is_up() || host.replica().engine().node_id() != seat.node_id) return false;
-  const gossip::EpochProgress progress = *host.replica().heartbeat().progress;
+  const gossip::EpochProgress progress = host.replica().heartbeat().progress;
   return progress.is_ready && progress.epoch == epochs_.latest().number;
 }
 

@@ -107,7 +107,7 @@ void Stage::Join(size_t member) {
   ++node_count_;
   cluster_->StartWith(cluster_->AddNode(), [member](node::ReplicaOptions& options) {
     options.peers.clear();
-    options.join = absl::StrCat("node", member);
+    options.join = {absl::StrCat("node", member)};
   });
 }
 

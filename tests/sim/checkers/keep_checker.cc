@@ -52,7 +52,7 @@ void KeepChecker::OnReady(size_t node, uint64_t epoch) {
 }
 
 void KeepChecker::OnExecuted(size_t node, const ExecutedWrite& write) {
-  const gossip::EpochProgress progress = *replicas_[node]->heartbeat().progress;
+  const gossip::EpochProgress progress = replicas_[node]->heartbeat().progress;
   for (const storage::Record& record : write.records) {
     Key& key = keys_[record.key];
     if (progress.is_ready && progress.epoch == epoch_) signed_when_ready_.insert(record.version);
@@ -63,7 +63,7 @@ void KeepChecker::OnExecuted(size_t node, const ExecutedWrite& write) {
 }
 
 void KeepChecker::OnAcknowledged(size_t node, const ExecutedWrite& write) {
-  const bool is_current = replicas_[node]->heartbeat().progress->epoch == epoch_;
+  const bool is_current = replicas_[node]->heartbeat().progress.epoch == epoch_;
   for (const storage::Record& record : write.records) {
     if (signed_when_ready_.erase(record.version) == 0 || !is_current ||
         !members_.contains(node_ids_[node]))

@@ -1,0 +1,27 @@
+// Every question about the version that a peer runs. A rule asks these functions, and compares no
+// versions itself.
+#ifndef SLIPSTREAM_GOSSIP_MARKS_FEATURES_H_
+#define SLIPSTREAM_GOSSIP_MARKS_FEATURES_H_
+
+#include "gossip/marks/heartbeat.h"
+
+namespace slipstream::gossip {
+
+// What stands for the progress of a peer that tells none.
+inline EpochProgress ProgressWithoutEpochs() { return {.protocol = Protocol::kMarks}; }
+
+// Whether a node tells its marks, and so serves levels and tokens.
+constexpr bool KnowsMarks(Protocol protocol) { return protocol >= Protocol::kMarks; }
+
+// Whether a node enters epochs, has a floor, and serves the level SERIAL.
+constexpr bool KnowsEpochs(Protocol protocol) { return protocol >= Protocol::kEpochs; }
+inline bool KnowsEpochs(const EpochProgress& progress) { return KnowsEpochs(progress.protocol); }
+
+// Whether a node reads epochs that have a lineage. A cluster makes such an epoch once all its
+// members do, so later rules need only ask Epoch::has_lineage.
+constexpr bool KnowsLineage(Protocol protocol) { return protocol >= Protocol::kLineage; }
+inline bool KnowsLineage(const EpochProgress& progress) { return KnowsLineage(progress.protocol); }
+
+}  // namespace slipstream::gossip
+
+#endif  // SLIPSTREAM_GOSSIP_MARKS_FEATURES_H_

@@ -1,0 +1,67 @@
+#include "gossip/members/pool.h"
+
+#include <utility>
+#include <vector>
+
+#include "absl/types/optional.h"
+#include "gossip/marks/features.h"
+#include "gossip/peer_table.h"
+
+namespace slipstream::gossip {
+
+absl::optional<std::vector<NodeId>> Pool::FromStaleVoters(base::Hlc floor) {
+  Actors actors;
+  for (const Member* const member : peer_marks_.members().others()) {
+    if (member->role == MemberRole::kVoter) {
+      const Heartbeat* const theirs = HeartbeatAt(*member, floor);
+      if (theirs == nullptr || !theirs->progress.is_stale) return absl::nullopt;
+      actors[theirs->node_id] = theirs->actor;
+    } else if (IsSeated(member->role)) {
+      // A sound non-voter is about to be the source of a full repair.
+      const PeerMarks::Peer* const peer = peer_marks_.Find(*member);
+      const bool is_sound = peer != nullptr && KnowsEpochs(peer->heartbeat.progress) &&
+                            !peer->heartbeat.progress.is_stale;
+      if (is_sound || member->state == PeerState::kUnknown) return absl::nullopt;
+    }
+  }
+  return Missing(std::move(actors));
+}
+
+absl::optional<std::vector<NodeId>> Pool::FromAllMembers(base::Hlc floor) {
+  // A member without the flag stands for all, so non-voters need not reach each other.
+  for (const Member* const member : peer_marks_.members().others()) {
+    const Heartbeat* const theirs = HeartbeatAt(*member, floor);
+    if (theirs != nullptr && theirs->progress.is_ready && !theirs->progress.is_pooled &&
+        KnowsLineage(theirs->progress))
+      return Missing({{theirs->node_id, theirs->actor}});
+  }
+  Actors actors;
+  for (const Member* const member : peer_marks_.members().others()) {
+    if (!IsSeated(member->role)) continue;
+    const Heartbeat* const theirs = HeartbeatAt(*member, floor);
+    if (theirs == nullptr || theirs->progress.is_stale) return absl::nullopt;
+    actors[theirs->node_id] = theirs->actor;
+  }
+  return Missing(std::move(actors));
+}
+
+const Heartbeat* Pool::HeartbeatAt(const Member& member, base::Hlc floor) const {
+  const PeerMarks::Peer* const peer = peer_marks_.Find(member);
+  const bool is_level = peer != nullptr && peer_marks_.IsInEpoch(*peer) &&
+                        peer->heartbeat.progress.floor.hlc == floor;
+  return is_level ? &peer->heartbeat : nullptr;
+}
+
+std::vector<NodeId> Pool::Missing(Actors actors) {
+  // A member with a new life may have lost keys, after it had given them to one that was read
+  // before.
+  if (actors != actors_) Reset();
+  actors_ = std::move(actors);
+  std::vector<NodeId> missing;
+  for (const auto& [node_id, actor] : actors_) {
+    if (!fetched_.contains(node_id)) missing.push_back(node_id);
+  }
+  return missing;
+}
+
+}  // namespace slipstream::gossip
