@@ -1,10 +1,8 @@
 // Engine: one node's durable map from keys to versioned values. Start reading storage/ here.
 //
-// A log of frames is the single source of truth (docs/internals/storage_format.md). Where each
-// key's current record is, the KeyDir says for hot keys, in memory, and the Sorted Log for cold
-// ones, in files that are derived from the log. The engine starts no thread and reads no clock:
-// time is an argument, and background work is a step (`Flush`, `Maintain`) that its owner calls.
-// It knows neither peers nor the Merkle tree: a ChangeObserver hears which keys changed.
+// A log is the single source of truth, and the indexes are derived: docs/internals/storage.md. The
+// engine starts no thread and reads no clock: time is an argument, and its owner calls the steps of
+// background work. It knows neither peers nor the Merkle tree: a ChangeObserver hears of changes.
 #ifndef SLIPSTREAM_STORAGE_ENGINE_H_
 #define SLIPSTREAM_STORAGE_ENGINE_H_
 
@@ -141,14 +139,17 @@ class Engine {
 
   // Calls `visit` for each entry in `range` in key_id order, tombstones and expired ones too, until
   // it returns false. Under the shard's lock: `visit` must be short and must not call the engine.
-  // Sees one moment of each shard that is in memory. Of one that is not whole there, so many
-  // entries are read and seen at a time as `visit` is expected to take, kVisitLookEntriesMax at
-  // most. Costs what the range holds. UNAVAILABLE (ENGINE_FAILED) if a run cannot be read: then
-  // some entries were not visited, and status() says so from before this returns.
+  // Sees one moment of each shard that is in memory; of another, `expected_count` entries at a
+  // time, kVisitLookEntriesMax at most. Costs what the range holds. UNAVAILABLE (ENGINE_FAILED) if
+  // a run cannot be read: some entries were then not visited, and status() says so already.
   static constexpr size_t kVisitLookEntriesMax = 1024;
   virtual absl::Status VisitEntries(const base::KeyRange& range,
                                     absl::FunctionRef<bool(const Entry&)> visit,
                                     size_t expected_count = kVisitLookEntriesMax) = 0;
+  // Returns up to so many keys in quarantine. Looks at all entries; errors as VisitEntries.
+  virtual absl::StatusOr<std::vector<QuarantinedKey>> ListQuarantined(size_t) {
+    return absl::UnimplementedError("this engine cannot list them");
+  }
 
   // Returns the live keys of `range`; what it gives is live at some moment of the list's life, and
   // what is live all the while is given once. Null where there is no whole index of keys
@@ -156,8 +157,7 @@ class Engine {
   virtual std::unique_ptr<KeyList> ListKeys(const ListRange& range, KeyOrder order) = 0;
 
   // Returns the entries of `keys`, tombstones and expired ones too; nullopt of a key that has none,
-  // or is in quarantine. What is not in memory is read from the disk together. Errors as
-  // VisitEntries; INVALID_ARGUMENT.
+  // or is in quarantine. Reads the cold ones together. Errors as VisitEntries; INVALID_ARGUMENT.
   virtual absl::StatusOr<std::vector<absl::optional<Entry>>> GetEntries(
       absl::Span<const absl::string_view> keys) = 0;
   // Reads the entries of `key_ids` into memory together, for calls to come, unless others would

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "absl/container/inlined_vector.h"
+#include "base/key_id.h"
 #include "base/version.h"
 #include "storage/entry.h"
 
@@ -33,6 +34,15 @@ struct ReadResult {
   uint64_t expires_at_ms = 0;
   // What was read may be lost in a crash until `durable_lsn()` has reached this; 0: it is durable.
   Lsn lsn = 0;
+};
+
+// A key whose current record cannot be read.
+struct QuarantinedKey {
+  base::KeyId key_id;
+  base::Version version;
+  std::string key;  // Empty if the damage has taken that too.
+
+  friend bool operator==(const QuarantinedKey&, const QuarantinedKey&) = default;
 };
 
 }  // namespace slipstream::storage

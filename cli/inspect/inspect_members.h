@@ -1,4 +1,4 @@
-// The file `members` as a report. Layout: docs/members.md.
+// The file `members` as a report. Layout: docs/internals/epochs.md.
 #ifndef SLIPSTREAM_CLI_INSPECT_INSPECT_MEMBERS_H_
 #define SLIPSTREAM_CLI_INSPECT_INSPECT_MEMBERS_H_
 

@@ -239,6 +239,13 @@ void AddDamage(const NodeAnswers& answers, std::vector<std::string>& tasks) {
       FormatCount(count, "key is", "keys are"), " damaged on this node's disk and not served. ",
       alone ? "Nobody else has a copy: restore a snapshot, or put the values again."
             : "Repair fetches a copy from another member; check the disk."));
+  std::vector<std::string> keys;
+  for (const std::string& key : answers.status.damaged_keys()) keys.push_back(Quote(key));
+  if (keys.empty()) return;
+  absl::StrAppend(&tasks.back(),
+                  keys.size() < count ? " Among them: " : " Damaged: ", absl::StrJoin(keys, ", "),
+                  ". If slipctl explain KEY finds no copy on any member, put the key again, or "
+                  "give it up with slipctl delete KEY.");
 }
 
 void AddLevels(const v1::ReplicationStatus& replication, std::vector<std::string>& tasks) {

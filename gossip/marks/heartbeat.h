@@ -34,7 +34,7 @@ enum class Protocol : uint32_t {
   kLineage = 4,  // Version 0.4.0.
 };
 
-// Where a node stands in its epoch. The words: docs/members.md.
+// Where a node stands in its epoch. The words: docs/internals/epochs.md.
 struct EpochProgress {
   Protocol protocol = Protocol::kLineage;
   uint64_t cluster_id = 0;

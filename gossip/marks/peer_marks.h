@@ -38,6 +38,7 @@ struct QuorumRule {
   base::Hlc unsafe_through = 0;
   absl::Status refusal = {};       // Why it takes no call above ONE, whoever votes.
   std::set<NodeId> disputed = {};  // The members whose floor this node does not believe.
+  std::vector<base::Version> quarantined = {};  // Marks cover these, but there may be no copy.
 };
 
 // Not thread-safe; owned by the replica's protocol path.
@@ -105,6 +106,7 @@ class PeerMarks {
   const PeerTable& members() const { return members_; }
   bool has_epoch() const { return quorum_rule_.epoch != 0; }
   base::Hlc unsafe_through() const { return quorum_rule_.unsafe_through; }
+  const std::vector<base::Version>& quarantined() const { return quorum_rule_.quarantined; }
   bool is_voter() const { return !has_epoch() || quorum_rule_.is_voter; }
   // With this node, if it is one.
   size_t member_count() const;

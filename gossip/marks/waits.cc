@@ -46,6 +46,9 @@ void Waits::Settle(absl::Time now, absl::FunctionRef<absl::Status(Level)> check,
           wait,
           absl::AbortedError(
               "its version is older than what the members have settled; check this node's clock"));
+    } else if (IsQuarantined(wait)) {
+      status = OutcomeUnknown(
+          wait, absl::DataLossError("its record is damaged, and may have no sound copy"));
     } else if (wait.doubted.hlc != 0 && IsBelowAFloor(wait.doubted.hlc)) {
       status = base::WithReason(
           absl::FailedPreconditionError("nobody can tell any more whether the write has lasted, as "
@@ -143,6 +146,16 @@ absl::Time Waits::next_deadline() const {
   absl::Time next = absl::InfiniteFuture();
   for (const Waiting& waiting : waiting_) next = std::min(next, waiting.deadline);
   return next;
+}
+
+bool Waits::IsQuarantined(const Wait& wait) const {
+  const auto is_awaited = [&](const base::Version& version) {
+    const bool is_written = wait.first_written != 0 && version.actor == actor_ &&
+                            version.hlc >= wait.first_written && wait.token.Covers(version);
+    return is_written || version == wait.doubted;
+  };
+  return std::any_of(peer_marks_.quarantined().begin(), peer_marks_.quarantined().end(),
+                     is_awaited);
 }
 
 }  // namespace slipstream::gossip

@@ -86,6 +86,8 @@ class Waits {
   };
 
   bool IsReached(const Wait& wait) const;
+  // Whether a write that `wait` is for is in quarantine on this node.
+  bool IsQuarantined(const Wait& wait) const;
   bool IsBelowAFloor(base::Hlc hlc) const;
   absl::Status TokenAhead(const Token& token) const;
   absl::Status OutcomeUnknown(const Wait& wait, const absl::Status& refusal) const;

@@ -1,7 +1,7 @@
 // Epoch: a numbered list of the members of a cluster. Start reading gossip/members here.
 //
 // All members agree on each epoch (paxos.h), so they agree on what a majority is. Rules and bytes:
-// docs/members.md.
+// docs/internals/epochs.md.
 
 #ifndef SLIPSTREAM_GOSSIP_MEMBERS_EPOCH_H_
 #define SLIPSTREAM_GOSSIP_MEMBERS_EPOCH_H_

@@ -46,7 +46,11 @@ absl::StatusOr<std::vector<merkle::EntrySummary>> Lister::OnPage(ListChangesResp
     stable_ = response.stable;
     noted_ = std::move(response.marks);
     stamp_ = response.stamp;
+    quarantine_stamp_ = response.quarantine_stamp;
+    quarantined_ = std::move(response.quarantined);
   }
+  if (quarantine_stamp_ == 0 || response.quarantine_stamp != quarantine_stamp_)
+    quarantined_.reset();
   const bool is_of_sample = is_sampling();
   is_partial_ = is_partial_ || response.is_partial;
   next_ = page.next;

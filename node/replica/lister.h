@@ -87,6 +87,8 @@ class Lister {
   base::Hlc stable() const { return stable_; }
   // Whether the peer had keys in quarantine, which are missing from the list.
   bool is_partial() const { return is_partial_; }
+  // The peer's keys in quarantine; none unless they have been the same for all pages so far.
+  const absl::optional<QuarantinedKeys>& quarantined() const { return quarantined_; }
 
  private:
   std::vector<merkle::EntrySummary> Lacking(absl::Span<const merkle::EntrySummary> entries) const;
@@ -104,6 +106,8 @@ class Lister {
   base::Hlc stable_ = 0;
   Stamp stamp_ = 0;
   bool is_partial_ = false;
+  uint64_t quarantine_stamp_ = 0;
+  absl::optional<QuarantinedKeys> quarantined_;
   bool has_descended_ = false;
   uint32_t effort_ = 1;
   uint64_t listed_count_ = 0;

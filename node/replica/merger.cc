@@ -53,7 +53,7 @@ absl::Status Merger::OnVersions(const std::vector<base::KeyId>& key_ids,
   for (size_t index = 0; index < key_ids.size(); ++index) {
     const absl::StatusOr<storage::Record> own =
         state_.store.engine().GetRecord(key_ids[index], nullptr);
-    if (absl::IsNotFound(own.status())) continue;
+    if (absl::IsNotFound(own.status()) || absl::IsDataLoss(own.status())) continue;
     SLIP_RETURN_IF_ERROR(own.status());
     if (own->version <= theirs.versions[index].version || own->version.hlc > *scope_.floor)
       continue;

@@ -161,9 +161,13 @@ absl::StatusOr<ListChangesResponse> AnswerListChanges(ReplicaStore& store,
   ChangeQuery query = request;
   query.known = store.ledger().Expand(request.known);
   query.entries_max = std::min(request.entries_max, limits.message_bytes_max / kEntryBytes);
-  const bool was_damaged = !store.CheckUndamaged().ok();
+  SLIP_ASSIGN_OR_RETURN(const auto before, store.quarantine().Current());
   SLIP_ASSIGN_OR_RETURN(response.page, store.changes().List(store.engine(), query));
-  response.is_partial = was_damaged || !store.CheckUndamaged().ok();
+  SLIP_ASSIGN_OR_RETURN(const auto after, store.quarantine().Current());
+  response.is_partial = !before->is_empty() || !after->is_empty();
+  if (before->stamp == after->stamp) response.quarantine_stamp = after->stamp;
+  if (request.from == base::KeyId{} && response.quarantine_stamp != 0)
+    response.quarantined = after->keys;
   response.floor = store.engine().floor().hlc;
   return response;
 }
@@ -177,12 +181,13 @@ absl::StatusOr<merkle::ReconcileResponse> AnswerReconcile(ReplicaStore& store,
       request.subtrees[0].present != 0) {
     store.SettleTree(ReplicaStore::Effort::kMuch);
   }
-  const bool was_damaged = !store.CheckUndamaged().ok();
+  SLIP_ASSIGN_OR_RETURN(const auto before, store.quarantine().Current());
   RepairView view(&store);
   SLIP_ASSIGN_OR_RETURN(
       merkle::ReconcileResponse response,
       merkle::Respond(view, request, ReconcileLimitsFor(limits.message_bytes_max)));
-  response.is_partial = was_damaged || !store.CheckUndamaged().ok();
+  SLIP_ASSIGN_OR_RETURN(const auto after, store.quarantine().Current());
+  response.is_partial = !before->is_empty() || !after->is_empty();
   return response;
 }
 
@@ -201,6 +206,7 @@ absl::StatusOr<ReadVersionsResponse> AnswerReadVersions(ReplicaStore& store,
     };
     store.VisitEntries({.first = key_id, .last = key_id}, 1, take);
     if (found.version.hlc != 0) continue;
+    SLIP_RETURN_IF_ERROR(store.quarantine().Check(key_id));
     // Only this tells an absent key from one in quarantine.
     const absl::StatusOr<storage::Record> record = store.engine().GetRecord(key_id, nullptr);
     if (record.ok()) take(*record);

@@ -27,6 +27,7 @@
 #include "node/record/record_groups.h"
 #include "node/replica/command.h"
 #include "node/store/change_index.h"
+#include "node/store/quarantine_file.h"
 #include "node/store/scope.h"
 #include "storage/entry.h"
 
@@ -98,6 +99,9 @@ struct ListChangesResponse {
   base::Hlc closed = 0;  // Only a node that is ready tells it.
   base::Hlc stable = 0;
   base::Hlc floor = 0;  // After the page was listed: deletes up to here may be missing.
+  QuarantinedKeys quarantined = {};  // Of the first page.
+  // As in Quarantine::List; 0 also if it has changed during this page, or the node does not say.
+  uint64_t quarantine_stamp = 0;
 };
 
 // What a node has of one key.

@@ -152,7 +152,7 @@ void QuorumRead::PlanFetch(Peer& peer) const {
 absl::Status QuorumRead::ReadOwn(absl::Time now) {
   results_.emplace();
   const std::vector<absl::string_view> keys(options_.keys.begin(), options_.keys.end());
-  for (auto& read : store_.engine().GetMany(keys, now, options_.bytes_max)) {
+  for (auto& read : store_.GetMany(keys, now, options_.bytes_max)) {
     if (!read.ok()) return read.status();
     read->lsn = store_.ReleaseLsn(read->lsn);
     results_->push_back(*std::move(read));

@@ -97,6 +97,8 @@ Repair::Repair(ProtocolState* state, gossip::NodeId node_id, Purpose purpose, ab
       fetcher_(&state->store, LimitsIn(scope_, state->options)),
       hand_over_(&state->store, state->options.message_bytes_max) {
   error_ = state_.store.members().EndPristine();
+  // Those that the peer still has are inherited again at the end.
+  if (purpose == Purpose::kFull) error_.Update(state_.store.quarantine().Release(*scope_.floor));
   const gossip::PeerMarks::Peer* const peer = state_.peer_marks.Find(node_id);
   if (peer == nullptr) return;
   // Most audits find the marks equal: then a list would cost the peer a search, and give none.
@@ -124,15 +126,15 @@ absl::optional<Repair::Outcome> Repair::Advance(const Moment& moment) {
                     : state_.store.floors().is_stale()) {
     error_.Update(ScopeChanged("the floor has risen"));
   }
-  if (!error_.ok()) return End();
+  if (!error_.ok()) return End(moment.wall);
   if (rests_until_ > moment.now) return absl::nullopt;
   rests_until_.reset();
   while (!is_searching_ && !fetcher_.is_full() && Search(moment.now)) {
   }
-  if (!error_.ok()) return End();
+  if (!error_.ok()) return End(moment.wall);
   Move(moment.now);
   if (step_ != Step::kDone || conversation_.call_count() > 0) return absl::nullopt;
-  return End();
+  return End(moment.wall);
 }
 
 bool Repair::Search(absl::Time now) {
@@ -232,10 +234,15 @@ void Repair::Descend(absl::Time now) {
 absl::Status Repair::TakeFound(const Moment& at) {
   fetcher_.Want(reconciler_->TakeNeeded(), at.wall);
   // In a catch-up the peer has marks, and gets them by a catch-up of its own.
-  const std::vector<base::KeyId> offered = reconciler_->TakeOffered();
+  std::vector<base::KeyId> offered = reconciler_->TakeOffered();
   if (purpose_ == Purpose::kAudit) hand_over_.Offer(offered);
   if (purpose_ != Purpose::kFull) return absl::OkStatus();
-  if (is_peer_partial_) return absl::DataLossError(kQuarantine);
+  if (is_peer_partial_) {
+    const absl::optional<QuarantinedKeys>& theirs = lister_->quarantined();
+    if (!theirs.has_value() || theirs->empty()) return absl::DataLossError(kQuarantine);
+    // This node may have the last sound copy.
+    for (const storage::QuarantinedKey& each : *theirs) std::erase(offered, each.key_id);
+  }
   SLIP_ASSIGN_OR_RETURN(const uint64_t count, state_.store.Discard(offered, at.wall, scope_));
   has_discarded_ = has_discarded_ || count > 0;
   return absl::OkStatus();
@@ -319,7 +326,20 @@ bool Repair::Forgives(const absl::Status& error, absl::Time now) {
   return true;
 }
 
-Repair::Outcome Repair::End() {
+absl::Status Repair::TakeQuarantine(absl::Time wall) {
+  const bool is_partial = lister_->is_partial() || is_peer_partial_;
+  if (is_partial && !lister_->quarantined().has_value()) return absl::DataLossError(kQuarantine);
+  QuarantinedKeys theirs = lister_->quarantined().value_or(QuarantinedKeys());
+  if (purpose_ == Purpose::kFull)
+    SLIP_RETURN_IF_ERROR(state_.store.DiscardDamaged(theirs, wall, scope_));
+  // A node that covers a version and lacks its key has collected a later delete.
+  std::erase_if(theirs, [this](const storage::QuarantinedKey& each) {
+    return !is_of_stale() && state_.store.ledger().Covers({each.version});
+  });
+  return state_.store.quarantine().Inherit(theirs);
+}
+
+Repair::Outcome Repair::End(absl::Time wall) {
   const Fetched& fetched = fetcher_.fetched();
   Outcome outcome{.error = error_,
                   .was_of_use = fetched.applied_count + hand_over_.handed().applied_count > 0};
@@ -328,9 +348,7 @@ Repair::Outcome Repair::End() {
   outcome.has_moved_all =
       outcome.shortfall.ok() && !was_descent_cut_ && !hand_over_.handed().left_some;
   if (!lister_.has_value()) return outcome;
-  if (lister_->is_partial() || is_peer_partial_) {
-    outcome.shortfall.Update(absl::DataLossError(kQuarantine));
-  }
+  if (outcome.shortfall.ok()) outcome.shortfall = TakeQuarantine(wall);
   outcome.has_marks = outcome.shortfall.ok();
   // A stale node's marks say nothing of what the others have forgotten.
   if (!outcome.has_marks || purpose_ == Purpose::kPooling) return outcome;

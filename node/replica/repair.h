@@ -91,7 +91,9 @@ class Repair {
   absl::Status TakeFound(const Moment& at);
   void EndDescent();
   void Move(absl::Time now);
-  Outcome End();
+  // Makes the node vouch for no more than the peer does of the keys that it has in quarantine.
+  absl::Status TakeQuarantine(absl::Time wall);
+  Outcome End(absl::Time wall);
   bool is_of_stale() const {
     return purpose_ == Purpose::kFull || purpose_ == Purpose::kFullFromPooled ||
            purpose_ == Purpose::kPooling;

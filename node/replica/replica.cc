@@ -52,6 +52,14 @@ absl::Status ValidateOptions(const ReplicaOptions& options) {
   return absl::OkStatus();
 }
 
+absl::Status CheckReadable(absl::Span<const storage::Precondition> preconditions,
+                           const Quarantine& quarantine) {
+  if (quarantine.inherited_count() == 0) return absl::OkStatus();
+  for (const storage::Precondition& each : preconditions)
+    SLIP_RETURN_IF_ERROR(quarantine.Check(base::KeyIdOf(each.key)));
+  return absl::OkStatus();
+}
+
 // Writes `record` with a new version, unless its key has changed.
 absl::Status WriteAnew(Replica* replica, const storage::Record& record, absl::Time now) {
   const storage::Precondition unchanged{
@@ -100,6 +108,7 @@ absl::StatusOr<storage::WriteResult> Replica::Transact(
     const storage::HlcRange& within) {
   *lsn = 0;
   if (!mutations.empty()) SLIP_RETURN_IF_ERROR(CheckClock(now));
+  SLIP_RETURN_IF_ERROR(CheckReadable(preconditions, store_->quarantine()));
   absl::StatusOr<storage::WriteResult> result =
       WriteInOrder(mutations, storage::Atomicity::kAll,
                    [&] { return engine().Transact(preconditions, mutations, now, within); });
@@ -113,6 +122,7 @@ absl::StatusOr<storage::WriteResult> Replica::CommitStream(
     absl::Time now, storage::Lsn* lsn) {
   *lsn = 0;
   SLIP_RETURN_IF_ERROR(CheckClock(now));
+  SLIP_RETURN_IF_ERROR(CheckReadable(preconditions, store_->quarantine()));
   absl::StatusOr<storage::WriteResult> result = WriteInOrder({}, storage::Atomicity::kAll, [&] {
     absl::StatusOr<storage::WriteResult> committed =
         engine().CommitStream(preconditions, stream, now);
@@ -127,13 +137,14 @@ absl::StatusOr<storage::WriteResult> Replica::CommitStream(
 
 absl::StatusOr<storage::ReadResult> Replica::Get(absl::string_view key, absl::Time now) {
   SLIP_ASSIGN_OR_RETURN(storage::ReadResult result, engine().Get(key, now));
+  SLIP_RETURN_IF_ERROR(store_->quarantine().Check(key, result.version));
   result.lsn = store_->ReleaseLsn(result.lsn);
   return result;
 }
 
 std::vector<absl::StatusOr<storage::ReadResult>> Replica::GetMany(
     absl::Span<const absl::string_view> keys, absl::Time now, size_t bytes_max) {
-  std::vector<absl::StatusOr<storage::ReadResult>> results = engine().GetMany(keys, now, bytes_max);
+  std::vector<absl::StatusOr<storage::ReadResult>> results = store_->GetMany(keys, now, bytes_max);
   for (absl::StatusOr<storage::ReadResult>& result : results) {
     if (result.ok()) result->lsn = store_->ReleaseLsn(result->lsn);
   }
@@ -141,6 +152,7 @@ std::vector<absl::StatusOr<storage::ReadResult>> Replica::GetMany(
 }
 
 absl::optional<storage::ReadResult> Replica::GetInMemory(absl::string_view key, absl::Time now) {
+  if (!store_->quarantine().Check(key, {}).ok()) return absl::nullopt;
   absl::optional<storage::ReadResult> result = engine().GetInMemory(key, now);
   if (result.has_value()) result->lsn = store_->ReleaseLsn(result->lsn);
   return result;

@@ -6,6 +6,7 @@
 #include <memory>
 #include <set>
 #include <utility>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
@@ -39,6 +40,12 @@ constexpr absl::Duration kChangeTimeMax = absl::Seconds(10);
 // How often the node looks whether the background has raised a floor that it waits for.
 constexpr absl::Duration kFloorPause = absl::Milliseconds(20);
 constexpr int kClosingsPerGrace = 4;
+
+std::vector<base::Version> VersionsOf(const Quarantine::List& list) {
+  std::vector<base::Version> versions;
+  for (const storage::QuarantinedKey& each : list.keys) versions.push_back(each.version);
+  return versions;
+}
 
 // Whether the node serves by itself, or would but for its flags, and has always done so.
 bool HasRunAlone(const MembersFile& file, gossip::NodeId node_id) {
@@ -390,7 +397,8 @@ void Seating::Describe() {
                                      .is_ready = own.is_ready,
                                      .unsafe_through = unsafe_through_.value_or(0),
                                      .refusal = lets_waits_end ? absl::OkStatus() : refusal_,
-                                     .disputed = disputed_});
+                                     .disputed = disputed_,
+                                     .quarantined = VersionsOf(*store.quarantine().last())});
 }
 
 // No stable mark is above what a member that is ready has seen, and none rises in this epoch

@@ -203,6 +203,17 @@ void AddReplication(const Serving& serving, v1::StatusResponse& message) {
   message.set_newcomer_count(replica.cluster().newcomers.size());
 }
 
+void AddDamagedKeys(const Quarantine& quarantine, const storage::EngineStats& stats,
+                    v1::StatusResponse& message) {
+  constexpr int kNamedMax = 10;
+  message.set_damaged_key_count(stats.damaged_key_count + quarantine.inherited_count());
+  const std::shared_ptr<const Quarantine::List> list = quarantine.last();
+  for (const storage::QuarantinedKey& each : list->keys) {
+    if (!each.key.empty() && message.damaged_keys_size() < kNamedMax)
+      message.add_damaged_keys(each.key);
+  }
+}
+
 void AddCertificates(const TransportSecurity& security, v1::StatusResponse& message) {
   const std::shared_ptr<const Credentials> credentials = security.credentials();
   message.set_certificate_expires_at_ms(
@@ -268,7 +279,7 @@ v1::StatusResponse ReportStatus(const Serving& serving) {
   message.set_key_count_is_settling(!stats.complete && tree.dirty_bucket_count != 0);
   message.set_cold_key_count(keys.cold_count);
   message.set_tombstone_count(stats.tombstone_count);
-  message.set_damaged_key_count(stats.damaged_key_count);
+  AddDamagedKeys(replica.store().quarantine(), stats, message);
   message.set_segment_count(stats.segment_count);
   message.set_log_bytes(stats.log_bytes);
   message.set_keydir_bytes(stats.keydir_bytes);

@@ -1,5 +1,5 @@
 // MembersFile: the file `members`, in which a node keeps its epoch and what it has promised in it.
-// Layout: docs/members.md.
+// Layout: docs/internals/epochs.md.
 
 #ifndef SLIPSTREAM_NODE_STORE_MEMBERS_FILE_H_
 #define SLIPSTREAM_NODE_STORE_MEMBERS_FILE_H_

@@ -11,6 +11,7 @@
 #include "base/status_macros.h"
 #include "node/store/marks_file.h"
 #include "node/store/members_file.h"
+#include "node/store/quarantine_file.h"
 #include "node/store/restored_file.h"
 #include "storage/format/file_names.h"
 #include "storage/format/floor_file.h"
@@ -27,7 +28,8 @@ absl::Status MoveStore(storage::FileSystem* fs, absl::string_view directory,
   SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> names, fs->ListDirectory(directory));
   for (const std::string& name : names) {
     // Without the file `members`, a node that is started on the old store calls nobody.
-    if (!storage::IsStoreFileName(name) && name != kMarksFileName && name != kRestoredFileName)
+    if (!storage::IsStoreFileName(name) && name != kMarksFileName && name != kRestoredFileName &&
+        name != kQuarantineFileName)
       continue;
     SLIP_RETURN_IF_ERROR(
         fs->Rename(storage::JoinPath(directory, name), storage::JoinPath(aside, name)));

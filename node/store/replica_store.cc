@@ -22,6 +22,7 @@
 #include "gossip/members/epoch.h"
 #include "node/store/discarder.h"
 #include "node/store/floor_keeper.h"
+#include "node/store/marks_file.h"
 #include "node/store/members_keeper.h"
 #include "node/store/reopening.h"
 #include "node/store/restore_watch.h"
@@ -63,8 +64,10 @@ absl::StatusOr<std::unique_ptr<ReplicaStore>> ReplicaStore::Open(storage::FileSy
       storage::ReadIdentity(fs, directory).value_or(storage::Identity{}).actor;
   std::unique_ptr<ReplicaStore> store(
       new ReplicaStore(options.storage.sync, options.waiting_bytes_max, rng));
+  store->quarantine_ = std::make_unique<Quarantine>(fs, directory, store.get());
   SLIP_ASSIGN_OR_RETURN(store->engine_, storage::Engine::Open(fs, directory, engine_options,
                                                               &store->engine_rng_, store.get()));
+  SLIP_RETURN_IF_ERROR(store->LoadQuarantine(fs, directory));
   store->keeper_ =
       std::make_unique<LedgerKeeper>(LedgerKeeper::Parts{.fs = fs,
                                                          .directory = std::string(directory),
@@ -90,6 +93,16 @@ absl::StatusOr<std::unique_ptr<ReplicaStore>> ReplicaStore::Open(storage::FileSy
   return store;
 }
 
+absl::Status ReplicaStore::LoadQuarantine(storage::FileSystem* fs, absl::string_view directory) {
+  const absl::Status loaded = quarantine_->Load(engine_.get());
+  if (!absl::IsDataLoss(loaded)) return loaded;
+  // The marks vouch for keys that only the damaged file has named.
+  const absl::Status removed = fs->Remove(storage::JoinPath(directory, kMarksFileName));
+  if (!absl::IsNotFound(removed)) SLIP_RETURN_IF_ERROR(removed);
+  SLIP_RETURN_IF_ERROR(fs->SyncDirectory(directory));
+  return WriteQuarantineFile(fs, directory, {});
+}
+
 absl::StatusOr<storage::WriteResult> ReplicaStore::Apply(absl::Span<const storage::Record> records,
                                                          storage::Atomicity atomicity,
                                                          absl::Time now,
@@ -102,7 +115,8 @@ absl::StatusOr<storage::WriteResult> ReplicaStore::Apply(absl::Span<const storag
   for (const storage::Record& record : records) {
     if (record.version.hlc <= excused) continue;
     // The marks first: one that rose after the look at the entry would prove nothing.
-    if (ledger_.NoteHeld(record.version) && VersionOf(base::KeyIdOf(record.key)) < record.version) {
+    if (ledger_.NoteHeld(record.version) && VersionOf(base::KeyIdOf(record.key)) < record.version &&
+        quarantine_->Check(record.key, {}).ok()) {
       faults.push_back({.key = record.key, .version = record.version});
     }
   }
@@ -131,7 +145,8 @@ absl::StatusOr<uint64_t> ReplicaStore::Discard(absl::Span<const base::KeyId> key
     std::vector<storage::Record> tombstones;
     for (absl::StatusOr<storage::Record>& record : engine_->GetRecords(key_ids, kDiscardBytesMax)) {
       key_ids.remove_prefix(1);
-      if (absl::IsNotFound(record.status())) continue;
+      // One that turns out to be damaged is left to DiscardDamaged.
+      if (absl::IsNotFound(record.status()) || absl::IsDataLoss(record.status())) continue;
       SLIP_RETURN_IF_ERROR(record.status());
       if (record->tombstone || record->version.hlc > *scope.floor) continue;
       tombstones.push_back({.key = record->key,
@@ -151,6 +166,36 @@ absl::StatusOr<uint64_t> ReplicaStore::Discard(absl::Span<const base::KeyId> key
     count += result.applied_count;
   }
   return count;
+}
+
+absl::Status ReplicaStore::DiscardDamaged(const QuarantinedKeys& theirs, absl::Time now,
+                                          const Scope& scope) {
+  SLIP_ASSIGN_OR_RETURN(const std::shared_ptr<const Quarantine::List> own, quarantine_->Current());
+  for (const storage::QuarantinedKey& each : own->keys) {
+    const auto is_same = [&each](const storage::QuarantinedKey& other) {
+      return other.key_id == each.key_id;
+    };
+    if (each.key.empty() || each.version.hlc > *scope.floor ||
+        std::any_of(theirs.begin(), theirs.end(), is_same))
+      continue;
+    // The tombstone is collected at once, so no one reads its dot.
+    const storage::Record tombstone{
+        .key = each.key, .version = each.version, .sequence = 1, .tombstone = true};
+    SLIP_RETURN_IF_ERROR(Apply({tombstone}, storage::Atomicity::kEach, now, scope).status());
+    discarder_->NoteDiscarded(1);
+  }
+  return absl::OkStatus();
+}
+
+std::vector<absl::StatusOr<storage::ReadResult>> ReplicaStore::GetMany(
+    absl::Span<const absl::string_view> keys, absl::Time now, size_t bytes_max) {
+  std::vector<absl::StatusOr<storage::ReadResult>> reads = engine_->GetMany(keys, now, bytes_max);
+  for (size_t index = 0; quarantine_->inherited_count() != 0 && index < reads.size(); ++index) {
+    if (!reads[index].ok()) continue;
+    if (absl::Status hidden = quarantine_->Check(keys[index], reads[index]->version); !hidden.ok())
+      reads[index] = hidden;
+  }
+  return reads;
 }
 
 void ReplicaStore::EnterEpoch(const gossip::Epoch& epoch) {
@@ -197,7 +242,11 @@ bool ReplicaStore::IsReplaced(const storage::Record& record) {
 absl::StatusOr<bool> ReplicaStore::KeepMarks(absl::Duration steady, absl::Time wall) {
   // A key that enters quarantine, or leaves it, changes the tree.
   if (const uint64_t count = tree_.mark_count(); checked_change_count_.exchange(count) != count) {
+    // Before the floor rises over a delete that has healed a key. On a full disk it is tried again.
+    if (!quarantine_->Release().ok()) checked_change_count_ = UINT64_MAX;
     is_damaged_ = !CheckUndamaged().ok();
+    if (is_damaged_ || !quarantine_->last()->keys.empty())
+      SLIP_RETURN_IF_ERROR(quarantine_->Current().status());
   }
   restore_watch_->Step(wall);
   discarder_->Refresh();
@@ -207,7 +256,7 @@ absl::StatusOr<bool> ReplicaStore::KeepMarks(absl::Duration steady, absl::Time w
 }
 
 absl::Status ReplicaStore::CheckUndamaged() {
-  const uint64_t count = engine_->stats().damaged_key_count;
+  const uint64_t count = engine_->stats().damaged_key_count + quarantine_->inherited_count();
   if (count == 0) return absl::OkStatus();
   return base::WithReason(
       absl::DataLossError(absl::StrCat("the node has keys in quarantine: ", count)),
@@ -286,9 +335,9 @@ uint64_t ReplicaStore::memory_bytes() const { return tree_.memory_bytes(); }
 void ReplicaStore::VisitEntries(const base::KeyRange& range, size_t expected_count,
                                 absl::FunctionRef<bool(const storage::Entry&)> visit) const {
   uint64_t count = 0;
-  const auto visit_counted = [&count, visit](const storage::Entry& entry) {
+  const auto visit_counted = [this, &count, visit](const storage::Entry& entry) {
     ++count;
-    return visit(entry);
+    return quarantine_->Hides(entry.key_id, entry.version) || visit(entry);
   };
   engine_->VisitEntries(range, visit_counted, expected_count).IgnoreError();
   visited_count_.fetch_add(count, std::memory_order_relaxed);

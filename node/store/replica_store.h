@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/functional/function_ref.h"
@@ -40,6 +41,7 @@
 #include "node/store/floor_keeper.h"
 #include "node/store/ledger_keeper.h"
 #include "node/store/members_keeper.h"
+#include "node/store/quarantine.h"
 #include "node/store/restore_watch.h"
 #include "node/store/scope.h"
 #include "node/store/write_order.h"
@@ -76,6 +78,7 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
   MembersKeeper& members() { return *members_; }
   FloorKeeper& floors() { return *floors_; }
   const Discarder& discarder() const { return *discarder_; }
+  Quarantine& quarantine() { return *quarantine_; }
   RestoreWatch& restore_watch() { return *restore_watch_; }
   WriteOrder& order() { return order_; }
   ChangeIndex& changes() { return changes_; }
@@ -94,6 +97,13 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
   // `scope`. Returns how many. Keeps a copy of each first. Errors as Apply and the file system.
   absl::StatusOr<uint64_t> Discard(absl::Span<const base::KeyId> key_ids, absl::Time now,
                                    const Scope& scope);
+
+  // At the end of a full repair: takes out the damaged keys at or below the floor of `scope` whose
+  // names are known, unless the peer has them among `theirs`. Errors as Apply.
+  absl::Status DiscardDamaged(const QuarantinedKeys& theirs, absl::Time now, const Scope& scope);
+  // As Engine::GetMany, with DATA_LOSS for a key whose quarantine is inherited.
+  std::vector<absl::StatusOr<storage::ReadResult>> GetMany(absl::Span<const absl::string_view> keys,
+                                                           absl::Time now, size_t bytes_max);
 
   // When this returns, no record of another epoch is applied any more.
   void EnterEpoch(const gossip::Epoch& epoch) ABSL_LOCKS_EXCLUDED(applying_mutex_);
@@ -158,12 +168,14 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
 
  private:
   ReplicaStore(storage::SyncPolicy sync, size_t waiting_bytes_max, base::Random* rng);
+  absl::Status LoadQuarantine(storage::FileSystem* fs, absl::string_view directory);
 
   const storage::SyncPolicy sync_;
   const uint64_t run_;       // Not 0.
   base::Random engine_rng_;  // The engine's own: it is called from threads that flush.
   merkle::Tree tree_;        // Hears from the engine, so it is there before and after it.
   ChangeIndex changes_;      // Likewise.
+  std::unique_ptr<Quarantine> quarantine_;  // The tree asks it, so it is there before the engine.
   std::unique_ptr<storage::Engine> engine_;
   gossip::Ledger ledger_;
   WriteOrder order_;

@@ -11,6 +11,7 @@
 #include "gossip/marks/features.h"
 #include "gossip/marks/marks.h"
 #include "node/replica/peer_messages.h"
+#include "node/store/quarantine_file.h"
 #include "node/wire/wire_members.h"
 #include "node/wire/wire_values.h"
 
@@ -136,6 +137,8 @@ v1::ListChangesResponse ToProto(const ListChangesResponse& response) {
   message.set_stamp(response.stamp);
   message.set_closed(response.closed);
   message.set_stable(response.stable);
+  message.set_quarantined(PackQuarantined(response.quarantined));
+  message.set_quarantine_stamp(response.quarantine_stamp);
   message.set_floor(response.floor);
   message.set_marks(response.marks.Pack());
   message.set_entries(PackEntries({}, response.page.entries));
@@ -153,6 +156,10 @@ absl::StatusOr<ListChangesResponse> FromProto(const v1::ListChangesResponse& mes
                                .closed = message.closed(),
                                .stable = message.stable(),
                                .floor = message.floor()};
+  absl::StatusOr<QuarantinedKeys> quarantined = UnpackQuarantined(message.quarantined());
+  if (!quarantined.ok()) return InvalidField("quarantined", quarantined.status().message());
+  response.quarantined = *std::move(quarantined);
+  response.quarantine_stamp = message.quarantine_stamp();
   auto& entries = response.page.entries;
   SLIP_ASSIGN_OR_RETURN(entries, UnpackEntries("entries", {}, message.entries()));
   const auto is_before = [](const auto& left, const auto& right) {

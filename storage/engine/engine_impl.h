@@ -1,5 +1,4 @@
-// EngineImpl: the engine itself, behind engine.h. Nothing but engine*.cc includes this.
-// See docs/internals/storage.md. What engine.h and engine_parts.h include is not included again.
+// EngineImpl: the engine behind engine.h, for engine*.cc alone. See docs/internals/storage.md.
 #ifndef SLIPSTREAM_STORAGE_ENGINE_ENGINE_IMPL_H_
 #define SLIPSTREAM_STORAGE_ENGINE_ENGINE_IMPL_H_
 
@@ -66,6 +65,7 @@ class EngineImpl final : public Engine, private Compactor::Records, private Scru
   absl::Status VisitEntries(const base::KeyRange& range,
                             absl::FunctionRef<bool(const Entry&)> visit,
                             size_t expected_count) override;
+  absl::StatusOr<std::vector<QuarantinedKey>> ListQuarantined(size_t count_max) override;
   std::unique_ptr<KeyList> ListKeys(const ListRange& range, KeyOrder order) override;
   absl::StatusOr<std::vector<absl::optional<Entry>>> GetEntries(
       absl::Span<const absl::string_view> keys) override;
