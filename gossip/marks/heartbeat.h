@@ -84,6 +84,8 @@ struct Heartbeat {
   uint32_t member_count = 0;   // With itself.
   std::vector<Sighting> others;
   EpochProgress progress = {};
+  // True if `heads` may cover records that a weak sync policy has yet to sync.
+  bool is_unsynced = false;
 };
 
 // What a push says of its records: they are all writes of `actor` after one HLC, through another.

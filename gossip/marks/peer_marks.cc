@@ -70,8 +70,9 @@ PeerMarks::Heard PeerMarks::OnHeartbeat(NodeId node_id, uint64_t call,
   if (before != nullptr && IsOutdated(*heartbeat, before->heartbeat)) return Heard::kIgnored;
   const bool is_first = before == nullptr || before->heartbeat.actor != heartbeat->actor;
   Peer& peer = present_[node_id];
-  if (is_first) peer.marks = {};
+  if (is_first) peer = {};
   peer.marks.Add(heartbeat->heads);
+  if (!heartbeat->is_unsynced) peer.synced.Add(heartbeat->heads);
   peer.heartbeat = *heartbeat;
   Remember(*heartbeat);
   return is_first ? Heard::kFirst : Heard::kAgain;
@@ -231,10 +232,14 @@ bool PeerMarks::Covers(const Peer& peer, const Token& token) const {
   return ledger_.Implies(peer.marks, token);
 }
 
+bool PeerMarks::HasSynced(const Peer& peer, const Token& token) const {
+  return ledger_.Implies(peer.synced, token);
+}
+
 size_t PeerMarks::CountCovering(const Token& token) const {
   size_t count = votes() && ledger_.Covers(token) ? 1 : 0;
   for (const auto& [node_id, peer] : present_) {
-    if (Votes(peer) && Covers(peer, token)) ++count;
+    if (Votes(peer) && HasSynced(peer, token)) ++count;
   }
   return count;
 }

@@ -48,6 +48,7 @@ class PeerMarks {
   struct Peer {
     Heartbeat heartbeat;  // The last that it told.
     Token marks;          // All that it has told in that life.
+    Token synced;         // The part of `marks` that is known to be on its disk.
   };
 
   // `members` and `ledger`, this node's, must outlive PeerMarks. `others` is what an earlier life
@@ -62,6 +63,10 @@ class PeerMarks {
   Heard OnHeartbeat(NodeId node_id, uint64_t call, const absl::optional<Heartbeat>& heartbeat);
   // Its life `actor` has answered a push. Returns false if that is not the life that is known.
   bool OnMark(NodeId node_id, base::ActorId actor, const base::Version& mark, base::Lsn lsn);
+  // The member has also synced `mark`, which OnMark has just taken.
+  void OnSynced(NodeId node_id, const base::Version& mark) {
+    present_.at(node_id).synced.Add(mark);
+  }
 
   // Returns what all members can do; none unless each has answered since this node started.
   absl::optional<Protocol> CommonProtocol() const;
@@ -86,7 +91,9 @@ class PeerMarks {
   // Whether its log has got shorter, and it has yet to make up for that.
   bool IsRolledBack(const Peer& peer) const;
   bool Covers(const Peer& peer, const Token& token) const;
-  // Returns how many members vote and cover `token`, this node too.
+  bool HasSynced(const Peer& peer, const Token& token) const;
+  // Returns how many members vote and have synced `token`. This node counts if it covers the token,
+  // so the caller must see to its disk.
   size_t CountCovering(const Token& token) const;
   // Whether `actor` is that of a present member.
   bool Runs(base::ActorId actor) const;

@@ -135,6 +135,15 @@ Token Waits::WantedFrom(const PeerMarks::Peer& peer, absl::Time since) const {
   return wanted;
 }
 
+bool Waits::NeedSyncOf(const PeerMarks::Peer& peer) const {
+  if (peer.synced == peer.marks || !peer_marks_.Votes(peer)) return false;
+  return std::any_of(waiting_.begin(), waiting_.end(), [&](const Waiting& waiting) {
+    const Wait& wait = waiting.wait;
+    return wait.level != Level::kOne && peer_marks_.Covers(peer, wait.token) &&
+           !peer_marks_.HasSynced(peer, wait.token);
+  });
+}
+
 absl::Time Waits::oldest() const {
   for (const Waiting& waiting : waiting_) {
     if (!waiting.wait.is_throttled) return waiting.since;

@@ -67,6 +67,8 @@ class Waits {
 
   // Returns what `peer` covers of the tokens that have waited for this node since `since`.
   Token WantedFrom(const PeerMarks::Peer& peer, absl::Time since) const;
+  // Whether `peer` would count for some wait if it synced what it has.
+  bool NeedSyncOf(const PeerMarks::Peer& peer) const;
   // When the oldest began that is not throttled, and when the next runs out; the infinite future
   // if there is none.
   absl::Time oldest() const;

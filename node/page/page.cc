@@ -26,7 +26,7 @@ ShardSurvey::Ask AskWhenDurable(const Serving* serving) {
       peers->Call({.endpoint = endpoint, .request = std::move(request), .timeout = kAskTimeout},
                   std::move(reply));
     };
-    serving->commits->RunWhenDurable(serving->replica->engine().appended_lsn(), std::move(send));
+    serving->commits->RunWhenDurable(serving->replica->store().ExposedLsn(), std::move(send));
   };
 }
 
@@ -50,7 +50,7 @@ Page::~Page() = default;
 void Page::Attach(const Serving* serving, const Maintenance* maintenance) {
   absl::MutexLock lock(&mutex_);
   node_ = std::make_unique<Node>(serving, maintenance);
-leaving_ = false;
+  leaving_ = false;
 }
 
 void Page::Detach() {

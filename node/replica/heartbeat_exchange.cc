@@ -45,6 +45,7 @@ void HeartbeatExchange::Advance(absl::Time now) {
       links_.at(node_id).not_before = now;
     }
   }
+  if (state_.waits.size() > 0) AskForSyncs(now);
   next_call_ = absl::InfiniteFuture();
   for (auto& [node_id, link] : links_) {
     if (!link.due.has_value() || link.conversation.call_count() > 0) continue;
@@ -57,11 +58,24 @@ void HeartbeatExchange::Advance(absl::Time now) {
   }
 }
 
+void HeartbeatExchange::AskForSyncs(absl::Time now) {
+  for (auto& [node_id, link] : links_) {
+    const gossip::PeerMarks::Peer* const peer = state_.peer_marks.Find(node_id);
+    if (peer == nullptr || link.conversation.call_count() > 0) continue;
+    // A call that has failed is repeated only after kAskPause.
+    if (peer->marks == link.sync_asked_at || !state_.waits.NeedSyncOf(*peer)) continue;
+    Ask(node_id);
+    link.sync_asked_at = peer->marks;
+    link.not_before = now;
+  }
+}
+
 void HeartbeatExchange::Send(gossip::NodeId node_id, Link& link, absl::Time now) {
   const int turn_count = state_.gossiper.turn_count();
   link.not_before = now + (turn_count - 1) * std::min(kDistancePerTurn, state_.interval() / 10);
   AskStandingRequest request = *std::exchange(link.due, absl::nullopt);
   request.missed = link.missed;
+  request.wants_sync = state_.waits.NeedSyncOf(*state_.peer_marks.Find(node_id));
   request.has_news |= std::exchange(link.has_lost_news, false);
   const storage::Lsn lsn = request.missed.hlc == 0 ? 0 : state_.store.ExposedLsn();
   link.conversation.Call(
@@ -137,6 +151,7 @@ void HeartbeatExchange::OnPushed(gossip::NodeId node_id, const PushRecordsRespon
   }
   const base::Version mark{response.mark, state_.store.engine().actor()};
   if (state_.peer_marks.OnMark(node_id, response.actor, mark, response.lsn)) {
+    if (!response.is_unsynced) state_.peer_marks.OnSynced(node_id, mark);
     state_.store.keeper().set_others(state_.peer_marks.Others());
   } else {
     Ask(node_id);
@@ -182,6 +197,7 @@ gossip::Heartbeat HeartbeatExchange::Own(gossip::Token heads) const {
   heartbeat.heads = std::move(heads);
   heartbeat.others = store.keeper().others();
   heartbeat.lsn = store.ToldLsn();
+  heartbeat.is_unsynced = store.ShowsUnsynced();
   heartbeat.needs_repair = heartbeat.needs_repair || store.is_damaged();
   return heartbeat;
 }
@@ -197,7 +213,10 @@ AskStandingResponse HeartbeatExchange::Answer(gossip::NodeId caller,
       state_.is_tick_due = true;
     }
   }
-  return {.heartbeat = Own(state_.store.ledger().heads())};
+  gossip::Heartbeat own = Own(state_.store.ledger().heads());
+  // Replica::Answer holds such an answer back until the log is synced.
+  if (request.wants_sync) own.is_unsynced = false;
+  return {.heartbeat = std::move(own)};
 }
 
 }  // namespace slipstream::node

@@ -61,9 +61,10 @@ class HeartbeatExchange {
     Conversation conversation;
     absl::optional<AskStandingRequest> due;
     absl::Time not_before = absl::InfinitePast();
-    base::Version missed = {};   // Every call tells it, until one is answered.
-    bool has_lost_news = false;  // A call with news has failed. The next one tells it.
-    bool is_retry = false;       // The call is due for nothing but what a failed one told.
+    base::Version missed = {};         // Every call tells it, until one is answered.
+    bool has_lost_news = false;        // A call with news has failed. The next one tells it.
+    bool is_retry = false;             // The call is due for nothing but what a failed one told.
+    gossip::Token sync_asked_at = {};  // The member's marks when it was last asked to sync.
   };
 
   // Makes a call due, and returns what it will say.
@@ -72,6 +73,8 @@ class HeartbeatExchange {
   void Retry(gossip::NodeId node_id);
   // When the members are asked next for clients that wait.
   absl::Time NextForWaits() const;
+  // Makes a call due to each voter whose copy counts for a waiting client once it is synced.
+  void AskForSyncs(absl::Time now);
   void Send(gossip::NodeId node_id, Link& link, absl::Time now);
 
   ProtocolState& state_;

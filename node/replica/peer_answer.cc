@@ -143,6 +143,7 @@ absl::StatusOr<PushRecordsResponse> AnswerPushRecords(ReplicaStore& store,
   response.actor = store.engine().actor();
   response.mark = store.ledger().Of(request.stretch.actor);
   response.lsn = store.ToldLsn();
+  response.is_unsynced = store.ShowsUnsynced();
   return response;
 }
 

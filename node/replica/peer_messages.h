@@ -76,11 +76,13 @@ struct PushRecordsResponse {
   base::Hlc mark = 0;                      // Its mark for the actor of the stretch.
   storage::Lsn lsn = 0;                    // As Heartbeat::lsn.
   std::vector<gossip::Superseded> superseded = {};
+  bool is_unsynced = false;  // As in Heartbeat, for `mark`.
 };
 
 struct AskStandingRequest {
-  bool has_news = false;  // The caller's own heartbeat has changed.
-  base::Version missed;   // It will not push some of its writes up to this one.
+  bool has_news = false;    // The caller's own heartbeat has changed.
+  base::Version missed;     // It will not push some of its writes up to this one.
+  bool wants_sync = false;  // The answer must wait for a sync, whatever the policy.
 };
 struct AskStandingResponse {
   gossip::Heartbeat heartbeat;

@@ -154,7 +154,6 @@ absl::Status QuorumRead::ReadOwn(absl::Time now) {
   const std::vector<absl::string_view> keys(options_.keys.begin(), options_.keys.end());
   for (auto& read : store_.GetMany(keys, now, options_.bytes_max)) {
     if (!read.ok()) return read.status();
-    read->lsn = store_.ReleaseLsn(read->lsn);
     results_->push_back(*std::move(read));
   }
   return absl::OkStatus();

@@ -60,6 +60,17 @@ absl::Status CheckReadable(absl::Span<const storage::Precondition> preconditions
   return absl::OkStatus();
 }
 
+// Whether the caller takes the answer to `request` as proof of a copy on this node's disk.
+bool CountsForLevel(const PeerRequest& request) {
+  if (const auto* ask = std::get_if<AskStandingRequest>(&request)) return ask->wants_sync;
+  // The write-back of a read has no stretch.
+  if (const auto* push = std::get_if<PushRecordsRequest>(&request)) {
+    return push->stretch.through == 0;
+  }
+  return std::holds_alternative<ReadVersionsRequest>(request) ||
+         std::holds_alternative<ConfirmRequest>(request);
+}
+
 // Writes `record` with a new version, unless its key has changed.
 absl::Status WriteAnew(Replica* replica, const storage::Record& record, absl::Time now) {
   const storage::Precondition unchanged{
@@ -180,10 +191,12 @@ absl::StatusOr<PeerResponse> Replica::Answer(PeerRequest request, absl::Time now
                                              const PeerCaller& caller) {
   // In the words of the caller, who shows them.
   SLIP_RETURN_IF_ERROR(gossip::CheckCluster(engine().cluster_name(), caller.cluster_name));
+  const bool counts_for_level = CountsForLevel(request);
   SLIP_ASSIGN_OR_RETURN(PeerResponse response, protocol_->Answer(std::move(request), caller, now));
   // After the state was read: whatever is in the response had been appended by now. A record that a
   // push did not need to apply may be there and not be durable, so this holds for pushes, too.
   *lsn = store_->ExposedLsn();
+  if (counts_for_level) *lsn = store_->LevelLsn(*lsn);
   return response;
 }
 

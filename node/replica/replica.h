@@ -8,7 +8,7 @@
 // Output rule: under SyncPolicy::kAlways nothing that depends on a record leaves the node, neither
 // a reply to a client nor a message to a peer, before that record is durable. Results carry the Lsn
 // to wait for; 0 or one that durable_lsn() has reached may go at once. Under a weaker policy they
-// are all 0.
+// are 0, except for what counts for a level above ONE.
 #ifndef SLIPSTREAM_NODE_REPLICA_REPLICA_H_
 #define SLIPSTREAM_NODE_REPLICA_REPLICA_H_
 

@@ -277,9 +277,8 @@ void Seating::ReviewTransfer(absl::Time now) {
       next_review_ = std::min(next_review_, transfer_->farewell_end());
     return;
   }
-  // Under a weak sync policy a crash costs the readiness anyway.
   const uint64_t number = state_.epoch.number;
-  const bool is_durable = state_.store.ExposedLsn() == 0 ||
+  const bool is_durable = (state_.store.ExposedLsn() == 0 && !state_.store.ShowsUnsynced()) ||
                           state_.store.engine().Flush(storage::Engine::FlushMode::kSync).ok();
   const base::Hlc window_end = std::max(own.window_end, transfer_->window_end());
   const auto note_ready = [=](MembersFile& file) {

@@ -164,7 +164,7 @@ class TransactionStream final
     v1::TransactionRequest().Swap(&request_);  // Clear would keep its memory.
     if (absl::IsAborted(outcome.status)) {
       // What a conflict tells of had been appended by now.
-      outcome.lsn = serving_.replica->engine().appended_lsn();
+      outcome.lsn = serving_.replica->store().ExposedLsn();
     }
     if (outcome.status.ok() && !outcome.over) outcome.status = Hold();
     return outcome;
@@ -203,7 +203,7 @@ class TransactionStream final
       return transaction_->Put(write.key, write.value, write.expires_at_ms);
     }
     SLIP_ASSIGN_OR_RETURN(storage::ReadResult read, transaction_->Get(operation.key));
-    *lsn = read.lsn;
+    *lsn = serving_.replica->store().ReleaseLsn(read.lsn);
     consistency_.NoteRead(read.version);
     response_.set_found(read.found);
     response_.set_value(std::move(read.value));

@@ -104,7 +104,8 @@ void Consistency::WhenReached(storage::Lsn lsn, Then then) {
     then(status);
   };
   service_.host->RunWhenDurable(
-      lsn, [this, done = std::move(done)](const absl::Status& durable) mutable {
+      service_.replica->store().LevelLsn(lsn),
+      [this, done = std::move(done)](const absl::Status& durable) mutable {
         if (!durable.ok()) return done(durable, {});
         service_.Await({.token = {last_written_},
                         .level = level_,
@@ -134,7 +135,10 @@ void Consistency::WhenTokenReached(const base::Version& doubted, Then then) cons
   }
   auto done = [this, then = std::move(then)](const absl::Status& status, auto) mutable {
     if (!status.ok()) return then(status);
-    service_.host->RunWhenDurable(service_.replica->store().ExposedLsn(), std::move(then));
+    const ReplicaStore& store = service_.replica->store();
+    const storage::Lsn lsn = store.ExposedLsn();
+    service_.host->RunWhenDurable(level_ == gossip::Level::kOne ? lsn : store.LevelLsn(lsn),
+                                  std::move(then));
   };
   service_.Await({.token = token_,
                   .level = level_,

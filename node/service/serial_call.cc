@@ -90,7 +90,7 @@ class SerialCall : public std::enable_shared_from_this<SerialCall> {
     if (absl::IsOutOfRange(effect.status())) return AwaitWindow();
     if (!effect.ok()) return done_(effect.status());
     effect_ = *std::move(effect);
-    service_.host->RunWhenDurable(effect_.lsn,
+    service_.host->RunWhenDurable(service_.replica->store().LevelLsn(effect_.lsn),
                                   [self = shared_from_this()](const absl::Status& durable) {
                                     durable.ok() ? self->AwaitMajority() : self->End(durable);
                                   });

@@ -302,6 +302,10 @@ storage::Lsn ReplicaStore::ReleaseLsn(storage::Lsn lsn) const {
   return sync_ == storage::SyncPolicy::kAlways ? lsn : 0;
 }
 
+storage::Lsn ReplicaStore::LevelLsn(storage::Lsn lsn) const {
+  return sync_ == storage::SyncPolicy::kAlways ? lsn : std::max(lsn, engine_->appended_lsn());
+}
+
 base::Version ReplicaStore::VersionOf(const base::KeyId& key_id) {
   base::Version version;
   VisitEntries({.first = key_id, .last = key_id}, 1, [&version](const storage::Entry& entry) {

@@ -145,6 +145,11 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
 
   // `lsn`, or 0 if the sync policy promises nothing.
   storage::Lsn ReleaseLsn(storage::Lsn lsn) const;
+  // Returns what an answer waits for if it counts for a level above ONE, and would otherwise wait
+  // for `lsn`. Under a weak sync policy that is all that has been appended.
+  storage::Lsn LevelLsn(storage::Lsn lsn) const;
+  // Whether an answer that waits for ExposedLsn may speak of records that are not synced.
+  bool ShowsUnsynced() const { return LevelLsn(0) > engine_->durable_lsn(); }
 
   // The version of the entry of `key_id`; zero if it has none.
   base::Version VersionOf(const base::KeyId& key_id);

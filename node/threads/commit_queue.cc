@@ -11,7 +11,7 @@
 namespace slipstream::node {
 namespace {
 
-// With SyncPolicy::kAlways. No more than storage::Options::frames_in_flight_max helps.
+// For answers that wait. No more than storage::Options::frames_in_flight_max helps.
 constexpr size_t kFlushesMax = 2;
 
 // What calls get that waited when the engine failed: whether their writes are there, nobody knows
@@ -25,9 +25,8 @@ absl::Status FailedError(const absl::Status& cause) {
 
 CommitQueue::CommitQueue(storage::Engine* engine, const CommitOptions& options, Answer on_failure)
     : engine_(engine), options_(options), on_failure_(std::move(on_failure)) {
-  if (options_.sync == storage::SyncPolicy::kAlways) {
-    for (size_t i = 0; i < kFlushesMax; ++i) flushers_.emplace_back([this] { RunAlways(); });
-  } else {
+  for (size_t i = 0; i < kFlushesMax; ++i) flushers_.emplace_back([this] { RunOnDemand(); });
+  if (options_.sync != storage::SyncPolicy::kAlways) {
     flushers_.emplace_back([this] { RunPeriodic(); });
   }
   answerer_ = std::thread([this] { RunAnswers(); });
@@ -35,9 +34,9 @@ CommitQueue::CommitQueue(storage::Engine* engine, const CommitOptions& options, 
 
 void CommitQueue::RunWhenDurable(storage::Lsn lsn, Answer answer) {
   absl::Status failure;
-  // Under every policy: it speaks of what was seen in part.
+  // The answer speaks of what was seen in part.
   if (lsn == storage::kNeverDurable) failure = engine_->status();
-  if (options_.sync == storage::SyncPolicy::kAlways && lsn > engine_->durable_lsn()) {
+  if (lsn > engine_->durable_lsn()) {
     absl::MutexLock lock(&mutex_);
     if (!failure_.ok()) failure = failure_;
     // It may have become durable meanwhile, and its flush delivered already.
@@ -103,7 +102,7 @@ void CommitQueue::Stop() {
   if (answerer_.joinable()) answerer_.join();
 }
 
-void CommitQueue::RunAlways() {
+void CommitQueue::RunOnDemand() {
   while (true) {
     {
       absl::MutexLock lock(&mutex_);

@@ -51,8 +51,9 @@ class CommitQueue {
 
   // Runs `answer` once, with OK when records up to `lsn` are durable, or with the engine's failure,
   // or with RESOURCE_EXHAUSTED if the disk has no space to make them so: they stay, and may yet be.
-  // At once, on the caller's thread, if they are or the policy does not ask for it; else on a
-  // thread of the queue, where it must be short. Never under a lock. Not after Stop has returned.
+  // That holds under every policy. It runs at once, on the caller's thread, if they are durable;
+  // else on a thread of the queue, where it must be short. Never under a lock. Not after Stop has
+  // returned.
   void RunWhenDurable(storage::Lsn lsn, Answer answer) ABSL_LOCKS_EXCLUDED(mutex_);
 
   // Counts what was appended: see write_bytes_target.
@@ -79,8 +80,8 @@ class CommitQueue {
   // Engine::Flush, whose time counts if it syncs.
   absl::StatusOr<storage::Lsn> Flush(storage::Engine::FlushMode mode);
 
-  // What a flushing thread does: one loop a policy.
-  void RunAlways() ABSL_LOCKS_EXCLUDED(mutex_);
+  // The flushing threads: those for answers that wait, and the one of a weak policy.
+  void RunOnDemand() ABSL_LOCKS_EXCLUDED(mutex_);
   void RunPeriodic() ABSL_LOCKS_EXCLUDED(mutex_);
   // The answering thread, so that the next flush need not wait for many answers to be sent.
   void RunAnswers() ABSL_LOCKS_EXCLUDED(mutex_);

@@ -216,13 +216,13 @@ TEST_F(CommitQueueTest, FailureIsTheAnswerToAllAndIsReported) {
   failed_.WaitForNotification();
 }
 
-TEST_F(CommitQueueTest, WeakerPoliciesAnswerAtOnce) {
+TEST_F(CommitQueueTest, WeakerPoliciesSyncOnlyForAnAnswerThatWaits) {
   Open({.sync = SyncPolicy::kInterval, .interval = absl::Hours(1)});
   const storage::Lsn lsn = Put("key");
-  bool answered = false;
-  queue_->RunWhenDurable(lsn, [&answered](const absl::Status& status) { answered = status.ok(); });
-  EXPECT_TRUE(answered);
-  EXPECT_LT(engine_->durable_lsn(), engine_->appended_lsn());
+  EXPECT_OK(Await(0));
+  EXPECT_LT(engine_->durable_lsn(), lsn);
+  EXPECT_OK(Await(lsn));
+  EXPECT_EQ(engine_->durable_lsn(), lsn);
 }
 
 TEST_F(CommitQueueTest, WritesOutBeforeTheIntervalWhenMuchIsAppended) {

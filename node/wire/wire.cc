@@ -395,6 +395,7 @@ v1::PushRecordsResponse ToProto(const PushRecordsResponse& response) {
   message.set_actor(static_cast<uint64_t>(response.actor));
   message.set_mark(response.mark);
   message.set_lsn(response.lsn);
+  message.set_is_unsynced(response.is_unsynced);
   for (const gossip::Superseded& superseded : response.superseded) {
     v1::Superseded& added = *message.add_superseded();
     added.mutable_version()->set_hlc(superseded.hlc);
@@ -409,7 +410,8 @@ absl::StatusOr<PushRecordsResponse> FromProto(const v1::PushRecordsResponse& mes
                                .held_back_count = message.held_back_count(),
                                .actor = base::ActorId{message.actor()},
                                .mark = message.mark(),
-                               .lsn = message.lsn()};
+                               .lsn = message.lsn(),
+                               .is_unsynced = message.is_unsynced()};
   for (const v1::Superseded& superseded : message.superseded()) {
     response.superseded.push_back({superseded.version().hlc(), FromProto(superseded.by())});
   }

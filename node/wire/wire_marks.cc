@@ -38,6 +38,7 @@ v1::Standing ToProto(const gossip::Heartbeat& heartbeat) {
   message.set_needs_repair(heartbeat.needs_repair);
   message.set_has_strangers(heartbeat.has_newcomers);
   message.set_member_count(heartbeat.member_count);
+  message.set_is_unsynced(heartbeat.is_unsynced);
   for (const gossip::Sighting& sighting : heartbeat.others) {
     v1::Sighting& other = *message.add_others();
     other.set_node_id(sighting.node_id);
@@ -64,7 +65,8 @@ absl::StatusOr<gossip::Heartbeat> FromProto(const v1::Standing& message) {
                               .is_catching_up = message.is_catching_up(),
                               .needs_repair = message.needs_repair(),
                               .has_newcomers = message.has_strangers(),
-                              .member_count = message.member_count()};
+                              .member_count = message.member_count(),
+                              .is_unsynced = message.is_unsynced()};
   SLIP_ASSIGN_OR_RETURN(heartbeat.heads, TokenFromBytes("standing.heads", message.heads()));
   SLIP_ASSIGN_OR_RETURN(heartbeat.ahead, TokenFromBytes("standing.ahead", message.ahead()));
   for (const v1::Sighting& other : message.others()) {
@@ -84,12 +86,15 @@ absl::StatusOr<gossip::Heartbeat> FromProto(const v1::Standing& message) {
 v1::AskStandingRequest ToProto(const AskStandingRequest& request) {
   v1::AskStandingRequest message;
   message.set_has_news(request.has_news);
+  message.set_wants_sync(request.wants_sync);
   *message.mutable_missed() = ToProto(request.missed);
   return message;
 }
 
 absl::StatusOr<AskStandingRequest> FromProto(const v1::AskStandingRequest& message) {
-  return AskStandingRequest{.has_news = message.has_news(), .missed = FromProto(message.missed())};
+  return AskStandingRequest{.has_news = message.has_news(),
+                            .missed = FromProto(message.missed()),
+                            .wants_sync = message.wants_sync()};
 }
 
 v1::AskStandingResponse ToProto(const AskStandingResponse& response) {

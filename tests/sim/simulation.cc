@@ -171,7 +171,7 @@ class Simulation {
     checkers.push_back(std::make_unique<RegisterChecker>(copies, &world_.failures));
     checkers.push_back(std::make_unique<SessionChecker>(copies, &world_.failures));
     checkers.push_back(std::make_unique<WatchChecker>(copies, &world_.failures));
-    auto tolerance = std::make_unique<Tolerance>(hosts_.size(), crashes_cost);
+    auto tolerance = std::make_unique<Tolerance>(hosts_.size());
     auto serial = std::make_unique<SerialChecker>(tolerance.get(), &world_.failures);
     serial_checker_ = serial.get();
     checkers.push_back(std::move(tolerance));

@@ -232,7 +232,6 @@ void FocusOnLeader(SimulationConfig& config, base::Random& rng) {
   for (NodeConfig& node : config.nodes) {
     node.replica.gossip_interval /= 3;
     node.replica.call_timeout /= 2;
-    node.replica.storage.sync = storage::SyncPolicy::kAlways;
     node.replica.storage.memory_limit_bytes = storage::Options().memory_limit_bytes;
     node.read_time = absl::ZeroDuration();
     node.scrubs = false;

@@ -60,6 +60,7 @@ void Copies::OnStarted(size_t node, node::Replica& replica) {
     }
     own = {.visible = found,
            .durable = found,
+           .synced = found,
            .former = std::max(own.former, own.durable),
            .shared = std::max(own.shared, own.durable)};
     LimitShared(key.copies);
@@ -98,10 +99,7 @@ void Copies::NoteVisible(size_t node, Key& key, const base::Version& version) {
   Copy& copy = key.copies[node];
   if (version <= copy.visible) return;
   copy.visible = version;
-  if (crashes_cost_ == CrashesCost::kUnsynced) {
-    copy.durable = version;
-    return;
-  }
+  if (crashes_cost_ == CrashesCost::kUnsynced) copy.durable = version;
   const storage::Lsn lsn = replica(node)->engine().appended_lsn();
   nodes_[node].unsynced.push_back({.lsn = lsn, .copy = &copy, .version = version});
 }
@@ -110,7 +108,8 @@ void Copies::NoteSyncs(Node& node) {
   for (; !node.unsynced.empty(); node.unsynced.pop_front()) {
     const Unsynced& next = node.unsynced.front();
     if (next.lsn > node.replica->engine().durable_lsn()) return;
-    next.copy->durable = next.version;
+    next.copy->synced = next.version;
+    next.copy->durable = std::max(next.copy->durable, next.version);
   }
 }
 

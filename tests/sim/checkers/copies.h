@@ -30,6 +30,7 @@ class Copies final : public Checker {
   struct Copy {
     base::Version visible;
     base::Version durable;  // Under a weak sync policy: what is visible.
+    base::Version synced;   // What a power loss would leave, under any policy.
     base::Version former;   // The greatest that was durable in an earlier run.
     // As much of `former` as enough others have had ever since to make a majority with this node.
     base::Version shared;

@@ -19,7 +19,7 @@ void MajorityChecker::OnLevelReached(const LevelCall& call, const base::Version&
     const bool was_told_earlier = call.level == gossip::Level::kSerial && call.is_read;
     const bool had_it =
         (was_told_earlier || started_after_[node] >= call.id) && copies[node].former >= version;
-    if (copies[node].durable >= version || had_it) {
+    if (copies[node].synced >= version || had_it) {
       ++count;
     } else if (copies[node].visible >= version) {
       doubtful.push_back(node);

@@ -32,7 +32,7 @@ class SerialCheckerTest : public testing::Test {
   }
 
   FailureLog failures_;
-  Tolerance tolerance_{3, CrashesCost::kNothing};
+  Tolerance tolerance_{3};
   SerialChecker checker_{&tolerance_, &failures_};
   uint64_t last_id_ = 0;
 };
@@ -74,15 +74,6 @@ TEST_F(SerialCheckerTest, SeesAConfirmationBeforeTheFirstCall) {
   EXPECT_EQ(Verdict(), "");
   checker_.OnPeerCalled(0, node::ConfirmRequest());
   EXPECT_EQ(Verdict(), "P11 idle");
-}
-
-TEST(ToleranceTest, IsExceededWhenAMajorityCrashesUnderAWeakSyncPolicy) {
-  Tolerance tolerance(3, CrashesCost::kUnsynced);
-  tolerance.OnCrashed(0);
-  tolerance.OnCrashed(0);
-  EXPECT_FALSE(tolerance.is_exceeded());
-  tolerance.OnCrashed(1);
-  EXPECT_TRUE(tolerance.is_exceeded());
 }
 
 }  // namespace

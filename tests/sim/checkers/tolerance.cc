@@ -2,10 +2,6 @@
 
 namespace slipstream::sim {
 
-void Tolerance::OnCrashed(size_t node) {
-  if (crashes_cost_ == CrashesCost::kUnsynced) OnDamaged(node);
-}
-
 void Tolerance::OnDamaged(size_t node) {
   forgetful_.insert(node);
   if (2 * forgetful_.size() >= node_count_) is_exceeded_ = true;

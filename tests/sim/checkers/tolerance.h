@@ -2,8 +2,8 @@
 //
 // They are not once an old copy or a clone of a disk is put in, as it may vote before anybody
 // notices: "Where it ends" in docs/members.md. Nor are they once half of the nodes have lost writes
-// at one time: by an empty disk or, under a weak sync policy, by a crash. A node has made up for
-// that when it is ready again. What has happened before is judged all the same.
+// at one time, by an empty or a damaged disk. A node has made up for that when it is ready again.
+// What has happened before is judged all the same.
 #ifndef SLIPSTREAM_TESTS_SIM_CHECKERS_TOLERANCE_H_
 #define SLIPSTREAM_TESTS_SIM_CHECKERS_TOLERANCE_H_
 
@@ -18,10 +18,8 @@ namespace slipstream::sim {
 // It must hear of each event before the checkers that ask it.
 class Tolerance final : public Checker {
  public:
-  Tolerance(size_t node_count, CrashesCost crashes_cost)
-      : node_count_(node_count), crashes_cost_(crashes_cost) {}
+  explicit Tolerance(size_t node_count) : node_count_(node_count) {}
 
-  void OnCrashed(size_t node) override;
   void OnDamaged(size_t node) override;
   void OnReplaced(size_t node, Replacement replacement) override;
   void OnReady(size_t node, uint64_t) override { forgetful_.erase(node); }
@@ -30,7 +28,6 @@ class Tolerance final : public Checker {
 
  private:
   const size_t node_count_;
-  const CrashesCost crashes_cost_;
   std::set<size_t> forgetful_;
   bool is_exceeded_ = false;
 };
