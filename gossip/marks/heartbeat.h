@@ -62,6 +62,7 @@ struct EpochProgress {
   base::Hlc window_end = 0;
   bool cannot_lead = false;
   bool rejects_leader = false;  // The leader has told it that it cannot lead.
+  uint64_t sure_term = 0;       // The last of Epoch::terms that the node knows to be sure.
 };
 
 // Whether two nodes have the same epoch, or both have none.

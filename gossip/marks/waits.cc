@@ -135,6 +135,15 @@ Token Waits::WantedFrom(const PeerMarks::Peer& peer, absl::Time since) const {
   return wanted;
 }
 
+std::vector<KeyPoll*> Waits::OpenPolls(uint64_t poll) {
+  std::vector<KeyPoll*> open;
+  for (const Waiting& waiting : waiting_) {
+    if (waiting.poll > poll || window_.IsOver(waiting.poll)) continue;
+    if (waiting.wait.key_poll != nullptr) open.push_back(waiting.wait.key_poll);
+  }
+  return open;
+}
+
 bool Waits::NeedSyncOf(const PeerMarks::Peer& peer) const {
   if (peer.synced == peer.marks || !peer_marks_.Votes(peer)) return false;
   return std::any_of(waiting_.begin(), waiting_.end(), [&](const Waiting& waiting) {

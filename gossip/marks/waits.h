@@ -16,6 +16,7 @@
 #include "absl/time/time.h"
 #include "base/version.h"
 #include "gossip/marks/heartbeat.h"
+#include "gossip/marks/key_poll.h"
 #include "gossip/marks/ledger.h"
 #include "gossip/marks/level.h"
 #include "gossip/marks/peer_marks.h"
@@ -43,7 +44,8 @@ struct Wait {
   // Not 0: it is for a serial call, and its outcome is unknown once this node no longer leads in
   // that term.
   uint64_t term = 0;
-  bool needs_poll = false;  // It also waits for a poll of the Window.
+  bool needs_poll = false;      // It also waits for a poll of the Window.
+  KeyPoll* key_poll = nullptr;  // If set, that poll fills it. It must live until `done` runs.
   // It is for nothing but Backpressure to end. Its outcome says nothing of any write.
   bool is_throttled = false;
   Done done;
@@ -67,6 +69,8 @@ class Waits {
 
   // Returns what `peer` covers of the tokens that have waited for this node since `since`.
   Token WantedFrom(const PeerMarks::Peer& peer, absl::Time since) const;
+  // Returns the KeyPolls of the polls up to `poll` that are not over, the oldest first.
+  std::vector<KeyPoll*> OpenPolls(uint64_t poll);
   // Whether `peer` would count for some wait if it synced what it has.
   bool NeedSyncOf(const PeerMarks::Peer& peer) const;
   // When the oldest began that is not throttled, and when the next runs out; the infinite future

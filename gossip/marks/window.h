@@ -25,6 +25,8 @@ struct Lead {
   uint64_t term = 0;    // 0: this node does not lead.
   base::Hlc begin = 0;  // No earlier leader has signed above this.
   base::Hlc end = 0;    // No later one will sign at or below this.
+  // True unless this term or the one before is sure: gossip/members/succession.h.
+  bool must_rewrite = true;
 
   friend bool operator==(const Lead&, const Lead&) = default;
 };
@@ -42,6 +44,8 @@ class Window {
   void SetTerm(uint64_t term, base::Hlc begin);
   // A majority is of one epoch, of `voter_count` voters. What it has confirmed stays.
   void OnNewEpoch(size_t voter_count);
+
+  void StopRewriting() { lead_.must_rewrite = false; }
 
   // Returns the number of a poll that begins after this call.
   uint64_t NextPoll() { return ++wanted_.poll; }

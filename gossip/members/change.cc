@@ -125,7 +125,8 @@ Epoch Following(const Epoch& present) {
              .forced_from = present.forced_from,
              .tag = present.tag,
              .ancestors = present.ancestors,
-             .expelled = present.expelled};
+             .expelled = present.expelled,
+             .terms = present.terms};
   for (const Seat& seat : present.seats) {
     if (seat.role == MemberRole::kVoter) next.earlier.push_back(seat);
   }
@@ -136,6 +137,9 @@ Epoch Following(const Epoch& present) {
 Epoch Elected(const Epoch& present, const NodeSummary& leader) {
   Epoch next = Following(present);
   next.leader = {.term = next.number, .node_id = leader.node_id, .actor = leader.actor};
+  if (!next.has_lineage()) return next;
+  AppendBounded({.leader = next.leader, .admitted = next.SeatOf(leader.node_id)->actor}, kTermsMax,
+                next.terms);
   return next;
 }
 
@@ -208,6 +212,7 @@ Epoch Forced(Epoch next, uint64_t cluster_id) {
   next.forced_from = std::exchange(next.cluster_id, cluster_id);
   next.is_forced = true;
   next.leader = {};
+  next.terms.clear();
   next.earlier = Following(next).earlier;
   return next;
 }

@@ -81,6 +81,30 @@ absl::StatusOr<std::vector<Seat>> ReadSeats(base::ByteReader& reader) {
   return seats;
 }
 
+void AppendTerms(const std::vector<Term>& terms, std::string& bytes) {
+  AppendLittle(static_cast<uint32_t>(terms.size()), bytes);
+  for (const Term& term : terms) {
+    AppendLeader(term.leader, bytes);
+    AppendLittle(term.admitted, bytes);
+  }
+}
+
+absl::StatusOr<std::vector<Term>> ReadTerms(base::ByteReader& reader) {
+  const uint32_t count = reader.ReadLittle<uint32_t>();
+  if (count > kTermsMax) return Invalid(absl::StrCat("has ", count, " terms, over ", kTermsMax));
+  std::vector<Term> terms(count);
+  for (Term& term : terms) {
+    term = {.leader = ReadLeader(reader), .admitted = reader.ReadLittle<base::ActorId>()};
+  }
+  if (!reader.ok()) return Invalid("is cut short");
+  uint64_t last = 0;
+  for (const Term& term : terms) {
+    if (term.leader.term <= last) return Invalid("has terms that do not rise");
+    last = term.leader.term;
+  }
+  return terms;
+}
+
 void AppendLineage(const Epoch& epoch, std::string& bytes) {
   AppendLittle(epoch.tag, bytes);
   AppendLittle(static_cast<uint32_t>(epoch.ancestors.size()), bytes);
@@ -97,6 +121,7 @@ void AppendLineage(const Epoch& epoch, std::string& bytes) {
       AppendText(seat.machine.node, bytes);
     }
   }
+  AppendTerms(epoch.terms, bytes);
 }
 
 absl::Status ReadLineage(base::ByteReader& reader, Epoch& epoch) {
@@ -122,7 +147,7 @@ absl::Status ReadLineage(base::ByteReader& reader, Epoch& epoch) {
       }
     }
   }
-  if (!reader.ok()) return Invalid("is cut short");
+  SLIP_ASSIGN_OR_RETURN(epoch.terms, ReadTerms(reader));
   return epoch.has_lineage() ? absl::OkStatus() : Invalid("has a lineage without a tag");
 }
 
@@ -183,9 +208,7 @@ std::string PackEpoch(const Epoch& epoch) {
   AppendSeats(epoch.seats, bytes);
   AppendSeats(epoch.earlier, bytes);
   if (epoch.leader.term == 0 && !epoch.has_lineage()) return bytes;
-  AppendLittle(epoch.leader.term, bytes);
-  AppendLittle(epoch.leader.node_id, bytes);
-  AppendLittle(epoch.leader.actor, bytes);
+  AppendLeader(epoch.leader, bytes);
   if (epoch.has_lineage()) AppendLineage(epoch, bytes);
   return bytes;
 }
@@ -200,9 +223,7 @@ absl::StatusOr<Epoch> UnpackEpoch(absl::string_view bytes) {
   SLIP_ASSIGN_OR_RETURN(epoch.seats, ReadSeats(reader));
   SLIP_ASSIGN_OR_RETURN(epoch.earlier, ReadSeats(reader));
   if (reader.remaining() >= kLeaderBytes) {
-    epoch.leader = {.term = reader.ReadLittle<uint64_t>(),
-                    .node_id = reader.ReadLittle<NodeId>(),
-                    .actor = reader.ReadLittle<base::ActorId>()};
+    epoch.leader = ReadLeader(reader);
     if (reader.remaining() != 0) SLIP_RETURN_IF_ERROR(ReadLineage(reader, epoch));
     const bool has_none = epoch.has_lineage() && epoch.leader == Leader();
     if ((epoch.leader.term == 0 && !has_none) || epoch.leader.term > epoch.number) {
@@ -212,6 +233,18 @@ absl::StatusOr<Epoch> UnpackEpoch(absl::string_view bytes) {
   if (reader.remaining() != 0) return Invalid("has bytes after its end");
   if (epoch.cluster_id == 0 || epoch.number == 0) return Invalid("has no cluster id, or no number");
   return epoch;
+}
+
+void AppendLeader(const Leader& leader, std::string& bytes) {
+  AppendLittle(leader.term, bytes);
+  AppendLittle(leader.node_id, bytes);
+  AppendLittle(leader.actor, bytes);
+}
+
+Leader ReadLeader(base::ByteReader& reader) {
+  return {.term = reader.ReadLittle<uint64_t>(),
+          .node_id = reader.ReadLittle<NodeId>(),
+          .actor = reader.ReadLittle<base::ActorId>()};
 }
 
 void AppendText(absl::string_view text, std::string& bytes) {

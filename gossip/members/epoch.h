@@ -60,6 +60,17 @@ struct Ancestor {
   friend bool operator==(const Ancestor&, const Ancestor&) = default;
 };
 
+// One election, as later leaders need to know it: succession.h.
+struct Term {
+  Leader leader;
+  // Seat::actor of the leader at its election. That changes when its directory has lost writes.
+  base::ActorId admitted = base::ActorId{0};
+
+  friend bool operator==(const Term&, const Term&) = default;
+};
+
+inline constexpr size_t kTermsMax = 16;
+
 struct Epoch {
   // These return null if there is none.
   const Seat* Find(SeatId id) const;
@@ -92,6 +103,7 @@ struct Epoch {
   uint64_t tag = 0;
   std::vector<Ancestor> ancestors = {};  // The oldest first.
   std::vector<NodeId> expelled = {};  // An operator has removed these, so they do not join again.
+  std::vector<Term> terms = {};       // The last elections, the oldest first and without a gap.
 
   friend bool operator==(const Epoch&, const Epoch&) = default;
 };
@@ -109,6 +121,10 @@ bool Descends(const Epoch& later, const Epoch& earlier);
 std::string PackEpoch(const Epoch& epoch);
 // INVALID_ARGUMENT (MESSAGE_INVALID) if `bytes` are not of PackEpoch, or break a rule of Epoch.
 absl::StatusOr<Epoch> UnpackEpoch(absl::string_view bytes);
+
+// A leader, as the epoch and the file `members` have it.
+void AppendLeader(const Leader& leader, std::string& bytes);
+Leader ReadLeader(base::ByteReader& reader);
 
 // Bytes after their count, as the formats of this folder have them.
 void AppendText(absl::string_view text, std::string& bytes);

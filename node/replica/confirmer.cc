@@ -2,16 +2,21 @@
 
 #include <algorithm>
 #include <memory>
+#include <utility>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/types/optional.h"
 #include "base/error_reason.h"
+#include "base/key_id.h"
 #include "base/status_macros.h"
 #include "base/version.h"
 #include "gossip/marks/heartbeat.h"
+#include "gossip/marks/key_poll.h"
 #include "gossip/marks/peer_marks.h"
 #include "gossip/members/epoch.h"
 #include "node/replica/cluster_view.h"
+#include "node/replica/peer_answer.h"
 #include "node/store/members_file.h"
 #include "storage/engine.h"
 
@@ -20,6 +25,28 @@ namespace {
 
 // After a voter has failed to confirm. A wait that lasts brings ticks about.
 constexpr absl::Duration kRetryPause = absl::Milliseconds(20);
+
+// Returns the keys of `polls`, sorted, as far as they fit into a request.
+std::vector<base::KeyId> KeysOf(const std::vector<gossip::KeyPoll*>& polls) {
+  std::vector<base::KeyId> key_ids;
+  for (const gossip::KeyPoll* const poll : polls) key_ids.push_back(poll->key_id);
+  std::sort(key_ids.begin(), key_ids.end());
+  key_ids.erase(std::unique(key_ids.begin(), key_ids.end()), key_ids.end());
+  key_ids.resize(std::min(key_ids.size(), kFetchKeyIdsMax));
+  return key_ids;
+}
+
+// Returns ConfirmResponse::versions.
+absl::StatusOr<std::vector<base::Version>> VersionsToTell(ReplicaStore& store,
+                                                          const ConfirmRequest& request) {
+  std::vector<base::Version> versions;
+  const absl::StatusOr<ReadVersionsResponse> read = AnswerReadVersions(store, {request.key_ids});
+  // The leader then reads each key by itself, so one in quarantine fails no call of another.
+  if (absl::IsDataLoss(read.status())) return versions;
+  SLIP_RETURN_IF_ERROR(read.status());
+  for (const KeyVersion& key : read->versions) versions.push_back(key.version);
+  return versions;
+}
 
 }  // namespace
 
@@ -34,6 +61,10 @@ void Confirmer::Review() {
   const bool is_named =
       state_.epoch.LeaderSeat() != nullptr && leader.actor == state_.store.engine().actor();
   if (is_named && leader.term == state_.window.lead().term) return;
+  if (const base::Hlc end = state_.window.lead().end; end != 0) {
+    absl::MutexLock lock(&signing_mutex_);
+    closed_end_ = end;
+  }
   if (!is_named || !state_.own.is_ready) return state_.window.SetTerm(0, 0);
   state_.window.SetTerm(leader.term, state_.own.window_end);
 }
@@ -65,17 +96,22 @@ void Confirmer::Ask(const gossip::Heartbeat& voter, const gossip::Confirmation& 
                     absl::Time now) {
   Link& link = links_.try_emplace(voter.node_id, &state_.calls).first->second;
   if (link.conversation.call_count() > 0 || now < link.not_before) return;
+  ConfirmRequest request{.window_end = due.end,
+                         .key_ids = KeysOf(state_.waits.OpenPolls(due.poll))};
+  auto on_reply = [this, &link, due, now, asked = request.key_ids, node_id = voter.node_id,
+                   actor = voter.actor](const Reply<ConfirmResponse>& reply) {
+    // Another life may run on an old copy of the directory, which gossip has yet to judge.
+    if (!reply.response.ok() || reply.response->actor != actor) {
+      link.not_before = reply.at.now + kRetryPause;
+      return;
+    }
+    for (gossip::KeyPoll* const poll : state_.waits.OpenPolls(due.poll)) {
+      poll->Note(asked, reply.response->versions);
+    }
+    state_.window.OnConfirmed(node_id, due, reply.at.now - now);
+  };
   link.conversation.Call(state_.RouteTo(voter.node_id, /*release_lsn=*/0, state_.scope()),
-                         ConfirmRequest{.window_end = due.end},
-                         [this, &link, due, now, node_id = voter.node_id,
-                          actor = voter.actor](const Reply<ConfirmResponse>& reply) {
-                           // Another life may run on an old copy of the directory, which gossip has
-                           // yet to judge.
-                           if (reply.response.ok() && reply.response->actor == actor) {
-                             return state_.window.OnConfirmed(node_id, due, reply.at.now - now);
-                           }
-                           link.not_before = reply.at.now + kRetryPause;
-                         });
+                         std::move(request), std::move(on_reply));
 }
 
 absl::StatusOr<ConfirmResponse> Confirmer::Answer(const ConfirmRequest& request, const Scope& scope,
@@ -88,6 +124,8 @@ absl::StatusOr<ConfirmResponse> Confirmer::Answer(const ConfirmRequest& request,
                             base::kReasonClockWrong);
   }
   bool is_granted = view->heartbeat.votes && view->voters.scope == scope;
+  // The versions are read between two looks at the epoch, so they are true of it.
+  SLIP_ASSIGN_OR_RETURN(std::vector<base::Version> versions, VersionsToTell(state_.store, request));
   // Under the file's lock: who enters the next epoch tells an end that no longer rises for this
   // one.
   SLIP_RETURN_IF_ERROR(state_.store.members().Change([&](MembersFile& file) {
@@ -96,7 +134,14 @@ absl::StatusOr<ConfirmResponse> Confirmer::Answer(const ConfirmRequest& request,
     if (is_granted) file.window_end = std::max(file.window_end, request.window_end);
   }));
   if (!is_granted) return ScopeChanged("this node is no ready voter of the caller's epoch");
-  return ConfirmResponse{.actor = state_.store.engine().actor()};
+  return ConfirmResponse{.actor = state_.store.engine().actor(), .versions = std::move(versions)};
+}
+
+absl::StatusOr<storage::WriteResult> Confirmer::Sign(
+    base::Hlc end, absl::FunctionRef<absl::StatusOr<storage::WriteResult>()> write) {
+  absl::ReaderMutexLock lock(&signing_mutex_);
+  if (end <= closed_end_) return absl::OutOfRangeError("the leader's window is closed");
+  return write();
 }
 
 }  // namespace slipstream::node

@@ -1,14 +1,17 @@
-// Confirmer: the conversation in which the voters confirm to the leader that it still leads, and
-// grant it a window. It makes calls only while serial calls wait. What they mean:
-// gossip/marks/window.h.
-
+// Confirmer: the conversation in which the voters confirm to the leader that it still leads,
+// grant it a window, and tell their versions of the keys that it is about to read. It makes calls
+// only while serial calls wait. What they mean: gossip/marks/window.h.
 #ifndef SLIPSTREAM_NODE_REPLICA_CONFIRMER_H_
 #define SLIPSTREAM_NODE_REPLICA_CONFIRMER_H_
 
 #include <map>
 
+#include "absl/base/thread_annotations.h"
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
+#include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
+#include "base/version.h"
 #include "gossip/marks/heartbeat.h"
 #include "gossip/marks/window.h"
 #include "gossip/node_summary.h"
@@ -16,6 +19,7 @@
 #include "node/replica/peer_messages.h"
 #include "node/replica/protocol_state.h"
 #include "node/store/scope.h"
+#include "storage/engine.h"
 
 namespace slipstream::node {
 
@@ -36,6 +40,13 @@ class Confirmer {
   absl::StatusOr<ConfirmResponse> Answer(const ConfirmRequest& request, const Scope& scope,
                                          absl::Time wall);
 
+  // Thread-safe. Runs `write`, which signs within a window that ends at `end`. OUT_OF_RANGE if the
+  // term of that window is over. So a catch-up in a later term finds all that was signed in this
+  // one.
+  absl::StatusOr<storage::WriteResult> Sign(
+      base::Hlc end, absl::FunctionRef<absl::StatusOr<storage::WriteResult>()> write)
+      ABSL_LOCKS_EXCLUDED(signing_mutex_);
+
  private:
   struct Link {
     explicit Link(Calls* calls) : conversation(calls) {}
@@ -49,6 +60,9 @@ class Confirmer {
   ProtocolState& state_;
   std::map<gossip::NodeId, Link> links_;          // Of this epoch.
   absl::Time not_before_ = absl::InfinitePast();  // This node confirms.
+
+  absl::Mutex signing_mutex_;  // Shared during a write, which the end of a term waits for.
+  base::Hlc closed_end_ ABSL_GUARDED_BY(signing_mutex_) = 0;  // The last window of the last term.
 };
 
 }  // namespace slipstream::node

@@ -144,9 +144,12 @@ struct ForwardResponse {
 
 struct ConfirmRequest {
   base::Hlc window_end = 0;
+  std::vector<base::KeyId> key_ids = {};
 };
 struct ConfirmResponse {
   base::ActorId actor = base::ActorId{0};  // Of the node that answers.
+  // One for each key_id; empty if the node cannot tell them all, or runs version 0.3.0.
+  std::vector<base::Version> versions = {};
 };
 
 using PeerRequest =

@@ -26,6 +26,7 @@
 #include "gossip/members/epoch.h"
 #include "gossip/members/phase.h"
 #include "gossip/members/steward.h"
+#include "gossip/members/succession.h"
 #include "gossip/newcomers.h"
 #include "gossip/node_summary.h"
 #include "gossip/peer_table.h"
@@ -106,6 +107,7 @@ struct ProtocolState {
   gossip::Round round{&peer_marks, &store.ledger()};
   gossip::CatchUpPlan plan{store.engine().actor(), &peer_marks, &store.ledger(), &round};
   gossip::Window window = {};
+  gossip::Succession succession{&epoch};
   gossip::Waits waits{store.engine().actor(), &peer_marks, &store.ledger(), &window};
   gossip::Arrival arrival{store.engine().actor(), &peer_marks, &store.ledger(), &round};
   absl::Time last_meeting = absl::InfiniteFuture();  // When a node last came, this one at first.

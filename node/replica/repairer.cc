@@ -247,6 +247,7 @@ void Repairer::EndCatchUp(const Repair::Outcome& outcome, absl::Time now) {
     pool_.OnFetched(node_id);
   if (purpose != Repair::Purpose::kPooling) {
     state_.round.OnCaughtUp(node_id, catch_up_round_);
+    state_.succession.OnCaughtUp(node_id, source_);
     seating_.OnCaughtUp(*state_.members().Find(node_id), source_actor_, source_, outcome.closed,
                         now);
   }

@@ -120,9 +120,13 @@ absl::StatusOr<storage::WriteResult> Replica::Transact(
   *lsn = 0;
   if (!mutations.empty()) SLIP_RETURN_IF_ERROR(CheckClock(now));
   SLIP_RETURN_IF_ERROR(CheckReadable(preconditions, store_->quarantine()));
+  const auto write = [&] {
+    return WriteInOrder(mutations, storage::Atomicity::kAll,
+                        [&] { return engine().Transact(preconditions, mutations, now, within); });
+  };
+  const bool is_serial = within.through != storage::HlcRange().through;
   absl::StatusOr<storage::WriteResult> result =
-      WriteInOrder(mutations, storage::Atomicity::kAll,
-                   [&] { return engine().Transact(preconditions, mutations, now, within); });
+      is_serial ? protocol_->confirmer().Sign(within.through, write) : write();
   // What a conflict tells of had been appended by now.
   *lsn = result.ok() ? result->lsn : store_->ExposedLsn();
   return result;

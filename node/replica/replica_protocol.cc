@@ -63,7 +63,8 @@ bool IsNoNews(const gossip::Heartbeat& before, const gossip::Heartbeat& after,
   const auto place_of = [](const gossip::EpochProgress& each) {
     return std::tie(each.cluster_id, each.epoch, each.is_ready, each.is_recovering, each.is_stale,
                     each.is_pooled, each.wants_added, each.wants_removed, each.floor.hlc,
-                    each.floor.expiry_horizon_ms, each.cannot_lead, each.rejects_leader);
+                    each.floor.expiry_horizon_ms, each.cannot_lead, each.rejects_leader,
+                    each.sure_term);
   };
   return place_of(before.progress) == place_of(after.progress) && before.votes == after.votes &&
          before.member_count == after.member_count &&
@@ -137,6 +138,7 @@ bool ReplicaProtocol::Enter(const gossip::Epoch& epoch, gossip::Delivery deliver
   repairer_.OnNewEpoch();
   confirmer_.OnNewEpoch();
   pusher_.OnMembersChanged();
+  sure_term_.OnNewEpoch();
   Publish(now);
   return true;
 }
@@ -166,6 +168,7 @@ void ReplicaProtocol::Review(absl::Time now) {
   state_.own_endpoint = roots_.OwnEndpoint();
   seating_.Review(now);
   confirmer_.Review();
+  sure_term_.Review(now);
   state_.round.Review(now, state_.newcomers.any() ? absl::InfiniteDuration()
                                                   : kOrphanCycles * state_.gossiper.cycle());
   repairer_.BeginCatchUp(now);

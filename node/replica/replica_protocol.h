@@ -39,6 +39,7 @@
 #include "node/replica/replica_types.h"
 #include "node/replica/root_exchange.h"
 #include "node/replica/seating.h"
+#include "node/replica/sure_term.h"
 #include "node/replica/waiter.h"
 #include "node/store/replica_store.h"
 
@@ -76,6 +77,7 @@ class ReplicaProtocol {
   MemberChanger& changer() { return changer_; }
   Waiter& waiter() { return waiter_; }
   Forwarder& forwarder() { return forwarder_; }
+  Confirmer& confirmer() { return confirmer_; }
 
   std::shared_ptr<const ClusterView> view() const { return state_.view.Get(); }
   bool is_tick_due() const { return state_.is_tick_due.load(std::memory_order_acquire); }
@@ -132,6 +134,7 @@ class ReplicaProtocol {
   Waiter waiter_{&state_};
   Forwarder forwarder_{&state_};
   Confirmer confirmer_{&state_};
+  SureTerm sure_term_{&state_};
   absl::Duration clock_lead_;
   std::atomic<bool> has_peers_ = false;
   std::atomic<bool> is_removed_ = false;

@@ -58,14 +58,18 @@ absl::StatusOr<int64_t> Sum(absl::string_view text, int64_t by) {
 // One try of a command, all of it at one time of the clock. Not thread-safe.
 class Attempt {
  public:
-  Attempt(const Service* service, const Command* command, const gossip::Lead& lead)
-      : service_(*service), command_(*command), lead_(lead) {}
+  Attempt(const Service* service, const Command* command, const gossip::Lead& lead, Polled polled)
+      : service_(*service),
+        command_(*command),
+        lead_(lead),
+        lacks_poll_(lead.term != 0 && polled == Polled::kNo) {}
 
   // ABORTED (TRANSACTION_CONFLICT) if another write has come in between.
   absl::StatusOr<Effect> Run() {
     const bool is_blind = command_.conditions.empty() &&
                           (command_.kind == Kind::kPut || command_.kind == Kind::kDelete);
     if (!is_blind) SLIP_RETURN_IF_ERROR(Read());
+    if (!is_blind && lacks_poll_ && !IsSigned()) return Effect{.needs_poll = true};
     switch (command_.kind) {
       case Kind::kGet:
         return Report(absl::OkStatus());
@@ -91,6 +95,19 @@ class Attempt {
     is_tombstone_ =
         entries[0].has_value() && entries[0]->tombstone && entries[0]->version == read_.version;
     return absl::OkStatus();
+  }
+
+  // Whether this node has signed the state that was read, in this term.
+  bool IsSigned() const {
+    return read_.version.actor == service_.replica->engine().actor() &&
+           read_.version.hlc > lead_.begin;
+  }
+
+  // Whether the state that was read may be reported only with a new version.
+  bool MustRewrite() const {
+    // An expired value may be there again by the next leader's clock, or by a late renewal.
+    const bool has_expired = !read_.found && !is_tombstone_ && read_.version.hlc != 0;
+    return has_expired || (lead_.must_rewrite && read_.version.hlc <= lead_.begin);
   }
 
   absl::StatusOr<Effect> Increment() {
@@ -131,15 +148,12 @@ class Attempt {
 
   // Ends a command that changes nothing, and so only tells of the state that was read.
   absl::StatusOr<Effect> Report(absl::Status refusal) {
+    if (lacks_poll_) return Effect{.needs_poll = true};
     Effect effect{.result = {.found = read_.found,
                              .version = read_.version,
                              .expires_at_ms = read_.expires_at_ms},
                   .lsn = read_.lsn};
-    // A write of an earlier leader may yet come, and beat that state. And a value that has expired
-    // may be there again by the next leader's clock.
-    const bool is_signed = read_.version.actor == service_.replica->engine().actor() &&
-                           read_.version.hlc > lead_.begin && (read_.found || is_tombstone_);
-    if (lead_.term != 0 && !is_signed) {
+    if (lead_.term != 0 && MustRewrite()) {
       SLIP_ASSIGN_OR_RETURN(
           effect,
           Write({Unchanged()}, read_.found ? Put(read_.value, read_.expires_at_ms) : Delete()));
@@ -180,6 +194,7 @@ class Attempt {
   const Service& service_;
   const Command& command_;
   const gossip::Lead lead_;
+  const bool lacks_poll_;
   const absl::Time now_ = service_.host->Now();
   storage::ReadResult read_;
   bool is_tombstone_ = false;  // Else a key that was not found has no entry, or has expired.
@@ -228,9 +243,9 @@ absl::Status CheckCommand(const Command& command, const storage::Limits& limits)
 }
 
 absl::StatusOr<Effect> RunCommand(const Service& service, const Command& command,
-                                  const gossip::Lead& lead) {
+                                  const gossip::Lead& lead, Polled polled) {
   for (int tries = 0; tries < kCommandTriesMax; ++tries) {
-    absl::StatusOr<Effect> effect = Attempt(&service, &command, lead).Run();
+    absl::StatusOr<Effect> effect = Attempt(&service, &command, lead, polled).Run();
     if (!IsConflict(effect.status())) return effect;
   }
   return base::WithReason(absl::ResourceExhaustedError("other writes kept changing the key"),

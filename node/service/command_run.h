@@ -31,10 +31,14 @@ struct Effect {
     kCommand,
   };
   Wrote wrote = Wrote::kNothing;
+  bool needs_poll = false;    // The command has not run, and the other fields say nothing.
   absl::Status refusal = {};  // Why the key's state does not allow the command.
   CommandResult result = {};
   storage::Lsn lsn = 0;  // All of this may be lost in a crash until that is durable.
 };
+
+// Whether the leader has polled the voters for this call, and has their newest version of its key.
+enum class Polled { kNo, kYes };
 
 // All functions are thread-safe.
 
@@ -47,10 +51,11 @@ absl::StatusOr<Command> CommandOf(absl::Span<const storage::Precondition> precon
 absl::Status CheckCommand(const Command& command, const storage::Limits& limits);
 
 // Runs `command`, which is checked, and may wait for the disk to read. With a term in `lead` it
-// signs within that window, and reports only a state that it has signed in that term. After an
-// error the key is as it was: OUT_OF_RANGE if the window has passed; others as Replica::Transact.
+// signs within that window, and without a poll it only writes: blindly, or over a version of its
+// term. After an error the key is as it was: OUT_OF_RANGE if the window has passed; others as
+// Replica::Transact.
 absl::StatusOr<Effect> RunCommand(const Service& service, const Command& command,
-                                  const gossip::Lead& lead);
+                                  const gossip::Lead& lead, Polled polled = Polled::kNo);
 
 }  // namespace slipstream::node
 

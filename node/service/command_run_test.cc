@@ -93,9 +93,10 @@ TEST_F(CommandRunTest, ALeaderComparesAVersionBeforeItWritesTheStateAgain) {
   const Command compare{.kind = Kind::kCompare,
                         .key = "k",
                         .conditions = {{.kind = Is::kVersion, .version = version}}};
-  const Effect effect = RunCommand(cluster_.service(0), compare,
-                                   {.term = 1, .begin = version.hlc, .end = ~base::Hlc{0}})
-                            .value();
+  const Effect effect =
+      RunCommand(cluster_.service(0), compare,
+                 {.term = 1, .begin = version.hlc, .end = ~base::Hlc{0}}, Polled::kYes)
+          .value();
   EXPECT_OK(effect.refusal);
   EXPECT_EQ(effect.wrote, Effect::Wrote::kSameState);
   EXPECT_GT(effect.result.version, version);
@@ -106,7 +107,9 @@ TEST_F(CommandRunTest, ALeaderSignsWithinItsWindow) {
   const base::Hlc begin = base::HlcFromTime(cluster_.now() + absl::Seconds(1));
   const gossip::Lead lead{.term = 1, .begin = begin, .end = begin + 1};
   const Command increment{.kind = Kind::kIncrement, .key = "k", .by = 1};
-  EXPECT_EQ(RunCommand(cluster_.service(0), increment, lead).value().result.version.hlc, lead.end);
+  EXPECT_EQ(
+      RunCommand(cluster_.service(0), increment, lead, Polled::kYes).value().result.version.hlc,
+      lead.end);
   EXPECT_TRUE(absl::IsOutOfRange(RunCommand(cluster_.service(0), increment, lead).status()));
   EXPECT_EQ(cluster_.Get(0, "k"), "1");
 }

@@ -90,16 +90,8 @@ constexpr int kReadTriesMax = 64;
 void Try(const Consistency& consistency, std::vector<std::string> keys, int tries_left,
          ReadRun::Done done) {
   Replica& replica = *consistency.service().replica;
-  Host* const host = consistency.service().host;
-  const absl::Duration timeout_max =
-      gossip::TimeoutOver(replica.round_trip_max(), replica.options().call_timeout);
   const bool misses_voter = !replica.CheckLevel(gossip::Level::kAll).ok();
-  absl::StatusOr<std::unique_ptr<QuorumRead>> begun =
-      replica.Read({.keys = keys,
-                    .level = consistency.level(),
-                    .bytes_max = kAnswerBytesMax,
-                    .timeout = std::min(consistency.Patience(), timeout_max)});
-  auto conclude = [&consistency, &replica, misses_voter, keys = std::move(keys), tries_left,
+  auto conclude = [&consistency, &replica, misses_voter, keys, tries_left,
                    done = std::move(done)](QuorumRead::Outcome outcome) mutable {
     // A voter that was not asked, as it was not ready, may stand in for one that has failed.
     const bool has_stand_in =
@@ -115,9 +107,8 @@ void Try(const Consistency& consistency, std::vector<std::string> keys, int trie
       met.ok() ? Try(consistency, std::move(keys), tries_left - 1, std::move(done)) : done(met);
     });
   };
-  if (!begun.ok()) return conclude(begun.status());
-  std::make_shared<ReadRun>(host, *std::move(begun), std::move(conclude))
-      ->Step([host](QuorumRead& read, Outbox& outbox) { return read.Start(host->Now(), outbox); });
+  ReadOnce(consistency.service(), std::move(keys), consistency.level(), consistency.Patience(),
+           std::move(conclude));
 }
 
 }  // namespace
@@ -125,6 +116,22 @@ void Try(const Consistency& consistency, std::vector<std::string> keys, int trie
 void ReadAtLevel(const Consistency& consistency, std::vector<std::string> keys,
                  absl::AnyInvocable<void(QuorumRead::Outcome)> done) {
   Try(consistency, std::move(keys), kReadTriesMax, std::move(done));
+}
+
+void ReadOnce(const Service& service, std::vector<std::string> keys, gossip::Level level,
+              absl::Duration timeout, absl::AnyInvocable<void(QuorumRead::Outcome)> done) {
+  Replica& replica = *service.replica;
+  Host* const host = service.host;
+  const absl::Duration timeout_max =
+      gossip::TimeoutOver(replica.round_trip_max(), replica.options().call_timeout);
+  absl::StatusOr<std::unique_ptr<QuorumRead>> begun =
+      replica.Read({.keys = std::move(keys),
+                    .level = level,
+                    .bytes_max = kAnswerBytesMax,
+                    .timeout = std::min(timeout, timeout_max)});
+  if (!begun.ok()) return done(begun.status());
+  std::make_shared<ReadRun>(host, *std::move(begun), std::move(done))
+      ->Step([host](QuorumRead& read, Outbox& outbox) { return read.Start(host->Now(), outbox); });
 }
 
 }  // namespace slipstream::node

@@ -6,8 +6,11 @@
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
+#include "absl/time/time.h"
+#include "gossip/marks/level.h"
 #include "node/replica/quorum_read.h"
 #include "node/service/consistency.h"
+#include "node/service/service.h"
 
 namespace slipstream::node {
 
@@ -15,6 +18,10 @@ namespace slipstream::node {
 // on any thread.
 void ReadAtLevel(const Consistency& consistency, std::vector<std::string> keys,
                  absl::AnyInvocable<void(QuorumRead::Outcome)> done);
+
+// The same in one try of `timeout` at most, which a new epoch may end.
+void ReadOnce(const Service& service, std::vector<std::string> keys, gossip::Level level,
+              absl::Duration timeout, absl::AnyInvocable<void(QuorumRead::Outcome)> done);
 
 }  // namespace slipstream::node
 

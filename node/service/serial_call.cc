@@ -13,11 +13,15 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
+#include "base/key_id.h"
 #include "gossip/marks/heartbeat.h"
+#include "gossip/marks/key_poll.h"
 #include "gossip/marks/level.h"
 #include "gossip/marks/window.h"
 #include "node/service/command_run.h"
 #include "node/service/consistency.h"
+#include "node/service/level_read.h"
+#include "node/store/scope.h"
 
 namespace slipstream::node {
 namespace {
@@ -44,6 +48,7 @@ class SerialCall : public std::enable_shared_from_this<SerialCall> {
     lead_ = service_.replica->lead();
     if (lead_.term == 0) return Forward();
     if (!service_.replica->Admits(command_.token, gossip::Level::kOne)) return AwaitToken();
+    if (!IsPolled() && !command_.may_write()) return Poll();
     if (thread == Thread::kReader) return Run();
     service_.host->RunOnReader([self = shared_from_this()](const absl::Status& status) {
       status.ok() ? self->Run() : self->done_(status);
@@ -85,30 +90,83 @@ class SerialCall : public std::enable_shared_from_this<SerialCall> {
     service_.host->WakeProtocol();
   }
 
+  // A poll counts only in the epoch in which it began.
+  bool IsPolled() const {
+    return polled_in_.has_value() && *polled_in_ == service_.replica->store().scope();
+  }
+
+  void Poll() {
+    polled_in_ = service_.replica->store().scope();
+    poll_ = {.key_id = base::KeyIdOf(command_.key)};
+    has_read_at_quorum_ = false;
+    AwaitVoters(&poll_);
+  }
+
+  // Waits for a poll, which also renews the window. `key_poll` may be null.
+  void AwaitVoters(gossip::KeyPoll* key_poll) {
+    auto go_on = [self = shared_from_this()](const absl::Status& status, auto) {
+      status.ok() ? self->BeginAnew("the voters have answered late") : self->OnUnconfirmed();
+    };
+    service_.Await({.level = gossip::Level::kSerial,
+                    .timeout = TimeLeft(),
+                    .term = lead_.term,
+                    .needs_poll = true,
+                    .key_poll = key_poll,
+                    .done = std::move(go_on)});
+  }
+
+  // Fetches the newest version that a majority has, and gives it to those that lack it.
+  void ReadAtQuorum() {
+    auto go_on = [self = shared_from_this()](const QuorumRead::Outcome& reads) {
+      if (reads.ok()) {
+        self->has_read_at_quorum_ = true;
+        self->poll_.oldest = reads->front().version;
+        return self->BeginAnew("the voters have answered late");
+      }
+      const absl::Status& error = reads.status();
+      if (!IsScopeChange(error) && !absl::IsUnavailable(error)) return self->done_(error);
+      self->polled_in_.reset();
+      self->BeginAnew(error.message());
+    };
+    ReadOnce(service_, {command_.key}, gossip::Level::kQuorum, TimeLeft(), std::move(go_on));
+  }
+
+  // Whether a voter of the poll may have a newer version than this node.
+  bool MayLag() const {
+    return !poll_.is_complete || service_.replica->store().VersionOf(poll_.key_id) < poll_.newest;
+  }
+
   void Run() {
-    absl::StatusOr<Effect> effect = RunCommand(service_, command_, lead_);
-    if (absl::IsOutOfRange(effect.status())) return AwaitWindow();
+    const bool is_polled = IsPolled();
+    if (is_polled && !has_read_at_quorum_ && MayLag()) return ReadAtQuorum();
+    absl::StatusOr<Effect> effect =
+        RunCommand(service_, command_, lead_, is_polled ? Polled::kYes : Polled::kNo);
+    if (absl::IsOutOfRange(effect.status())) return AwaitVoters(/*key_poll=*/nullptr);
+    // The voters may have a sound copy of a damaged record.
+    if (absl::IsDataLoss(effect.status()) && !has_read_at_quorum_) {
+      return is_polled ? ReadAtQuorum() : Poll();
+    }
     if (!effect.ok()) return done_(effect.status());
+    if (effect->needs_poll) return Poll();
     effect_ = *std::move(effect);
+    // Marks may not cover another node's write for as long as that node is away.
+    const bool is_own = effect_.result.version.actor == service_.replica->engine().actor();
+    if (!is_own && !IsOnMajority() && !has_read_at_quorum_) return ReadAtQuorum();
     service_.host->RunWhenDurable(service_.replica->store().LevelLsn(effect_.lsn),
                                   [self = shared_from_this()](const absl::Status& durable) {
                                     durable.ok() ? self->AwaitMajority() : self->End(durable);
                                   });
   }
 
-  void AwaitWindow() {
-    service_.Await({.level = gossip::Level::kSerial,
-                    .timeout = TimeLeft(),
-                    .term = lead_.term,
-                    .needs_poll = true,
-                    .done = [self = shared_from_this()](const absl::Status& status, auto) {
-                      status.ok() ? self->BeginAnew("its window has passed")
-                                  : self->OnUnconfirmed();
-                    }});
+  // Whether the voters have shown already that they have the version which the call reports.
+  bool IsOnMajority() const {
+    return effect_.wrote == Effect::Wrote::kNothing && effect_.result.version <= poll_.oldest;
   }
 
   // A majority that takes a write in this term also shows that this node still led.
   void AwaitMajority() {
+    if (IsOnMajority())
+      return IsPolled() ? End(absl::OkStatus()) : BeginAnew("the epoch has changed");
     const bool has_written = effect_.wrote != Effect::Wrote::kNothing;
     auto end = [self = shared_from_this()](const absl::Status& status,
                                            const std::vector<gossip::Superseded>& superseded) {
@@ -120,7 +178,6 @@ class SerialCall : public std::enable_shared_from_this<SerialCall> {
                     .timeout = TimeLeft(),
                     .first_written = has_written ? effect_.result.version.hlc : 0,
                     .term = lead_.term,
-                    .needs_poll = !has_written,
                     .done = std::move(end)});
   }
 
@@ -136,6 +193,8 @@ class SerialCall : public std::enable_shared_from_this<SerialCall> {
   }
 
   void OnUnconfirmed() {
+    polled_in_.reset();
+
     // A wait also ends early if the node stops. It has a new chance only with another leader.
     constexpr absl::string_view kCause = "no majority of the voters has confirmed the leader";
     service_.replica->lead().term != lead_.term ? BeginAnew(kCause) : done_(NotServed(kCause));
@@ -148,6 +207,9 @@ class SerialCall : public std::enable_shared_from_this<SerialCall> {
   Done<CommandResult> done_;
   int try_count_ = 0;
   gossip::Lead lead_;  // Of this try.
+  absl::optional<Scope> polled_in_;
+  gossip::KeyPoll poll_;
+  bool has_read_at_quorum_ = false;  // Since the last poll.
   Effect effect_;
 };
 

@@ -136,6 +136,7 @@ void FloorKeeper::BeginSurvey(absl::Duration steady) {
     if (!survey.is_needed && steady >= next_survey_ && permitted_.hlc != 0)
       survey.floor.Add(permitted_);
     if (survey.floor.IsLevelWith(floor_)) return;
+    if (floor_.hlc < wanted_hlc_ && wanted_hlc_ <= survey.floor.hlc) survey.is_needed = true;
   }
   if (parts_.ledger->mark_count() > kMarksMax) survey.is_needed = true;
   survey.is_of_stale = is_stale();

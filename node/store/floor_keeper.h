@@ -60,6 +60,8 @@ class FloorKeeper {
   void Hear(const gossip::Floor& floor) ABSL_LOCKS_EXCLUDED(mutex_);
   // All members would agree to `floor`. It is taken if that frees something.
   void Permit(const gossip::Floor& floor) ABSL_LOCKS_EXCLUDED(mutex_);
+  // The first permitted floor that reaches `hlc` is taken even if it frees nothing.
+  void Want(base::Hlc hlc) { wanted_hlc_ = hlc; }
   // Some peer has this node's writes up to `hlc`.
   void NoteConfirmed(base::Hlc hlc) { confirmed_ = std::max(confirmed_.load(), hlc); }
   // Runs `enter`, which takes the node into another cluster, and forgets what it had vouched for.
@@ -114,6 +116,7 @@ class FloorKeeper {
   const absl::Duration grace_;
   std::atomic<base::Hlc> heard_hlc_ = 0;  // That of `heard_`.
   std::atomic<base::Hlc> confirmed_ = 0;
+  std::atomic<base::Hlc> wanted_hlc_ = 0;
   std::atomic<bool> wants_floor_ = false;
   std::atomic<bool> is_sweeping_ = false;
   absl::Mutex rise_mutex_;

@@ -25,6 +25,7 @@ constexpr uint32_t kFlagMerging = 2;
 constexpr uint32_t kFlagRemoved = 4;
 constexpr uint32_t kFlagLostEpoch = 8;
 constexpr uint32_t kFlagWindow = 16;
+constexpr uint32_t kFlagSure = 32;
 constexpr uint32_t kFlagExpectsCluster = 64;
 constexpr uint32_t kFlagPooled = 128;
 constexpr uint32_t kFlagStartOver = 256;
@@ -47,6 +48,7 @@ absl::StatusOr<MembersFile> ReadMembersFields(base::ByteReader& reader) {
   file.stable = reader.ReadLittle<base::Hlc>();
   file.confirmed = reader.ReadLittle<base::Hlc>();
   if ((flags & kFlagWindow) != 0) file.window_end = reader.ReadLittle<base::Hlc>();
+  if ((flags & kFlagSure) != 0) file.sure = gossip::ReadLeader(reader);
   SLIP_ASSIGN_OR_RETURN(file.deletes, gossip::ReadToken(reader));
   SLIP_ASSIGN_OR_RETURN(file.epoch, gossip::UnpackEpoch(gossip::ReadText(reader)));
   SLIP_ASSIGN_OR_RETURN(file.promise, gossip::UnpackPromise(gossip::ReadText(reader)));
@@ -72,12 +74,13 @@ std::string EncodeMembersFile(const MembersFile& file) {
           (file.expects_cluster ? kFlagExpectsCluster : 0) | (file.is_pooled ? kFlagPooled : 0) |
           (file.reopening == Reopening::kStartOver ? kFlagStartOver : 0) |
           (file.reopening == Reopening::kDropFloor ? kFlagDropFloor : 0) |
-          (file.window_end != 0 ? kFlagWindow : 0),
+          (file.window_end != 0 ? kFlagWindow : 0) | (file.sure.term != 0 ? kFlagSure : 0),
       body);
   gossip::AppendLittle(file.ready_in, body);
   gossip::AppendLittle(file.stable, body);
   gossip::AppendLittle(file.confirmed, body);
   if (file.window_end != 0) gossip::AppendLittle(file.window_end, body);
+  if (file.sure.term != 0) gossip::AppendLeader(file.sure, body);
   body += gossip::PackToken(file.deletes);
   gossip::AppendText(gossip::PackEpoch(file.epoch), body);
   gossip::AppendText(gossip::PackPromise(file.promise), body);

@@ -43,6 +43,7 @@ struct MembersFile {
   base::Hlc stable = 0;      // Its stable mark.
   base::Hlc confirmed = 0;   // Some voter has had its own writes up to here.
   base::Hlc window_end = 0;  // The greatest that it has granted to a leader, or has taken over.
+  gossip::Leader sure = {};  // The leader of the last term that it knows to be sure.
   gossip::Token deletes;     // As in Floor.
   gossip::Epoch epoch;
   gossip::Promise promise;

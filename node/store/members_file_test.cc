@@ -34,6 +34,7 @@ MembersFile Example() {
           .stable = 4,
           .confirmed = 5,
           .window_end = 9,
+          .sure = {.term = 2, .node_id = 9, .actor = base::ActorId{10}},
           .deletes = {{6, base::ActorId{1}}},
           .epoch = epoch,
           .promise = {.promised = {.round = 8}, .accepted_in = {.round = 7}, .accepted = epoch},

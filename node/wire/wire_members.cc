@@ -68,6 +68,7 @@ v1::Membership ToProto(const gossip::EpochProgress& progress) {
   message.set_window_end(progress.window_end);
   message.set_cannot_lead(progress.cannot_lead);
   message.set_rejects_leader(progress.rejects_leader);
+  message.set_sure_term(progress.sure_term);
   message.mutable_wants_added()->Add(progress.wants_added.begin(), progress.wants_added.end());
   message.mutable_wants_removed()->Add(progress.wants_removed.begin(),
                                        progress.wants_removed.end());
@@ -101,7 +102,8 @@ absl::StatusOr<gossip::EpochProgress> FromProto(const v1::Membership& message) {
       .wants_removed = {message.wants_removed().begin(), message.wants_removed().end()},
       .window_end = message.window_end(),
       .cannot_lead = message.cannot_lead(),
-      .rejects_leader = message.rejects_leader()};
+      .rejects_leader = message.rejects_leader(),
+      .sure_term = message.sure_term()};
   SLIP_ASSIGN_OR_RETURN(progress.floor, FloorFromProto(message.floor()));
   SLIP_ASSIGN_OR_RETURN(progress.offer, FloorFromProto(message.offer()));
   return progress;

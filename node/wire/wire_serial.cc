@@ -167,21 +167,29 @@ absl::StatusOr<ForwardResponse> FromProto(v1::ForwardResponse message) {
 v1::ConfirmRequest ToProto(const ConfirmRequest& request) {
   v1::ConfirmRequest message;
   message.set_window_end(request.window_end);
+  message.set_key_ids(PackKeyIds({}, request.key_ids));
   return message;
 }
 
 v1::ConfirmResponse ToProto(const ConfirmResponse& response) {
   v1::ConfirmResponse message;
   message.set_actor(static_cast<uint64_t>(response.actor));
+  for (const base::Version& version : response.versions) *message.add_versions() = ToProto(version);
   return message;
 }
 
 absl::StatusOr<ConfirmRequest> FromProto(const v1::ConfirmRequest& message) {
-  return ConfirmRequest{.window_end = message.window_end()};
+  ConfirmRequest request{.window_end = message.window_end()};
+  SLIP_ASSIGN_OR_RETURN(request.key_ids, UnpackKeyIds("key_ids", {}, message.key_ids()));
+  return request;
 }
 
 absl::StatusOr<ConfirmResponse> FromProto(const v1::ConfirmResponse& message) {
-  return ConfirmResponse{.actor = base::ActorId{message.actor()}};
+  ConfirmResponse response{.actor = base::ActorId{message.actor()}};
+  for (const v1::Version& version : message.versions()) {
+    response.versions.push_back(FromProto(version));
+  }
+  return response;
 }
 
 }  // namespace slipstream::node

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <list>
 #include <string>
 #include <utility>
 #include <variant>
@@ -25,71 +24,15 @@
 #include "node/replica/peer_messages.h"
 #include "node/service/serial_call.h"
 #include "tests/replica/epoch_fixture.h"
+#include "tests/replica/serial_fixture.h"
 
 namespace slipstream::node {
 namespace {
 
-using Kind = Command::Kind;
-using Answer = absl::optional<absl::StatusOr<CommandResult>>;
 using testing::Each;
 using testing::Optional;
 
-Command Get(std::string key) { return {.key = std::move(key)}; }
-Command Put(std::string key, std::string value) {
-  return {.kind = Kind::kPut, .key = std::move(key), .value = std::move(value)};
-}
-Command Increment(std::string key) {
-  return {.kind = Kind::kIncrement, .key = std::move(key), .by = 1};
-}
-
-class SerialTest : public EpochFixture {
- protected:
-  explicit SerialTest(size_t node_count = 3)
-      : EpochFixture(node_count, ReplicaCluster::DefaultOptions()), node_count_(node_count) {}
-
-  // Lets no time pass.
-  const Answer& Begin(size_t index, Command command) {
-    Answer& answer = answers_.emplace_back();
-    command.timeout = absl::Seconds(5);
-    ServeSerial(cluster_.service(index), std::move(command), [&answer](auto result) {
-      EXPECT_FALSE(answer.has_value()) << "a second answer";
-      answer = std::move(result);
-    });
-    return answer;
-  }
-  absl::StatusOr<CommandResult> Await(const Answer& answer) {
-    for (cluster_.Step(); !answer.has_value();) cluster_.Run(absl::Milliseconds(5));
-    return *answer;
-  }
-  absl::StatusOr<CommandResult> Call(size_t index, Command command) {
-    return Await(Begin(index, std::move(command)));
-  }
-  // Returns the value after `command`, "absent", or the reason of the error.
-  std::string Show(size_t index, Command command) {
-    const absl::StatusOr<CommandResult> result = Call(index, std::move(command));
-    if (!result.ok()) return base::ReasonOf(result.status());
-    return result->found ? result->value : "absent";
-  }
-
-  // Makes sure that there is a leader with a fresh window, and returns it and the nodes after it.
-  std::vector<size_t> Elect() {
-    EXPECT_OK(Call(0, Put("other", "")));
-    cluster_.Step();
-    size_t leader = 0;
-    while (!ViewOf(leader).leads) ++leader;
-    std::vector<size_t> nodes;
-    while (nodes.size() < node_count_) nodes.push_back((leader + nodes.size()) % node_count_);
-    return nodes;
-  }
-  template <typename Request>
-  size_t CountCalls() const {
-    return std::count_if(cluster_.deliveries.begin(), cluster_.deliveries.end(),
-                         [](const auto& each) { return each.kind == KindOf<Request>(); });
-  }
-
-  const size_t node_count_;
-  std::list<Answer> answers_;
-};
+using SerialTest = SerialFixture;
 
 TEST_F(SerialTest, AClusterThatNeverUsesItElectsNobody) {
   EXPECT_OK(PutAt(0, "k", gossip::Level::kQuorum));
@@ -161,7 +104,7 @@ TEST_F(SerialTest, ALeaderThatWasReplacedUnawaresAnswersNoRead) {
   EXPECT_EQ(Show(nodes[0], Get("k")), gossip::kReasonLevelUnreachable);
 }
 
-TEST_F(SerialTest, AWriteThatTheNextLeaderHasNotSeenLosesToWhatThatOneHasReported) {
+TEST_F(SerialTest, AWriteThatTheNextLeaderHasNotSeenLosesToWhatThatOneHasWritten) {
   const std::vector<size_t> nodes = Elect();
   ASSERT_OK(Call(nodes[0], Put("k", "seen")));
   cluster_.Isolate(nodes[0], true);
@@ -171,12 +114,13 @@ TEST_F(SerialTest, AWriteThatTheNextLeaderHasNotSeenLosesToWhatThatOneHasReporte
   const Answer& unseen = Begin(nodes[0], Put("k", "unseen"));
   ASSERT_EQ(cluster_.Get(nodes[0], "k"), "unseen");
   EXPECT_EQ(Show(nodes[1], Get("k")), "seen");
+  ASSERT_OK(Call(nodes[1], Put("k", "next")));
   ASSERT_LT(cluster_.now(), later);
   cluster_.Isolate(nodes[0], false);
   Rest();
   EXPECT_THAT(Await(unseen), HasReason(gossip::kReasonOutcomeUnknown));
   EXPECT_TRUE(cluster_.Converged());
-  EXPECT_EQ(cluster_.Get(nodes[0], "k"), "seen");
+  EXPECT_EQ(cluster_.Get(nodes[0], "k"), "next");
 }
 
 TEST_F(SerialTest, ALeaderSignsNothingBeyondItsWindow) {
@@ -216,15 +160,6 @@ TEST_F(SerialTest, AKeyThatWasReportedExpiredStaysGoneWhateverTheClocksSay) {
   Rest();
   EXPECT_EQ(Show(nodes[0], Get("k")), "absent");
   EXPECT_FALSE(cluster_.at(nodes[1]).Get("k", before).value().found);
-}
-
-TEST_F(SerialTest, AStateIsWrittenAgainOnceInATerm) {
-  cluster_.Put(0, "k", "plain");
-  Rest();
-  const base::Version first = Call(1, Get("k")).value().version;
-  EXPECT_EQ(first.actor, EpochOf(1).leader.actor);
-  Rest();
-  EXPECT_EQ(Call(2, Get("k")).value().version, first);
 }
 
 TEST_F(SerialTest, ATermAndItsWritesOutlastAChangeOfMembers) {
@@ -363,7 +298,7 @@ TEST(SerialWithoutEpochTest, AMemberThatIsTooOldIsNamed) {
   ReplicaCluster cluster(3);
   cluster.SetWithoutEpochs(2);
   cluster.Run(absl::Seconds(10));
-  Answer answer;
+  SerialFixture::Answer answer;
   ServeSerial(cluster.service(0), {.key = "k", .timeout = absl::Seconds(1)},
               [&answer](auto result) { answer = std::move(result); });
   cluster.Step();
@@ -374,8 +309,8 @@ TEST(SerialWithoutEpochTest, AMemberThatIsTooOldIsNamed) {
 TEST(SerialWithoutEpochTest, ANodeAloneFoundsOneAndLeads) {
   ReplicaCluster cluster(0);
   cluster.Start(cluster.AddNode());
-  Answer answer;
-  Command command = Increment("k");
+  SerialFixture::Answer answer;
+  Command command = SerialFixture::Increment("k");
   command.timeout = absl::Seconds(1);
   ServeSerial(cluster.service(0), command, [&answer](auto result) { answer = std::move(result); });
   cluster.Run(absl::Milliseconds(100));

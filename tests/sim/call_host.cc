@@ -12,7 +12,7 @@ CallHost::CallHost(NodeHost* host, World* world)
     : host_(*host),
       world_(*world),
       service_{.replica = &host->replica(), .host = this},
-      term_(host->replica().lead().term) {}
+      lead_(host->replica().lead()) {}
 
 absl::Time CallHost::Now() { return host_.Now(); }
 
@@ -23,8 +23,10 @@ void CallHost::RunWhenDurable(storage::Lsn lsn, node::Then then) {
 }
 
 void CallHost::RunOnReader(node::Then then) {
-  host_.Soon([this, term = host_.replica().lead().term, action = ActionOf(std::move(then))] {
-    term_ = term;
+  // The checkers look at what a reply has brought as soon as it is handed over.
+  if (std::exchange(is_in_reply_, false)) return then(absl::OkStatus());
+  host_.Soon([this, lead = host_.replica().lead(), action = ActionOf(std::move(then))] {
+    lead_ = lead;
     action();
   });
 }
@@ -33,7 +35,9 @@ void CallHost::CallPeer(node::PeerCall call,
                         absl::AnyInvocable<void(absl::StatusOr<node::PeerResponse>)> on_reply) {
   const auto shared = std::make_shared<decltype(on_reply)>(std::move(on_reply));
   host_.Call(std::move(call), [self = shared_from_this(), shared](const auto& response, auto) {
+    self->is_in_reply_ = true;
     (*shared)(response);
+    self->is_in_reply_ = false;
   });
 }
 
@@ -61,6 +65,11 @@ void CallHost::OnWritten(absl::Span<const storage::Mutation> mutations,
   host_.WhenDurable(result.lsn, [self = shared_from_this(), count = executed_.size()] {
     self->Acknowledge(count);
   });
+}
+
+void CallHost::Complete(ExecutedWrite& write) {
+  write.term = lead_.term;
+  write.may_rewrite = lead_.must_rewrite && lead_.begin != 0;
 }
 
 std::function<void()> CallHost::ActionOf(node::Then then) {

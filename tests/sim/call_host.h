@@ -47,7 +47,7 @@ class CallHost : public node::Host, public std::enable_shared_from_this<CallHost
  protected:
   // Adds what only the call knows of a write, before the checkers hear of it. Unless this is
   // overridden the call is serial: the node writes as the leader, and for no operation.
-  virtual void Complete(ExecutedWrite& write) { write.term = term_; }
+  virtual void Complete(ExecutedWrite& write);
   // All that was written has left the node.
   void AcknowledgeAll() { Acknowledge(executed_.size()); }
 
@@ -59,9 +59,10 @@ class CallHost : public node::Host, public std::enable_shared_from_this<CallHost
   void Acknowledge(size_t count);
 
   const node::Service service_;
-  uint64_t term_;  // In which the node led when the present step was decided on; or 0.
+  gossip::Lead lead_;  // How the node led when the present step was decided on.
   std::vector<ExecutedWrite> executed_;
   size_t acknowledged_count_ = 0;
+  bool is_in_reply_ = false;
 };
 
 }  // namespace slipstream::sim

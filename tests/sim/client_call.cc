@@ -48,23 +48,12 @@ class ClientCall : public CallHost, public node::Client {
 
   // node::Host.
   void RunOnReader(node::Then then) override {
-    // The checkers look at what a reply has brought as soon as it is handed over.
-    if (is_in_reply_) return then(absl::OkStatus());
     CallHost::RunOnReader([this, then = std::move(then)](const absl::Status& status) mutable {
       // A read that is made anew in another epoch has been asked for once.
       for (size_t index = asked_.size(); index < request_.reads.size(); ++index) {
         NoteAsked(request_.reads[index]);
       }
       then(status);
-    });
-  }
-
-  void CallPeer(node::PeerCall call,
-                absl::AnyInvocable<void(absl::StatusOr<node::PeerResponse>)> on_reply) override {
-    CallHost::CallPeer(std::move(call), [this, on_reply = std::move(on_reply)](auto reply) mutable {
-      is_in_reply_ = true;
-      on_reply(std::move(reply));
-      is_in_reply_ = false;
     });
   }
 
@@ -234,7 +223,6 @@ class ClientCall : public CallHost, public node::Client {
   node::Consistency consistency_{&service(), this};
   absl::optional<node::GroupRun> group_;
   absl::optional<node::RangeDelete> deletion_;
-  bool is_in_reply_ = false;
 
   std::map<std::string, base::Version> looked_at_;
   std::vector<LevelCall> asked_;

@@ -67,6 +67,10 @@ class RunningSerialCall : public CallHost, public node::Client {
   absl::Status Hold(size_t) override { return absl::OkStatus(); }
 
  private:
+  void Complete(ExecutedWrite& write) override {
+    if (consistency_.is_serial()) CallHost::Complete(write);
+  }
+
   std::shared_ptr<RunningSerialCall> Shared() {
     return std::static_pointer_cast<RunningSerialCall>(shared_from_this());
   }
@@ -143,7 +147,7 @@ class RunningSerialCall : public CallHost, public node::Client {
   const absl::Time deadline_ = host_.Now() + request_.timeout;
   const LevelCall asked_{.id = ++world_.last_call_id,
                          .key = request_.key,
-                         .level = gossip::Level::kSerial,
+                         .level = request_.level,
                          .is_read = request_.what.kind == CallKind::kGet};
   node::Consistency consistency_{&service(), this};
 };

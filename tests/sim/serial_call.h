@@ -8,6 +8,7 @@
 
 #include "absl/time/time.h"
 #include "base/version.h"
+#include "gossip/marks/level.h"
 #include "tests/linearizability/call.h"
 #include "tests/sim/node_host.h"
 #include "tests/sim/world.h"
@@ -20,6 +21,7 @@ struct SerialRequest {
   absl::Duration ttl;  // If it has one.
   std::string token;
   absl::Duration timeout;
+  gossip::Level level = gossip::Level::kSerial;  // Only a put may have another.
 };
 
 struct SerialReply {

@@ -33,6 +33,11 @@ constexpr Use kUses[] = {
 };
 
 constexpr absl::Duration kSerialTtlMax = absl::Seconds(2);
+constexpr Use kMixedUse = {kMixedKey,
+                           {CallKind::kGet, CallKind::kGet, CallKind::kGet, CallKind::kPut,
+                            CallKind::kPut, CallKind::kPut}};
+// One put of kMixedKey in so many is serial.
+constexpr uint64_t kSerialPutPeriod = 5;
 // One compare-and-set in so many deletes.
 constexpr uint64_t kReleasePeriod = 5;
 // After the faults a voter may have to wait until its clock has caught up with the last window.
@@ -109,12 +114,13 @@ void SerialClients::Continue(Client& client) {
 }
 
 SerialRequest SerialClients::DrawRequest(Client& client) {
-  const size_t key_index = rng_.Below(config_.key_count);
-  const Use& use = UseOf(key_index);
+  const size_t key_index = rng_.Below(config_.key_count + 1);
+  const bool is_mixed = key_index == config_.key_count;
+  const Use& use = is_mixed ? kMixedUse : UseOf(key_index);
   // Most are impatient, or they would sit out each fault in one call.
   const absl::Duration timeout_max = config_.timeout_max / (rng_.OneIn(3) ? 1 : 10);
   SerialRequest request{
-      .key = KeyOf(key_index),
+      .key = is_mixed ? std::string(kMixedKey) : KeyOf(key_index),
       .what = {.kind = use.kinds[rng_.Below(std::size(use.kinds))]},
       .ttl = absl::Milliseconds(1) + kSerialTtlMax * rng_.Fraction() * rng_.Fraction(),
       .token = client.token,
@@ -127,6 +133,9 @@ SerialRequest SerialClients::DrawRequest(Client& client) {
     what.value = static_cast<int64_t>(last_call_id_ + 1);
   }
   what.has_ttl = use.has_ttl && (what.value.has_value() || what.kind == CallKind::kTouch);
+  if (is_mixed && what.kind == CallKind::kPut && !rng_.OneIn(kSerialPutPeriod)) {
+    request.level = gossip::Level::kQuorum;
+  }
   return request;
 }
 

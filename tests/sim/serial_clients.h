@@ -1,4 +1,5 @@
 // SerialClients: clients that share a few registers, counters and leases, at level SERIAL only.
+// They also share kMixedKey, which they read at SERIAL and mostly put at QUORUM.
 //
 // Each makes one call at a time, and mostly stays with its node: so a leader that is cut off goes
 // on being asked. No other client writes their keys, but watchers see them.

@@ -33,6 +33,7 @@
 #include "tests/sim/checkers/output_rule_checker.h"
 #include "tests/sim/checkers/promise_checker.h"
 #include "tests/sim/checkers/register_checker.h"
+#include "tests/sim/checkers/rewrite_checker.h"
 #include "tests/sim/checkers/serial_checker.h"
 #include "tests/sim/checkers/session_checker.h"
 #include "tests/sim/checkers/tolerance.h"
@@ -171,6 +172,7 @@ class Simulation {
     checkers.push_back(std::make_unique<RegisterChecker>(copies, &world_.failures));
     checkers.push_back(std::make_unique<SessionChecker>(copies, &world_.failures));
     checkers.push_back(std::make_unique<WatchChecker>(copies, &world_.failures));
+    checkers.push_back(std::make_unique<RewriteChecker>(&world_.failures));
     auto tolerance = std::make_unique<Tolerance>(hosts_.size());
     auto serial = std::make_unique<SerialChecker>(tolerance.get(), &world_.failures);
     serial_checker_ = serial.get();

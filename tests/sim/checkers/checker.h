@@ -47,7 +47,11 @@ struct ExecutedWrite {
   // Not 0: the leader of this term has signed it, at level SERIAL. It has one record and no
   // operation then, as it may only write again what the key holds.
   uint64_t term = 0;
+  bool may_rewrite = false;  // That leader was not the first, and knew of two unsure terms.
 };
+
+// The key on which the serial clients mix levels. Each put has a value of its own.
+inline constexpr absl::string_view kMixedKey = "key-mixed";
 
 // A call at level SERIAL, as its client sees it.
 struct SerialCall {

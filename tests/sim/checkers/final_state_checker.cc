@@ -14,7 +14,7 @@ namespace slipstream::sim {
 void FinalStateChecker::OnExecuted(size_t, const ExecutedWrite& write) {
   for (const storage::Record& record : write.records) {
     // What a crash took back may be given again.
-    if (write.term != 0) signed_values_[record.version] = record.value;
+    if (write.term != 0 || record.key == kMixedKey) signed_values_[record.version] = record.value;
     if (record.expires_at_ms != 0) {
       expiring_digests_[record.version] = base::DigestOfValue(record.value);
     }

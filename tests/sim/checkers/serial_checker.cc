@@ -13,19 +13,21 @@ namespace slipstream::sim {
 
 void SerialChecker::OnSerialBegun(const SerialCall& call) {
   is_used_ = true;
-  if (IsExcused()) return;
+  if (IsExcused() || call.key == kMixedKey) return;
   calls_[call.id] = call;
   term_mins_[call.id] = answered_term_;
 }
 
 void SerialChecker::OnSerialEnded(const SerialCall& call) {
-  if (IsExcused()) return;
+  if (IsExcused() || call.key == kMixedKey) return;
   calls_[call.id] = call;
   const uint64_t term_min = term_mins_.extract(call.id).mapped();
   if (call.seen.outcome != linearizability::Outcome::kOk) return;
   ++success_count_;
   const uint64_t term = terms_[call.version];
   answered_term_ = std::max(answered_term_, term);
+  // A read reports a version of any term, also a late write.
+  if (call.seen.request.kind == linearizability::Kind::kGet) return;
   const std::string told = absl::StrCat(call.seen.client, " is told of ", call.key, "@",
                                         base::ToString(call.version), " of term ", term);
   if (term < term_min) {

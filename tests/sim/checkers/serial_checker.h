@@ -6,8 +6,8 @@
 // * A leader signs above all that leaders of earlier terms sign.
 // * A node that is ready in an epoch has, on its disk, the end of a window above all that is signed
 //   in earlier epochs.
-// * No answer is of an earlier term than one that a client had before the call began.
-// * No answer has a version that had yet to leave its leader when a later one began to sign.
+// * No write is answered in an earlier term than an answer that a client had before.
+// * No write is answered that had yet to leave its leader when a later one began to sign.
 //
 // And before the first serial call, nobody is elected, and nothing is forwarded or confirmed.
 #ifndef SLIPSTREAM_TESTS_SIM_CHECKERS_SERIAL_CHECKER_H_
