@@ -29,6 +29,7 @@
 #include "node/rpc/watch_stream.h"
 #include "node/sockets/connection_acceptor.h"
 #include "node/sockets/listen_sockets.h"
+#include "node/threads/disk_monitor.h"
 #include "node/threads/real_clock.h"
 #include "storage/engine.h"
 
@@ -130,10 +131,11 @@ absl::Status Server::Open(storage::FileSystem* fs) {
   snapshots_ = std::make_unique<SnapshotSaver>(fs, replica_.get(), options_.data_directory);
   const auto on_failure = [this](const absl::Status& status) { ReportFailure(status); };
   peers_ = std::make_unique<PeerClient>(replica_->caller(), security());
-  commits_ = std::make_unique<CommitQueue>(
-      &replica_->engine(),
-      CommitOptions{.sync = options_.replica.storage.sync, .interval = options_.sync_interval},
-      on_failure);
+  commits_ = std::make_unique<CommitQueue>(&replica_->engine(),
+                                           CommitOptions{.sync = options_.replica.storage.sync,
+                                                         .interval = options_.sync_interval,
+                                                         .disk = &replica_->store().disk()},
+                                           on_failure);
   maintenance_ = std::make_unique<Maintenance>(replica_.get(), options_.maintenance, on_failure);
   trimmer_ = std::make_unique<HeapTrimmer>(options_.replica.storage.memory_limit_bytes);
   workers_ = std::make_unique<WorkerPool>(options_.workers);
@@ -205,11 +207,23 @@ absl::Status Server::Listen() {
                                                    .protocol = protocol_.get()});
   acceptor_->Start(std::move(hand_over));
   peers_->KeepBackChannels(&peer_serving_);
+  disk_monitor_ = std::make_unique<DiskMonitor>(replica_.get(), maintenance_.get(),
+                                                [this] { OnDiskChanged(); });
   return absl::OkStatus();
+}
+
+void Server::OnDiskChanged() {
+  // The gates refuse, as the workers behind them may all be waiting for the disk.
+  for (CallGate* const gate : {&peer_gate_, &admin_gate_}) {
+    gate->set_disk_hangs(replica_->store().disk().hangs());
+  }
+  grpc_server_->GetHealthCheckService()->SetServingStatus(!replica_->stands_aside());
+  protocol_->Wake();
 }
 
 absl::Status Server::Drain() {
   drained_ = true;
+  disk_monitor_.reset();  // It would announce the services again.
   gate_.StartDraining();
   peer_gate_.StartDraining();
   admin_gate_.StartDraining();

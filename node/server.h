@@ -52,6 +52,7 @@ class Service;
 namespace slipstream::node {
 
 class PeerClient;
+class DiskMonitor;
 
 // The longest message that a node takes unless it is told to take more. It holds any message of a
 // peer, whatever that one's limits are; and it is above the limits on values and batches, so that
@@ -156,6 +157,7 @@ class Server {
   Server(const ServerOptions& options, uint64_t seed, FailureHandler on_failure);
   absl::Status Open(storage::FileSystem* fs);
   absl::Status Listen();
+  void OnDiskChanged();
   // Tells of the engine's failure, the first time.
   void ReportFailure(const absl::Status& status);
 
@@ -199,6 +201,7 @@ class Server {
   std::vector<std::unique_ptr<grpc::Service>> services_;
   std::unique_ptr<grpc::Server> grpc_server_;
   std::unique_ptr<ConnectionAcceptor> acceptor_;
+  std::unique_ptr<DiskMonitor> disk_monitor_;
   bool drained_ = false;
 };
 

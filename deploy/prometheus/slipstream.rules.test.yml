@@ -215,6 +215,22 @@ tests:
               summary: the disk of c is nearly full
               runbook: docs/operating.md#slipstreamdisklow
 
+  - name: a disk that keeps stalling, and one that has stalled once
+    interval: 30s
+    input_series:
+      - series: 'slipstream_disk_stalled{instance="a"}'
+        values: 1 1 0 1 1 0 1
+      - series: 'slipstream_disk_stalled{instance="b"}'
+        values: 0 0 0 0 1 0 0
+    alert_rule_test:
+      - alertname: SlipstreamDiskStalled
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations:
+              summary: the disk of a hangs or is very slow
+              runbook: docs/operating.md#slipstreamdiskstalled
+
   - name: a clock that is behind
     interval: 1m
     input_series:

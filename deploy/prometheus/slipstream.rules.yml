@@ -107,6 +107,16 @@ groups:
           summary: "the disk of {{ $labels.instance }} is nearly full"
           runbook: docs/operating.md#slipstreamdisklow
 
+      # A slow disk shows only while it is written to, so pauses must not end the alert.
+      - alert: SlipstreamDiskStalled
+        expr: max_over_time(slipstream_disk_stalled[1m]) == 1
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "the disk of {{ $labels.instance }} hangs or is very slow"
+          runbook: docs/operating.md#slipstreamdiskstalled
+
       - alert: SlipstreamClockWrong
         expr: abs(slipstream_clock_error_seconds) > 0.5
         for: 2m

@@ -10,6 +10,7 @@
 #include "base/lsn.h"
 #include "base/version.h"
 #include "gossip/contact.h"
+#include "gossip/marks/disk_state.h"
 #include "gossip/marks/floor.h"
 #include "gossip/marks/token.h"
 #include "gossip/node_summary.h"
@@ -63,6 +64,7 @@ struct EpochProgress {
   bool cannot_lead = false;
   bool rejects_leader = false;  // The leader has told it that it cannot lead.
   uint64_t sure_term = 0;       // The last of Epoch::terms that the node knows to be sure.
+  DiskState disk = DiskState::kSound;
 };
 
 // Whether two nodes have the same epoch, or both have none.
@@ -87,6 +89,7 @@ struct Heartbeat {
   EpochProgress progress = {};
   // True if `heads` may cover records that a weak sync policy has yet to sync.
   bool is_unsynced = false;
+  uint64_t busy_step = 0;  // The step that its protocol path is in; 0 between two steps.
 };
 
 // What a push says of its records: they are all writes of `actor` after one HLC, through another.

@@ -4,7 +4,7 @@
 // in which a majority of the voters has confirmed that they are still in its epoch. And it signs
 // only up to the *end* that a majority has synced in such a poll. The next leader learns that end
 // in its state transfer and begins above it, so a write that it has not seen cannot beat one of its
-// own. Rules: docs/serial.md.
+// own. Rules: docs/internals/leader.md.
 
 #ifndef SLIPSTREAM_GOSSIP_MARKS_WINDOW_H_
 #define SLIPSTREAM_GOSSIP_MARKS_WINDOW_H_

@@ -5,6 +5,7 @@
 #include "absl/strings/string_view.h"
 #include "base/error_reason.h"
 #include "gossip/marks/level.h"
+#include "gossip/members/fitness.h"
 
 namespace slipstream::gossip {
 namespace {
@@ -41,6 +42,8 @@ void DescribePhase(const PhaseFacts& facts, EpochProgress& progress) {
   progress.is_applying = facts.wants_to_join && !HasLeft(phase) &&
                          (!facts.has_seat || facts.awaits_cluster || facts.is_stranded);
   progress.brings_keys = facts.has_run_alone || facts.is_stranded;
+  progress.disk = facts.disk;
+  progress.cannot_lead = StandsAside(facts.disk, facts.is_dispensable);
 }
 
 absl::Status RefusalOf(const PhaseFacts& facts, absl::string_view endpoint) {

@@ -43,6 +43,8 @@ struct PhaseFacts {
   bool has_run_alone = false;  // It has never had a peer, and has not always waited for one.
   bool is_stranded = false;  // It is a non-voter that finds another cluster where its voters were.
   bool knows_unsafe_bound = false;  // As QuorumRule::unsafe_through.
+  DiskState disk = DiskState::kSound;
+  bool is_dispensable = false;  // As IsDispensable.
 };
 
 Phase PhaseOf(const PhaseFacts& facts);

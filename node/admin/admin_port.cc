@@ -24,7 +24,7 @@ absl::StatusOr<std::unique_ptr<AdminPort>> AdminPort::Open(const Endpoint& liste
   port->server_ = std::make_unique<HttpServer>(
       std::move(sockets), options,
       [answering = port.get()](HttpRequest request, const HttpReply& reply) {
-        answering->Answer(std::move(request), reply);
+        answering->Dispatch(std::move(request), reply);
       });
   return port;
 }
@@ -60,6 +60,11 @@ AdminPort::AdminPort(Endpoint endpoint, const TransportSecurity* security)
                    .about = "a method in JSON; also the others, and those of AdminService"});
 }
 
+AdminPort::~AdminPort() {
+  reporter_.Stop();
+  gateway_.Stop();
+}
+
 void AdminPort::Attach(const WatchedNode& node, std::shared_ptr<grpc::Channel> channel) {
   gateway_.Attach(std::move(channel));
   page_.Attach(node.serving, node.maintenance);
@@ -74,6 +79,21 @@ void AdminPort::Detach() {
   absl::MutexLock lock(&mutex_);
   node_.reset();
   leaving_ = true;
+}
+
+void AdminPort::Dispatch(HttpRequest request, const HttpReply& reply) {
+  const bool may_wait =
+      request.path == "/page.json" || (request.path == "/metrics" && !DiskHangs());
+  if (!may_wait) return Answer(std::move(request), reply);
+  std::string().swap(request.body);  // Neither has a use for one, and it would wait in memory.
+  const absl::Status queued = reporter_.Submit(
+      [this, request = std::move(request), reply]() mutable { Answer(std::move(request), reply); });
+  if (!queued.ok()) reply({.status = 503, .body = absl::StrCat(queued.message(), "\n")});
+}
+
+bool AdminPort::DiskHangs() const {
+  absl::ReaderMutexLock lock(&mutex_);
+  return node_.has_value() && node_->serving->replica->store().disk().hangs();
 }
 
 void AdminPort::Answer(HttpRequest request, const HttpReply& reply) {

@@ -21,6 +21,7 @@
 #include "node/http/http_server.h"
 #include "node/page/page.h"
 #include "node/sockets/endpoint.h"
+#include "node/threads/worker_pool.h"
 #include "node/tls/transport_security.h"
 
 namespace slipstream::node {
@@ -33,7 +34,7 @@ class AdminPort {
   static absl::StatusOr<std::unique_ptr<AdminPort>> Open(const Endpoint& listen,
                                                          const HttpServerOptions& options = {});
   // Waits for the calls that were made for requests: the server has to be drained before.
-  ~AdminPort() { gateway_.Stop(); }
+  ~AdminPort();
   AdminPort(const AdminPort&) = delete;
   AdminPort& operator=(const AdminPort&) = delete;
 
@@ -53,6 +54,10 @@ class AdminPort {
  private:
   AdminPort(Endpoint endpoint, const TransportSecurity* security);
 
+  // Answers on the server's thread, unless that might then wait for the disk, and the probes with
+  // it.
+  void Dispatch(HttpRequest request, const HttpReply& reply);
+  bool DiskHangs() const ABSL_LOCKS_EXCLUDED(mutex_);
   bool IsOwnName(const std::string& host) const;
   std::vector<ReadinessCheck> Check() const ABSL_SHARED_LOCKS_REQUIRED(mutex_);
   HttpResponse AnswerReady(const HttpRequest& request) const ABSL_LOCKS_EXCLUDED(mutex_);
@@ -66,6 +71,7 @@ class AdminPort {
   mutable absl::Mutex mutex_;  // Held while an answer looks at the node.
   absl::optional<WatchedNode> node_ ABSL_GUARDED_BY(mutex_);
   bool leaving_ ABSL_GUARDED_BY(mutex_) = false;
+  WorkerPool reporter_{{.thread_count = 1, .queued_tasks_max = 64}};
   std::unique_ptr<HttpServer> server_;  // Ends first.
 };
 

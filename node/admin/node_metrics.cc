@@ -15,6 +15,7 @@
 #include "base/duration_histogram.h"
 #include "base/program_version.h"
 #include "gossip/contact.h"
+#include "gossip/marks/disk_state.h"
 #include "merkle/tree.h"
 #include "node/admin/readiness.h"
 #include "node/replica/cluster_view.h"
@@ -39,8 +40,11 @@ void AddStateMetrics(const WatchedNode& node, MetricsText& text) {
   text.Add(1, {{"version", base::kProgramVersion}});
   text.AddGauge("slipstream_ready", "1 if /readyz says that the node is ready.",
                 IsReady(CheckServingNode(node)) ? 1 : 0);
-  text.AddGauge("slipstream_disk_full", "1 while there is no space for the log.",
-                node.maintenance->space_error().ok() ? 0 : 1);
+  const gossip::DiskState disk = replica.store().disk().state();
+  text.AddGauge("slipstream_disk_full", "1 while there is no space for the log, or another file.",
+                node.maintenance->space_error().ok() && disk != gossip::DiskState::kFull ? 0 : 1);
+  text.AddGauge("slipstream_disk_stalled", "1 while the disk hangs or is very slow.",
+                IsStalled(disk) ? 1 : 0);
   text.AddGauge("slipstream_clock_error_seconds",
                 "How far the clock is ahead of those of most members; negative: behind.",
                 replica.clock_error());
@@ -172,6 +176,13 @@ void AddPeerMetrics(const std::vector<MemberState>& members, MetricsText& text) 
       members, "slipstream_peer_voter", "1 if the peer is a voter.",
       [&](const MemberState& member) {
         return always(member.role == gossip::MemberRole::kVoter ? 1 : 0);
+      },
+      text);
+  AddPeerGauge(
+      members, "slipstream_peer_disk_trouble",
+      "1 while the peer says that its disk is full, very slow or hanging.",
+      [&](const MemberState& member) {
+        return always(member.disk == gossip::DiskState::kSound ? 0 : 1);
       },
       text);
   AddPeerGauge(
@@ -344,9 +355,11 @@ void AddLoadMetrics(const WatchedNode& node, MetricsText& text) {
 void AddNodeMetrics(const WatchedNode& node, MetricsText& text) {
   const Serving& serving = *node.serving;
   Replica& replica = *serving.replica;
+  AddStateMetrics(node, text);
+  // The engine's figures wait for its background work, which may wait for the disk.
+  if (replica.store().disk().hangs()) return;
   const storage::EngineStats stats = replica.engine().stats();
   const ClusterView cluster = replica.cluster();
-  AddStateMetrics(node, text);
   AddCertificateMetrics(node.security, text);
   AddPeerMetrics(cluster.members, text);
   AddRepairMetrics(replica, text);

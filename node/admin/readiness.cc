@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/time/time.h"
+#include "gossip/marks/disk_state.h"
 #include "node/threads/real_clock.h"
 #include "storage/engine.h"
 
@@ -14,6 +15,7 @@ namespace {
 
 constexpr absl::string_view kLog = "log";
 constexpr absl::string_view kEngine = "engine";
+constexpr absl::string_view kDisk = "disk";
 constexpr absl::string_view kClock = "clock";
 constexpr absl::string_view kTls = "tls";
 constexpr absl::string_view kPeers = "peers";
@@ -30,6 +32,11 @@ ReadinessCheck CheckEngine(const WatchedNode& node) {
   return {
       kEngine, true,
       absl::StrCat("the disk is full: it takes reads and deletes, but no puts: ", space.message())};
+}
+
+ReadinessCheck CheckDisk(Replica& replica) {
+  return {kDisk, !replica.stands_aside(),
+          absl::StrCat("it ", InWords(replica.store().disk().state()))};
 }
 
 ReadinessCheck CheckClock(Replica& replica) {
@@ -69,9 +76,10 @@ std::vector<ReadinessCheck> CheckStartingNode() {
 
 std::vector<ReadinessCheck> CheckServingNode(const WatchedNode& node) {
   std::vector<ReadinessCheck> checks = {
-      {kLog, true, "it was read"},         CheckEngine(node),
-      CheckClock(*node.serving->replica),  CheckPeers(*node.serving->replica),
-      CheckMember(*node.serving->replica), {kLeaving, true, "the node stays"}};
+      {kLog, true, "it was read"},        CheckEngine(node),
+      CheckDisk(*node.serving->replica),  CheckClock(*node.serving->replica),
+      CheckPeers(*node.serving->replica), CheckMember(*node.serving->replica),
+      {kLeaving, true, "the node stays"}};
   if (node.security != nullptr) checks.push_back(CheckTls(*node.security));
   return checks;
 }

@@ -1,9 +1,9 @@
 // Whether a node should be sent clients, and why not: what /readyz answers.
 //
-// A full disk is no reason. It stops puts, but not the deletes that free it; and as all members
-// hold the same data, all of them would be taken from their clients at once. Nor are
-// certificate files that the node refuses: it works with those before, and all members tend to get
-// the same files.
+// A full or slow disk is a reason only while the other voters can do without the node. All members
+// hold the same data, so all would be taken from their clients at once, and from the deletes that
+// free them. Certificate files that the node refuses are no reason: it works with those before, and
+// all members tend to get the same files.
 #ifndef SLIPSTREAM_NODE_ADMIN_READINESS_H_
 #define SLIPSTREAM_NODE_ADMIN_READINESS_H_
 

@@ -156,7 +156,8 @@ void LogNews(Server& server, StateReport& report, Log& log) {
                         .was_rolled_back = cluster.heartbeat.was_rolled_back,
                         .discarded_count = server.replica().store().discarder().discarded_count(),
                         .faults = server.replica().store().faults().report(),
-                        .restored = server.replica().store().restore_watch().report()};
+                        .restored = server.replica().store().restore_watch().report(),
+                        .disk = server.replica().store().disk().state()};
   LogEvents(report.Look(state, SteadyNow()), log);
   for (const TracedCall& call : server.serving().traces->Take()) LogTracedCall(call, log);
 }

@@ -63,6 +63,7 @@ std::vector<StateEvent> StateReport::Look(const NodeState& state, absl::Duration
   LookAtNewcomers(state, events);
   LookAtClock(state.clock_problem, now, events);
   LookAtVote(state, now, events);
+  LookAtStall(state.disk, now, events);
   LookAtFaults(state.faults, events);
   if (state.restored.has_value()) LookAtRestore(*state.restored, now, events);
   if (Tells(disk_, state.space_error.ok() ? 0 : 1, now)) {
@@ -267,6 +268,16 @@ void StateReport::LookAtRestore(const RestoredFile& restored, absl::Duration now
                     ", by writes from before the restore; to take the cluster back to the "
                     "snapshot, run `slipctl snapshot revert`"),
        ""});
+}
+
+void StateReport::LookAtStall(gossip::DiskState disk, absl::Duration now,
+                              std::vector<StateEvent>& events) {
+  if (!Tells(stall_, IsStalled(disk) ? static_cast<int>(disk) : 0, now)) return;
+  events.push_back(
+      IsStalled(disk)
+          ? StateEvent{LogLevel::kError, "disk_stalled",
+                       absl::StrCat("the disk ", InWords(disk), "; mend or replace it"), ""}
+          : StateEvent{LogLevel::kInfo, "disk_works", "the disk is fast again", ""});
 }
 
 void StateReport::LookAtClock(const std::string& problem, absl::Duration now,

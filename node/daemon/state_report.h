@@ -15,6 +15,7 @@
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
 #include "gossip/marks/audit.h"
+#include "gossip/marks/disk_state.h"
 #include "gossip/marks/ledger.h"
 #include "node/daemon/log.h"
 #include "node/replica/epoch_view.h"
@@ -36,7 +37,8 @@ struct NodeState {
   bool was_rolled_back = false;                // As Heartbeat's.
   uint64_t discarded_count = 0;                // As Discarder's.
   gossip::Faults::Report faults;
-  absl::optional<RestoredFile> restored = {};  // As RestoreWatch::report().
+  absl::optional<RestoredFile> restored = {};          // As RestoreWatch::report().
+  gossip::DiskState disk = gossip::DiskState::kSound;  // As DiskWatch::state().
 };
 
 struct StateEvent {
@@ -94,6 +96,7 @@ class StateReport {
                              std::vector<StateEvent>& events);
   void LookAtEpoch(const NodeState& state, absl::Duration now, std::vector<StateEvent>& events);
   void LookAtNewcomers(const NodeState& state, std::vector<StateEvent>& events);
+  void LookAtStall(gossip::DiskState disk, absl::Duration now, std::vector<StateEvent>& events);
   void LookAtClock(const std::string& problem, absl::Duration now, std::vector<StateEvent>& events);
   void LookAtVote(const NodeState& state, absl::Duration now, std::vector<StateEvent>& events);
   void LookAtFaults(const gossip::Faults::Report& faults, std::vector<StateEvent>& events);
@@ -104,6 +107,7 @@ class StateReport {
   std::map<std::string, Member> members_;  // By endpoint.
   std::set<uint64_t> newcomer_ids_;        // Of the last look.
   Topic disk_;
+  Topic stall_;
   Topic clock_;
   Topic vote_;
   absl::optional<absl::Duration> first_look_at_;

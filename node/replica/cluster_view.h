@@ -66,6 +66,7 @@ struct ClusterView {
   // What this node tells its peers, but for what its store knows.
   gossip::Heartbeat heartbeat = {.progress = gossip::EpochProgress()};
   std::vector<gossip::NodeId> repairs_with;
+  bool is_dispensable = false;  // As gossip::IsDispensable.
 };
 
 // Thread-safe.

@@ -16,6 +16,7 @@
 #include "gossip/marks/peer_marks.h"
 #include "gossip/members/change.h"
 #include "gossip/members/epoch.h"
+#include "gossip/members/fitness.h"
 #include "gossip/members/steward.h"
 #include "gossip/node_summary.h"
 #include "gossip/peer_table.h"
@@ -93,6 +94,20 @@ void ReportFlags(const ProtocolState& state, EpochView& view) {
   }
 }
 
+// Names each member whose disk keeps it from working.
+void ReportDisks(const ProtocolState& state, std::vector<std::string>& problems) {
+  const auto report = [&problems](absl::string_view name, gossip::DiskState disk) {
+    if (disk == gossip::DiskState::kSound) return;
+    problems.push_back(absl::StrCat("the disk of ", name, " ", InWords(disk),
+                                    IsStalled(disk) ? "; mend or replace it" : "; give it room"));
+  };
+  report("this node", state.own.disk);
+  for (const gossip::Member* const member : state.members().others()) {
+    const gossip::Seat* const seat = state.epoch.Find(member->seat);
+    if (seat != nullptr) report(seat->name, gossip::DiskOf(*member, state.peer_marks));
+  }
+}
+
 // Says where --peers differs from the epoch, and who cannot be added.
 void ReportWishes(const ProtocolState& state, const gossip::Outlook& outlook,
                   std::vector<std::string>& problems) {
@@ -160,6 +175,7 @@ EpochView ReportEpoch(const ProtocolState& state, const Seating& seating,
                      "of members; look at its disk: ",
                      error.message()));
   }
+  ReportDisks(state, view.problems);
   if (epoch.number == 0 || view.role == gossip::MemberRole::kOutsider) return view;
 
   view.phase = PhaseOf(state.own, epoch);
@@ -205,6 +221,7 @@ EpochView ReportEpoch(const ProtocolState& state, const Seating& seating,
 void ReportSeat(const ProtocolState& state, const gossip::Member& member,
                 MemberState& member_state) {
   member_state.role = member.role;
+  member_state.disk = gossip::DiskOf(member, state.peer_marks);
   const gossip::Seat* const seat = state.epoch.Find(member.seat);
   if (seat == nullptr) return;
   member_state.member_name = seat->name;

@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/error_reason.h"
+#include "gossip/marks/disk_state.h"
 #include "gossip/marks/level.h"
 #include "gossip/members/leadership.h"
 
@@ -27,7 +28,7 @@ constexpr ptrdiff_t kBatchesMax = 2;
 bool IsBeforeAnyCommand(const absl::Status& error) {
   const std::string reason = base::ReasonOf(error);
   return reason == kReasonNotSent || reason == base::kReasonDraining ||
-         reason == base::kReasonTooBusy;
+         reason == base::kReasonTooBusy || reason == gossip::kReasonDiskHangs;
 }
 
 // Whether `error`, of one command, speaks of the node that has refused it rather than of the call.

@@ -109,9 +109,12 @@ void HeartbeatExchange::OnMembersChanged() {
 }
 
 void HeartbeatExchange::OnHeartbeat(gossip::NodeId node_id, CallId call_id,
-                                    const absl::optional<gossip::Heartbeat>& heartbeat,
-                                    absl::Time now) {
+                                    absl::optional<gossip::Heartbeat> heartbeat, absl::Time now) {
   state_.has_changed = true;
+  if (heartbeat.has_value()) {
+    Link& link = links_.try_emplace(node_id, &state_.calls).first->second;
+    if (link.stuck.Observe(heartbeat->busy_step, now)) heartbeat->progress.cannot_lead = true;
+  }
   // So the loss of a member, or its return, spreads faster than each node's own turns come.
   if (heartbeat.has_value() && state_.gossiper.turn_count() > 1) {
     for (const gossip::Member* const member : state_.peer_marks.SeenOtherwise(*heartbeat)) {
@@ -184,7 +187,13 @@ void HeartbeatExchange::Retry(gossip::NodeId node_id) {
 
 gossip::Heartbeat HeartbeatExchange::Own(gossip::Token heads) const {
   ReplicaStore& store = state_.store;
-  gossip::Heartbeat heartbeat = state_.view.Get()->heartbeat;
+  const std::shared_ptr<const ClusterView> view = state_.view.Get();
+  gossip::Heartbeat heartbeat = view->heartbeat;
+  // The protocol path publishes no view while it waits for the disk.
+  heartbeat.busy_step = state_.busy_step;
+  heartbeat.progress.disk = store.disk().state();
+  heartbeat.progress.cannot_lead |=
+      gossip::StandsAside(heartbeat.progress.disk, view->is_dispensable);
   // The node may have served the state transfer of a new epoch before it had all that `heads`
   // cover.
   if (store.scope().epoch != heartbeat.progress.epoch) heartbeat.votes = false;

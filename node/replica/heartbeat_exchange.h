@@ -17,6 +17,7 @@
 #include "base/version.h"
 #include "gossip/marks/heartbeat.h"
 #include "gossip/marks/token.h"
+#include "gossip/members/fitness.h"
 #include "gossip/node_summary.h"
 #include "node/replica/calls.h"
 #include "node/replica/epoch_exchange.h"
@@ -41,7 +42,7 @@ class HeartbeatExchange {
 
   // A member has answered the call `call_id` with `heartbeat`; none: it has no marks.
   void OnHeartbeat(gossip::NodeId node_id, CallId call_id,
-                   const absl::optional<gossip::Heartbeat>& heartbeat, absl::Time now);
+                   absl::optional<gossip::Heartbeat> heartbeat, absl::Time now);
   void OnPushed(gossip::NodeId node_id, const PushRecordsResponse& response);
   // Some own write up to now will not be pushed to that member.
   void OnGap(gossip::NodeId node_id);
@@ -65,6 +66,7 @@ class HeartbeatExchange {
     bool has_lost_news = false;        // A call with news has failed. The next one tells it.
     bool is_retry = false;             // The call is due for nothing but what a failed one told.
     gossip::Token sync_asked_at = {};  // The member's marks when it was last asked to sync.
+    gossip::StuckCheck stuck = {};
   };
 
   // Makes a call due, and returns what it will say.

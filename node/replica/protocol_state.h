@@ -85,6 +85,7 @@ struct ProtocolState {
   const ReplicaOptions options;
   LatestView view = {};
   std::atomic<bool> is_tick_due = false;  // Another thread has left something to do.
+  std::atomic<uint64_t> busy_step = 0;    // As in Heartbeat.
 
   base::Random& rng;
   // Writes a record anew unless its key has changed, as Replica::Transact.

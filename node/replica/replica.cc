@@ -14,6 +14,7 @@
 #include "base/status_macros.h"
 #include "base/version.h"
 #include "gossip/contact.h"
+#include "gossip/members/fitness.h"
 #include "gossip/node_check.h"
 #include "node/replica/cluster_view.h"
 #include "node/replica/peer_answer.h"
@@ -195,6 +196,8 @@ absl::StatusOr<PeerResponse> Replica::Answer(PeerRequest request, absl::Time now
                                              const PeerCaller& caller) {
   // In the words of the caller, who shows them.
   SLIP_RETURN_IF_ERROR(gossip::CheckCluster(engine().cluster_name(), caller.cluster_name));
+  // Peers then pass this node by as they do a dead one, and can say why.
+  if (store_->disk().hangs()) return gossip::DiskHangsError();
   const bool counts_for_level = CountsForLevel(request);
   SLIP_ASSIGN_OR_RETURN(PeerResponse response, protocol_->Answer(std::move(request), caller, now));
   // After the state was read: whatever is in the response had been appended by now. A record that a
@@ -347,6 +350,10 @@ gossip::Lead Replica::lead() const { return protocol_->view()->lead; }
 
 void Replica::Forward(const Command* command, Forwarded done) {
   protocol_->forwarder().Forward(command, std::move(done));
+}
+
+bool Replica::stands_aside() const {
+  return gossip::StandsAside(store_->disk().state(), protocol_->view()->is_dispensable);
 }
 
 gossip::Heartbeat Replica::heartbeat() const {

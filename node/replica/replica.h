@@ -148,6 +148,8 @@ class Replica {
                                                            storage::Lsn* lsn);
   // Why this node counts for no quorum, in words; empty if it does.
   std::string VoteProblem() const;
+  // As gossip::StandsAside of this node.
+  bool stands_aside() const;
   // This node's, now.
   gossip::Heartbeat heartbeat() const;
   // One bounded step of background work, as ReplicaStore::KeepMarks; some times a second.

@@ -21,6 +21,7 @@
 #include "gossip/marks/level.h"
 #include "gossip/marks/majority_view.h"
 #include "gossip/members/epoch.h"
+#include "gossip/members/fitness.h"
 #include "gossip/members/leadership.h"
 #include "merkle/reconcile_message.h"
 #include "node/replica/cluster_view.h"
@@ -64,7 +65,7 @@ bool IsNoNews(const gossip::Heartbeat& before, const gossip::Heartbeat& after,
     return std::tie(each.cluster_id, each.epoch, each.is_ready, each.is_recovering, each.is_stale,
                     each.is_pooled, each.wants_added, each.wants_removed, each.floor.hlc,
                     each.floor.expiry_horizon_ms, each.cannot_lead, each.rejects_leader,
-                    each.sure_term);
+                    each.sure_term, each.disk);
   };
   return place_of(before.progress) == place_of(after.progress) && before.votes == after.votes &&
          before.member_count == after.member_count &&
@@ -89,6 +90,7 @@ ReplicaProtocol::ReplicaProtocol(ReplicaStore* store, const ReplicaOptions& opti
 }
 
 void ReplicaProtocol::Tick(absl::Time now, Outbox& outbox) {
+  state_.busy_step = ++step_count_;
   // Cleared before anything is looked at: what comes meanwhile sets it again.
   state_.is_tick_due = false;
   epochs_.Tick(now);
@@ -110,6 +112,7 @@ absl::Time ReplicaProtocol::next_tick() const {
 
 void ReplicaProtocol::OnReply(CallId call_id, absl::StatusOr<PeerResponse> response,
                               const WireBytes& bytes, absl::Time now, Outbox& outbox) {
+  state_.busy_step = ++step_count_;
   state_.calls.OnReply(
       {.call_id = call_id, .response = std::move(response), .bytes = bytes, .at = MomentAt(now)});
   Advance(now, outbox);
@@ -147,7 +150,8 @@ void ReplicaProtocol::Advance(absl::Time now, Outbox& outbox) {
   state_.last_meeting = std::min(state_.last_meeting, now);
   pusher_.Advance(now);
   confirmer_.Advance(MomentAt(now));
-  if (now >= next_review()) state_.has_changed = true;
+  if (now >= next_review() || state_.own.disk != state_.store.disk().state())
+    state_.has_changed = true;
   // The review comes first, as a step of a repair may take long. A repair that ends calls for
   // another.
   do {
@@ -161,6 +165,7 @@ void ReplicaProtocol::Advance(absl::Time now, Outbox& outbox) {
   if (auto contacts = contacts_.TakeChanged()) outbox.contacts = std::move(contacts);
   state_.calls.MoveTo(outbox);
   state_.store.feed().Wake();
+  state_.busy_step = 0;
 }
 
 void ReplicaProtocol::Review(absl::Time now) {
@@ -180,7 +185,7 @@ void ReplicaProtocol::Review(absl::Time now) {
 
 void ReplicaProtocol::Publish(absl::Time now) {
   const gossip::PeerMarks& peer_marks = state_.peer_marks;
-  state_.own.cannot_lead = state_.epoch.number != 0 && !CanLead(now);
+  state_.own.cannot_lead |= state_.epoch.number != 0 && !CanLead(now);
   state_.own.rejects_leader = gossip::RejectsLeader(state_.epoch, peer_marks);
   const gossip::Outlook outlook = changer_.MakeOutlook(now);
   ClusterView view{
@@ -200,7 +205,8 @@ void ReplicaProtocol::Publish(absl::Time now) {
       .epoch = ReportEpoch(state_, seating_, contacts_, outlook, now),
       .disputed = seating_.disputed(),
       .heartbeat = OwnHeartbeat(),
-      .repairs_with = state_.gossiper.RepairsWith()};
+      .repairs_with = state_.gossiper.RepairsWith(),
+      .is_dispensable = gossip::IsDispensable(peer_marks)};
   for (const gossip::Seat& seat : state_.epoch.seats) view.writers.insert(seat.node_id);
   const std::vector<std::string> unknown = state_.book.Unknown();
   for (const gossip::Member& member : state_.members().all()) {

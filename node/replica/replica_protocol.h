@@ -136,6 +136,7 @@ class ReplicaProtocol {
   Confirmer confirmer_{&state_};
   SureTerm sure_term_{&state_};
   absl::Duration clock_lead_;
+  uint64_t step_count_ = 0;
   std::atomic<bool> has_peers_ = false;
   std::atomic<bool> is_removed_ = false;
   std::atomic<bool> is_cut_off_ = false;

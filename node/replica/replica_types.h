@@ -14,6 +14,7 @@
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
 #include "gossip/contact.h"
+#include "gossip/marks/disk_state.h"
 #include "gossip/marks/waits.h"
 #include "gossip/members/order.h"
 #include "gossip/newcomers.h"
@@ -150,6 +151,8 @@ struct MemberState {
   gossip::MemberRole role = gossip::MemberRole::kVoter;
   std::string member_name = {};
   MemberPhase phase = MemberPhase::kUnknown;
+
+  gossip::DiskState disk = gossip::DiskState::kSound;  // As gossip::DiskOf.
 };
 
 }  // namespace slipstream::node

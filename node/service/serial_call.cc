@@ -14,6 +14,7 @@
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
 #include "base/key_id.h"
+#include "gossip/marks/disk_state.h"
 #include "gossip/marks/heartbeat.h"
 #include "gossip/marks/key_poll.h"
 #include "gossip/marks/level.h"
@@ -21,6 +22,7 @@
 #include "node/service/command_run.h"
 #include "node/service/consistency.h"
 #include "node/service/level_read.h"
+#include "node/store/disk_watch.h"
 #include "node/store/scope.h"
 
 namespace slipstream::node {
@@ -45,6 +47,7 @@ class SerialCall : public std::enable_shared_from_this<SerialCall> {
         done_(std::move(done)) {}
 
   void Begin(Thread thread) {
+    if (service_.replica->store().disk().hangs()) return done_(gossip::DiskHangsError());
     lead_ = service_.replica->lead();
     if (lead_.term == 0) return Forward();
     if (!service_.replica->Admits(command_.token, gossip::Level::kOne)) return AwaitToken();
@@ -137,6 +140,7 @@ class SerialCall : public std::enable_shared_from_this<SerialCall> {
   }
 
   void Run() {
+    const DiskWatch::Operation reading(&service_.replica->store().disk());
     const bool is_polled = IsPolled();
     if (is_polled && !has_read_at_quorum_ && MayLag()) return ReadAtQuorum();
     absl::StatusOr<Effect> effect =

@@ -1,5 +1,5 @@
 // The way of a call at level SERIAL: to the leader, and there through its waits. What makes that
-// linearizable: docs/serial.md.
+// linearizable: docs/internals/leader.md.
 //
 // Both functions run `done` once: on any thread, where it must be short, and perhaps before they
 // return. `service` must live until then.

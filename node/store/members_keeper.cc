@@ -82,7 +82,10 @@ absl::Status MembersKeeper::Change(absl::FunctionRef<void(MembersFile&)> change)
   absl::MutexLock lock(&mutex_);
   MembersFile next = file_;
   change(next);
-  if (next == file_) return absl::OkStatus();
+  const bool is_same = next == file_;
+  // After an error even the same file is written, as only that shows that the disk works again.
+  if (is_same && save_error().ok()) return absl::OkStatus();
+  const DiskWatch::Operation saving(disk_);
   next.actor = engine_.actor();
   // The directory of an engine that has failed may be another's by now.
   absl::Status status = engine_.status();
@@ -90,7 +93,8 @@ absl::Status MembersKeeper::Change(absl::FunctionRef<void(MembersFile&)> change)
     status = storage::ReplaceFile(fs_, directory_, kMembersFileName, EncodeMembersFile(next));
   if (status.ok()) Set(std::move(next));
   absl::MutexLock error_lock(&saved_mutex_);
-  return save_error_ = status;
+  save_error_ = status;
+  return is_same ? absl::OkStatus() : status;
 }
 
 absl::Status MembersKeeper::EndPristine() {

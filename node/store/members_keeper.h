@@ -13,6 +13,7 @@
 #include "absl/synchronization/mutex.h"
 #include "base/version.h"
 #include "gossip/marks/ledger.h"
+#include "node/store/disk_watch.h"
 #include "node/store/feed.h"
 #include "node/store/ledger_keeper.h"
 #include "node/store/members_file.h"
@@ -24,9 +25,10 @@ namespace slipstream::node {
 // Thread-safe but for Load.
 class MembersKeeper {
  public:
-  // `fs` and `engine` must outlive the keeper.
-  MembersKeeper(storage::FileSystem* fs, absl::string_view directory, storage::Engine* engine)
-      : fs_(fs), directory_(directory), engine_(*engine) {}
+  // `fs`, `engine` and `disk` must outlive the keeper.
+  MembersKeeper(storage::FileSystem* fs, absl::string_view directory, storage::Engine* engine,
+                DiskWatch* disk)
+      : fs_(fs), directory_(directory), engine_(*engine), disk_(disk) {}
 
   // Reads the file, judges it against the log, and tells `ledger` what follows. `last_actor` is
   // what the identity said before the engine was opened. A missing or damaged file is no error;
@@ -55,6 +57,8 @@ class MembersKeeper {
   storage::FileSystem* const fs_;
   const std::string directory_;
   storage::Engine& engine_;
+  DiskWatch* const disk_;
+
   mutable absl::Mutex mutex_;  // Held while the disk works: changes are rare, and must not cross.
   MembersFile file_ ABSL_GUARDED_BY(mutex_);
 

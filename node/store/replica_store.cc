@@ -76,7 +76,8 @@ absl::StatusOr<std::unique_ptr<ReplicaStore>> ReplicaStore::Open(storage::FileSy
                                                          .order = &store->order_,
                                                          .changes = &store->changes_});
   SLIP_RETURN_IF_ERROR(store->keeper_->Load(base::ActorId{last_actor}));
-  store->members_ = std::make_unique<MembersKeeper>(fs, directory, store->engine_.get());
+  store->members_ =
+      std::make_unique<MembersKeeper>(fs, directory, store->engine_.get(), &store->disk_);
   SLIP_RETURN_IF_ERROR(
       store->members_->Load(base::ActorId{last_actor}, *store->keeper_, store->ledger_));
   store->discarder_ = std::make_unique<Discarder>(fs, directory);

@@ -37,6 +37,7 @@
 #include "merkle/tree.h"
 #include "node/store/change_index.h"
 #include "node/store/discarder.h"
+#include "node/store/disk_watch.h"
 #include "node/store/feed.h"
 #include "node/store/floor_keeper.h"
 #include "node/store/ledger_keeper.h"
@@ -83,6 +84,7 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
   WriteOrder& order() { return order_; }
   ChangeIndex& changes() { return changes_; }
   Feed& feed() { return feed_; }
+  DiskWatch& disk() { return disk_; }
   const gossip::Faults& faults() const { return faults_; }
   // Whether the owner has to close the store and open it again: reopening.h.
   bool must_reopen() const { return members_->saved()->reopening != Reopening::kNone; }
@@ -184,6 +186,7 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
   std::unique_ptr<storage::Engine> engine_;
   gossip::Ledger ledger_;
   WriteOrder order_;
+  DiskWatch disk_;
   std::unique_ptr<LedgerKeeper> keeper_;
   std::unique_ptr<MembersKeeper> members_;
   std::unique_ptr<Discarder> discarder_;

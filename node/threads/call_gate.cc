@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error_reason.h"
+#include "gossip/marks/disk_state.h"
 
 namespace slipstream::node {
 namespace {
@@ -87,6 +88,7 @@ void CallGate::Leave() {
 
 absl::StatusOr<CallGate::Ticket> CallGate::Enter() {
   if (draining()) return DrainingError();
+  if (disk_hangs_.load()) return gossip::DiskHangsError();
   const size_t calls_max = calls_max_.load(std::memory_order_relaxed);
   const size_t before = calls_.fetch_add(1, std::memory_order_relaxed);
   if (before >= calls_max) {

@@ -62,6 +62,9 @@ class CallGate {
     bytes_max_.store(limits.bytes_max, std::memory_order_relaxed);
   }
 
+  // While this is set, Enter returns UNAVAILABLE (DISK_HANGS).
+  void set_disk_hangs(bool disk_hangs) { disk_hangs_.store(disk_hangs); }
+
   // From now on nobody enters.
   void StartDraining() { draining_.store(true); }
   bool draining() const { return draining_.load(); }
@@ -87,6 +90,7 @@ class CallGate {
   std::atomic<size_t> calls_ = 0;
   std::atomic<size_t> bytes_ = 0;
   std::atomic<bool> draining_ = false;
+  std::atomic<bool> disk_hangs_ = false;
   std::atomic<bool> stopped_ = false;  // AwaitIdle and Linger wait no longer.
   absl::Mutex idle_mutex_;             // Guards nothing: they look and sleep under it.
   SteadyCondition idle_;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
+#include "absl/types/optional.h"
 #include "base/error_reason.h"
 #include "node/threads/real_clock.h"
 
@@ -67,6 +68,8 @@ void CommitQueue::FlushTaken() {
 }
 
 absl::StatusOr<storage::Lsn> CommitQueue::Flush(storage::Engine::FlushMode mode) {
+  absl::optional<DiskWatch::Operation> flushing;
+  if (options_.disk != nullptr) flushing.emplace(options_.disk);
   const absl::Duration begin = SteadyNow();
   absl::StatusOr<storage::Lsn> durable = engine_->Flush(mode);
   if (mode == storage::Engine::FlushMode::kSync && durable.ok()) {

@@ -19,6 +19,7 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "base/duration_histogram.h"
+#include "node/store/disk_watch.h"
 #include "node/threads/steady_condition.h"
 #include "storage/engine.h"
 #include "storage/entry.h"
@@ -35,6 +36,7 @@ struct CommitOptions {
   size_t write_bytes_target = 1 << 20;
   // So few answers are not worth the way to another thread.
   size_t inline_answers_max = 4;
+  DiskWatch* disk = nullptr;  // If set, it is told of each flush, and must outlive the queue.
 };
 
 // Thread-safe.

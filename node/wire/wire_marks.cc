@@ -39,6 +39,7 @@ v1::Standing ToProto(const gossip::Heartbeat& heartbeat) {
   message.set_has_strangers(heartbeat.has_newcomers);
   message.set_member_count(heartbeat.member_count);
   message.set_is_unsynced(heartbeat.is_unsynced);
+  message.set_busy_step(heartbeat.busy_step);
   for (const gossip::Sighting& sighting : heartbeat.others) {
     v1::Sighting& other = *message.add_others();
     other.set_node_id(sighting.node_id);
@@ -66,7 +67,8 @@ absl::StatusOr<gossip::Heartbeat> FromProto(const v1::Standing& message) {
                               .needs_repair = message.needs_repair(),
                               .has_newcomers = message.has_strangers(),
                               .member_count = message.member_count(),
-                              .is_unsynced = message.is_unsynced()};
+                              .is_unsynced = message.is_unsynced(),
+                              .busy_step = message.busy_step()};
   SLIP_ASSIGN_OR_RETURN(heartbeat.heads, TokenFromBytes("standing.heads", message.heads()));
   SLIP_ASSIGN_OR_RETURN(heartbeat.ahead, TokenFromBytes("standing.ahead", message.ahead()));
   for (const v1::Sighting& other : message.others()) {

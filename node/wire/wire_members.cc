@@ -69,6 +69,7 @@ v1::Membership ToProto(const gossip::EpochProgress& progress) {
   message.set_cannot_lead(progress.cannot_lead);
   message.set_rejects_leader(progress.rejects_leader);
   message.set_sure_term(progress.sure_term);
+  message.set_disk(static_cast<uint32_t>(progress.disk));
   message.mutable_wants_added()->Add(progress.wants_added.begin(), progress.wants_added.end());
   message.mutable_wants_removed()->Add(progress.wants_removed.begin(),
                                        progress.wants_removed.end());
@@ -104,6 +105,9 @@ absl::StatusOr<gossip::EpochProgress> FromProto(const v1::Membership& message) {
       .cannot_lead = message.cannot_lead(),
       .rejects_leader = message.rejects_leader(),
       .sure_term = message.sure_term()};
+  // A state that only a later version knows counts as the worst.
+  progress.disk = static_cast<gossip::DiskState>(
+      std::min(message.disk(), static_cast<uint32_t>(gossip::DiskState::kHanging)));
   SLIP_ASSIGN_OR_RETURN(progress.floor, FloorFromProto(message.floor()));
   SLIP_ASSIGN_OR_RETURN(progress.offer, FloorFromProto(message.offer()));
   return progress;

@@ -1,4 +1,5 @@
-// Level SERIAL, one rule of docs/serial.md at a time. Whole histories are judged in the simulator.
+// Level SERIAL, one rule of docs/internals/leader.md at a time. Whole histories are judged in the
+// simulator.
 
 #include <algorithm>
 #include <cstddef>

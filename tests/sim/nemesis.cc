@@ -39,6 +39,7 @@ void Nemesis::Heal() {
   for (NodeHost* const host : hosts_) {
     if (clones_.contains(host)) Empty(*host);
     host->disk().ClearFaults();
+    host->ResumeDisk();
     host->PauseUntil(absl::InfinitePast());
     SetRight(*host);
     host->Start();
@@ -80,6 +81,7 @@ void Nemesis::Strike() {
       {config_.weights.clone, [&] { Clone(*hosts_[from], *hosts_[to], duration); }},
       {config_.weights.clock_jump, [&] { JumpClock(host, duration); }},
       {config_.weights.freeze, [&] { Freeze(host, duration); }},
+      {config_.weights.disk_hang, [&] { HangDisk(host, duration); }},
   };
   uint64_t weight_sum = 0;
   for (const auto& [weight, strike] : faults) weight_sum += weight;
@@ -205,6 +207,15 @@ void Nemesis::FailDisk(NodeHost& host, absl::Duration duration) {
   if (!rng_.OneIn(2)) return;
   world_->scheduler.After(duration, [this, &host] {
     if (!is_over_ && host.is_up()) Crash(host, Death::kPowerLoss);
+  });
+}
+
+void Nemesis::HangDisk(NodeHost& host, absl::Duration duration) {
+  host.HangDisk();
+  // Some hangs last until the node has noticed them.
+  if (rng_.OneIn(3)) duration += node::DiskWatch::kHangTime;
+  world_->scheduler.After(duration, [this, &host] {
+    if (!is_over_) host.ResumeDisk();
   });
 }
 

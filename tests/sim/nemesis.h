@@ -34,6 +34,7 @@ struct FaultWeights {
   uint64_t clone = 1;       // A node runs on a copy of another's disk, until that is emptied.
   uint64_t clock_jump = 1;  // While the node runs; and back again later.
   uint64_t freeze = 0;  // A pause, after which the node is cut off for a while and hears no news.
+  uint64_t disk_hang = 0;
 };
 
 struct NemesisConfig {
@@ -75,6 +76,7 @@ class Nemesis {
   void Cut(size_t from, size_t to, absl::Duration duration);
   void Clog(size_t from, size_t to, absl::Duration duration);
   void FailDisk(NodeHost& host, absl::Duration duration);
+  void HangDisk(NodeHost& host, absl::Duration duration);
   void ChangePeers(absl::Duration duration);
 
   const NemesisConfig config_;

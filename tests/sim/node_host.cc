@@ -118,6 +118,7 @@ void NodeHost::Start() {
   expiry_horizon_ = node::ExpiryHorizon(kExpiredGrace);
   replica_->NoteListening(endpoint());
   world_->Tell(&Checker::OnStarted, index_, *replica_);
+  WatchDisk();
   RunBackground();
   if (is_up()) Pump();
 }
@@ -130,6 +131,7 @@ void NodeHost::Crash(Death death) {
     world_->Tell(&Checker::OnReplaced, index_, Replacement::kEmpty);
   ++life_;
   watchers_.clear();
+  hang_.End();
   // On a disk that fails, a stop is a kill.
   if (death == Death::kStop) replica_->Close().IgnoreError();
   replica_.reset();
@@ -233,6 +235,24 @@ absl::Duration NodeHost::TimeToDo(absl::FunctionRef<void()> work) {
   return busy_until_ - now;
 }
 
+bool NodeHost::HangsIn(absl::FunctionRef<void()> work) {
+  constexpr auto kSync = storage::MemoryFileSystem::Operation::kSyncData;
+  const uint64_t syncs_before = disk_->call_count(kSync);
+  work();
+  if (!hang_.is_on() || disk_->call_count(kSync) == syncs_before) return false;
+  hang_.NoteSync(&replica_->store().disk());
+  return true;
+}
+
+void NodeHost::ResumeDisk() {
+  for (Action& action : hang_.End()) Later(absl::ZeroDuration(), std::move(action));
+}
+
+void NodeHost::WatchDisk() {
+  replica_->store().disk().Look(node::DiskWatch::Space::kEnough);
+  Later(node::DiskWatch::kPeriod, [this] { WatchDisk(); });
+}
+
 void NodeHost::ScheduleFlush() {
   if (flush_is_scheduled_) return;
   flush_is_scheduled_ = true;
@@ -249,6 +269,10 @@ void NodeHost::ScheduleFlush() {
 }
 
 void NodeHost::Flush(storage::Engine::FlushMode mode) {
+  if (hang_.is_on()) {
+    hang_.NoteSync(&replica_->store().disk());
+    return hang_.Hold([this, mode] { Flush(mode); });
+  }
   const absl::StatusOr<storage::Lsn> durable = replica_->engine().Flush(mode);
   if (!durable.ok()) {
     Fail(durable.status());
@@ -280,6 +304,7 @@ void NodeHost::RunBackground() {
       break;
   }
   if (life != life_) return;
+  if (hang_.is_on()) return hang_.Hold([this] { RunBackground(); });
   const absl::Duration steady = world_->scheduler.now() - absl::UnixEpoch();
   if (const auto horizon = expiry_horizon_.Observe(Now(), steady)) {
     replica_->engine().AllowDroppingExpired(*horizon);
@@ -341,6 +366,7 @@ void NodeHost::Reopen() {
 }
 
 void NodeHost::Pump() {
+  if (hang_.blocks_protocol()) return hang_.Hold([this] { Pump(); });
   if (replica_->has_outgoing() || replica_->next_tick() <= ForwardNow()) {
     RunProtocol([this](node::Outbox& outbox) { replica_->Tick(ForwardNow(), outbox); });
   }
@@ -359,11 +385,15 @@ void NodeHost::Pump() {
 void NodeHost::RunProtocol(absl::FunctionRef<void(node::Outbox&)> step) {
   replica_->NoteClockLead(clock_.lead());
   node::Outbox outbox;
-  const absl::Duration delay = TimeToDo([&] { step(outbox); });
+  const absl::Duration delay = TimeToDo([&] {
+    if (HangsIn([&] { step(outbox); })) hang_.BlockProtocol();
+  });
   if (outbox.contacts.has_value()) contacts_ = *std::move(outbox.contacts);
   TellOfEpoch();
   for (node::PeerCall& call : outbox.calls) {
-    if (delay == absl::ZeroDuration()) {
+    if (hang_.blocks_protocol()) {
+      hang_.Hold([this, call = std::move(call)] { CallForProtocol(call); });
+    } else if (delay == absl::ZeroDuration()) {
       CallForProtocol(std::move(call));
     } else {
       Later(delay, [this, call = std::move(call)] { CallForProtocol(call); });
@@ -434,7 +464,7 @@ void NodeHost::Call(node::PeerCall call, OnReply on_reply) {
   calls_[call.call_id] = {
       .peer = peer, .kind = kind, .request_bytes = bytes.size(), .on_reply = std::move(on_reply)};
   Later(call.timeout, [this, call_id = call.call_id] {
-    if (calls_.contains(call_id)) EndCall(call_id, absl::DeadlineExceededError("no answer"), 0);
+    EndCall(call_id, absl::DeadlineExceededError("no answer"), 0);
   });
   if (called == nullptr) return;
   WhenDurable(call.release_lsn,
@@ -476,8 +506,10 @@ void NodeHost::OnRequest(size_t from, const node::PeerCaller& caller, uint64_t l
     }
     storage::Lsn lsn = 0;
     absl::StatusOr<node::PeerResponse> response;
-    const absl::Duration delay =
-        TimeToDo([&] { response = replica_->Answer(*request, Now(), &lsn, caller); });
+    absl::Duration delay;
+    const bool hangs = HangsIn([&] {
+      delay = TimeToDo([&] { response = replica_->Answer(*request, Now(), &lsn, caller); });
+    });
     if (!response.ok() && absl::IsInvalidArgument(response.status())) {
       world_->failures.Report(
           "protocol",
@@ -490,7 +522,9 @@ void NodeHost::OnRequest(size_t from, const node::PeerCaller& caller, uint64_t l
     Action respond = [this, from, life, call_id, response = std::move(response)] {
       SendResponse(from, life, call_id, response);
     };
-    if (delay == absl::ZeroDuration()) {
+    if (hangs) {
+      hang_.Hold([this, lsn, respond] { WhenDurable(lsn, respond); });
+    } else if (delay == absl::ZeroDuration()) {
       WhenDurable(lsn, std::move(respond));
     } else {
       Later(delay, [this, lsn, respond] { WhenDurable(lsn, respond); });
@@ -536,6 +570,10 @@ void NodeHost::OnResponse(node::CallId call_id, const absl::StatusOr<std::string
 
 void NodeHost::EndCall(node::CallId call_id, absl::StatusOr<node::PeerResponse> response,
                        size_t response_bytes) {
+  if (!calls_.contains(call_id)) return;
+  if (hang_.blocks_protocol()) {
+    return hang_.Hold([=, this] { EndCall(call_id, response, response_bytes); });
+  }
   const PendingCall call = std::move(calls_.extract(call_id).mapped());
   Record("reply", call_id, response.ok() ? 1 : 0, response.status().message());
   ++world_->traffic.call_count;

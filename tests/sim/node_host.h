@@ -34,6 +34,7 @@
 #include "storage/io/memory_file_system.h"
 #include "storage/options.h"
 #include "tests/sim/checkers/checker.h"
+#include "tests/sim/disk_hang.h"
 #include "tests/sim/network.h"
 #include "tests/sim/node_clock.h"
 #include "tests/sim/world.h"
@@ -79,6 +80,11 @@ class NodeHost {
   void ReplaceDisk(std::unique_ptr<storage::MemoryFileSystem> disk, Replacement replacement);
   // Nothing reaches the node and it does nothing until then.
   void PauseUntil(absl::Time time) { paused_until_ = time; }
+  // No sync ends from now on, until ResumeDisk or the end of this life.
+  void HangDisk() {
+    if (is_up()) hang_.Begin();
+  }
+  void ResumeDisk();
 
   // Start does nothing unless it is; at first it is.
   void set_is_plugged_in(bool is_plugged_in) { is_plugged_in_ = is_plugged_in; }
@@ -158,6 +164,9 @@ class NodeHost {
   // now.
   absl::Duration TimeToDo(absl::FunctionRef<void()> work);
 
+  // Runs `work`, and returns whether it has met a disk that hangs.
+  bool HangsIn(absl::FunctionRef<void()> work);
+  void WatchDisk();
   void ScheduleFlush();
   void Flush(storage::Engine::FlushMode mode);
   // What the server does from time to time: sync, and a step of background work.
@@ -206,6 +215,7 @@ class NodeHost {
 
   // Of this life.
   absl::Time busy_until_ = absl::InfinitePast();
+  DiskHang hang_;
   node::ExpiryHorizon expiry_horizon_;
   std::vector<gossip::Contact> contacts_;
   uint64_t epoch_ = 0;

@@ -1,5 +1,6 @@
 #include "tests/sim/serial_clients.h"
 
+#include <algorithm>
 #include <iterator>
 #include <utility>
 
@@ -43,6 +44,8 @@ constexpr uint64_t kReleasePeriod = 5;
 // After the faults a voter may have to wait until its clock has caught up with the last window.
 constexpr absl::Duration kConclusionMax = absl::Seconds(30);
 constexpr absl::Duration kConclusionPause = absl::Milliseconds(250);
+
+constexpr absl::Duration kReplacementMax = absl::Seconds(10);
 
 const Use& UseOf(size_t key_index) { return kUses[key_index % std::size(kUses)]; }
 
@@ -90,6 +93,32 @@ void SerialClients::Conclude(const std::vector<NodeHost*>& members) {
                        " serves no serial call after the faults: ", client.last_reply.error));
     }
   }
+}
+
+void SerialClients::OutlastHangingLeader() {
+  const auto leader = std::find_if(hosts_.begin(), hosts_.end(),
+                                   [](const NodeHost* host) { return host->term() != 0; });
+  if (leader == hosts_.end()) return;
+  NodeHost& witness = *hosts_[((*leader)->index() + 1) % hosts_.size()];
+  Client& client = clients_.back();
+  client.node = witness.index();
+  (*leader)->HangDisk();
+  const absl::Time deadline = world_.scheduler.now() + kReplacementMax;
+  // Reads append nothing, so they do not keep the leader from answering its peers.
+  for (const CallKind kind : {CallKind::kGet, CallKind::kGet, CallKind::kIncrement}) {
+    SerialRequest request{
+        .key = "key-conclusion", .what = {.kind = kind}, .timeout = kReplacementMax / 5};
+    if (kind == CallKind::kIncrement) request.what.value = 1;
+    if (Insist(client, request, deadline)) continue;
+    world_.failures.Report("hanging leader",
+                           absl::StrCat("it is not replaced: ", client.last_reply.error));
+  }
+  world_.scheduler.RunUntil(deadline, [this] { return world_.failures.first().has_value(); });
+  for (const node::MemberState& member : witness.replica().cluster().members) {
+    if (member.endpoint != (*leader)->endpoint() || IsStalled(member.disk)) continue;
+    world_.failures.Report("hanging leader", "its peer does not know of its disk");
+  }
+  (*leader)->ResumeDisk();
 }
 
 bool SerialClients::Insist(Client& client, const SerialRequest& request, absl::Time deadline) {

@@ -45,6 +45,9 @@ class SerialClients {
   // Reads all keys and makes a write at each of `members`, while it runs the world. It is a failure
   // if they keep refusing.
   void Conclude(const std::vector<NodeHost*>& members);
+  // Lets the leader's disk hang, while it runs the world. It is a failure unless another host
+  // serves calls again within 10 s, and names that disk. The cluster must be at rest.
+  void OutlastHangingLeader();
 
  private:
   struct Client {

@@ -230,6 +230,11 @@ class Simulation {
   void ConcludeSerial() {
     const absl::Duration converged_after = converged_after_;
     serial_->Conclude(host_pointers_);
+    if (config_.hangs_last_leader && !HasFailed()) {
+      // Disks that have hung count as slow for a while, and the leader's window must pass.
+      RunFor(node::DiskWatch::kCalmTime);
+      serial_->OutlastHangingLeader();
+    }
     healed_at_ = world_.scheduler.now();
     if (!HasFailed()) AwaitConvergence();
     converged_after_ = std::max(converged_after_, converged_after);

@@ -204,6 +204,7 @@ void AddSerialClients(SimulationConfig& config, base::Random& rng) {
                    .pause_max = absl::Milliseconds(20 + rng.Below(200)),
                    .move_period = 2 + rng.Below(20)};
   config.nemesis.aims_at_leader = true;
+  config.nemesis.weights.disk_hang = 2;
   // After these the calls are not judged: checkers/tolerance.h.
   if (!rng.OneIn(4)) config.nemesis.weights.old_copy = config.nemesis.weights.clone = 0;
   config.fault_duration = std::max(config.fault_duration, kSerialDurationMin);
@@ -229,6 +230,7 @@ void FocusOnLeader(SimulationConfig& config, base::Random& rng) {
   weights.pause += 2;
   weights.freeze += 6;
   weights.clock_jump += 1;
+  config.hangs_last_leader = rng.OneIn(2);
   for (NodeConfig& node : config.nodes) {
     node.replica.gossip_interval /= 3;
     node.replica.call_timeout /= 2;

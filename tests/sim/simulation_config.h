@@ -34,6 +34,7 @@ struct SimulationConfig {
   size_t client_count = 0;
   size_t watcher_count = 0;
   ClientConfig client;
+  bool hangs_last_leader = false;  // After the faults, the leader's disk hangs.
   SerialConfig serial;
   size_t loaded_key_count = 0;  // Put at one node in the beginning, before it knows its peers.
   NetworkOptions network;

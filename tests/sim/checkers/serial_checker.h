@@ -1,4 +1,4 @@
-// SerialChecker: level SERIAL keeps its promise (P11), by the rules of docs/serial.md.
+// SerialChecker: level SERIAL keeps its promise (P11), by the rules of docs/internals/leader.md.
 //
 // The promise is that the history of each key is linearizable. A broken rule shows there only if
 // several faults come at the right moments, so four rules are also looked at directly:

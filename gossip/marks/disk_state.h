@@ -1,0 +1,27 @@
+// DiskState: whether a node that lives can also work. Who finds out: node/store/disk_watch.h.
+#ifndef SLIPSTREAM_GOSSIP_MARKS_DISK_STATE_H_
+#define SLIPSTREAM_GOSSIP_MARKS_DISK_STATE_H_
+
+#include <cstdint>
+
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+
+namespace slipstream::gossip {
+
+// The numbers travel between peers.
+enum class DiskState : uint8_t { kSound = 0, kFull = 1, kSlow = 2, kHanging = 3 };
+
+inline bool IsStalled(DiskState state) { return state >= DiskState::kSlow; }
+
+// Returns what follows "the disk" in a sentence.
+absl::string_view InWords(DiskState state);
+
+inline constexpr absl::string_view kReasonDiskHangs = "DISK_HANGS";
+
+// UNAVAILABLE (DISK_HANGS): the call has done nothing.
+absl::Status DiskHangsError();
+
+}  // namespace slipstream::gossip
+
+#endif  // SLIPSTREAM_GOSSIP_MARKS_DISK_STATE_H_

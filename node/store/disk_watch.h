@@ -1,0 +1,65 @@
+// DiskWatch: finds out whether the node's disk hangs, is very slow, or is full.
+//
+// A thread that hangs cannot say so. So those that wait for the disk on behalf of calls note that
+// here, and one that never touches the disk looks at their notes. Time is counted in those looks,
+// so a machine that was paused does not blame its disk.
+#ifndef SLIPSTREAM_NODE_STORE_DISK_WATCH_H_
+#define SLIPSTREAM_NODE_STORE_DISK_WATCH_H_
+
+#include <atomic>
+#include <vector>
+
+#include "absl/base/thread_annotations.h"
+#include "absl/synchronization/mutex.h"
+#include "absl/time/time.h"
+#include "gossip/marks/disk_state.h"
+
+namespace slipstream::node {
+
+// Thread-safe. No method waits for the disk.
+class DiskWatch {
+ public:
+  // Notes a wait for the disk for as long as it lives. Thread-compatible.
+  class Operation {
+   public:
+    // `watch` must outlive this object.
+    explicit Operation(DiskWatch* watch);
+    ~Operation();
+    Operation(const Operation&) = delete;
+    Operation& operator=(const Operation&) = delete;
+
+   private:
+    DiskWatch& watch_;
+    absl::Duration begin_;
+  };
+
+  // Brings the state up to date, and returns it. To be called once in each kPeriod.
+  enum class Space { kEnough, kNone };
+  gossip::DiskState Look(Space space) ABSL_LOCKS_EXCLUDED(mutex_);
+
+  gossip::DiskState state() const { return state_.load(); }
+  bool hangs() const { return state() == gossip::DiskState::kHanging; }
+
+  static constexpr absl::Duration kPeriod = absl::Milliseconds(250);
+  // The disk hangs while one operation has lasted this long. Peers have given their calls up by
+  // then.
+  static constexpr absl::Duration kHangTime = absl::Seconds(5);
+  // It is very slow once operations of over kSlowTime each have filled kSlowSum, until there has
+  // been no such operation for kCalmTime.
+  static constexpr absl::Duration kSlowTime = absl::Seconds(1);
+  static constexpr absl::Duration kSlowSum = absl::Seconds(3);
+  static constexpr absl::Duration kCalmTime = absl::Seconds(10);
+
+ private:
+  std::atomic<gossip::DiskState> state_ = gossip::DiskState::kSound;
+
+  absl::Mutex mutex_;
+  absl::Duration now_ ABSL_GUARDED_BY(mutex_);
+  std::vector<absl::Duration> begins_ ABSL_GUARDED_BY(mutex_);  // One for each operation, rising.
+  absl::Duration slow_sum_ ABSL_GUARDED_BY(mutex_);
+  absl::Duration slow_at_ ABSL_GUARDED_BY(mutex_);  // When a look last found a slow operation.
+};
+
+}  // namespace slipstream::node
+
+#endif  // SLIPSTREAM_NODE_STORE_DISK_WATCH_H_

@@ -1,0 +1,46 @@
+#include "node/threads/disk_monitor.h"
+
+#include <utility>
+
+#include "gossip/marks/disk_state.h"
+#include "storage/io/disk_full.h"
+
+namespace slipstream::node {
+
+DiskMonitor::DiskMonitor(Replica* replica, const Maintenance* maintenance,
+                         absl::AnyInvocable<void()> on_change)
+    : replica_(*replica), maintenance_(*maintenance), on_change_(std::move(on_change)) {
+  thread_ = std::thread([this] { Run(); });
+}
+
+DiskMonitor::~DiskMonitor() {
+  {
+    absl::MutexLock lock(&mutex_);
+    stopping_ = true;
+    stopped_.Notify();
+  }
+  thread_.join();
+}
+
+void DiskMonitor::Run() {
+  std::pair told(gossip::DiskState::kSound, false);
+  while (true) {
+    {
+      absl::MutexLock lock(&mutex_);
+      if (stopped_.Await(&mutex_, absl::Condition(&stopping_), DiskWatch::kPeriod)) return;
+    }
+    const gossip::DiskState state = replica_.store().disk().Look(FindSpace());
+    const std::pair found(state, replica_.stands_aside());
+    if (std::exchange(told, found) != found) on_change_();
+  }
+}
+
+DiskWatch::Space DiskMonitor::FindSpace() const {
+  // The log has its next segment in advance, so the small files may be the first to find no space.
+  const bool is_full = storage::IsDiskFull(maintenance_.space_error()) ||
+                       storage::IsDiskFull(replica_.store().members().save_error()) ||
+                       storage::IsDiskFull(replica_.store().keeper().save_error());
+  return is_full ? DiskWatch::Space::kNone : DiskWatch::Space::kEnough;
+}
+
+}  // namespace slipstream::node

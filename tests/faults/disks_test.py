@@ -1,0 +1,114 @@
+#!/usr/bin/python3
+"""A leader whose disk fails it is replaced and named, and levels count only what is synced."""
+
+import contextlib
+import http.client
+import os
+import time
+from pathlib import Path
+
+import cluster
+import grpc
+from cluster import harness, kv
+
+LIBRARY = os.path.abspath("tests/faults/disk_trouble.so")
+REPLACEMENT_SECONDS_MAX = 10
+SERVING = b"\x08\x01"  # A HealthCheckResponse.
+
+
+def ask(node, path: str) -> str:
+  with contextlib.closing(http.client.HTTPConnection(node.admin())) as connection:
+    return harness.ask(connection, "GET", path).body.decode()
+
+
+def is_healthy(node) -> bool:
+  with grpc.insecure_channel(node.endpoint, [("grpc.enable_http_proxy", 0)]) as channel:
+    check = channel.unary_unary("/grpc.health.v1.Health/Check")
+    return check(b"", timeout=cluster.SECONDS_MAX) == SERVING
+
+
+def wait_until(condition, what: str):
+  harness.wait_until(condition, cluster.SECONDS_MAX, what)
+
+
+class DisksTest(cluster.TestCase):
+
+  def troubles_of(self, node) -> Path:
+    return Path(self.path(f"{node.name}-troubles"))
+
+  def start(self, *flags: str):
+    nodes = self.members([f"127.0.0.1:{port}" for port in harness.free_ports(3)],
+                         flags=("--admin-listen=127.0.0.1:0", *flags))
+    for node in nodes:
+      self.troubles_of(node).mkdir()
+      node.program = ("env", f"LD_PRELOAD={LIBRARY}", "ASAN_OPTIONS=verify_asan_link_order=0",
+                      f"DISK_TROUBLE_DIRECTORY={self.troubles_of(node)}", harness.SLIPSTREAMD)
+      node.start()
+    cluster.wait_for_votes(nodes)
+    cluster.wait_for_outcome("OK", nodes[0].put, b"k", level=kv.LEVEL_SERIAL)
+    cluster.wait_for_votes(nodes)
+    return nodes
+
+  def spoil_leader(self, trouble: str, words: str):
+    """Returns the old leader, once it is replaced and all but its own metrics and log say why."""
+    others = self.start()
+    leader = next(node for node in others if node.report().epoch.leader == node.name)
+    others.remove(leader)
+    (self.troubles_of(leader) / trouble).touch()
+    began_at = time.monotonic()
+
+    # Reads leave the log alone, so the leader goes on answering its peers.
+    def is_replaced():
+      get = kv.GetRequest(key=b"k", level=kv.LEVEL_SERIAL)
+      return (cluster.outcome_of(others[0].kv.Get, get, timeout=1) == "OK" and
+              others[0].report().epoch.leader not in ("", leader.name))
+
+    wait_until(is_replaced, "another voter leads")
+    self.assertLess(time.monotonic() - began_at, REPLACEMENT_SECONDS_MAX)
+    others[0].put(b"k", level=kv.LEVEL_SERIAL)
+
+    named = f"the disk of {leader.name} {words}"
+    for node in others:
+      wait_until(lambda: named in harness.slipctl("status", endpoint=node.endpoint).text, named)
+      self.assertIn(f'\nslipstream_peer_disk_trouble{{peer="{leader.endpoint}"}} 1\n',
+                    ask(node, "/metrics"))
+      self.assertTrue(is_healthy(node))
+    wait_until(lambda: f"FAIL  disk     it {words}" in ask(leader, "/readyz"), "not ready")
+    wait_until(lambda: not is_healthy(leader), "not healthy")
+    return leader
+
+  def test_a_hanging_disk(self):
+    leader = self.spoil_leader("hangs", "hangs")
+    self.assertIn("\nslipstream_disk_stalled 1\n", ask(leader, "/metrics"))
+    self.assertIn("disk hangs", harness.slipctl("status", endpoint=leader.endpoint).error)
+    wait_until(lambda: "the disk hangs" in leader.log(), "it is logged")
+
+    (self.troubles_of(leader) / "hangs").unlink()
+    wait_until(lambda: is_healthy(leader), "healthy again")
+    cluster.wait_for_outcome("OK", leader.put, b"k", level=kv.LEVEL_ALL)
+
+  def test_a_very_slow_disk(self):
+    leader = self.spoil_leader("slow", "is very slow")
+    self.assertIn("\nslipstream_disk_stalled 1\n", ask(leader, "/metrics"))
+    wait_until(lambda: "the disk is very slow" in leader.log(), "it is logged")
+
+  def test_a_full_disk(self):
+    leader = self.spoil_leader("full", "is full")
+    self.assertIn("\nslipstream_disk_full 1\n", ask(leader, "/metrics"))
+    wait_until(lambda: "the disk of this node is full" in leader.log(), "it is logged")
+
+  def test_levels_outlast_the_death_of_all_under_a_weak_sync_policy(self):
+    nodes = self.start("--sync=interval:60s")
+    for level in (kv.LEVEL_QUORUM, kv.LEVEL_ALL, kv.LEVEL_SERIAL):
+      key = b"level %d" % level
+      nodes[0].put(key, b"kept", level=level)
+      for node in nodes:
+        node.kill()
+      for node in nodes:
+        node.start()
+      cluster.wait_for_votes(nodes)
+      self.assertEqual(nodes[1].get(key, level=kv.LEVEL_QUORUM).value, b"kept")
+
+
+if __name__ == "__main__":
+  harness.main()

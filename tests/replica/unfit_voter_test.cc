@@ -1,0 +1,123 @@
+// Voters that live, but whose disks keep them from working.
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "gmock/gmock.h"
+#include "gossip/members/fitness.h"
+#include "gtest/gtest.h"
+#include "node/store/disk_watch.h"
+#include "tests/replica/serial_fixture.h"
+
+namespace slipstream::node {
+namespace {
+
+class UnfitVoterTest : public SerialFixture {
+ protected:
+  DiskWatch& WatchOf(size_t node) { return cluster_.at(node).store().disk(); }
+
+  // Has the watch of `node` find a sync that has lasted for `time`.
+  void Stall(size_t node, absl::Duration time) {
+    const DiskWatch::Operation sync(&WatchOf(node));
+    for (; time > absl::ZeroDuration(); time -= DiskWatch::kPeriod) {
+      WatchOf(node).Look(DiskWatch::Space::kEnough);
+    }
+  }
+
+  void ExpectReplacedAndNamed(absl::string_view words) {
+    cluster_.Run(absl::Seconds(2));
+    EXPECT_TRUE(cluster_.at(leader_).stands_aside());
+    EXPECT_NE(Elect(nodes_[1])[0], leader_);
+    for (const size_t node : nodes_) {
+      const std::string name = node == leader_ ? "this node" : absl::StrCat("name", leader_);
+      EXPECT_THAT(
+          ViewOf(node).problems,
+          testing::Contains(testing::StartsWith(absl::StrCat("the disk of ", name, " ", words))));
+    }
+  }
+
+  // From now on the leader's heartbeats name a step, which rises by `rise` each time.
+  void KeepBusy(uint64_t rise) {
+    cluster_.observer = [this, rise, step = uint64_t{1}](size_t, size_t to, const PeerRequest&,
+                                                         PeerResponse& response) mutable {
+      if (to != leader_) return;
+      step += rise;
+      if (auto* told = std::get_if<AskStandingResponse>(&response)) {
+        told->heartbeat.busy_step = step;
+      }
+      if (auto* told = std::get_if<ExchangeRootsResponse>(&response)) {
+        told->heartbeat->busy_step = step;
+      }
+    };
+  }
+
+  const std::vector<size_t> nodes_ = Elect();
+  const size_t leader_ = nodes_[0];
+};
+
+TEST_F(UnfitVoterTest, ALeaderWithAFullDiskIsReplaced) {
+  WatchOf(leader_).Look(DiskWatch::Space::kNone);
+  ExpectReplacedAndNamed("is full");
+}
+
+TEST_F(UnfitVoterTest, ALeaderWithASlowDiskIsReplaced) {
+  Stall(leader_, DiskWatch::kSlowSum);
+  ExpectReplacedAndNamed("is very slow");
+}
+
+TEST_F(UnfitVoterTest, ALeaderWithAHangingDiskIsReplacedAndRefusesCalls) {
+  Stall(leader_, DiskWatch::kHangTime);
+  EXPECT_EQ(Show(leader_, Get("k")), gossip::kReasonDiskHangs);
+  ExpectReplacedAndNamed("hangs");
+  EXPECT_FALSE(cluster_.Seen(nodes_[1], leader_).reachable);
+}
+
+TEST_F(UnfitVoterTest, NobodyStandsAsideIfMostDisksAreFull) {
+  for (const size_t node : {leader_, nodes_[1]}) WatchOf(node).Look(DiskWatch::Space::kNone);
+  Rest();
+  EXPECT_EQ(Show(nodes_[2], Get("k")), "absent");
+  for (const size_t node : nodes_) EXPECT_FALSE(cluster_.at(node).stands_aside());
+}
+
+TEST_F(UnfitVoterTest, TheVotersReplaceALeaderThatIsStuckInOneStep) {
+  KeepBusy(/*rise=*/0);
+  cluster_.Run(2 * gossip::StuckCheck::kStepMax);
+  EXPECT_NE(Elect(nodes_[1])[0], leader_);
+}
+
+TEST_F(UnfitVoterTest, TheyKeepOneThatIsOnlyBusy) {
+  KeepBusy(/*rise=*/1);
+  Rest();
+  EXPECT_EQ(Elect(nodes_[1])[0], leader_);
+}
+
+TEST_F(UnfitVoterTest, AHeartbeatNamesAStepOnlyWhileThatIsUnderWay) {
+  Rest();
+  uint64_t step = 0;
+  cluster_.disk(leader_).set_write_hook(
+      [&] { step = std::max(step, cluster_.at(leader_).heartbeat().busy_step); });
+  EXPECT_EQ(Show(leader_, Get("k")), "absent");
+  cluster_.disk(leader_).set_write_hook(nullptr);
+  EXPECT_NE(step, 0);
+  EXPECT_EQ(cluster_.at(leader_).heartbeat().busy_step, 0);
+}
+
+TEST_F(UnfitVoterTest, AVoterThatCouldNotSaveAWindowCanLeadAgainOnceItHasRoom) {
+  Rest();
+  storage::MemoryFileSystem& disk = cluster_.disk(leader_);
+  disk.set_capacity_bytes(disk.used_bytes());
+  Begin(leader_, Get("k"));
+  Rest();
+  ASSERT_TRUE(cluster_.at(leader_).heartbeat().progress.cannot_lead);
+  disk.set_capacity_bytes(UINT64_MAX);
+  Rest();
+  Rest();
+  EXPECT_FALSE(cluster_.at(leader_).heartbeat().progress.cannot_lead);
+}
+
+}  // namespace
+}  // namespace slipstream::node
