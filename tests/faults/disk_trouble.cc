@@ -1,7 +1,9 @@
 // A library to be loaded into a program before all others. It gives the program a disk that a test
-// can spoil at any time, by making the file `hangs`, `slow` or `full` in $DISK_TROUBLE_DIRECTORY.
+// can spoil at any time, by two files in $DISK_TROUBLE_DIRECTORY. A sync waits while the test has
+// locked `gate`, and no file grows while `full` exists.
 
 #include <fcntl.h>
+#include <sys/file.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <unistd.h>
@@ -11,9 +13,6 @@
 
 namespace {
 
-constexpr useconds_t kLookPauseUs = 20'000;
-constexpr useconds_t kSlowSyncUs = 1'500'000;
-
 int directory = -1;
 
 __attribute__((constructor)) void OpenDirectory() {
@@ -22,11 +21,13 @@ __attribute__((constructor)) void OpenDirectory() {
   if (directory < 0) std::abort();
 }
 
-bool Has(const char* trouble) { return faccessat(directory, trouble, F_OK, 0) == 0; }
+bool IsFull() { return faccessat(directory, "full", F_OK, 0) == 0; }
 
 void DelaySync() {
-  while (Has("hangs")) usleep(kLookPauseUs);
-  if (Has("slow")) usleep(kSlowSyncUs);
+  const int gate = openat(directory, "gate", O_RDONLY | O_CLOEXEC);
+  if (gate < 0) return;
+  flock(gate, LOCK_SH);
+  close(gate);
 }
 
 }  // namespace
@@ -41,8 +42,7 @@ extern "C" int fdatasync(int descriptor) { return fsync(descriptor); }
 extern "C" ssize_t pwritev2(int descriptor, const iovec* parts, int count, off_t offset,
                             int flags) {
   if ((flags & RWF_DSYNC) != 0) DelaySync();
-  // A full disk lets no file grow.
-  if (Has("full") && offset >= lseek(descriptor, 0, SEEK_END)) {
+  if (IsFull() && offset >= lseek(descriptor, 0, SEEK_END)) {
     errno = ENOSPC;
     return -1;
   }

@@ -2,6 +2,7 @@
 """A leader whose disk fails it is replaced and named, and levels count only what is synced."""
 
 import contextlib
+import fcntl
 import http.client
 import os
 import time
@@ -31,42 +32,71 @@ def wait_until(condition, what: str):
   harness.wait_until(condition, cluster.SECONDS_MAX, what)
 
 
-class DisksTest(cluster.TestCase):
+class Disk:
+  """The disk that disk_trouble.cc gives a node."""
 
-  def troubles_of(self, node) -> Path:
-    return Path(self.path(f"{node.name}-troubles"))
+  def __init__(self, directory: str):
+    self.directory = Path(directory)
+    self.directory.mkdir()
+    self._gate = None
+
+  def fill(self):
+    (self.directory / "full").touch()
+
+  def hang(self):
+    if self._gate is None:
+      self.crawl()
+
+  def crawl(self):
+    """Ends the syncs that wait, and holds the next ones."""
+    gate = open(self.directory / "next", "wb")
+    fcntl.flock(gate, fcntl.LOCK_EX)
+    os.rename(gate.name, self.directory / "gate")
+    self.resume()
+    self._gate = gate
+
+  def resume(self):
+    if self._gate is not None:
+      self._gate.close()
+    self._gate = None
+
+
+class DisksTest(cluster.TestCase):
 
   def start(self, *flags: str):
     nodes = self.members([f"127.0.0.1:{port}" for port in harness.free_ports(3)],
                          flags=("--admin-listen=127.0.0.1:0", *flags))
     for node in nodes:
-      self.troubles_of(node).mkdir()
+      node.disk = Disk(self.path(f"{node.name}-disk"))
+      self.addCleanup(node.disk.resume)
       node.program = ("env", f"LD_PRELOAD={LIBRARY}", "ASAN_OPTIONS=verify_asan_link_order=0",
-                      f"DISK_TROUBLE_DIRECTORY={self.troubles_of(node)}", harness.SLIPSTREAMD)
+                      f"DISK_TROUBLE_DIRECTORY={node.disk.directory}", harness.SLIPSTREAMD)
       node.start()
     cluster.wait_for_votes(nodes)
     cluster.wait_for_outcome("OK", nodes[0].put, b"k", level=kv.LEVEL_SERIAL)
     cluster.wait_for_votes(nodes)
     return nodes
 
-  def spoil_leader(self, trouble: str, words: str):
-    """Returns the old leader, once it is replaced and all but its own metrics and log say why."""
+  def replace_leader(self, spoil):
+    """Spoils the leader's disk before each call. Returns that node and the others."""
     others = self.start()
     leader = next(node for node in others if node.report().epoch.leader == node.name)
     others.remove(leader)
-    (self.troubles_of(leader) / trouble).touch()
     began_at = time.monotonic()
 
     # Reads leave the log alone, so the leader goes on answering its peers.
     def is_replaced():
+      spoil(leader.disk)
       get = kv.GetRequest(key=b"k", level=kv.LEVEL_SERIAL)
-      return (cluster.outcome_of(others[0].kv.Get, get, timeout=1) == "OK" and
+      return (cluster.outcome_of(others[0].kv.Get, get, timeout=2) == "OK" and
               others[0].report().epoch.leader not in ("", leader.name))
 
     wait_until(is_replaced, "another voter leads")
     self.assertLess(time.monotonic() - began_at, REPLACEMENT_SECONDS_MAX)
     others[0].put(b"k", level=kv.LEVEL_SERIAL)
+    return leader, others
 
+  def assert_named(self, leader, others, words: str):
     named = f"the disk of {leader.name} {words}"
     for node in others:
       wait_until(lambda: named in harness.slipctl("status", endpoint=node.endpoint).text, named)
@@ -75,25 +105,28 @@ class DisksTest(cluster.TestCase):
       self.assertTrue(is_healthy(node))
     wait_until(lambda: f"FAIL  disk     it {words}" in ask(leader, "/readyz"), "not ready")
     wait_until(lambda: not is_healthy(leader), "not healthy")
-    return leader
 
   def test_a_hanging_disk(self):
-    leader = self.spoil_leader("hangs", "hangs")
+    leader, others = self.replace_leader(Disk.hang)
+    self.assert_named(leader, others, "hangs")
     self.assertIn("\nslipstream_disk_stalled 1\n", ask(leader, "/metrics"))
     self.assertIn("disk hangs", harness.slipctl("status", endpoint=leader.endpoint).error)
     wait_until(lambda: "the disk hangs" in leader.log(), "it is logged")
 
-    (self.troubles_of(leader) / "hangs").unlink()
+    leader.disk.resume()
     wait_until(lambda: is_healthy(leader), "healthy again")
     cluster.wait_for_outcome("OK", leader.put, b"k", level=kv.LEVEL_ALL)
 
   def test_a_very_slow_disk(self):
-    leader = self.spoil_leader("slow", "is very slow")
+    leader, others = self.replace_leader(Disk.crawl)
+    leader.disk.resume()
+    self.assert_named(leader, others, "is very slow")
     self.assertIn("\nslipstream_disk_stalled 1\n", ask(leader, "/metrics"))
     wait_until(lambda: "the disk is very slow" in leader.log(), "it is logged")
 
   def test_a_full_disk(self):
-    leader = self.spoil_leader("full", "is full")
+    leader, others = self.replace_leader(Disk.fill)
+    self.assert_named(leader, others, "is full")
     self.assertIn("\nslipstream_disk_full 1\n", ask(leader, "/metrics"))
     wait_until(lambda: "the disk of this node is full" in leader.log(), "it is logged")
 
