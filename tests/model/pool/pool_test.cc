@@ -7,11 +7,10 @@ namespace slipstream::model::pool {
 namespace {
 
 TEST(PoolModelTest, HoldsWithEveryRuleKept) {
-  for (const int holder : {0, kNonVoter}) {
-    const Outcome outcome = Search({.holder = holder});
-    EXPECT_EQ(outcome.violation, Violation::kNone) << outcome.trace;
-    EXPECT_TRUE(outcome.can_heal);
-  }
+  // Repairs and faults also lead from here to the state in which only the non-voter has the key.
+  const Outcome outcome = Search({.holder = 0});
+  EXPECT_EQ(outcome.violation, Violation::kNone) << outcome.trace;
+  EXPECT_TRUE(outcome.can_heal);
 }
 
 TEST(PoolModelTest, FindsPoolingThatIgnoresANewActor) {
