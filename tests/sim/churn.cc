@@ -10,10 +10,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_format.h"
-#include "absl/strings/str_join.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
 #include "base/random.h"
@@ -215,22 +212,7 @@ class Churn {
 
   std::string DescribeNodes() const {
     std::string text;
-    for (NodeHost* const host : hosts_) {
-      if (!host->is_up()) continue;
-      const node::ClusterView view = host->replica().cluster();
-      const gossip::EpochProgress& own = view.heartbeat.progress;
-      absl::StrAppendFormat(
-          &text,
-          "\n  node %d, seat \"%s\": epoch %d, role %d, phase %d, floor %x, stable %x; %s; %s",
-          host->index(), view.epoch.name, own.epoch, static_cast<int>(view.epoch.role),
-          static_cast<int>(view.epoch.phase), own.floor.hlc,
-          host->replica().store().ledger().stable(), view.Check(gossip::Level::kAll).message(),
-          absl::StrJoin(view.epoch.problems, "; "));
-      for (const node::MemberState& member : view.members) {
-        const absl::Status& error = member.error.ok() ? member.repair_error : member.error;
-        if (!error.ok()) absl::StrAppend(&text, "\n    ", member.endpoint, ": ", error.message());
-      }
-    }
+    for (NodeHost* const host : hosts_) text += host->Describe();
     return text;
   }
 

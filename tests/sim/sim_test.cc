@@ -34,6 +34,10 @@ TEST_P(SimTest, KeepsAllPromisesWhileFaultsAimAtTheLeader) {
   EXPECT_TRUE(KeptAllPromises(RunSimulation(GetParam(), Kind::kSerial))) << "with --serial";
 }
 
+TEST_P(SimTest, KeepsAllPromisesWhenOneMachineOfAClusterWithAPastHasAnAccident) {
+  EXPECT_TRUE(KeptAllPromises(RunSimulation(GetParam(), Kind::kPast))) << "with --past";
+}
+
 INSTANTIATE_TEST_SUITE_P(Seeds, SimTest, testing::Range<uint64_t>(1, kTestedSeedCount + 1),
                          testing::PrintToStringParamName());
 

@@ -45,6 +45,7 @@
 #include "tests/sim/damage.h"
 #include "tests/sim/nemesis.h"
 #include "tests/sim/node_host.h"
+#include "tests/sim/past.h"
 #include "tests/sim/serial_clients.h"
 #include "tests/sim/simulation_config.h"
 #include "tests/sim/watch_client.h"
@@ -400,6 +401,7 @@ absl::optional<Kind> ParseKind(absl::string_view name) {
   if (name == "churn") return Kind::kChurn;
   if (name == "serial") return Kind::kSerial;
   if (name == "wide") return Kind::kWide;
+  if (name == "past") return Kind::kPast;
   return absl::nullopt;
 }
 
@@ -409,6 +411,7 @@ SimulationResult RunSimulation(uint64_t seed, Kind kind) {
   // Each life of a node would have the kernel clear the pages that the last one gave back.
   ::mallopt(M_MMAP_THRESHOLD, 32 << 20);
   ::mallopt(M_TRIM_THRESHOLD, 1 << 30);
+  if (kind == Kind::kPast) return RunPast(seed);
   return kind == Kind::kChurn ? RunChurn(seed) : Simulation(seed, kind).Run();
 }
 

@@ -198,6 +198,27 @@ SimulationConfig DrawChurnConfig(base::Random& rng) {
   return config;
 }
 
+// Six addresses for three or four machines, with one clock and a network that loses little.
+SimulationConfig DrawPastConfig(base::Random& rng) {
+  constexpr size_t kAddressCount = 6;
+  SimulationConfig config;
+  NodeConfig node{.replica = DrawReplicaOptions(/*node_count=*/0, rng)};
+  node.replica.gossip_interval /= 2;
+  node.replica.storage.sync = storage::SyncPolicy::kAlways;
+  node.replica.expired_grace =
+      DurationBetween(absl::Milliseconds(100), absl::Milliseconds(500), rng);
+  const bool has_given_names = rng.OneIn(2);
+  for (size_t index = 0; index < kAddressCount; ++index) {
+    node.replica.name = absl::StrCat("name", index);
+    if (has_given_names) node.replica.machine.node = node.replica.name;
+    config.nodes.push_back(node);
+  }
+  config.network = {.loss = rng.OneIn(2) ? 0 : 0.01,
+                    .duplicate = 0.01,
+                    .delay_max = absl::Milliseconds(1 + rng.Below(20))};
+  return config;
+}
+
 void AddSerialClients(SimulationConfig& config, base::Random& rng) {
   config.serial = {.client_count = 3 + rng.Below(5),
                    .key_count = 3 + rng.Below(4),
@@ -243,6 +264,7 @@ void FocusOnLeader(SimulationConfig& config, base::Random& rng) {
 }  // namespace
 
 SimulationConfig DrawConfig(uint64_t seed, Kind kind, base::Random& rng) {
+  if (kind == Kind::kPast) return DrawPastConfig(rng);
   SimulationConfig config =
       kind == Kind::kChurn ? DrawChurnConfig(rng) : DrawFixedConfig(kind, rng);
   if (kind == Kind::kSerial || seed % kSerialPeriod == kSerialPeriod - 1) {

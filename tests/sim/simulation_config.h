@@ -20,11 +20,11 @@
 namespace slipstream::sim {
 
 // A long run has many keys, and lives in which spills, merges and compaction meet several faults.
-// Only in one with churn (churn.h) do the members change, and is anything collected.
+// Only with churn (churn.h) or a past (past.h) do the members change, and is anything collected.
 // Every fourth seed of these has serial clients too. A run of kSerial has little else, and faults
 // that last long enough for an election.
 // A wide run is a short one with so many nodes that they take turns at gossip.
-enum class Kind { kShort, kLong, kChurn, kSerial, kWide };
+enum class Kind { kShort, kLong, kChurn, kSerial, kWide, kPast };
 
 // How a node comes to lack a few keys of many, for the cost of its repair to be checked.
 enum class Absence { kStopped, kKilledAfterLoad, kWithoutMarks };

@@ -1,0 +1,119 @@
+// A record that no member can read costs its key, and nothing else.
+
+#include <cstddef>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/time/time.h"
+#include "base/key_id.h"
+#include "base/testing/status_matchers.h"
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "tests/replica/grown_fixture.h"
+
+namespace slipstream::node {
+namespace {
+
+using gossip::Level;
+
+class QuarantineTest : public GrownFixture {
+ protected:
+  static constexpr char kValue[] = "about to rot";
+
+  // Damages the value of the key "k".
+  void Damage(size_t index) {
+    storage::MemoryFileSystem& disk = cluster_.disk(index);
+    const std::vector<std::string> names = disk.ListDirectory("data").value();
+    for (const std::string& name : names) {
+      const size_t offset = disk.Contents("data/" + name).find(kValue);
+      if (offset != std::string::npos) disk.FlipBit("data/" + name, offset, 0);
+    }
+    ASSERT_THAT(cluster_.at(index).engine().GetRecord(base::KeyIdOf("k"), nullptr),
+                HasReason(base::kReasonRecordDamaged));
+  }
+};
+
+TEST_F(QuarantineTest, AKeyThatIsDamagedEverywhereStopsNoFloorNoJoinAndNoQuorum) {
+  Grow();
+  cluster_.Put(0, "k", kValue);
+  Settle();
+  for (size_t index = 0; index < 3; ++index) Damage(index);
+  Collect(0);
+  const size_t added = BootNew({.join = {"node0"}});
+  Settle();
+  EXPECT_EQ(MembersOf(0), "name0 name1 name2 name3");
+  EXPECT_OK(PutAt(added, "other", Level::kAll));
+  EXPECT_THAT(cluster_.at(added).Get("k", cluster_.now()), HasReason(base::kReasonRecordDamaged));
+  EXPECT_EQ(cluster_.at(added).store().quarantine().last()->keys.at(0).key, "k");
+
+  cluster_.Delete(added, "k");
+  Collect(0);
+  EXPECT_EQ(Everywhere("k"), "- - - -");
+  EXPECT_OK(cluster_.at(added).store().CheckUndamaged());
+}
+
+TEST_F(QuarantineTest, ANodeThatHasMissedTheWriteNeverShowsTheOlderValueAndIsHealedLater) {
+  Grow();
+  ASSERT_OK(PutAt(0, "k", Level::kAll));
+  cluster_.Kill(2);
+  cluster_.Put(0, "k", kValue);
+  Settle();
+  cluster_.Kill(1);
+  Damage(0);
+  Boot(2, {});
+  Settle();
+  EXPECT_OK(PutAt(0, "other", Level::kQuorum));
+  Boot(2, {});
+  EXPECT_EQ(Everywhere("k"), "RECORD_DAMAGED RECORD_DAMAGED");
+  EXPECT_EQ(cluster_.Root(2), cluster_.Root(0));
+  storage::Lsn lsn = 0;
+  EXPECT_THAT(cluster_.at(2).Transact({{.kind = storage::Precondition::Kind::kAbsent, .key = "k"}},
+                                      {}, cluster_.now(), &lsn),
+              HasReason(base::kReasonRecordDamaged));
+  Boot(1, {});
+  Pass(absl::Seconds(40));
+  EXPECT_EQ(Everywhere("k"), absl::StrCat(kValue, " ", kValue, " ", kValue));
+  EXPECT_EQ(cluster_.at(2).store().faults().report().count, 0);
+}
+
+TEST_F(QuarantineTest, AnInheritedKeyCountsForNoLevel) {
+  Grow();
+  cluster_.Isolate(0, true);
+  const base::Version version = cluster_.Put(0, "k", kValue).versions[0];
+  Settle();
+  Damage(0);
+  cluster_.Isolate(0, false);
+  Pass(absl::Seconds(2));
+  ASSERT_TRUE(cluster_.at(1).store().ledger().Covers({version}));
+  EXPECT_THAT(WaitFor(0, version, Level::kQuorum), HasReason(gossip::kReasonOutcomeUnknown));
+}
+
+TEST_F(QuarantineTest, AStaleNodeKeepsTheLastSoundCopy) {
+  Grow();
+  cluster_.Put(0, "k", kValue);
+  Settle();
+  Disk old = cluster_.disk(2).Clone();
+  Collect(0);
+  for (const size_t index : {0, 1}) Damage(index);
+  BootFrom(2, std::move(old));
+  Pass(absl::Seconds(40));
+  EXPECT_EQ(Everywhere("k"), absl::StrCat(kValue, " ", kValue, " ", kValue));
+}
+
+TEST_F(QuarantineTest, AFullRepairDiscardsADamagedKeyThatWasDeleted) {
+  Grow();
+  cluster_.Put(0, "k", kValue);
+  Settle();
+  Disk old = cluster_.disk(2).Clone();
+  cluster_.Delete(0, "k");
+  Collect(0);
+  BootFrom(2, std::move(old));
+  Damage(2);
+  Settle();
+  EXPECT_EQ(Everywhere("k"), "- - -");
+}
+
+}  // namespace
+}  // namespace slipstream::node
