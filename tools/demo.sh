@@ -67,9 +67,9 @@ while [[ $# -gt 0 ]]; do
   shift
 done
 
-# What is running, by node number; empty for a node that is not. The fifth is alone.
-pids=("" "" "" "" "")
-ports=(0 0 0 0 0)
+# What is running, by node number; empty for a node that is not. The first four are a cluster.
+pids=("" "" "" "" "" "" "" "")
+ports=(0 0 0 0 0 0 0 0)
 member_flags=(--gossip-interval=200ms --write-level=quorum)
 client_pids=()
 work=$(mktemp -d "${TMPDIR:-/tmp}/slipstream-demo.XXXXXX")
@@ -117,7 +117,7 @@ choose_ports() {
   read -r first_ephemeral _ </proc/sys/net/ipv4/ip_local_port_range
   [[ $first_ephemeral -gt 20000 ]] || first_ephemeral=20000
   local base=$((10000 + RANDOM % (first_ephemeral - 10003)))
-  ports=("$base" $((base + 1)) $((base + 2)) 0 0)
+  ports=("$base" $((base + 1)) $((base + 2)) 0 0 0 0 0)
   peers="127.0.0.1:${ports[0]},127.0.0.1:${ports[1]},127.0.0.1:${ports[2]}"
 }
 
@@ -361,6 +361,36 @@ show "slipctl get item:$many_keys --endpoint $n5"
   fail "the root is another one after the restart"
 echo "(the root is what it was)"
 stop_node 4 TERM
+
+section "The first node of a new cluster goes back to an early copy of its disk"
+start_node 5 "${member_flags[@]}" || fail "n6 does not start: $(cat n6.log)"
+n6=$(address_of n6)
+ports[5]=${n6##*:}
+show "slipctl put invoice 1 --level serial --timeout 30s --endpoint $n6"
+stop_node 5 TERM
+show "cp -a n6 n6.early"
+start_node 5 "${member_flags[@]}" || fail "n6 does not start again: $(cat n6.log)"
+for i in 6 7; do
+  start_node "$i" --join="$n6" "${member_flags[@]}" || fail "a node does not start"
+  wait_until "it has joined" slipctl delete nothing --endpoint "$(address_of "n$((i + 1))")"
+done
+n7=$(address_of n7)
+slipctl wait --converged --timeout 30s --endpoint "$n7" >/dev/null
+show "slipctl put invoice 1000 --level all --timeout 30s --endpoint $n7"
+stop_node 5 KILL
+show "rm -r n6 && mv n6.early n6"
+echo "(n6 first runs where the others cannot reach it, and takes itself for a node alone)"
+ports[5]=0
+start_node 5 "${member_flags[@]}" || fail "the copy does not start: $(cat n6.log)"
+show "slipctl incr invoice --level serial --timeout 30s --endpoint $(address_of n6)"
+stop_node 5 TERM
+ports[5]=${n6##*:}
+start_node 5 "${member_flags[@]}" || fail "the copy does not start again: $(cat n6.log)"
+show "slipctl wait --converged --timeout 30s --endpoint $n7"
+show "slipctl get invoice --endpoint $n6"
+[[ $(slipctl get invoice --endpoint "$n6") == 1000 ]] || fail "the old copy has done harm"
+show "ls n6/set-aside"
+for i in 5 6 7; do stop_node "$i" TERM; done
 
 if [[ $keep == true ]]; then
   section "The cluster is still running"

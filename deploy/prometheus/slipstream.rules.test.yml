@@ -27,6 +27,21 @@ tests:
               summary: a does not answer Prometheus
               runbook: docs/operating.md#slipstreamnodedown
 
+  - name: a non-voter that is cut off, and then switched off
+    interval: 1m
+    input_series:
+      - series: 'up{job="slipstream", instance="b"}'
+        values: 1x10 0x30
+      - series: 'slipstream_non_voter{job="slipstream", instance="b"}'
+        values: 1x10 stale
+      - series: 'slipstream_quorum_reachable{job="slipstream", instance="b"}'
+        values: 0x10 stale
+    alert_rule_test:
+      - alertname: SlipstreamQuorumUnreachable
+        eval_time: 10m
+      - alertname: SlipstreamNodeDown
+        eval_time: 40m
+
   - name: a peer that does not answer
     interval: 1m
     input_series:

@@ -4,7 +4,10 @@ groups:
   - name: slipstream
     rules:
       - alert: SlipstreamNodeDown
-        expr: up{job="slipstream"} == 0
+        # A non-voter may be switched off. It is known as one by its last answer.
+        expr: >-
+          up{job="slipstream"} == 0
+          unless on(instance) last_over_time(slipstream_non_voter[30d]) == 1
         for: 2m
         labels:
           severity: critical
@@ -27,7 +30,7 @@ groups:
           runbook: docs/operating.md#slipstreampeerunreachable
 
       - alert: SlipstreamQuorumUnreachable
-        expr: slipstream_quorum_reachable == 0
+        expr: slipstream_quorum_reachable == 0 unless slipstream_non_voter == 1
         for: 2m
         labels:
           severity: critical
