@@ -40,7 +40,8 @@ struct ReadResult {
 struct QuarantinedKey {
   base::KeyId key_id;
   base::Version version;
-  std::string key;  // Empty if the damage has taken that too.
+  std::string key;          // Empty if the damage has taken that too.
+  uint64_t ends_at_ms = 0;  // When the record expires; 1 for a tombstone, 0 for never.
 
   friend bool operator==(const QuarantinedKey&, const QuarantinedKey&) = default;
 };

@@ -127,7 +127,7 @@ std::string DescribeForce(const Plan& plan) {
   return Wrap(absl::StrCat(
       "This is forced, as no majority is left. Writes that have reached none but ", removed,
       " are lost, also those that were acknowledged at level quorum. Keep ", removed,
-      " switched off: a removed node may come back only with an empty data directory."));
+      " switched off: a removed node serves on until it reaches a survivor."));
 }
 
 Json SeatsJson(const Seats& seats) {

@@ -29,11 +29,29 @@ Entry FromOutside(const Epoch& heard, Delivery delivery, const Hearer& hearer) {
   return may_merge ? Entry::kMerge : Entry::kStartOver;
 }
 
+// `heard` follows from the hearer's epoch. A node that is still merging when its seat no longer may
+// is a copy from the time of its join.
+Entry Onward(const Epoch& heard, const Hearer& hearer) {
+  const auto may_merge = [&hearer](const Epoch& epoch) {
+    const Seat* const seat = epoch.SeatOf(hearer.node_id);
+    return seat != nullptr && seat->may_merge;
+  };
+  return hearer.is_merging && may_merge(hearer.present) && !may_merge(heard) ? Entry::kStartOver
+                                                                             : Entry::kFollow;
+}
+
 // `heard` has gone on from the hearer's cluster without a majority.
 Entry AfterForce(const Epoch& heard, const Hearer& hearer) {
   const Seat* const seat = heard.SeatOf(hearer.node_id);
+  // An old copy has not known the present seats. A non-voter has no other voters to stay with.
+  const bool knew_seats =
+      heard.tag == hearer.present.tag ||
+      std::any_of(heard.ancestors.begin(), heard.ancestors.end(),
+                  [&hearer](const Ancestor& each) { return each.tag == hearer.present.tag; });
+  const Seat* const before = hearer.present.SeatOf(hearer.node_id);
+  if (!knew_seats && before != nullptr && before->role == MemberRole::kVoter) return Entry::kNone;
   if (seat != nullptr) {
-    return hearer.present.Find(seat->id) != nullptr ? Entry::kFollow : Entry::kAsOldDisk;
+    return hearer.present.Find(seat->id) != nullptr ? Onward(heard, hearer) : Entry::kAsOldDisk;
   }
   // Non-voters that were cut off, and have gone on by themselves, stop nobody.
   const std::set<SeatId> voters = hearer.present.Voters();
@@ -68,7 +86,7 @@ Entry JudgeEntry(const Epoch& heard, Delivery delivery, const Hearer& hearer) {
   if (is_related && present.IsOnlyOf(hearer.node_id)) return OfOnlyMember(heard, hearer);
   if (is_forced) return AfterForce(heard, hearer);
   if (is_related) {
-    return heard.number > present.number && Descends(heard, present) ? Entry::kFollow
+    return heard.number > present.number && Descends(heard, present) ? Onward(heard, hearer)
                                                                      : Entry::kNone;
   }
   if (heard.cluster_id == present.forced_from) return Entry::kNone;

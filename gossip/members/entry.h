@@ -21,6 +21,7 @@ struct Hearer {
   NodeId node_id = 0;
   MachineNames machine = {};
   Past past = Past::kAmongOthers;
+  bool is_merging = false;
   const Epoch& present;
   const Epoch& accepted;  // As in its Promise.
 };

@@ -94,6 +94,22 @@ TEST_F(EntryTest, ALoneDirectoryMergesOnlyIntoASeatThatWasMadeForIt) {
   EXPECT_EQ(Judge(three_, {}, Past::kAmongOthers, 4), Entry::kAsOldDisk);
 }
 
+TEST_F(EntryTest, ACopyFromTheMiddleOfAJoinDoesNotMergeAgain) {
+  const Epoch added = With(three_, Node(4, {.brings_keys = true}), MemberRole::kNonVoter);
+  const Epoch none;
+  const Hearer copy{.node_id = 4, .is_merging = true, .present = added, .accepted = none};
+  Epoch later = Following(added);
+  EXPECT_EQ(JudgeEntry(later, Delivery::kOffered, copy), Entry::kFollow);
+  later.seats.back().may_merge = false;
+  EXPECT_EQ(JudgeEntry(Next(added, later), Delivery::kOffered, copy), Entry::kStartOver);
+}
+
+TEST_F(EntryTest, AnOldCopyThatHasForcedItsWayOnStopsNoVoter) {
+  const Epoch forced = Next(two_, Forced(Removed(two_, {two_.SeatOf(2)->id}, {}), 8));
+  for (const NodeId voter : {1, 2, 3})
+    EXPECT_EQ(Judge(forced, three_, Past::kAmongOthers, voter), Entry::kNone);
+}
+
 TEST_F(EntryTest, AnotherMachineThatGetsAMembersAddressKeepsItsData) {
   EXPECT_EQ(JudgeEntry(three_, Delivery::kOffered,
                        {.node_id = 9,

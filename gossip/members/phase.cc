@@ -39,7 +39,7 @@ void DescribePhase(const PhaseFacts& facts, EpochProgress& progress) {
   progress.was_member = facts.ready_in != 0 && !facts.awaits_cluster;
   progress.is_recovering = facts.epoch != 0 && !IsAdmitted(facts);
   progress.is_stale = facts.is_stale;
-  progress.is_applying = facts.wants_to_join && !HasLeft(phase) &&
+  progress.is_applying = facts.wants_to_join && (!HasLeft(phase) || facts.asks_back) &&
                          (!facts.has_seat || facts.awaits_cluster || facts.is_stranded);
   progress.brings_keys = facts.has_run_alone || facts.is_stranded;
   progress.disk = facts.disk;

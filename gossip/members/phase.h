@@ -37,6 +37,7 @@ struct PhaseFacts {
   bool is_merging = false;
   bool is_stale = false;
   bool is_removed = false;
+  bool asks_back = false;  // It is a removed non-voter, which the members may be unable to call.
   bool must_reopen = false;
   bool wants_to_join = false;  // Its flags say so.
   bool has_lost_epoch = false;

@@ -35,14 +35,21 @@ absl::optional<std::vector<NodeId>> Pool::FromAllMembers(base::Hlc floor) {
         KnowsLineage(theirs->progress))
       return Missing({{theirs->node_id, theirs->actor}});
   }
-  Actors actors;
+  // In a fleet one member is always off, so this pass takes each when it comes. One that has lost
+  // keys is not ready before the next epoch, which begins the pass anew.
+  std::vector<NodeId> missing;
+  bool is_any_away = false;
   for (const Member* const member : peer_marks_.members().others()) {
-    if (!IsSeated(member->role)) continue;
+    if (!IsSeated(member->role) || fetched_.contains(member->admitted)) continue;
     const Heartbeat* const theirs = HeartbeatAt(*member, floor);
-    if (theirs == nullptr || theirs->progress.is_stale) return absl::nullopt;
-    actors[theirs->node_id] = theirs->actor;
+    if (theirs != nullptr && theirs->progress.is_ready) {
+      missing.push_back(theirs->node_id);
+    } else {
+      is_any_away = true;
+    }
   }
-  return Missing(std::move(actors));
+  if (missing.empty() && is_any_away) return absl::nullopt;
+  return missing;
 }
 
 const Heartbeat* Pool::HeartbeatAt(const Member& member, base::Hlc floor) const {

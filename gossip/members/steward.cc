@@ -58,8 +58,7 @@ absl::optional<Epoch> Admission(const Outlook& outlook) {
     if (!holder.has_value() || !holder->progress.is_recovering) continue;
     if (holder->summary.node_id != seat.node_id) {
       if (next.SeatOf(holder->summary.node_id) != nullptr) continue;
-      // Where nobody is ready, nobody can judge a floor.
-      if (!outlook.Ready().empty() && !CheckCandidate(*holder, outlook.own).ok()) continue;
+      if (!CheckHeir(*holder, seat, outlook).ok()) continue;
     }
     // It may have lost writes that it has signed as the leader.
     if (seat.node_id == next.leader.node_id) next.leader = {};
@@ -113,11 +112,7 @@ std::set<SeatId> Unwanted(const Outlook& outlook) {
 
 // Begins the lineage once all members know lineages.
 absl::optional<Epoch> Upgrade(const Outlook& outlook) {
-  if (outlook.epoch.has_lineage()) return absl::nullopt;
-  const bool is_known =
-      KnowsLineage(outlook.peer_marks.CommonProtocol().value_or(Protocol::kRoots));
-  // A node that is being added may yet have to merge, by the rules without a lineage.
-  if (!is_known || outlook.Ready() != outlook.Reachable()) return absl::nullopt;
+  if (outlook.epoch.has_lineage() || !KnowsLineage(SettledProtocol(outlook))) return absl::nullopt;
   return Following(outlook.epoch);
 }
 
@@ -146,50 +141,36 @@ absl::optional<Epoch> Promotion(const Outlook& outlook) {
 // Gives a seat the address to which its node has moved. Only voters propose that, as a non-voter
 // may know a member by an address of its own network.
 absl::optional<Epoch> Addressing(const Outlook& outlook) {
-  Epoch next = Following(outlook.epoch);
+  absl::optional<Epoch> next;
   for (const Seat& seat : outlook.epoch.seats) {
     const std::string& called = outlook.book.EndpointOf(seat);
     if (called == seat.endpoint || outlook.peer_marks.Find(seat.node_id) == nullptr) continue;
     const bool is_first =
-        IsWildcard(seat.endpoint) && !IsWildcard(called) && next.Named(called) == nullptr;
+        IsWildcard(seat.endpoint) && !IsWildcard(called) && outlook.epoch.Named(called) == nullptr;
     if (!is_first && !(outlook.peer_marks.is_voter() && outlook.book.HasMoved(seat))) continue;
-    for (Seat& each : next.seats) {
+    if (!next.has_value()) next = Following(outlook.epoch);
+    for (Seat& each : next->seats) {
       if (each.endpoint == called) each.endpoint = kNoAddress + each.name;
       if (each.id == seat.id) each.endpoint = called;
     }
   }
-  if (next.seats == outlook.epoch.seats) return absl::nullopt;
   return next;
 }
 
 // Keeps the names up to date by which a member's machine is known.
 absl::optional<Epoch> Naming(const Outlook& outlook) {
-  if (!outlook.epoch.has_lineage()) return absl::nullopt;
-  Epoch next = Following(outlook.epoch);
-  for (Seat& seat : next.seats) {
+  absl::optional<Epoch> next;
+  for (size_t index = 0; outlook.epoch.has_lineage() && index < outlook.epoch.seats.size();
+       ++index) {
+    const Seat& seat = outlook.epoch.seats[index];
     const PeerMarks::Peer* const peer = outlook.peer_marks.Find(seat.node_id);
     if (peer == nullptr || !outlook.peer_marks.IsInEpoch(*peer)) continue;
-    seat.machine = outlook.peer_marks.members().Find(seat.node_id)->summary->machine;
+    const NodeSummary& node = *outlook.peer_marks.members().Find(seat.node_id)->summary;
+    if (node.machine == seat.machine || node.actor != peer->heartbeat.actor) continue;
+    if (!next.has_value()) next = Following(outlook.epoch);
+    next->seats[index].machine = node.machine;
   }
-  if (next.seats == outlook.epoch.seats) return absl::nullopt;
   return next;
-}
-
-// Returns the one silent seat whose machine `applicant` is, installed anew; else null.
-const Seat* FindInheritance(const Candidate& applicant, const Outlook& outlook) {
-  if (applicant.progress.was_member) return nullptr;
-  const Seat* found = nullptr;
-  for (const Seat& seat : outlook.epoch.seats) {
-    // A default name has the host's name in it, which many machines may share.
-    const bool is_same = seat.machine == applicant.summary.machine &&
-                         (!seat.machine.node.empty() || (seat.endpoint == applicant.endpoint &&
-                                                         seat.name == applicant.summary.name));
-    if (is_same && std::exchange(found, &seat) != nullptr) return nullptr;
-  }
-  const bool is_free = found != nullptr && !outlook.Reachable().contains(found->node_id) &&
-                       !outlook.peer_marks.IsSeen(found->node_id) &&
-                       (found->role == MemberRole::kNonVoter) == applicant.progress.wants_no_vote;
-  return is_free ? found : nullptr;
 }
 
 absl::StatusOr<Epoch> Seated(Candidate candidate, const Outlook& outlook) {
@@ -264,6 +245,39 @@ absl::optional<Candidate> Outlook::Holder(const Seat& seat) const {
     return holder;
   }
   return absl::nullopt;
+}
+
+Protocol SettledProtocol(const Outlook& outlook) {
+  // A node that is being added may yet have to merge, by the rules without a lineage.
+  if (outlook.epoch.number != 0 && outlook.Ready() != outlook.Reachable()) return Protocol::kRoots;
+  return outlook.peer_marks.CommonProtocol().value_or(Protocol::kRoots);
+}
+
+const Seat* FindInheritance(const Candidate& applicant, const Outlook& outlook) {
+  if (applicant.progress.was_member) return nullptr;
+  const Seat* found = nullptr;
+  for (const Seat& seat : outlook.epoch.seats) {
+    // A default name has the host's name in it, which many machines may share.
+    const bool is_same = seat.machine == applicant.summary.machine &&
+                         (!seat.machine.node.empty() || (seat.endpoint == applicant.endpoint &&
+                                                         seat.name == applicant.summary.name));
+    if (is_same && std::exchange(found, &seat) != nullptr) return nullptr;
+  }
+  const bool is_free = found != nullptr && !outlook.Reachable().contains(found->node_id) &&
+                       !outlook.peer_marks.IsSeen(found->node_id) &&
+                       (found->role == MemberRole::kNonVoter) == applicant.progress.wants_no_vote;
+  return is_free ? found : nullptr;
+}
+
+absl::Status CheckHeir(const Candidate& heir, const Seat& seat, const Outlook& outlook) {
+  if (seat.role == MemberRole::kVoter && heir.progress.wants_no_vote &&
+      heir.summary.name != seat.name && seat.machine.node.empty()) {
+    return absl::FailedPreconditionError(absl::StrCat("the non-voter ", heir.summary.name,
+                                                      " has the address of the voter ", seat.name,
+                                                      "; give it another one"));
+  }
+  // Where nobody is ready, nobody can judge a floor.
+  return outlook.Ready().empty() ? absl::OkStatus() : CheckCandidate(heir, outlook.own);
 }
 
 absl::Status CheckApplicant(const Candidate& applicant, const Outlook& outlook) {

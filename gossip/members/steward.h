@@ -41,6 +41,14 @@ struct Outlook {
   bool wants_to_lead = false;  // Serial calls wait here for its election.
 };
 
+// Returns what the next epoch may ask of all members.
+Protocol SettledProtocol(const Outlook& outlook);
+
+// Returns the one silent seat whose machine `applicant` is, installed anew; else null.
+const Seat* FindInheritance(const Candidate& applicant, const Outlook& outlook);
+// FAILED_PRECONDITION if `heir`, a new directory at the address of `seat`, does not get that seat.
+absl::Status CheckHeir(const Candidate& heir, const Seat& seat, const Outlook& outlook);
+
 // FAILED_PRECONDITION if `applicant` is not added without a command.
 absl::Status CheckApplicant(const Candidate& applicant, const Outlook& outlook);
 

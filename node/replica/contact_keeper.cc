@@ -36,7 +36,13 @@ bool ContactKeeper::Review(absl::Time now) {
       state_.book.Contacts(needs_formers ? Formers::kCalled : Formers::kLeftOut);
   leaves_at_ =
       HasLeft(state_.phase) ? std::min(leaves_at_, now + kLeavingTime) : absl::InfiniteFuture();
-  if (now >= leaves_at_ || state_.phase == gossip::Phase::kReopening) contacts.clear();
+  if (now >= leaves_at_) {
+    contacts.clear();
+    for (const std::string& endpoint : state_.book.join()) {
+      if (state_.own.is_applying) contacts.push_back({endpoint, gossip::MemberRole::kOutsider});
+    }
+  }
+  if (state_.phase == gossip::Phase::kReopening) contacts.clear();
   const auto is_probe = [this](const gossip::Contact& each) { return each.endpoint == probe_; };
   if (!probe_.empty() && std::none_of(contacts.begin(), contacts.end(), is_probe)) {
     contacts.push_back({.endpoint = probe_, .role = gossip::MemberRole::kOutsider});

@@ -88,9 +88,14 @@ void EpochExchange::OnTold(const gossip::Member& member, const gossip::EpochProg
 void EpochExchange::Exchange(const gossip::Member& member) {
   Conversation& conversation = exchanges_.try_emplace(member.endpoint, &state_.calls).first->second;
   if (conversation.call_count() > 0) return;
-  // A node that is sent an epoch enters it, so only those get one whose address the epoch has.
+  // A node that is sent an epoch enters it, or starts over. So only one that may hold the seat is
+  // sent it.
+  const bool may_hold_seat = member.seat != 0 && member.summary.has_value() &&
+                             member.state != gossip::PeerState::kUnreachable &&
+                             (member.node_id() == member.admitted ||
+                              MayBeSameMachine(member.summary->machine, member.machine));
   conversation.Call(RouteTo(member, state_.options.call_timeout, /*release_lsn=*/0),
-                    ChooseEpochRequest{.epoch = member.seat != 0 ? state_.epoch : gossip::Epoch()},
+                    ChooseEpochRequest{.epoch = may_hold_seat ? state_.epoch : gossip::Epoch()},
                     [this, endpoint = member.endpoint](const Reply<ChooseEpochResponse>& reply) {
                       // A failure is for the next exchange of roots to mend.
                       if (reply.response.ok()) TakeAnswer(endpoint, *reply.response, reply.at.now);
@@ -167,7 +172,10 @@ bool EpochExchange::OnVote(gossip::SeatId seat, const gossip::Vote& vote, absl::
 void EpochExchange::Announce(const gossip::Epoch& epoch, absl::Time now) {
   if (!Take(epoch, gossip::Delivery::kMade, now)) return;
   for (const gossip::Member& member : state_.members().all()) {
-    if (member.seat != 0) Exchange(member);
+    // The others are told once they have answered.
+    if (member.seat != 0 && member.summary.has_value() &&
+        member.state != gossip::PeerState::kUnreachable)
+      Exchange(member);
   }
 }
 

@@ -109,8 +109,8 @@ void ReportDisks(const ProtocolState& state, std::vector<std::string>& problems)
 }
 
 // Says where --peers differs from the epoch, and who cannot be added.
-void ReportWishes(const ProtocolState& state, const gossip::Outlook& outlook,
-                  std::vector<std::string>& problems) {
+void ReportWishes(const ProtocolState& state, const gossip::Outlook& outlook, EpochView& view) {
+  std::vector<std::string>& problems = view.problems;
   for (const std::string& endpoint : state.book.Unknown()) {
     const auto outsider = state.outsiders.find(endpoint);
     if (outsider != state.outsiders.end()) {
@@ -149,7 +149,7 @@ void ReportWishes(const ProtocolState& state, const gossip::Outlook& outlook,
   for (const gossip::Seat& seat : state.epoch.seats) {
     const absl::optional<gossip::Candidate> holder = outlook.Holder(seat);
     if (holder.has_value() && holder->summary.node_id != seat.node_id)
-      report(gossip::CheckCandidate(*holder, outlook.own));
+      report(gossip::CheckHeir(*holder, seat, outlook));
   }
 }
 
@@ -214,7 +214,7 @@ EpochView ReportEpoch(const ProtocolState& state, const Seating& seating,
   }
   ReportAccidents(state, view.problems);
   ReportFlags(state, view);
-  if (state.own.is_ready) ReportWishes(state, outlook, view.problems);
+  if (state.own.is_ready) ReportWishes(state, outlook, view);
   return view;
 }
 

@@ -87,7 +87,12 @@ gossip::Outlook MemberChanger::MakeOutlook(absl::Time now) const {
         state_.members().FindReachable(node_id) != nullptr ||
         (there != nullptr && there->seat != 0 &&
          now < application.first_at + kApplicationIntervals * state_.interval());
-    if (!may_be_seated) outlook.applicants.push_back(application.applicant);
+    // The seat may just have been made for another machine of the same image.
+    const gossip::Seat* const inherited = gossip::FindInheritance(application.applicant, outlook);
+    const bool is_early =
+        inherited != nullptr && contacts_.Absence(inherited->id, now) <
+                                    kPatience + kApplicationIntervals * state_.gossiper.cycle();
+    if (!may_be_seated && !is_early) outlook.applicants.push_back(application.applicant);
   }
   outlook.wants_epoch = (state_.store.floors().wants_floor() && !state_.newcomers.any()) ||
                         (!pending_.empty() && pending_.front().plan.has_value());
@@ -153,7 +158,7 @@ void MemberChanger::Propose(gossip::Epoch next, absl::Time now) {
 
 gossip::Epoch MemberChanger::Tagged(gossip::Epoch next) {
   return gossip::Tagged(state_.epoch, std::move(next), DrawId(),
-                        state_.peer_marks.CommonProtocol().value_or(gossip::Protocol::kRoots));
+                        gossip::SettledProtocol(state_.outlook()));
 }
 
 absl::StatusOr<gossip::ChangePlan> MemberChanger::StartOver(const MemberChange& change) {

@@ -25,12 +25,14 @@ absl::optional<absl::Status> Merger::Advance() {
   if (conversation_.call_count() > 0) return absl::nullopt;
   if (!error_.ok() || !next_.has_value()) return error_;
   std::vector<base::KeyId> key_ids;
+  const bool is_adopted = state_.store.members().saved()->is_adopted;
   size_t visited_count = 0;
   const base::KeyRange range{.first = *std::exchange(next_, absl::nullopt),
                              .last = base::RangeOf({}).last};
   state_.store.VisitEntries(range, kKeysPerCall, [&](const storage::Entry& entry) {
     if (++visited_count > kKeysPerCall) next_ = entry.key_id;
     if (next_.has_value()) return false;
+    if (is_adopted && !state_.store.keeper().IsOwn(entry.version.actor)) return true;
     if (!entry.tombstone && entry.version.hlc <= *scope_.floor) key_ids.push_back(entry.key_id);
     return true;
   });

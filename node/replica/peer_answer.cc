@@ -193,7 +193,8 @@ absl::StatusOr<merkle::ReconcileResponse> AnswerReconcile(ReplicaStore& store,
 }
 
 absl::StatusOr<ReadVersionsResponse> AnswerReadVersions(ReplicaStore& store,
-                                                        const ReadVersionsRequest& request) {
+                                                        const ReadVersionsRequest& request,
+                                                        IfDamaged if_damaged) {
   SLIP_RETURN_IF_ERROR(CheckKeyCount(request.key_ids.size()));
   ReadVersionsResponse response{.actor = store.engine().actor(), .votes = store.ledger().votes()};
   for (const base::KeyId& key_id : request.key_ids) {
@@ -207,9 +208,13 @@ absl::StatusOr<ReadVersionsResponse> AnswerReadVersions(ReplicaStore& store,
     };
     store.VisitEntries({.first = key_id, .last = key_id}, 1, take);
     if (found.version.hlc != 0) continue;
-    SLIP_RETURN_IF_ERROR(store.quarantine().Check(key_id));
     // Only this tells an absent key from one in quarantine.
-    const absl::StatusOr<storage::Record> record = store.engine().GetRecord(key_id, nullptr);
+    absl::StatusOr<storage::Record> record = store.engine().GetRecord(key_id, nullptr);
+    if (const absl::Status hidden = store.quarantine().Check(key_id); !hidden.ok()) record = hidden;
+    if (absl::IsDataLoss(record.status()) && if_damaged == IfDamaged::kBeatsAll) {
+      found.version = {store.engine().last_hlc(), store.engine().actor()};
+      continue;
+    }
     if (record.ok()) take(*record);
     if (!record.ok() && !absl::IsNotFound(record.status())) return record.status();
   }

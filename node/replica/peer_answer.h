@@ -66,8 +66,11 @@ absl::StatusOr<merkle::ReconcileResponse> AnswerReconcile(ReplicaStore& store,
                                                           const PeerAnswerLimits& limits);
 
 // DATA_LOSS if one of the keys is in quarantine: "nothing" would be a lie.
+// A node that merges is told the greatest version instead, so that it leaves that key alone.
+enum class IfDamaged { kFails, kBeatsAll };
 absl::StatusOr<ReadVersionsResponse> AnswerReadVersions(ReplicaStore& store,
-                                                        const ReadVersionsRequest& request);
+                                                        const ReadVersionsRequest& request,
+                                                        IfDamaged if_damaged = IfDamaged::kFails);
 
 }  // namespace slipstream::node
 

@@ -98,7 +98,10 @@ Repair::Repair(ProtocolState* state, gossip::NodeId node_id, Purpose purpose, ab
       hand_over_(&state->store, state->options.message_bytes_max) {
   error_ = state_.store.members().EndPristine();
   // Those that the peer still has are inherited again at the end.
-  if (purpose == Purpose::kFull) error_.Update(state_.store.quarantine().Release(*scope_.floor));
+  if (purpose == Purpose::kFull) {
+    error_.Update(state_.store.quarantine().Release(*scope_.floor));
+    damaged_ = state_.store.quarantine().last()->keys;
+  }
   const gossip::PeerMarks::Peer* const peer = state_.peer_marks.Find(node_id);
   if (peer == nullptr) return;
   // Most audits find the marks equal: then a list would cost the peer a search, and give none.
@@ -328,10 +331,14 @@ bool Repair::Forgives(const absl::Status& error, absl::Time now) {
 
 absl::Status Repair::TakeQuarantine(absl::Time wall) {
   const bool is_partial = lister_->is_partial() || is_peer_partial_;
-  if (is_partial && !lister_->quarantined().has_value()) return absl::DataLossError(kQuarantine);
   QuarantinedKeys theirs = lister_->quarantined().value_or(QuarantinedKeys());
-  if (purpose_ == Purpose::kFull)
-    SLIP_RETURN_IF_ERROR(state_.store.DiscardDamaged(theirs, wall, scope_));
+  if (is_partial && theirs.empty()) return absl::DataLossError(kQuarantine);
+  for (const storage::QuarantinedKey& each : theirs) {
+    std::erase_if(damaged_, [&each](const storage::QuarantinedKey& own) {
+      return own.key_id == each.key_id;
+    });
+  }
+  SLIP_RETURN_IF_ERROR(state_.store.DiscardDamaged(damaged_, wall, scope_));
   // A node that covers a version and lacks its key has collected a later delete.
   std::erase_if(theirs, [this](const storage::QuarantinedKey& each) {
     return !is_of_stale() && state_.store.ledger().Covers({each.version});

@@ -123,6 +123,7 @@ class Repair {
   bool has_discarded_ = false;  // In this descent.
   bool was_descent_cut_ = false;
   bool is_peer_partial_ = false;  // It had keys in quarantine during the descent.
+  QuarantinedKeys damaged_;       // Of a full repair: this node's, before the descent.
   uint64_t round_trip_count_ = 0;
   uint64_t wire_bytes_ = 0;
   absl::Status error_;

@@ -147,6 +147,8 @@ void Repairer::Take(gossip::AuditAction action, gossip::NodeId node_id, absl::Ti
 void Repairer::BeginCatchUp(absl::Time now) {
   retry_at_ = state_.plan.NextPauseEnd(now);
   if (catch_up_.has_value() || merger_.has_value() || HasLeft(state_.phase)) return;
+  // It would lose its right to merge with the first record of another node.
+  if (state_.phase == gossip::Phase::kOutside && state_.own.brings_keys) return;
   if (state_.own.is_stale) return BeginFullRepair(now);
   if (state_.store.members().saved()->is_merging) return;
   if (state_.own.is_pooled && state_.own.is_ready && BeginUniting(now)) return;

@@ -367,6 +367,11 @@ absl::Status ReplicaProtocol::CheckCaller(const PeerCaller& caller, Asks asks) c
       return ScopeChanged("this node is stale");
   }
   SLIP_RETURN_IF_ERROR(CheckUndisputed(caller, *view));
+  if (caller.scope.has_value() && view->heartbeat.progress.brings_keys &&
+      view->epoch.role == gossip::MemberRole::kOutsider) {
+    return absl::FailedPreconditionError(
+        "it keeps its keys to itself until it is added to its cluster");
+  }
   if (asks == Asks::kToRead) return absl::OkStatus();
   if (state_.store.members().saved()->is_merging)
     return ScopeChanged("this node has yet to merge its keys");
@@ -400,7 +405,10 @@ absl::StatusOr<PeerResponse> ReplicaProtocol::AnswerInScope(PeerRequest request,
     return AnswerFetchRecords(store, *fetch, limits);
   }
   if (const auto* read = std::get_if<ReadVersionsRequest>(&request)) {
-    SLIP_ASSIGN_OR_RETURN(ReadVersionsResponse versions, AnswerReadVersions(store, *read));
+    const bool is_merger = caller.scope.has_value() && caller.scope->floor.has_value();
+    SLIP_ASSIGN_OR_RETURN(
+        ReadVersionsResponse versions,
+        AnswerReadVersions(store, *read, is_merger ? IfDamaged::kBeatsAll : IfDamaged::kFails));
     if (view->epoch.number != 0) versions.votes = versions.votes && view->heartbeat.votes;
     return versions;
   }

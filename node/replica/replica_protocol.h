@@ -95,7 +95,9 @@ class ReplicaProtocol {
  private:
   Moment MomentAt(absl::Time now) const { return {.now = now, .wall = now - clock_lead_}; }
   absl::Time next_review() const {
-    return std::min({state_.arrival.next_review(), seating_.next_review(), changer_.next_review()});
+    const absl::Time of_arrival =
+        TakesPart(state_.phase) ? state_.arrival.next_review() : absl::InfiniteFuture();
+    return std::min({of_arrival, seating_.next_review(), changer_.next_review()});
   }
   void OnMembersChanged();
   bool Enter(const gossip::Epoch& epoch, gossip::Delivery delivery, absl::Time now);

@@ -48,6 +48,20 @@ std::vector<base::Version> VersionsOf(const Quarantine::List& list) {
   return versions;
 }
 
+// Whether `epoch` has gone on by force from a cluster that still has its majority, and in which one
+// of the supposed survivors still takes part.
+bool IsForcedByCopy(const gossip::Epoch& epoch, const ProtocolState& state) {
+  if (epoch.forced_from == 0 || epoch.forced_from != state.epoch.cluster_id ||
+      !state.peer_marks.Check(gossip::Level::kQuorum).ok())
+    return false;
+  const gossip::Outlook outlook = state.outlook();
+  return std::any_of(epoch.seats.begin(), epoch.seats.end(), [&outlook](const gossip::Seat& seat) {
+    const absl::optional<gossip::Candidate> holder = outlook.Holder(seat);
+    return seat.role == gossip::MemberRole::kVoter && holder.has_value() &&
+           holder->summary.actor != seat.actor;
+  });
+}
+
 // Whether the node serves by itself, or would but for its flags, and has always done so.
 bool HasRunAlone(const MembersFile& file, gossip::NodeId node_id) {
   return file.is_pristine &&
@@ -67,6 +81,7 @@ gossip::Entry JudgeEntry(const gossip::Epoch& heard, gossip::Delivery delivery,
                             {.node_id = engine.node_id(),
                              .machine = state.options.machine,
                              .past = past,
+                             .is_merging = file.is_merging,
                              .present = file.epoch,
                              .accepted = file.promise.accepted});
 }
@@ -83,6 +98,7 @@ Seating::Seating(ProtocolState* state, ContactKeeper* contacts)
 bool Seating::Enter(const gossip::Epoch& epoch, gossip::Delivery delivery, absl::Time now) {
   using gossip::Entry;
   ReplicaStore& store = state_.store;
+  if (delivery != gossip::Delivery::kMade && IsForcedByCopy(epoch, state_)) return false;
   const Entry entry = JudgeEntry(epoch, delivery, *store.members().saved(), state_);
   if (entry == Entry::kStartOver) Reopen(Reopening::kStartOver);
   if (entry == Entry::kNone || entry == Entry::kStartOver) return false;
@@ -97,6 +113,7 @@ bool Seating::Enter(const gossip::Epoch& epoch, gossip::Delivery delivery, absl:
     // What it has vouched for elsewhere says nothing here; and it may have lost its promises.
     if (entry != Entry::kFound && store.ledger().votes())
       store.ledger().set_doubt(gossip::Doubt::kNoMarks);
+    is_only_accused_ = false;
     state_.book.Clear();
     unsafe_through_.reset();
     return true;
@@ -148,6 +165,7 @@ void Seating::NoteNewCluster(gossip::Entry entry, MembersFile& file) const {
   storage::Engine& engine = state_.store.engine();
   const bool is_foreign = entry == gossip::Entry::kMerge;
   file.is_merging = is_foreign && engine.appended_lsn() != 0;
+  file.is_adopted = is_foreign && !file.is_pristine;
   // Any other directory may be an old disk of that cluster, which was right up to its own floor.
   file.stable = is_foreign || state_.store.floors().is_stale() ? 0 : engine.floor().hlc;
   file.has_lost_epoch = false;
@@ -211,7 +229,8 @@ void Seating::HearFloors() {
   FloorKeeper& floors = state_.store.floors();
   const gossip::Ledger& ledger = state_.store.ledger();
   // An accusation of a rollback is no evidence, as a clone makes those too.
-  const bool is_sound = ledger.votes() || ledger.doubt() == gossip::Doubt::kRolledBack;
+  const bool is_sound =
+      ledger.votes() || (ledger.doubt() == gossip::Doubt::kRolledBack && is_only_accused_);
   const bool lacks_data = !is_sound || floors.is_stale() || OwnSeat() == 0;
   gossip::FloorVerdict verdict =
       gossip::JudgeFloors(state_.outlook(), lacks_data ? ~base::Hlc{0} : ledger.stable());
@@ -235,14 +254,16 @@ void Seating::NoticeRollBack() {
         !disputed_.contains(node_id);
     if (!is_believed || std::none_of(theirs.others.begin(), theirs.others.end(), accuses)) continue;
     was_rolled_back_ = true;
-    if (store.ledger().votes()) store.ledger().set_doubt(gossip::Doubt::kRolledBack);
+    is_only_accused_ = store.ledger().votes();
+    return store.ledger().set_doubt(gossip::Doubt::kRolledBack);
   }
 }
 
 // No member takes such a floor, so the node could never be repaired.
 void Seating::ReviewForeignFloor() {
   const gossip::Seat* const seat = state_.epoch.SeatOf(node_id_);
-  const bool merges = seat != nullptr && seat->may_merge && state_.phase == gossip::Phase::kMerging;
+  const bool merges =
+      seat != nullptr && seat->may_merge && state_.own.is_stale && !state_.own.is_recovering;
   const bool is_heir = seat == nullptr && state_.phase == gossip::Phase::kRecovering;
   if ((merges || is_heir) && gossip::HasForeignFloor(state_.outlook()))
     Reopen(merges ? Reopening::kDropFloor : Reopening::kStartOver);
@@ -339,6 +360,7 @@ gossip::PhaseFacts Seating::GatherFacts(const MembersFile& file) const {
           .is_merging = file.is_merging,
           .is_stale = state_.store.floors().is_stale(),
           .is_removed = file.is_removed,
+          .asks_back = state_.options.is_non_voter && epoch.HasExpelled(node_id_),
           .must_reopen = file.reopening != Reopening::kNone,
           .wants_to_join = !book.join().empty() || state_.options.is_non_voter || is_listed,
           .has_lost_epoch = file.has_lost_epoch,

@@ -96,6 +96,7 @@ class Seating {
   absl::Status refusal_;
   std::set<gossip::NodeId> disputed_;
   bool was_rolled_back_ = false;
+  bool is_only_accused_ = false;  // Its own files showed no loss when it learned that.
   bool has_pooled_ = false;
   absl::optional<base::Hlc> unsafe_through_;  // As in QuorumRule; none: not known yet.
   absl::optional<gossip::Transfer> transfer_;

@@ -54,7 +54,8 @@ v1::EpochStatus ToProto(const EpochView& epoch) {
   message.set_phase(ToProto(epoch.phase));
   for (const std::string& problem : epoch.problems)
     message.add_problems(absl::Utf8SafeCHexEscape(problem));
-  for (const std::string& remark : epoch.remarks) message.add_remarks(remark);
+  for (const std::string& remark : epoch.remarks)
+    message.add_remarks(absl::Utf8SafeCHexEscape(remark));
   return message;
 }
 

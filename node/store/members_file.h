@@ -34,6 +34,9 @@ struct MembersFile {
   // The directory is pristine, and has taken all its writes while its flags named other nodes.
   bool expects_cluster = false;
   bool is_merging = false;  // It has come from elsewhere, and has yet to write its old keys anew.
+  // The node has outlived its voters. The cluster may have deleted the keys of the others since, so
+  // it merges only its own writes.
+  bool is_adopted = false;
   bool is_removed = false;
   // The node had other members when an earlier file was found damaged, or when it started over.
   bool has_lost_epoch = false;

@@ -51,10 +51,26 @@ absl::Status Quarantine::Release(base::Hlc hlc) {
   if (inherited_count() == 0) return absl::OkStatus();
   absl::MutexLock lock(&change_mutex_);
   Inherited next = inherited();
-  std::erase_if(next, [this, hlc](const auto& each) {
-    return each.second.version.hlc <= hlc || each.second.version <= HeldVersion(each.first);
-  });
+  const storage::Floor floor = engine_->floor();
+  for (const auto& [key_id, each] : inherited()) {
+    const bool is_healed = each.version <= HeldVersion(key_id);
+    const bool is_collectable = each.version.hlc <= floor.hlc && each.ends_at_ms != 0 &&
+                                each.ends_at_ms <= floor.expiry_horizon_ms;
+    if (is_collectable && !is_healed) SLIP_RETURN_IF_ERROR(DropHidden(key_id));
+    if (is_healed || is_collectable || each.version.hlc <= hlc) next.erase(key_id);
+  }
   return Save(std::move(next));
+}
+
+absl::Status Quarantine::DropHidden(const base::KeyId& key_id) {
+  const absl::StatusOr<storage::Record> older = engine_->GetRecord(key_id, nullptr);
+  if (absl::IsNotFound(older.status()) || absl::IsDataLoss(older.status())) return absl::OkStatus();
+  SLIP_RETURN_IF_ERROR(older.status());
+  // A client may have written the key a moment ago.
+  if (!Hides(key_id, older->version)) return absl::OkStatus();
+  const storage::Record tombstone{
+      .key = older->key, .version = older->version, .sequence = older->sequence, .tombstone = true};
+  return engine_->Fill({tombstone}, base::TimeFromHlc(engine_->last_hlc())).status();
 }
 
 absl::Status Quarantine::Save(Inherited next) {

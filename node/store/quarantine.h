@@ -52,8 +52,8 @@ class Quarantine {
   // Inherits those of `keys` that the engine lacks, durably. RESOURCE_EXHAUSTED beyond
   // kQuarantinedMax; others as the file system.
   absl::Status Inherit(const QuarantinedKeys& keys) ABSL_LOCKS_EXCLUDED(change_mutex_);
-  // Lets go of the inherited keys that are healed, and of all up to `hlc`. Errors as Engine::Flush
-  // and the file system.
+  // Lets go of the inherited keys that are healed or collectable, and of all up to `hlc`. Errors as
+  // Engine::Flush and the file system.
   absl::Status Release(base::Hlc hlc = 0) ABSL_LOCKS_EXCLUDED(change_mutex_);
 
   // Looks at all entries if the engine's keys have changed; errors as Engine::VisitEntries. Shared,
@@ -77,6 +77,8 @@ class Quarantine {
   Inherited inherited() const ABSL_LOCKS_EXCLUDED(mutex_);
   base::Version InheritedVersion(const base::KeyId& key_id) const ABSL_LOCKS_EXCLUDED(mutex_);
   base::Version HeldVersion(const base::KeyId& key_id) const;
+  // Takes the older record that an inherited key hides out of the engine.
+  absl::Status DropHidden(const base::KeyId& key_id);
   absl::Status Save(Inherited next) ABSL_EXCLUSIVE_LOCKS_REQUIRED(change_mutex_);
   void Set(Inherited next) ABSL_LOCKS_EXCLUDED(mutex_);
 

@@ -31,6 +31,7 @@ std::string PackQuarantined(const QuarantinedKeys& keys) {
     bytes += std::string(each.key_id.view());
     gossip::AppendLittle(each.version.hlc, bytes);
     gossip::AppendLittle(each.version.actor, bytes);
+    gossip::AppendLittle(each.ends_at_ms, bytes);
     name_bytes += each.key.size();
     gossip::AppendText(name_bytes <= kNameBytesMax ? each.key : "", bytes);
   }
@@ -45,6 +46,7 @@ absl::StatusOr<QuarantinedKeys> UnpackQuarantined(absl::string_view bytes) {
     const absl::string_view id = reader.ReadBytes(each.key_id.bytes.size());
     std::copy(id.begin(), id.end(), each.key_id.bytes.begin());
     each.version = {reader.ReadLittle<base::Hlc>(), reader.ReadLittle<base::ActorId>()};
+    each.ends_at_ms = reader.ReadLittle<uint64_t>();
     each.key = std::string(gossip::ReadText(reader));
     if (!reader.ok()) return absl::InvalidArgumentError("it is cut short");
     if (!each.key.empty() && base::KeyIdOf(each.key) != each.key_id)

@@ -10,11 +10,12 @@
 namespace slipstream::node {
 namespace {
 
-const storage::QuarantinedKey kNamed{base::KeyIdOf("k"), {1, base::ActorId{2}}, "k"};
+const storage::QuarantinedKey kNamed{base::KeyIdOf("k"), {1, base::ActorId{2}}, "k", 3};
 
-TEST(QuarantineFileTest, AKeyIsItsIdItsVersionAndItsName) {
-  const std::string bytes = std::string(kNamed.key_id.view()) +
-                            std::string("\1\0\0\0\0\0\0\0\2\0\0\0\0\0\0\0\1\0\0\0k", 21);
+TEST(QuarantineFileTest, AKeyIsItsIdItsVersionItsEndAndItsName) {
+  const std::string bytes =
+      std::string(kNamed.key_id.view()) +
+      std::string("\1\0\0\0\0\0\0\0\2\0\0\0\0\0\0\0\3\0\0\0\0\0\0\0\1\0\0\0k", 29);
   EXPECT_EQ(PackQuarantined({kNamed}), bytes);
   EXPECT_TRUE(UnpackQuarantined(bytes).value() == QuarantinedKeys{kNamed});
   for (size_t size = 1; size < bytes.size(); ++size)

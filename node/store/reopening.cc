@@ -22,19 +22,31 @@
 namespace slipstream::node {
 namespace {
 
+absl::Status RemoveIfThere(storage::FileSystem* fs, absl::string_view directory,
+                           absl::string_view name) {
+  const absl::Status removed = fs->Remove(storage::JoinPath(directory, name));
+  return absl::IsNotFound(removed) ? absl::OkStatus() : removed;
+}
+
 absl::Status MoveStore(storage::FileSystem* fs, absl::string_view directory,
                        const std::string& aside) {
   SLIP_RETURN_IF_ERROR(fs->CreateDirectory(aside));
-  SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> names, fs->ListDirectory(directory));
+  SLIP_ASSIGN_OR_RETURN(std::vector<std::string> names, fs->ListDirectory(directory));
+  // Without the file `members`, a node that is started on the old store calls nobody.
+  std::erase_if(names, [](const std::string& name) {
+    return !storage::IsStoreFileName(name) && name != kMarksFileName && name != kRestoredFileName &&
+           name != kQuarantineFileName;
+  });
+  // A rename between two directories need not be one step for a crash, so it is the second choice.
   for (const std::string& name : names) {
-    // Without the file `members`, a node that is started on the old store calls nobody.
-    if (!storage::IsStoreFileName(name) && name != kMarksFileName && name != kRestoredFileName &&
-        name != kQuarantineFileName)
-      continue;
-    SLIP_RETURN_IF_ERROR(
-        fs->Rename(storage::JoinPath(directory, name), storage::JoinPath(aside, name)));
+    const std::string from = storage::JoinPath(directory, name);
+    const std::string to = storage::JoinPath(aside, name);
+    absl::Status moved = fs->Link(from, to);
+    if (absl::IsFailedPrecondition(moved)) moved = fs->Rename(from, to);
+    if (!absl::IsAlreadyExists(moved)) SLIP_RETURN_IF_ERROR(moved);
   }
   SLIP_RETURN_IF_ERROR(fs->SyncDirectory(aside));
+  for (const std::string& name : names) SLIP_RETURN_IF_ERROR(RemoveIfThere(fs, directory, name));
   return fs->SyncDirectory(directory);
 }
 
@@ -42,38 +54,47 @@ absl::Status DropFloor(storage::FileSystem* fs, absl::string_view directory) {
   // The log is right without a floor, but the runs that the index names are not.
   for (const absl::string_view name :
        {storage::kIndexFileName, kMarksFileName, storage::kFloorFileName}) {
-    const absl::Status removed = fs->Remove(storage::JoinPath(directory, name));
-    if (!absl::IsNotFound(removed)) SLIP_RETURN_IF_ERROR(removed);
+    SLIP_RETURN_IF_ERROR(RemoveIfThere(fs, directory, name));
     SLIP_RETURN_IF_ERROR(fs->SyncDirectory(directory));
   }
   return absl::OkStatus();
 }
 
-}  // namespace
+std::string AsideOf(absl::string_view directory, const MembersFile& file) {
+  return absl::StrFormat("%s/store-%016x",
+                         storage::JoinPath(directory, storage::kSetAsideDirectoryName),
+                         static_cast<uint64_t>(file.actor));
+}
 
-absl::Status PrepareReopening(storage::FileSystem* fs, absl::string_view directory,
-                              storage::Options& options) {
-  // MembersKeeper::Load judges a file that cannot be read.
-  MembersFile file = ReadMembersFile(fs, directory).value_or(MembersFile());
-  if (file.reopening == Reopening::kNone) return absl::OkStatus();
+absl::Status Reopen(storage::FileSystem* fs, absl::string_view directory, MembersFile& file) {
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<storage::DirectoryLock> lock,
                         fs->LockDirectory(directory));
   if (file.reopening == Reopening::kStartOver) {
-    const std::string aside = absl::StrFormat(
-        "%s/store-%016x", storage::JoinPath(directory, storage::kSetAsideDirectoryName),
-        static_cast<uint64_t>(file.actor));
-    SLIP_RETURN_IF_ERROR(MoveStore(fs, directory, aside));
-    if (options.cluster_name.empty()) {
-      SLIP_ASSIGN_OR_RETURN(const storage::Identity identity, storage::ReadIdentity(fs, aside));
-      options.cluster_name = storage::ClusterNameOf(identity);
-    }
-    file = {.is_pristine = true, .expects_cluster = true, .has_lost_epoch = true};
+    SLIP_RETURN_IF_ERROR(MoveStore(fs, directory, AsideOf(directory, file)));
+    file = {
+        .actor = file.actor, .is_pristine = true, .expects_cluster = true, .has_lost_epoch = true};
   } else {
     SLIP_RETURN_IF_ERROR(DropFloor(fs, directory));
     file.reopening = Reopening::kNone;
     file.deletes = {};
   }
   return storage::ReplaceFile(fs, directory, kMembersFileName, EncodeMembersFile(file));
+}
+
+}  // namespace
+
+absl::Status PrepareReopening(storage::FileSystem* fs, absl::string_view directory,
+                              storage::Options& options) {
+  absl::StatusOr<MembersFile> file = ReadMembersFile(fs, directory);
+  // MembersKeeper::Load judges a file that is missing or damaged, and the engine the directory.
+  if (!file.ok()) return absl::IsUnavailable(file.status()) ? file.status() : absl::OkStatus();
+  if (file->reopening != Reopening::kNone) SLIP_RETURN_IF_ERROR(Reopen(fs, directory, *file));
+  if (!file->has_lost_epoch || !options.cluster_name.empty()) return absl::OkStatus();
+  // Until the new store exists, the file names the actor of the one that was set aside.
+  const absl::StatusOr<storage::Identity> old =
+      storage::ReadIdentity(fs, AsideOf(directory, *file));
+  if (old.ok()) options.cluster_name = storage::ClusterNameOf(*old);
+  return absl::IsUnavailable(old.status()) ? old.status() : absl::OkStatus();
 }
 
 }  // namespace slipstream::node

@@ -8,6 +8,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
 #include "base/error_reason.h"
+#include "base/key_id.h"
 #include "base/status_macros.h"
 #include "storage/engine.h"
 #include "storage/quoted_key.h"
@@ -167,13 +168,21 @@ absl::Status ReplicaList::AddItems(const ListBounds& bounds, absl::Time now, Lis
     keys.push_back(keys_[i]);
   }
   size_t done_count = keys.size();
+  const auto is_shown = [&quarantine = store_->quarantine()](absl::string_view key) {
+    return quarantine.inherited_count() == 0 || quarantine.Check(base::KeyIdOf(key)).ok();
+  };
   if (options_.detail == ListDetail::kKeys) {
-    for (const absl::string_view key : keys) page.items.push_back({.key = std::string(key)});
+    for (const absl::string_view key : keys) {
+      if (is_shown(key)) page.items.push_back({.key = std::string(key)});
+    }
   } else {
     storage::Engine& engine = store_->engine();
     // For values, too: it finds the entries of cold keys together.
-    SLIP_ASSIGN_OR_RETURN(const std::vector<absl::optional<storage::Entry>> entries,
+    SLIP_ASSIGN_OR_RETURN(std::vector<absl::optional<storage::Entry>> entries,
                           engine.GetEntries(keys));
+    for (size_t i = 0; i < keys.size(); ++i) {
+      if (!is_shown(keys[i])) entries[i].reset();
+    }
     if (options_.detail == ListDetail::kVersions) {
       AddVersions(keys, entries, now, page);
     } else {

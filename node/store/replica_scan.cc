@@ -31,8 +31,8 @@ absl::StatusOr<std::vector<storage::Entry>> ReadEntries(ReplicaStore& store,
   std::vector<storage::Entry> entries;
   SLIP_RETURN_IF_ERROR(store.engine().VisitEntries(
       {.first = first, .last = last},
-      [&entries, count_max](const storage::Entry& entry) {
-        entries.push_back(entry);
+      [&](const storage::Entry& entry) {
+        if (!store.quarantine().Hides(entry.key_id, entry.version)) entries.push_back(entry);
         return entries.size() < count_max;
       },
       /*expected_count=*/count_max));

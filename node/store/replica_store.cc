@@ -146,7 +146,7 @@ absl::StatusOr<uint64_t> ReplicaStore::Discard(absl::Span<const base::KeyId> key
     std::vector<storage::Record> tombstones;
     for (absl::StatusOr<storage::Record>& record : engine_->GetRecords(key_ids, kDiscardBytesMax)) {
       key_ids.remove_prefix(1);
-      // One that turns out to be damaged is left to DiscardDamaged.
+      // One that turns out to be damaged stays in quarantine, where status shows it.
       if (absl::IsNotFound(record.status()) || absl::IsDataLoss(record.status())) continue;
       SLIP_RETURN_IF_ERROR(record.status());
       if (record->tombstone || record->version.hlc > *scope.floor) continue;
@@ -169,15 +169,11 @@ absl::StatusOr<uint64_t> ReplicaStore::Discard(absl::Span<const base::KeyId> key
   return count;
 }
 
-absl::Status ReplicaStore::DiscardDamaged(const QuarantinedKeys& theirs, absl::Time now,
+absl::Status ReplicaStore::DiscardDamaged(const QuarantinedKeys& keys, absl::Time now,
                                           const Scope& scope) {
-  SLIP_ASSIGN_OR_RETURN(const std::shared_ptr<const Quarantine::List> own, quarantine_->Current());
-  for (const storage::QuarantinedKey& each : own->keys) {
-    const auto is_same = [&each](const storage::QuarantinedKey& other) {
-      return other.key_id == each.key_id;
-    };
+  for (const storage::QuarantinedKey& each : keys) {
     if (each.key.empty() || each.version.hlc > *scope.floor ||
-        std::any_of(theirs.begin(), theirs.end(), is_same))
+        !absl::IsDataLoss(engine_->GetRecord(each.key_id, nullptr).status()))
       continue;
     // The tombstone is collected at once, so no one reads its dot.
     const storage::Record tombstone{
@@ -241,8 +237,10 @@ bool ReplicaStore::IsReplaced(const storage::Record& record) {
 }
 
 absl::StatusOr<bool> ReplicaStore::KeepMarks(absl::Duration steady, absl::Time wall) {
-  // A key that enters quarantine, or leaves it, changes the tree.
-  if (const uint64_t count = tree_.mark_count(); checked_change_count_.exchange(count) != count) {
+  // A key that enters quarantine, or leaves it, changes the tree, unless the floor collects it.
+  const storage::Floor floor = is_damaged_ ? engine_->floor() : storage::Floor();
+  if (const uint64_t count = tree_.mark_count() + floor.hlc + floor.expiry_horizon_ms;
+      checked_change_count_.exchange(count) != count) {
     // Before the floor rises over a delete that has healed a key. On a full disk it is tried again.
     if (!quarantine_->Release().ok()) checked_change_count_ = UINT64_MAX;
     is_damaged_ = !CheckUndamaged().ok();

@@ -100,9 +100,9 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
   absl::StatusOr<uint64_t> Discard(absl::Span<const base::KeyId> key_ids, absl::Time now,
                                    const Scope& scope);
 
-  // At the end of a full repair: takes out the damaged keys at or below the floor of `scope` whose
-  // names are known, unless the peer has them among `theirs`. Errors as Apply.
-  absl::Status DiscardDamaged(const QuarantinedKeys& theirs, absl::Time now, const Scope& scope);
+  // At the end of a full repair: takes out those of `keys` that are still damaged, at or below the
+  // floor of `scope`, and have a name. Errors as Apply.
+  absl::Status DiscardDamaged(const QuarantinedKeys& keys, absl::Time now, const Scope& scope);
   // As Engine::GetMany, with DATA_LOSS for a key whose quarantine is inherited.
   std::vector<absl::StatusOr<storage::ReadResult>> GetMany(absl::Span<const absl::string_view> keys,
                                                            absl::Time now, size_t bytes_max);

@@ -227,7 +227,9 @@ absl::Status Watcher::ReadMissed(absl::Time now, WatchPage& page) {
   for (absl::StatusOr<storage::Record>& record : records) {
     if (absl::IsNotFound(record.status())) continue;  // It was collected a moment ago.
     if (!record.ok()) return record.status();
-    if (!range_.Contains(record->key)) continue;
+    if (!range_.Contains(record->key) ||
+        !store_.quarantine().Check(record->key, record->version).ok())
+      continue;
     if (catch_up_->leaves_out_live && !storage::IsHidden(*record, now)) continue;
     page.records.push_back(std::make_shared<const storage::Record>(*std::move(record)));
   }

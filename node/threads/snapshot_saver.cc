@@ -80,8 +80,8 @@ absl::StatusOr<PinnedSnapshot> SnapshotSaver::Pin(const SnapshotOrder& order) {
   // It may have heard of a floor meanwhile.
   if (store.floors().is_stale()) fitness = StaleError();
   if (order.if_behind == IfBehind::kRefuse) SLIP_RETURN_IF_ERROR(fitness);
-  if (base::ReasonOf(fitness) == gossip::kReasonNodeStale) {
-    // They would vouch for keys that were deleted. Without them, a node that is restored from the
+  if (base::ReasonOf(fitness) == gossip::kReasonNodeStale || store.members().saved()->is_pooled) {
+    // They would vouch for which keys were deleted. Without them, a node that is restored from the
     // snapshot is stale in its turn.
     pinned.source.floor = {};
     pinned.attachments.clear();

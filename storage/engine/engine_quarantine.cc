@@ -48,7 +48,8 @@ absl::StatusOr<std::vector<QuarantinedKey>> EngineImpl::ListQuarantined(size_t c
     const absl::StatusOr<LogBytes> bytes = log_->Read(located.location, entry.record_bytes);
     keys.push_back({.key_id = entry.key_id,
                     .version = entry.version,
-                    .key = bytes.ok() ? SalvageKey(bytes->view(), entry.key_id) : ""});
+                    .key = bytes.ok() ? SalvageKey(bytes->view(), entry.key_id) : "",
+                    .ends_at_ms = entry.tombstone ? 1 : entry.expires_at_ms});
   }
   return keys;
 }

@@ -135,7 +135,8 @@ void MemoryFileSystem::set_write_queue_depth(size_t depth) {
 absl::Status MemoryFileSystem::CreateDirectory(absl::string_view path) {
   absl::MutexLock lock(&mutex_);
   SLIP_RETURN_IF_ERROR(Enter(Operation::kCreateDirectory, path));
-  directories_.try_emplace(std::string(Trim(path)));
+  for (path = Trim(path); directories_.try_emplace(std::string(path)).second;)
+    path = ParentOf(path);
   return absl::OkStatus();
 }
 
@@ -149,6 +150,10 @@ absl::StatusOr<std::vector<std::string>> MemoryFileSystem::ListDirectory(absl::s
   }
   std::vector<std::string> names;
   for (const auto& [name, inode] : directory->names) names.push_back(name);
+  for (const auto& [other, content] : directories_) {
+    if (&content != directory && ParentOf(other) == Trim(path)) names.emplace_back(NameOf(other));
+  }
+  std::sort(names.begin(), names.end());
   return names;
 }
 

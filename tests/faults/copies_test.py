@@ -105,9 +105,9 @@ class CopiesTest(cluster.TestCase):
     clone.stop()
     replace_directory(clone, copy)
     clone.start()
-    for node in (original, clone):
-      wait_for_words(node, "quorum_problem", "start a copied node with an empty directory")
-      self.assert_no_quorum(node, "MEMBERS_DIFFER")
+    wait_for_words(clone, "quorum_problem", "run `slipctl member start-over` on a copy")
+    self.assert_no_quorum(clone, "MEMBERS_DIFFER")
+    cluster.wait_for_outcome("OK", original.get, KEY, level=kv.LEVEL_QUORUM)
     # The epoch says which of the two is the member, so the other one fills no seat.
     cluster.wait_for_outcome("LEVEL_UNREACHABLE", other.get, KEY, level=kv.LEVEL_ALL)
     for node in self.nodes:

@@ -103,6 +103,13 @@ TEST_F(AddressesTest, AnotherMachineAtTheAddressOfAnAbsentMemberGetsASeatOfItsOw
   EXPECT_EQ(AddressOf("name1", 0), "node2");
 }
 
+TEST_F(AddressesTest, TwoMachinesOfOneImageThatJoinTogetherBothGetASeat) {
+  for (int count = 0; count < 2; ++count)
+    cluster_.SetLink(0, BootNew({.join = {"node0"}, .is_non_voter = true, .name = "till"}), false);
+  Settle();
+  EXPECT_EQ(MembersOf(0), "name0 till(non-voter) till-2(non-voter)");
+}
+
 TEST_F(AddressesTest, NewNodesWithOneJoinListFoundOneClusterOnceAllAnswer) {
   const Flags flags{.join = {"node1", "node2", "node3"}};
   for (int count = 0; count < 2; ++count) BootNew(flags);

@@ -67,7 +67,7 @@ TEST(ReplicaClockTest, ANodeThatWasFastOnceTakesNoWritesUntilItsClockIsThere) {
   cluster.Put(0, "while fast", "1");
   cluster.Run(absl::Seconds(3));
   RestartWithClock(cluster, 0, absl::ZeroDuration());
-  ExpectNoWrites(cluster, 0, "as a clock was ahead once");
+  ExpectNoWrites(cluster, 0, "If a clock was ahead once");
   EXPECT_OK(Write(cluster, 1)) << "its clock was right all the time";
 
   // The other one says what it holds back, of whom and until when.

@@ -64,6 +64,25 @@ TEST(FoundingTest, WaitsForAMemberWithoutEpochsAndLevelsWorkMeanwhile) {
               StatusIs(absl::StatusCode::kFailedPrecondition, HasSubstr("no epoch yet")));
 }
 
+TEST(FoundingTest, ComesBeforeAnyVote) {
+  ReplicaCluster cluster(3);
+  cluster.interceptor =
+      [](size_t, size_t,
+         const PeerRequest& request) -> absl::optional<absl::StatusOr<PeerResponse>> {
+    if (!std::holds_alternative<ChooseEpochRequest>(request)) return absl::nullopt;
+    return absl::UnavailableError("lost");
+  };
+  cluster.Run(absl::Seconds(5));
+  absl::Status admitted = absl::UnknownError("it waits");
+  cluster.at(0).Admit({}, Level::kQuorum, absl::Seconds(20),
+                      [&admitted](const absl::Status& status) { admitted = status; });
+  cluster.Run(absl::Seconds(1));
+  EXPECT_THAT(admitted, StatusIs(absl::StatusCode::kUnknown));
+  cluster.interceptor = nullptr;
+  cluster.Run(absl::Seconds(5));
+  EXPECT_OK(admitted);
+}
+
 TEST(FoundingTest, WaitsWhileTheListsDiffer) {
   ReplicaCluster cluster(3);
   cluster.at(1).SetPeers({"node0", "node1"}, cluster.now());
@@ -269,7 +288,7 @@ TEST_F(EpochsTest, AWriteWaitsAcrossAnEpoch) {
 
 TEST_F(EpochsTest, TheListOfAMajorityAddsAMemberAndThatOfAMinorityIsReported) {
   const std::vector<std::string> four = {"node0", "node1", "node2", "node3"};
-  StartNew([&](ReplicaOptions& options) { options.peers = four; });
+  StartNew([](ReplicaOptions& options) { options.peers = {"node0", "node1", "node2"}; });
   SetPeers({0}, four);
   EXPECT_EQ(MembersOf(0), kThree);
   EXPECT_THAT(ViewOf(0).problems, Contains(HasSubstr("slipctl member add node3")));
@@ -352,10 +371,10 @@ TEST_F(EpochsTest, AWipedNodeMakesNoQuorumWithOneThatHasMissedAWrite) {
   EXPECT_EQ(cluster_.Get(1, "k"), "v");
 }
 
-TEST_F(EpochsTest, AMemberAndItsCopyCountOnceAndRefuseLevels) {
+TEST_F(EpochsTest, AMemberAndItsCopyCountOnceAndTheCopyRefusesLevels) {
   Restart(1, cluster_.disk(0).Clone());
   Rest();
-  EXPECT_THAT(cluster_.at(0).CheckLevel(Level::kQuorum), HasReason(gossip::kReasonMembersDiffer));
+  EXPECT_OK(cluster_.at(0).CheckLevel(Level::kQuorum));
   EXPECT_THAT(cluster_.at(1).CheckLevel(Level::kQuorum), HasReason(gossip::kReasonMembersDiffer));
   EXPECT_OK(cluster_.at(2).CheckLevel(Level::kQuorum));
   EXPECT_THAT(cluster_.at(2).CheckLevel(Level::kAll), HasReason(gossip::kReasonLevelUnreachable));

@@ -295,7 +295,7 @@ TEST_F(FloorTest, AnOldDiskThatHasCollectedAloneResurrectsNothing) {
   ASSERT_GT(FloorOf(2), 0);
   DeleteDoomedAndCollect();
   cluster_.Isolate(2, false);
-  EXPECT_THAT(Add(0, 2), StatusIs(absl::StatusCode::kFailedPrecondition, HasSubstr("export")));
+  EXPECT_THAT(Add(0, 2), StatusIs(absl::StatusCode::kFailedPrecondition, HasSubstr("start-over")));
   Collect();
   EXPECT_EQ(DoomedCount(0), 0);
 }
@@ -387,6 +387,8 @@ TEST_F(FloorTest, AWriteThatOnlyANonVoterHadConfirmedIsSetAside) {
   DeleteDoomedAndCollect();
   cluster_.Kill(4);
   cluster_.Isolate(3, false);
+  Rest();
+  ASSERT_OK(cluster_.Change(0, {.endpoint = "node3", .wants_no_vote = true}));
   Collect();
   ASSERT_EQ(cluster_.Get(3, "of the site"), absl::nullopt);
   EXPECT_THAT(cluster_.disk(3).Contents("data/unconfirmed.jsonl"), HasSubstr("of the site"));
@@ -397,7 +399,13 @@ TEST_F(FloorTest, ThePlanOfAnAdditionTellsOfKeysThatMayBeDiscarded) {
   DeleteDoomedAndCollect();
   const size_t added = StartNew();
   cluster_.Put(added, "its own", "v");
+  ASSERT_OK(cluster_.at(added).store().members().EndPristine());  // As a restored snapshot.
+  Rest();
   EXPECT_EQ(Add(0, added).value().endangered_key_count, 1);
+
+  const size_t lone = StartNew();
+  cluster_.Put(lone, "to be merged", "v");
+  EXPECT_EQ(Add(0, lone).value().endangered_key_count, 0);
 }
 
 TEST_F(FloorTest, AStaleNodeServesNoLevelAndNoWatch) {

@@ -66,6 +66,7 @@ TEST_F(NonVotersTest, OneThatAnOperatorRemovesWhileItIsOffStaysOut) {
   cluster_.Kill(edge);
   Rest();
   ASSERT_OK(Remove(0, {"name1"}));
+  cluster_.SetLink(0, edge, false);  // It is behind NAT.
   Reboot(edge);
   Settle();
   EXPECT_EQ(MembersOf(0), "name0");
@@ -95,6 +96,23 @@ TEST_F(NonVotersTest, OneBehindNatThatOutlivesItsVotersIsTakenBackWithItsWritesB
   for (const char* const key : {"after the backup", "while cut off", "restored"})
     EXPECT_EQ(Everywhere(key), "v v v") << key;
   Collect(0);
+}
+
+TEST_F(NonVotersTest, OneThatIsTakenBackLateMergesOnlyItsOwnWrites) {
+  const size_t edge = AddEdge();
+  cluster_.Isolate(edge, true);
+  cluster_.Put(edge, "sale", "v");
+  BootFrom(0, nullptr);
+  BootNew({.join = {"node0"}});
+  cluster_.Delete(0, "first");
+  Settle();
+  Collect(0);
+  cluster_.Isolate(edge, false);
+  Rest();
+  ASSERT_OK(cluster_.Change(0, {.endpoint = "node1", .wants_no_vote = true}));
+  Settle();
+  EXPECT_EQ(Everywhere("sale"), "v v v");
+  EXPECT_EQ(Everywhere("first"), "- - -");
 }
 
 }  // namespace

@@ -224,5 +224,24 @@ TEST_F(OldCopiesTest, NodesThatWereRemovedByForceStopServingAndCanBeAddedAgain) 
   EXPECT_OK(PutAt(1, "k", Level::kAll));
 }
 
+TEST_F(OldCopiesTest, ACloneThatHasGoneOnByForceStopsNobodyBesideItsOriginal) {
+  Grow();
+  Disk clone = RunClones([this] {
+    for (const size_t index : {0, 1}) cluster_.Kill(index);
+    Rest();
+    Boot(2, {});
+    ASSERT_OK(cluster_.Change(
+        2,
+        {.kind = gossip::Order::Kind::kRemove, .members = {"name0", "name1"}, .may_force = true}));
+  });
+  for (size_t index = 0; index < 3; ++index) Boot(index, {.join = {"node3"}});
+  cluster_.PutBack(cluster_.AddNode(), std::move(clone));
+  Settle();
+  Boot(3, {.name = "name2"});
+  Settle();
+  for (size_t index = 0; index < 3; ++index) EXPECT_EQ(MembersOf(index), "name0 name1 name2");
+  EXPECT_OK(PutAt(0, "k", Level::kAll));
+}
+
 }  // namespace
 }  // namespace slipstream::node

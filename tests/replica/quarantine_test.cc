@@ -68,6 +68,8 @@ TEST_F(QuarantineTest, ANodeThatHasMissedTheWriteNeverShowsTheOlderValueAndIsHea
   Boot(2, {});
   EXPECT_EQ(Everywhere("k"), "RECORD_DAMAGED RECORD_DAMAGED");
   EXPECT_EQ(cluster_.Root(2), cluster_.Root(0));
+  const ScanPage page = cluster_.at(2).Scan({}, cluster_.now()).value();
+  for (const ScanItem& item : page.items) EXPECT_NE(item.key, "k");
   storage::Lsn lsn = 0;
   EXPECT_THAT(cluster_.at(2).Transact({{.kind = storage::Precondition::Kind::kAbsent, .key = "k"}},
                                       {}, cluster_.now(), &lsn),
@@ -76,6 +78,23 @@ TEST_F(QuarantineTest, ANodeThatHasMissedTheWriteNeverShowsTheOlderValueAndIsHea
   Pass(absl::Seconds(40));
   EXPECT_EQ(Everywhere("k"), absl::StrCat(kValue, " ", kValue, " ", kValue));
   EXPECT_EQ(cluster_.at(2).store().faults().report().count, 0);
+}
+
+TEST_F(QuarantineTest, AnInheritedKeyThatExpiresIsCollectedWithTheValueThatItHides) {
+  const size_t edge = AddEdge();
+  cluster_.Put(0, "k", "older");
+  Rest();
+  cluster_.Kill(edge);
+  const int64_t end_ms = absl::ToUnixMillis(cluster_.now() + absl::Seconds(30));
+  cluster_.Write(0,
+                 {{.key = "k", .value = kValue, .expires_at_ms = static_cast<uint64_t>(end_ms)}});
+  Settle();
+  Damage(0);
+  Boot(edge, {.is_non_voter = true});
+  Settle();
+  ASSERT_EQ(Everywhere("k"), "RECORD_DAMAGED RECORD_DAMAGED");
+  Collect(0);
+  EXPECT_EQ(Everywhere("k"), "- -");
 }
 
 TEST_F(QuarantineTest, AnInheritedKeyCountsForNoLevel) {

@@ -27,6 +27,7 @@
 #include "tests/sim/checkers/serial_checker.h"
 #include "tests/sim/client.h"
 #include "tests/sim/nemesis.h"
+#include "tests/sim/node_description.h"
 #include "tests/sim/node_host.h"
 #include "tests/sim/operator.h"
 #include "tests/sim/serial_clients.h"
@@ -212,7 +213,7 @@ class Churn {
 
   std::string DescribeNodes() const {
     std::string text;
-    for (NodeHost* const host : hosts_) text += host->Describe();
+    for (NodeHost* const host : hosts_) text += DescribeNode(*host);
     return text;
   }
 

@@ -9,8 +9,6 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_format.h"
-#include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "base/crc32c.h"
 #include "base/error_reason.h"
@@ -193,23 +191,6 @@ void NodeHost::Wake() {
     is_woken_ = false;
     Pump();
   });
-}
-
-std::string NodeHost::Describe() {
-  std::string text;
-  if (!is_up()) return text;
-  const node::ClusterView view = replica().cluster();
-  const gossip::EpochProgress& own = view.heartbeat.progress;
-  absl::StrAppendFormat(
-      &text, "\n  node %d, seat \"%s\": epoch %d, role %d, phase %d, floor %x, stable %x; %s; %s",
-      index(), view.epoch.name, own.epoch, static_cast<int>(view.epoch.role),
-      static_cast<int>(view.epoch.phase), own.floor.hlc, replica().store().ledger().stable(),
-      view.Check(gossip::Level::kAll).message(), absl::StrJoin(view.epoch.problems, "; "));
-  for (const node::MemberState& member : view.members) {
-    const absl::Status& error = member.error.ok() ? member.repair_error : member.error;
-    if (!error.ok()) absl::StrAppend(&text, "\n    ", member.endpoint, ": ", error.message());
-  }
-  return text;
 }
 
 void NodeHost::Glance() {

@@ -120,8 +120,6 @@ class NodeHost {
     return {.replica = replica_.get(), .disk = disk_.get(), .directory = "data"};
   }
 
-  // Returns lines on its place in the cluster, for the report of a failure; none if it is down.
-  std::string Describe();
   // Lets the checkers have a look.
   void Glance();
 

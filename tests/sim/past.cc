@@ -22,6 +22,7 @@
 #include "base/random.h"
 #include "node/store/marks_file.h"
 #include "storage/io/memory_file_system.h"
+#include "tests/sim/node_description.h"
 #include "tests/sim/node_host.h"
 #include "tests/sim/simulation_config.h"
 #include "tests/sim/world.h"
@@ -290,7 +291,7 @@ class Past {
   }
 
   void Fail(absl::string_view invariant, std::string what) {
-    for (const Machine& machine : machines_) absl::StrAppend(&what, machine.host->Describe());
+    for (const Machine& machine : machines_) absl::StrAppend(&what, DescribeNode(*machine.host));
     world_.failures.Report(invariant, what);
   }
 
