@@ -15,16 +15,16 @@ namespace slipstream::gossip {
 // Not thread-safe; owned by the replica's protocol path, one for each peer. `now` never goes back.
 class Agreement {
  public:
-  // The next two return how long the difference lasted that has ended, if one has.
+  // The next two methods return the duration of the difference that has just ended, if any.
 
   // The roots were compared.
   absl::optional<absl::Duration> OnCompared(bool equal, absl::Time now);
   // An audit that began at `begin` has moved all that differed then.
   absl::optional<absl::Duration> OnRepaired(absl::Time begin, absl::Time now);
 
-  // None: not since this object was made.
+  // When the copies last agreed; none if they have not since this object was made.
   const absl::optional<absl::Time>& last_agreed_at() const { return last_agreed_at_; }
-  // When the difference was first seen that there is now, as far as is known; none: there is none.
+  // When the current difference was first seen; none if no difference is known.
   const absl::optional<absl::Time>& differs_since() const { return differs_since_; }
 
  private:

@@ -17,12 +17,13 @@ enum class Backlog { kNone, kShort, kLong };
 // Not thread-safe; owned by the replica's protocol path, one for each peer. `now` never goes back.
 class Backpressure {
  public:
-  // No single answer is held back for longer.
+  // The longest that one answer to a writer is delayed.
   static constexpr absl::Duration kHoldMax = absl::Seconds(1);
-  // So long writers wait for a peer to take a push, for each of Gossip::turn_count; and at most.
+  // Writers wait for a peer to take a push for kPatiencePerTurn times Gossip::turn_count, up to
+  // kPatienceMax.
   static constexpr absl::Duration kPatiencePerTurn = absl::Milliseconds(250);
   static constexpr absl::Duration kPatienceMax = absl::Seconds(1);
-  // In place of those for a slow peer, whose pushes may wait for its background work.
+  // How long writers wait for a slow peer, whose pushes may queue behind its background work.
   static constexpr absl::Duration kPatienceWithSlow = absl::Seconds(5);
   // A peer is no longer slow when its backlog has not been long for this time.
   static constexpr absl::Duration kSlowFor = absl::Minutes(1);

@@ -17,8 +17,9 @@
 
 namespace slipstream::gossip {
 
-// Returns how far a peer's clock is ahead of this node's at least; negative: behind. It showed
-// `theirs` at some moment of the `round_trip` that ended at `received`: 0 if it may be right.
+// Returns a lower bound on how far a peer's clock is ahead of this node's; negative if it is
+// behind, 0 if the two may agree. The peer's clock showed `theirs` at some moment of the
+// `round_trip` that ended at `received`.
 absl::Duration ClockDifference(absl::Time theirs, absl::Time received, absl::Duration round_trip);
 
 // Returns how far this node's clock is ahead of the median of the clocks of the `member_count`
@@ -29,15 +30,15 @@ absl::Duration OwnClockError(std::vector<absl::Duration> differences, size_t mem
 
 // What a node knows of its clock.
 struct ClockState {
-  absl::Time now;          // What it shows.
+  absl::Time now;          // The time on the wall clock.
   absl::Duration error;    // As OwnClockError.
-  base::Hlc last_hlc = 0;  // The greatest that the node has given or seen: its next one is above.
+  base::Hlc last_hlc = 0;  // The greatest HLC that the node has issued or seen.
   // The node is a non-voter that reaches no voter. It has no time server then, and its clients have
   // no other node.
   bool is_cut_off = false;
 };
 
-// A clock that is off by more than this is worth a word.
+// A clock error above this is reported to the operator.
 inline constexpr absl::Duration kClockErrorMax = absl::Milliseconds(500);
 
 // OK if the clock may sign what clients write. Else UNAVAILABLE (CLOCK_WRONG), so that they go to

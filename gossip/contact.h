@@ -1,4 +1,4 @@
-// Contact: an endpoint that a node calls, and what it takes the node there for.
+// Contact: an endpoint that a node calls, and the role that it expects the node there to have.
 
 #ifndef SLIPSTREAM_GOSSIP_CONTACT_H_
 #define SLIPSTREAM_GOSSIP_CONTACT_H_
@@ -21,7 +21,7 @@ enum class MemberRole : uint8_t {
   kOutsider,  // It is only asked who it is.
 };
 
-// Whether the epoch has a seat for it.
+// Whether a node with `role` has a seat in the epoch.
 constexpr bool IsSeated(MemberRole role) { return role <= MemberRole::kJoining; }
 
 // An endpoint that begins with this is no address: its node is reached by its back channel alone.
@@ -31,8 +31,8 @@ struct Contact {
   std::string endpoint;
   MemberRole role = MemberRole::kVoter;
   SeatId seat = 0;            // 0: it has none, or there is no epoch.
-  NodeId admitted = 0;        // Whom the epoch has in that seat.
-  MachineNames machine = {};  // Of that node.
+  NodeId admitted = 0;        // The node that the epoch has in that seat.
+  MachineNames machine = {};  // The names of that node's machine.
   // That node cannot call this one, which therefore keeps a back channel open to it.
   bool needs_back_channel = false;
 

@@ -14,7 +14,7 @@ namespace slipstream::gossip {
 // How an audit ended.
 enum class AuditOutcome {
   kRepaired,  // Some record was newer than what one of the sides had.
-  kNothing,   // It ended well and moved nothing new: the difference was on its way otherwise.
+  kNothing,   // The audit succeeded, but moved no new record.
   kFailed,
 };
 
@@ -25,26 +25,25 @@ class Difference {
 
   // Compares the roots as of `now`. Equal ones forget everything, backoff included.
   void Observe(const base::Digest& own, const base::Digest& theirs, absl::Time now);
-  // Makes the next audit wait: the longer, the more of them in a row were of no use, but never
-  // longer than kBackoffIntervalsMax intervals and half as much again for chance. kRepaired makes
-  // it prompt instead, until this side has had its turn for kTurnIntervals. Then it waits until the
-  // other side has lost patience: under constant writes a node knows only by an audit of its own
-  // that the copies agree.
+  // Schedules the next audit. Useless audits back off exponentially, up to kBackoffIntervalsMax
+  // intervals plus 50% jitter. After kRepaired the next audit may begin at once, until this side
+  // has audited for kTurnIntervals. Then the other side gets a turn: under constant writes a node
+  // knows only by an audit of its own that the copies agree.
   void OnAuditEnded(AuditOutcome outcome, absl::Time now, base::Random& rng);
-  // Another node is repairing it at `now`: patience begins anew, and it is not prompt.
+  // Notes that the difference is being repaired otherwise, which resets neglected() and prompt().
   void OnAttended(absl::Time now);
-  // Measures patience by another interval from now on, and begins with no backoff.
+  // Changes the interval in which all waits are measured, and resets the backoff.
   void SetInterval(absl::Duration interval);
   // A peer that was away and is back deserves an audit without delay.
   void ForgetBackoff();
 
   bool exists() const { return exists_; }
-  // No audit before this.
+  // The earliest time for the next audit.
   absl::Time not_before() const { return not_before_; }
   // The last audit brought something and the roots differ still: go on at once.
   bool prompt() const { return prompt_; }
-  // Nobody seems to repair it: neither root has moved for half an interval, or it has lasted for
-  // kPatienceIntervals of them.
+  // Whether nobody seems to repair the difference: neither root has changed for half an interval,
+  // or it has lasted for kPatienceIntervals.
   bool neglected(absl::Time now) const;
 
   static constexpr int kBackoffIntervalsMax = 16;
@@ -56,11 +55,11 @@ class Difference {
   bool exists_ = false;
   base::Digest own_;
   base::Digest theirs_;
-  absl::Time since_;            // The roots differ, unattended, since then,
-  absl::Time unchanged_since_;  // and are what they are now since then.
+  absl::Time since_;            // Since when the roots have differed with nobody repairing.
+  absl::Time unchanged_since_;  // When either root last changed.
   absl::Duration backoff_ = absl::ZeroDuration();
   absl::Time not_before_ = absl::InfinitePast();
-  absl::Time turn_since_ = absl::InfiniteFuture();  // The end of its first audit.
+  absl::Time turn_since_ = absl::InfiniteFuture();  // When this turn's first audit ended.
   bool prompt_ = false;
 };
 

@@ -2,11 +2,10 @@
 // reading gossip/ here.
 //
 // A pure object: it has no transport, no thread and no clock. Its owner calls it with what
-// happened, and does what it returns. It wants exchanges of NodeSummary, which are at once the
-// heartbeat and the comparison of roots: in every interval with each peer, or if there are many,
-// with a few of them in turn. An audit is the anti-entropy
-// repair for roots that differ although the marks do not say why. How a repair goes, and what a
-// record is, Gossip does not know.
+// happened, and does what it returns. It wants exchanges of NodeSummary, which are both the failure
+// detector and the comparison of roots: in every interval with each peer, or if there are many,
+// with a few of them in turn. An audit is the anti-entropy repair for roots that differ although
+// the marks do not say why. How a repair goes, and what a record is, Gossip does not know.
 //
 // An audit mends both sides, so only one of them should begin it. Of a group of nodes that share
 // one root, that is the one with the smallest node id; and of two such, the smaller. The others
@@ -34,7 +33,7 @@ namespace slipstream::gossip {
 
 struct GossipOptions {
   absl::Duration interval = absl::Seconds(1);
-  size_t audits_max = 2;  // Under way at a time; at most one with each peer.
+  size_t audits_max = 2;  // The limit on concurrent audits; at most one with each peer.
 };
 
 // What the owner is to do about the audit of one member.
@@ -64,7 +63,7 @@ class Gossip {
   void SetContacts(const std::vector<Contact>& contacts);
   // As PeerTable::SetForked.
   void SetForked(const Member& member, bool is_forked) { members_.SetForked(member, is_forked); }
-  // From now on exchanges are due so often; a pause that has begun ends by the shorter interval.
+  // Changes the gossip interval. A pause that has begun ends by the shorter of the two intervals.
   void SetInterval(absl::Duration interval, absl::Time now);
 
   // Returns the endpoints with which an exchange is due by `now`: at the first call, all. Answer
@@ -72,7 +71,7 @@ class Gossip {
   std::vector<std::string> Tick(absl::Time now);
   // The earliest time at which Tick has something to do.
   absl::Time next_tick() const;
-  // Something else makes an exchange with `member` worth while: makes it due soon.
+  // Makes an exchange with `member` due soon, ahead of its schedule.
   void HurryExchange(const Member& member, absl::Time now);
 
   // The outcome of an exchange. In all that follows, `own` is this node at `now`.
@@ -82,28 +81,27 @@ class Gossip {
   // Compares the roots after an exchange that has left the member reachable. `remedy` holds until
   // the next exchange: a root that the member tells by itself comes without its marks.
   AuditAction Compare(NodeId node_id, Remedy remedy, const NodeSummary& own, absl::Time now);
-  // A node told its summary by itself. That proves that it lives, not that it can be reached: one
-  // that was unreachable is asked soon.
+  // Takes the summary of a node that has called this one. The call proves that the node is alive,
+  // not that it can be reached, so an unreachable one is called back soon.
   AuditAction OnHeard(const NodeSummary& theirs, const NodeSummary& own, absl::Time now);
 
   void OnAuditEnded(NodeId node_id, AuditOutcome outcome, absl::Time now);
   // Returns NodeSummary::repairs_with of this node.
   std::vector<NodeId> RepairsWith() const;
 
-  // An endpoint that led to this node is asked again every so many intervals: it may lead to
-  // another one later.
+  // The intervals between calls to an endpoint that led to this node; it may lead elsewhere later.
   static constexpr int kSelfIntervals = 60;
   static constexpr int kFanout = 3;
 
  private:
-  // Of the exchanges with one endpoint.
+  // The schedule of the exchanges with one endpoint.
   struct Pace {
     bool is_under_way = false;
     absl::Time last_began = absl::InfinitePast();
     absl::Time next_due = absl::InfinitePast();
-    int failure_count = 0;  // In a row, since there was a reason to hurry.
+    int failure_count = 0;  // Consecutive failures since the last HurryExchange.
   };
-  // Of this node's root with one member's.
+  // The comparison of this node's root with one member's.
   struct Comparison {
     Difference difference;
     Remedy remedy = Remedy::kAudit;
@@ -113,7 +111,7 @@ class Gossip {
   // How a summary came.
   enum class Occasion { kAnswered, kHeard };
 
-  // Returns how long to wait between two exchanges with `member`, but for chance.
+  // Returns the pause between two exchanges with `member`, before jitter.
   absl::Duration PauseOf(const Member& member) const;
   // Returns how long after the exchange that begins now the next one is due.
   absl::Duration DrawPause(const Member& member, const Pace& before);

@@ -31,14 +31,15 @@ struct Newcomer {
 // Not thread-safe; owned by the replica's protocol path. `now` never goes back.
 class Newcomers {
  public:
-  // It is listed when it has called for so long: the hosts of a cluster are told one after the
-  // other.
+  // How long a node must have called before it is listed, as the hosts of a cluster are
+  // reconfigured one after the other.
   static constexpr absl::Duration kPatience = absl::Seconds(3);
-  // It is listed for so many of its intervals, and kPatience, after a call.
+  // After a call, a node stays listed for this many of its gossip intervals, plus kPatience.
   static constexpr int kListedIntervals = 5;
-  // It counts for so many of its intervals or this node's, whichever are longer.
+  // After a call, a node counts for this many gossip intervals: its own or this node's, whichever
+  // are longer.
   static constexpr int kCountedIntervals = 10;
-  // Callers that are remembered; more are passed over until there is room.
+  // The limit on remembered callers; further ones are ignored until there is room.
   static constexpr size_t kCallersMax = 64;
 
   // `gossip` must outlive this object.
@@ -47,7 +48,7 @@ class Newcomers {
   // Another node has asked for an exchange, as it does every `interval`. 0: it does not say, being
   // of an earlier version or asking out of turn; then what it said before stands.
   void OnCalled(const Newcomer& node, absl::Duration interval, absl::Time now);
-  // Forgets who has become a member, or has stopped calling.
+  // Forgets the callers that have become members or have stopped calling.
   void Tick(absl::Time now);
   // The earliest time at which Tick has something to do.
   absl::Time next_tick() const;
@@ -55,7 +56,7 @@ class Newcomers {
   // Whether some unknown caller counts, and whether this one does.
   bool any() const;
   bool Counts(NodeId node_id) const;
-  // Returns those that the operator is told of, by node id.
+  // Returns the newcomers to report to the operator, ordered by node id.
   std::vector<Newcomer> List() const;
 
  private:
@@ -63,7 +64,7 @@ class Newcomers {
     Newcomer node;
     absl::Duration interval;
     absl::Time first_call;
-    // The infinite future once they have passed.
+    // Each of these deadlines is set to the infinite future once it has passed.
     absl::Time listed_until = absl::InfiniteFuture();
     absl::Time counted_until = absl::InfiniteFuture();
     bool is_listed = false;  // As of its last call: it may have been replaced since.

@@ -12,11 +12,11 @@
 
 namespace slipstream::gossip {
 
-// OK if a node of the cluster `theirs` and this one, of the cluster `own`, are of the same; empty:
-// a cluster without a name. Else FAILED_PRECONDITION (CLUSTER_FOREIGN).
+// Compares the cluster names of a peer and of this node; a name may be empty. Returns
+// FAILED_PRECONDITION (CLUSTER_FOREIGN) if they differ.
 absl::Status CheckCluster(absl::string_view theirs, absl::string_view own);
 
-// The same of the ids of two clusters; 0: the node has no epoch, and may enter any.
+// Compares cluster ids likewise. The id 0, of a node without an epoch, matches any.
 absl::Status CheckClusterId(uint64_t theirs, uint64_t own);
 
 // FAILED_PRECONDITION (CLUSTER_FOREIGN): neither node's epoch descends from that of the other.

@@ -11,7 +11,8 @@
 
 namespace slipstream::gossip {
 
-// Names a data directory: it is drawn when that is made, and is the same in all its lives.
+// Identifies a data directory. The id is chosen at random with the directory, and survives
+// restarts.
 using NodeId = uint64_t;
 
 // The names by which a machine is known again after it has lost its data directory.
@@ -29,7 +30,7 @@ inline bool MayBeSameMachine(const MachineNames& names, const MachineNames& know
 
 // A node at one moment.
 struct NodeSummary {
-  // The keys that gets find.
+  // The number of keys that a get would find.
   uint64_t found_count() const { return key_count - expired_count; }
 
   NodeId node_id = 0;
@@ -38,12 +39,12 @@ struct NodeSummary {
   base::Digest root;
   bool settling = false;   // The tree has too much to hash: `root` is an older one, or no node's.
   uint64_t key_count = 0;  // Live keys: those under `root`.
-  uint64_t expired_count = 0;  // Of those.
-  base::Hlc hlc = 0;           // The greatest it has given or seen.
-  uint64_t run = 0;            // Drawn at its start; 0: by a program that draws none.
+  uint64_t expired_count = 0;  // How many of the live keys have expired.
+  base::Hlc hlc = 0;           // The greatest HLC that the node has issued or seen.
+  uint64_t run = 0;            // A random id of the process; 0 if it sends none.
   std::string cluster_name;    // Empty: its cluster has no name.
-  uint64_t cluster_id = 0;     // Of its epoch; 0: it has none.
-  uint64_t clock_ms = 0;       // What its clock showed when it answered; 0: it does not say.
+  uint64_t cluster_id = 0;     // 0 if the node has no epoch.
+  uint64_t clock_ms = 0;       // The node's wall clock when it answered; 0 if not sent.
   // The nodes that it audits, or is about to audit again.
   std::vector<NodeId> repairs_with;
   MachineNames machine = {};

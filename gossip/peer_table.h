@@ -25,11 +25,11 @@ namespace slipstream::gossip {
 enum class PeerState {
   kUnknown,      // Not tried yet.
   kReachable,    // Answered the last exchange.
-  kUnreachable,  // Did not.
+  kUnreachable,  // Did not answer the last exchange.
   kSelf,         // The endpoint leads back to this node.
-  // Nothing is moved to or from it, as it answers
-  kConflict,  // with a node id that is another node's, or at the address of another machine.
-  kForeign,   // as a member of another cluster, or of a fork of this one.
+  // No records move to or from a peer in the next two states.
+  kConflict,  // The peer has another node's id, or another machine's address.
+  kForeign,   // The peer is in another cluster, or in a fork of this one.
 };
 
 struct Member {
@@ -48,7 +48,7 @@ struct Member {
   PeerState state = PeerState::kUnknown;
   absl::Status error;                   // Why the state is neither kReachable nor kSelf.
   absl::optional<NodeSummary> summary;  // The last one heard.
-  bool is_self = false;  // As of its last answer: the way there may have failed since.
+  bool is_self = false;                 // The last answer from the endpoint came from this node.
   absl::optional<absl::Time> last_seen;
   absl::optional<uint64_t> forked_run;  // The NodeSummary::run that was found to be in a fork.
   // How long its exchanges take, up to kRoundTripMax; 0 unless it is reachable. It falls with one
@@ -56,12 +56,11 @@ struct Member {
   absl::Duration round_trip;
 };
 
-// The longest link that members can work over.
+// The longest supported round-trip time between members.
 inline constexpr absl::Duration kRoundTripMax = absl::Seconds(2);
 
-// Returns the time-out of a call that may take `work` at a peer `round_trip` away. Any call may
-// have to connect first, as connections have a greatest age: TCP, TLS and HTTP/2 take a round trip
-// each.
+// Returns the timeout of a call that may take `work` at a peer `round_trip` away. Any call may have
+// to connect first, as connections have a greatest age: TCP, TLS and HTTP/2 take a round trip each.
 inline absl::Duration TimeoutOver(absl::Duration round_trip, absl::Duration work) {
   return work + 4 * round_trip;
 }
@@ -82,13 +81,13 @@ class PeerTable {
   const Member* At(absl::string_view endpoint) const;
   const Member* Find(NodeId node_id) const;
   const Member* FindReachable(NodeId node_id) const;
-  // Whether some endpoint has last answered with `node_id`, be it one that is left out.
+  // Whether some peer has last answered with `node_id`, even a conflicting or foreign one.
   bool Has(NodeId node_id) const;
 
   // Whether the address of some seat leads to this node.
   bool HasSeatOfSelf() const;
 
-  // Each endpoint is named once. Who stays is known as before.
+  // Replaces the contacts, whose endpoints must be distinct. Peers that remain keep their state.
   void SetContacts(const std::vector<Contact>& contacts);
   // The exchange with `endpoint` has been answered after `took`. `own` is this node.
   void OnAnswered(absl::string_view endpoint, const NodeSummary& theirs, const NodeSummary& own,
@@ -97,7 +96,7 @@ class PeerTable {
   // Says whether the process that has last answered at `member` is in an epoch of another lineage.
   // That takes effect with its next answer.
   void SetForked(const Member& member, bool is_forked);
-  // `member` has told its summary by itself.
+  // Stores the summary that `member` has sent in a call of its own.
   void OnHeard(const Member& member, const NodeSummary& theirs);
 
  private:

@@ -25,10 +25,10 @@ namespace slipstream::gossip {
 // Not thread-safe; owned by the replica's protocol path. `now` never goes back.
 class Arrival {
  public:
-  // So long a node looks for any peer, before it takes itself for cut off: the network of a new
-  // host or pod may come a moment after its programs.
+  // How long a node looks for a peer before it considers itself cut off. The network of a new host
+  // or pod may come up a moment after its programs.
   static constexpr absl::Duration kSearchTime = absl::Seconds(10);
-  // So long it waits to be called back. Peers may remember its old address for half a minute, and
+  // How long a node waits to be called back. Peers may cache its old address for half a minute, and
   // some nodes cannot be called at all.
   static constexpr absl::Duration kCallBackTime = absl::Seconds(60);
 
@@ -39,10 +39,10 @@ class Arrival {
 
   // A member has answered for the first time since it was away, and has `heads`.
   void OnMet(NodeId node_id, const Token& heads);
-  // A catch-up has got all from it that can be had, and that was not enough: a key in quarantine,
-  // or a record that is held back, fails every catch-up until somebody mends it.
+  // A catch-up has fetched all that the member can give, and is still incomplete. A key in
+  // quarantine, or a record that is held back, fails every catch-up until it is fixed.
   void OnExhausted(NodeId node_id);
-  // Looks at all again. The first call is the node's start.
+  // Checks whether the node has arrived. The first call counts as the node's start.
   void Review(absl::Time now);
   // When Review is due even if nothing happens.
   absl::Time next_review() const { return next_review_; }

@@ -22,17 +22,18 @@
 
 namespace slipstream::gossip {
 
-// With one peer. Not thread-safe; owned by the replica's protocol path. `now` never goes back.
+// One for each peer. Not thread-safe; owned by the replica's protocol path. `now` never goes back.
 class Audit {
  public:
   struct Verdict {
     bool is_traffic = false;  // If the roots differ, marks say why, and will mend it.
     bool needs_tree = true;   // If they differ, the trees are to be compared.
-    absl::optional<absl::Time> covered_as_of;  // Each now covers all that either did then.
+    // Both nodes now cover all that either covered at this time.
+    absl::optional<absl::Time> covered_as_of;
   };
 
-  // The roots were exchanged. Each heartbeat has heads from before its root was taken, and what is
-  // ahead from after.
+  // Judges an exchange of roots. In each heartbeat, `heads` was read before the root was computed,
+  // and `ahead` after it.
   Verdict Judge(const Heartbeat& own, const Heartbeat& theirs, const PeerMarks& peer_marks,
                 const Ledger& ledger, absl::Time now, absl::Duration interval);
   // The roots were equal, or the trees were compared.
@@ -40,17 +41,18 @@ class Audit {
   // The peer is away. The time since the last comparison goes on.
   void OnExchangeFailed();
 
-  // Under constant writes the trees are compared every so many intervals.
+  // The intervals between two comparisons of the trees under constant writes.
   static constexpr int kIntervals = 60;
-  // But not in the first so many after the peer has come, in which its catch-up begins.
+  // The intervals for which that comparison waits after a peer returns, so that its catch-up can
+  // begin.
   static constexpr int kReturnIntervals = 4;
 
  private:
   absl::Time compared_at_ = absl::InfiniteFuture();
   absl::optional<absl::Time> met_at_;  // None while the peer is away.
   absl::Time reached_at_;              // When the peer could last call this node.
-  Token cut_;                          // What either covered
-  absl::optional<absl::Time> cut_at_;  // then.
+  Token cut_;                          // The writes that either node covered at `cut_at_`.
+  absl::optional<absl::Time> cut_at_;  // None if `cut_` is not valid.
 };
 
 // A record that a node lacked although its marks covered it.

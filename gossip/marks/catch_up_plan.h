@@ -30,29 +30,29 @@ class CatchUpPlan {
 
   // A member has answered for the first time since it was away or has restarted.
   void OnMet(NodeId node_id, const Token& heads) { sources_[node_id] = {.wanted = heads}; }
-  // It has told its heads. Pushes get `patience` to bring them, and as much again for as long as
-  // they get on.
+  // A member has reported its heads. Pushes get `patience` to bring those writes, which is renewed
+  // as long as they make progress.
   void OnHeads(NodeId node_id, const Token& heads, absl::Time now, absl::Duration patience);
-  // It covers `token`, which is needed now.
+  // The member covers `token`, which this node needs now.
   void Want(NodeId node_id, const Token& token) { sources_[node_id].wanted.Add(token); }
 
   // The next call of Next takes that member before others, whatever marks say.
   void Require(NodeId node_id) { sources_[node_id].is_required = true; }
   // A catch-up from that member has ended early, though nothing is wrong: it is due again `until`.
   void Postpone(NodeId node_id, absl::Time until);
-  // What has failed in an earlier epoch, or under another floor, need not fail again.
+  // Clears all errors and backoffs: a catch-up may succeed in a new epoch, or under another floor.
   void ForgetFailures();
 
   // Returns from whom to begin a catch-up now, if from anybody. Members take turns.
   absl::optional<NodeId> Next(absl::Time now);
-  // The same of those that are required.
+  // Like Next, but considers only the members passed to Require.
   absl::optional<NodeId> NextRequired(absl::Time now);
   // Returns from whom to heal, if the node has been damaged for a while: an audit does not find a
   // tombstone in quarantine. The pauses grow, as nobody may have it.
   absl::optional<NodeId> NextHealer(bool is_damaged, absl::Time now, absl::Duration interval);
-  // After a failure the member is left alone, for up to kPauseIntervalsMax times `interval`.
+  // Records the outcome of a catch-up. A failure backs off for up to kPauseIntervalsMax intervals.
   void OnEnded(NodeId node_id, const absl::Status& status, absl::Time now, absl::Duration interval);
-  // Returns when the next member that is left alone may be taken again; else the infinite future.
+  // Returns when the next backoff ends; the infinite future if there is none.
   absl::Time NextPauseEnd(absl::Time now) const;
   // Returns why the last catch-up from a member failed, if it is present and another is needed.
   absl::Status ErrorOf(NodeId node_id) const;
@@ -67,23 +67,24 @@ class CatchUpPlan {
     Token pursued;  // What was wanted when the last catch-up began.
     Token expected;
     absl::Time expected_by;
-    Token had;             // This node's marks for those actors, when that time was set.
-    absl::Status error;    // Of the last catch-up.
-    absl::Duration pause;  // 0 unless that failed.
+    Token had;             // This node's marks for `expected` when `expected_by` was set.
+    absl::Status error;    // Why the last catch-up failed, if it did.
+    absl::Duration pause;  // The backoff; 0 after a success.
     absl::Time not_before = absl::InfinitePast();
     // This node's heads of past actors that the member's heads do not cover.
     Token unexplained;
     absl::Time explain_at = absl::InfiniteFuture();  // From then on a catch-up is due for them.
-    uint64_t turn = 0;                               // Its last.
+    uint64_t turn = 0;                               // The value of `turn_` at its last catch-up.
     bool is_required = false;
-    bool was_required = false;  // When the next was last asked for.
+    bool was_required = false;  // The value of `is_required` at the last NextRequired.
   };
 
   // Returns the member whose turn it is, of those that are `due`.
   absl::optional<NodeId> Take(absl::Time now, absl::FunctionRef<bool(NodeId, const Source&)> due);
-  // The member may only lag. If that lasts, it may know a base that this node lacks.
+  // Updates Source::unexplained. The member may only lag; if that lasts, it may know a base that
+  // this node lacks.
   void NoteUnexplained(const Token& heads, absl::Time until, Source& source) const;
-  // Whether it has lasted, and no other member has brought the base meanwhile.
+  // Whether some head is still unexplained at Source::explain_at or later.
   bool NeedsBase(const Source& source, absl::Time now) const;
   // Whether each mark that is short of what `source` expects has risen meanwhile.
   bool IsGettingOn(const Source& source) const;

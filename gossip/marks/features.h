@@ -7,7 +7,7 @@
 
 namespace slipstream::gossip {
 
-// What stands for the progress of a peer that tells none.
+// The EpochProgress that is assumed for a peer that sends none.
 inline EpochProgress ProgressWithoutEpochs() { return {.protocol = Protocol::kMarks}; }
 
 // Whether a node tells its marks, and so serves levels and tokens.

@@ -1,5 +1,5 @@
-// Heartbeat: what a node tells its peers of itself beside its root. That is its version vector,
-// whether it counts for a quorum, and what it knows of the other members.
+// Heartbeat: the state that a node reports to its peers along with its Merkle root: its version
+// vector, whether it counts for a quorum, and what it knows of the other members.
 #ifndef SLIPSTREAM_GOSSIP_MARKS_HEARTBEAT_H_
 #define SLIPSTREAM_GOSSIP_MARKS_HEARTBEAT_H_
 
@@ -20,14 +20,14 @@ namespace slipstream::gossip {
 // What one node knows of another.
 struct Sighting {
   NodeId node_id = 0;
-  base::ActorId actor = base::ActorId{0};  // Of the last life that it has heard from.
-  base::Lsn lsn = 0;                       // That life's log was durable so far.
-  bool is_rolled_back = false;             // Its log got shorter, and it has not made up for that.
+  base::ActorId actor = base::ActorId{0};  // The other node's last known actor.
+  base::Lsn lsn = 0;                       // How far that actor's log was durable.
+  bool is_rolled_back = false;             // The log got shorter, and the node has yet to recover.
   bool is_reachable = false;
   friend bool operator==(const Sighting&, const Sighting&) = default;
 };
 
-// What a node can say to its peers. Only features.h compares these.
+// The version of the peer protocol. Only features.h compares these.
 enum class Protocol : uint32_t {
   kRoots = 1,    // Version 0.1.0.
   kMarks = 2,    // Version 0.2.0.
@@ -35,17 +35,17 @@ enum class Protocol : uint32_t {
   kLineage = 4,  // Version 0.4.0.
 };
 
-// Where a node stands in its epoch. The words: docs/internals/epochs.md.
+// A node's progress in its epoch. docs/internals/epochs.md defines the terms.
 struct EpochProgress {
   Protocol protocol = Protocol::kLineage;
   uint64_t cluster_id = 0;
-  uint64_t epoch = 0;      // 0: it has none.
+  uint64_t epoch = 0;      // 0 if the node has no epoch.
   uint64_t tag = 0;        // As Epoch::tag.
-  bool is_ready = false;   // It has made the state transfer of this epoch.
-  bool was_ready = false;  // It has made that of the epoch before, at least.
+  bool is_ready = false;   // The node has completed the state transfer of this epoch.
+  bool was_ready = false;  // The node has completed that of the previous epoch, at least.
   bool is_recovering = false;
   bool is_stale = false;
-  bool is_alone = false;  // It has never been among others, so it may enter another cluster.
+  bool is_alone = false;  // The node has never had a peer, so it may enter another cluster.
   bool wants_no_vote = false;
   bool is_applying = false;  // The node asks to be added.
   bool was_member = false;   // The node has been ready in some epoch of its cluster.
@@ -54,7 +54,7 @@ struct EpochProgress {
   bool brings_keys = false;
   bool is_pooled = false;      // The node's lack of a key proves no delete: gossip/members/pool.h.
   bool has_set_aside = false;  // The node keeps discarded data for the operator to look at.
-  // What its --peers asks for, or the absence of a non-voter.
+  // The changes of members that the node wants, because of its --peers or an absent non-voter.
   std::set<NodeId> wants_added = {};
   std::set<SeatId> wants_removed = {};
   Floor floor = {};
@@ -76,15 +76,15 @@ struct Heartbeat {
   NodeId node_id = 0;
   base::ActorId actor = base::ActorId{0};
   Token heads;
-  Token ahead;               // It may hold versions up to these, beyond its marks.
-  base::Lsn opened_lsn = 0;  // The end of its log at its start.
-  base::Lsn lsn = 0;         // Its log is durable so far when this is heard.
+  Token ahead;               // The node may hold versions up to these, beyond its marks.
+  base::Lsn opened_lsn = 0;  // The end of the node's log when it started.
+  base::Lsn lsn = 0;         // How far the log is durable by the time this heartbeat arrives.
   bool votes = false;
-  bool was_rolled_back = false;  // It has learned so in this life.
+  bool was_rolled_back = false;  // The node has learned since it started that it is an old copy.
   bool is_catching_up = false;
-  bool needs_repair = false;   // It has a key in quarantine, or its last catch-up failed.
-  bool has_newcomers = false;  // Nodes that are no members call it.
-  uint32_t member_count = 0;   // With itself.
+  bool needs_repair = false;   // A key is in quarantine, or the last catch-up failed.
+  bool has_newcomers = false;  // Non-members are calling the node.
+  uint32_t member_count = 0;   // Includes the node itself.
   std::vector<Sighting> others;
   EpochProgress progress = {};
   // True if `heads` may cover records that a weak sync policy has yet to sync.
@@ -92,12 +92,12 @@ struct Heartbeat {
   uint64_t busy_step = 0;  // The step that its protocol path is in; 0 between two steps.
 };
 
-// What a push says of its records: they are all writes of `actor` after one HLC, through another.
+// The range that a push covers: its records are all the writes of `actor` in (after, through].
 struct Stretch {
   base::ActorId actor = base::ActorId{0};
   base::Hlc after = 0;
-  base::Hlc through = 0;  // Not above `after`: it says nothing.
-  Token base;             // The actor's, if `after` is 0.
+  base::Hlc through = 0;  // The stretch is empty unless this is above `after`.
+  Token base;             // The actor's base (marks.h), if `after` is 0.
 };
 
 // A write had lost to a greater version of its key when it came to a member.

@@ -29,8 +29,8 @@ std::string InWords(Doubt doubt);
 // Thread-safe.
 class Ledger {
  public:
-  // For a node that is alone, what is ahead counts in these two: nobody has more to give it. Its
-  // marks stay as they are, as it may meet a peer again.
+  // If the node is alone, these two methods also count the writes ahead of its marks, as no peer
+  // could fill the gaps. The marks stay as they are, as the node may meet a peer again.
   bool Covers(const Token& token) const;
   Token Covered() const { return is_alone_.load() ? Held() : heads(); }
   void set_alone(bool is_alone) { is_alone_.store(is_alone); }
@@ -38,10 +38,10 @@ class Ledger {
   base::Hlc Of(base::ActorId actor) const;
   Token heads() const;
   Token ahead() const;
-  // Returns the heads and what is ahead, of one moment.
+  // Returns the union of heads() and ahead(), read atomically.
   Token Held() const;
   Marks marks() const;
-  // As those of Marks.
+  // These call the methods of Marks with the same names.
   Token Expand(const Token& token) const;
   bool Implies(const Token& token, const Token& other) const;
   Marks Beyond(const Token& token) const;
@@ -51,7 +51,7 @@ class Ledger {
 
   // To be called before a record of another actor becomes visible. Returns whether it was covered.
   bool NoteHeld(const base::Version& version);
-  // As those of Marks.
+  // These update the marks, like the methods of Marks with the same names.
   void Raise(const base::Version& mark, const Token& base = {});
   void Add(const Marks& marks);
   void RaiseOver(const Token& orphans);
@@ -69,7 +69,8 @@ class Ledger {
   void set_doubt(Doubt doubt) { doubt_.store(doubt); }
   bool votes() const { return doubt() == Doubt::kNone; }
 
-  // Of more stretches that wait, the oldest is forgotten: catch-up brings its mark.
+  // The limit on waiting stretches. Beyond it the oldest is dropped, and a catch-up brings its
+  // mark.
   static constexpr size_t kWaitingStretchesMax = 256;
 
  private:
@@ -79,7 +80,7 @@ class Ledger {
   std::atomic<Doubt> doubt_ = Doubt::kNoMarks;
   std::atomic<bool> is_alone_ = false;
   std::atomic<base::Hlc> stable_ = 0;
-  std::atomic<base::Hlc> floor_ = 0;  // That of `marks_`.
+  std::atomic<base::Hlc> floor_ = 0;  // A copy of the floor of `marks_`.
   mutable absl::Mutex mutex_;
   Marks marks_ ABSL_GUARDED_BY(mutex_);
   Token ahead_ ABSL_GUARDED_BY(mutex_);

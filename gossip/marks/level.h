@@ -20,7 +20,7 @@ constexpr size_t MembersNeeded(Level level, size_t member_count) {
   return level == Level::kAll ? member_count : member_count / 2 + 1;
 }
 
-// As flags spell it.
+// Returns the name of `level` as flags spell it.
 constexpr absl::string_view LevelName(Level level) {
   if (level == Level::kOne) return "one";
   if (level == Level::kSerial) return "serial";

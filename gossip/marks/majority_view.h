@@ -13,7 +13,7 @@ namespace slipstream::gossip {
 class PeerMarks;
 
 struct MajorityView {
-  // Of the voters. Both count this node if it is one.
+  // Both numbers count voters only, including this node if it is one.
   size_t member_count = 1;
   size_t reachable_count = 1;
   bool is_voter = true;

@@ -37,13 +37,13 @@ class Marks {
   // Makes the marks cover `mark`, and `base`, which is its actor's or empty.
   void Raise(const base::Version& mark, const Token& base = {});
   void Add(const Marks& other);
-  // Makes them cover `orphan`, and so writes before it that may have been lost with a disk.
+  // Makes the marks cover `orphan`, and thus earlier writes that may have been lost with a disk.
   void RaiseOver(const base::Version& orphan);
   // Whether `version` is covered only in that way, here or at a node whose marks were added; or by
   // the floor, which keeps no such record.
   bool MayBeLost(const base::Version& version) const;
 
-  // The next four go by the bases that are known here. They cost what `token` implies.
+  // The next four methods use the bases known here. Their cost grows with what `token` implies.
 
   // Returns all that a node covers if it covers `token`.
   Token Expand(const Token& token) const;
@@ -56,13 +56,13 @@ class Marks {
   Marks Beyond(const Token& token) const;
 
   std::string Pack() const;
-  // INVALID_ARGUMENT (MESSAGE_INVALID) if `bytes` are not of Pack.
+  // Returns INVALID_ARGUMENT (MESSAGE_INVALID) if Pack did not produce `bytes`.
   static absl::StatusOr<Marks> Unpack(absl::string_view bytes);
 
  private:
   struct Row {
     base::Hlc hlc = 0;
-    base::Hlc implied = 0;           // The greatest that a base names.
+    base::Hlc implied = 0;           // The actor's greatest HLC in any base.
     base::Hlc sure = ~base::Hlc{0};  // Writes above it may be lost.
     Token base;
   };

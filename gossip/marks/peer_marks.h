@@ -1,5 +1,5 @@
-// PeerMarks: what the other members have told of their marks. From that follow which writes each of
-// them has, and who counts for a consistency level.
+// PeerMarks: the marks that the other members have reported in their heartbeats. They show which
+// writes each member has, and which members count for a consistency level.
 #ifndef SLIPSTREAM_GOSSIP_MARKS_PEER_MARKS_H_
 #define SLIPSTREAM_GOSSIP_MARKS_PEER_MARKS_H_
 
@@ -23,20 +23,21 @@
 
 namespace slipstream::gossip {
 
-// What the epoch says about who counts. Without one, every peer is a voter.
+// Which members count for a quorum, according to the epoch. Without an epoch, every peer is a
+// voter.
 struct QuorumRule {
   uint64_t cluster_id = 0;
-  uint64_t epoch = 0;  // 0: there is none, and the counts and flags do not hold.
+  uint64_t epoch = 0;  // 0 without an epoch; the counts and flags are then not valid.
   uint64_t tag = 0;
-  base::ActorId actor = base::ActorId{0};  // Of this node.
+  base::ActorId actor = base::ActorId{0};  // This node's actor.
   size_t member_count = 0;
   size_t voter_count = 0;
-  bool is_voter = false;  // This node has a voter's seat,
-  bool is_ready = false;  // and has made the state transfer.
+  bool is_voter = false;  // This node has a voter's seat.
+  bool is_ready = false;  // This node has completed the state transfer.
   // An own write up to here may be below some stable mark, and so never reach the others by
   // catch-up.
   base::Hlc unsafe_through = 0;
-  absl::Status refusal = {};       // Why it takes no call above ONE, whoever votes.
+  absl::Status refusal = {};       // Why this node refuses all calls above ONE, if it does.
   std::set<NodeId> disputed = {};  // The members whose floor this node does not believe.
   std::vector<base::Version> quarantined = {};  // Marks cover these, but there may be no copy.
 };
@@ -44,43 +45,45 @@ struct QuorumRule {
 // Not thread-safe; owned by the replica's protocol path.
 class PeerMarks {
  public:
-  // A member that is present: it is reachable, and has told its heartbeat.
+  // A member that is present: it is reachable, and has sent a heartbeat.
   struct Peer {
-    Heartbeat heartbeat;  // The last that it told.
-    Token marks;          // All that it has told in that life.
+    Heartbeat heartbeat;  // The member's latest heartbeat.
+    Token marks;          // All marks that it has reported since it started.
     Token synced;         // The part of `marks` that is known to be on its disk.
   };
 
-  // `members` and `ledger`, this node's, must outlive PeerMarks. `others` is what an earlier life
-  // knew.
+  // `members` and this node's `ledger` must outlive this object. `others` is what the node knew
+  // before it restarted.
   PeerMarks(NodeId node_id, const PeerTable* members, const Ledger* ledger,
             const std::vector<Sighting>& others);
 
   void OnMembersChanged();
   void set_quorum_rule(QuorumRule quorum_rule) { quorum_rule_ = std::move(quorum_rule); }
-  // A member has answered the call of the number `call`; later calls have greater ones.
+  // Takes a member's answer to the call numbered `call`; later calls have greater numbers.
   enum class Heard { kIgnored, kFirst, kAgain };
   Heard OnHeartbeat(NodeId node_id, uint64_t call, const absl::optional<Heartbeat>& heartbeat);
-  // Its life `actor` has answered a push. Returns false if that is not the life that is known.
+  // A member has answered a push as `actor`. Returns false if that is not its known actor.
   bool OnMark(NodeId node_id, base::ActorId actor, const base::Version& mark, base::Lsn lsn);
   // The member has also synced `mark`, which OnMark has just taken.
   void OnSynced(NodeId node_id, const base::Version& mark) {
     present_.at(node_id).synced.Add(mark);
   }
 
-  // Returns what all members can do; none unless each has answered since this node started.
+  // Returns the newest protocol that all members speak; none unless each has answered since this
+  // node started.
   absl::optional<Protocol> CommonProtocol() const;
   // Whether there is no epoch, and nothing keeps the members from founding the first.
   bool CanFound() const;
 
   // FAILED_PRECONDITION (MEMBER_OLD) if a member has no marks.
   absl::Status CheckVersions() const;
-  // That, or FAILED_PRECONDITION (MEMBERS_DIFFER) if two nodes have one id, or if members without
-  // an epoch disagree on who they are.
+  // Fails as CheckVersions, or with FAILED_PRECONDITION (MEMBERS_DIFFER) if two nodes have one id,
+  // or if members without an epoch disagree on who they are.
   absl::Status CheckMembers() const;
-  // That, or why this node takes no call above ONE, whoever votes.
+  // Fails with QuorumRule::refusal, or as CheckMembers.
   absl::Status CheckSelf() const;
-  // Of a level above ONE: that, or UNAVAILABLE (LEVEL_UNREACHABLE) if too few vote.
+  // Checks a level above ONE. Fails as CheckSelf, or with UNAVAILABLE (LEVEL_UNREACHABLE) if too
+  // few members vote.
   absl::Status Check(Level level) const;
 
   bool Votes(const Peer& peer) const;
@@ -88,7 +91,7 @@ class PeerMarks {
   bool IsDisputed(NodeId node_id) const { return quorum_rule_.disputed.contains(node_id); }
   // Whether `peer` has this node's epoch, or like this node has none, and is not disputed.
   bool IsInEpoch(const Peer& peer) const;
-  // Whether its log has got shorter, and it has yet to make up for that.
+  // Whether the log of `peer` has become shorter, and the peer has yet to recover.
   bool IsRolledBack(const Peer& peer) const;
   bool Covers(const Peer& peer, const Token& token) const;
   bool HasSynced(const Peer& peer, const Token& token) const;
@@ -103,8 +106,8 @@ class PeerMarks {
   bool ReachesVoter() const;
   // Whether some present member can call `node_id`.
   bool IsSeen(NodeId node_id) const;
-  // Returns the members that the node of `heartbeat` has lost or found since its last one, and of
-  // which this node thinks otherwise. To be asked before OnHeartbeat.
+  // Returns the members whose reachability has changed since the sender's previous heartbeat, and
+  // differs from what this node sees. Call it before OnHeartbeat.
   std::vector<const Member*> SeenOtherwise(const Heartbeat& heartbeat) const;
 
   // Returns Heartbeat::others.
@@ -115,7 +118,7 @@ class PeerMarks {
   base::Hlc unsafe_through() const { return quorum_rule_.unsafe_through; }
   const std::vector<base::Version>& quarantined() const { return quorum_rule_.quarantined; }
   bool is_voter() const { return !has_epoch() || quorum_rule_.is_voter; }
-  // With this node, if it is one.
+  // Includes this node if it is a member.
   size_t member_count() const;
   size_t voter_count() const { return has_epoch() ? quorum_rule_.voter_count : member_count(); }
   const std::map<NodeId, Peer>& present() const { return present_; }
@@ -140,8 +143,8 @@ class PeerMarks {
   const Ledger& ledger_;
   QuorumRule quorum_rule_;
   std::map<NodeId, Peer> present_;
-  std::map<NodeId, Believed> believed_;   // Of those that are away too.
-  std::map<NodeId, Sighting> sightings_;  // Of those that are away too; they outlast a restart.
+  std::map<NodeId, Believed> believed_;   // Includes absent members.
+  std::map<NodeId, Sighting> sightings_;  // Includes absent members, and survives a restart.
 };
 
 }  // namespace slipstream::gossip

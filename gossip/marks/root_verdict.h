@@ -19,7 +19,7 @@ namespace slipstream::gossip {
 // What a node has answered.
 struct RootAnswer {
   std::string endpoint = {};
-  absl::Status error = {};  // Else it has told the next two.
+  absl::Status error = {};  // If OK, the next two fields are set.
   NodeSummary summary = {};
   absl::optional<Heartbeat> heartbeat = {};  // None: it runs a version without marks.
   MemberRole role = MemberRole::kVoter;
@@ -28,10 +28,10 @@ struct RootAnswer {
 struct RootVerdict {
   // For each peer: its error, or why it is no member beside the others, whatever its root is.
   std::vector<absl::Status> errors;
-  bool is_converged = false;  // All have answered with one root.
-  bool is_traffic = false;    // Else writes under way may be all that tells them apart.
+  bool is_converged = false;  // All members have answered with the same root.
+  bool is_traffic = false;    // The roots differ, but writes in flight may explain that.
   Token held;                 // All that the members held when they answered.
-  std::string vote_problem;   // As WhyNotAllCount; empty also unless all have told their heartbeat.
+  std::string vote_problem;   // As WhyNotAllCount; empty if some heartbeat is missing.
 };
 
 // `own` has a heartbeat, and none of `peers` is that node.

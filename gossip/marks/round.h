@@ -24,12 +24,12 @@ class Round {
   // Both must outlive the round.
   Round(const PeerMarks* peer_marks, Ledger* ledger) : peer_marks_(*peer_marks), ledger_(*ledger) {}
 
-  // Begins a round if one is needed and possible, and gives up one that no longer is. Orphans wait
-  // for `patience`, as their actor may yet be heard of: for ever while newcomers call this node.
+  // Begins a round if one is needed and possible, and abandons one that no longer is. Orphans wait
+  // for `patience`, as their actor may yet appear; it is infinite while newcomers call this node.
   void Review(absl::Time now, absl::Duration patience);
   // Whether the round lacks a catch-up from that member.
   bool Needs(NodeId node_id) const { return owing_.contains(node_id); }
-  // A catch-up that began when number() was `number` has ended well.
+  // A catch-up that began when number() was `number` has succeeded.
   void OnCaughtUp(NodeId node_id, uint64_t number);
   // Changes whenever a round begins.
   uint64_t number() const { return number_; }
@@ -40,7 +40,7 @@ class Round {
   // Returns the actors of all other members; empty unless all are there and agree on who they are.
   Actors PresentActors() const;
   Token FindOrphans() const;
-  // Members that all know epochs get their votes by founding one.
+  // Whether a round restores the vote. Members that all know epochs get theirs by founding one.
   bool GivesVote() const;
 
   const PeerMarks& peer_marks_;
@@ -50,7 +50,7 @@ class Round {
   absl::Time orphans_since_;
   uint64_t number_ = 0;
   std::set<NodeId> owing_;  // Empty: no round is under way.
-  Token covered_;           // The orphans that it is for.
+  Token covered_;           // The orphans that this round will cover.
 };
 
 }  // namespace slipstream::gossip

@@ -17,7 +17,7 @@
 
 namespace slipstream::gossip {
 
-// A mark for this stands for all actors: it is a floor. No node draws it.
+// A reserved actor id. Its mark applies to all actors, and so is a floor.
 inline constexpr base::ActorId kEveryActor{~uint64_t{0}};
 
 // Thread-compatible.
@@ -34,16 +34,16 @@ class Token {
   }
   bool Covers(const Token& other) const;
 
-  // Makes it cover these too.
+  // Extends the token to cover the argument.
   void Add(const base::Version& version);
   void Add(const Token& other);
   // Takes out the actor of `bound`, unless the token goes beyond `bound`.
   void RemoveThrough(const base::Version& bound);
-  // Makes it cover all up to `hlc`, and takes out the actors that its floor then stands for. The
-  // actor 0 stays, as it is a flag and names no write.
+  // Makes the token cover all writes up to `hlc`, and removes the entries that this makes
+  // redundant. The actor 0 stays, as it is a flag and names no write.
   void RaiseFloor(base::Hlc hlc);
 
-  // By rising actor; no HLC is 0.
+  // The versions are sorted by actor; no HLC is 0.
   const base::Version* begin() const { return versions_.data(); }
   const base::Version* end() const { return begin() + size(); }
   size_t size() const { return versions_.size(); }
@@ -52,13 +52,13 @@ class Token {
   friend bool operator==(const Token&, const Token&) = default;
 
  private:
-  // Returns where `actor` stands, or would.
+  // Returns the index of `actor`, or where it would be inserted.
   size_t IndexOf(base::ActorId actor) const;
 
   absl::InlinedVector<base::Version, 3> versions_;
 };
 
-// The parts of the formats. What reads returns INVALID_ARGUMENT (MESSAGE_INVALID) for other bytes.
+// Encoding and decoding. The error for malformed bytes is INVALID_ARGUMENT (MESSAGE_INVALID).
 template <typename T>
 void AppendLittle(T value, std::string& bytes) {
   bytes.resize(bytes.size() + sizeof(T));

@@ -17,8 +17,8 @@ struct NamedHeartbeat {
   MemberRole role = MemberRole::kVoter;
 };
 
-// Returns the first reason why not, in words; empty if they do. `members` are all that one of them
-// knows, itself too.
+// Returns the first reason why some member does not count, in words; empty if all count. `members`
+// is one node's full list of members, including itself.
 std::string WhyNotAllCount(absl::Span<const NamedHeartbeat> members);
 
 // Whether the node of `heartbeat` can call the present life, `actor`, of another one.

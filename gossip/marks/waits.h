@@ -25,28 +25,29 @@
 
 namespace slipstream::gossip {
 
-// What is to be told to clients, with no lock held.
+// Callbacks that answer clients. They must run with no lock held.
 using Answers = std::vector<absl::AnyInvocable<void()>>;
 
 struct Wait {
-  // Is told which of the client's writes had lost already, as far as members have said so.
+  // Receives the outcome, and those of the client's writes that members have reported as
+  // superseded.
   using Done = absl::AnyInvocable<void(const absl::Status&, std::vector<Superseded>)>;
 
   Token token;
-  // ONE: this node must cover it, or the wait ends with UNAVAILABLE (TOKEN_AHEAD). Else enough
-  // members that vote must, or it ends with DEADLINE_EXCEEDED (OUTCOME_UNKNOWN).
+  // At ONE this node must cover the token, or the wait ends with UNAVAILABLE (TOKEN_AHEAD). At
+  // other levels enough voters must, or it ends with DEADLINE_EXCEEDED (OUTCOME_UNKNOWN).
   Level level = Level::kOne;
   absl::Duration timeout;
-  // Not 0: it is for own writes from this HLC on.
+  // If not 0, the wait is for this node's own writes from this HLC on.
   base::Hlc first_written = 0;
-  // It is for this write, and its outcome is unknown if Marks::MayBeLost says so. May be zero.
+  // If not zero, the wait is for this write, and fails if Marks::MayBeLost holds for it.
   base::Version doubted = {};
-  // Not 0: it is for a serial call, and its outcome is unknown once this node no longer leads in
-  // that term.
+  // If not 0, the wait is for a serial call, whose outcome is unknown once this node no longer
+  // leads in this term.
   uint64_t term = 0;
-  bool needs_poll = false;      // It also waits for a poll of the Window.
+  bool needs_poll = false;      // The call also waits for a poll of the Window.
   KeyPoll* key_poll = nullptr;  // If set, that poll fills it. It must live until `done` runs.
-  // It is for nothing but Backpressure to end. Its outcome says nothing of any write.
+  // The call only waits for backpressure to end; the outcome says nothing about any write.
   bool is_throttled = false;
   Done done;
 };
@@ -64,7 +65,7 @@ class Waits {
   void set_outruns_peers(bool outruns_peers) { outruns_peers_ = outruns_peers; }
   // Lets no present wait last beyond `end`.
   void EndBy(absl::Time end);
-  // Ends the waits that are over. `check` is PeerMarks::Check, or remembers it.
+  // Ends the waits that are over. `check` is PeerMarks::Check, or returns its cached result.
   void Settle(absl::Time now, absl::FunctionRef<absl::Status(Level)> check, Answers& answers);
 
   // Returns what `peer` covers of the tokens that have waited for this node since `since`.
@@ -73,14 +74,14 @@ class Waits {
   std::vector<KeyPoll*> OpenPolls(uint64_t poll);
   // Whether `peer` would count for some wait if it synced what it has.
   bool NeedSyncOf(const PeerMarks::Peer& peer) const;
-  // When the oldest began that is not throttled, and when the next runs out; the infinite future
-  // if there is none.
+  // The start of the oldest unthrottled wait, and the earliest deadline of any wait; the infinite
+  // future if there is none.
   absl::Time oldest() const;
   absl::Time next_deadline() const;
   size_t size() const { return waiting_.size(); }
   size_t serial_count() const { return serial_count_; }
 
-  // So many of the latest are remembered.
+  // How many of the latest superseded writes are remembered.
   static constexpr size_t kSupersededMax = 1 << 14;
 
  private:
@@ -104,7 +105,7 @@ class Waits {
   const Ledger& ledger_;
   Window& window_;
   std::list<Waiting> waiting_;  // The oldest first.
-  size_t serial_count_ = 0;     // Of them.
+  size_t serial_count_ = 0;     // How many waits are for serial calls.
   std::map<base::Hlc, base::Version> superseded_;
   bool outruns_peers_ = false;
 };

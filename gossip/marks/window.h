@@ -42,7 +42,8 @@ class Window {
  public:
   // Begins a term, or with a term of 0 ends one.
   void SetTerm(uint64_t term, base::Hlc begin);
-  // A majority is of one epoch, of `voter_count` voters. What it has confirmed stays.
+  // Starts counting majorities among `voter_count` voters. What a majority has confirmed stays
+  // valid.
   void OnNewEpoch(size_t voter_count);
 
   void StopRewriting() { lead_.must_rewrite = false; }
@@ -64,8 +65,8 @@ class Window {
   const Lead& lead() const { return lead_; }
   bool IsOver(uint64_t poll) const { return poll <= granted_poll_; }
 
-  // How far the end is ahead of the clock when it is asked for. That is more where a poll takes
-  // long, or the window would have passed before it is granted.
+  // Bounds on how far ahead of the clock the requested end lies. The span grows when polls are
+  // slow, or the window would have passed before it is granted.
   static constexpr absl::Duration kSpanMin = absl::Seconds(1);
   static constexpr absl::Duration kSpanMax = absl::Seconds(10);
 

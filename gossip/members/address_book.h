@@ -28,7 +28,7 @@ namespace slipstream::gossip {
 
 struct Alias {
   std::string endpoint;
-  SeatId seat = 0;  // It may be gone: then the endpoint is passed over while it stays in the list.
+  SeatId seat = 0;  // If the seat is gone, the endpoint is ignored while it stays in --peers.
   bool was_listed = false;
 
   friend bool operator==(const Alias&, const Alias&) = default;
@@ -105,8 +105,8 @@ class AddressBook {
   const Epoch& epoch_;
   const PeerTable& members_;
   std::vector<Alias> aliases_;
-  std::map<SeatId, Call> calls_;  // The last of each member.
-  // The last endpoint of each seat at which this node has called it while the epoch had the same.
+  std::map<SeatId, Call> calls_;  // The last call from each member.
+  // For each seat, the last endpoint that both was in the epoch and answered this node.
   std::map<SeatId, std::string> agreed_;
   const std::vector<std::string> join_;
   std::vector<std::string> listed_;

@@ -1,5 +1,5 @@
-// A change of members as a function: each takes the present epoch, and returns the next one without
-// its being chosen. An error says what the operator can do.
+// Changes of members as pure functions. Each takes the present epoch and returns a proposal for the
+// next one. An error says what the operator can do.
 
 #ifndef SLIPSTREAM_GOSSIP_MEMBERS_CHANGE_H_
 #define SLIPSTREAM_GOSSIP_MEMBERS_CHANGE_H_
@@ -28,11 +28,11 @@ struct Candidate {
 // FAILED_PRECONDITION if `candidate` cannot become a member of the cluster in which `own` is.
 absl::Status CheckCandidate(const Candidate& candidate, const Candidate& own);
 
-// Whether `theirs` is of a member of another cluster than that of `own`.
+// Whether `theirs` describes a member of a different cluster than `own` does.
 bool IsOfOtherCluster(const EpochProgress& theirs, const EpochProgress& own);
 
-// Whether a node that has always been alone gives its cluster up for the cluster of `theirs`.
-// Of two such nodes one does: the one that has forgotten less.
+// Whether a node that has always been alone gives up its cluster for that of `theirs`. Of two such
+// nodes, the one with the lower floor yields.
 bool Yields(const EpochProgress& own, const EpochProgress& theirs);
 
 // Returns epoch 1. It has a voter if one of `founders` wants a vote.
@@ -41,18 +41,18 @@ Epoch Founded(uint64_t cluster_id, absl::Span<const Candidate> founders);
 // Returns the epoch after `present`, with the same seats and the same leader.
 Epoch Following(const Epoch& present);
 
-// The same with a new term, in which `leader` leads.
+// Like Following, but begins a new term in which `leader` leads.
 Epoch Elected(const Epoch& present, const NodeSummary& leader);
 
 // Gives `candidate` a new seat with `role`; or, if it has one, that role. A voter stays one where
 // it would be joining. FAILED_PRECONDITION beyond kSeatsMax.
 absl::StatusOr<Epoch> Added(const Epoch& present, const Candidate& candidate, MemberRole role);
 
-// `reachable` has the nodes that may still be asked for what they have written.
+// Removes `seats`. `reachable` has the nodes that can still be asked for their writes.
 Epoch Removed(const Epoch& present, const std::set<SeatId>& seats,
               const std::set<NodeId>& reachable);
 
-// Returns `next` with the nodes of `present` that it lacks among the expelled.
+// Returns `next`, with each node that has lost its seat since `present` marked as expelled.
 Epoch Expelled(const Epoch& present, Epoch next);
 
 // Admits the present life of `node` in `seat`.

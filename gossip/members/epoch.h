@@ -22,20 +22,20 @@
 namespace slipstream::gossip {
 
 inline constexpr size_t kSeatsMax = 64;
-// An epoch forgets the oldest of more ancestors, and of more nodes that were expelled.
+// The limits on Epoch::ancestors and Epoch::expelled. Beyond them the oldest entry is dropped.
 inline constexpr size_t kAncestorsMax = 1024;
 inline constexpr size_t kExpelledMax = 256;
 
 struct Seat {
   SeatId id = 0;
-  std::string name;  // No other seat has it.
+  std::string name;  // Unique within the epoch.
   std::string endpoint;
   NodeId node_id = 0;
   // The life of that node which was admitted. A later one that may have lost writes is recovering.
   base::ActorId actor = base::ActorId{0};
   MemberRole role = MemberRole::kVoter;  // One for which IsSeated holds.
 
-  // Only an epoch with a lineage has the rest.
+  // The remaining fields are set only in an epoch with a lineage.
   MachineNames machine = {};
   // The seat was made for a node that brings keys, and that node has yet to get ready.
   bool may_merge = false;
@@ -77,7 +77,7 @@ struct Epoch {
   const Seat* SeatOf(NodeId node_id) const;
   // `text` is a name or an endpoint.
   const Seat* Named(absl::string_view text) const;
-  // A leader that is no voter any more is none.
+  // Also returns null if the leader is no longer a voter.
   const Seat* LeaderSeat() const;
 
   std::set<SeatId> Voters() const;
@@ -91,15 +91,16 @@ struct Epoch {
   uint64_t cluster_id = 0;
   uint64_t number = 0;  // 0: this is no epoch.
   std::vector<Seat> seats = {};
-  // From whom the state transfer is made: the voters of the epoch before, and a non-voter that has
-  // just left.
+  // The sources of the state transfer: the previous epoch's voters, and a non-voter that has just
+  // left.
   std::vector<Seat> earlier = {};
   // The id that the cluster had before it last went on without a majority; 0: it never has.
   uint64_t forced_from = 0;
-  bool is_forced = false;  // That was by this epoch.
+  bool is_forced = false;  // This epoch itself was forced, without a majority.
   Leader leader = {};
 
-  // Only an epoch with a lineage has the rest. The tag is drawn whenever a seat changes.
+  // The remaining fields are set only in an epoch with a lineage. The tag is a random number that
+  // changes whenever a seat does.
   uint64_t tag = 0;
   std::vector<Ancestor> ancestors = {};  // The oldest first.
   std::vector<NodeId> expelled = {};  // An operator has removed these, so they do not join again.
@@ -108,8 +109,8 @@ struct Epoch {
   friend bool operator==(const Epoch&, const Epoch&) = default;
 };
 
-// Whether `sound` is a majority of `voters`, or with `others` is all of them. The first suffices as
-// those have lost nothing; the second as there is nobody else to ask.
+// Whether `sound` is a majority of `voters`, or `sound` and `others` together are all of them. A
+// sound majority suffices as it has lost nothing; all voters do as there is nobody else to ask.
 bool IsEnough(const std::set<SeatId>& sound, const std::set<SeatId>& others,
               const std::set<SeatId>& voters);
 
@@ -119,14 +120,14 @@ bool Descends(const Epoch& later, const Epoch& earlier);
 
 // Empty for no epoch.
 std::string PackEpoch(const Epoch& epoch);
-// INVALID_ARGUMENT (MESSAGE_INVALID) if `bytes` are not of PackEpoch, or break a rule of Epoch.
+// Returns INVALID_ARGUMENT (MESSAGE_INVALID) if `bytes` are malformed, or break a rule of Epoch.
 absl::StatusOr<Epoch> UnpackEpoch(absl::string_view bytes);
 
-// A leader, as the epoch and the file `members` have it.
+// These encode and decode a leader, for the epoch and for the file `members`.
 void AppendLeader(const Leader& leader, std::string& bytes);
 Leader ReadLeader(base::ByteReader& reader);
 
-// Bytes after their count, as the formats of this folder have them.
+// These encode and decode a length-prefixed string.
 void AppendText(absl::string_view text, std::string& bytes);
 absl::string_view ReadText(base::ByteReader& reader);
 

@@ -17,7 +17,7 @@ namespace slipstream::gossip {
 struct SerialRoute {
   enum class Kind {
     kLeader,     // `next` is the leader, or reaches it.
-    kCandidate,  // There is none, and `next` is to become it.
+    kCandidate,  // There is no leader, and `next` is to be elected.
     kFounding,   // The members are about to found their first epoch.
     kRefused,
   };
@@ -28,7 +28,7 @@ struct SerialRoute {
 
 SerialRoute FindSerialRoute(const Outlook& outlook);
 
-// Whether a node that stands at `own` and has `peer_marks` could lead, as far as its place goes.
+// Whether this node is a voter, is neither recovering nor stale, and reaches a majority.
 bool CanLead(const EpochProgress& own, const PeerMarks& peer_marks);
 // Returns EpochProgress::rejects_leader of the node that has `peer_marks`.
 bool RejectsLeader(const Epoch& epoch, const PeerMarks& peer_marks);

@@ -17,20 +17,20 @@
 namespace slipstream::gossip {
 
 struct Order {
-  // kStartOver is of the node that is asked, and takes no plan.
+  // kStartOver applies to the node that receives the order, and needs no plan.
   enum class Kind { kAdd, kRemove, kReplace, kStartOver };
   Kind kind = Kind::kAdd;
   std::vector<std::string> members =
       {};                     // To be removed, or one to be replaced: names or addresses.
-  std::string endpoint = {};  // Of the node that is added, or takes the place.
+  std::string endpoint = {};  // The address of the new or replacing node.
   bool wants_no_vote = false;
   bool may_force = false;
 };
 
 struct ChangePlan {
   Epoch before;
-  Epoch after;                        // The same if there is nothing to do.
-  std::set<NodeId> ready;             // Now.
+  Epoch after;                        // Equals `before` if there is nothing to do.
+  std::set<NodeId> ready;             // The members that are ready now.
   uint64_t endangered_key_count = 0;  // As in ChangeMembersResponse.
 };
 

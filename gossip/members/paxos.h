@@ -65,13 +65,13 @@ class Proposal {
     kChosen,
     kFailed,
   };
-  // Takes the vote from the address of `seat`; one that is not granted if there was no answer.
+  // Takes the vote from the address of `seat`. Pass a vote that is not granted if the call failed.
   Progress OnVote(SeatId seat, const Vote& vote);
 
   const Ballot& ballot() const { return ballot_; }
   // What to ask the acceptors to accept: no epoch in the first phase.
   Epoch proposed() const { return is_prepared_ ? value_ : Epoch(); }
-  // It may be another proposer's by now.
+  // The proposed epoch, which may have been adopted from another proposer.
   const Epoch& value() const { return value_; }
   const std::map<SeatId, NodeId>& acceptors() const { return acceptors_; }
 
@@ -82,7 +82,7 @@ class Proposal {
   Ballot greatest_accepted_;
   bool is_prepared_ = false;
 
-  // Of this phase.
+  // These sets cover the current phase only.
   std::set<SeatId> answered_;
   std::set<SeatId> ready_;
   std::set<SeatId> recovering_;

@@ -26,7 +26,7 @@ enum class Phase {
 };
 
 struct PhaseFacts {
-  uint64_t epoch = 0;     // The number; 0 if the node has none.
+  uint64_t epoch = 0;     // The epoch's number; 0 if the node has none.
   uint64_t ready_in = 0;  // The last epoch whose state transfer it has made.
   bool has_peers = false;
   bool awaits_cluster = false;  // It must not serve by itself: founding.h.
@@ -39,11 +39,11 @@ struct PhaseFacts {
   bool is_removed = false;
   bool asks_back = false;  // It is a removed non-voter, which the members may be unable to call.
   bool must_reopen = false;
-  bool wants_to_join = false;  // Its flags say so.
+  bool wants_to_join = false;  // The node's flags ask to join a cluster.
   bool has_lost_epoch = false;
   bool has_run_alone = false;  // It has never had a peer, and has not always waited for one.
   bool is_stranded = false;  // It is a non-voter that finds another cluster where its voters were.
-  bool knows_unsafe_bound = false;  // As QuorumRule::unsafe_through.
+  bool knows_unsafe_bound = false;  // QuorumRule::unsafe_through is known.
   DiskState disk = DiskState::kSound;
   bool is_dispensable = false;  // As IsDispensable.
 };
@@ -57,10 +57,10 @@ void DescribePhase(const PhaseFacts& facts, EpochProgress& progress);
 constexpr bool HasLeft(Phase phase) {
   return phase == Phase::kRemoved || phase == Phase::kReopening;
 }
-// Whether it is a member, or as good as one.
+// Whether a node in `phase` acts as a member, even if it has yet to be admitted.
 constexpr bool TakesPart(Phase phase) { return phase != Phase::kOutside && !HasLeft(phase); }
 
-// Why the node at `endpoint` takes no call above ONE, whoever votes; OK if it does.
+// Returns why the node at `endpoint` refuses all calls above ONE; OK if it accepts them.
 absl::Status RefusalOf(const PhaseFacts& facts, absl::string_view endpoint);
 
 // UNAVAILABLE (NODE_STALE).

@@ -28,11 +28,11 @@ class Stability {
   Stability(NodeId own, const Epoch* epoch, const PeerMarks* peer_marks)
       : own_(own), epoch_(*epoch), peer_marks_(*peer_marks) {}
 
-  // What was told in the last epoch counts no more.
+  // Forgets the closed timestamps and offers of the previous epoch.
   void OnNewEpoch();
-  // A catch-up from `node_id` has ended well; `closed` is 0 unless that node was ready.
+  // A catch-up from `node_id` has succeeded; `closed` is 0 unless that node was ready.
   void OnCaughtUp(NodeId node_id, base::Hlc closed, absl::Time now);
-  // Takes up what the members that are ready offer.
+  // Records the floors that the ready members offer.
   void NoteOffers();
 
   // The next three are for a node that is ready, and whose greatest HLC is `last_hlc`.
@@ -46,7 +46,7 @@ class Stability {
  private:
   struct Told {
     base::Hlc closed = 0;
-    absl::optional<absl::Time> closed_at;  // At first, when it was first missed.
+    absl::optional<absl::Time> closed_at;  // When `closed` was last fetched, or else first needed.
     Floor offer;
   };
 

@@ -28,7 +28,7 @@ struct Outlook {
   // Returns the nodes that are present in this epoch, and ready; this one too.
   std::set<NodeId> Ready() const;
   std::set<NodeId> Reachable() const;
-  // Returns the node that answers at the address of `seat`, be it this one; none if none does.
+  // Returns the node that answers at the address of `seat`, if any; it may be this node.
   absl::optional<Candidate> Holder(const Seat& seat) const;
 
   const Epoch& epoch;
@@ -37,7 +37,7 @@ struct Outlook {
   const std::map<std::string, Candidate>& outsiders;  // By the endpoint at which they answer.
   Candidate own;
   std::vector<Candidate> applicants = {};
-  bool wants_epoch = false;    // Even if it is alone.
+  bool wants_epoch = false;    // The node needs an epoch even if it is alone.
   bool wants_to_lead = false;  // Serial calls wait here for its election.
 };
 

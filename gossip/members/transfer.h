@@ -31,8 +31,8 @@ class Transfer {
   Transfer(const Epoch* epoch, const PeerMarks* peer_marks, absl::Time now)
       : epoch_(*epoch), peer_marks_(*peer_marks), farewell_end_(now + kFarewellMax) {}
 
-  // A catch-up from `actor`, the node at `seat`, has ended well. `before` is what that node had
-  // told when it began.
+  // A catch-up from `actor`, the node at `seat`, has succeeded. `before` is what that node had told
+  // when it began.
   void OnCaughtUp(SeatId seat, base::ActorId actor, const EpochProgress& before);
 
   // The greatest EpochProgress::window_end of those nodes.
@@ -43,7 +43,7 @@ class Transfer {
   // Returns the members from which a catch-up would help now.
   std::vector<NodeId> Sources(SeatId own, bool was_ready) const;
 
-  // So long a node that could be ready waits for what a removed member has written last.
+  // How long an otherwise ready node waits for the last writes of a removed member.
   static constexpr absl::Duration kFarewellMax = absl::Milliseconds(500);
   absl::Time farewell_end() const { return farewell_end_; }
 
@@ -56,11 +56,11 @@ class Transfer {
   bool is_from_ready_ = false;
   base::Hlc window_end_ = 0;
   std::set<SeatId> caught_up_;
-  std::set<SeatId> sound_;              // Those of them that were ready in the last epoch.
+  std::set<SeatId> sound_;  // The seats in `caught_up_` that were ready in the previous epoch.
   std::set<base::ActorId> recovering_;  // The voters' lives whose loss is taken into account.
 };
 
-// Returns what `peer` has told, but for a readiness that an old copy of a directory claims.
+// Returns the progress that `peer` has reported, but as recovering if its log was rolled back.
 EpochProgress Believed(const PeerMarks& peer_marks, const PeerMarks::Peer& peer);
 
 }  // namespace slipstream::gossip

@@ -38,7 +38,7 @@ struct Route {
   absl::optional<Scope> scope = {};
 };
 
-// Returns the route to `member`, which gets `work` for its answer beside the time of the way.
+// Returns the route to `member`. Its timeout is `work` plus an allowance for the network.
 Route RouteTo(const gossip::Member& member, absl::Duration work, storage::Lsn release_lsn);
 
 // How a call has ended. INVALID_ARGUMENT (MESSAGE_INVALID) if the answer was of another kind.
@@ -100,7 +100,7 @@ class Conversation {
          });
   }
 
-  // Of those under way.
+  // The number of calls in flight.
   size_t call_count() const { return call_count_; }
 
  private:

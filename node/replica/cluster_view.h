@@ -30,10 +30,10 @@ namespace slipstream::node {
 
 // Who counts for a consistency level.
 struct Voters {
-  size_t member_count = 1;  // Of those that are voters, ready or not.
+  size_t member_count = 1;  // The number of voters, ready or not.
   bool has_self = true;
   std::map<std::string, base::ActorId> peers;  // By endpoint.
-  Scope scope = {};                            // In which that is so.
+  Scope scope = {};                            // The epoch for which this list is valid.
 };
 
 struct ClusterView {
@@ -52,10 +52,10 @@ struct ClusterView {
   Voters voters;
   absl::Status versions;  // As PeerMarks::CheckVersions.
   std::array<absl::Status, 4> levels;
-  // A member has just come, or this node has: what Check refuses it may allow in a moment.
+  // This node or a peer has just appeared, so a level that Check refuses may soon be available.
   bool is_forming = true;
 
-  // The members are getting ready in a new epoch: what Check refuses, it is to allow soon.
+  // The members are getting ready in a new epoch, so a refused level should soon be available.
   bool is_changing = false;
   absl::Status removal;  // Why this node refuses all clients.
   EpochView epoch;
@@ -63,7 +63,7 @@ struct ClusterView {
   gossip::Lead lead = {};             // Without a term unless this node can serve serial calls now.
   std::set<gossip::NodeId> writers;   // In an epoch: from whom this node takes pushes.
   std::set<gossip::NodeId> disputed;  // As in FloorVerdict.
-  // What this node tells its peers, but for what its store knows.
+  // This node's heartbeat, without the fields that HeartbeatExchange::Own reads from the store.
   gossip::Heartbeat heartbeat = {.progress = gossip::EpochProgress()};
   std::vector<gossip::NodeId> repairs_with;
   bool is_dispensable = false;  // As gossip::IsDispensable.

@@ -30,20 +30,20 @@ struct Condition {
 struct Command {
   enum class Kind : uint8_t { kGet, kPut, kDelete, kIncrement, kTouch, kCompare };
 
-  // Else it does no harm to run it twice.
+  // A command that cannot write is safe to run twice.
   bool may_write() const { return kind != Kind::kGet && kind != Kind::kCompare; }
-  // At least what it takes in a message.
+  // Returns an upper bound on the command's size in a message.
   size_t MessageBytes() const;
 
   Kind kind = Kind::kGet;
   std::string key;
-  std::string value = {};                   // Of a put.
-  absl::optional<absl::Duration> ttl = {};  // Of a put, a touch, or an increment that creates.
-  int64_t by = 0;                           // Of an increment,
-  bool must_exist = false;                  // and whether it refuses an absent key.
-  std::vector<Condition> conditions = {};   // Of a put, a delete or a compare.
+  std::string value = {};                   // The value to put.
+  absl::optional<absl::Duration> ttl = {};  // For a put, a touch, or an increment that creates.
+  int64_t by = 0;                           // The amount of an increment.
+  bool must_exist = false;                  // Whether an increment refuses an absent key.
+  std::vector<Condition> conditions = {};   // For a put, a delete or a compare.
 
-  // Of one at level SERIAL.
+  // The remaining fields are for level SERIAL.
   gossip::Token token = {};
   absl::Duration timeout = {};
   uint32_t hop_count = 0;  // How often it has been forwarded.
@@ -52,13 +52,13 @@ struct Command {
 // The key after a command.
 struct CommandResult {
   bool found = false;
-  std::string value = {};  // Of a get or an increment.
+  std::string value = {};  // Set by a get or an increment.
   base::Version version = {};
   uint64_t expires_at_ms = 0;
-  base::Version superseded_by = {};  // Not zero: the write had lost to this already.
+  base::Version superseded_by = {};  // If not zero, the newer version that had beaten the write.
 };
 
-// Is told how a command has ended; or none if this node now leads, and is to run it.
+// Receives the outcome of a command; none if this node now leads, and must run the command itself.
 using Forwarded = absl::AnyInvocable<void(absl::optional<absl::StatusOr<CommandResult>>)>;
 
 // UNAVAILABLE (LEVEL_UNREACHABLE): the command has written nothing, and may be sent again.
@@ -68,7 +68,7 @@ absl::Status OutcomeUnknown(absl::string_view why);
 
 // A command reaches the leader over one other node at most.
 inline constexpr uint32_t kHopsMax = 2;
-// Of one ForwardRequest.
+// The limit on commands in one ForwardRequest.
 inline constexpr size_t kForwardedCountMax = 256;
 
 }  // namespace slipstream::node

@@ -27,11 +27,11 @@ class ContactKeeper {
   // Brings the contacts up to date with the epoch, the phase, and who has answered where. Returns
   // whether they have changed.
   bool Review(absl::Time now);
-  // Brings the wishes of ProtocolState::own up to date. The node has an epoch.
+  // Updates `wants_added` and `wants_removed` of ProtocolState::own. The node must have an epoch.
   void Wish(absl::Time now);
 
-  // Also calls `endpoint`, which an operator has named; empty: no longer. Returns whether that is
-  // new.
+  // Adds `endpoint`, which an operator has named, to the contacts; an empty one ends the probe.
+  // Returns whether the probe has changed.
   bool SetProbe(const std::string& endpoint) { return std::exchange(probe_, endpoint) != endpoint; }
   // Returns the contacts if they have changed since the last call.
   absl::optional<std::vector<gossip::Contact>> TakeChanged();
@@ -49,7 +49,8 @@ class ContactKeeper {
   std::vector<gossip::Contact> contacts_;
   bool has_new_contacts_ = true;
   absl::Time leaves_at_ = absl::InfinitePast();  // When the node stops calling, if it is removed.
-  std::map<std::string, absl::Time> unreached_since_;  // By endpoint: it does not reach this node.
+  // Since when the peer at each endpoint has failed to reach this node.
+  std::map<std::string, absl::Time> unreached_since_;
   std::map<gossip::SeatId, absl::Time> seen_at_;
 };
 

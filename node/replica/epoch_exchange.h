@@ -28,21 +28,21 @@
 
 namespace slipstream::node {
 
-// Not thread-safe but for the methods that say so; owned by ReplicaProtocol.
+// Not thread-safe except where noted; owned by ReplicaProtocol.
 class EpochExchange {
  public:
   // `state` must outlive this object. `enter` is as Seating::Enter.
   using Enter = absl::AnyInvocable<bool(const gossip::Epoch&, gossip::Delivery, absl::Time)>;
   EpochExchange(ProtocolState* state, Enter enter) : state_(*state), enter_(std::move(enter)) {}
 
-  // Enters what other nodes have told.
+  // Tries to enter the epochs that other nodes have sent.
   void Tick(absl::Time now) ABSL_LOCKS_EXCLUDED(mutex_);
   void OnMembersChanged();
 
-  // The node at `member` has told `theirs`. If its epoch is another, the two exchange theirs.
+  // `member` has reported `theirs`. If its epoch differs from this node's, the two exchange epochs.
   void OnTold(const gossip::Member& member, const gossip::EpochProgress& theirs);
 
-  // Tries once to have `next` chosen. What is chosen instead is entered all the same.
+  // Tries once to have `next` chosen. If another epoch is chosen instead, the node enters that.
   void Propose(gossip::Epoch next, absl::Time now);
   bool is_proposing() const { return proposal_.has_value(); }
   // Enters `epoch`, which is chosen or forced, and tells all members.
@@ -55,7 +55,7 @@ class EpochExchange {
  private:
   // Enters `epoch` if it may, which ends a proposal. Returns whether it has.
   bool Take(const gossip::Epoch& epoch, gossip::Delivery delivery, absl::Time now);
-  // The same of the epoch in an answer from `endpoint`, which may show a fork.
+  // Like Take, for the epoch in an answer from `endpoint`. Also detects a fork.
   bool TakeAnswer(const std::string& endpoint, const ChooseEpochResponse& response, absl::Time now);
   void Exchange(const gossip::Member& member);
   // Begins a phase of the proposal.

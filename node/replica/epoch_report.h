@@ -1,4 +1,4 @@
-// Puts what a node knows of its epoch into the words of EpochView.
+// Builds the EpochView, in which a node describes its epoch to operators.
 
 #ifndef SLIPSTREAM_NODE_REPLICA_EPOCH_REPORT_H_
 #define SLIPSTREAM_NODE_REPLICA_EPOCH_REPORT_H_

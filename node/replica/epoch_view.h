@@ -28,9 +28,9 @@ struct EpochView {
   uint64_t cluster_id = 0;
   size_t voter_count = 0;
   size_t ready_voter_count = 0;
-  std::string leader;  // Its name; empty if there is none, or it has no majority.
+  std::string leader;  // The leader's name; empty if there is none, or it has no majority.
 
-  // Of this node.
+  // The next four fields describe this node.
   std::string name;
   gossip::MemberRole role = gossip::MemberRole::kVoter;
   MemberPhase phase = MemberPhase::kUnknown;

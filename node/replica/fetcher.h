@@ -33,8 +33,8 @@ struct Fetched {
   // OK if this node has them all. Else DATA_LOSS if the peer no longer has one, or UNAVAILABLE.
   absl::Status Shortfall() const;
 
-  uint64_t record_count = 0;  // That came,
-  uint64_t record_bytes = 0;  // with so many bytes of keys and values.
+  uint64_t record_count = 0;  // The records received.
+  uint64_t record_bytes = 0;  // The size of their keys and values.
   uint64_t applied_count = 0;
   uint64_t held_back_count = 0;
   uint64_t lost_count = 0;
@@ -55,12 +55,12 @@ class Fetcher {
 
   // The peer has `entries`, and this node has older ones or none.
   void Want(absl::Span<const merkle::EntrySummary> entries, absl::Time wall);
-  // Returns what to ask for now; nothing if enough calls are under way. Answer each batch with one
-  // of the next two.
+  // Returns the next batch to fetch; empty if enough calls are in flight. Report the outcome of
+  // each batch with OnFetched or OnLate.
   FetchBatch Next(Gather gather);
   // Errors as ApplyFetched.
   absl::Status OnFetched(FetchBatch asked, FetchRecordsResponse response, absl::Time wall);
-  // The answer did not come in time. From now on it asks for less.
+  // The call has timed out. Later batches are smaller.
   void OnLate(const FetchBatch& asked);
 
   // Records that are wanted or under way.
@@ -77,10 +77,10 @@ class Fetcher {
   const PeerAnswerLimits limits_;
   std::deque<merkle::EntrySummary> found_;   // To be fetched after `queued_`.
   std::deque<merkle::EntrySummary> queued_;  // In the order in which they are fetched.
-  size_t call_count_ = 0;                    // Under way,
-  size_t asked_count_ = 0;                   // for so many records.
+  size_t call_count_ = 0;                    // The calls in flight.
+  size_t asked_count_ = 0;                   // The records that those calls ask for.
   size_t batch_size_ = kFetchKeyIdsMax;      // Adapts to how many records an answer holds.
-  size_t batch_size_max_ = kFetchKeyIdsMax;  // And this to a peer that is slow.
+  size_t batch_size_max_ = kFetchKeyIdsMax;  // Shrinks after a timeout.
   Fetched fetched_;
 };
 

@@ -30,15 +30,15 @@
 
 namespace slipstream::node {
 
-// Not thread-safe but for the methods that say so; owned by ReplicaProtocol.
+// Not thread-safe except where noted; owned by ReplicaProtocol.
 class Forwarder {
  public:
   // `state` must outlive this object.
   explicit Forwarder(ProtocolState* state) : state_(*state) {}
 
-  // Takes up the new commands. None of them all waits beyond `end`.
+  // Queues the new commands, and caps the deadline of every command at `end`.
   void Tick(absl::Time now, absl::Time end) ABSL_LOCKS_EXCLUDED(mutex_);
-  // Sends, hands back or refuses what waits, as the view says.
+  // Sends, hands back or refuses the waiting commands, according to the ClusterView.
   void Advance(absl::Time now, gossip::Answers& answers);
   absl::Time next_tick() const { return next_tick_; }
 
@@ -51,8 +51,8 @@ class Forwarder {
     Forwarded done;  // Null once it has ended; the command is gone then.
     absl::Time deadline = {};
     absl::Time not_before = absl::InfinitePast();
-    absl::Status refusal = {};   // Of its last try.
-    bool travels_alone = false;  // It was refused by itself, perhaps as it did not fit its batch.
+    absl::Status refusal = {};   // Why the last attempt failed.
+    bool travels_alone = false;  // The command was refused, perhaps as it did not fit its batch.
   };
   struct Batch {
     Batch(Calls* calls, gossip::NodeId to, absl::Time now)
@@ -71,7 +71,7 @@ class Forwarder {
   void SendWaiting(gossip::NodeId to, absl::Time now);
   void Send(std::list<Batch>::iterator batch, absl::Time now);
   void OnReply(Batch& batch, Reply<ForwardResponse> reply);
-  // Ends what is under way to a node that has gone, or for too long.
+  // Abandons the commands in flight whose node has gone, or whose deadline has passed.
   void GiveUp(absl::Time now);
   // `pending` may have been run, and no answer will come.
   void Lose(Pending& pending, absl::string_view why, absl::Time now);
@@ -82,7 +82,7 @@ class Forwarder {
   std::list<Pending> waiting_;
   std::list<Batch> batches_;  // Under way.
   gossip::Answers answers_;
-  absl::Time answered_at_ = absl::InfinitePast();  // The last batch.
+  absl::Time answered_at_ = absl::InfinitePast();  // When a batch was last answered.
   absl::Time next_tick_ = absl::InfiniteFuture();
 
   absl::Mutex mutex_;

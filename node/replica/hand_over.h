@@ -24,10 +24,10 @@ class HandOver {
  public:
   // What became of the records that were offered.
   struct Handed {
-    uint64_t record_count = 0;  // That were sent,
-    uint64_t record_bytes = 0;  // with so many bytes of keys and values.
+    uint64_t record_count = 0;  // The records sent.
+    uint64_t record_bytes = 0;  // The size of their keys and values.
     uint64_t applied_count = 0;
-    bool left_some = false;  // One is damaged here, or the peer holds it back.
+    bool left_some = false;  // Some record is damaged here, or the peer holds it back.
   };
 
   // `store` must outlive this object.
@@ -39,7 +39,7 @@ class HandOver {
   absl::optional<PushRecordsRequest> Next(Gather gather);
   // INVALID_ARGUMENT (MESSAGE_INVALID) if the answer does not fit the request.
   absl::Status OnPushed(const PushRecordsResponse& response);
-  // The answer did not come in time. From now on it sends less.
+  // The call has timed out. Later batches are smaller.
   void OnLate();
 
   // Records that are offered or under way.

@@ -1,10 +1,10 @@
-// HeartbeatExchange: the conversation in which members tell each other their heartbeat: their
-// marks, and whether they count for a quorum. It comes with each exchange of roots, too; this is
-// for what should not wait that long.
+// HeartbeatExchange: the conversation in which members send each other heartbeats, with their marks
+// and whether they count for a quorum. Each exchange of roots carries a heartbeat too; this class
+// is for changes that should not wait that long.
 //
-// A node believes only answers to its own calls. So a node with news asks its peers for their
-// heartbeat and says that it has news, and they ask back. Among many members such calls keep a
-// distance, so that one call carries all the news of a while.
+// A node trusts only answers to its own calls. So a node with news asks its peers for their
+// heartbeats and says that it has news, and they ask back. In a large cluster these calls are
+// rate-limited, so that one call carries several changes.
 #ifndef SLIPSTREAM_NODE_REPLICA_HEARTBEAT_EXCHANGE_H_
 #define SLIPSTREAM_NODE_REPLICA_HEARTBEAT_EXCHANGE_H_
 
@@ -26,14 +26,14 @@
 
 namespace slipstream::node {
 
-// Not thread-safe but for the methods that say so; owned by ReplicaProtocol.
+// Not thread-safe except where noted; owned by ReplicaProtocol.
 class HeartbeatExchange {
  public:
   // Both must outlive this object.
   HeartbeatExchange(ProtocolState* state, EpochExchange* epochs)
       : state_(*state), epochs_(*epochs) {}
 
-  // Takes up what other nodes have asked for.
+  // Processes the requests that Answer has queued.
   void Tick() ABSL_LOCKS_EXCLUDED(mutex_);
   // Makes the calls that are due, among them those for clients that wait.
   void Advance(absl::Time now);
@@ -46,12 +46,12 @@ class HeartbeatExchange {
   void OnPushed(gossip::NodeId node_id, const PushRecordsResponse& response);
   // Some own write up to now will not be pushed to that member.
   void OnGap(gossip::NodeId node_id);
-  // This node has news for all.
+  // Tells all present members that this node's heartbeat has changed.
   void TellAll();
 
   // The rest is thread-safe.
 
-  // This node's, now. `heads` are its heads, now or earlier.
+  // Returns this node's current heartbeat, with `heads`, which may have been read earlier.
   gossip::Heartbeat Own(gossip::Token heads) const;
   AskStandingResponse Answer(gossip::NodeId caller, const AskStandingRequest& request)
       ABSL_LOCKS_EXCLUDED(mutex_);
@@ -62,9 +62,9 @@ class HeartbeatExchange {
     Conversation conversation;
     absl::optional<AskStandingRequest> due;
     absl::Time not_before = absl::InfinitePast();
-    base::Version missed = {};         // Every call tells it, until one is answered.
-    bool has_lost_news = false;        // A call with news has failed. The next one tells it.
-    bool is_retry = false;             // The call is due for nothing but what a failed one told.
+    base::Version missed = {};   // The end of a gap in the pushes; sent until a call succeeds.
+    bool has_lost_news = false;  // A call with news has failed. The next one tells it.
+    bool is_retry = false;       // The due call only repeats a failed one.
     gossip::Token sync_asked_at = {};  // The member's marks when it was last asked to sync.
     gossip::StuckCheck stuck = {};
   };
@@ -83,7 +83,7 @@ class HeartbeatExchange {
   EpochExchange& epochs_;
   std::map<gossip::NodeId, Link> links_;
   absl::Time asked_for_waits_at_ = absl::InfinitePast();
-  absl::Time next_call_ = absl::InfiniteFuture();  // Of those that keep their distance.
+  absl::Time next_call_ = absl::InfiniteFuture();  // When the next rate-limited call is due.
 
   absl::Mutex mutex_;
   std::map<gossip::NodeId, AskStandingRequest> asked_ ABSL_GUARDED_BY(mutex_);

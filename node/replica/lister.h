@@ -33,7 +33,7 @@ namespace slipstream::node {
 // About how long a list, or a part of it, is.
 struct ListEstimate {
   double entry_count = 0;
-  double lacking_count = 0;  // Of those, the ones that this node lacks.
+  double lacking_count = 0;  // How many of the entries this node lacks.
 };
 
 struct ListerOptions {
@@ -42,7 +42,7 @@ struct ListerOptions {
   absl::optional<gossip::Token> peer_heads;
   size_t sample_count = 0;   // 0: it takes no sample.
   absl::Duration page_time;  // How long the peer should work on one page.
-  bool is_full = false;      // Of a stale node, which takes the peer's state below the floor.
+  bool is_full = false;      // True for a stale node, which takes the peer's state below the floor.
   // Stands in for the sample: Lister::sampled() of the catch-up that this one begins again.
   absl::optional<ListEstimate> sampled = {};
 };
@@ -54,14 +54,14 @@ class Lister {
   Lister(ReplicaStore* store, ListerOptions options)
       : store_(*store), options_(std::move(options)) {}
 
-  // Not when it is done.
+  // Returns the request for the next page. Requires !is_done().
   ListChangesRequest Next() const;
   // Takes the answer, which came after `took`, and returns the entries that this node lacks.
   // ABORTED if the peer has restarted, or has forgotten deletes that this node may lack;
   // INVALID_ARGUMENT (MESSAGE_INVALID).
   absl::StatusOr<std::vector<merkle::EntrySummary>> OnPage(ListChangesResponse response,
                                                            absl::Duration took);
-  // The answer did not come in time. The peer is given less to do.
+  // The call has timed out. The next request asks the peer for less work.
   void OnLate();
   // A descent that began after the first page has found all that it can.
   void OnDescended() { has_descended_ = true; }
@@ -71,7 +71,7 @@ class Lister {
   bool is_sampling() const { return !is_done() && listed_count_ < sample_count(); }
   // Whether a descent can shorten the list: the peer's version knows how.
   bool takes_descent() const { return stamp_ != 0; }
-  // Whether that is also the cheaper way, by the sample.
+  // Whether the sample shows that a descent is possible and cheaper than the list.
   bool PrefersDescent() const;
   // About how many bytes the rest of the list takes without a descent.
   double EstimateRestBytes() const;
@@ -82,7 +82,7 @@ class Lister {
 
   // The peer's marks from before it looked at any entry.
   const gossip::Marks& noted() const { return noted_; }
-  // Likewise.
+  // The peer's closed timestamp and stable mark, from the same moment.
   base::Hlc closed() const { return closed_; }
   base::Hlc stable() const { return stable_; }
   // Whether the peer had keys in quarantine, which are missing from the list.
@@ -111,7 +111,7 @@ class Lister {
   bool has_descended_ = false;
   uint32_t effort_ = 1;
   uint64_t listed_count_ = 0;
-  uint64_t lacking_count_ = 0;  // Of those.
+  uint64_t lacking_count_ = 0;  // How many of the listed entries this node lacked.
 };
 
 }  // namespace slipstream::node

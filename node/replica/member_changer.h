@@ -28,7 +28,7 @@
 
 namespace slipstream::node {
 
-// Not thread-safe but for the methods that say so; owned by ReplicaProtocol.
+// Not thread-safe except where noted; owned by ReplicaProtocol.
 class MemberChanger {
  public:
   // All must outlive this object.
@@ -36,7 +36,7 @@ class MemberChanger {
                 EpochExchange* epochs)
       : state_(*state), seating_(*seating), contacts_(*contacts), epochs_(*epochs) {}
 
-  // Takes up the new requests.
+  // Queues the new requests.
   void Tick(absl::Time now) ABSL_LOCKS_EXCLUDED(mutex_);
   void Review(absl::Time now);
   absl::Time next_review() const { return next_review_; }
@@ -70,7 +70,7 @@ class MemberChanger {
   void Propose(gossip::Epoch next, absl::Time now);
   gossip::Epoch Tagged(gossip::Epoch next);
   absl::StatusOr<gossip::ChangePlan> StartOver(const MemberChange& change);
-  // For a cluster id or a tag.
+  // Returns a random cluster id or tag, never 0.
   uint64_t DrawId() { return 1 + state_.rng.Below(UINT64_MAX); }
   void ReviewBy(absl::Time time) { next_review_ = std::min(next_review_, time); }
 
@@ -85,7 +85,7 @@ class MemberChanger {
   absl::optional<absl::Time> due_since_;
   absl::optional<absl::Time> accepted_since_;
   absl::Time not_before_ = absl::InfinitePast();
-  absl::Duration pause_;  // It doubles with each try in one epoch.
+  absl::Duration pause_;  // The backoff, which doubles with each proposal in one epoch.
   uint64_t tried_in_ = 0;
   absl::Time next_review_ = absl::InfiniteFuture();
 

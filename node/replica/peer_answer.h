@@ -19,11 +19,11 @@
 
 namespace slipstream::node {
 
-// The bounds of this side; they need not be the peer's.
+// This node's limits; the peer's may differ.
 struct PeerAnswerLimits {
   absl::Duration clock_skew_max;
   size_t message_bytes_max = 0;
-  absl::optional<Scope> scope = {};  // Under which records are applied.
+  absl::optional<Scope> scope = {};  // The scope in which records are applied.
 };
 
 inline PeerAnswerLimits LimitsOf(const ReplicaOptions& options) {
@@ -33,7 +33,7 @@ inline PeerAnswerLimits LimitsOf(const ReplicaOptions& options) {
 // The key_ids that one request may ask for.
 inline constexpr size_t kFetchKeyIdsMax = 4096;
 
-// After no answer in time, a peer is asked for this part of what it was asked for.
+// After a timeout, the size of a request is divided by this.
 inline constexpr size_t kLateDivisor = 8;
 
 // The limits of reconciliation that fit the transport's messages.
@@ -48,8 +48,8 @@ absl::StatusOr<FetchRecordsResponse> AnswerFetchRecords(ReplicaStore& store,
                                                         const FetchRecordsRequest& request,
                                                         const PeerAnswerLimits& limits);
 
-// Applies each group but those with a record from the future, which are held back whole. If none
-// is, the stretch counts for the marks.
+// Applies the groups, but holds back each one that has a record from the future. If none is held
+// back, the stretch counts for the marks.
 absl::StatusOr<PushRecordsResponse> AnswerPushRecords(ReplicaStore& store,
                                                       const PushRecordsRequest& request,
                                                       const PeerAnswerLimits& limits,
@@ -65,8 +65,8 @@ absl::StatusOr<merkle::ReconcileResponse> AnswerReconcile(ReplicaStore& store,
                                                           const merkle::ReconcileRequest& request,
                                                           const PeerAnswerLimits& limits);
 
-// DATA_LOSS if one of the keys is in quarantine: "nothing" would be a lie.
-// A node that merges is told the greatest version instead, so that it leaves that key alone.
+// Returns DATA_LOSS if one of the keys is in quarantine, as it must not be reported absent. A node
+// that merges is told the latest version instead, so that it leaves that key alone.
 enum class IfDamaged { kFails, kBeatsAll };
 absl::StatusOr<ReadVersionsResponse> AnswerReadVersions(ReplicaStore& store,
                                                         const ReadVersionsRequest& request,

@@ -37,20 +37,20 @@ using gossip::NodeSummary;
 
 // Who calls a peer: what a node's transport says with each call, whatever its kind.
 struct PeerCaller {
-  uint64_t node_id = 0;      // 0: it does not say.
+  uint64_t node_id = 0;      // 0 if the caller sends none.
   std::string cluster_name;  // Empty: its cluster has no name.
-  // Of this call. None: the caller only looks, or runs a version without epochs.
+  // The call's scope; none if the caller only inspects, or runs a version without epochs.
   absl::optional<Scope> scope = {};
 };
 
 struct ExchangeRootsRequest {
   NodeSummary sender;
-  // For a node that does not know the sender. Empty, 0: it does not say.
+  // The next two fields are for a node that does not know the sender; empty or 0 if not sent.
   std::string sender_endpoint = {};
-  absl::Duration interval = absl::ZeroDuration();          // How often it asks.
-  absl::optional<gossip::EpochProgress> application = {};  // If it asks to become a member.
+  absl::Duration interval = absl::ZeroDuration();          // How often the sender calls.
+  absl::optional<gossip::EpochProgress> application = {};  // Set if the sender asks to join.
   bool is_unreached = false;                               // As in AddressBook::Call.
-  std::string traceparent = {};  // Of the client's call that it is made for; sent as metadata.
+  std::string traceparent = {};  // The trace context of the client's call; sent as metadata.
 };
 struct ExchangeRootsResponse {
   NodeSummary responder;
@@ -62,7 +62,7 @@ struct FetchRecordsRequest {
 };
 struct FetchRecordsResponse {
   std::vector<storage::Record> records;
-  uint32_t handled_count = 0;  // Of the key_ids, from the front.
+  uint32_t handled_count = 0;  // How many of the key_ids were handled, from the front.
 };
 
 struct PushRecordsRequest {
@@ -72,7 +72,7 @@ struct PushRecordsRequest {
 struct PushRecordsResponse {
   uint64_t applied_count = 0;
   uint64_t held_back_count = 0;
-  base::ActorId actor = base::ActorId{0};  // Of the node that answers; 0: it does not say.
+  base::ActorId actor = base::ActorId{0};  // The responder's actor; 0 if not sent.
   base::Hlc mark = 0;                      // Its mark for the actor of the stretch.
   storage::Lsn lsn = 0;                    // As Heartbeat::lsn.
   std::vector<gossip::Superseded> superseded = {};
@@ -81,7 +81,7 @@ struct PushRecordsResponse {
 
 struct AskStandingRequest {
   bool has_news = false;    // The caller's own heartbeat has changed.
-  base::Version missed;     // It will not push some of its writes up to this one.
+  base::Version missed;     // The caller will not push some of its writes up to this one.
   bool wants_sync = false;  // The answer must wait for a sync, whatever the policy.
 };
 struct AskStandingResponse {
@@ -91,24 +91,24 @@ struct AskStandingResponse {
 // The caller also covers what `known` implies.
 using ListChangesRequest = ChangeQuery;
 struct ListChangesResponse {
-  base::ActorId actor = base::ActorId{0};  // Of the node that answers.
-  // Of the first page, from before any entry was looked at: the marks beyond `known`.
+  base::ActorId actor = base::ActorId{0};  // The responder's actor.
+  // The marks beyond `known`, read before any entry. Only the first page has them.
   gossip::Marks marks;
   ChangePage page;
   bool is_partial = false;  // Keys in quarantine may be missing.
-  // Of the first page, likewise; 0: it does not say.
+  // The next three fields are likewise on the first page only; 0 if not sent.
   Stamp stamp = 0;
   base::Hlc closed = 0;  // Only a node that is ready tells it.
   base::Hlc stable = 0;
   base::Hlc floor = 0;  // After the page was listed: deletes up to here may be missing.
-  QuarantinedKeys quarantined = {};  // Of the first page.
+  QuarantinedKeys quarantined = {};  // On the first page only.
   // As in Quarantine::List; 0 also if it has changed during this page, or the node does not say.
   uint64_t quarantine_stamp = 0;
 };
 
 // What a node has of one key.
 struct KeyVersion {
-  base::Version version;  // Zero: nothing.
+  base::Version version;  // Zero if the node has no entry.
   uint64_t expires_at_ms = 0;
   bool tombstone = false;
   bool is_own = false;  // It was written on that node.
@@ -117,7 +117,7 @@ struct ReadVersionsRequest {
   std::vector<base::KeyId> key_ids;
 };
 struct ReadVersionsResponse {
-  base::ActorId actor = base::ActorId{0};  // Of the node that answers.
+  base::ActorId actor = base::ActorId{0};  // The responder's actor.
   bool votes = false;
   std::vector<KeyVersion> versions;  // One for each key_id.
   base::Hlc floor = 0;               // As in ListChangesResponse.
@@ -131,7 +131,7 @@ struct ChooseEpochRequest {
 };
 
 struct ChooseEpochResponse {
-  gossip::Epoch epoch = {};  // Of the node that answers, unless it is the caller's.
+  gossip::Epoch epoch = {};  // The responder's epoch, unless it equals the caller's.
   gossip::Vote vote = {};
 };
 
@@ -147,7 +147,7 @@ struct ConfirmRequest {
   std::vector<base::KeyId> key_ids = {};
 };
 struct ConfirmResponse {
-  base::ActorId actor = base::ActorId{0};  // Of the node that answers.
+  base::ActorId actor = base::ActorId{0};  // The responder's actor.
   // One for each key_id; empty if the node cannot tell them all, or runs version 0.3.0.
   std::vector<base::Version> versions = {};
 };
@@ -156,7 +156,7 @@ using PeerRequest =
     std::variant<ExchangeRootsRequest, merkle::ReconcileRequest, FetchRecordsRequest,
                  PushRecordsRequest, AskStandingRequest, ListChangesRequest, ReadVersionsRequest,
                  ChooseEpochRequest, ForwardRequest, ConfirmRequest>;
-// The alternative has the index of its request's.
+// Each response has the same index as its request in PeerRequest.
 using PeerResponse =
     std::variant<ExchangeRootsResponse, merkle::ReconcileResponse, FetchRecordsResponse,
                  PushRecordsResponse, AskStandingResponse, ListChangesResponse,

@@ -39,20 +39,21 @@
 
 namespace slipstream::node {
 
-// Nodes of which other threads keep something for the protocol path; more are not members.
+// The limit on callers for which other threads keep data for the protocol path. No cluster has that
+// many members.
 inline constexpr size_t kCallersMax = 256;
 
 // Not thread-safe but for the members that say so; owned by ReplicaProtocol.
 struct ProtocolState {
   const gossip::PeerTable& members() const { return gossiper.members(); }
   absl::Duration interval() const { return gossiper.interval(); }
-  // What the pauses of repairs are counted in. Clients may wait for one, so they do not grow with a
-  // long interval.
+  // The unit of the pauses between repairs. Clients may wait for a repair, so the pauses do not
+  // grow with a long gossip interval.
   absl::Duration repair_interval() const { return std::min(interval(), absl::Seconds(1)); }
   Scope scope() const {
     return {.cluster_id = epoch.cluster_id, .epoch = epoch.number, .tag = epoch.tag};
   }
-  // The same for a repair that takes records at or below the floor.
+  // Like scope(), for a repair that takes records at or below the floor.
   Scope FillScope() const {
     return {.cluster_id = epoch.cluster_id,
             .epoch = epoch.number,
@@ -65,7 +66,7 @@ struct ProtocolState {
     route.scope = scope;
     return route;
   }
-  // What this node knows now, but for who applies and what it wants.
+  // Returns what this node knows now, without the applicants, `wants_epoch` and `wants_to_lead`.
   gossip::Outlook outlook() const {
     return {.epoch = epoch,
             .peer_marks = peer_marks,
@@ -94,8 +95,9 @@ struct ProtocolState {
   gossip::Epoch epoch = store.members().file().epoch;
   gossip::Phase phase = gossip::Phase::kAlone;  // Only Seating sets it.
   gossip::EpochProgress own = {};
-  bool wants_to_lead = false;     // As in Outlook.
-  std::string own_endpoint = {};  // As far as it knows; empty before it listens.
+  bool wants_to_lead = false;  // As in Outlook.
+  // This node's address, as far as it knows; empty before it listens.
+  std::string own_endpoint = {};
   std::map<std::string, gossip::Candidate> outsiders = {};  // As in Outlook.
   Calls calls = {};
   gossip::Gossip gossiper{
@@ -111,8 +113,9 @@ struct ProtocolState {
   gossip::Succession succession{&epoch};
   gossip::Waits waits{store.engine().actor(), &peer_marks, &store.ledger(), &window};
   gossip::Arrival arrival{store.engine().actor(), &peer_marks, &store.ledger(), &round};
-  absl::Time last_meeting = absl::InfiniteFuture();  // When a node last came, this one at first.
-  bool has_changed = true;                           // Since the rules were last reviewed.
+  // When a peer last appeared; at first, when this node started.
+  absl::Time last_meeting = absl::InfiniteFuture();
+  bool has_changed = true;  // Something has changed since the last review.
 };
 
 }  // namespace slipstream::node

@@ -50,15 +50,14 @@ class PushQueue {
 
   // Starts to take batches.
   void Open();
-  // Stops, gives up what is queued and returns how many records that were.
+  // Stops taking batches, drops the queued records, and returns their number.
   uint64_t Close() ABSL_LOCKS_EXCLUDED(mutex_);
   // Whether batches are taken. Cheap, for a writer to ask before it makes one.
   bool is_open() const { return is_open_.load(std::memory_order_relaxed); }
 
-  // Queues `batch` and returns how many of its records were given up instead: all if the queue is
-  // full, and groups of several records that exceed a message. Closed: none, and nothing is queued.
-  // Batches come in the order of their HLCs.
-  // Shared: the same batch stands in the queues of all peers.
+  // Queues `batch` and returns how many of its records were dropped instead: all if the queue is
+  // full, else the groups of several records that exceed a message. A closed queue ignores the
+  // batch and returns 0. Batches must come in HLC order. The queues of all peers share one batch.
   uint64_t Add(const std::shared_ptr<const PushBatch>& batch) ABSL_LOCKS_EXCLUDED(mutex_);
 
   // Takes out as many of the oldest groups as a message and `bytes_target` hold, and one at least;
@@ -84,7 +83,7 @@ class PushQueue {
       0;  // The greatest HLC that was taken, or will not be.
   std::deque<std::shared_ptr<const PushBatch>> batches_ ABSL_GUARDED_BY(mutex_);
   size_t group_index_ ABSL_GUARDED_BY(mutex_) = 0;  // The first of batches_.front() not yet taken.
-  size_t bytes_ ABSL_GUARDED_BY(mutex_) = 0;        // Of all of batches_.
+  size_t bytes_ ABSL_GUARDED_BY(mutex_) = 0;        // The total size of `batches_`.
 };
 
 }  // namespace slipstream::node

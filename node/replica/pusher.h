@@ -26,7 +26,7 @@
 
 namespace slipstream::node {
 
-// Not thread-safe but for the methods that say so; owned by ReplicaProtocol.
+// Not thread-safe except where noted; owned by ReplicaProtocol.
 class Pusher {
  public:
   // Both must outlive this object.
@@ -45,14 +45,14 @@ class Pusher {
 
   // Whether any member takes pushes: if not, there is no need to make a batch.
   bool is_wanted() const { return is_wanted_.load(); }
-  // Whether Backpressure says so of some voter.
+  // Whether writers should wait for some voter, according to Backpressure.
   bool outruns_peers() const { return outruns_peers_.load(std::memory_order_relaxed); }
   // Queues `batch` for every member that takes pushes.
   void Push(const std::shared_ptr<const PushBatch>& batch) ABSL_LOCKS_EXCLUDED(queues_mutex_);
   // This node has answered a push of `caller`.
   void OnReceived(gossip::NodeId caller, const PushRecordsResponse& response)
       ABSL_LOCKS_EXCLUDED(mutex_);
-  // Returns how many records this node held back of the last push of `caller` that had such.
+  // Returns how many records this node held back, the last time that it held back any of `caller`.
   uint64_t CountHeldBack(gossip::NodeId caller) const ABSL_LOCKS_EXCLUDED(mutex_);
   PushStats stats() const ABSL_LOCKS_EXCLUDED(mutex_);
 
@@ -64,7 +64,7 @@ class Pusher {
     Conversation conversation;
     PushQueue queue;
     gossip::Backpressure pressure;
-    uint64_t record_count = 0;  // Under way.
+    uint64_t record_count = 0;  // The records in flight.
   };
 
   void Send(gossip::NodeId node_id, Link& link, PushLoad load);

@@ -35,7 +35,7 @@ namespace slipstream::node {
 struct QuorumReadOptions {
   std::vector<std::string> keys;  // No more than kFetchKeyIdsMax.
   gossip::Level level = gossip::Level::kQuorum;
-  size_t bytes_max = 0;  // As of Engine::GetMany.
+  size_t bytes_max = 0;  // As in Engine::GetMany.
   absl::Duration timeout;
 };
 
@@ -66,7 +66,7 @@ class QuorumRead {
     absl::optional<Phase> called_in;
     std::vector<KeyVersion> versions;
     base::Hlc floor = 0;
-    FetchBatch to_move;  // In this phase.
+    FetchBatch to_move;  // The records still to fetch or write back in this phase.
   };
 
   // Each takes the answer to a call that was made in the present phase of `peer`.
@@ -92,14 +92,14 @@ class QuorumRead {
   PeerAnswerLimits limits_;  // With the scope of the voters.
   std::vector<base::KeyId> key_ids_;
   std::vector<Peer> peers_;
-  const size_t needed_count_;  // Of the peers.
-  size_t spare_count_;         // So many more may fail.
+  const size_t needed_count_;  // How many peers the level needs.
+  size_t spare_count_;         // How many more peers may fail.
   absl::Time deadline_;
-  absl::Status scope_change_;                                 // If a peer has failed for that.
+  absl::Status scope_change_;  // Set if a peer has failed with SCOPE_CHANGED.
   absl::optional<std::vector<storage::ReadResult>> results_;  // This node's copy, once it was read.
   Calls calls_;
-  absl::optional<Conversation> conversation_{&calls_};  // None: it is over.
-  absl::optional<Outcome> outcome_;                     // Until it was returned.
+  absl::optional<Conversation> conversation_{&calls_};  // None once the read is over.
+  absl::optional<Outcome> outcome_;                     // Kept until Conclude returns it.
 };
 
 }  // namespace slipstream::node

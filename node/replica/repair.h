@@ -38,10 +38,10 @@ class Repair {
     kCatchUp,  // Gets what the peer has and this node's marks do not cover.
     kHealing,  // Gets all that the peer has, as this node has lost what its marks cover.
     kAudit,    // Compares the trees in any case, and mends the peer too. That needs no marks.
-    kFull,     // Of a stale node: at or below the floor it takes the peer's state, and discards.
-    kPooling,  // Of a stale node among others: gets all that the peer has, and discards nothing.
+    kFull,     // A stale node takes the peer's state up to the floor, and discards the rest.
+    kPooling,  // All voters are stale: gets all that the peer has, and discards nothing.
     kFullFromPooled,  // Like kFull, but the peer has pooled, so nothing is discarded.
-    kUniting,  // Of a node that has pooled: gets all that the peer has, also below the floor.
+    kUniting,         // After pooling: gets all that the peer has, also below the floor.
   };
 
   struct Outcome {
@@ -53,8 +53,8 @@ class Repair {
     base::Hlc closed = 0;        // With the marks: the peer's closed timestamp, if it was ready.
   };
 
-  // `state` must outlive the repair. But for an audit, the member must be present in PeerMarks.
-  // `sampled` is that of the catch-up which this one begins again, if any.
+  // `state` must outlive the repair. Except in an audit, the member must be present in PeerMarks.
+  // `sampled` comes from the catch-up that this one restarts, if any.
   Repair(ProtocolState* state, gossip::NodeId node_id, Purpose purpose, absl::Time now,
          absl::optional<ListEstimate> sampled = absl::nullopt);
 
@@ -66,9 +66,9 @@ class Repair {
   gossip::NodeId node_id() const { return node_id_; }
   Purpose purpose() const { return purpose_; }
   absl::Time began_at() const { return began_at_; }
-  // What saves a catch-up its sample, if it has to begin again.
+  // Returns the estimate with which a restarted catch-up can skip its sample.
   absl::optional<ListEstimate> sampled() const;
-  // What was moved up to now. That the repair itself is one, its owner counts.
+  // Returns the traffic so far. The counts of repairs are left to the owner.
   RepairStats traffic() const;
   // About how many keys differ still, if the peer has `peer_key_count`.
   uint64_t EstimateUnmoved(uint64_t peer_key_count) const;
@@ -104,7 +104,7 @@ class Repair {
   const Purpose purpose_;
   const absl::Time began_at_;
   const Scope scope_;
-  const bool must_descend_;  // Whatever the sample says.
+  const bool must_descend_;  // The trees are compared whatever the sample says.
   Conversation conversation_;
   absl::optional<Lister> lister_;  // None: the repair gives no marks.
   RepairView view_;
@@ -115,15 +115,15 @@ class Repair {
   Step step_ = Step::kSample;
   bool is_searching_ = false;  // A call of the search is under way.
   absl::optional<absl::Time> rests_until_;
-  absl::Time moved_at_ = began_at_;  // When it last moved what it had found, however little.
-  int late_count_ = 0;               // In a row.
+  absl::Time moved_at_ = began_at_;           // When partial batches were last flushed.
+  int late_count_ = 0;                        // Consecutive timeouts.
   uint64_t dirty_bucket_count_ = UINT64_MAX;  // After the last step of settling.
   uint64_t descent_bytes_ = 0;
   uint64_t applied_before_descent_ = 0;
-  bool has_discarded_ = false;  // In this descent.
+  bool has_discarded_ = false;  // The current descent has discarded a key.
   bool was_descent_cut_ = false;
-  bool is_peer_partial_ = false;  // It had keys in quarantine during the descent.
-  QuarantinedKeys damaged_;       // Of a full repair: this node's, before the descent.
+  bool is_peer_partial_ = false;  // The peer had keys in quarantine during the descent.
+  QuarantinedKeys damaged_;       // This node's damaged keys when a full repair began.
   uint64_t round_trip_count_ = 0;
   uint64_t wire_bytes_ = 0;
   absl::Status error_;

@@ -43,7 +43,7 @@ class RepairView final : public merkle::ReconcileView {
                                                           size_t count_max) const;
 
   ReplicaStore* const store_;
-  absl::optional<base::KeyRange> read_;  // All entries in it are in entries_; none: nothing is.
+  absl::optional<base::KeyRange> read_;  // The range that `entries_` holds completely, if any.
   std::vector<storage::Entry> entries_;
   size_t ahead_count_ = 0;     // How many entries are read at a time, at least.
   bool was_recalled_ = false;  // Whether the last reading has answered more than one question.

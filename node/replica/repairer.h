@@ -35,7 +35,7 @@
 
 namespace slipstream::node {
 
-// Not thread-safe but for the methods that say so; owned by ReplicaProtocol.
+// Not thread-safe except where noted; owned by ReplicaProtocol.
 class Repairer {
  public:
   // All must outlive this object.
@@ -53,7 +53,7 @@ class Repairer {
                    absl::Time now);
   // Does what Gossip has said about the audit of a member.
   void Take(gossip::AuditAction action, gossip::NodeId node_id, absl::Time now);
-  // If one is due and none is under way.
+  // Begins a catch-up if one is due and none is running.
   void BeginCatchUp(absl::Time now);
 
   bool is_catching_up() const { return catch_up_.has_value(); }
@@ -62,9 +62,9 @@ class Repairer {
 
   // The rest is thread-safe.
 
-  // Of the repairs that have ended.
+  // Returns the totals of the repairs that have ended.
   RepairStats stats() const ABSL_LOCKS_EXCLUDED(mutex_);
-  // How long the differences lasted that have ended, from the first sight of each to agreement.
+  // The durations of past differences, each from its first sighting to agreement.
   const base::DurationHistogram& difference_durations() const { return difference_durations_; }
 
  private:
@@ -72,9 +72,9 @@ class Repairer {
     gossip::Agreement agreement;
     gossip::Audit judge;
     absl::optional<Repair> audit;
-    absl::Status audit_error;             // Of the last one.
+    absl::Status audit_error;             // Why the last audit failed, if it did.
     uint64_t held_back_record_count = 0;  // In the last repair.
-    // Of a catch-up that has to begin again, although nothing has failed.
+    // The sample of a postponed catch-up, kept for its restart.
     absl::optional<ListEstimate> sampled;
   };
 
@@ -102,9 +102,9 @@ class Repairer {
   Seating& seating_;
   std::map<gossip::NodeId, Peer> peers_;
   absl::optional<Repair> catch_up_;
-  uint64_t catch_up_round_ = 0;                   // Round::number when it began.
-  gossip::EpochProgress source_;                  // What its member had told then.
-  base::ActorId source_actor_ = {};               // Likewise.
+  uint64_t catch_up_round_ = 0;                   // Round::number when the catch-up began.
+  gossip::EpochProgress source_;                  // The progress of its source at that time.
+  base::ActorId source_actor_ = {};               // The actor of its source at that time.
   absl::Time retry_at_ = absl::InfiniteFuture();  // As CatchUpPlan::NextPauseEnd.
   absl::optional<Merger> merger_;
   gossip::Pool pool_{&state_.peer_marks};

@@ -73,8 +73,8 @@ class Replica {
 
   // Data path. Thread-safe.
 
-  // Of a node with peers, Write, Transact and CommitStream are UNAVAILABLE (CLOCK_WRONG) while its
-  // clock may not sign versions: gossip/clock_check.h.
+  // On a node with peers, Write, Transact and CommitStream return UNAVAILABLE (CLOCK_WRONG) while
+  // its clock may not sign versions: gossip/clock_check.h.
 
   // As Engine::Write; what was written is also queued to be pushed to the peers: see has_outgoing.
   absl::StatusOr<storage::WriteResult> Write(absl::Span<const storage::Mutation> mutations,
@@ -103,7 +103,7 @@ class Replica {
   absl::StatusOr<merkle::Tree::RootedProof> Prove(absl::string_view key, storage::Lsn* lsn);
   // This node's root, key count and clock, now; `lsn` as in ReadResult.
   NodeSummary Summary(storage::Lsn* lsn);
-  // The same with its heartbeat.
+  // Like Summary, with this node's heartbeat added.
   ExchangeRootsResponse Describe(storage::Lsn* lsn);
   // Answers `caller`, a peer. The response may leave when durable_lsn() has reached `lsn`.
   // INVALID_ARGUMENT (MESSAGE_INVALID) if the request breaks the protocol, FAILED_PRECONDITION
@@ -120,8 +120,8 @@ class Replica {
 
   // Whether a call with `token` at `level` may begin now.
   bool Admits(const gossip::Token& token, gossip::Level level) const;
-  // Calls `done`, at once or later, when it may, or with why not: errors as PeerMarks::Check and
-  // Wait.
+  // Calls `done`, at once or later, when such a call may begin or is refused. Errors as
+  // PeerMarks::Check and Wait.
   void Admit(gossip::Token token, gossip::Level level, absl::Duration timeout,
              absl::AnyInvocable<void(const absl::Status&)> done);
   // Ends `wait` when enough members cover its token. Call it once this node's own writes in the
@@ -141,16 +141,16 @@ class Replica {
   gossip::Lead lead() const;
   // Has the leader run `command`, which must live until `done` runs. Errors: docs/serial.md.
   void Forward(const Command* command, Forwarded done);
-  // Returns a token for all that was read up to now, and raises `lsn` to what it speaks of. After a
-  // crash that takes the survey. It waits for that if `given`, the client's, is not empty; else it
-  // may return none.
+  // Returns a token that covers all reads so far, and raises `lsn` to match. After a crash the
+  // survey of the store must finish first. The method waits for it if `given`, the client's token,
+  // is not empty; otherwise it may return none.
   absl::StatusOr<absl::optional<gossip::Token>> TokenOfAll(const gossip::Token& given,
                                                            storage::Lsn* lsn);
   // Why this node counts for no quorum, in words; empty if it does.
   std::string VoteProblem() const;
   // As gossip::StandsAside of this node.
   bool stands_aside() const;
-  // This node's, now.
+  // Returns this node's current heartbeat.
   gossip::Heartbeat heartbeat() const;
   // One bounded step of background work, as ReplicaStore::KeepMarks; some times a second.
   absl::StatusOr<bool> KeepMarks(absl::Duration steady, absl::Time wall) {
@@ -196,7 +196,7 @@ class Replica {
   bool has_peers() const;
   // Returns a copy of what this node knows of its cluster.
   ClusterView cluster() const;
-  // As ClusterView's, without the copy.
+  // Returns ClusterView::round_trip_max without copying the view.
   absl::Duration round_trip_max() const;
   // As gossip::OwnClockError.
   absl::Duration clock_error() const;
@@ -206,7 +206,7 @@ class Replica {
   absl::Status CheckClock(absl::Time now) const;
   RepairStats repair_stats() const;
   PushStats push_stats() const;
-  // As Repairer's.
+  // As Repairer::difference_durations.
   const base::DurationHistogram& difference_durations() const;
   // As Engine::Close, after the marks are saved.
   absl::Status Close();

@@ -60,7 +60,7 @@ class ReplicaProtocol {
   void OnReply(CallId call_id, absl::StatusOr<PeerResponse> response, const WireBytes& bytes,
                absl::Time now, Outbox& outbox);
 
-  // The rest is thread-safe; of the parts, what they say is.
+  // The remaining methods are thread-safe. Each part that they return documents its own rules.
 
   // Answers `caller` when the wall clock shows `wall`. Errors as those of peer_answer.h.
   absl::StatusOr<PeerResponse> Answer(PeerRequest request, const PeerCaller& caller,
@@ -81,8 +81,8 @@ class ReplicaProtocol {
 
   std::shared_ptr<const ClusterView> view() const { return state_.view.Get(); }
   bool is_tick_due() const { return state_.is_tick_due.load(std::memory_order_acquire); }
-  // The next four are asked at each write, so they take no lock.
-  // Whether some endpoint does not lead, or is not known yet to lead, to this node.
+  // The next four methods run on each write, so they take no lock. has_peers is true if some
+  // endpoint is not known to lead to this node.
   bool has_peers() const { return has_peers_.load(std::memory_order_relaxed); }
   bool is_removed() const { return is_removed_.load(); }
   bool is_cut_off() const {

@@ -59,21 +59,22 @@ struct ReplicaOptions {
   bool is_in_peers = false;  // The flag --peers named this node too, even if `peers` does not.
   // The list of --join: where this node looks for its cluster, and asks to be added.
   std::vector<std::string> join;
-  bool is_non_voter = false;  // It joins as one.
-  // So long a non-voter may be away before this node wants it removed.
+  bool is_non_voter = false;  // The node joins as a non-voter.
+  // How long a non-voter may be away before this node asks for its removal.
   absl::Duration non_voter_absence_max = absl::InfiniteDuration();
-  // So long deleted and expired keys are kept, at least: docs/internals/collection.md.
+  // The minimum time for which deleted and expired keys are kept: docs/internals/collection.md.
   absl::Duration expired_grace = absl::Hours(1);
   absl::Duration gossip_interval = absl::Seconds(1);
-  absl::Duration call_timeout = absl::Seconds(5);  // Beside the way: gossip::TimeoutOver.
+  absl::Duration call_timeout = absl::Seconds(5);  // gossip::TimeoutOver adds the network's time.
   // Records from further ahead of the wall clock than this are held back; and a node with peers
   // whose clock is further off, or behind what it has signed, takes no writes.
   absl::Duration clock_skew_max = absl::Seconds(60);
-  size_t audits_max = 2;     // Under way at a time; at most one with each peer.
-  size_t sample_count = 64;  // Of a list of changes: so many entries tell whether to descend.
-  size_t message_bytes_max = 1 << 20;  // A response or push is cut before this, but for one record.
+  size_t audits_max = 2;     // The limit on concurrent audits; at most one with each peer.
+  size_t sample_count = 64;  // How many listed changes are sampled to decide on a descent.
+  // The size limit of a response or push; a single record may exceed it.
+  size_t message_bytes_max = 1 << 20;
   size_t push_queue_bytes_max = 8 << 20;  // For each peer; beyond, records are left to repair.
-  size_t push_calls_max = 2;              // Under way for each peer.
+  size_t push_calls_max = 2;              // The limit on pushes in flight to each peer.
   storage::Options storage;
 };
 
@@ -88,17 +89,17 @@ struct MemberChange {
 
 // Totals since Open, of the repairs that this node began and that have ended: catch-ups and audits.
 struct RepairStats {
-  uint64_t repair_count = 0;         // Ended well, but for catch-ups that fetched nothing.
+  uint64_t repair_count = 0;         // Successful repairs, except catch-ups that fetched nothing.
   uint64_t failed_repair_count = 0;  // Ended early, or as a catch-up without marks.
   uint64_t round_trip_count = 0;     // Answered calls.
-  uint64_t metadata_bytes = 0;       // Of their messages, but for keys and values of records.
+  uint64_t metadata_bytes = 0;       // The size of the messages without keys and values.
   uint64_t received_record_count = 0;
   uint64_t received_record_bytes = 0;  // Keys and values.
   uint64_t sent_record_count = 0;
   uint64_t sent_record_bytes = 0;
   // Records that came to this node, in its repairs or by its peers' pushes, from too far ahead.
   uint64_t held_back_record_count = 0;
-  uint64_t catch_up_count = 0;  // Of the repairs that ended well.
+  uint64_t catch_up_count = 0;  // The part of `repair_count` that is catch-ups.
 
   void Add(const RepairStats& other) {
     repair_count += other.repair_count;
@@ -114,17 +115,17 @@ struct RepairStats {
   }
 };
 struct PushStats {
-  uint64_t pushed_record_count = 0;     // Answered for by the peer.
+  uint64_t pushed_record_count = 0;     // Acknowledged by the peer.
   uint64_t dropped_record_count = 0;    // Given up; repair brings them over.
   uint64_t received_record_count = 0;   // Applied.
-  uint64_t held_back_record_count = 0;  // Came from too far ahead.
+  uint64_t held_back_record_count = 0;  // Received with a version too far in the future.
 };
 
 // What a step of Replica::Scrub did, and found.
 struct ScrubStep {
   storage::ScrubProgress store;
   size_t tree_difference_count = 0;  // Buckets of the tree that were not what the entries give.
-  bool has_peers = false;            // At this moment: they may have what was lost.
+  bool has_peers = false;            // The node has peers, which may have what was lost.
 };
 
 // A peer as this replica sees it.
@@ -138,11 +139,11 @@ struct MemberState {
   absl::Status repair_error;  // Why the last repair with it failed, if it did.
   // How far its clock is ahead of this node's at least; negative: behind; none: not known.
   absl::optional<absl::Duration> clock_ahead;
-  // Records of it that this node holds back, at least, as their versions are from too far ahead;
-  // and when it can take over the last of them. 0: none.
+  // A lower bound on the peer's records that this node holds back, as their versions are too far in
+  // the future; and when it can apply the last of them.
   uint64_t held_back_record_count = 0;
   absl::Time held_back_until = absl::InfinitePast();
-  // As Agreement's, by the wall clock.
+  // As in gossip::Agreement, but by the wall clock.
   absl::optional<absl::Time> last_agreed_at;
   absl::optional<absl::Time> differs_since;
   // About how many keys differ still, while this node repairs: Repair::EstimateUnmoved.

@@ -1,5 +1,5 @@
-// RootExchange: the conversation in which two nodes tell each other their Merkle roots. It is also
-// the heartbeat, and shows how far apart their clocks are. Gossip says when one is due.
+// RootExchange: the conversation in which two nodes send each other their Merkle roots. It also
+// detects failures, carries a Heartbeat, and measures clock skew. Gossip says when one is due.
 #ifndef SLIPSTREAM_NODE_REPLICA_ROOT_EXCHANGE_H_
 #define SLIPSTREAM_NODE_REPLICA_ROOT_EXCHANGE_H_
 
@@ -28,10 +28,10 @@
 
 namespace slipstream::node {
 
-// Not thread-safe but for the methods that say so; owned by ReplicaProtocol.
+// Not thread-safe except where noted; owned by ReplicaProtocol.
 class RootExchange {
  public:
-  // Who learns what an exchange has found. All must outlive this object.
+  // The parts that are told the result of an exchange. All must outlive this object.
   struct Listeners {
     absl::AnyInvocable<void()> on_members_changed;
     const Pusher* pusher = nullptr;
@@ -50,15 +50,15 @@ class RootExchange {
   void OnMembersChanged();
   // Says where this node listens, for peers that do not know it.
   void NoteListening(std::string endpoint) { listen_endpoint_ = std::move(endpoint); }
-  // Returns what this node is called among its own peers; else where it listens.
+  // Returns the contact endpoint that leads to this node, or else its listening address.
   const std::string& OwnEndpoint() const;
   // As MemberState::clock_ahead.
   absl::optional<absl::Duration> ClockAhead(const gossip::Member& member) const;
 
   // The rest is thread-safe.
 
-  // This node, now, but for its clock. While many keys change, gossip does without a root: it would
-  // differ anyway, and take much hashing.
+  // Returns this node's summary and heartbeat, without `clock_ms`. While many keys change, gossip
+  // does without a root: it would differ anyway, and take much hashing.
   enum class Purpose { kGossip, kClient };
   ExchangeRootsResponse Describe(Purpose purpose) const;
   // Another node asks for an exchange when the wall clock shows `wall`.
@@ -90,12 +90,13 @@ class RootExchange {
   std::map<std::string, Link> links_;  // By endpoint, as an exchange is how its node is found out.
   std::string listen_endpoint_;
   absl::Time load_noted_at_ = absl::InfinitePast();
-  uint64_t noted_change_count_ = 0;  // Of the tree, then.
+  uint64_t noted_change_count_ = 0;  // The tree's count of changes at `load_noted_at_`.
   // From this count of the tree's changes on, gossip does without roots.
   std::atomic<uint64_t> busy_change_count_ = UINT64_MAX;
 
   absl::Mutex mutex_;
-  std::map<gossip::NodeId, ExchangeRootsRequest> heard_ ABSL_GUARDED_BY(mutex_);  // The last.
+  // The latest request of each caller since the last Tick.
+  std::map<gossip::NodeId, ExchangeRootsRequest> heard_ ABSL_GUARDED_BY(mutex_);
   absl::optional<absl::Duration> next_interval_ ABSL_GUARDED_BY(mutex_);
 };
 

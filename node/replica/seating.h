@@ -47,13 +47,13 @@ class Seating {
   // When Review is due even if nothing happens.
   absl::Time next_review() const { return next_review_; }
 
-  // A catch-up from `member` has ended well. `actor` and `before` are what it had told when that
+  // A catch-up from `member` has succeeded. `actor` and `before` are what it had told when that
   // began, and `closed` is its closed timestamp.
   void OnCaughtUp(const gossip::Member& member, base::ActorId actor,
                   const gossip::EpochProgress& before, base::Hlc closed, absl::Time now);
 
-  // The next three change the file `members`, and return whether they could. If not, status says
-  // why, and the step is due again. The node has no key left that it has brought from elsewhere.
+  // The next three methods change the file `members`, and return whether they could. If not, status
+  // says why, and the step is due again. EndMerging records that no key is left to merge.
   bool EndMerging();
   bool SetPooled(bool is_pooled);
   bool Reopen(Reopening reopening);
@@ -70,7 +70,7 @@ class Seating {
 
  private:
   bool Save(absl::FunctionRef<void(MembersFile&)> change);
-  // What Enter changes in the file: for a node that comes from outside that cluster, and for any.
+  // Enter's changes to the file: NoteNewCluster if the node comes from outside, NoteEpoch always.
   void NoteNewCluster(gossip::Entry entry, MembersFile& file) const;
   void NoteEpoch(const gossip::Epoch& epoch, MembersFile& file) const;
 
@@ -87,7 +87,7 @@ class Seating {
   void ReviewMerging();
   void ReviewTransfer(absl::Time now);
   void ReviewStability(absl::Time now);
-  // 0 if the node has none.
+  // Returns 0 if the node has no seat.
   gossip::SeatId OwnSeat() const;
 
   ProtocolState& state_;
@@ -101,7 +101,7 @@ class Seating {
   absl::optional<base::Hlc> unsafe_through_;  // As in QuorumRule; none: not known yet.
   absl::optional<gossip::Transfer> transfer_;
   gossip::Stability stability_;
-  absl::optional<absl::Time> entered_at_;  // At first, the node's start.
+  absl::optional<absl::Time> entered_at_;  // When the node entered its epoch, or else started.
   absl::Time next_review_ = absl::InfiniteFuture();
 };
 

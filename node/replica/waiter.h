@@ -15,17 +15,17 @@
 
 namespace slipstream::node {
 
-// Not thread-safe but for the methods that say so; owned by ReplicaProtocol.
+// Not thread-safe except where noted; owned by ReplicaProtocol.
 class Waiter {
  public:
   // `state` must outlive this object.
   explicit Waiter(ProtocolState* state) : state_(*state) {}
 
-  // Takes up the new waits.
+  // Queues the new waits.
   void Tick(absl::Time now) ABSL_LOCKS_EXCLUDED(mutex_);
   // Ends the waits that are over.
   void Advance(absl::Time now, gossip::Answers& answers);
-  // By when LimitWaits has all end that waited at the last Tick.
+  // The deadline that LimitWaits sets for all calls that were waiting at the last Tick.
   absl::Time end() const { return end_; }
 
   // The rest is thread-safe, and makes a tick due.

@@ -6,7 +6,8 @@
 // Each round runs every workload on every engine, each pair in a process of its own (this program
 // again, with --child) and an empty directory; the engines take turns at going first. What is
 // printed are the medians of the rounds; ratios are taken within a round. Nothing else should run
-// on the machine. docs/benchmarks.md says what is compared how.
+// on the machine. docs/internals/benchmark_method.md describes the workloads and each engine's
+// setup.
 
 #include <algorithm>
 #include <cstddef>

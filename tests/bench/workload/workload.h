@@ -40,7 +40,7 @@ struct Workload {
   bool is_killed = false;
 };
 
-// All of them, in the order of the table in docs/benchmarks.md.
+// Returns all workloads. docs/internals/benchmark_method.md says what they time.
 std::vector<Workload> AllWorkloads();
 
 // Key and value bytes that overwrite_3 leaves live.
