@@ -142,9 +142,10 @@ void ReportWishes(const ProtocolState& state, const gossip::Outlook& outlook, Ep
       report(gossip::CheckApplicant(applicant, outlook));
       continue;
     }
-    problems.push_back(absl::StrCat(
+    view.remarks.push_back(absl::StrCat(
         "the node ", applicant.summary.name,
-        " was removed, and asks to join; switch it off, or run `slipctl member start-over` on it"));
+        " was removed, and still runs; switch it off, or take it back with `slipctl member add ",
+        applicant.endpoint, " --non-voter`"));
   }
   for (const gossip::Seat& seat : state.epoch.seats) {
     const absl::optional<gossip::Candidate> holder = outlook.Holder(seat);
