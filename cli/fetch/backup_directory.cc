@@ -17,6 +17,8 @@
 #include "absl/time/time.h"
 #include "base/digest.h"
 #include "base/status_macros.h"
+#include "cli/terminal/text.h"
+#include "node/backup/succession.h"
 #include "storage/format/identity.h"
 #include "storage/snapshot/partial_snapshot.h"
 
@@ -56,6 +58,17 @@ bool AreOfOneCluster(const node::SnapshotInfo& a, const node::SnapshotInfo& b) {
     return a.file.header.node_id == b.file.header.node_id;
   }
   return a.origin->cluster_id == b.origin->cluster_id;
+}
+
+// Returns why the earlier snapshot must stay; empty if the later one can take its place.
+std::string WhyStillNeeded(storage::FileSystem* fs, const node::Succession& succession) {
+  const absl::StatusOr<uint64_t> count = node::CountLackedWrites(fs, succession);
+  if (!count.ok()) {
+    return absl::StrCat("it cannot be compared with the new snapshot: ", count.status().message());
+  }
+  if (*count == 0) return "";
+  return absl::StrCat("it has writes of ", FormatCount(*count, "key", "keys"),
+                      " that the new snapshot may lack");
 }
 
 bool Exists(const std::string& path) {
@@ -134,18 +147,23 @@ absl::StatusOr<std::string> BackupDirectory::Name(const storage::SnapshotFile& f
 }
 
 absl::Status BackupDirectory::Prune(const node::SnapshotInfo& fetched, uint32_t keep_count,
-                                    absl::FunctionRef<void(const std::string& path)> removed) {
+                                    absl::FunctionRef<void(const std::string& path)> removed,
+                                    std::ostream& warnings) {
   if (fetched.was_forced()) return absl::OkStatus();
   const std::string pruned_path = storage::JoinPath(path_, kPrunedName);
   uint32_t kept_count = 1;
   for (const node::SnapshotInfo& info : earlier_) {
     if (!HasFetchedName(info) || !AreOfOneCluster(info, fetched)) continue;
-    // It may be the last copy of what the node has lost to damage.
-    if (info.file.header.lost_record_count < fetched.file.header.lost_record_count) continue;
     // The user may have renamed or removed it during the fetch.
     if (!IsPlain(info.path)) continue;
+    const node::Succession succession{.earlier = info, .later = fetched};
+    SLIP_RETURN_IF_ERROR(node::NoteIfSetBack(fs_, succession));
     if (kept_count < keep_count) {
       if (!info.was_forced()) ++kept_count;
+      continue;
+    }
+    if (const std::string why = WhyStillNeeded(fs_, succession); !why.empty()) {
+      warnings << "slipctl: warning: " << Escape(info.path) << " is not pruned: " << why << "\n";
       continue;
     }
     SLIP_RETURN_IF_ERROR(fs_->RenameDirectory(info.path, pruned_path));

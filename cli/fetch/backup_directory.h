@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <ostream>
 #include <string>
 #include <vector>
 
@@ -41,9 +42,11 @@ class BackupDirectory {
 
   // Removes earlier snapshots of the cluster of `fetched`, until `keep_count` are left with it, and
   // tells `removed` the path of each. It neither counts nor removes one whose name is not from
-  // Name. One of a node that was behind does not count, and removes none.
+  // Name. One of a node that was behind does not count, and removes none. One with writes that
+  // `fetched` may lack stays beyond the count, with a line in `warnings`.
   absl::Status Prune(const node::SnapshotInfo& fetched, uint32_t keep_count,
-                     absl::FunctionRef<void(const std::string& path)> removed);
+                     absl::FunctionRef<void(const std::string& path)> removed,
+                     std::ostream& warnings);
 
  private:
   BackupDirectory(storage::FileSystem* fs, const std::string& path) : fs_(fs), path_(path) {}

@@ -6,6 +6,7 @@
 #include <memory>
 #include <thread>
 #include <utility>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
@@ -74,17 +75,34 @@ class FetchRun {
     if (!directory_.earlier().empty() && directory_.earlier().front().origin.has_value()) {
       PutFirst(directory_.earlier().front().origin->endpoint, nodes_);
     }
+    if (nodes_.endpoints.size() > 1) {
+      absl::StatusOr<FetchedSnapshot> fetched = FetchPastDamage();
+      if (fetched.ok() || damaged_.empty()) return fetched;
+      session_.error << "slipctl: " << fetched.status().message()
+                     << "; turning to the nodes with damage\n";
+      nodes_.endpoints = std::exchange(damaged_, {});
+    }
+    new_damage_ = if_behind_ == node::IfBehind::kAllow
+                      ? storage::NewDamage::kAccept
+                      : storage::NewDamage::kAcceptUnlessRootDiffers;
+    return FetchPastDamage();
+  }
+
+ private:
+  // Asks one node after another for as long as their logs are refused, and adds those to
+  // `damaged_`.
+  absl::StatusOr<FetchedSnapshot> FetchPastDamage() {
     while (true) {
       absl::StatusOr<FetchedSnapshot> fetched = FetchWithRetries();
-      if (!absl::IsDataLoss(fetched.status()) || nodes_.endpoints.size() == 1) return fetched;
-      // Damage on one node must not stop all backups.
+      if (!absl::IsDataLoss(fetched.status())) return fetched;
+      damaged_.push_back(nodes_.endpoints.front());
+      if (nodes_.endpoints.size() == 1) return fetched;
       session_.error << "slipctl: passed over " << nodes_.endpoints.front() << ": "
                      << fetched.status().message() << "\n";
       nodes_.endpoints.erase(nodes_.endpoints.begin());
     }
   }
 
- private:
   absl::StatusOr<FetchedSnapshot> FetchWithRetries() {
     absl::StatusOr<std::unique_ptr<FetchCall>> call = Begin();
     SLIP_RETURN_IF_ERROR(call.status());
@@ -172,7 +190,8 @@ class FetchRun {
   // Copies on a thread of its own, while this one attends to the user and to the node.
   absl::StatusOr<storage::CopiedSnapshot> Copy(FetchCall& call) {
     std::atomic<bool> is_stopped = false;
-    storage::SnapshotCopyOptions options{.read = {.stopped = &is_stopped}};
+    storage::SnapshotCopyOptions options{.read = {.stopped = &is_stopped},
+                                         .new_damage = new_damage_};
     for (const node::SnapshotInfo& info : directory_.earlier()) {
       options.earlier.push_back(info.path);
     }
@@ -243,6 +262,9 @@ class FetchRun {
   const node::IfBehind if_behind_;
   const Session& session_;
   Nodes nodes_;  // In the order in which they are asked.
+  std::vector<std::string> damaged_;
+  // A damaged log is taken only if no node gives a sound one.
+  storage::NewDamage new_damage_ = storage::NewDamage::kRefuse;
   storage::SnapshotCopyProgress progress_;
 };
 

@@ -67,7 +67,8 @@ class FetchAction final : public Action {
     arguments.AddOption({.name = "--keep",
                          .type = "COUNT",
                          .help = "Afterwards, remove fetched snapshots of this cluster\n"
-                                 "but for the newest COUNT. Renamed ones stay"},
+                                 "but for the newest COUNT. Renamed ones stay, and\n"
+                                 "so do those with writes that the new one lacks"},
                         &keep_);
     allow_behind_.AddTo(arguments);
   }
@@ -91,7 +92,8 @@ class FetchAction final : public Action {
     std::vector<std::string> pruned;
     const auto note = [&pruned](const std::string& each) { pruned.push_back(each); };
     const absl::Status status =
-        keep_count == 0 ? absl::OkStatus() : (*directory)->Prune(fetched.info, keep_count, note);
+        keep_count == 0 ? absl::OkStatus()
+                        : (*directory)->Prune(fetched.info, keep_count, note, session.error);
     ShowFetched(fetched, pruned, session);
     if (status.ok()) return ExitCode::kOk;
     return absl::UnknownError(absl::StrCat(

@@ -74,6 +74,7 @@ class SaveAction final : public Action {
       return absl::OkStatus();
     };
     SLIP_RETURN_IF_ERROR(AskNodesForBackup(*client, session, allow_behind_.value(), ask));
+    WarnOfLostRecords(saved.path(), saved.lost_record_count(), session.error);
     ShowSaved(saved, client->endpoint(), session);
     return ExitCode::kOk;
   }

@@ -38,12 +38,16 @@ std::string DescribeOrigin(const node::SnapshotInfo& info) {
   return Escape(text);
 }
 
+void WarnOfLostRecords(const std::string& path, uint64_t count, std::ostream& error) {
+  if (count == 0) return;
+  error << "slipctl: warning: " << Escape(path)
+        << " may lack keys or hold old values. Its node had lost "
+        << FormatCount(count, "record", "records")
+        << " to damage; keys that were healed or written since are whole\n";
+}
+
 void WarnIfIncomplete(const node::SnapshotInfo& info, std::ostream& error) {
-  if (const uint64_t count = info.file.header.lost_record_count; count > 0) {
-    error << "slipctl: warning: " << Escape(info.path)
-          << " may lack keys or hold old values. Its node had lost "
-          << FormatCount(count, "record", "records") << " to damage\n";
-  }
+  WarnOfLostRecords(info.path, info.file.header.lost_record_count, error);
   if (!info.was_forced()) return;
   error << "slipctl: warning: " << Escape(info.path)
         << " may lack keys or hold deleted ones. It was made although its node said: "

@@ -3,6 +3,7 @@
 #ifndef SLIPSTREAM_CLI_SNAPSHOT_SNAPSHOT_WORDS_H_
 #define SLIPSTREAM_CLI_SNAPSHOT_SNAPSHOT_WORDS_H_
 
+#include <cstdint>
 #include <ostream>
 #include <string>
 
@@ -29,6 +30,8 @@ std::string DescribeOrigin(const node::SnapshotInfo& info);
 
 // Writes a warning to `error` if the node of the snapshot was behind, or had lost records.
 void WarnIfIncomplete(const node::SnapshotInfo& info, std::ostream& error);
+// Gives only the warning that damage has cost the snapshot in `path` `count` records, if any.
+void WarnOfLostRecords(const std::string& path, uint64_t count, std::ostream& error);
 
 // Returns its path, root and number of keys, all of DescribeOrigin, and why it was forced.
 Json SnapshotJson(const node::SnapshotInfo& info);

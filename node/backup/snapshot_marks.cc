@@ -33,6 +33,8 @@ absl::Status RestoreSnapshotMarks(storage::FileSystem* fs, absl::string_view sna
   SLIP_ASSIGN_OR_RETURN(const absl::optional<MarksFile> saved, ReadIfThere(fs, snapshot));
   if (!saved.has_value()) return absl::OkStatus();
   const storage::SnapshotHeader& header = restored.file.header;
+  // The marks would vouch for the records that damage has cost.
+  if (header.lost_record_count != 0) return absl::OkStatus();
   // The restore has written one record for each key.
   const MarksFile file{.actor = restored.actor,
                        .lsn = header.key_count + header.tombstone_count,

@@ -17,7 +17,8 @@ absl::Status VerifySnapshotMarks(storage::FileSystem* fs, absl::string_view snap
 
 // Gives the snapshot's marks to `directory`, which `restored` has just made of it. The node gets no
 // vote by that. Errors as VerifySnapshotMarks. After an error or a crash the directory has no
-// marks, which only makes its first repair dearer.
+// marks, which only makes its first repair dearer. Nor does it get those of a snapshot that has
+// lost records.
 absl::Status RestoreSnapshotMarks(storage::FileSystem* fs, absl::string_view snapshot,
                                   const storage::RestoredSnapshot& restored,
                                   absl::string_view directory);

@@ -398,6 +398,7 @@ v1::SaveSnapshotResponse ReportSnapshot(const Serving& serving,
   message.set_root(std::string(saved.file.header.root.view()));
   message.set_key_count(saved.file.header.key_count);
   message.set_tombstone_count(saved.file.header.tombstone_count);
+  message.set_lost_record_count(saved.file.header.lost_record_count);
   message.set_was_there(saved.was_there);
   return message;
 }

@@ -120,7 +120,8 @@ absl::StatusOr<storage::SavedSnapshot> SnapshotSaver::Save(absl::string_view dir
        .now = pinned.created_at,
        .read = {.entry_bytes_max = EntryBytesMax(replica_->options().storage.memory_limit_bytes),
                 .stopped = &is_stopped_},
-       .attachments = pinned.attachments},
+       .attachments = pinned.attachments,
+       .new_damage = storage::NewDamage::kAccept},
       hasher);
   if (saved.ok()) NoteBackup(pinned);
   if (!absl::IsCancelled(saved.status())) return saved;

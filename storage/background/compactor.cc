@@ -393,6 +393,11 @@ bool Compactor::is_busy() const {
   return victim_.has_value();
 }
 
+std::vector<SegmentGap> Compactor::gaps() const {
+  absl::MutexLock lock(&mutex_);
+  return gaps_;
+}
+
 CompactionStats Compactor::stats() const {
   CompactionStats stats{
       .compacted_segment_count = compacted_segment_count_.load(std::memory_order_relaxed),

@@ -106,6 +106,9 @@ class Compactor {
   // Whether a segment is being compacted.
   bool is_busy() const ABSL_LOCKS_EXCLUDED(mutex_);
 
+  // The segments that were dropped, as the manifest names them.
+  std::vector<SegmentGap> gaps() const ABSL_LOCKS_EXCLUDED(mutex_);
+
   CompactionStats stats() const;
 
  private:

@@ -18,6 +18,7 @@ void FoundDamage::Note(const Location& place, absl::string_view cause, const bas
   });
   if (finding == findings_.end() && findings_.size() == kFindingsMax) return;
   if (!Learn(place)) return;
+  segment_numbers_.insert(place.segment_number);
   if (finding == findings_.end()) {
     finding = findings_.insert(finding, {.segment_number = place.segment_number});
   }
@@ -33,6 +34,16 @@ void FoundDamage::Note(const Location& place, absl::string_view cause, const bas
 std::vector<ScrubFinding> FoundDamage::Take() {
   absl::MutexLock lock(&mutex_);
   return std::exchange(findings_, {});
+}
+
+void FoundDamage::NoteSegment(uint64_t number) {
+  absl::MutexLock lock(&mutex_);
+  segment_numbers_.insert(number);
+}
+
+std::set<uint64_t> FoundDamage::TakeSegments() {
+  absl::MutexLock lock(&mutex_);
+  return std::exchange(segment_numbers_, {});
 }
 
 // Returns whether `place` was not known.

@@ -36,12 +36,18 @@ class FoundDamage {
   // Returns what was noted since the last call, a finding for each segment.
   std::vector<ScrubFinding> Take() ABSL_LOCKS_EXCLUDED(mutex_);
 
+  // Notes that a segment has damage, for TakeSegments alone. Note does so by itself.
+  void NoteSegment(uint64_t number) ABSL_LOCKS_EXCLUDED(mutex_);
+  // Returns the segments in which damage was found since the last call: evacuator.h.
+  std::set<uint64_t> TakeSegments() ABSL_LOCKS_EXCLUDED(mutex_);
+
  private:
   bool Learn(const Location& place) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   absl::Mutex mutex_;
   std::set<Location> known_ ABSL_GUARDED_BY(mutex_);
   std::vector<ScrubFinding> findings_ ABSL_GUARDED_BY(mutex_);
+  std::set<uint64_t> segment_numbers_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace slipstream::storage

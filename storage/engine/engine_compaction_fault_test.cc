@@ -244,18 +244,16 @@ class DamagedSegmentTest : public EngineCompactionFaultTest {
   }
 };
 
-TEST_F(DamagedSegmentTest, IsNotCompactedWhileSomethingInItIsCurrentAndOthersAre) {
+TEST_F(DamagedSegmentTest, IsKeptUntilWhatIsCurrentInItHasBeenEvacuated) {
   fs_.FlipBit(SegmentPath(1), 2 * kPageBytes + kFrameHeaderBytes + 100, 1);
   Replace(0, 4);
   Replace(6, 30);
-  ASSERT_OK(Maintain());
-  EXPECT_EQ(engine_->stats().failed_segment_count, 1u);
-  EXPECT_GT(engine_->stats().compacted_segment_count, 2u);
+  while (engine_->stats().failed_segment_count == 0) ASSERT_TRUE(engine_->Maintain().value());
   EXPECT_TRUE(HasSegment(1));
-  EXPECT_FALSE(HasSegment(2));
-  // Nothing in it is current any more: nobody misses it.
-  Replace(4, 6);
+  // The keys 4 and 5 stand behind the damage, where compaction does not get.
   ASSERT_OK(Maintain());
+  EXPECT_GT(engine_->stats().compacted_segment_count, 3u);
+  EXPECT_FALSE(HasSegment(2));
   EXPECT_EQ(engine_->stats().failed_segment_count, 0u);
   EXPECT_FALSE(HasSegment(1));
   CheckValues();

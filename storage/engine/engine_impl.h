@@ -8,12 +8,10 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
 #include "storage/background/checkpointer.h"
-#include "storage/background/cold_search.h"
 #include "storage/background/collector.h"
 #include "storage/background/compactor.h"
+#include "storage/background/evacuator.h"
 #include "storage/background/expired_count.h"
-#include "storage/background/expiry_sweep.h"
-#include "storage/background/found_damage.h"
 #include "storage/background/key_indexer.h"
 #include "storage/background/scrubber.h"
 #include "storage/background/segment_table.h"
@@ -72,7 +70,7 @@ class EngineImpl final : public Engine, private Compactor::Records, private Scru
   bool LoadEntries(absl::Span<const base::KeyId> key_ids) override;
   absl::StatusOr<Lsn> Flush(FlushMode mode) override;
   absl::StatusOr<bool> Maintain() override ABSL_LOCKS_EXCLUDED(maintain_mutex_);
-  absl::StatusOr<ScrubProgress> Scrub() override { return scrubber_->Step(); }
+  absl::StatusOr<ScrubProgress> Scrub() override;
   std::vector<ScrubFinding> TakeFoundDamage() override { return found_damage_.Take(); }
   absl::StatusOr<SnapshotSource> PinSnapshot() override ABSL_LOCKS_EXCLUDED(maintain_mutex_);
   void AllowDroppingExpired(absl::Time until) override;
@@ -182,6 +180,7 @@ class EngineImpl final : public Engine, private Compactor::Records, private Scru
   absl::StatusOr<bool> MoveRemnant(const RecordView& record, const base::KeyId& key_id,
                                    Compactor::Age age, absl::optional<Known> known);
   // Scrubbing; engine_scrub.cc.
+  absl::StatusOr<bool> Evacuate() ABSL_EXCLUSIVE_LOCKS_REQUIRED(maintain_mutex_);
   bool Agrees(const RecordView& record, const Location& location) override;
   absl::StatusOr<absl::optional<base::KeyId>> VisitFrom(
       const base::KeyId& first, absl::FunctionRef<bool(const LocatedEntry&)> visit) override;
@@ -241,6 +240,7 @@ class EngineImpl final : public Engine, private Compactor::Records, private Scru
   mutable absl::Mutex maintain_mutex_;
   std::unique_ptr<Checkpointer> checkpointer_ ABSL_GUARDED_BY(maintain_mutex_);
   bool compaction_is_late_ ABSL_GUARDED_BY(maintain_mutex_) = false;
+  Evacuator evacuator_ ABSL_GUARDED_BY(maintain_mutex_){&found_damage_};
   Sweeps sweeps_ ABSL_GUARDED_BY(maintain_mutex_);
   Rest rest_ ABSL_GUARDED_BY(maintain_mutex_);
 };

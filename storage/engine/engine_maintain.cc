@@ -107,6 +107,8 @@ absl::StatusOr<bool> EngineImpl::TakeStep() {
   absl::StatusOr<bool> compacted = false;
   const bool may_compact = !compaction_is_paused_ || log_->is_out_of_space();
   if (checkpointer_->idle() && may_compact) {
+    SLIP_ASSIGN_OR_RETURN(const bool evacuates, Evacuate());
+    if (evacuates) return true;
     compacted = compactor_->Step(rest_.call_count >= kRestCalls ? Compactor::Effort::kAtRest
                                                                 : Compactor::Effort::kBusy);
   }

@@ -1,11 +1,45 @@
-// The engine's side of scrubbing: what a record should be, which entries there are, and reading one
-// for no client's sake.
+// The engine's side of scrubbing: what a record should be, which entries there are, reading one for
+// no client's sake, and moving the sound ones away from damage.
 
 #include "base/error_reason.h"
 #include "base/status_macros.h"
 #include "storage/engine/engine_impl.h"
 
 namespace slipstream::storage {
+
+absl::StatusOr<ScrubProgress> EngineImpl::Scrub() {
+  SLIP_ASSIGN_OR_RETURN(ScrubProgress progress, scrubber_->Step());
+  if (progress.finding.has_value()) found_damage_.NoteSegment(progress.finding->segment_number);
+  return progress;
+}
+
+// Takes a step of the evacuator; returns whether there was anything to do.
+absl::StatusOr<bool> EngineImpl::Evacuate() {
+  // The copies free no space, so they must not take the room that compaction counts on.
+  if (compactor_->is_busy() || log_->is_out_of_space()) return false;
+  bool has_moved = false;
+  const auto move = [&](const LocatedEntry& located) -> absl::Status {
+    const absl::StatusOr<CurrentRecord> current = ReadCurrent(located.entry.key_id, absl::nullopt);
+    // A record that cannot be read stays where it is. If it is damaged, it is in quarantine now.
+    if (!current.ok() || current->location != located.location) return status();
+    const absl::StatusOr<bool> moved =
+        MoveIfNeeded(current->record, current->location, Compactor::Age::kYounger);
+    has_moved |= moved.value_or(false);
+    const bool must_stay =
+        absl::IsDataLoss(moved.status()) || absl::IsFailedPrecondition(moved.status());
+    return must_stay ? status() : moved.status();
+  };
+  const absl::StatusOr<bool> stepped = evacuator_.Step(
+      options_.compaction_step_bytes,
+      [this](const base::KeyId& first, absl::FunctionRef<bool(const LocatedEntry&)> visit) {
+        return VisitFrom(first, visit);
+      },
+      move);
+  if (has_moved) SLIP_RETURN_IF_ERROR(log_->Flush(Log::Mode::kSync).status());
+  // Compaction gets its turn then, and may make room.
+  if (absl::IsResourceExhausted(stepped.status())) return false;
+  return stepped;
+}
 
 bool EngineImpl::Agrees(const RecordView& record, const Location& location) {
   if (!IsChange(record.header)) return true;  // The end of a streamed transaction: nobody's.

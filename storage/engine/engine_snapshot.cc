@@ -19,6 +19,10 @@ absl::StatusOr<SnapshotSource> EngineImpl::PinSnapshot() {
   absl::StatusOr<Manifest> manifest = ReadManifest(fs_, directory_);
   if (manifest.ok()) {
     source.manifest = *std::move(manifest);
+  } else if (absl::IsDataLoss(manifest.status())) {
+    // Memory still knows all that the damaged file said.
+    source.manifest = GivenSoFar();
+    source.manifest->gaps = compactor_->gaps();
   } else if (!absl::IsNotFound(manifest.status())) {
     return manifest.status();
   }

@@ -24,15 +24,21 @@ absl::Status NoSnapshot(absl::string_view why) {
                           base::kReasonSnapshotDamaged);
 }
 
-absl::Status CheckContent(const SnapshotPlan& plan, Lsn last_lsn, const SnapshotContent& content) {
-  if (content.lost_record_count != plan.lost_record_count || content.last_lsn != last_lsn) {
+absl::Status CheckContent(const SnapshotPlan& plan, Lsn last_lsn, const SnapshotContent& content,
+                          NewDamage new_damage) {
+  const bool has_new_damage = content.lost_record_count != plan.lost_record_count;
+  const bool root_differs = plan.root.has_value() && content.root != *plan.root;
+  const bool is_accepted = new_damage == NewDamage::kAccept ||
+                           (new_damage == NewDamage::kAcceptUnlessRootDiffers && !root_differs);
+  if (has_new_damage && is_accepted) return absl::OkStatus();
+  if (has_new_damage || content.last_lsn != last_lsn) {
     return NoSnapshot(absl::StrFormat(
         "the log has damage that was not there when the node was started, which cost %d records: "
         "%s",
         content.lost_record_count - std::min(content.lost_record_count, plan.lost_record_count),
         content.damage));
   }
-  if (plan.root.has_value() && content.root != *plan.root) {
+  if (root_differs) {
     return NoSnapshot(absl::StrCat("the root of the log is ", base::ToHex(content.root),
                                    ", that of the node ", base::ToHex(*plan.root)));
   }
@@ -76,9 +82,10 @@ absl::Status EndSegment(File& file, uint64_t used_bytes, uint64_t file_bytes) {
 
 absl::StatusOr<SnapshotFile> DescribeSnapshot(FileSystem* fs, absl::string_view path,
                                               const SnapshotPlan& plan,
-                                              const SnapshotContent& content) {
+                                              const SnapshotContent& content,
+                                              NewDamage new_damage) {
   SLIP_ASSIGN_OR_RETURN(const Identity identity, ReadIdentity(fs, path));
-  SLIP_RETURN_IF_ERROR(CheckContent(plan, identity.durable_lsn, content));
+  SLIP_RETURN_IF_ERROR(CheckContent(plan, identity.durable_lsn, content, new_damage));
   SnapshotFile file{.header = {.root = content.root,
                                .node_id = identity.node_id,
                                .actor = identity.actor,

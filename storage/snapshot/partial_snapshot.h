@@ -12,6 +12,7 @@
 #include "absl/strings/string_view.h"
 #include "storage/format/snapshot_file.h"
 #include "storage/io/file_system.h"
+#include "storage/snapshot/snapshot.h"
 #include "storage/snapshot/snapshot_plan.h"
 #include "storage/snapshot/snapshot_reader.h"
 
@@ -27,7 +28,7 @@ absl::Status EndSegment(File& file, uint64_t used_bytes, uint64_t file_bytes);
 // `path`. DATA_LOSS (SNAPSHOT_DAMAGED) if that is not what `plan` promises.
 absl::StatusOr<SnapshotFile> DescribeSnapshot(FileSystem* fs, absl::string_view path,
                                               const SnapshotPlan& plan,
-                                              const SnapshotContent& content);
+                                              const SnapshotContent& content, NewDamage new_damage);
 
 // Writes `file`, and renames the directory to `final_path`, which is beside it. The snapshot is
 // durable when this returns.

@@ -102,10 +102,10 @@ absl::StatusOr<SavedSnapshot> Save(FileSystem* fs, const SnapshotSource& source,
   SLIP_RETURN_IF_ERROR(WriteFiles(fs, source, plan, options.read, partial_path));
   SLIP_ASSIGN_OR_RETURN(const SnapshotContent content,
                         ReadSnapshot(fs, partial_path, options.read, hasher));
-  absl::StatusOr<SnapshotFile> file = DescribeSnapshot(fs, partial_path, plan, content);
-  if (absl::IsDataLoss(file.status())) TellOfDamage(source, content);
-  SLIP_RETURN_IF_ERROR(file.status());
-  return Finish(fs, directory, partial_path, *std::move(file));
+  TellOfDamage(source, content);
+  SLIP_ASSIGN_OR_RETURN(SnapshotFile file,
+                        DescribeSnapshot(fs, partial_path, plan, content, options.new_damage));
+  return Finish(fs, directory, partial_path, std::move(file));
 }
 
 }  // namespace

@@ -17,6 +17,15 @@
 
 namespace slipstream::storage {
 
+// What becomes of a snapshot whose log has damage that the engine did not report when it was
+// opened. One that is accepted says how many records it has lost. They may all have been replaced
+// since.
+enum class NewDamage {
+  kRefuse,
+  kAcceptUnlessRootDiffers,  // The root is that of the node, if the node has named one.
+  kAccept,
+};
+
 struct SnapshotOptions {
   std::string node_name;
   absl::Time now;
@@ -24,6 +33,7 @@ struct SnapshotOptions {
   // More files for the snapshot to carry, by their names of up to 23 bytes. Storage checks their
   // lengths, and does not restore them.
   std::map<std::string, std::string> attachments = {};
+  NewDamage new_damage = NewDamage::kRefuse;
 };
 
 struct SavedSnapshot {
@@ -36,9 +46,9 @@ struct SavedSnapshot {
 // root. What was written is read again for that: the name says what the files hold, not what they
 // should. A crash leaves a directory whose name ends in kSnapshotPartialSuffix; an error removes
 // it, as far as that is possible. One save of a node at a time. ALREADY_EXISTS if something else
-// has the snapshot's name; DATA_LOSS (SNAPSHOT_DAMAGED) if the log has damage that the engine did
-// not report when it was opened; CANCELLED if options.read.stopped
-// says so; others as the file system's.
+// has the snapshot's name; DATA_LOSS (SNAPSHOT_DAMAGED) if the log has damage that
+// options.new_damage refuses; CANCELLED if options.read.stopped says so; others as the file
+// system's.
 absl::StatusOr<SavedSnapshot> SaveSnapshot(FileSystem* fs, const SnapshotSource& source,
                                            absl::string_view directory,
                                            const SnapshotOptions& options, EntryHasher& hasher);

@@ -165,7 +165,8 @@ class Copy {
       const absl::StatusOr<SnapshotContent> content =
           ReadSnapshot(fs_, path_, options_.read, hasher);
       absl::StatusOr<SnapshotFile> file =
-          content.ok() ? DescribeSnapshot(fs_, path_, plan_, *content) : content.status();
+          content.ok() ? DescribeSnapshot(fs_, path_, plan_, *content, options_.new_damage)
+                       : content.status();
       std::set<uint64_t> suspects;
       if (content.ok()) {
         // Also damage that costs no record: it would be handed on to every later snapshot.

@@ -15,6 +15,7 @@
 #include "absl/strings/string_view.h"
 #include "storage/format/snapshot_file.h"
 #include "storage/io/file_system.h"
+#include "storage/snapshot/snapshot.h"
 #include "storage/snapshot/snapshot_plan.h"
 #include "storage/snapshot/snapshot_reader.h"
 
@@ -42,6 +43,7 @@ struct SnapshotCopyOptions {
   // changed, but their files may get a second name.
   std::vector<std::string> earlier;
   SnapshotReadOptions read;
+  NewDamage new_damage = NewDamage::kRefuse;
 };
 
 struct CopiedSnapshot {

@@ -35,7 +35,7 @@ struct SnapshotPlan {
   uint64_t created_at_ms = 0;                // Unix milliseconds.
   std::map<std::string, std::string> files;  // All but the segments and `snapshot`, by their names.
   std::vector<PlannedSegment> segments;      // Ascending.
-  uint64_t lost_record_count = 0;            // Before the node started. No others may be missing.
+  uint64_t lost_record_count = 0;            // Before the node started.
   absl::optional<base::Digest> root;         // The node's own at that moment, if it had one.
 };
 

@@ -117,9 +117,30 @@ class Slice {
     }
   }
 
+  // Adds what `later` lacks of this slice, in the shards that both have. They begin at the same
+  // one.
+  void CompareWith(const Slice& later, SnapshotShortfall& shortfall) const {
+    for (int index = first_shard_; index < std::min(end_shard_, later.end_shard_); ++index) {
+      at(index).Visit(RangeOfShard(static_cast<uint8_t>(index)), [&](const LocatedEntry& located) {
+        if (!IsCollectable(located.entry, floor_)) later.CountIfLacked(located.entry, shortfall);
+        return true;
+      });
+    }
+  }
+
   int end_shard() const { return end_shard_; }
 
  private:
+  void CountIfLacked(const Entry& entry, SnapshotShortfall& shortfall) const {
+    const absl::optional<LocatedEntry> own = at(entry.key_id.shard()).Find(entry.key_id);
+    if (own.has_value() && own->entry.version > entry.version) return;
+    if (own.has_value() && !IsCollectable(own->entry, floor_)) {
+      if (own->entry.version != entry.version) ++shortfall.lacked_count;
+    } else if (!entry.tombstone && !IsCollectable(entry, floor_)) {
+      ++(entry.version.hlc <= floor_.hlc ? shortfall.forgotten_count : shortfall.lacked_count);
+    }
+  }
+
   void GiveUpLastShard() {
     KeyDirShard& last = at(--end_shard_);
     const uint64_t bytes_before = last.bytes();
@@ -227,6 +248,21 @@ absl::StatusOr<SnapshotContent> Read(FileSystem* fs, absl::string_view directory
   }
   content.root = hasher.Finish();
   return content;
+}
+
+// Reads one of two slices, which share the memory that `options` allow.
+absl::StatusOr<std::unique_ptr<Slice>> ReadHalfSlice(FileSystem* fs, absl::string_view directory,
+                                                     int first_shard,
+                                                     const SnapshotReadOptions& options) {
+  const absl::StatusOr<Frame> frame = ReadFrame(fs, directory);
+  if (!frame.ok()) return Judge(frame.status());
+  auto slice = std::make_unique<Slice>(first_shard, options.entry_bytes_max / 2, frame->floor);
+  const auto take = [&](const RecoveredRecord& each) -> absl::Status {
+    SLIP_RETURN_IF_ERROR(CheckNotStopped(options));
+    return slice->Take(each);
+  };
+  SLIP_RETURN_IF_ERROR(Judge(ReadLog(fs, directory, *frame, take).status()));
+  return slice;
 }
 
 // What a row of the sorter begins with. The key and the value follow, as far as they are wanted.
@@ -352,6 +388,21 @@ absl::StatusOr<SnapshotContent> ReadSnapshotSorted(FileSystem* fs, absl::string_
   }
   content.root = hasher.Finish();
   return content;
+}
+
+absl::StatusOr<SnapshotShortfall> CompareSnapshots(FileSystem* fs, const SnapshotPair& pair,
+                                                   const SnapshotReadOptions& options) {
+  ReadOnlyFileSystem read_only(fs);
+  SnapshotShortfall shortfall;
+  for (int shard = 0; shard < base::kShardCount;) {
+    SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Slice> earlier,
+                          ReadHalfSlice(&read_only, pair.earlier, shard, options));
+    SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Slice> later,
+                          ReadHalfSlice(&read_only, pair.later, shard, options));
+    earlier->CompareWith(*later, shortfall);
+    shard = std::min(earlier->end_shard(), later->end_shard());
+  }
+  return shortfall;
 }
 
 absl::StatusOr<SnapshotFile> CheckSnapshotFiles(FileSystem* fs, absl::string_view directory) {

@@ -103,6 +103,23 @@ absl::StatusOr<SnapshotContent> ReadSnapshotSorted(FileSystem* fs, absl::string_
                                                    RowSorter& sorter, EntryHasher& hasher,
                                                    WhatIsWanted wanted, OnSnapshotRecord use);
 
+// The directories of two snapshots of one cluster.
+struct SnapshotPair {
+  absl::string_view earlier;
+  absl::string_view later;
+};
+
+// Counts the keys for which the later snapshot has neither the earlier one's write nor a newer one.
+struct SnapshotShortfall {
+  uint64_t lacked_count = 0;
+  // These keys are counted apart: they are gone below the later one's floor, as deleted keys are.
+  uint64_t forgotten_count = 0;
+};
+
+// Reads both logs, and compares the versions of their keys. Errors as ReadSnapshot.
+absl::StatusOr<SnapshotShortfall> CompareSnapshots(FileSystem* fs, const SnapshotPair& pair,
+                                                   const SnapshotReadOptions& options = {});
+
 // Returns what the file of the snapshot in `directory` says, if it, the other files and their
 // content agree. The directory may have any name but that of an unfinished one. DATA_LOSS
 // (SNAPSHOT_DAMAGED) naming what differs; NOT_FOUND if it is no snapshot; FAILED_PRECONDITION if it

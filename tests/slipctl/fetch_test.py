@@ -36,6 +36,15 @@ def rot(segment: pathlib.Path):
     file.write(b"rot" * 4096)
 
 
+def flip(node: harness.Daemon, text: bytes):
+  """Flips one bit of `text` in the node's first segment."""
+  with open(min(pathlib.Path(node.directory).glob("*.log")), "r+b") as file:
+    file.seek(file.read().index(text))
+    file.write(bytes([text[0] ^ 1]))
+    file.flush()
+    os.fsync(file.fileno())
+
+
 def call_fetch(endpoint: str, requests):
   channel = grpc.insecure_channel(endpoint, options=(("grpc.enable_http_proxy", 0),))
   return channel.stream_stream(FETCH, Request.SerializeToString, Response.FromString)(
@@ -261,6 +270,56 @@ class KeepTest(FetchTestCase):
     self.assertIn(good, self.held())
     self.assertIn("may lack keys", result.error)
     self.assertNotIn("is damaged", result.error)
+
+  def test_a_node_that_is_cut_off_pushes_out_only_what_it_has(self):
+    away, *others = nodes = self.await_votes(self.cluster())
+    self.assertEqual(away.stop(), 0)
+    self.put(others[0], "order", "1", "--level=quorum")
+    good = self.fetch(others[0]).json["path"]
+    for node in others:
+      self.assertEqual(node.stop(), 0)
+    away.start()
+    for _ in range(2):
+      result = self.fetch(away, "--keep=1")
+      self.assertEqual(self.held(), {good, result.json["path"]})
+      self.assertIn(f"{good} is not pruned: it has writes of 1 key", result.error)
+    for node in others:
+      node.start()
+    self.assert_converged(nodes)
+    newest = self.fetch(away, "--keep=1").json["path"]
+    self.assertEqual(self.held(), {newest})
+
+
+class DamageTest(FetchTestCase):
+
+  def test_a_node_that_has_healed_gives_whole_backups(self):
+    node, _ = self.await_votes(self.cluster(2, ("--gossip-interval=100ms", "--value-cache=0")))
+    self.put(node, "k", "Rotten", "--level=all")
+    flip(node, b"Rotten")
+    self.assertIn("RECORD_DAMAGED", slipctl(node, "get", "k").error)
+    wait_until(lambda: slipctl(node, "get", "k").code == OK, "it is healed")
+    saved = self.expect(OK, node, "snapshot", "save", self.path("saved"), "-o", "json")
+    # The fake gives no snapshot, so the fetch comes back to the node.
+    for result in (saved, self.fetch(node), self.fetch([node, self.fake()])):
+      self.assertEqual(self.verify(result.json["path"])["root"], node.root())
+      self.assertIn("to damage", result.error)
+
+  def test_a_key_that_nobody_can_heal_costs_no_backup(self):
+    node = self.filled(3, flags=("--value-cache=0",))
+    self.put(node, "k", "Rotten")
+    good = self.fetch(node).json["path"]
+    # A fetch would take the sound bytes from there.
+    hidden = shutil.move(good, self.path("hidden"))
+    flip(node, b"Rotten")
+    unnoticed = self.fetch(node, "--allow-behind").json
+    self.assertEqual(unnoticed["keys"], 3)
+    self.expect(OK, node, "snapshot", "restore", unnoticed["path"], "--data-dir", self.path("new"))
+    self.assertNotIn("marks", os.listdir(self.path("new")))
+    self.assertIn("RECORD_DAMAGED", slipctl(node, "get", "k").error)
+    shutil.move(hidden, good)
+    result = self.fetch(node, "--keep=1")
+    self.assertIn("may lack keys", result.error)
+    self.assertEqual(self.held(), {good, result.json["path"]})
 
 
 class BreakTest(FetchTestCase):
