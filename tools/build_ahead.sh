@@ -20,7 +20,6 @@ build() {
   echo "Built ahead in $((SECONDS - begin)) s, with exit code $status: $*"
 }
 
-build tests/released/daemon.sh 0.1.0
-build tests/released/daemon.sh 0.2.0
+build tests/released/daemon.sh 0.3.0
 build tests/outside/bazel_test.sh --build-only
 build tests/outside/clang_test.sh

@@ -1,10 +1,13 @@
 #!/usr/bin/env bash
-# test.sh [--all] [BAZEL_FLAG...]: runs the checks and the tests, and names each one that it skips.
-# The last line is "N passed, N failed".
+# test.sh [--all | --release] [BAZEL_FLAG...]: runs the checks and the tests, and names each one
+# that it skips. The last line is "N passed, N failed".
 #
 # --all adds what needs many more packages, root, or another build of the daemon: the tests with the
 # tag all_only, and the scripts below that are called with check_with_all. Those scripts try what
-# ships, so the BAZEL_FLAGs do not apply to them.
+# ships, so the BAZEL_FLAGs do not apply to them. It takes objects from the cache, but no result of
+# a test.
+#
+# --release adds to --all the daemons before the last released one, and a build of each file alone.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
@@ -12,10 +15,16 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 readonly cannot_run=77
 
 all=false
+release=false
 bazel_flags=()
 for argument in "$@"; do
-  if [[ $argument == --all ]]; then all=true; else bazel_flags+=("$argument"); fi
+  case $argument in
+    --all) all=true ;;
+    --release) all=true release=true ;;
+    *) bazel_flags+=("$argument") ;;
+  esac
 done
+! $all || bazel_flags=(--nocache_test_results "${bazel_flags[@]}")
 
 passed=0
 failed=0
@@ -40,6 +49,11 @@ check() {
 # check_with_all NAME COMMAND...
 check_with_all() {
   if $all; then check "$@"; else skipped+=("$1 (needs --all)"); fi
+}
+
+# check_with_release NAME COMMAND...
+check_with_release() {
+  if $release; then check "$@"; else skipped+=("$1 (needs --release)"); fi
 }
 
 files() {
@@ -116,12 +130,19 @@ check_what_ships() {
   check_with_all "the client libraries, installed" \
     bazel run //tests/clients:install_test -- --packages="$packages"
   check_with_all "a build from outside with CMake" tests/outside/cmake_test.sh "$packages"
-  check_with_all "the upgrade from 0.1.0" tests/released/upgrade_test.sh 0.1.0
-  check_with_all "the upgrade from 0.2.0" tests/released/upgrade_test.sh 0.2.0
-  check_with_all "the client libraries with 0.2.0" tests/clients/released_test.sh
+  check_with_all "the upgrade from 0.3.0" tests/released/upgrade_test.sh 0.3.0
   finish_building_ahead
   check_with_all "a build from outside with Bazel and g++" tests/outside/bazel_test.sh
   check_with_all "a build with clang 19" tests/outside/clang_test.sh
+}
+
+check_for_release() {
+  check_with_release "the upgrade from 0.1.0" tests/released/upgrade_test.sh 0.1.0
+  check_with_release "the upgrade from 0.2.0" tests/released/upgrade_test.sh 0.2.0
+  check_with_release "the client libraries with 0.2.0" tests/clients/released_test.sh
+  # A file's neighbours in a unity build hide its missing includes.
+  check_with_release "a build without unity" bazel build --keep_going --symlink_prefix=/ \
+    --show_progress_rate_limit=20 --compilation_mode=fastbuild --define=unity=off //...
 }
 
 work=$(mktemp -d)
@@ -133,10 +154,19 @@ setup=(tools/setup.sh)
 ! $all || setup+=(--all)
 # No test of ours, unless it fails.
 "${setup[@]}" || { failed=1; echo "FAILED: ${setup[*]}" >&2; }
-if $all; then begin_to_build_ahead; fi
-check_sources
-run_bazel_tests
-check_what_ships
+# It takes seconds, and finds much of what would break the build after minutes.
+if python3 tools/tidy.py; then
+  python3 tools/trim_cache.py || echo "The disk cache was not trimmed." >&2
+  if $all; then begin_to_build_ahead; fi
+  check_sources
+  run_bazel_tests
+  check_what_ships
+  check_for_release
+else
+  failed=$((failed + 1))
+  echo "FAILED: tools/tidy.py" >&2
+  skipped+=("everything else (needs tools/tidy.py to pass)")
+fi
 
 for name in "${skipped[@]}"; do
   echo "SKIPPED: $name"

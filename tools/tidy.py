@@ -5,6 +5,7 @@ Prints `path:line: message` for each finding in the files that git tracks or wou
 with 1 if there is any. The allow-lists below may only shrink.
 """
 
+import ast
 import collections
 import itertools
 import os
@@ -28,6 +29,8 @@ NOT_OURS = r"bazel/(rules_cc|rules_shell|remote_coverage_tools)/|tests/outside/b
 # Where targets stand that programs outside the repository use.
 PUBLIC = frozenset(f"{folder}/BUILD.bazel" for folder in (
     "base", "cli", "node", "proto/slipstream/v1", "storage"))
+
+MUTANTS = "tests/sim/mutants/BUILD.bazel"
 
 CPP = r".*\.(cc|h)$"
 PURE_NODE = r"node/(store|record|replica|service)/"
@@ -206,6 +209,20 @@ def check_unity(texts: dict[str, str]) -> Iterator[tuple[str, int, str]]:
           yield path, line, f"{name}: {other} has another of this name; share it, or rename it"
 
 
+def check_mutants(texts: dict[str, str]) -> Iterator[tuple[str, int, str]]:
+  """Yields (path, line, message) for each mutant that its source file no longer fits.
+
+  The build finds that too, but only after it has compiled for minutes.
+  """
+  for call in ast.walk(ast.parse(texts[MUTANTS])):
+    if isinstance(call, ast.Call) and ast.unparse(call.func) == "mutant_test":
+      arguments = {keyword.arg: keyword.value for keyword in call.keywords}
+      source, right = (ast.literal_eval(arguments[name]) for name in ("source", "right"))
+      count = texts.get(source, "").count(right)
+      if count != 1:
+        yield MUTANTS, arguments["right"].lineno, f"{source} has this {count} times, not once"
+
+
 def check_prose(text: str) -> Iterator[tuple[int, str]]:
   """Yields (line, message) for lines of prose that are too long; tables and examples may be."""
   in_example = False
@@ -264,6 +281,7 @@ def main() -> int:
       continue
   findings = [(path, *finding) for path, text in texts.items() for finding in check(path, text)]
   findings += check_unity(texts)
+  findings += check_mutants(texts)
   for path, line, message in sorted(findings):
     print(f"{path}:{line}: {message}")
   print(f"{len(paths)} files, {len(findings)} findings")

@@ -136,6 +136,13 @@ class TidyTest(unittest.TestCase):
       with self.subTest(path=path, text=text):
         self.assertEqual(list(tidy.check_unity({"node/a.cc": same, path: text})), [])
 
+  def test_sees_a_mutant_whose_quote_is_not_there_exactly_once(self):
+    build = 'mutant_test(\n  right = "a;\\n",\n  source = "node/a.cc",\n)'
+    for text, lines in [("a;\nb;\n", []), ("b;\n", [2]), ("a;\na;\n", [2])]:
+      with self.subTest(text):
+        found = tidy.check_mutants({tidy.MUTANTS: build, "node/a.cc": text})
+        self.assertEqual([line for _, line, _ in found], lines)
+
   def test_names_the_line(self):
     self.assertEqual([line for line, _ in tidy.check("base/a.cc", "\n\nint i = rand();")], [3])
     self.assertEqual([line for line, _ in tidy.check("a.cc", "\nint F() {" + "\n" * 70 + "}")], [2])

@@ -8,11 +8,13 @@ import argparse
 import itertools
 import os
 import shutil
+import time
 from pathlib import Path
 
 import cluster
 from cluster import harness, kv, outcome_of, wait_for_outcome
 from load import UNKNOWN_AT_STOP, PatientLoad, QuorumLoad, SessionLoad
+from serial_load import SerialLoad
 
 REFUSED_KEY = b"refused"
 
@@ -156,7 +158,63 @@ class Sessions(SessionLoad):
   tolerated = UNKNOWN_AT_STOP
 
 
-class FromVersionWithLevelsTest(MixedRepair, OldSnapshot, cluster.TestCase):
+class RollingUpgrade:
+  """The steps of an upgrade from a version with levels and certificates."""
+
+  def upgrade(self, node, nodes, load):
+    """No call may fail but those to `node`, until it counts again."""
+    others = [other for other in nodes if other is not node]
+    version = node.report().program_version
+    load.wait_for_progress(nodes, 20)
+    self.assertEqual(load.take_errors(nodes), [], f"before {node.name}")
+    self.assertEqual(node.stop(), 0)
+    load.wait_for_progress(others, 20)
+    node.program = cluster.Node.program
+    node.start()
+    self.assertNotEqual(node.report().program_version, version)
+    self.wait_until_converged(node)
+    load.wait_for_progress(nodes, 2)
+    load.take_errors([node])
+    self.assertEqual(load.take_errors(others), [], f"while {node.name} restarts")
+
+  def wait_until_converged(self, node):
+    done = node.slipctl("wait", "--converged", f"--timeout={cluster.SECONDS_MAX}s")
+    self.assertEqual(done.code, 0, done)
+
+  def assert_nothing_is_lost(self, nodes, load):
+    for node in nodes:
+      load.check_all(node)
+    cluster.wait_for_agreement(nodes[0])
+    self.assert_no_faults(nodes)
+
+  def cert(self, *arguments):
+    done = harness.slipctl("cert", *arguments, "--ca-dir", self.path("ca"))
+    self.assertEqual(done.code, 0, done)
+
+  def start_with_certificates(self):
+    nodes = self.certified_nodes(lambda _, endpoints: ("--peers=" + ",".join(endpoints),))
+    cluster.wait_for_votes([node.start() for node in nodes])
+    return nodes
+
+  def certified_nodes(self, flags_of):
+    """Returns three released nodes, which find each other by `flags_of(own, endpoints)`."""
+    self.cert("init")
+    self.cert("client", "app", "--role", "admin", "--out", self.path("app"))
+    endpoints = [f"127.0.0.1:{port}" for port in harness.free_ports(3)]
+    nodes = []
+    for name, endpoint in zip(("n1", "n2", "n3"), endpoints):
+      certificates = self.path(f"tls-{name}")
+      self.cert("node", name, "--host", "127.0.0.1", "--out", certificates)
+      node = cluster.SecureNode(self.path(name), self.path("app"), name=name, listen=endpoint,
+                                flags=(*cluster.FLAGS, f"--tls-dir={certificates}",
+                                       *flags_of(endpoint, endpoints)))
+      self.addCleanup(node.discard)
+      node.program = (released,)
+      nodes.append(node)
+    return nodes
+
+
+class FromVersionWithLevelsTest(MixedRepair, OldSnapshot, RollingUpgrade, cluster.TestCase):
   can_be_reverted = True
 
   def test_writes_at_quorum_fail_only_while_a_node_restarts_and_none_is_lost(self):
@@ -195,52 +253,55 @@ class FromVersionWithLevelsTest(MixedRepair, OldSnapshot, cluster.TestCase):
         load.check_all(nodes[0])
     self.assert_nothing_is_lost(nodes, load)
 
-  def upgrade(self, node, nodes, load):
-    """No call may fail but those to `node`, until it counts again."""
-    others = [other for other in nodes if other is not node]
-    version = node.report().program_version
-    load.wait_for_progress(nodes, 20)
-    self.assertEqual(load.take_errors(nodes), [], f"before {node.name}")
-    self.assertEqual(node.stop(), 0)
-    load.wait_for_progress(others, 20)
-    node.program = cluster.Node.program
-    node.start()
-    self.assertNotEqual(node.report().program_version, version)
-    self.wait_until_converged(node)
-    load.wait_for_progress(nodes, 2)
-    load.take_errors([node])
-    self.assertEqual(load.take_errors(others), [], f"while {node.name} restarts")
 
-  def wait_until_converged(self, node):
-    done = node.slipctl("wait", "--converged", f"--timeout={cluster.SECONDS_MAX}s")
-    self.assertEqual(done.code, 0, done)
+class FromVersionWithEpochsTest(MixedRepair, OldSnapshot, RollingUpgrade, cluster.TestCase):
+  can_be_reverted = True
 
-  def assert_nothing_is_lost(self, nodes, load):
-    for node in nodes:
-      load.check_all(node)
-    cluster.wait_for_agreement(nodes[0])
-    self.assert_no_faults(nodes)
+  def test_a_cluster_that_was_founded_by_three_serves_every_level_throughout(self):
+    self.upgrade_under_load(self.start_with_certificates())
 
-  def cert(self, *arguments):
-    done = harness.slipctl("cert", *arguments, "--ca-dir", self.path("ca"))
-    self.assertEqual(done.code, 0, done)
-
-  def start_with_certificates(self):
-    self.cert("init")
-    self.cert("client", "app", "--role", "admin", "--out", self.path("app"))
-    endpoints = [f"127.0.0.1:{port}" for port in harness.free_ports(3)]
-    nodes = []
-    for name, endpoint in zip(("n1", "n2", "n3"), endpoints):
-      certificates = self.path(f"tls-{name}")
-      self.cert("node", name, "--host", "127.0.0.1", "--out", certificates)
-      node = cluster.SecureNode(self.path(name), self.path("app"), name=name, listen=endpoint,
-                                peers=",".join(endpoints),
-                                flags=(*cluster.FLAGS, f"--tls-dir={certificates}"))
-      self.addCleanup(node.discard)
-      node.program = (released,)
-      nodes.append(node.start())
+  def test_a_cluster_that_grew_from_one_then_survives_an_early_copy_of_its_first_node(self):
+    first, *others = nodes = self.certified_nodes(
+        lambda own, endpoints: () if own == endpoints[0] else (f"--join={endpoints[0]}",))
+    first.start().put(b"early", b"1", level=kv.LEVEL_SERIAL)
+    self.assertEqual(first.stop(), 0)
+    early_copy = shutil.copytree(first.directory, self.path("early copy"))
+    first.start()
+    for count, node in enumerate(others, 2):
+      node.start()
+      cluster.wait_for_roles(nodes[:count], **{each.name: "voter" for each in nodes[:count]})
     cluster.wait_for_votes(nodes)
-    return nodes
+    load = self.upgrade_under_load(nodes)
+
+    for node in nodes:
+      self.assertEqual(node.stop(), 0)
+    shutil.rmtree(first.directory)
+    shutil.move(early_copy, first.directory)
+    # The copy believes that it is alone, so it raises its floor over all that the others have.
+    now_ms = time.time_ns() // 1_000_000
+    first.program = (*cluster.Node.program, "--expired-grace=1s")
+    first.start().delete(b"early")
+    harness.wait_until(lambda: first.report().collection.floor_ms >= now_ms,
+                       harness.VOTE_SECONDS_MAX, "the floor of the copy rises")
+    for node in others:
+      node.start()
+    wait_for_outcome("OK", first.get, b"early")
+    cluster.wait_for_votes(nodes)
+    self.assert_nothing_is_lost(nodes, load)
+
+  def upgrade_under_load(self, nodes) -> PatientLoad:
+    cluster.wait_for_roles(nodes, n1="voter", n2="voter", n3="voter")
+    with PatientLoad(nodes) as load, Sessions(nodes) as sessions, SerialLoad(nodes) as serial:
+      serial.wait_for_progress(nodes, 20)
+      for node in nodes:
+        self.upgrade(node, nodes, load)
+        sessions.wait_for_progress(nodes, 20)
+        serial.wait_for_progress(nodes, 20)
+      self.assertEqual(load.take_errors(nodes), [])
+    serial.read_all(nodes[0])
+    self.assertEqual(serial.findings(), {})
+    self.assert_nothing_is_lost(nodes, load)
+    return load
 
 
 if __name__ == "__main__":

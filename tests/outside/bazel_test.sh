@@ -28,10 +28,13 @@ cd "$workspace"
 
 # Debian switches sandbox_debug on, which says much about each action.
 flags=(--nosandbox_debug --show_progress_rate_limit=20)
+# These objects are shared between clones in the same way as those of .bazelrc.
+flags+=('--disk_cache=~/.cache/slipstream/objects' --host_platform=@slipstream//bazel:host
+  --modify_execution_info=CppLink=+no-cache)
 [[ $* != --build-only ]] || exec "${bazel[@]}" build "${flags[@]}" //...
 
 store=$(mktemp -d)
 trap 'rm -rf "$store"' EXIT
 said=$("${bazel[@]}" run "${flags[@]}" //:first_store -- "$store")
 [[ $said == hello ]] || { echo "first_store said: $said"; exit 1; }
-"${bazel[@]}" test "${flags[@]}" --test_output=errors //...
+"${bazel[@]}" test "${flags[@]}" --nocache_test_results --test_output=errors //...
