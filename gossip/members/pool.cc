@@ -35,6 +35,7 @@ absl::optional<std::vector<NodeId>> Pool::FromAllMembers(base::Hlc floor) {
         KnowsLineage(theirs->progress))
       return Missing({{theirs->node_id, theirs->actor}});
   }
+  actors_.clear();  // So a fetch from a member that has the flag never stands for all.
   // In a fleet one member is always off, so this pass takes each when it comes. One that has lost
   // keys is not ready before the next epoch, which begins the pass anew.
   std::vector<NodeId> missing;

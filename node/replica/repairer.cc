@@ -245,7 +245,8 @@ void Repairer::EndCatchUp(const Repair::Outcome& outcome, absl::Time now) {
   // With the new marks, each member's list is another.
   for (auto& [each, peer] : peers_) peer.sampled.reset();
   const Repair::Purpose purpose = catch_up_->purpose();
-  if (purpose == Repair::Purpose::kPooling || purpose == Repair::Purpose::kUniting)
+  if (purpose == Repair::Purpose::kPooling ||
+      (purpose == Repair::Purpose::kUniting && source_.is_ready))
     pool_.OnFetched(node_id);
   if (purpose != Repair::Purpose::kPooling) {
     state_.round.OnCaughtUp(node_id, catch_up_round_);

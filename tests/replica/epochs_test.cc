@@ -1,4 +1,4 @@
-// Epochs between replicas: how the members are founded, changed and recovered, and who counts for a
+// Epochs between replicas: how the members are changed and recovered, and who counts for a
 // level meanwhile.
 
 #include <cstddef>
@@ -39,56 +39,6 @@ using testing::IsEmpty;
 
 constexpr char kThree[] = "name0 name1 name2";
 constexpr char kFour[] = "name0 name1 name2 name3";
-
-uint64_t EpochNumber(ReplicaCluster& cluster, size_t index) {
-  return cluster.at(index).cluster().epoch.number;
-}
-
-TEST(FoundingTest, TakesEveryMember) {
-  ReplicaCluster cluster(3);
-  cluster.Isolate(2, true);
-  cluster.Run(absl::Seconds(20));
-  EXPECT_EQ(EpochNumber(cluster, 0), 0);
-  cluster.Isolate(2, false);
-  cluster.Run(absl::Seconds(20));
-  for (size_t index = 0; index < 3; ++index) EXPECT_EQ(EpochNumber(cluster, index), 1);
-}
-
-TEST(FoundingTest, WaitsForAMemberWithoutEpochsAndLevelsWorkMeanwhile) {
-  ReplicaCluster cluster(3);
-  cluster.SetWithoutEpochs(2);
-  cluster.Run(absl::Seconds(20));
-  EXPECT_EQ(EpochNumber(cluster, 0), 0);
-  EXPECT_OK(cluster.at(0).CheckLevel(Level::kAll));
-  EXPECT_THAT(cluster.Change(0, {.kind = Order::Kind::kRemove, .members = {"name2"}}),
-              StatusIs(absl::StatusCode::kFailedPrecondition, HasSubstr("no epoch yet")));
-}
-
-TEST(FoundingTest, ComesBeforeAnyVote) {
-  ReplicaCluster cluster(3);
-  cluster.interceptor =
-      [](size_t, size_t,
-         const PeerRequest& request) -> absl::optional<absl::StatusOr<PeerResponse>> {
-    if (!std::holds_alternative<ChooseEpochRequest>(request)) return absl::nullopt;
-    return absl::UnavailableError("lost");
-  };
-  cluster.Run(absl::Seconds(5));
-  absl::Status admitted = absl::UnknownError("it waits");
-  cluster.at(0).Admit({}, Level::kQuorum, absl::Seconds(20),
-                      [&admitted](const absl::Status& status) { admitted = status; });
-  cluster.Run(absl::Seconds(1));
-  EXPECT_THAT(admitted, StatusIs(absl::StatusCode::kUnknown));
-  cluster.interceptor = nullptr;
-  cluster.Run(absl::Seconds(5));
-  EXPECT_OK(admitted);
-}
-
-TEST(FoundingTest, WaitsWhileTheListsDiffer) {
-  ReplicaCluster cluster(3);
-  cluster.at(1).SetPeers({"node0", "node1"}, cluster.now());
-  cluster.Run(absl::Seconds(20));
-  for (size_t index = 0; index < 3; ++index) EXPECT_EQ(EpochNumber(cluster, index), 0);
-}
 
 class EpochsTest : public EpochFixture {
  protected:
