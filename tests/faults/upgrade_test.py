@@ -289,6 +289,17 @@ class FromVersionWithEpochsTest(MixedRepair, OldSnapshot, RollingUpgrade, cluste
     cluster.wait_for_votes(nodes)
     self.assert_nothing_is_lost(nodes, load)
 
+  def test_members_go_back_while_the_last_one_is_not_upgraded(self):
+    nodes = self.start_with_certificates()
+    with PatientLoad(nodes) as load:
+      for program, node in itertools.product((cluster.Node.program, (released,)), nodes[:2]):
+        self.assertEqual(node.stop(), 0)
+        node.program = program
+        node.start()
+        cluster.wait_for_votes(nodes)
+        load.wait_for_progress(nodes, 20)
+    self.assert_nothing_is_lost(nodes, load)
+
   def upgrade_under_load(self, nodes) -> PatientLoad:
     cluster.wait_for_roles(nodes, n1="voter", n2="voter", n3="voter")
     with PatientLoad(nodes) as load, Sessions(nodes) as sessions, SerialLoad(nodes) as serial:
