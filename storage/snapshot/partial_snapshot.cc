@@ -26,12 +26,12 @@ absl::Status NoSnapshot(absl::string_view why) {
 
 absl::Status CheckContent(const SnapshotPlan& plan, Lsn last_lsn, const SnapshotContent& content,
                           NewDamage new_damage) {
-  const bool has_new_damage = content.lost_record_count != plan.lost_record_count;
+  const bool has_new_damage = content.lost_record_count > plan.lost_record_count;
   const bool root_differs = plan.root.has_value() && content.root != *plan.root;
   const bool is_accepted = new_damage == NewDamage::kAccept ||
                            (new_damage == NewDamage::kAcceptUnlessRootDiffers && !root_differs);
   if (has_new_damage && is_accepted) return absl::OkStatus();
-  if (has_new_damage || content.last_lsn != last_lsn) {
+  if (content.lost_record_count != plan.lost_record_count || content.last_lsn != last_lsn) {
     return NoSnapshot(absl::StrFormat(
         "the log has damage that was not there when the node was started, which cost %d records: "
         "%s",
