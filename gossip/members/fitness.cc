@@ -21,8 +21,11 @@ DiskState DiskOf(const Member& member, const PeerMarks& peer_marks) {
 bool IsDispensable(const PeerMarks& peer_marks) {
   size_t count = 0;
   for (const Member* const member : peer_marks.members().others()) {
-    if (member->role != MemberRole::kVoter || peer_marks.Find(*member) == nullptr) continue;
-    if (DiskOf(*member, peer_marks) == DiskState::kSound) ++count;
+    const PeerMarks::Peer* const peer = peer_marks.Find(*member);
+    if (member->role != MemberRole::kVoter || peer == nullptr) continue;
+    // It need not be ready, as nobody is just after an election.
+    const EpochProgress& theirs = peer->heartbeat.progress;
+    if (theirs.disk == DiskState::kSound && !theirs.is_recovering && !theirs.is_stale) ++count;
   }
   return 2 * count > peer_marks.voter_count();
 }

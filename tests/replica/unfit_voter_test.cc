@@ -83,6 +83,20 @@ TEST_F(UnfitVoterTest, NobodyStandsAsideIfMostDisksAreFull) {
   for (const size_t node : nodes_) EXPECT_FALSE(cluster_.at(node).stands_aside());
 }
 
+TEST_F(UnfitVoterTest, AVoterThatHasLostItsDataIsNoStandIn) {
+  cluster_.interceptor =
+      [](size_t, size_t,
+         const PeerRequest& request) -> absl::optional<absl::StatusOr<PeerResponse>> {
+    const auto* const choose = std::get_if<ChooseEpochRequest>(&request);
+    if (choose == nullptr || choose->ballot.round == 0) return absl::nullopt;
+    return absl::AbortedError("nobody is admitted");
+  };
+  Wipe(nodes_[1]);
+  WatchOf(leader_).Look(DiskWatch::Space::kNone);
+  Rest();
+  EXPECT_FALSE(cluster_.at(leader_).stands_aside());
+}
+
 TEST_F(UnfitVoterTest, TheVotersReplaceALeaderThatIsStuckInOneStep) {
   KeepBusy(/*rise=*/0);
   cluster_.Run(2 * gossip::StuckCheck::kStepMax);
