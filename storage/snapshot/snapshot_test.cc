@@ -73,7 +73,10 @@ std::map<std::string, std::string> FilesOf(MemoryFileSystem& fs, absl::string_vi
   std::map<std::string, std::string> files;
   const auto names = fs.ListDirectory(directory);
   if (!names.ok()) return files;
-  for (const std::string& name : *names) files[name] = fs.Contents(JoinPath(directory, name));
+  for (const std::string& name : *names) {
+    const std::string path = JoinPath(directory, name);
+    if (!fs.ListDirectory(path).ok()) files[name] = fs.Contents(path);
+  }
   return files;
 }
 
