@@ -378,6 +378,11 @@ TEST_F(CopiesTest, ExcusesNoWriteThatIsOnANodeWhichIsDown) {
 // Five nodes, each of which loses all that it has when it restarts.
 class SharedCopiesTest : public CheckersTest {
  protected:
+  void SetUp() override {
+    CheckersTest::SetUp();
+    for (size_t node = 0; node < 5; ++node) copies_.OnStarted(node, *replicas_[0]);
+  }
+
   void Give(const ExecutedWrite& write, const std::vector<size_t>& nodes) {
     for (const size_t node : nodes) copies_.OnExecuted(node, write);
   }
