@@ -122,9 +122,12 @@ TEST_F(UnfitVoterTest, AHeartbeatNamesAStepOnlyWhileThatIsUnderWay) {
 
 TEST_F(UnfitVoterTest, AVoterThatCouldNotSaveAWindowCanLeadAgainOnceItHasRoom) {
   Rest();
+  Rest();
   storage::MemoryFileSystem& disk = cluster_.disk(leader_);
   disk.set_capacity_bytes(disk.used_bytes());
-  Begin(leader_, Get("k"));
+  const ConfirmRequest request{.window_end = base::HlcFromTime(cluster_.now())};
+  ASSERT_THAT(cluster_.Answer(nodes_[1], leader_, request, cluster_.at(leader_).store().scope()),
+              HasReason(base::kReasonDiskFull));
   Rest();
   ASSERT_TRUE(cluster_.at(leader_).heartbeat().progress.cannot_lead);
   disk.set_capacity_bytes(UINT64_MAX);
