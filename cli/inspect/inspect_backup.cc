@@ -7,7 +7,7 @@
 #include "base/status_macros.h"
 #include "cli/terminal/text.h"
 #include "node/backup/origin_file.h"
-#include "node/store/restored_file.h"
+#include "node/files/restored_file.h"
 
 namespace slipstream::cli {
 namespace {

@@ -10,7 +10,7 @@
 #include "base/version.h"
 #include "cli/terminal/duration.h"
 #include "cli/terminal/text.h"
-#include "node/store/marks_file.h"
+#include "node/files/marks_file.h"
 
 namespace slipstream::cli {
 namespace {

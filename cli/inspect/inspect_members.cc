@@ -9,7 +9,7 @@
 #include "base/version.h"
 #include "cli/inspect/inspect_marks.h"
 #include "cli/terminal/text.h"
-#include "node/store/members_file.h"
+#include "node/files/members_file.h"
 
 namespace slipstream::cli {
 namespace {

@@ -92,7 +92,7 @@ TEST(ChangePlanTest, SaysWhatForceMayLose) {
   EXPECT_THAT(PlanText(plan),
               AllOf(HasSubstr("but there is none while n2, n3"), Not(HasSubstr("lost"))));
   plan.set_forced(true);
-  EXPECT_THAT(PlanText(plan), AllOf(HasSubstr("lost"), HasSubstr("empty")));
+  EXPECT_THAT(PlanText(plan), AllOf(HasSubstr("lost"), HasSubstr("survivor")));
 }
 
 TEST(ChangePlanTest, ForceIsAChangeEvenIfItsMemberHasLeftAlready) {

@@ -487,6 +487,8 @@ Json StatusJson(const v1::StatusResponse& status) {
   json["expired_key_count"] = status.expired_key_count();
   json["tombstone_count"] = status.tombstone_count();
   json["damaged_key_count"] = status.damaged_key_count();
+  json["damaged_keys"] = Json::array();
+  for (const std::string& key : status.damaged_keys()) json["damaged_keys"].push_back(Escape(key));
   json["segment_count"] = status.segment_count();
   json["log_bytes"] = status.log_bytes();
   json["keydir_bytes"] = status.keydir_bytes();

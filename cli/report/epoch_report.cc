@@ -118,6 +118,7 @@ Json EpochJson(const v1::EpochStatus& epoch) {
   json["role"] = RoleName(epoch.role());
   json["phase"] = PhaseName(epoch.phase());
   json["problems"] = std::vector<std::string>(epoch.problems().begin(), epoch.problems().end());
+  json["remarks"] = std::vector<std::string>(epoch.remarks().begin(), epoch.remarks().end());
   if (!epoch.leader().empty()) json["leader"] = epoch.leader();
   return json;
 }

@@ -17,7 +17,7 @@
 #include "node/backup/merkle_entry_hasher.h"
 #include "node/backup/snapshot_info.h"
 #include "node/backup/snapshot_marks.h"
-#include "node/store/restored_file.h"
+#include "node/files/restored_file.h"
 #include "storage/io/posix_file_system.h"
 #include "storage/snapshot/snapshot_restore.h"
 

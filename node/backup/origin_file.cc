@@ -4,7 +4,7 @@
 #include "base/status_macros.h"
 #include "gossip/marks/token.h"
 #include "gossip/members/epoch.h"
-#include "node/store/sealed_file.h"
+#include "node/files/sealed_file.h"
 
 namespace slipstream::node {
 namespace {

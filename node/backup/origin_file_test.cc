@@ -6,7 +6,7 @@
 #include "base/testing/status_matchers.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
-#include "node/store/sealed_file.h"
+#include "node/files/sealed_file.h"
 
 namespace slipstream::node {
 namespace {

@@ -5,7 +5,7 @@
 #include "absl/types/optional.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
-#include "node/store/marks_file.h"
+#include "node/files/marks_file.h"
 #include "storage/format/replace_file.h"
 #include "storage/format/snapshot_file.h"
 

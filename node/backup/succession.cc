@@ -4,7 +4,7 @@
 
 #include "absl/strings/string_view.h"
 #include "base/status_macros.h"
-#include "node/store/marks_file.h"
+#include "node/files/marks_file.h"
 #include "storage/format/replace_file.h"
 #include "storage/format/snapshot_file.h"
 #include "storage/snapshot/snapshot_reader.h"

@@ -18,9 +18,9 @@
 #include "gossip/marks/disk_state.h"
 #include "gossip/marks/ledger.h"
 #include "node/daemon/log.h"
+#include "node/files/restored_file.h"
 #include "node/replica/epoch_view.h"
 #include "node/replica/replica_types.h"
-#include "node/store/restored_file.h"
 
 namespace slipstream::node {
 

@@ -15,9 +15,9 @@
 #include "gossip/marks/key_poll.h"
 #include "gossip/marks/peer_marks.h"
 #include "gossip/members/epoch.h"
+#include "node/files/members_file.h"
 #include "node/replica/cluster_view.h"
 #include "node/replica/peer_answer.h"
-#include "node/store/members_file.h"
 #include "storage/engine.h"
 
 namespace slipstream::node {

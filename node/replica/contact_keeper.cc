@@ -11,7 +11,7 @@
 #include "gossip/marks/features.h"
 #include "gossip/marks/peer_marks.h"
 #include "gossip/members/phase.h"
-#include "node/store/members_file.h"
+#include "node/files/members_file.h"
 
 namespace slipstream::node {
 namespace {

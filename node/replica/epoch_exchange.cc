@@ -19,11 +19,11 @@
 #include "gossip/members/paxos.h"
 #include "gossip/node_summary.h"
 #include "gossip/peer_table.h"
+#include "node/files/members_file.h"
 #include "node/replica/calls.h"
 #include "node/replica/cluster_view.h"
 #include "node/replica/peer_messages.h"
 #include "node/replica/seating.h"
-#include "node/store/members_file.h"
 
 namespace slipstream::node {
 namespace {

@@ -13,7 +13,7 @@
 #include "base/key_id.h"
 #include "base/status_macros.h"
 #include "node/record/record_check.h"
-#include "node/replica/repair_view.h"
+#include "node/store/repair_view.h"
 #include "storage/engine.h"
 
 namespace slipstream::node {

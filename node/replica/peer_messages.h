@@ -24,10 +24,10 @@
 #include "gossip/members/paxos.h"
 #include "gossip/node_summary.h"
 #include "merkle/reconcile.h"
+#include "node/files/quarantine_file.h"
+#include "node/record/command.h"
 #include "node/record/record_groups.h"
-#include "node/replica/command.h"
 #include "node/store/change_index.h"
-#include "node/store/quarantine_file.h"
 #include "node/store/scope.h"
 #include "storage/entry.h"
 

@@ -30,10 +30,10 @@
 #include "gossip/newcomers.h"
 #include "gossip/node_summary.h"
 #include "gossip/peer_table.h"
+#include "node/files/members_file.h"
 #include "node/replica/calls.h"
 #include "node/replica/cluster_view.h"
 #include "node/replica/replica_types.h"
-#include "node/store/members_file.h"
 #include "node/store/replica_store.h"
 #include "node/store/scope.h"
 

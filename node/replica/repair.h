@@ -24,8 +24,8 @@
 #include "node/replica/hand_over.h"
 #include "node/replica/lister.h"
 #include "node/replica/protocol_state.h"
-#include "node/replica/repair_view.h"
 #include "node/replica/replica_types.h"
+#include "node/store/repair_view.h"
 #include "node/store/scope.h"
 #include "storage/entry.h"
 

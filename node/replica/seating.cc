@@ -27,9 +27,9 @@
 #include "gossip/members/transfer.h"
 #include "gossip/node_summary.h"
 #include "gossip/peer_table.h"
+#include "node/files/members_file.h"
 #include "node/replica/protocol_state.h"
 #include "node/store/floor_keeper.h"
-#include "node/store/members_file.h"
 #include "node/store/replica_store.h"
 #include "storage/engine.h"
 

@@ -20,9 +20,9 @@
 #include "gossip/members/transfer.h"
 #include "gossip/node_summary.h"
 #include "gossip/peer_table.h"
+#include "node/files/members_file.h"
 #include "node/replica/contact_keeper.h"
 #include "node/replica/protocol_state.h"
-#include "node/store/members_file.h"
 
 namespace slipstream::node {
 

@@ -5,7 +5,7 @@
 #include "gossip/marks/level.h"
 #include "gossip/members/succession.h"
 #include "gossip/members/transfer.h"
-#include "node/store/members_file.h"
+#include "node/files/members_file.h"
 
 namespace slipstream::node {
 

@@ -9,7 +9,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/numbers.h"
 #include "base/error_reason.h"
-#include "node/replica/command.h"
+#include "node/record/command.h"
 #include "node/rpc/list_calls.h"
 #include "node/rpc/operations.h"
 #include "node/rpc/pipeline_stream.h"

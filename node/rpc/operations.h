@@ -7,7 +7,7 @@
 
 #include "absl/status/statusor.h"
 #include "google/protobuf/repeated_ptr_field.h"
-#include "node/replica/command.h"
+#include "node/record/command.h"
 #include "node/service/operation.h"
 #include "slipstream/v1/kv.pb.h"
 #include "storage/options.h"

@@ -10,7 +10,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
 #include "gossip/marks/window.h"
-#include "node/replica/command.h"
+#include "node/record/command.h"
 #include "node/service/operation.h"
 #include "node/service/service.h"
 #include "storage/entry.h"

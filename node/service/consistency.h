@@ -18,7 +18,7 @@
 #include "gossip/marks/heartbeat.h"
 #include "gossip/marks/level.h"
 #include "gossip/marks/token.h"
-#include "node/replica/command.h"
+#include "node/record/command.h"
 #include "node/service/host.h"
 #include "node/service/service.h"
 #include "storage/entry.h"

@@ -14,7 +14,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "base/version.h"
-#include "node/replica/command.h"
+#include "node/record/command.h"
 #include "node/service/consistency.h"
 #include "node/service/host.h"
 #include "node/service/operation.h"

@@ -7,7 +7,7 @@
 #define SLIPSTREAM_NODE_SERVICE_SERIAL_CALL_H_
 
 #include "absl/functional/any_invocable.h"
-#include "node/replica/command.h"
+#include "node/record/command.h"
 #include "node/replica/peer_messages.h"
 #include "node/service/host.h"
 #include "node/service/service.h"

@@ -15,8 +15,8 @@
 #include "base/version.h"
 #include "gossip/marks/floor.h"
 #include "gossip/marks/token.h"
+#include "node/files/members_file.h"
 #include "node/store/ledger_keeper.h"
-#include "node/store/members_file.h"
 #include "storage/engine.h"
 
 namespace slipstream::node {

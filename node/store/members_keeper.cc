@@ -11,8 +11,8 @@
 #include "base/version.h"
 #include "gossip/marks/ledger.h"
 #include "gossip/marks/token.h"
+#include "node/files/members_file.h"
 #include "node/store/ledger_keeper.h"
-#include "node/store/members_file.h"
 #include "storage/format/replace_file.h"
 
 namespace slipstream::node {

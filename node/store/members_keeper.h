@@ -13,10 +13,10 @@
 #include "absl/synchronization/mutex.h"
 #include "base/version.h"
 #include "gossip/marks/ledger.h"
+#include "node/files/members_file.h"
 #include "node/store/disk_watch.h"
 #include "node/store/feed.h"
 #include "node/store/ledger_keeper.h"
-#include "node/store/members_file.h"
 #include "storage/engine.h"
 #include "storage/io/file_system.h"
 

@@ -21,7 +21,7 @@
 #include "absl/synchronization/mutex.h"
 #include "base/key_id.h"
 #include "base/version.h"
-#include "node/store/quarantine_file.h"
+#include "node/files/quarantine_file.h"
 #include "storage/change_observer.h"
 #include "storage/engine.h"
 #include "storage/io/file_system.h"

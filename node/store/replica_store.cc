@@ -20,9 +20,9 @@
 #include "base/version.h"
 #include "gossip/marks/level.h"
 #include "gossip/members/epoch.h"
+#include "node/files/marks_file.h"
 #include "node/store/discarder.h"
 #include "node/store/floor_keeper.h"
-#include "node/store/marks_file.h"
 #include "node/store/members_keeper.h"
 #include "node/store/reopening.h"
 #include "node/store/restore_watch.h"
@@ -43,6 +43,25 @@ constexpr size_t kBucketsOfLittleEffort = 16;
 
 // Of the records that are read, and discarded, at once.
 constexpr size_t kDiscardBytesMax = 256 << 10;
+
+// As Engine::Fill. But a put that has expired by this node's horizon, though not by the peer's,
+// takes an older value of its key along, where Fill would only skip it.
+absl::StatusOr<storage::WriteResult> FillOver(storage::Engine& engine,
+                                              absl::Span<const storage::Record> records,
+                                              absl::Time now) {
+  const storage::Floor floor = engine.floor();
+  std::vector<storage::Record> tombstones;
+  for (const storage::Record& record : records) {
+    if (record.version.hlc > floor.hlc || !storage::IsBehindHorizon(record.expires_at_ms, floor))
+      continue;
+    tombstones.push_back({.key = record.key,
+                          .version = record.version,
+                          .sequence = record.sequence,
+                          .tombstone = true});
+  }
+  if (!tombstones.empty()) SLIP_RETURN_IF_ERROR(engine.Fill(tombstones, now).status());
+  return engine.Fill(records, now);
+}
 
 }  // namespace
 
@@ -127,7 +146,7 @@ absl::StatusOr<storage::WriteResult> ReplicaStore::Apply(absl::Span<const storag
   if (scope.has_value()) SLIP_RETURN_IF_ERROR(CheckScope(*scope));
   changes_.NoteArriving(records);
   absl::StatusOr<storage::WriteResult> result = restore_watch_->Watch(records, now, [&] {
-    return fills ? engine_->Fill(records, now) : engine_->Apply(records, atomicity, now);
+    return fills ? FillOver(*engine_, records, now) : engine_->Apply(records, atomicity, now);
   });
   if (result.ok() && result->applied_count == 0) return result;
   // After an error, too: some may have been applied.

@@ -2,7 +2,7 @@
 //
 // The engine tells the tree which keys changed; the tree reads the engine's entries: live ones are
 // in it, tombstones and damaged ones are not. How a repair sees both:
-// node/replica/repair_view.h.
+// node/store/repair_view.h.
 #ifndef SLIPSTREAM_NODE_STORE_REPLICA_STORE_H_
 #define SLIPSTREAM_NODE_STORE_REPLICA_STORE_H_
 

@@ -20,7 +20,7 @@
 #include "absl/types/optional.h"
 #include "absl/types/span.h"
 #include "base/version.h"
-#include "node/store/restored_file.h"
+#include "node/files/restored_file.h"
 #include "storage/engine.h"
 #include "storage/entry.h"
 #include "storage/io/file_system.h"

@@ -14,7 +14,7 @@
 #include "gossip/marks/level.h"
 #include "node/backup/merkle_entry_hasher.h"
 #include "node/backup/origin_file.h"
-#include "node/store/marks_file.h"
+#include "node/files/marks_file.h"
 #include "node/store/replica_store.h"
 #include "node/threads/backup_problem.h"
 #include "storage/snapshot/snapshot_reader.h"

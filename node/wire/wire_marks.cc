@@ -10,8 +10,8 @@
 #include "base/version.h"
 #include "gossip/marks/features.h"
 #include "gossip/marks/marks.h"
+#include "node/files/quarantine_file.h"
 #include "node/replica/peer_messages.h"
-#include "node/store/quarantine_file.h"
 #include "node/wire/wire_members.h"
 #include "node/wire/wire_values.h"
 

@@ -16,7 +16,7 @@
 #include "base/status_macros.h"
 #include "base/version.h"
 #include "gossip/marks/token.h"
-#include "node/replica/command.h"
+#include "node/record/command.h"
 #include "node/service/field_error.h"
 #include "node/wire/wire_marks.h"
 #include "node/wire/wire_values.h"

@@ -12,7 +12,7 @@
 #include "base/crc32c.h"
 #include "gossip/marks/token.h"
 #include "node/backup/origin_file.h"
-#include "node/store/restored_file.h"
+#include "node/files/restored_file.h"
 
 namespace slipstream::node {
 namespace {

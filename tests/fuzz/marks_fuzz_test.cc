@@ -9,7 +9,7 @@
 #include "base/check.h"
 #include "base/crc32c.h"
 #include "gossip/marks/token.h"
-#include "node/store/marks_file.h"
+#include "node/files/marks_file.h"
 
 namespace slipstream::node {
 namespace {

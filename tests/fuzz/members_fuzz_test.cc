@@ -1,6 +1,6 @@
-// Epochs, promises and the file `members` from hostile bytes: refused, or read as something that
-// keeps the rules of an epoch and is read again as it is written. The checksum of the file is made
-// to fit.
+// Epochs, promises, keys in quarantine and the file `members` from hostile bytes: refused, or read
+// as something that keeps the rules of an epoch and is read again as it is written. The checksum of
+// the file is made to fit.
 
 #include <cstddef>
 #include <cstdint>
@@ -13,7 +13,8 @@
 #include "gossip/marks/token.h"
 #include "gossip/members/epoch.h"
 #include "gossip/members/paxos.h"
-#include "node/store/members_file.h"
+#include "node/files/members_file.h"
+#include "node/files/quarantine_file.h"
 
 namespace slipstream::node {
 namespace {
@@ -33,6 +34,8 @@ void Check(absl::string_view bytes) {
   if (const auto promise = gossip::UnpackPromise(bytes); promise.ok())
     CheckEpoch(promise->accepted);
 
+  if (const auto keys = UnpackQuarantined(bytes); keys.ok())
+    SLIP_CHECK(UnpackQuarantined(PackQuarantined(*keys)).value().size() == keys->size());
   std::string head = "SLIPMEMB";
   gossip::AppendLittle(base::Crc32c(bytes), head);
   const auto file = DecodeMembersFile(head + std::string(bytes));

@@ -12,7 +12,7 @@
 #include "gossip/marks/token.h"
 #include "gossip/members/epoch.h"
 #include "gtest/gtest.h"
-#include "node/store/members_file.h"
+#include "node/files/members_file.h"
 
 namespace slipstream::node {
 namespace {

@@ -15,6 +15,7 @@
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
 #include "base/error_reason.h"
+#include "base/key_id.h"
 #include "base/random.h"
 #include "base/status_macros.h"
 #include "base/testing/status_matchers.h"
@@ -27,10 +28,10 @@
 #include "node/backup/if_behind.h"
 #include "node/backup/merkle_entry_hasher.h"
 #include "node/backup/snapshot_marks.h"
+#include "node/files/restored_file.h"
 #include "node/replica/epoch_view.h"
 #include "node/replica/peer_messages.h"
 #include "node/replica/replica.h"
-#include "node/store/restored_file.h"
 #include "node/store/watcher.h"
 #include "node/testing/replica_cluster.h"
 #include "node/threads/snapshot_saver.h"
@@ -269,6 +270,21 @@ TEST_F(FloorTest, AnOldDiskResurrectsNothing) {
   Collect();
   ExpectNothingResurrected();
   EXPECT_EQ(cluster_.at(2).store().discarder().FindFile(), "");
+}
+
+TEST_F(FloorTest, ARepairThatBringsAnExpiredPutLeavesNoOlderValue) {
+  Rest();
+  cluster_.Delete(0, "so that the floor rises");
+  Collect();
+  ReplicaStore& store = cluster_.at(2).store();
+  ASSERT_OK_AND_ASSIGN(storage::Record expired,
+                       store.engine().GetRecord(base::KeyIdOf("first"), nullptr));
+  ++expired.version.hlc;
+  expired.expires_at_ms = store.engine().floor().expiry_horizon_ms;
+  Scope scope = store.scope();
+  scope.floor = FloorOf(2);
+  ASSERT_OK(store.Apply({expired}, storage::Atomicity::kEach, cluster_.now(), scope));
+  EXPECT_EQ(cluster_.Get(2, "first"), absl::nullopt);
 }
 
 TEST_F(FloorTest, AnOldDiskWithoutItsEpochResurrectsNothing) {

@@ -11,7 +11,7 @@
 #include "gossip/gossip.h"
 #include "gossip/marks/level.h"
 #include "gtest/gtest.h"
-#include "node/replica/command.h"
+#include "node/record/command.h"
 #include "node/replica/peer_messages.h"
 #include "node/service/serial_call.h"
 #include "tests/replica/epoch_fixture.h"

@@ -11,7 +11,7 @@
 #include "base/testing/status_matchers.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
-#include "node/store/members_file.h"
+#include "node/files/members_file.h"
 #include "tests/replica/grown_fixture.h"
 
 namespace slipstream::node {

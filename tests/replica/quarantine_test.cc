@@ -69,7 +69,7 @@ TEST_F(QuarantineTest, ANodeThatHasMissedTheWriteNeverShowsTheOlderValueAndIsHea
   EXPECT_EQ(Everywhere("k"), "RECORD_DAMAGED RECORD_DAMAGED");
   EXPECT_EQ(cluster_.Root(2), cluster_.Root(0));
   const ScanPage page = cluster_.at(2).Scan({}, cluster_.now()).value();
-  for (const ScanItem& item : page.items) EXPECT_NE(item.key, "k");
+  for (const ScanItem& item : page.items) EXPECT_NE(item.record.key, "k");
   storage::Lsn lsn = 0;
   EXPECT_THAT(cluster_.at(2).Transact({{.kind = storage::Precondition::Kind::kAbsent, .key = "k"}},
                                       {}, cluster_.now(), &lsn),

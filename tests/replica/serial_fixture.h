@@ -10,7 +10,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/types/optional.h"
-#include "node/replica/command.h"
+#include "node/record/command.h"
 #include "tests/replica/epoch_fixture.h"
 
 namespace slipstream::node {

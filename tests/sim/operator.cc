@@ -21,7 +21,7 @@
 #include "gossip/members/epoch.h"
 #include "gossip/members/order.h"
 #include "node/backup/merkle_entry_hasher.h"
-#include "node/store/marks_file.h"
+#include "node/files/marks_file.h"
 #include "storage/engine.h"
 #include "storage/snapshot/snapshot.h"
 #include "storage/snapshot/snapshot_restore.h"

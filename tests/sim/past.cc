@@ -20,7 +20,7 @@
 #include "absl/types/optional.h"
 #include "base/check.h"
 #include "base/random.h"
-#include "node/store/marks_file.h"
+#include "node/files/marks_file.h"
 #include "storage/io/memory_file_system.h"
 #include "tests/sim/node_description.h"
 #include "tests/sim/node_host.h"

@@ -14,7 +14,7 @@
 #include "base/check.h"
 #include "base/error_reason.h"
 #include "gossip/marks/level.h"
-#include "node/replica/command.h"
+#include "node/record/command.h"
 #include "node/service/consistency.h"
 #include "node/service/key_calls.h"
 #include "node/service/operation.h"

@@ -8,16 +8,15 @@ wait 5s
     c -> b  fetch 102 keys
     b -> a  propose epoch 2: a b (c)
     a -> b  list: nothing
-    c -> b  list: nothing
     a -> b  list: nothing
     b -> a  list: nothing
     b -> a  list: nothing
     c -> b  list: nothing
     b -> a  propose epoch 3: a b c
     a -> b  list: nothing
-    b -> a  list: nothing
     c -> b  list: nothing
     a -> b  list: nothing
+    b -> a  list: nothing
     b -> a  list: nothing
     c -> b  list: nothing
 votes

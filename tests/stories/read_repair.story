@@ -1,5 +1,6 @@
 # A read at level quorum returns the newest version in a majority, and leaves it on a majority.
 nodes 3
+wait 300ms
 kill c
 cut b
 put a cart 3

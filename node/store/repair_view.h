@@ -4,8 +4,8 @@
 // A message asks about subtrees in the order of their key_ids, and each look at entries that are on
 // disk costs a read of every run. So what was read is kept until the message is done, and as long
 // as that pays, more is read at a time than was asked for.
-#ifndef SLIPSTREAM_NODE_REPLICA_REPAIR_VIEW_H_
-#define SLIPSTREAM_NODE_REPLICA_REPAIR_VIEW_H_
+#ifndef SLIPSTREAM_NODE_STORE_REPAIR_VIEW_H_
+#define SLIPSTREAM_NODE_STORE_REPAIR_VIEW_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -51,4 +51,4 @@ class RepairView final : public merkle::ReconcileView {
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_REPLICA_REPAIR_VIEW_H_
+#endif  // SLIPSTREAM_NODE_STORE_REPAIR_VIEW_H_

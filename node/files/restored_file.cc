@@ -1,9 +1,9 @@
-#include "node/store/restored_file.h"
+#include "node/files/restored_file.h"
 
 #include "base/coding.h"
 #include "base/status_macros.h"
 #include "gossip/marks/token.h"
-#include "node/store/sealed_file.h"
+#include "node/files/sealed_file.h"
 #include "storage/format/replace_file.h"
 
 namespace slipstream::node {

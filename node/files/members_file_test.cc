@@ -1,4 +1,4 @@
-#include "node/store/members_file.h"
+#include "node/files/members_file.h"
 
 #include <cstddef>
 #include <cstdint>
@@ -75,9 +75,9 @@ TEST(MembersFileTest, AFittingChecksumSavesNoFileThatIsWrong) {
   std::string bytes = EncodeMembersFile(Example());
   EXPECT_THAT(DecodeMembersFile(Resealed(bytes.substr(0, bytes.size() - 1))),
               StatusIs(absl::StatusCode::kDataLoss, HasSubstr("cut short")));
-  bytes[kCheckedOffset] = 2;
+  bytes[kCheckedOffset] = 3;
   EXPECT_THAT(DecodeMembersFile(Resealed(bytes)),
-              StatusIs(absl::StatusCode::kDataLoss, HasSubstr("format 2")));
+              StatusIs(absl::StatusCode::kDataLoss, HasSubstr("format 3")));
   MembersFile file = Example();
   file.epoch.seats.clear();
   EXPECT_THAT(DecodeMembersFile(EncodeMembersFile(file)),

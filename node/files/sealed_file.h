@@ -1,8 +1,8 @@
 // What the small files of a replica have in common: eight bytes of magic, a CRC32C of all that
 // follows, the version of the format, and a body.
 
-#ifndef SLIPSTREAM_NODE_STORE_SEALED_FILE_H_
-#define SLIPSTREAM_NODE_STORE_SEALED_FILE_H_
+#ifndef SLIPSTREAM_NODE_FILES_SEALED_FILE_H_
+#define SLIPSTREAM_NODE_FILES_SEALED_FILE_H_
 
 #include <cstdint>
 #include <string>
@@ -35,4 +35,4 @@ absl::Status SealedFileDamaged(const SealedFormat& format, absl::string_view wha
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_STORE_SEALED_FILE_H_
+#endif  // SLIPSTREAM_NODE_FILES_SEALED_FILE_H_

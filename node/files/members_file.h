@@ -1,8 +1,8 @@
 // MembersFile: the file `members`, in which a node keeps its epoch and what it has promised in it.
 // Layout: docs/internals/epochs.md.
 
-#ifndef SLIPSTREAM_NODE_STORE_MEMBERS_FILE_H_
-#define SLIPSTREAM_NODE_STORE_MEMBERS_FILE_H_
+#ifndef SLIPSTREAM_NODE_FILES_MEMBERS_FILE_H_
+#define SLIPSTREAM_NODE_FILES_MEMBERS_FILE_H_
 
 #include <cstdint>
 #include <string>
@@ -64,4 +64,4 @@ absl::StatusOr<MembersFile> ReadMembersFile(storage::FileSystem* fs, absl::strin
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_STORE_MEMBERS_FILE_H_
+#endif  // SLIPSTREAM_NODE_FILES_MEMBERS_FILE_H_

@@ -1,4 +1,4 @@
-#include "node/store/quarantine_file.h"
+#include "node/files/quarantine_file.h"
 
 #include <algorithm>
 #include <cstddef>
@@ -12,7 +12,7 @@
 #include "base/status_macros.h"
 #include "gossip/marks/token.h"
 #include "gossip/members/epoch.h"
-#include "node/store/sealed_file.h"
+#include "node/files/sealed_file.h"
 #include "storage/format/replace_file.h"
 
 namespace slipstream::node {

@@ -1,4 +1,4 @@
-#include "node/store/marks_file.h"
+#include "node/files/marks_file.h"
 
 #include <cstddef>
 #include <string>

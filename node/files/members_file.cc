@@ -1,4 +1,4 @@
-#include "node/store/members_file.h"
+#include "node/files/members_file.h"
 
 #include <cstdint>
 #include <string>
@@ -13,7 +13,7 @@
 #include "gossip/members/address_book.h"
 #include "gossip/members/epoch.h"
 #include "gossip/members/paxos.h"
-#include "node/store/sealed_file.h"
+#include "node/files/sealed_file.h"
 #include "storage/io/file_system.h"
 
 namespace slipstream::node {

@@ -1,4 +1,4 @@
-#include "node/store/quarantine_file.h"
+#include "node/files/quarantine_file.h"
 
 #include <cstddef>
 #include <string>

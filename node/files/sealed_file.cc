@@ -1,4 +1,4 @@
-#include "node/store/sealed_file.h"
+#include "node/files/sealed_file.h"
 
 #include <cstdint>
 #include <memory>

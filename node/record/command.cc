@@ -1,4 +1,4 @@
-#include "node/replica/command.h"
+#include "node/record/command.h"
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"

@@ -1,4 +1,4 @@
-#include "node/replica/repair_view.h"
+#include "node/store/repair_view.h"
 
 #include <algorithm>
 #include <limits>

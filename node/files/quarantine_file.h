@@ -1,7 +1,7 @@
 // The bytes of a list of keys in quarantine, between nodes and in the file `quarantine`.
 // Layout: docs/internals/accidents.md.
-#ifndef SLIPSTREAM_NODE_STORE_QUARANTINE_FILE_H_
-#define SLIPSTREAM_NODE_STORE_QUARANTINE_FILE_H_
+#ifndef SLIPSTREAM_NODE_FILES_QUARANTINE_FILE_H_
+#define SLIPSTREAM_NODE_FILES_QUARANTINE_FILE_H_
 
 #include <cstddef>
 #include <string>
@@ -35,4 +35,4 @@ absl::StatusOr<QuarantinedKeys> ReadQuarantineFile(storage::FileSystem* fs,
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_STORE_QUARANTINE_FILE_H_
+#endif  // SLIPSTREAM_NODE_FILES_QUARANTINE_FILE_H_

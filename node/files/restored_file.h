@@ -1,7 +1,7 @@
 // RestoredFile: the file `restored`, which says for a time that a data directory was made of a
 // snapshot, and what has become of its keys. Layout: docs/internals/storage_format.md, "Restored".
-#ifndef SLIPSTREAM_NODE_STORE_RESTORED_FILE_H_
-#define SLIPSTREAM_NODE_STORE_RESTORED_FILE_H_
+#ifndef SLIPSTREAM_NODE_FILES_RESTORED_FILE_H_
+#define SLIPSTREAM_NODE_FILES_RESTORED_FILE_H_
 
 #include <cstdint>
 #include <string>
@@ -40,4 +40,4 @@ absl::Status WriteRestoredFile(storage::FileSystem* fs, absl::string_view direct
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_STORE_RESTORED_FILE_H_
+#endif  // SLIPSTREAM_NODE_FILES_RESTORED_FILE_H_

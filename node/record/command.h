@@ -1,7 +1,7 @@
 // Command: a client's call that reads one key, and may write it, in one step. It owns its bytes, as
 // at level SERIAL it travels to the leader.
-#ifndef SLIPSTREAM_NODE_REPLICA_COMMAND_H_
-#define SLIPSTREAM_NODE_REPLICA_COMMAND_H_
+#ifndef SLIPSTREAM_NODE_RECORD_COMMAND_H_
+#define SLIPSTREAM_NODE_RECORD_COMMAND_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -73,4 +73,4 @@ inline constexpr size_t kForwardedCountMax = 256;
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_REPLICA_COMMAND_H_
+#endif  // SLIPSTREAM_NODE_RECORD_COMMAND_H_

@@ -1,4 +1,4 @@
-#include "node/store/marks_file.h"
+#include "node/files/marks_file.h"
 
 #include <cstdint>
 #include <string>
@@ -7,7 +7,7 @@
 #include "absl/strings/string_view.h"
 #include "base/coding.h"
 #include "base/status_macros.h"
-#include "node/store/sealed_file.h"
+#include "node/files/sealed_file.h"
 
 namespace slipstream::node {
 namespace {

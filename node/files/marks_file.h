@@ -1,7 +1,7 @@
 // MarksFile: the file `marks`, in which a node keeps its version vector over a restart. Layout:
 // docs/internals/replication.md.
-#ifndef SLIPSTREAM_NODE_STORE_MARKS_FILE_H_
-#define SLIPSTREAM_NODE_STORE_MARKS_FILE_H_
+#ifndef SLIPSTREAM_NODE_FILES_MARKS_FILE_H_
+#define SLIPSTREAM_NODE_FILES_MARKS_FILE_H_
 
 #include <string>
 #include <vector>
@@ -39,4 +39,4 @@ absl::StatusOr<MarksFile> ReadMarksFile(storage::FileSystem* fs, absl::string_vi
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_STORE_MARKS_FILE_H_
+#endif  // SLIPSTREAM_NODE_FILES_MARKS_FILE_H_
