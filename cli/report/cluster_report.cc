@@ -323,6 +323,12 @@ Json PushJson(const v1::PushStats& push) {
   return json;
 }
 
+void AddDamagedKeys(const v1::StatusResponse& status, Json& json) {
+  json["damaged_key_count"] = status.damaged_key_count();
+  json["damaged_keys"] = Json::array();
+  for (const std::string& key : status.damaged_keys()) json["damaged_keys"].push_back(Escape(key));
+}
+
 void AddScrub(const v1::StatusResponse& status, Json& json) {
   json["scrubbed_bytes"] = status.scrubbed_bytes();
   json["scrub_pass_count"] = status.scrub_pass_count();
@@ -486,9 +492,7 @@ Json StatusJson(const v1::StatusResponse& status) {
   json["key_count"] = status.key_count();
   json["expired_key_count"] = status.expired_key_count();
   json["tombstone_count"] = status.tombstone_count();
-  json["damaged_key_count"] = status.damaged_key_count();
-  json["damaged_keys"] = Json::array();
-  for (const std::string& key : status.damaged_keys()) json["damaged_keys"].push_back(Escape(key));
+  AddDamagedKeys(status, json);
   json["segment_count"] = status.segment_count();
   json["log_bytes"] = status.log_bytes();
   json["keydir_bytes"] = status.keydir_bytes();

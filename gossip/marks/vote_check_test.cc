@@ -4,17 +4,19 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "gossip/marks/features.h"
 #include "gtest/gtest.h"
 
 namespace slipstream::gossip {
 namespace {
 
-// n1, n2 and n3, which vote and reach each other.
+// n1, n2 and n3, which run a version without epochs, vote and reach each other.
 std::vector<NamedHeartbeat> Healthy() {
   std::vector<NamedHeartbeat> members;
   for (uint64_t id = 1; id <= 3; ++id) {
     Heartbeat heartbeat{
         .node_id = id, .actor = base::ActorId{id}, .votes = true, .member_count = 3};
+    heartbeat.progress = ProgressWithoutEpochs();
     for (uint64_t other = 1; other <= 3; ++other) {
       if (other == id) continue;
       heartbeat.others.push_back(

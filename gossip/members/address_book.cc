@@ -196,7 +196,7 @@ std::vector<Contact> AddressBook::Contacts(Formers formers) const {
   for (const Seat& seat : epoch_.seats) {
     if (seat.node_id == own_) continue;
     for (const std::string& lead : Leads(seat)) {
-      if (HasAddress(lead)) add({lead, MemberRole::kOutsider});
+      if (HasAddress(lead) && !IsWildcard(lead)) add({lead, MemberRole::kOutsider});
     }
   }
   return contacts;
