@@ -81,7 +81,7 @@ class Past {
     // Copies are also made in the middle of a join.
     RunFor(host.options().gossip_interval * rng_.Fraction() * rng_.Fraction());
     for (Machine& machine : machines_) Copy(machine);
-    AwaitRest(/*clone=*/nullptr);
+    AwaitRest(/*stray=*/nullptr);
     Live();
   }
 
@@ -92,7 +92,7 @@ class Past {
       RunFor(4 * grace() * rng_.Fraction());
       Copy(machines_[rng_.Below(machines_.size())]);
     }
-    AwaitRest(/*clone=*/nullptr);
+    AwaitRest(/*stray=*/nullptr);
   }
 
   void Copy(Machine& machine) { machine.copies.push_back(DiskOf(*machine.host)); }
@@ -123,6 +123,8 @@ class Past {
       world_.network.Cut(other, host.index());
     }
     BootFrom(host, std::move(disk));
+    // Only a copy from the time in which it was the one voter can make an epoch by itself.
+    const bool may_fork = EpochOf(host).Voters().size() == 1;
     WriteSome(&victim);
     if (is_cut_off) {
       if (host.is_up() && !host.replica().has_peers() &&
@@ -134,7 +136,20 @@ class Past {
     RunFor(4 * host.options().gossip_interval);
     CheckKeys(&victim);
     WriteSome(&victim);
-    AwaitRest(accident == 1 ? &victim : nullptr);
+    AwaitRest(accident == 1 || (may_fork && HasForked(victim)) ? &victim : nullptr);
+  }
+
+  bool HasForked(const Machine& victim) const {
+    const gossip::Epoch own = EpochOf(*victim.host);
+    const gossip::Epoch sound = EpochOf(*machines_[&victim == &machines_[0] ? 1 : 0].host);
+    return own.number != 0 && !Descends(sound, own) && !Descends(own, sound);
+  }
+
+  // Has the number 0 if the node is down, or has no epoch.
+  static gossip::Epoch EpochOf(NodeHost& host) {
+    if (!host.is_up()) return {};
+    const auto saved = host.replica().store().members().saved();
+    return saved ? saved->epoch : gossip::Epoch();
   }
 
   static void BootFrom(NodeHost& host, Disk disk) {
@@ -160,7 +175,7 @@ class Past {
         each.host->options().join = {machines_[0].host->endpoint()};
       each.host->Start();
     }
-    AwaitRest(/*clone=*/nullptr);
+    AwaitRest(/*stray=*/nullptr);
   }
 
   // Lets copies of all machines delete and collect in a network of their own. Returns the disk of
@@ -232,22 +247,22 @@ class Past {
     return Await([&outcome] { return outcome->has_value(); }) && (*outcome)->ok();
   }
 
-  // Waits until all machines are ready, and agree. Only `clone`, which may be null, may need a
-  // command.
-  void AwaitRest(const Machine* clone) {
+  // Waits until all machines are ready, and agree. Only `stray`, a clone or a fork, needs a
+  // command, which the other voters must name. It may be null.
+  void AwaitRest(const Machine* stray) {
     if (HasFailed()) return;
-    if (clone != nullptr) {
+    if (stray != nullptr) {
       const auto is_told = [&](const Machine& each) {
-        return &each == clone || each.host->options().is_non_voter ||
+        return &each == stray || each.host->options().is_non_voter ||
                absl::StrContains(ProblemsOf(*each.host), "member start-over");
       };
       if (!Await([&] { return std::all_of(machines_.begin(), machines_.end(), is_told); }))
-        return Fail("status", "a clone is not told of");
-      clone->host->replica().ChangeMembers(
+        return Fail("status", "a clone or a fork is not told of");
+      stray->host->replica().ChangeMembers(
           {.order = {.kind = gossip::Order::Kind::kStartOver},
            .timeout = kPatience,
            .done = [](const auto& plan) { SLIP_CHECK_OK(plan.status()); }});
-      clone->host->Wake();
+      stray->host->Wake();
     }
     const auto is_at_rest = [this](const Machine& each) { return IsAtRest(*each.host); };
     if (!Await([&] { return std::all_of(machines_.begin(), machines_.end(), is_at_rest); }))
@@ -259,7 +274,7 @@ class Past {
     if (!host.is_up()) return false;
     if (machines_.size() == 1) return true;
     const node::ClusterView view = host.replica().cluster();
-    const gossip::Epoch epoch = host.replica().store().members().saved()->epoch;
+    const gossip::Epoch epoch = EpochOf(host);
     const gossip::Seat* const seat = epoch.SeatOf(host.replica().engine().node_id());
     result_.epoch_count = epoch.number;
     return view.heartbeat.progress.is_ready && view.Check(gossip::Level::kAll).ok() &&
