@@ -142,7 +142,8 @@ class Past {
   bool HasForked(const Machine& victim) const {
     const gossip::Epoch own = EpochOf(*victim.host);
     const gossip::Epoch sound = EpochOf(*machines_[&victim == &machines_[0] ? 1 : 0].host);
-    return own.number != 0 && !Descends(sound, own) && !Descends(own, sound);
+    // A copy that is still alone gives way by itself.
+    return own.seats.size() > 1 && !Descends(sound, own) && !Descends(own, sound);
   }
 
   // Has the number 0 if the node is down, or has no epoch.
