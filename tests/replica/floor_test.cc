@@ -413,9 +413,11 @@ TEST_F(FloorTest, AWriteThatOnlyANonVoterHadConfirmedIsSetAside) {
 TEST_F(FloorTest, ThePlanOfAnAdditionTellsOfKeysThatMayBeDiscarded) {
   PutDoomed();
   DeleteDoomedAndCollect();
-  const size_t added = StartNew();
+  // A restored snapshot that still waits for its peer, and so has no epoch.
+  cluster_.Kill(StartNew());
+  const size_t added = StartNew([](ReplicaOptions& options) { options.peers = {"node3"}; });
   cluster_.Put(added, "its own", "v");
-  ASSERT_OK(cluster_.at(added).store().members().EndPristine());  // As a restored snapshot.
+  ASSERT_OK(cluster_.at(added).store().members().EndPristine());
   Rest();
   EXPECT_EQ(Add(0, added).value().endangered_key_count, 1);
 
