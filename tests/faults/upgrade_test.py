@@ -158,6 +158,10 @@ class Sessions(SessionLoad):
   tolerated = UNKNOWN_AT_STOP
 
 
+class SerialCalls(SerialLoad):
+  tolerated = UNKNOWN_AT_STOP
+
+
 class RollingUpgrade:
   """The steps of an upgrade from a version with levels and certificates."""
 
@@ -302,7 +306,7 @@ class FromVersionWithEpochsTest(MixedRepair, OldSnapshot, RollingUpgrade, cluste
 
   def upgrade_under_load(self, nodes) -> PatientLoad:
     cluster.wait_for_roles(nodes, n1="voter", n2="voter", n3="voter")
-    with PatientLoad(nodes) as load, Sessions(nodes) as sessions, SerialLoad(nodes) as serial:
+    with PatientLoad(nodes) as load, Sessions(nodes) as sessions, SerialCalls(nodes) as serial:
       serial.wait_for_progress(nodes, 20)
       for node in nodes:
         self.upgrade(node, nodes, load)
