@@ -78,6 +78,12 @@ void AddressBook::FollowMove(const Seat& seat) {
                                            IsNamed(other.endpoint) && !IsNamed(EndpointOf(seat)));
     if (is_better) return SetAlias(seat, other.endpoint);
   }
+  // The node, or a clone of it, was seen at another seat's address and is gone from there. Members
+  // that never saw it take whoever answers there now for that seat's heir, and all must agree.
+  if (is_found || !HasAnswered(called)) return;
+  const Seat* const owner = epoch_.Named(called->endpoint);
+  if (owner != nullptr && owner->id != seat.id)
+    std::erase_if(aliases_, [&seat](const Alias& alias) { return alias.seat == seat.id; });
 }
 
 void AddressBook::SetAlias(const Seat& seat, const std::string& endpoint) {

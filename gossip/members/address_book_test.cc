@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "base/version.h"
@@ -114,6 +115,25 @@ TEST_F(AddressBookTest, ARemovedMemberThatIsStillListedIsNotWantedBack) {
   List({"n2"});
   List({"n2", "n3"});
   EXPECT_THAT(book_.Unknown(), ElementsAre("n3"));
+}
+
+TEST_F(AddressBookTest, ASeatGetsItsAddressBackWhenTheCloneOfAnotherMemberHasLeftIt) {
+  List({"n2", "n3"});
+  members_.OnSilent("n2", absl::UnavailableError("it is down"));
+  Answer("n3", 2);
+  ASSERT_EQ(book_.EndpointOf(epoch_.seats[1]), "n3");
+  Answer("n3", 4);
+  EXPECT_THAT(Called(), ElementsAre("n2", "n3"));
+}
+
+TEST_F(AddressBookTest, AMemberIsFollowedBackFromWhereItsCloneHasRun) {
+  List({"n2", "n3", "spare"});
+  members_.OnSilent("n2", absl::UnavailableError("it is down"));
+  Answer("spare", 2);
+  ASSERT_EQ(book_.EndpointOf(epoch_.seats[1]), "spare");
+  Answer("n2", 2);
+  Answer("spare", 4);
+  EXPECT_EQ(book_.EndpointOf(epoch_.seats[1]), "n2");
 }
 
 TEST_F(AddressBookTest, OnlyAWildcardAddressYieldsToWhereItsNodeCallsFrom) {
