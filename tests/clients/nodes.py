@@ -32,15 +32,18 @@ class TestCase(harness.TestCase):
 
   # The certificate of a writer; None while the nodes speak no TLS.
   tls_dir = None
+  # The daemon that the nodes run.
+  program = harness.SLIPSTREAMD
 
   def start_node(self, *flags: str, name: str = "n1") -> cluster.Node:
     """Starts a node alone, on loopback and without TLS."""
     node = cluster.Node(self.path(name), name=name, flags=flags,
                         listen=f"127.0.0.1:{harness.free_ports(1)[0]}")
+    node.program = (self.program,)
     self.addCleanup(node.discard)
     return node.start()
 
-  def start_cluster(self, *flags: str, programs: tuple = (harness.SLIPSTREAMD,) * 3):
+  def start_cluster(self, *flags: str, programs: tuple = ()):
     """Starts three nodes with certificates, and returns them when all vote."""
     hosts = _network().hosts
     self.addCleanup(self.heal)
@@ -49,7 +52,7 @@ class TestCase(harness.TestCase):
     self.cert("client", "app", "--role=writer", f"--out={self.tls_dir}")
     self.cert("client", "admin", "--role=admin", f"--out={self.path('admin')}")
     self.nodes = []
-    for number, (host, program) in enumerate(zip(hosts, programs), 1):
+    for number, (host, program) in enumerate(zip(hosts, programs or (self.program,) * 3), 1):
       name, tls_dir = f"n{number}", self.path(f"n{number}.tls")
       self.cert("node", name, f"--host={host.address}", f"--out={tls_dir}")
       node = cluster.SecureNode(self.path(name), self.path("admin"), name=name,

@@ -8,7 +8,7 @@ from nodes import cluster, harness
 class ReleasedTest(scenario.TestCase):
 
   def test_what_the_release_has_works_and_the_rest_is_refused(self):
-    n1, n2, _ = self.start_cluster(programs=(scenario.flags.released,) * 3)
+    n1, n2, _ = self.start_cluster()
     db = self.client(*self.nodes, level="quorum")
     db.watch(name="w", key="k", present=True)
     db.put_many(pairs=[["a", "1"], ["b", "2"]], ttl=3600)
@@ -31,8 +31,7 @@ class ReleasedTest(scenario.TestCase):
     self.assertIsNone(site.session_load(sid="s"))
 
   def test_a_client_finds_the_new_node_and_serial_works_once_the_upgrade_is_over(self):
-    released = scenario.flags.released
-    self.start_cluster(programs=(released, released, harness.SLIPSTREAMD))
+    self.start_cluster(programs=(self.program, self.program, harness.SLIPSTREAMD))
     db = self.client(*self.nodes)
     self.assertEqual(db.incr(key="n", level="quorum"), "1")
     with self.assertRaises(scenario.Failure) as raised:

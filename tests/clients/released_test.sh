@@ -1,9 +1,11 @@
 #!/usr/bin/env bash
-# Runs both libraries against the daemon of 0.2.0. Ends with 77 if this clone lacks its commit.
+# Runs every library against the released daemons. Ends with 77 if this clone lacks their commits.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
+# Version 0.2.0 lacks calls that most scenarios make, so it has scenarios of its own.
 daemon=$(tests/released/daemon.sh 0.2.0)
-for library in python node; do
-  bazel run "//tests/clients:${library}_released_test" -- --released="$daemon"
-done
+bazel test //tests/clients:released_tests --test_arg=--daemon="$daemon"
+
+daemon=$(tests/released/daemon.sh 0.3.0)
+bazel test //tests/clients:scenarios --test_arg=--daemon="$daemon"

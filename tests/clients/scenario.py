@@ -1,4 +1,4 @@
-"""Drives a library through its driver program, so that one scenario holds both to the same rules.
+"""Drives a library through its driver program, so that one scenario holds all to the same rules.
 
 A driver reads one request a line, {"id": 1, "op": "get", "key": "a"}, and runs them concurrently.
 It answers {"id": 1, "result": ...} or {"id": 1, "error": {"class", "reason", "code", "message"}}.
@@ -7,6 +7,7 @@ Keys and values are text, times are seconds, 64-bit numbers are decimal text, an
 
 To run scenarios without Bazel: SLIPSTREAM_BINARIES=bazel-bin tests/clients/calls_test.py
 --library=python
+With --daemon=PATH, the nodes run that program in place of this tree's.
 """
 
 import argparse
@@ -45,13 +46,25 @@ def _installed_for_node():
   return folder, node_package.NODE, node_package.install(folder.name)
 
 
+def _node_driver():
+  _, program, variables = _installed_for_node()
+  return [program, os.path.join(HERE, "node_driver.js")], variables
+
+
+def _python_driver(name: str):
+  variables = {"PYTHONPATH": os.path.join(HERE, "..", "..", "clients", "python")}
+  return [sys.executable, "-B", os.path.join(HERE, name)], variables
+
+
+# For each library, what returns the command of its driver and the variables that this needs.
+_DRIVERS = {
+    "node": _node_driver,
+    "python": lambda: _python_driver("python_driver.py"),
+}
+
+
 def _start_driver() -> subprocess.Popen:
-  if flags.library == "node":
-    _, program, variables = _installed_for_node()
-    command = [program, os.path.join(HERE, "node_driver.js")]
-  else:
-    variables = {"PYTHONPATH": os.path.join(HERE, "..", "..", "clients", "python")}
-    command = [sys.executable, "-B", os.path.join(HERE, "python_driver.py")]
+  command, variables = _DRIVERS[flags.library]()
   return subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True,
                           env=harness.environment(**variables))
 
@@ -122,8 +135,9 @@ class TestCase(nodes.TestCase):
 
 def main():
   parser = argparse.ArgumentParser(add_help=False)
-  parser.add_argument("--library", choices=("python", "node"), required=True)
-  parser.add_argument("--released", help="the daemon of 0.2.0")
+  parser.add_argument("--library", choices=_DRIVERS, required=True)
+  parser.add_argument("--daemon", default=harness.SLIPSTREAMD)
   nodes.network.become_router()
   vars(flags).update(vars(cluster.take_flags(parser)))
+  TestCase.program = flags.daemon
   nodes.main()
