@@ -2,14 +2,11 @@
 
 const { once } = require("node:events");
 const { createInterface } = require("node:readline");
-const { promisify } = require("node:util");
 const { Client } = require("slipstream-kv");
-const { SlipstreamStore } = require("slipstream-kv/express");
 
-const DURATIONS = ["max_age", "timeout", "ttl", "wait"];
+const DURATIONS = ["timeout", "ttl", "wait"];
 
 let db;
-let store;
 const watches = new Map();
 const locks = new Map();
 
@@ -40,14 +37,6 @@ function expectation(given) {
   if (!given?.version) return given;
   const [hlc, actor] = given.version.split(":").map(BigInt);
   return { hlc, actor };
-}
-
-function askStore(method, ...parameters) {
-  return promisify(store[method]).call(store, ...parameters);
-}
-
-function cookieOf(ttlMs) {
-  return { expires: ttlMs === undefined ? null : new Date(Date.now() + ttlMs) };
 }
 
 const OPERATIONS = {
@@ -98,14 +87,6 @@ const OPERATIONS = {
     if (!lost.aborted) await once(lost, "abort");
   },
   unlock: ({ name }) => locks.get(name).release(),
-
-  sessions_open({ endpoints, ...options }) {
-    store = new SlipstreamStore(endpoints, options);
-  },
-  session_save: ({ sid, data, ttlMs }) => askStore("set", sid, { cookie: cookieOf(ttlMs), data }),
-  session_load: async ({ sid }) => (await askStore("get", sid))?.data,
-  session_touch: ({ sid, ttlMs }) => askStore("touch", sid, { cookie: cookieOf(ttlMs) }),
-  session_destroy: ({ sid }) => askStore("destroy", sid),
 };
 
 async function run(line) {

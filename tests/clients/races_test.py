@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Counters, elections and logouts are right while three clients race and nodes are killed."""
+"""Counters and elections are right while three clients race and nodes are killed."""
 
 import functools
 import queue
@@ -79,42 +79,6 @@ class RacesTest(scenario.TestCase):
 
     self.run_with_kills(elect, step_count=3)
     self.assertEqual(leader_counts, [1] * 50)
-
-  def test_none_of_50_sessions_is_alive_after_its_logout_raced_a_refresh(self):
-    sites = self.client_of_each(op="sessions_open")
-    ended, kept = ([f"{kind}{number}" for number in range(50)] for kind in ("ended", "kept"))
-    for sid in ended + kept:
-      sites[0].session_save(sid=sid, data={"user": sid}, ttl=HOUR)
-    self.await_agreement()
-
-    def race(phase):
-      for number, sid in enumerate(ended[phase::PHASE_COUNT]):
-        here, there, yonder = (sites[(number + i) % 3] for i in range(3))
-        calls = [here.begin("session_destroy", sid=sid),
-                 there.begin("session_touch", sid=sid, ttl=HOUR),
-                 yonder.begin("session_save", sid=sid, data={"user": sid}, ttl=HOUR)]
-        self.steps.put(None)
-        for call in calls:
-          call.result(2 * SECONDS_MAX)
-        if number % 2:  # A slow request that had read the session saves it last.
-          there.session_save(sid=sid, data={"user": sid}, ttl=HOUR)
-
-    self.run_with_kills(race, step_count=3)
-    self.await_agreement()
-    for node in self.nodes:
-      site = self.client(node, op="sessions_open")
-      self.assertEqual([sid for sid in ended + kept if site.session_load(sid=sid)], kept)
-
-  def test_a_marker_outlives_a_session_that_is_saved_for_longer(self):
-    site = self.client(*self.nodes, op="sessions_open", max_age=HOUR)
-    site.session_destroy(sid="s")
-    site.session_save(sid="s", data={"user": "ada"}, ttl=1000 * HOUR)
-    self.assertIsNone(site.session_load(sid="s"))
-    ends = {item["key"]: item["expires_at"]
-            for item in self.client(*self.nodes).scan(keys_only=True)}
-    session, marker = sorted(ends, key=len)
-    self.assertEqual(marker, "logout:" + session)
-    self.assertAlmostEqual(ends[marker] - ends[session], HOUR, delta=SECONDS_MAX)
 
 
 if __name__ == "__main__":

@@ -8,7 +8,7 @@ from nodes import cluster, harness
 class ReleasedTest(scenario.TestCase):
 
   def test_what_the_release_has_works_and_the_rest_is_refused(self):
-    n1, n2, _ = self.start_cluster()
+    n1, _, _ = self.start_cluster()
     db = self.client(*self.nodes, level="quorum")
     db.watch(name="w", key="k", present=True)
     db.put_many(pairs=[["a", "1"], ["b", "2"]], ttl=3600)
@@ -23,12 +23,6 @@ class ReleasedTest(scenario.TestCase):
     db.put(key="k", value="v")
     self.assertEqual([item["key"] for item in db.scan()], ["b", "k"])
     self.assertEqual(db.watch_next(name="w")["value"], "v")
-
-    site = self.client(n1, n2, op="sessions_open")
-    site.session_save(sid="s", data={"user": "ada"}, ttl=3600)
-    self.assertEqual(site.session_load(sid="s"), {"user": "ada"})
-    site.session_destroy(sid="s")
-    self.assertIsNone(site.session_load(sid="s"))
 
   def test_a_client_finds_the_new_node_and_serial_works_once_the_upgrade_is_over(self):
     self.start_cluster(programs=(self.program, self.program, harness.SLIPSTREAMD))

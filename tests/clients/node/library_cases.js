@@ -5,9 +5,7 @@ const { once } = require("node:events");
 const net = require("node:net");
 const { pipeline } = require("node:stream");
 const { after, test } = require("node:test");
-const { promisify } = require("node:util");
 const { Client, LockLostError, SlipstreamError } = require("slipstream-kv");
-const { SlipstreamStore } = require("slipstream-kv/express");
 
 const HOUR_MS = 3_600_000;
 const { ENDPOINT } = process.env;
@@ -107,32 +105,4 @@ test("withLock rejects if the lock was lost during its work", async () => {
   const other = new Client(ENDPOINT, { timeoutMs });
   const work = (lock) => Promise.all([once(lock.lost, "abort"), other.close()]);
   await assert.rejects(other.withLock("lost", work), LockLostError);
-});
-
-test("the store lists, counts and clears the sessions that are not logged out", async () => {
-  const store = new SlipstreamStore(ENDPOINT, { prefix: "store/", timeoutMs });
-  const ask = (method, ...parameters) => promisify(store[method]).call(store, ...parameters);
-  const session = { cookie: {}, user: "ada" };
-  await ask("destroy", "out");
-  for (const sid of ["in", "out", "over"]) await ask("set", sid, session);
-  await ask("touch", "over", { cookie: { expires: new Date(0) } });
-  assert.deepEqual([await ask("all"), await ask("length")], [{ in: session }, 1]);
-  await ask("clear");
-  await ask("set", "in", session);
-  assert.deepEqual([await ask("get", "in"), await ask("length")], [null, 0]);
-  store.close();
-  await assert.rejects(ask("get", "in"), { reason: "CLOSED" });
-});
-
-test("the cookie says how long a session lives", async () => {
-  const store = new SlipstreamStore(ENDPOINT, { timeoutMs });
-  for (const [method, ttlMs] of [
-    ["set", HOUR_MS],
-    ["touch", 2 * HOUR_MS],
-  ]) {
-    const expires = new Date(Date.now() + ttlMs);
-    await promisify(store[method]).call(store, "s", { cookie: { expires } });
-    assert.ok(Math.abs((await db.get("session:s")).expiresAt - expires) < timeoutMs);
-  }
-  store.close();
 });
