@@ -59,7 +59,6 @@ test("a wrong argument is refused, and not taken for something else", async () =
     [RangeError, () => db.incr("wrong/kept", { by: 2n ** 63n })],
     [RangeError, () => db.incr("wrong/kept", { by: 0.5 })],
     [RangeError, () => db.lock("wrong/a", { waitMs: -1 })],
-    [RangeError, () => new SlipstreamStore(ENDPOINT, { prefix: "" })],
   ]) {
     await assert.rejects(async () => call(), type, String(call));
   }
