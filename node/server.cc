@@ -198,8 +198,6 @@ absl::Status Server::Listen() {
   grpc_server_ = builder.BuildAndStart();
   if (grpc_server_ == nullptr) return absl::InternalError("gRPC does not start");
   AnnounceServices(*grpc_server_);
-  // Only now: gRPC aborts when the last channel of a process without a server ends on one of its
-  // own threads, and a channel to a peer may.
   protocol_ = std::make_unique<ProtocolLoop>(replica_.get(), commits_.get(), peers_.get());
   service_.host = &host_.emplace(ServerHost::Parts{.commits = commits_.get(),
                                                    .readers = readers_.get(),

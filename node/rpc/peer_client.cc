@@ -22,6 +22,7 @@
 #include "node/replica/member_changer.h"
 #include "node/replica/peer_messages.h"
 #include "node/replica/replica_types.h"
+#include "node/rpc/callback_threads.h"
 #include "node/rpc/caller_metadata.h"
 #include "node/rpc/connection_cause.h"
 #include "node/rpc/grpc_deadline.h"
@@ -230,10 +231,9 @@ class PushCall final : public PeerClient::PendingCall {
 }  // namespace
 
 PeerClient::PeerClient(PeerCaller self, const TransportSecurity* security)
-    : self_(std::move(self)),
-      security_(security),
-      back_channels_(self_),
-      keeper_(self_, security) {}
+    : self_(std::move(self)), security_(security), back_channels_(self_), keeper_(self_, security) {
+  KeepCallbackThreads();
+}
 
 PeerClient::~PeerClient() { Stop(); }
 
