@@ -13,6 +13,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
+#include "base/error_reason.h"
 #include "base/key_id.h"
 #include "gossip/marks/disk_state.h"
 #include "gossip/marks/heartbeat.h"
@@ -27,6 +28,12 @@
 
 namespace slipstream::node {
 namespace {
+
+// Its reason is one that makes every released client try another node.
+absl::Status RefusalForHangingDisk() {
+  return base::WithReason(absl::UnavailableError(gossip::DiskHangsError().message()),
+                          gossip::kReasonLevelUnreachable);
+}
 
 // So often a call begins anew, as a window has passed or a term has ended.
 constexpr int kSerialTriesMax = 64;
@@ -47,7 +54,7 @@ class SerialCall : public std::enable_shared_from_this<SerialCall> {
         done_(std::move(done)) {}
 
   void Begin(Thread thread) {
-    if (service_.replica->store().disk().hangs()) return done_(gossip::DiskHangsError());
+    if (service_.replica->store().disk().hangs()) return done_(RefusalForHangingDisk());
     lead_ = service_.replica->lead();
     if (lead_.term == 0) return Forward();
     if (!service_.replica->Admits(command_.token, gossip::Level::kOne)) return AwaitToken();

@@ -112,6 +112,10 @@ class DisksTest(cluster.TestCase):
     self.assertIn("\nslipstream_disk_stalled 1\n", ask(leader, "/metrics"))
     self.assertIn("disk hangs", harness.slipctl("status", endpoint=leader.endpoint).error)
     wait_until(lambda: "the disk hangs" in leader.log(), "it is logged")
+    # The libraries go on to another node after this reason.
+    get = kv.GetRequest(key=b"k", level=kv.LEVEL_SERIAL)
+    self.assertEqual(cluster.outcome_of(leader.kv.Get, get, timeout=cluster.SECONDS_MAX),
+                     "LEVEL_UNREACHABLE")
 
     leader.disk.resume()
     wait_until(lambda: is_healthy(leader), "healthy again")

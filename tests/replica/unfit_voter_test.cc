@@ -71,7 +71,7 @@ TEST_F(UnfitVoterTest, ALeaderWithASlowDiskIsReplaced) {
 
 TEST_F(UnfitVoterTest, ALeaderWithAHangingDiskIsReplacedAndRefusesCalls) {
   Stall(leader_, DiskWatch::kHangTime);
-  EXPECT_EQ(Show(leader_, Get("k")), gossip::kReasonDiskHangs);
+  EXPECT_EQ(Show(leader_, Get("k")), gossip::kReasonLevelUnreachable);
   ExpectReplacedAndNamed("hangs");
   EXPECT_FALSE(cluster_.Seen(nodes_[1], leader_).reachable);
 }
