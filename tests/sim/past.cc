@@ -219,22 +219,27 @@ class Past {
       if (&machine == victim) continue;
       const std::string key = DrawKey();
       const std::string value = rng_.OneIn(3) ? "" : absl::StrCat("v", result_.operation_count);
-      if (!Await([&] { return TryWrite(*machine.host, key, value); }))
+      absl::Status outcome;
+      if (!Await([&] { return (outcome = TryWrite(*machine.host, key, value)).ok(); })) {
         Fail("sound majority serves",
-             absl::StrCat("node ", machine.host->index(), " takes no write at quorum"));
+             absl::StrCat("node ", machine.host->index(),
+                          " takes no write at quorum: ", outcome.message()));
+      }
       expected_[key] = value;
       result_.level_count = ++result_.operation_count;
     }
   }
 
-  // An empty `value` is a delete. Returns whether the write was acknowledged.
-  bool TryWrite(NodeHost& host, const std::string& key, const std::string& value) {
+  // An empty `value` is a delete. Returns OK if the write was acknowledged.
+  absl::Status TryWrite(NodeHost& host, const std::string& key, const std::string& value) {
     using Kind = storage::Mutation::Kind;
-    if (!host.is_up() || !host.replica().CheckLevel(gossip::Level::kQuorum).ok()) return false;
+    if (!host.is_up()) return absl::UnavailableError("it is down");
+    if (absl::Status refusal = host.replica().CheckLevel(gossip::Level::kQuorum); !refusal.ok())
+      return refusal;
     const auto written = host.replica().Write(
         {{.kind = value.empty() ? Kind::kDelete : Kind::kPut, .key = key, .value = value}},
         storage::Atomicity::kAll, host.Now());
-    if (!written.ok()) return false;
+    if (!written.ok()) return written.status();
     const auto outcome = std::make_shared<absl::optional<absl::Status>>();
     host.WhenDurable(written->lsn, [&host, outcome, version = written->versions[0]] {
       host.replica().Await(
@@ -245,7 +250,8 @@ class Past {
            .done = [outcome](const absl::Status& status, auto) { *outcome = status; }});
       host.Wake();
     });
-    return Await([&outcome] { return outcome->has_value(); }) && (*outcome)->ok();
+    Await([&outcome] { return outcome->has_value(); });
+    return outcome->value_or(absl::DeadlineExceededError("it does not answer"));
   }
 
   // Waits until all machines are ready, and agree. Only `stray`, a clone or a fork, needs a
@@ -259,16 +265,23 @@ class Past {
       };
       if (!Await([&] { return std::all_of(machines_.begin(), machines_.end(), is_told); }))
         return Fail("status", "a clone or a fork is not told of");
-      stray->host->replica().ChangeMembers(
-          {.order = {.kind = gossip::Order::Kind::kStartOver},
-           .timeout = kPatience,
-           .done = [](const auto& plan) { SLIP_CHECK_OK(plan.status()); }});
-      stray->host->Wake();
+      StartOver(*stray->host);
     }
     const auto is_at_rest = [this](const Machine& each) { return IsAtRest(*each.host); };
     if (!Await([&] { return std::all_of(machines_.begin(), machines_.end(), is_at_rest); }))
       Fail("liveness", "not all machines are back");
     CheckKeys(/*victim=*/nullptr);
+  }
+
+  // Returns when the node has its new id: until then a clone seems to be at rest.
+  void StartOver(NodeHost& host) {
+    const gossip::NodeId old_id = host.replica().engine().node_id();
+    host.replica().ChangeMembers({.order = {.kind = gossip::Order::Kind::kStartOver},
+                                  .timeout = kPatience,
+                                  .done = [](const auto& plan) { SLIP_CHECK_OK(plan.status()); }});
+    host.Wake();
+    if (!Await([&] { return host.is_up() && host.replica().engine().node_id() != old_id; }))
+      Fail("liveness", "a node does not start over");
   }
 
   bool IsAtRest(NodeHost& host) {
