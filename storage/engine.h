@@ -192,7 +192,7 @@ class Engine {
 
   // Returns this moment of the store, all of it durable, for SaveSnapshot (snapshot.h): each record
   // appended before the call is in it, of a batch all or none. Waits for a step of Maintain, not
-  // for writers, nor they for it. Errors as Flush; DATA_LOSS if the manifest is damaged.
+  // for writers, nor they for it. Errors as Flush, or if the manifest cannot be read.
   virtual absl::StatusOr<SnapshotSource> PinSnapshot() = 0;
 
   // Lets compaction drop, for good, values that expire at `until` or before. Such a key keeps its
