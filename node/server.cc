@@ -211,10 +211,10 @@ absl::Status Server::Listen() {
 }
 
 void Server::OnDiskChanged() {
+  const bool hangs = replica_->store().disk().hangs();
   // The gates refuse, as the workers behind them may all be waiting for the disk.
-  for (CallGate* const gate : {&peer_gate_, &admin_gate_}) {
-    gate->set_disk_hangs(replica_->store().disk().hangs());
-  }
+  for (CallGate* const gate : {&peer_gate_, &admin_gate_}) gate->set_disk_hangs(hangs);
+  if (hangs) commits_->NoteHang();
   grpc_server_->GetHealthCheckService()->SetServingStatus(!replica_->stands_aside());
   protocol_->Wake();
 }

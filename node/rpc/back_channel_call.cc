@@ -94,7 +94,8 @@ class IncomingCall {
         serving_.Answer(std::move(request), caller, call_.request().size(), &lsn));
     served_.answer.set_response(EncodeResponse(response));
     SLIP_RETURN_IF_ERROR(served_.ticket.AddBytes(served_.answer.response().size()));
-    serving_.commits->RunWhenDurable(lsn, [this](const absl::Status& status) { Finish(status); });
+    serving_.commits->RunWhenDurable(
+        lsn, [this](const absl::Status& status) { Finish(status); }, CommitQueue::OnHang::kRefuse);
     return absl::OkStatus();
   }
 

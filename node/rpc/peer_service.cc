@@ -84,7 +84,7 @@ class PeerService final : public Stubs::WithRawCallbackMethod_PushRecords<EpochM
       if (const absl::Status status = call->AddBytes(bytes.size()); !status.ok()) {
         return call->FinishWith(status);
       }
-      call->FinishWhenDurable(lsn);
+      call->AnswerPeerWhenDurable(lsn);
     };
     return StartSlowCall(serving_, context, Method::kPushRecords, request->Length(), serve);
   }
@@ -172,7 +172,7 @@ class PeerService final : public Stubs::WithRawCallbackMethod_PushRecords<EpochM
           if (const absl::Status status = call->AddBytes(response->ByteSizeLong()); !status.ok()) {
             return call->FinishWith(status);
           }
-          call->FinishWhenDurable(lsn);
+          call->AnswerPeerWhenDurable(lsn);
         });
   }
 

@@ -62,6 +62,14 @@ class UnaryCall final : public grpc::ServerUnaryReactor {
         });
   }
 
+  // Ends a peer's call well when what it speaks of is durable. The peer would wait long for a disk
+  // that hangs, and never learn why, so that ends the call too.
+  void AnswerPeerWhenDurable(storage::Lsn lsn) {
+    serving_->commits->RunWhenDurable(
+        lsn, [this](const absl::Status& durable) { FinishWith(durable); },
+        CommitQueue::OnHang::kRefuse);
+  }
+
   // Ends the call well with `response`, which gets the token and the level.
   template <typename Response>
   void Succeed(Response& response) {

@@ -7,6 +7,7 @@
 #include "absl/status/statusor.h"
 #include "absl/types/optional.h"
 #include "base/error_reason.h"
+#include "gossip/marks/disk_state.h"
 #include "node/threads/real_clock.h"
 
 namespace slipstream::node {
@@ -33,21 +34,35 @@ CommitQueue::CommitQueue(storage::Engine* engine, const CommitOptions& options, 
   answerer_ = std::thread([this] { RunAnswers(); });
 }
 
-void CommitQueue::RunWhenDurable(storage::Lsn lsn, Answer answer) {
+void CommitQueue::RunWhenDurable(storage::Lsn lsn, Answer answer, OnHang on_hang) {
   absl::Status failure;
   // The answer speaks of what was seen in part.
   if (lsn == storage::kNeverDurable) failure = engine_->status();
   if (lsn > engine_->durable_lsn()) {
     absl::MutexLock lock(&mutex_);
+    // Under the lock, so that either this sees the hang, or NoteHang sees the answer.
+    if (on_hang == OnHang::kRefuse && options_.disk != nullptr && options_.disk->hangs())
+      failure = gossip::DiskHangsError();
     if (!failure_.ok()) failure = failure_;
     // It may have become durable meanwhile, and its flush delivered already.
     if (failure.ok() && lsn > engine_->durable_lsn()) {
-      waiting_.push_back({.lsn = lsn, .answer = std::move(answer)});
+      waiting_.push_back({.lsn = lsn, .answer = std::move(answer), .on_hang = on_hang});
       wanted_lsn_ = std::max(wanted_lsn_, lsn);
       return;
     }
   }
   answer(failure);
+}
+
+void CommitQueue::NoteHang() {
+  absl::MutexLock lock(&mutex_);
+  const auto first_refused =
+      std::partition(waiting_.begin(), waiting_.end(),
+                     [](const Waiting& waiting) { return waiting.on_hang == OnHang::kWait; });
+  for (auto each = first_refused; each != waiting_.end(); ++each) {
+    ready_.emplace_back(std::move(*each)).refusal = gossip::DiskHangsError();
+  }
+  waiting_.erase(first_refused, waiting_.end());
 }
 
 void CommitQueue::TakeFlush() {

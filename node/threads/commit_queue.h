@@ -51,12 +51,19 @@ class CommitQueue {
   CommitQueue(const CommitQueue&) = delete;
   CommitQueue& operator=(const CommitQueue&) = delete;
 
+  // Whether an answer goes on waiting when the disk is found to hang, or is run with DISK_HANGS.
+  enum class OnHang { kWait, kRefuse };
+
   // Runs `answer` once, with OK when records up to `lsn` are durable, or with the engine's failure,
   // or with RESOURCE_EXHAUSTED if the disk has no space to make them so: they stay, and may yet be.
   // That holds under every policy. It runs at once, on the caller's thread, if they are durable;
   // else on a thread of the queue, where it must be short. Never under a lock. Not after Stop has
   // returned.
-  void RunWhenDurable(storage::Lsn lsn, Answer answer) ABSL_LOCKS_EXCLUDED(mutex_);
+  void RunWhenDurable(storage::Lsn lsn, Answer answer, OnHang on_hang = OnHang::kWait)
+      ABSL_LOCKS_EXCLUDED(mutex_);
+
+  // To be called when CommitOptions::disk has found that the disk hangs.
+  void NoteHang() ABSL_LOCKS_EXCLUDED(mutex_);
 
   // Counts what was appended: see write_bytes_target.
   void NoteAppended(size_t bytes) ABSL_LOCKS_EXCLUDED(mutex_);
@@ -72,6 +79,7 @@ class CommitQueue {
   struct Waiting {
     storage::Lsn lsn = 0;
     Answer answer;
+    OnHang on_hang = OnHang::kWait;
     // Not OK: why a flush that goes on otherwise did not make it durable.
     absl::Status refusal;
   };

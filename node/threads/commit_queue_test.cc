@@ -194,6 +194,33 @@ TEST_F(CommitQueueTest, NoAnswerIsLostBetweenFlushes) {
   EXPECT_EQ(engine_->durable_lsn(), engine_->appended_lsn());
 }
 
+TEST_F(CommitQueueTest, AHangEndsOnlyTheAnswersThatAskForIt) {
+  DiskWatch watch;
+  OpenInUse({.disk = &watch});
+  HeldWrites held(&disk_);
+  const storage::Lsn lsn = Put("key");
+  absl::Notification answered;
+  queue_->RunWhenDurable(lsn, [&answered](const absl::Status& status) {
+    EXPECT_OK(status);
+    answered.Notify();
+  });
+  held.AwaitStart(0);
+  absl::BlockingCounter refused(2);
+  const auto expect_refusal = [&refused](const absl::Status& status) {
+    EXPECT_EQ(base::ReasonOf(status), "DISK_HANGS");
+    refused.DecrementCount();
+  };
+  queue_->RunWhenDurable(lsn, expect_refusal, CommitQueue::OnHang::kRefuse);
+  while (!watch.hangs()) watch.Look(DiskWatch::Space::kEnough);
+  queue_->NoteHang();
+  queue_->RunWhenDurable(lsn, expect_refusal, CommitQueue::OnHang::kRefuse);
+  refused.Wait();
+  EXPECT_FALSE(answered.HasBeenNotified());
+  held.Release(0);
+  answered.WaitForNotification();
+  queue_->Stop();
+}
+
 TEST_F(CommitQueueTest, StopAnswersWhatWaits) {
   Open({});
   const storage::Lsn lsn = Put("key");

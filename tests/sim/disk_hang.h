@@ -5,7 +5,9 @@
 #ifndef SLIPSTREAM_TESTS_SIM_DISK_HANG_H_
 #define SLIPSTREAM_TESTS_SIM_DISK_HANG_H_
 
+#include <cstdint>
 #include <functional>
+#include <map>
 #include <utility>
 #include <vector>
 
@@ -28,18 +30,28 @@ class DiskHang {
   }
   void Hold(Action action) { held_.push_back(std::move(action)); }
 
+  // Returns an action that runs `answer`, unless RefuseAnswers has run `refusal` before it.
+  // That is for answers that wait for the log: a thread that hangs itself refuses nothing.
+  Action Refusable(Action answer, Action refusal);
+  // The node has noticed the hang: as CommitQueue::NoteHang.
+  void RefuseAnswers();
+
   // That thread was the one of the protocol path, which takes no further step.
   void BlockProtocol() { blocks_protocol_ = true; }
   bool blocks_protocol() const { return blocks_protocol_; }
 
   // Returns what was held, in its order.
   std::vector<Action> End();
+  // The node has died, and all that it held with it.
+  void Forget();
 
  private:
   bool is_on_ = false;
   bool blocks_protocol_ = false;
   absl::optional<node::DiskWatch::Operation> sync_;
   std::vector<Action> held_;
+  uint64_t last_answer_id_ = 0;
+  std::map<uint64_t, Action> refusals_;  // By the id of the answer that waits.
 };
 
 }  // namespace slipstream::sim

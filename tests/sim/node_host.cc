@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
@@ -13,6 +14,7 @@
 #include "base/crc32c.h"
 #include "base/error_reason.h"
 #include "gossip/contact.h"
+#include "gossip/marks/disk_state.h"
 #include "gossip/marks/features.h"
 #include "gossip/marks/window.h"
 #include "merkle/reconcile_message.h"
@@ -131,7 +133,7 @@ void NodeHost::Crash(Death death) {
     world_->Tell(&Checker::OnReplaced, index_, Replacement::kEmpty);
   ++life_;
   watchers_.clear();
-  hang_.End();
+  hang_.Forget();
   // On a disk that fails, a stop is a kill.
   if (death == Death::kStop) replica_->Close().IgnoreError();
   replica_.reset();
@@ -250,6 +252,7 @@ void NodeHost::ResumeDisk() {
 
 void NodeHost::WatchDisk() {
   replica_->store().disk().Look(node::DiskWatch::Space::kEnough);
+  if (replica_->store().disk().hangs()) hang_.RefuseAnswers();
   Later(node::DiskWatch::kPeriod, [this] { WatchDisk(); });
 }
 
@@ -519,9 +522,9 @@ void NodeHost::OnRequest(size_t from, const node::PeerCaller& caller, uint64_t l
     ForEachRecord(*request, [this](const storage::Record& record) {
       world_->Tell(&Checker::OnRecordReceived, index_, record);
     });
-    Action respond = [this, from, life, call_id, response = std::move(response)] {
-      SendResponse(from, life, call_id, response);
-    };
+    const auto send = std::bind_front(&NodeHost::SendResponse, this, from, life, call_id);
+    Action respond = std::bind_front(send, std::move(response));
+    if (!hangs) respond = hang_.Refusable(respond, [send] { send(gossip::DiskHangsError()); });
     if (hangs) {
       hang_.Hold([this, lsn, respond] { WhenDurable(lsn, respond); });
     } else if (delay == absl::ZeroDuration()) {

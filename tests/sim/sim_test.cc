@@ -41,6 +41,10 @@ TEST_P(SimTest, KeepsAllPromisesWhenOneMachineOfAClusterWithAPastHasAnAccident) 
 INSTANTIATE_TEST_SUITE_P(Seeds, SimTest, testing::Range<uint64_t>(1, kTestedSeedCount + 1),
                          testing::PrintToStringParamName());
 
+TEST(HangingLeaderSimTest, IsNamedByAPeerWhoseCallAlreadyWaitsForItsDisk) {
+  EXPECT_TRUE(KeptAllPromises(RunSimulation(551037, Kind::kSerial))) << "with --serial";
+}
+
 TEST(LongSimTest, KeepsAllPromisesWhereSpillsCompactionAndFaultsMeet) {
   const SimulationResult result = RunSimulation(2, Kind::kLong);
   EXPECT_TRUE(KeptAllPromises(result)) << "with --long";
