@@ -4,11 +4,13 @@ import { randomBytes } from "node:crypto";
 import { hostname } from "node:os";
 import { LockHeldError, LockLostError, OutcomeUnknownError, UnavailableError } from "./errors";
 import type { Kind } from "./failover";
-import { backoffMs, checkDuration, pause } from "./time";
+import { backoffMs, checkDuration, pause, Stopwatch } from "./time";
 import type { Version } from "./types";
 
 const TTL_MS = 10_000;
 const PAUSE_MS_MAX = 500;
+/** Timers stand still while the machine is suspended, so a holder reads the clock this often. */
+const TICK_MS = 1000;
 /** Waiting does not mend these. */
 const LASTING_REASONS = ["SERVER_OLD", "MEMBER_OLD"];
 
@@ -41,8 +43,8 @@ export class Lock {
   readonly #losing = new AbortController();
   /** Is aborted when the lock is released or lost. */
   readonly #ending = new AbortController();
-  /** When the key may expire at the earliest, by performance.now(). */
-  #leaseEnd = 0;
+  /** Runs since the request that last wrote the key was sent. */
+  #lease: Stopwatch;
   #leaseTimer: NodeJS.Timeout | undefined;
   /** Why the last renewal has failed, for the message. */
   #obstacle = "";
@@ -53,29 +55,29 @@ export class Lock {
     checkDuration("ttlMs", ttlMs);
     if (!(waitMs >= 0)) throw new RangeError(`waitMs is ${waitMs}, not 0 or more`);
     const holder = `${hostname()}:${process.pid}:${randomBytes(8).toString("hex")}`;
-    const end = performance.now() + waitMs;
+    const waiting = new Stopwatch();
     let mayBeOurs = false;
     for (let round = 0; ; round++) {
       const wasSettled: boolean = !mayBeOurs;
       let obstacle: Error | undefined;
       try {
-        let sentAt = performance.now();
+        let lease = new Stopwatch();
         // After one unknown outcome a second does no harm, as a renewal follows.
         let grant = await key.swap(mayBeOurs ? "repeatable" : "once", null, holder, { ttlMs });
-        const isShort = () => performance.now() > sentAt + (ttlMs * 2) / 3;
+        const isShort = () => lease.elapsedMs > (ttlMs * 2) / 3;
         // A renewal adopts a grant whose answer was lost, and lengthens one that came late.
         if (grant ? isShort() : mayBeOurs) {
           mayBeOurs = true;
-          sentAt = performance.now();
+          lease = new Stopwatch();
           grant = await key.swap("repeatable", holder, holder, { ttlMs });
         }
-        if (grant && !isShort()) return new Lock(grant.hlc, key, holder, ttlMs, sentAt);
+        if (grant && !isShort()) return new Lock(grant.hlc, key, holder, ttlMs, lease);
       } catch (error) {
         if (error instanceof OutcomeUnknownError) mayBeOurs = true;
         else if (!isPassing(error)) throw error;
         obstacle = error;
       }
-      const leftMs = end - performance.now();
+      const leftMs = waitMs - waiting.elapsedMs;
       // However short the wait, an unknown outcome gets one more try that settles it.
       if (leftMs <= 0 && !(wasSettled && mayBeOurs)) {
         const detail = `somebody else holds the lock ${key.name}`;
@@ -91,20 +93,21 @@ export class Lock {
     key: LockKey,
     holder: string,
     ttlMs: number,
-    sentAt: number,
+    lease: Stopwatch,
   ) {
     this.#key = key;
     this.#holder = holder;
     this.#ttlMs = ttlMs;
-    this.#extend(sentAt);
+    this.#lease = lease;
+    this.#watchLease();
     key.closed.addEventListener("abort", this.#onClosed);
     if (key.closed.aborted) this.#onClosed();
     void this.#renew();
   }
 
-  /** Whether the lock is still held. It looks at the clock, so it is right after a stall too. */
+  /** Whether the lock is still held. It reads the clock, so it is right after a suspend too. */
   get held(): boolean {
-    if (performance.now() >= this.#leaseEnd) this.#lose("it was not renewed in time");
+    if (this.#leftMs <= 0) this.#lose("it was not renewed in time");
     return !this.#ending.signal.aborted;
   }
 
@@ -120,34 +123,39 @@ export class Lock {
     await this.#key.swap("repeatable", this.#holder, null, {});
   }
 
+  /** How long the key lasts at least. */
+  get #leftMs(): number {
+    return this.#ttlMs - this.#lease.elapsedMs;
+  }
+
   async #renew(): Promise<void> {
-    let pauseMs = 0;
-    while (true) {
-      const dueInMs = this.#leaseEnd - (this.#ttlMs * 2) / 3 - performance.now();
-      await pause(Math.max(dueInMs, pauseMs), this.#ending.signal);
-      const sentAt = performance.now();
-      if (!this.held) return;
+    while (this.held) {
+      const leftMs = this.#leftMs;
+      const dueInMs = leftMs - (this.#ttlMs * 2) / 3;
+      if (dueInMs > 0) {
+        await pause(Math.min(dueInMs, TICK_MS), this.#ending.signal);
+        continue;
+      }
       try {
+        const lease = new Stopwatch();
         // It may be done twice, as nobody else writes this value.
-        const options = { ttlMs: this.#ttlMs, timeoutMs: this.#leaseEnd - sentAt };
+        const options = { ttlMs: this.#ttlMs, timeoutMs: leftMs };
         const renewal = await this.#key.swap("repeatable", this.#holder, this.#holder, options);
         if (!renewal) this.#lose("its key is gone, or has another value");
-        else if (this.held) this.#extend(sentAt);
-        pauseMs = 0;
+        else if (this.held) this.#lease = lease;
+        this.#obstacle = "";
       } catch (error) {
         // The lease holds whatever the error, and its end bounds these tries.
         this.#obstacle = ` (${(error as Error).message})`;
-        pauseMs = backoffMs(1);
+        await pause(backoffMs(1), this.#ending.signal);
       }
     }
   }
 
-  #extend(sentAt: number): void {
-    this.#obstacle = "";
-    this.#leaseEnd = sentAt + this.#ttlMs;
-    clearTimeout(this.#leaseTimer);
-    const expire = () => this.#lose("it was not renewed in time");
-    this.#leaseTimer = setTimeout(expire, this.#leaseEnd - performance.now());
+  /** Loses the lock when its lease is over, also while a renewal is under way. */
+  #watchLease(): void {
+    if (!this.held) return;
+    this.#leaseTimer = setTimeout(() => this.#watchLease(), Math.min(this.#leftMs, TICK_MS));
   }
 
   readonly #onClosed = () => this.#lose("the client was closed");

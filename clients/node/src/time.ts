@@ -1,10 +1,26 @@
-// Pauses and time limits. Moments are those of performance.now(), which nobody can set.
+// Clocks, pauses and time limits. Moments are those of performance.now(), which nobody can set.
 
+import { uptime } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 
 /** A timer that is set to more fires at once. */
 const TIMER_MS_MAX = 2 ** 31 - 1;
 const PAUSE_MS_MIN = 50;
+
+/** Measures the time since it was made, with the time for which the machine was suspended. */
+export class Stopwatch {
+  readonly #steadyStart = performance.now();
+  readonly #bootStart = bootClockMs();
+
+  get elapsedMs(): number {
+    return Math.max(performance.now() - this.#steadyStart, bootClockMs() - this.#bootStart);
+  }
+}
+
+/** Outside Linux the uptime may come in whole seconds, so the wall clock stands in there. */
+function bootClockMs(): number {
+  return process.platform === "linux" ? uptime() * 1000 : Date.now();
+}
 
 /** Returns `ms` if a timer can wait that long. */
 export function checkDuration(name: string, ms: number): number {

@@ -3,6 +3,7 @@
 const assert = require("node:assert/strict");
 const { once } = require("node:events");
 const net = require("node:net");
+const os = require("node:os");
 const { pipeline } = require("node:stream");
 const { after, test } = require("node:test");
 const { Client, LockLostError, SlipstreamError } = require("slipstream-kv");
@@ -104,4 +105,17 @@ test("withLock rejects if the lock was lost during its work", async () => {
   const other = new Client(ENDPOINT, { timeoutMs });
   const work = (lock) => Promise.all([once(lock.lost, "abort"), other.close()]);
   await assert.rejects(other.withLock("lost", work), LockLostError);
+});
+
+test("a lock counts the time for which the machine was suspended", {
+  timeout: 50_000,
+}, async (t) => {
+  const options = { ttlMs: HOUR_MS };
+  const [asked, awaited] = [await db.lock("asked", options), await db.lock("awaited", options)];
+  // A suspend moves these two clocks, but neither performance.now() nor any timer.
+  const [{ uptime }, { now }] = [os, Date];
+  t.mock.method(os, "uptime", () => uptime() + HOUR_MS / 1000);
+  t.mock.method(Date, "now", () => now() + HOUR_MS);
+  assert.equal(asked.held, false);
+  await once(awaited.lost, "abort");
 });
