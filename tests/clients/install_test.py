@@ -3,8 +3,10 @@
 
 import argparse
 import os
+import shutil
 import subprocess
 import sys
+import tempfile
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).absolute().parents[1] / "integration"))
@@ -58,12 +60,21 @@ class InstallTest(harness.TestCase):
                               f"--python-executable={python}", "app.py", check=False)
     self.assertRegex(findings, r'\Aapp.py:\d+: error: Argument "level" .*\n\Z')
 
-  def test_the_npm_archive_runs(self):
+  def assert_runs_after_npm_install(self, *arguments):
     Path(self.path("package.json")).write_text("{}")
-    self.run_there("npm", "install", "--prefer-offline", "--ignore-scripts", "--no-audit",
-                   "--no-fund", self.package("slipstream-kv-{}.tgz"))
+    self.run_there("npm", "install", "--prefer-offline", "--no-audit", "--no-fund", *arguments)
     Path(self.path("app.mjs")).write_text(NODE_PROGRAM)
     self.assertEqual(self.run_there("node", "app.mjs", self.daemon().start().endpoint), "1 Ada\n")
+
+  def test_the_npm_archive_runs(self):
+    self.assert_runs_after_npm_install("--ignore-scripts", self.package("slipstream-kv-{}.tgz"))
+
+  def test_npm_installs_the_folder_of_a_fresh_clone(self):
+    clone = self.enterContext(tempfile.TemporaryDirectory())
+    for folder in ("clients/node", "proto"):
+      shutil.copytree(harness.repository_path(folder), f"{clone}/{folder}",
+                      ignore=shutil.ignore_patterns("node_modules", "dist", "generated"))
+    self.assert_runs_after_npm_install("--omit=dev", f"{clone}/clients/node")
 
   def test_clients_can_be_generated_from_the_packages_of_the_daemon(self):
     self.run_there("dpkg-deb", "--extract", self.package("slipstream_{}_*.deb"), ".")

@@ -13,6 +13,8 @@ export interface ErrorFacts {
 
 /** A call has failed. Unless the error is of a class below, a node has refused the request. */
 export class SlipstreamError extends Error implements ErrorFacts {
+  // Each class spells its name out, as a bundler may rename the class.
+  override name = "SlipstreamError";
   readonly reason: string;
   readonly code: string;
   readonly endpoint: string;
@@ -20,7 +22,6 @@ export class SlipstreamError extends Error implements ErrorFacts {
 
   constructor({ reason, code, endpoint = "", detail }: ErrorFacts) {
     super(`${reason}${endpoint && ` at ${endpoint}`}: ${detail}`);
-    this.name = new.target.name;
     this.reason = reason;
     this.code = code;
     this.endpoint = endpoint;
@@ -29,19 +30,29 @@ export class SlipstreamError extends Error implements ErrorFacts {
 }
 
 /** No node has done the call, and nothing was written. */
-export class UnavailableError extends SlipstreamError {}
+export class UnavailableError extends SlipstreamError {
+  override name = "UnavailableError";
+}
 
 /** The write may have been done, or may yet be. */
-export class OutcomeUnknownError extends SlipstreamError {}
+export class OutcomeUnknownError extends SlipstreamError {
+  override name = "OutcomeUnknownError";
+}
 
 /** A key did not have what was expected, and nothing was written. */
-export class ConflictError extends SlipstreamError {}
+export class ConflictError extends SlipstreamError {
+  override name = "ConflictError";
+}
 
 /** Somebody else held the lock for as long as the call would wait. */
-export class LockHeldError extends SlipstreamError {}
+export class LockHeldError extends SlipstreamError {
+  override name = "LockHeldError";
+}
 
 /** The lock was lost before it was released: somebody else may have held it meanwhile. */
-export class LockLostError extends SlipstreamError {}
+export class LockLostError extends SlipstreamError {
+  override name = "LockLostError";
+}
 
 export function hasReason(error: unknown, reason: string): boolean {
   return error instanceof SlipstreamError && error.reason === reason;

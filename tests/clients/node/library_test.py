@@ -32,6 +32,17 @@ const db = new (require("slipstream-kv").Client)(process.argv[1], {
 db.get("key").then(() => console.log("OK"), (error) => console.log(error.message));
 """
 
+# The sum needs all 64 bits, which Protobuf has only if it finds its package "long".
+BUNDLED_PROGRAM = """
+import { Client } from "slipstream-kv";
+
+const db = new Client(process.argv[2], { tlsDir: process.argv[3], timeoutMs: 30000 });
+db.incr(process.argv[1], { by: 2n ** 62n + 1n })
+  .then((sum) => db.transact({ absent: "" }, {}).catch((error) => console.log(sum, error.name)));
+"""
+# What docs/nodejs.md recommends for programs that bundle Express.
+BANNER = 'import { createRequire } from "module"; const require = createRequire(import.meta.url);'
+
 
 class LibraryTest(harness.TestCase):
 
@@ -70,6 +81,23 @@ class LibraryTest(harness.TestCase):
         for await (const _ of db.scan()) break;
         for await (const _ of db.watch({ present: true })) break;""")
     self.node(program, self.daemon().start().endpoint)
+
+  def test_it_works_in_a_bundle(self):
+    app, endpoint = self.make_client(), self.start_secure_node()
+    with_store = 'import "slipstream-kv/express";' + BUNDLED_PROGRAM
+    for name, program, flags in (
+        ("plain.mjs", BUNDLED_PROGRAM, ["--format=esm"]),
+        ("store.mjs", with_store, ["--format=esm", "--minify", f"--banner:js={BANNER}"]),
+        ("store.cjs", with_store, ["--format=cjs"])):
+      with self.subTest(name):
+        (self.home / name).with_suffix(".js").write_text(program)
+        built = harness.run([self.home / "node_modules/.bin/esbuild", "--bundle", "--platform=node",
+                             "--log-level=warning", f"--outfile={self.path(name)}", *flags,
+                             (self.home / name).with_suffix(".js")], **self.variables)
+        self.assertEqual((built.code, built.error), (0, ""))
+        # Without NODE_PATH, the program finds no package beside its bundle.
+        done = harness.run([node_package.NODE, self.path(name), endpoint, app])
+        self.assertEqual((done.text, done.error), (f"{2**62 + 1}n ConflictError\n", ""))
 
   def cert(self, *arguments: str, authority: str = "ca"):
     done = harness.slipctl("cert", *arguments, f"--ca-dir={self.path(authority)}")
