@@ -1,9 +1,10 @@
-// Makes src/generated of kv.proto: its messages as JSON, and their types.
+// Makes src/generated of the .proto files: their messages as JSON, and their types.
 const { execFileSync } = require("node:child_process");
 const fs = require("node:fs");
 const protobuf = require("protobufjs");
 
-const PROTO = "../../proto/slipstream/v1/kv.proto";
+const ROOT = "../../proto";
+const PROTOS = ["slipstream/v1/kv.proto", "slipstream/v1/admin.proto"];
 const FOLDER = "src/generated";
 
 for (const folder of [FOLDER, "dist"]) fs.rmSync(folder, { recursive: true, force: true });
@@ -12,8 +13,10 @@ execFileSync("proto-loader-gen-types", [
   "--longs=String",
   "--defaults",
   "--grpcLib=@grpc/grpc-js",
-  "-O",
-  FOLDER,
-  PROTO,
+  `--includeDirs=${ROOT}`,
+  `--outDir=${FOLDER}`,
+  ...PROTOS,
 ]);
-fs.writeFileSync(`${FOLDER}/kv.json`, JSON.stringify(protobuf.loadSync(PROTO)));
+const messages = new protobuf.Root();
+messages.resolvePath = (_, path) => `${ROOT}/${path}`;
+fs.writeFileSync(`${FOLDER}/messages.json`, JSON.stringify(messages.loadSync(PROTOS)));

@@ -17,6 +17,8 @@ import network  # noqa: E402
 from cluster import harness  # noqa: E402
 
 SECONDS_MAX = cluster.SECONDS_MAX
+# The certificate of each node of a cluster has this name too.
+SHARED_NAME = "kv.test"
 
 
 @functools.cache
@@ -54,7 +56,7 @@ class TestCase(harness.TestCase):
     self.nodes = []
     for number, (host, program) in enumerate(zip(hosts, programs or (self.program,) * 3), 1):
       name, tls_dir = f"n{number}", self.path(f"n{number}.tls")
-      self.cert("node", name, f"--host={host.address}", f"--out={tls_dir}")
+      self.cert("node", name, f"--host={host.address},{SHARED_NAME}", f"--out={tls_dir}")
       node = cluster.SecureNode(self.path(name), self.path("admin"), name=name,
                                 listen=host.endpoint, peers=",".join(endpoints_of(hosts)),
                                 flags=(*cluster.FLAGS, f"--tls-dir={tls_dir}", *flags))

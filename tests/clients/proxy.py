@@ -19,6 +19,10 @@ class Proxy(grpc.GenericRpcHandler):
     self.answers_to_lose = collections.Counter()
     # For a method, what runs between each answer of the node and the client.
     self.on_answer = {}
+    # For a method, what turns the bytes of each answer into those that the client gets.
+    self.rewrites = {}
+    # For a method, the reason with which its calls are refused before they reach the node.
+    self.refusals = {}
     self.stopped = threading.Event()
     self._channel = grpc.insecure_channel(target, [("grpc.enable_http_proxy", 0)])
     # It answers pings as a node does, so keepalive sees nothing wrong.
@@ -35,10 +39,15 @@ class Proxy(grpc.GenericRpcHandler):
 
   def service(self, handler_call_details):
     path = handler_call_details.method
-    method = path.rpartition("/")[2]
+    service, _, method = path.rpartition("/")
+    if service == "/grpc.health.v1.Health":  # A keepalive, which any answer satisfies.
+      return None
 
     def relay(requests, context):
       self.calls[method] += 1
+      if reason := self.refusals.get(method):
+        context.set_trailing_metadata([("slipstream-reason", reason)])
+        context.abort(grpc.StatusCode.UNAVAILABLE, "the call is refused")
       loses = self.answers_to_lose[method] > 0
       self.answers_to_lose[method] -= loses
       call = self._channel.stream_stream(path)(requests)
@@ -49,7 +58,7 @@ class Proxy(grpc.GenericRpcHandler):
           context.abort(grpc.StatusCode.UNAVAILABLE, "the answer is lost")
         for answer in answers:
           self.on_answer.get(method, lambda: None)()
-          yield answer
+          yield self.rewrites.get(method, bytes)(answer)
       except grpc.RpcError as error:
         context.set_trailing_metadata(error.trailing_metadata() or ())
         context.abort(error.code(), error.details())

@@ -89,7 +89,7 @@ export class Client {
     this.#timeoutMs = checkDuration("timeoutMs", timeoutMs);
     this.#usesToken = sessionToken;
     const tls = tlsDir === undefined ? undefined : new TlsDirectory(tlsDir);
-    this.#failover = new Failover(unique, tls);
+    this.#failover = new Failover(unique, tls, () => this.#tokenToSend);
   }
 
   /** Ends the watches, and stops renewing the locks. Later calls reject with CLOSED. */
@@ -325,7 +325,7 @@ export class Client {
   async #call<T>(kind: Kind, options: CallOptions, attempt: TokenAttempt<T>): Promise<T> {
     try {
       return await this.#failover.call(kind, this.#timeoutOf(options), (connection, limitMs) => {
-        const sent = this.#usesToken ? this.token : "";
+        const sent = this.#tokenToSend;
         const keep = (answer: string) => {
           if (this.#usesToken) this.token = mergeTokens(this.token, sent, answer);
         };
@@ -339,6 +339,10 @@ export class Client {
       if (hasReason(error, "TOKEN_AHEAD")) this.token = "";
       throw error;
     }
+  }
+
+  get #tokenToSend(): string {
+    return this.#usesToken ? this.token : "";
   }
 
   #levelOf({ level }: CallOptions) {

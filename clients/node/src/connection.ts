@@ -3,17 +3,20 @@
 import { isIP } from "node:net";
 import * as grpc from "@grpc/grpc-js";
 import type { ErrorFacts } from "./errors";
+import { Keepalive } from "./keepalive";
 import type { TlsDirectory } from "./tls";
-import { type Method, type Request, type Response, SERVICE } from "./wire";
+import { METHODS, type Method, type Request, type Response } from "./wire";
+
+/** Above the greatest value, 8 MiB, with its key. */
+const MESSAGE_BYTES_MAX = 16 << 20;
 
 const CHANNEL_OPTIONS: grpc.ChannelOptions = {
-  "grpc.keepalive_time_ms": 5000,
-  "grpc.keepalive_timeout_ms": 5000,
-  "grpc.keepalive_permit_without_calls": 1,
-  // Above the greatest value, 8 MiB, with its key.
-  "grpc.max_receive_message_length": 16 << 20,
-  // Only the library knows which calls may be repeated.
-  "grpc.enable_retries": 0,
+  "grpc.max_receive_message_length": MESSAGE_BYTES_MAX,
+  // Without a policy, gRPC sends again only what the node has not begun, as when a connection ages
+  // out. For that it must keep the request.
+  "grpc.per_rpc_retry_buffer_size": MESSAGE_BYTES_MAX,
+  "grpc.retry_buffer_size": 4 * MESSAGE_BYTES_MAX,
+  // A name's DNS record must not bring a policy that repeats more.
   "grpc.service_config_disable_resolution": 1,
   // A proxy for the web that the environment names is no way to a database.
   "grpc.enable_http_proxy": 0,
@@ -22,8 +25,14 @@ const CHANNEL_OPTIONS: grpc.ChannelOptions = {
   "grpc.enable_channelz": 0,
 };
 
-/** gRPC for Node.js has no limit of its own on an attempt to connect. */
-const CONNECT_MS_MAX = 10_000;
+const SHUFFLED: grpc.ChannelOptions = {
+  "grpc.service_config": JSON.stringify({
+    loadBalancingConfig: [{ pick_first: { shuffleAddressList: true } }],
+  }),
+};
+
+/** gRPC tells this only in words. If it changes them, the library is merely more careful. */
+const UNSENT = /^(Stream refused by server|No connection established)/;
 
 /** How one attempt has failed. The caller of the library sees only the errors of errors.ts. */
 export class Failure implements ErrorFacts {
@@ -31,6 +40,8 @@ export class Failure implements ErrorFacts {
   readonly reason: string;
   /** Whether the reason is the node's own word. If not, the node may never have answered. */
   readonly isAnswer: boolean;
+  /** Whether gRPC knows that the node has not begun the call. */
+  readonly isUnsent: boolean;
 
   constructor(
     readonly endpoint: string,
@@ -47,6 +58,7 @@ export class Failure implements ErrorFacts {
       (reason === "MESSAGE_INVALID" && detail.startsWith("level"));
     this.reason = isOld ? "SERVER_OLD" : reason || this.code;
     this.isAnswer = reason !== "";
+    this.isUnsent = code === grpc.status.UNAVAILABLE && UNSENT.test(detail);
     if (isOld) this.detail = `the node's version lacks this (${detail || this.code})`;
   }
 }
@@ -62,30 +74,37 @@ export class Connection {
   /** When the node last answered, by performance.now(); undefined if it is in doubt. */
   answeredAt: number | undefined;
   readonly #channel: grpc.Client;
+  readonly #keepalive: Keepalive;
   readonly #madeAt = performance.now();
   /** Its owner, and the calls under way. */
   #userCount = 1;
 
+  /** With `shuffles`, it tries the addresses of a name in a random order. */
   constructor(
     readonly endpoint: string,
-    tls: TlsDirectory | undefined,
+    { tls, shuffles }: { tls: TlsDirectory | undefined; shuffles: boolean },
   ) {
     const host = endpoint.replace(/:\d+$/, "").replace(/^\[(.*)\]$/, "$1");
     const credentials = tls?.credentials(host) ?? grpc.credentials.createInsecure();
     // gRPC would send an address as the server's name, which TLS forbids. The credentials check
     // the certificate against the address all the same.
     const name = tls && isIP(host) ? { "grpc.ssl_target_name_override": "slipstream" } : {};
-    const options = { ...CHANNEL_OPTIONS, ...name };
+    const options = { ...CHANNEL_OPTIONS, ...name, ...(shuffles && SHUFFLED) };
     this.#channel = new grpc.Client(`dns:///${endpoint}`, credentials, options);
+    this.#keepalive = new Keepalive(this.#channel);
   }
 
   get isReady(): boolean {
     return this.#channel.getChannel().getConnectivityState(false) === grpc.connectivityState.READY;
   }
 
-  /** Whether it has had its time to connect, and is not connected. */
-  get isStuck(): boolean {
-    return !this.isReady && performance.now() - this.#madeAt > CONNECT_MS_MAX;
+  get ageMs(): number {
+    return performance.now() - this.#madeAt;
+  }
+
+  /** Whether the node has fallen silent, or has never answered the attempt to connect. */
+  get isDead(): boolean {
+    return this.#keepalive.hasFailed;
   }
 
   /** Keeps the connection open until `release`. */
@@ -99,17 +118,21 @@ export class Connection {
 
   /** Rejects with a Failure. */
   unary<M extends Method>(method: M, request: Request<M>, limitMs: number): Promise<Response<M>> {
-    const { path, requestSerialize, responseDeserialize } = SERVICE[method];
+    const { path, requestSerialize, responseDeserialize } = METHODS[method];
     return new Promise((resolve, reject) => {
-      this.#channel.makeUnaryRequest(
+      const call = this.#channel.makeUnaryRequest(
         path,
         requestSerialize,
         responseDeserialize,
         request,
         { deadline: Date.now() + limitMs },
-        (error, response) =>
-          error ? reject(this.#failureOf(error)) : resolve(response as Response<M>),
+        (error, response) => {
+          if (error) return reject(this.#failureOf(error));
+          this.#keepalive.noteAnswer();
+          resolve(response as Response<M>);
+        },
       );
+      this.#keepalive.guard(call);
     });
   }
 
@@ -119,10 +142,11 @@ export class Connection {
     requests: Request<M>[],
     limitMs = Infinity,
   ): Stream<Response<M>> {
-    const { path, requestSerialize, responseDeserialize } = SERVICE[method];
+    const { path, requestSerialize, responseDeserialize } = METHODS[method];
     const call = this.#channel.makeBidiStreamRequest(path, requestSerialize, responseDeserialize, {
       deadline: Date.now() + limitMs,
     });
+    this.#keepalive.guard(call);
     this.hold();
     call.once("status", () => this.release());
     // gRPC emits an error without destroying the stream, so a later read would not learn of it.
@@ -143,7 +167,9 @@ export class Connection {
       };
       const timer = silenceMs === undefined ? undefined : setTimeout(giveUp, silenceMs);
       try {
-        return (await responses.next()).value;
+        const { value } = await responses.next();
+        this.#keepalive.noteAnswer();
+        return value;
       } catch (error) {
         if (!isSilent) throw ending ? this.#failureOf(ending) : error;
         throw new Failure(this.endpoint, grpc.status.DEADLINE_EXCEEDED, "", "the node is silent");
@@ -169,6 +195,9 @@ export class Connection {
   }
 
   #failureOf({ code, details, metadata }: grpc.ServiceError): Failure {
+    if (this.isDead && code === grpc.status.CANCELLED) {
+      return new Failure(this.endpoint, grpc.status.UNAVAILABLE, "", "the node is silent");
+    }
     const trailer = (name: string) => String(metadata.get(`slipstream-${name}`)[0] ?? "");
     return new Failure(this.endpoint, code, trailer("reason"), details, trailer("token"));
   }

@@ -3,6 +3,7 @@
 import { setMaxListeners } from "node:events";
 import { Connection, Failure } from "./connection";
 import { ConflictError, OutcomeUnknownError, SlipstreamError, UnavailableError } from "./errors";
+import { FailbackSchedule, isNodeReady } from "./failback";
 import { backoffMs, pause } from "./time";
 import type { TlsDirectory } from "./tls";
 
@@ -11,6 +12,8 @@ const SHARES_MAX = 3;
 /** A write that cannot be repeated goes only to a node that has answered this lately. */
 const FRESH_MS = 1000;
 const TLS_CHECK_MS = 2000;
+/** A refusal leaves a younger connection alone, so that handshakes do not swamp the node. */
+const RENEWAL_AGE_MS_MIN = 200;
 
 /** A read; a write that may be done twice; a write that must not. */
 export type Kind = "read" | "repeatable" | "once";
@@ -30,6 +33,7 @@ const UNKNOWN = { isUnknown: true, mayPass: true };
 
 /** The failures after which another node is worth asking, by reason. */
 const VERDICTS: Readonly<Record<string, Verdict>> = {
+  DISK_HANGS: PASSING,
   DRAINING: PASSING,
   LEVEL_UNREACHABLE: PASSING,
   NODE_STALE: PASSING,
@@ -54,22 +58,29 @@ const VERDICTS: Readonly<Record<string, Verdict>> = {
 
 /** The nodes that a client knows, and its connections to them. */
 export class Failover {
-  readonly #connections = new Map<string, Connection>();
+  readonly #endpoints: readonly string[];
+  /** An endpoint whose connection was dropped has null. */
+  readonly #connections = new Map<string, Connection | null>();
   readonly #tls: TlsDirectory | undefined;
+  readonly #token: () => string;
+  readonly #failback = new FailbackSchedule();
   readonly #closing = new AbortController();
   #tlsCheckedAt = performance.now();
-  /** The endpoints, from the one that is asked first. It is replaced, never changed. */
-  #order: readonly string[];
+  /** The index of the endpoint that is asked first. */
+  #current = 0;
 
-  constructor(endpoints: readonly string[], tls: TlsDirectory | undefined) {
-    this.#order = endpoints;
+  /** `token` returns the session token that the next call would send. */
+  constructor(endpoints: readonly string[], tls: TlsDirectory | undefined, token: () => string) {
+    this.#endpoints = endpoints;
     this.#tls = tls;
+    this.#token = token;
     // Each watch, lock and pause listens.
     setMaxListeners(0, this.closed);
   }
 
+  /** The endpoints, from the one that is asked first. */
   get order(): readonly string[] {
-    return this.#order;
+    return [...this.#endpoints.slice(this.#current), ...this.#endpoints.slice(0, this.#current)];
   }
 
   get closed(): AbortSignal {
@@ -84,16 +95,17 @@ export class Failover {
 
   /** Returns how much of a call's time one node may take. */
   shareOf(timeoutMs: number): number {
-    return timeoutMs / Math.min(SHARES_MAX, this.#order.length);
+    return timeoutMs / Math.min(SHARES_MAX, this.#endpoints.length);
   }
 
   /** Makes attempts at one node after the other. Rejects with an error of errors.ts. */
   async call<T>(kind: Kind, timeoutMs: number, attempt: Attempt<T>): Promise<T> {
+    if (this.#current > 0 && this.#failback.beginCheck()) void this.#failBack();
     const end = performance.now() + timeoutMs;
     const shareMs = this.shareOf(timeoutMs);
     const failures: Failure[] = [];
     let unknown: Failure | undefined;
-    let endpoints = this.#order;
+    let endpoints = this.order;
     for (let round = 0; ; round++) {
       for (const endpoint of endpoints) {
         let connection: Connection | undefined;
@@ -116,7 +128,8 @@ export class Failover {
           }
           const verdict = this.judge(connection, error);
           if (!verdict) throw refusal(error, unknown);
-          if (verdict.isUnknown && isSent && kind !== "read") unknown = error;
+          const mayBeDone = verdict.isUnknown && isSent && !error.isUnsent;
+          if (mayBeDone && kind !== "read") unknown = error;
           if (unknown && kind === "once") throw outcomeUnknown(unknown);
           if (!verdict.mayPass) endpoints = endpoints.filter((other) => other !== endpoint);
           failures.push(error);
@@ -142,8 +155,10 @@ export class Failover {
     }
     if (this.#tls && performance.now() - this.#tlsCheckedAt > TLS_CHECK_MS) this.#refreshTls();
     let connection = this.#connections.get(endpoint);
-    if (!connection) {
-      connection = new Connection(endpoint, this.#tls);
+    if (!connection || connection.isDead) {
+      connection?.release();
+      // The address that the resolver names first may be that of the node which has just failed.
+      connection = new Connection(endpoint, { tls: this.#tls, shuffles: connection !== undefined });
       this.#connections.set(endpoint, connection);
     }
     connection.hold();
@@ -152,29 +167,74 @@ export class Failover {
 
   /** Learns from a failure. Returns undefined if no other node would answer otherwise. */
   judge(connection: Connection, failure: Failure): Verdict | undefined {
-    connection.answeredAt = failure.isAnswer ? performance.now() : undefined;
+    this.#review(connection, failure);
     if (failure.reason === "ACCESS_DENIED") {
-      this.#refreshTls();
       // The certificate that was refused may be one that has been replaced.
       return this.#connections.get(connection.endpoint) === connection ? undefined : PASSING;
     }
-    if (failure.reason === "UNAVAILABLE" || connection.isStuck) {
-      // gRPC would wait longer and longer before it tries again, and keep the old certificate.
-      this.#drop(connection);
-      this.#refreshTls();
-    }
     const verdict = VERDICTS[failure.reason];
-    if (verdict && this.#order[0] === connection.endpoint) this.#rotate(1);
+    if (verdict && this.#endpoints[this.#current] === connection.endpoint) {
+      this.#moveTo((this.#current + 1) % this.#endpoints.length);
+    }
     return verdict;
   }
 
   /** Lets the next calls begin at a node. */
   prefer(endpoint: string): void {
-    this.#rotate(this.#order.indexOf(endpoint));
+    this.#moveTo(this.#endpoints.indexOf(endpoint));
   }
 
-  #rotate(count: number): void {
-    this.#order = [...this.#order.slice(count), ...this.#order.slice(0, count)];
+  /** Has the next call connect anew, as the endpoint may lead to other nodes too. */
+  renew(connection: Connection): void {
+    if (connection.ageMs >= RENEWAL_AGE_MS_MIN) this.#drop(connection);
+  }
+
+  #moveTo(index: number): void {
+    if (index === this.#current) return;
+    this.#current = index;
+    this.#failback.noteDeparture();
+  }
+
+  /** Returns to the first of the earlier endpoints that is ready. No call waits for this. */
+  async #failBack(): Promise<void> {
+    const earlier = this.#endpoints.slice(0, this.#current);
+    const checks = earlier.map((endpoint) => this.#check(endpoint));
+    for (const [index, check] of checks.entries()) {
+      if (!(await check) || index >= this.#current) continue;
+      this.#current = index;
+      this.#failback.noteReturn();
+    }
+    this.#failback.endCheck();
+  }
+
+  /** Returns whether a node is ready. One that cannot be asked, for whatever cause, is not. */
+  async #check(endpoint: string): Promise<boolean> {
+    let connection: Connection | undefined;
+    try {
+      connection = this.hold(endpoint);
+      if (await isNodeReady(connection, this.#token)) return true;
+      this.renew(connection);
+    } catch (error) {
+      if (connection && error instanceof Failure) this.#review(connection, error);
+    } finally {
+      connection?.release();
+    }
+    return false;
+  }
+
+  /** Drops a connection that has failed, if a new one may do better. */
+  #review(connection: Connection, { reason, isAnswer }: Failure): void {
+    connection.answeredAt = isAnswer ? performance.now() : undefined;
+    if (reason === "ACCESS_DENIED") {
+      this.#refreshTls();
+    } else if (reason === "UNAVAILABLE") {
+      // gRPC would wait longer and longer before it tries again, and keep the old certificate.
+      this.#drop(connection);
+      this.#refreshTls();
+    } else if (isAnswer && VERDICTS[reason] && reason !== "TOO_BUSY") {
+      // A handshake would only add to the load of a node that is too busy.
+      this.renew(connection);
+    }
   }
 
   #refreshTls(): void {
@@ -183,12 +243,14 @@ export class Failover {
   }
 
   #dropAll(): void {
-    for (const connection of this.#connections.values()) this.#drop(connection);
+    for (const connection of this.#connections.values()) {
+      if (connection) this.#drop(connection);
+    }
   }
 
   #drop(connection: Connection): void {
     if (this.#connections.get(connection.endpoint) !== connection) return;
-    this.#connections.delete(connection.endpoint);
+    this.#connections.set(connection.endpoint, null);
     connection.release();
   }
 }

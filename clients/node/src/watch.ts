@@ -211,19 +211,21 @@ export class Watch implements AsyncIterable<WatchEvent> {
   /** Ends the call `from` if another node reaches more voters. */
   async #survey(from: Opened, reachableCount: number): Promise<void> {
     this.#surveyAt = Infinity;
-    const others = this.#failover.order.filter((it) => it !== from.connection.endpoint);
     const findBetter = async (endpoint: string) => {
       const connection = this.#failover.hold(endpoint);
       try {
         const { stream, first } = await this.#openAt(connection, {});
         this.#cancel(stream);
-        return first.reachableCount > reachableCount ? endpoint : undefined;
+        if (first.reachableCount > reachableCount) return endpoint;
+        this.#failover.renew(connection);
       } finally {
         connection.release();
       }
     };
+    // The watch's own endpoint is asked too, as its name may lead to other nodes.
+    const { order } = this.#failover;
     // A node that fails is no better.
-    const found = await Promise.all(others.map((it) => findBetter(it).catch(() => undefined)));
+    const found = await Promise.all(order.map((it) => findBetter(it).catch(() => undefined)));
     this.#surveyAt = performance.now() + SURVEY_MS;
     if (!this.#streams.has(from.stream)) return;
     this.#destination = found.find((endpoint) => endpoint !== undefined);

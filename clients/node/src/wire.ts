@@ -1,8 +1,9 @@
-// The messages of kv.proto, and the way between them and the values of types.ts.
+// The messages of the nodes, and the way between them and the values of types.ts.
 
 import { fromJSON, type MethodDefinition } from "@grpc/proto-loader";
 import type { Duration } from "./generated/google/protobuf/Duration";
-import messages from "./generated/kv.json";
+import messages from "./generated/messages.json";
+import type { AdminServiceDefinition } from "./generated/slipstream/v1/AdminService";
 import type { KvServiceDefinition } from "./generated/slipstream/v1/KvService";
 import { Level as WireLevel } from "./generated/slipstream/v1/Level";
 import type { Operation } from "./generated/slipstream/v1/Operation";
@@ -11,15 +12,18 @@ import type { Precondition } from "./generated/slipstream/v1/Precondition";
 import type { Version__Output } from "./generated/slipstream/v1/Version";
 import type { ByKey, Bytes, Expected, Item, Level, Version } from "./types";
 
-export type Method = keyof KvServiceDefinition;
-export type Request<M extends Method> = Parameters<KvServiceDefinition[M]["requestSerialize"]>[0];
-export type Response<M extends Method> = ReturnType<KvServiceDefinition[M]["responseDeserialize"]>;
+type Methods = KvServiceDefinition & AdminServiceDefinition;
+
+export type Method = keyof Methods;
+export type Request<M extends Method> = Parameters<Methods[M]["requestSerialize"]>[0];
+export type Response<M extends Method> = ReturnType<Methods[M]["responseDeserialize"]>;
 
 const DEFINITIONS = fromJSON(messages as object, { longs: String, defaults: true });
 
-export const SERVICE = DEFINITIONS["slipstream.v1.KvService"] as unknown as {
-  [M in Method]: MethodDefinition<Request<M>, Response<M>>;
-};
+export const METHODS = {
+  ...DEFINITIONS["slipstream.v1.KvService"],
+  ...DEFINITIONS["slipstream.v1.AdminService"],
+} as unknown as { [M in Method]: MethodDefinition<Request<M>, Response<M>> };
 
 const LEVELS = new Map<Level | undefined, WireLevel>([
   [undefined, WireLevel.LEVEL_UNSPECIFIED],
