@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# format.sh [--check]: formats the C++ and Protobuf files in place, or says which would change.
+# format.sh [--check]: formats the C++, Protobuf and Go files in place, or says which would change.
 set -euo pipefail
 cd "${BUILD_WORKSPACE_DIRECTORY:-$(dirname "${BASH_SOURCE[0]}")/..}"
 
 case "$*" in
-  "") clang_format=(-i) buf_format=(-w) ;;
-  --check) clang_format=(--dry-run -Werror) buf_format=(--diff --exit-code) ;;
+  "") clang_format=(-i) buf_format=(-w) gofmt=(-w) ;;
+  --check) clang_format=(--dry-run -Werror) buf_format=(--diff --exit-code) gofmt=(-d) ;;
   *)
     echo "usage: tools/format.sh [--check]" >&2
     exit 2
@@ -27,5 +27,13 @@ if [[ -x $buf ]]; then
   "$buf" format "${buf_format[@]}" proto || status=1
 else
   echo "Protobuf files were left alone: tools/setup.sh installs buf."
+fi
+
+if command -v gofmt >/dev/null; then
+  # The exit code of gofmt does not tell of a difference.
+  difference=$(gofmt -s "${gofmt[@]}" clients/go tests/clients/go) || status=1
+  [[ -z $difference ]] || { echo "$difference"; status=1; }
+else
+  echo "Go files were left alone: tools/setup.sh --all installs gofmt."
 fi
 exit "$status"

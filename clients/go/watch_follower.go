@@ -1,0 +1,169 @@
+package slipstream
+
+import (
+	"context"
+	"time"
+
+	"google.golang.org/grpc/codes"
+
+	pb "slipstream/v1"
+)
+
+const (
+	// surveyInterval is how often a watch at a node that is cut off looks for a better one.
+	surveyInterval = 5 * time.Second
+	surveyTimeout  = 2 * time.Second
+)
+
+// A follower takes one watch from node to node, by the rules of docs/watch.md. It belongs to the
+// watch's goroutine.
+type follower struct {
+	client  *Client
+	watcher *Watcher
+	// request is what the next call asks for.
+	request *pb.WatchRequest
+	maker   *eventMaker
+	pauses  backoff
+}
+
+// follow delivers events until ctx is done, or until an error that no node would mend.
+func (f *follower) follow(
+	ctx context.Context, stream *watchStream, first *pb.WatchResponse,
+) *Error {
+	f.pauses = backoff{limit: pauseMax}
+	isOver := func() bool { return ctx.Err() != nil || f.client.pool.isClosed() }
+	for {
+		err := f.read(ctx, stream, first)
+		stream.close()
+		if isOver() {
+			return nil
+		}
+		select {
+		case index := <-stream.destination:
+			f.client.failover.prefer(index)
+			f.request.MayStartOver = true
+		default:
+			if err.Reason != "TOKEN_TOO_OLD" && !f.client.failover.judge(stream.conn, err) {
+				return err
+			}
+		}
+		for stream = nil; stream == nil; {
+			sleep(ctx, f.client.pool, f.pauses.next())
+			stream, first, err = f.open(ctx)
+			if err != nil && isOver() {
+				return nil
+			}
+			if err != nil && (!err.Is(ErrUnavailable) || err.Reason == "SERVER_OLD") {
+				return err
+			}
+		}
+	}
+}
+
+// open begins a call at some node, and returns it with its first response.
+func (f *follower) open(
+	ctx context.Context,
+) (stream *watchStream, first *pb.WatchResponse, err *Error) {
+	if f.request.Present {
+		f.maker.beginAnew() // An earlier call may have broken off within the present state.
+	}
+	attempt := func(attemptCtx context.Context, conn *connection) (err *Error) {
+		deadline, _ := attemptCtx.Deadline()
+		limit := time.Until(deadline)
+		if f.request.Token != "" {
+			// The node may wait some seconds for the writes of the token. So only a call that it
+			// answers at once tells in time that it is frozen.
+			if err := conn.wait(ctx, "", limit); err != nil {
+				return err
+			}
+			limit = silenceMax
+		}
+		stream, first, err = openWatchStream(ctx, f.client.pool, conn, f.request, limit)
+		return err
+	}
+	for {
+		err = f.client.failover.call(ctx, read, f.client.timeout, attempt)
+		isRefused := err != nil && (err.Reason == "TOKEN_AHEAD" || err.Reason == "TOKEN_TOO_OLD")
+		if !isRefused || f.request.MayStartOver {
+			return stream, first, err
+		}
+		f.request.MayStartOver = true
+	}
+}
+
+// read delivers the events of one call, and returns why that has ended.
+func (f *follower) read(ctx context.Context, stream *watchStream, first *pb.WatchResponse) *Error {
+	// The channel is full while the next survey has to wait.
+	surveying := make(chan struct{}, 1)
+	for response := first; ; {
+		if response.CutOff && len(surveying) == 0 {
+			surveying <- struct{}{}
+			request := &pb.WatchRequest{Keys: f.request.Keys}
+			// The other nodes may be silent, and this one still takes writes, so events go on.
+			go func(reachableCount uint32) {
+				survey(f.client.pool, stream, request, reachableCount)
+				sleep(stream.ctx, f.client.pool, surveyInterval)
+				<-surveying
+			}(response.ReachableCount)
+		}
+		if !f.take(ctx, response) {
+			return errorAt("", codes.Canceled, "", "the watch is closed")
+		}
+		var err *Error
+		if response, err = stream.next(silenceMax); err != nil {
+			return err
+		}
+	}
+}
+
+// take delivers the events of one response. It returns false if ctx is done first.
+func (f *follower) take(ctx context.Context, response *pb.WatchResponse) bool {
+	if response.Token != "" {
+		f.request.Token, f.request.Present = response.Token, false
+	}
+	if response.Current {
+		f.request.MayStartOver, f.pauses.last = false, 0
+	}
+	events := f.maker.eventsOf(response)
+	// The token of an unfinished start-over makes a later watch start over too, so it may go first.
+	if len(events) == 0 || response.StartsOver && !response.Current {
+		f.watcher.keep(response.Token)
+	}
+	for i, event := range events {
+		token := ""
+		if i == len(events)-1 {
+			token = response.Token
+		}
+		if !f.watcher.deliver(ctx, event, token) {
+			return false
+		}
+	}
+	return true
+}
+
+// survey ends a call if another node reaches more voters than its own, and names the destination.
+func survey(pool *pool, from *watchStream, request *pb.WatchRequest, reachableCount uint32) {
+	// The watch's own endpoint is asked too, as its name may lead to other nodes.
+	pool.renew(from.conn)
+	for index := range pool.endpoints {
+		conn, err := pool.hold(index)
+		if err != nil {
+			return
+		}
+		// A node that fails is no better.
+		stream, first, err := openWatchStream(from.ctx, pool, conn, request, surveyTimeout)
+		pool.release(conn)
+		if err == nil {
+			stream.close()
+		}
+		if from.ctx.Err() != nil {
+			return
+		}
+		if first.GetReachableCount() > reachableCount {
+			from.destination <- index
+			from.cancel()
+			return
+		}
+		pool.renew(conn)
+	}
+}
