@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""docs/grpc.md, typed word for word. Only the port is another."""
+"""The programs of docs/grpc.md and docs/go.md, typed word for word. Only the port is another."""
 
 import os
 import sys
@@ -13,30 +13,37 @@ sys.path.insert(0, harness.repository_path("tests", "clients", "node"))
 import node_package  # noqa: E402
 
 COMMANDS = {"sh": None, "go": "cat >main.go", "python": "/usr/bin/python3 -", "js": "node -"}
-GO_SECONDS_MAX = 600  # It compiles gRPC.
+GO_SECONDS_MAX = 800  # It compiles gRPC.
 
 
 class TestCase(harness.TestCase):
 
-  def assert_prints_its_heading(self, heading: str, **options):
+  def output_of(self, examples: list, **options) -> str:
     node = self.daemon().start()
-    os.symlink(os.path.abspath("proto"), self.path("proto"))
     lines = ["set -euo pipefail", f"cd '{self.directory}'"]
-    for language, text in page.examples("docs/grpc.md", heading):
+    for language, text in examples:
       command = COMMANDS[language]
       lines.append(text if command is None else f"{command} <<'END'\n{text}END")
     script = "\n".join(lines).replace("127.0.0.1:7401", node.endpoint)
     done = harness.run(["/bin/bash", "-c", script], HOME=self.directory, **options)
-    self.assertEqual((done.code, done.text), (0, f"{heading}\n"), done)
+    self.assertEqual(done.code, 0, done)
+    return done.text
 
 
 class GoTest(TestCase):
 
-  def test_go(self):
-    self.assert_prints_its_heading("Go", seconds=GO_SECONDS_MAX, CGO_ENABLED="0")
+  def test_a_module_outside_the_checkout_uses_the_library(self):
+    os.symlink(os.getcwd(), self.path("slipstream"))
+    *typed, (_, shown) = page.examples(harness.repository_path("docs/go.md"), "A whole program")
+    self.assertEqual(self.output_of(typed, seconds=GO_SECONDS_MAX, GOPROXY="off"), shown)
 
 
 class ScriptsTest(TestCase):
+
+  def assert_prints_its_heading(self, heading: str, **options):
+    os.symlink(os.path.abspath("proto"), self.path("proto"))
+    examples = page.examples("docs/grpc.md", heading)
+    self.assertEqual(self.output_of(examples, **options), f"{heading}\n")
 
   def test_python(self):
     self.assert_prints_its_heading("Python")
