@@ -46,6 +46,12 @@ def _installed_for_node():
   return folder, node_package.NODE, node_package.install(folder.name)
 
 
+def _go_driver():
+  """Bazel builds it with the race detector, whose first report ends it."""
+  binaries = os.environ.get("SLIPSTREAM_BINARIES", ".")
+  return [os.path.join(binaries, "tests/clients/go/race/driver")], {"GORACE": "halt_on_error=1"}
+
+
 def _node_driver():
   _, program, variables = _installed_for_node()
   return [program, os.path.join(HERE, "node_driver.js")], variables
@@ -58,6 +64,7 @@ def _python_driver(name: str):
 
 # For each library, what returns the command of its driver and the variables that this needs.
 _DRIVERS = {
+    "go": _go_driver,
     "node": _node_driver,
     "python": lambda: _python_driver("python_driver.py"),
 }
@@ -98,6 +105,7 @@ class Driver:
     self.process.kill()
     self._reader.join()
     self.process.communicate()
+    assert self.process.returncode <= 0, "the driver has failed, and its output says why"
 
   def _read(self):
     for line in self.process.stdout:
