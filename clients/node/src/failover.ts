@@ -103,6 +103,8 @@ export class Failover {
     if (this.#current > 0 && this.#failback.beginCheck()) void this.#failBack();
     const end = performance.now() + timeoutMs;
     const shareMs = this.shareOf(timeoutMs);
+    // An attempt with next to no time would only turn a refusal into an unknown outcome.
+    const isLate = (pauseMs = 0) => end - performance.now() - pauseMs < timeoutMs / 10;
     const failures: Failure[] = [];
     let unknown: Failure | undefined;
     let endpoints = this.order;
@@ -114,6 +116,7 @@ export class Failover {
           connection = this.hold(endpoint);
           if (needsProbe(connection, kind)) {
             await probe(connection, Math.min(shareMs, end - performance.now()));
+            if (failures.length > 0 && isLate()) break;
           }
           const leftMs = end - performance.now();
           isSent = true;
@@ -136,11 +139,10 @@ export class Failover {
         } finally {
           connection?.release();
         }
-        if (end - performance.now() < timeoutMs / 10) break;
+        if (isLate()) break;
       }
-      // An attempt with next to no time would only turn a refusal into an unknown outcome.
       const pauseMs = backoffMs(round);
-      if (endpoints.length === 0 || end - performance.now() - pauseMs < timeoutMs / 10) {
+      if (endpoints.length === 0 || isLate(pauseMs)) {
         throw unknown ? outcomeUnknown(unknown) : unavailable(failures);
       }
       await pause(pauseMs, this.closed);
