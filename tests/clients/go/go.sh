@@ -2,7 +2,7 @@
 # go.sh ARGUMENT...: runs `go ARGUMENT...` without a network, in a module that has the programs of
 # this folder and takes the library as a user's module does. For example:
 #
-#   tests/clients/go/go.sh vet ./... slipstream/...
+#   tests/clients/go/go.sh vet ./... slipstream slipstream/v1
 #   tests/clients/go/go.sh run ./get_benchmark 127.0.0.1:7401
 set -euo pipefail
 

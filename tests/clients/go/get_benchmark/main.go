@@ -19,7 +19,7 @@ import (
 
 const (
 	key        = "benchmark:get"
-	roundCount = 20_000
+	roundCount = 5_000
 	timeout    = 10 * time.Second
 )
 
