@@ -116,8 +116,20 @@ func (c *connection) needsProbe(effect effect) bool {
 		effect == once && c.age()-answeredAt > freshness
 }
 
-// wait returns when the node has the writes of a token. With an empty one it is a probe: it finds
-// out that the node is there, and knows levels and tokens, before a write is put at stake.
+// probe finds out, unless that is known, that the node is there and knows levels and tokens. If it
+// fails, the call is not even sent, so no write is put at stake.
+func (c *connection) probe(ctx context.Context, effect effect, timeout time.Duration) *Error {
+	if !c.needsProbe(effect) {
+		return nil
+	}
+	err := c.wait(ctx, "", timeout)
+	if err != nil {
+		err.isUnsent = true
+	}
+	return err
+}
+
+// wait returns when the node has the writes of a token, so at once for an empty one.
 func (c *connection) wait(ctx context.Context, token string, timeout time.Duration) *Error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()

@@ -52,7 +52,14 @@ func (f *failover) call(
 		if err != nil {
 			return failed.outcomeOr(err)
 		}
-		err = attemptAt(ctx, conn, effect, share, end, attempt)
+		err = conn.probe(ctx, effect, shorter(share, time.Until(end)))
+		if err == nil && failed != nil && failed.isLate() {
+			f.pool.release(conn)
+			return failed.timedOut() // To connect anew has used up the time.
+		}
+		if err == nil {
+			err = attemptAt(ctx, conn, effect, share, end, attempt)
+		}
 		f.pool.release(conn)
 		if err == nil {
 			if failed != nil {
@@ -75,17 +82,11 @@ func (f *failover) call(
 	}
 }
 
-// attemptAt gives a node its share of the time. If the probe fails, the call is not even sent.
+// attemptAt gives a node its share of the time, or all of it if no other may be asked after it.
 func attemptAt(
 	ctx context.Context, conn *connection, effect effect, share time.Duration, end time.Time,
 	attempt attempt,
 ) *Error {
-	if conn.needsProbe(effect) {
-		if err := conn.wait(ctx, "", shorter(share, time.Until(end))); err != nil {
-			err.isUnsent = true
-			return err
-		}
-	}
 	limit := time.Until(end)
 	if effect != once {
 		limit = shorter(limit, share)

@@ -87,7 +87,7 @@ func (f *failures) note(ctx context.Context, index int, err *Error, goesOn bool)
 		return f.outcomeOr(interruption)
 	}
 	if !goesOn || f.unknown != nil && f.effect == once {
-		if err.Code == codes.DeadlineExceeded && time.Now().After(f.beginBy) {
+		if err.Code == codes.DeadlineExceeded && f.isLate() {
 			err = err.causedBy(context.DeadlineExceeded)
 		}
 		return f.outcomeOr(err)
@@ -119,8 +119,8 @@ func (f *failures) awaitNext(ctx context.Context, index int) (int, *Error) {
 	if interruption := f.interruption(ctx); interruption != nil {
 		return 0, f.outcomeOr(interruption)
 	}
-	if ctx.Err() != nil || !time.Now().Before(f.beginBy) {
-		return 0, f.outcomeOr(f.unavailable().causedBy(context.DeadlineExceeded))
+	if ctx.Err() != nil || f.isLate() {
+		return 0, f.timedOut()
 	}
 	for index = (index + 1) % count; f.asked[index]; {
 		index = (index + 1) % count
@@ -137,6 +137,12 @@ func (f *failures) interruption(ctx context.Context) *Error {
 		return endedError(ctx)
 	}
 	return nil
+}
+
+func (f *failures) isLate() bool { return !time.Now().Before(f.beginBy) }
+
+func (f *failures) timedOut() *Error {
+	return f.outcomeOr(f.unavailable().causedBy(context.DeadlineExceeded))
 }
 
 func (f *failures) unavailable() *Error {
