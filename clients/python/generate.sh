@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# generate.sh [--check]: generates slipstream_kv/_generated from kv.proto, or checks that it is
-# current. It takes the protoc of Debian 12, as a later one makes code that needs a later protobuf.
+# generate.sh [--check]: generates slipstream_kv/_generated from the .proto files, or checks that it
+# is current. It takes Debian 12's protoc, as a later one makes code that needs a later protobuf.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")"
 
@@ -10,10 +10,12 @@ work=$(mktemp -d)
 trap 'rm -r "$work"' EXIT
 
 protoc -I../../proto --python_out="$work" --pyi_out="$work" --grpc_out="$work" \
-  --plugin=protoc-gen-grpc="$(command -v grpc_python_plugin)" slipstream/v1/kv.proto
+  --plugin=protoc-gen-grpc="$(command -v grpc_python_plugin)" slipstream/v1/{admin,kv}.proto
 made=$work/slipstream/v1
-sed --in-place 's/^from slipstream\.v1 import /from . import /' "$made/kv_pb2_grpc.py"
-echo '"""Made from kv.proto by generate.sh."""' >"$made/__init__.py"
+sed --in-place 's/^from slipstream\.v1 import /from . import /' "$made"/*.py*
+# A message of admin.proto has a field `self`, for which protoc writes a stub that is no Python.
+sed --in-place 's/def __init__(self, \(.*, self: \)/def __init__(this, \1/' "$made/admin_pb2.pyi"
+echo '"""Made from the .proto files by generate.sh."""' >"$made/__init__.py"
 
 if [[ $* == "" ]]; then
   cp "$made"/* "$target"

@@ -19,6 +19,11 @@ def shown(result):
   return result.decode() if isinstance(result, bytes) else result
 
 
+def shown_error(error: Exception) -> dict:
+  return {"class": type(error).__name__, "message": str(error),
+          "reason": getattr(error, "reason", None), "code": getattr(error, "code", None)}
+
+
 def expectation(given):
   return Version(*map(int, given["version"].split(":"))) if isinstance(given, dict) else given
 
@@ -80,29 +85,6 @@ class Operations:
   def unlock(self, name):
     self._locks[name].release()
 
-  def sessions_open(self, endpoints, **options):
-    from django.conf import settings
-    from slipstream_kv.django import Cache
-    settings.configure()
-    self._cache = Cache(endpoints, {"OPTIONS": options})
-
-  def session_save(self, sid, data, ttl):
-    self._cache.set(_cache_key(sid), data, ttl)
-
-  def session_load(self, sid):
-    return self._cache.get(_cache_key(sid))
-
-  def session_touch(self, sid, ttl):
-    self._cache.touch(_cache_key(sid), ttl)
-
-  def session_destroy(self, sid):
-    self._cache.delete(_cache_key(sid))
-
-
-def _cache_key(sid):
-  from django.contrib.sessions.backends.cache import KEY_PREFIX
-  return KEY_PREFIX + sid
-
 
 def main():
   operations = Operations()
@@ -112,9 +94,7 @@ def main():
     try:
       answer = {"result": shown(getattr(operations, op)(**fields))}
     except Exception as error:
-      answer = {"error": {"class": type(error).__name__, "message": str(error),
-                          "reason": getattr(error, "reason", None),
-                          "code": getattr(error, "code", None)}}
+      answer = {"error": shown_error(error)}
     with mutex:
       print(json.dumps({"id": id, **answer}), flush=True)
 

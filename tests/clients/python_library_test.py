@@ -5,6 +5,8 @@ import gc
 import os
 import pickle
 import sys
+import time
+from unittest import mock
 
 import nodes
 from nodes import SECONDS_MAX, cluster, harness
@@ -38,6 +40,18 @@ class LibraryTest(nodes.TestCase):
         self.assertTrue(lock.lost.wait(SECONDS_MAX))
         if expected is ZeroDivisionError:
           raise ZeroDivisionError
+
+  def test_a_lock_counts_the_time_for_which_the_machine_was_suspended(self):
+    asked, awaited = self.db.lock("asked", ttl=3600), self.db.lock("awaited", ttl=3600)
+    lost = awaited.lost
+    read = time.clock_gettime
+
+    def read_after_waking(clock):
+      return read(clock) + (3600 if clock == time.CLOCK_BOOTTIME else 0)
+
+    with mock.patch("time.clock_gettime", read_after_waking):
+      self.assertFalse(asked.held)
+      self.assertTrue(lost.wait(SECONDS_MAX))
 
   def test_put_many_writes_before_its_pairs_have_ended(self):
     def pairs():

@@ -1,12 +1,11 @@
-"""The client of Slipstream, a replicated key-value store. Start with Client."""
+"""The client of Slipstream, a replicated key-value store. Start with Client, or AsyncClient."""
 
-from ._client import Client
+from ._async_client import AsyncClient, AsyncLock, AsyncWatch
+from ._client import Client, Lock, Watch
 from ._errors import Conflict, Error, LockHeld, LockLost, OutcomeUnknown, Unavailable
-from ._lock import Lock
 from ._values import Event, Item, Level, Version
-from ._watch import Watch
 
 __all__ = [
-    "Client", "Conflict", "Error", "Event", "Item", "Level", "Lock", "LockHeld", "LockLost",
-    "OutcomeUnknown", "Unavailable", "Version", "Watch",
+    "AsyncClient", "AsyncLock", "AsyncWatch", "Client", "Conflict", "Error", "Event", "Item",
+    "Level", "Lock", "LockHeld", "LockLost", "OutcomeUnknown", "Unavailable", "Version", "Watch",
 ]

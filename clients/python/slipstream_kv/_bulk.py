@@ -40,10 +40,10 @@ def windows(pairs: Iterable[tuple[Bytes, Bytes]]) -> Iterator[tuple[list[Group],
     yield groups, pair_count
 
 
-def send(requests: list[kv_pb2.PipelineRequest], connection: Connection,
-         seconds: float) -> list[kv_pb2.PipelineResponse]:
+async def send(requests: list[kv_pb2.PipelineRequest], connection: Connection,
+               seconds: float) -> list[kv_pb2.PipelineResponse]:
   """Returns the answers if every operation has succeeded."""
-  responses = list(connection.stub.Pipeline(iter(requests), timeout=seconds))
+  responses = await connection.channel.collect("Pipeline", iter(requests), seconds)
   failed = [result for response in responses for result in response.results if result.code]
   if failed:
     raise _errors.from_result(failed[0], connection.endpoint)

@@ -1,43 +1,29 @@
 """The connections of a client, one for each endpoint. Which one a call takes: _failover.py."""
 
-import threading
+import ipaddress
+import random
+import re
+import time
 import weakref
 from pathlib import Path
-from typing import Any
 
-import grpc
-
+from . import _errors, _fork
 from ._errors import Error
-from ._generated import kv_pb2_grpc
+from ._runtime import Channel, Flag, Runtime, Target
 
-_OPTIONS = (
-    # Nodes permit a ping every two seconds, also on an idle connection.
-    ("grpc.keepalive_time_ms", 5_000),
-    ("grpc.keepalive_timeout_ms", 5_000),
-    ("grpc.http2.ping_timeout_ms", 5_000),  # What later versions of gRPC go by.
-    ("grpc.keepalive_permit_without_calls", 1),
-    ("grpc.http2.max_pings_without_data", 0),
-    ("grpc.max_receive_message_length", 16 << 20),
-    # A name's DNS record must not bring a policy that repeats calls.
-    ("grpc.service_config_disable_resolution", 1),
-    ("grpc.enable_http_proxy", 0),
-    # Else a new channel would inherit the backoff of the one that it replaces.
-    ("grpc.use_local_subchannel_pool", 1),
-)
+# A node that refuses every call gets no more handshakes than one in this time.
+_RENEWAL_SECONDS_MIN = 0.2
+_NAME_AND_PORT = re.compile(r"([\w.-]*[A-Za-z][\w.-]*):(\d+)")
 
 
 class Connection:
-  """A channel to one node. gRPC closes it when the last call on it has let go of this object."""
+  """A channel to one node, and what is known of it."""
 
-  def __init__(self, endpoint: str, tls_files: list[bytes] | None) -> None:
-    self.endpoint = endpoint
-    self.tls_files = tls_files
-    if tls_files is None:
-      self.channel = grpc.insecure_channel(endpoint, _OPTIONS)
-    else:
-      credentials = grpc.ssl_channel_credentials(*tls_files)
-      self.channel = grpc.secure_channel(endpoint, credentials, _OPTIONS)
-    self.stub: Any = kv_pb2_grpc.KvServiceStub(self.channel)  # type: ignore[no-untyped-call]
+  def __init__(self, target: Target, channel: Channel) -> None:
+    self.endpoint = target.endpoint
+    self.tls_files = target.tls_files
+    self.channel = channel
+    self.made_at = time.monotonic()
     # When the node was last known to answer, by the monotonic clock; None while that is in doubt.
     self.answered_at: float | None = None
 
@@ -45,50 +31,92 @@ class Connection:
 class Connections:
   """Connects when a connection is first needed. Thread-safe."""
 
-  def __init__(self, endpoints: list[str], tls_dir: Path | None) -> None:
+  def __init__(self, runtime: Runtime, endpoints: list[str], tls_dir: Path | None) -> None:
+    self.runtime = runtime
+    self.endpoints = endpoints
     self.count = len(endpoints)
-    self.closed = threading.Event()
-    self._endpoints = endpoints
+    self.closed = Flag()
     self._tls_dir = tls_dir
-    self._mutex = threading.Lock()
     self._present: dict[str, Connection] = {}
-    self._in_use: weakref.WeakSet[Connection] = weakref.WeakSet()  # Also those that were dropped.
+    self._dropped: set[str] = set()  # The endpoints that have ever lost a connection.
+    self._channels: weakref.WeakSet[Channel] = weakref.WeakSet()  # Also of dropped connections.
     self._read_tls_files()  # A wrong directory is told at once.
 
-  def get(self, index: int) -> Connection:
-    endpoint = self._endpoints[index]
-    return self._present.get(endpoint) or self._connect(endpoint)
+  def present(self, index: int) -> Connection | None:
+    """Returns the connection of an endpoint, if it has one that calls can take."""
+    connection = self._present.get(self.endpoints[index])
+    return connection if connection is not None and connection.channel.is_usable() else None
+
+  async def get(self, index: int, seconds: float) -> Connection:
+    """Returns the present connection, or a new one. Its name is resolved within `seconds`."""
+    endpoint = self.endpoints[index]
+    addresses = ""
+    if endpoint in self._dropped and not self.present(index) and not self.closed.is_set:
+      addresses = await self._shuffled_addresses(endpoint, seconds / 2)
+    if self.closed.is_set:
+      raise _errors.closed()
+    if connection := self.present(index):
+      return connection
+    target = Target(endpoint, addresses, self._read_tls_files())
+    made = Connection(target, self.runtime.connect(target))
+    with _fork.mutex():
+      if self.closed.is_set:
+        raise _errors.closed()
+      connection = self._present[endpoint] = self.present(index) or made
+      self._channels.add(connection.channel)
+    return connection
 
   def drop(self, connection: Connection) -> None:
-    """Has the next call connect anew, with the name and the certificates as they are then."""
-    with self._mutex:
+    """Has the next call connect anew, with the name and the certificates as they are then.
+
+    The calls that are under way on the connection go on.
+    """
+    with _fork.mutex():
       if self._present.get(connection.endpoint) is connection:
         del self._present[connection.endpoint]
+        self._dropped.add(connection.endpoint)
+
+  def renew(self, connection: Connection) -> None:
+    """Drops a connection unless it is very young."""
+    if time.monotonic() - connection.made_at >= _RENEWAL_SECONDS_MIN:
+      self.drop(connection)
 
   def is_outdated(self, connection: Connection) -> bool:
     """Returns whether the certificates have changed since the connection was made."""
     return connection.tls_files != self._read_tls_files()
 
-  def check_open(self) -> None:
-    if self.closed.is_set():
-      raise Error("CLOSED", "CANCELLED", "the client is closed")
+  async def sleep(self, seconds: float) -> None:
+    """Returns early if the client is closed."""
+    await self.runtime.sleep(seconds, self.closed)
 
   def close(self) -> None:
     """Cancels all calls."""
-    with self._mutex:
-      self.closed.set()
+    self.closed.set()
+    with _fork.mutex():
+      channels = list(self._channels)
       self._present.clear()
-      in_use = list(self._in_use)
-    for connection in in_use:
-      connection.channel.close()
+    for channel in channels:
+      channel.close()
 
-  def _connect(self, endpoint: str) -> Connection:
-    with self._mutex:
-      self.check_open()
-      if endpoint not in self._present:
-        self._present[endpoint] = Connection(endpoint, self._read_tls_files())
-        self._in_use.add(self._present[endpoint])
-      return self._present[endpoint]
+  async def _shuffled_addresses(self, endpoint: str, seconds: float) -> str:
+    """Returns the addresses of a name in a random order; empty unless it has several.
+
+    gRPC would always take the first one that accepts, though its node may be the one that refuses.
+    """
+    match = _NAME_AND_PORT.fullmatch(endpoint)
+    if match is None:
+      return ""
+    try:
+      hosts = list(set(await self.runtime.resolve(match[1], seconds)))
+    except (OSError, UnicodeError):  # gRPC then resolves the name, and says why if it cannot.
+      return ""
+    if len(hosts) < 2:
+      return ""
+    random.shuffle(hosts)
+    # gRPC's lists have one family, and it takes an IPv4 address that is mapped into IPv6.
+    mapped = (host if ipaddress.ip_address(host).version == 6 else f"::ffff:{host}"
+              for host in hosts)
+    return "ipv6:" + ",".join(f"[{host}]:{match[2]}" for host in mapped)
 
   def _read_tls_files(self) -> list[bytes] | None:
     if self._tls_dir is None:

@@ -49,13 +49,22 @@ class LockLost(Error):
   """The lock was lost before its release, so somebody else may have had it meanwhile."""
 
 
+def closed() -> Error:
+  return Error("CLOSED", "CANCELLED", "the client is closed")
+
+
 def trailer(error: Any, name: str) -> str:
   """Returns an entry of the trailing metadata of a grpc.RpcError; empty if there is none."""
-  return str(dict(error.trailing_metadata() or ()).get(name, ""))
+  for key, value in error.trailing_metadata() or ():
+    if key == name:
+      return str(value)
+  return ""
 
 
-def from_rpc(error: Any, endpoint: str) -> Error:
-  """Translates a grpc.RpcError."""
+def of(error: Any, endpoint: str) -> Error:
+  """Translates a grpc.RpcError. An Error stays as it is."""
+  if isinstance(error, Error):
+    return error
   code, message = error.code().name, error.details() or ""
   reason = trailer(error, "slipstream-reason") or code
   # The second is how 0.2.0 refuses the level serial.

@@ -3,7 +3,7 @@
 import enum
 import random
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Awaitable, Callable, Iterator
 from typing import TypeVar
 
 import grpc
@@ -12,13 +12,17 @@ from . import _errors
 from ._connections import Connection, Connections
 from ._errors import Error, OutcomeUnknown, Unavailable
 from ._generated import kv_pb2
+from ._route import Route
+from ._runtime import ChannelClosed
+from ._token import SessionToken
 
 T = TypeVar("T")
-# Makes a call on a connection, within so many seconds. Raises grpc.RpcError or Error.
-Attempt = Callable[[Connection, float], T]
+# Makes a call on a connection, within so many seconds. It raises like a call of a channel.
+Attempt = Callable[[Connection, float], Awaitable[T]]
 
 # The node has written nothing, and may serve the call a moment later.
-_PASSING = frozenset({"LEVEL_UNREACHABLE", "DRAINING", "TOO_BUSY", "NODE_STALE", "NOT_A_MEMBER"})
+_PASSING = frozenset({"LEVEL_UNREACHABLE", "DRAINING", "TOO_BUSY", "NODE_STALE", "NOT_A_MEMBER",
+                      "DISK_HANGS"})
 # It is no use to ask this node again in the same call.
 _LASTING = frozenset({"TOKEN_AHEAD", "MEMBER_OLD", "MEMBERS_DIFFER", "CLOCK_WRONG", "SERVER_OLD",
                       "RECORD_DAMAGED", "DISK_FULL"})
@@ -34,6 +38,7 @@ _SHARE_COUNT_MAX = 3
 # A connection that has been idle for longer is probed before a call that cannot be repeated. It is
 # so short because gRPC does not notice by itself that an idle connection was closed.
 _IDLE_SECONDS_MAX = 0.01
+_FORK_PAUSE_SECONDS = 0.01  # How often a call looks whether a fork is over.
 # How gRPC says that it had no connection to send a call on. Other words only make us more careful.
 _NOT_SENT = "failed to connect to all addresses"
 
@@ -54,55 +59,62 @@ def pauses(seconds_max: float) -> Iterator[float]:
 
 
 class Failover:
-  """Stays with one node until it fails. Thread-safe."""
+  """Begins each call where its route says, and moves that on when the node fails. Thread-safe.
 
-  def __init__(self, connections: Connections, index: int = 0) -> None:
+  Args:
+    token: The session token that the calls carry, if they carry one.
+  """
+
+  def __init__(self, connections: Connections, route: Route, token: SessionToken | None) -> None:
     self.connections = connections
-    self.index = index  # Of the endpoint that the next call begins with.
+    self.route = route
+    self._token = token
     self._share_count = min(connections.count, _SHARE_COUNT_MAX)
 
-  def call(self, attempt: Attempt[T], effect: Effect, timeout: float) -> T:
+  async def call(self, attempt: Attempt[T], effect: Effect, timeout: float) -> T:
     """Returns what the first successful attempt returns."""
     now = time.monotonic()
     deadline = now + timeout
     share = timeout / self._share_count
     is_once = effect is Effect.ONCE
-    index = self.index
+    index = self.route.index and self.route.begin(now)
     failures = None
     while True:
-      connection = None
+      connection = self.connections.present(index)
       is_sent = False
       try:
-        connection = self.connections.get(index)
+        if connection is None:
+          connection = await self.connections.get(index, min(share, deadline - now))
+          now = time.monotonic()
         answered_at = connection.answered_at
         if answered_at is None or (is_once and now - answered_at > _IDLE_SECONDS_MAX):
           # A call that fails may have been done. If a probe fails, the call is not even sent.
-          connection.stub.Wait(kv_pb2.WaitRequest(), timeout=min(share, deadline - now))
+          await connection.channel.call("Wait", kv_pb2.WaitRequest(), min(share, deadline - now))
           now = connection.answered_at = time.monotonic()
         is_sent = True
-        result = attempt(connection, deadline - now if is_once else min(share, deadline - now))
+        left = deadline - now
+        result = await attempt(connection, left if is_once or left < share else share)
         connection.answered_at = time.monotonic()
-        self.index = index
+        if failures:
+          self.route.move_to(index)
         return result
-      except (grpc.RpcError, Error, ValueError) as cause:
-        failures = failures or _Failures(self.connections, effect)
-        error = self.explain(cause, connection)
+      except ChannelClosed:
+        await self.connections.sleep(_FORK_PAUSE_SECONDS)
+        now = time.monotonic()
+        if now < deadline - timeout / 10:
+          continue
+        failures = failures or _Failures(self.connections, effect, self._token)
+        raise failures.outcome_or(Unavailable(
+            "UNREACHABLE", "DEADLINE_EXCEEDED", "a fork has held the call up")) from None
+      except (grpc.RpcError, Error) as cause:
+        failures = failures or _Failures(self.connections, effect, self._token)
+        error = _errors.of(cause, self.connections.endpoints[index])
       is_sent = is_sent and not error.message.startswith(_NOT_SENT)
       goes_on = connection is not None and self.leave(index, connection, error)
       failures.note(index, error, is_sent=is_sent, goes_on=goes_on)
       # An attempt in the last moments would only turn a refusal into an unknown outcome.
-      index = failures.await_next(index, deadline - timeout / 10)
+      index = await failures.await_next(index, deadline - timeout / 10)
       now = time.monotonic()
-
-  def explain(self, cause: Exception, connection: Connection | None) -> Error:
-    """Returns what an attempt has raised as an Error."""
-    if isinstance(cause, Error):
-      return cause
-    if isinstance(cause, grpc.RpcError) and connection is not None:
-      return _errors.from_rpc(cause, connection.endpoint)
-    if self.connections.closed.is_set():  # gRPC refuses a call on a closed channel with ValueError.
-      return Error("CLOSED", "CANCELLED", "the client is closed")
-    raise cause
 
   def leave(self, index: int, connection: Connection, error: Error) -> bool:
     """Moves on from a node if its error is one that another attempt may mend; else false."""
@@ -113,17 +125,20 @@ class Failover:
       return False
     if reason in _BROKEN:
       connection.answered_at = None
+    elif reason != "TOO_BUSY":
+      self.connections.renew(connection)  # The endpoint may stand for other nodes too.
     if reason == "UNAVAILABLE":
       self.connections.drop(connection)
-    if self.index == index:
-      self.index = (index + 1) % self.connections.count
+    if self.route.index == index:
+      self.route.move_to((index + 1) % self.connections.count)
     return True
 
 
 class _Failures:
-  """The failed attempts of one call. Both methods raise the call's error when it is over."""
+  """The failed attempts of one call. note and await_next raise its error when it is over."""
 
-  def __init__(self, connections: Connections, effect: Effect) -> None:
+  def __init__(self, connections: Connections, effect: Effect, token: SessionToken | None) -> None:
+    self._token = token
     self._connections = connections
     self._effect = effect
     self._pauses = pauses(1.0)
@@ -139,25 +154,28 @@ class _Failures:
     if is_sent and error.reason in _UNKNOWN and self._effect is not Effect.READ:
       self._unknown = error
     if not goes_on or (self._unknown and self._effect is Effect.ONCE):
-      raise self._outcome_or(error)
+      raise self.outcome_or(error)
     if error.reason not in _BROKEN or self._told.reason in _BROKEN:
       self._told = error
     if error.reason in _LASTING:
       self._hopeful.discard(index)
     self._unasked.discard(index)
 
-  def await_next(self, index: int, begin_by: float) -> int:
+  async def await_next(self, index: int, begin_by: float) -> int:
     """Returns the endpoint to ask after `index`, with a pause between two rounds."""
     if self._hopeful and not self._unasked:
       self._unasked = set(self._hopeful)
-      self._connections.closed.wait(min(next(self._pauses), begin_by - time.monotonic()))
+      await self._connections.sleep(min(next(self._pauses), begin_by - time.monotonic()))
     if not self._hopeful or time.monotonic() >= begin_by:
       told = self._told
       reason = "UNREACHABLE" if told.reason in _BROKEN else told.reason
-      raise self._outcome_or(Unavailable(reason, told.code, told.message, told.endpoint))
+      if reason == "TOKEN_AHEAD" and self._unknown is None and self._token is not None:
+        # The writes may be lost for good, and then the token would have every later call refused.
+        self._token.set("")
+      raise self.outcome_or(Unavailable(reason, told.code, told.message, told.endpoint))
     return min(self._unasked, key=lambda other: (other - index) % self._connections.count)
 
-  def _outcome_or(self, error: Error) -> Error:
+  def outcome_or(self, error: Error) -> Error:
     if self._unknown is None:
       return error
     return OutcomeUnknown("OUTCOME_UNKNOWN", self._unknown.code, self._unknown.message,

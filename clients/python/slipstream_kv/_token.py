@@ -2,7 +2,8 @@
 
 import base64
 import struct
-import threading
+
+from . import _fork
 
 _PREFIX = "s1"
 _COUNT = _CRC = struct.Struct("<I")
@@ -19,17 +20,16 @@ class SessionToken:
   def __init__(self, is_kept: bool) -> None:
     self.text = ""
     self._is_kept = is_kept
-    self._mutex = threading.Lock()
 
   def set(self, text: str) -> None:
-    with self._mutex:
+    with _fork.mutex():
       self.text = text if self._is_kept else ""
 
   def advance(self, sent: str, answered: str) -> None:
     """Takes in the token of an answer to a request that had the token `sent`."""
     if answered == sent or not answered or not self._is_kept:
       return
-    with self._mutex:
+    with _fork.mutex():
       self.text = answered if self.text == sent else _merge(self.text, sent, answered)
 
 

@@ -93,4 +93,8 @@ def version_of(message: kv_pb2.Version) -> Version:
 
 def item_of(key: bytes, message: Any) -> Item:
   """Takes any message that has a value, its version and its time of expiry."""
-  return Item(key, message.value, version_of(message.version), message.expires_at_ms / 1000 or None)
+  # The constructors of named tuples are written in Python, and every read would pay for two.
+  version = message.version
+  return tuple.__new__(Item, (
+      key, message.value, tuple.__new__(Version, (version.hlc, version.actor)),
+      message.expires_at_ms / 1000 or None))

@@ -1,1 +1,1 @@
-"""Made from kv.proto by generate.sh."""
+"""Made from the .proto files by generate.sh."""

@@ -1,0 +1,185 @@
+"""The runtime for threads, and for the greenlets that gevent puts in their place."""
+
+import concurrent.futures
+import itertools
+import socket
+import sys
+import threading
+import weakref
+from collections.abc import Callable, Coroutine
+from typing import Any, TypeVar
+
+import grpc
+
+from . import _fork
+from ._runtime import ChannelClosed, Flag, Target, open_channel
+
+T = TypeVar("T")
+
+
+def run(coroutine: Coroutine[Any, Any, T]) -> T:
+  """Runs a coroutine that waits only through a BlockingRuntime."""
+  try:
+    coroutine.send(None)
+  except StopIteration as end:
+    result: T = end.value
+    return result
+  raise AssertionError("a blocking call was suspended")
+
+
+class BlockingRuntime:
+  """Blocks the thread that waits, and runs work in the background on daemon threads."""
+
+  def connect(self, target: Target) -> "_Channel":
+    monkey = sys.modules.get("gevent.monkey")
+    kind = _GeventChannel if monkey and monkey.is_module_patched("threading") else _Channel
+    return _fork.admit(lambda: kind(target))
+
+  async def resolve(self, host: str, seconds: float) -> list[str]:
+    found: concurrent.futures.Future[list[str]] = concurrent.futures.Future()
+
+    async def look_up() -> None:  # getaddrinfo has no timeout.
+      try:
+        entries = socket.getaddrinfo(host, None, type=socket.SOCK_STREAM)
+        found.set_result([str(entry[4][0]) for entry in entries])
+      except (OSError, UnicodeError) as error:
+        found.set_exception(error)
+
+    self.spawn("slipstream-resolver", look_up)
+    try:
+      return found.result(seconds)
+    except concurrent.futures.TimeoutError:  # It is an OSError only from Python 3.11 on.
+      raise TimeoutError(host) from None
+
+  async def sleep(self, seconds: float, until: Flag) -> None:
+    woken = threading.Event()
+    with until.waking(woken.set):
+      woken.wait(max(seconds, 0))
+
+  def spawn(self, name: str, work: Callable[[], Coroutine[Any, Any, None]]) -> Callable[[], bool]:
+    thread = threading.Thread(target=lambda: run(work()), name=name, daemon=True)
+    thread.start()
+    mark = _fork.mark()
+    return lambda: mark[0] == 1 and thread.is_alive()
+
+
+class _Channel:
+  """A channel of gRPC's synchronous API. Thread-safe."""
+
+  def __init__(self, target: Target) -> None:
+    self.mark = _fork.mark()
+    self._channel, self._methods = open_channel(grpc, target)
+    self._calls: list[str] = []  # A list counts them without a mutex.
+    self._streams: weakref.WeakSet[_Stream] = weakref.WeakSet()
+    self._takes_calls = True
+
+  def is_usable(self) -> bool:
+    return self._takes_calls and self.mark[0] == 1
+
+  async def call(self, method: str, request: Any, seconds: float) -> Any:
+    self._calls.append(method)
+    try:
+      return self._invoke(method, request, seconds)
+    finally:
+      self._calls.pop()
+
+  async def collect(self, method: str, request: Any, seconds: float,
+                    count_max: int | None = None) -> list[Any]:
+    self._calls.append(method)
+    try:
+      call = self._invoke(method, request, seconds)
+      try:
+        return list(itertools.islice(call, count_max))
+      finally:
+        call.cancel()
+    finally:
+      self._calls.pop()
+
+  def stream(self, method: str, request: Any) -> "_Stream":
+    stream = _Stream(self, self._invoke(method, request, None))
+    with _fork.mutex():
+      self._streams.add(stream)
+    return stream
+
+  def close(self) -> None:
+    self._takes_calls = False
+    if self.mark[0]:
+      with _fork.mutex():
+        channel, self._channel = self._channel, None
+      if channel is not None:
+        channel.close()
+
+  def drain(self) -> bool:
+    self._takes_calls = False
+    return not self._calls
+
+  def vacate(self) -> bool:
+    self.close()
+    return True
+
+  def belongings(self) -> object:
+    return self, list(self._streams)
+
+  def _invoke(self, method: str, request: Any, seconds: float | None) -> Any:
+    try:
+      if self._takes_calls:
+        return self._methods[method](request, timeout=seconds)
+    except ValueError:  # So gRPC refuses a call on a closed channel.
+      if self._takes_calls:
+        raise
+    raise ChannelClosed
+
+
+class _GeventChannel(_Channel):
+  """Waits for gRPC on a thread of gevent's pool, so that other greenlets run meanwhile."""
+
+  def __init__(self, target: Target) -> None:
+    import gevent
+    from grpc.experimental import gevent as grpc_gevent
+    grpc_gevent.init_gevent()
+    super().__init__(target)
+    # The pool is small, and a channel with a watch would keep one of its threads from all others.
+    pool = gevent.get_hub().threadpool
+    pool.maxsize += 1
+    weakref.finalize(self, lambda: setattr(pool, "maxsize", pool.maxsize - 1)).atexit = False
+
+  async def call(self, method: str, request: Any, seconds: float) -> Any:
+    # The futures of a channel share one thread, whereas each blocking call would take its own.
+    self._calls.append(method)
+    try:
+      if not self._takes_calls:
+        raise ChannelClosed
+      future = self._methods[method].future(request, timeout=seconds)
+      try:
+        return future.result()
+      finally:
+        future.cancel()  # The greenlet may have been killed.
+    finally:
+      self._calls.pop()
+
+
+class _Stream:
+  """Keeps its channel open. One thread may read it, and any may cancel it."""
+
+  def __init__(self, channel: _Channel, call: Any) -> None:
+    self._channel = channel
+    self._call = call
+
+  async def read(self, seconds: float) -> Any:
+    if not self._channel.is_usable():
+      raise ChannelClosed
+    watchdog = threading.Timer(seconds, self.cancel)
+    watchdog.daemon = True
+    watchdog.start()
+    try:
+      return next(self._call, None)
+    except ValueError:  # So gRPC refuses to read on a closed channel.
+      if self._channel.is_usable():
+        raise
+      raise ChannelClosed from None
+    finally:
+      watchdog.cancel()
+
+  def cancel(self) -> None:
+    if self._channel.mark[0]:
+      self._call.cancel()

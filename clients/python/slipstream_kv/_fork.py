@@ -1,0 +1,220 @@
+"""Brings gRPC through a fork, or finds out in the child that it has not come through.
+
+A child has none of gRPC's threads, and shares its sockets and its epoll instance with the parent.
+So before a fork the library lets its calls end, and closes all its channels. Parent and child then
+connect anew. What else it takes depends on the version of gRPC:
+
+* A recent one stops when its last channel is closed, and the fork waits for that. Not all its
+  builds have handlers for a fork.
+* An older one keeps its epoll instance when it stops. So it is kept running, and its own handlers
+  renew that instance and the threads in the child.
+
+Both fail if something else in the program is using gRPC. A call would then hang, whatever its
+deadline, and might take events that are meant for the parent. So the child does not try: it looks
+whether it has the threads that gRPC had in the parent.
+"""
+
+import atexit
+import contextlib
+import ctypes
+import gc
+import inspect
+import mmap
+import os
+import sys
+import threading
+import time
+import traceback
+import weakref
+from collections.abc import Callable
+from pathlib import Path
+from typing import Protocol, TypeVar
+
+import grpc
+
+from ._errors import Error
+from ._runtime import ChannelClosed
+
+_STOPS_CLEANLY = tuple(map(int, grpc.__version__.split(".")[:2])) >= (1, 67)
+_TASKS = Path("/proc/self/task")
+_MADV_WIPEONFORK = 18
+_TIMER_THREAD = "grpc_global_tim"  # The first to end when gRPC stops.
+_GRPC_THREADS = frozenset({_TIMER_THREAD, "event_engine", "lifeguard", "grpc_shutdown"})
+_AIO_THREAD = "(_poll_wrapper)"  # This one is Python's, and no handler starts it again.
+
+_CALLS_SECONDS_MAX = 2.0  # For calls to end, before they are cancelled.
+_REACTION_SECONDS_MAX = 1.0  # For a thread to do what it was just told to.
+_STOP_SECONDS_MAX = 10.0  # For gRPC to stop, once it has begun to. It takes about a second.
+
+
+class Resident(Protocol):
+  """A channel, as a fork sees it. Any thread may call these methods."""
+
+  def drain(self) -> bool:
+    """Refuses new calls, and returns whether all calls but watches have ended."""
+
+  def vacate(self) -> bool:
+    """Closes the channel, and returns whether that was possible."""
+
+  def belongings(self) -> object:
+    """Returns what refers to all its objects of gRPC."""
+
+
+R = TypeVar("R", bound=Resident)
+
+
+class _Process:
+  """What the library knows of one process."""
+
+  def __init__(self, parent: "_Process | None") -> None:
+    self.id = os.getpid()
+    self.mark = _new_mark()
+    self.mutex = threading.RLock()  # The garbage collector may run code that takes it again.
+    self.residents: weakref.WeakSet[Resident] = weakref.WeakSet()
+    self.forking_threads: set[int] = set()
+    self.has_connected = False  # Since a fork last closed all channels.
+    self.keeps_grpc_running: bool = parent is not None and parent.keeps_grpc_running
+    # The threads that gRPC runs, and those that it ran in the parent and have not been seen here.
+    self.grpc_threads: set[str] = set(parent.grpc_threads) if parent else set()
+    self.missing_threads: set[str] = self.grpc_threads | parent.missing_threads if parent else set()
+    self.patience = _REACTION_SECONDS_MAX
+    self.children: dict[int, _Process] = {}
+
+
+def _new_mark() -> mmap.mmap:
+  mark = mmap.mmap(-1, 1, access=mmap.ACCESS_COPY)
+  if sys.platform == "linux":
+    with contextlib.suppress(OSError):  # Before Linux 4.14, only _process clears it.
+      mark.madvise(_MADV_WIPEONFORK)
+  mark[0] = 1
+  return mark
+
+
+_last_seen = _Process(None)
+
+
+def mark() -> mmap.mmap:
+  """Returns a byte that is 1 here, and 0 in a child. Each call reads it, so getpid would show."""
+  return _process().mark
+
+
+def mutex() -> contextlib.AbstractContextManager[object]:
+  """Returns a mutex for short sections that do not wait. No fork leaves it locked."""
+  return _process().mutex
+
+
+def admit(open_channel: Callable[[], R]) -> R:
+  """Opens a channel. Raises ChannelClosed while a fork is being prepared, or the Error FORKED."""
+  process = _process()
+  if process.missing_threads:
+    _check_threads(process)
+  with process.mutex:
+    if process.forking_threads:
+      raise ChannelClosed
+    if not _STOPS_CLEANLY and not process.keeps_grpc_running:
+      _keep_for_ever(grpc.insecure_channel("unix:/dev/null"))  # No call makes it connect.
+      process.keeps_grpc_running = True
+    channel = open_channel()
+    process.residents.add(channel)
+    process.has_connected = True
+    process.grpc_threads.add(_TIMER_THREAD)
+    return channel
+
+
+def _process() -> _Process:
+  """It goes by the process's ID, as a server such as uWSGI forks without telling Python."""
+  global _last_seen
+  seen = _last_seen
+  if seen.id == os.getpid():
+    return seen
+  # Their destructors would close the parent's connections, or wait for the parent's threads.
+  _abandon_channels(seen)
+  seen.mark[0] = 0
+  _last_seen = seen.children.setdefault(os.getpid(), _Process(seen))
+  return _last_seen
+
+
+def _check_threads(process: _Process) -> None:
+  # A new thread takes its name only when it first runs.
+  if not _wait(lambda: process.missing_threads <= _grpc_threads().keys(), process.patience):
+    process.patience = 0
+    raise Error("FORKED", "FAILED_PRECONDITION",
+                "gRPC was in use when this process was forked, and cannot run in it. Fork before "
+                "gRPC is used, or start the process by another method, such as spawn")
+  process.missing_threads = set()
+
+
+def _prepare() -> None:
+  # subprocess forks only to run another program, and so has no need to disturb the calls.
+  callers = traceback.walk_stack(inspect.currentframe())
+  if any(frame.f_code.co_name == "_execute_child" for frame, _ in callers):
+    return
+  process = _process()
+  with process.mutex:
+    process.forking_threads.add(threading.get_ident())
+    residents = list(process.residents)
+  _wait(lambda: all([resident.drain() for resident in residents]), _CALLS_SECONDS_MAX)
+  is_vacated = all([resident.vacate() for resident in residents])
+  if not _TASKS.exists():
+    return
+  if process.has_connected and is_vacated:
+    _wait(lambda: all(resident.drain() for resident in residents), _REACTION_SECONDS_MAX)
+    _await_rest()
+  process.has_connected = not is_vacated
+  process.grpc_threads = set(_grpc_threads()) | ({_AIO_THREAD} if _is_aio_running() else set())
+
+
+def _await_rest() -> None:
+  """Waits until gRPC has stopped, or is so quiet that its handlers will act."""
+  if _is_aio_running():
+    gc.collect()  # grpc.aio polls for as long as any of its calls exists, even as garbage.
+  if not _STOPS_CLEANLY:
+    _wait(lambda: not any(_grpc_threads().values()), _REACTION_SECONDS_MAX)
+  elif _wait(lambda: _TIMER_THREAD not in _grpc_threads(), _REACTION_SECONDS_MAX):
+    _wait(lambda: not _grpc_threads(), _STOP_SECONDS_MAX)
+
+
+def _resume() -> None:
+  _process().forking_threads.discard(threading.get_ident())
+
+
+def _is_aio_running() -> bool:
+  return any(thread.name.endswith(_AIO_THREAD) for thread in threading.enumerate())
+
+
+def _grpc_threads() -> dict[str, bool]:
+  """Returns the names of gRPC's threads, and for each whether one of them is at work."""
+  threads: dict[str, bool] = {}
+  # A listing can break off at a thread that ends, so there are two.
+  for task in {*_TASKS.glob("*"), *_TASKS.glob("*")}:
+    with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # It has just ended.
+      status = (task / "stat").read_text(errors="replace")
+      name, _, rest = status.partition("(")[2].rpartition(") ")
+      if name in _GRPC_THREADS:
+        threads[name] = threads.get(name, False) or not rest.startswith("S")
+  return threads
+
+
+def _wait(condition: Callable[[], bool], seconds: float) -> bool:
+  """Polls, as nothing announces what is awaited here. Returns whether it has come about."""
+  deadline = time.monotonic() + seconds
+  while not condition():
+    if time.monotonic() >= deadline:
+      return False
+    time.sleep(0.005)
+  return True
+
+
+def _abandon_channels(process: _Process) -> None:
+  _keep_for_ever([resident.belongings() for resident in list(process.residents)])
+
+
+def _keep_for_ever(kept: object) -> None:
+  """Not even the end of the interpreter destroys what is kept."""
+  ctypes.pythonapi.Py_IncRef(ctypes.py_object(kept))
+
+
+if hasattr(os, "register_at_fork"):
+  os.register_at_fork(before=_prepare, after_in_parent=_resume, after_in_child=_process)
+# Destructors would wait for gRPC to stop, which under gevent is no longer possible then.
+atexit.register(lambda: _abandon_channels(_process()))

@@ -1,0 +1,685 @@
+from . import kv_pb2 as _kv_pb2
+from google.protobuf.internal import containers as _containers
+from google.protobuf.internal import enum_type_wrapper as _enum_type_wrapper
+from google.protobuf import descriptor as _descriptor
+from google.protobuf import message as _message
+from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Mapping, Optional as _Optional, Union as _Union
+
+DESCRIPTOR: _descriptor.FileDescriptor
+MEMBER_PHASE_OLD: MemberPhase
+MEMBER_PHASE_READY: MemberPhase
+MEMBER_PHASE_RECOVERING: MemberPhase
+MEMBER_PHASE_STALE: MemberPhase
+MEMBER_PHASE_TRANSFERRING: MemberPhase
+MEMBER_PHASE_UNSPECIFIED: MemberPhase
+MEMBER_ROLE_JOINING: MemberRole
+MEMBER_ROLE_NON_VOTER: MemberRole
+MEMBER_ROLE_OUTSIDE: MemberRole
+MEMBER_ROLE_UNSPECIFIED: MemberRole
+MEMBER_ROLE_VOTER: MemberRole
+
+class BackupStatus(_message.Message):
+    __slots__ = ["last_at_ms", "problem"]
+    LAST_AT_MS_FIELD_NUMBER: _ClassVar[int]
+    PROBLEM_FIELD_NUMBER: _ClassVar[int]
+    last_at_ms: int
+    problem: str
+    def __init__(self, problem: _Optional[str] = ..., last_at_ms: _Optional[int] = ...) -> None: ...
+
+class ChangeMembersRequest(_message.Message):
+    __slots__ = ["add", "dry_run", "remove", "replace", "start_over"]
+    class Add(_message.Message):
+        __slots__ = ["endpoint", "non_voter"]
+        ENDPOINT_FIELD_NUMBER: _ClassVar[int]
+        NON_VOTER_FIELD_NUMBER: _ClassVar[int]
+        endpoint: str
+        non_voter: bool
+        def __init__(self, endpoint: _Optional[str] = ..., non_voter: bool = ...) -> None: ...
+    class Remove(_message.Message):
+        __slots__ = ["force", "members"]
+        FORCE_FIELD_NUMBER: _ClassVar[int]
+        MEMBERS_FIELD_NUMBER: _ClassVar[int]
+        force: bool
+        members: _containers.RepeatedScalarFieldContainer[str]
+        def __init__(self, members: _Optional[_Iterable[str]] = ..., force: bool = ...) -> None: ...
+    class Replace(_message.Message):
+        __slots__ = ["endpoint", "member"]
+        ENDPOINT_FIELD_NUMBER: _ClassVar[int]
+        MEMBER_FIELD_NUMBER: _ClassVar[int]
+        endpoint: str
+        member: str
+        def __init__(self, member: _Optional[str] = ..., endpoint: _Optional[str] = ...) -> None: ...
+    class StartOver(_message.Message):
+        __slots__ = []
+        def __init__(self) -> None: ...
+    ADD_FIELD_NUMBER: _ClassVar[int]
+    DRY_RUN_FIELD_NUMBER: _ClassVar[int]
+    REMOVE_FIELD_NUMBER: _ClassVar[int]
+    REPLACE_FIELD_NUMBER: _ClassVar[int]
+    START_OVER_FIELD_NUMBER: _ClassVar[int]
+    add: ChangeMembersRequest.Add
+    dry_run: bool
+    remove: ChangeMembersRequest.Remove
+    replace: ChangeMembersRequest.Replace
+    start_over: ChangeMembersRequest.StartOver
+    def __init__(self, add: _Optional[_Union[ChangeMembersRequest.Add, _Mapping]] = ..., remove: _Optional[_Union[ChangeMembersRequest.Remove, _Mapping]] = ..., replace: _Optional[_Union[ChangeMembersRequest.Replace, _Mapping]] = ..., start_over: _Optional[_Union[ChangeMembersRequest.StartOver, _Mapping]] = ..., dry_run: bool = ...) -> None: ...
+
+class ChangeMembersResponse(_message.Message):
+    __slots__ = ["after", "before", "data_bytes", "endangered_key_count", "epoch", "forced", "key_count"]
+    class Seat(_message.Message):
+        __slots__ = ["endpoint", "name", "node_id", "ready", "role"]
+        ENDPOINT_FIELD_NUMBER: _ClassVar[int]
+        NAME_FIELD_NUMBER: _ClassVar[int]
+        NODE_ID_FIELD_NUMBER: _ClassVar[int]
+        READY_FIELD_NUMBER: _ClassVar[int]
+        ROLE_FIELD_NUMBER: _ClassVar[int]
+        endpoint: str
+        name: str
+        node_id: int
+        ready: bool
+        role: MemberRole
+        def __init__(self, name: _Optional[str] = ..., endpoint: _Optional[str] = ..., node_id: _Optional[int] = ..., role: _Optional[_Union[MemberRole, str]] = ..., ready: bool = ...) -> None: ...
+    AFTER_FIELD_NUMBER: _ClassVar[int]
+    BEFORE_FIELD_NUMBER: _ClassVar[int]
+    DATA_BYTES_FIELD_NUMBER: _ClassVar[int]
+    ENDANGERED_KEY_COUNT_FIELD_NUMBER: _ClassVar[int]
+    EPOCH_FIELD_NUMBER: _ClassVar[int]
+    FORCED_FIELD_NUMBER: _ClassVar[int]
+    KEY_COUNT_FIELD_NUMBER: _ClassVar[int]
+    after: _containers.RepeatedCompositeFieldContainer[ChangeMembersResponse.Seat]
+    before: _containers.RepeatedCompositeFieldContainer[ChangeMembersResponse.Seat]
+    data_bytes: int
+    endangered_key_count: int
+    epoch: int
+    forced: bool
+    key_count: int
+    def __init__(self, before: _Optional[_Iterable[_Union[ChangeMembersResponse.Seat, _Mapping]]] = ..., after: _Optional[_Iterable[_Union[ChangeMembersResponse.Seat, _Mapping]]] = ..., epoch: _Optional[int] = ..., forced: bool = ..., key_count: _Optional[int] = ..., data_bytes: _Optional[int] = ..., endangered_key_count: _Optional[int] = ...) -> None: ...
+
+class CollectionStatus(_message.Message):
+    __slots__ = ["discarded_key_count", "floor_ms", "grace_ms", "holders", "unconfirmed_file", "waiting_bytes", "waiting_key_count"]
+    class Holder(_message.Message):
+        __slots__ = ["away_ms", "name"]
+        AWAY_MS_FIELD_NUMBER: _ClassVar[int]
+        NAME_FIELD_NUMBER: _ClassVar[int]
+        away_ms: int
+        name: str
+        def __init__(self, name: _Optional[str] = ..., away_ms: _Optional[int] = ...) -> None: ...
+    DISCARDED_KEY_COUNT_FIELD_NUMBER: _ClassVar[int]
+    FLOOR_MS_FIELD_NUMBER: _ClassVar[int]
+    GRACE_MS_FIELD_NUMBER: _ClassVar[int]
+    HOLDERS_FIELD_NUMBER: _ClassVar[int]
+    UNCONFIRMED_FILE_FIELD_NUMBER: _ClassVar[int]
+    WAITING_BYTES_FIELD_NUMBER: _ClassVar[int]
+    WAITING_KEY_COUNT_FIELD_NUMBER: _ClassVar[int]
+    discarded_key_count: int
+    floor_ms: int
+    grace_ms: int
+    holders: _containers.RepeatedCompositeFieldContainer[CollectionStatus.Holder]
+    unconfirmed_file: str
+    waiting_bytes: int
+    waiting_key_count: int
+    def __init__(self, floor_ms: _Optional[int] = ..., waiting_key_count: _Optional[int] = ..., waiting_bytes: _Optional[int] = ..., holders: _Optional[_Iterable[_Union[CollectionStatus.Holder, _Mapping]]] = ..., grace_ms: _Optional[int] = ..., discarded_key_count: _Optional[int] = ..., unconfirmed_file: _Optional[str] = ...) -> None: ...
+
+class EpochStatus(_message.Message):
+    __slots__ = ["cluster_id", "leader", "number", "phase", "problems", "ready_voter_count", "remarks", "role", "voter_count"]
+    CLUSTER_ID_FIELD_NUMBER: _ClassVar[int]
+    LEADER_FIELD_NUMBER: _ClassVar[int]
+    NUMBER_FIELD_NUMBER: _ClassVar[int]
+    PHASE_FIELD_NUMBER: _ClassVar[int]
+    PROBLEMS_FIELD_NUMBER: _ClassVar[int]
+    READY_VOTER_COUNT_FIELD_NUMBER: _ClassVar[int]
+    REMARKS_FIELD_NUMBER: _ClassVar[int]
+    ROLE_FIELD_NUMBER: _ClassVar[int]
+    VOTER_COUNT_FIELD_NUMBER: _ClassVar[int]
+    cluster_id: int
+    leader: str
+    number: int
+    phase: MemberPhase
+    problems: _containers.RepeatedScalarFieldContainer[str]
+    ready_voter_count: int
+    remarks: _containers.RepeatedScalarFieldContainer[str]
+    role: MemberRole
+    voter_count: int
+    def __init__(self, number: _Optional[int] = ..., cluster_id: _Optional[int] = ..., voter_count: _Optional[int] = ..., ready_voter_count: _Optional[int] = ..., role: _Optional[_Union[MemberRole, str]] = ..., phase: _Optional[_Union[MemberPhase, str]] = ..., problems: _Optional[_Iterable[str]] = ..., leader: _Optional[str] = ..., remarks: _Optional[_Iterable[str]] = ...) -> None: ...
+
+class ExplainRequest(_message.Message):
+    __slots__ = ["key"]
+    KEY_FIELD_NUMBER: _ClassVar[int]
+    key: bytes
+    def __init__(self, key: _Optional[bytes] = ...) -> None: ...
+
+class ExplainResponse(_message.Message):
+    __slots__ = ["copies"]
+    COPIES_FIELD_NUMBER: _ClassVar[int]
+    copies: _containers.RepeatedCompositeFieldContainer[KeyCopy]
+    def __init__(self, copies: _Optional[_Iterable[_Union[KeyCopy, _Mapping]]] = ...) -> None: ...
+
+class Fault(_message.Message):
+    __slots__ = ["key", "version"]
+    KEY_FIELD_NUMBER: _ClassVar[int]
+    VERSION_FIELD_NUMBER: _ClassVar[int]
+    key: bytes
+    version: _kv_pb2.Version
+    def __init__(self, key: _Optional[bytes] = ..., version: _Optional[_Union[_kv_pb2.Version, _Mapping]] = ...) -> None: ...
+
+class FetchSnapshotRequest(_message.Message):
+    __slots__ = ["begin", "end", "read"]
+    class Begin(_message.Message):
+        __slots__ = ["force"]
+        FORCE_FIELD_NUMBER: _ClassVar[int]
+        force: bool
+        def __init__(self, force: bool = ...) -> None: ...
+    class End(_message.Message):
+        __slots__ = []
+        def __init__(self) -> None: ...
+    class Read(_message.Message):
+        __slots__ = ["offset", "segment_number"]
+        OFFSET_FIELD_NUMBER: _ClassVar[int]
+        SEGMENT_NUMBER_FIELD_NUMBER: _ClassVar[int]
+        offset: int
+        segment_number: int
+        def __init__(self, segment_number: _Optional[int] = ..., offset: _Optional[int] = ...) -> None: ...
+    BEGIN_FIELD_NUMBER: _ClassVar[int]
+    END_FIELD_NUMBER: _ClassVar[int]
+    READ_FIELD_NUMBER: _ClassVar[int]
+    begin: FetchSnapshotRequest.Begin
+    end: FetchSnapshotRequest.End
+    read: FetchSnapshotRequest.Read
+    def __init__(self, begin: _Optional[_Union[FetchSnapshotRequest.Begin, _Mapping]] = ..., read: _Optional[_Union[FetchSnapshotRequest.Read, _Mapping]] = ..., end: _Optional[_Union[FetchSnapshotRequest.End, _Mapping]] = ...) -> None: ...
+
+class FetchSnapshotResponse(_message.Message):
+    __slots__ = ["chunk", "plan"]
+    class Chunk(_message.Message):
+        __slots__ = ["content", "offset"]
+        CONTENT_FIELD_NUMBER: _ClassVar[int]
+        OFFSET_FIELD_NUMBER: _ClassVar[int]
+        content: bytes
+        offset: int
+        def __init__(self, offset: _Optional[int] = ..., content: _Optional[bytes] = ...) -> None: ...
+    CHUNK_FIELD_NUMBER: _ClassVar[int]
+    PLAN_FIELD_NUMBER: _ClassVar[int]
+    chunk: FetchSnapshotResponse.Chunk
+    plan: SnapshotPlan
+    def __init__(self, plan: _Optional[_Union[SnapshotPlan, _Mapping]] = ..., chunk: _Optional[_Union[FetchSnapshotResponse.Chunk, _Mapping]] = ...) -> None: ...
+
+class KeyCopy(_message.Message):
+    __slots__ = ["deleted", "endpoint", "error", "expires_at_ms", "name", "version", "votes", "writer"]
+    DELETED_FIELD_NUMBER: _ClassVar[int]
+    ENDPOINT_FIELD_NUMBER: _ClassVar[int]
+    ERROR_FIELD_NUMBER: _ClassVar[int]
+    EXPIRES_AT_MS_FIELD_NUMBER: _ClassVar[int]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    VERSION_FIELD_NUMBER: _ClassVar[int]
+    VOTES_FIELD_NUMBER: _ClassVar[int]
+    WRITER_FIELD_NUMBER: _ClassVar[int]
+    deleted: bool
+    endpoint: str
+    error: str
+    expires_at_ms: int
+    name: str
+    version: _kv_pb2.Version
+    votes: bool
+    writer: str
+    def __init__(self, name: _Optional[str] = ..., endpoint: _Optional[str] = ..., error: _Optional[str] = ..., version: _Optional[_Union[_kv_pb2.Version, _Mapping]] = ..., deleted: bool = ..., expires_at_ms: _Optional[int] = ..., writer: _Optional[str] = ..., votes: bool = ...) -> None: ...
+
+class Member(_message.Message):
+    __slots__ = ["clock_ahead_ms", "cluster_name", "endpoint", "error", "held_back_record_count", "held_back_until_ms", "key_count", "last_seen_ms_ago", "member_name", "name", "node_id", "phase", "reachable", "role", "root", "self"]
+    CLOCK_AHEAD_MS_FIELD_NUMBER: _ClassVar[int]
+    CLUSTER_NAME_FIELD_NUMBER: _ClassVar[int]
+    ENDPOINT_FIELD_NUMBER: _ClassVar[int]
+    ERROR_FIELD_NUMBER: _ClassVar[int]
+    HELD_BACK_RECORD_COUNT_FIELD_NUMBER: _ClassVar[int]
+    HELD_BACK_UNTIL_MS_FIELD_NUMBER: _ClassVar[int]
+    KEY_COUNT_FIELD_NUMBER: _ClassVar[int]
+    LAST_SEEN_MS_AGO_FIELD_NUMBER: _ClassVar[int]
+    MEMBER_NAME_FIELD_NUMBER: _ClassVar[int]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    NODE_ID_FIELD_NUMBER: _ClassVar[int]
+    PHASE_FIELD_NUMBER: _ClassVar[int]
+    REACHABLE_FIELD_NUMBER: _ClassVar[int]
+    ROLE_FIELD_NUMBER: _ClassVar[int]
+    ROOT_FIELD_NUMBER: _ClassVar[int]
+    SELF_FIELD_NUMBER: _ClassVar[int]
+    clock_ahead_ms: int
+    cluster_name: str
+    endpoint: str
+    error: str
+    held_back_record_count: int
+    held_back_until_ms: int
+    key_count: int
+    last_seen_ms_ago: int
+    member_name: str
+    name: str
+    node_id: int
+    phase: MemberPhase
+    reachable: bool
+    role: MemberRole
+    root: bytes
+    self: bool
+    def __init__(this, name: _Optional[str] = ..., endpoint: _Optional[str] = ..., node_id: _Optional[int] = ..., self: bool = ..., reachable: bool = ..., last_seen_ms_ago: _Optional[int] = ..., root: _Optional[bytes] = ..., key_count: _Optional[int] = ..., error: _Optional[str] = ..., cluster_name: _Optional[str] = ..., clock_ahead_ms: _Optional[int] = ..., held_back_record_count: _Optional[int] = ..., held_back_until_ms: _Optional[int] = ..., member_name: _Optional[str] = ..., role: _Optional[_Union[MemberRole, str]] = ..., phase: _Optional[_Union[MemberPhase, str]] = ...) -> None: ...
+
+class MembersRequest(_message.Message):
+    __slots__ = []
+    def __init__(self) -> None: ...
+
+class MembersResponse(_message.Message):
+    __slots__ = ["epoch", "members", "newcomers"]
+    EPOCH_FIELD_NUMBER: _ClassVar[int]
+    MEMBERS_FIELD_NUMBER: _ClassVar[int]
+    NEWCOMERS_FIELD_NUMBER: _ClassVar[int]
+    epoch: EpochStatus
+    members: _containers.RepeatedCompositeFieldContainer[Member]
+    newcomers: _containers.RepeatedCompositeFieldContainer[Newcomer]
+    def __init__(self, members: _Optional[_Iterable[_Union[Member, _Mapping]]] = ..., newcomers: _Optional[_Iterable[_Union[Newcomer, _Mapping]]] = ..., epoch: _Optional[_Union[EpochStatus, _Mapping]] = ...) -> None: ...
+
+class MemoryForecast(_message.Message):
+    __slots__ = ["all_hot_bytes", "hot_share", "key_count", "keydir_bytes", "keydir_bytes_per_key", "memory_bytes", "run_bytes_per_key", "run_memory_bytes", "tree_bytes", "tree_bytes_per_key", "value_cache_bytes"]
+    ALL_HOT_BYTES_FIELD_NUMBER: _ClassVar[int]
+    HOT_SHARE_FIELD_NUMBER: _ClassVar[int]
+    KEYDIR_BYTES_FIELD_NUMBER: _ClassVar[int]
+    KEYDIR_BYTES_PER_KEY_FIELD_NUMBER: _ClassVar[int]
+    KEY_COUNT_FIELD_NUMBER: _ClassVar[int]
+    MEMORY_BYTES_FIELD_NUMBER: _ClassVar[int]
+    RUN_BYTES_PER_KEY_FIELD_NUMBER: _ClassVar[int]
+    RUN_MEMORY_BYTES_FIELD_NUMBER: _ClassVar[int]
+    TREE_BYTES_FIELD_NUMBER: _ClassVar[int]
+    TREE_BYTES_PER_KEY_FIELD_NUMBER: _ClassVar[int]
+    VALUE_CACHE_BYTES_FIELD_NUMBER: _ClassVar[int]
+    all_hot_bytes: int
+    hot_share: float
+    key_count: int
+    keydir_bytes: int
+    keydir_bytes_per_key: float
+    memory_bytes: int
+    run_bytes_per_key: float
+    run_memory_bytes: int
+    tree_bytes: int
+    tree_bytes_per_key: float
+    value_cache_bytes: int
+    def __init__(self, key_count: _Optional[int] = ..., keydir_bytes_per_key: _Optional[float] = ..., run_bytes_per_key: _Optional[float] = ..., tree_bytes_per_key: _Optional[float] = ..., keydir_bytes: _Optional[int] = ..., run_memory_bytes: _Optional[int] = ..., tree_bytes: _Optional[int] = ..., value_cache_bytes: _Optional[int] = ..., all_hot_bytes: _Optional[int] = ..., hot_share: _Optional[float] = ..., memory_bytes: _Optional[int] = ...) -> None: ...
+
+class Newcomer(_message.Message):
+    __slots__ = ["endpoint", "name", "node_id"]
+    ENDPOINT_FIELD_NUMBER: _ClassVar[int]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    NODE_ID_FIELD_NUMBER: _ClassVar[int]
+    endpoint: str
+    name: str
+    node_id: int
+    def __init__(self, name: _Optional[str] = ..., endpoint: _Optional[str] = ..., node_id: _Optional[int] = ...) -> None: ...
+
+class ProveRequest(_message.Message):
+    __slots__ = ["key"]
+    KEY_FIELD_NUMBER: _ClassVar[int]
+    key: bytes
+    def __init__(self, key: _Optional[bytes] = ...) -> None: ...
+
+class ProveResponse(_message.Message):
+    __slots__ = ["end", "root", "siblings"]
+    class Leaf(_message.Message):
+        __slots__ = ["expires_at_ms", "key_id", "value_digest", "version"]
+        EXPIRES_AT_MS_FIELD_NUMBER: _ClassVar[int]
+        KEY_ID_FIELD_NUMBER: _ClassVar[int]
+        VALUE_DIGEST_FIELD_NUMBER: _ClassVar[int]
+        VERSION_FIELD_NUMBER: _ClassVar[int]
+        expires_at_ms: int
+        key_id: bytes
+        value_digest: bytes
+        version: _kv_pb2.Version
+        def __init__(self, key_id: _Optional[bytes] = ..., version: _Optional[_Union[_kv_pb2.Version, _Mapping]] = ..., expires_at_ms: _Optional[int] = ..., value_digest: _Optional[bytes] = ...) -> None: ...
+    END_FIELD_NUMBER: _ClassVar[int]
+    ROOT_FIELD_NUMBER: _ClassVar[int]
+    SIBLINGS_FIELD_NUMBER: _ClassVar[int]
+    end: ProveResponse.Leaf
+    root: bytes
+    siblings: _containers.RepeatedScalarFieldContainer[bytes]
+    def __init__(self, root: _Optional[bytes] = ..., siblings: _Optional[_Iterable[bytes]] = ..., end: _Optional[_Union[ProveResponse.Leaf, _Mapping]] = ...) -> None: ...
+
+class PushStats(_message.Message):
+    __slots__ = ["dropped_record_count", "pushed_record_count", "received_record_count"]
+    DROPPED_RECORD_COUNT_FIELD_NUMBER: _ClassVar[int]
+    PUSHED_RECORD_COUNT_FIELD_NUMBER: _ClassVar[int]
+    RECEIVED_RECORD_COUNT_FIELD_NUMBER: _ClassVar[int]
+    dropped_record_count: int
+    pushed_record_count: int
+    received_record_count: int
+    def __init__(self, pushed_record_count: _Optional[int] = ..., dropped_record_count: _Optional[int] = ..., received_record_count: _Optional[int] = ...) -> None: ...
+
+class RepairStats(_message.Message):
+    __slots__ = ["failed_session_count", "held_back_record_count", "metadata_bytes", "pass_count", "received_record_bytes", "received_record_count", "round_trip_count", "sent_record_bytes", "sent_record_count", "session_count"]
+    FAILED_SESSION_COUNT_FIELD_NUMBER: _ClassVar[int]
+    HELD_BACK_RECORD_COUNT_FIELD_NUMBER: _ClassVar[int]
+    METADATA_BYTES_FIELD_NUMBER: _ClassVar[int]
+    PASS_COUNT_FIELD_NUMBER: _ClassVar[int]
+    RECEIVED_RECORD_BYTES_FIELD_NUMBER: _ClassVar[int]
+    RECEIVED_RECORD_COUNT_FIELD_NUMBER: _ClassVar[int]
+    ROUND_TRIP_COUNT_FIELD_NUMBER: _ClassVar[int]
+    SENT_RECORD_BYTES_FIELD_NUMBER: _ClassVar[int]
+    SENT_RECORD_COUNT_FIELD_NUMBER: _ClassVar[int]
+    SESSION_COUNT_FIELD_NUMBER: _ClassVar[int]
+    failed_session_count: int
+    held_back_record_count: int
+    metadata_bytes: int
+    pass_count: int
+    received_record_bytes: int
+    received_record_count: int
+    round_trip_count: int
+    sent_record_bytes: int
+    sent_record_count: int
+    session_count: int
+    def __init__(self, session_count: _Optional[int] = ..., failed_session_count: _Optional[int] = ..., round_trip_count: _Optional[int] = ..., metadata_bytes: _Optional[int] = ..., received_record_count: _Optional[int] = ..., received_record_bytes: _Optional[int] = ..., sent_record_count: _Optional[int] = ..., sent_record_bytes: _Optional[int] = ..., held_back_record_count: _Optional[int] = ..., pass_count: _Optional[int] = ...) -> None: ...
+
+class ReplicationStatus(_message.Message):
+    __slots__ = ["catching_up", "fault_count", "faults", "marks_problem", "quorum_problem", "vote_problem", "watcher_count", "write_level"]
+    CATCHING_UP_FIELD_NUMBER: _ClassVar[int]
+    FAULTS_FIELD_NUMBER: _ClassVar[int]
+    FAULT_COUNT_FIELD_NUMBER: _ClassVar[int]
+    MARKS_PROBLEM_FIELD_NUMBER: _ClassVar[int]
+    QUORUM_PROBLEM_FIELD_NUMBER: _ClassVar[int]
+    VOTE_PROBLEM_FIELD_NUMBER: _ClassVar[int]
+    WATCHER_COUNT_FIELD_NUMBER: _ClassVar[int]
+    WRITE_LEVEL_FIELD_NUMBER: _ClassVar[int]
+    catching_up: bool
+    fault_count: int
+    faults: _containers.RepeatedCompositeFieldContainer[Fault]
+    marks_problem: str
+    quorum_problem: str
+    vote_problem: str
+    watcher_count: int
+    write_level: _kv_pb2.Level
+    def __init__(self, write_level: _Optional[_Union[_kv_pb2.Level, str]] = ..., vote_problem: _Optional[str] = ..., quorum_problem: _Optional[str] = ..., marks_problem: _Optional[str] = ..., catching_up: bool = ..., fault_count: _Optional[int] = ..., faults: _Optional[_Iterable[_Union[Fault, _Mapping]]] = ..., watcher_count: _Optional[int] = ...) -> None: ...
+
+class RestoreStatus(_message.Message):
+    __slots__ = ["deleted_key_count", "replaced_key_count", "snapshot_at_ms"]
+    DELETED_KEY_COUNT_FIELD_NUMBER: _ClassVar[int]
+    REPLACED_KEY_COUNT_FIELD_NUMBER: _ClassVar[int]
+    SNAPSHOT_AT_MS_FIELD_NUMBER: _ClassVar[int]
+    deleted_key_count: int
+    replaced_key_count: int
+    snapshot_at_ms: int
+    def __init__(self, snapshot_at_ms: _Optional[int] = ..., deleted_key_count: _Optional[int] = ..., replaced_key_count: _Optional[int] = ...) -> None: ...
+
+class RootRequest(_message.Message):
+    __slots__ = ["local_only", "voters_only"]
+    LOCAL_ONLY_FIELD_NUMBER: _ClassVar[int]
+    VOTERS_ONLY_FIELD_NUMBER: _ClassVar[int]
+    local_only: bool
+    voters_only: bool
+    def __init__(self, local_only: bool = ..., voters_only: bool = ...) -> None: ...
+
+class RootResponse(_message.Message):
+    __slots__ = ["agreed_ms_ago", "bucket_count", "converged", "nodes", "settling_bucket_count", "token", "vote_problem", "writes_under_way"]
+    class NodeRoot(_message.Message):
+        __slots__ = ["endpoint", "error", "key_count", "name", "reachable", "root", "settling"]
+        ENDPOINT_FIELD_NUMBER: _ClassVar[int]
+        ERROR_FIELD_NUMBER: _ClassVar[int]
+        KEY_COUNT_FIELD_NUMBER: _ClassVar[int]
+        NAME_FIELD_NUMBER: _ClassVar[int]
+        REACHABLE_FIELD_NUMBER: _ClassVar[int]
+        ROOT_FIELD_NUMBER: _ClassVar[int]
+        SETTLING_FIELD_NUMBER: _ClassVar[int]
+        endpoint: str
+        error: str
+        key_count: int
+        name: str
+        reachable: bool
+        root: bytes
+        settling: bool
+        def __init__(self, name: _Optional[str] = ..., endpoint: _Optional[str] = ..., root: _Optional[bytes] = ..., key_count: _Optional[int] = ..., reachable: bool = ..., error: _Optional[str] = ..., settling: bool = ...) -> None: ...
+    AGREED_MS_AGO_FIELD_NUMBER: _ClassVar[int]
+    BUCKET_COUNT_FIELD_NUMBER: _ClassVar[int]
+    CONVERGED_FIELD_NUMBER: _ClassVar[int]
+    NODES_FIELD_NUMBER: _ClassVar[int]
+    SETTLING_BUCKET_COUNT_FIELD_NUMBER: _ClassVar[int]
+    TOKEN_FIELD_NUMBER: _ClassVar[int]
+    VOTE_PROBLEM_FIELD_NUMBER: _ClassVar[int]
+    WRITES_UNDER_WAY_FIELD_NUMBER: _ClassVar[int]
+    agreed_ms_ago: int
+    bucket_count: int
+    converged: bool
+    nodes: _containers.RepeatedCompositeFieldContainer[RootResponse.NodeRoot]
+    settling_bucket_count: int
+    token: str
+    vote_problem: str
+    writes_under_way: bool
+    def __init__(self, converged: bool = ..., nodes: _Optional[_Iterable[_Union[RootResponse.NodeRoot, _Mapping]]] = ..., settling_bucket_count: _Optional[int] = ..., bucket_count: _Optional[int] = ..., writes_under_way: bool = ..., agreed_ms_ago: _Optional[int] = ..., token: _Optional[str] = ..., vote_problem: _Optional[str] = ...) -> None: ...
+
+class SaveSnapshotRequest(_message.Message):
+    __slots__ = ["directory", "force"]
+    DIRECTORY_FIELD_NUMBER: _ClassVar[int]
+    FORCE_FIELD_NUMBER: _ClassVar[int]
+    directory: str
+    force: bool
+    def __init__(self, directory: _Optional[str] = ..., force: bool = ...) -> None: ...
+
+class SaveSnapshotResponse(_message.Message):
+    __slots__ = ["host_name", "key_count", "lost_record_count", "node_name", "path", "root", "tombstone_count", "was_there"]
+    HOST_NAME_FIELD_NUMBER: _ClassVar[int]
+    KEY_COUNT_FIELD_NUMBER: _ClassVar[int]
+    LOST_RECORD_COUNT_FIELD_NUMBER: _ClassVar[int]
+    NODE_NAME_FIELD_NUMBER: _ClassVar[int]
+    PATH_FIELD_NUMBER: _ClassVar[int]
+    ROOT_FIELD_NUMBER: _ClassVar[int]
+    TOMBSTONE_COUNT_FIELD_NUMBER: _ClassVar[int]
+    WAS_THERE_FIELD_NUMBER: _ClassVar[int]
+    host_name: str
+    key_count: int
+    lost_record_count: int
+    node_name: str
+    path: str
+    root: bytes
+    tombstone_count: int
+    was_there: bool
+    def __init__(self, path: _Optional[str] = ..., root: _Optional[bytes] = ..., key_count: _Optional[int] = ..., tombstone_count: _Optional[int] = ..., was_there: bool = ..., node_name: _Optional[str] = ..., host_name: _Optional[str] = ..., lost_record_count: _Optional[int] = ...) -> None: ...
+
+class SnapshotPlan(_message.Message):
+    __slots__ = ["created_at_ms", "files", "lost_record_count", "node_name", "root", "segments"]
+    class FilesEntry(_message.Message):
+        __slots__ = ["key", "value"]
+        KEY_FIELD_NUMBER: _ClassVar[int]
+        VALUE_FIELD_NUMBER: _ClassVar[int]
+        key: str
+        value: bytes
+        def __init__(self, key: _Optional[str] = ..., value: _Optional[bytes] = ...) -> None: ...
+    class Segment(_message.Message):
+        __slots__ = ["file_bytes", "incarnation", "is_open", "number", "used_bytes"]
+        FILE_BYTES_FIELD_NUMBER: _ClassVar[int]
+        INCARNATION_FIELD_NUMBER: _ClassVar[int]
+        IS_OPEN_FIELD_NUMBER: _ClassVar[int]
+        NUMBER_FIELD_NUMBER: _ClassVar[int]
+        USED_BYTES_FIELD_NUMBER: _ClassVar[int]
+        file_bytes: int
+        incarnation: int
+        is_open: bool
+        number: int
+        used_bytes: int
+        def __init__(self, number: _Optional[int] = ..., incarnation: _Optional[int] = ..., file_bytes: _Optional[int] = ..., used_bytes: _Optional[int] = ..., is_open: bool = ...) -> None: ...
+    CREATED_AT_MS_FIELD_NUMBER: _ClassVar[int]
+    FILES_FIELD_NUMBER: _ClassVar[int]
+    LOST_RECORD_COUNT_FIELD_NUMBER: _ClassVar[int]
+    NODE_NAME_FIELD_NUMBER: _ClassVar[int]
+    ROOT_FIELD_NUMBER: _ClassVar[int]
+    SEGMENTS_FIELD_NUMBER: _ClassVar[int]
+    created_at_ms: int
+    files: _containers.ScalarMap[str, bytes]
+    lost_record_count: int
+    node_name: str
+    root: bytes
+    segments: _containers.RepeatedCompositeFieldContainer[SnapshotPlan.Segment]
+    def __init__(self, node_name: _Optional[str] = ..., created_at_ms: _Optional[int] = ..., files: _Optional[_Mapping[str, bytes]] = ..., segments: _Optional[_Iterable[_Union[SnapshotPlan.Segment, _Mapping]]] = ..., lost_record_count: _Optional[int] = ..., root: _Optional[bytes] = ...) -> None: ...
+
+class StatusRequest(_message.Message):
+    __slots__ = []
+    def __init__(self) -> None: ...
+
+class StatusResponse(_message.Message):
+    __slots__ = ["actor", "appended_bytes", "appended_lsn", "authorities", "backup", "bucket_count", "certificate_expires_at_ms", "certificate_issuer", "certificate_problem", "checkpoint_memory_bytes", "clock_error_ms", "clock_ms", "clock_problem", "cluster_name", "cold_key_count", "collection", "compacted_segment_count", "compaction_debt_bytes", "connection_count", "connection_room_count", "copied_bytes", "damaged_key_count", "damaged_keys", "data_directory", "dead_bytes", "disk_bytes", "disk_free_bytes", "durable_lsn", "endpoint", "epoch", "expired_bytes", "expired_key_count", "failed_segment_count", "has_key_index", "hlc", "host_name", "hot_key_count", "io_path", "key_count", "key_count_is_settling", "key_index_bytes", "key_index_memory_bytes", "key_index_share", "keydir_bytes", "log_bytes", "log_writes", "memory_bytes", "memory_forecast", "memory_limit_bytes", "newcomer_count", "node_id", "node_name", "program_version", "push", "raw_value_bytes", "read_many", "recovery", "repair", "replay_bytes", "replication", "restore", "run_bytes", "run_count", "run_entry_count", "run_memory_bytes", "scrub_damaged_count", "scrub_damaged_key_count", "scrub_pass_count", "scrubbed_bytes", "segment_count", "settling_bucket_count", "stored_value_bytes", "sync_policy", "tls_directory_problem", "tombstone_count", "tree_bytes", "tree_difference_count", "uptime_ms", "value_cache_bytes", "value_cache_hit_count", "value_cache_miss_count"]
+    ACTOR_FIELD_NUMBER: _ClassVar[int]
+    APPENDED_BYTES_FIELD_NUMBER: _ClassVar[int]
+    APPENDED_LSN_FIELD_NUMBER: _ClassVar[int]
+    AUTHORITIES_FIELD_NUMBER: _ClassVar[int]
+    BACKUP_FIELD_NUMBER: _ClassVar[int]
+    BUCKET_COUNT_FIELD_NUMBER: _ClassVar[int]
+    CERTIFICATE_EXPIRES_AT_MS_FIELD_NUMBER: _ClassVar[int]
+    CERTIFICATE_ISSUER_FIELD_NUMBER: _ClassVar[int]
+    CERTIFICATE_PROBLEM_FIELD_NUMBER: _ClassVar[int]
+    CHECKPOINT_MEMORY_BYTES_FIELD_NUMBER: _ClassVar[int]
+    CLOCK_ERROR_MS_FIELD_NUMBER: _ClassVar[int]
+    CLOCK_MS_FIELD_NUMBER: _ClassVar[int]
+    CLOCK_PROBLEM_FIELD_NUMBER: _ClassVar[int]
+    CLUSTER_NAME_FIELD_NUMBER: _ClassVar[int]
+    COLD_KEY_COUNT_FIELD_NUMBER: _ClassVar[int]
+    COLLECTION_FIELD_NUMBER: _ClassVar[int]
+    COMPACTED_SEGMENT_COUNT_FIELD_NUMBER: _ClassVar[int]
+    COMPACTION_DEBT_BYTES_FIELD_NUMBER: _ClassVar[int]
+    CONNECTION_COUNT_FIELD_NUMBER: _ClassVar[int]
+    CONNECTION_ROOM_COUNT_FIELD_NUMBER: _ClassVar[int]
+    COPIED_BYTES_FIELD_NUMBER: _ClassVar[int]
+    DAMAGED_KEYS_FIELD_NUMBER: _ClassVar[int]
+    DAMAGED_KEY_COUNT_FIELD_NUMBER: _ClassVar[int]
+    DATA_DIRECTORY_FIELD_NUMBER: _ClassVar[int]
+    DEAD_BYTES_FIELD_NUMBER: _ClassVar[int]
+    DISK_BYTES_FIELD_NUMBER: _ClassVar[int]
+    DISK_FREE_BYTES_FIELD_NUMBER: _ClassVar[int]
+    DURABLE_LSN_FIELD_NUMBER: _ClassVar[int]
+    ENDPOINT_FIELD_NUMBER: _ClassVar[int]
+    EPOCH_FIELD_NUMBER: _ClassVar[int]
+    EXPIRED_BYTES_FIELD_NUMBER: _ClassVar[int]
+    EXPIRED_KEY_COUNT_FIELD_NUMBER: _ClassVar[int]
+    FAILED_SEGMENT_COUNT_FIELD_NUMBER: _ClassVar[int]
+    HAS_KEY_INDEX_FIELD_NUMBER: _ClassVar[int]
+    HLC_FIELD_NUMBER: _ClassVar[int]
+    HOST_NAME_FIELD_NUMBER: _ClassVar[int]
+    HOT_KEY_COUNT_FIELD_NUMBER: _ClassVar[int]
+    IO_PATH_FIELD_NUMBER: _ClassVar[int]
+    KEYDIR_BYTES_FIELD_NUMBER: _ClassVar[int]
+    KEY_COUNT_FIELD_NUMBER: _ClassVar[int]
+    KEY_COUNT_IS_SETTLING_FIELD_NUMBER: _ClassVar[int]
+    KEY_INDEX_BYTES_FIELD_NUMBER: _ClassVar[int]
+    KEY_INDEX_MEMORY_BYTES_FIELD_NUMBER: _ClassVar[int]
+    KEY_INDEX_SHARE_FIELD_NUMBER: _ClassVar[int]
+    LOG_BYTES_FIELD_NUMBER: _ClassVar[int]
+    LOG_WRITES_FIELD_NUMBER: _ClassVar[int]
+    MEMORY_BYTES_FIELD_NUMBER: _ClassVar[int]
+    MEMORY_FORECAST_FIELD_NUMBER: _ClassVar[int]
+    MEMORY_LIMIT_BYTES_FIELD_NUMBER: _ClassVar[int]
+    NEWCOMER_COUNT_FIELD_NUMBER: _ClassVar[int]
+    NODE_ID_FIELD_NUMBER: _ClassVar[int]
+    NODE_NAME_FIELD_NUMBER: _ClassVar[int]
+    PROGRAM_VERSION_FIELD_NUMBER: _ClassVar[int]
+    PUSH_FIELD_NUMBER: _ClassVar[int]
+    RAW_VALUE_BYTES_FIELD_NUMBER: _ClassVar[int]
+    READ_MANY_FIELD_NUMBER: _ClassVar[int]
+    RECOVERY_FIELD_NUMBER: _ClassVar[int]
+    REPAIR_FIELD_NUMBER: _ClassVar[int]
+    REPLAY_BYTES_FIELD_NUMBER: _ClassVar[int]
+    REPLICATION_FIELD_NUMBER: _ClassVar[int]
+    RESTORE_FIELD_NUMBER: _ClassVar[int]
+    RUN_BYTES_FIELD_NUMBER: _ClassVar[int]
+    RUN_COUNT_FIELD_NUMBER: _ClassVar[int]
+    RUN_ENTRY_COUNT_FIELD_NUMBER: _ClassVar[int]
+    RUN_MEMORY_BYTES_FIELD_NUMBER: _ClassVar[int]
+    SCRUBBED_BYTES_FIELD_NUMBER: _ClassVar[int]
+    SCRUB_DAMAGED_COUNT_FIELD_NUMBER: _ClassVar[int]
+    SCRUB_DAMAGED_KEY_COUNT_FIELD_NUMBER: _ClassVar[int]
+    SCRUB_PASS_COUNT_FIELD_NUMBER: _ClassVar[int]
+    SEGMENT_COUNT_FIELD_NUMBER: _ClassVar[int]
+    SETTLING_BUCKET_COUNT_FIELD_NUMBER: _ClassVar[int]
+    STORED_VALUE_BYTES_FIELD_NUMBER: _ClassVar[int]
+    SYNC_POLICY_FIELD_NUMBER: _ClassVar[int]
+    TLS_DIRECTORY_PROBLEM_FIELD_NUMBER: _ClassVar[int]
+    TOMBSTONE_COUNT_FIELD_NUMBER: _ClassVar[int]
+    TREE_BYTES_FIELD_NUMBER: _ClassVar[int]
+    TREE_DIFFERENCE_COUNT_FIELD_NUMBER: _ClassVar[int]
+    UPTIME_MS_FIELD_NUMBER: _ClassVar[int]
+    VALUE_CACHE_BYTES_FIELD_NUMBER: _ClassVar[int]
+    VALUE_CACHE_HIT_COUNT_FIELD_NUMBER: _ClassVar[int]
+    VALUE_CACHE_MISS_COUNT_FIELD_NUMBER: _ClassVar[int]
+    actor: int
+    appended_bytes: int
+    appended_lsn: int
+    authorities: _containers.RepeatedScalarFieldContainer[str]
+    backup: BackupStatus
+    bucket_count: int
+    certificate_expires_at_ms: int
+    certificate_issuer: str
+    certificate_problem: str
+    checkpoint_memory_bytes: int
+    clock_error_ms: int
+    clock_ms: int
+    clock_problem: str
+    cluster_name: str
+    cold_key_count: int
+    collection: CollectionStatus
+    compacted_segment_count: int
+    compaction_debt_bytes: int
+    connection_count: int
+    connection_room_count: int
+    copied_bytes: int
+    damaged_key_count: int
+    damaged_keys: _containers.RepeatedScalarFieldContainer[bytes]
+    data_directory: str
+    dead_bytes: int
+    disk_bytes: int
+    disk_free_bytes: int
+    durable_lsn: int
+    endpoint: str
+    epoch: EpochStatus
+    expired_bytes: int
+    expired_key_count: int
+    failed_segment_count: int
+    has_key_index: bool
+    hlc: int
+    host_name: str
+    hot_key_count: int
+    io_path: str
+    key_count: int
+    key_count_is_settling: bool
+    key_index_bytes: int
+    key_index_memory_bytes: int
+    key_index_share: float
+    keydir_bytes: int
+    log_bytes: int
+    log_writes: str
+    memory_bytes: int
+    memory_forecast: MemoryForecast
+    memory_limit_bytes: int
+    newcomer_count: int
+    node_id: int
+    node_name: str
+    program_version: str
+    push: PushStats
+    raw_value_bytes: int
+    read_many: str
+    recovery: _containers.RepeatedScalarFieldContainer[str]
+    repair: RepairStats
+    replay_bytes: int
+    replication: ReplicationStatus
+    restore: RestoreStatus
+    run_bytes: int
+    run_count: int
+    run_entry_count: int
+    run_memory_bytes: int
+    scrub_damaged_count: int
+    scrub_damaged_key_count: int
+    scrub_pass_count: int
+    scrubbed_bytes: int
+    segment_count: int
+    settling_bucket_count: int
+    stored_value_bytes: int
+    sync_policy: str
+    tls_directory_problem: str
+    tombstone_count: int
+    tree_bytes: int
+    tree_difference_count: int
+    uptime_ms: int
+    value_cache_bytes: int
+    value_cache_hit_count: int
+    value_cache_miss_count: int
+    def __init__(self, node_name: _Optional[str] = ..., endpoint: _Optional[str] = ..., node_id: _Optional[int] = ..., actor: _Optional[int] = ..., data_directory: _Optional[str] = ..., sync_policy: _Optional[str] = ..., key_count: _Optional[int] = ..., expired_key_count: _Optional[int] = ..., tombstone_count: _Optional[int] = ..., damaged_key_count: _Optional[int] = ..., segment_count: _Optional[int] = ..., log_bytes: _Optional[int] = ..., keydir_bytes: _Optional[int] = ..., value_cache_bytes: _Optional[int] = ..., value_cache_hit_count: _Optional[int] = ..., value_cache_miss_count: _Optional[int] = ..., tree_bytes: _Optional[int] = ..., uptime_ms: _Optional[int] = ..., hlc: _Optional[int] = ..., appended_lsn: _Optional[int] = ..., durable_lsn: _Optional[int] = ..., recovery: _Optional[_Iterable[str]] = ..., repair: _Optional[_Union[RepairStats, _Mapping]] = ..., push: _Optional[_Union[PushStats, _Mapping]] = ..., program_version: _Optional[str] = ..., io_path: _Optional[str] = ..., raw_value_bytes: _Optional[int] = ..., stored_value_bytes: _Optional[int] = ..., memory_bytes: _Optional[int] = ..., run_memory_bytes: _Optional[int] = ..., checkpoint_memory_bytes: _Optional[int] = ..., memory_limit_bytes: _Optional[int] = ..., hot_key_count: _Optional[int] = ..., cold_key_count: _Optional[int] = ..., run_count: _Optional[int] = ..., run_entry_count: _Optional[int] = ..., run_bytes: _Optional[int] = ..., replay_bytes: _Optional[int] = ..., dead_bytes: _Optional[int] = ..., expired_bytes: _Optional[int] = ..., compaction_debt_bytes: _Optional[int] = ..., compacted_segment_count: _Optional[int] = ..., failed_segment_count: _Optional[int] = ..., appended_bytes: _Optional[int] = ..., copied_bytes: _Optional[int] = ..., scrubbed_bytes: _Optional[int] = ..., scrub_pass_count: _Optional[int] = ..., scrub_damaged_count: _Optional[int] = ..., scrub_damaged_key_count: _Optional[int] = ..., tree_difference_count: _Optional[int] = ..., memory_forecast: _Optional[_Union[MemoryForecast, _Mapping]] = ..., read_many: _Optional[str] = ..., log_writes: _Optional[str] = ..., cluster_name: _Optional[str] = ..., clock_error_ms: _Optional[int] = ..., clock_problem: _Optional[str] = ..., settling_bucket_count: _Optional[int] = ..., bucket_count: _Optional[int] = ..., key_count_is_settling: bool = ..., clock_ms: _Optional[int] = ..., connection_count: _Optional[int] = ..., connection_room_count: _Optional[int] = ..., disk_free_bytes: _Optional[int] = ..., disk_bytes: _Optional[int] = ..., has_key_index: bool = ..., key_index_share: _Optional[float] = ..., key_index_bytes: _Optional[int] = ..., key_index_memory_bytes: _Optional[int] = ..., certificate_expires_at_ms: _Optional[int] = ..., newcomer_count: _Optional[int] = ..., replication: _Optional[_Union[ReplicationStatus, _Mapping]] = ..., certificate_problem: _Optional[str] = ..., tls_directory_problem: _Optional[str] = ..., certificate_issuer: _Optional[str] = ..., authorities: _Optional[_Iterable[str]] = ..., epoch: _Optional[_Union[EpochStatus, _Mapping]] = ..., collection: _Optional[_Union[CollectionStatus, _Mapping]] = ..., backup: _Optional[_Union[BackupStatus, _Mapping]] = ..., restore: _Optional[_Union[RestoreStatus, _Mapping]] = ..., host_name: _Optional[str] = ..., damaged_keys: _Optional[_Iterable[bytes]] = ...) -> None: ...
+
+class MemberRole(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = []
+
+class MemberPhase(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = []
