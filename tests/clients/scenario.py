@@ -67,6 +67,7 @@ _DRIVERS = {
     "go": _go_driver,
     "node": _node_driver,
     "python": lambda: _python_driver("python_driver.py"),
+    "python_async": lambda: _python_driver("python_async_driver.py"),
 }
 
 
