@@ -178,6 +178,13 @@ def _resume() -> None:
   _process().forking_threads.discard(threading.get_ident())
 
 
+def _end() -> None:
+  """Leaves gRPC's destructors nothing to do, as they cannot wait once gevent is torn down."""
+  _abandon_channels(_process())
+  if "gevent.monkey" in sys.modules:
+    gc.collect()  # A call that has failed refers to itself.
+
+
 def _is_aio_running() -> bool:
   return any(thread.name.endswith(_AIO_THREAD) for thread in threading.enumerate())
 
@@ -216,5 +223,4 @@ def _keep_for_ever(kept: object) -> None:
 
 if hasattr(os, "register_at_fork"):
   os.register_at_fork(before=_prepare, after_in_parent=_resume, after_in_child=_process)
-# Destructors would wait for gRPC to stop, which under gevent is no longer possible then.
-atexit.register(lambda: _abandon_channels(_process()))
+atexit.register(_end)
