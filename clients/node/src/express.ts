@@ -1,118 +1,89 @@
-// A store for express-session that works at sites that are cut apart: docs/clients.md.
-//
-// The last write of a key wins, so a save at one site would undo a mere delete at another. A logout
-// therefore also puts a marker under a key that no save writes, and a session counts only without.
+// A store for express-session: docs/sessions.md. The rules of sessions are in sessions.ts.
 
 import { type SessionData, Store } from "express-session";
-import { Client, type ClientOptions } from "./client";
-import { toTtl } from "./wire";
+import { type Session, type SessionOptions, Sessions } from "./sessions";
 
-const PREFIX = "session:";
-const MARKER_PREFIX = "logout:";
-const MAX_AGE_MS = 30 * 24 * 3600 * 1000;
-
-export interface StoreOptions extends Pick<ClientOptions, "tlsDir" | "timeoutMs"> {
-  /** What the keys of sessions begin with. By default "session:". */
-  prefix?: string;
-  /**
-   * The longest that a session lives after its last request, by default 30 days. A logout wins
-   * against every save that is made within so long after it.
-   */
-  maxAgeMs?: number;
-}
+export interface StoreOptions extends SessionOptions {}
 
 type Callback<T> = (error: unknown, result?: T) => void;
 
 export class SlipstreamStore extends Store {
-  readonly #client: Client;
-  readonly #prefix: string;
-  readonly #maxAgeMs: number;
+  readonly #sessions: Sessions;
+  /** For the data of each request, what that request has read or saved last. */
+  readonly #origins = new WeakMap<SessionData, Session>();
 
   constructor(endpoints: string | readonly string[], options: StoreOptions = {}) {
     super();
-    const { tlsDir, timeoutMs, prefix = PREFIX, maxAgeMs = MAX_AGE_MS } = options;
-    if (MARKER_PREFIX.startsWith(prefix)) {
-      throw new RangeError(`the prefix "${prefix}" would take in the markers of logouts`);
-    }
-    toTtl(maxAgeMs);
-    this.#prefix = prefix;
-    this.#maxAgeMs = maxAgeMs;
-    // A node that is cut off would refuse a higher level, and a token from the other side.
-    this.#client = new Client(endpoints, { tlsDir, timeoutMs, level: "one", sessionToken: false });
+    this.#sessions = new Sessions(endpoints, options);
   }
 
   close(): void {
-    this.#client.close();
+    this.#sessions.close();
   }
 
   override get(sid: string, callback: Callback<SessionData | null>): void {
-    this.#answer(callback, () => this.#load(sid));
-  }
-
-  override set(sid: string, session: SessionData, callback?: Callback<void>): void {
     this.#answer(callback, async () => {
-      const ttlMs = this.#ttlOf(session);
-      if (ttlMs <= 0) await this.#client.delete(this.#prefix + sid);
-      else await this.#client.put(this.#prefix + sid, JSON.stringify(session), { ttlMs });
+      const session = await this.#sessions.load(sid);
+      if (!session) return null;
+      const data: SessionData = JSON.parse(session.value);
+      this.#origins.set(data, session);
+      return data;
     });
   }
 
-  override touch(sid: string, session: SessionData, callback?: Callback<void>): void {
+  /** Express calls this with what `get` gave, and hands the result to `set` or `touch`. */
+  override createSession(
+    ...[request, data]: Parameters<Store["createSession"]>
+  ): ReturnType<Store["createSession"]> {
+    const created = super.createSession(request, data);
+    const origin = this.#origins.get(data);
+    if (origin) this.#origins.set(created, origin);
+    return created;
+  }
+
+  override set(sid: string, data: SessionData, callback?: Callback<void>): void {
     this.#answer(callback, async () => {
-      const ttlMs = this.#ttlOf(session);
-      if (ttlMs <= 0) await this.#client.delete(this.#prefix + sid);
-      else await this.#client.touch(this.#prefix + sid, ttlMs);
+      const lifetimeMs = lifetimeOf(data);
+      if (lifetimeMs <= 0) return this.#sessions.discard(sid);
+      const origin = this.#originOf(sid, data);
+      const saved = await this.#sessions.save(sid, JSON.stringify(data), lifetimeMs, origin);
+      this.#origins.set(data, saved);
+    });
+  }
+
+  override touch(sid: string, data: SessionData, callback?: Callback<void>): void {
+    this.#answer(callback, async () => {
+      const lifetimeMs = lifetimeOf(data);
+      if (lifetimeMs <= 0) return this.#sessions.discard(sid);
+      const origin = this.#originOf(sid, data) ?? (await this.#sessions.load(sid));
+      if (origin) await this.#sessions.keepAlive(origin, lifetimeMs);
     });
   }
 
   override destroy(sid: string, callback?: Callback<void>): void {
-    this.#answer(callback, () => this.#logOut(sid));
+    this.#answer(callback, () => this.#sessions.logOut(sid));
   }
 
   /** Gives the sessions by their ids. */
   override all(callback: Callback<Record<string, SessionData>>): void {
-    this.#answer(callback, async () => Object.fromEntries(await this.#list()));
+    this.#answer(callback, async () => {
+      const sessions = await this.#sessions.list();
+      return Object.fromEntries(sessions.map(({ id, value }) => [id, JSON.parse(value)]));
+    });
   }
 
   override length(callback: Callback<number>): void {
-    this.#answer(callback, async () => (await this.#list()).size);
+    this.#answer(callback, async () => (await this.#sessions.list()).length);
   }
 
   /** Logs out of every session that the node has. */
   override clear(callback?: Callback<void>): void {
-    this.#answer(callback, async () => {
-      for (const sid of (await this.#list()).keys()) await this.#logOut(sid);
-    });
+    this.#answer(callback, () => this.#sessions.logOutAll());
   }
 
-  async #load(sid: string): Promise<SessionData | null> {
-    const key = this.#prefix + sid;
-    const [session, marker] = await this.#client.getMany([key, MARKER_PREFIX + key]);
-    return session && !marker ? JSON.parse(session.value.toString()) : null;
-  }
-
-  async #logOut(sid: string): Promise<void> {
-    const key = this.#prefix + sid;
-    // It outlives a session that is saved as late as maxAgeMs from now.
-    const ttlMs = 2 * this.#maxAgeMs;
-    await this.#client.transact({}, { [MARKER_PREFIX + key]: "", [key]: null }, { ttlMs });
-  }
-
-  async #list(): Promise<Map<string, SessionData>> {
-    const sessions = new Map<string, SessionData>();
-    for await (const { key, value } of this.#client.scan({ prefix: this.#prefix })) {
-      sessions.set(key.toString().slice(this.#prefix.length), JSON.parse(value.toString()));
-    }
-    const prefix = MARKER_PREFIX + this.#prefix;
-    for await (const { key } of this.#client.scan({ prefix, keysOnly: true })) {
-      sessions.delete(key.toString().slice(prefix.length));
-    }
-    return sessions;
-  }
-
-  #ttlOf({ cookie }: SessionData): number {
-    if (!cookie?.expires) return this.#maxAgeMs;
-    return Math.min(new Date(cookie.expires).getTime() - Date.now(), this.#maxAgeMs);
+  #originOf(sid: string, data: SessionData): Session | undefined {
+    const origin = this.#origins.get(data);
+    return origin?.id === sid ? origin : undefined;
   }
 
   /** What a callback throws is not taken for an error of the store. */
@@ -122,4 +93,9 @@ export class SlipstreamStore extends Store {
       (error) => (callback ? process.nextTick(callback, error) : process.emitWarning(error)),
     );
   }
+}
+
+/** A cookie without a date lasts as long as the store lets it. */
+function lifetimeOf({ cookie }: SessionData): number {
+  return cookie?.expires ? new Date(cookie.expires).getTime() - Date.now() : Infinity;
 }

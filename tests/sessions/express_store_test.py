@@ -1,0 +1,20 @@
+#!/usr/bin/python3
+"""Runs express_store_cases.js against one node."""
+
+import os
+
+import web
+from web import nodes
+
+
+class StoreTest(nodes.TestCase):
+
+  def test_cases(self):
+    done = nodes.harness.run([web.NODE, os.path.join(web.HERE, "express_store_cases.js")],
+                             seconds=8 * nodes.SECONDS_MAX, ENDPOINT=self.start_node().endpoint,
+                             **web.node_variables())
+    self.assertEqual(done.code, 0, done.text + done.error)
+
+
+if __name__ == "__main__":
+  nodes.main()
