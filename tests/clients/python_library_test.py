@@ -2,6 +2,7 @@
 """What only the Python library has: `with` blocks, lazy iterables, and channels to give back."""
 
 import gc
+import inspect
 import os
 import pickle
 import sys
@@ -27,6 +28,10 @@ class LibraryTest(nodes.TestCase):
     self.db.put(b"\xff\x00", bytes(range(256)))
     self.assertEqual([item[:2] for item in self.db.scan(b"\xff")],
                      [(b"\xff\x00", bytes(range(256)))])
+
+  def test_a_method_of_the_blocking_client_does_not_pass_for_a_coroutine(self):
+    self.assertFalse(inspect.iscoroutinefunction(inspect.unwrap(slipstream_kv.Client.get)))
+    self.assertIn("level", inspect.signature(slipstream_kv.Client.get).parameters)
 
   def test_a_block_releases_its_lock_also_when_it_raises(self):
     with self.assertRaises(ZeroDivisionError), self.db.lock("job", ttl=3600):

@@ -75,6 +75,8 @@ class Failover:
     """Returns what the first successful attempt returns."""
     now = time.monotonic()
     deadline = now + timeout
+    # An attempt in the last moments would only turn a refusal into an unknown outcome.
+    begin_by = deadline - timeout / 10
     share = timeout / self._share_count
     is_once = effect is Effect.ONCE
     index = self.route.index and self.route.begin(now)
@@ -91,6 +93,8 @@ class Failover:
           # A call that fails may have been done. If a probe fails, the call is not even sent.
           await connection.channel.call("Wait", kv_pb2.WaitRequest(), min(share, deadline - now))
           now = connection.answered_at = time.monotonic()
+        if failures and now >= begin_by:
+          break
         is_sent = True
         left = deadline - now
         result = await attempt(connection, left if is_once or left < share else share)
@@ -101,7 +105,7 @@ class Failover:
       except ChannelClosed:
         await self.connections.sleep(_FORK_PAUSE_SECONDS)
         now = time.monotonic()
-        if now < deadline - timeout / 10:
+        if now < begin_by:
           continue
         failures = failures or _Failures(self.connections, effect, self._token)
         raise failures.outcome_or(Unavailable(
@@ -112,9 +116,9 @@ class Failover:
       is_sent = is_sent and not error.message.startswith(_NOT_SENT)
       goes_on = connection is not None and self.leave(index, connection, error)
       failures.note(index, error, is_sent=is_sent, goes_on=goes_on)
-      # An attempt in the last moments would only turn a refusal into an unknown outcome.
-      index = await failures.await_next(index, deadline - timeout / 10)
+      index = await failures.await_next(index, begin_by)
       now = time.monotonic()
+    raise failures.give_up()
 
   def leave(self, index: int, connection: Connection, error: Error) -> bool:
     """Moves on from a node if its error is one that another attempt may mend; else false."""
@@ -167,13 +171,17 @@ class _Failures:
       self._unasked = set(self._hopeful)
       await self._connections.sleep(min(next(self._pauses), begin_by - time.monotonic()))
     if not self._hopeful or time.monotonic() >= begin_by:
-      told = self._told
-      reason = "UNREACHABLE" if told.reason in _BROKEN else told.reason
-      if reason == "TOKEN_AHEAD" and self._unknown is None and self._token is not None:
-        # The writes may be lost for good, and then the token would have every later call refused.
-        self._token.set("")
-      raise self.outcome_or(Unavailable(reason, told.code, told.message, told.endpoint))
+      raise self.give_up()
     return min(self._unasked, key=lambda other: (other - index) % self._connections.count)
+
+  def give_up(self) -> Error:
+    """Returns the error of a call that has no time or no endpoint left."""
+    told = self._told
+    reason = "UNREACHABLE" if told.reason in _BROKEN else told.reason
+    if reason == "TOKEN_AHEAD" and self._unknown is None and self._token is not None:
+      # The writes may be lost for good, and then the token would have every later call refused.
+      self._token.set("")
+    return self.outcome_or(Unavailable(reason, told.code, told.message, told.endpoint))
 
   def outcome_or(self, error: Error) -> Error:
     if self._unknown is None:
