@@ -11,6 +11,8 @@ function npm(...parameters) {
   });
 }
 
+// An unpacked archive has no sources, and is built already.
+if (!existsSync("src")) process.exit();
 if (!existsSync("node_modules/typescript")) {
   npm("ci", "--include=dev", "--include=optional", "--ignore-scripts", "--no-audit", "--no-fund");
 }

@@ -155,7 +155,7 @@ class RoutineTest(scenario.TestCase):
     node, other = self.start_node("--connection-age-max=1s"), self.start_node(name="other")
     db = self.client(node, other)
     db.watch(name="w", key="last")
-    db.lock(name="job", ttl=4)
+    db.lock(name="job", ttl=12)
     end = time.monotonic() + 5
 
     def count(key):

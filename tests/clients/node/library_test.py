@@ -85,8 +85,9 @@ class LibraryTest(harness.TestCase):
   def test_it_works_in_a_bundle(self):
     app, endpoint = self.make_client(), self.start_secure_node()
     with_store = 'import "slipstream-kv/express";' + BUNDLED_PROGRAM
+    by_default = 'import kv from "slipstream-kv"; kv.Client.name;' + BUNDLED_PROGRAM
     for name, program, flags in (
-        ("plain.mjs", BUNDLED_PROGRAM, ["--format=esm"]),
+        ("plain.mjs", by_default, ["--format=esm"]),
         ("store.mjs", with_store, ["--format=esm", "--minify", f"--banner:js={BANNER}"]),
         ("store.cjs", with_store, ["--format=cjs"])):
       with self.subTest(name):
