@@ -31,6 +31,9 @@ namespace {
 
 constexpr absl::string_view kVariablePrefix = "SLIPSTREAM_";
 constexpr size_t kFileBytesMax = 1 << 20;
+// The limit on brackets within each other, and on the parts of a dotted key. No option needs more
+// than one of either.
+constexpr size_t kNestingMax = 16;
 
 // Whether `variable`, which no option has, is one of those by which Kubernetes tells each container
 // of the Services around it: SLIPSTREAM_SERVICE_HOST, SLIPSTREAM_PORT=tcp://10.0.0.1:7400, and
@@ -50,6 +53,39 @@ bool IsUtf16(absl::string_view text) {
 absl::string_view LineOf(absl::string_view text, size_t line) {
   const std::vector<absl::string_view> lines = absl::StrSplit(text, '\n');
   return line >= 1 && line <= lines.size() ? lines[line - 1] : absl::string_view();
+}
+
+// Returns the size of the string of TOML with which `text` begins, its quotes included.
+size_t QuotedSize(absl::string_view text) {
+  const char quote = text[0];
+  const bool is_multiline = absl::StartsWith(text, std::string(3, quote));
+  const absl::string_view quotes = text.substr(0, is_multiline ? 3 : 1);
+  size_t size = quotes.size();
+  while (size < text.size() && !absl::StartsWith(text.substr(size), quotes)) {
+    size += quote == '"' && text[size] == '\\' ? 2 : 1;
+  }
+  // A string of several lines may have quotes of its own just before its last three.
+  const size_t end = is_multiline ? text.find_first_not_of(quote, size) : size + 1;
+  return std::min(end, text.size());
+}
+
+// Returns the first line that nests deeper than kNestingMax, if any does. toml++ sets no limit to
+// dotted keys, and walks its tables by recursion.
+absl::optional<size_t> FindDeepLine(absl::string_view text) {
+  size_t bracket_count = 0;
+  size_t dot_count = 0;
+  for (size_t index = 0; index < text.size(); ++index) {
+    const char each = text[index];
+    if (each == '"' || each == '\'') index += QuotedSize(text.substr(index)) - 1;
+    if (each == '#') index = std::min(text.find('\n', index), text.size()) - 1;
+    if (each == '[' || each == '{') ++bracket_count;
+    if ((each == ']' || each == '}') && bracket_count > 0) --bracket_count;
+    if (each == '.') ++dot_count;
+    if (each == '=' || each == ',' || each == '\n') dot_count = 0;
+    if (bracket_count > kNestingMax || dot_count >= kNestingMax)
+      return 1 + std::count(text.begin(), text.begin() + index, '\n');
+  }
+  return absl::nullopt;
 }
 
 // Says why toml++ does not understand `line`. Without its content, which may be a secret.
@@ -110,6 +146,11 @@ absl::StatusOr<std::vector<Setting>> ParseConfigFile(const std::string& text,
                                                      const std::string& path) {
   if (IsUtf16(text)) {
     return absl::InvalidArgumentError(absl::StrCat(path, ":1: is in UTF-16; save it as UTF-8"));
+  }
+  if (const absl::optional<size_t> line = FindDeepLine(text); line.has_value()) {
+    return absl::InvalidArgumentError(
+        absl::StrCat(path, ":", *line, ": nests more than ", kNestingMax,
+                     " levels deep; there are no sections, dotted keys or lists within lists"));
   }
   const toml::parse_result result = toml::parse(text);
   if (!result) {

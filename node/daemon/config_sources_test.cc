@@ -1,9 +1,12 @@
 #include "node/daemon/config_sources.h"
 
+#include <cstddef>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "base/testing/status_matchers.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -97,6 +100,37 @@ TEST(ConfigFileTest, SaysWhatIsWrongWithALine) {
               "a.toml:1: a: must be text, a number, true, false or a list\na.toml:2: b: must be");
   ExpectFault("b = 1\nb = 2\n", "a.toml:2: b: is in the file twice");
   ExpectFault("data-dir = 'a'\nb = 1\ndata_dir = 'b'\n", "a.toml:3: data-dir: is also in line 1");
+}
+
+std::string Repeated(const std::string& text, size_t count) {
+  return absl::StrJoin(std::vector<std::string>(count, text), "");
+}
+
+TEST(ConfigFileTest, RefusesWhatNestsTooDeeply) {
+  constexpr size_t kDepth = 100'000;
+  const std::string key = Repeated("a.", kDepth) + "a";
+  for (const std::string& line :
+       {key + " = 1", Repeated("'a' . \"#\".", kDepth) + "a = 1", "[" + key + "]",
+        "[[" + key + "]]", "a = {" + key + " = 1}", "a = " + Repeated("[", kDepth),
+        "a = " + Repeated("{a = ", kDepth), "a = {b = '''x'''', " + key + " = 1}",
+        "a = {b = 'x\\', " + key + " = 1}", "a = {b = \"\\\"\", " + key + " = 1}"}) {
+    EXPECT_THAT(ParseConfigFile("b = 1  # it's one\n" + line, "a.toml"),
+                StatusIs(absl::StatusCode::kInvalidArgument,
+                         HasSubstr("a.toml:2: nests more than 16 levels deep")))
+        << line.substr(0, 20);
+  }
+  ExpectFault(Repeated("a.", 16) + "a = 1", "nests more than 16");
+  ExpectFault(Repeated("a.", 15) + "a = 1", "there are no sections, all keys");
+  ExpectFault("a = " + Repeated("[", 17) + Repeated("]", 17), "nests more than 16");
+  ExpectFault("a = " + Repeated("[", 16) + Repeated("]", 16), "must be text");
+}
+
+TEST(ConfigFileTest, TextsAndCommentsDoNotNest) {
+  const std::string text = Repeated(".[{", 100);
+  for (const char* quote : {"'", "\"", "'''", "\"\"\""}) {
+    EXPECT_THAT(ParseConfigFile(absl::StrCat("# ", text, "\na = ", quote, text, quote), "a.toml"),
+                IsOkAndHolds(ElementsAre(Says("a", text, 2))));
+  }
 }
 
 TEST(ConfigFileTest, TellsWhyAFileCannotBeRead) {
