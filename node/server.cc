@@ -42,6 +42,8 @@ static_assert(kReceiveBytesMax >= kPeerReceiveBytesMax);
 constexpr absl::Duration kDrainingWaitMax = absl::Seconds(1);
 
 constexpr int kKeepaliveTimeMs = 30'000;
+constexpr int kKeepaliveTimeoutMs = 10'000;
+static_assert(absl::Milliseconds(kKeepaliveTimeMs + kKeepaliveTimeoutMs) <= kUnacknowledgedMax);
 // A client, also an idle one, may ask every two seconds whether the server is there. Since pings do
 // not arrive as evenly as they are sent, only what comes twice as often is abuse.
 constexpr int kClientPingIntervalMinMs = 1'000;
@@ -53,8 +55,7 @@ void Configure(const ServerOptions& options, grpc::ServerBuilder& builder) {
       GRPC_ARG_MAX_CONNECTION_AGE_MS,
       static_cast<int>(absl::ToInt64Milliseconds(options.connection_age_max)));
   builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIME_MS, kKeepaliveTimeMs);
-  builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIMEOUT_MS,
-                             static_cast<int>(absl::ToInt64Milliseconds(kUnacknowledgedMax)));
+  builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kKeepaliveTimeoutMs);
   builder.AddChannelArgument(
       GRPC_ARG_SERVER_HANDSHAKE_TIMEOUT_MS,
       static_cast<int>(absl::ToInt64Milliseconds(options.handshake_time_max)));

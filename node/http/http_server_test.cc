@@ -249,6 +249,11 @@ TEST_F(HttpServerTest, AnswersOthersWhileAReplyIsOwedAndKeepsItsConnection) {
   EXPECT_THAT(waiting.Read(6), EndsWith("GET /2"));
 }
 
+// The kernel's timer also runs while a client that pauses has its window shut.
+TEST_F(HttpServerTest, TheKernelGivesAReaderAsLongAsTheServerDoes) {
+  EXPECT_GE(kUnacknowledgedMax, HttpServerOptions().silence_max);
+}
+
 TEST_F(HttpServerTest, AReplyMayTakeLongerThanAClientMayBeSilent) {
   Start({.silence_max = absl::Seconds(1)});
   Client waiting(server_->port());

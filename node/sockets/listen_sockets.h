@@ -14,8 +14,10 @@
 
 namespace slipstream::node {
 
-// A connection ends when its other side has not acknowledged what it was sent for so long.
-inline constexpr absl::Duration kUnacknowledgedMax = absl::Seconds(10);
+// A connection ends when its other side has taken nothing of what it was sent for so long. The
+// kernel counts a reader that pauses like one that has vanished, so no protocol on these sockets
+// may promise its clients a longer silence.
+inline constexpr absl::Duration kUnacknowledgedMax = absl::Seconds(60);
 
 // Thread-compatible. Closes its sockets when it is destroyed.
 class ListenSockets {
