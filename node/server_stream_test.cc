@@ -144,13 +144,33 @@ TEST_F(ScanTest, FiltersByPrefixAndLeavesValuesOutIfAsked) {
   }
 }
 
+TEST_F(ScanTest, RefusesTheTokenOfANarrowerScan) {
+  Fill(20, "value");
+  v1::ScanRequest request;
+  request.set_prefix("key1");
+  request.set_page_size(1);
+  request.set_page_token(server_.Scan(request).pages.back().next_page_token());
+  request.set_prefix("key12");
+  EXPECT_OK(server_.Scan(request).status);
+  request.set_prefix("key");
+  EXPECT_THAT(server_.Scan(request).status,
+              StatusIs(absl::StatusCode::kInvalidArgument, testing::HasSubstr("of another scan")));
+}
+
+TEST_F(ScanTest, ResumesAtTheTokenOfAReleasedVersion) {
+  const std::vector<std::string> keys = Fill(3, "value");
+  v1::ScanRequest request;
+  request.set_page_token("\1" + std::string(base::KeyIdOf(keys[0]).view()));
+  EXPECT_THAT(Keys(server_.Scan(request)), ElementsAre(keys[1], keys[2]));
+}
+
 TEST_F(ScanTest, RefusesTokensThatNoScanReturned) {
   Fill(2, "value");
   v1::ScanRequest request;
   request.set_page_size(1);
   const std::string token = server_.Scan(request).pages.back().next_page_token();
-  for (const std::string& invalid :
-       {std::string("x"), token + 'x', token.substr(1), "\2" + token.substr(1)}) {
+  for (const std::string& invalid : {std::string("x"), token + 'x', token.substr(1),
+                                     "\2" + token.substr(1), token.substr(0, 5)}) {
     request.set_page_token(invalid);
     const TestServer::ScanResult result = server_.Scan(request);
     EXPECT_THAT(result.status, StatusIs(absl::StatusCode::kInvalidArgument));

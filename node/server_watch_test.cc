@@ -1,4 +1,5 @@
-// Watchers through gRPC: those that take nothing for long, and those that ask for expiry.
+// Watchers through gRPC: those that take nothing for long, those that ask for expiry, and those
+// whose keys change.
 
 #include <cstddef>
 #include <cstdint>
@@ -11,10 +12,13 @@
 #include "base/error_reason.h"
 #include "base/testing/status_matchers.h"
 #include "gmock/gmock.h"
+#include "gossip/marks/level.h"
+#include "gossip/marks/token.h"
 #include "grpcpp/create_channel.h"
 #include "grpcpp/support/channel_arguments.h"
 #include "gtest/gtest.h"
 #include "node/rpc/grpc_status.h"
+#include "node/rpc/range_mark.h"
 #include "node/server.h"
 #include "node/testing/test_server.h"
 #include "slipstream/v1/kv.pb.h"
@@ -160,6 +164,72 @@ TEST_F(ServerWatchExpiryTest, KeysThatWouldTakeHalfOfTheRoomEndTheWatch) {
   ASSERT_FALSE(call.reader->Read(&call.response));
   EXPECT_EQ(base::ReasonOf(FromGrpcStatus(call.reader->Finish(), call.context)),
             base::kReasonTooBusy);
+}
+
+class ServerWatchTokenTest : public ServerWatchExpiryTest {
+ protected:
+  ServerWatchTokenTest() {
+    EXPECT_OK(node_.Put("app/db/host", "v"));
+    EXPECT_OK(node_.Put("app/web/port", "v"));
+  }
+
+  static v1::WatchRequest Of(const std::string& prefix, const std::string& token = "") {
+    v1::WatchRequest request;
+    request.mutable_range()->set_prefix(prefix);
+    request.set_token(token);
+    return request;
+  }
+
+  static std::string FirstToken(TestServer& node, const std::string& prefix) {
+    Call call(node, Of(prefix));
+    EXPECT_TRUE(call.reader->Read(&call.response));
+    return call.response.token();
+  }
+};
+
+TEST_F(ServerWatchTokenTest, ATokenOfOtherKeysIsRefusedByName) {
+  Call call(node_, Of("app/", FirstToken(node_, "app/web/")));
+  ASSERT_FALSE(call.reader->Read(&call.response));
+  const absl::Status refusal = FromGrpcStatus(call.reader->Finish(), call.context);
+  EXPECT_EQ(base::ReasonOf(refusal), gossip::kReasonTokenTooOld);
+  EXPECT_THAT(std::string(refusal.message()), testing::HasSubstr("a watch of other keys"));
+}
+
+TEST_F(ServerWatchTokenTest, AWatchThatMayStartsOverFromATokenOfOtherKeys) {
+  v1::WatchRequest request = Of("app/", FirstToken(node_, "app/web/"));
+  request.set_may_start_over(true);
+  Call call(node_, request);
+  ASSERT_TRUE(call.reader->Read(&call.response));
+  EXPECT_TRUE(call.response.starts_over());
+  EXPECT_EQ(call.response.events_size(), 2);
+}
+
+TEST_F(ServerWatchTokenTest, ANarrowerWatchGoesOnFromTheToken) {
+  const std::string token = FirstToken(node_, "app/");
+  ASSERT_OK(node_.Put("app/web/name", "v"));
+  EXPECT_THAT(Call(node_, Of("app/web/", token)).ReadEvents(), ElementsAre("app/web/name"));
+}
+
+TEST_F(ServerWatchTokenTest, ATokenThatNamesNoKeysResumesAnyWatch) {
+  ASSERT_OK_AND_ASSIGN(const v1::GetResponse read, node_.Get("app/web/port"));
+  ASSERT_OK(node_.Put("app/web/name", "v"));
+  EXPECT_THAT(Call(node_, Of("app/", read.token())).ReadEvents(), ElementsAre("app/web/name"));
+}
+
+TEST_F(ServerWatchTokenTest, OtherCallsTakeTheTokenOfAWatch) {
+  v1::GetRequest request;
+  request.set_key("app/db/host");
+  request.set_token(FirstToken(node_, "app/web/"));
+  EXPECT_OK(TestServer::Call(node_.kv(), &v1::KvService::Stub::Get, request));
+}
+
+TEST_F(ServerWatchTokenTest, TokensNameNoKeysWhileAMemberMayBeOld) {
+  ServerOptions options = Options();
+  // That peer has other members, so the two never found an epoch.
+  options.replica.peers = {node_.address()};
+  TestServer member(options, /*disk=*/nullptr, /*seed=*/2);
+  ASSERT_OK_AND_ASSIGN(const gossip::Token token, gossip::ParseToken(FirstToken(member, "app/")));
+  EXPECT_EQ(token.Of(kRangeActor), 0);
 }
 
 }  // namespace

@@ -5,6 +5,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/types/optional.h"
 #include "base/version.h"
+#include "gossip/marks/token.h"
+#include "node/rpc/range_mark.h"
 #include "node/service/command_run.h"
 #include "node/service/field_error.h"
 #include "node/wire/wire_values.h"
@@ -34,6 +36,15 @@ absl::Status GrpcConsistency::ReadLevel(v1::Level level, Use use, Keys keys) {
   }
   SetLevel(named, use);
   return absl::OkStatus();
+}
+
+absl::Status GrpcConsistency::ReadToken(absl::string_view text) {
+  SLIP_RETURN_IF_ERROR(SetToken(text));
+  const base::Version range_mark{given().Of(kRangeActor), kRangeActor};
+  if (range_mark.hlc == 0) return absl::OkStatus();
+  gossip::Token writes = given();
+  writes.RemoveThrough(range_mark);
+  return SetToken(ToString(writes));
 }
 
 void GrpcConsistency::AddTrailers(const absl::Status& status) const {

@@ -6,6 +6,7 @@
 #include <cstddef>
 
 #include "absl/status/status.h"
+#include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "base/status_macros.h"
 #include "gossip/marks/heartbeat.h"
@@ -52,12 +53,13 @@ class GrpcConsistency final : private Client, public Consistency {
   // INVALID_ARGUMENT: MESSAGE_INVALID for what is no level, or no token; SERIAL_ONE_KEY for the
   // level SERIAL in a call of many keys.
   absl::Status ReadLevel(v1::Level level, Use use, Keys keys = Keys::kMany);
+  absl::Status ReadToken(absl::string_view text);  // Leaves out a watch's range mark.
   template <typename Request>
   absl::Status Read(const Request& request, Use use, Keys keys = Keys::kMany) {
     if constexpr (requires { request.level(); }) {
       SLIP_RETURN_IF_ERROR(ReadLevel(request.level(), use, keys));
     }
-    return SetToken(request.token());
+    return ReadToken(request.token());
   }
 
   // Sets those of token, level and superseded that `response` has.

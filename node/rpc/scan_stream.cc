@@ -12,30 +12,46 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/optional.h"
+#include "base/coding.h"
 #include "base/key_id.h"
 #include "base/status_macros.h"
+#include "gossip/marks/token.h"
 #include "node/replica/replica.h"
 #include "node/rpc/list_request.h"
 #include "node/rpc/paged_stream.h"
+#include "node/rpc/range_mark.h"
 #include "node/service/method.h"
 #include "node/threads/real_clock.h"
 #include "node/wire/wire_values.h"
+#include "storage/key_list.h"
 
 namespace slipstream::node {
 namespace {
 
-// A page token is this byte and the last key_id. Clients do not look into it.
+// A page token is one of these bytes and the last key_id. After the second byte, the range mark of
+// the prefix stands before the key_id. Clients do not look into it.
 constexpr char kScanTokenVersion = 1;
+constexpr char kMarkedScanTokenVersion = 3;
 
-std::string PageTokenOf(const base::KeyId& last) {
-  return absl::StrCat(absl::string_view(&kScanTokenVersion, 1), last.view());
+// `range_mark` is 0 for a token without one.
+std::string PageTokenOf(const base::KeyId& last, uint64_t range_mark) {
+  std::string token(1, range_mark == 0 ? kScanTokenVersion : kMarkedScanTokenVersion);
+  if (range_mark != 0) gossip::AppendLittle(range_mark, token);
+  return absl::StrCat(token, last.view());
 }
 
-absl::StatusOr<base::KeyId> ParsePageToken(absl::string_view token) {
-  if (token[0] != kScanTokenVersion) {
+absl::StatusOr<base::KeyId> ParsePageToken(absl::string_view token, absl::string_view prefix) {
+  base::ByteReader reader(token.substr(1));
+  const bool is_marked = token[0] == kMarkedScanTokenVersion;
+  const uint64_t range_mark = is_marked ? reader.ReadLittle<uint64_t>() : 0;
+  if (!reader.ok() || (!is_marked && token[0] != kScanTokenVersion)) {
     return InvalidField("page_token", "is none that a scan has returned");
   }
-  return KeyIdFromBytes("page_token", token.substr(1));
+  if (!RangeMarkCovers(range_mark, storage::RangeOfPrefix(prefix))) {
+    return InvalidField("page_token",
+                        "is of another scan; send it with the prefix of the call that returned it");
+  }
+  return KeyIdFromBytes("page_token", reader.ReadBytes(reader.remaining()));
 }
 
 class ScanStream final : public PagedStream<v1::ScanRequest, v1::ScanResponse> {
@@ -48,7 +64,10 @@ class ScanStream final : public PagedStream<v1::ScanRequest, v1::ScanResponse> {
     prefix_ = request.prefix();
     keys_only_ = request.keys_only();
     if (!request.page_token().empty()) {
-      SLIP_ASSIGN_OR_RETURN(after_, ParsePageToken(request.page_token()));
+      SLIP_ASSIGN_OR_RETURN(after_, ParsePageToken(request.page_token(), prefix_));
+    }
+    if (GivesRangeMarks(*serving().replica)) {
+      range_mark_ = RangeMarkOf(storage::RangeOfPrefix(prefix_));
     }
     if (request.page_size() != 0) items_left_ = request.page_size();
     return absl::OkStatus();
@@ -72,11 +91,12 @@ class ScanStream final : public PagedStream<v1::ScanRequest, v1::ScanResponse> {
     }
     items_left_ -= page.items.size();
     after_ = page.last_key_id;
-    if (after_.has_value()) response.set_next_page_token(PageTokenOf(*after_));
+    if (after_.has_value()) response.set_next_page_token(PageTokenOf(*after_, range_mark_));
     return CallStep{.lsn = page.lsn, .is_last = !after_.has_value() || items_left_ == 0};
   }
 
   std::string prefix_;
+  uint64_t range_mark_ = 0;  // 0 while a member would refuse a token with one.
   bool keys_only_ = false;
   absl::optional<base::KeyId> after_;
   uint64_t items_left_ = std::numeric_limits<uint64_t>::max();

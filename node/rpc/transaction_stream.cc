@@ -131,7 +131,7 @@ class TransactionStream final
   // Runs the step that was read when its token and its level allow.
   void RunAndSettle() {
     absl::Status status;
-    if (request_.has_begin()) status = consistency_.SetToken(request_.begin().token());
+    if (request_.has_begin()) status = consistency_.ReadToken(request_.begin().token());
     if (request_.has_commit())
       status = consistency_.ReadLevel(request_.commit().level(), Consistency::Use::kWrite);
     if (!writes_) consistency_.DropLevel();

@@ -16,11 +16,14 @@
 #include "base/check.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
+#include "gossip/marks/level.h"
 #include "gossip/marks/majority_view.h"
+#include "gossip/marks/token.h"
 #include "grpcpp/alarm.h"
 #include "node/rpc/grpc_consistency.h"
 #include "node/rpc/grpc_deadline.h"
 #include "node/rpc/list_request.h"
+#include "node/rpc/range_mark.h"
 #include "node/service/method.h"
 #include "node/service/operation.h"
 #include "node/store/expiry_watch.h"
@@ -44,6 +47,16 @@ absl::StatusOr<storage::ListRange> WatchedRangeOf(const v1::WatchRequest& reques
   if (!request.has_key()) return ListRangeOf(request.range(), limits);
   SLIP_RETURN_IF_ERROR(CheckKeySize(request.key(), limits));
   return storage::ListRange{.first = request.key(), .end = request.key() + '\0'};
+}
+
+// Refuses a token of other keys with the reason that makes every client start over.
+absl::Status CheckTokenRange(const v1::WatchRequest& request, const storage::ListRange& range) {
+  SLIP_ASSIGN_OR_RETURN(const gossip::Token token, gossip::ParseToken(request.token()));
+  if (RangeMarkCovers(token.Of(kRangeActor), range)) return absl::OkStatus();
+  return base::WithReason(
+      absl::FailedPreconditionError("the token is of a watch of other keys; drop all keys, and "
+                                    "watch anew with the present state"),
+      gossip::kReasonTokenTooOld);
 }
 
 v1::WatchResponse ResponseOf(const WatchPage& page, absl::Time now, bool tells_expiry) {
@@ -175,10 +188,11 @@ class WatchStream final : public grpc::ServerWriteReactor<v1::WatchResponse>,
                                                   *serving_.watcher_gate));
     SLIP_RETURN_IF_ERROR(ticket_.AddBytes(request.SpaceUsedLong()));
     SLIP_RETURN_IF_ERROR(serving_.watchers->Add(this));
-    SLIP_RETURN_IF_ERROR(consistency_.SetToken(request.token()));
+    SLIP_RETURN_IF_ERROR(consistency_.ReadToken(request.token()));
     WatchOptions options{.gives_present = request.present()};
     SLIP_ASSIGN_OR_RETURN(options.range,
                           WatchedRangeOf(request, serving_.replica->options().storage.limits));
+    range_mark_ = RangeMarkOf(options.range);
     if (request.expiry()) {
       options.expiry = ExpiryOptions{.grace = serving_.replica->options().expired_grace,
                                      .clock_skew_max = serving_.replica->options().clock_skew_max};
@@ -188,12 +202,15 @@ class WatchStream final : public grpc::ServerWriteReactor<v1::WatchResponse>,
     options.token = consistency_.given();
     SLIP_RETURN_IF_ERROR(consistency_.SetToken(ToString(WritesOf(*options.token))));
     ReplicaStore& store = serving_.replica->store();
-    const absl::Status age =
-        options.gives_present ? absl::OkStatus() : CheckAge(store, options, WallNow());
+    absl::Status fitness;
+    if (!options.gives_present) {
+      fitness.Update(CheckTokenRange(request, options.range));
+      fitness.Update(CheckAge(store, options, WallNow()));
+    }
     options.starts_over =
         IsOfStartOver(*options.token) ||
-        (request.may_start_over() && (!age.ok() || IsOutOfReach(store, *options.token)));
-    if (!options.starts_over) SLIP_RETURN_IF_ERROR(age);
+        (request.may_start_over() && (!fitness.ok() || IsOutOfReach(store, *options.token)));
+    if (!options.starts_over) SLIP_RETURN_IF_ERROR(fitness);
     return options;
   }
 
@@ -228,7 +245,7 @@ class WatchStream final : public grpc::ServerWriteReactor<v1::WatchResponse>,
     if (serving_.watcher_gate->draining()) return DrainingError();
     SLIP_RETURN_IF_ERROR(serving_.callers->Check(*context_, TraitsOf(Method::kWatch).access));
     const absl::Time now = WallNow();
-    SLIP_ASSIGN_OR_RETURN(const WatchPage page, watcher_->Next(now));
+    SLIP_ASSIGN_OR_RETURN(WatchPage page, watcher_->Next(now));
     SLIP_RETURN_IF_ERROR(HoldExpiryBytes());
     has_more_ = !page.is_current || page.next_turn <= now;
     if (!has_more_ && page.next_turn != absl::InfiniteFuture()) {
@@ -237,6 +254,9 @@ class WatchStream final : public grpc::ServerWriteReactor<v1::WatchResponse>,
     if (!owes_response_.exchange(false) && !page.has_news) {
       EndTurn();
       return absl::OkStatus();
+    }
+    if (page.token.has_value() && GivesRangeMarks(*serving_.replica)) {
+      page.token->Add(base::Version{range_mark_, kRangeActor});
     }
     response_ = ResponseOf(page, now, /*tells_expiry=*/timer_.has_value());
     sent_at_ns_ = absl::ToInt64Nanoseconds(SteadyNow());
@@ -281,6 +301,7 @@ class WatchStream final : public grpc::ServerWriteReactor<v1::WatchResponse>,
   GrpcConsistency consistency_;
   CallGate::Ticket ticket_;
   absl::optional<Watcher> watcher_;
+  uint64_t range_mark_ = 0;
   v1::WatchResponse response_;
   bool has_more_ = true;         // The next turn is due at once.
   absl::optional<Timer> timer_;  // Only if the watch tells of expiry.
