@@ -16,7 +16,6 @@
 #include "cli/client/client.h"
 #include "cli/client/key_listing.h"
 #include "cli/offline/snapshot_keys.h"
-#include "cli/terminal/action.h"
 #include "cli/terminal/command_line.h"
 #include "cli/terminal/duration.h"
 #include "cli/terminal/exit_code.h"
@@ -221,7 +220,7 @@ void ExportCommand::Register(CommandLine& line) {
   range_.AddTo(command);
   command.add_flag("--force", force_, "Replace FILE if it is there");
   consistency_.AddTokenFileTo(command);
-  allow_behind_.AddTo(Arguments(&command));
+  allow_behind_.AddTo(command);
   snapshot_.AddTo(command);
 }
 

@@ -53,6 +53,7 @@ int main(int argc, char** argv) {
   slipstream::cli::MemberCommand member_command;
   slipstream::cli::DiffCommand diff_command;
   slipstream::cli::ProofCommands proof_commands;
+  slipstream::cli::SnapshotCommand snapshot_command;
   slipstream::cli::InspectCommand inspect_command;
   slipstream::cli::CertCommand cert_command;
   slipstream::cli::CommandLine line;
@@ -70,7 +71,7 @@ int main(int argc, char** argv) {
   member_command.Register(line);
   diff_command.Register(line);
   proof_commands.Register(line);
-  slipstream::cli::RegisterSnapshotCommand(line);
+  snapshot_command.Register(line);
   inspect_command.Register(line);
   cert_command.Register(line);
   const std::vector<std::string> arguments(argv + 1, argv + argc);

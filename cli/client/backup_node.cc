@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "CLI/App.hpp"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
@@ -63,11 +64,10 @@ absl::Status AllRefuse(const std::vector<Refusal>& refusals) {
 
 }  // namespace
 
-void AllowBehindFlag::AddTo(Arguments arguments) {
-  arguments.AddFlag({.name = "--allow-behind",
-                     .help = "If all endpoints are recovering, stale or far behind,\n"
-                             "take the data of the first as it is"},
-                    &is_given_);
+void AllowBehindFlag::AddTo(CLI::App& command) {
+  command.add_flag("--allow-behind", is_given_,
+                   "If all endpoints are recovering, stale or far behind,\n"
+                   "take the data of the first as it is");
 }
 
 absl::Status AskNodesForBackup(Client& client, const Session& session, IfBehind if_behind,

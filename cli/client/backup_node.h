@@ -9,10 +9,13 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "cli/client/client.h"
-#include "cli/terminal/action.h"
 #include "cli/terminal/session.h"
 #include "node/backup/if_behind.h"
 #include "slipstream/v1/admin.pb.h"
+
+namespace CLI {
+class App;
+}  // namespace CLI
 
 namespace slipstream::cli {
 
@@ -20,7 +23,7 @@ namespace slipstream::cli {
 class AllowBehindFlag {
  public:
   // This object must outlive the command line.
-  void AddTo(Arguments arguments);
+  void AddTo(CLI::App& command);
   node::IfBehind value() const {
     return is_given_ ? node::IfBehind::kAllow : node::IfBehind::kRefuse;
   }

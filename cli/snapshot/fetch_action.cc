@@ -9,6 +9,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "base/arguments.h"
 #include "base/digest.h"
 #include "base/status_macros.h"
 #include "cli/client/backup_node.h"
@@ -46,68 +47,58 @@ void ShowFetched(const FetchedSnapshot& fetched, const std::vector<std::string>&
   }
 }
 
-class FetchAction final : public Action {
- public:
-  CommandSpec Describe() const override {
-    return {.name = "fetch",
-            .help = {.summary = "Bring a snapshot of a node to this machine",
-                     .details = "The snapshot is verified, and becomes DIR/slip-DATE-ROOT. Only "
-                                "what earlier snapshots in DIR\nlack is moved, and each stays "
-                                "whole by itself. After a break, the same command goes on.\nA "
-                                "reader's certificate is enough.",
-                     .examples = {"slipctl snapshot fetch /backup",
-                                  "slipctl snapshot fetch /backup --keep 7 -o raw"}},
-            .timeout = kSilenceMax,
-            .has_raw_output = true};
-  }
-
-  void AddArguments(Arguments& arguments) override {
-    arguments.AddPositional({.name = "DIR", .help = "Where to put it, on this machine"},
-                            &directory_);
-    arguments.AddOption({.name = "--keep",
-                         .type = "COUNT",
-                         .help = "Afterwards, remove fetched snapshots of this cluster\n"
-                                 "but for the newest COUNT. Renamed ones stay, and\n"
-                                 "so do those with writes that the new one lacks"},
-                        &keep_);
-    allow_behind_.AddTo(arguments);
-  }
-
-  absl::StatusOr<ExitCode> Run(Session& session) const override {
-    uint32_t keep_count = 0;
-    if (!keep_.empty() && (!absl::SimpleAtoi(keep_, &keep_count) || keep_count == 0)) {
-      return UsageError(absl::StrCat("--keep: ", Quote(keep_), " is no count of 1 or more"));
-    }
-    SLIP_ASSIGN_OR_RETURN(const std::string path, AbsolutePath(directory_));
-    // A snapshot holds all keys and values.
-    ::umask(S_IRWXG | S_IRWXO);
-    storage::PosixFileSystem disk;
-    const absl::StatusOr<std::unique_ptr<BackupDirectory>> directory =
-        BackupDirectory::Open(&disk, path);
-    if (!directory.ok()) return OfThisMachine(directory.status());
-    SLIP_ASSIGN_OR_RETURN(const FetchedSnapshot fetched,
-                          FetchSnapshot(&disk, **directory, allow_behind_.value(), session));
-    // Of a forced one, the choice of the node has warned.
-    if (!fetched.info.was_forced()) WarnIfIncomplete(fetched.info, session.error);
-    std::vector<std::string> pruned;
-    const auto note = [&pruned](const std::string& each) { pruned.push_back(each); };
-    const absl::Status status =
-        keep_count == 0 ? absl::OkStatus()
-                        : (*directory)->Prune(fetched.info, keep_count, note, session.error);
-    ShowFetched(fetched, pruned, session);
-    if (status.ok()) return ExitCode::kOk;
-    return absl::UnknownError(absl::StrCat(
-        "the snapshot is whole, but an earlier one was not pruned: ", status.message()));
-  }
-
- private:
-  std::string directory_;
-  std::string keep_;
-  AllowBehindFlag allow_behind_;
-};
-
 }  // namespace
 
-std::unique_ptr<Action> MakeFetchAction() { return std::make_unique<FetchAction>(); }
+absl::StatusOr<ExitCode> FetchAction::Run(Session& session) const {
+  uint32_t keep_count = 0;
+  if (!keep_.empty() && (!absl::SimpleAtoi(keep_, &keep_count) || keep_count == 0)) {
+    return UsageError(absl::StrCat("--keep: ", Quote(keep_), " is no count of 1 or more"));
+  }
+  SLIP_ASSIGN_OR_RETURN(const std::string path, AbsolutePath(directory_));
+  // A snapshot holds all keys and values.
+  ::umask(S_IRWXG | S_IRWXO);
+  storage::PosixFileSystem disk;
+  const absl::StatusOr<std::unique_ptr<BackupDirectory>> directory =
+      BackupDirectory::Open(&disk, path);
+  if (!directory.ok()) return OfThisMachine(directory.status());
+  SLIP_ASSIGN_OR_RETURN(const FetchedSnapshot fetched,
+                        FetchSnapshot(&disk, **directory, allow_behind_.value(), session));
+  // Of a forced one, the choice of the node has warned.
+  if (!fetched.info.was_forced()) WarnIfIncomplete(fetched.info, session.error);
+  std::vector<std::string> pruned;
+  const auto note = [&pruned](const std::string& each) { pruned.push_back(each); };
+  const absl::Status status =
+      keep_count == 0 ? absl::OkStatus()
+                      : (*directory)->Prune(fetched.info, keep_count, note, session.error);
+  ShowFetched(fetched, pruned, session);
+  if (status.ok()) return ExitCode::kOk;
+  return absl::UnknownError(
+      absl::StrCat("the snapshot is whole, but an earlier one was not pruned: ", status.message()));
+}
+
+void FetchAction::Register(CommandLine& line, CLI::App& snapshot) {
+  CLI::App& command = line.AddAction(
+      snapshot,
+      {.name = "fetch",
+       .help = {.summary = "Bring a snapshot of a node to this machine",
+                .details = "The snapshot is verified, and becomes DIR/slip-DATE-ROOT. Only "
+                           "what earlier snapshots in DIR\nlack is moved, and each stays "
+                           "whole by itself. After a break, the same command goes on.\nA "
+                           "reader's certificate is enough.",
+                .examples = {"slipctl snapshot fetch /backup",
+                             "slipctl snapshot fetch /backup --keep 7 -o raw"}},
+       .timeout = kSilenceMax,
+       .has_raw_output = true},
+      [this](Session& session) { return Run(session); });
+  command.add_option("DIR", directory_, "Where to put it, on this machine")->required();
+  command
+      .add_option("--keep", keep_,
+                  "Afterwards, remove fetched snapshots of this cluster\n"
+                  "but for the newest COUNT. Renamed ones stay, and\n"
+                  "so do those with writes that the new one lacks")
+      ->type_name("COUNT")
+      ->check(base::WhyNoValue);
+  allow_behind_.AddTo(command);
+}
 
 }  // namespace slipstream::cli

@@ -63,54 +63,45 @@ std::string ExplainEmpty(storage::FileSystem* fs, const std::string& directory) 
   return absl::StrCat(directory, " is a snapshot itself; list the directory that holds it");
 }
 
-class ListAction final : public Action {
- public:
-  CommandSpec Describe() const override {
-    return {.name = "list",
-            .help = {.summary = "Show the snapshots in a directory, the oldest first",
-                     .details = "Needs no server. Reads only what each snapshot says of itself; "
-                                "verify reads all of it.\nExits with 7 if one is seen to be "
-                                "damaged.",
-                     .examples = {"slipctl snapshot list /backup",
-                                  "slipctl snapshot list /backup -o raw | tail -n 1"}},
-            .has_raw_output = true};
-  }
-
-  void AddArguments(Arguments& arguments) override {
-    arguments.AddPositional({.name = "DIR", .help = "Where the snapshots are, on this machine"},
-                            &directory_);
-  }
-
-  absl::StatusOr<ExitCode> Run(Session& session) const override {
-    SLIP_ASSIGN_OR_RETURN(const std::string directory, AbsolutePath(directory_));
-    storage::PosixFileSystem disk;
-    const absl::StatusOr<node::SnapshotList> list = node::ListSnapshots(&disk, directory);
-    if (absl::IsNotFound(list.status())) {
-      return absl::NotFoundError(absl::StrCat(directory, ": there is no such directory"));
-    }
-    if (!list.ok()) return OfThisMachine(list.status());
-    if (session.format == OutputFormat::kJson) {
-      session.out << Line(ListJson(*list));
-    } else if (session.format == OutputFormat::kRaw) {
-      for (const node::SnapshotInfo& info : list->snapshots) session.out << info.path << "\n";
-    } else if (!list->snapshots.empty()) {
-      session.out << ListTable(*list) << std::flush;
-    } else if (list->unusable.empty()) {
-      session.error << "slipctl: " << ExplainEmpty(&disk, directory) << "\n";
-    }
-    Warn(*list, session.error);
-    const bool has_damage = std::any_of(
-        list->unusable.begin(), list->unusable.end(),
-        [](const node::UnusableSnapshot& each) { return absl::IsDataLoss(each.error); });
-    return has_damage ? ExitCode::kCorrupt : ExitCode::kOk;
-  }
-
- private:
-  std::string directory_;
-};
-
 }  // namespace
 
-std::unique_ptr<Action> MakeListAction() { return std::make_unique<ListAction>(); }
+absl::StatusOr<ExitCode> ListAction::Run(Session& session) const {
+  SLIP_ASSIGN_OR_RETURN(const std::string directory, AbsolutePath(directory_));
+  storage::PosixFileSystem disk;
+  const absl::StatusOr<node::SnapshotList> list = node::ListSnapshots(&disk, directory);
+  if (absl::IsNotFound(list.status())) {
+    return absl::NotFoundError(absl::StrCat(directory, ": there is no such directory"));
+  }
+  if (!list.ok()) return OfThisMachine(list.status());
+  if (session.format == OutputFormat::kJson) {
+    session.out << Line(ListJson(*list));
+  } else if (session.format == OutputFormat::kRaw) {
+    for (const node::SnapshotInfo& info : list->snapshots) session.out << info.path << "\n";
+  } else if (!list->snapshots.empty()) {
+    session.out << ListTable(*list) << std::flush;
+  } else if (list->unusable.empty()) {
+    session.error << "slipctl: " << ExplainEmpty(&disk, directory) << "\n";
+  }
+  Warn(*list, session.error);
+  const bool has_damage =
+      std::any_of(list->unusable.begin(), list->unusable.end(),
+                  [](const node::UnusableSnapshot& each) { return absl::IsDataLoss(each.error); });
+  return has_damage ? ExitCode::kCorrupt : ExitCode::kOk;
+}
+
+void ListAction::Register(CommandLine& line, CLI::App& snapshot) {
+  CLI::App& command = line.AddAction(
+      snapshot,
+      {.name = "list",
+       .help = {.summary = "Show the snapshots in a directory, the oldest first",
+                .details = "Needs no server. Reads only what each snapshot says of itself; "
+                           "verify reads all of it.\nExits with 7 if one is seen to be "
+                           "damaged.",
+                .examples = {"slipctl snapshot list /backup",
+                             "slipctl snapshot list /backup -o raw | tail -n 1"}},
+       .has_raw_output = true},
+      [this](Session& session) { return Run(session); });
+  command.add_option("DIR", directory_, "Where the snapshots are, on this machine")->required();
+}
 
 }  // namespace slipstream::cli

@@ -7,6 +7,7 @@
 #include "absl/random/random.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/clock.h"
+#include "base/arguments.h"
 #include "base/digest.h"
 #include "base/random.h"
 #include "base/status_macros.h"
@@ -78,55 +79,47 @@ void AddNodeFiles(storage::FileSystem* fs, const std::string& snapshot,
   }
 }
 
-class RestoreAction final : public Action {
- public:
-  CommandSpec Describe() const override {
-    return {.name = "restore",
-            .help = {.summary = "Make the data directory of a new node from a snapshot",
-                     .details = "Needs no server, and is meant for a cluster that is lost. Keys "
-                                "that were deleted since the\nsnapshot are deleted again when the "
-                                "new node meets a member that knows of it. To undo a\nmistake in "
-                                "a running cluster, use slipctl snapshot revert.",
-                     .examples = {"slipctl snapshot restore /backup/slip-0123456789abcdef "
-                                  "--data-dir /data",
-                                  "slipctl snapshot restore latest --data-dir new -o json"}},
-            .has_raw_output = true};
-  }
-
-  void AddArguments(Arguments& arguments) override {
-    arguments.AddPositional({.name = "PATH", .help = "The snapshot, on this machine"}, &path_);
-    arguments.AddOption({.name = "--data-dir",
-                         .type = "DIRECTORY",
-                         .help = "Where to restore it: a directory that is empty or\nnot there"},
-                        &data_directory_);
-  }
-
-  absl::StatusOr<ExitCode> Run(Session& session) const override {
-    if (data_directory_.empty()) return UsageError("say where to restore it to: --data-dir");
-    SLIP_ASSIGN_OR_RETURN(const std::string path, AbsolutePath(path_));
-    SLIP_ASSIGN_OR_RETURN(const std::string directory, AbsolutePath(data_directory_));
-    storage::PosixFileSystem disk;
-    const absl::StatusOr<node::SnapshotInfo> info = ReadInfo(&disk, path, session.error);
-    if (!info.ok()) return OfThisMachine(info.status());
-    WarnIfIncomplete(*info, session.error);
-    node::MerkleEntryHasher hasher;
-    absl::BitGen seeds;
-    base::Random rng(absl::Uniform<uint64_t>(seeds));
-    const absl::StatusOr<storage::RestoredSnapshot> restored =
-        storage::RestoreSnapshot(&disk, path, directory, &rng, absl::Now(), hasher);
-    if (!restored.ok()) return OfThisMachine(restored.status());
-    AddNodeFiles(&disk, path, *restored, directory, session.error);
-    ShowRestored(*info, directory, restored->node_id, session);
-    return ExitCode::kOk;
-  }
-
- private:
-  std::string path_;
-  std::string data_directory_;
-};
-
 }  // namespace
 
-std::unique_ptr<Action> MakeRestoreAction() { return std::make_unique<RestoreAction>(); }
+absl::StatusOr<ExitCode> RestoreAction::Run(Session& session) const {
+  if (data_directory_.empty()) return UsageError("say where to restore it to: --data-dir");
+  SLIP_ASSIGN_OR_RETURN(const std::string path, AbsolutePath(path_));
+  SLIP_ASSIGN_OR_RETURN(const std::string directory, AbsolutePath(data_directory_));
+  storage::PosixFileSystem disk;
+  const absl::StatusOr<node::SnapshotInfo> info = ReadInfo(&disk, path, session.error);
+  if (!info.ok()) return OfThisMachine(info.status());
+  WarnIfIncomplete(*info, session.error);
+  node::MerkleEntryHasher hasher;
+  absl::BitGen seeds;
+  base::Random rng(absl::Uniform<uint64_t>(seeds));
+  const absl::StatusOr<storage::RestoredSnapshot> restored =
+      storage::RestoreSnapshot(&disk, path, directory, &rng, absl::Now(), hasher);
+  if (!restored.ok()) return OfThisMachine(restored.status());
+  AddNodeFiles(&disk, path, *restored, directory, session.error);
+  ShowRestored(*info, directory, restored->node_id, session);
+  return ExitCode::kOk;
+}
+
+void RestoreAction::Register(CommandLine& line, CLI::App& snapshot) {
+  CLI::App& command = line.AddAction(
+      snapshot,
+      {.name = "restore",
+       .help = {.summary = "Make the data directory of a new node from a snapshot",
+                .details = "Needs no server, and is meant for a cluster that is lost. Keys "
+                           "that were deleted since the\nsnapshot are deleted again when the "
+                           "new node meets a member that knows of it. To undo a\nmistake in "
+                           "a running cluster, use slipctl snapshot revert.",
+                .examples = {"slipctl snapshot restore /backup/slip-0123456789abcdef "
+                             "--data-dir /data",
+                             "slipctl snapshot restore latest --data-dir new -o json"}},
+       .has_raw_output = true},
+      [this](Session& session) { return Run(session); });
+  command.add_option("PATH", path_, "The snapshot, on this machine")->required();
+  command
+      .add_option("--data-dir", data_directory_,
+                  "Where to restore it: a directory that is empty or\nnot there")
+      ->type_name("DIRECTORY")
+      ->check(base::WhyNoValue);
+}
 
 }  // namespace slipstream::cli

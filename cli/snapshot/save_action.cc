@@ -37,55 +37,44 @@ void ShowSaved(const v1::SaveSnapshotResponse& saved, const std::string& endpoin
   }
 }
 
-class SaveAction final : public Action {
- public:
-  CommandSpec Describe() const override {
-    return {
-        .name = "save",
-        .help = {.summary = "Have a node save a snapshot on its own host",
-                 .details = "The snapshot becomes DIR/slip-..., named by its root. Full segments "
-                            "of the log are hard links.\nA node that is recovering, stale or far "
-                            "behind refuses, and the next endpoint is asked.",
-                 .examples = {"slipctl snapshot save /backup",
-                              "slipctl snapshot save /backup -o json --endpoint 127.0.0.1:7401"}},
-        .timeout = kSnapshotTimeout,
-        .has_raw_output = true};
-  }
-
-  void AddArguments(Arguments& arguments) override {
-    arguments.AddPositional({.name = "DIR", .help = "Where to save it, on the node's host"},
-                            &directory_);
-    allow_behind_.AddTo(arguments);
-  }
-
-  absl::StatusOr<ExitCode> Run(Session& session) const override {
-    SLIP_ASSIGN_OR_RETURN(const std::string directory, AbsolutePath(directory_));
-    if (!IsUtf8(directory)) {
-      return UsageError(absl::StrCat(Quote(directory), " is not UTF-8, as the protocol wants it"));
-    }
-    SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
-                          Client::Connect(session.nodes, ConnectTimeout(session)));
-    v1::SaveSnapshotResponse saved;
-    const auto ask = [&](node::IfBehind if_behind) -> absl::Status {
-      v1::SaveSnapshotRequest request;
-      request.set_directory(directory);
-      request.set_force(if_behind == node::IfBehind::kAllow);
-      SLIP_ASSIGN_OR_RETURN(saved, client->SaveSnapshot(request, session.timeout));
-      return absl::OkStatus();
-    };
-    SLIP_RETURN_IF_ERROR(AskNodesForBackup(*client, session, allow_behind_.value(), ask));
-    WarnOfLostRecords(saved.path(), saved.lost_record_count(), session.error);
-    ShowSaved(saved, client->endpoint(), session);
-    return ExitCode::kOk;
-  }
-
- private:
-  std::string directory_;
-  AllowBehindFlag allow_behind_;
-};
-
 }  // namespace
 
-std::unique_ptr<Action> MakeSaveAction() { return std::make_unique<SaveAction>(); }
+absl::StatusOr<ExitCode> SaveAction::Run(Session& session) const {
+  SLIP_ASSIGN_OR_RETURN(const std::string directory, AbsolutePath(directory_));
+  if (!IsUtf8(directory)) {
+    return UsageError(absl::StrCat(Quote(directory), " is not UTF-8, as the protocol wants it"));
+  }
+  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
+                        Client::Connect(session.nodes, ConnectTimeout(session)));
+  v1::SaveSnapshotResponse saved;
+  const auto ask = [&](node::IfBehind if_behind) -> absl::Status {
+    v1::SaveSnapshotRequest request;
+    request.set_directory(directory);
+    request.set_force(if_behind == node::IfBehind::kAllow);
+    SLIP_ASSIGN_OR_RETURN(saved, client->SaveSnapshot(request, session.timeout));
+    return absl::OkStatus();
+  };
+  SLIP_RETURN_IF_ERROR(AskNodesForBackup(*client, session, allow_behind_.value(), ask));
+  WarnOfLostRecords(saved.path(), saved.lost_record_count(), session.error);
+  ShowSaved(saved, client->endpoint(), session);
+  return ExitCode::kOk;
+}
+
+void SaveAction::Register(CommandLine& line, CLI::App& snapshot) {
+  CLI::App& command = line.AddAction(
+      snapshot,
+      {.name = "save",
+       .help = {.summary = "Have a node save a snapshot on its own host",
+                .details = "The snapshot becomes DIR/slip-..., named by its root. Full segments "
+                           "of the log are hard links.\nA node that is recovering, stale or far "
+                           "behind refuses, and the next endpoint is asked.",
+                .examples = {"slipctl snapshot save /backup",
+                             "slipctl snapshot save /backup -o json --endpoint 127.0.0.1:7401"}},
+       .timeout = kSnapshotTimeout,
+       .has_raw_output = true},
+      [this](Session& session) { return Run(session); });
+  command.add_option("DIR", directory_, "Where to save it, on the node's host")->required();
+  allow_behind_.AddTo(command);
+}
 
 }  // namespace slipstream::cli

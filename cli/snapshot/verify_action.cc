@@ -26,46 +26,38 @@ absl::StatusOr<node::SnapshotInfo> Verify(const std::string& path) {
   return info;
 }
 
-class VerifyAction final : public Action {
- public:
-  CommandSpec Describe() const override {
-    return {.name = "verify",
-            .help = {.summary = "Check a snapshot, and say when and where it was made",
-                     .details = "Reads all of the snapshot, needs no server and changes nothing. "
-                                "Exits with 7 if anything\ndiffers, saying what.",
-                     .examples = {"slipctl snapshot verify /backup/slip-0123456789abcdef",
-                                  "slipctl snapshot verify /backup/latest -o json"}},
-            .has_raw_output = true};
-  }
-
-  void AddArguments(Arguments& arguments) override {
-    arguments.AddPositional({.name = "PATH", .help = "The snapshot, on this machine"}, &path_);
-  }
-
-  absl::StatusOr<ExitCode> Run(Session& session) const override {
-    SLIP_ASSIGN_OR_RETURN(const std::string path, AbsolutePath(path_));
-    const absl::StatusOr<node::SnapshotInfo> info = Verify(path);
-    if (!info.ok()) return OfThisMachine(info.status());
-    WarnIfIncomplete(*info, session.error);
-    const std::string root = base::ToHex(info->file.header.root);
-    if (session.format == OutputFormat::kJson) {
-      session.out << Line(SnapshotJson(*info));
-    } else if (session.format == OutputFormat::kRaw) {
-      session.out << root << "\n";
-    } else {
-      session.out << "verified " << path << ", "
-                  << FormatCount(info->file.header.key_count, "key", "keys") << ", root " << root
-                  << "\nit was " << DescribeOrigin(*info) << "\n";
-    }
-    return ExitCode::kOk;
-  }
-
- private:
-  std::string path_;
-};
-
 }  // namespace
 
-std::unique_ptr<Action> MakeVerifyAction() { return std::make_unique<VerifyAction>(); }
+absl::StatusOr<ExitCode> VerifyAction::Run(Session& session) const {
+  SLIP_ASSIGN_OR_RETURN(const std::string path, AbsolutePath(path_));
+  const absl::StatusOr<node::SnapshotInfo> info = Verify(path);
+  if (!info.ok()) return OfThisMachine(info.status());
+  WarnIfIncomplete(*info, session.error);
+  const std::string root = base::ToHex(info->file.header.root);
+  if (session.format == OutputFormat::kJson) {
+    session.out << Line(SnapshotJson(*info));
+  } else if (session.format == OutputFormat::kRaw) {
+    session.out << root << "\n";
+  } else {
+    session.out << "verified " << path << ", "
+                << FormatCount(info->file.header.key_count, "key", "keys") << ", root " << root
+                << "\nit was " << DescribeOrigin(*info) << "\n";
+  }
+  return ExitCode::kOk;
+}
+
+void VerifyAction::Register(CommandLine& line, CLI::App& snapshot) {
+  CLI::App& command = line.AddAction(
+      snapshot,
+      {.name = "verify",
+       .help = {.summary = "Check a snapshot, and say when and where it was made",
+                .details = "Reads all of the snapshot, needs no server and changes nothing. "
+                           "Exits with 7 if anything\ndiffers, saying what.",
+                .examples = {"slipctl snapshot verify /backup/slip-0123456789abcdef",
+                             "slipctl snapshot verify /backup/latest -o json"}},
+       .has_raw_output = true},
+      [this](Session& session) { return Run(session); });
+  command.add_option("PATH", path_, "The snapshot, on this machine")->required();
+}
 
 }  // namespace slipstream::cli

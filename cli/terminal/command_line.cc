@@ -22,7 +22,6 @@
 #include "base/program_version.h"
 #include "base/status_macros.h"
 #include "base/suggest.h"
-#include "cli/terminal/action.h"
 #include "cli/terminal/completion.h"
 #include "cli/terminal/duration.h"
 #include "cli/terminal/endpoint.h"
@@ -164,17 +163,14 @@ CLI::App& CommandLine::Add(const CommandSpec& spec, Command run) {
   return AddTo(app_, spec, std::move(run));
 }
 
-void CommandLine::AddWithActions(const CommandSpec& spec,
-                                 std::vector<std::unique_ptr<Action>> actions) {
-  CLI::App& command = Add(spec, [this](Session&) {
+CLI::App& CommandLine::AddWithActions(const CommandSpec& spec) {
+  return Add(spec, [this](Session&) {
     return UsageError(absl::StrCat("say what to do: ", ActionsOf(*Chosen()->app)));
   });
-  for (std::unique_ptr<Action>& action : actions) {
-    Arguments arguments(&AddTo(command, action->Describe(),
-                               [&one = *action](Session& session) { return one.Run(session); }));
-    action->AddArguments(arguments);
-    actions_.push_back(std::move(action));
-  }
+}
+
+CLI::App& CommandLine::AddAction(CLI::App& command, const CommandSpec& spec, Command run) {
+  return AddTo(command, spec, std::move(run));
 }
 
 CLI::App& CommandLine::AddTo(CLI::App& parent, const CommandSpec& spec, Command run) {

@@ -17,7 +17,6 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
-#include "cli/terminal/action.h"
 #include "cli/terminal/command_spec.h"
 #include "cli/terminal/exit_code.h"
 #include "cli/terminal/help.h"
@@ -49,8 +48,10 @@ class CommandLine {
   // Adds a command that does `run`. The command's own arguments are added to what is returned,
   // which this object owns; their targets must outlive it.
   CLI::App& Add(const CommandSpec& spec, Command run);
-  // Adds a command whose first argument names one of `actions`.
-  void AddWithActions(const CommandSpec& spec, std::vector<std::unique_ptr<Action>> actions);
+  // Adds a command whose first argument names an action, as "save" in `slipctl snapshot save`.
+  CLI::App& AddWithActions(const CommandSpec& spec);
+  // Adds an action to such a command, in the way in which Add adds a command.
+  CLI::App& AddAction(CLI::App& command, const CommandSpec& spec, Command run);
 
   // Parses `arguments` (without the program's name) and runs the command that they name. Each error
   // is written once, to `streams.error`.
@@ -88,7 +89,6 @@ class CommandLine {
   const std::vector<std::string> environment_;
   CLI::App app_;
   std::vector<Entry> entries_;  // In the order of the help; actions follow their command.
-  std::vector<std::unique_ptr<Action>> actions_;
   std::string endpoint_text_;
   std::string tls_directory_;
   std::string timeout_text_;
