@@ -35,6 +35,11 @@ def wait_until(condition, what: str):
   return harness.wait_until(condition, SECONDS_MAX, what)
 
 
+def library(name: str) -> str:
+  """Returns the path of a library of this folder, for LD_PRELOAD."""
+  return str(pathlib.Path(harness.SLIPCTL).parents[1] / "tests" / "slipctl" / f"{name}.so")
+
+
 def is_running(pid: int) -> bool:
   try:
     return pathlib.Path(f"/proc/{pid}/stat").read_text().rsplit(") ", 1)[1][0] != "Z"
