@@ -31,6 +31,7 @@ absl::StatusOr<ExitCode> LockCommand::Run(Session& session) const {
   if (options.ttl < kTtlMin) {
     return UsageError(absl::StrCat("--ttl: a lock needs at least ", base::FormatDuration(kTtlMin)));
   }
+  SLIP_ASSIGN_OR_RETURN(options.linger, ParseDurationFlag("--linger", linger_text_));
   if (no_wait_ && !wait_text_.empty()) return UsageError("give either --wait or --no-wait");
   if (no_wait_) options.wait = absl::ZeroDuration();
   if (!wait_text_.empty()) {
@@ -69,6 +70,13 @@ void LockCommand::Register(CommandLine& line) {
       ->type_name("DURATION")
       ->check(base::WhyNoValue);
   lock.add_flag("--no-wait", no_wait_, "Exit with 6 if the lock is held");
+  lock.add_option(
+          "--linger", linger_text_,
+          absl::StrCat(
+              "How long a process that reads the output of COMMAND\nmay go on after it (default ",
+              linger_text_, ")"))
+      ->type_name("DURATION")
+      ->check(base::WhyNoValue);
 }
 
 }  // namespace slipstream::cli

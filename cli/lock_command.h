@@ -23,6 +23,7 @@ class LockCommand {
   std::string name_;
   std::string ttl_text_ = "15s";
   std::string wait_text_;
+  std::string linger_text_ = "1m";
   bool no_wait_ = false;
 };
 

@@ -1,5 +1,6 @@
 #include "cli/lock/descendants.h"
 
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -9,15 +10,17 @@
 #include <filesystem>
 #include <fstream>
 #include <map>
+#include <set>
 #include <sstream>
 #include <string>
 #include <system_error>
 
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
-#include "node/threads/real_clock.h"
+#include "cli/lock/boot_clock.h"
 
 namespace slipstream::cli {
 namespace {
@@ -36,6 +39,26 @@ pid_t ParentOf(pid_t process) {
   pid_t parent = 0;
   fields >> state >> parent;
   return parent;
+}
+
+// Returns "pipe:[NUMBER]" if the link `descriptor` of /proc stands for a pipe, else nothing.
+std::string PipeOf(const std::filesystem::path& descriptor) {
+  std::error_code error;
+  std::string target = std::filesystem::read_symlink(descriptor, error);
+  return absl::StartsWith(target, "pipe:") ? target : "";
+}
+
+void AddWrittenPipes(pid_t process, std::set<std::string>& pipes) {
+  std::error_code error;
+  for (std::filesystem::directory_iterator entry(absl::StrCat("/proc/", process, "/fd"), error),
+       end;
+       entry != end; entry.increment(error)) {
+    // The link has the permissions with which the descriptor was opened.
+    struct stat link = {};
+    if (::lstat(entry->path().c_str(), &link) == 0 && (link.st_mode & S_IWUSR) != 0) {
+      pipes.insert(PipeOf(entry->path()));
+    }
+  }
 }
 
 }  // namespace
@@ -69,8 +92,19 @@ std::vector<pid_t> ListDescendants(const std::vector<pid_t>& spared) {
   return found;
 }
 
+std::vector<pid_t> ListFilters() {
+  std::vector<pid_t> processes = ListDescendants();
+  std::set<std::string> open_pipes = {PipeOf("/proc/self/fd/0")};
+  for (const pid_t process : processes) AddWrittenPipes(process, open_pipes);
+  std::erase_if(processes, [&open_pipes](pid_t process) {
+    const std::string input = PipeOf(absl::StrCat("/proc/", process, "/fd/0"));
+    return input.empty() || open_pipes.contains(input);
+  });
+  return processes;
+}
+
 bool KillDescendants(const std::vector<pid_t>& spared) {
-  const absl::Duration deadline = node::SteadyNow() + kKillPatience;
+  const absl::Duration deadline = BootNow() + kKillPatience;
   while (true) {
     while (::waitpid(-1, nullptr, WNOHANG) > 0) {
     }
@@ -79,7 +113,7 @@ bool KillDescendants(const std::vector<pid_t>& spared) {
     const std::vector<pid_t> left = ListDescendants(spared);
     if (left.empty()) return true;
     for (const pid_t process : left) ::kill(process, SIGKILL);
-    if (node::SteadyNow() >= deadline) return false;
+    if (BootNow() >= deadline) return false;
     absl::SleepFor(kKillPause);
   }
 }

@@ -18,8 +18,14 @@ absl::Status CheckProcessTable();
 // Returns parents before their children. Leaves out `spared`, and all below those.
 std::vector<pid_t> ListDescendants(const std::vector<pid_t>& spared = {});
 
-// Kills those, and takes the exit status of every child that has ended. Returns whether they were
-// gone within some seconds: one may be another user's, or wait for a device.
+// Returns the descendants that read a pipe to which no descendant writes any more, but for this
+// process's own input. Such a *filter* has all its input, and is about to write the last of its
+// output, as gzip is after `dump > >(gzip >file)` has ended.
+std::vector<pid_t> ListFilters();
+
+// Kills the descendants but for `spared`, and takes the exit status of every child that has ended.
+// Returns whether they were gone within some seconds: one may be another user's, or wait for a
+// device.
 bool KillDescendants(const std::vector<pid_t>& spared = {});
 
 }  // namespace slipstream::cli

@@ -11,19 +11,21 @@
 #include <utility>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "cli/lock/supervisor.h"
 
 namespace slipstream::cli {
 
-// While one exists, SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1 and SIGUSR2 go to its command; before
-// the start they end the job. There may be one at a time. All times are of the steady clock. Not
-// thread-safe.
+// While one exists, SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1 and SIGUSR2 go to its command, unless
+// their sender has reached that too; before the start they end the job. There may be one at a time.
+// All times are of the boot clock. Not thread-safe.
 class Job {
  public:
-  // Forks the supervisor, so this process must not have threads yet. The command will have the
-  // descriptors of this moment.
+  // Forks the supervisor and the witness, so this process must not have threads yet. The command
+  // will have the descriptors of this moment.
   static absl::StatusOr<std::unique_ptr<Job>> Open(const JobOptions& options);
   // Kills what still runs.
   ~Job();
@@ -40,11 +42,22 @@ class Job {
   absl::StatusOr<std::optional<JobEnd>> Await(absl::Duration until);
 
  private:
-  Job(pid_t supervisor, int socket, std::vector<pid_t> strangers)
-      : supervisor_(supervisor), socket_(socket), strangers_(std::move(strangers)) {}
+  // A child of this process, which ends when the socket between the two is closed.
+  struct Helper {
+    // Closes the socket, and waits for the child.
+    ~Helper();
+    // The child calls `become` with its end of the socket, and must not return from it.
+    absl::Status Fork(absl::FunctionRef<void(int socket)> become);
 
-  const pid_t supervisor_;
-  const int socket_;
+    pid_t process = 0;
+    int socket = -1;
+  };
+
+  explicit Job(std::vector<pid_t> strangers) : strangers_(std::move(strangers)) {}
+
+  Helper supervisor_;
+  // It must end before the supervisor, whose socket it has too.
+  Helper witness_;
   // What was below this process before: a shell leaves its children to the program that it becomes.
   const std::vector<pid_t> strangers_;
 };

@@ -1,31 +1,17 @@
 #include "cli/lock/lock.h"
 
-#include <unistd.h>
-
-#include <climits>
 #include <utility>
 
-#include "absl/random/random.h"
 #include "absl/strings/str_cat.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
+#include "cli/lock/boot_clock.h"
+#include "cli/lock/holder_name.h"
 #include "cli/terminal/text.h"
 #include "google/protobuf/util/time_util.h"
 #include "gossip/marks/level.h"
-#include "node/threads/real_clock.h"
 
 namespace slipstream::cli {
-namespace {
-
-// Returns "HOST:PID:RANDOM". The first two are for people; containers may have them in common.
-std::string NewHolderName() {
-  char host[HOST_NAME_MAX + 1] = {};
-  ::gethostname(host, HOST_NAME_MAX);
-  absl::BitGen rng;
-  return absl::StrCat(host, ":", ::getpid(), ":", FormatId(absl::Uniform<uint64_t>(rng)));
-}
-
-}  // namespace
 
 Lock::Lock(std::string name, absl::Duration ttl, std::unique_ptr<Client> client)
     : name_(std::move(name)), ttl_(ttl), holder_(NewHolderName()), client_(std::move(client)) {}
@@ -77,7 +63,7 @@ absl::StatusOr<v1::Version> Lock::PutIf(const v1::Precondition& precondition) {
   put.set_value(holder_);
   *put.mutable_ttl() =
       google::protobuf::util::TimeUtil::NanosecondsToDuration(absl::ToInt64Nanoseconds(ttl_));
-  const absl::Duration sent_at = node::SteadyNow();
+  const absl::Duration sent_at = BootNow();
   absl::StatusOr<v1::Version> version = WriteIf(precondition, std::move(put));
   if (version.ok()) renewed_at_ = sent_at;
   if (version.ok() || base::ReasonOf(version.status()) == gossip::kReasonOutcomeUnknown) {

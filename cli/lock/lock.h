@@ -33,7 +33,7 @@ class Lock {
   bool may_be_held() const { return may_be_held_; }
   // Of the last Take that succeeded. Greater than that of every earlier holder.
   uint64_t fencing_token() const { return fencing_token_; }
-  // When the last write that succeeded was sent, on the steady clock. The time to live has not
+  // When the last write that succeeded was sent, on the boot clock. The time to live has not
   // begun before that.
   absl::Duration renewed_at() const { return renewed_at_; }
 

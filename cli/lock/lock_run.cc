@@ -14,13 +14,13 @@
 #include "base/error_reason.h"
 #include "base/status_macros.h"
 #include "cli/client/client.h"
+#include "cli/lock/boot_clock.h"
 #include "cli/lock/job.h"
 #include "cli/lock/lock.h"
 #include "cli/terminal/duration.h"
 #include "cli/terminal/shell.h"
 #include "cli/terminal/text.h"
 #include "gossip/marks/level.h"
-#include "node/threads/real_clock.h"
 
 namespace slipstream::cli {
 namespace {
@@ -87,13 +87,13 @@ class LockRun {
  private:
   // Returns nothing when the lock is held, or the end of a job that a signal has called off.
   absl::StatusOr<std::optional<JobEnd>> Acquire() {
-    const absl::Duration deadline = node::SteadyNow() + options_.wait;
+    const absl::Duration deadline = BootNow() + options_.wait;
     bool is_waiting = false;
     size_t failure_count = 0;
     for (absl::Duration pause = kLookPauseMin;; pause = std::min(2 * pause, kLookPauseMax)) {
       const absl::Status status = Take();
       if (status.ok()) return std::nullopt;
-      const absl::Duration now = node::SteadyNow();
+      const absl::Duration now = BootNow();
       if (absl::IsAborted(status)) {
         if (options_.wait == absl::ZeroDuration()) return status;
         if (now >= deadline) {
@@ -119,7 +119,7 @@ class LockRun {
   // so that the command does not begin just to be ended.
   absl::Status Take() {
     SLIP_RETURN_IF_ERROR(lock_.Take());
-    return node::SteadyNow() < renewal_due() ? absl::OkStatus() : lock_.Take();
+    return BootNow() < renewal_due() ? absl::OkStatus() : lock_.Take();
   }
 
   // Renews the lock until the job has ended.
@@ -134,10 +134,10 @@ class LockRun {
         job_.SetDeadline(deadline);
         next = renewal_due();
       } else if (absl::IsAborted(last_renewal_)) {
-        job_.SetDeadline(std::min(deadline, node::SteadyNow() + Grace(options_.ttl)));
+        job_.SetDeadline(std::min(deadline, BootNow() + Grace(options_.ttl)));
         next = absl::InfiniteDuration();
       } else {
-        next = node::SteadyNow() + kRetryPause;
+        next = BootNow() + kRetryPause;
       }
     }
   }
@@ -152,6 +152,9 @@ class LockRun {
     }
     if (end.has_survivors) {
       Say("some processes of the command cannot be killed, and go on without the lock");
+    } else if (end.has_cut_output) {
+      Say("the command's output may be incomplete: a process that still worked on it was ended; "
+          "--linger gives such processes more time");
     } else if (end.has_left_processes) {
       Say("the command has left processes running; they were ended");
     }
@@ -198,7 +201,8 @@ absl::StatusOr<JobEnd> RunJob(const LockOptions& options, Session& session) {
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Job> job,
                         Job::Open({.words = options.command,
                                    .environment = session.environment,
-                                   .grace = Grace(options.ttl)}));
+                                   .grace = Grace(options.ttl),
+                                   .linger = options.linger}));
   SLIP_ASSIGN_OR_RETURN(const Consistency serial, Consistency::Open(v1::LEVEL_SERIAL, ""));
   SLIP_ASSIGN_OR_RETURN(std::unique_ptr<Client> client,
                         Client::Connect(session.nodes, CallTimeout(options.ttl, session), serial));
@@ -210,6 +214,7 @@ absl::StatusOr<JobEnd> RunJob(const LockOptions& options, Session& session) {
 absl::StatusOr<ExitCode> RunUnderLock(const LockOptions& options, Session& session) {
   SLIP_ASSIGN_OR_RETURN(const JobEnd end, RunJob(options, session));
   if (end.is_overdue) return ExitCode::kLockLost;
+  if (end.has_cut_output && end.signal == 0 && end.exit_code == 0) return ExitCode::kError;
   if (end.signal == 0) return static_cast<ExitCode>(end.exit_code);
   // A shell leaves a loop at Ctrl-C, and systemd takes a stop for clean, only if it sees the
   // signal.

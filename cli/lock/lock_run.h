@@ -17,13 +17,14 @@ struct LockOptions {
   std::string name;
   absl::Duration ttl;
   absl::Duration wait = absl::InfiniteDuration();  // For another holder; may be 0.
+  absl::Duration linger;                           // For the command's output, after its end.
   std::vector<std::string> command;                // Not empty.
 };
 
-// Returns the command's exit code, or kLockLost. If SIGHUP, SIGINT or SIGTERM has ended the
-// command, it ends this process too. Without the lock: ABORTED if there was to be no wait,
-// DEADLINE_EXCEEDED after the wait, or the error of the last call. This process must not have
-// threads yet.
+// Returns the command's exit code; or kLockLost, or kError in place of 0 if its output was cut. If
+// SIGHUP, SIGINT or SIGTERM has ended the command, it ends this process too. Without the lock:
+// ABORTED if there was to be no wait, DEADLINE_EXCEEDED after the wait, or the error of the last
+// call. This process must not have threads yet.
 absl::StatusOr<ExitCode> RunUnderLock(const LockOptions& options, Session& session);
 
 }  // namespace slipstream::cli

@@ -1,6 +1,6 @@
 #include "cli/lock/supervisor.h"
 
-#include <poll.h>
+#include <fcntl.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
@@ -11,14 +11,16 @@
 #include <cerrno>
 #include <csignal>
 #include <cstring>
+#include <fstream>
+#include <set>
 #include <type_traits>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "cli/lock/boot_clock.h"
 #include "cli/lock/descendants.h"
 #include "cli/terminal/shell.h"
 #include "cli/terminal/text.h"
-#include "node/threads/real_clock.h"
 
 namespace slipstream::cli {
 namespace {
@@ -30,10 +32,48 @@ static_assert(std::is_trivially_copyable_v<JobEnd>);
 constexpr int kExitCannotRun = 126;
 constexpr int kExitNoSuchProgram = 127;
 
+// After the command and its filters, any other process has so long to end by itself. A filter that
+// was only just forked does not look like one yet.
+constexpr absl::Duration kSettleTime = absl::Seconds(1);
+
+// Whom a signal has reached without being passed on.
+enum class Reach { kSlipctl, kGroup, kAll };
+
+bool IsSystemd(pid_t process) {
+  std::string name;
+  std::getline(std::ifstream(absl::StrCat("/proc/", process, "/comm")), name);
+  return name == "systemd";
+}
+
+// Takes `signal` from this process's pending ones, and returns whether it was among them.
+bool TakePending(int signal) {
+  sigset_t signals;
+  ::sigemptyset(&signals);
+  ::sigaddset(&signals, signal);
+  const timespec no_wait = {};
+  return ::sigtimedwait(&signals, nullptr, &no_wait) == signal;
+}
+
+// The supervisor has left the group, so who signals it too goes through a list of processes. That
+// of systemd has all of a service. Any other may have only slipctl's own, as with `pkill -f`, and
+// it is better to pass a signal on twice than to lose it.
+Reach ReachOf(const JobOrder& order) {
+  const bool has_come_here = TakePending(order.signal);
+  if (order.kind == JobOrder::Kind::kSignal) return Reach::kSlipctl;
+  if (!has_come_here) return Reach::kGroup;
+  return IsSystemd(order.sender) ? Reach::kAll : Reach::kSlipctl;
+}
+
 // Says why `program` does not run, and returns the exit code for that.
 int ReportCannotRun(const std::string& program, int error) {
   absl::FPrintF(stderr, "slipctl: cannot run %s: %s\n", Quote(program), std::strerror(error));
   return error == ENOENT ? kExitNoSuchProgram : kExitCannotRun;
+}
+
+void AwaitClosed(int pipe) {
+  char unused = 0;
+  while (::read(pipe, &unused, 1) > 0) {
+  }
 }
 
 // Not thread-safe; the process has one thread.
@@ -52,13 +92,14 @@ class Supervisor {
   JobEnd Run() {
     while (!is_over_ && !IsDue()) Step(deadline_ - options_.grace);
     end_.is_overdue = !is_over_;
+    if (is_over_) Linger();
     end_.has_left_processes = is_over_ && has_children_;
     if (has_children_) EndAll();
     return end_;
   }
 
  private:
-  bool IsDue() const { return node::SteadyNow() >= deadline_ - options_.grace; }
+  bool IsDue() const { return BootNow() >= deadline_ - options_.grace; }
 
   // Takes what has happened, and waits for it until `until` at most.
   void Step(absl::Duration until) {
@@ -74,25 +115,46 @@ class Supervisor {
     if (order.kind == JobOrder::Kind::kStart || order.kind == JobOrder::Kind::kSetDeadline) {
       deadline_ = order.deadline;
     }
-    if (is_over_ || order.kind == JobOrder::Kind::kSetDeadline) return;
+    if (order.kind == JobOrder::Kind::kSetDeadline) return;
     if (order.kind == JobOrder::Kind::kStart) {
-      if (!IsDue()) Start(order.fencing_token);
-    } else if (command_ == 0) {
+      if (!is_over_ && !IsDue()) Start(order.fencing_token);
+    } else if (command_ != 0) {
+      Deliver(order.signal, ReachOf(order));
+    } else if (!is_over_) {
       Signaled(order.signal);
-    } else if (order.kind == JobOrder::Kind::kSignal) {
-      ::kill(command_, order.signal);
     }
+  }
+
+  // Sends `signal` to the command, or to what that has left, unless it has got there already.
+  void Deliver(int signal, Reach reach) {
+    if (signal == SIGTERM) reach_of_sigterm_ = std::max(reach_of_sigterm_, reach);
+    for (const pid_t process : is_over_ ? ListDescendants() : std::vector{command_}) {
+      if (!IsWithin(reach, process)) ::kill(process, signal);
+    }
+  }
+
+  bool IsWithin(Reach reach, pid_t process) const {
+    return reach == Reach::kAll || (reach == Reach::kGroup && ::getpgid(process) == group_);
   }
 
   void Start(uint64_t fencing_token) {
     const pid_t self = ::getpid();
+    int gate[2];
+    if (::pipe2(gate, O_CLOEXEC) != 0)
+      return Exited(ReportCannotRun(options_.words.front(), errno));
     const pid_t child = ::fork();
-    if (child < 0) return Exited(ReportCannotRun(options_.words.front(), errno));
-    if (child == 0) BecomeCommand(self, fencing_token);
-    command_ = child;
+    if (child == 0) {
+      // The command begins only when the supervisor has left the group: ReachOf relies on that.
+      ::close(gate[1]);
+      AwaitClosed(gate[0]);
+      BecomeCommand(self, fencing_token);
+    }
+    if (child < 0) Exited(ReportCannotRun(options_.words.front(), errno));
+    command_ = std::max(child, 0);
     // The command stays in slipctl's process group, and so has the terminal as if it had been typed
     // there. What stops or kills that group must not reach this process.
     ::setsid();
+    for (const int end : gate) ::close(end);
   }
 
   [[noreturn]] void BecomeCommand(pid_t supervisor, uint64_t fencing_token) const {
@@ -116,6 +178,7 @@ class Supervisor {
     int status = 0;
     pid_t child = 0;
     while ((child = ::waitpid(-1, &status, WNOHANG)) > 0) {
+      if (filters_.contains(child) && WIFSIGNALED(status)) end_.has_cut_output = true;
       if (child != command_ || is_over_) continue;
       WIFSIGNALED(status) ? Signaled(WTERMSIG(status)) : Exited(WEXITSTATUS(status));
     }
@@ -132,12 +195,32 @@ class Supervisor {
     end_.signal = signal;
   }
 
+  // Waits for what the command has left to end by itself. Meanwhile slipctl holds the lock.
+  void Linger() {
+    const absl::Duration linger_end = BootNow() + options_.linger;
+    absl::Duration settled_at = BootNow() + kSettleTime;
+    bool has_filters = false;
+    while (has_children_) {
+      const std::vector<pid_t> filters = ListFilters();
+      filters_.insert(filters.begin(), filters.end());
+      has_filters = !filters.empty();
+      if (has_filters) settled_at = BootNow() + kSettleTime;
+      const absl::Duration until = std::min({settled_at, linger_end, deadline_ - options_.grace});
+      if (BootNow() >= until) break;
+      Step(until);
+    }
+    if (!has_children_ || !has_filters) return;
+    end_.has_cut_output = true;
+    end_.is_overdue = IsDue();
+  }
+
   void EndAll() {
-    const absl::Duration grace_end = std::min(deadline_, node::SteadyNow() + options_.grace);
-    const auto left = [&] { return std::min(grace_end, deadline_) - node::SteadyNow(); };
+    const absl::Duration grace_end = std::min(deadline_, BootNow() + options_.grace);
+    const auto left = [&] { return std::min(grace_end, deadline_) - BootNow(); };
     if (left() > absl::ZeroDuration()) {
       for (const pid_t process : ListDescendants()) {
-        ::kill(process, SIGTERM);
+        // A process that is tidying up after the user's SIGTERM must not get a second one.
+        if (end_.is_overdue || !IsWithin(reach_of_sigterm_, process)) ::kill(process, SIGTERM);
         ::kill(process, SIGCONT);
       }
     }
@@ -147,24 +230,19 @@ class Supervisor {
 
   const JobOptions options_;
   const int socket_;
+  const pid_t group_ = ::getpgrp();  // That of slipctl.
   sigset_t mask_of_command_;
   int child_signals_ = -1;
   absl::Duration deadline_ = absl::InfiniteDuration();
   pid_t command_ = 0;     // 0 before its start.
   bool is_over_ = false;  // The command has ended, or will never start.
   bool has_children_ = false;
+  std::set<pid_t> filters_;  // All that were seen since the command's end.
+  Reach reach_of_sigterm_ = Reach::kSlipctl;
   JobEnd end_;
 };
 
 }  // namespace
-
-void AwaitReadable(const std::vector<int>& descriptors, absl::Duration deadline) {
-  std::vector<pollfd> waits;
-  for (const int descriptor : descriptors) waits.push_back({.fd = descriptor, .events = POLLIN});
-  const timespec timeout = absl::ToTimespec(
-      std::clamp(deadline - node::SteadyNow(), absl::ZeroDuration(), absl::Hours(1)));
-  ::ppoll(waits.data(), waits.size(), &timeout, nullptr);
-}
 
 void Supervise(const JobOptions& options, int socket) {
   // Who kills slipctl by its name is not to hit this process too.

@@ -4,6 +4,8 @@
 #ifndef SLIPSTREAM_CLI_LOCK_SUPERVISOR_H_
 #define SLIPSTREAM_CLI_LOCK_SUPERVISOR_H_
 
+#include <sys/types.h>
+
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -16,6 +18,7 @@ struct JobOptions {
   std::vector<std::string> words;        // The program, found as a shell would, and its arguments.
   std::vector<std::string> environment;  // Each NAME=VALUE. SLIPCTL_FENCING_TOKEN is added.
   absl::Duration grace;                  // From SIGTERM to SIGKILL.
+  absl::Duration linger;                 // How long filters may outlast the command: descendants.h.
 };
 
 // A message to the supervisor. Both ends are one program, so it is sent as it is in memory.
@@ -23,13 +26,14 @@ struct JobOrder {
   enum class Kind {
     kStart,
     kSetDeadline,
-    kSignal,
-    kSignalOfTerminal,  // The terminal has sent it to the command too, if that runs.
+    kSignal,           // It was sent to slipctl alone.
+    kWitnessedSignal,  // It was sent to the witness too: witness.h.
   };
   Kind kind = Kind::kStart;
   int signal = 0;
+  pid_t sender = 0;            // Of kWitnessedSignal.
   uint64_t fencing_token = 0;  // Of kStart.
-  // Of kStart and kSetDeadline: when SIGKILL is due, on the steady clock.
+  // Of kStart and kSetDeadline: when SIGKILL is due, on the boot clock.
   absl::Duration deadline;
 };
 
@@ -41,12 +45,9 @@ struct JobEnd {
   int signal = 0;
   int exit_code = 0;
   bool has_left_processes = false;  // They have outlived the command, and were ended.
+  bool has_cut_output = false;      // A filter that has outlived the command was killed.
   bool has_survivors = false;       // Some processes could not be killed.
 };
-
-// Waits for one of `descriptors` to be readable, until `deadline` on the steady clock at most. May
-// return earlier.
-void AwaitReadable(const std::vector<int>& descriptors, absl::Duration deadline);
 
 // Makes this process, just forked from one without threads, the supervisor. It obeys the orders
 // from `socket`; if that is closed, it kills at once.

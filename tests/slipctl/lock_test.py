@@ -5,13 +5,15 @@ import os
 import pathlib
 import pty
 import signal
+import subprocess
+import sys
 import time
 
 import grpc
 
 from fixture import (CONFLICT, ERROR, LOCK_LOST, NOT_FOUND, OK, SECONDS_MAX, TIMEOUT, UNREACHABLE,
                      USAGE, Running, TestCase, answer, fake_node, harness, is_running, kv,
-                     wait_until)
+                     library, wait_until)
 
 # Runs for as long as the test does.
 IDLE = f"tail -f /dev/null --pid={os.getpid()}"
@@ -19,6 +21,19 @@ IDLE = f"tail -f /dev/null --pid={os.getpid()}"
 STUBBORN = f"setsid sh -c 'trap \"\" TERM; echo $$; exec {IDLE}' &"
 # The lock lasts far longer than a test, unless it is released.
 LONG = "--ttl=1h"
+# Prints the name of each signal as it comes, and ends at SIGUSR2.
+RECORDER = """
+import os, signal
+signals = {signal.SIGTERM, signal.SIGUSR1, signal.SIGUSR2}
+signal.pthread_sigmask(signal.SIG_BLOCK, signals)
+print(os.getpid(), flush=True)
+while (number := signal.sigwait(signals)) != signal.SIGUSR2:
+  print(number.name, flush=True)
+"""
+
+
+def children_of(pid: int) -> list:
+  return list(map(int, pathlib.Path(f"/proc/{pid}/task/{pid}/children").read_text().split()))
 
 
 class Holder(Running):
@@ -101,6 +116,87 @@ class NodeTest(TestCase):
     holder.process.terminate()
     self.assertEqual(holder.end(), 7)
     self.assert_released()
+
+  def signals_after(self, send, launcher: str = "") -> list:
+    """Returns what a command gets of `send(slipctl, its helpers, the command)`, which is to send
+    SIGTERM and to return whether that has reached the command. slipctl stands still until the
+    command has taken it, so that no two signals merge."""
+    holder = Holder(self, self.node, f"exec {launcher} {sys.executable} -c '{RECORDER}'", LONG,
+                    start_new_session=True)
+    command, slipctl = holder.number(), holder.process.pid
+    os.kill(slipctl, signal.SIGSTOP)
+    if send(slipctl, children_of(slipctl), command):
+      holder.until("SIGTERM")
+    os.kill(slipctl, signal.SIGCONT)
+    holder.until("SIGTERM")
+    # Signals are passed on in their order, so all have arrived when the command ends.
+    wait_until(lambda: "ShdPnd:\t0000000000000000" in pathlib.Path(f"/proc/{slipctl}/status")
+               .read_text("ascii"), "slipctl has taken the signal")
+    os.kill(slipctl, signal.SIGUSR1)
+    holder.until("SIGUSR1")
+    os.kill(command, signal.SIGUSR2)
+    self.assertEqual(holder.end(), OK)
+    return sorted(holder.read().split()[1:])
+
+  def test_a_signal_arrives_once_whomever_it_is_sent_to(self):
+    def to_group(slipctl, _helpers, command):
+      os.killpg(slipctl, signal.SIGTERM)
+      return os.getpgid(command) == slipctl
+
+    def by_name(slipctl, helpers, _command):
+      for pid in (slipctl, *helpers):
+        os.kill(pid, signal.SIGTERM)
+
+    def by_systemd(slipctl, helpers, command):
+      os.symlink("/bin/sh", self.path("systemd"))
+      pids = " ".join(map(str, (slipctl, *helpers, command)))
+      manager = self.enterContext(subprocess.Popen(
+          [self.path("systemd"), "-c", f"kill {pids}; echo; read -r _"], stdin=subprocess.PIPE,
+          stdout=subprocess.PIPE))
+      return manager.stdout.readline()
+
+    for send, launcher in ((to_group, ""), (to_group, "setsid"), (by_name, ""), (by_systemd, "")):
+      with self.subTest(send=send.__name__, launcher=launcher):
+        self.assertEqual(self.signals_after(send, launcher), ["SIGTERM", "SIGUSR1"])
+
+  def filtered(self, *flags) -> Running:
+    """Returns a holder whose command has ended, while its filter waits for a line in "gate"."""
+    os.mkfifo(self.path("gate"))
+    holder = Running(
+        self, self.node, "lock", "job", *flags, "--", "bash", "-c",
+        f"seq 1000 > >(read -r _ <{self.path('gate')}; exec wc -l); echo $$ >&2")
+    command = int(holder.until("\n", "error").split()[0])
+    wait_until(lambda: not is_running(command), "the command ends")
+    return holder
+
+  def test_holds_the_lock_until_the_output_of_the_command_is_written(self):
+    holder = self.filtered("--ttl=10s")
+    first_expiry = self.expiry()
+    wait_until(lambda: self.expiry() > first_expiry + 3, "renewals after the command's end")
+    pathlib.Path(self.path("gate")).write_text("\n", encoding="ascii")
+    self.assertEqual((holder.process.wait(SECONDS_MAX), holder.read()), (OK, "1000\n"))
+    self.assert_released()
+
+  def test_fails_if_it_has_to_cut_the_output(self):
+    holder = self.filtered(LONG, "--linger=2s")
+    self.assertEqual((holder.process.wait(SECONDS_MAX), holder.read()), (ERROR, ""))
+    self.assertIn("output may be incomplete", holder.read("error"))
+    self.assert_released()
+
+  def test_does_not_wait_for_a_pipeline_that_the_command_has_left_running(self):
+    result = self.lock(OK, "--linger=1h", "--", "sh", "-c", f"{IDLE} | cat &")
+    self.assertIn("left processes running", result.error)
+
+  def test_ends_the_command_when_the_machine_wakes_up_after_the_time_to_live(self):
+    woken = pathlib.Path(self.path("woken"))
+    holder = Holder(self, self.node, f"echo $$; exec {IDLE}", LONG,
+                    prefix=("env", f"LD_PRELOAD={library('suspended')}", f"SUSPENDED_FILE={woken}"))
+    command = holder.number()
+    self.node.signal(signal.SIGSTOP)
+    self.addCleanup(self.node.signal, signal.SIGCONT)
+    woken.touch()
+    wait_until(lambda: not is_running(command), "the command ends")
+    self.assertEqual(holder.end(), LOCK_LOST)
 
   def test_ends_what_the_command_leaves_before_it_releases(self):
     result = self.lock(OK, "--", "sh", "-c", f"{IDLE} & echo $!")
