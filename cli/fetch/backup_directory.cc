@@ -20,6 +20,7 @@
 #include "cli/terminal/text.h"
 #include "node/backup/succession.h"
 #include "storage/format/identity.h"
+#include "storage/snapshot/own_files.h"
 #include "storage/snapshot/partial_snapshot.h"
 
 namespace slipstream::cli {
@@ -60,8 +61,43 @@ bool AreOfOneCluster(const node::SnapshotInfo& a, const node::SnapshotInfo& b) {
   return a.origin->cluster_id == b.origin->cluster_id;
 }
 
+bool Exists(const std::string& path) {
+  std::error_code error;
+  return std::filesystem::exists(std::filesystem::symlink_status(path, error));
+}
+
+// Whether `path` is a directory whose own files are files, and neither it nor they are symbolic
+// links. What other programs have put there does not matter.
+bool IsPlain(const std::string& path) {
+  std::error_code error;
+  if (!std::filesystem::is_directory(std::filesystem::symlink_status(path, error))) return false;
+  for (std::filesystem::directory_iterator each(path, error), end; !error && each != end;
+       each.increment(error)) {
+    if (!storage::IsOwnFileName(each->path().filename().string())) continue;
+    if (!std::filesystem::is_regular_file(each->symlink_status(error))) return false;
+  }
+  return !error;
+}
+
+// Returns the name of a directory within `path` that somebody may miss; empty if there is none.
+// File managers and NAS systems keep notes on the files in directories such as .AppleDouble and
+// @eaDir.
+std::string FindUsersDirectory(const std::string& path) {
+  std::error_code error;
+  for (std::filesystem::directory_iterator each(path, error), end; !error && each != end;
+       each.increment(error)) {
+    std::string name = each->path().filename();
+    if (name.front() == '.' || name.front() == '@') continue;
+    if (std::filesystem::is_directory(each->symlink_status(error))) return name;
+  }
+  return "";
+}
+
 // Returns why the earlier snapshot must stay; empty if the later one can take its place.
 std::string WhyStillNeeded(storage::FileSystem* fs, const node::Succession& succession) {
+  if (const std::string name = FindUsersDirectory(succession.earlier.path); !name.empty()) {
+    return absl::StrCat("somebody has put the directory ", Quote(name), " into it");
+  }
   const absl::StatusOr<uint64_t> count = node::CountLackedWrites(fs, succession);
   if (!count.ok()) {
     return absl::StrCat("it cannot be compared with the new snapshot: ", count.status().message());
@@ -69,22 +105,6 @@ std::string WhyStillNeeded(storage::FileSystem* fs, const node::Succession& succ
   if (*count == 0) return "";
   return absl::StrCat("it has writes of ", FormatCount(*count, "key", "keys"),
                       " that the new snapshot may lack");
-}
-
-bool Exists(const std::string& path) {
-  std::error_code error;
-  return std::filesystem::exists(std::filesystem::symlink_status(path, error));
-}
-
-// Whether `path` is a directory of nothing but files, and neither it nor they are symbolic links.
-bool IsPlain(const std::string& path) {
-  std::error_code error;
-  if (!std::filesystem::is_directory(std::filesystem::symlink_status(path, error))) return false;
-  for (std::filesystem::directory_iterator each(path, error), end; !error && each != end;
-       each.increment(error)) {
-    if (!std::filesystem::is_regular_file(each->symlink_status(error))) return false;
-  }
-  return !error;
 }
 
 // Of a link it removes the link alone.
@@ -98,18 +118,26 @@ absl::Status RemoveAll(const std::string& path) {
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<BackupDirectory>> BackupDirectory::Open(storage::FileSystem* fs,
-                                                                       const std::string& path) {
+                                                                       const std::string& path,
+                                                                       std::ostream* warnings) {
   if (Exists(storage::JoinPath(path, storage::kIdentityFileName))) {
     return absl::FailedPreconditionError(absl::StrCat(
         path, " is a snapshot or a data directory: name a directory that is to hold snapshots"));
   }
   SLIP_RETURN_IF_ERROR(fs->CreateDirectory(path));
-  std::unique_ptr<BackupDirectory> directory(new BackupDirectory(fs, path));
+  std::unique_ptr<BackupDirectory> directory(new BackupDirectory(fs, path, warnings));
   SLIP_RETURN_IF_ERROR(directory->Lock());
-  SLIP_RETURN_IF_ERROR(RemoveAll(storage::JoinPath(path, kPrunedName)));
-  const std::string partial_path = directory->partial_path();
-  if (!IsPlain(partial_path)) SLIP_RETURN_IF_ERROR(RemoveAll(partial_path));
+  // On a share, no file can be removed while another program has it open. That must cost no backup.
+  if (const absl::Status removed = RemoveAll(storage::JoinPath(path, kPrunedName)); !removed.ok()) {
+    directory->Warn(removed.message());
+  }
+  if (!IsPlain(directory->partial_path())) SLIP_RETURN_IF_ERROR(directory->RemovePartial());
   SLIP_ASSIGN_OR_RETURN(node::SnapshotList list, node::ListSnapshots(fs, path));
+  for (const node::UnusableSnapshot& each : list.unusable) {
+    if (!absl::IsDataLoss(each.error)) continue;
+    directory->Warn(absl::StrCat(Escape(each.path),
+                                 " is neither used nor pruned: ", Escape(each.error.message())));
+  }
   for (auto info = list.snapshots.rbegin(); info != list.snapshots.rend(); ++info) {
     if (IsPlain(info->path)) directory->earlier_.push_back(std::move(*info));
   }
@@ -127,12 +155,23 @@ absl::Status BackupDirectory::Lock() {
     return absl::OkStatus();
   }
   const int error = errno;
+  if (lock_descriptor_ >= 0 && (error == ENOLCK || error == EOPNOTSUPP || error == ENOSYS)) {
+    Warn(absl::StrCat(Escape(path_),
+                      " is on a file system without locks, so nothing keeps a second fetch out"));
+    return absl::OkStatus();
+  }
   return absl::FailedPreconditionError(
       error == EWOULDBLOCK ? absl::StrCat("another fetch into ", path_, " is under way")
                            : absl::StrCat("lock ", path, ": ", std::strerror(error)));
 }
 
 std::string BackupDirectory::partial_path() const { return storage::JoinPath(path_, kPartialName); }
+
+absl::Status BackupDirectory::RemovePartial() { return RemoveAll(partial_path()); }
+
+void BackupDirectory::Warn(absl::string_view text) {
+  warnings_ << "slipctl: warning: " << text << "\n";
+}
 
 absl::StatusOr<std::string> BackupDirectory::Name(const storage::SnapshotFile& file) {
   std::string path;
@@ -147,8 +186,7 @@ absl::StatusOr<std::string> BackupDirectory::Name(const storage::SnapshotFile& f
 }
 
 absl::Status BackupDirectory::Prune(const node::SnapshotInfo& fetched, uint32_t keep_count,
-                                    absl::FunctionRef<void(const std::string& path)> removed,
-                                    std::ostream& warnings) {
+                                    absl::FunctionRef<void(const std::string& path)> removed) {
   if (fetched.was_forced()) return absl::OkStatus();
   const std::string pruned_path = storage::JoinPath(path_, kPrunedName);
   uint32_t kept_count = 1;
@@ -163,7 +201,7 @@ absl::Status BackupDirectory::Prune(const node::SnapshotInfo& fetched, uint32_t 
       continue;
     }
     if (const std::string why = WhyStillNeeded(fs_, succession); !why.empty()) {
-      warnings << "slipctl: warning: " << Escape(info.path) << " is not pruned: " << why << "\n";
+      Warn(absl::StrCat(Escape(info.path), " is not pruned: ", why));
       continue;
     }
     SLIP_RETURN_IF_ERROR(fs_->RenameDirectory(info.path, pruned_path));

@@ -13,6 +13,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
 #include "node/backup/snapshot_info.h"
 #include "storage/format/snapshot_file.h"
 #include "storage/io/file_system.h"
@@ -25,9 +26,10 @@ class BackupDirectory {
  public:
   // Creates `path` if need be, locks it, and removes what a crash has left that is of no use.
   // FAILED_PRECONDITION if another fetch has it, or if it is a snapshot or a data directory. `fs`
-  // is this machine's, and must outlive the result.
+  // is this machine's. It and `warnings` must outlive the result.
   static absl::StatusOr<std::unique_ptr<BackupDirectory>> Open(storage::FileSystem* fs,
-                                                               const std::string& path);
+                                                               const std::string& path,
+                                                               std::ostream* warnings);
   ~BackupDirectory();
   BackupDirectory(const BackupDirectory&) = delete;
   BackupDirectory& operator=(const BackupDirectory&) = delete;
@@ -36,6 +38,8 @@ class BackupDirectory {
   const std::vector<node::SnapshotInfo>& earlier() const { return earlier_; }
   // Where the next snapshot is put together.
   std::string partial_path() const;
+  // Removes that directory, with whatever is in it.
+  absl::Status RemovePartial();
 
   // Makes the snapshot of what is there, which `file` describes. Returns its path.
   absl::StatusOr<std::string> Name(const storage::SnapshotFile& file);
@@ -43,18 +47,21 @@ class BackupDirectory {
   // Removes earlier snapshots of the cluster of `fetched`, until `keep_count` are left with it, and
   // tells `removed` the path of each. It neither counts nor removes one whose name is not from
   // Name. One of a node that was behind does not count, and removes none. One with writes that
-  // `fetched` may lack stays beyond the count, with a line in `warnings`.
+  // `fetched` may lack stays beyond the count, with a warning, and so does one that holds a
+  // directory of the user's.
   absl::Status Prune(const node::SnapshotInfo& fetched, uint32_t keep_count,
-                     absl::FunctionRef<void(const std::string& path)> removed,
-                     std::ostream& warnings);
+                     absl::FunctionRef<void(const std::string& path)> removed);
 
  private:
-  BackupDirectory(storage::FileSystem* fs, const std::string& path) : fs_(fs), path_(path) {}
+  BackupDirectory(storage::FileSystem* fs, const std::string& path, std::ostream* warnings)
+      : fs_(fs), path_(path), warnings_(*warnings) {}
 
   absl::Status Lock();
+  void Warn(absl::string_view text);
 
   storage::FileSystem* const fs_;
   const std::string path_;
+  std::ostream& warnings_;
   int lock_descriptor_ = -1;
   std::vector<node::SnapshotInfo> earlier_;
 };

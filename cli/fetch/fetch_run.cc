@@ -25,7 +25,6 @@
 #include "node/backup/origin_file.h"
 #include "node/backup/snapshot_marks.h"
 #include "storage/io/disk_full.h"
-#include "storage/snapshot/partial_snapshot.h"
 #include "storage/snapshot/snapshot_copy.h"
 
 namespace slipstream::cli {
@@ -248,7 +247,7 @@ class FetchRun {
     const bool is_full = storage::IsDiskFull(status);
     if (!is_full && !absl::IsDataLoss(status)) return OfThisMachine(status);
     // Nobody else could write to a disk that was left full.
-    const absl::Status removed = storage::RemovePartial(fs_, directory_.partial_path());
+    const absl::Status removed = directory_.RemovePartial();
     if (!removed.ok()) session_.error << "slipctl: " << removed.message() << "\n";
     if (!is_full) return status;
     return WithMessage(

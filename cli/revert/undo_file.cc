@@ -10,10 +10,10 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/status_macros.h"
+#include "cli/fetch/share_file_system.h"
 #include "cli/terminal/error_message.h"
 #include "cli/terminal/text.h"
 #include "cli/transfer/pair_writer.h"
-#include "storage/io/posix_file_system.h"
 
 namespace slipstream::cli {
 namespace {
@@ -63,7 +63,7 @@ absl::StatusOr<std::unique_ptr<UndoFile>> UndoFile::Create(const std::string& pa
   std::unique_ptr<UndoFile> file(new UndoFile(path, descriptor));
   const std::string directory = std::filesystem::path(path).parent_path().string();
   SLIP_RETURN_IF_ERROR(
-      OfThisMachine(storage::PosixFileSystem().SyncDirectory(directory.empty() ? "." : directory)));
+      OfThisMachine(ShareFileSystem().SyncDirectory(directory.empty() ? "." : directory)));
   return file;
 }
 

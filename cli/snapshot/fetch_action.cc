@@ -15,11 +15,11 @@
 #include "cli/client/backup_node.h"
 #include "cli/fetch/backup_directory.h"
 #include "cli/fetch/fetch_run.h"
+#include "cli/fetch/share_file_system.h"
 #include "cli/snapshot/snapshot_words.h"
 #include "cli/terminal/error_message.h"
 #include "cli/terminal/json.h"
 #include "cli/terminal/text.h"
-#include "storage/io/posix_file_system.h"
 
 namespace slipstream::cli {
 namespace {
@@ -57,9 +57,9 @@ absl::StatusOr<ExitCode> FetchAction::Run(Session& session) const {
   SLIP_ASSIGN_OR_RETURN(const std::string path, AbsolutePath(directory_));
   // A snapshot holds all keys and values.
   ::umask(S_IRWXG | S_IRWXO);
-  storage::PosixFileSystem disk;
+  ShareFileSystem disk;
   const absl::StatusOr<std::unique_ptr<BackupDirectory>> directory =
-      BackupDirectory::Open(&disk, path);
+      BackupDirectory::Open(&disk, path, &session.error);
   if (!directory.ok()) return OfThisMachine(directory.status());
   SLIP_ASSIGN_OR_RETURN(const FetchedSnapshot fetched,
                         FetchSnapshot(&disk, **directory, allow_behind_.value(), session));
@@ -68,8 +68,7 @@ absl::StatusOr<ExitCode> FetchAction::Run(Session& session) const {
   std::vector<std::string> pruned;
   const auto note = [&pruned](const std::string& each) { pruned.push_back(each); };
   const absl::Status status =
-      keep_count == 0 ? absl::OkStatus()
-                      : (*directory)->Prune(fetched.info, keep_count, note, session.error);
+      keep_count == 0 ? absl::OkStatus() : (*directory)->Prune(fetched.info, keep_count, note);
   ShowFetched(fetched, pruned, session);
   if (status.ok()) return ExitCode::kOk;
   return absl::UnknownError(

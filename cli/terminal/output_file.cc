@@ -39,7 +39,9 @@ absl::Status SyncDirectoryOf(const std::string& path) {
   if (descriptor < 0) return WriteError(directory, errno);
   const int error = ::fsync(descriptor) == 0 ? 0 : errno;
   ::close(descriptor);
-  return error == 0 ? absl::OkStatus() : WriteError(directory, error);
+  // Some network shares cannot sync a directory, and need not.
+  const bool is_done = error == 0 || error == EINVAL || error == EOPNOTSUPP || error == ENOSYS;
+  return is_done ? absl::OkStatus() : WriteError(directory, error);
 }
 
 }  // namespace

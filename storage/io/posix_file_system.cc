@@ -374,9 +374,10 @@ absl::Status PosixFileSystem::Link(absl::string_view from, absl::string_view to)
   if (::link(source.c_str(), target.c_str()) == 0) return absl::OkStatus();
   const int error = errno;
   absl::Status status = ErrnoToStatus(error, "link", source);
-  // EPERM is what a file system without links answers, and a kernel that protects others' files.
-  const bool refused =
-      error == EXDEV || error == EPERM || error == EOPNOTSUPP || error == EMLINK || error == ENOSYS;
+  // A file system without links may answer with any error, and network shares do: EPERM, EACCES,
+  // EOPNOTSUPP, even EIO. A device that really fails will also fail what is done in place of a
+  // link.
+  const bool refused = error != ENOENT && error != EEXIST && error != ENOSPC && error != EDQUOT;
   return refused ? absl::FailedPreconditionError(status.message()) : status;
 }
 

@@ -15,6 +15,7 @@
 #include "storage/format/identity.h"
 #include "storage/format/replace_file.h"
 #include "storage/io/aligned_buffer.h"
+#include "storage/snapshot/own_files.h"
 
 namespace slipstream::storage {
 namespace {
@@ -49,10 +50,7 @@ absl::StatusOr<std::vector<SnapshotMember>> ListMembers(FileSystem* fs, absl::st
   std::vector<SnapshotMember> members;
   SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> names, fs->ListDirectory(path));
   for (const std::string& name : names) {
-    if (name.size() >= sizeof(SnapshotMember::name)) {
-      return absl::FailedPreconditionError(
-          absl::StrCat(JoinPath(path, name), " does not belong to the snapshot"));
-    }
+    if (!IsOwnFileName(name)) continue;
     SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<File> file,
                           fs->Open(JoinPath(path, name), OpenMode::kRead));
     SLIP_ASSIGN_OR_RETURN(const uint64_t bytes, file->Size());

@@ -15,6 +15,7 @@
 #include "storage/io/aligned_buffer.h"
 #include "storage/recovery_report.h"
 #include "storage/snapshot/earlier_segments.h"
+#include "storage/snapshot/own_files.h"
 #include "storage/snapshot/partial_snapshot.h"
 
 namespace slipstream::storage {
@@ -66,6 +67,7 @@ class Copy {
     EarlierSegments earlier = FindEarlierSegments(fs_, plan_, identity, directories);
     SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> names, fs_->ListDirectory(path_));
     for (const std::string& name : names) {
+      if (!IsOwnFileName(name)) continue;
       const std::string path = JoinPath(path_, name);
       const auto found = earlier.find(ParseSegmentFileName(name).value_or(0));
       const bool is_of_use = found != earlier.end() && found->second.path == path;

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "absl/status/status.h"
-#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
@@ -19,6 +18,7 @@
 #include "storage/format/snapshot_file.h"
 #include "storage/log/log_segment.h"
 #include "storage/options.h"
+#include "storage/snapshot/own_files.h"
 
 namespace slipstream::storage {
 namespace {
@@ -49,12 +49,8 @@ absl::Status BadPlan(absl::string_view what) {
                           base::kReasonSnapshotDamaged);
 }
 
-// Letters alone make no path, and not the name of a segment or of an unfinished file.
 absl::Status CheckName(absl::string_view name) {
-  if (!name.empty() && name.size() <= kNameBytesMax && name != kSnapshotFileName &&
-      std::all_of(name.begin(), name.end(), absl::ascii_islower)) {
-    return absl::OkStatus();
-  }
+  if (IsSmallFileName(name) && name != kSnapshotFileName) return absl::OkStatus();
   return BadPlan(absl::StrCat("a file name that no node gives: \"",
                               absl::CHexEscape(name.substr(0, 2 * kNameBytesMax)), "\""));
 }

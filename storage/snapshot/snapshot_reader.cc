@@ -26,6 +26,7 @@
 #include "storage/memory/chunk_arena.h"
 #include "storage/memory/keydir.h"
 #include "storage/memory/keydir_shard.h"
+#include "storage/snapshot/own_files.h"
 
 namespace slipstream::storage {
 namespace {
@@ -39,12 +40,6 @@ absl::string_view NameOf(absl::string_view path) {
   while (path.size() > 1 && path.back() == '/') path.remove_suffix(1);
   const size_t slash = path.rfind('/');
   return slash == absl::string_view::npos ? path : path.substr(slash + 1);
-}
-
-// Whether file systems and file managers put `name` into directories unasked. Nothing reads it.
-bool IsOfTheSystem(absl::string_view name) {
-  return absl::StartsWith(name, ".") || name == "lost+found" || name == "Thumbs.db" ||
-         name == "desktop.ini";
 }
 
 bool Names(const SnapshotFile& file, absl::string_view name) {
@@ -424,7 +419,7 @@ absl::StatusOr<SnapshotFile> CheckSnapshotFiles(FileSystem* fs, absl::string_vie
     SLIP_RETURN_IF_ERROR(CheckMember(fs, directory, member));
   }
   for (const std::string& name : *names) {
-    if (name == kSnapshotFileName || IsOfTheSystem(name) || Names(file, name)) continue;
+    if (name == kSnapshotFileName || !IsOwnFileName(name) || Names(file, name)) continue;
     return Damaged(absl::StrCat(JoinPath(directory, name), " does not belong to the snapshot"));
   }
   return file;

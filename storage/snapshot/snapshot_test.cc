@@ -492,9 +492,10 @@ TEST_F(SnapshotOnDiskTest, MayHaveAnyNameButThatOfAnUnfinishedOne) {
               StatusIs(absl::StatusCode::kFailedPrecondition, HasSubstr("never finished")));
 }
 
-TEST_F(SnapshotOnDiskTest, WhatAMountOrAFileManagerAddsDoesNoHarm) {
+TEST_F(SnapshotOnDiskTest, WhatOtherProgramsAddDoesNoHarm) {
   ASSERT_OK(fs_.CreateDirectory(JoinPath(path_, "lost+found")));
-  for (const char* name : {".DS_Store", "._0000000000000001.log", "Thumbs.db", "desktop.ini"}) {
+  for (const char* name : {".DS_Store", "._0000000000000001.log", "Thumbs.db", "desktop.ini",
+                           "SHA256SUMS", "identity.par2"}) {
     fs_.Install(JoinPath(path_, name), "x");
   }
   EXPECT_OK(Verify(&fs_, path_));

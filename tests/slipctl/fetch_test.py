@@ -2,6 +2,7 @@
 """snapshot fetch: what it moves, keeps and refuses, and what its call costs a node."""
 
 import base64
+import errno
 import os
 import pathlib
 import pty
@@ -14,7 +15,7 @@ import threading
 import grpc
 
 from fixture import (CORRUPT, ERROR, OK, SECONDS_MAX, UNREACHABLE, USAGE, Running, TestCase, admin,
-                     fake_node, harness, slipctl, wait_until)
+                     fake_node, harness, library, slipctl, wait_until)
 
 FETCH = fake_node.ADMIN + "FetchSnapshot"
 Request, Response = admin.FetchSnapshotRequest, admin.FetchSnapshotResponse
@@ -87,9 +88,9 @@ class FetchTestCase(TestCase):
     self.expect(OK, node, "import", stdin=lines("k", count))
     return node
 
-  def fetch(self, nodes, *arguments, code: int = OK) -> harness.Result:
+  def fetch(self, nodes, *arguments, code: int = OK, **variables) -> harness.Result:
     return self.expect(code, nodes, "snapshot", "fetch", str(self.backups), "-o", "json",
-                       *arguments)
+                       *arguments, **variables)
 
   def verify(self, path) -> dict:
     result = harness.slipctl("snapshot", "verify", str(path), "-o", "json")
@@ -288,6 +289,69 @@ class KeepTest(FetchTestCase):
     self.assert_converged(nodes)
     newest = self.fetch(away, "--keep=1").json["path"]
     self.assertEqual(self.held(), {newest})
+
+
+class ShareTest(FetchTestCase):
+
+  def on_share(self, **errors: int) -> dict:
+    """Returns the variables with which the calls of these names fail."""
+    return {"LD_PRELOAD": library("network_share"),
+            **{f"SHARE_{call.upper()}": str(error) for call, error in errors.items()}}
+
+  def test_does_without_links_locks_and_syncs_of_directories(self):
+    node = self.filled(MANY)
+    last = self.fetch(node).json
+    for errors in ({"link": errno.EIO}, {"link": errno.EACCES}, {"fsync": errno.EINVAL},
+                   {"fsync": errno.EOPNOTSUPP}, {"flock": errno.ENOLCK}):
+      with self.subTest(errors):
+        result = self.fetch(node, "--keep=1", **self.on_share(**errors))
+        self.assertEqual(result.json["pruned"], [last["path"]])
+        self.assertLess(result.json["moved_bytes"], 0.05 * MANY * 1024)
+        self.assertEqual("without locks" in result.error, "flock" in errors)
+        last = result.json
+        self.assertEqual(self.verify(last["path"])["root"], node.root())
+
+  def test_a_sync_that_fails_is_still_an_error(self):
+    self.fetch(self.filled(3), code=ERROR, **self.on_share(fsync=errno.EIO))
+    self.assertEqual(list(self.backups.glob("slip-*")), [])
+
+  def test_export_and_revert_write_their_files_to_such_a_share_too(self):
+    share = self.on_share(fsync=errno.EINVAL)
+    node = self.await_votes([self.filled(3)])[0]
+    self.expect(OK, node, "export", self.path("keys.jsonl"), **share)
+    snapshot = self.fetch(node).json["path"]
+    self.put(node, "k0", "wrong")
+    self.expect(OK, node, "snapshot", "revert", snapshot, "--yes",
+                f"--undo-file={self.path('undo.jsonl')}", **share)
+    self.assertIn('"wrong"', pathlib.Path(self.path("undo.jsonl")).read_text("utf-8"))
+
+  def test_works_beside_the_files_of_other_programs(self):
+    def litter(directory: pathlib.Path):
+      for name in ("@eaDir/identity@SynoEAStream", ".AppleDouble/snapshot", ".DS_Store",
+                   "SHA256SUMS", "0000000000000001 (conflicted copy 2026-01-31).log"):
+        (directory / name).parent.mkdir(parents=True, exist_ok=True)
+        (directory / name).write_text("of another program")
+
+    node = self.filled(100)
+    used, first = (pathlib.Path(self.fetch(node).json["path"]) for _ in range(2))
+    (used / "Restored here").mkdir()
+    for directory in (self.backups, first, self.backups / "fetch.partial"):
+      litter(directory)
+    self.verify(first)
+    result = self.fetch(node, "--keep=1")
+    self.assertEqual((result.json["pruned"], result.json["moved_bytes"]), ([str(first)], 0))
+    self.assertIn(f'{used} is not pruned: somebody has put the directory "Restored here"',
+                  result.error)
+    # The new snapshot must not depend on what was beside its files.
+    newest = pathlib.Path(result.json["path"])
+    (newest / ".DS_Store").unlink()
+    self.assertEqual(self.verify(newest)["root"], node.root())
+
+  def test_names_a_snapshot_that_it_cannot_use(self):
+    node = self.filled(3)
+    path = pathlib.Path(self.fetch(node).json["path"])
+    (path / "origin").unlink()
+    self.assertIn(f"{path} is neither used nor pruned", self.fetch(node, "--keep=1").error)
 
 
 class DamageTest(FetchTestCase):
