@@ -44,6 +44,8 @@ void RevertAction::Register(CommandLine& line, CLI::App& snapshot) {
   for (const char* bound : {"--from", "--to"}) command.get_option(bound)->check(base::WhyNoValue);
   command.add_flag("--missing-only", options_.scope.is_missing_only,
                    "Only put back keys that are not there");
+  command.add_flag("--include-locks", options_.scope.includes_locks,
+                   "Also revert keys that look like locks");
   command.add_flag("--yes", yes_, "Do not ask");
   command
       .add_option("--undo-file", options_.undo_path,

@@ -5,6 +5,7 @@
 
 #include "absl/status/status.h"
 #include "base/status_macros.h"
+#include "cli/lock/holder_name.h"
 #include "cli/transfer/item_json.h"
 
 namespace slipstream::cli {
@@ -22,6 +23,11 @@ class Planner {
     SLIP_RETURN_IF_ERROR(PutBackUntil(&live.key()));
     std::optional<Item> saved;
     if (saved_.has_value() && saved_->key() == live.key()) saved.swap(saved_);
+    if (IsLock(live)) {
+      plan_.held_locks.Add(live.key());
+      return absl::OkStatus();
+    }
+    if (saved.has_value() && LeavesOut(*saved)) saved.reset();
     if (saved.has_value() && (scope_.is_missing_only || IsSame(*saved, live))) {
       ++plan_.equal_count;
       return absl::OkStatus();
@@ -46,6 +52,17 @@ class Planner {
     return a.value() == b.value() && IsSameExpiry(a.expires_at_ms(), b.expires_at_ms());
   }
 
+  bool IsLock(const Item& item) const {
+    return !scope_.includes_locks && item.expires_at_ms() != 0 && IsHolderName(item.value());
+  }
+
+  // Returns whether a key of the snapshot counts as absent, and notes it then.
+  bool LeavesOut(const Item& saved) {
+    if (!IsLock(saved)) return false;
+    plan_.saved_locks.Add(saved.key());
+    return true;
+  }
+
   static Change PutOf(ChangeKind kind, Item saved) {
     return {.kind = kind,
             .key = std::move(*saved.mutable_key()),
@@ -60,7 +77,9 @@ class Planner {
         SLIP_ASSIGN_OR_RETURN(saved_, snapshot_.Next());
       }
       if (!saved_.has_value() || (end != nullptr && saved_->key() >= *end)) return absl::OkStatus();
-      SLIP_RETURN_IF_ERROR(Push(PutOf(ChangeKind::kPutBack, *std::exchange(saved_, std::nullopt))));
+      Item saved = *std::exchange(saved_, std::nullopt);
+      if (LeavesOut(saved)) continue;
+      SLIP_RETURN_IF_ERROR(Push(PutOf(ChangeKind::kPutBack, std::move(saved))));
     }
   }
 

@@ -30,6 +30,7 @@ struct KeyTally {
 struct RevertScope {
   v1::KeyRange range;
   bool is_missing_only = false;  // Keys that the node has stay as they are.
+  bool includes_locks = false;   // Keys that look like locks are reverted like all others.
 };
 
 struct RevertPlan {
@@ -38,6 +39,8 @@ struct RevertPlan {
   ByKind<KeyTally> changes;
   uint64_t equal_count = 0;    // Keys that need no write; with is_missing_only, that both have.
   uint64_t expired_count = 0;  // Keys of the snapshot that have expired, and count as absent.
+  KeyTally held_locks;         // They stay, as a second holder could take a lock that was changed.
+  KeyTally saved_locks;  // They count as absent, as no holder would release one that came back.
 };
 
 // Compares `snapshot`, the keys of the range in byte order, with what `node` has, and adds a change

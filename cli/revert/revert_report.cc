@@ -76,6 +76,16 @@ std::string RevertPlanText(const RevertReport& report) {
                     " expired, and so ", plan.expired_count == 1 ? "counts" : "count",
                     " as absent.\n");
   }
+  if (plan.held_locks.count > 0) {
+    absl::StrAppend(&text, "\nIt leaves alone ",
+                    FormatCount(plan.held_locks.count, "lock that is", "locks that are"),
+                    " held: ", Examples(plan.held_locks), "\n");
+  }
+  if (plan.saved_locks.count > 0) {
+    absl::StrAppend(&text, "\nIt does not bring back ",
+                    FormatCount(plan.saved_locks.count, "lock", "locks"),
+                    " of the snapshot: ", Examples(plan.saved_locks), "\n");
+  }
   return text;
 }
 
@@ -117,6 +127,8 @@ Json RevertJson(const RevertReport& report) {
   }
   json["keep"] = report.plan.equal_count;
   json["expired"] = report.plan.expired_count + (outcome.has_value() ? outcome->expired_count : 0);
+  json["held_locks"] = report.plan.held_locks.count;
+  json["saved_locks"] = report.plan.saved_locks.count;
   if (outcome.has_value()) {
     json["changed_meanwhile"] = outcome->changed_meanwhile.count;
     json["superseded"] = outcome->superseded_count;

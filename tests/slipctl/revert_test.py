@@ -214,6 +214,41 @@ class OneNodeTest(RevertCase):
     self.assertEqual(self.run_ok(self.node, "get", "s0000", "-o", "json").json["version"], version)
     self.assertEqual([stat.S_IMODE(path.stat().st_mode) for path in self.undo_files()], [0o600] * 3)
 
+  def hold(self, name: str) -> fixture.Running:
+    holder = fixture.Running(self, self.node, "lock", name, "--ttl=1h", "--", "sh", "-c",
+                             f"echo held; exec tail -f /dev/null --pid={os.getpid()}")
+    holder.until("held")
+    return holder
+
+  def test_leaves_held_locks_alone_and_brings_none_back(self):
+    ended = [self.hold(name) for name in ("released", "taken-over")]
+    self.put(self.node, "was-plain", "v")
+    # The libraries store the first form. The second never expires, so it is no lock.
+    self.put(self.node, "of-library", "web-1.example:17:00ff00ff00ff00ff", "--ttl=1h")
+    self.put(self.node, "lasting", "web-1.example:17:00ff00ff00ff00ff")
+    snapshot = self.save(self.node)
+    for holder in ended:
+      holder.process.terminate()
+      holder.process.wait(fixture.SECONDS_MAX)
+    for key in ("was-plain", "lasting"):
+      self.run_ok(self.node, "delete", key)
+    for name in ("new", "taken-over", "was-plain"):
+      self.hold(name)
+    self.put(self.node, "of-library", "web-2.example:9:0123456789abcdef", "--ttl=1h")
+    locks = self.held(self.node)
+
+    plan = self.expect(USAGE, self.node, "snapshot", "revert", snapshot).text
+    self.assertIn('leaves alone 4 locks that are held: "new", "of-library", "taken-over"', plan)
+    self.assertIn('does not bring back 1 lock of the snapshot: "released"', plan)
+    self.assertEqual(counts(self.revert(self.node, snapshot, "--missing-only", "--from=m")),
+                     (0, 0, 0))
+    report = self.revert(self.node, snapshot)
+    self.assertEqual((counts(report), report["held_locks"], report["saved_locks"]),
+                     ((1, 0, 0), 4, 1))
+    self.assertEqual(self.held(self.node),
+                     {**locks, "lasting": "web-1.example:17:00ff00ff00ff00ff"})
+    self.assertEqual(counts(self.revert(self.node, snapshot, "--include-locks")), (1, 3, 1))
+
   def test_keeps_times_of_expiry_and_takes_what_has_expired_for_absent(self):
     def expiry(key: str):
       return self.run_ok(self.node, "get", key, "-o", "json").json.get("expires_at_ms")
