@@ -8,7 +8,9 @@ spec:
   jobTemplate:
     spec:
       # Each try goes on with what has arrived.
-      backoffLimit: 3
+      backoffLimit: 6
+      # No later job starts while this one hangs, as it does if its volume cannot be mounted.
+      activeDeadlineSeconds: 21600
       template:
         metadata:
           labels:

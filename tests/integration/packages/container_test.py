@@ -99,6 +99,7 @@ class KubernetesTest(unittest.TestCase):
   def setUp(self):
     self.specs = render("deploy/kubernetes") | render("deploy/kubernetes/backup")
     job = self.specs["CronJob", "slipstream-backup"]["jobTemplate"]
+    self.backup_job = job["spec"]
     self.backup = job["spec"]["template"]
     self.set = self.specs["StatefulSet", "slipstream"]
     self.pod = self.set["template"]["spec"]
@@ -130,6 +131,9 @@ class KubernetesTest(unittest.TestCase):
         "ports": [{"port": self.ports["grpc"]}]}])
     self.assertFalse(labels.items() <= self.backup["metadata"]["labels"].items())
     self.assertEqual(self.backup["spec"]["containers"][0]["image"], self.container["image"])
+
+  def test_a_backup_that_hangs_is_ended_before_the_next_is_due(self):
+    self.assertLess(self.backup_job["activeDeadlineSeconds"], 24 * 3600)
 
   def test_the_pods_have_what_restricted_pod_security_asks_for(self):
     asked = {"runAsNonRoot": True, "allowPrivilegeEscalation": False,
