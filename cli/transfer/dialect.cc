@@ -20,6 +20,7 @@
 #include "base/status_macros.h"
 #include "cli/terminal/text.h"
 #include "cli/transfer/csv_parser.h"
+#include "cli/transfer/foreign_dump.h"
 #include "cli/transfer/heading.h"
 #include "cli/transfer/json_dialect.h"
 #include "cli/transfer/pair_parser.h"
@@ -245,9 +246,8 @@ absl::Status CheckNoJsonBelow(const std::vector<TextLine>& sample) {
                                                  " leaves it out"));
 }
 
-}  // namespace
-
-absl::StatusOr<Dialect> DetectDialect(const TextHead& head, const DialectHints& hints) {
+// Finds the form among those that import reads.
+absl::StatusOr<Dialect> DetectKnownDialect(const TextHead& head, const DialectHints& hints) {
   bool is_csv = hints.format == ImportFormat::kCsv || hints.separator.has_value();
   const bool is_json = hints.format == ImportFormat::kJsonEntries;
   if (hints.format.has_value() && !is_csv && !is_json) return Dialect{.format = *hints.format};
@@ -258,7 +258,7 @@ absl::StatusOr<Dialect> DetectDialect(const TextHead& head, const DialectHints& 
   if (sample.empty() && !is_json) return Dialect();
   if (is_json || (!is_csv && BeginsJson(sample.front().text, hints.mode))) {
     SLIP_ASSIGN_OR_RETURN(const ImportFormat format, DetectJson(head, hints));
-    return Dialect{.format = format};
+    return Dialect{.format = format, .remark = RemarkOnJson(head, hints, format)};
   }
   is_csv = is_csv || hints.columns.is_given() || hints.first_row == FirstRow::kHeading;
   if (!is_csv) {
@@ -271,6 +271,36 @@ absl::StatusOr<Dialect> DetectDialect(const TextHead& head, const DialectHints& 
       Dialect dialect,
       DetectTable(sample, is_csv ? ImportFormat::kCsv : ImportFormat::kTsv, hints));
   JudgeFirstRow(head, hints, dialect);
+  return dialect;
+}
+
+// Who says how a file is to be read knows what it is.
+std::optional<ForeignDump> RecognizeDump(const TextHead& head, const DialectHints& hints) {
+  const std::vector<TextLine> sample = SampleOf(head, kSampleLinesMax);
+  if (sample.empty() || hints.format.has_value() || hints.separator.has_value() ||
+      hints.columns.is_given() || hints.first_row == FirstRow::kHeading) {
+    return std::nullopt;
+  }
+  if (BeginsJson(sample.front().text, hints.mode)) return RecognizeJsonDump(head);
+  // Any line is a key to delete, and a file of settings may have any keys.
+  if (hints.mode == ImportMode::kDelete || FormatOfName(hints.file_name).has_value())
+    return std::nullopt;
+  return RecognizeTextDump(head, sample);
+}
+
+}  // namespace
+
+absl::StatusOr<Dialect> DetectDialect(const TextHead& head, const DialectHints& hints) {
+  const std::optional<ForeignDump> dump = RecognizeDump(head, hints);
+  if (dump.has_value() && dump->is_sure) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "seems to be ", dump->description, ". If it is something else, --format says what"));
+  }
+  SLIP_ASSIGN_OR_RETURN(Dialect dialect, DetectKnownDialect(head, hints));
+  if (dump.has_value()) {
+    absl::StrAppend(&dialect.remark, dialect.remark.empty() ? "" : ". Also, ", "it is read as ",
+                    DescribeDialect(dialect), ", but may be ", dump->description);
+  }
   return dialect;
 }
 

@@ -17,7 +17,7 @@ struct Dialect {
   ImportFormat format = ImportFormat::kTsv;
   char separator = '\t';  // Between the columns of CSV: ',', ';' or a TAB.
   FirstRow first_row = FirstRow::kUnknown;
-  std::string remark = {};  // Tells the user what was made of a row that looks like a heading.
+  std::string remark = {};  // Tells the user of a guess that may be wrong.
 };
 
 // What the user says about a file.
@@ -31,7 +31,8 @@ struct DialectHints {
 };
 
 // Finds the one form in which the first lines make sense. INVALID_ARGUMENT, naming the line, what
-// was found and the flag that settles it, if there are several.
+// was found and the flag that settles it, if there are several; or naming the other store's tool
+// that has written the file.
 absl::StatusOr<Dialect> DetectDialect(const TextHead& head, const DialectHints& hints);
 
 // Returns the dialect that the first line names, by a heading or as "sep=;", if it does. A heading

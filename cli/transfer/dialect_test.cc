@@ -123,7 +123,7 @@ TEST(DialectTest, TellsSettingsFromTablesAndFromEachOther) {
       {"a: 1\nb: 2\n", "--format=tsv"},
   };
   for (const auto& [text, flag] : cases) EXPECT_EQ(Detect(text), flag) << text;
-  for (const char* text : {"a=\"1\"\n", "a=1 # one\n", "a.b='1'\n"}) {
+  for (const char* text : {"a=\"1\"\n", "a=1 # one\n", "a.b='1'\n", "a=`1`\n"}) {
     EXPECT_THAT(Detect(text), HasSubstr("with --format=env or --format=properties")) << text;
   }
   EXPECT_THAT(Detect("HOSTS=a,b\n"), HasSubstr("with --format=env or --separator=','"));

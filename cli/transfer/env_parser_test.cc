@@ -1,5 +1,8 @@
 #include "cli/transfer/env_parser.h"
 
+#include <string>
+#include <utility>
+
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "base/testing/status_matchers.h"
@@ -11,6 +14,7 @@ namespace slipstream::cli {
 namespace {
 
 using base::testing::IsOkAndHolds;
+using ::testing::HasSubstr;
 using testing::Pairs;
 using testing::ReadText;
 using testing::Refuses;
@@ -34,6 +38,44 @@ B='\n"\')"),
 TEST(EnvParserTest, ReadsAValueOfSeveralLines) {
   EXPECT_THAT(Parse("A=\"1 \r\n\r\n# 2\r\nB=3\"\r\nC='\n'"),
               IsOkAndHolds(Pairs{{"A", "1 \n\n# 2\nB=3"}, {"C", "\n"}}));
+}
+
+TEST(EnvParserTest, TakesBackticksForQuotes) {
+  EXPECT_THAT(Parse("A=`shop #7` # c\nB=`\"it's\"\\n\nC=3`\nD=a`b`\n"),
+              IsOkAndHolds(Pairs{{"A", "shop #7"}, {"B", "\"it's\"\\n\nC=3"}, {"D", "a`b`"}}));
+}
+
+TEST(EnvParserTest, NamesOtherLanguages) {
+  const std::pair<const char*, const char*> cases[] = {
+      {"A=\"\"\"\nx\n\"\"\"\n", "triple quotes"},
+      {"A='''x'''\n", "triple quotes"},
+      {"A=$'x\\ny'\n", "of bash"},
+      {"A+=x\n", "of make"},
+      {"A?=x\n", "of make"},
+      {";A=1\n", "a comment"},
+      {"//A=1\n", "a comment"},
+      {"$env:A=\"x\"\n", "PowerShell"},
+      {"A=1; export A;\n", "several commands"},
+  };
+  for (const auto& [text, name] : cases) EXPECT_THAT(Parse(text), Refuses(name)) << text;
+  EXPECT_THAT(Parse("A=$'x\nB='1; export A'\n"),
+              IsOkAndHolds(Pairs{{"A", "$'x"}, {"B", "1; export A"}}));
+}
+
+std::string RemarkOn(absl::string_view text) {
+  EnvParser parser;
+  EXPECT_OK(testing::ParseText(parser, text));
+  return parser.Remark();
+}
+
+TEST(EnvParserTest, SaysWhatOtherProgramsReadDifferently) {
+  const std::pair<const char*, const char*> cases[] = {
+      {"A=`date`", "backticks"},          {"A=${B}/x", "expand"},   {"A=\"$(date)\"", "expand"},
+      {"A=-Dx=1 \\\n-Dy=2", "backslash"}, {"A=x\\ y", "backslash"}, {"A=\"\\`\"", "backslash"},
+      {"A=\u201cx\u201d", "typographic"},
+  };
+  for (const auto& [text, word] : cases) EXPECT_THAT(RemarkOn(text), HasSubstr(word)) << text;
+  EXPECT_EQ(RemarkOn("A='${B}'\nB=\"\\${C}\"\nC=pa$s\nD=C:\\temp # ${E}\n"), "");
 }
 
 TEST(EnvParserTest, SaysWhatIsWrong) {

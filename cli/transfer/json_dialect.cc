@@ -128,6 +128,36 @@ absl::StatusOr<ImportFormat> DetectObjects(JsonCursor& cursor, const TextHead& h
   return DetectEntries(cursor, {std::move(first)}, hints);
 }
 
+// Returns whether the first array of objects in `text` begins with a key and its value.
+bool WrapsEntries(absl::string_view text) {
+  const std::string dense =
+      absl::StrReplaceAll(text, {{" ", ""}, {"\t", ""}, {"\r", ""}, {"\n", ""}});
+  const size_t array = dense.find("\":[{");
+  if (array == std::string::npos) return false;
+  JsonCursor cursor(absl::string_view(dense).substr(dense.find('{', array)));
+  JsonMembers entry;
+  // The head may end within it.
+  if (IsAtObject(cursor)) cursor.ReadMembers(entry).IgnoreError();
+  return (Has(entry, "key") && Has(entry, "value")) || (Has(entry, "Key") && Has(entry, "Value"));
+}
+
+// Returns the first entries of JSON Lines, or the first values of an object as such entries.
+std::vector<JsonMembers> SampleEntries(absl::string_view text, ImportFormat format) {
+  JsonCursor cursor(text);
+  std::vector<JsonMembers> entries;
+  JsonMembers members;
+  if (format == ImportFormat::kJsonObject && IsAtObject(cursor)) {
+    // The head may end within it.
+    cursor.ReadMembers(members).IgnoreError();
+    for (const JsonMember& member : members) entries.push_back({{"value", member.value}});
+  }
+  while (format == ImportFormat::kJsonLines && entries.size() < kSampleEntriesMax &&
+         IsAtObject(cursor) && cursor.ReadMembers(members).ok()) {
+    entries.push_back(std::exchange(members, {}));
+  }
+  return entries;
+}
+
 }  // namespace
 
 bool BeginsJson(absl::string_view line, ImportMode mode) {
@@ -157,6 +187,20 @@ absl::StatusOr<ImportFormat> DetectJson(const TextHead& head, const DialectHints
   // The head may end within it.
   cursor.ReadMembers(entries.front()).IgnoreError();
   return DetectEntries(cursor, std::move(entries), hints);
+}
+
+std::string RemarkOnJson(const TextHead& head, const DialectHints& hints, ImportFormat format) {
+  if (hints.format.has_value() || hints.columns.is_given() || hints.mode == ImportMode::kDelete) {
+    return "";
+  }
+  if (format == ImportFormat::kJsonObject && WrapsEntries(head.text)) {
+    return "a list of keys and values within the object is stored as one value; to store each of "
+           "them, pick the list out, as with jq";
+  }
+  if (!LooksLikeBase64(SampleEntries(head.text, format))) return "";
+  return "the values are stored as they are, but may be base64; `consul kv export` and `etcdctl "
+         "get "
+         "-w json` write files that import decodes, and --format says that these are text";
 }
 
 }  // namespace slipstream::cli

@@ -2,6 +2,8 @@
 #ifndef SLIPSTREAM_CLI_TRANSFER_JSON_DIALECT_H_
 #define SLIPSTREAM_CLI_TRANSFER_JSON_DIALECT_H_
 
+#include <string>
+
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "cli/transfer/dialect.h"
@@ -16,6 +18,9 @@ bool BeginsJson(absl::string_view line, ImportMode mode);
 // Returns the form of such a file. INVALID_ARGUMENT, naming the flags, if it could be meant in two
 // ways. What is wrong with the JSON is left to its reader.
 absl::StatusOr<ImportFormat> DetectJson(const TextHead& head, const DialectHints& hints);
+
+// Says what else a file may be that is read as `format`; empty if nothing suggests itself.
+std::string RemarkOnJson(const TextHead& head, const DialectHints& hints, ImportFormat format);
 
 }  // namespace slipstream::cli
 

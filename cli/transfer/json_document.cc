@@ -102,6 +102,7 @@ absl::StatusOr<JsonDocument::Step> JsonDocument::TakeOfEtcd() {
                                        ", which etcdctl get -w json does not write there"));
   }
   SLIP_RETURN_IF_ERROR(cursor_.ReadValue(value_));
+  if (name == "count" && value_.text != "0") has_keys_ = true;
   if (name == "more") has_more_ = value_.text == "true";
   return Step::kNothing;
 }
@@ -127,6 +128,8 @@ void JsonDocument::AddRemarks(std::vector<std::string>& remarks) const {
   if (std::string remark = entry_.Remark(); !remark.empty()) remarks.push_back(std::move(remark));
   if (has_more_) {
     remarks.push_back("etcd had more keys than the file holds; etcdctl writes all without --limit");
+  } else if (has_keys_ && entry_count_ == 0) {
+    remarks.push_back("the file has only the number of etcd's keys, and none of them");
   }
 }
 

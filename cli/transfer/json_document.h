@@ -62,6 +62,7 @@ class JsonDocument : public PairSource {
   JsonValue value_;
   bool has_begun_ = false;
   bool has_more_ = false;  // etcd says so of its last answer.
+  bool has_keys_ = false;  // etcd has counted some.
   uint64_t entry_count_ = 0;
   uint64_t entry_line_ = 0;
 };

@@ -62,6 +62,15 @@ TEST(JsonDocumentTest, TakesEmptyExports) {
   }
 }
 
+TEST(JsonDocumentTest, SaysSoIfEtcdHasOnlyCountedItsKeys) {
+  std::istringstream stream(R"({"header":{"cluster_id":"1"},"count":"4"})");
+  ByteInput input(stream);
+  ASSERT_OK_AND_ASSIGN(const auto reader, PairReader::Open(input, {}));
+  Pair pair;
+  EXPECT_THAT(reader->Next(pair), IsOkAndHolds(false));
+  EXPECT_THAT(reader->Remarks(), ::testing::ElementsAre(HasSubstr("only the number")));
+}
+
 TEST(JsonDocumentTest, ChoosesMembers) {
   const ReadOptions options{.dialect = {.columns = {"id", "name"}}};
   for (const char* text : {R"([{"id":7,"name":"x","age":1}])", R"({"id":7,"name":"x","age":1})"}) {

@@ -20,13 +20,6 @@
 namespace slipstream::cli {
 namespace {
 
-std::optional<ImportFormat> FormatOfName(absl::string_view path) {
-  const std::string name = absl::AsciiStrToLower(path.substr(path.rfind('/') + 1));
-  if (absl::EndsWith(name, ".properties")) return ImportFormat::kProperties;
-  if (absl::EndsWith(name, ".env") || absl::StartsWith(name, ".env.")) return ImportFormat::kEnv;
-  return std::nullopt;
-}
-
 bool IsComment(const TextLine& line) {
   const absl::string_view text = absl::StripLeadingAsciiWhitespace(line.text);
   return absl::StartsWith(text, "#") || absl::StartsWith(text, "!");
@@ -93,9 +86,8 @@ absl::StatusOr<std::optional<ImportFormat>> EnvOrProperties(const SettingsReadin
   const bool has_dots = absl::c_any_of(
       properties.pairs, [](const auto& pair) { return absl::StrContains(pair.first, '.'); });
   // To Java, quotes are data.
-  const auto quoted = absl::c_find_if(properties.pairs, [](const auto& pair) {
-    return absl::StartsWith(pair.second, "\"") || absl::StartsWith(pair.second, "'");
-  });
+  const auto quoted = absl::c_find_if(
+      properties.pairs, [](const auto& pair) { return pair.second.find_first_of("\"'`") == 0; });
   const bool has_quotes = quoted != properties.pairs.end();
   if (!has_quotes && (has_dots || !env.is_whole)) return ImportFormat::kProperties;
   const auto other = has_quotes ? quoted : absl::c_mismatch(properties.pairs, env.pairs).first;
@@ -105,6 +97,13 @@ absl::StatusOr<std::optional<ImportFormat>> EnvOrProperties(const SettingsReadin
 }
 
 }  // namespace
+
+std::optional<ImportFormat> FormatOfName(absl::string_view path) {
+  const std::string name = absl::AsciiStrToLower(path.substr(path.rfind('/') + 1));
+  if (absl::EndsWith(name, ".properties")) return ImportFormat::kProperties;
+  if (absl::EndsWith(name, ".env") || absl::StartsWith(name, ".env.")) return ImportFormat::kEnv;
+  return std::nullopt;
+}
 
 absl::StatusOr<std::optional<ImportFormat>> DetectSettings(const std::vector<TextLine>& lines,
                                                            const DialectHints& hints,

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
 #include "cli/transfer/dialect.h"
 #include "cli/transfer/pair.h"
 #include "cli/transfer/text/text_lines.h"
@@ -19,6 +20,9 @@ struct TableFit {
   bool is_whole = false;  // No line is wrong.
   Dialect dialect = {};
 };
+
+// Returns kEnv or kProperties if the name of the file says so.
+std::optional<ImportFormat> FormatOfName(absl::string_view path);
 
 // Returns kEnv or kProperties; nothing if `lines` are rather a table. INVALID_ARGUMENT, naming the
 // flags, if two forms fit them and give different pairs.

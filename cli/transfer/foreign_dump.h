@@ -1,0 +1,27 @@
+// Knows the files of other stores that import does not read, so that none passes for a form that it
+// does read, and the user learns what to do instead (docs/import.md). What is read: dialect.h.
+#ifndef SLIPSTREAM_CLI_TRANSFER_FOREIGN_DUMP_H_
+#define SLIPSTREAM_CLI_TRANSFER_FOREIGN_DUMP_H_
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cli/transfer/text/text_lines.h"
+
+namespace slipstream::cli {
+
+struct ForeignDump {
+  std::string description;  // "the output of ...; import reads that of ..."
+  bool is_sure = true;      // Else the file may as well be in a form that import reads.
+};
+
+// `head` begins with JSON.
+std::optional<ForeignDump> RecognizeJsonDump(const TextHead& head);
+// `lines` are the first of `head` that are not empty, at least one.
+std::optional<ForeignDump> RecognizeTextDump(const TextHead& head,
+                                             const std::vector<TextLine>& lines);
+
+}  // namespace slipstream::cli
+
+#endif  // SLIPSTREAM_CLI_TRANSFER_FOREIGN_DUMP_H_
