@@ -1,12 +1,14 @@
 #include "cli/watch_run.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
+#include "cli/client/addresses.h"
 #include "cli/client/outcome.h"
 #include "cli/client/token_file.h"
 #include "cli/terminal/error_message.h"
@@ -30,8 +32,8 @@ constexpr int kPausePerSearch = 4;
 
 constexpr absl::string_view kWritesMissing =
     "no node in reach has all the writes that the watch has passed";
-constexpr absl::string_view kDeletesCollected =
-    "deletes that the watch has not seen are forgotten by now";
+constexpr absl::string_view kTokenUnfit =
+    "the token is of other keys, or deletes that the watch has not seen are forgotten by now";
 
 // Whether another node, or the same one later, may go on with a watch that ended so. A node that is
 // short of memory cancels that of a client that has long taken nothing.
@@ -55,6 +57,16 @@ absl::StatusOr<v1::WatchResponse> Probe(Client& client, v1::WatchRequest request
     return first.token().empty();
   }));
   return first;
+}
+
+// Returns how often Client::MoveOn must come to each endpoint to have met every node behind it. The
+// first connection to a name may be to any of its addresses, and each later one is to the next.
+size_t RoundsToAskAll(const Nodes& nodes) {
+  size_t count_max = 0;
+  for (const std::string& endpoint : nodes.endpoints) {
+    count_max = std::max(count_max, AddressesOf(endpoint).size());
+  }
+  return count_max > 1 ? count_max + 1 : 1;
 }
 
 }  // namespace
@@ -82,8 +94,7 @@ absl::Status WatchRun::Run() {
     }
     if (base::ReasonOf(failure) == gossip::kReasonTokenTooOld && !request_.may_start_over()) {
       if (!options_.may_start_over) {
-        return base::WithReason(absl::UnavailableError(kDeletesCollected),
-                                gossip::kReasonTokenTooOld);
+        return base::WithReason(absl::UnavailableError(kTokenUnfit), gossip::kReasonTokenTooOld);
       }
       is_token_too_old_ = true;
       continue;
@@ -198,7 +209,7 @@ void WatchRun::Report(const v1::WatchResponse& response) {
                      repeats_present_ ? "; the present state starts over" : ""));
   }
   if (response.starts_over()) {
-    Say(absl::StrCat(is_token_too_old_ ? kDeletesCollected : kWritesMissing,
+    Say(absl::StrCat(is_token_too_old_ ? kTokenUnfit : kWritesMissing,
                      "; it starts over with the present state, and a key that does "
                      "not come again is gone"));
   }
@@ -230,7 +241,8 @@ std::unique_ptr<Client> WatchRun::FindBetterNode(uint32_t reachable_count) const
       Client::Connect(session_.nodes, std::min(session_.timeout, count * kSearchTimeoutMax));
   if (!other.ok()) return nullptr;
   // The watch's own endpoint is asked too: its name may lead to another node by now.
-  for (std::set<std::string> asked; asked.insert((*other)->endpoint()).second;) {
+  const size_t round_count = RoundsToAskAll(session_.nodes);
+  for (std::map<std::string, size_t> asked; ++asked[(*other)->endpoint()] <= round_count;) {
     const absl::StatusOr<v1::WatchResponse> answer = Probe(**other, request_);
     if (answer.ok() && answer->reachable_count() > reachable_count) return *std::move(other);
     if (!(*other)->MoveOn().ok()) break;

@@ -148,6 +148,8 @@ class Client::Connection {
     return ConnectNext();
   }
 
+  void Rotate() { connector_->Rotate(endpoint_); }
+
   // Connects anew to the same endpoint. If that fails, the old connection stays.
   absl::Status Reconnect() {
     const absl::StatusOr<std::shared_ptr<grpc::Channel>> channel =
@@ -393,6 +395,7 @@ Client::~Client() = default;
 absl::Status Client::StartOver() { return connection_->StartOver(); }
 
 absl::Status Client::MoveOn() {
+  connection_->Rotate();
   if (connection_->has_next() && connection_->ConnectNext().ok()) return absl::OkStatus();
   return StartOver();
 }

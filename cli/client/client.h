@@ -65,7 +65,8 @@ class Client {
   // of them has known one.
   absl::Status StartOver();
 
-  // Connects to the next endpoint that can be reached; after the last, to the first.
+  // Connects to the next endpoint that can be reached; after the last, to the first. If the present
+  // one is a name of several nodes, its next turn begins with another of them.
   absl::Status MoveOn();
 
   // If the directory of certificates has changed since the connection was made, connects anew to

@@ -2,9 +2,12 @@
 
 #include <grpcpp/grpcpp.h>
 
+#include <vector>
+
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "base/status_macros.h"
+#include "cli/client/addresses.h"
 #include "cli/report/connection_error.h"
 #include "cli/terminal/duration.h"
 #include "node/rpc/grpc_deadline.h"
@@ -25,8 +28,27 @@ constexpr int kConnectAttemptsMax = 3;
 
 using node::DeadlineAfter;
 
+// Where a channel leads.
+struct Target {
+  std::string uri;
+  std::string endpoint;  // The node's certificate must have its host.
+};
+
+// Returns what to try for `endpoint`, in that order. gRPC 1.51 takes the addresses of a name in the
+// same order each time, so it gets them one by one from the first turn on.
+std::vector<Target> TargetsOf(const std::string& endpoint, size_t turn) {
+  const std::vector<std::string> uris =
+      turn == 0 ? std::vector<std::string>() : AddressesOf(endpoint);
+  if (uris.size() < 2) return {{.uri = "dns:///" + endpoint, .endpoint = endpoint}};
+  std::vector<Target> targets;
+  for (size_t i = 0; i < uris.size(); ++i) {
+    targets.push_back({.uri = uris[(turn + i) % uris.size()], .endpoint = endpoint});
+  }
+  return targets;
+}
+
 std::shared_ptr<grpc::Channel> MakeChannel(
-    const std::string& endpoint, const std::shared_ptr<grpc::ChannelCredentials>& credentials) {
+    const Target& target, const std::shared_ptr<grpc::ChannelCredentials>& credentials) {
   grpc::ChannelArguments arguments;
   arguments.SetMaxReceiveMessageSize(kMessageBytesMax);
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, kKeepaliveTimeMs);
@@ -36,7 +58,8 @@ std::shared_ptr<grpc::Channel> MakeChannel(
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
   // A new channel is to make a new attempt, not to share the failure of the last.
   arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
-  return grpc::CreateCustomChannel("dns:///" + endpoint, credentials, arguments);
+  arguments.SetString(GRPC_ARG_DEFAULT_AUTHORITY, target.endpoint);
+  return grpc::CreateCustomChannel(target.uri, credentials, arguments);
 }
 
 // Returns why a channel that has failed has done so; OK if it has recovered. gRPC tells only
@@ -61,11 +84,11 @@ grpc_connectivity_state AwaitConnection(grpc::Channel& channel, const gpr_timesp
 
 // Returns a channel that is ready, or UNAVAILABLE with the cause alone, in words.
 absl::StatusOr<std::shared_ptr<grpc::Channel>> Reach(
-    const std::string& endpoint, const std::shared_ptr<grpc::ChannelCredentials>& credentials,
+    const Target& target, const std::shared_ptr<grpc::ChannelCredentials>& credentials,
     absl::Duration timeout) {
   const gpr_timespec deadline = DeadlineAfter(timeout);
   for (int attempt = 1;; ++attempt) {
-    const std::shared_ptr<grpc::Channel> channel = MakeChannel(endpoint, credentials);
+    const std::shared_ptr<grpc::Channel> channel = MakeChannel(target, credentials);
     const grpc_connectivity_state state = AwaitConnection(*channel, deadline);
     if (state == GRPC_CHANNEL_READY) return channel;
     if (state != GRPC_CHANNEL_TRANSIENT_FAILURE) {
@@ -97,7 +120,12 @@ Connector::~Connector() = default;
 absl::StatusOr<std::shared_ptr<grpc::Channel>> Connector::Connect(const std::string& endpoint,
                                                                   absl::Duration timeout) {
   *has_met_ = false;
-  absl::StatusOr<std::shared_ptr<grpc::Channel>> channel = Reach(endpoint, credentials_, timeout);
+  const std::vector<Target> targets = TargetsOf(endpoint, turns_[endpoint]);
+  absl::StatusOr<std::shared_ptr<grpc::Channel>> channel;
+  for (const Target& target : targets) {
+    channel = Reach(target, credentials_, timeout / static_cast<int64_t>(targets.size()));
+    if (channel.ok()) break;
+  }
   if (channel.status().message() != kClosedAtOnce) return channel;
   return absl::UnavailableError(WhyClosed(endpoint, timeout));
 }

@@ -4,7 +4,9 @@
 #define SLIPSTREAM_CLI_CLIENT_CONNECTOR_H_
 
 #include <atomic>
+#include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 
@@ -35,6 +37,10 @@ class Connector {
   absl::StatusOr<std::shared_ptr<grpc::Channel>> Connect(const std::string& endpoint,
                                                          absl::Duration timeout);
 
+  // Makes the next connection to `endpoint` begin with another of its addresses, if it is a name
+  // that has several. A node that refuses may stay in the name, and would be the first each time.
+  void Rotate(const std::string& endpoint) { ++turns_[endpoint]; }
+
   // Takes up new files of the directory, for later channels. Errors as Open; then the old ones
   // stay.
   absl::Status Refresh();
@@ -52,6 +58,7 @@ class Connector {
   std::unique_ptr<node::TransportSecurity> security_;  // Null where nothing is encrypted.
   std::shared_ptr<grpc::ChannelCredentials> credentials_;
   uint64_t generation_ = 0;
+  std::map<std::string, size_t> turns_;  // How often each endpoint was rotated.
   // Whether the endpoint that was tried last has shown its certificate. Set by gRPC's threads.
   const std::shared_ptr<std::atomic<bool>> has_met_ = std::make_shared<std::atomic<bool>>(false);
 };
