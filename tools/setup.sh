@@ -55,9 +55,11 @@ if $for_all; then
   )
   # Debian's kubectl cannot be installed beside that of another package.
   command -v kubectl >/dev/null || packages+=(kubernetes-client)
-  # What tests/clients installs the wheel with.
-  packages+=(python3-pip)
-  # What tests/recipes runs the example in Go with.
+  # What tests/clients installs the wheel with, and runs the library under.
+  packages+=(python3-gevent python3-pip)
+  # What tests/sessions runs Django under.
+  packages+=(gunicorn)
+  # What the Go library is generated, built and tested with.
   packages+=(
     golang-github-golang-protobuf-1-5-dev golang-go golang-google-grpc-dev protoc-gen-go
     protoc-gen-go-grpc

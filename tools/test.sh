@@ -77,6 +77,7 @@ check_sources() {
   check "mypy of the Python library" env --chdir=clients/python \
     mypy --cache-dir=/dev/null slipstream_kv
   check "the generated code of the Python library" clients/python/generate.sh --check
+  check_with_all "the generated code of the Go library" clients/go/generate.sh --check
   check "tsc and biome of the Node.js library" npm --prefix clients/node run --silent check
   check "the files in docs/library.md" tests/outside/page_test.sh
 }
@@ -139,7 +140,7 @@ check_what_ships() {
 check_for_release() {
   check_with_release "the upgrade from 0.1.0" tests/released/upgrade_test.sh 0.1.0
   check_with_release "the upgrade from 0.2.0" tests/released/upgrade_test.sh 0.2.0
-  check_with_release "the client libraries with 0.2.0" tests/clients/released_test.sh
+  check_with_release "the client libraries with 0.2.0 and 0.3.0" tests/clients/released_test.sh
   # A file's neighbours in a unity build hide its missing includes.
   check_with_release "a build without unity" bazel build --keep_going --symlink_prefix=/ \
     --show_progress_rate_limit=20 --compilation_mode=fastbuild --define=unity=off //...

@@ -34,7 +34,7 @@ class GoTest(TestCase):
 
   def test_a_module_outside_the_checkout_uses_the_library(self):
     os.symlink(os.getcwd(), self.path("slipstream"))
-    *typed, (_, shown) = page.examples(harness.repository_path("docs/go.md"), "A whole program")
+    *typed, (_, shown) = page.examples("docs/go.md", "A whole program")
     self.assertEqual(self.output_of(typed, seconds=GO_SECONDS_MAX, GOPROXY="off"), shown)
 
 
