@@ -304,6 +304,34 @@ class FromVersionWithEpochsTest(MixedRepair, OldSnapshot, RollingUpgrade, cluste
         load.wait_for_progress(nodes, 20)
     self.assert_nothing_is_lost(nodes, load)
 
+  def test_watches_and_scans_move_between_the_versions_and_then_know_their_keys(self):
+    first, *others = nodes = self.start_with_certificates()
+    cluster.wait_for_roles(nodes, n1="voter", n2="voter", n3="voter")
+    for key in (b"app/a", b"app/b", b"other"):
+      first.put(key, level=kv.LEVEL_ALL)
+
+    def watch(node, prefix: bytes, token: str = "") -> str:
+      call = node.kv.Watch(kv.WatchRequest(range=kv.KeyRange(prefix=prefix), token=token),
+                           timeout=cluster.SECONDS_MAX)
+      self.addCleanup(call.cancel)
+      return next(call).token
+
+    def scan(node, token: bytes = b"") -> list:
+      return list(node.kv.Scan(kv.ScanRequest(prefix=b"app/", page_size=1, page_token=token),
+                               timeout=cluster.SECONDS_MAX))
+
+    released_token = watch(first, b"app/")
+    for node in nodes:
+      for source, target in itertools.permutations(nodes, 2):
+        watch(target, b"app/", watch(source, b"app/"))
+        self.assertEqual(len(scan(target, scan(source)[-1].next_page_token)[-1].items), 1)
+      self.assertEqual(node.stop(), 0)
+      node.program = cluster.Node.program
+      node.start()
+      cluster.wait_for_votes(nodes)
+    watch(first, b"app/", released_token)
+    wait_for_outcome("TOKEN_TOO_OLD", lambda: watch(others[0], b"", watch(first, b"app/")))
+
   def upgrade_under_load(self, nodes) -> PatientLoad:
     cluster.wait_for_roles(nodes, n1="voter", n2="voter", n3="voter")
     with PatientLoad(nodes) as load, Sessions(nodes) as sessions, SerialCalls(nodes) as serial:
