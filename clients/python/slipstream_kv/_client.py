@@ -100,7 +100,7 @@ def _blocking(call: Callable[Concatenate[Calls, P], Coroutine[Any, Any, T]]
   # Else pickle would look for the method in Calls, and help would name it so.
   method.__module__, method.__qualname__ = __name__, f"Client.{call.__name__}"
   # Tools that unwrap the method, as unittest.mock does, would take it for a coroutine function.
-  del method.__wrapped__
+  del vars(method)["__wrapped__"]
   vars(method)["__signature__"] = inspect.signature(call)
   return method
 
