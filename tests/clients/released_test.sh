@@ -6,6 +6,8 @@ cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 # Version 0.2.0 lacks calls that most scenarios make, so it has scenarios of its own.
 daemon=$(tests/released/daemon.sh 0.2.0)
 bazel test //tests/clients:released_tests --test_arg=--daemon="$daemon"
+bazel test //tests/sessions:scenarios --test_arg=--daemon="$daemon" \
+  --test_arg=-k --test_arg=a_logout_wins
 
 daemon=$(tests/released/daemon.sh 0.3.0)
-bazel test //tests/clients:scenarios --test_arg=--daemon="$daemon"
+bazel test //tests/clients:scenarios //tests/sessions:scenarios --test_arg=--daemon="$daemon"
