@@ -1,5 +1,9 @@
 #include "node/server.h"
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
+
 #include <algorithm>
 #include <cstdlib>
 #include <memory>
@@ -43,7 +47,9 @@ constexpr absl::Duration kDrainingWaitMax = absl::Seconds(1);
 
 constexpr int kKeepaliveTimeMs = 30'000;
 constexpr int kKeepaliveTimeoutMs = 10'000;
-static_assert(absl::Milliseconds(kKeepaliveTimeMs + kKeepaliveTimeoutMs) <= kUnacknowledgedMax);
+// In place of kUnacknowledgedMax. gRPC does not shut down while it writes to a client that reads
+// nothing, so such a client holds a stopping node up for this long.
+constexpr int kWriteStallMaxMs = 10'000;
 // A client, also an idle one, may ask every two seconds whether the server is there. Since pings do
 // not arrive as evenly as they are sent, only what comes twice as often is abuse.
 constexpr int kClientPingIntervalMinMs = 1'000;
@@ -80,6 +86,9 @@ ConnectionAcceptor::Take AddHandOver(grpc::ServerBuilder& builder,
   return
       [to_grpc = builder.experimental().AddExternalConnectionAcceptor(
            Builder::ExternalConnectionType::FROM_FD, std::move(credentials))](int connection_fd) {
+        // It fails only for a connection that has ended already.
+        ::setsockopt(connection_fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &kWriteStallMaxMs,
+                     sizeof(kWriteStallMaxMs));
         grpc::experimental::ExternalConnectionAcceptor::NewConnectionParameters connection;
         connection.fd = connection_fd;
         to_grpc->HandleNewConnection(&connection);
