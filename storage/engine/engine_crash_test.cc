@@ -1,6 +1,8 @@
 // Crashes a scripted store at every call to the file system, with every mixture of what had not
 // been synced, and holds what comes back to the account of what was written.
 
+#include <malloc.h>
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -18,6 +20,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "absl/synchronization/mutex.h"
 #include "base/random.h"
 #include "base/status_macros.h"
 #include "base/testing/status_matchers.h"
@@ -391,7 +394,16 @@ TEST(CrashPlanTest, FillingCoursesDiscardAKeyAndFillOneWithASmallerVersion) {
   }
 }
 
-class EngineCrashTest : public ::testing::TestWithParam<Course> {};
+class EngineCrashTest : public ::testing::TestWithParam<Course> {
+ protected:
+  // Each crashed state opens an engine on one thread. To save time, its locks are not searched for
+  // cycles, which the other tests do, and its pages are kept for the next one.
+  static void SetUpTestSuite() {
+    absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
+    ::mallopt(M_MMAP_THRESHOLD, 32 << 20);
+    ::mallopt(M_TRIM_THRESHOLD, 1 << 30);
+  }
+};
 
 TEST_P(EngineCrashTest, EveryCallAndEveryMixtureKeepsWhatWasDurable) {
   const StateCounts counts = CrashRun(GetParam()).Everywhere();
