@@ -19,7 +19,8 @@ absl::string_view InWords(DiskState state);
 
 inline constexpr absl::string_view kReasonDiskHangs = "DISK_HANGS";
 
-// UNAVAILABLE (DISK_HANGS): the call has done nothing.
+// UNAVAILABLE (DISK_HANGS). A call of an operator or a forwarded one has done nothing. Another call
+// of a peer may have taken effect, as if its answer were lost.
 absl::Status DiskHangsError();
 
 }  // namespace slipstream::gossip
