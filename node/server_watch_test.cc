@@ -18,8 +18,8 @@
 #include "grpcpp/support/channel_arguments.h"
 #include "gtest/gtest.h"
 #include "node/rpc/grpc_status.h"
-#include "node/rpc/range_mark.h"
 #include "node/server.h"
+#include "node/service/range_mark.h"
 #include "node/testing/test_server.h"
 #include "slipstream/v1/kv.pb.h"
 

@@ -6,9 +6,9 @@
 #include "absl/types/optional.h"
 #include "base/version.h"
 #include "gossip/marks/token.h"
-#include "node/rpc/range_mark.h"
 #include "node/service/command_run.h"
 #include "node/service/field_error.h"
+#include "node/service/range_mark.h"
 #include "node/wire/wire_values.h"
 
 namespace slipstream::node {

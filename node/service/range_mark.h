@@ -1,8 +1,8 @@
 // The range mark: eight bytes by which a token says which keys it was given for. A watch or a scan
 // that went on from the token of other keys would leave some of its own out.
 // Bytes: docs/internals/replication.md.
-#ifndef SLIPSTREAM_NODE_RPC_RANGE_MARK_H_
-#define SLIPSTREAM_NODE_RPC_RANGE_MARK_H_
+#ifndef SLIPSTREAM_NODE_SERVICE_RANGE_MARK_H_
+#define SLIPSTREAM_NODE_SERVICE_RANGE_MARK_H_
 
 #include <cstdint>
 
@@ -28,4 +28,4 @@ bool RangeMarkCovers(uint64_t mark, const storage::ListRange& range);
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_RPC_RANGE_MARK_H_
+#endif  // SLIPSTREAM_NODE_SERVICE_RANGE_MARK_H_

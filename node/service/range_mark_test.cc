@@ -1,4 +1,4 @@
-#include "node/rpc/range_mark.h"
+#include "node/service/range_mark.h"
 
 #include <string>
 
