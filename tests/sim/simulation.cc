@@ -44,6 +44,7 @@
 #include "tests/sim/client.h"
 #include "tests/sim/damage.h"
 #include "tests/sim/nemesis.h"
+#include "tests/sim/node_description.h"
 #include "tests/sim/node_host.h"
 #include "tests/sim/past.h"
 #include "tests/sim/serial_clients.h"
@@ -223,9 +224,10 @@ class Simulation {
       converged_after_ = equal_since - healed_at_;
       return;
     }
-    world_.failures.Report(unrest.invariant,
-                           absl::StrCat(unrest.what, ", ", absl::FormatDuration(kConvergenceMax),
-                                        " after all faults have ended"));
+    absl::StrAppend(&unrest.what, ", ", absl::FormatDuration(kConvergenceMax),
+                    " after all faults have ended");
+    for (const auto& host : hosts_) unrest.what += DescribeNode(*host);
+    world_.failures.Report(unrest.invariant, unrest.what);
   }
 
   void ConcludeSerial() {
