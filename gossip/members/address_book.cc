@@ -27,6 +27,13 @@ bool HasAnswered(const Member* member) {
          member->state != PeerState::kUnreachable;
 }
 
+// Whether the node at `member` has the names of `seat`, which has no address to tell its machine
+// by.
+bool IsNamesake(const Member& member, const Seat& seat) {
+  return !HasAddress(seat.endpoint) && member.summary->name == seat.name &&
+         MayBeSameMachine(member.summary->machine, seat.machine);
+}
+
 }  // namespace
 
 void AddressBook::Review() {
@@ -47,6 +54,9 @@ void AddressBook::Review() {
   std::erase_if(agreed_, has_gone);
   for (const Seat& seat : epoch_.seats) {
     if (seat.node_id != own_) FollowMove(seat);
+  }
+  for (const Seat& seat : epoch_.seats) {
+    if (seat.node_id != own_ && !HasAddress(EndpointOf(seat))) LookForHeir(seat);
   }
   for (const std::string& endpoint : listed_) {
     const bool is_known = std::any_of(aliases_.begin(), aliases_.end(), [&](const Alias& alias) {
@@ -70,20 +80,31 @@ void AddressBook::FollowMove(const Seat& seat) {
       continue;
     // A node that is found, and says that it is not reached, answers by its back channel. As long
     // as the old address may answer, any other may be that of a clone.
-    const bool is_better = is_found ? other.endpoint == call->second.endpoint &&
-                                          !IsListed(called->endpoint) &&
-                                          IsSameRun(*other.summary, *called->summary)
-                                    : Misses(EndpointOf(seat), seat) ||
-                                          (epoch_.SeatOf(own_) == nullptr &&
-                                           IsNamed(other.endpoint) && !IsNamed(EndpointOf(seat)));
+    const bool is_better = is_found
+                               ? other.endpoint == call->second.endpoint &&
+                                     (!IsListed(called->endpoint) || IsListed(other.endpoint)) &&
+                                     IsSameRun(*other.summary, *called->summary)
+                               : Misses(EndpointOf(seat), seat) ||
+                                     (epoch_.SeatOf(own_) == nullptr && IsNamed(other.endpoint) &&
+                                      !IsNamed(EndpointOf(seat)));
     if (is_better) return SetAlias(seat, other.endpoint);
   }
   // The node, or a clone of it, was seen at another seat's address and is gone from there. Members
   // that never saw it take whoever answers there now for that seat's heir, and all must agree.
-  if (is_found || !HasAnswered(called)) return;
+  if (is_found || !HasAnswered(called) || IsNamesake(*called, seat)) return;
   const Seat* const owner = epoch_.Named(called->endpoint);
   if (owner != nullptr && owner->id != seat.id)
     std::erase_if(aliases_, [&seat](const Alias& alias) { return alias.seat == seat.id; });
+}
+
+void AddressBook::LookForHeir(const Seat& seat) {
+  if (HasAnswered(members_.At(EndpointOf(seat)))) return;
+  for (const Member& other : members_.all()) {
+    const bool is_unseated = other.role == MemberRole::kOutsider && HasAnswered(&other) &&
+                             other.state != PeerState::kForeign &&
+                             epoch_.SeatOf(other.node_id()) == nullptr;
+    if (is_unseated && IsNamesake(other, seat)) return SetAlias(seat, other.endpoint);
+  }
 }
 
 void AddressBook::SetAlias(const Seat& seat, const std::string& endpoint) {

@@ -93,6 +93,8 @@ class AddressBook {
   const Seat* SeatAt(const std::string& endpoint) const;
   void SetAlias(const Seat& seat, const std::string& endpoint);
   void FollowMove(const Seat& seat);
+  // Calls `seat`, which has no address, where a node of its name answers with a new directory.
+  void LookForHeir(const Seat& seat);
   // Whether `endpoint` has been tried, and has not answered as the node of `seat`.
   bool Misses(const std::string& endpoint, const Seat& seat) const;
   // Whether the endpoint of `seat` is now that of another member, or of this node.

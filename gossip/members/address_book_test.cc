@@ -45,9 +45,10 @@ class AddressBookTest : public testing::Test {
     book_.set_listed(std::move(endpoints));
     Review();
   }
-  void Answer(const std::string& endpoint, NodeId node_id) {
-    members_.OnAnswered(endpoint, SummaryOf(node_id), SummaryOf(1), absl::ZeroDuration(),
-                        absl::UnixEpoch());
+  void Answer(const std::string& endpoint, NodeId node_id, std::string name = "") {
+    NodeSummary summary = SummaryOf(node_id);
+    summary.name = std::move(name);
+    members_.OnAnswered(endpoint, summary, SummaryOf(1), absl::ZeroDuration(), absl::UnixEpoch());
     Review();
   }
   std::vector<std::string> Called(Formers formers = Formers::kLeftOut) const {
@@ -134,6 +135,39 @@ TEST_F(AddressBookTest, AMemberIsFollowedBackFromWhereItsCloneHasRun) {
   Answer("n2", 2);
   Answer("spare", 4);
   EXPECT_EQ(book_.EndpointOf(epoch_.seats[1]), "n2");
+}
+
+TEST_F(AddressBookTest, ABackChannelDoesNotHideThatAMemberHasGoneToAnotherListedAddress) {
+  List({"n2", "n3", "spare"});
+  Answer("n2", 2);
+  Answer("spare", 2);
+  ASSERT_EQ(book_.EndpointOf(epoch_.seats[1]), "n2");
+  book_.OnCalled(2, {.endpoint = "spare", .is_unreached = true});
+  Review();
+  EXPECT_EQ(book_.EndpointOf(epoch_.seats[1]), "spare");
+}
+
+TEST_F(AddressBookTest, ASeatThatHasLostItsAddressIsCalledWhereANewNodeOfItsNameAnswers) {
+  epoch_.seats[1].endpoint = "n3";
+  epoch_.seats[2].endpoint = "@n3";
+  List({"n2", "n3"});
+  Answer("n2", 2, "n2");
+  Answer("n3", 4, "stranger");
+  Answer("n3", 4, "stranger");
+  EXPECT_EQ(book_.EndpointOf(epoch_.seats[2]), "@n3");
+  for (int round = 0; round < 3; ++round) {
+    Answer("n3", 5, "n3");
+    EXPECT_THAT(Called(), ElementsAre("n2", "n3"));
+    EXPECT_EQ(book_.EndpointOf(epoch_.seats[2]), "n3");
+  }
+}
+
+TEST_F(AddressBookTest, AMemberThatAnswersByItsBackChannelHasNoHeir) {
+  epoch_.seats[2].endpoint = "@n3";
+  List({"n2", "n3"});
+  Answer("@n3", 3, "n3");
+  Answer("n3", 4, "n3");
+  EXPECT_EQ(book_.EndpointOf(epoch_.seats[2]), "@n3");
 }
 
 TEST_F(AddressBookTest, OnlyAWildcardAddressYieldsToWhereItsNodeCallsFrom) {
