@@ -70,6 +70,7 @@ void Waits::Settle(absl::Time now, absl::FunctionRef<absl::Status(Level)> check,
 }
 
 bool Waits::IsReached(const Wait& wait) const {
+  if (wait.is_pause) return false;
   if (wait.is_throttled) return !outruns_peers_;
   if (wait.doubted.hlc != 0 && !ledger_.Covers({wait.doubted})) return false;
   if (wait.level == Level::kOne) return ledger_.Covers(wait.token);

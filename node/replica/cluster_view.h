@@ -36,6 +36,15 @@ struct Voters {
   Scope scope = {};                            // The epoch for which this list is valid.
 };
 
+// Whom a node that is filling or stale asks before it reads a key.
+struct ReadSources {
+  bool are_none() const { return peers.empty() && !are_expected; }
+
+  std::map<std::string, base::ActorId> peers = {};  // By endpoint.
+  Scope scope = {};                                 // With a floor if the node is stale.
+  bool are_expected = false;  // There is no peer yet, but the node is about to meet its cluster.
+};
+
 struct ClusterView {
   // As PeerMarks::Check; OK for ONE.
   const absl::Status& Check(gossip::Level level) const {
@@ -67,6 +76,7 @@ struct ClusterView {
   gossip::Heartbeat heartbeat = {.progress = gossip::EpochProgress()};
   std::vector<gossip::NodeId> repairs_with;
   bool is_dispensable = false;  // As gossip::IsDispensable.
+  ReadSources read_sources = {};
 };
 
 // Thread-safe.

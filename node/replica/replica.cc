@@ -346,6 +346,10 @@ absl::Status Replica::CheckLevel(gossip::Level level) const {
 
 absl::Status Replica::CheckVersions() const { return protocol_->view()->versions; }
 
+bool Replica::reads_through() const { return protocol_->reads_through(); }
+
+ReadSources Replica::read_sources() const { return protocol_->view()->read_sources; }
+
 gossip::Lead Replica::lead() const { return protocol_->view()->lead; }
 
 void Replica::Forward(const Command* command, Forwarded done) {

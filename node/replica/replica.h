@@ -137,6 +137,9 @@ class Replica {
   // Begins a read above ONE, which the replica must outlive. Errors as CheckLevel, and
   // ABORTED (SCOPE_CHANGED) while the members enter a new epoch.
   absl::StatusOr<std::unique_ptr<QuorumRead>> Read(QuorumReadOptions options);
+  // Whether the node is filling or stale, and has a member to ask or expects one. Takes no lock.
+  bool reads_through() const;
+  ReadSources read_sources() const;
   // What this node may sign at level SERIAL now.
   gossip::Lead lead() const;
   // Has the leader run `command`, which must live until `done` runs. Errors: docs/serial.md.

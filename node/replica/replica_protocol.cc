@@ -29,6 +29,7 @@
 #include "node/replica/peer_answer.h"
 #include "node/replica/peer_messages.h"
 #include "node/replica/protocol_state.h"
+#include "node/replica/read_sources.h"
 #include "node/store/replica_store.h"
 #include "node/store/scope.h"
 
@@ -206,7 +207,8 @@ void ReplicaProtocol::Publish(absl::Time now) {
       .disputed = seating_.disputed(),
       .heartbeat = OwnHeartbeat(),
       .repairs_with = state_.gossiper.RepairsWith(),
-      .is_dispensable = gossip::IsDispensable(peer_marks)};
+      .is_dispensable = gossip::IsDispensable(peer_marks),
+      .read_sources = FindReadSources(state_, now)};
   for (const gossip::Seat& seat : state_.epoch.seats) view.writers.insert(seat.node_id);
   const std::vector<std::string> unknown = state_.book.Unknown();
   for (const gossip::Member& member : state_.members().all()) {
@@ -231,6 +233,7 @@ void ReplicaProtocol::Publish(absl::Time now) {
   state_.store.feed().SetView(gossip::ViewOf(peer_marks));
   if (!IsNoNews(state_.view.Get()->heartbeat, view.heartbeat, state_)) heartbeats_.TellAll();
   const bool is_removed = !view.removal.ok();
+  reads_through_ = !view.read_sources.are_none();
   state_.view.Set(std::move(view));
   is_removed_ = is_removed;
 }

@@ -81,6 +81,7 @@ class ReplicaProtocol {
 
   std::shared_ptr<const ClusterView> view() const { return state_.view.Get(); }
   bool is_tick_due() const { return state_.is_tick_due.load(std::memory_order_acquire); }
+  bool reads_through() const { return reads_through_.load(); }
   // The next four methods run on each write, so they take no lock. has_peers is true if some
   // endpoint is not known to lead to this node.
   bool has_peers() const { return has_peers_.load(std::memory_order_relaxed); }
@@ -141,6 +142,7 @@ class ReplicaProtocol {
   uint64_t step_count_ = 0;
   std::atomic<bool> has_peers_ = false;
   std::atomic<bool> is_removed_ = false;
+  std::atomic<bool> reads_through_ = false;
   std::atomic<bool> is_cut_off_ = false;
   std::atomic<int64_t> clock_error_ms_ = 0;
 };

@@ -8,6 +8,7 @@
 #include "absl/types/optional.h"
 #include "absl/types/span.h"
 #include "base/error_reason.h"
+#include "node/service/current_keys.h"
 
 namespace slipstream::node {
 
@@ -19,13 +20,16 @@ GroupRun::GroupRun(Consistency* consistency, std::vector<Operation> operations)
   if (AccessFor(operations_) == Access::kRead) consistency_.DropLevel();
 }
 
-bool GroupRun::RunAtOnce() { return consistency_.IsMet() && Run(Reads::kInMemory); }
+bool GroupRun::RunAtOnce() {
+  return consistency_.IsMet() && KeysToReadThrough().empty() && Run(Reads::kInMemory);
+}
 
 void GroupRun::RunRest(Then then) {
-  auto run = [this, then = std::move(then)](const absl::Status& status) mutable {
+  Then run = [this, then = std::move(then)](const absl::Status& status) mutable {
     if (status.ok()) Run(Reads::kAlsoFromDisk);
     then(status);
   };
+  run = AfterReadThrough(consistency_, KeysToReadThrough(), std::move(run));
   // A group that has begun is not refused halfway.
   if (!results_.empty() || consistency_.IsMet()) return service_.host->RunOnReader(std::move(run));
   consistency_.AwaitMet([this, run = std::move(run)](const absl::Status& met) mutable {
@@ -68,6 +72,15 @@ bool GroupRun::Run(Reads reads) {
   }
   WriteGathered();
   return true;
+}
+
+std::vector<absl::string_view> GroupRun::KeysToReadThrough() const {
+  std::vector<absl::string_view> keys;
+  if (!service_.replica->reads_through()) return keys;
+  for (const Operation& operation : operations_) {
+    if (operation.kind == Operation::Kind::kGet) keys.push_back(operation.key);
+  }
+  return keys;
 }
 
 void GroupRun::Gather(const Operation& operation) {

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/strings/string_view.h"
 #include "base/version.h"
 #include "node/service/consistency.h"
 #include "node/service/host.h"
@@ -52,6 +53,8 @@ class GroupRun {
   enum class Reads { kInMemory, kAlsoFromDisk };
   // For kInMemory up to a get that may have to wait for the disk; returns whether that was all.
   bool Run(Reads reads);
+  // The keys of its gets, if the node has to ask a ready member for them; else none.
+  std::vector<absl::string_view> KeysToReadThrough() const;
   void Gather(const Operation& operation);
   void WriteGathered();
   void GetConsecutive();

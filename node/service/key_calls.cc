@@ -13,6 +13,7 @@
 #include "gossip/marks/level.h"
 #include "node/replica/peer_answer.h"
 #include "node/service/command_run.h"
+#include "node/service/current_keys.h"
 #include "node/service/level_read.h"
 #include "node/service/serial_call.h"
 #include "storage/entry.h"
@@ -35,6 +36,11 @@ void Release(Consistency& consistency, storage::Lsn lsn, Result result, Done<Res
 void WhenMetOnReader(Consistency& consistency, Then then) {
   if (!consistency.IsMet()) return consistency.AwaitMet(std::move(then));
   consistency.service().host->RunOnReader(std::move(then));
+}
+
+// The same for a call that reads this node's copy of `keys`.
+void WhenReadable(Consistency& consistency, absl::Span<const absl::string_view> keys, Then then) {
+  WhenMetOnReader(consistency, AfterReadThrough(consistency, keys, std::move(then)));
 }
 
 void AnswerRead(Consistency& consistency, storage::ReadResult read,
@@ -160,15 +166,17 @@ void RunHere(Consistency& consistency, const Command& command, Done<CommandResul
 void ServeGet(Consistency& consistency, absl::string_view key, Done<storage::ReadResult> done) {
   if (consistency.is_serial()) return ServeSerialGet(consistency, key, std::move(done));
   const Service& service = consistency.service();
-  if (consistency.level() == gossip::Level::kOne && consistency.IsMet()) {
+  const bool is_local = consistency.level() == gossip::Level::kOne;
+  if (is_local && !service.replica->reads_through() && consistency.IsMet()) {
     absl::optional<storage::ReadResult> known =
         service.replica->GetInMemory(key, service.host->Now());
     if (known.has_value()) return AnswerRead(consistency, *std::move(known), std::move(done));
   }
-  WhenMetOnReader(consistency,
-                  [&consistency, key, done = std::move(done)](const absl::Status& met) mutable {
-                    met.ok() ? ReadOne(consistency, key, std::move(done)) : done(met);
-                  });
+  auto read = [&consistency, key, done = std::move(done)](const absl::Status& met) mutable {
+    met.ok() ? ReadOne(consistency, key, std::move(done)) : done(met);
+  };
+  is_local ? WhenReadable(consistency, {key}, std::move(read))
+           : WhenMetOnReader(consistency, std::move(read));
 }
 
 void ServeMultiGet(Consistency& consistency, std::vector<absl::string_view> keys,
@@ -179,12 +187,16 @@ void ServeMultiGet(Consistency& consistency, std::vector<absl::string_view> keys
         absl::InvalidArgumentError(absl::StrCat(keys.size(), " keys, of at most ", keys_max)),
         base::kReasonBatchSize));
   }
+  if (consistency.level() == gossip::Level::kOne) {
+    auto read = [&consistency, keys, done = std::move(done)](const absl::Status& met) mutable {
+      if (!met.ok()) return done(met);
+      AnswerReads(consistency, ReadHere(consistency.service(), keys), std::move(done));
+    };
+    return WhenReadable(consistency, keys, std::move(read));
+  }
   auto read = [&consistency, keys = std::move(keys),
                done = std::move(done)](const absl::Status& met) mutable {
     if (!met.ok()) return done(met);
-    if (consistency.level() == gossip::Level::kOne) {
-      return AnswerReads(consistency, ReadHere(consistency.service(), keys), std::move(done));
-    }
     ReadAtLevel(consistency, {keys.begin(), keys.begin() + std::min(keys.size(), kFetchKeyIdsMax)},
                 [&consistency, done = std::move(done)](absl::StatusOr<Reads> reads) mutable {
                   AnswerReads(consistency, std::move(reads), std::move(done));
@@ -225,6 +237,8 @@ void ServeTransact(Consistency& consistency, std::vector<storage::Precondition> 
     return ServeSerialWrite(consistency, preconditions, operations, std::move(done));
   }
   if (operations.empty()) consistency.DropLevel();
+  std::vector<absl::string_view> keys;
+  for (const storage::Precondition& each : preconditions) keys.push_back(each.key);
   auto transact = [&consistency, preconditions = std::move(preconditions),
                    operations = std::move(operations),
                    done = std::move(done)](const absl::Status& met) mutable {
@@ -236,7 +250,7 @@ void ServeTransact(Consistency& consistency, std::vector<storage::Precondition> 
     if (written.ok()) return AnswerWrite(consistency, std::move(written), std::move(done));
     Refuse(service, lsn, written.status(), std::move(done));
   };
-  WhenMetOnReader(consistency, std::move(transact));  // Its preconditions may have to be read.
+  WhenReadable(consistency, keys, std::move(transact));
 }
 
 void ServeCommand(Consistency& consistency, Command command, Done<CommandResult> done) {
@@ -245,10 +259,12 @@ void ServeCommand(Consistency& consistency, Command command, Done<CommandResult>
     return done(status);
   }
   if (!consistency.is_serial()) {
-    return WhenMetOnReader(consistency, [&consistency, command = std::move(command),
-                                         done = std::move(done)](const absl::Status& met) mutable {
-      met.ok() ? RunHere(consistency, command, std::move(done)) : done(met);
-    });
+    const std::string key = command.key;
+    return WhenReadable(consistency, {key},
+                        [&consistency, command = std::move(command),
+                         done = std::move(done)](const absl::Status& met) mutable {
+                          met.ok() ? RunHere(consistency, command, std::move(done)) : done(met);
+                        });
   }
   command.token = consistency.given();
   command.timeout = consistency.Patience();

@@ -1,0 +1,85 @@
+// ReadThrough: the repair of a few keys on a node that is filling or stale, ahead of the repair of
+// all. Afterwards the node's own copy of them is as good as that of a ready member.
+//
+// It asks each source for versions, and fetches what is newer there. On a stale node it also
+// discards what a source has deleted and forgotten, by the rule of the full repair. The first
+// source that gets through ends it. It changes nothing on a source.
+#ifndef SLIPSTREAM_NODE_REPLICA_READ_THROUGH_H_
+#define SLIPSTREAM_NODE_REPLICA_READ_THROUGH_H_
+
+#include <cstddef>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "absl/types/optional.h"
+#include "base/key_id.h"
+#include "base/version.h"
+#include "node/replica/calls.h"
+#include "node/replica/cluster_view.h"
+#include "node/replica/fetcher.h"
+#include "node/replica/peer_answer.h"
+#include "node/replica/peer_messages.h"
+#include "node/replica/replica_types.h"
+#include "node/store/replica_store.h"
+
+namespace slipstream::node {
+
+struct ReadThroughOptions {
+  std::vector<base::KeyId> key_ids;  // No more than kFetchKeyIdsMax.
+  absl::Duration timeout;
+};
+
+// Not thread-safe. Its calls wait for the disk; `now` is the wall clock.
+class ReadThrough {
+ public:
+  enum class Result {
+    kRepaired,
+    kScopeChanged,  // The epoch or the floor is changing, so another try may succeed.
+    kFailed,        // No source has answered in time, or the store has refused its records.
+  };
+  // The error is that of whoever runs it.
+  using Outcome = absl::StatusOr<Result>;
+
+  // `store` must outlive this object. `sources` has at least one peer.
+  ReadThrough(ReplicaStore* store, const ReadSources& sources, ReadThroughOptions options,
+              const PeerAnswerLimits& limits);
+
+  // As the methods of QuorumRead.
+  absl::optional<Outcome> Start(absl::Time now, Outbox& outbox);
+  absl::optional<Outcome> OnReply(CallId call_id, absl::StatusOr<PeerResponse> response,
+                                  absl::Time now, Outbox& outbox);
+
+ private:
+  struct Source {
+    std::string endpoint;
+    base::ActorId actor;
+    FetchBatch to_fetch;
+  };
+
+  template <typename Request>
+  void Call(Source& source, Request request, absl::Time now);
+  absl::Status Take(const ReadVersionsResponse& told, absl::Time now, Source& source);
+  absl::Status Take(FetchRecordsResponse records, absl::Time now, Source& source);
+  absl::Status DiscardForgotten(const ReadVersionsResponse& told, absl::Time now);
+  void Fail(const absl::Status& error);
+  // Ends a step: returns the outcome, or else appends its calls to `outbox`.
+  absl::optional<Outcome> Conclude(Outbox& outbox);
+
+  ReplicaStore& store_;
+  const ReadThroughOptions options_;
+  PeerAnswerLimits limits_;  // With the scope of the sources.
+  std::vector<Source> sources_;
+  size_t failed_count_ = 0;
+  bool has_scope_changed_ = false;
+  absl::Time deadline_;
+  Calls calls_;
+  absl::optional<Conversation> conversation_{&calls_};  // None once it is over.
+  absl::optional<Outcome> outcome_;                     // Kept until Conclude returns it.
+};
+
+}  // namespace slipstream::node
+
+#endif  // SLIPSTREAM_NODE_REPLICA_READ_THROUGH_H_

@@ -1,0 +1,274 @@
+// What the clients of a node get at level ONE while that node is filling or stale.
+
+#include <cstddef>
+#include <memory>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "absl/time/time.h"
+#include "absl/types/optional.h"
+#include "base/error_reason.h"
+#include "base/testing/status_matchers.h"
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "merkle/reconcile_message.h"
+#include "node/record/command.h"
+#include "node/replica/epoch_view.h"
+#include "node/replica/peer_messages.h"
+#include "node/service/consistency.h"
+#include "node/service/group_run.h"
+#include "node/service/key_calls.h"
+#include "node/store/scope.h"
+#include "storage/engine_results.h"
+#include "storage/io/memory_file_system.h"
+#include "storage/precondition.h"
+#include "tests/replica/grown_fixture.h"
+
+namespace slipstream::node {
+namespace {
+
+using testing::ElementsAre;
+
+// The clients call the node 2. Its own repairs get nowhere until `may_repair_` is set.
+class ReadThroughTest : public GrownFixture, public Client {
+ protected:
+  using Intercepted = absl::optional<absl::StatusOr<PeerResponse>>;
+
+  ReadThroughTest() {
+    Grow();
+    cluster_.Put(0, "session", "ada");
+    cluster_.Put(0, "visits", "41");
+    Rest();
+    cluster_.interceptor = [this](size_t from, size_t to, const PeerRequest& request) {
+      return from == 2 ? Intercept(to, request) : Intercepted();
+    };
+  }
+
+  absl::Time deadline() const override { return absl::InfiniteFuture(); }
+  bool is_gone() const override { return false; }
+  absl::Status Hold(size_t) override { return absl::OkStatus(); }
+
+  Intercepted Intercept(size_t to, const PeerRequest& request) {
+    const bool searches = std::holds_alternative<ListChangesRequest>(request) ||
+                          std::holds_alternative<merkle::ReconcileRequest>(request);
+    if (searches && !may_repair_) return absl::UnavailableError("the repair is held up");
+    if (!std::holds_alternative<ReadVersionsRequest>(request)) return absl::nullopt;
+    ++asked_count_;
+    return to < refusals_.size() ? Intercepted(refusals_[to]) : Intercepted();
+  }
+
+  // Restarts the node 2 on `disk`, and lets no time pass.
+  void ReplaceDisk(Disk disk = std::make_unique<storage::MemoryFileSystem>()) {
+    cluster_.Kill(2);
+    cluster_.PutBack(2, std::move(disk));
+    Boot(2, {.join = {"node0"}});
+  }
+
+  // Makes the call that `serve` begins, and lets time pass until it is answered.
+  template <typename Result, typename Serve>
+  absl::StatusOr<Result> Call(Serve serve) {
+    Consistency consistency(&cluster_.service(2), this);
+    absl::optional<absl::StatusOr<Result>> answer;
+    serve(consistency, [&answer](absl::StatusOr<Result> result) { answer = std::move(result); });
+    while (!answer.has_value()) cluster_.Run(absl::Milliseconds(5));
+    return *std::move(answer);
+  }
+
+  static std::string Show(const storage::ReadResult& read) { return read.found ? read.value : "-"; }
+  std::string Get(absl::string_view key) {
+    const auto serve = [key](Consistency& call, auto done) { ServeGet(call, key, done); };
+    return Show(Call<storage::ReadResult>(serve).value());
+  }
+  absl::StatusOr<CommandResult> Run(const Command& command) {
+    return Call<CommandResult>(
+        [&command](Consistency& call, auto done) { ServeCommand(call, command, done); });
+  }
+
+  void ExpectToConverge() {
+    may_repair_ = true;
+    Settle();
+    EXPECT_EQ(ViewOf(2).phase, MemberPhase::kReady);
+    EXPECT_TRUE(cluster_.Converged());
+    EXPECT_EQ(cluster_.at(2).store().faults().report().count, 0);
+  }
+
+  bool may_repair_ = false;
+  std::vector<absl::Status> refusals_;  // With which the first nodes answer a call for versions.
+  size_t asked_count_ = 0;
+};
+
+TEST_F(ReadThroughTest, AFillingNodeFindsWhatTheMembersHave) {
+  ReplaceDisk();
+  Rest();
+  ASSERT_EQ(cluster_.Get(2, "session"), absl::nullopt);
+  EXPECT_EQ(Get("session"), "ada");
+  EXPECT_EQ(Get("unknown"), "-");
+  ExpectToConverge();
+}
+
+TEST_F(ReadThroughTest, AReadWaitsUntilANewNodeHasMetItsCluster) {
+  ReplaceDisk();
+  EXPECT_EQ(Get("session"), "ada");
+}
+
+TEST_F(ReadThroughTest, AReadWaitsLikewiseOnANodeWithAListOfPeers) {
+  cluster_.Kill(2);
+  cluster_.PutBack(2, std::make_unique<storage::MemoryFileSystem>());
+  StartAlone(2, [](ReplicaOptions& options) { options.peers = {"node0", "node1", "node2"}; });
+  EXPECT_EQ(Get("session"), "ada");
+}
+
+TEST_F(ReadThroughTest, ANewNodeFindsKeysBelowTheFloor) {
+  Collect(0);
+  ReplaceDisk();
+  EXPECT_EQ(Get("session"), "ada");
+  Rest();
+  ASSERT_EQ(ViewOf(2).phase, MemberPhase::kStale);
+  EXPECT_EQ(Get("visits"), "41");
+  ExpectToConverge();
+}
+
+TEST_F(ReadThroughTest, AMultiGetTakesAsManyFetchesAsItsValuesNeed) {
+  const std::string large(250 << 10, 'v');
+  const std::vector<absl::string_view> keys = {"a", "b", "c", "d", "e", "f", "a"};
+  for (const absl::string_view key : keys) cluster_.Put(0, key, large);
+  Rest();
+  ReplaceDisk();
+  ASSERT_OK_AND_ASSIGN(const auto reads,
+                       Call<std::vector<storage::ReadResult>>(
+                           [&](Consistency& call, auto done) { ServeMultiGet(call, keys, done); }));
+  ASSERT_EQ(reads.size(), keys.size());
+  for (const storage::ReadResult& read : reads) EXPECT_TRUE(read.value == large);
+}
+
+TEST_F(ReadThroughTest, TheGetsOfAPipelineFindWhatTheMembersHave) {
+  ReplaceDisk();
+  Rest();
+  Consistency consistency(&cluster_.service(2), this);
+  GroupRun writes(&consistency, {{.key = "other", .value = "v"}});
+  EXPECT_TRUE(writes.RunAtOnce());
+  GroupRun reads(&consistency, {{.kind = Operation::Kind::kGet, .key = "session"}});
+  ASSERT_FALSE(reads.RunAtOnce());
+  reads.RunRest([](const absl::Status& status) { EXPECT_OK(status); });
+  EXPECT_THAT(reads.TakeResults(), ElementsAre(testing::Field(&OperationResult::value, "ada")));
+}
+
+TEST_F(ReadThroughTest, WritesThatDependOnAKeySeeWhatTheMembersHave) {
+  ReplaceDisk();
+  Rest();
+  EXPECT_EQ(Run({.kind = Command::Kind::kIncrement, .key = "visits", .by = 1}).value().value, "42");
+  EXPECT_OK(Run({.kind = Command::Kind::kTouch, .key = "first"}));
+  const auto add = [](Consistency& call, auto done) {
+    ServeTransact(call, {{.kind = storage::Precondition::Kind::kAbsent, .key = "session"}},
+                  {{.key = "session", .value = "bob"}}, done);
+  };
+  EXPECT_EQ(base::ReasonOf(Call<Versions>(add).status()), base::kReasonTransactionConflict);
+  ExpectToConverge();
+  EXPECT_EQ(Everywhere("visits"), "42 42 42");
+  EXPECT_EQ(Everywhere("session"), "ada ada ada");
+}
+
+TEST_F(ReadThroughTest, AStaleNodeShowsNoKeyWhoseDeleteIsForgotten) {
+  cluster_.Kill(2);
+  Disk old_copy = cluster_.disk(2).Clone();
+  may_repair_ = true;
+  Boot(2, {});
+  cluster_.Delete(0, "session");
+  cluster_.Put(0, "visits", "50");
+  Collect(0);
+  may_repair_ = false;
+  ReplaceDisk(std::move(old_copy));
+  Rest();
+  ASSERT_EQ(ViewOf(2).phase, MemberPhase::kStale);
+  ASSERT_EQ(cluster_.Get(2, "session"), "ada");
+  EXPECT_EQ(Get("session"), "-");
+  EXPECT_EQ(Get("visits"), "50");
+  EXPECT_EQ(Get("first"), "v");
+  EXPECT_EQ(cluster_.at(2).store().discarder().discarded_count(), 1);
+  EXPECT_TRUE(cluster_.at(2).store().discarder().has_folder()) << "no copy was kept";
+  ExpectToConverge();
+}
+
+TEST_F(ReadThroughTest, AWriteThatNoMemberHasYetStays) {
+  Collect(0);
+  ReplaceDisk();
+  Rest();
+  ASSERT_EQ(ViewOf(2).phase, MemberPhase::kStale);
+  // No step follows, so neither write is pushed.
+  cluster_.Put(2, "fresh", "v");
+  cluster_.Delete(2, "session");
+  EXPECT_EQ(Get("fresh"), "v");
+  EXPECT_EQ(Get("session"), "-");
+  EXPECT_EQ(cluster_.Get(0, "session"), "ada");
+}
+
+TEST_F(ReadThroughTest, OneMemberThatAnswersIsEnough) {
+  ReplaceDisk();
+  Rest();
+  refusals_ = {absl::DeadlineExceededError("no answer")};
+  EXPECT_EQ(Get("session"), "ada");
+  refusals_.push_back(refusals_[0]);
+  EXPECT_EQ(Get("visits"), "-");
+  EXPECT_EQ(Get("session"), "ada");
+}
+
+TEST_F(ReadThroughTest, AChangeOfEpochThatNeverEndsHoldsAReadForTwoSeconds) {
+  ReplaceDisk();
+  Rest();
+  refusals_.assign(2, ScopeChanged("the two nodes are in different epochs"));
+  const absl::Time begin = cluster_.now();
+  EXPECT_EQ(Get("session"), "-");
+  EXPECT_GE(cluster_.now() - begin, absl::Seconds(2));
+  EXPECT_LT(cluster_.now() - begin, absl::Seconds(3));
+}
+
+TEST_F(ReadThroughTest, ANodeThatIsCutOffAnswersFromItsOwnCopy) {
+  cluster_.Isolate(2, true);
+  ReplaceDisk();
+  const absl::Time begin = cluster_.now();
+  EXPECT_EQ(Get("session"), "-");
+  EXPECT_LT(cluster_.now() - begin, absl::Milliseconds(100));
+  EXPECT_FALSE(cluster_.at(2).reads_through());
+}
+
+TEST_F(ReadThroughTest, ANodeWithItsDataAsksNobodyAfterARestartOrInANewEpoch) {
+  Boot(2, {.join = {"node0"}});
+  EXPECT_FALSE(cluster_.at(2).reads_through());
+  BootNew({.join = {"node0"}});
+  Rest();
+  ASSERT_EQ(ViewOf(2).phase, MemberPhase::kTransferring);
+  EXPECT_FALSE(cluster_.at(2).reads_through());
+  EXPECT_EQ(Get("session"), "ada");
+  EXPECT_EQ(asked_count_, 0);
+}
+
+TEST_F(ReadThroughTest, ANodeThatHasFilledAsksNobody) {
+  ReplaceDisk();
+  ExpectToConverge();
+  EXPECT_EQ(Get("session"), "ada");
+  EXPECT_EQ(asked_count_, 0);
+}
+
+TEST_F(ReadThroughTest, KeysThatANodeBringsAlongAreNotTakenForDeleted) {
+  const size_t loner = BootNew({});
+  cluster_.Put(loner, "brought", "v");
+  Collect(0);
+  cluster_.interceptor = nullptr;
+  cluster_.observer = [&](size_t, size_t, const PeerRequest&, PeerResponse&) {
+    if (!cluster_.at(loner).store().members().saved()->is_merging) return;
+    EXPECT_FALSE(cluster_.at(loner).reads_through());
+    ++asked_count_;
+  };
+  Boot(loner, {.join = {"node0"}});
+  Settle();
+  EXPECT_GT(asked_count_, 0) << "the node has never merged";
+  EXPECT_EQ(Everywhere("brought"), "v v v v");
+}
+
+}  // namespace
+}  // namespace slipstream::node
