@@ -2920,7 +2920,7 @@ type WatchRequest struct {
 	//	*WatchRequest_Range
 	Keys isWatchRequest_Keys `protobuf_oneof:"keys"`
 	// Of an earlier WatchResponse for the same keys, from any node: begins with what has changed
-	// since. Empty: from now on.
+	// since. Empty: from now on. One of other keys counts as too old.
 	Token string `protobuf:"bytes,3,opt,name=token,proto3" json:"token,omitempty"`
 	// Begins with all live keys instead, in byte order; they are no older than the token.
 	Present bool `protobuf:"varint,4,opt,name=present,proto3" json:"present,omitempty"`

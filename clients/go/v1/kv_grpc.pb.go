@@ -35,7 +35,8 @@ type KvServiceClient interface {
 	// for another value, OUT_OF_RANGE (NUMBER_OVERFLOW) if the sum does not fit.
 	Increment(ctx context.Context, in *IncrementRequest, opts ...grpc.CallOption) (*IncrementResponse, error)
 	// Gives a key a new time to live, and keeps its value. Atomic as Increment. NOT_FOUND
-	// (KEY_NOT_FOUND) if the key is absent, deleted or expired.
+	// (KEY_NOT_FOUND) if the key is absent, deleted or expired. It writes the value again, so below
+	// LEVEL_SERIAL it can undo a put or a delete that another node has just taken.
 	Touch(ctx context.Context, in *TouchRequest, opts ...grpc.CallOption) (*TouchResponse, error)
 	// Reads several keys. A key that is not there is no error.
 	MultiGet(ctx context.Context, in *MultiGetRequest, opts ...grpc.CallOption) (*MultiGetResponse, error)
@@ -385,7 +386,8 @@ type KvServiceServer interface {
 	// for another value, OUT_OF_RANGE (NUMBER_OVERFLOW) if the sum does not fit.
 	Increment(context.Context, *IncrementRequest) (*IncrementResponse, error)
 	// Gives a key a new time to live, and keeps its value. Atomic as Increment. NOT_FOUND
-	// (KEY_NOT_FOUND) if the key is absent, deleted or expired.
+	// (KEY_NOT_FOUND) if the key is absent, deleted or expired. It writes the value again, so below
+	// LEVEL_SERIAL it can undo a put or a delete that another node has just taken.
 	Touch(context.Context, *TouchRequest) (*TouchResponse, error)
 	// Reads several keys. A key that is not there is no error.
 	MultiGet(context.Context, *MultiGetRequest) (*MultiGetResponse, error)

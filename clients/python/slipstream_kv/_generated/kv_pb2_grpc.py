@@ -150,7 +150,8 @@ class KvServiceServicer(object):
 
     def Touch(self, request, context):
         """Gives a key a new time to live, and keeps its value. Atomic as Increment. NOT_FOUND
-        (KEY_NOT_FOUND) if the key is absent, deleted or expired.
+        (KEY_NOT_FOUND) if the key is absent, deleted or expired. It writes the value again, so below
+        LEVEL_SERIAL it can undo a put or a delete that another node has just taken.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
