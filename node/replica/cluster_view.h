@@ -19,6 +19,7 @@
 #include "base/version.h"
 #include "gossip/marks/heartbeat.h"
 #include "gossip/marks/level.h"
+#include "gossip/marks/token.h"
 #include "gossip/marks/window.h"
 #include "gossip/members/leadership.h"
 #include "gossip/node_summary.h"
@@ -38,10 +39,16 @@ struct Voters {
 
 // Whom a node that is filling or stale asks before it reads a key.
 struct ReadSources {
+  struct Peer {
+    std::string endpoint;
+    base::ActorId actor;
+    gossip::Token marks;
+  };
+
   bool are_none() const { return peers.empty() && !are_expected; }
 
-  std::map<std::string, base::ActorId> peers = {};  // By endpoint.
-  Scope scope = {};                                 // With a floor if the node is stale.
+  std::vector<Peer> peers = {};
+  Scope scope = {};           // With a floor if the node is stale.
   bool are_expected = false;  // There is no peer yet, but the node is about to meet its cluster.
 };
 

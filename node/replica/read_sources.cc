@@ -78,7 +78,7 @@ ReadSources FindReadSources(const ProtocolState& state, absl::Time now) {
     if (peer != nullptr && IsSeated(member->role) && IsReadSource(*peer, state))
       members.push_back(member);
   }
-  // Non-voters come last, as nothing keeps them from lagging.
+  // Non-voters are asked only if no voter can be, as nothing keeps them from lagging.
   const auto rank_of = [](const gossip::Member* member) {
     return std::make_tuple(member->role != gossip::MemberRole::kVoter, member->round_trip);
   };
@@ -90,7 +90,9 @@ ReadSources FindReadSources(const ProtocolState& state, absl::Time now) {
   ReadSources sources{.scope = state.scope()};
   if (state.own.is_stale) sources.scope.floor = state.store.floors().heard_hlc();
   for (const gossip::Member* const member : members) {
-    sources.peers[member->endpoint] = state.peer_marks.Find(*member)->heartbeat.actor;
+    if (member->role != members.front()->role) break;
+    const gossip::PeerMarks::Peer& peer = *state.peer_marks.Find(*member);
+    sources.peers.push_back({member->endpoint, peer.heartbeat.actor, peer.marks});
   }
   sources.are_expected = members.empty() && ExpectsReadSource(state) &&
                          now < state.last_meeting + gossip::Arrival::kSearchTime;

@@ -242,15 +242,6 @@ void Replica::Admit(gossip::Token token, gossip::Level level, absl::Duration tim
   Await({.level = level, .timeout = grace, .done = std::move(try_again)});
 }
 
-absl::StatusOr<std::unique_ptr<QuorumRead>> Replica::Read(QuorumReadOptions options) {
-  const std::shared_ptr<const ClusterView> view = protocol_->view();
-  if (const absl::Status& refusal = view->Check(options.level); !refusal.ok()) {
-    return view->is_changing ? ScopeChanged(refusal.message()) : refusal;
-  }
-  return std::make_unique<QuorumRead>(store_.get(), view->voters, std::move(options),
-                                      LimitsOf(options_));
-}
-
 absl::StatusOr<absl::optional<gossip::Token>> Replica::TokenOfAll(const gossip::Token& given,
                                                                   storage::Lsn* lsn) {
   while (true) {
@@ -348,7 +339,7 @@ absl::Status Replica::CheckVersions() const { return protocol_->view()->versions
 
 bool Replica::reads_through() const { return protocol_->reads_through(); }
 
-ReadSources Replica::read_sources() const { return protocol_->view()->read_sources; }
+std::shared_ptr<const ClusterView> Replica::view() const { return protocol_->view(); }
 
 gossip::Lead Replica::lead() const { return protocol_->view()->lead; }
 

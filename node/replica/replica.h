@@ -41,7 +41,6 @@
 #include "node/record/command.h"
 #include "node/replica/cluster_view.h"
 #include "node/replica/peer_messages.h"
-#include "node/replica/quorum_read.h"
 #include "node/replica/replica_types.h"
 #include "node/store/key_count.h"
 #include "node/store/replica_list.h"
@@ -134,12 +133,10 @@ class Replica {
   // As PeerMarks::Check and CheckVersions. ONE can be had unless the node was removed.
   absl::Status CheckLevel(gossip::Level level) const;
   absl::Status CheckVersions() const;
-  // Begins a read above ONE, which the replica must outlive. Errors as CheckLevel, and
-  // ABORTED (SCOPE_CHANGED) while the members enter a new epoch.
-  absl::StatusOr<std::unique_ptr<QuorumRead>> Read(QuorumReadOptions options);
   // Whether the node is filling or stale, and has a member to ask or expects one. Takes no lock.
   bool reads_through() const;
-  ReadSources read_sources() const;
+  // What the protocol has last published. It tells a read whom to ask.
+  std::shared_ptr<const ClusterView> view() const;
   // What this node may sign at level SERIAL now.
   gossip::Lead lead() const;
   // Has the leader run `command`, which must live until `done` runs. Errors: docs/serial.md.

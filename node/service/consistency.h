@@ -72,6 +72,10 @@ class Consistency {
   void WhenMet(Next then) const {
     IsMet() ? then(absl::OkStatus()) : AwaitMet(std::move(then));
   }
+  // The same, and always on a reader.
+  void WhenMetOnReader(Then then) const {
+    IsMet() ? service_.host->RunOnReader(std::move(then)) : AwaitMet(std::move(then));
+  }
 
   // What the answer tells of.
   void NoteRead(const base::Version& version) { token_.Add(version); }

@@ -10,12 +10,16 @@
 
 namespace slipstream::node {
 
-// Returns a step for a reader, which makes a ReadThrough of the first kFetchKeyIdsMax `keys` and
-// then runs `then` on a reader. That is told OK also if no ready member has answered in time, as
-// the node's own copy is then the best that it has. Unless Replica::reads_through, the result is
-// `then` itself. `consistency` must live until `then` runs; `keys` need not.
-Then AfterReadThrough(const Consistency& consistency, absl::Span<const absl::string_view> keys,
-                      Then then);
+// Runs `then` on a reader when a call that reads this node's copy of `keys` may begin, or with why
+// not: errors as Consistency::AwaitMet and ReadThrough.
+//
+// If Replica::reads_through, the first kFetchKeyIdsMax keys are repaired before. Where no member
+// answers in time, the node's own copy is the best that it has. A call that only reads need not
+// wait for this node to have the writes of its token, as a member that has them is as good.
+//
+// `consistency` must live until `then` runs; `keys` need not.
+void WhenKeysAreCurrent(const Consistency& consistency, absl::Span<const absl::string_view> keys,
+                        Consistency::Use use, Then then);
 
 }  // namespace slipstream::node
 

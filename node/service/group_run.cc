@@ -29,14 +29,16 @@ void GroupRun::RunRest(Then then) {
     if (status.ok()) Run(Reads::kAlsoFromDisk);
     then(status);
   };
-  run = AfterReadThrough(consistency_, KeysToReadThrough(), std::move(run));
   // A group that has begun is not refused halfway.
-  if (!results_.empty() || consistency_.IsMet()) return service_.host->RunOnReader(std::move(run));
-  consistency_.AwaitMet([this, run = std::move(run)](const absl::Status& met) mutable {
-    if (met.ok()) return run(met);
-    Refuse(met);
-    service_.host->RunOnReader(std::move(run));
-  });
+  if (!results_.empty()) return service_.host->RunOnReader(std::move(run));
+  const auto use =
+      AccessFor(operations_) == Access::kRead ? Consistency::Use::kRead : Consistency::Use::kWrite;
+  WhenKeysAreCurrent(consistency_, KeysToReadThrough(), use,
+                     [this, run = std::move(run)](const absl::Status& met) mutable {
+                       if (met.ok()) return run(met);
+                       Refuse(met);
+                       service_.host->RunOnReader(std::move(run));
+                     });
 }
 
 void GroupRun::Refuse(const absl::Status& status) {

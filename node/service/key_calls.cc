@@ -32,17 +32,6 @@ void Release(Consistency& consistency, storage::Lsn lsn, Result result, Done<Res
   });
 }
 
-// Runs `then` on a reader when the call may begin.
-void WhenMetOnReader(Consistency& consistency, Then then) {
-  if (!consistency.IsMet()) return consistency.AwaitMet(std::move(then));
-  consistency.service().host->RunOnReader(std::move(then));
-}
-
-// The same for a call that reads this node's copy of `keys`.
-void WhenReadable(Consistency& consistency, absl::Span<const absl::string_view> keys, Then then) {
-  WhenMetOnReader(consistency, AfterReadThrough(consistency, keys, std::move(then)));
-}
-
 void AnswerRead(Consistency& consistency, storage::ReadResult read,
                 Done<storage::ReadResult> done) {
   consistency.NoteRead(read.version);
@@ -175,8 +164,8 @@ void ServeGet(Consistency& consistency, absl::string_view key, Done<storage::Rea
   auto read = [&consistency, key, done = std::move(done)](const absl::Status& met) mutable {
     met.ok() ? ReadOne(consistency, key, std::move(done)) : done(met);
   };
-  is_local ? WhenReadable(consistency, {key}, std::move(read))
-           : WhenMetOnReader(consistency, std::move(read));
+  is_local ? WhenKeysAreCurrent(consistency, {key}, Consistency::Use::kRead, std::move(read))
+           : consistency.WhenMetOnReader(std::move(read));
 }
 
 void ServeMultiGet(Consistency& consistency, std::vector<absl::string_view> keys,
@@ -192,7 +181,7 @@ void ServeMultiGet(Consistency& consistency, std::vector<absl::string_view> keys
       if (!met.ok()) return done(met);
       AnswerReads(consistency, ReadHere(consistency.service(), keys), std::move(done));
     };
-    return WhenReadable(consistency, keys, std::move(read));
+    return WhenKeysAreCurrent(consistency, keys, Consistency::Use::kRead, std::move(read));
   }
   auto read = [&consistency, keys = std::move(keys),
                done = std::move(done)](const absl::Status& met) mutable {
@@ -202,7 +191,7 @@ void ServeMultiGet(Consistency& consistency, std::vector<absl::string_view> keys
                   AnswerReads(consistency, std::move(reads), std::move(done));
                 });
   };
-  WhenMetOnReader(consistency, std::move(read));
+  consistency.WhenMetOnReader(std::move(read));
 }
 
 void ServeWrite(Consistency& consistency, Operation operation, Done<Versions> done) {
@@ -250,7 +239,7 @@ void ServeTransact(Consistency& consistency, std::vector<storage::Precondition> 
     if (written.ok()) return AnswerWrite(consistency, std::move(written), std::move(done));
     Refuse(service, lsn, written.status(), std::move(done));
   };
-  WhenReadable(consistency, keys, std::move(transact));
+  WhenKeysAreCurrent(consistency, keys, Consistency::Use::kWrite, std::move(transact));
 }
 
 void ServeCommand(Consistency& consistency, Command command, Done<CommandResult> done) {
@@ -260,11 +249,12 @@ void ServeCommand(Consistency& consistency, Command command, Done<CommandResult>
   }
   if (!consistency.is_serial()) {
     const std::string key = command.key;
-    return WhenReadable(consistency, {key},
-                        [&consistency, command = std::move(command),
-                         done = std::move(done)](const absl::Status& met) mutable {
-                          met.ok() ? RunHere(consistency, command, std::move(done)) : done(met);
-                        });
+    return WhenKeysAreCurrent(consistency, {key}, Consistency::Use::kWrite,
+                              [&consistency, command = std::move(command),
+                               done = std::move(done)](const absl::Status& met) mutable {
+                                met.ok() ? RunHere(consistency, command, std::move(done))
+                                         : done(met);
+                              });
   }
   command.token = consistency.given();
   command.timeout = consistency.Patience();

@@ -59,10 +59,10 @@ void ReadOnce(const Service& service, std::vector<std::string> keys, gossip::Lev
   const absl::Duration timeout_max =
       gossip::TimeoutOver(replica.round_trip_max(), replica.options().call_timeout);
   absl::StatusOr<std::unique_ptr<QuorumRead>> begun =
-      replica.Read({.keys = std::move(keys),
-                    .level = level,
-                    .bytes_max = kAnswerBytesMax,
-                    .timeout = std::min(timeout, timeout_max)});
+      QuorumRead::Begin(replica, {.keys = std::move(keys),
+                                  .level = level,
+                                  .bytes_max = kAnswerBytesMax,
+                                  .timeout = std::min(timeout, timeout_max)});
   if (!begun.ok()) return done(begun.status());
   ReadRun<QuorumRead>::Start(service.host, *std::move(begun), std::move(done));
 }

@@ -8,8 +8,8 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/time/time.h"
 #include "gossip/marks/level.h"
-#include "node/replica/quorum_read.h"
 #include "node/service/consistency.h"
+#include "node/service/quorum_read.h"
 #include "node/service/service.h"
 
 namespace slipstream::node {

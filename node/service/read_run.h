@@ -82,7 +82,7 @@ class ReadRun : public std::enable_shared_from_this<ReadRun<Read>> {
 
   Host& host_;
   absl::Mutex mutex_;
-  const std::unique_ptr<Read> read_ ABSL_PT_GUARDED_BY(mutex_);
+  const std::unique_ptr<Read> read_ ABSL_GUARDED_BY(mutex_);
   Done done_;
   std::atomic<bool> has_ended_ = false;
 };

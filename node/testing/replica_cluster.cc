@@ -24,6 +24,7 @@
 #include "gossip/members/order.h"
 #include "node/replica/peer_messages.h"
 #include "node/replica/replica_types.h"
+#include "node/service/quorum_read.h"
 #include "node/service/serial_call.h"
 #include "node/store/scope.h"
 #include "storage/engine.h"
@@ -217,7 +218,7 @@ absl::optional<std::string> ReplicaCluster::Get(size_t index, absl::string_view 
 absl::StatusOr<storage::ReadResult> ReplicaCluster::Read(size_t index, absl::string_view key,
                                                          gossip::Level level) {
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<QuorumRead> read,
-                        at(index).Read({.keys = {std::string(key)}, .level = level}));
+                        QuorumRead::Begin(at(index), {.keys = {std::string(key)}, .level = level}));
   Outbox outbox;
   absl::optional<QuorumRead::Outcome> outcome = read->Start(NowOf(index), outbox);
   for (size_t next = 0; !outcome.has_value(); ++next) {

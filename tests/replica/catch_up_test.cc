@@ -20,6 +20,7 @@
 #include "gossip/marks/level.h"
 #include "gtest/gtest.h"
 #include "merkle/reconcile_message.h"
+#include "node/replica/peer_answer.h"
 #include "node/replica/peer_messages.h"
 #include "node/replica/replica.h"
 #include "node/testing/replica_cluster.h"

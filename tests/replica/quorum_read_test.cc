@@ -1,5 +1,5 @@
 // A read above the level ONE, call by call.
-#include "node/replica/quorum_read.h"
+#include "node/service/quorum_read.h"
 
 #include <cstddef>
 #include <memory>
@@ -29,7 +29,7 @@ class QuorumReadTest : public testing::TestWithParam<Fault> {
 
   // The peers in `failing` tell their versions, in the order of their numbers, and nothing more.
   absl::optional<QuorumRead::Outcome> Read(const std::set<size_t>& failing) {
-    const auto read = *cluster_.at(0).Read({.keys = {"k"}, .bytes_max = 1 << 20});
+    const auto read = *QuorumRead::Begin(cluster_.at(0), {.keys = {"k"}, .bytes_max = 1 << 20});
     Outbox outbox;
     absl::optional<QuorumRead::Outcome> outcome = read->Start(cluster_.now(), outbox);
     for (size_t next = 0; !outcome.has_value() && next < outbox.calls.size(); ++next) {

@@ -1,5 +1,7 @@
 // What the clients of a node get at level ONE while that node is filling or stale.
 
+#include "node/service/read_through.h"
+
 #include <cstddef>
 #include <memory>
 #include <string>
@@ -13,17 +15,25 @@
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
 #include "base/error_reason.h"
+#include "base/key_id.h"
 #include "base/testing/status_matchers.h"
+#include "base/version.h"
 #include "gmock/gmock.h"
+#include "gossip/marks/level.h"
+#include "gossip/marks/token.h"
 #include "gtest/gtest.h"
 #include "merkle/reconcile_message.h"
 #include "node/record/command.h"
+#include "node/replica/cluster_view.h"
 #include "node/replica/epoch_view.h"
+#include "node/replica/peer_answer.h"
 #include "node/replica/peer_messages.h"
+#include "node/replica/replica_types.h"
 #include "node/service/consistency.h"
 #include "node/service/group_run.h"
 #include "node/service/key_calls.h"
 #include "node/store/scope.h"
+#include "storage/engine.h"
 #include "storage/engine_results.h"
 #include "storage/io/memory_file_system.h"
 #include "storage/precondition.h"
@@ -34,7 +44,8 @@ namespace {
 
 using testing::ElementsAre;
 
-// The clients call the node 2. Its own repairs get nowhere until `may_repair_` is set.
+// The clients call the node 2. Once its disk is replaced, repairs with it get nowhere until
+// `may_repair_` is set.
 class ReadThroughTest : public GrownFixture, public Client {
  protected:
   using Intercepted = absl::optional<absl::StatusOr<PeerResponse>>;
@@ -45,18 +56,20 @@ class ReadThroughTest : public GrownFixture, public Client {
     cluster_.Put(0, "visits", "41");
     Rest();
     cluster_.interceptor = [this](size_t from, size_t to, const PeerRequest& request) {
-      return from == 2 ? Intercept(to, request) : Intercepted();
+      return from == 2 || to == 2 ? Intercept(to, request) : Intercepted();
     };
   }
 
   absl::Time deadline() const override { return absl::InfiniteFuture(); }
-  bool is_gone() const override { return false; }
+  bool is_gone() const override { return is_gone_; }
   absl::Status Hold(size_t) override { return absl::OkStatus(); }
 
   Intercepted Intercept(size_t to, const PeerRequest& request) {
     const bool searches = std::holds_alternative<ListChangesRequest>(request) ||
                           std::holds_alternative<merkle::ReconcileRequest>(request);
     if (searches && !may_repair_) return absl::UnavailableError("the repair is held up");
+    if (std::holds_alternative<FetchRecordsRequest>(request) && !may_fetch_)
+      return absl::DeadlineExceededError("no answer");
     if (!std::holds_alternative<ReadVersionsRequest>(request)) return absl::nullopt;
     ++asked_count_;
     return to < refusals_.size() ? Intercepted(refusals_[to]) : Intercepted();
@@ -64,6 +77,7 @@ class ReadThroughTest : public GrownFixture, public Client {
 
   // Restarts the node 2 on `disk`, and lets no time pass.
   void ReplaceDisk(Disk disk = std::make_unique<storage::MemoryFileSystem>()) {
+    may_repair_ = false;
     cluster_.Kill(2);
     cluster_.PutBack(2, std::move(disk));
     Boot(2, {.join = {"node0"}});
@@ -73,9 +87,11 @@ class ReadThroughTest : public GrownFixture, public Client {
   template <typename Result, typename Serve>
   absl::StatusOr<Result> Call(Serve serve) {
     Consistency consistency(&cluster_.service(2), this);
+    if (!token_.empty()) EXPECT_OK(consistency.SetToken(token_));
     absl::optional<absl::StatusOr<Result>> answer;
     serve(consistency, [&answer](absl::StatusOr<Result> result) { answer = std::move(result); });
     while (!answer.has_value()) cluster_.Run(absl::Milliseconds(5));
+    answer_token_ = consistency.TokenText();
     return *std::move(answer);
   }
 
@@ -97,7 +113,11 @@ class ReadThroughTest : public GrownFixture, public Client {
     EXPECT_EQ(cluster_.at(2).store().faults().report().count, 0);
   }
 
-  bool may_repair_ = false;
+  bool may_repair_ = true;
+  bool may_fetch_ = true;
+  std::string token_;  // Sent with each call.
+  std::string answer_token_;
+  bool is_gone_ = false;
   std::vector<absl::Status> refusals_;  // With which the first nodes answer a call for versions.
   size_t asked_count_ = 0;
 };
@@ -117,6 +137,7 @@ TEST_F(ReadThroughTest, AReadWaitsUntilANewNodeHasMetItsCluster) {
 }
 
 TEST_F(ReadThroughTest, AReadWaitsLikewiseOnANodeWithAListOfPeers) {
+  may_repair_ = false;
   cluster_.Kill(2);
   cluster_.PutBack(2, std::make_unique<storage::MemoryFileSystem>());
   StartAlone(2, [](ReplicaOptions& options) { options.peers = {"node0", "node1", "node2"}; });
@@ -176,12 +197,10 @@ TEST_F(ReadThroughTest, WritesThatDependOnAKeySeeWhatTheMembersHave) {
 TEST_F(ReadThroughTest, AStaleNodeShowsNoKeyWhoseDeleteIsForgotten) {
   cluster_.Kill(2);
   Disk old_copy = cluster_.disk(2).Clone();
-  may_repair_ = true;
   Boot(2, {});
   cluster_.Delete(0, "session");
   cluster_.Put(0, "visits", "50");
   Collect(0);
-  may_repair_ = false;
   ReplaceDisk(std::move(old_copy));
   Rest();
   ASSERT_EQ(ViewOf(2).phase, MemberPhase::kStale);
@@ -217,6 +236,69 @@ TEST_F(ReadThroughTest, OneMemberThatAnswersIsEnough) {
   EXPECT_EQ(Get("session"), "ada");
 }
 
+TEST_F(ReadThroughTest, AMemberThatLacksTheKeyDoesNotCutTheFetchFromAnotherShort) {
+  ReplaceDisk();
+  Rest();
+  Replica& replica = cluster_.at(2);
+  const ReadSources sources = replica.view()->read_sources;
+  ASSERT_EQ(sources.peers.size(), 2);
+  const base::KeyId key_id = base::KeyIdOf("session");
+  ReadThrough read(&replica.store(), sources, {.key_ids = {key_id}, .timeout = absl::Seconds(1)},
+                   LimitsOf(replica.options()));
+  Outbox outbox;
+  ASSERT_FALSE(read.Start(cluster_.now(), outbox).has_value());
+  const auto tell = [&](size_t index, const base::Version& version) {
+    const ReadVersionsResponse told{.actor = sources.peers[index].actor,
+                                    .versions = {{.version = version}}};
+    return read.OnReply(outbox.calls[index].call_id, told, cluster_.now(), outbox);
+  };
+  ASSERT_FALSE(tell(0, cluster_.at(0).store().VersionOf(key_id)).has_value());
+  EXPECT_FALSE(tell(1, {}).has_value());
+}
+
+TEST_F(ReadThroughTest, AKeyThatAMemberHasNamedIsNeverCalledAbsent) {
+  ReplaceDisk();
+  Rest();
+  may_fetch_ = false;
+  const auto get = [](Consistency& call, auto done) { ServeGet(call, "session", done); };
+  EXPECT_EQ(base::ReasonOf(Call<storage::ReadResult>(get).status()), gossip::kReasonNodeStale);
+}
+
+TEST_F(ReadThroughTest, AMemberThatHasTheWritesOfATokenStandsInForTheNode) {
+  ReplaceDisk();
+  Rest();
+  ASSERT_EQ(Get("session"), "ada");
+  token_ = answer_token_;
+  const absl::Time begin = cluster_.now();
+  EXPECT_EQ(Get("visits"), "41");
+  EXPECT_LT(cluster_.now() - begin, absl::Milliseconds(100));
+
+  refusals_.assign(2, absl::DeadlineExceededError("no answer"));
+  const auto get = [](Consistency& call, auto done) { ServeGet(call, "first", done); };
+  EXPECT_EQ(base::ReasonOf(Call<storage::ReadResult>(get).status()), gossip::kReasonTokenAhead);
+}
+
+TEST_F(ReadThroughTest, AMemberThatLacksTheWritesOfATokenDoesNot) {
+  ReplaceDisk();
+  Rest();
+  token_ = ToString(
+      gossip::Token{{.hlc = cluster_.at(0).engine().last_hlc(), .actor = base::ActorId{7}}});
+  const auto get = [](Consistency& call, auto done) { ServeGet(call, "session", done); };
+  EXPECT_EQ(base::ReasonOf(Call<storage::ReadResult>(get).status()), gossip::kReasonTokenAhead);
+}
+
+TEST_F(ReadThroughTest, NothingIsWrittenForAClientThatHasLeftMeanwhile) {
+  ReplaceDisk();
+  Rest();
+  cluster_.observer = [this](size_t, size_t, const PeerRequest&, PeerResponse&) {
+    is_gone_ = true;
+  };
+  EXPECT_TRUE(absl::IsCancelled(
+      Run({.kind = Command::Kind::kIncrement, .key = "visits", .by = 1}).status()));
+  ExpectToConverge();
+  EXPECT_EQ(Everywhere("visits"), "41 41 41");
+}
+
 TEST_F(ReadThroughTest, AChangeOfEpochThatNeverEndsHoldsAReadForTwoSeconds) {
   ReplaceDisk();
   Rest();
@@ -237,6 +319,7 @@ TEST_F(ReadThroughTest, ANodeThatIsCutOffAnswersFromItsOwnCopy) {
 }
 
 TEST_F(ReadThroughTest, ANodeWithItsDataAsksNobodyAfterARestartOrInANewEpoch) {
+  may_repair_ = false;
   Boot(2, {.join = {"node0"}});
   EXPECT_FALSE(cluster_.at(2).reads_through());
   BootNew({.join = {"node0"}});
@@ -257,6 +340,7 @@ TEST_F(ReadThroughTest, ANodeThatHasFilledAsksNobody) {
 TEST_F(ReadThroughTest, KeysThatANodeBringsAlongAreNotTakenForDeleted) {
   const size_t loner = BootNew({});
   cluster_.Put(loner, "brought", "v");
+  ASSERT_OK(cluster_.at(loner).engine().Flush(storage::Engine::FlushMode::kSync));
   Collect(0);
   cluster_.interceptor = nullptr;
   cluster_.observer = [&](size_t, size_t, const PeerRequest&, PeerResponse&) {

@@ -1,6 +1,7 @@
-#include "node/replica/quorum_read.h"
+#include "node/service/quorum_read.h"
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -17,6 +18,16 @@ namespace {
 constexpr absl::string_view kNoVote = "it has restarted, or has yet to catch up";
 
 }  // namespace
+
+absl::StatusOr<std::unique_ptr<QuorumRead>> QuorumRead::Begin(Replica& replica,
+                                                              QuorumReadOptions options) {
+  const std::shared_ptr<const ClusterView> view = replica.view();
+  if (const absl::Status& refusal = view->Check(options.level); !refusal.ok()) {
+    return view->is_changing ? ScopeChanged(refusal.message()) : refusal;
+  }
+  return std::make_unique<QuorumRead>(&replica.store(), view->voters, std::move(options),
+                                      LimitsOf(replica.options()));
+}
 
 QuorumRead::QuorumRead(ReplicaStore* store, const Voters& voters, QuorumReadOptions options,
                        const PeerAnswerLimits& limits)

@@ -7,10 +7,11 @@
 //
 // The two steps need not be with the same peers, and no peer is waited for: each goes on at its own
 // pace. So one that falls silent holds nothing up, at the price that two may send the same record.
-#ifndef SLIPSTREAM_NODE_REPLICA_QUORUM_READ_H_
-#define SLIPSTREAM_NODE_REPLICA_QUORUM_READ_H_
+#ifndef SLIPSTREAM_NODE_SERVICE_QUORUM_READ_H_
+#define SLIPSTREAM_NODE_SERVICE_QUORUM_READ_H_
 
 #include <cstddef>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -26,6 +27,7 @@
 #include "node/replica/fetcher.h"
 #include "node/replica/peer_answer.h"
 #include "node/replica/peer_messages.h"
+#include "node/replica/replica.h"
 #include "node/replica/replica_types.h"
 #include "node/store/replica_store.h"
 #include "storage/engine_results.h"
@@ -45,6 +47,11 @@ class QuorumRead {
   // As of Replica::GetMany. UNAVAILABLE (LEVEL_UNREACHABLE) if too many members fail; ABORTED
   // (SCOPE_CHANGED) if a new epoch is among the reasons, so that another read may succeed.
   using Outcome = absl::StatusOr<std::vector<storage::ReadResult>>;
+
+  // Begins a read, which `replica` must outlive. Errors as Replica::CheckLevel, and ABORTED
+  // (SCOPE_CHANGED) while the members enter a new epoch.
+  static absl::StatusOr<std::unique_ptr<QuorumRead>> Begin(Replica& replica,
+                                                           QuorumReadOptions options);
 
   // `store` must outlive the read. `voters` are enough for the level.
   QuorumRead(ReplicaStore* store, const Voters& voters, QuorumReadOptions options,
@@ -104,4 +111,4 @@ class QuorumRead {
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_REPLICA_QUORUM_READ_H_
+#endif  // SLIPSTREAM_NODE_SERVICE_QUORUM_READ_H_

@@ -3,11 +3,11 @@
 //
 // It asks each source for versions, and fetches what is newer there. On a stale node it also
 // discards what a source has deleted and forgotten, by the rule of the full repair. The first
-// source that gets through ends it. It changes nothing on a source.
-#ifndef SLIPSTREAM_NODE_REPLICA_READ_THROUGH_H_
-#define SLIPSTREAM_NODE_REPLICA_READ_THROUGH_H_
+// source that gets through ends it, unless a fetch from another is under way. It changes nothing on
+// a source.
+#ifndef SLIPSTREAM_NODE_SERVICE_READ_THROUGH_H_
+#define SLIPSTREAM_NODE_SERVICE_READ_THROUGH_H_
 
-#include <cstddef>
 #include <string>
 #include <vector>
 
@@ -38,9 +38,10 @@ class ReadThrough {
   enum class Result {
     kRepaired,
     kScopeChanged,  // The epoch or the floor is changing, so another try may succeed.
-    kFailed,        // No source has answered in time, or the store has refused its records.
+    kUnanswered,    // No source has told its versions in time.
   };
-  // The error is that of whoever runs it.
+  // UNAVAILABLE (NODE_STALE) if the node has learnt that its copy is out of date, and could not
+  // mend it. Other errors are those of whoever runs it.
   using Outcome = absl::StatusOr<Result>;
 
   // `store` must outlive this object. `sources` has at least one peer.
@@ -56,7 +57,9 @@ class ReadThrough {
   struct Source {
     std::string endpoint;
     base::ActorId actor;
-    FetchBatch to_fetch;
+    FetchBatch to_fetch = {};
+    bool has_told = false;  // Its versions have arrived.
+    bool is_over = false;
   };
 
   template <typename Request>
@@ -64,7 +67,8 @@ class ReadThrough {
   absl::Status Take(const ReadVersionsResponse& told, absl::Time now, Source& source);
   absl::Status Take(FetchRecordsResponse records, absl::Time now, Source& source);
   absl::Status DiscardForgotten(const ReadVersionsResponse& told, absl::Time now);
-  void Fail(const absl::Status& error);
+  // `status` says whether `source` has got through.
+  void End(Source& source, const absl::Status& status);
   // Ends a step: returns the outcome, or else appends its calls to `outbox`.
   absl::optional<Outcome> Conclude(Outbox& outbox);
 
@@ -72,8 +76,9 @@ class ReadThrough {
   const ReadThroughOptions options_;
   PeerAnswerLimits limits_;  // With the scope of the sources.
   std::vector<Source> sources_;
-  size_t failed_count_ = 0;
+  bool is_repaired_ = false;
   bool has_scope_changed_ = false;
+  absl::Status shortfall_;  // Why a source that has told its versions did not get through.
   absl::Time deadline_;
   Calls calls_;
   absl::optional<Conversation> conversation_{&calls_};  // None once it is over.
@@ -82,4 +87,4 @@ class ReadThrough {
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_REPLICA_READ_THROUGH_H_
+#endif  // SLIPSTREAM_NODE_SERVICE_READ_THROUGH_H_

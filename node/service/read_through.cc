@@ -1,12 +1,15 @@
-#include "node/replica/read_through.h"
+#include "node/service/read_through.h"
 
 #include <algorithm>
+#include <cstddef>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "base/error_reason.h"
 #include "base/status_macros.h"
+#include "gossip/marks/level.h"
 #include "merkle/reconcile_message.h"
 #include "node/store/scope.h"
 #include "storage/entry.h"
@@ -18,8 +21,8 @@ ReadThrough::ReadThrough(ReplicaStore* store, const ReadSources& sources,
     : store_(*store), options_(std::move(options)), limits_(limits) {
   SLIP_CHECK(!sources.peers.empty());
   limits_.scope = sources.scope;
-  for (const auto& [endpoint, actor] : sources.peers)
-    sources_.push_back({.endpoint = endpoint, .actor = actor});
+  for (const ReadSources::Peer& peer : sources.peers)
+    sources_.push_back({.endpoint = peer.endpoint, .actor = peer.actor});
 }
 
 absl::optional<ReadThrough::Outcome> ReadThrough::Start(absl::Time now, Outbox& outbox) {
@@ -49,9 +52,8 @@ void ReadThrough::Call(Source& source, Request request, absl::Time now) {
   conversation_->Call(std::move(route), std::move(request), [this, &source](auto reply) {
     absl::Status status = reply.response.status();
     if (status.ok()) status = Take(*std::move(reply.response), reply.at.wall, source);
-    if (!status.ok()) return Fail(status);
-    if (!source.to_fetch.empty()) return Call(source, FetchOf(source.to_fetch), reply.at.wall);
-    outcome_ = Result::kRepaired;
+    if (!status.ok() || source.to_fetch.empty()) return End(source, status);
+    Call(source, FetchOf(source.to_fetch), reply.at.wall);
   });
 }
 
@@ -63,6 +65,7 @@ absl::Status ReadThrough::Take(const ReadVersionsResponse& told, absl::Time now,
     return merkle::InvalidMessage(
         absl::StrCat(told.versions.size(), " versions of ", key_ids.size(), " keys"));
   }
+  source.has_told = true;
   const bool fills = limits_.scope->floor.has_value();
   if (fills) SLIP_RETURN_IF_ERROR(DiscardForgotten(told, now));
   if (!fills && told.floor > store_.ledger().stable()) return ScopeChanged("this node is stale");
@@ -80,7 +83,8 @@ absl::Status ReadThrough::DiscardForgotten(const ReadVersionsResponse& told, abs
   std::vector<base::KeyId> forgotten;
   for (size_t index = 0; index < options_.key_ids.size(); ++index) {
     const base::Version own = store_.VersionOf(options_.key_ids[index]);
-    if (own.hlc <= *limits_.scope->floor && told.versions[index].version < own)
+    // For a key in quarantine a source names its last HLC, with whatever actor.
+    if (own.hlc <= *limits_.scope->floor && told.versions[index].version.hlc < own.hlc)
       forgotten.push_back(options_.key_ids[index]);
   }
   if (forgotten.empty()) return absl::OkStatus();
@@ -101,6 +105,7 @@ absl::Status ReadThrough::Take(FetchRecordsResponse records, absl::Time now, Sou
   // A large store takes a while to raise its floor, and only old records need to wait for that.
   if (std::none_of(records.records.begin(), records.records.end(), is_old))
     limits.scope->floor.reset();
+  SLIP_RETURN_IF_ERROR(store_.members().EndPristine());
   Fetched fetched;
   const absl::Status status =
       ApplyFetched(store_, std::move(records), limits, now, source.to_fetch, fetched);
@@ -108,10 +113,28 @@ absl::Status ReadThrough::Take(FetchRecordsResponse records, absl::Time now, Sou
   return status.ok() ? fetched.Shortfall() : status;
 }
 
-void ReadThrough::Fail(const absl::Status& error) {
-  if (IsScopeChange(error)) has_scope_changed_ = true;
-  if (++failed_count_ < sources_.size()) return;
-  outcome_ = has_scope_changed_ ? Result::kScopeChanged : Result::kFailed;
+void ReadThrough::End(Source& source, const absl::Status& status) {
+  source.is_over = true;
+  is_repaired_ = is_repaired_ || status.ok();
+  has_scope_changed_ = has_scope_changed_ || IsScopeChange(status);
+  if (source.has_told) shortfall_.Update(status);
+  const auto is_awaited = [this](const Source& each) {
+    return !each.is_over && (each.has_told || !is_repaired_);
+  };
+  if (std::any_of(sources_.begin(), sources_.end(), is_awaited)) return;
+  if (is_repaired_) {
+    outcome_ = Result::kRepaired;
+  } else if (has_scope_changed_) {
+    outcome_ = Result::kScopeChanged;
+  } else if (shortfall_.ok()) {
+    outcome_ = Result::kUnanswered;
+  } else {
+    outcome_ = base::WithReason(
+        absl::UnavailableError(absl::StrCat(
+            "this node has yet to catch up, and cannot take a key as a member has it: ",
+            shortfall_.message())),
+        gossip::kReasonNodeStale);
+  }
 }
 
 }  // namespace slipstream::node
