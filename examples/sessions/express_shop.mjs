@@ -32,7 +32,8 @@ app.post("/login", (request, response, next) => {
   request.session.regenerate((error) => {
     if (error) return next(error);
     request.session.user = request.body.user;
-    account(request, response);
+    // Without this, Express sends the cookie while the session is still being saved.
+    request.session.save((error) => (error ? next(error) : account(request, response)));
   });
 });
 

@@ -19,6 +19,8 @@ def view(request, route):
     session.flush()
   for name in {"user", "cart"} & set(form):
     session[name] = form[name]
+  if "early" in form:
+    session.save()
   if "lifetime" in form:
     session.set_expiry(int(form["lifetime"]))
   return JsonResponse({"user": session.get("user"), "cart": session.get("cart")})

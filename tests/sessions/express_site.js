@@ -18,7 +18,12 @@ app.use(express.urlencoded());
 app.use(session({ store, cookie, secret: "of a test", resave: false, saveUninitialized: false }));
 app.post("/login", (request, _, next) => request.session.regenerate(next));
 app.post("/logout", (request, _, next) => request.session.destroy(next));
-app.use(({ session = {}, body: { lifetime, ...fields } = {} }, response) => {
+app.post("/save", ({ session, body }, _, next) => {
+  if (!body.early) return next();
+  session.cart = body.cart;
+  session.save(next);
+});
+app.use(({ session = {}, body: { lifetime, early, ...fields } = {} }, response) => {
   Object.assign(session, fields);
   if (lifetime) session.cookie.maxAge = lifetime * 1000;
   response.json({ user: session.user, cart: session.cart });

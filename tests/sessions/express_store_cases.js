@@ -63,6 +63,22 @@ test("the cookie says how long a session lives, and touch makes none", async () 
   db.close();
 });
 
+test("a response that outlasts the lifetime ends no session and undoes no save", async (t) => {
+  const ask = open({});
+  const db = new Client(ENDPOINT, { timeoutMs });
+  const cookie = { expires: new Date(Date.now() - HOUR_MS), originalMaxAge: HOUR_MS };
+  const keepAlive = (cart, ttlMs) =>
+    db.put("keep-alive:session:long", JSON.stringify({ cookie, cart }), { ttlMs });
+  await keepAlive("tea", HOUR_MS / 2);
+  const data = await ask("get", "long");
+  await keepAlive("cake", HOUR_MS / 2);
+  const later = Date.now() + 60_000;
+  t.mock.method(Date, "now", () => later);
+  await ask("touch", "long", data);
+  assert.equal((await ask("get", "long")).cart, "cake");
+  db.close();
+});
+
 test("a session that is too large is refused, and stays as it was", async () => {
   const ask = open({});
   await ask("set", "large", { cookie: {}, cart: "tea" });

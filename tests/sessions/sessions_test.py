@@ -9,6 +9,7 @@ With --daemon=PATH, the nodes run that program in place of this tree's.
 import argparse
 import base64
 import collections
+import datetime
 import json
 import os
 import shutil
@@ -56,6 +57,15 @@ class Site:
     self.ask("/logout", cookie, {})
 
 
+def with_older_cookie(value: bytes, seconds: float) -> bytes:
+  """Express stores the date of the cookie in the session."""
+  data = json.loads(value)
+  if expires := data["cookie"]["expires"]:
+    moment = datetime.datetime.fromisoformat(expires) - datetime.timedelta(seconds=seconds)
+    data["cookie"]["expires"] = moment.isoformat()
+  return json.dumps(data).encode()
+
+
 class TestCase(nodes.TestCase):
 
   def start_site(self, *at, **options) -> Site:
@@ -95,6 +105,8 @@ class TestCase(nodes.TestCase):
         if kind == "deadline":
           end, rest = value.split(b" ", 1)
           value = b"%d %s" % (int(end) - seconds * 1000, rest)
+        elif value.startswith(b'{"cookie"'):
+          value = with_older_cookie(value, seconds)
         operations.append(
             kv.Operation(kind=kv.OPERATION_KIND_DELETE, key=item.key) if left < 1 else
             kv.Operation(kind=kv.OPERATION_KIND_PUT, key=item.key, value=value,
@@ -156,6 +168,24 @@ class OneNodeTest(TestCase):
     site.save(ada, cart="cake")
     self.assertEqual(site.view(ada).cart, "cake")
     self.age(self.node, 1.1 * DAY)
+    self.assertIsNone(site.view(ada).user)
+
+  def test_a_handler_may_save_a_session_that_only_page_views_have_kept_alive(self):
+    site = self.start_site(self.node)
+    ada = site.login("ada")
+    for _ in range(2):
+      self.age(self.node, 0.9 * DAY)
+      site.view(ada)
+    site.save(ada, cart="tea", early=1)
+    self.assertEqual(site.view(ada)[1:3], ("ada", "tea"))
+
+  def test_a_page_view_under_a_shorter_lifetime_ends_the_session_sooner_and_saves_nothing(self):
+    ada = self.start_site(self.node).login("ada")
+    site = self.start_site(self.node, max_age=HOUR)
+    saved = self.records(self.node)["saved"]
+    self.assertEqual(site.view(ada).user, "ada")
+    self.assertEqual(self.records(self.node)["saved"], saved)
+    self.age(self.node, 1.1 * HOUR)
     self.assertIsNone(site.view(ada).user)
 
   def test_a_session_ends_a_lifetime_after_its_last_page_view(self):

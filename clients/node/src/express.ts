@@ -7,10 +7,19 @@ export interface StoreOptions extends SessionOptions {}
 
 type Callback<T> = (error: unknown, result?: T) => void;
 
+/** What a request has read or saved last, and when. */
+interface Origin {
+  readonly session: Session;
+  readonly at: number;
+}
+
+/** A response that has stayed open for longer reads its session again before it keeps it alive. */
+const ORIGIN_AGE_MS_MAX = 10_000;
+
 export class SlipstreamStore extends Store {
   readonly #sessions: Sessions;
-  /** For the data of each request, what that request has read or saved last. */
-  readonly #origins = new WeakMap<SessionData, Session>();
+  /** By the data of each request. */
+  readonly #origins = new WeakMap<SessionData, Origin>();
 
   constructor(endpoints: string | readonly string[], options: StoreOptions = {}) {
     super();
@@ -26,7 +35,7 @@ export class SlipstreamStore extends Store {
       const session = await this.#sessions.load(sid);
       if (!session) return null;
       const data: SessionData = JSON.parse(session.value);
-      this.#origins.set(data, session);
+      this.#origins.set(data, { session, at: Date.now() });
       return data;
     });
   }
@@ -45,9 +54,9 @@ export class SlipstreamStore extends Store {
     this.#answer(callback, async () => {
       const lifetimeMs = lifetimeOf(data);
       if (lifetimeMs <= 0) return this.#sessions.discard(sid);
-      const origin = this.#originOf(sid, data);
-      const saved = await this.#sessions.save(sid, JSON.stringify(data), lifetimeMs, origin);
-      this.#origins.set(data, saved);
+      const previous = this.#originOf(sid, data)?.session;
+      const session = await this.#sessions.save(sid, JSON.stringify(data), lifetimeMs, previous);
+      this.#origins.set(data, { session, at: Date.now() });
     });
   }
 
@@ -55,8 +64,10 @@ export class SlipstreamStore extends Store {
     this.#answer(callback, async () => {
       const lifetimeMs = lifetimeOf(data);
       if (lifetimeMs <= 0) return this.#sessions.discard(sid);
-      const origin = this.#originOf(sid, data) ?? (await this.#sessions.load(sid));
-      if (origin) await this.#sessions.keepAlive(origin, lifetimeMs);
+      const origin = this.#originOf(sid, data);
+      const isFresh = origin && Date.now() - origin.at < ORIGIN_AGE_MS_MAX;
+      const session = isFresh ? origin.session : await this.#sessions.load(sid);
+      if (session) await this.#sessions.keepAlive(session, lifetimeMs);
     });
   }
 
@@ -81,9 +92,9 @@ export class SlipstreamStore extends Store {
     this.#answer(callback, () => this.#sessions.logOutAll());
   }
 
-  #originOf(sid: string, data: SessionData): Session | undefined {
+  #originOf(sid: string, data: SessionData): Origin | undefined {
     const origin = this.#origins.get(data);
-    return origin?.id === sid ? origin : undefined;
+    return origin?.session.id === sid ? origin : undefined;
   }
 
   /** What a callback throws is not taken for an error of the store. */
@@ -95,7 +106,11 @@ export class SlipstreamStore extends Store {
   }
 }
 
-/** A cookie without a date lasts as long as the store lets it. */
+/**
+ * A cookie without a date lasts as long as the store lets it. The date itself may be long past: it
+ * is that of the last save until the headers go out, and then stays while the response is open.
+ */
 function lifetimeOf({ cookie }: SessionData): number {
-  return cookie?.expires ? new Date(cookie.expires).getTime() - Date.now() : Infinity;
+  if (!cookie?.expires) return Infinity;
+  return cookie.originalMaxAge ?? new Date(cookie.expires).getTime() - Date.now();
 }

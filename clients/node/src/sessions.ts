@@ -117,8 +117,7 @@ export class Sessions {
     const deadline = Date.now() + lifetimeMs;
     const batch: Batch = [
       [key, value],
-      [DEADLINE_PREFIX + key, `${Math.floor(deadline)} ${Math.floor(lifetimeMs)}`],
-      [KEEP_ALIVE_PREFIX + key, null],
+      ...deadlineOf(key, deadline, lifetimeMs),
     ];
     if (previous) await this.#client.transact({}, batch, { ttlMs: lifetimeMs + reserveMs });
     else await this.#writeToMajority(batch, lifetimeMs + reserveMs);
@@ -136,7 +135,7 @@ export class Sessions {
     }
     if (end < session.deadline) {
       const isShortened = session.hasDeadline && lifetimeMs < session.lifetimeMs - ROUNDING_MS;
-      if (isShortened) return this.save(session.id, session.value, lifetimeMs, session);
+      if (isShortened) return this.#shorten(session, end, lifetimeMs);
       // No keep-alive would move that.
       if (session.end === session.deadline) return session;
     }
@@ -165,6 +164,14 @@ export class Sessions {
 
   get #markerTtlMs(): number {
     return Math.min(2 * this.#maxAgeMs + reserveOf(this.#maxAgeMs), TTL_MS_MAX);
+  }
+
+  /** Writes the deadline alone. It must expire together with the saved value. */
+  async #shorten(session: Session, end: number, lifetimeMs: number): Promise<Session> {
+    const ttlMs = Math.min(session.savedUntil - Date.now(), TTL_MS_MAX);
+    const batch = deadlineOf(this.#prefix + session.id, end, lifetimeMs);
+    await this.#client.transact({}, batch, { ttlMs });
+    return { ...session, lifetimeMs, deadline: end, end };
   }
 
   /** Returns the ids that have a saved value or a keep-alive. */
@@ -249,6 +256,13 @@ class Majority {
 
 function keysOf(key: string): string[] {
   return [key, DEADLINE_PREFIX + key, KEEP_ALIVE_PREFIX + key, MARKER_PREFIX + key];
+}
+
+function deadlineOf(key: string, deadline: number, lifetimeMs: number): Batch {
+  return [
+    [DEADLINE_PREFIX + key, `${Math.floor(deadline)} ${Math.floor(lifetimeMs)}`],
+    [KEEP_ALIVE_PREFIX + key, null],
+  ];
 }
 
 function deletesOf(key: string): Batch {

@@ -82,8 +82,7 @@ class Sessions:
     lifetime = min(lifetime, self._max_age)
     reserve = _reserve_of(max(lifetime, min(previous.lifetime, self._max_age) if previous else 0))
     deadline = time.time() + lifetime
-    words = b"%d %d%s" % (deadline * 1000, lifetime * 1000, b" draft" if is_draft else b"")
-    batch = {key: value, _DEADLINE_PREFIX + key: words, KEEP_ALIVE_PREFIX + key: None}
+    batch = {key: value, **_deadline_of(key, deadline, lifetime, is_draft)}
     if previous is None:
       self._write_to_majority(key, batch, lifetime + reserve)
     else:
@@ -99,7 +98,10 @@ class Sessions:
       return session
     is_shortened = session.has_deadline and lifetime < session.lifetime - _ROUNDING_SECONDS
     if end < session.deadline and is_shortened:
-      return self.save(session.key, session.value, lifetime, previous=session)
+      # The deadline must expire together with the saved value.
+      self._db.transact({}, _deadline_of(session.key, end, lifetime, session.is_draft),
+                        ttl=min(session.saved_until - time.time(), TTL_MAX))
+      return session._replace(lifetime=lifetime, deadline=end, end=end)
     if end < session.deadline == session.end:  # No keep-alive would move that.
       return session
     needs_copy = session.saved_until < end + _RESERVE_MIN / 2
@@ -170,6 +172,11 @@ class _Majority:
 
 def _keys_of(key: str) -> list[str]:
   return [key, _DEADLINE_PREFIX + key, KEEP_ALIVE_PREFIX + key, MARKER_PREFIX + key]
+
+
+def _deadline_of(key: str, end: float, lifetime: float, is_draft: bool) -> dict[str, bytes | None]:
+  words = b"%d %d%s" % (end * 1000, lifetime * 1000, b" draft" if is_draft else b"")
+  return {_DEADLINE_PREFIX + key: words, KEEP_ALIVE_PREFIX + key: None}
 
 
 def _deletes_of(key: str) -> dict[str, bytes | None]:
