@@ -133,6 +133,21 @@ func TestACancelledCallDoesNotMakeTheClientLeaveItsNode(t *testing.T) {
 	must(t, errorOf(db.Get(background, "near")))
 }
 
+func TestACallWithHardlyAnyTimeDoesNotMakeTheClientLeaveItsNode(t *testing.T) {
+	near, far := startNode(t, "127.0.0.1"), startNode(t, "127.0.0.1")
+	endpoints := []string{near.endpoint, far.endpoint}
+	db := newClient(t, Config{Endpoints: endpoints, NoSessionToken: true})
+	must(t, errorOf(db.Put(background, "near", nil)))
+	near.freeze()
+	ctx, cancel := context.WithTimeout(background, 40*time.Millisecond)
+	defer cancel()
+	if errorOf(db.Get(ctx, "near")) == nil {
+		t.Fatal("a frozen node has answered")
+	}
+	near.thaw()
+	must(t, errorOf(db.Get(background, "near")))
+}
+
 func TestKeysAndValuesMayHoldAnyBytes(t *testing.T) {
 	const bytes = "\x00\xff\xc3"
 	db := startNode(t, "127.0.0.1").client()

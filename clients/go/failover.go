@@ -9,6 +9,9 @@ import (
 // shareCountMax is how many silent nodes use up the time of a call.
 const shareCountMax = 3
 
+// silenceMin is how long a node must have failed to answer before later calls leave it.
+const silenceMin = 50 * time.Millisecond
+
 // An effect says what a call does to the keys, and so whether it is sent again after an attempt of
 // unknown outcome.
 type effect int
@@ -47,6 +50,7 @@ func (f *failover) call(
 		share = timeout / time.Duration(count)
 	}
 	var failed *failures
+	isJudged := false
 	for index := f.begin(); ; {
 		conn, err := f.pool.hold(index)
 		if err != nil {
@@ -62,7 +66,7 @@ func (f *failover) call(
 		}
 		f.pool.release(conn)
 		if err == nil {
-			if failed != nil {
+			if isJudged {
 				f.prefer(index)
 			}
 			return nil
@@ -71,8 +75,11 @@ func (f *failover) call(
 			// An attempt in the last moments would only turn a refusal into an unknown outcome.
 			failed = newFailures(f.pool, effect, end.Add(-timeout/10))
 		}
-		// That the program has given up says nothing about the node.
-		goesOn := ctx.Err() != context.Canceled && !f.pool.isClosed() && f.judge(conn, err)
+		// That the program has given up, or has hardly any time, says nothing about the node.
+		isRushed := err.Reason == "DEADLINE_EXCEEDED" && share < silenceMin
+		isJudged = isJudged || !isRushed
+		goesOn := ctx.Err() != context.Canceled && !f.pool.isClosed() &&
+			(isRushed || f.judge(conn, err))
 		if err := failed.note(ctx, index, err, goesOn); err != nil {
 			return err
 		}
