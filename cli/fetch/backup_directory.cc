@@ -11,9 +11,12 @@
 #include <filesystem>
 #include <system_error>
 #include <utility>
+#include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
 #include "absl/time/time.h"
 #include "base/digest.h"
 #include "base/status_macros.h"
@@ -29,8 +32,9 @@ namespace {
 // Hidden, so that DIR/* are the snapshots.
 constexpr absl::string_view kLockName = ".fetch.lock";
 constexpr absl::string_view kPartialName = "fetch.partial";
-// What a snapshot is called while it is removed.
-constexpr absl::string_view kPrunedName = "pruned.partial";
+// While a snapshot is removed, its name stands between these.
+constexpr absl::string_view kPrunedPrefix = "pruned";
+constexpr absl::string_view kPrunedSuffix = ".partial";
 constexpr size_t kRootDigitCount = 16;
 
 // Returns the name of a fetched snapshot, and the one that it gets if that is taken.
@@ -59,6 +63,12 @@ bool AreOfOneCluster(const node::SnapshotInfo& a, const node::SnapshotInfo& b) {
     return a.file.header.node_id == b.file.header.node_id;
   }
   return a.origin->cluster_id == b.origin->cluster_id;
+}
+
+// Earlier versions have put no name between the two.
+bool IsPrunedName(absl::string_view name) {
+  return absl::ConsumePrefix(&name, kPrunedPrefix) && absl::ConsumeSuffix(&name, kPrunedSuffix) &&
+         (name.empty() || absl::StartsWith(name, "-slip-"));
 }
 
 bool Exists(const std::string& path) {
@@ -127,9 +137,9 @@ absl::StatusOr<std::unique_ptr<BackupDirectory>> BackupDirectory::Open(storage::
   SLIP_RETURN_IF_ERROR(fs->CreateDirectory(path));
   std::unique_ptr<BackupDirectory> directory(new BackupDirectory(fs, path, warnings));
   SLIP_RETURN_IF_ERROR(directory->Lock());
-  // On a share, no file can be removed while another program has it open. That must cost no backup.
-  if (const absl::Status removed = RemoveAll(storage::JoinPath(path, kPrunedName)); !removed.ok()) {
-    directory->Warn(removed.message());
+  SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> names, fs->ListDirectory(path));
+  for (const std::string& name : names) {
+    if (IsPrunedName(name)) directory->RemovePruned(storage::JoinPath(path, name));
   }
   if (!IsPlain(directory->partial_path())) SLIP_RETURN_IF_ERROR(directory->RemovePartial());
   SLIP_ASSIGN_OR_RETURN(node::SnapshotList list, node::ListSnapshots(fs, path));
@@ -169,6 +179,11 @@ std::string BackupDirectory::partial_path() const { return storage::JoinPath(pat
 
 absl::Status BackupDirectory::RemovePartial() { return RemoveAll(partial_path()); }
 
+// On a share, no file can be removed while another program has it open. That must cost no backup.
+void BackupDirectory::RemovePruned(const std::string& path) {
+  if (const absl::Status removed = RemoveAll(path); !removed.ok()) Warn(removed.message());
+}
+
 void BackupDirectory::Warn(absl::string_view text) {
   warnings_ << "slipctl: warning: " << text << "\n";
 }
@@ -188,7 +203,6 @@ absl::StatusOr<std::string> BackupDirectory::Name(const storage::SnapshotFile& f
 absl::Status BackupDirectory::Prune(const node::SnapshotInfo& fetched, uint32_t keep_count,
                                     absl::FunctionRef<void(const std::string& path)> removed) {
   if (fetched.was_forced()) return absl::OkStatus();
-  const std::string pruned_path = storage::JoinPath(path_, kPrunedName);
   uint32_t kept_count = 1;
   for (const node::SnapshotInfo& info : earlier_) {
     if (!HasFetchedName(info) || !AreOfOneCluster(info, fetched)) continue;
@@ -204,9 +218,15 @@ absl::Status BackupDirectory::Prune(const node::SnapshotInfo& fetched, uint32_t 
       Warn(absl::StrCat(Escape(info.path), " is not pruned: ", why));
       continue;
     }
-    SLIP_RETURN_IF_ERROR(fs_->RenameDirectory(info.path, pruned_path));
+    const std::string name = std::filesystem::path(info.path).filename();
+    const std::string pruned_path =
+        storage::JoinPath(path_, absl::StrCat(kPrunedPrefix, "-", name, kPrunedSuffix));
+    if (const absl::Status moved = fs_->RenameDirectory(info.path, pruned_path); !moved.ok()) {
+      Warn(absl::StrCat(Escape(info.path), " is not pruned: ", moved.message()));
+      continue;
+    }
     removed(info.path);
-    SLIP_RETURN_IF_ERROR(RemoveAll(pruned_path));
+    RemovePruned(pruned_path);
   }
   return absl::OkStatus();
 }

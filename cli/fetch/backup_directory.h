@@ -48,7 +48,8 @@ class BackupDirectory {
   // tells `removed` the path of each. It neither counts nor removes one whose name is not from
   // Name. One of a node that was behind does not count, and removes none. One with writes that
   // `fetched` may lack stays beyond the count, with a warning, and so does one that holds a
-  // directory of the user's.
+  // directory of the user's. What cannot be removed gets a warning too, and the next Open tries
+  // again.
   absl::Status Prune(const node::SnapshotInfo& fetched, uint32_t keep_count,
                      absl::FunctionRef<void(const std::string& path)> removed);
 
@@ -57,6 +58,7 @@ class BackupDirectory {
       : fs_(fs), path_(path), warnings_(*warnings) {}
 
   absl::Status Lock();
+  void RemovePruned(const std::string& path);
   void Warn(absl::string_view text);
 
   storage::FileSystem* const fs_;

@@ -311,6 +311,18 @@ class ShareTest(FetchTestCase):
         last = result.json
         self.assertEqual(self.verify(last["path"])["root"], node.root())
 
+  def test_a_file_that_cannot_be_removed_stops_no_pruning(self):
+    node = self.filled(3)
+    last = self.fetch(node).json["path"]
+    pathlib.Path(last, ".busy").touch()
+    for _ in range(2):
+      result = self.fetch(node, "--keep=1", **self.on_share(unlink=errno.EBUSY))
+      self.assertEqual(result.json["pruned"], [last])
+      self.assertIn("busy", result.error)
+      last = result.json["path"]
+    self.fetch(node)
+    self.assertEqual(list(self.backups.glob("pruned*")), [])
+
   def test_a_sync_that_fails_is_still_an_error(self):
     self.fetch(self.filled(3), code=ERROR, **self.on_share(fsync=errno.EIO))
     self.assertEqual(list(self.backups.glob("slip-*")), [])

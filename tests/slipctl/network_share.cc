@@ -1,6 +1,6 @@
 // A library to be loaded into a program before all others. It makes calls fail as they do on some
 // network shares, each with the errno that its variable holds: SHARE_LINK, SHARE_FLOCK, and
-// SHARE_FSYNC for the sync of a directory.
+// SHARE_FSYNC for the sync of a directory. SHARE_UNLINK is for files whose names end with ".busy".
 
 #include <fcntl.h>
 #include <sys/file.h>
@@ -10,6 +10,7 @@
 
 #include <cerrno>
 #include <cstdlib>
+#include <string>
 
 namespace {
 
@@ -23,6 +24,11 @@ bool Fails(const char* variable) {
 
 extern "C" int link(const char* from, const char* to) noexcept {
   return Fails("SHARE_LINK") ? -1 : linkat(AT_FDCWD, from, AT_FDCWD, to, 0);
+}
+
+extern "C" int unlinkat(int directory, const char* path, int flags) noexcept {
+  if (std::string(path).ends_with(".busy") && Fails("SHARE_UNLINK")) return -1;
+  return static_cast<int>(syscall(SYS_unlinkat, directory, path, flags));
 }
 
 extern "C" int flock(int descriptor, int operation) noexcept {
