@@ -61,6 +61,16 @@ void AddWrittenPipes(pid_t process, std::set<std::string>& pipes) {
   }
 }
 
+// Returns those that read a pipe which is neither in `ignored` nor the input of this process.
+std::vector<pid_t> ReadersAmong(std::vector<pid_t> processes, std::set<std::string> ignored) {
+  ignored.insert(PipeOf("/proc/self/fd/0"));
+  std::erase_if(processes, [&ignored](pid_t process) {
+    const std::string input = PipeOf(absl::StrCat("/proc/", process, "/fd/0"));
+    return input.empty() || ignored.contains(input);
+  });
+  return processes;
+}
+
 }  // namespace
 
 absl::Status CheckProcessTable() {
@@ -92,15 +102,13 @@ std::vector<pid_t> ListDescendants(const std::vector<pid_t>& spared) {
   return found;
 }
 
+std::vector<pid_t> ListPipeReaders() { return ReadersAmong(ListDescendants(), {}); }
+
 std::vector<pid_t> ListFilters() {
-  std::vector<pid_t> processes = ListDescendants();
-  std::set<std::string> open_pipes = {PipeOf("/proc/self/fd/0")};
-  for (const pid_t process : processes) AddWrittenPipes(process, open_pipes);
-  std::erase_if(processes, [&open_pipes](pid_t process) {
-    const std::string input = PipeOf(absl::StrCat("/proc/", process, "/fd/0"));
-    return input.empty() || open_pipes.contains(input);
-  });
-  return processes;
+  const std::vector<pid_t> processes = ListDescendants();
+  std::set<std::string> written;
+  for (const pid_t process : processes) AddWrittenPipes(process, written);
+  return ReadersAmong(processes, written);
 }
 
 bool KillDescendants(const std::vector<pid_t>& spared) {

@@ -18,9 +18,12 @@ absl::Status CheckProcessTable();
 // Returns parents before their children. Leaves out `spared`, and all below those.
 std::vector<pid_t> ListDescendants(const std::vector<pid_t>& spared = {});
 
-// Returns the descendants that read a pipe to which no descendant writes any more, but for this
-// process's own input. Such a *filter* has all its input, and is about to write the last of its
-// output, as gzip is after `dump > >(gzip >file)` has ended.
+// Returns the descendants whose input is a pipe, but for this process's own input.
+std::vector<pid_t> ListPipeReaders();
+
+// Returns those of them to whose pipe no descendant writes any more. Such a *filter* has all its
+// input, and is about to write the last of its output, as gzip is after `dump > >(gzip >file)` has
+// ended.
 std::vector<pid_t> ListFilters();
 
 // Kills the descendants but for `spared`, and takes the exit status of every child that has ended.

@@ -42,7 +42,8 @@ enum class Reach { kSlipctl, kGroup, kAll };
 bool IsSystemd(pid_t process) {
   std::string name;
   std::getline(std::ifstream(absl::StrCat("/proc/", process, "/comm")), name);
-  return name == "systemd";
+  // A hardened service does not see the first process.
+  return name == "systemd" || (name.empty() && process == 1);
 }
 
 // Takes `signal` from this process's pending ones, and returns whether it was among them.
@@ -94,6 +95,7 @@ class Supervisor {
     end_.is_overdue = !is_over_;
     if (is_over_) Linger();
     end_.has_left_processes = is_over_ && has_children_;
+    if (end_.has_left_processes && !end_.has_cut_output && !IsDue()) EndWriters();
     if (has_children_) EndAll();
     return end_;
   }
@@ -214,15 +216,29 @@ class Supervisor {
     end_.is_overdue = IsDue();
   }
 
+  // A helper in the background may hold the pipe of a filter open, so the helpers end first.
+  void EndWriters() {
+    const std::vector<pid_t> readers = ListPipeReaders();
+    if (readers.empty()) return;
+    for (const pid_t process : ListDescendants()) {
+      if (std::find(readers.begin(), readers.end(), process) == readers.end()) Terminate(process);
+    }
+    Linger();
+  }
+
+  void Terminate(pid_t process) {
+    // A process that is tidying up after a SIGTERM must not get a second one.
+    const bool is_told =
+        !terminated_.insert(process).second || IsWithin(reach_of_sigterm_, process);
+    if (end_.is_overdue || !is_told) ::kill(process, SIGTERM);
+    ::kill(process, SIGCONT);
+  }
+
   void EndAll() {
     const absl::Duration grace_end = std::min(deadline_, BootNow() + options_.grace);
     const auto left = [&] { return std::min(grace_end, deadline_) - BootNow(); };
     if (left() > absl::ZeroDuration()) {
-      for (const pid_t process : ListDescendants()) {
-        // A process that is tidying up after the user's SIGTERM must not get a second one.
-        if (end_.is_overdue || !IsWithin(reach_of_sigterm_, process)) ::kill(process, SIGTERM);
-        ::kill(process, SIGCONT);
-      }
+      for (const pid_t process : ListDescendants()) Terminate(process);
     }
     while (has_children_ && left() > absl::ZeroDuration()) Step(std::min(grace_end, deadline_));
     end_.has_survivors = has_children_ && !KillDescendants();
@@ -238,6 +254,7 @@ class Supervisor {
   bool is_over_ = false;  // The command has ended, or will never start.
   bool has_children_ = false;
   std::set<pid_t> filters_;  // All that were seen since the command's end.
+  std::set<pid_t> terminated_;
   Reach reach_of_sigterm_ = Reach::kSlipctl;
   JobEnd end_;
 };

@@ -183,6 +183,10 @@ class NodeTest(TestCase):
     self.assertIn("output may be incomplete", holder.read("error"))
     self.assert_released()
 
+  def test_a_helper_that_holds_the_pipe_open_does_not_cut_the_output(self):
+    result = self.lock(OK, "--", "bash", "-c", f"exec > >(wc -l); {IDLE} & seq 1000")
+    self.assertEqual(result.text, "1000\n")
+
   def test_does_not_wait_for_a_pipeline_that_the_command_has_left_running(self):
     result = self.lock(OK, "--linger=1h", "--", "sh", "-c", f"{IDLE} | cat &")
     self.assertIn("left processes running", result.error)
