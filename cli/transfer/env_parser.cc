@@ -34,6 +34,8 @@ constexpr absl::string_view kHasExpansion =
     "has \"${\" or \"$(\", which is stored as it is; many programs would expand it";
 constexpr absl::string_view kHasShellEscape =
     "has a backslash that is stored; a shell would take it for an escape";
+constexpr absl::string_view kHasShellWords =
+    "has a blank, \";\" or quotes within a value, which are stored; a shell would not store them";
 constexpr absl::string_view kHasCurlyQuotes = "has typographic quotes, which are stored";
 
 bool BeginsExpansion(absl::string_view text) {
@@ -51,7 +53,8 @@ absl::string_view DoubtAbout(absl::string_view value) {
 }
 
 // Returns the other language that an assignment is written in; empty if none is seen.
-absl::string_view OtherLanguageOf(absl::string_view name, absl::string_view value) {
+absl::string_view OtherLanguageOf(absl::string_view name, absl::string_view uncut) {
+  const absl::string_view value = WithoutComment(uncut);
   if (absl::StartsWith(name, ";") || absl::StartsWith(name, "//")) {
     return "a comment that does not begin with \"#\"";
   }
@@ -60,7 +63,7 @@ absl::string_view OtherLanguageOf(absl::string_view name, absl::string_view valu
     return "an assignment of make or of a shell, with \"+=\", \":=\" or \"?=\"";
   }
   if (absl::StartsWith(value, "\"\"\"") || absl::StartsWith(value, "'''")) return "triple quotes";
-  if (absl::StartsWith(value, "$'") && value.size() > 2 && absl::EndsWith(value, "'")) {
+  if (absl::StartsWith(value, "$'") && absl::StrContains(uncut.substr(2), '\'')) {
     return "the quotes $'...' of bash";
   }
   const bool is_quoted = !value.empty() && absl::StrContains(kEnvQuotes, value.front());
@@ -86,21 +89,23 @@ absl::StatusOr<PairParser::Outcome> EnvParser::Take(const TextLine& line, Pair& 
   if (text.empty() || text.front() == '#') return Outcome::kNothing;
   const size_t equals = text.find('=');
   absl::string_view name = absl::StripAsciiWhitespace(text.substr(0, equals));
-  if (absl::ConsumePrefix(&name, "export ") || absl::ConsumePrefix(&name, "export\t")) {
-    name = absl::StripLeadingAsciiWhitespace(name);
-  }
+  const bool is_exported =
+      absl::ConsumePrefix(&name, "export ") || absl::ConsumePrefix(&name, "export\t");
+  name = absl::StripLeadingAsciiWhitespace(name);
   if (equals == absl::string_view::npos ||
       name.find_first_of(" \t\"'`") != absl::string_view::npos) {
     return absl::InvalidArgumentError(absl::StrCat("is not NAME=VALUE: ", Quote(text)));
   }
   const absl::string_view bare = WithoutComment(text.substr(equals + 1));
-  if (const absl::string_view other = OtherLanguageOf(name, bare); !other.empty()) {
+  const absl::string_view value = absl::StripLeadingAsciiWhitespace(text.substr(equals + 1));
+  if (const absl::string_view other = OtherLanguageOf(name, value); !other.empty()) {
     return absl::InvalidArgumentError(
         absl::StrCat("has ", other, ", which import does not read: ", Quote(text)));
   }
-  const absl::string_view value = absl::StripLeadingAsciiWhitespace(text.substr(equals + 1));
   if (value.empty() || !absl::StrContains(kEnvQuotes, value.front())) {
     if (const absl::string_view doubt = DoubtAbout(bare); !doubt.empty()) Doubt(doubt);
+    if (is_exported && bare.find_first_of(" \t;\"'") != absl::string_view::npos)
+      Doubt(kHasShellWords);
     pair = {.key = name, .value = bare};
     return Outcome::kPair;
   }

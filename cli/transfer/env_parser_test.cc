@@ -70,9 +70,11 @@ std::string RemarkOn(absl::string_view text) {
 
 TEST(EnvParserTest, SaysWhatOtherProgramsReadDifferently) {
   const std::pair<const char*, const char*> cases[] = {
-      {"A=`date`", "backticks"},          {"A=${B}/x", "expand"},   {"A=\"$(date)\"", "expand"},
-      {"A=-Dx=1 \\\n-Dy=2", "backslash"}, {"A=x\\ y", "backslash"}, {"A=\"\\`\"", "backslash"},
-      {"A=\u201cx\u201d", "typographic"},
+      {"A=`date`", "backticks"},          {"A=${B}/x", "expand"},
+      {"A=\"$(date)\"", "expand"},        {"A=-Dx=1 \\\n-Dy=2", "backslash"},
+      {"A=x\\ y", "backslash"},           {"A=\"\\`\"", "backslash"},
+      {"A=\u201cx\u201d", "typographic"}, {"export A=1 B=2", "a blank"},
+      {"export A=1;", "a blank"},
   };
   for (const auto& [text, word] : cases) EXPECT_THAT(RemarkOn(text), HasSubstr(word)) << text;
   EXPECT_EQ(RemarkOn("A='${B}'\nB=\"\\${C}\"\nC=pa$s\nD=C:\\temp # ${E}\n"), "");
@@ -81,6 +83,7 @@ TEST(EnvParserTest, SaysWhatOtherProgramsReadDifferently) {
 TEST(EnvParserTest, SaysWhatIsWrong) {
   EXPECT_THAT(Parse("A=1\nB\n"), Refuses("line 2 is not NAME=VALUE"));
   EXPECT_THAT(Parse("set A=1\n"), Refuses("line 1 is not NAME=VALUE"));
+  EXPECT_THAT(Parse("A=$'x #y'\n"), Refuses("line 1 has the quotes $'...' of bash"));
   EXPECT_THAT(Parse("A='it''s'\n"), Refuses("line 1 has text behind its closing quote"));
   EXPECT_THAT(Parse("A=1\nB=\"2\nC=3\n"), Refuses("line 2 opens a quote that is not closed"));
   EXPECT_THAT(Parse("A=\xe4\n"), Refuses("line 1 is not UTF-8"));
