@@ -351,7 +351,9 @@ class ShareTest(FetchTestCase):
       litter(directory)
     self.verify(first)
     result = self.fetch(node, "--keep=1")
-    self.assertEqual((result.json["pruned"], result.json["moved_bytes"]), ([str(first)], 0))
+    self.assertEqual(result.json["pruned"], [str(first)])
+    # The log gets one more block, its witness, when it falls idle.
+    self.assertIn(result.json["moved_bytes"], (0, 4096))
     self.assertIn(f'{used} is not pruned: somebody has put the directory "Restored here"',
                   result.error)
     # The new snapshot must not depend on what was beside its files.
