@@ -15,6 +15,8 @@ void RegisterChecker::OnLevelReached(const LevelCall& call, const base::Version&
   returned_[call.key].insert(version);
   const auto floor = floors_.extract(call.id);
   if (floor.empty() || version >= floor.mapped()) return;
+  // The last disk that had it may have been replaced during the call.
+  if (copies_->Of(call.key).lost.contains(floor.mapped())) return;
   failures_->Report("register", absl::StrCat("a read at level ", gossip::LevelName(call.level),
                                              " returns ", call.key, "@", base::ToString(version),
                                              " after ", base::ToString(floor.mapped())));
