@@ -13,8 +13,10 @@ wait 3s
     c -> a  list: 103 keys
     c -> a  fetch 103 keys
 
-# It serves at level one, but counts for no quorum: the forgotten write may be on b alone.
+# It serves at level one, where it asks a first. It counts for no quorum: the forgotten write may be
+# on b alone.
 get c key7
+    c -> a  ask for the version of key7
     c answers: value
 votes
     a
