@@ -115,10 +115,7 @@ export class Sessions {
     const previousMs = Math.min(previous?.lifetimeMs ?? 0, this.#maxAgeMs);
     const reserveMs = reserveOf(Math.max(lifetimeMs, previousMs));
     const deadline = Date.now() + lifetimeMs;
-    const batch: Batch = [
-      [key, value],
-      ...deadlineOf(key, deadline, lifetimeMs),
-    ];
+    const batch: Batch = [[key, value], ...deadlineOf(key, deadline, lifetimeMs)];
     if (previous) await this.#client.transact({}, batch, { ttlMs: lifetimeMs + reserveMs });
     else await this.#writeToMajority(batch, lifetimeMs + reserveMs);
     const savedUntil = deadline + reserveMs;

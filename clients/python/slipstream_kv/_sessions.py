@@ -82,7 +82,7 @@ class Sessions:
     lifetime = min(lifetime, self._max_age)
     reserve = _reserve_of(max(lifetime, min(previous.lifetime, self._max_age) if previous else 0))
     deadline = time.time() + lifetime
-    batch = {key: value, **_deadline_of(key, deadline, lifetime, is_draft)}
+    batch: dict[str, bytes | None] = {key: value, **_deadline_of(key, deadline, lifetime, is_draft)}
     if previous is None:
       self._write_to_majority(key, batch, lifetime + reserve)
     else:
