@@ -92,11 +92,13 @@ Entry JudgeEntry(const Epoch& heard, Delivery delivery, const Hearer& hearer) {
   if (heard.cluster_id == present.forced_from) return Entry::kNone;
   if (hearer.past != Past::kAmongOthers) return FromOutside(heard, delivery, hearer);
 
-  // An operator has added a non-voter that has outlived its voters.
+  // An operator has added a non-voter that has outlived its voters. If both of its seats may merge,
+  // it must not go back and forth: it stays where it reaches a voter.
   const Seat* const seat = heard.SeatOf(hearer.node_id);
   const Seat* const before = present.SeatOf(hearer.node_id);
   const bool is_adopted = seat != nullptr && seat->may_merge && before != nullptr &&
-                          before->role == MemberRole::kNonVoter && !before->may_merge;
+                          before->role == MemberRole::kNonVoter &&
+                          (!before->may_merge || hearer.is_stranded);
   return is_adopted ? Entry::kMerge : Entry::kNone;
 }
 

@@ -22,6 +22,7 @@ struct Hearer {
   MachineNames machine = {};
   Past past = Past::kAmongOthers;
   bool is_merging = false;
+  bool is_stranded = false;  // As in PhaseFacts.
   const Epoch& present;
   const Epoch& accepted;  // As in its Promise.
 };

@@ -152,5 +152,16 @@ TEST_F(EntryTest, ALineageBeginsOnlyWhenAllMembersCanReadIt) {
   EXPECT_EQ(Judge(upgraded, old, Past::kAmongOthers), Entry::kFollow);
 }
 
+TEST_F(EntryTest, ANonVoterWhoseSeatMayStillMergeIsAdoptedOnlyWhileItIsStranded) {
+  const Candidate edge = Node(4, {.brings_keys = true});
+  const Epoch own = With(three_, edge, MemberRole::kNonVoter);
+  const Epoch other = With(Next({}, Founded(8, {Node(8)})), edge, MemberRole::kNonVoter);
+  const Epoch none;
+  Hearer hearer{.node_id = 4, .present = own, .accepted = none};
+  EXPECT_EQ(JudgeEntry(other, Delivery::kOffered, hearer), Entry::kNone);
+  hearer.is_stranded = true;
+  EXPECT_EQ(JudgeEntry(other, Delivery::kOffered, hearer), Entry::kMerge);
+}
+
 }  // namespace
 }  // namespace slipstream::gossip

@@ -77,11 +77,15 @@ gossip::Entry JudgeEntry(const gossip::Epoch& heard, gossip::Delivery delivery,
   gossip::Past past = file.is_pristine ? gossip::Past::kNew : gossip::Past::kAmongOthers;
   if (HasRunAlone(file, engine.node_id()) && engine.appended_lsn() != 0)
     past = gossip::Past::kAlone;
+  // A node that has been among others offers its keys only while it is stranded.
+  const bool is_stranded =
+      past == gossip::Past::kAmongOthers && state.view.Get()->heartbeat.progress.brings_keys;
   return gossip::JudgeEntry(heard, delivery,
                             {.node_id = engine.node_id(),
                              .machine = state.options.machine,
                              .past = past,
                              .is_merging = file.is_merging,
+                             .is_stranded = is_stranded,
                              .present = file.epoch,
                              .accepted = file.promise.accepted});
 }
@@ -197,7 +201,7 @@ void Seating::NoteEpoch(const gossip::Epoch& epoch, MembersFile& file) const {
 void Seating::Settle(absl::Time now) {
   Describe();
   if (contacts_.Review(now)) Describe();
-  ReviewPast();
+  if (ReviewPast()) Describe();
 }
 
 void Seating::Review(absl::Time now) {
@@ -216,13 +220,13 @@ void Seating::Review(absl::Time now) {
   contacts_.Wish(now);
 }
 
-void Seating::ReviewPast() {
+bool Seating::ReviewPast() {
   const std::shared_ptr<const MembersFile> file = state_.store.members().saved();
-  if (!file->is_pristine || state_.epoch.number != 0) return;
+  if (!file->is_pristine || state_.epoch.number != 0) return false;
   const bool expects = state_.phase != gossip::Phase::kAlone &&
                        (file->expects_cluster || state_.store.engine().appended_lsn() == 0);
-  if (expects != file->expects_cluster)
-    Save([expects](MembersFile& next) { next.expects_cluster = expects; });
+  return expects != file->expects_cluster &&
+         Save([expects](MembersFile& next) { next.expects_cluster = expects; });
 }
 
 void Seating::HearFloors() {

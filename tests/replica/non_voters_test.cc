@@ -1,6 +1,7 @@
 // Non-voters do not hurt the voters, and keep their writes.
 
 #include <cstddef>
+#include <variant>
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
@@ -113,6 +114,45 @@ TEST_F(NonVotersTest, OneThatIsTakenBackLateMergesOnlyItsOwnWrites) {
   Settle();
   EXPECT_EQ(Everywhere("sale"), "v v v");
   EXPECT_EQ(Everywhere("first"), "- - -");
+}
+
+TEST_F(NonVotersTest, AnEmptyOneNeverSaysThatItBringsKeys) {
+  size_t application_count = 0;
+  cluster_.observer = [&](size_t from, size_t, const PeerRequest& request, PeerResponse&) {
+    const auto* const exchange = std::get_if<ExchangeRootsRequest>(&request);
+    if (from != 1 || exchange == nullptr || !exchange->heartbeat->progress.is_applying) return;
+    ++application_count;
+    EXPECT_FALSE(exchange->heartbeat->progress.brings_keys);
+  };
+  const size_t edge = BootNew({.join = {"node0"}, .is_non_voter = true});
+  EXPECT_FALSE(cluster_.at(edge).view()->heartbeat.progress.brings_keys);
+  Rest();
+  EXPECT_GT(application_count, 0);
+}
+
+TEST_F(NonVotersTest, OneThatLosesItsVotersInTheMiddleOfItsJoinIsTakenBack) {
+  const size_t edge = BootNew({});
+  cluster_.Put(edge, "before the join", "v");
+  cluster_.observer = [&](size_t, size_t, const PeerRequest&, PeerResponse&) {
+    if (EpochOf(edge).seats.size() == 2) cluster_.Isolate(edge, true);
+  };
+  Reboot(edge);
+  Rest();
+  cluster_.observer = nullptr;
+  ASSERT_TRUE(EpochOf(edge).seats.back().may_merge);
+  cluster_.Put(edge, "sale", "v");
+
+  BootFrom(0, nullptr);
+  cluster_.Put(0, "restored", "v");
+  BootNew({.join = {"node0"}});
+  Settle();
+  cluster_.Isolate(edge, false);
+  Rest();
+  ASSERT_OK(cluster_.Change(0, {.endpoint = "node1", .wants_no_vote = true}));
+  Settle();
+  for (const char* const key : {"before the join", "sale", "restored"})
+    EXPECT_EQ(Everywhere(key), "v v v") << key;
+  Collect(0);
 }
 
 }  // namespace
