@@ -85,6 +85,15 @@ absl::Status CheckCandidate(const Candidate& candidate, const Candidate& own) {
   }
   if (has_lineage && theirs.brings_keys) return absl::OkStatus();
   if (IsOfOtherCluster(theirs, own.progress)) {
+    if (has_lineage && theirs.wants_no_vote) {
+      return Refuse(
+          candidate,
+          absl::StrCat(
+              "has been in another cluster. If the voters of that one are lost, give it --join "
+              "with a voter of this one, "
+              "and add it again: it then keeps its writes. Otherwise it cannot bring its data",
+              kStartOverAdvice));
+    }
     return Refuse(candidate, absl::StrCat("has been in another cluster", kStartOverAdvice));
   }
   if (theirs.floor.hlc > own.progress.floor.hlc) {
@@ -148,6 +157,10 @@ absl::StatusOr<Epoch> Added(const Epoch& present, const Candidate& candidate, Me
   for (Seat& seat : next.seats) {
     if (seat.node_id != candidate.summary.node_id) continue;
     if (seat.role != MemberRole::kVoter || role != MemberRole::kJoining) seat.role = role;
+    // A stranded non-voter may have gone back to its dead cluster since it was first added.
+    if (seat.role == MemberRole::kNonVoter && candidate.progress.brings_keys &&
+        IsOfOtherCluster(candidate.progress, {.cluster_id = present.cluster_id}))
+      seat.may_merge = true;
     return next;
   }
   if (next.seats.size() == kSeatsMax) {

@@ -96,9 +96,9 @@ Entry JudgeEntry(const Epoch& heard, Delivery delivery, const Hearer& hearer) {
   // it must not go back and forth: it stays where it reaches a voter.
   const Seat* const seat = heard.SeatOf(hearer.node_id);
   const Seat* const before = present.SeatOf(hearer.node_id);
-  const bool is_adopted = seat != nullptr && seat->may_merge && before != nullptr &&
-                          before->role == MemberRole::kNonVoter &&
-                          (!before->may_merge || hearer.is_stranded);
+  const bool was_settled =
+      before != nullptr && before->role == MemberRole::kNonVoter && !before->may_merge;
+  const bool is_adopted = seat != nullptr && seat->may_merge && (was_settled || hearer.is_stranded);
   return is_adopted ? Entry::kMerge : Entry::kNone;
 }
 

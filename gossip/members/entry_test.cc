@@ -163,5 +163,15 @@ TEST_F(EntryTest, ANonVoterWhoseSeatMayStillMergeIsAdoptedOnlyWhileItIsStranded)
   EXPECT_EQ(JudgeEntry(other, Delivery::kOffered, hearer), Entry::kMerge);
 }
 
+TEST_F(EntryTest, AStrandedNonVoterThatHasASeatIsAdoptedWhenItIsAddedAgain) {
+  const Epoch dead = With(three_, Node(4), MemberRole::kNonVoter);
+  const Epoch seated = With(Next({}, Founded(8, {Node(8)})), Node(4), MemberRole::kNonVoter);
+  EXPECT_EQ(Judge(seated, dead, Past::kAmongOthers, 4), Entry::kNone);
+  const Candidate stranded =
+      Node(4, {.cluster_id = dead.cluster_id, .epoch = dead.number, .brings_keys = true});
+  EXPECT_EQ(Judge(With(seated, stranded, MemberRole::kNonVoter), dead, Past::kAmongOthers, 4),
+            Entry::kMerge);
+}
+
 }  // namespace
 }  // namespace slipstream::gossip

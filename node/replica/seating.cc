@@ -168,8 +168,9 @@ bool Seating::Reopen(Reopening reopening) {
 void Seating::NoteNewCluster(gossip::Entry entry, MembersFile& file) const {
   storage::Engine& engine = state_.store.engine();
   const bool is_foreign = entry == gossip::Entry::kMerge;
+  // A node that was still merging has taken no records from the cluster that it leaves.
+  file.is_adopted = is_foreign && (file.is_merging ? file.is_adopted : !file.is_pristine);
   file.is_merging = is_foreign && engine.appended_lsn() != 0;
-  file.is_adopted = is_foreign && !file.is_pristine;
   // Any other directory may be an old disk of that cluster, which was right up to its own floor.
   file.stable = is_foreign || state_.store.floors().is_stale() ? 0 : engine.floor().hlc;
   file.has_lost_epoch = false;
@@ -349,6 +350,10 @@ gossip::PhaseFacts Seating::GatherFacts(const MembersFile& file) const {
   // A list with all voters and this node can only mean that the node is to be added.
   const bool is_listed = seat == nullptr && file.ready_in == 0 &&
                          (state_.options.is_in_peers || book.ListsSelf()) && book.ListsAllVoters();
+  // It may have lost its seat by a long absence, or not have got one yet.
+  const bool is_non_voter =
+      seat != nullptr ? seat->role == gossip::MemberRole::kNonVoter
+                      : state_.options.is_non_voter && epoch.number != 0 && !file.is_pristine;
   return {.epoch = epoch.number,
           .ready_in = file.ready_in,
           .has_peers = !state_.members().others().empty(),
@@ -369,8 +374,7 @@ gossip::PhaseFacts Seating::GatherFacts(const MembersFile& file) const {
           .wants_to_join = !book.join().empty() || state_.options.is_non_voter || is_listed,
           .has_lost_epoch = file.has_lost_epoch,
           .has_run_alone = HasRunAlone(file, node_id_),
-          .is_stranded =
-              seat != nullptr && seat->role == gossip::MemberRole::kNonVoter && IsStranded()};
+          .is_stranded = is_non_voter && IsStranded()};
 }
 
 bool Seating::IsStranded() const {

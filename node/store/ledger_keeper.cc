@@ -31,6 +31,7 @@ absl::Status LedgerKeeper::Load(base::ActorId last_actor) {
   const absl::StatusOr<MarksFile> file = ReadMarksFile(parts_.fs, parts_.directory);
   if (file.ok()) {
     set_others(file->others);
+    line_ = file->line;  // It stays true whatever the log has lost.
     if (file->lsn > opened_lsn_ || HasLostDurable(parts_.engine->recovery_report())) {
       parts_.ledger->set_doubt(gossip::Doubt::kLostRecords);
     } else if (file->actor == last_actor) {  // Else a life in between may have lost something.
@@ -55,7 +56,6 @@ void LedgerKeeper::TakeOver(const MarksFile& file) {
     if (file.votes) ledger.set_doubt(gossip::Doubt::kNone);
     if (!is_surveyed_) ledger.Raise({parts_.engine->last_hlc(), file.actor}, file.base);
   }
-  line_ = file.line;
   line_.Add(base::Version{ledger.Of(file.actor), file.actor});
   base_ = ledger.heads();
   base_.RemoveThrough({~base::Hlc{0}, gossip::kEveryActor});
@@ -131,6 +131,8 @@ MarksFile LedgerKeeper::Capture() const {
                  .ahead = parts_.ledger->ahead(),
                  .others = others(),
                  .marks = parts_.ledger->marks()};
+  // Its mark does not show that this life has written, once the floor has passed that mark.
+  file.line.Add(base::Version{parts_.order->AwaitWritten(0), file.actor});
   file.lsn = parts_.engine->appended_lsn();
   if (file.lsn != lsn_before) file.is_exact = false;
   return file;

@@ -50,14 +50,24 @@ absl::Status MoveStore(storage::FileSystem* fs, absl::string_view directory,
   return fs->SyncDirectory(directory);
 }
 
+absl::Status RemoveDurably(storage::FileSystem* fs, absl::string_view directory,
+                           absl::string_view name) {
+  SLIP_RETURN_IF_ERROR(RemoveIfThere(fs, directory, name));
+  return fs->SyncDirectory(directory);
+}
+
+// Leaves a file that vouches for nothing, but still tells which writes are the node's own.
+absl::Status DropMarks(storage::FileSystem* fs, absl::string_view directory) {
+  const absl::StatusOr<MarksFile> old = ReadMarksFile(fs, directory);
+  if (!old.ok()) return RemoveDurably(fs, directory, kMarksFileName);
+  return storage::ReplaceFile(fs, directory, kMarksFileName, EncodeMarksFile({.line = old->line}));
+}
+
 absl::Status DropFloor(storage::FileSystem* fs, absl::string_view directory) {
   // The log is right without a floor, but the runs that the index names are not.
-  for (const absl::string_view name :
-       {storage::kIndexFileName, kMarksFileName, storage::kFloorFileName}) {
-    SLIP_RETURN_IF_ERROR(RemoveIfThere(fs, directory, name));
-    SLIP_RETURN_IF_ERROR(fs->SyncDirectory(directory));
-  }
-  return absl::OkStatus();
+  SLIP_RETURN_IF_ERROR(RemoveDurably(fs, directory, storage::kIndexFileName));
+  SLIP_RETURN_IF_ERROR(DropMarks(fs, directory));
+  return RemoveDurably(fs, directory, storage::kFloorFileName);
 }
 
 std::string AsideOf(absl::string_view directory, const MembersFile& file) {

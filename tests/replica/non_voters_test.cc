@@ -101,6 +101,9 @@ TEST_F(NonVotersTest, OneBehindNatThatOutlivesItsVotersIsTakenBackWithItsWritesB
 
 TEST_F(NonVotersTest, OneThatIsTakenBackLateMergesOnlyItsOwnWrites) {
   const size_t edge = AddEdge();
+  cluster_.Put(edge, "of an earlier life", "v");
+  Collect(0);
+  Reboot(edge);
   cluster_.Isolate(edge, true);
   cluster_.Put(edge, "sale", "v");
   BootFrom(0, nullptr);
@@ -113,6 +116,7 @@ TEST_F(NonVotersTest, OneThatIsTakenBackLateMergesOnlyItsOwnWrites) {
   ASSERT_OK(cluster_.Change(0, {.endpoint = "node1", .wants_no_vote = true}));
   Settle();
   EXPECT_EQ(Everywhere("sale"), "v v v");
+  EXPECT_EQ(Everywhere("of an earlier life"), "v v v");
   EXPECT_EQ(Everywhere("first"), "- - -");
 }
 
@@ -120,21 +124,21 @@ TEST_F(NonVotersTest, AnEmptyOneNeverSaysThatItBringsKeys) {
   size_t application_count = 0;
   cluster_.observer = [&](size_t from, size_t, const PeerRequest& request, PeerResponse&) {
     const auto* const exchange = std::get_if<ExchangeRootsRequest>(&request);
-    if (from != 1 || exchange == nullptr || !exchange->heartbeat->progress.is_applying) return;
+    if (from != 1 || exchange == nullptr || !exchange->application.has_value()) return;
     ++application_count;
-    EXPECT_FALSE(exchange->heartbeat->progress.brings_keys);
+    EXPECT_FALSE(exchange->application->brings_keys);
   };
-  const size_t edge = BootNew({.join = {"node0"}, .is_non_voter = true});
-  EXPECT_FALSE(cluster_.at(edge).view()->heartbeat.progress.brings_keys);
-  Rest();
+  AddEdge();
   EXPECT_GT(application_count, 0);
 }
 
 TEST_F(NonVotersTest, OneThatLosesItsVotersInTheMiddleOfItsJoinIsTakenBack) {
   const size_t edge = BootNew({});
   cluster_.Put(edge, "before the join", "v");
+  Collect(edge);  // Its join then costs it its floor and its marks.
   cluster_.observer = [&](size_t, size_t, const PeerRequest&, PeerResponse&) {
-    if (EpochOf(edge).seats.size() == 2) cluster_.Isolate(edge, true);
+    if (EpochOf(edge).seats.size() == 2 && cluster_.at(edge).engine().floor().hlc == 0)
+      cluster_.Isolate(edge, true);
   };
   Reboot(edge);
   Rest();
@@ -146,6 +150,7 @@ TEST_F(NonVotersTest, OneThatLosesItsVotersInTheMiddleOfItsJoinIsTakenBack) {
   cluster_.Put(0, "restored", "v");
   BootNew({.join = {"node0"}});
   Settle();
+  Collect(0);
   cluster_.Isolate(edge, false);
   Rest();
   ASSERT_OK(cluster_.Change(0, {.endpoint = "node1", .wants_no_vote = true}));
@@ -153,6 +158,44 @@ TEST_F(NonVotersTest, OneThatLosesItsVotersInTheMiddleOfItsJoinIsTakenBack) {
   for (const char* const key : {"before the join", "sale", "restored"})
     EXPECT_EQ(Everywhere(key), "v v v") << key;
   Collect(0);
+}
+
+TEST_F(NonVotersTest, OneThatHasLostItsSeatAndThenItsVotersIsTakenBack) {
+  const size_t edge = AddEdge();
+  cluster_.Isolate(edge, true);
+  cluster_.Put(edge, "sale", "v");
+  Rest();
+  ASSERT_OK(Remove(0, {"name1"}));
+  cluster_.Isolate(edge, false);
+  Settle();
+  ASSERT_EQ(MembersOf(edge), "name0");
+
+  cluster_.Isolate(edge, true);
+  BootFrom(0, nullptr);
+  BootNew({.join = {"node0"}});
+  Settle();
+  cluster_.Isolate(edge, false);
+  Settle();
+  ASSERT_EQ(MembersOf(0), "name0 name2");
+  ASSERT_OK(cluster_.Change(0, {.endpoint = "node1", .wants_no_vote = true}));
+  Settle();
+  EXPECT_EQ(Everywhere("sale"), "v v v");
+}
+
+TEST_F(NonVotersTest, OneWhoseVotersAreRestoredElsewhereIsTakenBackAsTheRefusalAdvises) {
+  const size_t edge = AddEdge();
+  cluster_.Kill(0);
+  cluster_.Put(edge, "sale", "v");
+  const size_t voter = BootNew({});
+  BootNew({.join = {"node2"}});
+  Settle();
+  const gossip::Order order{.endpoint = "node1", .wants_no_vote = true};
+  EXPECT_THAT(cluster_.Change(voter, order).status().ToString(), HasSubstr("give it --join"));
+  Boot(edge, {.join = {"node2"}, .is_non_voter = true});
+  Settle();
+  ASSERT_OK(cluster_.Change(voter, order));
+  Settle();
+  EXPECT_EQ(Everywhere("sale"), "v v v");
 }
 
 }  // namespace
