@@ -20,7 +20,7 @@ FLAGS = ("--expired-grace=1s", "--value-cache=0")
 
 def setUpModule():
   global net
-  net = SecureNetwork(4)
+  net = SecureNetwork(4, nodes_move=True)
   unittest.addModuleCleanup(net.close)
 
 
@@ -123,6 +123,26 @@ class AccidentsTest(cluster.TestCase):
       wait_for_roles(self.nodes, **VOTERS, n4="voter")
       self.wait_for_status(self.nodes[-1], 'Damaged: "doomed"')
       self.expect(self.n1, "delete", "doomed", "--level=all")
+    self.assert_all_is_kept(load)
+
+  def test_a_member_that_has_run_at_the_address_of_a_lost_one_makes_way_for_its_heir(self):
+    for number in (1, 2, 3):
+      self.nodes[number - 1].stop()
+      self.nodes[number - 1] = net.start(self, number, *FLAGS, peers=(1, 2, 3))
+    self.n1, self.n2, self.n3 = self.nodes
+    wait_for_roles(self.nodes, **VOTERS)
+    with QuorumLoad([self.n1]) as load:
+      self.n3.kill()
+      shutil.rmtree(self.n3.directory)
+      self.n2.kill()
+      moved = net.start(self, 2, *FLAGS, peers=(1, 2, 3), on_host=3)
+      self.wait_for_status(self.n1, "@n3")
+      load.wait_for_progress([self.n1], 10)
+      moved.kill()
+      self.n2.start()
+      self.n3.start()
+      wait_for_roles(self.nodes, **VOTERS)
+      load.wait_for_progress([self.n1], 10)
     self.assert_all_is_kept(load)
 
   def test_the_gate_for_voters_waits_for_them_and_for_no_non_voter(self):

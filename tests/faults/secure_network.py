@@ -11,21 +11,25 @@ from cluster import harness
 class SecureNetwork(network.Network):
   """Its methods name a host by its number, from 1."""
 
-  def __init__(self, host_count: int):
+  def __init__(self, host_count: int, nodes_move: bool = False):
+    """If `nodes_move`, the certificate of each node is valid on every host."""
     super().__init__(host_count)
     self._certificates = tempfile.TemporaryDirectory()
     folder = self._certificates.name
     commands = [["init"], ["client", "admin", "--role=admin", f"--out={folder}/admin"]]
-    commands += [["node", f"n{number}", f"--host={host.address}", f"--out={folder}/n{number}"]
+    everywhere = ",".join(host.address for host in self.hosts)
+    commands += [["node", f"n{number}", f"--out={folder}/n{number}",
+                  f"--host={everywhere if nodes_move else host.address}"]
                  for number, host in enumerate(self.hosts, 1)]
     for command in commands:
       done = harness.slipctl("cert", *command, f"--ca-dir={folder}/ca")
       assert done.code == 0, done
 
   def start(self, test: cluster.TestCase, number: int, *flags: str,
-            peers: tuple = ()) -> cluster.SecureNode:
+            peers: tuple = (), on_host: int = 0) -> cluster.SecureNode:
     """Starts a node that ends with `test`, and must not have crashed by then."""
-    name, host, folder = f"n{number}", self.hosts[number - 1], self._certificates.name
+    name, folder = f"n{number}", self._certificates.name
+    host = self.hosts[(on_host or number) - 1]
     node = cluster.SecureNode(
         test.path(name), f"{folder}/admin", name=name, listen=host.endpoint,
         peers=",".join(self.hosts[peer - 1].endpoint for peer in peers),
