@@ -117,7 +117,6 @@ class Engine {
   // The same for who must not wait for the disk: nullopt if memory alone cannot tell, or `key` is
   // not valid. Ask Get then.
   virtual absl::optional<ReadResult> GetInMemory(absl::string_view key, absl::Time now) = 0;
-
   // Get of several keys, whose reads go to the disk together: as many from the front as have no
   // more than `bytes_max` bytes of records to be read and of values, but at least one. Each for
   // itself: there is no moment at which all of them were current.
@@ -131,7 +130,6 @@ class Engine {
   // Reads the current record, tombstones and expired ones too, of `key_id`. NOT_FOUND; others as
   // Get. `lsn`, if not null, is set as ReadResult::lsn.
   virtual absl::StatusOr<Record> GetRecord(const base::KeyId& key_id, Lsn* lsn) = 0;
-
   // GetRecord of several keys, whose reads go to the disk together, best in key_id order: as many
   // from the front as have `bytes_max` bytes of records to be read and of values, or one more.
   virtual std::vector<absl::StatusOr<Record>> GetRecords(absl::Span<const base::KeyId> key_ids,
@@ -150,12 +148,17 @@ class Engine {
   virtual absl::StatusOr<std::vector<QuarantinedKey>> ListQuarantined(size_t) {
     return absl::UnimplementedError("this engine cannot list them");
   }
+  // One bounded step of a walk over the entries that `floor`, a higher one, would collect. They
+  // come in no order, and else as in VisitEntries. Returns where to go on; nullopt at the end.
+  virtual absl::StatusOr<absl::optional<base::KeyId>> VisitCollectable(
+      const Floor&, const base::KeyId& /*first*/, absl::FunctionRef<void(const Entry&)>) {
+    return absl::UnimplementedError("this engine cannot list them");
+  }
 
   // Returns the live keys of `range`; what it gives is live at some moment of the list's life, and
   // what is live all the while is given once. Null where there is no whole index of keys
   // (EngineStats::key_index_share): VisitEntries finds them then. The engine must outlive the list.
   virtual std::unique_ptr<KeyList> ListKeys(const ListRange& range, KeyOrder order) = 0;
-
   // Returns the entries of `keys`, tombstones and expired ones too; nullopt of a key that has none,
   // or is in quarantine. Reads the cold ones together. Errors as VisitEntries; INVALID_ARGUMENT.
   virtual absl::StatusOr<std::vector<absl::optional<Entry>>> GetEntries(
@@ -170,13 +173,11 @@ class Engine {
   enum class FlushMode { kWrite, kSync };
   virtual absl::StatusOr<Lsn> Flush(FlushMode mode) = 0;
 
-  // One bounded step of background work (docs/internals/storage.md): stops the engine if its
-  // directory is gone; prepares the next segment; when idle, writes an empty frame that bears
-  // witness to how far the log is durable; goes on with a checkpoint, a merge of runs, eviction,
-  // warm-up, compaction or a look at the entries for what has expired or is collectable. Returns
-  // whether there is more to do now. After kRestCalls that found nothing to do, with no write
-  // between them, compaction goes on to half of the dead share. RESOURCE_EXHAUSTED (DISK_FULL)
-  // while there is no space for a segment and none can be freed.
+  // One bounded step of background work (docs/internals/storage.md), such as preparing a segment,
+  // warm-up, a checkpoint, compaction or collection. Stops the engine if its directory is gone.
+  // Returns whether there is more to do now. After kRestCalls that found nothing to do, with no
+  // write between them, compaction goes on to half of the dead share. RESOURCE_EXHAUSTED
+  // (DISK_FULL) while there is no space for a segment and none can be freed.
   static constexpr size_t kRestCalls = 64;
   virtual absl::StatusOr<bool> Maintain() = 0;
 
@@ -186,7 +187,6 @@ class Engine {
   // Get does, damage of others is only counted. UNAVAILABLE (device; the next call goes on behind
   // it, ENGINE_FAILED). A damaged run stops the engine.
   virtual absl::StatusOr<ScrubProgress> Scrub() = 0;
-
   // Returns the damage that others than Scrub came across since the last call, each place once.
   virtual std::vector<ScrubFinding> TakeFoundDamage() = 0;
 

@@ -105,6 +105,9 @@ struct Options {
   uint64_t recent_keys_bytes = 16 << 20;
   // Memory for values that were read; 0: none are kept. Values beyond a 512th of it never are.
   uint64_t value_cache_bytes = 64 << 20;
+  // Under a heavy load, compaction lets up to so many segments' worth of dead bytes wait, if the
+  // disk has four times that free. Most segments then die whole, and cost no copying.
+  uint32_t compaction_slack_segments = 0;
 };
 
 // Returns the largest payload of a batch, a record for each mutation and the Commit: what one frame

@@ -63,6 +63,8 @@ struct Range {
   T min;
   T max;
 };
+constexpr uint32_t kCompactionSlackSegments = 4;
+
 // For what storage::ValidateOptions bounds.
 constexpr Range<uint64_t> kAnySize = {0, std::numeric_limits<uint64_t>::max()};
 
@@ -223,6 +225,7 @@ absl::Status SetStorage(const FlagTexts& texts, storage::Options& options) {
   limits.batch_bytes_max =
       std::max(limits.batch_bytes_max, limits.value_bytes_max + limits.key_bytes_max);
   SLIP_RETURN_IF_ERROR(SetMemory(texts, options));
+  options.compaction_slack_segments = kCompactionSlackSegments;
   SLIP_ASSIGN_OR_RETURN(options.segment_bytes,
                         SizeOf("--segment-bytes", texts.segment_bytes, kAnySize));
   if (const absl::Status status = storage::ValidateOptions(options); !status.ok()) {

@@ -25,7 +25,6 @@ namespace {
 constexpr int kRisesPerGrace = 4;
 constexpr absl::Duration kFloorSaveInterval = absl::Seconds(10);
 constexpr absl::Duration kRetryPause = absl::Seconds(1);
-constexpr size_t kLookEntriesMax = 1 << 15;
 // So many marks are worth a floor, even if no entry is.
 constexpr size_t kMarksMax = 256;
 // Floor::deletes names so many actors; its own floor stands for the others.
@@ -133,7 +132,8 @@ void FloorKeeper::BeginSurvey(absl::Duration steady) {
   {
     absl::MutexLock lock(&mutex_);
     survey = {.floor = heard_, .is_needed = !heard_.IsLevelWith(floor_)};
-    if (!survey.is_needed && steady >= next_survey_ && permitted_.hlc != 0)
+    // A higher floor frees nothing sooner while the last one is being swept.
+    if (!survey.is_needed && !is_sweeping_ && steady >= next_survey_ && permitted_.hlc != 0)
       survey.floor.Add(permitted_);
     if (survey.floor.IsLevelWith(floor_)) return;
     if (floor_.hlc < wanted_hlc_ && wanted_hlc_ <= survey.floor.hlc) survey.is_needed = true;
@@ -151,16 +151,7 @@ bool FloorKeeper::IsAllowed(const gossip::Floor& floor) const {
 }
 
 absl::Status FloorKeeper::Look(Survey& survey) const {
-  const storage::Floor floor = ForEngine(survey.floor);
-  const base::KeyRange range{.first = *survey.next, .last = base::RangeOf({}).last};
-  size_t count = 0;
-  survey.next.reset();
-  return parts_.engine->VisitEntries(range, [&](const storage::Entry& entry) {
-    if (++count > kLookEntriesMax) {
-      survey.next = entry.key_id;
-      return false;
-    }
-    if (!storage::IsCollectable(entry, floor)) return true;
+  const auto note = [&](const storage::Entry& entry) {
     survey.is_needed = true;
     // The others have named the deletes that they have seen. They may have missed those of a stale
     // node.
@@ -169,8 +160,10 @@ absl::Status FloorKeeper::Look(Survey& survey) const {
     } else if (entry.tombstone && IsUnconfirmed(entry.version)) {
       survey.unconfirmed.push_back(entry.key_id);
     }
-    return true;
-  });
+  };
+  SLIP_ASSIGN_OR_RETURN(
+      survey.next, parts_.engine->VisitCollectable(ForEngine(survey.floor), *survey.next, note));
+  return absl::OkStatus();
 }
 
 absl::Status FloorKeeper::KeepDeletes(Survey& survey) const {

@@ -94,7 +94,7 @@ class FloorKeeper {
   absl::Mutex& rise_mutex() { return rise_mutex_; }
 
  private:
-  // A look at all entries, for what `floor` makes collectable.
+  // A look for what `floor` makes collectable.
   struct Survey {
     gossip::Floor floor;
     bool is_needed = false;  // Else the floor is not raised.

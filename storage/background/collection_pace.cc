@@ -12,8 +12,9 @@ uint64_t RecordsOf(const CollectionPace::Size& size) {
 
 }  // namespace
 
-void CollectionPace::OnWork(const Size& store) {
-  debt_max_ = std::max(kDebtRecordsMin, RecordsOf(store) / kDebtDivisor);
+void CollectionPace::OnWork(const Size& store, uint64_t slack_bytes) {
+  debt_max_ = std::max(kDebtRecordsMin, RecordsOf(store) / kDebtDivisor) +
+              slack_bytes / kSlackBytesPerRecord;
 }
 
 void CollectionPace::OnRest() {

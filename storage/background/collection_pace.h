@@ -29,9 +29,12 @@ class CollectionPace {
   // Collection may owe the steps for this part of the store, one in so many, or for a few records.
   static constexpr uint64_t kDebtDivisor = 16;
   static constexpr uint64_t kDebtRecordsMin = 8 * kRecordsPerStep;
+  // It may owe one record more for so many bytes of slack.
+  static constexpr uint64_t kSlackBytesPerRecord = 512;
 
-  // Collection has work in a store of that size. What it owes stays.
-  void OnWork(const Size& store);
+  // Collection has work in a store of that size. What it owes stays. `slack_bytes` is as
+  // Slack::bytes.
+  void OnWork(const Size& store, uint64_t slack_bytes = 0);
   // It has none, or none that can be done now, and so owes nothing.
   void OnRest();
   void OnStep();

@@ -48,5 +48,12 @@ TEST(CollectionPaceTest, AWriterPaysForItsOwnRecordsAndBytesAlone) {
   EXPECT_EQ(pace.Charge({.bytes = 5 * kStep * CollectionPace::kBytesPerRecord}), 5);
 }
 
+TEST(CollectionPaceTest, MayOweMoreWithinTheSlack) {
+  CollectionPace pace;
+  pace.OnWork({}, 100 * CollectionPace::kSlackBytesPerRecord);
+  EXPECT_EQ(pace.Charge({.record_count = kDebtMin + 100}), 0);
+  EXPECT_EQ(pace.Charge({.record_count = 1}), 1);
+}
+
 }  // namespace
 }  // namespace slipstream::storage

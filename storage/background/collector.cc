@@ -118,9 +118,9 @@ void Collector::OnCheckpoint() {
   waiting_count_ = 0;
 }
 
-bool Collector::WantsMerge(uint64_t run_bytes) const {
+bool Collector::WantsMerge(uint64_t run_bytes, const Slack& slack) const {
   const uint64_t bytes = sweeping_floor_.has_value() ? swept_bytes_ : unmerged_bytes_;
-  return bytes != 0 && bytes * kMergeDivisor >= run_bytes;
+  return bytes > slack.bytes() / 2 && bytes * kMergeDivisor >= run_bytes;
 }
 
 void Collector::OnMerged() {

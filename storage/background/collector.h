@@ -13,6 +13,7 @@
 
 #include "absl/types/optional.h"
 #include "base/version.h"
+#include "storage/background/slack.h"
 #include "storage/change_observer.h"
 #include "storage/entry.h"
 #include "storage/floor.h"
@@ -75,8 +76,9 @@ class Collector {
   bool WantsCheckpoint(uint64_t hot_count) const;
   void OnCheckpoint();
 
-  // Whether it pays to merge all runs, which are `run_bytes` long.
-  bool WantsMerge(uint64_t run_bytes) const;
+  // Whether it pays to merge all runs, which are `run_bytes` long. What it would free may take up
+  // half of the `slack`.
+  bool WantsMerge(uint64_t run_bytes, const Slack& slack) const;
   // A merge of all runs: whether it leaves out the key of which `newest` is the newest entry.
   void BeginMerge() { merging_bytes_ = unmerged_bytes_; }
   bool LeavesRuns(const LocatedEntry& newest);

@@ -73,10 +73,10 @@ TEST_F(CollectorTest, StillWantsAMergeWhenTheNextSweepHasBegun) {
   collector_.BeginSweep();
   SweepToEnd();
   collector_.BeginSweep();
-  EXPECT_TRUE(collector_.WantsMerge(/*run_bytes=*/1));
+  EXPECT_TRUE(collector_.WantsMerge(/*run_bytes=*/1, Slack(0)));
   collector_.BeginMerge();
   collector_.OnMerged();
-  EXPECT_FALSE(collector_.WantsMerge(/*run_bytes=*/1));
+  EXPECT_FALSE(collector_.WantsMerge(/*run_bytes=*/1, Slack(0)));
 }
 
 }  // namespace

@@ -25,6 +25,8 @@ constexpr double kSurelyExpiredShare = 0.5;
 constexpr double kRestPart = 0.5;
 // While more than this share of the log is remnants, the oldest segment is next.
 constexpr double kRemnantShareMax = 0.1;
+// A segment of which this share can be freed gains nothing by waiting within the slack.
+constexpr double kRipeShare = 0.98;
 
 // `all` are the full segments, in order.
 Compactor::Age AgeOf(const SealedSegment& segment, const std::vector<SealedSegment>& all) {
@@ -80,6 +82,7 @@ Compactor::Compactor(FileSystem* fs, absl::string_view directory, const Compacto
       table_(table),
       search_(search),
       records_(records),
+      last_inherited_number_(log->append_position().segment_number),
       gaps_(std::move(gaps)) {}
 
 uint64_t Compactor::LiveBytes(const SealedSegment& segment) const {
@@ -165,6 +168,9 @@ absl::optional<SealedSegment> Compactor::Pick(Effort effort) const {
     worst_share = share;
     worst = segment;
   }
+  if (!is_full && total.reclaimable_bytes() + total.remnant_bytes < records_->SlackBytes()) {
+    return worst_share >= std::max(kRipeShare, options_.dead_share) ? worst : absl::nullopt;
+  }
   // Remnants leave only from the oldest segment. To get there may free nothing for a while.
   const bool has_many_remnants =
       remnant_bytes != 0 && total.ShareOf(remnant_bytes) > kRemnantShareMax;
@@ -190,6 +196,14 @@ bool Compactor::MayBeNeeded(const SealedSegment& segment, Age age) const {
   std::vector<SealedSegment> all = log_->SealedSegments();
   if (const absl::optional<SealedSegment> open = log_->OpenSegment()) all.push_back(*open);
   return std::any_of(all.begin(), all.end(), [](const auto& each) { return each.holds_commits; });
+}
+
+// Returns whether `segment` can be dropped on the word of its account alone. Only this life's
+// account knows the collected keys, of which the index of keys hears when their records are read.
+bool Compactor::MayGoUnread(const SealedSegment& segment, Age age) const {
+  const uint64_t number = segment.link.number;
+  return number > last_inherited_number_ && table_->dead(number) == segment.record_bytes &&
+         table_->remnants(number) == 0 && !MayBeNeeded(segment, age);
 }
 
 // Returns whether nothing can be done about what is dead in `segment`, or will not be.
@@ -261,6 +275,7 @@ void Compactor::Take(const SealedSegment& segment) {
 
 // Takes a step of the stage; returns whether all was copied.
 absl::StatusOr<bool> Compactor::Advance() {
+  if (MayGoUnread(victim_->segment(), victim_age_)) return true;
   switch (stage_) {
     case Stage::kNote:
       NoteSome();
@@ -402,7 +417,7 @@ CompactionStats Compactor::stats() const {
   CompactionStats stats{
       .compacted_segment_count = compacted_segment_count_.load(std::memory_order_relaxed),
       .failed_segment_count = failed_segment_count_.load(std::memory_order_relaxed)};
-  double owed_bytes = 0;
+  double owed_bytes = -static_cast<double>(records_->SlackBytes());
   const std::vector<SealedSegment> all = log_->SealedSegments();
   for (const SealedSegment& segment : all) {
     const Usage usage = UsageOf(segment, AgeOf(segment, all));

@@ -72,6 +72,9 @@ class Compactor {
     // Returns how many bytes of a segment's current records need not be copied, as their values may
     // be dropped; about.
     virtual uint64_t ExpiredBytes(uint64_t segment_number) = 0;
+    // As Slack::bytes.
+    virtual uint64_t SlackBytes() = 0;
+
     // Whether a full segment holds records of a transaction that may still commit.
     virtual bool IsPinned(uint64_t segment_number) = 0;
     // A run in force cannot be read, or fails its checks. Returns why the engine stops.
@@ -117,6 +120,7 @@ class Compactor {
   Usage UsageOf(const SealedSegment& segment, Age age) const;
   absl::optional<SealedSegment> Pick(Effort effort) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   bool MayBeNeeded(const SealedSegment& segment, Age age) const;
+  bool MayGoUnread(const SealedSegment& segment, Age age) const;
   bool IsUntouchable(const SealedSegment& segment, Age age) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   uint64_t CopyBytes(const Usage& usage) const;
@@ -143,6 +147,7 @@ class Compactor {
   SegmentTable* const table_;
   ColdSearch* const search_;
   Records* const records_;
+  const uint64_t last_inherited_number_;  // Later segments were begun in this life.
 
   // One step at a time; held during its I/O.
   mutable absl::Mutex mutex_;

@@ -7,8 +7,7 @@
 
 namespace slipstream::storage {
 
-absl::StatusOr<bool> Evacuator::Step(uint64_t step_bytes, ExpirySweep::Visitor visit_from,
-                                     Move move) {
+absl::StatusOr<bool> Evacuator::Step(uint64_t step_bytes, Visitor visit_from, Move move) {
   if (!found_.empty()) {
     for (uint64_t bytes = 0; !found_.empty() && bytes < step_bytes; found_.pop_back()) {
       SLIP_RETURN_IF_ERROR(move(found_.back()));

@@ -16,7 +16,6 @@
 #include "absl/status/statusor.h"
 #include "absl/types/optional.h"
 #include "base/key_id.h"
-#include "storage/background/expiry_sweep.h"
 #include "storage/background/found_damage.h"
 #include "storage/location.h"
 
@@ -25,6 +24,10 @@ namespace slipstream::storage {
 // Not thread-safe; owned by the engine.
 class Evacuator {
  public:
+  // As Scrubber::Records::VisitFrom.
+  using Visitor = absl::FunctionRef<absl::StatusOr<absl::optional<base::KeyId>>(
+      const base::KeyId& first, absl::FunctionRef<bool(const LocatedEntry&)> visit)>;
+
   // Copies the record of an entry to the end of the log, if it is still current and can be read.
   using Move = absl::FunctionRef<absl::Status(const LocatedEntry& located)>;
 
@@ -33,7 +36,7 @@ class Evacuator {
 
   // Looks at the next few entries, or moves about `step_bytes` of records. Returns whether there
   // was anything to do. Errors as the two functions; the next call goes on from there.
-  absl::StatusOr<bool> Step(uint64_t step_bytes, ExpirySweep::Visitor visit_from, Move move);
+  absl::StatusOr<bool> Step(uint64_t step_bytes, Visitor visit_from, Move move);
 
  private:
   FoundDamage* const damage_;

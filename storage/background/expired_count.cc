@@ -8,9 +8,8 @@
 namespace slipstream::storage {
 namespace {
 
-// A shard's lock is held for so many entries, and a step takes some milliseconds.
-constexpr size_t kEntriesPerLook = 1024;
-constexpr size_t kCountedEntriesPerStep = 16 * kEntriesPerLook;
+// As MortalLook::cost. A step takes some milliseconds.
+constexpr size_t kCountedEntriesPerStep = 16 << 10;
 // Not by the time that a count took, as other work may have come between its steps.
 constexpr absl::Duration kRestPerStep = absl::Milliseconds(100);
 constexpr absl::Duration kRestMin = absl::Milliseconds(250);
@@ -31,8 +30,7 @@ bool ExpiredCount::IsDue(absl::Time now, const Store& store) const {
   return IsExpired(next_expiry_ms_, now) || (count() != 0 && store != store_);
 }
 
-absl::StatusOr<bool> ExpiredCount::Step(absl::Time now, const Store& store,
-                                        ExpirySweep::Visitor visit_from) {
+absl::StatusOr<bool> ExpiredCount::Step(absl::Time now, const Store& store, MortalWalk walk) {
   if (!next_key_id_.has_value()) {
     if (!IsDue(now, store)) return false;
     // Before the first look: what is written from here on is noted, or seen.
@@ -43,14 +41,13 @@ absl::StatusOr<bool> ExpiredCount::Step(absl::Time now, const Store& store,
     found_count_ = step_count_ = 0;
   }
   ++step_count_;
-  size_t looked_count = 0;
-  const auto look = [&](const LocatedEntry& located) {
-    Look(located);
-    return ++looked_count % kEntriesPerLook != 0;
-  };
-  while (next_key_id_.has_value()) {
-    if (looked_count >= kCountedEntriesPerStep) return true;
-    SLIP_ASSIGN_OR_RETURN(next_key_id_, visit_from(*next_key_id_, look));
+  const auto until_ms = static_cast<uint64_t>(std::max<int64_t>(absl::ToUnixMillis(began_at_), 0));
+  const auto visit = [this](const LocatedEntry& located) { Look(located); };
+  for (size_t cost = 0; next_key_id_.has_value();) {
+    if (cost >= kCountedEntriesPerStep) return true;
+    SLIP_ASSIGN_OR_RETURN(const MortalLook look, walk(*next_key_id_, until_ms, visit));
+    next_key_id_ = look.next;
+    cost += look.cost;
   }
   count_ = found_count_;
   rests_until_ = now + std::max(kRestPerStep * step_count_, kRestMin);
@@ -59,12 +56,10 @@ absl::StatusOr<bool> ExpiredCount::Step(absl::Time now, const Store& store,
 
 void ExpiredCount::Look(const LocatedEntry& located) {
   const Entry& entry = located.entry;
-  if (entry.expires_at_ms == 0 || located.damaged || IsCollectable(entry, store_.floor)) return;
-  if (IsHidden(entry, began_at_)) {
-    ++found_count_;
-  } else {
-    NoteWritten(entry);
-  }
+  if (entry.expires_at_ms == 0) return;
+  // Even if it is damaged: it stands for the later ones, which the walk passes over.
+  if (!IsHidden(entry, began_at_)) return NoteWritten(entry);
+  if (!located.damaged && !IsCollectable(entry, store_.floor)) ++found_count_;
 }
 
 }  // namespace slipstream::storage

@@ -1,7 +1,7 @@
 // ExpiredCount: how many entries have expired, and so are no keys for a reader.
 //
 // Keys expire without a write, and a write does not look at the cold entry that it replaces. So no
-// running count can be right. All entries are gone through instead, when the count may have
+// running count can be right. The mortal entries are gone through instead, when the count may have
 // changed.
 #ifndef SLIPSTREAM_STORAGE_BACKGROUND_EXPIRED_COUNT_H_
 #define SLIPSTREAM_STORAGE_BACKGROUND_EXPIRED_COUNT_H_
@@ -13,10 +13,10 @@
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
 #include "base/key_id.h"
-#include "storage/background/expiry_sweep.h"
 #include "storage/entry.h"
 #include "storage/floor.h"
 #include "storage/location.h"
+#include "storage/memory/mortal_walk.h"
 
 namespace slipstream::storage {
 
@@ -34,9 +34,9 @@ class ExpiredCount {
   void NoteWritten(const Entry& entry);
 
   // Looks at the next few entries, if a count is under way or due; returns whether there are more
-  // to look at now. After a count it rests in proportion to the entries. Errors as `visit_from`;
+  // to look at now. After a count it rests in proportion to the entries. Errors as `walk`;
   // the next call goes on from there.
-  absl::StatusOr<bool> Step(absl::Time now, const Store& store, ExpirySweep::Visitor visit_from);
+  absl::StatusOr<bool> Step(absl::Time now, const Store& store, MortalWalk walk);
 
   // As of the last count that has ended. Neither damaged nor collectable ones are among them.
   uint64_t count() const { return count_.load(std::memory_order_relaxed); }

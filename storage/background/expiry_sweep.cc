@@ -11,7 +11,7 @@
 namespace slipstream::storage {
 namespace {
 
-// In one step: a shard's lock is held meanwhile.
+// As MortalLook::cost.
 constexpr size_t kSweptEntriesPerStep = 1024;
 // Else a large store that always has something new expired would do nothing else in the background.
 constexpr size_t kWaitedPerStep = 3;
@@ -71,20 +71,19 @@ void ExpirySweep::Begin() {
   if (collector_ != nullptr) collector_->BeginSweep();
 }
 
-absl::StatusOr<bool> ExpirySweep::Step(Visitor visit_from) {
+absl::StatusOr<bool> ExpirySweep::Step(MortalWalk walk) {
   if (!is_under_way_) {
     if (!IsDue()) return false;
     Begin();
   }
   ++step_count_;
-  for (size_t count = 0; count < kSweptEntriesPerStep;) {
-    SLIP_ASSIGN_OR_RETURN(const absl::optional<base::KeyId> next,
-                          visit_from(next_key_id_, [this, &count](const LocatedEntry& located) {
-                            Look(located);
-                            return ++count < kSweptEntriesPerStep;
-                          }));
+  const auto visit = [this](const LocatedEntry& located) { Look(located); };
+  for (size_t cost = 0; cost < kSweptEntriesPerStep;) {
+    // No floor's horizon is later than what may be dropped.
+    SLIP_ASSIGN_OR_RETURN(const MortalLook look, walk(next_key_id_, swept_until_ms_, visit));
+    cost += look.cost;
     if (collector_ != nullptr) collector_->TakeSeen();
-    if (!next.has_value()) {
+    if (!look.next.has_value()) {
       if (collector_ != nullptr) collector_->EndSweep();
       is_under_way_ = false;
       steps_to_wait_ = kWaitedPerStep * (step_count_ - 1);
@@ -92,7 +91,7 @@ absl::StatusOr<bool> ExpirySweep::Step(Visitor visit_from) {
       expired_bytes_ = std::exchange(found_bytes_, {});
       return collector_ != nullptr && collector_->WantsSweep();
     }
-    next_key_id_ = *next;
+    next_key_id_ = *look.next;
   }
   return true;
 }
@@ -100,11 +99,9 @@ absl::StatusOr<bool> ExpirySweep::Step(Visitor visit_from) {
 void ExpirySweep::Look(const LocatedEntry& located) {
   if (collector_ != nullptr) collector_->Look(located);
   const Entry& entry = located.entry;
+  // Even if it has no value to drop: it stands for the later ones, which the walk passes over.
+  if (entry.expires_at_ms > swept_until_ms_) return Lower(next_expiry_ms_, entry.expires_at_ms);
   if (located.damaged || !CanExpire(entry)) return;
-  if (entry.expires_at_ms > swept_until_ms_) {
-    Lower(next_expiry_ms_, entry.expires_at_ms);
-    return;
-  }
   // How much of it is the key only the record says.
   found_bytes_[located.location.segment_number] += entry.record_bytes - kRecordHeaderBytes;
 }

@@ -1,8 +1,8 @@
 // ExpirySweep: which expired values may be dropped, and how many bytes of each segment they take.
 //
 // A record whose value has expired is current: its key keeps its leaf in the Merkle tree. So it
-// does not count as dead, and compaction would not come for it. Now and then all entries are gone
-// through to find such records; no write has to keep an account of them. The same walk shows
+// does not count as dead, and compaction would not come for it. Now and then the mortal entries are
+// gone through to find such records; no write has to keep an account of them. The same walk shows
 // the entries to the Collector.
 #ifndef SLIPSTREAM_STORAGE_BACKGROUND_EXPIRY_SWEEP_H_
 #define SLIPSTREAM_STORAGE_BACKGROUND_EXPIRY_SWEEP_H_
@@ -18,6 +18,7 @@
 #include "base/key_id.h"
 #include "storage/background/collector.h"
 #include "storage/location.h"
+#include "storage/memory/mortal_walk.h"
 
 namespace slipstream::storage {
 
@@ -38,15 +39,11 @@ class ExpirySweep {
   // Notes that the log has got a value that expires at `expires_at_ms`, not 0.
   void NoteWritten(uint64_t expires_at_ms);
 
-  // Visits some entries from `first` on in key_id order, until `visit` returns false; returns from
-  // where to go on, nullopt if there are no more.
-  using Visitor = absl::FunctionRef<absl::StatusOr<absl::optional<base::KeyId>>(
-      const base::KeyId& first, absl::FunctionRef<bool(const LocatedEntry&)> visit)>;
   // Looks at the next few entries, if there may be values that may be dropped since the last sweep
   // began; returns whether there are more to look at now. After a long sweep the next one waits for
   // three times as many calls, unless the collector wants it; for its doubt alone, far longer.
-  // Errors as `visit_from`; the next call goes on from there.
-  absl::StatusOr<bool> Step(Visitor visit_from);
+  // Errors as `walk`; the next call goes on from there.
+  absl::StatusOr<bool> Step(MortalWalk walk);
 
   // Returns how many bytes of a segment are records whose value may be dropped, without their
   // headers, as of the last whole sweep. What was overwritten since is still counted.

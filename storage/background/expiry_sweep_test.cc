@@ -39,16 +39,14 @@ class ExpirySweepTest : public ::testing::Test {
 
   absl::StatusOr<bool> Step() {
     return sweep_.Step(
-        [this](const base::KeyId& first, absl::FunctionRef<bool(const LocatedEntry&)> visit)
-            -> absl::StatusOr<absl::optional<base::KeyId>> {
+        [this](const base::KeyId& first, uint64_t,
+               absl::FunctionRef<void(const LocatedEntry&)> visit) -> absl::StatusOr<MortalLook> {
           if (!status_.ok()) return status_;
-          for (auto next = entries_.lower_bound(first); next != entries_.end();) {
-            ++visited_count_;
-            const bool go_on = visit(next->second);
-            ++next;
-            if (!go_on && next != entries_.end()) return absl::make_optional(next->first);
-          }
-          return absl::optional<base::KeyId>();
+          const auto next = entries_.lower_bound(first);
+          if (next == entries_.end()) return MortalLook();
+          ++visited_count_;
+          visit(next->second);
+          return MortalLook{.next = base::Successor(next->first), .cost = 1};
         });
   }
 

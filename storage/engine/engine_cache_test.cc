@@ -234,5 +234,22 @@ TEST_F(EngineCacheTest, QuarantinedKeyIsNotServedFromTheCache) {
   EXPECT_THAT(engine_->Get("key", Noon()), StatusIs(absl::StatusCode::kDataLoss));
 }
 
+TEST_F(EngineCacheTest, ABulkLoadKeepsNoValueAndLeavesNoOldOne) {
+  Put("0", "old");
+  ASSERT_EQ(Value("0"), "old");
+  std::vector<std::string> keys;
+  for (int i = 0; i < 64; ++i) keys.push_back(std::to_string(i));
+  std::vector<Mutation> puts;
+  for (const std::string& key : keys) puts.push_back({.key = key, .value = "new"});
+  ASSERT_OK(engine_->Write(puts, Atomicity::kEach, Noon()));
+  Sync();
+  EXPECT_FALSE(engine_->GetInMemory("1", Noon()).has_value());
+  EXPECT_EQ(Value("0"), "new");
+  puts.pop_back();
+  ASSERT_OK(engine_->Write(puts, Atomicity::kEach, Noon()));
+  Sync();
+  EXPECT_TRUE(engine_->GetInMemory("1", Noon()).has_value());
+}
+
 }  // namespace
 }  // namespace slipstream::storage

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/container/flat_hash_map.h"
 #include "absl/strings/str_cat.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
@@ -80,6 +81,35 @@ std::vector<base::KeyId> ColdOf(absl::Span<const base::KeyId> key_ids,
   return cold;
 }
 
+// Returns the newest entries that `runs` have of `key_ids`, in no order.
+absl::StatusOr<std::vector<LocatedEntry>> FindInRuns(FileSystem* fs, const RunSet& runs,
+                                                     std::vector<base::KeyId> key_ids,
+                                                     EngineCounts& counts) {
+  std::vector<base::KeyId> open = std::move(key_ids);  // No run so far has these.
+  std::sort(open.begin(), open.end());
+  std::vector<LocatedEntry> found;
+  for (const std::shared_ptr<const SortedRun>& run : runs.runs()) {
+    RunPageBuffer pages(kPagesAtOnce, RunPageBuffer::Missing::kOne);
+    size_t kept = 0;
+    for (size_t next = 0; next < open.size();) {
+      SLIP_ASSIGN_OR_RETURN(const size_t count,
+                            run->ReadAhead(fs, absl::MakeConstSpan(open).subspan(next), pages));
+      for (const size_t end = next + count; next < end; ++next) {
+        SLIP_ASSIGN_OR_RETURN(const absl::optional<RunEntry> entry, run->Find(open[next], pages));
+        if (entry.has_value()) {
+          found.push_back(entry->located);
+        } else {
+          open[kept++] = open[next];
+        }
+      }
+    }
+    open.resize(kept);
+    counts.run_reads.fetch_add(pages.read_bytes() / (kPagesAtOnce * kPageBytes) + 1,
+                               std::memory_order_relaxed);
+  }
+  return found;
+}
+
 }  // namespace
 
 absl::StatusOr<absl::optional<LocatedEntry>> EngineImpl::FindEntry(const base::KeyId& key_id) {
@@ -128,6 +158,26 @@ absl::StatusOr<FoundEntries> EngineImpl::FindEntries(absl::Span<const base::KeyI
   return found;
 }
 
+// Like FindEntries, but leaves cold entries on disk: a peer that copies the store must not fill
+// memory. Each entry was current at some moment of the call.
+absl::StatusOr<FoundEntries> EngineImpl::PeekEntries(absl::Span<const base::KeyId> key_ids) {
+  const std::vector<KeyDir::Lookup> lookups = keydir_.FindMany(key_ids);
+  std::vector<LocatedEntry> cold;
+  if (std::vector<base::KeyId> missed = ColdOf(key_ids, lookups); !missed.empty()) {
+    const SortedLog::View view = sorted_log_.view();
+    SLIP_ASSIGN_OR_RETURN(cold, FindInRuns(fs_, *view.runs, std::move(missed), counts_));
+  }
+  absl::flat_hash_map<absl::string_view, const LocatedEntry*> by_id(cold.size());
+  for (const LocatedEntry& located : cold) by_id[located.entry.key_id.view()] = &located;
+
+  FoundEntries found(key_ids.size());
+  for (size_t i = 0; i < key_ids.size(); ++i) {
+    const auto on_disk = by_id.find(key_ids[i].view());
+    found[i] = collector_.Visible(on_disk == by_id.end() ? lookups[i].located : *on_disk->second);
+  }
+  return found;
+}
+
 bool EngineImpl::LoadEntries(absl::Span<const base::KeyId> key_ids) {
   // Before the look-ups, which would spare their entries from eviction at the cost of the clients'.
   if (!hot_.HasRoomFor(key_ids.size())) return false;
@@ -141,28 +191,8 @@ bool EngineImpl::LoadEntries(absl::Span<const base::KeyId> key_ids) {
 // Brings entries from the runs into memory; what it leaves out, FindEntry still finds.
 absl::Status EngineImpl::LoadCold(std::vector<base::KeyId> key_ids) {
   const SortedLog::View view = sorted_log_.view();
-  std::vector<base::KeyId> open = std::move(key_ids);  // No run so far has these.
-  std::sort(open.begin(), open.end());
-  std::vector<LocatedEntry> found;
-  for (const std::shared_ptr<const SortedRun>& run : view.runs->runs()) {
-    RunPageBuffer pages(kPagesAtOnce, RunPageBuffer::Missing::kOne);
-    size_t kept = 0;
-    for (size_t next = 0; next < open.size();) {
-      SLIP_ASSIGN_OR_RETURN(const size_t count,
-                            run->ReadAhead(fs_, absl::MakeConstSpan(open).subspan(next), pages));
-      for (const size_t end = next + count; next < end; ++next) {
-        SLIP_ASSIGN_OR_RETURN(const absl::optional<RunEntry> entry, run->Find(open[next], pages));
-        if (entry.has_value()) {
-          found.push_back(entry->located);
-        } else {
-          open[kept++] = open[next];
-        }
-      }
-    }
-    open.resize(kept);
-    counts_.run_reads.fetch_add(pages.read_bytes() / (kPagesAtOnce * kPageBytes) + 1,
-                                std::memory_order_relaxed);
-  }
+  SLIP_ASSIGN_OR_RETURN(const std::vector<LocatedEntry> found,
+                        FindInRuns(fs_, *view.runs, std::move(key_ids), counts_));
   for (const LocatedEntry& located : found) {
     const uint8_t index = located.entry.key_id.shard();
     KeyDir::Exclusive locked(&keydir_, StripeOf(index));

@@ -16,6 +16,9 @@
 namespace slipstream::storage {
 namespace {
 
+// Of VisitCollectable, as MortalLook::cost.
+constexpr size_t kSurveyedEntriesPerStep = 32 << 10;
+
 // Returns the least record that hides all that `record` hides, if `floor` may have collected it.
 absl::optional<PendingRecord> RemnantOf(const RecordView& record, const Floor& floor) {
   const RecordHeader& header = record.header;
@@ -78,6 +81,40 @@ void EngineImpl::UseFloor(const Floor& floor) {
   clock_.Observe(floor.hlc);
   collector_.Raise(floor);
   expiry_sweep_.AllowDropping(floor.expiry_horizon_ms);
+}
+
+// A MortalWalk. The runs do not keep mortal entries apart, so it visits all of a shard that is not
+// wholly in memory.
+absl::StatusOr<MortalLook> EngineImpl::VisitMortals(
+    const base::KeyId& first, uint64_t until_ms,
+    absl::FunctionRef<void(const LocatedEntry&)> visit) {
+  {
+    KeyDir::Exclusive locked(&keydir_, StripeOf(first.shard()));
+    const KeyDir::Shard& shard = locked.shard(first.shard());
+    if (shard.complete) return shard.table.VisitMortals(first, until_ms, visit);
+  }
+  MortalLook look;
+  SLIP_ASSIGN_OR_RETURN(look.next, VisitFrom(first, [&](const LocatedEntry& located) {
+                          visit(located);
+                          return ++look.cost < kVisitLookEntriesMax;
+                        }));
+  return look;
+}
+
+absl::StatusOr<absl::optional<base::KeyId>> EngineImpl::VisitCollectable(
+    const Floor& floor, const base::KeyId& first, absl::FunctionRef<void(const Entry&)> visit) {
+  const auto visit_collectable = [&](const LocatedEntry& located) {
+    const Entry& entry = located.entry;
+    if (!located.damaged && IsCollectable(entry, floor) && !collector_.Collects(entry))
+      visit(entry);
+  };
+  MortalLook look{.next = first};
+  for (size_t cost = 0; cost < kSurveyedEntriesPerStep && look.next.has_value();
+       cost += look.cost) {
+    SLIP_ASSIGN_OR_RETURN(look,
+                          VisitMortals(*look.next, floor.expiry_horizon_ms, visit_collectable));
+  }
+  return look.next;
 }
 
 absl::Status EngineImpl::LoadFloor(Runs& runs) {

@@ -83,6 +83,11 @@ uint64_t EngineImpl::ExpiredBytes(uint64_t segment_number) {
   return expiry_sweep_.expired_bytes(segment_number);
 }
 
+uint64_t EngineImpl::SlackBytes() {
+  maintain_mutex_.AssertHeld();
+  return slack_.bytes();
+}
+
 absl::StatusOr<bool> EngineImpl::MoveIfNeeded(const RecordView& record, const Location& from,
                                               Compactor::Age age) {
   const base::KeyId key_id = base::KeyIdOf(record.key);
@@ -93,7 +98,9 @@ absl::StatusOr<bool> EngineImpl::MoveIfNeeded(const RecordView& record, const Lo
       return MoveRemnant(record, key_id, age,
                          Known{.generation = held.generation, .absent = {true}});
     }
-    if (!held.located.has_value()) return MoveRemnant(record, key_id, age, absl::nullopt);
+    // It asks the runs only if memory cannot tell.
+    if (!held.located.has_value())
+      return MoveRemnant(record, key_id, age, Known{.absent = {false}});
     const bool drops_value = expiry_sweep_.may_drop(held.located->entry);
     PendingRecord copy =
         CopyOf(record, held.located->entry, drops_value ? ValueFate::kDropped : ValueFate::kKept);

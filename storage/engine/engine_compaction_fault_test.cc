@@ -212,6 +212,7 @@ TEST_F(EngineCompactionFaultTest, ManifestIsWrittenInThePlaceOfItsSpare) {
     ASSERT_OK(Put("replaced"));
     Sync();
   }
+  Open();  // Otherwise a dead segment would leave unread, in the step that makes the spare.
   ASSERT_OK(engine_->Maintain());
   while (!Exists(fs_, JoinPath(kDirectory, kManifestSpareFileName))) ASSERT_OK(engine_->Maintain());
   ASSERT_EQ(engine_->stats().compacted_segment_count, 0u);

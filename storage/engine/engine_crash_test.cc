@@ -237,11 +237,11 @@ void AddTransactions(const Options& compacting, std::vector<Course>& plan) {
                       .step_count = 30,
                       .maintenance_per_step = 2,
                       .large_transactions = true};
-  AddCourses(transactions, {{1, 3300}, {2, 430}, {3, 6900}, {4, 930}}, plan);
+  AddCourses(transactions, {{1, 3300}, {2, 430}, {3, 3900}, {4, 930}, {5, 2000}}, plan);
   Course queued = transactions;
   queued.name = "QueuedTransactions";
   queued.write_queue_depth = 4;
-  AddCourses(queued, {{1, 3500}, {3, 7000}}, plan);
+  AddCourses(queued, {{1, 3500}, {3, 4000}, {5, 2200}}, plan);
   transactions.name = "ColdTransactions";
   transactions.step_count = 14;
   transactions.options = ColdOptions();

@@ -12,14 +12,15 @@
 #include "storage/background/compactor.h"
 #include "storage/background/evacuator.h"
 #include "storage/background/expired_count.h"
+#include "storage/background/expiry_sweep.h"
 #include "storage/background/key_indexer.h"
 #include "storage/background/scrubber.h"
 #include "storage/background/segment_table.h"
+#include "storage/background/stream_pins.h"
 #include "storage/engine.h"
 #include "storage/engine/engine_parts.h"
 #include "storage/engine/record_batch.h"
 #include "storage/engine/snapshot_source.h"
-#include "storage/engine/stream_pins.h"
 #include "storage/engine/write_stream.h"
 #include "storage/format/identity.h"
 #include "storage/format/index_file.h"
@@ -35,13 +36,11 @@ namespace slipstream::storage {
 // Thread-safe once started.
 class EngineImpl final : public Engine, private Compactor::Records, private Scrubber::Records {
  public:
-  EngineImpl(FileSystem* fs, absl::string_view directory, const Options& options,
-             ChangeObserver* observer);
+  EngineImpl(FileSystem*, absl::string_view directory, const Options&, ChangeObserver*);
   // Before all else: what Engine::Open does. The options are valid.
   absl::Status Start(base::Random* rng);
 
-  absl::StatusOr<WriteResult> Write(absl::Span<const Mutation> mutations, Atomicity atomicity,
-                                    absl::Time now) override;
+  absl::StatusOr<WriteResult> Write(absl::Span<const Mutation>, Atomicity, absl::Time) override;
   absl::StatusOr<WriteResult> Transact(absl::Span<const Precondition>, absl::Span<const Mutation>,
                                        absl::Time now, const HlcRange& within) override;
   absl::Status Stream(absl::Span<const Mutation> mutations, WriteStream& stream) override;
@@ -49,8 +48,7 @@ class EngineImpl final : public Engine, private Compactor::Records, private Scru
   absl::StatusOr<WriteResult> CommitStream(absl::Span<const Precondition> preconditions,
                                            WriteStream& stream, absl::Time now) override;
   void RollBackStream(WriteStream& stream) override;
-  absl::StatusOr<WriteResult> Apply(absl::Span<const Record> records, Atomicity atomicity,
-                                    absl::Time now) override;
+  absl::StatusOr<WriteResult> Apply(absl::Span<const Record>, Atomicity, absl::Time now) override;
   absl::StatusOr<WriteResult> Fill(absl::Span<const Record> records, absl::Time now) override;
   absl::StatusOr<ReadResult> Get(absl::string_view key, absl::Time now) override;
   absl::optional<ReadResult> GetInMemory(absl::string_view key, absl::Time now) override;
@@ -58,12 +56,12 @@ class EngineImpl final : public Engine, private Compactor::Records, private Scru
                                                   absl::Time now, size_t bytes_max) override;
   base::Hlc Snapshot() override;
   absl::StatusOr<Record> GetRecord(const base::KeyId& key_id, Lsn* lsn) override;
-  std::vector<absl::StatusOr<Record>> GetRecords(absl::Span<const base::KeyId> key_ids,
-                                                 size_t bytes_max) override;
-  absl::Status VisitEntries(const base::KeyRange& range,
-                            absl::FunctionRef<bool(const Entry&)> visit,
+  std::vector<absl::StatusOr<Record>> GetRecords(absl::Span<const base::KeyId>, size_t) override;
+  absl::Status VisitEntries(const base::KeyRange& range, absl::FunctionRef<bool(const Entry&)>,
                             size_t expected_count) override;
   absl::StatusOr<std::vector<QuarantinedKey>> ListQuarantined(size_t count_max) override;
+  absl::StatusOr<absl::optional<base::KeyId>> VisitCollectable(
+      const Floor&, const base::KeyId& first, absl::FunctionRef<void(const Entry&)>) override;
   std::unique_ptr<KeyList> ListKeys(const ListRange& range, KeyOrder order) override;
   absl::StatusOr<std::vector<absl::optional<Entry>>> GetEntries(
       absl::Span<const absl::string_view> keys) override;
@@ -131,16 +129,17 @@ class EngineImpl final : public Engine, private Compactor::Records, private Scru
   absl::StatusOr<absl::optional<LocatedEntry>> FindEntry(const base::KeyId& key_id);
   absl::Status InsertClean(const LocatedEntry& located, KeyDir::Shard& shard);
   absl::StatusOr<FoundEntries> FindEntries(absl::Span<const base::KeyId> key_ids);
+  absl::StatusOr<FoundEntries> PeekEntries(absl::Span<const base::KeyId> key_ids);
   absl::Status LoadCold(std::vector<base::KeyId> key_ids);
   absl::StatusOr<Known> MakeKnown(absl::Span<const base::KeyId> key_ids);
-  bool IsKnown(absl::Span<const base::KeyId> key_ids, const Known& known,
-               KeyDir::Exclusive& locked) const;
+  bool IsKnown(absl::Span<const base::KeyId>, const Known&, KeyDir::Exclusive&) const;
   absl::StatusOr<Visited> VisitSome(const base::KeyRange& range, size_t look_count,
                                     absl::FunctionRef<bool(const LocatedEntry&)> visit);
   absl::Status StopOver(const absl::Status& cause);
   // Background work; engine_maintain.cc.
   absl::StatusOr<bool> MaintainSome() ABSL_LOCKS_EXCLUDED(maintain_mutex_);
   absl::StatusOr<bool> TakeStep() ABSL_EXCLUSIVE_LOCKS_REQUIRED(maintain_mutex_);
+  void NoteLoad() ABSL_EXCLUSIVE_LOCKS_REQUIRED(maintain_mutex_);
   void UpdateLateness() ABSL_EXCLUSIVE_LOCKS_REQUIRED(maintain_mutex_);
   void HelpIfLate(const RecordBatch& batch) ABSL_LOCKS_EXCLUDED(maintain_mutex_);
   absl::StatusOr<bool> FreeForDeletes() ABSL_LOCKS_EXCLUDED(maintain_mutex_);
@@ -152,8 +151,7 @@ class EngineImpl final : public Engine, private Compactor::Records, private Scru
   void UpdateHotBudget() ABSL_EXCLUSIVE_LOCKS_REQUIRED(maintain_mutex_);
   uint64_t ReplayBytes() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(maintain_mutex_);
   uint64_t CheckpointDebtBytes() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(maintain_mutex_);
-  bool CheckpointIsDue(const KeyDirStats& stats) const
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(maintain_mutex_);
+  bool CheckpointIsDue(const KeyDirStats&) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(maintain_mutex_);
   absl::StatusOr<bool> WarmUp() ABSL_EXCLUSIVE_LOCKS_REQUIRED(maintain_mutex_);
   absl::StatusOr<bool> WarmUpShard(uint8_t index, const SortedLog::View& view)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(maintain_mutex_);
@@ -164,11 +162,11 @@ class EngineImpl final : public Engine, private Compactor::Records, private Scru
   bool HasFloor() override { return floor().hlc != 0; }
   absl::Status MoveCommit(const RecordView& record, const Location& from) override;
   uint64_t ExpiredBytes(uint64_t segment_number) override;
+  uint64_t SlackBytes() override;
   bool IsPinned(uint64_t segment_number) override { return stream_pins_.Pins(segment_number); }
   void OnDamage(const Location& place, absl::string_view cause) override;
   Manifest GivenSoFar() override;
-  absl::StatusOr<Held> FindHolder(const base::KeyId& key_id, const RecordView& record,
-                                  const Location& location);
+  absl::StatusOr<Held> FindHolder(const base::KeyId&, const RecordView&, const Location&);
   void AddDead(const Location& location, uint64_t record_bytes, const KeyDir::Shard& shard);
   void Revive(const Location& location, uint64_t record_bytes, const KeyDir::Shard& shard);
   absl::Status LoadManifest();
@@ -177,6 +175,8 @@ class EngineImpl final : public Engine, private Compactor::Records, private Scru
   // Collection; engine_collect.cc.
   absl::Status LoadFloor(Runs& runs);
   void UseFloor(const Floor& floor);
+  absl::StatusOr<MortalLook> VisitMortals(const base::KeyId& first, uint64_t until_ms,
+                                          absl::FunctionRef<void(const LocatedEntry&)> visit);
   absl::StatusOr<bool> MoveRemnant(const RecordView& record, const base::KeyId& key_id,
                                    Compactor::Age age, absl::optional<Known> known);
   // Scrubbing; engine_scrub.cc.
@@ -187,11 +187,10 @@ class EngineImpl final : public Engine, private Compactor::Records, private Scru
   absl::StatusOr<bool> Examine(const base::KeyId& key_id) override;
   absl::Status OnRunFailed(const absl::Status& cause) override { return StopOver(cause); }
   // Reading; engine.cc and engine_read_many.cc.
-  absl::StatusOr<CurrentRecord> ReadCurrent(const base::KeyId& key_id,
+  absl::StatusOr<CurrentRecord> ReadCurrent(const base::KeyId&,
                                             absl::optional<absl::Time> reader_now,
                                             Check check = Check::kChecksum);
-  absl::optional<ReadResult> FindKept(const base::KeyId& key_id, absl::string_view key,
-                                      absl::Time now);
+  absl::optional<ReadResult> FindKept(const base::KeyId&, absl::string_view key, absl::Time now);
   ReadResult Reveal(const base::KeyId& key_id, ValueCache::Lease lease, absl::string_view key,
                     const CurrentRecord& current, absl::Time now);
   std::vector<SoughtKey> Seek(absl::Span<const absl::string_view> keys, absl::Time now,
@@ -243,6 +242,7 @@ class EngineImpl final : public Engine, private Compactor::Records, private Scru
   Evacuator evacuator_ ABSL_GUARDED_BY(maintain_mutex_){&found_damage_};
   Sweeps sweeps_ ABSL_GUARDED_BY(maintain_mutex_);
   Rest rest_ ABSL_GUARDED_BY(maintain_mutex_);
+  Slack slack_ ABSL_GUARDED_BY(maintain_mutex_);
 };
 
 }  // namespace slipstream::storage

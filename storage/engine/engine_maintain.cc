@@ -6,6 +6,7 @@
 // not grow without end.
 
 #include <algorithm>
+#include <functional>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
@@ -50,6 +51,7 @@ absl::StatusOr<bool> EngineImpl::MaintainSome() {
   SLIP_RETURN_IF_ERROR(log_->CheckDirectory());
   {
     absl::MutexLock lock(&maintain_mutex_);
+    NoteLoad();
     UpdateLateness();
   }
   // Not under the lock: a segment takes long to prepare, and writers that help would wait for it.
@@ -60,11 +62,11 @@ absl::StatusOr<bool> EngineImpl::MaintainSome() {
     if (!prepared.ok() ? !absl::IsResourceExhausted(prepared.status()) : *prepared) return prepared;
   }
   absl::MutexLock lock(&maintain_mutex_);
-  if (const uint64_t appended = log_->stats().appended_bytes; appended != rest_.appended_bytes) {
-    rest_ = {.call_count = 0, .appended_bytes = appended};
-  }
   const absl::StatusOr<bool> stepped = TakeStep();
-  if (stepped.ok() && !*stepped) ++rest_.call_count;
+  if (stepped.ok() && !*stepped) {
+    ++rest_.call_count;
+    slack_.OnIdle();
+  }
   if (!stepped.ok() ? !absl::IsResourceExhausted(stepped.status()) : *stepped) return stepped;
   // Nothing went on; if it was for lack of space, say so.
   if (log_->is_out_of_space()) prepared = log_->Maintain();
@@ -73,24 +75,23 @@ absl::StatusOr<bool> EngineImpl::MaintainSome() {
 
 absl::StatusOr<bool> EngineImpl::CountExpired(absl::Time now) {
   absl::MutexLock lock(&maintain_mutex_);
-  return expired_count_.Step(
-      now, {.appended_lsn = appended_lsn(), .floor = floor()},
-      [this](const base::KeyId& first, absl::FunctionRef<bool(const LocatedEntry&)> visit) {
-        return VisitFrom(first, visit);
-      });
+  return expired_count_.Step(now, {.appended_lsn = appended_lsn(), .floor = floor()},
+                             std::bind_front(&EngineImpl::VisitMortals, this));
 }
 
 // Takes a step of the sweep, of the index of keys, and of the job whose turn it is; returns whether
 // there is more to do.
 absl::StatusOr<bool> EngineImpl::TakeStep() {
   help_.collection.OnStep();
+  // Every other job, and every client, would read from the runs what this brings into memory.
+  const bool is_pressed = help_.bytes_per_step != 0 || log_->is_out_of_space();
+  if (sweeps_.is_first_warm_up && checkpointer_->idle() && !compactor_->is_busy() && !is_pressed) {
+    SLIP_ASSIGN_OR_RETURN(sweeps_.is_first_warm_up, WarmUp());
+    if (sweeps_.is_first_warm_up) return true;
+  }
   // Beside the jobs, which may always have more to do: they wait for what it finds.
-  SLIP_ASSIGN_OR_RETURN(
-      const bool sweeps,
-      expiry_sweep_.Step(
-          [this](const base::KeyId& first, absl::FunctionRef<bool(const LocatedEntry&)> visit) {
-            return VisitFrom(first, visit);
-          }));
+  SLIP_ASSIGN_OR_RETURN(const bool sweeps,
+                        expiry_sweep_.Step(std::bind_front(&EngineImpl::VisitMortals, this)));
   const absl::StatusOr<bool> indexes = StepKeyIndexer();
   if (!indexes.ok() && !absl::IsResourceExhausted(indexes.status())) return indexes;
   // One job at a time, of those that read the runs in force and change them.
@@ -133,6 +134,16 @@ absl::StatusOr<bool> EngineImpl::FreeForDeletes() {
   return WarmUp();
 }
 
+// Brings the rest and the slack up to date with what was written since the last call.
+void EngineImpl::NoteLoad() {
+  if (const uint64_t appended = log_->stats().appended_bytes; appended != rest_.appended_bytes) {
+    slack_.OnWritten(appended - rest_.appended_bytes);
+    rest_ = {.call_count = 0, .appended_bytes = appended};
+  }
+  if (rest_.call_count >= kRestCalls || log_->is_out_of_space()) slack_.OnRest();
+  if (slack_.bytes() != 0) slack_.FitInto(fs_->FreeBytes(directory_));
+}
+
 void EngineImpl::UpdateLateness() {
   const auto debt_bytes = static_cast<double>(compactor_->stats().debt_bytes);
   const auto log_bytes = static_cast<double>(std::max<uint64_t>(log_->stats().log_bytes, 1));
@@ -147,11 +158,12 @@ void EngineImpl::UpdateLateness() {
   const uint64_t hot_count = hot.live_count + hot.tombstone_count + hot.damaged_count;
   const SortedLog::View view = sorted_log_.view();
   if (!collector_.WantsSweep() && !collector_.WantsCheckpoint(hot_count) &&
-      !collector_.WantsMerge(view.runs->file_bytes())) {
+      !collector_.WantsMerge(view.runs->file_bytes(), slack_)) {
     return help_.collection.OnRest();
   }
   help_.collection.OnWork({.record_count = std::max(hot_count, view.runs->entry_count()),
-                           .bytes = static_cast<uint64_t>(log_bytes)});
+                           .bytes = static_cast<uint64_t>(log_bytes)},
+                          slack_.bytes());
 }
 
 // Makes the writer of `batch` take its part of the background work if that is late.

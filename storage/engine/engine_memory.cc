@@ -44,7 +44,7 @@ absl::StatusOr<bool> EngineImpl::MaintainMemory() {
     SLIP_RETURN_IF_ERROR(JudgeDerived(checkpointer_->StartMerge(run_count)));
     return true;
   }
-  if (may_merge && collector_.WantsMerge(sorted_log_.view().runs->file_bytes())) {
+  if (may_merge && collector_.WantsMerge(sorted_log_.view().runs->file_bytes(), slack_)) {
     SLIP_RETURN_IF_ERROR(JudgeDerived(checkpointer_->StartMerge(run_bytes.size())));
     return true;
   }

@@ -212,7 +212,8 @@ EngineImpl::EngineImpl(FileSystem* fs, absl::string_view directory, const Option
       value_cache_(options.value_cache_bytes),
       key_indexer_(fs, directory, options, &keydir_),
       cold_search_(fs, &keydir_, &sorted_log_,
-                   kSearchBytesPerStepByte * options.compaction_step_bytes) {}
+                   kSearchBytesPerStepByte * options.compaction_step_bytes),
+      slack_(options.compaction_slack_segments * options.segment_bytes) {}
 
 absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(FileSystem* fs, absl::string_view directory,
                                                      const Options& options, base::Random* rng,

@@ -18,6 +18,7 @@
 #include "base/key_id.h"
 #include "base/version.h"
 #include "storage/background/collection_pace.h"
+#include "storage/background/slack.h"
 #include "storage/engine_results.h"
 #include "storage/entry.h"
 #include "storage/floor.h"
@@ -79,6 +80,7 @@ struct Sweeps {
   // No merge is tried before as many checkpoints: the disk was too full for one.
   uint64_t next_merge_checkpoint = 0;
   uint8_t next_warmed_shard = 0;
+  bool is_first_warm_up = true;  // That after the start goes before other work.
 };
 
 // Returns whether `record`, of the entry's key, has its version: of a streamed one, which has none

@@ -39,7 +39,7 @@ absl::StatusOr<CurrentRecord> DecodeAwaited(const WaitingRead& one,
 std::vector<absl::StatusOr<Record>> EngineImpl::GetRecords(absl::Span<const base::KeyId> key_ids,
                                                            size_t bytes_max) {
   // If that fails, the single reads below meet the same error.
-  const FoundEntries entries = FindEntries(key_ids).value_or(FoundEntries(key_ids.size()));
+  const FoundEntries entries = PeekEntries(key_ids).value_or(FoundEntries(key_ids.size()));
   std::vector<absl::StatusOr<Record>> records;
   std::vector<WaitingRead> waiting;
   size_t bytes = 0;

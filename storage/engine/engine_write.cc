@@ -24,6 +24,9 @@
 namespace slipstream::storage {
 namespace {
 
+// So many writes at once are a bulk load, whose values wait for their first get: decision 4.
+constexpr size_t kBulkMutationsMin = 64;
+
 absl::Status Refuse(absl::string_view message, absl::string_view reason) {
   return base::WithReason(absl::InvalidArgumentError(message), reason);
 }
@@ -85,6 +88,26 @@ BatchSize MaxOfTransaction(const Limits& limits) {
 absl::StatusOr<Lsn> TryAppend(Log& log, RecordBatch& batch, AppendPurpose purpose) {
   return batch.spans_frames ? log.TryAppendSpanning(absl::MakeSpan(batch.records))
                             : log.TryAppend(absl::MakeSpan(batch.records), purpose);
+}
+
+// Comes before the work on the key `index` of `batch`, for each key in turn. Has the processor
+// fetch the entries of the next keys meanwhile, each part some keys before the one that it leads
+// to.
+void PrefetchAhead(const RecordBatch& batch, size_t index, KeyDir::Exclusive& locked) {
+  constexpr size_t kKeysPerPart = 4;
+  if (batch.key_ids.size() == 1) {
+    return locked.shard(batch.key_ids[0].shard())
+        .table.Prefetch(batch.key_ids[0], IdTable::Part::kList);
+  }
+  size_t lead = 3 * kKeysPerPart;
+  for (const IdTable::Part part :
+       {IdTable::Part::kBucket, IdTable::Part::kList, IdTable::Part::kItemOrPlace}) {
+    const size_t end = std::min(index + lead + 1, batch.key_ids.size());
+    for (size_t i = index == 0 ? 0 : index + lead; i < end; ++i) {
+      locked.shard(batch.key_ids[i].shard()).table.Prefetch(batch.key_ids[i], part);
+    }
+    lead -= kKeysPerPart;
+  }
 }
 
 // Admits the actors of all records of `batch`, which peers may have written.
@@ -155,6 +178,7 @@ RecordBatch Choose(const RecordBatch& offered, const Floor& floor, Intake intake
   absl::flat_hash_map<absl::string_view, LocatedEntry> chosen;
   RecordBatch batch;
   for (size_t i = 0; i < offered.key_ids.size(); ++i) {
+    PrefetchAhead(offered, i, locked);
     PendingRecord record = offered.records[i];
     const base::KeyId& key_id = offered.key_ids[i];
     const Entry entry = EntryOf(record.header, key_id);
@@ -242,7 +266,8 @@ absl::StatusOr<WriteResult> EngineImpl::WriteIf(const Guard& guard,
     if (result.lsn == 0) continue;
     Publish(batch, locked);
     // To copy what spans frames would take too long under the locks.
-    if (value_cache_.is_on() && !batch.spans_frames) KeepWritten(mutations, batch, value_cache_);
+    const bool is_bulk = batch.spans_frames || mutations.size() >= kBulkMutationsMin;
+    if (value_cache_.is_on() && !is_bulk) KeepWritten(mutations, batch, value_cache_);
   }
   result.applied_count = mutations.size();
   for (size_t i = 0; i < mutations.size(); ++i) {
@@ -296,9 +321,9 @@ absl::StatusOr<Lsn> EngineImpl::AppendNew(RecordBatch& batch, AppendPurpose purp
                                    batch.key_ids.size()));
     // What Publish searches comes from memory while the log is appended to.
     value_cache_.Prefetch(key_id);
-    locked.shard(key_id.shard()).table.Prefetch(key_id, IdTable::Part::kList);
   }
   for (size_t i = 0; i < batch.key_ids.size(); ++i) {
+    PrefetchAhead(batch, i, locked);
     PendingRecord& record = batch.records[i];
     record.header.hlc = clock_.Next(now);
     record.header.actor = identity_.actor;
@@ -431,12 +456,16 @@ absl::StatusOr<Lsn> EngineImpl::ApplyBatch(const RecordBatch& offered, Atomicity
                                            Intake intake, size_t& applied_count) {
   HelpIfLate(offered);
   SLIP_RETURN_IF_ERROR(MakeMemory());
-  for (;;) {
+  // Mostly memory has all that is known of the keys, and the runs need not be asked.
+  for (bool asks_runs = false;; asks_runs = true) {
     // For all of them and a Commit, though some may be skipped.
     SLIP_ASSIGN_OR_RETURN(const AppendPurpose purpose,
                           MakeRoom(offered, std::min(offered.payload_bytes + kRecordHeaderBytes,
                                                      log_->payload_bytes_max())));
-    SLIP_ASSIGN_OR_RETURN(const Known known, MakeKnown(offered.key_ids));
+    Known known{.absent = std::vector<bool>(offered.key_ids.size())};
+    if (asks_runs) {
+      SLIP_ASSIGN_OR_RETURN(known, MakeKnown(offered.key_ids));
+    }
     KeyDir::Exclusive locked(&keydir_, offered.stripes);
     if (!IsKnown(offered.key_ids, known, locked)) continue;
     RaiseSequences(offered, identity_.actor, locked);

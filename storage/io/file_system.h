@@ -185,6 +185,9 @@ class FileSystem {
   // Takes the exclusive lock of directory `path`. FAILED_PRECONDITION (reason DIRECTORY_IN_USE),
   // at once, if another process or another caller of this one holds it.
   virtual absl::StatusOr<std::unique_ptr<DirectoryLock>> LockDirectory(absl::string_view path) = 0;
+
+  // Returns how many more bytes are known to fit where the directory `path` is; 0 if none are.
+  virtual uint64_t FreeBytes(absl::string_view /*path*/) { return 0; }
 };
 
 // Returns `directory` and `name` joined by one '/'.

@@ -477,6 +477,11 @@ void MemoryFileSystem::RefuseLinks() {
   refuses_links_ = true;
 }
 
+uint64_t MemoryFileSystem::FreeBytes(absl::string_view) {
+  absl::MutexLock lock(&mutex_);
+  return capacity_bytes_ - std::min(capacity_bytes_, UsedBytes());
+}
+
 uint64_t MemoryFileSystem::used_bytes() const {
   absl::MutexLock lock(&mutex_);
   return UsedBytes();

@@ -78,6 +78,7 @@ class MemoryFileSystem : public FileSystem {
   absl::Status RemoveDirectory(absl::string_view path) override;
   absl::Status SyncDirectory(absl::string_view path) override;
   absl::StatusOr<std::unique_ptr<DirectoryLock>> LockDirectory(absl::string_view path) override;
+  uint64_t FreeBytes(absl::string_view path) override;
 
   // Loses power: for each unsynced unit draws whether it is on the disk, gone or (a sector) torn.
   // Open files and locks are dead after it; the same object then is the disk of the next life.

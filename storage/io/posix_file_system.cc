@@ -5,6 +5,7 @@
 #include <sys/file.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
@@ -417,6 +418,12 @@ absl::StatusOr<std::unique_ptr<DirectoryLock>> PosixFileSystem::LockDirectory(
                             base::kReasonDirectoryInUse);
   }
   return std::make_unique<PosixDirectoryLock>(lock_path, std::move(descriptor));
+}
+
+uint64_t PosixFileSystem::FreeBytes(absl::string_view path) {
+  struct statvfs disk = {};
+  if (::statvfs(std::string(path).c_str(), &disk) != 0) return 0;
+  return uint64_t{disk.f_bavail} * disk.f_frsize;
 }
 
 }  // namespace slipstream::storage

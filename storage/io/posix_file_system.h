@@ -49,6 +49,7 @@ class PosixFileSystem : public FileSystem {
   absl::Status RemoveDirectory(absl::string_view path) override;
   absl::Status SyncDirectory(absl::string_view path) override;
   absl::StatusOr<std::unique_ptr<DirectoryLock>> LockDirectory(absl::string_view path) override;
+  uint64_t FreeBytes(absl::string_view path) override;
 
  private:
   // Returns a ring that nobody uses, made if need be; null if none can be had.

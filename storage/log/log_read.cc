@@ -46,31 +46,60 @@ JoinedReads::JoinedReads(FileSystem* fs, absl::Span<const StartedLogRead* const>
   std::sort(on_disk.begin(), on_disk.end(),
             [reads](size_t a, size_t b) { return reads[a]->location < reads[b]->location; });
 
+  for (absl::Span<const size_t> rest = on_disk; !rest.empty();) {
+    const size_t count = ReadRound(fs, reads, rest);
+    if (count < rest.size()) CopyOut(rest.first(count));
+    rest.remove_prefix(count);
+  }
+}
+
+// Finishes the first of the `reads` with these `indexes` at once, and returns how many.
+size_t JoinedReads::ReadRound(FileSystem* fs, absl::Span<const StartedLogRead* const> reads,
+                              absl::Span<const size_t> indexes) {
   std::vector<FileRead> joined;
-  std::vector<size_t> joined_index_of(reads.size());
-  for (const size_t i : on_disk) {
-    const StartedLogRead& read = *reads[i];
+  std::vector<size_t> joined_indexes;  // One for each of those `indexes`.
+  uint64_t round_bytes = 0;
+  for (const size_t index : indexes) {
+    const StartedLogRead& read = *reads[index];
     if (joined.empty() || !Extend(read, joined.back())) {
+      if (!joined.empty()) round_bytes += joined.back().count;
+      if (round_bytes >= kRoundBytes) break;
       joined.push_back({.file = read.file.get(),
                         .offset = read.pages_begin(),
                         .count = read.pages_end() - read.pages_begin(),
                         .destination = nullptr,
                         .status = {}});
     }
-    joined_index_of[i] = joined.size() - 1;
+    joined_indexes.push_back(joined.size() - 1);
   }
   for (FileRead& each : joined) each.destination = buffers_.emplace_back(each.count).data();
   fs->ReadMany(absl::MakeSpan(joined));
 
-  for (const size_t i : on_disk) {
-    const FileRead& from = joined[joined_index_of[i]];
+  for (size_t i = 0; i < joined_indexes.size(); ++i) {
+    const FileRead& from = joined[joined_indexes[i]];
+    const StartedLogRead& read = *reads[indexes[i]];
     if (from.status.ok()) {
-      const uint64_t start = reads[i]->location.offset - from.offset;
-      bytes_[i] = absl::string_view(from.destination + start, reads[i]->count);
+      const uint64_t start = read.location.offset - from.offset;
+      bytes_[indexes[i]] = absl::string_view(from.destination + start, read.count);
     } else {
-      bytes_[i] = from.status;
+      bytes_[indexes[i]] = from.status;
     }
   }
+  return joined_indexes.size();
+}
+
+// Frees the pages of the last round, which has read the records with these `indexes`.
+void JoinedReads::CopyOut(absl::Span<const size_t> indexes) {
+  size_t copy_bytes = 0;
+  for (const size_t index : indexes) copy_bytes += bytes_[index].value_or("").size();
+  char* target = copies_.emplace_back(copy_bytes).data();
+  for (const size_t index : indexes) {
+    if (!bytes_[index].ok()) continue;
+    const absl::string_view record = *bytes_[index];
+    bytes_[index] = absl::string_view(target, record.size());
+    target = std::copy(record.begin(), record.end(), target);
+  }
+  buffers_.clear();
 }
 
 }  // namespace slipstream::storage

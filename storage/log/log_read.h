@@ -38,8 +38,10 @@ class JoinedReads {
  public:
   // What one read of the disk takes at most, unless a single record is longer.
   static constexpr uint64_t kBytesMax = 64 << 10;
+  // The pages in memory at a time, about. Beyond that the records are copied out of them.
+  static constexpr uint64_t kRoundBytes = 1 << 20;
 
-  // Finishes all `reads` at once. They must outlive this object.
+  // Finishes all `reads`. They must outlive this object.
   JoinedReads(FileSystem* fs, absl::Span<const StartedLogRead* const> reads);
 
   // The bytes of reads[index], valid as long as this object. Errors as File::Read, which may be due
@@ -47,7 +49,12 @@ class JoinedReads {
   const absl::StatusOr<absl::string_view>& bytes(size_t index) const { return bytes_[index]; }
 
  private:
-  std::vector<AlignedBuffer> buffers_;
+  size_t ReadRound(FileSystem* fs, absl::Span<const StartedLogRead* const> reads,
+                   absl::Span<const size_t> indexes);
+  void CopyOut(absl::Span<const size_t> indexes);
+
+  std::vector<AlignedBuffer> buffers_;     // Of the last round.
+  std::vector<std::vector<char>> copies_;  // Of each earlier one.
   std::vector<absl::StatusOr<absl::string_view>> bytes_;
 };
 

@@ -1,5 +1,6 @@
 #include "storage/log/log_read.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
@@ -23,6 +24,18 @@ using base::testing::IsOkAndHolds;
 using base::testing::StatusIs;
 
 constexpr uint32_t kFileBytes = 4 * JoinedReads::kBytesMax;
+
+// Notes how much was asked for at once.
+class MeasuringDisk : public MemoryFileSystem {
+ public:
+  void ReadMany(absl::Span<FileRead> reads) override {
+    uint64_t bytes = 0;
+    for (const FileRead& read : reads) bytes += read.count;
+    bytes_max = std::max(bytes_max, bytes);
+    MemoryFileSystem::ReadMany(reads);
+  }
+  uint64_t bytes_max = 0;
+};
 
 class JoinedReadsTest : public ::testing::Test {
  protected:
@@ -62,7 +75,7 @@ class JoinedReadsTest : public ::testing::Test {
 
   uint64_t read_count() const { return fs_.call_count(MemoryFileSystem::Operation::kRead); }
 
-  MemoryFileSystem fs_;
+  MeasuringDisk fs_;
   base::Random rng_{1};
   std::vector<std::shared_ptr<const File>> files_;
   std::vector<std::string> contents_;
@@ -105,6 +118,16 @@ TEST_F(JoinedReadsTest, BytesFromMemoryTakeNoRead) {
   std::memcpy(bytes.pages.data() + bytes.start, "fresh", bytes.count);
   EXPECT_THAT(Finish().bytes(0), IsOkAndHolds("fresh"));
   EXPECT_EQ(read_count(), 0u);
+}
+
+TEST_F(JoinedReadsTest, ManyReadsGoInRoundsOfBoundedMemory) {
+  // Each is too long to be joined.
+  for (uint32_t i = 0; i < 60; ++i) Start({.offset = 1000 * i}, JoinedReads::kBytesMax + 1);
+  fs_.InjectFault({.operation = MemoryFileSystem::Operation::kRead});
+  const JoinedReads joined = Finish();
+  EXPECT_THAT(joined.bytes(0), StatusIs(absl::StatusCode::kUnavailable));
+  for (size_t i = 1; i < reads_.size(); ++i) ExpectContent(joined, i);
+  EXPECT_LT(fs_.bytes_max, JoinedReads::kRoundBytes + 2 * JoinedReads::kBytesMax);
 }
 
 }  // namespace

@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "absl/numeric/int128.h"
 #include "storage/memory/chunk_arena.h"
 
 namespace slipstream::storage {
@@ -54,7 +55,8 @@ class BlockPool {
   Place PlaceOf(uint32_t number) const {
     if (number >= kSmallCount) {
       const uint32_t rest = number - kSmallCount;
-      return {kSmallPieces + rest / blocks_per_chunk_, rest % blocks_per_chunk_};
+      const auto chunk = static_cast<uint32_t>(absl::uint128(rest) * reciprocal_ >> 63);
+      return {kSmallPieces + chunk, rest - chunk * blocks_per_chunk_};
     }
     return {static_cast<uint32_t>(std::bit_width(number)), number - std::bit_floor(number)};
   }
@@ -70,6 +72,8 @@ class BlockPool {
   ChunkArena* const arena_;
   const size_t block_bytes_;
   const uint32_t blocks_per_chunk_;
+  // Spares each look-up a division. Its error is too small to show in a quotient of 32 bits.
+  const uint64_t reciprocal_ = (uint64_t{1} << 63) / blocks_per_chunk_ + 1;
   std::vector<char*> pieces_;
   uint64_t piece_bytes_ = 0;  // Of all pieces; kept, as each write asks for it.
   uint32_t block_count_ = 0;

@@ -1,12 +1,18 @@
 #include "storage/memory/id_table.h"
 
+#ifdef __SSE2__
+#include <emmintrin.h>
+#endif
+
 #include <algorithm>
 #include <array>
 #include <bit>
+#include <cstddef>
 #include <cstdlib>
 #include <cstring>
 #include <utility>
 
+#include "absl/types/span.h"
 #include "base/check.h"
 #include "base/coding.h"
 #include "storage/memory/heap_bytes.h"
@@ -59,6 +65,28 @@ uint32_t MatchMarks(uint32_t marks, uint8_t mark) {
   return (difference - 0x01010101u) & ~difference & 0x80808080u;
 }
 
+#ifdef __SSE2__
+constexpr size_t kBlocksPerVector = 4;
+
+// Returns a number whose bit i is set if mark i of the four `blocks` is `mark`.
+uint32_t MatchVector(const void* blocks, uint8_t mark) {
+  const auto* const words = static_cast<const float*>(blocks);
+  // Every second word has marks.
+  const __m128 marks =
+      _mm_shuffle_ps(_mm_loadu_ps(words), _mm_loadu_ps(words + 4), _MM_SHUFFLE(3, 1, 3, 1));
+  const __m128i wanted = _mm_set1_epi8(static_cast<char>(mark));
+  return static_cast<uint32_t>(_mm_movemask_epi8(_mm_cmpeq_epi8(_mm_castps_si128(marks), wanted)));
+}
+#endif
+
+void PrefetchBytes(const void* first, size_t bytes) {
+  if (bytes == 0) return;
+  for (size_t offset = 0; offset < bytes; offset += kCacheLineBytes) {
+    __builtin_prefetch(static_cast<const char*>(first) + offset);
+  }
+  __builtin_prefetch(static_cast<const char*>(first) + bytes - 1);  // `first` is not aligned.
+}
+
 }  // namespace
 
 IdTable::IdTable(ChunkArena* arena, size_t item_bytes)
@@ -109,7 +137,17 @@ template <typename IsIt>
 size_t IdTable::FindMarked(const Bucket& bucket, const void* suffix, IsIt is_it) const {
   const uint8_t mark = MarkOf(HeadOf(suffix), PrefixBits(bucket));
   const size_t block_count = BlockCountOf(bucket.item_count);
-  for (size_t i = 0; i < block_count; ++i) {
+  size_t i = 0;
+#ifdef __SSE2__
+  static_assert(sizeof(Block) == 8 && offsetof(Block, marks) == 4);
+  for (; i + kBlocksPerVector <= block_count; i += kBlocksPerVector) {
+    for (uint32_t match = MatchVector(bucket.blocks + i, mark); match != 0; match &= match - 1) {
+      const size_t index = i * kItemsPerBlock + static_cast<size_t>(std::countr_zero(match));
+      if (index < bucket.item_count && is_it(ItemAt(bucket, index))) return index;
+    }
+  }
+#endif
+  for (; i < block_count; ++i) {
     uint32_t marks = 0;
     std::memcpy(&marks, bucket.blocks[i].marks, sizeof(marks));
     for (uint32_t match = MatchMarks(marks, mark); match != 0; match &= match - 1) {
@@ -131,17 +169,16 @@ size_t IdTable::IndexOf(const Bucket& bucket, const void* suffix) const {
 
 void IdTable::Prefetch(const base::KeyId& key_id, Part part) const {
   const Bucket& bucket = buckets_[BucketIndex(SuffixOf(key_id))];
-  const auto prefetch = [](const void* first, size_t bytes) {
-    for (size_t offset = 0; offset < bytes; offset += kCacheLineBytes) {
-      __builtin_prefetch(static_cast<const char*>(first) + offset);
-    }
-  };
+  if (part == Part::kBucket) return __builtin_prefetch(&bucket);
   if (part == Part::kList) {
-    return prefetch(bucket.blocks, BlockCountOf(bucket.item_count) * sizeof(Block));
+    return PrefetchBytes(bucket.blocks, BlockCountOf(bucket.item_count) * sizeof(Block));
+  }
+  if (part == Part::kItemOrPlace && bucket.item_count % kItemsPerBlock != 0) {
+    PrefetchBytes(ItemAt(bucket, bucket.item_count), item_bytes_);
   }
   // A few others have its mark: they are fetched as well.
   FindMarked(bucket, SuffixOf(key_id), [&](const char* item) {
-    prefetch(item, item_bytes_);
+    PrefetchBytes(item, item_bytes_);
     return false;
   });
 }
@@ -263,6 +300,7 @@ void IdTable::SplitOne() {
 // Puts the items of `bucket` without `bit` in their ids' heads before those that have it; returns
 // how many there are. Leaves the marks to SetMarks.
 size_t IdTable::Partition(const Bucket& bucket, uint64_t bit) {
+  for (size_t i = 0; i < bucket.item_count; ++i) __builtin_prefetch(ItemAt(bucket, i));
   size_t first = 0;
   size_t end = bucket.item_count;
   while (true) {
@@ -310,17 +348,11 @@ IdTable::Cursor::Cursor(const IdTable* table, const base::KeyRange* range)
 
 // Takes up the items of the next prefix that has some; returns whether there is one.
 bool IdTable::Cursor::Refill() {
-  const int level = table_.level_;
   candidates_.clear();
   while (candidates_.empty() && next_prefix_ <= last_prefix_) {
-    const size_t index = ReverseLow(next_prefix_++, level);
-    table_.Collect(table_.buckets_[index], range_, candidates_);
-    // A split bucket kept the ids that go on with a 0; those with a 1 are in another.
-    if (index < table_.split_) {
-      table_.Collect(table_.buckets_[index + (size_t{1} << level)], range_, candidates_);
-    }
+    table_.CollectPrefix(next_prefix_++, range_, candidates_);
   }
-  Sort(candidates_, level, sorted_);
+  Sort(candidates_, table_.level_, sorted_);
   next_ = 0;
   return !sorted_.empty();
 }
@@ -335,6 +367,21 @@ bool IdTable::Visit(const base::KeyRange& range, absl::FunctionRef<bool(const ch
 
 bool IdTable::VisitMutable(const base::KeyRange& range, absl::FunctionRef<bool(char*)> visit) {
   return Visit(range, [visit](const char* item) { return visit(const_cast<char*>(item)); });
+}
+
+base::KeyId IdTable::Scan(const base::KeyId& first, size_t count_min,
+                          absl::FunctionRef<void(const char*)> visit) const {
+  base::KeyRange rest{.first = first, .last = base::RangeOf(base::MakePrefix(first, 8)).last};
+  const uint64_t prefix_end = uint64_t{1} << level_;
+  uint64_t prefix = LeadingBits(HeadOf(SuffixOf(first)), level_);
+  std::vector<Candidate> candidates;
+  candidates.reserve(std::min<size_t>(item_count_, 2 * count_min));
+  do {
+    CollectPrefix(prefix++, rest, candidates);
+  } while (prefix < prefix_end && candidates.size() < count_min);
+  for (const Candidate& candidate : candidates) visit(candidate.item);
+  if (prefix < prefix_end) base::StoreBig64((prefix << (64 - level_)) - 1, &rest.last.bytes[1]);
+  return rest.last;
 }
 
 // Puts `candidates`, whose ids have the first `prefix_bits` bits in common, into `sorted` in the
@@ -366,6 +413,15 @@ void IdTable::Sort(const std::vector<Candidate>& candidates, int prefix_bits,
   }
 }
 
+// Does what Collect does for the ids whose first `level_` bits are `prefix`.
+void IdTable::CollectPrefix(uint64_t prefix, const base::KeyRange& range,
+                            std::vector<Candidate>& candidates) const {
+  const size_t index = ReverseLow(prefix, level_);
+  Collect(buckets_[index], range, candidates);
+  // A split bucket kept the ids that go on with a 0; those with a 1 are in another.
+  if (index < split_) Collect(buckets_[index + (size_t{1} << level_)], range, candidates);
+}
+
 // Appends the items of `bucket` that are in `range` to `candidates`, in no order.
 void IdTable::Collect(const Bucket& bucket, const base::KeyRange& range,
                       std::vector<Candidate>& candidates) const {
@@ -382,15 +438,23 @@ void IdTable::Collect(const Bucket& bucket, const base::KeyRange& range,
   const uint8_t mark_max = prefix == last_prefix ? MarkOf(HeadOf(last), prefix_bits) : 0xff;
   const uint64_t first_head = HeadOf(first);
   const uint64_t last_head = HeadOf(last);
+  size_t kept_count = candidates.size();
   for (size_t i = 0; i < bucket.item_count; ++i) {
     const uint8_t mark = bucket.blocks[i / kItemsPerBlock].marks[i % kItemsPerBlock];
     if (mark < mark_min || mark > mark_max) continue;
     const char* const item = ItemAt(bucket, i);
-    const uint64_t head = HeadOf(item);
-    if (head <= first_head && std::memcmp(item, first, kIdSuffixBytes) < 0) continue;
-    if (head >= last_head && std::memcmp(item, last, kIdSuffixBytes) > 0) continue;
-    candidates.push_back({.head = head, .item = item});
+    __builtin_prefetch(item);
+    __builtin_prefetch(item + item_bytes_ - 1);
+    candidates.push_back({.item = item});
   }
+  // A pass of its own, so that the items come from memory side by side.
+  for (const Candidate& each : absl::MakeSpan(candidates).subspan(kept_count)) {
+    const uint64_t head = HeadOf(each.item);
+    if (head <= first_head && std::memcmp(each.item, first, kIdSuffixBytes) < 0) continue;
+    if (head >= last_head && std::memcmp(each.item, last, kIdSuffixBytes) > 0) continue;
+    candidates[kept_count++] = {.head = head, .item = each.item};
+  }
+  candidates.resize(kept_count);
 }
 
 size_t IdTable::Sweep(size_t bucket_count, size_t& hand, absl::FunctionRef<bool(char*)> remove) {

@@ -43,9 +43,9 @@ class IdTable {
   const char* Find(const base::KeyId& key_id) const;
   char* Find(const base::KeyId& key_id);
 
-  // Makes the processor fetch what Find of `key_id` will read: its bucket's list; once that has
-  // come, its item. Who looks up several ids does so for all of them first.
-  enum class Part : uint8_t { kList, kItem };
+  // Makes the processor fetch what a call for `key_id` will touch. Each part is found by way of the
+  // one before: the bucket, its list, and then the item, or the item and the place of a new one.
+  enum class Part : uint8_t { kBucket, kList, kItem, kItemOrPlace };
   void Prefetch(const base::KeyId& key_id, Part part) const;
 
   // Adds an item for `key_id`, which must have none; all but its id is for the caller to fill in.
@@ -63,6 +63,11 @@ class IdTable {
   // The same for a `visit` that changes items, but for their ids.
   bool VisitMutable(const base::KeyRange& range, absl::FunctionRef<bool(char*)> visit);
   class Cursor;
+
+  // Calls `visit` in no order for the items from `first` on, a few buckets of them: at least
+  // `count_min`, or all. Returns the last id of the range that it has covered.
+  base::KeyId Scan(const base::KeyId& first, size_t count_min,
+                   absl::FunctionRef<void(const char*)> visit) const;
 
   // Calls `remove` for each item of `bucket_count` buckets, and removes those for which it returns
   // true; returns how many. `hand` says where to start and is left where the next call should go
@@ -114,6 +119,8 @@ class IdTable {
   void SetMarks(const Bucket& bucket);
   static void Sort(const std::vector<Candidate>& candidates, int prefix_bits,
                    std::vector<Candidate>& sorted);
+  void CollectPrefix(uint64_t prefix, const base::KeyRange& range,
+                     std::vector<Candidate>& candidates) const;
   void Collect(const Bucket& bucket, const base::KeyRange& range,
                std::vector<Candidate>& candidates) const;
 

@@ -3,10 +3,12 @@
 #include <cstring>
 #include <type_traits>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_format.h"
 #include "base/check.h"
 #include "storage/ceilings.h"
+#include "storage/floor.h"
 #include "storage/format/record.h"
 
 namespace slipstream::storage {
@@ -39,6 +41,12 @@ using PackedLocation = PackedInt<(kOffsetBits + kSegmentNumberBits) / 8>;
 // a look at all entries for one that none names any more is not worth it.
 constexpr uint64_t kEntriesPerActorMin = 16;
 
+// Of VisitMortals: the items in one look, how many are passed over in the time of one visit, and
+// how many entries come from memory side by side.
+constexpr size_t kMortalsPerLook = 1024;
+constexpr size_t kPassedPerVisit = 8;
+constexpr size_t kVisitedAtOnce = 16;
+
 uint64_t NumberOf(const Location& location) {
   SLIP_CHECK(location.offset < kSegmentBytesMax);
   return uint64_t{location.segment_number} << kOffsetBits | location.offset;
@@ -48,7 +56,7 @@ uint64_t NumberOf(const Location& location) {
 enum Flag : uint8_t {
   kTombstone = 1,
   kDamaged = 2,
-  kExpires = 4,
+  kMortal = 4,
   kDirty = 8,
   kFlushing = 16,
   kShadowCounted = 32,  // Says something only of dirty and flushing ones.
@@ -83,19 +91,23 @@ struct KeyDirShard::PackedEntry {
   }
 };
 
-struct KeyDirShard::PackedExpiry {
+struct KeyDirShard::PackedMortal {
   uint8_t id_suffix[kIdSuffixBytes];
   PackedInt<8> expires_at_ms;
-  bool value_dropped;
+  bool value_dropped : 1;
+  bool tombstone : 1;
+
+  // From when on readers take the key for absent.
+  uint64_t due_ms() const { return tombstone || value_dropped ? 0 : expires_at_ms.get(); }
 };
 
 KeyDirShard::KeyDirShard(ChunkArena* arena)
-    : entries_(arena, sizeof(PackedEntry)), expiries_(arena, sizeof(PackedExpiry)) {
+    : entries_(arena, sizeof(PackedEntry)), mortals_(arena, sizeof(PackedMortal)) {
   static_assert(sizeof(PackedEntry) == 66);
-  static_assert(alignof(PackedEntry) == 1 && alignof(PackedExpiry) == 1);
-  static_assert(sizeof(PackedExpiry) == 28);
+  static_assert(alignof(PackedEntry) == 1 && alignof(PackedMortal) == 1);
+  static_assert(sizeof(PackedMortal) == 28);
   static_assert(std::is_trivially_copyable_v<PackedEntry>, "its bytes are moved");
-  static_assert(std::is_trivially_copyable_v<PackedExpiry>);
+  static_assert(std::is_trivially_copyable_v<PackedMortal>);
   static_assert(PackedEntry::FitsCeilings());
 }
 
@@ -134,7 +146,7 @@ UpsertResult KeyDirShard::Upsert(const LocatedEntry& located, Precedence precede
   UpsertResult result;
   const base::KeyId& key_id = located.entry.key_id;
   PackedEntry* packed = FindPacked(key_id);
-  bool had_expiry = false;
+  bool was_mortal = false;
   uint8_t inherited_flags = 0;
   if (packed != nullptr) {
     if (precedence == Precedence::kVersion && !YieldsTo(*packed, located.entry.version)) {
@@ -143,7 +155,7 @@ UpsertResult KeyDirShard::Upsert(const LocatedEntry& located, Precedence precede
     result.replaced = LocationOf(*packed);
     result.replaced_bytes = static_cast<uint32_t>(packed->record_bytes.get());
     result.replaced_state = StateIn(*packed);
-    had_expiry = packed->has(kExpires);
+    was_mortal = packed->has(kMortal);
     inherited_flags = FlagsOver(*packed);
     Count(*packed, -1);
   } else {
@@ -154,7 +166,7 @@ UpsertResult KeyDirShard::Upsert(const LocatedEntry& located, Precedence precede
   packed->set(kTouched);
   packed->flags |= inherited_flags;
   Count(*packed, +1);
-  SetExpiry(located.entry, had_expiry);
+  SetMortal(located.entry, was_mortal);
   result.taken = true;
   return result;
 }
@@ -162,7 +174,7 @@ UpsertResult KeyDirShard::Upsert(const LocatedEntry& located, Precedence precede
 absl::optional<KeyState> KeyDirShard::StateIn(const PackedEntry& packed) const {
   if (packed.has(kDamaged)) return absl::nullopt;
   if (packed.has(kTombstone)) return KeyState::kGone;
-  return packed.has(kExpires) ? StateOf(Unpack(packed).entry) : KeyState::kLive;
+  return packed.has(kMortal) ? StateOf(Unpack(packed).entry) : KeyState::kLive;
 }
 
 // Returns what the entry that takes the place of `replaced`, whose record is counted as dead with
@@ -186,9 +198,9 @@ bool KeyDirShard::Move(const base::KeyId& key_id, const Location& from, const Re
     found->record_bytes.set(copy.record_bytes);
   });
   if (copy.value_dropped) {
-    char* const item = expiries_.Find(key_id);
+    char* const item = mortals_.Find(key_id);
     SLIP_CHECK(item != nullptr);
-    reinterpret_cast<PackedExpiry*>(item)->value_dropped = true;
+    reinterpret_cast<PackedMortal*>(item)->value_dropped = true;
   }
   return true;
 }
@@ -212,14 +224,14 @@ void KeyDirShard::InsertMoved(const LocatedEntry& located) {
   packed.set(kDirty);
   packed.set(kShadowCounted);
   Count(packed, +1);
-  SetExpiry(located.entry, /*had_one=*/false);
+  SetMortal(located.entry, /*was_mortal=*/false);
 }
 
 void KeyDirShard::InsertClean(const LocatedEntry& located) {
   PackedEntry& packed = InsertPacked(located.entry.key_id);
   Pack(located, packed);
   Count(packed, +1);
-  SetExpiry(located.entry, /*had_one=*/false);
+  SetMortal(located.entry, /*was_mortal=*/false);
 }
 
 bool KeyDirShard::CountShadow(const LocatedEntry& shadow) {
@@ -241,7 +253,7 @@ KeyDirShard::PackedEntry& KeyDirShard::InsertPacked(const base::KeyId& key_id) {
 
 void KeyDirShard::Clear() {
   entries_.Clear();
-  expiries_.Clear();
+  mortals_.Clear();
   tombstone_count_ = damaged_count_ = dirty_count_ = 0;
   is_flushing_ = false;
   actors_ = ActorTable();
@@ -291,7 +303,7 @@ size_t KeyDirShard::Evict(size_t bucket_count) {
       return false;
     }
     Count(packed, -1);
-    if (packed.has(kExpires)) expiries_.Erase(IdOf(packed));
+    if (packed.has(kMortal)) mortals_.Erase(IdOf(&packed));
     return true;
   });
   ShrinkIfEmpty();
@@ -302,7 +314,7 @@ bool KeyDirShard::EraseIfClean(const base::KeyId& key_id) {
   const PackedEntry& packed = *FindPacked(key_id);
   if (packed.has(kDirty) || packed.has(kFlushing)) return false;
   Count(packed, -1);
-  if (packed.has(kExpires)) expiries_.Erase(key_id);
+  if (packed.has(kMortal)) mortals_.Erase(key_id);
   entries_.Erase(key_id);
   ShrinkIfEmpty();
   return true;
@@ -312,7 +324,7 @@ bool KeyDirShard::EraseIfClean(const base::KeyId& key_id) {
 void KeyDirShard::ShrinkIfEmpty() {
   if (entries_.item_count() != 0) return;
   entries_.Clear();
-  expiries_.Clear();
+  mortals_.Clear();
   actors_ = ActorTable();
 }
 
@@ -359,15 +371,40 @@ bool KeyDirShard::MarkDamaged(const base::KeyId& key_id, const Location& locatio
 bool KeyDirShard::Visit(const base::KeyRange& range,
                         absl::FunctionRef<bool(const LocatedEntry&)> visit) const {
   // The two tables are walked side by side: a look-up of each expiry would cost more than all else.
-  IdTable::Cursor expiries(&expiries_, &range);
-  return entries_.Visit(range, [this, visit, &expiries](const char* item) {
+  IdTable::Cursor mortals(&mortals_, &range);
+  return entries_.Visit(range, [this, visit, &mortals](const char* item) {
     const PackedEntry& packed = *reinterpret_cast<const PackedEntry*>(item);
-    return visit(Unpack(packed, packed.has(kExpires) ? expiries.Next() : nullptr));
+    return visit(Unpack(packed, packed.has(kMortal) ? mortals.Next() : nullptr));
   });
 }
 
+MortalLook KeyDirShard::VisitMortals(const base::KeyId& first, uint64_t until_ms,
+                                     absl::FunctionRef<void(const LocatedEntry&)> visit) const {
+  const auto due_ms = [](const char* item) {
+    return reinterpret_cast<const PackedMortal*>(item)->due_ms();
+  };
+  std::vector<const char*> items;
+  const char* next_due = nullptr;
+  size_t passed_count = 0;
+  const base::KeyId last = mortals_.Scan(first, kMortalsPerLook, [&](const char* item) {
+    if (due_ms(item) <= until_ms) return items.push_back(item);
+    ++passed_count;
+    if (next_due == nullptr || due_ms(item) < due_ms(next_due)) next_due = item;
+  });
+  if (next_due != nullptr) items.push_back(next_due);
+
+  for (size_t begin = 0; begin < items.size(); begin += kVisitedAtOnce) {
+    const auto some = absl::MakeConstSpan(items).subspan(begin, kVisitedAtOnce);
+    for (const IdTable::Part part : {IdTable::Part::kList, IdTable::Part::kItem}) {
+      for (const char* const item : some) entries_.Prefetch(IdOf(item), part);
+    }
+    for (const char* const item : some) visit(Unpack(*FindPacked(IdOf(item)), item));
+  }
+  return {.next = base::Successor(last), .cost = items.size() + passed_count / kPassedPerVisit};
+}
+
 uint64_t KeyDirShard::bytes() const {
-  return sizeof(*this) + entries_.bytes() + expiries_.bytes() + actors_.bytes();
+  return sizeof(*this) + entries_.bytes() + mortals_.bytes() + actors_.bytes();
 }
 
 void KeyDirShard::Count(const PackedEntry& packed, int delta) {
@@ -385,17 +422,18 @@ uint16_t KeyDirShard::ActorIndex(base::ActorId actor) const {
   return *index;
 }
 
-// Brings the expiry of `entry` up to date; `had_one` is whether its key has one so far.
-void KeyDirShard::SetExpiry(const Entry& entry, bool had_one) {
-  if (entry.expires_at_ms == 0) {
-    if (had_one) expiries_.Erase(entry.key_id);
+// Brings the item of `entry` in `mortals_` up to date; `was_mortal` is whether it has one so far.
+void KeyDirShard::SetMortal(const Entry& entry, bool was_mortal) {
+  if (!IsMortal(entry)) {
+    if (was_mortal) mortals_.Erase(entry.key_id);
     return;
   }
-  char* const item = had_one ? expiries_.Find(entry.key_id) : expiries_.Insert(entry.key_id);
+  char* const item = was_mortal ? mortals_.Find(entry.key_id) : mortals_.Insert(entry.key_id);
   SLIP_CHECK(item != nullptr);
-  PackedExpiry& packed = *reinterpret_cast<PackedExpiry*>(item);
+  PackedMortal& packed = *reinterpret_cast<PackedMortal*>(item);
   packed.expires_at_ms.set(entry.expires_at_ms);
   packed.value_dropped = entry.value_dropped;
+  packed.tombstone = entry.tombstone;
 }
 
 // Fills in all but the id.
@@ -410,33 +448,34 @@ void KeyDirShard::Pack(const LocatedEntry& located, PackedEntry& packed) const {
   packed.actor_index.set(ActorIndex(entry.version.actor));
   packed.flags =
       static_cast<uint8_t>((entry.tombstone ? kTombstone : 0) | (located.damaged ? kDamaged : 0) |
-                           (entry.expires_at_ms != 0 ? kExpires : 0));
+                           (IsMortal(entry) ? kMortal : 0));
 }
 
-base::KeyId KeyDirShard::IdOf(const PackedEntry& packed) const {
+// `item` is of either table.
+base::KeyId KeyDirShard::IdOf(const void* item) const {
   base::KeyId key_id;
   key_id.bytes[0] = shard_byte_;
-  std::memcpy(key_id.bytes.data() + 1, packed.id_suffix, kIdSuffixBytes);
+  std::memcpy(key_id.bytes.data() + 1, item, kIdSuffixBytes);
   return key_id;
 }
 
 LocatedEntry KeyDirShard::Unpack(const PackedEntry& packed) const {
-  return Unpack(packed, packed.has(kExpires) ? expiries_.Find(IdOf(packed)) : nullptr);
+  return Unpack(packed, packed.has(kMortal) ? mortals_.Find(IdOf(&packed)) : nullptr);
 }
 
-// `expiry_item` is what `expiries_` has of the key, if it expires.
-LocatedEntry KeyDirShard::Unpack(const PackedEntry& packed, const char* expiry_item) const {
+// `mortal_item` is what `mortals_` has of the key, if it is mortal.
+LocatedEntry KeyDirShard::Unpack(const PackedEntry& packed, const char* mortal_item) const {
   LocatedEntry located;
   Entry& entry = located.entry;
-  entry.key_id = IdOf(packed);
+  entry.key_id = IdOf(&packed);
   entry.version = VersionOf(packed);
   entry.sequence = packed.sequence.get();
-  if (packed.has(kExpires)) {
-    SLIP_CHECK(expiry_item != nullptr);
-    const PackedExpiry& expiry = *reinterpret_cast<const PackedExpiry*>(expiry_item);
-    SLIP_CHECK(std::memcmp(expiry.id_suffix, packed.id_suffix, kIdSuffixBytes) == 0);
-    entry.expires_at_ms = expiry.expires_at_ms.get();
-    entry.value_dropped = expiry.value_dropped;
+  if (packed.has(kMortal)) {
+    SLIP_CHECK(mortal_item != nullptr);
+    const PackedMortal& mortal = *reinterpret_cast<const PackedMortal*>(mortal_item);
+    SLIP_CHECK(std::memcmp(mortal.id_suffix, packed.id_suffix, kIdSuffixBytes) == 0);
+    entry.expires_at_ms = mortal.expires_at_ms.get();
+    entry.value_dropped = mortal.value_dropped;
   }
   entry.value_digest = packed.value_digest;
   entry.record_bytes = static_cast<uint32_t>(packed.record_bytes.get());

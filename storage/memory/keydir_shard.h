@@ -1,7 +1,8 @@
 // KeyDirShard: the entries of one shard that are in memory, packed by hand.
 //
-// An entry takes 66 bytes in an IdTable, about 70 with all overhead. What few entries have, an
-// expiry, stands in a table beside it. How ids find their place is id_table.h's.
+// An entry takes 66 bytes in an IdTable, about 70 with all overhead. A *mortal* one, which is
+// a tombstone or expires, has an item in a second table too. Collection looks only at that.
+// How ids find their place is id_table.h's.
 //
 // An entry is *dirty* until a checkpoint has written it to a run of the Sorted Log, *flushing*
 // while one does, and else *clean*: then it may be evicted (docs/decisions/0005).
@@ -24,6 +25,7 @@
 #include "storage/memory/actor_table.h"
 #include "storage/memory/chunk_arena.h"
 #include "storage/memory/id_table.h"
+#include "storage/memory/mortal_walk.h"
 
 namespace slipstream::storage {
 
@@ -72,6 +74,7 @@ class KeyDirShard {
   // As IdTable::Prefetch.
   void Prefetch(const base::KeyId& key_id, IdTable::Part part) const {
     entries_.Prefetch(key_id, part);
+    if (mortals_.item_count() != 0) mortals_.Prefetch(key_id, part);
   }
 
   // Returns whether an upsert with `version` would be taken: it is newer than what is stored, or
@@ -112,6 +115,10 @@ class KeyDirShard {
   // false; returns whether it never did. `range` lies in the shard or holds all of it.
   bool Visit(const base::KeyRange& range, absl::FunctionRef<bool(const LocatedEntry&)> visit) const;
 
+  // Looks at the next few mortal entries from `first` on, as MortalWalk describes it.
+  MortalLook VisitMortals(const base::KeyId& first, uint64_t until_ms,
+                          absl::FunctionRef<void(const LocatedEntry&)> visit) const;
+
   // Forgets all entries and actors.
   void Clear();
 
@@ -142,7 +149,7 @@ class KeyDirShard {
 
  private:
   struct PackedEntry;
-  struct PackedExpiry;
+  struct PackedMortal;
 
   const PackedEntry* FindPacked(const base::KeyId& key_id) const;
   PackedEntry* FindPacked(const base::KeyId& key_id);
@@ -156,16 +163,16 @@ class KeyDirShard {
   absl::optional<KeyState> StateIn(const PackedEntry& packed) const;
   static uint8_t FlagsOver(const PackedEntry& replaced);
   PackedEntry& InsertPacked(const base::KeyId& key_id);
-  void SetExpiry(const Entry& entry, bool had_one);
+  void SetMortal(const Entry& entry, bool was_mortal);
   void Pack(const LocatedEntry& located, PackedEntry& packed) const;
-  base::KeyId IdOf(const PackedEntry& packed) const;
+  base::KeyId IdOf(const void* item) const;
   LocatedEntry Unpack(const PackedEntry& packed) const;
-  LocatedEntry Unpack(const PackedEntry& packed, const char* expiry_item) const;
+  LocatedEntry Unpack(const PackedEntry& packed, const char* mortal_item) const;
   base::Version VersionOf(const PackedEntry& packed) const;
   static Location LocationOf(const PackedEntry& packed);
 
   IdTable entries_;
-  IdTable expiries_;  // Of those entries that expire.
+  IdTable mortals_;
   uint8_t shard_byte_ = 0;
   uint64_t tombstone_count_ = 0;
   uint64_t damaged_count_ = 0;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -49,7 +50,33 @@ std::vector<LocatedEntry> Expected(const Model& model, const base::KeyRange& ran
   return expected;
 }
 
+// Each look of a walk must show what is hidden in its range, what expires next there, and no more.
+void CompareMortals(const KeyDirShard& shard, const Model& model, base::Random& rng) {
+  const uint64_t until_ms = rng.Next();
+  for (base::KeyId first = RandomId(rng, rng.OneIn(2) ? 8 : 160); first.shard() == 0x5a;) {
+    Model shown;
+    const MortalLook look = shard.VisitMortals(first, until_ms, [&](const LocatedEntry& located) {
+      EXPECT_TRUE(shown.emplace(located.entry.key_id, located).second);
+      EXPECT_EQ(located, model.at(located.entry.key_id));
+    });
+    std::set<uint64_t> later_ms;
+    for (auto it = model.lower_bound(first); it != model.lower_bound(*look.next); ++it) {
+      const Entry& entry = it->second.entry;
+      if (!entry.tombstone && entry.expires_at_ms == 0) continue;
+      if (entry.tombstone || entry.value_dropped || entry.expires_at_ms <= until_ms) {
+        ASSERT_EQ(shown.erase(entry.key_id), 1u);
+      } else {
+        later_ms.insert(entry.expires_at_ms);
+      }
+    }
+    ASSERT_EQ(shown.size(), later_ms.empty() ? 0u : 1u);
+    for (const auto& [id, next] : shown) ASSERT_EQ(next.entry.expires_at_ms, *later_ms.begin());
+    first = *look.next;
+  }
+}
+
 void CompareRanges(const KeyDirShard& shard, const Model& model, base::Random& rng) {
+  CompareMortals(shard, model, rng);
   const base::KeyRange all = base::RangeOf(base::KeyPrefix{});
   ASSERT_EQ(VisitAll(shard, all), Expected(model, all));
   for (int i = 0; i < 20; ++i) {

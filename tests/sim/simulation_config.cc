@@ -61,6 +61,7 @@ node::ReplicaOptions DrawReplicaOptions(size_t node_count, base::Random& rng) {
   if (rng.OneIn(2)) options.storage.memory_limit_bytes = 1;
   if (!rng.OneIn(4)) options.storage.checkpoint_bytes = (4 + rng.Below(256)) << 10;
   options.storage.value_cache_bytes = 256 << 10;
+  if (options.audits_max == 1) options.storage.compaction_slack_segments = 4;
   return options;
 }
 

@@ -1,4 +1,4 @@
-#include "storage/engine/stream_pins.h"
+#include "storage/background/stream_pins.h"
 
 #include <algorithm>
 

@@ -1,8 +1,8 @@
 // StreamPins: which segments hold records of streamed transactions that may still commit.
 //
 // Those records count as dead until then, so compaction must be told to leave them.
-#ifndef SLIPSTREAM_STORAGE_ENGINE_STREAM_PINS_H_
-#define SLIPSTREAM_STORAGE_ENGINE_STREAM_PINS_H_
+#ifndef SLIPSTREAM_STORAGE_BACKGROUND_STREAM_PINS_H_
+#define SLIPSTREAM_STORAGE_BACKGROUND_STREAM_PINS_H_
 
 #include <cstdint>
 #include <limits>
@@ -39,4 +39,4 @@ class StreamPins {
 
 }  // namespace slipstream::storage
 
-#endif  // SLIPSTREAM_STORAGE_ENGINE_STREAM_PINS_H_
+#endif  // SLIPSTREAM_STORAGE_BACKGROUND_STREAM_PINS_H_
