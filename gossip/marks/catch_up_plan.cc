@@ -174,6 +174,17 @@ void CatchUpPlan::OnEnded(NodeId node_id, const absl::Status& status, absl::Time
   if (now >= source.explain_at) source.explain_at = absl::InfiniteFuture();
 }
 
+bool CatchUpPlan::LeavesToPushes(const Token& token) const {
+  const auto may_come = [this](const base::Version& version) {
+    return peer_marks_.Runs(version.actor) || ledger_.Covers({version});
+  };
+  const auto is_content = [this](const auto& each) {
+    return ledger_.Covers(each.second.pursued) && ledger_.Covers(each.second.wanted);
+  };
+  return std::all_of(token.begin(), token.end(), may_come) &&
+         std::all_of(sources_.begin(), sources_.end(), is_content);
+}
+
 absl::Time CatchUpPlan::NextPauseEnd(absl::Time now) const {
   absl::Time end = absl::InfiniteFuture();
   for (const auto& [node_id, source] : sources_) {

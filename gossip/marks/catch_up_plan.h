@@ -52,6 +52,8 @@ class CatchUpPlan {
   absl::optional<NodeId> NextHealer(bool is_damaged, absl::Time now, absl::Duration interval);
   // Records the outcome of a catch-up. A failure backs off for up to kPauseIntervalsMax intervals.
   void OnEnded(NodeId node_id, const absl::Status& status, absl::Time now, absl::Duration interval);
+  // Whether pushes are likely to bring what the node lacks of `token`, and nothing else is wanted.
+  bool LeavesToPushes(const Token& token) const;
   // Returns when the next backoff ends; the infinite future if there is none.
   absl::Time NextPauseEnd(absl::Time now) const;
   // Returns why the last catch-up from a member failed, if it is present and another is needed.

@@ -46,6 +46,8 @@ absl::StatusOr<std::vector<merkle::EntrySummary>> Lister::OnPage(ListChangesResp
     stable_ = response.stable;
     noted_ = std::move(response.marks);
     stamp_ = response.stamp;
+    // A node that is not ready may have taken records that it has not noted.
+    if (response.closed != 0) held_ = std::move(response.held);
     quarantine_stamp_ = response.quarantine_stamp;
     quarantined_ = std::move(response.quarantined);
   }

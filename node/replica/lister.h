@@ -65,6 +65,8 @@ class Lister {
   void OnLate();
   // A descent that began after the first page has found all that it can.
   void OnDescended() { has_descended_ = true; }
+  // This node's marks have come to cover held(), so the rest of the list has only later writes.
+  void OnCovered() { next_.reset(); }
 
   bool is_done() const { return !next_.has_value(); }
   bool has_descended() const { return has_descended_; }
@@ -85,6 +87,8 @@ class Lister {
   // The peer's closed timestamp and stable mark, from the same moment.
   base::Hlc closed() const { return closed_; }
   base::Hlc stable() const { return stable_; }
+  // Covers all that the peer held at that moment; empty if it has not said.
+  const gossip::Token& held() const { return held_; }
   // Whether the peer had keys in quarantine, which are missing from the list.
   bool is_partial() const { return is_partial_; }
   // The peer's keys in quarantine; none unless they have been the same for all pages so far.
@@ -102,6 +106,7 @@ class Lister {
   absl::optional<ListEstimate> sampled_ = options_.sampled;
   absl::optional<base::KeyId> next_ = base::KeyId{};  // None: all is listed.
   gossip::Marks noted_;
+  gossip::Token held_;
   base::Hlc closed_ = 0;
   base::Hlc stable_ = 0;
   Stamp stamp_ = 0;

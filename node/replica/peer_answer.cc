@@ -158,6 +158,7 @@ absl::StatusOr<ListChangesResponse> AnswerListChanges(ReplicaStore& store,
     store.order().AwaitWritten(response.closed);
     response.marks = store.ledger().Beyond(request.known);
     response.stamp = store.BeginRepair();
+    if (store.keeper().is_surveyed()) response.held = store.keeper().Held();
   }
   ChangeQuery query = request;
   query.known = store.ledger().Expand(request.known);
@@ -169,6 +170,7 @@ absl::StatusOr<ListChangesResponse> AnswerListChanges(ReplicaStore& store,
   if (before->stamp == after->stamp) response.quarantine_stamp = after->stamp;
   if (request.from == base::KeyId{} && response.quarantine_stamp != 0)
     response.quarantined = after->keys;
+  if (!response.page.next.has_value()) response.held = {};
   response.floor = store.engine().floor().hlc;
   return response;
 }

@@ -104,6 +104,8 @@ struct ListChangesResponse {
   QuarantinedKeys quarantined = {};  // On the first page only.
   // As in Quarantine::List; 0 also if it has changed during this page, or the node does not say.
   uint64_t quarantine_stamp = 0;
+  // Covers all that the node held when it read `marks`; empty if it does not say.
+  gossip::Token held = {};
 };
 
 // What a node has of one key.

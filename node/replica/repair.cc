@@ -40,6 +40,8 @@ constexpr int kPagesPerTimeout = 8;
 constexpr int kStepsPerTimeout = 3;
 // Other work gets this part of an interval between two steps of settling the tree.
 constexpr int kSettlingStepsPerInterval = 16;
+// How often a catch-up that waits for pushes looks whether they have come.
+constexpr int kLooksForPushesPerInterval = 50;
 // A descent also finds all that the peer lacks, of which the sample knows nothing. So it is given
 // up when it has cost so many times what the list would.
 constexpr double kDescentBudgetPerList = 2;
@@ -143,6 +145,7 @@ absl::optional<Repair::Outcome> Repair::Advance(const Moment& moment) {
 bool Repair::Search(absl::Time now) {
   switch (step_) {
     case Step::kSample:
+      if (AwaitPushes(now)) return false;
       if (lister_.has_value() && lister_->is_sampling()) {
         List(now);
       } else {
@@ -166,6 +169,22 @@ bool Repair::Search(absl::Time now) {
       break;
   }
   return false;
+}
+
+// Under load a peer always holds writes that are on their way here. A search for them would cost
+// both nodes a walk over their entries, or the hashing of their trees.
+bool Repair::AwaitPushes(absl::Time now) {
+  if (purpose_ != Purpose::kCatchUp || !state_.own.is_ready || lister_->held().empty())
+    return false;
+  if (state_.store.ledger().Covers(lister_->held())) {
+    lister_->OnCovered();
+    return false;
+  }
+  if (now >= began_at_ + state_.options.call_timeout ||
+      !state_.plan.LeavesToPushes(lister_->held()))
+    return false;
+  rests_until_ = now + state_.repair_interval() / kLooksForPushesPerInterval;
+  return true;
 }
 
 void Repair::List(absl::Time now) {

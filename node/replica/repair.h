@@ -85,6 +85,8 @@ class Repair {
 
   // Takes the search a step further. Returns false if it has to wait.
   bool Search(absl::Time now);
+  // Ends the list if pushes have brought all that the peer held. Returns whether to wait for that.
+  bool AwaitPushes(absl::Time now);
   void List(absl::Time now);
   bool Settle(absl::Time now);
   void Descend(absl::Time now);

@@ -279,7 +279,11 @@ void Repairer::EndAudit(Peer& peer, const Repair::Outcome& outcome, absl::Time n
     NoteDifferenceEnded(peer.agreement.OnRepaired(peer.audit->began_at(), now));
   }
   if (outcome.has_marks) heartbeats_.TellAll();
-  if (IsScopeChange(outcome.error)) return Finish(peer.audit, {});
+  if (IsScopeChange(outcome.error)) {
+    // Where the floor rises faster than an audit ends, one under load would begin again for ever.
+    peer.judge.OnCompared(now);
+    return Finish(peer.audit, {});
+  }
   peer.audit_error = outcome.error;
   peer.held_back_record_count = peer.audit->traffic().held_back_record_count;
   if (!outcome.error.ok()) return Finish(peer.audit, {.failed_repair_count = 1});

@@ -21,6 +21,8 @@ constexpr absl::Duration kTimeoutMin = absl::Seconds(1);
 // A node is busy if so many keys change in such a time: each takes a bucket to be hashed.
 constexpr uint64_t kBusyChanges = 500;
 constexpr absl::Duration kLoadPeriod = absl::Milliseconds(250);
+// It stays so for this long, as a period with few changes may be only a stall.
+constexpr absl::Duration kBusyAfterwards = absl::Seconds(1);
 
 // Only a majority tells whose clock it was, and this node may sign with a wrong one meanwhile.
 void HurryIfClockHasJumped(absl::Duration jump, absl::Time now, ProtocolState& state) {
@@ -193,7 +195,8 @@ void RootExchange::NoteLoad(absl::Time now) {
   const uint64_t count_before = std::exchange(noted_change_count_, count);
   const double periods = absl::FDivDuration(now - std::exchange(load_noted_at_, now), kLoadPeriod);
   const bool was_busy = static_cast<double>(count - count_before) >= periods * kBusyChanges;
-  busy_change_count_ = was_busy ? 0 : count + 4 * kBusyChanges;
+  if (was_busy) busy_until_ = now + kBusyAfterwards;
+  busy_change_count_ = now < busy_until_ ? 0 : count + 4 * kBusyChanges;
 }
 
 const std::string& RootExchange::OwnEndpoint() const {

@@ -90,6 +90,7 @@ class RootExchange {
   std::map<std::string, Link> links_;  // By endpoint, as an exchange is how its node is found out.
   std::string listen_endpoint_;
   absl::Time load_noted_at_ = absl::InfinitePast();
+  absl::Time busy_until_ = absl::InfinitePast();
   uint64_t noted_change_count_ = 0;  // The tree's count of changes at `load_noted_at_`.
   // From this count of the tree's changes on, gossip does without roots.
   std::atomic<uint64_t> busy_change_count_ = UINT64_MAX;

@@ -80,7 +80,8 @@ class Seating {
   void Describe();
   absl::optional<base::Hlc> FindUnsafeBound() const;
 
-  // Notes in the file whether a new directory waits for a cluster. Returns whether that has changed.
+  // Notes in the file whether a new directory waits for a cluster. Returns whether that has
+  // changed.
   bool ReviewPast();
   void HearFloors();
   void NoticeRollBack();

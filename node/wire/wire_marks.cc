@@ -146,6 +146,7 @@ v1::ListChangesResponse ToProto(const ListChangesResponse& response) {
   message.set_stable(response.stable);
   message.set_quarantined(PackQuarantined(response.quarantined));
   message.set_quarantine_stamp(response.quarantine_stamp);
+  if (!response.held.empty()) message.set_held(gossip::PackToken(response.held));
   message.set_floor(response.floor);
   message.set_marks(response.marks.Pack());
   message.set_entries(PackEntries({}, response.page.entries));
@@ -167,6 +168,7 @@ absl::StatusOr<ListChangesResponse> FromProto(const v1::ListChangesResponse& mes
   if (!quarantined.ok()) return InvalidField("quarantined", quarantined.status().message());
   response.quarantined = *std::move(quarantined);
   response.quarantine_stamp = message.quarantine_stamp();
+  SLIP_ASSIGN_OR_RETURN(response.held, TokenFromBytes("held", message.held()));
   auto& entries = response.page.entries;
   SLIP_ASSIGN_OR_RETURN(entries, UnpackEntries("entries", {}, message.entries()));
   const auto is_before = [](const auto& left, const auto& right) {
