@@ -213,6 +213,7 @@ absl::Status Server::Listen() {
                                                    .readers = readers_.get(),
                                                    .peers = peers_.get(),
                                                    .protocol = protocol_.get()});
+  waker_.emplace();
   acceptor_->Start(std::move(hand_over));
   peers_->KeepBackChannels(&peer_serving_);
   disk_monitor_ = std::make_unique<DiskMonitor>(replica_.get(), maintenance_.get(),

@@ -31,6 +31,7 @@
 #include "node/sockets/connection_acceptor.h"
 #include "node/sockets/endpoint.h"
 #include "node/threads/call_gate.h"
+#include "node/threads/callback_threads.h"
 #include "node/threads/client_watch.h"
 #include "node/threads/commit_queue.h"
 #include "node/threads/heap_trimmer.h"
@@ -202,6 +203,7 @@ class Server {
   std::unique_ptr<grpc::Server> grpc_server_;
   std::unique_ptr<ConnectionAcceptor> acceptor_;
   std::unique_ptr<DiskMonitor> disk_monitor_;
+  absl::optional<CallbackWaker> waker_;
   bool drained_ = false;
 };
 

@@ -11,14 +11,12 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
-#include "absl/synchronization/notification.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
 #include "base/error_reason.h"
 #include "gossip/contact.h"
 #include "grpcpp/channel.h"
 #include "grpcpp/client_context.h"
-#include "grpcpp/create_channel.h"
 #include "grpcpp/generic/generic_stub.h"
 #include "grpcpp/support/byte_buffer.h"
 #include "node/replica/calls.h"
@@ -30,6 +28,7 @@
 #include "node/rpc/grpc_deadline.h"
 #include "node/rpc/grpc_status.h"
 #include "node/service/call_traces.h"
+#include "node/threads/callback_threads.h"
 #include "node/threads/real_clock.h"
 #include "node/wire/wire.h"
 #include "slipstream/v1/peer.grpc.pb.h"
@@ -52,28 +51,6 @@ grpc::Slice SliceOf(std::string bytes) {
   return grpc::Slice(
       owned->data(), owned->size(), [](void* each) { delete static_cast<std::string*>(each); },
       owned);
-}
-
-// Returns a channel that has a share in gRPC's callback threads, which it takes with its first
-// call. As it has no credentials, that call fails at once, and opens no socket.
-std::shared_ptr<grpc::Channel> MakeHolderOfThreads() {
-  std::shared_ptr<grpc::Channel> channel = grpc::CreateChannel("", /*creds=*/nullptr);
-  grpc::ClientContext context;
-  const grpc::ByteBuffer request(/*slices=*/nullptr, 0);
-  grpc::ByteBuffer response;
-  absl::Notification ended;
-  grpc::GenericStub(channel).UnaryCall(&context, "/none", grpc::StubOptions(), &request, &response,
-                                       [&ended](const grpc::Status&) { ended.Notify(); });
-  ended.WaitForNotification();
-  return channel;
-}
-
-// gRPC++ shares one queue and its threads among all servers and channels that use callbacks, and
-// whoever lets go of them last destroys them. A call holds its channel, so that can be one of those
-// very threads, which then reads the freed queue. So they are kept for the life of the process.
-void KeepCallbackThreads() {
-  [[maybe_unused]] static const auto* const holder =
-      new std::shared_ptr<grpc::Channel>(MakeHolderOfThreads());
 }
 
 // The methods by their request.

@@ -18,6 +18,13 @@ namespace {
 constexpr uint64_t kScrubStepBytesMin = 16 << 10;
 // A node to which nothing happens looks for work so much less often.
 constexpr int kIdlePeriods = 5;
+// On a full disk, jobs that will fail take turns with those that free space.
+constexpr int kPausePerStepOnFullDisk = 3;
+
+// If so many keys change for each bucket that is hashed, hashing does not bring a root nearer.
+constexpr uint64_t kFutileChangesPerBucket = 4;
+// It then rests for some periods, as one without writes may be only a stall.
+constexpr int kHashingRestPeriods = 4;
 
 }  // namespace
 
@@ -25,8 +32,7 @@ Maintenance::Maintenance(Replica* replica, const MaintenanceOptions& options,
                          FailureHandler on_failure)
     : replica_(replica),
       options_(options),
-      scrub_bytes_per_second_(options.scrub_bytes_per_second),
-      pace_(options.period) {
+      scrub_bytes_per_second_(options.scrub_bytes_per_second) {
   thread_ = std::thread(
       [this, on_failure = std::move(on_failure)]() mutable { Run(std::move(on_failure)); });
 }
@@ -41,8 +47,6 @@ void Maintenance::Stop() {
 }
 
 void Maintenance::Run(FailureHandler on_failure) {
-  // Where the system does not allow it, clients wait for background work more often.
-  BackgroundPace::LowerPriority();
   absl::Duration pause = options_.period;
   size_t idle_count = 0;  // Of steps in a row.
   uint64_t change_count = 0;
@@ -52,14 +56,16 @@ void Maintenance::Run(FailureHandler on_failure) {
       if (stopped_.Await(&mutex_, absl::Condition(&stopping_), pause)) return;
     }
     const absl::Duration started = SteadyNow();
-    pace_.Observe(replica_->engine(), started);
     const absl::StatusOr<bool> more = Step();
     if (!more.ok()) {
       on_failure(more.status());
       return;
     }
     const bool settles_on = SettleSome(*more ? OtherWork::kWaits : OtherWork::kNone);
-    pause = settles_on ? absl::ZeroDuration() : pace_.PauseAfter(SteadyNow() - started, *more);
+    pause = settles_on || *more ? absl::ZeroDuration() : options_.period;
+    if (*more && lacks_space_) {
+      pause = std::min(options_.period, kPausePerStepOnFullDisk * (SteadyNow() - started));
+    }
     const uint64_t count_before = std::exchange(change_count, replica_->tree().mark_count());
     const bool has_work = *more || pause == absl::ZeroDuration() || periods_to_skip_ > 0 ||
                           change_count != count_before;
@@ -76,18 +82,30 @@ absl::StatusOr<bool> Maintenance::Step() {
   SLIP_ASSIGN_OR_RETURN(const bool more_counting, replica_->engine().CountExpired(WallNow()));
   TellFoundDamage();
   SLIP_RETURN_IF_ERROR(replica_->engine().status());
-  SLIP_ASSIGN_OR_RETURN(const bool more_marks, replica_->KeepMarks(SteadyNow(), WallNow()));
+  // Its surveys get as much time as the engine: the floor and a new leader wait for them.
+  const absl::Duration burst_end = SteadyNow() + options_.period / 2;
+  bool more_marks = false;
+  do {
+    SLIP_ASSIGN_OR_RETURN(more_marks, replica_->KeepMarks(SteadyNow(), WallNow()));
+  } while (more_marks && SteadyNow() < burst_end);
   return more_engine || more_counting || more_marks;
 }
 
 bool Maintenance::SettleSome(OtherWork other_work) {
   merkle::Tree& tree = replica_->tree();
   if (const absl::Duration now = SteadyNow(); now >= next_settling_at_) {
-    const uint64_t mark_count = tree.mark_count();
-    clients_write_little_ = mark_count - settled_mark_count_ < options_.buckets_max;
-    settled_mark_count_ = mark_count;
+    const uint64_t count_before = std::exchange(settled_mark_count_, tree.mark_count());
+    const uint64_t change_count = settled_mark_count_ - count_before;
     next_settling_at_ = now + options_.period;
-    // It takes as long as dozens of steps, and with the pause after it fills the period.
+    if (change_count >= options_.buckets_max &&
+        (change_count >= kFutileChangesPerBucket * options_.buckets_max ||
+         change_count >= tree.progress().bucket_count)) {
+      hashing_rests_until_ = now + kHashingRestPeriods * options_.period;
+    }
+    const bool rests = now < hashing_rests_until_;
+    clients_write_little_ = !rests && change_count < options_.buckets_max;
+    if (rests) return false;
+    // It takes as long as dozens of steps.
     if (!clients_write_little_ && other_work == OtherWork::kWaits) return false;
   } else if (!clients_write_little_) {
     // What is hashed while many keys change is soon to be hashed again.
@@ -107,18 +125,21 @@ bool Maintenance::MaintainEngine() {
   }
   skipped_period_count_ = 0;
   bool has_more = true;
-  for (size_t step = 0; step < options_.steps_max && has_more; ++step) {
+  const absl::Duration burst_end = SteadyNow() + options_.period / 2;
+  do {
     const absl::StatusOr<bool> more = replica_->engine().Maintain();
     if (!more.ok()) {
       // A full disk; if it is worse, the engine's status says so.
       SetSpaceError(more.status());
+      lacks_space_ = true;
       const size_t skipped_max =
           static_cast<size_t>(absl::FDivDuration(options_.retry_period_max, options_.period));
       periods_to_skip_ = std::min(2 * periods_to_skip_ + 1, skipped_max);
       return false;
     }
     has_more = *more;
-  }
+  } while (has_more && !lacks_space_ && SteadyNow() < burst_end);
+  if (!has_more) lacks_space_ = false;
   periods_to_skip_ = 0;
   SetSpaceError(absl::OkStatus());
   return has_more;

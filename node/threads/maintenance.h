@@ -1,6 +1,9 @@
 // Maintenance: the thread that calls the engine's and the tree's background steps, a little at a
 // time, so that neither a write nor a root has to do it all; and that searches for damage when
 // there is nothing else to do.
+//
+// It has ordinary priority, and does not pause while there is work: what it leaves undone, writers
+// would have to do while their clients wait.
 #ifndef SLIPSTREAM_NODE_THREADS_MAINTENANCE_H_
 #define SLIPSTREAM_NODE_THREADS_MAINTENANCE_H_
 
@@ -18,16 +21,15 @@
 #include "absl/time/time.h"
 #include "node/replica/replica.h"
 #include "node/replica/replica_types.h"
-#include "node/threads/background_pace.h"
 #include "node/threads/steady_condition.h"
 
 namespace slipstream::node {
 
 struct MaintenanceOptions {
-  // Between two bursts of work; less while there is more to do: see BackgroundPace.
+  // The pause when there is nothing to do.
   absl::Duration period = absl::Milliseconds(50);
-  // Steps in one burst, and buckets of the tree that are hashed in a period; more of them while
-  // clients write little.
+  // Steps of the search for damage in a period, and buckets of the tree that are hashed in one;
+  // more buckets while clients write little.
   size_t steps_max = 1;
   size_t buckets_max = 256;
   // On a full disk each try writes until there is no space left: they get rarer, up to this.
@@ -86,11 +88,12 @@ class Maintenance {
   bool stopping_ ABSL_GUARDED_BY(mutex_) = false;
   SteadyCondition stopped_;
   // Of the thread alone.
-  BackgroundPace pace_;
   size_t skipped_period_count_ = 0;  // Since the last try.
   size_t periods_to_skip_ = 0;
+  bool lacks_space_ = false;  // From a step that found none until all work is done.
   absl::Duration next_settling_at_ = absl::ZeroDuration();
   uint64_t settled_mark_count_ = 0;  // Of the tree, when the last period began.
+  absl::Duration hashing_rests_until_ = absl::ZeroDuration();
   bool clients_write_little_ = false;
   uint64_t last_scrub_rate_ = 0;                         // By which next_scrub_at_ was worked out.
   absl::Duration next_scrub_at_ = absl::ZeroDuration();  // By the steady clock.

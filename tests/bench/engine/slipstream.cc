@@ -23,7 +23,6 @@
 #include "merkle/leaf.h"
 #include "merkle/leaf_source.h"
 #include "merkle/tree.h"
-#include "node/threads/background_pace.h"
 #include "node/threads/commit_queue.h"
 #include "node/threads/heap_trimmer.h"
 #include "node/threads/real_clock.h"
@@ -191,8 +190,6 @@ class Slipstream final : public EngineUnderTest,
   }
 
   void Maintain() ABSL_LOCKS_EXCLUDED(mutex_) {
-    node::BackgroundPace::LowerPriority();
-    node::BackgroundPace pace(kMaintenancePeriod);
     absl::Duration pause = kMaintenancePeriod;
     absl::Duration next_settling_at = absl::ZeroDuration();
     while (true) {
@@ -201,13 +198,12 @@ class Slipstream final : public EngineUnderTest,
         if (mutex_.AwaitWithTimeout(absl::Condition(&stopping_), pause)) return;
       }
       const absl::Duration started = node::SteadyNow();
-      pace.Observe(*engine_, started);
       const absl::StatusOr<bool> more = engine_->Maintain();
       if (keeps_tree_ && started >= next_settling_at) {
         tree_.Settle(kMaintenanceBucketsMax);
         next_settling_at = started + kMaintenancePeriod;
       }
-      pause = pace.PauseAfter(node::SteadyNow() - started, more.ok() && *more);
+      pause = more.value_or(false) ? absl::ZeroDuration() : kMaintenancePeriod;
     }
   }
 

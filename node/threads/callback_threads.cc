@@ -1,0 +1,53 @@
+#include "node/threads/callback_threads.h"
+
+#include "absl/base/call_once.h"
+#include "absl/synchronization/notification.h"
+#include "absl/time/time.h"
+#include "grpcpp/generic/generic_stub.h"
+#include "grpcpp/grpcpp.h"
+
+namespace slipstream::node {
+namespace {
+
+constexpr absl::Duration kWakingPeriod = absl::Milliseconds(800);
+
+// Makes a call that ends on one of the threads. Its channel takes a share in them with the first
+// call, and is never destroyed. As it has no credentials, calls fail at once, and open no socket.
+void CallNobody() {
+  static auto* const stub = new grpc::GenericStub(grpc::CreateChannel("", /*creds=*/nullptr));
+  grpc::ClientContext context;
+  const grpc::ByteBuffer request(/*slices=*/nullptr, 0);
+  grpc::ByteBuffer response;
+  absl::Notification ended;
+  stub->UnaryCall(&context, "/none", grpc::StubOptions(), &request, &response,
+                  [&ended](const grpc::Status&) { ended.Notify(); });
+  ended.WaitForNotification();
+}
+
+}  // namespace
+
+void KeepCallbackThreads() {
+  static absl::once_flag once;
+  absl::call_once(once, CallNobody);
+}
+
+CallbackWaker::CallbackWaker() : thread_([this] { Run(); }) {}
+
+CallbackWaker::~CallbackWaker() {
+  {
+    absl::MutexLock lock(&mutex_);
+    stopping_ = true;
+    stopped_.Notify();
+  }
+  thread_.join();
+}
+
+void CallbackWaker::Run() {
+  while (true) {
+    CallNobody();
+    absl::MutexLock lock(&mutex_);
+    if (stopped_.Await(&mutex_, absl::Condition(&stopping_), kWakingPeriod)) return;
+  }
+}
+
+}  // namespace slipstream::node
