@@ -43,6 +43,7 @@ constexpr Scenario kScenarios[] = {
     {"watchers", MeasureWatchers},
     {"import", MeasureImport},
     {"repair_cost", MeasureRepairCost},
+    {"sessions", MeasureSessions},
     {"steady_ttl", MeasureSteadyTtl},
     {"deleted_at_rest", MeasureDeletedAtRest},
     {"member_change", MeasureMemberChange},
@@ -81,7 +82,7 @@ int Run(int argc, char** argv) {
   app.add_option("--scale", options.scale, "Factor on all counts; the bars are meant for 1")
       ->check(CLI::Range(0.0001, 100.0));
   app.add_option("--steady-seconds", options.steady_seconds,
-                 "How long \"steady_ttl\" writes; 300 by default")
+                 "How long \"steady_ttl\" writes, 300 by default; \"sessions\" takes two fifths")
       ->check(CLI::Range(1, 86'400));
   app.add_option("--json", json, "File for one JSON object a row")->transform(UserPath);
   app.add_option("--directory", options.directory, "Where the data directories go")

@@ -143,8 +143,14 @@ class RedisLoad {
   void AddOperation(size_t operation_index, base::Random& rng, std::string& batch) {
     if (options_.kind == LoadKind::kPut) {
       // Every key once before any again, so that gets find what they ask for.
-      const size_t key_index = operation_index % options_.key_count;
-      AppendRespCommand({"SET", KeyOf(key_index), ValueOf(key_index, options_.value_bytes)}, batch);
+      const size_t key_index = options_.first_key_index + operation_index % options_.key_count;
+      const std::string key = KeyOf(key_index);
+      const std::string value = ValueOf(key_index, options_.value_bytes);
+      if (const int64_t ttl_ms = absl::ToInt64Milliseconds(options_.ttl); ttl_ms != 0) {
+        AppendRespCommand({"SET", key, value, "PX", absl::StrCat(ttl_ms)}, batch);
+      } else {
+        AppendRespCommand({"SET", key, value}, batch);
+      }
       return;
     }
     const size_t key_index = rng.Below(options_.key_count);

@@ -13,6 +13,7 @@
 #include "absl/time/time.h"
 #include "base/status_macros.h"
 #include "tests/bench/cluster/await.h"
+#include "tests/bench/cluster/redis_cluster.h"
 #include "tests/bench/cluster/scenarios.h"
 #include "tests/bench/process_figures.h"
 
@@ -100,7 +101,48 @@ absl::StatusOr<Figures> SizesAtRest(const Cluster& cluster, absl::Duration calm)
   return sizes;
 }
 
+// Sends puts that expire to a server without a look at it in between, and returns the rate of the
+// second fifth of BenchOptions::steady_seconds. By then keys leave as fast as they come.
+absl::StatusOr<double> RateOfSessions(const Bench& bench, LoadOptions load,
+                                      absl::StatusOr<LoadResult> (*run)(const LoadOptions&)) {
+  load.ttl = absl::Milliseconds(ScaledMilliseconds(bench, 20'000));
+  double rate = 0;
+  for (int fifth = 1; fifth <= 2; ++fifth) {
+    const size_t first_key_index = load.first_key_index;
+    const absl::Time start = absl::Now();
+    do {
+      SLIP_RETURN_IF_ERROR(run(load).status());
+      load.first_key_index += load.operations;
+    } while (absl::Now() < start + absl::Seconds(bench.options().steady_seconds) / 5);
+    rate = static_cast<double>(load.first_key_index - first_key_index) /
+           absl::ToDoubleSeconds(absl::Now() - start);
+  }
+  return rate;
+}
+
 }  // namespace
+
+absl::Status MeasureSessions(Bench& bench) {
+  constexpr size_t kCount = 50'000;
+  SLIP_ASSIGN_OR_RETURN(std::unique_ptr<Cluster> cluster, StartCollecting(bench));
+  const LoadOptions own_load = bench.LoadOf({.count = kCount}, cluster->member(0).address());
+  SLIP_ASSIGN_OR_RETURN(const double own, RateOfSessions(bench, own_load, RunPipelineLoad));
+  cluster.reset();
+  bench.report().Add({.workload = "sessions"}, {{"ops_per_s", own}});
+
+  const bool has_valkey = HasValkey();
+  const std::string system = has_valkey ? "valkey" : "redis";
+  RedisCluster redis;
+  SLIP_RETURN_IF_ERROR(
+      redis.Start(has_valkey ? kValkeyProgram : kRedisProgram, bench.options().directory));
+  const LoadOptions their_load = bench.LoadOf(RedisCluster::PutsOf(kCount), redis.address());
+  SLIP_ASSIGN_OR_RETURN(const double theirs, RateOfSessions(bench, their_load, RunRedisLoad));
+  bench.report().Add({.workload = "sessions", .system = system}, {{"ops_per_s", theirs}});
+  bench.report().Add(
+      AtLeast(1, absl::StrCat("sessions: three nodes / ", system, " with two replicas")),
+      own / theirs);
+  return absl::OkStatus();
+}
 
 absl::Status MeasureSteadyTtl(Bench& bench) {
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Cluster> cluster, StartCollecting(bench));

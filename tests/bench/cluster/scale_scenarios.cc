@@ -2,28 +2,24 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <memory>
 #include <string>
 #include <vector>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "base/status_macros.h"
 #include "slipstream/v1/kv.grpc.pb.h"
-#include "tests/bench/child_process.h"
 #include "tests/bench/cluster/await.h"
+#include "tests/bench/cluster/redis_cluster.h"
 #include "tests/bench/cluster/scenarios.h"
 #include "tests/bench/redis_server.h"
-#include "tests/bench/temporary_directory.h"
 
 namespace slipstream::bench {
 namespace {
 
 using Kv = v1::KvService::Stub;
 
-constexpr char kValkeyProgram[] = "valkey-server";
 constexpr size_t kSpreadCount = 30'000;
 // At any scale, so many members take turns at gossip.
 constexpr size_t kManyMembersMin = 7;
@@ -70,40 +66,12 @@ absl::StatusOr<Copied> CopyToMembers(Bench& bench, size_t member_count) {
           absl::ToDoubleMicroseconds(of_peers / std::max<size_t>(member_count - 1, 1)) / count};
 }
 
-// Waits until `server` answers `command` with something that has `words`.
-absl::Status AwaitAnswer(const RedisServer& server, const std::string& command,
-                         const std::string& words) {
-  return Await(words, [&] {
-    const absl::StatusOr<std::string> answer =
-        ChildProcess::OutputOf({"redis-cli", "-u", "redis://" + server.address, command});
-    return answer.ok() && absl::StrContains(*answer, words);
-  });
-}
-
 absl::StatusOr<double> CopyToReplicas(Bench& bench, const std::string& program) {
-  std::deque<TemporaryDirectory> directories;
-  std::vector<RedisServer> servers;
-  while (servers.size() < 3) {
-    SLIP_ASSIGN_OR_RETURN(
-        RedisServer server,
-        StartRedis({.directory = directories.emplace_back(bench.options().directory).path(),
-                    .appendfsync = "always",
-                    .program = program,
-                    .primary = servers.empty() ? "" : servers[0].address}));
-    servers.push_back(std::move(server));
-  }
-  const auto replicas = absl::MakeConstSpan(servers).subspan(1);
-  for (const RedisServer& replica : replicas) {
-    SLIP_RETURN_IF_ERROR(AwaitAnswer(replica, "info", "master_link_status:up"));
-    // Until then it does not sync what it is sent.
-    SLIP_RETURN_IF_ERROR(AwaitAnswer(replica, "info", "aof_rewrite_in_progress:0"));
-  }
-  const LoadOptions load = bench.LoadOf(
-      {.count = Bench::kManyKeys, .group_size = 32, .groups_in_flight = 50}, servers[0].address);
+  RedisCluster redis;
+  SLIP_RETURN_IF_ERROR(redis.Start(program, bench.options().directory));
+  const LoadOptions load = bench.LoadOf(RedisCluster::PutsOf(Bench::kManyKeys), redis.address());
   SLIP_ASSIGN_OR_RETURN(const LoadResult result, RunRedisLoad(load));
-  for (const RedisServer& replica : replicas) {
-    SLIP_RETURN_IF_ERROR(AwaitAnswer(replica, "dbsize", absl::StrCat(load.operations, "\n")));
-  }
+  SLIP_RETURN_IF_ERROR(redis.AwaitReplicas("dbsize", absl::StrCat(load.operations, "\n")));
   return static_cast<double>(load.operations) / SecondsSince(result);
 }
 
@@ -173,12 +141,10 @@ absl::Status MeasureCopies(Bench& bench) {
   SLIP_ASSIGN_OR_RETURN(const double redis, CopyToReplicas(bench, kRedisProgram));
   report.Add({.workload = "copies", .system = "redis"}, {{"ops_per_s", redis}});
   report.Add(AtLeast(1.2, "copies: three nodes / redis with two replicas"), three.rate / redis);
-  if (!ChildProcess::OutputOf({"sh", "-c", absl::StrCat("command -v ", kValkeyProgram)}).ok()) {
-    return absl::OkStatus();
-  }
+  if (!HasValkey()) return absl::OkStatus();
   SLIP_ASSIGN_OR_RETURN(const double valkey, CopyToReplicas(bench, kValkeyProgram));
   report.Add({.workload = "copies", .system = "valkey"}, {{"ops_per_s", valkey}});
-  report.Add(AtLeast(1.2, "copies: three nodes / valkey with two replicas"), three.rate / valkey);
+  report.Add(AtLeast(1.25, "copies: three nodes / valkey with two replicas"), three.rate / valkey);
   return absl::OkStatus();
 }
 

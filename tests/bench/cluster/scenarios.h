@@ -60,6 +60,8 @@ absl::Status MeasureRepairCost(Bench& bench);
 // and with means of what a member holds: entries (keys, expired keys and tombstones), resident
 // memory, and the blocks of its files. The bars compare the last fifth with the third.
 absl::Status MeasureSteadyTtl(Bench& bench);
+// The rate of the same puts, beside Valkey or else Redis with two replicas.
+absl::Status MeasureSessions(Bench& bench);
 
 // 10^6 keys are put and deleted, with a grace of 5 s. The seconds are from the last delete until no
 // member remembers a deleted key. When no KeyDir and no log has changed its size for 15 s, the
