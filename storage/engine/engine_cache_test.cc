@@ -235,6 +235,9 @@ TEST_F(EngineCacheTest, QuarantinedKeyIsNotServedFromTheCache) {
 }
 
 TEST_F(EngineCacheTest, ABulkLoadKeepsNoValueAndLeavesNoOldOne) {
+  options_.limits.batch_operations_max = 64;
+  options_.segment_bytes = 64 << 10;
+  Open();
   Put("0", "old");
   ASSERT_EQ(Value("0"), "old");
   std::vector<std::string> keys;
