@@ -27,11 +27,29 @@ bool HasAnswered(const Member* member) {
          member->state != PeerState::kUnreachable;
 }
 
+// Whether the address of `seat` has gone to another member. Without a majority, the epoch cannot
+// say so.
+bool HasLostAddress(const Seat& seat, const Epoch& epoch, const PeerTable& members) {
+  if (!HasAddress(seat.endpoint)) return true;
+  const Member* const there = members.At(seat.endpoint);
+  return HasAnswered(there) && there->node_id() != seat.node_id &&
+         epoch.SeatOf(there->node_id()) != nullptr;
+}
+
 // Whether the node at `member` has the names of `seat`, which has no address to tell its machine
-// by.
-bool IsNamesake(const Member& member, const Seat& seat) {
-  return !HasAddress(seat.endpoint) && member.summary->name == seat.name &&
-         MayBeSameMachine(member.summary->machine, seat.machine);
+// by. If that machine has taken over another seat, the machine of the other seat stands in for it.
+bool IsNamesake(const Member& member, const Seat& seat, const Epoch& epoch,
+                const PeerTable& members) {
+  if (!HasLostAddress(seat, epoch, members) ||
+      !MayBeSameMachine(member.summary->machine, seat.machine))
+    return false;
+  if (member.summary->name == seat.name) return true;
+  const Seat* const taken = epoch.Named(member.summary->name);
+  const auto has_taken = [&](const Member& other) {
+    return HasAnswered(&other) && other.summary->name == seat.name &&
+           (other.node_id() == taken->node_id || other.endpoint == taken->endpoint);
+  };
+  return taken != nullptr && std::any_of(members.all().begin(), members.all().end(), has_taken);
 }
 
 }  // namespace
@@ -56,7 +74,8 @@ void AddressBook::Review() {
     if (seat.node_id != own_) FollowMove(seat);
   }
   for (const Seat& seat : epoch_.seats) {
-    if (seat.node_id != own_ && !HasAddress(EndpointOf(seat))) LookForHeir(seat);
+    if (seat.node_id != own_ && (!HasAddress(EndpointOf(seat)) || IsDisplaced(seat)))
+      LookForHeir(seat);
   }
   for (const std::string& endpoint : listed_) {
     const bool is_known = std::any_of(aliases_.begin(), aliases_.end(), [&](const Alias& alias) {
@@ -91,19 +110,20 @@ void AddressBook::FollowMove(const Seat& seat) {
   }
   // The node, or a clone of it, was seen at another seat's address and is gone from there. Members
   // that never saw it take whoever answers there now for that seat's heir, and all must agree.
-  if (is_found || !HasAnswered(called) || IsNamesake(*called, seat)) return;
+  if (is_found || !HasAnswered(called) || IsNamesake(*called, seat, epoch_, members_)) return;
   const Seat* const owner = epoch_.Named(called->endpoint);
   if (owner != nullptr && owner->id != seat.id)
     std::erase_if(aliases_, [&seat](const Alias& alias) { return alias.seat == seat.id; });
 }
 
 void AddressBook::LookForHeir(const Seat& seat) {
-  if (HasAnswered(members_.At(EndpointOf(seat)))) return;
+  if (HasAnswered(members_.At(kNoAddress + seat.name))) return;
   for (const Member& other : members_.all()) {
     const bool is_unseated = other.role == MemberRole::kOutsider && HasAnswered(&other) &&
                              other.state != PeerState::kForeign &&
                              epoch_.SeatOf(other.node_id()) == nullptr;
-    if (is_unseated && IsNamesake(other, seat)) return SetAlias(seat, other.endpoint);
+    if (is_unseated && IsNamesake(other, seat, epoch_, members_))
+      return SetAlias(seat, other.endpoint);
   }
 }
 

@@ -162,6 +162,30 @@ TEST_F(AddressBookTest, ASeatThatHasLostItsAddressIsCalledWhereANewNodeOfItsName
   }
 }
 
+TEST_F(AddressBookTest, TwoNewDisksMayInheritEachOthersSeats) {
+  epoch_.seats[1].endpoint = "n3";
+  epoch_.seats[2].endpoint = "@n3";
+  List({"n2", "n3"});
+  Answer("n3", 2, "n2");
+  Answer("n2", 5, "n2");
+  EXPECT_EQ(book_.EndpointOf(epoch_.seats[2]), "@n3") << "the machine n3 may yet come back";
+  for (int round = 0; round < 3; ++round) {
+    Answer("n3", 4, "n3");
+    Answer("n2", 5, "n2");
+    EXPECT_EQ(book_.EndpointOf(epoch_.seats[2]), "n2");
+  }
+}
+
+TEST_F(AddressBookTest, ASeatFindsItsHeirBeforeTheEpochSaysThatItHasLostItsAddress) {
+  List({"n2", "n3"});
+  for (int round = 0; round < 3; ++round) {
+    Answer("n2", 5, "n2");
+    Answer("n3", 2, "n3");
+  }
+  EXPECT_EQ(book_.EndpointOf(epoch_.seats[1]), "n3");
+  EXPECT_EQ(book_.EndpointOf(epoch_.seats[2]), "n2");
+}
+
 TEST_F(AddressBookTest, AMemberThatAnswersByItsBackChannelHasNoHeir) {
   epoch_.seats[2].endpoint = "@n3";
   List({"n2", "n3"});
