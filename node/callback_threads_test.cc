@@ -11,7 +11,7 @@
 #include "base/testing/status_matchers.h"
 #include "gtest/gtest.h"
 #include "node/replica/peer_messages.h"
-#include "node/rpc/peer_client.h"
+#include "node/peer/peer_client.h"
 #include "node/sockets/endpoint.h"
 #include "node/sockets/listen_sockets.h"
 #include "node/testing/test_server.h"

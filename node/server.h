@@ -23,7 +23,7 @@
 #include "gossip/marks/level.h"
 #include "node/replica/replica.h"
 #include "node/rpc/callers.h"
-#include "node/rpc/link.h"
+#include "node/peer/link.h"
 #include "node/rpc/serving.h"
 #include "node/service/call_metrics.h"
 #include "node/service/call_traces.h"

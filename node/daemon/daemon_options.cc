@@ -22,7 +22,7 @@
 #include "gossip/marks/level.h"
 #include "node/daemon/machine_memory.h"
 #include "node/replica/replica_types.h"
-#include "node/rpc/own_address.h"
+#include "node/peer/own_address.h"
 #include "node/sockets/endpoint.h"
 #include "node/threads/maintenance.h"
 #include "node/wire/wire.h"

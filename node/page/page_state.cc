@@ -22,7 +22,7 @@
 #include "node/replica/cluster_view.h"
 #include "node/replica/epoch_view.h"
 #include "node/report/epoch_status.h"
-#include "node/rpc/own_address.h"
+#include "node/peer/own_address.h"
 #include "node/service/call_metrics.h"
 #include "node/service/method.h"
 #include "node/store/key_totals.h"

@@ -13,7 +13,7 @@
 #include "base/key_id.h"
 #include "base/version.h"
 #include "node/replica/peer_messages.h"
-#include "node/rpc/own_address.h"
+#include "node/peer/own_address.h"
 #include "node/service/operation.h"
 #include "node/threads/real_clock.h"
 #include "node/wire/wire_values.h"

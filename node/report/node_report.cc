@@ -23,7 +23,7 @@
 #include "node/replica/replica_types.h"
 #include "node/report/epoch_status.h"
 #include "node/rpc/grpc_consistency.h"
-#include "node/rpc/own_address.h"
+#include "node/peer/own_address.h"
 #include "node/sockets/connection_acceptor.h"
 #include "node/store/key_totals.h"
 #include "node/threads/backup_problem.h"

@@ -19,7 +19,7 @@
 #include "node/replica/replica.h"
 #include "node/replica/replica_types.h"
 #include "node/report/node_report.h"
-#include "node/rpc/own_address.h"
+#include "node/peer/own_address.h"
 #include "node/threads/real_clock.h"
 
 namespace slipstream::node {

@@ -1,4 +1,4 @@
-#include "node/rpc/back_channel_keeper.h"
+#include "node/peer/back_channel_keeper.h"
 
 #include <algorithm>
 #include <deque>
@@ -9,9 +9,9 @@
 #include "grpcpp/client_context.h"
 #include "grpcpp/support/client_callback.h"
 #include "grpcpp/support/status.h"
-#include "node/rpc/back_channel_call.h"
+#include "node/peer/back_channel_call.h"
 #include "node/rpc/caller_metadata.h"
-#include "node/rpc/peer_connection.h"
+#include "node/peer/peer_connection.h"
 #include "node/threads/real_clock.h"
 
 namespace slipstream::node {

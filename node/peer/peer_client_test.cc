@@ -1,4 +1,4 @@
-#include "node/rpc/peer_client.h"
+#include "node/peer/peer_client.h"
 
 #include <arpa/inet.h>
 #include <netinet/in.h>

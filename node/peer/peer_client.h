@@ -3,8 +3,8 @@
 // name may have become known, or have another address. A call that loses its connection is repeated
 // once within its timeout, unless it is a forwarded one. A peer that has opened a back channel is
 // called through that instead.
-#ifndef SLIPSTREAM_NODE_RPC_PEER_CLIENT_H_
-#define SLIPSTREAM_NODE_RPC_PEER_CLIENT_H_
+#ifndef SLIPSTREAM_NODE_PEER_PEER_CLIENT_H_
+#define SLIPSTREAM_NODE_PEER_PEER_CLIENT_H_
 
 #include <atomic>
 #include <cstddef>
@@ -24,10 +24,10 @@
 #include "node/replica/peer_messages.h"
 #include "node/replica/replica.h"
 #include "node/replica/replica_types.h"
-#include "node/rpc/back_channel_keeper.h"
-#include "node/rpc/back_channels.h"
-#include "node/rpc/link.h"
-#include "node/rpc/peer_connection.h"
+#include "node/peer/back_channel_keeper.h"
+#include "node/peer/back_channels.h"
+#include "node/peer/link.h"
+#include "node/peer/peer_connection.h"
 #include "node/rpc/serving.h"
 #include "node/threads/protocol_loop.h"
 #include "node/tls/transport_security.h"
@@ -109,4 +109,4 @@ class PeerClient final : public PeerTransport {
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_RPC_PEER_CLIENT_H_
+#endif  // SLIPSTREAM_NODE_PEER_PEER_CLIENT_H_

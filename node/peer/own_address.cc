@@ -1,4 +1,4 @@
-#include "node/rpc/own_address.h"
+#include "node/peer/own_address.h"
 
 #include <unistd.h>
 

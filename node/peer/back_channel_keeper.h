@@ -3,8 +3,8 @@
 //
 // Each stream has a connection of its own. One that breaks, is refused, goes silent or has outdated
 // certificates is followed by another after kPeerBackoffMin to kPeerBackoffMax.
-#ifndef SLIPSTREAM_NODE_RPC_BACK_CHANNEL_KEEPER_H_
-#define SLIPSTREAM_NODE_RPC_BACK_CHANNEL_KEEPER_H_
+#ifndef SLIPSTREAM_NODE_PEER_BACK_CHANNEL_KEEPER_H_
+#define SLIPSTREAM_NODE_PEER_BACK_CHANNEL_KEEPER_H_
 
 #include <cstddef>
 #include <set>
@@ -66,4 +66,4 @@ class BackChannelKeeper {
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_RPC_BACK_CHANNEL_KEEPER_H_
+#endif  // SLIPSTREAM_NODE_PEER_BACK_CHANNEL_KEEPER_H_

@@ -1,7 +1,7 @@
 // The address by which a node names itself in its answers and on its page. The address that it
 // listens on will not always do: 0.0.0.0:7400 is the same on all nodes, and leads to none of them.
-#ifndef SLIPSTREAM_NODE_RPC_OWN_ADDRESS_H_
-#define SLIPSTREAM_NODE_RPC_OWN_ADDRESS_H_
+#ifndef SLIPSTREAM_NODE_PEER_OWN_ADDRESS_H_
+#define SLIPSTREAM_NODE_PEER_OWN_ADDRESS_H_
 
 #include <string>
 #include <vector>
@@ -24,4 +24,4 @@ std::string HostName();
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_RPC_OWN_ADDRESS_H_
+#endif  // SLIPSTREAM_NODE_PEER_OWN_ADDRESS_H_

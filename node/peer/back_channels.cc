@@ -1,4 +1,4 @@
-#include "node/rpc/back_channels.h"
+#include "node/peer/back_channels.h"
 
 #include <algorithm>
 #include <map>

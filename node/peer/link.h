@@ -1,6 +1,6 @@
 // Link: whether calls get through to a peer.
-#ifndef SLIPSTREAM_NODE_RPC_LINK_H_
-#define SLIPSTREAM_NODE_RPC_LINK_H_
+#ifndef SLIPSTREAM_NODE_PEER_LINK_H_
+#define SLIPSTREAM_NODE_PEER_LINK_H_
 
 namespace slipstream::node {
 
@@ -8,4 +8,4 @@ enum class Link { kUp, kCut };
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_RPC_LINK_H_
+#endif  // SLIPSTREAM_NODE_PEER_LINK_H_

@@ -1,4 +1,4 @@
-#include "node/rpc/peer_connection.h"
+#include "node/peer/peer_connection.h"
 
 #include <utility>
 

@@ -1,7 +1,7 @@
 // PeerService: answers the other members, proto/slipstream/v1/peer.proto. What their bytes may hold
 // is wire.h's affair, what it means the replica's.
-#ifndef SLIPSTREAM_NODE_RPC_PEER_SERVICE_H_
-#define SLIPSTREAM_NODE_RPC_PEER_SERVICE_H_
+#ifndef SLIPSTREAM_NODE_PEER_PEER_SERVICE_H_
+#define SLIPSTREAM_NODE_PEER_PEER_SERVICE_H_
 
 #include <memory>
 
@@ -20,4 +20,4 @@ std::unique_ptr<grpc::Service> MakePeerService(const Serving* serving, BackChann
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_RPC_PEER_SERVICE_H_
+#endif  // SLIPSTREAM_NODE_PEER_PEER_SERVICE_H_

@@ -1,7 +1,7 @@
 // One call through a back channel: what its caller sends, how it is served, and what its answer
 // means. The two ends of the stream are back_channels.h and back_channel_keeper.h.
-#ifndef SLIPSTREAM_NODE_RPC_BACK_CHANNEL_CALL_H_
-#define SLIPSTREAM_NODE_RPC_BACK_CHANNEL_CALL_H_
+#ifndef SLIPSTREAM_NODE_PEER_BACK_CHANNEL_CALL_H_
+#define SLIPSTREAM_NODE_PEER_BACK_CHANNEL_CALL_H_
 
 #include <cstddef>
 #include <string>
@@ -40,4 +40,4 @@ void ServeBackCall(const Serving* serving, BackCall call, std::string source,
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_RPC_BACK_CHANNEL_CALL_H_
+#endif  // SLIPSTREAM_NODE_PEER_BACK_CHANNEL_CALL_H_

@@ -1,4 +1,4 @@
-#include "node/rpc/back_channel_call.h"
+#include "node/peer/back_channel_call.h"
 
 #include <utility>
 #include <variant>

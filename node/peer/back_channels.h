@@ -3,8 +3,8 @@
 //
 // A stream holds no place at a gate, so a node that drains can call through it to the last. It also
 // outlasts the greatest age of its connection, which only keeps new calls off.
-#ifndef SLIPSTREAM_NODE_RPC_BACK_CHANNELS_H_
-#define SLIPSTREAM_NODE_RPC_BACK_CHANNELS_H_
+#ifndef SLIPSTREAM_NODE_PEER_BACK_CHANNELS_H_
+#define SLIPSTREAM_NODE_PEER_BACK_CHANNELS_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -21,7 +21,7 @@
 #include "gossip/node_summary.h"
 #include "grpcpp/server_context.h"
 #include "grpcpp/support/server_callback.h"
-#include "node/rpc/back_channel_call.h"
+#include "node/peer/back_channel_call.h"
 #include "node/rpc/serving.h"
 #include "node/threads/protocol_loop.h"
 #include "node/threads/steady_condition.h"
@@ -90,4 +90,4 @@ class BackChannels {
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_RPC_BACK_CHANNELS_H_
+#endif  // SLIPSTREAM_NODE_PEER_BACK_CHANNELS_H_

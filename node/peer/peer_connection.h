@@ -1,7 +1,7 @@
 // PeerConnection: a gRPC channel to another member. It connects when it must, and notices within
 // twenty seconds that the other end has gone silent, also while there is no call.
-#ifndef SLIPSTREAM_NODE_RPC_PEER_CONNECTION_H_
-#define SLIPSTREAM_NODE_RPC_PEER_CONNECTION_H_
+#ifndef SLIPSTREAM_NODE_PEER_PEER_CONNECTION_H_
+#define SLIPSTREAM_NODE_PEER_PEER_CONNECTION_H_
 
 #include <cstddef>
 #include <memory>
@@ -41,4 +41,4 @@ inline std::shared_ptr<PeerSecurity> NewPeerSecurity(const TransportSecurity* se
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_RPC_PEER_CONNECTION_H_
+#endif  // SLIPSTREAM_NODE_PEER_PEER_CONNECTION_H_

@@ -1,4 +1,4 @@
-#include "node/rpc/peer_service.h"
+#include "node/peer/peer_service.h"
 
 #include <cstddef>
 #include <memory>
@@ -9,7 +9,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "node/replica/peer_messages.h"
-#include "node/rpc/back_channels.h"
+#include "node/peer/back_channels.h"
 #include "node/rpc/caller_metadata.h"
 #include "node/rpc/unary_call.h"
 #include "node/service/field_error.h"
