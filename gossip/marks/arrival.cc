@@ -59,6 +59,25 @@ void Arrival::Review(absl::Time now) {
   }
 }
 
+// An emptied node finds its seat by a call to that seat's address, or by being called there. It may
+// have learned the epoch before either.
+void Arrival::ReviewOutside(absl::Time now) {
+  if (!started_at_.has_value()) started_at_ = now;
+  awaited_.clear();
+  next_review_ = absl::InfiniteFuture();
+  if (has_arrived_ || now >= *started_at_ + kCallBackTime) return;
+  for (const Member* const member : peer_marks_.members().others()) {
+    // Some non-voter is always away.
+    const bool is_silent =
+        member->state == PeerState::kUnknown ||
+        (member->state == PeerState::kUnreachable && member->role == MemberRole::kVoter);
+    if (member->seat == 0 || !IsSeated(member->role) || !is_silent) continue;
+    awaited_ = absl::StrCat("it may have to take the place of ", member->endpoint);
+    next_review_ = *started_at_ + kCallBackTime;
+    return;
+  }
+}
+
 std::string Arrival::AwaitedOf(const Member& member, absl::Duration uptime) const {
   const std::string& endpoint = member.endpoint;
   const PeerMarks::Peer* const peer = peer_marks_.Find(member);

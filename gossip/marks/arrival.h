@@ -44,6 +44,9 @@ class Arrival {
   void OnExhausted(NodeId node_id);
   // Checks whether the node has arrived. The first call counts as the node's start.
   void Review(absl::Time now);
+  // Takes the place of Review while the node has no seat, and knows of none that it will inherit.
+  // It then waits only while a seat may yet turn out to be its own, and does not arrive for good.
+  void ReviewOutside(absl::Time now);
   // When Review is due even if nothing happens.
   absl::Time next_review() const { return next_review_; }
 

@@ -179,6 +179,7 @@ void ReplicaProtocol::Review(absl::Time now) {
                                                   : kOrphanCycles * state_.gossiper.cycle());
   repairer_.BeginCatchUp(now);
   if (TakesPart(state_.phase)) state_.arrival.Review(now);
+  if (state_.phase == gossip::Phase::kOutside) state_.arrival.ReviewOutside(now);
   Publish(now);
   // After that, as this node votes on its own proposal by what it has published.
   changer_.Review(now);
@@ -261,7 +262,7 @@ void ReplicaProtocol::PublishLead(const gossip::Outlook& outlook, ClusterView& v
 std::string ReplicaProtocol::Awaited() const {
   const gossip::EpochProgress& own = state_.own;
   if (own.is_applying && state_.phase == gossip::Phase::kOutside) return "it has asked to join";
-  if (!TakesPart(state_.phase) || state_.peer_marks.member_count() == 1) return "";
+  if (HasLeft(state_.phase) || state_.peer_marks.member_count() == 1) return "";
   return state_.arrival.awaited();
 }
 

@@ -97,7 +97,7 @@ class ReplicaProtocol {
   Moment MomentAt(absl::Time now) const { return {.now = now, .wall = now - clock_lead_}; }
   absl::Time next_review() const {
     const absl::Time of_arrival =
-        TakesPart(state_.phase) ? state_.arrival.next_review() : absl::InfiniteFuture();
+        HasLeft(state_.phase) ? absl::InfiniteFuture() : state_.arrival.next_review();
     return std::min({of_arrival, seating_.next_review(), changer_.next_review()});
   }
   void OnMembersChanged();

@@ -82,6 +82,27 @@ TEST_F(ArrivalTest, AnEmptiedNodeWaitsUntilItIsFilledAndVotes) {
   EXPECT_THAT(cluster_.at(2).VoteProblem(), IsEmpty());
 }
 
+TEST_F(ArrivalTest, AnEmptiedNodeWaitsWhileItsAddressDoesNotLeadToItYet) {
+  for (size_t from = 0; from < 3; ++from) cluster_.SetLink(from, 2, false);
+  Empty();
+  cluster_.StartWith(2, [](ReplicaOptions& options) { options.peers = {"node0"}; });
+  Rest();
+  EXPECT_EQ(Awaited(), "it may have to take the place of node2");
+  for (size_t from = 0; from < 3; ++from) cluster_.SetLink(from, 2, true);
+  for (int step = 0; step < 1000 && !Awaited().empty(); ++step) cluster_.Run(absl::Milliseconds(10));
+  EXPECT_THAT(Awaited(), IsEmpty());
+  EXPECT_THAT(cluster_.at(2).VoteProblem(), IsEmpty());
+}
+
+TEST_F(ArrivalTest, ANodeThatIsYetToBeAddedDoesNotWaitForEverForAVoterThatIsDown) {
+  const size_t added = cluster_.AddNode();
+  cluster_.StartWith(added, [](ReplicaOptions& options) { options.peers = {"node0"}; });
+  cluster_.Run(gossip::Arrival::kCallBackTime - absl::Milliseconds(1));
+  EXPECT_EQ(Awaited(added), "it may have to take the place of node2");
+  cluster_.Run(absl::Milliseconds(2));
+  EXPECT_THAT(Awaited(added), IsEmpty());
+}
+
 TEST_F(ArrivalTest, AnEmptiedNodeDoesNotWaitForAMemberThatIsDown) {
   SlowRecords();
   cluster_.Kill(1);
