@@ -13,7 +13,8 @@ bool IsAboutToVote(const PeerMarks& peer_marks, const Ledger& ledger, const Peer
   // A node with a new directory has no seat yet, but is called at the address of one.
   const bool is_called =
       peer_marks.members().HasSeatOfSelf() || peer_marks.IsReachedBy(peer.heartbeat);
-  const bool has_place = peer_marks.is_voter() || (!ledger.votes() && is_called);
+  const bool has_place =
+      peer_marks.is_voter() || peer_marks.is_joining() || (!ledger.votes() && is_called);
   if (peer_marks.votes() || !has_place) return false;
   size_t count = 0;
   for (const Member* const member : peer_marks.members().others()) {
@@ -22,7 +23,21 @@ bool IsAboutToVote(const PeerMarks& peer_marks, const Ledger& ledger, const Peer
         KnowsEpochs(other->heartbeat.progress))
       ++count;
   }
-  return 2 * count > peer_marks.voter_count() || count + 1 == peer_marks.voter_count();
+  const bool are_all_others = count + 1 == peer_marks.voter_count() && !peer_marks.is_joining();
+  return 2 * count > peer_marks.voter_count() || are_all_others;
+}
+
+// Whether the heartbeat of `member`, which is not present, is worth waiting for.
+bool IsAboutToAnswer(const PeerMarks& peer_marks, const Member& member) {
+  // One that has answered as an address of --join has yet to answer as a member.
+  if (member.is_reachable()) return !peer_marks.IsWithoutMarks(member);
+  if (member.state != PeerState::kUnreachable) return member.state == PeerState::kUnknown;
+  // The first call may have come before the network, and this voter may be needed to admit the
+  // node.
+  const bool is_non_voter =
+      !peer_marks.is_voter() && !peer_marks.is_joining() && !peer_marks.members().HasSeatOfSelf();
+  return !peer_marks.votes() && !is_non_voter && member.role == MemberRole::kVoter &&
+         peer_marks.IsSeen(member.admitted);
 }
 
 }  // namespace
@@ -82,7 +97,7 @@ std::string Arrival::AwaitedOf(const Member& member, absl::Duration uptime) cons
   const std::string& endpoint = member.endpoint;
   const PeerMarks::Peer* const peer = peer_marks_.Find(member);
   if (peer == nullptr) {
-    const bool is_pending = member.state == PeerState::kUnknown && uptime < kCallBackTime;
+    const bool is_pending = uptime < kCallBackTime && IsAboutToAnswer(peer_marks_, member);
     return is_pending ? absl::StrCat("it is calling ", endpoint) : "";
   }
   const Meeting& meeting = meetings_.at(member.node_id());

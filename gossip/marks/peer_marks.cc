@@ -258,6 +258,11 @@ bool PeerMarks::ReachesVoter() const {
                      });
 }
 
+bool PeerMarks::IsWithoutMarks(const Member& member) const {
+  const auto believed = believed_.find(member.node_id());
+  return believed != believed_.end() && !KnowsMarks(believed->second.protocol);
+}
+
 bool PeerMarks::IsSeen(NodeId node_id) const {
   return std::any_of(present_.begin(), present_.end(),
                      [node_id](const auto& each) { return Sees(each.second.heartbeat, node_id); });

@@ -32,8 +32,9 @@ struct QuorumRule {
   base::ActorId actor = base::ActorId{0};  // This node's actor.
   size_t member_count = 0;
   size_t voter_count = 0;
-  bool is_voter = false;  // This node has a voter's seat.
-  bool is_ready = false;  // This node has completed the state transfer.
+  bool is_voter = false;    // This node has a voter's seat.
+  bool is_joining = false;  // It is to get one.
+  bool is_ready = false;    // This node has completed the state transfer.
   // An own write up to here may be below some stable mark, and so never reach the others by
   // catch-up.
   base::Hlc unsafe_through = 0;
@@ -104,6 +105,9 @@ class PeerMarks {
   bool IsReachedBy(const Heartbeat& heartbeat) const;
   // Whether another voter is present.
   bool ReachesVoter() const;
+  // Whether `member` has answered as a version that sends no heartbeat.
+  bool IsWithoutMarks(const Member& member) const;
+  bool is_joining() const { return quorum_rule_.is_joining; }
   // Whether some present member can call `node_id`.
   bool IsSeen(NodeId node_id) const;
   // Returns the members whose reachability has changed since the sender's previous heartbeat, and

@@ -92,8 +92,9 @@ Entry JudgeEntry(const Epoch& heard, Delivery delivery, const Hearer& hearer) {
   if (heard.cluster_id == present.forced_from) return Entry::kNone;
   if (hearer.past != Past::kAmongOthers) return FromOutside(heard, delivery, hearer);
 
-  // An operator has added a non-voter that has outlived its voters. If both of its seats may merge,
-  // it must not go back and forth: it stays where it reaches a voter.
+  // An operator has added a non-voter that has outlived its voters. Its old seat may merge too, and
+  // other survivors may offer it that epoch. So it stays where it reaches a voter.
+  if (hearer.reaches_voter) return Entry::kNone;
   const Seat* const seat = heard.SeatOf(hearer.node_id);
   const Seat* const before = present.SeatOf(hearer.node_id);
   const bool was_settled =

@@ -22,7 +22,8 @@ struct Hearer {
   MachineNames machine = {};
   Past past = Past::kAmongOthers;
   bool is_merging = false;
-  bool is_stranded = false;  // As in PhaseFacts.
+  bool is_stranded = false;    // As in PhaseFacts.
+  bool reaches_voter = false;  // Of its present epoch.
   const Epoch& present;
   const Epoch& accepted;  // As in its Promise.
 };

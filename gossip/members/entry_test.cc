@@ -163,6 +163,14 @@ TEST_F(EntryTest, ANonVoterWhoseSeatMayStillMergeIsAdoptedOnlyWhileItIsStranded)
   EXPECT_EQ(JudgeEntry(other, Delivery::kOffered, hearer), Entry::kMerge);
 }
 
+TEST_F(EntryTest, AnAdoptedNonVoterDoesNotGoBackToItsDeadCluster) {
+  const Epoch dead = With(three_, Node(4, {.brings_keys = true}), MemberRole::kNonVoter);
+  const Epoch living = With(Next({}, Founded(8, {Node(8)})), Node(4), MemberRole::kNonVoter);
+  const Epoch none;
+  const Hearer hearer{.node_id = 4, .reaches_voter = true, .present = living, .accepted = none};
+  EXPECT_EQ(JudgeEntry(dead, Delivery::kOffered, hearer), Entry::kNone);
+}
+
 TEST_F(EntryTest, AStrandedNonVoterThatHasASeatIsAdoptedWhenItIsAddedAgain) {
   const Epoch dead = With(three_, Node(4), MemberRole::kNonVoter);
   const Epoch seated = With(Next({}, Founded(8, {Node(8)})), Node(4), MemberRole::kNonVoter);

@@ -75,9 +75,10 @@ absl::StatusOr<Epoch> Placement(const Order& order, const Epoch& epoch, const Ou
                        MayBeSameMachine(candidate.summary.machine, there->machine) &&
                        !IsOfOtherCluster(candidate.progress, outlook.own.progress);
   if (seat == nullptr && !is_heir) {
-    const bool gets_vote =
-        !order.wants_no_vote &&
-        (!candidate.progress.wants_no_vote || epoch.SeatOf(candidate.summary.node_id) != nullptr);
+    // To add a member again promotes it, unless it is stranded in another cluster.
+    const bool is_member = epoch.SeatOf(candidate.summary.node_id) != nullptr &&
+                           !IsOfOtherCluster(candidate.progress, outlook.own.progress);
+    const bool gets_vote = !order.wants_no_vote && (!candidate.progress.wants_no_vote || is_member);
     return Added(epoch, candidate, gets_vote ? MemberRole::kJoining : MemberRole::kNonVoter);
   }
   if (seat == nullptr) seat = there;

@@ -86,6 +86,7 @@ gossip::Entry JudgeEntry(const gossip::Epoch& heard, gossip::Delivery delivery,
                              .past = past,
                              .is_merging = file.is_merging,
                              .is_stranded = is_stranded,
+                             .reaches_voter = state.peer_marks.ReachesVoter(),
                              .present = file.epoch,
                              .accepted = file.promise.accepted});
 }
@@ -426,6 +427,7 @@ void Seating::Describe() {
                                      .member_count = epoch.seats.size(),
                                      .voter_count = epoch.Voters().size(),
                                      .is_voter = role == gossip::MemberRole::kVoter,
+                                     .is_joining = role == gossip::MemberRole::kJoining,
                                      .is_ready = own.is_ready,
                                      .unsafe_through = unsafe_through_.value_or(0),
                                      .refusal = lets_waits_end ? absl::OkStatus() : refusal_,

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <memory>
 #include <string>
+#include <utility>
 #include <variant>
 
 #include "absl/status/status.h"
@@ -89,9 +90,29 @@ TEST_F(ArrivalTest, AnEmptiedNodeWaitsWhileItsAddressDoesNotLeadToItYet) {
   Rest();
   EXPECT_EQ(Awaited(), "it may have to take the place of node2");
   for (size_t from = 0; from < 3; ++from) cluster_.SetLink(from, 2, true);
-  for (int step = 0; step < 1000 && !Awaited().empty(); ++step) cluster_.Run(absl::Milliseconds(10));
+  for (int step = 0; step < 1000 && !Awaited().empty(); ++step)
+    cluster_.Run(absl::Milliseconds(10));
   EXPECT_THAT(Awaited(), IsEmpty());
   EXPECT_THAT(cluster_.at(2).VoteProblem(), IsEmpty());
+}
+
+TEST_F(ArrivalTest, AnEmptiedNodeThatJoinsWaitsUntilItIsFilled) {
+  SlowRecords();
+  Empty();
+  cluster_.StartWith(
+      2, [](ReplicaOptions& options) { options.join = std::exchange(options.peers, {}); });
+  ExpectArrivalOnceCallsWork();
+}
+
+TEST_F(ArrivalTest, AnEmptiedNodeWaitsForAVoterThatOthersReach) {
+  cluster_.SetLink(2, 1, false);
+  cluster_.SetLink(1, 2, false);
+  Empty();
+  cluster_.Start(2);
+  for (int step = 0; step < 300; ++step) {
+    cluster_.Run(absl::Milliseconds(10));
+    ASSERT_TRUE(!Awaited().empty() || cluster_.at(2).VoteProblem().empty()) << step;
+  }
 }
 
 TEST_F(ArrivalTest, ANodeThatIsYetToBeAddedDoesNotWaitForEverForAVoterThatIsDown) {
