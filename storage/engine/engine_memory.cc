@@ -23,6 +23,8 @@ constexpr size_t kBytesPerStep = 256 << 10;
 constexpr uint64_t kCheckpointsPerMergeTry = 4;
 // A clean end is worth a checkpoint if this part of checkpoint_bytes would be read again.
 constexpr uint64_t kCloseDivisor = 16;
+// As Rest::call_count. A shorter pause of the writers may be a stall.
+constexpr size_t kRestCallsAfterGrowth = 8;
 
 }  // namespace
 
@@ -40,14 +42,21 @@ absl::StatusOr<bool> EngineImpl::MaintainMemory() {
   const bool can_wait = compaction_is_late_ && run_bytes.size() < kRunsTooMany;
   const bool may_merge =
       !can_wait && checkpointer_->checkpoint_count() >= sweeps_.next_merge_checkpoint;
-  if (const size_t run_count = RunsToMerge(run_bytes); run_count != 0 && may_merge) {
+  const auto merge = [this](size_t run_count)
+                         ABSL_EXCLUSIVE_LOCKS_REQUIRED(maintain_mutex_) -> absl::StatusOr<bool> {
+    const SortedLog::View view = sorted_log_.view();
     SLIP_RETURN_IF_ERROR(JudgeDerived(checkpointer_->StartMerge(run_count)));
+    if (run_count == view.runs->runs().size()) {
+      const uint64_t oldest_count = view.runs->runs().back()->entry_count();
+      sweeps_.last_full_merge = {.oldest_count = oldest_count,
+                                 .newer_count = view.runs->entry_count() - oldest_count};
+    }
     return true;
-  }
-  if (may_merge && collector_.WantsMerge(sorted_log_.view().runs->file_bytes(), slack_)) {
-    SLIP_RETURN_IF_ERROR(JudgeDerived(checkpointer_->StartMerge(run_bytes.size())));
-    return true;
-  }
+  };
+  if (const size_t run_count = RunsToMerge(run_bytes); run_count != 0 && may_merge)
+    return merge(run_count);
+  if (may_merge && collector_.WantsMerge(sorted_log_.view().runs->file_bytes(), slack_))
+    return merge(run_bytes.size());
   if (CheckpointIsDue(stats) && run_bytes.size() < kRunsMax) {
     checkpointer_->StartCheckpoint();
     return true;
@@ -58,11 +67,10 @@ absl::StatusOr<bool> EngineImpl::MaintainMemory() {
     if (more) return true;
   }
   // Nothing else to do: settle what blind writes to cold keys left dead.
-  if (const size_t run_count = RunsToMergeWhenIdle(run_bytes); run_count != 0 && may_merge) {
-    SLIP_RETURN_IF_ERROR(JudgeDerived(checkpointer_->StartMerge(run_count)));
-    return true;
-  }
-  return false;
+  const size_t run_count = RunsToMergeWhenIdle(run_bytes);
+  if (run_count == 0 || !may_merge) return false;
+  const bool grows = IsGrowing(sweeps_.last_full_merge, sorted_log_.runs().back()->entry_count());
+  return grows && rest_.call_count < kRestCallsAfterGrowth ? false : merge(run_count);
 }
 
 absl::StatusOr<bool> EngineImpl::StepCheckpointer() {

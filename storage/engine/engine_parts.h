@@ -30,6 +30,7 @@
 #include "storage/memory/value_cache.h"
 #include "storage/options.h"
 #include "storage/precondition.h"
+#include "storage/sorted_log/merge_policy.h"
 
 namespace slipstream::storage {
 
@@ -79,6 +80,7 @@ struct Rest {
 struct Sweeps {
   // No merge is tried before as many checkpoints: the disk was too full for one.
   uint64_t next_merge_checkpoint = 0;
+  FullMerge last_full_merge;
   uint8_t next_warmed_shard = 0;
   bool is_first_warm_up = true;  // That after the start goes before other work.
 };

@@ -12,6 +12,7 @@ constexpr size_t kMergedRunsMin = 4;
 constexpr uint64_t kSizeRatio = 2;
 // When idle, the newer runs must have this part of the oldest's bytes, one in so many.
 constexpr uint64_t kIdleDivisor = 8;
+constexpr uint64_t kLargeMergeEntries = 1 << 18;
 
 }  // namespace
 
@@ -25,6 +26,11 @@ size_t RunsToMerge(const std::vector<uint64_t>& run_bytes) {
   }
   if (count >= kMergedRunsMin) return count;
   return run_bytes.size() >= kRunsTooMany ? std::max(count, kMergedRunsMin) : 0;
+}
+
+bool IsGrowing(const FullMerge& last, uint64_t merged_count) {
+  const uint64_t count = last.oldest_count + last.newer_count;
+  return count >= kLargeMergeEntries && merged_count + last.newer_count / kIdleDivisor >= count;
 }
 
 size_t RunsToMergeWhenIdle(const std::vector<uint64_t>& run_bytes) {

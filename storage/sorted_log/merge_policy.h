@@ -20,6 +20,17 @@ size_t RunsToMerge(const std::vector<uint64_t>& run_bytes);
 // writing the oldest anew.
 size_t RunsToMergeWhenIdle(const std::vector<uint64_t>& run_bytes);
 
+// The entries that went into a merge of all runs.
+struct FullMerge {
+  uint64_t oldest_count = 0;  // Of the oldest run.
+  uint64_t newer_count = 0;   // Of all others.
+};
+
+// Whether `last`, which has left `merged_count` entries, was large and found hardly any key twice.
+// The store then grows, and a merge at each pause of its maintenance would write every entry nine
+// times without freeing any space.
+bool IsGrowing(const FullMerge& last, uint64_t merged_count);
+
 }  // namespace slipstream::storage
 
 #endif  // SLIPSTREAM_STORAGE_SORTED_LOG_MERGE_POLICY_H_

@@ -107,5 +107,13 @@ TEST(RunsToMergeTest, OverwritesOfABoundedSetOfKeysStayCheap) {
   EXPECT_LE(outcome.rewritten_bytes, 12 * outcome.written_bytes);
 }
 
+TEST(MergePolicyTest, AStoreGrowsIfALargeMergeHasKeptNearlyAllEntries) {
+  const FullMerge large{.oldest_count = 800'000, .newer_count = 200'000};
+  EXPECT_TRUE(IsGrowing(large, 990'000));
+  EXPECT_FALSE(IsGrowing(large, 900'000));
+  EXPECT_FALSE(IsGrowing({.oldest_count = 800, .newer_count = 200}, 1000));
+  EXPECT_FALSE(IsGrowing({}, 1'000'000));
+}
+
 }  // namespace
 }  // namespace slipstream::storage
