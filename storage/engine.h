@@ -31,6 +31,7 @@
 #include "storage/key_list.h"
 #include "storage/options.h"
 #include "storage/precondition.h"
+#include "storage/record_scan.h"
 #include "storage/recovery_report.h"
 #include "storage/scrub_progress.h"
 
@@ -57,8 +58,7 @@ class Engine {
                                                       const Options& options, base::Random* rng,
                                                       ChangeObserver* observer);
 
-  // Without Close, what is not flushed is lost, as in a crash.
-  virtual ~Engine() = default;
+  virtual ~Engine() = default;  // Without Close, what is not flushed is lost, as in a crash.
   Engine(const Engine&) = delete;
   Engine& operator=(const Engine&) = delete;
 
@@ -144,15 +144,17 @@ class Engine {
   virtual absl::Status VisitEntries(const base::KeyRange& range,
                                     absl::FunctionRef<bool(const Entry&)> visit,
                                     size_t expected_count = kVisitLookEntriesMax) = 0;
+  // Begins a scan, which the engine must outlive. Flushes with kSync; errors as Flush.
+  virtual absl::StatusOr<std::unique_ptr<RecordScan>> ScanRecords() { return Unsupported(); }
   // Returns up to so many keys in quarantine. Looks at all entries; errors as VisitEntries.
   virtual absl::StatusOr<std::vector<QuarantinedKey>> ListQuarantined(size_t) {
-    return absl::UnimplementedError("this engine cannot list them");
+    return Unsupported();
   }
   // One bounded step of a walk over the entries that `floor`, a higher one, would collect. They
   // come in no order, and else as in VisitEntries. Returns where to go on; nullopt at the end.
   virtual absl::StatusOr<absl::optional<base::KeyId>> VisitCollectable(
       const Floor&, const base::KeyId& /*first*/, absl::FunctionRef<void(const Entry&)>) {
-    return absl::UnimplementedError("this engine cannot list them");
+    return Unsupported();
   }
 
   // Returns the live keys of `range`; what it gives is live at some moment of the list's life, and
@@ -221,8 +223,7 @@ class Engine {
 
   // Everything up to here survives a crash. (SyncPolicy kInterval, kNone: what was synced so far.)
   virtual Lsn durable_lsn() const = 0;
-  // The last record appended.
-  virtual Lsn appended_lsn() const = 0;
+  virtual Lsn appended_lsn() const = 0;  // The last record appended.
   // How often Apply or Fill stored something in this life. Counted before it is visible.
   virtual uint64_t apply_count() const = 0;
   // About how many reads of runs the calls above have taken: the time of who has no clock.
@@ -231,18 +232,17 @@ class Engine {
   virtual absl::Status status() const = 0;
 
   virtual base::ActorId actor() const = 0;
-  // Drawn when the directory was created; the same in all its lives.
-  virtual uint64_t node_id() const = 0;
+  virtual uint64_t node_id() const = 0;  // Drawn with the directory; the same in all its lives.
   // As Options::cluster_name; empty if the directory never got one.
   virtual std::string cluster_name() const = 0;
   virtual base::Hlc last_hlc() const = 0;
   virtual EngineStats stats() const = 0;
   virtual const Limits& limits() const = 0;
-  // What Open found and did.
-  virtual const RecoveryReport& recovery_report() const = 0;
+  virtual const RecoveryReport& recovery_report() const = 0;  // What Open found and did.
 
  protected:
   Engine() = default;
+  static absl::Status Unsupported() { return absl::UnimplementedError("this engine lacks that"); }
 };
 
 }  // namespace slipstream::storage

@@ -146,10 +146,12 @@ absl::Status EngineImpl::InsertClean(const LocatedEntry& located, KeyDir::Shard&
 absl::StatusOr<FoundEntries> EngineImpl::FindEntries(absl::Span<const base::KeyId> key_ids) {
   const std::vector<KeyDir::Lookup> lookups = keydir_.FindMany(key_ids);
   std::vector<base::KeyId> cold = ColdOf(key_ids, lookups);
-  if (cold.size() > 1) LoadCold(std::move(cold)).IgnoreError();  // FindEntry meets the same error.
+  // The keys that need a look of their own. After an error that is all, and FindEntry meets it too.
+  if (cold.size() > 1) cold = LoadCold(cold).value_or(cold);
+  std::sort(cold.begin(), cold.end());
   FoundEntries found(key_ids.size());
   for (size_t i = 0; i < key_ids.size(); ++i) {
-    if (IsCold(lookups[i])) {
+    if (IsCold(lookups[i]) && std::binary_search(cold.begin(), cold.end(), key_ids[i])) {
       SLIP_ASSIGN_OR_RETURN(found[i], FindEntry(key_ids[i]));
     } else {
       found[i] = collector_.Visible(lookups[i].located);
@@ -188,21 +190,24 @@ bool EngineImpl::LoadEntries(absl::Span<const base::KeyId> key_ids) {
   return LoadCold(std::move(cold)).ok() && sorted_log_.generation() == generation;
 }
 
-// Brings entries from the runs into memory; what it leaves out, FindEntry still finds.
-absl::Status EngineImpl::LoadCold(std::vector<base::KeyId> key_ids) {
+// Brings entries from the runs into memory; what it leaves out, FindEntry still finds. Returns
+// those of `key_ids` that the runs have.
+absl::StatusOr<std::vector<base::KeyId>> EngineImpl::LoadCold(std::vector<base::KeyId> key_ids) {
   const SortedLog::View view = sorted_log_.view();
   SLIP_ASSIGN_OR_RETURN(const std::vector<LocatedEntry> found,
                         FindInRuns(fs_, *view.runs, std::move(key_ids), counts_));
+  std::vector<base::KeyId> found_ids;
+  for (const LocatedEntry& located : found) found_ids.push_back(located.entry.key_id);
   for (const LocatedEntry& located : found) {
     const uint8_t index = located.entry.key_id.shard();
     KeyDir::Exclusive locked(&keydir_, StripeOf(index));
     // A newer run may have a newer entry.
-    if (sorted_log_.generation() != view.generation) return absl::OkStatus();
+    if (sorted_log_.generation() != view.generation) break;
     KeyDir::Shard& shard = locked.shard(index);
     if (shard.table.Find(located.entry.key_id).has_value()) continue;
     SLIP_RETURN_IF_ERROR(InsertClean(located, shard));
   }
-  return absl::OkStatus();
+  return found_ids;
 }
 
 // Brings what the runs have of `key_ids` into memory.

@@ -37,8 +37,7 @@ namespace slipstream::storage {
 class EngineImpl final : public Engine, private Compactor::Records, private Scrubber::Records {
  public:
   EngineImpl(FileSystem*, absl::string_view directory, const Options&, ChangeObserver*);
-  // Before all else: what Engine::Open does. The options are valid.
-  absl::Status Start(base::Random* rng);
+  absl::Status Start(base::Random* rng);  // The work of Engine::Open. The options are valid.
 
   absl::StatusOr<WriteResult> Write(absl::Span<const Mutation>, Atomicity, absl::Time) override;
   absl::StatusOr<WriteResult> Transact(absl::Span<const Precondition>, absl::Span<const Mutation>,
@@ -62,6 +61,7 @@ class EngineImpl final : public Engine, private Compactor::Records, private Scru
   absl::StatusOr<std::vector<QuarantinedKey>> ListQuarantined(size_t count_max) override;
   absl::StatusOr<absl::optional<base::KeyId>> VisitCollectable(
       const Floor&, const base::KeyId& first, absl::FunctionRef<void(const Entry&)>) override;
+  absl::StatusOr<std::unique_ptr<RecordScan>> ScanRecords() override;
   std::unique_ptr<KeyList> ListKeys(const ListRange& range, KeyOrder order) override;
   absl::StatusOr<std::vector<absl::optional<Entry>>> GetEntries(
       absl::Span<const absl::string_view> keys) override;
@@ -130,7 +130,7 @@ class EngineImpl final : public Engine, private Compactor::Records, private Scru
   absl::Status InsertClean(const LocatedEntry& located, KeyDir::Shard& shard);
   absl::StatusOr<FoundEntries> FindEntries(absl::Span<const base::KeyId> key_ids);
   absl::StatusOr<FoundEntries> PeekEntries(absl::Span<const base::KeyId> key_ids);
-  absl::Status LoadCold(std::vector<base::KeyId> key_ids);
+  absl::StatusOr<std::vector<base::KeyId>> LoadCold(std::vector<base::KeyId> key_ids);
   absl::StatusOr<Known> MakeKnown(absl::Span<const base::KeyId> key_ids);
   bool IsKnown(absl::Span<const base::KeyId>, const Known&, KeyDir::Exclusive&) const;
   absl::StatusOr<Visited> VisitSome(const base::KeyRange& range, size_t look_count,

@@ -6,16 +6,21 @@
 // Compressed values may be many times as long as their records. So results end also once their
 // values are longer together than what may be read.
 
+#include <memory>
 #include <utility>
 #include <variant>
 
 #include "absl/types/span.h"
 #include "base/status_macros.h"
+#include "storage/background/live_scan.h"
 #include "storage/engine/engine_impl.h"
 #include "storage/log/log_read.h"
 
 namespace slipstream::storage {
 namespace {
+
+// The marks of a scan take this part of the memory limit, which covers a log of 20 times the limit.
+constexpr uint64_t kLimitPerScanMarks = 32;
 
 JoinedReads ReadTogether(FileSystem* fs, absl::Span<const WaitingRead> waiting) {
   std::vector<const StartedLogRead*> reads;
@@ -76,6 +81,21 @@ std::vector<absl::StatusOr<Record>> EngineImpl::GetRecords(absl::Span<const base
     if (record.ok()) value_bytes += record->value.size();
   }
   return records;
+}
+
+absl::StatusOr<std::unique_ptr<RecordScan>> EngineImpl::ScanRecords() {
+  SLIP_ASSIGN_OR_RETURN(const LogCut cut, log_->Cut());
+  const auto walk = [this](const base::KeyId& first,
+                           absl::FunctionRef<void(const Location&)> visit) {
+    size_t count = 0;
+    return VisitFrom(first, [&](const LocatedEntry& located) {
+      if (!located.damaged && !collector_.Collects(located.entry)) visit(located.location);
+      return ++count < 4 * kVisitLookEntriesMax;
+    });
+  };
+  const uint64_t limit =
+      options_.memory_limit_bytes == 0 ? UINT64_MAX : options_.memory_limit_bytes;
+  return std::make_unique<LiveScan>(log_.get(), cut, walk, limit / kLimitPerScanMarks);
 }
 
 std::vector<absl::StatusOr<ReadResult>> EngineImpl::GetMany(
