@@ -10,6 +10,8 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdio>
+#include <ctime>
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -50,6 +52,14 @@ struct Encryption {
   std::string client_directory;
 };
 
+absl::StatusOr<absl::Duration> CpuTimeOf(const ChildProcess& process) {
+  clockid_t clock = 0;
+  timespec time = {};
+  if (clock_getcpuclockid(process.pid(), &clock) != 0 || clock_gettime(clock, &time) != 0)
+    return absl::UnavailableError("the server's processor time cannot be read");
+  return absl::DurationFromTimespec(time);
+}
+
 class Comparison {
  public:
   explicit Comparison(const Flags& flags) : flags_(flags) {}
@@ -70,6 +80,13 @@ class Comparison {
       SLIP_RETURN_IF_ERROR(RunRedisWithSync());
     }
     return std::move(results_);
+  }
+
+  // The rate of unary calls says as much about the client as about the server.
+  void PrintCpuTimes() const {
+    std::printf("\nprocessor time of the server for one call\n");
+    for (const auto& [row, rounds] : cpu_us_)
+      std::printf("%-34s %7.1f us\n", row.c_str(), MedianOf(rounds));
   }
 
  private:
@@ -96,10 +113,16 @@ class Comparison {
     return absl::OkStatus();
   }
 
-  absl::Status Unary(const std::string& workload, const std::string& engine, LoadOptions options,
-                     LoadKind kind) {
+  absl::Status Unary(const ChildProcess& server, const std::string& workload,
+                     const std::string& engine, LoadOptions options, LoadKind kind) {
     options.kind = kind;
-    return Measure(RunUnaryLoad, workload, engine, options);
+    SLIP_ASSIGN_OR_RETURN(const absl::Duration before, CpuTimeOf(server));
+    SLIP_RETURN_IF_ERROR(
+        Measure(engine == "redis" ? RunRedisLoad : RunUnaryLoad, workload, engine, options));
+    SLIP_ASSIGN_OR_RETURN(const absl::Duration after, CpuTimeOf(server));
+    cpu_us_[absl::StrCat(workload, " ", engine)].push_back(
+        absl::ToDoubleMicroseconds(after - before) / static_cast<double>(options.operations));
+    return absl::OkStatus();
   }
 
   absl::Status Pipeline(const std::string& workload, LoadOptions options, LoadKind kind) {
@@ -135,8 +158,9 @@ class Comparison {
                               .in_flight = 128,
                               .verifies = false,
                               .tls_directory = encryption.client_directory};
-    SLIP_RETURN_IF_ERROR(Unary("unary_put" + encryption.suffix, "echo", options, LoadKind::kPut));
-    return Unary("unary_get" + encryption.suffix, "echo", options, LoadKind::kGet);
+    SLIP_RETURN_IF_ERROR(
+        Unary(*echo, "unary_put" + encryption.suffix, "echo", options, LoadKind::kPut));
+    return Unary(*echo, "unary_get" + encryption.suffix, "echo", options, LoadKind::kGet);
   }
 
   absl::StatusOr<std::unique_ptr<ChildProcess>> StartDaemon(const TemporaryDirectory& directory,
@@ -175,8 +199,8 @@ class Comparison {
     unary.operations = Scaled(60'000);
     unary.in_flight = 128;
     SLIP_RETURN_IF_ERROR(
-        Unary("unary_put" + encryption.suffix, "slipstream", unary, LoadKind::kPut));
-    return Unary("unary_get" + encryption.suffix, "slipstream", unary, LoadKind::kGet);
+        Unary(*daemon, "unary_put" + encryption.suffix, "slipstream", unary, LoadKind::kPut));
+    return Unary(*daemon, "unary_get" + encryption.suffix, "slipstream", unary, LoadKind::kGet);
   }
 
   // A sync each second, as Redis's "everysec".
@@ -197,10 +221,11 @@ class Comparison {
     LoadOptions unary = pipeline;
     unary.operations = Scaled(4'000);
     unary.in_flight = 1;
-    SLIP_RETURN_IF_ERROR(Unary("unary_put_always_1", "slipstream", unary, LoadKind::kPut));
+    SLIP_RETURN_IF_ERROR(Unary(*daemon, "unary_put_always_1", "slipstream", unary, LoadKind::kPut));
     unary.operations = Scaled(40'000);
     unary.in_flight = 64;
-    SLIP_RETURN_IF_ERROR(Unary("unary_put_always_64", "slipstream", unary, LoadKind::kPut));
+    SLIP_RETURN_IF_ERROR(
+        Unary(*daemon, "unary_put_always_64", "slipstream", unary, LoadKind::kPut));
     return Pipeline("pipeline_put_always", pipeline, LoadKind::kPut);
   }
 
@@ -238,8 +263,8 @@ class Comparison {
     unary.in_flight = 128;
     unary.group_size = 1;
     SLIP_RETURN_IF_ERROR(Redis("pipeline_put_interval", pipelined, LoadKind::kPut));
-    SLIP_RETURN_IF_ERROR(Redis("unary_put", unary, LoadKind::kPut));
-    SLIP_RETURN_IF_ERROR(Redis("unary_get", unary, LoadKind::kGet));
+    SLIP_RETURN_IF_ERROR(Unary(*redis.process, "unary_put", "redis", unary, LoadKind::kPut));
+    SLIP_RETURN_IF_ERROR(Unary(*redis.process, "unary_get", "redis", unary, LoadKind::kGet));
     return Redis("pipeline_get", pipelined, LoadKind::kGet);
   }
 
@@ -251,6 +276,7 @@ class Comparison {
 
   const Flags flags_;
   Results results_;
+  std::map<std::string, std::vector<double>> cpu_us_;  // By workload and engine, of each round.
 };
 
 Bar Ratio(const std::string& name, const RowField& numerator, const RowField& denominator,
@@ -311,12 +337,14 @@ int Run(int argc, char** argv) {
   app.add_option("--slipctl", flags.slipctl, "The slipctl to measure");
   CLI11_PARSE(app, argc, argv);
   flags.directory = UserPath(flags.directory);
-  const absl::StatusOr<Results> results = Comparison(flags).Run();
+  Comparison comparison(flags);
+  const absl::StatusOr<Results> results = comparison.Run();
   if (!results.ok()) {
     std::fprintf(stderr, "server_compare: %s\n", results.status().ToString().c_str());
     return 1;
   }
   PrintTable(*results);
+  comparison.PrintCpuTimes();
   PrintBars(ServerBars(), *results);
   if (!flags.json.empty() && !WriteJson(*results, UserPath(flags.json))) {
     std::fprintf(stderr, "server_compare: cannot write %s\n", flags.json.c_str());

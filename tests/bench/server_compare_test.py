@@ -40,6 +40,8 @@ class ServerCompareTest(unittest.TestCase):
       self.assertEqual(list(row), KEYS)
       self.assertGreater(row["ops_per_s"], 0)
       self.assertLessEqual(row["p50_us"], row["p999_us"])
+    for engine in ("echo", "redis", "slipstream"):
+      self.assertRegex(result.stdout, rf"(?m)^unary_put {engine} +[1-9][\d.]* us$")
     self.assertRegex(result.stdout, r"(?m)^pipeline_get: slipstream / redis pipelined by 32 +"
                                     r"[\d.]+ \([\d.]+ to [\d.]+\) +at least 1\.5: (met|MISSED)$")
 
