@@ -104,7 +104,7 @@ class Gossip {
   // The comparison of this node's root with one member's.
   struct Comparison {
     Difference difference;
-    Remedy remedy = Remedy::kAudit;
+    Remedy remedy = Remedy::kMarks;  // Until Compare: a node that has just joined is to catch up.
     bool is_audited = false;
   };
 

@@ -63,6 +63,7 @@ const std::map<std::string, Access>& AccessOfMethods() {
       {"slipstream.v1.PeerService.Forward", Access::kReplicate},
       {"slipstream.v1.PeerService.Confirm", Access::kReplicate},
       {"slipstream.v1.PeerService.BackChannel", Access::kReplicate},
+      {"slipstream.v1.PeerService.PushStream", Access::kReplicate},
       {"slipstream.v1.KvService.Wait", Access::kRead},
       {"slipstream.v1.KvService.Watch", Access::kRead},
       {"slipstream.v1.AdminService.Explain", Access::kRead},

@@ -10,8 +10,8 @@
 #include "grpcpp/support/client_callback.h"
 #include "grpcpp/support/status.h"
 #include "node/peer/back_channel_call.h"
-#include "node/rpc/caller_metadata.h"
 #include "node/peer/peer_connection.h"
+#include "node/rpc/caller_metadata.h"
 #include "node/threads/real_clock.h"
 
 namespace slipstream::node {

@@ -121,6 +121,24 @@ struct Envelope {
   PeerTransport::Reply reply;
 };
 
+Envelope EnvelopeOf(const PeerCall& call, PeerTransport::Reply reply) {
+  const auto* const exchange = std::get_if<ExchangeRootsRequest>(&call.request);
+  return {.endpoint = call.endpoint,
+          .deadline = DeadlineAfter(call.timeout),
+          .scope = call.scope,
+          .traceparent = exchange == nullptr ? "" : exchange->traceparent,
+          .may_be_repeated = !std::holds_alternative<ForwardRequest>(call.request),
+          .reply = std::move(reply)};
+}
+
+template <typename Message>
+void ReplyWith(Envelope& envelope, size_t request_bytes, Message message) {
+  const WireBytes bytes{.request = request_bytes, .response = message.ByteSizeLong()};
+  auto response = FromProto(std::move(message));
+  response.ok() ? envelope.reply(PeerResponse(*std::move(response)), bytes)
+                : envelope.reply(response.status(), bytes);
+}
+
 }  // namespace
 
 class PeerClient::PendingCall {
@@ -143,14 +161,10 @@ class PeerClient::PendingCall {
   // Hands over the response, or repeats the call, and destroys this.
   template <typename Message>
   void TakeAnswer(const grpc::Status& status, size_t request_bytes, Message&& message) {
-    WireBytes bytes{.request = request_bytes};
     if (status.ok()) {
-      bytes.response = message.ByteSizeLong();
-      auto response = FromProto(std::forward<Message>(message));
-      response.ok() ? envelope_.reply(PeerResponse(*std::move(response)), bytes)
-                    : envelope_.reply(response.status(), bytes);
+      ReplyWith(envelope_, request_bytes, std::forward<Message>(message));
     } else {
-      RepeatOrFail(FromGrpcStatus(status, context_), bytes);
+      RepeatOrFail(FromGrpcStatus(status, context_), {.request = request_bytes});
     }
     client_->Remove(this);
   }
@@ -252,6 +266,7 @@ void PeerClient::SetContacts(const std::vector<gossip::Contact>& contacts) {
         std::make_shared<PeerConnection>(contact.endpoint, NewPeerSecurity(security_));
     if (contact.needs_back_channel) cannot_call.insert(contact.endpoint);
   }
+  push_streams_.Keep([&peers](const std::string& endpoint) { return peers.contains(endpoint); });
   back_channels_.SetAdmitted(std::move(admitted));
   keeper_.SetEndpoints(std::move(cannot_call));
   absl::MutexLock lock(&mutex_);
@@ -302,23 +317,40 @@ void PeerClient::Dial(PeerCall call, Reply reply) {
     return reply(NotSent(call, absl::UnavailableError("there is no connection to it")),
                  WireBytes());
   }
-  const auto* const exchange = std::get_if<ExchangeRootsRequest>(&call.request);
-  Envelope envelope{.endpoint = std::move(call.endpoint),
-                    .deadline = DeadlineAfter(call.timeout),
-                    .scope = call.scope,
-                    .traceparent = exchange == nullptr ? "" : exchange->traceparent,
-                    .may_be_repeated = !is_forwarded,
-                    .reply = std::move(reply)};
-  PendingCall* const pending = std::visit(
-      [&](auto& value) -> PendingCall* {
+  std::visit(
+      [&](auto& value) {
         if constexpr (std::is_same_v<decltype(value), PushRecordsRequest&>) {
-          return new PushCall(this, std::move(envelope), SliceOf(EncodeRequest(call.request)));
+          Push(call, *connection, std::move(reply));
         } else {
-          return new MethodCall(this, std::move(envelope), ToProto(std::move(value)));
+          Envelope envelope = EnvelopeOf(call, std::move(reply));
+          Start(new MethodCall(this, std::move(envelope), ToProto(std::move(value))), **connection);
         }
       },
       call.request);
-  Start(pending, **connection);
+}
+
+void PeerClient::Push(const PeerCall& call, const std::shared_ptr<PeerConnection>& connection,
+                      Reply reply) {
+  Envelope envelope = EnvelopeOf(call, std::move(reply));
+  const grpc::Slice request = SliceOf(EncodeRequest(call.request));
+  // A repair has a scope and a timeout of its own, and must not wait behind new writes.
+  if (std::get<PushRecordsRequest>(call.request).stretch.through == 0)
+    return Start(new PushCall(this, std::move(envelope), request), *connection);
+  auto done = [this, request, envelope = std::move(envelope)](
+                  absl::StatusOr<v1::PushRecordsResponse> answer) mutable {
+    if (answer.ok()) return ReplyWith(envelope, request.size(), *std::move(answer));
+    const WireBytes bytes{.request = request.size()};
+    envelope.may_be_repeated = absl::IsUnimplemented(answer.status());
+    if (!envelope.may_be_repeated && answer.status() != absl::UnavailableError(kCauseLost))
+      return envelope.reply(answer.status(), bytes);
+    const auto next = ConnectionTo(envelope.endpoint);
+    if (!next.ok()) return envelope.reply(next.status(), bytes);
+    Start(new PushCall(this, std::move(envelope), request), **next);
+  };
+  PushStreams::Push push{
+      .request = request, .caller = self_, .timeout = call.timeout, .done = std::move(done)};
+  push.caller.scope = call.scope;
+  push_streams_.Send(call.endpoint, connection, std::move(push));
 }
 
 void PeerClient::Start(PendingCall* call, const PeerConnection& connection) {
@@ -379,6 +411,7 @@ void PeerClient::Stop() {
     stopping_ = true;
     for (const auto& [call, endpoint] : calls_) call->Cancel();
   }
+  push_streams_.Stop();
   back_channels_.Stop();
   keeper_.Stop();
   absl::MutexLock lock(&mutex_, absl::Condition(this, &PeerClient::IsIdle));

@@ -20,14 +20,15 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "gossip/contact.h"
-#include "node/replica/calls.h"
-#include "node/replica/peer_messages.h"
-#include "node/replica/replica.h"
-#include "node/replica/replica_types.h"
 #include "node/peer/back_channel_keeper.h"
 #include "node/peer/back_channels.h"
 #include "node/peer/link.h"
 #include "node/peer/peer_connection.h"
+#include "node/peer/push_streams.h"
+#include "node/replica/calls.h"
+#include "node/replica/peer_messages.h"
+#include "node/replica/replica.h"
+#include "node/replica/replica_types.h"
 #include "node/rpc/serving.h"
 #include "node/threads/protocol_loop.h"
 #include "node/tls/transport_security.h"
@@ -78,7 +79,10 @@ class PeerClient final : public PeerTransport {
   absl::StatusOr<gossip::NodeId> AdmittedAt(absl::string_view endpoint) ABSL_LOCKS_EXCLUDED(mutex_);
   // Makes a call over this node's own connection.
   void Dial(PeerCall call, Reply reply) ABSL_LOCKS_EXCLUDED(mutex_);
-  // Returns that connection; UNAVAILABLE if the endpoint is no contact's, or no address. If the
+  // Sends a push on a stream. A single call follows if that is lost, or the peer knows none.
+  void Push(const PeerCall& call, const std::shared_ptr<PeerConnection>& connection, Reply reply)
+      ABSL_LOCKS_EXCLUDED(mutex_);
+  // Returns the own connection; UNAVAILABLE if the endpoint is no contact's, or no address. If the
   // connection has failed, so will the call, at once, and the next one gets a new one: gRPC would
   // look a name up again only after up to two minutes, and no argument changes that. A connection
   // whose certificates are outdated gets no further call.
@@ -98,6 +102,7 @@ class PeerClient final : public PeerTransport {
   std::atomic<size_t> response_bytes_ = 0;
   BackChannels back_channels_;
   BackChannelKeeper keeper_;
+  PushStreams push_streams_;
   absl::Mutex mutex_;
   absl::flat_hash_map<std::string, Peer> peers_ ABSL_GUARDED_BY(mutex_);  // By endpoint.
   absl::flat_hash_set<std::string> cut_endpoints_ ABSL_GUARDED_BY(mutex_);

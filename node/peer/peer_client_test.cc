@@ -142,12 +142,13 @@ absl::Status StatusOfCall(PeerClient& client, PeerCall call) {
   return status;
 }
 
-PeerRequest LargePush() {
+// With a stretch it goes on a stream.
+PeerRequest LargePush(const gossip::Stretch& stretch = {}) {
   const storage::Record record{.key = "key",
                                .value = std::string(300 << 10, 'v'),
                                .version = {.hlc = 1, .actor = base::ActorId{1}},
                                .sequence = 1};
-  return PushRecordsRequest{.groups = {{record}}};
+  return PushRecordsRequest{.groups = {{record}}, .stretch = stretch};
 }
 
 class PeerClientTest : public ::testing::Test {
@@ -430,6 +431,7 @@ TEST(PeerClientAgeTest, NoCallFailsAsItsConnectionGrowsOld) {
   for (int i = 0; i < 3; ++i) {
     callers.emplace_back(keep_calling, ExchangeRootsRequest());
     callers.emplace_back(keep_calling, LargePush());
+    callers.emplace_back(keep_calling, LargePush({.actor = base::ActorId{1}, .through = 1}));
   }
   for (std::thread& caller : callers) caller.join();
 }

@@ -8,11 +8,11 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "node/replica/peer_messages.h"
 #include "node/peer/back_channels.h"
+#include "node/peer/incoming_pushes.h"
+#include "node/replica/peer_messages.h"
 #include "node/rpc/caller_metadata.h"
 #include "node/rpc/unary_call.h"
-#include "node/service/field_error.h"
 #include "node/service/method.h"
 #include "node/service/serial_call.h"
 #include "node/wire/wire.h"
@@ -25,15 +25,6 @@ namespace {
 // A larger request may be many times as large as objects, and is measured as those.
 constexpr size_t kSmallRequestBytesMax = 4096;
 
-absl::StatusOr<PeerRequest> PushOf(const grpc::ByteBuffer& buffer) {
-  grpc::Slice slice;
-  if (const grpc::Status status = buffer.DumpToSingleSlice(&slice); !status.ok()) {
-    return InvalidField("message", status.error_message());
-  }
-  return DecodeRequest(KindOf<PushRecordsRequest>(),
-                       {reinterpret_cast<const char*>(slice.begin()), slice.size()});
-}
-
 // The generated CallbackService, but that a push comes as bytes.
 using Stubs = v1::PeerService;
 using GossipMethods = Stubs::WithCallbackMethod_ExchangeRoots<
@@ -42,9 +33,11 @@ using RepairMethods = Stubs::WithCallbackMethod_ListChanges<Stubs::WithCallbackM
     Stubs::WithCallbackMethod_FetchRecords<Stubs::WithCallbackMethod_ReadVersions<GossipMethods>>>>;
 using EpochMethods = Stubs::WithCallbackMethod_ChooseEpoch<
     Stubs::WithCallbackMethod_Forward<Stubs::WithCallbackMethod_Confirm<RepairMethods>>>;
+using PushMethods =
+    Stubs::WithRawCallbackMethod_PushRecords<Stubs::WithRawCallbackMethod_PushStream<EpochMethods>>;
 
 // Thread-safe.
-class PeerService final : public Stubs::WithRawCallbackMethod_PushRecords<EpochMethods> {
+class PeerService final : public PushMethods {
  public:
   PeerService(const Serving* serving, BackChannels* back_channels)
       : serving_(*serving), back_channels_(*back_channels) {}
@@ -70,23 +63,11 @@ class PeerService final : public Stubs::WithRawCallbackMethod_PushRecords<EpochM
   grpc::ServerUnaryReactor* PushRecords(grpc::CallbackServerContext* context,
                                         const grpc::ByteBuffer* request,
                                         grpc::ByteBuffer* response) override {
-    const auto serve = [this, context, request, response](UnaryCall* call) {
-      const absl::StatusOr<PeerCaller> caller = CallerOf(*context);
-      if (!caller.ok()) return call->FinishWith(caller.status());
-      absl::StatusOr<PeerRequest> push = PushOf(*request);
-      if (!push.ok()) return call->FinishWith(push.status());
-      storage::Lsn lsn = 0;
-      const absl::StatusOr<PeerResponse> answer =
-          serving_.Answer(*std::move(push), *caller, request->Length(), &lsn);
-      if (!answer.ok()) return call->FinishWith(answer.status());
-      const grpc::Slice bytes(EncodeResponse(*answer));
-      *response = grpc::ByteBuffer(&bytes, 1);
-      if (const absl::Status status = call->AddBytes(bytes.size()); !status.ok()) {
-        return call->FinishWith(status);
-      }
-      call->AnswerPeerWhenDurable(lsn);
-    };
-    return StartSlowCall(serving_, context, Method::kPushRecords, request->Length(), serve);
+    return ServePush(&serving_, context, request, response);
+  }
+
+  PushStreamReactor* PushStream(grpc::CallbackServerContext* context) override {
+    return ServePushStream(&serving_, context);
   }
 
   grpc::ServerUnaryReactor* AskStanding(grpc::CallbackServerContext* context,

@@ -143,6 +143,26 @@ absl::Status Fetcher::OnFetched(FetchBatch asked, FetchRecordsResponse response,
   return absl::OkStatus();
 }
 
+absl::Status Fetcher::OnCopied(std::vector<storage::Record> records, absl::Time wall) {
+  for (const storage::Record& record : records) {
+    SLIP_RETURN_IF_ERROR(CheckRecord(record));
+    fetched_.record_bytes += PayloadBytes(record);
+  }
+  fetched_.record_count += records.size();
+  std::erase_if(records, [&](const storage::Record& record) {
+    return MustHoldBack(record, wall, limits_.clock_skew_max);
+  });
+  SLIP_ASSIGN_OR_RETURN(const storage::WriteResult result,
+                        store_.Apply(records, storage::Atomicity::kEach, wall, limits_.scope));
+  fetched_.applied_count += result.applied_count;
+  return absl::OkStatus();
+}
+
+uint64_t Fetcher::memory_bytes() const {
+  // An answer is there twice: as bytes, and as records.
+  return size() * sizeof(merkle::EntrySummary) + 2 * kCallsMax * limits_.message_bytes_max;
+}
+
 void Fetcher::OnLate(const FetchBatch& asked) {
   --call_count_;
   asked_count_ -= asked.size();

@@ -63,6 +63,12 @@ class Fetcher {
   // The call has timed out. Later batches are smaller.
   void OnLate(const FetchBatch& asked);
 
+  // Applies a page of a bulk copy. What is too new for this node's clock is left to the search.
+  // Errors as ApplyFetched.
+  absl::Status OnCopied(std::vector<storage::Record> records, absl::Time wall);
+
+  // About what the wanted entries and the answers under way take.
+  uint64_t memory_bytes() const;
   // Records that are wanted or under way.
   size_t size() const { return found_.size() + queued_.size() + asked_count_; }
   // Whether the search should pause.

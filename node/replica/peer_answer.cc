@@ -88,6 +88,13 @@ absl::StatusOr<FetchRecordsResponse> AnswerFetchRecords(ReplicaStore& store,
                                                         const FetchRecordsRequest& request,
                                                         const PeerAnswerLimits& limits) {
   SLIP_RETURN_IF_ERROR(CheckKeyCount(request.key_ids.size()));
+  if (request.copy_id != 0) {
+    SLIP_ASSIGN_OR_RETURN(BulkSource::Page page,
+                          store.bulk_source().Next(store.engine(), request.copy_id,
+                                                   {.count_max = kFetchKeyIdsMax,
+                                                    .bytes_max = limits.message_bytes_max}));
+    return FetchRecordsResponse{.records = std::move(page.records), .has_more = page.has_more};
+  }
   FetchRecordsResponse response;
   size_t bytes = 0;
   for (absl::StatusOr<storage::Record>& record :

@@ -59,10 +59,12 @@ struct ExchangeRootsResponse {
 
 struct FetchRecordsRequest {
   std::vector<base::KeyId> key_ids;
+  uint64_t copy_id = 0;  // Not 0: asks for the next page of that bulk copy instead.
 };
 struct FetchRecordsResponse {
   std::vector<storage::Record> records;
   uint32_t handled_count = 0;  // How many of the key_ids were handled, from the front.
+  bool has_more = false;       // The bulk copy goes on.
 };
 
 struct PushRecordsRequest {

@@ -113,6 +113,12 @@ struct ProtocolState {
   gossip::Succession succession{&epoch};
   gossip::Waits waits{store.engine().actor(), &peer_marks, &store.ledger(), &window};
   gossip::Arrival arrival{store.engine().actor(), &peer_marks, &store.ledger(), &round};
+  // A node makes one bulk copy in a life. It goes on when a repair begins again.
+  struct BulkCopy {
+    gossip::NodeId source = 0;  // 0: it has not begun.
+    int refusal_count = 0;      // Pages in a row that were refused for their scope.
+    bool is_over = false;
+  } bulk_copy = {};
   // When a peer last appeared; at first, when this node started.
   absl::Time last_meeting = absl::InfiniteFuture();
   bool has_changed = true;  // Something has changed since the last review.

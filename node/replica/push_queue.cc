@@ -86,23 +86,22 @@ absl::optional<PushLoad> PushQueue::Take(size_t bytes_target) {
   PushLoad load;
   load.request.groups.Reserve(/*group_count=*/1, std::min(bytes_, bytes_max));
   gossip::Stretch& stretch = load.request.stretch;
-  size_t load_bytes = 0;
   while (!batches_.empty()) {
     const PushBatch& batch = *batches_.front();
-    if (load_bytes > 0 && batch.after > passed_) return load;
+    if (load.bytes > 0 && batch.after > passed_) return load;
     passed_ = std::max(passed_, batch.after);
     for (; group_index_ < batch.groups.size(); ++group_index_) {
       const RecordGroups::Group& group = batch.groups[group_index_];
-      if (load_bytes > 0 && load_bytes + group.message_bytes > bytes_max) {
+      if (load.bytes > 0 && load.bytes + group.message_bytes > bytes_max) {
         // Groups of two threads may be interleaved: neither load has all of that part.
         stretch.through = std::min(passed_, group.first_hlc - 1);
         if (stretch.through != passed_) has_gap_ = true;
         return load;
       }
-      if (load_bytes == 0) stretch.after = passed_;
+      if (load.bytes == 0) stretch.after = passed_;
       stretch.through = passed_ = std::max(passed_, group.last_hlc);
       if (!FitsMessage(group)) continue;  // Counted as given up when it was added.
-      load_bytes += group.message_bytes;
+      load.bytes += group.message_bytes;
       load.request.groups.AddFrom(batch.groups, group_index_);
       load.record_count += group.record_count;
       load.release_lsn = std::max(load.release_lsn, batch.release_lsn);
@@ -111,8 +110,13 @@ absl::optional<PushLoad> PushQueue::Take(size_t bytes_target) {
     batches_.pop_front();
     group_index_ = 0;
   }
-  if (load_bytes == 0) return absl::nullopt;
+  if (load.bytes == 0) return absl::nullopt;
   return load;
+}
+
+size_t PushQueue::bytes() const {
+  absl::MutexLock lock(&mutex_);
+  return bytes_;
 }
 
 gossip::Backlog PushQueue::backlog() const {

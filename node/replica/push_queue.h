@@ -39,6 +39,7 @@ struct PushLoad {
   PushRecordsRequest request;
   storage::Lsn release_lsn = 0;
   uint64_t record_count = 0;
+  size_t bytes = 0;
 };
 
 // Thread-safe.
@@ -64,6 +65,7 @@ class PushQueue {
   // none if nothing is queued. A load ends at a gap. Its stretch has no actor and no base.
   absl::optional<PushLoad> Take(size_t bytes_target = SIZE_MAX) ABSL_LOCKS_EXCLUDED(mutex_);
 
+  size_t bytes() const ABSL_LOCKS_EXCLUDED(mutex_);
   // Long if the queue is more than half full.
   gossip::Backlog backlog() const ABSL_LOCKS_EXCLUDED(mutex_);
 

@@ -13,6 +13,8 @@ namespace {
 
 // Of one load for each member together: with many of them, each load is smaller than a message.
 constexpr size_t kLoadsBytesTarget = 16 << 20;
+// Writers under backpressure wait for as long as a peer takes for one load.
+constexpr size_t kLoadBytesTarget = 128 << 10;
 
 // Whether a call's `error` speaks against the peer being there, rather than against the call.
 bool IsOfTransport(const absl::Status& error) {
@@ -25,8 +27,9 @@ void Pusher::Advance(absl::Time now) {
   bool outruns_peers = false;
   next_tick_ = absl::InfiniteFuture();
   for (auto& [node_id, link] : links_) {
-    while (link.conversation.call_count() < state_.options.push_calls_max) {
-      absl::optional<PushLoad> load = link.queue.Take(kLoadsBytesTarget / links_.size());
+    while (MaySend(link)) {
+      absl::optional<PushLoad> load =
+          link.queue.Take(std::min(kLoadBytesTarget, kLoadsBytesTarget / links_.size()));
       if (!load.has_value()) break;
       Send(node_id, link, *std::move(load));
     }
@@ -41,16 +44,42 @@ void Pusher::Advance(absl::Time now) {
   state_.waits.set_outruns_peers(outruns_peers);
 }
 
+// Few writes wait for a free call, and so gather. Many go out in more calls, for as long as those
+// hold no more than push_calls_max whole messages would: a long link needs that much in flight.
+bool Pusher::MaySend(const Link& link) const {
+  const ReplicaOptions& options = state_.options;
+  if (link.conversation.call_count() < options.push_calls_max) return true;
+  const size_t window_bytes = options.push_calls_max * std::min(options.message_bytes_max,
+                                                                kLoadsBytesTarget / links_.size());
+  // The next load is taken to be like those in flight. A full one has over half of the target.
+  return link.bytes + link.bytes / link.conversation.call_count() <= window_bytes &&
+         link.conversation.call_count() < 2 * window_bytes / kLoadBytesTarget &&
+         link.queue.bytes() >= kLoadBytesTarget;
+}
+
+uint64_t Pusher::memory_bytes() const {
+  size_t queued_bytes = 0;  // The queues share their batches.
+  size_t sent_bytes = 0;
+  for (const auto& [node_id, link] : links_) {
+    queued_bytes = std::max(queued_bytes, link.queue.bytes());
+    sent_bytes += link.bytes;
+  }
+  return queued_bytes + sent_bytes;
+}
+
 void Pusher::Send(gossip::NodeId node_id, Link& link, PushLoad load) {
   gossip::Stretch& stretch = load.request.stretch;
   stretch.actor = state_.store.engine().actor();
   if (stretch.after == 0) stretch.base = state_.store.keeper().base();
   link.record_count += load.record_count;
-  link.conversation.Call(
-      state_.RouteTo(node_id, load.release_lsn, state_.scope()), std::move(load.request),
-      [this, node_id, count = load.record_count](const Reply<PushRecordsResponse>& reply) {
-        OnReply(node_id, count, reply);
-      });
+  link.bytes += load.bytes;
+  link.conversation.Call(state_.RouteTo(node_id, load.release_lsn, state_.scope()),
+                         std::move(load.request),
+                         [this, &link, node_id, count = load.record_count,
+                          bytes = load.bytes](const Reply<PushRecordsResponse>& reply) {
+                           link.bytes -= bytes;
+                           OnReply(node_id, count, reply);
+                         });
 }
 
 void Pusher::OnReply(gossip::NodeId node_id, uint64_t record_count,

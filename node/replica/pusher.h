@@ -38,6 +38,8 @@ class Pusher {
   void Advance(absl::Time now);
   absl::Time next_tick() const { return next_tick_; }
   void OnMembersChanged() ABSL_LOCKS_EXCLUDED(queues_mutex_, mutex_);
+  // What is queued and in flight, about.
+  uint64_t memory_bytes() const;
   // Returns how many records that member has yet to answer for.
   uint64_t CountUnderWay(gossip::NodeId node_id) const;
 
@@ -65,8 +67,10 @@ class Pusher {
     PushQueue queue;
     gossip::Backpressure pressure;
     uint64_t record_count = 0;  // The records in flight.
+    size_t bytes = 0;           // Their size.
   };
 
+  bool MaySend(const Link& link) const;
   void Send(gossip::NodeId node_id, Link& link, PushLoad load);
   void OnReply(gossip::NodeId node_id, uint64_t record_count,
                const Reply<PushRecordsResponse>& reply) ABSL_LOCKS_EXCLUDED(mutex_);

@@ -51,6 +51,12 @@ constexpr absl::string_view kQuarantine = "the peer has keys in quarantine";
 
 // A node with more keys is taken to have one at or below the floor.
 constexpr size_t kLookedAtMax = 1 << 16;
+// A bulk copy also brings what the node has, so the peer must have so many times as much.
+constexpr uint64_t kBulkCopyFactor = 8;
+// The peer reads one page while this node applies another.
+constexpr size_t kCopyCallsMax = 2;
+// A source that stays in another epoch, or under another floor, is given up after some seconds.
+constexpr int kCopyRefusalsMax = 200;
 
 Scope ScopeFor(const ProtocolState& state, gossip::NodeId node_id, Repair::Purpose purpose) {
   using Purpose = Repair::Purpose;
@@ -71,6 +77,22 @@ PeerAnswerLimits LimitsIn(const Scope& scope, const ReplicaOptions& options) {
   return limits;
 }
 
+bool IsCopying(const ProtocolState& state) {
+  return state.bulk_copy.source != 0 && !state.bulk_copy.is_over;
+}
+
+// Begins the bulk copy if a repair with `peer` calls for it. Returns whether it takes part in that.
+bool JoinBulkCopy(ProtocolState& state, const gossip::PeerMarks::Peer& peer,
+                  Repair::Purpose purpose) {
+  const bool is_current = peer.heartbeat.progress.floor.hlc <= state.store.ledger().stable();
+  if (purpose != Repair::Purpose::kFull && (purpose != Repair::Purpose::kCatchUp || !is_current))
+    return false;
+  const gossip::NodeId node_id = peer.heartbeat.node_id;
+  if (state.bulk_copy.source == 0 && IsBulkCopyDue(state, node_id))
+    state.bulk_copy.source = node_id;
+  return IsCopying(state);
+}
+
 // Whether `store` may have a key that a full repair would discard. A new node has none.
 bool MayHaveOldKeys(ReplicaStore& store, base::Hlc floor) {
   size_t count = 0;
@@ -85,6 +107,13 @@ bool MayHaveOldKeys(ReplicaStore& store, base::Hlc floor) {
 
 }  // namespace
 
+bool IsBulkCopyDue(const ProtocolState& state, gossip::NodeId node_id) {
+  if (state.bulk_copy.source != 0) return IsCopying(state);
+  const uint64_t key_count = state.members().Find(node_id)->summary->key_count;
+  return key_count >= state.options.bulk_copy_keys_min &&
+         key_count / kBulkCopyFactor >= state.store.engine().appended_lsn();
+}
+
 Repair::Repair(ProtocolState* state, gossip::NodeId node_id, Purpose purpose, absl::Time now,
                absl::optional<ListEstimate> sampled)
     : state_(*state),
@@ -92,8 +121,10 @@ Repair::Repair(ProtocolState* state, gossip::NodeId node_id, Purpose purpose, ab
       purpose_(purpose),
       began_at_(now),
       scope_(ScopeFor(*state, node_id, purpose)),
+      // A bulk copy that began under an earlier floor may bring keys that were collected since.
       must_descend_(purpose == Purpose::kAudit ||
-                    (purpose == Purpose::kFull && MayHaveOldKeys(state->store, *scope_.floor))),
+                    (purpose == Purpose::kFull &&
+                     (IsCopying(*state) || MayHaveOldKeys(state->store, *scope_.floor)))),
       conversation_(&state->calls),
       view_(&state->store),
       fetcher_(&state->store, LimitsIn(scope_, state->options)),
@@ -116,8 +147,9 @@ Repair::Repair(ProtocolState* state, gossip::NodeId node_id, Purpose purpose, ab
   // A stale node that does not descend trusts no mark either.
   const bool lists_all = (is_of_stale() && !must_descend_) || purpose == Purpose::kUniting;
   if (purpose != Purpose::kHealing && !lists_all) options.peer_heads = peer->heartbeat.heads;
-  // An empty node lacks all.
-  if (lists_all || (purpose == Purpose::kCatchUp && state_.store.engine().appended_lsn() == 0)) {
+  if (JoinBulkCopy(state_, *peer, purpose)) step_ = Step::kCopy;
+  const bool lacks_all = state_.store.engine().appended_lsn() == 0 && step_ != Step::kCopy;
+  if (lists_all || (purpose == Purpose::kCatchUp && lacks_all)) {
     options.sample_count = 0;
   } else if (purpose == Purpose::kCatchUp) {
     options.sampled = sampled;
@@ -144,6 +176,11 @@ absl::optional<Repair::Outcome> Repair::Advance(const Moment& moment) {
 
 bool Repair::Search(absl::Time now) {
   switch (step_) {
+    case Step::kCopy:
+      if (!Copy()) return false;
+      late_count_ = 0;
+      step_ = Step::kSample;
+      return true;
     case Step::kSample:
       if (AwaitPushes(now)) return false;
       if (lister_.has_value() && lister_->is_sampling()) {
@@ -169,6 +206,35 @@ bool Repair::Search(absl::Time now) {
       break;
   }
   return false;
+}
+
+// The search finds whatever the copy has not brought, and meets again any error that lasts. So a
+// page that fails only ends the copy.
+bool Repair::Copy() {
+  ProtocolState::BulkCopy& copy = state_.bulk_copy;
+  if (state_.peer_marks.Find(copy.source) == nullptr || state_.peer_marks.IsDisputed(copy.source))
+    copy.is_over = true;
+  const auto on_page = [this, &copy](Reply<FetchRecordsResponse> reply) {
+    wire_bytes_ += reply.bytes.request + reply.bytes.response;
+    absl::Status status = reply.response.status();
+    if (status.ok()) {
+      ++round_trip_count_;
+      copy.refusal_count = late_count_ = 0;
+      if (!reply.response->has_more) copy.is_over = true;
+      status = fetcher_.OnCopied(std::move(reply.response->records), reply.at.wall);
+    }
+    if (IsScopeChange(status) && ++copy.refusal_count < kCopyRefusalsMax)
+      return error_.Update(status);
+    // A page cannot be asked to be smaller, so only one stall is forgiven.
+    const bool has_stalled =
+        absl::IsDeadlineExceeded(status) && std::cmp_less_equal(++late_count_, kCopyCallsMax);
+    if (!status.ok() && !has_stalled) copy.is_over = true;
+  };
+  while (!copy.is_over && conversation_.call_count() < kCopyCallsMax) {
+    conversation_.Call(state_.RouteTo(copy.source, /*release_lsn=*/0, scope_),
+                       FetchRecordsRequest{.key_ids = {}, .copy_id = state_.store.run()}, on_page);
+  }
+  return conversation_.call_count() == 0;
 }
 
 // Under load a peer always holds writes that are on their way here. A search for them would cost
@@ -378,6 +444,7 @@ Repair::Outcome Repair::End(absl::Time wall) {
   outcome.has_marks = outcome.shortfall.ok();
   // A stale node's marks say nothing of what the others have forgotten.
   if (!outcome.has_marks || purpose_ == Purpose::kPooling) return outcome;
+  if (IsCopying(state_)) state_.bulk_copy.is_over = true;
   gossip::Ledger& ledger = state_.store.ledger();
   // The clock must not be below the stable mark, or an own write might be.
   const base::Hlc stable = std::min(lister_->stable(), state_.store.engine().last_hlc());

@@ -6,6 +6,9 @@
 //   sample the list ┤                                                   ├─ list the rest ─ marks
 //                   └─ else, and in an audit: settle the tree, descend ─┘
 //
+// A node that has hardly any of many keys makes a bulk copy first, which leaves them little to
+// find.
+//
 // Whatever these steps find goes to one Fetcher, which works beside them. So a repair that fails
 // has done its part, and the next one finds less to do.
 #ifndef SLIPSTREAM_NODE_REPLICA_REPAIR_H_
@@ -30,6 +33,9 @@
 #include "storage/entry.h"
 
 namespace slipstream::node {
+
+// Whether a bulk copy is under way, or a catch-up from that member would begin one.
+bool IsBulkCopyDue(const ProtocolState& state, gossip::NodeId node_id);
 
 // Not thread-safe; owned by the Repairer, which destroys it when its member has gone.
 class Repair {
@@ -70,11 +76,12 @@ class Repair {
   absl::optional<ListEstimate> sampled() const;
   // Returns the traffic so far. The counts of repairs are left to the owner.
   RepairStats traffic() const;
+  uint64_t memory_bytes() const { return fetcher_.memory_bytes(); }
   // About how many keys differ still, if the peer has `peer_key_count`.
   uint64_t EstimateUnmoved(uint64_t peer_key_count) const;
 
  private:
-  enum class Step { kSample, kSettle, kDescend, kList, kDone };
+  enum class Step { kCopy, kSample, kSettle, kDescend, kList, kDone };
 
   // Makes a call. `on_response` takes the answer and returns a Status; `on_late` prepares to ask
   // for less.
@@ -85,6 +92,8 @@ class Repair {
 
   // Takes the search a step further. Returns false if it has to wait.
   bool Search(absl::Time now);
+  // Asks for pages of the bulk copy. Returns whether that is over.
+  bool Copy();
   // Ends the list if pushes have brought all that the peer held. Returns whether to wait for that.
   bool AwaitPushes(absl::Time now);
   void List(absl::Time now);

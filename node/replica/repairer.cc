@@ -73,6 +73,14 @@ absl::Time Repairer::next_tick() const {
   return next;
 }
 
+uint64_t Repairer::memory_bytes() const {
+  uint64_t bytes = catch_up_.has_value() ? catch_up_->memory_bytes() : 0;
+  for (const auto& [node_id, peer] : peers_) {
+    if (peer.audit.has_value()) bytes += peer.audit->memory_bytes();
+  }
+  return bytes;
+}
+
 void Repairer::OnMembersChanged() {
   const gossip::PeerTable& members = state_.members();
   if (catch_up_.has_value() && members.Find(catch_up_->node_id()) == nullptr) Finish(catch_up_, {});
@@ -119,6 +127,9 @@ void Repairer::OnExchanged(const ExchangeRootsResponse& own, const ExchangeRoots
   if (theirs.heartbeat.has_value()) {
     verdict = peer.judge.Judge(*own.heartbeat, *theirs.heartbeat, state_.peer_marks,
                                state_.store.ledger(), now, state_.gossiper.cycle());
+    // A peer does not reach a new node at first. An audit would then fetch all keys the slow way.
+    if (IsBulkCopyDue(state_, node_id) && !state_.store.ledger().Covers(theirs.heartbeat->heads))
+      verdict.needs_tree = false;
   }
   const bool is_seated = IsSeated(state_.members().Find(node_id)->role);
   if (!is_seated || !IsComparable(theirs.heartbeat, *own.heartbeat))

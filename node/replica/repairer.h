@@ -44,6 +44,8 @@ class Repairer {
   // Takes each repair a step further.
   void Advance(const Moment& moment);
   absl::Time next_tick() const;
+  // What the repairs hold, about.
+  uint64_t memory_bytes() const;
   void OnMembersChanged();
   // Ends the catch-up: what it has found is of the last epoch. An audit ends at its next call.
   void OnNewEpoch();

@@ -150,6 +150,7 @@ bool ReplicaProtocol::Enter(const gossip::Epoch& epoch, gossip::Delivery deliver
 void ReplicaProtocol::Advance(absl::Time now, Outbox& outbox) {
   state_.last_meeting = std::min(state_.last_meeting, now);
   pusher_.Advance(now);
+  state_.store.set_transit_bytes(pusher_.memory_bytes() + repairer_.memory_bytes());
   confirmer_.Advance(MomentAt(now));
   if (now >= next_review() || state_.own.disk != state_.store.disk().state())
     state_.has_changed = true;

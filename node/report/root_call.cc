@@ -15,11 +15,11 @@
 #include "gossip/marks/token.h"
 #include "gossip/node_check.h"
 #include "gossip/peer_table.h"
+#include "node/peer/own_address.h"
 #include "node/replica/cluster_view.h"
 #include "node/replica/replica.h"
 #include "node/replica/replica_types.h"
 #include "node/report/node_report.h"
-#include "node/peer/own_address.h"
 #include "node/threads/real_clock.h"
 
 namespace slipstream::node {

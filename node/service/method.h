@@ -48,6 +48,7 @@ enum class Method : uint8_t {
   kForward,
   kConfirm,
   kBackChannel,
+  kPushStream,
 };
 
 struct MethodTraits {
@@ -93,8 +94,9 @@ inline constexpr std::array kMethods = {
     MethodTraits{"PeerService", "Forward", Access::kReplicate},
     MethodTraits{"PeerService", "Confirm", Access::kReplicate},
     MethodTraits{"PeerService", "BackChannel", Access::kReplicate},
+    MethodTraits{"PeerService", "PushStream", Access::kReplicate},
 };
-static_assert(kMethods.size() == static_cast<size_t>(Method::kBackChannel) + 1);
+static_assert(kMethods.size() == static_cast<size_t>(Method::kPushStream) + 1);
 
 constexpr const MethodTraits& TraitsOf(Method method) {
   return kMethods[static_cast<size_t>(method)];

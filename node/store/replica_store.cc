@@ -266,6 +266,7 @@ absl::StatusOr<bool> ReplicaStore::KeepMarks(absl::Duration steady, absl::Time w
     if (is_damaged_ || !quarantine_->last()->keys.empty())
       SLIP_RETURN_IF_ERROR(quarantine_->Current().status());
   }
+  bulk_source_.Step(steady);
   restore_watch_->Step(wall);
   discarder_->Refresh();
   SLIP_ASSIGN_OR_RETURN(const bool has_more_for_floor, floors_->Step(steady, wall));
@@ -352,7 +353,9 @@ bool ReplicaStore::Load(uint8_t shard, absl::string_view saved) {
   return tree_.Load(shard, saved).ok();
 }
 
-uint64_t ReplicaStore::memory_bytes() const { return tree_.memory_bytes(); }
+uint64_t ReplicaStore::memory_bytes() const {
+  return tree_.memory_bytes() + bulk_source_.memory_bytes() + transit_bytes_;
+}
 
 void ReplicaStore::VisitEntries(const base::KeyRange& range, size_t expected_count,
                                 absl::FunctionRef<bool(const storage::Entry&)> visit) const {

@@ -35,6 +35,7 @@
 #include "merkle/leaf.h"
 #include "merkle/leaf_source.h"
 #include "merkle/tree.h"
+#include "node/store/bulk_source.h"
 #include "node/store/change_index.h"
 #include "node/store/discarder.h"
 #include "node/store/disk_watch.h"
@@ -83,6 +84,7 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
   RestoreWatch& restore_watch() { return *restore_watch_; }
   WriteOrder& order() { return order_; }
   ChangeIndex& changes() { return changes_; }
+  BulkSource& bulk_source() { return bulk_source_; }
   Feed& feed() { return feed_; }
   DiskWatch& disk() { return disk_; }
   const gossip::Faults& faults() const { return faults_; }
@@ -165,6 +167,9 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
   // much as the entries that could be visited and hashed meanwhile.
   uint64_t work() const;
 
+  // Says what the replica holds for pushes and repairs, which counts against the memory limit.
+  void set_transit_bytes(uint64_t bytes) { transit_bytes_.store(bytes, std::memory_order_relaxed); }
+
   // storage::ChangeObserver, merkle::LeafSource.
   void OnChange(const base::KeyId& key_id) override;
   std::string Save(uint8_t shard) override;
@@ -192,11 +197,13 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
   std::unique_ptr<Discarder> discarder_;
   std::unique_ptr<FloorKeeper> floors_;
   std::unique_ptr<RestoreWatch> restore_watch_;
+  BulkSource bulk_source_;
   Feed feed_;
   gossip::Faults faults_;
   absl::Mutex applying_mutex_;  // Shared from before a record is noted until it is published.
   mutable absl::Mutex scope_mutex_;
   Scope scope_ ABSL_GUARDED_BY(scope_mutex_);
+  std::atomic<uint64_t> transit_bytes_ = 0;
   std::atomic<bool> is_damaged_ = false;
   std::atomic<uint64_t> checked_change_count_ = UINT64_MAX;
   mutable std::atomic<uint64_t> visited_count_ = 0;

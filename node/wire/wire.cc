@@ -329,12 +329,14 @@ absl::StatusOr<merkle::ReconcileResponse> FromProto(const v1::ReconcileResponse&
 
 v1::FetchRecordsRequest ToProto(const FetchRecordsRequest& request) {
   v1::FetchRecordsRequest message;
+  message.set_copy_id(request.copy_id);
   message.set_key_ids(PackKeyIds(base::KeyPrefix{}, request.key_ids));
   return message;
 }
 
 absl::StatusOr<FetchRecordsRequest> FromProto(const v1::FetchRecordsRequest& message) {
   FetchRecordsRequest request;
+  request.copy_id = message.copy_id();
   SLIP_RETURN_IF_ERROR(CheckCount("key_ids", message.key_ids().size() / base::kKeyIdBytes));
   SLIP_ASSIGN_OR_RETURN(request.key_ids,
                         UnpackKeyIds("key_ids", base::KeyPrefix{}, message.key_ids()));
@@ -343,6 +345,7 @@ absl::StatusOr<FetchRecordsRequest> FromProto(const v1::FetchRecordsRequest& mes
 
 v1::FetchRecordsResponse ToProto(FetchRecordsResponse response) {
   v1::FetchRecordsResponse message;
+  message.set_has_more(response.has_more);
   for (storage::Record& record : response.records) {
     *message.add_records() = ToProto(std::move(record));
   }
@@ -352,6 +355,7 @@ v1::FetchRecordsResponse ToProto(FetchRecordsResponse response) {
 
 absl::StatusOr<FetchRecordsResponse> FromProto(v1::FetchRecordsResponse message) {
   FetchRecordsResponse response;
+  response.has_more = message.has_more();
   response.handled_count = message.handled_count();
   SLIP_RETURN_IF_ERROR(
       ConvertElements("records", *message.mutable_records(), TakeRecord, response.records));

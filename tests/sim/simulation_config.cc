@@ -48,6 +48,7 @@ node::ReplicaOptions DrawReplicaOptions(size_t node_count, base::Random& rng) {
   if (rng.OneIn(3)) options.push_queue_bytes_max = rng.Below(4096);
   // With a small sample even the few keys of a run are worth a descent.
   if (rng.OneIn(2)) options.sample_count = 1 + rng.Below(4);
+  if (options.sample_count <= 2) options.bulk_copy_keys_min = 1;
   options.push_calls_max = 1 + rng.Below(2);
   options.storage.sync = DrawSyncPolicy(rng);
   options.storage.limits = {.key_bytes_max = 64,

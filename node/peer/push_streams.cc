@@ -1,0 +1,176 @@
+#include "node/peer/push_streams.h"
+
+#include <algorithm>
+#include <deque>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "grpcpp/client_context.h"
+#include "grpcpp/generic/generic_stub.h"
+#include "grpcpp/support/client_callback.h"
+#include "node/rpc/caller_metadata.h"
+#include "node/rpc/connection_cause.h"
+#include "node/rpc/grpc_deadline.h"
+#include "node/rpc/grpc_status.h"
+#include "node/threads/real_clock.h"
+
+namespace slipstream::node {
+
+// One stream. Thread-safe. Pushes come from other threads than gRPC's, so it has a hold until its
+// last read has failed. Writes are started under the lock: gRPC reports their end on another stack.
+class PushStreams::Outgoing final
+    : public grpc::ClientBidiReactor<grpc::ByteBuffer, v1::PushRecordsResponse> {
+ public:
+  Outgoing(PushStreams* owner, std::string endpoint, std::shared_ptr<PeerConnection> connection,
+           Push first)
+      : owner_(*owner),
+        endpoint_(std::move(endpoint)),
+        connection_(std::move(connection)),
+        scope_(first.caller.scope),
+        deadline_(closes_at_ + first.timeout) {
+    context_.set_deadline(DeadlineAfter(kPushStreamTime + first.timeout));
+    AddCaller(first.caller, context_);
+    grpc::TemplatedGenericStub<grpc::ByteBuffer, v1::PushRecordsResponse>(connection_->channel)
+        .PrepareBidiStreamingCall(
+            &context_, absl::StrCat("/", v1::PeerService::service_full_name(), "/PushStream"),
+            grpc::StubOptions(), this);
+    AddHold();
+    StartRead(&response_);
+    pushes_.push_back(std::move(first));
+    WriteNext();
+  }
+
+  // Takes `push` over and returns true, or else takes none any more.
+  bool Take(const PeerConnection* connection, Push& push) ABSL_LOCKS_EXCLUDED(mutex_) {
+    absl::MutexLock lock(&mutex_);
+    is_open_ = is_open_ && may_write_ && connection == connection_.get() &&
+               push.caller.scope == scope_ &&
+               SteadyNow() < std::min(closes_at_, deadline_ - push.timeout);
+    if (is_open_) pushes_.push_back(std::move(push));
+    WriteNext();
+    return is_open_;
+  }
+
+  std::deque<Push> TakeUnanswered() ABSL_LOCKS_EXCLUDED(mutex_) {
+    absl::MutexLock lock(&mutex_);
+    return std::exchange(pushes_, {});
+  }
+
+  void Cancel() { context_.TryCancel(); }
+  const std::string& endpoint() const { return endpoint_; }
+
+  void OnWriteDone(bool ok) override {
+    absl::MutexLock lock(&mutex_);
+    is_writing_ = false;
+    request_.Clear();
+    may_write_ = may_write_ && ok;
+    WriteNext();
+  }
+
+  void OnReadDone(bool ok) override {
+    absl::ReleasableMutexLock lock(&mutex_);
+    if (!ok || sent_count_ == 0) {
+      may_write_ = false;
+      lock.Release();
+      if (ok) Cancel();  // The peer has answered what was not asked.
+      return RemoveHold();
+    }
+    Push push = std::move(pushes_.front());
+    pushes_.pop_front();
+    --sent_count_;
+    lock.Release();
+    push.done(std::exchange(response_, {}));
+    StartRead(&response_);
+  }
+
+  void OnDone(const grpc::Status& status) override {
+    owner_.Remove(
+        this, status.ok() ? absl::UnavailableError(kCauseLost) : FromGrpcStatus(status, context_));
+  }
+
+ private:
+  void WriteNext() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+    if (is_writing_ || !may_write_) return;
+    if (sent_count_ < pushes_.size()) {
+      is_writing_ = true;
+      request_ = grpc::ByteBuffer(&pushes_[sent_count_++].request, 1);
+      StartWrite(&request_);
+    } else if (!is_open_) {
+      may_write_ = false;
+      StartWritesDone();
+    }
+  }
+
+  PushStreams& owner_;
+  const std::string endpoint_;
+  const std::shared_ptr<PeerConnection>
+      connection_;  // Shared with PeerClient, which may replace it.
+  const absl::optional<Scope> scope_;
+  const absl::Duration closes_at_ = SteadyNow() + kPushStreamTime;
+  const absl::Duration deadline_;
+  grpc::ClientContext context_;
+  v1::PushRecordsResponse response_;  // Of gRPC while it is being read.
+
+  absl::Mutex mutex_;
+  std::deque<Push> pushes_ ABSL_GUARDED_BY(mutex_);  // Those without a response.
+  size_t sent_count_ ABSL_GUARDED_BY(mutex_) = 0;    // Of the first of them.
+  grpc::ByteBuffer request_ ABSL_GUARDED_BY(mutex_);
+  bool is_open_ ABSL_GUARDED_BY(mutex_) = true;
+  bool may_write_ ABSL_GUARDED_BY(mutex_) = true;
+  bool is_writing_ ABSL_GUARDED_BY(mutex_) = false;
+};
+
+void PushStreams::Send(const std::string& endpoint,
+                       const std::shared_ptr<PeerConnection>& connection, Push push) {
+  if (const absl::Status status = TrySend(endpoint, connection, push); !status.ok())
+    push.done(status);
+}
+
+absl::Status PushStreams::TrySend(const std::string& endpoint,
+                                  const std::shared_ptr<PeerConnection>& connection, Push& push) {
+  absl::ReleasableMutexLock lock(&mutex_);
+  if (stopping_) return absl::CancelledError("this node stops");
+  Peer& peer = peers_[endpoint];
+  if (SteadyNow() < peer.retry_at) return absl::UnimplementedError("");
+  if (peer.stream != nullptr && peer.stream->Take(connection.get(), push)) return absl::OkStatus();
+  auto* const stream = new Outgoing(this, endpoint, connection, std::move(push));
+  peer.stream = stream;
+  streams_.insert(stream);
+  lock.Release();
+  stream->StartCall();
+  return absl::OkStatus();
+}
+
+void PushStreams::Remove(Outgoing* stream, const absl::Status& error) {
+  {
+    absl::MutexLock lock(&mutex_);
+    streams_.erase(stream);
+    ++ending_count_;
+    if (const auto found = peers_.find(stream->endpoint()); found != peers_.end()) {
+      Peer& peer = found->second;
+      if (peer.stream == stream) peer.stream = nullptr;
+      if (absl::IsUnimplemented(error)) peer.retry_at = SteadyNow() + kPushStreamRetryTime;
+    }
+  }
+  for (Push& push : stream->TakeUnanswered()) push.done(error);
+  delete stream;  // With its share in the channel, which must not outlive this object.
+  absl::MutexLock lock(&mutex_);
+  --ending_count_;
+}
+
+void PushStreams::Keep(absl::FunctionRef<bool(const std::string&)> is_wanted) {
+  absl::MutexLock lock(&mutex_);
+  absl::erase_if(peers_, [is_wanted](const auto& each) { return !is_wanted(each.first); });
+  for (Outgoing* const stream : streams_) {
+    if (!is_wanted(stream->endpoint())) stream->Cancel();
+  }
+}
+
+void PushStreams::Stop() {
+  absl::MutexLock lock(&mutex_);
+  stopping_ = true;
+  for (Outgoing* const stream : streams_) stream->Cancel();
+  mutex_.Await(absl::Condition(this, &PushStreams::IsIdle));
+}
+
+}  // namespace slipstream::node

@@ -1,0 +1,83 @@
+// PushStreams: carries pushes on one gRPC stream for each peer, where a push costs both nodes less
+// than a call of its own. The other end: incoming_pushes.h.
+//
+// A stream takes pushes for kPushStreamTime, and then the next push opens another. So the stream's
+// deadline serves as that of all its pushes, and no stream clings to an old connection.
+#ifndef SLIPSTREAM_NODE_PEER_PUSH_STREAMS_H_
+#define SLIPSTREAM_NODE_PEER_PUSH_STREAMS_H_
+
+#include <cstddef>
+#include <memory>
+#include <string>
+
+#include "absl/base/thread_annotations.h"
+#include "absl/container/flat_hash_map.h"
+#include "absl/container/flat_hash_set.h"
+#include "absl/functional/any_invocable.h"
+#include "absl/functional/function_ref.h"
+#include "absl/status/statusor.h"
+#include "absl/synchronization/mutex.h"
+#include "absl/time/time.h"
+#include "grpcpp/support/slice.h"
+#include "node/peer/peer_connection.h"
+#include "node/replica/peer_messages.h"
+#include "slipstream/v1/peer.pb.h"
+
+namespace slipstream::node {
+
+inline constexpr absl::Duration kPushStreamTime = absl::Milliseconds(500);
+// A peer whose version knows no such stream is asked again after this time.
+inline constexpr absl::Duration kPushStreamRetryTime = absl::Minutes(1);
+
+// Thread-safe.
+class PushStreams {
+ public:
+  struct Push {
+    grpc::Slice request;  // An encoded PushRecordsRequest.
+    PeerCaller caller;
+    absl::Duration timeout;  // It may be exceeded by kPushStreamTime.
+    // Runs once, on any thread: with the response, or with the error that has ended the stream.
+    // That is UNIMPLEMENTED if the peer takes only single calls.
+    absl::AnyInvocable<void(absl::StatusOr<v1::PushRecordsResponse>)> done;
+  };
+
+  ~PushStreams() { Stop(); }
+
+  // Sends `push` to `endpoint`, where `connection` leads.
+  void Send(const std::string& endpoint, const std::shared_ptr<PeerConnection>& connection,
+            Push push) ABSL_LOCKS_EXCLUDED(mutex_);
+
+  // Cancels the streams to all endpoints that are not wanted.
+  void Keep(absl::FunctionRef<bool(const std::string&)> is_wanted) ABSL_LOCKS_EXCLUDED(mutex_);
+
+  // Cancels all streams and waits for their pushes to end; later ones are CANCELLED.
+  void Stop() ABSL_LOCKS_EXCLUDED(mutex_);
+
+ private:
+  class Outgoing;
+
+  struct Peer {
+    Outgoing* stream = nullptr;                           // The newest, until gRPC is done with it.
+    absl::Duration retry_at = -absl::InfiniteDuration();  // By the steady clock.
+  };
+
+  // Takes `push` over, unless it returns an error.
+  absl::Status TrySend(const std::string& endpoint,
+                       const std::shared_ptr<PeerConnection>& connection, Push& push)
+      ABSL_LOCKS_EXCLUDED(mutex_);
+  // Fails the pushes that `stream` has left, and destroys it.
+  void Remove(Outgoing* stream, const absl::Status& error) ABSL_LOCKS_EXCLUDED(mutex_);
+  bool IsIdle() const ABSL_SHARED_LOCKS_REQUIRED(mutex_) {
+    return streams_.empty() && ending_count_ == 0;
+  }
+
+  absl::Mutex mutex_;  // Taken before that of a stream.
+  absl::flat_hash_map<std::string, Peer> peers_ ABSL_GUARDED_BY(mutex_);  // By endpoint.
+  absl::flat_hash_set<Outgoing*> streams_ ABSL_GUARDED_BY(mutex_);
+  size_t ending_count_ ABSL_GUARDED_BY(mutex_) = 0;  // Streams that are being destroyed.
+  bool stopping_ ABSL_GUARDED_BY(mutex_) = false;
+};
+
+}  // namespace slipstream::node
+
+#endif  // SLIPSTREAM_NODE_PEER_PUSH_STREAMS_H_
