@@ -12,6 +12,7 @@
 #include "gtest/gtest.h"
 #include "storage/engine.h"
 #include "storage/engine/write_stream.h"
+#include "storage/frame_size.h"
 #include "storage/testing/engine_fixture.h"
 #include "storage/testing/small_store.h"
 
