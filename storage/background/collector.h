@@ -55,6 +55,8 @@ class Collector {
   const Floor& swept_floor() const { return swept_floor_; }
   // As EngineStats::may_have_mortals.
   bool may_have_mortals() const { return has_mortals_ || had_mortals_; }
+  // Whether the sweep under way knows of a mortal entry that stays.
+  bool has_example() const { return has_mortals_; }
   // Whether a sweep may find that there are none, or something to collect under the same floor.
   bool is_in_doubt() const { return is_in_doubt_; }
 

@@ -17,10 +17,12 @@ constexpr absl::Duration kRestMin = absl::Milliseconds(250);
 }  // namespace
 
 void ExpiredCount::NoteWritten(const Entry& entry) {
-  if (entry.expires_at_ms == 0) return;
+  if (entry.expires_at_ms != 0) NoteExpiry(entry.expires_at_ms);
+}
+
+void ExpiredCount::NoteExpiry(uint64_t expires_at_ms) {
   uint64_t next = next_expiry_ms_.load();
-  while (entry.expires_at_ms < next &&
-         !next_expiry_ms_.compare_exchange_weak(next, entry.expires_at_ms)) {
+  while (expires_at_ms < next && !next_expiry_ms_.compare_exchange_weak(next, expires_at_ms)) {
   }
 }
 
@@ -46,6 +48,7 @@ absl::StatusOr<bool> ExpiredCount::Step(absl::Time now, const Store& store, Mort
   for (size_t cost = 0; next_key_id_.has_value();) {
     if (cost >= kCountedEntriesPerStep) return true;
     SLIP_ASSIGN_OR_RETURN(const MortalLook look, walk(*next_key_id_, until_ms, visit));
+    NoteExpiry(look.passed_due_ms);
     next_key_id_ = look.next;
     cost += look.cost;
   }

@@ -42,6 +42,7 @@ class ExpiredCount {
   uint64_t count() const { return count_.load(std::memory_order_relaxed); }
 
  private:
+  void NoteExpiry(uint64_t expires_at_ms);
   bool IsDue(absl::Time now, const Store& store) const;
   void Look(const LocatedEntry& located);
 

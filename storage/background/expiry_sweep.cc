@@ -79,9 +79,13 @@ absl::StatusOr<bool> ExpirySweep::Step(MortalWalk walk) {
   ++step_count_;
   const auto visit = [this](const LocatedEntry& located) { Look(located); };
   for (size_t cost = 0; cost < kSweptEntriesPerStep;) {
-    // No floor's horizon is later than what may be dropped.
-    SLIP_ASSIGN_OR_RETURN(const MortalLook look, walk(next_key_id_, swept_until_ms_, visit));
+    // No floor's horizon is later than what may be dropped. An entry that the walk passes over may
+    // have been replaced, so it is no example for the collector.
+    const bool needs_all = collector_ != nullptr && !collector_->has_example();
+    SLIP_ASSIGN_OR_RETURN(const MortalLook look,
+                          walk(next_key_id_, needs_all ? kNeverDue : swept_until_ms_, visit));
     cost += look.cost;
+    Lower(next_expiry_ms_, look.passed_due_ms);
     if (collector_ != nullptr) collector_->TakeSeen();
     if (!look.next.has_value()) {
       if (collector_ != nullptr) collector_->EndSweep();

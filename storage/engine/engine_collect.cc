@@ -83,22 +83,12 @@ void EngineImpl::UseFloor(const Floor& floor) {
   expiry_sweep_.AllowDropping(floor.expiry_horizon_ms);
 }
 
-// A MortalWalk. The runs do not keep mortal entries apart, so it visits all of a shard that is not
-// wholly in memory.
+// A MortalWalk, under maintain_mutex_.
 absl::StatusOr<MortalLook> EngineImpl::VisitMortals(
     const base::KeyId& first, uint64_t until_ms,
     absl::FunctionRef<void(const LocatedEntry&)> visit) {
-  {
-    KeyDir::Exclusive locked(&keydir_, StripeOf(first.shard()));
-    const KeyDir::Shard& shard = locked.shard(first.shard());
-    if (shard.complete) return shard.table.VisitMortals(first, until_ms, visit);
-  }
-  MortalLook look;
-  SLIP_ASSIGN_OR_RETURN(look.next, VisitFrom(first, [&](const LocatedEntry& located) {
-                          visit(located);
-                          return ++look.cost < kVisitLookEntriesMax;
-                        }));
-  return look;
+  const absl::StatusOr<MortalLook> look = mortal_finder_.Look(first, until_ms, visit);
+  return look.ok() ? look : StopOver(look.status());
 }
 
 absl::StatusOr<absl::optional<base::KeyId>> EngineImpl::VisitCollectable(
@@ -108,6 +98,7 @@ absl::StatusOr<absl::optional<base::KeyId>> EngineImpl::VisitCollectable(
     if (!located.damaged && IsCollectable(entry, floor) && !collector_.Collects(entry))
       visit(entry);
   };
+  absl::MutexLock lock(&maintain_mutex_);
   MortalLook look{.next = first};
   for (size_t cost = 0; cost < kSurveyedEntriesPerStep && look.next.has_value();
        cost += look.cost) {

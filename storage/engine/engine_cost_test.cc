@@ -94,6 +94,33 @@ TEST_F(EngineCostTest, CountSurveyAndSweepTakeAStepEachBesideManyLastingKeys) {
   EXPECT_EQ(engine_->stats().swept_floor, floor);
 }
 
+TEST_F(EngineCostTest, AWalkOverColdKeysReadsOnlyThePagesThatAreDue) {
+  options_.checkpoint_bytes = 1 << 20;
+  Open();
+  PutKeys(20'000, 1, noon_ms_ + 3'600'000);
+  for (const char* key : {"expires", "renewed", "renewed in memory"}) PutUntil(key, noon_ms_ + 1);
+  ASSERT_OK(engine_->Close());
+  Open();
+  PutUntil("renewed", 0);
+  PutKeys(kKeyCount, 1, noon_ms_ + 3'600'000);  // Enough for a second run.
+  ASSERT_OK(engine_->Close());
+  Open();
+  PutUntil("renewed in memory", 0);
+  ASSERT_EQ(engine_->stats().live_key_count, 1);
+  const auto count_after = [this](absl::Duration time) {
+    while (engine_->CountExpired(Noon() + time).value()) {
+    }
+    return engine_->expired_count();
+  };
+  EXPECT_EQ(count_after(absl::ZeroDuration()), 0);
+
+  const uint64_t reads_before = read_count();
+  EXPECT_EQ(count_after(absl::Minutes(1)), 1);
+  // Four of some 430 pages. A page may belong to several shards, which each read it.
+  EXPECT_LE(read_count() - reads_before, 4 * 3);
+  EXPECT_EQ(count_after(absl::Hours(1)), 20'001);
+}
+
 TEST_F(EngineCostTest, ADeadSegmentLeavesUnread) {
   options_.compaction_dead_share = 1;
   Open();

@@ -8,12 +8,12 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
 #include "storage/background/checkpointer.h"
-#include "storage/background/collector.h"
 #include "storage/background/compactor.h"
 #include "storage/background/evacuator.h"
 #include "storage/background/expired_count.h"
 #include "storage/background/expiry_sweep.h"
 #include "storage/background/key_indexer.h"
+#include "storage/background/mortal_finder.h"
 #include "storage/background/scrubber.h"
 #include "storage/background/segment_table.h"
 #include "storage/background/stream_pins.h"
@@ -29,7 +29,6 @@
 #include "storage/log/log.h"
 #include "storage/log/log_recovery.h"
 #include "storage/memory/hot_memory.h"
-#include "storage/sorted_log/sorted_log.h"
 
 namespace slipstream::storage {
 
@@ -231,6 +230,7 @@ class EngineImpl final : public Engine, private Compactor::Records, private Scru
   HotMemory hot_;
   Collector collector_{{&keydir_, &hot_, &value_cache_, observer_}};
   ExpirySweep expiry_sweep_{&collector_};  // The steps of both are under maintain_mutex_.
+  MortalFinder mortal_finder_{&keydir_, &sorted_log_, &collector_};
   ExpiredCount expired_count_;
   WritersHelp help_;
   StreamPins stream_pins_;

@@ -101,8 +101,8 @@ void EngineImpl::UpdateHotBudget() {
       std::max<uint64_t>(checkpointer_->memory_bytes(), kRunWriterBytesMin);
   const uint64_t others =
       sizeof(KeyDir) + options_.value_cache_bytes + 2 * options_.unflushed_bytes_max +
-      sorted_log_.view().runs->memory_bytes() + checkpoint_bytes + key_indexer_.memory_bytes() +
-      (observer_ == nullptr ? 0 : observer_->memory_bytes());
+      sorted_log_.view().runs->memory_bytes() + checkpoint_bytes + mortal_finder_.memory_bytes() +
+      key_indexer_.memory_bytes() + (observer_ == nullptr ? 0 : observer_->memory_bytes());
   hot_.SetBudget(HotBudgetBytes(options_.memory_limit_bytes, others));
 }
 

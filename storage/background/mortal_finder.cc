@@ -1,0 +1,191 @@
+#include "storage/background/mortal_finder.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "base/coding.h"
+#include "base/status_macros.h"
+#include "storage/floor.h"
+#include "storage/format/run_format.h"
+#include "storage/io/aligned_buffer.h"
+#include "storage/sorted_log/run_reader.h"
+
+namespace slipstream::storage {
+namespace {
+
+// A look reads about so many pages, and one read takes no more.
+constexpr uint64_t kDuePagesPerLook = 32;
+// As MortalLook::cost: of reading a page, and how many pages are passed over for one visit.
+constexpr size_t kDuePageCost = 16;
+constexpr size_t kPassedPagesPerVisit = 64;
+
+// Returns from when on `entry` is hidden.
+uint64_t DueTimeOf(const Entry& entry) {
+  if (entry.tombstone || entry.value_dropped) return 0;
+  return entry.expires_at_ms == 0 ? kNeverDue : entry.expires_at_ms;
+}
+
+bool IsDueBy(uint64_t due_ms, uint64_t until_ms) {
+  return due_ms != kNeverDue && due_ms <= until_ms;
+}
+
+// What the runs have of the range of one look.
+struct ColdMortals {
+  base::KeyRange range;
+  uint64_t until_ms = 0;
+  Floor swept_floor;
+  std::vector<LocatedEntry> due = {};  // Each is the newest entry that the runs have of its key.
+  MortalLook look = {};
+};
+
+// One run's part of a look.
+class RunLook {
+ public:
+  // Looks at `runs[index]`. All arguments must outlive this object.
+  RunLook(const Runs* runs, size_t index, std::vector<uint64_t>* due_times, ColdMortals* found)
+      : runs_(*runs), run_(*runs_[index]), due_times_(*due_times), found_(*found) {
+    for (size_t i = 0; i < index; ++i) newer_pages_.emplace_back(1, RunPageBuffer::Missing::kOne);
+  }
+
+  absl::Status Run() {
+    const RunPageRange pages = run_.PagesOf(found_.range);
+    found_.look.cost += (pages.end - pages.first) / kPassedPagesPerVisit;
+    for (uint64_t page = pages.first; page < pages.end;) {
+      RunPageRange due{.first = page, .end = page};
+      const uint64_t end_max = std::min(pages.end, page + kDuePagesPerLook);
+      while (due.end < end_max && IsDueBy(due_times_[due.end], found_.until_ms)) ++due.end;
+      if (due.end == page) {
+        found_.look.PassOver(due_times_[page++]);
+      } else {
+        SLIP_RETURN_IF_ERROR(Read(due));
+        page = due.end;
+      }
+    }
+    return absl::OkStatus();
+  }
+
+ private:
+  absl::Status Read(const RunPageRange& pages) {
+    AlignedBuffer buffer((pages.end - pages.first) * kPageBytes);
+    SLIP_RETURN_IF_ERROR(run_.ReadPages(pages, buffer.data()));
+    for (uint64_t page = pages.first; page < pages.end; ++page) {
+      const absl::string_view bytes =
+          buffer.view().substr((page - pages.first) * kPageBytes, kPageBytes);
+      SLIP_ASSIGN_OR_RETURN(const RunPageView view, run_.DecodePage(bytes, page));
+      SLIP_ASSIGN_OR_RETURN(due_times_[page], Search(view));
+      found_.look.cost += kDuePageCost;
+    }
+    return absl::OkStatus();
+  }
+
+  // Returns when `page` is due. An entry that is swept or replaced stays so, and does not count.
+  absl::StatusOr<uint64_t> Search(const RunPageView& page) {
+    uint64_t page_due_ms = kNeverDue;
+    for (size_t i = 0; i < page.entry_count(); ++i) {
+      const LocatedEntry located = page.entry(i).located;
+      const base::KeyId& key_id = located.entry.key_id;
+      if (IsCollectable(located.entry, found_.swept_floor)) continue;
+      const uint64_t due_ms = DueTimeOf(located.entry);
+      if (!IsDueBy(due_ms, found_.until_ms)) {
+        found_.look.PassOver(due_ms);
+      } else {
+        SLIP_ASSIGN_OR_RETURN(const bool is_replaced, IsInNewerRun(key_id));
+        if (is_replaced) continue;
+        if (found_.range.first <= key_id && key_id <= found_.range.last)
+          found_.due.push_back(located);
+      }
+      page_due_ms = std::min(page_due_ms, due_ms);
+    }
+    return page_due_ms;
+  }
+
+  absl::StatusOr<bool> IsInNewerRun(const base::KeyId& key_id) {
+    ++found_.look.cost;
+    for (size_t i = 0; i < newer_pages_.size(); ++i) {
+      SLIP_ASSIGN_OR_RETURN(const auto newer, runs_[i]->Find(key_id, newer_pages_[i]));
+      if (newer.has_value()) return true;
+    }
+    return false;
+  }
+
+  const Runs& runs_;
+  const SortedRun& run_;
+  std::vector<uint64_t>& due_times_;
+  ColdMortals& found_;
+  std::vector<RunPageBuffer> newer_pages_;  // One for each newer run.
+};
+
+}  // namespace
+
+absl::StatusOr<MortalLook> MortalFinder::Look(const base::KeyId& first, uint64_t until_ms,
+                                              absl::FunctionRef<void(const LocatedEntry&)> visit) {
+  {
+    KeyDir::Exclusive locked(&keydir_, StripeOf(first.shard()));
+    const KeyDir::Shard& shard = locked.shard(first.shard());
+    if (shard.complete) return shard.table.VisitMortals(first, until_ms, visit);
+  }
+  const Runs runs = sorted_log_.runs();
+  Follow(runs);
+  ColdMortals cold{.range = NextRange(runs, first, until_ms),
+                   .until_ms = until_ms,
+                   .swept_floor = collector_.swept_floor()};
+  for (size_t i = 0; i < runs.size(); ++i) {
+    SLIP_RETURN_IF_ERROR(RunLook(&runs, i, &due_times_.at(runs[i]->number()), &cold).Run());
+  }
+
+  // Under one lock, as readers bring entries into memory and writers evict them.
+  KeyDir::Exclusive locked(&keydir_, StripeOf(first.shard()));
+  const KeyDirShard& hot = locked.shard(first.shard()).table;
+  for (const LocatedEntry& located : cold.due) {
+    if (!hot.Find(located.entry.key_id).has_value()) visit(located);
+  }
+  MortalLook look = cold.look;
+  const auto visit_within = [&](const LocatedEntry& located) {
+    if (located.entry.key_id <= cold.range.last) return visit(located);
+    // If it is not due, it stands for others, which may lie within the range.
+    if (const uint64_t due_ms = DueTimeOf(located.entry); due_ms > until_ms) look.PassOver(due_ms);
+  };
+  for (MortalLook part{.next = first}; part.next.has_value() && *part.next <= cold.range.last;) {
+    part = hot.VisitMortals(*part.next, until_ms, visit_within);
+    look.cost += part.cost;
+  }
+  look.next = base::Successor(cold.range.last);
+  return look;
+}
+
+uint64_t MortalFinder::memory_bytes() const {
+  uint64_t bytes = 0;
+  for (const auto& [number, times] : due_times_) bytes += times.size() * sizeof(times[0]);
+  return bytes;
+}
+
+void MortalFinder::Follow(const Runs& runs) {
+  std::map<uint64_t, DueTimes> kept;
+  for (const auto& run : runs) {
+    kept.insert(due_times_.extract(run->number()));
+    kept[run->number()].resize(run->page_count());
+  }
+  due_times_ = std::move(kept);
+}
+
+base::KeyRange MortalFinder::NextRange(const Runs& runs, const base::KeyId& first,
+                                       uint64_t until_ms) const {
+  base::KeyRange range{.first = first, .last = RangeOfShard(first.shard()).last};
+  uint64_t due_count = 0;
+  for (const auto& run : runs) {
+    const DueTimes& times = due_times_.at(run->number());
+    const RunPageRange pages = run->PagesOf(range);
+    for (uint64_t page = pages.first; page < pages.end; ++page)
+      due_count += IsDueBy(times[page], until_ms);
+  }
+  // Key ids are spread evenly.
+  const uint64_t begin = base::LoadBig64(range.first.bytes.data());
+  const uint64_t width = base::LoadBig64(range.last.bytes.data()) - begin;
+  base::StoreBig64(begin + width / (1 + due_count / kDuePagesPerLook), range.last.bytes.data());
+  return range;
+}
+
+}  // namespace slipstream::storage
