@@ -18,8 +18,10 @@ namespace {
 
 // A look reads about so many pages, and one read takes no more.
 constexpr uint64_t kDuePagesPerLook = 32;
+// It goes through no more than about so many pages and mortal entries in memory.
+constexpr uint64_t kItemsPerLook = 2048;
 // As MortalLook::cost: of reading a page, and how many pages are passed over for one visit.
-constexpr size_t kDuePageCost = 16;
+constexpr size_t kDuePageCost = 46;
 constexpr size_t kPassedPagesPerVisit = 64;
 
 // Returns from when on `entry` is hidden.
@@ -30,6 +32,23 @@ uint64_t DueTimeOf(const Entry& entry) {
 
 bool IsDueBy(uint64_t due_ms, uint64_t until_ms) {
   return due_ms != kNeverDue && due_ms <= until_ms;
+}
+
+// Key ids are spread evenly, so their first eight bytes measure how many keys a range has.
+uint64_t WidthOf(const base::KeyRange& range) {
+  return base::LoadBig64(range.last.bytes.data()) - base::LoadBig64(range.first.bytes.data());
+}
+
+base::KeyRange CutTo(base::KeyRange range, uint64_t width) {
+  const uint64_t begin = base::LoadBig64(range.first.bytes.data());
+  base::StoreBig64(begin + std::min(width, WidthOf(range)), range.last.bytes.data());
+  return range;
+}
+
+// Returns one of `part_count` parts of a shard, from `first` on, or less at the end of the shard.
+base::KeyRange PartOfShard(const base::KeyId& first, uint64_t part_count) {
+  const base::KeyRange shard = RangeOfShard(first.shard());
+  return CutTo({.first = first, .last = shard.last}, WidthOf(shard) / part_count);
 }
 
 // What the runs have of the range of one look.
@@ -81,14 +100,15 @@ class RunLook {
     return absl::OkStatus();
   }
 
-  // Returns when `page` is due. An entry that is swept or replaced stays so, and does not count.
+  // Returns when `page` is due. An entry that is replaced stays so, and does not count. Nor does
+  // one that is swept, unless compaction has yet to hear of its value.
   absl::StatusOr<uint64_t> Search(const RunPageView& page) {
     uint64_t page_due_ms = kNeverDue;
     for (size_t i = 0; i < page.entry_count(); ++i) {
       const LocatedEntry located = page.entry(i).located;
       const base::KeyId& key_id = located.entry.key_id;
-      if (IsCollectable(located.entry, found_.swept_floor)) continue;
       const uint64_t due_ms = DueTimeOf(located.entry);
+      if (due_ms == 0 && IsCollectable(located.entry, found_.swept_floor)) continue;
       if (!IsDueBy(due_ms, found_.until_ms)) {
         found_.look.PassOver(due_ms);
       } else {
@@ -122,14 +142,21 @@ class RunLook {
 
 absl::StatusOr<MortalLook> MortalFinder::Look(const base::KeyId& first, uint64_t until_ms,
                                               absl::FunctionRef<void(const LocatedEntry&)> visit) {
+  const Runs runs = sorted_log_.runs();
+  ForgetAllBut(runs);
+  uint64_t item_count = 0;  // Of the shard.
   {
     KeyDir::Exclusive locked(&keydir_, StripeOf(first.shard()));
     const KeyDir::Shard& shard = locked.shard(first.shard());
     if (shard.complete) return shard.table.VisitMortals(first, until_ms, visit);
+    item_count = shard.table.mortal_count();
   }
-  const Runs runs = sorted_log_.runs();
-  Follow(runs);
-  ColdMortals cold{.range = NextRange(runs, first, until_ms),
+  for (const auto& run : runs) {
+    due_times_[run->number()].resize(run->page_count());
+    item_count += run->page_count() / base::kShardCount;
+  }
+  const base::KeyRange widest = PartOfShard(first, 1 + item_count / kItemsPerLook);
+  ColdMortals cold{.range = Narrow(widest, runs, until_ms),
                    .until_ms = until_ms,
                    .swept_floor = collector_.swept_floor()};
   for (size_t i = 0; i < runs.size(); ++i) {
@@ -162,18 +189,14 @@ uint64_t MortalFinder::memory_bytes() const {
   return bytes;
 }
 
-void MortalFinder::Follow(const Runs& runs) {
+void MortalFinder::ForgetAllBut(const Runs& runs) {
   std::map<uint64_t, DueTimes> kept;
-  for (const auto& run : runs) {
-    kept.insert(due_times_.extract(run->number()));
-    kept[run->number()].resize(run->page_count());
-  }
+  for (const auto& run : runs) kept.insert(due_times_.extract(run->number()));
   due_times_ = std::move(kept);
 }
 
-base::KeyRange MortalFinder::NextRange(const Runs& runs, const base::KeyId& first,
-                                       uint64_t until_ms) const {
-  base::KeyRange range{.first = first, .last = RangeOfShard(first.shard()).last};
+base::KeyRange MortalFinder::Narrow(const base::KeyRange& range, const Runs& runs,
+                                    uint64_t until_ms) const {
   uint64_t due_count = 0;
   for (const auto& run : runs) {
     const DueTimes& times = due_times_.at(run->number());
@@ -181,11 +204,7 @@ base::KeyRange MortalFinder::NextRange(const Runs& runs, const base::KeyId& firs
     for (uint64_t page = pages.first; page < pages.end; ++page)
       due_count += IsDueBy(times[page], until_ms);
   }
-  // Key ids are spread evenly.
-  const uint64_t begin = base::LoadBig64(range.first.bytes.data());
-  const uint64_t width = base::LoadBig64(range.last.bytes.data()) - begin;
-  base::StoreBig64(begin + width / (1 + due_count / kDuePagesPerLook), range.last.bytes.data());
-  return range;
+  return CutTo(range, WidthOf(range) / (1 + due_count / kDuePagesPerLook));
 }
 
 }  // namespace slipstream::storage

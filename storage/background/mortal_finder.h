@@ -38,10 +38,9 @@ class MortalFinder {
   // For each page of a run, the time before which it has nothing to visit; 0 until it is read.
   using DueTimes = std::vector<uint64_t>;
 
-  // Keeps the times of `runs`, and of no others.
-  void Follow(const Runs& runs);
-  // Returns a range from `first` on, within its shard, of which few pages are due.
-  base::KeyRange NextRange(const Runs& runs, const base::KeyId& first, uint64_t until_ms) const;
+  void ForgetAllBut(const Runs& runs);
+  // Returns a beginning of `range` of which few pages are due.
+  base::KeyRange Narrow(const base::KeyRange& range, const Runs& runs, uint64_t until_ms) const;
 
   KeyDir& keydir_;
   const SortedLog& sorted_log_;

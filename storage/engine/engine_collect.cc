@@ -98,10 +98,10 @@ absl::StatusOr<absl::optional<base::KeyId>> EngineImpl::VisitCollectable(
     if (!located.damaged && IsCollectable(entry, floor) && !collector_.Collects(entry))
       visit(entry);
   };
-  absl::MutexLock lock(&maintain_mutex_);
   MortalLook look{.next = first};
   for (size_t cost = 0; cost < kSurveyedEntriesPerStep && look.next.has_value();
        cost += look.cost) {
+    absl::MutexLock lock(&maintain_mutex_);
     SLIP_ASSIGN_OR_RETURN(look,
                           VisitMortals(*look.next, floor.expiry_horizon_ms, visit_collectable));
   }

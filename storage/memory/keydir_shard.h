@@ -135,6 +135,7 @@ class KeyDirShard {
   bool EraseIfClean(const base::KeyId& key_id);
 
   uint64_t entry_count() const { return entries_.item_count(); }
+  uint64_t mortal_count() const { return mortals_.item_count(); }
   uint64_t dirty_count() const { return dirty_count_; }
   // Of the buckets that Evict goes through.
   size_t bucket_count() const { return entries_.bucket_count(); }
