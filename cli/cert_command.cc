@@ -20,6 +20,7 @@
 #include "base/status_macros.h"
 #include "cli/authority_replacement.h"
 #include "cli/cert/authority_directory.h"
+#include "cli/cert/grant_warnings.h"
 #include "cli/cert/pem_files.h"
 #include "cli/cert/tls_directory.h"
 #include "cli/terminal/json.h"
@@ -69,6 +70,11 @@ Json CertificateJson(const node::Certificate& certificate, const std::string& pa
     json["cluster"] = identity->cluster;
     json["role"] = std::string(node::RoleName(identity->role));
     json["name"] = identity->name;
+    for (const node::Grant& grant : identity->grants.list()) {
+      Json& added = json["grants"].emplace_back();
+      added["access"] = std::string(node::VerbOf(grant.access));
+      AddKey(grant.prefix, added, "prefix");
+    }
   }
   json["hosts"] = certificate.hosts();
   json["subject"] = certificate.subject();
@@ -94,6 +100,8 @@ void PrintMade(const Holder& holder, const AuthorityDirectory& authority, Sessio
               << (hosts.empty() ? "" : " at ") << absl::StrJoin(hosts, ", ") << ", until "
               << holder.certificate.LastDay() << (is_cut_short ? ", when the authority ends" : "")
               << "\n";
+  const node::Grants& grants = holder.identity.grants;
+  if (grants.is_limited()) session.out << "It may only " << grants.InWords() << ".\n";
 }
 
 Json HoldersJson(const std::vector<Holder>& holders, const AuthorityDirectory& authority) {
@@ -150,6 +158,11 @@ void Print(const Shown& shown, Session& session) {
   }
   Table table({{""}, {""}});
   table.AddRow({"whose", Whose(certificate)});
+  if (const auto identity = certificate.identity(); identity.ok()) {
+    for (const node::Grant& grant : identity->grants.list()) {
+      table.AddRow({absl::StrCat("may ", node::VerbOf(grant.access)), Escape(grant.prefix)});
+    }
+  }
   if (!certificate.hosts().empty()) table.AddRow({"at", absl::StrJoin(certificate.hosts(), ", ")});
   table.AddRow({"until", shown.sooner_end.empty() ? certificate.LastDay() : shown.sooner_end});
   table.AddRow({"made by", certificate.IssuerInWords()});
@@ -168,11 +181,14 @@ absl::Status CertCommand::CheckFlags() const {
     absl::string_view needed_by;
     absl::string_view taken_by;
   };
+  const bool has_grants = !read_prefixes_.empty() || !write_prefixes_.empty();
   const Flag flags[] = {
       {"--ca-dir", !authority_path_.empty(), kOfAuthority, kOfAuthority},
       {"--out", !out_path_.empty(), " node client ", " node client "},
       {"--host", !hosts_.empty(), " node ", " node "},
-      {"--role", !role_.empty(), " client ", " client "},
+      {"--role", !role_.empty(), has_grants ? "" : " client ", " client "},
+      {"--read", !read_prefixes_.empty(), "", " client "},
+      {"--write", !write_prefixes_.empty(), "", " client "},
       {"--cluster-name", !cluster_name_.empty(), "", " init "},
       {"--valid-for", !valid_for_.empty(), "",
        " init node client renew add-authority switch-authority "},
@@ -256,12 +272,23 @@ absl::StatusOr<ExitCode> CertCommand::MakeForNode(Session& session) const {
 }
 
 absl::StatusOr<ExitCode> CertCommand::MakeForClient(Session& session) const {
-  const absl::StatusOr<node::Role> role = node::ParseRole(role_);
+  absl::StatusOr<node::Role> role =
+      write_prefixes_.empty() ? node::Role::kReader : node::Role::kWriter;
+  if (!role_.empty()) role = node::ParseRole(role_);
   if (!role.ok() || *role == node::Role::kPeer) {
     return UsageError(absl::StrCat("--role: ", Quote(role_), " is not reader, writer or admin"));
   }
-  return Make({.identity = {.cluster = "", .role = *role, .name = arguments_.front()}},
-              "slipctl status --tls-dir ", session);
+  node::Identity identity{.cluster = "", .role = *role, .name = arguments_.front()};
+  std::vector<node::Grant> grants;
+  for (const std::string& prefix : read_prefixes_) grants.push_back({node::Access::kRead, prefix});
+  for (const std::string& prefix : write_prefixes_)
+    grants.push_back({node::Access::kWrite, prefix});
+  if (!grants.empty()) {
+    const absl::StatusOr<node::Grants> limited = node::Grants::Limit(*role, std::move(grants));
+    if (!limited.ok()) return UsageError(limited.status().message());
+    identity.grants = *limited;
+  }
+  return Make({.identity = identity}, "slipctl status --tls-dir ", session);
 }
 
 absl::StatusOr<ExitCode> CertCommand::Make(node::CertificateRequest request,
@@ -271,6 +298,9 @@ absl::StatusOr<ExitCode> CertCommand::Make(node::CertificateRequest request,
   SLIP_ASSIGN_OR_RETURN(const AuthorityDirectory authority,
                         AuthorityDirectory::Open(authority_path_));
   request.identity.cluster = authority.authority().cluster();
+  if (const auto read = node::ParseIdentity(ToUri(request.identity)); !read.ok()) {
+    return UsageError(read.status().message());
+  }
   std::error_code error;
   if (!replace_ && std::filesystem::exists(PathIn(out_path_, node::kCertificateFile), error)) {
     return absl::AlreadyExistsError(absl::StrCat(
@@ -278,6 +308,10 @@ absl::StatusOr<ExitCode> CertCommand::Make(node::CertificateRequest request,
   }
   SLIP_ASSIGN_OR_RETURN(const Holder made,
                         WriteCertificate(authority, request, out_path_, absl::Now()));
+  if (made.identity.role != node::Role::kPeer) {
+    WarnOfOpenPrefixes(made.identity, session.error);
+    WarnOfWiderCertificates(made.identity, authority, absl::Now(), session.error);
+  }
   if (session.format == OutputFormat::kJson) {
     session.out << Line(CertificateJson(made.certificate, out_path_));
     return ExitCode::kOk;
@@ -399,7 +433,9 @@ void CertCommand::Register(CommandLine& line) {
                 "node     makes the directory --out for the node NAME at --host.\n"
                 "client   makes the directory --out for the client NAME. A reader reads, a "
                 "writer\n"
-                "         writes too, an admin also saves snapshots.\n"
+                "         writes too, an admin also saves snapshots. --read and --write limit it "
+                "to\n"
+                "         the keys with those prefixes.\n"
                 "renew    gives the directories NAME... new certificates for the same names and "
                 "hosts.\n"
                 "revoke   revokes all certificates of NAME, or the one with that serial number. "
@@ -413,11 +449,13 @@ void CertCommand::Register(CommandLine& line) {
                 "         of all nodes and clients, and copy them out after each step. The last "
                 "two\n"
                 "         first ask the members whether the step before has arrived.",
-            .examples = {"slipctl cert init --ca-dir ca",
-                         "slipctl cert node n1 --host n1.example,10.0.0.1 --ca-dir ca --out n1",
-                         "slipctl cert client app --role writer --ca-dir ca --out app",
-                         "slipctl cert renew n1 app --ca-dir ca", "slipctl cert show app",
-                         "slipctl cert revoke app --ca-dir ca"}}},
+            .examples =
+                {"slipctl cert init --ca-dir ca",
+                 "slipctl cert node n1 --host n1.example,10.0.0.1 --ca-dir ca --out n1",
+                 "slipctl cert client app --role writer --ca-dir ca --out app",
+                 "slipctl cert client s7 --read config/ --write shop/7/ --ca-dir ca --out s7",
+                 "slipctl cert renew n1 app --ca-dir ca", "slipctl cert show app",
+                 "slipctl cert revoke app --ca-dir ca"}}},
       [this](Session& session) { return Run(session); });
   // Completion takes its words from this list.
   cert.add_option("ACTION", action_,
@@ -434,6 +472,18 @@ void CertCommand::Register(CommandLine& line) {
   add("--host", hosts_, "HOST,...",
       "Every name and address by which --peers and clients\nreach the node");
   add("--role", role_, "ROLE", "reader, writer or admin");
+  const auto add_grant = [&cert](const char* flag, std::vector<std::string>& prefixes,
+                                 const char* help) {
+    // One by one: CLI11 reads "{}" as an empty list, which would leave the client unlimited.
+    cert.add_option(flag)
+        ->description(help)
+        ->type_name("PREFIX")
+        ->take_all()
+        ->check(base::WhyNoValue)
+        ->each([&prefixes](const std::string& prefix) { prefixes.push_back(prefix); });
+  };
+  add_grant("--read", read_prefixes_, "Keys that a limited client may read; may be repeated");
+  add_grant("--write", write_prefixes_, "Keys that it may read and write; may be repeated");
   add("--cluster-name", cluster_name_, "NAME", "Of the new authority (default slipstream)");
   add("--valid-for", valid_for_, "DURATION",
       "How long it counts (default 365d; an authority: 3650d)");

@@ -46,6 +46,8 @@ class CertCommand {
   std::string out_path_;
   std::string hosts_;
   std::string role_;
+  std::vector<std::string> read_prefixes_;
+  std::vector<std::string> write_prefixes_;
   std::string cluster_name_;
   std::string valid_for_;
   bool replace_ = false;

@@ -22,6 +22,7 @@
 #include "cli/report/health.h"
 #include "cli/report/level_name.h"
 #include "cli/report/member_list.h"
+#include "cli/report/short_status.h"
 #include "cli/report/verdict.h"
 #include "cli/terminal/command_line.h"
 #include "cli/terminal/duration.h"
@@ -171,6 +172,11 @@ absl::StatusOr<ExitCode> ClusterCommands::Status(Session& session) const {
   const absl::Duration deadline = node::SteadyNow() + session.timeout;
   NodeAnswers answers;
   SLIP_ASSIGN_OR_RETURN(answers.status, client->Status());
+  if (client->is_limited()) {
+    session.out << (session.format == OutputFormat::kJson ? Line(ShortStatusJson(answers.status))
+                                                          : ShortStatusTable(answers.status));
+    return ExitCode::kOk;
+  }
   if (session.format == OutputFormat::kJson) {
     session.out << Line(StatusJson(answers.status));
     return ExitCode::kOk;

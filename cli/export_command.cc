@@ -113,8 +113,8 @@ absl::StatusOr<ExportCommand::Source> ExportCommand::OpenNode(const v1::ListRequ
   SLIP_ASSIGN_OR_RETURN(const v1::StatusResponse node_status,
                         MoveToNodeForBackup(*client, session, allow_behind_.value()));
   // Without a whole index, each part of a list in byte order is a search through all keys.
-  const bool by_hash = node_status.key_index_share() < 1 && request.range().from().empty() &&
-                       request.range().to().empty();
+  const bool by_hash = !client->is_limited() && node_status.key_index_share() < 1 &&
+                       request.range().from().empty() && request.range().to().empty();
   Source source;
   if (!range_.is_given()) source.key_count = node_status.key_count();
   const auto list = [client, request, by_hash, &session](Client::TakeItems take) {

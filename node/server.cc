@@ -170,8 +170,7 @@ absl::Status Server::Open(storage::FileSystem* fs) {
               .watchers = &watchers_,
               .watch_stall_max = options_.watch_stall_max,
               .snapshots = snapshots_.get(),
-              .metrics = &call_metrics_,
-              .traces = &call_traces_,
+              .records = &call_records_,
               .data_directory = options_.data_directory,
               .started_at = SteadyNow()};
   peer_serving_ = serving_;

@@ -21,12 +21,11 @@
 #include "absl/types/optional.h"
 #include "base/random.h"
 #include "gossip/marks/level.h"
+#include "node/calls/served_call.h"
 #include "node/peer/link.h"
 #include "node/replica/replica.h"
 #include "node/rpc/callers.h"
 #include "node/rpc/serving.h"
-#include "node/service/call_metrics.h"
-#include "node/service/call_traces.h"
 #include "node/service/service.h"
 #include "node/sockets/connection_acceptor.h"
 #include "node/sockets/endpoint.h"
@@ -170,8 +169,7 @@ class Server {
 
   // Each uses those before it, so that they are destroyed in the opposite order.
   const Callers callers_;
-  CallTraces call_traces_;
-  CallMetrics call_metrics_;
+  CallRecords call_records_;
   CallGate gate_;
   CallGate peer_gate_;
   CallGate admin_gate_;

@@ -100,6 +100,7 @@ class Client::Connection {
   const std::string& endpoint() const { return endpoint_; }
   absl::Duration timeout() const { return timeout_; }
   Consistency& consistency() { return consistency_; }
+  bool is_limited() const { return connector_->is_limited(); }
   bool has_next() const { return next_ < nodes_.endpoints.size(); }
   Effect write_effect() const {
     return consistency_.level() == v1::LEVEL_UNSPECIFIED ? Effect::kWrite : Effect::kWriteAtLevel;
@@ -186,11 +187,11 @@ class Client::Connection {
   // Moves on while the node is no member or stale: before a call that cannot move on by itself.
   void LeaveUnfit() {
     while (has_next()) {
-      const absl::StatusOr<v1::MembersResponse> members = Call(
-          &v1::AdminService::Stub::Members, admin(), v1::MembersRequest(), {endpoint_, timeout_});
+      const absl::StatusOr<v1::StatusResponse> status = Call(
+          &v1::AdminService::Stub::Status, admin(), v1::StatusRequest(), {endpoint_, timeout_});
       // What keeps a node from answering is for that call to tell.
-      const bool is_unfit = members.ok() && (members->epoch().role() == v1::MEMBER_ROLE_OUTSIDE ||
-                                             members->epoch().phase() == v1::MEMBER_PHASE_STALE);
+      const bool is_unfit = status.ok() && (status->epoch().role() == v1::MEMBER_ROLE_OUTSIDE ||
+                                            status->epoch().phase() == v1::MEMBER_PHASE_STALE);
       if (!is_unfit || !ConnectNext().ok()) return;
     }
   }
@@ -403,6 +404,7 @@ absl::Status Client::MoveOn() {
 absl::StatusOr<bool> Client::Renew() { return connection_->Renew(); }
 
 const std::string& Client::endpoint() const { return connection_->endpoint(); }
+bool Client::is_limited() const { return connection_->is_limited(); }
 
 v1::Level Client::level() const { return connection_->consistency().level(); }
 

@@ -76,6 +76,8 @@ class Client {
 
   // The endpoint that is asked.
   const std::string& endpoint() const;
+  // Whether the certificate is limited to prefixes. Then Status is short, and Scan is refused.
+  bool is_limited() const;
   // The level of calls about keys.
   v1::Level level() const;
 

@@ -130,6 +130,10 @@ absl::StatusOr<std::shared_ptr<grpc::Channel>> Connector::Connect(const std::str
   return absl::UnavailableError(WhyClosed(endpoint, timeout));
 }
 
+bool Connector::is_limited() const {
+  return security_ != nullptr && security_->credentials()->identity().grants.is_limited();
+}
+
 absl::Status Connector::Refresh() {
   if (security_ == nullptr) return absl::OkStatus();
   SLIP_ASSIGN_OR_RETURN(const bool is_new, security_->Refresh(absl::Now()));

@@ -44,6 +44,9 @@ class Connector {
   // Takes up new files of the directory, for later channels. Errors as Open; then the old ones
   // stay.
   absl::Status Refresh();
+  // Whether the certificate is limited to prefixes.
+  bool is_limited() const;
+
   // Rises whenever files are taken up.
   uint64_t generation() const { return generation_; }
 

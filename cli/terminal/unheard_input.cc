@@ -33,6 +33,7 @@ bool TakesValue(const CLI::Option& flag) { return flag.get_items_expected_max() 
 // Returns what to say if `option` keeps one value and was given different ones; else nothing.
 std::string DescribeRepeat(const CLI::Option& option) {
   if (option.get_positional() || option.get_items_expected_max() > 1) return "";
+  if (option.get_multi_option_policy() == CLI::MultiOptionPolicy::TakeAll) return "";
   const std::vector<std::string>& values = option.results();
   const auto lost = std::find_if(values.begin(), values.end(),
                                  [&](const std::string& value) { return value != values.back(); });

@@ -108,7 +108,21 @@ void AdminPort::Answer(HttpRequest request, const HttpReply& reply) {
   const bool is_open = request.is_from_loopback || is_probe;
   const absl::Status known = is_open ? absl::OkStatus() : CheckCertificate(request);
   if (!known.ok()) return reply({.status = 401, .body = absl::StrCat(known.message(), "\n")});
+  const absl::Status allowed = is_open ? absl::OkStatus() : Authorize(request);
+  if (!allowed.ok()) return reply({.status = 403, .body = absl::StrCat(allowed.message(), "\n")});
   reply(router_.Answer(request));
+}
+
+absl::Status AdminPort::Authorize(const HttpRequest& request) const {
+  if (!request.client.has_value()) return absl::OkStatus();
+  const Identity& client = **request.client;
+  absl::Status status = CheckUnlimited(client);
+  absl::ReaderMutexLock lock(&mutex_);
+  if (!status.ok() && node_.has_value()) {
+    node_->serving->records->access_log.AddRefusal(
+        {.client = InWords(client), .call = "the page or the metrics"});
+  }
+  return status;
 }
 
 bool AdminPort::IsOwnName(const std::string& host) const {

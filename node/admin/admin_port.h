@@ -57,6 +57,7 @@ class AdminPort {
   // Answers on the server's thread, unless that might then wait for the disk, and the probes with
   // it.
   void Dispatch(HttpRequest request, const HttpReply& reply);
+  absl::Status Authorize(const HttpRequest& request) const ABSL_LOCKS_EXCLUDED(mutex_);
   bool DiskHangs() const ABSL_LOCKS_EXCLUDED(mutex_);
   bool IsOwnName(const std::string& host) const;
   std::vector<ReadinessCheck> Check() const ABSL_SHARED_LOCKS_REQUIRED(mutex_);

@@ -189,6 +189,17 @@ TEST_F(AdminPortTest, WithoutACertificateProbesAreForAllMetricsForLoopbackAndKey
   EXPECT_EQ(status_of("/metrics"), 200);
 }
 
+TEST_F(AdminPortTest, ALimitedClientGetsThePageAndTheMetricsOnlyFromLoopback) {
+  HttpRequest request;
+  request.client.emplace(ParseIdentity("slipstream://c/reader/n?read=a"));
+  for (const char* path : {"/", "/page.json", "/metrics"}) {
+    request.path = path;
+    EXPECT_EQ(Ask(request).status, 403) << path;
+  }
+  request.is_from_loopback = true;
+  EXPECT_EQ(Ask(request).status, 200);
+}
+
 TEST_F(AdminPortTest, MonitoringMayAskByAnyName) {
   EXPECT_EQ(Ask({.path = "/metrics", .headers = {{"host", "n1:7480"}}}).status, 200);
   EXPECT_EQ(Ask({.path = "/livez", .headers = {{"host", "n1:7480"}}}).status, 200);

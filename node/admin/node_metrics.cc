@@ -18,12 +18,12 @@
 #include "gossip/marks/disk_state.h"
 #include "merkle/tree.h"
 #include "node/admin/readiness.h"
+#include "node/calls/call_metrics.h"
+#include "node/calls/method.h"
 #include "node/replica/cluster_view.h"
 #include "node/replica/epoch_view.h"
 #include "node/replica/replica.h"
 #include "node/report/epoch_status.h"
-#include "node/service/call_metrics.h"
-#include "node/service/method.h"
 #include "node/store/key_totals.h"
 #include "node/threads/real_clock.h"
 #include "node/tls/credentials.h"
@@ -367,7 +367,7 @@ void AddNodeMetrics(const WatchedNode& node, MetricsText& text) {
   AddMarkMetrics(replica, cluster, text);
   AddEpochMetrics(cluster.epoch, text);
   AddCollectionMetrics(ReportCollection(replica, cluster.epoch, stats), text);
-  AddCallMetrics(*serving.metrics, text);
+  AddCallMetrics(serving.records->metrics, text);
   AddLoadMetrics(node, text);
   AddKeyMetrics(replica, stats, text);
   AddLogMetrics(serving, stats, text);

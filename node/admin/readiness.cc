@@ -23,9 +23,9 @@ constexpr absl::string_view kMember = "member";
 constexpr absl::string_view kLeaving = "leaving";
 
 ReadinessCheck CheckEngine(const WatchedNode& node) {
-  const absl::Status engine = node.serving->replica->engine().status();
-  if (!engine.ok()) {
-    return {kEngine, false, absl::StrCat("it takes no writes any more: ", engine.message())};
+  // The cause may name the hash of a key, and probes need no certificate.
+  if (!node.serving->replica->engine().status().ok()) {
+    return {kEngine, false, "it takes no writes any more; the log says why"};
   }
   const absl::Status space = node.maintenance->space_error();
   if (space.ok()) return {kEngine, true, "it takes writes"};

@@ -30,6 +30,7 @@
 #include "base/error_reason.h"
 #include "base/status_macros.h"
 #include "node/admin/admin_port.h"
+#include "node/daemon/call_log.h"
 #include "node/daemon/certificate_watch.h"
 #include "node/daemon/config_command.h"
 #include "node/daemon/daemon_events.h"
@@ -45,8 +46,6 @@
 #include "node/replica/replica_types.h"
 #include "node/report/node_report.h"
 #include "node/server.h"
-#include "node/service/call_traces.h"
-#include "node/service/method.h"
 #include "node/sockets/connection_acceptor.h"
 #include "node/sockets/endpoint.h"
 #include "node/threads/real_clock.h"
@@ -132,16 +131,6 @@ void LogEvents(const std::vector<StateEvent>& events, Log& log) {
   }
 }
 
-void LogTracedCall(const TracedCall& call, Log& log) {
-  std::string message =
-      absl::StrCat(TraitsOf(call.method).name, " ended with ", absl::StatusCodeToString(call.code));
-  if (!call.reason.empty()) absl::StrAppend(&message, " (", call.reason, ")");
-  if (call.duration != absl::ZeroDuration()) {
-    absl::StrAppend(&message, " after ", absl::ToInt64Milliseconds(call.duration), " ms");
-  }
-  log.Write(LogLevel::kInfo, "traced_call", message, {{"trace_id", call.trace_id}});
-}
-
 // Logs what is new since the last look.
 void LogNews(Server& server, StateReport& report, Log& log) {
   const ClusterView cluster = server.replica().cluster();
@@ -159,7 +148,7 @@ void LogNews(Server& server, StateReport& report, Log& log) {
                         .restored = server.replica().store().restore_watch().report(),
                         .disk = server.replica().store().disk().state()};
   LogEvents(report.Look(state, SteadyNow()), log);
-  for (const TracedCall& call : server.serving().traces->Take()) LogTracedCall(call, log);
+  LogCalls(*server.serving().records, log);
 }
 
 // Drains the server, and hears meanwhile what the operator wants.
@@ -178,6 +167,7 @@ absl::Status Drain(Server& server, DaemonEvents& events, Log& log) {
     was_told = true;
   }
   drainer.join();
+  LogCalls(*server.serving().records, log);
   // A server that is opened again must hear of it too.
   if (was_told) events.Notify(DaemonEvent::kLeave);
   return closed;

@@ -19,12 +19,12 @@
 #include "gossip/contact.h"
 #include "merkle/tree.h"
 #include "nlohmann/json.hpp"
+#include "node/calls/call_metrics.h"
+#include "node/calls/method.h"
 #include "node/peer/own_address.h"
 #include "node/replica/cluster_view.h"
 #include "node/replica/epoch_view.h"
 #include "node/report/epoch_status.h"
-#include "node/service/call_metrics.h"
-#include "node/service/method.h"
 #include "node/store/key_totals.h"
 #include "node/threads/real_clock.h"
 #include "slipstream/v1/admin.pb.h"
@@ -145,7 +145,7 @@ Json TrafficJson(const Serving& serving, const RepairStats& repair) {
   base::DurationCounts durations;
   for (size_t i = 0; i < kMethods.size(); ++i) {
     if (kMethods[i].service != "KvService") continue;
-    const CallMetrics::Totals totals = serving.metrics->Read(static_cast<Method>(i));
+    const CallMetrics::Totals totals = serving.records->metrics.Read(static_cast<Method>(i));
     operation_count += totals.operation_count;
     durations.Add(totals.durations);
   }

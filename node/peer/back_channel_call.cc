@@ -9,9 +9,9 @@
 #include "absl/types/optional.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
+#include "node/calls/method.h"
+#include "node/calls/served_call.h"
 #include "node/rpc/caller_metadata.h"
-#include "node/service/call_traces.h"
-#include "node/service/method.h"
 #include "node/service/serial_call.h"
 #include "node/threads/real_clock.h"
 #include "node/wire/wire.h"
@@ -53,20 +53,13 @@ class IncomingCall {
   }
 
   void Start() {
-    if (const absl::Status status = Enter(); !status.ok()) {
-      serving_.metrics->AddUntimed(MethodOf(kind_), status.code());
-      return Conclude(status, absl::ZeroDuration());
-    }
-    const absl::Status status = serving_.workers->Submit([this] { Run(); });
+    absl::Status status = counted_.Enter(*serving_.gate, call_.SpaceUsedLong());
+    served_.ticket = std::move(counted_.ticket());  // It is held until the answer has left.
+    if (status.ok()) status = serving_.workers->Submit([this] { Run(); });
     if (!status.ok()) Finish(status);
   }
 
  private:
-  absl::Status Enter() {
-    SLIP_ASSIGN_OR_RETURN(served_.ticket, serving_.gate->Enter());
-    return served_.ticket.AddBytes(call_.SpaceUsedLong());
-  }
-
   void Run() {
     if (const absl::Status status = Serve(); !status.ok()) Finish(status);
   }
@@ -100,22 +93,9 @@ class IncomingCall {
   }
 
   void Finish(const absl::Status& status) {
-    const absl::Duration duration = SteadyNow() - began_at_;
-    serving_.metrics->Add(MethodOf(kind_), {.code = status.code(), .duration = duration});
-    Conclude(status, duration);
-  }
-
-  // `duration` as in TracedCall.
-  void Conclude(const absl::Status& status, absl::Duration duration) {
-    const absl::string_view trace_id = TraceIdOf(call_.traceparent());
-    if (!trace_id.empty() && CallTraces::IsNotable(status.code(), duration)) {
-      serving_.traces->Add({.trace_id = std::string(trace_id),
-                            .method = MethodOf(kind_),
-                            .code = status.code(),
-                            .reason = base::ReasonOf(status),
-                            .duration = duration});
-    }
-    if (!status.ok()) SetAnswerError(status, served_.answer);
+    const auto traceparent = [this]() -> absl::string_view { return call_.traceparent(); };
+    const absl::Status told = counted_.Conclude(status, Timing::kLatency, traceparent);
+    if (!told.ok()) SetAnswerError(told, served_.answer);
     done_(std::move(served_));
     delete this;
   }
@@ -124,7 +104,7 @@ class IncomingCall {
   const size_t kind_;
   const BackCall call_;
   const std::string source_;
-  const absl::Duration began_at_ = SteadyNow();
+  ServedCall counted_{serving_.records, MethodOf(kind_)};
   absl::AnyInvocable<void(ServedBackCall)> done_;
   ServedBackCall served_;
 };

@@ -94,7 +94,8 @@ class Hub : public TestServer {
   bool ReachesEdge() { return Call(Fetch("key")).response.ok(); }
   // Of the streams that were opened to it.
   uint64_t CountEnded(StatusCode code) {
-    const CallMetrics::Totals totals = server().serving().metrics->Read(Method::kBackChannel);
+    const CallMetrics::Totals totals =
+        server().serving().records->metrics.Read(Method::kBackChannel);
     return totals.code_counts[static_cast<size_t>(code)];
   }
 };
@@ -443,7 +444,8 @@ TEST_F(BackChannelTlsTest, ARevokedOpenerGetsNoMoreCalls) {
   ASSERT_OK(of_hub_.security->Refresh(absl::Now()));
   EXPECT_THAT(hub_.Call(Push(1)).response,
               StatusIs(StatusCode::kUnavailable, HasSubstr("was revoked")));
-  EXPECT_EQ(edge_.server().serving().metrics->Read(Method::kPushRecords).operation_count, 0u);
+  EXPECT_EQ(edge_.server().serving().records->metrics.Read(Method::kPushRecords).operation_count,
+            0u);
 }
 
 TEST_F(BackChannelTlsTest, ARevokedCallerGetsNoMoreAnswers) {

@@ -9,16 +9,15 @@
 #include "base/error_reason.h"
 #include "base/status_macros.h"
 #include "gossip/node_check.h"
+#include "node/calls/method.h"
 #include "node/rpc/caller_metadata.h"
 #include "node/rpc/connection_cause.h"
-#include "node/service/method.h"
+#include "node/rpc/grpc_served_call.h"
 #include "node/threads/call_gate.h"
 #include "node/threads/real_clock.h"
 
 namespace slipstream::node {
 namespace {
-
-constexpr Access kAccess = TraitsOf(Method::kBackChannel).access;
 
 absl::Status LostError() { return absl::UnavailableError(kCauseLost); }
 
@@ -27,11 +26,11 @@ absl::Status TooBusyError(absl::string_view message) {
 }
 
 // Returns the node that opens a stream, if it may.
-absl::StatusOr<gossip::NodeId> Identify(const Serving& serving,
-                                        const grpc::CallbackServerContext& context,
+absl::StatusOr<gossip::NodeId> Identify(const Serving& serving, GrpcServedCall& call,
                                         const PeerCaller& self) {
-  SLIP_RETURN_IF_ERROR(serving.callers->Admit(context, kAccess, *serving.gate).status());
-  SLIP_ASSIGN_OR_RETURN(const PeerCaller opener, CallerOf(context));
+  SLIP_RETURN_IF_ERROR(call.Authorize());
+  SLIP_RETURN_IF_ERROR(serving.gate->Enter().status());
+  SLIP_ASSIGN_OR_RETURN(const PeerCaller opener, CallerOf(call.context()));
   SLIP_RETURN_IF_ERROR(gossip::CheckCluster(self.cluster_name, opener.cluster_name));
   if (opener.node_id != 0) return opener.node_id;
   return base::WithReason(absl::InvalidArgumentError("a back channel must say whose it is"),
@@ -66,7 +65,7 @@ class BackChannels::Afterwards {
 class BackChannels::Stream final : public Reactor {
  public:
   Stream(BackChannels* owner, const Serving* serving, grpc::CallbackServerContext* context)
-      : owner_(*owner), serving_(*serving), context_(context) {}
+      : owner_(*owner), grpc_call_(serving, context, Method::kBackChannel) {}
 
   void Open(gossip::NodeId node) {
     owner_.mutex_.AssertHeld();
@@ -140,7 +139,8 @@ class BackChannels::Stream final : public Reactor {
     writing_ ? Cancel() : FinishAfterwards(afterwards);
   }
 
-  void Cancel() { context_->TryCancel(); }
+  GrpcServedCall& grpc_call() { return grpc_call_; }
+  void Cancel() { grpc_call_.context().TryCancel(); }
 
   void OnReadDone(bool ok) override {
     Afterwards afterwards;
@@ -185,7 +185,7 @@ class BackChannels::Stream final : public Reactor {
  private:
   // A stream outlives certificates: it ends when that of its opener counts no more.
   absl::Status CheckOpener(Afterwards& afterwards) {
-    const absl::Status status = serving_.callers->Check(*context_, kAccess);
+    const absl::Status status = grpc_call_.Recheck();
     if (status.ok()) return status;
     End(absl::UnavailableError(absl::StrCat("its back channel is closed, as ", status.message())),
         afterwards);
@@ -203,15 +203,12 @@ class BackChannels::Stream final : public Reactor {
   }
 
   void FinishAfterwards(Afterwards& afterwards) {
-    afterwards.Add([this, status = status_] {
-      serving_.metrics->AddUntimed(Method::kBackChannel, status.code());
-      Finish(serving_.Conclude(context_, Method::kBackChannel, status));
-    });
+    afterwards.Add(
+        [this, status = status_] { Finish(grpc_call_.Conclude(status, Timing::kNone)); });
   }
 
   BackChannels& owner_;
-  const Serving& serving_;
-  grpc::CallbackServerContext* const context_;
+  GrpcServedCall grpc_call_;
   gossip::NodeId node_ = 0;            // 0: it was refused.
   absl::Status status_;                // Not OK: it has ended.
   std::map<uint64_t, Pending> calls_;  // By id, which is the order in which they are sent.
@@ -225,8 +222,8 @@ class BackChannels::Stream final : public Reactor {
 
 BackChannels::Reactor* BackChannels::Take(const Serving* serving,
                                           grpc::CallbackServerContext* context) {
-  const absl::StatusOr<gossip::NodeId> node = Identify(*serving, *context, self_);
   auto* const stream = new Stream(this, serving, context);
+  const absl::StatusOr<gossip::NodeId> node = Identify(*serving, stream->grpc_call(), self_);
   Afterwards afterwards;
   absl::MutexLock lock(&mutex_);
   streams_.insert(stream);

@@ -10,6 +10,8 @@
 #include "absl/types/optional.h"
 #include "base/status_macros.h"
 #include "node/rpc/caller_metadata.h"
+#include "node/rpc/grpc_served_call.h"
+#include "node/rpc/grpc_status.h"
 #include "node/rpc/unary_call.h"
 #include "node/service/field_error.h"
 #include "node/threads/real_clock.h"
@@ -18,7 +20,6 @@
 namespace slipstream::node {
 namespace {
 
-constexpr Access kPushAccess = TraitsOf(Method::kPushStream).access;
 // Of one stream. Further pushes wait in the network.
 constexpr size_t kUnansweredMax = 32;
 
@@ -46,10 +47,12 @@ absl::StatusOr<grpc::ByteBuffer> ApplyPush(const Serving& serving,
 class IncomingPushes final : public PushStreamReactor {
  public:
   IncomingPushes(const Serving* serving, grpc::CallbackServerContext* context)
-      : serving_(*serving), context_(context), caller_(CallerOf(*context)) {
+      : serving_(*serving),
+        call_(serving, context, Method::kPushStream),
+        caller_(CallerOf(*context)) {
     mutex_.Lock();
-    status_ = serving_.callers->Check(*context, kPushAccess);
-    if (!status_.ok()) serving_.metrics->AddUntimed(Method::kPushStream, status_.code());
+    status_ = call_.Authorize();
+    is_refused_ = !status_.ok();
     AdvanceAndUnlock();
   }
 
@@ -82,7 +85,7 @@ class IncomingPushes final : public PushStreamReactor {
   void Begin(Push& push) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
     push.message.Swap(&request_);
     if (const absl::Status status = Submit(push); !status.ok()) {
-      serving_.metrics->AddUntimed(Method::kPushRecords, status.code());
+      serving_.records->metrics.AddUntimed(Method::kPushRecords, status.code());
       push.outcome = status;
       reads_no_more_ = true;
       return;
@@ -91,8 +94,8 @@ class IncomingPushes final : public PushStreamReactor {
   }
 
   absl::Status Submit(Push& push) {
-    SLIP_ASSIGN_OR_RETURN(push.ticket,
-                          serving_.callers->Admit(*context_, kPushAccess, *serving_.gate));
+    SLIP_RETURN_IF_ERROR(call_.Recheck());
+    SLIP_ASSIGN_OR_RETURN(push.ticket, serving_.gate->Enter());
     SLIP_RETURN_IF_ERROR(push.ticket.AddBytes(push.message.Length()));
     return serving_.workers->Submit([this, &push] { Apply(push); });
   }
@@ -112,8 +115,8 @@ class IncomingPushes final : public PushStreamReactor {
   }
 
   void Conclude(Push& push, const absl::Status& status) ABSL_LOCKS_EXCLUDED(mutex_) {
-    serving_.metrics->Add(Method::kPushRecords,
-                          {.code = status.code(), .duration = SteadyNow() - push.began_at});
+    serving_.records->metrics.Add(Method::kPushRecords,
+                                  {.code = status.code(), .duration = SteadyNow() - push.began_at});
     mutex_.Lock();
     push.outcome = status;
     AdvanceAndUnlock();
@@ -134,11 +137,15 @@ class IncomingPushes final : public PushStreamReactor {
     const bool finishes = !takes_more && pushes_.empty() && !std::exchange(is_finished_, true);
     const absl::Status status = status_;
     mutex_.Unlock();
-    if (finishes) Finish(serving_.Conclude(context_, Method::kPushStream, status));
+    if (!finishes) return;
+    // Of a stream that was let in, each push is counted as a call.
+    Finish(is_refused_ ? call_.Conclude(status, Timing::kNone)
+                       : ToGrpcStatus(status, &call_.context()));
   }
 
   const Serving& serving_;
-  grpc::CallbackServerContext* const context_;
+  GrpcServedCall call_;
+  bool is_refused_ = false;
   // Read once: gRPC builds its map of metadata at the first look, without a lock.
   const absl::StatusOr<PeerCaller> caller_;
   grpc::ByteBuffer request_;  // Of gRPC while `is_reading_`.

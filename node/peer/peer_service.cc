@@ -8,12 +8,12 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "node/calls/method.h"
 #include "node/peer/back_channels.h"
 #include "node/peer/incoming_pushes.h"
 #include "node/replica/peer_messages.h"
 #include "node/rpc/caller_metadata.h"
 #include "node/rpc/unary_call.h"
-#include "node/service/method.h"
 #include "node/service/serial_call.h"
 #include "node/wire/wire.h"
 #include "slipstream/v1/peer.grpc.pb.h"

@@ -107,7 +107,8 @@ TEST_F(PushStreamsTest, EachPushGetsItsOwnAnswerAndCountsAsACall) {
   std::vector<std::future<absl::StatusOr<uint64_t>>> answers;
   for (uint64_t count = 50; count > 0; --count) answers.push_back(Send(count));
   for (uint64_t i = 0; i < 50; ++i) EXPECT_EQ(answers[i].get().value(), 50 - i);
-  EXPECT_EQ(peer.server().serving().metrics->Read(Method::kPushRecords).operation_count, 50u);
+  EXPECT_EQ(peer.server().serving().records->metrics.Read(Method::kPushRecords).operation_count,
+            50u);
 }
 
 TEST_F(PushStreamsTest, PushesShareAStreamUntilTheNextFollowsIt) {

@@ -6,6 +6,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "merkle/tree.h"
+#include "node/calls/method.h"
 #include "node/replica/replica.h"
 #include "node/report/change_call.h"
 #include "node/report/explain_call.h"
@@ -13,7 +14,6 @@
 #include "node/report/node_report.h"
 #include "node/report/root_call.h"
 #include "node/rpc/unary_call.h"
-#include "node/service/method.h"
 #include "node/service/operation.h"
 #include "node/wire/wire_values.h"
 #include "slipstream/v1/admin.grpc.pb.h"
@@ -31,7 +31,8 @@ class AdminService final : public v1::AdminService::CallbackService {
   grpc::ServerUnaryReactor* Status(grpc::CallbackServerContext* context, const v1::StatusRequest*,
                                    v1::StatusResponse* response) override {
     return StartCall(serving_, context, Method::kStatus, 0, [this, response](UnaryCall* call) {
-      *response = ReportStatus(serving_);
+      *response =
+          call->grants().is_limited() ? ReportShortStatus(serving_) : ReportStatus(serving_);
       call->FinishWith(absl::OkStatus());
     });
   }
@@ -91,6 +92,7 @@ class AdminService final : public v1::AdminService::CallbackService {
                                          const v1::SaveSnapshotRequest* request,
                                          v1::SaveSnapshotResponse* response) override {
     return StartSlowCall(serving_, context, Method::kSaveSnapshot, 0, [=, this](UnaryCall* call) {
+      call->LogAction();
       const absl::StatusOr<storage::SavedSnapshot> saved =
           serving_.snapshots->Save(request->directory(), OrderSnapshot(serving_, request->force()));
       if (saved.ok()) *response = ReportSnapshot(serving_, *saved);

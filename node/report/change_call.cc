@@ -102,6 +102,7 @@ void AnswerChangeMembers(const Serving& serving, const v1::ChangeMembersRequest&
                          UnaryCall* call, v1::ChangeMembersResponse* response) {
   absl::StatusOr<gossip::Order> order = OrderOf(request);
   if (!order.ok()) return call->FinishWith(order.status());
+  if (!request.dry_run()) call->LogAction();
   Replica& replica = *serving.replica;
   const storage::EngineStats stats = replica.engine().stats();
   response->set_key_count(TotalsOf(replica.store(), stats).found_count());

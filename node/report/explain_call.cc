@@ -45,6 +45,8 @@ class Question {
   void TakeAnswer(const absl::StatusOr<PeerResponse>& answer, v1::KeyCopy& copy) {
     if (absl::IsUnimplemented(answer.status()))
       return copy.set_error("it runs a version that cannot say");
+    // A cause may name the hash of a foreign key.
+    if (!answer.ok() && call_->grants().is_limited()) return copy.set_error("it gives no answer");
     if (!answer.ok()) return copy.set_error(absl::Utf8SafeCHexEscape(answer.status().message()));
     const auto& told = std::get<ReadVersionsResponse>(*answer);
     if (told.versions.size() != 1) return copy.set_error("its answer does not fit the question");
@@ -71,6 +73,8 @@ void Explain(const Serving& serving, absl::string_view key, absl::Duration timeo
              v1::ExplainResponse* response) {
   Replica& replica = *serving.replica;
   if (const absl::Status status = CheckKeySize(key, replica.options().storage.limits); !status.ok())
+    return call->FinishWith(status);
+  if (const absl::Status status = call->grants().CheckKey(key, Access::kRead); !status.ok())
     return call->FinishWith(status);
   const ReadVersionsRequest request{.key_ids = {base::KeyIdOf(key)}};
   const auto question = std::make_shared<Question>(call, response);

@@ -16,9 +16,10 @@
 #include "base/digest.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
+#include "node/calls/method.h"
 #include "node/report/node_report.h"
+#include "node/rpc/grpc_served_call.h"
 #include "node/service/field_error.h"
-#include "node/service/method.h"
 #include "node/threads/real_clock.h"
 #include "node/threads/snapshot_saver.h"
 #include "storage/engine.h"
@@ -76,7 +77,9 @@ class FetchCall final : public FetchReactor, public DrainableStream, public Watc
  public:
   FetchCall(const Serving* serving, grpc::CallbackServerContext* context,
             std::atomic<int>* pin_count)
-      : serving_(*serving), context_(context), pin_count_(*pin_count) {}
+      : serving_(*serving),
+        call_(serving, context, Method::kFetchSnapshot),
+        pin_count_(*pin_count) {}
 
   void Start() {
     const absl::Status status = Enter();
@@ -103,7 +106,7 @@ class FetchCall final : public FetchReactor, public DrainableStream, public Watc
   void Drain() override { End(DrainingError()); }
 
   void CheckCaller() override {
-    if (const absl::Status status = CheckAccess(); !status.ok()) End(status);
+    if (const absl::Status status = call_.Recheck(); !status.ok()) End(status);
   }
 
   void HandleSilence(absl::Duration now, absl::Duration idle_timeout) override {
@@ -111,7 +114,7 @@ class FetchCall final : public FetchReactor, public DrainableStream, public Watc
       absl::MutexLock lock(&mutex_);
       if (turn_ == Turn::kWork || turn_ == Turn::kOver || now - turn_at_ < idle_timeout) return;
     }
-    context_->TryCancel();
+    call_.context().TryCancel();
   }
 
   void OnDone() override {
@@ -126,15 +129,13 @@ class FetchCall final : public FetchReactor, public DrainableStream, public Watc
   using Work = absl::StatusOr<Turn> (FetchCall::*)();
 
   absl::Status Enter() {
-    SLIP_ASSIGN_OR_RETURN(ticket_, serving_.callers->Admit(*context_, kAccess, *serving_.gate));
+    SLIP_RETURN_IF_ERROR(call_.Admit(*serving_.gate));
     return serving_.listings->Add(this);
   }
 
-  absl::Status CheckAccess() const { return serving_.callers->Check(*context_, kAccess); }
-
   void Submit(Work work) {
     const absl::Status status = serving_.workers->Submit([this, work] {
-      const absl::Status access = CheckAccess();
+      const absl::Status access = call_.Recheck();
       const absl::StatusOr<Turn> next = access.ok() ? (this->*work)() : access;
       Pass(next.value_or(Turn::kOver), next.status());
     });
@@ -163,6 +164,7 @@ class FetchCall final : public FetchReactor, public DrainableStream, public Watc
     }
     SLIP_ASSIGN_OR_RETURN(
         pinned_, serving_.snapshots->Pin(OrderSnapshot(serving_, request_.begin().force())));
+    call_.LogAction();
     storage::SnapshotPlan plan =
         storage::PlanSnapshot(pinned_->source, {.node_name = serving_.replica->options().name,
                                                 .now = pinned_->created_at,
@@ -170,7 +172,8 @@ class FetchCall final : public FetchReactor, public DrainableStream, public Watc
     if (!pinned_->was_forced) plan.root = RootOf(*serving_.replica, pinned_->source);
     *response_.mutable_plan() = PlanToProto(plan);
     // A chunk is in the buffer, in the response, and on its way.
-    SLIP_RETURN_IF_ERROR(ticket_.HoldBytes(std::max(response_.ByteSizeLong(), 3 * kChunkBytes)));
+    SLIP_RETURN_IF_ERROR(
+        call_.ticket().HoldBytes(std::max(response_.ByteSizeLong(), 3 * kChunkBytes)));
     buffer_.emplace(kChunkBytes);
     return Turn::kWrite;
   }
@@ -240,20 +243,14 @@ class FetchCall final : public FetchReactor, public DrainableStream, public Watc
       absl::MutexLock lock(&mutex_);
       return *end_;
     }();
-    serving_.metrics->Add(Method::kFetchSnapshot,
-                          {.code = status.code(), .duration = SteadyNow() - began_at_});
-    Finish(serving_.Conclude(context_, Method::kFetchSnapshot, status));
+    Finish(call_.Conclude(status, Timing::kDuration));
   }
 
-  static constexpr Access kAccess = TraitsOf(Method::kFetchSnapshot).access;
-
   const Serving& serving_;
-  grpc::CallbackServerContext* const context_;
+  GrpcServedCall call_;
   std::atomic<int>& pin_count_;
-  const absl::Duration began_at_ = SteadyNow();
 
   // Of whoever has the turn.
-  CallGate::Ticket ticket_;
   v1::FetchSnapshotRequest request_;
   v1::FetchSnapshotResponse response_;
   bool is_counted_ = false;  // In `pin_count_`.

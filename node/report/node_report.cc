@@ -129,11 +129,13 @@ v1::MemoryForecast ForecastMemory(const storage::EngineStats& stats, uint64_t li
   return message;
 }
 
-// How much room there is for more clients, and for more data.
-void ReportRoom(const Serving& serving, v1::StatusResponse& message) {
+void ReportConnections(const Serving& serving, v1::StatusResponse& message) {
   const ConnectionAcceptor::Use connections = serving.connections->CountConnections();
   message.set_connection_count(connections.open_count);
   message.set_connection_room_count(connections.room_count);
+}
+
+void ReportDisk(const Serving& serving, v1::StatusResponse& message) {
   std::error_code error;
   const std::filesystem::space_info space = std::filesystem::space(serving.data_directory, error);
   if (error) return;
@@ -327,7 +329,30 @@ v1::StatusResponse ReportStatus(const Serving& serving) {
   AddKeyIndex(stats, replica.options().storage, message);
   message.set_tree_difference_count(replica.tree_difference_count());
   *message.mutable_memory_forecast() = ForecastMemory(stats, keys.live_count, replica);
-  ReportRoom(serving, message);
+  ReportConnections(serving, message);
+  ReportDisk(serving, message);
+  return message;
+}
+
+v1::StatusResponse ReportShortStatus(const Serving& serving) {
+  Replica& replica = *serving.replica;
+  v1::StatusResponse message;
+  message.set_node_name(replica.options().name);
+  message.set_program_version(std::string(base::kProgramVersion));
+  const v1::EpochStatus epoch = ToProto(replica.cluster().epoch);
+  message.mutable_epoch()->set_role(epoch.role());
+  message.mutable_epoch()->set_phase(epoch.phase());
+  // In fixed words, as the causes may name keys.
+  v1::ReplicationStatus& replication = *message.mutable_replication();
+  replication.set_catching_up(replica.heartbeat().is_catching_up);
+  if (!replica.VoteProblem().empty()) replication.set_vote_problem("this node does not vote");
+  if (!replica.CheckLevel(gossip::Level::kQuorum).ok()) {
+    replication.set_quorum_problem("this node cannot serve the level quorum");
+  }
+  if (!CheckFitForBackup(replica, WallNow()).ok()) {
+    message.mutable_backup()->set_problem("this node may lack writes of the others");
+  }
+  ReportDisk(serving, message);
   return message;
 }
 

@@ -21,6 +21,8 @@ namespace slipstream::node {
 // All functions here are thread-safe.
 
 v1::StatusResponse ReportStatus(const Serving& serving);
+// For a caller that is limited to prefixes: only what it takes to choose a node.
+v1::StatusResponse ReportShortStatus(const Serving& serving);
 // `self` is this node now.
 v1::MembersResponse ReportMembers(const Serving& serving, const NodeSummary& self);
 

@@ -5,7 +5,6 @@
 
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
-#include "base/status_macros.h"
 #include "grpc/grpc_security_constants.h"
 #include "grpcpp/security/auth_context.h"
 #include "node/rpc/caller_metadata.h"
@@ -22,18 +21,6 @@ absl::string_view PropertyOf(const grpc::AuthContext& connection, const char* na
 }
 
 }  // namespace
-
-absl::Status Callers::Check(const grpc::CallbackServerContext& context, Access access) const {
-  if (security_ == nullptr) return absl::OkStatus();
-  SLIP_ASSIGN_OR_RETURN(const Identity identity, Identify(context));
-  return CheckAccess(identity, access);
-}
-
-absl::StatusOr<CallGate::Ticket> Callers::Admit(const grpc::CallbackServerContext& context,
-                                                Access access, CallGate& gate) const {
-  SLIP_RETURN_IF_ERROR(Check(context, access));
-  return gate.Enter();
-}
 
 absl::StatusOr<Identity> Callers::Identify(const grpc::CallbackServerContext& context) const {
   const std::shared_ptr<const grpc::AuthContext> connection = context.auth_context();

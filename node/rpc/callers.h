@@ -1,11 +1,10 @@
-// Callers: who makes the calls, by the certificates of their connections, and what they may do.
+// Callers: who makes the calls, by the certificates of their connections.
 #ifndef SLIPSTREAM_NODE_RPC_CALLERS_H_
 #define SLIPSTREAM_NODE_RPC_CALLERS_H_
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "grpcpp/server_context.h"
-#include "node/threads/call_gate.h"
 #include "node/tls/identity.h"
 #include "node/tls/transport_security.h"
 
@@ -21,21 +20,14 @@ class Callers {
   // `security` must outlive this; null: nothing is encrypted, and everybody may do everything.
   explicit Callers(const TransportSecurity* security) : security_(security) {}
 
-  // OK if who makes the call may do what needs `access`. PERMISSION_DENIED (ACCESS_DENIED) if the
-  // role does not allow it, UNAUTHENTICATED (ACCESS_DENIED) if the certificate does not count any
+  // Only with a security. UNAUTHENTICATED (ACCESS_DENIED) if the certificate does not count any
   // more: connections outlive that.
-  absl::Status Check(const grpc::CallbackServerContext& context, Access access) const;
-
-  // Check, and a ticket of `gate`. The way in for every call.
-  absl::StatusOr<CallGate::Ticket> Admit(const grpc::CallbackServerContext& context, Access access,
-                                         CallGate& gate) const;
+  absl::StatusOr<Identity> Identify(const grpc::CallbackServerContext& context) const;
 
   // Null: there is none.
   const TransportSecurity* security() const { return security_; }
 
  private:
-  absl::StatusOr<Identity> Identify(const grpc::CallbackServerContext& context) const;
-
   const TransportSecurity* const security_;
 };
 

@@ -8,7 +8,6 @@
 #include "gossip/marks/token.h"
 #include "node/service/command_run.h"
 #include "node/service/field_error.h"
-#include "node/service/range_mark.h"
 #include "node/wire/wire_values.h"
 
 namespace slipstream::node {
@@ -38,26 +37,18 @@ absl::Status GrpcConsistency::ReadLevel(v1::Level level, Use use, Keys keys) {
   return absl::OkStatus();
 }
 
-absl::Status GrpcConsistency::ReadToken(absl::string_view text) {
-  SLIP_RETURN_IF_ERROR(SetToken(text));
-  const base::Version range_mark{given().Of(kRangeActor), kRangeActor};
-  if (range_mark.hlc == 0) return absl::OkStatus();
-  gossip::Token writes = given();
-  writes.RemoveThrough(range_mark);
-  return SetToken(ToString(writes));
-}
-
 void GrpcConsistency::AddTrailers(const absl::Status& status) const {
   if (absl::IsNotFound(status)) {
     const std::string token = TokenText();
-    if (token.size() <= kTrailerBytesMax) context_.AddTrailingMetadata(kTokenMetadata, token);
+    if (token.size() <= kTrailerBytesMax)
+      call_.context().AddTrailingMetadata(kTokenMetadata, token);
   } else if (!status.ok() && last_written().hlc != 0) {
-    context_.AddTrailingMetadata(kVersionMetadata, base::ToString(last_written()));
+    call_.context().AddTrailingMetadata(kVersionMetadata, base::ToString(last_written()));
   }
 }
 
 absl::Time GrpcConsistency::deadline() const {
-  const auto deadline = context_.deadline();
+  const auto deadline = call_.context().deadline();
   return deadline == deadline.max() ? absl::InfiniteFuture() : absl::FromChrono(deadline);
 }
 

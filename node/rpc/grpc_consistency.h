@@ -12,8 +12,9 @@
 #include "gossip/marks/heartbeat.h"
 #include "gossip/marks/level.h"
 #include "grpcpp/server_context.h"
+#include "node/calls/method.h"
+#include "node/rpc/grpc_served_call.h"
 #include "node/service/consistency.h"
-#include "node/service/method.h"
 #include "node/service/service.h"
 #include "node/threads/call_gate.h"
 #include "slipstream/v1/kv.pb.h"
@@ -46,20 +47,19 @@ class GrpcConsistency final : private Client, public Consistency {
  public:
   // All must outlive this object. `ticket` counts what the service holds for the call; a stream
   // that counts its memory by itself gives none.
-  GrpcConsistency(const Service* service, grpc::CallbackServerContext* context,
+  GrpcConsistency(const Service* service, const GrpcServedCall* call,
                   CallGate::Ticket* ticket = nullptr)
-      : Consistency(service, this), context_(*context), ticket_(ticket) {}
+      : Consistency(service, this), call_(*call), ticket_(ticket) {}
 
   // INVALID_ARGUMENT: MESSAGE_INVALID for what is no level, or no token; SERIAL_ONE_KEY for the
   // level SERIAL in a call of many keys.
   absl::Status ReadLevel(v1::Level level, Use use, Keys keys = Keys::kMany);
-  absl::Status ReadToken(absl::string_view text);  // Leaves out a watch's range mark.
   template <typename Request>
   absl::Status Read(const Request& request, Use use, Keys keys = Keys::kMany) {
     if constexpr (requires { request.level(); }) {
       SLIP_RETURN_IF_ERROR(ReadLevel(request.level(), use, keys));
     }
-    return ReadToken(request.token());
+    return SetToken(request.token());
   }
 
   // Sets those of token, level and superseded that `response` has.
@@ -76,14 +76,15 @@ class GrpcConsistency final : private Client, public Consistency {
   void AddTrailers(const absl::Status& status) const;
 
  private:
+  const Grants& grants() const override { return call_.grants(); }
   absl::Time deadline() const override;
-  bool is_gone() const override { return context_.IsCancelled(); }
+  bool is_gone() const override { return call_.context().IsCancelled(); }
   absl::Status Hold(size_t bytes) override {
     return ticket_ == nullptr ? absl::OkStatus() : ticket_->AddBytes(bytes);
   }
   void Describe(const gossip::Superseded& superseded, v1::Superseded& message) const;
 
-  grpc::CallbackServerContext& context_;
+  const GrpcServedCall& call_;
   CallGate::Ticket* const ticket_;
 };
 

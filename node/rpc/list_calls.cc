@@ -1,9 +1,7 @@
 #include "node/rpc/list_calls.h"
 
-#include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <limits>
 #include <memory>
 #include <utility>
 
@@ -12,12 +10,14 @@
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
 #include "base/status_macros.h"
+#include "node/calls/method.h"
 #include "node/replica/replica.h"
-#include "node/rpc/list_request.h"
+#include "node/rpc/operations.h"
 #include "node/rpc/paged_stream.h"
 #include "node/rpc/unary_call.h"
-#include "node/service/method.h"
+#include "node/service/list_request.h"
 #include "node/service/range_delete.h"
+#include "node/service/range_reads.h"
 #include "node/service/step_size.h"
 #include "node/threads/call_gate.h"
 #include "node/threads/real_clock.h"
@@ -32,36 +32,30 @@ class ListStream final : public PagedStream<v1::ListRequest, v1::ListResponse> {
   using PagedStream::PagedStream;
 
  private:
-  absl::Status Prepare(const v1::ListRequest& request) override {
-    SLIP_ASSIGN_OR_RETURN(options_, ListOptionsOf(request, limits()));
-    if (request.limit() != 0) items_left_ = request.limit();
-    list_.emplace(serving().replica->List(options_));
+  absl::Status Prepare(const v1::ListRequest& message) override {
+    SLIP_ASSIGN_OR_RETURN(const ListRequest request, ListRequestOf(message));
+    SLIP_ASSIGN_OR_RETURN(ListRun list, ListRun::Open(&consistency(), request));
+    list_.emplace(std::move(list));
     return absl::OkStatus();
   }
 
   absl::StatusOr<CallStep> Make(size_t visited_max, v1::ListResponse& response) override {
-    ListBounds bounds;
-    bounds.items_max = std::min<uint64_t>(items_left_, bounds.items_max);
-    bounds.visited_max = visited_max;
-    SLIP_ASSIGN_OR_RETURN(ListPage page, list_->Next(bounds, WallNow()));
+    SLIP_ASSIGN_OR_RETURN(ListRun::Page page, list_->Next(visited_max));
     for (ListItem& listed : page.items) {
       v1::ScanResponse::Item& item = *response.add_items();
       item.set_key(std::move(listed.key));
-      if (options_.detail == ListDetail::kKeys) continue;
+      if (list_->detail() == ListDetail::kKeys) continue;
       item.set_value(std::move(listed.value));
       *item.mutable_version() = ToProto(listed.version);
       item.set_expires_at_ms(listed.expires_at_ms);
     }
-    items_left_ -= page.items.size();
-    if (!page.is_last) response.set_next_page_token(ListTokenOf(options_, page.last_key));
-    return CallStep{.lsn = page.lsn, .is_last = page.is_last || items_left_ == 0};
+    response.set_next_page_token(std::move(page.next_page_token));
+    return page.step;
   }
 
   size_t kept_bytes() const override { return list_->memory_bytes(); }
 
-  ListOptions options_;
-  absl::optional<ReplicaList> list_;
-  uint64_t items_left_ = std::numeric_limits<uint64_t>::max();
+  absl::optional<ListRun> list_;
 };
 
 class DeleteRangeStream final
@@ -71,12 +65,14 @@ class DeleteRangeStream final
 
  private:
   absl::Status Prepare(const v1::DeleteRangeRequest& request) override {
-    SLIP_ASSIGN_OR_RETURN(storage::ListRange range, DeletedRangeOf(request.range(), limits()));
-    deletion_.emplace(&consistency(), std::move(range));
+    SLIP_ASSIGN_OR_RETURN(RangeDelete deletion,
+                          RangeDelete::Open(&consistency(), RangeRequestOf(request.range())));
+    deletion_.emplace(std::move(deletion));
     return absl::OkStatus();
   }
 
   absl::StatusOr<CallStep> Make(size_t visited_max, v1::DeleteRangeResponse& response) override {
+    if (!std::exchange(has_begun_, true)) call().LogAction();
     SLIP_ASSIGN_OR_RETURN(const CallStep step, deletion_->Next(visited_max));
     response.set_deleted_count(deletion_->deleted_count());
     return step;
@@ -85,29 +81,30 @@ class DeleteRangeStream final
   size_t kept_bytes() const override { return deletion_->memory_bytes(); }
 
   absl::optional<RangeDelete> deletion_;
+  bool has_begun_ = false;
 };
 
 // A Count that is under way.
-struct CountRun {
-  KeyCount count;
+struct Counting {
+  CountRun count;
   v1::CountResponse* response;
   StepSize step_size = {};
 };
 
 // Counts on, a step at a time: in between, others get their turn on the workers.
-void CountOn(const Serving& serving, UnaryCall* call, std::unique_ptr<CountRun> run) {
+void CountOn(const Serving& serving, UnaryCall* call, std::unique_ptr<Counting> run) {
   Continue(*serving.workers, call, [&serving, run = std::move(run)](UnaryCall* counting) mutable {
     if (counting->is_cancelled()) {
       return counting->FinishWith(absl::CancelledError("the client is gone"));
     }
     if (serving.gate->draining()) return counting->FinishWith(DrainingError());
     const absl::Duration begin = SteadyNow();
-    const absl::StatusOr<bool> is_over = run->count.Step(run->step_size.visited_max(), WallNow());
+    const absl::StatusOr<CallStep> step = run->count.Next(run->step_size.visited_max());
     run->step_size.Adapt(SteadyNow() - begin);
-    if (!is_over.ok()) return counting->FinishWith(is_over.status());
-    if (!*is_over) return CountOn(serving, counting, std::move(run));
+    if (!step.ok()) return counting->FinishWith(step.status());
+    if (!step->is_last) return CountOn(serving, counting, std::move(run));
     run->response->set_count(run->count.count());
-    counting->consistency().WhenAllReadReached(run->count.lsn(), counting->Answer(run->response));
+    counting->consistency().WhenAllReadReached(step->lsn, counting->Answer(run->response));
   });
 }
 
@@ -132,11 +129,11 @@ grpc::ServerUnaryReactor* StartCount(const Serving* serving, grpc::CallbackServe
   return StartKeyCall(
       *serving, context, Method::kCount, request, 0,
       [serving, &request, response](UnaryCall* call) {
-        absl::StatusOr<storage::ListRange> range =
-            ListRangeOf(request.range(), serving->replica->options().storage.limits);
-        if (!range.ok()) return call->FinishWith(range.status());
-        auto run = std::make_unique<CountRun>(
-            CountRun{.count = serving->replica->Count(*std::move(range)), .response = response});
+        absl::StatusOr<CountRun> count =
+            CountRun::Open(&call->consistency(), RangeRequestOf(request.range()));
+        if (!count.ok()) return call->FinishWith(count.status());
+        auto run =
+            std::make_unique<Counting>(Counting{.count = *std::move(count), .response = response});
         call->consistency().WhenMet([=, run = std::move(run)](const absl::Status& met) mutable {
           met.ok() ? CountOn(*serving, call, std::move(run)) : call->FinishWith(met);
         });

@@ -1,4 +1,4 @@
-#include "node/service/method.h"
+#include "node/calls/method.h"
 
 #include <string>
 #include <vector>

@@ -36,6 +36,23 @@ Operation FieldsOf(const Message& message) {
           .error = ttl.status()};
 }
 
+absl::StatusOr<ListDetail> DetailOf(v1::ListDetail detail) {
+  switch (detail) {
+    case v1::LIST_DETAIL_KEYS:
+      return ListDetail::kKeys;
+    case v1::LIST_DETAIL_VERSIONS:
+      return ListDetail::kVersions;
+    case v1::LIST_DETAIL_UNSPECIFIED:
+    case v1::LIST_DETAIL_VALUES:
+      return ListDetail::kValues;
+    default:
+      return InvalidField(
+          "detail", absl::StrCat(detail, " is none; must be ", v1::LIST_DETAIL_KEYS, " (keys), ",
+                                 v1::LIST_DETAIL_VERSIONS, " (versions) or ",
+                                 v1::LIST_DETAIL_VALUES, " (values)"));
+  }
+}
+
 }  // namespace
 
 absl::StatusOr<Command> CommandOf(const v1::IncrementRequest& request) {
@@ -87,6 +104,20 @@ absl::StatusOr<std::vector<storage::Precondition>> PreconditionsOf(
     preconditions.push_back(*read);
   }
   return preconditions;
+}
+
+RangeRequest RangeRequestOf(const v1::KeyRange& message) {
+  return {.prefix = message.prefix(), .from = message.from(), .to = message.to()};
+}
+
+absl::StatusOr<ListRequest> ListRequestOf(const v1::ListRequest& message) {
+  SLIP_ASSIGN_OR_RETURN(const ListDetail detail, DetailOf(message.detail()));
+  return ListRequest{
+      .range = RangeRequestOf(message.range()),
+      .order = message.reverse() ? storage::KeyOrder::kFalling : storage::KeyOrder::kRising,
+      .detail = detail,
+      .page_token = message.page_token(),
+      .items_max = message.limit()};
 }
 
 }  // namespace slipstream::node

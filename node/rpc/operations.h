@@ -8,6 +8,7 @@
 #include "absl/status/statusor.h"
 #include "google/protobuf/repeated_ptr_field.h"
 #include "node/record/command.h"
+#include "node/service/list_request.h"
 #include "node/service/operation.h"
 #include "slipstream/v1/kv.pb.h"
 #include "storage/options.h"
@@ -30,6 +31,10 @@ absl::StatusOr<Command> CommandOf(const v1::TouchRequest& request);
 // INVALID_ARGUMENT (MESSAGE_INVALID) naming the one that has no condition.
 absl::StatusOr<std::vector<storage::Precondition>> PreconditionsOf(
     const google::protobuf::RepeatedPtrField<v1::Precondition>& messages);
+
+RangeRequest RangeRequestOf(const v1::KeyRange& message);
+// INVALID_ARGUMENT (MESSAGE_INVALID) for a detail that is none.
+absl::StatusOr<ListRequest> ListRequestOf(const v1::ListRequest& message);
 
 }  // namespace slipstream::node
 

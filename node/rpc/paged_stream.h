@@ -14,11 +14,12 @@
 #include "absl/time/time.h"
 #include "grpcpp/server_context.h"
 #include "grpcpp/support/server_callback.h"
+#include "node/calls/call_metrics.h"
+#include "node/calls/method.h"
 #include "node/rpc/callers.h"
 #include "node/rpc/grpc_consistency.h"
+#include "node/rpc/grpc_served_call.h"
 #include "node/rpc/serving.h"
-#include "node/service/call_metrics.h"
-#include "node/service/method.h"
 #include "node/service/step_size.h"
 #include "node/threads/call_gate.h"
 #include "node/threads/client_watch.h"
@@ -36,20 +37,14 @@ class PagedStream : public grpc::ServerWriteReactor<Response>, public WatchedCal
   // `serving` must outlive the call.
   PagedStream(const Serving* serving, grpc::CallbackServerContext* context, Method method)
       : serving_(*serving),
-        context_(context),
-        method_(method),
-        consistency_(serving->service, context) {}
+        call_(serving, context, method),
+        consistency_(serving->service, &call_) {}
 
   void Start(const Request& request) {
-    absl::StatusOr<CallGate::Ticket> ticket =
-        serving_.callers->Admit(*context_, TraitsOf(method_).access, *serving_.gate);
-    absl::Status status = ticket.status();
-    if (status.ok()) {
-      ticket_ = *std::move(ticket);
-      status = serving_.listings->Add(this);
-    }
+    absl::Status status = call_.Admit(*serving_.gate);
+    if (status.ok()) status = serving_.listings->Add(this);
     if (status.ok()) status = Prepare(request);
-    if (status.ok()) status = consistency_.Read(request, UseOf(method_));
+    if (status.ok()) status = consistency_.Read(request, UseOf(call_.method()));
     if (!status.ok()) return FinishWith(status);
     consistency_.WhenMet(
         [this](const absl::Status& met) { met.ok() ? MakeNext() : FinishWith(met); });
@@ -60,7 +55,7 @@ class PagedStream : public grpc::ServerWriteReactor<Response>, public WatchedCal
     Response().Swap(&response_);  // Clear would keep the memory while the stream waits.
     if (!ok) return FinishWith(absl::CancelledError("the client is gone"));
     if (is_last_) return FinishWith(absl::OkStatus());
-    if (const absl::Status status = ticket_.HoldBytes(kept_bytes()); !status.ok()) {
+    if (const absl::Status status = call_.ticket().HoldBytes(kept_bytes()); !status.ok()) {
       return FinishWith(status);
     }
     MakeNext();
@@ -74,7 +69,7 @@ class PagedStream : public grpc::ServerWriteReactor<Response>, public WatchedCal
 
   // A response that the client does not take would keep the call open.
   void HandleSilence(absl::Duration now, absl::Duration idle_timeout) final {
-    if (now - absl::Nanoseconds(sent_at_ns_.load()) >= idle_timeout) context_->TryCancel();
+    if (now - absl::Nanoseconds(sent_at_ns_.load()) >= idle_timeout) call_.context().TryCancel();
   }
 
  protected:
@@ -86,6 +81,7 @@ class PagedStream : public grpc::ServerWriteReactor<Response>, public WatchedCal
   virtual size_t kept_bytes() const { return 0; }
 
   const Serving& serving() const { return serving_; }
+  const GrpcServedCall& call() const { return call_; }
   GrpcConsistency& consistency() { return consistency_; }
   const storage::Limits& limits() const { return serving_.replica->options().storage.limits; }
 
@@ -103,15 +99,14 @@ class PagedStream : public grpc::ServerWriteReactor<Response>, public WatchedCal
     }
     // The client knows how to go on, on another node.
     if (serving_.gate->draining()) return FinishWith(DrainingError());
-    if (const absl::Status status = serving_.callers->Check(*context_, TraitsOf(method_).access);
-        !status.ok()) {
+    if (const absl::Status status = call_.Recheck(); !status.ok()) {
       return FinishWith(status);
     }
     const absl::Duration begin = SteadyNow();
     absl::StatusOr<CallStep> made = Make(step_size_.visited_max(), response_);
     step_size_.Adapt(SteadyNow() - begin);
     if (!made.ok()) return FinishWith(made.status());
-    const absl::Status held = ticket_.HoldBytes(kept_bytes() + response_.ByteSizeLong());
+    const absl::Status held = call_.ticket().HoldBytes(kept_bytes() + response_.ByteSizeLong());
     if (!held.ok()) return FinishWith(held);
     is_last_ = made->is_last;
     consistency_.WhenAllReadReached(made->lsn, [this](const absl::Status& reached) {
@@ -123,17 +118,13 @@ class PagedStream : public grpc::ServerWriteReactor<Response>, public WatchedCal
   }
 
   void FinishWith(const absl::Status& status) {
-    serving_.metrics->Add(method_, {.code = status.code(), .duration = SteadyNow() - began_at_});
     consistency_.AddTrailers(status);
-    this->Finish(serving_.Conclude(context_, method_, status));
+    this->Finish(call_.Conclude(status, Timing::kDuration));
   }
 
   const Serving& serving_;
-  grpc::CallbackServerContext* const context_;
-  const Method method_;
+  GrpcServedCall call_;
   GrpcConsistency consistency_;
-  const absl::Duration began_at_ = SteadyNow();
-  CallGate::Ticket ticket_;
   StepSize step_size_;
   Response response_;  // Being made, or sent.
   bool is_last_ = false;

@@ -18,11 +18,12 @@
 #include "base/status_macros.h"
 #include "google/protobuf/arena.h"
 #include "gossip/marks/level.h"
+#include "node/calls/call_metrics.h"
+#include "node/calls/method.h"
 #include "node/rpc/grpc_consistency.h"
+#include "node/rpc/grpc_served_call.h"
 #include "node/rpc/operations.h"
-#include "node/service/call_metrics.h"
 #include "node/service/group_run.h"
-#include "node/service/method.h"
 #include "node/threads/call_gate.h"
 #include "node/threads/open_streams.h"
 #include "node/threads/real_clock.h"
@@ -68,18 +69,12 @@ class PipelineStream final : public grpc::ServerBidiReactor<v1::PipelineRequest,
                              public DrainableStream {
  public:
   PipelineStream(const Serving* serving, grpc::CallbackServerContext* context)
-      : serving_(*serving), context_(context) {}
+      : serving_(*serving), call_(serving, context, Method::kPipeline) {}
 
   void Start() {
-    absl::StatusOr<CallGate::Ticket> ticket =
-        serving_.callers->Admit(*context_, TraitsOf(Method::kPipeline).access, *serving_.gate);
-    {
+    if (const absl::Status status = call_.Admit(*serving_.gate); !status.ok()) {
       absl::MutexLock lock(&mutex_);
-      if (ticket.ok()) {
-        ticket_ = *std::move(ticket);
-      } else {
-        EndInput(ticket.status());
-      }
+      EndInput(status);
     }
     serving_.streams->Add(this);
     Advance();
@@ -108,11 +103,11 @@ class PipelineStream final : public grpc::ServerBidiReactor<v1::PipelineRequest,
       writing_ = false;
       if (ok) {
         const Group& answered = *groups_.front();
-        serving_.metrics->Add(
+        serving_.records->metrics.Add(
             Method::kPipeline,
             {.duration = SteadyNow() - answered.began_at,
              .operation_count = static_cast<uint64_t>(answered.response.results_size())});
-        ticket_.RemoveBytes(groups_.front()->bytes);
+        call_.ticket().RemoveBytes(groups_.front()->bytes);
         bytes_ -= groups_.front()->bytes;
         groups_.pop_front();
       } else {
@@ -141,8 +136,7 @@ class PipelineStream final : public grpc::ServerBidiReactor<v1::PipelineRequest,
   void CheckCaller() override {
     {
       absl::MutexLock lock(&mutex_);
-      const absl::Status status =
-          serving_.callers->Check(*context_, TraitsOf(Method::kPipeline).access);
+      const absl::Status status = call_.Recheck();
       if (status.ok()) return;
       EndInput(status);
     }
@@ -156,8 +150,7 @@ class PipelineStream final : public grpc::ServerBidiReactor<v1::PipelineRequest,
 
  private:
   struct Group {
-    Group(const Service* service, grpc::CallbackServerContext* context)
-        : consistency(service, context) {}
+    Group(const Service* service, const GrpcServedCall* call) : consistency(service, call) {}
 
     google::protobuf::Arena arena;  // Hundreds of small objects, which leave together.
     v1::PipelineResponse& response =
@@ -181,8 +174,8 @@ class PipelineStream final : public grpc::ServerBidiReactor<v1::PipelineRequest,
     const storage::Limits& limits = serving_.service->limits();
     std::vector<Operation>& operations = next_request_.operations;
     SLIP_ASSIGN_OR_RETURN(operations, OperationsOf(next_request_.message.operations(), limits));
-    SLIP_RETURN_IF_ERROR(serving_.callers->Check(*context_, AccessFor(operations)));
-    return CheckBatch(operations, limits);
+    SLIP_RETURN_IF_ERROR(call_.Recheck(AccessFor(operations)));
+    return GroupRun::Check(operations, *serving_.service, call_.grants());
   }
 
   // Makes the group that was read, if there is one and it shall be run, the one being run; returns
@@ -205,7 +198,7 @@ class PipelineStream final : public grpc::ServerBidiReactor<v1::PipelineRequest,
   void RunGroups() {
     bool has_more = true;
     while (has_more) {
-      auto group = std::make_unique<Group>(serving_.service, context_);
+      auto group = std::make_unique<Group>(serving_.service, &call_);
       const absl::Status status =
           group->consistency.Read(request_.message, Consistency::Use::kWrite);
       GroupRun& run = group->run.emplace(&group->consistency, std::move(request_.operations));
@@ -247,7 +240,7 @@ class PipelineStream final : public grpc::ServerBidiReactor<v1::PipelineRequest,
     {
       absl::MutexLock lock(&mutex_);
       // What was written stands: the answer is sent, but nothing more is run.
-      if (const absl::Status status = ticket_.AddBytes(group->bytes); !status.ok()) {
+      if (const absl::Status status = call_.ticket().AddBytes(group->bytes); !status.ok()) {
         group->bytes = 0;
         EndInput(status);
       }
@@ -321,17 +314,15 @@ class PipelineStream final : public grpc::ServerBidiReactor<v1::PipelineRequest,
       status = status_;
     }
     // A stream is no call: each group is one.
-    if (!status.ok()) serving_.metrics->AddUntimed(Method::kPipeline, status.code());
-    Finish(serving_.Conclude(context_, Method::kPipeline, status));
+    Finish(status.ok() ? grpc::Status::OK : call_.Conclude(status, Timing::kNone));
   }
 
   const Serving& serving_;
-  grpc::CallbackServerContext* const context_;
+  GrpcServedCall call_;   // Its ticket is used under the lock.
   Request request_;       // Of the thread that runs it.
   Request next_request_;  // Of gRPC while it is being read; else under the lock.
 
   absl::Mutex mutex_;
-  CallGate::Ticket ticket_ ABSL_GUARDED_BY(mutex_);
   std::deque<std::unique_ptr<Group>> groups_ ABSL_GUARDED_BY(mutex_);  // Not answered, in order.
   size_t bytes_ ABSL_GUARDED_BY(mutex_) = 0;                           // Theirs.
   size_t undurable_count_ ABSL_GUARDED_BY(mutex_) = 0;                 // Of them.

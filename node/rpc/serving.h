@@ -11,11 +11,10 @@
 #include "absl/types/span.h"
 #include "grpcpp/server_context.h"
 #include "grpcpp/support/status.h"
+#include "node/calls/method.h"
+#include "node/calls/served_call.h"
 #include "node/replica/replica.h"
 #include "node/rpc/callers.h"
-#include "node/service/call_metrics.h"
-#include "node/service/call_traces.h"
-#include "node/service/method.h"
 #include "node/service/service.h"
 #include "node/sockets/connection_acceptor.h"
 #include "node/threads/call_gate.h"
@@ -50,27 +49,16 @@ struct Serving {
   ClientWatch* watchers = nullptr;
   absl::Duration watch_stall_max;  // As that of ServerOptions.
   SnapshotSaver* snapshots = nullptr;
-  CallMetrics* metrics = nullptr;
-  CallTraces* traces = nullptr;
+  CallRecords* records = nullptr;
   ConnectionAcceptor* connections = nullptr;
   std::string listen_address;
   std::string data_directory;
   absl::Duration started_at;  // On the steady clock.
 
-  // As Replica::CommitStream, at the wall clock's time. Also sees to it that what was written gets
-  // to the disk and to the peers.
-  absl::StatusOr<storage::WriteResult> CommitStream(
-      absl::Span<const storage::Precondition> preconditions, storage::WriteStream& stream,
-      storage::Lsn* lsn) const;
-  // As Replica::Answer, likewise.
+  // As Replica::Answer, at the wall clock's time. Also sees to it that what was written gets to the
+  // disk and to the peers.
   absl::StatusOr<PeerResponse> Answer(PeerRequest request, const PeerCaller& caller,
                                       size_t request_bytes, storage::Lsn* lsn) const;
-
-  // Returns what to finish a call with that ends with `status`, and notes it for its trace.
-  // `duration` as in TracedCall.
-  grpc::Status Conclude(grpc::CallbackServerContext* context, Method method,
-                        const absl::Status& status,
-                        absl::Duration duration = absl::ZeroDuration()) const;
 };
 
 }  // namespace slipstream::node

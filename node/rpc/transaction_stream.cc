@@ -1,6 +1,5 @@
 #include "node/rpc/transaction_stream.h"
 
-#include <cstdint>
 #include <utility>
 
 #include "absl/base/thread_annotations.h"
@@ -9,35 +8,22 @@
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
-#include "absl/types/optional.h"
-#include "absl/types/span.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
 #include "base/version.h"
+#include "node/calls/method.h"
 #include "node/rpc/grpc_consistency.h"
+#include "node/rpc/grpc_served_call.h"
 #include "node/rpc/operations.h"
-#include "node/service/call_metrics.h"
-#include "node/service/method.h"
+#include "node/service/transaction_run.h"
 #include "node/threads/call_gate.h"
 #include "node/threads/client_watch.h"
 #include "node/threads/open_streams.h"
 #include "node/threads/real_clock.h"
 #include "node/wire/wire_values.h"
-#include "storage/engine.h"
-#include "storage/engine/write_stream.h"
-#include "storage/entry.h"
-#include "storage/precondition.h"
-#include "storage/transaction/transaction.h"
 
 namespace slipstream::node {
 namespace {
-
-// What became of one step.
-struct Outcome {
-  absl::Status status;
-  storage::Lsn lsn = 0;  // It may be told when this is durable.
-  bool over = false;     // Committed or rolled back.
-};
 
 // One stream. Thread-safe; destroys itself when gRPC is done with it, which is after Finish, which
 // is when no step is being run, waits to be durable or is being answered.
@@ -52,7 +38,9 @@ class TransactionStream final
       public WatchedCall {
  public:
   TransactionStream(const Serving* serving, grpc::CallbackServerContext* context)
-      : serving_(*serving), context_(context), consistency_(serving->service, context) {}
+      : serving_(*serving),
+        call_(serving, context, Method::kTransaction),
+        consistency_(serving->service, &call_) {}
 
   void Start() {
     const absl::Status status = Enter();
@@ -110,7 +98,7 @@ class TransactionStream final
           base::kReasonTransactionIdle));
     }
     // A client that does not take its answer would keep the stream from ending.
-    if (writing) context_->TryCancel();
+    if (writing) call_.context().TryCancel();
     Advance();
   }
 
@@ -121,117 +109,75 @@ class TransactionStream final
   }
 
  private:
+  using Step = TransactionRun::Step;
+  using Outcome = TransactionRun::Outcome;
+
   absl::Status Enter() {
-    SLIP_ASSIGN_OR_RETURN(
-        ticket_,
-        serving_.callers->Admit(*context_, TraitsOf(Method::kTransaction).access, *serving_.gate));
+    SLIP_RETURN_IF_ERROR(call_.Admit(*serving_.gate));
     return serving_.transactions->Add(this);
   }
 
-  // Runs the step that was read when its token and its level allow.
+  // Returns the step that was read, and gives its token or level to `consistency_`.
+  absl::StatusOr<Step> ReadStep() {
+    switch (request_.step_case()) {
+      case v1::TransactionRequest::kBegin:
+        SLIP_RETURN_IF_ERROR(consistency_.SetToken(request_.begin().token()));
+        return Step{.kind = Step::Kind::kBegin};
+      case v1::TransactionRequest::kOperation: {
+        const Operation operation = OperationOf(request_.operation());
+        SLIP_RETURN_IF_ERROR(operation.error);
+        SLIP_RETURN_IF_ERROR(call_.Recheck(AccessFor({operation})));
+        return Step{.operation = operation};
+      }
+      case v1::TransactionRequest::kCommit:
+        SLIP_RETURN_IF_ERROR(call_.Recheck());
+        SLIP_RETURN_IF_ERROR(
+            consistency_.ReadLevel(request_.commit().level(), Consistency::Use::kWrite));
+        return Step{.kind = Step::Kind::kCommit};
+      case v1::TransactionRequest::kRollback:
+        return Step{.kind = Step::Kind::kRollback};
+      default:
+        return InvalidField("step", "is missing");
+    }
+  }
+
   void RunAndSettle() {
-    absl::Status status;
-    if (request_.has_begin()) status = consistency_.ReadToken(request_.begin().token());
-    if (request_.has_commit())
-      status = consistency_.ReadLevel(request_.commit().level(), Consistency::Use::kWrite);
-    if (!writes_) consistency_.DropLevel();
-    if (!status.ok()) return SettleWhenReached({.status = status});
-    consistency_.WhenMet([this](const absl::Status& met) {
-      SettleWhenReached(met.ok() ? Run() : Outcome{.status = met});
-    });
+    absl::StatusOr<Step> step = ReadStep();
+    if (!step.ok()) return SettleWhenReached({.status = step.status()});
+    run_.Take(*std::move(step), [this](Outcome outcome) { SettleWhenReached(std::move(outcome)); });
   }
 
   // The answer to a step leaves when it may.
-  void SettleWhenReached(const Outcome& outcome) {
-    consistency_.WhenReached(outcome.lsn, [this, outcome](const absl::Status& reached) {
+  void SettleWhenReached(Outcome outcome) {
+    v1::TransactionRequest().Swap(&request_);  // Clear would keep its memory.
+    SetResponse(std::move(outcome.read), outcome.versions);
+    if (outcome.status.ok() && !outcome.is_over) {
+      outcome.status = call_.ticket().HoldBytes(run_.memory_bytes() + response_.ByteSizeLong());
+    }
+    auto settle = [this, status = outcome.status,
+                   over = outcome.is_over](const absl::Status& reached) {
       consistency_.Tell(response_);
       {
         absl::MutexLock lock(&mutex_);
         running_ = false;
         active_at_ = SteadyNow();
         // That a commit may stand is told, whatever came meanwhile.
-        if (outcome.over && !reached.ok()) status_ = reached;
-        Settle(reached.ok() ? outcome.status : reached, outcome.over);
+        if (over && !reached.ok()) status_ = reached;
+        Settle(reached.ok() ? status : reached, over);
       }
       Advance();
-    });
+    };
+    consistency_.WhenReached(outcome.lsn, std::move(settle));
   }
 
-  Outcome Run() {
+  void SetResponse(storage::ReadResult read, const Versions& versions) {
     response_.Clear();
-    Outcome outcome;
-    outcome.status = RunStep(&outcome);
-    v1::TransactionRequest().Swap(&request_);  // Clear would keep its memory.
-    if (absl::IsAborted(outcome.status)) {
-      // What a conflict tells of had been appended by now.
-      outcome.lsn = serving_.replica->store().ExposedLsn();
-    }
-    if (outcome.status.ok() && !outcome.over) outcome.status = Hold();
-    return outcome;
-  }
-
-  absl::Status RunStep(Outcome* outcome) {
-    const v1::TransactionRequest::StepCase step = request_.step_case();
-    if (step == v1::TransactionRequest::STEP_NOT_SET) return InvalidField("step", "is missing");
-    if ((step == v1::TransactionRequest::kBegin) == transaction_.has_value()) {
-      return InvalidField("step", "begin must be the first, and the first alone");
-    }
-    switch (step) {
-      case v1::TransactionRequest::kBegin:
-        transaction_.emplace(storage::Transaction::Begin(&serving_.replica->engine(), WallNow()));
-        return absl::OkStatus();
-      case v1::TransactionRequest::kCommit:
-        outcome->over = true;
-        return Commit(&outcome->lsn);
-      case v1::TransactionRequest::kRollback:
-        outcome->over = true;
-        transaction_->Rollback();
-        return absl::OkStatus();
-      default:
-        return RunOperation(OperationOf(request_.operation()), &outcome->lsn);
-    }
-  }
-
-  absl::Status RunOperation(const Operation& operation, storage::Lsn* lsn) {
-    ++operation_count_;
-    SLIP_RETURN_IF_ERROR(CheckForm(operation));
-    SLIP_RETURN_IF_ERROR(serving_.callers->Check(*context_, AccessFor({operation})));
-    if (operation.kind != Operation::Kind::kGet) {
-      writes_ = true;
-      SLIP_ASSIGN_OR_RETURN(const storage::Mutation write, MutationOf(operation, WallNow()));
-      if (operation.kind == Operation::Kind::kDelete) return transaction_->Delete(write.key);
-      return transaction_->Put(write.key, write.value, write.expires_at_ms);
-    }
-    SLIP_ASSIGN_OR_RETURN(storage::ReadResult read, transaction_->Get(operation.key));
-    *lsn = serving_.replica->store().ReleaseLsn(read.lsn);
-    consistency_.NoteRead(read.version);
-    response_.set_found(read.found);
+    for (const base::Version& version : versions) *response_.add_versions() = ToProto(version);
+    if (!read.found) return;
+    response_.set_found(true);
     response_.set_value(std::move(read.value));
-    if (read.found) response_.set_expires_at_ms(read.expires_at_ms);
-    if (read.found && read.version.hlc != 0) *response_.mutable_version() = ToProto(read.version);
-    return absl::OkStatus();
-  }
-
-  absl::Status Commit(storage::Lsn* lsn) {
-    SLIP_ASSIGN_OR_RETURN(
-        const storage::WriteResult written,
-        transaction_->CommitWith([&](absl::Span<const storage::Precondition> preconditions,
-                                     absl::Span<const storage::Mutation> mutations,
-                                     storage::WriteStream* stream) {
-          return stream == nullptr
-                     ? serving_.service->Transact(preconditions, mutations, WallNow(), lsn)
-                     : serving_.CommitStream(preconditions, *stream, lsn);
-        }));
-    consistency_.NoteWritten(written.versions);
-    for (const base::Version& version : written.versions) {
-      *response_.add_versions() = ToProto(version);
-    }
-    return absl::OkStatus();
-  }
-
-  // Counts what the stream holds in memory until its next step.
-  absl::Status Hold() {
-    return ticket_.HoldBytes(transaction_->byte_count() + response_.ByteSizeLong());
+    response_.set_expires_at_ms(read.expires_at_ms);
+    if (read.version.hlc != 0) *response_.mutable_version() = ToProto(read.version);
   }
 
   // Takes note of what became of a step, now that it may be told.
@@ -278,25 +224,19 @@ class TransactionStream final
       finished_ = true;
       status = status_;
     }
-    serving_.metrics->Add(Method::kTransaction, {.code = status.code(),
-                                                 .duration = SteadyNow() - began_at_,
-                                                 .operation_count = operation_count_});
+    call_.set_operation_count(run_.operation_count());
     consistency_.AddTrailers(status);
-    Finish(serving_.Conclude(context_, Method::kTransaction, status));
+    Finish(call_.Conclude(status, Timing::kDuration));
   }
 
   const Serving& serving_;
-  grpc::CallbackServerContext* const context_;
+  GrpcServedCall call_;
   // Of whoever has the turn.
   GrpcConsistency consistency_;
-  bool writes_ = false;
-  CallGate::Ticket ticket_;
   v1::TransactionRequest request_;
   v1::TransactionResponse response_;
-  absl::optional<storage::Transaction> transaction_;
-  uint64_t operation_count_ = 0;
+  TransactionRun run_{&consistency_};
 
-  const absl::Duration began_at_ = SteadyNow();
   absl::Mutex mutex_;
   bool reading_ ABSL_GUARDED_BY(mutex_) = false;
   bool running_ ABSL_GUARDED_BY(mutex_) = false;  // A step, until it may be told.

@@ -12,13 +12,14 @@
 #include "absl/time/time.h"
 #include "grpcpp/server_context.h"
 #include "grpcpp/support/server_callback.h"
+#include "node/calls/call_metrics.h"
+#include "node/calls/call_traces.h"
+#include "node/calls/method.h"
 #include "node/rpc/caller_metadata.h"
 #include "node/rpc/callers.h"
 #include "node/rpc/grpc_consistency.h"
+#include "node/rpc/grpc_served_call.h"
 #include "node/rpc/serving.h"
-#include "node/service/call_metrics.h"
-#include "node/service/call_traces.h"
-#include "node/service/method.h"
 #include "node/threads/call_gate.h"
 #include "node/threads/commit_queue.h"
 #include "node/threads/real_clock.h"
@@ -26,32 +27,22 @@
 namespace slipstream::node {
 
 // Destroys itself when gRPC is done with it. Thread-compatible.
-class UnaryCall final : public grpc::ServerUnaryReactor {
+class UnaryCall final : public grpc::ServerUnaryReactor, public GrpcServedCall {
  public:
-  UnaryCall(const Serving* serving, grpc::CallbackServerContext* context, Method method,
-            CallGate::Ticket ticket)
-      : serving_(serving),
-        context_(context),
-        method_(method),
-        ticket_(std::move(ticket)),
-        consistency_(serving->service, context, &ticket_) {}
+  UnaryCall(const Serving* serving, grpc::CallbackServerContext* context, Method method)
+      : GrpcServedCall(serving, context, method),
+        serving_(serving),
+        consistency_(serving->service, this, &ticket()) {}
 
   GrpcConsistency& consistency() { return consistency_; }
 
   // Counts `bytes` that the call holds until its end: see CallGate.
-  absl::Status AddBytes(size_t bytes) { return ticket_.AddBytes(bytes); }
-
-  // Says that the call holds several operations, for the metrics.
-  void set_operation_count(size_t count) { operation_count_ = count; }
+  absl::Status AddBytes(size_t bytes) { return ticket().AddBytes(bytes); }
 
   // Ends the call; it must not be touched afterwards.
   void FinishWith(const absl::Status& status) {
-    const absl::Duration duration = SteadyNow() - began_at_;
-    serving_->metrics->Add(
-        method_,
-        {.code = status.code(), .duration = duration, .operation_count = operation_count_});
     consistency_.AddTrailers(status);
-    Finish(serving_->Conclude(context_, method_, status, duration));
+    Finish(Conclude(status, Timing::kLatency));
   }
 
   // Ends the call with `status` when what it speaks of is durable, or with why it will not be.
@@ -85,7 +76,7 @@ class UnaryCall final : public grpc::ServerUnaryReactor {
   }
 
   // What to pass on to calls that are made for this one; may be empty.
-  std::string traceparent() const { return SoundTraceparent(MetadataOf(*context_, kTraceparent)); }
+  std::string traceparent() const { return SoundTraceparent(MetadataOf(context(), kTraceparent)); }
 
   // Whether the client is gone, so that nobody waits for the rest of a long call.
   bool is_cancelled() const { return cancelled_.load(std::memory_order_relaxed); }
@@ -98,12 +89,7 @@ class UnaryCall final : public grpc::ServerUnaryReactor {
 
  private:
   const Serving* const serving_;
-  grpc::CallbackServerContext* const context_;
-  const Method method_;
-  CallGate::Ticket ticket_;
   GrpcConsistency consistency_;
-  const absl::Duration began_at_ = SteadyNow();
-  size_t operation_count_ = 1;
   std::atomic<bool> cancelled_ = false;
 };
 
@@ -112,18 +98,9 @@ class UnaryCall final : public grpc::ServerUnaryReactor {
 template <typename Handle>
 grpc::ServerUnaryReactor* StartCall(const Serving& serving, grpc::CallbackServerContext* context,
                                     Method method, size_t request_bytes, Handle handle) {
-  absl::StatusOr<CallGate::Ticket> ticket =
-      serving.callers->Admit(*context, TraitsOf(method).access, *serving.gate);
-  absl::Status status = ticket.status();
-  if (status.ok()) status = ticket->AddBytes(request_bytes);
-  if (!status.ok()) {
-    grpc::ServerUnaryReactor* const refusal = context->DefaultReactor();
-    serving.metrics->AddUntimed(method, status.code());
-    refusal->Finish(serving.Conclude(context, method, status));
-    return refusal;
-  }
-  auto* const call = new UnaryCall(&serving, context, method, *std::move(ticket));
-  handle(call);
+  auto* const call = new UnaryCall(&serving, context, method);
+  const absl::Status status = call->Admit(*serving.gate, request_bytes);
+  status.ok() ? handle(call) : call->FinishWith(status);
   return call;
 }
 

@@ -16,25 +16,21 @@
 #include "base/check.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
-#include "gossip/marks/level.h"
 #include "gossip/marks/majority_view.h"
 #include "gossip/marks/token.h"
 #include "grpcpp/alarm.h"
+#include "node/calls/method.h"
 #include "node/rpc/grpc_consistency.h"
 #include "node/rpc/grpc_deadline.h"
-#include "node/rpc/list_request.h"
-#include "node/service/method.h"
-#include "node/service/operation.h"
-#include "node/service/range_mark.h"
-#include "node/store/expiry_watch.h"
-#include "node/store/replica_store.h"
+#include "node/rpc/grpc_served_call.h"
+#include "node/rpc/operations.h"
+#include "node/service/watch_run.h"
 #include "node/store/watcher.h"
 #include "node/threads/call_gate.h"
 #include "node/threads/client_watch.h"
 #include "node/threads/open_streams.h"
 #include "node/threads/real_clock.h"
 #include "node/wire/wire_values.h"
-#include "storage/key_list.h"
 
 namespace slipstream::node {
 namespace {
@@ -42,21 +38,16 @@ namespace {
 // Room for the keys whose expiry a watcher waits for is taken in such steps.
 constexpr size_t kExpiryStepBytes = 4 << 10;
 
-absl::StatusOr<storage::ListRange> WatchedRangeOf(const v1::WatchRequest& request,
-                                                  const storage::Limits& limits) {
-  if (!request.has_key()) return ListRangeOf(request.range(), limits);
-  SLIP_RETURN_IF_ERROR(CheckKeySize(request.key(), limits));
-  return storage::ListRange{.first = request.key(), .end = request.key() + '\0'};
-}
-
-// Refuses a token of other keys with the reason that makes every client start over.
-absl::Status CheckTokenRange(const v1::WatchRequest& request, const storage::ListRange& range) {
-  SLIP_ASSIGN_OR_RETURN(const gossip::Token token, gossip::ParseToken(request.token()));
-  if (RangeMarkCovers(token.Of(kRangeActor), range)) return absl::OkStatus();
-  return base::WithReason(
-      absl::FailedPreconditionError("the token is of a watch of other keys; drop all keys, and "
-                                    "watch anew with the present state"),
-      gossip::kReasonTokenTooOld);
+absl::StatusOr<WatchRequest> WatchRequestOf(const v1::WatchRequest& message) {
+  WatchRequest request{.range = RangeRequestOf(message.range()),
+                       .gives_present = message.present(),
+                       .may_start_over = message.may_start_over(),
+                       .tells_expiry = message.expiry()};
+  if (message.has_key()) request.key = message.key();
+  if (!message.token().empty()) {
+    SLIP_ASSIGN_OR_RETURN(request.token, ReadToken(message.token()));
+  }
+  return request;
 }
 
 v1::WatchResponse ResponseOf(const WatchPage& page, absl::Time now, bool tells_expiry) {
@@ -129,24 +120,27 @@ class WatchStream final : public grpc::ServerWriteReactor<v1::WatchResponse>,
                           public WatchedCall {
  public:
   WatchStream(const Serving* serving, grpc::CallbackServerContext* context)
-      : serving_(*serving), context_(context), consistency_(serving->service, context) {}
+      : serving_(*serving),
+        call_(serving, context, Method::kWatch),
+        consistency_(serving->service, &call_) {}
 
   void Start(const v1::WatchRequest& request) {
-    absl::StatusOr<WatchOptions> options = Enter(request);
-    if (!options.ok()) return FinishWith(options.status());
+    absl::StatusOr<WatchPlan> plan = Enter(request);
+    if (!plan.ok()) return FinishWith(plan.status());
     serving_.streams->Add(this);
-    const bool starts_over = options->starts_over;
-    auto begin = [this, options = *std::move(options)](const absl::Status& met) mutable {
+    auto begin = [this, plan = *plan](const absl::Status& met) mutable {
       if (!met.ok()) return FinishWith(met);
-      watcher_.emplace(&serving_.replica->store(), std::move(options), [this] { Wake(); });
+      watcher_.emplace(serving_.replica, std::move(plan), [this] { Wake(); });
       Submit();
     };
-    starts_over ? begin(absl::OkStatus()) : consistency_.WhenMet(std::move(begin));
+    if (!plan->awaited.has_value()) return begin(absl::OkStatus());
+    consistency_.SetToken(*plan->awaited);
+    consistency_.WhenMet(std::move(begin));
   }
 
   void OnWriteDone(bool ok) override {
     response_ = {};
-    ticket_.RemoveBytes(response_bytes_.exchange(0));
+    call_.ticket().RemoveBytes(response_bytes_.exchange(0));
     ok ? EndTurn() : FinishWith(absl::CancelledError("the client is gone"));
   }
 
@@ -165,7 +159,7 @@ class WatchStream final : public grpc::ServerWriteReactor<v1::WatchResponse>,
     const CallGate& gate = *serving_.watcher_gate;
     const bool is_stalled = has_response && silence >= serving_.watch_stall_max;
     if (is_stalled && gate.byte_count() > gate.bytes_max() / 2) {
-      context_->TryCancel();
+      call_.context().TryCancel();
     }
     if (silence < idle_timeout) return;
     owes_response_ = true;
@@ -182,36 +176,12 @@ class WatchStream final : public grpc::ServerWriteReactor<v1::WatchResponse>,
   }
 
  private:
-  absl::StatusOr<WatchOptions> Enter(const v1::WatchRequest& request) {
-    SLIP_ASSIGN_OR_RETURN(ticket_,
-                          serving_.callers->Admit(*context_, TraitsOf(Method::kWatch).access,
-                                                  *serving_.watcher_gate));
-    SLIP_RETURN_IF_ERROR(ticket_.AddBytes(request.SpaceUsedLong()));
+  absl::StatusOr<WatchPlan> Enter(const v1::WatchRequest& message) {
+    SLIP_RETURN_IF_ERROR(call_.Admit(*serving_.watcher_gate, message.SpaceUsedLong()));
     SLIP_RETURN_IF_ERROR(serving_.watchers->Add(this));
-    SLIP_RETURN_IF_ERROR(consistency_.ReadToken(request.token()));
-    WatchOptions options{.gives_present = request.present()};
-    SLIP_ASSIGN_OR_RETURN(options.range,
-                          WatchedRangeOf(request, serving_.replica->options().storage.limits));
-    range_mark_ = RangeMarkOf(options.range);
-    if (request.expiry()) {
-      options.expiry = ExpiryOptions{.grace = serving_.replica->options().expired_grace,
-                                     .clock_skew_max = serving_.replica->options().clock_skew_max};
-      timer_.emplace([this] { Wake(); });
-    }
-    if (request.token().empty()) return options;
-    options.token = consistency_.given();
-    SLIP_RETURN_IF_ERROR(consistency_.SetToken(ToString(WritesOf(*options.token))));
-    ReplicaStore& store = serving_.replica->store();
-    absl::Status fitness;
-    if (!options.gives_present) {
-      fitness.Update(CheckTokenRange(request, options.range));
-      fitness.Update(CheckAge(store, options, WallNow()));
-    }
-    options.starts_over =
-        IsOfStartOver(*options.token) ||
-        (request.may_start_over() && (!fitness.ok() || IsOutOfReach(store, *options.token)));
-    if (!options.starts_over) SLIP_RETURN_IF_ERROR(fitness);
-    return options;
+    SLIP_ASSIGN_OR_RETURN(const WatchRequest request, WatchRequestOf(message));
+    if (request.tells_expiry) timer_.emplace([this] { Wake(); });
+    return PlanWatch(*serving_.replica, request, call_.grants(), WallNow());
   }
 
   // Sees to it that a turn begins after this moment.
@@ -243,9 +213,9 @@ class WatchStream final : public grpc::ServerWriteReactor<v1::WatchResponse>,
   absl::Status TakeTurn() {
     if (is_cancelled_) return absl::CancelledError("the client is gone");
     if (serving_.watcher_gate->draining()) return DrainingError();
-    SLIP_RETURN_IF_ERROR(serving_.callers->Check(*context_, TraitsOf(Method::kWatch).access));
+    SLIP_RETURN_IF_ERROR(call_.Recheck());
     const absl::Time now = WallNow();
-    SLIP_ASSIGN_OR_RETURN(WatchPage page, watcher_->Next(now));
+    SLIP_ASSIGN_OR_RETURN(const WatchPage page, watcher_->Next(now));
     SLIP_RETURN_IF_ERROR(HoldExpiryBytes());
     has_more_ = !page.is_current || page.next_turn <= now;
     if (!has_more_ && page.next_turn != absl::InfiniteFuture()) {
@@ -255,13 +225,10 @@ class WatchStream final : public grpc::ServerWriteReactor<v1::WatchResponse>,
       EndTurn();
       return absl::OkStatus();
     }
-    if (page.token.has_value() && GivesRangeMarks(*serving_.replica)) {
-      page.token->Add(base::Version{range_mark_, kRangeActor});
-    }
     response_ = ResponseOf(page, now, /*tells_expiry=*/timer_.has_value());
     sent_at_ns_ = absl::ToInt64Nanoseconds(SteadyNow());
     response_bytes_ = response_.ByteSizeLong();
-    SLIP_RETURN_IF_ERROR(ticket_.AddBytes(response_bytes_));
+    SLIP_RETURN_IF_ERROR(call_.ticket().AddBytes(response_bytes_));
     serving_.commits->RunWhenDurable(page.lsn, [this](const absl::Status& durable) {
       durable.ok() ? StartWrite(&response_) : FinishWith(durable);
     });
@@ -281,31 +248,26 @@ class WatchStream final : public grpc::ServerWriteReactor<v1::WatchResponse>,
                                          "expire; use another node, or watch fewer keys"),
             base::kReasonTooBusy);
       }
-      SLIP_RETURN_IF_ERROR(ticket_.AddBytes(needed - expiry_bytes_));
+      SLIP_RETURN_IF_ERROR(call_.ticket().AddBytes(needed - expiry_bytes_));
       expiry_bytes_ = needed;
     } else if (needed < expiry_bytes_ / 2) {
-      ticket_.RemoveBytes(expiry_bytes_ - needed);
+      call_.ticket().RemoveBytes(expiry_bytes_ - needed);
       expiry_bytes_ = needed;
     }
     return absl::OkStatus();
   }
 
-  void FinishWith(const absl::Status& status) {
-    serving_.metrics->AddUntimed(Method::kWatch, status.code());
-    Finish(serving_.Conclude(context_, Method::kWatch, status));
-  }
+  void FinishWith(const absl::Status& status) { Finish(call_.Conclude(status, Timing::kNone)); }
 
   const Serving& serving_;
-  grpc::CallbackServerContext* const context_;
+  GrpcServedCall call_;
   // Of whoever has the turn.
   GrpcConsistency consistency_;
-  CallGate::Ticket ticket_;
-  absl::optional<Watcher> watcher_;
-  uint64_t range_mark_ = 0;
+  absl::optional<WatchRun> watcher_;
   v1::WatchResponse response_;
   bool has_more_ = true;         // The next turn is due at once.
   absl::optional<Timer> timer_;  // Only if the watch tells of expiry.
-  size_t expiry_bytes_ = 0;      // Of those that `ticket_` holds.
+  size_t expiry_bytes_ = 0;      // Of those that the ticket holds.
 
   std::atomic<size_t> response_bytes_ = 0;  // Of the one that the client has yet to take.
   std::atomic<bool> is_cancelled_ = false;

@@ -12,6 +12,7 @@
 #include "gossip/marks/waits.h"
 #include "gossip/peer_table.h"
 #include "node/service/field_error.h"
+#include "node/service/range_mark.h"
 
 namespace slipstream::node {
 namespace {
@@ -24,13 +25,22 @@ constexpr size_t kTokenBytesMax = 64 << 10;
 
 }  // namespace
 
-absl::Status Consistency::SetToken(absl::string_view text) {
+absl::StatusOr<gossip::Token> ReadToken(absl::string_view text) {
   if (text.size() > kTokenBytesMax) {
     return InvalidField("token", absl::StrCat(text.size(), " bytes, of at most ", kTokenBytesMax));
   }
-  SLIP_ASSIGN_OR_RETURN(given_, gossip::ParseToken(text));
-  token_ = given_;
+  return gossip::ParseToken(text);
+}
+
+absl::Status Consistency::SetToken(absl::string_view text) {
+  SLIP_ASSIGN_OR_RETURN(gossip::Token token, ReadToken(text));
+  SetToken(std::move(token));
   return absl::OkStatus();
+}
+
+void Consistency::SetToken(gossip::Token token) {
+  given_ = WithoutRangeMark(std::move(token));
+  token_ = given_;
 }
 
 void Consistency::SetLevel(absl::optional<gossip::Level> level, Use use) {

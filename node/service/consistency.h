@@ -10,6 +10,7 @@
 
 #include "absl/container/inlined_vector.h"
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
@@ -19,6 +20,7 @@
 #include "gossip/marks/level.h"
 #include "gossip/marks/token.h"
 #include "node/record/command.h"
+#include "node/service/access.h"
 #include "node/service/host.h"
 #include "node/service/service.h"
 #include "storage/entry.h"
@@ -34,6 +36,8 @@ inline constexpr absl::Duration kWaitMax = absl::Seconds(30);
 class Client {
  public:
   virtual ~Client() = default;
+  // The keys that it may use. Each call checks that before it reads, writes or waits.
+  virtual const Grants& grants() const = 0;
   // By the host's clock; the infinite future if there is none.
   virtual absl::Time deadline() const = 0;
   // Whether nobody waits for the answer any more.
@@ -41,6 +45,9 @@ class Client {
   // The call holds `bytes` more until it ends. An error refuses that, and ends it.
   virtual absl::Status Hold(size_t bytes) = 0;
 };
+
+// INVALID_ARGUMENT (MESSAGE_INVALID) for what is no token.
+absl::StatusOr<gossip::Token> ReadToken(absl::string_view text);
 
 // A step of a call with many answers. Its answer waits for Consistency::WhenAllReadReached(lsn).
 struct CallStep {
@@ -56,8 +63,9 @@ class Consistency {
   // Both must outlive this object. At first it has no token, and the level ONE.
   Consistency(const Service* service, Client* client) : service_(*service), client_(*client) {}
 
-  // INVALID_ARGUMENT (MESSAGE_INVALID) for what is no token.
+  // Errors as ReadToken. It leaves out a watch's range mark.
   absl::Status SetToken(absl::string_view text);
+  void SetToken(gossip::Token token);
   // `level` is what the client has named, if anything.
   void SetLevel(absl::optional<gossip::Level> level, Use use);
   // For a request that turns out to write nothing.

@@ -8,9 +8,16 @@
 #include "absl/types/optional.h"
 #include "absl/types/span.h"
 #include "base/error_reason.h"
+#include "base/status_macros.h"
 #include "node/service/current_keys.h"
 
 namespace slipstream::node {
+
+absl::Status GroupRun::Check(absl::Span<const Operation> operations, const Service& service,
+                             const Grants& grants) {
+  SLIP_RETURN_IF_ERROR(CheckBatch(operations, service.limits()));
+  return CheckGrants(operations, grants);
+}
 
 GroupRun::GroupRun(Consistency* consistency, std::vector<Operation> operations)
     : consistency_(*consistency),
@@ -48,6 +55,9 @@ void GroupRun::Refuse(const absl::Status& status) {
 std::vector<OperationResult> GroupRun::TakeResults() {
   operations_ = std::vector<Operation>();
   gathered_ = std::vector<storage::Mutation>();
+  for (OperationResult& result : results_) {
+    if (!result.status.ok()) result.status = consistency_.client().grants().Conceal(result.status);
+  }
   return std::move(results_);
 }
 

@@ -12,6 +12,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "absl/types/span.h"
 #include "base/version.h"
 #include "node/service/consistency.h"
 #include "node/service/host.h"
@@ -31,7 +32,11 @@ struct OperationResult {
 // Not thread-safe. It must live until what it was given to run has run.
 class GroupRun {
  public:
-  // `consistency` must outlive the run. CheckBatch has passed `operations`.
+  // Errors as CheckBatch and CheckGrants. They end the pipeline.
+  static absl::Status Check(absl::Span<const Operation> operations, const Service& service,
+                            const Grants& grants);
+
+  // `consistency` must outlive the run. Check has passed `operations`.
   GroupRun(Consistency* consistency, std::vector<Operation> operations);
 
   // Runs as much as it can without waiting, and returns whether that was all.

@@ -3,6 +3,8 @@
 #ifndef SLIPSTREAM_NODE_SERVICE_HOST_H_
 #define SLIPSTREAM_NODE_SERVICE_HOST_H_
 
+#include <cstdint>
+
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -39,6 +41,8 @@ class Host {
   // The replica has written `mutations`, which are now to reach the disk.
   virtual void OnWritten(absl::Span<const storage::Mutation> mutations,
                          storage::Atomicity atomicity, const storage::WriteResult& result) = 0;
+  // The same for a transaction of `bytes` that was too large to be kept in memory.
+  virtual void OnStreamed(uint64_t bytes) = 0;
   // Has the replica's protocol path tick soon.
   virtual void WakeProtocol() = 0;
 };

@@ -150,10 +150,21 @@ void RunHere(Consistency& consistency, const Command& command, Done<CommandResul
   Release(consistency, effect->lsn, std::move(effect->result), std::move(done));
 }
 
+absl::Status CheckReadable(absl::Span<const absl::string_view> keys,
+                           const Consistency& consistency) {
+  const Grants& grants = consistency.client().grants();
+  for (const absl::string_view key : keys)
+    SLIP_RETURN_IF_ERROR(grants.CheckKey(key, Access::kRead));
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 void ServeGet(Consistency& consistency, absl::string_view key, Done<storage::ReadResult> done) {
   if (consistency.is_serial()) return ServeSerialGet(consistency, key, std::move(done));
+  if (const absl::Status status = CheckReadable({key}, consistency); !status.ok()) {
+    return done(status);
+  }
   const Service& service = consistency.service();
   const bool is_local = consistency.level() == gossip::Level::kOne;
   if (is_local && !service.replica->reads_through() && consistency.IsMet()) {
@@ -176,6 +187,9 @@ void ServeMultiGet(Consistency& consistency, std::vector<absl::string_view> keys
         absl::InvalidArgumentError(absl::StrCat(keys.size(), " keys, of at most ", keys_max)),
         base::kReasonBatchSize));
   }
+  if (const absl::Status status = CheckReadable(keys, consistency); !status.ok()) {
+    return done(status);
+  }
   if (consistency.level() == gossip::Level::kOne) {
     auto read = [&consistency, keys, done = std::move(done)](const absl::Status& met) mutable {
       if (!met.ok()) return done(met);
@@ -197,6 +211,8 @@ void ServeMultiGet(Consistency& consistency, std::vector<absl::string_view> keys
 void ServeWrite(Consistency& consistency, Operation operation, Done<Versions> done) {
   if (consistency.is_serial())
     return ServeSerialWrite(consistency, {}, {operation}, std::move(done));
+  const absl::Status granted = CheckGrants({&operation, 1}, consistency.client().grants());
+  if (!granted.ok()) return done(granted);
   consistency.WhenMet([&consistency, operation = std::move(operation),
                        done = std::move(done)](const absl::Status& met) mutable {
     if (!met.ok()) return done(met);
@@ -209,6 +225,8 @@ void ServeWrite(Consistency& consistency, Operation operation, Done<Versions> do
 }
 
 void ServeBatch(Consistency& consistency, std::vector<Operation> operations, Done<Versions> done) {
+  const absl::Status granted = CheckGrants(operations, consistency.client().grants());
+  if (!granted.ok()) return done(granted);
   if (operations.empty()) consistency.DropLevel();
   consistency.WhenMet([&consistency, operations = std::move(operations),
                        done = std::move(done)](const absl::Status& met) mutable {
@@ -228,6 +246,9 @@ void ServeTransact(Consistency& consistency, std::vector<storage::Precondition> 
   if (operations.empty()) consistency.DropLevel();
   std::vector<absl::string_view> keys;
   for (const storage::Precondition& each : preconditions) keys.push_back(each.key);
+  absl::Status granted = CheckGrants(operations, consistency.client().grants());
+  granted.Update(CheckReadable(keys, consistency));
+  if (!granted.ok()) return done(granted);
   auto transact = [&consistency, preconditions = std::move(preconditions),
                    operations = std::move(operations),
                    done = std::move(done)](const absl::Status& met) mutable {
@@ -247,6 +268,9 @@ void ServeCommand(Consistency& consistency, Command command, Done<CommandResult>
   if (const absl::Status status = CheckCommand(command, service.limits()); !status.ok()) {
     return done(status);
   }
+  // Even a serial read may have to write its key again.
+  const absl::Status granted = consistency.client().grants().CheckKey(command.key, Access::kWrite);
+  if (!granted.ok()) return done(granted);
   if (!consistency.is_serial()) {
     const std::string key = command.key;
     return WhenKeysAreCurrent(consistency, {key}, Consistency::Use::kWrite,

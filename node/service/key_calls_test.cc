@@ -29,6 +29,7 @@ class KeyCallsTest : public testing::Test, public Client, public Host {
  protected:
   KeyCallsTest() { cluster_.Run(absl::Seconds(5)); }
 
+  const Grants& grants() const override { return grants_; }
   absl::Time deadline() const override { return cluster_.now() + absl::Seconds(30); }
   bool is_gone() const override { return is_gone_; }
   absl::Status Hold(size_t bytes) override {
@@ -43,6 +44,7 @@ class KeyCallsTest : public testing::Test, public Client, public Host {
   void CallPeer(PeerCall, absl::AnyInvocable<void(absl::StatusOr<PeerResponse>)>) override {
     ADD_FAILURE() << "a call at ONE needs no peer";
   }
+  void OnStreamed(uint64_t) override {}
   void OnWritten(absl::Span<const storage::Mutation>, storage::Atomicity,
                  const storage::WriteResult&) override {}
   void WakeProtocol() override {}
@@ -70,6 +72,7 @@ class KeyCallsTest : public testing::Test, public Client, public Host {
   ReplicaCluster cluster_{2};
   const Service service_{.replica = &cluster_.at(0), .host = this};
   Consistency consistency_{&service_, this};
+  Grants grants_;
   bool is_gone_ = false;
   size_t room_ = 100;
   absl::Status reader_status_;
@@ -89,6 +92,14 @@ TEST_F(KeyCallsTest, NothingIsWrittenForAClientThatHasGivenUpMeanwhile) {
   LetTokenArrive();
   EXPECT_TRUE(absl::IsCancelled(answer_.value()));
   EXPECT_EQ(cluster_.Get(0, "k"), absl::nullopt);
+}
+
+TEST_F(KeyCallsTest, AForeignKeyIsRefusedBeforeAnyWait) {
+  grants_ = *Grants::Limit(Role::kWriter, {{Access::kWrite, "own/"}});
+  cluster_.Isolate(1, true);
+  consistency_.SetToken(gossip::Token{cluster_.Put(1, "a", "").versions[0]});
+  ServeWrite(consistency_, {.key = "k", .value = "v"}, Answer());
+  EXPECT_TRUE(absl::IsPermissionDenied(answer_.value()));
 }
 
 TEST_F(KeyCallsTest, NothingIsWrittenIfNoReaderTakesTheCall) {

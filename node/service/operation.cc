@@ -19,6 +19,14 @@ absl::Status BatchTooLarge(size_t size, absl::string_view what, size_t size_max)
 
 }  // namespace
 
+absl::Status CheckGrants(absl::Span<const Operation> operations, const Grants& grants) {
+  if (!grants.is_limited()) return absl::OkStatus();
+  for (const Operation& operation : operations) {
+    SLIP_RETURN_IF_ERROR(grants.CheckKey(operation.key, AccessFor({&operation, 1})));
+  }
+  return absl::OkStatus();
+}
+
 absl::Status CheckTtl(absl::Duration ttl) {
   if (ttl > absl::ZeroDuration() && ttl <= kTtlMax) return absl::OkStatus();
   return InvalidField("ttl", absl::StrCat(absl::ToInt64Seconds(ttl), " s and ",

@@ -46,6 +46,8 @@ absl::Status CheckBatch(absl::Span<const Operation> operations, const storage::L
 
 // What a caller needs for all of `operations`.
 Access AccessFor(absl::Span<const Operation> operations);
+// As Grants::CheckKey, for each of `operations`.
+absl::Status CheckGrants(absl::Span<const Operation> operations, const Grants& grants);
 
 // MESSAGE_INVALID unless `ttl` is longer than 0 and at most kTtlMax.
 absl::Status CheckTtl(absl::Duration ttl);

@@ -11,6 +11,14 @@
 
 namespace slipstream::node {
 
+absl::StatusOr<RangeDelete> RangeDelete::Open(Consistency* consistency,
+                                              const RangeRequest& request) {
+  SLIP_ASSIGN_OR_RETURN(storage::ListRange range,
+                        DeletedRangeOf(request, consistency->service().limits()));
+  SLIP_RETURN_IF_ERROR(consistency->client().grants().CheckRange(range, Access::kWrite));
+  return RangeDelete(consistency, std::move(range));
+}
+
 RangeDelete::RangeDelete(Consistency* consistency, storage::ListRange range)
     : consistency_(*consistency), service_(consistency->service()), range_(std::move(range)) {
   Replica& replica = *service_.replica;

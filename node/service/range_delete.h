@@ -10,6 +10,7 @@
 #include "absl/types/optional.h"
 #include "base/key_id.h"
 #include "node/service/consistency.h"
+#include "node/service/list_request.h"
 #include "node/store/replica_list.h"
 #include "storage/entry.h"
 #include "storage/key_list.h"
@@ -19,8 +20,9 @@ namespace slipstream::node {
 // Not thread-safe.
 class RangeDelete {
  public:
-  // `consistency` must outlive this object, and be met before the first step.
-  RangeDelete(Consistency* consistency, storage::ListRange range);
+  // `consistency` must outlive this object, and be met before the first step. Errors as
+  // DeletedRangeOf and Grants::CheckRange.
+  static absl::StatusOr<RangeDelete> Open(Consistency* consistency, const RangeRequest& request);
 
   // Deletes the next keys, and looks at some `visited_max` entries at most. Waits for the disk.
   // Errors as Replica::CheckLevel and Write.
@@ -31,6 +33,8 @@ class RangeDelete {
   size_t memory_bytes() const { return list_.has_value() ? list_->memory_bytes() : 0; }
 
  private:
+  RangeDelete(Consistency* consistency, storage::ListRange range);
+
   // Returns the next keys of the range in the order of their hashes.
   absl::StatusOr<ListPage> ScanOn(const ListBounds& bounds);
 

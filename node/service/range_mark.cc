@@ -28,6 +28,12 @@ bool GivesRangeMarks(Replica& replica) {
   return !replica.has_peers() && replica.CheckLevel(gossip::Level::kAll).ok();
 }
 
+gossip::Token WithoutRangeMark(gossip::Token token) {
+  const base::Version mark{token.Of(kRangeActor), kRangeActor};
+  if (mark.hlc != 0) token.RemoveThrough(mark);
+  return token;
+}
+
 uint64_t RangeMarkOf(const storage::ListRange& range) {
   const base::Digest digest = base::Sha256(
       absl::StrCat(range.first, range.end.has_value() ? "<" : "*", range.end.value_or("")));

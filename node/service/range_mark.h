@@ -7,6 +7,7 @@
 #include <cstdint>
 
 #include "base/version.h"
+#include "gossip/marks/token.h"
 #include "node/replica/replica.h"
 #include "storage/key_list.h"
 
@@ -18,6 +19,8 @@ inline constexpr base::ActorId kRangeActor{~uint64_t{0} - 1};
 // Returns whether tokens may have a mark. Versions before 0.4.0 refuse such a token, so that is
 // only once no member runs one of them, and none can be added. Thread-safe.
 bool GivesRangeMarks(Replica& replica);
+
+gossip::Token WithoutRangeMark(gossip::Token token);
 
 // Never 0, which stands for a token without a mark.
 uint64_t RangeMarkOf(const storage::ListRange& range);

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "storage/engine/write_stream.h"
+
 namespace slipstream::node {
 
 absl::StatusOr<storage::WriteResult> Service::Write(absl::Span<const storage::Mutation> mutations,
@@ -20,6 +22,16 @@ absl::StatusOr<storage::WriteResult> Service::Transact(
   absl::StatusOr<storage::WriteResult> result =
       replica->Transact(preconditions, mutations, now, lsn, within);
   if (result.ok()) host->OnWritten(mutations, storage::Atomicity::kAll, *result);
+  if (replica->has_outgoing()) host->WakeProtocol();
+  return result;
+}
+
+absl::StatusOr<storage::WriteResult> Service::CommitStream(
+    absl::Span<const storage::Precondition> preconditions, storage::WriteStream& stream,
+    storage::Lsn* lsn) const {
+  absl::StatusOr<storage::WriteResult> result =
+      replica->CommitStream(preconditions, stream, host->Now(), lsn);
+  if (result.ok()) host->OnStreamed(stream.bytes);
   if (replica->has_outgoing()) host->WakeProtocol();
   return result;
 }

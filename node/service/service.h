@@ -1,9 +1,10 @@
 // Service: a replica on its host, as the calls of clients use it. Start reading node/service here.
 //
-// Each call takes the same steps, whatever protocol has brought it: wait until the node has the
-// writes of the client's session token, read or write, wait for the disk, wait for the consistency
-// level. consistency.h has the waits. key_calls.h, group_run.h and range_delete.h have the calls,
-// and serial_call.h the way of those at level SERIAL. A protocol only translates requests into
+// Each call takes the same steps, whatever protocol has brought it: check the client's grants, wait
+// until the node has the writes of its session token, read or write, wait for the disk, wait for
+// the consistency level. consistency.h has the waits, and key_calls.h the calls with one answer.
+// The others are in group_run.h, range_reads.h, range_delete.h, watch_run.h and transaction_run.h.
+// serial_call.h has the way of a call at level SERIAL. A protocol only translates requests into
 // their arguments, and their results into answers.
 #ifndef SLIPSTREAM_NODE_SERVICE_SERVICE_H_
 #define SLIPSTREAM_NODE_SERVICE_SERVICE_H_
@@ -32,7 +33,7 @@ inline constexpr size_t kAnswerBytesMax = 3 << 20;
 struct Service {
   const storage::Limits& limits() const { return replica->options().storage.limits; }
 
-  // The next three are the replica's. They also see to it that what was written gets to the disk
+  // The next four are the replica's. They also see to it that what was written gets to the disk
   // and to the peers.
   absl::StatusOr<storage::WriteResult> Write(absl::Span<const storage::Mutation> mutations,
                                              storage::Atomicity atomicity) const;
@@ -40,6 +41,9 @@ struct Service {
       absl::Span<const storage::Precondition> preconditions,
       absl::Span<const storage::Mutation> mutations, absl::Time now, storage::Lsn* lsn,
       const storage::HlcRange& within = {}) const;
+  absl::StatusOr<storage::WriteResult> CommitStream(
+      absl::Span<const storage::Precondition> preconditions, storage::WriteStream& stream,
+      storage::Lsn* lsn) const;
   // `wait` ends on the protocol path, where it must be short.
   void Await(gossip::Wait wait) const;
 

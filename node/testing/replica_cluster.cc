@@ -82,6 +82,7 @@ class InstantHost final : public Host {
     on_reply(
         cluster_.Answer(index_, ReplicaCluster::IndexOf(call.endpoint), call.request, call.scope));
   }
+  void OnStreamed(uint64_t) override {}
   void OnWritten(absl::Span<const storage::Mutation>, storage::Atomicity,
                  const storage::WriteResult&) override {}
   void WakeProtocol() override {}

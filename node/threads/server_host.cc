@@ -22,6 +22,8 @@ void ServerHost::CallPeer(PeerCall call,
                      });
 }
 
+void ServerHost::OnStreamed(uint64_t bytes) { parts_.commits->NoteAppended(bytes); }
+
 void ServerHost::OnWritten(absl::Span<const storage::Mutation> mutations, storage::Atomicity,
                            const storage::WriteResult&) {
   size_t bytes = 0;

@@ -32,6 +32,7 @@ class ServerHost final : public Host {
   void RunOnReader(Then then) override;
   void CallPeer(PeerCall call,
                 absl::AnyInvocable<void(absl::StatusOr<PeerResponse>)> on_reply) override;
+  void OnStreamed(uint64_t bytes) override;
   void OnWritten(absl::Span<const storage::Mutation> mutations, storage::Atomicity atomicity,
                  const storage::WriteResult& result) override;
   void WakeProtocol() override { parts_.protocol->Wake(); }

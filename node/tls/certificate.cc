@@ -73,6 +73,11 @@ absl::StatusOr<Identity> Certificate::identity() const {
   });
   for (const std::string& uri : uris) {
     absl::StatusOr<Identity> found = ParseIdentity(uri);
+    // Else a plain identity beside it would give all keys.
+    if (!found.ok() && NamesGrants(uri)) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("its certificate has invalid grants: ", found.status().message()));
+    }
     if (!found.ok()) continue;
     if (identity.has_value()) {
       return absl::InvalidArgumentError("its certificate names more than one identity");

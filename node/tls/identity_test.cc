@@ -57,5 +57,49 @@ TEST(IdentityTest, ARefusalSaysWhoNeedsWhat) {
   EXPECT_EQ(base::ReasonOf(status), "ACCESS_DENIED");
 }
 
+TEST(IdentityTest, GrantsOfAnyBytesAreReadAsTheyAreWritten) {
+  const Identity identity{
+      .cluster = "c",
+      .role = Role::kWriter,
+      .name = "n",
+      .grants = *Grants::Limit(Role::kWriter, {{Access::kRead, "a.b/"},
+                                               {Access::kWrite, std::string("&read=%\0\xff", 9)}})};
+  EXPECT_EQ(ToUri(identity), "slipstream://c/writer/n?read=a.b%2F&write=%26read%3D%25%00%FF");
+  EXPECT_THAT(ParseIdentity(ToUri(identity)), IsOkAndHolds(identity));
+}
+
+TEST(IdentityTest, DoubtfulGrantsMakeItInvalid) {
+  for (const std::string rest :
+       {"writer/n?", "writer/n?read=", "writer/n?read", "writer/n?read=a&", "writer/n?deny=a",
+        "writer/n?read=a/", "writer/n?read=%2", "writer/n?read=%", "writer/n?read=%2g",
+        "writer/n?read=a?", "reader/n?write=a", "admin/n?read=a", "peer/n?read=a"}) {
+    EXPECT_THAT(ParseIdentity("slipstream://c/" + rest),
+                StatusIs(absl::StatusCode::kInvalidArgument))
+        << rest;
+  }
+}
+
+TEST(IdentityTest, GrantsAreLimitedInNumberAndBytes) {
+  std::string uri = "slipstream://c/reader/n?read=a";
+  for (int count = 1; count < 16; ++count) uri += "&read=a";
+  EXPECT_FALSE(ParseIdentity(uri + "&read=a").ok());
+  uri.resize(2048, 'a');
+  EXPECT_OK(ParseIdentity(uri));
+  EXPECT_FALSE(ParseIdentity(uri + "a").ok());
+}
+
+TEST(IdentityTest, EachOfARowHasTheRightsOfThoseBeforeIt) {
+  const std::string row[] = {"reader/n?read=ab", "reader/n?read=a", "writer/n?read=a&write=ab",
+                             "writer/n?write=a", "writer/n",        "admin/n"};
+  for (const std::string& one : row) {
+    for (const std::string& other : row) {
+      EXPECT_EQ(HasRightsOf(*ParseIdentity("slipstream://c/" + one),
+                            *ParseIdentity("slipstream://c/" + other)),
+                &one >= &other)
+          << one << " " << other;
+    }
+  }
+}
+
 }  // namespace
 }  // namespace slipstream::node

@@ -165,6 +165,16 @@ class SerialCalls(SerialLoad):
 class RollingUpgrade:
   """The steps of an upgrade from a version with levels and certificates."""
 
+  def test_an_old_node_locks_a_limited_client_out(self):
+    nodes = self.start_with_certificates()
+    self.cert("client", "shop", "--write=shop/", "--out", self.path("shop"))
+    with PatientLoad(nodes) as load:
+      self.upgrade(nodes[0], nodes, load)
+    taken = [(node.name, key) for node in nodes[:2] for key in ("shop/a", "billing/a")
+             if harness.slipctl("put", key, "1", endpoint=node.endpoint,
+                                SLIPCTL_TLS_DIR=self.path("shop")).code == 0]
+    self.assertEqual(taken, [("n1", "shop/a")])
+
   def upgrade(self, node, nodes, load):
     """No call may fail but those to `node`, until it counts again."""
     others = [other for other in nodes if other is not node]

@@ -11,11 +11,11 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "base/check.h"
+#include "node/calls/call_traces.h"
 #include "node/gateway/connect_dialect.h"
 #include "node/gateway/dialect.h"
 #include "node/gateway/key_dialect.h"
 #include "node/http/http_message.h"
-#include "node/service/call_traces.h"
 #include "slipstream/v1/kv.pb.h"
 
 namespace slipstream::node {

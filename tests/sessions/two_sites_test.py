@@ -45,7 +45,9 @@ class TwoSitesTest(nodes.TestCase):
     self.network.delay_packets(self.link, ROUND_TRIP_SECONDS / 2)
 
     self.cert("init")
-    self.cert("client", "app", "--role=writer", f"--out={self.path('app')}")
+    grants = [f"--write={part}{prefix}" for prefix in ("session:", "django:")
+              for part in ("", "deadline:", "keep-alive:", "logout:")]
+    self.cert("client", "app", *grants, f"--out={self.path('app')}")
     self.cert("client", "admin", "--role=admin", f"--out={self.path('admin')}")
     self.nodes = [self.start_member(name) for name in FOUNDERS]
     cluster.wait_for_votes(self.nodes)

@@ -41,6 +41,10 @@ void CallHost::CallPeer(node::PeerCall call,
   });
 }
 
+void CallHost::OnStreamed(uint64_t) {
+  world_.failures.Report("simulator", "the checkers cannot follow a streamed transaction");
+}
+
 void CallHost::OnWritten(absl::Span<const storage::Mutation> mutations,
                          storage::Atomicity atomicity, const storage::WriteResult& result) {
   if (mutations.empty()) return;

@@ -41,6 +41,7 @@ class CallHost : public node::Host, public std::enable_shared_from_this<CallHost
   void RunOnReader(node::Then then) override;
   void CallPeer(node::PeerCall call,
                 absl::AnyInvocable<void(absl::StatusOr<node::PeerResponse>)> on_reply) override;
+  void OnStreamed(uint64_t bytes) override;
   void OnWritten(absl::Span<const storage::Mutation> mutations, storage::Atomicity atomicity,
                  const storage::WriteResult& result) override;
 

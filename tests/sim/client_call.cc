@@ -1,5 +1,6 @@
 #include "tests/sim/client_call.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <map>
 #include <memory>
@@ -15,6 +16,8 @@
 #include "node/service/key_calls.h"
 #include "node/service/operation.h"
 #include "node/service/range_delete.h"
+#include "node/service/range_reads.h"
+#include "node/service/transaction_run.h"
 #include "storage/key_list.h"
 #include "tests/sim/call_host.h"
 #include "tests/sim/checkers/checker.h"
@@ -24,6 +27,7 @@ namespace {
 
 // So few, that the delete of a range takes several steps.
 constexpr size_t kVisitedPerStep = 32;
+constexpr size_t kListedPerPage = 4;
 
 // Is the protocol, the client and the host of one call, and tells the checkers what it sees of it.
 // Not thread-safe.
@@ -42,6 +46,7 @@ class ClientCall : public CallHost, public node::Client {
   }
 
   // node::Client.
+  const node::Grants& grants() const override { return grants_; }
   absl::Time deadline() const override { return deadline_; }
   bool is_gone() const override { return false; }
   absl::Status Hold(size_t) override { return absl::OkStatus(); }
@@ -58,6 +63,8 @@ class ClientCall : public CallHost, public node::Client {
   }
 
  private:
+  using Step = node::TransactionRun::Step;
+
   std::shared_ptr<ClientCall> Shared() {
     return std::static_pointer_cast<ClientCall>(shared_from_this());
   }
@@ -93,8 +100,29 @@ class ClientCall : public CallHost, public node::Client {
       end(versions.status());
     };
     if (operations.size() == 1) return ServeWrite(consistency_, operations[0], std::move(done));
+    // A transaction writes each key once, and in their order.
+    const auto is_unordered = [](const auto& a, const auto& b) { return a.key >= b.key; };
+    if (std::adjacent_find(operations.begin(), operations.end(), is_unordered) ==
+        operations.end()) {
+      for (const node::Operation& operation : operations)
+        steps_.push_back({.operation = operation});
+      steps_.push_back({.kind = Step::Kind::kCommit});
+      return TakeStep(0);
+    }
     if (operations.size() % 2 == 0) return ServeBatch(consistency_, operations, std::move(done));
     ServeTransact(consistency_, {}, operations, std::move(done));
+  }
+
+  void TakeStep(size_t index) {
+    if (steps_[index].kind == Step::Kind::kCommit)
+      consistency_.SetLevel(request_.level, node::Consistency::Use::kWrite);
+    transaction_.Take(steps_[index],
+                      [self = Shared(), index](const node::TransactionRun::Outcome& outcome) {
+                        if (!outcome.status.ok()) return self->End(outcome.status);
+                        if (outcome.is_over)
+                          return self->consistency_.WhenReached(outcome.lsn, self->Ending());
+                        self->host_.Soon([self, index] { self->TakeStep(index + 1); });
+                      });
   }
 
   void RunGroup(std::vector<node::Operation> operations) {
@@ -109,10 +137,45 @@ class ClientCall : public CallHost, public node::Client {
   }
 
   void DeleteRange() {
-    deletion_.emplace(&consistency_, storage::RangeOfPrefix(request_.deleted_prefix));
+    deletion_.emplace(
+        node::RangeDelete::Open(&consistency_, {.prefix = request_.deleted_prefix}).value());
     consistency_.WhenMet([self = Shared()](const absl::Status& met) {
-      met.ok() ? self->DeleteOn() : self->End(met);
+      met.ok() ? self->ListAfter("", "") : self->End(met);
     });
+  }
+
+  // Lists the range before it is deleted, with a new list for each page.
+  void ListAfter(const std::string& page_token, std::string last_key) {
+    const node::ListRequest request{.range = {.prefix = request_.deleted_prefix},
+                                    .page_token = page_token,
+                                    .items_max = kListedPerPage};
+    node::ListRun list = node::ListRun::Open(&consistency_, request).value();
+    absl::StatusOr<node::ListRun::Page> page;
+    do {
+      page = list.Next(kVisitedPerStep);
+      if (!page.ok()) return DeleteOn();  // A damaged value ends a list, and no delete.
+    } while (page->items.empty() && !page->step.is_last);
+    for (const node::ListItem& item : page->items) {
+      if (item.key <= last_key || !item.key.starts_with(request_.deleted_prefix)) {
+        world_.failures.Report(
+            "list", absl::StrCat("node ", host_.index(), " lists ", item.key, " after ", last_key));
+      }
+      last_key = item.key;
+    }
+    auto release = [self = Shared(), page = *page, last_key](const absl::Status& reached) {
+      if (!reached.ok()) return self->End(reached);
+      for (const node::ListItem& item : page.items) {
+        const storage::ReadResult read{.found = true,
+                                       .value = item.value,
+                                       .version = item.version,
+                                       .expires_at_ms = item.expires_at_ms};
+        self->world_.Tell(&Checker::OnReadReleased, self->host_.index(), item.key, read);
+      }
+      self->host_.Soon([self, token = page.next_page_token, last_key] {
+        token.empty() ? self->DeleteOn() : self->ListAfter(token, last_key);
+      });
+    };
+    consistency_.WhenAllReadReached(page->step.lsn, std::move(release));
   }
 
   void DeleteOn() {
@@ -219,9 +282,12 @@ class ClientCall : public CallHost, public node::Client {
 
   const ClientRequest request_;
   const std::function<void(const ClientReply&)> reply_;
+  const node::Grants grants_;
   const absl::Time deadline_ = host_.Now() + request_.timeout;
   node::Consistency consistency_{&service(), this};
   absl::optional<node::GroupRun> group_;
+  node::TransactionRun transaction_{&consistency_};
+  std::vector<Step> steps_ = {{.kind = Step::Kind::kBegin}};
   absl::optional<node::RangeDelete> deletion_;
 
   std::map<std::string, base::Version> looked_at_;

@@ -28,8 +28,8 @@
 #include "gossip/marks/token.h"
 #include "node/replica/replica.h"
 #include "node/replica/replica_types.h"
+#include "node/service/watch_run.h"
 #include "node/store/expiry_horizon.h"
-#include "node/store/watcher.h"
 #include "storage/entry.h"
 #include "storage/io/memory_file_system.h"
 #include "storage/options.h"
@@ -131,7 +131,7 @@ class NodeHost {
 
   node::Replica& replica() { return *replica_; }
   // By client. They end with this life.
-  std::map<Endpoint, node::Watcher>& watchers() { return watchers_; }
+  std::map<Endpoint, node::WatchRun>& watchers() { return watchers_; }
   // Runs `action` after `delay`, if this life still lasts; when it is paused then, after the pause.
   void Later(absl::Duration delay, Action action);
   // Runs `action` in a moment, as another thread of the server would.
@@ -221,7 +221,7 @@ class NodeHost {
   uint64_t epoch_ = 0;
   uint64_t ready_in_ = 0;
   uint64_t term_ = 0;
-  std::map<Endpoint, node::Watcher> watchers_;
+  std::map<Endpoint, node::WatchRun> watchers_;
   node::CallId last_call_id_ = 0;  // The protocol and each read count by themselves.
   std::map<node::CallId, PendingCall> calls_;
   std::multimap<storage::Lsn, Action> waiting_;  // By what must be durable.

@@ -62,6 +62,7 @@ class RunningSerialCall : public CallHost, public node::Client {
   }
 
   // node::Client.
+  const node::Grants& grants() const override { return grants_; }
   absl::Time deadline() const override { return deadline_; }
   bool is_gone() const override { return false; }
   absl::Status Hold(size_t) override { return absl::OkStatus(); }
@@ -144,6 +145,7 @@ class RunningSerialCall : public CallHost, public node::Client {
   const std::function<void(const SerialReply&)> reply_;
   const std::string value_ = TextOf(request_.what.value);
   const std::string expected_ = TextOf(request_.what.expected);
+  const node::Grants grants_;
   const absl::Time deadline_ = host_.Now() + request_.timeout;
   const LevelCall asked_{.id = ++world_.last_call_id,
                          .key = request_.key,

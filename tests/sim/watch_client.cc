@@ -4,6 +4,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "base/check.h"
 #include "gossip/marks/level.h"
 #include "node/store/replica_store.h"
 #include "node/store/watcher.h"
@@ -28,7 +29,7 @@ WatchClient::WatchClient(Endpoint endpoint, std::vector<NodeHost*> hosts, World*
       hosts_(std::move(hosts)),
       world_(world),
       rng_(rng),
-      range_(storage::RangeOfPrefix(rng_.OneIn(3) ? "key1" : "key")) {}
+      prefix_(rng_.OneIn(3) ? "key1" : "key") {}
 
 void WatchClient::Review() {
   if (!stays_ && away_max_ != absl::ZeroDuration() && rng_.OneIn(kAwayPeriod)) {
@@ -46,14 +47,20 @@ void WatchClient::Open(NodeHost* host) {
   host_ = host;
   life_ = host->life();
   has_turn_ = true;
-  node::ReplicaStore& store = host->replica().store();
-  starts_over_ = token_.has_value() &&
-                 (node::IsOfStartOver(*token_) || !node::CheckAge(store, *token_).ok() ||
-                  (refusal_count_ >= kRefusalsMax && node::IsOutOfReach(store, *token_)));
-  if (starts_over_) return OnAdmitted(absl::OkStatus());
-  host->Admit(token_.value_or(gossip::Token()), gossip::Level::kOne, kPatience,
-              [this, stream = stream_](const absl::Status& status) {
-                if (stream == stream_) OnAdmitted(status);
+  node::WatchRequest request{.range = {.prefix = prefix_},
+                             .token = token_,
+                             .gives_present = !token_.has_value(),
+                             .may_start_over = refusal_count_ >= kRefusalsMax};
+  absl::StatusOr<node::WatchPlan> plan = PlanWatch(host->replica(), request, {}, host->Now());
+  if (!plan.ok()) {  // Its token is too old.
+    request.may_start_over = true;
+    plan = PlanWatch(host->replica(), request, {}, host->Now());
+  }
+  SLIP_CHECK_OK(plan.status());
+  if (!plan->awaited.has_value()) return OnAdmitted(*plan, absl::OkStatus());
+  host->Admit(*plan->awaited, gossip::Level::kOne, kPatience,
+              [this, plan = *plan, stream = stream_](const absl::Status& status) {
+                if (stream == stream_) OnAdmitted(plan, status);
               });
 }
 
@@ -63,7 +70,7 @@ void WatchClient::Close() {
   ++stream_;
 }
 
-void WatchClient::OnAdmitted(const absl::Status& status) {
+void WatchClient::OnAdmitted(const node::WatchPlan& plan, const absl::Status& status) {
   host_->Record("watch", endpoint_, token_.has_value() ? 1 : 0, status.message());
   if (!status.ok()) {
     ++refusal_count_;
@@ -72,12 +79,8 @@ void WatchClient::OnAdmitted(const absl::Status& status) {
   refusal_count_ = 0;
   if (!token_.has_value()) world_->Tell(&Checker::OnTokenDropped, endpoint_);
   if (!token_.has_value()) world_->Tell(&Checker::OnWatchStartedOver, endpoint_);
-  world_->Tell(&Checker::OnWatchOpened, endpoint_, range_);
-  const node::WatchOptions options{.range = range_,
-                                   .token = token_,
-                                   .gives_present = !token_.has_value(),
-                                   .starts_over = starts_over_};
-  host_->watchers().try_emplace(endpoint_, &host_->replica().store(), options, [this] { Wake(); });
+  world_->Tell(&Checker::OnWatchOpened, endpoint_, plan.options.range);
+  host_->watchers().try_emplace(endpoint_, &host_->replica(), plan, [this] { Wake(); });
   has_turn_ = false;
   Wake();
 }

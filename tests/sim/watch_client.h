@@ -6,6 +6,7 @@
 #define SLIPSTREAM_TESTS_SIM_WATCH_CLIENT_H_
 
 #include <cstdint>
+#include <string>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -13,6 +14,7 @@
 #include "absl/types/optional.h"
 #include "base/random.h"
 #include "gossip/marks/token.h"
+#include "node/service/watch_run.h"
 #include "node/store/watcher.h"
 #include "storage/key_list.h"
 #include "tests/sim/network.h"
@@ -41,7 +43,7 @@ class WatchClient {
   void Review();
   void Open(NodeHost* host);
   void Close();
-  void OnAdmitted(const absl::Status& status);
+  void OnAdmitted(const node::WatchPlan& plan, const absl::Status& status);
   void Wake();
   void TakeTurn();
   void OnPage(const node::WatchPage& page);
@@ -50,7 +52,7 @@ class WatchClient {
   const std::vector<NodeHost*> hosts_;
   World* const world_;
   base::Random rng_;
-  const storage::ListRange range_;
+  const std::string prefix_;
   absl::optional<gossip::Token> token_;  // None: it needs the present state.
   int refusal_count_ = 0;                // Of that token.
   bool stays_ = false;
@@ -59,7 +61,6 @@ class WatchClient {
   uint64_t stream_ = 0;  // Counts them: what was meant for an earlier one is dropped.
   NodeHost* host_ = nullptr;
   uint64_t life_ = 0;
-  bool starts_over_ = false;
   bool has_turn_ = false;
   bool is_woken_ = false;  // During the turn.
 };

@@ -48,11 +48,13 @@ class PatientClient final : public node::Client {
  public:
   explicit PatientClient(absl::Time now) : deadline_(now + kCallTimeout) {}
 
+  const node::Grants& grants() const override { return grants_; }
   absl::Time deadline() const override { return deadline_; }
   bool is_gone() const override { return false; }
   absl::Status Hold(size_t) override { return absl::OkStatus(); }
 
  private:
+  const node::Grants grants_;
   const absl::Time deadline_;
 };
 

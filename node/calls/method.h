@@ -1,7 +1,7 @@
 // Method: the gRPC calls that a node answers, with their names in proto/slipstream/v1 and what it
 // takes to make them.
-#ifndef SLIPSTREAM_NODE_SERVICE_METHOD_H_
-#define SLIPSTREAM_NODE_SERVICE_METHOD_H_
+#ifndef SLIPSTREAM_NODE_CALLS_METHOD_H_
+#define SLIPSTREAM_NODE_CALLS_METHOD_H_
 
 #include <array>
 #include <cstddef>
@@ -51,36 +51,45 @@ enum class Method : uint8_t {
   kPushStream,
 };
 
+// What a method does for a caller that is limited to prefixes.
+enum class Limited : uint8_t {
+  kClosed,
+  kByKeys,   // Each of its keys needs a grant.
+  kByRange,  // Its range must lie within one grant.
+  kOpen,     // Its answer to such a caller tells nothing of keys.
+};
+
 struct MethodTraits {
   absl::string_view service;
   absl::string_view name;
   Access access;  // Of a stream, to begin it: each of its operations may need more.
+  Limited limited = Limited::kClosed;  // So a new method reveals nothing until it is opened.
 };
 
 // In the order of the enumeration.
 inline constexpr std::array kMethods = {
-    MethodTraits{"KvService", "Get", Access::kRead},
-    MethodTraits{"KvService", "Put", Access::kWrite},
-    MethodTraits{"KvService", "Delete", Access::kWrite},
-    MethodTraits{"KvService", "BatchWrite", Access::kWrite},
-    MethodTraits{"KvService", "Transact", Access::kWrite},
-    MethodTraits{"KvService", "Increment", Access::kWrite},
-    MethodTraits{"KvService", "Touch", Access::kWrite},
-    MethodTraits{"KvService", "MultiGet", Access::kRead},
+    MethodTraits{"KvService", "Get", Access::kRead, Limited::kByKeys},
+    MethodTraits{"KvService", "Put", Access::kWrite, Limited::kByKeys},
+    MethodTraits{"KvService", "Delete", Access::kWrite, Limited::kByKeys},
+    MethodTraits{"KvService", "BatchWrite", Access::kWrite, Limited::kByKeys},
+    MethodTraits{"KvService", "Transact", Access::kWrite, Limited::kByKeys},
+    MethodTraits{"KvService", "Increment", Access::kWrite, Limited::kByKeys},
+    MethodTraits{"KvService", "Touch", Access::kWrite, Limited::kByKeys},
+    MethodTraits{"KvService", "MultiGet", Access::kRead, Limited::kByKeys},
     MethodTraits{"KvService", "Scan", Access::kRead},
-    MethodTraits{"KvService", "List", Access::kRead},
-    MethodTraits{"KvService", "Count", Access::kRead},
-    MethodTraits{"KvService", "DeleteRange", Access::kWrite},
-    MethodTraits{"KvService", "Transaction", Access::kRead},
-    MethodTraits{"KvService", "Pipeline", Access::kRead},
-    MethodTraits{"KvService", "Wait", Access::kRead},
-    MethodTraits{"KvService", "Watch", Access::kRead},
-    MethodTraits{"AdminService", "Status", Access::kRead},
+    MethodTraits{"KvService", "List", Access::kRead, Limited::kByRange},
+    MethodTraits{"KvService", "Count", Access::kRead, Limited::kByRange},
+    MethodTraits{"KvService", "DeleteRange", Access::kWrite, Limited::kByRange},
+    MethodTraits{"KvService", "Transaction", Access::kRead, Limited::kByKeys},
+    MethodTraits{"KvService", "Pipeline", Access::kRead, Limited::kByKeys},
+    MethodTraits{"KvService", "Wait", Access::kRead, Limited::kOpen},
+    MethodTraits{"KvService", "Watch", Access::kRead, Limited::kByRange},
+    MethodTraits{"AdminService", "Status", Access::kRead, Limited::kOpen},
     MethodTraits{"AdminService", "Members", Access::kRead},
     MethodTraits{"AdminService", "ChangeMembers", Access::kAdminister},
     MethodTraits{"AdminService", "Root", Access::kRead},
     MethodTraits{"AdminService", "Prove", Access::kRead},
-    MethodTraits{"AdminService", "Explain", Access::kRead},
+    MethodTraits{"AdminService", "Explain", Access::kRead, Limited::kByKeys},
     MethodTraits{"AdminService", "SaveSnapshot", Access::kAdminister},
     MethodTraits{"AdminService", "FetchSnapshot", Access::kRead},
     MethodTraits{"PeerService", "ExchangeRoots", Access::kReplicate},
@@ -104,4 +113,4 @@ constexpr const MethodTraits& TraitsOf(Method method) {
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_SERVICE_METHOD_H_
+#endif  // SLIPSTREAM_NODE_CALLS_METHOD_H_

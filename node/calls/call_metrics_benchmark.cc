@@ -1,8 +1,8 @@
 // What the metrics cost each call: two looks at the clock, and counting.
 #include "absl/time/time.h"
 #include "benchmark/benchmark.h"
-#include "node/service/call_metrics.h"
-#include "node/service/method.h"
+#include "node/calls/call_metrics.h"
+#include "node/calls/method.h"
 #include "node/threads/real_clock.h"
 
 namespace slipstream::node {

@@ -1,6 +1,6 @@
 // CallMetrics: how many calls of each method have ended, how they ended, and how long they took.
-#ifndef SLIPSTREAM_NODE_SERVICE_CALL_METRICS_H_
-#define SLIPSTREAM_NODE_SERVICE_CALL_METRICS_H_
+#ifndef SLIPSTREAM_NODE_CALLS_CALL_METRICS_H_
+#define SLIPSTREAM_NODE_CALLS_CALL_METRICS_H_
 
 #include <array>
 #include <atomic>
@@ -10,7 +10,7 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "base/duration_histogram.h"
-#include "node/service/method.h"
+#include "node/calls/method.h"
 
 namespace slipstream::node {
 
@@ -59,4 +59,4 @@ class CallMetrics {
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_SERVICE_CALL_METRICS_H_
+#endif  // SLIPSTREAM_NODE_CALLS_CALL_METRICS_H_

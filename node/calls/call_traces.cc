@@ -1,4 +1,4 @@
-#include "node/service/call_traces.h"
+#include "node/calls/call_traces.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "node/service/call_metrics.h"
+#include "node/calls/call_metrics.h"
 
 #include <cstddef>
 #include <numeric>

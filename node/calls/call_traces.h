@@ -1,7 +1,7 @@
 // CallTraces: the calls of a trace (W3C Trace Context) that failed or took long, kept until the log
 // takes them. Who sees such a call in a trace finds by its id what the nodes say of it.
-#ifndef SLIPSTREAM_NODE_SERVICE_CALL_TRACES_H_
-#define SLIPSTREAM_NODE_SERVICE_CALL_TRACES_H_
+#ifndef SLIPSTREAM_NODE_CALLS_CALL_TRACES_H_
+#define SLIPSTREAM_NODE_CALLS_CALL_TRACES_H_
 
 #include <cstddef>
 #include <string>
@@ -12,7 +12,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
-#include "node/service/method.h"
+#include "node/calls/method.h"
 
 namespace slipstream::node {
 
@@ -55,4 +55,4 @@ class CallTraces {
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_SERVICE_CALL_TRACES_H_
+#endif  // SLIPSTREAM_NODE_CALLS_CALL_TRACES_H_

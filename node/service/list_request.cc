@@ -1,4 +1,4 @@
-#include "node/rpc/list_request.h"
+#include "node/service/list_request.h"
 
 #include <algorithm>
 #include <cstddef>
@@ -11,7 +11,7 @@
 #include "base/digest.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
-#include "node/wire/wire_values.h"
+#include "node/service/field_error.h"
 #include "storage/quoted_key.h"
 
 namespace slipstream::node {
@@ -45,28 +45,12 @@ absl::StatusOr<std::string> ParseToken(absl::string_view token, const storage::L
                         "is of another list; send it with the range and the reverse of the call "
                         "that returned it");
   }
-  if (!is_token || (!key.empty() && !range.Contains(key)) || key.size() > kWireKeyBytesMax) {
+  if (!is_token || (!key.empty() && !range.Contains(key)) ||
+      key.size() > storage::Limits{}.key_bytes_max) {
     return InvalidField("page_token",
                         "is none that a list has returned; send a next_page_token as it came");
   }
   return std::string(key);
-}
-
-absl::StatusOr<ListDetail> DetailOf(v1::ListDetail detail) {
-  switch (detail) {
-    case v1::LIST_DETAIL_KEYS:
-      return ListDetail::kKeys;
-    case v1::LIST_DETAIL_VERSIONS:
-      return ListDetail::kVersions;
-    case v1::LIST_DETAIL_UNSPECIFIED:
-    case v1::LIST_DETAIL_VALUES:
-      return ListDetail::kValues;
-    default:
-      return InvalidField(
-          "detail", absl::StrCat(detail, " is none; must be ", v1::LIST_DETAIL_KEYS, " (keys), ",
-                                 v1::LIST_DETAIL_VERSIONS, " (versions) or ",
-                                 v1::LIST_DETAIL_VALUES, " (values)"));
-  }
 }
 
 }  // namespace
@@ -80,40 +64,39 @@ absl::Status CheckBoundSize(absl::string_view field, absl::string_view bound,
       base::kReasonKeySize);
 }
 
-absl::StatusOr<storage::ListRange> ListRangeOf(const v1::KeyRange& message,
+absl::StatusOr<storage::ListRange> ListRangeOf(const RangeRequest& request,
                                                const storage::Limits& limits) {
-  SLIP_RETURN_IF_ERROR(CheckBoundSize("range.prefix", message.prefix(), limits));
-  SLIP_RETURN_IF_ERROR(CheckBoundSize("range.from", message.from(), limits));
-  SLIP_RETURN_IF_ERROR(CheckBoundSize("range.to", message.to(), limits));
-  storage::ListRange range{.first = message.from(), .end = absl::nullopt};
-  if (!message.to().empty()) range.end = message.to();
+  SLIP_RETURN_IF_ERROR(CheckBoundSize("range.prefix", request.prefix, limits));
+  SLIP_RETURN_IF_ERROR(CheckBoundSize("range.from", request.from, limits));
+  SLIP_RETURN_IF_ERROR(CheckBoundSize("range.to", request.to, limits));
+  storage::ListRange range{.first = std::string(request.from), .end = absl::nullopt};
+  if (!request.to.empty()) range.end = std::string(request.to);
   if (range.end.has_value() && range.first > *range.end) {
     return InvalidField(
-        "range.from",
-        absl::StrCat(storage::QuotedKey(message.from()), " is greater than range.to, ",
-                     storage::QuotedKey(message.to()), "; swap them"));
+        "range.from", absl::StrCat(storage::QuotedKey(request.from), " is greater than range.to, ",
+                                   storage::QuotedKey(request.to), "; swap them"));
   }
-  return storage::Intersect(storage::RangeOfPrefix(message.prefix()), range);
+  return storage::Intersect(storage::RangeOfPrefix(request.prefix), range);
 }
 
-absl::StatusOr<storage::ListRange> DeletedRangeOf(const v1::KeyRange& message,
+absl::StatusOr<storage::ListRange> DeletedRangeOf(const RangeRequest& request,
                                                   const storage::Limits& limits) {
-  if (message.prefix().empty() && message.from().empty() && message.to().empty()) {
+  if (request.prefix.empty() && request.from.empty() && request.to.empty()) {
     return InvalidField("range",
                         "has no condition; to delete all keys, set range.from to the byte 0");
   }
-  return ListRangeOf(message, limits);
+  return ListRangeOf(request, limits);
 }
 
-absl::StatusOr<ListOptions> ListOptionsOf(const v1::ListRequest& request,
+absl::StatusOr<ListOptions> ListOptionsOf(const ListRequest& request,
                                           const storage::Limits& limits) {
   ListOptions options;
-  SLIP_ASSIGN_OR_RETURN(options.range, ListRangeOf(request.range(), limits));
-  options.order = request.reverse() ? storage::KeyOrder::kFalling : storage::KeyOrder::kRising;
-  SLIP_ASSIGN_OR_RETURN(options.detail, DetailOf(request.detail()));
-  if (!request.page_token().empty()) {
+  SLIP_ASSIGN_OR_RETURN(options.range, ListRangeOf(request.range, limits));
+  options.order = request.order;
+  options.detail = request.detail;
+  if (!request.page_token.empty()) {
     SLIP_ASSIGN_OR_RETURN(options.after,
-                          ParseToken(request.page_token(), options.range, options.order));
+                          ParseToken(request.page_token, options.range, options.order));
   }
   return options;
 }

@@ -1,4 +1,4 @@
-#include "node/rpc/list_request.h"
+#include "node/service/list_request.h"
 
 #include <string>
 
@@ -12,7 +12,6 @@
 #include "base/testing/status_matchers.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
-#include "slipstream/v1/kv.pb.h"
 #include "storage/key_list.h"
 #include "storage/options.h"
 
@@ -25,12 +24,8 @@ using storage::KeyOrder;
 using storage::ListRange;
 using ::testing::HasSubstr;
 
-v1::KeyRange Range(absl::string_view prefix, absl::string_view from, absl::string_view to) {
-  v1::KeyRange range;
-  range.set_prefix(std::string(prefix));
-  range.set_from(std::string(from));
-  range.set_to(std::string(to));
-  return range;
+RangeRequest Range(absl::string_view prefix, absl::string_view from, absl::string_view to) {
+  return {.prefix = prefix, .from = from, .to = to};
 }
 
 void ExpectRefused(const absl::Status& status, absl::string_view reason, const std::string& what) {
@@ -76,31 +71,15 @@ TEST(DeletedRangeOfTest, NeedsACondition) {
   EXPECT_OK(DeletedRangeOf(Range("", "", "t"), {}));
 }
 
-v1::ListRequest Request(const v1::KeyRange& range, bool reverse, absl::string_view token) {
-  v1::ListRequest request;
-  *request.mutable_range() = range;
-  request.set_reverse(reverse);
-  request.set_page_token(std::string(token));
-  return request;
-}
-
-TEST(ListOptionsOfTest, KnowsEveryDetailAndNoOther) {
-  v1::ListRequest request;
-  EXPECT_EQ(ListOptionsOf(request, {})->detail, ListDetail::kValues);
-  request.set_detail(v1::LIST_DETAIL_KEYS);
-  EXPECT_EQ(ListOptionsOf(request, {})->detail, ListDetail::kKeys);
-  request.set_detail(v1::LIST_DETAIL_VERSIONS);
-  EXPECT_EQ(ListOptionsOf(request, {})->detail, ListDetail::kVersions);
-  request.set_detail(v1::LIST_DETAIL_VALUES);
-  EXPECT_EQ(ListOptionsOf(request, {})->detail, ListDetail::kValues);
-  request.set_detail(static_cast<v1::ListDetail>(4));
-  ExpectRefused(ListOptionsOf(request, {}).status(), base::kReasonMessageInvalid,
-                "detail: 4 is none; must be 1 (keys)");
+ListRequest Request(const RangeRequest& range, bool reverse, absl::string_view token) {
+  return {.range = range,
+          .order = reverse ? KeyOrder::kFalling : KeyOrder::kRising,
+          .page_token = token};
 }
 
 TEST(ListTokenTest, LeadsBackToItsKey) {
   for (const bool reverse : {false, true}) {
-    const v1::KeyRange range = Range("user:", "", "user:5");
+    const RangeRequest range = Range("user:", "", "user:5");
     absl::StatusOr<ListOptions> options = ListOptionsOf(Request(range, reverse, ""), {});
     ASSERT_OK(options);
     EXPECT_EQ(options->after, "");
@@ -121,9 +100,9 @@ TEST(ListTokenTest, ThoseOfOldStayValid) {
 }
 
 TEST(ListTokenTest, ThatOfAnotherListIsRefused) {
-  const v1::KeyRange range = Range("user:", "", "");
+  const RangeRequest range = Range("user:", "", "");
   const std::string token = ListTokenOf(*ListOptionsOf(Request(range, false, ""), {}), "user:1");
-  for (const v1::ListRequest& other :
+  for (const ListRequest& other :
        {Request(range, true, token), Request(Range("user", "", ""), false, token),
         Request({}, false, token), Request(Range("user:", "user:0", ""), false, token)}) {
     ExpectRefused(ListOptionsOf(other, {}).status(), base::kReasonMessageInvalid,
@@ -132,7 +111,7 @@ TEST(ListTokenTest, ThatOfAnotherListIsRefused) {
 }
 
 TEST(ListTokenTest, WhatIsNoneIsRefused) {
-  const v1::KeyRange range = Range("user:", "", "");
+  const RangeRequest range = Range("user:", "", "");
   const std::string token = ListTokenOf(*ListOptionsOf(Request(range, false, ""), {}), "");
   const std::string scan_token = absl::StrCat("\1", std::string(20, 'i'));
   for (const std::string& invalid :

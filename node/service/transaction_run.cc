@@ -1,0 +1,76 @@
+#include "node/service/transaction_run.h"
+
+#include <utility>
+
+#include "absl/types/span.h"
+#include "base/status_macros.h"
+#include "node/service/field_error.h"
+
+namespace slipstream::node {
+
+void TransactionRun::Take(Step step, absl::AnyInvocable<void(Outcome)> done) {
+  if (!writes_) consistency_.DropLevel();
+  consistency_.WhenMet(
+      [this, step = std::move(step), done = std::move(done)](const absl::Status& met) mutable {
+        if (!met.ok()) return done({.status = met});
+        Outcome outcome;
+        outcome.status = Run(step, outcome);
+        // What a conflict tells of had been appended by now.
+        if (absl::IsAborted(outcome.status)) outcome.lsn = service_.replica->store().ExposedLsn();
+        done(std::move(outcome));
+      });
+}
+
+absl::Status TransactionRun::Run(const Step& step, Outcome& outcome) {
+  if ((step.kind == Step::Kind::kBegin) == transaction_.has_value()) {
+    return InvalidField("step", "begin must be the first, and the first alone");
+  }
+  switch (step.kind) {
+    case Step::Kind::kBegin:
+      transaction_.emplace(
+          storage::Transaction::Begin(&service_.replica->engine(), service_.host->Now()));
+      break;
+    case Step::Kind::kOperation:
+      return RunOperation(step.operation, outcome);
+    case Step::Kind::kCommit:
+      outcome.is_over = true;
+      return Commit(outcome);
+    case Step::Kind::kRollback:
+      outcome.is_over = true;
+      transaction_->Rollback();
+      break;
+  }
+  return absl::OkStatus();
+}
+
+absl::Status TransactionRun::RunOperation(const Operation& operation, Outcome& outcome) {
+  ++operation_count_;
+  SLIP_RETURN_IF_ERROR(CheckForm(operation));
+  SLIP_RETURN_IF_ERROR(CheckGrants({&operation, 1}, consistency_.client().grants()));
+  if (operation.kind != Operation::Kind::kGet) {
+    writes_ = true;
+    SLIP_ASSIGN_OR_RETURN(const storage::Mutation write,
+                          MutationOf(operation, service_.host->Now()));
+    if (operation.kind == Operation::Kind::kDelete) return transaction_->Delete(write.key);
+    return transaction_->Put(write.key, write.value, write.expires_at_ms);
+  }
+  SLIP_ASSIGN_OR_RETURN(outcome.read, transaction_->Get(operation.key));
+  outcome.lsn = service_.replica->store().ReleaseLsn(outcome.read.lsn);
+  consistency_.NoteRead(outcome.read.version);
+  return absl::OkStatus();
+}
+
+absl::Status TransactionRun::Commit(Outcome& outcome) {
+  const auto write = [&](absl::Span<const storage::Precondition> preconditions,
+                         absl::Span<const storage::Mutation> mutations,
+                         storage::WriteStream* stream) {
+    if (stream != nullptr) return service_.CommitStream(preconditions, *stream, &outcome.lsn);
+    return service_.Transact(preconditions, mutations, service_.host->Now(), &outcome.lsn);
+  };
+  SLIP_ASSIGN_OR_RETURN(storage::WriteResult written, transaction_->CommitWith(write));
+  consistency_.NoteWritten(written.versions);
+  outcome.versions = std::move(written.versions);
+  return absl::OkStatus();
+}
+
+}  // namespace slipstream::node

@@ -1,0 +1,73 @@
+#include "node/service/watch_run.h"
+
+#include <string>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "base/error_reason.h"
+#include "base/status_macros.h"
+#include "gossip/marks/level.h"
+#include "node/service/operation.h"
+#include "node/service/range_mark.h"
+
+namespace slipstream::node {
+namespace {
+
+absl::StatusOr<storage::ListRange> WatchedRangeOf(const WatchRequest& request,
+                                                  const storage::Limits& limits) {
+  if (!request.key.has_value()) return ListRangeOf(request.range, limits);
+  const std::string key(*request.key);
+  SLIP_RETURN_IF_ERROR(CheckKeySize(key, limits));
+  return storage::ListRange{.first = key, .end = key + '\0'};
+}
+
+// Refuses a token of other keys with the reason that makes every client start over.
+absl::Status CheckTokenRange(const gossip::Token& token, const storage::ListRange& range) {
+  if (RangeMarkCovers(token.Of(kRangeActor), range)) return absl::OkStatus();
+  return base::WithReason(
+      absl::FailedPreconditionError("the token is of a watch of other keys; drop all keys, and "
+                                    "watch anew with the present state"),
+      gossip::kReasonTokenTooOld);
+}
+
+}  // namespace
+
+absl::StatusOr<WatchPlan> PlanWatch(Replica& replica, const WatchRequest& request,
+                                    const Grants& grants, absl::Time now) {
+  WatchOptions options{.gives_present = request.gives_present};
+  SLIP_ASSIGN_OR_RETURN(options.range, WatchedRangeOf(request, replica.options().storage.limits));
+  SLIP_RETURN_IF_ERROR(grants.CheckRange(options.range, Access::kRead));
+  if (request.tells_expiry) {
+    options.expiry = ExpiryOptions{.grace = replica.options().expired_grace,
+                                   .clock_skew_max = replica.options().clock_skew_max};
+  }
+  if (!request.token.has_value()) return WatchPlan{.options = options, .awaited = gossip::Token()};
+
+  options.token = WithoutRangeMark(*request.token);
+  absl::Status fitness;
+  if (!options.gives_present) {
+    fitness.Update(CheckTokenRange(*request.token, options.range));
+    fitness.Update(CheckAge(replica.store(), options, now));
+  }
+  options.starts_over =
+      IsOfStartOver(*options.token) ||
+      (request.may_start_over && (!fitness.ok() || IsOutOfReach(replica.store(), *options.token)));
+  if (options.starts_over) return WatchPlan{.options = options, .awaited = absl::nullopt};
+  SLIP_RETURN_IF_ERROR(fitness);
+  return WatchPlan{.options = options, .awaited = WritesOf(*options.token)};
+}
+
+WatchRun::WatchRun(Replica* replica, WatchPlan plan, absl::AnyInvocable<void()> wake)
+    : replica_(*replica),
+      range_mark_(RangeMarkOf(plan.options.range)),
+      watcher_(&replica->store(), std::move(plan.options), std::move(wake)) {}
+
+absl::StatusOr<WatchPage> WatchRun::Next(absl::Time now) {
+  SLIP_ASSIGN_OR_RETURN(WatchPage page, watcher_.Next(now));
+  if (page.token.has_value() && GivesRangeMarks(replica_)) {
+    page.token->Add(base::Version{range_mark_, kRangeActor});
+  }
+  return page;
+}
+
+}  // namespace slipstream::node
