@@ -45,12 +45,6 @@ base::KeyRange CutTo(base::KeyRange range, uint64_t width) {
   return range;
 }
 
-// Returns one of `part_count` parts of a shard, from `first` on, or less at the end of the shard.
-base::KeyRange PartOfShard(const base::KeyId& first, uint64_t part_count) {
-  const base::KeyRange shard = RangeOfShard(first.shard());
-  return CutTo({.first = first, .last = shard.last}, WidthOf(shard) / part_count);
-}
-
 // What the runs have of the range of one look.
 struct ColdMortals {
   base::KeyRange range;
@@ -138,6 +132,29 @@ class RunLook {
   std::vector<RunPageBuffer> newer_pages_;  // One for each newer run.
 };
 
+// Visits what the look has of `shard`, which holds `keys`. Memory and runs are taken under one
+// lock, as readers bring entries into memory and writers evict them.
+void VisitMortalsOf(const KeyDir::Shard& shard, const base::KeyRange& keys, ColdMortals& cold,
+                    absl::FunctionRef<void(const LocatedEntry&)> visit) {
+  for (const LocatedEntry& located : cold.due) {
+    const base::KeyId& key_id = located.entry.key_id;
+    if (shard.complete || key_id.shard() != keys.first.shard()) continue;
+    if (!shard.table.Find(key_id).has_value()) visit(located);
+  }
+  const base::KeyId last = std::min(keys.last, cold.range.last);
+  const auto visit_within = [&](const LocatedEntry& located) {
+    if (located.entry.key_id <= last) return visit(located);
+    // If it is not due, it stands for others, which may lie within the range.
+    const uint64_t due_ms = DueTimeOf(located.entry);
+    if (due_ms > cold.until_ms) cold.look.PassOver(due_ms);
+  };
+  MortalLook part{.next = std::max(keys.first, cold.range.first)};
+  while (part.next.has_value() && *part.next <= last) {
+    part = shard.table.VisitMortals(*part.next, cold.until_ms, visit_within);
+    cold.look.cost += part.cost;
+  }
+}
+
 }  // namespace
 
 absl::StatusOr<MortalLook> MortalFinder::Look(const base::KeyId& first, uint64_t until_ms,
@@ -155,7 +172,10 @@ absl::StatusOr<MortalLook> MortalFinder::Look(const base::KeyId& first, uint64_t
     due_times_[run->number()].resize(run->page_count());
     item_count += run->page_count() / base::kShardCount;
   }
-  const base::KeyRange widest = PartOfShard(first, 1 + item_count / kItemsPerLook);
+  // It may span shards, as a page of a small run does.
+  const base::KeyRange widest =
+      CutTo({.first = first, .last = base::RangeOf({}).last},
+            UINT64_MAX / (1 + item_count * base::kShardCount / kItemsPerLook));
   ColdMortals cold{.range = Narrow(widest, runs, until_ms),
                    .until_ms = until_ms,
                    .swept_floor = collector_.swept_floor()};
@@ -163,24 +183,13 @@ absl::StatusOr<MortalLook> MortalFinder::Look(const base::KeyId& first, uint64_t
     SLIP_RETURN_IF_ERROR(RunLook(&runs, i, &due_times_.at(runs[i]->number()), &cold).Run());
   }
 
-  // Under one lock, as readers bring entries into memory and writers evict them.
-  KeyDir::Exclusive locked(&keydir_, StripeOf(first.shard()));
-  const KeyDirShard& hot = locked.shard(first.shard()).table;
-  for (const LocatedEntry& located : cold.due) {
-    if (!hot.Find(located.entry.key_id).has_value()) visit(located);
+  for (int index = first.shard(); index <= cold.range.last.shard(); ++index) {
+    const auto shard = static_cast<uint8_t>(index);
+    KeyDir::Exclusive locked(&keydir_, StripeOf(shard));
+    VisitMortalsOf(locked.shard(shard), RangeOfShard(shard), cold, visit);
   }
-  MortalLook look = cold.look;
-  const auto visit_within = [&](const LocatedEntry& located) {
-    if (located.entry.key_id <= cold.range.last) return visit(located);
-    // If it is not due, it stands for others, which may lie within the range.
-    if (const uint64_t due_ms = DueTimeOf(located.entry); due_ms > until_ms) look.PassOver(due_ms);
-  };
-  for (MortalLook part{.next = first}; part.next.has_value() && *part.next <= cold.range.last;) {
-    part = hot.VisitMortals(*part.next, until_ms, visit_within);
-    look.cost += part.cost;
-  }
-  look.next = base::Successor(cold.range.last);
-  return look;
+  cold.look.next = base::Successor(cold.range.last);
+  return cold.look;
 }
 
 uint64_t MortalFinder::memory_bytes() const {

@@ -116,8 +116,8 @@ TEST_F(EngineCostTest, AWalkOverColdKeysReadsOnlyThePagesThatAreDue) {
 
   const uint64_t reads_before = read_count();
   EXPECT_EQ(count_after(absl::Minutes(1)), 1);
-  // Four of some 430 pages. A page may belong to several shards, which each read it.
-  EXPECT_LE(read_count() - reads_before, 4 * 3);
+  // Four of some 480 pages: those of the three keys, and that of the renewal.
+  EXPECT_LE(read_count() - reads_before, 4);
   EXPECT_EQ(count_after(absl::Hours(1)), 20'001);
 }
 
