@@ -30,9 +30,13 @@ ReplicaOptions SmallQueues() {
 
 class PatientClient final : public Client {
  public:
+  const Grants& grants() const override { return grants_; }
   absl::Time deadline() const override { return absl::InfiniteFuture(); }
   bool is_gone() const override { return false; }
   absl::Status Hold(size_t) override { return absl::OkStatus(); }
+
+ private:
+  const Grants grants_;
 };
 
 class OverloadTest : public testing::Test {

@@ -60,6 +60,7 @@ class ReadThroughTest : public GrownFixture, public Client {
     };
   }
 
+  const Grants& grants() const override { return grants_; }
   absl::Time deadline() const override { return absl::InfiniteFuture(); }
   bool is_gone() const override { return is_gone_; }
   absl::Status Hold(size_t) override { return absl::OkStatus(); }
@@ -120,6 +121,7 @@ class ReadThroughTest : public GrownFixture, public Client {
   bool is_gone_ = false;
   std::vector<absl::Status> refusals_;  // With which the first nodes answer a call for versions.
   size_t asked_count_ = 0;
+  const Grants grants_;
 };
 
 TEST_F(ReadThroughTest, AFillingNodeFindsWhatTheMembersHave) {
