@@ -36,7 +36,7 @@ class PatientClient final : public Client {
   absl::Status Hold(size_t) override { return absl::OkStatus(); }
 
  private:
-  const Grants grants_;
+  Grants grants_;
 };
 
 class OverloadTest : public testing::Test {
