@@ -36,6 +36,15 @@ type AdminServiceClient interface {
 	// Sends the files of a snapshot. The node answers `begin` with a plan of them, and each `read`
 	// with chunks. It keeps the files until the call ends, and writes go on meanwhile. Two at a time.
 	FetchSnapshot(ctx context.Context, opts ...grpc.CallOption) (AdminService_FetchSnapshotClient, error)
+	// At an edge: works out the root of a prefix here and at the hub, now. NOT_FOUND (NO_MIRROR)
+	// if none of its keys is mirrored; FAILED_PRECONDITION if only some are, or by another member.
+	CompareMirror(ctx context.Context, in *CompareMirrorRequest, opts ...grpc.CallOption) (*CompareMirrorResponse, error)
+	// At an edge: lets a stopped mirror go on. Returns at once; Status shows how far it is.
+	ResumeMirror(ctx context.Context, in *ResumeMirrorRequest, opts ...grpc.CallOption) (*ResumeMirrorResponse, error)
+	// At a hub: an edge says how its mirrors are. It does so every ten seconds.
+	CheckIn(ctx context.Context, in *CheckInRequest, opts ...grpc.CallOption) (*CheckInResponse, error)
+	// At a hub: lists the edges that have checked in at any member.
+	ListEdges(ctx context.Context, in *ListEdgesRequest, opts ...grpc.CallOption) (*ListEdgesResponse, error)
 }
 
 type adminServiceClient struct {
@@ -140,6 +149,42 @@ func (x *adminServiceFetchSnapshotClient) Recv() (*FetchSnapshotResponse, error)
 	return m, nil
 }
 
+func (c *adminServiceClient) CompareMirror(ctx context.Context, in *CompareMirrorRequest, opts ...grpc.CallOption) (*CompareMirrorResponse, error) {
+	out := new(CompareMirrorResponse)
+	err := c.cc.Invoke(ctx, "/slipstream.v1.AdminService/CompareMirror", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *adminServiceClient) ResumeMirror(ctx context.Context, in *ResumeMirrorRequest, opts ...grpc.CallOption) (*ResumeMirrorResponse, error) {
+	out := new(ResumeMirrorResponse)
+	err := c.cc.Invoke(ctx, "/slipstream.v1.AdminService/ResumeMirror", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *adminServiceClient) CheckIn(ctx context.Context, in *CheckInRequest, opts ...grpc.CallOption) (*CheckInResponse, error) {
+	out := new(CheckInResponse)
+	err := c.cc.Invoke(ctx, "/slipstream.v1.AdminService/CheckIn", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *adminServiceClient) ListEdges(ctx context.Context, in *ListEdgesRequest, opts ...grpc.CallOption) (*ListEdgesResponse, error) {
+	out := new(ListEdgesResponse)
+	err := c.cc.Invoke(ctx, "/slipstream.v1.AdminService/ListEdges", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // AdminServiceServer is the server API for AdminService service.
 // All implementations must embed UnimplementedAdminServiceServer
 // for forward compatibility
@@ -163,6 +208,15 @@ type AdminServiceServer interface {
 	// Sends the files of a snapshot. The node answers `begin` with a plan of them, and each `read`
 	// with chunks. It keeps the files until the call ends, and writes go on meanwhile. Two at a time.
 	FetchSnapshot(AdminService_FetchSnapshotServer) error
+	// At an edge: works out the root of a prefix here and at the hub, now. NOT_FOUND (NO_MIRROR)
+	// if none of its keys is mirrored; FAILED_PRECONDITION if only some are, or by another member.
+	CompareMirror(context.Context, *CompareMirrorRequest) (*CompareMirrorResponse, error)
+	// At an edge: lets a stopped mirror go on. Returns at once; Status shows how far it is.
+	ResumeMirror(context.Context, *ResumeMirrorRequest) (*ResumeMirrorResponse, error)
+	// At a hub: an edge says how its mirrors are. It does so every ten seconds.
+	CheckIn(context.Context, *CheckInRequest) (*CheckInResponse, error)
+	// At a hub: lists the edges that have checked in at any member.
+	ListEdges(context.Context, *ListEdgesRequest) (*ListEdgesResponse, error)
 	mustEmbedUnimplementedAdminServiceServer()
 }
 
@@ -193,6 +247,18 @@ func (UnimplementedAdminServiceServer) SaveSnapshot(context.Context, *SaveSnapsh
 }
 func (UnimplementedAdminServiceServer) FetchSnapshot(AdminService_FetchSnapshotServer) error {
 	return status.Errorf(codes.Unimplemented, "method FetchSnapshot not implemented")
+}
+func (UnimplementedAdminServiceServer) CompareMirror(context.Context, *CompareMirrorRequest) (*CompareMirrorResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method CompareMirror not implemented")
+}
+func (UnimplementedAdminServiceServer) ResumeMirror(context.Context, *ResumeMirrorRequest) (*ResumeMirrorResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method ResumeMirror not implemented")
+}
+func (UnimplementedAdminServiceServer) CheckIn(context.Context, *CheckInRequest) (*CheckInResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method CheckIn not implemented")
+}
+func (UnimplementedAdminServiceServer) ListEdges(context.Context, *ListEdgesRequest) (*ListEdgesResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method ListEdges not implemented")
 }
 func (UnimplementedAdminServiceServer) mustEmbedUnimplementedAdminServiceServer() {}
 
@@ -359,6 +425,78 @@ func (x *adminServiceFetchSnapshotServer) Recv() (*FetchSnapshotRequest, error) 
 	return m, nil
 }
 
+func _AdminService_CompareMirror_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(CompareMirrorRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AdminServiceServer).CompareMirror(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/slipstream.v1.AdminService/CompareMirror",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AdminServiceServer).CompareMirror(ctx, req.(*CompareMirrorRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _AdminService_ResumeMirror_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ResumeMirrorRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AdminServiceServer).ResumeMirror(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/slipstream.v1.AdminService/ResumeMirror",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AdminServiceServer).ResumeMirror(ctx, req.(*ResumeMirrorRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _AdminService_CheckIn_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(CheckInRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AdminServiceServer).CheckIn(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/slipstream.v1.AdminService/CheckIn",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AdminServiceServer).CheckIn(ctx, req.(*CheckInRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _AdminService_ListEdges_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ListEdgesRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AdminServiceServer).ListEdges(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/slipstream.v1.AdminService/ListEdges",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AdminServiceServer).ListEdges(ctx, req.(*ListEdgesRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 var _AdminService_serviceDesc = grpc.ServiceDesc{
 	ServiceName: "slipstream.v1.AdminService",
 	HandlerType: (*AdminServiceServer)(nil),
@@ -390,6 +528,22 @@ var _AdminService_serviceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "SaveSnapshot",
 			Handler:    _AdminService_SaveSnapshot_Handler,
+		},
+		{
+			MethodName: "CompareMirror",
+			Handler:    _AdminService_CompareMirror_Handler,
+		},
+		{
+			MethodName: "ResumeMirror",
+			Handler:    _AdminService_ResumeMirror_Handler,
+		},
+		{
+			MethodName: "CheckIn",
+			Handler:    _AdminService_CheckIn_Handler,
+		},
+		{
+			MethodName: "ListEdges",
+			Handler:    _AdminService_ListEdges_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

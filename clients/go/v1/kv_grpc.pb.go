@@ -49,6 +49,10 @@ type KvServiceClient interface {
 	List(ctx context.Context, in *ListRequest, opts ...grpc.CallOption) (KvService_ListClient, error)
 	// Counts the live keys of a range, as List would.
 	Count(ctx context.Context, in *CountRequest, opts ...grpc.CallOption) (*CountResponse, error)
+	// Hashes the live keys of some ranges, without their versions. So equal digests prove equal
+	// content, also between two clusters. It reads no value. KEY_INDEX_MISSING if the node's index of
+	// keys is off or being built; NODE_STALE while the node is filling or stale.
+	Digests(ctx context.Context, in *DigestsRequest, opts ...grpc.CallOption) (*DigestsResponse, error)
 	// Deletes the live keys of a range, some at a time: each response says that so many deletes are
 	// durable, as of Delete. A call that ends early has deleted some; another goes on.
 	DeleteRange(ctx context.Context, in *DeleteRangeRequest, opts ...grpc.CallOption) (KvService_DeleteRangeClient, error)
@@ -229,6 +233,15 @@ func (c *kvServiceClient) Count(ctx context.Context, in *CountRequest, opts ...g
 	return out, nil
 }
 
+func (c *kvServiceClient) Digests(ctx context.Context, in *DigestsRequest, opts ...grpc.CallOption) (*DigestsResponse, error) {
+	out := new(DigestsResponse)
+	err := c.cc.Invoke(ctx, "/slipstream.v1.KvService/Digests", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *kvServiceClient) DeleteRange(ctx context.Context, in *DeleteRangeRequest, opts ...grpc.CallOption) (KvService_DeleteRangeClient, error) {
 	stream, err := c.cc.NewStream(ctx, &_KvService_serviceDesc.Streams[2], "/slipstream.v1.KvService/DeleteRange", opts...)
 	if err != nil {
@@ -400,6 +413,10 @@ type KvServiceServer interface {
 	List(*ListRequest, KvService_ListServer) error
 	// Counts the live keys of a range, as List would.
 	Count(context.Context, *CountRequest) (*CountResponse, error)
+	// Hashes the live keys of some ranges, without their versions. So equal digests prove equal
+	// content, also between two clusters. It reads no value. KEY_INDEX_MISSING if the node's index of
+	// keys is off or being built; NODE_STALE while the node is filling or stale.
+	Digests(context.Context, *DigestsRequest) (*DigestsResponse, error)
 	// Deletes the live keys of a range, some at a time: each response says that so many deletes are
 	// durable, as of Delete. A call that ends early has deleted some; another goes on.
 	DeleteRange(*DeleteRangeRequest, KvService_DeleteRangeServer) error
@@ -464,6 +481,9 @@ func (UnimplementedKvServiceServer) List(*ListRequest, KvService_ListServer) err
 }
 func (UnimplementedKvServiceServer) Count(context.Context, *CountRequest) (*CountResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method Count not implemented")
+}
+func (UnimplementedKvServiceServer) Digests(context.Context, *DigestsRequest) (*DigestsResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method Digests not implemented")
 }
 func (UnimplementedKvServiceServer) DeleteRange(*DeleteRangeRequest, KvService_DeleteRangeServer) error {
 	return status.Errorf(codes.Unimplemented, "method DeleteRange not implemented")
@@ -697,6 +717,24 @@ func _KvService_Count_Handler(srv interface{}, ctx context.Context, dec func(int
 	return interceptor(ctx, in, info, handler)
 }
 
+func _KvService_Digests_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(DigestsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KvServiceServer).Digests(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/slipstream.v1.KvService/Digests",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KvServiceServer).Digests(ctx, req.(*DigestsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _KvService_DeleteRange_Handler(srv interface{}, stream grpc.ServerStream) error {
 	m := new(DeleteRangeRequest)
 	if err := stream.RecvMsg(m); err != nil {
@@ -848,6 +886,10 @@ var _KvService_serviceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Count",
 			Handler:    _KvService_Count_Handler,
+		},
+		{
+			MethodName: "Digests",
+			Handler:    _KvService_Digests_Handler,
 		},
 		{
 			MethodName: "Wait",

@@ -17,6 +17,11 @@ MEMBER_ROLE_NON_VOTER: MemberRole
 MEMBER_ROLE_OUTSIDE: MemberRole
 MEMBER_ROLE_UNSPECIFIED: MemberRole
 MEMBER_ROLE_VOTER: MemberRole
+MIRROR_PHASE_CATCHING_UP: MirrorPhase
+MIRROR_PHASE_CONNECTING: MirrorPhase
+MIRROR_PHASE_FOLLOWING: MirrorPhase
+MIRROR_PHASE_STOPPED: MirrorPhase
+MIRROR_PHASE_UNSPECIFIED: MirrorPhase
 
 class BackupStatus(_message.Message):
     __slots__ = ["last_at_ms", "problem"]
@@ -95,6 +100,20 @@ class ChangeMembersResponse(_message.Message):
     key_count: int
     def __init__(self, before: _Optional[_Iterable[_Union[ChangeMembersResponse.Seat, _Mapping]]] = ..., after: _Optional[_Iterable[_Union[ChangeMembersResponse.Seat, _Mapping]]] = ..., epoch: _Optional[int] = ..., forced: bool = ..., key_count: _Optional[int] = ..., data_bytes: _Optional[int] = ..., endangered_key_count: _Optional[int] = ...) -> None: ...
 
+class CheckInRequest(_message.Message):
+    __slots__ = ["agrees", "name", "problem"]
+    AGREES_FIELD_NUMBER: _ClassVar[int]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    PROBLEM_FIELD_NUMBER: _ClassVar[int]
+    agrees: bool
+    name: str
+    problem: str
+    def __init__(self, name: _Optional[str] = ..., agrees: bool = ..., problem: _Optional[str] = ...) -> None: ...
+
+class CheckInResponse(_message.Message):
+    __slots__ = []
+    def __init__(self) -> None: ...
+
 class CollectionStatus(_message.Message):
     __slots__ = ["discarded_key_count", "floor_ms", "grace_ms", "holders", "unconfirmed_file", "waiting_bytes", "waiting_key_count"]
     class Holder(_message.Message):
@@ -119,6 +138,34 @@ class CollectionStatus(_message.Message):
     waiting_bytes: int
     waiting_key_count: int
     def __init__(self, floor_ms: _Optional[int] = ..., waiting_key_count: _Optional[int] = ..., waiting_bytes: _Optional[int] = ..., holders: _Optional[_Iterable[_Union[CollectionStatus.Holder, _Mapping]]] = ..., grace_ms: _Optional[int] = ..., discarded_key_count: _Optional[int] = ..., unconfirmed_file: _Optional[str] = ...) -> None: ...
+
+class CompareMirrorRequest(_message.Message):
+    __slots__ = ["prefix"]
+    PREFIX_FIELD_NUMBER: _ClassVar[int]
+    prefix: bytes
+    def __init__(self, prefix: _Optional[bytes] = ...) -> None: ...
+
+class CompareMirrorResponse(_message.Message):
+    __slots__ = ["edge", "hub"]
+    EDGE_FIELD_NUMBER: _ClassVar[int]
+    HUB_FIELD_NUMBER: _ClassVar[int]
+    edge: _kv_pb2.RangeDigest
+    hub: _kv_pb2.RangeDigest
+    def __init__(self, edge: _Optional[_Union[_kv_pb2.RangeDigest, _Mapping]] = ..., hub: _Optional[_Union[_kv_pb2.RangeDigest, _Mapping]] = ...) -> None: ...
+
+class EdgeStatus(_message.Message):
+    __slots__ = ["agrees", "connected", "name", "problem", "seen_at_ms"]
+    AGREES_FIELD_NUMBER: _ClassVar[int]
+    CONNECTED_FIELD_NUMBER: _ClassVar[int]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    PROBLEM_FIELD_NUMBER: _ClassVar[int]
+    SEEN_AT_MS_FIELD_NUMBER: _ClassVar[int]
+    agrees: bool
+    connected: bool
+    name: str
+    problem: str
+    seen_at_ms: int
+    def __init__(self, name: _Optional[str] = ..., connected: bool = ..., seen_at_ms: _Optional[int] = ..., agrees: bool = ..., problem: _Optional[str] = ...) -> None: ...
 
 class EpochStatus(_message.Message):
     __slots__ = ["cluster_id", "leader", "number", "phase", "problems", "ready_voter_count", "remarks", "role", "voter_count"]
@@ -222,6 +269,16 @@ class KeyCopy(_message.Message):
     writer: str
     def __init__(self, name: _Optional[str] = ..., endpoint: _Optional[str] = ..., error: _Optional[str] = ..., version: _Optional[_Union[_kv_pb2.Version, _Mapping]] = ..., deleted: bool = ..., expires_at_ms: _Optional[int] = ..., writer: _Optional[str] = ..., votes: bool = ...) -> None: ...
 
+class ListEdgesRequest(_message.Message):
+    __slots__ = []
+    def __init__(self) -> None: ...
+
+class ListEdgesResponse(_message.Message):
+    __slots__ = ["edges"]
+    EDGES_FIELD_NUMBER: _ClassVar[int]
+    edges: _containers.RepeatedCompositeFieldContainer[EdgeStatus]
+    def __init__(self, edges: _Optional[_Iterable[_Union[EdgeStatus, _Mapping]]] = ...) -> None: ...
+
 class Member(_message.Message):
     __slots__ = ["clock_ahead_ms", "cluster_name", "endpoint", "error", "held_back_record_count", "held_back_until_ms", "key_count", "last_seen_ms_ago", "member_name", "name", "node_id", "phase", "reachable", "role", "root", "self"]
     CLOCK_AHEAD_MS_FIELD_NUMBER: _ClassVar[int]
@@ -297,6 +354,28 @@ class MemoryForecast(_message.Message):
     tree_bytes_per_key: float
     value_cache_bytes: int
     def __init__(self, key_count: _Optional[int] = ..., keydir_bytes_per_key: _Optional[float] = ..., run_bytes_per_key: _Optional[float] = ..., tree_bytes_per_key: _Optional[float] = ..., keydir_bytes: _Optional[int] = ..., run_memory_bytes: _Optional[int] = ..., tree_bytes: _Optional[int] = ..., value_cache_bytes: _Optional[int] = ..., all_hot_bytes: _Optional[int] = ..., hot_share: _Optional[float] = ..., memory_bytes: _Optional[int] = ...) -> None: ...
+
+class MirrorStatus(_message.Message):
+    __slots__ = ["agreed_at_ms", "copied_key_count", "phase", "prefix", "problem", "undone_key_count", "uploads", "waiting_key_count", "waiting_since_ms"]
+    AGREED_AT_MS_FIELD_NUMBER: _ClassVar[int]
+    COPIED_KEY_COUNT_FIELD_NUMBER: _ClassVar[int]
+    PHASE_FIELD_NUMBER: _ClassVar[int]
+    PREFIX_FIELD_NUMBER: _ClassVar[int]
+    PROBLEM_FIELD_NUMBER: _ClassVar[int]
+    UNDONE_KEY_COUNT_FIELD_NUMBER: _ClassVar[int]
+    UPLOADS_FIELD_NUMBER: _ClassVar[int]
+    WAITING_KEY_COUNT_FIELD_NUMBER: _ClassVar[int]
+    WAITING_SINCE_MS_FIELD_NUMBER: _ClassVar[int]
+    agreed_at_ms: int
+    copied_key_count: int
+    phase: MirrorPhase
+    prefix: bytes
+    problem: str
+    undone_key_count: int
+    uploads: bool
+    waiting_key_count: int
+    waiting_since_ms: int
+    def __init__(self, prefix: _Optional[bytes] = ..., uploads: bool = ..., phase: _Optional[_Union[MirrorPhase, str]] = ..., problem: _Optional[str] = ..., waiting_key_count: _Optional[int] = ..., waiting_since_ms: _Optional[int] = ..., agreed_at_ms: _Optional[int] = ..., copied_key_count: _Optional[int] = ..., undone_key_count: _Optional[int] = ...) -> None: ...
 
 class Newcomer(_message.Message):
     __slots__ = ["endpoint", "name", "node_id"]
@@ -398,6 +477,18 @@ class RestoreStatus(_message.Message):
     replaced_key_count: int
     snapshot_at_ms: int
     def __init__(self, snapshot_at_ms: _Optional[int] = ..., deleted_key_count: _Optional[int] = ..., replaced_key_count: _Optional[int] = ...) -> None: ...
+
+class ResumeMirrorRequest(_message.Message):
+    __slots__ = ["keep_edge", "prefix"]
+    KEEP_EDGE_FIELD_NUMBER: _ClassVar[int]
+    PREFIX_FIELD_NUMBER: _ClassVar[int]
+    keep_edge: bool
+    prefix: bytes
+    def __init__(self, prefix: _Optional[bytes] = ..., keep_edge: bool = ...) -> None: ...
+
+class ResumeMirrorResponse(_message.Message):
+    __slots__ = []
+    def __init__(self) -> None: ...
 
 class RootRequest(_message.Message):
     __slots__ = ["local_only", "voters_only"]
@@ -513,7 +604,7 @@ class StatusRequest(_message.Message):
     def __init__(self) -> None: ...
 
 class StatusResponse(_message.Message):
-    __slots__ = ["actor", "appended_bytes", "appended_lsn", "authorities", "backup", "bucket_count", "certificate_expires_at_ms", "certificate_issuer", "certificate_problem", "checkpoint_memory_bytes", "clock_error_ms", "clock_ms", "clock_problem", "cluster_name", "cold_key_count", "collection", "compacted_segment_count", "compaction_debt_bytes", "connection_count", "connection_room_count", "copied_bytes", "damaged_key_count", "damaged_keys", "data_directory", "dead_bytes", "disk_bytes", "disk_free_bytes", "durable_lsn", "endpoint", "epoch", "expired_bytes", "expired_key_count", "failed_segment_count", "has_key_index", "hlc", "host_name", "hot_key_count", "io_path", "key_count", "key_count_is_settling", "key_index_bytes", "key_index_memory_bytes", "key_index_share", "keydir_bytes", "log_bytes", "log_writes", "memory_bytes", "memory_forecast", "memory_limit_bytes", "newcomer_count", "node_id", "node_name", "program_version", "push", "raw_value_bytes", "read_many", "recovery", "repair", "replay_bytes", "replication", "restore", "run_bytes", "run_count", "run_entry_count", "run_memory_bytes", "scrub_damaged_count", "scrub_damaged_key_count", "scrub_pass_count", "scrubbed_bytes", "segment_count", "settling_bucket_count", "stored_value_bytes", "sync_policy", "tls_directory_problem", "tombstone_count", "tree_bytes", "tree_difference_count", "uptime_ms", "value_cache_bytes", "value_cache_hit_count", "value_cache_miss_count"]
+    __slots__ = ["actor", "appended_bytes", "appended_lsn", "authorities", "backup", "bucket_count", "certificate_expires_at_ms", "certificate_issuer", "certificate_problem", "checkpoint_memory_bytes", "clock_error_ms", "clock_ms", "clock_problem", "cluster_name", "cold_key_count", "collection", "compacted_segment_count", "compaction_debt_bytes", "connection_count", "connection_room_count", "copied_bytes", "damaged_key_count", "damaged_keys", "data_directory", "dead_bytes", "disk_bytes", "disk_free_bytes", "durable_lsn", "endpoint", "epoch", "expired_bytes", "expired_key_count", "failed_segment_count", "has_key_index", "hlc", "host_name", "hot_key_count", "io_path", "key_count", "key_count_is_settling", "key_index_bytes", "key_index_memory_bytes", "key_index_share", "keydir_bytes", "log_bytes", "log_writes", "memory_bytes", "memory_forecast", "memory_limit_bytes", "mirrors", "newcomer_count", "node_id", "node_name", "program_version", "push", "raw_value_bytes", "read_many", "recovery", "repair", "replay_bytes", "replication", "restore", "run_bytes", "run_count", "run_entry_count", "run_memory_bytes", "scrub_damaged_count", "scrub_damaged_key_count", "scrub_pass_count", "scrubbed_bytes", "segment_count", "settling_bucket_count", "stored_value_bytes", "sync_policy", "tls_directory_problem", "tombstone_count", "tree_bytes", "tree_difference_count", "uptime_ms", "value_cache_bytes", "value_cache_hit_count", "value_cache_miss_count"]
     ACTOR_FIELD_NUMBER: _ClassVar[int]
     APPENDED_BYTES_FIELD_NUMBER: _ClassVar[int]
     APPENDED_LSN_FIELD_NUMBER: _ClassVar[int]
@@ -563,6 +654,7 @@ class StatusResponse(_message.Message):
     MEMORY_BYTES_FIELD_NUMBER: _ClassVar[int]
     MEMORY_FORECAST_FIELD_NUMBER: _ClassVar[int]
     MEMORY_LIMIT_BYTES_FIELD_NUMBER: _ClassVar[int]
+    MIRRORS_FIELD_NUMBER: _ClassVar[int]
     NEWCOMER_COUNT_FIELD_NUMBER: _ClassVar[int]
     NODE_ID_FIELD_NUMBER: _ClassVar[int]
     NODE_NAME_FIELD_NUMBER: _ClassVar[int]
@@ -644,6 +736,7 @@ class StatusResponse(_message.Message):
     memory_bytes: int
     memory_forecast: MemoryForecast
     memory_limit_bytes: int
+    mirrors: _containers.RepeatedCompositeFieldContainer[MirrorStatus]
     newcomer_count: int
     node_id: int
     node_name: str
@@ -676,10 +769,13 @@ class StatusResponse(_message.Message):
     value_cache_bytes: int
     value_cache_hit_count: int
     value_cache_miss_count: int
-    def __init__(self, node_name: _Optional[str] = ..., endpoint: _Optional[str] = ..., node_id: _Optional[int] = ..., actor: _Optional[int] = ..., data_directory: _Optional[str] = ..., sync_policy: _Optional[str] = ..., key_count: _Optional[int] = ..., expired_key_count: _Optional[int] = ..., tombstone_count: _Optional[int] = ..., damaged_key_count: _Optional[int] = ..., segment_count: _Optional[int] = ..., log_bytes: _Optional[int] = ..., keydir_bytes: _Optional[int] = ..., value_cache_bytes: _Optional[int] = ..., value_cache_hit_count: _Optional[int] = ..., value_cache_miss_count: _Optional[int] = ..., tree_bytes: _Optional[int] = ..., uptime_ms: _Optional[int] = ..., hlc: _Optional[int] = ..., appended_lsn: _Optional[int] = ..., durable_lsn: _Optional[int] = ..., recovery: _Optional[_Iterable[str]] = ..., repair: _Optional[_Union[RepairStats, _Mapping]] = ..., push: _Optional[_Union[PushStats, _Mapping]] = ..., program_version: _Optional[str] = ..., io_path: _Optional[str] = ..., raw_value_bytes: _Optional[int] = ..., stored_value_bytes: _Optional[int] = ..., memory_bytes: _Optional[int] = ..., run_memory_bytes: _Optional[int] = ..., checkpoint_memory_bytes: _Optional[int] = ..., memory_limit_bytes: _Optional[int] = ..., hot_key_count: _Optional[int] = ..., cold_key_count: _Optional[int] = ..., run_count: _Optional[int] = ..., run_entry_count: _Optional[int] = ..., run_bytes: _Optional[int] = ..., replay_bytes: _Optional[int] = ..., dead_bytes: _Optional[int] = ..., expired_bytes: _Optional[int] = ..., compaction_debt_bytes: _Optional[int] = ..., compacted_segment_count: _Optional[int] = ..., failed_segment_count: _Optional[int] = ..., appended_bytes: _Optional[int] = ..., copied_bytes: _Optional[int] = ..., scrubbed_bytes: _Optional[int] = ..., scrub_pass_count: _Optional[int] = ..., scrub_damaged_count: _Optional[int] = ..., scrub_damaged_key_count: _Optional[int] = ..., tree_difference_count: _Optional[int] = ..., memory_forecast: _Optional[_Union[MemoryForecast, _Mapping]] = ..., read_many: _Optional[str] = ..., log_writes: _Optional[str] = ..., cluster_name: _Optional[str] = ..., clock_error_ms: _Optional[int] = ..., clock_problem: _Optional[str] = ..., settling_bucket_count: _Optional[int] = ..., bucket_count: _Optional[int] = ..., key_count_is_settling: bool = ..., clock_ms: _Optional[int] = ..., connection_count: _Optional[int] = ..., connection_room_count: _Optional[int] = ..., disk_free_bytes: _Optional[int] = ..., disk_bytes: _Optional[int] = ..., has_key_index: bool = ..., key_index_share: _Optional[float] = ..., key_index_bytes: _Optional[int] = ..., key_index_memory_bytes: _Optional[int] = ..., certificate_expires_at_ms: _Optional[int] = ..., newcomer_count: _Optional[int] = ..., replication: _Optional[_Union[ReplicationStatus, _Mapping]] = ..., certificate_problem: _Optional[str] = ..., tls_directory_problem: _Optional[str] = ..., certificate_issuer: _Optional[str] = ..., authorities: _Optional[_Iterable[str]] = ..., epoch: _Optional[_Union[EpochStatus, _Mapping]] = ..., collection: _Optional[_Union[CollectionStatus, _Mapping]] = ..., backup: _Optional[_Union[BackupStatus, _Mapping]] = ..., restore: _Optional[_Union[RestoreStatus, _Mapping]] = ..., host_name: _Optional[str] = ..., damaged_keys: _Optional[_Iterable[bytes]] = ...) -> None: ...
+    def __init__(self, node_name: _Optional[str] = ..., endpoint: _Optional[str] = ..., node_id: _Optional[int] = ..., actor: _Optional[int] = ..., data_directory: _Optional[str] = ..., sync_policy: _Optional[str] = ..., key_count: _Optional[int] = ..., expired_key_count: _Optional[int] = ..., tombstone_count: _Optional[int] = ..., damaged_key_count: _Optional[int] = ..., segment_count: _Optional[int] = ..., log_bytes: _Optional[int] = ..., keydir_bytes: _Optional[int] = ..., value_cache_bytes: _Optional[int] = ..., value_cache_hit_count: _Optional[int] = ..., value_cache_miss_count: _Optional[int] = ..., tree_bytes: _Optional[int] = ..., uptime_ms: _Optional[int] = ..., hlc: _Optional[int] = ..., appended_lsn: _Optional[int] = ..., durable_lsn: _Optional[int] = ..., recovery: _Optional[_Iterable[str]] = ..., repair: _Optional[_Union[RepairStats, _Mapping]] = ..., push: _Optional[_Union[PushStats, _Mapping]] = ..., program_version: _Optional[str] = ..., io_path: _Optional[str] = ..., raw_value_bytes: _Optional[int] = ..., stored_value_bytes: _Optional[int] = ..., memory_bytes: _Optional[int] = ..., run_memory_bytes: _Optional[int] = ..., checkpoint_memory_bytes: _Optional[int] = ..., memory_limit_bytes: _Optional[int] = ..., hot_key_count: _Optional[int] = ..., cold_key_count: _Optional[int] = ..., run_count: _Optional[int] = ..., run_entry_count: _Optional[int] = ..., run_bytes: _Optional[int] = ..., replay_bytes: _Optional[int] = ..., dead_bytes: _Optional[int] = ..., expired_bytes: _Optional[int] = ..., compaction_debt_bytes: _Optional[int] = ..., compacted_segment_count: _Optional[int] = ..., failed_segment_count: _Optional[int] = ..., appended_bytes: _Optional[int] = ..., copied_bytes: _Optional[int] = ..., scrubbed_bytes: _Optional[int] = ..., scrub_pass_count: _Optional[int] = ..., scrub_damaged_count: _Optional[int] = ..., scrub_damaged_key_count: _Optional[int] = ..., tree_difference_count: _Optional[int] = ..., memory_forecast: _Optional[_Union[MemoryForecast, _Mapping]] = ..., read_many: _Optional[str] = ..., log_writes: _Optional[str] = ..., cluster_name: _Optional[str] = ..., clock_error_ms: _Optional[int] = ..., clock_problem: _Optional[str] = ..., settling_bucket_count: _Optional[int] = ..., bucket_count: _Optional[int] = ..., key_count_is_settling: bool = ..., clock_ms: _Optional[int] = ..., connection_count: _Optional[int] = ..., connection_room_count: _Optional[int] = ..., disk_free_bytes: _Optional[int] = ..., disk_bytes: _Optional[int] = ..., has_key_index: bool = ..., key_index_share: _Optional[float] = ..., key_index_bytes: _Optional[int] = ..., key_index_memory_bytes: _Optional[int] = ..., certificate_expires_at_ms: _Optional[int] = ..., newcomer_count: _Optional[int] = ..., replication: _Optional[_Union[ReplicationStatus, _Mapping]] = ..., certificate_problem: _Optional[str] = ..., tls_directory_problem: _Optional[str] = ..., certificate_issuer: _Optional[str] = ..., authorities: _Optional[_Iterable[str]] = ..., epoch: _Optional[_Union[EpochStatus, _Mapping]] = ..., collection: _Optional[_Union[CollectionStatus, _Mapping]] = ..., backup: _Optional[_Union[BackupStatus, _Mapping]] = ..., restore: _Optional[_Union[RestoreStatus, _Mapping]] = ..., host_name: _Optional[str] = ..., damaged_keys: _Optional[_Iterable[bytes]] = ..., mirrors: _Optional[_Iterable[_Union[MirrorStatus, _Mapping]]] = ...) -> None: ...
 
 class MemberRole(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []
 
 class MemberPhase(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = []
+
+class MirrorPhase(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []

@@ -6,8 +6,8 @@ from . import admin_pb2 as slipstream_dot_v1_dot_admin__pb2
 
 
 class AdminServiceStub(object):
-    """Answers questions about the node and its cluster, changes the members, and makes snapshots.
-    Changes no data.
+    """Answers questions about the node and its cluster, changes the members, makes snapshots, and looks
+    after mirrors.
     """
 
     def __init__(self, channel):
@@ -56,11 +56,31 @@ class AdminServiceStub(object):
                 request_serializer=slipstream_dot_v1_dot_admin__pb2.FetchSnapshotRequest.SerializeToString,
                 response_deserializer=slipstream_dot_v1_dot_admin__pb2.FetchSnapshotResponse.FromString,
                 )
+        self.CompareMirror = channel.unary_unary(
+                '/slipstream.v1.AdminService/CompareMirror',
+                request_serializer=slipstream_dot_v1_dot_admin__pb2.CompareMirrorRequest.SerializeToString,
+                response_deserializer=slipstream_dot_v1_dot_admin__pb2.CompareMirrorResponse.FromString,
+                )
+        self.ResumeMirror = channel.unary_unary(
+                '/slipstream.v1.AdminService/ResumeMirror',
+                request_serializer=slipstream_dot_v1_dot_admin__pb2.ResumeMirrorRequest.SerializeToString,
+                response_deserializer=slipstream_dot_v1_dot_admin__pb2.ResumeMirrorResponse.FromString,
+                )
+        self.CheckIn = channel.unary_unary(
+                '/slipstream.v1.AdminService/CheckIn',
+                request_serializer=slipstream_dot_v1_dot_admin__pb2.CheckInRequest.SerializeToString,
+                response_deserializer=slipstream_dot_v1_dot_admin__pb2.CheckInResponse.FromString,
+                )
+        self.ListEdges = channel.unary_unary(
+                '/slipstream.v1.AdminService/ListEdges',
+                request_serializer=slipstream_dot_v1_dot_admin__pb2.ListEdgesRequest.SerializeToString,
+                response_deserializer=slipstream_dot_v1_dot_admin__pb2.ListEdgesResponse.FromString,
+                )
 
 
 class AdminServiceServicer(object):
-    """Answers questions about the node and its cluster, changes the members, and makes snapshots.
-    Changes no data.
+    """Answers questions about the node and its cluster, changes the members, makes snapshots, and looks
+    after mirrors.
     """
 
     def Status(self, request, context):
@@ -122,6 +142,35 @@ class AdminServiceServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def CompareMirror(self, request, context):
+        """At an edge: works out the root of a prefix here and at the hub, now. NOT_FOUND (NO_MIRROR)
+        if none of its keys is mirrored; FAILED_PRECONDITION if only some are, or by another member.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def ResumeMirror(self, request, context):
+        """At an edge: lets a stopped mirror go on. Returns at once; Status shows how far it is.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def CheckIn(self, request, context):
+        """At a hub: an edge says how its mirrors are. It does so every ten seconds.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def ListEdges(self, request, context):
+        """At a hub: lists the edges that have checked in at any member.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
 
 def add_AdminServiceServicer_to_server(servicer, server):
     rpc_method_handlers = {
@@ -165,6 +214,26 @@ def add_AdminServiceServicer_to_server(servicer, server):
                     request_deserializer=slipstream_dot_v1_dot_admin__pb2.FetchSnapshotRequest.FromString,
                     response_serializer=slipstream_dot_v1_dot_admin__pb2.FetchSnapshotResponse.SerializeToString,
             ),
+            'CompareMirror': grpc.unary_unary_rpc_method_handler(
+                    servicer.CompareMirror,
+                    request_deserializer=slipstream_dot_v1_dot_admin__pb2.CompareMirrorRequest.FromString,
+                    response_serializer=slipstream_dot_v1_dot_admin__pb2.CompareMirrorResponse.SerializeToString,
+            ),
+            'ResumeMirror': grpc.unary_unary_rpc_method_handler(
+                    servicer.ResumeMirror,
+                    request_deserializer=slipstream_dot_v1_dot_admin__pb2.ResumeMirrorRequest.FromString,
+                    response_serializer=slipstream_dot_v1_dot_admin__pb2.ResumeMirrorResponse.SerializeToString,
+            ),
+            'CheckIn': grpc.unary_unary_rpc_method_handler(
+                    servicer.CheckIn,
+                    request_deserializer=slipstream_dot_v1_dot_admin__pb2.CheckInRequest.FromString,
+                    response_serializer=slipstream_dot_v1_dot_admin__pb2.CheckInResponse.SerializeToString,
+            ),
+            'ListEdges': grpc.unary_unary_rpc_method_handler(
+                    servicer.ListEdges,
+                    request_deserializer=slipstream_dot_v1_dot_admin__pb2.ListEdgesRequest.FromString,
+                    response_serializer=slipstream_dot_v1_dot_admin__pb2.ListEdgesResponse.SerializeToString,
+            ),
     }
     generic_handler = grpc.method_handlers_generic_handler(
             'slipstream.v1.AdminService', rpc_method_handlers)
@@ -173,8 +242,8 @@ def add_AdminServiceServicer_to_server(servicer, server):
 
  # This class is part of an EXPERIMENTAL API.
 class AdminService(object):
-    """Answers questions about the node and its cluster, changes the members, and makes snapshots.
-    Changes no data.
+    """Answers questions about the node and its cluster, changes the members, makes snapshots, and looks
+    after mirrors.
     """
 
     @staticmethod
@@ -310,5 +379,73 @@ class AdminService(object):
         return grpc.experimental.stream_stream(request_iterator, target, '/slipstream.v1.AdminService/FetchSnapshot',
             slipstream_dot_v1_dot_admin__pb2.FetchSnapshotRequest.SerializeToString,
             slipstream_dot_v1_dot_admin__pb2.FetchSnapshotResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def CompareMirror(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/slipstream.v1.AdminService/CompareMirror',
+            slipstream_dot_v1_dot_admin__pb2.CompareMirrorRequest.SerializeToString,
+            slipstream_dot_v1_dot_admin__pb2.CompareMirrorResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def ResumeMirror(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/slipstream.v1.AdminService/ResumeMirror',
+            slipstream_dot_v1_dot_admin__pb2.ResumeMirrorRequest.SerializeToString,
+            slipstream_dot_v1_dot_admin__pb2.ResumeMirrorResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def CheckIn(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/slipstream.v1.AdminService/CheckIn',
+            slipstream_dot_v1_dot_admin__pb2.CheckInRequest.SerializeToString,
+            slipstream_dot_v1_dot_admin__pb2.CheckInResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def ListEdges(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/slipstream.v1.AdminService/ListEdges',
+            slipstream_dot_v1_dot_admin__pb2.ListEdgesRequest.SerializeToString,
+            slipstream_dot_v1_dot_admin__pb2.ListEdgesResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)

@@ -100,6 +100,39 @@ class DeleteResponse(_message.Message):
     version: Version
     def __init__(self, version: _Optional[_Union[Version, _Mapping]] = ..., level: _Optional[_Union[Level, str]] = ..., token: _Optional[str] = ..., superseded: _Optional[_Iterable[_Union[Superseded, _Mapping]]] = ...) -> None: ...
 
+class DigestsRequest(_message.Message):
+    __slots__ = ["level", "ranges", "token"]
+    class Range(_message.Message):
+        __slots__ = ["keys", "splits"]
+        KEYS_FIELD_NUMBER: _ClassVar[int]
+        SPLITS_FIELD_NUMBER: _ClassVar[int]
+        keys: KeyRange
+        splits: _containers.RepeatedScalarFieldContainer[bytes]
+        def __init__(self, keys: _Optional[_Union[KeyRange, _Mapping]] = ..., splits: _Optional[_Iterable[bytes]] = ...) -> None: ...
+    LEVEL_FIELD_NUMBER: _ClassVar[int]
+    RANGES_FIELD_NUMBER: _ClassVar[int]
+    TOKEN_FIELD_NUMBER: _ClassVar[int]
+    level: Level
+    ranges: _containers.RepeatedCompositeFieldContainer[DigestsRequest.Range]
+    token: str
+    def __init__(self, ranges: _Optional[_Iterable[_Union[DigestsRequest.Range, _Mapping]]] = ..., level: _Optional[_Union[Level, str]] = ..., token: _Optional[str] = ...) -> None: ...
+
+class DigestsResponse(_message.Message):
+    __slots__ = ["clock_ms", "cluster_id", "damaged", "digests", "level", "token"]
+    CLOCK_MS_FIELD_NUMBER: _ClassVar[int]
+    CLUSTER_ID_FIELD_NUMBER: _ClassVar[int]
+    DAMAGED_FIELD_NUMBER: _ClassVar[int]
+    DIGESTS_FIELD_NUMBER: _ClassVar[int]
+    LEVEL_FIELD_NUMBER: _ClassVar[int]
+    TOKEN_FIELD_NUMBER: _ClassVar[int]
+    clock_ms: int
+    cluster_id: int
+    damaged: bool
+    digests: _containers.RepeatedCompositeFieldContainer[RangeDigest]
+    level: Level
+    token: str
+    def __init__(self, digests: _Optional[_Iterable[_Union[RangeDigest, _Mapping]]] = ..., clock_ms: _Optional[int] = ..., cluster_id: _Optional[int] = ..., level: _Optional[_Union[Level, str]] = ..., token: _Optional[str] = ..., damaged: bool = ...) -> None: ...
+
 class GetRequest(_message.Message):
     __slots__ = ["key", "level", "token"]
     KEY_FIELD_NUMBER: _ClassVar[int]
@@ -166,20 +199,22 @@ class KeyRange(_message.Message):
     def __init__(self, prefix: _Optional[bytes] = ..., to: _Optional[bytes] = ..., **kwargs) -> None: ...
 
 class ListRequest(_message.Message):
-    __slots__ = ["detail", "limit", "page_token", "range", "reverse", "token"]
+    __slots__ = ["background", "detail", "limit", "page_token", "range", "reverse", "token"]
+    BACKGROUND_FIELD_NUMBER: _ClassVar[int]
     DETAIL_FIELD_NUMBER: _ClassVar[int]
     LIMIT_FIELD_NUMBER: _ClassVar[int]
     PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
     RANGE_FIELD_NUMBER: _ClassVar[int]
     REVERSE_FIELD_NUMBER: _ClassVar[int]
     TOKEN_FIELD_NUMBER: _ClassVar[int]
+    background: bool
     detail: ListDetail
     limit: int
     page_token: bytes
     range: KeyRange
     reverse: bool
     token: str
-    def __init__(self, range: _Optional[_Union[KeyRange, _Mapping]] = ..., reverse: bool = ..., limit: _Optional[int] = ..., detail: _Optional[_Union[ListDetail, str]] = ..., page_token: _Optional[bytes] = ..., token: _Optional[str] = ...) -> None: ...
+    def __init__(self, range: _Optional[_Union[KeyRange, _Mapping]] = ..., reverse: bool = ..., limit: _Optional[int] = ..., detail: _Optional[_Union[ListDetail, str]] = ..., page_token: _Optional[bytes] = ..., token: _Optional[str] = ..., background: bool = ...) -> None: ...
 
 class ListResponse(_message.Message):
     __slots__ = ["items", "next_page_token", "token"]
@@ -192,14 +227,16 @@ class ListResponse(_message.Message):
     def __init__(self, items: _Optional[_Iterable[_Union[ScanResponse.Item, _Mapping]]] = ..., next_page_token: _Optional[bytes] = ..., token: _Optional[str] = ...) -> None: ...
 
 class MultiGetRequest(_message.Message):
-    __slots__ = ["keys", "level", "token"]
+    __slots__ = ["background", "keys", "level", "token"]
+    BACKGROUND_FIELD_NUMBER: _ClassVar[int]
     KEYS_FIELD_NUMBER: _ClassVar[int]
     LEVEL_FIELD_NUMBER: _ClassVar[int]
     TOKEN_FIELD_NUMBER: _ClassVar[int]
+    background: bool
     keys: _containers.RepeatedScalarFieldContainer[bytes]
     level: Level
     token: str
-    def __init__(self, keys: _Optional[_Iterable[bytes]] = ..., level: _Optional[_Union[Level, str]] = ..., token: _Optional[str] = ...) -> None: ...
+    def __init__(self, keys: _Optional[_Iterable[bytes]] = ..., level: _Optional[_Union[Level, str]] = ..., token: _Optional[str] = ..., background: bool = ...) -> None: ...
 
 class MultiGetResponse(_message.Message):
     __slots__ = ["items", "level", "token"]
@@ -223,16 +260,18 @@ class MultiGetResponse(_message.Message):
     def __init__(self, items: _Optional[_Iterable[_Union[MultiGetResponse.Item, _Mapping]]] = ..., level: _Optional[_Union[Level, str]] = ..., token: _Optional[str] = ...) -> None: ...
 
 class Operation(_message.Message):
-    __slots__ = ["key", "kind", "ttl", "value"]
+    __slots__ = ["expires_at_ms", "key", "kind", "ttl", "value"]
+    EXPIRES_AT_MS_FIELD_NUMBER: _ClassVar[int]
     KEY_FIELD_NUMBER: _ClassVar[int]
     KIND_FIELD_NUMBER: _ClassVar[int]
     TTL_FIELD_NUMBER: _ClassVar[int]
     VALUE_FIELD_NUMBER: _ClassVar[int]
+    expires_at_ms: int
     key: bytes
     kind: OperationKind
     ttl: _duration_pb2.Duration
     value: bytes
-    def __init__(self, kind: _Optional[_Union[OperationKind, str]] = ..., key: _Optional[bytes] = ..., value: _Optional[bytes] = ..., ttl: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ...) -> None: ...
+    def __init__(self, kind: _Optional[_Union[OperationKind, str]] = ..., key: _Optional[bytes] = ..., value: _Optional[bytes] = ..., ttl: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., expires_at_ms: _Optional[int] = ...) -> None: ...
 
 class PipelineRequest(_message.Message):
     __slots__ = ["id", "level", "operations", "token"]
@@ -310,6 +349,14 @@ class PutResponse(_message.Message):
     token: str
     version: Version
     def __init__(self, version: _Optional[_Union[Version, _Mapping]] = ..., level: _Optional[_Union[Level, str]] = ..., token: _Optional[str] = ..., superseded: _Optional[_Iterable[_Union[Superseded, _Mapping]]] = ...) -> None: ...
+
+class RangeDigest(_message.Message):
+    __slots__ = ["count", "digest"]
+    COUNT_FIELD_NUMBER: _ClassVar[int]
+    DIGEST_FIELD_NUMBER: _ClassVar[int]
+    count: int
+    digest: bytes
+    def __init__(self, count: _Optional[int] = ..., digest: _Optional[bytes] = ...) -> None: ...
 
 class ScanRequest(_message.Message):
     __slots__ = ["keys_only", "page_size", "page_token", "prefix", "token"]
@@ -478,8 +525,9 @@ class WaitResponse(_message.Message):
     def __init__(self, level: _Optional[_Union[Level, str]] = ..., token: _Optional[str] = ...) -> None: ...
 
 class WatchRequest(_message.Message):
-    __slots__ = ["expiry", "key", "may_start_over", "present", "range", "token"]
+    __slots__ = ["expiry", "key", "keys_only", "may_start_over", "present", "range", "token"]
     EXPIRY_FIELD_NUMBER: _ClassVar[int]
+    KEYS_ONLY_FIELD_NUMBER: _ClassVar[int]
     KEY_FIELD_NUMBER: _ClassVar[int]
     MAY_START_OVER_FIELD_NUMBER: _ClassVar[int]
     PRESENT_FIELD_NUMBER: _ClassVar[int]
@@ -487,11 +535,12 @@ class WatchRequest(_message.Message):
     TOKEN_FIELD_NUMBER: _ClassVar[int]
     expiry: bool
     key: bytes
+    keys_only: bool
     may_start_over: bool
     present: bool
     range: KeyRange
     token: str
-    def __init__(self, key: _Optional[bytes] = ..., range: _Optional[_Union[KeyRange, _Mapping]] = ..., token: _Optional[str] = ..., present: bool = ..., may_start_over: bool = ..., expiry: bool = ...) -> None: ...
+    def __init__(self, key: _Optional[bytes] = ..., range: _Optional[_Union[KeyRange, _Mapping]] = ..., token: _Optional[str] = ..., present: bool = ..., may_start_over: bool = ..., expiry: bool = ..., keys_only: bool = ...) -> None: ...
 
 class WatchResponse(_message.Message):
     __slots__ = ["current", "cut_off", "events", "expiry", "fell_behind", "member_count", "reachable_count", "starts_over", "token"]

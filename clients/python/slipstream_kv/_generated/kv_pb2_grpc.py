@@ -70,6 +70,11 @@ class KvServiceStub(object):
                 request_serializer=slipstream_dot_v1_dot_kv__pb2.CountRequest.SerializeToString,
                 response_deserializer=slipstream_dot_v1_dot_kv__pb2.CountResponse.FromString,
                 )
+        self.Digests = channel.unary_unary(
+                '/slipstream.v1.KvService/Digests',
+                request_serializer=slipstream_dot_v1_dot_kv__pb2.DigestsRequest.SerializeToString,
+                response_deserializer=slipstream_dot_v1_dot_kv__pb2.DigestsResponse.FromString,
+                )
         self.DeleteRange = channel.unary_stream(
                 '/slipstream.v1.KvService/DeleteRange',
                 request_serializer=slipstream_dot_v1_dot_kv__pb2.DeleteRangeRequest.SerializeToString,
@@ -188,6 +193,15 @@ class KvServiceServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def Digests(self, request, context):
+        """Hashes the live keys of some ranges, without their versions. So equal digests prove equal
+        content, also between two clusters. It reads no value. KEY_INDEX_MISSING if the node's index of
+        keys is off or being built; NODE_STALE while the node is filling or stale.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
     def DeleteRange(self, request, context):
         """Deletes the live keys of a range, some at a time: each response says that so many deletes are
         durable, as of Delete. A call that ends early has deleted some; another goes on.
@@ -295,6 +309,11 @@ def add_KvServiceServicer_to_server(servicer, server):
                     servicer.Count,
                     request_deserializer=slipstream_dot_v1_dot_kv__pb2.CountRequest.FromString,
                     response_serializer=slipstream_dot_v1_dot_kv__pb2.CountResponse.SerializeToString,
+            ),
+            'Digests': grpc.unary_unary_rpc_method_handler(
+                    servicer.Digests,
+                    request_deserializer=slipstream_dot_v1_dot_kv__pb2.DigestsRequest.FromString,
+                    response_serializer=slipstream_dot_v1_dot_kv__pb2.DigestsResponse.SerializeToString,
             ),
             'DeleteRange': grpc.unary_stream_rpc_method_handler(
                     servicer.DeleteRange,
@@ -516,6 +535,23 @@ class KvService(object):
         return grpc.experimental.unary_unary(request, target, '/slipstream.v1.KvService/Count',
             slipstream_dot_v1_dot_kv__pb2.CountRequest.SerializeToString,
             slipstream_dot_v1_dot_kv__pb2.CountResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def Digests(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/slipstream.v1.KvService/Digests',
+            slipstream_dot_v1_dot_kv__pb2.DigestsRequest.SerializeToString,
+            slipstream_dot_v1_dot_kv__pb2.DigestsResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
 
