@@ -1,5 +1,5 @@
 // Access: what callers may do by their roles, and with which keys by their grants. Certificates say
-// who has which: node/tls/identity.h. The rules are in docs/security.md.
+// who has which: node/tls/identity.h. The rules are in docs/security.md and docs/grants.md.
 #ifndef SLIPSTREAM_NODE_SERVICE_ACCESS_H_
 #define SLIPSTREAM_NODE_SERVICE_ACCESS_H_
 

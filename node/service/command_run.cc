@@ -225,6 +225,8 @@ absl::StatusOr<Command> CommandOf(absl::Span<const storage::Precondition> precon
   const Operation& operation = operations[0];
   SLIP_RETURN_IF_ERROR(CheckForm(operation));
   if (operation.kind == Operation::Kind::kGet) return InvalidField("kind", "is no put or delete");
+  if (operation.expires_at_ms != 0)
+    return InvalidField("expires_at_ms", "level serial takes a ttl");
   command.kind = operation.kind == Operation::Kind::kPut ? Kind::kPut : Kind::kDelete;
   command.value = std::string(operation.value);
   command.ttl = operation.ttl;

@@ -96,6 +96,10 @@ std::vector<absl::string_view> GroupRun::KeysToReadThrough() const {
 }
 
 void GroupRun::Gather(const Operation& operation) {
+  if (!service_.mirrored.empty()) {
+    const absl::Status writable = service_.CheckWritable(operation.key);
+    if (!writable.ok()) return results_.push_back({.status = writable});
+  }
   // Only a time to live needs the clock.
   const absl::StatusOr<storage::Mutation> mutation =
       MutationOf(operation, operation.ttl.has_value() ? service_.host->Now() : absl::UnixEpoch());

@@ -51,6 +51,13 @@ absl::Status CheckKeySize(absl::string_view key, const storage::Limits& limits) 
 }
 
 absl::Status CheckForm(const Operation& operation) {
+  if (operation.expires_at_ms >= kExpiryEndMs) {
+    return InvalidField("expires_at_ms", "is too far ahead for Unix milliseconds");
+  }
+  if (operation.expires_at_ms != 0 &&
+      (operation.kind != Operation::Kind::kPut || operation.ttl.has_value())) {
+    return InvalidField("expires_at_ms", "only a put without a ttl has one");
+  }
   if (!operation.error.ok() || operation.kind == Operation::Kind::kPut) return operation.error;
   if (operation.ttl.has_value()) return InvalidField("ttl", "only a put has one");
   if (operation.value.empty()) return absl::OkStatus();
@@ -94,12 +101,12 @@ absl::StatusOr<storage::Mutation> MutationOf(const Operation& operation, absl::T
     return InvalidField("kind", "a batch holds puts and deletes only");
   }
   if (operation.ttl.has_value()) SLIP_RETURN_IF_ERROR(CheckTtl(*operation.ttl));
-  return storage::Mutation{.kind = operation.kind == Operation::Kind::kPut
-                                       ? storage::Mutation::Kind::kPut
-                                       : storage::Mutation::Kind::kDelete,
-                           .key = operation.key,
-                           .value = operation.value,
-                           .expires_at_ms = ExpiryOf(operation.ttl, now)};
+  return storage::Mutation{
+      .kind = operation.kind == Operation::Kind::kPut ? storage::Mutation::Kind::kPut
+                                                      : storage::Mutation::Kind::kDelete,
+      .key = operation.key,
+      .value = operation.value,
+      .expires_at_ms = std::max(operation.expires_at_ms, ExpiryOf(operation.ttl, now))};
 }
 
 absl::StatusOr<std::vector<storage::Mutation>> MutationsOf(absl::Span<const Operation> operations,

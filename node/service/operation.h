@@ -25,17 +25,20 @@ struct Operation {
   absl::string_view key;
   absl::string_view value = {};
   absl::optional<absl::Duration> ttl = {};
+  uint64_t expires_at_ms = 0;  // In place of that.
   absl::Status error = {};  // Why its protocol could not make sense of it; it then fails with that.
 };
 
 // The longest time to live: ten years.
 inline constexpr absl::Duration kTtlMax = absl::Hours(24 * 3650);
+// Times of expiry are below this, which is in the year 4199.
+inline constexpr uint64_t kExpiryEndMs = uint64_t{1} << 46;
 
 // All functions are thread-safe. Their errors are INVALID_ARGUMENT, with the reason that is named.
 
 // KEY_SIZE unless `key` is within its limit.
 absl::Status CheckKeySize(absl::string_view key, const storage::Limits& limits);
-// MESSAGE_INVALID if `operation` has a value or a time to live, and is no put.
+// MESSAGE_INVALID if `operation` has a value or an expiry and is no put, or has a wrong expiry.
 absl::Status CheckForm(const Operation& operation);
 // That, KEY_SIZE or VALUE_SIZE.
 absl::Status CheckOperation(const Operation& operation, const storage::Limits& limits);

@@ -16,6 +16,7 @@ absl::StatusOr<RangeDelete> RangeDelete::Open(Consistency* consistency,
   SLIP_ASSIGN_OR_RETURN(storage::ListRange range,
                         DeletedRangeOf(request, consistency->service().limits()));
   SLIP_RETURN_IF_ERROR(consistency->client().grants().CheckRange(range, Access::kWrite));
+  SLIP_RETURN_IF_ERROR(consistency->service().CheckWritable(range));
   return RangeDelete(consistency, std::move(range));
 }
 

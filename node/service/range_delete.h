@@ -21,7 +21,7 @@ namespace slipstream::node {
 class RangeDelete {
  public:
   // `consistency` must outlive this object, and be met before the first step. Errors as
-  // DeletedRangeOf and Grants::CheckRange.
+  // DeletedRangeOf, Grants::CheckRange and Service::CheckWritable.
   static absl::StatusOr<RangeDelete> Open(Consistency* consistency, const RangeRequest& request);
 
   // Deletes the next keys, and looks at some `visited_max` entries at most. Waits for the disk.

@@ -3,9 +3,9 @@
 // Each call takes the same steps, whatever protocol has brought it: check the client's grants, wait
 // until the node has the writes of its session token, read or write, wait for the disk, wait for
 // the consistency level. consistency.h has the waits, and key_calls.h the calls with one answer.
-// The others are in group_run.h, range_reads.h, range_delete.h, watch_run.h and transaction_run.h.
-// serial_call.h has the way of a call at level SERIAL. A protocol only translates requests into
-// their arguments, and their results into answers.
+// The others are in group_run.h, range_reads.h, digest_run.h, range_delete.h, watch_run.h and
+// transaction_run.h. serial_call.h has the way of a call at level SERIAL. A protocol only
+// translates requests into their arguments, and their results into answers.
 #ifndef SLIPSTREAM_NODE_SERVICE_SERVICE_H_
 #define SLIPSTREAM_NODE_SERVICE_SERVICE_H_
 
@@ -29,9 +29,16 @@ namespace slipstream::node {
 // 4 MiB that gRPC clients take unless they are told otherwise.
 inline constexpr size_t kAnswerBytesMax = 3 << 20;
 
+inline constexpr absl::string_view kReasonKeyMirrored = "KEY_MIRRORED";
+
 // Thread-safe. The replica and the host must outlive all calls.
 struct Service {
   const storage::Limits& limits() const { return replica->options().storage.limits; }
+
+  // FAILED_PRECONDITION (KEY_MIRRORED) if one of these keys is in `mirrored`. Each write checks
+  // that.
+  absl::Status CheckWritable(absl::string_view key) const;
+  absl::Status CheckWritable(const storage::ListRange& range) const;
 
   // The next four are the replica's. They also see to it that what was written gets to the disk
   // and to the peers.
@@ -49,7 +56,8 @@ struct Service {
 
   Replica* replica = nullptr;
   Host* host = nullptr;
-  gossip::Level write_level = gossip::Level::kOne;  // Of a write that names none.
+  gossip::Level write_level = gossip::Level::kOne;     // Of a write that names none.
+  absl::Span<const storage::ListRange> mirrored = {};  // The keys that only a mirror may write.
 };
 
 }  // namespace slipstream::node

@@ -1,0 +1,56 @@
+// The two values that tie a mirror's sides together: the anchor at the hub, and the pairing at the
+// edge. Format: docs/internals/mirrors.md.
+#ifndef SLIPSTREAM_NODE_MIRROR_ANCHOR_H_
+#define SLIPSTREAM_NODE_MIRROR_ANCHOR_H_
+
+#include <cstdint>
+#include <string>
+
+#include "absl/strings/string_view.h"
+#include "absl/types/optional.h"
+#include "node/mirror/prefixes.h"
+
+namespace slipstream::node {
+
+// Names one batch of an upload. Two disks with a common past reach equal counts, but not equal
+// tags.
+struct Generation {
+  uint64_t count = 0;
+  uint64_t tag = 0;
+
+  friend bool operator==(const Generation&, const Generation&) = default;
+};
+
+// The hub's permission to mirror a prefix.
+struct Anchor {
+  MirrorDirection direction = MirrorDirection::kDownload;
+  uint64_t id = 0;  // Drawn when the anchor is made, so that another hub has another.
+  Generation generation = {};
+
+  friend bool operator==(const Anchor&, const Anchor&) = default;
+};
+
+// What an edge remembers of the hub with which it mirrors a prefix.
+struct Pairing {
+  Anchor anchor;  // With the direction of the edge's mirror, and the edge's generation.
+  uint64_t cluster_id = 0;
+  uint64_t agreed_at_ms = 0;  // The copy had all changes up to then; 0: it has never caught up.
+
+  friend bool operator==(const Pairing&, const Pairing&) = default;
+};
+
+std::string ToString(const Anchor& anchor);
+std::string ToString(const Pairing& pairing);
+
+// Each returns none unless `text` is exactly what ToString gives.
+absl::optional<Anchor> ParseAnchor(absl::string_view text);
+absl::optional<Pairing> ParsePairing(absl::string_view text);
+
+// The next two look at the value too, as an application may have keys with such names.
+bool IsPairing(absl::string_view key, absl::string_view value);
+// Returns whether it is an anchor, a pairing or the record of an edge.
+bool IsKeptByMirrors(absl::string_view key, absl::string_view value);
+
+}  // namespace slipstream::node
+
+#endif  // SLIPSTREAM_NODE_MIRROR_ANCHOR_H_

@@ -1,0 +1,53 @@
+// LocalSide: the side of a mirror that is a node in this process.
+#ifndef SLIPSTREAM_NODE_MIRROR_LOCAL_SIDE_H_
+#define SLIPSTREAM_NODE_MIRROR_LOCAL_SIDE_H_
+
+#include <atomic>
+#include <cstddef>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/time/time.h"
+#include "absl/types/optional.h"
+#include "node/mirror/callbacks.h"
+#include "node/mirror/side.h"
+#include "node/service/service.h"
+#include "node/store/feed.h"
+
+namespace slipstream::node {
+
+// Not thread-safe; it lives on `executor`, and must not outlive the replica.
+class LocalSide final : public MirrorSide {
+ public:
+  // Each call holds a share of `service`, so that its owner can tell when the last has ended.
+  LocalSide(std::shared_ptr<const Service> service, std::shared_ptr<Executor> executor)
+      : service_(std::move(service)), executor_(std::move(executor)) {}
+  ~LocalSide() override;
+
+  void Watch(const storage::ListRange& range, Reply<News> reply) override;
+  void Digest(std::vector<storage::ListRange> ranges, gossip::Level level,
+              Reply<RangeDigests> reply) override;
+  uint64_t damage_stamp() const override;
+  void List(const storage::ListRange& range, size_t count_max, Reply<Page> reply) override;
+  void Read(std::vector<std::string> keys, gossip::Level level,
+            Reply<std::vector<MaybeContent>> reply) override;
+  void Write(Batch batch, Reply<Written> reply) override;
+
+ private:
+  void TellNews(const Reply<News>& reply);
+  void EndWatch();
+
+  const std::shared_ptr<const Service> service_;
+  const std::shared_ptr<Executor> executor_;
+  // Shared with the calls, which may outlast the side.
+  const std::shared_ptr<std::atomic<bool>> is_gone_ = std::make_shared<std::atomic<bool>>();
+  absl::optional<Callbacks> watch_;
+  Feed::Id feed_id_ = 0;
+};
+
+}  // namespace slipstream::node
+
+#endif  // SLIPSTREAM_NODE_MIRROR_LOCAL_SIDE_H_

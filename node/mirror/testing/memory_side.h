@@ -1,0 +1,61 @@
+// MemorySide: a side of a mirror whose keys are in a map. Nothing expires there, and nothing fails.
+#ifndef SLIPSTREAM_NODE_MIRROR_TESTING_MEMORY_SIDE_H_
+#define SLIPSTREAM_NODE_MIRROR_TESTING_MEMORY_SIDE_H_
+
+#include <cstddef>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "node/mirror/side.h"
+
+namespace slipstream::node {
+
+// Not thread-safe.
+class MemoryKeys {
+ public:
+  MemoryKeys() = default;
+  // Begins with the keys of `base`, which must outlive it, stay as it is, and have no base itself.
+  explicit MemoryKeys(const MemoryKeys* base) : base_(base) {}
+
+  void Set(const std::string& key, MaybeContent content);
+  MaybeContent Get(const std::string& key) const;
+  RangeDigest Digest(const storage::ListRange& range) const;
+  MirrorSide::Page List(const storage::ListRange& range, size_t count_max) const;
+
+ private:
+  struct Held {
+    MaybeContent content;
+    base::ValueDigest digest;
+  };
+
+  // Visits the live keys in order, while `visit` returns true.
+  void Visit(const storage::ListRange& range,
+             absl::FunctionRef<bool(const std::string&, const Held&)> visit) const;
+
+  const MemoryKeys* base_ = nullptr;
+  std::map<std::string, Held> held_;
+};
+
+// It answers at once, checks no condition, and its watch tells of no change. Not thread-safe.
+class MemorySide : public MirrorSide {
+ public:
+  // `keys` must outlive the side.
+  explicit MemorySide(MemoryKeys* keys) : keys_(*keys) {}
+
+  void Watch(const storage::ListRange& range, Reply<News> reply) override;
+  void Digest(std::vector<storage::ListRange> ranges, gossip::Level level,
+              Reply<RangeDigests> reply) override;
+  void List(const storage::ListRange& range, size_t count_max, Reply<Page> reply) override;
+  void Read(std::vector<std::string> keys, gossip::Level level,
+            Reply<std::vector<MaybeContent>> reply) override;
+  void Write(Batch batch, Reply<Written> reply) override;
+
+ private:
+  MemoryKeys& keys_;
+};
+
+}  // namespace slipstream::node
+
+#endif  // SLIPSTREAM_NODE_MIRROR_TESTING_MEMORY_SIDE_H_

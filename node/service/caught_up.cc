@@ -1,0 +1,94 @@
+#include "node/service/caught_up.h"
+
+#include <cstddef>
+#include <memory>
+#include <utility>
+#include <variant>
+
+#include "absl/base/thread_annotations.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/synchronization/mutex.h"
+#include "absl/time/time.h"
+#include "base/error_reason.h"
+#include "gossip/marks/level.h"
+
+namespace slipstream::node {
+namespace {
+
+// Shared by its calls, which may outlast its end. Thread-safe.
+class MarksPoll {
+ public:
+  MarksPoll(Consistency* consistency, size_t needed_count, const Voters& voters, Then then)
+      : consistency_(*consistency),
+        then_(std::move(then)),
+        marks_(consistency->given()),
+        needed_count_(needed_count),
+        spare_count_(voters.peers.size() - needed_count) {}
+
+  // Takes the marks of one voter; null if it does not count.
+  void Take(const gossip::Token* marks) ABSL_LOCKS_EXCLUDED(mutex_) {
+    {
+      absl::MutexLock lock(&mutex_);
+      if (is_over_) return;
+      if (marks != nullptr) marks_.Add(*marks);
+      is_over_ = marks != nullptr ? --needed_count_ == 0 : spare_count_-- == 0;
+      if (!is_over_) return;
+      consistency_.SetToken(marks_);
+    }
+    Then then = std::move(then_);
+    if (marks != nullptr) return consistency_.WhenMet(std::move(then));
+    then(base::WithReason(absl::UnavailableError("too few voters have told their marks"),
+                          gossip::kReasonLevelUnreachable));
+  }
+
+ private:
+  Consistency& consistency_;
+  Then then_;
+  absl::Mutex mutex_;
+  gossip::Token marks_ ABSL_GUARDED_BY(mutex_);
+  size_t needed_count_ ABSL_GUARDED_BY(mutex_);
+  size_t spare_count_ ABSL_GUARDED_BY(mutex_);
+  bool is_over_ ABSL_GUARDED_BY(mutex_) = false;
+};
+
+void PollMarks(Consistency& consistency, Then then) {
+  const Service service = consistency.service();  // The call may end before the last peer is asked.
+  const std::shared_ptr<const ClusterView> view = service.replica->view();
+  if (const absl::Status& refusal = view->Check(consistency.level()); !refusal.ok()) {
+    return then(refusal);
+  }
+  const Voters& voters = view->voters;
+  const size_t needed_count =
+      gossip::MembersNeeded(consistency.level(), voters.member_count) - (voters.has_self ? 1 : 0);
+  if (needed_count == 0) return then(absl::OkStatus());
+  const absl::Duration timeout =
+      gossip::TimeoutOver(view->round_trip_max, service.replica->options().call_timeout);
+  const auto poll =
+      std::make_shared<MarksPoll>(&consistency, needed_count, voters, std::move(then));
+  for (const auto& [endpoint, actor] : voters.peers) {
+    const auto take = [poll, actor = actor,
+                       epoch = voters.scope.epoch](const absl::StatusOr<PeerResponse>& response) {
+      if (!response.ok()) return poll->Take(nullptr);
+      const gossip::Heartbeat& told = std::get<AskStandingResponse>(*response).heartbeat;
+      const bool counts = told.votes && told.actor == actor && told.progress.epoch == epoch;
+      poll->Take(counts ? &told.heads : nullptr);
+    };
+    service.host->CallPeer({.endpoint = endpoint,
+                            .request = AskStandingRequest(),
+                            .timeout = timeout,
+                            .scope = voters.scope},
+                           take);
+  }
+}
+
+}  // namespace
+
+void WhenCaughtUp(Consistency& consistency, Then then) {
+  if (consistency.level() == gossip::Level::kOne) return consistency.WhenMet(std::move(then));
+  consistency.WhenMet([&consistency, then = std::move(then)](const absl::Status& met) mutable {
+    met.ok() ? PollMarks(consistency, std::move(then)) : then(met);
+  });
+}
+
+}  // namespace slipstream::node

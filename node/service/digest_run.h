@@ -1,0 +1,90 @@
+// DigestRun: the call that hashes ranges of keys, in bounded steps. A digest covers content and no
+// versions, so that two clusters can be compared. Bytes: docs/internals/mirrors.md.
+#ifndef SLIPSTREAM_NODE_SERVICE_DIGEST_RUN_H_
+#define SLIPSTREAM_NODE_SERVICE_DIGEST_RUN_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "absl/time/time.h"
+#include "absl/types/optional.h"
+#include "base/digest.h"
+#include "base/sha256_stream.h"
+#include "node/service/consistency.h"
+#include "node/store/replica_list.h"
+#include "storage/key_list.h"
+
+namespace slipstream::node {
+
+inline constexpr size_t kDigestsMax = 256;
+inline constexpr absl::string_view kReasonKeyIndexMissing = "KEY_INDEX_MISSING";
+
+// UNAVAILABLE (KEY_INDEX_MISSING) if a list of `range` would have to search through all keys.
+absl::Status CheckKeyIndex(Replica& replica, const storage::ListRange& range);
+
+struct RangeDigest {
+  uint64_t count = 0;
+  base::Digest digest;
+
+  friend bool operator==(const RangeDigest&, const RangeDigest&) = default;
+};
+
+// The answer of one node.
+struct RangeDigests {
+  std::vector<RangeDigest> digests;
+  absl::Time clock;
+  uint64_t cluster_id = 0;  // The node's own id if it is in no epoch.
+  bool has_damage = false;  // A key that may be of the ranges is in quarantine, and left out.
+};
+
+// Thread-compatible.
+class RangeHasher {
+ public:
+  // Keys must come in rising order.
+  void Add(absl::string_view key, uint64_t expires_at_ms, const base::ValueDigest& value_digest);
+  // Returns the digest of all that was added, and begins anew.
+  RangeDigest Finish();
+
+ private:
+  base::Sha256Stream hash_;
+  uint64_t count_ = 0;
+};
+
+// Not thread-safe.
+class DigestRun {
+ public:
+  // `consistency` must outlive the run. INVALID_ARGUMENT (MESSAGE_INVALID) for more than
+  // kDigestsMax ranges; other errors as Grants::CheckRange.
+  static absl::StatusOr<DigestRun> Open(const Consistency* consistency,
+                                        std::vector<storage::ListRange> ranges);
+
+  // Looks at some `visited_max` entries at most, and may wait for the disk. Call it after
+  // WhenCaughtUp. UNAVAILABLE (KEY_INDEX_MISSING, NODE_STALE); other errors as ReplicaList::Next.
+  absl::StatusOr<CallStep> Next(size_t visited_max);
+
+  // Complete after the last step.
+  RangeDigests Result() const;
+
+ private:
+  DigestRun(const Service* service, std::vector<storage::ListRange> ranges)
+      : service_(*service), ranges_(std::move(ranges)) {}
+
+  absl::Status Hash(const ListPage& page, absl::Time now);
+  absl::Status LookForDamage();
+
+  const Service& service_;
+  std::vector<storage::ListRange> ranges_;
+  std::vector<RangeDigest> digests_;  // Of the first ranges.
+  absl::optional<ReplicaList> list_;  // Of the next one.
+  RangeHasher hasher_;
+  bool has_damage_ = false;
+};
+
+}  // namespace slipstream::node
+
+#endif  // SLIPSTREAM_NODE_SERVICE_DIGEST_RUN_H_
