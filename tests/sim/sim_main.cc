@@ -6,6 +6,7 @@
 //   sim_main --churn ...          runs in which the members change, and deletes are forgotten
 //   sim_main --past ...           runs of a cluster that grew from one node, and has accidents
 //   sim_main --serial ...         runs of serial calls, with faults that aim at their leader
+//   sim_main --edges ...          runs of a hub whose edges mirror prefixes
 //   sim_main --wide ...           runs of 7 to 10 nodes, which take turns at gossip
 //
 // Exits with 1 if one fails, after printing the promise that it broke and the end of its trace, and
@@ -42,10 +43,10 @@ bool ParseArguments(int count, char** values, Arguments& arguments) {
                              : absl::ConsumePrefix(&value, "--seeds=") ? &arguments.seed_count
                                                                        : nullptr;
     if (number == nullptr || !absl::SimpleAtoi(value, number)) {
-      absl::FPrintF(
-          stderr,
-          "%s: not --seed=NUMBER, --seeds=COUNT, --long, --churn, --past, --serial or --wide\n",
-          values[index]);
+      absl::FPrintF(stderr,
+                    "%s: not --seed=NUMBER, --seeds=COUNT, --long, --churn, --past, --serial, "
+                    "--edges or --wide\n",
+                    values[index]);
       return false;
     }
   }

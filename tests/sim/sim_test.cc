@@ -38,6 +38,10 @@ TEST_P(SimTest, KeepsAllPromisesWhenOneMachineOfAClusterWithAPastHasAnAccident) 
   EXPECT_TRUE(KeptAllPromises(RunSimulation(GetParam(), Kind::kPast))) << "with --past";
 }
 
+TEST_P(SimTest, KeepsMirrorsEqualAndLosesNoUpload) {
+  EXPECT_TRUE(KeptAllPromises(RunSimulation(GetParam(), Kind::kEdges))) << "with --edges";
+}
+
 INSTANTIATE_TEST_SUITE_P(Seeds, SimTest, testing::Range<uint64_t>(1, kTestedSeedCount + 1),
                          testing::PrintToStringParamName());
 

@@ -24,7 +24,8 @@ namespace slipstream::sim {
 // Every fourth seed of these has serial clients too. A run of kSerial has little else, and faults
 // that last long enough for an election.
 // A wide run is a short one with so many nodes that they take turns at gossip.
-enum class Kind { kShort, kLong, kChurn, kSerial, kWide, kPast };
+// A run of kEdges has a hub and its mirrors: edges/edges.h.
+enum class Kind { kShort, kLong, kChurn, kSerial, kWide, kPast, kEdges };
 
 // How a node comes to lack a few keys of many, for the cost of its repair to be checked.
 enum class Absence { kStopped, kKilledAfterLoad, kWithoutMarks };

@@ -13,6 +13,8 @@ _INCLUDED = [
     "//gossip/members",
     "//merkle",
     "//node/files",
+    "//node/mirror",
+    "//node/mirror:anchor",
     "//node/record",
     "//node/replica",
     "//node/service",
@@ -62,7 +64,7 @@ def mutant_test(name, source, right, wrong, breaks, first_seed = 1, kind = "shor
       wrong: what takes its place.
       breaks: the invariants, one of which the simulator must report.
       first_seed: where the search begins. Any will do; the one that the test prints saves time.
-      kind: of the runs: "short", "churn" or "serial".
+      kind: of the runs: as sim::ParseKind takes it.
     """
     folder, _, file = source.rpartition("/")
     _mutated_source(

@@ -1,0 +1,65 @@
+// EdgeHost: the mirrors of a simulated node in one of its lives, and their way to the hub.
+//
+// Both sides are the real LocalSide. That of the hub stands behind a link which delays calls, loses
+// their requests or answers, delivers requests late, and falls silent.
+#ifndef SLIPSTREAM_TESTS_SIM_EDGES_EDGE_HOST_H_
+#define SLIPSTREAM_TESTS_SIM_EDGES_EDGE_HOST_H_
+
+#include <cstddef>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "base/random.h"
+#include "node/mirror/local_side.h"
+#include "node/mirror/mirror.h"
+#include "tests/sim/node_host.h"
+#include "tests/sim/world.h"
+
+namespace slipstream::sim {
+
+// The hub as edges reach it. Not thread-safe; owned by the run.
+struct HubWay {
+  // Returns a new side at `node`, which is up.
+  std::unique_ptr<node::LocalSide> OpenSide(NodeHost* node) const;
+
+  World* world = nullptr;
+  base::Random rng;
+  std::vector<NodeHost*> nodes = {};
+  NodeHost* stand_in = nullptr;  // If set, reads come to this node, which is of another cluster.
+  double fault_rate = 0;
+  absl::Duration delay_max = absl::Milliseconds(5);
+  std::set<size_t> cut_off = {};  // Edges.
+  // The hub's ends of the connections, by node. To be cleared before that node's replica goes.
+  std::map<size_t, std::vector<std::shared_ptr<node::LocalSide>>> ends = {};
+
+  // Is told when a batch of an upload leaves. What it returns is told if the hub takes the batch.
+  std::function<std::function<void()>(const node::MirrorSide::Batch&)> on_upload = {};
+};
+
+// Not thread-safe.
+class EdgeHost final : public node::MirrorHost {
+ public:
+  // `node` must stay up while this object lives.
+  EdgeHost(NodeHost* node, HubWay* hub, const std::vector<node::MirrorOptions>& options);
+
+  const std::vector<std::unique_ptr<node::Mirror>>& mirrors() const { return mirrors_; }
+
+  absl::Time Now() override { return node_.Now(); }
+  std::shared_ptr<node::Executor> executor() override;
+  std::unique_ptr<node::MirrorSide> OpenEdge() override { return hub_.OpenSide(&node_); }
+  absl::StatusOr<std::unique_ptr<node::MirrorSide>> OpenHub() override;
+
+ private:
+  NodeHost& node_;
+  HubWay& hub_;
+  std::vector<std::unique_ptr<node::Mirror>> mirrors_;
+};
+
+}  // namespace slipstream::sim
+
+#endif  // SLIPSTREAM_TESTS_SIM_EDGES_EDGE_HOST_H_
