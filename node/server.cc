@@ -25,6 +25,9 @@
 #include "grpcpp/server.h"
 #include "grpcpp/server_builder.h"
 #include "grpcpp/support/channel_arguments.h"
+#include "node/edge/fleet.h"
+#include "node/edge/local_edge.h"
+#include "node/mirror/lost_records.h"
 #include "node/peer/peer_client.h"
 #include "node/peer/peer_connection.h"
 #include "node/peer/peer_service.h"
@@ -44,6 +47,10 @@ static_assert(kReceiveBytesMax >= kPeerReceiveBytesMax);
 
 // How long a node that leaves waits for a token, a level, or a watcher that does not read.
 constexpr absl::Duration kDrainingWaitMax = absl::Seconds(1);
+
+// Each mirror has a watch, and at most 16 lists and a few other calls beside it.
+constexpr size_t kBackgroundCallsMax = 20 * kWatchersMax;
+constexpr size_t kBackgroundKeysMax = 2048;
 
 constexpr int kKeepaliveTimeMs = 30'000;
 constexpr int kKeepaliveTimeoutMs = 10'000;
@@ -125,6 +132,8 @@ Server::Server(const ServerOptions& options, uint64_t seed, FailureHandler on_fa
       peer_gate_(options.calls),
       admin_gate_(options.admin_calls),
       watcher_gate_({.calls_max = kWatchersMax, .bytes_max = options.watch_bytes_max}),
+      background_gate_({.calls_max = kBackgroundCallsMax, .bytes_max = options.calls.bytes_max}),
+      background_reads_(kBackgroundKeysMax),
       transactions_("transactions", options.transactions),
       listings_("listings", options.listings),
       watchers_("watches",
@@ -138,6 +147,8 @@ Server::~Server() {
 absl::Status Server::Open(storage::FileSystem* fs) {
   SLIP_ASSIGN_OR_RETURN(replica_,
                         Replica::Open(fs, options_.data_directory, options_.replica, &rng_));
+  // Before a checkpoint can hide the loss. Drain needs the parts below, even after an error.
+  const absl::Status unpaired = UnpairUploadsAfterLoss(*replica_, WallNow());
   snapshots_ = std::make_unique<SnapshotSaver>(fs, replica_.get(), options_.data_directory);
   const auto on_failure = [this](const absl::Status& status) { ReportFailure(status); };
   peers_ = std::make_unique<PeerClient>(replica_->caller(), security());
@@ -154,7 +165,11 @@ absl::Status Server::Open(storage::FileSystem* fs) {
   admin_workers_ = std::make_unique<WorkerPool>(options_.admin_workers);
   watcher_workers_ =
       std::make_unique<WorkerPool>(WorkerPoolOptions{.queued_tasks_max = kWatchersMax});
-  service_ = {.replica = replica_.get(), .write_level = options_.write_level};
+  background_workers_ =
+      std::make_unique<WorkerPool>(WorkerPoolOptions{.queued_tasks_max = kBackgroundCallsMax});
+  service_ = {
+      .replica = replica_.get(), .write_level = options_.write_level, .mirrored = mirrored_};
+  fleet_ = std::make_unique<Fleet>(&service_, FleetOptions());
   serving_ = {.service = &service_,
               .replica = replica_.get(),
               .commits = commits_.get(),
@@ -169,6 +184,9 @@ absl::Status Server::Open(storage::FileSystem* fs) {
               .watcher_workers = watcher_workers_.get(),
               .watchers = &watchers_,
               .watch_stall_max = options_.watch_stall_max,
+              .background = &background_serving_,
+              .background_reads = &background_reads_,
+              .fleet = fleet_.get(),
               .snapshots = snapshots_.get(),
               .records = &call_records_,
               .data_directory = options_.data_directory,
@@ -179,7 +197,10 @@ absl::Status Server::Open(storage::FileSystem* fs) {
   admin_serving_ = serving_;
   admin_serving_.gate = &admin_gate_;
   admin_serving_.workers = admin_workers_.get();
-  return absl::OkStatus();
+  background_serving_ = serving_;
+  background_serving_.gate = &background_gate_;
+  background_serving_.workers = background_workers_.get();
+  return unpaired;
 }
 
 absl::Status Server::Listen() {
@@ -207,17 +228,24 @@ absl::Status Server::Listen() {
   grpc_server_ = builder.BuildAndStart();
   if (grpc_server_ == nullptr) return absl::InternalError("gRPC does not start");
   AnnounceServices(*grpc_server_);
+  const uint64_t edge_seed = rng_.Next();
   protocol_ = std::make_unique<ProtocolLoop>(replica_.get(), commits_.get(), peers_.get());
   service_.host = &host_.emplace(ServerHost::Parts{.commits = commits_.get(),
                                                    .readers = readers_.get(),
                                                    .peers = peers_.get(),
                                                    .protocol = protocol_.get()});
   waker_.emplace();
+  if (!options_.edge.prefixes.empty()) StartMirrors(edge_seed);
   acceptor_->Start(std::move(hand_over));
   peers_->KeepBackChannels(&peer_serving_);
   disk_monitor_ = std::make_unique<DiskMonitor>(replica_.get(), maintenance_.get(),
                                                 [this] { OnDiskChanged(); });
   return absl::OkStatus();
+}
+
+void Server::StartMirrors(uint64_t seed) {
+  edge_ = std::make_unique<LocalEdge>(options_.edge, service_, seed);
+  serving_.edge = admin_serving_.edge = &edge_->edge();
 }
 
 void Server::OnDiskChanged() {
@@ -236,6 +264,7 @@ absl::Status Server::Drain() {
   peer_gate_.StartDraining();
   admin_gate_.StartDraining();
   watcher_gate_.StartDraining();
+  background_gate_.StartDraining();
   if (protocol_ != nullptr) {
     replica_->LimitWaits(kDrainingWaitMax);
     protocol_->Wake();
@@ -247,6 +276,7 @@ absl::Status Server::Drain() {
     replica_->engine().Flush(storage::Engine::FlushMode::kSync).status().IgnoreError();
   }
   streams_.DrainAll();
+  if (edge_ != nullptr) edge_->Stop();
   if (grpc_server_ != nullptr) {
     if (auto* const health = grpc_server_->GetHealthCheckService(); health != nullptr) {
       health->SetServingStatus(false);
@@ -256,6 +286,7 @@ absl::Status Server::Drain() {
     gate_.AwaitIdle(options_.drain_timeout);
     peer_gate_.AwaitIdle(deadline - SteadyNow());
     admin_gate_.AwaitIdle(deadline - SteadyNow());
+    background_gate_.AwaitIdle(deadline - SteadyNow());
     watcher_gate_.AwaitIdle(std::min(kDrainingWaitMax, deadline - SteadyNow()));
     acceptor_->Stop();  // What gRPC is handed later would never be closed.
     if (acceptor_->CountConnections().open_count > 0) gate_.Linger(options_.drain_linger);
@@ -265,6 +296,7 @@ absl::Status Server::Drain() {
   // No call is left but those of back channels, which may wait on the protocol path. What the node
   // asked of its peers is dropped.
   peers_->CloseBackChannels();
+  fleet_->Stop();
   if (protocol_ != nullptr) protocol_->Stop();
   peers_->Stop();
   workers_->Stop();
@@ -272,6 +304,7 @@ absl::Status Server::Drain() {
   peer_workers_->Stop();
   admin_workers_->Stop();
   watcher_workers_->Stop();
+  background_workers_->Stop();
   commits_->Stop();
   maintenance_->Stop();
   return replica_->Close();
@@ -282,6 +315,7 @@ void Server::HurryDrain() {
   peer_gate_.StopAwaiting();
   admin_gate_.StopAwaiting();
   watcher_gate_.StopAwaiting();
+  background_gate_.StopAwaiting();
 }
 
 void Server::TakeUp(const ServerOptions& options) {

@@ -22,6 +22,7 @@
 #include "base/random.h"
 #include "gossip/marks/level.h"
 #include "node/calls/served_call.h"
+#include "node/edge/edge_options.h"
 #include "node/peer/link.h"
 #include "node/replica/replica.h"
 #include "node/rpc/callers.h"
@@ -53,6 +54,7 @@ namespace slipstream::node {
 
 class PeerClient;
 class DiskMonitor;
+class LocalEdge;
 
 // The longest message that a node takes unless it is told to take more. It holds any message of a
 // peer, whatever that one's limits are; and it is above the limits on values and batches, so that
@@ -63,6 +65,7 @@ struct ServerOptions {
   Endpoint listen{.host = "127.0.0.1", .port = 7400};  // Port 0: a free one.
   std::string data_directory = "./slipstream-data";
   ReplicaOptions replica;
+  EdgeOptions edge;
   absl::Duration sync_interval = absl::Seconds(1);  // As CommitOptions::interval.
   gossip::Level write_level = gossip::Level::kOne;  // Of a write that names none.
   // A watcher that has been sent nothing for so long, and up to a quarter more, is sent its token.
@@ -146,6 +149,7 @@ class Server {
   const ClientWatch& transactions() const { return transactions_; }
   // Null: there is none.
   TransportSecurity* security() const { return options_.security; }
+  TransportSecurity* hub_security() const { return options_.edge.security; }
   // Returns a way to the services from within the process: see kOnBehalfMetadata. No call may begin
   // on it once Drain was called.
   std::shared_ptr<grpc::Channel> OpenLocalChannel() const;
@@ -157,6 +161,7 @@ class Server {
   Server(const ServerOptions& options, uint64_t seed, FailureHandler on_failure);
   absl::Status Open(storage::FileSystem* fs);
   absl::Status Listen();
+  void StartMirrors(uint64_t seed);
   void OnDiskChanged();
   // Tells of the engine's failure, the first time.
   void ReportFailure(const absl::Status& status);
@@ -174,6 +179,8 @@ class Server {
   CallGate peer_gate_;
   CallGate admin_gate_;
   CallGate watcher_gate_;
+  CallGate background_gate_;
+  Turnstile background_reads_;
   OpenStreams streams_;
   ClientWatch transactions_;
   ClientWatch listings_;
@@ -190,13 +197,18 @@ class Server {
   std::unique_ptr<WorkerPool> peer_workers_;
   std::unique_ptr<WorkerPool> admin_workers_;
   std::unique_ptr<WorkerPool> watcher_workers_;
+  std::unique_ptr<WorkerPool> background_workers_;
   absl::optional<ServerHost> host_;
+  const std::vector<storage::ListRange> mirrored_ = MirrorsOwnKeys(options_.edge.prefixes);
   Service service_;
+  std::unique_ptr<LocalEdge> edge_;
+  std::unique_ptr<Fleet> fleet_;
   Serving serving_;
   // The same, but with gates and workers that clients cannot fill: however busy they keep the node,
   // its peers and its operators still reach it.
   Serving peer_serving_;
   Serving admin_serving_;
+  Serving background_serving_;
   std::vector<std::unique_ptr<grpc::Service>> services_;
   std::unique_ptr<grpc::Server> grpc_server_;
   std::unique_ptr<ConnectionAcceptor> acceptor_;

@@ -497,3 +497,67 @@ tests:
             exp_annotations:
               summary: no member of slipstream has given a backup for 26 hours
               runbook: docs/operating.md#slipstreambackupold
+
+  - name: the mirror of shop/ on a is stopped
+    interval: 1m
+    input_series:
+      - series: 'slipstream_mirror_stopped{job="slipstream", instance="a", direction="upload", prefix="shop/"}'
+        values: 0x5 1x5
+    alert_rule_test:
+      - alertname: SlipstreamMirrorStopped
+        eval_time: 4m
+      - alertname: SlipstreamMirrorStopped
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: slipstream, instance: a, direction: upload, prefix: shop/}
+            exp_annotations:
+              summary: the mirror of shop/ on a is stopped
+              runbook: docs/operating.md#slipstreammirrorstopped
+
+  - name: keys of shop/ on a have waited for 16m 0s
+    interval: 1m
+    input_series:
+      - series: 'slipstream_mirror_waiting_seconds{job="slipstream", instance="a", direction="upload", prefix="shop/"}'
+        values: 0+60x20
+    alert_rule_test:
+      - alertname: SlipstreamUploadWaiting
+        eval_time: 14m
+      - alertname: SlipstreamUploadWaiting
+        eval_time: 16m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: slipstream, instance: a, direction: upload, prefix: shop/}
+            exp_annotations:
+              summary: keys of shop/ on a have waited for 16m 0s
+              runbook: docs/operating.md#slipstreamuploadwaiting
+
+  - name: the mirror of shop/ on a is behind
+    interval: 1m
+    input_series:
+      - series: 'slipstream_mirror_following{job="slipstream", instance="a", direction="upload", prefix="shop/"}'
+        values: 1 0x70
+    alert_rule_test:
+      - alertname: SlipstreamMirrorBehind
+        eval_time: 55m
+      - alertname: SlipstreamMirrorBehind
+        eval_time: 65m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: slipstream, instance: a, direction: upload, prefix: shop/}
+            exp_annotations:
+              summary: the mirror of shop/ on a is behind
+              runbook: docs/operating.md#slipstreammirrorbehind
+
+  - name: the certificate of a for its hub expires soon
+    interval: 1m
+    input_series:
+      - series: 'slipstream_hub_certificate_expiry_timestamp_seconds{job="slipstream", instance="a"}'
+        values: 1209900x10
+    alert_rule_test:
+      - alertname: SlipstreamHubCertificateExpires
+        eval_time: 4m
+      - alertname: SlipstreamHubCertificateExpires
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: slipstream, instance: a}
+            exp_annotations:
+              summary: the certificate of a for its hub expires soon
+              runbook: docs/operating.md#slipstreamhubcertificateexpires

@@ -185,6 +185,39 @@ groups:
           summary: "something is wrong with the certificate files of {{ $labels.instance }}"
           runbook: docs/operating.md#slipstreamcertificatefileswrong
 
+      - alert: SlipstreamMirrorStopped
+        expr: slipstream_mirror_stopped == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: "the mirror of {{ $labels.prefix }} on {{ $labels.instance }} is stopped"
+          runbook: docs/operating.md#slipstreammirrorstopped
+
+      - alert: SlipstreamUploadWaiting
+        expr: slipstream_mirror_waiting_seconds{direction="upload"} > 900
+        labels:
+          severity: warning
+        annotations:
+          summary: "keys of {{ $labels.prefix }} on {{ $labels.instance }} have waited for {{ $value | humanizeDuration }}"
+          runbook: docs/operating.md#slipstreamuploadwaiting
+
+      - alert: SlipstreamMirrorBehind
+        expr: slipstream_mirror_following == 0
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: "the mirror of {{ $labels.prefix }} on {{ $labels.instance }} is behind"
+          runbook: docs/operating.md#slipstreammirrorbehind
+
+      - alert: SlipstreamHubCertificateExpires
+        expr: slipstream_hub_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        labels:
+          severity: warning
+        annotations:
+          summary: "the certificate of {{ $labels.instance }} for its hub expires soon"
+          runbook: docs/operating.md#slipstreamhubcertificateexpires
+
       # A backup of any member will do. A node forgets its last one when it restarts, so the rule
       # looks back; and it leaves a cluster alone that was not there yet when one was due.
       - alert: SlipstreamBackupOld

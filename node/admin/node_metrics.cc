@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/strings/escaping.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
@@ -20,6 +21,8 @@
 #include "node/admin/readiness.h"
 #include "node/calls/call_metrics.h"
 #include "node/calls/method.h"
+#include "node/edge/edge.h"
+#include "node/edge/mirror_status.h"
 #include "node/replica/cluster_view.h"
 #include "node/replica/epoch_view.h"
 #include "node/replica/replica.h"
@@ -350,6 +353,40 @@ void AddLoadMetrics(const WatchedNode& node, MetricsText& text) {
   text.AddGauge("slipstream_disk_size_bytes", "Size of that file system.", space.capacity);
 }
 
+void AddMirrorMetrics(const Serving& serving, MetricsText& text) {
+  text.BeginGauge("slipstream_hub_certificate_expiry_timestamp_seconds",
+                  "When the certificate in --hub-tls-dir ends.");
+  if (serving.edge != nullptr && serving.edge->options().security != nullptr) {
+    text.Add(serving.edge->options().security->credentials()->first_to_end().expires_at());
+  }
+  const std::vector<MirrorReport> mirrors = MirrorsOf(serving);
+  const auto add = [&](auto value_of) {
+    for (const MirrorReport& mirror : mirrors) {
+      const std::string prefix = absl::CHexEscape(mirror.mirrored.prefix);
+      text.Add(value_of(mirror),
+               {{"direction", DirectionName(mirror.mirrored.direction)}, {"prefix", prefix}});
+    }
+  };
+  const absl::Time now = WallNow();
+  text.BeginGauge("slipstream_mirror_following",
+                  "1 if the mirror has caught up, and copies each change.");
+  add([](const auto& each) { return each.phase == MirrorPhase::kFollowing && each.problem.ok(); });
+  text.BeginGauge("slipstream_mirror_stopped", "1 if the mirror waits for an operator.");
+  add([](const auto& each) { return each.phase == MirrorPhase::kStopped; });
+  text.BeginGauge("slipstream_mirror_waiting_keys", "Changed keys that are yet to be copied.");
+  add([](const auto& each) { return each.waiting_count; });
+  text.BeginGauge("slipstream_mirror_waiting_seconds", "How long the first of them has waited.");
+  add([now](const auto& each) { return now - each.waiting_since.value_or(now); });
+  text.BeginGauge("slipstream_mirror_agreed_timestamp_seconds",
+                  "The copy has all changes up to then; 0 if it has never caught up.");
+  add([](const auto& each) { return each.agreed_at.value_or(absl::UnixEpoch()); });
+  text.BeginCounter("slipstream_mirror_copied_keys_total", "Puts and deletes that it has copied.");
+  add([](const auto& each) { return each.copied_count; });
+  text.BeginCounter("slipstream_mirror_undone_keys_total",
+                    "Writes of others in the copy that it has undone.");
+  add([](const auto& each) { return each.undone_count; });
+}
+
 }  // namespace
 
 void AddNodeMetrics(const WatchedNode& node, MetricsText& text) {
@@ -369,6 +406,7 @@ void AddNodeMetrics(const WatchedNode& node, MetricsText& text) {
   AddCollectionMetrics(ReportCollection(replica, cluster.epoch, stats), text);
   AddCallMetrics(serving.records->metrics, text);
   AddLoadMetrics(node, text);
+  AddMirrorMetrics(serving, text);
   AddKeyMetrics(replica, stats, text);
   AddLogMetrics(serving, stats, text);
   AddBackgroundMetrics(stats, text);

@@ -7,6 +7,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/time/time.h"
 #include "gossip/marks/disk_state.h"
+#include "node/edge/edge.h"
 #include "node/threads/real_clock.h"
 #include "storage/engine.h"
 
@@ -20,6 +21,7 @@ constexpr absl::string_view kClock = "clock";
 constexpr absl::string_view kTls = "tls";
 constexpr absl::string_view kPeers = "peers";
 constexpr absl::string_view kMember = "member";
+constexpr absl::string_view kMirror = "mirror";
 constexpr absl::string_view kLeaving = "leaving";
 
 ReadinessCheck CheckEngine(const WatchedNode& node) {
@@ -68,6 +70,13 @@ ReadinessCheck CheckTls(const TransportSecurity& security) {
                        problem.empty() ? "" : "; ", problem)};
 }
 
+// An edge that is cut off later stays ready: serving then is what it is for.
+ReadinessCheck CheckDownloads(const Edge& edge) {
+  if (edge.awaits_download())
+    return {kMirror, false, "its first download from the hub is not complete"};
+  return {kMirror, true, "it has its downloads"};
+}
+
 }  // namespace
 
 std::vector<ReadinessCheck> CheckStartingNode() {
@@ -81,6 +90,7 @@ std::vector<ReadinessCheck> CheckServingNode(const WatchedNode& node) {
       CheckPeers(*node.serving->replica), CheckMember(*node.serving->replica),
       {kLeaving, true, "the node stays"}};
   if (node.security != nullptr) checks.push_back(CheckTls(*node.security));
+  if (node.serving->edge != nullptr) checks.push_back(CheckDownloads(*node.serving->edge));
   return checks;
 }
 

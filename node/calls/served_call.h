@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <string>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
@@ -47,6 +48,8 @@ class ServedCall {
   absl::Status Enter(CallGate& gate, size_t request_bytes = 0);
 
   Method method() const { return method_; }
+  // Empty without certificates.
+  const std::string& caller_name() const { return caller_.name; }
   const Grants& grants() const { return caller_.grants; }
   CallGate::Ticket& ticket() { return ticket_; }
   // Says that the call holds several operations, for the metrics.

@@ -19,6 +19,9 @@ std::vector<StateEvent> CertificateWatch::Look(TransportSecurity& security, absl
   LookAtFiles(security, now, events);
   LookAtOwn(*security.credentials(), now, events);
   LookAtRefusals(now, events);
+  if (use_ == Use::kForHub) {
+    for (StateEvent& event : events) event.message.insert(0, "--hub-tls-dir: ");
+  }
   return events;
 }
 
@@ -49,8 +52,9 @@ void CertificateWatch::LookAtOwn(const Credentials& credentials, absl::Time now,
   StateEvent event{.level = LogLevel::kWarning, .name = "certificate_expires"};
   if (!own_problem_.empty()) {
     event.level = LogLevel::kError;
-    event.message = absl::StrCat("nobody can connect to this node: ", own_problem_,
-                                 "; a new certificate needs no restart");
+    event.message = absl::StrCat(use_ == Use::kNode ? "nobody can connect to this node: "
+                                                    : "the hub will refuse this edge: ",
+                                 own_problem_, "; a new certificate needs no restart");
   } else if (first == credentials.certificate()) {
     event.message = absl::StrCat("this node's certificate expires on ", first.LastDay(),
                                  "; slipctl cert renew makes a new one, which needs no restart");

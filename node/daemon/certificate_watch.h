@@ -27,6 +27,10 @@ class CertificateWatch {
   static constexpr absl::Duration kRefusalPeriod = absl::Minutes(1);
   static constexpr size_t kRefusalsMax = 100;
 
+  // Whose certificate it watches: that of the node, or the one that an edge shows its hub.
+  enum class Use { kNode, kForHub };
+  explicit CertificateWatch(Use use = Use::kNode) : use_(use) {}
+
   // A client was not let in, because of `why`. Any thread.
   void NoteRefused(const absl::Status& why) ABSL_LOCKS_EXCLUDED(mutex_);
 
@@ -44,6 +48,7 @@ class CertificateWatch {
   void LookAtOwn(const Credentials& credentials, absl::Time now, std::vector<StateEvent>& events);
   void LookAtRefusals(absl::Time now, std::vector<StateEvent>& events) ABSL_LOCKS_EXCLUDED(mutex_);
 
+  const Use use_;
   std::string directory_problem_;  // At the last look,
   std::string own_problem_;        // and that of the own certificate.
   absl::Time expiry_told_at_ = absl::InfinitePast();

@@ -80,6 +80,29 @@ void AddMemberFlags(CLI::App& app, FlagTexts& texts) {
       ->type_name("DURATION");
 }
 
+// What the node mirrors, and with whom.
+void AddEdgeFlags(CLI::App& app, FlagTexts& texts) {
+  app.add_option("--hub", texts.hub,
+                 "Nodes of another cluster, with which this one mirrors some prefixes as an edge.\n"
+                 "Default: none")
+      ->type_name("HOST:PORT,...");
+  app.add_option("--hub-tls-dir", texts.hub_tls_directory,
+                 "Directory with this edge's certificate for the hub, from slipctl cert client.\n"
+                 "Default: none; nothing is encrypted")
+      ->type_name("DIR");
+  app.add_option(
+         "--download", texts.download,
+         "Prefixes that are copied from the hub. Clients cannot write them here.\nDefault: none")
+      ->type_name("PREFIX,...")
+      ->join(',');
+  app.add_option(
+         "--upload", texts.upload,
+         "Prefixes that are copied to the hub. Clients write them here, even while the hub\n"
+         "is out of reach.\nDefault: none")
+      ->type_name("PREFIX,...")
+      ->join(',');
+}
+
 // How the disk is written and read.
 void AddDiskFlags(CLI::App& app, FlagTexts& texts) {
   app.add_option("--sync", texts.sync,
@@ -217,6 +240,7 @@ void AddFlags(CLI::App& app, FlagTexts& texts) {
                  "Where the data is; created if missing.\nDefault: ./slipstream-data")
       ->type_name("DIR");
   AddMemberFlags(app, texts);
+  AddEdgeFlags(app, texts);
   app.add_option(
          "--tls-dir", texts.tls_directory,
          "Directory with the node's certificate, from slipctl cert node: it lets in only who\n"
@@ -328,6 +352,7 @@ absl::StatusOr<absl::optional<std::string>> ParseWords(const std::vector<std::st
   }
   // CLI11 refuses a second value by itself, but of a switch it takes the last.
   for (const CLI::Option* option : app.get_options()) {
+    if (option->get_multi_option_policy() == CLI::MultiOptionPolicy::Join) continue;
     const std::vector<std::string>& values = option->results();
     if (std::adjacent_find(values.begin(), values.end(), std::not_equal_to()) != values.end()) {
       return absl::InvalidArgumentError(absl::StrCat(option->get_name(), " is given twice"));

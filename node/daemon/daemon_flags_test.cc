@@ -451,5 +451,28 @@ TEST(DaemonFlagsTest, HelpShowsAllFlagsAndExamples) {
   EXPECT_THAT(version.text.value_or(""), HasSubstr("slipstreamd "));
 }
 
+TEST(DaemonFlagsTest, TakesThePrefixesOfAnEdgeFromRepeatedFlagsAndFromLists) {
+  ASSERT_OK_AND_ASSIGN(const DaemonOptions options,
+                       Parse({"--hub=n1:7400", "--download=a/", "--download=b/,c/",
+                              Config("upload = ['d/', 'e/']")}));
+  std::vector<std::string> words;
+  for (const MirroredPrefix& each : options.server.edge.prefixes)
+    words.push_back(absl::StrCat(DirectionName(each.direction), " ", each.prefix));
+  EXPECT_THAT(words,
+              ElementsAre("download a/", "download b/", "download c/", "upload d/", "upload e/"));
+}
+
+TEST(DaemonFlagsTest, RefusesAnEdgeThatCannotWork) {
+  ExpectRefused("--hub=n1:7400", "needs --download or --upload");
+  ExpectRefused("--upload=a/", "needs --hub");
+  ExpectRefused("--download=a/,a/b/", R"("a/b/" overlaps the download of "a/")");
+  ExpectRefused("--download=m", "where mirrors keep keys of their own");
+  ExpectRefused("--download=a/*", "no pattern");
+  ExpectRefused("--download=1,2,3,4,5,6,7,8,9", R"("9" is one too many)");
+  ExpectRefused("--download=" + std::string(257, 'a'), "1 to 256 bytes");
+  EXPECT_THAT(Parse({"--hub=n1:7400", "--join=n1:7400", "--download=a/"}),
+              StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr("own cluster")));
+}
+
 }  // namespace
 }  // namespace slipstream::node

@@ -324,6 +324,36 @@ absl::Status SetServer(const FlagTexts& texts, ServerOptions& server) {
   return absl::OkStatus();
 }
 
+absl::Status SetEdge(const FlagTexts& texts, ServerOptions& server) {
+  EdgeOptions& edge = server.edge;
+  SLIP_ASSIGN_OR_RETURN(edge.hub, ParseMembers("--hub", texts.hub, server.listen));
+  SLIP_RETURN_IF_ERROR(
+      AddMirroredPrefixes(MirrorDirection::kDownload, texts.download, edge.prefixes));
+  SLIP_RETURN_IF_ERROR(AddMirroredPrefixes(MirrorDirection::kUpload, texts.upload, edge.prefixes));
+  const ReplicaOptions& replica = server.replica;
+  if (edge.hub.empty()) {
+    if (!texts.hub_tls_directory.empty()) return Invalid("--hub-tls-dir", "needs --hub");
+    if (edge.prefixes.empty() || !replica.peers.empty() || !replica.join.empty())
+      return absl::OkStatus();
+    return Invalid(absl::StrCat("--", DirectionName(edge.prefixes[0].direction)),
+                   "needs --hub, on this node or on one of its --peers");
+  }
+  if (edge.prefixes.empty()) return Invalid("--hub", "needs --download or --upload");
+  if (!replica.storage.key_index) return Invalid("--key-index", "must be on for a node with --hub");
+  for (const std::string& node : edge.hub) {
+    const auto has = [&node](const auto& list) {
+      return std::count(list.begin(), list.end(), node) > 0;
+    };
+    if (node == ToString(server.listen) || has(replica.peers) || has(replica.join)) {
+      return Invalid(
+          "--hub",
+          absl::StrCat("\"", node,
+                       "\" is of this node's own cluster; an edge is no member of its hub"));
+    }
+  }
+  return absl::OkStatus();
+}
+
 absl::StatusOr<LogLevel> LevelOf(const std::string& text) {
   if (text == "info") return LogLevel::kInfo;
   if (text == "warning") return LogLevel::kWarning;
@@ -360,7 +390,9 @@ absl::StatusOr<DaemonOptions> InterpretFlags(FlagTexts& texts) {
   DaemonOptions options;
   SLIP_RETURN_IF_ERROR(SetServer(texts, options.server));
   SLIP_RETURN_IF_ERROR(SetAdminListen(texts, options));
+  SLIP_RETURN_IF_ERROR(SetEdge(texts, options.server));
   options.tls_directory = texts.tls_directory;
+  options.hub_tls_directory = texts.hub_tls_directory;
   SLIP_ASSIGN_OR_RETURN(const bool direct_io, IsOn("--direct-io", texts.direct_io, "auto"));
   options.direct_io = direct_io ? storage::DirectIo::kWherePossible : storage::DirectIo::kNever;
   SLIP_ASSIGN_OR_RETURN(const bool io_uring, IsOn("--io-uring", texts.io_uring, "auto"));

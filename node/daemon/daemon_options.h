@@ -33,6 +33,7 @@ struct DaemonOptions {
   LogLevel log_level = LogLevel::kInfo;
   absl::optional<Endpoint> admin_listen;  // Where to answer HTTP; none: nowhere.
   std::string tls_directory;              // Empty: nothing is encrypted.
+  std::string hub_tls_directory;          // Likewise, on the way to the hub.
   bool insecure_allow_remote = false;
   storage::DirectIo direct_io = storage::DirectIo::kWherePossible;
   storage::UseIoUring io_uring = storage::UseIoUring::kWherePossible;
@@ -47,6 +48,10 @@ struct FlagTexts {
   std::string data_directory = "./slipstream-data";
   std::string peers;
   std::string join;
+  std::string hub;
+  std::string hub_tls_directory;
+  std::string download;
+  std::string upload;
   std::string non_voter_absence_max = "off";
   std::string node_name;
   std::string cluster_name;

@@ -47,7 +47,9 @@ GivenSettings::GivenSettings(const CLI::App* app, FlagMeant flag_meant)
     if (option->count() == 0) continue;
     const std::string name = LongNameOf(option);
     settings_[name] = {
-        .name = name, .value = option->results().back(), .origin = absl::StrCat("--", name)};
+        .name = name,
+        .value = IsList(option) ? absl::StrJoin(option->results(), ",") : option->results().back(),
+        .origin = absl::StrCat("--", name)};
   }
 }
 

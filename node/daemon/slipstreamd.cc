@@ -37,10 +37,12 @@
 #include "node/daemon/daemon_flags.h"
 #include "node/daemon/daemon_options.h"
 #include "node/daemon/log.h"
+#include "node/daemon/mirror_log.h"
 #include "node/daemon/reload.h"
 #include "node/daemon/service_manager.h"
 #include "node/daemon/state_report.h"
 #include "node/demo/demo.h"
+#include "node/edge/mirror_status.h"
 #include "node/files/members_file.h"
 #include "node/replica/cluster_view.h"
 #include "node/replica/replica_types.h"
@@ -176,8 +178,20 @@ absl::Status Drain(Server& server, DaemonEvents& events, Log& log) {
 // What is there before the server and after it. Each is null unless the options ask for it.
 struct Front {
   std::unique_ptr<TransportSecurity> security;
+  std::unique_ptr<TransportSecurity> hub_security;
   std::unique_ptr<AdminPort> admin;
 };
+
+// With such a certificate, whoever has the edge's machine could read and change all of the hub.
+absl::Status CheckIsNoHubNode(const Front& front) {
+  if (front.security == nullptr) return absl::OkStatus();
+  const std::string pem = front.security->credentials()->files().certificate_pem;
+  if (!front.hub_security->credentials()->CheckClient(pem, pem, WallNow()).ok())
+    return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      "--tls-dir holds the certificate of a node of the hub, which reaches all of its keys; give "
+      "the edge an authority of its own");
+}
 
 absl::StatusOr<Front> OpenFront(const DaemonOptions& options,
                                 const std::function<void(const absl::Status&)>& on_client_refused) {
@@ -185,6 +199,11 @@ absl::StatusOr<Front> OpenFront(const DaemonOptions& options,
   if (!options.tls_directory.empty()) {
     SLIP_ASSIGN_OR_RETURN(front.security,
                           TransportSecurity::OpenForNode(options.tls_directory, WallNow()));
+  }
+  if (!options.hub_tls_directory.empty()) {
+    SLIP_ASSIGN_OR_RETURN(front.hub_security,
+                          TransportSecurity::Open(options.hub_tls_directory, WallNow()));
+    SLIP_RETURN_IF_ERROR(CheckIsNoHubNode(front));
   }
   if (options.admin_listen.has_value()) {
     SLIP_ASSIGN_OR_RETURN(front.admin, AdminPort::Open(*options.admin_listen,
@@ -213,6 +232,8 @@ DaemonEvent ServeUntilTold(Server& server, ParsedFlags flags, const ReadFlags& r
                            DaemonEvents& events, CertificateWatch& certificates, Log& log) {
   Reload reload(LivePartsOf(server, log), flags.settings);
   StateReport report;
+  MirrorLog mirrors;
+  CertificateWatch hub_certificate(CertificateWatch::Use::kForHub);
   absl::optional<DaemonEvent> event;
   for (; event != DaemonEvent::kLeave && event != DaemonEvent::kEngineFailed;
        event = events.Await(kLookPeriod)) {
@@ -226,6 +247,9 @@ DaemonEvent ServeUntilTold(Server& server, ParsedFlags flags, const ReadFlags& r
       LogEvents(reload.TakeUp(wanted), log);
     }
     LogNews(server, report, log);
+    LogEvents(mirrors.Look(MirrorsOf(server.serving()), SteadyNow()), log);
+    if (server.hub_security() != nullptr)
+      LogEvents(hub_certificate.Look(*server.hub_security(), WallNow()), log);
     if (server.replica().store().must_reopen()) return DaemonEvent::kReopen;
     if (server.security() != nullptr) {
       LogEvents(certificates.Look(*server.security(), WallNow()), log);
@@ -353,6 +377,7 @@ int Serve(const ParsedFlags& flags, const ReadFlags& read, DaemonEvents& events)
     return kExitError;
   }
   server_options.security = front->security.get();
+  server_options.edge.security = front->hub_security.get();
   if (front->security != nullptr)
     server_options.replica.machine.certificate = front->security->credentials()->identity().name;
   const ServiceManager manager = FindServiceManager(log);

@@ -16,6 +16,7 @@
 #include "absl/random/random.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "absl/synchronization/notification.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "base/status_macros.h"
@@ -34,6 +35,7 @@ constexpr absl::Duration kGossipInterval = absl::Milliseconds(100);
 // Nodes that have not met by then do so while the first command is typed.
 constexpr absl::Duration kMeetingTimeout = absl::Milliseconds(500);
 constexpr absl::Duration kMeetingPollPeriod = absl::Milliseconds(5);
+constexpr absl::Duration kEdgeCompareTimeout = absl::Seconds(2);
 constexpr int kReconnectMs = 100;
 
 absl::Status SystemError(absl::string_view what, int error) {
@@ -64,6 +66,10 @@ std::unique_ptr<v1::KvService::Stub> Connect(const std::string& address) {
 
 }  // namespace
 
+std::vector<MirroredPrefix> DemoPrefixes() {
+  return {{MirrorDirection::kDownload, "config/"}, {MirrorDirection::kUpload, "shop/"}};
+}
+
 absl::StatusOr<std::unique_ptr<DemoCluster>> DemoCluster::Start() {
   SLIP_ASSIGN_OR_RETURN(std::string directory, MakeDirectory());
   std::unique_ptr<DemoCluster> cluster(new DemoCluster(std::move(directory)));
@@ -89,7 +95,9 @@ DemoCluster::~DemoCluster() {
   std::filesystem::remove_all(directory_, ignored);
 }
 
-std::string DemoCluster::Name(size_t node) { return absl::StrCat("n", node + 1); }
+std::string DemoCluster::Name(size_t node) {
+  return node == kDemoEdge ? "edge" : absl::StrCat("n", node + 1);
+}
 
 absl::Status DemoCluster::ReservePorts() {
   for (Node& node : nodes_) {
@@ -129,6 +137,8 @@ absl::Status DemoCluster::StartNode(size_t node) {
   for (size_t peer = 0; peer < kDemoNodeCount; ++peer) {
     if (peer != node) options.replica.peers.push_back(address(peer));
   }
+  if (node == kDemoEdge)
+    options.edge = {.prefixes = DemoPrefixes(), .hub = std::exchange(options.replica.peers, {})};
   SLIP_ASSIGN_OR_RETURN(nodes_[node].server,
                         Server::Start(&fs_, options, absl::Uniform<uint64_t>(absl::BitGen()),
                                       [](const absl::Status&) {}));
@@ -142,7 +152,32 @@ void DemoCluster::Partition(const Parts& parts) {
   SetLinks();
 }
 
+void DemoCluster::SetEdgeLink(Link link) {
+  edge_link_ = link;
+  SetLinks();
+}
+
+absl::StatusOr<MirrorRoots> DemoCluster::CompareEdge(const std::string& prefix) {
+  absl::StatusOr<MirrorRoots> roots;
+  absl::Notification answered;
+  nodes_[kDemoEdge].server->serving().edge->Compare(prefix, kEdgeCompareTimeout,
+                                                    [&](const auto& answer) {
+                                                      roots = answer;
+                                                      answered.Notify();
+                                                    });
+  answered.WaitForNotification();
+  return roots;
+}
+
+uint64_t DemoCluster::EdgeWaitingCount() const {
+  uint64_t count = 0;
+  for (const MirrorReport& report : nodes_[kDemoEdge].server->serving().edge->Reports())
+    count += report.waiting_count;
+  return count;
+}
+
 void DemoCluster::SetLinks() {
+  if (is_up(kDemoEdge)) nodes_[kDemoEdge].server->serving().edge->SetLink(edge_link_);
   for (size_t node = 0; node < kDemoNodeCount; ++node) {
     if (!is_up(node)) continue;
     for (size_t other = 0; other < kDemoNodeCount; ++other) {
@@ -155,6 +190,7 @@ void DemoCluster::SetLinks() {
 
 bool DemoCluster::HaveMet() const {
   for (const Node& node : nodes_) {
+    if (node.server == nullptr) continue;
     for (const MemberState& member : node.server->replica().cluster().members) {
       if (!member.reachable) return false;
     }
@@ -169,12 +205,20 @@ NodeSummary DemoCluster::Summary(size_t node) {
 
 bool DemoCluster::Agrees() {
   std::array<absl::optional<base::Digest>, kDemoNodeCount> root_of_part;
+  size_t up_count = 0;
   for (size_t node = 0; node < kDemoNodeCount; ++node) {
     if (!is_up(node)) continue;
     absl::optional<base::Digest>& root = root_of_part[parts_[node]];
     const NodeSummary own = Summary(node);
     if (own.settling || (root.has_value() && *root != own.root)) return false;
     root = own.root;
+    ++up_count;
+  }
+  if (!is_up(kDemoEdge) || edge_link_ == Link::kCut || !is_whole() || 2 * up_count < kDemoNodeCount)
+    return true;
+  for (const MirroredPrefix& each : DemoPrefixes()) {
+    const absl::StatusOr<MirrorRoots> roots = CompareEdge(each.prefix);
+    if (!roots.ok() || roots->edge != roots->hub) return false;
   }
   return true;
 }

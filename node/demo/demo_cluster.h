@@ -8,9 +8,11 @@
 #include <cstddef>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "node/edge/edge.h"
 #include "node/replica/replica.h"
 #include "node/server.h"
 #include "slipstream/v1/kv.grpc.pb.h"
@@ -19,6 +21,11 @@
 namespace slipstream::node {
 
 inline constexpr size_t kDemoNodeCount = 3;
+// The index of the edge, which is no member. It is down until StartNode.
+inline constexpr size_t kDemoEdge = kDemoNodeCount;
+
+// Returns what that edge mirrors.
+std::vector<MirroredPrefix> DemoPrefixes();
 
 // Not thread-safe.
 class DemoCluster {
@@ -34,7 +41,7 @@ class DemoCluster {
   DemoCluster(const DemoCluster&) = delete;
   DemoCluster& operator=(const DemoCluster&) = delete;
 
-  // "n1", "n2", "n3".
+  // "n1", "n2", "n3", "edge".
   static std::string Name(size_t node);
   const std::string& address(size_t node) const { return nodes_[node].address; }
   bool is_up(size_t node) const { return nodes_[node].server != nullptr; }
@@ -48,11 +55,19 @@ class DemoCluster {
   void Partition(const Parts& parts);
   const Parts& parts() const { return parts_; }
   bool is_whole() const { return parts_ == Parts{}; }
+  void SetEdgeLink(Link link);
+  Link edge_link() const { return edge_link_; }
+
+  // Returns both roots of a prefix of the edge, which must be up. Errors as Edge::Compare.
+  absl::StatusOr<MirrorRoots> CompareEdge(const std::string& prefix);
+  // How many keys wait there to be copied.
+  uint64_t EdgeWaitingCount() const;
 
   // For nodes that are up: the client's way in, and what the node says of itself.
   v1::KvService::Stub& kv(size_t node) { return *nodes_[node].kv; }
   NodeSummary Summary(size_t node);
-  // Whether the nodes that are up and reach each other have equal roots.
+  // Whether the nodes that are up and reach each other have equal roots. The edge counts while the
+  // cluster is whole, and it reaches that.
   bool Agrees();
   // Records that repair has moved since the nodes were started.
   uint64_t RepairedRecordCount() const;
@@ -72,7 +87,8 @@ class DemoCluster {
 
   const std::string directory_;
   storage::PosixFileSystem fs_;
-  std::array<Node, kDemoNodeCount> nodes_;
+  std::array<Node, kDemoNodeCount + 1> nodes_;
+  Link edge_link_ = Link::kUp;
   Parts parts_ = {};
 };
 

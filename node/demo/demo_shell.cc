@@ -16,6 +16,7 @@
 #include "base/digest.h"
 #include "base/status_macros.h"
 #include "grpcpp/client_context.h"
+#include "node/mirror/anchor.h"
 #include "node/rpc/grpc_deadline.h"
 #include "node/rpc/grpc_status.h"
 #include "node/threads/real_clock.h"
@@ -30,6 +31,8 @@ constexpr absl::Duration kHealTimeout = absl::Seconds(20);
 // New writes are with the others within milliseconds.
 constexpr absl::Duration kCopyTimeout = absl::Seconds(2);
 constexpr absl::Duration kPollPeriod = absl::Milliseconds(5);
+
+constexpr absl::string_view kNoEdge = "there is no edge yet; type: add edge";
 
 // Makes one unary call.
 template <typename Request, typename Response>
@@ -151,6 +154,9 @@ const std::vector<DemoShell::Command>& DemoShell::Commands() {
       {"delete", "KEY", "delete a key, through n1 or as above", &DemoShell::Delete},
       {"root", "", "compare the copies by their hashes", &DemoShell::Root},
       {"partition", "n1 | n2,n3", "cut the links between these parts", &DemoShell::Partition},
+      {"add", "edge", "start an edge, which downloads config/ and uploads shop/",
+       &DemoShell::AddEdge},
+      {"cut", "edge", "cut it off; \"edge put shop/1 tea\" still works", &DemoShell::CutEdge},
       {"heal", "", "mend all links, and wait until the copies agree", &DemoShell::Heal},
       {"stop", "n2", "stop a node", &DemoShell::StopNode},
       {"start", "n2", "start it again, with the data that it had", &DemoShell::StartNode},
@@ -184,7 +190,7 @@ absl::StatusOr<DemoShell::Next> DemoShell::Run(absl::string_view line) {
   absl::string_view name = TakeWord(line);
   if (name.empty() || name.front() == '#') return Next::kGoOn;
   if (name == "quit" || name == "exit") return Next::kLeave;
-  asked_ = FindNode(name);
+  asked_ = name == DemoCluster::Name(kDemoEdge) ? kDemoEdge : FindNode(name);
   if (asked_.has_value()) {
     name = TakeWord(line);
     if (name != "put" && name != "get" && name != "delete") {
@@ -260,6 +266,7 @@ absl::Status DemoShell::Put(absl::string_view arguments) {
 
 absl::Status DemoShell::Get(absl::string_view arguments) {
   std::vector<size_t> nodes = NodesUp();
+  if (cluster_.is_up(kDemoEdge)) nodes.push_back(kDemoEdge);
   if (asked_.has_value() || nodes.empty()) {
     SLIP_ASSIGN_OR_RETURN(const size_t node, Asked());
     nodes = {node};
@@ -314,6 +321,63 @@ absl::Status DemoShell::Root(absl::string_view) {
   } else if (roots.size() == 2) {
     out_ << "the 2 copies that are up agree\n";
   }
+  if (cluster_.is_up(kDemoEdge)) ShowEdgeRoots();
+  return absl::OkStatus();
+}
+
+void DemoShell::ShowEdgeRoots() {
+  if (cluster_.edge_link() == Link::kCut) {
+    out_ << "the edge is cut off; keys that wait there: " << cluster_.EdgeWaitingCount() << "\n";
+    return;
+  }
+  for (const MirroredPrefix& each : DemoPrefixes()) {
+    const absl::StatusOr<MirrorRoots> roots = cluster_.CompareEdge(each.prefix);
+    if (roots.ok()) {
+      out_ << "the edge " << (roots->edge == roots->hub ? "agrees" : "differs") << " on "
+           << each.prefix << ", with root " << base::ToHex(roots->edge.digest).substr(0, 8)
+           << "…\n";
+    } else {
+      out_ << "the edge cannot compare " << each.prefix << ": " << roots.status().message() << "\n";
+    }
+  }
+}
+
+absl::Status DemoShell::AddEdge(absl::string_view arguments) {
+  if (arguments != "edge") return absl::InvalidArgumentError("write it as: add edge");
+  if (cluster_.is_up(kDemoEdge)) return absl::FailedPreconditionError("the edge is up already");
+  SLIP_ASSIGN_OR_RETURN(const size_t node, Asked());
+  v1::CountRequest uploaded;
+  uploaded.mutable_range()->set_prefix(DemoPrefixes().back().prefix);
+  SLIP_ASSIGN_OR_RETURN(const v1::CountResponse held,
+                        Call(cluster_.kv(node), &v1::KvService::Stub::Count, uploaded));
+  if (held.count() > 0)
+    return absl::FailedPreconditionError("the edge will own shop/; delete those keys first");
+  for (const MirroredPrefix& each : DemoPrefixes()) {
+    v1::PutRequest anchor;
+    anchor.set_key(AnchorKeyOf(each.prefix));
+    anchor.set_value(ToString(Anchor{.direction = each.direction}));
+    anchor.set_level(v1::LEVEL_QUORUM);
+    SLIP_RETURN_IF_ERROR(Call(cluster_.kv(node), &v1::KvService::Stub::Put, anchor).status());
+  }
+  SLIP_RETURN_IF_ERROR(cluster_.StartNode(kDemoEdge));
+  AwaitAgreement(kHealTimeout);
+  out_ << "the edge is up at " << cluster_.address(kDemoEdge)
+       << ". Type these:\n\n"
+          "  put config/color blue   the edge gets it\n"
+          "  cut edge\n"
+          "  edge get config/color   it still has it\n"
+          "  edge put shop/1 tea     and takes writes\n"
+          "  heal\n"
+          "  get shop/1              now all have that\n\n";
+  return absl::OkStatus();
+}
+
+absl::Status DemoShell::CutEdge(absl::string_view arguments) {
+  if (arguments != "edge")
+    return absl::InvalidArgumentError("write it as: cut edge; partition cuts off members");
+  if (!cluster_.is_up(kDemoEdge)) return absl::FailedPreconditionError(kNoEdge);
+  cluster_.SetEdgeLink(Link::kCut);
+  out_ << "the edge does not reach the cluster any more\n";
   return absl::OkStatus();
 }
 
@@ -328,6 +392,7 @@ absl::Status DemoShell::Heal(absl::string_view) {
   const uint64_t moved_before = cluster_.RepairedRecordCount();
   const absl::Duration begin = SteadyNow();
   cluster_.Partition({});
+  cluster_.SetEdgeLink(Link::kUp);
   if (!AwaitAgreement(kHealTimeout)) {
     return absl::DeadlineExceededError("the links are mended, but the copies do not agree yet");
   }
@@ -362,6 +427,10 @@ absl::Status DemoShell::ShowStatus(absl::string_view) {
       out_ << "stopped\n";
     }
   }
+  if (cluster_.is_up(kDemoEdge)) {
+    out_ << "edge  " << cluster_.address(kDemoEdge)
+         << (cluster_.edge_link() == Link::kCut ? "  cut off\n" : "\n");
+  }
   if (!cluster_.is_whole()) out_ << "links are cut: " << DescribeParts() << "\n";
   return absl::OkStatus();
 }
@@ -387,6 +456,7 @@ absl::StatusOr<size_t> DemoShell::Asked() const {
   const std::vector<size_t> nodes = NodesUp();
   if (!asked_.has_value() && !nodes.empty()) return nodes.front();
   if (asked_.has_value() && cluster_.is_up(*asked_)) return *asked_;
+  if (asked_ == kDemoEdge) return absl::FailedPreconditionError(kNoEdge);
   return absl::FailedPreconditionError("the node is stopped; start it again, like: start n1");
 }
 

@@ -44,12 +44,15 @@ class DemoShell {
   absl::Status Delete(absl::string_view arguments);
   absl::Status Root(absl::string_view arguments);
   absl::Status Partition(absl::string_view arguments);
+  absl::Status AddEdge(absl::string_view arguments);
+  absl::Status CutEdge(absl::string_view arguments);
   absl::Status Heal(absl::string_view arguments);
   absl::Status StopNode(absl::string_view arguments);
   absl::Status StartNode(absl::string_view arguments);
   absl::Status ShowStatus(absl::string_view arguments);
   absl::Status Help(absl::string_view arguments);
 
+  void ShowEdgeRoots();
   std::vector<size_t> NodesUp() const;
   // The node that the line begins with, else the first that is up.
   absl::StatusOr<size_t> Asked() const;

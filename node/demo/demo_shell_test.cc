@@ -133,5 +133,21 @@ TEST_F(DemoShellTest, LeavesWhenAskedTo) {
   EXPECT_THAT(shell_.Run(" quit "), IsOkAndHolds(DemoShell::Next::kLeave));
 }
 
+TEST_F(DemoShellTest, HasAnEdgeWorkWhileItIsCutOff) {
+  EXPECT_THAT(shell_.Run("cut edge"),
+              StatusIs(absl::StatusCode::kFailedPrecondition, HasSubstr("add edge")));
+  Run("put config/color blue");
+  Run("add edge");
+  Run("cut edge");
+  Run("put config/color green");
+  Run("edge put shop/1 tea");
+  EXPECT_EQ(Run("edge get config/color"), "edge  blue\n");
+  EXPECT_EQ(Run("n1 get shop/1"), "n1  (not there)\n");
+  Run("heal");
+  EXPECT_THAT(Run("root"), HasSubstr("the edge agrees on shop/"));
+  EXPECT_EQ(Run("edge get config/color"), "edge  green\n");
+  EXPECT_EQ(Run("n1 get shop/1"), "n1  tea\n");
+}
+
 }  // namespace
 }  // namespace slipstream::node

@@ -21,6 +21,8 @@
 #include "nlohmann/json.hpp"
 #include "node/calls/call_metrics.h"
 #include "node/calls/method.h"
+#include "node/edge/fleet.h"
+#include "node/edge/mirror_status.h"
 #include "node/peer/own_address.h"
 #include "node/replica/cluster_view.h"
 #include "node/replica/epoch_view.h"
@@ -113,9 +115,10 @@ Json MemberJson(const Survey::Member& member) {
           {"repair", RepairJson(member.repair)}};
 }
 
-std::vector<std::string> Problems(Replica& replica, const ClusterView& cluster,
+std::vector<std::string> Problems(const Serving& serving, const ClusterView& cluster,
                                   const Maintenance& maintenance,
                                   const storage::EngineStats& stats) {
+  Replica& replica = *serving.replica;
   std::vector<std::string> problems;
   if (const absl::Status engine = replica.engine().status(); !engine.ok()) {
     problems.push_back(absl::StrCat("This node takes no writes any more: ", engine.message()));
@@ -136,6 +139,11 @@ std::vector<std::string> Problems(Replica& replica, const ClusterView& cluster,
     problems.push_back(absl::StrCat(
         newcomer.name, " calls this node but is not a member: stop it, or run `slipctl member add ",
         newcomer.endpoint, "`."));
+  }
+  for (const MirrorReport& mirror : MirrorsOf(serving)) {
+    if (mirror.problem.ok()) continue;
+    problems.push_back("A mirror of this node is held up: `slipctl status` says why.");
+    break;
   }
   return problems;
 }
@@ -186,6 +194,22 @@ Json DiskJson(const std::string& directory, const storage::EngineStats& stats) {
           {"size_bytes", error ? Json() : Json(space.capacity)}};
 }
 
+// Without their problems, which name keys.
+Json EdgesJson(const Fleet& fleet) {
+  const absl::StatusOr<v1::ListEdgesResponse> listed = fleet.List();
+  if (!listed.ok()) return nullptr;
+  Json edges = Json::array();
+  for (const v1::EdgeStatus& edge : listed->edges()) {
+    const absl::optional<absl::Time> seen_at =
+        absl::FromUnixMillis(static_cast<int64_t>(edge.seen_at_ms()));
+    edges.push_back({{"name", edge.name()},
+                     {"connected", edge.connected()},
+                     {"agrees", edge.agrees()},
+                     {"seen_ms_ago", MillisecondsSince(seen_at, WallNow())}});
+  }
+  return edges;
+}
+
 }  // namespace
 
 std::string StateOfStartingNode() { return R"({"phase":"starting"})"; }
@@ -215,11 +239,12 @@ std::string StateOfServingNode(const Serving& serving, const Maintenance& mainte
       {"expired_count", keys.expired_count},
       {"settling", survey.settling},
       {"patience_ms", absl::ToInt64Milliseconds(survey.patience)},
-      {"problems", Problems(replica, cluster, maintenance, stats)},
+      {"problems", Problems(serving, cluster, maintenance, stats)},
       {"seat", SeatJson(cluster.epoch.role, cluster.epoch.phase)},
       {"leader", cluster.epoch.leader},
       {"collection", CollectionJson(ReportCollection(replica, cluster.epoch, stats))},
       {"members", members},
+      {"edges", EdgesJson(*serving.fleet)},
       {"sessions",
        {{"ok_count", repair.repair_count},
         {"failed_count", repair.failed_repair_count},

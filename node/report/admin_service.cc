@@ -11,6 +11,7 @@
 #include "node/report/change_call.h"
 #include "node/report/explain_call.h"
 #include "node/report/fetch_call.h"
+#include "node/report/mirror_calls.h"
 #include "node/report/node_report.h"
 #include "node/report/root_call.h"
 #include "node/rpc/unary_call.h"
@@ -103,6 +104,35 @@ class AdminService final : public v1::AdminService::CallbackService {
 
   FetchReactor* FetchSnapshot(grpc::CallbackServerContext* context) override {
     return StartFetch(&serving_, context, &fetch_pin_count_);
+  }
+
+  grpc::ServerUnaryReactor* CompareMirror(grpc::CallbackServerContext* context,
+                                          const v1::CompareMirrorRequest* request,
+                                          v1::CompareMirrorResponse* response) override {
+    return StartCall(
+        *serving_.background, context, Method::kCompareMirror, request->SpaceUsedLong(),
+        [&](UnaryCall* call) { AnswerCompareMirror(serving_, *request, call, response); });
+  }
+
+  grpc::ServerUnaryReactor* ResumeMirror(grpc::CallbackServerContext* context,
+                                         const v1::ResumeMirrorRequest* request,
+                                         v1::ResumeMirrorResponse*) override {
+    return StartCall(serving_, context, Method::kResumeMirror, 0,
+                     [&](UnaryCall* call) { AnswerResumeMirror(serving_, *request, call); });
+  }
+
+  grpc::ServerUnaryReactor* CheckIn(grpc::CallbackServerContext* context,
+                                    const v1::CheckInRequest* request,
+                                    v1::CheckInResponse*) override {
+    return StartCall(*serving_.background, context, Method::kCheckIn, 0,
+                     [&](UnaryCall* call) { AnswerCheckIn(serving_, *request, call); });
+  }
+
+  grpc::ServerUnaryReactor* ListEdges(grpc::CallbackServerContext* context,
+                                      const v1::ListEdgesRequest*,
+                                      v1::ListEdgesResponse* response) override {
+    return StartSlowCall(serving_, context, Method::kListEdges, 0,
+                         [=, this](UnaryCall* call) { AnswerListEdges(serving_, call, response); });
   }
 
  private:

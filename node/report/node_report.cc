@@ -17,6 +17,7 @@
 #include "gossip/marks/level.h"
 #include "merkle/tree.h"
 #include "node/backup/if_behind.h"
+#include "node/edge/mirror_status.h"
 #include "node/files/restored_file.h"
 #include "node/peer/own_address.h"
 #include "node/replica/cluster_view.h"
@@ -198,6 +199,7 @@ v1::ReplicationStatus ReportReplication(const Serving& serving) {
 }
 
 void AddReplication(const Serving& serving, v1::StatusResponse& message) {
+  for (const MirrorReport& mirror : MirrorsOf(serving)) *message.add_mirrors() = ToProto(mirror);
   const Replica& replica = *serving.replica;
   *message.mutable_replication() = ReportReplication(serving);
   *message.mutable_repair() = StatsToProto(replica.repair_stats());

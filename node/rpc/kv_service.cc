@@ -1,5 +1,6 @@
 #include "node/rpc/kv_service.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <utility>
@@ -92,6 +93,21 @@ Done<Versions> Answer(UnaryCall* call, WriteResponse* response) {
   };
 }
 
+void ServeInBackground(const Serving& serving, UnaryCall* call, const v1::MultiGetRequest* request,
+                       v1::MultiGetResponse* response) {
+  constexpr size_t kWeightMin = 32;  // A call costs as much as reading so many keys.
+  const size_t weight = std::max<size_t>(request->keys_size(), kWeightMin);
+  serving.background_reads->Enter(weight, [=, &serving] {
+    const auto answer = [=, &serving](absl::StatusOr<std::vector<storage::ReadResult>> reads) {
+      serving.background_reads->Leave(weight);
+      Answer(call, response)(std::move(reads));
+    };
+    if (call->is_cancelled()) return answer(absl::CancelledError("the client is gone"));
+    if (serving.gate->draining()) return answer(DrainingError());
+    ServeMultiGet(call->consistency(), {request->keys().begin(), request->keys().end()}, answer);
+  });
+}
+
 // Thread-safe.
 class KvService final : public v1::KvService::CallbackService {
  public:
@@ -166,12 +182,14 @@ class KvService final : public v1::KvService::CallbackService {
   grpc::ServerUnaryReactor* MultiGet(grpc::CallbackServerContext* context,
                                      const v1::MultiGetRequest* request,
                                      v1::MultiGetResponse* response) override {
-    const auto read = [=](UnaryCall* call) {
+    const Serving& serving = request->background() ? *serving_.background : serving_;
+    const auto read = [&](UnaryCall* call) {
       call->set_operation_count(request->keys_size());
+      if (request->background()) return ServeInBackground(serving, call, request, response);
       ServeMultiGet(call->consistency(), {request->keys().begin(), request->keys().end()},
                     Answer(call, response));
     };
-    return StartKeyCall(serving_, context, Method::kMultiGet, *request, request->SpaceUsedLong(),
+    return StartKeyCall(serving, context, Method::kMultiGet, *request, request->SpaceUsedLong(),
                         read);
   }
 
@@ -195,13 +213,19 @@ class KvService final : public v1::KvService::CallbackService {
 
   grpc::ServerWriteReactor<v1::ListResponse>* List(grpc::CallbackServerContext* context,
                                                    const v1::ListRequest* request) override {
-    return StartList(&serving_, context, *request);
+    return StartList(request->background() ? serving_.background : &serving_, context, *request);
   }
 
   grpc::ServerUnaryReactor* Count(grpc::CallbackServerContext* context,
                                   const v1::CountRequest* request,
                                   v1::CountResponse* response) override {
     return StartCount(&serving_, context, *request, response);
+  }
+
+  grpc::ServerUnaryReactor* Digests(grpc::CallbackServerContext* context,
+                                    const v1::DigestsRequest* request,
+                                    v1::DigestsResponse* response) override {
+    return StartDigests(serving_.background, context, *request, response);
   }
 
   grpc::ServerWriteReactor<v1::DeleteRangeResponse>* DeleteRange(

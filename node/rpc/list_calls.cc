@@ -15,6 +15,8 @@
 #include "node/rpc/operations.h"
 #include "node/rpc/paged_stream.h"
 #include "node/rpc/unary_call.h"
+#include "node/service/caught_up.h"
+#include "node/service/digest_run.h"
 #include "node/service/list_request.h"
 #include "node/service/range_delete.h"
 #include "node/service/range_reads.h"
@@ -84,28 +86,42 @@ class DeleteRangeStream final
   bool has_begun_ = false;
 };
 
-// A Count that is under way.
-struct Counting {
-  CountRun count;
-  v1::CountResponse* response;
-  StepSize step_size = {};
-};
+void TellResult(const CountRun& run, v1::CountResponse& response) {
+  response.set_count(run.count());
+}
 
-// Counts on, a step at a time: in between, others get their turn on the workers.
-void CountOn(const Serving& serving, UnaryCall* call, std::unique_ptr<Counting> run) {
-  Continue(*serving.workers, call, [&serving, run = std::move(run)](UnaryCall* counting) mutable {
-    if (counting->is_cancelled()) {
-      return counting->FinishWith(absl::CancelledError("the client is gone"));
-    }
-    if (serving.gate->draining()) return counting->FinishWith(DrainingError());
+void TellResult(const DigestRun& run, v1::DigestsResponse& response) {
+  const RangeDigests result = run.Result();
+  for (const RangeDigest& digest : result.digests) *response.add_digests() = ToProto(digest);
+  response.set_clock_ms(absl::ToUnixMillis(result.clock));
+  response.set_cluster_id(result.cluster_id);
+  response.set_damaged(result.has_damage);
+}
+
+// Takes the next step of `run`: in between, others get their turn on the workers.
+template <typename Run, typename Response>
+void StepOn(const Serving& serving, UnaryCall* call, Run run, Response* response, StepSize size) {
+  Continue(*serving.workers, call, [=, &serving, run = std::move(run)](UnaryCall*) mutable {
+    if (call->is_cancelled()) return call->FinishWith(absl::CancelledError("the client is gone"));
+    if (serving.gate->draining()) return call->FinishWith(DrainingError());
     const absl::Duration begin = SteadyNow();
-    const absl::StatusOr<CallStep> step = run->count.Next(run->step_size.visited_max());
-    run->step_size.Adapt(SteadyNow() - begin);
-    if (!step.ok()) return counting->FinishWith(step.status());
-    if (!step->is_last) return CountOn(serving, counting, std::move(run));
-    run->response->set_count(run->count.count());
-    counting->consistency().WhenAllReadReached(step->lsn, counting->Answer(run->response));
+    const absl::StatusOr<CallStep> step = run.Next(size.visited_max());
+    size.Adapt(SteadyNow() - begin);
+    if (!step.ok()) return call->FinishWith(step.status());
+    if (!step->is_last) return StepOn(serving, call, std::move(run), response, size);
+    TellResult(run, *response);
+    call->consistency().WhenAllReadReached(step->lsn, call->Answer(response));
   });
+}
+
+template <typename Run, typename Response>
+void StartSteps(const Serving& serving, UnaryCall* call, absl::StatusOr<Run> run,
+                Response* response) {
+  if (!run.ok()) return call->FinishWith(run.status());
+  WhenCaughtUp(
+      call->consistency(), [=, &serving, run = *std::move(run)](const absl::Status& met) mutable {
+        met.ok() ? StepOn(serving, call, std::move(run), response, {}) : call->FinishWith(met);
+      });
 }
 
 template <typename Stream, typename Request>
@@ -126,18 +142,21 @@ grpc::ServerWriteReactor<v1::ListResponse>* StartList(const Serving* serving,
 
 grpc::ServerUnaryReactor* StartCount(const Serving* serving, grpc::CallbackServerContext* context,
                                      const v1::CountRequest& request, v1::CountResponse* response) {
-  return StartKeyCall(
-      *serving, context, Method::kCount, request, 0,
-      [serving, &request, response](UnaryCall* call) {
-        absl::StatusOr<CountRun> count =
-            CountRun::Open(&call->consistency(), RangeRequestOf(request.range()));
-        if (!count.ok()) return call->FinishWith(count.status());
-        auto run =
-            std::make_unique<Counting>(Counting{.count = *std::move(count), .response = response});
-        call->consistency().WhenMet([=, run = std::move(run)](const absl::Status& met) mutable {
-          met.ok() ? CountOn(*serving, call, std::move(run)) : call->FinishWith(met);
-        });
-      });
+  return StartKeyCall(*serving, context, Method::kCount, request, 0, [&](UnaryCall* call) {
+    const RangeRequest range = RangeRequestOf(request.range());
+    StartSteps(*serving, call, CountRun::Open(&call->consistency(), range), response);
+  });
+}
+
+grpc::ServerUnaryReactor* StartDigests(const Serving* serving, grpc::CallbackServerContext* context,
+                                       const v1::DigestsRequest& request,
+                                       v1::DigestsResponse* response) {
+  const auto begin = [&](UnaryCall* call) {
+    auto parts = PartsOf(request, serving->service->limits());
+    if (!parts.ok()) return call->FinishWith(parts.status());
+    StartSteps(*serving, call, DigestRun::Open(&call->consistency(), *std::move(parts)), response);
+  };
+  return StartKeyCall(*serving, context, Method::kDigests, request, request.SpaceUsedLong(), begin);
 }
 
 grpc::ServerWriteReactor<v1::DeleteRangeResponse>* StartDeleteRange(

@@ -1,4 +1,4 @@
-// The calls on ranges of keys in byte order: List, Count and DeleteRange.
+// The calls on ranges of keys in byte order: List, Count, Digests and DeleteRange.
 #ifndef SLIPSTREAM_NODE_RPC_LIST_CALLS_H_
 #define SLIPSTREAM_NODE_RPC_LIST_CALLS_H_
 
@@ -18,6 +18,9 @@ grpc::ServerWriteReactor<v1::ListResponse>* StartList(const Serving* serving,
 // `response` must live until the call ends.
 grpc::ServerUnaryReactor* StartCount(const Serving* serving, grpc::CallbackServerContext* context,
                                      const v1::CountRequest& request, v1::CountResponse* response);
+grpc::ServerUnaryReactor* StartDigests(const Serving* serving, grpc::CallbackServerContext* context,
+                                       const v1::DigestsRequest& request,
+                                       v1::DigestsResponse* response);
 
 // Refused wherever a delete would be.
 grpc::ServerWriteReactor<v1::DeleteRangeResponse>* StartDeleteRange(

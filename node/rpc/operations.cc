@@ -74,6 +74,7 @@ Operation OperationOf(const v1::PutRequest& request) { return FieldsOf(request);
 
 Operation OperationOf(const v1::Operation& message) {
   Operation operation = FieldsOf(message);
+  operation.expires_at_ms = message.expires_at_ms();
   if (message.kind() == v1::OPERATION_KIND_GET) {
     operation.kind = Operation::Kind::kGet;
   } else if (message.kind() == v1::OPERATION_KIND_DELETE) {
@@ -118,6 +119,31 @@ absl::StatusOr<ListRequest> ListRequestOf(const v1::ListRequest& message) {
       .detail = detail,
       .page_token = message.page_token(),
       .items_max = message.limit()};
+}
+
+absl::StatusOr<std::vector<storage::ListRange>> PartsOf(const v1::DigestsRequest& message,
+                                                        const storage::Limits& limits) {
+  std::vector<storage::ListRange> parts;
+  for (const v1::DigestsRequest::Range& range : message.ranges()) {
+    SLIP_ASSIGN_OR_RETURN(storage::ListRange rest,
+                          ListRangeOf(RangeRequestOf(range.keys()), limits));
+    for (const std::string& split : range.splits()) {
+      SLIP_RETURN_IF_ERROR(CheckBoundSize("splits", split, limits));
+      if (!rest.Contains(split)) return InvalidField("splits", "must rise, within their range");
+      parts.push_back({std::exchange(rest.first, split), split});
+      if (parts.size() > kDigestsMax) return parts;
+    }
+    parts.push_back(std::move(rest));
+    if (parts.size() > kDigestsMax) return parts;
+  }
+  return parts;
+}
+
+v1::RangeDigest ToProto(const RangeDigest& digest) {
+  v1::RangeDigest message;
+  message.set_count(digest.count);
+  message.set_digest(std::string(digest.digest.view()));
+  return message;
 }
 
 }  // namespace slipstream::node

@@ -8,6 +8,7 @@
 #include "absl/status/statusor.h"
 #include "google/protobuf/repeated_ptr_field.h"
 #include "node/record/command.h"
+#include "node/service/digest_run.h"
 #include "node/service/list_request.h"
 #include "node/service/operation.h"
 #include "slipstream/v1/kv.pb.h"
@@ -35,6 +36,12 @@ absl::StatusOr<std::vector<storage::Precondition>> PreconditionsOf(
 RangeRequest RangeRequestOf(const v1::KeyRange& message);
 // INVALID_ARGUMENT (MESSAGE_INVALID) for a detail that is none.
 absl::StatusOr<ListRequest> ListRequestOf(const v1::ListRequest& message);
+
+// Returns the ranges that are to be hashed; of too many, only kDigestsMax and one. Errors as
+// ListRangeOf, also for splits that do not rise within their range.
+absl::StatusOr<std::vector<storage::ListRange>> PartsOf(const v1::DigestsRequest& message,
+                                                        const storage::Limits& limits);
+v1::RangeDigest ToProto(const RangeDigest& digest);
 
 }  // namespace slipstream::node
 

@@ -23,6 +23,7 @@
 #include "node/threads/open_streams.h"
 #include "node/threads/protocol_loop.h"
 #include "node/threads/snapshot_saver.h"
+#include "node/threads/turnstile.h"
 #include "node/threads/worker_pool.h"
 #include "storage/engine.h"
 #include "storage/engine/write_stream.h"
@@ -30,6 +31,9 @@
 #include "storage/precondition.h"
 
 namespace slipstream::node {
+
+class Edge;
+class Fleet;
 
 // Thread-safe. The parts must outlive all calls.
 struct Serving {
@@ -48,6 +52,12 @@ struct Serving {
   WorkerPool* watcher_workers = nullptr;
   ClientWatch* watchers = nullptr;
   absl::Duration watch_stall_max;  // As that of ServerOptions.
+  // The same parts with a gate and workers of their own, for what a fleet of edges asks all at
+  // once.
+  const Serving* background = nullptr;
+  Turnstile* background_reads = nullptr;  // Weighs the keys of a MultiGet.
+  Edge* edge = nullptr;                   // Null unless the node mirrors a prefix.
+  Fleet* fleet = nullptr;
   SnapshotSaver* snapshots = nullptr;
   CallRecords* records = nullptr;
   ConnectionAcceptor* connections = nullptr;

@@ -50,17 +50,18 @@ absl::StatusOr<WatchRequest> WatchRequestOf(const v1::WatchRequest& message) {
   return request;
 }
 
-v1::WatchResponse ResponseOf(const WatchPage& page, absl::Time now, bool tells_expiry) {
+v1::WatchResponse ResponseOf(const WatchPage& page, absl::Time now,
+                             const v1::WatchRequest& request) {
   v1::WatchResponse response;
-  response.set_expiry(tells_expiry);
+  response.set_expiry(request.expiry());
   for (const auto& record : page.records) {
     v1::WatchResponse::Event& event = *response.add_events();
     event.set_key(record->key);
     *event.mutable_version() = ToProto(record->version);
     event.set_expires_at_ms(record->expires_at_ms);
     event.set_deleted(storage::IsHidden(*record, now));
-    event.set_expired(tells_expiry && event.deleted() && !record->tombstone);
-    if (!event.deleted()) event.set_value(record->value);
+    event.set_expired(request.expiry() && event.deleted() && !record->tombstone);
+    if (!event.deleted() && !request.keys_only()) event.set_value(record->value);
   }
   if (page.token.has_value()) response.set_token(ToString(*page.token));
   response.set_fell_behind(page.fell_behind);
@@ -125,6 +126,7 @@ class WatchStream final : public grpc::ServerWriteReactor<v1::WatchResponse>,
         consistency_(serving->service, &call_) {}
 
   void Start(const v1::WatchRequest& request) {
+    request_ = &request;
     absl::StatusOr<WatchPlan> plan = Enter(request);
     if (!plan.ok()) return FinishWith(plan.status());
     serving_.streams->Add(this);
@@ -225,7 +227,7 @@ class WatchStream final : public grpc::ServerWriteReactor<v1::WatchResponse>,
       EndTurn();
       return absl::OkStatus();
     }
-    response_ = ResponseOf(page, now, /*tells_expiry=*/timer_.has_value());
+    response_ = ResponseOf(page, now, *request_);
     sent_at_ns_ = absl::ToInt64Nanoseconds(SteadyNow());
     response_bytes_ = response_.ByteSizeLong();
     SLIP_RETURN_IF_ERROR(call_.ticket().AddBytes(response_bytes_));
@@ -261,6 +263,7 @@ class WatchStream final : public grpc::ServerWriteReactor<v1::WatchResponse>,
 
   const Serving& serving_;
   GrpcServedCall call_;
+  const v1::WatchRequest* request_ = nullptr;  // gRPC keeps it until the call is done.
   // Of whoever has the turn.
   GrpcConsistency consistency_;
   absl::optional<WatchRun> watcher_;

@@ -60,6 +60,7 @@ def writes_of(key):
 
 def reads_within(bounds):
   return [("List", {"range": bounds}), ("List", {"range": bounds, "reverse": True}),
+          ("Digests", {"ranges": [{"keys": {"prefix": OWN}}, {"keys": bounds}]}),
           ("Count", {"range": bounds}), ("Watch", {"range": bounds, "present": True})]
 
 
@@ -122,6 +123,7 @@ class ClusterTest(TestCase):
 
   def test_no_method_reaches_a_foreign_key(self):
     allowed = [*reads_of(OWN), *reads_of(SHARED), *writes_of(OWN), ("Wait", {}), ("Status", {}),
+               ("CheckIn", {"name": "another"}),
                *reads_within({"prefix": b"config/"}),
                *reads_within({"from": b"shop/7/", "to": b"shop/70"}),
                ("DeleteRange", {"range": {"prefix": b"shop/7/b"}})]

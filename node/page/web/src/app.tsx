@@ -2,6 +2,7 @@
 import type { VNode } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { LatencyChart, OperationsChart } from "./charts";
+import { Edges } from "./edges";
 import { floorLines } from "./floor";
 import type { Sample } from "./history";
 import { Members } from "./members";
@@ -26,6 +27,7 @@ function Cards({ node, history }: { node: Serving; history: Sample[] }): VNode {
           <ShardMap members={node.members} />
         </div>
       )}
+      {node.edges !== null && node.edges.length > 0 && <Edges edges={node.edges} />}
       <div class="pairs">
         <OperationsChart history={history} />
         <LatencyChart history={history} />

@@ -24,6 +24,8 @@ export interface Serving {
   collection: Collection;
   /** The others. */
   members: Member[];
+  /** Null if the node cannot list them now. */
+  edges: Edge[] | null;
   /** Repairs that this node has begun, and the records that they moved. */
   sessions: { ok_count: number; failed_count: number; received_count: number; sent_count: number };
   traffic: Traffic;
@@ -67,6 +69,14 @@ export interface Member {
   shards: string;
   /** The one under way, or the last one. */
   repair: Repair | null;
+}
+
+export interface Edge {
+  name: string;
+  connected: boolean;
+  /** By its own last word. */
+  agrees: boolean;
+  seen_ms_ago: number;
 }
 
 export interface Repair {

@@ -47,7 +47,17 @@ test("is accessible and fits 320 pixels when all goes wrong", async ({ page, clu
   const disk = { ...node().disk, free_bytes: 0 };
   const holders = [{ name: "long".repeat(16), away_ms: 2000 }];
   const collection = { waiting_count: 7, grace_ms: 1000, holders };
-  await show(page, n1.url, [node({ members, disk, collection, problems: ["The disk is full"] })]);
+  const edges = Array.from({ length: 1000 }, (_, index) => ({
+    name: index === 0 ? "long".repeat(16) : `shop${index}`,
+    connected: index !== 500,
+    agrees: index !== 900,
+    seen_ms_ago: 600_000,
+  }));
+  const problems = ["The disk is full"];
+  await show(page, n1.url, [node({ members, edges, disk, collection, problems })]);
+  await expect(page.getByRole("region", { name: "Edges" })).toContainText(
+    /998.*shop900 Behind.*shop500 Away10 min ago.*shop17 Agreesconnectedslipctl mirror list/,
+  );
   await expect(page.getByRole("main")).toContainText(
     /The disk is full.*7 deleted keys.*refused.*no space.*2 records dated.*busy.*Nearly full/,
   );

@@ -1,0 +1,71 @@
+#include "node/edge/fleet.h"
+
+#include <cstdint>
+#include <thread>
+
+#include "absl/types/optional.h"
+#include "base/testing/status_matchers.h"
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "node/testing/test_server.h"
+#include "node/threads/real_clock.h"
+
+namespace slipstream::node {
+namespace {
+
+using base::testing::StatusIs;
+
+class FleetTest : public testing::Test {
+ protected:
+  static v1::CheckInRequest From(const std::string& name) {
+    v1::CheckInRequest request;
+    request.set_name(name);
+    request.set_agrees(true);
+    return request;
+  }
+
+  // Waits until `fleet` lists its one edge as `connected` or not.
+  static v1::EdgeStatus AwaitEdge(const Fleet& fleet, bool connected) {
+    for (const absl::Duration end = SteadyNow() + kTestTimeout; SteadyNow() < end;
+         std::this_thread::yield()) {
+      const auto listed = fleet.List().value_or(v1::ListEdgesResponse());
+      if (listed.edges_size() == 1 && listed.edges(0).connected() == connected)
+        return listed.edges(0);
+    }
+    return {};
+  }
+
+  const Serving& serving() { return node_->server().serving(); }
+
+  storage::MemoryFileSystem disk_;
+  absl::optional<TestServer> node_{absl::in_place, TestServer::DefaultOptions(), &disk_};
+};
+
+TEST_F(FleetTest, KeepsWhenASilentEdgeWasLastSeen) {
+  Fleet fleet(serving().service,
+              {.silence_max = absl::ZeroDuration(), .sweep_period = absl::Milliseconds(10)});
+  const uint64_t before_ms = absl::ToUnixMillis(WallNow());
+  ASSERT_OK(fleet.CheckIn(From("shop")));
+  const uint64_t after_ms = absl::ToUnixMillis(WallNow());
+  EXPECT_THAT(AwaitEdge(fleet, false).seen_at_ms(),
+              testing::AllOf(testing::Ge(before_ms), testing::Le(after_ms)));
+}
+
+TEST_F(FleetTest, CallsNoEdgeConnectedWhoseNodeHasRestarted) {
+  ASSERT_OK(serving().fleet->CheckIn(From("shop")));
+  ASSERT_EQ(AwaitEdge(*serving().fleet, true).name(), "shop");
+  node_.emplace(TestServer::DefaultOptions(), &disk_, /*seed=*/2);
+  EXPECT_TRUE(AwaitEdge(*serving().fleet, false).agrees());
+}
+
+TEST_F(FleetTest, RefusesAnEdgeTooManyAndALongCheckIn) {
+  Fleet fleet(serving().service, {.edges_max = 1});
+  EXPECT_OK(fleet.CheckIn(From("one")));
+  EXPECT_THAT(fleet.CheckIn(From("two")), StatusIs(absl::StatusCode::kResourceExhausted));
+  EXPECT_OK(fleet.CheckIn(From("one")));
+  EXPECT_THAT(fleet.CheckIn(From(std::string(1024, 'n'))),
+              StatusIs(absl::StatusCode::kInvalidArgument));
+}
+
+}  // namespace
+}  // namespace slipstream::node

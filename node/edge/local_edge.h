@@ -1,0 +1,36 @@
+// LocalEdge: an Edge on the service of a running node, with its thread.
+#ifndef SLIPSTREAM_NODE_EDGE_LOCAL_EDGE_H_
+#define SLIPSTREAM_NODE_EDGE_LOCAL_EDGE_H_
+
+#include <cstdint>
+#include <memory>
+
+#include "absl/synchronization/notification.h"
+#include "node/edge/edge.h"
+#include "node/service/service.h"
+
+namespace slipstream::node {
+
+// Thread-compatible.
+class LocalEdge {
+ public:
+  // The replica and the host of `service` must work until Stop has returned.
+  LocalEdge(const EdgeOptions& options, const Service& service, uint64_t seed);
+
+  // Returns when no call of a mirror is left in the service. It must be called.
+  void Stop();
+
+  Edge& edge() { return edge_; }
+
+ private:
+  Edge::Parts MakeParts(uint64_t seed);
+
+  const Service service_;  // Unlike that of the clients, it writes mirrored keys.
+  absl::Notification released_;
+  const std::shared_ptr<TaskLoop> loop_ = std::make_shared<TaskLoop>();
+  Edge edge_;
+};
+
+}  // namespace slipstream::node
+
+#endif  // SLIPSTREAM_NODE_EDGE_LOCAL_EDGE_H_

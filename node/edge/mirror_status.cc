@@ -1,0 +1,77 @@
+#include "node/edge/mirror_status.h"
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "node/edge/edge.h"
+#include "node/rpc/serving.h"
+
+namespace slipstream::node {
+namespace {
+
+constexpr absl::Duration kAgreedLagMax = absl::Seconds(10);
+
+// An error may quote any bytes of a key, and a Protobuf string holds UTF-8 only.
+std::string InAscii(absl::string_view text) {
+  std::string ascii;
+  for (const char& each : text) {
+    ascii += absl::ascii_isprint(each) ? std::string(1, each) : absl::CHexEscape({&each, 1});
+  }
+  return ascii;
+}
+
+v1::MirrorPhase ProtoOfPhase(MirrorPhase phase) {
+  switch (phase) {
+    case MirrorPhase::kConnecting:
+      return v1::MIRROR_PHASE_CONNECTING;
+    case MirrorPhase::kCatchingUp:
+      return v1::MIRROR_PHASE_CATCHING_UP;
+    case MirrorPhase::kFollowing:
+      return v1::MIRROR_PHASE_FOLLOWING;
+    case MirrorPhase::kStopped:
+      return v1::MIRROR_PHASE_STOPPED;
+  }
+  return v1::MIRROR_PHASE_UNSPECIFIED;
+}
+
+}  // namespace
+
+std::vector<MirrorReport> MirrorsOf(const Serving& serving) {
+  return serving.edge == nullptr ? std::vector<MirrorReport>() : serving.edge->Reports();
+}
+
+v1::MirrorStatus ToProto(const MirrorReport& report) {
+  v1::MirrorStatus message;
+  message.set_prefix(report.mirrored.prefix);
+  message.set_uploads(report.mirrored.uploads());
+  message.set_phase(ProtoOfPhase(report.phase));
+  message.set_problem(InAscii(report.problem.message()));
+  message.set_waiting_key_count(report.waiting_count);
+  message.set_waiting_since_ms(
+      absl::ToUnixMillis(report.waiting_since.value_or(absl::UnixEpoch())));
+  message.set_agreed_at_ms(report.agreed_at_ms());
+  message.set_copied_key_count(report.copied_count);
+  message.set_undone_key_count(report.undone_count);
+  return message;
+}
+
+v1::CheckInRequest CheckInOf(const std::string& name, absl::Span<const MirrorReport> reports,
+                             absl::Time now) {
+  v1::CheckInRequest request;
+  request.set_name(name);
+  request.set_agrees(true);
+  for (const MirrorReport& report : reports) {
+    const bool is_late = now - report.waiting_since.value_or(now) > kAgreedLagMax;
+    if (report.phase != MirrorPhase::kFollowing || !report.problem.ok() || is_late)
+      request.set_agrees(false);
+    if (report.problem.ok()) continue;
+    const std::string problem = absl::StrCat(
+        InWords(report.mirrored), report.phase == MirrorPhase::kStopped ? " is stopped: " : ": ",
+        report.problem.message());
+    request.set_problem(InAscii(problem).substr(0, kCheckInBytesMax / 2));
+  }
+  return request;
+}
+
+}  // namespace slipstream::node

@@ -1,0 +1,58 @@
+#include "node/report/mirror_calls.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "node/edge/edge.h"
+#include "node/edge/fleet.h"
+#include "node/rpc/operations.h"
+#include "node/threads/real_clock.h"
+
+namespace slipstream::node {
+
+void AnswerCompareMirror(const Serving& serving, const v1::CompareMirrorRequest& request,
+                         UnaryCall* call, v1::CompareMirrorResponse* response) {
+  constexpr absl::Duration kCompareTimeMax = absl::Minutes(5);
+  absl::Status status = CheckBoundSize("prefix", request.prefix(), serving.service->limits());
+  status.Update(call->grants().CheckRange(storage::RangeOfPrefix(request.prefix()), Access::kRead));
+  if (serving.edge == nullptr) status.Update(NoMirrorError(request.prefix()));
+  if (!status.ok()) return call->FinishWith(status);
+  const auto answer = [call, response](const absl::StatusOr<MirrorRoots>& roots) {
+    if (roots.ok()) {
+      *response->mutable_edge() = ToProto(roots->edge);
+      *response->mutable_hub() = ToProto(roots->hub);
+    }
+    // The cause may name the edge's other keys and grants.
+    const bool conceals = call->grants().is_limited() && absl::IsUnavailable(roots.status());
+    call->FinishWith(conceals ? absl::UnavailableError("the mirror cannot compare now")
+                              : roots.status());
+  };
+  const absl::Duration left = call->consistency().client().deadline() - WallNow();
+  serving.edge->Compare(request.prefix(), std::min(0.9 * left, kCompareTimeMax), answer);
+}
+
+void AnswerResumeMirror(const Serving& serving, const v1::ResumeMirrorRequest& request,
+                        UnaryCall* call) {
+  if (serving.edge == nullptr) return call->FinishWith(NoMirrorError(request.prefix()));
+  const absl::Status status = serving.edge->Resume(
+      request.prefix(), request.keep_edge() ? ResumeKeeps::kEdge : ResumeKeeps::kHub);
+  if (status.ok()) call->LogAction();
+  call->FinishWith(status);
+}
+
+void AnswerCheckIn(const Serving& serving, v1::CheckInRequest request, UnaryCall* call) {
+  if (!call->caller_name().empty()) request.set_name(call->caller_name());
+  call->FinishWith(serving.fleet->CheckIn(request));
+}
+
+void AnswerListEdges(const Serving& serving, UnaryCall* call, v1::ListEdgesResponse* response) {
+  absl::StatusOr<v1::ListEdgesResponse> edges = serving.fleet->List();
+  if (!edges.ok()) return call->FinishWith(edges.status());
+  *response = *std::move(edges);
+  call->FinishWhenDurable(serving.replica->store().ExposedLsn());
+}
+
+}  // namespace slipstream::node
