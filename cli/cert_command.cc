@@ -181,7 +181,7 @@ absl::Status CertCommand::CheckFlags() const {
     absl::string_view needed_by;
     absl::string_view taken_by;
   };
-  const bool has_grants = !read_prefixes_.empty() || !write_prefixes_.empty();
+  const bool has_grants = !read_prefixes_.empty() || !write_prefixes_.empty() || !mirrored_.empty();
   const Flag flags[] = {
       {"--ca-dir", !authority_path_.empty(), kOfAuthority, kOfAuthority},
       {"--out", !out_path_.empty(), " node client ", " node client "},
@@ -189,6 +189,7 @@ absl::Status CertCommand::CheckFlags() const {
       {"--role", !role_.empty(), has_grants ? "" : " client ", " client "},
       {"--read", !read_prefixes_.empty(), "", " client "},
       {"--write", !write_prefixes_.empty(), "", " client "},
+      {"--download or --upload", !mirrored_.empty(), "", " client "},
       {"--cluster-name", !cluster_name_.empty(), "", " init "},
       {"--valid-for", !valid_for_.empty(), "",
        " init node client renew add-authority switch-authority "},
@@ -271,24 +272,41 @@ absl::StatusOr<ExitCode> CertCommand::MakeForNode(Session& session) const {
               "on that host: slipstreamd --tls-dir DIR, where DIR is a copy of ", session);
 }
 
+absl::StatusOr<std::vector<node::Grant>> CertCommand::ParseGrants() const {
+  std::vector<node::Grant> grants;
+  for (const std::string& prefix : read_prefixes_) grants.push_back({node::Access::kRead, prefix});
+  for (const std::string& prefix : write_prefixes_)
+    grants.push_back({node::Access::kWrite, prefix});
+  SLIP_ASSIGN_OR_RETURN(const std::vector<node::MirroredPrefix> mirrored, mirrored_.Parse());
+  for (const node::MirroredPrefix& each : mirrored) {
+    const node::Access access = each.uploads() ? node::Access::kWrite : node::Access::kRead;
+    grants.push_back({access, each.prefix});
+    grants.push_back({access, node::AnchorKeyOf(each.prefix)});
+  }
+  return grants;
+}
+
 absl::StatusOr<ExitCode> CertCommand::MakeForClient(Session& session) const {
-  absl::StatusOr<node::Role> role =
-      write_prefixes_.empty() ? node::Role::kReader : node::Role::kWriter;
+  SLIP_ASSIGN_OR_RETURN(std::vector<node::Grant> grants, ParseGrants());
+  const auto writes = [](const node::Grant& grant) { return grant.access == node::Access::kWrite; };
+  absl::StatusOr<node::Role> role = std::none_of(grants.begin(), grants.end(), writes)
+                                        ? node::Role::kReader
+                                        : node::Role::kWriter;
   if (!role_.empty()) role = node::ParseRole(role_);
   if (!role.ok() || *role == node::Role::kPeer) {
     return UsageError(absl::StrCat("--role: ", Quote(role_), " is not reader, writer or admin"));
   }
   node::Identity identity{.cluster = "", .role = *role, .name = arguments_.front()};
-  std::vector<node::Grant> grants;
-  for (const std::string& prefix : read_prefixes_) grants.push_back({node::Access::kRead, prefix});
-  for (const std::string& prefix : write_prefixes_)
-    grants.push_back({node::Access::kWrite, prefix});
   if (!grants.empty()) {
     const absl::StatusOr<node::Grants> limited = node::Grants::Limit(*role, std::move(grants));
     if (!limited.ok()) return UsageError(limited.status().message());
     identity.grants = *limited;
   }
-  return Make({.identity = identity}, "slipctl status --tls-dir ", session);
+  return Make({.identity = identity},
+              mirrored_.empty()
+                  ? "slipctl status --tls-dir "
+                  : "on the edge: slipstreamd --hub-tls-dir DIR, where DIR is a copy of ",
+              session);
 }
 
 absl::StatusOr<ExitCode> CertCommand::Make(node::CertificateRequest request,
@@ -420,6 +438,22 @@ absl::StatusOr<ExitCode> CertCommand::Run(Session& session) const {
   return ReplaceAuthority(session);
 }
 
+void CertCommand::AddGrantFlags(CLI::App& cert) {
+  const auto add_grant = [&cert](const char* flag, std::vector<std::string>& prefixes,
+                                 const char* help) {
+    // One by one: CLI11 reads "{}" as an empty list, which would leave the client unlimited.
+    cert.add_option(flag)
+        ->description(help)
+        ->type_name("PREFIX")
+        ->take_all()
+        ->check(base::WhyNoValue)
+        ->each([&prefixes](const std::string& prefix) { prefixes.push_back(prefix); });
+  };
+  add_grant("--read", read_prefixes_, "Keys that a limited client may read; may be repeated");
+  add_grant("--write", write_prefixes_, "Keys that it may read and write; may be repeated");
+  mirrored_.AddTo(cert);
+}
+
 void CertCommand::Register(CommandLine& line) {
   CLI::App& cert = line.Add(
       {.name = "cert",
@@ -435,7 +469,8 @@ void CertCommand::Register(CommandLine& line) {
                 "writer\n"
                 "         writes too, an admin also saves snapshots. --read and --write limit it "
                 "to\n"
-                "         the keys with those prefixes.\n"
+                "         the keys with those prefixes; --download and --upload, to those of an "
+                "edge.\n"
                 "renew    gives the directories NAME... new certificates for the same names and "
                 "hosts.\n"
                 "revoke   revokes all certificates of NAME, or the one with that serial number. "
@@ -472,18 +507,7 @@ void CertCommand::Register(CommandLine& line) {
   add("--host", hosts_, "HOST,...",
       "Every name and address by which --peers and clients\nreach the node");
   add("--role", role_, "ROLE", "reader, writer or admin");
-  const auto add_grant = [&cert](const char* flag, std::vector<std::string>& prefixes,
-                                 const char* help) {
-    // One by one: CLI11 reads "{}" as an empty list, which would leave the client unlimited.
-    cert.add_option(flag)
-        ->description(help)
-        ->type_name("PREFIX")
-        ->take_all()
-        ->check(base::WhyNoValue)
-        ->each([&prefixes](const std::string& prefix) { prefixes.push_back(prefix); });
-  };
-  add_grant("--read", read_prefixes_, "Keys that a limited client may read; may be repeated");
-  add_grant("--write", write_prefixes_, "Keys that it may read and write; may be repeated");
+  AddGrantFlags(cert);
   add("--cluster-name", cluster_name_, "NAME", "Of the new authority (default slipstream)");
   add("--valid-for", valid_for_, "DURATION",
       "How long it counts (default 365d; an authority: 3650d)");

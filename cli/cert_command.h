@@ -8,6 +8,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "cli/mirror/prefix_flags.h"
 #include "cli/terminal/command_line.h"
 #include "cli/terminal/exit_code.h"
 #include "cli/terminal/session.h"
@@ -32,6 +33,8 @@ class CertCommand {
   absl::StatusOr<ExitCode> Revoke(Session& session) const;
   absl::StatusOr<ExitCode> Show(Session& session) const;
 
+  void AddGrantFlags(CLI::App& cert);
+  absl::StatusOr<std::vector<node::Grant>> ParseGrants() const;
   // Refuses the flags that `action_` does not take, and asks for those that it needs.
   absl::Status CheckFlags() const;
   absl::Status CheckArguments() const;
@@ -48,6 +51,7 @@ class CertCommand {
   std::string role_;
   std::vector<std::string> read_prefixes_;
   std::vector<std::string> write_prefixes_;
+  PrefixFlags mirrored_;
   std::string cluster_name_;
   std::string valid_for_;
   bool replace_ = false;

@@ -17,6 +17,7 @@
 #include "base/status_macros.h"
 #include "cli/client/client.h"
 #include "cli/convergence.h"
+#include "cli/mirror/edge_actions.h"
 #include "cli/report/cluster_report.h"
 #include "cli/report/explanation.h"
 #include "cli/report/health.h"
@@ -149,6 +150,7 @@ void ClusterCommands::PrintRoots(const v1::RootResponse& roots, const Verdict& v
 }
 
 absl::StatusOr<ExitCode> ClusterCommands::Root(Session& session) const {
+  if (!prefix_.empty()) return ShowRootOfPrefix(prefix_, session);
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
                         Client::Connect(session.nodes, session.timeout));
   SLIP_ASSIGN_OR_RETURN(const Looks looks,
@@ -198,13 +200,20 @@ absl::StatusOr<ExitCode> ClusterCommands::Status(Session& session) const {
 
 absl::StatusOr<ExitCode> ClusterCommands::Wait(Session& session) const {
   const bool names_writes = !version_text_.empty() || consistency_.has_token_file();
+  if (mirrored_) {
+    if (converged_ || voters_ || names_writes || consistency_.has_level())
+      return UsageError("--mirrored goes alone");
+    const absl::Duration deadline = node::SteadyNow() + session.timeout;
+    SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client, ConnectPatiently(session));
+    return AwaitMirrors(deadline, *client, session);
+  }
   if (converged_ && (names_writes || consistency_.has_level())) {
     return UsageError("--converged goes without --version, --level and --token-file");
   }
   if (converged_) return WaitForRoots(session);
   if (voters_) return UsageError("--voters goes with --converged");
   if (names_writes) return WaitForWrites(session);
-  return UsageError("say what to wait for: --converged, --version or --token-file");
+  return UsageError("say what to wait for: --converged, --mirrored, --version or --token-file");
 }
 
 absl::StatusOr<ExitCode> ClusterCommands::WaitForWrites(Session& session) const {
@@ -271,23 +280,8 @@ absl::StatusOr<ExitCode> ClusterCommands::Explain(Session& session) const {
 }
 
 void ClusterCommands::Register(CommandLine& line) {
-  const auto add_verbose = [this](CLI::App& command, const std::string& help) {
-    command.add_flag("-v,--verbose", verbose_, help);
-  };
-  add_verbose(
-      line.Add(
-          {.name = "root",
-           .help = {.group = "Cluster",
-                    .summary = "Say whether all copies agree",
-                    .details = "Compares the roots of all members: equal roots mean equal "
-                               "data. While writes are under\nway it says as of when they agree. "
-                               "Exits with 5 if they do not, or if that cannot be told.\n-o raw "
-                               "prints the common root alone.",
-                    .examples = {"slipctl root", "slipctl root --verbose", "slipctl root -o raw"}},
-           .has_raw_output = true},
-          [this](Session& session) { return Root(session); }),
-      "Show whole roots");
-  add_verbose(
+  RegisterRoot(line);
+  CLI::App& status =
       line.Add({.name = "status",
                 .aliases = {"info"},
                 .help = {.group = "Cluster",
@@ -297,8 +291,8 @@ void ClusterCommands::Register(CommandLine& line) {
                                     "The rest is about that node alone.",
                          .examples = {"slipctl status", "slipctl status --verbose",
                                       "slipctl status -o json --endpoint 127.0.0.1:7401"}}},
-               [this](Session& session) { return Status(session); }),
-      "Show all that the node tells of itself");
+               [this](Session& session) { return Status(session); });
+  status.add_flag("-v,--verbose", verbose_, "Show all that the node tells of itself");
   line.Add({.name = "members",
             .help = {.group = "Cluster",
                      .summary = "List the members that a node knows",
@@ -306,6 +300,26 @@ void ClusterCommands::Register(CommandLine& line) {
            Members);
   RegisterWait(line);
   RegisterExplain(line);
+}
+
+void ClusterCommands::RegisterRoot(CommandLine& line) {
+  CLI::App& root = line.Add(
+      {.name = "root",
+       .help = {.group = "Cluster",
+                .summary = "Say whether all copies agree",
+                .details = "Compares the roots of all members: equal roots mean equal "
+                           "data. While writes are under\nway it says as of when they agree. "
+                           "Exits with 5 if they do not, or if that cannot be told.\n-o raw "
+                           "prints the common root alone.\n\nWith --prefix it shows this node's "
+                           "root of those keys. An edge compares that with its hub's.",
+                .examples = {"slipctl root", "slipctl root --verbose", "slipctl root -o raw",
+                             "slipctl root --prefix config/"}},
+       .has_raw_output = true},
+      [this](Session& session) { return Root(session); });
+  root.add_option("--prefix", prefix_, "Only the keys that begin with this, without their versions")
+      ->type_name("PREFIX")
+      ->check(base::WhyNoValue);
+  root.add_flag("-v,--verbose", verbose_, "Show whole roots");
 }
 
 void ClusterCommands::RegisterExplain(CommandLine& line) {
@@ -341,6 +355,7 @@ void ClusterCommands::RegisterWait(CommandLine& line) {
        .timeout = kWaitTimeout},
       [this](Session& session) { return Wait(session); });
   wait.add_flag("--converged", converged_, "Wait until every member has caught up, and votes");
+  wait.add_flag("--mirrored", mirrored_, "At an edge: wait until each prefix has the hub's root");
   wait.add_flag("--voters", voters_,
                 "With --converged: leave out the non-voters, which may be off");
   wait.add_option("--version", version_text_, "Wait for the write with this version")

@@ -22,6 +22,7 @@ class ClusterCommands {
   void Register(CommandLine& line);
 
  private:
+  void RegisterRoot(CommandLine& line);
   void RegisterWait(CommandLine& line);
   void RegisterExplain(CommandLine& line);
 
@@ -36,10 +37,12 @@ class ClusterCommands {
 
   bool verbose_ = false;
   bool converged_ = false;
+  bool mirrored_ = false;
   bool voters_ = false;
   std::string version_text_;
   ConsistencyFlags consistency_;
   std::string key_;
+  std::string prefix_;
 };
 
 }  // namespace slipstream::cli

@@ -28,6 +28,7 @@
 #include "cli/transfer/pair.h"
 #include "cli/transfer/pair_writer.h"
 #include "node/backup/if_behind.h"
+#include "node/mirror/anchor.h"
 #include "slipstream/v1/admin.pb.h"
 #include "slipstream/v1/kv.pb.h"
 
@@ -182,6 +183,8 @@ absl::StatusOr<Amount> ExportCommand::WritePairs(const Source& source, PairForma
   const auto append = [&](const Client::Items& items) -> absl::Status {
     if (interrupt.is_noted()) return absl::CancelledError("interrupted");
     for (const v1::ScanResponse::Item& item : items) {
+      // With it, a disk that has only a part of the import would pass for the edge's own.
+      if (node::IsPairing(item.key(), item.value())) continue;
       SLIP_RETURN_IF_ERROR(AppendPair(item, format, text));
       formulas.Add(item);
       ++amount.key_count;

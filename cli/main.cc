@@ -17,6 +17,7 @@
 #include "cli/key_commands.h"
 #include "cli/lock_command.h"
 #include "cli/member_command.h"
+#include "cli/mirror/mirror_command.h"
 #include "cli/proof_commands.h"
 #include "cli/scan_commands.h"
 #include "cli/snapshot_command.h"
@@ -51,6 +52,7 @@ int main(int argc, char** argv) {
   slipstream::cli::LockCommand lock_command;
   slipstream::cli::ClusterCommands cluster_commands;
   slipstream::cli::MemberCommand member_command;
+  slipstream::cli::MirrorCommand mirror_command;
   slipstream::cli::DiffCommand diff_command;
   slipstream::cli::ProofCommands proof_commands;
   slipstream::cli::SnapshotCommand snapshot_command;
@@ -69,6 +71,7 @@ int main(int argc, char** argv) {
   lock_command.Register(line);
   cluster_commands.Register(line);
   member_command.Register(line);
+  mirror_command.Register(line);
   diff_command.Register(line);
   proof_commands.Register(line);
   snapshot_command.Register(line);

@@ -5,13 +5,16 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "cli/terminal/text.h"
+#include "node/mirror/prefixes.h"
 
 namespace slipstream::cli {
 
 void WarnOfOpenPrefixes(const node::Identity& client, std::ostream& error) {
   for (const node::Grant& grant : client.grants.list()) {
     const std::string& prefix = grant.prefix;
+    if (absl::StartsWith(prefix, node::kAnchorPrefix)) continue;  // Its own prefix has the warning.
     if (prefix.back() == '*') {
       error << "slipctl: warning: a prefix is no pattern, so " << Quote(prefix)
             << " holds only keys with that star\n";

@@ -25,10 +25,10 @@
 #include "cli/client/connector.h"
 #include "cli/client/outcome.h"
 #include "cli/client/pipeline_loop.h"
+#include "cli/client/stub_calls.h"
 #include "cli/report/connection_error.h"
 #include "cli/terminal/error_message.h"
 #include "gossip/marks/level.h"
-#include "node/rpc/grpc_deadline.h"
 #include "node/threads/real_clock.h"
 #include "slipstream/v1/admin.grpc.pb.h"
 #include "slipstream/v1/kv.grpc.pb.h"
@@ -45,39 +45,8 @@ constexpr absl::Duration kConnectTimeoutMax = absl::Seconds(6);
 constexpr absl::Duration kConnectTimeoutDefault = absl::Seconds(2);
 // After new certificates were of no use, they are not tried for so long.
 constexpr absl::Duration kRenewalPause = absl::Seconds(1);
+constexpr absl::string_view kLacksMirrors = "knows no mirrors";
 constexpr absl::string_view kLacksConsistency = "knows no levels and tokens";
-
-using node::DeadlineAfter;
-
-// Makes one unary call: `method` of `stub`.
-template <typename Stub, typename Request, typename Response>
-absl::StatusOr<Response> Call(grpc::Status (Stub::*method)(grpc::ClientContext*, const Request&,
-                                                           Response*),
-                              Stub& stub, const Request& request, const CallOptions& options) {
-  grpc::ClientContext context;
-  context.set_deadline(DeadlineAfter(options.timeout));
-  Response response;
-  const grpc::Status status = (stub.*method)(&context, request, &response);
-  if (status.ok()) return response;
-  return ErrorOf(status, context, options);
-}
-
-// Says of a node that does not know a call what it cannot do.
-absl::Status IfEarlier(const absl::Status& status, const std::string& endpoint,
-                       absl::string_view lack) {
-  if (!absl::IsUnimplemented(status)) return status;
-  return WithMessage(
-      status, absl::StrCat(endpoint, " is of an earlier version, which ", lack, ": update it"));
-}
-
-template <typename Request, typename Response>
-using KvMethod = grpc::Status (v1::KvService::Stub::*)(grpc::ClientContext*, const Request&,
-                                                       Response*);
-
-// The method of the stub that starts a call which a stream answers.
-template <typename Request, typename Response>
-using StartStream = std::unique_ptr<grpc::ClientAsyncReader<Response>> (v1::KvService::Stub::*)(
-    grpc::ClientContext*, const Request&, grpc::CompletionQueue*, void*);
 
 // How many items a listing may still have; 0: no limit.
 uint32_t ItemsMaxOf(const v1::ScanRequest& request) { return request.page_size(); }
@@ -468,6 +437,35 @@ absl::StatusOr<v1::ExplainResponse> Client::Explain(absl::string_view key) {
       connection_->AskAdmin(&v1::AdminService::Stub::Explain, request, absl::InfiniteDuration());
   SLIP_RETURN_IF_ERROR(IfEarlier(response.status(), endpoint(), "cannot explain keys"));
   return response;
+}
+
+absl::StatusOr<v1::RangeDigest> Client::RootOfPrefix(absl::string_view prefix,
+                                                     absl::Duration timeout) {
+  v1::DigestsRequest request;
+  request.add_ranges()->mutable_keys()->set_prefix(std::string(prefix));
+  const auto response = connection_->Read(&v1::KvService::Stub::Digests, request, timeout);
+  SLIP_RETURN_IF_ERROR(IfEarlier(response.status(), endpoint(), kLacksMirrors));
+  if (response->digests().empty()) return absl::InternalError("the answer has no digest");
+  return response->digests(0);
+}
+
+absl::StatusOr<v1::CompareMirrorResponse> Client::CompareMirror(absl::string_view prefix,
+                                                                absl::Duration timeout) {
+  v1::CompareMirrorRequest request;
+  request.set_prefix(std::string(prefix));
+  return Call(&v1::AdminService::Stub::CompareMirror, connection_->admin(), request,
+              {endpoint(), timeout});
+}
+
+absl::Status Client::ResumeMirror(const v1::ResumeMirrorRequest& request) {
+  const CallOptions call{endpoint(), connection_->timeout()};
+  return Call(&v1::AdminService::Stub::ResumeMirror, connection_->admin(), request, call).status();
+}
+
+absl::StatusOr<v1::ListEdgesResponse> Client::ListEdges() {
+  const auto response = connection_->AskAdmin(&v1::AdminService::Stub::ListEdges,
+                                              v1::ListEdgesRequest(), absl::InfiniteDuration());
+  return response.ok() ? response : IfEarlier(response.status(), endpoint(), kLacksMirrors);
 }
 
 absl::StatusOr<v1::StatusResponse> Client::Status() {

@@ -96,6 +96,13 @@ class Client {
   // Waits for at most `timeout`, not the client's. Level and token are those of `request`. Only a
   // node of an earlier version is left for the next.
   absl::StatusOr<v1::WaitResponse> Wait(const v1::WaitRequest& request, absl::Duration timeout);
+  absl::StatusOr<v1::RangeDigest> RootOfPrefix(absl::string_view prefix, absl::Duration timeout);
+  // These two are about the present node, so no other is asked.
+  absl::StatusOr<v1::CompareMirrorResponse> CompareMirror(absl::string_view prefix,
+                                                          absl::Duration timeout);
+  absl::Status ResumeMirror(const v1::ResumeMirrorRequest& request);
+  absl::StatusOr<v1::ListEdgesResponse> ListEdges();
+
   absl::StatusOr<v1::StatusResponse> Status();
   absl::StatusOr<v1::ExplainResponse> Explain(absl::string_view key);
   // These two wait for at most `timeout`, and never longer than the client's.

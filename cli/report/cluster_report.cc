@@ -14,6 +14,7 @@
 #include "cli/report/epoch_report.h"
 #include "cli/report/health.h"
 #include "cli/report/level_name.h"
+#include "cli/report/mirror_report.h"
 #include "cli/report/verdict.h"
 #include "cli/terminal/duration.h"
 #include "cli/terminal/json.h"
@@ -458,6 +459,11 @@ std::string StatusTable(const v1::StatusResponse& status, Detail detail) {
     table.AddRow({"leader", absl::StrCat(Escape(leader), ", for calls at level serial")});
   }
   table.AddRow({"keys", DescribeKeys(status)});
+  for (const v1::MirrorStatus& mirror : status.mirrors()) {
+    table.AddRow(
+        {mirror.uploads() ? "upload" : "download",
+         absl::StrCat(Escape(mirror.prefix()), " is ", DescribeMirror(mirror, status.clock_ms()))});
+  }
   table.AddRow({"data", Escape(status.data_directory())});
   if (status.disk_bytes() > 0) table.AddRow({"disk", DescribeDisk(status)});
   table.AddRow({"sync", Escape(status.sync_policy())});
@@ -543,6 +549,7 @@ Json StatusJson(const v1::StatusResponse& status) {
   AddCertificates(status, json);
   AddCluster(status, json);
   AddBackups(status, json);
+  json["mirrors"] = MirrorsJson(status);
   return json;
 }
 

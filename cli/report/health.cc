@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -14,6 +15,7 @@
 #include "base/version.h"
 #include "cli/report/connection_error.h"
 #include "cli/report/epoch_report.h"
+#include "cli/report/mirror_report.h"
 #include "cli/report/verdict.h"
 #include "cli/terminal/duration.h"
 #include "cli/terminal/text.h"
@@ -349,6 +351,14 @@ void AddCertificate(const v1::StatusResponse& status, std::vector<std::string>& 
       "show says that its authority ends then, replace that."));
 }
 
+void AddMirrors(const v1::StatusResponse& status, std::vector<std::string>& tasks) {
+  for (const v1::MirrorStatus& mirror : status.mirrors()) {
+    if (mirror.problem().empty()) continue;
+    std::string& task = tasks.emplace_back(MirrorTask(mirror));
+    task[0] = absl::ascii_toupper(task[0]);
+  }
+}
+
 }  // namespace
 
 Health Examine(NodeAnswers answers) {
@@ -369,6 +379,7 @@ Health Examine(NodeAnswers answers) {
   AddFaults(answers.status.replication(), health.tasks);
   AddRestore(answers.status.restore(), health.tasks);
   AddDamage(answers, health.tasks);
+  AddMirrors(answers.status, health.tasks);
   AddDisk(answers.status, health.tasks);
   AddConnections(answers.status, health.tasks);
   AddClock(answers.status, health.tasks);

@@ -7,6 +7,7 @@
 #include "base/status_macros.h"
 #include "cli/lock/holder_name.h"
 #include "cli/transfer/item_json.h"
+#include "node/mirror/anchor.h"
 
 namespace slipstream::cli {
 namespace {
@@ -23,6 +24,8 @@ class Planner {
     SLIP_RETURN_IF_ERROR(PutBackUntil(&live.key()));
     std::optional<Item> saved;
     if (saved_.has_value() && saved_->key() == live.key()) saved.swap(saved_);
+    // An older generation would let a clone of an edge pass.
+    if (node::IsKeptByMirrors(live.key(), live.value())) return absl::OkStatus();
     if (IsLock(live)) {
       plan_.held_locks.Add(live.key());
       return absl::OkStatus();
@@ -56,8 +59,9 @@ class Planner {
     return !scope_.includes_locks && item.expires_at_ms() != 0 && IsHolderName(item.value());
   }
 
-  // Returns whether a key of the snapshot counts as absent, and notes it then.
+  // Returns whether a key of the snapshot counts as absent, and notes a lock.
   bool LeavesOut(const Item& saved) {
+    if (node::IsKeptByMirrors(saved.key(), saved.value())) return true;
     if (!IsLock(saved)) return false;
     plan_.saved_locks.Add(saved.key());
     return true;

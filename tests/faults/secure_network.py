@@ -15,7 +15,7 @@ class SecureNetwork(network.Network):
     """If `nodes_move`, the certificate of each node is valid on every host."""
     super().__init__(host_count)
     self._certificates = tempfile.TemporaryDirectory()
-    folder = self._certificates.name
+    folder = self.folder = self._certificates.name
     commands = [["init"], ["client", "admin", "--role=admin", f"--out={folder}/admin"]]
     everywhere = ",".join(host.address for host in self.hosts)
     commands += [["node", f"n{number}", f"--out={folder}/n{number}",
@@ -28,7 +28,7 @@ class SecureNetwork(network.Network):
   def start(self, test: cluster.TestCase, number: int, *flags: str,
             peers: tuple = (), on_host: int = 0) -> cluster.SecureNode:
     """Starts a node that ends with `test`, and must not have crashed by then."""
-    name, folder = f"n{number}", self._certificates.name
+    name, folder = f"n{number}", self.folder
     host = self.hosts[(on_host or number) - 1]
     node = cluster.SecureNode(
         test.path(name), f"{folder}/admin", name=name, listen=host.endpoint,

@@ -1,0 +1,53 @@
+// The methods of gRPC's stubs, as the client calls them.
+#ifndef SLIPSTREAM_CLI_CLIENT_STUB_CALLS_H_
+#define SLIPSTREAM_CLI_CLIENT_STUB_CALLS_H_
+
+#include <grpcpp/grpcpp.h>
+
+#include <memory>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "cli/client/call_error.h"
+#include "cli/terminal/error_message.h"
+#include "node/rpc/grpc_deadline.h"
+#include "slipstream/v1/kv.grpc.pb.h"
+
+namespace slipstream::cli {
+
+// Makes one unary call: `method` of `stub`.
+template <typename Stub, typename Request, typename Response>
+absl::StatusOr<Response> Call(grpc::Status (Stub::*method)(grpc::ClientContext*, const Request&,
+                                                           Response*),
+                              Stub& stub, const Request& request, const CallOptions& options) {
+  grpc::ClientContext context;
+  context.set_deadline(node::DeadlineAfter(options.timeout));
+  Response response;
+  const grpc::Status status = (stub.*method)(&context, request, &response);
+  if (status.ok()) return response;
+  return ErrorOf(status, context, options);
+}
+
+// Says of a node that does not know a call what it cannot do.
+inline absl::Status IfEarlier(const absl::Status& status, const std::string& endpoint,
+                              absl::string_view lack) {
+  if (!absl::IsUnimplemented(status)) return status;
+  return WithMessage(
+      status, absl::StrCat(endpoint, " is of an earlier version, which ", lack, ": update it"));
+}
+
+template <typename Request, typename Response>
+using KvMethod = grpc::Status (v1::KvService::Stub::*)(grpc::ClientContext*, const Request&,
+                                                       Response*);
+
+// The method of the stub that starts a call which a stream answers.
+template <typename Request, typename Response>
+using StartStream = std::unique_ptr<grpc::ClientAsyncReader<Response>> (v1::KvService::Stub::*)(
+    grpc::ClientContext*, const Request&, grpc::CompletionQueue*, void*);
+
+}  // namespace slipstream::cli
+
+#endif  // SLIPSTREAM_CLI_CLIENT_STUB_CALLS_H_

@@ -1,0 +1,201 @@
+#include "cli/mirror/edge_actions.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <memory>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "base/status_macros.h"
+#include "cli/report/mirror_report.h"
+#include "cli/terminal/duration.h"
+#include "cli/terminal/paint.h"
+#include "cli/terminal/table.h"
+#include "cli/terminal/text.h"
+#include "node/mirror/prefixes.h"
+#include "node/threads/real_clock.h"
+
+namespace slipstream::cli {
+namespace {
+
+constexpr absl::Duration kPrefixRootTimeout = absl::Seconds(30);
+constexpr absl::Duration kMirrorPollPeriod = absl::Milliseconds(100);
+
+Json DigestJson(const v1::RangeDigest& root) {
+  return {{"root", absl::BytesToHexString(root.digest())}, {"key_count", root.count()}};
+}
+
+std::string DescribeAgreement(const std::string& prefix, const v1::RangeDigest& root) {
+  return absl::StrCat(Quote(prefix), " agrees with the hub on root ",
+                      absl::BytesToHexString(root.digest()).substr(0, 8), "… (",
+                      FormatCount(root.count(), "key", "keys"), ")");
+}
+
+absl::StatusOr<v1::StatusResponse> StatusOfEdge(Client& client) {
+  if (client.is_limited())
+    return absl::PermissionDeniedError(
+        "this needs a certificate for all keys; try slipctl root --prefix");
+  SLIP_ASSIGN_OR_RETURN(v1::StatusResponse status, client.Status());
+  if (!status.mirrors().empty()) return status;
+  return absl::FailedPreconditionError(
+      absl::StrCat(client.endpoint(), " runs no mirror; ask the edge's node that has --hub"));
+}
+
+// UNAVAILABLE unless the mirror of `prefix` has caught up, and no key waits from before `since_ms`.
+absl::Status CheckCaughtUp(const std::string& prefix, uint64_t since_ms, Client& client) {
+  SLIP_ASSIGN_OR_RETURN(const v1::StatusResponse status, StatusOfEdge(client));
+  for (const v1::MirrorStatus& mirror : status.mirrors()) {
+    if (mirror.prefix() != prefix) continue;
+    if (mirror.phase() == v1::MIRROR_PHASE_STOPPED)
+      return absl::FailedPreconditionError(MirrorTask(mirror));
+    if (!mirror.problem().empty()) return absl::UnavailableError(MirrorTask(mirror));
+    const bool has_backlog =
+        mirror.waiting_key_count() > 0 && mirror.waiting_since_ms() <= since_ms;
+    if (mirror.phase() == v1::MIRROR_PHASE_FOLLOWING && !has_backlog) return absl::OkStatus();
+    return absl::UnavailableError(
+        absl::StrCat(NameMirror(mirror), " is ", DescribeMirror(mirror, status.clock_ms())));
+  }
+  return absl::FailedPreconditionError(absl::StrCat("the node no longer mirrors ", Quote(prefix)));
+}
+
+// Repeats `look` while it finds something unavailable.
+absl::Status Poll(absl::Duration deadline, const Session& session,
+                  absl::FunctionRef<absl::Status()> look) {
+  while (true) {
+    const absl::Duration begin = node::SteadyNow();
+    const absl::Status status = look();
+    if (!absl::IsUnavailable(status) && !absl::IsDeadlineExceeded(status)) return status;
+    // A look may have cost the hub a whole digest.
+    const absl::Duration pause =
+        std::clamp(node::SteadyNow() - begin, kMirrorPollPeriod, absl::Seconds(1));
+    if (node::SteadyNow() + pause >= deadline) {
+      return absl::DeadlineExceededError(absl::StrCat(
+          "timed out after ", DescribeDuration(session.timeout), ": ", status.message()));
+    }
+    absl::SleepFor(pause);
+  }
+}
+
+absl::StatusOr<v1::MirrorStatus> FindStopped(const v1::StatusResponse& status,
+                                             const std::string& prefix) {
+  std::vector<v1::MirrorStatus> stopped;
+  for (const v1::MirrorStatus& mirror : status.mirrors()) {
+    const bool is_meant = prefix.empty() || mirror.prefix() == prefix;
+    if (is_meant && mirror.phase() == v1::MIRROR_PHASE_STOPPED) stopped.push_back(mirror);
+  }
+  if (stopped.size() == 1) return stopped[0];
+  if (!stopped.empty()) return UsageError("several mirrors are stopped; name the prefix of one");
+  return absl::FailedPreconditionError(
+      absl::StrCat("no mirror", prefix.empty() ? "" : " of " + Quote(prefix), " is stopped"));
+}
+
+// A resume that deletes keys needs consent.
+absl::Status ConfirmResume(const v1::MirrorStatus& mirror, Consent consent, Session& session) {
+  if (consent == Consent::kGiven) return absl::OkStatus();
+  session.error << Wrap(absl::StrCat(
+      mirror.uploads() ? "The hub" : "This edge", " will lose each key and value in ",
+      Quote(mirror.prefix()), " that ", mirror.uploads() ? "this edge" : "the hub", " lacks."));
+  if (!CanAsk())
+    return UsageError("nothing was changed: there is no terminal to ask at; add --yes");
+  if (IsAnsweredYes("Go on?", session.in, session.error)) return absl::OkStatus();
+  return absl::CancelledError("nothing was changed");
+}
+
+}  // namespace
+
+absl::StatusOr<ExitCode> ShowRootOfPrefix(const std::string& prefix, Session& session) {
+  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
+                        Client::Connect(session.nodes, session.timeout));
+  const absl::Duration timeout = session.is_timeout_given ? session.timeout : kPrefixRootTimeout;
+  const absl::StatusOr<v1::CompareMirrorResponse> both = client->CompareMirror(prefix, timeout);
+  SLIP_ASSIGN_OR_RETURN(const v1::RangeDigest own,
+                        both.ok() ? both->edge() : client->RootOfPrefix(prefix, timeout));
+  const bool is_mirrored =
+      !absl::IsNotFound(both.status()) && !absl::IsUnimplemented(both.status());
+  const bool agrees = both.ok() && both->hub().digest() == own.digest();
+  std::string verdict =
+      agrees ? DescribeAgreement(prefix, own) : Quote(prefix) + " differs from the hub";
+  if (!both.ok())
+    verdict = absl::StrCat("the hub cannot be compared: ", Escape(both.status().message()));
+
+  if (session.format == OutputFormat::kJson) {
+    Json json = DigestJson(own);
+    if (is_mirrored)
+      json.update({{"hub", both.ok() ? DigestJson(both->hub()) : Json()}, {"agrees", agrees}});
+    session.out << Line(json);
+  } else if (session.format == OutputFormat::kRaw) {
+    session.out << absl::BytesToHexString(own.digest()) << "\n";
+    if (is_mirrored && !agrees) session.error << "slipctl: " << verdict << "\n";
+  } else {
+    Table table({{"AT"}, {"KEYS", Table::Align::kRight}, {"ROOT"}});
+    const auto add = [&table](const char* place, const v1::RangeDigest& root) {
+      table.AddRow({place, FormatCount(root.count()), absl::BytesToHexString(root.digest())});
+    };
+    add(is_mirrored ? "edge" : "node", own);
+    if (both.ok()) add("hub", both->hub());
+    if (is_mirrored)
+      session.out << Paint(verdict, agrees ? Tone::kGood : Tone::kWarning, session.colors)
+                  << "\n\n";
+    session.out << table.Render();
+  }
+  return agrees || !is_mirrored ? ExitCode::kOk : ExitCode::kNotConverged;
+}
+
+absl::StatusOr<ExitCode> AwaitMirrors(absl::Duration deadline, Client& client, Session& session) {
+  SLIP_ASSIGN_OR_RETURN(const v1::StatusResponse status, StatusOfEdge(client));
+  Json all = Json::array();
+  for (const v1::MirrorStatus& mirror : status.mirrors()) {
+    v1::CompareMirrorResponse both;
+    const auto look = [&]() -> absl::Status {
+      SLIP_RETURN_IF_ERROR(CheckCaughtUp(mirror.prefix(), UINT64_MAX, client));
+      // Half of the time, as this hub node may have fallen silent.
+      SLIP_ASSIGN_OR_RETURN(
+          both, client.CompareMirror(mirror.prefix(), (deadline - node::SteadyNow()) / 2));
+      if (both.edge().digest() == both.hub().digest()) return absl::OkStatus();
+      return absl::UnavailableError(
+          absl::StrCat("the roots of ", Quote(mirror.prefix()), " differ"));
+    };
+    SLIP_RETURN_IF_ERROR(Poll(deadline, session, look));
+    AddKey(mirror.prefix(), all.emplace_back(DigestJson(both.edge())), "prefix");
+    if (session.format == OutputFormat::kTable)
+      session.out << DescribeAgreement(mirror.prefix(), both.edge()) << "\n";
+  }
+  if (session.format == OutputFormat::kJson) session.out << Line({{"mirrors", all}});
+  return ExitCode::kOk;
+}
+
+absl::StatusOr<ExitCode> ResumeMirror(v1::ResumeMirrorRequest request, Consent consent,
+                                      Session& session) {
+  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
+                        Client::Connect(session.nodes, ConnectTimeout(session)));
+  SLIP_ASSIGN_OR_RETURN(const v1::StatusResponse status, StatusOfEdge(*client));
+  SLIP_ASSIGN_OR_RETURN(const v1::MirrorStatus mirror, FindStopped(status, request.prefix()));
+  if (request.keep_edge() && !mirror.uploads()) return UsageError("--keep-edge is for an upload");
+  if (request.keep_edge() || !mirror.uploads())
+    SLIP_RETURN_IF_ERROR(ConfirmResume(mirror, consent, session));
+  request.set_prefix(mirror.prefix());
+  SLIP_RETURN_IF_ERROR(client->ResumeMirror(request));
+  const auto look = [&] { return CheckCaughtUp(mirror.prefix(), status.clock_ms(), *client); };
+  SLIP_RETURN_IF_ERROR(Poll(node::SteadyNow() + session.timeout, session, look));
+
+  v1::KeyRange replaced;
+  replaced.set_prefix(absl::StrCat(node::kReplacedPrefix, mirror.prefix()));
+  SLIP_ASSIGN_OR_RETURN(const v1::CountResponse kept, client->Count(replaced, kCountTimeout));
+  if (session.format == OutputFormat::kJson) {
+    session.out << Line({{"replaced_key_count", kept.count()}});
+    return ExitCode::kOk;
+  }
+  session.out << NameMirror(mirror) << " has caught up\n";
+  if (kept.count() > 0) {
+    session.out << Wrap(
+        absl::StrCat("The hub had another value for ", FormatCount(kept.count(), "key", "keys"),
+                     ". What this edge had is kept under ", Quote(replaced.prefix()), "."));
+  }
+  return ExitCode::kOk;
+}
+
+}  // namespace slipstream::cli

@@ -1,0 +1,31 @@
+// --download and --upload, of the commands that set up an edge.
+#ifndef SLIPSTREAM_CLI_MIRROR_PREFIX_FLAGS_H_
+#define SLIPSTREAM_CLI_MIRROR_PREFIX_FLAGS_H_
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "cli/terminal/command_line.h"
+#include "node/mirror/prefixes.h"
+
+namespace slipstream::cli {
+
+// Holds the arguments. Not thread-safe.
+class PrefixFlags {
+ public:
+  // This object must outlive `command`.
+  void AddTo(CLI::App& command);
+
+  bool empty() const { return given_.empty(); }
+  // A usage error unless one edge may have all of them.
+  absl::StatusOr<std::vector<node::MirroredPrefix>> Parse() const;
+
+ private:
+  std::vector<std::pair<node::MirrorDirection, std::string>> given_;
+};
+
+}  // namespace slipstream::cli
+
+#endif  // SLIPSTREAM_CLI_MIRROR_PREFIX_FLAGS_H_

@@ -1,0 +1,27 @@
+// What an edge says of its mirrors, and a hub of its edges, in words and as JSON.
+#ifndef SLIPSTREAM_CLI_REPORT_MIRROR_REPORT_H_
+#define SLIPSTREAM_CLI_REPORT_MIRROR_REPORT_H_
+
+#include <cstdint>
+#include <string>
+
+#include "absl/time/time.h"
+#include "cli/terminal/json.h"
+#include "slipstream/v1/admin.pb.h"
+
+namespace slipstream::cli {
+
+// Returns: the upload of "shop/17/".
+std::string NameMirror(const v1::MirrorStatus& mirror);
+// Says how far it is, and what waits since when. `clock_ms` is of its node.
+std::string DescribeMirror(const v1::MirrorStatus& mirror, uint64_t clock_ms);
+// Says what holds it up, and what to do; empty if nothing does.
+std::string MirrorTask(const v1::MirrorStatus& mirror);
+Json MirrorsJson(const v1::StatusResponse& status);
+
+std::string EdgesText(const v1::ListEdgesResponse& fleet, absl::Time now);
+Json EdgesJson(const v1::ListEdgesResponse& fleet);
+
+}  // namespace slipstream::cli
+
+#endif  // SLIPSTREAM_CLI_REPORT_MIRROR_REPORT_H_

@@ -1,0 +1,171 @@
+#!/usr/bin/python3
+"""Edges behind NAT and a hub of three with certificates, while both sides write."""
+
+import itertools
+import os
+import shutil
+import sys
+import threading
+import unittest
+
+sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+import edges  # noqa: E402
+import network  # noqa: E402
+from edges import cluster, harness, kv, values, wait_for_problem, wait_until_none  # noqa: E402
+from secure_network import SecureNetwork  # noqa: E402
+
+HUB_HOSTS, EDGE_HOSTS = range(1, 7), range(7, 11)
+
+
+def setUpModule():
+  global net
+  net = SecureNetwork(EDGE_HOSTS[-1])
+  unittest.addModuleCleanup(net.close)
+  net.drop_calls((hub - 1, edge - 1) for hub in HUB_HOSTS for edge in EDGE_HOSTS)
+
+
+class Writer(threading.Thread):
+  """Puts new keys through `nodes` in turn, and deletes every third again."""
+
+  def __init__(self, nodes: list, prefix: bytes):
+    super().__init__(daemon=True)
+    self.nodes, self.prefix = nodes, prefix
+    self.kept, self.deleted = set(), set()  # As far as that was acknowledged.
+    self._ends = threading.Event()
+    self.start()
+
+  def run(self):
+    for number in itertools.takewhile(lambda _: not self._ends.wait(0.03), itertools.count()):
+      node, key = self.nodes[number % len(self.nodes)], b"%s%d" % (self.prefix, number)
+      if cluster.outcome_of(node.put, key, key, seconds=2, level=kv.LEVEL_QUORUM) != "OK":
+        continue
+      if number % 3:
+        self.kept.add(key)
+      elif cluster.outcome_of(node.delete, key, seconds=2, level=kv.LEVEL_QUORUM) == "OK":
+        self.deleted.add(key)
+
+  def wait_for_progress(self):
+    count = len(self.kept) + 5
+    wait_until_none(lambda: len(self.kept) < count)
+
+  def end(self):
+    self._ends.set()
+    self.join()
+
+
+class FleetTest(edges.TestCase):
+
+  def setUp(self):
+    super().setUp()
+    self.addCleanup(net.heal_packets)
+    self.hub = [net.start(self, number, "--expired-grace=1s", peers=(1, 2, 3))
+                for number in (1, 2, 3)]
+    cluster.wait_for_votes(self.hub)
+
+  def certify(self, shop: str, *flags: str):
+    self.ctl(self.hub[0], "cert", "client", shop, *flags, f"--ca-dir={net.folder}/ca",
+             f"--out={self.path(shop)}", "--replace")
+
+  def edge(self, shop: str, host_number: int, *flags: str) -> cluster.Node:
+    """Sets a shop up, and returns its node, which is not started."""
+    prefixes = ("--download=config/", f"--upload={shop}/")
+    self.ctl(self.hub[0], "mirror", "add", *prefixes)
+    self.certify(shop, *prefixes)
+    host = net.hosts[host_number - 1]
+    hub = ",".join(net.hosts[number - 1].endpoint for number in HUB_HOSTS)
+    node = cluster.Node(self.path(f"host{host_number}"), listen=host.endpoint,
+                        flags=(f"--hub={hub}", f"--hub-tls-dir={self.path(shop)}", *prefixes,
+                               *(flags or ["--insecure-allow-remote"])))
+    node.program = (*host.prefix, *node.program)
+    self.addCleanup(node.discard)
+    return node
+
+  def write(self, nodes: list, prefix: bytes) -> Writer:
+    writer = Writer(nodes, prefix)
+    self.addCleanup(writer.end)
+    writer.wait_for_progress()
+    return writer
+
+  def exchange_member(self, index: int):
+    new = net.start(self, index + 4, "--expired-grace=1s")
+    self.ctl(self.hub[index - 1], "member", "replace", self.hub[index].name, new.endpoint, "--yes")
+    self.hub[index].kill()
+    self.hub[index] = new
+
+  def fleet(self) -> dict:
+    listed = self.ctl(self.hub[0], "mirror", "list", "-o", "json").json["edges"]
+    return {edge["name"]: edge["connected"] and edge["agrees"] for edge in listed}
+
+  def test_no_write_is_lost_while_edges_have_accidents_and_all_members_are_exchanged(self):
+    cut, cloned, wiped = (self.edge(shop, host).start()
+                          for shop, host in zip(("cut", "cloned", "wiped"), EDGE_HOSTS))
+    clone = self.edge("cloned", EDGE_HOSTS[3])
+    writers = [self.write(self.hub, b"config/"), self.write([cut], b"cut/"),
+               self.write([cloned], b"cloned/"), self.write([wiped], b"wiped/before/")]
+    wait_until_none(lambda: self.fleet() != dict.fromkeys(("cut", "cloned", "wiped"), True))
+
+    net.cut_off(EDGE_HOSTS[0])
+    cloned.kill()
+    shutil.copytree(cloned.directory, clone.directory)
+    cloned.start().put(b"cloned/after")
+    self.exchange_member(0)
+    cluster.wait_for_outcome("OK", self.hub[0].get, b"cloned/after")
+    wait_for_problem(clone.start(), b"cloned/", "clone")
+    clone.kill()
+
+    wiped.kill()
+    writers.pop().end()
+    uploaded = {key for key in values(self.hub[1], b"wiped/") if int(key.split(b"/")[-1]) % 3}
+    shutil.rmtree(wiped.directory)
+    writers.append(self.write([wiped.start()], b"wiped/after/"))
+    self.exchange_member(1)
+    wait_for_problem(wiped, b"wiped/", "this disk is new")
+    self.ctl(wiped, "mirror", "resume")
+
+    wait_for_problem(cut, b"cut/", "answer")
+    cut.kill()
+    cut.start()
+    self.exchange_member(2)
+    self.assertFalse(self.fleet()["cut"])
+    net.heal_packets()
+    for writer in writers:
+      writer.wait_for_progress()
+      writer.end()
+
+    for edge, own in ((cut, b"cut"), (cloned, b"cloned"), (wiped, b"wiped")):
+      self.assert_mirrored(edge, self.hub[0])
+      self.assertEqual({key.split(b"/")[0].removeprefix(b"mirrored:") for key in values(edge, b"")},
+                       {b"config", own})
+    cluster.wait_for_agreement(self.hub[0])
+    held = values(self.hub[0], b"").keys()
+    self.assertTrue(uploaded and uploaded <= held)
+    for writer in writers:
+      self.assertEqual((writer.kept - held, writer.deleted & held), (set(), set()))
+    wait_until_none(lambda: not all(self.fleet().values()))
+
+  def test_the_hub_collects_while_an_edge_is_off_and_that_brings_no_key_back(self):
+    edges.put_all(self.hub[0], {b"config/%d" % number: b"" for number in range(100)})
+    edge = self.edge("shop", EDGE_HOSTS[0]).start()
+    self.assert_mirrored(edge, self.hub[0])
+    edge.stop()
+    self.ctl(self.hub[0], "delete", "--prefix=config/", "--yes", "--level=all")
+    wait_until_none(lambda: [node.name for node in self.hub if node.report().tombstone_count])
+    self.assert_mirrored(edge.start(), self.hub[0])
+    self.assertEqual(values(edge, b"config/"), {})
+
+  def test_a_missing_grant_is_named_and_a_new_certificate_needs_no_restart(self):
+    edge = self.edge("shop", EDGE_HOSTS[0])
+    self.certify("shop", "--download=config/")
+    edge.start().put(b"shop/a")
+    wait_for_problem(edge, b"shop/", "needs a grant")
+    self.certify("shop", "--download=config/", "--upload=shop/")
+    self.assert_mirrored(edge, self.hub[0])
+
+  def test_an_edge_with_the_certificate_of_a_hub_node_does_not_start(self):
+    with self.assertRaisesRegex(harness.StartError, "a node of the hub"):
+      self.edge("shop", EDGE_HOSTS[0], f"--tls-dir={net.folder}/n{EDGE_HOSTS[0]}").start()
+
+
+if __name__ == "__main__":
+  network.become_router()
+  harness.main()

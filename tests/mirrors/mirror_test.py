@@ -1,0 +1,337 @@
+#!/usr/bin/python3
+"""One hub and one edge: what mirrors do, refuse and tell."""
+
+import concurrent.futures
+import http.client
+import os
+import pathlib
+import random
+import shutil
+import struct
+import sys
+import time
+
+import grpc
+
+sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+import edges  # noqa: E402
+from edges import (SECONDS_MAX, cluster, harness, kv, mirror_of, put_all, values,  # noqa: E402
+                   wait_for_problem, wait_until_none)
+
+PREFIXES = ("--download=config/", "--upload=shop/")
+CLOCK_OFFSET = os.path.join(os.path.dirname(os.path.dirname(harness.SLIPSTREAMD)),
+                            "tests", "faults", "clock_offset.so")
+
+
+def ask(node, path: str) -> harness.Answer:
+  connection = http.client.HTTPConnection(node.admin(), timeout=SECONDS_MAX)
+  try:
+    return harness.ask(connection, "GET", path)
+  finally:
+    connection.close()
+
+
+def noise(size: int) -> bytes:
+  return random.Random(size).randbytes(size)
+
+
+def damage(node, value: bytes):
+  """Changes a byte of `value` in the node's log."""
+  for path in pathlib.Path(node.directory).rglob("*"):
+    if path.is_file() and (place := path.read_bytes().find(value)) >= 0:
+      with path.open("r+b") as file:
+        file.seek(place + 1)
+        file.write(bytes([value[1] ^ 1]))
+        os.fsync(file.fileno())
+      return
+  raise AssertionError("the value is in no file")
+
+
+class TestCase(edges.TestCase):
+
+  def setUp(self):
+    super().setUp()
+    self.hub_address = f"127.0.0.1:{harness.free_ports(1)[0]}"
+    self.hub = self.start_hub()
+    self.ctl(self.hub, "mirror", "add", *PREFIXES)
+
+  def start(self, name: str, *flags: str, **options) -> cluster.Node:
+    node = cluster.Node(self.path(name), name=name, **options,
+                        flags=("--admin-listen=127.0.0.1:0", "--segment-bytes=32MiB", *flags))
+    self.addCleanup(node.discard)
+    return node.start()
+
+  def start_hub(self, name: str = "hub") -> cluster.Node:
+    return self.start(name, "--value-bytes-max=4MiB", "--value-cache=0", listen=self.hub_address)
+
+  def start_edge(self, *flags: str, name: str = "edge", **options) -> cluster.Node:
+    return self.start(name, f"--hub={self.hub_address}", *PREFIXES, *flags, **options)
+
+
+class CopyTest(TestCase):
+
+  def test_copies_values_expiry_and_deletes_and_nothing_else(self):
+    put_all(self.hub, {b"config/%d" % number: noise(1500) for number in range(3000)})
+    self.hub.put(b"config/\xff\0".ljust(4096, b"\xff"), ttl={"seconds": 3600})
+    self.hub.put(b"other")
+    edge = self.start_edge()
+    # Each of these batches is more than the queue of a watch holds.
+    put_all(edge, {b"shop/%d" % number: noise(3000) for number in range(2000)})
+    put_all(self.hub, {b"config/%d" % number: noise(3000) for number in range(1000)})
+    edge.put(b"shop/lease", b"1", ttl={"seconds": 3600})
+    edge.put(b"local")
+    self.assert_mirrored(edge, self.hub)
+    self.hub.delete(b"config/7")
+    edge.delete(b"shop/7")
+    self.assert_mirrored(edge, self.hub)
+    self.assertEqual([len(values(edge, b"config/")), len(values(self.hub, b"shop/"))], [3000, 2000])
+    self.assertEqual([values(edge, b"other"), values(self.hub, b"local")], [{}, {}])
+    self.assertEqual(*(self.ctl(node, "root", "--prefix=config/1", "-o", "raw").text
+                       for node in (edge, self.hub)))
+    self.assertEqual([edge.stop(), self.hub.stop()], [0, 0])
+
+  def test_a_program_on_the_edge_watches_its_own_node(self):
+    edge = self.start_edge()
+    watch = edge.kv.Watch(kv.WatchRequest(key=b"config/a"), timeout=SECONDS_MAX)
+    next(watch)
+    self.hub.put(b"config/a", b"1")
+    self.assertEqual(next(event.value for page in watch for event in page.events), b"1")
+
+  def test_no_way_of_writing_changes_a_download(self):
+    self.hub.put(b"config/n", b"1")
+    edge = self.start_edge()
+    self.assert_mirrored(edge, self.hub)
+    for command in (("put", "config/n", "2"), ("put", "config/n", "2", "--level=serial"),
+                    ("delete", "config/n"), ("incr", "config/n"), ("delete", "mirrored:shop/"),
+                    ("delete", "--prefix=con", "--yes")):
+      self.assertIn("write downloaded keys at the hub", self.ctl(edge, *command, code=1).error)
+    puts = [kv.Operation(kind=kv.OPERATION_KIND_PUT, key=key) for key in (b"a", b"config/n", b"b")]
+    steps = [kv.TransactionRequest(**step)
+             for step in ({"begin": {}}, {"operation": puts[1]}, {"commit": {}})]
+    self.assertEqual(cluster.outcome_of(list, edge.kv.Transaction(iter(steps))), "KEY_MIRRORED")
+    answer, = edge.kv.Pipeline(iter([kv.PipelineRequest(operations=puts)]))
+    self.assertEqual([result.reason for result in answer.results], ["", "KEY_MIRRORED", ""])
+    self.assertEqual(mirror_of(edge, b"config/").copied_key_count, 1)
+
+  def test_a_write_at_the_hub_into_an_upload_is_undone_and_told(self):
+    edge = self.start_edge()
+    edge.put(b"shop/a", b"own")
+    self.assert_mirrored(edge, self.hub)
+    put_all(self.hub, {b"shop/a": b"stray", b"shop/b": b"stray"})
+    wait_until_none(lambda: "in its copy: 2" not in edge.log())
+    self.assertEqual(values(self.hub, b"shop/"), {b"shop/a": b"own"})
+
+  def test_an_edge_of_three_members_needs_the_hub_on_one(self):
+    self.hub.put(b"config/a", b"1")
+    peers = [f"127.0.0.1:{port}" for port in harness.free_ports(3)]
+    first = self.start_edge(listen=peers[0], peers=",".join(peers))
+    _, last = (self.start(f"e{index}", *PREFIXES, listen=peers[index], peers=",".join(peers))
+               for index in (1, 2))
+    wait_until_none(lambda: ask(last, "/readyz").status != 200)
+    self.assertEqual(values(last, b"config/"), {b"config/a": b"1"})
+    self.assertEqual(cluster.outcome_of(last.put, b"config/a"), "KEY_MIRRORED")
+    last.put(b"shop/a", b"2", level=kv.LEVEL_QUORUM)
+    self.assert_mirrored(first, self.hub)
+    self.assertEqual(values(self.hub, b"shop/"), {b"shop/a": b"2"})
+
+  def test_a_value_that_is_too_large_holds_up_no_other(self):
+    self.hub.put(b"config/3", noise(3_500_000))
+    put_all(self.hub, {b"config/%d0" % number: b"" for number in range(9)})
+    edge = self.start_edge()
+    wait_for_problem(edge, b"config/", 'it skips "config/3": ')
+    wait_until_none(lambda: len(values(edge, b"config/")) != 9)
+    self.assertIn("differs", self.ctl(edge, "root", "--prefix=config/", code=5).text)
+    edge.stop()
+    self.assert_mirrored(self.start_edge("--value-bytes-max=4MiB"), self.hub)
+
+  def test_a_damaged_key_is_never_deleted_and_a_damaged_copy_is_healed(self):
+    keys = {b"config/at_hub": noise(300), b"config/at_edge": noise(400)}
+    put_all(self.hub, keys)
+    edge = self.start_edge("--value-cache=0")
+    self.assert_mirrored(edge, self.hub)
+    for node, key in zip((self.hub, edge), keys):
+      damage(node, keys[key])
+      cluster.wait_for_outcome("RECORD_DAMAGED", node.get, key)
+    wait_for_problem(edge, b"config/", 'it skips "config/at_hub": ')
+    wait_until_none(lambda: values(edge, b"config/") != keys)
+
+
+class TellingTest(TestCase):
+
+  def test_an_edge_that_is_cut_off_says_what_waits_also_after_a_restart(self):
+    edge = self.start_edge()
+    edge.put(b"shop/sent")
+    self.assert_mirrored(edge, self.hub)
+    self.hub.stop()
+    begin_ms = time.time_ns() // 10**6
+    put_all(edge, {b"shop/a": b"", b"shop/b": b""})
+    edge.kill()
+    end_ms = time.time_ns() // 10**6
+    edge.start()
+    wait_for_problem(edge, b"shop/", "connection refused")
+    wait_until_none(lambda: mirror_of(edge, b"shop/").waiting_key_count != 2)
+    self.assertTrue(begin_ms <= mirror_of(edge, b"shop/").waiting_since_ms <= end_ms)
+    self.assertRegex(self.ctl(edge, "status").text, r"upload +shop/ is connecting; 2 keys wait")
+    self.assertIn(b'slipstream_mirror_waiting_keys{direction="upload",prefix="shop/"} 2\n',
+                  ask(edge, "/metrics").body)
+    wait_until_none(lambda: ask(edge, "/readyz").status != 200)
+    self.assertIsNone(self.ctl(edge, "root", "--prefix=shop/", "-o", "json", code=5).json["hub"])
+
+  def test_without_an_anchor_nothing_is_copied_and_both_sides_say_so(self):
+    self.ctl(self.hub, "mirror", "remove", "--download=config/")
+    self.hub.put(b"config/a")
+    edge = self.start_edge()
+    wait_for_problem(edge, b"config/", "slipctl mirror add")
+    wait_until_none(lambda: "no anchor" not in self.ctl(self.hub, "mirror", "list").text)
+    self.assertIn(b"first download", ask(edge, "/readyz").body)
+    self.assertEqual(self.ctl(self.hub, "mirror", "add", *PREFIXES).text,
+                     'added the download of "config/"\nkept the upload of "shop/"\n')
+    wait_until_none(lambda: "1 in agreement" not in self.ctl(self.hub, "mirror", "list").text)
+    wait_until_none(lambda: b'"agrees":true' not in ask(self.hub, "/page.json").body)
+    edge.stop()
+    self.hub.stop()
+    self.ctl(self.hub.start(), "mirror", "remove", "--edge=edge")
+    self.assertEqual(self.ctl(self.hub, "mirror", "list", "-o", "json").json["edges"], [])
+
+  def test_two_owners_of_a_key_are_refused(self):
+    for prefix in ("shop/1/", "sh", "config/"):
+      done = self.ctl(self.hub, "mirror", "add", "--download=new/", f"--upload={prefix}", code=1)
+      self.assertIn("a key has one owner", done.error)
+    self.assertEqual(len(values(self.hub, b"mirror:")), 2)
+
+  def test_a_hub_without_digests_is_called_too_old(self):
+    self.hub.stop()
+    old = grpc.server(concurrent.futures.ThreadPoolExecutor(1))
+    old.add_insecure_port(self.hub_address)
+    old.start()
+    self.addCleanup(old.stop, None)
+    wait_for_problem(self.start_edge(), b"shop/", "too old")
+
+  def test_digests_and_times_of_expiry_keep_their_limits(self):
+    def digests(*splits):
+      return self.hub.kv.Digests(kv.DigestsRequest(ranges=[{"splits": splits}])).digests
+
+    def put(level=kv.LEVEL_ONE, **fields):
+      self.hub.kv.Transact(kv.TransactRequest(
+          level=level, operations=[{"kind": kv.OPERATION_KIND_PUT, "key": b"k", **fields}]))
+
+    splits = [b"%03d" % number for number in range(256)]
+    self.assertEqual(len(digests(*splits[1:])), 256)
+    for wrong in (splits, [b"b", b"a"]):
+      self.assertEqual(cluster.outcome_of(digests, *wrong), "MESSAGE_INVALID")
+    put(expires_at_ms=2**46 - 1)
+    self.assertEqual(self.hub.get(b"k").expires_at_ms, 2**46 - 1)
+    for wrong in ({"expires_at_ms": 2**46}, {"expires_at_ms": 1, "ttl": {"seconds": 1}},
+                  {"expires_at_ms": 1, "level": kv.LEVEL_SERIAL}):
+      self.assertEqual(cluster.outcome_of(put, **wrong), "MESSAGE_INVALID")
+
+
+class GuardTest(TestCase):
+  """Begins with an edge that has mirrored two keys each way."""
+
+  CONFIG = {b"config/a": b"1", b"config/b": b"2"}
+  SHOP = {b"shop/a": noise(300), b"shop/b": b"4"}
+
+  def setUp(self):
+    super().setUp()
+    self.ctl(self.hub, "snapshot", "save", self.path("backup"))
+    put_all(self.hub, self.CONFIG)
+    self.edge = self.start_edge()
+    put_all(self.edge, self.SHOP)
+    self.assert_mirrored(self.edge, self.hub)
+
+  def snapshot(self) -> str:
+    return self.ctl(self.hub, "snapshot", "list", self.path("backup"), "-o", "raw").text.strip()
+
+  def wipe_edge(self):
+    self.edge.kill()
+    shutil.rmtree(self.edge.directory)
+    put_all(self.edge.start(), {b"shop/b": b"new", b"shop/c": b"5"})
+    self.assertIn("mirror resume", self.ctl(self.edge, "wait", "--mirrored", code=1).error)
+    self.assertEqual(values(self.hub, b"shop/"), self.SHOP)
+
+  def test_a_wiped_edge_gets_its_keys_back_and_loses_none_of_its_new_ones(self):
+    self.wipe_edge()
+    self.assertIn("mirror-replaced:shop/", self.ctl(self.edge, "mirror", "resume").text)
+    self.assert_mirrored(self.edge, self.hub)
+    self.assertEqual(values(self.hub, b"shop/"), {**self.SHOP, b"shop/c": b"5"})
+    self.assertEqual(list(values(self.edge, b"mirror-replaced:shop/b@").values()), [b"new"])
+
+  def test_a_resume_that_cannot_fetch_a_key_leaves_the_upload_stopped(self):
+    self.wipe_edge()
+    self.hub.put(b"shop/large", noise(2 << 20))
+    self.assertIn("shop/large", self.ctl(self.edge, "mirror", "resume", code=1).error)
+    self.assertIn(b"shop/large", values(self.hub, b"shop/"))
+
+  def test_a_resume_waits_while_the_hub_has_a_damaged_key(self):
+    self.wipe_edge()
+    damage(self.hub, self.SHOP[b"shop/a"])
+    cluster.wait_for_outcome("RECORD_DAMAGED", self.hub.get, b"shop/a")
+    harness.slipctl("mirror", "resume", "--timeout=2s", endpoint=self.edge.endpoint)
+    wait_for_problem(self.edge, b"shop/", "damaged key")
+    self.hub.put(b"shop/a", b"healed")
+    self.assert_mirrored(self.edge, self.hub)
+    self.assertEqual(self.edge.get(b"shop/a").value, b"healed")
+
+  def test_neither_an_export_nor_a_revert_moves_a_generation(self):
+    self.assertNotIn("mirrored:", self.ctl(self.edge, "export").text)
+    self.edge.stop()
+    anchors = values(self.hub, b"mirror:")
+    self.ctl(self.hub, "snapshot", "revert", self.snapshot(), "--yes",
+             "--undo-file", self.path("undo"))
+    self.assertEqual([values(self.hub, b"mirror:"), values(self.hub, b"shop/")], [anchors, {}])
+
+  def test_an_operator_can_keep_the_edge_instead(self):
+    self.wipe_edge()
+    self.ctl(self.edge, "mirror", "resume", "--keep-edge", code=2)
+    self.ctl(self.edge, "mirror", "resume", "--keep-edge", "--yes")
+    self.assertEqual(values(self.hub, b"shop/"), {b"shop/b": b"new", b"shop/c": b"5"})
+
+  def test_an_edge_whose_log_has_lost_records_deletes_nothing(self):
+    self.edge.kill()
+    damage(self.edge, b"shop/a" + self.SHOP[b"shop/a"])
+    self.start("edge", "--accept-data-loss").stop()
+    wait_for_problem(self.edge.start(), b"shop/", "has lost data")
+    self.ctl(self.edge, "mirror", "resume")
+    self.assertEqual(values(self.edge, b"shop/"), self.SHOP)
+    self.edge.kill()
+    self.assert_mirrored(self.edge.start(), self.hub)
+
+  def test_an_empty_or_other_hub_empties_no_edge(self):
+    self.hub.stop()
+    other = self.start_hub("other")
+    wait_for_problem(self.edge, b"config/", "no anchor")
+    other.put(b"shop/theirs")
+    self.ctl(other, "mirror", "add", *PREFIXES)
+    wait_for_problem(self.edge, b"config/", "did not come from this hub")
+    wait_for_problem(self.edge, b"shop/", "knows another hub")
+    self.assertEqual(values(self.edge, b"config/"), self.CONFIG)
+    self.assertEqual(values(other, b"shop/"), {b"shop/theirs": b""})
+    other.stop()
+    self.hub.start()
+    wait_until_none(lambda: [mirror for mirror in self.edge.report().mirrors if mirror.problem])
+
+  def test_a_restored_hub_gets_the_uploads_again_and_empties_an_edge_only_when_told(self):
+    self.hub.stop()
+    self.ctl(self.hub, "snapshot", "restore", self.snapshot(), "--data-dir", self.path("restored"))
+    restored = self.start_hub("restored")
+    wait_for_problem(self.edge, b"config/", "was restored")
+    wait_until_none(lambda: values(restored, b"shop/") != self.SHOP)
+    self.assertEqual(values(self.edge, b"config/"), self.CONFIG)
+    self.ctl(self.edge, "mirror", "resume", "config/", "--yes")
+    self.assertEqual(values(self.edge, b"config/"), {})
+    wait_until_none(lambda: "no longer has: 2" not in self.edge.log())
+
+  def test_a_clock_that_is_ahead_deletes_nothing_at_the_hub(self):
+    self.edge.put(b"shop/lease", ttl={"seconds": 600})
+    self.assert_mirrored(self.edge, self.hub)
+    self.edge.stop()
+    pathlib.Path(self.path("clock")).write_bytes(struct.pack("q", 1200))
+    edge = self.start_edge(variables={"LD_PRELOAD": CLOCK_OFFSET,
+                                      "CLOCK_OFFSET_FILE": self.path("clock")})
+    wait_for_problem(edge, b"shop/", "s apart")
+    self.assertIn(b"shop/lease", values(self.hub, b"shop/"))
+
+
+if __name__ == "__main__":
+  harness.main()
