@@ -17,6 +17,7 @@
 #include "absl/synchronization/mutex.h"
 #include "base/status_macros.h"
 #include "tests/bench/cluster/bench.h"
+#include "tests/bench/cluster/edge_scenarios.h"
 #include "tests/bench/cluster/scenarios.h"
 #include "tests/bench/cluster/serial_scenarios.h"
 #include "tests/bench/user_path.h"
@@ -47,6 +48,9 @@ constexpr Scenario kScenarios[] = {
     {"steady_ttl", MeasureSteadyTtl},
     {"deleted_at_rest", MeasureDeletedAtRest},
     {"member_change", MeasureMemberChange},
+    {"edge_daemons", MeasureEdgeDaemons},
+    {"thousand_edges", MeasureThousandEdges},
+    {"mirror_comparison", MeasureMirrorComparison},
     {"fetch", MeasureFetch},
     {"partition", MeasurePartition},
     {"partition_cold", MeasureColdPartition},

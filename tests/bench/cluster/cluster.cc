@@ -59,7 +59,7 @@ absl::Status Daemon::Start() {
   SLIP_ASSIGN_OR_RETURN(process_, ChildProcess::Start(std::move(command)));
   grpc::ChannelArguments arguments;
   arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
-  channel_ = grpc::CreateCustomChannel(address(), grpc::InsecureChannelCredentials(), arguments);
+  channel_ = grpc::CreateCustomChannel(address(), options_.credentials, arguments);
   admin_ = v1::AdminService::NewStub(channel_);
   return absl::OkStatus();
 }
@@ -152,13 +152,17 @@ absl::Duration Cluster::ProcessorTime() const {
 
 absl::Status Cluster::StartDaemon(const std::string& address, const std::string& admin_address,
                                   const std::string& peers) {
+  std::vector<std::string> flags = options_.flags;
+  if (!options_.certificates.empty())
+    flags.push_back(absl::StrCat("--tls-dir=", options_.certificates, "/n", started_count_));
   members_.push_back(std::make_unique<Daemon>(
       Daemon::Options{.program = options_.program,
                       .directory = absl::StrCat(directory_.path(), "/n", started_count_++),
                       .address = address,
                       .admin_address = admin_address,
                       .peers = peers,
-                      .flags = options_.flags}));
+                      .flags = flags,
+                      .credentials = options_.credentials}));
   return members_.back()->Start();
 }
 
@@ -198,6 +202,12 @@ absl::Status Cluster::AwaitRest() const {
 }
 
 absl::StatusOr<int64_t> Cluster::WireBytes() const {
+  std::vector<pid_t> callers;
+  for (const std::unique_ptr<Daemon>& member : members_) callers.push_back(member->pid());
+  return WireBytesOf(callers);
+}
+
+absl::StatusOr<int64_t> Cluster::WireBytesOf(const std::vector<pid_t>& callers) const {
   std::vector<std::string> filters;
   for (const std::unique_ptr<Daemon>& member : members_)
     filters.push_back("dst " + member->address());
@@ -206,11 +216,11 @@ absl::StatusOr<int64_t> Cluster::WireBytes() const {
                                                 "--oneline", absl::StrJoin(filters, " or ")}));
   int64_t bytes = 0;
   for (const absl::string_view line : absl::StrSplit(lines, '\n')) {
-    for (const std::unique_ptr<Daemon>& caller : members_) {
-      if (absl::StrContains(line, absl::StrCat("pid=", caller->pid(), ","))) bytes += BytesOf(line);
+    for (const pid_t caller : callers) {
+      if (absl::StrContains(line, absl::StrCat("pid=", caller, ","))) bytes += BytesOf(line);
     }
   }
-  if (bytes == 0) return absl::UnavailableError("ss shows no traffic between the members");
+  if (bytes == 0) return absl::UnavailableError("ss shows no traffic to the members");
   return bytes;
 }
 

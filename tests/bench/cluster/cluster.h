@@ -4,6 +4,8 @@
 #ifndef SLIPSTREAM_TESTS_BENCH_CLUSTER_CLUSTER_H_
 #define SLIPSTREAM_TESTS_BENCH_CLUSTER_CLUSTER_H_
 
+#include <grpcpp/grpcpp.h>
+
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -30,6 +32,7 @@ class Daemon {
     std::string admin_address;
     std::string peers;
     std::vector<std::string> flags;
+    std::shared_ptr<grpc::ChannelCredentials> credentials;
   };
   explicit Daemon(const Options& options) : options_(options) {}
   ~Daemon() { Kill(); }
@@ -77,6 +80,9 @@ class Cluster {
     std::string parent;  // Of a new directory for the data.
     size_t member_count = 3;
     std::vector<std::string> flags;  // Of every daemon, beside the usual ones.
+    std::shared_ptr<grpc::ChannelCredentials> credentials = grpc::InsecureChannelCredentials();
+    // If set, it has the --tls-dir of each member: n0, n1 and so on.
+    std::string certificates = {};
   };
   // Returns when they listen.
   static absl::StatusOr<std::unique_ptr<Cluster>> Launch(const Options& options);
@@ -101,6 +107,8 @@ class Cluster {
   absl::Duration ProcessorTime() const;
   // Returns the bytes that TCP has carried, both ways, on the open connections between members.
   absl::StatusOr<int64_t> WireBytes() const;
+  // The same for the connections that these processes have opened to members.
+  absl::StatusOr<int64_t> WireBytesOf(const std::vector<pid_t>& callers) const;
   // Returns the bytes of the messages alone, since the members have started.
   absl::StatusOr<int64_t> PayloadBytes() const;
 
