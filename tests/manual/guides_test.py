@@ -42,7 +42,7 @@ class GuidesTest(harness.TestCase):
   def test_sessions_outlast_a_site(self):
     node_package.install(self.directory)  # Node.js finds it there from the home of each host.
     self.open_guide("sessions", ["a1", "a2", "b1"])
-    self.start_cluster(non_voter_count=0)
+    self.start_cluster()
 
     install, program, start, log_in = self.steps("Run the application")
     self.assertEqual(install.text, "npm install express express-session ./slipstream-kv-*.tgz\n")
@@ -62,35 +62,38 @@ class GuidesTest(harness.TestCase):
 
   def test_configuration_reaches_every_host(self):
     self.open_guide("configuration", ["n1", "n2", "n3", "web1"])
-    self.start_cluster(non_voter_count=1)
+    self.start_cluster()
+    self.add_edge("Add a host", "web1")
 
     watch, publish, look = self.steps("Keep a file current")
     self.follow(watch)
     self.follow(publish)
-    for host in self.site.hosts.values():
-      eventually(lambda: "app.conf" in host.type("ls /etc"), f"{host.name} has the file")
-    self.assertEqual(self.follow(look), "color = blue\n" * 4)
+    eventually(lambda: "app.conf" in self.site.hosts["web1"].type("ls /etc"), "it has the file")
+    self.assertEqual(self.follow(look), "color = blue\n")
 
     change, restart_and_read = self.steps("Cut a host off")
     self.site.disconnect("web1")
     self.follow(change)
     self.assertEqual(self.follow(restart_and_read).strip(), "color = blue")
     self.site.reconnect()
-    eventually(lambda: self.follow(look) == "color = green\n" * 4, "all files have changed")
+    eventually(lambda: self.follow(look) == "color = green\n", "the file has changed")
     self.assertEqual(self.unread, [])
 
   def test_a_machine_behind_nat_works_offline(self):
     self.open_guide("edge", ["n1", "n2", "n3", "shop1"])
     self.site.put_behind_nat("shop1")
-    self.start_cluster(non_voter_count=1)
+    self.start_cluster()
+    self.add_edge("Add a shop", "shop1")
 
-    publish, sell, collect = self.steps("Work offline")
+    publish, sell, wait, collect = self.steps("Work offline")
     self.follow(publish)
-    self.copy_client_certificate("shop1")
+    self.follow(wait)
     self.site.disconnect("shop1")
-    self.assertEqual(self.follow(sell).splitlines()[0], "3.50")
+    self.assertRegex(self.follow(sell), r"(?s)^3.50.*1 key waits")
     self.assertEqual(self.site.type("slipctl count sale/ -o raw").strip(), "0")
     self.site.reconnect()
+    self.follow(wait)
+    self.site.type("slipctl wait --converged")
     self.assertEqual(self.follow(collect).splitlines()[-1], "sale/shop1/0001\ttea")
     self.assertEqual(self.unread, [])
 
@@ -106,7 +109,7 @@ class GuidesTest(harness.TestCase):
     self.assertEqual(self.unread.pop(0), heading)
     return manual.steps(self.page, heading)
 
-  def start_cluster(self, non_voter_count: int):
+  def start_cluster(self):
     certificates, *settings, start, wait = self.steps("Start the cluster")
     self.follow(certificates)
     for step in settings:
@@ -116,8 +119,14 @@ class GuidesTest(harness.TestCase):
       self.site.copy_to_host(name)
       self.site.hosts[name].type(start.text.replace(f"{self.names[0]}/", f"{name}/"))
     self.follow(wait)
-    roles = ["non-voter"] * non_voter_count + ["voter"] * 3
-    eventually(lambda: self.ready_roles() == roles, "all members are ready")
+    eventually(lambda: self.ready_roles() == ["voter"] * 3, "all members are ready")
+
+  def add_edge(self, heading: str, name: str):
+    allow, settings, start = self.steps(heading)
+    self.follow(allow)
+    self.site.hosts[name].configure(settings.text)
+    self.site.copy_to_host(name)
+    self.assertIn("agrees with the hub", self.follow(start))
 
   def ready_roles(self) -> List[str]:
     members = json.loads(self.site.type("slipctl member list -o json"))["members"]

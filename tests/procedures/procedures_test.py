@@ -47,7 +47,7 @@ PROCEDURES = {
     ("backups", "Restore a lost cluster"): "restore",
     ("operating", "When an alert fires"): "look_from_a_host",
     ("operating", "Replace a node"): "replace_a_node",
-    ("operating", "Add a machine at the edge"): "add_a_machine_at_the_edge",
+    ("operating", "Add a non-voter"): "add_a_non_voter",
     ("operating", "Go on without a majority"): "go_on_without_a_majority",
 }
 TYPED_ELSEWHERE = {
@@ -225,7 +225,7 @@ class ProceduresTest(harness.TestCase):
     self.members.append("n5")
     self.await_roles(n1="voter", n2="voter", n3="voter")
 
-  def add_a_machine_at_the_edge(self, lines):
+  def add_a_non_voter(self, lines):
     self.site.put_behind_nat("n6")
     self.make_certificate("n6")
     without_peers = re.sub(r"(?m)^peers = .*\n", "", self.settings.text)
