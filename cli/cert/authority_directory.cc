@@ -4,6 +4,8 @@
 #include <filesystem>
 #include <system_error>
 
+#include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "base/check.h"
@@ -22,6 +24,14 @@ constexpr absl::string_view kIssuedFolder = "issued";
 
 bool Contains(const std::vector<node::Certificate>& certificates, const node::Certificate& one) {
   return std::find(certificates.begin(), certificates.end(), one) != certificates.end();
+}
+
+// Looks at the bytes alone. To parse the certificates of a thousand edges takes most of a second.
+bool SurelyLacks(const std::filesystem::path& certificate, absl::string_view name) {
+  const std::string pem = node::ReadPemFile(certificate).value_or("");
+  const std::vector<absl::string_view> parts = absl::StrSplit(pem, "-----");
+  std::string der;
+  return parts.size() == 5 && absl::Base64Unescape(parts[2], &der) && !absl::StrContains(der, name);
 }
 
 }  // namespace
@@ -119,21 +129,23 @@ absl::Status AuthorityDirectory::CheckInForce(const node::Certificate& certifica
       "its certificate was made by ", certificate.IssuerInWords(), ", which is not in ", path_));
 }
 
-absl::StatusOr<std::vector<node::Certificate>> AuthorityDirectory::Living(absl::Time now) const {
-  SLIP_ASSIGN_OR_RETURN(std::vector<node::Certificate> issued, Issued());
+absl::StatusOr<std::vector<node::Certificate>> AuthorityDirectory::Living(
+    absl::Time now, absl::string_view name) const {
+  SLIP_ASSIGN_OR_RETURN(std::vector<node::Certificate> issued, Issued(name));
   std::erase_if(issued, [&](const node::Certificate& certificate) {
     return now >= certificate.expires_at() || !CheckInForce(certificate).ok();
   });
   return issued;
 }
 
-absl::StatusOr<std::vector<node::Certificate>> AuthorityDirectory::Issued() const {
+absl::StatusOr<std::vector<node::Certificate>> AuthorityDirectory::Issued(
+    absl::string_view name) const {
   const std::string folder = PathIn(path_, kIssuedFolder);
   std::vector<node::Certificate> issued;
   std::error_code error;
   std::filesystem::directory_iterator entry(folder, error);
   for (; !error && entry != std::filesystem::directory_iterator(); entry.increment(error)) {
-    if (entry->path().extension() != ".crt") continue;
+    if (entry->path().extension() != ".crt" || SurelyLacks(entry->path(), name)) continue;
     SLIP_ASSIGN_OR_RETURN(std::vector<node::Certificate> certificates,
                           ReadCertificates(entry->path().string()));
     issued.push_back(std::move(certificates.front()));

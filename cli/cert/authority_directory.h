@@ -60,8 +60,10 @@ class AuthorityDirectory {
   // FAILED_PRECONDITION unless an authority that is here made `certificate`, and has not revoked
   // it.
   absl::Status CheckInForce(const node::Certificate& certificate) const;
-  // Returns the certificates that are in force and have not ended.
-  absl::StatusOr<std::vector<node::Certificate>> Living(absl::Time now) const;
+  // Returns the certificates that are in force and have not ended. With a `name` it may leave out
+  // those of others, and is much faster.
+  absl::StatusOr<std::vector<node::Certificate>> Living(absl::Time now,
+                                                        absl::string_view name = "") const;
 
   // Revokes the certificate with the serial number `whose`, or all that `whose` has, and returns
   // them. NOT_FOUND if there are none.
@@ -77,8 +79,8 @@ class AuthorityDirectory {
  private:
   explicit AuthorityDirectory(std::string path) : path_(std::move(path)) {}
 
-  // Returns every certificate that was made here.
-  absl::StatusOr<std::vector<node::Certificate>> Issued() const;
+  // Returns every certificate that was made here. `name` as for Living.
+  absl::StatusOr<std::vector<node::Certificate>> Issued(absl::string_view name = "") const;
   // Adds `certificates` to the list of `authority`, which need not have one yet.
   absl::Status AddToList(const node::Authority& authority,
                          const std::vector<node::Certificate>& certificates, absl::Time now);

@@ -27,7 +27,7 @@ void WarnOfOpenPrefixes(const node::Identity& client, std::ostream& error) {
 
 void WarnOfWiderCertificates(const node::Identity& client, const AuthorityDirectory& authority,
                              absl::Time now, std::ostream& error) {
-  const absl::StatusOr<std::vector<node::Certificate>> living = authority.Living(now);
+  const absl::StatusOr<std::vector<node::Certificate>> living = authority.Living(now, client.name);
   if (!living.ok()) {
     error << "slipctl: warning: earlier certificates of " << client.name
           << " may have wider rights: " << living.status().message() << "\n";
