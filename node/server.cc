@@ -165,8 +165,8 @@ absl::Status Server::Open(storage::FileSystem* fs) {
   admin_workers_ = std::make_unique<WorkerPool>(options_.admin_workers);
   watcher_workers_ =
       std::make_unique<WorkerPool>(WorkerPoolOptions{.queued_tasks_max = kWatchersMax});
-  background_workers_ =
-      std::make_unique<WorkerPool>(WorkerPoolOptions{.queued_tasks_max = kBackgroundCallsMax});
+  background_workers_ = std::make_unique<WorkerPool>(
+      WorkerPoolOptions{.queued_tasks_max = kBackgroundCallsMax, .niceness = 10});
   service_ = {
       .replica = replica_.get(), .write_level = options_.write_level, .mirrored = mirrored_};
   fleet_ = std::make_unique<Fleet>(&service_, FleetOptions());

@@ -17,7 +17,7 @@
 namespace slipstream::node {
 namespace {
 
-constexpr absl::Duration kCheckInInterval = absl::Seconds(10);
+constexpr absl::Duration kCheckInInterval = absl::Seconds(30);
 // How often it looks whether there is news for the hub, or the first download is complete.
 constexpr absl::Duration kEdgeLookPeriod = absl::Milliseconds(500);
 

@@ -25,7 +25,7 @@ namespace slipstream::node {
 
 struct FleetOptions {
   size_t edges_max = 10'000;  // That check in at this node.
-  absl::Duration silence_max = absl::Seconds(25);
+  absl::Duration silence_max = absl::Seconds(70);
   absl::Duration sweep_period = absl::Milliseconds(500);
 };
 

@@ -16,9 +16,8 @@ namespace {
 constexpr absl::Duration kRunTimeMax = absl::Hours(24);
 // A stopped download looks again so soon after a change at the hub, which may end its stop.
 constexpr absl::Duration kStoppedLookDelay = absl::Minutes(1);
-// A minute and five, unless the options are those of a test.
-constexpr uint64_t kTicksPerLagCheck = 15;
-constexpr uint64_t kTicksPerRetry = 75;
+// Five minutes, unless the options are those of a test.
+constexpr uint64_t kTicksPerCheck = 75;
 constexpr int kSlownessMax = 16;
 // The time of agreement in the pairing is renewed so often.
 constexpr absl::Duration kAgreementStoreInterval = absl::Minutes(10);
@@ -102,8 +101,8 @@ void MirrorRun::Tick() {
 void MirrorRun::DoChores() {
   const uint64_t stamp = edge_->damage_stamp();
   if (std::exchange(damage_stamp_, stamp) != stamp) dirty().MarkIncomplete();
-  if (++tick_count_ % kTicksPerRetry == 0) copier_->RetrySkipped();
-  if (tick_count_ % kTicksPerLagCheck != 0) return;
+  if (++tick_count_ % kTicksPerCheck != 0) return;
+  copier_->RetrySkipped();
   // This hashes nothing, and fails if the owner's node does not keep up with its cluster.
   MirrorSide& owner = mirrored_.uploads() ? *edge_ : *hub_;
   owner.Digest({}, gossip::Level::kQuorum, callbacks_.OnSuccess([](const RangeDigests&) {}));

@@ -225,7 +225,7 @@ class KvService final : public v1::KvService::CallbackService {
   grpc::ServerUnaryReactor* Digests(grpc::CallbackServerContext* context,
                                     const v1::DigestsRequest* request,
                                     v1::DigestsResponse* response) override {
-    return StartDigests(serving_.background, context, *request, response);
+    return StartDigests(serving_.background, &digest_passes_, context, *request, response);
   }
 
   grpc::ServerWriteReactor<v1::DeleteRangeResponse>* DeleteRange(
@@ -256,6 +256,7 @@ class KvService final : public v1::KvService::CallbackService {
   }
 
   const Serving& serving_;
+  DigestPasses digest_passes_;
 };
 
 }  // namespace

@@ -148,13 +148,15 @@ grpc::ServerUnaryReactor* StartCount(const Serving* serving, grpc::CallbackServe
   });
 }
 
-grpc::ServerUnaryReactor* StartDigests(const Serving* serving, grpc::CallbackServerContext* context,
+grpc::ServerUnaryReactor* StartDigests(const Serving* serving, DigestPasses* passes,
+                                       grpc::CallbackServerContext* context,
                                        const v1::DigestsRequest& request,
                                        v1::DigestsResponse* response) {
   const auto begin = [&](UnaryCall* call) {
     auto parts = PartsOf(request, serving->service->limits());
     if (!parts.ok()) return call->FinishWith(parts.status());
-    StartSteps(*serving, call, DigestRun::Open(&call->consistency(), *std::move(parts)), response);
+    StartSteps(*serving, call, DigestRun::Open(&call->consistency(), *std::move(parts), passes),
+               response);
   };
   return StartKeyCall(*serving, context, Method::kDigests, request, request.SpaceUsedLong(), begin);
 }

@@ -5,6 +5,7 @@
 #include "grpcpp/server_context.h"
 #include "grpcpp/support/server_callback.h"
 #include "node/rpc/serving.h"
+#include "node/service/digest_run.h"
 #include "slipstream/v1/kv.pb.h"
 
 namespace slipstream::node {
@@ -18,7 +19,8 @@ grpc::ServerWriteReactor<v1::ListResponse>* StartList(const Serving* serving,
 // `response` must live until the call ends.
 grpc::ServerUnaryReactor* StartCount(const Serving* serving, grpc::CallbackServerContext* context,
                                      const v1::CountRequest& request, v1::CountResponse* response);
-grpc::ServerUnaryReactor* StartDigests(const Serving* serving, grpc::CallbackServerContext* context,
+grpc::ServerUnaryReactor* StartDigests(const Serving* serving, DigestPasses* passes,
+                                       grpc::CallbackServerContext* context,
                                        const v1::DigestsRequest& request,
                                        v1::DigestsResponse* response);
 

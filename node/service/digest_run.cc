@@ -1,8 +1,10 @@
 #include "node/service/digest_run.h"
 
 #include <algorithm>
+#include <atomic>
 
 #include "absl/strings/str_cat.h"
+#include "absl/types/span.h"
 #include "base/coding.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
@@ -14,6 +16,7 @@ namespace {
 
 // Beginning a list costs about as much as looking at so many entries.
 constexpr size_t kEntriesPerList = 32;
+constexpr size_t kSharedPassesMax = 256;
 
 absl::Status CheckFitForDigests(Replica& replica, const storage::ListRange& range) {
   if (replica.reads_through() || replica.store().floors().is_stale()) {
@@ -22,6 +25,64 @@ absl::Status CheckFitForDigests(Replica& replica, const storage::ListRange& rang
   }
   return CheckKeyIndex(replica, range);
 }
+
+// One pass over the keys of some ranges. Not thread-safe.
+class DigestPass {
+ public:
+  explicit DigestPass(absl::Span<const storage::ListRange> ranges) : ranges_(ranges) {}
+
+  absl::Status Step(const Service& service, size_t visited_max) {
+    const absl::Time now = service.host->Now();
+    for (size_t visited = 0; visited < visited_max && !is_done();) {
+      if (!list_.has_value()) SLIP_RETURN_IF_ERROR(BeginList(*service.replica));
+      const size_t count = std::min(ListBounds().items_max, visited_max - visited);
+      SLIP_ASSIGN_OR_RETURN(const ListPage page,
+                            list_->Next({.items_max = count, .visited_max = count}, now));
+      SLIP_RETURN_IF_ERROR(Hash(page, service.replica->engine(), now));
+      visited += page.is_last ? page.items.size() + kEntriesPerList : count;
+      if (!page.is_last) continue;
+      while (digests_.size() < listed_count_) digests_.push_back(hasher_.Finish());
+      list_.reset();
+    }
+    return absl::OkStatus();
+  }
+
+  bool is_done() const { return digests_.size() == ranges_.size(); }
+  const std::vector<RangeDigest>& digests() const { return digests_; }
+
+ private:
+  // Ranges that adjoin take one list.
+  absl::Status BeginList(Replica& replica) {
+    storage::ListRange whole = ranges_[listed_count_++];
+    for (const storage::ListRange& next : ranges_.subspan(listed_count_)) {
+      if (whole.is_empty() || next.is_empty() || whole.end != next.first) break;
+      whole.end = next.end;
+      ++listed_count_;
+    }
+    SLIP_RETURN_IF_ERROR(CheckFitForDigests(replica, whole));
+    list_.emplace(replica.List({.range = whole, .detail = ListDetail::kKeys}));
+    return absl::OkStatus();
+  }
+
+  absl::Status Hash(const ListPage& page, storage::Engine& engine, absl::Time now) {
+    std::vector<absl::string_view> keys;
+    for (const ListItem& item : page.items) keys.push_back(item.key);
+    SLIP_ASSIGN_OR_RETURN(const auto entries, engine.GetEntries(keys));
+    for (size_t index = 0; index < keys.size(); ++index) {
+      const absl::optional<storage::Entry>& entry = entries[index];
+      if (!entry.has_value() || storage::IsHidden(*entry, now)) continue;
+      while (!ranges_[digests_.size()].Contains(keys[index])) digests_.push_back(hasher_.Finish());
+      hasher_.Add(keys[index], entry->expires_at_ms, entry->value_digest);
+    }
+    return absl::OkStatus();
+  }
+
+  const absl::Span<const storage::ListRange> ranges_;
+  std::vector<RangeDigest> digests_;  // Of the first ranges.
+  size_t listed_count_ = 0;           // The ranges that `list_` or an earlier one covers.
+  absl::optional<ReplicaList> list_;
+  RangeHasher hasher_;
+};
 
 }  // namespace
 
@@ -49,38 +110,78 @@ void RangeHasher::Add(absl::string_view key, uint64_t expires_at_ms,
 
 RangeDigest RangeHasher::Finish() { return {std::exchange(count_, 0), hash_.Finish()}; }
 
+// Passes follow each other, and each run that waits for one takes steps of the current one.
+class DigestPasses::OfRanges {
+ public:
+  explicit OfRanges(std::vector<storage::ListRange> ranges) : ranges_(std::move(ranges)) {}
+
+  const std::vector<storage::ListRange>& ranges() const { return ranges_; }
+  uint64_t next_number() const { return begun_count_ + 1; }
+
+  // Returns the digests once the pass `number`, or a later one, has ended.
+  absl::StatusOr<absl::optional<std::vector<RangeDigest>>> StepTowards(uint64_t number,
+                                                                       const Service& service,
+                                                                       size_t visited_max) {
+    absl::MutexLock lock(&mutex_);  // While the disk works: the others wait for this very step.
+    if (ended_number_ >= number) return digests_;
+    if (!pass_.has_value()) {
+      ++begun_count_;
+      pass_.emplace(ranges_);
+    }
+    const absl::Status status = pass_->Step(service, visited_max);
+    if (status.ok() && !pass_->is_done()) return absl::nullopt;
+    if (status.ok()) {
+      digests_ = pass_->digests();
+      ended_number_ = begun_count_;
+    }
+    pass_.reset();
+    SLIP_RETURN_IF_ERROR(status);
+    return ended_number_ >= number ? absl::make_optional(digests_) : absl::nullopt;
+  }
+
+ private:
+  const std::vector<storage::ListRange> ranges_;
+  std::atomic<uint64_t> begun_count_ = 0;
+  absl::Mutex mutex_;
+  absl::optional<DigestPass> pass_ ABSL_GUARDED_BY(mutex_);
+  uint64_t ended_number_ ABSL_GUARDED_BY(mutex_) = 0;
+  std::vector<RangeDigest> digests_ ABSL_GUARDED_BY(mutex_);
+};
+
+std::shared_ptr<DigestPasses::OfRanges> DigestPasses::Find(
+    const std::vector<storage::ListRange>& ranges) {
+  absl::MutexLock lock(&mutex_);
+  std::erase_if(known_, [](const auto& each) { return each.expired(); });
+  for (const std::weak_ptr<OfRanges>& each : known_) {
+    if (auto passes = each.lock(); passes != nullptr && passes->ranges() == ranges) return passes;
+  }
+  auto passes = std::make_shared<OfRanges>(ranges);
+  if (known_.size() < kSharedPassesMax) known_.push_back(passes);
+  return passes;
+}
+
 absl::StatusOr<DigestRun> DigestRun::Open(const Consistency* consistency,
-                                          std::vector<storage::ListRange> ranges) {
+                                          std::vector<storage::ListRange> ranges,
+                                          DigestPasses* shared) {
   if (ranges.size() > kDigestsMax) {
     return InvalidField("ranges", absl::StrCat("have more than ", kDigestsMax, " parts"));
   }
   for (const storage::ListRange& range : ranges) {
     SLIP_RETURN_IF_ERROR(consistency->client().grants().CheckRange(range, Access::kRead));
   }
-  return DigestRun(&consistency->service(), std::move(ranges));
+  return DigestRun(&consistency->service(), std::move(ranges), shared);
 }
 
 absl::StatusOr<CallStep> DigestRun::Next(size_t visited_max) {
-  Replica& replica = *service_.replica;
-  const absl::Time now = service_.host->Now();
-  for (size_t visited = 0; visited < visited_max && digests_.size() < ranges_.size();) {
-    if (!list_.has_value()) {
-      const storage::ListRange& range = ranges_[digests_.size()];
-      SLIP_RETURN_IF_ERROR(CheckFitForDigests(replica, range));
-      list_.emplace(replica.List({.range = range, .detail = ListDetail::kKeys}));
-    }
-    const size_t count = std::min(ListBounds().items_max, visited_max - visited);
-    SLIP_ASSIGN_OR_RETURN(const ListPage page,
-                          list_->Next({.items_max = count, .visited_max = count}, now));
-    SLIP_RETURN_IF_ERROR(Hash(page, now));
-    visited += page.is_last ? page.items.size() + kEntriesPerList : count;
-    if (!page.is_last) continue;
-    digests_.push_back(hasher_.Finish());
-    list_.reset();
-    if (digests_.size() == ranges_.size()) SLIP_RETURN_IF_ERROR(LookForDamage());
+  if (passes_ == nullptr) {
+    passes_ = shared_ != nullptr ? shared_->Find(ranges_) : DigestPasses().Find(ranges_);
+    pass_number_ = passes_->next_number();
   }
-  return CallStep{.lsn = replica.store().ExposedLsn(),
-                  .is_last = digests_.size() == ranges_.size()};
+  SLIP_ASSIGN_OR_RETURN(const auto digests,
+                        passes_->StepTowards(pass_number_, service_, visited_max));
+  if (digests.has_value()) digests_ = *digests;
+  if (!digests_.empty()) SLIP_RETURN_IF_ERROR(LookForDamage());
+  return CallStep{.lsn = service_.replica->store().ExposedLsn(), .is_last = digests.has_value()};
 }
 
 RangeDigests DigestRun::Result() const {
@@ -99,18 +200,6 @@ absl::Status DigestRun::LookForDamage() {
       return range.Contains(each.key);
     };
     if (each.key.empty() || std::any_of(ranges_.begin(), ranges_.end(), has_it)) has_damage_ = true;
-  }
-  return absl::OkStatus();
-}
-
-absl::Status DigestRun::Hash(const ListPage& page, absl::Time now) {
-  std::vector<absl::string_view> keys;
-  for (const ListItem& item : page.items) keys.push_back(item.key);
-  SLIP_ASSIGN_OR_RETURN(const auto entries, service_.replica->engine().GetEntries(keys));
-  for (size_t index = 0; index < keys.size(); ++index) {
-    const absl::optional<storage::Entry>& entry = entries[index];
-    if (!entry.has_value() || storage::IsHidden(*entry, now)) continue;
-    hasher_.Add(keys[index], entry->expires_at_ms, entry->value_digest);
   }
   return absl::OkStatus();
 }

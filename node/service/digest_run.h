@@ -5,12 +5,15 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <utility>
 #include <vector>
 
+#include "absl/base/thread_annotations.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
 #include "base/digest.h"
@@ -55,13 +58,28 @@ class RangeHasher {
   uint64_t count_ = 0;
 };
 
+// Lets runs with equal ranges share a pass over the keys, as writes share a flush. A run takes only
+// a pass that has begun after it, so no digest is older than its call. Thread-safe.
+class DigestPasses {
+ public:
+  class OfRanges;
+
+  std::shared_ptr<OfRanges> Find(const std::vector<storage::ListRange>& ranges)
+      ABSL_LOCKS_EXCLUDED(mutex_);
+
+ private:
+  absl::Mutex mutex_;
+  std::vector<std::weak_ptr<OfRanges>> known_ ABSL_GUARDED_BY(mutex_);
+};
+
 // Not thread-safe.
 class DigestRun {
  public:
-  // `consistency` must outlive the run. INVALID_ARGUMENT (MESSAGE_INVALID) for more than
-  // kDigestsMax ranges; other errors as Grants::CheckRange.
+  // `consistency` and `shared` must outlive the run. INVALID_ARGUMENT (MESSAGE_INVALID) for more
+  // than kDigestsMax ranges; other errors as Grants::CheckRange.
   static absl::StatusOr<DigestRun> Open(const Consistency* consistency,
-                                        std::vector<storage::ListRange> ranges);
+                                        std::vector<storage::ListRange> ranges,
+                                        DigestPasses* shared = nullptr);
 
   // Looks at some `visited_max` entries at most, and may wait for the disk. Call it after
   // WhenCaughtUp. UNAVAILABLE (KEY_INDEX_MISSING, NODE_STALE); other errors as ReplicaList::Next.
@@ -71,17 +89,17 @@ class DigestRun {
   RangeDigests Result() const;
 
  private:
-  DigestRun(const Service* service, std::vector<storage::ListRange> ranges)
-      : service_(*service), ranges_(std::move(ranges)) {}
+  DigestRun(const Service* service, std::vector<storage::ListRange> ranges, DigestPasses* shared)
+      : service_(*service), ranges_(std::move(ranges)), shared_(shared) {}
 
-  absl::Status Hash(const ListPage& page, absl::Time now);
   absl::Status LookForDamage();
 
   const Service& service_;
   std::vector<storage::ListRange> ranges_;
-  std::vector<RangeDigest> digests_;  // Of the first ranges.
-  absl::optional<ReplicaList> list_;  // Of the next one.
-  RangeHasher hasher_;
+  DigestPasses* shared_;                            // May be null.
+  std::shared_ptr<DigestPasses::OfRanges> passes_;  // From the first step on.
+  uint64_t pass_number_ = 0;                        // Of the first pass that it can take.
+  std::vector<RangeDigest> digests_;
   bool has_damage_ = false;
 };
 

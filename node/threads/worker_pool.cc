@@ -1,5 +1,7 @@
 #include "node/threads/worker_pool.h"
 
+#include <sys/resource.h>
+
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -35,6 +37,9 @@ void WorkerPool::Stop() {
 }
 
 void WorkerPool::Run() {
+  // On Linux this is for the calling thread. Where it is forbidden, the pool works all the same.
+  if (options_.niceness != 0)
+    setpriority(PRIO_PROCESS, 0, getpriority(PRIO_PROCESS, 0) + options_.niceness);
   while (true) {
     Task task;
     {

@@ -17,6 +17,7 @@ namespace slipstream::node {
 struct WorkerPoolOptions {
   size_t thread_count = 2;
   size_t queued_tasks_max = 4096;
+  int niceness = 0;  // Is added to that of its threads, so that others come first.
 };
 
 // Thread-safe.

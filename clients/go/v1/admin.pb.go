@@ -3952,7 +3952,7 @@ type EdgeStatus struct {
 
 	// As in CheckInRequest.
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	// It has checked in during the last 25 seconds, at a member that is up.
+	// It has checked in during the last 70 seconds, at a member that is up.
 	Connected bool `protobuf:"varint,2,opt,name=connected,proto3" json:"connected,omitempty"`
 	// When it has last checked in, in Unix milliseconds. If its hub node has stopped before it, the
 	// time may be up to an hour early. Of a connected edge it is the present.

@@ -41,7 +41,7 @@ type AdminServiceClient interface {
 	CompareMirror(ctx context.Context, in *CompareMirrorRequest, opts ...grpc.CallOption) (*CompareMirrorResponse, error)
 	// At an edge: lets a stopped mirror go on. Returns at once; Status shows how far it is.
 	ResumeMirror(ctx context.Context, in *ResumeMirrorRequest, opts ...grpc.CallOption) (*ResumeMirrorResponse, error)
-	// At a hub: an edge says how its mirrors are. It does so every ten seconds.
+	// At a hub: an edge says how its mirrors are. It does so every 30 seconds.
 	CheckIn(ctx context.Context, in *CheckInRequest, opts ...grpc.CallOption) (*CheckInResponse, error)
 	// At a hub: lists the edges that have checked in at any member.
 	ListEdges(ctx context.Context, in *ListEdgesRequest, opts ...grpc.CallOption) (*ListEdgesResponse, error)
@@ -213,7 +213,7 @@ type AdminServiceServer interface {
 	CompareMirror(context.Context, *CompareMirrorRequest) (*CompareMirrorResponse, error)
 	// At an edge: lets a stopped mirror go on. Returns at once; Status shows how far it is.
 	ResumeMirror(context.Context, *ResumeMirrorRequest) (*ResumeMirrorResponse, error)
-	// At a hub: an edge says how its mirrors are. It does so every ten seconds.
+	// At a hub: an edge says how its mirrors are. It does so every 30 seconds.
 	CheckIn(context.Context, *CheckInRequest) (*CheckInResponse, error)
 	// At a hub: lists the edges that have checked in at any member.
 	ListEdges(context.Context, *ListEdgesRequest) (*ListEdgesResponse, error)

@@ -15,6 +15,12 @@ MaybeContent MemoryKeys::Get(const std::string& key) const {
 }
 
 RangeDigest MemoryKeys::Digest(const storage::ListRange& range) const {
+  const auto own = held_.lower_bound(range.first);
+  if (base_ != nullptr && (own == held_.end() || !range.Contains(own->first))) {
+    const auto [known, is_new] = base_->digests_.try_emplace({range.first, range.end});
+    if (is_new) known->second = base_->Digest(range);
+    return known->second;
+  }
   RangeHasher hasher;
   Visit(range, [&hasher](const std::string& key, const Held& held) {
     hasher.Add(key, held.content->expires_at_ms, held.digest);

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
@@ -36,6 +37,8 @@ class MemoryKeys {
 
   const MemoryKeys* base_ = nullptr;
   std::map<std::string, Held> held_;
+  // Of ranges in which those that have this base are like it. One process can then be many edges.
+  mutable std::map<std::pair<std::string, absl::optional<std::string>>, RangeDigest> digests_;
 };
 
 // It answers at once, checks no condition, and its watch tells of no change. Not thread-safe.

@@ -248,17 +248,19 @@ absl::Status MeasureThousandEdges(Bench& bench) {
   for (size_t left = bench.Scaled(1000); left > 0; --left) SLIP_RETURN_IF_ERROR(crowd.AddEdge(hub));
   SLIP_RETURN_IF_ERROR(crowd.AwaitAll({}, ""));
 
-  const absl::Time begin = absl::Now();
-  SLIP_RETURN_IF_ERROR(hub.Put(ConfigKey(0), "changed"));
-  SLIP_RETURN_IF_ERROR(crowd.AwaitAll({ConfigKey(0)}, "changed"));
-  const double seconds = SecondsFrom(begin);
-
   const absl::Duration idle_time = absl::Seconds(bench.Scaled(30));
   StandBy(idle_time / 10);
   const absl::Duration spent = hub.cluster().ProcessorTime();
   StandBy(idle_time);
   const double percent = 100 * absl::FDivDuration(hub.cluster().ProcessorTime() - spent, idle_time);
   const double mebibytes = HubMebibytes(hub);
+  SLIP_RETURN_IF_ERROR(MeasureReconnection(bench, hub, crowd));
+
+  const absl::Time begin = absl::Now();
+  SLIP_RETURN_IF_ERROR(hub.Put(ConfigKey(0), "changed"));
+  SLIP_RETURN_IF_ERROR(crowd.AwaitAll({ConfigKey(0)}, "changed"));
+  const double seconds = SecondsFrom(begin);
+
   Report& report = bench.report();
   report.Add({.workload = "thousand_edges"}, {{"change_seconds", seconds},
                                               {"idle_cpu_percent", percent},
@@ -267,7 +269,7 @@ absl::Status MeasureThousandEdges(Bench& bench) {
   report.Add(AtMost(2, "thousand_edges: seconds until all have a change"), seconds);
   report.Add(AtMost(10, "thousand_edges: % of a core at the idle hub"), percent);
   report.Add(AtMost(250, "thousand_edges: MiB of the idle hub"), mebibytes);
-  return MeasureReconnection(bench, hub, crowd);
+  return absl::OkStatus();
 }
 
 absl::Status MeasureMirrorComparison(Bench& bench) {

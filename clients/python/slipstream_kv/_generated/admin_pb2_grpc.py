@@ -158,7 +158,7 @@ class AdminServiceServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def CheckIn(self, request, context):
-        """At a hub: an edge says how its mirrors are. It does so every ten seconds.
+        """At a hub: an edge says how its mirrors are. It does so every 30 seconds.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
