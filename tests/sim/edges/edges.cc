@@ -205,12 +205,28 @@ class EdgesRun {
     if (way_.cut_off.erase(edge) == 0) way_.cut_off.insert(edge);
   }
 
+  void CutBothWays(size_t one, size_t other) {
+    world_.network.Cut(one, other);
+    world_.network.Cut(other, one);
+  }
+
   // Each of the two still has a majority, and lags behind the other.
   void CutHubNodes() {
     world_.network.MendAll();
     const size_t one = rng_.Below(3);
-    world_.network.Cut(one, (one + 1) % 3);
-    world_.network.Cut((one + 1) % 3, one);
+    CutBothWays(one, (one + 1) % 3);
+    if (way_.nodes.size() == 3 && write_count_ % 2 == 0) DieWithLoneWrite(*hosts_[one]);
+  }
+
+  // Its edges go on at nodes that have only the write before.
+  void DieWithLoneWrite(NodeHost& node) {
+    for (const bool is_alone : {false, true}) {
+      if (is_alone) CutBothWays(node.index(), (node.index() + 2) % 3);
+      if (node.is_up()) Put(node, absl::StrCat(kDown, 0), {absl::StrCat(++write_count_)});
+      RunFor(kSettleStep);
+    }
+    node.Crash(Death::kKill);
+    RunFor(3 * options_.silence_max);
   }
 
   void Misdirect() { way_.stand_in = way_.stand_in == nullptr ? hosts_[kStandIn].get() : nullptr; }
