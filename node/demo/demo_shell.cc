@@ -154,7 +154,7 @@ const std::vector<DemoShell::Command>& DemoShell::Commands() {
       {"delete", "KEY", "delete a key, through n1 or as above", &DemoShell::Delete},
       {"root", "", "compare the copies by their hashes", &DemoShell::Root},
       {"partition", "n1 | n2,n3", "cut the links between these parts", &DemoShell::Partition},
-      {"add", "edge", "start an edge, which downloads config/ and uploads shop/",
+      {"add", "edge", "start an edge: it downloads config/ and uploads shop/",
        &DemoShell::AddEdge},
       {"cut", "edge", "cut it off; \"edge put shop/1 tea\" still works", &DemoShell::CutEdge},
       {"heal", "", "mend all links, and wait until the copies agree", &DemoShell::Heal},
