@@ -248,7 +248,8 @@ class QueriesTest(harness.TestCase):
       suffixes = ("_bucket", "_sum", "_count") if kind == "histogram" else ("",)
       given.update(name + suffix for suffix in suffixes)
     labels = collections.defaultdict(set)
-    for sample in metrics(node):
+    edge = self.daemon("edge", flags=(ADMIN, f"--hub={node.endpoint}", "--upload=e/"))
+    for sample in [*metrics(node), *metrics(edge.start())]:
       name, _, rest = sample.partition("{")
       labels[name].update(re.findall(r'(\w+)="', rest))
     with open(self.RULES, encoding="utf-8") as file:
