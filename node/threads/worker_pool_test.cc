@@ -44,6 +44,7 @@ TEST(WorkerPoolTest, BoundsWhatWaits) {
   EXPECT_THAT(status, StatusIs(absl::StatusCode::kResourceExhausted));
   EXPECT_EQ(base::ReasonOf(status), base::kReasonTooBusy);
   go_on.Notify();
+  pool.Stop();  // Its task uses `go_on` until then.
 }
 
 TEST(WorkerPoolTest, StopRunsWhatWaitsAndRefusesMore) {
