@@ -28,7 +28,9 @@ using AsyncAdmin = class v1::AdminService::Stub::async;
 
 constexpr absl::Duration kHubCallTimeout = absl::Minutes(10);
 constexpr int kHubConnectTimeoutMs = 8000;
-constexpr int kHubKeepaliveMs = 30'000;
+// A watch notices a dead connection sooner. Pings are rare, as the hub answers those of all edges.
+constexpr int kHubKeepaliveMs = 120'000;
+constexpr int kHubKeepaliveTimeoutMs = 30'000;
 
 std::shared_ptr<grpc::Channel> OpenHubChannel(const std::string& endpoint,
                                               const PeerSecurity* tls) {
@@ -40,7 +42,7 @@ std::shared_ptr<grpc::Channel> OpenHubChannel(const std::string& endpoint,
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
   // Once a connection has reached its greatest age, calls take another than the watch.
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, kHubKeepaliveMs);
-  arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kHubKeepaliveMs);
+  arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kHubKeepaliveTimeoutMs);
   arguments.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
   // Else each sign of life of a watch is answered by a ping. A fixed window does as well.
   arguments.SetInt(GRPC_ARG_HTTP2_BDP_PROBE, 0);
