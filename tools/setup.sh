@@ -22,8 +22,8 @@ esac
 # headers is an input of every object: to add them later would throw the first build away.
 libraries=(
   libabsl-dev libbenchmark-dev libcli11-dev libevent-dev libgmock-dev libgrpc++-dev libgtest-dev
-  libisal-dev liblz4-dev libprotobuf-dev libspdlog-dev libssl-dev libtomlplusplus-dev liburing-dev
-  libzstd-dev nlohmann-json3-dev
+  libhiredis-dev libisal-dev liblua5.1-0-dev liblz4-dev libprotobuf-dev libspdlog-dev libssl-dev
+  libtomlplusplus-dev liburing-dev libzstd-dev nlohmann-json3-dev
 )
 packages=(
   bazel-bootstrap bazel-rules-java bazel-rules-proto binutils clang dpkg-dev g++ git lld pkgconf
@@ -59,6 +59,11 @@ if $for_all; then
   packages+=(python3-gevent python3-pip)
   # What tests/sessions runs Django under.
   packages+=(gunicorn)
+  # What it reaches the Redis port with.
+  packages+=(
+    haproxy php-cli php-illuminate-redis php-redis python3-django-redis python3-flask-session
+    ruby-activesupport ruby-redis
+  )
   # What the Go library is generated, built and tested with.
   packages+=(
     golang-github-golang-protobuf-1-5-dev golang-go golang-google-grpc-dev protoc-gen-go
@@ -95,8 +100,9 @@ install_debian_packages() {
   fi
   apt-get update
   DEBIAN_FRONTEND=noninteractive without_starting_services "${install[@]}"
-  # Only its program is wanted: the next boot is not to start it either.
+  # Only their programs are wanted: the next boot is not to start them either.
   [[ " ${missing[*]} " != *" etcd-server "* ]] || systemctl disable etcd.service
+  [[ " ${missing[*]} " != *" haproxy "* ]] || systemctl disable haproxy.service
 }
 
 # promtool checks the metrics. Its package would start a server and bring along that server's pages,

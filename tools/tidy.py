@@ -59,7 +59,7 @@ BANS = [
     Ban(r"\b(SleepFor|sleep_for|sleep_until|u?sleep|nanosleep)\(", "wait for the event itself",
         where=TESTS),
     # Abseil's timed waits, and deadlines of that clock, come late when the clock is set back.
-    Ban(r"\b\w+With(Timeout|Deadline)\(|\bwait_(for|until)\(|\bset_deadline\(absl::",
+    Ban(r"\b[A-Z]\w*With(Timeout|Deadline)\(|\bwait_(for|until)\(|\bset_deadline\(absl::",
         "wait by the steady clock: node/threads/steady_condition.h", where=PROGRAMS_BUT_TESTS,
         allowed=frozenset({"node/threads/steady_condition.cc"})),
     # These return a share in what another thread replaces. A temporary gives it up too early.
@@ -88,7 +88,7 @@ INCLUDES = [
     Include(r"openssl/|isa-l", "use base/digest.h or base/crc32c.h", only_in=r"(base|node)/"),
     Include(r"(zstd|lz4)", "storage compresses, behind its own interface", only_in=r"storage/"),
     Include(r"liburing", "storage reads, behind its own interface", only_in=r"storage/"),
-    Include(r"event2/", "use node/http/http_server.h", only_in=r"node/http/"),
+    Include(r"event2/", "use node/http/http_server.h", only_in=r"node/(http|redis/port)/"),
     Include(r"(leveldb/|lmdb\.h|tkrzw_)", "only to be compared with",
             only_in=r"tests/bench/engine/"),
 ]
