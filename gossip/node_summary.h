@@ -48,6 +48,7 @@ struct NodeSummary {
   // The nodes that it audits, or is about to audit again.
   std::vector<NodeId> repairs_with;
   MachineNames machine = {};
+  uint32_t redis_rules_crc = 0;  // Only reported, so that rules which differ are noticed; 0: none.
 };
 
 }  // namespace slipstream::gossip

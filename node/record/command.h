@@ -43,6 +43,8 @@ struct Command {
   bool must_exist = false;                  // Whether an increment refuses an absent key.
   std::vector<Condition> conditions = {};   // For a put, a delete or a compare.
 
+  // For a put, beside `ttl` and before it. A leader older than 0.4.0 goes by `ttl`.
+  uint64_t expires_at_ms = 0;
   // The remaining fields are for level SERIAL.
   gossip::Token token = {};
   absl::Duration timeout = {};

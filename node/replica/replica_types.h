@@ -53,6 +53,7 @@ struct Outbox {
 struct ReplicaOptions {
   std::string name;              // For people; need not be unique.
   gossip::MachineNames machine;  // Its `node` is `name`, or empty.
+  uint32_t redis_rules_crc = 0;  // For NodeSummary.
   // The list of --peers at the start, each endpoint once; Replica::SetPeers changes it. This node's
   // own may be among them. What follows from the list: docs/members.md.
   std::vector<std::string> peers;

@@ -225,6 +225,7 @@ ExchangeRootsResponse RootExchange::Describe(Purpose purpose) const {
     }
   }
   own.responder.machine = state_.options.machine;
+  own.responder.redis_rules_crc = state_.options.redis_rules_crc;
   own.responder.repairs_with = state_.view.Get()->repairs_with;
   return own;
 }

@@ -55,6 +55,7 @@ v1::NodeSummary SummaryToProto(NodeSummary summary) {
   message.set_cluster_name(std::move(summary.cluster_name));
   message.set_cluster_id(summary.cluster_id);
   message.set_certificate_name(std::move(summary.machine.certificate));
+  message.set_redis_rules_crc(summary.redis_rules_crc);
   message.set_is_name_given(!summary.machine.node.empty());
   message.set_clock_ms(summary.clock_ms);
   for (const uint64_t node_id : summary.repairs_with) message.add_repairs_with(node_id);
@@ -85,6 +86,7 @@ absl::StatusOr<NodeSummary> SummaryFromProto(v1::NodeSummary message) {
   summary.node_id = message.node_id();
   summary.actor = base::ActorId{message.actor()};
   summary.name = std::move(*message.mutable_name());
+  summary.redis_rules_crc = message.redis_rules_crc();
   summary.machine = {message.certificate_name(), message.is_name_given() ? summary.name : ""};
   summary.key_count = message.key_count();
   summary.expired_count = std::min(message.expired_count(), message.key_count());

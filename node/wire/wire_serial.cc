@@ -52,6 +52,7 @@ void Describe(Command command, v1::Command& message) {
   message.set_key(std::move(command.key));
   message.set_value(std::move(command.value));
   message.set_ttl_ns(absl::ToInt64Nanoseconds(command.ttl.value_or(absl::ZeroDuration())));
+  message.set_expires_at_ms(command.expires_at_ms);
   message.set_by(command.by);
   message.set_must_exist(command.must_exist);
   for (Condition& each : command.conditions)
@@ -70,6 +71,7 @@ absl::StatusOr<Command> CommandFromProto(v1::Command& message) {
                   .value = std::move(*message.mutable_value()),
                   .by = message.by(),
                   .must_exist = message.must_exist(),
+                  .expires_at_ms = message.expires_at_ms(),
                   .timeout = absl::Milliseconds(message.timeout_ms()),
                   .hop_count = message.hop_count()};
   if (message.ttl_ns() > std::numeric_limits<int64_t>::max()) {
