@@ -132,9 +132,8 @@ class Attempt {
       verdict = service_.Transact(preconditions, {}, now_, &lsn).status();
     } else {
       const absl::StatusOr<Effect> written =
-          Write(preconditions, command_.kind == Kind::kPut
-                                   ? Put(command_.value, ExpiryOf(command_.ttl, now_))
-                                   : Delete());
+          Write(preconditions,
+                command_.kind == Kind::kPut ? Put(command_.value, ExpiryOfPut()) : Delete());
       if (written.ok()) return written;
       verdict = written.status();
     }
@@ -176,6 +175,10 @@ class Attempt {
                              .version = written.versions.front(),
                              .expires_at_ms = mutation.expires_at_ms},
                   .lsn = lsn};
+  }
+
+  uint64_t ExpiryOfPut() const {
+    return command_.expires_at_ms != 0 ? command_.expires_at_ms : ExpiryOf(command_.ttl, now_);
   }
 
   storage::Precondition Unchanged() const {
@@ -234,7 +237,9 @@ absl::StatusOr<Command> CommandOf(absl::Span<const storage::Precondition> precon
 }
 
 absl::Status CheckCommand(const Command& command, const storage::Limits& limits) {
-  SLIP_RETURN_IF_ERROR(CheckOperation({.key = command.key, .value = command.value}, limits));
+  SLIP_RETURN_IF_ERROR(CheckOperation(
+      {.key = command.key, .value = command.value, .expires_at_ms = command.expires_at_ms},
+      limits));
   SLIP_RETURN_IF_ERROR(CheckOperationCount(command.conditions.size(), limits));
   if (command.ttl.has_value()) SLIP_RETURN_IF_ERROR(CheckTtl(*command.ttl));
   if (command.MessageBytes() <= kCommandBytesMax) return absl::OkStatus();

@@ -51,6 +51,7 @@ class GroupRun {
   // As Consistency::WhenReached, for these results. If `then` is told OUTCOME_UNKNOWN, that is the
   // outcome of each operation in written(), and the others stand.
   void WhenReached(Then then) { consistency_.WhenReached(lsn_, std::move(then)); }
+  storage::Lsn lsn() const { return lsn_; }
   // The indexes of the operations that wrote.
   const std::vector<size_t>& written() const { return written_; }
 

@@ -1,0 +1,131 @@
+#include "node/service/update.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "base/error_reason.h"
+#include "base/status_macros.h"
+#include "node/service/operation.h"
+
+namespace slipstream::node {
+namespace {
+
+constexpr size_t kQuickUpdateBytesMax = 64 << 10;
+constexpr size_t kUpdateBytesMax = 64 << 20;
+
+}  // namespace
+
+Update::Update(const Service* service, Source source, Majority majority)
+    : service_(*service), source_(source), majority_(majority), now_(service->host->Now()) {}
+
+const storage::ReadResult& Update::Read(absl::string_view key) {
+  if (!keys_.contains(key)) Give(key, Fetch(key));
+  return keys_.find(key)->second.state;
+}
+
+void Update::Put(absl::string_view key, std::string value, uint64_t expires_at_ms) {
+  Fail(CheckOperation({.key = key, .value = value, .expires_at_ms = expires_at_ms}, limits()));
+  storage::ReadResult& state = Written(key).state;
+  if (is_in_vain()) return;
+  bytes_ -= state.value.size();
+  CountBytes(value.size());
+  state.found = true;
+  state.value = std::move(value);
+  state.expires_at_ms = expires_at_ms;
+}
+
+void Update::Delete(absl::string_view key) {
+  Put(key, "", 0);
+  keys_.find(key)->second.state.found = false;
+}
+
+void Update::PreferMajorityRead() {
+  RequireSnapshot();
+  if (majority_ == Majority::kNotAsked && service_.replica->has_peers()) lacks_read_ = true;
+}
+
+void Update::Give(absl::string_view key, storage::ReadResult read) {
+  using Is = storage::Precondition::Kind;
+  CountBytes(key.size() + read.value.size());
+  if (!read.found) read.expires_at_ms = 0;
+  // A serial read leaves a tombstone for an expired value. That shows a key which came and went.
+  const bool is_tombstone = source_ == Source::kGiven && read.version.hlc != 0;
+  const Is unchanged = read.found || is_tombstone ? Is::kVersion : Is::kAbsent;
+  keys_.emplace(key, Key{.state = std::move(read), .unchanged = unchanged});
+}
+
+void Update::VisitVersions(absl::FunctionRef<void(const base::Version&)> visit) const {
+  for (const auto& [name, key] : keys_) visit(key.state.version);
+}
+
+absl::StatusOr<storage::WriteResult> Update::Commit() const {
+  storage::Lsn lsn = 0;
+  if (!has_written() && (!needs_snapshot_ || keys_.size() < 2)) {
+    for (const auto& [name, key] : keys_) lsn = std::max(lsn, key.state.lsn);
+    return storage::WriteResult{.lsn = lsn};
+  }
+  std::vector<storage::Precondition> preconditions;
+  std::vector<storage::Mutation> mutations(write_count_);
+  for (const auto& [name, key] : keys_) {
+    if (key.unchanged.has_value())
+      preconditions.push_back({*key.unchanged, name, key.state.version});
+    if (key.write_number == 0) continue;
+    using Kind = storage::Mutation::Kind;
+    mutations[key.write_number - 1] = {key.state.found ? Kind::kPut : Kind::kDelete, name,
+                                       key.state.value, key.state.expires_at_ms};
+  }
+  SLIP_ASSIGN_OR_RETURN(storage::WriteResult result,
+                        service_.Transact(preconditions, mutations, now_, &lsn));
+  result.lsn = lsn;
+  return result;
+}
+
+Command Update::AsCommand() const {
+  SLIP_CHECK(keys_.size() == 1);
+  const auto& [name, key] = *keys_.begin();
+  Command command{.kind = key.state.found ? Command::Kind::kPut : Command::Kind::kDelete,
+                  .key = name,
+                  .value = key.state.value};
+  if (key.unchanged.has_value()) command.conditions.push_back({*key.unchanged, key.state.version});
+  const uint64_t expires_at_ms = key.state.expires_at_ms;
+  if (expires_at_ms == 0) return command;
+  const absl::Duration left = absl::FromUnixMillis(static_cast<int64_t>(expires_at_ms)) - now_;
+  command.ttl = std::clamp(left, absl::Milliseconds(1), kTtlMax);
+  if (expires_at_ms != relative_expiry_ms_ || left > kTtlMax) command.expires_at_ms = expires_at_ms;
+  return command;
+}
+
+storage::ReadResult Update::Fetch(absl::string_view key) {
+  if (is_in_vain()) return {};
+  if (source_ == Source::kDisk) {
+    absl::StatusOr<storage::ReadResult> read = service_.replica->Get(key, now_);
+    Fail(read.status());
+    return std::move(read).value_or(storage::ReadResult());
+  }
+  if (source_ == Source::kMemory) {
+    if (auto known = service_.replica->GetInMemory(key, now_)) return *std::move(known);
+  }
+  lacks_read_ = true;
+  return {};
+}
+
+Update::Key& Update::Written(absl::string_view key) {
+  const auto [place, is_new] = keys_.try_emplace(std::string(key));
+  if (is_new) CountBytes(key.size());
+  if (place->second.write_number == 0) place->second.write_number = ++write_count_;
+  return place->second;
+}
+
+void Update::CountBytes(size_t bytes) {
+  bytes_ += bytes;
+  if (source_ == Source::kMemory && bytes_ > kQuickUpdateBytesMax) lacks_read_ = true;
+  if (bytes_ <= kUpdateBytesMax) return;
+  Fail(base::WithReason(absl::InvalidArgumentError(absl::StrCat("its keys and values take over ",
+                                                                kUpdateBytesMax, " bytes")),
+                        base::kReasonTransactionSize));
+}
+
+}  // namespace slipstream::node

@@ -1,0 +1,48 @@
+// The attempts of an Update, until one commits.
+//
+// The waits for the disk and for the level are the caller's, so that a pipeline shares them. So is
+// the check of grants, as only the caller knows which records belong to a key.
+#ifndef SLIPSTREAM_NODE_SERVICE_UPDATE_RUN_H_
+#define SLIPSTREAM_NODE_SERVICE_UPDATE_RUN_H_
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "absl/types/optional.h"
+#include "node/service/consistency.h"
+#include "node/service/host.h"
+#include "node/service/update.h"
+
+namespace slipstream::node {
+
+struct UpdateRequest {
+  std::vector<std::string> keys;  // All that it may read. One at the level SERIAL.
+  std::function<void(Update&)> attempt;
+  std::function<void(Then)> run_on_worker = {};  // If empty, attempts run on a reader.
+  absl::Time deadline;                           // No attempt begins later.
+};
+
+// The answer waits for Consistency::WhenReached(lsn).
+struct UpdateResult {
+  storage::Lsn lsn = 0;
+  bool has_written = false;  // At this node. A leader has waited for all that it takes.
+  // It has found its work done, perhaps by a write whose outcome was unknown. So what it has read
+  // must reach the level, and the answer waits for Consistency::WhenTokenReached instead.
+  bool adopts_reads = false;
+};
+
+// Makes one attempt that does not wait. If it returns nothing, it has written nothing, and the
+// update needs ServeUpdate.
+absl::optional<absl::StatusOr<UpdateResult>> TryUpdateAtOnce(
+    Consistency& consistency, absl::FunctionRef<void(Update&)> attempt);
+
+// Runs `done` as the calls of key_calls.h do. RESOURCE_EXHAUSTED (TOO_BUSY) after the deadline.
+void ServeUpdate(Consistency& consistency, UpdateRequest request, Done<UpdateResult> done);
+
+}  // namespace slipstream::node
+
+#endif  // SLIPSTREAM_NODE_SERVICE_UPDATE_RUN_H_
