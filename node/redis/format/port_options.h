@@ -1,0 +1,21 @@
+// What the flags --redis-* say.
+#ifndef SLIPSTREAM_NODE_REDIS_FORMAT_PORT_OPTIONS_H_
+#define SLIPSTREAM_NODE_REDIS_FORMAT_PORT_OPTIONS_H_
+
+#include <string>
+
+#include "node/redis/format/key_rules.h"
+#include "node/sockets/endpoint.h"
+
+namespace slipstream::node::redis {
+
+struct PortOptions {
+  Endpoint listen;
+  KeyRules rules;
+  std::string users_path = {};  // Empty: there are no passwords.
+  bool runs_scripts = false;
+};
+
+}  // namespace slipstream::node::redis
+
+#endif  // SLIPSTREAM_NODE_REDIS_FORMAT_PORT_OPTIONS_H_
