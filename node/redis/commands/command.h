@@ -1,0 +1,130 @@
+// The table of the commands, and what one works with. Start reading this folder here.
+//
+// A command is a function from a Call to its writes and its reply. It may be run several times, of
+// which only the last counts.
+#ifndef SLIPSTREAM_NODE_REDIS_COMMANDS_COMMAND_H_
+#define SLIPSTREAM_NODE_REDIS_COMMANDS_COMMAND_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "absl/container/flat_hash_map.h"
+#include "absl/container/inlined_vector.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/match.h"
+#include "absl/strings/string_view.h"
+#include "absl/time/time.h"
+#include "absl/types/optional.h"
+#include "absl/types/span.h"
+#include "node/redis/commands/keyspace.h"
+#include "node/redis/format/resp.h"
+#include "node/redis/format/users.h"
+#include "node/redis/lua/script_cache.h"
+#include "node/service/service.h"
+
+namespace slipstream::node::redis {
+
+// Whose commands these are. Clients choose theirs by it.
+inline constexpr absl::string_view kRedisVersion = "7.0.15";
+
+// What the node tells of its port.
+struct PortFigures {
+  uint16_t port = 0;
+  absl::Duration uptime = {};
+  uint64_t connection_count = 0;
+  uint64_t accepted_count = 0;
+  uint64_t command_count = 0;
+  uint64_t error_count = 0;
+};
+
+// What all connections share. Thread-safe. The parts must outlive them.
+struct Shared {
+  const Service* service = nullptr;
+  const KeyRules* rules = nullptr;
+  ScriptCache* scripts = nullptr;                       // Null if scripts are off.
+  std::function<std::shared_ptr<const Users>()> users;  // Returns null without a users file.
+  std::function<PortFigures()> figures;
+};
+
+// What a connection has said about itself.
+struct ClientState {
+  int64_t id = 0;
+  std::string host = {};
+  Protocol protocol = Protocol::kResp2;
+  int64_t database = 0;
+  std::string name = {};
+  std::string library_name = {};
+  std::string library_version = {};
+  absl::optional<User> user = {};  // None: it has yet to log in. Without a password, no digest.
+  bool has_quit = false;
+};
+
+struct Call {
+  // Returns whether the word at `index` is `name`, in whatever case.
+  bool Is(size_t index, absl::string_view name) const {
+    return index < words.size() && absl::EqualsIgnoreCase(words[index], name);
+  }
+  absl::string_view key() const { return words[1]; }
+
+  Words words;
+  Reply& reply;
+  Keyspace& keys;
+  ClientState& client;  // Only the routes kLogin and kClient change it.
+  const Shared& shared;
+};
+
+// How a command is run. The first three may stand in MULTI, and the first two in a script.
+enum class Route : uint8_t {
+  kUpdate,
+  kEachKey,  // One update if that can be; else several, whose replies are joined.
+  kScript,   // An update on a thread for scripts.
+  kLogin,    // At once, even for a stranger.
+  kClient,   // At once.
+  // These have no function. A conversation runs them itself.
+  kWalk,
+  kMulti,
+  kExec,
+  kDiscard,
+  kWatch,
+};
+
+// Which words are keys.
+enum class KeyWords : uint8_t { kNone, kFirst, kSecond, kTwo, kAll, kPairs, kCounted };
+
+struct CommandSpec {
+  absl::string_view name;
+  int arity;                         // The number of words. If it is negative, the least number.
+  absl::Status (*run)(const Call&);  // After an error it has written nothing.
+  Access access = Access::kRead;
+  KeyWords key_words = KeyWords::kFirst;
+  Route route = Route::kUpdate;
+};
+
+// The families, each in a file of its own.
+absl::Span<const CommandSpec> ConnectionCommands();
+absl::Span<const CommandSpec> ExpiryCommands();
+absl::Span<const CommandSpec> HashCommands();
+absl::Span<const CommandSpec> KeyCommands();
+absl::Span<const CommandSpec> ScriptCommands();
+absl::Span<const CommandSpec> ServerCommands();
+absl::Span<const CommandSpec> SetCommands();
+absl::Span<const CommandSpec> StringCommands();
+
+// All of them, by their names in lower case.
+const absl::flat_hash_map<absl::string_view, const CommandSpec*>& CommandTable();
+
+// Refuses a command that is not there, or has a wrong number of words. `words` is not empty.
+absl::StatusOr<const CommandSpec*> FindCommand(Words words);
+
+// Returns the names of the keys among `words`.
+absl::InlinedVector<absl::string_view, 2> KeyNamesOf(const CommandSpec& spec, Words words);
+
+absl::Status UnknownSubcommandError(const Call& call);
+
+}  // namespace slipstream::node::redis
+
+#endif  // SLIPSTREAM_NODE_REDIS_COMMANDS_COMMAND_H_

@@ -1,0 +1,113 @@
+// The commands for hashes.
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "absl/types/optional.h"
+#include "absl/types/span.h"
+#include "base/status_macros.h"
+#include "node/redis/commands/collections.h"
+#include "node/redis/commands/command.h"
+#include "node/redis/commands/errors.h"
+
+namespace slipstream::node::redis {
+namespace {
+
+absl::StatusOr<Collection> FindHash(const Call& call) {
+  return call.keys.FindCollection(call.key(), Type::kHash);
+}
+
+absl::optional<absl::string_view> FieldOf(const Collection& hash, absl::string_view field) {
+  const auto found = hash.find(field);
+  return found == hash.end() ? absl::nullopt : absl::make_optional(found->second);
+}
+
+absl::Status HSet(const Call& call) {
+  if (call.words.size() % 2 != 0) return ArityError(call.words[0]);
+  SLIP_ASSIGN_OR_RETURN(Collection hash, FindHash(call));
+  const size_t old_count = hash.size();
+  for (size_t index = 2; index < call.words.size(); index += 2)
+    hash[call.words[index]] = call.words[index + 1];
+  call.keys.PutCollection(call.key(), Type::kHash, hash);
+  call.Is(0, "hmset") ? call.reply.Ok() : call.reply.Integer(hash.size() - old_count);
+  return absl::OkStatus();
+}
+
+absl::Status HSetNx(const Call& call) {
+  SLIP_ASSIGN_OR_RETURN(Collection hash, FindHash(call));
+  const bool is_new = hash.emplace(call.words[2], call.words[3]).second;
+  if (is_new) call.keys.PutCollection(call.key(), Type::kHash, hash);
+  call.reply.Integer(is_new);
+  return absl::OkStatus();
+}
+
+absl::Status HGet(const Call& call) {
+  SLIP_ASSIGN_OR_RETURN(const Collection hash, FindHash(call));
+  for (const absl::string_view field : call.words.subspan(2))
+    call.reply.BulkOrNull(FieldOf(hash, field));
+  return absl::OkStatus();
+}
+
+absl::Status HMGet(const Call& call) {
+  call.reply.Array(call.words.size() - 2);
+  return HGet(call);
+}
+
+absl::Status HStrLen(const Call& call) {
+  SLIP_ASSIGN_OR_RETURN(const Collection hash, FindHash(call));
+  call.reply.Integer(FieldOf(hash, call.words[2]).value_or("").size());
+  return absl::OkStatus();
+}
+
+absl::Status HGetAll(const Call& call) {
+  SLIP_ASSIGN_OR_RETURN(const Collection hash, FindHash(call));
+  const bool has_fields = !call.Is(0, "hvals");
+  const bool has_values = !call.Is(0, "hkeys");
+  has_fields&& has_values ? call.reply.Map(hash.size()) : call.reply.Array(hash.size());
+  for (const auto& [field, value] : hash) {
+    if (has_fields) call.reply.Bulk(field);
+    if (has_values) call.reply.Bulk(value);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status HIncrBy(const Call& call) {
+  SLIP_ASSIGN_OR_RETURN(const int64_t by, IntegerOf(call.words[3]));
+  SLIP_ASSIGN_OR_RETURN(Collection hash, FindHash(call));
+  const absl::optional<int64_t> number = ParseInteger(FieldOf(hash, call.words[2]).value_or("0"));
+  if (!number.has_value()) return Error("ERR hash value is not an integer");
+  SLIP_ASSIGN_OR_RETURN(const int64_t sum, SumOf(*number, by));
+  const std::string text = absl::StrCat(sum);
+  hash[call.words[2]] = text;
+  call.keys.PutCollection(call.key(), Type::kHash, hash);
+  call.reply.Integer(sum);
+  return absl::OkStatus();
+}
+
+constexpr CommandSpec kHashCommands[] = {
+    {"hdel", -3, DeleteFields<Type::kHash>, Access::kWrite},
+    {"hexists", 3, HasField<Type::kHash>},
+    {"hget", 3, HGet},
+    {"hgetall", 2, HGetAll},
+    {"hincrby", 4, HIncrBy, Access::kWrite},
+    {"hkeys", 2, HGetAll},
+    {"hlen", 2, CountFields<Type::kHash>},
+    {"hmget", -3, HMGet},
+    {"hmset", -4, HSet, Access::kWrite},
+    {"hscan", -3, ScanFields<Type::kHash>},
+    {"hset", -4, HSet, Access::kWrite},
+    {"hsetnx", 4, HSetNx, Access::kWrite},
+    {"hstrlen", 3, HStrLen},
+    {"hvals", 2, HGetAll},
+};
+
+}  // namespace
+
+absl::Span<const CommandSpec> HashCommands() { return kHashCommands; }
+
+}  // namespace slipstream::node::redis

@@ -1,0 +1,70 @@
+// Keyspace: the keys of one database as a command sees them, on the records of an Update.
+#ifndef SLIPSTREAM_NODE_REDIS_COMMANDS_KEYSPACE_H_
+#define SLIPSTREAM_NODE_REDIS_COMMANDS_KEYSPACE_H_
+
+#include <algorithm>
+#include <cstdint>
+#include <functional>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "absl/types/optional.h"
+#include "node/redis/commands/session.h"
+#include "node/redis/format/key_rules.h"
+#include "node/redis/format/stored_value.h"
+#include "node/service/update.h"
+
+namespace slipstream::node::redis {
+
+// What WATCH remembers of a key.
+struct Stamp {
+  bool exists = false;
+  Session::Versions versions = {};  // Other keys use only the first.
+
+  // A version that has fallen is that of a tombstone which was collected.
+  bool HasChangedSince(const Stamp& old) const {
+    return exists != old.exists ||
+           !std::equal(versions.begin(), versions.end(), old.versions.begin(), std::less_equal<>());
+  }
+};
+
+// Not thread-safe. A write beyond a limit fails the whole update.
+class Keyspace {
+ public:
+  // All must outlive this object. With an empty `prefix`, names are whole keys.
+  Keyspace(Update* update, const KeyRules* rules, absl::string_view prefix)
+      : update_(*update), rules_(*rules), prefix_(prefix) {}
+
+  absl::optional<Item> Find(absl::string_view name);
+  // WRONGTYPE if the key holds something else.
+  absl::StatusOr<absl::optional<Item>> Find(absl::string_view name, Type type);
+  // The same without the expiry, which is quicker.
+  absl::StatusOr<absl::optional<absl::string_view>> FindValue(absl::string_view name, Type type);
+  // That of an absent key is empty.
+  absl::StatusOr<Collection> FindCollection(absl::string_view name, Type type);
+  Stamp StampOf(absl::string_view name);
+
+  // `expires_at_ms` is 0 for never.
+  void Put(absl::string_view name, std::string value, int64_t expires_at_ms);
+  // The same for a value that a client has made, which must not pass for a hash or a set.
+  void PutString(absl::string_view name, std::string value, int64_t expires_at_ms);
+  // Keeps the expiry. An empty collection is deleted.
+  void PutCollection(absl::string_view name, Type type, const Collection& collection);
+  // Gives `item`, which was found under `name`, another expiry. One that has passed deletes it.
+  void PutExpiry(absl::string_view name, const Item& item, int64_t expires_at_ms);
+  // It writes even if the key is absent, as it may be on its way here.
+  void Delete(absl::string_view name);
+
+  int64_t now_ms() const { return absl::ToUnixMillis(update_.now()); }
+  Update& update() { return update_; }
+
+ private:
+  Update& update_;
+  const KeyRules& rules_;
+  const absl::string_view prefix_;
+};
+
+}  // namespace slipstream::node::redis
+
+#endif  // SLIPSTREAM_NODE_REDIS_COMMANDS_KEYSPACE_H_
