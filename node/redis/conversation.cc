@@ -1,0 +1,237 @@
+#include "node/redis/conversation.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/status_macros.h"
+#include "gossip/members/phase.h"
+#include "node/redis/commands/errors.h"
+#include "node/redis/in_parts.h"
+
+namespace slipstream::node::redis {
+namespace {
+
+constexpr RequestLimits kStrangerLimits = {.bytes_max = 16 << 10,
+                                           .skipped_bytes_max = 16 << 10,
+                                           .words_max = 1024,
+                                           .line_bytes_max = 16 << 10};
+constexpr absl::Duration kAuthenticationTimeMax = absl::Milliseconds(500);
+constexpr size_t kKeptWordsMax = 256;
+
+}  // namespace
+
+Conversation::Conversation(PortParts* parts, ClientState client, Identify identify,
+                           std::function<void()> on_turn_end)
+    : parts_(*parts),
+      identify_(std::move(identify)),
+      on_turn_end_(std::move(on_turn_end)),
+      client_(std::move(client)) {}
+
+void Conversation::Append(absl::string_view bytes) {
+  reader_.Append(bytes);
+  needs_input_ = false;
+}
+
+void Conversation::RunTurn() {
+  const absl::Time now = parts_.shared.service->host->Now();
+  if (absl::AbsDuration(now - authenticated_at_) > kAuthenticationTimeMax) {
+    authenticated_at_ = now;
+    // Clients log in only when they connect.
+    const bool was_known = client_.user.has_value();
+    if (!Authenticate() && was_known) client_.has_quit = true;
+  }
+  turn_ = std::make_unique<Turn>(&parts_, &replies_);
+  Continue();
+}
+
+bool Conversation::Authenticate() {
+  absl::StatusOr<User> user =
+      CurrentUser(std::exchange(client_.user, {}), identify_, parts_.shared);
+  why_stranger_ = user.status();
+  if (user.ok()) client_.user = *std::move(user);
+  return client_.user.has_value();
+}
+
+absl::optional<Words> Conversation::Peek(size_t ahead) {
+  const size_t index = next_index_ + ahead;
+  if (index == word_ends_.size()) {
+    if (!read_error_.ok()) return absl::nullopt;
+    const absl::StatusOr<bool> has_next =
+        reader_.Next(client_.user.has_value() ? RequestLimits() : kStrangerLimits, words_);
+    read_error_ = has_next.status();
+    if (!has_next.value_or(false)) return absl::nullopt;
+    word_ends_.push_back(words_.size());
+  }
+  return Words(words_).first(word_ends_[index]).subspan(index == 0 ? 0 : word_ends_[index - 1]);
+}
+
+void Conversation::Continue() {
+  while (!is_over()) {
+    const absl::optional<Words> words = Peek(0);
+    needs_input_ = !words.has_value();
+    if (needs_input_ || turn_->is_full()) break;
+    const bool is_plain = CheckNode().ok() && client_.user.has_value() && !transaction_.is_open() &&
+                          group_.emplace(turn_.get(), &client_).Add(*words);
+    if (!(is_plain ? RunGroup() : RunCommand(*words))) return;
+  }
+  if (needs_input_ && !read_error_.ok()) {
+    Reply(&replies_, client_.protocol)
+        .Error(absl::StrCat("ERR Protocol error: ", read_error_.message()));
+    turn_->EndReply();
+    client_.has_quit = true;
+  }
+  if (turn_->is_settled()) return EndTurn();
+  turn_->Await([this] {
+    EndTurn();
+    on_turn_end_();
+  });
+}
+
+void Conversation::Resume() {
+  Continue();
+  if (!is_busy()) on_turn_end_();
+}
+
+void Conversation::EndTurn() {
+  // A load balancer can help only a client that connects again.
+  if (turn_->needs_other_node()) client_.has_quit = true;
+  group_.reset();
+  turn_.reset();
+  if (!needs_input_) return;
+  reader_.Trim();
+  words_.clear();
+  word_ends_.clear();
+  next_index_ = 0;
+  if (words_.capacity() <= kKeptWordsMax) return;
+  words_.shrink_to_fit();
+  word_ends_.shrink_to_fit();
+}
+
+bool Conversation::RunGroup() {
+  size_t count = 1;
+  while (group_->Add(Peek(count).value_or(Words()))) ++count;
+  if (group_->RunAtOnce()) {
+    next_index_ += group_->Answer(replies_);
+    return true;
+  }
+  group_->RunRest([this] {
+    next_index_ += group_->Answer(replies_);
+    Resume();
+  });
+  return false;
+}
+
+bool Conversation::RunCommand(Words words) {
+  ++next_index_;
+  Reply reply(&replies_, client_.protocol);
+  const absl::StatusOr<const CommandSpec*> spec =
+      words.empty()
+          ? Error(absl::StrCat("ERR a request has at most ", RequestLimits().bytes_max, " bytes"))
+          : FindCommand(words);
+  if (!spec.ok()) {
+    transaction_.Spoil();
+    Conclude(spec.status(), reply);
+    turn_->EndReply();
+    return true;
+  }
+  const absl::optional<absl::Status> status =
+      Dispatch(request_.emplace(Request{**spec, words, reply, client_, *turn_}));
+  if (status.has_value()) EndCommand(*status);
+  return status.has_value();
+}
+
+absl::Status Conversation::CheckNode() const {
+  return parts_.shared.service->replica->store().floors().is_stale() ? gossip::StaleError()
+                                                                     : turn_->admission();
+}
+
+absl::Status Conversation::Admit(const Request& request, Plan& plan) const {
+  const Route route = request.spec.route;
+  if (route == Route::kLogin) return absl::OkStatus();
+  if (!client_.user.has_value()) return why_stranger_;
+  // Were MULTI or SELECT refused in a busy moment, the commands behind it would do something else.
+  const bool is_of_client = route == Route::kClient || route == Route::kMulti ||
+                            route == Route::kDiscard || request.spec.name == "unwatch";
+  if (!is_of_client) SLIP_RETURN_IF_ERROR(CheckNode());
+  return request.AddToPlan(request.spec, request.words, plan);
+}
+
+absl::optional<absl::Status> Conversation::Dispatch(Request& request) {
+  Plan plan;
+  absl::Status status = Admit(request, plan);
+  if (!status.ok() || transaction_.Takes(request.spec)) {
+    if (status.ok()) status = transaction_.Queue(request);
+    status.ok() ? request.reply.Simple("QUEUED") : transaction_.NoteRefused(request.spec);
+    return status;
+  }
+  switch (request.spec.route) {
+    case Route::kUpdate:
+    case Route::kEachKey:
+    case Route::kScript:
+      return DispatchUpdate(request, std::move(plan));
+    case Route::kLogin:
+    case Route::kClient:
+      return RunOnClient(request);
+    case Route::kWalk:
+      RunWalk(request, scan_place_, Later());
+      return absl::nullopt;
+    case Route::kMulti:
+      request.reply.Ok();
+      return transaction_.Open();
+    case Route::kExec:
+      transaction_.Execute(request, Later());
+      return absl::nullopt;
+    case Route::kDiscard:
+      if (!transaction_.is_open()) return Error("ERR DISCARD without MULTI");
+      break;
+    case Route::kWatch:
+      if (plan.keys.empty()) break;
+      transaction_.Watch(request, std::move(plan), Later());
+      return absl::nullopt;
+  }
+  transaction_.Clear();
+  request.reply.Ok();
+  return absl::OkStatus();
+}
+
+absl::optional<absl::Status> Conversation::DispatchUpdate(Request& request, Plan plan) {
+  if (request.spec.route == Route::kEachKey &&
+      PartSizeOf(plan.keys, *parts_.shared.rules) < plan.keys.size()) {
+    RunEachKey(request, std::move(plan), Later());
+  } else if (absl::optional<absl::Status> status = turn_->TryAtOnce(plan, request.AsUpdate())) {
+    return status;
+  } else if (absl::optional<Command> command = LeaderCommandOf(request, plan)) {
+    RunAtLeader(request, std::move(plan), *std::move(command), Later());
+  } else {
+    turn_->Run(std::move(plan), request.AsUpdate(), Later());
+  }
+  return absl::nullopt;
+}
+
+absl::Status Conversation::RunOnClient(Request& request) {
+  Update unused(parts_.shared.service, Update::Source::kGiven, Update::Majority::kAsked);
+  Keyspace keys(&unused, parts_.shared.rules, request.prefix());
+  SLIP_RETURN_IF_ERROR(
+      request.spec.run({request.words, request.reply, keys, client_, parts_.shared}));
+  if (request.spec.name == "reset") {
+    transaction_.Clear();
+    Authenticate();
+  }
+  return absl::OkStatus();
+}
+
+Then Conversation::Later() {
+  return [this](const absl::Status& status) {
+    EndCommand(status);
+    Resume();
+  };
+}
+
+void Conversation::EndCommand(const absl::Status& status) {
+  if (IsRefusal(status)) parts_.access_log->AddRefusal(request_->LogEntry());
+  Conclude(client_.user.has_value() ? client_.user->identity.grants.Conceal(status) : status,
+           request_->reply);
+  turn_->EndReply();
+}
+
+}  // namespace slipstream::node::redis

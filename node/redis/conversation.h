@@ -1,0 +1,96 @@
+// Conversation: all that happens between the bytes which a Redis client sends and those it gets. It
+// knows no socket and no thread. How it works: docs/internals/redis.md.
+#ifndef SLIPSTREAM_NODE_REDIS_CONVERSATION_H_
+#define SLIPSTREAM_NODE_REDIS_CONVERSATION_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "absl/time/time.h"
+#include "absl/types/optional.h"
+#include "node/redis/format/request_reader.h"
+#include "node/redis/plain_calls.h"
+#include "node/redis/request.h"
+#include "node/redis/rights.h"
+#include "node/redis/transaction.h"
+#include "node/redis/walk.h"
+
+namespace slipstream::node::redis {
+
+// Not thread-safe; owned by a Connection. While it is busy, it must be neither used nor destroyed.
+class Conversation {
+ public:
+  // `on_turn_end` runs on the port's thread when it is no longer busy.
+  Conversation(PortParts* parts, ClientState client, Identify identify,
+               std::function<void()> on_turn_end);
+
+  // Only while it needs input.
+  void Append(absl::string_view bytes);
+  bool needs_input() const { return needs_input_; }
+
+  // Runs the next commands. Afterwards it may be busy. The replies must have been taken.
+  void RunTurn();
+  bool is_busy() const { return turn_ != nullptr; }
+  // To be taken after each turn.
+  std::string& replies() { return replies_; }
+
+  // Whether the connection is to be closed behind the replies.
+  bool is_over() const { return client_.has_quit; }
+  // Looks again who the client is, and returns whether it is known.
+  bool Authenticate();
+  size_t memory_bytes() const { return reader_.memory_bytes() + transaction_.memory_bytes(); }
+
+ private:
+  // Returns the request that comes `ahead` behind the next one; nothing if that is not whole.
+  absl::optional<Words> Peek(size_t ahead);
+  // Runs commands until one must wait, or the turn ends.
+  void Continue();
+  void Resume();
+  void EndTurn();
+
+  // These return whether the commands have ended. If not, Resume follows.
+  bool RunGroup();
+  bool RunCommand(Words words);
+
+  // Whether the node can be asked for keys.
+  absl::Status CheckNode() const;
+  absl::Status Admit(const Request& request, Plan& plan) const;
+  // Returns nothing if the command goes on.
+  absl::optional<absl::Status> Dispatch(Request& request);
+  absl::optional<absl::Status> DispatchUpdate(Request& request, Plan plan);
+  absl::Status RunOnClient(Request& request);
+  Then Later();
+  void EndCommand(const absl::Status& status);
+
+  PortParts& parts_;
+  const Identify identify_;
+  const std::function<void()> on_turn_end_;
+  ClientState client_;
+  absl::Status why_stranger_;
+  absl::Time authenticated_at_;
+  Transaction transaction_;
+  ScanPlace scan_place_;
+
+  RequestReader reader_;
+  absl::Status read_error_;
+  std::vector<absl::string_view> words_;  // Of the requests that were read.
+  std::vector<size_t> word_ends_;
+  size_t next_index_ = 0;  // In `word_ends_`.
+  bool needs_input_ = true;
+
+  std::string replies_;
+  std::unique_ptr<Turn> turn_;
+  absl::optional<PlainGroup> group_;
+  absl::optional<Request> request_;
+};
+
+}  // namespace slipstream::node::redis
+
+#endif  // SLIPSTREAM_NODE_REDIS_CONVERSATION_H_

@@ -1,0 +1,134 @@
+#include "node/redis/port/connection.h"
+
+#include <utility>
+
+#include "absl/strings/string_view.h"
+#include "node/sockets/endpoint.h"
+#include "node/threads/real_clock.h"
+
+namespace slipstream::node::redis {
+namespace {
+
+constexpr size_t kUnsentBytesMax = 16 << 20;
+constexpr size_t kKeptOutputBytesMax = 4 << 10;
+
+Identify IdentifyBy(const ClientSocket* socket, const TransportSecurity* security) {
+  if (security == nullptr) return nullptr;
+  return [=] {
+    return security->IdentifyClient(socket->shown().pem, socket->shown().between_pem, WallNow());
+  };
+}
+
+void ClearOutput(std::string& output) {
+  output.clear();
+  if (output.capacity() > kKeptOutputBytesMax) output.shrink_to_fit();
+}
+
+}  // namespace
+
+Connection::Connection(ConnectionParts* parts, int64_t id, int socket_fd)
+    : parts_(*parts),
+      id_(id),
+      socket_(socket_fd, parts->sessions == nullptr ? nullptr : parts->sessions->Begin()),
+      conversation_(parts->port, {.id = id, .host = HostOf(RemoteAddressOf(socket_fd))},
+                    IdentifyBy(&socket_, parts->security), [this] { EndTurn(); }),
+      readable_(parts->loop->base(), socket_fd, EV_READ, [this] { Receive(); }),
+      writable_(parts->loop->base(), socket_fd, EV_WRITE,
+                [this] { output_.empty() ? Receive() : Send(); }),
+      stranger_since_(SteadyNow()) {
+  readable_.set_on(true);
+}
+
+void Connection::Drain() {
+  reads_ = false;
+  Settle();
+}
+
+void Connection::DrainIfQuiet() {
+  if (std::exchange(is_quiet_, true) && !conversation_.is_busy()) Drain();
+}
+
+void Connection::Abort() {
+  is_aborted_ = true;
+  sent_bytes_ = 0;
+  ClearOutput(output_);
+  Drain();
+}
+
+void Connection::AbortIfStranger(absl::Duration time_max) {
+  if (!stranger_since_.has_value() || conversation_.is_busy() ||
+      SteadyNow() - *stranger_since_ < time_max)
+    return;
+  conversation_.Authenticate() ? stranger_since_.reset() : Abort();
+}
+
+void Connection::Receive() {
+  // Most clients wait for their replies, so the event is switched off only for those that do not.
+  if (!reads_ || conversation_.is_busy() || !conversation_.needs_input())
+    return readable_.set_on(false);
+  const absl::optional<size_t> bytes = socket_.Read(absl::MakeSpan(parts_.read_buffer));
+  if (!bytes.has_value()) return Drain();
+  if (*bytes > 0) conversation_.Append({parts_.read_buffer.data(), *bytes});
+  Serve();
+}
+
+void Connection::Serve() {
+  if (!is_turn_due()) return Settle();
+  conversation_.RunTurn();
+  conversation_.is_busy() ? Settle() : EndTurn();
+}
+
+void Connection::EndTurn() {
+  std::string& replies = conversation_.replies();
+  if (output_.empty()) {
+    output_.swap(replies);
+  } else {
+    output_ += replies;
+  }
+  ClearOutput(replies);
+  if (conversation_.is_over()) reads_ = false;
+  is_aborted_ ? Abort() : Send();
+}
+
+void Connection::Send() {
+  if (!output_.empty()) {
+    const absl::optional<size_t> bytes =
+        socket_.Write(absl::string_view(output_).substr(sent_bytes_));
+    if (!bytes.has_value()) return Abort();
+    sent_bytes_ += *bytes;
+    if (sent_bytes_ > output_.size() / 2) output_.erase(0, std::exchange(sent_bytes_, 0));
+    if (output_.empty()) ClearOutput(output_);
+  }
+  Settle();
+}
+
+bool Connection::is_turn_due() const {
+  return !is_aborted_ && !conversation_.is_busy() && !conversation_.needs_input() &&
+         !conversation_.is_over() && output_.size() - sent_bytes_ < kUnsentBytesMax;
+}
+
+void Connection::Settle() {
+  if (is_closed_) return;
+  is_quiet_ = false;
+  const bool is_busy = conversation_.is_busy();
+  const bool awaits_input = reads_ && !is_busy && conversation_.needs_input();
+  if (awaits_input) readable_.set_on(true);
+  writable_.set_on(!output_.empty() || (awaits_input && socket_.read_needs_room()));
+  // Other connections come first.
+  if (is_turn_due() && !std::exchange(is_turn_posted_, true)) {
+    parts_.loop->Post([this] {
+      is_turn_posted_ = false;
+      Serve();
+    });
+  }
+  is_closed_ = !reads_ && !is_busy && !is_turn_posted_ && output_.empty();
+  if (is_closed_) parts_.on_closed(id_);
+
+  if (!is_busy) conversation_bytes_ = conversation_.memory_bytes();
+  const size_t before = std::exchange(
+      held_bytes_, is_closed_ || is_aborted_ ? 0 : conversation_bytes_ + output_.capacity());
+  parts_.held_bytes += held_bytes_ - before;
+  if (held_bytes_ > before) parts_.on_grown();
+}
+
+}  // namespace slipstream::node::redis

@@ -1,0 +1,81 @@
+// Connection: moves bytes between a ClientSocket and its Conversation, no faster than the client
+// reads.
+#ifndef SLIPSTREAM_NODE_REDIS_PORT_CONNECTION_H_
+#define SLIPSTREAM_NODE_REDIS_PORT_CONNECTION_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/time/time.h"
+#include "absl/types/optional.h"
+#include "node/redis/conversation.h"
+#include "node/redis/port/client_socket.h"
+#include "node/redis/port/event_loop.h"
+
+namespace slipstream::node::redis {
+
+// What the connections of a port share. Not thread-safe; owned by the port's thread.
+struct ConnectionParts {
+  PortParts* port = nullptr;
+  EventLoop* loop = nullptr;
+  const TransportSecurity* security = nullptr;  // Null without TLS, as the next.
+  std::unique_ptr<TlsSessions> sessions = {};
+  std::function<void(int64_t id)> on_closed;  // It must destroy the connection, but not at once.
+  std::function<void()> on_grown;             // `held_bytes` has.
+  size_t held_bytes = 0;
+  std::vector<char> read_buffer = std::vector<char>(256 << 10);
+};
+
+// Not thread-safe; owned by the port's thread.
+class Connection {
+ public:
+  // Owns `socket_fd`.
+  Connection(ConnectionParts* parts, int64_t id, int socket_fd);
+
+  // Reads no more, and closes when all that it has read is answered.
+  void Drain();
+  // Does that if nothing has come or gone since the last call.
+  void DrainIfQuiet();
+  // Closes as soon as no command is under way.
+  void Abort();
+  // Does that if the client has not said who it is within `time_max`.
+  void AbortIfStranger(absl::Duration time_max);
+
+  // Of requests and replies.
+  size_t held_bytes() const { return held_bytes_; }
+
+ private:
+  void Receive();
+  // Runs a turn if one is due.
+  void Serve();
+  void EndTurn();
+  void Send();
+  bool is_turn_due() const;
+  // Waits for what can let it go on, or closes.
+  void Settle();
+
+  ConnectionParts& parts_;
+  const int64_t id_;
+  ClientSocket socket_;
+  Conversation conversation_;
+  Event readable_;
+  Event writable_;
+  std::string output_;
+  size_t sent_bytes_ = 0;  // Of `output_`.
+  size_t held_bytes_ = 0;
+  size_t conversation_bytes_ = 0;
+  absl::optional<absl::Duration> stranger_since_;  // By the steady clock.
+  bool is_quiet_ = false;
+  bool reads_ = true;
+  bool is_aborted_ = false;
+  bool is_turn_posted_ = false;
+  bool is_closed_ = false;
+};
+
+}  // namespace slipstream::node::redis
+
+#endif  // SLIPSTREAM_NODE_REDIS_PORT_CONNECTION_H_

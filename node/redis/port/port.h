@@ -1,0 +1,75 @@
+// Port: where a node listens for Redis clients. One thread serves them all. See docs/redis.md.
+#ifndef SLIPSTREAM_NODE_REDIS_PORT_PORT_H_
+#define SLIPSTREAM_NODE_REDIS_PORT_PORT_H_
+
+#include <memory>
+#include <string>
+#include <thread>
+
+#include "absl/base/thread_annotations.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/synchronization/mutex.h"
+#include "absl/time/time.h"
+#include "node/calls/access_log.h"
+#include "node/redis/commands/command.h"
+#include "node/redis/format/port_options.h"
+#include "node/sockets/connection_acceptor.h"
+#include "node/threads/call_gate.h"
+#include "node/tls/transport_security.h"
+
+namespace slipstream::node::redis {
+
+// Thread-safe, but for Dismiss and Stop.
+class Port {
+ public:
+  // What it shares with the node's other ports. All must outlive it.
+  struct Node {
+    const Service* service = nullptr;
+    CallGate* gate = nullptr;
+    AccessLog* access_log = nullptr;
+    const TransportSecurity* security = nullptr;  // Null: no TLS.
+    ConnectionOptions connections;
+    absl::Duration handshake_time_max;
+  };
+
+  // Errors as Resolve, ListenSockets::Open and ReadUsers.
+  static absl::StatusOr<std::unique_ptr<Port>> Open(const PortOptions& options, const Node& node);
+  ~Port();
+
+  // Takes no more connections, and serves the open ones for a moment, so that most can be closed
+  // between two commands. Clients notice that, and connect again. Then it reads no more.
+  void Dismiss();
+  // Also waits for the commands under way. Both may be called again.
+  void Stop();
+
+  // Reads the users file again, and returns whether it has changed. After an error the users stay.
+  bool RefreshUsers() ABSL_LOCKS_EXCLUDED(mutex_);
+  // That error, once it has come twice in a row: before that, somebody may be copying the file.
+  std::string users_problem() const ABSL_LOCKS_EXCLUDED(mutex_);
+
+  // With the port that was chosen.
+  const Endpoint& endpoint() const { return options_.listen; }
+  PortFigures figures() const;
+  ConnectionAcceptor& acceptor() { return *acceptor_; }
+
+ private:
+  class Loop;
+
+  explicit Port(PortOptions options);
+  std::shared_ptr<const Users> users() const ABSL_LOCKS_EXCLUDED(mutex_);
+
+  PortOptions options_;
+  mutable absl::Mutex mutex_;
+  std::shared_ptr<const Users> users_ ABSL_GUARDED_BY(mutex_);
+  absl::Status users_error_ ABSL_GUARDED_BY(mutex_);
+  bool is_users_error_repeated_ ABSL_GUARDED_BY(mutex_) = false;
+  bool is_dismissed_ = false;
+  std::unique_ptr<Loop> loop_;
+  std::unique_ptr<ConnectionAcceptor> acceptor_;
+  std::thread thread_;
+};
+
+}  // namespace slipstream::node::redis
+
+#endif  // SLIPSTREAM_NODE_REDIS_PORT_PORT_H_
