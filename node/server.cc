@@ -31,6 +31,7 @@
 #include "node/peer/peer_client.h"
 #include "node/peer/peer_connection.h"
 #include "node/peer/peer_service.h"
+#include "node/redis/port/port.h"
 #include "node/report/admin_service.h"
 #include "node/rpc/kv_service.h"
 #include "node/rpc/watch_stream.h"
@@ -236,6 +237,7 @@ absl::Status Server::Listen() {
                                                    .protocol = protocol_.get()});
   waker_.emplace();
   if (!options_.edge.prefixes.empty()) StartMirrors(edge_seed);
+  if (options_.redis.has_value()) SLIP_RETURN_IF_ERROR(OpenRedisPort());
   acceptor_->Start(std::move(hand_over));
   peers_->KeepBackChannels(&peer_serving_);
   disk_monitor_ = std::make_unique<DiskMonitor>(replica_.get(), maintenance_.get(),
@@ -246,6 +248,19 @@ absl::Status Server::Listen() {
 void Server::StartMirrors(uint64_t seed) {
   edge_ = std::make_unique<LocalEdge>(options_.edge, service_, seed);
   serving_.edge = admin_serving_.edge = &edge_->edge();
+}
+
+absl::Status Server::OpenRedisPort() {
+  SLIP_ASSIGN_OR_RETURN(
+      redis_,
+      redis::Port::Open(*options_.redis, {.service = &service_,
+                                          .gate = &gate_,
+                                          .access_log = &call_records_.access_log,
+                                          .security = security(),
+                                          .connections = options_.connections,
+                                          .handshake_time_max = options_.handshake_time_max}));
+  serving_.redis = admin_serving_.redis = redis_.get();
+  return absl::OkStatus();
 }
 
 void Server::OnDiskChanged() {
@@ -260,6 +275,8 @@ void Server::OnDiskChanged() {
 absl::Status Server::Drain() {
   drained_ = true;
   disk_monitor_.reset();  // It would announce the services again.
+  // Unlike ours, Redis clients do not take a refused command to another node.
+  if (redis_ != nullptr) redis_->Dismiss();
   gate_.StartDraining();
   peer_gate_.StartDraining();
   admin_gate_.StartDraining();
@@ -281,6 +298,7 @@ absl::Status Server::Drain() {
     if (auto* const health = grpc_server_->GetHealthCheckService(); health != nullptr) {
       health->SetServingStatus(false);
     }
+    if (redis_ != nullptr) redis_->Stop();
     // Not gRPC's own deadline: it waits for connections too, which idle clients keep open.
     const absl::Duration deadline = SteadyNow() + options_.drain_timeout;
     gate_.AwaitIdle(options_.drain_timeout);
@@ -327,6 +345,8 @@ void Server::TakeUp(const ServerOptions& options) {
   transactions_.SetLimits(options.transactions);
   listings_.SetLimits(options.listings);
   acceptor_->SetDescriptorCountMax(options.connections.descriptor_count_max);
+  if (redis_ != nullptr)
+    redis_->acceptor().SetDescriptorCountMax(options.connections.descriptor_count_max);
 }
 
 void Server::SetLink(absl::string_view endpoint, Link link) { peers_->SetLink(endpoint, link); }

@@ -24,6 +24,7 @@
 #include "node/calls/served_call.h"
 #include "node/edge/edge_options.h"
 #include "node/peer/link.h"
+#include "node/redis/format/port_options.h"
 #include "node/replica/replica.h"
 #include "node/rpc/callers.h"
 #include "node/rpc/serving.h"
@@ -66,6 +67,7 @@ struct ServerOptions {
   std::string data_directory = "./slipstream-data";
   ReplicaOptions replica;
   EdgeOptions edge;
+  absl::optional<redis::PortOptions> redis;
   absl::Duration sync_interval = absl::Seconds(1);  // As CommitOptions::interval.
   gossip::Level write_level = gossip::Level::kOne;  // Of a write that names none.
   // A watcher that has been sent nothing for so long, and up to a quarter more, is sent its token.
@@ -162,6 +164,7 @@ class Server {
   absl::Status Open(storage::FileSystem* fs);
   absl::Status Listen();
   void StartMirrors(uint64_t seed);
+  absl::Status OpenRedisPort();
   void OnDiskChanged();
   // Tells of the engine's failure, the first time.
   void ReportFailure(const absl::Status& status);
@@ -203,6 +206,7 @@ class Server {
   Service service_;
   std::unique_ptr<LocalEdge> edge_;
   std::unique_ptr<Fleet> fleet_;
+  std::unique_ptr<redis::Port> redis_;
   Serving serving_;
   // The same, but with gates and workers that clients cannot fill: however busy they keep the node,
   // its peers and its operators still reach it.

@@ -561,3 +561,19 @@ tests:
             exp_annotations:
               summary: the certificate of a for its hub expires soon
               runbook: docs/operating.md#slipstreamhubcertificateexpires
+
+  - name: the Redis settings of a need mending
+    interval: 1m
+    input_series:
+      - series: 'slipstream_redis_problems{job="slipstream", instance="a"}'
+        values: 0 1x10
+    alert_rule_test:
+      - alertname: SlipstreamRedisSettingsWrong
+        eval_time: 4m
+      - alertname: SlipstreamRedisSettingsWrong
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: slipstream, instance: a}
+            exp_annotations:
+              summary: the Redis settings of a need mending
+              runbook: docs/operating.md#slipstreamredissettingswrong

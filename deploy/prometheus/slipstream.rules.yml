@@ -218,6 +218,15 @@ groups:
           summary: "the certificate of {{ $labels.instance }} for its hub expires soon"
           runbook: docs/operating.md#slipstreamhubcertificateexpires
 
+      - alert: SlipstreamRedisSettingsWrong
+        expr: slipstream_redis_problems > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "the Redis settings of {{ $labels.instance }} need mending"
+          runbook: docs/operating.md#slipstreamredissettingswrong
+
       # A backup of any member will do. A node forgets its last one when it restarts, so the rule
       # looks back; and it leaves a cluster alone that was not there yet when one was due.
       - alert: SlipstreamBackupOld

@@ -23,10 +23,12 @@
 #include "node/calls/method.h"
 #include "node/edge/edge.h"
 #include "node/edge/mirror_status.h"
+#include "node/redis/port/port.h"
 #include "node/replica/cluster_view.h"
 #include "node/replica/epoch_view.h"
 #include "node/replica/replica.h"
 #include "node/report/epoch_status.h"
+#include "node/report/redis_report.h"
 #include "node/store/key_totals.h"
 #include "node/threads/real_clock.h"
 #include "node/tls/credentials.h"
@@ -387,6 +389,20 @@ void AddMirrorMetrics(const Serving& serving, MetricsText& text) {
   add([](const auto& each) { return each.undone_count; });
 }
 
+void AddRedisMetrics(const Serving& serving, MetricsText& text) {
+  const redis::PortFigures figures =
+      serving.redis == nullptr ? redis::PortFigures() : serving.redis->figures();
+  text.AddGauge("slipstream_redis_connections", "Open connections of Redis clients.",
+                figures.connection_count);
+  text.AddCounter("slipstream_redis_commands_total", "Commands that the Redis port has answered.",
+                  figures.command_count);
+  text.AddCounter("slipstream_redis_errors_total", "Those of them whose reply was an error.",
+                  figures.error_count);
+  text.AddGauge("slipstream_redis_problems",
+                "Faults in the users file or the rules of the Redis port.",
+                RedisProblems(serving).size());
+}
+
 }  // namespace
 
 void AddNodeMetrics(const WatchedNode& node, MetricsText& text) {
@@ -407,6 +423,7 @@ void AddNodeMetrics(const WatchedNode& node, MetricsText& text) {
   AddCallMetrics(serving.records->metrics, text);
   AddLoadMetrics(node, text);
   AddMirrorMetrics(serving, text);
+  AddRedisMetrics(serving, text);
   AddKeyMetrics(replica, stats, text);
   AddLogMetrics(serving, stats, text);
   AddBackgroundMetrics(stats, text);

@@ -103,6 +103,25 @@ void AddEdgeFlags(CLI::App& app, FlagTexts& texts) {
       ->join(',');
 }
 
+void AddRedisFlags(CLI::App& app, FlagTexts& texts) {
+  app.add_option("--redis-listen", texts.redis_listen,
+                 "Where to answer Redis clients, with TLS if there is --tls-dir.\n"
+                 "Port 0: a free one, which the log names.\nDefault: nowhere")
+      ->type_name("HOST:PORT");
+  app.add_option("--redis-keys", texts.redis_keys,
+                 "The mode of each Redis key: local, session or serial. The first pattern that\n"
+                 "matches counts, and the last must be *.\nDefault: none; --redis-listen needs it")
+      ->type_name("PATTERN=MODE,...");
+  app.add_option("--redis-databases", texts.redis_databases,
+                 "The prefix under which each Redis database is stored.\n"
+                 "Default: redis/0/ to redis/15/")
+      ->type_name("NUMBER=PREFIX,...");
+  app.add_option("--redis-users", texts.redis_users,
+                 "File with the passwords of Redis clients, from slipctl user add.\nDefault: none")
+      ->type_name("FILE");
+  app.add_flag("--redis-scripts", texts.redis_scripts, "Let Redis clients run Lua scripts.");
+}
+
 // How the disk is written and read.
 void AddDiskFlags(CLI::App& app, FlagTexts& texts) {
   app.add_option("--sync", texts.sync,
@@ -241,6 +260,7 @@ void AddFlags(CLI::App& app, FlagTexts& texts) {
       ->type_name("DIR");
   AddMemberFlags(app, texts);
   AddEdgeFlags(app, texts);
+  AddRedisFlags(app, texts);
   app.add_option(
          "--tls-dir", texts.tls_directory,
          "Directory with the node's certificate, from slipctl cert node: it lets in only who\n"
@@ -385,11 +405,10 @@ absl::StatusOr<ParsedFlags> ParseDaemonFlags(const std::vector<std::string>& arg
   while (true) {
     BoundFlags flags;
     absl::StatusOr<DaemonOptions> options = Interpret(given, flags);
-    if (!options.ok()) {
-      if (given.Blame(options.status())) continue;
-      return options.status();
-    }
+    if (!options.ok() && given.Blame(options.status())) continue;
+    // These come first, as the last error may only say that a blamed setting is missing now.
     SLIP_RETURN_IF_ERROR(given.fault());
+    SLIP_RETURN_IF_ERROR(options.status());
     parsed.options = *std::move(options);
     parsed.settings = given.Describe(flags.app);
     parsed.warnings = given.warnings();

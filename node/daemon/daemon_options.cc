@@ -18,6 +18,7 @@
 #include "absl/strings/strip.h"
 #include "absl/types/optional.h"
 #include "base/arguments.h"
+#include "base/crc32c.h"
 #include "base/status_macros.h"
 #include "gossip/marks/level.h"
 #include "node/daemon/machine_memory.h"
@@ -354,6 +355,27 @@ absl::Status SetEdge(const FlagTexts& texts, ServerOptions& server) {
   return absl::OkStatus();
 }
 
+absl::Status SetRedis(const FlagTexts& texts, ServerOptions& server) {
+  if (texts.redis_listen.empty()) {
+    const bool has_other_flag = texts.redis_scripts || !texts.redis_keys.empty() ||
+                                !texts.redis_databases.empty() || !texts.redis_users.empty();
+    return has_other_flag ? Invalid("--redis-listen", "is needed by the other settings for Redis")
+                          : absl::OkStatus();
+  }
+  const absl::StatusOr<Endpoint> listen = ParseEndpoint(texts.redis_listen);
+  if (!listen.ok()) return Invalid("--redis-listen", listen.status().message());
+  if (listen->port != 0 && *listen == server.listen)
+    return Invalid("--redis-listen", "is where --listen is; use another port");
+  if (!server.replica.storage.key_index)
+    return Invalid("--key-index", "must be on for a node with --redis-listen");
+  SLIP_ASSIGN_OR_RETURN(
+      const redis::KeyRules rules,
+      redis::KeyRules::Parse({.keys = texts.redis_keys, .databases = texts.redis_databases}));
+  server.redis = redis::PortOptions{*listen, rules, texts.redis_users, texts.redis_scripts};
+  server.replica.redis_rules_crc = base::Crc32c(rules.text());
+  return absl::OkStatus();
+}
+
 absl::StatusOr<LogLevel> LevelOf(const std::string& text) {
   if (text == "info") return LogLevel::kInfo;
   if (text == "warning") return LogLevel::kWarning;
@@ -391,6 +413,7 @@ absl::StatusOr<DaemonOptions> InterpretFlags(FlagTexts& texts) {
   SLIP_RETURN_IF_ERROR(SetServer(texts, options.server));
   SLIP_RETURN_IF_ERROR(SetAdminListen(texts, options));
   SLIP_RETURN_IF_ERROR(SetEdge(texts, options.server));
+  SLIP_RETURN_IF_ERROR(SetRedis(texts, options.server));
   options.tls_directory = texts.tls_directory;
   options.hub_tls_directory = texts.hub_tls_directory;
   SLIP_ASSIGN_OR_RETURN(const bool direct_io, IsOn("--direct-io", texts.direct_io, "auto"));
@@ -417,6 +440,13 @@ absl::StatusOr<DaemonOptions> InterpretFlags(FlagTexts& texts) {
 absl::Status CheckListenReach(const DaemonOptions& options) {
   const bool is_allowed = options.insecure_allow_remote || !options.tls_directory.empty();
   SLIP_RETURN_IF_ERROR(CheckReach("--listen", options.server.listen, is_allowed));
+  if (const absl::optional<redis::PortOptions>& redis = options.server.redis) {
+    const bool asks_who = !options.tls_directory.empty() || !redis->users_path.empty();
+    const absl::Status reach = CheckReach("--redis-listen", redis->listen, is_allowed && asks_who);
+    if (absl::IsFailedPrecondition(reach))
+      return absl::FailedPreconditionError(absl::StrCat(reach.message(), " with --redis-users"));
+    SLIP_RETURN_IF_ERROR(reach);
+  }
   if (!options.admin_listen.has_value()) return absl::OkStatus();
   return CheckReach("--admin-listen", *options.admin_listen, is_allowed);
 }

@@ -52,6 +52,10 @@ struct FlagTexts {
   std::string hub_tls_directory;
   std::string download;
   std::string upload;
+  std::string redis_listen;
+  std::string redis_keys;
+  std::string redis_databases;
+  std::string redis_users;
   std::string non_voter_absence_max = "off";
   std::string node_name;
   std::string cluster_name;
@@ -83,6 +87,7 @@ struct FlagTexts {
   std::string value_cache;   // Empty: a share of the limit.
   std::string tls_directory;
   bool non_voter = false;
+  bool redis_scripts = false;
   bool insecure_allow_remote = false;
   bool accept_data_loss = false;
 };

@@ -38,12 +38,14 @@
 #include "node/daemon/daemon_options.h"
 #include "node/daemon/log.h"
 #include "node/daemon/mirror_log.h"
+#include "node/daemon/redis_watch.h"
 #include "node/daemon/reload.h"
 #include "node/daemon/service_manager.h"
 #include "node/daemon/state_report.h"
 #include "node/demo/demo.h"
 #include "node/edge/mirror_status.h"
 #include "node/files/members_file.h"
+#include "node/redis/port/port.h"
 #include "node/replica/cluster_view.h"
 #include "node/replica/replica_types.h"
 #include "node/report/node_report.h"
@@ -227,12 +229,22 @@ void Attach(AdminPort* admin, const Server& server, Log& log) {
             {{"endpoint", ToString(admin->endpoint())}});
 }
 
+void LogRedisPort(const Server& server, Log& log) {
+  if (server.serving().redis == nullptr) return;
+  const std::string endpoint = ToString(server.serving().redis->endpoint());
+  log.Write(LogLevel::kInfo, "redis_listening",
+            absl::StrCat("answers at ", server.security() == nullptr ? "redis://" : "rediss://",
+                         endpoint),
+            {{"endpoint", endpoint}});
+}
+
 // Serves until the operator or a failure ends it; returns which.
 DaemonEvent ServeUntilTold(Server& server, ParsedFlags flags, const ReadFlags& read,
                            DaemonEvents& events, CertificateWatch& certificates, Log& log) {
   Reload reload(LivePartsOf(server, log), flags.settings);
   StateReport report;
   MirrorLog mirrors;
+  RedisWatch redis;
   CertificateWatch hub_certificate(CertificateWatch::Use::kForHub);
   absl::optional<DaemonEvent> event;
   for (; event != DaemonEvent::kLeave && event != DaemonEvent::kEngineFailed;
@@ -247,6 +259,7 @@ DaemonEvent ServeUntilTold(Server& server, ParsedFlags flags, const ReadFlags& r
       LogEvents(reload.TakeUp(wanted), log);
     }
     LogNews(server, report, log);
+    LogEvents(redis.Look(server.serving()), log);
     LogEvents(mirrors.Look(MirrorsOf(server.serving()), SteadyNow()), log);
     if (server.hub_security() != nullptr)
       LogEvents(hub_certificate.Look(*server.hub_security(), WallNow()), log);
@@ -347,6 +360,12 @@ absl::StatusOr<std::unique_ptr<Server>> StartServer(storage::FileSystem* fs,
   return Server::Start(fs, told, absl::Uniform<uint64_t>(absl::BitGen()), on_failure);
 }
 
+// Has the next server listen where this one does, also if the system has chosen that.
+void KeepPorts(const Server& server, ServerOptions& options) {
+  options.listen.port = server.endpoint().port;
+  if (options.redis.has_value()) options.redis->listen = server.serving().redis->endpoint();
+}
+
 int Serve(const ParsedFlags& flags, const ReadFlags& read, DaemonEvents& events) {
   const DaemonOptions& options = flags.options;
   Log log(options.log_format, options.server.replica.name);
@@ -391,6 +410,7 @@ int Serve(const ParsedFlags& flags, const ReadFlags& read, DaemonEvents& events)
     }
     LogStart(options, (*server)->replica(), fs, log);
     Attach(front->admin.get(), **server, log);
+    LogRedisPort(**server, log);
     PrintReady(**server, options);
     manager.TellReady(ToString((*server)->endpoint()));
 
@@ -398,7 +418,7 @@ int Serve(const ParsedFlags& flags, const ReadFlags& read, DaemonEvents& events)
     if (why != DaemonEvent::kReopen) manager.TellStopping();
     if (front->admin != nullptr) front->admin->Detach();
     if (why != DaemonEvent::kReopen) return Leave(why, **server, events, log);
-    server_options.listen.port = (*server)->endpoint().port;
+    KeepPorts(**server, server_options);
     if (const absl::Status closed = CloseForReopening(**server, events, log); !closed.ok()) {
       Refuse(closed);
       return kExitError;

@@ -87,10 +87,8 @@ DemoCluster::DemoCluster(std::string directory)
       fs_(storage::DirectIo::kNever, storage::UseIoUring::kNever) {}
 
 DemoCluster::~DemoCluster() {
-  for (Node& node : nodes_) {
-    node.server.reset();
-    if (node.port_fd >= 0) close(node.port_fd);
-  }
+  for (Node& node : nodes_) node.server.reset();
+  for (const int fd : port_fds_) close(fd);
   std::error_code ignored;  // There is nobody left to tell.
   std::filesystem::remove_all(directory_, ignored);
 }
@@ -101,23 +99,28 @@ std::string DemoCluster::Name(size_t node) {
 
 absl::Status DemoCluster::ReservePorts() {
   for (Node& node : nodes_) {
-    node.port_fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    if (node.port_fd < 0) return SystemError("cannot open a socket", errno);
-    // So that the server can listen there beside it: Linux allows that as long as only one does.
-    const int on = 1;
-    setsockopt(node.port_fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
-    sockaddr_in address = {};
-    address.sin_family = AF_INET;
-    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    socklen_t address_bytes = sizeof(address);
-    auto* const generic = reinterpret_cast<sockaddr*>(&address);
-    if (bind(node.port_fd, generic, sizeof(address)) != 0 ||
-        getsockname(node.port_fd, generic, &address_bytes) != 0) {
-      return SystemError("cannot get a port", errno);
-    }
-    node.address = absl::StrCat(kHost, ":", ntohs(address.sin_port));
+    SLIP_ASSIGN_OR_RETURN(node.address, ReservePort());
   }
+  SLIP_ASSIGN_OR_RETURN(redis_address_, ReservePort());
   return absl::OkStatus();
+}
+
+absl::StatusOr<std::string> DemoCluster::ReservePort() {
+  const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  if (fd < 0) return SystemError("cannot open a socket", errno);
+  port_fds_.push_back(fd);
+  // So that the server can listen there beside it: Linux allows that as long as only one does.
+  const int on = 1;
+  setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
+  sockaddr_in address = {};
+  address.sin_family = AF_INET;
+  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  socklen_t address_bytes = sizeof(address);
+  auto* const generic = reinterpret_cast<sockaddr*>(&address);
+  if (bind(fd, generic, sizeof(address)) != 0 || getsockname(fd, generic, &address_bytes) != 0) {
+    return SystemError("cannot get a port", errno);
+  }
+  return absl::StrCat(kHost, ":", ntohs(address.sin_port));
 }
 
 void DemoCluster::StopNode(size_t node) {
@@ -136,6 +139,12 @@ absl::Status DemoCluster::StartNode(size_t node) {
   options.replica.storage.segment_bytes = kSegmentBytes;
   for (size_t peer = 0; peer < kDemoNodeCount; ++peer) {
     if (peer != node) options.replica.peers.push_back(address(peer));
+  }
+  if (node == 0) {
+    SLIP_ASSIGN_OR_RETURN(const Endpoint listen, ParseEndpoint(redis_address_));
+    // Without a prefix, both kinds of client see the same keys.
+    options.redis = redis::PortOptions{
+        listen, redis::KeyRules::Parse({.keys = "*=local", .databases = "0="}).value()};
   }
   if (node == kDemoEdge)
     options.edge = {.prefixes = DemoPrefixes(), .hub = std::exchange(options.replica.peers, {})};

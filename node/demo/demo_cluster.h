@@ -44,6 +44,8 @@ class DemoCluster {
   // "n1", "n2", "n3", "edge".
   static std::string Name(size_t node);
   const std::string& address(size_t node) const { return nodes_[node].address; }
+  // Where the first node answers Redis clients.
+  const std::string& redis_address() const { return redis_address_; }
   bool is_up(size_t node) const { return nodes_[node].server != nullptr; }
 
   // Stops a node that is up. Its data stays.
@@ -74,7 +76,6 @@ class DemoCluster {
 
  private:
   struct Node {
-    int port_fd = -1;  // Keeps the port while the node is not listening.
     std::string address;
     std::unique_ptr<Server> server;  // Null while it is stopped.
     std::unique_ptr<v1::KvService::Stub> kv;
@@ -82,12 +83,15 @@ class DemoCluster {
 
   explicit DemoCluster(std::string directory);
   absl::Status ReservePorts();
+  absl::StatusOr<std::string> ReservePort();
   void SetLinks();
   bool HaveMet() const;
 
   const std::string directory_;
   storage::PosixFileSystem fs_;
   std::array<Node, kDemoNodeCount + 1> nodes_;
+  std::vector<int> port_fds_;  // They keep the ports while a node is not listening.
+  std::string redis_address_;
   Link edge_link_ = Link::kUp;
   Parts parts_ = {};
 };

@@ -181,7 +181,8 @@ void DemoShell::Greet() {
           "  heal                    they find the difference, and agree again\n\n"
           "\"help\" lists all commands, \"quit\" ends. In another terminal:\n\n"
           "  slipctl status --endpoint "
-       << cluster_.address(0) << "\n\n"
+       << cluster_.address(0) << "\n  redis-cli -u redis://" << cluster_.redis_address()
+       << " set color blue\n\n"
        << std::flush;
 }
 

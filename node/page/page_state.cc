@@ -27,6 +27,7 @@
 #include "node/replica/cluster_view.h"
 #include "node/replica/epoch_view.h"
 #include "node/report/epoch_status.h"
+#include "node/report/redis_report.h"
 #include "node/store/key_totals.h"
 #include "node/threads/real_clock.h"
 #include "slipstream/v1/admin.pb.h"
@@ -140,6 +141,7 @@ std::vector<std::string> Problems(const Serving& serving, const ClusterView& clu
         newcomer.name, " calls this node but is not a member: stop it, or run `slipctl member add ",
         newcomer.endpoint, "`."));
   }
+  for (const std::string& problem : RedisProblems(serving)) problems.push_back(problem);
   for (const MirrorReport& mirror : MirrorsOf(serving)) {
     if (mirror.problem.ok()) continue;
     problems.push_back("A mirror of this node is held up: `slipctl status` says why.");
@@ -210,6 +212,12 @@ Json EdgesJson(const Fleet& fleet) {
   return edges;
 }
 
+Json RedisJson(const Serving& serving) {
+  if (serving.redis == nullptr) return nullptr;
+  const v1::RedisStatus status = ReportRedis(serving);
+  return {{"endpoint", status.endpoint()}, {"connection_count", status.connection_count()}};
+}
+
 }  // namespace
 
 std::string StateOfStartingNode() { return R"({"phase":"starting"})"; }
@@ -244,6 +252,7 @@ std::string StateOfServingNode(const Serving& serving, const Maintenance& mainte
       {"leader", cluster.epoch.leader},
       {"collection", CollectionJson(ReportCollection(replica, cluster.epoch, stats))},
       {"members", members},
+      {"redis", RedisJson(serving)},
       {"edges", EdgesJson(*serving.fleet)},
       {"sessions",
        {{"ok_count", repair.repair_count},

@@ -24,6 +24,7 @@
 #include "node/replica/epoch_view.h"
 #include "node/replica/replica_types.h"
 #include "node/report/epoch_status.h"
+#include "node/report/redis_report.h"
 #include "node/rpc/grpc_consistency.h"
 #include "node/sockets/connection_acceptor.h"
 #include "node/store/key_totals.h"
@@ -248,6 +249,7 @@ void AddBackups(const Serving& serving, v1::StatusResponse& message) {
 
 // Says who signs, for which cluster, by which clock, and for how long it is believed.
 void AddIdentity(const Serving& serving, v1::StatusResponse& message) {
+  if (serving.redis != nullptr) *message.mutable_redis() = ReportRedis(serving);
   Replica& replica = *serving.replica;
   const storage::Engine& engine = replica.engine();
   message.set_node_name(replica.options().name);

@@ -34,6 +34,9 @@ namespace slipstream::node {
 
 class Edge;
 class Fleet;
+namespace redis {
+class Port;
+}  // namespace redis
 
 // Thread-safe. The parts must outlive all calls.
 struct Serving {
@@ -58,6 +61,7 @@ struct Serving {
   Turnstile* background_reads = nullptr;  // Weighs the keys of a MultiGet.
   Edge* edge = nullptr;                   // Null unless the node mirrors a prefix.
   Fleet* fleet = nullptr;
+  redis::Port* redis = nullptr;  // Null without --redis-listen.
   SnapshotSaver* snapshots = nullptr;
   CallRecords* records = nullptr;
   ConnectionAcceptor* connections = nullptr;

@@ -13,7 +13,7 @@ import { ShardMap } from "./shard_map";
 import type { Serving } from "./state";
 import { useNode } from "./use_node";
 import { verdictOf } from "./verdict";
-import { duration } from "./words";
+import { counted, duration } from "./words";
 
 function Cards({ node, history }: { node: Serving; history: Sample[] }): VNode {
   return (
@@ -42,6 +42,7 @@ export function App(): VNode {
   const [paused, setPaused] = useState(false);
   const { state, history, failure } = useNode(paused);
   const node = state?.phase === "serving" ? state : null;
+  const redis = node?.redis;
   const { tone, headline, detail } = verdictOf(state, failure);
   const title = [paused ? "Paused" : headline, node?.name, "Slipstream"]
     .filter(Boolean)
@@ -59,6 +60,7 @@ export function App(): VNode {
           <p class="quiet">
             {node.cluster && `cluster ${node.cluster} · `}version {node.version} · up{" "}
             {duration(node.uptime_ms)}
+            {redis && ` · ${counted(redis.connection_count, "Redis client")} at ${redis.endpoint}`}
           </p>
         )}
         <button type="button" onClick={() => setPaused(!paused)}>

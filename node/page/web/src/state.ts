@@ -24,6 +24,8 @@ export interface Serving {
   collection: Collection;
   /** The others. */
   members: Member[];
+  /** Null if the node has no port for Redis clients. */
+  redis: { endpoint: string; connection_count: number } | null;
   /** Null if the node cannot list them now. */
   edges: Edge[] | null;
   /** Repairs that this node has begun, and the records that they moved. */

@@ -54,7 +54,9 @@ test("is accessible and fits 320 pixels when all goes wrong", async ({ page, clu
     seen_ms_ago: 600_000,
   }));
   const problems = ["The disk is full"];
-  await show(page, n1.url, [node({ members, edges, disk, collection, problems })]);
+  const redis = { endpoint: "10.0.0.1:6379", connection_count: 12 };
+  await show(page, n1.url, [node({ members, redis, edges, disk, collection, problems })]);
+  await expect(page.getByRole("banner")).toContainText("12 Redis clients at 10.0.0.1:6379");
   await expect(page.getByRole("region", { name: "Edges" })).toContainText(
     /998.*shop900 Behind.*shop500 Away10 min ago.*shop17 Agreesconnectedslipctl mirror list/,
   );

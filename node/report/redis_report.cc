@@ -1,0 +1,40 @@
+#include "node/report/redis_report.h"
+
+#include <cstdint>
+#include <memory>
+
+#include "absl/strings/str_cat.h"
+#include "node/redis/port/port.h"
+#include "node/replica/cluster_view.h"
+
+namespace slipstream::node {
+
+std::vector<std::string> RedisProblems(const Serving& serving) {
+  std::vector<std::string> problems;
+  if (serving.redis == nullptr) return problems;
+  if (const std::string users = serving.redis->users_problem(); !users.empty()) {
+    problems.push_back(
+        absl::StrCat("Mend --redis-users; until then the earlier users count: ", users, "."));
+  }
+  const std::shared_ptr<const ClusterView> cluster = serving.replica->view();
+  for (const MemberState& member : cluster->members) {
+    const uint32_t crc = member.summary.has_value() ? member.summary->redis_rules_crc : 0;
+    if (crc == 0 || crc == serving.replica->options().redis_rules_crc) continue;
+    problems.push_back(absl::StrCat("Give ", member.summary->name,
+                                    " and this node the same --redis-keys and --redis-databases; "
+                                    "until then locks and logouts may not hold."));
+  }
+  return problems;
+}
+
+v1::RedisStatus ReportRedis(const Serving& serving) {
+  const redis::PortFigures figures = serving.redis->figures();
+  v1::RedisStatus message;
+  message.set_endpoint(ToString(serving.redis->endpoint()));
+  message.set_connection_count(figures.connection_count);
+  message.set_command_count(figures.command_count);
+  for (const std::string& problem : RedisProblems(serving)) message.add_problems(problem);
+  return message;
+}
+
+}  // namespace slipstream::node
