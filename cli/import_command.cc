@@ -17,6 +17,7 @@
 #include "base/status_macros.h"
 #include "cli/client/client.h"
 #include "cli/import_run.h"
+#include "cli/redis/redis_import.h"
 #include "cli/terminal/command_line.h"
 #include "cli/terminal/duration.h"
 #include "cli/terminal/error_message.h"
@@ -119,7 +120,21 @@ absl::Status ImportCommand::InFile(const absl::Status& status) const {
   return WithMessage(status, absl::StrCat(file_name(), ": ", status.message()));
 }
 
+absl::StatusOr<ExitCode> ImportCommand::ImportFromRedis(Session& session) const {
+  if (delete_ || heading_ || no_heading_ || columns_.is_given() || !separator_text_.empty() ||
+      format_text_ != "auto" || encoding_text_ != "auto" || from_line_text_ != "1" ||
+      from_entry_text_ != "1") {
+    return UsageError("the flags for files do not apply to a Redis, except --key-prefix");
+  }
+  SLIP_ASSIGN_OR_RETURN(const RedisUrl url, ParseRedisUrl(file_));
+  SLIP_ASSIGN_OR_RETURN(const Consistency consistency, consistency_.Open());
+  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
+                        Client::Connect(session.nodes, session.timeout, consistency));
+  return ImportRedis(url, key_prefix_, *client, session);
+}
+
 absl::StatusOr<ExitCode> ImportCommand::Import(Session& session) const {
+  if (IsRedisUrl(file_)) return ImportFromRedis(session);
   SLIP_ASSIGN_OR_RETURN(ReadOptions options, ParseOptions());
   Input file(session.in);
   SLIP_RETURN_IF_ERROR(file.Open(file_));
@@ -248,11 +263,13 @@ void ImportCommand::Register(CommandLine& line) {
                              "slipctl import --key-column Code --value-column Name countries.csv",
                              "slipctl import --key-prefix shop/ .env",
                              "consul kv export | slipctl import",
+                             "slipctl import redis://cache:6379",
                              "slipctl export --endpoint old:7400 | slipctl import --endpoint "
                              "new:7400",
                              "slipctl import --delete old-keys.txt"}}},
       [this](Session& session) { return Import(session); });
-  import.add_option("FILE", file_, "What to read; -, as by default: standard input");
+  import.add_option("FILE", file_,
+                    "What to read, or redis://HOST:PORT;\n-, as by default: standard input");
   import.add_flag("--delete", delete_, "Delete keys, one a line");
   import
       .add_option("--format", format_text_,

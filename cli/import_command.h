@@ -29,6 +29,7 @@ class ImportCommand {
 
  private:
   absl::StatusOr<ExitCode> Import(Session& session) const;
+  absl::StatusOr<ExitCode> ImportFromRedis(Session& session) const;
   absl::StatusOr<ReadOptions> ParseOptions() const;
   absl::StatusOr<DialectHints> ParseHints() const;
   // Reads all of `input`, and goes back to its start. Returns the first thing that is wrong.

@@ -19,6 +19,7 @@
 #include "cli/member_command.h"
 #include "cli/mirror/mirror_command.h"
 #include "cli/proof_commands.h"
+#include "cli/redis/user_command.h"
 #include "cli/scan_commands.h"
 #include "cli/snapshot_command.h"
 #include "cli/terminal/command_line.h"
@@ -58,6 +59,7 @@ int main(int argc, char** argv) {
   slipstream::cli::SnapshotCommand snapshot_command;
   slipstream::cli::InspectCommand inspect_command;
   slipstream::cli::CertCommand cert_command;
+  slipstream::cli::UserCommand user_command;
   slipstream::cli::CommandLine line;
   // Only now, as `line` has noted the environment that commands of the user's are to get. gRPC
   // would write its own lines beside ours; who looks for them sets the variable.
@@ -77,6 +79,7 @@ int main(int argc, char** argv) {
   snapshot_command.Register(line);
   inspect_command.Register(line);
   cert_command.Register(line);
+  user_command.Register(line);
   const std::vector<std::string> arguments(argv + 1, argv + argc);
   return static_cast<int>(
       line.Run(arguments,

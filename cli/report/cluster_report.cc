@@ -15,6 +15,7 @@
 #include "cli/report/health.h"
 #include "cli/report/level_name.h"
 #include "cli/report/mirror_report.h"
+#include "cli/report/redis_report.h"
 #include "cli/report/verdict.h"
 #include "cli/terminal/duration.h"
 #include "cli/terminal/json.h"
@@ -393,6 +394,11 @@ std::string DescribeCertificate(const v1::StatusResponse& status) {
   return absl::StrCat("the certificate ends in ", DescribeDuration(absl::Milliseconds(left_ms)));
 }
 
+void AddServices(const v1::StatusResponse& status, Json& json) {
+  json["mirrors"] = MirrorsJson(status);
+  if (status.has_redis()) json["redis"] = RedisJson(status.redis());
+}
+
 }  // namespace
 
 std::string RootText(const v1::RootResponse& roots, const Verdict& verdict, Detail detail,
@@ -449,6 +455,7 @@ std::string StatusTable(const v1::StatusResponse& status, Detail detail) {
   Table table({{}, {}});
   table.AddRow({"node", Escape(status.node_name())});
   table.AddRow({"endpoint", Escape(status.endpoint())});
+  if (status.has_redis()) table.AddRow({"redis", DescribeRedis(status.redis())});
   const absl::Duration uptime = absl::Milliseconds(static_cast<int64_t>(status.uptime_ms()));
   table.AddRow({"up", DescribeDuration(uptime)});
   table.AddRow({"version", Escape(status.program_version())});
@@ -549,7 +556,7 @@ Json StatusJson(const v1::StatusResponse& status) {
   AddCertificates(status, json);
   AddCluster(status, json);
   AddBackups(status, json);
-  json["mirrors"] = MirrorsJson(status);
+  AddServices(status, json);
   return json;
 }
 

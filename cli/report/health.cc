@@ -380,6 +380,8 @@ Health Examine(NodeAnswers answers) {
   AddRestore(answers.status.restore(), health.tasks);
   AddDamage(answers, health.tasks);
   AddMirrors(answers.status, health.tasks);
+  for (const std::string& problem : answers.status.redis().problems())
+    health.tasks.push_back(Escape(problem));
   AddDisk(answers.status, health.tasks);
   AddConnections(answers.status, health.tasks);
   AddClock(answers.status, health.tasks);

@@ -1,0 +1,17 @@
+// How `status` shows a node's Redis port.
+#ifndef SLIPSTREAM_CLI_REPORT_REDIS_REPORT_H_
+#define SLIPSTREAM_CLI_REPORT_REDIS_REPORT_H_
+
+#include <string>
+
+#include "cli/terminal/json.h"
+#include "proto/slipstream/v1/admin.pb.h"
+
+namespace slipstream::cli {
+
+std::string DescribeRedis(const v1::RedisStatus& redis);
+Json RedisJson(const v1::RedisStatus& redis);
+
+}  // namespace slipstream::cli
+
+#endif  // SLIPSTREAM_CLI_REPORT_REDIS_REPORT_H_
