@@ -1,0 +1,246 @@
+#!/usr/bin/python3
+"""The Redis port of one node: what Redis does not have, its limits, and who gets in."""
+
+import concurrent.futures
+import os
+import pathlib
+import socket
+import sys
+
+sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+import ports  # noqa: E402
+from ports import cluster, encode, harness, wait_until_none  # noqa: E402
+
+MEBIBYTE = b"x" * 2**20
+
+
+class OneNodeTest(ports.TestCase):
+
+  def setUp(self):
+    super().setUp()
+    self.node = self.start("--redis-scripts", "--call-bytes-max=64MiB")
+    self.redis, self.other = self.connect(self.node), self.connect(self.node)
+
+  def test_keys_are_records_that_outlast_a_crash_and_a_flush_spares_all_others(self):
+    self.node.put(b"config/a", b"1")
+    self.redis.pipeline("set a 1", "select 15", "hset h b 2 a 1")
+    self.assertEqual(self.other.pipeline("memory usage a", "memory usage b"), [2, None])
+    self.node.kill()
+    self.assertEqual(self.node.start().get(b"redis/0/a").value, b"1")
+    self.assertEqual(self.node.get(b"redis/15/h").value, b"\xff\0slip1h" + encode("a", 1, "b", 2))
+    self.assertEqual(self.connect(self.node).pipeline("get a", "flushall", "get a"),
+                     [b"1", "+OK", None])
+    self.assertEqual(self.node.get(b"config/a").value, b"1")
+
+  def test_a_long_row_of_sets_keeps_its_order_and_its_errors(self):
+    sets = [("set", "k" * 5000 if number == 7 else "a", number) for number in range(3000)]
+    replies = self.redis.pipeline(*sets, "get a")
+    self.assertIn("KEY_SIZE", replies.pop(7))
+    self.assertEqual(replies, ["+OK"] * 2999 + [b"2999"])
+
+  def test_watch_sees_a_new_expiry_and_a_key_that_came_and_went(self):
+    for key in ("a", "session:a", "serial:a"):
+      for changes, result in (([], [None]), ([f"set {key} 1", f"del {key}"], None),
+                              ([f"setex {key} 100 1"], None), ([f"expire {key} 900"], None),
+                              ([f"get {key}"], [b"1"])):
+        self.redis("watch", key)
+        self.other.pipeline(*changes)
+        self.assertEqual(self.redis.pipeline("multi", f"get {key}", "exec")[2], result, changes)
+
+  def test_no_update_of_a_busy_key_is_lost(self):
+    script = "redis.call('set', KEYS[1], redis.call('get', KEYS[1]) + 1)"
+    for key in ("n", "session:n", "serial:n"):
+      commands = [f"incr {key}", ("eval", script, 1, key), "multi", f"incr {key}", "exec"] * 20
+      with concurrent.futures.ThreadPoolExecutor(6) as pool:
+        list(pool.map(lambda _: self.connect(self.node).pipeline(*commands), range(6)))
+      self.assertEqual(self.redis("get", key), b"360")
+
+  def test_a_slow_update_gets_its_turn_at_a_busy_key(self):
+    script = "redis.call('get', KEYS[2]) for i = 1, 5e6 do end return redis.call('incr', KEYS[1])"
+    with concurrent.futures.ThreadPoolExecutor(1) as pool:
+      slow = pool.submit(self.redis.pipeline, *[("eval", script, 2, "a", "b")] * 10)
+      while not slow.done():
+        self.assertEqual(self.other.pipeline("set b 1", "incr b"), ["+OK", 2])
+    self.assertEqual(slow.result(), list(range(1, 11)))
+
+  def test_a_serial_key_stands_alone_except_in_commands_that_go_key_by_key(self):
+    self.assertRegex(self.redis("mset", "serial:a", 1, "b", 2), "^-CROSSSLOT")
+    keys = ["serial:a", *(f"session:{number}" for number in range(600)), "serial:b", "c"]
+    self.redis.pipeline(*(("set", key, key) for key in keys))
+    self.assertEqual(self.redis.pipeline(("mget", *keys, "b"), ("del", *keys, "b")),
+                     [[*map(str.encode, keys), None], len(keys)])
+
+  def test_a_session_that_is_only_read_outlives_its_saved_value(self):
+    for value in (b"ada", b""):
+      self.redis("setex", "session:a", 60, value)
+      saved = self.node.get(b"redis/0/session:a").version
+      self.redis.pipeline("expire session:a 600", ("setex", "session:a", 7200, value))
+      self.assertEqual(self.node.get(b"redis/0/session:a").version, saved)
+      for key in (b"redis/0/session:a", b"deadline:redis/0/session:a"):
+        self.node.delete(key)  # As their expiry will.
+      self.assertEqual(self.redis.pipeline("get session:a", "keys *", "flushdb", "get session:a"),
+                       [value, [b"session:a"], "+OK", None])
+
+  def test_keys_of_each_mode_expire(self):
+    keys = ("a", "session:a", "serial:a")
+    for key in keys:
+      self.assertEqual(self.redis.pipeline(f"setex {key} 600 1", f"pexpire {key} 20"), ["+OK", 1])
+    wait_until_none(lambda: self.redis("exists", *keys) or self.redis("keys", "*"))
+    self.assertEqual([self.redis("get", key) for key in keys], [None] * 3)
+    for key in keys:
+      self.assertEqual(self.redis("set", key, 1, "nx", "px", 20), "+OK")
+      wait_until_none(lambda: self.redis("keys", key))
+      self.assertEqual(self.redis("set", key, 2, "nx"), "+OK")
+
+  def test_limits_are_named_and_the_connection_goes_on(self):
+    self.redis("set", "big", MEBIBYTE)
+    for words, *command in (
+        ("VALUE_SIZE", "set", "a", MEBIBYTE + b"x"), ("VALUE_SIZE", "hset", "a", "f", MEBIBYTE),
+        ("VALUE_SIZE", "mset", "a", 1, "b", 2 * MEBIBYTE), ("KEY_SIZE", "set", "k" * 4096, 1),
+        ("a request has", "set", "a", 20 * MEBIBYTE), ("maximum", "setrange", "a", 2**62, 1),
+        ("must not begin", "set", "a", b"\xff\0slip1h"), ("ANSWER_SIZE", "mget", *["big"] * 70),
+        ("a pattern has at most", "keys", "*a" * 200), ("'lpush'", "lpush", "a", 1),
+        ("'x  +OK'", "x\r\n+OK"), ("pub/sub", "subscribe", "news"),
+        ("cannot change", "config", "set", "maxmemory", 1)):
+      error, keys = self.redis.pipeline(command, "keys *")
+      self.assertIn(words, error)
+      self.assertEqual(keys, [b"big"])
+
+  def test_what_is_no_request_ends_its_connection_alone(self):
+    for wrong in (b"*1\r\n$9000000000\r\n", b"*2000000000\r\n", b"*1\r\n" * 100, b'get "a\r\n',
+                  b"PUT / HTTP/1.1\r\n\r\n"):
+      client = self.connect(self.node)
+      client.socket.sendall(b"ping\n" + wrong + b"set a 1\r\n")
+      self.assertEqual(client.read(), "+PONG")
+      self.assertRegex(client.read(), "^-ERR Protocol error")
+      self.assertRaises(EOFError, client.read)
+    self.assertIsNone(self.redis("get", "a"))
+
+  def test_a_client_that_reads_late_is_paused_and_gets_all_replies(self):
+    self.redis("set", "big", MEBIBYTE)
+    self.redis.socket.sendall(b"get big\n" * 100 + b"incr n\n")
+    self.redis.socket.shutdown(socket.SHUT_WR)
+    wait_until_none(lambda: self.node.report().redis.command_count < 16)
+    self.assertIsNone(self.other("get", "n"))
+    self.assertTrue(all(self.redis.read() == MEBIBYTE for _ in range(100)))
+    self.assertEqual(self.redis.read(), 1)
+
+  def test_clients_that_never_read_neither_fill_the_memory_nor_hold_up_a_stop(self):
+    self.redis("set", "big", MEBIBYTE)
+    clients = [self.connect(self.node) for _ in range(10)]
+    for client in clients:
+      client("ping")
+      client.socket.sendall(b"get big\n" * 1000)
+    wait_until_none(lambda: self.node.report().redis.connection_count > 2 + 4)
+    self.assertEqual(self.other("incr", "n"), 1)
+    self.assertEqual(self.node.stop(), 0)
+
+  def test_a_stop_refuses_no_command_and_runs_none_that_it_does_not_answer(self):
+    counts = [self.redis("incr", "n")]
+    with concurrent.futures.ThreadPoolExecutor(1) as pool:
+      stop = pool.submit(self.node.stop)
+      with self.assertRaises((EOFError, ConnectionError)):
+        while True:
+          counts.append(self.redis("incr", "n"))
+    self.assertEqual(stop.result(), 0)
+    self.assertEqual(counts, list(range(1, self.connect(self.node.start())("incr", "n"))))
+
+  def test_a_script_beyond_a_limit_writes_nothing(self):
+    for body in ("while true do end", "while true do pcall(function() while true do end end) end",
+                 "pcall(string.rep, 'abc', 2^23)", "local t = {} t[1] = t return t",
+                 "local t = {} for i = 1, 30 do t = {t, t} end return t", "unpack({}, 0, 2^31 - 1)",
+                 "('a'):rep(99):find(('a*'):rep(20) .. 'b')", "table.insert({}, -2^31, 1)",
+                 "('a'):rep(4e4):find('[' .. ('b'):rep(4e4) .. 'a]*c')",
+                 "('a'):rep(1e5):find(('a?'):rep(1e5))", "while true do (''):rep(2^24) end"):
+      error = self.redis("eval", "redis.call('set', KEYS[1], 1); " + body, 1, "a")
+      self.assertIn("exceeded the limit", error, body)
+      self.assertIsNone(self.other("get", "a"))
+
+  def test_a_script_has_only_its_keys_and_keeps_its_writes_after_an_error(self):
+    for number, (words, body) in enumerate((
+        ("among its KEYS", "redis.call('get', 'b')"), ("not allowed", "redis.call('flushall')"),
+        ("nil value", "os.exit()"), ("nil value", "loadstring('')"),
+        ("a  b", "error('a\\r\\nb')")), 1):
+      self.assertIn(words, self.redis("eval", "redis.call('incr', KEYS[1]) " + body, 1, "a"))
+      self.assertEqual(int(self.redis("get", "a")), number)
+    self.assertIn("read-only", self.redis("eval_ro", "redis.call('del', KEYS[1])", 1, "a"))
+    trim = "return #ARGV[1]:match('^%s*(.-)%s*$')"
+    self.assertEqual(self.redis("eval", trim, 0, " " + "a" * 1000), 1000)
+    self.assertIn("bytecode", self.redis("eval", b"\x1bLuaQ", 0))
+    name = self.redis("script", "load", "return 7")
+    run = ("evalsha", name, 0)
+    result, _, error = self.other.pipeline(run, "script flush", run)
+    self.assertEqual((result, error[:9]), (7, "-NOSCRIPT"))
+
+
+class SettingsTest(ports.TestCase):
+
+  def test_wrong_settings_keep_the_node_from_starting(self):
+    here, everywhere = "--redis-listen=127.0.0.1:0", "--redis-listen=0.0.0.0:0"
+    for words, *flags in (("for a cache", here), ("--redis-listen", ports.RULES),
+                          ("--redis-users", everywhere, ports.RULES, "--insecure-allow-remote"),
+                          ("No such file", here, ports.RULES, f"--redis-users={self.path('no')}")):
+      with self.assertRaisesRegex(harness.StartError, words):
+        cluster.Node(self.path("node"), flags=tuple(flags)).start().kill()
+
+  def test_scripts_are_off_at_first(self):
+    self.assertIn("--redis-scripts", self.connect(self.start())("eval", "return 1", 0))
+
+
+class PasswordTest(ports.TestCase):
+
+  def setUp(self):
+    super().setUp()
+    self.password = self.user("add", "web", "--write=redis/0/session:", "--read=redis/0/shown:")
+    self.node = self.start("--redis-scripts", f"--redis-users={self.path('users')}",
+                           "--handshake-time-max=5s")
+    self.redis = self.connect(self.node)
+    self.assertEqual(self.redis("auth", self.password), "+OK")
+
+  def test_a_stranger_gets_nothing_and_is_sent_away(self):
+    silent, stranger = self.connect(self.node), self.connect(self.node)
+    replies = stranger.pipeline("get shown:a", "hello 3", "auth wrong", f"auth db {self.password}",
+                                f"auth web {self.password}", "reset", "info",
+                                ("echo", "x" * 17000))
+    self.assertEqual([reply.split()[0] for reply in replies],
+                     "-NOAUTH -NOAUTH -WRONGPASS -WRONGPASS +OK +RESET -NOAUTH -ERR".split())
+    self.assertRaises(EOFError, silent.read)
+    self.assertEqual(self.redis("ping"), "+PONG")
+
+  def test_no_command_reaches_a_foreign_key(self):
+    self.node.put(b"redis/0/foreign", b"secret")
+    root = self.node.roots().nodes[0].root
+    for name in set(self.redis("command", "list")) - {b"quit", b"reset", b"multi"}:
+      for rest in ("", "*", "0", "foreign", "foreign 1", "foreign 0 -1", "shown:a foreign",
+                   "shown:a 1", "foreign session:a"):
+        told = repr(self.redis(name, *rest.split()))
+        self.assertNotIn("secret" if "foreign" in rest else "foreign", told, name)
+    self.assertEqual(self.node.roots().nodes[0].root, root)
+    for command in ("dbsize", "exists shown:a foreign", "mset session:a 1 foreign 2",
+                    "eval return 0", "watch foreign", "memory usage foreign", "get shown:serial:a",
+                    "rename session:a foreign"):
+      self.assertRegex(self.redis(*command.split()), "^-NOPERM")
+    self.assertEqual(self.redis.pipeline("set session:a 1", "keys session:*", "del session:a"),
+                     ["+OK", [b"session:a"], 1])
+    wait_until_none(lambda: "the Redis client web at 127.0.0.1" not in self.node.log())
+
+  def test_a_password_is_replaced_without_a_restart(self):
+    new = self.user("rotate", "web")
+    self.user("rotate", "web", code=1)
+    self.user("add", "other", "--write=sess:*", code=2)
+    self.assertRegex(self.user("list"), r'^web: .* \(old password\)\nweb: .*"$')
+    wait_until_none(lambda: self.connect(self.node)("auth", new) != "+OK")
+    self.assertEqual(self.redis("ping"), "+PONG")
+    self.user("remove", "web", "--old-password")
+    self.assertRaises(EOFError, wait_until_none, lambda: self.redis("ping"))
+    self.assertEqual(self.connect(self.node)("hello", 3, "auth", "default", new)[b"proto"], 3)
+
+  def test_a_broken_file_is_told_and_changes_nothing(self):
+    pathlib.Path(self.path("users")).write_text("")
+    wait_until_none(lambda: "event=redis_problem" not in self.node.log())
+    self.assertIn("Mend --redis-users", harness.slipctl("status", endpoint=self.node.endpoint).text)
+    self.assertEqual(self.connect(self.node)("auth", self.password), "+OK")
+
+
+if __name__ == "__main__":
+  harness.main()
