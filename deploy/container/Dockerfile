@@ -19,7 +19,7 @@ USER 10001:10001
 # All that the daemon writes. Snapshots have room beside the data.
 VOLUME /var/lib/slipstream
 ENV SLIPSTREAM_DATA_DIR=/var/lib/slipstream/data
-EXPOSE 7400 7480
+EXPOSE 6379 7400 7480
 
 # No script is needed before it. The daemon reads the container's limits on memory and open files,
 # and does without io_uring where that is forbidden.

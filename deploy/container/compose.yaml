@@ -20,6 +20,8 @@ x-node: &node
     - --admin-listen=0.0.0.0:7480
     - --peers=n1:7400,n2:7400,n3:7400
     - --tls-dir=/tls
+    - --redis-listen=0.0.0.0:6379
+    - --redis-keys=*=local
   healthcheck:
     test: [CMD, slipctl, members, --tls-dir=/tls]
     interval: 10s

@@ -19,6 +19,7 @@ spec:
       ports:
         - {port: 7400}
         - {port: 7480}
+        - {port: 6379}
   egress:
     - to:
         - podSelector:

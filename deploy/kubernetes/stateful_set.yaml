@@ -50,9 +50,13 @@ spec:
           env:
             # For `kubectl exec slipstream-0 -- slipctl status`.
             - {name: SLIPCTL_TLS_DIR, value: /etc/slipstream/tls}
+          # Further settings as variables, such as those that open the port for Redis clients.
+          envFrom:
+            - configMapRef: {name: slipstream-settings, optional: true}
           ports:
             - {name: grpc, containerPort: 7400}
             - {name: admin, containerPort: 7480}
+            - {name: redis, containerPort: 6379}
           # Probes bring no certificate, and these paths need none. /livez answers while the log is
           # read, however long that takes, so there is no startup probe.
           livenessProbe:
@@ -75,9 +79,12 @@ spec:
             - {name: data, mountPath: /var/lib/slipstream}
             # No subPath: with one, a renewed Secret would not reach the pod.
             - {name: tls, mountPath: /etc/slipstream/tls, readOnly: true}
+            - {name: redis, mountPath: /etc/slipstream/redis, readOnly: true}
       volumes:
         - name: tls
           secret: {secretName: slipstream-tls, defaultMode: 0440}
+        - name: redis
+          secret: {secretName: slipstream-redis, defaultMode: 0440, optional: true}
   volumeClaimTemplates:
     - metadata:
         name: data

@@ -168,14 +168,20 @@ class KubernetesTest(unittest.TestCase):
     run("env", f"--chdir={desk}", "bash", "-ec",
         examples("containers", "Kubernetes")[0] + examples("containers", "Back up")[0],
         PATH=f"{unpacked_archive()}/bin:{PATH}")
+    printed = run("env", f"--chdir={desk}", "bash", "-ec",
+                  "exec 2>/dev/null\n" + examples("containers", "Let Redis clients in")[0],
+                  PATH=f"{unpacked_archive()}/bin:{PATH}")
+    variables = dict(line.split("=", 1) for line in (desk / "settings").read_text().split())
+    variables |= {one["name"]: one["value"] for one in self.container["env"]}
+    users = self.volume([desk / "users"], self.pod["volumes"][1]["secret"]["defaultMode"])
     secret = self.volume((desk / "nodes").iterdir(),
                          self.pod["volumes"][0]["secret"]["defaultMode"])
     user = "{runAsUser}:{runAsGroup}".format(**self.pod["securityContext"])
     for name in names:
-      volumes = {"tls": secret, "data": self.volume([])}
+      volumes = {"tls": secret, "redis": users, "data": self.volume([])}
       pod = Container(network, name, [Mount(volumes[mount["name"]], mount["mountPath"])
                                       for mount in self.container["volumeMounts"]],
-                      user, {one["name"]: one["value"] for one in self.container["env"]})
+                      user, variables)
       pod.start(self, self.container["args"])
       self.assertEqual(self.probe(network, name, "livenessProbe"), 200, name)
     for name in names:
@@ -187,6 +193,10 @@ class KubernetesTest(unittest.TestCase):
             PATIENT)
     self.assertEqual(agreeing_keys(pod), [1, 1, 1])
     self.back_up(network, names[0], desk / "backup")
+    self.assertEqual(run("ip", "netns", "exec", names[0], "redis-cli", "--tls", "--cacert",
+                         desk / "ca/ca.crt", "-h", network.addresses[names[1]], "-p",
+                         str(self.ports["redis"]), "incr", "n", REDISCLI_AUTH=printed.strip()),
+                     "1\n")
 
   def back_up(self, network, host, certificate):
     pod = self.backup["spec"]
