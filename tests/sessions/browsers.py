@@ -8,9 +8,11 @@ import collections
 import contextlib
 import http.client
 import itertools
+import math
 import queue
 import random
 import threading
+import time
 from concurrent.futures import ThreadPoolExecutor
 from typing import List, Optional, Sequence
 
@@ -69,7 +71,7 @@ class Browser:
   def _log_in(self):
     self._sites = self._random.sample(self._addresses, 1 if self._crowd.is_split else 2)
     page, = self._crowd.ask([(self._sites[0], "/login", {"user": self._user})], "")
-    self._cookie, self._cart = page.cookie, None
+    self._cookie, self._cart = page.cookie if page.status == 200 else "", None
     self._crowd.count("logins")
     if self._cookie:
       self._is_cart_shown = self._sees_cart()
@@ -82,8 +84,10 @@ class Browser:
       self._cookie = ""
 
   def _log_out(self):
-    requests = [(self._sites[0], "/logout", {}), (self._sites[-1], "/cart", {"cart": "late"}),
-                (self._sites[-1], "/account", None)]
+    requests = [(self._sites[0], "/logout", {}), (self._sites[-1], "/account", None)]
+    if self._crowd.saves_beside_logout or (self._crowd.is_link_down and len(self._sites) > 1):
+      requests.insert(1, (self._sites[-1], "/cart", {"cart": "late"}))
+      self._crowd.count("late saves")
     # Django answers 400 to a request whose session ends before it does.
     page, *_ = self._crowd.ask(requests, self._cookie, side_statuses=(200, 400))
     self._crowd.count("logouts")
@@ -92,7 +96,8 @@ class Browser:
     self._cookie = ""
 
   def _sees_cart(self) -> bool:
-    return all([page.cart == self._cart for page in self._visit(self._reads())])
+    return all([page.status == 200 and page.cart == self._cart
+                for page in self._visit(self._reads())])
 
   def _reads(self) -> list:
     return [(site, "/account", None) for site in self._sites]
@@ -112,9 +117,13 @@ class Crowd:
   def __init__(self, applications: Sequence[Sequence[Address]], browser_count: int):
     # While it is set, a new session stays at the site of its login, as the other cannot know it.
     self.is_split = False
+    # If this is off, a save comes beside a logout only at a site that cannot hear of it.
+    self.saves_beside_logout = True
+    self.is_link_down = False
     self.phase = ""
     self.counts = collections.Counter()
     self.faults = collections.defaultdict(list)
+    self._excused_until = -math.inf
     self._mutex = threading.Condition()
     self._requests = ThreadPoolExecutor(3 * ACTIVE_COUNT)
     self._browsers = [Browser(f"user{number}", applications[number % len(applications)], self)
@@ -143,6 +152,13 @@ class Crowd:
         is_over.set()
         for each in runs:
           each.result()
+
+  @contextlib.contextmanager
+  def excusing_failures(self):
+    """A request that overlaps this block may fail. It is only counted."""
+    self._excused_until = math.inf
+    yield
+    self._excused_until = time.monotonic()
 
   def await_actions(self, count: int):
     """Returns when the browsers have acted `count` more times."""
@@ -176,11 +192,13 @@ class Crowd:
   def _ask_one(self, site: Address, path: str, form: Optional[dict], cookie: str,
                statuses: tuple) -> Page:
     self.count("requests")
+    begin, cause = time.monotonic(), ""
     try:
       page = web.ask(site, path, cookie, form)
     except (OSError, http.client.HTTPException) as error:
-      self.note(FAILED, f"{site}{path}: {error!r}")
-      return Page(0, None, None, cookie)
-    if page.status not in statuses:
-      self.note(FAILED, f"{site}{path}: {page}")
+      page, cause = Page(0, None, None, cookie), repr(error)
+    if page.status not in statuses and begin < self._excused_until:
+      self.count("excused failures")
+    elif page.status not in statuses:
+      self.note(FAILED, f"{site}{path}: {cause or page}")
     return page

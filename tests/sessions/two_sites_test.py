@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The shops of examples/sessions serve browsers at two sites, while nodes and the link fail.
+"""The shops of examples/ serve browsers at two sites, while nodes and the link fail.
 
 All is judged by what the browsers see: browsers.py.
 """
@@ -29,11 +29,13 @@ KEY_COUNT = 10_000
 SITES = (["a1", "a2", "a_web"], ["b1", "b2", "b3", "b_web"])
 FOUNDERS = ("a1", "a2", "b1", "b2")
 # Nothing else listens on those hosts.
-EXPRESS_PORT, DJANGO_PORT = 3000, 8000
-SHOPS = os.path.join(web.ROOT, "examples", "sessions")
+SHOP_PORTS = (3000, 8000)
 
 
-class TwoSitesTest(nodes.TestCase):
+class TwoSites:
+  """The course of the test. A subclass brings the shops, and what they need of the nodes."""
+
+  node_flags = ()
 
   def setUp(self):
     super().setUp()
@@ -45,21 +47,19 @@ class TwoSitesTest(nodes.TestCase):
     self.network.delay_packets(self.link, ROUND_TRIP_SECONDS / 2)
 
     self.cert("init")
-    grants = [f"--write={part}{prefix}" for prefix in ("session:", "django:")
-              for part in ("", "deadline:", "keep-alive:", "logout:")]
-    self.cert("client", "app", *grants, f"--out={self.path('app')}")
+    self.admit_shops()
     self.cert("client", "admin", "--role=admin", f"--out={self.path('admin')}")
     self.nodes = [self.start_member(name) for name in FOUNDERS]
     cluster.wait_for_votes(self.nodes)
     pairs = "".join(f"other/{number}\tvalue\n" for number in range(KEY_COUNT))
     self.assertEqual(harness.run(self.nodes[0].slipctl_command("import"), pairs.encode()).code, 0)
 
-    shutil.copy(os.path.join(SHOPS, "express_shop.mjs"), self.directory)
+    shutil.copy(os.path.join(self.shops, "express_shop.mjs"), self.directory)
     os.symlink(web.node_variables()["NODE_PATH"], self.path("node_modules"))
     self.start_shops(*SITES)
     self.start_shops(*reversed(SITES))
     applications = [[(self.hosts[site[-1]].address, port) for site in SITES]
-                    for port in (EXPRESS_PORT, DJANGO_PORT)]
+                    for port in SHOP_PORTS]
     harness.wait_until(lambda: all(map(is_listening, sum(applications, []))),
                        harness.VOTE_SECONDS_MAX, "the shops listen")
     self.crowd = browsers.Crowd(applications, BROWSER_COUNT)
@@ -69,25 +69,25 @@ class TwoSitesTest(nodes.TestCase):
     self.cert("node", name, f"--host={host.address}", f"--out={tls_dir}")
     node = cluster.SecureNode(self.path(name), self.path("admin"), name=name, listen=host.endpoint,
                               peers=",".join(self.hosts[peer].endpoint for peer in FOUNDERS),
-                              flags=(f"--tls-dir={tls_dir}",))
+                              flags=(f"--tls-dir={tls_dir}", *self.node_flags))
     node.program = (*host.prefix, self.program)
     self.addCleanup(node.discard)
     return node.start()
 
-  def start_shops(self, near: list, far: list):
-    endpoints = ",".join(self.hosts[name].endpoint for name in near[:-1] + far[:-1])
-    variables = harness.environment(
-        NODES=endpoints, SECRET="of a test", PORT=str(EXPRESS_PORT), TIMEOUT=str(nodes.SECONDS_MAX),
-        PYTHONDONTWRITEBYTECODE="1", PYTHONPATH=f"{SHOPS}:{web.PYTHON_LIBRARY}")
-    gunicorn = [sys.executable, "-m", "gunicorn", "--preload", "--workers=2", "--threads=8",
-                f"--bind=0.0.0.0:{DJANGO_PORT}", f"--worker-tmp-dir={self.directory}",
-                f"--config={web.HERE}/gunicorn_config.py", "--timeout=0", "--log-level=warning",
-                "django_shop"]
-    for command in ([web.NODE, "express_shop.mjs"], gunicorn):
-      shop = subprocess.Popen([*self.hosts[near[-1]].prefix, *command], cwd=self.directory,
-                              env=variables, start_new_session=True)
-      self.addCleanup(shop.wait)
-      self.addCleanup(os.killpg, shop.pid, signal.SIGKILL)
+  def start_programs(self, host: str, commands: list, **variables: str):
+    for command in commands:
+      program = subprocess.Popen(
+          [*self.hosts[host].prefix, *command], cwd=self.directory, start_new_session=True,
+          env=harness.environment(SECRET="of a test", PORT=str(SHOP_PORTS[0]), **variables))
+      self.addCleanup(program.wait)
+      self.addCleanup(os.killpg, program.pid, signal.SIGKILL)
+
+  def losing_a_node(self):
+    return contextlib.nullcontext()
+
+  def stop(self, node: cluster.Node):
+    with self.losing_a_node():
+      self.assertEqual(node.stop(), 0)
 
   @contextlib.contextmanager
   def browsing_while(self, phase: str):
@@ -112,36 +112,42 @@ class TwoSitesTest(nodes.TestCase):
 
     with self.browsing_while("the nodes restart in turn"):
       for node in self.nodes:
-        self.assertEqual(node.stop(), 0)
+        self.stop(node)
         self.crowd.await_actions(BROWSER_COUNT // 4)
         self.restart(node)
 
     with self.browsing_while("a disk is replaced"):
-      self.assertEqual(a1.stop(), 0)
+      self.stop(a1)
       shutil.rmtree(a1.directory)
       self.restart(a1)
 
     with self.browsing_while("a member is exchanged"):
       b3 = self.start_member("b3")
       replace = ("member", "replace", "b1", b3.endpoint, "--yes", f"--timeout={nodes.SECONDS_MAX}s")
-      # On a busy machine the new node may answer too late for the first command.
-      cluster.wait_until_none(lambda: (done := a1.slipctl(*replace)).code and done)
-      self.crowd.await_actions(BROWSER_COUNT // 4)
-      self.assertEqual(b1.stop(), 0)
+      with self.losing_a_node():
+        # On a busy machine the new node may answer too late for the first command.
+        cluster.wait_until_none(lambda: (done := a1.slipctl(*replace)).code and done)
+        self.crowd.await_actions(BROWSER_COUNT // 4)
+        self.assertEqual(b1.stop(), 0)
       self.nodes[self.nodes.index(b1)] = b3
 
     self.crowd.is_split = True
     with self.browsing_while("the sites are cut apart and healed"):
       self.network.drop_packets(self.link)
+      self.crowd.is_link_down = True
       for node in self.nodes:
         cluster.wait_for_outcome("LEVEL_UNREACHABLE", node.multi_get, [b"k"], seconds=2,
                                  level="LEVEL_QUORUM")
-      self.crowd.await_actions(BROWSER_COUNT)
+      self.crowd.await_actions(3 * BROWSER_COUNT // 4)
+      self.crowd.is_link_down = False
+      self.crowd.await_actions(BROWSER_COUNT // 4)
       self.network.heal()
       cluster.wait_for_votes(self.nodes)
 
     examples = {fault: details[:5] for fault, details in self.crowd.faults.items()}
     self.assertFalse(examples)
+    self.assertLess(self.crowd.counts["excused failures"], self.crowd.counts["requests"] / 50)
+    self.assertGreater(self.crowd.counts["late saves"], 0)
     for what in ("logins", "saves", "logouts"):
       self.assertGreater(self.crowd.counts[what], BROWSER_COUNT // 4, what)
 
@@ -154,6 +160,62 @@ class TwoSitesTest(nodes.TestCase):
       return time.monotonic() - begin
 
     return min(measure() for _ in range(5))
+
+
+class OwnStoresTest(TwoSites, nodes.TestCase):
+
+  shops = os.path.join(web.ROOT, "examples", "sessions")
+
+  def admit_shops(self):
+    grants = [f"--write={part}{prefix}" for prefix in ("session:", "django:")
+              for part in ("", "deadline:", "keep-alive:", "logout:")]
+    self.cert("client", "app", *grants, f"--out={self.path('app')}")
+
+  def start_shops(self, near: list, far: list):
+    endpoints = ",".join(self.hosts[name].endpoint for name in near[:-1] + far[:-1])
+    gunicorn = [sys.executable, "-m", "gunicorn", "--preload", "--workers=2", "--threads=8",
+                f"--bind=0.0.0.0:{SHOP_PORTS[1]}", f"--worker-tmp-dir={self.directory}",
+                f"--config={web.HERE}/gunicorn_config.py", "--timeout=0", "--log-level=warning",
+                "django_shop"]
+    self.start_programs(near[-1], [[web.NODE, "express_shop.mjs"], gunicorn], NODES=endpoints,
+                        TIMEOUT=str(nodes.SECONDS_MAX), PYTHONDONTWRITEBYTECODE="1",
+                        PYTHONPATH=f"{self.shops}:{web.PYTHON_LIBRARY}")
+
+
+class RedisPortTest(TwoSites, nodes.TestCase):
+
+  shops = os.path.join(web.ROOT, "examples", "redis")
+
+  def setUp(self):
+    super().setUp()
+    # As on Redis, a save that follows a delete at the same node makes a new session.
+    self.crowd.saves_beside_logout = False
+
+  def admit_shops(self):
+    users = self.path("users")
+    added = harness.slipctl("user", "add", "web", "--write=redis/0/", f"--users-file={users}")
+    self.password = added.text.strip()
+    self.node_flags = ("--redis-listen=0.0.0.0:6379", "--redis-keys=*=session",
+                       f"--redis-users={users}", "--admin-listen=0.0.0.0:7480")
+    shutil.copy(self.path("ca/ca.crt"), self.directory)
+
+  def start_shops(self, near: list, _):
+    balancer = ["/usr/sbin/haproxy", "-f", f"{self.shops}/haproxy.cfg"]
+    php = ["/usr/bin/php", "-q", "-d", "openssl.cafile=ca.crt", "-d", "error_log=/dev/stderr", "-S",
+           f"0.0.0.0:{SHOP_PORTS[1]}", f"{self.shops}/shop.php"]
+    self.start_programs(near[-1], [balancer, php, [web.NODE, "express_shop.mjs"]],
+                        NODE1=self.hosts[near[0]].address, NODE2=self.hosts[near[1]].address,
+                        REDIS_PASSWORD=self.password, NODE_EXTRA_CA_CERTS="ca.crt",
+                        PHP_CLI_SERVER_WORKERS="8")
+
+  def losing_a_node(self):
+    """Redis clients do not repeat a command at another node, so a few requests may fail."""
+    return self.crowd.excusing_failures()
+
+  def restart(self, node: cluster.Node):
+    super().restart(node)
+    # The load balancer must have found this node before the next one stops.
+    self.crowd.await_actions(BROWSER_COUNT // 2)
 
 
 def is_listening(address: web.Address) -> bool:
