@@ -396,7 +396,7 @@ std::string DescribeCertificate(const v1::StatusResponse& status) {
 
 void AddServices(const v1::StatusResponse& status, Json& json) {
   json["mirrors"] = MirrorsJson(status);
-  if (status.has_redis()) json["redis"] = RedisJson(status.redis());
+  json["redis"] = status.has_redis() ? RedisJson(status.redis()) : Json();
 }
 
 }  // namespace
