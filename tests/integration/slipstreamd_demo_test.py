@@ -6,6 +6,7 @@ import pty
 import re
 import select
 import signal
+import socket
 import subprocess
 import time
 
@@ -57,7 +58,11 @@ class SlipstreamdDemoTest(harness.TestCase):
   def test_can_be_reached_and_ends_when_interrupted(self):
     for number in (signal.SIGINT, signal.SIGTERM):
       process = self.start(stdin=subprocess.PIPE, stdout=subprocess.PIPE)
-      greeting = self.read_until(process.stdout.fileno(), r"slipctl status --endpoint \S+\n\n")
+      greeting = self.read_until(process.stdout.fileno(), r"slipctl status --endpoint \S+\n.+\n\n")
+      host, port, command = re.search(r"redis-cli -u redis://(.+):(\d+) (.+\n)", greeting).groups()
+      with socket.create_connection((host, int(port)), harness.STOP_SECONDS_MAX) as client:
+        client.sendall(command.encode())
+        self.assertEqual(client.recv(100), b"+OK\r\n")
       for endpoint in re.findall(r"(?m)^  n\d  (\S+)$", greeting):
         self.assertEqual(slipctl("wait", "--converged", endpoint=endpoint).code, 0)
       process.send_signal(number)
