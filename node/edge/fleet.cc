@@ -12,8 +12,8 @@
 #include "google/protobuf/util/json_util.h"
 #include "node/edge/mirror_status.h"
 #include "node/mirror/prefixes.h"
-#include "node/service/digest_run.h"
 #include "node/service/field_error.h"
+#include "node/service/ranges/digest_run.h"
 #include "node/threads/real_clock.h"
 
 namespace slipstream::node {

@@ -13,7 +13,7 @@
 #include "absl/types/optional.h"
 #include "base/version.h"
 #include "gossip/marks/level.h"
-#include "node/service/digest_run.h"
+#include "node/service/ranges/digest_run.h"
 #include "storage/key_list.h"
 
 namespace slipstream::node {

@@ -5,7 +5,7 @@
 #include "grpcpp/server_context.h"
 #include "grpcpp/support/server_callback.h"
 #include "node/rpc/serving.h"
-#include "node/service/digest_run.h"
+#include "node/service/ranges/digest_run.h"
 #include "slipstream/v1/kv.pb.h"
 
 namespace slipstream::node {

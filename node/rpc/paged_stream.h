@@ -20,7 +20,7 @@
 #include "node/rpc/grpc_consistency.h"
 #include "node/rpc/grpc_served_call.h"
 #include "node/rpc/serving.h"
-#include "node/service/step_size.h"
+#include "node/service/ranges/step_size.h"
 #include "node/threads/call_gate.h"
 #include "node/threads/client_watch.h"
 #include "node/threads/real_clock.h"

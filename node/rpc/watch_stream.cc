@@ -24,7 +24,7 @@
 #include "node/rpc/grpc_deadline.h"
 #include "node/rpc/grpc_served_call.h"
 #include "node/rpc/operations.h"
-#include "node/service/watch_run.h"
+#include "node/service/ranges/watch_run.h"
 #include "node/store/watcher.h"
 #include "node/threads/call_gate.h"
 #include "node/threads/client_watch.h"

@@ -3,9 +3,9 @@
 // Each call takes the same steps, whatever protocol has brought it: check the client's grants, wait
 // until the node has the writes of its session token, read or write, wait for the disk, wait for
 // the consistency level. consistency.h has the waits, and key_calls.h the calls with one answer.
-// The others are in group_run.h, range_reads.h, digest_run.h, range_delete.h, watch_run.h and
-// transaction_run.h. serial_call.h has the way of a call at level SERIAL. A protocol only
-// translates requests into their arguments, and their results into answers.
+// The others are in group_run.h, transaction_run.h, update_run.h and the folder ranges.
+// serial_call.h has the way of a call at level SERIAL. A protocol only translates requests into
+// their arguments, and their results into answers.
 #ifndef SLIPSTREAM_NODE_SERVICE_SERVICE_H_
 #define SLIPSTREAM_NODE_SERVICE_SERVICE_H_
 

@@ -28,7 +28,7 @@
 #include "gossip/marks/token.h"
 #include "node/replica/replica.h"
 #include "node/replica/replica_types.h"
-#include "node/service/watch_run.h"
+#include "node/service/ranges/watch_run.h"
 #include "node/store/expiry_horizon.h"
 #include "storage/entry.h"
 #include "storage/io/memory_file_system.h"

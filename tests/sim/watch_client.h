@@ -14,7 +14,7 @@
 #include "absl/types/optional.h"
 #include "base/random.h"
 #include "gossip/marks/token.h"
-#include "node/service/watch_run.h"
+#include "node/service/ranges/watch_run.h"
 #include "node/store/watcher.h"
 #include "storage/key_list.h"
 #include "tests/sim/network.h"

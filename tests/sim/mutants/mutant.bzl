@@ -19,6 +19,7 @@ _INCLUDED = [
     "//node/replica",
     "//node/service",
     "//node/service:field_error",
+    "//node/service/ranges",
     "//node/store",
     "//storage:types",
     "//storage/engine",

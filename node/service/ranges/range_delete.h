@@ -1,7 +1,7 @@
 // RangeDelete: deletes the keys of a range, a page at a time. It is not atomic: each key gets a
 // delete of its own.
-#ifndef SLIPSTREAM_NODE_SERVICE_RANGE_DELETE_H_
-#define SLIPSTREAM_NODE_SERVICE_RANGE_DELETE_H_
+#ifndef SLIPSTREAM_NODE_SERVICE_RANGES_RANGE_DELETE_H_
+#define SLIPSTREAM_NODE_SERVICE_RANGES_RANGE_DELETE_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -10,7 +10,7 @@
 #include "absl/types/optional.h"
 #include "base/key_id.h"
 #include "node/service/consistency.h"
-#include "node/service/list_request.h"
+#include "node/service/ranges/list_request.h"
 #include "node/store/replica_list.h"
 #include "storage/entry.h"
 #include "storage/key_list.h"
@@ -48,4 +48,4 @@ class RangeDelete {
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_SERVICE_RANGE_DELETE_H_
+#endif  // SLIPSTREAM_NODE_SERVICE_RANGES_RANGE_DELETE_H_

@@ -1,7 +1,7 @@
 // A client's watch: PlanWatch decides whether it resumes, starts over or is refused, and WatchRun
 // makes its pages. When a page is made and sent is up to the protocol. See docs/watch.md.
-#ifndef SLIPSTREAM_NODE_SERVICE_WATCH_RUN_H_
-#define SLIPSTREAM_NODE_SERVICE_WATCH_RUN_H_
+#ifndef SLIPSTREAM_NODE_SERVICE_RANGES_WATCH_RUN_H_
+#define SLIPSTREAM_NODE_SERVICE_RANGES_WATCH_RUN_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -14,7 +14,7 @@
 #include "gossip/marks/token.h"
 #include "node/replica/replica.h"
 #include "node/service/access.h"
-#include "node/service/list_request.h"
+#include "node/service/ranges/list_request.h"
 #include "node/store/watcher.h"
 
 namespace slipstream::node {
@@ -59,4 +59,4 @@ class WatchRun {
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_SERVICE_WATCH_RUN_H_
+#endif  // SLIPSTREAM_NODE_SERVICE_RANGES_WATCH_RUN_H_

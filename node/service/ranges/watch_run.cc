@@ -1,4 +1,4 @@
-#include "node/service/watch_run.h"
+#include "node/service/ranges/watch_run.h"
 
 #include <string>
 #include <utility>

@@ -1,7 +1,7 @@
 // DigestRun: the call that hashes ranges of keys, in bounded steps. A digest covers content and no
 // versions, so that two clusters can be compared. Bytes: docs/internals/mirrors.md.
-#ifndef SLIPSTREAM_NODE_SERVICE_DIGEST_RUN_H_
-#define SLIPSTREAM_NODE_SERVICE_DIGEST_RUN_H_
+#ifndef SLIPSTREAM_NODE_SERVICE_RANGES_DIGEST_RUN_H_
+#define SLIPSTREAM_NODE_SERVICE_RANGES_DIGEST_RUN_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -105,4 +105,4 @@ class DigestRun {
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_SERVICE_DIGEST_RUN_H_
+#endif  // SLIPSTREAM_NODE_SERVICE_RANGES_DIGEST_RUN_H_

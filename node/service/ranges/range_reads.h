@@ -2,8 +2,8 @@
 //
 // The Consistency must outlive the run, and be met before the first step. A step may wait for the
 // disk, and looks at some `visited_max` entries at most.
-#ifndef SLIPSTREAM_NODE_SERVICE_RANGE_READS_H_
-#define SLIPSTREAM_NODE_SERVICE_RANGE_READS_H_
+#ifndef SLIPSTREAM_NODE_SERVICE_RANGES_RANGE_READS_H_
+#define SLIPSTREAM_NODE_SERVICE_RANGES_RANGE_READS_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -12,7 +12,7 @@
 
 #include "absl/status/statusor.h"
 #include "node/service/consistency.h"
-#include "node/service/list_request.h"
+#include "node/service/ranges/list_request.h"
 #include "node/store/key_count.h"
 #include "node/store/replica_list.h"
 
@@ -66,4 +66,4 @@ class CountRun {
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_SERVICE_RANGE_READS_H_
+#endif  // SLIPSTREAM_NODE_SERVICE_RANGES_RANGE_READS_H_

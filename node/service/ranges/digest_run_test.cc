@@ -1,4 +1,4 @@
-#include "node/service/digest_run.h"
+#include "node/service/ranges/digest_run.h"
 
 #include "absl/strings/str_cat.h"
 #include "base/testing/status_matchers.h"

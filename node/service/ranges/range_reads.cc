@@ -1,4 +1,4 @@
-#include "node/service/range_reads.h"
+#include "node/service/ranges/range_reads.h"
 
 #include <algorithm>
 #include <utility>

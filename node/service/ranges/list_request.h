@@ -1,6 +1,6 @@
 // What the calls on ranges of keys ask for, how that is checked, and the page tokens of lists.
-#ifndef SLIPSTREAM_NODE_SERVICE_LIST_REQUEST_H_
-#define SLIPSTREAM_NODE_SERVICE_LIST_REQUEST_H_
+#ifndef SLIPSTREAM_NODE_SERVICE_RANGES_LIST_REQUEST_H_
+#define SLIPSTREAM_NODE_SERVICE_RANGES_LIST_REQUEST_H_
 
 #include <cstdint>
 #include <string>
@@ -55,4 +55,4 @@ std::string ListTokenOf(const ListOptions& options, absl::string_view last_key);
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_SERVICE_LIST_REQUEST_H_
+#endif  // SLIPSTREAM_NODE_SERVICE_RANGES_LIST_REQUEST_H_

@@ -2,8 +2,8 @@
 //
 // As many as take some tenths of a second, however slow the disk is. So the client hears something
 // about so often, or the call notices that it is gone, and other calls get their turn.
-#ifndef SLIPSTREAM_NODE_SERVICE_STEP_SIZE_H_
-#define SLIPSTREAM_NODE_SERVICE_STEP_SIZE_H_
+#ifndef SLIPSTREAM_NODE_SERVICE_RANGES_STEP_SIZE_H_
+#define SLIPSTREAM_NODE_SERVICE_RANGES_STEP_SIZE_H_
 
 #include <algorithm>
 #include <cstddef>
@@ -33,4 +33,4 @@ class StepSize {
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_SERVICE_STEP_SIZE_H_
+#endif  // SLIPSTREAM_NODE_SERVICE_RANGES_STEP_SIZE_H_

@@ -1,4 +1,4 @@
-#include "node/service/range_delete.h"
+#include "node/service/ranges/range_delete.h"
 
 #include <algorithm>
 #include <utility>

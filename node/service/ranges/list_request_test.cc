@@ -1,4 +1,4 @@
-#include "node/service/list_request.h"
+#include "node/service/ranges/list_request.h"
 
 #include <string>
 
