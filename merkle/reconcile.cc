@@ -226,11 +226,12 @@ absl::StatusOr<ReconcileResponse> Respond(ReconcileView& view, const ReconcileRe
   return response;
 }
 
-Reconciler::Reconciler(ReconcileView* view, const ReconcileLimits& limits, base::Random* rng)
+Reconciler::Reconciler(ReconcileView* view, const ReconcileLimits& limits, base::Random* rng,
+                       const base::KeyPrefix& top)
     : view_(view), limits_(Sanitized(limits)) {
   base::StoreLittle(rng->Next(), salt_.data());
   base::StoreLittle(rng->Next(), salt_.data() + sizeof(uint64_t));
-  pending_.push_back(base::KeyPrefix{});
+  pending_.push_back(top);
 }
 
 ReconcileRequest Reconciler::NextRequest() {

@@ -49,8 +49,10 @@ absl::StatusOr<ReconcileResponse> Respond(ReconcileView& view, const ReconcileRe
 // One descent of the side that starts. Not thread-safe; owned by whoever drives it.
 class Reconciler {
  public:
-  // `view` must outlive the descent. `rng` is used here only, for the salt.
-  Reconciler(ReconcileView* view, const ReconcileLimits& limits, base::Random* rng);
+  // `view` must outlive the descent. `rng` is used here only, for the salt. It compares what lies
+  // under `top`, whose length is a multiple of kChildBits.
+  Reconciler(ReconcileView* view, const ReconcileLimits& limits, base::Random* rng,
+             const base::KeyPrefix& top = {});
 
   // True when nothing is left to ask. The descent is then over.
   bool done() const { return !awaiting_response_ && pending_.empty(); }

@@ -11,6 +11,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "base/check.h"
 #include "base/key_id.h"
 #include "base/status_macros.h"
 #include "base/version.h"
@@ -39,7 +40,9 @@ constexpr int kPagesPerTimeout = 8;
 // And on a step of a descent, at most.
 constexpr int kStepsPerTimeout = 3;
 // Other work gets this part of an interval between two steps of settling the tree.
-constexpr int kSettlingStepsPerInterval = 16;
+constexpr int kSettlingStepsPerInterval = 64;
+// Fewer steps would take a burst of writes for a load that the tree cannot gain on.
+constexpr int kSettlingStepsPerLook = 10;
 // How often a catch-up that waits for pushes looks whether they have come.
 constexpr int kLooksForPushesPerInterval = 50;
 // A descent also finds all that the peer lacks, of which the sample knows nothing. So it is given
@@ -155,6 +158,15 @@ Repair::Repair(ProtocolState* state, gossip::NodeId node_id, Purpose purpose, ab
     options.sampled = sampled;
   }
   lister_.emplace(&state_.store, std::move(options));
+}
+
+void Repair::LimitTo(merkle::AuditParts* parts) {
+  SLIP_CHECK(purpose_ == Purpose::kAudit);
+  SLIP_CHECK(conversation_.call_count() == 0);
+  // The list that closes a descent leaves out what a whole one would have found.
+  lister_.reset();
+  parts_ = parts;
+  BeginDescent(parts_->current());
 }
 
 absl::optional<Repair::Outcome> Repair::Advance(const Moment& moment) {
@@ -274,18 +286,30 @@ void Repair::List(absl::Time now) {
 bool Repair::Settle(absl::Time now) {
   // After a descent that was cut, the next must not find the same again.
   if (was_descent_cut_ && fetcher_.size() > 0) return false;
-  if (!state_.store.SettleTree(ReplicaStore::Effort::kMuch).has_value()) {
+  // The rest counts from the end of a step, and only the next call knows that time.
+  if (std::exchange(needs_rest_, false)) {
+    rests_until_ = now + state_.repair_interval() / kSettlingStepsPerInterval;
+    return false;
+  }
+  if (!state_.store.SettleTree(ReplicaStore::Effort::kSome).has_value()) {
     const uint64_t dirty_count = state_.store.tree().progress().dirty_bucket_count;
-    if (dirty_count < std::exchange(dirty_bucket_count_, dirty_count)) {
-      rests_until_ = now + state_.repair_interval() / kSettlingStepsPerInterval;
+    if (++settling_step_count_ % kSettlingStepsPerLook != 0 ||
+        dirty_count < std::exchange(dirty_bucket_count_, dirty_count)) {
+      needs_rest_ = true;
+      rests_until_ = now;
       return false;
     }
   }
   dirty_bucket_count_ = UINT64_MAX;
-  reconciler_.emplace(&view_, ReconcileLimitsFor(state_.options.message_bytes_max), &state_.rng);
+  BeginDescent({});
+  return true;
+}
+
+void Repair::BeginDescent(const base::KeyPrefix& top) {
+  reconciler_.emplace(&view_, ReconcileLimitsFor(state_.options.message_bytes_max), &state_.rng,
+                      top);
   applied_before_descent_ = fetcher_.fetched().applied_count;
   step_ = Step::kDescend;
-  return true;
 }
 
 void Repair::Descend(absl::Time now) {
@@ -342,6 +366,7 @@ void Repair::EndDescent() {
   was_descent_cut_ = reconciler_->was_cut() || has_discarded;
   reconciler_.reset();
   step_ = Step::kList;
+  if (parts_ != nullptr && parts_->Advance()) return BeginDescent(parts_->current());
   if (!lister_.has_value()) return;
   if (!was_descent_cut_ && lister_->takes_descent()) return lister_->OnDescended();
   if (purpose_ == Purpose::kAudit) {
@@ -437,8 +462,8 @@ Repair::Outcome Repair::End(absl::Time wall) {
                   .was_of_use = fetched.applied_count + hand_over_.handed().applied_count > 0};
   if (!error_.ok()) return outcome;
   outcome.shortfall = fetched.Shortfall();
-  outcome.has_moved_all =
-      outcome.shortfall.ok() && !was_descent_cut_ && !hand_over_.handed().left_some;
+  outcome.has_moved_all = outcome.shortfall.ok() && !was_descent_cut_ && parts_ == nullptr &&
+                          !hand_over_.handed().left_some;
   if (!lister_.has_value()) return outcome;
   if (outcome.shortfall.ok()) outcome.shortfall = TakeQuarantine(wall);
   outcome.has_marks = outcome.shortfall.ok();
@@ -475,6 +500,7 @@ RepairStats Repair::traffic() const {
 uint64_t Repair::EstimateUnmoved(uint64_t peer_key_count) const {
   const uint64_t key_count = state_.store.tree().leaf_count();
   uint64_t count = fetcher_.size() + hand_over_.size();
+  if (parts_ != nullptr) return count;  // The counts of unsettled trees say nothing.
   // The sample is blind to what marks cover, which is what an audit looks for.
   if (purpose_ != Purpose::kAudit) {
     count += lister_->EstimateUnlisted();

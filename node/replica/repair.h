@@ -19,8 +19,10 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
+#include "base/key_id.h"
 #include "base/version.h"
 #include "gossip/node_summary.h"
+#include "merkle/audit_parts.h"
 #include "merkle/reconcile.h"
 #include "node/replica/calls.h"
 #include "node/replica/fetcher.h"
@@ -64,6 +66,10 @@ class Repair {
   Repair(ProtocolState* state, gossip::NodeId node_id, Purpose purpose, absl::Time now,
          absl::optional<ListEstimate> sampled = absl::nullopt);
 
+  // Makes an audit that has yet to advance a partial one, which gives no marks. `parts` has begun,
+  // and must outlive the repair.
+  void LimitTo(merkle::AuditParts* parts);
+
   // Makes the calls that can be made now. Returns the outcome when it is over.
   absl::optional<Outcome> Advance(const Moment& moment);
   // When Advance is due even if no reply comes.
@@ -98,6 +104,7 @@ class Repair {
   bool AwaitPushes(absl::Time now);
   void List(absl::Time now);
   bool Settle(absl::Time now);
+  void BeginDescent(const base::KeyPrefix& top);
   void Descend(absl::Time now);
   absl::Status TakeFound(const Moment& at);
   void EndDescent();
@@ -123,12 +130,15 @@ class Repair {
   Fetcher fetcher_;
   HandOver hand_over_;
 
+  merkle::AuditParts* parts_ = nullptr;  // Null unless it is a partial audit.
   Step step_ = Step::kSample;
   bool is_searching_ = false;  // A call of the search is under way.
   absl::optional<absl::Time> rests_until_;
   absl::Time moved_at_ = began_at_;           // When partial batches were last flushed.
   int late_count_ = 0;                        // Consecutive timeouts.
-  uint64_t dirty_bucket_count_ = UINT64_MAX;  // After the last step of settling.
+  uint64_t dirty_bucket_count_ = UINT64_MAX;  // At the last look whether settling gains.
+  int settling_step_count_ = 0;
+  bool needs_rest_ = false;
   uint64_t descent_bytes_ = 0;
   uint64_t applied_before_descent_ = 0;
   bool has_discarded_ = false;  // The current descent has discarded a key.

@@ -5,8 +5,11 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
+#include "base/coding.h"
+#include "base/key_id.h"
 #include "base/version.h"
 #include "gossip/contact.h"
 #include "gossip/difference.h"
@@ -17,6 +20,7 @@
 #include "gossip/members/transfer.h"
 #include "gossip/node_summary.h"
 #include "gossip/peer_table.h"
+#include "merkle/tree.h"
 #include "node/replica/heartbeat_exchange.h"
 #include "node/replica/protocol_state.h"
 #include "node/replica/seating.h"
@@ -33,6 +37,30 @@ constexpr std::array kDifferenceBounds = {
     absl::Minutes(30),        absl::Hours(1)};
 
 constexpr absl::Duration kScopePause = absl::Milliseconds(20);
+
+// An unsettled tree has not counted them. But key_ids are spread evenly, so the first ones tell.
+uint64_t EstimateEntryCount(const ReplicaStore& store) {
+  constexpr uint64_t kSampleCount = 512;
+  uint64_t count = 0;
+  uint64_t last_place = 0;
+  store.VisitEntries(base::RangeOf({}), kSampleCount, [&](const storage::Entry& entry) {
+    last_place = base::LoadBig64(entry.key_id.bytes.data());
+    return ++count < kSampleCount;
+  });
+  return count < kSampleCount ? count : UINT64_MAX / (last_place / count + 1);
+}
+
+merkle::AuditParts::Situation SituationOf(const ProtocolState& state) {
+  ReplicaStore& store = state.store;
+  const merkle::Tree::Progress progress = store.tree().progress();
+  return {.entry_count = EstimateEntryCount(store),
+          .unsettled_share = static_cast<double>(progress.dirty_bucket_count) /
+                             static_cast<double>(progress.bucket_count),
+          // A delete that a node has missed must be found before the others forget it.
+          .share_min = absl::FDivDuration(gossip::Audit::kIntervals * state.gossiper.cycle(),
+                                          state.options.expired_grace / 2),
+          .fault_count = store.faults().report().count};
+}
 
 }  // namespace
 
@@ -139,6 +167,7 @@ void Repairer::OnExchanged(const ExchangeRootsResponse& own, const ExchangeRoots
     peer.judge.OnCompared(now);
     peer.audit_error = absl::OkStatus();  // No audit may ever come to clear it.
   }
+  peer.is_traffic = verdict.is_traffic;
   const auto remedy = verdict.needs_tree ? gossip::Remedy::kAudit : gossip::Remedy::kMarks;
   Take(state_.gossiper.Compare(node_id, remedy, own.responder, now), node_id, now);
   if (has_roots || verdict.is_traffic)
@@ -150,9 +179,15 @@ void Repairer::OnExchanged(const ExchangeRootsResponse& own, const ExchangeRoots
 
 void Repairer::Take(gossip::AuditAction action, gossip::NodeId node_id, absl::Time now) {
   if (action == gossip::AuditAction::kNone) return;
-  absl::optional<Repair>& audit = peers_.at(node_id).audit;
-  if (action == gossip::AuditAction::kDrop) return Finish(audit, {});
-  audit.emplace(&state_, node_id, Repair::Purpose::kAudit, now);
+  Peer& peer = peers_.at(node_id);
+  if (action == gossip::AuditAction::kDrop) return Finish(peer.audit, {});
+  peer.audit.emplace(&state_, node_id, Repair::Purpose::kAudit, now);
+  if (!peer.is_traffic) return;
+  // Each run of each node begins elsewhere, so that no keys always come last.
+  if (!peer.parts.has_value())
+    peer.parts.emplace(state_.options.audit_entries_max,
+                       base::KeyIdOf(absl::StrCat(state_.store.run())));
+  if (peer.parts->Begin(SituationOf(state_))) peer.audit->LimitTo(&*peer.parts);
 }
 
 void Repairer::BeginCatchUp(absl::Time now) {

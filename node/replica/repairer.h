@@ -23,6 +23,7 @@
 #include "gossip/members/pool.h"
 #include "gossip/node_summary.h"
 #include "gossip/peer_table.h"
+#include "merkle/audit_parts.h"
 #include "node/replica/calls.h"
 #include "node/replica/heartbeat_exchange.h"
 #include "node/replica/lister.h"
@@ -73,6 +74,8 @@ class Repairer {
   struct Peer {
     gossip::Agreement agreement;
     gossip::Audit judge;
+    bool is_traffic = false;                   // By the last verdict.
+    absl::optional<merkle::AuditParts> parts;  // From the first regular audit on.
     absl::optional<Repair> audit;
     absl::Status audit_error;             // Why the last audit failed, if it did.
     uint64_t held_back_record_count = 0;  // In the last repair.

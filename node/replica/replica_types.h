@@ -73,6 +73,7 @@ struct ReplicaOptions {
   size_t audits_max = 2;     // The limit on concurrent audits; at most one with each peer.
   size_t sample_count = 64;  // How many listed changes are sampled to decide on a descent.
   uint64_t bulk_copy_keys_min = 1 << 16;  // A peer with fewer keys is not worth a bulk copy.
+  uint64_t audit_entries_max = 1 << 17;   // With more to hash, a regular audit is partial.
   // The size limit of a response or push; a single record may exceed it.
   size_t message_bytes_max = 1 << 20;
   size_t push_queue_bytes_max = 8 << 20;  // For each peer; beyond, records are left to repair.

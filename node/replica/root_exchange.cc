@@ -208,13 +208,14 @@ const std::string& RootExchange::OwnEndpoint() const {
 
 ExchangeRootsResponse RootExchange::Describe(Purpose purpose) const {
   ReplicaStore& store = state_.store;
-  const bool spares = purpose == Purpose::kGossip &&
+  using Effort = ReplicaStore::Effort;
+  const Effort effort = purpose == Purpose::kGossip ? Effort::kSome : Effort::kMuch;
+  const bool spares = purpose != Purpose::kClient &&
                       store.tree().mark_count() >= busy_change_count_ &&
                       state_.view.Get()->versions.ok();
   gossip::Token heads = store.ledger().heads();
   ExchangeRootsResponse own{
-      .responder = store.Summary(state_.options.name, spares ? ReplicaStore::Effort::kLittle
-                                                             : ReplicaStore::Effort::kMuch),
+      .responder = store.Summary(state_.options.name, spares ? Effort::kLittle : effort),
       .heartbeat = listeners_.heartbeats->Own(std::move(heads))};
   if (purpose == Purpose::kClient) {
     // A client waits for what is ahead, so this names no write that may come to nothing. But one
@@ -239,7 +240,7 @@ ExchangeRootsResponse RootExchange::Answer(const ExchangeRootsRequest& request, 
   state_.is_tick_due = true;
   // Who asks for a client names no interval.
   ExchangeRootsResponse own =
-      Describe(request.interval == absl::ZeroDuration() ? Purpose::kClient : Purpose::kGossip);
+      Describe(request.interval == absl::ZeroDuration() ? Purpose::kClient : Purpose::kPeer);
   own.responder.clock_ms = static_cast<uint64_t>(std::max<int64_t>(absl::ToUnixMillis(wall), 0));
   return own;
 }

@@ -58,8 +58,9 @@ class RootExchange {
   // The rest is thread-safe.
 
   // Returns this node's summary and heartbeat, without `clock_ms`. While many keys change, gossip
-  // does without a root: it would differ anyway, and take much hashing.
-  enum class Purpose { kGossip, kClient };
+  // does without a root: it would differ anyway, and take much hashing. kGossip is for the protocol
+  // path, and kPeer for answering another node's gossip.
+  enum class Purpose { kGossip, kPeer, kClient };
   ExchangeRootsResponse Describe(Purpose purpose) const;
   // Another node asks for an exchange when the wall clock shows `wall`.
   ExchangeRootsResponse Answer(const ExchangeRootsRequest& request, absl::Time wall)

@@ -37,7 +37,8 @@ namespace {
 constexpr uint64_t kEntriesPerRead = 300;
 // What SettleTree takes at most, as ReplicaStore::work counts it, and how many buckets of the tree
 // are hashed between two looks at that.
-constexpr uint64_t kSummaryWorkMax = 500'000;
+constexpr uint64_t kWorkOfMuchEffort = 500'000;
+constexpr uint64_t kWorkOfSomeEffort = 50'000;
 constexpr size_t kBucketsPerLook = 256;
 constexpr size_t kBucketsOfLittleEffort = 16;
 
@@ -287,7 +288,8 @@ storage::Lsn ReplicaStore::ToldLsn() const {
 }
 
 absl::optional<base::Digest> ReplicaStore::SettleTree(Effort effort) {
-  const uint64_t work_end = effort == Effort::kMuch ? work() + kSummaryWorkMax : 0;
+  const uint64_t work_max = effort == Effort::kMuch ? kWorkOfMuchEffort : kWorkOfSomeEffort;
+  const uint64_t work_end = effort == Effort::kLittle ? 0 : work() + work_max;
   absl::optional<base::Digest> root = tree_.RootWithin(kBucketsOfLittleEffort);
   while (!root.has_value() && work() < work_end) root = tree_.RootWithin(kBucketsPerLook);
   return root;

@@ -133,9 +133,10 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
   // Returns Heartbeat::lsn, for an answer that waits for ExposedLsn.
   storage::Lsn ToldLsn() const;
 
-  // Settles the tree for some tenths of a second at most; with kLittle, for about a millisecond.
-  // Returns the root if that was enough. Else the next call has less to do.
-  enum class Effort { kLittle, kMuch };
+  // Settles the tree for about a millisecond, a tenth of a second, or up to a second. Returns the
+  // root if that was enough. Else the next call has less to do. kMuch is not for the protocol path,
+  // where pushes would wait for it.
+  enum class Effort { kLittle, kSome, kMuch };
   absl::optional<base::Digest> SettleTree(Effort effort);
   // This node now, under `name`, but for its clock. Settles the tree, and says if it could not.
   gossip::NodeSummary Summary(absl::string_view name, Effort effort);
