@@ -33,6 +33,14 @@ void HurryIfClockHasJumped(absl::Duration jump, absl::Time now, ProtocolState& s
   }
 }
 
+// What a heavy load has left to hash is for other threads, as pushes wait for this one.
+ReplicaStore::Effort EffortOfProtocolPath(ReplicaStore& store) {
+  constexpr uint64_t kDirtyBucketsMax = 4096;
+  return store.tree().progress().dirty_bucket_count > kDirtyBucketsMax
+             ? ReplicaStore::Effort::kLittle
+             : ReplicaStore::Effort::kSome;
+}
+
 }  // namespace
 
 void RootExchange::Tick(absl::Time now) {
@@ -209,7 +217,7 @@ const std::string& RootExchange::OwnEndpoint() const {
 ExchangeRootsResponse RootExchange::Describe(Purpose purpose) const {
   ReplicaStore& store = state_.store;
   using Effort = ReplicaStore::Effort;
-  const Effort effort = purpose == Purpose::kGossip ? Effort::kSome : Effort::kMuch;
+  const Effort effort = purpose == Purpose::kGossip ? EffortOfProtocolPath(store) : Effort::kMuch;
   const bool spares = purpose != Purpose::kClient &&
                       store.tree().mark_count() >= busy_change_count_ &&
                       state_.view.Get()->versions.ok();
