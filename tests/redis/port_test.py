@@ -183,6 +183,17 @@ class SettingsTest(ports.TestCase):
       with self.assertRaisesRegex(harness.StartError, words):
         cluster.Node(self.path("node"), flags=tuple(flags)).start().kill()
 
+  def test_no_command_changes_a_session_in_a_download(self):
+    hub = self.start(name="hub")
+    added = harness.slipctl("mirror", "add", "--download=redis/0/", endpoint=hub.endpoint)
+    self.assertEqual(added.code, 0, added)
+    self.connect(hub)("setex", "session:a", 600, "ada")
+    edge = self.connect(self.start(f"--hub={hub.endpoint}", "--download=redis/0/"))
+    wait_until_none(lambda: edge("get", "session:a") != b"ada")
+    for reply in edge.pipeline("expire session:a 90000", "setex session:a 90000 ada",
+                               "del session:a", "set a 1"):
+      self.assertRegex(str(reply), "^-READONLY")
+
   def test_scripts_are_off_at_first(self):
     self.assertIn("--redis-scripts", self.connect(self.start())("eval", "return 1", 0))
 
