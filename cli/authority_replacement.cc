@@ -51,7 +51,7 @@ absl::Status CheckMember(Client& client, const std::string& authority, Need need
   const std::string& problem = status.tls_directory_problem();
   return absl::FailedPreconditionError(absl::StrCat(
       Escape(status.node_name()), " (", client.endpoint(), ") ",
-      need == Need::kBelieve ? "does not believe" : "has no certificate of", " the new authority ",
+      need == Need::kBelieve ? "does not trust" : "has no certificate of", " the new authority ",
       authority, " yet", problem.empty() ? "" : ": ", Escape(problem),
       "\nhint: copy its directory to its host, then repeat this command"));
 }
@@ -135,7 +135,7 @@ absl::Status AuthorityReplacement::Drop(absl::Time now) {
   SLIP_RETURN_IF_ERROR(authority_.Save());
   for (const Holder& holder : holders_) {
     for (const node::Certificate& other : OthersBelievedBy(holder.path, authority_)) {
-      notes_ << "slipctl: " << holder.path << " still believes " << other.SubjectInWords()
+      notes_ << "slipctl: " << holder.path << " still trusts " << other.SubjectInWords()
              << ", which is not of " << authority_.path() << "\n";
     }
   }

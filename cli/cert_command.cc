@@ -167,7 +167,7 @@ void Print(const Shown& shown, Session& session) {
   table.AddRow({"until", shown.sooner_end.empty() ? certificate.LastDay() : shown.sooner_end});
   table.AddRow({"made by", certificate.IssuerInWords()});
   table.AddRow({"serial", certificate.serial()});
-  for (const std::string& authority : shown.authorities) table.AddRow({"believes", authority});
+  for (const std::string& authority : shown.authorities) table.AddRow({"trusts", authority});
   if (!shown.warning.empty()) table.AddRow({"warning", shown.warning});
   session.out << table.Render();
 }
@@ -461,7 +461,7 @@ void CertCommand::Register(CommandLine& line) {
            {.group = "Certificates",
             .summary = "Make the certificates of nodes and clients, for --tls-dir",
             .details =
-                "init     makes an authority in --ca-dir: whom a cluster believes. Once for a "
+                "init     makes an authority in --ca-dir: whom a cluster trusts. Once for a "
                 "cluster,\n"
                 "         on a machine that is none of its nodes.\n"
                 "node     makes the directory --out for the node NAME at --host.\n"

@@ -197,7 +197,7 @@ absl::StatusOr<bool> WatchRun::Review(const v1::WatchResponse& response) {
     SayOnce(why, absl::StrCat("the new files in --tls-dir are not used: ", why));
   }
   if (!is_renewed.value_or(false)) return true;
-  Say("took up the new files in --tls-dir");
+  Say("reloaded the files in --tls-dir");
   return false;
 }
 

@@ -72,7 +72,7 @@ bool IsClusterName(absl::string_view name) {
 absl::Status ValidateOptions(const Options& options) {
   if (!options.cluster_name.empty() && !IsClusterName(options.cluster_name)) {
     return absl::InvalidArgumentError(absl::StrFormat(
-        "cluster_name is \"%s\", not 1 to %d printable ASCII characters without blanks",
+        "cluster_name is \"%s\", not 1 to %d printable ASCII characters without spaces",
         absl::CHexEscape(options.cluster_name), kClusterNameBytesMax));
   }
   SLIP_RETURN_IF_ERROR(ValidateLimits(options.limits));

@@ -46,7 +46,7 @@ absl::Status CheckKind(absl::string_view text) {
     return WrongEndpoint(text, "is a URL", CheckEndpoint(address).ok() ? address : kExample);
   }
   if (std::any_of(text.begin(), text.end(), absl::ascii_isspace)) {
-    return WrongEndpoint(text, "has a blank in it");
+    return WrongEndpoint(text, "has a space in it");
   }
   if (text.find('/') != absl::string_view::npos) return WrongEndpoint(text, "has a slash in it");
   return absl::OkStatus();

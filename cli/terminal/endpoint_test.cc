@@ -44,8 +44,8 @@ TEST(EndpointTest, NamesThePartThatIsWrong) {
       {"http://a:7401/x", "is a URL; write HOST:PORT, for example a:7401"},
       {"grpc://a", "is a URL; write HOST:PORT, for example 127.0.0.1:7400"},
       {"http://http://a", "is a URL; write HOST:PORT, for example 127.0.0.1:7400"},
-      {"a 7400", "has a blank in it"},
-      {"a:1 b:2", "has a blank in it"},
+      {"a 7400", "has a space in it"},
+      {"a:1 b:2", "has a space in it"},
       {"a:7400/", "has a slash in it"},
   };
   for (const auto& c : cases) {

@@ -35,7 +35,7 @@ constexpr absl::string_view kHasExpansion =
 constexpr absl::string_view kHasShellEscape =
     "has a backslash that is stored; a shell would take it for an escape";
 constexpr absl::string_view kHasShellWords =
-    "has a blank, \";\" or quotes within a value, which are stored; a shell would not store them";
+    "has a space, \";\" or quotes within a value, which are stored; a shell would not store them";
 constexpr absl::string_view kHasCurlyQuotes = "has typographic quotes, which are stored";
 
 bool BeginsExpansion(absl::string_view text) {

@@ -73,8 +73,8 @@ TEST(EnvParserTest, SaysWhatOtherProgramsReadDifferently) {
       {"A=`date`", "backticks"},          {"A=${B}/x", "expand"},
       {"A=\"$(date)\"", "expand"},        {"A=-Dx=1 \\\n-Dy=2", "backslash"},
       {"A=x\\ y", "backslash"},           {"A=\"\\`\"", "backslash"},
-      {"A=\u201cx\u201d", "typographic"}, {"export A=1 B=2", "a blank"},
-      {"export A=1;", "a blank"},
+      {"A=\u201cx\u201d", "typographic"}, {"export A=1 B=2", "a space"},
+      {"export A=1;", "a space"},
   };
   for (const auto& [text, word] : cases) EXPECT_THAT(RemarkOn(text), HasSubstr(word)) << text;
   EXPECT_EQ(RemarkOn("A='${B}'\nB=\"\\${C}\"\nC=pa$s\nD=C:\\temp # ${E}\n"), "");

@@ -45,11 +45,11 @@ AdminPort::AdminPort(Endpoint endpoint, const TransportSecurity* security)
                .handle = [this](const HttpRequest&) { return AnswerMetrics(); }});
   router_.Add({.method = "GET",
                .path = "/",
-               .about = "a page for a browser",
+               .about = "the status page, for a browser",
                .handle = [this](const HttpRequest&) { return page_.html(); }});
   router_.Add({.method = "GET",
                .path = "/page.json",
-               .about = "what that page shows",
+               .about = "what the status page shows",
                .handle = [this](const HttpRequest&) { return page_.AnswerState(); }});
   router_.Mention({.method = "GET", .path = "/v1/kv/KEY", .about = "a value; also PUT and DELETE"});
   router_.Mention({.method = "POST", .path = "/v1/increment/KEY", .about = "adds to a number"});
@@ -120,7 +120,7 @@ absl::Status AdminPort::Authorize(const HttpRequest& request) const {
   absl::ReaderMutexLock lock(&mutex_);
   if (!status.ok() && node_.has_value()) {
     node_->serving->records->access_log.AddRefusal(
-        {.client = InWords(client), .call = "the page or the metrics"});
+        {.client = InWords(client), .call = "the status page or the metrics"});
   }
   return status;
 }

@@ -1,5 +1,6 @@
-// ServedCall: what every call goes through, whatever protocol has brought it. Its caller is
-// authorized, it enters a gate, and its end is counted and logged. Its work is node/service's.
+// ServedCall authorizes the caller of a gRPC call, takes a place in a gate, and counts and logs the
+// call's end. HTTP requests for keys pass through it too, as the gateway turns them into gRPC
+// calls. The Redis port makes no ServedCall: it checks and counts its commands itself.
 #ifndef SLIPSTREAM_NODE_CALLS_SERVED_CALL_H_
 #define SLIPSTREAM_NODE_CALLS_SERVED_CALL_H_
 

@@ -30,10 +30,11 @@ void CertificateWatch::LookAtFiles(TransportSecurity& security, absl::Time now,
   // An error that lasts becomes the directory's problem.
   if (security.Refresh(now).value_or(false)) {
     expiry_told_at_ = absl::InfinitePast();
-    events.push_back({.level = LogLevel::kInfo,
-                      .name = "certificates_taken_up",
-                      .message = absl::StrCat("took up new certificates; the own one counts until ",
-                                              security.credentials()->first_to_end().LastDay())});
+    events.push_back(
+        {.level = LogLevel::kInfo,
+         .name = "certificates_taken_up",
+         .message = absl::StrCat("reloaded the certificates; the own one counts until ",
+                                 security.credentials()->first_to_end().LastDay())});
   }
   const std::string before = std::exchange(directory_problem_, security.DirectoryProblem());
   if (directory_problem_.empty() || directory_problem_ == before) return;

@@ -62,7 +62,7 @@ bool TakesValue(const CLI::Option* option) { return option->get_items_expected_m
 // Who the other members are, and what this node is to them.
 void AddMemberFlags(CLI::App& app, FlagTexts& texts) {
   app.add_option("--peers", texts.peers,
-                 "All members; this node may be among them. SIGHUP takes up a change. The members\n"
+                 "All members; this node may be among them. SIGHUP reloads it. The members\n"
                  "change when a majority of the voters has the new list.\nDefault: none")
       ->type_name("HOST:PORT,...");
   app.add_option(
@@ -172,7 +172,7 @@ void AddStorageFlags(CLI::App& app, FlagTexts& texts) {
       ->type_name("MODE");
   app.add_option("--scrub-rate", texts.scrub_rate,
                  "What the search for damage reads in a second while there is no other background\n"
-                 "work; 0: it is off. SIGHUP takes up a change.\nDefault: 8MiB")
+                 "work; 0: it is off. SIGHUP reloads it.\nDefault: 8MiB")
       ->type_name("SIZE");
   app.add_option("--expired-grace", texts.expired_grace,
                  "How long deleted and expired keys are remembered at least: 1s to 365d. A watch\n"
@@ -185,7 +185,7 @@ void AddStorageFlags(CLI::App& app, FlagTexts& texts) {
 void AddLimitFlags(CLI::App& app, FlagTexts& texts) {
   app.add_option("--connections-max", texts.connections_max,
                  "Open connections, with the files that are open; less where the process may open\n"
-                 "fewer. SIGHUP takes up a change.\nDefault: 10000")
+                 "fewer. SIGHUP reloads it.\nDefault: 10000")
       ->type_name("COUNT");
   app.add_option(
          "--handshake-time-max", texts.handshake_time_max,
@@ -209,23 +209,23 @@ void AddLimitFlags(CLI::App& app, FlagTexts& texts) {
       ->type_name("SIZE");
   app.add_option("--calls-max", texts.calls_max,
                  "Calls under way of all clients; as many of peers besides.\n"
-                 "SIGHUP takes up a change.\nDefault: 4096")
+                 "SIGHUP reloads it.\nDefault: 4096")
       ->type_name("COUNT");
   app.add_option("--call-bytes-max", texts.call_bytes_max,
-                 "Their requests and answers, of at least 16MiB. SIGHUP takes up a change.\n"
+                 "Their requests and answers, of at least 16MiB. SIGHUP reloads it.\n"
                  "Default: 512MiB")
       ->type_name("SIZE");
   app.add_option("--transactions-max", texts.transactions_max,
-                 "Open transactions. SIGHUP takes up a change.\nDefault: 1024")
+                 "Open transactions. SIGHUP reloads it.\nDefault: 1024")
       ->type_name("COUNT");
   app.add_option("--transaction-silence-max", texts.transaction_silence_max,
                  "How long the client of a transaction may say nothing: 1s to 1d.\n"
-                 "SIGHUP takes up a change.\nDefault: 30s")
+                 "SIGHUP reloads it.\nDefault: 30s")
       ->type_name("DURATION");
   app.add_option("--reader-silence-max", texts.reader_silence_max,
                  "How long the client of a list or a scan may leave an answer, and that of\n"
                  "a snapshot fetch may say nothing: 1s to 1d.\n"
-                 "SIGHUP takes up a change.\nDefault: 1h")
+                 "SIGHUP reloads it.\nDefault: 1h")
       ->type_name("DURATION");
 }
 
@@ -233,7 +233,7 @@ void AddLogFlags(CLI::App& app, FlagTexts& texts) {
   app.add_option("--log-format", texts.log_format, "text or json, on stderr.\nDefault: text")
       ->type_name("FORMAT");
   app.add_option("--log-level", texts.log_level,
-                 "The least that is logged: info, warning, error. SIGHUP takes up a change.\n"
+                 "The least that is logged: info, warning, error. SIGHUP reloads it.\n"
                  "Default: info")
       ->type_name("LEVEL");
 }
@@ -252,7 +252,7 @@ void AddFlags(CLI::App& app, FlagTexts& texts) {
       ->configurable(false);
   app.add_option(
          "--admin-listen", texts.admin_listen,
-         "Where to answer HTTP, or HTTPS with certificates: probes, metrics, keys, a page.\n"
+         "Where to answer HTTP (HTTPS with certificates): probes, metrics, keys, status page.\n"
          "Port 0: a free one, which the log names.\nDefault: nowhere")
       ->type_name("HOST:PORT");
   app.add_option("--data-dir", texts.data_directory,
@@ -275,10 +275,9 @@ void AddFlags(CLI::App& app, FlagTexts& texts) {
          "The cluster that the data belongs to from now on. Nodes of others, and of none, are\n"
          "refused.\nDefault: the one that the data directory has, or none")
       ->type_name("NAME");
-  app.add_option(
-         "--gossip-interval", texts.gossip_interval,
-         "How often to compare roots with the peers: 10ms to 1h. SIGHUP takes up a change.\n"
-         "Default: 1s")
+  app.add_option("--gossip-interval", texts.gossip_interval,
+                 "How often to compare roots with the peers: 10ms to 1h. SIGHUP reloads it.\n"
+                 "Default: 1s")
       ->type_name("DURATION");
   AddDiskFlags(app, texts);
   app.add_option(

@@ -175,7 +175,7 @@ absl::StatusOr<std::string> NodeName(const std::string& text, const Endpoint& li
   const bool printable = std::all_of(text.begin(), text.end(), absl::ascii_isgraph);
   if (text.size() > kNodeNameBytesMax || !printable) {
     return Invalid("--node-name", absl::StrCat("\"", text, "\" must be 1 to ", kNodeNameBytesMax,
-                                               " printable ASCII characters without blanks"));
+                                               " printable ASCII characters without spaces"));
   }
   return text;
 }
@@ -297,7 +297,7 @@ absl::Status SetServer(const FlagTexts& texts, ServerOptions& server) {
   if (!texts.cluster_name.empty() && !storage::IsClusterName(texts.cluster_name)) {
     return Invalid("--cluster-name", absl::StrCat("\"", texts.cluster_name, "\" must be 1 to ",
                                                   storage::kClusterNameBytesMax,
-                                                  " printable ASCII characters without blanks"));
+                                                  " printable ASCII characters without spaces"));
   }
   server.replica.storage.cluster_name = texts.cluster_name;
   SLIP_ASSIGN_OR_RETURN(server.replica.gossip_interval,

@@ -74,12 +74,12 @@ std::vector<StateEvent> Reload::TakeUp(const absl::StatusOr<ParsedFlags>& wanted
   events.push_back(
       {LogLevel::kInfo, "config_read",
        absl::StrCat("read the configuration again: ",
-                    taken_up.empty() ? "nothing new to take up" : absl::StrJoin(taken_up, ", ")),
+                    taken_up.empty() ? "nothing new to reload" : absl::StrJoin(taken_up, ", ")),
        ""});
   if (!left.empty()) {
     events.push_back({LogLevel::kWarning, "restart_needed",
                       absl::StrCat("changed, but not in force: ", absl::StrJoin(left, ", "),
-                                   "; restart to take it up"),
+                                   "; restart to apply the change"),
                       ""});
   }
   return events;

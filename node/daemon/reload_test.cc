@@ -71,7 +71,7 @@ TEST(LivePartsTest, TheHelpSaysWhichOptionsTheyTakeUp) {
   }
   std::vector<std::string> described;
   for (const DescribedSetting& option : DefaultSettings()) {
-    if (absl::StrContains(option.help, "SIGHUP takes up a change")) {
+    if (absl::StrContains(option.help, "SIGHUP reloads it")) {
       described.push_back(option.setting.name);
     }
   }

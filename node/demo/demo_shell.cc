@@ -75,7 +75,7 @@ absl::string_view TakeArgument(absl::string_view& text) {
 absl::StatusOr<std::string> OnlyKey(absl::string_view arguments) {
   const absl::string_view key = TakeArgument(arguments);
   if (arguments.empty()) return std::string(key);
-  return absl::InvalidArgumentError("give one key; a key with blanks needs quotes around it");
+  return absl::InvalidArgumentError("give one key; a key with spaces needs quotes around it");
 }
 
 // Returns the first argument that looks like a flag of slipctl, as --ttl or -o; empty if none does.

@@ -77,7 +77,7 @@ bool IsNoNews(const gossip::Heartbeat& before, const gossip::Heartbeat& after,
 absl::Status CheckUndisputed(const PeerCaller& caller, const ClusterView& view) {
   if (!view.disputed.contains(caller.node_id)) return absl::OkStatus();
   return absl::FailedPreconditionError(
-      "it does not believe this node's floor, and exchanges no records with it; `slipctl status` "
+      "it does not trust this node's floor, and exchanges no records with it; `slipctl status` "
       "there says more");
 }
 

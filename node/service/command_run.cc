@@ -45,7 +45,7 @@ absl::StatusOr<int64_t> Sum(absl::string_view text, int64_t by) {
     return base::WithReason(
         absl::FailedPreconditionError(
             "the value is no decimal number of 64 bits; it may have digits and a minus sign only, "
-            "and no blank or line end"),
+            "and no space or line end"),
         kReasonNotANumber);
   }
   int64_t sum = 0;

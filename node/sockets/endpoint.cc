@@ -28,7 +28,7 @@ bool IsSame(const SocketAddress& a, const SocketAddress& b) {
 absl::string_view WhatElse(absl::string_view text) {
   if (absl::StrContains(text, "://")) return "is a URL";
   if (absl::StrContains(text, "/")) return "has a slash in it";
-  if (std::any_of(text.begin(), text.end(), absl::ascii_isspace)) return "has a blank in it";
+  if (std::any_of(text.begin(), text.end(), absl::ascii_isspace)) return "has a space in it";
   const bool is_number = std::all_of(text.begin(), text.end(), absl::ascii_isdigit);
   return !text.empty() && is_number ? "is a port without a host" : "";
 }

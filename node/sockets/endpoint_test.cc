@@ -41,7 +41,7 @@ TEST(ParseEndpointTest, SaysWhatIsWrong) {
   expect("a:+1", "the port is no number");
   expect("a:99999999999", "the port is no number");
   expect("a\"b:1", "neither a name nor an address");
-  expect("a b:1", "has a blank in it; must be HOST:PORT");
+  expect("a b:1", "has a space in it; must be HOST:PORT");
   expect("http://a:1", "is a URL; must be HOST:PORT");
   expect("/run/slipstream.sock", "has a slash in it; must be HOST:PORT");
   expect("7400", "is a port without a host; must be HOST:PORT");

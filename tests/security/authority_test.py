@@ -75,7 +75,7 @@ class AuthorityTest(certified_cluster.TestCase):
     self.assertEqual(all_files(), added)
     self.assert_refused("next step for ca is slipctl cert switch-authority", first, "drop")
     self.install([first, second])
-    self.assert_refused(f"n3 ({last.endpoint}) does not believe the new", first, "switch")
+    self.assert_refused(f"n3 ({last.endpoint}) does not trust the new", first, "switch")
     self.install([last])
     shutil.copytree("app", "stale")
     self.assert_step(first, "switch")
@@ -118,7 +118,7 @@ class AuthorityTest(certified_cluster.TestCase):
     other_id = KEY_ID.search(self.cert("show", "other").text).group()
     done = self.drop_without_a_cluster()
     self.assertEqual(done.code, 0, done)
-    self.assertRegex(done.error, f"app still believes .*{re.escape(other_id)}")
+    self.assertRegex(done.error, f"app still trusts .*{re.escape(other_id)}")
 
   def test_the_last_step_deletes_the_key_that_its_interruption_has_left(self):
     self.switch_without_a_cluster()
