@@ -54,7 +54,7 @@ TYPED_ELSEWHERE = {
     # tests/integration/packages/install_test.py
     ("operating", "Install"), ("operating", "Upgrade"), ("backups", "Fetch one every day"),
     # tests/security/page_test.py
-    ("security", "Three nodes with certificates"), ("security", "The page in a browser"),
+    ("security", "Three nodes with certificates"), ("security", "The status page in a browser"),
     ("security", "Clients in other languages"),
 }
 

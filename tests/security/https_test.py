@@ -57,7 +57,7 @@ class HttpsTest(harness.TestCase):
       self.assertEqual([ask(connection, *request, claims).status for request in requests],
                        statuses, role)
 
-  def test_another_authority_is_not_believed(self):
+  def test_another_authority_is_not_trusted(self):
     self.cert("init", authority="other")
     refused = ask(self.connect("admin", authority="other"), "GET", KEY)
     self.assertEqual(refused.status, 401)
@@ -95,7 +95,7 @@ class HttpsTest(harness.TestCase):
         self.assertEqual(ask(connection, method, KEY, None, headers).status, 403)
     self.assertEqual(ask(connection, "GET", KEY, None, {"Host": "n1.example"}).status, 404)
 
-  def test_strangers_crowd_out_neither_clients_nor_probes(self):
+  def test_unauthenticated_clients_crowd_out_neither_users_nor_probes(self):
     client = self.connect("reader")
     self.assertEqual(ask(client, "GET", KEY).status, 404)
     address = self.node.admin().split(":")

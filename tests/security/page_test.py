@@ -19,7 +19,8 @@ def script() -> str:
   with open("docs/security.md", encoding="utf-8") as file:
     text = file.read()
   # The procedures are written for the hosts of docs/operating.md, and tested with those.
-  text = text[:text.index("## Renew a certificate")] + text[text.index("## The page in a browser"):]
+  procedures, rest = text.index("## Renew a certificate"), text.index("## The status page in a")
+  text = text[:procedures] + text[rest:]
   endpoints = set(re.findall(r"10\.0\.0\.\d:\d+", text))
   for endpoint, port in zip(endpoints, harness.free_ports(len(endpoints))):
     text = text.replace(endpoint, f"127.0.0.1:{port}")

@@ -175,7 +175,7 @@ class ClientTest(harness.TestCase):
       wait_until(lambda: slipctl("put", "key", "value", endpoint=node.endpoint).code == 0,
                  SECONDS_MAX, "a client finds room again")
 
-  def test_peers_get_in_where_strangers_find_no_room(self):
+  def test_peers_get_in_where_unauthenticated_clients_find_no_room(self):
     full, other = self.cluster(2, flags=("--gossip-interval=100ms", "--connections-max=100"))
     self.assert_converged([other, full])
     other.stop()
