@@ -1,8 +1,9 @@
 #!/usr/bin/python3
 """A new user follows each guide in docs/guides, on hosts that are network namespaces.
 
-Every example is typed where the guide says, except those that build and install packages.
-tests/integration/packages tries the packages, with the command that the guides must also show.
+Each guide begins with docs/guides/cluster.md. Every example is typed where its page says, except
+those that build and install packages. tests/integration/packages tries the packages, with the
+command that cluster.md must also show.
 A process can set up only one site of hosts, so name one test on the command line.
 """
 
@@ -26,6 +27,7 @@ import network  # noqa: E402
 import node_package  # noqa: E402
 
 APPLICATION_PORT = 3000
+MEMBERS = ["n1", "n2", "n3"]
 
 
 def eventually(condition, what: str):
@@ -41,8 +43,11 @@ class GuidesTest(harness.TestCase):
 
   def test_sessions_outlast_a_site(self):
     node_package.install(self.directory)  # Node.js finds it there from the home of each host.
-    self.open_guide("sessions", ["a1", "a2", "b1"])
+    self.make_site()
     self.start_cluster()
+    self.open_guide("sessions")
+    certificate, = self.steps("Start the cluster")
+    self.follow(certificate)
 
     install, program, start, log_in = self.steps("Run the application")
     self.assertEqual(install.text, "npm install express express-session ./slipstream-kv-*.tgz\n")
@@ -61,8 +66,9 @@ class GuidesTest(harness.TestCase):
     self.assertEqual(self.unread, [])
 
   def test_configuration_reaches_every_host(self):
-    self.open_guide("configuration", ["n1", "n2", "n3", "web1"])
+    self.make_site("web1")
     self.start_cluster()
+    self.open_guide("configuration")
     self.add_edge("Add a host", "web1")
 
     watch, publish, look = self.steps("Keep a file current")
@@ -80,9 +86,10 @@ class GuidesTest(harness.TestCase):
     self.assertEqual(self.unread, [])
 
   def test_a_machine_behind_nat_works_offline(self):
-    self.open_guide("edge", ["n1", "n2", "n3", "shop1"])
+    self.make_site("shop1")
     self.site.put_behind_nat("shop1")
     self.start_cluster()
+    self.open_guide("edge")
     self.add_edge("Add a shop", "shop1")
 
     publish, sell, wait, collect = self.steps("Work offline")
@@ -97,29 +104,40 @@ class GuidesTest(harness.TestCase):
     self.assertEqual(self.follow(collect).splitlines()[-1], "sale/shop1/0001\ttea")
     self.assertEqual(self.unread, [])
 
-  def open_guide(self, guide: str, names: List[str]):
-    self.page, self.names = f"guides/{guide}", names
-    self.unread = manual.headings_with_examples(self.page)
-    self.site = hosts.Site(Path(self.directory), names)
+  def make_site(self, *edges: str):
+    self.names = [*MEMBERS, *edges]
+    self.site = hosts.Site(Path(self.directory), self.names)
     self.addCleanup(self.site.close)
-    _, install = self.steps("Install")
-    self.assertIn(f"```sh\n{install.text}```", Path("docs/operating.md").read_text("utf-8"))
+
+  def open_page(self, name: str):
+    self.page = f"guides/{name}"
+    self.unread = manual.headings_with_examples(self.page)
+
+  def open_guide(self, name: str):
+    """Opens a guide, which must send its reader to the shared page before its first example."""
+    self.open_page(name)
+    self.assertIn("](cluster.md)", Path(f"docs/{self.page}.md").read_text("utf-8").split("```")[0])
 
   def steps(self, heading: str) -> List[manual.Step]:
     self.assertEqual(self.unread.pop(0), heading)
     return manual.steps(self.page, heading)
 
   def start_cluster(self):
+    """Follows the page that the guides share. Its hosts are the members, without any edge."""
+    self.open_page("cluster")
+    _, install = self.steps("Install")
+    self.assertIn(f"```sh\n{install.text}```", Path("docs/operating.md").read_text("utf-8"))
     certificates, *settings, start, wait = self.steps("Start the cluster")
     self.follow(certificates)
     for step in settings:
-      for name in step.host_names(self.names):
+      for name in step.host_names(MEMBERS):
         self.site.hosts[name].configure(step.text)
-    for name in start.host_names(self.names):
+    for name in start.host_names(MEMBERS):
       self.site.copy_to_host(name)
-      self.site.hosts[name].type(start.text.replace(f"{self.names[0]}/", f"{name}/"))
+      self.site.hosts[name].type(start.text.replace(f"{MEMBERS[0]}/", f"{name}/"))
     self.follow(wait)
     eventually(lambda: self.ready_roles() == ["voter"] * 3, "all members are ready")
+    self.assertEqual(self.unread, [])
 
   def add_edge(self, heading: str, name: str):
     allow, settings, start = self.steps(heading)
