@@ -1,0 +1,141 @@
+#!/usr/bin/python3
+"""The programs of this tree open a release's hub and edge, with their rights and Redis keys."""
+
+import argparse
+import http.client
+import json
+import shutil
+from pathlib import Path
+
+import hub_and_edge
+import small_cluster
+from hub_and_edge import (DOWNLOAD, EDGE_CONNECTED, EDGE_CUT_OFF, HUB_CONNECTED, HUB_CUT_OFF,
+                          REDIS_KEYS, UPLOAD, after, cluster, edges, harness, ports)
+
+# A recording takes less time than this.
+RECORDING_SECONDS_MAX = 600
+
+
+def stored_form(value) -> bytes:
+  """Returns a Redis value as docs/internals/redis.md says that gRPC clients read it."""
+  tag = b"\xff\x00slip1"
+  if isinstance(value, dict):
+    return tag + b"h" + ports.encode(*(word for pair in sorted(value.items()) for word in pair))
+  return tag + b"s" + ports.encode(*sorted(value)) if isinstance(value, set) else value
+
+
+def read(redis: ports.Client, name: str):
+  """Returns a key of any type from a client that speaks RESP3."""
+  commands = {"+hash": "hgetall", "+set": "smembers"}
+  return redis(commands.get(redis("type", name), "get"), name)
+
+
+class OpenEdgeTest(cluster.TestCase):
+
+  def setUp(self):
+    super().setUp()
+    shutil.unpack_archive(flags.archive, self.directory)
+    self.said = json.loads(Path(self.path("said.json")).read_bytes())
+    self.sites = hub_and_edge.Sites(Path(self.directory), hub_and_edge.OPENED)
+    self.addCleanup(self.sites.discard)
+    self.hub, self.edge = self.sites.hub, self.sites.edge
+
+  def log_in(self, user: str, password_index: int = 0) -> ports.Client:
+    redis = self.sites.redis()
+    self.addCleanup(redis.close)
+    self.assertEqual(redis("auth", user, self.said["passwords"][user][password_index]), "+OK")
+    redis("hello", 3)
+    return redis
+
+  def assert_has(self, node, prefix: bytes, *writes: dict):
+    self.assertEqual(edges.values(node, prefix), after(*writes, prefix=prefix), node.name)
+    for key, (_, expiry_ms) in edges.content(node, prefix).items():
+      if key in hub_and_edge.LIFETIMES:
+        self.assertAlmostEqual(expiry_ms / 1000 - hub_and_edge.LIFETIMES[key],
+                               hub_and_edge.RECORDED, delta=RECORDING_SECONDS_MAX, msg=key)
+      else:
+        self.assertEqual(expiry_ms, 0, key)
+
+  def test_the_edge_is_ready_with_its_keys_without_the_hub(self):
+    self.assert_has(self.edge.start(), DOWNLOAD, HUB_CONNECTED)
+    self.assert_has(self.edge, UPLOAD, EDGE_CONNECTED, EDGE_CUT_OFF)
+    connection = http.client.HTTPConnection(self.edge.admin(), timeout=cluster.SECONDS_MAX)
+    self.addCleanup(connection.close)
+    cluster.wait_until_none(lambda: {harness.ask(connection, "GET", "/readyz").status} - {200})
+
+  def test_the_hub_has_its_keys_and_knows_its_edge_without_the_edge(self):
+    self.assert_has(self.hub.start(), DOWNLOAD, HUB_CONNECTED, HUB_CUT_OFF)
+    self.assert_has(self.hub, UPLOAD, EDGE_CONNECTED)
+    listed = self.sites.slipctl("mirror", "list", node=self.hub).text
+    for word in ("shop17", DOWNLOAD.decode(), UPLOAD.decode()):
+      self.assertIn(word, listed)
+
+  def test_the_mirrors_copy_what_was_missed_and_nothing_else(self):
+    self.hub.start()
+    done = self.sites.slipctl("wait", "--mirrored", f"--timeout={cluster.SECONDS_MAX}s",
+                              node=self.edge.start())
+    self.assertEqual(done.code, 0, done)
+    for node in (self.hub, self.edge):
+      self.assert_has(node, DOWNLOAD, HUB_CONNECTED, HUB_CUT_OFF)
+      self.assert_has(node, UPLOAD, EDGE_CONNECTED, EDGE_CUT_OFF)
+    for node, own in ((self.hub, HUB_CONNECTED), (self.edge, EDGE_CONNECTED)):
+      self.assert_has(node, b"hub only", own)
+      self.assert_has(node, b"edge only", own)
+
+  def test_a_certificate_has_its_grants_and_no_more(self):
+    self.hub.start()
+    allowed = [command for command in ("get config/kept", "put config/kept 2", "put app/a 1",
+                                       "get shop/17/kept")
+               if self.sites.slipctl(*command.split(), node=self.hub, client="app").code == 0]
+    self.assertEqual(allowed, ["get config/kept", "put app/a 1"])
+
+  def test_a_scan_goes_on_from_its_token(self):
+    self.hub.start()
+    pages = self.sites.scan(page_token=bytes.fromhex(self.said["scan_token"]))
+    self.assertCountEqual(
+        [*map(bytes.fromhex, self.said["scanned"]),
+         *(item.key for page in pages for item in page.items)],
+        after(HUB_CONNECTED, HUB_CUT_OFF, prefix=DOWNLOAD))
+
+  def test_each_redis_key_has_its_type_value_and_expiry(self):
+    self.hub.start()
+    cluster.wait_for_outcome("KEY_NOT_FOUND", self.hub.get, b"none", level=edges.kv.LEVEL_SERIAL)
+    redis = self.log_in("web")
+    self.assertCountEqual(redis("keys", "*"), [
+        name.encode() for (database, name), key in REDIS_KEYS.items()
+        if database == 0 and key.value is not None])
+    for (database, name), key in REDIS_KEYS.items():
+      with self.subTest(database=database, name=name):
+        redis("select", database)
+        self.assertEqual(read(redis, name), key.value)
+        self.assertEqual(redis("expiretime", name), -2 if key.value is None else key.expiry or -1)
+        if not name.startswith("session:"):
+          item, = self.hub.multi_get([f"redis/{database}/{name}".encode()]).items
+          self.assertEqual(item.value if item.found else None, stored_form(key.value))
+
+  def test_a_logout_beats_a_save_that_had_not_seen_it(self):
+    self.hub.start()
+    for name in ("session:deleted", "session:unknown"):
+      self.hub.put(f"redis/0/{name}".encode(), b"late", ttl={"seconds": hub_and_edge.HOUR})
+    self.assertEqual(self.log_in("web")("mget", "session:deleted", "session:unknown"),
+                     [None, b"late"])
+
+  def test_each_password_gives_the_rights_of_its_user_and_no_more(self):
+    self.hub.start()
+    commands = ("get local:counter", "get session:counter", "set local:new 1", "eval return 0")
+    for password_index in (0, 1):
+      self.assertEqual(self.log_in("web", password_index).pipeline(*commands),
+                       [b"42", b"42", "+OK", None])
+    viewer = self.log_in("viewer")
+    value, *refusals = viewer.pipeline(*commands)
+    self.assertEqual([value, *(refusal.split()[0] for refusal in refusals)],
+                     [b"42", "-NOPERM", "-NOPERM", "-NOPERM"])
+    self.assertRegex(viewer("auth", "web", self.said["passwords"]["viewer"][0]), "^-WRONGPASS")
+
+
+if __name__ == "__main__":
+  small_cluster.enter_own_network()
+  parser = argparse.ArgumentParser(description=__doc__)
+  parser.add_argument("--archive", required=True, help="one that record_edge.py has made")
+  flags = cluster.take_flags(parser)
+  harness.main()
