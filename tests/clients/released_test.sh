@@ -9,5 +9,7 @@ bazel test //tests/clients:released_tests --test_arg=--daemon="$daemon"
 bazel test //tests/sessions:scenarios --test_arg=--daemon="$daemon" \
   --test_arg=-k --test_arg=a_logout_wins
 
-daemon=$(tests/released/daemon.sh 0.3.0)
-bazel test //tests/clients:scenarios //tests/sessions:scenarios --test_arg=--daemon="$daemon"
+for version in 0.3.0 0.4.0; do
+  daemon=$(tests/released/daemon.sh "$version")
+  bazel test //tests/clients:scenarios //tests/sessions:scenarios --test_arg=--daemon="$daemon"
+done

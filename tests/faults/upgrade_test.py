@@ -8,15 +8,23 @@ import argparse
 import itertools
 import os
 import shutil
+import ssl
+import sys
 import time
 from pathlib import Path
 
 import cluster
+import redis_load
 from cluster import harness, kv, outcome_of, wait_for_outcome
 from load import UNKNOWN_AT_STOP, PatientLoad, QuorumLoad, SessionLoad
 from serial_load import SerialLoad
 
+sys.path.insert(0, str(Path(__file__).absolute().parents[1] / "mirrors"))
+import edges  # noqa: E402
+
 REFUSED_KEY = b"refused"
+# A node's Redis port has the number of its gRPC port, at this address of the loopback.
+REDIS_HOST = "127.0.0.2"
 
 
 class MixedRepair:
@@ -165,7 +173,10 @@ class SerialCalls(SerialLoad):
 class RollingUpgrade:
   """The steps of an upgrade from a version with levels and certificates."""
 
-  def test_an_old_node_locks_a_limited_client_out(self):
+  # An old node that knows no grants locks a limited client out.
+  knows_grants = False
+
+  def test_a_limited_client_gets_no_more_than_its_grants_at_either_version(self):
     nodes = self.start_with_certificates()
     self.cert("client", "shop", "--write=shop/", "--out", self.path("shop"))
     with PatientLoad(nodes) as load:
@@ -173,7 +184,8 @@ class RollingUpgrade:
     taken = [(node.name, key) for node in nodes[:2] for key in ("shop/a", "billing/a")
              if harness.slipctl("put", key, "1", endpoint=node.endpoint,
                                 SLIPCTL_TLS_DIR=self.path("shop")).code == 0]
-    self.assertEqual(taken, [("n1", "shop/a")])
+    self.assertEqual(taken, [(name, "shop/a")
+                             for name in (("n1", "n2") if self.knows_grants else ("n1",))])
 
   def upgrade(self, node, nodes, load):
     """No call may fail but those to `node`, until it counts again."""
@@ -218,7 +230,7 @@ class RollingUpgrade:
     nodes = []
     for name, endpoint in zip(("n1", "n2", "n3"), endpoints):
       certificates = self.path(f"tls-{name}")
-      self.cert("node", name, "--host", "127.0.0.1", "--out", certificates)
+      self.cert("node", name, "--host", f"127.0.0.1,{REDIS_HOST}", "--out", certificates)
       node = cluster.SecureNode(self.path(name), self.path("app"), name=name, listen=endpoint,
                                 flags=(*cluster.FLAGS, f"--tls-dir={certificates}",
                                        *flags_of(endpoint, endpoints)))
@@ -268,40 +280,8 @@ class FromVersionWithLevelsTest(MixedRepair, OldSnapshot, RollingUpgrade, cluste
     self.assert_nothing_is_lost(nodes, load)
 
 
-class FromVersionWithEpochsTest(MixedRepair, OldSnapshot, RollingUpgrade, cluster.TestCase):
-  can_be_reverted = True
-
-  def test_a_cluster_that_was_founded_by_three_serves_every_level_throughout(self):
-    self.upgrade_under_load(self.start_with_certificates())
-
-  def test_a_cluster_that_grew_from_one_then_survives_an_early_copy_of_its_first_node(self):
-    first, *others = nodes = self.certified_nodes(
-        lambda own, endpoints: () if own == endpoints[0] else (f"--join={endpoints[0]}",))
-    first.start().put(b"early", b"1", level=kv.LEVEL_SERIAL)
-    self.assertEqual(first.stop(), 0)
-    early_copy = shutil.copytree(first.directory, self.path("early copy"))
-    first.start()
-    for count, node in enumerate(others, 2):
-      node.start()
-      cluster.wait_for_roles(nodes[:count], **{each.name: "voter" for each in nodes[:count]})
-    cluster.wait_for_votes(nodes)
-    load = self.upgrade_under_load(nodes)
-
-    for node in nodes:
-      self.assertEqual(node.stop(), 0)
-    shutil.rmtree(first.directory)
-    shutil.move(early_copy, first.directory)
-    # The copy believes that it is alone, so it raises its floor over all that the others have.
-    now_ms = time.time_ns() // 1_000_000
-    first.program = (*cluster.Node.program, "--expired-grace=1s")
-    first.start().delete(b"early")
-    harness.wait_until(lambda: first.report().collection.floor_ms >= now_ms,
-                       harness.VOTE_SECONDS_MAX, "the floor of the copy rises")
-    for node in others:
-      node.start()
-    wait_for_outcome("OK", first.get, b"early")
-    cluster.wait_for_votes(nodes)
-    self.assert_nothing_is_lost(nodes, load)
+class RollingUpgradeWithEpochs(RollingUpgrade):
+  """What holds of an upgrade from any version with epochs, watches and the level serial."""
 
   def test_members_go_back_while_the_last_one_is_not_upgraded(self):
     nodes = self.start_with_certificates()
@@ -342,7 +322,7 @@ class FromVersionWithEpochsTest(MixedRepair, OldSnapshot, RollingUpgrade, cluste
     watch(first, b"app/", released_token)
     wait_for_outcome("TOKEN_TOO_OLD", lambda: watch(others[0], b"", watch(first, b"app/")))
 
-  def upgrade_under_load(self, nodes) -> PatientLoad:
+  def upgrade_under_load(self, nodes, after_each=lambda node: None) -> PatientLoad:
     cluster.wait_for_roles(nodes, n1="voter", n2="voter", n3="voter")
     with PatientLoad(nodes) as load, Sessions(nodes) as sessions, SerialCalls(nodes) as serial:
       serial.wait_for_progress(nodes, 20)
@@ -350,11 +330,155 @@ class FromVersionWithEpochsTest(MixedRepair, OldSnapshot, RollingUpgrade, cluste
         self.upgrade(node, nodes, load)
         sessions.wait_for_progress(nodes, 20)
         serial.wait_for_progress(nodes, 20)
+        after_each(node)
       self.assertEqual(load.take_errors(nodes), [])
     serial.read_all(nodes[0])
     self.assertEqual(serial.findings(), {})
     self.assert_nothing_is_lost(nodes, load)
     return load
+
+
+class FromVersionWithEpochsTest(MixedRepair, OldSnapshot, RollingUpgradeWithEpochs,
+                                cluster.TestCase):
+  can_be_reverted = True
+
+  def test_a_cluster_that_was_founded_by_three_serves_every_level_throughout(self):
+    self.upgrade_under_load(self.start_with_certificates())
+
+  def test_a_cluster_that_grew_from_one_then_survives_an_early_copy_of_its_first_node(self):
+    first, *others = nodes = self.certified_nodes(
+        lambda own, endpoints: () if own == endpoints[0] else (f"--join={endpoints[0]}",))
+    first.start().put(b"early", b"1", level=kv.LEVEL_SERIAL)
+    self.assertEqual(first.stop(), 0)
+    early_copy = shutil.copytree(first.directory, self.path("early copy"))
+    first.start()
+    for count, node in enumerate(others, 2):
+      node.start()
+      cluster.wait_for_roles(nodes[:count], **{each.name: "voter" for each in nodes[:count]})
+    cluster.wait_for_votes(nodes)
+    load = self.upgrade_under_load(nodes)
+
+    for node in nodes:
+      self.assertEqual(node.stop(), 0)
+    shutil.rmtree(first.directory)
+    shutil.move(early_copy, first.directory)
+    # The copy believes that it is alone, so it raises its floor over all that the others have.
+    now_ms = time.time_ns() // 1_000_000
+    first.program = (*cluster.Node.program, "--expired-grace=1s")
+    first.start().delete(b"early")
+    harness.wait_until(lambda: first.report().collection.floor_ms >= now_ms,
+                       harness.VOTE_SECONDS_MAX, "the floor of the copy rises")
+    for node in others:
+      node.start()
+    wait_for_outcome("OK", first.get, b"early")
+    cluster.wait_for_votes(nodes)
+    self.assert_nothing_is_lost(nodes, load)
+
+
+class FromVersionWithMirrorsTest(MixedRepair, OldSnapshot, RollingUpgradeWithEpochs,
+                                 edges.TestCase):
+  can_be_reverted = True
+  knows_grants = True
+
+  def test_every_level_and_the_redis_port_are_served_throughout(self):
+    added = harness.slipctl("user", "add", "web", "--write=redis/0/",
+                            f"--users-file={self.path('users')}")
+    self.assertEqual(added.code, 0, added)
+    nodes = self.certified_nodes(lambda own, endpoints: (
+        "--peers=" + ",".join(endpoints), f"--redis-listen={REDIS_HOST}:{own.split(':')[1]}",
+        redis_load.RULES, f"--redis-users={self.path('users')}"))
+    cluster.wait_for_votes([node.start() for node in nodes])
+    tls = ssl.create_default_context(cafile=self.path("app/ca.crt"))
+
+    def assert_only_its_client_has_failed(node):
+      redis.wait_for_progress(nodes, 5)
+      redis.take_errors([node])
+      self.assertEqual(redis.take_errors(nodes), [], f"while {node.name} restarts")
+
+    with redis_load.RedisLoad(nodes, tls, added.text.strip()) as redis:
+      redis.wait_for_progress(nodes, 5)
+      self.assertEqual(redis.take_errors(nodes), [])
+      self.upgrade_under_load(nodes, assert_only_its_client_has_failed)
+    self.assertEqual(redis.take_errors(nodes), [])
+    cluster.wait_for_agreement(nodes[0])
+    for node in nodes:
+      redis.check_all(node)
+
+  def test_edges_of_both_versions_follow_a_hub_through_its_upgrade(self):
+    hub = self.start_with_certificates()
+    old, new = self.edge_of(hub, "old"), self.edge_of(hub, "new")
+    old.program = (released,)
+    shops = [old.start(), new.start()]
+    written = {}
+    self.write_round(hub[0], shops, written)
+    self.assert_copies(hub[0], shops, written)
+    for node, other in zip(hub, [*hub[1:], hub[0]]):
+      self.assertEqual(node.stop(), 0)
+      self.write_round(other, shops, written)
+      node.program = cluster.Node.program
+      node.start()
+      cluster.wait_for_votes(hub)
+      self.assert_copies(node, shops, written)
+    # No node of the old hub is left to have copied these.
+    self.write_round(hub[0], shops, written)
+    self.assert_copies(hub[0], shops, written)
+    self.assertEqual(old.stop(), 0)
+    self.write_round(hub[0], [new], written)
+    old.program = cluster.Node.program
+    self.write_round(hub[0], [old.start()], written)
+    self.assert_copies(hub[0], shops, written)
+    self.assert_no_faults(hub)
+
+  def test_an_edge_is_upgraded_before_its_hub_with_uploads_that_wait(self):
+    hub = self.start_with_certificates()
+    edge = self.edge_of(hub, "shop")
+    edge.program = (released,)
+    written = {}
+    self.write_round(hub[0], [edge.start()], written)
+    self.assert_copies(hub[0], [edge], written)
+    # Without a majority the hub takes no upload.
+    for node in hub[1:]:
+      self.assertEqual(node.stop(), 0)
+    self.write_round(hub[0], [edge], written, level=kv.LEVEL_ONE)
+    self.assertEqual(edge.stop(), 0)
+    self.assertNotEqual(edges.values(hub[0], b"shop/"), written[b"shop/"])
+    for node in hub[1:]:
+      node.start()
+    cluster.wait_for_votes(hub)
+    cluster.wait_for_agreement(hub[0])
+    edge.program = cluster.Node.program
+    self.assert_copies(hub[0], [edge.start()], written)
+
+  def edge_of(self, hub, name: str) -> cluster.Node:
+    """Returns an edge that uploads NAME/, which is allowed at the hub and not started yet."""
+    prefixes = ("--download=config/", f"--upload={name}/")
+    self.ctl(hub[0], "mirror", "add", *prefixes)
+    self.cert("client", name, *prefixes, "--out", self.path(f"tls-{name}"))
+    edge = cluster.Node(self.path(name), name=name, flags=(
+        "--hub=" + ",".join(node.endpoint for node in hub),
+        f"--hub-tls-dir={self.path(f'tls-{name}')}", *prefixes))
+    self.addCleanup(edge.discard)
+    return edge
+
+  @staticmethod
+  def write_round(hub_node, shops, written: dict, level: int = kv.LEVEL_QUORUM):
+    """Each owner adds two keys, replaces one and deletes one. `written` has them by prefix."""
+    owners = {b"config/": hub_node, **{f"{edge.name}/".encode(): edge for edge in shops}}
+    for prefix, owner in owners.items():
+      keys = written.setdefault(prefix, {})
+      value = b"%d" % len(keys)
+      if keys:
+        deleted, _ = keys.popitem()
+        owner.delete(deleted, level=level)
+      for key in (prefix + b"replaced", prefix + b"kept " + value, prefix + b"doomed " + value):
+        owner.put(key, value, level=level)
+        keys[key] = value
+
+  def assert_copies(self, hub_node, shops, written: dict):
+    for edge in shops:
+      self.assert_mirrored(edge, hub_node)
+      for prefix in (b"config/", f"{edge.name}/".encode()):
+        self.assertEqual(edges.values(edge, prefix), written[prefix], edge.name)
 
 
 if __name__ == "__main__":

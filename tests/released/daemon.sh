@@ -4,12 +4,14 @@
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
+unity=on
 case $* in
   0.1.0) commit=0ae8f426a64aca828c39f7a16e608f05603d58c2 ;;
   0.2.0) commit=65b7fa199543c0b9c29cc0f3802af6e3f34a6521 ;;
   0.3.0) commit=d7ffaaa87f41fbab61955dc0930653653b1c6ecb ;;
+  0.4.0) commit=5998ed930cb5f09c7e85da19bafe19e8fdac0aa0 unity=all ;;
   *)
-    echo "usage: tests/released/daemon.sh 0.1.0|0.2.0|0.3.0" >&2
+    echo "usage: tests/released/daemon.sh 0.1.0|0.2.0|0.3.0|0.4.0" >&2
     exit 2
     ;;
 esac
@@ -26,9 +28,10 @@ build_daemon() (
   mkdir "$work/tree"
   "${git[@]}" archive "$commit" | tar --extract --directory="$work/tree"
   cd "$work/tree"
-  # Only this mode leaves all files of those versions unoptimized. Unity builds came with 0.3.0.
+  # Only this mode leaves all files of those versions unoptimized. Each version joins as many of its
+  # files as it can: the first two know no unity builds.
   bazel --batch --output_base="$work/output" build --show_progress_rate_limit=20 \
-    --compilation_mode=dbg --copt=-g0 --define=unity=on //node:slipstreamd
+    --compilation_mode=dbg --copt=-g0 --define=unity="$unity" //node:slipstreamd
   # A copy that was interrupted must not pass for the daemon.
   install bazel-bin/node/slipstreamd "$daemon.part"
   mv "$daemon.part" "$daemon"
