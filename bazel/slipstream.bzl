@@ -3,7 +3,7 @@
 load("@rules_cc//cc:defs.bzl", "CcInfo", "cc_binary", "cc_library", "cc_test")
 load("@rules_shell//shell:sh_test.bzl", "sh_test")
 load("@system_libraries//:flags.bzl", "DEFINES", "LINKOPTS", "MISSING")
-load("@system_libraries//:versions.bzl", "CLANG_VERSION")
+load("@system_libraries//:versions.bzl", "CLANG_VERSION", "OPTIONAL_PACKAGE_VERSIONS")
 load("//bazel:unity.bzl", "joined_sources", "joined_tests")
 load("//bazel/precompiled:precompiled_headers.bzl", "precompiled_headers")
 
@@ -12,6 +12,9 @@ _ROOT = Label("//bazel").workspace_root
 
 # A target may include only headers of the targets that it names in deps.
 _FEATURES = [] if _ROOT else ["layering_check"]
+
+# The exec_properties of a target that is built with packages of `tools/setup.sh --all`.
+OPTIONAL_PACKAGES = {"optional_package_versions": OPTIONAL_PACKAGE_VERSIONS}
 
 # Here .bazelrc says so. Another workspace has a .bazelrc of its own.
 _LANGUAGE = ["-std=c++20"] if _ROOT else []
@@ -111,7 +114,7 @@ def slipstream_cc_library(
 
     Args:
       layering_check: False if it includes a header that `tools/setup.sh --build-only` does not
-        install. The check knows only the system's headers that were there at the first build.
+        install. The check knows only the headers of //bazel/deps:debian_packages.txt.
     """
     if srcs == None and hdrs == None:
         srcs = native.glob([name + ".cc"], allow_empty = True)
@@ -175,7 +178,8 @@ def slipstream_cc_tests(name = "test_program", apart = [], deps = [], options = 
 
     Args:
       apart: files that belong to other targets of the folder.
-      options: what a test takes, by its name: a size, shards, data, other tags.
+      options: what a test takes, by its name: a size, shards, data, more tags. With "sample", the
+        test needs --all, and NAME_sample_test runs it at sample size: base/testing/sample.h.
       tags: of all tests.
     """
     srcs = native.glob(["*_test.cc"], exclude = apart, allow_empty = True)
@@ -183,6 +187,7 @@ def slipstream_cc_tests(name = "test_program", apart = [], deps = [], options = 
         return
     deps = deps + [
         "//base/testing:folder_main",
+        "//base/testing:sample",
         "//base/testing:status_matchers",
         "//bazel/deps:gtest",
     ]
@@ -195,7 +200,17 @@ def slipstream_cc_tests(name = "test_program", apart = [], deps = [], options = 
     )
     for src in srcs:
         test = src[:-len(".cc")]
-        attributes = dict({"size": "small", "tags": tags}, **options.get(test, {}))
+        attributes = dict({"size": "small"}, **options.get(test, {}))
+        attributes["tags"] = tags + attributes.get("tags", [])
+        if attributes.pop("sample", False):
+            sh_test(
+                name = test[:-len("_test")] + "_sample_test",
+                srcs = [name],
+                args = [src],
+                env = {"SLIPSTREAM_TEST_SAMPLE": "1"},
+                **dict(attributes, shard_count = 2)
+            )
+            attributes["tags"] = attributes["tags"] + ["all_only"]
         sh_test(name = test, srcs = [name], args = [src], **attributes)
 
 def slipstream_cc_benchmark(name, copts = [], deps = [], tags = [], **kwargs):
@@ -288,7 +303,7 @@ def slipstream_cc_fuzz_test(
             "//bazel/fuzz:libfuzzer": ["-fsanitize=fuzzer"],
             "//conditions:default": [],
         }),
-        tags = tags + ["fuzz"],
+        tags = tags + ["all_only", "deterministic", "fuzz"],
         deps = _with_everyday(deps) + select({
             "//bazel/fuzz:libfuzzer": [],
             "//conditions:default": ["//bazel/fuzz:replay_main"],

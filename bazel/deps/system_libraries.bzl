@@ -4,6 +4,8 @@ Where a library is missing, its target in //bazel/deps fails to build, and nothi
 wants the engine alone needs no gRPC.
 """
 
+load(":build_inputs.bzl", "ask_compiler", "write_build_inputs")
+
 # Target in //bazel/deps -> pkg-config modules. Abseil is cut as its include folders are.
 _LIBRARIES = {
     "absl_base": ["absl_base", "absl_core_headers"],
@@ -51,13 +53,10 @@ _LIBRARIES = {
 # Where pkg-config says nothing, or not what is wanted: a header that shows that the library is
 # there, and what to link. spdlog and toml++ each compile into the one file that includes them.
 _HEADERS = {
-    "leveldb": ("/usr/include/leveldb/db.h", ["-lleveldb"]),
-    "spdlog": ("/usr/include/spdlog/spdlog.h", []),
-    "tomlplusplus": ("/usr/include/toml++/toml.h", []),
+    "leveldb": ("leveldb/db.h", ["-lleveldb"]),
+    "spdlog": ("spdlog/spdlog.h", []),
+    "tomlplusplus": ("toml++/toml.h", []),
 }
-
-# The Debian packages that objects and generated code are made of, or made with.
-_BUILD_PACKAGES = ["*-dev", "binutils", "clang*", "g++*", "lld*", "protobuf-compiler*"]
 
 # No program that ships links these.
 _FOR_TESTS = ["benchmark", "gtest", "gtest_main", "leveldb", "lmdb", "tkrzw"]
@@ -66,6 +65,8 @@ _FOR_TESTS = ["benchmark", "gtest", "gtest_main", "leveldb", "lmdb", "tkrzw"]
 _GLIBC = ["-lc", "-ldl", "-lm", "-lpthread", "-lrt"]
 
 _BUILD = """
+exports_files(glob(["module.modulemap"], allow_empty = True))
+
 filegroup(
     name = "archives",
     srcs = glob(["archives/*.a"], allow_empty = True),
@@ -81,36 +82,28 @@ def _gather_archives(ctx, linkopts):
     for flag in depset(flags).to_list():
         if flag.startswith("-l") and flag not in _GLIBC:
             name = "lib%s.a" % flag[len("-l"):]
-            path = ctx.execute(["cc", "-print-file-name=" + name]).stdout.strip()
+            path = ask_compiler(ctx, "-print-file-name=" + name).stdout.strip()
             if path.startswith("/"):
                 ctx.symlink(path, "archives/" + name)
 
 def _pkg_config(ctx, flag, modules):
     """Returns the flags that pkg-config prints, or None if a module is missing."""
-    result = ctx.execute(["pkg-config", flag] + modules)
+    result = ctx.execute([ctx.os.environ.get("PKG_CONFIG", "pkg-config"), flag] + modules)
     if result.return_code != 0:
         return None
     return [flag for flag in result.stdout.strip().split(" ") if flag]
 
-def _compiler_version(ctx):
-    """Returns the first line that the compiler prints about itself."""
-    return ctx.execute([ctx.os.environ.get("CC", "cc"), "--version"]).stdout.split("\n")[0]
-
-def _package_versions(ctx):
-    """Returns a line for each package that the build uses; without dpkg, for each library."""
-    if not ctx.which("dpkg-query"):
-        return [str(_pkg_config(ctx, "--modversion", modules)) for modules in _LIBRARIES.values()]
-
-    # dpkg also lists packages that it has only heard of, without a version.
-    lines = ctx.execute(["dpkg-query", "--show"] + _BUILD_PACKAGES).stdout.splitlines()
-    return [line for line in lines if not line.endswith("\t")]
+def _has_header(ctx, header):
+    ctx.file("probe.c", "#if !__has_include(<%s>)\n#error\n#endif\n" % header)
+    return ask_compiler(ctx, "-E", "probe.c").return_code == 0
 
 def _system_libraries_impl(ctx):
     linkopts = {}
     defines = {}
     missing = []
+    versions = []
     for library, (header, libs) in _HEADERS.items():
-        if ctx.path(header).exists:
+        if _has_header(ctx, header):
             linkopts[library] = libs
         else:
             missing.append(library)
@@ -124,13 +117,8 @@ def _system_libraries_impl(ctx):
         linkopts[library] = ["-Wl,--push-state,--as-needed"] + libs + ["-Wl,--pop-state"]
         cflags = _pkg_config(ctx, "--cflags-only-other", modules)
         defines[library] = [flag[len("-D"):] for flag in cflags if flag.startswith("-D")]
-    compiler = _compiler_version(ctx)
-    clang = compiler.partition("clang version ")[2].partition(".")[0]
-    versions = "\n".join([compiler] + _package_versions(ctx))
-    ctx.file(
-        "versions.bzl",
-        "CLANG_VERSION = %r\n\nPACKAGE_VERSIONS = %r\n" % (int(clang) if clang else None, versions),
-    )
+        versions.append(str(_pkg_config(ctx, "--modversion", modules)))
+    write_build_inputs(ctx, versions)
     _gather_archives(ctx, linkopts)
     ctx.file("BUILD.bazel", _BUILD)
     ctx.file(
@@ -141,6 +129,6 @@ def _system_libraries_impl(ctx):
 system_libraries = repository_rule(
     implementation = _system_libraries_impl,
     configure = True,
-    environ = ["CC"],
+    environ = ["CC", "DPKG_ADMINDIR", "PKG_CONFIG"],
     local = True,
 )

@@ -1,12 +1,11 @@
 #!/usr/bin/env bash
-# bazel_test.sh [--build-only]: another workspace takes this repository as docs/library.md says. It
-# runs a program with the engine, and a node with two clients.
+# bazel_test.sh: another workspace takes this repository as docs/library.md says. It runs a program
+# with the engine, and a node with two clients.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
 # Stays for the next run, which builds only what has changed; `bazel clean --expunge` removes it.
-# tools/test.sh sets the variable, for the time in which its tests keep Bazel from answering.
-outside=${SLIPSTREAM_OUTPUT_BASE:-$(bazel info output_base)}/outside
+outside=$(bazel info output_base)/outside
 repository=$outside/slipstream.git
 workspace=$outside/workspace
 bazel=(bazel --batch --output_base="$outside/output")
@@ -31,7 +30,6 @@ flags=(--nosandbox_debug --show_progress_rate_limit=20)
 # These objects are shared between clones in the same way as those of .bazelrc.
 flags+=('--disk_cache=~/.cache/slipstream/objects' --host_platform=@slipstream//bazel:host
   --modify_execution_info=CppLink=+no-cache)
-[[ $* != --build-only ]] || exec "${bazel[@]}" build "${flags[@]}" //...
 
 store=$(mktemp -d)
 trap 'rm -rf "$store"' EXIT

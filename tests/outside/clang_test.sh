@@ -8,11 +8,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 [[ $# -gt 0 ]] || set -- //examples:engine_example //node:server //tests/outside:template_of_abseil
 
 # Stays for the next run, which builds only what has changed; `bazel clean --expunge` removes it.
-# tools/test.sh sets the variable, for the time in which its tests keep Bazel from answering.
-output=${SLIPSTREAM_OUTPUT_BASE:-$(bazel info output_base)}/clang-19
-# Bazel lists the system's headers only once, and would not know those of a new package.
-[[ ! /var/lib/dpkg/status -nt $output/external/local_config_cc/module.modulemap ]] ||
-  rm -f "$output/external/@local_config_cc.marker"
+output=$(bazel info output_base)/clang-19
 bazel --batch --output_base="$output" build --symlink_prefix=/ --show_progress_rate_limit=20 \
   --repo_env=CC=clang-19 --compilation_mode=fastbuild --define=unity=all --copt=-Werror \
   --keep_going "$@"

@@ -1,0 +1,78 @@
+"""What objects are made of beside our sources: the compiler, and the system's headers.
+
+Bazel sees neither change, so their versions go into the key of every action. Nothing else of the
+system may: a package that the build does not use must not make it begin again.
+"""
+
+# They write code for the build, and run on the machine that builds.
+_GENERATORS = ["protobuf-compiler", "protobuf-compiler-grpc"]
+
+# Only a few targets of `tools/test.sh --all` are built with these, and have a key of their own.
+_OPTIONAL_PACKAGES = [
+    "golang-github-golang-protobuf-1-5-dev",
+    "golang-go",
+    "golang-google-grpc-dev",
+    "libleveldb-dev",
+    "liblmdb-dev",
+    "libtkrzw-dev",
+]
+
+def ask_compiler(ctx, *arguments):
+    """Runs the compiler that Bazel uses, and returns the result."""
+    return ctx.execute([ctx.os.environ.get("CC", "cc")] + list(arguments))
+
+def _versions(ctx, packages, flags = []):
+    """Returns a line for each of packages that is installed."""
+    lines = ctx.execute(["dpkg-query"] + flags + ["--show"] + packages).stdout.splitlines()
+
+    # dpkg also lists packages that it has only heard of, without a version.
+    return [line for line in lines if not line.endswith("\t")]
+
+def _header_packages(ctx):
+    """Returns the packages of debian_packages.txt, and that of the C++ library."""
+    lines = ctx.read(Label("//bazel/deps:debian_packages.txt")).splitlines()
+    gcc_version = ask_compiler(ctx, "-print-libgcc-file-name").stdout.split("/")[-2:][0]
+    return [line for line in lines if not line.startswith("#")] + ["libstdc++-%s-dev" % gcc_version]
+
+def _write_module_map(ctx, packages):
+    """Lists the system's headers that layering_check lets every file include."""
+    files = ctx.execute(["dpkg-query", "--listfiles"] + packages).stdout.splitlines()
+
+    # Not the folders in it: the package of the sanitizers adds some.
+    own = ask_compiler(ctx, "-print-resource-dir").stdout.strip() + "/include"
+    files += [str(file) for file in ctx.path(own).readdir() if file.basename.endswith(".h")]
+    folders = {file.rpartition("/")[0]: None for file in files}
+    headers = {file: None for file in files if "/include/" in file and file not in folders}
+    lines = ['  textual header "%s"\n' % file for file in sorted(headers) if file.startswith("/")]
+    ctx.file("module.modulemap", 'module "crosstool" [system] {\n%s}\n' % "".join(lines))
+
+def write_build_inputs(ctx, library_versions):
+    """Writes versions.bzl and module.modulemap.
+
+    Args:
+      library_versions: what stands in for the versions of packages on a system without dpkg.
+    """
+    compiler = ask_compiler(ctx, "--version").stdout.split("\n")[0]
+    clang = compiler.partition("clang version ")[2].partition(".")[0]
+
+    # Bazel's own list has every header of the system.
+    module_map = "@local_config_cc//:module.modulemap" if clang else None
+    versions = library_versions
+    optional_versions = []
+    if ctx.which("dpkg-query"):
+        packages = _header_packages(ctx)
+        programs = _GENERATORS + (["clang-" + clang] if clang else [])
+
+        # A build for another architecture has its libraries in the database $DPKG_ADMINDIR.
+        versions = _versions(ctx, packages) + _versions(ctx, programs, ["--admindir=/var/lib/dpkg"])
+        optional_versions = _versions(ctx, _OPTIONAL_PACKAGES)
+        if clang:
+            _write_module_map(ctx, packages)
+            module_map = "@system_libraries//:module.modulemap"
+    constants = {
+        "CLANG_VERSION": int(clang) if clang else None,
+        "MODULE_MAP": module_map,
+        "OPTIONAL_PACKAGE_VERSIONS": "\n".join(optional_versions),
+        "PACKAGE_VERSIONS": "\n".join([compiler] + versions),
+    }
+    ctx.file("versions.bzl", "\n".join(["%s = %r\n" % pair for pair in constants.items()]))
