@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# package.sh [DIRECTORY]: makes the packages there, or in dist. One commit makes the same bytes each
-# time.
+# package.sh [--arm64] [DIRECTORY]: makes the packages there, or in dist. One commit makes the same
+# bytes each time. They are for this machine's architecture; with --arm64 they are for that one, and
+# go to dist/arm64.
 #
 #   slipstream_*.deb      for the Debian that makes it: the daemon and its service
 #   slipctl_*.deb         for the same: the command line, and the timer for backups
@@ -10,24 +11,45 @@
 set -euo pipefail
 shopt -s inherit_errexit
 
-[[ $# -le 1 && ${1-} != -* ]] || { echo "usage: tools/package.sh [DIRECTORY]" >&2; exit 2; }
+native=$(dpkg --print-architecture)
+architecture=$native dist=dist
+if [[ ${1-} == --arm64 ]]; then
+  architecture=arm64 dist=dist/arm64
+  shift
+fi
+if [[ $# -gt 1 || ${1-} == -* ]]; then
+  echo "usage: tools/package.sh [--arm64] [DIRECTORY]" >&2
+  exit 2
+fi
 repository=$(dirname "${BASH_SOURCE[0]}")/..
-directory=$(realpath --canonicalize-missing "${1-$repository/dist}")
+directory=$(realpath --canonicalize-missing "${1-$repository/$dist}")
 mkdir -p "$directory"
 cd "$repository"
 umask 022
 
-# The tree may belong to another user, as in a container; git is only asked to read it.
-last_commit() {
-  git -c safe.directory='*' log -1 --format="$1"
-}
+source tools/source_tree.sh
 
 version=$(sed -n 's/.* kProgramVersion = "\(.*\)";/\1/p' base/program_version.h)
-architecture=$(dpkg --print-architecture)
+triplet=$(dpkg-architecture --host-arch "$architecture" --query DEB_HOST_MULTIARCH 2>/dev/null)
+
+# Where the libraries of that architecture are, and what builds, strips and runs its programs.
+if [[ $architecture == "$native" ]]; then
+  root=
+  bazel=(bazel) flags=(--config=opt) strip=strip run=()
+else
+  tools/setup.sh --arm64
+  root=$(tools/sysroot.sh)
+  # An output base of its own leaves the native build as it is.
+  bazel=(bazel --batch --output_base="$(bazel info output_base)/arm64")
+  flags=(--config=opt --repo_env=CC="$root/bin/clang" --symlink_prefix=/)
+  export PKG_CONFIG=$root/bin/pkg-config DPKG_ADMINDIR=$root/var/lib/dpkg DEB_HOST_ARCH=arm64
+  strip=$triplet-strip run=(/usr/bin/qemu-aarch64-static -L "$root")
+fi
+
 # The library works only with the release of Abseil that it was compiled with, such as 20220623.
-abseil=$(pkg-config --modversion absl_base)
-maintainer=$(last_commit '%an <%ae>')
-SOURCE_DATE_EPOCH=$(last_commit %ct)
+abseil=$("${PKG_CONFIG:-pkg-config}" --modversion absl_base)
+maintainer=$(source_author)
+SOURCE_DATE_EPOCH=$(source_time)
 export SOURCE_DATE_EPOCH
 date=$(date --utc --rfc-email --date="@$SOURCE_DATE_EPOCH")
 day=$(date --utc --iso-8601 --date="@$SOURCE_DATE_EPOCH")
@@ -56,7 +78,7 @@ put() {
 copy_headers() {
   mkdir -p "$1/storage"
   cp storage/public/*.h "$1/storage"
-  bazel query 'attr(visibility, "//visibility:public", //base:all + //storage:all)' |
+  "${bazel[@]}" query 'attr(visibility, "//visibility:public", //base:all + //storage:all)' |
     sed 's|^//\(.*\):\(.*\)|#include "\1/\2.h"|' |
     c++ -std=c++20 -x c++ -MM -I"$1" -I. - |
     grep --only-matching --extended-regexp '(^| )(base|storage)/[^ ]+' | sort --unique |
@@ -65,11 +87,10 @@ copy_headers() {
 
 # Fills the tree $1 with the engine as a library.
 put_library() {
-  local usr=$1/usr library
-  library=$usr/lib/$(dpkg-architecture --query DEB_HOST_MULTIARCH)
+  local usr=$1/usr library=$1/usr/lib/$triplet
   mkdir -p "$library/pkgconfig" "$library/cmake/Slipstream"
 
-  strip --strip-debug --remove-section=.comment --remove-section=.note \
+  "$strip" --strip-debug --remove-section=.comment --remove-section=.note \
     --enable-deterministic-archives -o "$library/libslipstream.a" "$built/storage/libslipstream.a"
   copy_headers "$usr/include/slipstream"
   fill deploy/library/slipstream.pc >"$library/pkgconfig/slipstream.pc"
@@ -83,9 +104,9 @@ put_program() {
   local name
   name=$(basename "$2" _portable)
   mkdir -p "$1/bin"
-  strip --remove-section=.comment --remove-section=.note -o "$1/bin/$name" "$built/$2"
-  deploy/manual/make_manual.py "$1/bin/$name" "deploy/manual/$name.$3" | fill - | gzip -9n |
-    put "$1/share/man/man$3/$name.$3.gz"
+  "$strip" --remove-section=.comment --remove-section=.note -o "$1/bin/$name" "$built/$2"
+  deploy/manual/make_manual.py "deploy/manual/$name.$3" "${run[@]}" "$1/bin/$name" | fill - |
+    gzip -9n | put "$1/share/man/man$3/$name.$3.gz"
 }
 
 # Puts the completions below the prefix $1, where zsh looks in the folder $2.
@@ -107,13 +128,13 @@ put_units() {
 put_notices() {
   local package
   for package in "${@:2}"; do
-    put "$1/third-party/$package" <"/usr/share/doc/$package/copyright"
+    put "$1/third-party/$package" <"$root/usr/share/doc/$package/copyright"
   done
 }
 
 # Prints the configuration of the service: the defaults, but for the place of the data.
 configuration() {
-  "$built/node/slipstreamd" config print-default |
+  "${run[@]}" "$built/node/slipstreamd" config print-default |
     sed '1s|: as it is.*|. Only data-dir is set.|
       s|^#data-dir = .*|data-dir = "/var/lib/slipstream"|'
 }
@@ -157,7 +178,7 @@ put_portable() {
   put_program "$1" node/slipstreamd_portable 8
   put_program "$1" cli/slipctl_portable 1
   # Debian has no static form of ISA-L.
-  put "$1/lib/slipstream/libisal.so.2" <"$(cc -print-file-name=libisal.so.2)"
+  put "$1/lib/slipstream/libisal.so.2" <"$root/usr/lib/$triplet/libisal.so.2"
   put_completions "$1" site-functions
   put_monitoring "$1"
   put_api "$1"
@@ -165,8 +186,8 @@ put_portable() {
   put_units "$1" /usr/local slipstream.service slipstream-backup.{service,timer}
   put "$1/lib/sysusers.d/slipstream.conf" <deploy/systemd/slipstream.sysusers
 
-  packages=$(realpath "$(bazel info output_base)"/external/system_libraries/archives/*.a |
-    xargs dpkg --search | cut --delimiter=: --fields=1 | sort --unique)
+  packages=$(realpath "$output_base"/external/system_libraries/archives/*.a |
+    xargs dpkg-query --search | cut --delimiter=: --fields=1 | sort --unique)
   local -a inside
   mapfile -t inside <<<"$packages"
   inside+=(libisal2 "${compiled_in[@]}")
@@ -185,7 +206,8 @@ needed_libraries() (
   # dpkg-shlibdeps expects to stand in a source package.
   put "$work/debian/control" </dev/null
   cd "$work"
-  dpkg-shlibdeps --warnings=0 -O "$@" | sed 's/^shlibs:Depends=//'
+  dpkg-shlibdeps --warnings=0 -O ${root:+-l"$root/lib/$triplet" -l"$root/usr/lib/$triplet"} "$@" |
+    sed 's/^shlibs:Depends=//'
 )
 
 # Packs the tree of the package $1 as a .deb.
@@ -215,8 +237,10 @@ pack_tar() {
     --mode=u=rwX,go=rX .
 }
 
-bazel build --config=opt //storage:static_library //{node:slipstreamd,cli:slipctl}{,_portable}
-built=$(bazel info --config=opt bazel-bin)
+"${bazel[@]}" build "${flags[@]}" //storage:static_library \
+  //{node:slipstreamd,cli:slipctl}{,_portable}
+built=$("${bazel[@]}" info "${flags[@]}" bazel-bin)
+output_base=$("${bazel[@]}" info output_base)
 
 put_daemon "$work/slipstream"
 pack_deb slipstream

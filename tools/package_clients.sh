@@ -12,16 +12,14 @@ mkdir -p "$directory"
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 umask 022
 
-# The tree may belong to another user, as in a container; git is only asked to read it.
-git=(git -c safe.directory='*')
-SOURCE_DATE_EPOCH=$("${git[@]}" log -1 --format=%ct)
+source tools/source_tree.sh
+SOURCE_DATE_EPOCH=$(source_time)
 export SOURCE_DATE_EPOCH
 
 # Both are built in a copy, so that nothing is left in the tree, and nothing left there is packed.
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-"${git[@]}" ls-files -z --cached --others --exclude-standard clients proto |
-  xargs -0 cp --parents --no-preserve=mode --target-directory="$work"
+source_files clients proto | xargs -0 cp --parents --no-preserve=mode --target-directory="$work"
 cp --no-preserve=mode LICENSE "$work/clients/python"
 cp --no-preserve=mode LICENSE "$work/clients/node"
 

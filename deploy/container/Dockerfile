@@ -1,18 +1,31 @@
-# The context is the directory of the packages:
+# The context is the source tree. The first build compiles it, which takes some minutes:
 #
-#   tools/package.sh && docker build --tag slipstream:0.4.0 --file deploy/container/Dockerfile dist
+#   docker build --tag slipstream:0.5.0 --file deploy/container/Dockerfile .
+#
+# Or it is a folder with the packages of tools/package.sh, such as dist.
 
 ARG BASE=debian:bookworm-slim
+ARG BUILDER=debian:bookworm-slim
+
+FROM ${BUILDER} AS build
+COPY . /context
+WORKDIR /context
+RUN --mount=type=cache,target=/root/.cache/slipstream \
+    if [ -e tools/package.sh ]; then \
+      tools/setup.sh --build-only && tools/package.sh && bazel shutdown && cd dist; \
+    fi && \
+    mkdir /programs && \
+    tar --extract --file slipstream-*-"$(dpkg --print-architecture)".tar.gz \
+      --directory=/programs --strip-components=1
+
 FROM ${BASE}
 
 LABEL org.opencontainers.image.title="Slipstream" \
       org.opencontainers.image.description="A key-value store that can prove its copies agree" \
       org.opencontainers.image.licenses="Apache-2.0"
 
-RUN --mount=type=bind,target=/packages \
-    tar --extract --file /packages/slipstream-*.tar.gz --directory=/usr/local \
-      --strip-components=1 && \
-    install --directory --owner=10001 --group=10001 --mode=700 /var/lib/slipstream
+COPY --from=build /programs /usr/local
+RUN install --directory --owner=10001 --group=10001 --mode=700 /var/lib/slipstream
 
 # A number, so that Kubernetes can tell that it is not root.
 USER 10001:10001

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""make_manual.py PROGRAM TEMPLATE: prints the manual page of slipstreamd or slipctl.
+"""make_manual.py TEMPLATE [EMULATOR...] PROGRAM: prints the manual page of slipstreamd or slipctl.
 
 Commands, options and examples come from the program's --help, so the page cannot drift from them.
 They take the place of the line @HELP@ in the template, which has what --help does not say.
@@ -63,16 +63,16 @@ def examples(lines: list[str]) -> Iterator[str]:
   yield ".RE"
 
 
-def slipstreamd(program: str) -> Iterator[str]:
-  _usage, *blocks = read_help(program)
+def slipstreamd(program: list[str]) -> Iterator[str]:
+  _usage, *blocks = read_help(*program)
   for block in blocks:
     if block.heading:
       yield f".SH {block.heading.upper()}"
     yield from paragraph(block.lines)
 
 
-def slipctl_command(program: str, *names: str) -> Iterator[str]:
-  summary, usage, *blocks = read_help(program, *names)
+def slipctl_command(program: list[str], *names: str) -> Iterator[str]:
+  summary, usage, *blocks = read_help(*program, *names)
   yield ".SS " + escaped(usage.lines[0].removeprefix("Usage: "))
   yield from paragraph([summary.lines[0] + ".", *usage.lines[1:]])
   for block in blocks:
@@ -86,8 +86,8 @@ def slipctl_command(program: str, *names: str) -> Iterator[str]:
         yield from slipctl_command(program, *names, action)
 
 
-def slipctl(program: str) -> Iterator[str]:
-  _summary, _usage, *groups, flags, exit_codes, _examples = read_help(program)
+def slipctl(program: list[str]) -> Iterator[str]:
+  _summary, _usage, *groups, flags, exit_codes, _examples = read_help(*program)
   yield ".SH OPTIONS"
   yield from paragraph([flags.heading + ":", *flags.lines])
   for group in groups:
@@ -99,11 +99,12 @@ def slipctl(program: str) -> Iterator[str]:
     yield from (".TP", f".B {code}", escaped(meaning))
 
 
-PAGES: dict[str, Callable[[str], Iterator[str]]] = {"slipstreamd": slipstreamd, "slipctl": slipctl}
+PAGES: dict[str, Callable[[list[str]], Iterator[str]]] = {
+    "slipstreamd": slipstreamd, "slipctl": slipctl}
 
 
-def main(program: str, template: str) -> None:
-  text = "\n".join(PAGES[os.path.basename(program)](program))
+def main(template: str, program: list[str]) -> None:
+  text = "\n".join(PAGES[os.path.basename(program[-1])](program))
   # A heading begins a paragraph by itself.
   text = re.sub(r"^(\.S[HS] .*)\n\.PP$", r"\1", text, flags=re.MULTILINE)
   with open(template, encoding="utf-8") as file:
@@ -111,6 +112,6 @@ def main(program: str, template: str) -> None:
 
 
 if __name__ == "__main__":
-  if len(sys.argv) != 3:
+  if len(sys.argv) < 3:
     sys.exit(__doc__)
-  main(*sys.argv[1:])
+  main(sys.argv[1], sys.argv[2:])

@@ -26,13 +26,12 @@ class Mount(NamedTuple):
   mode: str = "rw"
 
 
-@functools.cache
-def image() -> Image:
+def build_image(context: Path, *flags: str) -> Image:
   """Builds the Dockerfile on a bare Debian, which stands in for the base from a registry."""
   debian = machines.bare_debian()
   buildah = functools.partial(run, "buildah", "--storage-driver=vfs", f"--root={new_directory()}",
                               f"--runroot={new_directory()}", HOME=str(new_directory()),
-                              TMPDIR=str(new_directory()))
+                              TMPDIR=str(new_directory()), **machines.proxy())
   base = buildah("from", "scratch").strip()
   root = buildah("mount", base).strip()
   run("cp", "--archive", "--link", f"{debian}/.", root)
@@ -41,10 +40,17 @@ def image() -> Image:
       "usr/share/doc", "usr/share/locale", "usr/share/man", "var/cache/apt", "var/lib/apt")))
   buildah("commit", "--rm", base, "localhost/bare")
   buildah("bud", "--isolation=chroot", "--pull-never", "--build-arg=BASE=localhost/bare",
-          "--tag=localhost/slipstream", "--file=deploy/container/Dockerfile", PACKAGES)
+          "--build-arg=BUILDER=localhost/bare", "--tag=localhost/slipstream",
+          "--file=deploy/container/Dockerfile", *flags, context)
   container = buildah("from", "--pull-never", "localhost/slipstream").strip()
   return Image(Path(buildah("mount", container).strip()),
                json.loads(buildah("inspect", container))["OCIv1"]["config"])
+
+
+@functools.cache
+def image() -> Image:
+  """Returns the image of the packages under test."""
+  return build_image(PACKAGES)
 
 
 def new_volume(target: str) -> Path:

@@ -1,7 +1,6 @@
 """What can be told of the packages without installing them."""
 
 import os
-import re
 import statistics
 import subprocess
 import sys
@@ -10,7 +9,8 @@ import unittest
 from unittest import mock
 
 import harness
-from shipped import PACKAGES, new_directory, run, unpacked_archive, unpacked_debs
+from shipped import (PACKAGES, assert_needs_little, new_directory, run, unpacked_archive,
+                     unpacked_debs)
 
 
 class DebianTest(unittest.TestCase):
@@ -37,15 +37,7 @@ class DebianTest(unittest.TestCase):
 class ArchiveTest(harness.TestCase):
 
   def test_needs_no_more_than_glibc_2_34_and_the_runtime_of_gcc_11(self):
-    newest = {"GLIBC": (2, 34), "GCC": (11, 0, 0)}
-    for name in ("bin/slipstreamd", "bin/slipctl", "lib/slipstream/libisal.so.2"):
-      headers = run("objdump", "--private-headers", unpacked_archive() / name)
-      for library in re.findall(r"NEEDED +(\S+)", headers):
-        self.assertRegex(library, r"^(libc|libm|libgcc_s|libisal|ld-linux.*)\.so", name)
-      versions = re.findall(r" ([A-Z]+)_(\S+)", headers.split("Version References:")[1])
-      self.assertTrue(versions, name)
-      for family, version in versions:
-        self.assertLessEqual(tuple(map(int, version.split("."))), newest[family], name)
+    assert_needs_little(self, unpacked_archive())
 
   def test_finds_its_library_wherever_it_is_unpacked(self):
     for name in ("slipstreamd", "slipctl"):

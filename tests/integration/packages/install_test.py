@@ -5,7 +5,7 @@ import re
 import unittest
 
 import machines
-from shipped import DEBS, VERSION, examples, new_directory, run
+from shipped import PACKAGES, VERSION, debs_in, examples, new_directory, run
 
 CONFIGURATION = "etc/slipstream/slipstreamd.toml"
 
@@ -170,7 +170,7 @@ class DebianTest(Story, unittest.TestCase):
     host.shell("slipctl inspect /var/lib/slipstream")
 
   def go_back_to(self, version, host):
-    for deb in DEBS:
+    for deb in debs_in(PACKAGES):
       renumber(deb, version, host.root / "root")
     host.shell("apt-get install --allow-downgrades ./*.deb")
 

@@ -38,11 +38,11 @@ def bare_debian() -> Path:
   run("mmdebstrap", "--variant=apt", "--skip=cleanup/apt/lists", "--dpkgopt=force-unsafe-io",
       '--aptopt=APT::Get::Assume-Yes "true"', '--aptopt=APT::Install-Recommends "false"',
       '--aptopt=Acquire::Languages "none"', '--aptopt=Acquire::Retries "3"',
-      "bookworm", root, sources, **_proxy())
+      "bookworm", root, sources, **proxy())
   return root
 
 
-def _proxy() -> dict[str, str]:
+def proxy() -> dict[str, str]:
   return {name: value for name, value in os.environ.items() if name.endswith("_proxy")}
 
 
@@ -69,7 +69,7 @@ class Root:
     """Runs `script` among the packages, with the mirror in reach."""
     bind(PACKAGES, self.path / "packages")
     run("mount", "--types=proc", "none", self.path / "proc")
-    return run("chroot", self.path, "sh", "-ec", f"cd /packages\n{script}", **_proxy())
+    return run("chroot", self.path, "sh", "-ec", f"cd /packages\n{script}", **proxy())
 
 
 @functools.cache

@@ -1,0 +1,21 @@
+"""The image of deploy/container is built from the source tree alone, on a bare Debian."""
+
+import os
+import unittest
+from pathlib import Path
+
+from containers import build_image
+from shipped import VERSION, run
+
+
+class ImageFromSourcesTest(unittest.TestCase):
+
+  def test_has_the_programs_and_no_compiler(self):
+    # The objects of this machine spare the test most of the compiling.
+    objects = Path(os.path.expanduser("~root"), ".cache/slipstream/objects")
+    root = build_image(Path.cwd(), f"--volume={objects}:/root/.cache/slipstream/objects").root
+    for program in ("slipstreamd", "slipctl"):
+      self.assertEqual(run("chroot", root, "env", "LD_LIBRARY_PATH=/usr/local/lib/slipstream",
+                           program, "--version"), f"{program} {VERSION}\n")
+    self.assertFalse((root / "usr/bin/clang").exists())
+    self.assertFalse((root / "context").exists())
