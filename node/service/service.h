@@ -4,8 +4,8 @@
 // until the node has the writes of its session token, read or write, wait for the disk, wait for
 // the consistency level. consistency.h has the waits, and key_calls.h the calls with one answer.
 // The others are in group_run.h, transaction_run.h, update_run.h and the folder ranges.
-// serial_call.h has the way of a call at level SERIAL. A protocol only translates requests into
-// their arguments, and their results into answers.
+// serial_call.h has the way of a call at level SERIAL. A protocol turns requests into their
+// arguments, and their results into answers; the Redis port also keeps its own rules for sessions.
 #ifndef SLIPSTREAM_NODE_SERVICE_SERVICE_H_
 #define SLIPSTREAM_NODE_SERVICE_SERVICE_H_
 
