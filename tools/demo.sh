@@ -104,6 +104,7 @@ trap 'exit 130' INT
 trap 'exit 143' TERM
 
 build() {
+  "$repository/tools/supported_system.sh" tools/demo.sh 12 13
   section "Setting up and building"
   "$repository/tools/setup.sh" --build-only
   cd "$repository"

@@ -1,35 +1,43 @@
 #!/usr/bin/env bash
-# setup.sh [--build-only | --all]: installs what is not there yet, from Debian's packages and npm.
-# It needs root only when a Debian package is missing.
+# setup.sh [--build-only | --arm64 | --all]: installs what is not there yet, from Debian's packages
+# and npm. It needs root only when a Debian package is missing.
 #
 #   --build-only   for the build and tools/package.sh, on Debian 12 or 13
-#   no argument    also for tools/test.sh, on Debian 12
-#   --all          also for tools/test.sh --all and the benchmarks, on Debian 12
+#   --arm64        also for tools/package.sh --arm64
+#   no argument    for the build and tools/test.sh, on Debian 12
+#   --all          for all of these, tools/test.sh --release and the benchmarks, on Debian 12
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
+for_arm64=false for_tests=false for_all=false
 case $* in
-  --build-only) for_tests=false for_all=false ;;
-  "") for_tests=true for_all=false ;;
-  --all) for_tests=true for_all=true ;;
+  --build-only) ;;
+  --arm64) for_arm64=true ;;
+  "") for_tests=true ;;
+  --all) for_arm64=true for_tests=true for_all=true ;;
   *)
-    echo "usage: tools/setup.sh [--build-only | --all]" >&2
+    echo "usage: tools/setup.sh [--build-only | --arm64 | --all]" >&2
     exit 2
     ;;
 esac
 
-# Each is named in bazel/deps. Those for tests are among them because Bazel's list of the system's
-# headers is an input of every object: to add them later would throw the first build away.
-libraries=(
-  libabsl-dev libbenchmark-dev libcli11-dev libevent-dev libgmock-dev libgrpc++-dev libgtest-dev
-  libhiredis-dev libisal-dev liblua5.1-0-dev liblz4-dev libprotobuf-dev libspdlog-dev libssl-dev
-  libtomlplusplus-dev liburing-dev libzstd-dev nlohmann-json3-dev
-)
+if $for_tests; then
+  tools/supported_system.sh "tools/test.sh${*:+ $*}" 12
+else
+  tools/supported_system.sh tools/demo.sh 12 13
+fi
+
+mapfile -t libraries < <(grep --invert-match '^#' bazel/deps/debian_packages.txt)
 packages=(
   bazel-bootstrap bazel-rules-java bazel-rules-proto binutils clang dpkg-dev g++ git lld pkgconf
   protobuf-compiler protobuf-compiler-grpc python3 python3-setuptools python3-wheel
   "${libraries[@]}"
 )
+
+if $for_arm64; then
+  # They strip its programs, and run them for their manual pages.
+  packages+=(binutils-aarch64-linux-gnu qemu-user-static)
+fi
 
 if $for_tests; then
   # The checks, and the sanitizers.
@@ -51,7 +59,7 @@ if $for_all; then
   # What tests/integration/packages checks, installs and runs the packages with.
   packages+=(
     bash-completion buildah dnsmasq-base fish lintian mandoc mmdebstrap python3-seccomp python3-yaml
-    qemu-user-static systemd systemd-container zsh
+    systemd systemd-container zsh
   )
   # Debian's kubectl cannot be installed beside that of another package.
   command -v kubectl >/dev/null || packages+=(kubernetes-client)
@@ -131,25 +139,9 @@ install_npm_packages() {
   done
 }
 
-# Bazel remembers which libraries were missing, and lists the system's headers once for each output
-# base, for layering_check. A list made before a library was installed, even from another checkout
-# at this path, does not know its headers.
-refresh_bazel() {
-  local header_list unlisted
-  header_list="$(bazel info output_base)/external/local_config_cc/module.modulemap"
-  [[ -e $header_list ]] || return 0
-  unlisted=$(dpkg --listfiles "${libraries[@]}" | sort -u | grep '^/usr/include/.*\.h$' |
-    grep --invert-match --line-regexp --fixed-strings \
-      --file=<(sed --quiet 's/.*"\(.*\)"$/\1/p' "$header_list")) || true
-  if [[ -n $unlisted ]]; then
-    bazel sync --configure
-  else
-    bazel sync --only=system_libraries
-  fi
-}
-
 install_debian_packages
-refresh_bazel
+# A server of Bazel remembers which libraries were missing, and their versions.
+bazel sync --only=system_libraries
 if $for_tests; then
   command -v promtool >/dev/null || install_promtool
   install_npm_packages

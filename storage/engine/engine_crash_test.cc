@@ -23,6 +23,7 @@
 #include "absl/synchronization/mutex.h"
 #include "base/random.h"
 #include "base/status_macros.h"
+#include "base/testing/sample.h"
 #include "base/testing/status_matchers.h"
 #include "gtest/gtest.h"
 #include "storage/engine.h"
@@ -48,15 +49,18 @@ using testing::SmallOptions;
 // ones.
 constexpr size_t kEnumeratedUnitsMax = 12;
 
-// Sanitizers cost a multiple: then only every n-th call is crashed at, and of its states every n-th
-// is checked.
+// Returns n: only every n-th call is crashed at, and of its states every n-th is checked. It is
+// more than 1 in the sample, and with the sanitizers, which cost a multiple.
+uint64_t Stride() {
+  if (base::testing::IsSample()) return 7;
 #if defined(ABSL_HAVE_THREAD_SANITIZER)
-constexpr uint64_t kStride = 5;
+  return 5;
 #elif defined(ABSL_HAVE_ADDRESS_SANITIZER)
-constexpr uint64_t kStride = 3;
+  return 3;
 #else
-constexpr uint64_t kStride = 1;
+  return 1;
 #endif
+}
 
 // Opens what a crash left and holds all that it has to `account` and to the log.
 absl::StatusOr<std::unique_ptr<Engine>> Reopen(MemoryFileSystem& fs, const Options& options,
@@ -155,7 +159,7 @@ class CrashRun {
   // Stops at the first state that fails.
   StateCounts Everywhere() {
     uint64_t call = 1;
-    while (!At(call) && !::testing::Test::HasFailure()) call += kStride;
+    while (!At(call) && !::testing::Test::HasFailure()) call += Stride();
     return counts_;
   }
 
@@ -181,7 +185,7 @@ class CrashRun {
     const uint64_t mixture_count =
         enumerated ? uint64_t{1} << unit_count : course_.random_mixture_count;
     for (uint64_t mask = 0; mask < mixture_count && !::testing::Test::HasFailure(); ++mask) {
-      if (++state_number_ % kStride != 0) continue;
+      if (++state_number_ % Stride() != 0) continue;
       SCOPED_TRACE(absl::StrCat(course_.name, course_.seed, " call ", call, " mask ", mask));
       const std::unique_ptr<MemoryFileSystem> crashed = fs.Clone();
       if (enumerated) {
@@ -408,7 +412,7 @@ class EngineCrashTest : public ::testing::TestWithParam<Course> {
 TEST_P(EngineCrashTest, EveryCallAndEveryMixtureKeepsWhatWasDurable) {
   const StateCounts counts = CrashRun(GetParam()).Everywhere();
   std::printf("%d crashed states, %d of them different\n", counts.all, counts.different);
-  EXPECT_GE(counts.all, kStride == 1 ? GetParam().state_count_min : 1);
+  EXPECT_GE(counts.all, Stride() == 1 ? GetParam().state_count_min : 1);
 }
 
 INSTANTIATE_TEST_SUITE_P(Courses, EngineCrashTest, ::testing::ValuesIn(Plan()),

@@ -39,12 +39,12 @@ def main() -> int:
   assert arrows["storage/engine"], "no includes found: this test looks at nothing"
   try:
     graphlib.TopologicalSorter(arrows).prepare()
-    circle = []
+    cycle = []
   except graphlib.CycleError as error:
-    circle = ["a circle of includes: " + " <- ".join(error.args[1])]
+    cycle = ["a cycle of includes: " + " <- ".join(error.args[1])]
 
-  print("\n".join(crowded + circle))
-  return 1 if crowded or circle else 0
+  print("\n".join(crowded + cycle))
+  return 1 if crowded or cycle else 0
 
 
 if __name__ == "__main__":

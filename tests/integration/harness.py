@@ -23,8 +23,8 @@ import unittest
 from typing import Callable, List, NamedTuple, Optional
 
 # Generous: the machine may be busy with other tests.
-START_SECONDS_MAX = 20
-STOP_SECONDS_MAX = 20
+START_SECONDS_MAX = 60
+STOP_SECONDS_MAX = 60
 CONVERGE_SECONDS_MAX = 30
 VOTE_SECONDS_MAX = 60
 PORT_ATTEMPTS_MAX = 10

@@ -1,7 +1,8 @@
-// A fixed set of seeds, for every change. More: bazel run -c opt //tests/sim:sim_main.
+// A fixed set of seeds, for every change. More: bazel run //tests/sim:sim_main.
 #include <cstdint>
 #include <set>
 
+#include "base/testing/sample.h"
 #include "gtest/gtest.h"
 #include "tests/sim/simulation.h"
 
@@ -14,6 +15,11 @@ testing::AssertionResult KeptAllPromises(const SimulationResult& result) {
          << result.trace_tail << "\nseed " << result.seed << " broke " << result.failure->invariant
          << ": " << result.failure->what
          << "\nrun again: bazel run //tests/sim:sim_main -- --seed=" << result.seed;
+}
+
+// Returns the seeds from 1 to `count`; in the sample, the first tenth of them.
+auto SeedsUpTo(uint64_t count) {
+  return testing::Range<uint64_t>(1, (base::testing::IsSample() ? count / 10 : count) + 1);
 }
 
 class SimTest : public testing::TestWithParam<uint64_t> {};
@@ -42,7 +48,7 @@ TEST_P(SimTest, KeepsMirrorsEqualAndLosesNoUpload) {
   EXPECT_TRUE(KeptAllPromises(RunSimulation(GetParam(), Kind::kEdges))) << "with --edges";
 }
 
-INSTANTIATE_TEST_SUITE_P(Seeds, SimTest, testing::Range<uint64_t>(1, kTestedSeedCount + 1),
+INSTANTIATE_TEST_SUITE_P(Seeds, SimTest, SeedsUpTo(kTestedSeedCount),
                          testing::PrintToStringParamName());
 
 TEST(HangingLeaderSimTest, IsNamedByAPeerWhoseCallAlreadyWaitsForItsDisk) {
@@ -67,8 +73,7 @@ TEST_P(WideSimTest, KeepsAllPromisesWhileNodesTakeTurnsAtGossip) {
   EXPECT_GT(result.operation_count, 0);
 }
 
-INSTANTIATE_TEST_SUITE_P(Seeds, WideSimTest, testing::Range<uint64_t>(1, 13),
-                         testing::PrintToStringParamName());
+INSTANTIATE_TEST_SUITE_P(Seeds, WideSimTest, SeedsUpTo(12), testing::PrintToStringParamName());
 
 // A cluster that refuses every call is linearizable, too.
 TEST(SerialSimTest, HasCallsSucceedInMostRunsAndLeadersReplacedInSeveral) {

@@ -82,6 +82,6 @@ def mutant_test(name, source, right, wrong, breaks, first_seed = 1, kind = "shor
         size = "medium",
         args = [kind, str(first_seed)] + ["'%s'" % invariant for invariant in breaks],
         copts = ["-w"],  # A fault leaves things unused.
-        tags = ["sim"],
+        tags = ["all_only", "deterministic", "sim"],
         deps = [":mutant_main"] + _INCLUDED,
     )

@@ -5,7 +5,7 @@ import os
 import tempfile
 import unittest
 
-import test_results
+import results
 
 ONE_OF_THREE_FAILED = """<testsuites><testsuite>
   <testcase name="A"/>
@@ -50,12 +50,28 @@ CASES = [
 ]
 
 
-class TestResultsTest(unittest.TestCase):
+class ResultsTest(unittest.TestCase):
 
   def test_counts(self):
     for name, events, passed, failed in CASES:
       with self.subTest(name):
-        self.assertEqual(test_results.count_events(map(json.dumps, events)), (passed, failed))
+        self.assertEqual(results.count_events(map(json.dumps, events))[0], (passed, failed))
+
+  def test_names_what_has_failed(self):
+    events = [result("//a", "PASSED"), result("//b", "TIMEOUT"), completed("//c", completed={})]
+    self.assertEqual(results.count_events(map(json.dumps, events))[1], ["//b", "//c"])
+
+  def test_the_slowest_are_those_that_ran_longest_with_all_their_shards(self):
+    def ran(label, milliseconds, **fields):
+      event = result(label, "PASSED")
+      event["testResult"].update(testAttemptDurationMillis=str(milliseconds), **fields)
+      return json.dumps(event)
+
+    events = [ran("//whole", 3000), ran("//shards", 2000), ran("//shards", 2000),
+              ran("//cached", 9000, cachedLocally=True),
+              ran("//on_disk", 9000, executionInfo={"cachedRemotely": True}),
+              json.dumps(completed("//built", completed={"success": True}))]
+    self.assertEqual(results.slowest(events), [("//shards", 4000), ("//whole", 3000)])
 
 
 if __name__ == "__main__":

@@ -1,10 +1,15 @@
 #!/usr/bin/env python3
-"""Counts test cases: prints `PASSED FAILED` for the build events (JSON lines) of `bazel test`.
+"""Reads the build events (JSON lines) of Bazel.
+
+  results.py count FILE        prints `PASSED FAILED`, and the targets that have failed
+  results.py slowest FILE...   prints the ten test targets that have run longest
 
 A GoogleTest counts by its cases, every other test as one; a target that fails to build is one
 failure.
 """
 
+import collections
+import fileinput
 import json
 import sys
 import urllib.parse
@@ -42,8 +47,11 @@ def count_result(result: dict[str, Any]) -> Count:
   return Count(count.passed, max(count.failed, 1))
 
 
-def count_events(lines: Iterable[str]) -> Count:
-  """Adds up the last attempt of each test, and the targets that were not built."""
+def count_events(lines: Iterable[str]) -> tuple[Count, list[str]]:
+  """Adds up the last attempt of each test, and the targets that were not built.
+
+  Returns the sum, and the labels of those with a failure.
+  """
   counts = {}
   for line in lines:
     event = json.loads(line)
@@ -56,11 +64,33 @@ def count_events(lines: Iterable[str]) -> Count:
     elif "targetCompleted" in identity:
       skipped = event.get("aborted", {}).get("reason") == "SKIPPED"
       if not skipped and not event.get("completed", {}).get("success"):
-        counts[identity["targetCompleted"]["label"]] = Count(0, 1)
-  return Count(sum(count.passed for count in counts.values()),
-               sum(count.failed for count in counts.values()))
+        counts[identity["targetCompleted"]["label"], None, None] = Count(0, 1)
+  total = Count(sum(count.passed for count in counts.values()),
+                sum(count.failed for count in counts.values()))
+  return total, sorted({label for (label, _, _), count in counts.items() if count.failed})
+
+
+def slowest(lines: Iterable[str]) -> list[tuple[str, int]]:
+  """Returns labels and milliseconds. The shards of a test add up; cached results are left out."""
+  milliseconds: collections.Counter[str] = collections.Counter()
+  for event in map(json.loads, lines):
+    result = event.get("testResult")
+    if result and not result.get("cachedLocally") and not result.get(
+        "executionInfo", {}).get("cachedRemotely"):
+      label = event["id"]["testResult"]["label"]
+      milliseconds[label] += int(result.get("testAttemptDurationMillis", 0))
+  return milliseconds.most_common(10)
+
+
+def main(action: str, *paths: str) -> None:
+  with fileinput.input(paths, encoding="utf-8") as events:
+    if action == "count":
+      total, labels = count_events(events)
+      print(*total, *labels)
+    else:
+      for label, milliseconds in slowest(events):
+        print(f"{milliseconds / 1000:5.0f} s  {label}")
 
 
 if __name__ == "__main__":
-  with open(sys.argv[1], encoding="utf-8") as events:
-    print(*count_events(events))
+  main(*sys.argv[1:])
