@@ -173,13 +173,29 @@ def slipstream_cc_test(name, size = "small", srcs = None, copts = [], deps = [],
         **kwargs
     )
 
+def slipstream_sh_test(name, sample = False, tags = [], **kwargs):
+    """A test that is a program or a script.
+
+    Args:
+      sample: if True, the test needs --all, and the plain tools/test.sh runs NAME_sample_test. That
+        is the same program with SLIPSTREAM_TEST_SAMPLE set: see base/testing/sample.h, and main()
+        in tests/integration/harness.py.
+    """
+    if sample:
+        sh_test(
+            name = name[:-len("_test")] + "_sample_test",
+            env = {"SLIPSTREAM_TEST_SAMPLE": "1"},
+            tags = tags + ["sample"],
+            **dict(kwargs, shard_count = None)
+        )
+    sh_test(name = name, tags = tags + (["all_only"] if sample else []), **kwargs)
+
 def slipstream_cc_tests(name = "test_program", apart = [], deps = [], options = {}, tags = []):
     """One program of all NAME_test.cc of a folder, and for each a test NAME_test that runs it.
 
     Args:
       apart: files that belong to other targets of the folder.
-      options: what a test takes, by its name: a size, shards, data, more tags. With "sample", the
-        test needs --all, and NAME_sample_test runs it at sample size: base/testing/sample.h.
+      options: what a test takes, by its name: a size, shards, a sample, data, more tags.
       tags: of all tests.
     """
     srcs = native.glob(["*_test.cc"], exclude = apart, allow_empty = True)
@@ -202,16 +218,7 @@ def slipstream_cc_tests(name = "test_program", apart = [], deps = [], options = 
         test = src[:-len(".cc")]
         attributes = dict({"size": "small"}, **options.get(test, {}))
         attributes["tags"] = tags + attributes.get("tags", [])
-        if attributes.pop("sample", False):
-            sh_test(
-                name = test[:-len("_test")] + "_sample_test",
-                srcs = [name],
-                args = [src],
-                env = {"SLIPSTREAM_TEST_SAMPLE": "1"},
-                **dict(attributes, shard_count = 2)
-            )
-            attributes["tags"] = attributes["tags"] + ["all_only"]
-        sh_test(name = test, srcs = [name], args = [src], **attributes)
+        slipstream_sh_test(name = test, srcs = [name], args = [src], **attributes)
 
 def slipstream_cc_benchmark(name, copts = [], deps = [], tags = [], **kwargs):
     """A Google Benchmark of NAME.cc; main() comes with it."""

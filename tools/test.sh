@@ -86,9 +86,10 @@ build() {
   fi
 }
 
-# test_groups GROUPS FLAG...
-test_groups() {
-  count_bazel test --test_summary=terse "${@:2}" "${bazel_flags[@]}" "$(targets "$1")"
+# test_group NAME GROUP FLAG...: a stage with the tests of a group, if it has any.
+test_group() {
+  grep --quiet "^$2 " "$work/tests" || return 0
+  stage "$1" count_bazel test --test_summary=terse "${@:3}" "${bazel_flags[@]}" "$(targets "$2")"
 }
 
 run_tests() {
@@ -96,12 +97,12 @@ run_tests() {
   # A pass of a test with threads or daemons says little about its next run.
   ! $all || fresh=(--nocache_test_results)
   ! $release || fresh_for_release=(--nocache_test_results)
-  stage "deterministic tests" test_groups deterministic "${fresh_for_release[@]}"
-  stage "other tests in one process" test_groups other "${fresh[@]}"
+  test_group "deterministic tests" deterministic "${fresh_for_release[@]}"
+  test_group "other tests without daemons" other "${fresh[@]}"
   # These mostly wait for their daemons.
-  stage "tests with daemons, $jobs at a time" test_groups integration "${fresh[@]}" \
+  test_group "tests with daemons, $jobs at a time" integration "${fresh[@]}" \
     --jobs="$jobs" --local_test_jobs="$jobs"
-  stage "tests that assert a latency, alone" test_groups solo "${fresh[@]}" --local_test_jobs=1
+  test_group "tests that assert a latency, alone" solo "${fresh[@]}" --local_test_jobs=1
 }
 
 # trial NAME COMMAND...: a stage that is one test.

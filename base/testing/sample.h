@@ -1,6 +1,6 @@
 // A test that takes long at full size also runs as a sample: with fewer seeds, states or rounds.
-// tools/test.sh runs the sample, and with --all both. The option "sample" of slipstream_cc_tests
-// makes the second target.
+// tools/test.sh runs the sample, and with --all the whole test. slipstream_sh_test in
+// bazel/slipstream.bzl makes both targets.
 #ifndef SLIPSTREAM_BASE_TESTING_SAMPLE_H_
 #define SLIPSTREAM_BASE_TESTING_SAMPLE_H_
 

@@ -16,6 +16,7 @@
 #include "absl/time/time.h"
 #include "base/key_id.h"
 #include "base/random.h"
+#include "base/testing/sample.h"
 #include "base/testing/status_matchers.h"
 #include "base/version.h"
 #include "gmock/gmock.h"
@@ -508,7 +509,8 @@ TEST_F(CollectionTest, ADamagedFloorIsRefusedOrCostsNoKey) {
 
 // Against the account of what was written, and against a reading of the whole log.
 TEST(CollectionPropertyTest, NoCourseBringsAKeyBackOrLosesOne) {
-  for (uint64_t seed = 1; seed <= 120; ++seed) {
+  const uint64_t seed_count = base::testing::IsSample() ? 12 : 120;
+  for (uint64_t seed = 1; seed <= seed_count; ++seed) {
     SCOPED_TRACE(absl::StrCat("seed ", seed));
     base::Random rng(seed);
     Options options = rng.Below(2) == 0 ? SmallOptions() : ColdOptions();

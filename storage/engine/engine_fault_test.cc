@@ -11,6 +11,7 @@
 #include "absl/strings/string_view.h"
 #include "base/error_reason.h"
 #include "base/random.h"
+#include "base/testing/sample.h"
 #include "base/testing/status_matchers.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -91,9 +92,10 @@ bool FailOneCall(const Options& options, Writes writes, uint64_t seed,
 }
 
 void FailEveryCall(const Options& options, Writes writes = Writes::kAtOnce) {
+  const uint64_t stride = base::testing::IsSample() ? 11 : 1;
   for (const Error error : {Error::kDevice, Error::kDiskFull}) {
     for (const bool lasting : {false, true}) {
-      for (uint64_t call = 1;; ++call) {
+      for (uint64_t call = 1;; call += stride) {
         SCOPED_TRACE(
             absl::StrCat("call ", call, " lasting ", lasting, " error ", static_cast<int>(error)));
         const MemoryFileSystem::Fault fault{.call = call, .lasting = lasting, .error = error};

@@ -29,6 +29,9 @@ CONVERGE_SECONDS_MAX = 30
 VOTE_SECONDS_MAX = 60
 PORT_ATTEMPTS_MAX = 10
 
+# Whether this is a target NAME_sample_test, which runs some of the cases, and fewer rounds.
+IS_SAMPLE = "SLIPSTREAM_TEST_SAMPLE" in os.environ
+
 NOT_FOUND = 3  # An exit code of slipctl.
 
 READY = re.compile(r"^slipstreamd listening on (\S+:\d+)")
@@ -56,14 +59,16 @@ def environment(**changes: str) -> dict:
 
 def wait_until(condition: Callable[[], object], seconds: float, what: str):
   """Polls `condition` until it returns something true, and returns that."""
-  deadline = time.monotonic() + seconds
+  begin = time.monotonic()
   while True:
     result = condition()
     if result:
       return result
-    if time.monotonic() >= deadline:
+    waited = time.monotonic() - begin
+    if waited >= seconds:
       raise AssertionError(f"not within {seconds} s: {what}")
-    select.select([], [], [], 0.01)  # Gives the processor away between two looks.
+    # A look may start a program, so a long wait looks less often: other tests want the processor.
+    select.select([], [], [], min(max(waited / 8, 0.01), 0.125))
 
 
 class Result(NamedTuple):
@@ -361,5 +366,12 @@ def stubs(*names: str) -> list:
     shutil.rmtree(target)
 
 
+class _SampleLoader(unittest.TestLoader):
+  """Takes the first case of each class, and every fourth after it."""
+
+  def getTestCaseNames(self, testCaseClass):
+    return super().getTestCaseNames(testCaseClass)[::4]
+
+
 def main():
-  unittest.main(verbosity=2)
+  unittest.main(verbosity=2, testLoader=_SampleLoader() if IS_SAMPLE else unittest.TestLoader())

@@ -21,7 +21,7 @@ import harness
 kv_pb2, kv_pb2_grpc = harness.stubs("kv")
 admin_pb2, admin_pb2_grpc = harness.stubs("admin")
 
-ROUNDS = int(os.environ.get("SLIPSTREAM_KILL_ROUNDS", "200"))
+ROUNDS = int(os.environ.get("SLIPSTREAM_KILL_ROUNDS", 20 if harness.IS_SAMPLE else 200))
 # Rounds in a row share their data directories; then new ones begin empty, so that logs stay short.
 ROUNDS_PER_DIRECTORY = 20
 WRITERS = 6

@@ -9,7 +9,8 @@ import xml.etree.ElementTree as ElementTree
 from typing import Iterator
 
 # The tags of the tests that each tier leaves out.
-LEFT_OUT = {"default": {"all_only", "release_only"}, "all": {"release_only"}, "release": set()}
+LEFT_OUT: dict[str, set[str]] = {
+    "default": {"all_only", "release_only"}, "all": {"release_only"}, "release": set()}
 # The first of these tags that a test has names its group.
 GROUPS = ("solo", "integration", "deterministic")
 
@@ -21,10 +22,13 @@ def group_of(tags: set[str], tier: str) -> str:
 
 
 def sort_tests(xml: str, tier: str) -> Iterator[tuple[str, str]]:
-  """Yields group and label of each test, but for those that a script runs."""
+  """Yields group and label of each test, but for those that a script runs.
+
+  With --all, a sample gives way to its whole test.
+  """
   for rule in ElementTree.fromstring(xml).iter("rule"):
     tags = {tag.attrib["value"] for tag in rule.findall("list[@name='tags']/string")}
-    if "manual" not in tags:
+    if "manual" not in tags and not (tier == "all" and "sample" in tags):
       yield group_of(tags, tier), rule.attrib["name"]
 
 

@@ -13,6 +13,7 @@ CASES = [
     (["release_only", "integration"], "left_out", "left_out", "integration"),
     # A test with daemons never takes its result from the cache.
     (["deterministic", "integration"], "integration", "integration", "integration"),
+    (["sample"], "other", None, "other"),
     (["manual", "integration"], None, None, None),
 ]
 
@@ -26,7 +27,7 @@ def query(tags):
 
 class GroupsTest(unittest.TestCase):
 
-  def test_each_tier_adds_to_the_one_before(self):
+  def test_the_tags_decide_when_and_how_a_test_runs(self):
     for tags, *expected in CASES:
       for tier, group in zip(("default", "all", "release"), expected):
         with self.subTest(tags=tags, tier=tier):
