@@ -23,8 +23,10 @@ esac
 
 if $for_tests; then
   tools/supported_system.sh "tools/test.sh${*:+ $*}" 12
+elif $for_arm64; then
+  tools/supported_system.sh "tools/package.sh --arm64" 12 13
 else
-  tools/supported_system.sh tools/demo.sh 12 13
+  tools/supported_system.sh tools/package.sh 12 13
 fi
 
 mapfile -t libraries < <(grep --invert-match '^#' bazel/deps/debian_packages.txt)

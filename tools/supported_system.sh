@@ -21,21 +21,25 @@ for version in "$@"; do
 done
 
 system=$(field PRETTY_NAME)
-# Tests make network namespaces, and some use io_uring. A container forbids both unless
-# it is privileged.
+flags=(--rm --init --tty --interactive --security-opt label=disable)
+inside=$command
 case $command in
-  tools/test.sh*) rights=" --privileged" ;;
-  *) rights= ;;
+  # Tests make network namespaces, and some use io_uring. A container forbids both by default.
+  tools/test.sh*) flags+=(--privileged) ;;
+  tools/package.sh*)
+    flags+=(--volume "\"\$PWD:/out\"")
+    inside="tools/setup.sh --build-only && $command && cp -R dist /out"
+    ;;
 esac
 repository=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 cat >&2 <<END
 $command needs Debian $versions, and this is ${system:-$(uname -s)}. Run it in a container:
 
   cd $(printf %q "$repository")
-  docker run --rm --init --tty --interactive$rights \\
-    --volume "\$PWD:/src:ro" --volume slipstream-cache:/root/.cache/slipstream \\
-    debian:12 bash -c 'cp -R /src /slipstream && /slipstream/$command'
+  docker run ${flags[*]} \\
+    --volume "\$PWD:/src:ro" --volume slipstream-cache:/root/.cache/slipstream debian:12 \\
+    bash -c 'cp -R /src /work && cd /work && $inside'
 
-Podman takes the same arguments. The volume keeps what was compiled for the next time.
+Podman takes the same arguments. The volume slipstream-cache keeps what was compiled.
 END
 exit 1

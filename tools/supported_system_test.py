@@ -37,14 +37,19 @@ class SupportedSystemTest(unittest.TestCase):
       command = self.container_command(done)
       self.assertEqual(command[:2], ["docker", "run"])
       self.assertNotIn("--privileged", command)
-      self.assertRegex(command[-1], "/tools/demo.sh$")
+      self.assertRegex(command[-1], " tools/demo.sh$")
 
   def test_the_tests_show_theirs_with_their_flags_and_the_rights_that_they_need(self):
     for os_release, script in ((UBUNTU, "test.sh"), (DEBIAN_13, "test.sh"), (UBUNTU, "setup.sh")):
       command = self.container_command(self.run_on(os_release, script, "--all"))
       self.assertIn("--privileged", command)
       self.assertEqual(command[-4:-1], ["debian:12", "bash", "-c"])
-      self.assertRegex(command[-1], "/tools/test.sh --all$")
+      self.assertRegex(command[-1], " tools/test.sh --all$")
+
+  def test_the_packages_are_made_in_one_and_come_out_of_it(self):
+    command = self.container_command(self.run_on(UBUNTU, "setup.sh", "--build-only"))
+    self.assertIn("$PWD:/out", command)
+    self.assertRegex(command[-1], "tools/setup.sh --build-only && tools/package.sh && .* /out$")
 
   def test_a_supported_system_hears_nothing(self):
     for os_release in (DEBIAN_12, DEBIAN_13):

@@ -63,8 +63,11 @@ make_root() {
   for file in "$folder"/apt/archives/*.deb; do unpack "$file"; done
   rm -r "$folder/apt"
   redirect_links
-  write_program clang clang --target=$triplet --sysroot="$root" -ffile-prefix-map="$root="
-  write_program pkg-config env PKG_CONFIG_PATH= PKG_CONFIG_SYSTEM_LIBRARY_PATH=/usr/lib/$triplet \
+  # clang finds its own headers by the path that it is called with.
+  write_program clang "$(command -v clang)" --target=$triplet --sysroot="$root" \
+    -ffile-prefix-map="$root="
+  write_program pkg-config env PKG_CONFIG_PATH= \
+    PKG_CONFIG_SYSTEM_LIBRARY_PATH=/usr/lib:/usr/lib/$triplet \
     PKG_CONFIG_LIBDIR="$root/usr/lib/$triplet/pkgconfig:$root/usr/share/pkgconfig" pkg-config
 }
 

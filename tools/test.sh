@@ -23,11 +23,11 @@ for argument in "$@"; do
       sed -n '2,10s/^# \{0,1\}//p' tools/test.sh
       exit 0
       ;;
-    --*) bazel_flags+=("$argument") ;;
-    *)
-      echo "test.sh: $argument is no flag. For single tests, run: bazel test $argument" >&2
+    //*)
+      echo "test.sh: this runs whole tiers. For single tests, run: bazel test $argument" >&2
       exit 2
       ;;
+    *) bazel_flags+=("$argument") ;;
   esac
 done
 

@@ -34,6 +34,11 @@ def _header_packages(ctx):
     gcc_version = ask_compiler(ctx, "-print-libgcc-file-name").stdout.split("/")[-2:][0]
     return [line for line in lines if not line.startswith("#")] + ["libstdc++-%s-dev" % gcc_version]
 
+def _small_header(ctx):
+    """Returns the path of a header of the system that declares nothing."""
+    rule = ask_compiler(ctx, "-M", "-include", "stdc-predef.h", "-x", "c", "/dev/null").stdout
+    return ([word for word in rule.replace("\n", " ").split(" ") if word.endswith(".h")] + [""])[0]
+
 def _write_module_map(ctx, packages):
     """Lists the system's headers that layering_check lets every file include."""
     files = ctx.execute(["dpkg-query", "--listfiles"] + packages).stdout.splitlines()
@@ -74,5 +79,6 @@ def write_build_inputs(ctx, library_versions):
         "MODULE_MAP": module_map,
         "OPTIONAL_PACKAGE_VERSIONS": "\n".join(optional_versions),
         "PACKAGE_VERSIONS": "\n".join([compiler] + versions),
+        "SMALL_HEADER": _small_header(ctx),
     }
     ctx.file("versions.bzl", "\n".join(["%s = %r\n" % pair for pair in constants.items()]))

@@ -1,6 +1,7 @@
 """A rule that has clang read the system's headers once, for all files that include them."""
 
 load("@rules_cc//cc:defs.bzl", "CcInfo", "cc_common")
+load("@system_libraries//:versions.bzl", "SMALL_HEADER")
 
 def _precompiled_headers_impl(ctx):
     toolchain = ctx.attr._cc_toolchain[cc_common.CcToolchainInfo]
@@ -26,7 +27,7 @@ def _precompiled_headers_impl(ctx):
     arguments.add_all(ctx.attr.headers, before_each = "-include")
 
     # Some file has to be the source, and one of ours would be remembered by its path in a sandbox.
-    arguments.add_all(["-x", "c++-header", "/usr/include/stdc-predef.h", "-o", output])
+    arguments.add_all(["-x", "c++-header", SMALL_HEADER, "-o", output])
     ctx.actions.run(
         executable = cc_common.get_tool_for_action(**action),
         arguments = [arguments],
