@@ -44,8 +44,8 @@ fi
 if $for_tests; then
   # The checks, and the sanitizers.
   packages+=(clang-format-14 flake8 libclang-rt-14-dev mypy shellcheck)
-  # What tests call nodes with, and cut their networks with.
-  packages+=(curl iproute2 openssl python3-django python3-grpcio python3-protobuf)
+  # What tests call nodes with, and make their hosts and networks with.
+  packages+=(curl iproute2 mount openssl python3-django python3-grpcio python3-protobuf)
   # A machine may have its own Node.js, which Debian's would not improve.
   command -v node >/dev/null || packages+=(nodejs)
   command -v npm >/dev/null || packages+=(npm ca-certificates)

@@ -59,16 +59,17 @@ def environment(**changes: str) -> dict:
 
 def wait_until(condition: Callable[[], object], seconds: float, what: str):
   """Polls `condition` until it returns something true, and returns that."""
-  begin = time.monotonic()
+  deadline = time.monotonic() + seconds
   while True:
+    begin = time.monotonic()
     result = condition()
     if result:
       return result
-    waited = time.monotonic() - begin
-    if waited >= seconds:
+    end = time.monotonic()
+    if end >= deadline:
       raise AssertionError(f"not within {seconds} s: {what}")
-    # A look may start a program, so a long wait looks less often: other tests want the processor.
-    select.select([], [], [], min(max(waited / 8, 0.01), 0.125))
+    # Gives the processor away between two looks, and for longer if a look starts a program.
+    select.select([], [], [], min(max(end - begin, 0.01), 0.1))
 
 
 class Result(NamedTuple):
