@@ -33,7 +33,7 @@ from typing import Protocol, TypeVar
 import grpc
 
 from ._errors import Error
-from ._runtime import ChannelClosed
+from ._runtime import BACKOFF_SECONDS_MAX, ChannelClosed
 
 _STOPS_CLEANLY = tuple(map(int, grpc.__version__.split(".")[:2])) >= (1, 67)
 _TASKS = Path("/proc/self/task")
@@ -169,6 +169,9 @@ def _await_rest() -> None:
   if _is_aio_running():
     gc.collect()  # grpc.aio polls for as long as any of its calls exists, even as garbage.
   if not _STOPS_CLEANLY:
+    # The timer of a failed connection outlives its channel. If it fires during gRPC's handlers,
+    # they and its callback wait for each other for ever. Nothing shows whether there is one.
+    time.sleep(1.3 * BACKOFF_SECONDS_MAX)
     _wait(lambda: not any(_grpc_threads().values()), _REACTION_SECONDS_MAX)
   elif _wait(lambda: _TIMER_THREAD not in _grpc_threads(), _REACTION_SECONDS_MAX):
     _wait(lambda: not _grpc_threads(), _STOP_SECONDS_MAX)

@@ -14,6 +14,9 @@ import grpc
 
 from ._generated import admin_pb2_grpc, kv_pb2_grpc
 
+# The longest pause before gRPC itself tries a connection again. It adds up to a fifth by chance.
+BACKOFF_SECONDS_MAX = 1
+
 _OPTIONS = (
     # Nodes permit a ping every two seconds, also on an idle connection.
     ("grpc.keepalive_time_ms", 5_000),
@@ -29,6 +32,7 @@ _OPTIONS = (
     ("grpc.enable_http_proxy", 0),
     # Else a new channel would inherit the backoff of the one that it replaces.
     ("grpc.use_local_subchannel_pool", 1),
+    ("grpc.max_reconnect_backoff_ms", 1000 * BACKOFF_SECONDS_MAX),  # A fork waits for it.
 )
 
 

@@ -4,6 +4,7 @@ import asyncio
 import ctypes
 import multiprocessing
 import os
+import socket
 import subprocess
 import threading
 import time
@@ -179,3 +180,16 @@ async def test_a_child_is_told_if_an_event_loop_had_a_watch():
     check.assertEqual(process.exitcode, 0)
     await async_db.put("k", "v")
     check.assertEqual((await anext(watch)).value, b"v")
+
+
+def test_forks_do_not_hang_when_grpc_would_try_a_refused_connection_again():
+  with socket.socket() as deaf:
+    deaf.bind(("127.0.0.1", 0))
+    refused = slipstream_kv.Client(f"127.0.0.1:{deaf.getsockname()[1]}", timeout=0.5)
+    check.assertRaises(slipstream_kv.Unavailable, refused.get, "k")
+  # gRPC's timers for that are due within this time, and one of the forks would meet each.
+  end = time.monotonic() + 1.5
+  while time.monotonic() < end:
+    if (child := os.fork()) == 0:
+      os._exit(0)
+    check.assertEqual(os.waitpid(child, 0)[1], 0)
