@@ -23,7 +23,8 @@ TEST(ConnectionErrorTest, FindsTheCauseInWhatGrpcSays) {
   EXPECT_EQ(ExplainConnectionFailure("Deadline Exceeded"), "no answer in time");
   for (const char* silence :
        {"keepalive watchdog timeout", "Failed to connect to remote host: FD Shutdown",
-        "Timeout occurred", "connection attempt timed out before receiving SETTINGS frame"}) {
+        "Timeout occurred", "tcp handshaker shutdown",
+        "connection attempt timed out before receiving SETTINGS frame"}) {
     EXPECT_EQ(ExplainConnectionFailure(silence), "no answer in time");
   }
   EXPECT_EQ(ExplainConnectionFailure("last error: UNAVAILABLE: Failed parsing HTTP/2"),

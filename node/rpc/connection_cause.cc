@@ -27,6 +27,7 @@ constexpr KnownCause kKnownCauses[] = {
     {"timed out", kCauseNoAnswer},
     {"Timeout occurred", kCauseNoAnswer},
     {"FD Shutdown", kCauseNoAnswer},
+    {"tcp handshaker shutdown", kCauseNoAnswer},
     {"No route to host", kCauseNoRoute},
     {"Network is unreachable", kCauseNoNetwork},
     {"Connection reset by peer", kCauseLost},
