@@ -5,7 +5,7 @@ import unittest
 from pathlib import Path
 
 from containers import build_image
-from shipped import VERSION, run
+from shipped import VERSION, new_directory, run
 
 
 class ImageFromSourcesTest(unittest.TestCase):
@@ -13,7 +13,11 @@ class ImageFromSourcesTest(unittest.TestCase):
   def test_has_the_programs_and_no_compiler(self):
     # The objects of this machine spare the test most of the compiling.
     objects = Path(os.path.expanduser("~root"), ".cache/slipstream/objects")
-    root = build_image(Path.cwd(), f"--volume={objects}:/root/.cache/slipstream/objects").root
+    # A chroot hides the mounts of version 1 of cgroups, and Java ends if it looks for them.
+    settings = new_directory() / "bazelrc"
+    settings.write_text("startup --host_jvm_args=-XX:-UseContainerSupport\n")
+    root = build_image(Path.cwd(), f"--volume={objects}:/root/.cache/slipstream/objects",
+                       f"--volume={settings}:/root/.bazelrc").root
     for program in ("slipstreamd", "slipctl"):
       self.assertEqual(run("chroot", root, "env", "LD_LIBRARY_PATH=/usr/local/lib/slipstream",
                            program, "--version"), f"{program} {VERSION}\n")
