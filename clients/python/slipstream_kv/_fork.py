@@ -43,6 +43,7 @@ _GRPC_THREADS = frozenset({_TIMER_THREAD, "event_engine", "lifeguard", "grpc_shu
 _AIO_THREAD = "(_poll_wrapper)"  # This one is Python's, and no handler starts it again.
 
 _CALLS_SECONDS_MAX = 2.0  # For calls to end, before they are cancelled.
+_TURN_SECONDS = 0.3  # For the calls that one fork has held up, before the next one holds them.
 _REACTION_SECONDS_MAX = 1.0  # For a thread to do what it was just told to.
 _STOP_SECONDS_MAX = 10.0  # For gRPC to stop, once it has begun to. It takes about a second.
 
@@ -73,6 +74,7 @@ class _Process:
     self.residents: weakref.WeakSet[Resident] = weakref.WeakSet()
     self.forking_threads: set[int] = set()
     self.has_connected = False  # Since a fork last closed all channels.
+    self.turn_ends_at = 0.0  # By the monotonic clock.
     self.keeps_grpc_running: bool = parent is not None and parent.keeps_grpc_running
     # The threads that gRPC runs, and those that it ran in the parent and have not been seen here.
     self.grpc_threads: set[str] = set(parent.grpc_threads) if parent else set()
@@ -150,6 +152,9 @@ def _prepare() -> None:
   if any(frame.f_code.co_name == "_execute_child" for frame, _ in callers):
     return
   process = _process()
+  if process.has_connected:
+    # Else a row of forks, as for a pool, would keep a lock's renewal from ever getting through.
+    time.sleep(max(0.0, process.turn_ends_at - time.monotonic()))
   with process.mutex:
     process.forking_threads.add(threading.get_ident())
     residents = list(process.residents)
@@ -178,7 +183,9 @@ def _await_rest() -> None:
 
 
 def _resume() -> None:
-  _process().forking_threads.discard(threading.get_ident())
+  process = _process()
+  process.turn_ends_at = time.monotonic() + _TURN_SECONDS
+  process.forking_threads.discard(threading.get_ident())
 
 
 def _end() -> None:

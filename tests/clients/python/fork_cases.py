@@ -88,6 +88,16 @@ def test_the_threads_of_the_parent_lose_no_increment_event_or_lock():
     check.assertEqual(waiting.result().value, b"v")
 
 
+def test_a_lock_outlasts_a_row_of_forks_that_is_longer_than_its_ttl():
+  with db.lock("job", ttl=6) as lock:
+    end = time.monotonic() + 8
+    while time.monotonic() < end:
+      if (child := os.fork()) == 0:
+        os._exit(0)
+      os.waitpid(child, 0)
+    check.assertFalse(lock.lost.is_set())
+
+
 def test_a_watch_goes_on_in_both_processes():
   watch = db.watch("k")
 
