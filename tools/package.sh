@@ -56,6 +56,9 @@ day=$(date --utc --iso-8601 --date="@$SOURCE_DATE_EPOCH")
 # A tree for each package.
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
+# The packages wait here until all are whole.
+made=$work/made
+mkdir "$made"
 
 # Libraries of headers alone, which are compiled into the programs however these are linked.
 compiled_in=(libcli11-dev libfmt-dev libspdlog-dev libtomlplusplus-dev nlohmann-json3-dev)
@@ -186,8 +189,8 @@ put_portable() {
   put_units "$1" /usr/local slipstream.service slipstream-backup.{service,timer}
   put "$1/lib/sysusers.d/slipstream.conf" <deploy/systemd/slipstream.sysusers
 
-  packages=$(realpath "$output_base"/external/system_libraries/archives/*.a |
-    xargs dpkg-query --search | cut --delimiter=: --fields=1 | sort --unique)
+  packages=$(realpath --zero "$output_base"/external/system_libraries/archives/*.a |
+    xargs --null dpkg-query --search | cut --delimiter=: --fields=1 | sort --unique)
   local -a inside
   mapfile -t inside <<<"$packages"
   inside+=(libisal2 "${compiled_in[@]}")
@@ -225,13 +228,13 @@ pack_deb() {
   [[ ! -d $tree/usr/bin ]] || libraries=$(needed_libraries "$tree"/usr/bin/*)
   fill "deploy/debian/$name/control" >"$tree/DEBIAN/control"
   chmod -R u=rwX,go=rX "$tree"
-  dpkg-deb --root-owner-group --build "$tree" "$directory"
+  dpkg-deb --root-owner-group --build "$tree" "$made"
 }
 
 # Packs the prefix $2 as the tar archive of the package $1.
 pack_tar() {
   put "$2/share/doc/$1/LICENSE" <LICENSE
-  tar --create --file="$directory/$1-$version-$architecture.tar.gz" \
+  tar --create --file="$made/$1-$version-$architecture.tar.gz" \
     --use-compress-program='gzip -n' --directory="$2" --transform="s|^\.|$1-$version|" \
     --sort=name --mtime="@$SOURCE_DATE_EPOCH" --owner=0 --group=0 --numeric-owner \
     --mode=u=rwX,go=rX .
@@ -251,5 +254,6 @@ pack_tar slipstream "$work/portable"
 put_library "$work/libslipstream-dev"
 pack_deb libslipstream-dev
 pack_tar libslipstream-dev "$work/libslipstream-dev/usr"
-tools/package_clients.sh "$directory"
+tools/package_clients.sh "$made"
+mv "$made"/* "$directory"
 echo "The packages are in $directory"

@@ -83,15 +83,16 @@ if $for_all; then
   packages+=(chromium fonts-dejavu-core)
 fi
 
-# Packages ask policy-rc.d before they start a service. A machine that has its own keeps it.
+# Packages ask policy-rc.d before they start a service. A machine that has its own keeps it. Ours
+# refuses only what this script installs, so it does no harm if a kill leaves it behind.
 without_starting_services() (
   policy=/usr/sbin/policy-rc.d
   if [[ ! -e $policy ]]; then
     trap 'rm "$policy"' EXIT
-    printf '#!/bin/sh\nexit 101\n' >"$policy"
+    printf '#!/bin/sh\n[ -z "$%s" ] || exit 101\n' SLIPSTREAM_SETUP >"$policy"
     chmod 755 "$policy"
   fi
-  "$@"
+  SLIPSTREAM_SETUP=1 "$@"
 )
 
 install_debian_packages() {

@@ -31,7 +31,7 @@ case $command in
     inside="tools/setup.sh --build-only && $command && cp -R dist /out"
     ;;
 esac
-repository=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
+repository=$(CDPATH="" cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 cat >&2 <<END
 $command needs Debian $versions, and this is ${system:-$(uname -s)}. Run it in a container:
 

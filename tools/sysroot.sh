@@ -58,7 +58,8 @@ make_root() {
   local file
   rm -rf "$root" "$folder/apt" "$folder/contents"
   mkdir -p "$folder"/apt/{lists,archives}/partial "$database/info" "$root/bin"
-  apt_for_arm64 update
+  # Without the list of security updates, apt would only warn, and take old libraries.
+  apt_for_arm64 update --error-on=any
   apt_for_arm64 install --download-only "${packages[@]}"
   for file in "$folder"/apt/archives/*.deb; do unpack "$file"; done
   rm -r "$folder/apt"
@@ -73,11 +74,11 @@ make_root() {
 
 # The programs of the archive contain these libraries. So they are fetched anew whenever this
 # machine's own have been updated.
-contents=$(dpkg-query --show "${packages[@]}" && sha256sum <tools/sysroot.sh)
+contents=$(echo "$root" && dpkg-query --show "${packages[@]}" && sha256sum <tools/sysroot.sh)
 mkdir -p "$folder"
 exec {lock}<"$folder"
 flock "$lock"
-if [[ ! -e $folder/contents || $(<"$folder/contents") != "$contents" ]]; then
+if [[ ! -d $root || ! -e $folder/contents || $(<"$folder/contents") != "$contents" ]]; then
   make_root >&2
   echo "$contents" >"$folder/contents"
 fi

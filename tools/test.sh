@@ -32,11 +32,19 @@ for argument in "$@"; do
 done
 
 tools/supported_system.sh "tools/test.sh${*:+ $*}" 12
+if [[ ! -e .git ]]; then
+  echo "test.sh: the checks ask git for the files. Use a clone, or run: git init && git add ." >&2
+  exit 2
+fi
 source tools/test/stages.sh
 
 files() {
+  local file
   git -c safe.directory='*' ls-files --cached --others --exclude-standard -- "$@" \
-    ':!*/testdata/*' ':!*/_generated/*'
+    ':!*/testdata/*' ':!*/_generated/*' | while IFS= read -r file; do
+    # A deleted file stays in git's list until it is staged.
+    [[ ! -f $file ]] || echo "$file"
+  done
 }
 
 set_up() {
@@ -103,6 +111,7 @@ run_tests() {
   test_group "tests with daemons, $jobs at a time" integration "${fresh[@]}" \
     --jobs="$jobs" --local_test_jobs="$jobs"
   test_group "tests that assert a latency, alone" solo "${fresh[@]}" --local_test_jobs=1
+  [[ $bazel_test_count -gt 0 ]] || fail "Bazel ran no test"
 }
 
 # trial NAME COMMAND...: a stage that is one test.

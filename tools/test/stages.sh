@@ -8,6 +8,7 @@ readonly progress_seconds=45
 
 passed=0
 failed=0
+bazel_test_count=0
 skipped=()
 failures=()
 times=()
@@ -70,6 +71,7 @@ count_bazel() {
   counts=$(python3 tools/test/results.py count "$events") || counts="0 0" status=1
   read -r tests_passed tests_failed targets <<<"$counts"
   passed=$((passed + tests_passed))
+  bazel_test_count=$((bazel_test_count + tests_passed + tests_failed))
   # A broken BUILD file leaves nothing to count.
   if [[ $status -ne 0 || $tests_failed -ne 0 ]]; then
     fail "${targets:-bazel $1}" $((tests_failed > 0 ? tests_failed : 1))
@@ -79,7 +81,8 @@ count_bazel() {
 # Prints the summary, and returns whether all has passed.
 sum_up() {
   printf '\nThe slowest tests, without those whose result was cached:\n'
-  find "$work" -name 'events.*' -exec python3 tools/test/results.py slowest {} +
+  find "$work" -name 'events.*' -exec python3 tools/test/results.py slowest {} + ||
+    echo "Bazel's events cannot be read."
   printf '\nThe stages:\n'
   printf '%s\n' "${times[@]}"
   printf '%7s  in all\n\n' "$(clock $SECONDS)"
@@ -90,4 +93,6 @@ sum_up() {
 }
 
 trap 'rm -rf "$work"' EXIT
+# Bazel catches Ctrl-C and ends as if it had failed. Without this, the next stage would begin.
+trap 'exit 130' INT
 exec {progress}> >(show_progress)
