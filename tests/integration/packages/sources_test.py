@@ -11,7 +11,7 @@ from shipped import VERSION, new_directory, run
 class ImageFromSourcesTest(unittest.TestCase):
 
   def test_has_the_programs_and_no_compiler(self):
-    # The objects of this machine spare the test most of the compiling.
+    # This machine's objects spare the test the compiling, if its libraries are up to date.
     objects = Path(os.path.expanduser("~root"), ".cache/slipstream/objects")
     # A chroot hides the mounts of version 1 of cgroups, and Java ends if it looks for them.
     settings = new_directory() / "bazelrc"
