@@ -37,7 +37,8 @@ def build_image(context: Path, *flags: str) -> Image:
   run("cp", "--archive", "--link", f"{debian}/.", root)
   # As in the slim image, and each byte is copied several times.
   run("rm", "-r", *(f"{root}/{path}" for path in (
-      "usr/share/doc", "usr/share/locale", "usr/share/man", "var/cache/apt", "var/lib/apt")))
+      "usr/share/locale", "usr/share/man", "var/cache/apt", "var/lib/apt")))
+  run("find", f"{root}/usr/share/doc", "-type", "f", "!", "-name", "copyright", "-delete")
   buildah("commit", "--rm", base, "localhost/bare")
   buildah("bud", "--isolation=chroot", "--pull-never", "--build-arg=BASE=localhost/bare",
           "--build-arg=BUILDER=localhost/bare", "--tag=localhost/slipstream",
