@@ -10,9 +10,11 @@ ARG BUILDER=debian:bookworm-slim
 FROM ${BUILDER} AS build
 COPY . /context
 WORKDIR /context
+# Bazel runs without its server, as no process here would notice the end of that.
 RUN --mount=type=cache,target=/root/.cache/slipstream \
     if [ -e tools/package.sh ]; then \
-      tools/setup.sh --build-only && tools/package.sh && bazel shutdown && cd dist; \
+      echo 'startup --batch' >user.bazelrc && \
+      tools/setup.sh --build-only && tools/package.sh && cd dist; \
     fi && \
     mkdir /programs && \
     tar --extract --file slipstream-*-"$(dpkg --print-architecture)".tar.gz \
