@@ -115,6 +115,9 @@ class ServerClusterTest : public ::testing::Test {
                        [name](const v1::Member& member) { return member.name() == name; });
   }
 
+  EpochView EpochAt(size_t index) { return nodes_[index]->server().replica().cluster().epoch; }
+  bool IsReady(size_t index) { return EpochAt(index).ready_voter_count == nodes_.size(); }
+
   // Whether node `index` says that the members do not agree, as one is a copy of another.
   bool TellsOfACopy(size_t index) {
     const absl::StatusOr<v1::RootResponse> response = nodes_[index]->Root();
@@ -207,6 +210,19 @@ TEST_F(ServerClusterTest, ACopyOfADataDirectoryIsNoMember) {
   for (size_t i = 0; i < 3; ++i) {
     EXPECT_TRUE(Eventually([this, i] { return TellsOfACopy(i); })) << i;
   }
+}
+
+TEST_F(ServerClusterTest, ACopyIsToldEvenIfTheSeatHasFollowedIt) {
+  StartNodes(3);
+  ASSERT_TRUE(Eventually([this] { return AllConverged() && IsReady(0) && IsReady(2); }));
+  nodes_[0].reset();
+  nodes_[1].reset();
+  disks_[1] = disks_[0]->Clone();
+  const uint64_t epoch = EpochAt(2).number;
+  StartNode(1);
+  ASSERT_TRUE(Eventually([&] { return EpochAt(2).number > epoch; }));
+  StartNode(0);
+  EXPECT_TRUE(Eventually([this] { return TellsOfACopy(2); }));
 }
 
 TEST_F(ServerClusterTest, NodesOfANamedClusterKnowEachOther) {

@@ -92,6 +92,12 @@ void AddressBook::FollowMove(const Seat& seat) {
   if (is_found && called->endpoint == seat.endpoint) agreed_[seat.id] = seat.endpoint;
   const auto call = calls_.find(seat.id);
   const bool is_unreached = call != calls_.end() && call->second.is_unreached;
+  // A clone has answered first, while the node itself was down.
+  const Member* const home = members_.At(seat.endpoint);
+  if (is_found && IsListed(seat.endpoint) && HasAnswered(home) && home->node_id() == seat.node_id &&
+      home->state != PeerState::kForeign && !IsSameRun(*home->summary, *called->summary)) {
+    return SetAlias(seat, seat.endpoint);
+  }
   if (is_found && !is_unreached) return;
   for (const Member& other : members_.all()) {
     if (other.node_id() != seat.node_id || &other == called || !HasAnswered(&other) ||

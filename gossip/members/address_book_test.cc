@@ -1,5 +1,6 @@
 #include "gossip/members/address_book.h"
 
+#include <cstdint>
 #include <string>
 #include <utility>
 #include <vector>
@@ -45,9 +46,11 @@ class AddressBookTest : public testing::Test {
     book_.set_listed(std::move(endpoints));
     Review();
   }
-  void Answer(const std::string& endpoint, NodeId node_id, std::string name = "") {
+  void Answer(const std::string& endpoint, NodeId node_id, std::string name = "",
+              uint64_t run = 0) {
     NodeSummary summary = SummaryOf(node_id);
     summary.name = std::move(name);
+    summary.run = run;
     members_.OnAnswered(endpoint, summary, SummaryOf(1), absl::ZeroDuration(), absl::UnixEpoch());
     Review();
   }
@@ -134,6 +137,16 @@ TEST_F(AddressBookTest, AMemberIsFollowedBackFromWhereItsCloneHasRun) {
   ASSERT_EQ(book_.EndpointOf(epoch_.seats[1]), "spare");
   Answer("n2", 2);
   Answer("spare", 4);
+  EXPECT_EQ(book_.EndpointOf(epoch_.seats[1]), "n2");
+}
+
+TEST_F(AddressBookTest, AMemberThatIsBackIsCalledInsteadOfItsClone) {
+  List({"n2", "n3"});
+  members_.OnSilent("n2", absl::UnavailableError("it is down"));
+  Answer("n3", 2, "", /*run=*/7);
+  ASSERT_EQ(book_.EndpointOf(epoch_.seats[1]), "n3");
+  Answer("n2", 2, "", /*run=*/8);
+  EXPECT_THAT(Called(), ElementsAre("n2", "n3"));
   EXPECT_EQ(book_.EndpointOf(epoch_.seats[1]), "n2");
 }
 

@@ -23,6 +23,7 @@
 #include "gossip/members/epoch.h"
 #include "gossip/members/fitness.h"
 #include "gossip/members/leadership.h"
+#include "gossip/node_check.h"
 #include "merkle/reconcile_message.h"
 #include "node/replica/cluster_view.h"
 #include "node/replica/epoch_report.h"
@@ -72,6 +73,20 @@ bool IsNoNews(const gossip::Heartbeat& before, const gossip::Heartbeat& after,
          before.member_count == after.member_count &&
          std::equal(seen_before.begin(), seen_before.end(), seen_after.begin(), seen_after.end(),
                     is_same);
+}
+
+// Fails if `outsider` is named by a flag, and runs with the node id of a member. The seat has
+// followed the one that answered first, and that may have been the copy.
+absl::Status CheckNoCopy(const gossip::Member& outsider, const ProtocolState& state) {
+  if (outsider.role != gossip::MemberRole::kOutsider || !outsider.is_reachable() ||
+      !state.book.IsNamed(outsider.endpoint)) {
+    return absl::OkStatus();
+  }
+  const gossip::Member* const seated = state.members().FindReachable(outsider.node_id());
+  if (seated == nullptr || gossip::IsSameRun(*seated->summary, *outsider.summary))
+    return absl::OkStatus();
+  return gossip::SharedIdError(outsider.endpoint, *outsider.summary, seated->endpoint,
+                               *seated->summary);
 }
 
 absl::Status CheckUndisputed(const PeerCaller& caller, const ClusterView& view) {
@@ -214,6 +229,14 @@ void ReplicaProtocol::Publish(absl::Time now) {
   for (const gossip::Seat& seat : state_.epoch.seats) view.writers.insert(seat.node_id);
   const std::vector<std::string> unknown = state_.book.Unknown();
   for (const gossip::Member& member : state_.members().all()) {
+    if (const absl::Status copy = CheckNoCopy(member, state_); !copy.ok()) {
+      view.members.push_back({.endpoint = member.endpoint,
+                              .summary = member.summary,
+                              .last_seen = member.last_seen,
+                              .error = copy,
+                              .role = member.role});
+      continue;
+    }
     if (IsSeated(member.role)) {
       if (member.state != gossip::PeerState::kConflict) view.writers.insert(member.node_id());
     } else if (!member.is_self && member.state != gossip::PeerState::kConflict &&
