@@ -1,17 +1,22 @@
 // A library to be loaded into a program before all others. It gives the program a disk that a test
-// can spoil at any time, by two files in $DISK_TROUBLE_DIRECTORY. A sync waits while the test has
-// locked `gate`, and no file grows while `full` exists.
+// can spoil at any time, by files in $DISK_TROUBLE_DIRECTORY. A sync waits while the test has
+// locked `gate`, and no file grows while `full` exists. While the link `unreadable` leads to a
+// file, no pread of that gets the sector whose offset `sector` has as an int64_t.
 
 #include <fcntl.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
 #include <cerrno>
+#include <cstdint>
 #include <cstdlib>
 
 namespace {
+
+constexpr int64_t kSectorBytes = 4096;
 
 int directory = -1;
 
@@ -30,7 +35,27 @@ void DelaySync() {
   close(gate);
 }
 
+bool MeetsBadSector(int descriptor, int64_t begin, int64_t end) {
+  struct stat bad = {};
+  struct stat file = {};
+  if (fstatat(directory, "unreadable", &bad, 0) != 0 || fstat(descriptor, &file) != 0) return false;
+  if (file.st_dev != bad.st_dev || file.st_ino != bad.st_ino) return false;
+  int64_t sector = 0;
+  const int place = openat(directory, "sector", O_RDONLY | O_CLOEXEC);
+  if (read(place, &sector, sizeof(sector)) != sizeof(sector)) std::abort();
+  close(place);
+  return begin < sector + kSectorBytes && end > sector;
+}
+
 }  // namespace
+
+extern "C" ssize_t pread(int descriptor, void* bytes, size_t count, off_t offset) {
+  if (MeetsBadSector(descriptor, offset, offset + static_cast<int64_t>(count))) {
+    errno = EIO;
+    return -1;
+  }
+  return syscall(SYS_pread64, descriptor, bytes, count, offset);
+}
 
 extern "C" int fsync(int descriptor) {
   DelaySync();

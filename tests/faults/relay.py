@@ -1,9 +1,10 @@
-"""A link that is long, or falls silent: it relays TCP on loopback, and holds back what it carries.
+"""A link that is long, thin or silent: it relays TCP on loopback, and holds back what it carries.
 
 Not every kernel can delay packets, so this stands between the two ends. It acknowledges bytes at
 once, so neither end sees TCP's own windows grow.
 """
 
+import math
 import queue
 import socket
 import threading
@@ -11,15 +12,15 @@ import time
 
 
 class Relay:
-  """Leads from `endpoint` to `target`. Both attributes below may change at any time."""
+  """Leads from `endpoint` to `target`. The first four attributes may change at any time."""
 
   def __init__(self, target: str, round_trip_seconds: float = 0):
+    self.target = target  # Of new connections.
     self.round_trip_seconds = round_trip_seconds
+    self.bytes_per_second = math.inf  # Of each connection, in each direction.
     # While it is clear nothing arrives, and nobody gets an error.
     self.is_open = threading.Event()
     self.is_open.set()
-    host, port = target.rsplit(":", 1)
-    self._target = (host, int(port))
     self._listener = socket.create_server(("127.0.0.1", 0))
     self._sockets = [self._listener]
     self.endpoint = f"127.0.0.1:{self._listener.getsockname()[1]}"
@@ -41,8 +42,9 @@ class Relay:
 
   def _connect(self, near: socket.socket):
     self._travel(time.monotonic() + self.round_trip_seconds)  # TCP's own handshake.
+    host, port = self.target.rsplit(":", 1)
     with near, socket.socket() as far:
-      if far.connect_ex(self._target) != 0:
+      if far.connect_ex((host, int(port))) != 0:
         return
       for each in (near, far):
         each.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
@@ -57,9 +59,10 @@ class Relay:
     data = None
     while data != b"":
       try:
-        data = source.recv(1 << 16)
+        data = source.recv(int(min(1 << 16, self.bytes_per_second / 10)))
       except OSError:  # To the other end, a reset is an end like any other.
         data = b""
+      time.sleep(len(data) / self.bytes_per_second)  # This is the width of the link.
       under_way.put((time.monotonic() + self.round_trip_seconds / 2, data))
     delivery.join()
 

@@ -1,0 +1,284 @@
+"""The accidents. Each is one function, which strikes `site.struck` and yields a Strike.
+
+What follows the yield is how the accident passes by itself, as when a link recovers. All else that
+ends it is done by the operator, and only on advice.
+"""
+
+import concurrent.futures
+import contextlib
+import math
+import re
+import shutil
+import statistics
+import threading
+import time
+from pathlib import Path
+from typing import Callable, Iterator, List
+
+from machine import GRACE_SECONDS, Machine, wait_until_none
+from busy_front import busy_front
+from cluster import kv, kv_grpc
+from judge import Strike
+from sites import DAY, DOWNLOAD, HOUR, SECONDS_MAX, UPLOAD, Needs, Site, Struck
+from workload import DATA, PRECIOUS, Workload, refusal_of
+
+Accident = Callable[[Site, Workload], Iterator[Strike]]
+
+_SMALL_DISK_BYTES = 48 << 20
+_A_WHILE_SECONDS = 600
+_SILENT = r"NAME \(\S+\) has not answered"
+# The hub has to name an edge in trouble, in whatever words.
+_OF_THE_EDGE = r"\bshop\b"
+
+
+def needs(**fields) -> Callable[[Accident], Accident]:
+  def mark(accident: Accident) -> Accident:
+    accident.needs = Needs(**fields)
+    return accident
+  return mark
+
+
+def _cause(site: Site, of_a_node: str, of_the_edge: str = "") -> str:
+  return rf"(?=.*{_OF_THE_EDGE}).*{of_the_edge}" if site.kind == Struck.EDGE else of_a_node
+
+
+def _wrong_clock(site: Site, error_seconds: int, direction: str) -> Iterator[Strike]:
+  for machine in site.struck:
+    machine.set_clock_error(error_seconds)
+  if not site.sound_voters:
+    # No member has a better clock to compare with. A time server sets them right.
+    yield Strike(cause=None)
+    for machine in site.struck:
+      machine.set_clock_error(0)
+    return
+  if site.kind != Struck.EDGE:
+    # No node can know of it before its next heartbeat.
+    wait_until_none(lambda: not site.entry.report().clock_problem, SECONDS_MAX)
+  yield Strike(_cause(site, f"the clock of NAME is .* {direction}", "clock"))
+
+
+def clock_ahead(site: Site, _: Workload) -> Iterator[Strike]:
+  return _wrong_clock(site, 365 * DAY if site.kind == Struck.LONE else 2 * HOUR, "ahead")
+
+
+def clock_behind(site: Site, _: Workload) -> Iterator[Strike]:
+  return _wrong_clock(site, -2 * HOUR, "behind")
+
+
+def _damage(site: Site, workload: Workload, spoil: Callable[[bytes], Path]) -> Strike:
+  """Spoils a value that the struck machine has, which at the edge is a downloaded one."""
+  machine, = site.struck
+  promise = workload.promises[PRECIOUS[1 if machine is site.edge else 0]]
+  promise.is_hit = True
+  segment = spoil(*promise.values)
+
+  def it_heals(seconds: float):
+    if site.sound_voters:
+      client = workload.clients[machine]
+      wait_until_none(lambda: refusal_of(client.get, promise.key, "one"), seconds)
+
+  def the_segment_goes(seconds: float):
+    wait_until_none(lambda: segment.exists() and f"{segment.name} is still there", seconds)
+
+  cause = "NAME has damaged keys|the disk of NAME reports errors" if site.sound_voters else "damage"
+  return Strike(_cause(site, cause, "damage"),
+                logged=r"event=(damage|recovery .*damage)" if site.sound_voters else None,
+                during=[it_heals], afterwards=[the_segment_goes])
+
+
+@needs(has_real_disks=True)
+def flipped_bit(site: Site, workload: Workload) -> Iterator[Strike]:
+  yield _damage(site, workload, site.struck[0].disk.flip_bit)
+
+
+def flipped_bit_at_start(site: Site, workload: Workload) -> Iterator[Strike]:
+  machine, = site.struck
+  machine.kill()
+  strike = _damage(site, workload, machine.disk.flip_bit)
+  machine.boot()
+  yield strike
+
+
+@needs(flags=("--io-uring=off",))  # Else reads pass disk_trouble.cc by.
+def unreadable_sector(site: Site, workload: Workload) -> Iterator[Strike]:
+  yield _damage(site, workload, site.struck[0].disk.spoil_sector)
+
+
+def _fill_up(is_taken: Callable[[], bool]):
+  """Writes until nothing is taken for some graces, as compaction makes a little room at first."""
+  taken_at = time.monotonic()
+
+  def takes_more() -> bool:
+    nonlocal taken_at
+    while is_taken():
+      taken_at = time.monotonic()
+    return time.monotonic() < taken_at + 2 * GRACE_SECONDS
+
+  wait_until_none(takes_more, 3 * SECONDS_MAX)
+
+
+def _full_disk(site: Site) -> Strike:
+  return Strike(_cause(site, "the disk of NAME is (nearly )?full", "full"))
+
+
+@needs(disk_bytes=_SMALL_DISK_BYTES)
+def disk_full_of_expiring_keys(site: Site, workload: Workload) -> Iterator[Strike]:
+  """Nobody gives these disks room: they have to free themselves when the keys have expired."""
+  machine = site.struck[0]
+  _fill_up(lambda: workload.write_scrap(machine.kv, 1000, 200, _A_WHILE_SECONDS) == "OK")
+  yield _full_disk(site)
+  site.let_time_pass(_A_WHILE_SECONDS)
+
+
+@needs(disk_bytes=_SMALL_DISK_BYTES)
+def disk_filled_by_another(site: Site, workload: Workload) -> Iterator[Strike]:
+  for machine in site.struck:
+    machine.disk.fill()
+  # A node notices when it has used up the segments that it has prepared.
+  prefix = (UPLOAD if site.kind == Struck.EDGE else DATA) + b"ballast/"
+  for machine in site.struck:
+    for number in range(_SMALL_DISK_BYTES // 200_000):
+      key = prefix + b"%s/%d" % (machine.name.encode(), number)
+      if refusal_of(workload.clients[machine].put, key, size=200_000, level=kv.LEVEL_ONE):
+        break
+      machine.disk.fill()
+  yield _full_disk(site)
+
+
+def frozen_process(site: Site, _: Workload) -> Iterator[Strike]:
+  machine, = site.struck
+  machine.freeze()
+  if site.kind == Struck.LONE:
+    yield Strike(cause=None)
+    machine.thaw()
+  else:
+    yield Strike(_cause(site, _SILENT))
+
+
+@contextlib.contextmanager
+def _in_background(step: Callable[[], object], pause_seconds: float) -> Iterator[None]:
+  stopping = threading.Event()
+
+  def repeat():
+    while not stopping.wait(pause_seconds):
+      step()
+
+  with concurrent.futures.ThreadPoolExecutor(1) as pool:
+    done = pool.submit(repeat)
+    try:
+      yield
+    finally:
+      stopping.set()
+    done.result()
+
+
+def death_beside_a_busy_node(site: Site, _: Workload) -> Iterator[Strike]:
+  asked, dead = site.sound_voters[0], site.struck[0]
+
+  def untold(front: Machine, late_methods: List[str]) -> str:
+    tasks, _ = front.findings("2s")
+    pattern = f"{_SILENT.replace('NAME', dead.name)}|not be found out"
+    is_told = re.search(pattern, " ".join(tasks))
+    return "" if is_told else f"late with {late_methods}, it says {tasks or 'nothing to do'}"
+
+  def a_busy_status_tells(seconds: float):
+    for late_methods in (["Root"], ["Root", "Members"]):
+      with busy_front(asked, late_methods) as front:
+        wait_until_none(lambda: untold(front, late_methods), seconds)
+
+  dead.kill()
+  yield Strike(_SILENT, during=[a_busy_status_tells])
+
+
+@contextlib.contextmanager
+def _thin_links(site: Site, bytes_per_second: int) -> Iterator[None]:
+  links = site.links_of(site.struck[0])
+  for link in links:
+    link.bytes_per_second = bytes_per_second
+  yield
+  for link in links:
+    link.bytes_per_second = math.inf
+
+
+@needs(has_links=True)
+def thin_link(site: Site, workload: Workload) -> Iterator[Strike]:
+  """An import at a sound voter writes more than the link to the struck one carries."""
+  writer = site.sound_voters[0]
+  importer = kv_grpc.KvServiceStub(site.enter_context(writer.new_channel()))
+
+  def small_puts_are_quick(_: float):
+    """A put that is held back takes a whole second. The other voter shows what load adds."""
+    times: List[List[float]] = [[], []]
+    for _ in range(7):
+      for seconds, voter in zip(times, site.sound_voters):
+        begin = time.monotonic()
+        workload.clients[voter].put(DATA + b"login/" + voter.name.encode(), level=kv.LEVEL_ONE)
+        seconds.append(time.monotonic() - begin)
+    here, there = map(statistics.median, times)
+    assert here < there + 0.5, f"a put takes {here:.2f} s at {writer}, and {there:.2f} s elsewhere"
+
+  with _thin_links(site, 1_000_000), _in_background(
+      lambda: workload.write_scrap(importer, 50, 4000, GRACE_SECONDS), 0.05):
+    yield Strike("the link to NAME is too slow", during=[small_puts_are_quick])
+
+
+def thin_uplink(site: Site, workload: Workload) -> Iterator[Strike]:
+  """A value takes longer over the edge's link than the edge waits for a message."""
+  bytes_per_second, transfer_seconds = 20_000, 15
+
+  def the_value_arrives(seconds: float):
+    wait_until_none(lambda: workload.broken_copies([site.edge], (DOWNLOAD,)),
+                    transfer_seconds + seconds)
+
+  with _thin_links(site, bytes_per_second):
+    workload.clients[site.entry].put(DOWNLOAD + b"large", size=bytes_per_second * transfer_seconds)
+    yield Strike(cause=None, during=[the_value_arrives])
+
+
+def expired_certificate(site: Site, workload: Workload) -> Iterator[Strike]:
+  machine, = site.struck
+  machine.stop()  # Else its connections would go on with the earlier certificate.
+  site.renew_certificate(machine, _A_WHILE_SECONDS)
+  machine.start()
+  workload.settle()
+  site.let_time_pass(_A_WHILE_SECONDS + 1)
+  of_a_voter = "the certificate of NAME has ended|NAME .*its certificate expired"
+  yield Strike(_cause(site, of_a_voter if site.sound_voters else "expired", "certificate"))
+
+
+def _other_disk(site: Site, workload: Workload, put_in: Callable[[Machine], None],
+                logged: str) -> Strike:
+  """The workload goes on, and then the machine comes back with what `put_in` gives it."""
+  machine, = site.struck
+  workload.settle()
+  machine.kill()
+  put_in(machine)
+  earlier_count = machine.log().count("\n")
+  machine.boot()
+  if site.kind == Struck.EDGE:
+    return Strike(_cause(site, "", "stopped"))
+  return Strike(r"NAME.* (catch|stale|recover|restored)" if site.sound_voters else None,
+                logged=rf"\A(.*\n){{{earlier_count}}}(?s:.*){logged}")
+
+
+def new_disk(site: Site, workload: Workload) -> Iterator[Strike]:
+  yield _other_disk(site, workload, lambda machine: machine.disk.replace(), "event=created")
+
+
+def old_copy(site: Site, workload: Workload) -> Iterator[Strike]:
+  machine, = site.struck
+  machine.stop()
+  copy = shutil.copytree(machine.disk.data, site.folder / "copy")
+  machine.start()
+  site.wait_for_votes()
+  yield _other_disk(site, workload, lambda machine: machine.disk.replace(copy), "old copy|stale")
+
+
+def restored_snapshot(site: Site, workload: Workload) -> Iterator[Strike]:
+  snapshot = site.struck[0].type("snapshot", "fetch", str(site.folder / "old"), "-o", "json")
+
+  def restore(machine: Machine):
+    machine.disk.replace()
+    site.offline("snapshot", "restore", snapshot.json["path"], f"--data-dir={machine.disk.data}")
+
+  yield _other_disk(site, workload, restore, "event=restore_undone")

@@ -1,0 +1,172 @@
+"""An operator who does what `slipctl status` advises, and nothing else."""
+
+import re
+import shutil
+from datetime import datetime
+from pathlib import Path
+from typing import List, Optional
+
+from machine import Machine, wait_until_none
+from sites import Site
+from workload import PRECIOUS, Workload, refusal_of
+
+_NOTICE = "This notice ends by itself after a day."
+
+
+class Operator:
+  """Each method of ADVICE gets the machine that is meant, and returns whether it did anything."""
+
+  def __init__(self, site: Site, workload: Workload):
+    self._site, self._workload = site, workload
+    self.deeds: List[str] = []
+    self.commands_at_edge: List[str] = []
+    self.has_seen_a_notice = False  # One that asks for nothing, and ends after a day.
+
+  def follow_advice(self, seconds: float):
+    """Returns when no machine has anything to do. It does one thing, and then asks again."""
+    wait_until_none(self._act, seconds)
+
+  def end_accident(self):
+    """Does what an operator would who knew the cause."""
+    for machine in self._site.struck:
+      for deed in (self.set_clocks, self.give_room, self.renew_certificate, self.start):
+        deed(machine)
+
+  def _act(self) -> Optional[str]:
+    all_tasks = self._site.tasks()
+    tasks = [(machine, task) for machine, task in all_tasks if _NOTICE not in task]
+    self.has_seen_a_notice |= tasks != all_tasks
+    for pattern, deed in ADVICE:
+      for speaker, task in tasks:
+        if match := re.search(pattern, task):
+          words = match.groupdict()
+          name = words.pop("name", None) or "this node"
+          machine = speaker if name == "this node" else self._site.named(name)
+          if deed(self, machine, **words):
+            self.deeds.append(f"{deed.__name__} at {machine}")
+            return f"{speaker} has said: {task}"
+    return " | ".join(f"{machine} says: {task}" for machine, task in tasks)
+
+  def _type(self, machine: Machine, *arguments: str):
+    if machine is self._site.edge:
+      self.commands_at_edge.append(f"slipctl {' '.join(arguments)}")
+    machine.type(*arguments)
+
+  def _is_past(self, time: Optional[str]) -> bool:
+    return bool(time) and datetime.fromisoformat(f"{time}Z").timestamp() < self._site.clock.now()
+
+  def set_clocks(self, _: Machine) -> bool:
+    wrong = [machine for machine in self._site.machines if machine.clock_error_seconds]
+    for machine in wrong:
+      machine.set_clock_error(0)
+    return bool(wrong)
+
+  def give_room(self, machine: Machine) -> bool:
+    return machine.disk.give_room()
+
+  def mend_disk(self, machine: Machine) -> bool:
+    return machine.disk.mend()
+
+  def renew_certificate(self, machine: Machine) -> bool:
+    if not machine.has_short_certificate:
+      return False
+    self._site.renew_certificate(machine)
+    return True
+
+  def start(self, machine: Machine) -> bool:
+    if machine.is_frozen:
+      machine.thaw()
+    elif not machine.is_running and not machine.last_words:
+      machine.boot()
+    else:
+      return False
+    return True
+
+  def accept_data_loss(self, machine: Machine) -> bool:
+    if machine is self._site.edge:
+      self.commands_at_edge.append("slipstreamd --accept-data-loss")
+    machine.boot("--accept-data-loss")
+    return True
+
+  def give_up_keys(self, machine: Machine, keys: str) -> bool:
+    # The advice holds only for a key that no other member has.
+    if machine in self._site.voters and len(self._site.voters) > 1:
+      return False
+    for key in re.findall(r'"([^"]+)"', keys):
+      self._type(machine, "delete", key)
+    return True
+
+  def put_again(self, machine: Machine) -> bool:
+    """The application knows a damaged key by the error of its reads."""
+    client = self._workload.clients[machine]
+    keys = [key for key in PRECIOUS if "RECORD_DAMAGED" in refusal_of(client.get, key, "one")]
+    for key in keys:
+      client.put(key)
+    return bool(keys)
+
+  def restart(self, machine: Machine) -> bool:
+    if machine is self._site.edge:
+      self.commands_at_edge.append("a restart")
+    machine.stop()
+    machine.boot()
+    return True
+
+  def resume_mirror(self, machine: Machine, prefix: str) -> bool:
+    self._type(machine, "mirror", "resume", prefix, "--yes")
+    return True
+
+  def start_over(self, machine: Machine, until: str) -> bool:
+    if self._is_past(until) or f"start_over at {machine}" in self.deeds:
+      return False
+    self._type(machine, "member", "start-over", "--yes")
+    return True
+
+  def import_unconfirmed(self, machine: Machine, path: str) -> bool:
+    self._type(machine, "import", path)
+    Path(path).unlink()
+    return True
+
+  def delete_folder(self, _: Machine, path: str) -> bool:
+    shutil.rmtree(path)
+    return True
+
+  def move_to_new_cluster(self, machine: Machine, until: Optional[str]) -> bool:
+    if self._is_past(until) or any(deed.startswith("move_to_new") for deed in self.deeds):
+      return False
+    site, keys = self._site, str(self._site.folder / "export.jsonl")
+    members = [machine] if machine is site.edge else site.voters
+    self._type(machine, "export", keys)
+    for member in members:
+      member.stop()
+      member.disk.replace()
+    for member in members:
+      member.start()
+    site.wait_for_votes()
+    self._type(machine, "import", keys, "--level=all")
+    return True
+
+
+_NAME = r"(?P<name>this node|\w+)"
+_UNTIL = r"takes writes again from (?P<until>\S+ \S+) UTC"
+# The words of each advice, and what follows them. The more harmless ones come first.
+ADVICE = (
+    (r"[Ss]et (the wrong one|it|them|this clock|the clocks of all members) right|never set; set it",
+     Operator.set_clocks),
+    (rf"the disk of {_NAME} is (nearly )?full; give it room", Operator.give_room),
+    (r"This node's disk is nearly full", Operator.give_room),
+    (rf"the disk of {_NAME} reports errors.*mend", Operator.mend_disk),
+    (rf"the certificate of {_NAME} .*slipctl cert renew", Operator.renew_certificate),
+    (r"This node's certificate .*slipctl cert renew|cannot reach .* its certificate expired",
+     Operator.renew_certificate),
+    (r"^(?P<name>\w+) \(\S+\) has (not|never) answered.*Start it", Operator.start),
+    (r"--accept-data-loss", Operator.accept_data_loss),
+    (r"Damaged: (?P<keys>.*?)\. If .*give it up with slipctl delete", Operator.give_up_keys),
+    (r"Nobody else has a copy: .* or put the values again", Operator.put_again),
+    (r"restart this node to end this notice", Operator.restart),
+    (r'of "(?P<prefix>[^"]+)" is stopped.*slipctl mirror resume', Operator.resume_mirror),
+    (rf"{_UNTIL}.*at once after `slipctl member start-over`", Operator.start_over),
+    (r"slipctl import (?P<path>\S+) if they are wanted", Operator.import_unconfirmed),
+    (r"has set data aside .* in (?P<path>\S+); take", Operator.delete_folder),
+    (rf"({_UNTIL}.*)?`slipctl export`, and import them into a new cluster",
+     Operator.move_to_new_cluster),
+)

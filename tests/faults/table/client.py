@@ -1,0 +1,195 @@
+"""A client of one machine, by gRPC, HTTP and Redis. It notes what it is promised."""
+
+import contextlib
+import http.client
+import itertools
+import math
+import ssl
+from typing import Callable, Dict, Iterable, Iterator, List, Optional
+
+import grpc
+
+from machine import Machine, harness
+import edges
+import ports
+from cluster import kv, reason_of
+from load import REFUSED
+from promises import Promises
+from sites import SECONDS_MAX
+
+SESSIONS = b"redis/0/session:"
+_DATABASE = b"redis/0/"
+_serial_numbers = itertools.count()
+
+
+class Refusal(Exception):
+  """A call was refused, or got no answer."""
+
+  def __init__(self, words: str, reason: str = ""):
+    super().__init__(words)
+    self.reason = reason
+
+
+class Client:
+  """It keeps its connections, and closes one when it gives up on a call.
+
+  Each method raises Refusal if it gets no answer. No two values that it writes are equal.
+  """
+
+  def __init__(self, machine: Machine, promises: Promises):
+    self.machine = machine
+    self.patience_seconds = SECONDS_MAX
+    self._promises = promises
+    self._connections = {}
+    self._pid = None  # Of the daemon that the connections lead to.
+    self._tls = None
+    if folder := machine.client_directory:
+      self._tls = ssl.create_default_context(cafile=f"{folder}/ca.crt")
+      self._tls.load_cert_chain(f"{folder}/tls.crt", f"{folder}/tls.key")
+
+  def close(self):
+    while self._connections:
+      self._connections.popitem()[1].close()
+
+  def put(self, *keys: bytes, ttl: int = 0, size: int = 0, level: int = kv.LEVEL_QUORUM):
+    pairs = {key: self._value(key, size) for key in keys}
+    puts = [_put(key, value, ttl) for key, value in pairs.items()]
+    with self._promising(pairs, ttl):
+      self._grpc("BatchWrite", kv.BatchWriteRequest(operations=puts, level=level))
+
+  def delete(self, key: bytes, level: int = kv.LEVEL_QUORUM):
+    with self._promising({key: None}):
+      self._grpc("Delete", kv.DeleteRequest(key=key, level=level))
+
+  def lock(self, key: bytes, ttl: int) -> bool:
+    """Returns whether it has got the lock."""
+    value = self._value(key)
+    try:
+      with self._promising({key: value}, ttl):
+        self._grpc("Transact", kv.TransactRequest(
+            preconditions=[kv.Precondition(key=key, present=False)],
+            operations=[_put(key, value, ttl)], level=kv.LEVEL_SERIAL))
+    except Refusal as refusal:
+      if refusal.reason != "TRANSACTION_CONFLICT":
+        raise
+      return False
+    return True
+
+  def put_by_http(self, key: bytes):
+    value = self._value(key)
+    with self._promising({key: value}):
+      self._http("PUT", key, "quorum", value)
+
+  def save_session(self, key: bytes, ttl: int):
+    value = self._value(key)
+    with self._promising({key: value}, ttl):
+      self._redis([("setex", key.removeprefix(_DATABASE), ttl, value)])
+
+  def end_session(self, key: bytes):
+    with self._promising({key: None}):
+      self._redis([("del", key.removeprefix(_DATABASE))])
+
+  def get(self, key: bytes, level: str) -> Dict[bytes, bytes]:
+    """Like the other reads, it returns the values that it has found."""
+    try:
+      return {key: self._grpc("Get", kv.GetRequest(key=key, level=f"LEVEL_{level.upper()}")).value}
+    except Refusal as refusal:
+      if refusal.reason != "KEY_NOT_FOUND":
+        raise
+      return {}
+
+  def get_by_http(self, key: bytes, level: str) -> Dict[bytes, bytes]:
+    answer = self._http("GET", key, level)
+    return {} if answer.status == 404 else {key: answer.body}
+
+  def get_sessions(self, keys: List[bytes]) -> Dict[bytes, bytes]:
+    replies = self._redis([("get", key.removeprefix(_DATABASE)) for key in keys])
+    return {key: reply for key, reply in zip(keys, replies) if reply is not None}
+
+  def list(self, prefix: bytes) -> Dict[bytes, bytes]:
+    """Reads this machine's own copy."""
+    with self._refusing_as_grpc():
+      return edges.values(self.machine, prefix)
+
+  def _value(self, key: bytes, size: int = 0) -> bytes:
+    word = b"write %d at %s;" % (next(_serial_numbers), self.machine.name.encode())
+    return word.ljust(size, key[-1:])
+
+  @contextlib.contextmanager
+  def _promising(self, pairs: Dict[bytes, Optional[bytes]], ttl: int = 0) -> Iterator[None]:
+    """A key may outlive its time by as much as the clock that dates it is ahead."""
+    error_seconds, now = self.machine.clock_error_seconds, self.machine.clock.now
+    begin = now() - error_seconds
+
+    def note(is_acknowledged: bool):
+      # A write without an answer may be dated much later.
+      end = now() - min(error_seconds, 0) if is_acknowledged else math.inf
+      for key, value in pairs.items():
+        self._promises.note(key, value, is_acknowledged, *((begin + ttl, end + ttl) if ttl else ()))
+
+    try:
+      yield
+    except Refusal as refusal:
+      if refusal.reason not in REFUSED | {"TRANSACTION_CONFLICT"}:
+        note(is_acknowledged=False)
+      raise
+    note(is_acknowledged=True)
+
+  @contextlib.contextmanager
+  def _refusing_as_grpc(self) -> Iterator[None]:
+    try:
+      yield
+    except grpc.RpcError as error:
+      reason = reason_of(error)
+      raise Refusal(f"{self.machine} says {reason}: {error.details()}", reason) from None
+
+  def _grpc(self, method: str, request):
+    with self._refusing_as_grpc():
+      return getattr(self.machine.kv, method)(request, timeout=self.patience_seconds)
+
+  @contextlib.contextmanager
+  def _connection(self, protocol: str, connect: Callable) -> Iterator:
+    if self._pid != self.machine.pid:
+      self.close()
+      self._pid = self.machine.pid
+    try:
+      if protocol not in self._connections:
+        if self.machine.is_frozen:
+          raise TimeoutError("a handshake would get no answer")
+        self._connections[protocol] = connect()
+      yield self._connections[protocol]
+    except (OSError, EOFError, http.client.HTTPException) as error:
+      if protocol in self._connections:
+        self._connections.pop(protocol).close()
+      raise Refusal(f"{self.machine} gives no answer by {protocol}: {error!r}") from None
+
+  def _connect_by_http(self) -> http.client.HTTPConnection:
+    if self._tls:
+      return http.client.HTTPSConnection(self.machine.admin(), timeout=SECONDS_MAX,
+                                         context=self._tls)
+    return http.client.HTTPConnection(self.machine.admin(), timeout=SECONDS_MAX)
+
+  def _http(self, method: str, key: bytes, level: str, body: bytes = None) -> harness.Answer:
+    with self._connection("HTTP", self._connect_by_http) as connection:
+      if connection.sock is None:
+        connection.connect()
+      connection.sock.settimeout(self.patience_seconds)
+      answer = harness.ask(connection, method, f"/v1/kv/{key.decode()}?level={level}", body)
+    if answer.status >= 300 and (method, answer.status) != ("GET", 404):
+      raise Refusal(f"{self.machine} says {answer.status} by HTTP: {answer.body}")
+    return answer
+
+  def _redis(self, commands: Iterable[tuple]) -> list:
+    with self._connection(
+        "Redis", lambda: ports.Client(ports.port_of(self.machine), self._tls)) as connection:
+      connection.socket.settimeout(self.patience_seconds)
+      replies = connection.pipeline(*commands)
+    for reply in replies:
+      if isinstance(reply, str) and reply.startswith("-"):
+        raise Refusal(f"{self.machine} says by Redis: {reply}")
+    return replies
+
+
+def _put(key: bytes, value: bytes, ttl: int) -> kv.Operation:
+  return kv.Operation(kind=kv.OPERATION_KIND_PUT, key=key, value=value,
+                      ttl={"seconds": ttl} if ttl else None)

@@ -1,0 +1,250 @@
+"""The one judge of all cells. It sees what clients and an operator see."""
+
+import contextlib
+import json
+import re
+import time
+from typing import Callable, Collection, Dict, Iterator, List, NamedTuple, Optional, Sequence
+
+from machine import GRACE_SECONDS, SEGMENT_BYTES, Machine, wait_until_none
+from advice import Operator
+from client import SESSIONS, Refusal
+from promises import Phase
+from sites import DAY, DOWNLOAD, HOUR, SECONDS_MAX, UPLOAD, Site
+from workload import DATA, HELD_LOCK, PRECIOUS, Workload
+
+# An accident lasts so long at least.
+_GRACE_COUNT = 6
+# The wait for what is known to fail, and for all that follows a failure.
+_SHORT_SECONDS = 10
+# How long a client waits at a struck machine, and at a frozen one.
+_STRUCK_SECONDS, _FROZEN_SECONDS = 5, 0.2
+# What a disk may hold beside the promised values: open and prepared segments, and the tables.
+_SPARE_BYTES = 4 * SEGMENT_BYTES
+# A node counts the keys that wait for collection only roughly.
+_GONE_KEYS_MAX = 100
+
+
+# It gets the seconds that it may wait, and fails by an assertion. The table knows it by its name.
+Check = Callable[[float], None]
+
+
+class Strike(NamedTuple):
+  """What an accident tells the judge. In a pattern, NAME stands for a struck machine."""
+  # A pattern of the finding that tells of it. None if no machine can know of the accident.
+  cause: Optional[str]
+  # Of an accident that heals by itself at once: a pattern of the struck node's log that may do.
+  logged: Optional[str] = None
+  # Checks of its own.
+  during: Sequence[Check] = ()
+  afterwards: Sequence[Check] = ()
+
+
+class Judge:
+  """It goes on after a failure, so that one run shows all that is wrong."""
+
+  def __init__(self, site: Site, workload: Workload, known_failures: Collection[str],
+               patience_seconds: float):
+    self.failures: Dict[str, str] = {}  # By the name of the check.
+    self._site, self._workload, self._promises = site, workload, workload.promises
+    self._known_failures = known_failures
+    self._patience_seconds = patience_seconds
+    self._operator = Operator(site, workload)
+    self._wrong_answers: List[str] = []
+    self._began_at = time.monotonic()
+
+  def judge(self, accident: Iterator[Strike]):
+    self._strike = next(accident)
+    self._promises.phase = Phase.DURING
+    self._was_told_at_once = not self._untold()  # The first round may heal it.
+    self._step("during", self.others_serve, self.answers_are_right, self.mirrors_follow,
+               self.sessions_follow, *self._strike.during)
+    self._step("told", self.status_tells)
+    next(accident, None)
+    self._step("advice", self.advice_works, self.nobody_visits_the_edge)
+    self._promises.phase = Phase.AFTER
+    self._step("afterwards", self.copies_are_whole)
+    if "copies_are_whole" in set(self.failures) & set(self._known_failures):
+      return  # Most other checks would find the same.
+    self._step("afterwards", *self._strike.afterwards, self.disks_level_off, self.new_keys_live,
+               self.backup_is_whole, self.restart_works, self.nothing_is_to_do)
+
+  def _step(self, step: str, *checks: Check):
+    for check in checks:
+      name = check.__name__
+      is_lost = name in self._known_failures or set(self.failures) - set(self._known_failures)
+      try:
+        check(_SHORT_SECONDS if is_lost else self._patience_seconds)
+        self._say(f"{step}, {name}: ok")
+      except (AssertionError, Refusal) as error:
+        self.failures[name] = str(error)
+        self._say(f"{step}, {name}: FAILED{' as known' * (name in self._known_failures)}: {error}")
+
+  def _say(self, words: str):
+    print(f"{time.monotonic() - self._began_at:6.1f} s  {words}", flush=True)
+
+  def others_serve(self, seconds: float):
+    """Runs rounds at all machines, as the accident begins and when it has lasted some graces."""
+    site = self._site
+    sound = [machine for machine in site.machines if machine not in site.struck]
+    for due in (0, time.monotonic() + _GRACE_COUNT * GRACE_SECONDS):
+      time.sleep(max(due - time.monotonic(), 0))  # This is the length of the accident.
+      for machine in site.struck:
+        with self._impatience(machine):
+          self._workload.try_round(machine)
+          self._read_by_all_protocols(machine)
+      # These come last, so a write that the struck one has held back would undo theirs.
+      self._workload.serve(sound, seconds)
+      for machine in site.sound_voters:
+        self._read_by_all_protocols(machine)
+
+  def answers_are_right(self, _: float):
+    assert not self._wrong_answers, " | ".join(self._wrong_answers[:4])
+
+  @contextlib.contextmanager
+  def _impatience(self, machine: Machine) -> Iterator[None]:
+    client = self._workload.clients[machine]
+    client.patience_seconds = _FROZEN_SECONDS if machine.is_frozen else _STRUCK_SECONDS
+    try:
+      yield
+    finally:
+      client.patience_seconds = SECONDS_MAX
+
+  def _read_by_all_protocols(self, machine: Machine):
+    """Notes the wrong answers. Only a read of the stock is sure to be right at the level one."""
+    client, is_edge = self._workload.clients[machine], machine is self._site.edge
+    reads = [(prefix + name, "one") for prefix in ((DOWNLOAD, UPLOAD) if is_edge else (DATA,))
+             for name in (b"kept", b"precious")]
+    reads += [(UPLOAD + b"latest", "one")] if is_edge else [
+        (DATA + b"latest", "quorum"), (DATA + b"kept", "quorum"), (DATA + b"doomed/0", "quorum"),
+        (PRECIOUS[0], "quorum"), (HELD_LOCK, "serial")]
+    wrong = self._wrong_answers
+
+    def ask(how: str, key: bytes, read: Callable[[], dict]):
+      with contextlib.suppress(Refusal):
+        if broken := self._promises.broken([key], read):
+          wrong.append(f"at {machine} by {how}, {broken}")
+
+    for key, level in reads:
+      ask(f"gRPC at {level}", key, lambda: client.get(key, level))
+      ask(f"HTTP at {level}", key, lambda: client.get_by_http(key, level))
+    if not is_edge:
+      ask("Redis", SESSIONS + b"kept", lambda: client.get_sessions([SESSIONS + b"kept"]))
+      with contextlib.suppress(Refusal):
+        may_be_free = self._promises.may_be_lost(self._promises[HELD_LOCK])
+        if not may_be_free and client.lock(HELD_LOCK, HOUR):
+          wrong.append(f"{machine} grants a lock that is held")
+
+  def mirrors_follow(self, seconds: float):
+    site = self._site
+    if site.sound_voters and site.edge not in site.struck:
+      wait_until_none(lambda: self._workload.broken_copies([site.edge, *site.sound_voters],
+                                                           (DOWNLOAD, UPLOAD)), seconds)
+
+  def sessions_follow(self, seconds: float):
+    """A session that was saved at a sound voter reaches the struck one, or that refuses it."""
+    machine, key = self._site.struck[0], SESSIONS + b"cart"
+
+    def stale() -> Optional[str]:
+      with contextlib.suppress(Refusal), self._impatience(machine):
+        return self._promises.broken([key],
+                                     lambda: self._workload.clients[machine].get_sessions([key]))
+
+    if self._site.sound_voters and machine is not self._site.edge:
+      wait_until_none(stale, seconds)
+
+  def status_tells(self, seconds: float):
+    if not self._was_told_at_once:
+      wait_until_none(self._untold, seconds)
+
+  def _untold(self) -> str:
+    """Asks a sound voter, or where there is none, the first one."""
+    strike = self._strike
+    if strike.cause is None:
+      return ""
+    asked = (self._site.sound_voters or self._site.voters)[0]
+    findings = sum(asked.findings(), [])
+    for machine in self._site.struck:
+      cause = strike.cause.replace("NAME", "this node" if machine is asked else machine.name)
+      if not (any(re.search(cause, finding, re.IGNORECASE) for finding in findings)
+              or strike.logged and re.search(strike.logged, machine.log())):
+        return f"{asked} does not say /{cause}/, but {findings or 'nothing to do'}"
+    return ""
+
+  def advice_works(self, seconds: float):
+    operator = self._operator
+    try:
+      operator.follow_advice(seconds)
+      for machine in self._site.struck:
+        assert machine.is_running and not machine.is_frozen, f"nothing brings {machine} back"
+        assert not machine.clock_error_seconds, f"nothing has the clock of {machine} set"
+    finally:
+      self._say(f"the operator has done: {', '.join(operator.deeds) or 'nothing'}")
+      operator.end_accident()  # So the last step has something to judge even without advice.
+
+  def nobody_visits_the_edge(self, _: float):
+    assert not (commands := self._operator.commands_at_edge), f"it has taken {commands} there"
+
+  def copies_are_whole(self, seconds: float):
+    wait_until_none(lambda: self._workload.broken_copies(self._site.machines), seconds)
+
+  def disks_level_off(self, seconds: float):
+    """Writes new keys, and behind them scrap that has to be collected before the disks shrink."""
+    site, workload = self._site, self._workload
+    workload.serve(site.machines, seconds)
+    workload.write_bulk()
+    for _ in range(3 * SEGMENT_BYTES // 1_000_000):
+      wait_until_none(lambda: {workload.write_scrap(site.struck[0].kv, 250, 4000, GRACE_SECONDS)}
+                      - {"OK"}, seconds)
+
+    wait_until_none(lambda: [words for machine in site.machines
+                             if (words := self._excess_at(machine))], seconds)
+
+  def _excess_at(self, machine: Machine) -> str:
+    if (count := machine.report().collection.waiting_key_count) > _GONE_KEYS_MAX:
+      return f"{machine} remembers {count} keys that are gone"
+    live_bytes = sum(map(self._promises.live_bytes, self._workload.prefixes_at(machine)))
+    usage = machine.disk.usage()
+    if usage.total() <= 1.25 * live_bytes + _SPARE_BYTES:
+      return ""
+    parts = ", ".join(f"{size >> 20} in *{suffix}" for suffix, size in usage.most_common(3))
+    return f"{machine} takes {usage.total() >> 20} MiB for {live_bytes >> 20} of values: {parts}"
+
+  def new_keys_live(self, seconds: float):
+    """Collection and compaction have passed over them by now."""
+    self.copies_are_whole(seconds)
+
+  def backup_is_whole(self, seconds: float):
+    machine = self._site.struck[0]
+    fetched = None
+
+    def fetch() -> str:
+      nonlocal fetched
+      fetched = machine.slipctl("snapshot", "fetch", str(self._site.folder / "new"), "-o", "json")
+      return fetched.error
+
+    wait_until_none(fetch, seconds)
+    prefixes = self._workload.prefixes_at(machine)
+
+    def read() -> Dict[bytes, bytes]:
+      lines = self._site.offline("export", f"--snapshot={fetched.json['path']}").out.splitlines()
+      return {key: item["value"].encode() for item in map(json.loads, lines)
+              if (key := item["key"].encode()).startswith(prefixes)}
+
+    broken = self._promises.broken(
+        (promise.key for prefix in prefixes for promise in self._promises.under(prefix)), read)
+    assert not broken, f"in the backup of {machine}, {broken}"
+
+  def restart_works(self, seconds: float):
+    for machine in self._site.struck:
+      assert (code := machine.stop()) == 0, f"{machine} has ended with {code}"
+    for machine in self._site.struck:
+      machine.boot()
+      assert machine.is_running, f"{machine} does not start: {machine.last_words}"
+    self._workload.serve(self._site.machines, seconds)
+    self.copies_are_whole(seconds)
+
+  def nothing_is_to_do(self, seconds: float):
+    if self._operator.has_seen_a_notice:
+      self._site.let_time_pass(DAY)
+    wait_until_none(self._site.tasks, seconds)

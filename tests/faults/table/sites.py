@@ -1,0 +1,154 @@
+"""The site of a cell: a hub of one or three voters with certificates, and one edge."""
+
+import concurrent.futures
+import contextlib
+import enum
+from pathlib import Path
+from typing import List, NamedTuple, Optional, Tuple
+
+from machine import Clock, Machine, cluster, harness, wait_until_none
+from cluster import kv
+from ports import RULES
+from relay import Relay
+
+DOWNLOAD, UPLOAD = b"price/", b"sale/"
+HOUR, DAY = 3600, 24 * 3600
+SECONDS_MAX = 2 * cluster.SECONDS_MAX
+_CERTIFICATE_SECONDS = 1000 * DAY
+_PREFIXES = (f"--download={DOWNLOAD.decode()}", f"--upload={UPLOAD.decode()}")
+
+
+class Struck(enum.Enum):
+  """Whom an accident strikes. The edge uses a struck node of the hub at first."""
+  LONE = "a lone node, which is the hub"
+  VOTER = "a voter that does not lead"
+  LEADER = "the leader"
+  EDGE = "the edge"
+  ALL = "all three voters"
+
+
+class Needs(NamedTuple):
+  """What an accident needs of the site."""
+  flags: tuple = ()  # Of all daemons.
+  disk_bytes: Optional[int] = None  # Of the struck machines.
+  has_real_disks: bool = False  # They are read past the page cache, but take longer.
+  has_links: bool = False  # The voters reach each other through relays.
+
+
+class Site(contextlib.ExitStack):
+  """Leaving it ends all that it has started."""
+
+  def __init__(self, folder: Path, kind: Struck, needs: Needs):
+    super().__init__()
+    self.folder, self.kind, self._needs = folder, kind, needs
+    self.clock = Clock(str(folder / "true.clock"))
+    self.voters: List[Machine] = []
+    self.machines: List[Machine] = []
+    self._links = {}  # By the names of who calls, and of who is called.
+
+  def start(self):
+    names = ["n1"] if self.kind == Struck.LONE else ["n1", "n2", "n3"]
+    self._make_certificates(names)
+    self._start_hub(names)
+    leader = self._find_leader()
+    self.entry = leader if self.kind != Struck.VOTER else next(
+        voter for voter in self.voters if voter is not leader)
+    self._start_edge()
+    self.struck = {Struck.EDGE: [self.edge], Struck.ALL: self.voters}.get(self.kind, [self.entry])
+    self.sound_voters = [voter for voter in self.voters if voter not in self.struck]
+    if self._needs.disk_bytes:
+      for machine in self.struck:
+        machine.disk.resize(self._needs.disk_bytes)
+
+  def named(self, name: str) -> Machine:
+    return next(machine for machine in self.machines if machine.name == name)
+
+  def links_of(self, machine: Machine) -> List[Relay]:
+    return [link for ends, link in self._links.items() if machine.name in ends]
+
+  def tasks(self) -> List[Tuple[Machine, str]]:
+    """Returns what is to do by the status of each machine. One may take seconds to answer."""
+    awake = [machine for machine in self.machines if not machine.is_frozen]
+    with concurrent.futures.ThreadPoolExecutor(len(self.machines)) as pool:
+      findings = pool.map(Machine.findings, awake)
+    return [(machine, task) for machine, (tasks, _) in zip(awake, findings) for task in tasks]
+
+  def let_time_pass(self, seconds: int):
+    """Moves all clocks on, so that nothing has to wait for them or to race them."""
+    for clock in (self.clock, *(machine.clock for machine in self.machines)):
+      clock.set(clock.offset_seconds + seconds)
+
+  def offline(self, *arguments: str) -> harness.Result:
+    """Runs a command of slipctl that needs no node."""
+    done = harness.slipctl(*arguments, **self.clock.variables)
+    assert done.code == 0, f"slipctl {' '.join(arguments)}: {done.error}"
+    return done
+
+  def renew_certificate(self, machine: Machine, seconds: int = _CERTIFICATE_SECONDS):
+    """The machine reads its directory again by itself."""
+    self._cert("renew", self._tls(machine.name), f"--valid-for={seconds}s")
+    machine.has_short_certificate = seconds < _CERTIFICATE_SECONDS
+
+  def wait_for_votes(self):
+    for voter in self.voters:
+      wait_until_none(lambda: {cluster.outcome_of(voter.multi_get, [b"none"], level=kv.LEVEL_ALL)}
+                      - {"OK"}, SECONDS_MAX)
+    if len(self.voters) > 1:
+      wait_until_none(lambda: [voter for voter in self.voters
+                               if not voter.knows_all_voters_ready()], SECONDS_MAX)
+
+  def _tls(self, name: str) -> str:
+    return str(self.folder / f"{name}.tls")
+
+  def _cert(self, *arguments: str):
+    self.offline("cert", *arguments, f"--ca-dir={self.folder / 'ca'}")
+
+  def _make_certificates(self, names: List[str]):
+    # They are old and last long, so that a wrong clock is not also an accident of certificates.
+    self.clock.set(-30 * DAY)
+    self._cert("init")
+    for kind, name, *flags in (("client", "admin", "--role=admin"), ("client", "shop", *_PREFIXES),
+                               *(("node", name, "--host=127.0.0.1") for name in names)):
+      self._cert(kind, name, *flags, f"--valid-for={_CERTIFICATE_SECONDS}s",
+                 f"--out={self._tls(name)}")
+    self.clock.set(0)
+
+  def _add(self, name: str, client_directory: Optional[str], *flags: str, **options) -> Machine:
+    machine = Machine(self.folder, name, client_directory, self.clock, self._needs.has_real_disks,
+                      (*flags, *self._needs.flags), **options)
+    self.callback(machine.disk.close)
+    self.callback(machine.discard)
+    self.machines.append(machine)
+    return machine.start()
+
+  def _link(self, source: str, target: str, endpoint: str) -> str:
+    link = self._links[source, target] = Relay(endpoint)
+    self.callback(link.close)
+    return link.endpoint
+
+  def _start_hub(self, names: List[str]):
+    endpoints = {name: f"127.0.0.1:{port}"
+                 for name, port in zip(names, harness.free_ports(len(names)))}
+    for name in names:
+      peers = [self._link(name, other, endpoint) if self._needs.has_links else endpoint
+               for other, endpoint in endpoints.items() if other != name]
+      self.voters.append(self._add(
+          name, self._tls("admin"), f"--tls-dir={self._tls(name)}",
+          "--redis-listen=127.0.0.1:0", RULES, listen=endpoints[name], peers=",".join(peers)))
+    self.wait_for_votes()
+
+  def _find_leader(self) -> Machine:
+    first = self.voters[0]
+    cluster.wait_for_outcome("OK", first.delete, b"none", level=kv.LEVEL_SERIAL)
+    return self.named(harness.wait_until(lambda: first.report().epoch.leader, SECONDS_MAX,
+                                         "a voter leads")) if len(self.voters) > 1 else first
+
+  def _start_edge(self):
+    self.entry.type("mirror", "add", *_PREFIXES)
+    # Until the edge has chosen one of its addresses, all lead to the same node.
+    hub = ",".join(self._link("shop", voter.name, self.entry.endpoint) for voter in self.voters)
+    self.edge = self._add("shop", None, f"--hub={hub}", f"--hub-tls-dir={self._tls('shop')}",
+                          *_PREFIXES, listen=f"127.0.0.1:{harness.free_ports(1)[0]}")
+    self.edge.type("wait", "--mirrored")
+    for voter in self.voters:
+      self._links["shop", voter.name].target = voter.endpoint
