@@ -43,13 +43,11 @@ def _cause(site: Site, of_a_node: str, of_the_edge: str = "") -> str:
 
 
 def _wrong_clock(site: Site, error_seconds: int, direction: str) -> Iterator[Strike]:
-  for machine in site.struck:
-    machine.set_clock_error(error_seconds)
+  site.set_clock_error(site.struck, error_seconds)
   if not site.sound_voters:
     # No member has a better clock to compare with. A time server sets them right.
     yield Strike(cause=None)
-    for machine in site.struck:
-      machine.set_clock_error(0)
+    site.set_clock_error(site.struck, 0)
     return
   if site.kind != Struck.EDGE:
     # No node can know of it before its next heartbeat.
@@ -59,6 +57,21 @@ def _wrong_clock(site: Site, error_seconds: int, direction: str) -> Iterator[Str
 
 def clock_ahead(site: Site, _: Workload) -> Iterator[Strike]:
   return _wrong_clock(site, 365 * DAY if site.kind == Struck.LONE else 2 * HOUR, "ahead")
+
+
+@needs(has_links=True)
+def clock_ahead_unnoticed(site: Site, workload: Workload) -> Iterator[Strike]:
+  """The node takes a write before it hears of a better clock, and so dates that in the future."""
+  machine, = site.struck
+  key = DATA + b"from the future"
+  for link in site.links_of(machine):
+    link.is_open.clear()
+  site.set_clock_error([machine], 2 * HOUR)
+  workload.clients[machine].put(key, level=kv.LEVEL_ONE)
+  workload.promises[key].is_hit = True
+  for link in site.links_of(machine):
+    link.is_open.set()
+  return clock_ahead(site, workload)
 
 
 def clock_behind(site: Site, _: Workload) -> Iterator[Strike]:
@@ -224,15 +237,16 @@ def thin_link(site: Site, workload: Workload) -> Iterator[Strike]:
 
 def thin_uplink(site: Site, workload: Workload) -> Iterator[Strike]:
   """A value takes longer over the edge's link than the edge waits for a message."""
-  bytes_per_second, transfer_seconds = 20_000, 15
+  bytes_per_second, transfer_seconds = 20_000, 24
 
-  def the_value_arrives(seconds: float):
+  def the_value_crosses_once(seconds: float):
     wait_until_none(lambda: workload.broken_copies([site.edge], (DOWNLOAD,)),
                     transfer_seconds + seconds)
+    assert "mirror_held_up" not in site.edge.log(), "the edge has begun again"
 
   with _thin_links(site, bytes_per_second):
     workload.clients[site.entry].put(DOWNLOAD + b"large", size=bytes_per_second * transfer_seconds)
-    yield Strike(cause=None, during=[the_value_arrives])
+    yield Strike(cause=None, during=[the_value_crosses_once])
 
 
 def expired_certificate(site: Site, workload: Workload) -> Iterator[Strike]:

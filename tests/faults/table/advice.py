@@ -23,7 +23,7 @@ class Operator:
     self.has_seen_a_notice = False  # One that asks for nothing, and ends after a day.
 
   def follow_advice(self, seconds: float):
-    """Returns when no machine has anything to do. It does one thing, and then asks again."""
+    """Returns when no machine has anything to do. It asks again after each kind of deed."""
     wait_until_none(self._act, seconds)
 
   def end_accident(self):
@@ -32,19 +32,23 @@ class Operator:
       for deed in (self.set_clocks, self.give_room, self.renew_certificate, self.start):
         deed(machine)
 
-  def _act(self) -> Optional[str]:
+  def _act(self) -> str:
     all_tasks = self._site.tasks()
     tasks = [(machine, task) for machine, task in all_tasks if _NOTICE not in task]
     self.has_seen_a_notice |= tasks != all_tasks
     for pattern, deed in ADVICE:
+      meant = {}
       for speaker, task in tasks:
         if match := re.search(pattern, task):
           words = match.groupdict()
           name = words.pop("name", None) or "this node"
-          machine = speaker if name == "this node" else self._site.named(name)
-          if deed(self, machine, **words):
-            self.deeds.append(f"{deed.__name__} at {machine}")
-            return f"{speaker} has said: {task}"
+          meant[speaker if name == "this node" else self._site.named(name), *words.values()] = words
+      deed_count = len(self.deeds)
+      for (machine, *_), words in meant.items():
+        if deed(self, machine, **words):
+          self.deeds.append(f"{deed.__name__} at {machine}")
+      if len(self.deeds) > deed_count:
+        break
     return " | ".join(f"{machine} says: {task}" for machine, task in tasks)
 
   def _type(self, machine: Machine, *arguments: str):
@@ -57,8 +61,8 @@ class Operator:
 
   def set_clocks(self, _: Machine) -> bool:
     wrong = [machine for machine in self._site.machines if machine.clock_error_seconds]
-    for machine in wrong:
-      machine.set_clock_error(0)
+    if wrong:
+      self._site.set_clock_error(wrong, 0)
     return bool(wrong)
 
   def give_room(self, machine: Machine) -> bool:

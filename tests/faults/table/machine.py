@@ -178,8 +178,12 @@ class Machine(cluster.SecureNode):
   def clock_error_seconds(self) -> int:
     return self.clock.offset_seconds - self._true_clock.offset_seconds
 
-  def set_clock_error(self, seconds: int):
-    self.clock.set(self._true_clock.offset_seconds + seconds)
+  def has_missed_a_jump(self) -> bool:
+    """Abseil reads the wall clock only every two seconds, and counts cycles in between."""
+    try:
+      return abs(self.report().clock_ms / 1000 - self.clock.now()) > cluster.SECONDS_MAX
+    except grpc.RpcError:  # Its certificate has ended, or it will read the clock at its start.
+      return False
 
   def boot(self, *flags: str):
     """Starts the daemon, with `flags` for this once. It may refuse to, and leave last words."""

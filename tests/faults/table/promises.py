@@ -30,7 +30,7 @@ class Promise:
   # It lives until the first time at least, and until the second at most.
   lives_until: float = math.inf
   is_gone_at: float = math.inf
-  is_hit: bool = False  # The accident has damaged its record.
+  is_hit: bool = False  # The accident has picked it out, as by damaging its record.
 
   @property
   def expires(self) -> bool:

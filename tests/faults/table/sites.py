@@ -77,6 +77,12 @@ class Site(contextlib.ExitStack):
     """Moves all clocks on, so that nothing has to wait for them or to race them."""
     for clock in (self.clock, *(machine.clock for machine in self.machines)):
       clock.set(clock.offset_seconds + seconds)
+    self._wait_for_clocks()
+
+  def set_clock_error(self, machines: List[Machine], seconds: int):
+    for machine in machines:
+      machine.clock.set(self.clock.offset_seconds + seconds)
+    self._wait_for_clocks()
 
   def offline(self, *arguments: str) -> harness.Result:
     """Runs a command of slipctl that needs no node."""
@@ -96,6 +102,10 @@ class Site(contextlib.ExitStack):
     if len(self.voters) > 1:
       wait_until_none(lambda: [voter for voter in self.voters
                                if not voter.knows_all_voters_ready()], SECONDS_MAX)
+
+  def _wait_for_clocks(self):
+    wait_until_none(lambda: [machine for machine in self.machines if machine.has_missed_a_jump()],
+                    SECONDS_MAX)
 
   def _tls(self, name: str) -> str:
     return str(self.folder / f"{name}.tls")

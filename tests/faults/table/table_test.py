@@ -12,10 +12,11 @@ from typing import Dict, List, NamedTuple
 
 from machine import harness
 import network
-from accidents import (Accident, clock_ahead, clock_behind, death_beside_a_busy_node,
-                       disk_filled_by_another, disk_full_of_expiring_keys, expired_certificate,
-                       flipped_bit, flipped_bit_at_start, frozen_process, new_disk, old_copy,
-                       restored_snapshot, thin_link, thin_uplink, unreadable_sector)
+from accidents import (Accident, clock_ahead, clock_ahead_unnoticed, clock_behind,
+                       death_beside_a_busy_node, disk_filled_by_another, disk_full_of_expiring_keys,
+                       expired_certificate, flipped_bit, flipped_bit_at_start, frozen_process,
+                       new_disk, old_copy, restored_snapshot, thin_link, thin_uplink,
+                       unreadable_sector)
 from judge import Judge
 from promises import NO_LOSS, Loss, Phase
 from sites import SECONDS_MAX, UPLOAD, Needs, Site, Struck
@@ -43,6 +44,7 @@ DATED_EARLY = Loss("the keys whose time to live was counted from the wrong clock
 HIDDEN = Loss("nothing, but keys that have expired by its clock are absent there until it is set",
               lambda key: key.expires, is_lasting=False)
 DAMAGED = Loss("the key whose only copy is damaged", lambda key: key.is_hit)
+SET_ASIDE = Loss("the write from the future, which the node sets aside", lambda key: key.is_hit)
 SINCE_THE_COPY = Loss("the writes since the copy was made", lambda key: key.phase == Phase.BEFORE,
                       instead=lambda key: key.earlier_values)
 UNDONE = Loss("no key, but the resume undoes deletes and overwrites that were made at the edge",
@@ -64,6 +66,7 @@ TABLE = [
         "advice_works": "The edge goes on skipping downloads that had expired by its wrong clock.",
         "copies_are_whole": "The edge deletes at the hub what has expired by its wrong clock."}),
     Cell(clock_ahead, ALL, may_lose=EXPIRED),
+    Cell(clock_ahead_unnoticed, VOTER, may_lose=SET_ASIDE),
 
     Cell(clock_behind, LONE, may_lose=DATED_EARLY, release_only=True, fails={
         "advice_works": "For five minutes the edge is held up by a key that has expired since."}),
@@ -114,7 +117,7 @@ TABLE = [
     Cell(thin_link, VOTER),
     Cell(thin_link, LEADER, release_only=True),
     Cell(thin_uplink, EDGE, release_only=True, fails={
-        "the_value_arrives": "The edge takes a message that is long under way for silence."}),
+        "the_value_crosses_once": "The edge takes a message that is long under way for silence."}),
 
     Cell(expired_certificate, LONE, release_only=True),
     Cell(expired_certificate, VOTER, fails=KEEPS_REDIS_CLIENTS),
