@@ -21,6 +21,7 @@ class Relay:
     # While it is clear nothing arrives, and nobody gets an error.
     self.is_open = threading.Event()
     self.is_open.set()
+    self.carried_bytes = 0  # In both directions; about, as threads may miss each other's sums.
     self._listener = socket.create_server(("127.0.0.1", 0))
     self._sockets = [self._listener]
     self.endpoint = f"127.0.0.1:{self._listener.getsockname()[1]}"
@@ -62,6 +63,7 @@ class Relay:
         data = source.recv(int(min(1 << 16, self.bytes_per_second / 10)))
       except OSError:  # To the other end, a reset is an end like any other.
         data = b""
+      self.carried_bytes += len(data)
       time.sleep(len(data) / self.bytes_per_second)  # This is the width of the link.
       under_way.put((time.monotonic() + self.round_trip_seconds / 2, data))
     delivery.join()

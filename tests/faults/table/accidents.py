@@ -238,14 +238,20 @@ def thin_link(site: Site, workload: Workload) -> Iterator[Strike]:
 def thin_uplink(site: Site, workload: Workload) -> Iterator[Strike]:
   """A value takes longer over the edge's link than the edge waits for a message."""
   bytes_per_second, transfer_seconds = 20_000, 24
+  value_bytes = bytes_per_second * transfer_seconds
+
+  def carried_bytes() -> int:
+    return sum(link.carried_bytes for link in site.links_of(site.edge))
 
   def the_value_crosses_once(seconds: float):
     wait_until_none(lambda: workload.broken_copies([site.edge], (DOWNLOAD,)),
                     transfer_seconds + seconds)
-    assert "mirror_held_up" not in site.edge.log(), "the edge has begun again"
+    used_bytes = carried_bytes() - earlier_bytes
+    assert used_bytes < 1.3 * value_bytes, f"{value_bytes} bytes have cost {used_bytes}"
 
+  earlier_bytes = carried_bytes()
   with _thin_links(site, bytes_per_second):
-    workload.clients[site.entry].put(DOWNLOAD + b"large", size=bytes_per_second * transfer_seconds)
+    workload.clients[site.entry].put(DOWNLOAD + b"large", size=value_bytes)
     yield Strike(cause=None, during=[the_value_crosses_once])
 
 

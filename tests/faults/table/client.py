@@ -39,6 +39,7 @@ class Client:
   def __init__(self, machine: Machine, promises: Promises):
     self.machine = machine
     self.patience_seconds = SECONDS_MAX
+    self.later_patience_seconds = SECONDS_MAX  # What that becomes when a call has timed out.
     self._promises = promises
     self._connections = {}
     self._pid = None  # Of the daemon that the connections lead to.
@@ -140,6 +141,8 @@ class Client:
     try:
       yield
     except grpc.RpcError as error:
+      if error.code() == grpc.StatusCode.DEADLINE_EXCEEDED:
+        self.patience_seconds = self.later_patience_seconds
       reason = reason_of(error)
       raise Refusal(f"{self.machine} says {reason}: {error.details()}", reason) from None
 

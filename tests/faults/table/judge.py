@@ -17,13 +17,12 @@ from workload import DATA, HELD_LOCK, PRECIOUS, Workload
 _GRACE_COUNT = 6
 # The wait for what is known to fail, and for all that follows a failure.
 _SHORT_SECONDS = 10
-# How long a client waits at a struck machine, and at a frozen one.
-_STRUCK_SECONDS, _FROZEN_SECONDS = 5, 0.2
+# How long a client waits at a struck machine, and at one that is frozen or has let it wait.
+_STRUCK_SECONDS, _SILENT_SECONDS = 5, 0.2
 # What a disk may hold beside the promised values: open and prepared segments, and the tables.
 _SPARE_BYTES = 4 * SEGMENT_BYTES
 # A node counts the keys that wait for collection only roughly.
 _GONE_KEYS_MAX = 100
-
 
 # It gets the seconds that it may wait, and fails by an assertion. The table knows it by its name.
 Check = Callable[[float], None]
@@ -104,11 +103,12 @@ class Judge:
   @contextlib.contextmanager
   def _impatience(self, machine: Machine) -> Iterator[None]:
     client = self._workload.clients[machine]
-    client.patience_seconds = _FROZEN_SECONDS if machine.is_frozen else _STRUCK_SECONDS
+    client.patience_seconds = _SILENT_SECONDS if machine.is_frozen else _STRUCK_SECONDS
+    client.later_patience_seconds = _SILENT_SECONDS
     try:
       yield
     finally:
-      client.patience_seconds = SECONDS_MAX
+      client.patience_seconds = client.later_patience_seconds = SECONDS_MAX
 
   def _read_by_all_protocols(self, machine: Machine):
     """Notes the wrong answers. Only a read of the stock is sure to be right at the level one."""
