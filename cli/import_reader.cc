@@ -33,19 +33,21 @@ absl::StatusOr<bool> ImportReader::Next(absl::Time now, v1::PipelineRequest& gro
 }
 
 absl::StatusOr<bool> ImportReader::Fetch(absl::Time now) {
-  while (!is_pending_) {
-    const absl::StatusOr<bool> more = pairs_.Next(pending_);
+  do {
+    const absl::StatusOr<bool> more =
+        is_pending_ ? absl::StatusOr<bool>(true) : pairs_.Next(pending_);
     if (absl::IsInvalidArgument(more.status()) && leave_out_ != nullptr) {
       leave_out_(more.status());
       continue;
     }
     if (!more.ok() || !*more) return more;
+    // Also of a pair that has waited since the last group was full.
     const bool has_expired =
         pending_.expires_at_ms != 0 &&
         pending_.expires_at_ms <= static_cast<uint64_t>(absl::ToUnixMillis(now));
     is_pending_ = !has_expired;
     expired_count_ += has_expired ? 1 : 0;
-  }
+  } while (!is_pending_);
   return true;
 }
 

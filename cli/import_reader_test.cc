@@ -40,10 +40,10 @@ class TextImport {
   }
 
   // Makes the next group, and its lines.
-  absl::StatusOr<bool> Next() {
+  absl::StatusOr<bool> Next(absl::Time now = kNow) {
     group.Clear();
     lines.clear();
-    return reader_->Next(kNow, group, lines);
+    return reader_->Next(now, group, lines);
   }
   const ImportReader& reader() const { return *reader_; }
 
@@ -68,6 +68,18 @@ TEST(ImportReaderTest, MakesPutsAndKnowsTheirLines) {
   EXPECT_THAT(import.lines, ElementsAre(1, 3));
   EXPECT_EQ(import.reader().next_place(), 4u);
   EXPECT_THAT(import.Next(), IsOkAndHolds(false));
+}
+
+TEST(ImportReaderTest, LeavesOutAPairThatExpiresWhileItWaitsForTheNextGroup) {
+  const std::string value(kGroupBytesMax / 2 + 1, 'v');
+  const std::string line = R"({"key":"k","value":")" + value +
+                           R"(","expires_at_ms":11000})"
+                           "\n";
+  TextImport import(line + line + R"({"key":"last","value":"1"})");
+  ASSERT_THAT(import.Next(), IsOkAndHolds(true));
+  EXPECT_THAT(import.lines, ElementsAre(1));
+  ASSERT_THAT(import.Next(kNow + absl::Seconds(2)), IsOkAndHolds(true));
+  EXPECT_THAT(import.lines, ElementsAre(3));
 }
 
 TEST(ImportReaderTest, MakesDeletes) {
