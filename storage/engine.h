@@ -197,15 +197,16 @@ class Engine {
   // for writers, nor they for it. Errors as Flush, or if the manifest cannot be read.
   virtual absl::StatusOr<SnapshotSource> PinSnapshot() = 0;
 
-  // Lets compaction drop, for good, values that expire at `until` or before. Such a key keeps its
-  // entry and its leaf in the tree, which need only the value's digest, and stays hidden from reads
-  // whatever the clock says. What was once allowed stays so until the engine is closed. Nothing at
-  // first: how far to trust a clock with that is for the caller to decide.
+  // Lets compaction drop, for good, values that expire at `until` or before; at first none, and the
+  // last call counts. Such a key keeps its entry and its leaf in the tree, and stays hidden.
   virtual void AllowDroppingExpired(absl::Time until) = 0;
+  // One bounded step of putting the keys into quarantine whose value was dropped, and expires after
+  // `now`; the others leave it again. Returns whether there is more to do. Errors as VisitEntries.
+  virtual absl::StatusOr<bool> FindLostValues(absl::Time /*now*/) { return false; }
 
-  // Forgets, for good, the keys that `floor` makes collectable: docs/internals/collection.md. Each
-  // half only rises. Apply takes no record at or below it but for a key in quarantine. Flushes with
-  // kSync. INVALID_ARGUMENT beyond kClockCeiling; others as Flush, or of the file system.
+  // Forgets, for good, the keys that `floor` makes collectable, by Floor::Add. Apply takes no
+  // record at or below it but for a key in quarantine. Flushes with kSync. INVALID_ARGUMENT beyond
+  // kClockCeiling, or if it is not valid; others as Flush, or of the file system.
   virtual absl::Status RaiseFloor(const Floor& floor) = 0;
   virtual Floor floor() const = 0;
 
@@ -214,7 +215,6 @@ class Engine {
   virtual absl::StatusOr<bool> CountExpired(absl::Time now) = 0;
   // What the last count has found. EngineStats::live_key_count has them too.
   virtual uint64_t expired_count() const = 0;
-
   // Whether Maintain leaves compaction alone, unless the disk is full. Not at first.
   virtual void PauseCompaction(bool paused) = 0;
 

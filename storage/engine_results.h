@@ -23,6 +23,7 @@ struct WriteResult {
   Lsn lsn = 0;
   // Records appended; Apply skips those that are not newer than what is stored.
   size_t applied_count = 0;
+  uint64_t bytes = 0;  // Of the records that Write or Transact has appended.
 };
 
 // The outcome of a Get.

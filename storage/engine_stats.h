@@ -10,6 +10,13 @@
 
 namespace slipstream::storage {
 
+// Of the values that were dropped before they had expired: Engine::FindLostValues.
+struct LostValueStats {
+  uint64_t count = 0;           // In quarantine. Some may have been healed since.
+  uint64_t last_expiry_ms = 0;  // Of those.
+  uint64_t total_count = 0;     // Taken into quarantine since Open.
+};
+
 // Figures for status; a snapshot that is exact when no call is under way.
 struct EngineStats {
   // Of the keys in memory. If that is all of them, as it is without a memory limit but for the time
@@ -78,6 +85,7 @@ struct EngineStats {
   // False only if a higher floor would surely collect nothing more: all tombstones and entries that
   // expire, in memory or in runs, are collectable already. Maintain makes it false where it can be.
   bool may_have_mortals = true;
+  LostValueStats lost_values;
 };
 
 }  // namespace slipstream::storage

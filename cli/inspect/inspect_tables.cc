@@ -315,6 +315,10 @@ absl::StatusOr<InspectReport> InspectFloor(const InspectSource& source) {
   report.header = {{"format_version", uint64_t{file.format_version}},
                    {"hlc", InspectId(file.hlc)},
                    {"expiry_horizon_ms", file.expiry_horizon_ms}};
+  if (file.format_version > storage::kFirstFloorFormatVersion) {
+    report.header.push_back({"earlier_hlc", InspectId(file.earlier_hlc)});
+    report.header.push_back({"earlier_horizon_ms", file.earlier_horizon_ms});
+  }
   return report;
 }
 

@@ -37,9 +37,21 @@ void Collector::NoteWritten(const Entry& entry) {
 }
 
 void Collector::Raise(const Floor& floor) {
-  // Who reads one half before and the other after has a floor between the two, which is as right.
-  hlc_ = floor.hlc;
+  // In this order, whoever reads meanwhile has a floor between the two, which is as right.
+  earlier_hlc_ = std::max(earlier_hlc_.load(), floor.earlier_hlc);
+  earlier_horizon_ms_ = std::max(earlier_horizon_ms_.load(), floor.earlier_horizon_ms);
   horizon_ms_ = floor.expiry_horizon_ms;
+  hlc_ = floor.hlc;
+}
+
+Floor Collector::floor() const {
+  Floor floor{.hlc = hlc_.load(), .expiry_horizon_ms = horizon_ms_.load()};
+  if (const uint64_t earlier_ms = earlier_horizon_ms_.load();
+      earlier_ms > floor.expiry_horizon_ms) {
+    floor.earlier_horizon_ms = earlier_ms;
+    floor.earlier_hlc = earlier_hlc_.load();
+  }
+  return floor;
 }
 
 bool Collector::WantsSweep() {
@@ -110,7 +122,7 @@ void Collector::Announce(const LocatedEntry& located) {
 }
 
 bool Collector::WantsCheckpoint(uint64_t hot_count) const {
-  return waiting_count_ != 0 && waiting_count_ * kCheckpointDivisor >= hot_count;
+  return waiting_count_ != 0 && (is_disk_full_ || waiting_count_ * kCheckpointDivisor >= hot_count);
 }
 
 void Collector::OnCheckpoint() {
@@ -120,7 +132,7 @@ void Collector::OnCheckpoint() {
 
 bool Collector::WantsMerge(uint64_t run_bytes, const Slack& slack) const {
   const uint64_t bytes = sweeping_floor_.has_value() ? swept_bytes_ : unmerged_bytes_;
-  return bytes > slack.bytes() / 2 && bytes * kMergeDivisor >= run_bytes;
+  return bytes > slack.bytes() / 2 && (is_disk_full_ || bytes * kMergeDivisor >= run_bytes);
 }
 
 void Collector::OnMerged() {

@@ -37,7 +37,7 @@ class Collector {
   explicit Collector(const Parts& parts) : parts_(parts) {}
 
   // The next four are thread-safe.
-  Floor floor() const { return {.hlc = hlc_.load(), .expiry_horizon_ms = horizon_ms_.load()}; }
+  Floor floor() const;
   bool Collects(const Entry& entry) const {
     return IsMortal(entry) && IsCollectable(entry, floor());
   }
@@ -74,6 +74,9 @@ class Collector {
   // Both wants go by the last whole sweep, and outlast the start of the next: while the floor keeps
   // rising, one sweep follows the other.
 
+  // From now on both are wanted for any gain, or no longer.
+  void set_is_disk_full(bool is_full) { is_disk_full_ = is_full; }
+
   // Whether many of the `hot_count` entries in memory wait for a checkpoint before they can leave.
   bool WantsCheckpoint(uint64_t hot_count) const;
   void OnCheckpoint();
@@ -92,6 +95,9 @@ class Collector {
   const Parts parts_;
   std::atomic<base::Hlc> hlc_ = 0;
   std::atomic<uint64_t> horizon_ms_ = 0;
+  // These two never fall. They stay when `horizon_ms_` has passed them.
+  std::atomic<base::Hlc> earlier_hlc_ = 0;
+  std::atomic<uint64_t> earlier_horizon_ms_ = 0;
   // Whether some entry may be a tombstone, or expire, that no sweep has found collectable.
   std::atomic<bool> has_mortals_ = true;
   bool had_mortals_ = false;  // When the sweep under way began.
@@ -99,6 +105,7 @@ class Collector {
   std::atomic<uint64_t> example_ = 0;
   std::atomic<bool> is_in_doubt_ = true;
 
+  bool is_disk_full_ = false;
   absl::optional<Floor> sweeping_floor_;  // Of the sweep under way.
   Floor swept_floor_;
   std::vector<LocatedEntry> seen_;

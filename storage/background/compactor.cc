@@ -16,10 +16,8 @@ namespace {
 
 // Bytes that a step reads for each that it may copy: most of what it reads is dead.
 constexpr uint64_t kScannedPerCopied = 4;
-// On a full disk a segment is compacted at this part of the dead share already.
-constexpr double kUrgentPart = 0.25;
-// There expired bytes count only if there are more than this share of them: how many they are is an
-// estimate, and the copies have to fit into the reserve.
+// On a full disk expired bytes count only if there are more than this share of them: how many they
+// are is an estimate, and the copies have to fit into the reserve.
 constexpr double kSurelyExpiredShare = 0.5;
 // At rest it goes on to this part of it.
 constexpr double kRestPart = 0.5;
@@ -73,14 +71,15 @@ struct Compactor::Usage {
 };
 
 Compactor::Compactor(FileSystem* fs, absl::string_view directory, const CompactorOptions& options,
-                     Log* log, SegmentTable* table, ColdSearch* search, Records* records,
-                     std::vector<SegmentGap> gaps)
+                     Log* log, SegmentTable* table, ColdSearch* search, Evacuator* evacuator,
+                     Records* records, std::vector<SegmentGap> gaps)
     : fs_(fs),
       directory_(directory),
       options_(options),
       log_(log),
       table_(table),
       search_(search),
+      evacuator_(evacuator),
       records_(records),
       last_inherited_number_(log->append_position().segment_number),
       gaps_(std::move(gaps)) {}
@@ -129,7 +128,7 @@ absl::StatusOr<bool> Compactor::Step(Effort effort) {
   }
   if (CannotBeCompacted(copied.status()) || unreadable) {
     // Damage of what nobody can ask for any more is no reason to keep it.
-    if (MayBeNeeded(victim_->segment(), victim_age_)) {
+    if (!is_emptied_ && MayBeNeeded(victim_->segment(), victim_age_)) {
       GiveUp();
       return true;
     }
@@ -150,6 +149,7 @@ absl::optional<SealedSegment> Compactor::Pick(Effort effort) const {
   const bool is_full = effort == Effort::kForDeletes || log_->is_out_of_space();
   const LogRoom room = log_->room();
   const std::vector<SealedSegment> all = log_->SealedSegments();
+  if (IsOldestInTheWay(all, effort)) return all[0];
   uint64_t remnant_bytes = 0;  // The oldest one's too.
   for (const SealedSegment& segment : all) {
     const Age age = AgeOf(segment, all);
@@ -174,16 +174,33 @@ absl::optional<SealedSegment> Compactor::Pick(Effort effort) const {
   // Remnants leave only from the oldest segment. To get there may free nothing for a while.
   const bool has_many_remnants =
       remnant_bytes != 0 && total.ShareOf(remnant_bytes) > kRemnantShareMax;
-  if (has_many_remnants && worst_share != 1 && !is_full && !IsUntouchable(all[0], Age::kOldest)) {
-    return all[0];
+  if (has_many_remnants && worst_share != 1 && !IsUntouchable(all[0], Age::kOldest)) {
+    if (!is_full) return all[0];
+    const uint64_t room_bytes = room.rest_bytes + room.prepared_bytes;
+    if (!worst.has_value() && FitsAndIsUnlinked(all[0], UsageOf(all[0], Age::kOldest), room_bytes))
+      return all[0];
   }
-  if (!worst.has_value() || worst_share == 1) return worst;
-  if (effort == Effort::kForDeletes) return worst;
-  if (is_full) return worst_share > kUrgentPart * options_.dead_share ? worst : absl::nullopt;
+  if (!worst.has_value() || worst_share == 1 || is_full) return worst;
   // Waiting until the sum is due lets the worst get worse, and copying it cheaper.
   const double allowed = options_.dead_share * (effort == Effort::kAtRest ? kRestPart : 1);
   const bool is_due = total.reclaimable_share() > allowed;
   return is_due && worst_share > allowed ? worst : absl::nullopt;
+}
+
+// Whether the oldest segment is next for the sake of a damaged one, which can only leave as the
+// oldest: what cannot be read of it may hide a record of an older one.
+bool Compactor::IsOldestInTheWay(const std::vector<SealedSegment>& all, Effort effort) const {
+  const auto is_emptied = [this](const SealedSegment& each) {
+    mutex_.AssertHeld();
+    return HasFailed(each) && evacuator_->IsEmptied(each.link.number);
+  };
+  if (all.empty() || IsUntouchable(all[0], Age::kOldest)) return false;
+  return is_emptied(all[0]) || (effort == Effort::kAtRest && !log_->is_out_of_space() &&
+                                std::any_of(all.begin(), all.end(), is_emptied));
+}
+
+bool Compactor::HasFailed(const SealedSegment& segment) const {
+  return segment.damaged || failed_.contains(segment.link.number);
 }
 
 // Returns whether `segment` may hold a record that must not be lost unread.
@@ -208,8 +225,9 @@ bool Compactor::MayGoUnread(const SealedSegment& segment, Age age) const {
 
 // Returns whether nothing can be done about what is dead in `segment`, or will not be.
 bool Compactor::IsUntouchable(const SealedSegment& segment, Age age) const {
-  const bool has_failed = failed_.count(segment.link.number) != 0 && MayBeNeeded(segment, age);
-  return segment.damaged || has_failed || records_->IsPinned(segment.link.number);
+  if (records_->IsPinned(segment.link.number)) return true;
+  if (!HasFailed(segment) || (!segment.damaged && !MayBeNeeded(segment, age))) return false;
+  return age != Age::kOldest || !evacuator_->IsEmptied(segment.link.number);
 }
 
 // Returns what the copies of a segment's current records take, about: each frame of them ends with
@@ -228,8 +246,13 @@ bool Compactor::IsSureToFree(const SealedSegment& segment, Age age, const Usage&
   // Any dead record may turn out to leave a remnant.
   if (records_->HasFloor() && age != Age::kOldest && segment.record_bytes > room_bytes)
     return false;
-  const uint64_t copy_bytes = CopyBytes(usage);
-  if (copy_bytes > room_bytes || copy_bytes + kPageBytes > usage.bytes) return false;
+  return CopyBytes(usage) + kPageBytes <= usage.bytes &&
+         FitsAndIsUnlinked(segment, usage, room_bytes);
+}
+
+bool Compactor::FitsAndIsUnlinked(const SealedSegment& segment, const Usage& usage,
+                                  uint64_t room_bytes) const {
+  if (CopyBytes(usage) > room_bytes) return false;
   // What a snapshot has linked keeps its space.
   const std::shared_ptr<const File> file = log_->FindFile(segment.link.number);
   const absl::StatusOr<uint64_t> link_count =
@@ -265,6 +288,7 @@ void Compactor::Take(const SealedSegment& segment) {
   const std::shared_ptr<const File> file = log_->FindFile(segment.link.number);
   victim_.emplace(file, segment);
   victim_age_ = AgeOf(segment, log_->SealedSegments());
+  is_emptied_ = victim_age_ == Age::kOldest && evacuator_->IsEmptied(segment.link.number);
   seen_bytes_ = 0;
   stage_ = Stage::kCopy;
   noted_end_ = std::numeric_limits<uint64_t>::max();
@@ -318,7 +342,13 @@ absl::StatusOr<bool> Compactor::CopySome() {
   const uint64_t scanned_max = reader.scanned_bytes() + kScannedPerCopied * options_.step_bytes;
   uint64_t copied_bytes = 0;
   while (copied_bytes < options_.step_bytes) {
-    SLIP_ASSIGN_OR_RETURN(const LocatedRecord* const located, reader.Current());
+    const absl::StatusOr<const LocatedRecord*> current = reader.Current();
+    if (is_emptied_ && IsSpoiled(current.status())) {
+      reader.PassOver();
+      if (reader.scanned_bytes() > scanned_max) return false;
+      continue;
+    }
+    SLIP_ASSIGN_OR_RETURN(const LocatedRecord* const located, current);
     if (located == nullptr) return true;
     if (reader.scanned_bytes() > scanned_max) return false;
     if (located->location.offset >= noted_end_) {
@@ -353,18 +383,20 @@ absl::Status Compactor::Drop() {
   SLIP_RETURN_IF_ERROR(log_->Flush(Log::Mode::kSync).status());
   // What a blind write to a cold key killed may not be counted as dead yet. But who has seen all
   // records, has seen the current ones.
-  if (LiveBytes(segment) != 0 && seen_bytes_ != segment.record_bytes) {
+  if (!is_emptied_ && LiveBytes(segment) != 0 && seen_bytes_ != segment.record_bytes) {
     GiveUp();
     return absl::OkStatus();
   }
   manifest.gaps = gaps_;
   SLIP_RETURN_IF_ERROR(manifest.Drop(segment.link, segment.previous));
+  SLIP_RETURN_IF_ERROR(records_->PrepareDrop(segment));
   SLIP_RETURN_IF_ERROR(Decide(manifest));
   gaps_ = std::move(manifest.gaps);
   Release();
   if (failed_.erase(segment.link.number) != 0) --failed_segment_count_;
   const absl::Status dropped = log_->DropSegment(segment.link.number);
   table_->Forget(segment.link.number);
+  evacuator_->Forget(segment.link.number);
   ++compacted_segment_count_;
   return dropped;
 }
@@ -391,8 +423,9 @@ absl::Status Compactor::MakeSpare() {
   return status;
 }
 
-// Leaves the segment as it is; what was copied of it stays in use.
+// Leaves the segment to the evacuator; what was copied of it stays in use.
 void Compactor::GiveUp() {
+  evacuator_->Want(victim_->segment().link.number);
   if (failed_.insert(victim_->segment().link.number).second) ++failed_segment_count_;
   Release();
 }

@@ -21,6 +21,7 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/types/optional.h"
 #include "storage/background/cold_search.h"
+#include "storage/background/evacuator.h"
 #include "storage/background/segment_table.h"
 #include "storage/format/manifest.h"
 #include "storage/format/record.h"
@@ -81,6 +82,8 @@ class Compactor {
     virtual absl::Status OnRunFailed(const absl::Status& cause) = 0;
     // The frame at `place` fails its checks; whose records stand there is not known.
     virtual void OnDamage(const Location& place, absl::string_view cause) = 0;
+    // The manifest is about to name a segment as dropped. Errors as the file system.
+    virtual absl::Status PrepareDrop(const SealedSegment& segment) = 0;
     // Returns a manifest without gaps that says what was given so far.
     virtual Manifest GivenSoFar() = 0;
 
@@ -90,7 +93,7 @@ class Compactor {
 
   // All must outlive this, and the table be up to date. `gaps` are those of the manifest on disk.
   Compactor(FileSystem* fs, absl::string_view directory, const CompactorOptions& options, Log* log,
-            SegmentTable* table, ColdSearch* search, Records* records,
+            SegmentTable* table, ColdSearch* search, Evacuator* evacuator, Records* records,
             std::vector<SegmentGap> gaps);
   Compactor(const Compactor&) = delete;
   Compactor& operator=(const Compactor&) = delete;
@@ -113,12 +116,19 @@ class Compactor {
   std::vector<SegmentGap> gaps() const ABSL_LOCKS_EXCLUDED(mutex_);
 
   CompactionStats stats() const;
+  // As CompactionStats::compacted_segment_count, at no cost.
+  uint64_t dropped_count() const { return compacted_segment_count_.load(); }
 
  private:
   struct Usage;
 
   Usage UsageOf(const SealedSegment& segment, Age age) const;
   absl::optional<SealedSegment> Pick(Effort effort) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  bool IsOldestInTheWay(const std::vector<SealedSegment>& all, Effort effort) const
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  bool HasFailed(const SealedSegment& segment) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  bool FitsAndIsUnlinked(const SealedSegment& segment, const Usage& usage,
+                         uint64_t room_bytes) const;
   bool MayBeNeeded(const SealedSegment& segment, Age age) const;
   bool MayGoUnread(const SealedSegment& segment, Age age) const;
   bool IsUntouchable(const SealedSegment& segment, Age age) const
@@ -146,6 +156,7 @@ class Compactor {
   Log* const log_;
   SegmentTable* const table_;
   ColdSearch* const search_;
+  Evacuator* const evacuator_;  // Takes the segments whose frames cannot be read.
   Records* const records_;
   const uint64_t last_inherited_number_;  // Later segments were begun in this life.
 
@@ -155,6 +166,7 @@ class Compactor {
   bool has_spare_ ABSL_GUARDED_BY(mutex_) = false;
   absl::optional<SegmentReader> victim_ ABSL_GUARDED_BY(mutex_);  // Being copied, or copied.
   Age victim_age_ ABSL_GUARDED_BY(mutex_) = Age::kYounger;
+  bool is_emptied_ ABSL_GUARDED_BY(mutex_) = false;  // Then what fails its checks is passed over.
   // Goes before it, in bounds, to note what the runs are to be searched for.
   absl::optional<SegmentReader> scout_ ABSL_GUARDED_BY(mutex_);
   enum class Stage { kNote, kSearch, kCopy } stage_ ABSL_GUARDED_BY(mutex_) = Stage::kCopy;

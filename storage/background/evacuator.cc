@@ -1,33 +1,79 @@
 #include "storage/background/evacuator.h"
 
 #include <algorithm>
+#include <iterator>
+#include <utility>
 
 #include "base/status_macros.h"
 #include "storage/frame_size.h"
 
 namespace slipstream::storage {
+namespace {
 
-absl::StatusOr<bool> Evacuator::Step(uint64_t step_bytes, Visitor visit_from, Move move) {
+// What the device did not give is tried again after so many steps with nothing else to do.
+constexpr uint64_t kLooksPerEvacuationTry = 1024;
+
+}  // namespace
+
+absl::StatusOr<bool> Evacuator::Step(uint64_t step_bytes, Records& records) {
   if (!found_.empty()) {
     for (uint64_t bytes = 0; !found_.empty() && bytes < step_bytes; found_.pop_back()) {
-      SLIP_RETURN_IF_ERROR(move(found_.back()));
-      bytes += std::max<uint64_t>(found_.back().entry.record_bytes, kPageBytes);
+      const LocatedEntry& located = found_.back();
+      SLIP_ASSIGN_OR_RETURN(const absl::optional<LocatedEntry> stays, records.MoveAway(located));
+      if (stays.has_value()) staying_[located.location.segment_number].push_back(*stays);
+      bytes += std::max<uint64_t>(located.entry.record_bytes, kPageBytes);
     }
     return true;
   }
-  if (!next_key_id_.has_value()) {
-    segment_numbers_ = damage_->TakeSegments();
-    if (segment_numbers_.empty()) return false;
-    next_key_id_ = base::KeyId{};
-  }
-  const auto look = [this](const LocatedEntry& located) {
-    if (!located.damaged && segment_numbers_.contains(located.location.segment_number)) {
-      found_.push_back(located);
-    }
+  if (next_key_id_.has_value()) {
+    const auto look = [this](const LocatedEntry& located) {
+      if (walked_.contains(located.location.segment_number)) found_.push_back(located);
+      return true;
+    };
+    SLIP_ASSIGN_OR_RETURN(next_key_id_, records.VisitFrom(*next_key_id_, look));
     return true;
-  };
-  SLIP_ASSIGN_OR_RETURN(next_key_id_, visit_from(*next_key_id_, look));
+  }
+  const bool has_ended = !walked_.empty();
+  for (const uint64_t number : std::exchange(walked_, {})) staying_.try_emplace(number);
+  for (const uint64_t number : damage_->TakeSegments()) {
+    if (!staying_.contains(number)) wanted_.insert(number);
+  }
+  if (wanted_.empty()) return has_ended ? true : LookAtStaying(records);
+  // Else records could arrive there behind the walk.
+  SLIP_RETURN_IF_ERROR(records.Seal(*wanted_.rbegin()));
+  walked_ = std::exchange(wanted_, {});
+  next_key_id_ = base::KeyId{};
   return true;
+}
+
+// One entry that stays keeps its segment, so the others need no look meanwhile.
+absl::StatusOr<bool> Evacuator::LookAtStaying(Records& records) {
+  const bool tries_again = ++look_count_ % kLooksPerEvacuationTry == 0;
+  for (auto& [number, entries] : staying_) {
+    if (tries_again) {
+      const auto is_sound = [](const LocatedEntry& each) { return !each.damaged; };
+      std::copy_if(entries.begin(), entries.end(), std::back_inserter(found_), is_sound);
+      std::erase_if(entries, is_sound);
+    }
+    if (entries.empty()) continue;
+    const LocatedEntry& known = entries.back();
+    SLIP_ASSIGN_OR_RETURN(const absl::optional<LocatedEntry> now,
+                          records.FindEntry(known.entry.key_id));
+    if (now.has_value() && now->location == known.location && now->damaged == known.damaged)
+      continue;
+    found_.push_back(known);
+    entries.pop_back();
+  }
+  return !found_.empty();
+}
+
+bool Evacuator::IsEmptied(uint64_t segment_number) const {
+  const auto staying = staying_.find(segment_number);
+  const auto is_there = [segment_number](const LocatedEntry& located) {
+    return located.location.segment_number == segment_number;
+  };
+  return staying != staying_.end() && staying->second.empty() &&
+         !walked_.contains(segment_number) && std::none_of(found_.begin(), found_.end(), is_there);
 }
 
 }  // namespace slipstream::storage

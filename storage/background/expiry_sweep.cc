@@ -1,5 +1,6 @@
 #include "storage/background/expiry_sweep.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <limits>
 #include <utility>
@@ -33,15 +34,9 @@ void Lower(std::atomic<uint64_t>& least, uint64_t value) {
 
 }  // namespace
 
-void ExpirySweep::AllowDropping(uint64_t until_ms) {
-  uint64_t known = until_ms_.load(std::memory_order_relaxed);
-  while (until_ms > known &&
-         !until_ms_.compare_exchange_weak(known, until_ms, std::memory_order_relaxed)) {
-  }
-}
-
 bool ExpirySweep::may_drop(const Entry& entry) const {
-  return CanExpire(entry) && entry.expires_at_ms <= until_ms_.load(std::memory_order_relaxed);
+  return CanExpire(entry) && (entry.expires_at_ms <= until_ms_.load(std::memory_order_relaxed) ||
+                              (collector_ != nullptr && collector_->Collects(entry)));
 }
 
 void ExpirySweep::NoteWritten(uint64_t expires_at_ms) { Lower(next_expiry_ms_, expires_at_ms); }
@@ -58,6 +53,8 @@ bool ExpirySweep::IsDue() {
     return false;
   }
   const uint64_t until_ms = until_ms_.load(std::memory_order_relaxed);
+  // It has counted values that may no longer be dropped.
+  if (until_ms < swept_until_ms_ && !expired_bytes_.empty()) return true;
   return until_ms != swept_until_ms_ && until_ms >= next_expiry_ms_.load(std::memory_order_relaxed);
 }
 
@@ -71,6 +68,13 @@ void ExpirySweep::Begin() {
   if (collector_ != nullptr) collector_->BeginSweep();
 }
 
+uint64_t ExpirySweep::WalkedUntilMs() const {
+  if (collector_ == nullptr) return swept_until_ms_;
+  // An entry that the walk passes over may have been replaced, so it is no example.
+  if (!collector_->has_example()) return kNeverDue;
+  return std::max(swept_until_ms_, collector_->floor().greatest_horizon_ms());
+}
+
 absl::StatusOr<bool> ExpirySweep::Step(MortalWalk walk) {
   if (!is_under_way_) {
     if (!IsDue()) return false;
@@ -79,11 +83,7 @@ absl::StatusOr<bool> ExpirySweep::Step(MortalWalk walk) {
   ++step_count_;
   const auto visit = [this](const LocatedEntry& located) { Look(located); };
   for (size_t cost = 0; cost < kSweptEntriesPerStep;) {
-    // No floor's horizon is later than what may be dropped. An entry that the walk passes over may
-    // have been replaced, so it is no example for the collector.
-    const bool needs_all = collector_ != nullptr && !collector_->has_example();
-    SLIP_ASSIGN_OR_RETURN(const MortalLook look,
-                          walk(next_key_id_, needs_all ? kNeverDue : swept_until_ms_, visit));
+    SLIP_ASSIGN_OR_RETURN(const MortalLook look, walk(next_key_id_, WalkedUntilMs(), visit));
     cost += look.cost;
     Lower(next_expiry_ms_, look.passed_due_ms);
     if (collector_ != nullptr) collector_->TakeSeen();
@@ -104,7 +104,10 @@ void ExpirySweep::Look(const LocatedEntry& located) {
   if (collector_ != nullptr) collector_->Look(located);
   const Entry& entry = located.entry;
   // Even if it has no value to drop: it stands for the later ones, which the walk passes over.
-  if (entry.expires_at_ms > swept_until_ms_) return Lower(next_expiry_ms_, entry.expires_at_ms);
+  if (entry.expires_at_ms > swept_until_ms_) {
+    Lower(next_expiry_ms_, entry.expires_at_ms);
+    if (collector_ == nullptr || !collector_->Collects(entry)) return;
+  }
   if (located.damaged || !CanExpire(entry)) return;
   // How much of it is the key only the record says.
   found_bytes_[located.location.segment_number] += entry.record_bytes - kRecordHeaderBytes;

@@ -30,10 +30,11 @@ class ExpirySweep {
   ExpirySweep(const ExpirySweep&) = delete;
   ExpirySweep& operator=(const ExpirySweep&) = delete;
 
-  // Lets values be dropped that expire at `until_ms`, in Unix milliseconds, or before. What was
-  // allowed stays allowed.
-  void AllowDropping(uint64_t until_ms);
-  // Whether the value of `entry` may be dropped. Never an empty one: nothing would be gained.
+  // Lets values be dropped that expire at `until_ms`, in Unix milliseconds, or before, and no
+  // others.
+  void AllowDropping(uint64_t until_ms) { until_ms_.store(until_ms, std::memory_order_relaxed); }
+  // Whether the value of `entry` may be dropped, which that of a collectable one always may. Never
+  // an empty one: nothing would be gained.
   bool may_drop(const Entry& entry) const;
 
   // Notes that the log has got a value that expires at `expires_at_ms`, not 0.
@@ -52,6 +53,7 @@ class ExpirySweep {
  private:
   bool IsDue();
   void Begin();
+  uint64_t WalkedUntilMs() const;
   void Look(const LocatedEntry& located);
 
   Collector* const collector_;

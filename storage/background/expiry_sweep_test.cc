@@ -102,7 +102,7 @@ TEST_F(ExpirySweepTest, SweepsOnlyIfSomethingNewMayBeFound) {
   sweep_.NoteWritten(60);
   EXPECT_EQ(Sweep(), 0u) << "one sweep for each time that is allowed";
   sweep_.AllowDropping(98);
-  EXPECT_EQ(Sweep(), 0u) << "what was allowed stays so";
+  EXPECT_EQ(Sweep(), 4u) << "what it has counted may no longer be dropped";
   sweep_.AllowDropping(100);
   EXPECT_EQ(Sweep(), 4u);
   EXPECT_EQ(sweep_.expired_bytes(1), 3 * kValueBytes);

@@ -6,9 +6,12 @@
 
 namespace slipstream::storage {
 
-void FoundDamage::Know(const Location& place) {
+void FoundDamage::Know(const DamagedRange& range) {
   absl::MutexLock lock(&mutex_);
-  Learn(place);
+  Learn({.segment_number = static_cast<uint32_t>(range.segment_number),
+         .offset = static_cast<uint32_t>(range.first_offset)});
+  // A segment that is missing has no offsets.
+  if (range.end_offset != 0) segment_numbers_.insert(range.segment_number);
 }
 
 void FoundDamage::Note(const Location& place, absl::string_view cause, const base::KeyId* key_id) {

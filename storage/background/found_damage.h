@@ -13,6 +13,7 @@
 #include "absl/synchronization/mutex.h"
 #include "base/key_id.h"
 #include "storage/location.h"
+#include "storage/recovery_report.h"
 #include "storage/scrub_progress.h"
 
 namespace slipstream::storage {
@@ -25,8 +26,8 @@ class FoundDamage {
   // Segments with news; beyond, what is found is left to the search for damage.
   static constexpr size_t kFindingsMax = 256;
 
-  // Makes `place` known: Open has told of it.
-  void Know(const Location& place) ABSL_LOCKS_EXCLUDED(mutex_);
+  // Makes the place of `range` known, as Open has told of it. Its segment is to be evacuated.
+  void Know(const DamagedRange& range) ABSL_LOCKS_EXCLUDED(mutex_);
 
   // Notes that what stands at `place` fails its checks, in the words of `cause`, unless that is
   // known. `key_id`: the key that was quarantined for it; null if nobody looked whose it is.

@@ -18,7 +18,7 @@ TEST(FoundDamageTest, TellsEachPlaceOnce) {
   FoundDamage found;
   const base::KeyId first = base::KeyIdOf("first");
   const base::KeyId second = base::KeyIdOf("second");
-  found.Know({.segment_number = 1, .offset = 4096});
+  found.Know({.segment_number = 1, .first_offset = 4096});
   for (int turn = 0; turn < 2; ++turn) {
     found.Note({.segment_number = 1, .offset = 4096}, "told by Open", &first);
     found.Note({.segment_number = 2, .offset = 4160}, "why", &first);

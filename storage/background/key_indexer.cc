@@ -70,6 +70,17 @@ void KeyIndexer::Distrust(uint64_t build_number) {
   if (index_ != nullptr && index_->build_number() == build_number) is_distrusted_ = true;
 }
 
+void KeyIndexer::RenewIfMostlyGone(uint64_t entry_count, uint64_t log_state) {
+  if (index_ == nullptr || is_given_up_ || index_->is_building() || log_state == renewed_log_state_)
+    return;
+  uint64_t key_count = 0;
+  for (const std::shared_ptr<const KeyRun>& run : runs()) key_count += run->key_count();
+  if (key_count <= 2 * entry_count || fs_->FreeBytes(directory_) / 2 >= file_bytes()) return;
+  renewed_log_state_ = log_state;
+  ++renewal_count_;
+  is_distrusted_ = true;
+}
+
 // Takes note of the segments that hold what the index is to be built of.
 absl::Status KeyIndexer::TakeSegments() {
   SLIP_ASSIGN_OR_RETURN(const LogCut cut, log_->Cut());
@@ -133,7 +144,7 @@ absl::Status KeyIndexer::StartAnew() {
   built_share_ = 0;
   is_distrusted_ = false;
   // A device that gives no index back would have the log read for ever.
-  is_given_up_ = index_->build_number() > kBuildsMax;
+  is_given_up_ = index_->build_number() > kBuildsMax + renewal_count_;
   has_segments_ = false;
   segments_.clear();
   reader_.reset();

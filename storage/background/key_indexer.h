@@ -77,6 +77,10 @@ class KeyIndexer {
   uint64_t build_number() const { return index_ == nullptr ? 0 : index_->build_number(); }
   // The index of that build was found damaged: if it is still in use, it is to be built anew.
   void Distrust(uint64_t build_number);
+  // Has it built anew if its files have over twice as many keys as the `entry_count` of the store,
+  // and no room to be merged. Unlike a merge, that frees space before it takes any. `log_state`
+  // must change with what the log holds, as the same log would give the same index.
+  void RenewIfMostlyGone(uint64_t entry_count, uint64_t log_state);
 
   // Whether writers have to take steps before they go on.
   bool is_full() const { return index_ != nullptr && index_->is_full(); }
@@ -117,6 +121,8 @@ class KeyIndexer {
   std::unique_ptr<KeyIndex> index_;  // Constant once the log was read; null: there is none.
   bool cannot_unload_ = false;       // In this start.
   std::atomic<bool> is_distrusted_{false};
+  uint64_t renewal_count_ = 0;
+  uint64_t renewed_log_state_ = 0;
   std::atomic<bool> is_given_up_{false};  // For this life: there is no index.
   std::atomic<double> built_share_{0};
 

@@ -1,5 +1,6 @@
 #include "storage/engine.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/escaping.h"
@@ -151,7 +152,10 @@ absl::StatusOr<CurrentRecord> EngineImpl::ReadCurrent(const base::KeyId& key_id,
     SLIP_ASSIGN_OR_RETURN(const absl::optional<LocatedEntry> located, FindEntry(key_id));
     if (!located.has_value()) return current;
     if (located->damaged) {
-      return RecordDamaged(located->location, "the record was found damaged by an earlier read");
+      return RecordDamaged(located->location,
+                           located->entry.value_dropped
+                               ? "the value was dropped before its time, while a clock was ahead"
+                               : "the record was found damaged by an earlier read");
     }
     current.entry = located->entry;
     current.location = located->location;
@@ -165,8 +169,10 @@ absl::StatusOr<CurrentRecord> EngineImpl::ReadCurrent(const base::KeyId& key_id,
       missing = located->location;
       continue;
     }
-    // A file that ends too early is damage like any other; a device that fails is not.
-    if (!status.ok() && !absl::IsOutOfRange(status) && !absl::IsNotFound(status)) return status;
+    // A lost sector, or a file that ends too early, is damage; a device that fails is not.
+    const bool is_damage =
+        absl::IsDataLoss(status) || absl::IsOutOfRange(status) || absl::IsNotFound(status);
+    if (!status.ok() && !is_damage) return status;
     if (status.ok()) {
       current.bytes = *std::move(bytes);
       status = DecodeCurrent(located->entry, current.bytes->view(), check, current);
@@ -258,12 +264,13 @@ EngineStats EngineImpl::stats() const {
       .swept_floor = collector_.swept_floor(),
       .remnant_bytes = compaction.remnant_bytes,
       .may_have_mortals = collector_.may_have_mortals(),
+      .lost_values = lost_values_.stats(),
   };
 }
 
 void EngineImpl::AllowDroppingExpired(absl::Time until) {
-  const int64_t until_ms = absl::ToUnixMillis(until);
-  if (until_ms > 0) expiry_sweep_.AllowDropping(static_cast<uint64_t>(until_ms));
+  expiry_sweep_.AllowDropping(
+      static_cast<uint64_t>(std::max<int64_t>(absl::ToUnixMillis(until), 0)));
 }
 
 }  // namespace slipstream::storage

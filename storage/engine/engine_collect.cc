@@ -2,6 +2,7 @@
 // that was collected. The rules and their reasons: docs/internals/collection.md.
 
 #include <algorithm>
+#include <functional>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
@@ -23,9 +24,10 @@ constexpr size_t kSurveyedEntriesPerStep = 32 << 10;
 absl::optional<PendingRecord> RemnantOf(const RecordView& record, const Floor& floor) {
   const RecordHeader& header = record.header;
   const bool deletes = header.type == RecordType::kDelete;
-  if (floor.hlc == 0 || (!deletes && !IsBehindHorizon(header.expires_at_ms, floor))) {
+  // A streamed record may have any version.
+  const base::Hlc hlc = IsStreamed(header) ? 0 : header.hlc;
+  if (floor.hlc == 0 || (!deletes && !floor.Forgets(hlc, header.expires_at_ms)))
     return absl::nullopt;
-  }
   PendingRecord remnant{.header = header, .key = record.key};
   if (IsStreamed(header)) {
     // Only its Commit knows its version. If its key was collected, that is not above the floor.
@@ -61,26 +63,43 @@ absl::Status EngineImpl::RaiseFloor(const Floor& wanted) {
     return absl::InvalidArgumentError(
         absl::StrFormat("a floor at 0x%016x, beyond 0x%016x", wanted.hlc, kClockCeiling));
   }
+  if (!wanted.is_valid()) return absl::InvalidArgumentError("a floor's earlier pair is none");
   absl::MutexLock lock(&maintain_mutex_);
-  const Floor old = collector_.floor();
-  const Floor floor{.hlc = std::max(old.hlc, wanted.hlc),
-                    .expiry_horizon_ms = std::max(old.expiry_horizon_ms, wanted.expiry_horizon_ms)};
-  if (floor == old) return absl::OkStatus();
+  Floor floor = collector_.floor();
+  floor.Add(wanted);
+  if (floor == collector_.floor()) return absl::OkStatus();
   // No write gets a version at or below it any more, and all that have one are durable: else a
   // crash could take back a delete that a reader was told of as final.
   clock_.Observe(floor.hlc);
   Snapshot();
   SLIP_RETURN_IF_ERROR(log_->Flush(Log::Mode::kSync).status());
   SLIP_RETURN_IF_ERROR(WriteFloor(fs_, directory_, floor));
-  UseFloor(floor);
+  collector_.Raise(floor);
   UpdateLateness();
   return absl::OkStatus();
 }
 
-void EngineImpl::UseFloor(const Floor& floor) {
-  clock_.Observe(floor.hlc);
-  collector_.Raise(floor);
-  expiry_sweep_.AllowDropping(floor.expiry_horizon_ms);
+absl::StatusOr<bool> EngineImpl::FindLostValues(absl::Time now) {
+  const auto toggle = [this](const LocatedEntry& located) -> absl::Status {
+    const base::KeyId& key_id = located.entry.key_id;
+    // Only memory keeps a quarantine.
+    SLIP_RETURN_IF_ERROR(FindEntry(key_id).status());
+    KeyDir::Exclusive locked(&keydir_, StripeOf(key_id.shard()));
+    KeyDirShard& table = locked.shard(key_id.shard()).table;
+    if (located.damaged ? table.MarkSound(key_id, located.location)
+                        : table.MarkDamaged(key_id, located.location)) {
+      Notify(key_id);
+    } else if (!located.damaged) {
+      lost_values_.NoteDropped(located.entry.expires_at_ms);  // The next walk looks again.
+    }
+    return absl::OkStatus();
+  };
+  const uint64_t now_ms =
+      now == absl::InfiniteFuture()
+          ? UINT64_MAX
+          : static_cast<uint64_t>(std::max<int64_t>(absl::ToUnixMillis(now), 0));
+  absl::MutexLock lock(&maintain_mutex_);
+  return lost_values_.Step(now_ms, std::bind_front(&EngineImpl::VisitMortals, this), toggle);
 }
 
 // A MortalWalk, under maintain_mutex_.
@@ -103,14 +122,17 @@ absl::StatusOr<absl::optional<base::KeyId>> EngineImpl::VisitCollectable(
        cost += look.cost) {
     absl::MutexLock lock(&maintain_mutex_);
     SLIP_ASSIGN_OR_RETURN(look,
-                          VisitMortals(*look.next, floor.expiry_horizon_ms, visit_collectable));
+                          VisitMortals(*look.next, floor.greatest_horizon_ms(), visit_collectable));
   }
   return look.next;
 }
 
 absl::Status EngineImpl::LoadFloor(Runs& runs) {
   const absl::StatusOr<Floor> floor = ReadFloor(fs_, directory_);
-  if (floor.ok()) UseFloor(*floor);
+  if (floor.ok()) {
+    clock_.Observe(floor->hlc);
+    collector_.Raise(*floor);
+  }
   if (!absl::IsDataLoss(floor.status())) return floor.status();
   if (options_.on_damage == OnDamage::kRefuse) {
     return base::WithReason(

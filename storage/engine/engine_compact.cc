@@ -69,7 +69,9 @@ absl::StatusOr<Held> EngineImpl::FindHolder(const base::KeyId& key_id, const Rec
     held.is_collected = true;
     return held;
   }
-  if (held.located->damaged || !HasVersionOf(held.located->entry, record)) {
+  // One that has lost its value is in quarantine with a sound record.
+  const bool is_damaged = held.located->damaged && !held.located->entry.value_dropped;
+  if (is_damaged || !HasVersionOf(held.located->entry, record)) {
     return base::WithReason(
         absl::DataLossError(absl::StrFormat("segment %d offset %d: a damaged record is current",
                                             location.segment_number, location.offset)),
@@ -133,7 +135,10 @@ absl::StatusOr<bool> EngineImpl::MoveIfNeeded(const RecordView& record, const Lo
       hot_.NoteChange(shard, bytes_before);
     }
     key_indexer_.Note(key_id.shard(), record.key, StateOf(held.located->entry), StateOf(moved));
-    if (drops_value) value_cache_.Forget(key_id);
+    if (drops_value) {
+      value_cache_.Forget(key_id);
+      lost_values_.NoteDropped(moved.expires_at_ms);
+    }
     AddDead(from, record.bytes(), shard);
     return true;
   }

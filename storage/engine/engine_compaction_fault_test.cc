@@ -18,6 +18,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "storage/engine.h"
+#include "storage/engine/snapshot_source.h"
 #include "storage/entry.h"
 #include "storage/format/frame.h"
 #include "storage/format/manifest.h"
@@ -274,7 +275,7 @@ TEST_F(DamagedSegmentTest, QuarantinedRecordKeepsItsSegment) {
   EXPECT_THAT(engine_->Get("key0", Noon()), StatusIs(absl::StatusCode::kDataLoss));
 }
 
-TEST_F(DamagedSegmentTest, AcceptedDamageIsTheSameAfterCompaction) {
+TEST_F(DamagedSegmentTest, AcceptedDamageLeavesWithItsSegment) {
   engine_.reset();
   fs_.FlipBit(SegmentPath(2), kPageBytes, 0);
   options_.on_damage = OnDamage::kServeRest;
@@ -282,11 +283,13 @@ TEST_F(DamagedSegmentTest, AcceptedDamageIsTheSameAfterCompaction) {
   EXPECT_TRUE(engine_->recovery_report().new_actor);
   Replace(0, 30);
   ASSERT_OK(Maintain());
-  EXPECT_TRUE(HasSegment(2));
+  EXPECT_FALSE(HasSegment(2));
   EXPECT_FALSE(HasSegment(1));
   EXPECT_FALSE(HasSegment(3));
+  EXPECT_EQ(engine_->PinSnapshot().value().lost_record_count, 0u);
   options_.on_damage = OnDamage::kRefuse;
   Open();
+  EXPECT_TRUE(engine_->recovery_report().damaged.empty());
   EXPECT_FALSE(engine_->recovery_report().new_actor);
   CheckValues();
 }

@@ -2,20 +2,16 @@
 #ifndef SLIPSTREAM_STORAGE_ENGINE_ENGINE_IMPL_H_
 #define SLIPSTREAM_STORAGE_ENGINE_ENGINE_IMPL_H_
 
-#include <atomic>
-#include <cstddef>
-
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
 #include "storage/background/checkpointer.h"
 #include "storage/background/compactor.h"
-#include "storage/background/evacuator.h"
 #include "storage/background/expired_count.h"
 #include "storage/background/expiry_sweep.h"
 #include "storage/background/key_indexer.h"
+#include "storage/background/lost_values.h"
 #include "storage/background/mortal_finder.h"
 #include "storage/background/scrubber.h"
-#include "storage/background/segment_table.h"
 #include "storage/background/stream_pins.h"
 #include "storage/engine.h"
 #include "storage/engine/engine_parts.h"
@@ -24,7 +20,6 @@
 #include "storage/engine/write_stream.h"
 #include "storage/format/identity.h"
 #include "storage/format/index_file.h"
-#include "storage/format/manifest.h"
 #include "storage/format/stream_commit.h"
 #include "storage/log/log.h"
 #include "storage/log/log_recovery.h"
@@ -33,7 +28,7 @@
 namespace slipstream::storage {
 
 // Thread-safe once started.
-class EngineImpl final : public Engine, private Compactor::Records, private Scrubber::Records {
+class EngineImpl final : public Engine, Compactor::Records, Evacuator::Records, Scrubber::Records {
  public:
   EngineImpl(FileSystem*, absl::string_view directory, const Options&, ChangeObserver*);
   absl::Status Start(base::Random* rng);  // The work of Engine::Open. The options are valid.
@@ -71,6 +66,7 @@ class EngineImpl final : public Engine, private Compactor::Records, private Scru
   std::vector<ScrubFinding> TakeFoundDamage() override { return found_damage_.Take(); }
   absl::StatusOr<SnapshotSource> PinSnapshot() override ABSL_LOCKS_EXCLUDED(maintain_mutex_);
   void AllowDroppingExpired(absl::Time until) override;
+  absl::StatusOr<bool> FindLostValues(absl::Time now) override;
   absl::Status RaiseFloor(const Floor& floor) override ABSL_LOCKS_EXCLUDED(maintain_mutex_);
   Floor floor() const override { return collector_.floor(); }
   absl::StatusOr<bool> CountExpired(absl::Time now) override ABSL_LOCKS_EXCLUDED(maintain_mutex_);
@@ -92,7 +88,7 @@ class EngineImpl final : public Engine, private Compactor::Records, private Scru
   const RecoveryReport& recovery_report() const override { return report_; }
 
  private:
-  // Opening; engine_open.cc.
+  // Opening; engine_open.cc and engine_damage.cc.
   absl::Status OpenDirectory();
   absl::Status Recover(base::Random* rng);
   void OpenLog(LogTail tail, base::Random rng) ABSL_LOCKS_EXCLUDED(maintain_mutex_);
@@ -108,6 +104,7 @@ class EngineImpl final : public Engine, private Compactor::Records, private Scru
   absl::StatusOr<WriteResult> WriteIf(const Guard& guard, absl::Span<const Mutation> mutations,
                                       Atomicity atomicity, absl::Time now);
   absl::StatusOr<AppendPurpose> MakeRoom(const RecordBatch& batch, uint64_t payload_bytes);
+  absl::StatusOr<bool> MayUseRoomOfDeletes(const RecordBatch& batch);
   absl::StatusOr<Lsn> AppendNew(RecordBatch&, AppendPurpose, absl::Time now, const HlcRange& within,
                                 KeyDir::Exclusive&);
   absl::StatusOr<WriteResult> TakeOver(absl::Span<const Record> records, Atomicity, Intake);
@@ -119,13 +116,12 @@ class EngineImpl final : public Engine, private Compactor::Records, private Scru
                      KeyDir::Exclusive& locked, WriteResult& result);
   bool Upsert(const LocatedEntry&, absl::string_view key, Precedence, KeyDir::Shard& shard);
   void Publish(const RecordBatch& batch, KeyDir::Exclusive& locked);
-  uint64_t NextTxId() { return counts_.last_tx_id.fetch_add(1, std::memory_order_relaxed) + 1; }
   // Preconditions; engine_transact.cc.
   absl::StatusOr<Guard> MakeGuard(absl::Span<const Precondition> preconditions) const;
   absl::Status CheckGuard(const Guard& guard, absl::Time now, KeyDir::Exclusive& locked) const;
   bool IsDurable(const Guard& guard, KeyDir::Exclusive& locked) const;
   // Memory and runs as one; engine_cold.cc.
-  absl::StatusOr<absl::optional<LocatedEntry>> FindEntry(const base::KeyId& key_id);
+  absl::StatusOr<absl::optional<LocatedEntry>> FindEntry(const base::KeyId& key_id) override;
   absl::Status InsertClean(const LocatedEntry& located, KeyDir::Shard& shard);
   absl::StatusOr<FoundEntries> FindEntries(absl::Span<const base::KeyId> key_ids);
   absl::StatusOr<FoundEntries> PeekEntries(absl::Span<const base::KeyId> key_ids);
@@ -147,6 +143,7 @@ class EngineImpl final : public Engine, private Compactor::Records, private Scru
   absl::StatusOr<bool> StepCheckpointer() ABSL_EXCLUSIVE_LOCKS_REQUIRED(maintain_mutex_);
   absl::StatusOr<bool> StepKeyIndexer() ABSL_EXCLUSIVE_LOCKS_REQUIRED(maintain_mutex_);
   absl::Status JudgeDerived(const absl::Status& status);
+  uint64_t HeadroomBytes() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(maintain_mutex_);
   void UpdateHotBudget() ABSL_EXCLUSIVE_LOCKS_REQUIRED(maintain_mutex_);
   uint64_t ReplayBytes() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(maintain_mutex_);
   uint64_t CheckpointDebtBytes() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(maintain_mutex_);
@@ -164,6 +161,7 @@ class EngineImpl final : public Engine, private Compactor::Records, private Scru
   uint64_t SlackBytes() override;
   bool IsPinned(uint64_t segment_number) override { return stream_pins_.Pins(segment_number); }
   void OnDamage(const Location& place, absl::string_view cause) override;
+  absl::Status PrepareDrop(const SealedSegment& segment) override;
   Manifest GivenSoFar() override;
   absl::StatusOr<Held> FindHolder(const base::KeyId&, const RecordView&, const Location&);
   void AddDead(const Location& location, uint64_t record_bytes, const KeyDir::Shard& shard);
@@ -173,13 +171,14 @@ class EngineImpl final : public Engine, private Compactor::Records, private Scru
   absl::Status SettleKey(absl::string_view key);  // engine_list.cc
   // Collection; engine_collect.cc.
   absl::Status LoadFloor(Runs& runs);
-  void UseFloor(const Floor& floor);
   absl::StatusOr<MortalLook> VisitMortals(const base::KeyId& first, uint64_t until_ms,
                                           absl::FunctionRef<void(const LocatedEntry&)> visit);
   absl::StatusOr<bool> MoveRemnant(const RecordView& record, const base::KeyId& key_id,
                                    Compactor::Age age, absl::optional<Known> known);
   // Scrubbing; engine_scrub.cc.
-  absl::StatusOr<bool> Evacuate() ABSL_EXCLUSIVE_LOCKS_REQUIRED(maintain_mutex_);
+  absl::StatusOr<bool> StepEvacuator() ABSL_EXCLUSIVE_LOCKS_REQUIRED(maintain_mutex_);
+  absl::StatusOr<absl::optional<LocatedEntry>> MoveAway(const LocatedEntry& located) override;
+  absl::Status Seal(uint64_t segment_number) override;
   bool Agrees(const RecordView& record, const Location& location) override;
   absl::StatusOr<absl::optional<base::KeyId>> VisitFrom(
       const base::KeyId& first, absl::FunctionRef<bool(const LocatedEntry&)> visit) override;
@@ -207,8 +206,7 @@ class EngineImpl final : public Engine, private Compactor::Records, private Scru
   const std::string directory_;
   const Options options_;
   ChangeObserver* const observer_;
-  // Constant once opened; released by Close.
-  std::unique_ptr<DirectoryLock> lock_;
+  std::unique_ptr<DirectoryLock> lock_;  // From Open to Close.
   Identity identity_;
   RecoveryReport report_;
   IoPath io_path_;                      // As found by Open; segments may know better.
@@ -229,7 +227,9 @@ class EngineImpl final : public Engine, private Compactor::Records, private Scru
   std::atomic<bool> compaction_is_paused_{false};
   HotMemory hot_;
   Collector collector_{{&keydir_, &hot_, &value_cache_, observer_}};
-  ExpirySweep expiry_sweep_{&collector_};  // The steps of both are under maintain_mutex_.
+  ExpirySweep expiry_sweep_{&collector_};  // The steps of these four are under maintain_mutex_.
+  LostValues lost_values_{&collector_};
+  Evacuator evacuator_{&found_damage_};
   MortalFinder mortal_finder_{&keydir_, &sorted_log_, &collector_};
   ExpiredCount expired_count_;
   WritersHelp help_;
@@ -239,7 +239,6 @@ class EngineImpl final : public Engine, private Compactor::Records, private Scru
   mutable absl::Mutex maintain_mutex_;
   std::unique_ptr<Checkpointer> checkpointer_ ABSL_GUARDED_BY(maintain_mutex_);
   bool compaction_is_late_ ABSL_GUARDED_BY(maintain_mutex_) = false;
-  Evacuator evacuator_ ABSL_GUARDED_BY(maintain_mutex_){&found_damage_};
   Sweeps sweeps_ ABSL_GUARDED_BY(maintain_mutex_);
   Rest rest_ ABSL_GUARDED_BY(maintain_mutex_);
   Slack slack_ ABSL_GUARDED_BY(maintain_mutex_);

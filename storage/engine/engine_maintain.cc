@@ -70,7 +70,9 @@ absl::StatusOr<bool> EngineImpl::MaintainSome() {
   if (!stepped.ok() ? !absl::IsResourceExhausted(stepped.status()) : *stepped) return stepped;
   // Nothing went on; if it was for lack of space, say so.
   if (log_->is_out_of_space()) prepared = log_->Maintain();
-  return prepared.ok() ? stepped : prepared;
+  SLIP_RETURN_IF_ERROR(prepared.status());
+  SLIP_RETURN_IF_ERROR(help_.put_limit.Check());
+  return stepped;
 }
 
 absl::StatusOr<bool> EngineImpl::CountExpired(absl::Time now) {
@@ -108,7 +110,7 @@ absl::StatusOr<bool> EngineImpl::TakeStep() {
   absl::StatusOr<bool> compacted = false;
   const bool may_compact = !compaction_is_paused_ || log_->is_out_of_space();
   if (checkpointer_->idle() && may_compact) {
-    SLIP_ASSIGN_OR_RETURN(const bool evacuates, Evacuate());
+    SLIP_ASSIGN_OR_RETURN(const bool evacuates, StepEvacuator());
     if (evacuates) return true;
     compacted = compactor_->Step(rest_.call_count >= kRestCalls ? Compactor::Effort::kAtRest
                                                                 : Compactor::Effort::kBusy);
@@ -140,8 +142,20 @@ void EngineImpl::NoteLoad() {
     slack_.OnWritten(appended - rest_.appended_bytes);
     rest_ = {.call_count = 0, .appended_bytes = appended};
   }
-  if (rest_.call_count >= kRestCalls || log_->is_out_of_space()) slack_.OnRest();
-  if (slack_.bytes() != 0) slack_.FitInto(fs_->FreeBytes(directory_));
+  const uint64_t headroom_bytes = options_.reserve_segments == 0 ? 0 : HeadroomBytes();
+  const uint64_t free_bytes =
+      headroom_bytes != 0 || slack_.bytes() != 0 ? fs_->FreeBytes(directory_) : 0;
+  const LogRoom room = log_->room();
+  log_->set_headroom_bytes(headroom_bytes);
+  help_.put_limit.Update({.free_bytes = free_bytes,
+                          .unused_bytes = room.rest_bytes + room.prepared_bytes,
+                          .segment_bytes = log_->NextSegmentBytes(),
+                          .headroom_bytes = headroom_bytes});
+  const bool is_full = log_->is_out_of_space() || help_.put_limit.is_reached();
+  collector_.set_is_disk_full(is_full);
+  if (rest_.call_count >= kRestCalls || is_full) slack_.OnRest();
+  slack_.FitInto(free_bytes);
+  if (counts_.logout_bytes != 0 && log_->HasPreparedEnough()) counts_.logout_bytes = 0;
 }
 
 void EngineImpl::UpdateLateness() {

@@ -10,6 +10,7 @@
 
 #include "base/status_macros.h"
 #include "storage/engine/engine_impl.h"
+#include "storage/format/run_format.h"
 #include "storage/memory/memory_budget.h"
 #include "storage/sorted_log/merge_policy.h"
 #include "storage/sorted_log/run_writer.h"
@@ -26,6 +27,16 @@ constexpr uint64_t kCloseDivisor = 16;
 // As Rest::call_count. A shorter pause of the writers may be a stall.
 constexpr size_t kRestCallsAfterGrowth = 8;
 
+// What an entry adds to a run with its filter, and to the file `index` with its part of the tree.
+constexpr uint64_t kDerivedBytesPerEntry = kRunEntryBytes + 8;
+// For the rest of those files, and for the small ones of the engine and of its owner.
+constexpr uint64_t kSmallFilesBytes = 256 << 10;
+
+// Returns how much a checkpoint or a merge of `entry_count` entries writes, about.
+uint64_t MergeBytes(uint64_t entry_count) {
+  return entry_count * kDerivedBytesPerEntry + kSmallFilesBytes;
+}
+
 }  // namespace
 
 // Takes one step of what concerns memory, if there is one to take; returns whether there is more to
@@ -40,8 +51,11 @@ absl::StatusOr<bool> EngineImpl::MaintainMemory() {
   for (const auto& run : sorted_log_.runs()) run_bytes.push_back(run->file_bytes());
   // A merge saves reads and memory, but keeps compaction off for all its time.
   const bool can_wait = compaction_is_late_ && run_bytes.size() < kRunsTooMany;
+  // On a full disk no further checkpoint may ever come.
   const bool may_merge =
-      !can_wait && checkpointer_->checkpoint_count() >= sweeps_.next_merge_checkpoint;
+      !can_wait &&
+      (checkpointer_->checkpoint_count() >= sweeps_.next_merge_checkpoint ||
+       fs_->FreeBytes(directory_) >= MergeBytes(sorted_log_.view().runs->entry_count()));
   const auto merge = [this](size_t run_count)
                          ABSL_EXCLUSIVE_LOCKS_REQUIRED(maintain_mutex_) -> absl::StatusOr<bool> {
     const SortedLog::View view = sorted_log_.view();
@@ -93,6 +107,18 @@ absl::Status EngineImpl::JudgeDerived(const absl::Status& status) {
   return StopOver(status);
 }
 
+// Returns how much must stay free beside the log. Collected records become dead only by a
+// checkpoint and a merge of all runs, which write before they free anything.
+uint64_t EngineImpl::HeadroomBytes() const {
+  if (!collector_.may_have_mortals()) return 0;
+  const uint64_t dirty_count = keydir_.stats().dirty_count;
+  const uint64_t entry_count = dirty_count + sorted_log_.view().runs->entry_count();
+  // The next segment, and what is left of the present one, will bring their share.
+  const uint64_t coming_count =
+      2 * entry_count / std::max<uint64_t>(log_->stats().segment_count, 2);
+  return MergeBytes(dirty_count + entry_count + 2 * coming_count) + key_indexer_.memory_bytes();
+}
+
 // Works out what the KeyDir may take of the one limit.
 void EngineImpl::UpdateHotBudget() {
   if (options_.memory_limit_bytes == 0) return;
@@ -118,6 +144,13 @@ absl::StatusOr<bool> EngineImpl::StepKeyIndexer() {
                                  absl::FunctionRef<bool(const LocatedEntry&)> visit) {
     return VisitFrom(first, visit);
   };
+  if (rest_.call_count != 0 && HasFloor() && checkpointer_->idle()) {
+    const KeyDirStats hot = keydir_.stats();
+    const uint64_t entry_count = hot.complete
+                                     ? hot.live_count + hot.tombstone_count + hot.damaged_count
+                                     : hot.dirty_count + sorted_log_.view().runs->entry_count();
+    key_indexer_.RenewIfMostlyGone(entry_count, compactor_->dropped_count());
+  }
   const absl::StatusOr<bool> more =
       key_indexer_.Step(kBytesPerStep, /*at_rest=*/rest_.call_count != 0,
                         {.settle = settle, .settle_entry = settle_entry, .visit_from = visit_from});

@@ -8,10 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "absl/strings/str_join.h"
 #include "base/check.h"
-#include "base/coding.h"
-#include "base/digest.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
 #include "storage/engine/engine_impl.h"
@@ -30,8 +27,6 @@ namespace {
 // Memory for what compaction looks for in the runs and finds, as a multiple of what a step copies.
 constexpr size_t kSearchBytesPerStepByte = 16;
 
-// Damaged ranges that a refusal spells out.
-constexpr size_t kRangesShownMax = 8;
 constexpr uint64_t kFirstSegmentBytes = 12 << 20;
 
 // What a directory holds.
@@ -91,42 +86,6 @@ absl::Status RemoveOtherRuns(FileSystem* fs, const std::string& directory,
 uint64_t FirstSegmentBytes(const Options& options) {
   const uint64_t batch_bytes = kPageBytes + FrameBytes(OneFrameBytesMax(options.limits));
   return std::min(options.segment_bytes, std::max(kFirstSegmentBytes, batch_bytes));
-}
-
-// Names damage by what it cost, which every Open finds alike; 0: it cost nothing.
-uint64_t DamageId(const std::vector<DamagedRange>& ranges) {
-  std::string losses;
-  for (const DamagedRange& range : ranges) {
-    if (range.lost_count() == 0) continue;
-    for (const uint64_t number : {range.first_lsn, range.last_lsn, range.salvaged_count}) {
-      losses.resize(losses.size() + sizeof(number));
-      base::StoreLittle(number, losses.data() + losses.size() - sizeof(number));
-    }
-  }
-  if (losses.empty()) return 0;
-  return std::max<uint64_t>(1, base::LoadLittle<uint64_t>(base::Sha256(losses).bytes.data()));
-}
-
-std::string Describe(const DamagedRange& range) {
-  const std::string records =
-      range.is_open_ended ? absl::StrFormat("the records from %d on", range.first_lsn)
-                          : absl::StrFormat("%d of the records %d to %d", range.lost_count(),
-                                            range.first_lsn, range.last_lsn);
-  // A segment that is missing has no offsets.
-  if (range.end_offset == 0) return absl::StrFormat("%s (%s)", records, range.cause);
-  return absl::StrFormat("%s (segment %d, offsets %d to %d; %s)", records, range.segment_number,
-                         range.first_offset, range.end_offset, range.cause);
-}
-
-std::string SayHowManyAreLost(const std::vector<DamagedRange>& damaged) {
-  uint64_t lost_count = 0;
-  bool is_least = false;
-  for (const DamagedRange& range : damaged) {
-    lost_count += range.lost_count();
-    is_least = is_least || range.is_open_ended;
-  }
-  return absl::StrFormat("%s%d %s lost", is_least ? "at least " : "", lost_count,
-                         lost_count == 1 ? "record is" : "records are");
 }
 
 Location EndOf(const LogTail& tail) {
@@ -190,10 +149,9 @@ void LoadDeadBytes(const Index& index, const LogTail& tail, SegmentTable& segmen
 // Returns whether the log has all that the files derived from it know of, up to `last_position`. If
 // it lost some, the runs and the tree would go on claiming it.
 bool CanTrust(const Location& last_position, const LogRecovery& recovery,
-              uint64_t accepted_damage) {
-  if (last_position > EndOf(recovery.tail)) return false;
-  const uint64_t damage_id = DamageId(recovery.report.damaged);
-  return damage_id == 0 || damage_id == accepted_damage;
+              const Identity& identity) {
+  return last_position <= EndOf(recovery.tail) &&
+         identity.Accepts(DamageId(recovery.report.damaged));
 }
 
 // Returns where the checkpoint ends, if there is one: no record before that is read.
@@ -297,8 +255,8 @@ absl::Status EngineImpl::Recover(base::Random* rng) {
   SLIP_ASSIGN_OR_RETURN(LogRecovery recovery, ReadLog(recovery_options));
   // Before the files are removed that bear witness to it.
   SLIP_RETURN_IF_ERROR(JudgeDamage(recovery.report.damaged));
-  if (loaded_.has_value() && !CanTrust(std::max(EndOf(loaded_), key_indexer_.position()), recovery,
-                                       identity_.accepted_damage)) {
+  if (loaded_.has_value() &&
+      !CanTrust(std::max(EndOf(loaded_), key_indexer_.position()), recovery, identity_)) {
     runs.clear();
     SLIP_RETURN_IF_ERROR(DiscardIndex());
     SLIP_RETURN_IF_ERROR(key_indexer_.Open(identity_.node_id, EndOf(loaded_)));
@@ -312,10 +270,7 @@ absl::Status EngineImpl::Recover(base::Random* rng) {
   recovery.report.identity_damaged = report_.identity_damaged;
   recovery.report.floor_damaged = report_.floor_damaged;
   report_ = std::move(recovery.report);
-  for (const DamagedRange& range : report_.damaged) {
-    found_damage_.Know({.segment_number = static_cast<uint32_t>(range.segment_number),
-                        .offset = static_cast<uint32_t>(range.first_offset)});
-  }
+  for (const DamagedRange& range : report_.damaged) found_damage_.Know(range);
   // A damaged identity does not know its node; the segments, if there are any, do.
   identity_.node_id = recovery.node_id != 0 ? recovery.node_id : NonZero(rng);
   const uint64_t damage_id = DamageId(report_.damaged);
@@ -366,8 +321,8 @@ void EngineImpl::OpenLog(LogTail tail, base::Random rng) {
       CompactorOptions{.dead_share = options_.compaction_dead_share,
                        .step_bytes = options_.compaction_step_bytes,
                        .frame_bytes_target = options_.frame_bytes_target},
-      log_.get(), &segment_table_, &cold_search_, static_cast<Compactor::Records*>(this),
-      std::move(manifest_.gaps));
+      log_.get(), &segment_table_, &cold_search_, &evacuator_,
+      static_cast<Compactor::Records*>(this), std::move(manifest_.gaps));
   scrubber_ = std::make_unique<Scrubber>(options_.scrub_step_bytes, log_.get(), &sorted_log_,
                                          &key_indexer_, static_cast<Scrubber::Records*>(this));
 }
@@ -490,32 +445,17 @@ absl::Status EngineImpl::Restore(const RecoveredRecord& recovered) {
     if (is_copy && shard.table.Move(key_id, first.location, copy)) {
       Revive(location, copy.record_bytes, shard);
       AddDead(first.location, first.entry.record_bytes, shard);
+      if (first.entry.value_dropped)
+        key_indexer_.Note(key_id.shard(), record.key, StateOf(first.entry), StateOf(located.entry));
     }
   }
   return absl::OkStatus();
 }
 
-// Refuses damage that cost records, unless it may be served around or was accepted before.
-absl::Status EngineImpl::JudgeDamage(const std::vector<DamagedRange>& damaged) const {
-  const uint64_t damage_id = DamageId(damaged);
-  if (damage_id == 0 || damage_id == identity_.accepted_damage) return absl::OkStatus();
-  if (options_.on_damage == OnDamage::kServeRest) return absl::OkStatus();
-  std::vector<std::string> shown;
-  for (const DamagedRange& range : damaged) {
-    if (range.lost_count() != 0 && shown.size() < kRangesShownMax) shown.push_back(Describe(range));
-  }
-  return base::WithReason(
-      absl::DataLossError(absl::StrFormat(
-          "%s: the log is damaged; %s: %s. A node with peers serves the rest and heals from them; "
-          "alone, restore a backup or accept the loss.",
-          directory_, SayHowManyAreLost(damaged), absl::StrJoin(shown, ", "))),
-      base::kReasonLogDamaged);
-}
-
 // Decides whether this is the actor's next life or a new actor's, and writes it down.
 absl::Status EngineImpl::BeginLife(base::Random* rng, uint64_t damage_id) {
   RaiseToManifest();
-  const bool new_damage = damage_id != 0 && damage_id != identity_.accepted_damage;
+  const bool new_damage = !identity_.Accepts(damage_id);
   // Under these policies versions and dots may have been handed out that the disk never saw.
   const bool forgetful = !report_.clean && identity_.sync_policy != SyncPolicy::kAlways;
   const bool has_no_actor = identity_.actor == 0;  // Created, or the identity was damaged.
@@ -535,7 +475,10 @@ absl::Status EngineImpl::BeginLife(base::Random* rng, uint64_t damage_id) {
   ++identity_.life_count;
   identity_.last_hlc = clock_.last();
   // What lies before a checkpoint was not looked at: it stays accepted.
-  if (damage_id != 0 || !loaded_.has_value()) identity_.accepted_damage = damage_id;
+  if (damage_id != 0 || !loaded_.has_value()) {
+    identity_.accepted_damage = damage_id;
+    identity_.remaining_damage = 0;
+  }
   identity_.flags = kIdentityFlagAllNumbers;
   identity_.sync_policy = options_.sync;
   SLIP_RETURN_IF_ERROR(WriteIdentity(fs_, directory_, identity_));

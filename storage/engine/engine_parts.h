@@ -18,6 +18,7 @@
 #include "base/key_id.h"
 #include "base/version.h"
 #include "storage/background/collection_pace.h"
+#include "storage/background/put_limit.h"
 #include "storage/background/slack.h"
 #include "storage/engine_results.h"
 #include "storage/entry.h"
@@ -30,6 +31,7 @@
 #include "storage/memory/value_cache.h"
 #include "storage/options.h"
 #include "storage/precondition.h"
+#include "storage/recovery_report.h"
 #include "storage/sorted_log/merge_policy.h"
 
 namespace slipstream::storage {
@@ -63,11 +65,12 @@ inline Precedence PrecedenceOf(const RecordHeader& header) {
 bool TakesBelowFloor(const Entry& offered, const absl::optional<LocatedEntry>& held,
                      const Floor& floor, Intake intake);
 
-// How writers take steps of background work that is late.
+// How writers take steps of background work that is late, and leave it room.
 struct WritersHelp {
   std::atomic<uint64_t> bytes_per_step{0};  // That they put for each step; 0: none is late.
   std::atomic<uint64_t> unhelped_bytes{0};  // Put since the last such step.
   CollectionPace collection;
+  PutLimit put_limit;
 };
 
 // How long nobody has written, in calls of Maintain that found nothing to do.
@@ -142,12 +145,16 @@ using BegunRead = std::variant<absl::StatusOr<ReadResult>, WaitingRead>;
 
 // What an engine has counted up to.
 struct EngineCounts {
+  uint64_t NextTxId() { return last_tx_id.fetch_add(1, std::memory_order_relaxed) + 1; }
+
   std::atomic<uint64_t> last_tx_id{0};
   std::atomic<uint64_t> applies{0};    // Under the stripe locks of what is applied.
   std::atomic<uint64_t> run_reads{0};  // As Engine::run_read_count().
   // Of the values put in this life, before compression and after.
   std::atomic<uint64_t> raw_value_bytes{0};
   std::atomic<uint64_t> stored_value_bytes{0};
+  // By how much logouts have made the current records grow since the disk is full.
+  std::atomic<uint64_t> logout_bytes{0};
 };
 
 // How far a visit came.
@@ -178,6 +185,9 @@ absl::Status CheckClock(base::Hlc last);
 
 // FAILED_PRECONDITION if `shard` cannot give `count` dots after `last_sequence`.
 absl::Status CheckDots(uint8_t shard, uint64_t last_sequence, uint64_t count);
+
+// Names damage by what it cost, which every Open finds alike; 0: it cost nothing.
+uint64_t DamageId(const std::vector<DamagedRange>& ranges);
 
 // What FindEntries found: one for each key.
 using FoundEntries = std::vector<absl::optional<LocatedEntry>>;

@@ -37,31 +37,37 @@ absl::StatusOr<ScrubProgress> EngineImpl::Scrub() {
 }
 
 // Takes a step of the evacuator; returns whether there was anything to do.
-absl::StatusOr<bool> EngineImpl::Evacuate() {
+absl::StatusOr<bool> EngineImpl::StepEvacuator() {
   // The copies free no space, so they must not take the room that compaction counts on.
   if (compactor_->is_busy() || log_->is_out_of_space()) return false;
-  bool has_moved = false;
-  const auto move = [&](const LocatedEntry& located) -> absl::Status {
-    const absl::StatusOr<CurrentRecord> current = ReadCurrent(located.entry.key_id, absl::nullopt);
-    // A record that cannot be read stays where it is. If it is damaged, it is in quarantine now.
-    if (!current.ok() || current->location != located.location) return status();
-    const absl::StatusOr<bool> moved =
-        MoveIfNeeded(current->record, current->location, Compactor::Age::kYounger);
-    has_moved |= moved.value_or(false);
-    const bool must_stay =
-        absl::IsDataLoss(moved.status()) || absl::IsFailedPrecondition(moved.status());
-    return must_stay ? status() : moved.status();
-  };
-  const absl::StatusOr<bool> stepped = evacuator_.Step(
-      options_.compaction_step_bytes,
-      [this](const base::KeyId& first, absl::FunctionRef<bool(const LocatedEntry&)> visit) {
-        return VisitFrom(first, visit);
-      },
-      move);
-  if (has_moved) SLIP_RETURN_IF_ERROR(log_->Flush(Log::Mode::kSync).status());
+  const Lsn lsn_before = log_->appended_lsn();
+  const absl::StatusOr<bool> stepped = evacuator_.Step(options_.compaction_step_bytes, *this);
+  if (stepped.value_or(true) && log_->appended_lsn() != lsn_before)
+    SLIP_RETURN_IF_ERROR(log_->Flush(Log::Mode::kSync).status());
   // Compaction gets its turn then, and may make room.
   if (absl::IsResourceExhausted(stepped.status())) return false;
   return stepped;
+}
+
+absl::StatusOr<absl::optional<LocatedEntry>> EngineImpl::MoveAway(const LocatedEntry& located) {
+  const absl::StatusOr<CurrentRecord> current = ReadCurrent(located.entry.key_id, absl::nullopt);
+  absl::Status moved = current.status();
+  if (current.ok() && current->entry.has_value() && current->location == located.location)
+    moved = MoveIfNeeded(current->record, current->location, Compactor::Age::kYounger).status();
+  SLIP_RETURN_IF_ERROR(status());
+  if (absl::IsResourceExhausted(moved)) return moved;
+  // A damaged record is in quarantine now. Any other that stays must not hold up compaction.
+  if (!moved.ok() && !absl::IsDataLoss(moved))
+    found_damage_.Note(located.location, moved.message(), nullptr);
+  SLIP_ASSIGN_OR_RETURN(absl::optional<LocatedEntry> now, FindEntry(located.entry.key_id));
+  if (now.has_value() && now->location != located.location) now.reset();
+  return now;
+}
+
+absl::Status EngineImpl::Seal(uint64_t segment_number) {
+  if (segment_number < log_->append_position().segment_number) return absl::OkStatus();
+  if (!log_->HasPreparedEnough()) return absl::ResourceExhaustedError("only the reserve is left");
+  return log_->StartNextSegment(0);
 }
 
 bool EngineImpl::Agrees(const RecordView& record, const Location& location) {

@@ -49,7 +49,7 @@ absl::Status EngineImpl::Stream(absl::Span<const Mutation> mutations, WriteStrea
   const uint64_t bytes_left = limits.transaction_bytes_max - stream.bytes;
   SLIP_RETURN_IF_ERROR(CheckMutations(mutations, Atomicity::kEach, limits,
                                       {.operations = operations_left, .bytes = bytes_left}));
-  if (stream.tx_id == 0) stream.tx_id = NextTxId();
+  if (stream.tx_id == 0) stream.tx_id = counts_.NextTxId();
   // A frame at a time, so that others get in between.
   const uint64_t chunk_bytes_max =
       std::min<uint64_t>(options_.frame_bytes_target, log_->payload_bytes_max());

@@ -26,6 +26,8 @@ namespace {
 
 // So many writes at once are a bulk load, whose values wait for their first get: decision 4.
 constexpr size_t kBulkMutationsMin = 64;
+// On a full disk logouts may take this part of a segment: half of what puts leave to deletes.
+constexpr uint64_t kLogoutDivisor = 8;
 
 absl::Status Refuse(absl::string_view message, absl::string_view reason) {
   return base::WithReason(absl::InvalidArgumentError(message), reason);
@@ -252,8 +254,10 @@ absl::StatusOr<WriteResult> EngineImpl::WriteIf(const Guard& guard,
     batch.Compress(pending, options_.compression);
     batch.Add(pending, base::KeyIdOf(mutation.key));
   }
-  if (atomicity == Atomicity::kAll && mutations.size() > 1) batch.AddCommit(NextTxId());
+  if (atomicity == Atomicity::kAll && mutations.size() > 1) batch.AddCommit(counts_.NextTxId());
   batch.spans_frames = batch.payload_bytes > OneFrameBytesMax(limits);
+  if (help_.put_limit.is_reached() && !batch.deletes() && !batch.logs_out())
+    SLIP_RETURN_IF_ERROR(help_.put_limit.Check());
   HelpIfLate(batch);
   SLIP_RETURN_IF_ERROR(MakeMemory());
   while (result.lsn == 0) {
@@ -270,6 +274,7 @@ absl::StatusOr<WriteResult> EngineImpl::WriteIf(const Guard& guard,
     if (value_cache_.is_on() && !is_bulk) KeepWritten(mutations, batch, value_cache_);
   }
   result.applied_count = mutations.size();
+  result.bytes = batch.payload_bytes;
   for (size_t i = 0; i < mutations.size(); ++i) {
     result.versions.push_back(VersionOf(batch.records[i].header));
     result.sequences.push_back(batch.records[i].header.sequence);
@@ -285,18 +290,13 @@ absl::StatusOr<AppendPurpose> EngineImpl::MakeRoom(const RecordBatch& batch,
     SLIP_RETURN_IF_ERROR(log_->EnsureRoomSpanning(batch.records));
     return AppendPurpose::kWrite;
   }
-  const bool deletes = batch.deletes();
+  const bool deletes = batch.deletes() || batch.logs_out();
   if (!deletes || !log_->is_out_of_space()) {
     const absl::Status made = log_->EnsureRoom(payload_bytes, AppendPurpose::kWrite);
     if (made.ok()) return AppendPurpose::kWrite;
     if (!deletes || !absl::IsResourceExhausted(made)) return made;
   }
-  // A tombstone where there was nothing takes space for good: the reserve would be gone one day.
-  bool replaces = true;
-  for (const base::KeyId& key_id : batch.key_ids) {
-    SLIP_ASSIGN_OR_RETURN(const absl::optional<LocatedEntry> located, FindEntry(key_id));
-    replaces = replaces && located.has_value();
-  }
+  SLIP_ASSIGN_OR_RETURN(const bool replaces, MayUseRoomOfDeletes(batch));
   const AppendPurpose purpose = replaces ? AppendPurpose::kDelete : AppendPurpose::kWrite;
   for (;;) {
     const absl::Status made = log_->EnsureRoom(payload_bytes, purpose);
@@ -306,6 +306,22 @@ absl::StatusOr<AppendPurpose> EngineImpl::MakeRoom(const RecordBatch& batch,
     if (absl::IsResourceExhausted(more.status()) || (more.ok() && !*more)) return made;
     SLIP_RETURN_IF_ERROR(more.status());
   }
+}
+
+// A tombstone where there was nothing takes space for good: the reserve would be gone one day. So
+// does the marker of a logout, and those have an allowance.
+absl::StatusOr<bool> EngineImpl::MayUseRoomOfDeletes(const RecordBatch& batch) {
+  bool replaces = true;
+  uint64_t replaced_bytes = 0;
+  for (const base::KeyId& key_id : batch.key_ids) {
+    SLIP_ASSIGN_OR_RETURN(const absl::optional<LocatedEntry> located, FindEntry(key_id));
+    replaces = replaces && located.has_value();
+    if (located.has_value()) replaced_bytes += located->entry.record_bytes;
+  }
+  if (!batch.logs_out()) return replaces;
+  const uint64_t growth = batch.payload_bytes - std::min(batch.payload_bytes, replaced_bytes);
+  return growth == 0 ||
+         (counts_.logout_bytes += growth) <= log_->payload_bytes_max() / kLogoutDivisor;
 }
 
 // Gives each record a version and a dot, and appends them. 0, or an error, if nothing was appended:
@@ -359,6 +375,7 @@ bool EngineImpl::Upsert(const LocatedEntry& located, absl::string_view key, Prec
                     StateOf(located.entry));
   value_cache_.Forget(located.entry.key_id);
   if (located.entry.expires_at_ms != 0) expiry_sweep_.NoteWritten(located.entry.expires_at_ms);
+  if (located.entry.value_dropped) lost_values_.NoteDropped(located.entry.expires_at_ms);
   expired_count_.NoteWritten(located.entry);
   collector_.NoteWritten(located.entry);
   if (result.replaced_bytes != 0) AddDead(result.replaced, result.replaced_bytes, shard);
@@ -471,7 +488,8 @@ absl::StatusOr<Lsn> EngineImpl::ApplyBatch(const RecordBatch& offered, Atomicity
     RaiseSequences(offered, identity_.actor, locked);
     RecordBatch batch = Choose(offered, floor(), intake, locked);
     if (batch.records.empty()) return Lsn{0};
-    if (atomicity == Atomicity::kAll && batch.records.size() > 1) batch.AddCommit(NextTxId());
+    if (atomicity == Atomicity::kAll && batch.records.size() > 1)
+      batch.AddCommit(counts_.NextTxId());
     for (PendingRecord& record : batch.records) SetCrc(record);
     SLIP_RETURN_IF_ERROR(AdmitAll(batch, locked, hot_));
     SLIP_ASSIGN_OR_RETURN(const Lsn lsn, log_->TryAppend(absl::MakeSpan(batch.records), purpose));

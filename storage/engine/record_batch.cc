@@ -57,4 +57,17 @@ bool RecordBatch::deletes() const {
   });
 }
 
+bool RecordBatch::logs_out() const {
+  bool has_delete = false;
+  bool has_marker = false;
+  for (const PendingRecord& record : records) {
+    const RecordHeader& header = record.header;
+    has_delete = has_delete || header.type == RecordType::kDelete;
+    if (header.type != RecordType::kPut) continue;
+    if (header.raw_bytes != 0 || header.expires_at_ms == 0) return false;
+    has_marker = true;
+  }
+  return has_delete && has_marker;
+}
+
 }  // namespace slipstream::storage

@@ -38,6 +38,8 @@ struct RecordBatch {
   void AddCommit(uint64_t tx_id);
   // Whether it puts nothing.
   bool deletes() const;
+  // Whether it deletes keys, and puts only markers beside them: empty values that expire.
+  bool logs_out() const;
 };
 
 }  // namespace slipstream::storage

@@ -24,7 +24,12 @@ absl::Status FloorDamaged(absl::string_view what) {
 }  // namespace
 
 std::string EncodeFloor(const Floor& floor) {
-  const FloorFile file{.hlc = floor.hlc, .expiry_horizon_ms = floor.expiry_horizon_ms};
+  const FloorFile file{.format_version = floor.earlier_horizon_ms == 0 ? kFirstFloorFormatVersion
+                                                                       : kFloorFormatVersion,
+                       .hlc = floor.hlc,
+                       .expiry_horizon_ms = floor.expiry_horizon_ms,
+                       .earlier_hlc = floor.earlier_hlc,
+                       .earlier_horizon_ms = floor.earlier_horizon_ms};
   std::string bytes(reinterpret_cast<const char*>(&file), sizeof(file));
   base::StoreLittle(base::Crc32c(absl::string_view(bytes).substr(kFloorCrcedFrom)),
                     bytes.data() + offsetof(FloorFile, crc32c));
@@ -52,7 +57,12 @@ absl::StatusOr<Floor> DecodeFloor(absl::string_view bytes) {
   if (bytes.size() != kFloorFileBytes) return wrong_size;
   if (file.hlc > kClockCeiling)
     return FloorDamaged(absl::StrFormat("floor at HLC 0x%016x", file.hlc));
-  return Floor{.hlc = file.hlc, .expiry_horizon_ms = file.expiry_horizon_ms};
+  Floor floor{.hlc = file.hlc, .expiry_horizon_ms = file.expiry_horizon_ms};
+  if (file.format_version <= kFirstFloorFormatVersion) return floor;
+  floor.earlier_hlc = file.earlier_hlc;
+  floor.earlier_horizon_ms = file.earlier_horizon_ms;
+  if (!floor.is_valid()) return FloorDamaged("floor with an earlier pair that is none");
+  return floor;
 }
 
 absl::StatusOr<Floor> ReadFloor(FileSystem* fs, absl::string_view directory) {

@@ -19,16 +19,20 @@ namespace slipstream::storage {
 
 inline constexpr absl::string_view kFloorFileName = "floor";
 inline constexpr uint64_t kFloorMagic = 0x524f4c46'50494c53;  // "SLIPFLOR"
-inline constexpr uint32_t kFloorFormatVersion = 1;
+// A file without an earlier pair has the first version, which earlier programs read too.
+inline constexpr uint32_t kFirstFloorFormatVersion = 1;
+inline constexpr uint32_t kFloorFormatVersion = 2;
 
 // The file as it stands on disk.
 struct FloorFile {
   uint64_t magic = kFloorMagic;
   uint32_t crc32c = 0;  // Of all that follows.
-  uint32_t format_version = kFloorFormatVersion;
+  uint32_t format_version = kFirstFloorFormatVersion;
   uint64_t hlc = 0;
   uint64_t expiry_horizon_ms = 0;
-  std::array<uint8_t, 32> reserved = {};
+  uint64_t earlier_hlc = 0;
+  uint64_t earlier_horizon_ms = 0;
+  std::array<uint8_t, 16> reserved = {};
 };
 inline constexpr size_t kFloorFileBytes = 64;
 // A later version may be longer, and is to be told from damage by its checksum.
@@ -39,6 +43,8 @@ static_assert(std::has_unique_object_representations_v<FloorFile>, "no padding o
 static_assert(offsetof(FloorFile, format_version) == 12);
 static_assert(offsetof(FloorFile, hlc) == 16);
 static_assert(offsetof(FloorFile, expiry_horizon_ms) == 24);
+static_assert(offsetof(FloorFile, earlier_hlc) == 32);
+static_assert(offsetof(FloorFile, earlier_horizon_ms) == 40);
 
 // Returns the file's bytes, with the checksum.
 std::string EncodeFloor(const Floor& floor);

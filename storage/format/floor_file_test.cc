@@ -42,6 +42,22 @@ TEST(FloorFileTest, IsWhatTheManualSays) {
   EXPECT_THAT(DecodeFloor(VersionOne()), IsOkAndHolds(kFloor));
 }
 
+TEST(FloorFileTest, OnlyAnEarlierPairTakesTheSecondVersion) {
+  const Floor floor{.hlc = 9, .expiry_horizon_ms = 2, .earlier_hlc = 5, .earlier_horizon_ms = 7};
+  const std::string bytes = WithChecksum("SLIPFLOR" +
+                                         absl::HexStringToBytes("00000000"
+                                                                "02000000"
+                                                                "0900000000000000"
+                                                                "0200000000000000"
+                                                                "0500000000000000"
+                                                                "0700000000000000") +
+                                         std::string(16, '\0'));
+  EXPECT_EQ(EncodeFloor(floor), bytes);
+  EXPECT_THAT(DecodeFloor(bytes), IsOkAndHolds(floor));
+  EXPECT_THAT(DecodeFloor(EncodeFloor({.hlc = 5, .earlier_hlc = 5, .earlier_horizon_ms = 7})),
+              StatusIs(absl::StatusCode::kDataLoss));
+}
+
 TEST(FloorFileTest, EveryFlippedBitAndEveryOtherLengthIsDamage) {
   const auto is_damage = StatusIs(absl::StatusCode::kDataLoss);
   for (size_t bit = 0; bit < 8 * kFloorFileBytes; ++bit) {
@@ -58,7 +74,7 @@ TEST(FloorFileTest, EveryFlippedBitAndEveryOtherLengthIsDamage) {
 
 TEST(FloorFileTest, ALaterVersionIsNoDamageWhateverItsLength) {
   std::string bytes = VersionOne() + "more";
-  bytes[12] = 2;
+  bytes[12] = kFloorFormatVersion + 1;
   EXPECT_THAT(DecodeFloor(WithChecksum(bytes)), StatusIs(absl::StatusCode::kFailedPrecondition));
 }
 

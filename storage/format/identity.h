@@ -41,8 +41,14 @@ struct Identity {
   SyncPolicy sync_policy = SyncPolicy::kAlways;
   std::array<uint8_t, 3> sync_policy_padding = {};
   std::array<char, kClusterNameBytesMax> cluster_name = {};  // Zeros behind it; no others: none.
-  std::array<uint8_t, 16> reserved = {};
+  // What will be left of the accepted damage when the segment is gone that is being dropped.
+  uint64_t remaining_damage = 0;
+  std::array<uint8_t, 8> reserved = {};
 
+  // Whether a start that finds the damage `damage_id` has nothing new to tell.
+  bool Accepts(uint64_t damage_id) const {
+    return damage_id == 0 || damage_id == accepted_damage || damage_id == remaining_damage;
+  }
   bool clean() const { return (flags & kIdentityFlagClean) != 0; }
   // Whether the life that wrote this leaves out no number when it makes segments.
   bool has_all_numbers() const { return (flags & kIdentityFlagAllNumbers) != 0; }
@@ -63,7 +69,8 @@ static_assert(offsetof(Identity, accepted_damage) == 56);
 static_assert(offsetof(Identity, flags) == 64);
 static_assert(offsetof(Identity, sync_policy) == 68);
 static_assert(offsetof(Identity, cluster_name) == 72);
-static_assert(offsetof(Identity, reserved) == 112);
+static_assert(offsetof(Identity, remaining_damage) == 112);
+static_assert(offsetof(Identity, reserved) == 120);
 
 // Returns the name of the cluster that the directory belongs to; empty if it has none.
 std::string ClusterNameOf(const Identity& identity);

@@ -40,7 +40,8 @@ class File {
   virtual ~File() = default;
 
   // Reads exactly `count` bytes at `offset` into `destination`. OUT_OF_RANGE if the file ends
-  // before; UNAVAILABLE if the device fails.
+  // before; DATA_LOSS if the device works, and keeps failing to read a part of these bytes;
+  // UNAVAILABLE (ENGINE_FAILED) if it fails otherwise.
   virtual absl::Status Read(uint64_t offset, size_t count, char* destination) const = 0;
 
   // Writes `bytes` at `offset`, growing the file if need be. Not durable before SyncData. After an

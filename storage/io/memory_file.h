@@ -57,6 +57,9 @@ class MemoryFile : public File {
       return absl::OutOfRangeError(absl::StrFormat("read %s: %d bytes at %d, but it ends at %d",
                                                    path_, count, offset, inode_->bytes));
     }
+    const auto lost = inode_->lost.lower_bound(offset / MemoryFileSystem::kSectorBytes);
+    if (lost != inode_->lost.end() && *lost * MemoryFileSystem::kSectorBytes < offset + count)
+      return absl::DataLossError(absl::StrFormat("read %s: sector %d is lost", path_, *lost));
     while (count > 0) {
       const MemoryFileSystem::Sector sector =
           MemoryFileSystem::ReadSector(*inode_, offset / MemoryFileSystem::kSectorBytes);

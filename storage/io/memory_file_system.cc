@@ -301,6 +301,7 @@ absl::Status MemoryFileSystem::WriteInode(Inode& inode, uint64_t offset, absl::s
     const uint64_t index = offset / kSectorBytes;
     const size_t start = offset % kSectorBytes;
     const absl::string_view part = bytes.substr(0, kSectorBytes - start);
+    inode.lost.erase(index);
     Sector sector = ReadSector(inode, index);
     std::memcpy(sector.data() + start, part.data(), part.size());
     // Zeros over zeros make no difference that a crash could show.
@@ -498,6 +499,14 @@ void MemoryFileSystem::FlipBit(absl::string_view path, uint64_t offset, int bit)
   if (const auto found = inode->unsynced.find(index); found != inode->unsynced.end()) {
     found->second.bytes[offset % kSectorBytes] ^= flip;
   }
+}
+
+void MemoryFileSystem::LoseSector(absl::string_view path, uint64_t offset) {
+  absl::MutexLock lock(&mutex_);
+  const std::shared_ptr<Inode> inode = FindInode(path);
+  SLIP_CHECK(inode != nullptr);
+  SLIP_CHECK(offset < inode->bytes);
+  inode->lost.insert(offset / kSectorBytes);
 }
 
 std::string MemoryFileSystem::Contents(absl::string_view path) const {

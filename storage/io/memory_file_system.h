@@ -14,6 +14,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -126,6 +127,8 @@ class MemoryFileSystem : public FileSystem {
 
   // For arranging and inspecting, past faults and counts. The file must exist, but for Install.
   void FlipBit(absl::string_view path, uint64_t offset, int bit);
+  // Makes each read of the sector at `offset` fail with DATA_LOSS, until it is written.
+  void LoseSector(absl::string_view path, uint64_t offset);
   std::string Contents(absl::string_view path) const;
   void Install(absl::string_view path, absl::string_view bytes);
 
@@ -144,6 +147,7 @@ class MemoryFileSystem : public FileSystem {
     uint64_t link_count = 1;             // Names that were ever given to it.
     std::map<uint64_t, Sector> durable;  // By index; absent: zeros.
     std::map<uint64_t, UnsyncedSector> unsynced;
+    std::set<uint64_t> lost;
   };
   using Names = std::map<std::string, std::shared_ptr<Inode>>;  // Shared with open files.
   struct DirectoryOperation {

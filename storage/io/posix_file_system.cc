@@ -18,6 +18,7 @@
 #include "absl/strings/str_format.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
+#include "storage/io/aligned_buffer.h"
 #include "storage/io/direct_io.h"
 
 namespace slipstream::storage {
@@ -82,8 +83,14 @@ absl::Status ErrnoToStatus(int error, absl::string_view operation, const std::st
     case ELOOP:
       return absl::InvalidArgumentError(message);
     default:
-      return absl::UnavailableError(message);
+      return base::WithReason(absl::UnavailableError(message), base::kReasonEngineFailed);
   }
+}
+
+// Whether `error` is how a device tells of a bad sector, or a file system of a wrong checksum.
+bool IsMediumError(int error) {
+  return error == EIO || error == ENODATA || error == EBADMSG || error == EILSEQ ||
+         error == EUCLEAN;
 }
 
 // Owns a file descriptor.
@@ -148,11 +155,18 @@ class PosixFile : public File {
 
   absl::Status Read(uint64_t offset, size_t count, char* destination) const override {
     size_t done = 0;
+    bool has_failed = false;
     while (done < count) {
       const ssize_t got = ::pread(descriptor_.get(), destination + done, count - done,
                                   static_cast<off_t>(offset + done));
       if (got < 0 && errno == EINTR) continue;
-      if (got < 0) return ErrnoToStatus(errno, "read", path_);
+      if (got < 0) {
+        const int error = errno;
+        const absl::Status status = ErrnoToStatus(error, "read", path_);
+        if (!IsMediumError(error) || !ReadsElsewhere(offset + done, offset + count)) return status;
+        if (std::exchange(has_failed, true)) return absl::DataLossError(status.message());
+        continue;
+      }
       if (got == 0) {
         return absl::OutOfRangeError(absl::StrFormat("read %s: %d bytes at %d, but it ends at %d",
                                                      path_, count, offset, offset + done));
@@ -160,6 +174,22 @@ class PosixFile : public File {
       done += static_cast<size_t>(got);
     }
     return absl::OkStatus();
+  }
+
+  // Whether the device still gives a page of the file outside the range from `begin` to `end`. If
+  // the file has no other, that it is still found has to do.
+  bool ReadsElsewhere(uint64_t begin, uint64_t end) const {
+    const uint64_t page_count = Size().value_or(0) / kDirectAlignment;
+    AlignedBuffer page(kDirectAlignment);
+    // Bad sectors lie side by side.
+    for (const uint64_t index : {uint64_t{0}, page_count / 2, page_count - 1}) {
+      const uint64_t offset = index * kDirectAlignment;
+      if (index >= page_count || (offset + kDirectAlignment > begin && offset < end)) continue;
+      if (::pread(descriptor_.get(), page.data(), kDirectAlignment, static_cast<off_t>(offset)) > 0)
+        return true;
+    }
+    const bool is_all = begin < kDirectAlignment && end >= page_count * kDirectAlignment;
+    return is_all && ::access(path_.c_str(), F_OK) == 0;
   }
 
   absl::Status Write(uint64_t offset, absl::string_view bytes) override {

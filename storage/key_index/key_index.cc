@@ -1,6 +1,7 @@
 #include "storage/key_index/key_index.h"
 
 #include <algorithm>
+#include <numeric>
 #include <utility>
 #include <vector>
 
@@ -24,6 +25,14 @@ constexpr uint64_t kAtRestDivisor = 8;
 absl::Status RemoveIfThere(FileSystem* fs, const std::string& path) {
   const absl::Status status = fs->Remove(path);
   return absl::IsNotFound(status) ? absl::OkStatus() : status;
+}
+
+// A merge only saves reads, so it must not take the last space from the work that frees some.
+bool HasRoomToMerge(const KeyIndex::Options& options, absl::Span<const uint64_t> run_bytes) {
+  const uint64_t free_bytes = options.fs->FreeBytes(options.directory);
+  // Not every file system knows.
+  return free_bytes == 0 ||
+         free_bytes / 2 >= std::accumulate(run_bytes.begin(), run_bytes.end(), uint64_t{0});
 }
 
 }  // namespace
@@ -187,7 +196,7 @@ absl::StatusOr<bool> KeyIndex::StepLayers(KeyLayers& layers, size_t bytes, bool 
   size_t run_count = unmerged_spill_count_ > 0 ? 0 : RunsToMerge(run_bytes);
   if (run_count == 0 && at_rest && unmerged_spill_count_ == 0)
     run_count = RunsToMergeWhenIdle(run_bytes);
-  if (run_count != 0) {
+  if (run_count != 0 && HasRoomToMerge(options_, absl::MakeSpan(run_bytes).first(run_count))) {
     layers.StartMerge(run_count);
     return true;
   }

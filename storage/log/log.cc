@@ -311,7 +311,6 @@ bool Log::ReadFromFrames(const Location& location, size_t count, char* destinati
                      [&](const std::unique_ptr<LogFrame>& frame) { return copy_from(*frame); });
 }
 
-// Returns whether there is a segment beside those that writes leave alone.
 bool Log::HasPreparedEnough() const {
   absl::MutexLock lock(&mutex_);
   return prepared_.size() > KeptCount();
@@ -325,6 +324,7 @@ absl::Status Log::PrepareSegment(Retry retry, absl::FunctionRef<bool()> has_enou
   const bool may_retry = retry == Retry::kNow || (retry == Retry::kSometimes &&
                                                   ++no_space_call_count_ % kCallsPerRetry == 0);
   if (!no_space_.ok() && !may_retry) return no_space_;
+  SLIP_RETURN_IF_ERROR(CheckHeadroom());
   absl::StatusOr<std::unique_ptr<LogSegment>> segment = MakeSegment(NextSegmentBytes());
   // Too short is better than none: without one, compaction could free no space.
   const bool has_none = IsDiskFull(segment.status()) && room().prepared_bytes == 0;
@@ -334,6 +334,26 @@ absl::Status Log::PrepareSegment(Retry retry, absl::FunctionRef<bool()> has_enou
   absl::MutexLock lock(&mutex_);
   prepared_.push_back(*std::move(segment));
   return absl::OkStatus();
+}
+
+// RESOURCE_EXHAUSTED, which is noted, if a segment beyond the reserve would take of the headroom.
+absl::Status Log::CheckHeadroom() {
+  const uint64_t headroom_bytes = headroom_bytes_;
+  {
+    absl::MutexLock lock(&mutex_);
+    if (headroom_bytes == 0 || KeptCount() == 0 || prepared_.size() < KeptCount())
+      return absl::OkStatus();
+  }
+  const uint64_t free_bytes = fs_->FreeBytes(directory_);
+  // Not every file system knows, and a full one refuses by itself.
+  if (free_bytes == 0 || free_bytes >= NextSegmentBytes() + headroom_bytes) return absl::OkStatus();
+  NoteSpace(base::WithReason(
+      absl::ResourceExhaustedError(absl::StrFormat(
+          "no space for a segment of %d bytes; writes go on when there is: of the %d bytes that "
+          "are free, %d are kept to collect deleted and expired keys",
+          NextSegmentBytes(), free_bytes, std::min(headroom_bytes, free_bytes))),
+      base::kReasonDiskFull));
+  return no_space_;
 }
 
 // Creates the next segment. RESOURCE_EXHAUSTED, which is noted, if there is no space for it.

@@ -120,6 +120,11 @@ class Log {
 
   // Whether the last try to prepare a segment found the disk full, and nothing was freed since.
   bool is_out_of_space() const { return is_out_of_space_.load(std::memory_order_relaxed); }
+  uint64_t NextSegmentBytes() const;
+  // Whether there is a segment beside those that writes leave alone.
+  bool HasPreparedEnough() const;
+  // No segment is prepared for writes if fewer than `bytes` would stay free then.
+  void set_headroom_bytes(uint64_t bytes) { headroom_bytes_ = bytes; }
   // Stops the log for good, unless it has failed already; returns status().
   absl::Status Fail(const absl::Status& cause) ABSL_LOCKS_EXCLUDED(mutex_);
   // Stops the log for good if its directory is no longer found at its path; returns status().
@@ -140,7 +145,6 @@ class Log {
   Place PlaceFor(uint64_t payload_bytes, AppendPurpose purpose) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   size_t KeptCount() const;
-  uint64_t NextSegmentBytes() const;
   void CountAppended(LogSegment& segment, uint64_t record_bytes, AppendPurpose purpose);
   LogFrame* FrameFor(uint64_t payload_bytes, AppendPurpose purpose)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
@@ -151,10 +155,10 @@ class Log {
   bool ReadFromFrames(const Location& location, size_t count, char* destination) const;
   enum class Retry { kNow, kSometimes, kNever };
   absl::Status PrepareSegment(Retry retry, absl::FunctionRef<bool()> has_enough);
+  absl::Status CheckHeadroom() ABSL_EXCLUSIVE_LOCKS_REQUIRED(prepare_mutex_);
   absl::StatusOr<std::unique_ptr<LogSegment>> MakeSegment(uint64_t bytes)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(prepare_mutex_);
   void NoteSpace(absl::Status no_space) ABSL_EXCLUSIVE_LOCKS_REQUIRED(prepare_mutex_);
-  bool HasPreparedEnough() const;
   absl::Status MendTail();
 
   // Appending more than a frame; log_spanning.cc.
@@ -236,6 +240,7 @@ class Log {
   std::atomic<uint64_t> durable_position_;
   std::atomic<bool> is_out_of_space_{false};  // Whether no_space_ is an error.
   std::atomic<bool> is_stalled_{false};  // What was appended last found no space to be written.
+  std::atomic<uint64_t> headroom_bytes_{0};
   LogCounts counts_;
 };
 

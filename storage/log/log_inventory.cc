@@ -109,7 +109,7 @@ class InventoryTaker {
   absl::Status ReadHeaderPage(const File& file, FoundSegment& found) {
     const uint64_t number = found.segment->number;
     AlignedBuffer buffer(kPageBytes);
-    SLIP_RETURN_IF_ERROR(file.Read(0, kPageBytes, buffer.data()));
+    SLIP_RETURN_IF_ERROR(ReadWhatIsLeft(file, 0, kPageBytes, buffer.data()));
     const absl::string_view page = buffer.view();
     const absl::optional<RecycledMark> mark = ReadRecycledMark(page);
     if (mark.has_value() && mark->segment_number == number) {

@@ -136,6 +136,7 @@ class Recovery {
     if (is_end && is_unreadable && !scan.damaged.empty()) scan.damaged.back().is_open_ended = true;
     next_lsn_ = scan.next_lsn;
     Describe(found, expectation.incarnation, scan);
+    if (!found.header.has_value()) found.segment->previous = GuessPrevious(index, expectation);
     RecoveryReport& report = result_.report;
     report.frame_count += scan.frame_count;
     report.record_count += scan.record_count;
@@ -328,6 +329,16 @@ class Recovery {
     segment.last_lsn = scan.next_lsn - 1;
     segment.holds_writes = true;
     if (found.header.has_value()) segment.previous = LinkBefore(*found.header);
+  }
+
+  // Returns what the damaged header of the segment at `index` has said of the one before. It is
+  // only dropped as the oldest, so the number of a gap before it and the LSN are all that counts.
+  SegmentLink GuessPrevious(size_t index, const SegmentExpectation& expectation) const {
+    SegmentLink previous{.number = index == 0 ? 0 : found_[index - 1].segment->number,
+                         .last_lsn = expectation.first_lsn - 1};
+    if (passed_gap_count_ != 0)
+      previous.number = std::max(previous.number, options_.gaps[passed_gap_count_ - 1].last_number);
+    return previous;
   }
 
   // Says what is known about the segment at `index`: from its header, else from its frames and from

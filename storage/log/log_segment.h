@@ -52,7 +52,7 @@ struct SealedSegment {
   uint64_t record_bytes = 0;
   bool holds_writes = false;
   bool holds_commits = false;
-  bool damaged = false;  // Never dropped: the next Open must report the same.
+  bool damaged = false;  // Open reported damage of it.
 };
 
 // Returns what `segment` is as one that takes no more frames.

@@ -1,17 +1,32 @@
 #include "storage/log/segment_bytes.h"
 
+#include <algorithm>
+#include <cstring>
 #include <memory>
 
 #include "base/status_macros.h"
+#include "storage/frame_size.h"
 
 namespace slipstream::storage {
+
+absl::Status ReadWhatIsLeft(const File& file, uint64_t offset, size_t count, char* destination) {
+  const absl::Status status = file.Read(offset, count, destination);
+  if (!absl::IsDataLoss(status)) return status;
+  if (count <= kPageBytes) {
+    std::memset(destination, 0xff, count);
+    return absl::OkStatus();
+  }
+  const size_t half = std::max<size_t>(count / kPageBytes / 2, 1) * kPageBytes;
+  SLIP_RETURN_IF_ERROR(ReadWhatIsLeft(file, offset, half, destination));
+  return ReadWhatIsLeft(file, offset + half, count - half, destination + half);
+}
 
 absl::StatusOr<absl::string_view> ReadSegmentBytes(FileSystem* fs, const std::string& path,
                                                    uint64_t bytes,
                                                    absl::optional<AlignedBuffer>& buffer) {
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<File> file, fs->OpenDirect(path, OpenMode::kRead));
   if (!buffer.has_value() || buffer->capacity() != bytes) buffer.emplace(bytes);
-  SLIP_RETURN_IF_ERROR(file->Read(0, bytes, buffer->data()));
+  SLIP_RETURN_IF_ERROR(ReadWhatIsLeft(*file, 0, bytes, buffer->data()));
   return buffer->view();
 }
 

@@ -13,9 +13,13 @@
 
 namespace slipstream::storage {
 
-// Reads the first `bytes` of the file `path` into `buffer`, which is used again if it has that
-// length: to touch as much fresh memory takes as long as to scan it. The file is closed when this
-// returns: there may be more segments than files may be open.
+// As File::Read, of whole pages. Those that the device has lost are filled with bytes that fail
+// every check.
+absl::Status ReadWhatIsLeft(const File& file, uint64_t offset, size_t count, char* destination);
+
+// Reads, as ReadWhatIsLeft, the first `bytes` of the file `path` into `buffer`, which is used again
+// if it has that length: to touch as much fresh memory takes as long as to scan it. The file is
+// closed when this returns: there may be more segments than files may be open.
 absl::StatusOr<absl::string_view> ReadSegmentBytes(FileSystem* fs, const std::string& path,
                                                    uint64_t bytes,
                                                    absl::optional<AlignedBuffer>& buffer);

@@ -197,10 +197,10 @@ bool KeyDirShard::Move(const base::KeyId& key_id, const Location& from, const Re
     found->location.set(NumberOf(copy.location));
     found->record_bytes.set(copy.record_bytes);
   });
-  if (copy.value_dropped) {
+  if (copy.value_dropped || found->has(kMortal)) {
     char* const item = mortals_.Find(key_id);
     SLIP_CHECK(item != nullptr);
-    reinterpret_cast<PackedMortal*>(item)->value_dropped = true;
+    reinterpret_cast<PackedMortal*>(item)->value_dropped = copy.value_dropped;
   }
   return true;
 }
@@ -365,6 +365,13 @@ bool KeyDirShard::MarkDamaged(const base::KeyId& key_id, const Location& locatio
   PackedEntry* const found = FindPacked(key_id);
   if (found == nullptr || LocationOf(*found) != location) return false;
   Redirty(*found, [found] { found->set(kDamaged); });
+  return true;
+}
+
+bool KeyDirShard::MarkSound(const base::KeyId& key_id, const Location& location) {
+  PackedEntry* const found = FindPacked(key_id);
+  if (found == nullptr || LocationOf(*found) != location) return false;
+  Redirty(*found, [found] { found->clear(kDamaged); });
   return true;
 }
 

@@ -110,6 +110,8 @@ class KeyDirShard {
   // Marks the entry of `key_id` as damaged if its record is still the one at `location`; returns
   // whether it was.
   bool MarkDamaged(const base::KeyId& key_id, const Location& location);
+  // Takes that mark off again, likewise.
+  bool MarkSound(const base::KeyId& key_id, const Location& location);
 
   // Calls `visit` for each entry of `range` in key_id order, damaged ones too, until it returns
   // false; returns whether it never did. `range` lies in the shard or holds all of it.

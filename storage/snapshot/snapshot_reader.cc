@@ -59,6 +59,12 @@ absl::Status Judge(const absl::Status& status) {
   return Damaged(status.message());
 }
 
+// Whether `later` is `held` with its value, which a peer has sent after it was dropped too early.
+bool BringsValueBack(const Entry& later, const Entry& held) {
+  return held.value_dropped && !later.value_dropped && !later.tombstone &&
+         later.version == held.version;
+}
+
 // Adds the current entry of a key to the counts and the root.
 void Count(const Entry& entry, SnapshotContent& content, EntryHasher& hasher) {
   if (IsCollectable(entry, content.floor)) return;
@@ -87,8 +93,14 @@ class Slice {
     }
     const uint64_t bytes_before = shard.bytes();
     SLIP_RETURN_IF_ERROR(shard.Admit({record.version().actor}));
-    shard.Upsert({.entry = EntryOf(record.header, key_id), .location = recovered.location},
-                 Overrides(record.header) ? Precedence::kOverride : Precedence::kVersion);
+    const LocatedEntry located{.entry = EntryOf(record.header, key_id),
+                               .location = recovered.location};
+    const bool is_taken = shard
+                              .Upsert(located, Overrides(record.header) ? Precedence::kOverride
+                                                                        : Precedence::kVersion)
+                              .taken;
+    if (!is_taken && BringsValueBack(located.entry, shard.Find(key_id)->entry))
+      shard.Upsert(located, Precedence::kOverride);
     bytes_ += shard.bytes() - bytes_before;
     while (bytes_ > bytes_max_ && end_shard_ - first_shard_ > 1) GiveUpLastShard();
     return absl::OkStatus();
@@ -282,7 +294,9 @@ class CurrentRecord {
     if (!is_empty()) {
       if (next.is_committed != 0 && next.effect < change_.location) return;
       const bool is_newer = RecordView{.header = next.header}.version() > record().version();
-      if (!is_newer && !Overrides(next.header)) return;
+      const bool heals =
+          BringsValueBack(EntryOf(next.header, key_id_), EntryOf(change_.header, key_id_));
+      if (!is_newer && !heals && !Overrides(next.header)) return;
     }
     std::memcpy(key_id_.bytes.data(), row.key.data(), key_id_.bytes.size());
     change_ = next;
