@@ -17,21 +17,22 @@ std::string InUtc(absl::Time time) {
   return absl::FormatTime("%Y-%m-%d %H:%M:%S UTC", time, absl::UTCTimeZone());
 }
 
-// "2h5m ahead of"
-std::string Distance(absl::Duration ahead) {
-  const absl::Duration distance = absl::AbsDuration(ahead);
-  const absl::Duration unit =
-      distance >= absl::Seconds(10) ? absl::Seconds(1) : absl::Milliseconds(1);
-  return absl::StrCat(absl::FormatDuration(absl::Trunc(distance, unit)),
-                      ahead < absl::ZeroDuration() ? " behind" : " ahead of");
-}
-
 absl::Status Refuse(absl::string_view what) {
   return base::WithReason(absl::UnavailableError(absl::StrCat("this node takes no writes: ", what)),
                           base::kReasonClockWrong);
 }
 
 }  // namespace
+
+bool IsSet(absl::Time now) { return now >= absl::FromUnixSeconds(kEarliestSeconds); }
+
+std::string DistanceInWords(absl::Duration ahead) {
+  const absl::Duration distance = absl::AbsDuration(ahead);
+  const absl::Duration unit =
+      distance >= absl::Seconds(10) ? absl::Seconds(1) : absl::Milliseconds(1);
+  return absl::StrCat(absl::FormatDuration(absl::Trunc(distance, unit)),
+                      ahead < absl::ZeroDuration() ? " behind" : " ahead of");
+}
 
 absl::Duration ClockDifference(absl::Time theirs, absl::Time received, absl::Duration round_trip) {
   const absl::Time sent = received - round_trip;
@@ -52,25 +53,28 @@ absl::Duration OwnClockError(std::vector<absl::Duration> differences, size_t mem
 
 absl::Status CheckClock(const ClockState& clock, absl::Duration skew_max) {
   const absl::Time next = base::TimeFromHlc(clock.last_hlc);
-  if (clock.is_cut_off && next >= absl::FromUnixSeconds(kEarliestSeconds)) return absl::OkStatus();
-  if (clock.now < absl::FromUnixSeconds(kEarliestSeconds)) {
+  if (clock.is_cut_off && IsSet(next)) return absl::OkStatus();
+  if (!IsSet(clock.now)) {
     return Refuse(
         absl::StrCat("its clock shows ", InUtc(clock.now),
                      ", so it was never set; set it, and write to another node until then"));
   }
   if (absl::AbsDuration(clock.error) > skew_max) {
     return Refuse(absl::StrCat("its clock, which shows ", InUtc(clock.now), ", is ",
-                               Distance(clock.error),
+                               DistanceInWords(clock.error),
                                " those of most members; set it right, and write to another node "
                                "until then"));
   }
   if (next > clock.now + skew_max) {
     return Refuse(absl::StrCat(
-        "its next version would be ", Distance(next - clock.now),
+        "its next version would be ", DistanceInWords(next - clock.now),
         " its clock; write to another node, and set this clock right if it is behind. If a clock "
         "was ahead once, the node takes writes again from ",
         InUtc(next - skew_max),
-        " on, or at once after `slipctl member start-over`, which sets its data aside"));
+        clock.has_sound_majority
+            ? " on, or at once after `slipctl member start-over`, which sets its data aside"
+            : " on. No majority is known to be without such versions, so empty no node. To write "
+              "sooner, save the keys with `slipctl export`, and import them into a new cluster"));
   }
   return absl::OkStatus();
 }
@@ -80,11 +84,11 @@ std::string ClockInWords(const ClockState& clock, absl::Duration skew_max) {
     return std::string(status.message());
   }
   if (const absl::Duration lag = clock.now - base::TimeFromHlc(clock.last_hlc); lag < -skew_max) {
-    return absl::StrCat("its clock is ", Distance(lag),
+    return absl::StrCat("its clock is ", DistanceInWords(lag),
                         " its last write: new writes may lose to older ones, and expire early");
   }
   if (absl::AbsDuration(clock.error) <= kClockErrorMax) return "";
-  return absl::StrCat("its clock is ", Distance(clock.error),
+  return absl::StrCat("its clock is ", DistanceInWords(clock.error),
                       " those of most members: of two writes of one key the wrong one may win");
 }
 

@@ -36,10 +36,18 @@ struct ClockState {
   // The node is a non-voter that reaches no voter. It has no time server then, and its clients have
   // no other node.
   bool is_cut_off = false;
+  // A majority of the voters, without this node, has no versions from the future.
+  bool has_sound_majority = true;
 };
 
 // A clock error above this is reported to the operator.
 inline constexpr absl::Duration kClockErrorMax = absl::Milliseconds(500);
+
+// Whether a clock that shows `now` has ever been set.
+bool IsSet(absl::Time now);
+
+// Returns "2h5m ahead of" or "3s behind".
+std::string DistanceInWords(absl::Duration ahead);
 
 // OK if the clock may sign what clients write. Else UNAVAILABLE (CLOCK_WRONG), so that they go to
 // another node: it is off by more than `skew_max`, it was never set, or the next version would lie

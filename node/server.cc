@@ -33,6 +33,7 @@
 #include "node/peer/peer_service.h"
 #include "node/redis/port/port.h"
 #include "node/report/admin_service.h"
+#include "node/report/node_report.h"
 #include "node/rpc/kv_service.h"
 #include "node/rpc/watch_stream.h"
 #include "node/sockets/connection_acceptor.h"
@@ -158,7 +159,9 @@ absl::Status Server::Open(storage::FileSystem* fs) {
                                                          .interval = options_.sync_interval,
                                                          .disk = &replica_->store().disk()},
                                            on_failure);
-  maintenance_ = std::make_unique<Maintenance>(replica_.get(), options_.maintenance, on_failure);
+  MaintenanceOptions maintenance = options_.maintenance;
+  maintenance.find_troubles = [this] { return FindTroubles(options_.data_directory, security()); };
+  maintenance_ = std::make_unique<Maintenance>(replica_.get(), maintenance, on_failure);
   trimmer_ = std::make_unique<HeapTrimmer>(options_.replica.storage.memory_limit_bytes);
   workers_ = std::make_unique<WorkerPool>(options_.workers);
   readers_ = std::make_unique<WorkerPool>(options_.readers);
@@ -234,13 +237,14 @@ absl::Status Server::Listen() {
   service_.host = &host_.emplace(ServerHost::Parts{.commits = commits_.get(),
                                                    .readers = readers_.get(),
                                                    .peers = peers_.get(),
-                                                   .protocol = protocol_.get()});
+                                                   .protocol = protocol_.get(),
+                                                   .stalls = &stalls_});
   waker_.emplace();
   if (!options_.edge.prefixes.empty()) StartMirrors(edge_seed);
   if (options_.redis.has_value()) SLIP_RETURN_IF_ERROR(OpenRedisPort());
   acceptor_->Start(std::move(hand_over));
   peers_->KeepBackChannels(&peer_serving_);
-  disk_monitor_ = std::make_unique<DiskMonitor>(replica_.get(), maintenance_.get(),
+  disk_monitor_ = std::make_unique<DiskMonitor>(replica_.get(), maintenance_.get(), &stalls_,
                                                 [this] { OnDiskChanged(); });
   return absl::OkStatus();
 }

@@ -41,6 +41,7 @@
 #include "node/threads/protocol_loop.h"
 #include "node/threads/server_host.h"
 #include "node/threads/snapshot_saver.h"
+#include "node/threads/stall_watch.h"
 #include "node/threads/worker_pool.h"
 #include "node/tls/transport_security.h"
 #include "storage/io/file_system.h"
@@ -201,6 +202,7 @@ class Server {
   std::unique_ptr<WorkerPool> admin_workers_;
   std::unique_ptr<WorkerPool> watcher_workers_;
   std::unique_ptr<WorkerPool> background_workers_;
+  StallWatch stalls_;
   absl::optional<ServerHost> host_;
   const std::vector<storage::ListRange> mirrored_ = MirrorsOwnKeys(options_.edge.prefixes);
   Service service_;

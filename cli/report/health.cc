@@ -19,6 +19,7 @@
 #include "cli/report/verdict.h"
 #include "cli/terminal/duration.h"
 #include "cli/terminal/text.h"
+#include "gossip/marks/troubles.h"
 #include "slipstream/v1/admin.pb.h"
 
 namespace slipstream::cli {
@@ -26,14 +27,9 @@ namespace {
 
 using NodeRoot = v1::RootResponse::NodeRoot;
 
-// A disk is nearly full when less is free than both this and its tenth.
-constexpr uint64_t kFreeBytesMin = 1 << 30;
-constexpr uint64_t kFreeDivisor = 10;
 // How the error of a node begins that answers, and is no member beside the others. What follows
 // says why, and what to do.
 constexpr absl::string_view kRefusal = "FAILED_PRECONDITION: ";
-// A certificate is to be renewed from so long before its end.
-constexpr absl::Duration kExpiryNotice = absl::Hours(24 * 30);
 // Members hold back what is further ahead of their clocks.
 constexpr absl::Duration kClockSkewMax = absl::Seconds(60);
 
@@ -111,8 +107,24 @@ std::string Summarize(const v1::RootResponse& roots, const Verdict& verdict) {
   return absl::StrCat(members, ", but do not agree");
 }
 
+// Returns the members as the node knows them from gossip, for when it has given no roots.
+v1::RootResponse RootsByGossip(const v1::MembersResponse& members) {
+  v1::RootResponse roots;
+  for (const v1::Member& member : members.members()) {
+    if (member.self()) continue;
+    NodeRoot& node = *roots.add_nodes();
+    node.set_name(member.name());
+    node.set_endpoint(member.endpoint());
+    node.set_reachable(member.reachable());
+    node.set_error(member.error());
+  }
+  return roots;
+}
+
 void AddSilentMembers(const NodeAnswers& answers, Health& health) {
-  for (const NodeRoot& node : answers.roots.nodes()) {
+  const v1::RootResponse roots =
+      answers.roots.nodes().empty() ? RootsByGossip(answers.members) : answers.roots;
+  for (const NodeRoot& node : roots.nodes()) {
     const v1::Member& member = MemberAt(node.endpoint(), answers.members);
     if (node.reachable() || IsSettling(node) || member.role() == v1::MEMBER_ROLE_OUTSIDE) continue;
     const std::string& name = member.member_name().empty() ? node.name() : member.member_name();
@@ -212,6 +224,12 @@ void AddCollection(const v1::CollectionStatus& collection, Health& health) {
 
 void AddDifference(const NodeAnswers& answers, const Verdict& verdict,
                    std::vector<std::string>& tasks) {
+  if (answers.roots.nodes().empty() && answers.members.members_size() != 1) {
+    tasks.push_back(
+        "Whether all members are up and agree could not be found out in time. Ask again with a "
+        "longer "
+        "--timeout, or when the node is less busy.");
+  }
   if (verdict.agreement == Agreement::kDifferent && !answers.roots.nodes().empty()) {
     tasks.push_back(
         absl::StrCat(verdict.text,
@@ -243,6 +261,11 @@ void AddDamage(const NodeAnswers& answers, std::vector<std::string>& tasks) {
             : "Repair fetches a copy from another member; check the disk."));
   std::vector<std::string> keys;
   for (const std::string& key : answers.status.damaged_keys()) keys.push_back(Quote(key));
+  if (keys.empty() && alone) {
+    absl::StrAppend(&tasks.back(),
+                    " To give up what cannot even be named, stop the node, remove the file index "
+                    "from its data directory, and start it once with --accept-data-loss.");
+  }
   if (keys.empty()) return;
   absl::StrAppend(&tasks.back(),
                   keys.size() < count ? " Among them: " : " Damaged: ", absl::StrJoin(keys, ", "),
@@ -276,11 +299,11 @@ void AddVotes(const NodeAnswers& answers, std::vector<std::string>& tasks) {
                    ". Stop no node before slipctl wait --converged has returned."));
 }
 
-void AddFaults(const v1::ReplicationStatus& replication, std::vector<std::string>& tasks) {
+void AddFaults(const v1::ReplicationStatus& replication, std::vector<std::string>& remarks) {
   if (replication.fault_count() == 0) return;
   std::vector<std::string> keys;
   for (const v1::Fault& fault : replication.faults()) keys.push_back(Quote(fault.key()));
-  tasks.push_back(absl::StrCat(
+  remarks.push_back(absl::StrCat(
       "Since it started, this node has lacked ",
       FormatCount(replication.fault_count(), "write", "writes"), " that it should have had, ",
       keys.size() < replication.fault_count() ? "the last of " : "of ", absl::StrJoin(keys, ", "),
@@ -300,7 +323,7 @@ void AddRestore(const v1::RestoreStatus& restore, std::vector<std::string>& task
 
 void AddDisk(const v1::StatusResponse& status, std::vector<std::string>& tasks) {
   const uint64_t free_bytes = status.disk_free_bytes();
-  if (free_bytes >= std::min(kFreeBytesMin, status.disk_bytes() / kFreeDivisor)) return;
+  if (!gossip::IsNearlyFull(free_bytes, status.disk_bytes())) return;
   tasks.push_back(absl::StrCat(
       "This node's disk is nearly full: ", FormatBytes(free_bytes), " of ",
       FormatBytes(status.disk_bytes()),
@@ -315,7 +338,9 @@ void AddConnections(const v1::StatusResponse& status, std::vector<std::string>& 
       "files (ulimit -n)."));
 }
 
-void AddClock(const v1::StatusResponse& status, std::vector<std::string>& tasks) {
+void AddClock(const NodeAnswers& answers, Health& health) {
+  const v1::StatusResponse& status = answers.status;
+  std::vector<std::string>& tasks = health.tasks;
   if (!status.clock_problem().empty()) {
     tasks.push_back(absl::StrCat("The clock: ", Escape(status.clock_problem())));
     return;
@@ -324,6 +349,13 @@ void AddClock(const v1::StatusResponse& status, std::vector<std::string>& tasks)
   const absl::Time clock = absl::FromUnixMillis(static_cast<int64_t>(status.clock_ms()));
   const absl::Duration ahead = base::TimeFromHlc(status.hlc()) - clock;
   if (ahead <= kClockSkewMax) return;
+  if (answers.members.members_size() == 1) {
+    health.remarks.push_back(absl::StrCat(
+        "This node's writes are dated ", DescribeDuration(ahead),
+        " ahead of its clock, as that was or is wrong. Alone it works as ever, but other members "
+        "would hold its writes back until then."));
+    return;
+  }
   tasks.push_back(absl::StrCat(
       "This node's writes are dated ", DescribeDuration(ahead),
       " ahead of its clock, as a clock was or is wrong. Set the clocks of all members right; until "
@@ -343,7 +375,7 @@ void AddCertificate(const v1::StatusResponse& status, std::vector<std::string>& 
   if (status.certificate_expires_at_ms() == 0) return;
   const auto end = absl::FromUnixMillis(static_cast<int64_t>(status.certificate_expires_at_ms()));
   const absl::Duration left = end - absl::FromUnixMillis(static_cast<int64_t>(status.clock_ms()));
-  if (left > kExpiryNotice) return;
+  if (left > gossip::kRenewalNotice) return;
   tasks.push_back(absl::StrCat(
       "This node's certificate ",
       left > absl::ZeroDuration() ? absl::StrCat("ends in ", DescribeDuration(left)) : "has ended",
@@ -376,7 +408,7 @@ Health Examine(NodeAnswers answers) {
   }
   if (!is_outside) AddLevels(answers.status.replication(), health.tasks);
   AddVotes(answers, health.tasks);
-  AddFaults(answers.status.replication(), health.tasks);
+  AddFaults(answers.status.replication(), health.remarks);
   AddRestore(answers.status.restore(), health.tasks);
   AddDamage(answers, health.tasks);
   AddMirrors(answers.status, health.tasks);
@@ -384,7 +416,7 @@ Health Examine(NodeAnswers answers) {
     health.tasks.push_back(Escape(problem));
   AddDisk(answers.status, health.tasks);
   AddConnections(answers.status, health.tasks);
-  AddClock(answers.status, health.tasks);
+  AddClock(answers, health);
   AddCertificate(answers.status, health.tasks);
   AddDifference(answers, verdict, health.tasks);
   return health;

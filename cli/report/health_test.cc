@@ -69,6 +69,17 @@ TEST(HealthTest, SaysWhoIsDownAndSinceWhen) {
                           "Start it again; it catches up by itself."));
 }
 
+TEST(HealthTest, WithoutRootsItSaysSoAndKnowsFromGossipWhoIsDown) {
+  NodeAnswers answers = Cluster(3);
+  answers.roots.Clear();
+  EXPECT_THAT(Examine(answers).tasks, ElementsAre(HasSubstr("could not be found out")));
+  answers.members.mutable_members(2)->set_reachable(false);
+  EXPECT_THAT(Examine(answers).tasks, ElementsAre(HasSubstr("n3 (127.0.0.1:7403) has not answered"),
+                                                  HasSubstr("could not be found out")));
+  answers.members.Clear();
+  EXPECT_THAT(Examine(answers).tasks, ElementsAre(HasSubstr("could not be found out")));
+}
+
 TEST(HealthTest, DoubtsTheAddressOfWhoWasNeverHeard) {
   NodeAnswers answers = Cluster(2);
   Silence(1, "DNS resolution failed", answers);
@@ -200,7 +211,7 @@ TEST(HealthTest, SaysThatNoClientGetsInAnyMore) {
 }
 
 TEST(HealthTest, WarnsOfWritesFromTheFuture) {
-  NodeAnswers answers = Cluster(1);
+  NodeAnswers answers = Cluster(2);
   constexpr uint64_t kNowMs = 1'700'000'000'000;
   answers.status.set_clock_ms(kNowMs);
   answers.status.set_hlc((kNowMs + 60'000) << 16);
@@ -208,6 +219,10 @@ TEST(HealthTest, WarnsOfWritesFromTheFuture) {
   answers.status.set_hlc((kNowMs + 8 * 3'600'000) << 16);
   EXPECT_THAT(Examine(answers).tasks,
               ElementsAre(HasSubstr("writes are dated 8 h ahead of its clock")));
+  answers.members.mutable_members()->RemoveLast();
+  answers.roots.mutable_nodes()->RemoveLast();
+  EXPECT_THAT(Examine(answers).tasks, IsEmpty());
+  EXPECT_THAT(Examine(answers).remarks, ElementsAre(HasSubstr("Alone it works as ever")));
 }
 
 TEST(HealthTest, WarnsOfTheEndOfTheCertificate) {

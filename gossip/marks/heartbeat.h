@@ -13,6 +13,7 @@
 #include "gossip/marks/disk_state.h"
 #include "gossip/marks/floor.h"
 #include "gossip/marks/token.h"
+#include "gossip/marks/troubles.h"
 #include "gossip/node_summary.h"
 
 namespace slipstream::gossip {
@@ -65,6 +66,7 @@ struct EpochProgress {
   bool rejects_leader = false;  // The leader has told it that it cannot lead.
   uint64_t sure_term = 0;       // The last of Epoch::terms that the node knows to be sure.
   DiskState disk = DiskState::kSound;
+  Troubles troubles = {};
 };
 
 // Whether two nodes have the same epoch, or both have none.

@@ -125,12 +125,12 @@ TEST_F(ChangeTest, OtherVotersNeedAMajorityThatIsReady) {
 }
 
 TEST(CandidateTest, IsRefusedWithWhatToDo) {
-  const Candidate own = Node(1, {.cluster_id = 7, .epoch = 3, .floor = {.hlc = 50}});
+  const Candidate own = Node(1, {.cluster_id = 7, .epoch = 3, .floor = {{.hlc = 50}}});
   EXPECT_OK(CheckCandidate(
-      Node(2, {.cluster_id = 8, .epoch = 1, .is_alone = true, .floor = {.hlc = 50}}), own));
+      Node(2, {.cluster_id = 8, .epoch = 1, .is_alone = true, .floor = {{.hlc = 50}}}), own));
   EXPECT_THAT(CheckCandidate(Node(2, {.cluster_id = 8, .epoch = 1}), own),
               IsRefused("another cluster"));
-  EXPECT_THAT(CheckCandidate(Node(2, {.floor = {.hlc = 51}}), own), IsRefused("start-over"));
+  EXPECT_THAT(CheckCandidate(Node(2, {.floor = {{.hlc = 51}}}), own), IsRefused("start-over"));
   Candidate old = Node(2);
   old.progress = ProgressWithoutEpochs();
   EXPECT_THAT(CheckCandidate(old, own), IsRefused("upgrade it"));
@@ -138,7 +138,7 @@ TEST(CandidateTest, IsRefusedWithWhatToDo) {
 
 TEST(CandidateTest, OfTwoLoneNodesTheOneYieldsThatHasForgottenLess) {
   const auto lone = [](uint64_t cluster_id, base::Hlc floor) {
-    return EpochProgress{.cluster_id = cluster_id, .is_alone = true, .floor = {.hlc = floor}};
+    return EpochProgress{.cluster_id = cluster_id, .is_alone = true, .floor = {{.hlc = floor}}};
   };
   EXPECT_TRUE(Yields(lone(8, 10), lone(7, 20)));
   EXPECT_FALSE(Yields(lone(7, 20), lone(8, 10)));

@@ -28,7 +28,10 @@ void Stability::OnCaughtUp(NodeId node_id, base::Hlc closed, absl::Time now) {
 void Stability::NoteOffers() {
   for (const auto& [node_id, peer] : peer_marks_.present()) {
     if (!peer_marks_.IsInEpoch(peer) || !Believed(peer_marks_, peer).is_ready) continue;
-    told_[node_id].offer.Add(peer.heartbeat.progress.offer);
+    // Not the greatest horizon: it falls when a clock is set back.
+    const Floor& offer = peer.heartbeat.progress.offer;
+    Floor& told = told_[node_id].offer;
+    if (offer.hlc >= told.hlc) told = offer;
   }
 }
 

@@ -82,6 +82,9 @@ void AdminPort::Detach() {
 }
 
 void AdminPort::Dispatch(HttpRequest request, const HttpReply& reply) {
+  // It has timed out during the stall, and may have saved something newer at another node.
+  if (request.has_hung_up && IsWaking())
+    return reply({.status = 503, .body = "the node stood still, and the client has gone\n"});
   const bool may_wait =
       request.path == "/page.json" || (request.path == "/metrics" && !DiskHangs());
   if (!may_wait) return Answer(std::move(request), reply);
@@ -89,6 +92,11 @@ void AdminPort::Dispatch(HttpRequest request, const HttpReply& reply) {
   const absl::Status queued = reporter_.Submit(
       [this, request = std::move(request), reply]() mutable { Answer(std::move(request), reply); });
   if (!queued.ok()) reply({.status = 503, .body = absl::StrCat(queued.message(), "\n")});
+}
+
+bool AdminPort::IsWaking() const {
+  absl::ReaderMutexLock lock(&mutex_);
+  return node_.has_value() && node_->serving->service->host->IsWaking();
 }
 
 bool AdminPort::DiskHangs() const {

@@ -59,6 +59,7 @@ class AdminPort {
   void Dispatch(HttpRequest request, const HttpReply& reply);
   absl::Status Authorize(const HttpRequest& request) const ABSL_LOCKS_EXCLUDED(mutex_);
   bool DiskHangs() const ABSL_LOCKS_EXCLUDED(mutex_);
+  bool IsWaking() const ABSL_LOCKS_EXCLUDED(mutex_);
   bool IsOwnName(const std::string& host) const;
   std::vector<ReadinessCheck> Check() const ABSL_SHARED_LOCKS_REQUIRED(mutex_);
   HttpResponse AnswerReady(const HttpRequest& request) const ABSL_LOCKS_EXCLUDED(mutex_);

@@ -150,7 +150,10 @@ void LogNews(Server& server, StateReport& report, Log& log) {
                         .discarded_count = server.replica().store().discarder().discarded_count(),
                         .faults = server.replica().store().faults().report(),
                         .restored = server.replica().store().restore_watch().report(),
-                        .disk = server.replica().store().disk().state()};
+                        .disk = server.replica().store().disk().state(),
+                        .disk_error = server.replica().store().disk().error(),
+                        .lost_value_count = server.replica().store().clock_trust().lost().count,
+                        .given_up_count = server.replica().store().clock_trust().given_up_count()};
   LogEvents(report.Look(state, SteadyNow()), log);
   LogCalls(*server.serving().records, log);
 }

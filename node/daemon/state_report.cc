@@ -64,6 +64,7 @@ std::vector<StateEvent> StateReport::Look(const NodeState& state, absl::Duration
   LookAtClock(state.clock_problem, now, events);
   LookAtVote(state, now, events);
   LookAtStall(state.disk, now, events);
+  LookAtDamage(state, now, events);
   LookAtFaults(state.faults, events);
   if (state.restored.has_value()) LookAtRestore(*state.restored, now, events);
   if (Tells(disk_, state.space_error.ok() ? 0 : 1, now)) {
@@ -235,6 +236,33 @@ void StateReport::LookAtVote(const NodeState& state, absl::Duration now,
                        ? StateEvent{LogLevel::kInfo, "voting",
                                     "the node has caught up, and counts for quorums", ""}
                        : StateEvent{LogLevel::kWarning, "not_voting", state.vote_problem, ""});
+}
+
+void StateReport::LookAtDamage(const NodeState& state, absl::Duration now,
+                               std::vector<StateEvent>& events) {
+  if (Tells(disk_error_, state.disk_error.ok() ? 0 : 1, now) && !state.disk_error.ok()) {
+    events.push_back({LogLevel::kError, "disk_error",
+                      absl::StrCat("background work has met an error of the disk, and tries "
+                                   "again; mend or replace it: ",
+                                   state.disk_error.message()),
+                      ""});
+  }
+  const bool has_lost = state.lost_value_count != 0;
+  if (Tells(lost_values_, has_lost ? 1 : 0, now) && has_lost) {
+    events.push_back({LogLevel::kWarning, "values_dropped",
+                      absl::StrCat("a clock was ahead, so ", state.lost_value_count,
+                                   " values were dropped before their time; repair fetches them"),
+                      ""});
+  }
+  if (state.given_up_count > given_up_count_) {
+    const uint64_t count = state.given_up_count - given_up_count_;
+    events.push_back({LogLevel::kError, "values_lost",
+                      absl::StrCat("a clock was ahead, so ", count,
+                                   " values were dropped before their time, and no member has "
+                                   "them; their keys count as expired"),
+                      ""});
+  }
+  given_up_count_ = state.given_up_count;
 }
 
 void StateReport::LookAtFaults(const gossip::Faults::Report& faults,

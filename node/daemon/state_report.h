@@ -39,6 +39,9 @@ struct NodeState {
   gossip::Faults::Report faults;
   absl::optional<RestoredFile> restored = {};          // As RestoreWatch::report().
   gossip::DiskState disk = gossip::DiskState::kSound;  // As DiskWatch::state().
+  absl::Status disk_error = {};                        // As DiskWatch::error().
+  uint64_t lost_value_count = 0;  // As LostValueStats::count of ClockTrust::lost().
+  uint64_t given_up_count = 0;    // As ClockTrust's.
 };
 
 struct StateEvent {
@@ -99,6 +102,7 @@ class StateReport {
   void LookAtStall(gossip::DiskState disk, absl::Duration now, std::vector<StateEvent>& events);
   void LookAtClock(const std::string& problem, absl::Duration now, std::vector<StateEvent>& events);
   void LookAtVote(const NodeState& state, absl::Duration now, std::vector<StateEvent>& events);
+  void LookAtDamage(const NodeState& state, absl::Duration now, std::vector<StateEvent>& events);
   void LookAtFaults(const gossip::Faults::Report& faults, std::vector<StateEvent>& events);
   void LookAtRestore(const RestoredFile& restored, absl::Duration now,
                      std::vector<StateEvent>& events);
@@ -108,6 +112,9 @@ class StateReport {
   std::set<uint64_t> newcomer_ids_;        // Of the last look.
   Topic disk_;
   Topic stall_;
+  Topic disk_error_;
+  Topic lost_values_;
+  uint64_t given_up_count_ = 0;
   Topic clock_;
   Topic vote_;
   absl::optional<absl::Duration> first_look_at_;

@@ -22,6 +22,7 @@ struct HttpRequest {
   std::map<std::string, std::string> headers;
   std::string body;
   bool is_from_loopback = false;
+  bool has_hung_up = false;  // The client has closed its sending half, at least. False for a GET.
   // With TLS: who asks, or why that is not known.
   absl::optional<absl::StatusOr<Identity>> client;
 

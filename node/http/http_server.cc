@@ -374,6 +374,7 @@ class HttpServer::Loop {
            {.status = 400, .body = absl::StrCat(why, "\n"), .headers = {{"Connection", "close"}}}});
     }
     plain.is_from_loopback = IsLoopback(RemoteAddressOf(bufferevent_getfd(connection.stream)));
+    plain.has_hung_up = plain.method != "GET" && HasHungUp(bufferevent_getfd(connection.stream));
     if (loop.sessions_.has_value()) {
       SLIP_CHECK(connection.shown.has_value());
       plain.client.emplace(loop.Identify(*connection.shown));

@@ -2,8 +2,8 @@
 
 #include "absl/status/statusor.h"
 #include "base/status_macros.h"
+#include "node/service/caught_up.h"
 #include "node/service/key_calls.h"
-#include "node/service/ranges/caught_up.h"
 
 namespace slipstream::node {
 namespace {

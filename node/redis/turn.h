@@ -14,6 +14,7 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
 #include "node/calls/access_log.h"
@@ -110,6 +111,8 @@ class Turn final : private Client {
   const Grants& grants() const override { return grants_; }
   absl::Time deadline() const override { return absl::InfiniteFuture(); }
   bool is_gone() const override { return false; }
+  // Each connection has its own text for replies.
+  std::string connection() const override { return absl::StrCat(absl::Hex(&replies_)); }
   // The port counts the replies.
   absl::Status Hold(size_t) override { return absl::OkStatus(); }
 

@@ -94,20 +94,6 @@ void ReportFlags(const ProtocolState& state, EpochView& view) {
   }
 }
 
-// Names each member whose disk keeps it from working.
-void ReportDisks(const ProtocolState& state, std::vector<std::string>& problems) {
-  const auto report = [&problems](absl::string_view name, gossip::DiskState disk) {
-    if (disk == gossip::DiskState::kSound) return;
-    problems.push_back(absl::StrCat("the disk of ", name, " ", InWords(disk),
-                                    IsStalled(disk) ? "; mend or replace it" : "; give it room"));
-  };
-  report("this node", state.own.disk);
-  for (const gossip::Member* const member : state.members().others()) {
-    const gossip::Seat* const seat = state.epoch.Find(member->seat);
-    if (seat != nullptr) report(seat->name, gossip::DiskOf(*member, state.peer_marks));
-  }
-}
-
 // Says where --peers differs from the epoch, and who cannot be added.
 void ReportWishes(const ProtocolState& state, const gossip::Outlook& outlook, EpochView& view) {
   std::vector<std::string>& problems = view.problems;
@@ -176,7 +162,6 @@ EpochView ReportEpoch(const ProtocolState& state, const Seating& seating,
                      "of members; look at its disk: ",
                      error.message()));
   }
-  ReportDisks(state, view.problems);
   if (epoch.number == 0 || view.role == gossip::MemberRole::kOutsider) return view;
 
   view.phase = PhaseOf(state.own, epoch);

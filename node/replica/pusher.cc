@@ -57,6 +57,15 @@ bool Pusher::MaySend(const Link& link) const {
          link.queue.bytes() >= kLoadBytesTarget;
 }
 
+uint64_t Pusher::LongBacklogBytes(gossip::NodeId node_id) const {
+  const auto found = links_.find(node_id);
+  if (found == links_.end()) return 0;
+  const Link& link = found->second;
+  // Those who wait for it keep the backlog near the bound of a long one, on either side.
+  const size_t bytes = link.queue.bytes();
+  return 4 * bytes > state_.options.push_queue_bytes_max ? bytes + link.bytes : 0;
+}
+
 uint64_t Pusher::memory_bytes() const {
   size_t queued_bytes = 0;  // The queues share their batches.
   size_t sent_bytes = 0;

@@ -42,6 +42,8 @@ class Pusher {
   uint64_t memory_bytes() const;
   // Returns how many records that member has yet to answer for.
   uint64_t CountUnderWay(gossip::NodeId node_id) const;
+  // Returns how many bytes wait for that member if its backlog is long; else 0.
+  uint64_t LongBacklogBytes(gossip::NodeId node_id) const;
 
   // The rest is thread-safe.
 

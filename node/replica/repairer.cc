@@ -269,6 +269,7 @@ void Repairer::Begin(gossip::NodeId source, Repair::Purpose purpose, absl::Time 
   catch_up_.emplace(&state_, source, purpose, now,
                     std::exchange(peers_[source].sampled, absl::nullopt));
   catch_up_round_ = state_.round.number();
+  lost_at_begin_ = state_.store.clock_trust().lost();
   const gossip::PeerMarks::Peer& peer = *state_.peer_marks.Find(source);
   source_ = gossip::Believed(state_.peer_marks, peer);
   source_actor_ = peer.heartbeat.actor;
@@ -286,6 +287,7 @@ void Repairer::EndCatchUp(const Repair::Outcome& outcome, absl::Time now) {
   if (!outcome.shortfall.ok()) state_.arrival.OnExhausted(node_id);
   if (outcome.error.ok()) {
     peers_.at(node_id).held_back_record_count = catch_up_->traffic().held_back_record_count;
+    if (catch_up_->purpose() == Repair::Purpose::kHealing) OnAskedForLost(node_id);
   }
   if (!outcome.has_marks) return Finish(catch_up_, {.failed_repair_count = 1});
   // With the new marks, each member's list is another.
@@ -305,6 +307,21 @@ void Repairer::EndCatchUp(const Repair::Outcome& outcome, absl::Time now) {
   const uint64_t count = catch_up_->traffic().received_record_count > 0 ? 1 : 0;
   if (count > 0 || state_.gossiper.turn_count() == 1) heartbeats_.TellAll();
   Finish(catch_up_, {.repair_count = count, .catch_up_count = count});
+}
+
+// A non-voter that is away may stay so for months, and is not waited for.
+void Repairer::OnAskedForLost(gossip::NodeId node_id) {
+  if (lost_at_begin_.count == 0) return;
+  peers_.at(node_id).asked_for_lost = lost_at_begin_.total_count;
+  for (const gossip::Member* const member : state_.members().others()) {
+    const bool is_needed = member->role == gossip::MemberRole::kVoter ||
+                           (IsSeated(member->role) && member->is_reachable());
+    const auto peer = peers_.find(member->node_id());
+    if (is_needed &&
+        (peer == peers_.end() || peer->second.asked_for_lost != lost_at_begin_.total_count))
+      return;
+  }
+  state_.store.clock_trust().GiveUp(lost_at_begin_);
 }
 
 void Repairer::PostponeCatchUp(absl::Time time) {

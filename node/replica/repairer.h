@@ -33,6 +33,7 @@
 #include "node/replica/repair.h"
 #include "node/replica/replica_types.h"
 #include "node/replica/seating.h"
+#include "storage/engine_stats.h"
 
 namespace slipstream::node {
 
@@ -79,6 +80,8 @@ class Repairer {
     absl::optional<Repair> audit;
     absl::Status audit_error;             // Why the last audit failed, if it did.
     uint64_t held_back_record_count = 0;  // In the last repair.
+    // LostValueStats::total_count when the last healing from it began.
+    absl::optional<uint64_t> asked_for_lost;
     // The sample of a postponed catch-up, kept for its restart.
     absl::optional<ListEstimate> sampled;
   };
@@ -96,6 +99,8 @@ class Repairer {
   void EndCatchUp(const Repair::Outcome& outcome, absl::Time now);
   // Ends the catch-up, which is then due again from `time` on.
   void PostponeCatchUp(absl::Time time);
+  // A healing from that member has ended. Gives the lost values up if all were asked.
+  void OnAskedForLost(gossip::NodeId node_id);
   void EndAudit(Peer& peer, const Repair::Outcome& outcome, absl::Time now);
   // Counts what `repair` has moved, beside `counts`, and destroys it. Does nothing if there is
   // none.
@@ -107,7 +112,8 @@ class Repairer {
   Seating& seating_;
   std::map<gossip::NodeId, Peer> peers_;
   absl::optional<Repair> catch_up_;
-  uint64_t catch_up_round_ = 0;                   // Round::number when the catch-up began.
+  uint64_t catch_up_round_ = 0;  // Round::number when the catch-up began.
+  storage::LostValueStats lost_at_begin_;
   gossip::EpochProgress source_;                  // The progress of its source at that time.
   base::ActorId source_actor_ = {};               // The actor of its source at that time.
   absl::Time retry_at_ = absl::InfiniteFuture();  // As CatchUpPlan::NextPauseEnd.

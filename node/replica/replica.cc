@@ -119,7 +119,9 @@ absl::StatusOr<storage::WriteResult> Replica::Transact(
     absl::Span<const storage::Mutation> mutations, absl::Time now, storage::Lsn* lsn,
     const storage::HlcRange& within) {
   *lsn = 0;
-  if (!mutations.empty()) SLIP_RETURN_IF_ERROR(CheckClock(now));
+  // A condition may be about a key that expires.
+  if (!mutations.empty() || (!preconditions.empty() && store_->clock_trust().is_disputed()))
+    SLIP_RETURN_IF_ERROR(CheckClock(now));
   SLIP_RETURN_IF_ERROR(CheckReadable(preconditions, store_->quarantine()));
   const auto write = [&] {
     return WriteInOrder(mutations, storage::Atomicity::kAll,
@@ -152,8 +154,7 @@ absl::StatusOr<storage::WriteResult> Replica::CommitStream(
 }
 
 absl::StatusOr<storage::ReadResult> Replica::Get(absl::string_view key, absl::Time now) {
-  SLIP_ASSIGN_OR_RETURN(storage::ReadResult result, engine().Get(key, now));
-  SLIP_RETURN_IF_ERROR(store_->quarantine().Check(key, result.version));
+  SLIP_ASSIGN_OR_RETURN(storage::ReadResult result, store_->Get(key, now));
   result.lsn = store_->ReleaseLsn(result.lsn);
   return result;
 }
@@ -169,8 +170,11 @@ std::vector<absl::StatusOr<storage::ReadResult>> Replica::GetMany(
 
 absl::optional<storage::ReadResult> Replica::GetInMemory(absl::string_view key, absl::Time now) {
   if (!store_->quarantine().Check(key, {}).ok()) return absl::nullopt;
-  absl::optional<storage::ReadResult> result = engine().GetInMemory(key, now);
-  if (result.has_value()) result->lsn = store_->ReleaseLsn(result->lsn);
+  const ReadClock clock = store_->clock_trust().ForRead(now);
+  absl::optional<storage::ReadResult> result = engine().GetInMemory(key, clock.time());
+  if (!result.has_value() || !store_->clock_trust().Check(*result, clock).ok())
+    return absl::nullopt;
+  result->lsn = store_->ReleaseLsn(result->lsn);
   return result;
 }
 
@@ -315,7 +319,8 @@ gossip::ClockState Replica::ClockAt(absl::Time now) const {
   return {.now = now,
           .error = clock_error(),
           .last_hlc = store_->engine().last_hlc(),
-          .is_cut_off = protocol_->is_cut_off()};
+          .is_cut_off = protocol_->is_cut_off(),
+          .has_sound_majority = protocol_->has_sound_majority()};
 }
 
 // Refuses what the clock may not sign. Who is alone has nobody to agree with.

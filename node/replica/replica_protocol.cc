@@ -31,6 +31,7 @@
 #include "node/replica/peer_messages.h"
 #include "node/replica/protocol_state.h"
 #include "node/replica/read_sources.h"
+#include "node/replica/trouble_report.h"
 #include "node/store/replica_store.h"
 #include "node/store/scope.h"
 
@@ -65,9 +66,9 @@ bool IsNoNews(const gossip::Heartbeat& before, const gossip::Heartbeat& after,
   };
   const auto place_of = [](const gossip::EpochProgress& each) {
     return std::tie(each.cluster_id, each.epoch, each.is_ready, each.is_recovering, each.is_stale,
-                    each.is_pooled, each.wants_added, each.wants_removed, each.floor.hlc,
-                    each.floor.expiry_horizon_ms, each.cannot_lead, each.rejects_leader,
-                    each.sure_term, each.disk);
+                    each.is_pooled, each.wants_added, each.wants_removed, each.floor.bounds(),
+                    each.troubles, each.cannot_lead, each.rejects_leader, each.sure_term,
+                    each.disk);
   };
   return place_of(before.progress) == place_of(after.progress) && before.votes == after.votes &&
          before.member_count == after.member_count &&
@@ -87,6 +88,17 @@ absl::Status CheckNoCopy(const gossip::Member& outsider, const ProtocolState& st
     return absl::OkStatus();
   return gossip::SharedIdError(outsider.endpoint, *outsider.summary, seated->endpoint,
                                *seated->summary);
+}
+
+// A node that cannot take the others' writes, or cannot judge their expiry, tells its watchers that
+// it is cut off. They then move to another.
+gossip::MajorityView ViewForWatchers(const ProtocolState& state, const ClusterView& view) {
+  gossip::MajorityView majority = gossip::ViewOf(state.peer_marks);
+  if (gossip::StandsAside(state.own.disk, view.is_dispensable) ||
+      state.store.clock_trust().is_disputed()) {
+    majority.reachable_count = majority.is_voter ? 1 : 0;
+  }
+  return majority;
 }
 
 absl::Status CheckUndisputed(const PeerCaller& caller, const ClusterView& view) {
@@ -205,6 +217,7 @@ void ReplicaProtocol::Publish(absl::Time now) {
   const gossip::PeerMarks& peer_marks = state_.peer_marks;
   state_.own.cannot_lead |= state_.epoch.number != 0 && !CanLead(now);
   state_.own.rejects_leader = gossip::RejectsLeader(state_.epoch, peer_marks);
+  state_.own.troubles = OwnTroubles(MomentAt(now).wall);
   const gossip::Outlook outlook = changer_.MakeOutlook(now);
   ClusterView view{
       .newcomers = state_.newcomers.List(),
@@ -251,16 +264,27 @@ void ReplicaProtocol::Publish(absl::Time now) {
     }
   }
   PublishLead(outlook, view);
-  PublishClockError(view);
+  PublishClockError(view, MomentAt(now).wall);
+  ReportTroubles(state_, pusher_, clock_error(), MomentAt(now).wall, view);
   state_.store.ledger().set_alone(state_.members().others().empty() && view.removal.ok() &&
                                   !state_.newcomers.any());
   state_.store.keeper().set_others(view.heartbeat.others);
-  state_.store.feed().SetView(gossip::ViewOf(peer_marks));
+  state_.store.feed().SetView(ViewForWatchers(state_, view));
   if (!IsNoNews(state_.view.Get()->heartbeat, view.heartbeat, state_)) heartbeats_.TellAll();
   const bool is_removed = !view.removal.ok();
   reads_through_ = !view.read_sources.are_none();
   state_.view.Set(std::move(view));
   is_removed_ = is_removed;
+}
+
+gossip::Troubles ReplicaProtocol::OwnTroubles(absl::Time wall) const {
+  gossip::Troubles troubles = state_.store.disk().troubles();
+  troubles.has_damaged_keys = state_.store.is_damaged();
+  // A clock that is behind is told as such.
+  const absl::Time right = std::max(wall, wall - clock_error());
+  troubles.has_future_versions =
+      base::TimeFromHlc(state_.store.engine().last_hlc()) > right + state_.options.clock_skew_max;
+  return troubles;
 }
 
 bool ReplicaProtocol::CanLead(absl::Time now) const {
@@ -291,10 +315,11 @@ std::string ReplicaProtocol::Awaited() const {
 }
 
 // Only voters judge a clock: the non-voters of a site may all come up with the same wrong time.
-void ReplicaProtocol::PublishClockError(const ClusterView& view) {
+void ReplicaProtocol::PublishClockError(const ClusterView& view, absl::Time wall) {
   std::vector<absl::Duration> differences;
   size_t other_count = 0;
   size_t judge_count = 1;
+  size_t sound_count = 0;
   for (const MemberState& member : view.members) {
     if (member.self) continue;
     ++other_count;
@@ -302,12 +327,20 @@ void ReplicaProtocol::PublishClockError(const ClusterView& view) {
     ++judge_count;
     if (member.reachable && member.clock_ahead.has_value())
       differences.push_back(*member.clock_ahead);
+    if (!member.reachable) continue;
+    // Its clock may be ahead still, so it is held against this node's.
+    const absl::Time version = base::TimeFromHlc(member.summary->hlc);
+    sound_count += version <= wall + state_.options.clock_skew_max ? 1 : 0;
   }
   const absl::Duration error = gossip::OwnClockError(std::move(differences), judge_count);
   is_cut_off_.store(
       view.epoch.role == gossip::MemberRole::kNonVoter && !state_.peer_marks.ReachesVoter(),
       std::memory_order_relaxed);
   has_peers_.store(other_count > 0, std::memory_order_relaxed);
+  has_sound_majority_ = 2 * sound_count > view.voters.member_count;
+  state_.store.clock_trust().set_standing(
+      {.is_disputed = absl::AbsDuration(error) > state_.options.clock_skew_max,
+       .has_peers = other_count > 0});
   clock_error_ms_.store(absl::ToInt64Milliseconds(error), std::memory_order_relaxed);
 }
 

@@ -82,13 +82,13 @@ class ReplicaProtocol {
   std::shared_ptr<const ClusterView> view() const { return state_.view.Get(); }
   bool is_tick_due() const { return state_.is_tick_due.load(std::memory_order_acquire); }
   bool reads_through() const { return reads_through_.load(); }
-  // The next four methods run on each write, so they take no lock. has_peers is true if some
+  // The next five methods run on each write, so they take no lock. has_peers is true if some
   // endpoint is not known to lead to this node.
   bool has_peers() const { return has_peers_.load(std::memory_order_relaxed); }
   bool is_removed() const { return is_removed_.load(); }
-  bool is_cut_off() const {
-    return is_cut_off_.load(std::memory_order_relaxed);
-  }  // As in ClockState.
+  // These two as in ClockState.
+  bool is_cut_off() const { return is_cut_off_.load(std::memory_order_relaxed); }
+  bool has_sound_majority() const { return has_sound_majority_.load(std::memory_order_relaxed); }
   absl::Duration clock_error() const {
     return absl::Milliseconds(clock_error_ms_.load(std::memory_order_relaxed));
   }
@@ -111,7 +111,8 @@ class ReplicaProtocol {
   void Review(absl::Time now);
   void Publish(absl::Time now);
   void PublishLead(const gossip::Outlook& outlook, ClusterView& view) const;
-  void PublishClockError(const ClusterView& view);
+  void PublishClockError(const ClusterView& view, absl::Time wall);
+  gossip::Troubles OwnTroubles(absl::Time wall) const;
   // Returns ClusterView::awaited.
   std::string Awaited() const;
   bool CanLead(absl::Time now) const;
@@ -144,6 +145,7 @@ class ReplicaProtocol {
   std::atomic<bool> is_removed_ = false;
   std::atomic<bool> reads_through_ = false;
   std::atomic<bool> is_cut_off_ = false;
+  std::atomic<bool> has_sound_majority_ = false;
   std::atomic<int64_t> clock_error_ms_ = 0;
 };
 

@@ -469,4 +469,17 @@ absl::string_view SyncPolicyName(storage::SyncPolicy policy) {
 
 std::string IdToHex(uint64_t id) { return absl::StrCat(absl::Hex(id, absl::kZeroPad16)); }
 
+gossip::Troubles FindTroubles(const std::string& data_directory,
+                              const TransportSecurity* security) {
+  gossip::Troubles troubles;
+  std::error_code error;
+  const std::filesystem::space_info space = std::filesystem::space(data_directory, error);
+  troubles.is_disk_nearly_full = !error && gossip::IsNearlyFull(space.available, space.capacity);
+  if (security == nullptr) return troubles;
+  const absl::Time end = security->credentials()->first_to_end().expires_at();
+  if (end - WallNow() <= gossip::kRenewalNotice)
+    troubles.certificate_ends_at_ms = static_cast<uint64_t>(absl::ToUnixMillis(end));
+  return troubles;
+}
+
 }  // namespace slipstream::node

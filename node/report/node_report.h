@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "gossip/marks/troubles.h"
 #include "merkle/tree.h"
 #include "node/replica/replica.h"
 #include "node/rpc/serving.h"
@@ -45,6 +46,10 @@ absl::string_view SyncPolicyName(storage::SyncPolicy policy);
 
 // An actor or node id as 16 lower-case hexadecimal digits.
 std::string IdToHex(uint64_t id);
+
+// Returns what is wrong with the disk at `data_directory`, and with the certificate of `security`,
+// which may be null.
+gossip::Troubles FindTroubles(const std::string& data_directory, const TransportSecurity* security);
 
 }  // namespace slipstream::node
 

@@ -15,7 +15,7 @@
 #include "node/rpc/operations.h"
 #include "node/rpc/paged_stream.h"
 #include "node/rpc/unary_call.h"
-#include "node/service/ranges/caught_up.h"
+#include "node/service/caught_up.h"
 #include "node/service/ranges/digest_run.h"
 #include "node/service/ranges/list_request.h"
 #include "node/service/ranges/range_delete.h"

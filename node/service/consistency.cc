@@ -44,6 +44,7 @@ void Consistency::SetToken(gossip::Token token) {
 }
 
 void Consistency::SetLevel(absl::optional<gossip::Level> level, Use use) {
+  use_ = use;
   level_ = level.value_or(use == Use::kWrite ? service_.write_level : gossip::Level::kOne);
 }
 
@@ -61,6 +62,12 @@ void Consistency::AwaitMet(Then then) const {
   const Service& service = service_;  // This object may be gone when Admit returns.
   auto go_on = [this, then = std::move(then)](const absl::Status& status) mutable {
     if (!status.ok()) return then(status);
+    if (AwaitsWaking()) {
+      return service_.host->RunWhenAwake(
+          [this, then = std::move(then)](const absl::Status&) mutable {
+            AwaitMet(std::move(then));
+          });
+    }
     // Nothing is written for a client that has given up meanwhile.
     if (client_.is_gone()) return then(absl::CancelledError("the client is gone"));
     service_.host->RunOnReader(std::move(then));
@@ -69,7 +76,8 @@ void Consistency::AwaitMet(Then then) const {
   service.host->WakeProtocol();
 }
 
-void Consistency::NoteWritten(absl::Span<const base::Version> versions) {
+void Consistency::NoteWritten(absl::Span<const base::Version> versions, uint64_t bytes) {
+  uncharged_bytes_ += bytes;
   for (const base::Version& version : versions) {
     last_written_ = std::max(last_written_, version);
     if (level_ != gossip::Level::kOne) written_.push_back(version.hlc);
@@ -98,8 +106,11 @@ Then Consistency::Throttled(Then then) const {
 }
 
 void Consistency::WhenReached(storage::Lsn lsn, Then then) {
-  if (last_written_.hlc != 0 && service_.replica->outruns_peers())
+  const uint64_t bytes = std::exchange(uncharged_bytes_, 0);
+  if (last_written_.hlc != 0 && service_.replica->outruns_peers() &&
+      service_.host->WritesMuch(client_.connection(), bytes)) {
     then = Throttled(std::move(then));
+  }
   if (written_.empty()) return service_.host->RunWhenDurable(lsn, std::move(then));
   std::sort(written_.begin(), written_.end());
   gossip::Wait::Done done = [this, then = std::move(then)](

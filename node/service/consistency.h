@@ -42,6 +42,8 @@ class Client {
   virtual absl::Time deadline() const = 0;
   // Whether nobody waits for the answer any more.
   virtual bool is_gone() const = 0;
+  // What the calls of one connection share. Asked only while the node outruns a peer.
+  virtual std::string connection() const { return ""; }
   // The call holds `bytes` more until it ends. An error refuses that, and ends it.
   virtual absl::Status Hold(size_t bytes) = 0;
 };
@@ -71,8 +73,9 @@ class Consistency {
   // For a request that turns out to write nothing.
   void DropLevel() { level_ = gossip::Level::kOne; }
 
-  // Whether the call may begin: the node has the writes of the token, and the level can be had.
-  bool IsMet() const { return service_.replica->Admits(given_, level_); }
+  // Whether the call may begin: the node has the writes of the token, and the level can be had. A
+  // write also waits while the host is waking.
+  bool IsMet() const { return service_.replica->Admits(given_, level_) && !AwaitsWaking(); }
   // Runs `then` on a reader when it may, or with why not: errors as Replica::Admit.
   void AwaitMet(Then then) const;
   // The same, but at once and without an allocation if it may now.
@@ -87,14 +90,14 @@ class Consistency {
 
   // What the answer tells of.
   void NoteRead(const base::Version& version) { token_.Add(version); }
-  void NoteWritten(absl::Span<const base::Version> versions);
+  void NoteWritten(absl::Span<const base::Version> versions, uint64_t bytes);
   // The leader has run the call, and has waited for all that it takes.
   void NoteSerial(const CommandResult& result);
   // For a request that finds its work done: all that it has read is to reach the level.
   void AdoptAllRead() { adopts_all_read_ = level_ != gossip::Level::kOne; }
 
   // Runs `then`, which must be short, when `lsn` is durable and what was written has reached the
-  // level; or with why not. A call that has written also waits while the node outruns its peers.
+  // level; or with why not. One who writes much also waits while the node outruns its peers.
   void WhenReached(storage::Lsn lsn, Then then);
   // The same for an answer that may speak of any key. After a crash it waits for the disk.
   void WhenAllReadReached(storage::Lsn lsn, Then then);
@@ -117,18 +120,21 @@ class Consistency {
   absl::Duration Patience() const;
 
  private:
+  bool AwaitsWaking() const { return use_ == Use::kWrite && service_.host->IsWaking(); }
   // Returns what runs `then` when the node no longer outruns its peers.
   Then Throttled(Then then) const;
 
   const Service& service_;
   Client& client_;
   gossip::Level level_ = gossip::Level::kOne;
+  Use use_ = Use::kRead;
   gossip::Token given_;
   gossip::Token token_;                        // With what was read and written.
   bool has_token_ = true;                      // Else the node cannot name what was read.
   bool adopts_all_read_ = false;               // All of `token_` is to reach the level.
   absl::InlinedVector<base::Hlc, 1> written_;  // Those that are yet to reach a level above ONE.
   base::Version last_written_;
+  uint64_t uncharged_bytes_ = 0;  // Written since the last call of WhenReached.
   std::vector<gossip::Superseded> superseded_;
 };
 

@@ -123,7 +123,7 @@ void GroupRun::WriteGathered() {
   gathered_.clear();
   if (!result.ok()) return written_.resize(first);
   lsn_ = std::max(lsn_, result->lsn);
-  consistency_.NoteWritten(result->versions);
+  consistency_.NoteWritten(result->versions, result->bytes);
 }
 
 // Does the next operation, which is a get, and those that follow as long as they are gets.

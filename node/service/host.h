@@ -8,6 +8,7 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "absl/types/span.h"
 #include "node/replica/peer_messages.h"
@@ -45,6 +46,17 @@ class Host {
   virtual void OnStreamed(uint64_t bytes) = 0;
   // Has the replica's protocol path tick soon.
   virtual void WakeProtocol() = 0;
+
+  // For so long after the process has stood still, it may not know yet which clients have gone.
+  static constexpr absl::Duration kWakingTime = absl::Milliseconds(400);
+  // How long ago the process has last stood still.
+  virtual absl::Duration TimeAwake() { return absl::InfiniteDuration(); }
+  bool IsWaking() { return TimeAwake() < kWakingTime; }
+  // Runs `then`, which must be short, when it is no longer waking.
+  virtual void RunWhenAwake(Then then) { then(absl::OkStatus()); }
+  // Notes what `connection` has written while the node outruns a peer. Returns whether it is among
+  // those that write most.
+  virtual bool WritesMuch(absl::string_view /*connection*/, uint64_t /*bytes*/) { return true; }
 };
 
 }  // namespace slipstream::node

@@ -12,6 +12,7 @@
 #include "base/status_macros.h"
 #include "gossip/marks/level.h"
 #include "node/replica/peer_answer.h"
+#include "node/service/caught_up.h"
 #include "node/service/command_run.h"
 #include "node/service/current_keys.h"
 #include "node/service/level_read.h"
@@ -20,6 +21,9 @@
 
 namespace slipstream::node {
 namespace {
+
+// For so long after a stall, a node may still lack what the others took meanwhile.
+constexpr absl::Duration kCatchingUpTime = absl::Minutes(1);
 
 using Reads = std::vector<storage::ReadResult>;
 
@@ -87,7 +91,7 @@ absl::StatusOr<Reads> ReadHere(const Service& service, absl::Span<const absl::st
 void AnswerWrite(Consistency& consistency, absl::StatusOr<storage::WriteResult> written,
                  Done<Versions> done) {
   if (!written.ok()) return done(written.status());
-  consistency.NoteWritten(written->versions);
+  consistency.NoteWritten(written->versions, written->bytes);
   Release(consistency, written->lsn, std::move(written->versions), std::move(done));
 }
 
@@ -146,7 +150,7 @@ void RunHere(Consistency& consistency, const Command& command, Done<CommandResul
     consistency.NoteRead(effect->result.version);
     return Refuse(consistency.service(), effect->lsn, effect->refusal, std::move(done));
   }
-  consistency.NoteWritten({effect->result.version});
+  consistency.NoteWritten({effect->result.version}, command.key.size() + command.value.size());
   Release(consistency, effect->lsn, std::move(effect->result), std::move(done));
 }
 
@@ -260,6 +264,14 @@ void ServeTransact(Consistency& consistency, std::vector<storage::Precondition> 
     if (written.ok()) return AnswerWrite(consistency, std::move(written), std::move(done));
     Refuse(service, lsn, written.status(), std::move(done));
   };
+  // A node that has stood still would hold the conditions against the past.
+  if (!keys.empty() && consistency.level() != gossip::Level::kOne &&
+      consistency.service().host->TimeAwake() < kCatchingUpTime) {
+    return WhenCaughtUp(consistency, [&consistency, transact = std::move(transact)](
+                                         const absl::Status& caught_up) mutable {
+      caught_up.ok() ? consistency.WhenMetOnReader(std::move(transact)) : transact(caught_up);
+    });
+  }
   WhenKeysAreCurrent(consistency, keys, Consistency::Use::kWrite, std::move(transact));
 }
 

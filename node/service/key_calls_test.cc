@@ -48,6 +48,8 @@ class KeyCallsTest : public testing::Test, public Client, public Host {
   void OnWritten(absl::Span<const storage::Mutation>, storage::Atomicity,
                  const storage::WriteResult&) override {}
   void WakeProtocol() override {}
+  absl::Duration TimeAwake() override { return time_awake_; }
+  void RunWhenAwake(Then then) override { when_awake_ = std::move(then); }
 
   auto Answer() {
     return [this](const auto& result) {
@@ -74,6 +76,8 @@ class KeyCallsTest : public testing::Test, public Client, public Host {
   Consistency consistency_{&service_, this};
   Grants grants_;
   bool is_gone_ = false;
+  absl::Duration time_awake_ = absl::InfiniteDuration();
+  Then when_awake_;
   size_t room_ = 100;
   absl::Status reader_status_;
   absl::optional<absl::Status> answer_;
@@ -92,6 +96,22 @@ TEST_F(KeyCallsTest, NothingIsWrittenForAClientThatHasGivenUpMeanwhile) {
   LetTokenArrive();
   EXPECT_TRUE(absl::IsCancelled(answer_.value()));
   EXPECT_EQ(cluster_.Get(0, "k"), absl::nullopt);
+}
+
+TEST_F(KeyCallsTest, AfterAStallAWriteWaitsAndIsMadeOnlyIfItsClientIsStillThere) {
+  for (const bool has_gone : {true, false}) {
+    answer_.reset();
+    is_gone_ = false;
+    time_awake_ = absl::ZeroDuration();
+    consistency_.SetLevel(absl::nullopt, Consistency::Use::kWrite);
+    ServeWrite(consistency_, {.key = "k", .value = "v"}, Answer());
+    ASSERT_FALSE(answer_.has_value());
+    is_gone_ = has_gone;
+    time_awake_ = kWakingTime;
+    std::exchange(when_awake_, nullptr)(absl::OkStatus());
+    EXPECT_EQ(answer_.value().ok(), !has_gone);
+    EXPECT_EQ(cluster_.Get(0, "k").has_value(), !has_gone);
+  }
 }
 
 TEST_F(KeyCallsTest, AForeignKeyIsRefusedBeforeAnyWait) {

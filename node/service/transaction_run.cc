@@ -68,7 +68,7 @@ absl::Status TransactionRun::Commit(Outcome& outcome) {
     return service_.Transact(preconditions, mutations, service_.host->Now(), &outcome.lsn);
   };
   SLIP_ASSIGN_OR_RETURN(storage::WriteResult written, transaction_->CommitWith(write));
-  consistency_.NoteWritten(written.versions);
+  consistency_.NoteWritten(written.versions, written.bytes);
   outcome.versions = std::move(written.versions);
   return absl::OkStatus();
 }

@@ -29,7 +29,7 @@ bool HasMetOtherWrite(const absl::Status& status) {
 absl::StatusOr<UpdateResult> CommitHere(const Update& update, Consistency& consistency) {
   SLIP_RETURN_IF_ERROR(update.status());
   SLIP_ASSIGN_OR_RETURN(const storage::WriteResult written, update.Commit());
-  if (update.has_written()) consistency.NoteWritten(written.versions);
+  if (update.has_written()) consistency.NoteWritten(written.versions, written.bytes);
   const bool adopts_reads = !update.has_written() && consistency.level() != gossip::Level::kOne;
   if (adopts_reads)
     update.VisitVersions([&](const base::Version& read) { consistency.NoteRead(read); });

@@ -2,6 +2,7 @@
 
 #include <netdb.h>
 #include <netinet/in.h>
+#include <poll.h>
 
 #include <algorithm>
 #include <cstring>
@@ -77,6 +78,11 @@ absl::StatusOr<Endpoint> ParseEndpoint(absl::string_view text) {
 std::string ToString(const Endpoint& endpoint) {
   const bool brackets = endpoint.host.find(':') != std::string::npos;
   return absl::StrCat(brackets ? "[" : "", endpoint.host, brackets ? "]:" : ":", endpoint.port);
+}
+
+bool HasHungUp(int connection_fd) {
+  pollfd asked{.fd = connection_fd, .events = POLLRDHUP, .revents = 0};
+  return poll(&asked, 1, /*timeout=*/0) > 0;
 }
 
 SocketAddress RemoteAddressOf(int connection_fd) {

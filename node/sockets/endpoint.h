@@ -36,6 +36,8 @@ struct SocketAddress {
 // Returns the other side of a connection; an address of no family if it has gone. One of IPv4 that
 // has come to a socket of IPv6 is returned as what it is.
 SocketAddress RemoteAddressOf(int connection_fd);
+// Whether the other side has closed a connection, or its sending half. What it sent may be unread.
+bool HasHungUp(int connection_fd);
 
 // Returns "10.0.0.1" or "::1"; nothing for an address of no family.
 std::string HostOf(const SocketAddress& address);

@@ -1,6 +1,7 @@
 #include "node/store/disk_watch.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace slipstream::node {
 
@@ -27,6 +28,23 @@ gossip::DiskState DiskWatch::Look(Space space) {
   if (age >= kHangTime) return state_ = gossip::DiskState::kHanging;
   if (slow_sum_ >= kSlowSum) return state_ = gossip::DiskState::kSlow;
   return state_ = space == Space::kNone ? gossip::DiskState::kFull : gossip::DiskState::kSound;
+}
+
+void DiskWatch::NoteTroubles(const gossip::Troubles& troubles, absl::Status error) {
+  absl::MutexLock lock(&mutex_);
+  troubles_ = troubles;
+  troubles_.has_disk_errors = !error.ok();
+  error_ = std::move(error);
+}
+
+gossip::Troubles DiskWatch::troubles() const {
+  absl::MutexLock lock(&mutex_);
+  return troubles_;
+}
+
+absl::Status DiskWatch::error() const {
+  absl::MutexLock lock(&mutex_);
+  return error_;
 }
 
 }  // namespace slipstream::node

@@ -10,9 +10,11 @@
 #include <vector>
 
 #include "absl/base/thread_annotations.h"
+#include "absl/status/status.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "gossip/marks/disk_state.h"
+#include "gossip/marks/troubles.h"
 
 namespace slipstream::node {
 
@@ -40,6 +42,13 @@ class DiskWatch {
   gossip::DiskState state() const { return state_.load(); }
   bool hangs() const { return state() == gossip::DiskState::kHanging; }
 
+  // What the background work has last found wrong with the machine, and its last error of the
+  // device; OK once that work succeeds again.
+  void NoteTroubles(const gossip::Troubles& troubles, absl::Status error)
+      ABSL_LOCKS_EXCLUDED(mutex_);
+  gossip::Troubles troubles() const ABSL_LOCKS_EXCLUDED(mutex_);
+  absl::Status error() const ABSL_LOCKS_EXCLUDED(mutex_);
+
   static constexpr absl::Duration kPeriod = absl::Milliseconds(250);
   // The disk hangs while one operation has lasted this long. Peers have given their calls up by
   // then.
@@ -53,7 +62,9 @@ class DiskWatch {
  private:
   std::atomic<gossip::DiskState> state_ = gossip::DiskState::kSound;
 
-  absl::Mutex mutex_;
+  mutable absl::Mutex mutex_;
+  gossip::Troubles troubles_ ABSL_GUARDED_BY(mutex_);
+  absl::Status error_ ABSL_GUARDED_BY(mutex_);
   absl::Duration now_ ABSL_GUARDED_BY(mutex_);
   std::vector<absl::Duration> begins_ ABSL_GUARDED_BY(mutex_);  // One for each operation, rising.
   absl::Duration slow_sum_ ABSL_GUARDED_BY(mutex_);

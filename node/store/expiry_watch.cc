@@ -36,8 +36,10 @@ absl::Status TooOld(absl::string_view why) {
 // What has expired by the result may be missing from a list: its value is dropped a grace after it
 // has expired, and the floor collects it.
 absl::Time ForgottenUntil(ReplicaStore& store, const ExpiryOptions& options, absl::Time now) {
-  return std::max(FromMs(ToMs(now - options.grace)),
-                  FromMs(store.engine().floor().expiry_horizon_ms));
+  const absl::Time dropped_until = FromMs(ToMs(now - options.grace));
+  const absl::Time horizon = FromMs(store.engine().floor().expiry_horizon_ms);
+  // One in the future is left from a clock that was ahead, and binds no key that is written now.
+  return horizon > now + options.clock_skew_max ? dropped_until : std::max(dropped_until, horizon);
 }
 
 // Keys that the client takes for expired are live again by such a clock. If it is only a little

@@ -41,18 +41,13 @@ uint64_t HorizonMillis(absl::Time horizon) {
   return static_cast<uint64_t>(std::max<int64_t>(0, absl::ToUnixMillis(horizon)));
 }
 
-storage::Floor ForEngine(const gossip::Floor& floor) {
-  return {.hlc = floor.hlc, .expiry_horizon_ms = floor.expiry_horizon_ms};
-}
-
 }  // namespace
 
 FloorKeeper::FloorKeeper(const Parts& parts, absl::Duration grace)
     : parts_(parts), grace_(grace), horizon_(grace) {
   const storage::Floor floor = parts.engine->floor();
   const MembersFile file = parts.members->file();
-  heard_ = floor_ = {
-      .hlc = floor.hlc, .expiry_horizon_ms = floor.expiry_horizon_ms, .deletes = file.deletes};
+  heard_ = floor_ = {floor, file.deletes};
   heard_hlc_ = floor.hlc;
   is_sweeping_ = floor.hlc != 0;
   confirmed_ = file.confirmed;
@@ -83,11 +78,15 @@ absl::StatusOr<bool> FloorKeeper::Step(absl::Duration steady, absl::Time wall) {
 
 void FloorKeeper::TakeReading(absl::Duration steady, absl::Time wall) {
   if (const absl::optional<absl::Time> horizon = horizon_.Observe(wall, steady)) {
-    parts_.engine->AllowDroppingExpired(*horizon);
+    last_horizon_ = *horizon;
     wants_floor_ = parts_.engine->stats().may_have_mortals;
     absl::MutexLock lock(&mutex_);
     offer_.expiry_horizon_ms = HorizonMillis(*horizon);
   }
+  // At each step, so that the limit follows a clock that is set back at once.
+  const bool may_drop = last_horizon_.has_value() && !parts_.clock->is_disputed();
+  parts_.engine->AllowDroppingExpired(may_drop ? std::min(*last_horizon_, wall)
+                                               : absl::UnixEpoch());
   if (steady >= next_save_) {
     next_save_ = steady + std::min(kFloorSaveInterval, grace_ / (2 * kRisesPerGrace));
     const base::Hlc stable = parts_.ledger->stable();
@@ -100,7 +99,8 @@ void FloorKeeper::TakeReading(absl::Duration steady, absl::Time wall) {
     prompt_offer_.expiry_horizon_ms = HorizonMillis(wall - grace_);
   }
   while (stables_.size() > 1 && stables_[1].first <= steady - grace_) stables_.pop_front();
-  if (stables_.empty() || stables_.front().first > steady - grace_) return;
+  if (stables_.empty() || stables_.front().first > steady - grace_ || !last_horizon_.has_value())
+    return;
   absl::MutexLock lock(&mutex_);
   offer_.hlc = stables_.front().second;
 }
@@ -127,6 +127,20 @@ absl::Status FloorKeeper::SaveLocked(const gossip::Token& deletes) {
   });
 }
 
+void FloorKeeper::TakePermitted(Survey& survey) const {
+  gossip::Floor& floor = survey.floor;
+  const auto grace_ms = static_cast<uint64_t>(absl::ToInt64Milliseconds(grace_));
+  // Else the floor's horizon is still to come by some member's clock.
+  if (floor.expiry_horizon_ms <= permitted_.expiry_horizon_ms + grace_ms)
+    return floor.Add(permitted_);
+  // There is room for one earlier pair. To join two that are far apart would cost the keys between
+  // them, so the floor rests until the clocks have passed the lesser horizon.
+  if (permitted_.hlc <= floor.hlc || floor.earlier_horizon_ms > floor.expiry_horizon_ms + grace_ms)
+    return;
+  floor.Restart(permitted_);
+  survey.is_needed = true;
+}
+
 void FloorKeeper::BeginSurvey(absl::Duration steady) {
   Survey survey;
   {
@@ -134,7 +148,7 @@ void FloorKeeper::BeginSurvey(absl::Duration steady) {
     survey = {.floor = heard_, .is_needed = !heard_.IsLevelWith(floor_)};
     // A higher floor frees nothing sooner while the last one is being swept.
     if (!survey.is_needed && !is_sweeping_ && steady >= next_survey_ && permitted_.hlc != 0)
-      survey.floor.Add(permitted_);
+      TakePermitted(survey);
     if (survey.floor.IsLevelWith(floor_)) return;
     if (floor_.hlc < wanted_hlc_ && wanted_hlc_ <= survey.floor.hlc) survey.is_needed = true;
   }
@@ -161,8 +175,8 @@ absl::Status FloorKeeper::Look(Survey& survey) const {
       survey.unconfirmed.push_back(entry.key_id);
     }
   };
-  SLIP_ASSIGN_OR_RETURN(
-      survey.next, parts_.engine->VisitCollectable(ForEngine(survey.floor), *survey.next, note));
+  SLIP_ASSIGN_OR_RETURN(survey.next,
+                        parts_.engine->VisitCollectable(survey.floor, *survey.next, note));
   return absl::OkStatus();
 }
 
@@ -190,7 +204,7 @@ absl::Status FloorKeeper::Raise(gossip::Floor floor) {
   {
     absl::MutexLock lock(&rise_mutex_);
     is_sweeping_ = true;
-    SLIP_RETURN_IF_ERROR(parts_.engine->RaiseFloor(ForEngine(floor)));
+    SLIP_RETURN_IF_ERROR(parts_.engine->RaiseFloor(floor));
   }
   if (floor.hlc <= parts_.ledger->stable()) parts_.ledger->Raise({floor.hlc, gossip::kEveryActor});
   Hear(floor);

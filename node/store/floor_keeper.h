@@ -25,6 +25,7 @@
 #include "gossip/marks/floor.h"
 #include "gossip/marks/ledger.h"
 #include "gossip/marks/token.h"
+#include "node/store/clock_trust.h"
 #include "node/store/discarder.h"
 #include "node/store/expiry_horizon.h"
 #include "node/store/feed.h"
@@ -44,6 +45,7 @@ class FloorKeeper {
     MembersKeeper* members = nullptr;
     const LedgerKeeper* marks = nullptr;
     Discarder* discarder = nullptr;
+    const ClockTrust* clock = nullptr;
   };
   // After the members were loaded. `grace` is longer than 0.
   FloorKeeper(const Parts& parts, absl::Duration grace);
@@ -107,6 +109,7 @@ class FloorKeeper {
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_);
   absl::Status SaveLocked(const gossip::Token& deletes) ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_);
   void BeginSurvey(absl::Duration steady) ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_);
+  void TakePermitted(Survey& survey) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   bool IsAllowed(const gossip::Floor& floor) const ABSL_LOCKS_EXCLUDED(mutex_);
   absl::Status Look(Survey& survey) const;
   absl::Status KeepDeletes(Survey& survey) const;
@@ -123,6 +126,7 @@ class FloorKeeper {
 
   absl::Mutex step_mutex_;  // Held while the disk works.
   ExpiryHorizon horizon_ ABSL_GUARDED_BY(step_mutex_);
+  absl::optional<absl::Time> last_horizon_ ABSL_GUARDED_BY(step_mutex_);
   // Stable marks that are on disk, by when they were saved.
   std::deque<std::pair<absl::Duration, base::Hlc>> stables_ ABSL_GUARDED_BY(step_mutex_);
   absl::optional<Survey> survey_ ABSL_GUARDED_BY(step_mutex_);

@@ -20,6 +20,11 @@ KeyCount::KeyCount(ReplicaStore* store, storage::ListRange range)
 
 absl::StatusOr<bool> KeyCount::Step(size_t visited_max, absl::Time now) {
   if (range_.is_empty()) return true;
+  if (store_->clock_trust().is_disputed()) {
+    // The index does not say which keys expire.
+    if (index_ != nullptr) return ReadClock::DisputedError();
+    return StepWithoutIndex(visited_max, now);
+  }
   if (index_ == nullptr) {
     index_ = store_->engine().ListKeys(range_, storage::KeyOrder::kRising);
     if (index_ == nullptr) return StepWithoutIndex(visited_max, now);

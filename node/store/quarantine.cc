@@ -54,8 +54,7 @@ absl::Status Quarantine::Release(base::Hlc hlc) {
   const storage::Floor floor = engine_->floor();
   for (const auto& [key_id, each] : inherited()) {
     const bool is_healed = each.version <= HeldVersion(key_id);
-    const bool is_collectable = each.version.hlc <= floor.hlc && each.ends_at_ms != 0 &&
-                                each.ends_at_ms <= floor.expiry_horizon_ms;
+    const bool is_collectable = floor.Forgets(each.version.hlc, each.ends_at_ms);
     if (is_collectable && !is_healed) SLIP_RETURN_IF_ERROR(DropHidden(key_id));
     if (is_healed || is_collectable || each.version.hlc <= hlc) next.erase(key_id);
   }

@@ -85,6 +85,17 @@ absl::StatusOr<size_t> AddValues(storage::Engine& engine, Keys keys, EntrySpan e
   return reads.size() < places.size() ? places[reads.size()] : keys.size();
 }
 
+// As ReadClock::Check of all keys of `page`, which may have no more than their names.
+absl::Status CheckLasting(storage::Engine& engine, const ListPage& page, const ReadClock& clock) {
+  std::vector<absl::string_view> keys;
+  for (const ListItem& item : page.items) keys.push_back(item.key);
+  SLIP_ASSIGN_OR_RETURN(const auto entries, engine.GetEntries(keys));
+  for (const absl::optional<storage::Entry>& entry : entries) {
+    if (entry.has_value()) SLIP_RETURN_IF_ERROR(clock.Check(entry->expires_at_ms));
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 ReplicaList::ReplicaList(ReplicaStore* store, ListOptions options)
@@ -92,8 +103,10 @@ ReplicaList::ReplicaList(ReplicaStore* store, ListOptions options)
 
 absl::StatusOr<ListPage> ReplicaList::Next(const ListBounds& bounds, absl::Time now) {
   ListPage page;
-  if (next_key_ == keys_.size()) SLIP_RETURN_IF_ERROR(FindKeys(bounds, now));
-  if (next_key_ < keys_.size()) SLIP_RETURN_IF_ERROR(AddItems(bounds, now, page));
+  const ReadClock clock = store_->clock_trust().ForRead(now);
+  if (next_key_ == keys_.size()) SLIP_RETURN_IF_ERROR(FindKeys(bounds, clock.time()));
+  if (next_key_ < keys_.size()) SLIP_RETURN_IF_ERROR(AddItems(bounds, clock.time(), page));
+  if (clock.is_disputed()) SLIP_RETURN_IF_ERROR(CheckLasting(store_->engine(), page, clock));
   if (next_key_ == keys_.size()) {
     // Clear would keep the memory while a client takes its time.
     keys_ = storage::KeyBatch();

@@ -132,7 +132,10 @@ absl::StatusOr<bool> Fill(ReplicaStore& store, const ScanOptions& options, absl:
 absl::StatusOr<ScanPage> ScanStore(ReplicaStore& store, const ScanOptions& options,
                                    absl::Time now) {
   ScanPage page;
-  SLIP_ASSIGN_OR_RETURN(const bool is_last, Fill(store, options, now, page));
+  const ReadClock clock = store.clock_trust().ForRead(now);
+  SLIP_ASSIGN_OR_RETURN(const bool is_last, Fill(store, options, clock.time(), page));
+  for (const ScanItem& item : page.items)
+    SLIP_RETURN_IF_ERROR(clock.Check(item.record.expires_at_ms));
   if (is_last) page.last_key_id = absl::nullopt;
   page.lsn = store.ExposedLsn();
   return page;

@@ -53,8 +53,7 @@ absl::StatusOr<storage::WriteResult> FillOver(storage::Engine& engine,
   const storage::Floor floor = engine.floor();
   std::vector<storage::Record> tombstones;
   for (const storage::Record& record : records) {
-    if (record.version.hlc > floor.hlc || !storage::IsBehindHorizon(record.expires_at_ms, floor))
-      continue;
+    if (!floor.Forgets(record.version.hlc, record.expires_at_ms)) continue;
     tombstones.push_back({.key = record.key,
                           .version = record.version,
                           .sequence = record.sequence,
@@ -106,7 +105,8 @@ absl::StatusOr<std::unique_ptr<ReplicaStore>> ReplicaStore::Open(storage::FileSy
                                                        .ledger = &store->ledger_,
                                                        .members = store->members_.get(),
                                                        .marks = store->keeper_.get(),
-                                                       .discarder = store->discarder_.get()},
+                                                       .discarder = store->discarder_.get(),
+                                                       .clock = &store->clock_trust_},
                                     options.expired_grace);
   store->restore_watch_ = std::make_unique<RestoreWatch>(fs, directory, store->engine_.get());
   SLIP_RETURN_IF_ERROR(store->restore_watch_->Load());
@@ -133,8 +133,10 @@ absl::StatusOr<storage::WriteResult> ReplicaStore::Apply(absl::Span<const storag
   // At or below the floor, a key that is absent may have been deleted; and a stale node lacks much.
   const base::Hlc excused =
       fills && !floors_->is_stale() && !members_->saved()->is_pooled ? 0 : floors_->heard_hlc();
+  // The node knows why it lacks a lost value.
+  const bool heals_values = is_damaged_ && clock_trust_.lost().count != 0;
   for (const storage::Record& record : records) {
-    if (record.version.hlc <= excused) continue;
+    if (record.version.hlc <= excused || (heals_values && record.expires_at_ms != 0)) continue;
     // The marks first: one that rose after the look at the entry would prove nothing.
     if (ledger_.NoteHeld(record.version) && VersionOf(base::KeyIdOf(record.key)) < record.version &&
         quarantine_->Check(record.key, {}).ok()) {
@@ -206,13 +208,28 @@ absl::Status ReplicaStore::DiscardDamaged(const QuarantinedKeys& keys, absl::Tim
 
 std::vector<absl::StatusOr<storage::ReadResult>> ReplicaStore::GetMany(
     absl::Span<const absl::string_view> keys, absl::Time now, size_t bytes_max) {
-  std::vector<absl::StatusOr<storage::ReadResult>> reads = engine_->GetMany(keys, now, bytes_max);
-  for (size_t index = 0; quarantine_->inherited_count() != 0 && index < reads.size(); ++index) {
+  const ReadClock clock = clock_trust_.ForRead(now);
+  std::vector<absl::StatusOr<storage::ReadResult>> reads =
+      engine_->GetMany(keys, clock.time(), bytes_max);
+  for (size_t index = 0; index < reads.size(); ++index) {
     if (!reads[index].ok()) continue;
-    if (absl::Status hidden = quarantine_->Check(keys[index], reads[index]->version); !hidden.ok())
-      reads[index] = hidden;
+    if (absl::Status refusal = CheckRead(keys[index], *reads[index], clock); !refusal.ok())
+      reads[index] = refusal;
   }
   return reads;
+}
+
+absl::StatusOr<storage::ReadResult> ReplicaStore::Get(absl::string_view key, absl::Time now) {
+  const ReadClock clock = clock_trust_.ForRead(now);
+  SLIP_ASSIGN_OR_RETURN(storage::ReadResult read, engine_->Get(key, clock.time()));
+  SLIP_RETURN_IF_ERROR(CheckRead(key, read, clock));
+  return read;
+}
+
+absl::Status ReplicaStore::CheckRead(absl::string_view key, const storage::ReadResult& read,
+                                     const ReadClock& clock) const {
+  SLIP_RETURN_IF_ERROR(quarantine_->Check(key, read.version));
+  return clock_trust_.Check(read, clock);
 }
 
 void ReplicaStore::EnterEpoch(const gossip::Epoch& epoch) {
@@ -257,6 +274,7 @@ bool ReplicaStore::IsReplaced(const storage::Record& record) {
 }
 
 absl::StatusOr<bool> ReplicaStore::KeepMarks(absl::Duration steady, absl::Time wall) {
+  SLIP_ASSIGN_OR_RETURN(const bool has_more_for_clock, clock_trust_.Step(*engine_, wall));
   // A key that enters quarantine, or leaves it, changes the tree, unless the floor collects it.
   const storage::Floor floor = is_damaged_ ? engine_->floor() : storage::Floor();
   if (const uint64_t count = tree_.mark_count() + floor.hlc + floor.expiry_horizon_ms;
@@ -267,12 +285,13 @@ absl::StatusOr<bool> ReplicaStore::KeepMarks(absl::Duration steady, absl::Time w
     if (is_damaged_ || !quarantine_->last()->keys.empty())
       SLIP_RETURN_IF_ERROR(quarantine_->Current().status());
   }
+  if (is_damaged_ || clock_trust_.lost().count != 0) clock_trust_.Count(engine_->stats());
   bulk_source_.Step(steady);
   restore_watch_->Step(wall);
   discarder_->Refresh();
   SLIP_ASSIGN_OR_RETURN(const bool has_more_for_floor, floors_->Step(steady, wall));
   SLIP_ASSIGN_OR_RETURN(const bool has_more_for_marks, keeper_->Step(steady));
-  return has_more_for_floor || has_more_for_marks;
+  return has_more_for_clock || has_more_for_floor || has_more_for_marks;
 }
 
 absl::Status ReplicaStore::CheckUndamaged() {

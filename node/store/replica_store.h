@@ -37,6 +37,7 @@
 #include "merkle/tree.h"
 #include "node/store/bulk_source.h"
 #include "node/store/change_index.h"
+#include "node/store/clock_trust.h"
 #include "node/store/discarder.h"
 #include "node/store/disk_watch.h"
 #include "node/store/feed.h"
@@ -87,6 +88,7 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
   BulkSource& bulk_source() { return bulk_source_; }
   Feed& feed() { return feed_; }
   DiskWatch& disk() { return disk_; }
+  ClockTrust& clock_trust() { return clock_trust_; }
   const gossip::Faults& faults() const { return faults_; }
   // Whether the owner has to close the store and open it again: reopening.h.
   bool must_reopen() const { return members_->saved()->reopening != Reopening::kNone; }
@@ -105,7 +107,9 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
   // At the end of a full repair: takes out those of `keys` that are still damaged, at or below the
   // floor of `scope`, and have a name. Errors as Apply.
   absl::Status DiscardDamaged(const QuarantinedKeys& keys, absl::Time now, const Scope& scope);
-  // As Engine::GetMany, with DATA_LOSS for a key whose quarantine is inherited.
+  // As Engine::Get and GetMany, with DATA_LOSS for a key whose quarantine is inherited, and the
+  // errors of ClockTrust::Check.
+  absl::StatusOr<storage::ReadResult> Get(absl::string_view key, absl::Time now);
   std::vector<absl::StatusOr<storage::ReadResult>> GetMany(absl::Span<const absl::string_view> keys,
                                                            absl::Time now, size_t bytes_max);
 
@@ -124,7 +128,7 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
   Stamp BeginRepair() ABSL_LOCKS_EXCLUDED(applying_mutex_);
   bool IsReplaced(const storage::Record& record);
 
-  // As Step of LedgerKeeper, FloorKeeper and RestoreWatch; also brings is_damaged up to date.
+  // As Step of LedgerKeeper, FloorKeeper, ClockTrust and RestoreWatch. Updates is_damaged.
   absl::StatusOr<bool> KeepMarks(absl::Duration steady, absl::Time wall);
   // DATA_LOSS (RECORD_DAMAGED) if a key is in quarantine. May wait for a step of maintenance.
   absl::Status CheckUndamaged();
@@ -181,6 +185,8 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
 
  private:
   ReplicaStore(storage::SyncPolicy sync, size_t waiting_bytes_max, base::Random* rng);
+  absl::Status CheckRead(absl::string_view key, const storage::ReadResult& read,
+                         const ReadClock& clock) const;
   absl::Status LoadQuarantine(storage::FileSystem* fs, absl::string_view directory);
 
   const storage::SyncPolicy sync_;
@@ -193,6 +199,7 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
   gossip::Ledger ledger_;
   WriteOrder order_;
   DiskWatch disk_;
+  ClockTrust clock_trust_;
   std::unique_ptr<LedgerKeeper> keeper_;
   std::unique_ptr<MembersKeeper> members_;
   std::unique_ptr<Discarder> discarder_;

@@ -149,6 +149,8 @@ absl::StatusOr<WatchPage> Watcher::Next(absl::Time now) {
   const bool names_more = Tell(*page.view);
   page.token = told_;
   if (expiry_ != nullptr) AddExpiry(page.is_current && !may_skip, now, page);
+  const ReadClock clock = store_.clock_trust().ForRead(now);
+  for (const auto& record : page.records) SLIP_RETURN_IF_ERROR(clock.Check(record->expires_at_ms));
   const bool is_cut_off = gossip::IsCutOff(*page.view);
   page.has_news = !page.records.empty() || page.fell_behind || page.starts_over || names_more ||
                   page.is_current != was_current_ || is_cut_off != was_cut_off_;

@@ -3,13 +3,17 @@
 #include <utility>
 
 #include "gossip/marks/disk_state.h"
+#include "node/threads/real_clock.h"
 #include "storage/io/disk_full.h"
 
 namespace slipstream::node {
 
-DiskMonitor::DiskMonitor(Replica* replica, const Maintenance* maintenance,
+DiskMonitor::DiskMonitor(Replica* replica, const Maintenance* maintenance, StallWatch* stalls,
                          absl::AnyInvocable<void()> on_change)
-    : replica_(*replica), maintenance_(*maintenance), on_change_(std::move(on_change)) {
+    : replica_(*replica),
+      maintenance_(*maintenance),
+      stalls_(*stalls),
+      on_change_(std::move(on_change)) {
   thread_ = std::thread([this] { Run(); });
 }
 
@@ -20,11 +24,13 @@ DiskMonitor::~DiskMonitor() {
     stopped_.Notify();
   }
   thread_.join();
+  stalls_.Stop();
 }
 
 void DiskMonitor::Run() {
   std::pair told(gossip::DiskState::kSound, false);
   while (true) {
+    stalls_.Beat(WallNow());
     {
       absl::MutexLock lock(&mutex_);
       if (stopped_.Await(&mutex_, absl::Condition(&stopping_), DiskWatch::kPeriod)) return;

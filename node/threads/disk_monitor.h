@@ -9,6 +9,7 @@
 #include "absl/synchronization/mutex.h"
 #include "node/replica/replica.h"
 #include "node/threads/maintenance.h"
+#include "node/threads/stall_watch.h"
 #include "node/threads/steady_condition.h"
 
 namespace slipstream::node {
@@ -16,9 +17,10 @@ namespace slipstream::node {
 // Thread-safe.
 class DiskMonitor {
  public:
-  // Starts the thread. `replica` and `maintenance` must outlive the monitor. `on_change` runs on
-  // that thread when the disk's state or Replica::stands_aside has changed, and must not block.
-  DiskMonitor(Replica* replica, const Maintenance* maintenance,
+  // Starts the thread, which also gives `stalls` its beats. All three must outlive the monitor.
+  // `on_change` runs on that thread when the disk's state or Replica::stands_aside has changed, and
+  // must not block.
+  DiskMonitor(Replica* replica, const Maintenance* maintenance, StallWatch* stalls,
               absl::AnyInvocable<void()> on_change);
   ~DiskMonitor();
   DiskMonitor(const DiskMonitor&) = delete;
@@ -30,6 +32,7 @@ class DiskMonitor {
 
   Replica& replica_;
   const Maintenance& maintenance_;
+  StallWatch& stalls_;
   absl::AnyInvocable<void()> on_change_;
 
   absl::Mutex mutex_;

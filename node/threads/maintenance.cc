@@ -26,6 +26,8 @@ constexpr uint64_t kFutileChangesPerBucket = 4;
 // It then rests for some periods, as one without writes may be only a stall.
 constexpr int kHashingRestPeriods = 4;
 
+constexpr absl::Duration kTroublesPeriod = absl::Seconds(1);
+
 }  // namespace
 
 Maintenance::Maintenance(Replica* replica, const MaintenanceOptions& options,
@@ -81,6 +83,7 @@ absl::StatusOr<bool> Maintenance::Step() {
   // Under a steady load the engine always has more. The count has rests of its own.
   SLIP_ASSIGN_OR_RETURN(const bool more_counting, replica_->engine().CountExpired(WallNow()));
   TellFoundDamage();
+  TellTroubles();
   SLIP_RETURN_IF_ERROR(replica_->engine().status());
   // Its surveys get as much time as the engine: the floor and a new leader wait for them.
   const absl::Duration burst_end = SteadyNow() + options_.period / 2;
@@ -129,9 +132,9 @@ bool Maintenance::MaintainEngine() {
   do {
     const absl::StatusOr<bool> more = replica_->engine().Maintain();
     if (!more.ok()) {
-      // A full disk; if it is worse, the engine's status says so.
-      SetSpaceError(more.status());
-      lacks_space_ = true;
+      lacks_space_ = absl::IsResourceExhausted(more.status());
+      SetSpaceError(lacks_space_ ? more.status() : absl::OkStatus());
+      engine_error_ = lacks_space_ ? absl::OkStatus() : more.status();
       const size_t skipped_max =
           static_cast<size_t>(absl::FDivDuration(options_.retry_period_max, options_.period));
       periods_to_skip_ = std::min(2 * periods_to_skip_ + 1, skipped_max);
@@ -142,6 +145,7 @@ bool Maintenance::MaintainEngine() {
   if (!has_more) lacks_space_ = false;
   periods_to_skip_ = 0;
   SetSpaceError(absl::OkStatus());
+  engine_error_ = absl::OkStatus();
   return has_more;
 }
 
@@ -166,6 +170,12 @@ void Maintenance::ScrubSome() {
     const absl::StatusOr<ScrubStep> scrubbed = replica_->Scrub();
     // What the device does not give now is tried again by the next search.
     scrub_pass_ended_ = scrubbed.ok() && scrubbed->store.ended_pass;
+    if (absl::IsUnavailable(scrubbed.status()) || absl::IsPermissionDenied(scrubbed.status())) {
+      scrub_error_ = scrubbed.status();
+      has_scrub_failed_ = true;
+    }
+    if (scrub_pass_ended_ && !std::exchange(has_scrub_failed_, false))
+      scrub_error_ = absl::OkStatus();
     const uint64_t bytes = scrubbed.ok() ? scrubbed->store.bytes : 0;
     // Time in which there was other work is not made up for, but for one period.
     next_scrub_at_ = std::max(next_scrub_at_, now - options_.period) +
@@ -175,6 +185,15 @@ void Maintenance::ScrubSome() {
     const bool found = scrubbed->store.finding.has_value() || scrubbed->tree_difference_count != 0;
     if (found && options_.on_damage) options_.on_damage(*scrubbed);
   }
+}
+
+void Maintenance::TellTroubles() {
+  const absl::Duration now = SteadyNow();
+  if (now < next_troubles_at_) return;
+  next_troubles_at_ = now + kTroublesPeriod;
+  replica_->store().disk().NoteTroubles(
+      options_.find_troubles ? options_.find_troubles() : gossip::Troubles(),
+      engine_error_.ok() ? scrub_error_ : engine_error_);
 }
 
 // Tells of damage that reads, compaction and snapshots came across.

@@ -19,6 +19,7 @@
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
+#include "gossip/marks/troubles.h"
 #include "node/replica/replica.h"
 #include "node/replica/replica_types.h"
 #include "node/threads/steady_condition.h"
@@ -41,6 +42,8 @@ struct MaintenanceOptions {
   // Told of each step of the search that found damage, and of what others came across, in the same
   // form; from the thread. May be empty. Must not block.
   std::function<void(const ScrubStep&)> on_damage;
+  // Asked each second, from the thread, what is wrong with the machine. May be empty.
+  std::function<gossip::Troubles()> find_troubles;
 };
 
 // Thread-safe.
@@ -79,6 +82,7 @@ class Maintenance {
   // Takes as many steps of the search for damage as its pace allows.
   void ScrubSome();
   void TellFoundDamage();
+  void TellTroubles();
 
   Replica* const replica_;
   const MaintenanceOptions options_;
@@ -99,6 +103,10 @@ class Maintenance {
   absl::Duration next_scrub_at_ = absl::ZeroDuration();  // By the steady clock.
   absl::Duration next_scrub_pass_at_ = absl::ZeroDuration();
   bool scrub_pass_ended_ = true;
+  absl::Status engine_error_;      // Of the engine's last step, but for a lack of space.
+  absl::Status scrub_error_;       // The last one of the present search, or of the last whole one.
+  bool has_scrub_failed_ = false;  // The present one.
+  absl::Duration next_troubles_at_ = absl::ZeroDuration();
   std::thread thread_;  // Made by the constructor, joined by Stop.
 };
 

@@ -9,7 +9,9 @@
 #include "node/threads/commit_queue.h"
 #include "node/threads/protocol_loop.h"
 #include "node/threads/real_clock.h"
+#include "node/threads/stall_watch.h"
 #include "node/threads/worker_pool.h"
+#include "node/threads/write_shares.h"
 
 namespace slipstream::node {
 
@@ -22,6 +24,7 @@ class ServerHost final : public Host {
     WorkerPool* readers = nullptr;
     PeerTransport* peers = nullptr;
     ProtocolLoop* protocol = nullptr;
+    StallWatch* stalls = nullptr;
   };
   explicit ServerHost(const Parts& parts) : parts_(parts) {}
 
@@ -36,9 +39,15 @@ class ServerHost final : public Host {
   void OnWritten(absl::Span<const storage::Mutation> mutations, storage::Atomicity atomicity,
                  const storage::WriteResult& result) override;
   void WakeProtocol() override { parts_.protocol->Wake(); }
+  absl::Duration TimeAwake() override { return parts_.stalls->TimeAwake(WallNow()); }
+  void RunWhenAwake(Then then) override { parts_.stalls->RunWhenAwake(std::move(then)); }
+  bool WritesMuch(absl::string_view connection, uint64_t bytes) override {
+    return shares_.Charge(connection, bytes, SteadyNow());
+  }
 
  private:
   const Parts parts_;
+  WriteShares shares_;
 };
 
 }  // namespace slipstream::node

@@ -31,13 +31,35 @@ namespace {
 void FloorToProto(const gossip::Floor& floor, v1::Floor& message) {
   message.set_hlc(floor.hlc);
   message.set_expiry_horizon_ms(floor.expiry_horizon_ms);
+  message.set_earlier_hlc(floor.earlier_hlc);
+  message.set_earlier_horizon_ms(floor.earlier_horizon_ms);
   if (!floor.deletes.empty()) message.set_deletes(gossip::PackToken(floor.deletes));
 }
 
 absl::StatusOr<gossip::Floor> FloorFromProto(const v1::Floor& message) {
-  gossip::Floor floor{.hlc = message.hlc(), .expiry_horizon_ms = message.expiry_horizon_ms()};
+  gossip::Floor floor{{.hlc = message.hlc(),
+                       .expiry_horizon_ms = message.expiry_horizon_ms(),
+                       .earlier_hlc = message.earlier_hlc(),
+                       .earlier_horizon_ms = message.earlier_horizon_ms()}};
+  if (!floor.is_valid()) return InvalidField("floor", "its earlier pair is none");
   SLIP_ASSIGN_OR_RETURN(floor.deletes, TokenFromBytes("floor.deletes", message.deletes()));
   return floor;
+}
+
+void TroublesToProto(const gossip::Troubles& troubles, v1::Troubles& message) {
+  message.set_has_damaged_keys(troubles.has_damaged_keys);
+  message.set_has_disk_errors(troubles.has_disk_errors);
+  message.set_is_disk_nearly_full(troubles.is_disk_nearly_full);
+  message.set_has_future_versions(troubles.has_future_versions);
+  message.set_certificate_ends_at_ms(troubles.certificate_ends_at_ms);
+}
+
+gossip::Troubles TroublesFromProto(const v1::Troubles& message) {
+  return {.has_damaged_keys = message.has_damaged_keys(),
+          .has_disk_errors = message.has_disk_errors(),
+          .is_disk_nearly_full = message.is_disk_nearly_full(),
+          .has_future_versions = message.has_future_versions(),
+          .certificate_ends_at_ms = message.certificate_ends_at_ms()};
 }
 
 absl::StatusOr<gossip::Epoch> EpochFromBytes(absl::string_view field, absl::string_view bytes) {
@@ -75,6 +97,8 @@ v1::Membership ToProto(const gossip::EpochProgress& progress) {
                                        progress.wants_removed.end());
   if (progress.floor.hlc != 0) FloorToProto(progress.floor, *message.mutable_floor());
   if (progress.offer.hlc != 0) FloorToProto(progress.offer, *message.mutable_offer());
+  if (progress.troubles != gossip::Troubles())
+    TroublesToProto(progress.troubles, *message.mutable_troubles());
   return message;
 }
 
@@ -104,7 +128,8 @@ absl::StatusOr<gossip::EpochProgress> FromProto(const v1::Membership& message) {
       .window_end = message.window_end(),
       .cannot_lead = message.cannot_lead(),
       .rejects_leader = message.rejects_leader(),
-      .sure_term = message.sure_term()};
+      .sure_term = message.sure_term(),
+      .troubles = TroublesFromProto(message.troubles())};
   // A state that only a later version knows counts as the worst.
   progress.disk = static_cast<gossip::DiskState>(
       std::min(message.disk(), static_cast<uint32_t>(gossip::DiskState::kHanging)));

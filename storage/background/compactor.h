@@ -116,8 +116,6 @@ class Compactor {
   std::vector<SegmentGap> gaps() const ABSL_LOCKS_EXCLUDED(mutex_);
 
   CompactionStats stats() const;
-  // As CompactionStats::compacted_segment_count, at no cost.
-  uint64_t dropped_count() const { return compacted_segment_count_.load(); }
 
  private:
   struct Usage;

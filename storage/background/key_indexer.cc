@@ -70,13 +70,16 @@ void KeyIndexer::Distrust(uint64_t build_number) {
   if (index_ != nullptr && index_->build_number() == build_number) is_distrusted_ = true;
 }
 
-void KeyIndexer::RenewIfMostlyGone(uint64_t entry_count, uint64_t log_state) {
-  if (index_ == nullptr || is_given_up_ || index_->is_building() || log_state == renewed_log_state_)
-    return;
+void KeyIndexer::RenewIfMostlyGone(absl::FunctionRef<Store()> describe) {
+  if (index_ == nullptr || is_given_up_ || (index_->is_building() && renewal_count_ == 0)) return;
+  const uint64_t bytes = file_bytes() + memory_bytes();
+  if (fs_->FreeBytes(directory_) / 2 >= bytes) return;
+  const Store store = describe();
   uint64_t key_count = 0;
   for (const std::shared_ptr<const KeyRun>& run : runs()) key_count += run->key_count();
-  if (key_count <= 2 * entry_count || fs_->FreeBytes(directory_) / 2 >= file_bytes()) return;
-  renewed_log_state_ = log_state;
+  const bool is_mostly_gone = key_count > 2 * store.entry_count || bytes > store.record_bytes;
+  if (!is_mostly_gone || store.log_state == renewed_log_state_) return;
+  renewed_log_state_ = store.log_state;
   ++renewal_count_;
   is_distrusted_ = true;
 }

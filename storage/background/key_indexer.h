@@ -77,10 +77,15 @@ class KeyIndexer {
   uint64_t build_number() const { return index_ == nullptr ? 0 : index_->build_number(); }
   // The index of that build was found damaged: if it is still in use, it is to be built anew.
   void Distrust(uint64_t build_number);
-  // Has it built anew if its files have over twice as many keys as the `entry_count` of the store,
-  // and no room to be merged. Unlike a merge, that frees space before it takes any. `log_state`
-  // must change with what the log holds, as the same log would give the same index.
-  void RenewIfMostlyGone(uint64_t entry_count, uint64_t log_state);
+  // What the store holds, at most.
+  struct Store {
+    uint64_t entry_count = 0;
+    uint64_t record_bytes = 0;
+    uint64_t log_state = 0;  // Changes with the log, as the same log would give the same index.
+  };
+  // Has the index built anew if it has no room to be merged, and far more keys than the store.
+  // Unlike a merge, that frees space before it takes any.
+  void RenewIfMostlyGone(absl::FunctionRef<Store()> describe);
 
   // Whether writers have to take steps before they go on.
   bool is_full() const { return index_ != nullptr && index_->is_full(); }

@@ -105,7 +105,8 @@ TEST_F(EngineCompactionFaultTest, FullDiskTakesDeletesFreesItselfAndTakesWritesA
   ASSERT_OK(Put("first"));
   Sync();
   ASSERT_OK(Maintain());
-  fs_.set_capacity_bytes(fs_.used_bytes() + 8 * options_.segment_bytes + 5000);
+  // Half of it is more than puts leave free once there are tombstones (PutLimit).
+  fs_.set_capacity_bytes(fs_.used_bytes() + 20 * options_.segment_bytes + 5000);
   for (int round = 0; round < 5; ++round) {
     SCOPED_TRACE(absl::StrCat("round ", round));
     const absl::Status full = FillDisk();

@@ -33,8 +33,10 @@ constexpr uint64_t kDerivedBytesPerEntry = kRunEntryBytes + 8;
 constexpr uint64_t kSmallFilesBytes = 256 << 10;
 
 // Returns how much a checkpoint or a merge of `entry_count` entries writes, about.
-uint64_t MergeBytes(uint64_t entry_count) {
-  return entry_count * kDerivedBytesPerEntry + kSmallFilesBytes;
+uint64_t MergeBytes(uint64_t entry_count, const Options& options) {
+  // A store of tiny segments has a tiny disk.
+  return entry_count * kDerivedBytesPerEntry +
+         std::min<uint64_t>(kSmallFilesBytes, options.segment_bytes / 4);
 }
 
 }  // namespace
@@ -55,7 +57,7 @@ absl::StatusOr<bool> EngineImpl::MaintainMemory() {
   const bool may_merge =
       !can_wait &&
       (checkpointer_->checkpoint_count() >= sweeps_.next_merge_checkpoint ||
-       fs_->FreeBytes(directory_) >= MergeBytes(sorted_log_.view().runs->entry_count()));
+       fs_->FreeBytes(directory_) >= MergeBytes(sorted_log_.view().runs->entry_count(), options_));
   const auto merge = [this](size_t run_count)
                          ABSL_EXCLUSIVE_LOCKS_REQUIRED(maintain_mutex_) -> absl::StatusOr<bool> {
     const SortedLog::View view = sorted_log_.view();
@@ -116,7 +118,8 @@ uint64_t EngineImpl::HeadroomBytes() const {
   // The next segment, and what is left of the present one, will bring their share.
   const uint64_t coming_count =
       2 * entry_count / std::max<uint64_t>(log_->stats().segment_count, 2);
-  return MergeBytes(dirty_count + entry_count + 2 * coming_count) + key_indexer_.memory_bytes();
+  return MergeBytes(dirty_count + entry_count + 2 * coming_count, options_) +
+         key_indexer_.memory_bytes();
 }
 
 // Works out what the KeyDir may take of the one limit.
@@ -144,13 +147,20 @@ absl::StatusOr<bool> EngineImpl::StepKeyIndexer() {
                                  absl::FunctionRef<bool(const LocatedEntry&)> visit) {
     return VisitFrom(first, visit);
   };
-  if (rest_.call_count != 0 && HasFloor() && checkpointer_->idle()) {
+  const auto describe = [this]() -> KeyIndexer::Store {
     const KeyDirStats hot = keydir_.stats();
-    const uint64_t entry_count = hot.complete
-                                     ? hot.live_count + hot.tombstone_count + hot.damaged_count
-                                     : hot.dirty_count + sorted_log_.view().runs->entry_count();
-    key_indexer_.RenewIfMostlyGone(entry_count, compactor_->dropped_count());
-  }
+    const CompactionStats compaction = compactor_->stats();
+    const LogRoom room = log_->room();
+    const uint64_t log_bytes = log_->stats().log_bytes;
+    const uint64_t unneeded_bytes = room.prepared_bytes + room.rest_bytes + compaction.dead_bytes;
+    return {.entry_count = hot.complete ? hot.live_count + hot.tombstone_count + hot.damaged_count
+                                        : hot.dirty_count + sorted_log_.view().runs->entry_count(),
+            .record_bytes = log_bytes - std::min(log_bytes, unneeded_bytes),
+            .log_state = compaction.compacted_segment_count};
+  };
+  const bool is_full = log_->is_out_of_space() || help_.put_limit.is_reached();
+  if ((rest_.call_count != 0 || is_full) && HasFloor() && checkpointer_->idle())
+    key_indexer_.RenewIfMostlyGone(describe);
   const absl::StatusOr<bool> more =
       key_indexer_.Step(kBytesPerStep, /*at_rest=*/rest_.call_count != 0,
                         {.settle = settle, .settle_entry = settle_entry, .visit_from = visit_from});

@@ -150,7 +150,7 @@ void RunHistory(uint64_t seed, int free_bits, int step_count) {
       if (!here) continue;
       found->second.location = located.location;
       found->second.entry.record_bytes = located.entry.record_bytes;
-      if (drops) found->second.entry.value_dropped = true;
+      found->second.entry.value_dropped = drops;
       continue;
     }
     ASSERT_OK(shard.Admit({located.entry.version.actor}));

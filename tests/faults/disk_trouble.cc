@@ -49,7 +49,9 @@ bool MeetsBadSector(int descriptor, int64_t begin, int64_t end) {
 
 }  // namespace
 
-extern "C" ssize_t pread(int descriptor, void* bytes, size_t count, off_t offset) {
+// A fortified build has a function of that name in <unistd.h>.
+extern "C" ssize_t ReadAt(int descriptor, void* bytes, size_t count, off_t offset) asm("pread");
+extern "C" ssize_t ReadAt(int descriptor, void* bytes, size_t count, off_t offset) {
   if (MeetsBadSector(descriptor, offset, offset + static_cast<int64_t>(count))) {
     errno = EIO;
     return -1;

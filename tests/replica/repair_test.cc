@@ -349,12 +349,13 @@ TEST_F(ReplicaRepairTest, APeerTakesWhatIsLeftOfADroppedValueOnceThatHasExpiredF
   ASSERT_OK_AND_ASSIGN(const storage::Record left, engine.GetRecord(key_id, nullptr));
   ASSERT_TRUE(left.dropped_digest.has_value());
 
+  // The first node asks for the values that it has lost, in vain, and offers what is left then.
   Heal();
+  cluster_.Run(expiry - cluster_.now() - absl::Milliseconds(1));
   EXPECT_GT(cluster_.at(1).repair_stats().held_back_record_count +
                 cluster_.at(0).repair_stats().held_back_record_count,
             0);
   EXPECT_FALSE(cluster_.Converged());
-  cluster_.Run(expiry - cluster_.now() - absl::Milliseconds(1));
   EXPECT_THAT(cluster_.at(1).engine().GetRecord(key_id, nullptr),
               StatusIs(absl::StatusCode::kNotFound));
   cluster_.Run(absl::Seconds(60));

@@ -6,9 +6,11 @@
 #include <memory>
 
 #include "absl/status/statusor.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/types/optional.h"
 #include "base/check.h"
+#include "base/error_reason.h"
 #include "base/version.h"
 #include "node/service/consistency.h"
 #include "node/service/group_run.h"
@@ -24,6 +26,14 @@
 
 namespace slipstream::sim {
 namespace {
+
+// Whether a node may answer a read so: its engine has failed, or a clock is or was wrong.
+bool MayRefuse(node::Replica& replica, const absl::Status& status) {
+  return !replica.engine().status().ok() ||
+         (replica.store().clock_trust().is_disputed() &&
+          base::ReasonOf(status) == base::kReasonClockWrong) ||
+         (absl::IsDataLoss(status) && absl::StrContains(status.message(), "before its time"));
+}
 
 // So few, that the delete of a range takes several steps.
 constexpr size_t kVisitedPerStep = 32;
@@ -214,7 +224,7 @@ class ClientCall : public CallHost, public node::Client {
       if (result.ok()) {
         world_.Tell(&Checker::OnRead, host_.index(), key, *result);
         looked_at_[key] = result->version;
-      } else if (host_.replica().engine().status().ok()) {  // One that has failed refuses all.
+      } else if (!MayRefuse(host_.replica(), result.status())) {
         world_.failures.Report("P2 integrity", absl::StrCat("node ", host_.index(), " cannot read ",
                                                             key, ": ", result.status().ToString()));
       }
@@ -226,7 +236,7 @@ class ClientCall : public CallHost, public node::Client {
     const std::string node = absl::StrCat("node ", host_.index());
     if (!reads.ok()) {
       if (looked_at_.empty() || !absl::IsDataLoss(reads.status())) return;
-      if (!host_.replica().engine().status().ok()) return;
+      if (MayRefuse(host_.replica(), reads.status())) return;
       return world_.failures.Report(
           "P2 integrity", absl::StrCat(node, " cannot serve a read: ", reads.status().ToString()));
     }

@@ -21,12 +21,12 @@
 #include "node/files/members_file.h"
 #include "node/replica/peer_messages.h"
 #include "node/service/serial_call.h"
-#include "node/store/expiry_horizon.h"
 #include "node/store/scope.h"
 #include "node/wire/wire.h"
 #include "storage/engine.h"
 #include "storage/options.h"
 #include "tests/sim/call_host.h"
+#include "tests/sim/checkers/dump.h"
 #include "tests/sim/network.h"
 #include "tests/sim/trace.h"
 
@@ -38,8 +38,6 @@ constexpr absl::Duration kBackgroundInterval = absl::Milliseconds(100);
 // Steps of maintenance in a row; a checkpoint takes several.
 constexpr uint64_t kMaintenanceStepsMax = 12;
 constexpr absl::Duration kPumpDelayMax = absl::Milliseconds(2);
-// Values are dropped so soon after they expire, also where nothing is collected.
-constexpr absl::Duration kExpiredGrace = absl::Milliseconds(500);
 constexpr absl::Duration kRestartDelay = absl::Milliseconds(300);
 
 // Calls `use` for each record in a message.
@@ -93,8 +91,7 @@ NodeHost::NodeHost(size_t index, const NodeConfig& config, World* world, base::R
       rng_(rng),
       replica_rng_(rng_.Fork()),
       clock_(world->scheduler.now(), config.clock_offset, config.clock_drift),
-      disk_(std::make_unique<storage::MemoryFileSystem>()),
-      expiry_horizon_(kExpiredGrace) {
+      disk_(std::make_unique<storage::MemoryFileSystem>()) {
   disk_->set_write_queue_depth(1 + index % 2);
 }
 
@@ -117,7 +114,7 @@ void NodeHost::Start() {
   replica_ = *std::move(replica);
   Record("start", life_, static_cast<uint64_t>(replica_->engine().actor()));
   clock_.ForgetLead();
-  expiry_horizon_ = node::ExpiryHorizon(kExpiredGrace);
+  early_dropping_ = {};
   replica_->NoteListening(endpoint());
   world_->Tell(&Checker::OnStarted, index_, *replica_);
   WatchDisk();
@@ -167,7 +164,7 @@ base::Version NodeHost::VersionAfterPowerLoss(const base::KeyId& key_id) const {
   copy->CrashKeeping([](size_t) { return false; });
   base::Random rng(0);
   const auto replica = node::Replica::Open(copy.get(), kDirectory, options_, &rng);
-  return replica.ok() ? (*replica)->store().VersionOf(key_id) : base::Version{};
+  return replica.ok() ? VersionsOf((*replica)->engine())[key_id] : base::Version{};
 }
 
 void NodeHost::SetPeers(const std::vector<std::string>& endpoints) {
@@ -309,9 +306,7 @@ void NodeHost::RunBackground() {
   if (life != life_) return;
   if (hang_.is_on()) return hang_.Hold([this] { RunBackground(); });
   const absl::Duration steady = world_->scheduler.now() - absl::UnixEpoch();
-  if (const auto horizon = expiry_horizon_.Observe(Now(), steady)) {
-    replica_->engine().AllowDroppingExpired(*horizon);
-  }
+  early_dropping_.Allow(*replica_, Now(), steady);
   absl::Status status;
   for (uint64_t steps = 1 + rng_.Below(kMaintenanceStepsMax); status.ok() && steps > 0; --steps) {
     const absl::StatusOr<bool> has_more = replica_->engine().Maintain();

@@ -29,12 +29,12 @@
 #include "node/replica/replica.h"
 #include "node/replica/replica_types.h"
 #include "node/service/ranges/watch_run.h"
-#include "node/store/expiry_horizon.h"
 #include "storage/entry.h"
 #include "storage/io/memory_file_system.h"
 #include "storage/options.h"
 #include "tests/sim/checkers/checker.h"
 #include "tests/sim/disk_hang.h"
+#include "tests/sim/early_dropping.h"
 #include "tests/sim/network.h"
 #include "tests/sim/node_clock.h"
 #include "tests/sim/world.h"
@@ -216,7 +216,7 @@ class NodeHost {
   // Of this life.
   absl::Time busy_until_ = absl::InfinitePast();
   DiskHang hang_;
-  node::ExpiryHorizon expiry_horizon_;
+  EarlyDropping early_dropping_;
   std::vector<gossip::Contact> contacts_;
   uint64_t epoch_ = 0;
   uint64_t ready_in_ = 0;

@@ -45,7 +45,7 @@ bool ParseArguments(int count, char** values, Arguments& arguments) {
     if (number == nullptr || !absl::SimpleAtoi(value, number)) {
       absl::FPrintF(stderr,
                     "%s: not --seed=NUMBER, --seeds=COUNT, --long, --churn, --past, --serial, "
-                    "--edges or --wide\n",
+                    "--edges, --machines or --wide\n",
                     values[index]);
       return false;
     }

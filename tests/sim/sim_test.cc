@@ -75,6 +75,14 @@ TEST_P(WideSimTest, KeepsAllPromisesWhileNodesTakeTurnsAtGossip) {
 
 INSTANTIATE_TEST_SUITE_P(Seeds, WideSimTest, SeedsUpTo(12), testing::PrintToStringParamName());
 
+class MachinesSimTest : public testing::TestWithParam<uint64_t> {};
+
+TEST_P(MachinesSimTest, IsAsGoodAsNewAfterWrongClocksAndBadDisks) {
+  EXPECT_TRUE(KeptAllPromises(RunSimulation(GetParam(), Kind::kMachines))) << "with --machines";
+}
+
+INSTANTIATE_TEST_SUITE_P(Seeds, MachinesSimTest, SeedsUpTo(40), testing::PrintToStringParamName());
+
 // A cluster that refuses every call is linearizable, too.
 TEST(SerialSimTest, HasCallsSucceedInMostRunsAndLeadersReplacedInSeveral) {
   for (const Kind kind : {Kind::kShort, Kind::kChurn, Kind::kSerial}) {

@@ -221,6 +221,24 @@ SimulationConfig DrawPastConfig(base::Random& rng) {
   return config;
 }
 
+// One node or three, which compare their clocks several times in a grace.
+SimulationConfig DrawMachinesConfig(base::Random& rng) {
+  const size_t node_count = rng.OneIn(4) ? 1 : 3;
+  SimulationConfig config;
+  NodeConfig node{.replica = DrawReplicaOptions(node_count == 1 ? 0 : node_count, rng)};
+  node.replica.gossip_interval = absl::Milliseconds(150);
+  node.replica.push_queue_bytes_max = node::ReplicaOptions().push_queue_bytes_max;
+  node.replica.storage.sync = storage::SyncPolicy::kAlways;
+  node.replica.storage.on_damage = storage::OnDamage::kServeRest;
+  node.replica.expired_grace = DurationBetween(absl::Milliseconds(600), absl::Seconds(1), rng);
+  for (size_t index = 0; index < node_count; ++index) {
+    node.replica.name = absl::StrCat("name", index);
+    config.nodes.push_back(node);
+  }
+  config.network = {.delay_max = absl::Milliseconds(1 + rng.Below(10))};
+  return config;
+}
+
 void AddSerialClients(SimulationConfig& config, base::Random& rng) {
   config.serial = {.client_count = 3 + rng.Below(5),
                    .key_count = 3 + rng.Below(4),
@@ -267,6 +285,7 @@ void FocusOnLeader(SimulationConfig& config, base::Random& rng) {
 
 SimulationConfig DrawConfig(uint64_t seed, Kind kind, base::Random& rng) {
   if (kind == Kind::kPast) return DrawPastConfig(rng);
+  if (kind == Kind::kMachines) return DrawMachinesConfig(rng);
   SimulationConfig config =
       kind == Kind::kChurn ? DrawChurnConfig(rng) : DrawFixedConfig(kind, rng);
   if (kind == Kind::kSerial || seed % kSerialPeriod == kSerialPeriod - 1) {

@@ -25,7 +25,8 @@ namespace slipstream::sim {
 // that last long enough for an election.
 // A wide run is a short one with so many nodes that they take turns at gossip.
 // A run of kEdges has a hub and its mirrors: edges/edges.h.
-enum class Kind { kShort, kLong, kChurn, kSerial, kWide, kPast, kEdges };
+// A run of kMachines has wrong clocks and bad disks: machines.h.
+enum class Kind { kShort, kLong, kChurn, kSerial, kWide, kPast, kEdges, kMachines };
 
 // How a node comes to lack a few keys of many, for the cost of its repair to be checked.
 enum class Absence { kStopped, kKilledAfterLoad, kWithoutMarks };

@@ -25,6 +25,7 @@ class ClientSocket {
   absl::optional<size_t> Read(absl::Span<char> buffer);
   absl::optional<size_t> Write(absl::string_view bytes);
 
+  int fd() const { return socket_fd_; }
   // Whether Read is to be called when the socket takes bytes, for the handshake.
   bool read_needs_room() const { return read_needs_room_; }
   // Empty before the handshake is over.

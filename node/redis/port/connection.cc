@@ -74,6 +74,8 @@ void Connection::Receive() {
 
 void Connection::Serve() {
   if (!is_turn_due()) return Settle();
+  // It has timed out during the stall, and may have saved something newer at another node.
+  if (parts_.port->shared.service->host->IsWaking() && HasHungUp(socket_.fd())) return Abort();
   conversation_.RunTurn();
   conversation_.is_busy() ? Settle() : EndTurn();
 }

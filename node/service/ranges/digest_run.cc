@@ -23,6 +23,8 @@ absl::Status CheckFitForDigests(Replica& replica, const storage::ListRange& rang
     return base::WithReason(absl::UnavailableError("the node has yet to catch up; use another"),
                             gossip::kReasonNodeStale);
   }
+  // A mirror deletes what its owner seems to lack.
+  if (replica.store().clock_trust().is_disputed()) return ReadClock::DisputedError();
   return CheckKeyIndex(replica, range);
 }
 

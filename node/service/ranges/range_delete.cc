@@ -47,7 +47,7 @@ absl::StatusOr<CallStep> RangeDelete::Next(size_t visited_max) {
   // Also if there are none yet: a node that takes no writes says so before it searches on.
   SLIP_ASSIGN_OR_RETURN(const storage::WriteResult written,
                         service_.Write(deletes, storage::Atomicity::kEach));
-  consistency_.NoteWritten(written.versions);
+  consistency_.NoteWritten(written.versions, written.bytes);
   deleted_count_ += deletes.size();
   // The range may be empty by deletes whose outcome was unknown. Had this call deleted a key, the
   // marks that cover it would cover this node's earlier deletes too.

@@ -27,6 +27,12 @@ std::map<base::KeyId, base::Version> VersionsOf(storage::Engine& engine) {
   for (const storage::Entry& entry : EntriesOf(engine)) {
     versions.emplace_hint(versions.end(), entry.key_id, entry.version);
   }
+  const storage::EngineStats stats = engine.stats();
+  if (stats.complete && stats.damaged_key_count == 0) return versions;
+  const std::vector<storage::QuarantinedKey> quarantined = engine.ListQuarantined(SIZE_MAX).value();
+  for (const storage::QuarantinedKey& each : quarantined) {
+    if (each.ends_at_ms > 1) versions[each.key_id] = each.version;
+  }
   return versions;
 }
 

@@ -18,7 +18,8 @@ namespace slipstream::sim {
 // All entries, tombstones too, in key_id order.
 std::vector<storage::Entry> EntriesOf(storage::Engine& engine);
 
-// Their versions.
+// Their versions, and those of the keys in quarantine that expire: a node whose clock is set back
+// still holds these, though it has dropped their values.
 std::map<base::KeyId, base::Version> VersionsOf(storage::Engine& engine);
 
 // Their records, in the same order. DATA_LOSS if one does not fit its entry.

@@ -5,6 +5,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "base/key_id.h"
+#include "tests/sim/checkers/dump.h"
 #include "tests/sim/value.h"
 
 namespace slipstream::sim {
@@ -64,7 +65,7 @@ void PromiseChecker::OnStarted(size_t node, node::Replica& replica) {
         });
     // A node whose disk fails it here leaves, and is started anew.
     if (!visited.ok()) return;
-    if (version >= floor) continue;
+    if (version >= floor || VersionsOf(replica.engine())[key_id] >= floor) continue;
     failures_->Report("P1 durability", absl::StrCat("node ", node, " restarts with ", key,
                                                     " at version ", base::ToString(version),
                                                     ", but had promised ", base::ToString(floor)));

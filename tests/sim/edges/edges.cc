@@ -175,8 +175,8 @@ class EdgesRun {
     if (rng_.OneIn(2)) {
       const absl::Duration life = rng_.OneIn(2) ? 2 * kLongLife : absl::Seconds(rng_.Fraction());
       content.expires_at_ms = absl::ToUnixMillis(node.Now() + life) + write_count_;
-      const storage::ReadResult old = node.replica().Get(key, node.Now()).value();
-      if (old.found && rng_.OneIn(2)) content.value = old.value;
+      const absl::StatusOr<storage::ReadResult> old = node.replica().Get(key, node.Now());
+      if (old.ok() && old->found && rng_.OneIn(2)) content.value = old->value;
     }
     Put(node, key, content);
   }

@@ -1,4 +1,4 @@
-#include "node/service/ranges/caught_up.h"
+#include "node/service/caught_up.h"
 
 #include <cstddef>
 #include <memory>

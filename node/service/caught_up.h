@@ -1,7 +1,7 @@
 // The step by which a call on a whole range gets its consistency level. It cannot ask the voters
 // for each key, so it asks for their marks, and waits until this node covers them.
-#ifndef SLIPSTREAM_NODE_SERVICE_RANGES_CAUGHT_UP_H_
-#define SLIPSTREAM_NODE_SERVICE_RANGES_CAUGHT_UP_H_
+#ifndef SLIPSTREAM_NODE_SERVICE_CAUGHT_UP_H_
+#define SLIPSTREAM_NODE_SERVICE_CAUGHT_UP_H_
 
 #include "node/service/consistency.h"
 
@@ -14,4 +14,4 @@ void WhenCaughtUp(Consistency& consistency, Then then);
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_SERVICE_RANGES_CAUGHT_UP_H_
+#endif  // SLIPSTREAM_NODE_SERVICE_CAUGHT_UP_H_
