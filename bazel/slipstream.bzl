@@ -161,15 +161,22 @@ def slipstream_cc_portable_binary(name, deps):
         deps = deps + ["//bazel/portable:arc4random"],
     )
 
-def slipstream_cc_test(name, size = "small", srcs = None, copts = [], deps = [], **kwargs):
+def slipstream_cc_test(
+        name,
+        size = "small",
+        srcs = None,
+        copts = [],
+        deps = [],
+        layering_check = True,
+        **kwargs):
     """A program of NAME.cc alone; main(), gtest, gmock and status_matchers.h come with it."""
     deps = deps + ["//base/testing:status_matchers", "//bazel/deps:gtest_main"]
-    kwargs.update(_compilation(copts, deps, "_test"))
+    kwargs.update(_compilation(copts, deps, "_test", precompiled = layering_check))
     cc_test(
         name = name,
         size = size,
         srcs = srcs or [name + ".cc"],
-        features = _FEATURES,
+        features = _FEATURES if layering_check else [],
         **kwargs
     )
 

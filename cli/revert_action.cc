@@ -52,7 +52,8 @@ void RevertAction::Register(CommandLine& line, CLI::App& snapshot) {
                   "A new file for what is replaced\n(default undo-DATE-TIME.jsonl)")
       ->type_name("FILE")
       ->check(base::WhyNoValue);
-  command.add_flag("--force", options_.allows_other_cluster, "Take a snapshot of another cluster");
+  command.add_flag("--force", options_.is_forced,
+                   "Take a snapshot of another cluster, or one that lacks values");
   consistency_.AddToWrite(command, ConsistencyFlags::Keys::kMany);
   // At level one, it could replace writes of other nodes without having seen and saved them.
   command.get_option("--level")

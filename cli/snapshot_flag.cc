@@ -30,6 +30,8 @@ absl::StatusOr<std::unique_ptr<SnapshotKeys>> SnapshotFlag::Open(
   storage::PosixFileSystem disk;
   SLIP_ASSIGN_OR_RETURN(const node::SnapshotInfo info, node::ReadSnapshotInfo(&disk, path_));
   WarnIfIncomplete(info, error);
+  if (const std::string loss = keys->LossInWords(); !loss.empty())
+    error << "slipctl: warning: " << loss << "\n";
   return keys;
 }
 

@@ -234,7 +234,8 @@ absl::Status Server::Listen() {
   AnnounceServices(*grpc_server_);
   const uint64_t edge_seed = rng_.Next();
   protocol_ = std::make_unique<ProtocolLoop>(replica_.get(), commits_.get(), peers_.get());
-  service_.host = &host_.emplace(ServerHost::Parts{.commits = commits_.get(),
+  service_.host = &host_.emplace(ServerHost::Parts{.replica = replica_.get(),
+                                                   .commits = commits_.get(),
                                                    .readers = readers_.get(),
                                                    .peers = peers_.get(),
                                                    .protocol = protocol_.get(),

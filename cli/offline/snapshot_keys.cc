@@ -69,6 +69,7 @@ absl::Status SnapshotKeys::Add(const storage::RecordView& record, KeyOrder order
   if (header.type == storage::RecordType::kDelete) return absl::OkStatus();
   if (storage::HasDroppedValue(header) || storage::IsExpired(header.expires_at_ms, now)) {
     ++expired_count_;
+    if (!storage::IsExpired(header.expires_at_ms, now)) ++lost_count_;
     return absl::OkStatus();
   }
   ++key_count_;
@@ -78,6 +79,12 @@ absl::Status SnapshotKeys::Add(const storage::RecordView& record, KeyOrder order
                    record.key, record.value);
   if (order == KeyOrder::kBytes) return rows_.Add({.key = record.key, .payload = payload});
   return rows_.Add({.key = base::KeyIdOf(record.key).view(), .payload = payload});
+}
+
+std::string SnapshotKeys::LossInWords() const {
+  if (lost_count_ == 0) return "";
+  return absl::StrCat("the snapshot lacks the values of ", FormatCount(lost_count_, "key", "keys"),
+                      " that should still live, as the clock of its node was ahead");
 }
 
 absl::StatusOr<std::optional<SnapshotKeys::Item>> SnapshotKeys::Next() {

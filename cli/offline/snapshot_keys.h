@@ -47,6 +47,8 @@ class SnapshotKeys {
   // Of the range, whatever the limit: the keys that are live, and those that have expired.
   uint64_t key_count() const { return key_count_; }
   uint64_t expired_count() const { return expired_count_; }
+  // Says how many of the latter have not expired yet, but have lost their values; empty: none.
+  std::string LossInWords() const;
 
  private:
   explicit SnapshotKeys(const v1::ListRequest& request);
@@ -58,6 +60,7 @@ class SnapshotKeys {
   ExternalSorter rows_;
   uint64_t key_count_ = 0;
   uint64_t expired_count_ = 0;
+  uint64_t lost_count_ = 0;
 };
 
 // A usage error if the file `path` would stand in the snapshot `directory`, which is damaged by any

@@ -62,7 +62,8 @@ bool HasKnownCause(absl::string_view grpc_message) {
 std::string AdviceForMember(absl::string_view cause, bool has_answered,
                             absl::string_view member_name) {
   if (cause == node::kCauseNoTls) return "Give --tls-dir to all members, or to none.";
-  if (absl::StrContains(cause, "certificate")) return "Run slipctl cert show on both.";
+  if (absl::StrContains(cause, "certificate"))
+    return "Run slipctl cert show on both, and compare their clocks.";
   if (cause == kClosedAtOnce) {
     return "Start it if it is down. If it runs, look in its log for refused connections, and "
            "compare --tls-dir on both.";

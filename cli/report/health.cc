@@ -227,8 +227,7 @@ void AddDifference(const NodeAnswers& answers, const Verdict& verdict,
   if (answers.roots.nodes().empty() && answers.members.members_size() != 1) {
     tasks.push_back(
         "Whether all members are up and agree could not be found out in time. Ask again with a "
-        "longer "
-        "--timeout, or when the node is less busy.");
+        "longer --timeout, or when the node is less busy.");
   }
   if (verdict.agreement == Agreement::kDifferent && !answers.roots.nodes().empty()) {
     tasks.push_back(
@@ -352,8 +351,8 @@ void AddClock(const NodeAnswers& answers, Health& health) {
   if (answers.members.members_size() == 1) {
     health.remarks.push_back(absl::StrCat(
         "This node's writes are dated ", DescribeDuration(ahead),
-        " ahead of its clock, as that was or is wrong. Alone it works as ever, but other members "
-        "would hold its writes back until then."));
+        " ahead of its clock, as that was or is wrong. Alone it works as ever, but no other node "
+        "can join it until then."));
     return;
   }
   tasks.push_back(absl::StrCat(

@@ -106,7 +106,7 @@ class RevertRun {
   absl::Status CheckCluster() {
     SLIP_ASSIGN_OR_RETURN(const std::string why, WhyForeign(report_.snapshot, node_));
     if (why.empty()) return absl::OkStatus();
-    if (options_.allows_other_cluster) {
+    if (options_.is_forced) {
       Warn(why);
       return absl::OkStatus();
     }
@@ -120,6 +120,13 @@ class RevertRun {
     SLIP_ASSIGN_OR_RETURN(
         const std::unique_ptr<SnapshotKeys> keys,
         SnapshotKeys::Open(report_.snapshot.path, request, KeyOrder::kBytes, node_.Now()));
+    if (const std::string loss = keys->LossInWords(); !loss.empty()) {
+      if (!options_.is_forced && !options_.scope.is_missing_only) {
+        return absl::FailedPreconditionError(absl::StrCat(
+            loss, ". Nothing was changed; --force reverts all the same, and deletes such keys"));
+      }
+      Warn(loss);
+    }
     if (report_.level != v1::LEVEL_ONE) {
       SLIP_ASSIGN_OR_RETURN(const bool has_caught_up, node_.CatchUp(session_));
       if (!has_caught_up) {

@@ -22,8 +22,8 @@ struct RevertOptions {
   RevertScope scope;
   Consistency consistency;  // With a level.
   Consent consent = Consent::kAsked;
-  bool allows_other_cluster = false;
-  std::string undo_path;  // Empty: a new name in the working directory.
+  bool is_forced = false;  // The snapshot may be of another cluster, or lack values.
+  std::string undo_path;   // Empty: a new name in the working directory.
 };
 
 absl::Status Revert(const RevertOptions& options, Session& session);

@@ -77,6 +77,12 @@ absl::Status CheckCandidate(const Candidate& candidate, const Candidate& own) {
   if (!KnowsEpochs(candidate.progress)) {
     return Refuse(candidate, "runs a version without epochs; upgrade it first");
   }
+  // With a peer it would take no writes.
+  if (own.progress.is_alone && own.progress.troubles.has_future_versions) {
+    return Refuse(candidate,
+                  "must wait, as the only member has writes that are dated in the future. To grow "
+                  "sooner, export its keys, and import them into a new cluster");
+  }
   const EpochProgress& theirs = candidate.progress;
   // A node alone founds its first epoch with a lineage.
   const bool has_lineage = own.progress.tag != 0 || own.progress.epoch == 0;

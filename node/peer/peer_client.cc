@@ -111,9 +111,15 @@ struct StubMethod<v1::ConfirmRequest> {
   static void Start(auto* stub, auto... arguments) { stub->Confirm(std::move(arguments)...); }
 };
 
+PeerClient::Lane LaneOf(const PeerCall& call) {
+  return std::holds_alternative<ExchangeRootsRequest>(call.request) ? PeerClient::Lane::kGossip
+                                                                    : PeerClient::Lane::kMain;
+}
+
 // All of a call but its request.
 struct Envelope {
   std::string endpoint;
+  PeerClient::Lane lane = PeerClient::Lane::kMain;
   gpr_timespec deadline;
   absl::optional<Scope> scope;
   std::string traceparent;  // May be empty.
@@ -124,6 +130,7 @@ struct Envelope {
 Envelope EnvelopeOf(const PeerCall& call, PeerTransport::Reply reply) {
   const auto* const exchange = std::get_if<ExchangeRootsRequest>(&call.request);
   return {.endpoint = call.endpoint,
+          .lane = LaneOf(call),
           .deadline = DeadlineAfter(call.timeout),
           .scope = call.scope,
           .traceparent = exchange == nullptr ? "" : exchange->traceparent,
@@ -184,7 +191,7 @@ class PeerClient::PendingCall {
     if (!envelope_.may_be_repeated || error != absl::UnavailableError(kCauseLost)) {
       return envelope_.reply(error, bytes);
     }
-    const auto connection = client_->ConnectionTo(endpoint());
+    const auto connection = client_->ConnectionTo(endpoint(), envelope_.lane);
     if (!connection.ok()) return envelope_.reply(connection.status(), bytes);
     envelope_.may_be_repeated = false;
     client_->Start(NewAttempt(std::move(envelope_)), **connection);
@@ -262,7 +269,7 @@ void PeerClient::SetContacts(const std::vector<gossip::Contact>& contacts) {
     peer.admitted = contact.admitted;
     admitted.insert(contact.admitted);
     if (contact.endpoint.starts_with(gossip::kNoAddress)) continue;
-    peer.connection =
+    peer.main.connection =
         std::make_shared<PeerConnection>(contact.endpoint, NewPeerSecurity(security_));
     if (contact.needs_back_channel) cannot_call.insert(contact.endpoint);
   }
@@ -272,8 +279,8 @@ void PeerClient::SetContacts(const std::vector<gossip::Contact>& contacts) {
   absl::MutexLock lock(&mutex_);
   for (auto& [endpoint, peer] : peers) {
     if (const auto stays = peers_.find(endpoint); stays != peers_.end()) {
-      peer.connection.swap(stays->second.connection);
-      peer.next_connection_at = stays->second.next_connection_at;
+      std::swap(peer, stays->second);
+      peer.admitted = stays->second.admitted;
     }
   }
   peers_.swap(peers);
@@ -308,15 +315,19 @@ absl::StatusOr<gossip::NodeId> PeerClient::AdmittedAt(absl::string_view endpoint
 }
 
 void PeerClient::Dial(PeerCall call, Reply reply) {
-  const absl::StatusOr<std::shared_ptr<PeerConnection>> connection = ConnectionTo(call.endpoint);
+  const absl::StatusOr<std::shared_ptr<PeerConnection>> connection =
+      ConnectionTo(call.endpoint, LaneOf(call));
   if (!connection.ok()) return reply(NotSent(call, connection.status()), WireBytes());
-  const bool is_forwarded = std::holds_alternative<ForwardRequest>(call.request);
+  const auto is_connected = [&connection] {
+    return (*connection)->channel->GetState(/*try_to_connect=*/true) == GRPC_CHANNEL_READY;
+  };
   // gRPC would not tell whether it has sent a call that fails.
-  if (is_forwarded &&
-      (*connection)->channel->GetState(/*try_to_connect=*/true) != GRPC_CHANNEL_READY) {
+  if (std::holds_alternative<ForwardRequest>(call.request) && !is_connected()) {
     return reply(NotSent(call, absl::UnavailableError("there is no connection to it")),
                  WireBytes());
   }
+  if (call.is_bulk || (LaneOf(call) == Lane::kGossip && is_connected()))
+    reply = Timed(call, std::move(reply));
   std::visit(
       [&](auto& value) {
         if constexpr (std::is_same_v<decltype(value), PushRecordsRequest&>) {
@@ -327,6 +338,35 @@ void PeerClient::Dial(PeerCall call, Reply reply) {
         }
       },
       call.request);
+}
+
+PeerTransport::Reply PeerClient::Timed(PeerCall& call, Reply reply) {
+  const absl::Duration began = SteadyNow();
+  const absl::Duration usual = call.timeout;
+  UseSpeed(call.endpoint, [&](LinkSpeed& speed) {
+    call.timeout =
+        call.is_bulk ? speed.BulkTimeout(usual, began) : speed.ExchangeTimeout(usual, began);
+  });
+  return [this, endpoint = call.endpoint, is_bulk = call.is_bulk, timeout = call.timeout, began,
+          usual, reply = std::move(reply)](absl::StatusOr<PeerResponse> response,
+                                           const WireBytes& bytes) mutable {
+    const absl::Duration now = SteadyNow();
+    if (absl::IsDeadlineExceeded(response.status())) {
+      UseSpeed(endpoint, [&](LinkSpeed& speed) {
+        is_bulk ? speed.NoteTimeout(timeout, now) : speed.NoteLateExchange(now);
+      });
+    } else if (response.ok() && (!is_bulk || now - began > usual)) {
+      UseSpeed(endpoint, [&](LinkSpeed& speed) {
+        is_bulk ? speed.NoteLateAnswer(now - began, now) : speed.NoteAnsweredExchange(now);
+      });
+    }
+    reply(std::move(response), bytes);
+  };
+}
+
+void PeerClient::UseSpeed(absl::string_view endpoint, absl::FunctionRef<void(LinkSpeed&)> use) {
+  absl::MutexLock lock(&mutex_);
+  if (const auto found = peers_.find(endpoint); found != peers_.end()) use(found->second.speed);
 }
 
 void PeerClient::Push(const PeerCall& call, const std::shared_ptr<PeerConnection>& connection,
@@ -343,7 +383,7 @@ void PeerClient::Push(const PeerCall& call, const std::shared_ptr<PeerConnection
     envelope.may_be_repeated = absl::IsUnimplemented(answer.status());
     if (!envelope.may_be_repeated && answer.status() != absl::UnavailableError(kCauseLost))
       return envelope.reply(answer.status(), bytes);
-    const auto next = ConnectionTo(envelope.endpoint);
+    const auto next = ConnectionTo(envelope.endpoint, envelope.lane);
     if (!next.ok()) return envelope.reply(next.status(), bytes);
     Start(new PushCall(this, std::move(envelope), request), **next);
   };
@@ -363,36 +403,45 @@ void PeerClient::Start(PendingCall* call, const PeerConnection& connection) {
   call->Send(connection);
 }
 
-absl::StatusOr<std::shared_ptr<PeerConnection>> PeerClient::ConnectionTo(
-    absl::string_view endpoint) {
+absl::StatusOr<std::shared_ptr<PeerConnection>> PeerClient::ConnectionTo(absl::string_view endpoint,
+                                                                         Lane lane) {
+  const auto line_of = [&lane](Peer& peer) -> Line& {
+    return lane == Lane::kGossip ? peer.gossip : peer.main;
+  };
+  // Channels are made and destroyed outside the lock: gRPC may run replies of other calls there,
+  // which take it.
   std::shared_ptr<PeerConnection> connection;
-  bool is_outdated = false;
+  std::shared_ptr<PeerConnection> needless;
+  bool is_unusable = false;
   {
     absl::MutexLock lock(&mutex_);
     const auto found = peers_.find(endpoint);
     if (found == peers_.end()) return NoContactError();
     Peer& peer = found->second;
-    connection = peer.connection;
-    if (connection == nullptr) {
+    if (peer.main.connection == nullptr) {
       return absl::UnavailableError("it has no address, and no back channel is open");
     }
     const absl::Duration now = SteadyNow();
-    is_outdated = connection->IsOutdated();
+    if (!peer.speed.IsSlow(now)) {
+      needless.swap(peer.gossip.connection);
+      lane = Lane::kMain;
+    }
+    Line& line = line_of(peer);
+    connection = line.connection;
+    is_unusable = connection == nullptr || connection->IsOutdated();
     const bool has_failed =
-        now >= peer.next_connection_at &&
+        !is_unusable && now >= line.next_connection_at &&
         connection->channel->GetState(/*try_to_connect=*/false) == GRPC_CHANNEL_TRANSIENT_FAILURE;
-    if (!is_outdated && !has_failed) return connection;
-    peer.next_connection_at = now + kPeerBackoffMin;
+    if (!is_unusable && !has_failed) return connection;
+    line.next_connection_at = now + kPeerBackoffMin;
   }
-  // Not under the lock: gRPC may run replies of other calls here, which take it.
   auto next = std::make_shared<PeerConnection>(
-      std::string(endpoint), is_outdated ? NewPeerSecurity(security_) : connection->security);
+      std::string(endpoint), is_unusable ? NewPeerSecurity(security_) : connection->security);
   next->channel->GetState(/*try_to_connect=*/true);
-  if (is_outdated) connection = next;
+  if (is_unusable) connection = next;
   absl::MutexLock lock(&mutex_);
-  if (const auto found = peers_.find(endpoint); found != peers_.end()) {
-    found->second.connection.swap(next);
-  }
+  if (const auto found = peers_.find(endpoint); found != peers_.end())
+    line_of(found->second).connection.swap(next);
   return connection;
 }
 

@@ -15,6 +15,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/flat_hash_set.h"
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/synchronization/mutex.h"
@@ -23,6 +24,7 @@
 #include "node/peer/back_channel_keeper.h"
 #include "node/peer/back_channels.h"
 #include "node/peer/link.h"
+#include "node/peer/link_speed.h"
 #include "node/peer/peer_connection.h"
 #include "node/peer/push_streams.h"
 #include "node/replica/calls.h"
@@ -68,10 +70,18 @@ class PeerClient final : public PeerTransport {
 
   class PendingCall;  // One attempt at a call, from its start to its end.
 
+  // Which connection a call takes. Gossip has its own only while the link is slow.
+  enum class Lane { kMain, kGossip };
+
  private:
-  struct Peer {
-    std::shared_ptr<PeerConnection> connection;  // Shared with calls. Null: it has no address.
+  struct Line {
+    std::shared_ptr<PeerConnection> connection;  // Shared with calls.
     absl::Duration next_connection_at;           // By the steady clock: not replaced before.
+  };
+  struct Peer {
+    Line main;  // Without a connection if the peer has no address.
+    Line gossip;
+    LinkSpeed speed;
     gossip::NodeId admitted = 0;
   };
 
@@ -79,6 +89,12 @@ class PeerClient final : public PeerTransport {
   absl::StatusOr<gossip::NodeId> AdmittedAt(absl::string_view endpoint) ABSL_LOCKS_EXCLUDED(mutex_);
   // Makes a call over this node's own connection.
   void Dial(PeerCall call, Reply reply) ABSL_LOCKS_EXCLUDED(mutex_);
+  // Gives a bulk call or an exchange of roots the time that its link needs. Returns `reply`, which
+  // also tells the peer's LinkSpeed how the call has ended.
+  Reply Timed(PeerCall& call, Reply reply) ABSL_LOCKS_EXCLUDED(mutex_);
+  // Runs `use` under the lock, unless `endpoint` is no contact's.
+  void UseSpeed(absl::string_view endpoint, absl::FunctionRef<void(LinkSpeed&)> use)
+      ABSL_LOCKS_EXCLUDED(mutex_);
   // Sends a push on a stream. A single call follows if that is lost, or the peer knows none.
   void Push(const PeerCall& call, const std::shared_ptr<PeerConnection>& connection, Reply reply)
       ABSL_LOCKS_EXCLUDED(mutex_);
@@ -86,7 +102,8 @@ class PeerClient final : public PeerTransport {
   // connection has failed, so will the call, at once, and the next one gets a new one: gRPC would
   // look a name up again only after up to two minutes, and no argument changes that. A connection
   // whose certificates are outdated gets no further call.
-  absl::StatusOr<std::shared_ptr<PeerConnection>> ConnectionTo(absl::string_view endpoint)
+  absl::StatusOr<std::shared_ptr<PeerConnection>> ConnectionTo(absl::string_view endpoint,
+                                                               Lane lane)
       ABSL_LOCKS_EXCLUDED(mutex_);
   // Sends a call, and owns it until Remove.
   void Start(PendingCall* call, const PeerConnection& connection) ABSL_LOCKS_EXCLUDED(mutex_);

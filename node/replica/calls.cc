@@ -44,7 +44,8 @@ void Conversation::Open(Route route, PeerRequest request, Calls::Handler handler
                           .request = std::move(request),
                           .release_lsn = route.release_lsn,
                           .timeout = route.timeout,
-                          .scope = route.scope});
+                          .scope = route.scope,
+                          .is_bulk = route.is_bulk});
 }
 
 }  // namespace slipstream::node

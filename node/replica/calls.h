@@ -36,6 +36,7 @@ struct Route {
   storage::Lsn release_lsn = 0;
   absl::Duration timeout;
   absl::optional<Scope> scope = {};
+  bool is_bulk = false;
 };
 
 // Returns the route to `member`. Its timeout is `work` plus an allowance for the network.

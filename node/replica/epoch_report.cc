@@ -192,7 +192,8 @@ EpochView ReportEpoch(const ProtocolState& state, const Seating& seating,
                      "is lost for good, run `slipctl member remove ",
                      seat->name, " --force`"));
   }
-  if (seating.has_pooled()) {
+  // A node alone is stale only after a loss that its operator has accepted.
+  if (seating.has_pooled() && epoch.seats.size() > 1) {
     view.problems.push_back(
         "all voters were stale, so they have pooled their keys, and some that were deleted may be "
         "back; check the data, and once all members are back, restart this node to end this "

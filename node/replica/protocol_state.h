@@ -66,6 +66,11 @@ struct ProtocolState {
     route.scope = scope;
     return route;
   }
+  Route BulkRouteTo(gossip::NodeId node_id, storage::Lsn release_lsn, const Scope& scope) const {
+    Route route = RouteTo(node_id, release_lsn, scope);
+    route.is_bulk = true;
+    return route;
+  }
   // Returns what this node knows now, without the applicants, `wants_epoch` and `wants_to_lead`.
   gossip::Outlook outlook() const {
     return {.epoch = epoch,

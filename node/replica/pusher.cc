@@ -82,7 +82,7 @@ void Pusher::Send(gossip::NodeId node_id, Link& link, PushLoad load) {
   if (stretch.after == 0) stretch.base = state_.store.keeper().base();
   link.record_count += load.record_count;
   link.bytes += load.bytes;
-  link.conversation.Call(state_.RouteTo(node_id, load.release_lsn, state_.scope()),
+  link.conversation.Call(state_.BulkRouteTo(node_id, load.release_lsn, state_.scope()),
                          std::move(load.request),
                          [this, &link, node_id, count = load.record_count,
                           bytes = load.bytes](const Reply<PushRecordsResponse>& reply) {

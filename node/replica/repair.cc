@@ -243,7 +243,7 @@ bool Repair::Copy() {
     if (!status.ok() && !has_stalled) copy.is_over = true;
   };
   while (!copy.is_over && conversation_.call_count() < kCopyCallsMax) {
-    conversation_.Call(state_.RouteTo(copy.source, /*release_lsn=*/0, scope_),
+    conversation_.Call(state_.BulkRouteTo(copy.source, /*release_lsn=*/0, scope_),
                        FetchRecordsRequest{.key_ids = {}, .copy_id = state_.store.run()}, on_page);
   }
   return conversation_.call_count() == 0;
@@ -426,7 +426,7 @@ void Repair::Call(Request request, storage::Lsn release_lsn, OnResponse on_respo
     }
     error_.Update(status);
   };
-  conversation_.Call(state_.RouteTo(node_id_, release_lsn, scope_), std::move(request),
+  conversation_.Call(state_.BulkRouteTo(node_id_, release_lsn, scope_), std::move(request),
                      std::move(on_reply));
 }
 

@@ -395,6 +395,10 @@ ClusterView Replica::cluster() const { return *protocol_->view(); }
 
 absl::Duration Replica::round_trip_max() const { return protocol_->view()->round_trip_max; }
 
+bool Replica::ObserveClocks(absl::Time wall, absl::Duration steady) {
+  return protocol_->clock_leaps().Observe(wall, steady);
+}
+
 absl::Duration Replica::clock_error() const { return protocol_->clock_error(); }
 
 PushStats Replica::push_stats() const { return protocol_->pusher().stats(); }

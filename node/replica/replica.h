@@ -198,6 +198,9 @@ class Replica {
   ClusterView cluster() const;
   // Returns ClusterView::round_trip_max without copying the view.
   absl::Duration round_trip_max() const;
+  // Takes a reading of both clocks, from any thread, before `wall` is used. Returns whether the
+  // wall clock has leapt, so that a Tick is due.
+  bool ObserveClocks(absl::Time wall, absl::Duration steady);
   // As gossip::OwnClockError.
   absl::Duration clock_error() const;
   // As gossip::ClockInWords of a clock that shows `now`; nothing is wrong for a node without peers.

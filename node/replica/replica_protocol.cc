@@ -118,6 +118,7 @@ ReplicaProtocol::ReplicaProtocol(ReplicaStore* store, const ReplicaOptions& opti
 }
 
 void ReplicaProtocol::Tick(absl::Time now, Outbox& outbox) {
+  TakeClockLeap(now);
   state_.busy_step = ++step_count_;
   // Cleared before anything is looked at: what comes meanwhile sets it again.
   state_.is_tick_due = false;
@@ -140,6 +141,7 @@ absl::Time ReplicaProtocol::next_tick() const {
 
 void ReplicaProtocol::OnReply(CallId call_id, absl::StatusOr<PeerResponse> response,
                               const WireBytes& bytes, absl::Time now, Outbox& outbox) {
+  TakeClockLeap(now);
   state_.busy_step = ++step_count_;
   state_.calls.OnReply(
       {.call_id = call_id, .response = std::move(response), .bytes = bytes, .at = MomentAt(now)});
@@ -314,6 +316,16 @@ std::string ReplicaProtocol::Awaited() const {
   return state_.arrival.awaited();
 }
 
+void ReplicaProtocol::TakeClockLeap(absl::Time now) {
+  const absl::Duration leap = clock_leaps_.pending();
+  if (leap == absl::ZeroDuration()) return;
+  roots_.OnOwnClockLeapt(leap, now);
+  // The leap stands for the error until the review has worked that out.
+  clock_error_ms_ += absl::ToInt64Milliseconds(leap);
+  clock_leaps_.Settle(leap);
+  state_.has_changed = true;
+}
+
 // Only voters judge a clock: the non-voters of a site may all come up with the same wrong time.
 void ReplicaProtocol::PublishClockError(const ClusterView& view, absl::Time wall) {
   std::vector<absl::Duration> differences;
@@ -325,7 +337,10 @@ void ReplicaProtocol::PublishClockError(const ClusterView& view, absl::Time wall
     ++other_count;
     if (member.role != gossip::MemberRole::kVoter) continue;
     ++judge_count;
-    if (member.reachable && member.clock_ahead.has_value())
+    // A non-voter may be a laptop that wakes where it reaches nobody, and must serve there.
+    const bool is_remembered = view.epoch.role != gossip::MemberRole::kNonVoter &&
+                               roots_.HasOwnClockLeaptSinceAnswer(member.endpoint);
+    if ((member.reachable || is_remembered) && member.clock_ahead.has_value())
       differences.push_back(*member.clock_ahead);
     if (!member.reachable) continue;
     // Its clock may be ahead still, so it is held against this node's.

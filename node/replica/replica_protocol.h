@@ -25,6 +25,7 @@
 #include "gossip/node_summary.h"
 #include "gossip/peer_table.h"
 #include "node/replica/calls.h"
+#include "node/replica/clock_leaps.h"
 #include "node/replica/cluster_view.h"
 #include "node/replica/confirmer.h"
 #include "node/replica/contact_keeper.h"
@@ -90,8 +91,11 @@ class ReplicaProtocol {
   bool is_cut_off() const { return is_cut_off_.load(std::memory_order_relaxed); }
   bool has_sound_majority() const { return has_sound_majority_.load(std::memory_order_relaxed); }
   absl::Duration clock_error() const {
-    return absl::Milliseconds(clock_error_ms_.load(std::memory_order_relaxed));
+    // In this order: TakeClockLeap moves a leap the other way.
+    const absl::Duration leap = clock_leaps_.pending();
+    return leap + absl::Milliseconds(clock_error_ms_.load());
   }
+  ClockLeaps& clock_leaps() { return clock_leaps_; }
 
  private:
   Moment MomentAt(absl::Time now) const { return {.now = now, .wall = now - clock_lead_}; }
@@ -100,6 +104,7 @@ class ReplicaProtocol {
         HasLeft(state_.phase) ? absl::InfiniteFuture() : state_.arrival.next_review();
     return std::min({of_arrival, seating_.next_review(), changer_.next_review()});
   }
+  void TakeClockLeap(absl::Time now);
   void OnMembersChanged();
   bool Enter(const gossip::Epoch& epoch, gossip::Delivery delivery, absl::Time now);
   // Answers a call that moves or compares records.
@@ -147,6 +152,7 @@ class ReplicaProtocol {
   std::atomic<bool> is_cut_off_ = false;
   std::atomic<bool> has_sound_majority_ = false;
   std::atomic<int64_t> clock_error_ms_ = 0;
+  ClockLeaps clock_leaps_{state_.options.clock_skew_max};
 };
 
 }  // namespace slipstream::node

@@ -40,6 +40,8 @@ struct PeerCall {
   storage::Lsn release_lsn = 0;  // Send when durable_lsn() has reached this.
   absl::Duration timeout;
   absl::optional<Scope> scope = {};  // As PeerCaller::scope.
+  // It moves records for a push or a repair. The transport may give it more time on a slow link.
+  bool is_bulk = false;
 };
 
 struct Outbox {

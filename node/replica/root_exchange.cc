@@ -81,7 +81,31 @@ void RootExchange::OnMembersChanged() {
 }
 
 absl::optional<absl::Duration> RootExchange::ClockAhead(const gossip::Member& member) const {
-  return links_.at(member.endpoint).clock_ahead;
+  const Link& link = links_.at(member.endpoint);
+  return link.has_failed && !link.has_own_clock_leapt ? absl::nullopt : link.clock_ahead;
+}
+
+void RootExchange::OnOwnClockLeapt(absl::Duration leap, absl::Time now) {
+  for (auto& [endpoint, link] : links_) {
+    if (link.clock_ahead.has_value()) *link.clock_ahead -= leap;
+    link.has_own_clock_leapt = true;
+  }
+  for (const gossip::Member* const member : state_.members().others()) {
+    if (member->is_reachable()) state_.gossiper.HurryExchange(*member, now);
+  }
+}
+
+void RootExchange::NoteClock(Link& link, uint64_t clock_ms, const Moment& at, absl::Duration took) {
+  // This node's clock has leapt during the exchange, which therefore shows nothing.
+  if (link.has_own_clock_leapt && took > state_.options.clock_skew_max) return;
+  const absl::optional<absl::Duration> before = std::exchange(link.clock_ahead, absl::nullopt);
+  link.has_own_clock_leapt = false;
+  if (clock_ms != 0) {
+    link.clock_ahead = gossip::ClockDifference(absl::FromUnixMillis(static_cast<int64_t>(clock_ms)),
+                                               at.wall, took);
+  }
+  if (!std::exchange(link.has_failed, false) && before.has_value() && link.clock_ahead.has_value())
+    HurryIfClockHasJumped(*link.clock_ahead - *before, at.now, state_);
 }
 
 void RootExchange::OnHeard(const ExchangeRootsRequest& request, const NodeSummary& own,
@@ -133,15 +157,7 @@ void RootExchange::Send(const gossip::Member& member, const NodeSummary& own, ab
 void RootExchange::OnAnswered(const gossip::Member& member,
                               const Reply<ExchangeRootsResponse>& reply, absl::Duration took) {
   const ExchangeRootsResponse& theirs = *reply.response;
-  absl::optional<absl::Duration>& clock_ahead = links_.at(member.endpoint).clock_ahead;
-  const absl::optional<absl::Duration> ahead_before = std::exchange(clock_ahead, absl::nullopt);
-  if (const uint64_t clock_ms = theirs.responder.clock_ms; clock_ms != 0) {
-    clock_ahead = gossip::ClockDifference(absl::FromUnixMillis(static_cast<int64_t>(clock_ms)),
-                                          reply.at.wall, took);
-  }
-  if (ahead_before.has_value() && clock_ahead.has_value()) {
-    HurryIfClockHasJumped(*clock_ahead - *ahead_before, reply.at.now, state_);
-  }
+  NoteClock(links_.at(member.endpoint), theirs.responder.clock_ms, reply.at, took);
   const ExchangeRootsResponse own = Describe(Purpose::kGossip);
   state_.gossiper.OnExchanged(member.endpoint, theirs.responder, own.responder, reply.at.now);
   listeners_.on_members_changed();
@@ -175,7 +191,7 @@ void RootExchange::OnFailed(const gossip::Member& member, const Reply<ExchangeRo
     const NodeSummary own = Describe(Purpose::kGossip).responder;
     if (IsLoaded(member, own)) return Send(member, own, reply.at.now);
   }
-  links_.at(member.endpoint).clock_ahead.reset();
+  links_.at(member.endpoint).has_failed = true;
   state_.gossiper.OnExchangeFailed(member.endpoint, error);
   listeners_.on_members_changed();
 }

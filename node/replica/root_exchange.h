@@ -54,6 +54,11 @@ class RootExchange {
   const std::string& OwnEndpoint() const;
   // As MemberState::clock_ahead.
   absl::optional<absl::Duration> ClockAhead(const gossip::Member& member) const;
+  // Takes each peer's clock to have gone on as it last was, until the peer answers again.
+  void OnOwnClockLeapt(absl::Duration leap, absl::Time now);
+  bool HasOwnClockLeaptSinceAnswer(const std::string& endpoint) const {
+    return links_.at(endpoint).has_own_clock_leapt;
+  }
 
   // The rest is thread-safe.
 
@@ -72,11 +77,15 @@ class RootExchange {
   struct Link {
     explicit Link(Calls* calls) : conversation(calls) {}
     Conversation conversation;
-    absl::optional<absl::Duration> clock_ahead;
+    absl::optional<absl::Duration> clock_ahead;  // By its last answer.
+    // What has happened since that answer.
+    bool has_failed = false;
+    bool has_own_clock_leapt = false;
   };
 
   // Finds out whether gossip may do without roots.
   void NoteLoad(absl::Time now);
+  void NoteClock(Link& link, uint64_t clock_ms, const Moment& at, absl::Duration took);
   bool IsLoaded(const gossip::Member& member, const NodeSummary& own) const;
   absl::Duration UsualTimeout(const gossip::Member& member) const;
   void OnHeard(const ExchangeRootsRequest& request, const NodeSummary& own, absl::Time now);

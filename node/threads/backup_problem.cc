@@ -44,6 +44,12 @@ absl::Status CheckFitForBackup(Replica& replica, absl::Time now) {
   if (!cluster.removal.ok()) {
     return Behind("this node was removed from its cluster, and gets no writes any more");
   }
+  const ClockTrust& clock = replica.store().clock_trust();
+  if (clock.is_disputed() || clock.lost().count != 0) {
+    return Behind(
+        "this node may lack the values of keys that expire, as its clock is or was wrong; it "
+        "fetches them once that is right");
+  }
   if (!replica.store().ledger().votes() && !HasBeenLevelWithAll(cluster)) {
     return Behind(
         "this node is recovering: its data directory is new or may have lost writes, and it has "

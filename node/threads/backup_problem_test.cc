@@ -57,6 +57,14 @@ TEST_F(BackupProblemTest, ANewClusterHasNoneOnceItHasMet) {
   for (size_t index = 0; index < 3; ++index) EXPECT_OK(Check(index));
 }
 
+TEST_F(BackupProblemTest, ANodeWithADisputedClockHasOne) {
+  cluster_.Run(absl::Seconds(5));
+  cluster_.SetClock(2, absl::Hours(2));
+  cluster_.Run(absl::Seconds(5));
+  EXPECT_THAT(Check(2), StatusIs(absl::StatusCode::kUnavailable, HasSubstr("its clock")));
+  EXPECT_OK(Check(0));
+}
+
 TEST_F(BackupProblemTest, AMemberWhosePeersAreDownHasNoneEvenAfterARestart) {
   // A crash before the first record looks like the loss of all.
   cluster_.Put(0, "key", "v");

@@ -30,7 +30,7 @@ DiskMonitor::~DiskMonitor() {
 void DiskMonitor::Run() {
   std::pair told(gossip::DiskState::kSound, false);
   while (true) {
-    stalls_.Beat(WallNow());
+    stalls_.Beat(Uptime());
     {
       absl::MutexLock lock(&mutex_);
       if (stopped_.Await(&mutex_, absl::Condition(&stopping_), DiskWatch::kPeriod)) return;

@@ -133,6 +133,7 @@ bool Maintenance::MaintainEngine() {
     const absl::StatusOr<bool> more = replica_->engine().Maintain();
     if (!more.ok()) {
       lacks_space_ = absl::IsResourceExhausted(more.status());
+      failed_at_ = SteadyNow();
       SetSpaceError(lacks_space_ ? more.status() : absl::OkStatus());
       engine_error_ = lacks_space_ ? absl::OkStatus() : more.status();
       const size_t skipped_max =
@@ -142,9 +143,10 @@ bool Maintenance::MaintainEngine() {
     }
     has_more = *more;
   } while (has_more && !lacks_space_ && SteadyNow() < burst_end);
-  if (!has_more) lacks_space_ = false;
+  // That a job goes on does not mean that there is room: it may be one that frees some.
+  if (!has_more || SteadyNow() - failed_at_ > 2 * options_.retry_period_max) lacks_space_ = false;
   periods_to_skip_ = 0;
-  SetSpaceError(absl::OkStatus());
+  if (!lacks_space_) SetSpaceError(absl::OkStatus());
   engine_error_ = absl::OkStatus();
   return has_more;
 }

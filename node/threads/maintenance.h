@@ -33,8 +33,8 @@ struct MaintenanceOptions {
   // more buckets while clients write little.
   size_t steps_max = 1;
   size_t buckets_max = 256;
-  // On a full disk each try writes until there is no space left: they get rarer, up to this.
-  absl::Duration retry_period_max = absl::Seconds(30);
+  // Tries that fail, as on a full disk, get rarer up to this.
+  absl::Duration retry_period_max = absl::Seconds(5);
   // What the search for damage reads on average, when there is nothing else to do; 0: it is off.
   uint64_t scrub_bytes_per_second = 8 << 20;
   // From the start of one search through everything to that of the next, at least.
@@ -94,7 +94,9 @@ class Maintenance {
   // Of the thread alone.
   size_t skipped_period_count_ = 0;  // Since the last try.
   size_t periods_to_skip_ = 0;
-  bool lacks_space_ = false;  // From a step that found none until all work is done.
+  bool lacks_space_ =
+      false;  // From a step that found none until all work is done, or has gone well.
+  absl::Duration failed_at_ = absl::ZeroDuration();  // By the steady clock.
   absl::Duration next_settling_at_ = absl::ZeroDuration();
   uint64_t settled_mark_count_ = 0;  // Of the tree, when the last period began.
   absl::Duration hashing_rests_until_ = absl::ZeroDuration();

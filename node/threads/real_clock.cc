@@ -1,5 +1,7 @@
 #include "node/threads/real_clock.h"
 
+#include <time.h>
+
 #include <algorithm>
 #include <chrono>
 
@@ -11,6 +13,12 @@ absl::Time WallNow() { return absl::Now(); }
 
 absl::Duration SteadyNow() {
   return absl::FromChrono(std::chrono::steady_clock::now().time_since_epoch());
+}
+
+absl::Duration Uptime() {
+  timespec time = {};
+  ::clock_gettime(CLOCK_BOOTTIME, &time);
+  return absl::DurationFromTimespec(time);
 }
 
 absl::Time ForwardClock::Now() {

@@ -13,6 +13,9 @@ absl::Time WallNow();
 // Returns the time since some moment of the past; never goes back. Thread-safe.
 absl::Duration SteadyNow();
 
+// As SteadyNow, but it also counts while the machine is suspended. Thread-safe.
+absl::Duration Uptime();
+
 // The wall clock for those who need a time that never goes back: where the wall clock does, this
 // one goes on from there at the steady clock's pace. Not thread-safe; owned by one thread.
 class ForwardClock {

@@ -6,6 +6,12 @@
 
 namespace slipstream::node {
 
+absl::Time ServerHost::Now() {
+  const absl::Time wall = WallNow();
+  if (parts_.replica->ObserveClocks(wall, SteadyNow())) WakeProtocol();
+  return wall;
+}
+
 void ServerHost::RunOnReader(Then then) {
   // Shared, as it is also needed when the pool refuses the task.
   const auto shared = std::make_shared<Then>(std::move(then));

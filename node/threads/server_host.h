@@ -5,6 +5,7 @@
 
 #include <utility>
 
+#include "node/replica/replica.h"
 #include "node/service/host.h"
 #include "node/threads/commit_queue.h"
 #include "node/threads/protocol_loop.h"
@@ -20,6 +21,7 @@ class ServerHost final : public Host {
  public:
   // All must outlive the calls of clients.
   struct Parts {
+    Replica* replica = nullptr;
     CommitQueue* commits = nullptr;
     WorkerPool* readers = nullptr;
     PeerTransport* peers = nullptr;
@@ -28,7 +30,7 @@ class ServerHost final : public Host {
   };
   explicit ServerHost(const Parts& parts) : parts_(parts) {}
 
-  absl::Time Now() override { return WallNow(); }
+  absl::Time Now() override;
   void RunWhenDurable(storage::Lsn lsn, Then then) override {
     parts_.commits->RunWhenDurable(lsn, std::move(then));
   }
@@ -39,7 +41,7 @@ class ServerHost final : public Host {
   void OnWritten(absl::Span<const storage::Mutation> mutations, storage::Atomicity atomicity,
                  const storage::WriteResult& result) override;
   void WakeProtocol() override { parts_.protocol->Wake(); }
-  absl::Duration TimeAwake() override { return parts_.stalls->TimeAwake(WallNow()); }
+  absl::Duration TimeAwake() override { return parts_.stalls->TimeAwake(Uptime()); }
   void RunWhenAwake(Then then) override { parts_.stalls->RunWhenAwake(std::move(then)); }
   bool WritesMuch(absl::string_view connection, uint64_t bytes) override {
     return shares_.Charge(connection, bytes, SteadyNow());

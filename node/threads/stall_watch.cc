@@ -6,14 +6,11 @@
 
 namespace slipstream::node {
 
-void StallWatch::Beat(absl::Time now) {
-  const int64_t now_ms = absl::ToUnixMillis(now);
+void StallWatch::Beat(absl::Duration now) {
+  const int64_t now_ms = absl::ToInt64Milliseconds(now);
   const int64_t before_ms = beat_at_ms_;
-  if (before_ms != kNever && absl::Milliseconds(now_ms - before_ms) > kStallMin) {
+  if (before_ms != kNever && absl::Milliseconds(now_ms - before_ms) > kStallMin)
     woke_at_ms_ = now_ms;
-  } else if (now_ms < woke_at_ms_) {
-    woke_at_ms_ = kNever;  // The clock was set back.
-  }
   // After that, so that nobody sees a moment without the stall.
   beat_at_ms_ = now_ms;
   if (TimeAwake(now) >= Host::kWakingTime) Release();
@@ -24,8 +21,8 @@ void StallWatch::Stop() {
   Release();
 }
 
-absl::Duration StallWatch::TimeAwake(absl::Time now) const {
-  const int64_t now_ms = absl::ToUnixMillis(now);
+absl::Duration StallWatch::TimeAwake(absl::Duration now) const {
+  const int64_t now_ms = absl::ToInt64Milliseconds(now);
   const int64_t beat_at_ms = beat_at_ms_;
   if (beat_at_ms == kNever) return absl::InfiniteDuration();
   if (absl::Milliseconds(now_ms - beat_at_ms) > kStallMin) return absl::ZeroDuration();

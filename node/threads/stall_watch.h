@@ -17,19 +17,19 @@
 
 namespace slipstream::node {
 
-// Thread-safe. All times are of the wall clock, which also counts while a machine is suspended.
+// Thread-safe. Each `now` is an Uptime, so a wall clock that is set is no stall.
 class StallWatch {
  public:
   // A longer time between two beats is a stall.
   static constexpr absl::Duration kStallMin = absl::Milliseconds(750);
 
   // To be called some times a second, by one thread that never waits for anything else.
-  void Beat(absl::Time now) ABSL_LOCKS_EXCLUDED(mutex_);
+  void Beat(absl::Duration now) ABSL_LOCKS_EXCLUDED(mutex_);
   // No more beats follow.
   void Stop() ABSL_LOCKS_EXCLUDED(mutex_);
 
   // As those of Host. A stall counts from before the beat that finds it.
-  absl::Duration TimeAwake(absl::Time now) const;
+  absl::Duration TimeAwake(absl::Duration now) const;
   void RunWhenAwake(Then then) ABSL_LOCKS_EXCLUDED(mutex_);
 
  private:

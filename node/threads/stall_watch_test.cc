@@ -8,9 +8,7 @@
 namespace slipstream::node {
 namespace {
 
-absl::Time AtMs(int64_t ms) {
-  return absl::FromUnixSeconds(1'800'000'000) + absl::Milliseconds(ms);
-}
+absl::Duration AtMs(int64_t ms) { return absl::Hours(1) + absl::Milliseconds(ms); }
 
 TEST(StallWatchTest, KnowsOfAStallBeforeTheNextBeatAndHoldsCallsUntilItIsAwake) {
   StallWatch watch;
@@ -26,14 +24,6 @@ TEST(StallWatchTest, KnowsOfAStallBeforeTheNextBeatAndHoldsCallsUntilItIsAwake) 
   EXPECT_EQ(watch.TimeAwake(AtMs(3301)), absl::Milliseconds(300));
   watch.Beat(AtMs(3001) + Host::kWakingTime);
   EXPECT_TRUE(has_run);
-}
-
-TEST(StallWatchTest, AClockThatIsSetBackAfterAStallHoldsNothing) {
-  StallWatch watch;
-  watch.Beat(AtMs(0));
-  watch.Beat(AtMs(7'200'000));
-  watch.Beat(AtMs(500));
-  EXPECT_EQ(watch.TimeAwake(AtMs(600)), absl::InfiniteDuration());
 }
 
 TEST(StallWatchTest, HoldsNothingOnceItHasStopped) {

@@ -19,6 +19,8 @@ constexpr uint64_t kScannedPerCopied = 4;
 // On a full disk expired bytes count only if there are more than this share of them: how many they
 // are is an estimate, and the copies have to fit into the reserve.
 constexpr double kSurelyExpiredShare = 0.5;
+// A segment that is made for one copy is longer by this part.
+constexpr uint64_t kMarginDivisor = 64;
 // At rest it goes on to this part of it.
 constexpr double kRestPart = 0.5;
 // While more than this share of the log is remnants, the oldest segment is next.
@@ -280,7 +282,8 @@ absl::StatusOr<bool> Compactor::StartAnew() {
     if (frees) copy_bytes = std::min(copy_bytes, CopyBytes(usage));
   }
   if (copy_bytes == kNone) return false;
-  SLIP_RETURN_IF_ERROR(log_->StartNextSegment(copy_bytes));
+  // It is an estimate, and a copy that lacks a page frees nothing.
+  SLIP_RETURN_IF_ERROR(log_->StartNextSegment(copy_bytes + copy_bytes / kMarginDivisor));
   return true;
 }
 
@@ -408,6 +411,9 @@ absl::Status Compactor::Decide(const Manifest& manifest) {
     has_spare_ = false;
     SLIP_RETURN_IF_ERROR(fs_->Remove(JoinPath(directory_, kManifestSpareFileName)));
     status = WriteManifest(fs_, directory_, manifest);
+    // At once: other files would take what is left of its space, and no segment could leave again.
+    // If this fails, so does MakeSpare, which tells why.
+    if (status.ok()) has_spare_ = CreateManifestSpare(fs_, directory_, manifest).ok();
   }
   // Which of the two manifests a crash would leave may be unknown now. Either is right, as long as
   // nothing is appended to the segment and its file stays.

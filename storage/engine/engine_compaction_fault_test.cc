@@ -220,9 +220,9 @@ TEST_F(EngineCompactionFaultTest, ManifestIsWrittenInThePlaceOfItsSpare) {
   ASSERT_EQ(engine_->stats().compacted_segment_count, 0u);
   fs_.set_capacity_bytes(fs_.used_bytes());
   while (engine_->stats().compacted_segment_count == 0) ASSERT_OK(engine_->Maintain());
-  EXPECT_FALSE(Exists(fs_, JoinPath(kDirectory, kManifestSpareFileName)));
-  // With the segment's space it is made anew.
-  ASSERT_OK(Maintain());
+  // A shorter spare has taken its place at once, so the next segment can leave on a full disk too.
+  fs_.set_capacity_bytes(fs_.used_bytes());
+  while (engine_->stats().compacted_segment_count == 1) ASSERT_OK(engine_->Maintain());
   EXPECT_TRUE(Exists(fs_, JoinPath(kDirectory, kManifestSpareFileName)));
   CheckValues();
 }

@@ -205,6 +205,9 @@ TEST_F(HealingTest, AHorizonFromTheFutureBindsOnlyTheWritesBeforeIt) {
 
 class FilledDiskTest : public HealingTest {
  protected:
+  // As in a real store, such a segment is longer than all small files together.
+  static constexpr uint64_t kLongSegmentBytes = 128 << 10;
+
   FilledDiskTest() { options_.reserve_segments = 1; }
 
   // Puts small keys until the disk is full, and returns how many.
@@ -236,6 +239,7 @@ TEST_F(FilledDiskTest, TakesWritesAgainWhenTheSmallKeysThatFilledItHaveExpired) 
 }
 
 TEST_F(FilledDiskTest, StillTakesThePeersRecordsWhenItRefusesPuts) {
+  options_.segment_bytes = kLongSegmentBytes;
   fs_.set_capacity_bytes(4 << 20);
   Open();
   Fill("burst", MsAfterNoon(absl::Seconds(1)));
@@ -264,7 +268,43 @@ TEST_F(FilledDiskTest, GetsBackWhatLongKeysHaveTakenInTheIndexOfKeys) {
   }
 }
 
+TEST_F(FilledDiskTest, TakesDeletesWhenTheSpaceOfItsReserveIsALittleShort) {
+  options_.segment_bytes = 256 << 10;
+  options_.frame_bytes_target = options_.unflushed_bytes_max = 64 << 10;
+  Open();
+  Rest();
+  fs_.set_capacity_bytes(fs_.used_bytes() + options_.segment_bytes);
+  int count = 0;
+  while (Put(absl::StrCat(count), ValueOf(count)).ok()) ++count;
+  bool is_short = false;
+  for (int number = 0; number < count; ++number) {
+    // Another program takes a page of the first segment that compaction frees.
+    while (!is_short && engine_->Maintain().value_or(false)) {
+      is_short = fs_.FreeBytes("") >= options_.segment_bytes;
+      if (is_short) fs_.set_capacity_bytes(fs_.used_bytes() + options_.segment_bytes - 4096);
+    }
+    ASSERT_OK(Delete(absl::StrCat(number))) << number << " of " << count;
+    Sync();
+  }
+  EXPECT_TRUE(is_short);
+}
+
+TEST_F(FilledDiskTest, StopsAndStartsWithoutAFreeByte) {
+  Open();
+  ASSERT_OK(Put("kept", "1"));
+  ASSERT_OK(Put("doomed", "2"));
+  Rest();
+  fs_.set_capacity_bytes(1);
+  ASSERT_OK(engine_->Close());
+  engine_.reset();
+  Open();
+  EXPECT_TRUE(engine_->recovery_report().clean);
+  EXPECT_EQ(Value("kept"), "1");
+  EXPECT_OK(Delete("doomed"));
+}
+
 TEST_F(FilledDiskTest, TakesLogoutsWithinAnAllowance) {
+  options_.segment_bytes = kLongSegmentBytes;
   fs_.set_capacity_bytes(2 << 20);
   Open();
   Fill("lasting", 0);

@@ -104,6 +104,7 @@ class EngineImpl final : public Engine, Compactor::Records, Evacuator::Records, 
   absl::StatusOr<WriteResult> WriteIf(const Guard& guard, absl::Span<const Mutation> mutations,
                                       Atomicity atomicity, absl::Time now);
   absl::StatusOr<AppendPurpose> MakeRoom(const RecordBatch& batch, uint64_t payload_bytes);
+  bool IsASegmentShort() const;
   absl::StatusOr<bool> MayUseRoomOfDeletes(const RecordBatch& batch);
   absl::StatusOr<Lsn> AppendNew(RecordBatch&, AppendPurpose, absl::Time now, const HlcRange& within,
                                 KeyDir::Exclusive&);

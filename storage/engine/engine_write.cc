@@ -28,6 +28,8 @@ namespace {
 constexpr size_t kBulkMutationsMin = 64;
 // On a full disk logouts may take this part of a segment: half of what puts leave to deletes.
 constexpr uint64_t kLogoutDivisor = 8;
+// Where no whole segment fits, deletes get one of this part.
+constexpr uint64_t kUrgentSegmentDivisor = 8;
 
 absl::Status Refuse(absl::string_view message, absl::string_view reason) {
   return base::WithReason(absl::InvalidArgumentError(message), reason);
@@ -302,10 +304,28 @@ absl::StatusOr<AppendPurpose> EngineImpl::MakeRoom(const RecordBatch& batch,
     const absl::Status made = log_->EnsureRoom(payload_bytes, purpose);
     if (made.ok()) return purpose;
     if (!replaces || !absl::IsResourceExhausted(made)) return made;
+    const auto fits_urgently = [&] {
+      return log_->EnsureRoom(payload_bytes, AppendPurpose::kUrgentDelete).ok();
+    };
+    const bool has_no_reserve = log_->room().prepared_bytes == 0;
+    if (has_no_reserve && IsASegmentShort() && fits_urgently()) return AppendPurpose::kUrgentDelete;
     const absl::StatusOr<bool> more = FreeForDeletes();
-    if (absl::IsResourceExhausted(more.status()) || (more.ok() && !*more)) return made;
-    SLIP_RETURN_IF_ERROR(more.status());
+    if (more.ok() && *more) continue;
+    if (!absl::IsResourceExhausted(more.status())) SLIP_RETURN_IF_ERROR(more.status());
+    if (!IsASegmentShort()) return made;
+    if (fits_urgently()) return AppendPurpose::kUrgentDelete;
+    if (!has_no_reserve || options_.reserve_segments > 1) return made;
+    SLIP_RETURN_IF_ERROR(log_->StartNextSegment(
+        std::max(payload_bytes, log_->payload_bytes_max() / kUrgentSegmentDivisor)));
   }
+}
+
+// Whether the disk has most of the space for a segment, but not all. That is so when small files
+// have taken some of what a dropped one has freed.
+bool EngineImpl::IsASegmentShort() const {
+  const uint64_t free_bytes = fs_->FreeBytes(directory_);
+  const uint64_t segment_bytes = log_->payload_bytes_max() + kPageBytes + kFrameHeaderBytes;
+  return free_bytes >= segment_bytes / 2 && free_bytes < segment_bytes;
 }
 
 // A tombstone where there was nothing takes space for good: the reserve would be gone one day. So

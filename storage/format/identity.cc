@@ -12,6 +12,7 @@
 #include "base/error_reason.h"
 #include "base/status_macros.h"
 #include "storage/format/replace_file.h"
+#include "storage/io/disk_full.h"
 
 namespace slipstream::storage {
 namespace {
@@ -114,7 +115,16 @@ absl::StatusOr<Identity> ReadIdentity(FileSystem* fs, absl::string_view director
 }
 
 absl::Status WriteIdentity(FileSystem* fs, absl::string_view directory, const Identity& identity) {
-  return ReplaceFile(fs, directory, kIdentityFileName, EncodeIdentity(identity));
+  const std::string bytes = EncodeIdentity(identity);
+  const absl::Status replaced = ReplaceFile(fs, directory, kIdentityFileName, bytes);
+  if (!IsDiskFull(replaced)) return replaced;
+  // A node must start and stop on a disk without a free byte. A device writes one sector whole.
+  static_assert(sizeof(Identity) <= 512);
+  const absl::StatusOr<std::unique_ptr<File>> file =
+      fs->Open(JoinPath(directory, kIdentityFileName), OpenMode::kReadWrite);
+  if (!file.ok()) return replaced;
+  SLIP_RETURN_IF_ERROR((*file)->Write(0, bytes));
+  return (*file)->SyncData();
 }
 
 }  // namespace slipstream::storage

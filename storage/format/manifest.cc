@@ -13,12 +13,14 @@
 #include "storage/ceilings.h"
 #include "storage/format/frame.h"
 #include "storage/format/segment.h"
+#include "storage/io/disk_full.h"
 
 namespace slipstream::storage {
 namespace {
 
 constexpr size_t kManifestCrcedFrom = offsetof(ManifestHeader, format_version);
-constexpr uint64_t kSpareBytesMin = 64 << 10;
+// On a full disk it is shorter.
+constexpr uint64_t kSpareBytes = 64 << 10;
 
 uint64_t ManifestBytes(uint64_t gap_count) {
   return kManifestHeaderBytes + gap_count * kSegmentGapBytes;
@@ -172,8 +174,12 @@ absl::Status WriteManifest(FileSystem* fs, absl::string_view directory, const Ma
 
 absl::Status CreateManifestSpare(FileSystem* fs, absl::string_view directory,
                                  const Manifest& manifest) {
-  const std::string zeros(std::max(kSpareBytesMin, 2 * ManifestBytes(manifest.gaps.size())), '\0');
-  return WriteWhole(fs, JoinPath(directory, kManifestSpareFileName), zeros);
+  const std::string path = JoinPath(directory, kManifestSpareFileName);
+  const uint64_t needed_bytes = 2 * ManifestBytes(manifest.gaps.size());
+  for (uint64_t bytes = std::max(kSpareBytes, needed_bytes);; bytes /= 2) {
+    const absl::Status status = WriteWhole(fs, path, std::string(bytes, '\0'));
+    if (!IsDiskFull(status) || bytes / 2 < needed_bytes) return status;
+  }
 }
 
 }  // namespace slipstream::storage

@@ -11,6 +11,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <climits>
 #include <cstring>
 #include <utility>
 
@@ -162,14 +163,14 @@ class PosixFile : public File {
       if (got < 0 && errno == EINTR) continue;
       if (got < 0) {
         const int error = errno;
-        const absl::Status status = ErrnoToStatus(error, "read", path_);
+        const absl::Status status = Failure(error, "read");
         if (!IsMediumError(error) || !ReadsElsewhere(offset + done, offset + count)) return status;
         if (std::exchange(has_failed, true)) return absl::DataLossError(status.message());
         continue;
       }
       if (got == 0) {
         return absl::OutOfRangeError(absl::StrFormat("read %s: %d bytes at %d, but it ends at %d",
-                                                     path_, count, offset, offset + done));
+                                                     PresentPath(), count, offset, offset + done));
       }
       done += static_cast<size_t>(got);
     }
@@ -189,7 +190,7 @@ class PosixFile : public File {
         return true;
     }
     const bool is_all = begin < kDirectAlignment && end >= page_count * kDirectAlignment;
-    return is_all && ::access(path_.c_str(), F_OK) == 0;
+    return is_all && ::access(PresentPath().c_str(), F_OK) == 0;
   }
 
   absl::Status Write(uint64_t offset, absl::string_view bytes) override {
@@ -197,7 +198,7 @@ class PosixFile : public File {
       const ssize_t put =
           ::pwrite(descriptor_.get(), bytes.data(), bytes.size(), static_cast<off_t>(offset));
       if (put < 0 && errno == EINTR) continue;
-      if (put < 0) return ErrnoToStatus(errno, "write", path_);
+      if (put < 0) return Failure(errno, "write");
       // POSIX lets a write of more than nothing return 0; trying again for ever would hang.
       if (put == 0) return absl::UnavailableError(absl::StrCat("write ", path_, ": wrote nothing"));
       bytes.remove_prefix(static_cast<size_t>(put));
@@ -208,7 +209,7 @@ class PosixFile : public File {
 
   absl::Status SyncData() override {
     // Not even EINTR is tried again: after any error the state of the pages is unknown.
-    if (::fdatasync(descriptor_.get()) != 0) return ErrnoToStatus(errno, "fdatasync", path_);
+    if (::fdatasync(descriptor_.get()) != 0) return Failure(errno, "fdatasync");
     return absl::OkStatus();
   }
 
@@ -220,7 +221,7 @@ class PosixFile : public File {
       // Kernels before 4.7 do not know the flag.
       if (put < 0 && (errno == EOPNOTSUPP || errno == ENOSYS)) break;
       // As for SyncData, nothing is tried again.
-      if (put < 0) return ErrnoToStatus(errno, "write and sync", path_);
+      if (put < 0) return Failure(errno, "write and sync");
       if (put == 0) return absl::UnavailableError(absl::StrCat("write ", path_, ": wrote nothing"));
       bytes.remove_prefix(static_cast<size_t>(put));
       offset += static_cast<uint64_t>(put);
@@ -248,6 +249,19 @@ class PosixFile : public File {
   int descriptor() const { return descriptor_.get(); }
 
  private:
+  // A new segment stays open while it gets its name, and operators look for the file by that.
+  std::string PresentPath() const {
+    if (::access(path_.c_str(), F_OK) == 0) return path_;
+    std::string path(PATH_MAX, '\0');
+    const ssize_t bytes = ::readlink(absl::StrCat("/proc/self/fd/", descriptor_.get()).c_str(),
+                                     path.data(), path.size());
+    return bytes > 0 ? path.substr(0, static_cast<size_t>(bytes)) : path_;
+  }
+
+  absl::Status Failure(int error, absl::string_view operation) const {
+    return ErrnoToStatus(error, operation, PresentPath());
+  }
+
   const std::string path_;
   const Descriptor descriptor_;
   const IoPath io_path_;

@@ -117,6 +117,13 @@ TEST_F(PosixFileSystemTest, RenamesRemovesAndLists) {
   EXPECT_THAT(fs_.ListDirectory(Path("none")), StatusIs(absl::StatusCode::kNotFound));
 }
 
+TEST_F(PosixFileSystemTest, AnErrorNamesAFileAsItIsCalledNow) {
+  ASSERT_OK_AND_ASSIGN(const std::unique_ptr<File> file, fs_.Open(Path("old"), OpenMode::kCreate));
+  ASSERT_OK(fs_.Rename(Path("old"), Path("new")));
+  char byte = 0;
+  EXPECT_THAT(file->Read(0, 1, &byte), StatusIs(absl::StatusCode::kOutOfRange, HasSubstr("/new")));
+}
+
 TEST_F(PosixFileSystemTest, ALinkIsTheSameFile) {
   ASSERT_OK_AND_ASSIGN(const std::unique_ptr<File> file, fs_.Open(Path("a"), OpenMode::kCreate));
   ASSERT_OK(fs_.Link(Path("a"), Path("b")));

@@ -45,6 +45,8 @@ bool MayLeave(const LeftRoom& left, AppendPurpose purpose, size_t kept_count,
       return left.rest_bytes >= left.segment_bytes / kDeleteDivisor;
     case AppendPurpose::kDelete:
       return left.prepared_count >= options.reserve_segments;
+    case AppendPurpose::kUrgentDelete:
+      return left.prepared_count + 1 >= options.reserve_segments;
     case AppendPurpose::kCompact:
       return true;
   }
@@ -324,6 +326,11 @@ absl::Status Log::PrepareSegment(Retry retry, absl::FunctionRef<bool()> has_enou
   const bool may_retry = retry == Retry::kNow || (retry == Retry::kSometimes &&
                                                   ++no_space_call_count_ % kCallsPerRetry == 0);
   if (!no_space_.ok() && !may_retry) return no_space_;
+  // A try that must fail would take the last bytes from the small files for a moment.
+  if (const uint64_t free_bytes = no_space_.ok() ? 0 : fs_->FreeBytes(directory_);
+      free_bytes != 0 && free_bytes < FirstSegmentBytes(options_)) {
+    return no_space_;
+  }
   SLIP_RETURN_IF_ERROR(CheckHeadroom());
   absl::StatusOr<std::unique_ptr<LogSegment>> segment = MakeSegment(NextSegmentBytes());
   // Too short is better than none: without one, compaction could free no space.

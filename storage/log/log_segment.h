@@ -96,9 +96,10 @@ struct LogCut {
 // What an append is for: how much it leaves when the disk is full
 // (docs/internals/storage_format.md, "A full disk").
 enum class AppendPurpose : uint8_t {
-  kWrite,    // The reserve, and some room for deletes.
-  kDelete,   // The reserve.
-  kCompact,  // Nothing.
+  kWrite,         // The reserve, and some room for deletes.
+  kDelete,        // The reserve.
+  kUrgentDelete,  // The reserve less one segment, for which free space on the disk stands in.
+  kCompact,       // Nothing.
 };
 
 // Where a recovered or empty log goes on.

@@ -15,6 +15,7 @@ from pathlib import Path
 
 import cluster
 import redis_load
+from clocks import EAGER, HOUR, count_missing, put_sessions, set_clock, wait_until_dropped
 from cluster import harness, kv, outcome_of, wait_for_outcome
 from load import UNKNOWN_AT_STOP, PatientLoad, QuorumLoad, SessionLoad
 from serial_load import SerialLoad
@@ -375,8 +376,55 @@ class FromVersionWithEpochsTest(MixedRepair, OldSnapshot, RollingUpgradeWithEpoc
     self.assert_nothing_is_lost(nodes, load)
 
 
+class LeftByAWrongClock:
+  """What a clock that was ahead has left at a node of 0.4.0 ends with its upgrade."""
+
+  def test_dropped_values_come_back(self):
+    nodes = self.certified_nodes(lambda _, endpoints: (
+        "--peers=" + ",".join(endpoints), *EAGER))
+    struck = nodes[2]
+    set_clock(struck, 0)
+    cluster.wait_for_votes([node.start() for node in nodes])
+    sessions = put_sessions(nodes[0])
+    set_clock(struck, 2 * HOUR)
+    wait_until_dropped(struck)
+    set_clock(struck, 0)
+    cluster.wait_for_votes(nodes)
+    self.assertGreater(count_missing(struck, sessions), 0, "the old version has dropped none")
+
+    with PatientLoad(nodes) as load:
+      self.upgrade(struck, nodes, load)
+      cluster.wait_until_none(lambda: count_missing(struck, sessions))
+      for node in nodes[:2]:
+        self.upgrade(node, nodes, load)
+    self.assertEqual([count_missing(node, sessions) for node in nodes], [0, 0, 0])
+    self.assert_nothing_is_lost(nodes, load)
+
+  def test_a_horizon_in_the_future_takes_no_new_key(self):
+    def wait_for_a_new_floor():
+      request = kv.WaitRequest(version=node.delete(b"doomed").version, level=kv.LEVEL_ALL)
+      wait_for_outcome("WRITE_UNTRACEABLE", node.kv.Wait, request, timeout=cluster.SECONDS_MAX)
+
+    node = cluster.Node(self.path("alone"), flags=EAGER)
+    self.addCleanup(node.discard)
+    node.program = (released,)
+    set_clock(node, 365 * 24 * HOUR)
+    node.start()
+    wait_for_a_new_floor()
+    set_clock(node, 0)
+    sessions = put_sessions(node, 10)
+    wait_for_a_new_floor()
+    self.assertEqual(count_missing(node, sessions), 10, "the old version has kept some")
+
+    self.assertEqual(node.stop(), 0)
+    node.program = cluster.Node.program
+    sessions = put_sessions(node.start(), 10)
+    wait_for_a_new_floor()
+    self.assertEqual(count_missing(node, sessions), 0)
+
+
 class FromVersionWithMirrorsTest(MixedRepair, OldSnapshot, RollingUpgradeWithEpochs,
-                                 edges.TestCase):
+                                 LeftByAWrongClock, edges.TestCase):
   can_be_reverted = True
   knows_grants = True
 

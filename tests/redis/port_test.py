@@ -4,6 +4,7 @@
 import concurrent.futures
 import os
 import pathlib
+import signal
 import socket
 import sys
 
@@ -171,6 +172,25 @@ class OneNodeTest(ports.TestCase):
     run = ("evalsha", name, 0)
     result, _, error = self.other.pipeline(run, "script flush", run)
     self.assertEqual((result, error[:9]), (7, "-NOSCRIPT"))
+
+
+class FrozenNodeTest(ports.TestCase):
+
+  def test_it_runs_nothing_of_a_long_pipeline_whose_client_has_hung_up(self):
+    node = self.start()
+    patient, hasty = self.connect(node), self.connect(node)
+    self.assertEqual((patient("PING"), hasty("PING")), ("+PONG", "+PONG"))
+    node.signal(signal.SIGSTOP)
+    # It is more than the node's socket takes, so the end of the connection has to wait behind it.
+    hasty.socket.settimeout(1)
+    with self.assertRaises(TimeoutError):
+      hasty.socket.sendall(encode("SET", "abandoned", bytes(2000)) * 20_000)
+    hasty.socket.shutdown(socket.SHUT_WR)
+    patient.socket.sendall(encode("SET", "wanted", "1"))
+    node.signal(signal.SIGCONT)
+    self.assertIn("send them again", hasty.read())
+    self.assertEqual(patient.read(), "+OK")
+    self.assertEqual(patient("MGET", "wanted", "abandoned"), [b"1", None])
 
 
 class SettingsTest(ports.TestCase):

@@ -128,6 +128,30 @@ TEST(ReplicaClockTest, ANodeAloneGoesOnWhateverItsClockSays) {
   EXPECT_EQ(cluster.at(0).ClockProblem(cluster.NowOf(0)), "");
 }
 
+TEST(ReplicaClockTest, ALeapStopsWritesAtOnceAlsoWhereNoPeerCanBeAsked) {
+  ReplicaCluster cluster(3);
+  cluster.Run(absl::Seconds(3));
+  const auto step_clock = [&cluster](absl::Duration offset) {
+    cluster.SetClock(0, offset);
+    return cluster.at(0).ObserveClocks(cluster.NowOf(0), cluster.now() - absl::UnixEpoch());
+  };
+  EXPECT_FALSE(step_clock(absl::ZeroDuration()));
+  cluster.Isolate(0, true);
+  cluster.Run(absl::Seconds(20));
+  EXPECT_FALSE(step_clock(absl::Seconds(30)));
+  EXPECT_OK(Write(cluster, 0));
+  EXPECT_TRUE(step_clock(absl::Seconds(30) + absl::Hours(2)));
+  ExpectNoWrites(cluster, 0, "is 2h ahead");
+  cluster.Run(absl::Seconds(20));
+  ExpectNoWrites(cluster, 0, "is 2h ahead");
+
+  // The others have leapt as well, so it was right after all.
+  for (size_t other : {1, 2}) cluster.SetClock(other, absl::Seconds(30) + absl::Hours(2));
+  cluster.Isolate(0, false);
+  cluster.Run(absl::Seconds(20));
+  EXPECT_OK(Write(cluster, 0));
+}
+
 // The protocol's own time never goes back, the wall clock does.
 TEST(ReplicaClockTest, AClockThatWasSetRightIsMeasuredAsItIsNow) {
   ReplicaCluster cluster(3);

@@ -105,7 +105,11 @@ class Machines {
     }
     if (is_cut_off) RunFor(absl::Seconds(5));
     const uint64_t lost_before = LostCount(victim);
+    // A node that starts where it reaches nobody cannot know that its clock is wrong.
+    const bool is_unaware = is_cut_off && !rng_.OneIn(3);
+    if (is_unaware) victim.Crash(Death::kStop);
     victim.clock().Step(step);
+    victim.Start();
     if (step < absl::ZeroDuration()) behind_since_ = world_.scheduler.now();
     for (auto& [key, promise] : promises_)
       promise.may_be_lost |= is_alone() && promise.expires_at_ms != 0 && step > kSessionTime;
@@ -115,7 +119,7 @@ class Machines {
       if (is_alone()) continue;
       WriteSome(2, &victim);
       RunFor(2 * kStep);
-      const std::string wrong = is_cut_off ? "" : FindWrong(victim, Refusals::kRight);
+      const std::string wrong = is_unaware ? "" : FindWrong(victim, Refusals::kRight);
       if (!wrong.empty()) Fail("right or refused", wrong);
     }
     const bool restarts = rng_.OneIn(3);
@@ -125,7 +129,7 @@ class Machines {
     victim.Start();
     world_.network.MendAll();
     RunFor(grace());
-    if (!is_alone() && !is_cut_off && LostCount(victim) != (restarts ? 0 : lost_before))
+    if (!is_alone() && !is_unaware && LostCount(victim) != (restarts ? 0 : lost_before))
       Fail("disputed clock", "it has dropped values");
   }
 

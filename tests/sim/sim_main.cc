@@ -7,6 +7,7 @@
 //   sim_main --past ...           runs of a cluster that grew from one node, and has accidents
 //   sim_main --serial ...         runs of serial calls, with faults that aim at their leader
 //   sim_main --edges ...          runs of a hub whose edges mirror prefixes
+//   sim_main --machines ...       runs with wrong clocks, unreadable sectors and a Redis client
 //   sim_main --wide ...           runs of 7 to 10 nodes, which take turns at gossip
 //
 // Exits with 1 if one fails, after printing the promise that it broke and the end of its trace, and

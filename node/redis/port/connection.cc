@@ -10,6 +10,8 @@ namespace slipstream::node::redis {
 namespace {
 
 constexpr size_t kUnsentBytesMax = 16 << 20;
+// More than the buffers of two sockets hold.
+constexpr size_t kEarlyInputBytesMax = 16 << 20;
 constexpr size_t kKeptOutputBytesMax = 4 << 10;
 
 Identify IdentifyBy(const ClientSocket* socket, const TransportSecurity* security) {
@@ -64,20 +66,43 @@ void Connection::AbortIfStranger(absl::Duration time_max) {
 
 void Connection::Receive() {
   // Most clients wait for their replies, so the event is switched off only for those that do not.
-  if (!reads_ || conversation_.is_busy() || !conversation_.needs_input())
-    return readable_.set_on(false);
+  if (!awaits_input()) return readable_.set_on(false);
   const absl::optional<size_t> bytes = socket_.Read(absl::MakeSpan(parts_.read_buffer));
   if (!bytes.has_value()) return Drain();
-  if (*bytes > 0) conversation_.Append({parts_.read_buffer.data(), *bytes});
+  if (is_held_) {
+    early_input_.append(parts_.read_buffer.data(), *bytes);
+  } else if (*bytes > 0) {
+    conversation_.Append({parts_.read_buffer.data(), *bytes});
+  }
   Serve();
 }
 
 void Connection::Serve() {
   if (!is_turn_due()) return Settle();
-  // It has timed out during the stall, and may have saved something newer at another node.
-  if (parts_.port->shared.service->host->IsWaking() && HasHungUp(socket_.fd())) return Abort();
+  if (parts_.port->shared.service->host->IsWaking()) return Hold();
   conversation_.RunTurn();
   conversation_.is_busy() ? Settle() : EndTurn();
+}
+
+// It reads on meanwhile, as the end of a connection comes only behind all that was sent on it.
+void Connection::Hold() {
+  is_held_ = true;
+  parts_.port->shared.service->host->RunWhenAwake(
+      [this](const absl::Status&) { parts_.loop->Post([this] { Release(); }); });
+  Settle();
+}
+
+void Connection::Release() {
+  is_held_ = false;
+  if (!HasHungUp(socket_.fd())) return Settle();
+  // It may have timed out during the stall, and saved something newer at another node. If it has
+  // only closed its sending half, it can read this.
+  if (output_.empty()) {
+    socket_.Write(
+        "-ERR this node has stood still, and does not run the commands of a client that has hung "
+        "up; send them again\r\n");
+  }
+  Abort();
 }
 
 void Connection::EndTurn() {
@@ -104,8 +129,13 @@ void Connection::Send() {
   Settle();
 }
 
+bool Connection::awaits_input() const {
+  if (is_held_) return reads_ && early_input_.size() < kEarlyInputBytesMax;
+  return reads_ && !conversation_.is_busy() && conversation_.needs_input();
+}
+
 bool Connection::is_turn_due() const {
-  return !is_aborted_ && !conversation_.is_busy() && !conversation_.needs_input() &&
+  return !is_aborted_ && !is_held_ && !conversation_.is_busy() && !conversation_.needs_input() &&
          !conversation_.is_over() && output_.size() - sent_bytes_ < kUnsentBytesMax;
 }
 
@@ -113,9 +143,10 @@ void Connection::Settle() {
   if (is_closed_) return;
   is_quiet_ = false;
   const bool is_busy = conversation_.is_busy();
-  const bool awaits_input = reads_ && !is_busy && conversation_.needs_input();
-  if (awaits_input) readable_.set_on(true);
-  writable_.set_on(!output_.empty() || (awaits_input && socket_.read_needs_room()));
+  if (!early_input_.empty() && !is_held_ && !is_busy && conversation_.needs_input())
+    conversation_.Append(std::exchange(early_input_, {}));
+  if (awaits_input()) readable_.set_on(true);
+  writable_.set_on(!output_.empty() || (awaits_input() && socket_.read_needs_room()));
   // Other connections come first.
   if (is_turn_due() && !std::exchange(is_turn_posted_, true)) {
     parts_.loop->Post([this] {
@@ -123,12 +154,14 @@ void Connection::Settle() {
       Serve();
     });
   }
-  is_closed_ = !reads_ && !is_busy && !is_turn_posted_ && output_.empty();
+  is_closed_ = !reads_ && !is_busy && !is_held_ && !is_turn_posted_ && output_.empty();
   if (is_closed_) parts_.on_closed(id_);
 
   if (!is_busy) conversation_bytes_ = conversation_.memory_bytes();
   const size_t before = std::exchange(
-      held_bytes_, is_closed_ || is_aborted_ ? 0 : conversation_bytes_ + output_.capacity());
+      held_bytes_, is_closed_ || is_aborted_
+                       ? 0
+                       : conversation_bytes_ + early_input_.size() + output_.capacity());
   parts_.held_bytes += held_bytes_ - before;
   if (held_bytes_ > before) parts_.on_grown();
 }

@@ -52,8 +52,13 @@ class Connection {
   void Receive();
   // Runs a turn if one is due.
   void Serve();
+  // After a stall: runs nothing until the node is awake, and then only if the client is still
+  // there.
+  void Hold();
+  void Release();
   void EndTurn();
   void Send();
+  bool awaits_input() const;
   bool is_turn_due() const;
   // Waits for what can let it go on, or closes.
   void Settle();
@@ -64,6 +69,7 @@ class Connection {
   Conversation conversation_;
   Event readable_;
   Event writable_;
+  std::string early_input_;  // What was read while it was held.
   std::string output_;
   size_t sent_bytes_ = 0;  // Of `output_`.
   size_t held_bytes_ = 0;
@@ -72,6 +78,7 @@ class Connection {
   bool is_quiet_ = false;
   bool reads_ = true;
   bool is_aborted_ = false;
+  bool is_held_ = false;
   bool is_turn_posted_ = false;
   bool is_closed_ = false;
 };

@@ -61,17 +61,25 @@ def clock_ahead(site: Site, _: Workload) -> Iterator[Strike]:
 
 @needs(has_links=True)
 def clock_ahead_unnoticed(site: Site, workload: Workload) -> Iterator[Strike]:
-  """The node takes a write before it hears of a better clock, and so dates that in the future."""
+  """The node starts with a wrong clock, and takes a write before it hears of a better one."""
   machine, = site.struck
   key = DATA + b"from the future"
   for link in site.links_of(machine):
     link.is_open.clear()
+  machine.stop()
   site.set_clock_error([machine], 2 * HOUR)
+  machine.start()
   workload.clients[machine].put(key, level=kv.LEVEL_ONE)
   workload.promises[key].is_hit = True
   for link in site.links_of(machine):
     link.is_open.set()
   return clock_ahead(site, workload)
+
+
+def clock_beyond_the_certificates(site: Site, _: Workload) -> Iterator[Strike]:
+  """The node takes all certificates for expired, so no peer can show it that its clock is wrong."""
+  site.set_clock_error(site.struck, 2000 * DAY)
+  yield Strike("NAME .*compare their clocks|the clock of NAME is")
 
 
 def clock_behind(site: Site, _: Workload) -> Iterator[Strike]:
@@ -235,6 +243,20 @@ def thin_link(site: Site, workload: Workload) -> Iterator[Strike]:
     yield Strike("the link to NAME is too slow", during=[small_puts_are_quick])
 
 
+@needs(has_links=True)
+def value_too_large_for_the_link(site: Site, workload: Workload) -> Iterator[Strike]:
+  """It takes longer to cross than a call between members may at first."""
+  bytes_per_second, transfer_seconds = 100_000, 9
+
+  def the_value_arrives(seconds: float):
+    wait_until_none(lambda: workload.broken_copies(site.struck), seconds)
+
+  with _thin_links(site, bytes_per_second):
+    workload.clients[site.sound_voters[0]].put(DATA + b"large",
+                                               size=bytes_per_second * transfer_seconds)
+    yield Strike(cause=None, during=[the_value_arrives])
+
+
 def thin_uplink(site: Site, workload: Workload) -> Iterator[Strike]:
   """A value takes longer over the edge's link than the edge waits for a message."""
   bytes_per_second, transfer_seconds = 20_000, 24
@@ -259,9 +281,13 @@ def expired_certificate(site: Site, workload: Workload) -> Iterator[Strike]:
   machine, = site.struck
   machine.stop()  # Else its connections would go on with the earlier certificate.
   site.renew_certificate(machine, _A_WHILE_SECONDS)
+  end = site.clock.now() + _A_WHILE_SECONDS
   machine.start()
   workload.settle()
-  site.let_time_pass(_A_WHILE_SECONDS + 1)
+  # The last step is too short for a leap, which the node would take for a wrong clock.
+  site.let_time_pass(int(end - site.clock.now()) - 50)
+  site.wait_for_votes()
+  site.let_time_pass(55)
   of_a_voter = "the certificate of NAME has ended|NAME .*its certificate expired"
   yield Strike(_cause(site, of_a_voter if site.sound_voters else "expired", "certificate"))
 

@@ -92,6 +92,11 @@ class Operator:
     machine.boot("--accept-data-loss")
     return True
 
+  def give_up_unnamed_keys(self, machine: Machine) -> bool:
+    machine.stop()
+    (machine.disk.data / "index").unlink(missing_ok=True)
+    return self.accept_data_loss(machine)
+
   def give_up_keys(self, machine: Machine, keys: str) -> bool:
     # The advice holds only for a key that no other member has.
     if machine in self._site.voters and len(self._site.voters) > 1:
@@ -156,6 +161,7 @@ _UNTIL = r"takes writes again from (?P<until>\S+ \S+) UTC"
 ADVICE = (
     (r"[Ss]et (the wrong one|it|them|this clock|the clocks of all members) right|never set; set it",
      Operator.set_clocks),
+    (r"compare their clocks", Operator.set_clocks),
     (rf"the disk of {_NAME} is (nearly )?full; give it room", Operator.give_room),
     (r"This node's disk is nearly full", Operator.give_room),
     (rf"the disk of {_NAME} reports errors.*mend", Operator.mend_disk),
@@ -163,9 +169,10 @@ ADVICE = (
     (r"This node's certificate .*slipctl cert renew|cannot reach .* its certificate expired",
      Operator.renew_certificate),
     (r"^(?P<name>\w+) \(\S+\) has (not|never) answered.*Start it", Operator.start),
-    (r"--accept-data-loss", Operator.accept_data_loss),
     (r"Damaged: (?P<keys>.*?)\. If .*give it up with slipctl delete", Operator.give_up_keys),
     (r"Nobody else has a copy: .* or put the values again", Operator.put_again),
+    (r"cannot even be named, stop the node, remove the file index", Operator.give_up_unnamed_keys),
+    (r"--accept-data-loss", Operator.accept_data_loss),
     (r"restart this node to end this notice", Operator.restart),
     (r'of "(?P<prefix>[^"]+)" is stopped.*slipctl mirror resume', Operator.resume_mirror),
     (rf"{_UNTIL}.*at once after `slipctl member start-over`", Operator.start_over),

@@ -13,10 +13,11 @@ from typing import Dict, List, NamedTuple
 from machine import harness
 import network
 from accidents import (Accident, clock_ahead, clock_ahead_unnoticed, clock_behind,
-                       death_beside_a_busy_node, disk_filled_by_another, disk_full_of_expiring_keys,
-                       expired_certificate, flipped_bit, flipped_bit_at_start, frozen_process,
-                       new_disk, old_copy, restored_snapshot, thin_link, thin_uplink,
-                       unreadable_sector)
+                       clock_beyond_the_certificates, death_beside_a_busy_node,
+                       disk_filled_by_another, disk_full_of_expiring_keys, expired_certificate,
+                       flipped_bit, flipped_bit_at_start, frozen_process, new_disk, old_copy,
+                       restored_snapshot, thin_link, thin_uplink, unreadable_sector,
+                       value_too_large_for_the_link)
 from judge import Judge
 from promises import NO_LOSS, Loss, Phase
 from sites import SECONDS_MAX, UPLOAD, Needs, Site, Struck
@@ -67,6 +68,7 @@ TABLE = [
         "copies_are_whole": "The edge deletes at the hub what has expired by its wrong clock."}),
     Cell(clock_ahead, ALL, may_lose=EXPIRED),
     Cell(clock_ahead_unnoticed, VOTER, may_lose=SET_ASIDE),
+    Cell(clock_beyond_the_certificates, VOTER),
 
     Cell(clock_behind, LONE, may_lose=DATED_EARLY, release_only=True, fails={
         "advice_works": "For five minutes the edge is held up by a key that has expired since."}),
@@ -116,6 +118,7 @@ TABLE = [
 
     Cell(thin_link, VOTER),
     Cell(thin_link, LEADER, release_only=True),
+    Cell(value_too_large_for_the_link, VOTER),
     Cell(thin_uplink, EDGE, release_only=True, fails={
         "the_value_crosses_once": "The edge takes a message that is long under way for silence."}),
 

@@ -1,4 +1,4 @@
-"""A test that the simulator finds a fault which is put into one source file of the product."""
+"""Tests that a fault is found which is put into one source file of the product."""
 
 load("//bazel:slipstream.bzl", "slipstream_cc_test")
 
@@ -35,7 +35,9 @@ _sources = aspect(implementation = _sources_impl)
 
 def _mutated_source_impl(ctx):
     files = {file.basename: file for file in ctx.attr.library[_SourcesInfo].files}
-    source = files[ctx.attr.file]
+
+    # A folder that is compiled as one file is replaced as a whole.
+    source = files.get(ctx.attr.file) or files[ctx.attr.library.label.name + ".unity.cc"]
     ctx.actions.run(
         executable = ctx.file._mutate,
         arguments = [source.path, ctx.attr.right, ctx.attr.wrong, ctx.outputs.out.path],
@@ -56,6 +58,18 @@ _mutated_source = rule(
     },
 )
 
+def _mutate(name, source, right, wrong):
+    folder, _, file = source.rpartition("/")
+    _mutated_source(
+        name = name + "_source",
+        testonly = True,
+        out = name + ".cc",
+        file = file,
+        library = "//" + folder,
+        right = right,
+        wrong = wrong,
+    )
+
 def mutant_test(name, source, right, wrong, breaks, first_seed = 1, kind = "short"):
     """Links the simulator with a changed copy of a file, so the linker leaves the true one out.
 
@@ -67,16 +81,7 @@ def mutant_test(name, source, right, wrong, breaks, first_seed = 1, kind = "shor
       first_seed: where the search begins. Any will do; the one that the test prints saves time.
       kind: of the runs: as sim::ParseKind takes it.
     """
-    folder, _, file = source.rpartition("/")
-    _mutated_source(
-        name = name + "_source",
-        testonly = True,
-        out = name + ".cc",
-        file = file,
-        library = "//" + folder,
-        right = right,
-        wrong = wrong,
-    )
+    _mutate(name, source, right, wrong)
     slipstream_cc_test(
         name = name,
         size = "medium",
@@ -84,4 +89,24 @@ def mutant_test(name, source, right, wrong, breaks, first_seed = 1, kind = "shor
         copts = ["-w"],  # A fault leaves things unused.
         tags = ["all_only", "deterministic", "sim"],
         deps = [":mutant_main"] + _INCLUDED,
+    )
+
+def unit_mutant_test(name, source, right, wrong, test, fails, deps = []):
+    """As mutant_test, for a rule that the simulator does not reach.
+
+    Args:
+      test: the file of unit tests that is linked in place of the simulator.
+      fails: those of its tests of which one must fail, as --gtest_filter takes them.
+      deps: the fixtures of that file.
+    """
+    _mutate(name, source, right, wrong)
+    slipstream_cc_test(
+        name = name,
+        size = "medium",
+        srcs = [name + ".cc", test],
+        args = ["'--gtest_filter=%s'" % fails],
+        copts = ["-w"],
+        layering_check = False,  # The file includes what only its own folder may.
+        tags = ["all_only", "deterministic"],
+        deps = [":unit_mutant_main", "//" + source.rpartition("/")[0]] + deps,
     )

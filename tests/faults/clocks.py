@@ -1,0 +1,42 @@
+"""Gives a node a wall clock of its own, and keys that a wrong one would drop."""
+
+import os
+import struct
+from pathlib import Path
+
+from cluster import Node, harness, kv, outcome_of, wait_until_none
+
+HOUR = 3600
+# With these flags, a node drops and collects within seconds.
+EAGER = ("--expired-grace=1s", "--segment-bytes=4280320")
+_LIBRARY = Path(harness.SLIPSTREAMD).parents[1] / "tests/faults/clock_offset.so"
+
+
+def set_clock(node: Node, ahead_seconds: int):
+  """The first call for a node comes before its start."""
+  clock = Path(node.directory + ".clock")
+  if not clock.exists():
+    clock.touch()
+    node.program = ("/usr/bin/env", f"LD_PRELOAD={_LIBRARY}", f"CLOCK_OFFSET_FILE={clock}",
+                    "ASAN_OPTIONS=verify_asan_link_order=0", *node.program)
+  with open(clock, "r+b") as file:
+    file.write(struct.pack("q", ahead_seconds))
+
+
+def put_sessions(node: Node, count: int = 400) -> dict:
+  """Each lives for an hour. As many as by default fill the first segment."""
+  sessions = {b"session %d" % number: os.urandom(16 << 10) for number in range(count)}
+  for key, value in sessions.items():
+    node.put(key, value, ttl={"seconds": HOUR}, level=kv.LEVEL_ALL)
+  return sessions
+
+
+def wait_until_dropped(node: Node):
+  """Waits until compaction has taken the first segment."""
+  wait_until_none(Path(node.directory, "0000000000000001.log").exists)
+
+
+def count_missing(node: Node, values: dict) -> int:
+  """Returns how many of `values` the node does not give, also by a refusal."""
+  return sum(outcome_of(node.get, key) != "OK" or node.get(key).value != value
+             for key, value in values.items())

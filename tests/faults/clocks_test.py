@@ -1,0 +1,57 @@
+#!/usr/bin/python3
+"""What a wrong clock has left at one node does not spread, by a backup or by a join."""
+
+import cluster
+from clocks import EAGER, HOUR, count_missing, put_sessions, set_clock, wait_until_dropped
+from cluster import harness, wait_for_outcome, wait_until_none
+
+
+def slipctl(node: cluster.Node, *arguments: str) -> harness.Result:
+  return harness.slipctl(*arguments, f"--timeout={cluster.SECONDS_MAX}s", endpoint=node.endpoint)
+
+
+class ClocksTest(cluster.TestCase):
+
+  def test_a_snapshot_that_lacks_live_values_reverts_nothing(self):
+    nodes = self.members([f"127.0.0.1:{port}" for port in harness.free_ports(3)],
+                         (*cluster.FLAGS, *EAGER))
+    struck, *others = nodes
+    set_clock(struck, 0)
+    cluster.wait_for_votes([node.start() for node in nodes])
+    sessions = put_sessions(struck)
+    for node in nodes:
+      self.assertEqual(node.stop(), 0)
+    # It comes up first, so it cannot know that its clock is wrong.
+    set_clock(struck, 2 * HOUR)
+    wait_until_dropped(struck.start())
+    saved = slipctl(struck, "snapshot", "save", self.path("backups"), "-o", "raw")
+    self.assertEqual(saved.code, 0, saved)
+    self.assertEqual(struck.stop(), 0)
+
+    for node in others:
+      node.start()
+    wait_for_outcome("OK", others[0].get, b"session 0", level=cluster.kv.LEVEL_QUORUM)
+    reverted = slipctl(others[0], "snapshot", "revert", saved.text.strip(), "--yes", "--undo-file",
+                       self.path("undo"))
+    self.assertRegex(reverted.error, r"lacks the values of \d+ keys.*Nothing was changed")
+    self.assertEqual((reverted.code, count_missing(others[0], sessions)), (1, 0))
+
+  def test_a_node_alone_with_writes_from_the_future_admits_nobody_and_goes_on(self):
+    first = cluster.Node(self.path("first"), name="first", flags=cluster.FLAGS)
+    self.addCleanup(first.discard)
+    set_clock(first, 24 * HOUR)
+    first.start().put(b"from the future")
+    self.assertEqual(first.stop(), 0)
+    set_clock(first, 0)
+    second = cluster.Node(self.path("second"), name="second",
+                          flags=(*cluster.FLAGS, f"--join={first.start().endpoint}"))
+    self.addCleanup(second.discard)
+    second.start()
+    wait_until_none(lambda: "must wait, as the only member" not in
+                    " ".join(slipctl(first, "status").text.split()))
+    first.put(b"later")
+    self.assertEqual(list(first.roles()), ["first"])
+
+
+if __name__ == "__main__":
+  harness.main()
