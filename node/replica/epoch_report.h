@@ -1,4 +1,4 @@
-// Builds the EpochView, in which a node describes its epoch to operators.
+// Builds the EpochView, in which a node describes its epoch and its members to operators.
 
 #ifndef SLIPSTREAM_NODE_REPLICA_EPOCH_REPORT_H_
 #define SLIPSTREAM_NODE_REPLICA_EPOCH_REPORT_H_
@@ -6,8 +6,10 @@
 #include "absl/time/time.h"
 #include "gossip/members/steward.h"
 #include "gossip/peer_table.h"
+#include "node/replica/cluster_view.h"
 #include "node/replica/epoch_view.h"
 #include "node/replica/protocol_state.h"
+#include "node/replica/pusher.h"
 #include "node/replica/replica_types.h"
 #include "node/replica/seating.h"
 
@@ -20,6 +22,11 @@ EpochView ReportEpoch(const ProtocolState& state, const Seating& seating,
 // Fills in what `member_state` says of the place of `member` in the epoch.
 void ReportSeat(const ProtocolState& state, const gossip::Member& member,
                 MemberState& member_state);
+
+// Adds what is wrong with the members' machines to `view`, which has its members. `clock_error` is
+// as gossip::OwnClockError, and `wall` the time of this node's clock.
+void ReportTroubles(const ProtocolState& state, const Pusher& pusher, absl::Duration clock_error,
+                    absl::Time wall, ClusterView& view);
 
 }  // namespace slipstream::node
 

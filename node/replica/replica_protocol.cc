@@ -31,7 +31,6 @@
 #include "node/replica/peer_messages.h"
 #include "node/replica/protocol_state.h"
 #include "node/replica/read_sources.h"
-#include "node/replica/trouble_report.h"
 #include "node/store/replica_store.h"
 #include "node/store/scope.h"
 

@@ -1,4 +1,4 @@
-#include "node/replica/trouble_report.h"
+// ReportTroubles of epoch_report.h: the members' clocks, disks, damage, certificates and links.
 
 #include <cstdint>
 #include <string>
@@ -13,6 +13,7 @@
 #include "gossip/marks/troubles.h"
 #include "gossip/members/fitness.h"
 #include "gossip/peer_table.h"
+#include "node/replica/epoch_report.h"
 
 namespace slipstream::node {
 namespace {

@@ -8,7 +8,7 @@ from cluster import Node, harness, kv, outcome_of, wait_until_none
 
 HOUR = 3600
 # With these flags, a node drops and collects within seconds.
-EAGER = ("--expired-grace=1s", "--segment-bytes=4280320")
+EAGER = ("--expired-grace=1s", "--segment-bytes=4280320", "--compression=none")
 _LIBRARY = Path(harness.SLIPSTREAMD).parents[1] / "tests/faults/clock_offset.so"
 
 
@@ -31,9 +31,16 @@ def put_sessions(node: Node, count: int = 400) -> dict:
   return sessions
 
 
-def wait_until_dropped(node: Node):
-  """Waits until compaction has taken the first segment."""
-  wait_until_none(Path(node.directory, "0000000000000001.log").exists)
+def wait_until_dropped(node: Node, sessions: dict):
+  """Waits until one of the values is in no segment any more."""
+  def has_all() -> bool:
+    try:
+      log = b"".join(path.read_bytes() for path in Path(node.directory).glob("*.log"))
+    except FileNotFoundError:  # Compaction has just dropped that segment.
+      return True
+    return all(value in log for value in list(sessions.values())[::50])
+
+  wait_until_none(has_all)
 
 
 def count_missing(node: Node, values: dict) -> int:

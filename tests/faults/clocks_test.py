@@ -23,7 +23,7 @@ class ClocksTest(cluster.TestCase):
       self.assertEqual(node.stop(), 0)
     # It comes up first, so it cannot know that its clock is wrong.
     set_clock(struck, 2 * HOUR)
-    wait_until_dropped(struck.start())
+    wait_until_dropped(struck.start(), sessions)
     saved = slipctl(struck, "snapshot", "save", self.path("backups"), "-o", "raw")
     self.assertEqual(saved.code, 0, saved)
     self.assertEqual(struck.stop(), 0)

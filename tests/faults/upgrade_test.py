@@ -387,7 +387,7 @@ class LeftByAWrongClock:
     cluster.wait_for_votes([node.start() for node in nodes])
     sessions = put_sessions(nodes[0])
     set_clock(struck, 2 * HOUR)
-    wait_until_dropped(struck)
+    wait_until_dropped(struck, sessions)
     set_clock(struck, 0)
     cluster.wait_for_votes(nodes)
     self.assertGreater(count_missing(struck, sessions), 0, "the old version has dropped none")

@@ -6,8 +6,8 @@
 #include <algorithm>
 
 #include "absl/time/time.h"
+#include "node/clock/expiry_horizon.h"
 #include "node/replica/replica.h"
-#include "node/store/expiry_horizon.h"
 
 namespace slipstream::sim {
 

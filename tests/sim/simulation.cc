@@ -44,7 +44,7 @@
 #include "tests/sim/client.h"
 #include "tests/sim/damage.h"
 #include "tests/sim/edges/edges.h"
-#include "tests/sim/machines.h"
+#include "tests/sim/machines/machines.h"
 #include "tests/sim/nemesis.h"
 #include "tests/sim/node_description.h"
 #include "tests/sim/node_host.h"

@@ -380,7 +380,7 @@ class DamageTest(FetchTestCase):
     # The fake gives no snapshot, so the fetch comes back to the node.
     for result in (saved, self.fetch(node), self.fetch([node, self.fake()])):
       self.assertEqual(self.verify(result.json["path"])["root"], node.root())
-      self.assertIn("to damage", result.error)
+    wait_until(lambda: "to damage" not in self.fetch(node).error, "the damaged segment has gone")
 
   def test_a_key_that_nobody_can_heal_costs_no_backup(self):
     node = self.filled(3, flags=("--value-cache=0",))

@@ -12,6 +12,7 @@ _INCLUDED = [
     "//gossip/marks",
     "//gossip/members",
     "//merkle",
+    "//node/clock",
     "//node/files",
     "//node/mirror",
     "//node/mirror:anchor",

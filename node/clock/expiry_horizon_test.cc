@@ -1,4 +1,4 @@
-#include "node/store/expiry_horizon.h"
+#include "node/clock/expiry_horizon.h"
 
 #include "absl/time/time.h"
 #include "absl/types/optional.h"

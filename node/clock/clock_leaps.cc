@@ -1,4 +1,4 @@
-#include "node/replica/clock_leaps.h"
+#include "node/clock/clock_leaps.h"
 
 #include <cstdlib>
 

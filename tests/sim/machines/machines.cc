@@ -1,4 +1,4 @@
-#include "tests/sim/machines.h"
+#include "tests/sim/machines/machines.h"
 
 #include <algorithm>
 #include <deque>
@@ -20,8 +20,8 @@
 #include "storage/entry.h"
 #include "storage/format/segment.h"
 #include "storage/io/file_system.h"
+#include "tests/sim/machines/redis_client.h"
 #include "tests/sim/node_host.h"
-#include "tests/sim/redis_client.h"
 #include "tests/sim/simulation_config.h"
 #include "tests/sim/world.h"
 
@@ -119,7 +119,7 @@ class Machines {
       if (is_alone()) continue;
       WriteSome(2, &victim);
       RunFor(2 * kStep);
-      const std::string wrong = is_unaware ? "" : FindWrong(victim, Refusals::kRight);
+      const std::string wrong = is_cut_off ? "" : FindWrong(victim, Refusals::kRight);
       if (!wrong.empty()) Fail("right or refused", wrong);
     }
     const bool restarts = rng_.OneIn(3);

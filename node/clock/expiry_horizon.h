@@ -3,8 +3,8 @@
 // A read that hides a value too early, since the clock is ahead, does no lasting harm; to drop the
 // value does. So one is dropped only once the wall clock has said for a while, each time it was
 // asked, that it has expired: a clock that is put right within that time has cost nothing.
-#ifndef SLIPSTREAM_NODE_STORE_EXPIRY_HORIZON_H_
-#define SLIPSTREAM_NODE_STORE_EXPIRY_HORIZON_H_
+#ifndef SLIPSTREAM_NODE_CLOCK_EXPIRY_HORIZON_H_
+#define SLIPSTREAM_NODE_CLOCK_EXPIRY_HORIZON_H_
 
 #include <deque>
 
@@ -37,4 +37,4 @@ class ExpiryHorizon {
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_STORE_EXPIRY_HORIZON_H_
+#endif  // SLIPSTREAM_NODE_CLOCK_EXPIRY_HORIZON_H_

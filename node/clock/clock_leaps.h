@@ -1,7 +1,7 @@
 // ClockLeaps: notices that the wall clock has leapt against the steady one. The peers would show
 // that too, but only with their next answers, and a wrong clock may cut a node off from them.
-#ifndef SLIPSTREAM_NODE_REPLICA_CLOCK_LEAPS_H_
-#define SLIPSTREAM_NODE_REPLICA_CLOCK_LEAPS_H_
+#ifndef SLIPSTREAM_NODE_CLOCK_CLOCK_LEAPS_H_
+#define SLIPSTREAM_NODE_CLOCK_CLOCK_LEAPS_H_
 
 #include <atomic>
 #include <cstdint>
@@ -36,4 +36,4 @@ class ClockLeaps {
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_REPLICA_CLOCK_LEAPS_H_
+#endif  // SLIPSTREAM_NODE_CLOCK_CLOCK_LEAPS_H_

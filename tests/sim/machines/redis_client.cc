@@ -1,4 +1,4 @@
-#include "tests/sim/redis_client.h"
+#include "tests/sim/machines/redis_client.h"
 
 #include <memory>
 #include <utility>

@@ -1,8 +1,8 @@
 // ClockTrust: what a node's clock may decide about expiry. A clock that differs from those of most
 // members decides nothing, and one that was ahead has dropped values that others must heal.
 // The rules: docs/internals/collection.md, "Wrong clocks".
-#ifndef SLIPSTREAM_NODE_STORE_CLOCK_TRUST_H_
-#define SLIPSTREAM_NODE_STORE_CLOCK_TRUST_H_
+#ifndef SLIPSTREAM_NODE_CLOCK_CLOCK_TRUST_H_
+#define SLIPSTREAM_NODE_CLOCK_CLOCK_TRUST_H_
 
 #include <atomic>
 #include <cstdint>
@@ -83,4 +83,4 @@ class ClockTrust {
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_STORE_CLOCK_TRUST_H_
+#endif  // SLIPSTREAM_NODE_CLOCK_CLOCK_TRUST_H_

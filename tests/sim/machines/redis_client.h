@@ -1,7 +1,7 @@
 // A client of the Redis port. Its commands run through the port's own code, from the bytes of the
 // request to those of the reply; only the socket is left out. All its keys are sessions.
-#ifndef SLIPSTREAM_TESTS_SIM_REDIS_CLIENT_H_
-#define SLIPSTREAM_TESTS_SIM_REDIS_CLIENT_H_
+#ifndef SLIPSTREAM_TESTS_SIM_MACHINES_REDIS_CLIENT_H_
+#define SLIPSTREAM_TESTS_SIM_MACHINES_REDIS_CLIENT_H_
 
 #include <string>
 #include <vector>
@@ -20,4 +20,4 @@ absl::StatusOr<std::string> CallRedis(NodeHost& host, World& world,
 
 }  // namespace slipstream::sim
 
-#endif  // SLIPSTREAM_TESTS_SIM_REDIS_CLIENT_H_
+#endif  // SLIPSTREAM_TESTS_SIM_MACHINES_REDIS_CLIENT_H_

@@ -4,8 +4,8 @@
 // It judges by what clients read, at the Redis port too. The struck node answers rightly or
 // refuses. Afterwards every copy has the values that were acknowledged, new keys live their time,
 // and no damaged file is left.
-#ifndef SLIPSTREAM_TESTS_SIM_MACHINES_H_
-#define SLIPSTREAM_TESTS_SIM_MACHINES_H_
+#ifndef SLIPSTREAM_TESTS_SIM_MACHINES_MACHINES_H_
+#define SLIPSTREAM_TESTS_SIM_MACHINES_MACHINES_H_
 
 #include <cstdint>
 
@@ -17,4 +17,4 @@ SimulationResult RunMachines(uint64_t seed);
 
 }  // namespace slipstream::sim
 
-#endif  // SLIPSTREAM_TESTS_SIM_MACHINES_H_
+#endif  // SLIPSTREAM_TESTS_SIM_MACHINES_MACHINES_H_

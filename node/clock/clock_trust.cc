@@ -1,4 +1,4 @@
-#include "node/store/clock_trust.h"
+#include "node/clock/clock_trust.h"
 
 #include <algorithm>
 #include <utility>
