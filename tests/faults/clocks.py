@@ -2,9 +2,10 @@
 
 import os
 import struct
+import time
 from pathlib import Path
 
-from cluster import Node, harness, kv, outcome_of, wait_until_none
+from cluster import Node, harness, kv, outcome_of, wait_for_outcome, wait_until_none
 
 HOUR = 3600
 # With these flags, a node drops and collects within seconds.
@@ -21,6 +22,13 @@ def set_clock(node: Node, ahead_seconds: int):
                     "ASAN_OPTIONS=verify_asan_link_order=0", *node.program)
   with open(clock, "r+b") as file:
     file.write(struct.pack("q", ahead_seconds))
+
+
+def set_clock_right(node: Node):
+  """Waits until the running node has noticed: Abseil reads the clock only every two seconds."""
+  set_clock(node, 0)
+  wait_until_none(lambda: node.report().clock_ms / 1000 > time.time() + HOUR / 2)
+  wait_for_outcome("OK", node.put, b"probe")
 
 
 def put_sessions(node: Node, count: int = 400) -> dict:

@@ -15,7 +15,8 @@ from pathlib import Path
 
 import cluster
 import redis_load
-from clocks import EAGER, HOUR, count_missing, put_sessions, set_clock, wait_until_dropped
+from clocks import (EAGER, HOUR, count_missing, put_sessions, set_clock, set_clock_right,
+                    wait_until_dropped)
 from cluster import harness, kv, outcome_of, wait_for_outcome
 from load import UNKNOWN_AT_STOP, PatientLoad, QuorumLoad, SessionLoad
 from serial_load import SerialLoad
@@ -388,7 +389,7 @@ class LeftByAWrongClock:
     sessions = put_sessions(nodes[0])
     set_clock(struck, 2 * HOUR)
     wait_until_dropped(struck, sessions)
-    set_clock(struck, 0)
+    set_clock_right(struck)
     cluster.wait_for_votes(nodes)
     self.assertGreater(count_missing(struck, sessions), 0, "the old version has dropped none")
 
@@ -411,7 +412,7 @@ class LeftByAWrongClock:
     set_clock(node, 365 * 24 * HOUR)
     node.start()
     wait_for_a_new_floor()
-    set_clock(node, 0)
+    set_clock_right(node)
     sessions = put_sessions(node, 10)
     wait_for_a_new_floor()
     self.assertEqual(count_missing(node, sessions), 10, "the old version has kept some")
