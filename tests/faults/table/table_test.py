@@ -96,8 +96,8 @@ TABLE = [
     Cell(unreadable_sector, EDGE, release_only=True),
 
     Cell(disk_full_of_expiring_keys, LONE),
-    Cell(disk_full_of_expiring_keys, VOTER, fails=KEEPS_REDIS_CLIENTS, release_only=True),
-    Cell(disk_full_of_expiring_keys, LEADER, fails=KEEPS_REDIS_CLIENTS, release_only=True),
+    Cell(disk_full_of_expiring_keys, VOTER, release_only=True),
+    Cell(disk_full_of_expiring_keys, LEADER, release_only=True),
     Cell(disk_full_of_expiring_keys, EDGE, fails=HUB_IS_SILENT, release_only=True),
     Cell(disk_full_of_expiring_keys, ALL),
 
