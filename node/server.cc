@@ -50,11 +50,15 @@ static_assert(kReceiveBytesMax >= kPeerReceiveBytesMax);
 // How long a node that leaves waits for a token, a level, or a watcher that does not read.
 constexpr absl::Duration kDrainingWaitMax = absl::Seconds(1);
 
+// An edge with a new disk serves its uploads after so long, even if it has not reached its hub.
+constexpr absl::Duration kFirstContactMax = absl::Seconds(2);
+
 // Each mirror has a watch, and at most 16 lists and a few other calls beside it.
 constexpr size_t kBackgroundCallsMax = 20 * kWatchersMax;
 constexpr size_t kBackgroundKeysMax = 2048;
 
-constexpr int kKeepaliveTimeMs = 30'000;
+// More pings would be most of the traffic of an idle edge on a metered link.
+constexpr int kKeepaliveTimeMs = 60'000;
 constexpr int kKeepaliveTimeoutMs = 10'000;
 // In place of kUnacknowledgedMax. gRPC does not shut down while it writes to a client that reads
 // nothing, so such a client holds a stopping node up for this long.
@@ -171,8 +175,10 @@ absl::Status Server::Open(storage::FileSystem* fs) {
       std::make_unique<WorkerPool>(WorkerPoolOptions{.queued_tasks_max = kWatchersMax});
   background_workers_ = std::make_unique<WorkerPool>(
       WorkerPoolOptions{.queued_tasks_max = kBackgroundCallsMax, .niceness = 10});
-  service_ = {
-      .replica = replica_.get(), .write_level = options_.write_level, .mirrored = mirrored_};
+  service_ = {.replica = replica_.get(),
+              .write_level = options_.write_level,
+              .mirrored = mirrored_,
+              .gaps = options_.edge.prefixes.empty() ? nullptr : &gaps_};
   fleet_ = std::make_unique<Fleet>(&service_, FleetOptions());
   serving_ = {.service = &service_,
               .replica = replica_.get(),
@@ -251,8 +257,11 @@ absl::Status Server::Listen() {
 }
 
 void Server::StartMirrors(uint64_t seed) {
-  edge_ = std::make_unique<LocalEdge>(options_.edge, service_, seed);
+  edge_ =
+      std::make_unique<LocalEdge>(options_.edge, service_, &gaps_, options_.data_directory, seed);
   serving_.edge = admin_serving_.edge = &edge_->edge();
+  // Clients wait meanwhile, as their connections are not accepted yet.
+  edge_->edge().AwaitGaps(kFirstContactMax);
 }
 
 absl::Status Server::OpenRedisPort() {

@@ -152,7 +152,6 @@ class Server {
   const ClientWatch& transactions() const { return transactions_; }
   // Null: there is none.
   TransportSecurity* security() const { return options_.security; }
-  TransportSecurity* hub_security() const { return options_.edge.security; }
   // Returns a way to the services from within the process: see kOnBehalfMetadata. No call may begin
   // on it once Drain was called.
   std::shared_ptr<grpc::Channel> OpenLocalChannel() const;
@@ -205,6 +204,7 @@ class Server {
   StallWatch stalls_;
   absl::optional<ServerHost> host_;
   const std::vector<storage::ListRange> mirrored_ = MirrorsOwnKeys(options_.edge.prefixes);
+  Gaps gaps_;
   Service service_;
   std::unique_ptr<LocalEdge> edge_;
   std::unique_ptr<Fleet> fleet_;

@@ -147,9 +147,8 @@ class Engine {
   // Begins a scan, which the engine must outlive. Flushes with kSync; errors as Flush.
   virtual absl::StatusOr<std::unique_ptr<RecordScan>> ScanRecords() { return Unsupported(); }
   // Returns up to so many keys in quarantine. Looks at all entries; errors as VisitEntries.
-  virtual absl::StatusOr<std::vector<QuarantinedKey>> ListQuarantined(size_t) {
-    return Unsupported();
-  }
+  using QuarantinedKeys = std::vector<QuarantinedKey>;
+  virtual absl::StatusOr<QuarantinedKeys> ListQuarantined(size_t) { return Unsupported(); }
   // One bounded step of a walk over the entries that `floor`, a higher one, would collect. They
   // come in no order, and else as in VisitEntries. Returns where to go on; nullopt at the end.
   virtual absl::StatusOr<absl::optional<base::KeyId>> VisitCollectable(
@@ -200,6 +199,8 @@ class Engine {
   // Lets compaction drop, for good, values that expire at `until` or before; at first none, and the
   // last call counts. Such a key keeps its entry and its leaf in the tree, and stays hidden.
   virtual void AllowDroppingExpired(absl::Time until) = 0;
+  // Exempts the values in a range whose HLC is above `after`. A range's last call counts.
+  virtual void SpareExpired(const ListRange&, base::Hlc /*after*/) {}
   // One bounded step of putting the keys into quarantine whose value was dropped, and expires after
   // `now`; the others leave it again. Returns whether there is more to do. Errors as VisitEntries.
   virtual absl::StatusOr<bool> FindLostValues(absl::Time /*now*/) { return false; }
@@ -233,8 +234,7 @@ class Engine {
 
   virtual base::ActorId actor() const = 0;
   virtual uint64_t node_id() const = 0;  // Drawn with the directory; the same in all its lives.
-  // As Options::cluster_name; empty if the directory never got one.
-  virtual std::string cluster_name() const = 0;
+  virtual std::string cluster_name() const = 0;  // As in Options; empty if it never got one.
   virtual base::Hlc last_hlc() const = 0;
   virtual EngineStats stats() const = 0;
   virtual const Limits& limits() const = 0;

@@ -26,6 +26,8 @@ struct Mutation {
   absl::string_view key;
   absl::string_view value;     // Empty for kDelete.
   uint64_t expires_at_ms = 0;  // Unix milliseconds; 0: never. 0 for kDelete.
+  // A small put without which no space can be freed. A full disk takes it as it takes a delete.
+  bool is_urgent = false;
 };
 
 // Whether what expires at `expires_at_ms` is no longer to be shown at `now`.

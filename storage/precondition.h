@@ -17,6 +17,9 @@ struct Precondition {
     kPresent,  // A read would find it.
     kVersion,  // Its current record has this version and has not expired. May be a tombstone's.
     kValue,    // A read would find this value. Compared by digest: no disk.
+    // The store has neither a value nor a tombstone of it: it has no entry, or the value is damaged
+    // or was dropped.
+    kLacking,
   };
   Kind kind = Kind::kAbsent;
   absl::string_view key;

@@ -22,6 +22,8 @@
 #include "node/calls/call_metrics.h"
 #include "node/calls/method.h"
 #include "node/edge/edge.h"
+#include "node/edge/fleet.h"
+#include "node/edge/hub_certificate.h"
 #include "node/edge/mirror_status.h"
 #include "node/redis/port/port.h"
 #include "node/replica/cluster_view.h"
@@ -358,9 +360,10 @@ void AddLoadMetrics(const WatchedNode& node, MetricsText& text) {
 void AddMirrorMetrics(const Serving& serving, MetricsText& text) {
   text.BeginGauge("slipstream_hub_certificate_expiry_timestamp_seconds",
                   "When the certificate in --hub-tls-dir ends.");
-  if (serving.edge != nullptr && serving.edge->options().security != nullptr) {
-    text.Add(serving.edge->options().security->credentials()->first_to_end().expires_at());
-  }
+  const HubCertificate* const own =
+      serving.edge == nullptr ? nullptr : serving.edge->options().certificate;
+  if (own != nullptr && own->security() != nullptr)
+    text.Add(own->security()->credentials()->first_to_end().expires_at());
   const std::vector<MirrorReport> mirrors = MirrorsOf(serving);
   const auto add = [&](auto value_of) {
     for (const MirrorReport& mirror : mirrors) {
@@ -387,6 +390,27 @@ void AddMirrorMetrics(const Serving& serving, MetricsText& text) {
   text.BeginCounter("slipstream_mirror_undone_keys_total",
                     "Writes of others in the copy that it has undone.");
   add([](const auto& each) { return each.undone_count; });
+  text.BeginCounter("slipstream_mirror_expired_keys_total",
+                    "Keys that expired before an upload had copied them.");
+  add([](const auto& each) { return each.expired_count; });
+}
+
+void AddFleetMetrics(const Serving& serving, MetricsText& text) {
+  FleetCounts counts = serving.fleet->Count();
+  const bool is_hub = !counts.by_state.empty();
+  text.BeginGauge("slipstream_edges", "The edges of this cluster, by their state.");
+  for (int state = v1::EDGE_STATE_AWAY; is_hub && state <= v1::EdgeState_MAX; ++state) {
+    const auto each = static_cast<v1::EdgeState>(state);
+    text.Add(counts.by_state[each], {{"state", EdgeStateName(each)}});
+  }
+  text.BeginGauge(
+      "slipstream_edges_troubled",
+      "Connected edges with a disk that is nearly full, a wrong clock or damaged keys.");
+  if (is_hub) text.Add(counts.troubled_count);
+  text.BeginGauge("slipstream_edges_certificate_expiry_timestamp_seconds",
+                  "When the first certificate of an edge ends.");
+  if (counts.first_certificate_end_ms != 0)
+    text.Add(absl::FromUnixMillis(static_cast<int64_t>(counts.first_certificate_end_ms)));
 }
 
 void AddRedisMetrics(const Serving& serving, MetricsText& text) {
@@ -423,6 +447,7 @@ void AddNodeMetrics(const WatchedNode& node, MetricsText& text) {
   AddCallMetrics(serving.records->metrics, text);
   AddLoadMetrics(node, text);
   AddMirrorMetrics(serving, text);
+  AddFleetMetrics(serving, text);
   AddRedisMetrics(serving, text);
   AddKeyMetrics(replica, stats, text);
   AddLogMetrics(serving, stats, text);

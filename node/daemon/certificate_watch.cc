@@ -58,7 +58,8 @@ void CertificateWatch::LookAtOwn(const Credentials& credentials, absl::Time now,
                                  own_problem_, "; a new certificate needs no restart");
   } else if (first == credentials.certificate()) {
     event.message = absl::StrCat("this node's certificate expires on ", first.LastDay(),
-                                 "; slipctl cert renew makes a new one, which needs no restart");
+                                 "; slipctl cert renew", use_ == Use::kForHub ? " --publish" : "",
+                                 " makes a new one, which needs no restart");
   } else {
     event.message =
         absl::StrCat("this node's certificate expires on ", first.LastDay(), " with its authority ",

@@ -90,6 +90,14 @@ void AddEdgeFlags(CLI::App& app, FlagTexts& texts) {
                  "Directory with this edge's certificate for the hub, from slipctl cert client.\n"
                  "Default: none; nothing is encrypted")
       ->type_name("DIR");
+  app.add_option("--hub-heartbeat", texts.hub_heartbeat,
+                 "How often an idle edge and its hub hear from each other, from 1s to 1h. A long\n"
+                 "time spares a metered link. auto: every few seconds.\nDefault: auto")
+      ->type_name("DURATION");
+  app.add_option("--hub-proxy", texts.hub_proxy,
+                 "The HTTP proxy through which the hub is reached: http://HOST:PORT, perhaps with\n"
+                 "USER:PASSWORD@ before the host.\nDefault: none")
+      ->type_name("URL");
   app.add_option(
          "--download", texts.download,
          "Prefixes that are copied from the hub. Clients cannot write them here.\nDefault: none")

@@ -325,12 +325,32 @@ absl::Status SetServer(const FlagTexts& texts, ServerOptions& server) {
   return absl::OkStatus();
 }
 
+absl::Status SetHubLink(const FlagTexts& texts, EdgeOptions& edge) {
+  if (texts.hub_heartbeat != "auto") {
+    const absl::StatusOr<absl::Duration> heartbeat = base::ParseDuration(texts.hub_heartbeat);
+    if (!heartbeat.ok()) return Invalid("--hub-heartbeat", heartbeat.status().message());
+    if (*heartbeat < absl::Seconds(1) || *heartbeat > kHeartbeatMax)
+      return Invalid("--hub-heartbeat", "must be auto, or from 1s to 1h");
+    edge.heartbeat = *heartbeat;
+  }
+  if (texts.hub_proxy.empty()) return absl::OkStatus();
+  edge.proxy = std::string(absl::StripSuffix(texts.hub_proxy, "/"));
+  absl::string_view authority = edge.proxy;
+  // gRPC would dial the hub itself. The message repeats nothing, as the URL may have a password.
+  if (!absl::ConsumePrefix(&authority, "http://") ||
+      !ParseEndpoint(authority.substr(authority.rfind('@') + 1)).ok()) {
+    return Invalid("--hub-proxy", "must be http://HOST:PORT or http://USER:PASSWORD@HOST:PORT");
+  }
+  return absl::OkStatus();
+}
+
 absl::Status SetEdge(const FlagTexts& texts, ServerOptions& server) {
   EdgeOptions& edge = server.edge;
   SLIP_ASSIGN_OR_RETURN(edge.hub, ParseMembers("--hub", texts.hub, server.listen));
   SLIP_RETURN_IF_ERROR(
       AddMirroredPrefixes(MirrorDirection::kDownload, texts.download, edge.prefixes));
   SLIP_RETURN_IF_ERROR(AddMirroredPrefixes(MirrorDirection::kUpload, texts.upload, edge.prefixes));
+  SLIP_RETURN_IF_ERROR(SetHubLink(texts, edge));
   const ReplicaOptions& replica = server.replica;
   if (edge.hub.empty()) {
     if (!texts.hub_tls_directory.empty()) return Invalid("--hub-tls-dir", "needs --hub");
@@ -341,6 +361,8 @@ absl::Status SetEdge(const FlagTexts& texts, ServerOptions& server) {
   }
   if (edge.prefixes.empty()) return Invalid("--hub", "needs --download or --upload");
   if (!replica.storage.key_index) return Invalid("--key-index", "must be on for a node with --hub");
+  // The hub heals what cannot be read, as peers do.
+  server.replica.storage.on_damage = storage::OnDamage::kServeRest;
   for (const std::string& node : edge.hub) {
     const auto has = [&node](const auto& list) {
       return std::count(list.begin(), list.end(), node) > 0;

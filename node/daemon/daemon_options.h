@@ -50,6 +50,8 @@ struct FlagTexts {
   std::string join;
   std::string hub;
   std::string hub_tls_directory;
+  std::string hub_heartbeat = "auto";
+  std::string hub_proxy;
   std::string download;
   std::string upload;
   std::string redis_listen;

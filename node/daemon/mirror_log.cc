@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "node/edge/hub_certificate.h"
 
 namespace slipstream::node {
 
@@ -17,26 +18,54 @@ std::vector<StateEvent> MirrorLog::Look(const std::vector<MirrorReport>& reports
       event->message = absl::StrCat(subject, " ", event->message);
       events.push_back(*std::move(event));
     }
-    const bool has_pruned = !report.mirrored.uploads() && report.pruned_count > told.pruned_count;
-    if (has_pruned && report.phase != MirrorPhase::kCatchingUp) {
-      const uint64_t count =
-          report.pruned_count - std::exchange(told.pruned_count, report.pruned_count);
-      events.push_back({.level = LogLevel::kWarning,
-                        .name = "mirror_deleted",
-                        .message = absl::StrCat(
-                            subject, " has deleted keys that the hub no longer has: ", count)});
-    }
-    if (report.undone_count > told.undone_count && now - told.counts_at >= kPeriod) {
-      told.counts_at = now;
-      const uint64_t count =
-          report.undone_count - std::exchange(told.undone_count, report.undone_count);
-      events.push_back(
-          {.level = LogLevel::kWarning,
-           .name = "mirror_undid",
-           .message = absl::StrCat(subject, " has undone writes of others in its copy: ", count)});
-    }
+    LookAtCounts(report, now, told, events);
   }
   return events;
+}
+
+std::vector<StateEvent> MirrorLog::LookAtCertificate(const Edge& edge, absl::Time now) {
+  const HubCertificate* const certificate = edge.options().certificate;
+  if (certificate == nullptr || certificate->security() == nullptr) return {};
+  std::vector<StateEvent> events = certificate_.Look(*certificate->security(), now);
+  const absl::Status before = std::exchange(renewal_error_, edge.RenewalError());
+  if (!renewal_error_.ok() && renewal_error_ != before) {
+    events.push_back(
+        {.level = LogLevel::kWarning,
+         .name = "certificates_wrong",
+         .message = absl::StrCat("the certificate that the hub has handed over was not "
+                                 "stored: ",
+                                 renewal_error_.message())});
+  }
+  return events;
+}
+
+void MirrorLog::LookAtCounts(const MirrorReport& report, absl::Duration now, Told& told,
+                             std::vector<StateEvent>& events) {
+  const auto tell = [&](const char* name, absl::string_view words, uint64_t count,
+                        uint64_t& told_count) {
+    const auto last = told.counted_at.find(name);
+    if (count == told_count || (last != told.counted_at.end() && now - last->second < kPeriod))
+      return;
+    told.counted_at[name] = now;
+    events.push_back({.level = LogLevel::kWarning,
+                      .name = name,
+                      .message = absl::StrCat(InWords(report.mirrored), " ", words, ": ",
+                                              count - std::exchange(told_count, count))});
+  };
+  tell("mirror_undid", "has undone writes of others in its copy", report.undone_count,
+       told.undone_count);
+  // The others come in bulk, so they are summed up at the end.
+  if (report.phase == MirrorPhase::kCatchingUp) return;
+  tell("mirror_deleted",
+       report.mirrored.uploads()
+           ? "has deleted keys at the hub that this node no longer has, and keeps their values for "
+             "30 days under mirror-replaced"
+           : "has deleted keys that the hub no longer has",
+       report.pruned_count, told.pruned_count);
+  tell("mirror_expired", "has lost keys that expired before they reached the hub",
+       report.expired_count, told.expired_count);
+  tell("mirror_fetched", "has fetched keys from the hub that this node lacked",
+       report.fetched_count, told.fetched_count);
 }
 
 absl::optional<StateEvent> MirrorLog::LookAtPhase(const MirrorReport& report, absl::Duration now,
@@ -49,7 +78,8 @@ absl::optional<StateEvent> MirrorLog::LookAtPhase(const MirrorReport& report, ab
     return StateEvent{
         .level = LogLevel::kError,
         .name = "mirror_stopped",
-        .message = absl::StrCat("waits for slipctl mirror resume: ", report.problem.message())};
+        .message = absl::StrCat("waits for slipctl mirror resume, here or at the hub: ",
+                                report.problem.message())};
   }
   if (report.problem.ok()) {
     if (report.phase != MirrorPhase::kFollowing) return absl::nullopt;

@@ -9,7 +9,9 @@
 
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
+#include "node/daemon/certificate_watch.h"
 #include "node/daemon/state_report.h"
+#include "node/edge/edge.h"
 #include "node/mirror/mirror_state.h"
 
 namespace slipstream::node {
@@ -23,6 +25,8 @@ class MirrorLog {
 
   // Returns what is new since the last look. `now` is of a clock that never goes back.
   std::vector<StateEvent> Look(const std::vector<MirrorReport>& reports, absl::Duration now);
+  // As CertificateWatch::Look, of the certificate for the hub.
+  std::vector<StateEvent> LookAtCertificate(const Edge& edge, absl::Time now);
 
  private:
   struct Told {
@@ -32,13 +36,19 @@ class MirrorLog {
     absl::Duration trouble_at;
     uint64_t pruned_count = 0;
     uint64_t undone_count = 0;
-    absl::Duration counts_at = -absl::InfiniteDuration();
+    uint64_t expired_count = 0;
+    uint64_t fetched_count = 0;
+    std::map<absl::string_view, absl::Duration> counted_at;  // By the name of the event.
   };
 
   static absl::optional<StateEvent> LookAtPhase(const MirrorReport& report, absl::Duration now,
                                                 Told& told);
+  static void LookAtCounts(const MirrorReport& report, absl::Duration now, Told& told,
+                           std::vector<StateEvent>& events);
 
   std::map<std::string, Told> told_;  // By prefix.
+  CertificateWatch certificate_{CertificateWatch::Use::kForHub};
+  absl::Status renewal_error_;
 };
 
 }  // namespace slipstream::node

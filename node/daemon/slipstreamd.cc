@@ -43,7 +43,8 @@
 #include "node/daemon/service_manager.h"
 #include "node/daemon/state_report.h"
 #include "node/demo/demo.h"
-#include "node/edge/mirror_status.h"
+#include "node/edge/edge.h"
+#include "node/edge/hub_certificate.h"
 #include "node/files/members_file.h"
 #include "node/redis/port/port.h"
 #include "node/replica/cluster_view.h"
@@ -183,22 +184,23 @@ absl::Status Drain(Server& server, DaemonEvents& events, Log& log) {
 // What is there before the server and after it. Each is null unless the options ask for it.
 struct Front {
   std::unique_ptr<TransportSecurity> security;
-  std::unique_ptr<TransportSecurity> hub_security;
+  std::unique_ptr<HubCertificate> hub_certificate;
   std::unique_ptr<AdminPort> admin;
 };
 
 // With such a certificate, whoever has the edge's machine could read and change all of the hub.
 absl::Status CheckIsNoHubNode(const Front& front) {
-  if (front.security == nullptr) return absl::OkStatus();
+  // What is wrong with the hub's certificate holds up the mirrors alone, and they tell of it.
+  const absl::StatusOr<TransportSecurity*> hub = front.hub_certificate->Open(WallNow());
+  if (front.security == nullptr || !hub.ok()) return absl::OkStatus();
   const std::string pem = front.security->credentials()->files().certificate_pem;
-  if (!front.hub_security->credentials()->CheckClient(pem, pem, WallNow()).ok())
-    return absl::OkStatus();
+  if (!(*hub)->credentials()->CheckClient(pem, pem, WallNow()).ok()) return absl::OkStatus();
   return absl::FailedPreconditionError(
       "--tls-dir holds the certificate of a node of the hub, which reaches all of its keys; give "
       "the edge an authority of its own");
 }
 
-absl::StatusOr<Front> OpenFront(const DaemonOptions& options,
+absl::StatusOr<Front> OpenFront(const DaemonOptions& options, storage::FileSystem* fs,
                                 const std::function<void(const absl::Status&)>& on_client_refused) {
   Front front;
   if (!options.tls_directory.empty()) {
@@ -206,8 +208,8 @@ absl::StatusOr<Front> OpenFront(const DaemonOptions& options,
                           TransportSecurity::OpenForNode(options.tls_directory, WallNow()));
   }
   if (!options.hub_tls_directory.empty()) {
-    SLIP_ASSIGN_OR_RETURN(front.hub_security,
-                          TransportSecurity::Open(options.hub_tls_directory, WallNow()));
+    front.hub_certificate = std::make_unique<HubCertificate>(options.hub_tls_directory, fs,
+                                                             options.server.data_directory);
     SLIP_RETURN_IF_ERROR(CheckIsNoHubNode(front));
   }
   if (options.admin_listen.has_value()) {
@@ -248,7 +250,6 @@ DaemonEvent ServeUntilTold(Server& server, ParsedFlags flags, const ReadFlags& r
   StateReport report;
   MirrorLog mirrors;
   RedisWatch redis;
-  CertificateWatch hub_certificate(CertificateWatch::Use::kForHub);
   absl::optional<DaemonEvent> event;
   for (; event != DaemonEvent::kLeave && event != DaemonEvent::kEngineFailed;
        event = events.Await(kLookPeriod)) {
@@ -263,9 +264,10 @@ DaemonEvent ServeUntilTold(Server& server, ParsedFlags flags, const ReadFlags& r
     }
     LogNews(server, report, log);
     LogEvents(redis.Look(server.serving()), log);
-    LogEvents(mirrors.Look(MirrorsOf(server.serving()), SteadyNow()), log);
-    if (server.hub_security() != nullptr)
-      LogEvents(hub_certificate.Look(*server.hub_security(), WallNow()), log);
+    if (const Edge* const edge = server.serving().edge) {
+      LogEvents(mirrors.Look(edge->Reports(), SteadyNow()), log);
+      LogEvents(mirrors.LookAtCertificate(*edge, WallNow()), log);
+    }
     if (server.replica().store().must_reopen()) return DaemonEvent::kReopen;
     if (server.security() != nullptr) {
       LogEvents(certificates.Look(*server.security(), WallNow()), log);
@@ -393,13 +395,13 @@ int Serve(const ParsedFlags& flags, const ReadFlags& read, DaemonEvents& events)
   server_options.on_client_refused = [&certificates](const absl::Status& why) {
     certificates.NoteRefused(why);
   };
-  const absl::StatusOr<Front> front = OpenFront(options, server_options.on_client_refused);
+  const absl::StatusOr<Front> front = OpenFront(options, &fs, server_options.on_client_refused);
   if (!front.ok()) {
     Refuse(front.status());
     return kExitError;
   }
   server_options.security = front->security.get();
-  server_options.edge.security = front->hub_security.get();
+  server_options.edge.certificate = front->hub_certificate.get();
   if (front->security != nullptr)
     server_options.replica.machine.certificate = front->security->credentials()->identity().name;
   const ServiceManager manager = FindServiceManager(log);

@@ -5,9 +5,12 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "base/check.h"
 #include "base/error_reason.h"
+#include "base/status_macros.h"
+#include "node/edge/check_ins.h"
+#include "node/edge/hub_dialer.h"
 #include "node/edge/hub_side.h"
-#include "node/edge/mirror_status.h"
 #include "node/mirror/anchor.h"
 #include "node/mirror/mirror.h"
 #include "node/threads/call_gate.h"
@@ -17,7 +20,6 @@
 namespace slipstream::node {
 namespace {
 
-constexpr absl::Duration kCheckInInterval = absl::Seconds(30);
 // How often it looks whether there is news for the hub, or the first download is complete.
 constexpr absl::Duration kEdgeLookPeriod = absl::Milliseconds(500);
 
@@ -31,37 +33,66 @@ absl::Status WhyNotCompared(const EdgeOptions& options, absl::string_view prefix
   return NoMirrorError(prefix);
 }
 
+ResumeSide SideOf(const v1::MirrorOrder& order) {
+  switch (order.side()) {
+    case v1::MIRROR_SIDE_HUB:
+      return ResumeSide::kHub;
+    case v1::MIRROR_SIDE_EDGE:
+      return ResumeSide::kEdge;
+    case v1::MIRROR_SIDE_EDGE_ONLY:
+      return ResumeSide::kEdgeOnly;
+    default:
+      return ResumeSide::kNone;
+  }
+}
+
 }  // namespace
 
 // A call of Compare that is under way.
 struct Edge::Proof {
-  std::unique_ptr<MirrorSide> edge;
+  std::unique_ptr<EdgeSide> edge;
   std::unique_ptr<MirrorSide> hub;
   absl::optional<Callbacks> callbacks;
   MirrorRoots roots;
 };
 
 Edge::Edge(const EdgeOptions& options, Parts parts) : options_(options), parts_(std::move(parts)) {
+  for (const MirroredPrefix& each : options_.prefixes) {
+    if (!each.uploads() && parts_.gaps != nullptr) parts_.gaps->Set(each.prefix, {each.range()});
+    if (!each.uploads() || !options_.hub.empty()) undecided_.insert(each.prefix);
+  }
   parts_.loop->RunNow([this] {
     base::Random rng(parts_.seed);
-    hub_index_ = rng.Next();
     callbacks_.emplace(parts_.loop);
     own_side_ = OpenEdge();
     for (const MirroredPrefix& each : options_.prefixes) {
-      if (!each.uploads()) {
-        ++awaited_count_;
-        AwaitDownload(each.prefix);
-      }
-      if (options_.hub.empty()) continue;
-      MirrorHost* const host = this;
-      mirrors_.push_back(
-          std::make_unique<Mirror>(MirrorOptions{.mirrored = each}, host, rng.Fork()));
+      if (each.uploads()) continue;
+      ++awaited_count_;
+      AwaitDownload(each);
     }
-    if (!mirrors_.empty()) CheckIn();
+    if (options_.hub.empty()) return;
+    dialer_ = std::make_unique<HubDialer>(&options_, rng.Fork());
+    for (const MirroredPrefix& each : options_.prefixes) {
+      const MirrorOptions own{.mirrored = each,
+                              .heartbeat = options_.heartbeat.value_or(absl::ZeroDuration()),
+                              .root_interval = options_.heartbeat.value_or(kCheckInInterval)};
+      MirrorHost* const host = this;
+      mirrors_.push_back(std::make_unique<Mirror>(own, host, rng.Fork()));
+    }
+    check_ins_ = std::make_unique<CheckIns>(
+        &options_, CheckIns::Parts{parts_.name, parts_.loop, parts_.describe,
+                                   std::bind_front(&Edge::Obey, this)});
+    CheckIn();
   });
 }
 
 Edge::~Edge() { Stop(); }
+
+void Edge::AwaitGaps(absl::Duration timeout) {
+  absl::MutexLock lock(&mutex_);
+  const auto is_empty = +[](std::set<std::string>* prefixes) { return prefixes->empty(); };
+  decided_.Await(&mutex_, absl::Condition(is_empty, &undecided_), timeout);
+}
 
 void Edge::Stop() {
   parts_.loop->RunNow([this] {
@@ -69,26 +100,33 @@ void Edge::Stop() {
     callbacks_.reset();
     proofs_.clear();
     mirrors_.clear();
-    check_in_.reset();
-    connection_.reset();
+    check_ins_.reset();
+    dialer_.reset();
     own_side_.reset();
     parts_.open_side = nullptr;
   });
 }
 
 std::vector<MirrorReport> Edge::Reports() const {
-  return parts_.loop->RunNow([this] {
-    std::vector<MirrorReport> reports;
-    for (const std::unique_ptr<Mirror>& mirror : mirrors_) reports.push_back(mirror->Report());
-    return reports;
-  });
+  return parts_.loop->RunNow([this] { return GatherReports(); });
+}
+
+std::vector<MirrorReport> Edge::GatherReports() const {
+  std::vector<MirrorReport> reports;
+  for (const std::unique_ptr<Mirror>& mirror : mirrors_) reports.push_back(mirror->Report());
+  return reports;
+}
+
+absl::Status Edge::RenewalError() const {
+  return parts_.loop->RunNow(
+      [this] { return check_ins_ == nullptr ? absl::OkStatus() : check_ins_->renewal_error(); });
 }
 
 void Edge::Compare(const std::string& prefix, absl::Duration timeout,
                    MirrorSide::Reply<MirrorRoots> reply) {
   parts_.loop->RunNow([&] {
     const auto mirror = std::find_if(mirrors_.begin(), mirrors_.end(), [&](const auto& each) {
-      return absl::StartsWith(prefix, each->Report().mirrored.prefix);
+      return absl::StartsWith(prefix, each->mirrored().prefix);
     });
     if (mirror == mirrors_.end()) return reply(WhyNotCompared(options_, prefix));
     if (const MirrorReport report = (*mirror)->Report();
@@ -116,10 +154,10 @@ void Edge::Compare(const std::string& prefix, absl::Duration timeout,
   });
 }
 
-absl::Status Edge::Resume(absl::string_view prefix, ResumeKeeps keeps) {
+absl::Status Edge::Resume(absl::string_view prefix, ResumeSide side) {
   return parts_.loop->RunNow([&] {
     for (const std::unique_ptr<Mirror>& mirror : mirrors_) {
-      if (mirror->Report().mirrored.prefix == prefix) return mirror->Resume(keeps);
+      if (mirror->mirrored().prefix == prefix) return mirror->Resume({.side = side});
     }
     return NoMirrorError(prefix);
   });
@@ -127,9 +165,8 @@ absl::Status Edge::Resume(absl::string_view prefix, ResumeKeeps keeps) {
 
 void Edge::SetLink(Link link) {
   parts_.loop->RunNow([&] {
-    if (std::exchange(link_, link) == link) return;
-    check_in_.reset();
-    connection_.reset();
+    if (std::exchange(link_, link) == link || dialer_ == nullptr) return;
+    dialer_->HangUp();
     for (const std::unique_ptr<Mirror>& mirror : mirrors_) mirror->StartOver();
   });
 }
@@ -138,40 +175,59 @@ absl::Time Edge::Now() { return WallNow(); }
 
 absl::StatusOr<std::unique_ptr<MirrorSide>> Edge::OpenHub() {
   if (link_ == Link::kCut) return absl::UnavailableError("the link to the hub is cut");
-  if (connection_ == nullptr || connection_->is_spent || connection_->IsOutdated()) {
-    hub_index_ = (hub_index_ + 1) % options_.hub.size();
-    connection_ = std::make_shared<HubConnection>(options_.hub[hub_index_], options_.security);
-    checked_in_.clear();
-  }
-  return std::make_unique<HubSide>(connection_);
+  SLIP_ASSIGN_OR_RETURN(std::shared_ptr<HubConnection> connection, dialer_->Connect());
+  return std::make_unique<HubSide>(std::move(connection),
+                                   options_.heartbeat.value_or(absl::ZeroDuration()));
+}
+
+void Edge::SetGaps(const MirroredPrefix& mirrored, std::vector<storage::ListRange> gaps) {
+  if (parts_.gaps != nullptr) parts_.gaps->Set(mirrored.prefix, std::move(gaps));
+  absl::MutexLock lock(&mutex_);
+  undecided_.erase(mirrored.prefix);
+  decided_.Notify();
 }
 
 // By the pairing, which every member of the edge has.
-void Edge::AwaitDownload(const std::string& prefix) {
-  const auto take = [this, prefix](const absl::StatusOr<std::vector<MaybeContent>>& read) {
-    const bool is_there = read.ok() && read->front().has_value();
-    if (is_there && ParsePairing(read->front()->value).value_or(Pairing()).agreed_at_ms != 0) {
+void Edge::AwaitDownload(const MirroredPrefix& mirrored) {
+  const auto take = [this, &mirrored](const absl::StatusOr<std::vector<MaybeContent>>& read) {
+    const bool is_whole = read.ok() && read->front().has_value() &&
+                          ParsePairing(read->front()->value).value_or(Pairing()).agreed_at_ms != 0;
+    if (options_.hub.empty())
+      SetGaps(mirrored,
+              is_whole ? std::vector<storage::ListRange>() : std::vector{mirrored.range()});
+    if (is_whole) {
       --awaited_count_;
     } else {
-      callbacks_->After(kEdgeLookPeriod, [this, prefix] { AwaitDownload(prefix); });
+      callbacks_->After(kEdgeLookPeriod, [this, &mirrored] { AwaitDownload(mirrored); });
     }
   };
-  own_side_->Read({PairingKeyOf(prefix)}, gossip::Level::kOne, callbacks_->OnOutcome(take));
+  own_side_->Read({PairingKeyOf(mirrored.prefix)}, gossip::Level::kOne,
+                  callbacks_->OnOutcome(take));
 }
 
 void Edge::CheckIn() {
   callbacks_->After(kEdgeLookPeriod, [this] { CheckIn(); });
-  if (connection_ == nullptr) return;
-  std::vector<MirrorReport> reports;
-  for (const std::unique_ptr<Mirror>& mirror : mirrors_) reports.push_back(mirror->Report());
-  v1::CheckInRequest request = CheckInOf(parts_.name, reports, Now());
-  const std::string told = request.SerializeAsString();
-  if (told == checked_in_ && SteadyNow() - checked_in_at_ < kCheckInInterval) return;
-  checked_in_ = told;
-  checked_in_at_ = SteadyNow();
-  check_in_ = std::make_unique<HubSide>(connection_);
-  // The next one makes up for a failure, whose cause the mirrors meet and report too.
-  check_in_->CheckIn(std::move(request), [](const absl::StatusOr<v1::CheckInResponse>&) {});
+  const std::vector<MirrorReport> reports = GatherReports();
+  check_ins_->Look(dialer_->Present(), reports);
+}
+
+void Edge::Obey(const v1::MirrorOrder& order) {
+  for (const std::unique_ptr<Mirror>& mirror : mirrors_) {
+    const MirrorReport report = mirror->Report();
+    if (report.mirrored.prefix != order.prefix() || report.phase != MirrorPhase::kStopped ||
+        report.stop_id != order.stop_id()) {
+      continue;
+    }
+    if (!report.mirrored.uploads()) {
+      SLIP_CHECK_OK(mirror->Resume({}));
+      continue;
+    }
+    // A hub node that lags may hand over an order again that has failed.
+    const std::string text = order.SerializeAsString();
+    if (std::exchange(obeyed_[order.prefix()], text) == text) continue;
+    SLIP_CHECK_OK(mirror->Resume(
+        {SideOf(order), Generation{order.generation_count(), order.generation_tag()}}));
+  }
 }
 
 absl::Status NoMirrorError(absl::string_view prefix) {

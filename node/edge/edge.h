@@ -8,26 +8,32 @@
 #include <cstdint>
 #include <functional>
 #include <list>
+#include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
+#include "absl/base/thread_annotations.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
-#include "base/random.h"
 #include "node/edge/edge_options.h"
 #include "node/edge/task_loop.h"
 #include "node/mirror/mirror_state.h"
 #include "node/peer/link.h"
+#include "node/service/gaps.h"
+#include "node/threads/steady_condition.h"
+#include "slipstream/v1/admin.pb.h"
 
 namespace slipstream::node {
 
-class HubSide;
+class CheckIns;
+class HubDialer;
 class Mirror;
-struct HubConnection;
 
 // Thread-safe; no method may be called from a task of its loop.
 class Edge final : private MirrorHost {
@@ -35,19 +41,26 @@ class Edge final : private MirrorHost {
   struct Parts {
     std::string name;
     std::shared_ptr<TaskLoop> loop;
-    std::function<std::unique_ptr<MirrorSide>()> open_side;  // Of this node.
+    std::function<std::unique_ptr<EdgeSide>()> open_side;  // Of this node.
     uint64_t seed = 0;
+    Gaps* gaps = nullptr;  // Of the node's clients. May be null, and must outlive the edge.
+    std::function<void(v1::EdgeReport&)> describe = {};  // As in CheckIns::Parts.
   };
 
   // Begins.
   Edge(const EdgeOptions& options, Parts parts);
   ~Edge() override;
 
+  // Waits until it is known which prefixes have gaps, which for a new upload takes a call at the
+  // hub; but no longer than `timeout`.
+  void AwaitGaps(absl::Duration timeout) ABSL_LOCKS_EXCLUDED(mutex_);
   // Ends the mirrors and the comparisons under way, and lets go of `open_side`.
   void Stop();
 
   const EdgeOptions& options() const { return options_; }
   std::vector<MirrorReport> Reports() const;
+  // As CheckIns::renewal_error.
+  absl::Status RenewalError() const;
   // Whether a download has never been complete on this disk.
   bool awaits_download() const { return awaited_count_ > 0; }
 
@@ -57,7 +70,7 @@ class Edge final : private MirrorHost {
   void Compare(const std::string& prefix, absl::Duration timeout,
                MirrorSide::Reply<MirrorRoots> reply);
   // As Mirror::Resume.
-  absl::Status Resume(absl::string_view prefix, ResumeKeeps keeps);
+  absl::Status Resume(absl::string_view prefix, ResumeSide side);
 
   // Cuts the link to the hub, or mends it. For the demo and for benchmarks.
   void SetLink(Link link);
@@ -67,27 +80,32 @@ class Edge final : private MirrorHost {
 
   absl::Time Now() override;
   std::shared_ptr<Executor> executor() override { return parts_.loop; }
-  std::unique_ptr<MirrorSide> OpenEdge() override { return parts_.open_side(); }
+  std::unique_ptr<EdgeSide> OpenEdge() override { return parts_.open_side(); }
   absl::StatusOr<std::unique_ptr<MirrorSide>> OpenHub() override;
+  void SetGaps(const MirroredPrefix& mirrored, std::vector<storage::ListRange> gaps) override
+      ABSL_LOCKS_EXCLUDED(mutex_);
 
-  void AwaitDownload(const std::string& prefix);
+  std::vector<MirrorReport> GatherReports() const;
+  void AwaitDownload(const MirroredPrefix& mirrored);
   void CheckIn();
+  void Obey(const v1::MirrorOrder& order);
 
   std::atomic<size_t> awaited_count_ = 0;
+  absl::Mutex mutex_;
+  std::set<std::string> undecided_ ABSL_GUARDED_BY(mutex_);  // Prefixes whose gaps are not known.
+  SteadyCondition decided_;
 
   // The rest is used in turns of the loop.
   const EdgeOptions options_;
   Parts parts_;
   absl::optional<Callbacks> callbacks_;
   std::unique_ptr<MirrorSide> own_side_;
-  size_t hub_index_ = 0;
   Link link_ = Link::kUp;
-  std::shared_ptr<HubConnection> connection_;
+  std::unique_ptr<HubDialer> dialer_;
   std::vector<std::unique_ptr<Mirror>> mirrors_;
   std::list<std::unique_ptr<Proof>> proofs_;
-  std::unique_ptr<HubSide> check_in_;
-  std::string checked_in_;  // What the hub node was last told.
-  absl::Duration checked_in_at_;
+  std::unique_ptr<CheckIns> check_ins_;
+  std::map<std::string, std::string> obeyed_;  // The last order for each prefix.
 };
 
 absl::Status NoMirrorError(absl::string_view prefix);

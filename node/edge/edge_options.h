@@ -5,18 +5,27 @@
 #include <string>
 #include <vector>
 
+#include "absl/time/time.h"
+#include "absl/types/optional.h"
 #include "node/mirror/prefixes.h"
 
 namespace slipstream::node {
 
-class TransportSecurity;
+class HubCertificate;
 
 struct EdgeOptions {
   std::vector<MirroredPrefix> prefixes;  // Empty: the node is no edge.
   std::vector<std::string> hub;          // Empty: another member runs the mirrors.
-  // The certificate for the hub, which must outlive the edge; null: nothing is encrypted.
-  TransportSecurity* security = nullptr;
+  // It must outlive the edge; null: nothing is encrypted.
+  HubCertificate* certificate = nullptr;
+  // Between two signs of life of an idle edge and its hub. None: kCheckInInterval for the edge's,
+  // and a few seconds for the hub's.
+  absl::optional<absl::Duration> heartbeat = {};
+  std::string proxy = {};  // The URL of an HTTP proxy; empty: none.
 };
+
+inline constexpr absl::Duration kCheckInInterval = absl::Seconds(30);
+inline constexpr absl::Duration kHeartbeatMax = absl::Hours(1);
 
 }  // namespace slipstream::node
 

@@ -1,100 +1,133 @@
 #include "node/edge/fleet.h"
 
-#include <cstdint>
-#include <memory>
-#include <set>
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "base/check.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
-#include "google/protobuf/util/json_util.h"
+#include "node/edge/edge_verdict.h"
 #include "node/edge/mirror_status.h"
-#include "node/mirror/prefixes.h"
+#include "node/mirror/mirror_state.h"
 #include "node/service/field_error.h"
-#include "node/service/ranges/digest_run.h"
 #include "node/threads/real_clock.h"
 
 namespace slipstream::node {
 namespace {
 
-constexpr uint64_t kEdgeRecordAgeMaxMs = 3'600'000;
+// In one list, for each direction.
+constexpr absl::Duration kHashingTimeMax = absl::Milliseconds(200);
+constexpr absl::Duration kCountWaitMax = absl::Milliseconds(500);
 
-std::string RecordKeyOf(const v1::EdgeStatus& edge) {
-  return absl::StrCat(kEdgeRecordPrefix, edge.name());
-}
-
-// A node that has stopped cannot say that its edges are gone.
-std::set<base::ActorId> RunningActors(Replica& replica) {
-  std::set<base::ActorId> actors = {replica.engine().actor()};
-  const std::shared_ptr<const ClusterView> view = replica.view();
-  for (const MemberState& member : view->members) {
-    if (member.reachable && member.summary.has_value()) actors.insert(member.summary->actor);
+absl::Status CheckCheckIn(const v1::CheckInRequest& request) {
+  if (request.name().empty()) return InvalidField("name", "is empty");
+  const size_t report_bytes = request.report().ByteSizeLong();
+  if (request.ByteSizeLong() - report_bytes > kCheckInBytesMax) {
+    return InvalidField("problem",
+                        absl::StrCat("a check-in has at most ", kCheckInBytesMax, " bytes"));
   }
-  return actors;
+  if (report_bytes > kEdgeReportBytesMax ||
+      static_cast<size_t>(request.report().mirrors_size()) > kMirroredPrefixesMax) {
+    return InvalidField("report", absl::StrCat("has at most ", kEdgeReportBytesMax, " bytes and ",
+                                               kMirroredPrefixesMax, " mirrors"));
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace
 
 absl::Status Fleet::CheckIn(const v1::CheckInRequest& request) {
-  if (request.name().empty()) return InvalidField("name", "is empty");
-  if (request.ByteSizeLong() > kCheckInBytesMax) {
-    return InvalidField("problem",
-                        absl::StrCat("a check-in has at most ", kCheckInBytesMax, " bytes"));
+  SLIP_RETURN_IF_ERROR(CheckCheckIn(request));
+  const absl::Time now = WallNow();
+  Guest guest{
+      .silent_at = SteadyNow() + options_.silence_max.value_or(SilenceMaxOf(request.report())),
+      .is_new = true};
+  v1::EdgeStatus& status = guest.status;
+  status.set_name(request.name());
+  status.set_connected(true);
+  status.set_seen_at_ms(absl::ToUnixMillis(now));
+  status.set_agrees(request.agrees());
+  status.set_problem(request.problem());
+  if (request.has_report()) {
+    *status.mutable_report() = request.report();
+    const absl::Duration error =
+        absl::FromUnixMillis(static_cast<int64_t>(request.report().clock_ms())) - now;
+    if (absl::AbsDuration(error) > MirrorOptions().clock_skew_max)
+      status.set_clock_error_ms(absl::ToInt64Milliseconds(error));
   }
-  Guest guest{.heard_at = SteadyNow(), .is_new = true};
-  guest.status.set_name(request.name());
-  guest.status.set_connected(true);
-  guest.status.set_seen_at_ms(absl::ToUnixMillis(WallNow()));
-  guest.status.set_agrees(request.agrees());
-  guest.status.set_problem(request.problem());
+  const std::string id = GuestIdOf(status);
   absl::MutexLock lock(&mutex_);
-  if (guests_.size() >= options_.edges_max && !guests_.contains(request.name())) {
+  if (guests_.size() >= options_.edges_max && !guests_.contains(id)) {
     return base::WithReason(absl::ResourceExhaustedError(absl::StrCat(
                                 "the node has ", options_.edges_max, " edges already")),
                             base::kReasonTooBusy);
   }
   if (!std::exchange(is_sweeping_, true))
     loop_.RunAfter(options_.sweep_period, [this] { Sweep(); });
-  guests_[request.name()] = std::move(guest);
+  guests_[id] = std::move(guest);
   return absl::OkStatus();
 }
 
-absl::StatusOr<v1::ListEdgesResponse> Fleet::List() const {
-  Replica& replica = *service_.replica;
-  const storage::ListRange range = storage::RangeOfPrefix(kEdgeRecordPrefix);
-  SLIP_RETURN_IF_ERROR(CheckKeyIndex(replica, range));
-  const std::set<base::ActorId> running = RunningActors(replica);
-  google::protobuf::util::JsonParseOptions of_any_version;
-  of_any_version.ignore_unknown_fields = true;
+absl::StatusOr<v1::ListEdgesResponse> Fleet::List() {
+  // First: a root that is looked up later is no older.
   const absl::Time now = WallNow();
+  SLIP_ASSIGN_OR_RETURN(std::vector<v1::EdgeStatus> edges, ReadEdgeRecords(service_));
+  // The many uploads must not use up the time of the downloads.
+  std::map<RootNeed, absl::Duration> time_left = {{RootNeed::kOfDownload, kHashingTimeMax},
+                                                  {RootNeed::kOfUpload, kHashingTimeMax}};
+  const auto find_root = [&](const std::string& prefix, RootNeed need) {
+    const absl::Duration begin = SteadyNow();
+    const PrefixRoot root = roots_.Look(prefix, begin + time_left[need]);
+    time_left[need] -= SteadyNow() - begin;
+    return root;
+  };
   v1::ListEdgesResponse response;
-  ReplicaList records = replica.List({.range = range});
-  for (bool is_last = false; !is_last;) {
-    SLIP_ASSIGN_OR_RETURN(const ListPage page, records.Next({}, now));
-    is_last = page.is_last;
-    for (const ListItem& item : page.items) {
-      v1::EdgeStatus edge;
-      const bool is_record = JsonStringToMessage(item.value, &edge, of_any_version).ok() &&
-                             RecordKeyOf(edge) == item.key;
-      if (!is_record) continue;  // Any writer may put such a key.
-      edge.set_connected(edge.connected() && running.contains(item.version.actor));
-      if (edge.connected()) edge.set_seen_at_ms(absl::ToUnixMillis(now));
-      *response.add_edges() = std::move(edge);
-    }
+  response.set_clock_ms(absl::ToUnixMillis(now));
+  for (v1::EdgeStatus& edge : edges) {
+    JudgeEdge(find_root, now, edge);
+    if (edge.connected()) edge.set_seen_at_ms(response.clock_ms());
+    *response.add_edges() = std::move(edge);
   }
+  roots_.ForgetUnused();
   return response;
+}
+
+FleetCounts Fleet::Count() {
+  absl::MutexLock lock(&mutex_);
+  if (std::exchange(has_counted_, false)) loop_.RunAfter({}, [this] { Recount(); });
+  counted_.Await(&mutex_, absl::Condition(&has_counted_), kCountWaitMax);
+  return counts_;
+}
+
+void Fleet::Recount() {
+  // A node that cannot list them has no such metrics. Its other ones say why.
+  const v1::ListEdgesResponse listed = List().value_or(v1::ListEdgesResponse());
+  FleetCounts counts;
+  for (const v1::EdgeStatus& edge : listed.edges()) {
+    const v1::EdgeReport& report = edge.report();
+    ++counts.by_state[edge.state()];
+    if (edge.connected() && (report.disk_is_nearly_full() || report.damaged_key_count() > 0 ||
+                             edge.clock_error_ms() != 0)) {
+      ++counts.troubled_count;
+    }
+    const uint64_t end_ms = report.certificate_expires_at_ms();
+    uint64_t& first_ms = counts.first_certificate_end_ms;
+    if (end_ms != 0 && (first_ms == 0 || end_ms < first_ms)) first_ms = end_ms;
+  }
+  absl::MutexLock lock(&mutex_);
+  counts_ = std::move(counts);
+  has_counted_ = true;
+  counted_.Notify();
 }
 
 void Fleet::Sweep() {
   for (const v1::EdgeStatus& edge : TakeNews()) {
-    // Else the next check-in or sweep tries again.
-    const bool is_stored = !NeedsRecord(edge) || Store(edge);
-    if (edge.connected() || !is_stored) continue;
-    stored_.erase(edge.name());
+    const bool is_stored = records_.Update(edge);
     absl::MutexLock lock(&mutex_);
-    if (!guests_.at(edge.name()).is_new) guests_.erase(edge.name());
+    const auto guest = guests_.find(GuestIdOf(edge));
+    // The next check-in may be minutes away, so the next sweep tries again.
+    if (!is_stored && SteadyNow() < guest->second.silent_at) guest->second.is_new = true;
+    if (is_stored && !edge.connected() && !guest->second.is_new) guests_.erase(guest);
   }
   absl::MutexLock lock(&mutex_);
   is_sweeping_ = !guests_.empty();
@@ -105,38 +138,12 @@ std::vector<v1::EdgeStatus> Fleet::TakeNews() {
   const absl::Duration now = SteadyNow();
   std::vector<v1::EdgeStatus> news;
   absl::MutexLock lock(&mutex_);
-  for (auto& [name, guest] : guests_) {
-    const bool is_silent = !guest.is_new && now - guest.heard_at > options_.silence_max;
+  for (auto& [id, guest] : guests_) {
+    const bool is_silent = !guest.is_new && now > guest.silent_at;
     guest.status.set_connected(!is_silent);
     if (std::exchange(guest.is_new, false) || is_silent) news.push_back(guest.status);
   }
   return news;
-}
-
-bool Fleet::NeedsRecord(const v1::EdgeStatus& edge) const {
-  const auto stored = stored_.find(edge.name());
-  const bool is_own = stored != stored_.end() &&
-                      stored->second.version ==
-                          service_.replica->store().VersionOf(base::KeyIdOf(RecordKeyOf(edge)));
-  // Else the edge has moved to another node, or an operator has removed it.
-  if (!edge.connected()) return is_own;
-  if (!is_own) return true;
-  const v1::EdgeStatus& before = stored->second.status;
-  return edge.agrees() != before.agrees() || edge.problem() != before.problem() ||
-         edge.seen_at_ms() - before.seen_at_ms() > kEdgeRecordAgeMaxMs;
-}
-
-bool Fleet::Store(const v1::EdgeStatus& edge) {
-  const std::string key = RecordKeyOf(edge);
-  std::string value;
-  SLIP_CHECK(google::protobuf::util::MessageToJsonString(edge, &value).ok());
-  const absl::StatusOr<storage::WriteResult> written =
-      service_.Write({{.key = key, .value = value}}, storage::Atomicity::kEach);
-  // The node's status says why it takes no writes.
-  if (!written.ok()) return false;
-  stored_[edge.name()] = {.status = edge, .version = written->versions.front()};
-  service_.host->RunWhenDurable(written->lsn, [](const absl::Status&) {});  // Begins a flush.
-  return true;
 }
 
 }  // namespace slipstream::node

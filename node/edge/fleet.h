@@ -1,12 +1,10 @@
-// Fleet: what a hub knows of its edges. They check in at one node, which keeps an ordinary key for
-// each, its *edge record*. So every member can list them, also after a restart.
-//
-// A record is written when something has changed, and else once an hour: a thousand idle edges must
-// not keep the hub's disks busy. Format: docs/internals/mirrors.md.
+// Fleet: what a hub knows of its edges. Each checks in at one node, which keeps its record.
+// Whichever node is asked reads all records, and holds them against its own keys.
 #ifndef SLIPSTREAM_NODE_EDGE_FLEET_H_
 #define SLIPSTREAM_NODE_EDGE_FLEET_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <string>
 #include <vector>
@@ -16,25 +14,36 @@
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
-#include "base/version.h"
+#include "absl/types/optional.h"
+#include "node/edge/edge_records.h"
+#include "node/edge/prefix_roots.h"
 #include "node/edge/task_loop.h"
 #include "node/service/service.h"
+#include "node/threads/steady_condition.h"
 #include "slipstream/v1/admin.pb.h"
 
 namespace slipstream::node {
 
 struct FleetOptions {
-  size_t edges_max = 10'000;  // That check in at this node.
-  absl::Duration silence_max = absl::Seconds(70);
+  size_t edges_max = 10'000;                        // That check in at this node.
+  absl::optional<absl::Duration> silence_max = {};  // In place of SilenceMaxOf.
   absl::Duration sweep_period = absl::Milliseconds(500);
+};
+
+// For the metrics.
+struct FleetCounts {
+  std::map<v1::EdgeState, uint64_t> by_state;  // Empty for a node that knows no edge.
+  uint64_t troubled_count = 0;  // Connected, with a full disk, a wrong clock or damaged keys.
+  uint64_t first_certificate_end_ms = 0;
 };
 
 // Thread-safe.
 class Fleet {
  public:
-  // `service` must outlive the call of Stop.
+  // `service` must outlive the fleet.
   Fleet(const Service* service, const FleetOptions& options)
-      : service_(*service), options_(options) {}
+      : service_(*service), options_(options), records_(service), roots_(service, &loop_) {}
+  ~Fleet() { Stop(); }
 
   void Stop() { loop_.Stop(); }
 
@@ -42,37 +51,34 @@ class Fleet {
   // too long; RESOURCE_EXHAUSTED (TOO_BUSY) for an edge too many.
   absl::Status CheckIn(const v1::CheckInRequest& request) ABSL_LOCKS_EXCLUDED(mutex_);
 
-  // Reads the edge records, and may wait for the disk. UNAVAILABLE (KEY_INDEX_MISSING); other
-  // errors as ReplicaList::Next.
-  absl::StatusOr<v1::ListEdgesResponse> List() const;
+  // May wait for the disk. Errors as ReadEdgeRecords.
+  absl::StatusOr<v1::ListEdgesResponse> List();
+  // Waits for a moment at most, and returns the last counts if that is not enough.
+  FleetCounts Count() ABSL_LOCKS_EXCLUDED(mutex_);
 
  private:
   struct Guest {
     v1::EdgeStatus status;
-    absl::Duration heard_at;  // By the steady clock.
-    bool is_new = false;      // It has checked in since the last sweep.
+    absl::Duration silent_at;  // By the steady clock.
+    bool is_new = false;       // It has checked in since the last sweep.
   };
 
-  // What this node has last written of an edge.
-  struct Stored {
-    v1::EdgeStatus status;
-    base::Version version;
-  };
-
-  void Sweep();
+  void Sweep() ABSL_LOCKS_EXCLUDED(mutex_);
   // Returns the edges that have checked in since the last call, or are silent.
   std::vector<v1::EdgeStatus> TakeNews() ABSL_LOCKS_EXCLUDED(mutex_);
-  bool NeedsRecord(const v1::EdgeStatus& edge) const;
-  // Returns whether the record was written.
-  bool Store(const v1::EdgeStatus& edge);
+  void Recount() ABSL_LOCKS_EXCLUDED(mutex_);
 
   const Service& service_;
   const FleetOptions options_;
   absl::Mutex mutex_;
-  std::map<std::string, Guest> guests_ ABSL_GUARDED_BY(mutex_);
+  std::map<std::string, Guest> guests_ ABSL_GUARDED_BY(mutex_);  // By GuestIdOf.
   bool is_sweeping_ ABSL_GUARDED_BY(mutex_) = false;
-  std::map<std::string, Stored> stored_;  // Of the loop.
+  FleetCounts counts_ ABSL_GUARDED_BY(mutex_);
+  bool has_counted_ ABSL_GUARDED_BY(mutex_) = true;  // Else the loop is at it.
+  SteadyCondition counted_;
+  EdgeRecords records_;  // Of the loop.
   TaskLoop loop_;
+  PrefixRoots roots_;
 };
 
 }  // namespace slipstream::node

@@ -8,17 +8,11 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
-#include "base/error_reason.h"
-#include "node/rpc/connection_cause.h"
 #include "node/rpc/grpc_consistency.h"
 #include "node/rpc/grpc_deadline.h"
 #include "node/rpc/grpc_status.h"
-#include "node/threads/callback_threads.h"
-#include "node/threads/real_clock.h"
 #include "node/wire/wire_values.h"
-#include "storage/ceilings.h"
 
 namespace slipstream::node {
 namespace {
@@ -26,46 +20,8 @@ namespace {
 using AsyncKv = class v1::KvService::Stub::async;
 using AsyncAdmin = class v1::AdminService::Stub::async;
 
-constexpr absl::Duration kHubCallTimeout = absl::Minutes(10);
-constexpr int kHubConnectTimeoutMs = 8000;
-// A watch notices a dead connection sooner. Pings are rare, as the hub answers those of all edges.
-constexpr int kHubKeepaliveMs = 120'000;
-constexpr int kHubKeepaliveTimeoutMs = 30'000;
-
-std::shared_ptr<grpc::Channel> OpenHubChannel(const std::string& endpoint,
-                                              const PeerSecurity* tls) {
-  KeepCallbackThreads();
-  grpc::ChannelArguments arguments;
-  // How long one attempt to connect may take, its name notwithstanding.
-  arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, kHubConnectTimeoutMs);
-  arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
-  arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
-  // Once a connection has reached its greatest age, calls take another than the watch.
-  arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, kHubKeepaliveMs);
-  arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kHubKeepaliveTimeoutMs);
-  arguments.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
-  // Else each sign of life of a watch is answered by a ping. A fixed window does as well.
-  arguments.SetInt(GRPC_ARG_HTTP2_BDP_PROBE, 0);
-  arguments.SetInt(GRPC_ARG_HTTP2_STREAM_LOOKAHEAD_BYTES, 256 << 10);
-  arguments.SetMaxReceiveMessageSize(2 * storage::kValueBytesCeiling);
-  return grpc::CreateCustomChannel(
-      endpoint, tls == nullptr ? grpc::InsecureChannelCredentials() : tls->credentials(),
-      arguments);
-}
-
-absl::Status HubError(const HubConnection& connection, const absl::Status& status) {
-  if (status.ok()) return status;
-  std::string words(status.message());
-  if (absl::IsUnimplemented(status)) words = "it is too old for mirrors, which need version 0.4.0";
-  if (words == kCauseClosedAtOnce) {
-    words += connection.tls == nullptr
-                 ? "; if it has certificates, this node needs --hub-tls-dir"
-                 : "; it refuses this node's certificate, is full, or is older than version 0.4.0";
-  }
-  const absl::Status named(status.code(), absl::StrCat("hub ", connection.endpoint, ": ", words));
-  const std::string reason = base::ReasonOf(status);
-  return reason.empty() ? named : base::WithReason(named, reason);
-}
+// The largest answer takes half of that at 32 kbit/s.
+constexpr absl::Duration kHubCallTimeout = absl::Minutes(30);
 
 absl::Status MisfitError() {
   return absl::InternalError("an answer of the hub does not fit its request");
@@ -94,20 +50,25 @@ class HubStream final : public grpc::ClientReadReactor<Response> {
   static void Start(Method method, Parts parts) {
     auto* const stream = new HubStream(std::move(parts));
     Parts& own = stream->parts_;
-    (own.connection->kv->async()->*method)(own.context.get(), &own.request, stream);
+    (own.connection->kv().async()->*method)(own.context.get(), &own.request, stream);
     stream->StartRead(&stream->response_);
     stream->StartCall();
   }
 
   void OnReadDone(bool ok) override {
     if (!ok) return;
+    parts_.connection->NoteAnswer(*parts_.context);
     goes_on_ = parts_.take(response_);
     response_ = {};
     goes_on_ ? this->StartRead(&response_) : parts_.context->TryCancel();
   }
 
   void OnDone(const grpc::Status& status) override {
-    if (goes_on_) parts_.end(HubError(*parts_.connection, FromGrpcStatus(status, *parts_.context)));
+    if (goes_on_) {
+      parts_.end(status.ok()
+                     ? absl::OkStatus()
+                     : parts_.connection->NoteError(FromGrpcStatus(status, *parts_.context)));
+    }
     delete this;
   }
 
@@ -120,15 +81,6 @@ class HubStream final : public grpc::ClientReadReactor<Response> {
 };
 
 }  // namespace
-
-HubConnection::HubConnection(std::string endpoint, const TransportSecurity* security)
-    : endpoint(std::move(endpoint)),
-      tls(security == nullptr ? nullptr : security->ForPeer()),
-      channel(OpenHubChannel(this->endpoint, tls.get())),
-      kv(v1::KvService::NewStub(channel)),
-      admin(v1::AdminService::NewStub(channel)) {}
-
-bool HubConnection::IsOutdated() const { return tls != nullptr && tls->IsOutdated(WallNow()); }
 
 // The last token of the watch. Reads carry it: where one address stands for several nodes, they may
 // come to another node than the watch, which must not be behind it. Thread-safe.
@@ -149,11 +101,13 @@ class HubSide::WatchToken {
   std::string text_ ABSL_GUARDED_BY(mutex_);
 };
 
-HubSide::HubSide(std::shared_ptr<HubConnection> connection)
-    : connection_(std::move(connection)), token_(std::make_shared<WatchToken>()) {}
+HubSide::HubSide(std::shared_ptr<HubConnection> connection, absl::Duration heartbeat)
+    : connection_(std::move(connection)),
+      heartbeat_(heartbeat),
+      token_(std::make_shared<WatchToken>()) {}
 
 HubSide::~HubSide() {
-  if (leaves_node_) connection_->is_spent = true;
+  if (leaves_node_) connection_->Spend();
   for (const std::weak_ptr<grpc::ClientContext>& call : calls_) {
     if (const auto context = call.lock()) context->TryCancel();
   }
@@ -176,8 +130,9 @@ void HubSide::Call(Stub* stub,
   const auto messages =
       std::make_shared<std::pair<Request, Response>>(std::move(request), Response());
   const auto conclude = [connection = connection_, context, messages, take](grpc::Status status) {
-    if (status.ok()) return take(std::move(messages->second));
-    take(HubError(*connection, FromGrpcStatus(status, *context)));
+    if (!status.ok()) return take(connection->NoteError(FromGrpcStatus(status, *context)));
+    connection->NoteAnswer(*context);
+    take(std::move(messages->second));
   };
   (stub->*method)(context.get(), &messages->first, &messages->second, conclude);
 }
@@ -187,16 +142,20 @@ void HubSide::Watch(const storage::ListRange& range, Reply<News> reply) {
   v1::WatchRequest request;
   *request.mutable_range() = KeyRangeOf(range);
   request.set_keys_only(true);
+  request.set_progress_interval_ms(static_cast<uint32_t>(absl::ToInt64Milliseconds(heartbeat_)));
   auto take = [connection = connection_, token = token_, reply,
                is_first = true](v1::WatchResponse& response) mutable {
     if (response.cut_off() || connection->IsOutdated()) {
-      reply(HubError(*connection, absl::UnavailableError(
-                                      response.cut_off() ? "it reaches no majority of its cluster"
-                                                         : "the certificates have changed")));
+      reply(connection->NoteError(
+          absl::UnavailableError(response.cut_off() ? "it reaches no majority of its cluster"
+                                                    : "the certificates have changed")));
       return false;
     }
     token->Set(response.token());
-    News news{.is_first = std::exchange(is_first, false), .fell_behind = response.fell_behind()};
+    News news{.is_first = std::exchange(is_first, false),
+              .fell_behind = response.fell_behind(),
+              .moment = base::HlcFromTime(
+                  absl::FromUnixMillis(static_cast<int64_t>(response.clock_ms())))};
     for (v1::WatchResponse::Event& event : *response.mutable_events()) {
       news.changes.push_back({std::move(*event.mutable_key()), FromProto(event.version())});
     }
@@ -231,13 +190,14 @@ void HubSide::Digest(std::vector<storage::ListRange> ranges, gossip::Level level
                         .cluster_id = response->cluster_id(),
                         .has_damage = response->damaged()};
     for (const v1::RangeDigest& each : response->digests()) {
-      RangeDigest& added = result.digests.emplace_back(RangeDigest{.count = each.count()});
+      RangeDigest& added =
+          result.digests.emplace_back(RangeDigest{.count = each.count(), .bytes = each.bytes()});
       if (each.digest().size() != added.digest.bytes.size()) return reply(MisfitError());
       std::copy(each.digest().begin(), each.digest().end(), added.digest.bytes.begin());
     }
     result.digests.size() == count ? reply(std::move(result)) : reply(MisfitError());
   };
-  Call(connection_->kv->async(), &AsyncKv::Digests, std::move(request), take);
+  Call(connection_->kv().async(), &AsyncKv::Digests, std::move(request), take);
 }
 
 void HubSide::List(const storage::ListRange& range, size_t count_max, Reply<Page> reply) {
@@ -250,7 +210,7 @@ void HubSide::List(const storage::ListRange& range, size_t count_max, Reply<Page
   const auto page = std::make_shared<Page>();
   const auto take = [page](v1::ListResponse& response) {
     for (auto& item : *response.mutable_items())
-      page->keys.push_back({std::move(*item.mutable_key())});
+      page->keys.push_back(std::move(*item.mutable_key()));
     page->is_last = response.next_page_token().empty();
     return true;
   };
@@ -275,7 +235,7 @@ void HubSide::Read(std::vector<std::string> keys, gossip::Level level,
       response.ok() || absl::IsNotFound(response.status()) ? reply(contents)
                                                            : reply(response.status());
     };
-    return Call(connection_->kv->async(), &AsyncKv::Get, std::move(request), take);
+    return Call(connection_->kv().async(), &AsyncKv::Get, std::move(request), take);
   }
   v1::MultiGetRequest request;
   for (std::string& key : keys) request.add_keys(std::move(key));
@@ -291,7 +251,7 @@ void HubSide::Read(std::vector<std::string> keys, gossip::Level level,
     }
     contents.empty() || contents.size() > count ? reply(MisfitError()) : reply(std::move(contents));
   };
-  Call(connection_->kv->async(), &AsyncKv::MultiGet, std::move(request), take);
+  Call(connection_->kv().async(), &AsyncKv::MultiGet, std::move(request), take);
 }
 
 void HubSide::Write(Batch batch, Reply<Written> reply) {
@@ -318,11 +278,11 @@ void HubSide::Write(Batch batch, Reply<Written> reply) {
       written.versions.push_back(FromProto(version));
     reply(std::move(written));
   };
-  Call(connection_->kv->async(), &AsyncKv::Transact, std::move(request), take);
+  Call(connection_->kv().async(), &AsyncKv::Transact, std::move(request), take);
 }
 
 void HubSide::CheckIn(v1::CheckInRequest request, Reply<v1::CheckInResponse> reply) {
-  Call(connection_->admin->async(), &AsyncAdmin::CheckIn, std::move(request), std::move(reply));
+  Call(connection_->admin().async(), &AsyncAdmin::CheckIn, std::move(request), std::move(reply));
 }
 
 }  // namespace slipstream::node

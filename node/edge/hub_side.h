@@ -2,42 +2,26 @@
 #ifndef SLIPSTREAM_NODE_EDGE_HUB_SIDE_H_
 #define SLIPSTREAM_NODE_EDGE_HUB_SIDE_H_
 
-#include <atomic>
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "absl/time/time.h"
+#include "node/edge/hub_connection.h"
 #include "node/mirror/side.h"
-#include "node/tls/transport_security.h"
-#include "slipstream/v1/admin.grpc.pb.h"
-#include "slipstream/v1/kv.grpc.pb.h"
+#include "slipstream/v1/admin.pb.h"
 
 namespace slipstream::node {
-
-// One connection, which the mirrors of an edge and their calls share. Thread-safe.
-struct HubConnection {
-  // `security` is null if nothing is encrypted.
-  HubConnection(std::string endpoint, const TransportSecurity* security);
-
-  // As PeerSecurity::IsOutdated.
-  bool IsOutdated() const;
-
-  const std::string endpoint;
-  const std::shared_ptr<PeerSecurity> tls;
-  const std::shared_ptr<grpc::ChannelInterface> channel;
-  const std::unique_ptr<v1::KvService::Stub> kv;
-  const std::unique_ptr<v1::AdminService::Stub> admin;
-  std::atomic<bool> is_spent = false;  // A mirror has left it, so the next takes another node.
-};
 
 // Errors name the node. Its calls may wait long for their turn at the hub: it is the watch that
 // tells whether the node is there. Thread-compatible.
 class HubSide final : public MirrorSide {
  public:
-  explicit HubSide(std::shared_ptr<HubConnection> connection);
+  // The watch asks for a sign of life in each `heartbeat`, if that is longer than the hub's own.
+  explicit HubSide(std::shared_ptr<HubConnection> connection, absl::Duration heartbeat = {});
   ~HubSide() override;
 
   void Watch(const storage::ListRange& range, Reply<News> reply) override;
@@ -48,6 +32,7 @@ class HubSide final : public MirrorSide {
             Reply<std::vector<MaybeContent>> reply) override;
   void Write(Batch batch, Reply<Written> reply) override;
 
+  uint64_t CountMovedBytes() override { return connection_->CountMovedBytes(); }
   void KeepNode() override { leaves_node_ = false; }
 
   void CheckIn(v1::CheckInRequest request, Reply<v1::CheckInResponse> reply);
@@ -64,6 +49,7 @@ class HubSide final : public MirrorSide {
             Request request, Take take);
 
   const std::shared_ptr<HubConnection> connection_;
+  const absl::Duration heartbeat_;
   const std::shared_ptr<WatchToken> token_;
   std::vector<std::weak_ptr<grpc::ClientContext>> calls_;
   bool leaves_node_ = false;  // When it is destroyed.

@@ -1,11 +1,18 @@
 #include "node/edge/local_edge.h"
 
+#include <filesystem>
+#include <system_error>
+#include <utility>
+
 #include "node/mirror/local_side.h"
 
 namespace slipstream::node {
 
-LocalEdge::LocalEdge(const EdgeOptions& options, const Service& service, uint64_t seed)
-    : service_{.replica = service.replica, .host = service.host}, edge_(options, MakeParts(seed)) {}
+LocalEdge::LocalEdge(const EdgeOptions& options, const Service& service, Gaps* gaps,
+                     std::string data_directory, uint64_t seed)
+    : service_{.replica = service.replica, .host = service.host},
+      data_directory_(std::move(data_directory)),
+      edge_(options, MakeParts(gaps, seed)) {}
 
 void LocalEdge::Stop() {
   edge_.Stop();
@@ -13,12 +20,26 @@ void LocalEdge::Stop() {
   released_.WaitForNotification();
 }
 
-Edge::Parts LocalEdge::MakeParts(uint64_t seed) {
+Edge::Parts LocalEdge::MakeParts(Gaps* gaps, uint64_t seed) {
   const std::shared_ptr<const Service> shared(&service_, [this](auto) { released_.Notify(); });
   return {.name = service_.replica->options().name,
           .loop = loop_,
           .open_side = [this, shared] { return std::make_unique<LocalSide>(shared, loop_); },
-          .seed = seed};
+          .seed = seed,
+          .gaps = gaps,
+          .describe = std::bind_front(&LocalEdge::Describe, this)};
+}
+
+void LocalEdge::Describe(v1::EdgeReport& report) const {
+  ReplicaStore& store = service_.replica->store();
+  report.set_node_id(store.engine().node_id());
+  report.set_actor(static_cast<uint64_t>(store.engine().actor()));
+  report.set_disk_is_nearly_full(store.disk().troubles().is_disk_nearly_full ||
+                                 store.disk().state() == gossip::DiskState::kFull);
+  report.set_damaged_key_count(store.quarantine().last()->keys.size());
+  std::error_code unknown;
+  const std::filesystem::space_info space = std::filesystem::space(data_directory_, unknown);
+  if (!unknown) report.set_disk_free_bytes(space.available);
 }
 
 }  // namespace slipstream::node

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <string>
 
 #include "absl/synchronization/notification.h"
 #include "node/edge/edge.h"
@@ -14,8 +15,10 @@ namespace slipstream::node {
 // Thread-compatible.
 class LocalEdge {
  public:
-  // The replica and the host of `service` must work until Stop has returned.
-  LocalEdge(const EdgeOptions& options, const Service& service, uint64_t seed);
+  // The replica and the host of `service` must work until Stop has returned. `gaps` are those that
+  // its clients meet.
+  LocalEdge(const EdgeOptions& options, const Service& service, Gaps* gaps,
+            std::string data_directory, uint64_t seed);
 
   // Returns when no call of a mirror is left in the service. It must be called.
   void Stop();
@@ -23,9 +26,11 @@ class LocalEdge {
   Edge& edge() { return edge_; }
 
  private:
-  Edge::Parts MakeParts(uint64_t seed);
+  Edge::Parts MakeParts(Gaps* gaps, uint64_t seed);
+  void Describe(v1::EdgeReport& report) const;
 
   const Service service_;  // Unlike that of the clients, it writes mirrored keys.
+  const std::string data_directory_;
   absl::Notification released_;
   const std::shared_ptr<TaskLoop> loop_ = std::make_shared<TaskLoop>();
   Edge edge_;

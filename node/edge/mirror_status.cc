@@ -1,9 +1,12 @@
 #include "node/edge/mirror_status.h"
 
+#include <algorithm>
+
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
 #include "node/edge/edge.h"
 #include "node/rpc/serving.h"
 
@@ -41,6 +44,10 @@ std::vector<MirrorReport> MirrorsOf(const Serving& serving) {
   return serving.edge == nullptr ? std::vector<MirrorReport>() : serving.edge->Reports();
 }
 
+std::string EdgeStateName(v1::EdgeState state) {
+  return absl::AsciiStrToLower(absl::StripPrefix(v1::EdgeState_Name(state), "EDGE_STATE_"));
+}
+
 v1::MirrorStatus ToProto(const MirrorReport& report) {
   v1::MirrorStatus message;
   message.set_prefix(report.mirrored.prefix);
@@ -53,6 +60,14 @@ v1::MirrorStatus ToProto(const MirrorReport& report) {
   message.set_agreed_at_ms(report.agreed_at_ms());
   message.set_copied_key_count(report.copied_count);
   message.set_undone_key_count(report.undone_count);
+  message.set_keeps(report.keeps);
+  if (report.root.has_value()) message.set_root(std::string(report.root->digest.view()));
+  message.set_confirmed_at_ms(absl::ToUnixMillis(base::TimeFromHlc(report.confirmed)));
+  if (report.phase == MirrorPhase::kStopped) {
+    message.set_stop_id(report.stop_id);
+    message.set_conflict_count(report.conflict_count);
+  }
+  message.set_expired_key_count(report.expired_count);
   return message;
 }
 
@@ -62,6 +77,8 @@ v1::CheckInRequest CheckInOf(const std::string& name, absl::Span<const MirrorRep
   request.set_name(name);
   request.set_agrees(true);
   for (const MirrorReport& report : reports) {
+    v1::MirrorStatus& mirror = *request.mutable_report()->add_mirrors() = ToProto(report);
+    mirror.set_problem(mirror.problem().substr(0, kCheckInBytesMax / 2));
     const bool is_late = now - report.waiting_since.value_or(now) > kAgreedLagMax;
     if (report.phase != MirrorPhase::kFollowing || !report.problem.ok() || is_late)
       request.set_agrees(false);
@@ -72,6 +89,33 @@ v1::CheckInRequest CheckInOf(const std::string& name, absl::Span<const MirrorRep
     request.set_problem(InAscii(problem).substr(0, kCheckInBytesMax / 2));
   }
   return request;
+}
+
+v1::EdgeReport GistOf(v1::EdgeReport report) {
+  report.clear_interval_ms();
+  report.clear_disk_free_bytes();
+  report.clear_clock_ms();
+  for (v1::MirrorStatus& mirror : *report.mutable_mirrors()) {
+    mirror.clear_waiting_key_count();
+    mirror.clear_waiting_since_ms();
+    mirror.clear_agreed_at_ms();
+    mirror.clear_confirmed_at_ms();
+    mirror.clear_copied_key_count();
+    mirror.clear_undone_key_count();
+    mirror.set_expired_key_count(std::min<uint64_t>(mirror.expired_key_count(), 1));
+  }
+  return report;
+}
+
+bool HasBusyDownload(const v1::EdgeReport& report) {
+  return std::any_of(report.mirrors().begin(), report.mirrors().end(), [](const auto& mirror) {
+    return !mirror.uploads() && mirror.phase() == v1::MIRROR_PHASE_FOLLOWING &&
+           mirror.problem().empty() && mirror.root().empty();
+  });
+}
+
+absl::Duration HurriedInterval(absl::Duration interval) {
+  return std::min(interval, std::max(interval / 6, absl::Seconds(5)));
 }
 
 }  // namespace slipstream::node

@@ -1,46 +1,89 @@
 #include "node/mirror/anchor.h"
 
+#include <algorithm>
 #include <cstddef>
+#include <iterator>
 #include <vector>
 
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 
 namespace slipstream::node {
+namespace {
+
+constexpr size_t kFormatOneWordCount = 7;
+constexpr size_t kUploadWordCount = 10;
+constexpr absl::string_view kConfirmed = "confirmed";
+constexpr absl::string_view kRemoved = "removed ";
+// In the order of UploadStage.
+constexpr absl::string_view kStageNames[] = {"copying", "filling", "pruning"};
+
+std::string InFormatOne(const Pairing& pairing) {
+  return absl::StrCat(ToString(pairing.anchor), " ", pairing.cluster_id, " ", pairing.agreed_at_ms);
+}
+
+}  // namespace
 
 std::string ToString(const Anchor& anchor) {
-  return absl::StrCat("m1 ", DirectionName(anchor.direction), " ", anchor.id, " ",
-                      anchor.generation.count, " ", anchor.generation.tag);
+  const std::string kind =
+      anchor.keeps ? "m2 keep" : absl::StrCat("m1 ", DirectionName(anchor.direction));
+  return absl::StrCat(kind, " ", anchor.id, " ", anchor.generation.count, " ",
+                      anchor.generation.tag);
 }
 
 std::string ToString(const Pairing& pairing) {
-  return absl::StrCat(ToString(pairing.anchor), " ", pairing.cluster_id, " ", pairing.agreed_at_ms);
+  if (pairing.anchor.direction == MirrorDirection::kDownload) return InFormatOne(pairing);
+  return absl::StrCat(InFormatOne(pairing), " ", pairing.copied_hlc, " ",
+                      pairing.is_confirmed ? kConfirmed : "sent", " ",
+                      kStageNames[static_cast<size_t>(pairing.stage)]);
+}
+
+std::string RemovedToString(const Anchor& anchor) {
+  return absl::StrCat(kRemoved, ToString(anchor));
 }
 
 absl::optional<Anchor> ParseAnchor(absl::string_view text) {
   const absl::optional<Pairing> pairing = ParsePairing(absl::StrCat(text, " 0 0"));
-  if (!pairing.has_value()) return absl::nullopt;
+  if (!pairing.has_value() || ToString(pairing->anchor) != text) return absl::nullopt;
   return pairing->anchor;
 }
 
 absl::optional<Pairing> ParsePairing(absl::string_view text) {
-  constexpr size_t kWordCount = 7;
   const std::vector<absl::string_view> words =
-      absl::StrSplit(text, absl::MaxSplits(' ', kWordCount));
-  if (words.size() != kWordCount) return absl::nullopt;
+      absl::StrSplit(text, absl::MaxSplits(' ', kUploadWordCount));
+  const bool is_long = words.size() == kUploadWordCount;
+  if (!is_long && words.size() != kFormatOneWordCount) return absl::nullopt;
   Pairing pairing;
   Anchor& anchor = pairing.anchor;
-  if (words[1] == DirectionName(MirrorDirection::kUpload))
+  anchor.keeps = words[1] == "keep";
+  if (anchor.keeps || words[1] == DirectionName(MirrorDirection::kUpload))
     anchor.direction = MirrorDirection::kUpload;
   size_t index = 2;
   for (uint64_t* const number : {&anchor.id, &anchor.generation.count, &anchor.generation.tag,
                                  &pairing.cluster_id, &pairing.agreed_at_ms}) {
     if (!absl::SimpleAtoi(words[index++], number)) return absl::nullopt;
   }
-  if (ToString(pairing) != text) return absl::nullopt;
+  if (is_long) {
+    if (!absl::SimpleAtoi(words[index++], &pairing.copied_hlc)) return absl::nullopt;
+    pairing.is_confirmed = words[index++] == kConfirmed;
+    const auto* const name =
+        std::find(std::begin(kStageNames), std::end(kStageNames), words[index]);
+    if (name == std::end(kStageNames)) return absl::nullopt;
+    pairing.stage = static_cast<UploadStage>(name - kStageNames);
+  }
+  if ((is_long ? ToString(pairing) : InFormatOne(pairing)) != text) return absl::nullopt;
   return pairing;
+}
+
+absl::optional<Anchor> ParseRemoved(absl::string_view text) {
+  return absl::ConsumePrefix(&text, kRemoved) ? ParseAnchor(text) : absl::nullopt;
+}
+
+bool IsAnchor(absl::string_view key, absl::string_view value) {
+  return absl::StartsWith(key, kAnchorPrefix) && ParseAnchor(value).has_value();
 }
 
 bool IsPairing(absl::string_view key, absl::string_view value) {
@@ -48,9 +91,13 @@ bool IsPairing(absl::string_view key, absl::string_view value) {
 }
 
 bool IsKeptByMirrors(absl::string_view key, absl::string_view value) {
-  return IsPairing(key, value) ||
-         (absl::StartsWith(key, kAnchorPrefix) && ParseAnchor(value).has_value()) ||
-         (absl::StartsWith(key, kEdgeRecordPrefix) && absl::StrContains(value, R"("seenAtMs")"));
+  const auto is = [key, value](absl::string_view prefix, absl::string_view mark) {
+    return absl::StartsWith(key, prefix) && absl::StrContains(value, mark);
+  };
+  const absl::string_view prefix = absl::StripPrefix(key.substr(0, key.find(',')), kAnchorPrefix);
+  return IsPairing(key, value) || IsAnchor(key, value) || key == BytesMaxKeyOf(prefix) ||
+         key == RemovedAnchorKeyOf(prefix) || is(kEdgeRecordPrefix, R"("seenAtMs")") ||
+         is(kOrderPrefix, R"("stopId")") || is(kRenewalPrefix, "-----BEGIN CERTIFICATE-----");
 }
 
 }  // namespace slipstream::node

@@ -26,8 +26,16 @@ struct Anchor {
   MirrorDirection direction = MirrorDirection::kDownload;
   uint64_t id = 0;  // Drawn when the anchor is made, so that another hub has another.
   Generation generation = {};
+  bool keeps = false;  // Of an upload: only puts travel, and without their expiry.
 
   friend bool operator==(const Anchor&, const Anchor&) = default;
+};
+
+// What an upload has to finish first.
+enum class UploadStage {
+  kCopying,  // Nothing.
+  kFilling,  // An empty disk fetches the hub's keys.
+  kPruning,  // An operator has ordered to delete at the hub what the edge lacks.
 };
 
 // What an edge remembers of the hub with which it mirrors a prefix.
@@ -35,20 +43,27 @@ struct Pairing {
   Anchor anchor;  // With the direction of the edge's mirror, and the edge's generation.
   uint64_t cluster_id = 0;
   uint64_t agreed_at_ms = 0;  // The copy had all changes up to then; 0: it has never caught up.
+  // The rest is of an upload.
+  uint64_t copied_hlc = 0;    // The hub has every write of the edge up to this HLC.
+  bool is_confirmed = false;  // The hub is known to have had this generation.
+  UploadStage stage = UploadStage::kCopying;
 
   friend bool operator==(const Pairing&, const Pairing&) = default;
 };
 
 std::string ToString(const Anchor& anchor);
 std::string ToString(const Pairing& pairing);
+std::string RemovedToString(const Anchor& anchor);
 
-// Each returns none unless `text` is exactly what ToString gives.
+// Each returns none unless `text` is exactly what those give, or gave in version 0.4.0.
 absl::optional<Anchor> ParseAnchor(absl::string_view text);
 absl::optional<Pairing> ParsePairing(absl::string_view text);
+absl::optional<Anchor> ParseRemoved(absl::string_view text);
 
-// The next two look at the value too, as an application may have keys with such names.
+// The next three look at the value too, as an application may have keys with such names.
+bool IsAnchor(absl::string_view key, absl::string_view value);
 bool IsPairing(absl::string_view key, absl::string_view value);
-// Returns whether it is an anchor, a pairing or the record of an edge.
+// Returns whether it is any of the keys that prefixes.h names, but for a replaced value.
 bool IsKeptByMirrors(absl::string_view key, absl::string_view value);
 
 }  // namespace slipstream::node

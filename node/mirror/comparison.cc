@@ -75,10 +75,10 @@ void Comparison::ListSome() {
     const Listing& listing = listings_.front();
     const auto take = [this, listing](MirrorSide::Page page) {
       if (!page.is_last) {
-        listings_.push_back({listing.side, {std::move(page.keys.back().key), listing.range.end}});
+        listings_.push_back({listing.side, {std::move(page.keys.back()), listing.range.end}});
         page.keys.pop_back();
       }
-      for (KeyAndVersion& each : page.keys) found_.push_back(std::move(each.key));
+      for (std::string& key : page.keys) found_.push_back(std::move(key));
       if (--open_count_ == 0) EndStep();
     };
     listing.side->List(listing.range, options_.page_keys_max, sides_.callbacks.OnSuccess(take));
@@ -89,15 +89,15 @@ void Comparison::SplitNext() {
   const auto take = [this](const MirrorSide::Page& page) {
     Split& split = to_split_.back();
     const auto has_all_parts = [&] { return split.part_count + 1 == options_.part_count; };
-    for (const KeyAndVersion& each : page.keys) {
-      if (each.key == split.last_key || has_all_parts()) continue;
+    for (const std::string& key : page.keys) {
+      if (key == split.last_key || has_all_parts()) continue;
       const uint64_t index = split.seen_count++;
       if (index == 0 || index % split.stride != 0) continue;
-      to_ask_.push_back({std::exchange(split.range.first, each.key), each.key});
+      to_ask_.push_back({std::exchange(split.range.first, key), key});
       ++split.part_count;
     }
     if (!page.is_last && !has_all_parts()) {
-      split.last_key = page.keys.back().key;
+      split.last_key = page.keys.back();
       return SplitNext();
     }
     to_ask_.push_back(std::move(split.range));

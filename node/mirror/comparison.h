@@ -13,13 +13,13 @@
 #include <vector>
 
 #include "node/mirror/callbacks.h"
-#include "node/mirror/side.h"
+#include "node/mirror/edge_side.h"
 
 namespace slipstream::node {
 
 // The two sides, and the way of their replies. All must outlive whoever holds this.
 struct MirrorSides {
-  MirrorSide& edge;
+  EdgeSide& edge;
   MirrorSide& hub;
   Callbacks& callbacks;
 };

@@ -5,24 +5,29 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/error_reason.h"
-#include "storage/entry.h"
-#include "storage/quoted_key.h"
+#include "storage/frame_size.h"
 
 namespace slipstream::node {
 namespace {
 
 constexpr size_t kFirstBatchKeys = 16;
-constexpr size_t kSkippedKeysMax = 1000;
+// Nobody is at an edge to delete the copies of what an upload has pruned.
+constexpr absl::Duration kPrunedLife = absl::Hours(24 * 30);
+
+int64_t LogBytesOf(const std::string& key, const MaybeContent& content) {
+  if (!content.has_value()) return 0;
+  return static_cast<int64_t>(storage::kRecordHeaderBytes + key.size() + content->value.size());
+}
 
 }  // namespace
 
 void ReadHubClock(MirrorState* state, const MirrorSides& sides,
-                  std::function<void(absl::Time)> then) {
+                  std::function<void(const RangeDigests&)> then) {
   const auto take = [state, sides, asked_at = state->host.Now(),
                      then = std::move(then)](const RangeDigests& hub) {
     const absl::Duration skew = std::max(asked_at - hub.clock, hub.clock - state->host.Now());
     if (!state->options.mirrored.uploads() || skew <= state->options.clock_skew_max)
-      return then(hub.clock);
+      return then(hub);
     sides.callbacks.End(base::WithReason(
         absl::UnavailableError(absl::StrCat("the clocks of this node and the hub are ",
                                             absl::ToInt64Seconds(skew),
@@ -38,30 +43,28 @@ Copier::Copier(Way way, MirrorState* state, const MirrorSides& sides, Fence* fen
       sides_(sides),
       fence_(*fence),
       dirty_(*dirty),
-      keys_max_(std::clamp<size_t>(kFirstBatchKeys / state->slowness, 1,
-                                   state->options.batch_keys_max)) {}
+      keys_max_(std::min(kFirstBatchKeys, state->options.batch_keys_max)) {}
+
+Copier::~Copier() {
+  if (work_.has_value() && work_->is_sent) state_.needs_proof = true;
+  dirty_.EndBatch(0);
+  // The next run has to find them, and one that keeps the history makes no comparison.
+  if (!skipped_.problem().ok()) dirty_.MarkIncomplete();
+}
 
 void Copier::CopyBatch(Executor::Task then) {
   dirty_.BeginBatch(keys_max_);
   work_ = Work{.then = std::move(then), .count = dirty_.batch().size()};
-  std::vector<std::string> keys = Keys();
-  keys.insert(keys.begin(), fence_.anchor_key());
+  std::vector<std::string> keys = fence_.HubKeys();
+  for (std::string& key : Keys()) keys.push_back(std::move(key));
   const auto take = sides_.callbacks.OnOutcome(std::bind_front(&Copier::TakeFromHub, this));
   sides_.hub.Read(std::move(keys), gossip::Level::kQuorum, take);
 }
 
-absl::Status Copier::problem() const {
-  if (skipped_.empty())
-    return has_skipped_more_ ? absl::UnknownError("it has skipped many keys") : absl::OkStatus();
-  const auto& [key, why] = *skipped_.begin();
-  return {why.code(),
-          absl::StrCat("it skips ", storage::QuotedKey(key),
-                       skipped_.size() > 1 ? " and other keys: " : ": ", why.message())};
-}
-
 void Copier::RetrySkipped() {
-  for (const auto& [key, why] : skipped_) dirty_.Add(key, state_.host.Now());
-  if (std::exchange(has_skipped_more_, false)) dirty_.MarkIncomplete();
+  if (!work_.has_value()) hub_bytes_.reset();
+  has_found_room_ = false;
+  skipped_.Retry(SkippedKeys::Room::kUnknown, state_.host.Now(), dirty_);
 }
 
 std::vector<std::string> Copier::Keys() const {
@@ -76,13 +79,14 @@ void Copier::TakeFromHub(absl::StatusOr<Contents> read) {
     return sides_.callbacks.After(state_.options.pause_max * state_.rng.Fraction(),
                                   [this] { EndBatch(0); });
   }
-  if (!read.ok()) {
-    if (OutlastsReadError(read.status(), sides_.hub)) ReadEdge(Contents(1));
-    return;
+  if (absl::IsDataLoss(read.status())) {
+    if (work_->count > 1) return EndBatch(0);
+    work_->keys = {{.is_damaged_at_hub = true}};
+    return ReadEdge({});
   }
-  const absl::Status anchored = fence_.CheckAnchor(read->front());
+  if (!read.ok()) return sides_.callbacks.End(read.status());
+  const absl::Status anchored = fence_.TakeHubKeys(*read);
   if (!anchored.ok()) return sides_.callbacks.End(anchored);
-  read->erase(read->begin());
   read->empty() ? ReadLargeValue() : ReadEdge(*std::move(read));
 }
 
@@ -97,116 +101,216 @@ void Copier::ReadLargeValue() {
 }
 
 void Copier::ReadEdge(Contents at_hub) {
-  work_->count = at_hub.size();
-  work_->at_hub = std::move(at_hub);
+  for (MaybeContent& each : at_hub) work_->keys.push_back({.at_hub = std::move(each)});
+  work_->count = work_->keys.size();
   const auto take = sides_.callbacks.OnOutcome(std::bind_front(&Copier::TakeFromEdge, this));
-  sides_.edge.Read(Keys(), gossip::Level::kQuorum, take);
+  sides_.edge.ReadRecords(Keys(), take);
 }
 
-void Copier::TakeFromEdge(absl::StatusOr<Contents> read) {
-  if (!read.ok() && !OutlastsReadError(read.status(), sides_.edge)) return;
-  work_->at_edge = std::move(read).value_or(Contents(1));
-  work_->count = work_->at_edge.size();
-  if (way_ == Way::kDown) return Plan(state_.host.Now());
-  ReadHubClock(&state_, sides_, std::bind_front(&Copier::Plan, this));
+void Copier::TakeFromEdge(absl::StatusOr<std::vector<KeyRecord>> read) {
+  if (absl::IsDataLoss(read.status()) && work_->count > 1) return EndBatch(0);
+  if (!read.ok()) return sides_.callbacks.End(read.status());
+  work_->count = read->size();
+  for (size_t index = 0; index < work_->count; ++index)
+    work_->keys[index].at_edge = std::move((*read)[index]);
+  if (!state_.options.mirrored.uploads()) return Plan(state_.host.Now());
+  MeasureHubThen([this] {
+    ReadHubClock(&state_, sides_, [this](const RangeDigests& hub) { Plan(hub.clock); });
+  });
 }
 
-bool Copier::OutlastsReadError(const absl::Status& error, const MirrorSide& side) {
-  if (absl::IsDataLoss(error) && work_->count == 1 && &side == &copy()) {
-    work_->is_copy_damaged = true;
-    return true;
-  }
-  absl::IsDataLoss(error) ? Isolate(error) : sides_.callbacks.End(error);
-  return false;
-}
-
-void Copier::Plan(absl::Time copy_now) {
-  const size_t bytes_max = state_.options.batch_bytes_max;
-  const auto bytes_of = [](const MaybeContent& each) {
-    return each.has_value() ? each->value.size() : 0;
+void Copier::MeasureHubThen(Executor::Task then) {
+  if (way_ != Way::kUp || !fence_.bytes_max().has_value()) hub_bytes_.reset();
+  if (way_ != Way::kUp || !fence_.bytes_max().has_value() || hub_bytes_.has_value()) return then();
+  const auto take = [this, then = std::move(then)](const RangeDigests& hub) {
+    hub_bytes_ = static_cast<int64_t>(hub.digests[0].bytes);
+    then();
   };
+  sides_.hub.Digest({state_.options.mirrored.range()}, gossip::Level::kOne,
+                    sides_.callbacks.OnSuccess(take));
+}
+
+void Copier::Plan(absl::Time now) {
+  // The floor is read after the keys, as it may have risen meanwhile.
+  const bool prunes =
+      state_.stage == UploadStage::kPruning || sides_.edge.facts().floor > state_.copied;
+  const PlanTerms terms{
+      .way = way_,
+      .now = now,
+      .clock_skew_max = state_.options.clock_skew_max,
+      .keeps = state_.report.keeps,
+      .prunes = prunes,
+      .copied = state_.copied,
+      .side = state_.resume.has_value() ? state_.resume->side : ResumeSide::kNone};
   for (size_t index = 0; index < work_->count; ++index) {
-    work_->bytes += dirty_.batch()[index].key.size() +
-                    std::max(bytes_of(work_->at_hub[index]), bytes_of(work_->at_edge[index]));
-    if (index > 0 && work_->bytes > bytes_max) {
+    const KeySides& key = work_->keys[index];
+    const DirtySet::Entry& entry = dirty_.batch()[index];
+    work_->bytes +=
+        entry.key.size() + std::max(key.at_edge.content.value.size(),
+                                    key.at_hub.has_value() ? key.at_hub->value.size() : 0);
+    // A download uses all that it has read, as that has crossed the link already.
+    if (index > 0 && way_ != Way::kDown && work_->bytes > state_.options.batch_bytes_max) {
       work_->count = index;
-    } else {
-      PlanKey(index, copy_now);
+      break;
     }
+    if (!entry.copy_write.has_value() && HasExpiredUnsent(key.at_edge, terms))
+      ++work_->tally.expired;
+    Prepare(PlanKey(key, terms), index, now);
   }
-  if (work_->planned.writes.empty()) return EndBatch(work_->count);
-  // Only now: a copy of the disk that has this generation then has all that the batch holds.
-  way_ == Way::kUp ? fence_.Advance([this] { Write(); }) : Write();
+  WriteEdge();
 }
 
-void Copier::PlanKey(size_t index, absl::Time copy_now) {
+void Copier::Prepare(Deed deed, size_t index, absl::Time now) {
   const DirtySet::Entry& entry = dirty_.batch()[index];
-  MaybeContent& wanted = (way_ == Way::kUp ? work_->at_edge : work_->at_hub)[index];
-  const MaybeContent& held = (way_ == Way::kUp ? work_->at_hub : work_->at_edge)[index];
-  skipped_.erase(entry.key);
-  if (wanted.has_value() && storage::IsExpired(wanted->expires_at_ms, copy_now)) {
-    if (way_ == Way::kDown &&
-        storage::IsExpired(wanted->expires_at_ms, copy_now - state_.options.clock_skew_max)) {
-      Skip(entry.key, absl::UnavailableError(
-                          "it has long expired by this node's clock, but not by the hub's"));
-    }
-    wanted.reset();
+  KeySides& key = work_->keys[index];
+  MirrorSide::Batch& at_edge = work_->at_edge;
+  Tally& tally = work_->tally;
+  if (deed != Deed::kPutAtHub) skipped_.Remove(entry.key);
+  switch (deed) {
+    case Deed::kNothing:
+      return;
+    case Deed::kCount:
+      ++tally.counted;
+      return;
+    case Deed::kSkipDamaged:
+      return Skip(index, absl::DataLossError("it is damaged at the hub"),
+                  SkippedKeys::Until::kLater);
+    case Deed::kSkipExpired:
+      return skipped_.Add(entry.key,
+                          {absl::UnavailableError(
+                              "it has long expired by this node's clock, but not by the hub's")});
+    case Deed::kPutAtHub:
+      if (state_.report.keeps) key.at_edge.content.expires_at_ms = 0;
+      return PrepareAtHub(index, std::move(key.at_edge.content));
+    case Deed::kPruneAtHub:
+      ++tally.pruned;
+      PrepareCopy(index,
+                  {key.at_hub->value, static_cast<uint64_t>(absl::ToUnixMillis(now + kPrunedLife))},
+                  now);
+      return PrepareAtHub(index, absl::nullopt);
+    case Deed::kDeleteAtHub:
+      return PrepareAtHub(index, absl::nullopt);
+    case Deed::kDeleteAtEdge:
+      if (state_.report.phase == MirrorPhase::kCatchingUp) ++tally.pruned;
+      key.at_hub.reset();
+      [[fallthrough]];
+    case Deed::kPutAtEdge:
+      if (entry.copy_write.has_value()) ++tally.undone;
+      break;
+    case Deed::kFetch:
+      ++tally.fetched;
+      at_edge.lacking_keys.push_back(entry.key);
+      break;
+    case Deed::kReplace:
+      ++tally.fetched;
+      at_edge.conditions.push_back({entry.key, LiveContent(key.at_edge, state_.host.Now())});
+      if (key.at_edge.state == KeyRecord::State::kStored)
+        PrepareCopy(index, key.at_edge.content, now);
+      if (state_.report.keeps) key.at_hub->expires_at_ms = key.at_edge.content.expires_at_ms;
+      break;
   }
-  if (wanted == held && !work_->is_copy_damaged) return;
-  MirrorSide::Batch& planned = work_->planned;
-  if (way_ == Way::kBack) {
-    if (!wanted.has_value()) return;
-    // Clients may write these keys meanwhile.
-    if (!work_->is_copy_damaged) planned.conditions.push_back({entry.key, held});
-    if (held.has_value())
-      planned.writes.push_back(
-          {absl::StrCat(kReplacedPrefix, entry.key, "@", absl::ToUnixMillis(copy_now)), held});
-  }
-  if (!wanted.has_value()) ++work_->delete_count;
-  if (entry.copy_write.has_value()) ++work_->undone_count;
-  planned.writes.push_back({entry.key, std::move(wanted)});
+  at_edge.writes.push_back({entry.key, std::move(key.at_hub)});
 }
 
-void Copier::Write() {
-  if (way_ == Way::kUp) fence_.Guard(work_->planned);
+void Copier::PrepareAtHub(size_t index, MaybeContent wanted) {
+  const DirtySet::Entry& entry = dirty_.batch()[index];
+  const int64_t growth =
+      LogBytesOf(entry.key, wanted) - LogBytesOf(entry.key, work_->keys[index].at_hub);
+  if (growth > 0 && hub_bytes_.has_value() &&
+      static_cast<uint64_t>(std::max<int64_t>(0, *hub_bytes_ + work_->hub_growth) + growth) >
+          *fence_.bytes_max()) {
+    return Skip(index,
+                absl::ResourceExhaustedError(
+                    absl::StrCat("the hub takes no more than ", *fence_.bytes_max(),
+                                 " bytes of it; slipctl mirror add --bytes-max raises that")),
+                SkippedKeys::Until::kRoom);
+  }
+  work_->has_room = work_->has_room || (growth > 0 && skipped_.waits_for_room(entry.key));
+  skipped_.Remove(entry.key);
+  work_->hub_growth += growth;
+  if (entry.copy_write.has_value()) ++work_->tally.undone;
+  work_->at_hub.writes.push_back({entry.key, std::move(wanted)});
+}
+
+void Copier::PrepareCopy(size_t index, KeyContent content, absl::Time now) {
+  work_->at_edge.writes.push_back(
+      {absl::StrCat(kReplacedPrefix, dirty_.batch()[index].key, "@", absl::ToUnixMillis(now)),
+       std::move(content)});
+}
+
+void Copier::WriteEdge() {
+  if (work_->at_edge.writes.empty()) return WriteHub();
   const auto take = [this](const absl::StatusOr<MirrorSide::Written>& written) {
-    if (written.ok()) return NoteWritten(*written);
     const absl::Status& error = written.status();
-    if (way_ == Way::kBack && absl::IsAborted(error)) return EndBatch(0);
-    absl::IsInvalidArgument(error) ? Isolate(error) : sides_.callbacks.End(error);
+    if (absl::IsAborted(error)) return EndBatch(0);  // A client has written one of the keys.
+    // An edge that has no room for what it fetches goes on uploading.
+    const bool is_of_key = absl::IsInvalidArgument(error) || absl::IsDataLoss(error) ||
+                           (way_ == Way::kUp && base::ReasonOf(error) == base::kReasonDiskFull);
+    if (!error.ok()) return is_of_key ? Isolate(error) : sides_.callbacks.End(error);
+    if (way_ == Way::kDown) {
+      dirty_.NoteOwnWrites(written->versions);
+      state_.report.copied_count += written->versions.size();
+    }
+    WriteHub();
   };
-  copy().Write(std::move(work_->planned), sides_.callbacks.OnOutcome(take));
+  sides_.edge.Write(std::move(work_->at_edge), sides_.callbacks.OnOutcome(take));
 }
 
-void Copier::NoteWritten(const MirrorSide::Written& written) {
-  dirty_.NoteOwnWrites(written.versions);
-  MirrorReport& report = state_.report;
-  report.copied_count += written.versions.size();
-  report.undone_count += work_->undone_count;
-  if (report.phase == MirrorPhase::kCatchingUp) report.pruned_count += work_->delete_count;
-  EndBatch(work_->count);
+void Copier::WriteHub() {
+  if (work_->at_hub.writes.empty()) return Conclude();
+  const auto take = [this](const absl::StatusOr<MirrorSide::Written>& written) {
+    if (absl::IsInvalidArgument(written.status())) return Isolate(written.status());
+    if (!written.ok()) return sides_.callbacks.End(written.status());
+    fence_.NoteWritten(*written);
+    dirty_.NoteOwnWrites(written->versions);
+    state_.report.copied_count += written->versions.size();
+    if (hub_bytes_.has_value()) *hub_bytes_ += work_->hub_growth;
+    Conclude();
+  };
+  // Only now: a copy of the disk that has this generation then has all that the batch holds.
+  fence_.Advance([this, take] {
+    fence_.Guard(work_->at_hub);
+    work_->is_sent = true;
+    sides_.hub.Write(std::move(work_->at_hub), sides_.callbacks.OnOutcome(take));
+  });
 }
 
 void Copier::Isolate(const absl::Status& error) {
   if (work_->count > 1) return EndBatch(0);
-  Skip(dirty_.batch()[0].key, error);
+  using Until = SkippedKeys::Until;
+  Skip(0, error, absl::IsInvalidArgument(error) ? Until::kChanged : Until::kLater);
   EndBatch(1);
 }
 
-void Copier::Skip(const std::string& key, const absl::Status& why) {
-  if (skipped_.size() < kSkippedKeysMax) {
-    skipped_[key] = why;
-  } else {
-    has_skipped_more_ = true;
-  }
+void Copier::Skip(size_t index, const absl::Status& why, SkippedKeys::Until until) {
+  const KeyRecord::State state = work_->keys[index].at_edge.state;
+  const bool has_answer = state == KeyRecord::State::kStored ||
+                          (state == KeyRecord::State::kDeleted && way_ != Way::kDown);
+  skipped_.Add(dirty_.batch()[index].key, {why, until, /*is_gap=*/!has_answer});
+}
+
+void Copier::Conclude() {
+  const Tally& tally = work_->tally;
+  MirrorReport& report = state_.report;
+  counted_ += tally.counted;
+  report.undone_count += tally.undone;
+  report.expired_count += tally.expired;
+  report.fetched_count += tally.fetched;
+  report.pruned_count += tally.pruned;
+  if (work_->has_room && !std::exchange(has_found_room_, true))
+    skipped_.Retry(SkippedKeys::Room::kFound, state_.host.Now(), dirty_);
+  EndBatch(work_->count);
 }
 
 void Copier::EndBatch(size_t done_count) {
+  const size_t bytes_max = state_.options.batch_bytes_max;
   if (done_count == 0) {
     keys_max_ = std::max<size_t>(1, work_->count / 2);
+  } else if (way_ == Way::kDown && work_->bytes > bytes_max) {
+    keys_max_ = std::max<size_t>(1, done_count * bytes_max / work_->bytes);
   } else if (done_count < dirty_.batch().size()) {
     keys_max_ = done_count;
-  } else if (done_count == keys_max_ && work_->bytes <= state_.options.batch_bytes_max / 2) {
+  } else if (done_count == keys_max_ && work_->bytes <= bytes_max / 2) {
     keys_max_ = std::min(2 * keys_max_, state_.options.batch_keys_max);
   }
   dirty_.EndBatch(done_count);

@@ -1,4 +1,5 @@
-// Copier: makes a batch of dirty keys equal. It reads them on both sides, and writes what differs.
+// Copier: makes a batch of dirty keys equal. It reads them on both sides, and writes what
+// key_plan.h says.
 //
 // Batches start small and grow, so that a slow link gets on too. One that meets a damaged or too
 // large value is halved until that key stands alone, and can be skipped.
@@ -6,8 +7,8 @@
 #define SLIPSTREAM_NODE_MIRROR_COPIER_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
-#include <map>
 #include <string>
 #include <vector>
 
@@ -17,57 +18,77 @@
 #include "absl/types/optional.h"
 #include "node/mirror/dirty_set.h"
 #include "node/mirror/fence.h"
+#include "node/mirror/key_plan.h"
 #include "node/mirror/mirror_state.h"
+#include "node/mirror/skipped_keys.h"
 
 namespace slipstream::node {
 
-// Hands `then` the hub's time. Of an upload it fails with UNAVAILABLE (CLOCK_WRONG) if the clocks
-// are too far apart: what seems to have expired at the edge would be deleted at the hub.
+// Hands `then` the hub's time and cluster. Of an upload it fails with UNAVAILABLE (CLOCK_WRONG) if
+// the clocks are too far apart: the edge's times of expiry would mean something else at the hub.
 void ReadHubClock(MirrorState* state, const MirrorSides& sides,
-                  std::function<void(absl::Time)> then);
+                  std::function<void(const RangeDigests&)> then);
 
-// Not thread-safe; owned by the run.
+// Not thread-safe; owned by the follower or an errand.
 class Copier {
  public:
-  enum class Way {
-    kDown,
-    kUp,
-    // Down, for the resume of an upload. It deletes nothing, and keeps what it replaces.
-    kBack,
-  };
-
   // All must outlive the copier.
   Copier(Way way, MirrorState* state, const MirrorSides& sides, Fence* fence, DirtySet* dirty);
   // A batch under way becomes dirty again.
-  ~Copier() { dirty_.EndBatch(0); }
+  ~Copier();
 
   bool has_full_batch() const { return dirty_.size() >= keys_max_; }
   // There must be a dirty key, and no other batch under way.
   void CopyBatch(Executor::Task then);
 
-  // Names a key that was skipped; OK if there is none.
-  absl::Status problem() const;
+  const SkippedKeys& skipped() const { return skipped_; }
   void RetrySkipped();
+  // How often Deed::kCount was planned.
+  uint64_t counted() const { return counted_; }
 
  private:
   using Contents = std::vector<MaybeContent>;
+
+  // What a batch adds to the report once it is done.
+  struct Tally {
+    size_t counted = 0;
+    size_t undone = 0;
+    size_t expired = 0;
+    size_t fetched = 0;
+    size_t pruned = 0;
+  };
+
+  // The batch under way.
+  struct Work {
+    Executor::Task then;
+    size_t count = 0;  // How many of its keys are still part of it.
+    std::vector<KeySides> keys = {};
+    MirrorSide::Batch at_edge = {};
+    MirrorSide::Batch at_hub = {};
+    bool is_sent = false;    // The hub may have `at_hub`.
+    bool has_room = false;   // A key that waited for room is among its puts.
+    size_t bytes = 0;        // Of its keys and values.
+    int64_t hub_growth = 0;  // In bytes, about.
+    Tally tally = {};
+  };
 
   std::vector<std::string> Keys() const;
   void TakeFromHub(absl::StatusOr<Contents> read);
   void ReadLargeValue();
   void ReadEdge(Contents at_hub);
-  void TakeFromEdge(absl::StatusOr<Contents> read);
-  // Returns whether the batch goes on after `error` of `side`, with its one key as damaged there.
-  bool OutlastsReadError(const absl::Status& error, const MirrorSide& side);
-  void Plan(absl::Time copy_now);
-  void PlanKey(size_t index, absl::Time copy_now);
-  void Write();
-  void NoteWritten(const MirrorSide::Written& written);
+  void TakeFromEdge(absl::StatusOr<std::vector<KeyRecord>> read);
+  void MeasureHubThen(Executor::Task then);
+  void Plan(absl::Time now);
+  void Prepare(Deed deed, size_t index, absl::Time now);
+  void PrepareAtHub(size_t index, MaybeContent wanted);
+  void PrepareCopy(size_t index, KeyContent content, absl::Time now);
+  void WriteEdge();
+  void WriteHub();
   // `error` is of some key of the batch.
   void Isolate(const absl::Status& error);
-  void Skip(const std::string& key, const absl::Status& why);
+  void Skip(size_t index, const absl::Status& why, SkippedKeys::Until until);
+  void Conclude();
   void EndBatch(size_t done_count);
-  MirrorSide& copy() const { return way_ == Way::kUp ? sides_.hub : sides_.edge; }
 
   const Way way_;
   MirrorState& state_;
@@ -75,21 +96,10 @@ class Copier {
   Fence& fence_;
   DirtySet& dirty_;
   size_t keys_max_;
-  std::map<std::string, absl::Status> skipped_;
-  bool has_skipped_more_ = false;
-
-  // The batch under way.
-  struct Work {
-    Executor::Task then;
-    size_t count = 0;  // How many of its keys are still part of it.
-    Contents at_hub = {};
-    Contents at_edge = {};
-    bool is_copy_damaged = false;
-    MirrorSide::Batch planned = {};
-    size_t bytes = 0;
-    size_t delete_count = 0;
-    size_t undone_count = 0;
-  };
+  SkippedKeys skipped_;
+  uint64_t counted_ = 0;
+  absl::optional<int64_t> hub_bytes_;  // Of an upload with a bound: what it takes there, about.
+  bool has_found_room_ = false;        // Since the last call of RetrySkipped.
   absl::optional<Work> work_;
 };
 

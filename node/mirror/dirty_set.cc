@@ -62,10 +62,24 @@ const DirtySet::Entry* DirtySet::oldest() const {
   return queue_.empty() ? nullptr : &queue_.front();
 }
 
-void DirtySet::NoteComparisonBegins() {
+void DirtySet::NoteSearchBegins() {
   is_incomplete_ = false;
+  unsearched_.reset();
   // A missed change may have made such a key equal, just before the batch writes an older state.
   for (const Entry& entry : batch_) AddFound(entry.key, entry.since);
+}
+
+void DirtySet::NoteMoment(base::Hlc moment) {
+  if (moment != 0) latest_ = {moment, added_count_};
+}
+
+base::Hlc DirtySet::ReachedMoment() {
+  const uint64_t done_count = oldest() == nullptr ? added_count_ : oldest()->number;
+  while (awaited_.added_count <= done_count) {
+    reached_ = std::exchange(awaited_, latest_);
+    if (reached_.hlc == latest_.hlc) break;
+  }
+  return reached_.hlc;
 }
 
 bool DirtySet::HasPlaceFor(absl::string_view key) {

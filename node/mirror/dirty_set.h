@@ -57,13 +57,25 @@ class DirtySet {
   // Whether a comparison may add more, and still leave room for the watches.
   bool has_room() const { return bytes_ <= bytes_max_ / 2; }
 
-  // Whether changes were missed, so that it takes a comparison to find them.
+  // Whether changes were missed, so that it takes a search to find them.
   bool is_incomplete() const { return is_incomplete_; }
   void MarkIncomplete() { is_incomplete_ = true; }
-  void NoteComparisonBegins();
+  void NoteSearchBegins();
+  // Of a search by versions, which the next run can go on with: what it has yet to look at.
+  absl::optional<storage::ListRange>& unsearched() { return unsearched_; }
+
+  // The owner's watch has told all changes up to `moment`.
+  void NoteMoment(base::Hlc moment);
+  // Returns the last of those whose changes have all left the set, or 0. It says nothing of changes
+  // that a search has yet to find.
+  base::Hlc ReachedMoment();
 
  private:
   using Queue = std::list<Entry>;
+  struct Moment {
+    base::Hlc hlc = 0;
+    uint64_t added_count = 0;
+  };
 
   // If not, the set becomes incomplete.
   bool HasPlaceFor(absl::string_view key);
@@ -81,6 +93,10 @@ class DirtySet {
   size_t bytes_ = 0;
   uint64_t added_count_ = 0;
   bool is_incomplete_ = false;
+  absl::optional<storage::ListRange> unsearched_;
+  Moment reached_;
+  Moment awaited_;  // It stays until it is reached, as a set that is never empty would reach none.
+  Moment latest_;
 };
 
 }  // namespace slipstream::node

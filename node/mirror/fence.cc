@@ -1,7 +1,9 @@
 #include "node/mirror/fence.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "absl/strings/numbers.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
 
@@ -9,19 +11,21 @@ namespace slipstream::node {
 
 Fence::Fence(MirrorState* state, const MirrorSides& sides)
     : state_(*state),
+      mirrored_(state->options.mirrored),
       sides_(sides),
-      anchor_key_(AnchorKeyOf(state->options.mirrored.prefix)),
-      pairing_key_(PairingKeyOf(state->options.mirrored.prefix)) {}
+      anchor_key_(AnchorKeyOf(mirrored_.prefix)),
+      pairing_key_(PairingKeyOf(mirrored_.prefix)) {}
 
-void Fence::Load(Executor::Task then) {
+void Fence::Load(uint64_t cluster_id, Executor::Task then) {
+  cluster_id_ = cluster_id;
   const auto take = [this, then = std::move(then)](const std::vector<MaybeContent>& read) {
     const absl::StatusOr<Anchor> anchor = AnchorOf(read[0]);
     if (!anchor.ok()) return sides_.callbacks.End(anchor.status());
     anchor_ = *anchor;
     LoadPairing(then);
   };
-  const bool uploads = state_.options.mirrored.uploads();
-  sides_.hub.Read({anchor_key_}, uploads ? gossip::Level::kSerial : gossip::Level::kQuorum,
+  sides_.hub.Read({anchor_key_},
+                  mirrored_.uploads() ? gossip::Level::kSerial : gossip::Level::kQuorum,
                   sides_.callbacks.OnSuccess(take));
 }
 
@@ -37,44 +41,80 @@ void Fence::LoadPairing(Executor::Task then) {
   sides_.edge.Read({pairing_key_}, gossip::Level::kQuorum, sides_.callbacks.OnOutcome(take));
 }
 
-void Fence::StorePairing(const Pairing& pairing, Executor::Task then) {
+void Fence::Pair(Executor::Task then) {
+  Pairing pairing = PairingWith(anchor_.generation);
+  pairing.is_confirmed = mirrored_.uploads();
+  Store(pairing, std::move(then));
+}
+
+void Fence::PairWith(const Generation& generation, Executor::Task then) {
+  Store(PairingWith(generation), std::move(then));
+}
+
+Pairing Fence::PairingWith(const Generation& generation) const {
+  return {.anchor = {mirrored_.direction, anchor_.id, generation, state_.report.keeps},
+          .cluster_id = cluster_id_,
+          .agreed_at_ms = state_.report.agreed_at_ms(),
+          .copied_hlc = state_.copied,
+          .stage = state_.stage};
+}
+
+void Fence::Store(const Pairing& pairing, Executor::Task then) {
   if (pairing_ == pairing) return then();
+  // An edge whose disk is full has to upload before anything there may go.
   MirrorSide::Batch batch{.conditions = stored_,
-                          .writes = {{pairing_key_, KeyContent{ToString(pairing)}}}};
-  pairing_ = pairing;
+                          .writes = {{pairing_key_, KeyContent{ToString(pairing)}}},
+                          .is_urgent = true};
   stored_ = batch.writes;
-  const auto take = [then = std::move(then)](const MirrorSide::Written&) { then(); };
+  const auto take = [this, pairing, then = std::move(then)](const MirrorSide::Written&) {
+    pairing_ = pairing;
+    then();
+  };
   sides_.edge.Write(std::move(batch), sides_.callbacks.OnSuccess(take));
 }
 
 void Fence::SwapAnchor(const Generation& generation, Executor::Task then) {
-  if (anchor_.generation == generation) return then();
-  MirrorSide::Batch batch{.level = gossip::Level::kSerial};
+  Anchor next = anchor_;
+  next.generation = generation;
+  next.keeps = state_.report.keeps;  // A restored hub may have forgotten that.
+  if (anchor_ == next) return then();
+  MirrorSide::Batch batch{.writes = {{anchor_key_, KeyContent{ToString(next)}}},
+                          .level = gossip::Level::kSerial};
   Guard(batch);
-  anchor_.generation = generation;
-  batch.writes = {{anchor_key_, KeyContent{ToString(anchor_)}}};
+  anchor_ = next;
   const auto take = [this, then = std::move(then)](const MirrorSide::Written& written) {
-    token_ = written.token;
+    NoteWritten(written);
     then();
   };
   sides_.hub.Write(std::move(batch), sides_.callbacks.OnSuccess(take));
 }
 
 void Fence::Advance(Executor::Task then) {
-  Pairing next = *pairing_;
-  next.anchor.generation = NextGeneration();
-  next.agreed_at_ms = state_.report.agreed_at_ms();
-  StorePairing(next, [this, next, then] { SwapAnchor(next.anchor.generation, then); });
+  const Generation next = NextGeneration();
+  PairWith(next, [this, next, then] { SwapAnchor(next, then); });
 }
 
 Generation Fence::NextGeneration() const {
   return {.count = anchor_.generation.count + 1, .tag = state_.rng.Next()};
 }
 
-absl::Status Fence::CheckAnchor(const MaybeContent& read) const {
-  SLIP_ASSIGN_OR_RETURN(const Anchor anchor, AnchorOf(read));
-  return anchor.id == anchor_.id ? absl::OkStatus()
-                                 : absl::AbortedError("the hub has a new anchor");
+std::vector<std::string> Fence::HubKeys() const {
+  if (!mirrored_.uploads()) return {anchor_key_};
+  return {anchor_key_, BytesMaxKeyOf(mirrored_.prefix)};
+}
+
+absl::Status Fence::TakeHubKeys(std::vector<MaybeContent>& read) {
+  SLIP_ASSIGN_OR_RETURN(const Anchor anchor, AnchorOf(read[0]));
+  if (anchor.id != anchor_.id) return absl::AbortedError("the hub has a new anchor");
+  if (mirrored_.uploads() && anchor != anchor_)
+    return absl::AbortedError("somebody else has changed the anchor");
+  const size_t count = std::min<size_t>(mirrored_.uploads() ? 2 : 1, read.size());
+  if (uint64_t bytes = 0; count == 2) {
+    const bool is_bound = read[1].has_value() && absl::SimpleAtoi(read[1]->value, &bytes);
+    bytes_max_ = is_bound ? absl::make_optional(bytes) : absl::nullopt;
+  }
+  read.erase(read.begin(), read.begin() + count);
+  return absl::OkStatus();
 }
 
 void Fence::Guard(MirrorSide::Batch& batch) const {
@@ -83,10 +123,10 @@ void Fence::Guard(MirrorSide::Batch& batch) const {
 }
 
 absl::StatusOr<Anchor> Fence::AnchorOf(const MaybeContent& read) const {
-  const MirroredPrefix& own = state_.options.mirrored;
   const absl::optional<Anchor> anchor = read.has_value() ? ParseAnchor(read->value) : absl::nullopt;
   // What one edge uploads, others may download.
-  if (anchor.has_value() && (!own.uploads() || anchor->direction == own.direction)) return *anchor;
+  if (anchor.has_value() && (!mirrored_.uploads() || anchor->direction == mirrored_.direction))
+    return *anchor;
   return base::WithReason(
       absl::NotFoundError("the hub has no anchor for it; if that is the right hub, allow the "
                           "prefix there with slipctl mirror add"),

@@ -3,6 +3,7 @@
 #ifndef SLIPSTREAM_NODE_MIRROR_FENCE_H_
 #define SLIPSTREAM_NODE_MIRROR_FENCE_H_
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -21,33 +22,45 @@ class Fence {
   Fence(MirrorState* state, const MirrorSides& sides);
 
   // Fails with NOT_FOUND (NO_MIRROR) unless the hub has an anchor that allows the mirror.
-  void Load(Executor::Task then);
+  void Load(uint64_t cluster_id, Executor::Task then);
 
-  void StorePairing(const Pairing& pairing, Executor::Task then);
+  // Both store the mirror's state in its pairing: with the anchor's generation, or with another.
+  void Pair(Executor::Task then);
+  void PairWith(const Generation& generation, Executor::Task then);
   void SwapAnchor(const Generation& generation, Executor::Task then);
   // Both, with the next generation: the edge's disk must never have a lower one than the hub.
   void Advance(Executor::Task then);
   Generation NextGeneration() const;
 
-  // Returns an error unless `read` is still the anchor that was loaded.
-  absl::Status CheckAnchor(const MaybeContent& read) const;
+  // What each read of the hub begins with: the anchor, and the bound of an upload.
+  std::vector<std::string> HubKeys() const;
+  // Takes those from the front of `read`. Returns an error unless the anchor is still the same.
+  absl::Status TakeHubKeys(std::vector<MaybeContent>& read);
   // Makes the hub refuse `batch` once the anchor has changed again.
   void Guard(MirrorSide::Batch& batch) const;
+  // Has the next writes follow this one, whichever node they come to.
+  void NoteWritten(const MirrorSide::Written& written) { token_ = written.token; }
 
-  const std::string& anchor_key() const { return anchor_key_; }
   const Anchor& anchor() const { return anchor_; }
-  const absl::optional<Pairing>& pairing() const { return pairing_; }
+  uint64_t cluster_id() const { return cluster_id_; }
+  absl::optional<uint64_t> bytes_max() const { return bytes_max_; }
+  const absl::optional<Pairing>& pairing() const { return pairing_; }  // It is durable.
 
  private:
   absl::StatusOr<Anchor> AnchorOf(const MaybeContent& read) const;
   void LoadPairing(Executor::Task then);
+  Pairing PairingWith(const Generation& generation) const;
+  void Store(const Pairing& pairing, Executor::Task then);
 
   MirrorState& state_;
+  const MirroredPrefix& mirrored_;
   const MirrorSides sides_;
   const std::string anchor_key_;
   const std::string pairing_key_;
   Anchor anchor_;
-  std::string token_;  // Of the last swap.
+  uint64_t cluster_id_ = 0;
+  absl::optional<uint64_t> bytes_max_;
+  std::string token_;  // Of the last write at the hub.
   absl::optional<Pairing> pairing_;
   std::vector<KeyAndContent> stored_;  // What the pairing's key holds; empty if it is damaged.
 };

@@ -1,5 +1,7 @@
 #include "node/mirror/local_side.h"
 
+#include <algorithm>
+
 #include "absl/status/statusor.h"
 #include "base/status_macros.h"
 #include "node/service/caught_up.h"
@@ -54,6 +56,32 @@ MaybeContent ContentOf(storage::ReadResult read) {
   return KeyContent{.value = std::move(read.value), .expires_at_ms = read.expires_at_ms};
 }
 
+// `read` is of a client, to whom all that has expired is absent. It may wait for the disk.
+absl::StatusOr<KeyRecord> RecordOf(storage::ReadResult read, absl::string_view key,
+                                   storage::Engine& engine) {
+  using State = KeyRecord::State;
+  if (!read.found && read.version.hlc != 0) {
+    absl::StatusOr<storage::ReadResult> timeless = engine.Get(key, absl::UnixEpoch());
+    if (absl::IsDataLoss(timeless.status())) return KeyRecord{.state = State::kDamaged};
+    SLIP_ASSIGN_OR_RETURN(read, std::move(timeless));
+  }
+  const State state = read.found                ? State::kStored
+                      : read.expires_at_ms != 0 ? State::kDropped
+                      : read.version.hlc != 0   ? State::kDeleted
+                                                : State::kUnknown;
+  return KeyRecord{state, {std::move(read.value), read.expires_at_ms}, read.version.hlc};
+}
+
+// Returns an HLC up to which the feed has been handed all writes of all members.
+base::Hlc PublishedHlc(Replica& replica) {
+  const base::Hlc stable = replica.store().ledger().stable();
+  const gossip::Token published = replica.store().Published();
+  if (replica.has_peers()) return stable;
+  base::Hlc last = 0;
+  for (const base::Version& mark : published) last = std::max(last, mark.hlc);
+  return last;
+}
+
 }  // namespace
 
 LocalSide::~LocalSide() {
@@ -64,21 +92,24 @@ LocalSide::~LocalSide() {
 void LocalSide::Watch(const storage::ListRange& range, Reply<News> reply) {
   EndWatch();
   watch_.emplace(executor_);
-  feed_id_ = service_->replica->store().feed().Subscribe(range, [this, reply] {
-    watch_->After(absl::ZeroDuration(), [this, reply] { TellNews(reply); });
-  });
+  tell_ = reply;
+  feed_id_ = service_->replica->store().feed().Subscribe(
+      range, [this] { watch_->After(absl::ZeroDuration(), [this] { FlushWatch(); }); });
   reply(News{.is_first = true});
 }
 
-void LocalSide::TellNews(const Reply<News>& reply) {
+void LocalSide::FlushWatch() {
+  if (!watch_.has_value()) return;
+  News news{.moment = PublishedHlc(*service_->replica)};
   const absl::optional<Feed::Records> records = service_->replica->store().feed().Take(feed_id_);
-  News news{.fell_behind = !records.has_value()};
-  if (news.fell_behind) {
-    EndWatch();
-  } else {
+  if (records.has_value()) {
     for (const auto& record : *records) news.changes.push_back({record->key, record->version});
+  } else {
+    news = {.fell_behind = true};
+    EndWatch();
   }
-  reply(std::move(news));
+  const Reply<News> tell = tell_;  // It may begin another watch.
+  tell(std::move(news));
 }
 
 void LocalSide::EndWatch() {
@@ -102,10 +133,6 @@ void LocalSide::Digest(std::vector<storage::ListRange> ranges, gossip::Level lev
   });
 }
 
-uint64_t LocalSide::damage_stamp() const {
-  return service_->replica->store().quarantine().last()->stamp;
-}
-
 void LocalSide::List(const storage::ListRange& range, size_t count_max, Reply<Page> reply) {
   struct Listed {
     ReplicaList list;
@@ -118,12 +145,12 @@ void LocalSide::List(const storage::ListRange& range, size_t count_max, Reply<Pa
                             .visited_max = kLocalStepEntries};
     SLIP_ASSIGN_OR_RETURN(ListPage part,
                           own.work.list.Next(bounds, own.consistency.service().host->Now()));
-    for (ListItem& item : part.items) page.keys.push_back({std::move(item.key), item.version});
+    for (ListItem& item : part.items) page.keys.push_back(std::move(item.key));
     page.is_last = part.is_last;
     return page.is_last || page.keys.size() == count_max ? absl::make_optional(std::move(page))
                                                          : absl::nullopt;
   };
-  Listed listed{service_->replica->List({.range = range, .detail = ListDetail::kVersions})};
+  Listed listed{service_->replica->List({.range = range, .detail = ListDetail::kKeys})};
   TakeLocalSteps(std::make_shared<Call>(service_, is_gone_, gossip::Level::kOne, std::move(listed)),
                  step, reply);
 }
@@ -160,12 +187,15 @@ void LocalSide::Write(Batch batch, Reply<Written> reply) {
             ? storage::Precondition{.kind = Is::kValue, .key = key, .value = content->value}
             : storage::Precondition{.kind = Is::kAbsent, .key = key});
   }
+  for (const std::string& key : call->work.lacking_keys)
+    preconditions.push_back({.kind = Is::kLacking, .key = key});
   std::vector<Operation> operations;
   for (const auto& [key, content] : call->work.writes) {
     operations.push_back(content.has_value()
                              ? Operation{.key = key,
                                          .value = content->value,
-                                         .expires_at_ms = content->expires_at_ms}
+                                         .expires_at_ms = content->expires_at_ms,
+                                         .is_urgent = call->work.is_urgent}
                              : Operation{.kind = Operation::Kind::kDelete, .key = key});
   }
   const auto answer = [call, reply](const absl::StatusOr<Versions>& versions) {
@@ -174,6 +204,84 @@ void LocalSide::Write(Batch batch, Reply<Written> reply) {
                   .token = call->consistency.TokenText()});
   };
   ServeTransact(call->consistency, std::move(preconditions), std::move(operations), answer);
+}
+
+void LocalSide::ReadRecords(std::vector<std::string> keys, Reply<std::vector<KeyRecord>> reply) {
+  using Records = std::vector<KeyRecord>;
+  struct Reading {
+    std::vector<std::string> keys;
+    std::vector<storage::ReadResult> reads = {};
+  };
+  using Call = LocalCall<Reading>;
+  const auto step = [](Call& own) -> absl::StatusOr<absl::optional<Records>> {
+    storage::Engine& engine = own.consistency.service().replica->engine();
+    Records records;
+    size_t bytes = 0;
+    for (storage::ReadResult& read : own.work.reads) {
+      if (bytes > kAnswerBytesMax) break;
+      SLIP_ASSIGN_OR_RETURN(KeyRecord record,
+                            RecordOf(std::move(read), own.work.keys[records.size()], engine));
+      bytes += records.emplace_back(std::move(record)).content.value.size();
+    }
+    return records;
+  };
+  const auto call =
+      std::make_shared<Call>(service_, is_gone_, gossip::Level::kQuorum, Reading{std::move(keys)});
+  const auto go_on = [=](absl::StatusOr<std::vector<storage::ReadResult>> reads) {
+    if (absl::IsDataLoss(reads.status()) && call->work.keys.size() == 1)
+      return reply(Records{{.state = KeyRecord::State::kDamaged}});
+    if (!reads.ok()) return reply(reads.status());
+    call->work.reads = *std::move(reads);
+    TakeLocalSteps(call, step, reply);
+  };
+  ServeMultiGet(call->consistency, {call->work.keys.begin(), call->work.keys.end()}, go_on);
+}
+
+void LocalSide::ListWrites(const storage::ListRange& range, base::Hlc after, Reply<Writes> reply) {
+  using Call = LocalCall<ReplicaList>;
+  const auto step = [after, end = range.end](Call& own) -> absl::StatusOr<absl::optional<Writes>> {
+    SLIP_ASSIGN_OR_RETURN(ListPage page,
+                          own.work.Next({.visited_max = kLocalStepEntries}, absl::UnixEpoch()));
+    if (!page.is_last && page.last_key.empty()) return absl::nullopt;
+    Writes found;
+    for (ListItem& item : page.items) {
+      if (item.version.hlc > after)
+        found.writes.push_back({std::move(item.key), item.version.hlc, item.expires_at_ms});
+    }
+    if (!page.is_last) found.rest = {page.last_key + '\0', end};
+    return found;
+  };
+  ReplicaList list = service_->replica->List({.range = range, .detail = ListDetail::kVersions});
+  TakeLocalSteps(std::make_shared<Call>(service_, is_gone_, gossip::Level::kOne, std::move(list)),
+                 step, reply);
+}
+
+void LocalSide::SetHold(const storage::ListRange& range, const Hold& hold) {
+  ReplicaStore& store = service_->replica->store();
+  store.floors().Hold(range.first, hold.tombstones_after);
+  const bool is_pressed = store.disk().troubles().is_disk_nearly_full ||
+                          store.disk().state() == gossip::DiskState::kFull;
+  store.engine().SpareExpired(range,
+                              is_pressed && !hold.is_firm ? ~base::Hlc{0} : hold.values_after);
+}
+
+EdgeSide::Facts LocalSide::facts() const {
+  ReplicaStore& store = service_->replica->store();
+  return {.node_id = store.engine().node_id(),
+          .damage_stamp = store.quarantine().last()->stamp,
+          .floor = store.engine().floor().hlc,
+          .wants_floor = store.floors().wants_floor(),
+          .grace = service_->replica->options().expired_grace};
+}
+
+std::vector<std::string> LocalSide::DamagedKeys(const storage::ListRange& range) const {
+  const std::shared_ptr<const Quarantine::List> damaged =
+      service_->replica->store().quarantine().last();
+  std::vector<std::string> keys;
+  for (const storage::QuarantinedKey& each : damaged->keys) {
+    if (range.Contains(each.key)) keys.push_back(each.key);
+  }
+  return keys;
 }
 
 }  // namespace slipstream::node

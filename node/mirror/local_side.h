@@ -13,14 +13,14 @@
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
 #include "node/mirror/callbacks.h"
-#include "node/mirror/side.h"
+#include "node/mirror/edge_side.h"
 #include "node/service/service.h"
 #include "node/store/feed.h"
 
 namespace slipstream::node {
 
 // Not thread-safe; it lives on `executor`, and must not outlive the replica.
-class LocalSide final : public MirrorSide {
+class LocalSide final : public EdgeSide {
  public:
   // Each call holds a share of `service`, so that its owner can tell when the last has ended.
   LocalSide(std::shared_ptr<const Service> service, std::shared_ptr<Executor> executor)
@@ -30,14 +30,19 @@ class LocalSide final : public MirrorSide {
   void Watch(const storage::ListRange& range, Reply<News> reply) override;
   void Digest(std::vector<storage::ListRange> ranges, gossip::Level level,
               Reply<RangeDigests> reply) override;
-  uint64_t damage_stamp() const override;
   void List(const storage::ListRange& range, size_t count_max, Reply<Page> reply) override;
   void Read(std::vector<std::string> keys, gossip::Level level,
             Reply<std::vector<MaybeContent>> reply) override;
   void Write(Batch batch, Reply<Written> reply) override;
 
+  void FlushWatch() override;
+  void ReadRecords(std::vector<std::string> keys, Reply<std::vector<KeyRecord>> reply) override;
+  void ListWrites(const storage::ListRange& range, base::Hlc after, Reply<Writes> reply) override;
+  void SetHold(const storage::ListRange& range, const Hold& hold) override;
+  Facts facts() const override;
+  std::vector<std::string> DamagedKeys(const storage::ListRange& range) const override;
+
  private:
-  void TellNews(const Reply<News>& reply);
   void EndWatch();
 
   const std::shared_ptr<const Service> service_;
@@ -45,6 +50,7 @@ class LocalSide final : public MirrorSide {
   // Shared with the calls, which may outlast the side.
   const std::shared_ptr<std::atomic<bool>> is_gone_ = std::make_shared<std::atomic<bool>>();
   absl::optional<Callbacks> watch_;
+  Reply<News> tell_;
   Feed::Id feed_id_ = 0;
 };
 

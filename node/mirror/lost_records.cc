@@ -1,5 +1,6 @@
 #include "node/mirror/lost_records.h"
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -15,10 +16,12 @@
 namespace slipstream::node {
 namespace {
 
-// Returns a word for each stretch of the log that has cost records.
-std::vector<std::string> LossesOf(const storage::RecoveryReport& report) {
+// Returns a word for each stretch of the log that has cost records, and one for a restore.
+std::vector<std::string> LossesOf(Replica& replica) {
   std::vector<std::string> losses;
-  for (const storage::DamagedRange& range : report.damaged) {
+  if (const absl::optional<RestoredFile> restored = replica.store().restore_watch().report())
+    losses.push_back(absl::StrCat("[restored ", restored->restored_at_ms, "]"));
+  for (const storage::DamagedRange& range : replica.engine().recovery_report().damaged) {
     if (range.lost_count() > 0 || range.is_open_ended)
       losses.push_back(absl::StrCat("[", range.first_lsn, "]"));
   }
@@ -34,19 +37,22 @@ absl::StatusOr<std::string> ValueOrNothing(Replica& replica, absl::string_view k
   return read->value;
 }
 
-absl::StatusOr<std::vector<std::string>> PairingKeysOfUploads(Replica& replica, absl::Time now) {
-  std::vector<std::string> keys;
+// Returns the pairings of the uploads without their generations, by their keys.
+absl::StatusOr<std::map<std::string, std::string>> Unpaired(Replica& replica, absl::Time now) {
+  std::map<std::string, std::string> pairings;
   ReplicaList list =
       replica.List({.range = storage::RangeOfPrefix(kPairingPrefix), .detail = ListDetail::kKeys});
   for (ListPage page; !page.is_last;) {
     SLIP_ASSIGN_OR_RETURN(page, list.Next({}, now));
     for (const ListItem& item : page.items) {
       SLIP_ASSIGN_OR_RETURN(const std::string value, ValueOrNothing(replica, item.key, now));
-      if (ParsePairing(value).value_or(Pairing()).anchor.direction == MirrorDirection::kUpload)
-        keys.push_back(item.key);
+      Pairing pairing = ParsePairing(value).value_or(Pairing());
+      if (pairing.anchor.direction != MirrorDirection::kUpload) continue;
+      pairing.anchor.generation = {};
+      pairings[item.key] = ToString(pairing);
     }
   }
-  return keys;
+  return pairings;
 }
 
 }  // namespace
@@ -56,20 +62,20 @@ absl::Status UnpairUploadsAfterLoss(Replica& replica, absl::Time now) {
     return absl::OkStatus();
   // The engine calls a loss new only once, and that start may have crashed before it came here. So
   // the key that is only the prefix of pairings names the losses that were dealt with.
-  const storage::RecoveryReport& report = replica.engine().recovery_report();
-  const std::vector<std::string> losses = LossesOf(report);
-  bool is_new = HasLostDurable(report);
+  const std::vector<std::string> losses = LossesOf(replica);
+  bool is_new = HasLostDurable(replica.engine().recovery_report());
   for (const std::string& loss : losses) {
     SLIP_ASSIGN_OR_RETURN(const std::string known, ValueOrNothing(replica, kPairingPrefix, now));
     if (!absl::StrContains(known, loss)) is_new = true;
   }
   if (!is_new) return absl::OkStatus();
-  SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> keys, PairingKeysOfUploads(replica, now));
-  if (keys.empty()) return absl::OkStatus();
+  SLIP_ASSIGN_OR_RETURN(const auto pairings, Unpaired(replica, now));
+  if (pairings.empty()) return absl::OkStatus();
   const std::string named = absl::StrJoin(losses, "");
-  std::vector<storage::Mutation> writes = {{.key = kPairingPrefix, .value = named}};
-  for (const std::string& key : keys)
-    writes.push_back({.kind = storage::Mutation::Kind::kDelete, .key = key});
+  std::vector<storage::Mutation> writes = {
+      {.key = kPairingPrefix, .value = named, .is_urgent = true}};
+  for (const auto& [key, value] : pairings)
+    writes.push_back({.key = key, .value = value, .is_urgent = true});
   SLIP_RETURN_IF_ERROR(replica.Write(writes, storage::Atomicity::kAll, now).status());
   return replica.engine().Flush(storage::Engine::FlushMode::kSync).status();
 }

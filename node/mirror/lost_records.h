@@ -8,9 +8,10 @@
 
 namespace slipstream::node {
 
-// For a node that has just opened its store. If it has lost records that no peer can give back, its
-// uploads would delete those keys at the hub. So this deletes their pairings, durably, which stops
-// them. Errors as ReplicaList::Next and Replica::Write.
+// For a node that has just opened its store. A record that it has lost, and that no peer can give
+// back, may uncover an older value, which an upload would put at the hub. A snapshot may have lost
+// one too. So this takes the generations out of the uploads' pairings, durably, which stops them.
+// Errors as ReplicaList::Next and Replica::Write.
 absl::Status UnpairUploadsAfterLoss(Replica& replica, absl::Time now);
 
 }  // namespace slipstream::node

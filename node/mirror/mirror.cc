@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/error_reason.h"
 #include "node/mirror/anchor.h"
+#include "storage/entry.h"
 
 namespace slipstream::node {
 namespace {
@@ -15,43 +16,67 @@ namespace {
 constexpr absl::Duration kFirstPause = absl::Milliseconds(200);
 constexpr int kCostlyPauseFactor = 12;
 constexpr int kRefusalsPerNode = 8;
+constexpr double kRefusalGrowth = 1.25;
+
+// Whether only somebody's deed will end `status`.
+bool IsRefusal(const absl::Status& status) {
+  const std::string reason = base::ReasonOf(status);
+  return absl::IsNotFound(status) || absl::IsPermissionDenied(status) ||
+         reason == base::kReasonClockWrong || reason == base::kReasonDiskFull;
+}
 
 }  // namespace
+
+absl::Duration PauseAfterRefusal(absl::Duration last, const MirrorOptions& options) {
+  if (last < options.pause_max) return std::min(std::max(2 * last, kFirstPause), options.pause_max);
+  return std::min(kRefusalGrowth * last, options.refusal_pause_max);
+}
 
 Mirror::Mirror(const MirrorOptions& options, MirrorHost* host, base::Random rng)
     : state_{.options = options, .host = *host, .rng = rng},
       edge_(host->OpenEdge()),
-      callbacks_(host->executor()) {
+      callbacks_(host->executor()),
+      ticked_at_(host->Now()) {
+  SetHold();
   edge_->Read({PairingKeyOf(options.mirrored.prefix)}, gossip::Level::kOne,
               callbacks_.OnOutcome(std::bind_front(&Mirror::Recall, this)));
 }
 
-MirrorReport Mirror::Report() const {
+MirrorReport Mirror::Report() {
+  edge_->FlushWatch();
   MirrorReport report = state_.report;
   report.waiting_count = state_.dirty.size();
-  if (const DirtySet::Entry* const oldest = state_.dirty.oldest())
+  if (const DirtySet::Entry* const oldest = state_.dirty.oldest()) {
     report.waiting_since = oldest->since;
+    if (mirrored().uploads()) report.root.reset();
+  }
+  if (report.phase == MirrorPhase::kFollowing) report.pause = absl::ZeroDuration();
   return report;
 }
 
-absl::Status Mirror::Resume(ResumeKeeps keeps) {
-  const MirroredPrefix& mirrored = state_.options.mirrored;
-  if (keeps == ResumeKeeps::kEdge && !mirrored.uploads()) {
+absl::Status Mirror::Resume(const ResumeOrder& order) {
+  if (order.side == ResumeSide::kEdgeOnly && !mirrored().uploads()) {
     return absl::InvalidArgumentError("only an upload can keep the edge's keys");
   }
-  if (state_.report.phase != MirrorPhase::kStopped && !state_.resume.has_value()) {
-    return absl::FailedPreconditionError(absl::StrCat(InWords(mirrored), " is not stopped"));
+  MirrorReport& report = state_.report;
+  if (report.phase != MirrorPhase::kStopped && !state_.resume.has_value()) {
+    return absl::FailedPreconditionError(absl::StrCat(InWords(mirrored()), " is not stopped"));
   }
-  state_.resume = ResumeOrder{.keeps = keeps};
-  state_.resume_error = absl::OkStatus();
-  state_.report.phase = MirrorPhase::kConnecting;
-  state_.report.problem = absl::OkStatus();
-  last_pause_ = absl::ZeroDuration();
+  run_.reset();  // It may refer to an earlier order.
+  state_.resume = order;
+  state_.resume_error = report.problem = absl::OkStatus();
+  report.phase = MirrorPhase::kConnecting;
+  report.conflict_count = 0;
   StartOver();
   return absl::OkStatus();
 }
 
 void Mirror::StartOver() {
+  state_.report.pause = absl::ZeroDuration();
+  BeginRun();
+}
+
+void Mirror::BeginRun() {
   pause_.reset();
   run_.reset();
   absl::StatusOr<std::unique_ptr<MirrorSide>> hub = state_.host.OpenHub();
@@ -60,68 +85,101 @@ void Mirror::StartOver() {
                                      std::bind_front(&Mirror::OnRunEnded, this));
 }
 
-// Only the report depends on this. Each run reads the pairing for itself, and meets its errors.
-void Mirror::Recall(const absl::StatusOr<std::vector<MaybeContent>>& pairing) {
-  if (pairing.ok() && pairing->front().has_value()) {
-    const uint64_t agreed_at_ms =
-        ParsePairing(pairing->front()->value).value_or(Pairing()).agreed_at_ms;
-    if (agreed_at_ms != 0)
-      state_.report.agreed_at = absl::FromUnixMillis(static_cast<int64_t>(agreed_at_ms));
+// For the time until the hub is reached. Each run reads the pairing for itself, and meets its
+// errors.
+void Mirror::Recall(const absl::StatusOr<std::vector<MaybeContent>>& read) {
+  const absl::optional<Pairing> found =
+      read.ok() && read->front().has_value() ? ParsePairing(read->front()->value) : absl::nullopt;
+  const Pairing pairing = found.value_or(Pairing());
+  if (pairing.agreed_at_ms != 0)
+    state_.report.agreed_at = absl::FromUnixMillis(static_cast<int64_t>(pairing.agreed_at_ms));
+  const bool is_whole =
+      mirrored().uploads() ? pairing.stage != UploadStage::kFilling : pairing.agreed_at_ms != 0;
+  if (!is_whole) {
+    state_.SetGaps({mirrored().range()});
+  } else if (found.has_value()) {
+    state_.SetGaps({});
   }
   WatchEdge();
-  StartOver();
+  if (mirrored().uploads()) {
+    state_.report.keeps = pairing.anchor.keeps;
+    state_.copied = pairing.copied_hlc;
+    if (pairing.anchor.keeps) state_.proved = pairing.copied_hlc;
+    // A pairing of version 0.4.0 has only the time.
+    const base::Hlc agreed = base::HlcFromTime(state_.report.agreed_at.value_or(absl::UnixEpoch()));
+    FindBacklog(mirrored().range(), pairing.copied_hlc != 0 ? pairing.copied_hlc : agreed);
+  }
+  Tick();
+  BeginRun();
 }
 
 void Mirror::WatchEdge() {
-  const MirroredPrefix& mirrored = state_.options.mirrored;
-  const auto take = [this, &mirrored](absl::StatusOr<MirrorSide::News> news) {
+  edge_->Watch(mirrored().range(), [this](absl::StatusOr<MirrorSide::News> news) {
     SLIP_CHECK_OK(news.status());  // The edge's watch is within this process.
-    if (news->fell_behind) WatchEdge();
-    if (news->is_first && mirrored.uploads() && !is_finding_backlog_) FindBacklog(mirrored.range());
-    NoteNews(*std::move(news), mirrored.uploads() ? SideRole::kOwner : SideRole::kCopy, state_);
+    if (news->fell_behind) return WatchEdge();
+    if (news->is_first) state_.dirty.MarkIncomplete();
+    NoteNews(*std::move(news), mirrored().uploads() ? SideRole::kOwner : SideRole::kCopy, state_);
     if (run_ != nullptr && !pause_.has_value()) run_->Step();
-  };
-  edge_->Watch(mirrored.range(), callbacks_.OnOutcome(take));
+  });
 }
 
-// Finds the keys that were put since the last agreement, and that no watch has told of. Only the
-// report depends on this, so it gives up at an error, or when a comparison can do it better.
-void Mirror::FindBacklog(storage::ListRange range) {
-  const auto take = [this, end = range.end](const absl::StatusOr<MirrorSide::Page>& page) {
-    is_finding_backlog_ = false;
+// Finds the keys that an earlier process has left. Only the report depends on this, so it gives up
+// at an error. A run's search finds them too, but for those that have expired.
+void Mirror::FindBacklog(const storage::ListRange& range, base::Hlc after) {
+  const auto take = [this, after](absl::StatusOr<EdgeSide::Writes> found) {
+    if (!found.ok()) return;
     const MirrorReport& report = state_.report;
     const bool is_running =
         report.phase == MirrorPhase::kCatchingUp || report.phase == MirrorPhase::kFollowing;
-    if (!page.ok() || is_running) return;
-    for (const KeyAndVersion& each : page->keys) {
-      const absl::Time written_at = base::TimeFromHlc(each.version.hlc);
-      if (written_at > report.agreed_at) state_.dirty.Add(each.key, written_at);
+    for (EdgeSide::Writes::Write& each : found->writes) {
+      if (!is_running || storage::IsExpired(each.expires_at_ms, state_.host.Now()))
+        state_.dirty.Add(std::move(each.key), base::TimeFromHlc(each.hlc));
     }
-    if (!page->is_last) FindBacklog({page->keys.back().key, end});
+    if (found->rest.has_value()) FindBacklog(*found->rest, after);
   };
-  is_finding_backlog_ = true;
-  edge_->List(range, state_.options.comparison.page_keys_max, callbacks_.OnOutcome(take));
+  edge_->ListWrites(range, after, callbacks_.OnOutcome(take));
+}
+
+void Mirror::Tick() {
+  SetHold();
+  callbacks_.After(state_.options.tick(), [this] {
+    const absl::Time before = std::exchange(ticked_at_, state_.host.Now());
+    // A clock that is set brings keys back or takes them away, and no watch tells of that.
+    if (absl::AbsDuration(ticked_at_ - before) > state_.options.clock_skew_max) StartOver();
+    if (mirrored().uploads()) edge_->FlushWatch();
+    Tick();
+  });
+}
+
+void Mirror::SetHold() {
+  if (!mirrored().uploads()) return;
+  edge_->SetHold(mirrored().range(), {.tombstones_after = state_.proved,
+                                      .values_after = state_.copied,
+                                      .is_firm = state_.report.keeps});
 }
 
 void Mirror::OnRunEnded(const absl::Status& status) {
+  if (!state_.gaps.has_value()) state_.SetGaps({});
+  const MirrorOptions& options = state_.options;
   MirrorReport& report = state_.report;
-  const bool was_in_vain = report.phase == MirrorPhase::kCatchingUp;
-  if (status.ok() || report.phase == MirrorPhase::kFollowing) last_pause_ = absl::ZeroDuration();
-  last_pause_ = std::min(std::max(2 * last_pause_, kFirstPause),
-                         state_.options.pause_max * (was_in_vain ? kCostlyPauseFactor : 1));
-  if (status.ok()) state_.slowness = 1;
-  // Else a fleet with one wrong setting would keep the hub busy with handshakes.
-  const bool is_refused = absl::IsNotFound(status) || absl::IsPermissionDenied(status) ||
-                          base::ReasonOf(status) == base::kReasonClockWrong;
-  if (is_refused && last_pause_ >= state_.options.pause_max && !state_.rng.OneIn(kRefusalsPerNode))
-    run_->KeepNode();
+  if (status.ok() || report.phase == MirrorPhase::kFollowing) report.pause = absl::ZeroDuration();
+  if (IsRefusal(status)) {
+    report.pause = PauseAfterRefusal(report.pause, options);
+    // Else a fleet with one wrong setting would keep the hub busy with handshakes.
+    if (run_ != nullptr && report.pause > options.pause_max && !state_.rng.OneIn(kRefusalsPerNode))
+      run_->KeepNode();
+  } else {
+    const bool was_in_vain = report.phase == MirrorPhase::kCatchingUp;
+    report.pause = std::min(std::max(2 * report.pause, kFirstPause),
+                            options.pause_max * (was_in_vain ? kCostlyPauseFactor : 1));
+  }
   if (report.phase != MirrorPhase::kStopped) {
     report.phase = MirrorPhase::kConnecting;
     report.problem = status;
   }
   pause_.emplace(state_.host.executor());
   pause_->After(absl::ZeroDuration(), [this] { run_.reset(); });  // The run is the caller.
-  pause_->After(last_pause_ * (0.5 + state_.rng.Fraction() / 2), [this] { StartOver(); });
+  pause_->After(report.pause * (0.5 + state_.rng.Fraction() / 2), [this] { BeginRun(); });
 }
 
 }  // namespace slipstream::node

@@ -3,7 +3,7 @@
 //
 // It is a client of both sides, and pure: its host gives it time, an executor and the sides. The
 // work is done by one MirrorRun after another. The mirror itself keeps watching the edge between
-// them, so that it can say what waits while the hub is out of reach.
+// them, so that it can say what waits while the hub is out of reach, and has the node keep that.
 #ifndef SLIPSTREAM_NODE_MIRROR_MIRROR_H_
 #define SLIPSTREAM_NODE_MIRROR_MIRROR_H_
 
@@ -19,34 +19,42 @@
 
 namespace slipstream::node {
 
+// Returns the pause that follows `last` while the hub refuses. It grows more slowly once it is
+// long, and so stays below a third of the time for which the refusal has lasted.
+absl::Duration PauseAfterRefusal(absl::Duration last, const MirrorOptions& options);
+
 // Not thread-safe; it lives on its host's executor.
 class Mirror {
  public:
   // Begins. `host` must outlive the mirror.
   Mirror(const MirrorOptions& options, MirrorHost* host, base::Random rng);
 
-  MirrorReport Report() const;
+  // It counts each write that was answered before the call.
+  MirrorReport Report();
+  const MirroredPrefix& mirrored() const { return state_.options.mirrored; }
 
   // Ends a stop, in the background. FAILED_PRECONDITION if the mirror is not stopped;
-  // INVALID_ARGUMENT for kEdge of a download.
-  absl::Status Resume(ResumeKeeps keeps);
+  // INVALID_ARGUMENT if a download is to keep the edge's keys.
+  absl::Status Resume(const ResumeOrder& order);
 
-  // Begins a new run at once.
+  // Begins a new run at once, and forgets how long its pauses have grown.
   void StartOver();
 
  private:
-  void Recall(const absl::StatusOr<std::vector<MaybeContent>>& pairing);
+  void Recall(const absl::StatusOr<std::vector<MaybeContent>>& read);
+  void BeginRun();
   void WatchEdge();
-  void FindBacklog(storage::ListRange range);
+  void FindBacklog(const storage::ListRange& range, base::Hlc after);
+  void Tick();
+  void SetHold();
   void OnRunEnded(const absl::Status& status);
 
   MirrorState state_;
-  const std::unique_ptr<MirrorSide> edge_;
+  const std::unique_ptr<EdgeSide> edge_;
   Callbacks callbacks_;
   std::unique_ptr<MirrorRun> run_;
   absl::optional<Callbacks> pause_;  // Between two runs.
-  absl::Duration last_pause_;
-  bool is_finding_backlog_ = false;
+  absl::Time ticked_at_;
 };
 
 }  // namespace slipstream::node

@@ -7,7 +7,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "node/mirror/start_check.h"
+#include "node/mirror/inheritance.h"
 
 namespace slipstream::node {
 namespace {
@@ -16,26 +16,12 @@ namespace {
 constexpr absl::Duration kRunTimeMax = absl::Hours(24);
 // A stopped download looks again so soon after a change at the hub, which may end its stop.
 constexpr absl::Duration kStoppedLookDelay = absl::Minutes(1);
-// Five minutes, unless the options are those of a test.
-constexpr uint64_t kTicksPerCheck = 75;
-constexpr int kSlownessMax = 16;
-// The time of agreement in the pairing is renewed so often.
-constexpr absl::Duration kAgreementStoreInterval = absl::Minutes(10);
-
-absl::Status HubDamageError() {
-  return absl::UnavailableError(
-      "the resume waits until a damaged key of the hub is healed or deleted");
-}
 
 }  // namespace
 
 void NoteNews(MirrorSide::News news, SideRole role, MirrorState& state) {
-  if (news.is_first || news.fell_behind) state.dirty.MarkIncomplete();
   // The hub's keys do not wait at a stopped edge, and its next run compares anyway.
-  if (role == SideRole::kCopy && state.report.phase == MirrorPhase::kStopped) {
-    if (!news.changes.empty()) state.dirty.MarkIncomplete();
-    return;
-  }
+  if (role == SideRole::kCopy && state.report.phase == MirrorPhase::kStopped) return;
   const absl::Time now = state.host.Now();
   for (KeyAndVersion& change : news.changes) {
     if (role == SideRole::kOwner) {
@@ -44,6 +30,7 @@ void NoteNews(MirrorSide::News news, SideRole role, MirrorState& state) {
       state.dirty.AddCopyWrite(std::move(change), now);
     }
   }
+  if (role == SideRole::kOwner) state.dirty.NoteMoment(news.moment);
 }
 
 MirrorRun::MirrorRun(MirrorState* state, std::unique_ptr<MirrorSide> hub, Callbacks::OnEnd on_end)
@@ -54,116 +41,184 @@ MirrorRun::MirrorRun(MirrorState* state, std::unique_ptr<MirrorSide> hub, Callba
       callbacks_(state->host.executor(), std::move(on_end)),
       sides_{.edge = *edge_, .hub = *hub_, .callbacks = callbacks_},
       fence_(state, sides_),
+      silence_(&state->options, sides_),
       time_left_(kRunTimeMax * (1 - state->rng.Fraction() / 4)) {
   WatchHub();
   Tick();
 }
 
 void MirrorRun::Step() {
-  if (!copier_.has_value()) return;
-  StepComparison();
-  NoteProgress();
-  StepCopier();
+  if (follower_.has_value()) follower_->Step();
 }
 
 void MirrorRun::WatchHub() {
   const auto take = [this](MirrorSide::News news) {
-    silence_ = absl::ZeroDuration();
+    silence_.NoteLife();
     if (news.fell_behind) WatchHub();
-    const bool is_stopped = has_compared_ && state_.report.phase == MirrorPhase::kStopped;
-    if (is_stopped && !mirrored_.uploads() && (news.fell_behind || !news.changes.empty())) {
+    const bool has_missed = has_begun_ && (news.is_first || news.fell_behind);
+    if (has_missed && !state_.report.keeps) state_.dirty.MarkIncomplete();
+    if (has_stopped_ && !mirrored_.uploads() && (has_missed || !news.changes.empty()))
       time_left_ = std::min(time_left_, kStoppedLookDelay);
-    }
     NoteNews(std::move(news), mirrored_.uploads() ? SideRole::kCopy : SideRole::kOwner, state_);
     if (std::exchange(has_begun_, true)) return Step();
     // What costs the hub least comes first.
-    ReadHubClock(&state_, sides_,
-                 [this](absl::Time) { fence_.Load([this] { ReadRootsThen(&MirrorRun::Begin); }); });
+    ReadHubClock(&state_, sides_, [this](const RangeDigests& hub) {
+      fence_.Load(hub.cluster_id, [this] { ReadStart(); });
+    });
   };
   hub_->Watch(mirrored_.range(), callbacks_.OnSuccess(take));
 }
 
 void MirrorRun::Tick() {
-  const absl::Duration period = state_.options.silence_max / 3;
-  callbacks_.After(period, [this, period] {
-    const bool has_batch = !dirty().batch().empty();
-    if ((silence_ += period) > state_.options.silence_max * (has_batch ? state_.slowness : 1)) {
-      if (has_batch) state_.slowness = std::min(2 * state_.slowness, kSlownessMax);
-      return callbacks_.End(absl::UnavailableError("the hub does not answer"));
-    }
-    if ((time_left_ -= period) <= absl::ZeroDuration()) return callbacks_.End(absl::OkStatus());
-    if (copier_.has_value()) DoChores();
+  callbacks_.After(state_.options.tick(), [this] {
+    if ((time_left_ -= state_.options.tick()) <= absl::ZeroDuration())
+      return callbacks_.End(absl::OkStatus());
     Tick();
+    const bool is_at_rest = has_stopped_ || (follower_.has_value() && follower_->is_at_rest());
+    if (follower_.has_value()) follower_->Tick();
+    silence_.Tick(is_at_rest ? Silence::Mirror::kAtRest : Silence::Mirror::kWaiting);
   });
 }
 
-// Looks for what no watch tells of.
-void MirrorRun::DoChores() {
-  const uint64_t stamp = edge_->damage_stamp();
-  if (std::exchange(damage_stamp_, stamp) != stamp) dirty().MarkIncomplete();
-  if (++tick_count_ % kTicksPerCheck != 0) return;
-  copier_->RetrySkipped();
-  // This hashes nothing, and fails if the owner's node does not keep up with its cluster.
-  MirrorSide& owner = mirrored_.uploads() ? *edge_ : *hub_;
-  owner.Digest({}, gossip::Level::kQuorum, callbacks_.OnSuccess([](const RangeDigests&) {}));
+void MirrorRun::ReadStart() {
+  start_ = {.direction = mirrored_.direction,
+            .anchor = fence_.anchor(),
+            .pairing = fence_.pairing(),
+            .roots = {.cluster_id = fence_.cluster_id()},
+            .was_stopped = state_.report.phase == MirrorPhase::kStopped};
+  const Pairing own = IsPaired(start_) ? *start_.pairing : Pairing();
+  state_.report.keeps = mirrored_.uploads() && (start_.anchor.keeps || own.anchor.keeps);
+  // The hub's history may be long, and its root decides nothing.
+  if (own.anchor.keeps && own.anchor.generation != Generation()) return StartUpload();
+  state_.dirty.NoteSearchBegins();
+  if (state_.report.keeps) state_.dirty.MarkIncomplete();
+  ReadRoots(sides_, mirrored_.range(), [this](const MirrorRoots& roots) {
+    start_.roots = roots;
+    if (mirrored_.uploads()) return StartUpload();
+    if (start_.pairing.has_value() || roots.edge.count == 0) return StartDownload();
+    FindInheritance(sides_, mirrored_, roots, [this](bool is_inherited) {
+      start_.is_inherited = is_inherited;
+      StartDownload();
+    });
+  });
 }
 
-void MirrorRun::ReadRootsThen(void (MirrorRun::*then)(const MirrorRoots&)) {
-  is_comparing_ = true;
-  dirty().NoteComparisonBegins();
-  ReadRoots(sides_, mirrored_.range(), std::bind_front(then, this));
-}
-
-void MirrorRun::Begin(const MirrorRoots& roots) {
-  has_compared_ = true;
-  cluster_id_ = roots.cluster_id;
-  const MirrorStart start{mirrored_.direction, fence_.anchor(), fence_.pairing(), roots,
-                          state_.report.phase == MirrorPhase::kStopped};
-  const absl::Status verdict = CheckStart(start);
-  MirrorReport& report = state_.report;
-  if (!verdict.ok() && !state_.resume.has_value()) {
-    report.phase = MirrorPhase::kStopped;
-    report.problem = state_.resume_error.ok() ? verdict : state_.resume_error;
-    return;
+void MirrorRun::StartDownload() {
+  if (!state_.resume.has_value()) {
+    if (NeedsDoomedCount(start_)) {
+      errand_.emplace(Way::kCount, &state_, sides_, &fence_, [this] {
+        start_.doomed_count = errand_->copier().counted();
+        errand_.reset();
+        StartDownload();
+      });
+      return;
+    }
+    if (const absl::Status verdict = CheckStart(start_); !verdict.ok()) return Stop(verdict);
   }
-  report.phase = MirrorPhase::kCatchingUp;
-  report.problem = absl::OkStatus();
-  if (!verdict.ok() && mirrored_.uploads()) return ResumeUpload();
+  if (!IsPaired(start_) && start_.roots.edge.count == 0) {
+    state_.report.agreed_at.reset();
+    state_.SetGaps({mirrored_.range()});
+  }
+  Follow();
+}
 
-  const auto follow = [this, roots] {
-    copier_.emplace(mirrored_.uploads() ? Copier::Way::kUp : Copier::Way::kDown, &state_, sides_,
-                    &fence_, &dirty());
-    Compare(roots);
-  };
-  state_.resume_error = absl::OkStatus();
-  if (!IsPaired(start) && roots.edge.count == 0) report.agreed_at.reset();
-  if (!IsPaired(start) || !mirrored_.uploads()) return Pair(follow);
+void MirrorRun::StartUpload() {
+  const Pairing own = IsPaired(start_) ? *start_.pairing : Pairing();
+  state_.copied = own.anchor.keeps == state_.report.keeps ? own.copied_hlc : 0;
+  state_.stage = own.stage;
+  if (NeedsFilling(start_) && !state_.resume.has_value()) return Fill();
+  if (!state_.gaps.has_value()) state_.SetGaps({});
+  if (const absl::Status verdict = CheckStart(start_); !verdict.ok()) {
+    state_.needs_proof = true;  // Another disk may have sent puts.
+    return state_.resume.has_value() ? ResumeUpload() : Stop(verdict);
+  }
+  if (!IsPaired(start_) && start_.roots.edge.count == 0) state_.report.agreed_at.reset();
+  if (!IsPaired(start_) || own.anchor.generation == Generation()) return Follow();
   // The hub has missed the last generation, or was restored.
-  fence_.SwapAnchor(start.pairing->anchor.generation, [this, follow] { Pair(follow); });
+  const Generation generation = own.anchor.generation;
+  const auto raise = [this, generation] { fence_.SwapAnchor(generation, [this] { Follow(); }); };
+  if (!HasHubGoneBack(start_)) return raise();
+  // First, as the hub shows no sign of it afterwards.
+  state_.copied = state_.proved = 0;
+  state_.needs_proof = true;
+  if (state_.report.keeps) state_.dirty.MarkIncomplete();
+  fence_.PairWith(generation, raise);
+}
+
+void MirrorRun::Stop(const absl::Status& why) {
+  has_stopped_ = true;
+  MirrorReport& report = state_.report;
+  report.phase = MirrorPhase::kStopped;
+  report.problem = state_.resume_error.ok() ? why : state_.resume_error;
+  report.stop_id = StopIdOf(start_, mirrored_.prefix, edge_->facts().node_id);
+  report.root.reset();
+}
+
+void MirrorRun::Follow() {
+  state_.report.phase = MirrorPhase::kCatchingUp;
+  state_.report.problem = state_.resume_error = absl::OkStatus();
+  fence_.Pair([this] {
+    state_.resume.reset();
+    follower_.emplace(&state_, sides_, &fence_);
+    state_.report.keeps ? follower_->Step() : follower_->Compare(start_.roots);
+  });
+}
+
+// It takes no generation, as another disk may be the right one.
+void MirrorRun::Fill() {
+  state_.SetGaps({mirrored_.range()});
+  state_.report.phase = MirrorPhase::kCatchingUp;
+  state_.report.problem = absl::OkStatus();
+  state_.stage = UploadStage::kFilling;
+  const auto end = [this] {
+    state_.stage = UploadStage::kCopying;
+    fence_.PairWith({}, [this] {
+      state_.SetGaps(errand_->copier().skipped().Gaps(mirrored_.range()));
+      callbacks_.End(absl::OkStatus());
+    });
+  };
+  fence_.PairWith({}, [this, end] { errand_.emplace(Way::kMerge, &state_, sides_, &fence_, end); });
 }
 
 // The new generation stops every other disk. This one stores it last, so that a crash before then
 // leaves the mirror stopped.
 void MirrorRun::ResumeUpload() {
-  const absl::optional<Generation> given = state_.resume->generation;
-  if (given.has_value() && given != fence_.anchor().generation) {
-    return GiveUpResume(absl::AbortedError("another machine was resumed meanwhile"));
+  state_.report.phase = MirrorPhase::kCatchingUp;
+  state_.report.problem = absl::OkStatus();
+  ResumeOrder& order = *state_.resume;
+  const Generation present = fence_.anchor().generation;
+  if (order.own != present) {
+    if (order.expected.value_or(present) != present)
+      return GiveUpResume(absl::AbortedError("another machine was resumed meanwhile"));
+    order.own = fence_.NextGeneration();
   }
-  fence_.SwapAnchor(given.value_or(fence_.NextGeneration()), [this] {
-    state_.resume->generation = fence_.anchor().generation;
-    if (state_.resume->keeps == ResumeKeeps::kEdge)
-      return Pair([this] { callbacks_.End(absl::OkStatus()); });
-    to_fetch_.emplace(state_.options.dirty_bytes_max);
-    copier_.emplace(Copier::Way::kBack, &state_, sides_, &fence_, &dirty());
-    ReadRootsThen(&MirrorRun::Compare);
+  fence_.SwapAnchor(*order.own, [this, &order] {
+    order.expected = order.own;
+    if (order.side != ResumeSide::kEdgeOnly) {
+      errand_.emplace(Way::kMerge, &state_, sides_, &fence_, [this] { EndMerge(); });
+      return;
+    }
+    state_.stage = UploadStage::kPruning;
+    PairAndEnd();
   });
 }
 
-// The upload would delete any key that the resume has not fetched.
-void MirrorRun::EndResume(const MirrorRoots& roots) {
-  if (!copier_->problem().ok()) return GiveUpResume(copier_->problem());
-  if (roots.hub_has_damage) return callbacks_.End(HubDamageError());
-  Pair([this] { callbacks_.End(absl::OkStatus()); });
+// The upload would put its own value over any that the merge has not seen.
+void MirrorRun::EndMerge() {
+  if (errand_->search().has_missed_damage()) {
+    return callbacks_.End(absl::UnavailableError(
+        "the resume waits until a damaged key of the hub is healed or deleted"));
+  }
+  const Copier& copier = errand_->copier();
+  if (!copier.skipped().problem().ok()) return GiveUpResume(copier.skipped().problem());
+  if (copier.counted() > 0) {
+    state_.report.conflict_count = copier.counted();
+    return GiveUpResume(absl::FailedPreconditionError(
+        absl::StrCat("it names no side, and the edge has other values than the hub for keys: ",
+                     copier.counted())));
+  }
+  state_.stage = UploadStage::kCopying;
+  PairAndEnd();
 }
 
 void MirrorRun::GiveUpResume(const absl::Status& why) {
@@ -173,87 +228,10 @@ void MirrorRun::GiveUpResume(const absl::Status& why) {
   callbacks_.End(absl::OkStatus());
 }
 
-void MirrorRun::Compare(const MirrorRoots& roots) {
-  if (to_fetch_.has_value() && roots.hub_has_damage) return callbacks_.End(HubDamageError());
-  comparison_.emplace(sides_, state_.options.comparison, mirrored_.range(), roots);
-  is_comparing_ = false;
-  Step();
-}
-
-void MirrorRun::StepComparison() {
-  if (is_comparing_) return;
-  if (comparison_.has_value() && comparison_->is_done()) {
-    comparison_.reset();
-    compared_number_ = dirty().added_count();
-  }
-  if (!dirty().has_room()) return;
-  if (!comparison_.has_value()) {
-    if (dirty().is_incomplete()) ReadRootsThen(&MirrorRun::Compare);
-    return;
-  }
-  is_comparing_ = true;
-  comparison_->Step([this](std::vector<std::string> keys) {
-    const absl::Time now = state_.host.Now();
-    for (std::string& key : keys) dirty().AddFound(std::move(key), now);
-    is_comparing_ = false;
-    Step();
-  });
-}
-
-void MirrorRun::StepCopier() {
-  if (is_writing_) return;
-  const bool is_at_rest = dirty().size() == 0 && !is_comparing_;
-  if (is_at_rest && to_fetch_.has_value()) return ReadRootsThen(&MirrorRun::EndResume);
-  if ((is_at_rest && std::exchange(has_uploaded_, false)) || IsPairingOld())
-    return Pair([this] { Step(); });
-  if (dirty().size() == 0) return;
-  if (mirrored_.uploads() && !to_fetch_.has_value()) {
-    if (is_pacing_ && !copier_->has_full_batch()) return;
-    has_uploaded_ = true;
-    if (!std::exchange(is_pacing_, true)) {
-      callbacks_.After(state_.options.upload_interval, [this] {
-        is_pacing_ = false;
-        Step();
-      });
-    }
-  }
-  is_writing_ = true;
-  copier_->CopyBatch([this] {
-    is_writing_ = false;
-    Step();
-  });
-}
-
-void MirrorRun::NoteProgress() {
-  const DirtySet::Entry* const oldest = dirty().oldest();
-  const bool has_caught_up =
-      !is_comparing_ && !comparison_.has_value() && !dirty().is_incomplete() &&
-      (oldest == nullptr || oldest->number >= compared_number_) && !to_fetch_.has_value();
-  MirrorReport& report = state_.report;
-  report.phase = has_caught_up ? MirrorPhase::kFollowing : MirrorPhase::kCatchingUp;
-  report.problem = copier_->problem();
-  if (has_caught_up && report.problem.ok())
-    report.agreed_at = oldest != nullptr ? oldest->since : state_.host.Now();
-}
-
-bool MirrorRun::IsPairingOld() const {
-  if (to_fetch_.has_value() || !state_.report.agreed_at.has_value()) return false;
-  const auto stored_ms = static_cast<int64_t>(fence_.pairing()->agreed_at_ms);
-  const absl::Duration age = *state_.report.agreed_at - absl::FromUnixMillis(stored_ms);
-  return stored_ms == 0 || age >= kAgreementStoreInterval;
-}
-
-// Stores that this edge mirrors with the hub's anchor as it is now.
-void MirrorRun::Pair(Executor::Task then) {
-  Pairing pairing{.anchor = fence_.anchor(),
-                  .cluster_id = cluster_id_,
-                  .agreed_at_ms = state_.report.agreed_at_ms()};
-  pairing.anchor.direction = mirrored_.direction;
-  is_writing_ = true;
-  fence_.StorePairing(pairing, [this, then = std::move(then)] {
-    is_writing_ = false;
+void MirrorRun::PairAndEnd() {
+  fence_.Pair([this] {
     state_.resume.reset();
-    then();
+    callbacks_.End(absl::OkStatus());
   });
 }
 

@@ -1,26 +1,27 @@
 // MirrorRun: a mirror's work with one node of the hub, up to the first error.
 //
-// It watches the hub, reads the anchor and the roots, and checks that it may begin. Then a
-// comparison and the watches fill the dirty set, while the copier empties it.
+// It watches the hub, reads the anchor and the roots, and checks that it may begin. Then it hands
+// over to a Follower. Otherwise it stops, or carries out the order that ends a stop.
 #ifndef SLIPSTREAM_NODE_MIRROR_MIRROR_RUN_H_
 #define SLIPSTREAM_NODE_MIRROR_MIRROR_RUN_H_
 
-#include <cstdint>
 #include <memory>
 
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
-#include "node/mirror/comparison.h"
-#include "node/mirror/copier.h"
+#include "node/mirror/errand.h"
 #include "node/mirror/fence.h"
+#include "node/mirror/follower.h"
 #include "node/mirror/mirror_state.h"
+#include "node/mirror/silence.h"
+#include "node/mirror/start_check.h"
 
 namespace slipstream::node {
 
 // Whether a side owns the prefix, or has its copy.
 enum class SideRole { kOwner, kCopy };
 
-// Adds what the watch of a side tells to the dirty set.
+// Adds the changes that the watch of a side tells to the dirty set.
 void NoteNews(MirrorSide::News news, SideRole role, MirrorState& state);
 
 // Not thread-safe; owned by the mirror.
@@ -29,7 +30,7 @@ class MirrorRun {
   // Begins. `state` must outlive the run. `on_end` is told OK if a new run is due without an error.
   MirrorRun(MirrorState* state, std::unique_ptr<MirrorSide> hub, Callbacks::OnEnd on_end);
 
-  // Begins whatever is due and not under way. Call it when the dirty set has grown.
+  // As Follower::Step, if the run follows.
   void Step();
 
   // As MirrorSide::KeepNode.
@@ -38,48 +39,31 @@ class MirrorRun {
  private:
   void WatchHub();
   void Tick();
-  void DoChores();
-  void ReadRootsThen(void (MirrorRun::*then)(const MirrorRoots&));
-  void Begin(const MirrorRoots& roots);
+  void ReadStart();
+  void StartDownload();
+  void StartUpload();
+  void Stop(const absl::Status& why);
+  void Follow();
+  void Fill();
   void ResumeUpload();
-  void EndResume(const MirrorRoots& roots);
+  void EndMerge();
   void GiveUpResume(const absl::Status& why);
-  void Compare(const MirrorRoots& roots);
-  void StepComparison();
-  void StepCopier();
-  void NoteProgress();
-  bool IsPairingOld() const;
-  void Pair(Executor::Task then);
-
-  // What the comparison fills and the copier empties.
-  DirtySet& dirty() { return to_fetch_.has_value() ? *to_fetch_ : state_.dirty; }
+  void PairAndEnd();
 
   MirrorState& state_;
   const MirroredPrefix& mirrored_;
-  const std::unique_ptr<MirrorSide> edge_;
+  const std::unique_ptr<EdgeSide> edge_;
   const std::unique_ptr<MirrorSide> hub_;
   Callbacks callbacks_;
   const MirrorSides sides_;
   Fence fence_;
-  uint64_t cluster_id_ = 0;
-  uint64_t damage_stamp_ = edge_->damage_stamp();
-
-  absl::optional<DirtySet> to_fetch_;  // While an upload is resumed.
-  absl::optional<Copier> copier_;      // Once the run may write.
-  absl::optional<Comparison> comparison_;
-  // The run has caught up when no dirty key has a lower number.
-  uint64_t compared_number_ = 0;
+  Silence silence_;
+  MirrorStart start_;
+  absl::optional<Errand> errand_;
+  absl::optional<Follower> follower_;
   bool has_begun_ = false;
-  bool has_compared_ = false;
-  bool is_comparing_ = false;  // A step is under way.
-  bool is_writing_ = false;    // A batch or a pairing is.
-  bool is_pacing_ = false;     // An upload waits for its interval.
-  bool has_uploaded_ = false;  // Since the pairing was stored at rest.
-
-  // Counted in ticks, as the wall clock may jump.
-  absl::Duration time_left_;
-  absl::Duration silence_;
-  uint64_t tick_count_ = 0;
+  bool has_stopped_ = false;
+  absl::Duration time_left_;  // Counted in ticks, as the wall clock may jump.
 };
 
 }  // namespace slipstream::node

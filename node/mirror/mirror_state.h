@@ -6,33 +6,43 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
 #include "base/random.h"
+#include "base/version.h"
 #include "node/mirror/anchor.h"
 #include "node/mirror/callbacks.h"
 #include "node/mirror/comparison.h"
 #include "node/mirror/dirty_set.h"
+#include "node/mirror/edge_side.h"
+#include "node/mirror/key_plan.h"
 #include "node/mirror/prefixes.h"
-#include "node/mirror/side.h"
 
 namespace slipstream::node {
 
 struct MirrorOptions {
+  absl::Duration tick() const { return silence_max / 3; }
+
   MirroredPrefix mirrored;
   ComparisonOptions comparison = {};
   size_t dirty_bytes_max = 16 << 20;
   size_t batch_keys_max = 500;         // A resume writes twice as many.
-  size_t batch_bytes_max = 512 << 10;  // Or one key. The queue of a watch must hold the echo.
+  size_t batch_bytes_max = 512 << 10;  // Or one key. The queue of a watch should hold the echo.
   // Between two batches of an upload, unless they are full: each passes the hub's leader.
   absl::Duration upload_interval = absl::Seconds(1);
-  // A hub node that says nothing for so long, and up to a third more, is left.
+  // A hub node that sends nothing for so long, and up to a third more, is left. While the mirror
+  // waits for no answer, the node has `heartbeat` on top of that.
   absl::Duration silence_max = absl::Seconds(12);
+  absl::Duration heartbeat = absl::ZeroDuration();
   // Before a new run. Twelve times as long if the last one has failed while it caught up.
   absl::Duration pause_max = absl::Seconds(8);
+  absl::Duration refusal_pause_max = absl::Minutes(5);  // Likewise, if it was refused.
+  // Between two roots for the report, unless a download has changed.
+  absl::Duration root_interval = absl::Seconds(30);
   absl::Duration clock_skew_max = absl::Seconds(60);
 };
 
@@ -44,21 +54,22 @@ class MirrorHost {
   // The wall clock.
   virtual absl::Time Now() = 0;
   virtual std::shared_ptr<Executor> executor() = 0;
-  virtual std::unique_ptr<MirrorSide> OpenEdge() = 0;
+  virtual std::unique_ptr<EdgeSide> OpenEdge() = 0;
   // Picks a node of the hub: another one, if a watch at the last one has ended.
   virtual absl::StatusOr<std::unique_ptr<MirrorSide>> OpenHub() = 0;
+  // As Gaps::Set. The first call comes when the mirror has read its pairing. An upload without one
+  // first tries to reach the hub.
+  virtual void SetGaps(const MirroredPrefix& mirrored, std::vector<storage::ListRange> gaps) = 0;
 };
 
 // As MirrorPhase in admin.proto.
 enum class MirrorPhase { kConnecting, kCatchingUp, kFollowing, kStopped };
 
-// Whose keys stay when a stopped mirror is resumed.
-enum class ResumeKeeps { kHub, kEdge };
-
 // An operator's order, until it is carried out or given up.
 struct ResumeOrder {
-  ResumeKeeps keeps = ResumeKeeps::kHub;
-  absl::optional<Generation> generation = {};  // Which it has given to the anchor.
+  ResumeSide side = ResumeSide::kHub;
+  absl::optional<Generation> expected = {};  // It counts only while the anchor has this one,
+  absl::optional<Generation> own = {};       // or the one that the mirror has sent for it.
 };
 
 // As MirrorStatus in admin.proto.
@@ -69,29 +80,48 @@ struct MirrorReport {
   }
 
   MirroredPrefix mirrored;
+  bool keeps = false;
   MirrorPhase phase = MirrorPhase::kConnecting;
   absl::Status problem = {};
+  absl::Duration pause = {};  // Between its runs, while those fail.
+  uint64_t stop_id = 0;
+  uint64_t conflict_count = 0;
   uint64_t waiting_count = 0;
   absl::optional<absl::Time> waiting_since = {};
   absl::optional<absl::Time> agreed_at = {};
+  absl::optional<RangeDigest> root = {};
+  base::Hlc confirmed = 0;  // Of a download: the moment of its hub node that it has reached.
   uint64_t copied_count = 0;
   uint64_t undone_count = 0;
-  uint64_t pruned_count = 0;  // The keys that it has deleted in the copy while it caught up.
+  uint64_t expired_count = 0;
+  uint64_t fetched_count = 0;  // Of an upload: the keys that the edge has got from the hub.
+  // The keys that it has deleted in the copy: a download while it caught up, an upload without a
+  // tombstone.
+  uint64_t pruned_count = 0;
 };
 
 // Not thread-safe; owned by the mirror.
 struct MirrorState {
+  // Tells the host, if that is news.
+  void SetGaps(std::vector<storage::ListRange> ranges) {
+    if (gaps != ranges) host.SetGaps(options.mirrored, gaps.emplace(std::move(ranges)));
+  }
+
   const MirrorOptions options;
   MirrorHost& host;
   base::Random rng;
   DirtySet dirty{options.dirty_bytes_max};
   MirrorReport report = {.mirrored = options.mirrored};  // But for what waits.
+  absl::optional<std::vector<storage::ListRange>> gaps = {};
   absl::optional<ResumeOrder> resume = {};
   absl::Status resume_error = {};  // Why the last one was given up.
-  // On a slow link the signs of life wait behind a large answer. So this grows whenever the hub
-  // falls silent during a batch: such silence may be so many times longer, and batches start
-  // smaller.
-  int slowness = 1;
+
+  // The rest is of an upload. The first two are as in its pairing, or ahead of that.
+  base::Hlc copied = 0;
+  UploadStage stage = UploadStage::kCopying;
+  // A put may have reached a hub node, or be on its way there, without the mirror's knowledge.
+  bool needs_proof = true;
+  base::Hlc proved = 0;  // No key that was deleted up to this HLC can show at the hub again.
 };
 
 }  // namespace slipstream::node

@@ -47,6 +47,20 @@ std::string InWords(const MirroredPrefix& mirrored) {
 std::string AnchorKeyOf(absl::string_view prefix) { return absl::StrCat(kAnchorPrefix, prefix); }
 std::string PairingKeyOf(absl::string_view prefix) { return absl::StrCat(kPairingPrefix, prefix); }
 
+// No prefix has a comma.
+std::string BytesMaxKeyOf(absl::string_view prefix) { return AnchorKeyOf(prefix) + ",bytes-max"; }
+std::string RemovedAnchorKeyOf(absl::string_view prefix) {
+  return AnchorKeyOf(prefix) + ",removed";
+}
+
+std::string OrderKeyOf(absl::string_view edge_name, uint64_t stop_id) {
+  return absl::StrCat(kOrderPrefix, edge_name, "/", absl::Hex(stop_id, absl::kZeroPad16));
+}
+
+std::string RenewalKeyOf(absl::string_view edge_name, absl::string_view key_id) {
+  return absl::StrCat(kRenewalPrefix, edge_name, "/", key_id);
+}
+
 bool PrefixesOverlap(absl::string_view one, absl::string_view other) {
   return absl::StartsWith(one, other) || absl::StartsWith(other, one);
 }

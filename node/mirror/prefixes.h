@@ -3,6 +3,7 @@
 #define SLIPSTREAM_NODE_MIRROR_PREFIXES_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -33,6 +34,8 @@ inline constexpr size_t kMirroredPrefixBytesMax = 256;
 // At the hub, before a mirrored prefix and before the name of an edge.
 inline constexpr absl::string_view kAnchorPrefix = "mirror:";
 inline constexpr absl::string_view kEdgeRecordPrefix = "mirror-edge:";
+inline constexpr absl::string_view kOrderPrefix = "mirror-order:";
+inline constexpr absl::string_view kRenewalPrefix = "mirror-cert:";
 // At the edge, before a mirrored prefix and before a key whose value a resume has replaced.
 inline constexpr absl::string_view kPairingPrefix = "mirrored:";
 inline constexpr absl::string_view kReplacedPrefix = "mirror-replaced:";
@@ -48,6 +51,13 @@ std::string InWords(const MirroredPrefix& mirrored);
 
 std::string AnchorKeyOf(absl::string_view prefix);
 std::string PairingKeyOf(absl::string_view prefix);
+// The next two begin with the anchor's key, so that the grant for that covers them. The second
+// holds the anchor while it is switched off.
+std::string BytesMaxKeyOf(absl::string_view prefix);
+std::string RemovedAnchorKeyOf(absl::string_view prefix);
+// What waits at the hub for one stop, and for one key of a certificate.
+std::string OrderKeyOf(absl::string_view edge_name, uint64_t stop_id);
+std::string RenewalKeyOf(absl::string_view edge_name, absl::string_view key_id);
 
 // Returns whether some key has both prefixes.
 bool PrefixesOverlap(absl::string_view one, absl::string_view other);

@@ -50,17 +50,21 @@ class MirrorSide {
     std::vector<KeyAndVersion> changes = {};
     bool is_first = false;     // No change is missed from now on.
     bool fell_behind = false;  // Changes were missed, and the watch has ended.
+    // All changes up to this moment of the side's clock have been told; 0: it does not say.
+    base::Hlc moment = 0;
   };
 
   struct Page {
-    std::vector<KeyAndVersion> keys;
+    std::vector<std::string> keys;
     bool is_last = false;  // Else it is full.
   };
 
   // Writes of which all or none take place.
   struct Batch {
     std::vector<KeyAndContent> conditions = {};  // Each key must have this value, or be absent.
+    std::vector<std::string> lacking_keys = {};  // At an edge: as Precondition::Kind::kLacking.
     std::vector<KeyAndContent> writes = {};
+    bool is_urgent = false;  // At an edge: as in storage::Mutation.
     gossip::Level level = gossip::Level::kQuorum;
     std::string token = {};
   };
@@ -73,19 +77,20 @@ class MirrorSide {
   virtual ~MirrorSide() = default;
 
   // A side has one watch at a time. Unlike the others, `reply` runs again and again, up to an
-  // error. At a hub it runs every five seconds at least, and with an error if the node is cut off.
+  // error. At a hub it also runs as a sign of life, and with an error if the node is cut off.
   virtual void Watch(const storage::ListRange& range, Reply<News> reply) = 0;
   virtual void Digest(std::vector<storage::ListRange> ranges, gossip::Level level,
                       Reply<RangeDigests> reply) = 0;
-  // Lists the first live keys. Only an edge tells their versions.
+  // Lists the first live keys.
   virtual void List(const storage::ListRange& range, size_t count_max, Reply<Page> reply) = 0;
   // Reads as many of `keys`, from the front, as an answer holds: one at least, and one at SERIAL.
   virtual void Read(std::vector<std::string> keys, gossip::Level level,
                     Reply<std::vector<MaybeContent>> reply) = 0;
   virtual void Write(Batch batch, Reply<Written> reply) = 0;
 
-  // Returns a number that changes when an edge loses a key to damage, which no watch tells of.
-  virtual uint64_t damage_stamp() const { return 0; }
+  // Returns how many bytes the connection to a hub has carried, also of messages that are under
+  // way.
+  virtual uint64_t CountMovedBytes() { return 0; }
   // Says that another node of the hub would do no better, so the next side may use this connection.
   virtual void KeepNode() {}
 };

@@ -3,6 +3,8 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "base/coding.h"
+#include "base/key_id.h"
 
 namespace slipstream::node {
 namespace {
@@ -12,9 +14,11 @@ absl::Status CheckUploadStart(const MirrorStart& start) {
   if (IsPaired(start)) {
     const Generation& own = start.pairing->anchor.generation;
     if (own == at_hub || own.count > at_hub.count) return absl::OkStatus();
-    return absl::FailedPreconditionError(
-        "the hub has uploads that this disk does not know of, so the disk is an old copy or a "
-        "clone");
+    if (own != Generation()) {
+      return absl::FailedPreconditionError(
+          "the hub has uploads that this disk does not know of, so the disk is an old copy or a "
+          "clone");
+    }
   }
   // The tag is 0 until somebody uploads. A count without it says that the hub had keys.
   const bool is_unused = at_hub == Generation() && start.roots.hub.count == 0;
@@ -24,23 +28,34 @@ absl::Status CheckUploadStart(const MirrorStart& start) {
       "the prefix is in use at the hub, and this disk is new, has lost data, or knows another hub");
 }
 
-absl::Status CheckDownloadStart(const MirrorStart& start) {
+// How much of a download the hub may delete.
+enum class HubTrust { kNone, kPartial, kFull };
+
+HubTrust TrustOf(const MirrorStart& start) {
   const MirrorRoots& roots = start.roots;
-  if (roots.edge.count == 0 || roots.edge == roots.hub) return absl::OkStatus();
-  const std::string counts =
-      absl::StrCat(" (keys here: ", roots.edge.count, ", at the hub: ", roots.hub.count, ")");
+  if (roots.edge.count == 0 || roots.edge == roots.hub) return HubTrust::kFull;
   const bool is_same_cluster = start.pairing.has_value() &&
                                start.pairing->cluster_id == roots.cluster_id &&
                                start.pairing->anchor.direction == MirrorDirection::kDownload;
-  if (IsPaired(start) && is_same_cluster) return absl::OkStatus();
-  if (!IsPaired(start) && !is_same_cluster) {
-    return absl::FailedPreconditionError(
-        "this node's keys did not come from this hub, and would be replaced" + counts);
-  }
+  if (IsPaired(start) && is_same_cluster) return HubTrust::kFull;
+  return IsPaired(start) || is_same_cluster || start.is_inherited ? HubTrust::kPartial
+                                                                  : HubTrust::kNone;
+}
+
+absl::Status CheckDownloadStart(const MirrorStart& start) {
+  const HubTrust trust = TrustOf(start);
+  const uint64_t count = start.roots.edge.count;
   // A stop must not end halfway through the import that refills the hub.
-  if (2 * roots.hub.count >= roots.edge.count && !start.was_stopped) return absl::OkStatus();
-  return absl::FailedPreconditionError("the hub was restored or set up anew, and lacks many keys" +
-                                       counts);
+  const bool keeps_half = !start.was_stopped && 2 * start.doomed_count.value_or(count) <= count;
+  if (trust == HubTrust::kFull || (trust == HubTrust::kPartial && keeps_half))
+    return absl::OkStatus();
+  const std::string lacked =
+      start.doomed_count.has_value() ? absl::StrCat(", lacked there: ", *start.doomed_count) : "";
+  return absl::FailedPreconditionError(
+      absl::StrCat(trust == HubTrust::kNone
+                       ? "this node's keys did not come from this hub, and would be replaced"
+                       : "the hub was restored or set up anew, and lacks many keys",
+                   " (keys here: ", count, ", at the hub: ", start.roots.hub.count, lacked, ")"));
 }
 
 }  // namespace
@@ -50,9 +65,39 @@ bool IsPaired(const MirrorStart& start) {
          start.pairing->anchor.direction == start.direction;
 }
 
+bool NeedsDoomedCount(const MirrorStart& start) {
+  return start.direction == MirrorDirection::kDownload && TrustOf(start) == HubTrust::kPartial &&
+         !start.was_stopped && !start.doomed_count.has_value();
+}
+
 absl::Status CheckStart(const MirrorStart& start) {
   return start.direction == MirrorDirection::kUpload ? CheckUploadStart(start)
                                                      : CheckDownloadStart(start);
+}
+
+bool HasHubGoneBack(const MirrorStart& start) {
+  const Pairing& own = *start.pairing;
+  const bool is_other_cluster = own.cluster_id != start.roots.cluster_id;
+  // A snapshot may have a generation without its batch. Other uploads find that by a comparison.
+  if (own.anchor.generation == start.anchor.generation) return is_other_cluster && own.anchor.keeps;
+  return is_other_cluster || own.is_confirmed ||
+         own.anchor.generation.count > start.anchor.generation.count + 1;
+}
+
+bool NeedsFilling(const MirrorStart& start) {
+  if (start.anchor.keeps) return false;
+  if (IsPaired(start)) return start.pairing->stage == UploadStage::kFilling;
+  return !start.pairing.has_value() && start.roots.edge.count == 0 && start.roots.hub.count > 0;
+}
+
+uint64_t StopIdOf(const MirrorStart& start, absl::string_view prefix, uint64_t node_id) {
+  const Pairing own = start.pairing.value_or(Pairing());
+  // An order for an upload names the hub's generation, which says more than its cluster.
+  const uint64_t cluster_id =
+      start.direction == MirrorDirection::kDownload ? start.roots.cluster_id : 0;
+  const base::KeyId hash = base::KeyIdOf(absl::StrCat(
+      node_id, " ", ToString(own.anchor), " ", start.anchor.id, " ", cluster_id, " ", prefix));
+  return base::LoadLittle<uint64_t>(hash.view().data());
 }
 
 }  // namespace slipstream::node

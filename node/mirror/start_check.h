@@ -3,7 +3,10 @@
 #ifndef SLIPSTREAM_NODE_MIRROR_START_CHECK_H_
 #define SLIPSTREAM_NODE_MIRROR_START_CHECK_H_
 
+#include <cstdint>
+
 #include "absl/status/status.h"
+#include "absl/strings/string_view.h"
 #include "absl/types/optional.h"
 #include "node/mirror/anchor.h"
 #include "node/mirror/comparison.h"
@@ -17,13 +20,25 @@ struct MirrorStart {
   absl::optional<Pairing> pairing;
   MirrorRoots roots;
   bool was_stopped = false;  // By the last run.
+  // Of a download without a pairing: all its keys came from this cluster, under other prefixes.
+  bool is_inherited = false;
+  absl::optional<uint64_t> doomed_count = {};  // Of a download: the keys that it would delete.
 };
 
 // Returns whether the edge has mirrored with this anchor, and in this direction, before.
 bool IsPaired(const MirrorStart& start);
-
+// Returns whether CheckStart needs `doomed_count`, and lacks it.
+bool NeedsDoomedCount(const MirrorStart& start);
 // FAILED_PRECONDITION with the cause if the mirror must stop.
 absl::Status CheckStart(const MirrorStart& start);
+
+// Of an upload that may go on: returns whether the hub may have lost what it had taken.
+bool HasHubGoneBack(const MirrorStart& start);
+// Of an upload: returns whether its disk is empty, and has yet to get the hub's keys.
+bool NeedsFilling(const MirrorStart& start);
+
+// Returns a number that stays the same until the stop is ended, and is of this disk alone.
+uint64_t StopIdOf(const MirrorStart& start, absl::string_view prefix, uint64_t node_id);
 
 }  // namespace slipstream::node
 

@@ -197,7 +197,7 @@ Json DiskJson(const std::string& directory, const storage::EngineStats& stats) {
 }
 
 // Without their problems, which name keys.
-Json EdgesJson(const Fleet& fleet) {
+Json EdgesJson(Fleet& fleet) {
   const absl::StatusOr<v1::ListEdgesResponse> listed = fleet.List();
   if (!listed.ok()) return nullptr;
   Json edges = Json::array();
@@ -207,6 +207,7 @@ Json EdgesJson(const Fleet& fleet) {
     edges.push_back({{"name", edge.name()},
                      {"connected", edge.connected()},
                      {"agrees", edge.agrees()},
+                     {"state", EdgeStateName(edge.state())},
                      {"seen_ms_ago", MillisecondsSince(seen_at, WallNow())}});
   }
   return edges;

@@ -31,7 +31,7 @@ absl::StatusOr<std::vector<base::KeyId>> KeyIdsOfCursor(uint64_t cursor, const S
 }  // namespace
 
 KeyLister::KeyLister(const Shared* shared, const std::string& prefix, const std::string& after)
-    : shared_(*shared) {
+    : shared_(*shared), gap_(shared->service->CheckGaps(storage::RangeOfPrefix(prefix))) {
   for (Records* const records : {&values_, &keep_alives_}) {
     if (records == &keep_alives_ && !shared->rules->MayHaveSessions(prefix)) continue;
     records->list.emplace(shared->service->replica->List(
@@ -42,6 +42,7 @@ KeyLister::KeyLister(const Shared* shared, const std::string& prefix, const std:
 }
 
 absl::StatusOr<std::vector<std::string>> KeyLister::Next(size_t count_max) {
+  SLIP_RETURN_IF_ERROR(gap_);
   SLIP_RETURN_IF_ERROR(Refill(values_, count_max));
   SLIP_RETURN_IF_ERROR(Refill(keep_alives_, count_max));
   std::vector<std::string> keys;

@@ -48,6 +48,7 @@ class KeyLister {
   absl::Status Refill(Records& records, size_t count_max);
 
   const Shared& shared_;
+  const absl::Status gap_;  // As Service::CheckGaps, when the lists began.
   Records values_{""};
   Records keep_alives_{kKeepAlivePrefix};  // A session that is only read ends up with just that.
   std::string last_key_;

@@ -123,9 +123,10 @@ class AdminService final : public v1::AdminService::CallbackService {
 
   grpc::ServerUnaryReactor* CheckIn(grpc::CallbackServerContext* context,
                                     const v1::CheckInRequest* request,
-                                    v1::CheckInResponse*) override {
-    return StartCall(*serving_.background, context, Method::kCheckIn, 0,
-                     [&](UnaryCall* call) { AnswerCheckIn(serving_, *request, call); });
+                                    v1::CheckInResponse* response) override {
+    return StartSlowCall(
+        *serving_.background, context, Method::kCheckIn, request->SpaceUsedLong(),
+        [=, this](UnaryCall* call) { AnswerCheckIn(serving_, *request, call, response); });
   }
 
   grpc::ServerUnaryReactor* ListEdges(grpc::CallbackServerContext* context,

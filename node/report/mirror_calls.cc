@@ -7,6 +7,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "node/edge/edge.h"
+#include "node/edge/edge_mail.h"
 #include "node/edge/fleet.h"
 #include "node/rpc/operations.h"
 #include "node/threads/real_clock.h"
@@ -38,14 +39,20 @@ void AnswerResumeMirror(const Serving& serving, const v1::ResumeMirrorRequest& r
                         UnaryCall* call) {
   if (serving.edge == nullptr) return call->FinishWith(NoMirrorError(request.prefix()));
   const absl::Status status = serving.edge->Resume(
-      request.prefix(), request.keep_edge() ? ResumeKeeps::kEdge : ResumeKeeps::kHub);
+      request.prefix(), request.keep_edge() ? ResumeSide::kEdgeOnly : ResumeSide::kHub);
   if (status.ok()) call->LogAction();
   call->FinishWith(status);
 }
 
-void AnswerCheckIn(const Serving& serving, v1::CheckInRequest request, UnaryCall* call) {
+void AnswerCheckIn(const Serving& serving, v1::CheckInRequest request, UnaryCall* call,
+                   v1::CheckInResponse* response) {
   if (!call->caller_name().empty()) request.set_name(call->caller_name());
-  call->FinishWith(serving.fleet->CheckIn(request));
+  const absl::Status noted = serving.fleet->CheckIn(request);
+  if (!noted.ok()) return call->FinishWith(noted);
+  absl::StatusOr<v1::CheckInResponse> mail = ReadEdgeMail(*serving.service, request);
+  if (!mail.ok()) return call->FinishWith(mail.status());
+  *response = *std::move(mail);
+  call->FinishWhenDurable(serving.replica->store().ExposedLsn());
 }
 
 void AnswerListEdges(const Serving& serving, UnaryCall* call, v1::ListEdgesResponse* response) {

@@ -18,6 +18,7 @@
 #include "node/rpc/scan_stream.h"
 #include "node/rpc/transaction_stream.h"
 #include "node/rpc/unary_call.h"
+#include "node/rpc/upload_room.h"
 #include "node/rpc/watch_stream.h"
 #include "node/service/key_calls.h"
 #include "node/wire/wire_values.h"
@@ -154,8 +155,10 @@ class KvService final : public v1::KvService::CallbackService {
   grpc::ServerUnaryReactor* Transact(grpc::CallbackServerContext* context,
                                      const v1::TransactRequest* request,
                                      v1::TransactResponse* response) override {
-    const auto transact = [=](UnaryCall* call) {
+    const auto transact = [=, this](UnaryCall* call) {
       call->set_operation_count(request->operations_size());
+      if (const absl::Status room = CheckRoomForUpload(serving_, *request); !room.ok())
+        return call->FinishWith(room);
       auto preconditions = PreconditionsOf(request->preconditions());
       if (!preconditions.ok()) return call->FinishWith(preconditions.status());
       auto operations = OperationsOf(request->operations(), call->consistency().service().limits());
@@ -196,6 +199,7 @@ class KvService final : public v1::KvService::CallbackService {
   grpc::ServerUnaryReactor* Wait(grpc::CallbackServerContext* context,
                                  const v1::WaitRequest* request,
                                  v1::WaitResponse* response) override {
+    response->set_edge(serving_.edge != nullptr);
     return StartKeyCall(serving_, context, Method::kWait, *request, 0, [=](UnaryCall* call) {
       ServeWait(call->consistency(), FromProto(request->version()), call->Answer(response));
     });

@@ -143,6 +143,7 @@ v1::RangeDigest ToProto(const RangeDigest& digest) {
   v1::RangeDigest message;
   message.set_count(digest.count);
   message.set_digest(std::string(digest.digest.view()));
+  message.set_bytes(digest.bytes);
   return message;
 }
 

@@ -1,5 +1,6 @@
 #include "node/rpc/watch_stream.h"
 
+#include <algorithm>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
@@ -37,6 +38,9 @@ namespace {
 
 // Room for the keys whose expiry a watcher waits for is taken in such steps.
 constexpr size_t kExpiryStepBytes = 4 << 10;
+constexpr absl::Duration kProgressIntervalMax = absl::Hours(1);
+// A watch of keys that an edge has yet to get looks so often whether it has them.
+constexpr absl::Duration kGapLookPeriod = absl::Milliseconds(200);
 
 absl::StatusOr<WatchRequest> WatchRequestOf(const v1::WatchRequest& message) {
   WatchRequest request{.range = RangeRequestOf(message.range()),
@@ -66,6 +70,7 @@ v1::WatchResponse ResponseOf(const WatchPage& page, absl::Time now,
   if (page.token.has_value()) response.set_token(ToString(*page.token));
   response.set_fell_behind(page.fell_behind);
   response.set_current(page.is_current);
+  if (page.is_current) response.set_clock_ms(absl::ToUnixMillis(now));
   response.set_starts_over(page.starts_over);
   response.set_cut_off(gossip::IsCutOff(*page.view));
   response.set_reachable_count(static_cast<uint32_t>(page.view->reachable_count));
@@ -129,6 +134,7 @@ class WatchStream final : public grpc::ServerWriteReactor<v1::WatchResponse>,
     request_ = &request;
     absl::StatusOr<WatchPlan> plan = Enter(request);
     if (!plan.ok()) return FinishWith(plan.status());
+    range_ = plan->options.range;
     serving_.streams->Add(this);
     auto begin = [this, plan = *plan](const absl::Status& met) mutable {
       if (!met.ok()) return FinishWith(met);
@@ -163,7 +169,8 @@ class WatchStream final : public grpc::ServerWriteReactor<v1::WatchResponse>,
     if (is_stalled && gate.byte_count() > gate.bytes_max() / 2) {
       call_.context().TryCancel();
     }
-    if (silence < idle_timeout) return;
+    const absl::Duration wanted = absl::Milliseconds(request_->progress_interval_ms());
+    if (silence < std::max(idle_timeout, std::min(wanted, kProgressIntervalMax))) return;
     owes_response_ = true;
     Wake();
   }
@@ -217,12 +224,15 @@ class WatchStream final : public grpc::ServerWriteReactor<v1::WatchResponse>,
     if (serving_.watcher_gate->draining()) return DrainingError();
     SLIP_RETURN_IF_ERROR(call_.Recheck());
     const absl::Time now = WallNow();
-    SLIP_ASSIGN_OR_RETURN(const WatchPage page, watcher_->Next(now));
+    const bool has_gap = !serving_.service->CheckGaps(range_).ok();
+    SLIP_ASSIGN_OR_RETURN(WatchPage page, watcher_->Next(now));
     SLIP_RETURN_IF_ERROR(HoldExpiryBytes());
     has_more_ = !page.is_current || page.next_turn <= now;
     if (!has_more_ && page.next_turn != absl::InfiniteFuture()) {
       timer_->RingWithin(page.next_turn - WallNow());
     }
+    if (has_gap) WithholdCurrent(page);
+    if (std::exchange(had_gap_, has_gap) && !has_gap) page.has_news = true;
     if (!owes_response_.exchange(false) && !page.has_news) {
       EndTurn();
       return absl::OkStatus();
@@ -235,6 +245,12 @@ class WatchStream final : public grpc::ServerWriteReactor<v1::WatchResponse>,
       durable.ok() ? StartWrite(&response_) : FinishWith(durable);
     });
     return absl::OkStatus();
+  }
+
+  void WithholdCurrent(WatchPage& page) {
+    page.is_current = false;
+    if (!timer_.has_value()) timer_.emplace([this] { Wake(); });
+    timer_->RingWithin(kGapLookPeriod);
   }
 
   // Such bytes may take half of the gate's, so that they leave room for responses. A watcher whose
@@ -268,8 +284,10 @@ class WatchStream final : public grpc::ServerWriteReactor<v1::WatchResponse>,
   GrpcConsistency consistency_;
   absl::optional<WatchRun> watcher_;
   v1::WatchResponse response_;
-  bool has_more_ = true;         // The next turn is due at once.
-  absl::optional<Timer> timer_;  // Only if the watch tells of expiry.
+  bool has_more_ = true;  // The next turn is due at once.
+  storage::ListRange range_;
+  bool had_gap_ = false;         // At the last turn.
+  absl::optional<Timer> timer_;  // Only if the watch tells of expiry, or has met a gap.
   size_t expiry_bytes_ = 0;      // Of those that the ticket holds.
 
   std::atomic<size_t> response_bytes_ = 0;  // Of the one that the client has yet to take.

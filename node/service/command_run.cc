@@ -88,6 +88,7 @@ class Attempt {
 
  private:
   absl::Status Read() {
+    SLIP_RETURN_IF_ERROR(service_.CheckKnown(command_.key));
     SLIP_ASSIGN_OR_RETURN(read_, service_.replica->Get(command_.key, now_));
     if (read_.found || read_.version.hlc == 0) return absl::OkStatus();
     SLIP_ASSIGN_OR_RETURN(const auto entries,

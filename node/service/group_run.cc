@@ -74,6 +74,13 @@ bool GroupRun::Run(Reads reads) {
       continue;
     }
     WriteGathered();  // So that the get sees them.
+    if (!service_.CheckGaps(operation.key).ok()) {
+      if (reads == Reads::kInMemory) return false;
+      if (absl::Status known = service_.CheckKnown(operation.key); !known.ok()) {
+        results_.push_back({.status = std::move(known)});
+        continue;
+      }
+    }
     if (auto known = service_.replica->GetInMemory(operation.key, service_.host->Now())) {
       AnswerGet(*std::move(known));
     } else if (reads == Reads::kInMemory) {
@@ -132,6 +139,7 @@ void GroupRun::GetConsecutive() {
   for (const Operation& operation : absl::MakeConstSpan(operations_).subspan(results_.size())) {
     const bool gets = operation.kind == Operation::Kind::kGet;
     if (!gets || !CheckOperation(operation, service_.limits()).ok()) break;
+    if (!keys.empty() && !service_.CheckGaps(operation.key).ok()) break;
     keys.push_back(operation.key);
   }
   for (absl::StatusOr<storage::ReadResult>& read :

@@ -106,7 +106,8 @@ absl::StatusOr<storage::Mutation> MutationOf(const Operation& operation, absl::T
                                                       : storage::Mutation::Kind::kDelete,
       .key = operation.key,
       .value = operation.value,
-      .expires_at_ms = std::max(operation.expires_at_ms, ExpiryOf(operation.ttl, now))};
+      .expires_at_ms = std::max(operation.expires_at_ms, ExpiryOf(operation.ttl, now)),
+      .is_urgent = operation.is_urgent};
 }
 
 absl::StatusOr<std::vector<storage::Mutation>> MutationsOf(absl::Span<const Operation> operations,

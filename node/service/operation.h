@@ -26,6 +26,7 @@ struct Operation {
   absl::string_view value = {};
   absl::optional<absl::Duration> ttl = {};
   uint64_t expires_at_ms = 0;  // In place of that.
+  bool is_urgent = false;      // As in storage::Mutation. No client can ask for it.
   absl::Status error = {};  // Why its protocol could not make sense of it; it then fails with that.
 };
 

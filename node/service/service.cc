@@ -43,6 +43,13 @@ absl::Status Service::CheckWritable(const storage::ListRange& range) const {
   return absl::OkStatus();
 }
 
+absl::Status Service::CheckKnown(absl::string_view key) const {
+  const absl::Status gap = CheckGaps(key);
+  if (gap.ok()) return gap;
+  SLIP_ASSIGN_OR_RETURN(const storage::ReadResult read, replica->Get(key, host->Now()));
+  return read.found ? absl::OkStatus() : gap;
+}
+
 absl::StatusOr<storage::WriteResult> Service::Write(absl::Span<const storage::Mutation> mutations,
                                                     storage::Atomicity atomicity) const {
   SLIP_RETURN_IF_ERROR(CheckAllWritable(*this, mutations));

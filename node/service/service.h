@@ -17,6 +17,7 @@
 #include "gossip/marks/level.h"
 #include "gossip/marks/waits.h"
 #include "node/replica/replica.h"
+#include "node/service/gaps.h"
 #include "node/service/host.h"
 #include "storage/engine_results.h"
 #include "storage/entry.h"
@@ -40,6 +41,14 @@ struct Service {
   absl::Status CheckWritable(absl::string_view key) const;
   absl::Status CheckWritable(const storage::ListRange& range) const;
 
+  // As Gaps::Check.
+  template <typename Keys>
+  absl::Status CheckGaps(const Keys& keys) const {
+    return gaps == nullptr ? absl::OkStatus() : gaps->Check(keys);
+  }
+  // The same for a key that the node does not hold. In a gap it may wait for the disk.
+  absl::Status CheckKnown(absl::string_view key) const;
+
   // The next four are the replica's. They also see to it that what was written gets to the disk
   // and to the peers.
   absl::StatusOr<storage::WriteResult> Write(absl::Span<const storage::Mutation> mutations,
@@ -58,6 +67,7 @@ struct Service {
   Host* host = nullptr;
   gossip::Level write_level = gossip::Level::kOne;     // Of a write that names none.
   absl::Span<const storage::ListRange> mirrored = {};  // The keys that only a mirror may write.
+  const Gaps* gaps = nullptr;                          // Null unless the node is an edge.
 };
 
 }  // namespace slipstream::node

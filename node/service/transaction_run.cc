@@ -54,7 +54,9 @@ absl::Status TransactionRun::RunOperation(const Operation& operation, Outcome& o
     if (operation.kind == Operation::Kind::kDelete) return transaction_->Delete(write.key);
     return transaction_->Put(write.key, write.value, write.expires_at_ms);
   }
+  const absl::Status gap = service_.CheckGaps(absl::string_view(operation.key));
   SLIP_ASSIGN_OR_RETURN(outcome.read, transaction_->Get(operation.key));
+  if (!outcome.read.found) SLIP_RETURN_IF_ERROR(gap);
   outcome.lsn = service_.replica->store().ReleaseLsn(outcome.read.lsn);
   consistency_.NoteRead(outcome.read.version);
   return absl::OkStatus();

@@ -101,11 +101,12 @@ Command Update::AsCommand() const {
 storage::ReadResult Update::Fetch(absl::string_view key) {
   if (is_in_vain()) return {};
   if (source_ == Source::kDisk) {
+    Fail(service_.CheckKnown(key));
     absl::StatusOr<storage::ReadResult> read = service_.replica->Get(key, now_);
     Fail(read.status());
     return std::move(read).value_or(storage::ReadResult());
   }
-  if (source_ == Source::kMemory) {
+  if (source_ == Source::kMemory && service_.CheckGaps(key).ok()) {
     if (auto known = service_.replica->GetInMemory(key, now_)) return *std::move(known);
   }
   lacks_read_ = true;

@@ -225,6 +225,16 @@ void FloorKeeper::Permit(const gossip::Floor& floor) {
   permitted_ = floor;
 }
 
+void FloorKeeper::Hold(const std::string& holder, base::Hlc hlc) {
+  absl::MutexLock lock(&mutex_);
+  holds_[holder] = hlc;
+}
+
+gossip::Floor FloorKeeper::Held(gossip::Floor offer) const {
+  for (const auto& [holder, hlc] : holds_) offer.hlc = std::min(offer.hlc, hlc);
+  return offer;
+}
+
 void FloorKeeper::ChangeCluster(absl::FunctionRef<bool()> enter) {
   absl::MutexLock step_lock(&step_mutex_);
   if (!enter()) return;
@@ -242,12 +252,12 @@ gossip::Floor FloorKeeper::floor() const {
 
 gossip::Floor FloorKeeper::offer() const {
   absl::MutexLock lock(&mutex_);
-  return offer_;
+  return Held(offer_);
 }
 
 gossip::Floor FloorKeeper::prompt_offer() const {
   absl::MutexLock lock(&mutex_);
-  return prompt_offer_;
+  return Held(prompt_offer_);
 }
 
 bool FloorKeeper::is_behind() const {

@@ -10,6 +10,8 @@
 #include <algorithm>
 #include <atomic>
 #include <deque>
+#include <map>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -64,6 +66,8 @@ class FloorKeeper {
   void Permit(const gossip::Floor& floor) ABSL_LOCKS_EXCLUDED(mutex_);
   // The first permitted floor that reaches `hlc` is taken even if it frees nothing.
   void Want(base::Hlc hlc) { wanted_hlc_ = hlc; }
+  // Lets the node offer no floor above `hlc`. Of each `holder` the last call counts.
+  void Hold(const std::string& holder, base::Hlc hlc) ABSL_LOCKS_EXCLUDED(mutex_);
   // Some peer has this node's writes up to `hlc`.
   void NoteConfirmed(base::Hlc hlc) { confirmed_ = std::max(confirmed_.load(), hlc); }
   // Runs `enter`, which takes the node into another cluster, and forgets what it had vouched for.
@@ -111,6 +115,7 @@ class FloorKeeper {
   void BeginSurvey(absl::Duration steady) ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_);
   void TakePermitted(Survey& survey) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   bool IsAllowed(const gossip::Floor& floor) const ABSL_LOCKS_EXCLUDED(mutex_);
+  gossip::Floor Held(gossip::Floor offer) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   absl::Status Look(Survey& survey) const;
   absl::Status KeepDeletes(Survey& survey) const;
   absl::Status Raise(gossip::Floor floor) ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_);
@@ -140,6 +145,7 @@ class FloorKeeper {
   gossip::Floor permitted_ ABSL_GUARDED_BY(mutex_);
   gossip::Floor offer_ ABSL_GUARDED_BY(mutex_);
   gossip::Floor prompt_offer_ ABSL_GUARDED_BY(mutex_);
+  std::map<std::string, base::Hlc> holds_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace slipstream::node

@@ -174,6 +174,23 @@ std::string Authority::cluster() const {
 
 absl::StatusOr<CertifiedKey> Authority::Issue(const CertificateRequest& request,
                                               absl::Time now) const {
+  const KeyPointer key = MakeKey();
+  SLIP_ASSIGN_OR_RETURN(std::string certificate_pem, Certify(request, key, now));
+  return CertifiedKey{.certificate_pem = std::move(certificate_pem), .key_pem = ToPem(key)};
+}
+
+absl::StatusOr<std::string> Authority::Renew(const Certificate& earlier, absl::Duration valid_for,
+                                             absl::Time now) const {
+  SLIP_ASSIGN_OR_RETURN(const Identity identity, earlier.identity());
+  const KeyPointer key(X509_get_pubkey(earlier.get()));
+  if (key == nullptr) {
+    return absl::InvalidArgumentError(absl::StrCat("its key cannot be read: ", TakeOpensslError()));
+  }
+  return Certify({identity, earlier.hosts(), valid_for}, key, now);
+}
+
+absl::StatusOr<std::string> Authority::Certify(const CertificateRequest& request,
+                                               const KeyPointer& key, absl::Time now) const {
   if (now >= certificate_.expires_at()) {
     return absl::FailedPreconditionError(absl::StrCat(
         "the authority ", certificate_.SubjectInWords(), " expired on ", certificate_.LastDay()));
@@ -183,7 +200,6 @@ absl::StatusOr<CertifiedKey> Authority::Issue(const CertificateRequest& request,
   AddName(names, GEN_URI, ToUri(request.identity));
   for (const std::string& host : request.hosts) SLIP_RETURN_IF_ERROR(AddHost(names, host));
 
-  const KeyPointer key = MakeKey();
   const Certificate certificate =
       MakeCertificate(key, request.identity.name, now - kCertificateBackdating,
                       std::min(now + request.valid_for, certificate_.expires_at()));
@@ -197,7 +213,7 @@ absl::StatusOr<CertifiedKey> Authority::Issue(const CertificateRequest& request,
   AddExtension(certificate, certificate_, NID_authority_key_identifier, "keyid");
   SLIP_CHECK(X509_add1_ext_i2d(certificate.get(), NID_subject_alt_name, names.get(), 0, 0) == 1);
   Sign(certificate, key_);
-  return CertifiedKey{.certificate_pem = certificate.ToPem(), .key_pem = ToPem(key)};
+  return certificate.ToPem();
 }
 
 absl::StatusOr<std::string> Authority::Revoke(absl::string_view revoked_pem,

@@ -50,6 +50,10 @@ class Authority {
   // INVALID_ARGUMENT if a host is neither a name nor an address; FAILED_PRECONDITION if the
   // authority has ended.
   absl::StatusOr<CertifiedKey> Issue(const CertificateRequest& request, absl::Time now) const;
+  // Returns another certificate, in PEM, for the key, the identity and the hosts of `earlier`.
+  // Errors as Issue and Certificate::identity.
+  absl::StatusOr<std::string> Renew(const Certificate& earlier, absl::Duration valid_for,
+                                    absl::Time now) const;
 
   // Returns the revocation list, in PEM, with all that `revoked_pem` (empty: none) revokes, and
   // `certificates` too. INVALID_ARGUMENT if that cannot be read.
@@ -60,6 +64,9 @@ class Authority {
  private:
   Authority(Certificate certificate, KeyPointer key)
       : certificate_(std::move(certificate)), key_(std::move(key)) {}
+
+  absl::StatusOr<std::string> Certify(const CertificateRequest& request, const KeyPointer& key,
+                                      absl::Time now) const;
 
   Certificate certificate_;
   KeyPointer key_;

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/types/optional.h"
@@ -87,6 +88,13 @@ absl::StatusOr<Identity> Certificate::identity() const {
   if (identity.has_value()) return *std::move(identity);
   return absl::InvalidArgumentError(absl::StrCat(
       "its certificate (", subject(), ") has no alternative name slipstream://CLUSTER/ROLE/NAME"));
+}
+
+std::string Certificate::key_id() const {
+  constexpr size_t kKeyIdBytes = 8;
+  unsigned char hash[EVP_MAX_MD_SIZE] = {};
+  SLIP_CHECK(X509_pubkey_digest(x509_.get(), EVP_sha256(), hash, nullptr) == 1);
+  return absl::BytesToHexString({reinterpret_cast<const char*>(hash), kKeyIdBytes});
 }
 
 std::vector<std::string> Certificate::hosts() const {

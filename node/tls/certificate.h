@@ -42,6 +42,8 @@ class Certificate {
   std::string LastDay() const;
   // In hexadecimal, as the authority that made it counts.
   std::string serial() const;
+  // Names its key, in 16 hexadecimal digits.
+  std::string key_id() const;
   std::string subject() const;
   std::string issuer() const;
   // The same two for people, where they are authorities: "CN=shop,O=Slipstream (key 4f2a9c01)".

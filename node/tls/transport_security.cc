@@ -247,6 +247,18 @@ absl::StatusOr<std::unique_ptr<TransportSecurity>> TransportSecurity::Open(
       new TransportSecurity(directory, std::move(credentials)));
 }
 
+absl::StatusOr<std::unique_ptr<TransportSecurity>> TransportSecurity::OpenAmended(
+    const std::string& directory, absl::Time now, Amend amend) {
+  SLIP_ASSIGN_OR_RETURN(CredentialFiles files, ReadCredentialFiles(directory));
+  amend(files);
+  SLIP_ASSIGN_OR_RETURN(std::shared_ptr<const Credentials> credentials,
+                        Credentials::Check(directory, std::move(files), now));
+  std::unique_ptr<TransportSecurity> security(
+      new TransportSecurity(directory, std::move(credentials)));
+  security->amend_ = std::move(amend);
+  return security;
+}
+
 absl::StatusOr<std::unique_ptr<TransportSecurity>> TransportSecurity::OpenForNode(
     const std::string& directory, absl::Time now) {
   SLIP_ASSIGN_OR_RETURN(std::unique_ptr<TransportSecurity> security, Open(directory, now));
@@ -305,6 +317,7 @@ std::string TransportSecurity::DirectoryProblem() const {
 
 absl::StatusOr<bool> TransportSecurity::TakeUpFiles(absl::Time now) {
   SLIP_ASSIGN_OR_RETURN(CredentialFiles files, ReadCredentialFiles(directory_));
+  if (amend_) amend_(files);
   if (files == credentials()->files()) return false;
   SLIP_ASSIGN_OR_RETURN(std::shared_ptr<const Credentials> next,
                         credentials()->CheckNext(directory_, std::move(files), now));

@@ -49,7 +49,11 @@ class TransportSecurity {
   // Errors as Credentials::Load.
   static absl::StatusOr<std::unique_ptr<TransportSecurity>> Open(const std::string& directory,
                                                                  absl::Time now);
-  // Likewise, and FAILED_PRECONDITION for the certificate of a client.
+  // Likewise, but `amend` may change the files each time that they were read.
+  using Amend = std::function<void(CredentialFiles&)>;
+  static absl::StatusOr<std::unique_ptr<TransportSecurity>> OpenAmended(
+      const std::string& directory, absl::Time now, Amend amend);
+  // As Open, and FAILED_PRECONDITION for the certificate of a client.
   static absl::StatusOr<std::unique_ptr<TransportSecurity>> OpenForNode(
       const std::string& directory, absl::Time now);
 
@@ -108,6 +112,7 @@ class TransportSecurity {
 
   const std::string directory_;
   const std::shared_ptr<Current> current_;
+  Amend amend_;  // May be empty.
   mutable absl::Mutex refusal_mutex_;
   absl::Status refusal_ ABSL_GUARDED_BY(refusal_mutex_);  // Of the last Refresh.
   bool is_refusal_repeated_ ABSL_GUARDED_BY(refusal_mutex_) = false;

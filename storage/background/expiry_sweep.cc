@@ -32,6 +32,11 @@ void Lower(std::atomic<uint64_t>& least, uint64_t value) {
   }
 }
 
+uint64_t BytesOfSegment(const std::map<uint64_t, uint64_t>& bytes, uint64_t segment_number) {
+  const auto found = bytes.find(segment_number);
+  return found == bytes.end() ? 0 : found->second;
+}
+
 }  // namespace
 
 bool ExpirySweep::may_drop(const Entry& entry) const {
@@ -54,12 +59,17 @@ bool ExpirySweep::IsDue() {
   }
   const uint64_t until_ms = until_ms_.load(std::memory_order_relaxed);
   // It has counted values that may no longer be dropped.
-  if (until_ms < swept_until_ms_ && !expired_bytes_.empty()) return true;
+  const bool has_doubtful = !found_.doubtful.empty();
+  const base::Hlc after = spared_.least_after();
+  if ((until_ms < swept_until_ms_ || after < swept_after_) && !found_.expired.empty()) return true;
+  if (has_doubtful && (until_ms < swept_until_ms_ || after != swept_after_)) return true;
   return until_ms != swept_until_ms_ && until_ms >= next_expiry_ms_.load(std::memory_order_relaxed);
 }
 
 void ExpirySweep::Begin() {
   swept_until_ms_ = until_ms_.load(std::memory_order_relaxed);
+  const base::Hlc after = spared_.least_after();
+  if (std::exchange(swept_after_, after) != after) spared_bytes_.clear();
   // Before the first look: what is written from here on is noted, or seen.
   next_expiry_ms_.store(std::numeric_limits<uint64_t>::max(), std::memory_order_relaxed);
   next_key_id_ = {};
@@ -92,7 +102,7 @@ absl::StatusOr<bool> ExpirySweep::Step(MortalWalk walk) {
       is_under_way_ = false;
       steps_to_wait_ = kWaitedPerStep * (step_count_ - 1);
       steps_to_doubt_ = kWaitedPerStepInDoubt * (step_count_ - 1);
-      expired_bytes_ = std::exchange(found_bytes_, {});
+      found_ = std::exchange(finding_, {});
       return collector_ != nullptr && collector_->WantsSweep();
     }
     next_key_id_ = *look.next;
@@ -110,12 +120,21 @@ void ExpirySweep::Look(const LocatedEntry& located) {
   }
   if (located.damaged || !CanExpire(entry)) return;
   // How much of it is the key only the record says.
-  found_bytes_[located.location.segment_number] += entry.record_bytes - kRecordHeaderBytes;
+  BySegment& bytes = entry.version.hlc > swept_after_ ? finding_.doubtful : finding_.expired;
+  bytes[located.location.segment_number] += entry.record_bytes - kRecordHeaderBytes;
+}
+
+void ExpirySweep::NoteSpared(const LocatedEntry& located) {
+  spared_bytes_[located.location.segment_number] += located.entry.record_bytes - kRecordHeaderBytes;
 }
 
 uint64_t ExpirySweep::expired_bytes(uint64_t segment_number) const {
-  const auto found = expired_bytes_.find(segment_number);
-  return found == expired_bytes_.end() ? 0 : found->second;
+  return BytesOfSegment(found_.expired, segment_number);
+}
+
+uint64_t ExpirySweep::doubtful_bytes(uint64_t segment_number) const {
+  const uint64_t bytes = BytesOfSegment(found_.doubtful, segment_number);
+  return bytes - std::min(bytes, BytesOfSegment(spared_bytes_, segment_number));
 }
 
 }  // namespace slipstream::storage

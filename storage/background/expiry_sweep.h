@@ -17,12 +17,14 @@
 #include "absl/types/optional.h"
 #include "base/key_id.h"
 #include "storage/background/collector.h"
+#include "storage/background/spared_values.h"
 #include "storage/location.h"
 #include "storage/memory/mortal_walk.h"
 
 namespace slipstream::storage {
 
-// AllowDropping, may_drop and NoteWritten are thread-safe; the rest is for one thread at a time.
+// AllowDropping, may_drop, spared and NoteWritten are thread-safe; the rest is for one thread at a
+// time.
 class ExpirySweep {
  public:
   // `collector` may be null, and must outlive the sweep.
@@ -36,6 +38,10 @@ class ExpirySweep {
   // Whether the value of `entry` may be dropped, which that of a collectable one always may. Never
   // an empty one: nothing would be gained.
   bool may_drop(const Entry& entry) const;
+  // The exceptions to that. They depend on keys, which only compaction sees.
+  SparedValues& spared() { return spared_; }
+  // Notes that compaction has copied a spared value, whose entry is now `located`.
+  void NoteSpared(const LocatedEntry& located);
 
   // Notes that the log has got a value that expires at `expires_at_ms`, not 0.
   void NoteWritten(uint64_t expires_at_ms);
@@ -48,9 +54,18 @@ class ExpirySweep {
 
   // Returns how many bytes of a segment are records whose value may be dropped, without their
   // headers, as of the last whole sweep. What was overwritten since is still counted.
+  // It leaves out those that may be spared.
   uint64_t expired_bytes(uint64_t segment_number) const;
+  // Returns those, without the ones that compaction has found to be spared.
+  uint64_t doubtful_bytes(uint64_t segment_number) const;
 
  private:
+  using BySegment = std::map<uint64_t, uint64_t>;
+  struct Found {
+    BySegment expired;
+    BySegment doubtful;
+  };
+
   bool IsDue();
   void Begin();
   uint64_t WalkedUntilMs() const;
@@ -65,9 +80,13 @@ class ExpirySweep {
   size_t steps_to_wait_ = 0;   // Before the next one.
   size_t steps_to_doubt_ = 0;  // Before the collector's doubt is worth a sweep.
   base::KeyId next_key_id_;
-  uint64_t swept_until_ms_ = 0;                 // What was allowed when the last sweep began.
-  std::map<uint64_t, uint64_t> found_bytes_;    // By segment, of the sweep under way.
-  std::map<uint64_t, uint64_t> expired_bytes_;  // Of the last one.
+  // What was allowed, and what was spared, when the last sweep began.
+  uint64_t swept_until_ms_ = 0;
+  base::Hlc swept_after_ = SparedValues::kNone;
+  Found finding_;  // Of the sweep under way.
+  Found found_;    // Of the last one.
+  SparedValues spared_;
+  BySegment spared_bytes_;  // Since `swept_after_` has changed.
 };
 
 }  // namespace slipstream::storage

@@ -273,4 +273,8 @@ void EngineImpl::AllowDroppingExpired(absl::Time until) {
       static_cast<uint64_t>(std::max<int64_t>(absl::ToUnixMillis(until), 0)));
 }
 
+void EngineImpl::SpareExpired(const ListRange& range, base::Hlc after) {
+  expiry_sweep_.spared().Set(range, after);
+}
+
 }  // namespace slipstream::storage

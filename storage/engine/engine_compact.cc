@@ -82,7 +82,10 @@ absl::StatusOr<Held> EngineImpl::FindHolder(const base::KeyId& key_id, const Rec
 
 uint64_t EngineImpl::ExpiredBytes(uint64_t segment_number) {
   maintain_mutex_.AssertHeld();  // By whoever calls the compactor.
-  return expiry_sweep_.expired_bytes(segment_number);
+  // On a full disk, a copy that turns out to free nothing would take the last room.
+  const bool is_full = log_->is_out_of_space() || help_.put_limit.is_reached();
+  return expiry_sweep_.expired_bytes(segment_number) +
+         (is_full ? 0 : expiry_sweep_.doubtful_bytes(segment_number));
 }
 
 uint64_t EngineImpl::SlackBytes() {
@@ -103,7 +106,9 @@ absl::StatusOr<bool> EngineImpl::MoveIfNeeded(const RecordView& record, const Lo
     // It asks the runs only if memory cannot tell.
     if (!held.located.has_value())
       return MoveRemnant(record, key_id, age, Known{.absent = {false}});
-    const bool drops_value = expiry_sweep_.may_drop(held.located->entry);
+    const bool has_expired = expiry_sweep_.may_drop(held.located->entry);
+    const bool drops_value =
+        has_expired && !expiry_sweep_.spared().Has(record.key, held.located->entry.version.hlc);
     PendingRecord copy =
         CopyOf(record, held.located->entry, drops_value ? ValueFate::kDropped : ValueFate::kKept);
     if (copy.bytes() > log_->payload_bytes_max()) {
@@ -138,6 +143,8 @@ absl::StatusOr<bool> EngineImpl::MoveIfNeeded(const RecordView& record, const Lo
     if (drops_value) {
       value_cache_.Forget(key_id);
       lost_values_.NoteDropped(moved.expires_at_ms);
+    } else if (has_expired) {
+      expiry_sweep_.NoteSpared({.entry = moved, .location = copy.location});
     }
     AddDead(from, record.bytes(), shard);
     return true;

@@ -66,6 +66,7 @@ class EngineImpl final : public Engine, Compactor::Records, Evacuator::Records, 
   std::vector<ScrubFinding> TakeFoundDamage() override { return found_damage_.Take(); }
   absl::StatusOr<SnapshotSource> PinSnapshot() override ABSL_LOCKS_EXCLUDED(maintain_mutex_);
   void AllowDroppingExpired(absl::Time until) override;
+  void SpareExpired(const ListRange& range, base::Hlc after) override;
   absl::StatusOr<bool> FindLostValues(absl::Time now) override;
   absl::Status RaiseFloor(const Floor& floor) override ABSL_LOCKS_EXCLUDED(maintain_mutex_);
   Floor floor() const override { return collector_.floor(); }
@@ -186,8 +187,7 @@ class EngineImpl final : public Engine, Compactor::Records, Evacuator::Records, 
   absl::StatusOr<bool> Examine(const base::KeyId& key_id) override;
   absl::Status OnRunFailed(const absl::Status& cause) override { return StopOver(cause); }
   // Reading; engine.cc and engine_read_many.cc.
-  absl::StatusOr<CurrentRecord> ReadCurrent(const base::KeyId&,
-                                            absl::optional<absl::Time> reader_now,
+  absl::StatusOr<CurrentRecord> ReadCurrent(const base::KeyId&, absl::optional<absl::Time> now,
                                             Check check = Check::kChecksum);
   absl::optional<ReadResult> FindKept(const base::KeyId&, absl::string_view key, absl::Time now);
   ReadResult Reveal(const base::KeyId& key_id, ValueCache::Lease lease, absl::string_view key,

@@ -42,6 +42,10 @@ absl::Status CheckOne(const Precondition& precondition, const base::ValueDigest&
     case Precondition::Kind::kValue:
       if (present && located->entry.value_digest == value_digest) return absl::OkStatus();
       return refuse("of the value given");
+    case Precondition::Kind::kLacking:
+      if (!located.has_value() || located->damaged || located->entry.value_dropped)
+        return absl::OkStatus();
+      return refuse("lacking");
   }
   return absl::InvalidArgumentError("a precondition of no kind");
 }
@@ -92,7 +96,8 @@ absl::Status EngineImpl::CheckGuard(const Guard& guard, absl::Time now,
     const base::KeyId& key_id = guard.key_ids[i];
     const absl::optional<LocatedEntry> located =
         collector_.Visible(locked.shard(key_id.shard()).table.Find(key_id));
-    if (located.has_value() && located->damaged) {
+    if (located.has_value() && located->damaged &&
+        guard.preconditions[i].kind != Precondition::Kind::kLacking) {
       return base::WithReason(
           absl::DataLossError(absl::StrFormat(
               "segment %d offset %d: the record of a precondition's key was found damaged",

@@ -258,7 +258,9 @@ absl::StatusOr<WriteResult> EngineImpl::WriteIf(const Guard& guard,
   }
   if (atomicity == Atomicity::kAll && mutations.size() > 1) batch.AddCommit(counts_.NextTxId());
   batch.spans_frames = batch.payload_bytes > OneFrameBytesMax(limits);
-  if (help_.put_limit.is_reached() && !batch.deletes() && !batch.logs_out())
+  batch.is_urgent = std::all_of(mutations.begin(), mutations.end(),
+                                [](const Mutation& each) { return each.is_urgent; });
+  if (help_.put_limit.is_reached() && !batch.counts_as_delete())
     SLIP_RETURN_IF_ERROR(help_.put_limit.Check());
   HelpIfLate(batch);
   SLIP_RETURN_IF_ERROR(MakeMemory());
@@ -292,7 +294,7 @@ absl::StatusOr<AppendPurpose> EngineImpl::MakeRoom(const RecordBatch& batch,
     SLIP_RETURN_IF_ERROR(log_->EnsureRoomSpanning(batch.records));
     return AppendPurpose::kWrite;
   }
-  const bool deletes = batch.deletes() || batch.logs_out();
+  const bool deletes = batch.counts_as_delete();
   if (!deletes || !log_->is_out_of_space()) {
     const absl::Status made = log_->EnsureRoom(payload_bytes, AppendPurpose::kWrite);
     if (made.ok()) return AppendPurpose::kWrite;
@@ -331,6 +333,7 @@ bool EngineImpl::IsASegmentShort() const {
 // A tombstone where there was nothing takes space for good: the reserve would be gone one day. So
 // does the marker of a logout, and those have an allowance.
 absl::StatusOr<bool> EngineImpl::MayUseRoomOfDeletes(const RecordBatch& batch) {
+  if (batch.is_urgent) return true;
   bool replaces = true;
   uint64_t replaced_bytes = 0;
   for (const base::KeyId& key_id : batch.key_ids) {

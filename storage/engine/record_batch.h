@@ -28,6 +28,7 @@ struct RecordBatch {
   StripeMask stripes = 0;
   uint64_t payload_bytes = 0;
   bool spans_frames = false;  // One may be too small for it.
+  bool is_urgent = false;     // As Mutation::is_urgent, of all its records.
   // What the values of `records` point into where compressed; a list, as its elements stay put.
   std::list<std::string> compressed;
 
@@ -40,6 +41,8 @@ struct RecordBatch {
   bool deletes() const;
   // Whether it deletes keys, and puts only markers beside them: empty values that expire.
   bool logs_out() const;
+  // Whether it may use the room that a full disk keeps for deletes.
+  bool counts_as_delete() const { return is_urgent || deletes() || logs_out(); }
 };
 
 }  // namespace slipstream::storage

@@ -33,7 +33,7 @@ MirrorSide::Page MemoryKeys::List(const storage::ListRange& range, size_t count_
   MirrorSide::Page page{.is_last = true};
   Visit(range, [&](const std::string& key, const Held&) {
     page.is_last = page.keys.size() < count_max;
-    if (page.is_last) page.keys.push_back({key});
+    if (page.is_last) page.keys.push_back(key);
     return page.is_last;
   });
   return page;
@@ -75,6 +75,16 @@ void MemorySide::Read(std::vector<std::string> keys, gossip::Level,
   std::vector<MaybeContent> contents;
   for (const std::string& key : keys) contents.push_back(keys_.Get(key));
   reply(std::move(contents));
+}
+
+void MemorySide::ReadRecords(std::vector<std::string> keys, Reply<std::vector<KeyRecord>> reply) {
+  std::vector<KeyRecord> records;
+  for (const std::string& key : keys) {
+    const MaybeContent content = keys_.Get(key);
+    records.push_back(content.has_value() ? KeyRecord{KeyRecord::State::kStored, *content}
+                                          : KeyRecord());
+  }
+  reply(std::move(records));
 }
 
 void MemorySide::Write(Batch batch, Reply<Written> reply) {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
-#include "node/mirror/side.h"
+#include "node/mirror/edge_side.h"
 
 namespace slipstream::node {
 
@@ -42,7 +42,7 @@ class MemoryKeys {
 };
 
 // It answers at once, checks no condition, and its watch tells of no change. Not thread-safe.
-class MemorySide : public MirrorSide {
+class MemorySide : public EdgeSide {
  public:
   // `keys` must outlive the side.
   explicit MemorySide(MemoryKeys* keys) : keys_(*keys) {}
@@ -54,6 +54,15 @@ class MemorySide : public MirrorSide {
   void Read(std::vector<std::string> keys, gossip::Level level,
             Reply<std::vector<MaybeContent>> reply) override;
   void Write(Batch batch, Reply<Written> reply) override;
+
+  void FlushWatch() override {}
+  void ReadRecords(std::vector<std::string> keys, Reply<std::vector<KeyRecord>> reply) override;
+  void ListWrites(const storage::ListRange&, base::Hlc, Reply<Writes> reply) override {
+    reply(Writes());
+  }
+  void SetHold(const storage::ListRange&, const Hold&) override {}
+  Facts facts() const override { return {}; }
+  std::vector<std::string> DamagedKeys(const storage::ListRange&) const override { return {}; }
 
  private:
   MemoryKeys& keys_;

@@ -74,7 +74,7 @@ class DigestPass {
       const absl::optional<storage::Entry>& entry = entries[index];
       if (!entry.has_value() || storage::IsHidden(*entry, now)) continue;
       while (!ranges_[digests_.size()].Contains(keys[index])) digests_.push_back(hasher_.Finish());
-      hasher_.Add(keys[index], entry->expires_at_ms, entry->value_digest);
+      hasher_.Add(keys[index], entry->expires_at_ms, entry->value_digest, entry->record_bytes);
     }
     return absl::OkStatus();
   }
@@ -99,7 +99,7 @@ absl::Status CheckKeyIndex(Replica& replica, const storage::ListRange& range) {
 }
 
 void RangeHasher::Add(absl::string_view key, uint64_t expires_at_ms,
-                      const base::ValueDigest& value_digest) {
+                      const base::ValueDigest& value_digest, uint64_t record_bytes) {
   char number[sizeof(uint64_t)];
   base::StoreLittle<uint32_t>(static_cast<uint32_t>(key.size()), number);
   hash_.Add({number, sizeof(uint32_t)});
@@ -107,10 +107,16 @@ void RangeHasher::Add(absl::string_view key, uint64_t expires_at_ms,
   base::StoreLittle<uint64_t>(expires_at_ms, number);
   hash_.Add({number, sizeof(uint64_t)});
   hash_.Add(value_digest.view());
-  ++count_;
+  ++sums_.count;
+  sums_.bytes += record_bytes;
+  if (expires_at_ms != 0 && (sums_.first_end_ms == 0 || expires_at_ms < sums_.first_end_ms))
+    sums_.first_end_ms = expires_at_ms;
 }
 
-RangeDigest RangeHasher::Finish() { return {std::exchange(count_, 0), hash_.Finish()}; }
+RangeDigest RangeHasher::Finish() {
+  sums_.digest = hash_.Finish();
+  return std::exchange(sums_, {});
+}
 
 // Passes follow each other, and each run that waits for one takes steps of the current one.
 class DigestPasses::OfRanges {

@@ -33,8 +33,12 @@ absl::Status CheckKeyIndex(Replica& replica, const storage::ListRange& range);
 struct RangeDigest {
   uint64_t count = 0;
   base::Digest digest;
+  uint64_t bytes = 0;         // That the records take in the log.
+  uint64_t first_end_ms = 0;  // When the first of the keys expires; 0: none does.
 
-  friend bool operator==(const RangeDigest&, const RangeDigest&) = default;
+  friend bool operator==(const RangeDigest& a, const RangeDigest& b) {
+    return a.count == b.count && a.digest == b.digest;
+  }
 };
 
 // The answer of one node.
@@ -49,13 +53,14 @@ struct RangeDigests {
 class RangeHasher {
  public:
   // Keys must come in rising order.
-  void Add(absl::string_view key, uint64_t expires_at_ms, const base::ValueDigest& value_digest);
+  void Add(absl::string_view key, uint64_t expires_at_ms, const base::ValueDigest& value_digest,
+           uint64_t record_bytes = 0);
   // Returns the digest of all that was added, and begins anew.
   RangeDigest Finish();
 
  private:
   base::Sha256Stream hash_;
-  uint64_t count_ = 0;
+  RangeDigest sums_;
 };
 
 // Lets runs with equal ranges share a pass over the keys, as writes share a flush. A run takes only

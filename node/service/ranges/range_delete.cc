@@ -17,6 +17,7 @@ absl::StatusOr<RangeDelete> RangeDelete::Open(Consistency* consistency,
                         DeletedRangeOf(request, consistency->service().limits()));
   SLIP_RETURN_IF_ERROR(consistency->client().grants().CheckRange(range, Access::kWrite));
   SLIP_RETURN_IF_ERROR(consistency->service().CheckWritable(range));
+  SLIP_RETURN_IF_ERROR(consistency->service().CheckGaps(range));
   return RangeDelete(consistency, std::move(range));
 }
 

@@ -11,6 +11,7 @@ absl::StatusOr<ListRun> ListRun::Open(const Consistency* consistency, const List
   const Service& service = consistency->service();
   SLIP_ASSIGN_OR_RETURN(const ListOptions options, ListOptionsOf(request, service.limits()));
   SLIP_RETURN_IF_ERROR(consistency->client().grants().CheckRange(options.range, Access::kRead));
+  SLIP_RETURN_IF_ERROR(service.CheckGaps(options.range));
   return ListRun(&service, options, request.items_max == 0 ? UINT64_MAX : request.items_max);
 }
 
@@ -36,6 +37,7 @@ absl::StatusOr<CountRun> CountRun::Open(const Consistency* consistency,
   const Service& service = consistency->service();
   SLIP_ASSIGN_OR_RETURN(const storage::ListRange range, ListRangeOf(request, service.limits()));
   SLIP_RETURN_IF_ERROR(consistency->client().grants().CheckRange(range, Access::kRead));
+  SLIP_RETURN_IF_ERROR(service.CheckGaps(range));
   return CountRun(&service, range);
 }
 

@@ -1,0 +1,64 @@
+// What a mirror does about one key, given what the two sides have of it. The rules are in
+// docs/internals/mirrors.md.
+#ifndef SLIPSTREAM_NODE_MIRROR_KEY_PLAN_H_
+#define SLIPSTREAM_NODE_MIRROR_KEY_PLAN_H_
+
+#include "absl/time/time.h"
+#include "base/version.h"
+#include "node/mirror/edge_side.h"
+
+namespace slipstream::node {
+
+enum class Way {
+  kDown,
+  kUp,
+  kMerge,  // Down, for an upload that is stopped. It deletes nothing.
+  kCount,  // It writes nothing, and counts the keys that a download would delete.
+};
+
+// As MirrorSide in admin.proto.
+enum class ResumeSide { kNone, kHub, kEdge, kEdgeOnly };
+
+struct PlanTerms {
+  Way way = Way::kDown;
+  absl::Time now;  // By the edge's clock for a download, and else by the hub's.
+  absl::Duration clock_skew_max = {};
+  // The rest is of an upload.
+  bool keeps = false;
+  bool prunes = false;   // Its tombstones may be gone, so what the edge lacks counts as deleted.
+  base::Hlc copied = 0;  // As Pairing::copied_hlc.
+  ResumeSide side = ResumeSide::kNone;
+};
+
+struct KeySides {
+  MaybeContent at_hub = {};
+  bool is_damaged_at_hub = false;
+  KeyRecord at_edge = {};
+};
+
+enum class Deed {
+  kNothing,
+  kPutAtHub,
+  kDeleteAtHub,
+  kPruneAtHub,  // Deletes it there, and keeps a copy at the edge.
+  kPutAtEdge,
+  kDeleteAtEdge,
+  kFetch,    // Puts it at the edge, unless a client has written it meanwhile.
+  kReplace,  // Likewise, and keeps a copy of the edge's value.
+  kCount,
+  kSkipDamaged,  // The hub cannot give the value that the edge needs.
+  kSkipExpired,  // It has long expired by the edge's clock, but not by the hub's.
+};
+
+// All functions are thread-safe.
+
+Deed PlanKey(const KeySides& key, const PlanTerms& terms);
+
+// Returns what a client finds at `now`.
+MaybeContent LiveContent(const KeyRecord& record, absl::Time now);
+// Returns whether an upload's write has expired, and will never reach the hub.
+bool HasExpiredUnsent(const KeyRecord& record, const PlanTerms& terms);
+
+}  // namespace slipstream::node
+
+#endif  // SLIPSTREAM_NODE_MIRROR_KEY_PLAN_H_

@@ -1,0 +1,74 @@
+#include "node/mirror/search.h"
+
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace slipstream::node {
+
+Search::Search(MirrorState* state, const MirrorSides& sides, DirtySet* dirty,
+               Executor::Task on_step)
+    : state_(*state),
+      sides_(sides),
+      dirty_(*dirty),
+      on_step_(std::move(on_step)),
+      found_count_(dirty->added_count()) {}
+
+void Search::Compare(const MirrorRoots& roots) {
+  const storage::ListRange range = state_.options.mirrored.range();
+  has_missed_damage_ = roots.hub_has_damage;
+  comparison_.emplace(sides_, state_.options.comparison, range, roots);
+  // No digest has them. So one that the other side lacks would stay damaged.
+  for (std::string& key : sides_.edge.DamagedKeys(range))
+    dirty_.AddFound(std::move(key), state_.host.Now());
+  EndStep();
+}
+
+void Search::Step() {
+  if (is_stepping_ || is_done() || !dirty_.has_room()) return;
+  is_stepping_ = true;
+  if (comparison_.has_value()) return CompareOn();
+  if (dirty_.unsearched().has_value() && state_.report.keeps) return ListOn();
+  dirty_.NoteSearchBegins();
+  const storage::ListRange range = state_.options.mirrored.range();
+  if (!state_.report.keeps)
+    return ReadRoots(sides_, range, std::bind_front(&Search::Compare, this));
+  dirty_.unsearched() = range;
+  ListOn();
+}
+
+bool Search::is_done() const {
+  return !is_stepping_ && !comparison_.has_value() && !dirty_.unsearched().has_value() &&
+         !dirty_.is_incomplete();
+}
+
+bool Search::has_caught_up() const {
+  return is_done() && (dirty_.oldest() == nullptr || dirty_.oldest()->number >= found_count_);
+}
+
+void Search::CompareOn() {
+  comparison_->Step([this](std::vector<std::string> keys) {
+    const absl::Time now = state_.host.Now();
+    for (std::string& key : keys) dirty_.AddFound(std::move(key), now);
+    EndStep();
+  });
+}
+
+void Search::ListOn() {
+  const auto take = [this](EdgeSide::Writes found) {
+    for (EdgeSide::Writes::Write& each : found.writes)
+      dirty_.AddFound(std::move(each.key), base::TimeFromHlc(each.hlc));
+    dirty_.unsearched() = std::move(found.rest);
+    EndStep();
+  };
+  sides_.edge.ListWrites(*dirty_.unsearched(), state_.copied, sides_.callbacks.OnSuccess(take));
+}
+
+void Search::EndStep() {
+  if (comparison_.has_value() && comparison_->is_done()) comparison_.reset();
+  found_count_ = dirty_.added_count();
+  is_stepping_ = false;
+  on_step_();
+}
+
+}  // namespace slipstream::node

@@ -1,0 +1,40 @@
+#include "node/service/gaps.h"
+
+#include <utility>
+
+#include "base/error_reason.h"
+
+namespace slipstream::node {
+
+void Gaps::Set(const std::string& prefix, std::vector<storage::ListRange> ranges) {
+  absl::MutexLock lock(&mutex_);
+  if (ranges.empty()) {
+    ranges_.erase(prefix);
+  } else {
+    ranges_[prefix] = std::move(ranges);
+  }
+  has_any_ = !ranges_.empty();
+}
+
+absl::Status Gaps::Check(absl::string_view key) const {
+  if (!has_any_) return absl::OkStatus();
+  return Check(storage::ListRange{.first = std::string(key), .end = std::string(key) + '\0'});
+}
+
+absl::Status Gaps::Check(const storage::ListRange& range) const {
+  if (!has_any_) return absl::OkStatus();
+  absl::ReaderMutexLock lock(&mutex_);
+  for (const auto& [prefix, gaps] : ranges_) {
+    for (const storage::ListRange& gap : gaps) {
+      if (storage::Intersect(gap, range).is_empty()) continue;
+      // It names no prefix, as the caller may have no grant for all of it.
+      return base::WithReason(
+          absl::UnavailableError("this node is an edge, and has yet to get such keys from its hub; "
+                                 "slipctl status says what it waits for"),
+          kReasonMirrorIncomplete);
+    }
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace slipstream::node
