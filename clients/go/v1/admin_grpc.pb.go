@@ -41,9 +41,10 @@ type AdminServiceClient interface {
 	CompareMirror(ctx context.Context, in *CompareMirrorRequest, opts ...grpc.CallOption) (*CompareMirrorResponse, error)
 	// At an edge: lets a stopped mirror go on. Returns at once; Status shows how far it is.
 	ResumeMirror(ctx context.Context, in *ResumeMirrorRequest, opts ...grpc.CallOption) (*ResumeMirrorResponse, error)
-	// At a hub: an edge says how its mirrors are. It does so every 30 seconds.
+	// At a hub: an edge says how its mirrors are, and is handed what an operator has left for it. It
+	// does so every 30 seconds, or once in its --hub-heartbeat.
 	CheckIn(ctx context.Context, in *CheckInRequest, opts ...grpc.CallOption) (*CheckInResponse, error)
-	// At a hub: lists the edges that have checked in at any member.
+	// At a hub: lists the edges that have checked in at any member, and checks their roots.
 	ListEdges(ctx context.Context, in *ListEdgesRequest, opts ...grpc.CallOption) (*ListEdgesResponse, error)
 }
 
@@ -213,9 +214,10 @@ type AdminServiceServer interface {
 	CompareMirror(context.Context, *CompareMirrorRequest) (*CompareMirrorResponse, error)
 	// At an edge: lets a stopped mirror go on. Returns at once; Status shows how far it is.
 	ResumeMirror(context.Context, *ResumeMirrorRequest) (*ResumeMirrorResponse, error)
-	// At a hub: an edge says how its mirrors are. It does so every 30 seconds.
+	// At a hub: an edge says how its mirrors are, and is handed what an operator has left for it. It
+	// does so every 30 seconds, or once in its --hub-heartbeat.
 	CheckIn(context.Context, *CheckInRequest) (*CheckInResponse, error)
-	// At a hub: lists the edges that have checked in at any member.
+	// At a hub: lists the edges that have checked in at any member, and checks their roots.
 	ListEdges(context.Context, *ListEdgesRequest) (*ListEdgesResponse, error)
 	mustEmbedUnimplementedAdminServiceServer()
 }

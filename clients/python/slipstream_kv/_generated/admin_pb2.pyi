@@ -6,6 +6,13 @@ from google.protobuf import message as _message
 from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Mapping, Optional as _Optional, Union as _Union
 
 DESCRIPTOR: _descriptor.FileDescriptor
+EDGE_STATE_AGREES: EdgeState
+EDGE_STATE_AWAY: EdgeState
+EDGE_STATE_BEHIND: EdgeState
+EDGE_STATE_HELD_UP: EdgeState
+EDGE_STATE_STOPPED: EdgeState
+EDGE_STATE_UNCHECKED: EdgeState
+EDGE_STATE_UNSPECIFIED: EdgeState
 MEMBER_PHASE_OLD: MemberPhase
 MEMBER_PHASE_READY: MemberPhase
 MEMBER_PHASE_RECOVERING: MemberPhase
@@ -22,6 +29,10 @@ MIRROR_PHASE_CONNECTING: MirrorPhase
 MIRROR_PHASE_FOLLOWING: MirrorPhase
 MIRROR_PHASE_STOPPED: MirrorPhase
 MIRROR_PHASE_UNSPECIFIED: MirrorPhase
+MIRROR_SIDE_EDGE: MirrorSide
+MIRROR_SIDE_EDGE_ONLY: MirrorSide
+MIRROR_SIDE_HUB: MirrorSide
+MIRROR_SIDE_UNSPECIFIED: MirrorSide
 
 class BackupStatus(_message.Message):
     __slots__ = ["last_at_ms", "problem"]
@@ -101,18 +112,26 @@ class ChangeMembersResponse(_message.Message):
     def __init__(self, before: _Optional[_Iterable[_Union[ChangeMembersResponse.Seat, _Mapping]]] = ..., after: _Optional[_Iterable[_Union[ChangeMembersResponse.Seat, _Mapping]]] = ..., epoch: _Optional[int] = ..., forced: bool = ..., key_count: _Optional[int] = ..., data_bytes: _Optional[int] = ..., endangered_key_count: _Optional[int] = ...) -> None: ...
 
 class CheckInRequest(_message.Message):
-    __slots__ = ["agrees", "name", "problem"]
+    __slots__ = ["agrees", "name", "problem", "report"]
     AGREES_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
     PROBLEM_FIELD_NUMBER: _ClassVar[int]
+    REPORT_FIELD_NUMBER: _ClassVar[int]
     agrees: bool
     name: str
     problem: str
-    def __init__(self, name: _Optional[str] = ..., agrees: bool = ..., problem: _Optional[str] = ...) -> None: ...
+    report: EdgeReport
+    def __init__(self, name: _Optional[str] = ..., agrees: bool = ..., problem: _Optional[str] = ..., report: _Optional[_Union[EdgeReport, _Mapping]] = ...) -> None: ...
 
 class CheckInResponse(_message.Message):
-    __slots__ = []
-    def __init__(self) -> None: ...
+    __slots__ = ["certificate", "knows_reports", "orders"]
+    CERTIFICATE_FIELD_NUMBER: _ClassVar[int]
+    KNOWS_REPORTS_FIELD_NUMBER: _ClassVar[int]
+    ORDERS_FIELD_NUMBER: _ClassVar[int]
+    certificate: str
+    knows_reports: bool
+    orders: _containers.RepeatedCompositeFieldContainer[MirrorOrder]
+    def __init__(self, knows_reports: bool = ..., orders: _Optional[_Iterable[_Union[MirrorOrder, _Mapping]]] = ..., certificate: _Optional[str] = ...) -> None: ...
 
 class CollectionStatus(_message.Message):
     __slots__ = ["discarded_key_count", "floor_ms", "grace_ms", "holders", "unconfirmed_file", "waiting_bytes", "waiting_key_count"]
@@ -153,19 +172,51 @@ class CompareMirrorResponse(_message.Message):
     hub: _kv_pb2.RangeDigest
     def __init__(self, edge: _Optional[_Union[_kv_pb2.RangeDigest, _Mapping]] = ..., hub: _Optional[_Union[_kv_pb2.RangeDigest, _Mapping]] = ...) -> None: ...
 
+class EdgeReport(_message.Message):
+    __slots__ = ["actor", "certificate_expires_at_ms", "certificate_key_id", "clock_ms", "damaged_key_count", "disk_free_bytes", "disk_is_nearly_full", "interval_ms", "mirrors", "node_id", "program_version"]
+    ACTOR_FIELD_NUMBER: _ClassVar[int]
+    CERTIFICATE_EXPIRES_AT_MS_FIELD_NUMBER: _ClassVar[int]
+    CERTIFICATE_KEY_ID_FIELD_NUMBER: _ClassVar[int]
+    CLOCK_MS_FIELD_NUMBER: _ClassVar[int]
+    DAMAGED_KEY_COUNT_FIELD_NUMBER: _ClassVar[int]
+    DISK_FREE_BYTES_FIELD_NUMBER: _ClassVar[int]
+    DISK_IS_NEARLY_FULL_FIELD_NUMBER: _ClassVar[int]
+    INTERVAL_MS_FIELD_NUMBER: _ClassVar[int]
+    MIRRORS_FIELD_NUMBER: _ClassVar[int]
+    NODE_ID_FIELD_NUMBER: _ClassVar[int]
+    PROGRAM_VERSION_FIELD_NUMBER: _ClassVar[int]
+    actor: int
+    certificate_expires_at_ms: int
+    certificate_key_id: str
+    clock_ms: int
+    damaged_key_count: int
+    disk_free_bytes: int
+    disk_is_nearly_full: bool
+    interval_ms: int
+    mirrors: _containers.RepeatedCompositeFieldContainer[MirrorStatus]
+    node_id: int
+    program_version: str
+    def __init__(self, program_version: _Optional[str] = ..., node_id: _Optional[int] = ..., actor: _Optional[int] = ..., interval_ms: _Optional[int] = ..., mirrors: _Optional[_Iterable[_Union[MirrorStatus, _Mapping]]] = ..., disk_free_bytes: _Optional[int] = ..., disk_is_nearly_full: bool = ..., damaged_key_count: _Optional[int] = ..., clock_ms: _Optional[int] = ..., certificate_expires_at_ms: _Optional[int] = ..., certificate_key_id: _Optional[str] = ...) -> None: ...
+
 class EdgeStatus(_message.Message):
-    __slots__ = ["agrees", "connected", "name", "problem", "seen_at_ms"]
+    __slots__ = ["agrees", "clock_error_ms", "connected", "name", "problem", "report", "seen_at_ms", "state"]
     AGREES_FIELD_NUMBER: _ClassVar[int]
+    CLOCK_ERROR_MS_FIELD_NUMBER: _ClassVar[int]
     CONNECTED_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
     PROBLEM_FIELD_NUMBER: _ClassVar[int]
+    REPORT_FIELD_NUMBER: _ClassVar[int]
     SEEN_AT_MS_FIELD_NUMBER: _ClassVar[int]
+    STATE_FIELD_NUMBER: _ClassVar[int]
     agrees: bool
+    clock_error_ms: int
     connected: bool
     name: str
     problem: str
+    report: EdgeReport
     seen_at_ms: int
-    def __init__(self, name: _Optional[str] = ..., connected: bool = ..., seen_at_ms: _Optional[int] = ..., agrees: bool = ..., problem: _Optional[str] = ...) -> None: ...
+    state: EdgeState
+    def __init__(self, name: _Optional[str] = ..., connected: bool = ..., seen_at_ms: _Optional[int] = ..., agrees: bool = ..., problem: _Optional[str] = ..., report: _Optional[_Union[EdgeReport, _Mapping]] = ..., state: _Optional[_Union[EdgeState, str]] = ..., clock_error_ms: _Optional[int] = ...) -> None: ...
 
 class EpochStatus(_message.Message):
     __slots__ = ["cluster_id", "leader", "number", "phase", "problems", "ready_voter_count", "remarks", "role", "voter_count"]
@@ -274,10 +325,12 @@ class ListEdgesRequest(_message.Message):
     def __init__(self) -> None: ...
 
 class ListEdgesResponse(_message.Message):
-    __slots__ = ["edges"]
+    __slots__ = ["clock_ms", "edges"]
+    CLOCK_MS_FIELD_NUMBER: _ClassVar[int]
     EDGES_FIELD_NUMBER: _ClassVar[int]
+    clock_ms: int
     edges: _containers.RepeatedCompositeFieldContainer[EdgeStatus]
-    def __init__(self, edges: _Optional[_Iterable[_Union[EdgeStatus, _Mapping]]] = ...) -> None: ...
+    def __init__(self, edges: _Optional[_Iterable[_Union[EdgeStatus, _Mapping]]] = ..., clock_ms: _Optional[int] = ...) -> None: ...
 
 class Member(_message.Message):
     __slots__ = ["clock_ahead_ms", "cluster_name", "endpoint", "error", "held_back_record_count", "held_back_until_ms", "key_count", "last_seen_ms_ago", "member_name", "name", "node_id", "phase", "reachable", "role", "root", "self"]
@@ -355,27 +408,53 @@ class MemoryForecast(_message.Message):
     value_cache_bytes: int
     def __init__(self, key_count: _Optional[int] = ..., keydir_bytes_per_key: _Optional[float] = ..., run_bytes_per_key: _Optional[float] = ..., tree_bytes_per_key: _Optional[float] = ..., keydir_bytes: _Optional[int] = ..., run_memory_bytes: _Optional[int] = ..., tree_bytes: _Optional[int] = ..., value_cache_bytes: _Optional[int] = ..., all_hot_bytes: _Optional[int] = ..., hot_share: _Optional[float] = ..., memory_bytes: _Optional[int] = ...) -> None: ...
 
+class MirrorOrder(_message.Message):
+    __slots__ = ["generation_count", "generation_tag", "prefix", "side", "stop_id"]
+    GENERATION_COUNT_FIELD_NUMBER: _ClassVar[int]
+    GENERATION_TAG_FIELD_NUMBER: _ClassVar[int]
+    PREFIX_FIELD_NUMBER: _ClassVar[int]
+    SIDE_FIELD_NUMBER: _ClassVar[int]
+    STOP_ID_FIELD_NUMBER: _ClassVar[int]
+    generation_count: int
+    generation_tag: int
+    prefix: bytes
+    side: MirrorSide
+    stop_id: int
+    def __init__(self, prefix: _Optional[bytes] = ..., stop_id: _Optional[int] = ..., generation_count: _Optional[int] = ..., generation_tag: _Optional[int] = ..., side: _Optional[_Union[MirrorSide, str]] = ...) -> None: ...
+
 class MirrorStatus(_message.Message):
-    __slots__ = ["agreed_at_ms", "copied_key_count", "phase", "prefix", "problem", "undone_key_count", "uploads", "waiting_key_count", "waiting_since_ms"]
+    __slots__ = ["agreed_at_ms", "confirmed_at_ms", "conflict_count", "copied_key_count", "expired_key_count", "keeps", "phase", "prefix", "problem", "root", "stop_id", "undone_key_count", "uploads", "waiting_key_count", "waiting_since_ms"]
     AGREED_AT_MS_FIELD_NUMBER: _ClassVar[int]
+    CONFIRMED_AT_MS_FIELD_NUMBER: _ClassVar[int]
+    CONFLICT_COUNT_FIELD_NUMBER: _ClassVar[int]
     COPIED_KEY_COUNT_FIELD_NUMBER: _ClassVar[int]
+    EXPIRED_KEY_COUNT_FIELD_NUMBER: _ClassVar[int]
+    KEEPS_FIELD_NUMBER: _ClassVar[int]
     PHASE_FIELD_NUMBER: _ClassVar[int]
     PREFIX_FIELD_NUMBER: _ClassVar[int]
     PROBLEM_FIELD_NUMBER: _ClassVar[int]
+    ROOT_FIELD_NUMBER: _ClassVar[int]
+    STOP_ID_FIELD_NUMBER: _ClassVar[int]
     UNDONE_KEY_COUNT_FIELD_NUMBER: _ClassVar[int]
     UPLOADS_FIELD_NUMBER: _ClassVar[int]
     WAITING_KEY_COUNT_FIELD_NUMBER: _ClassVar[int]
     WAITING_SINCE_MS_FIELD_NUMBER: _ClassVar[int]
     agreed_at_ms: int
+    confirmed_at_ms: int
+    conflict_count: int
     copied_key_count: int
+    expired_key_count: int
+    keeps: bool
     phase: MirrorPhase
     prefix: bytes
     problem: str
+    root: bytes
+    stop_id: int
     undone_key_count: int
     uploads: bool
     waiting_key_count: int
     waiting_since_ms: int
-    def __init__(self, prefix: _Optional[bytes] = ..., uploads: bool = ..., phase: _Optional[_Union[MirrorPhase, str]] = ..., problem: _Optional[str] = ..., waiting_key_count: _Optional[int] = ..., waiting_since_ms: _Optional[int] = ..., agreed_at_ms: _Optional[int] = ..., copied_key_count: _Optional[int] = ..., undone_key_count: _Optional[int] = ...) -> None: ...
+    def __init__(self, prefix: _Optional[bytes] = ..., uploads: bool = ..., phase: _Optional[_Union[MirrorPhase, str]] = ..., problem: _Optional[str] = ..., waiting_key_count: _Optional[int] = ..., waiting_since_ms: _Optional[int] = ..., agreed_at_ms: _Optional[int] = ..., copied_key_count: _Optional[int] = ..., undone_key_count: _Optional[int] = ..., keeps: bool = ..., root: _Optional[bytes] = ..., confirmed_at_ms: _Optional[int] = ..., stop_id: _Optional[int] = ..., conflict_count: _Optional[int] = ..., expired_key_count: _Optional[int] = ...) -> None: ...
 
 class Newcomer(_message.Message):
     __slots__ = ["endpoint", "name", "node_id"]
@@ -792,4 +871,10 @@ class MemberPhase(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []
 
 class MirrorPhase(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = []
+
+class MirrorSide(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = []
+
+class EdgeState(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []

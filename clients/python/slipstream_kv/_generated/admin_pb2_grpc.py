@@ -158,14 +158,15 @@ class AdminServiceServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def CheckIn(self, request, context):
-        """At a hub: an edge says how its mirrors are. It does so every 30 seconds.
+        """At a hub: an edge says how its mirrors are, and is handed what an operator has left for it. It
+        does so every 30 seconds, or once in its --hub-heartbeat.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ListEdges(self, request, context):
-        """At a hub: lists the edges that have checked in at any member.
+        """At a hub: lists the edges that have checked in at any member, and checks their roots.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

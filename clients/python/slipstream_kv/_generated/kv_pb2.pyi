@@ -351,12 +351,14 @@ class PutResponse(_message.Message):
     def __init__(self, version: _Optional[_Union[Version, _Mapping]] = ..., level: _Optional[_Union[Level, str]] = ..., token: _Optional[str] = ..., superseded: _Optional[_Iterable[_Union[Superseded, _Mapping]]] = ...) -> None: ...
 
 class RangeDigest(_message.Message):
-    __slots__ = ["count", "digest"]
+    __slots__ = ["bytes", "count", "digest"]
+    BYTES_FIELD_NUMBER: _ClassVar[int]
     COUNT_FIELD_NUMBER: _ClassVar[int]
     DIGEST_FIELD_NUMBER: _ClassVar[int]
+    bytes: int
     count: int
     digest: bytes
-    def __init__(self, count: _Optional[int] = ..., digest: _Optional[bytes] = ...) -> None: ...
+    def __init__(self, count: _Optional[int] = ..., digest: _Optional[bytes] = ..., bytes: _Optional[int] = ...) -> None: ...
 
 class ScanRequest(_message.Message):
     __slots__ = ["keys_only", "page_size", "page_token", "prefix", "token"]
@@ -517,20 +519,23 @@ class WaitRequest(_message.Message):
     def __init__(self, version: _Optional[_Union[Version, _Mapping]] = ..., level: _Optional[_Union[Level, str]] = ..., token: _Optional[str] = ...) -> None: ...
 
 class WaitResponse(_message.Message):
-    __slots__ = ["level", "token"]
+    __slots__ = ["edge", "level", "token"]
+    EDGE_FIELD_NUMBER: _ClassVar[int]
     LEVEL_FIELD_NUMBER: _ClassVar[int]
     TOKEN_FIELD_NUMBER: _ClassVar[int]
+    edge: bool
     level: Level
     token: str
-    def __init__(self, level: _Optional[_Union[Level, str]] = ..., token: _Optional[str] = ...) -> None: ...
+    def __init__(self, level: _Optional[_Union[Level, str]] = ..., token: _Optional[str] = ..., edge: bool = ...) -> None: ...
 
 class WatchRequest(_message.Message):
-    __slots__ = ["expiry", "key", "keys_only", "may_start_over", "present", "range", "token"]
+    __slots__ = ["expiry", "key", "keys_only", "may_start_over", "present", "progress_interval_ms", "range", "token"]
     EXPIRY_FIELD_NUMBER: _ClassVar[int]
     KEYS_ONLY_FIELD_NUMBER: _ClassVar[int]
     KEY_FIELD_NUMBER: _ClassVar[int]
     MAY_START_OVER_FIELD_NUMBER: _ClassVar[int]
     PRESENT_FIELD_NUMBER: _ClassVar[int]
+    PROGRESS_INTERVAL_MS_FIELD_NUMBER: _ClassVar[int]
     RANGE_FIELD_NUMBER: _ClassVar[int]
     TOKEN_FIELD_NUMBER: _ClassVar[int]
     expiry: bool
@@ -538,12 +543,13 @@ class WatchRequest(_message.Message):
     keys_only: bool
     may_start_over: bool
     present: bool
+    progress_interval_ms: int
     range: KeyRange
     token: str
-    def __init__(self, key: _Optional[bytes] = ..., range: _Optional[_Union[KeyRange, _Mapping]] = ..., token: _Optional[str] = ..., present: bool = ..., may_start_over: bool = ..., expiry: bool = ..., keys_only: bool = ...) -> None: ...
+    def __init__(self, key: _Optional[bytes] = ..., range: _Optional[_Union[KeyRange, _Mapping]] = ..., token: _Optional[str] = ..., present: bool = ..., may_start_over: bool = ..., expiry: bool = ..., keys_only: bool = ..., progress_interval_ms: _Optional[int] = ...) -> None: ...
 
 class WatchResponse(_message.Message):
-    __slots__ = ["current", "cut_off", "events", "expiry", "fell_behind", "member_count", "reachable_count", "starts_over", "token"]
+    __slots__ = ["clock_ms", "current", "cut_off", "events", "expiry", "fell_behind", "member_count", "reachable_count", "starts_over", "token"]
     class Event(_message.Message):
         __slots__ = ["deleted", "expired", "expires_at_ms", "key", "value", "version"]
         DELETED_FIELD_NUMBER: _ClassVar[int]
@@ -559,6 +565,7 @@ class WatchResponse(_message.Message):
         value: bytes
         version: Version
         def __init__(self, key: _Optional[bytes] = ..., value: _Optional[bytes] = ..., version: _Optional[_Union[Version, _Mapping]] = ..., expires_at_ms: _Optional[int] = ..., deleted: bool = ..., expired: bool = ...) -> None: ...
+    CLOCK_MS_FIELD_NUMBER: _ClassVar[int]
     CURRENT_FIELD_NUMBER: _ClassVar[int]
     CUT_OFF_FIELD_NUMBER: _ClassVar[int]
     EVENTS_FIELD_NUMBER: _ClassVar[int]
@@ -568,6 +575,7 @@ class WatchResponse(_message.Message):
     REACHABLE_COUNT_FIELD_NUMBER: _ClassVar[int]
     STARTS_OVER_FIELD_NUMBER: _ClassVar[int]
     TOKEN_FIELD_NUMBER: _ClassVar[int]
+    clock_ms: int
     current: bool
     cut_off: bool
     events: _containers.RepeatedCompositeFieldContainer[WatchResponse.Event]
@@ -577,7 +585,7 @@ class WatchResponse(_message.Message):
     reachable_count: int
     starts_over: bool
     token: str
-    def __init__(self, events: _Optional[_Iterable[_Union[WatchResponse.Event, _Mapping]]] = ..., token: _Optional[str] = ..., fell_behind: bool = ..., current: bool = ..., starts_over: bool = ..., cut_off: bool = ..., reachable_count: _Optional[int] = ..., member_count: _Optional[int] = ..., expiry: bool = ...) -> None: ...
+    def __init__(self, events: _Optional[_Iterable[_Union[WatchResponse.Event, _Mapping]]] = ..., token: _Optional[str] = ..., fell_behind: bool = ..., current: bool = ..., starts_over: bool = ..., cut_off: bool = ..., reachable_count: _Optional[int] = ..., member_count: _Optional[int] = ..., expiry: bool = ..., clock_ms: _Optional[int] = ...) -> None: ...
 
 class Level(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []
