@@ -11,10 +11,12 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
 #include "base/duration_histogram.h"
+#include "base/error_reason.h"
 #include "base/program_version.h"
 #include "gossip/contact.h"
 #include "merkle/tree.h"
@@ -213,6 +215,42 @@ Json EdgesJson(Fleet& fleet) {
   return edges;
 }
 
+const char* MirrorPhaseName(MirrorPhase phase) {
+  switch (phase) {
+    case MirrorPhase::kCatchingUp:
+      return "catching_up";
+    case MirrorPhase::kFollowing:
+      return "following";
+    case MirrorPhase::kStopped:
+      return "stopped";
+    case MirrorPhase::kConnecting:
+      break;
+  }
+  return "connecting";
+}
+
+// The message may name keys, so the reason or the code stands for it.
+std::string ProblemName(const absl::Status& problem) {
+  if (problem.ok()) return "";
+  const std::string reason = base::ReasonOf(problem);
+  return reason.empty() ? absl::StatusCodeToString(problem.code()) : reason;
+}
+
+Json MirrorsJson(const Serving& serving) {
+  const absl::Time now = WallNow();
+  Json mirrors = Json::array();
+  for (const MirrorReport& mirror : MirrorsOf(serving)) {
+    mirrors.push_back({{"prefix", absl::CHexEscape(mirror.mirrored.prefix)},
+                       {"direction", mirror.mirrored.uploads() ? "upload" : "download"},
+                       {"phase", MirrorPhaseName(mirror.phase)},
+                       {"waiting_count", mirror.waiting_count},
+                       {"waiting_for_ms", MillisecondsSince(mirror.waiting_since, now)},
+                       {"agreed_ms_ago", MillisecondsSince(mirror.agreed_at, now)},
+                       {"problem", ProblemName(mirror.problem)}});
+  }
+  return mirrors;
+}
+
 Json RedisJson(const Serving& serving) {
   if (serving.redis == nullptr) return nullptr;
   const v1::RedisStatus status = ReportRedis(serving);
@@ -255,6 +293,7 @@ std::string StateOfServingNode(const Serving& serving, const Maintenance& mainte
       {"members", members},
       {"redis", RedisJson(serving)},
       {"edges", EdgesJson(*serving.fleet)},
+      {"mirrors", MirrorsJson(serving)},
       {"sessions",
        {{"ok_count", repair.repair_count},
         {"failed_count", repair.failed_repair_count},

@@ -6,6 +6,7 @@ import { Edges } from "./edges";
 import { floorLines } from "./floor";
 import type { Sample } from "./history";
 import { Members } from "./members";
+import { Mirrors } from "./mirrors";
 import { Notice, Sign } from "./parts";
 import { Repairs } from "./repairs";
 import { DiskUse, MemoryUse } from "./resources";
@@ -27,6 +28,7 @@ function Cards({ node, history }: { node: Serving; history: Sample[] }): VNode {
           <ShardMap members={node.members} />
         </div>
       )}
+      {node.mirrors.length > 0 && <Mirrors mirrors={node.mirrors} />}
       {node.edges !== null && node.edges.length > 0 && <Edges edges={node.edges} />}
       <div class="pairs">
         <OperationsChart history={history} />

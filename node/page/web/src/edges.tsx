@@ -1,19 +1,24 @@
 // The edges that mirror this cluster. Those that need a look come first.
 import type { VNode } from "preact";
 import { Card, Figures, Sign } from "./parts";
-import type { Edge } from "./state";
+import type { Edge, EdgeState } from "./state";
 import type { Tone } from "./verdict";
 import { ago, whole } from "./words";
 
 const ROWS_MAX = 20;
 
-function standingOf(edge: Edge): [Tone, string] {
-  if (!edge.connected) return ["neutral", "Away"];
-  return edge.agrees ? ["good", "Agrees"] : ["warning", "Behind"];
-}
+/** In the order of the rows. */
+const STATES: Record<EdgeState, [Tone, string]> = {
+  stopped: ["bad", "Stopped"],
+  held_up: ["warning", "Held up"],
+  behind: ["warning", "Behind"],
+  away: ["neutral", "Away"],
+  unchecked: ["neutral", "Unchecked"],
+  agrees: ["good", "Agrees"],
+};
 
 function Row({ edge }: { edge: Edge }): VNode {
-  const [tone, words] = standingOf(edge);
+  const [tone, words] = STATES[edge.state];
   return (
     <tbody>
       <tr>
@@ -30,18 +35,18 @@ function Row({ edge }: { edge: Edge }): VNode {
 }
 
 export function Edges({ edges }: { edges: Edge[] }): VNode {
-  const behind = edges.filter((edge) => edge.connected && !edge.agrees);
-  const away = edges.filter((edge) => !edge.connected);
-  const agreeing = edges.filter((edge) => edge.connected && edge.agrees);
+  const groups = Object.entries(STATES).map(([state, [, words]]) => ({
+    words,
+    edges: edges.filter((edge) => edge.state === state),
+  }));
+  const counts = Object.fromEntries(
+    groups.map((group) => [group.words, whole(group.edges.length)]),
+  );
+  const rows = groups.flatMap((group) => group.edges).slice(0, ROWS_MAX);
+  const needsLook = edges.some((edge) => ["stopped", "held_up", "behind"].includes(edge.state));
   return (
     <Card title="Edges">
-      <Figures
-        values={{
-          Agree: whole(agreeing.length),
-          Behind: whole(behind.length),
-          Away: whole(away.length),
-        }}
-      />
+      <Figures values={counts} />
       <table class="members">
         <thead class="quiet">
           <tr>
@@ -50,13 +55,19 @@ export function Edges({ edges }: { edges: Edge[] }): VNode {
             <th scope="col">Seen</th>
           </tr>
         </thead>
-        {[...behind, ...away, ...agreeing].slice(0, ROWS_MAX).map((edge) => (
-          <Row key={edge.name} edge={edge} />
+        {rows.map((edge) => (
+          // Without a key, as two machines may have one name.
+          <Row edge={edge} />
         ))}
       </table>
-      {(edges.length > ROWS_MAX || behind.length > 0) && (
+      {(edges.length > ROWS_MAX || needsLook) && (
         <p class="quiet">
           <code>slipctl mirror list</code> shows all edges, and what holds them up.
+        </p>
+      )}
+      {edges.some((edge) => edge.state === "stopped") && (
+        <p class="quiet">
+          <code>slipctl mirror resume --edge NAME</code> lets a stopped edge go on.
         </p>
       )}
     </Card>

@@ -28,6 +28,8 @@ export interface Serving {
   redis: { endpoint: string; connection_count: number } | null;
   /** Null if the node cannot list them now. */
   edges: Edge[] | null;
+  /** Empty unless the node is an edge. */
+  mirrors: Mirror[];
   /** Repairs that this node has begun, and the records that they moved. */
   sessions: { ok_count: number; failed_count: number; received_count: number; sent_count: number };
   traffic: Traffic;
@@ -73,12 +75,30 @@ export interface Member {
   repair: Repair | null;
 }
 
+/** As EdgeState in admin.proto. */
+export type EdgeState = "away" | "stopped" | "held_up" | "behind" | "unchecked" | "agrees";
+
 export interface Edge {
+  /** Two machines may run under one name. */
   name: string;
   connected: boolean;
-  /** By its own last word. */
+  /** Of an edge that is away or of version 0.4.0, by its own last word. */
   agrees: boolean;
+  state: EdgeState;
   seen_ms_ago: number;
+}
+
+export interface Mirror {
+  /** Escaped as in C. */
+  prefix: string;
+  direction: "download" | "upload";
+  phase: "connecting" | "catching_up" | "following" | "stopped";
+  /** Changed keys that are yet to be copied, and how long the first of them has waited. */
+  waiting_count: number;
+  waiting_for_ms: number | null;
+  agreed_ms_ago: number | null;
+  /** The reason or the code of what holds it up. Its message is left out, as it may name keys. */
+  problem: string;
 }
 
 export interface Repair {

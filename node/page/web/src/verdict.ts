@@ -80,6 +80,12 @@ function servingVerdict(node: Serving): Verdict {
       detail: "It was removed from its cluster, or has yet to be added.",
     };
   }
+  if (node.members.length === 0 && node.mirrors.length > 0) {
+    return neutral(
+      "This node is an edge",
+      `It has ${keys} and no peers, and mirrors some prefixes with its hub.`,
+    );
+  }
   if (node.members.length === 0) {
     return neutral(
       "This node holds the only copy",

@@ -1,5 +1,5 @@
 // Made-up answers of a node, for what real ones do not hold still for.
-import type { Member, Serving } from "../src/state";
+import type { Edge, EdgeState, Member, Mirror, Serving } from "../src/state";
 
 const MIB = 2 ** 20;
 const GIB = 2 ** 30;
@@ -28,6 +28,48 @@ export function member(number: number, changes: Partial<Member> = {}): Member {
   };
 }
 
+export function edge(name: string, state: EdgeState): Edge {
+  const connected = state !== "away";
+  return {
+    name,
+    connected,
+    agrees: state === "agrees",
+    state,
+    seen_ms_ago: connected ? 0 : 600_000,
+  };
+}
+
+export function mirror(prefix: string, changes: Partial<Mirror> = {}): Mirror {
+  return {
+    prefix,
+    direction: "download",
+    phase: "following",
+    waiting_count: 0,
+    waiting_for_ms: null,
+    agreed_ms_ago: 400,
+    problem: "",
+    ...changes,
+  };
+}
+
+/** A mirror in each phase, and one that follows but skips a key. */
+export function mirrorsInAllPhases(): Mirror[] {
+  return [
+    mirror("config/"),
+    mirror("prices/", { phase: "catching_up", agreed_ms_ago: null }),
+    mirror("shop/17/", {
+      direction: "upload",
+      phase: "connecting",
+      waiting_count: 1204,
+      waiting_for_ms: 840_000,
+      agreed_ms_ago: 900_000,
+      problem: "UNAVAILABLE",
+    }),
+    mirror("stock/17/", { direction: "upload", phase: "stopped", problem: "FAILED_PRECONDITION" }),
+    mirror("long".repeat(64), { problem: "RESOURCE_EXHAUSTED" }),
+  ];
+}
+
 /** A busy node, `seconds` after some moment. */
 export function node(changes: Partial<Serving> = {}, seconds = 0): Serving {
   const count = (rate: number, period: number) =>
@@ -52,6 +94,7 @@ export function node(changes: Partial<Serving> = {}, seconds = 0): Serving {
     members: [member(2), member(3)],
     redis: null,
     edges: [],
+    mirrors: [],
     sessions: { ok_count: 214, failed_count: 1, received_count: 1930, sent_count: 88_412 },
     traffic: {
       operation_count: count(12_000, 11),

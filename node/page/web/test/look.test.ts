@@ -3,7 +3,7 @@ import { AxeBuilder } from "@axe-core/playwright";
 import { expect, type Page } from "@playwright/test";
 import type { Serving } from "../src/state";
 import { test } from "./daemons";
-import { member, node, repairing, shards } from "./examples";
+import { edge, member, mirrorsInAllPhases, node, repairing, shards } from "./examples";
 
 /** Opens the page, and tells it `states` without a pause between them; then the last one again. */
 async function show(page: Page, url: string, states: Serving[]): Promise<void> {
@@ -47,19 +47,33 @@ test("is accessible and fits 320 pixels when all goes wrong", async ({ page, clu
   const disk = { ...node().disk, free_bytes: 0 };
   const holders = [{ name: "long".repeat(16), away_ms: 2000 }];
   const collection = { waiting_count: 7, grace_ms: 1000, holders };
-  const edges = Array.from({ length: 1000 }, (_, index) => ({
-    name: index === 0 ? "long".repeat(16) : `shop${index}`,
-    connected: index !== 500,
-    agrees: index !== 900,
-    seen_ms_ago: 600_000,
-  }));
+  const edges = [
+    edge("long".repeat(16), "agrees"),
+    ...Array.from({ length: 1000 }, (_, index) => edge(`shop${index}`, "agrees")),
+    edge("old", "unchecked"),
+    edge("twin", "away"),
+    edge("slow", "behind"),
+    edge("full", "held_up"),
+    edge("twin", "stopped"),
+  ];
+  const mirrors = mirrorsInAllPhases();
   const problems = ["The disk is full"];
   const redis = { endpoint: "10.0.0.1:6379", connection_count: 12 };
-  await show(page, n1.url, [node({ members, redis, edges, disk, collection, problems })]);
+  await show(page, n1.url, [node({ members, redis, edges, mirrors, disk, collection, problems })]);
   await expect(page.getByRole("banner")).toContainText("12 Redis clients at 10.0.0.1:6379");
-  await expect(page.getByRole("region", { name: "Edges" })).toContainText(
-    /998.*shop900 Behind.*shop500 Away10 min ago.*shop17 Agreesconnectedslipctl mirror list/,
+  const edgesCard = page.getByRole("region", { name: "Edges" });
+  await expect(edgesCard).toContainText("Stopped1Held up1Behind1Away1Unchecked1Agrees1,001");
+  await expect(edgesCard).toContainText(
+    /twin Stopped.*full Held up.*slow Behind.*twin Away10 min ago.*old Unchecked.*long Agrees/,
   );
+  await expect(edgesCard).toContainText(/shop13 Agreesconnectedslipctl mirror list.*resume --edge/);
+  await expect(page.getByRole("region", { name: "Mirrors" }).locator("tbody")).toHaveText([
+    "config/ download Follows nothing",
+    "prices/ download Catching up has never agreedunknown",
+    /^shop.17. upload Connecting agreed 15 min ago1,204 keys for 14 minHeld up: UNAVAILABLE/,
+    /^stock.17. upload Stopped .*Going on could destroy keys/,
+    /long download Follows .*Held up: RESOURCE_EXHAUSTED/,
+  ]);
   await expect(page.getByRole("main")).toContainText(
     /The disk is full.*7 deleted keys.*refused.*no space.*2 records dated.*busy.*Nearly full/,
   );

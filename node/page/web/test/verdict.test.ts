@@ -1,7 +1,7 @@
 import { expect, test } from "@playwright/test";
 import type { Member, State } from "../src/state";
 import { type Tone, verdictOf } from "../src/verdict";
-import { member, node, shards } from "./examples";
+import { member, mirror, node, shards } from "./examples";
 
 const third = (changes: Partial<Member>) => node({ members: [member(2), member(3, changes)] });
 const unknown = "?".repeat(256);
@@ -11,6 +11,7 @@ const CASES: [State, Tone, RegExp][] = [
   [{ phase: "starting" }, "neutral", /is starting/],
   [{ phase: "leaving" }, "neutral", /is shutting down/],
   [node({ members: [], key_count: 1 }), "neutral", /only copy.* 1 key and/],
+  [node({ members: [], mirrors: [mirror("config/")] }), "neutral", /is an edge.* its hub/],
   [node(), "good", /^All 3 copies agree.* 4,812,305 keys/],
   [node({ members: [member(2)] }), "good", /^Both copies agree/],
   [third({ shards: shards("~"), agreed_ms_ago: 20_000 }), "good", /except for recent.* last 20 s/],
