@@ -562,6 +562,99 @@ tests:
               summary: the certificate of a for its hub expires soon
               runbook: docs/operating.md#slipstreamhubcertificateexpires
 
+  - name: stopped edges raise one alert, however many members count them
+    interval: 1m
+    input_series:
+      - series: 'slipstream_edges{job="slipstream", instance="a", state="stopped"}'
+        values: 0x5 2x5 0x5
+      - series: 'slipstream_edges{job="slipstream", instance="b", state="stopped"}'
+        values: 0x5 2x5 0x5
+      - series: 'slipstream_edges{job="slipstream", instance="a", state="agrees"}'
+        values: 7x17
+    alert_rule_test:
+      - alertname: SlipstreamEdgeStopped
+        eval_time: 4m
+      - alertname: SlipstreamEdgeStopped
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: slipstream}
+            exp_annotations:
+              summary: "slipstream has stopped edges: 2"
+              runbook: docs/operating.md#slipstreamedgestopped
+      - alertname: SlipstreamEdgeStopped
+        eval_time: 14m
+
+  - name: an edge that is held up and then behind raises the alert after an hour
+    interval: 1m
+    input_series:
+      - series: 'slipstream_edges{job="slipstream", instance="a", state="held_up"}'
+        values: 0 1x30 0x40
+      - series: 'slipstream_edges{job="slipstream", instance="a", state="behind"}'
+        values: 0 0x30 1x40
+      - series: 'slipstream_edges{job="slipstream", instance="b", state="behind"}'
+        values: 0 0x30 1x40
+    alert_rule_test:
+      - alertname: SlipstreamEdgeBehind
+        eval_time: 55m
+      - alertname: SlipstreamEdgeBehind
+        eval_time: 65m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: slipstream}
+            exp_annotations:
+              summary: "slipstream has edges that are held up or behind: 1"
+              runbook: docs/operating.md#slipstreamedgebehind
+
+  - name: edges that are away, unchecked or behind for a while raise no alert
+    interval: 1m
+    input_series:
+      - series: 'slipstream_edges{job="slipstream", instance="a", state="away"}'
+        values: 3x70
+      - series: 'slipstream_edges{job="slipstream", instance="a", state="unchecked"}'
+        values: 3x70
+      - series: 'slipstream_edges{job="slipstream", instance="a", state="behind"}'
+        values: 1x30 0 1x40
+    alert_rule_test:
+      - alertname: SlipstreamEdgeBehind
+        eval_time: 65m
+
+  - name: an edge is troubled for five minutes
+    interval: 1m
+    input_series:
+      - series: 'slipstream_edges_troubled{job="slipstream", instance="a"}'
+        values: 0 1x10
+      - series: 'slipstream_edges_troubled{job="slipstream", instance="b"}'
+        values: 0 1x10
+    alert_rule_test:
+      - alertname: SlipstreamEdgeTroubled
+        eval_time: 4m
+      - alertname: SlipstreamEdgeTroubled
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: slipstream}
+            exp_annotations:
+              summary: "slipstream has edges with a full disk, a wrong clock or damaged keys: 1"
+              runbook: docs/operating.md#slipstreamedgetroubled
+
+  - name: the certificate of an edge expires within 30 days, until it is renewed
+    interval: 1m
+    input_series:
+      - series: 'slipstream_edges_certificate_expiry_timestamp_seconds{job="slipstream", instance="a"}'
+        values: 2592300x9 31536000x5
+      - series: 'slipstream_edges_certificate_expiry_timestamp_seconds{job="slipstream", instance="b"}'
+        values: 2592300x9 31536000x5
+    alert_rule_test:
+      - alertname: SlipstreamEdgeCertificateExpires
+        eval_time: 4m
+      - alertname: SlipstreamEdgeCertificateExpires
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: slipstream}
+            exp_annotations:
+              summary: "the certificate of an edge of slipstream expires within 30 days"
+              runbook: docs/operating.md#slipstreamedgecertificateexpires
+      - alertname: SlipstreamEdgeCertificateExpires
+        eval_time: 12m
+
   - name: the Redis settings of a need mending
     interval: 1m
     input_series:

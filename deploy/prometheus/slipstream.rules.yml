@@ -218,6 +218,44 @@ groups:
           summary: "the certificate of {{ $labels.instance }} for its hub expires soon"
           runbook: docs/operating.md#slipstreamhubcertificateexpires
 
+      # Each member of a hub counts all of its edges, so these four fire once for a job.
+      - alert: SlipstreamEdgeStopped
+        expr: max by (job) (slipstream_edges{state="stopped"}) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.job }} has stopped edges: {{ $value }}"
+          runbook: docs/operating.md#slipstreamedgestopped
+
+      # An edge that is away is not counted: it may be switched off.
+      - alert: SlipstreamEdgeBehind
+        expr: >-
+          max by (job) (sum without (state) (slipstream_edges{state=~"held_up|behind"})) > 0
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.job }} has edges that are held up or behind: {{ $value }}"
+          runbook: docs/operating.md#slipstreamedgebehind
+
+      - alert: SlipstreamEdgeTroubled
+        expr: max by (job) (slipstream_edges_troubled) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.job }} has edges with a full disk, a wrong clock or damaged keys: {{ $value }}"
+          runbook: docs/operating.md#slipstreamedgetroubled
+
+      - alert: SlipstreamEdgeCertificateExpires
+        expr: >-
+          min by (job) (slipstream_edges_certificate_expiry_timestamp_seconds) - time() < 30 * 86400
+        labels:
+          severity: warning
+        annotations:
+          summary: "the certificate of an edge of {{ $labels.job }} expires within 30 days"
+          runbook: docs/operating.md#slipstreamedgecertificateexpires
+
       - alert: SlipstreamRedisSettingsWrong
         expr: slipstream_redis_problems > 0
         for: 5m

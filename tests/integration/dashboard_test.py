@@ -107,6 +107,12 @@ class DashboardTest(harness.TestCase):
              "values": f"{seconds}+0x{MINUTES}"} for name, seconds in (("a", 600), ("b", 60))]
     self.assert_shows(away, {"Members that hold the floor": 600})
 
+  def test_an_edge_is_shown_once_although_each_member_counts_it(self):
+    edges = [{"series": f'slipstream_edges{{instance="{name}",state="{state}"}}',
+              "values": f"{count}+0x{MINUTES}"}
+             for name in ("a", "b") for state, count in (("agrees", 5), ("away", 2))]
+    self.assert_shows(edges, {"Edges by state": 7})
+
   def test_nodes_that_answer_and_do_not_serve_are_counted(self):
     self.assert_shows(node("a") + node("b", ready=0) + node("c", ready=None),
                       {"Nodes not ready": 2})

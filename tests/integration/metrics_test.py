@@ -124,6 +124,22 @@ class MetricsTest(harness.TestCase):
     harness.wait_until(lambda: metrics(nodes[0])["slipstream_peer_up" + peer] == 0,
                        harness.CONVERGE_SECONDS_MAX, "the peer is missed")
 
+  def test_a_hub_and_its_edge_tell_of_a_mirror_that_is_held_up(self):
+    hub = self.cluster(2, flags=("--gossip-interval=100ms", ADMIN))[0]
+    self.assertNotIn("slipstream_edges_troubled", metrics(hub))
+    # The hub has no anchor for this prefix.
+    edge = self.daemon("edge", flags=(ADMIN, f"--hub={hub.endpoint}", "--download=e/")).start()
+    harness.wait_until(lambda: metrics(hub).get('slipstream_edges{state="held_up"}') == 1,
+                       harness.CONVERGE_SECONDS_MAX, "the hub counts the edge")
+    self.assertEqual(metrics(hub)['slipstream_edges{state="agrees"}'], 0)
+    shown = json.loads(ask(hub, "/page.json").text)
+    self.assertEqual([each["state"] for each in shown["edges"]], ["held_up"])
+    self.assertEqual(shown["mirrors"], [])
+    mirror, = json.loads(ask(edge, "/page.json").text)["mirrors"]
+    self.assertEqual((mirror["prefix"], mirror["direction"], mirror["phase"]),
+                     ("e/", "download", "connecting"))
+    self.assertRegex(mirror["problem"], "^[A-Z_]+$")
+
 
 class EpochTest(harness.TestCase):
   """What the admin port says while members come and go."""
@@ -248,8 +264,10 @@ class QueriesTest(harness.TestCase):
       suffixes = ("_bucket", "_sum", "_count") if kind == "histogram" else ("",)
       given.update(name + suffix for suffix in suffixes)
     labels = collections.defaultdict(set)
-    edge = self.daemon("edge", flags=(ADMIN, f"--hub={node.endpoint}", "--upload=e/"))
-    for sample in [*metrics(node), *metrics(edge.start())]:
+    edge = self.daemon("edge", flags=(ADMIN, f"--hub={node.endpoint}", "--upload=e/")).start()
+    harness.wait_until(lambda: "slipstream_edges_troubled" in metrics(node),
+                       harness.CONVERGE_SECONDS_MAX, "the edge has checked in")
+    for sample in [*metrics(node), *metrics(edge)]:
       name, _, rest = sample.partition("{")
       labels[name].update(re.findall(r'(\w+)="', rest))
     with open(self.RULES, encoding="utf-8") as file:
