@@ -23,6 +23,7 @@
 #include "cli/cert/grant_warnings.h"
 #include "cli/cert/pem_files.h"
 #include "cli/cert/tls_directory.h"
+#include "cli/mirror/renewals.h"
 #include "cli/terminal/json.h"
 #include "cli/terminal/table.h"
 #include "cli/terminal/text.h"
@@ -194,6 +195,7 @@ absl::Status CertCommand::CheckFlags() const {
       {"--valid-for", !valid_for_.empty(), "",
        " init node client renew add-authority switch-authority "},
       {"--replace", replace_, "", " node client "},
+      {"--publish", publish_, "", " renew "},
       {"--force", force_, "", " switch-authority drop-authority "},
   };
   for (const Flag& flag : flags) {
@@ -212,6 +214,7 @@ absl::Status CertCommand::CheckArguments() const {
     if (arguments_.empty()) return absl::OkStatus();
     return UsageError("init takes no name; --cluster-name does");
   }
+  if (publish_) return absl::OkStatus();
   const bool takes_many = IsAmong(action_, kOfDirectories);
   const absl::string_view what = takes_many ? "directory" : action_ == "show" ? "path" : "name";
   if (arguments_.empty() || std::count(arguments_.begin(), arguments_.end(), "") > 0) {
@@ -343,6 +346,7 @@ absl::StatusOr<ExitCode> CertCommand::RenewAll(Session& session) const {
   SLIP_ASSIGN_OR_RETURN(const absl::Duration valid_for, ValidFor(kValidFor));
   SLIP_ASSIGN_OR_RETURN(const AuthorityDirectory authority,
                         AuthorityDirectory::Open(authority_path_));
+  if (publish_) return PublishRenewals(authority, arguments_, valid_for, session);
   SLIP_ASSIGN_OR_RETURN(std::vector<Holder> holders, ReadHolders(authority, arguments_));
   SLIP_RETURN_IF_ERROR(Renew(authority, valid_for, absl::Now(), holders));
   if (session.format == OutputFormat::kJson) {
@@ -512,6 +516,8 @@ void CertCommand::Register(CommandLine& line) {
   add("--valid-for", valid_for_, "DURATION",
       "How long it counts (default 365d; an authority: 3650d)");
   cert.add_flag("--replace", replace_, "Put it in the place of one that is in --out");
+  cert.add_flag("--publish", publish_,
+                "With renew: leave them at the hub for all edges, or NAME...");
   cert.add_flag("--force", force_, "Switch or drop the authority without asking the members");
 }
 

@@ -55,6 +55,7 @@ class CertCommand {
   std::string cluster_name_;
   std::string valid_for_;
   bool replace_ = false;
+  bool publish_ = false;
   bool force_ = false;
 };
 

@@ -18,6 +18,7 @@
 #include "cli/client/client.h"
 #include "cli/convergence.h"
 #include "cli/mirror/edge_actions.h"
+#include "cli/mirror/rollout.h"
 #include "cli/report/cluster_report.h"
 #include "cli/report/explanation.h"
 #include "cli/report/health.h"
@@ -193,6 +194,9 @@ absl::StatusOr<ExitCode> ClusterCommands::Status(Session& session) const {
     answers.roots = std::move(looks->roots);
     answers.roots_before = std::move(looks->before);
   }
+  // Last, as the client leaves a node that cannot list them.
+  if (answers.status.key_index_share() == 1 && node::SteadyNow() < deadline)
+    answers.fleet = client->ListEdges().value_or(v1::ListEdgesResponse());
   session.out << HealthText(Examine(answers), session.colors) << "\n"
               << StatusTable(answers.status, detail());
   return ExitCode::kOk;
@@ -205,8 +209,10 @@ absl::StatusOr<ExitCode> ClusterCommands::Wait(Session& session) const {
       return UsageError("--mirrored goes alone");
     const absl::Duration deadline = node::SteadyNow() + session.timeout;
     SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client, ConnectPatiently(session));
-    return AwaitMirrors(deadline, *client, session);
+    return prefix_.empty() ? AwaitMirrors(prefix_, deadline, *client, session)
+                           : AwaitRollout(prefix_, deadline, *client, session);
   }
+  if (!prefix_.empty()) return UsageError("--prefix goes with --mirrored");
   if (converged_ && (names_writes || consistency_.has_level())) {
     return UsageError("--converged goes without --version, --level and --token-file");
   }
@@ -356,6 +362,10 @@ void ClusterCommands::RegisterWait(CommandLine& line) {
       [this](Session& session) { return Wait(session); });
   wait.add_flag("--converged", converged_, "Wait until every member has caught up, and votes");
   wait.add_flag("--mirrored", mirrored_, "At an edge: wait until each prefix has the hub's root");
+  wait.add_option("--prefix", prefix_,
+                  "With --mirrored, at a hub: wait until all connected edges have these keys")
+      ->type_name("PREFIX")
+      ->check(base::WhyNoValue);
   wait.add_flag("--voters", voters_,
                 "With --converged: leave out the non-voters, which may be off");
   wait.add_option("--version", version_text_, "Wait for the write with this version")

@@ -11,6 +11,7 @@
 #include "base/status_macros.h"
 #include "cli/client/client.h"
 #include "cli/client/outcome.h"
+#include "cli/mirror/mirror_warnings.h"
 #include "cli/range_flags.h"
 #include "cli/terminal/error_message.h"
 #include "cli/terminal/interrupt.h"
@@ -103,6 +104,9 @@ absl::StatusOr<ExitCode> DeleteRange(const v1::KeyRange& range, const Consistenc
   const uint64_t count = counted.count();
   uint64_t deleted_count = 0;
   if (count > 0) {
+    MirrorWarnings warnings = MirrorWarnings::Read(client->endpoint(), session);
+    warnings.NoteRange(range);
+    for (const std::string& warning : warnings.Take()) session.error << warning << "\n";
     const std::string plan =
         absl::StrCat("slipctl: ", DescribeKeys(count, range), " will be deleted on ",
                      client->endpoint(), " and its peers.");

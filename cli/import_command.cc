@@ -194,7 +194,8 @@ absl::StatusOr<ExitCode> ImportCommand::Store(ByteInput& input, const ReadOption
   ImportRun run(**pairs, input, client, progress,
                 {.mode = options.dialect.mode,
                  .on_fault = keep_going_ ? OnFault::kLeaveOut : OnFault::kStop,
-                 .file_name = file_name()});
+                 .file_name = file_name(),
+                 .warnings = MirrorWarnings::Read(client.endpoint(), session)});
   const Interrupt interrupt;
   const absl::Status status = run.Run(interrupt);
   for (const std::string& remark : (*pairs)->Remarks()) {

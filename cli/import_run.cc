@@ -70,7 +70,9 @@ bool ImportRun::SendNext(v1::PipelineRequest& group) {
   for (const v1::Operation& operation : group.operations()) {
     sent.push_back({places[sent.size()], operation.kind() == v1::OPERATION_KIND_DELETE});
     sent_bytes_ += operation.key().size() + operation.value().size();
+    options_.warnings.NoteKey(operation.key());
   }
+  for (const std::string& warning : options_.warnings.Take()) progress_.Say(warning);
   progress_.Show({.key_count = done_count_,
                   .bytes = input_.read_bytes(),
                   .bytes_total = input_.total_bytes()});

@@ -11,6 +11,7 @@
 #include "absl/status/status.h"
 #include "cli/client/client.h"
 #include "cli/import_reader.h"
+#include "cli/mirror/mirror_warnings.h"
 #include "cli/terminal/interrupt.h"
 #include "cli/terminal/progress.h"
 #include "cli/transfer/pair.h"
@@ -32,6 +33,7 @@ class ImportRun {
     ImportMode mode = ImportMode::kPut;
     OnFault on_fault = OnFault::kStop;
     std::string file_name;  // For messages.
+    MirrorWarnings warnings = {};
   };
 
   // All must outlive this object. `input` is what `pairs` reads.

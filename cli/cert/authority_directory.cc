@@ -105,14 +105,25 @@ bool AuthorityDirectory::Knows(const node::Certificate& authority) const {
 absl::StatusOr<node::CertifiedKey> AuthorityDirectory::Issue(
     const node::CertificateRequest& request, absl::Time now) const {
   SLIP_ASSIGN_OR_RETURN(node::CertifiedKey issued, authority().Issue(request, now));
-  SLIP_ASSIGN_OR_RETURN(const std::vector<node::Certificate> certificates,
-                        node::Certificate::ReadAll(issued.certificate_pem));
+  SLIP_RETURN_IF_ERROR(Keep(issued.certificate_pem).status());
+  return issued;
+}
+
+absl::StatusOr<node::Certificate> AuthorityDirectory::Renew(const node::Certificate& earlier,
+                                                            absl::Duration valid_for,
+                                                            absl::Time now) const {
+  SLIP_ASSIGN_OR_RETURN(const std::string pem, authority().Renew(earlier, valid_for, now));
+  return Keep(pem);
+}
+
+absl::StatusOr<node::Certificate> AuthorityDirectory::Keep(const std::string& pem) const {
+  SLIP_ASSIGN_OR_RETURN(std::vector<node::Certificate> certificates,
+                        node::Certificate::ReadAll(pem));
   const std::string folder = PathIn(path_, kIssuedFolder);
   SLIP_RETURN_IF_ERROR(MakeFolder(folder));
-  // Before anybody has it, so that it can be revoked.
-  SLIP_RETURN_IF_ERROR(WriteFile(PathIn(folder, certificates.front().serial() + ".crt"),
-                                 issued.certificate_pem, OnExisting::kRefuse));
-  return issued;
+  SLIP_RETURN_IF_ERROR(
+      WriteFile(PathIn(folder, certificates.front().serial() + ".crt"), pem, OnExisting::kRefuse));
+  return std::move(certificates.front());
 }
 
 absl::Status AuthorityDirectory::CheckInForce(const node::Certificate& certificate) const {
@@ -157,12 +168,16 @@ absl::StatusOr<std::vector<node::Certificate>> AuthorityDirectory::Issued(
 absl::StatusOr<std::vector<node::Certificate>> AuthorityDirectory::Revoke(absl::string_view whose,
                                                                           absl::Time now) {
   std::vector<node::Certificate> revoked;
+  std::string key_id;
   for (const node::Authority& maker : authorities_) {
     SLIP_ASSIGN_OR_RETURN(std::vector<node::Certificate> found, Issued());
+    const auto numbered = std::find_if(
+        found.begin(), found.end(), [whose](const auto& each) { return each.serial() == whose; });
+    if (numbered != found.end()) key_id = numbered->key_id();
     std::erase_if(found, [&](const node::Certificate& certificate) {
       const absl::StatusOr<node::Identity> identity = certificate.identity();
-      const bool is_meant =
-          certificate.serial() == whose || (identity.ok() && identity->name == whose);
+      const bool is_meant = (!key_id.empty() && certificate.key_id() == key_id) ||
+                            (identity.ok() && identity->name == whose);
       return !is_meant || !certificate.IsMadeBy(maker.certificate());
     });
     if (found.empty()) continue;

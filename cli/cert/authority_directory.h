@@ -57,6 +57,9 @@ class AuthorityDirectory {
   // Makes a certificate, and keeps a copy.
   absl::StatusOr<node::CertifiedKey> Issue(const node::CertificateRequest& request,
                                            absl::Time now) const;
+  // Makes another for the key and the identity of `earlier`, and keeps a copy.
+  absl::StatusOr<node::Certificate> Renew(const node::Certificate& earlier,
+                                          absl::Duration valid_for, absl::Time now) const;
   // FAILED_PRECONDITION unless an authority that is here made `certificate`, and has not revoked
   // it.
   absl::Status CheckInForce(const node::Certificate& certificate) const;
@@ -65,8 +68,8 @@ class AuthorityDirectory {
   absl::StatusOr<std::vector<node::Certificate>> Living(absl::Time now,
                                                         absl::string_view name = "") const;
 
-  // Revokes the certificate with the serial number `whose`, or all that `whose` has, and returns
-  // them. NOT_FOUND if there are none.
+  // Revokes the certificate with the serial number `whose` and all others for its key, or all that
+  // `whose` has, and returns them. NOT_FOUND if there are none.
   absl::StatusOr<std::vector<node::Certificate>> Revoke(absl::string_view whose, absl::Time now);
 
   // Each leads from one stage to the next, and changes no file before Save.
@@ -79,6 +82,8 @@ class AuthorityDirectory {
  private:
   explicit AuthorityDirectory(std::string path) : path_(std::move(path)) {}
 
+  // Stores a new certificate before anybody has it, so that it can be revoked.
+  absl::StatusOr<node::Certificate> Keep(const std::string& pem) const;
   // Returns every certificate that was made here. `name` as for Living.
   absl::StatusOr<std::vector<node::Certificate>> Issued(absl::string_view name = "") const;
   // Adds `certificates` to the list of `authority`, which need not have one yet.

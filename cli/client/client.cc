@@ -93,12 +93,13 @@ class Client::Connection {
         continue;
       }
       if (consistency_.is_binding()) {
-        const absl::Status status =
+        const absl::StatusOr<v1::WaitResponse> waited =
             Call(&v1::KvService::Stub::Wait, *v1::KvService::NewStub(*channel), v1::WaitRequest(),
-                 {endpoint, timeout_})
-                .status();
-        refusal = IfEarlier(status, endpoint, kLacksConsistency);
+                 {endpoint, timeout_});
+        refusal = IfEarlier(waited.status(), endpoint, kLacksConsistency);
         if (!refusal.ok()) continue;
+        const bool is_at_edge = waited.ok() && waited->edge() && nodes_.on_level_at_edge;
+        if (is_at_edge && consistency_.level() > v1::LEVEL_ONE) nodes_.on_level_at_edge(endpoint);
       }
       endpoint_ = endpoint;
       Use(*channel);

@@ -1,18 +1,16 @@
 #include "cli/mirror/edge_actions.h"
 
-#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <vector>
 
-#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "absl/time/clock.h"
 #include "base/status_macros.h"
+#include "cli/mirror/confirm.h"
+#include "cli/mirror/poll.h"
 #include "cli/report/mirror_report.h"
-#include "cli/terminal/duration.h"
 #include "cli/terminal/paint.h"
 #include "cli/terminal/table.h"
 #include "cli/terminal/text.h"
@@ -23,7 +21,6 @@ namespace slipstream::cli {
 namespace {
 
 constexpr absl::Duration kPrefixRootTimeout = absl::Seconds(30);
-constexpr absl::Duration kMirrorPollPeriod = absl::Milliseconds(100);
 
 Json DigestJson(const v1::RangeDigest& root) {
   return {{"root", absl::BytesToHexString(root.digest())}, {"key_count", root.count()}};
@@ -42,11 +39,14 @@ absl::StatusOr<v1::StatusResponse> StatusOfEdge(Client& client) {
   SLIP_ASSIGN_OR_RETURN(v1::StatusResponse status, client.Status());
   if (!status.mirrors().empty()) return status;
   return absl::FailedPreconditionError(
-      absl::StrCat(client.endpoint(), " runs no mirror; ask the edge's node that has --hub"));
+      absl::StrCat(client.endpoint(),
+                   " runs no mirror; ask the edge's node that has --hub. At a hub, wait takes "
+                   "--prefix, and resume takes --edge"));
 }
 
 // UNAVAILABLE unless the mirror of `prefix` has caught up, and no key waits from before `since_ms`.
-absl::Status CheckCaughtUp(const std::string& prefix, uint64_t since_ms, Client& client) {
+absl::StatusOr<v1::MirrorStatus> CheckCaughtUp(const std::string& prefix, uint64_t since_ms,
+                                               Client& client) {
   SLIP_ASSIGN_OR_RETURN(const v1::StatusResponse status, StatusOfEdge(client));
   for (const v1::MirrorStatus& mirror : status.mirrors()) {
     if (mirror.prefix() != prefix) continue;
@@ -55,29 +55,11 @@ absl::Status CheckCaughtUp(const std::string& prefix, uint64_t since_ms, Client&
     if (!mirror.problem().empty()) return absl::UnavailableError(MirrorTask(mirror));
     const bool has_backlog =
         mirror.waiting_key_count() > 0 && mirror.waiting_since_ms() <= since_ms;
-    if (mirror.phase() == v1::MIRROR_PHASE_FOLLOWING && !has_backlog) return absl::OkStatus();
+    if (mirror.phase() == v1::MIRROR_PHASE_FOLLOWING && !has_backlog) return mirror;
     return absl::UnavailableError(
         absl::StrCat(NameMirror(mirror), " is ", DescribeMirror(mirror, status.clock_ms())));
   }
   return absl::FailedPreconditionError(absl::StrCat("the node no longer mirrors ", Quote(prefix)));
-}
-
-// Repeats `look` while it finds something unavailable.
-absl::Status Poll(absl::Duration deadline, const Session& session,
-                  absl::FunctionRef<absl::Status()> look) {
-  while (true) {
-    const absl::Duration begin = node::SteadyNow();
-    const absl::Status status = look();
-    if (!absl::IsUnavailable(status) && !absl::IsDeadlineExceeded(status)) return status;
-    // A look may have cost the hub a whole digest.
-    const absl::Duration pause =
-        std::clamp(node::SteadyNow() - begin, kMirrorPollPeriod, absl::Seconds(1));
-    if (node::SteadyNow() + pause >= deadline) {
-      return absl::DeadlineExceededError(absl::StrCat(
-          "timed out after ", DescribeDuration(session.timeout), ": ", status.message()));
-    }
-    absl::SleepFor(pause);
-  }
 }
 
 absl::StatusOr<v1::MirrorStatus> FindStopped(const v1::StatusResponse& status,
@@ -93,16 +75,20 @@ absl::StatusOr<v1::MirrorStatus> FindStopped(const v1::StatusResponse& status,
       absl::StrCat("no mirror", prefix.empty() ? "" : " of " + Quote(prefix), " is stopped"));
 }
 
+bool IsKept(const std::string& prefix, Client& client) {
+  const v1::StatusResponse status = client.Status().value_or(v1::StatusResponse());
+  for (const v1::MirrorStatus& mirror : status.mirrors()) {
+    if (mirror.keeps() && node::PrefixesOverlap(mirror.prefix(), prefix)) return true;
+  }
+  return false;
+}
+
 // A resume that deletes keys needs consent.
 absl::Status ConfirmResume(const v1::MirrorStatus& mirror, Consent consent, Session& session) {
-  if (consent == Consent::kGiven) return absl::OkStatus();
-  session.error << Wrap(absl::StrCat(
-      mirror.uploads() ? "The hub" : "This edge", " will lose each key and value in ",
-      Quote(mirror.prefix()), " that ", mirror.uploads() ? "this edge" : "the hub", " lacks."));
-  if (!CanAsk())
-    return UsageError("nothing was changed: there is no terminal to ask at; add --yes");
-  if (IsAnsweredYes("Go on?", session.in, session.error)) return absl::OkStatus();
-  return absl::CancelledError("nothing was changed");
+  return Confirm(absl::StrCat(mirror.uploads() ? "The hub" : "This edge",
+                              " will lose each key and value in ", Quote(mirror.prefix()), " that ",
+                              mirror.uploads() ? "this edge" : "the hub", " lacks."),
+                 consent, session);
 }
 
 }  // namespace
@@ -119,6 +105,8 @@ absl::StatusOr<ExitCode> ShowRootOfPrefix(const std::string& prefix, Session& se
   const bool agrees = both.ok() && both->hub().digest() == own.digest();
   std::string verdict =
       agrees ? DescribeAgreement(prefix, own) : Quote(prefix) + " differs from the hub";
+  if (both.ok() && !agrees && IsKept(prefix, *client))
+    verdict += ", which keeps its history; slipctl wait --mirrored tells whether that has all";
   if (!both.ok())
     verdict = absl::StrCat("the hub cannot be compared: ", Escape(both.status().message()));
 
@@ -145,13 +133,17 @@ absl::StatusOr<ExitCode> ShowRootOfPrefix(const std::string& prefix, Session& se
   return agrees || !is_mirrored ? ExitCode::kOk : ExitCode::kNotConverged;
 }
 
-absl::StatusOr<ExitCode> AwaitMirrors(absl::Duration deadline, Client& client, Session& session) {
+absl::StatusOr<ExitCode> AwaitMirrors(const std::string& prefix, absl::Duration deadline,
+                                      Client& client, Session& session) {
   SLIP_ASSIGN_OR_RETURN(const v1::StatusResponse status, StatusOfEdge(client));
   Json all = Json::array();
-  for (const v1::MirrorStatus& mirror : status.mirrors()) {
+  for (v1::MirrorStatus mirror : status.mirrors()) {
+    if (!node::PrefixesOverlap(mirror.prefix(), prefix)) continue;
     v1::CompareMirrorResponse both;
     const auto look = [&]() -> absl::Status {
-      SLIP_RETURN_IF_ERROR(CheckCaughtUp(mirror.prefix(), UINT64_MAX, client));
+      SLIP_ASSIGN_OR_RETURN(mirror, CheckCaughtUp(mirror.prefix(), UINT64_MAX, client));
+      // A hub that keeps the history has another root, and the mirror's word has to do.
+      if (mirror.keeps()) return absl::OkStatus();
       // Half of the time, as this hub node may have fallen silent.
       SLIP_ASSIGN_OR_RETURN(
           both, client.CompareMirror(mirror.prefix(), (deadline - node::SteadyNow()) / 2));
@@ -160,9 +152,13 @@ absl::StatusOr<ExitCode> AwaitMirrors(absl::Duration deadline, Client& client, S
           absl::StrCat("the roots of ", Quote(mirror.prefix()), " differ"));
     };
     SLIP_RETURN_IF_ERROR(Poll(deadline, session, look));
-    AddKey(mirror.prefix(), all.emplace_back(DigestJson(both.edge())), "prefix");
-    if (session.format == OutputFormat::kTable)
-      session.out << DescribeAgreement(mirror.prefix(), both.edge()) << "\n";
+    Json& json = all.emplace_back(mirror.keeps() ? Json{{"keeps", true}} : DigestJson(both.edge()));
+    AddKey(mirror.prefix(), json, "prefix");
+    if (session.format != OutputFormat::kTable) continue;
+    session.out << (mirror.keeps()
+                        ? "the hub has all that this edge holds in " + Quote(mirror.prefix())
+                        : DescribeAgreement(mirror.prefix(), both.edge()))
+                << "\n";
   }
   if (session.format == OutputFormat::kJson) session.out << Line({{"mirrors", all}});
   return ExitCode::kOk;
@@ -175,11 +171,13 @@ absl::StatusOr<ExitCode> ResumeMirror(v1::ResumeMirrorRequest request, Consent c
   SLIP_ASSIGN_OR_RETURN(const v1::StatusResponse status, StatusOfEdge(*client));
   SLIP_ASSIGN_OR_RETURN(const v1::MirrorStatus mirror, FindStopped(status, request.prefix()));
   if (request.keep_edge() && !mirror.uploads()) return UsageError("--keep-edge is for an upload");
-  if (request.keep_edge() || !mirror.uploads())
+  if ((request.keep_edge() && !mirror.keeps()) || !mirror.uploads())
     SLIP_RETURN_IF_ERROR(ConfirmResume(mirror, consent, session));
   request.set_prefix(mirror.prefix());
   SLIP_RETURN_IF_ERROR(client->ResumeMirror(request));
-  const auto look = [&] { return CheckCaughtUp(mirror.prefix(), status.clock_ms(), *client); };
+  const auto look = [&] {
+    return CheckCaughtUp(mirror.prefix(), status.clock_ms(), *client).status();
+  };
   SLIP_RETURN_IF_ERROR(Poll(node::SteadyNow() + session.timeout, session, look));
 
   v1::KeyRange replaced;

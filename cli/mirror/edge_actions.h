@@ -16,9 +16,10 @@ namespace slipstream::cli {
 // `root --prefix`: prints the node's root of `prefix`, and the hub's if the node mirrors it.
 absl::StatusOr<ExitCode> ShowRootOfPrefix(const std::string& prefix, Session& session);
 
-// `wait --mirrored`: waits until each mirror has had the same root as the hub. `deadline` is of the
-// steady clock.
-absl::StatusOr<ExitCode> AwaitMirrors(absl::Duration deadline, Client& client, Session& session);
+// `wait --mirrored`: waits until each mirror that overlaps `prefix` has had the same root as the
+// hub. `deadline` is of the steady clock.
+absl::StatusOr<ExitCode> AwaitMirrors(const std::string& prefix, absl::Duration deadline,
+                                      Client& client, Session& session);
 
 // Asks first if resuming deletes keys. Waits until the mirror has caught up. Without a prefix in
 // `request` it takes the one mirror that is stopped.

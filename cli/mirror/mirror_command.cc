@@ -1,10 +1,16 @@
 #include "cli/mirror/mirror_command.h"
 
+#include <algorithm>
+#include <cstdint>
+
 #include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
 #include "base/arguments.h"
 #include "base/status_macros.h"
 #include "cli/mirror/edge_actions.h"
 #include "cli/mirror/hub_actions.h"
+#include "cli/mirror/orders.h"
+#include "cli/terminal/text.h"
 
 namespace slipstream::cli {
 
@@ -18,21 +24,7 @@ void MirrorCommand::Register(CommandLine& line) {
                     "uploads its own.\nThe cluster is its hub. Each action has a help of its own.",
                 .examples = {"slipctl mirror add --download config/ --upload shop/17/",
                              "slipctl mirror list"}}});
-  const auto add = [this](Session& session) -> absl::StatusOr<ExitCode> {
-    if (prefixes_.empty()) return UsageError("add needs --download or --upload");
-    SLIP_ASSIGN_OR_RETURN(const auto prefixes, prefixes_.Parse());
-    return AddAnchors(prefixes, session);
-  };
-  prefixes_.AddTo(line.AddAction(
-      mirror,
-      {.name = "add",
-       .help = {.summary = "At the hub: allow prefixes to be mirrored",
-                .details = "Any number of edges may download a prefix, but only one may upload "
-                           "it.\nA prefix that was added before stays as it is.",
-                .examples = {"slipctl mirror add --download config/",
-                             "slipctl mirror add --download config/ --upload shop/17/"}},
-       .timeout = kSerialTimeout},
-      add));
+  RegisterAdd(line, mirror);
   line.AddAction(mirror,
                  {.name = "list",
                   .help = {.summary = "At the hub: show the prefixes, and how each edge is",
@@ -40,6 +32,40 @@ void MirrorCommand::Register(CommandLine& line) {
                  ListMirrors);
   RegisterRemove(line, mirror);
   RegisterResume(line, mirror);
+}
+
+void MirrorCommand::RegisterAdd(CommandLine& line, CLI::App& mirror) {
+  const auto run = [this](Session& session) -> absl::StatusOr<ExitCode> {
+    if (prefixes_.empty()) return UsageError("add needs --download or --upload");
+    SLIP_ASSIGN_OR_RETURN(const auto prefixes, prefixes_.Parse());
+    UploadTerms terms{.keeps = keep_};
+    if (!bytes_max_.empty()) {
+      const absl::StatusOr<uint64_t> bytes = base::ParseSize(bytes_max_);
+      if (!bytes.ok()) return UsageError(absl::StrCat("--bytes-max: ", bytes.status().message()));
+      terms.bytes_max = *bytes;
+    }
+    const auto uploads = [](const node::MirroredPrefix& each) { return each.uploads(); };
+    if ((keep_ || !bytes_max_.empty()) && std::none_of(prefixes.begin(), prefixes.end(), uploads))
+      return UsageError("--keep and --bytes-max go with --upload");
+    return AddAnchors(prefixes, terms, session);
+  };
+  CLI::App& add = line.AddAction(
+      mirror,
+      {.name = "add",
+       .help = {.summary = "At the hub: allow prefixes to be mirrored",
+                .details = "Any number of edges may download a prefix, but only one may upload "
+                           "it.\nA prefix that was added before takes --keep and --bytes-max, and "
+                           "else stays as it is.",
+                .examples = {"slipctl mirror add --download config/",
+                             "slipctl mirror add --download config/ --upload shop/17/",
+                             "slipctl mirror add --upload shop/17/ --keep --bytes-max 10GiB"}},
+       .timeout = kSerialTimeout},
+      run);
+  prefixes_.AddTo(add);
+  add.add_flag("--keep", keep_, "The hub keeps each uploaded key: no delete or expiry travels");
+  add.add_option("--bytes-max", bytes_max_, "The most that an upload takes at the hub; 0: no limit")
+      ->type_name("SIZE")
+      ->check(base::WhyNoValue);
 }
 
 void MirrorCommand::RegisterRemove(CommandLine& line, CLI::App& mirror) {
@@ -65,29 +91,54 @@ void MirrorCommand::RegisterRemove(CommandLine& line, CLI::App& mirror) {
       ->check(base::WhyNoValue);
 }
 
-void MirrorCommand::RegisterResume(CommandLine& line, CLI::App& mirror) {
-  const auto run = [this](Session& session) {
+absl::StatusOr<ExitCode> MirrorCommand::Resume(Session& session) const {
+  const Consent consent = yes_ ? Consent::kGiven : Consent::kAsked;
+  if (edge_name_.empty() && !all_) {
+    if (!preferred_.empty()) return UsageError("--prefer goes with --edge or --all, at the hub");
     v1::ResumeMirrorRequest request;
     request.set_prefix(resumed_prefix_);
     request.set_keep_edge(keep_edge_);
-    return ResumeMirror(request, yes_ ? Consent::kGiven : Consent::kAsked, session);
-  };
+    return ResumeMirror(request, consent, session);
+  }
+  if (all_ && !edge_name_.empty()) return UsageError("--all goes without --edge");
+  if (keep_edge_ && !preferred_.empty()) return UsageError("--keep-edge goes without --prefer");
+  if (!preferred_.empty() && preferred_ != "hub" && preferred_ != "edge")
+    return UsageError(absl::StrCat("--prefer: ", Quote(preferred_), " is not hub or edge"));
+  const v1::MirrorSide side = keep_edge_             ? v1::MIRROR_SIDE_EDGE_ONLY
+                              : preferred_ == "edge" ? v1::MIRROR_SIDE_EDGE
+                              : preferred_ == "hub"  ? v1::MIRROR_SIDE_HUB
+                                                     : v1::MIRROR_SIDE_UNSPECIFIED;
+  return ResumeEdges({edge_name_, resumed_prefix_, side, consent}, session);
+}
+
+void MirrorCommand::RegisterResume(CommandLine& line, CLI::App& mirror) {
   CLI::App& resume = line.AddAction(
       mirror,
       {.name = "resume",
        .help =
-           {.summary = "At an edge: let a stopped mirror go on",
+           {.summary = "Let a stopped mirror go on",
             .details =
                 "An upload first fetches the hub's keys, and stops any other machine that uploads "
                 "them.\nA download takes the hub's keys in place of the edge's. The command waits "
-                "until the mirror\nhas caught up, or for --timeout; the mirror goes on without it.",
-            .examples = {"slipctl mirror resume shop/17/",
+                "until the mirror\nhas caught up, or for --timeout; the mirror goes on without it."
+                "\n\nAt the hub it takes --edge or --all, and asks for a side where values "
+                "differ.\n"
+                "At the edge itself it takes neither, and the hub's values stay.",
+            .examples = {"slipctl mirror resume --edge shop17",
+                         "slipctl mirror resume --all --prefer edge",
                          "slipctl mirror resume shop/17/ --keep-edge"}},
        .timeout = absl::Minutes(10)},
-      run);
-  resume.add_option("PREFIX", resumed_prefix_, "Of the mirror; needed if several are stopped");
-  resume.add_flag("--keep-edge", keep_edge_, "Fetch nothing: the hub loses what this edge lacks");
-  resume.add_flag("--yes", yes_, "Delete keys without a question");
+      [this](Session& session) { return Resume(session); });
+  resume.add_option("PREFIX", resumed_prefix_, "Of the mirror, if several are stopped");
+  resume.add_option("--edge", edge_name_, "At the hub: the edge, as mirror list names it")
+      ->type_name("NAME")
+      ->check(base::WhyNoValue);
+  resume.add_flag("--all", all_, "At the hub: all edges");
+  resume.add_option("--prefer", preferred_, "Whose value stays where they differ: hub or edge")
+      ->type_name("SIDE")
+      ->check(base::WhyNoValue);
+  resume.add_flag("--keep-edge", keep_edge_, "Fetch nothing: the hub loses what the edge lacks");
+  resume.add_flag("--yes", yes_, "Delete keys, or stop another machine, without a question");
 }
 
 }  // namespace slipstream::cli

@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "absl/status/statusor.h"
 #include "cli/mirror/prefix_flags.h"
 #include "cli/terminal/command_line.h"
 
@@ -16,12 +17,18 @@ class MirrorCommand {
   void Register(CommandLine& line);
 
  private:
+  absl::StatusOr<ExitCode> Resume(Session& session) const;
+  void RegisterAdd(CommandLine& line, CLI::App& mirror);
   void RegisterRemove(CommandLine& line, CLI::App& mirror);
   void RegisterResume(CommandLine& line, CLI::App& mirror);
 
   PrefixFlags prefixes_;
   std::string edge_name_;
   std::string resumed_prefix_;
+  std::string bytes_max_;
+  std::string preferred_;
+  bool keep_ = false;
+  bool all_ = false;
   bool keep_edge_ = false;
   bool yes_ = false;
 };

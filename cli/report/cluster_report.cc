@@ -395,7 +395,7 @@ std::string DescribeCertificate(const v1::StatusResponse& status) {
 }
 
 void AddServices(const v1::StatusResponse& status, Json& json) {
-  json["mirrors"] = MirrorsJson(status);
+  json["mirrors"] = MirrorsJson(status.mirrors());
   json["redis"] = status.has_redis() ? RedisJson(status.redis()) : Json();
 }
 

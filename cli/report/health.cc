@@ -15,6 +15,7 @@
 #include "base/version.h"
 #include "cli/report/connection_error.h"
 #include "cli/report/epoch_report.h"
+#include "cli/report/fleet_report.h"
 #include "cli/report/mirror_report.h"
 #include "cli/report/verdict.h"
 #include "cli/terminal/duration.h"
@@ -254,12 +255,19 @@ void AddDamage(const NodeAnswers& answers, std::vector<std::string>& tasks) {
   const uint64_t count = answers.status.damaged_key_count();
   if (count == 0) return;
   const bool alone = answers.members.members_size() <= 1;
-  tasks.push_back(absl::StrCat(
-      FormatCount(count, "key is", "keys are"), " damaged on this node's disk and not served. ",
-      alone ? "Nobody else has a copy: restore a snapshot, or put the values again."
-            : "Repair fetches a copy from another member; check the disk."));
   std::vector<std::string> keys;
   for (const std::string& key : answers.status.damaged_keys()) keys.push_back(Quote(key));
+  tasks.push_back(absl::StrCat(FormatCount(count, "key is", "keys are"),
+                               " damaged on this node's disk and not served. "));
+  if (!answers.status.mirrors().empty()) {
+    absl::StrAppend(&tasks.back(),
+                    "A mirror fetches those that the hub has; check the disk. Put the others "
+                    "again: a delete would also remove the hub's copy.",
+                    keys.empty() ? "" : " Among them: ", absl::StrJoin(keys, ", "));
+    return;
+  }
+  tasks.back() += alone ? "Nobody else has a copy: restore a snapshot, or put the values again."
+                        : "Repair fetches a copy from another member; check the disk.";
   if (keys.empty() && alone) {
     absl::StrAppend(&tasks.back(),
                     " To give up what cannot even be named, stop the node, remove the file index "
@@ -323,10 +331,13 @@ void AddRestore(const v1::RestoreStatus& restore, std::vector<std::string>& task
 void AddDisk(const v1::StatusResponse& status, std::vector<std::string>& tasks) {
   const uint64_t free_bytes = status.disk_free_bytes();
   if (!gossip::IsNearlyFull(free_bytes, status.disk_bytes())) return;
+  const bool uploads = std::any_of(status.mirrors().begin(), status.mirrors().end(),
+                                   [](const v1::MirrorStatus& mirror) { return mirror.uploads(); });
   tasks.push_back(absl::StrCat(
       "This node's disk is nearly full: ", FormatBytes(free_bytes), " of ",
-      FormatBytes(status.disk_bytes()),
-      " are free. Free some, or delete keys; a full disk takes no puts, only reads and deletes."));
+      FormatBytes(status.disk_bytes()), " are free. ",
+      uploads ? "Give it room; a full disk takes no puts, but its uploads go on."
+              : "Free some, or delete keys; a full disk takes no puts, only reads and deletes."));
 }
 
 void AddConnections(const v1::StatusResponse& status, std::vector<std::string>& tasks) {
@@ -418,6 +429,7 @@ Health Examine(NodeAnswers answers) {
   AddClock(answers, health);
   AddCertificate(answers.status, health.tasks);
   AddDifference(answers, verdict, health.tasks);
+  ExamineFleet(answers.fleet, health);
   return health;
 }
 

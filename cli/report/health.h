@@ -14,6 +14,7 @@ struct NodeAnswers {
   v1::MembersResponse members;    // Empty, as the next, if it did not come in time.
   v1::RootResponse roots;         // The last answer,
   v1::RootResponse roots_before;  // and the one before it, if it was asked twice.
+  v1::ListEdgesResponse fleet = {};
 };
 
 struct Health {

@@ -4,7 +4,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/terminal/duration.h"
-#include "cli/terminal/table.h"
 #include "cli/terminal/text.h"
 
 namespace slipstream::cli {
@@ -25,11 +24,11 @@ std::string MirrorPhaseName(v1::MirrorPhase phase) {
   }
 }
 
+}  // namespace
+
 std::string TimeBetween(uint64_t then_ms, uint64_t now_ms) {
   return DescribeDuration(absl::Milliseconds(now_ms - std::min(then_ms, now_ms)));
 }
-
-}  // namespace
 
 std::string NameMirror(const v1::MirrorStatus& mirror) {
   return absl::StrCat(mirror.uploads() ? "the upload of " : "the download of ",
@@ -59,9 +58,9 @@ std::string MirrorTask(const v1::MirrorStatus& mirror) {
       ". If this machine and its hub are the right ones, run: slipctl mirror resume");
 }
 
-Json MirrorsJson(const v1::StatusResponse& status) {
+Json MirrorsJson(const google::protobuf::RepeatedPtrField<v1::MirrorStatus>& mirrors) {
   Json all = Json::array();
-  for (const v1::MirrorStatus& mirror : status.mirrors()) {
+  for (const v1::MirrorStatus& mirror : mirrors) {
     Json& json = all.emplace_back();
     AddKey(mirror.prefix(), json, "prefix");
     json["uploads"] = mirror.uploads();
@@ -72,42 +71,8 @@ Json MirrorsJson(const v1::StatusResponse& status) {
     json["agreed_at_ms"] = mirror.agreed_at_ms();
     json["copied_key_count"] = mirror.copied_key_count();
     json["undone_key_count"] = mirror.undone_key_count();
-  }
-  return all;
-}
-
-std::string EdgesText(const v1::ListEdgesResponse& fleet, absl::Time now) {
-  if (fleet.edges().empty()) return "No edge has connected yet.\n";
-  Table table({{"EDGE"}, {"SEEN"}, {"COPY"}});
-  std::string problems;
-  uint64_t connected_count = 0;
-  uint64_t agreeing_count = 0;
-  for (const v1::EdgeStatus& edge : fleet.edges()) {
-    const std::string name = Escape(edge.name());
-    if (edge.connected()) {
-      table.AddRow({name, "connected", edge.agrees() ? "agrees" : "is behind"});
-      ++connected_count;
-      if (edge.agrees()) ++agreeing_count;
-    } else {
-      table.AddRow({name, TimeBetween(edge.seen_at_ms(), absl::ToUnixMillis(now)) + " ago",
-                    edge.agrees() ? "agreed then" : "was behind"});
-    }
-    if (!edge.problem().empty())
-      problems += Wrap(absl::StrCat(name, ": ", Escape(edge.problem())), "- ");
-  }
-  return absl::StrCat(
-      table.Render(), "\n", problems, FormatCount(fleet.edges_size(), "edge", "edges"), ": ",
-      FormatCount(connected_count), " connected, ", FormatCount(agreeing_count), " in agreement\n");
-}
-
-Json EdgesJson(const v1::ListEdgesResponse& fleet) {
-  Json all = Json::array();
-  for (const v1::EdgeStatus& edge : fleet.edges()) {
-    all.push_back({{"name", edge.name()},
-                   {"connected", edge.connected()},
-                   {"seen_at_ms", edge.seen_at_ms()},
-                   {"agrees", edge.agrees()},
-                   {"problem", edge.problem()}});
+    json["expired_key_count"] = mirror.expired_key_count();
+    json["keeps"] = mirror.keeps();
   }
   return all;
 }

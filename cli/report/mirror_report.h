@@ -1,11 +1,10 @@
-// What an edge says of its mirrors, and a hub of its edges, in words and as JSON.
+// What an edge says of its mirrors, in words and as JSON.
 #ifndef SLIPSTREAM_CLI_REPORT_MIRROR_REPORT_H_
 #define SLIPSTREAM_CLI_REPORT_MIRROR_REPORT_H_
 
 #include <cstdint>
 #include <string>
 
-#include "absl/time/time.h"
 #include "cli/terminal/json.h"
 #include "slipstream/v1/admin.pb.h"
 
@@ -17,10 +16,10 @@ std::string NameMirror(const v1::MirrorStatus& mirror);
 std::string DescribeMirror(const v1::MirrorStatus& mirror, uint64_t clock_ms);
 // Says what holds it up, and what to do; empty if nothing does.
 std::string MirrorTask(const v1::MirrorStatus& mirror);
-Json MirrorsJson(const v1::StatusResponse& status);
+Json MirrorsJson(const google::protobuf::RepeatedPtrField<v1::MirrorStatus>& mirrors);
 
-std::string EdgesText(const v1::ListEdgesResponse& fleet, absl::Time now);
-Json EdgesJson(const v1::ListEdgesResponse& fleet);
+// Returns how long ago `then_ms` was, in words.
+std::string TimeBetween(uint64_t then_ms, uint64_t now_ms);
 
 }  // namespace slipstream::cli
 

@@ -17,8 +17,9 @@ using Item = v1::ScanResponse::Item;
 // Is handed the keys of the node in byte order, and fetches those of the snapshot.
 class Planner {
  public:
-  Planner(const RevertScope* scope, SnapshotKeys* snapshot, ChangeQueue* queue)
-      : scope_(*scope), snapshot_(*snapshot), queue_(*queue) {}
+  Planner(const RevertScope* scope, SnapshotKeys* snapshot, ChangeQueue* queue,
+          MirrorWarnings* warnings)
+      : scope_(*scope), snapshot_(*snapshot), queue_(*queue), warnings_(*warnings) {}
 
   absl::Status Add(const Item& live) {
     SLIP_RETURN_IF_ERROR(PutBackUntil(&live.key()));
@@ -89,12 +90,14 @@ class Planner {
 
   absl::Status Push(const Change& change) {
     plan_.changes[change.kind].Add(change.key);
+    warnings_.NoteKey(change.key);
     return queue_.Push(change);
   }
 
   const RevertScope& scope_;
   SnapshotKeys& snapshot_;
   ChangeQueue& queue_;
+  MirrorWarnings& warnings_;
   std::optional<Item> saved_;  // Fetched, and not compared yet.
   RevertPlan plan_;
 };
@@ -113,8 +116,9 @@ uint64_t RevertPlan::change_count() const {
 }
 
 absl::StatusOr<RevertPlan> MakeRevertPlan(const RevertScope& scope, SnapshotKeys& snapshot,
-                                          Client& node, ChangeQueue& queue, Progress& progress) {
-  Planner planner(&scope, &snapshot, &queue);
+                                          Client& node, ChangeQueue& queue,
+                                          MirrorWarnings& warnings, Progress& progress) {
+  Planner planner(&scope, &snapshot, &queue, &warnings);
   v1::ListRequest request;
   *request.mutable_range() = scope.range;
   request.set_detail(scope.is_missing_only ? v1::LIST_DETAIL_KEYS : v1::LIST_DETAIL_VALUES);

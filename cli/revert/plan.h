@@ -10,6 +10,7 @@
 
 #include "absl/status/statusor.h"
 #include "cli/client/client.h"
+#include "cli/mirror/mirror_warnings.h"
 #include "cli/offline/snapshot_keys.h"
 #include "cli/revert/change.h"
 #include "cli/terminal/progress.h"
@@ -44,9 +45,10 @@ struct RevertPlan {
 };
 
 // Compares `snapshot`, the keys of the range in byte order, with what `node` has, and adds a change
-// to `queue` for each that differs.
+// to `queue` for each that differs. `warnings` hears of those.
 absl::StatusOr<RevertPlan> MakeRevertPlan(const RevertScope& scope, SnapshotKeys& snapshot,
-                                          Client& node, ChangeQueue& queue, Progress& progress);
+                                          Client& node, ChangeQueue& queue,
+                                          MirrorWarnings& warnings, Progress& progress);
 
 }  // namespace slipstream::cli
 

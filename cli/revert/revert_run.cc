@@ -136,9 +136,10 @@ class RevertRun {
                           "can name more members"));
       }
     }
+    mirror_warnings_ = MirrorWarnings::Read(node_.client().endpoint(), session_);
     Progress progress(session_.error, "compared");
-    SLIP_ASSIGN_OR_RETURN(report_.plan,
-                          MakeRevertPlan(options_.scope, *keys, node_.client(), queue_, progress));
+    SLIP_ASSIGN_OR_RETURN(report_.plan, MakeRevertPlan(options_.scope, *keys, node_.client(),
+                                                       queue_, mirror_warnings_, progress));
     return absl::OkStatus();
   }
 
@@ -170,6 +171,7 @@ class RevertRun {
           "--prefix, --from and --to name a range");
     }
     WarnIfIncomplete(report_.snapshot, session_.error);
+    for (const std::string& warning : mirror_warnings_.Take()) session_.error << warning << "\n";
   }
 
   absl::StatusOr<std::unique_ptr<UndoFile>> CreateUndoFile() const {
@@ -213,6 +215,7 @@ class RevertRun {
   Session& session_;
   RevertNode node_;
   ChangeQueue queue_;
+  MirrorWarnings mirror_warnings_;
   RevertReport report_;
 };
 

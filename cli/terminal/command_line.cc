@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <utility>
 #include <vector>
@@ -125,6 +126,15 @@ std::vector<std::string> Environment() {
     variables.emplace_back(*variable);
   }
   return variables;
+}
+
+std::function<void(const std::string&)> NoteOfLevelAtEdge(std::ostream& error) {
+  return [&error, said = std::make_shared<std::once_flag>()](const std::string& endpoint) {
+    std::call_once(*said, [&] {
+      error << "slipctl: note: " << endpoint
+            << " is an edge, so levels and locks leave out its hub and all other edges\n";
+    });
+  };
 }
 
 }  // namespace
@@ -286,6 +296,7 @@ absl::StatusOr<ExitCode> CommandLine::RunEntry(const Entry& entry, const Streams
   const absl::string_view endpoints = endpoint_text_.empty() ? kEndpointDefault : endpoint_text_;
   SLIP_ASSIGN_OR_RETURN(session.nodes.endpoints, ParseEndpoints(endpoints));
   session.nodes.tls_directory = tls_directory_;
+  session.nodes.on_level_at_edge = NoteOfLevelAtEdge(streams.error);
   session.tail = tail_;
   session.environment = environment_;
   session.timeout = entry.spec.timeout;

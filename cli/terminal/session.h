@@ -2,6 +2,7 @@
 #ifndef SLIPSTREAM_CLI_TERMINAL_SESSION_H_
 #define SLIPSTREAM_CLI_TERMINAL_SESSION_H_
 
+#include <functional>
 #include <istream>
 #include <ostream>
 #include <string>
@@ -24,6 +25,8 @@ enum class Colors { kOff, kOn };
 struct Nodes {
   std::vector<std::string> endpoints;  // The next one if one cannot be reached.
   std::string tls_directory;           // With the own certificate; empty: nothing is encrypted.
+  // If not null, it hears of each edge at which a level above one is used, from any thread.
+  std::function<void(const std::string& endpoint)> on_level_at_edge = nullptr;
 };
 
 struct Session {

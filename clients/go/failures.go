@@ -24,6 +24,7 @@ var verdicts = map[string]verdict{
 	"DISK_HANGS":        {},
 	"DRAINING":          {},
 	"LEVEL_UNREACHABLE": {},
+	"MIRROR_INCOMPLETE": {},
 	"NODE_STALE":        {},
 	"NOT_A_MEMBER":      {},
 	"TOO_BUSY":          {},

@@ -45,10 +45,15 @@ std::string TomlString(absl::string_view text) {
       .dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
 }
 
+std::string WithoutLogin(const std::string& url) {
+  const size_t end = url.rfind('@');
+  return end == std::string::npos ? url : absl::StrCat("http://***", url.substr(end));
+}
+
 // Returns the line of a file that says what `described` does, without its end.
 std::string TomlLine(const DescribedSetting& described) {
   const Setting& setting = described.setting;
-  std::string value = setting.value;
+  std::string value = setting.name == "hub-proxy" ? WithoutLogin(setting.value) : setting.value;
   if (described.form == ValueForm::kText) value = TomlString(value);
   if (described.form == ValueForm::kList) {
     const std::vector<absl::string_view> items = absl::StrSplit(value, ',', absl::SkipWhitespace());

@@ -35,6 +35,13 @@ TEST(ConfigCommandTest, TheDefaultFileChangesNothing) {
   EXPECT_THAT(RunConfigCommand({"check", Config(text)}, {}), IsOkAndHolds(in_force));
 }
 
+TEST(ConfigCommandTest, ShowsNoPasswordOfAProxy) {
+  EXPECT_THAT(
+      RunConfigCommand(
+          {"check", "--hub=n1:7400", "--upload=a/", "--hub-proxy=http://u:sesame@p:3128"}, {}),
+      IsOkAndHolds(AllOf(HasSubstr("@p:3128"), Not(HasSubstr("sesame")))));
+}
+
 TEST(ConfigCommandTest, EachKeyOfTheDefaultFileHoldsTheDefault) {
   ASSERT_OK_AND_ASSIGN(std::string text, RunConfigCommand({"print-default"}, {}));
   size_t key_count = 0;

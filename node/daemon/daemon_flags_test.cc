@@ -465,6 +465,11 @@ TEST(DaemonFlagsTest, TakesThePrefixesOfAnEdgeFromRepeatedFlagsAndFromLists) {
 TEST(DaemonFlagsTest, RefusesAnEdgeThatCannotWork) {
   ExpectRefused("--hub=n1:7400", "needs --download or --upload");
   ExpectRefused("--upload=a/", "needs --hub");
+  for (const char* const flag :
+       {"--hub-heartbeat=2h", "--hub-heartbeat=0s", "--hub-proxy=p:3128"}) {
+    EXPECT_THAT(Parse({"--hub=n1:7400", "--upload=a/", flag}),
+                StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr("--hub-")));
+  }
   ExpectRefused("--download=a/,a/b/", R"("a/b/" overlaps the download of "a/")");
   ExpectRefused("--download=m", "where mirrors keep keys of their own");
   ExpectRefused("--download=a/*", "no pattern");

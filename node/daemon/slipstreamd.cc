@@ -380,12 +380,15 @@ int Serve(const ParsedFlags& flags, const ReadFlags& read, DaemonEvents& events)
   }
   storage::PosixFileSystem fs(options.direct_io, options.io_uring);
   ServerOptions server_options = options.server;
-  server_options.maintenance.on_damage = [&log](const ScrubStep& step) {
-    const Healers healers = step.has_peers ? Healers::kPeers : Healers::kNone;
-    for (const std::string& sentence : ScrubInWords(step, healers)) {
-      log.Write(LogLevel::kWarning, "damage", sentence);
-    }
-  };
+  server_options.maintenance.on_damage =
+      [&log, is_edge = !options.server.edge.hub.empty()](const ScrubStep& step) {
+        const Healers healers = step.has_peers ? Healers::kPeers
+                                : is_edge      ? Healers::kHub
+                                               : Healers::kNone;
+        for (const std::string& sentence : ScrubInWords(step, healers)) {
+          log.Write(LogLevel::kWarning, "damage", sentence);
+        }
+      };
   server_options.connections.on_event = [&log](const ConnectionEvent& event) {
     const bool refusing = event.kind == ConnectionEvent::Kind::kRefusing;
     log.Write(refusing ? LogLevel::kWarning : LogLevel::kInfo,

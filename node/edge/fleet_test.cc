@@ -25,7 +25,7 @@ class FleetTest : public testing::Test {
   }
 
   // Waits until `fleet` lists its one edge as `connected` or not.
-  static v1::EdgeStatus AwaitEdge(const Fleet& fleet, bool connected) {
+  static v1::EdgeStatus AwaitEdge(Fleet& fleet, bool connected) {
     for (const absl::Duration end = SteadyNow() + kTestTimeout; SteadyNow() < end;
          std::this_thread::yield()) {
       const auto listed = fleet.List().value_or(v1::ListEdgesResponse());

@@ -33,6 +33,7 @@ std::string InWords(const storage::ScrubFinding& finding, Healers healers) {
   }
   absl::StrAppend(&text, "; out of sight until they are replaced: ",
                   finding.key_count == 1 ? "key_id " : "key_ids ", NameKeys(finding));
+  if (healers == Healers::kHub) return text + "; a mirror fetches those that the hub has";
   return absl::StrCat(text, healers == Healers::kPeers
                                 ? "; repair fetches them from a peer"
                                 : "; no peer has them: put them again or restore a backup");

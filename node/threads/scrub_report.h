@@ -9,7 +9,7 @@
 
 namespace slipstream::node {
 
-enum class Healers { kPeers, kNone };
+enum class Healers { kPeers, kHub, kNone };
 
 // Returns a sentence for each thing that `step` found; none if it found nothing. `healers`: whether
 // there are peers that may have what was lost.

@@ -13,6 +13,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   namespace node = slipstream::node;
   const absl::string_view text(reinterpret_cast<const char*>(data), size);
   if (const auto anchor = node::ParseAnchor(text)) SLIP_CHECK(ToString(*anchor) == text);
+  if (const auto anchor = node::ParseRemoved(text)) SLIP_CHECK(RemovedToString(*anchor) == text);
+  if (const auto pairing = node::ParsePairing(text))
+    SLIP_CHECK(node::ParsePairing(ToString(*pairing)) == pairing);
   std::vector<node::MirroredPrefix> prefixes;
   if (!AddMirroredPrefixes(node::MirrorDirection::kDownload, text, prefixes).ok()) return 0;
   SLIP_CHECK(prefixes.size() <= node::kMirroredPrefixesMax);

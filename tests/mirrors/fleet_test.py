@@ -6,6 +6,7 @@ import os
 import shutil
 import sys
 import threading
+import time
 import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
@@ -120,7 +121,9 @@ class FleetTest(edges.TestCase):
     writers.append(self.write([wiped.start()], b"wiped/after/"))
     self.exchange_member(1)
     wait_for_problem(wiped, b"wiped/", "this disk is new")
-    self.ctl(wiped, "mirror", "resume")
+    wait_until_none(lambda: "--edge wiped" not in " ".join(
+        self.ctl(self.hub[2], "status").text.split()))
+    self.ctl(self.hub[2], "mirror", "resume", "--edge=wiped")
 
     wait_for_problem(cut, b"cut/", "answer")
     cut.kill()
@@ -160,6 +163,36 @@ class FleetTest(edges.TestCase):
     wait_for_problem(edge, b"shop/", "needs a grant")
     self.certify("shop", "--download=config/", "--upload=shop/")
     self.assert_mirrored(edge, self.hub[0])
+
+  def publish(self, *arguments: str, code: int = 0):
+    self.ctl(self.hub[0], "cert", "renew", "--publish", *arguments, f"--ca-dir={net.folder}/ca",
+             code=code)
+
+  def certificate_end_of(self, shop: str) -> float:
+    listed = self.ctl(self.hub[0], "mirror", "list", "-o", "json").json["edges"]
+    return max([0] + [edge["certificate_expires_at_ms"] / 1000
+                      for edge in listed if edge["name"] == shop])
+
+  def test_an_edge_outlives_three_certificates_and_a_revoked_one_gets_none(self):
+    seconds = 15
+    edge = self.edge("brief", EDGE_HOSTS[0], "--insecure-allow-remote", "--hub-heartbeat=1s")
+    self.ctl(self.hub[0], "cert", "revoke", "brief", f"--ca-dir={net.folder}/ca")
+    self.publish("brief", code=3)
+    self.certify("brief", "--download=config/", "--upload=brief/", f"--valid-for={seconds}s")
+    writer = self.write([edge.start()], b"brief/")
+    ends = [harness.wait_until(lambda: self.certificate_end_of("brief"), seconds, "a check-in")]
+    self.assertRegex(self.ctl(self.hub[0], "status").text, r"cert\s+renew\s+--publish")
+    while len(ends) < 3 or time.time() < ends[2]:
+      self.publish("brief", f"--valid-for={seconds}s")
+      if (end := self.certificate_end_of("brief")) > ends[-1]:
+        ends.append(end)
+      writer.wait_for_progress()
+    self.publish("brief")
+    wait_until_none(lambda: self.certificate_end_of("brief") < time.time() + 24 * 3600)
+    writer.end()
+    edge.kill()
+    self.assert_mirrored(edge.start(), self.hub[0])
+    self.assertLessEqual(writer.kept, values(self.hub[0], b"brief/").keys())
 
   def test_an_edge_with_the_certificate_of_a_hub_node_does_not_start(self):
     with self.assertRaisesRegex(harness.StartError, "a node of the hub"):

@@ -2,10 +2,8 @@
 """One hub and one edge: what mirrors do, refuse and tell."""
 
 import concurrent.futures
-import http.client
 import os
 import pathlib
-import random
 import shutil
 import struct
 import sys
@@ -14,58 +12,9 @@ import time
 import grpc
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-import edges  # noqa: E402
 from edges import (SECONDS_MAX, cluster, harness, kv, mirror_of, put_all, values,  # noqa: E402
                    wait_for_problem, wait_until_none)
-
-PREFIXES = ("--download=config/", "--upload=shop/")
-CLOCK_OFFSET = os.path.join(os.path.dirname(os.path.dirname(harness.SLIPSTREAMD)),
-                            "tests", "faults", "clock_offset.so")
-
-
-def ask(node, path: str) -> harness.Answer:
-  connection = http.client.HTTPConnection(node.admin(), timeout=SECONDS_MAX)
-  try:
-    return harness.ask(connection, "GET", path)
-  finally:
-    connection.close()
-
-
-def noise(size: int) -> bytes:
-  return random.Random(size).randbytes(size)
-
-
-def damage(node, value: bytes):
-  """Changes a byte of `value` in the node's log."""
-  for path in pathlib.Path(node.directory).rglob("*"):
-    if path.is_file() and (place := path.read_bytes().find(value)) >= 0:
-      with path.open("r+b") as file:
-        file.seek(place + 1)
-        file.write(bytes([value[1] ^ 1]))
-        os.fsync(file.fileno())
-      return
-  raise AssertionError("the value is in no file")
-
-
-class TestCase(edges.TestCase):
-
-  def setUp(self):
-    super().setUp()
-    self.hub_address = f"127.0.0.1:{harness.free_ports(1)[0]}"
-    self.hub = self.start_hub()
-    self.ctl(self.hub, "mirror", "add", *PREFIXES)
-
-  def start(self, name: str, *flags: str, **options) -> cluster.Node:
-    node = cluster.Node(self.path(name), name=name, **options,
-                        flags=("--admin-listen=127.0.0.1:0", "--segment-bytes=32MiB", *flags))
-    self.addCleanup(node.discard)
-    return node.start()
-
-  def start_hub(self, name: str = "hub") -> cluster.Node:
-    return self.start(name, "--value-bytes-max=4MiB", "--value-cache=0", listen=self.hub_address)
-
-  def start_edge(self, *flags: str, name: str = "edge", **options) -> cluster.Node:
-    return self.start(name, f"--hub={self.hub_address}", *PREFIXES, *flags, **options)
+from pair import CLOCK_OFFSET, PREFIXES, TestCase, ask, damage, noise  # noqa: E402
 
 
 class CopyTest(TestCase):
@@ -113,13 +62,15 @@ class CopyTest(TestCase):
     self.assertEqual([result.reason for result in answer.results], ["", "KEY_MIRRORED", ""])
     self.assertEqual(mirror_of(edge, b"config/").copied_key_count, 1)
 
-  def test_a_write_at_the_hub_into_an_upload_is_undone_and_told(self):
+  def test_a_write_at_the_hub_into_an_upload_is_undone_and_told_unless_its_key_is_new(self):
     edge = self.start_edge()
-    edge.put(b"shop/a", b"own")
+    put_all(edge, {b"shop/a": b"own", b"shop/deleted": b""})
+    edge.delete(b"shop/deleted")
     self.assert_mirrored(edge, self.hub)
-    put_all(self.hub, {b"shop/a": b"stray", b"shop/b": b"stray"})
+    put_all(self.hub, dict.fromkeys((b"shop/a", b"shop/deleted", b"shop/new"), b"stray"))
     wait_until_none(lambda: "in its copy: 2" not in edge.log())
-    self.assertEqual(values(self.hub, b"shop/"), {b"shop/a": b"own"})
+    self.assert_mirrored(edge, self.hub)
+    self.assertEqual(values(self.hub, b"shop/"), {b"shop/a": b"own", b"shop/new": b"stray"})
 
   def test_an_edge_of_three_members_needs_the_hub_on_one(self):
     self.hub.put(b"config/a", b"1")
@@ -139,7 +90,10 @@ class CopyTest(TestCase):
     put_all(self.hub, {b"config/%d0" % number: b"" for number in range(9)})
     edge = self.start_edge()
     wait_for_problem(edge, b"config/", 'it skips "config/3": ')
-    wait_until_none(lambda: len(values(edge, b"config/")) != 9)
+    wait_until_none(lambda: [number for number in range(9)
+                             if cluster.outcome_of(edge.get, b"config/%d0" % number) != "OK"])
+    self.assertEqual(cluster.outcome_of(edge.get, b"config/3"), "MIRROR_INCOMPLETE")
+    self.assertEqual(cluster.outcome_of(values, edge, b"config/"), "MIRROR_INCOMPLETE")
     self.assertIn("differs", self.ctl(edge, "root", "--prefix=config/", code=5).text)
     edge.stop()
     self.assert_mirrored(self.start_edge("--value-bytes-max=4MiB"), self.hub)
@@ -153,7 +107,8 @@ class CopyTest(TestCase):
       damage(node, keys[key])
       cluster.wait_for_outcome("RECORD_DAMAGED", node.get, key)
     wait_for_problem(edge, b"config/", 'it skips "config/at_hub": ')
-    wait_until_none(lambda: values(edge, b"config/") != keys)
+    cluster.wait_for_outcome("OK", edge.get, b"config/at_edge")
+    self.assertEqual({key: edge.get(key).value for key in keys}, keys)
 
 
 class TellingTest(TestCase):
@@ -244,11 +199,24 @@ class GuardTest(TestCase):
     return self.ctl(self.hub, "snapshot", "list", self.path("backup"), "-o", "raw").text.strip()
 
   def wipe_edge(self):
+    """Its new disk takes writes before it has reached the hub."""
     self.edge.kill()
     shutil.rmtree(self.edge.directory)
+    self.hub.stop()
     put_all(self.edge.start(), {b"shop/b": b"new", b"shop/c": b"5"})
+    self.hub.start()
+    wait_for_problem(self.edge, b"shop/", "this disk is new")
     self.assertIn("mirror resume", self.ctl(self.edge, "wait", "--mirrored", code=1).error)
     self.assertEqual(values(self.hub, b"shop/"), self.SHOP)
+
+  def test_an_empty_disk_that_reaches_the_hub_fetches_its_upload_before_it_serves_it(self):
+    self.edge.kill()
+    shutil.rmtree(self.edge.directory)
+    self.edge.start()
+    wait_until_none(lambda: cluster.outcome_of(self.edge.get, b"shop/b") == "MIRROR_INCOMPLETE")
+    self.assertEqual(self.edge.get(b"shop/b").value, b"4")
+    wait_for_problem(self.edge, b"shop/", "this disk is new")
+    self.assertEqual(values(self.edge, b"shop/"), self.SHOP)
 
   def test_a_wiped_edge_gets_its_keys_back_and_loses_none_of_its_new_ones(self):
     self.wipe_edge()

@@ -22,7 +22,7 @@ Attempt = Callable[[Connection, float], Awaitable[T]]
 
 # The node has written nothing, and may serve the call a moment later.
 _PASSING = frozenset({"LEVEL_UNREACHABLE", "DRAINING", "TOO_BUSY", "NODE_STALE", "NOT_A_MEMBER",
-                      "DISK_HANGS"})
+                      "DISK_HANGS", "MIRROR_INCOMPLETE"})
 # It is no use to ask this node again in the same call.
 _LASTING = frozenset({"TOKEN_AHEAD", "MEMBER_OLD", "MEMBERS_DIFFER", "CLOCK_WRONG", "SERVER_OLD",
                       "RECORD_DAMAGED", "DISK_FULL"})

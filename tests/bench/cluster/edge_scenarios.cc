@@ -23,8 +23,10 @@
 #include "absl/types/optional.h"
 #include "base/status_macros.h"
 #include "node/edge/edge.h"
+#include "node/edge/hub_certificate.h"
 #include "node/edge/hub_side.h"
 #include "node/sockets/connection_acceptor.h"
+#include "storage/io/memory_file_system.h"
 #include "tests/bench/child_process.h"
 #include "tests/bench/cluster/await.h"
 #include "tests/bench/cluster/hub.h"
@@ -55,11 +57,11 @@ class EdgeCrowd {
     const std::string name = absl::StrCat("shop", edges_.size());
     SLIP_ASSIGN_OR_RETURN(const std::string certificate, hub.AddEdge(name));
     Simulated& added = edges_.emplace_back(Simulated{.keys = node::MemoryKeys(&hub.config())});
-    SLIP_ASSIGN_OR_RETURN(added.security, node::TransportSecurity::Open(certificate, absl::Now()));
+    added.certificate = std::make_unique<node::HubCertificate>(certificate, &disk_, name);
     const node::EdgeOptions options{.prefixes = {{node::MirrorDirection::kDownload, kConfigPrefix},
                                                  {node::MirrorDirection::kUpload, name + "/"}},
                                     .hub = hub.addresses(),
-                                    .security = added.security.get()};
+                                    .certificate = added.certificate.get()};
     const auto open_side = [&added] { return std::make_unique<node::MemorySide>(&added.keys); };
     added.edge = std::make_unique<node::Edge>(
         options, node::Edge::Parts{name, loop_, open_side, edges_.size()});
@@ -89,11 +91,12 @@ class EdgeCrowd {
  private:
   struct Simulated {
     node::MemoryKeys keys;
-    std::unique_ptr<node::TransportSecurity> security;
+    std::unique_ptr<node::HubCertificate> certificate;
     std::unique_ptr<node::Edge> edge;
   };
 
   const std::shared_ptr<node::TaskLoop> loop_ = std::make_shared<node::TaskLoop>();
+  storage::MemoryFileSystem disk_;
   std::deque<Simulated> edges_;
 };
 
@@ -279,7 +282,8 @@ absl::Status MeasureMirrorComparison(Bench& bench) {
   SLIP_ASSIGN_OR_RETURN(const std::string certificate, hub.AddEdge("shop"));
   SLIP_ASSIGN_OR_RETURN(const auto security,
                         node::TransportSecurity::Open(certificate, absl::Now()));
-  node::HubSide side(std::make_shared<node::HubConnection>(hub.addresses()[1], security.get()));
+  node::HubSide side(
+      std::make_shared<node::HubConnection>(node::HubRoute{hub.addresses()[1]}, security.get()));
   std::map<size_t, double> seconds_alone;
   for (const bool has_others : {false, true}) {
     if (has_others) SLIP_RETURN_IF_ERROR(hub.AddOtherKeys(bench.Scaled(Bench::kManyKeys)));

@@ -146,8 +146,13 @@ def _full_disk(site: Site) -> Strike:
 def disk_full_of_expiring_keys(site: Site, workload: Workload) -> Iterator[Strike]:
   """Nobody gives these disks room: they have to free themselves when the keys have expired."""
   machine = site.struck[0]
-  _fill_up(lambda: workload.write_scrap(machine.kv, 1000, 200, _A_WHILE_SECONDS) == "OK")
-  yield _full_disk(site)
+
+  def is_taken() -> bool:
+    return workload.write_scrap(machine.kv, 1000, 200, _A_WHILE_SECONDS) == "OK"
+
+  _fill_up(is_taken)
+  with _in_background(is_taken, GRACE_SECONDS):  # A slow compaction may make more room later.
+    yield _full_disk(site)
   site.let_time_pass(_A_WHILE_SECONDS)
 
 

@@ -1,4 +1,4 @@
-"""An operator who does what `slipctl status` advises, and nothing else."""
+"""An operator who does what `slipctl status` advises at the hub, and nothing else."""
 
 import re
 import shutil
@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import List, Optional
 
 from machine import Machine, wait_until_none
-from sites import Site
+from sites import SECONDS_MAX, Site
 from workload import PRECIOUS, Workload, refusal_of
 
 _NOTICE = "This notice ends by itself after a day."
@@ -33,7 +33,7 @@ class Operator:
         deed(machine)
 
   def _act(self) -> str:
-    all_tasks = self._site.tasks()
+    all_tasks = self._site.tasks_at_the_hub()
     tasks = [(machine, task) for machine, task in all_tasks if _NOTICE not in task]
     self.has_seen_a_notice |= tasks != all_tasks
     for pattern, deed in ADVICE:
@@ -121,8 +121,10 @@ class Operator:
     return True
 
   def resume_mirror(self, machine: Machine, prefix: str) -> bool:
-    self._type(machine, "mirror", "resume", prefix, "--yes")
-    return True
+    """A node may name a stop that has just ended, and another the same one."""
+    hub = (self._site.sound_voters or self._site.voters)[0]
+    return hub.slipctl("mirror", "resume", prefix, f"--edge={machine.name}", "--prefer=edge",
+                       "--yes", f"--timeout={SECONDS_MAX}s").code == 0
 
   def start_over(self, machine: Machine, until: str) -> bool:
     if self._is_past(until) or f"start_over at {machine}" in self.deeds:
@@ -164,6 +166,9 @@ ADVICE = (
     (r"compare their clocks", Operator.set_clocks),
     (rf"the disk of {_NAME} is (nearly )?full; give it room", Operator.give_room),
     (r"This node's disk is nearly full", Operator.give_room),
+    (rf"The disk is nearly full at the edge {_NAME}\. Give it room", Operator.give_room),
+    (rf"The certificate has ended at the edge {_NAME}\. Copy a new", Operator.renew_certificate),
+    (rf"The hub does not hear from the edge {_NAME}", Operator.start),
     (rf"the disk of {_NAME} reports errors.*mend", Operator.mend_disk),
     (rf"the certificate of {_NAME} .*slipctl cert renew", Operator.renew_certificate),
     (r"This node's certificate .*slipctl cert renew|cannot reach .* its certificate expired",
@@ -174,7 +179,8 @@ ADVICE = (
     (r"cannot even be named, stop the node, remove the file index", Operator.give_up_unnamed_keys),
     (r"--accept-data-loss", Operator.accept_data_loss),
     (r"restart this node to end this notice", Operator.restart),
-    (r'of "(?P<prefix>[^"]+)" is stopped.*slipctl mirror resume', Operator.resume_mirror),
+    (r'of "(?P<prefix>[^"]+)" is stopped.*slipctl mirror resume --edge (?P<name>\w+)',
+     Operator.resume_mirror),
     (rf"{_UNTIL}.*at once after `slipctl member start-over`", Operator.start_over),
     (r"slipctl import (?P<path>\S+) if they are wanted", Operator.import_unconfirmed),
     (r"has set data aside .* in (?P<path>\S+); take", Operator.delete_folder),

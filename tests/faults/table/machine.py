@@ -131,8 +131,9 @@ class Disk:
       shutil.move(source, self.data)
 
   def _middle_of(self, value: bytes) -> Tuple[Path, int]:
-    for path in sorted(self.data.glob("*.log")):
-      if (offset := path.read_bytes().find(value)) >= 0:
+    # Compaction may have left a dead copy in an older segment.
+    for path in sorted(self.data.glob("*.log"), reverse=True):
+      if (offset := path.read_bytes().rfind(value)) >= 0:
         return path, offset + len(value) // 2
     raise LookupError(f"no segment in {self.data} has the value")
 

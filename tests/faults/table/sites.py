@@ -35,6 +35,15 @@ class Needs(NamedTuple):
   has_links: bool = False  # The voters reach each other through relays.
 
 
+def _tasks_of(machines: List[Machine]) -> List[Tuple[Machine, str]]:
+  """An edge that is away is only a remark, but this site's is meant to run."""
+  awake = [machine for machine in machines if not machine.is_frozen]
+  with concurrent.futures.ThreadPoolExecutor(len(machines)) as pool:
+    findings = pool.map(Machine.findings, awake)
+  return [(machine, task) for machine, (tasks, remarks) in zip(awake, findings)
+          for task in tasks + [remark for remark in remarks if "not hear from the edge" in remark]]
+
+
 class Site(contextlib.ExitStack):
   """Leaving it ends all that it has started."""
 
@@ -68,10 +77,10 @@ class Site(contextlib.ExitStack):
 
   def tasks(self) -> List[Tuple[Machine, str]]:
     """Returns what is to do by the status of each machine. One may take seconds to answer."""
-    awake = [machine for machine in self.machines if not machine.is_frozen]
-    with concurrent.futures.ThreadPoolExecutor(len(self.machines)) as pool:
-      findings = pool.map(Machine.findings, awake)
-    return [(machine, task) for machine, (tasks, _) in zip(awake, findings) for task in tasks]
+    return _tasks_of(self.machines)
+
+  def tasks_at_the_hub(self) -> List[Tuple[Machine, str]]:
+    return _tasks_of(self.voters)
 
   def let_time_pass(self, seconds: int):
     """Moves all clocks on, so that nothing has to wait for them or to race them."""
@@ -158,7 +167,8 @@ class Site(contextlib.ExitStack):
     # Until the edge has chosen one of its addresses, all lead to the same node.
     hub = ",".join(self._link("shop", voter.name, self.entry.endpoint) for voter in self.voters)
     self.edge = self._add("shop", None, f"--hub={hub}", f"--hub-tls-dir={self._tls('shop')}",
-                          *_PREFIXES, listen=f"127.0.0.1:{harness.free_ports(1)[0]}")
+                          "--hub-heartbeat=2s", *_PREFIXES,
+                          listen=f"127.0.0.1:{harness.free_ports(1)[0]}")
     self.edge.type("wait", "--mirrored")
     for voter in self.voters:
       self._links["shop", voter.name].target = voter.endpoint

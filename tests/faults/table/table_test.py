@@ -52,9 +52,6 @@ UNDONE = Loss("no key, but the resume undoes deletes and overwrites that were ma
               lambda key: key.key.startswith(UPLOAD) and key.phase != Phase.STOCK,
               instead=lambda key: key.earlier_values - {None})
 
-HUB_IS_SILENT = {"status_tells": "The hub's status does not name an edge that is in trouble."}
-STOPS = {**HUB_IS_SILENT,
-         "nobody_visits_the_edge": "A stopped upload can be resumed only at the edge."}
 KEEPS_REDIS_CLIENTS = {
     "sessions_follow": "A node that gets no new writes goes on serving old sessions by Redis."}
 
@@ -62,19 +59,15 @@ TABLE = [
     Cell(clock_ahead, LONE, may_lose=EXPIRED),
     Cell(clock_ahead, VOTER),
     Cell(clock_ahead, LEADER),
-    Cell(clock_ahead, EDGE, may_lose=HIDDEN, fails={
-        **HUB_IS_SILENT,
-        "advice_works": "The edge goes on skipping downloads that had expired by its wrong clock.",
-        "copies_are_whole": "The edge deletes at the hub what has expired by its wrong clock."}),
+    Cell(clock_ahead, EDGE, may_lose=HIDDEN),
     Cell(clock_ahead, ALL, may_lose=EXPIRED),
     Cell(clock_ahead_unnoticed, VOTER, may_lose=SET_ASIDE),
     Cell(clock_beyond_the_certificates, VOTER),
 
-    Cell(clock_behind, LONE, may_lose=DATED_EARLY, release_only=True, fails={
-        "advice_works": "For five minutes the edge is held up by a key that has expired since."}),
+    Cell(clock_behind, LONE, may_lose=DATED_EARLY, release_only=True),
     Cell(clock_behind, VOTER, release_only=True),
     Cell(clock_behind, LEADER),
-    Cell(clock_behind, EDGE, may_lose=DATED_EARLY, fails=HUB_IS_SILENT, release_only=True),
+    Cell(clock_behind, EDGE, may_lose=DATED_EARLY, release_only=True),
     Cell(clock_behind, ALL, may_lose=DATED_EARLY, release_only=True),
 
     Cell(flipped_bit, LONE, may_lose=DAMAGED),
@@ -85,10 +78,7 @@ TABLE = [
     Cell(flipped_bit_at_start, LONE, may_lose=DAMAGED),
     Cell(flipped_bit_at_start, VOTER),
     Cell(flipped_bit_at_start, LEADER, release_only=True),
-    Cell(flipped_bit_at_start, EDGE, fails={
-        **HUB_IS_SILENT,
-        "it_heals": "An edge does not start with a damaged log.",
-        "nobody_visits_the_edge": "It starts only with --accept-data-loss."}),
+    Cell(flipped_bit_at_start, EDGE),
 
     Cell(unreadable_sector, LONE, may_lose=DAMAGED),
     Cell(unreadable_sector, VOTER),
@@ -98,20 +88,19 @@ TABLE = [
     Cell(disk_full_of_expiring_keys, LONE),
     Cell(disk_full_of_expiring_keys, VOTER, release_only=True),
     Cell(disk_full_of_expiring_keys, LEADER, release_only=True),
-    Cell(disk_full_of_expiring_keys, EDGE, fails=HUB_IS_SILENT, release_only=True),
+    Cell(disk_full_of_expiring_keys, EDGE, release_only=True),
     Cell(disk_full_of_expiring_keys, ALL),
 
     Cell(disk_filled_by_another, LONE, release_only=True),
     Cell(disk_filled_by_another, VOTER, fails=KEEPS_REDIS_CLIENTS, release_only=True),
     Cell(disk_filled_by_another, LEADER, fails=KEEPS_REDIS_CLIENTS),
-    Cell(disk_filled_by_another, EDGE, fails=HUB_IS_SILENT, release_only=True),
+    Cell(disk_filled_by_another, EDGE, release_only=True),
     Cell(disk_filled_by_another, ALL, release_only=True),
 
     Cell(frozen_process, LONE, release_only=True),
     Cell(frozen_process, VOTER),
     Cell(frozen_process, LEADER, release_only=True),
-    Cell(frozen_process, EDGE, release_only=True, fails={
-        **HUB_IS_SILENT, "advice_works": "Nothing advises starting an edge that is silent."}),
+    Cell(frozen_process, EDGE, release_only=True),
 
     Cell(death_beside_a_busy_node, VOTER),
     Cell(death_beside_a_busy_node, LEADER, release_only=True),
@@ -119,29 +108,26 @@ TABLE = [
     Cell(thin_link, VOTER),
     Cell(thin_link, LEADER, release_only=True),
     Cell(value_too_large_for_the_link, VOTER),
-    Cell(thin_uplink, EDGE, release_only=True, fails={
-        "the_value_crosses_once": "The edge takes a message that is long under way for silence."}),
+    Cell(thin_uplink, EDGE, release_only=True),
 
     Cell(expired_certificate, LONE, release_only=True),
     Cell(expired_certificate, VOTER, fails=KEEPS_REDIS_CLIENTS),
     Cell(expired_certificate, LEADER, fails=KEEPS_REDIS_CLIENTS, release_only=True),
-    Cell(expired_certificate, EDGE, release_only=True, fails={
-        **HUB_IS_SILENT, "advice_works": "Nothing advises renewing the certificate of an edge."}),
+    Cell(expired_certificate, EDGE, release_only=True),
 
     Cell(new_disk, VOTER, release_only=True),
     Cell(new_disk, LEADER),
-    Cell(new_disk, EDGE, may_lose=UNDONE, fails={
-        **STOPS, "answers_are_right": "A new edge says that the keys of its upload are absent."}),
+    Cell(new_disk, EDGE, may_lose=UNDONE),
 
     Cell(old_copy, LONE, may_lose=SINCE_THE_COPY, release_only=True),
     Cell(old_copy, VOTER),
     Cell(old_copy, LEADER, release_only=True),
-    Cell(old_copy, EDGE, may_lose=UNDONE, fails=STOPS, release_only=True),
+    Cell(old_copy, EDGE, may_lose=UNDONE, release_only=True),
 
     Cell(restored_snapshot, LONE, may_lose=SINCE_THE_COPY, release_only=True),
     Cell(restored_snapshot, VOTER),
     Cell(restored_snapshot, LEADER, release_only=True),
-    Cell(restored_snapshot, EDGE, may_lose=UNDONE, fails=STOPS, release_only=True),
+    Cell(restored_snapshot, EDGE, may_lose=UNDONE, release_only=True),
 ]
 
 

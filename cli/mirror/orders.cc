@@ -1,0 +1,235 @@
+#include "cli/mirror/orders.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <vector>
+
+#include "absl/random/random.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "base/status_macros.h"
+#include "cli/mirror/confirm.h"
+#include "cli/mirror/offers.h"
+#include "cli/mirror/poll.h"
+#include "cli/report/fleet_report.h"
+#include "cli/report/mirror_report.h"
+#include "cli/terminal/text.h"
+#include "google/protobuf/util/json_util.h"
+#include "node/threads/real_clock.h"
+
+namespace slipstream::cli {
+namespace {
+
+constexpr absl::Duration kOrderLife = absl::Hours(30 * 24);
+
+// One stopped mirror of one machine.
+struct Stop {
+  bool needs_side() const { return mirror.conflict_count() > 0 && !has_side; }
+  std::string InWords() const { return absl::StrCat(NameMirror(mirror), " at ", Escape(label)); }
+
+  std::string name;
+  std::string label;
+  v1::EdgeReport machine;
+  v1::MirrorStatus mirror;  // As it was last seen.
+  bool is_away = false;
+  bool has_side = false;          // Its order names one.
+  std::string last_problem = {};  // From before that order.
+  bool is_over = false;
+  bool has_failed = false;
+};
+
+absl::StatusOr<std::vector<Stop>> FindStops(const ResumeWish& wish,
+                                            const v1::ListEdgesResponse& fleet, Session& session) {
+  std::vector<Stop> stops;
+  std::map<std::string, std::string> uploaders;  // Their labels, by prefixes.
+  bool is_known = wish.edge.empty();
+  for (int index = 0; index < fleet.edges_size(); ++index) {
+    const v1::EdgeStatus& edge = fleet.edges(index);
+    const std::string label = LabelOfEdge(fleet, index);
+    if (!wish.edge.empty() && wish.edge != edge.name() && wish.edge != label) continue;
+    is_known = true;
+    if (!edge.has_report() && absl::StrContains(edge.problem(), " is stopped: ")) {
+      session.error
+          << "slipctl: warning: " << Escape(label)
+          << " or its hub node is of version 0.4.0; run slipctl mirror resume at that edge\n";
+    }
+    for (const v1::MirrorStatus& mirror : edge.report().mirrors()) {
+      const bool is_meant = wish.prefix.empty() || wish.prefix == mirror.prefix();
+      if (!is_meant || mirror.phase() != v1::MIRROR_PHASE_STOPPED) continue;
+      if (mirror.uploads() && !uploaders.emplace(mirror.prefix(), label).second) {
+        return UsageError(absl::StrCat(Escape(uploaders[mirror.prefix()]), " and ", Escape(label),
+                                       " both want ", NameMirror(mirror),
+                                       "; name one with --edge"));
+      }
+      stops.push_back({edge.name(), label, edge.report(), mirror, !edge.connected()});
+    }
+  }
+  if (!is_known) return absl::NotFoundError("the hub knows no edge " + Quote(wish.edge));
+  if (stops.empty()) return absl::FailedPreconditionError("no such mirror is stopped");
+  return stops;
+}
+
+// Returns the machine that runs the upload which `stop` is to take over; empty if none does.
+std::string RivalOf(const Stop& stop, const v1::ListEdgesResponse& fleet) {
+  for (int index = 0; index < fleet.edges_size(); ++index) {
+    const v1::EdgeStatus& edge = fleet.edges(index);
+    for (const v1::MirrorStatus& mirror : edge.report().mirrors()) {
+      if (edge.connected() && mirror.uploads() && mirror.prefix() == stop.mirror.prefix() &&
+          mirror.phase() != v1::MIRROR_PHASE_STOPPED) {
+        return LabelOfEdge(fleet, index);
+      }
+    }
+  }
+  return "";
+}
+
+// Returns what needs consent; empty if nothing does.
+std::string DescribeConsequences(const std::vector<Stop>& stops, v1::MirrorSide side,
+                                 const v1::ListEdgesResponse& fleet) {
+  std::vector<std::string> downloads, pruning, rivals;
+  for (const Stop& stop : stops) {
+    if (!stop.mirror.uploads()) {
+      downloads.push_back(stop.label);
+      continue;
+    }
+    if (side == v1::MIRROR_SIDE_EDGE_ONLY && !stop.mirror.keeps()) pruning.push_back(stop.label);
+    if (std::string rival = RivalOf(stop, fleet); !rival.empty()) rivals.push_back(rival);
+  }
+  std::string text;
+  const auto add = [&text](const std::vector<std::string>& labels, absl::string_view sentence) {
+    if (!labels.empty())
+      absl::StrAppend(&text, text.empty() ? "" : " ", sentence, ListEdgeLabels(labels), ".");
+  };
+  add(downloads, "A download loses each key and value that the hub lacks, at ");
+  add(pruning, "The hub loses each key and value that an upload lacks at ");
+  add(rivals, "Another machine runs such an upload now, and will be stopped: ");
+  return text;
+}
+
+// An order for an upload counts only once the anchor has its generation, so the anchor comes last.
+absl::Status Order(v1::MirrorSide side, uint64_t now_ms, Stop& stop, Client& client,
+                   Client& serial) {
+  stop.has_side = side != v1::MIRROR_SIDE_UNSPECIFIED;
+  stop.last_problem = stop.mirror.problem();
+  v1::MirrorOrder order;
+  order.set_prefix(stop.mirror.prefix());
+  order.set_stop_id(stop.mirror.stop_id());
+  const auto store = [&] {
+    std::string value;
+    SLIP_CHECK(google::protobuf::util::MessageToJsonString(order, &value).ok());
+    return PutKey(node::OrderKeyOf(stop.name, order.stop_id()), value,
+                  now_ms + absl::ToInt64Milliseconds(kOrderLife), client);
+  };
+  if (!stop.mirror.uploads()) return store();
+  order.set_side(side);
+  return ChangeAnchor(order.prefix(), serial, [&](const node::Anchor& anchor) {
+    node::Anchor next = anchor;
+    next.generation = {anchor.generation.count + 1, absl::Uniform<uint64_t>(absl::BitGen()) | 1};
+    order.set_generation_count(next.generation.count);
+    order.set_generation_tag(next.generation.tag);
+    SLIP_RETURN_IF_ERROR(store());
+    return SwapAnchor(order.prefix(), anchor, next, serial);
+  });
+}
+
+// A clone has the same node id, and a machine that has restarted has another actor.
+const v1::EdgeStatus* FindMachine(const Stop& stop, const v1::ListEdgesResponse& fleet) {
+  const v1::EdgeStatus* found = nullptr;
+  for (const v1::EdgeStatus& edge : fleet.edges()) {
+    if (edge.name() != stop.name || edge.report().node_id() != stop.machine.node_id()) continue;
+    if (edge.report().actor() == stop.machine.actor()) return &edge;
+    if (stop.label == stop.name) found = &edge;
+  }
+  return found;
+}
+
+// UNAVAILABLE while a connected edge has yet to answer its order.
+absl::Status LookAtStops(std::vector<Stop>& stops, Client& client) {
+  SLIP_ASSIGN_OR_RETURN(const v1::ListEdgesResponse fleet, client.ListEdges());
+  absl::Status status;
+  for (Stop& stop : stops) {
+    if (stop.is_over) continue;
+    if (const v1::EdgeStatus* const edge = FindMachine(stop, fleet)) {
+      stop.is_away = !edge->connected();
+      for (const v1::MirrorStatus& mirror : edge->report().mirrors()) {
+        if (mirror.prefix() == stop.mirror.prefix()) stop.mirror = mirror;
+      }
+    }
+    const v1::MirrorStatus& mirror = stop.mirror;
+    stop.has_failed = mirror.phase() == v1::MIRROR_PHASE_STOPPED && mirror.conflict_count() == 0 &&
+                      mirror.problem() != stop.last_problem &&
+                      absl::StartsWith(mirror.problem(), "the resume has failed");
+    stop.is_over = stop.has_failed || mirror.phase() == v1::MIRROR_PHASE_FOLLOWING;
+    if (stop.is_over || stop.is_away || stop.needs_side()) continue;
+    status = absl::UnavailableError(
+        absl::StrCat(stop.InWords(), " has not caught up; its order stays",
+                     mirror.problem().empty() ? "" : ". It says: ", Escape(mirror.problem())));
+  }
+  return status;
+}
+
+absl::StatusOr<v1::MirrorSide> AskForSide(const std::vector<Stop>& stops, Session& session) {
+  for (const Stop& stop : stops) {
+    if (!stop.needs_side()) continue;
+    session.error << "slipctl: " << stop.InWords() << " has other values than the hub for "
+                  << FormatCount(stop.mirror.conflict_count(), "key", "keys") << "\n";
+  }
+  if (!CanAsk()) return UsageError("say whose values stay: --prefer hub or --prefer edge");
+  session.error << "Whose values stay, hub or edge? " << std::flush;
+  std::string line;
+  std::getline(session.in, line);
+  const std::string answer = absl::AsciiStrToLower(absl::StripAsciiWhitespace(line));
+  if (answer == "hub") return v1::MIRROR_SIDE_HUB;
+  if (answer == "edge") return v1::MIRROR_SIDE_EDGE;
+  return absl::CancelledError("no side was named, so such an upload stays stopped");
+}
+
+absl::StatusOr<ExitCode> ReportStops(const std::vector<Stop>& stops, Session& session) {
+  Json all = Json::array();
+  absl::Status status;
+  for (const Stop& stop : stops) {
+    Json& json = all.emplace_back(
+        Json{{"edge", stop.label}, {"has_caught_up", stop.is_over && !stop.has_failed}});
+    AddKey(stop.mirror.prefix(), json, "prefix");
+    const std::string said =
+        stop.InWords() + (stop.has_failed ? " is still stopped: " + Escape(stop.mirror.problem())
+                          : stop.is_over  ? " has caught up"
+                                          : " gets its order if the edge is back within 30 days");
+    if (stop.has_failed) status.Update(absl::FailedPreconditionError(said));
+    if (session.format == OutputFormat::kTable) session.out << said << "\n";
+  }
+  if (session.format == OutputFormat::kJson) session.out << Line({{"orders", all}});
+  SLIP_RETURN_IF_ERROR(status);
+  return ExitCode::kOk;
+}
+
+}  // namespace
+
+absl::StatusOr<ExitCode> ResumeEdges(const ResumeWish& wish, Session& session) {
+  const absl::Duration deadline = node::SteadyNow() + session.timeout;
+  Session brief = session;
+  brief.timeout = std::min(session.timeout, 2 * kSerialTimeout);
+  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client, ConnectAt(v1::LEVEL_QUORUM, brief));
+  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> serial, ConnectAt(v1::LEVEL_SERIAL, brief));
+  SLIP_ASSIGN_OR_RETURN(const v1::ListEdgesResponse fleet, client->ListEdges());
+  SLIP_ASSIGN_OR_RETURN(std::vector<Stop> stops, FindStops(wish, fleet, session));
+  if (const std::string said = DescribeConsequences(stops, wish.side, fleet); !said.empty())
+    SLIP_RETURN_IF_ERROR(Confirm(said, wish.consent, session));
+  for (v1::MirrorSide side = wish.side;;) {
+    for (Stop& stop : stops) {
+      if (!stop.is_over && (side != v1::MIRROR_SIDE_UNSPECIFIED || !stop.needs_side()))
+        SLIP_RETURN_IF_ERROR(Order(side, fleet.clock_ms(), stop, *client, *serial));
+    }
+    SLIP_RETURN_IF_ERROR(Poll(deadline, session, [&] { return LookAtStops(stops, *client); }));
+    if (std::none_of(stops.begin(), stops.end(), [](const Stop& s) { return s.needs_side(); }))
+      break;
+    SLIP_ASSIGN_OR_RETURN(side, AskForSide(stops, session));
+  }
+  return ReportStops(stops, session);
+}
+
+}  // namespace slipstream::cli

@@ -1,0 +1,104 @@
+#include "cli/mirror/renewals.h"
+
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <set>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "base/status_macros.h"
+#include "cli/mirror/offers.h"
+#include "cli/terminal/json.h"
+#include "cli/terminal/text.h"
+
+namespace slipstream::cli {
+namespace {
+
+using Certificates = std::vector<const node::Certificate*>;  // The newest first.
+using ByName = std::map<std::string, Certificates>;
+
+bool IsOfEdge(const node::Identity& identity) {
+  const auto& grants = identity.grants.list();
+  return std::any_of(grants.begin(), grants.end(), [](const node::Grant& grant) {
+    return absl::StartsWith(grant.prefix, node::kAnchorPrefix);
+  });
+}
+
+absl::StatusOr<ByName> FindEdgeCertificates(const std::vector<node::Certificate>& living,
+                                            const std::vector<std::string>& names) {
+  ByName edges;
+  for (const node::Certificate& certificate : living) {
+    const absl::StatusOr<node::Identity> identity = certificate.identity();
+    if (!identity.ok() || !IsOfEdge(*identity)) continue;
+    if (names.empty() || std::count(names.begin(), names.end(), identity->name) > 0)
+      edges[identity->name].push_back(&certificate);
+  }
+  for (auto& [name, certificates] : edges) {
+    std::sort(certificates.begin(), certificates.end(),
+              [](const auto* a, const auto* b) { return a->begins_at() > b->begins_at(); });
+  }
+  for (const std::string& name : names) {
+    if (!edges.contains(name))
+      return absl::NotFoundError("the authority has no certificate in force of an edge " +
+                                 Quote(name));
+  }
+  if (edges.empty())
+    return absl::NotFoundError("the authority has no certificate in force of any edge");
+  return edges;
+}
+
+// Returns one certificate for each key that is the newest, or in use with the newest grants. Other
+// keys, and grants that were taken back, run out.
+Certificates ChooseRenewed(const Certificates& certificates,
+                           const std::set<std::string>& used_key_ids) {
+  const node::Certificate& newest = *certificates.front();
+  Certificates chosen;
+  std::set<std::string> key_ids;
+  for (const node::Certificate* const each : certificates) {
+    const bool is_wanted =
+        each->begins_at() == newest.begins_at() ||
+        (used_key_ids.contains(each->key_id()) && *each->identity() == *newest.identity());
+    if (is_wanted && key_ids.insert(each->key_id()).second) chosen.push_back(each);
+  }
+  return chosen;
+}
+
+}  // namespace
+
+absl::StatusOr<ExitCode> PublishRenewals(const AuthorityDirectory& authority,
+                                         const std::vector<std::string>& names,
+                                         absl::Duration valid_for, Session& session) {
+  const absl::Time now = absl::Now();
+  SLIP_ASSIGN_OR_RETURN(const std::vector<node::Certificate> living, authority.Living(now));
+  SLIP_ASSIGN_OR_RETURN(const ByName edges, FindEdgeCertificates(living, names));
+  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> hub, ConnectAt(v1::LEVEL_QUORUM, session));
+  SLIP_ASSIGN_OR_RETURN(const v1::ListEdgesResponse fleet, hub->ListEdges());
+  std::set<std::string> used_key_ids;
+  for (const v1::EdgeStatus& edge : fleet.edges())
+    used_key_ids.insert(edge.report().certificate_key_id());
+
+  Json all = Json::array();
+  for (const auto& [name, certificates] : edges) {
+    for (const node::Certificate* const earlier : ChooseRenewed(certificates, used_key_ids)) {
+      SLIP_ASSIGN_OR_RETURN(const node::Certificate made,
+                            authority.Renew(*earlier, valid_for, now));
+      const int64_t end_ms = absl::ToUnixMillis(made.expires_at());
+      SLIP_RETURN_IF_ERROR(
+          PutKey(node::RenewalKeyOf(name, made.key_id()), made.ToPem(), end_ms, *hub));
+      all.push_back({{"name", name}, {"serial", made.serial()}, {"expires_at_ms", end_ms}});
+      if (session.format == OutputFormat::kTable)
+        session.out << "published a certificate for " << name << ", until " << made.LastDay()
+                    << "\n";
+    }
+  }
+  session.out
+      << (session.format == OutputFormat::kJson
+              ? Line({{"published", all}})
+              : "Each edge takes its own at its next check-in; one of version 0.4.0 cannot.\n");
+  return ExitCode::kOk;
+}
+
+}  // namespace slipstream::cli

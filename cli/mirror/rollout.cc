@@ -1,0 +1,134 @@
+#include "cli/mirror/rollout.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <memory>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "base/status_macros.h"
+#include "cli/mirror/edge_actions.h"
+#include "cli/mirror/offers.h"
+#include "cli/mirror/poll.h"
+#include "cli/report/fleet_report.h"
+#include "cli/terminal/text.h"
+
+namespace slipstream::cli {
+namespace {
+
+// Not thread-safe.
+class Rollout {
+ public:
+  explicit Rollout(std::string prefix) : prefix_(std::move(prefix)) {}
+
+  // UNAVAILABLE while an edge may still come to agree. `hub` is at QUORUM.
+  absl::Status Look(Client& hub) {
+    if (hub.endpoint() != caught_up_) SLIP_RETURN_IF_ERROR(CatchUp(hub));
+    SLIP_ASSIGN_OR_RETURN(const v1::ListEdgesResponse fleet, hub.ListEdges());
+    if (hub.endpoint() != caught_up_) return absl::UnavailableError("the hub's node has left");
+    if (fleet.clock_ms() == 0) {
+      return absl::UnimplementedError(absl::StrCat(
+          hub.endpoint(), " is of an earlier version, which checks no edge: update it"));
+    }
+    if (since_ms_ == 0) since_ms_ = fleet.clock_ms();
+    edges_ = {};
+    for (int index = 0; index < fleet.edges_size(); ++index)
+      Sort(fleet.edges(index), LabelOfEdge(fleet, index));
+    if (!edges_.behind.empty()) {
+      return absl::UnavailableError(
+          absl::StrCat(Quote(prefix_), " is not confirmed at ", Name(edges_.behind)));
+    }
+    if (edges_.stopped.empty()) return absl::OkStatus();
+    return absl::FailedPreconditionError(absl::StrCat(Quote(prefix_), " is stopped at ",
+                                                      Name(edges_.stopped),
+                                                      "; slipctl status says what to do"));
+  }
+
+  void Print(Session& session) const {
+    if (session.format == OutputFormat::kJson) {
+      session.out << Line({{"confirmed", edges_.confirmed},
+                           {"away", edges_.away},
+                           {"unchecked", edges_.unchecked}});
+      return;
+    }
+    session.out << Quote(prefix_) << " is confirmed at "
+                << FormatCount(edges_.confirmed.size(), "edge", "edges") << "\n";
+    if (!edges_.away.empty()) session.out << Wrap("away: " + Name(edges_.away));
+    if (!edges_.unchecked.empty())
+      session.out << Wrap("unchecked, as of version 0.4.0: " + Name(edges_.unchecked));
+  }
+
+ private:
+  // By their labels.
+  struct Edges {
+    std::vector<std::string> confirmed, behind, stopped, away, unchecked;
+  };
+
+  static std::string Name(const std::vector<std::string>& labels) {
+    return absl::StrCat(FormatCount(labels.size(), "edge", "edges"), " (", ListEdgeLabels(labels),
+                        ")");
+  }
+
+  // The roots that count are of a node which has all that a majority had.
+  absl::Status CatchUp(Client& hub) {
+    SLIP_ASSIGN_OR_RETURN(const Offers offers, ReadCurrentOffers(hub));
+    const auto overlaps = [this](const auto& offer) {
+      return node::PrefixesOverlap(offer.first, prefix_);
+    };
+    if (std::none_of(offers.anchors.begin(), offers.anchors.end(), overlaps)) {
+      return absl::FailedPreconditionError(
+          absl::StrCat(Quote(prefix_), " is not mirrored; slipctl mirror list shows what is"));
+    }
+    caught_up_ = hub.endpoint();
+    since_ms_ = 0;
+    return absl::OkStatus();
+  }
+
+  void Sort(const v1::EdgeStatus& edge, const std::string& label) {
+    if (!edge.has_report())
+      return (edge.connected() ? edges_.unchecked : edges_.away).push_back(label);
+    bool is_meant = false;
+    bool agrees = true;
+    bool is_stopped = false;
+    for (const v1::MirrorStatus& mirror : edge.report().mirrors()) {
+      if (!node::PrefixesOverlap(mirror.prefix(), prefix_)) continue;
+      is_meant = true;
+      agrees = agrees && mirror.agreed_at_ms() >= since_ms_;
+      is_stopped = is_stopped || mirror.phase() == v1::MIRROR_PHASE_STOPPED;
+    }
+    if (!is_meant) return;
+    if (agrees) agreed_.insert(label);
+    (agreed_.contains(label) ? edges_.confirmed
+     : !edge.connected()     ? edges_.away
+     : is_stopped            ? edges_.stopped
+                             : edges_.behind)
+        .push_back(label);
+  }
+
+  const std::string prefix_;
+  std::string caught_up_;         // The endpoint.
+  uint64_t since_ms_ = 0;         // When it had done so, by its clock.
+  std::set<std::string> agreed_;  // At any look: later changes do not count.
+  Edges edges_;                   // Of the last look.
+};
+
+}  // namespace
+
+absl::StatusOr<ExitCode> AwaitRollout(const std::string& prefix, absl::Duration deadline,
+                                      Client& client, Session& session) {
+  SLIP_ASSIGN_OR_RETURN(const v1::StatusResponse status, client.Status());
+  const bool is_edge = std::any_of(
+      status.mirrors().begin(), status.mirrors().end(),
+      [&prefix](const auto& mirror) { return node::PrefixesOverlap(mirror.prefix(), prefix); });
+  if (is_edge) return AwaitMirrors(prefix, deadline, client, session);
+
+  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> hub, ConnectAt(v1::LEVEL_QUORUM, session));
+  Rollout rollout(prefix);
+  SLIP_RETURN_IF_ERROR(Poll(deadline, session, [&] { return rollout.Look(*hub); }));
+  rollout.Print(session);
+  return ExitCode::kOk;
+}
+
+}  // namespace slipstream::cli

@@ -1,0 +1,224 @@
+#!/usr/bin/python3
+"""What an operator sees and does at the hub, without a visit to the edge."""
+
+import os
+import pathlib
+import shutil
+import signal
+import socket
+import socketserver
+import sys
+import threading
+
+sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+from edges import (cluster, content, harness, mirror_of, put_all, values,  # noqa: E402
+                   wait_for_problem, wait_until_none)
+from pair import TestCase, ask, noise  # noqa: E402
+
+HEARTBEAT = "--hub-heartbeat=1s"
+
+
+class HubTestCase(TestCase):
+
+  def states(self) -> list:
+    listed = self.ctl(self.hub, "mirror", "list", "-o", "json").json["edges"]
+    return sorted(edge["state"] for edge in listed)
+
+  def wait_for_states(self, *states: str):
+    wait_until_none(lambda: None if (found := self.states()) == sorted(states) else [found])
+
+
+class OrderTest(HubTestCase):
+  """Begins with an edge that has uploaded more since a copy of its disk was made."""
+
+  def setUp(self):
+    super().setUp()
+    self.edge = self.start_edge(HEARTBEAT)
+    put_all(self.edge, {b"shop/total": b"1", b"shop/day": b"1"})
+    self.assert_mirrored(self.edge, self.hub)
+    self.edge.stop()
+    shutil.copytree(self.edge.directory, self.path("copy"))
+    put_all(self.edge.start(), {b"shop/total": b"2", b"shop/day": b"2", b"shop/later": b"2"})
+    self.assert_mirrored(self.edge, self.hub)
+
+  def test_an_old_disk_is_told_of_and_resumed_with_the_side_that_is_named(self):
+    self.edge.stop()
+    shutil.rmtree(self.edge.directory)
+    shutil.move(self.path("copy"), self.edge.directory)
+    self.edge.start().put(b"shop/total", b"3")
+    self.wait_for_states("stopped")
+    self.assertRegex(self.ctl(self.hub, "status").text, r"mirror\s+resume\s+--edge\s+edge")
+    wait_until_none(
+        lambda: b'slipstream_edges{state="stopped"} 1\n' not in ask(self.hub, "/metrics").body)
+    self.assertRegex(self.ctl(self.hub, "mirror", "resume", "--all", code=2).error,
+                     "(?s)other values than the hub for .* key.*--prefer")
+    self.assertEqual(self.hub.get(b"shop/total").value, b"2")
+    self.ctl(self.hub, "mirror", "resume", "--edge=edge", "--prefer=edge")
+    self.assert_mirrored(self.edge, self.hub)
+    self.assertEqual(values(self.hub, b"shop/"),
+                     {b"shop/total": b"3", b"shop/day": b"2", b"shop/later": b"2"})
+    self.wait_for_states("agrees")
+
+  def test_a_clone_has_a_row_of_its_own_and_takes_over_only_with_consent(self):
+    clone = cluster.Node(self.path("copy"), name="edge", flags=(
+        f"--hub={self.hub_address}", "--upload=shop/", HEARTBEAT))
+    self.addCleanup(clone.discard)
+    clone.start()
+    self.wait_for_states("agrees", "stopped")
+    resume = ("mirror", "resume", "--edge=edge", "--prefer=hub")
+    self.assertIn("Another machine", self.ctl(self.hub, *resume, code=2).error)
+    self.ctl(self.hub, *resume, "--yes")
+    self.edge.put(b"shop/total", b"of the first")
+    wait_for_problem(self.edge, b"shop/", "clone")
+    clone.put(b"shop/day", b"of the clone")
+    self.assert_mirrored(clone, self.hub)
+    self.assertEqual(values(self.hub, b"shop/"),
+                     {b"shop/total": b"2", b"shop/day": b"of the clone", b"shop/later": b"2"})
+
+  def test_an_anchor_that_is_removed_and_added_stops_nothing(self):
+    self.ctl(self.hub, "mirror", "remove", "--upload=shop/")
+    self.edge.put(b"shop/total", b"3")
+    self.edge.delete(b"shop/day")
+    wait_for_problem(self.edge, b"shop/", "no anchor")
+    self.ctl(self.hub, "mirror", "add", "--upload=shop/")
+    self.assert_mirrored(self.edge, self.hub)
+    self.assertEqual(values(self.hub, b"shop/"), {b"shop/total": b"3", b"shop/later": b"2"})
+
+
+class RolloutTest(HubTestCase):
+
+  def test_the_gate_holds_while_a_connected_edge_lacks_a_change(self):
+    edges = [self.start_edge(), self.start("other", f"--hub={self.hub_address}",
+                                           "--download=config/")]
+    self.wait_for_states("agrees", "agrees")
+    gate = ("wait", "--mirrored", "--prefix=config/", "-o", "json")
+    os.kill(edges[1].pid, signal.SIGSTOP)
+    try:
+      self.hub.put(b"config/a", b"1")
+      self.wait_for_states("agrees", "behind")
+      held = harness.slipctl(*gate, "--timeout=1s", endpoint=self.hub.endpoint)
+    finally:
+      os.kill(edges[1].pid, signal.SIGCONT)
+    self.assertEqual(held.code, 124)
+    self.assertIn("(other)", held.error)
+    self.hub.put(b"config/a", b"2")
+    self.assertEqual(self.ctl(self.hub, *gate).json["confirmed"], ["edge", "other"])
+    self.assertEqual([edge.get(b"config/a").value for edge in edges], [b"2", b"2"])
+
+  def test_the_gate_names_an_edge_that_is_away_and_a_prefix_that_nobody_mirrors(self):
+    edge = self.start_edge()
+    self.wait_for_states("agrees")
+    edge.stop()
+    self.hub.stop()
+    self.assertEqual(
+        self.ctl(self.hub.start(), "wait", "--mirrored", "--prefix=config/a", "-o", "json").json,
+        {"confirmed": [], "away": ["edge"], "unchecked": []})
+    self.assertIn("not mirrored",
+                  self.ctl(self.hub, "wait", "--mirrored", "--prefix=conifg/", code=1).error)
+
+  def test_commands_say_what_a_mirror_makes_of_them(self):
+    edge = self.start_edge()
+    edge.put(b"shop/a")
+    self.assert_mirrored(edge, self.hub)
+    self.assertIn("is an edge", self.ctl(edge, "get", "shop/a", "--level=serial").error)
+    self.assertEqual(self.ctl(edge, "get", "shop/a").error, "")
+    pathlib.Path(self.path("keys.jsonl")).write_text('{"key":"config/a","value":"1"}\n')
+    said = self.ctl(self.hub, "import", self.path("keys.jsonl")).error
+    self.assertIn('"config/" is downloaded', said)
+    self.assertNotIn("shop/", said)
+    said = self.ctl(self.hub, "delete", "--prefix=sh", "--yes").error
+    self.assertIn('"shop/" is uploaded', said)
+    self.assertNotIn("config/", said)
+
+  def test_an_edge_answers_nothing_from_a_download_that_it_has_never_had(self):
+    self.hub.put(b"config/a")
+    self.hub.stop()
+    edge = self.start_edge()
+    self.assertEqual(cluster.outcome_of(edge.get, b"config/a"), "MIRROR_INCOMPLETE")
+    self.assertEqual(cluster.outcome_of(values, edge, b"con"), "MIRROR_INCOMPLETE")
+    edge.put(b"shop/a")
+    self.assert_mirrored(edge, self.hub.start())
+    self.hub.stop()
+    edge.kill()
+    self.assertEqual(values(edge.start(), b"config/"), {b"config/a": b""})
+
+
+class TermsTest(HubTestCase):
+
+  def test_a_hub_that_keeps_the_history_loses_no_key_to_expiry_a_delete_or_a_resume(self):
+    self.ctl(self.hub, "mirror", "add", "--upload=shop/", "--keep")
+    edge = self.start_edge(HEARTBEAT)
+    edge.put(b"shop/deleted", b"1")
+    edge.put(b"shop/week", b"2", ttl={"seconds": 7 * 24 * 3600})
+    self.ctl(edge, "wait", "--mirrored")
+    self.hub.stop()
+    edge.delete(b"shop/deleted")
+    edge.put(b"shop/expired", b"3", ttl={"nanos": 1_000_000})
+    wait_until_none(lambda: b"shop/expired" in values(edge, b"shop/"))
+    edge.kill()
+    self.hub.start()
+    self.ctl(edge.start(), "wait", "--mirrored")
+    history = {b"shop/deleted": (b"1", 0), b"shop/week": (b"2", 0), b"shop/expired": (b"3", 0)}
+    self.assertEqual(content(self.hub, b"shop/"), history)
+
+    edge.kill()
+    shutil.rmtree(edge.directory)
+    edge.start().put(b"shop/new", b"4")
+    self.wait_for_states("stopped")
+    self.ctl(self.hub, "mirror", "resume", "--edge=edge", "--keep-edge")
+    self.ctl(edge, "wait", "--mirrored")
+    self.assertEqual(content(self.hub, b"shop/"), {**history, b"shop/new": (b"4", 0)})
+    self.assertEqual(values(edge, b"shop/"), {b"shop/new": b"4"})
+
+  def test_an_upload_stops_growing_at_its_limit_until_that_is_lifted(self):
+    self.ctl(self.hub, "mirror", "add", "--upload=shop/", "--bytes-max=1MiB")
+    edge = self.start_edge(HEARTBEAT)
+    put_all(edge, {b"shop/%d" % number: noise(100_000 + number) for number in range(30)})
+    self.wait_for_states("held_up")
+    self.assertIn("--bytes-max", mirror_of(edge, b"shop/").problem)
+    self.assertLessEqual(sum(map(len, values(self.hub, b"shop/").values())), 1 << 20)
+    self.ctl(self.hub, "mirror", "add", "--upload=shop/", "--bytes-max=0")
+    self.assert_mirrored(edge, self.hub)
+
+
+class Tunnel(socketserver.StreamRequestHandler):
+  """An HTTP proxy for the loopback."""
+
+  rbufsize = 0
+
+  def handle(self):
+    target = self.rfile.readline().split()[1].decode()
+    while self.rfile.readline().strip():
+      pass
+    self.server.targets.add(target)
+    with socket.create_connection(("127.0.0.1", int(target.split(":")[1]))) as hub:
+      self.wfile.write(b"HTTP/1.1 200 OK\r\n\r\n")
+      threading.Thread(target=self.carry, args=(hub, self.request), daemon=True).start()
+      self.carry(self.request, hub)
+
+  @staticmethod
+  def carry(source: socket.socket, sink: socket.socket):
+    try:
+      while data := source.recv(65536):
+        sink.sendall(data)
+    except OSError as error:
+      print(f"a tunnel has ended: {error}")
+
+
+class LinkTest(HubTestCase):
+
+  def test_an_edge_reaches_its_hub_through_a_proxy(self):
+    proxy = socketserver.ThreadingTCPServer(("127.0.0.1", 0), Tunnel)
+    proxy.daemon_threads, proxy.targets = True, set()
+    threading.Thread(target=proxy.serve_forever, daemon=True).start()
+    self.addCleanup(proxy.shutdown)
+    self.hub.put(b"config/a", b"1")
+    name = self.hub_address.replace("127.0.0.1", "localhost")
+    edge = self.start("edge", f"--hub={name}", "--download=config/",
+                      f"--hub-proxy=http://127.0.0.1:{proxy.server_address[1]}")
+    self.assert_mirrored(edge, self.hub)
+    self.assertEqual(proxy.targets, {name})
+
+
+if __name__ == "__main__":
+  harness.main()
