@@ -52,9 +52,23 @@ TEST(DirtySetTest, LooksAgainAtABatchThatAComparisonOvertakes) {
   DirtySet dirty(1 << 20);
   dirty.Add("a", Second(1));
   dirty.BeginBatch(1);
-  dirty.NoteComparisonBegins();
+  dirty.NoteSearchBegins();
   dirty.EndBatch(1);
   EXPECT_EQ(dirty.size(), 1);
+}
+
+TEST(DirtySetTest, ReachesAMomentOnceAllEarlierChangesHaveLeft) {
+  DirtySet dirty(1 << 20);
+  dirty.Add("a", Second(1));
+  dirty.NoteMoment(10);
+  dirty.Add("b", Second(2));
+  EXPECT_EQ(dirty.ReachedMoment(), 0);
+  dirty.NoteMoment(20);
+  for (const base::Hlc reached : {10, 20}) {
+    dirty.BeginBatch(1);
+    dirty.EndBatch(1);
+    EXPECT_EQ(dirty.ReachedMoment(), reached);
+  }
 }
 
 }  // namespace

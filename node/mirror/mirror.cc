@@ -147,6 +147,7 @@ void Mirror::Tick() {
     // A clock that is set brings keys back or takes them away, and no watch tells of that.
     if (absl::AbsDuration(ticked_at_ - before) > state_.options.clock_skew_max) StartOver();
     if (mirrored().uploads()) edge_->FlushWatch();
+    if (!state_.gaps.has_value() && !state_.report.problem.ok()) state_.SetGaps({});
     Tick();
   });
 }
@@ -159,9 +160,11 @@ void Mirror::SetHold() {
 }
 
 void Mirror::OnRunEnded(const absl::Status& status) {
-  if (!state_.gaps.has_value()) state_.SetGaps({});
   const MirrorOptions& options = state_.options;
   MirrorReport& report = state_.report;
+  // One bad node is no hub out of reach. So a new disk tries three times, or until the next tick.
+  if (!state_.gaps.has_value() && (IsRefusal(status) || report.pause >= 2 * kFirstPause))
+    state_.SetGaps({});
   if (status.ok() || report.phase == MirrorPhase::kFollowing) report.pause = absl::ZeroDuration();
   if (IsRefusal(status)) {
     report.pause = PauseAfterRefusal(report.pause, options);

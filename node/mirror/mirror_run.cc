@@ -199,6 +199,7 @@ void MirrorRun::ResumeUpload() {
       return;
     }
     state_.stage = UploadStage::kPruning;
+    if (state_.report.keeps) state_.copied = 0;  // No comparison finds what the hub has replaced.
     PairAndEnd();
   });
 }
@@ -229,6 +230,8 @@ void MirrorRun::GiveUpResume(const absl::Status& why) {
 }
 
 void MirrorRun::PairAndEnd() {
+  // Another disk may have written over keys that have left the set.
+  state_.dirty.MarkIncomplete();
   fence_.Pair([this] {
     state_.resume.reset();
     callbacks_.End(absl::OkStatus());

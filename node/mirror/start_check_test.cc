@@ -13,7 +13,16 @@ namespace {
 MirrorStart DownloadFrom(uint64_t anchor_id, uint64_t cluster_id, uint64_t hub_count) {
   return {.anchor = {.id = anchor_id},
           .pairing = Pairing{{.id = 1}, 1},
-          .roots = {.edge = {10, {}}, .hub = {hub_count, {}}, .cluster_id = cluster_id}};
+          .roots = {.edge = {10, {}}, .hub = {hub_count, {}}, .cluster_id = cluster_id},
+          .doomed_count = hub_count < 10 ? 10 - hub_count : 0};
+}
+
+// The edge has ten keys too, and is paired with the hub.
+MirrorStart UploadWith(Generation own, Generation at_hub) {
+  return {.direction = MirrorDirection::kUpload,
+          .anchor = {MirrorDirection::kUpload, 1, at_hub},
+          .pairing = Pairing{{MirrorDirection::kUpload, 1, own}, 1},
+          .roots = {.edge = {10, {}}, .hub = {10, {}}, .cluster_id = 1}};
 }
 
 TEST(StartCheckTest, LetsOnlyTheKnownHubTakeMostKeysOfADownload) {
@@ -24,6 +33,23 @@ TEST(StartCheckTest, LetsOnlyTheKnownHubTakeMostKeysOfADownload) {
   }
   EXPECT_TRUE(absl::IsFailedPrecondition(CheckStart(DownloadFrom(2, 2, 11))));
   EXPECT_OK(CheckStart(DownloadFrom(2, 2, 10)));
+}
+
+TEST(StartCheckTest, CountsTheKeysThatWouldGoAndNotTheTotals) {
+  MirrorStart start = DownloadFrom(1, 2, 100);
+  start.doomed_count.reset();
+  EXPECT_TRUE(NeedsDoomedCount(start));
+  start.doomed_count = 6;
+  EXPECT_FALSE(NeedsDoomedCount(start));
+  EXPECT_TRUE(absl::IsFailedPrecondition(CheckStart(start)));
+}
+
+TEST(StartCheckTest, LetsAChangedDownloadGoOnWithKeysFromTheSameCluster) {
+  MirrorStart start = DownloadFrom(2, 1, 20);
+  start.pairing.reset();
+  EXPECT_TRUE(absl::IsFailedPrecondition(CheckStart(start)));
+  start.is_inherited = true;
+  EXPECT_OK(CheckStart(start));
 }
 
 TEST(StartCheckTest, EndsTheStopOfADownloadOnlyWhenTheHubHasAllAgain) {
@@ -46,6 +72,41 @@ TEST(StartCheckTest, LetsAFirstUploadDestroyNothingAndTakeNobodysPlace) {
   EXPECT_FALSE(begins({0, 0}, 1));
   EXPECT_FALSE(begins({1, 7}, 0));
   EXPECT_FALSE(begins({1, 7}, 10));
+}
+
+TEST(StartCheckTest, StopsAnUploadWhoseHubHasAGenerationThatItDoesNotKnow) {
+  EXPECT_OK(CheckStart(UploadWith({5, 7}, {5, 7})));
+  EXPECT_OK(CheckStart(UploadWith({5, 7}, {4, 8})));
+  for (const Generation own : {Generation{5, 8}, Generation{4, 7}, Generation()})
+    EXPECT_TRUE(absl::IsFailedPrecondition(CheckStart(UploadWith(own, {5, 7}))));
+}
+
+TEST(StartCheckTest, TellsARestoredHubFromALostSwap) {
+  MirrorStart start = UploadWith({5, 7}, {4, 8});
+  EXPECT_FALSE(HasHubGoneBack(start));
+  start.pairing->is_confirmed = true;
+  EXPECT_TRUE(HasHubGoneBack(start));
+  EXPECT_TRUE(HasHubGoneBack(UploadWith({5, 7}, {3, 8})));
+  EXPECT_FALSE(HasHubGoneBack(UploadWith({5, 7}, {5, 7})));
+}
+
+TEST(StartCheckTest, FillsAnEmptyDiskToTheEndUnlessTheHubKeepsTheHistory) {
+  MirrorStart start = UploadWith({}, {5, 7});
+  EXPECT_FALSE(NeedsFilling(start));
+  start.pairing->stage = UploadStage::kFilling;
+  EXPECT_TRUE(NeedsFilling(start));
+  start.pairing.reset();
+  start.roots.edge = {};
+  EXPECT_TRUE(NeedsFilling(start));
+  start.anchor.keeps = true;
+  EXPECT_FALSE(NeedsFilling(start));
+}
+
+TEST(StartCheckTest, NamesAStopByItsDiskAndNotByWhatOthersUpload) {
+  const uint64_t id = StopIdOf(UploadWith({4, 7}, {5, 7}), "e/", 1);
+  EXPECT_EQ(StopIdOf(UploadWith({4, 7}, {6, 8}), "e/", 1), id);
+  EXPECT_NE(StopIdOf(UploadWith({4, 7}, {5, 7}), "e/", 2), id);
+  EXPECT_NE(StopIdOf(UploadWith({6, 9}, {7, 7}), "e/", 1), id);
 }
 
 }  // namespace
