@@ -100,7 +100,8 @@ class LinkedSide final : public node::MirrorSide {
   }
 
   void Write(Batch batch, Reply<Written> reply) override {
-    const auto on_taken = batch.level == gossip::Level::kSerial ? [] {} : way_.on_upload(batch);
+    const auto on_taken =
+        batch.level == gossip::Level::kSerial ? [] {} : way_.on_upload(link_->edge, batch);
     Call(link_->end, reply, [=](auto& side, auto answer) {
       side.Write(batch, [=](const absl::StatusOr<Written>& written) {
         if (written.ok()) on_taken();
@@ -147,8 +148,16 @@ std::unique_ptr<node::LocalSide> HubWay::OpenSide(NodeHost* node) const {
 
 EdgeHost::EdgeHost(NodeHost* node, HubWay* hub, const std::vector<node::MirrorOptions>& options)
     : node_(*node), hub_(*hub) {
-  for (const node::MirrorOptions& each : options)
+  for (const node::MirrorOptions& each : options) {
+    gaps_.Set(each.mirrored.prefix, {each.mirrored.range()});
     mirrors_.push_back(std::make_unique<node::Mirror>(each, this, hub_.rng.Fork()));
+  }
+}
+
+bool EdgeHost::Denies(absl::string_view key) {
+  if (!gaps_.Check(key).ok()) return false;
+  const absl::StatusOr<storage::ReadResult> read = node_.replica().Get(key, Now());
+  return read.ok() && !read->found;
 }
 
 std::shared_ptr<node::Executor> EdgeHost::executor() {
@@ -159,6 +168,12 @@ absl::StatusOr<std::unique_ptr<node::MirrorSide>> EdgeHost::OpenHub() {
   NodeHost* const node = hub_.nodes[hub_.rng.Below(hub_.nodes.size())];
   if (!node->is_up()) return absl::UnavailableError("refused");
   return std::make_unique<LinkedSide>(std::make_shared<HubLink>(&hub_, node_.index(), node));
+}
+
+void EdgeHost::SetGaps(const node::MirroredPrefix& mirrored, std::vector<storage::ListRange> gaps) {
+  node_.Record("gaps", gaps.size(), 0, mirrored.prefix);
+  gaps_.Set(mirrored.prefix, std::move(gaps));
+  hub_.on_gaps(node_.index());
 }
 
 }  // namespace slipstream::sim

@@ -13,10 +13,12 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "base/random.h"
 #include "node/mirror/local_side.h"
 #include "node/mirror/mirror.h"
+#include "node/service/gaps.h"
 #include "tests/sim/node_host.h"
 #include "tests/sim/world.h"
 
@@ -38,7 +40,9 @@ struct HubWay {
   std::map<size_t, std::vector<std::shared_ptr<node::LocalSide>>> ends = {};
 
   // Is told when a batch of an upload leaves. What it returns is told if the hub takes the batch.
-  std::function<std::function<void()>(const node::MirrorSide::Batch&)> on_upload = {};
+  std::function<std::function<void()>(size_t edge, const node::MirrorSide::Batch&)> on_upload = {};
+  // Is told when the gaps of an edge have changed.
+  std::function<void(size_t edge)> on_gaps = {};
 };
 
 // Not thread-safe.
@@ -48,15 +52,19 @@ class EdgeHost final : public node::MirrorHost {
   EdgeHost(NodeHost* node, HubWay* hub, const std::vector<node::MirrorOptions>& options);
 
   const std::vector<std::unique_ptr<node::Mirror>>& mirrors() const { return mirrors_; }
+  // Returns whether a client would be told that there is no such key.
+  bool Denies(absl::string_view key);
 
   absl::Time Now() override { return node_.Now(); }
   std::shared_ptr<node::Executor> executor() override;
-  std::unique_ptr<node::MirrorSide> OpenEdge() override { return hub_.OpenSide(&node_); }
+  std::unique_ptr<node::EdgeSide> OpenEdge() override { return hub_.OpenSide(&node_); }
   absl::StatusOr<std::unique_ptr<node::MirrorSide>> OpenHub() override;
+  void SetGaps(const node::MirroredPrefix& mirrored, std::vector<storage::ListRange> gaps) override;
 
  private:
   NodeHost& node_;
   HubWay& hub_;
+  node::Gaps gaps_;
   std::vector<std::unique_ptr<node::Mirror>> mirrors_;
 };
 

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <iterator>
 #include <map>
 #include <memory>
 #include <set>
@@ -13,34 +14,42 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
+#include "absl/types/optional.h"
 #include "base/check.h"
 #include "node/mirror/anchor.h"
+#include "node/mirror/lost_records.h"
+#include "storage/format/segment.h"
+#include "storage/io/file_system.h"
 #include "tests/sim/edges/edge_host.h"
+#include "tests/sim/edges/edge_judge.h"
 #include "tests/sim/simulation_config.h"
 
 namespace slipstream::sim {
 namespace {
 
-// The indexes of the nodes behind those of the hub.
-constexpr size_t kStandIn = 3;
-constexpr size_t kUploader = 4;
-constexpr size_t kDownloader = 5;
-constexpr size_t kClone = 6;
-
 constexpr size_t kRoundCount = 4;
 constexpr absl::Duration kSettleTimeMax = absl::Seconds(60);
 constexpr absl::Duration kSettleStep = absl::Milliseconds(100);
 constexpr absl::Duration kRestTime = absl::Milliseconds(500);
-// What lives shorter than this is left out at rest, as the clocks differ.
-constexpr absl::Duration kLongLife = absl::Hours(1);
-
-constexpr absl::string_view kDown = "c/";
-constexpr absl::string_view kUp = "e/";
-// Clients never delete these: a key, and the keys with a prefix.
-constexpr absl::string_view kLastingDown = "c/lasting";
-constexpr absl::string_view kLastingUp = "e/lasting/";
+// By the number of the seed, so that any few seeds have their share.
+constexpr uint64_t kKeepPeriod = 5;
+// Ample for a mirror to do all that it will, while nothing fails.
+constexpr absl::Duration kAmpleTime = absl::Seconds(3);
 
 using Content = std::map<std::string, node::KeyContent>;
+
+// Returns a key in which they differ. A hub that keeps the history has more keys, and no expiry.
+absl::optional<std::string> FindDifference(const Content& at_edge, const Content& at_hub,
+                                           const node::MirrorReport& report) {
+  for (const auto& [key, content] : at_edge) {
+    const node::KeyContent wanted{content.value, report.keeps ? 0 : content.expires_at_ms};
+    if (!at_hub.contains(key) || at_hub.at(key) != wanted) return key;
+  }
+  for (const auto& [key, content] : at_hub) {
+    if (!report.keeps && !at_edge.contains(key)) return key;
+  }
+  return absl::nullopt;
+}
 
 class EdgesRun {
  public:
@@ -48,8 +57,10 @@ class EdgesRun {
       : seed_(seed),
         rng_(seed),
         world_(absl::FromUnixSeconds(1'800'000'000), rng_.Fork()),
-        way_{.world = &world_, .rng = rng_.Fork()} {
-    const size_t hub_count = rng_.OneIn(2) ? 1 : 3;
+        way_{.world = &world_, .rng = rng_.Fork()},
+        setting_{.hub_count = rng_.OneIn(2) ? 1u : 3u, .keeps = seed % kKeepPeriod == 0},
+        judge_(&world_, setting_) {
+    const size_t hub_count = setting_.hub_count;
     NodeConfig config = DrawConfig(seed, Kind::kPast, rng_).nodes[0];
     for (size_t index = 0; index <= kClone; ++index) {
       config.replica.name = config.replica.machine.node = absl::StrCat("name", index);
@@ -57,6 +68,7 @@ class EdgesRun {
       if (hub_count == 3 && index < 3) config.replica.peers = {"node0", "node1", "node2"};
       if (index == kUploader && rng_.OneIn(3))
         config.replica.storage.sync = storage::SyncPolicy::kInterval;
+      if (index == kUploader) config.replica.storage.on_damage = storage::OnDamage::kServeRest;
       config.clock_offset = absl::Milliseconds(index < 3 ? 50 : 600) * (2 * rng_.Fraction() - 1);
       hosts_.push_back(std::make_unique<NodeHost>(index, config, &world_, rng_.Fork()));
       if (index < hub_count) way_.nodes.push_back(hosts_.back().get());
@@ -69,24 +81,31 @@ class EdgesRun {
                 .batch_keys_max = 1 + rng_.Below(10),
                 .upload_interval = absl::Milliseconds(rng_.Below(100)),
                 .silence_max = absl::Milliseconds(600),
-                .pause_max = absl::Milliseconds(50)};
+                .pause_max = absl::Milliseconds(50),
+                .refusal_pause_max = absl::Milliseconds(300),
+                .root_interval = absl::Milliseconds(500)};
     way_.delay_max = absl::Milliseconds(1 + rng_.Below(20));
-    way_.on_upload = std::bind_front(&EdgesRun::OnUpload, this);
+    way_.on_upload = [this](size_t edge, const node::MirrorSide::Batch& batch) {
+      return judge_.OnUpload(*hosts_[edge], batch);
+    };
+    way_.on_gaps = std::bind_front(&EdgesRun::CheckGaps, this);
     world_.checkers.push_back(std::make_unique<Listener>(this));
   }
 
   SimulationResult Run() {
+    FoundHub();
     StartAll();
     hosts_[kStandIn]->Start();
     Put(*hosts_[0], kLastingDown, {});
     Put(*hosts_[0], node::AnchorKeyOf(kDown),
         {ToString(node::Anchor{node::MirrorDirection::kDownload, 1})});
     Put(*hosts_[0], node::AnchorKeyOf(kUp),
-        {ToString(node::Anchor{node::MirrorDirection::kUpload, 2})});
+        {ToString(node::Anchor{node::MirrorDirection::kUpload, 2, {}, setting_.keeps})});
     Settle();
     for (size_t round = 0; round < kRoundCount && !HasFailed(); ++round) {
       RunRound();
       Settle();
+      if (!HasFailed() && rng_.OneIn(2)) RunMishap();
     }
     return {.seed = seed_,
             .trace_hash = world_.trace.hash(),
@@ -105,11 +124,15 @@ class EdgesRun {
     void OnCrashed(size_t node) override {
       run.edges_.erase(node);
       run.way_.ends.erase(node);
-      run.shown_.erase(node);
+      run.judge_.OnCrashed(node);
     }
     // Clients write past the service, so these are the writes of mirrors.
     void OnExecuted(size_t node, const ExecutedWrite& write) override {
-      for (const storage::Record& record : write.records) run.CheckCopied(node, record);
+      for (const storage::Record& record : write.records) {
+        run.hosts_[node]->Record("mirror writes", record.tombstone, record.expires_at_ms,
+                                 record.key + "=" + record.value);
+        run.judge_.OnMirrorWrite(node, record);
+      }
     }
 
     EdgesRun& run;
@@ -117,10 +140,19 @@ class EdgesRun {
 
   void StartMirrors(size_t index) {
     if (index < kUploader) return;
+    SLIP_CHECK_OK(node::UnpairUploadsAfterLoss(hosts_[index]->replica(), hosts_[index]->Now()));
     std::vector<node::MirrorOptions> options(index == kDownloader ? 1 : 2, options_);
     options.back().mirrored = {node::MirrorDirection::kUpload, std::string(kUp)};
     options.front().mirrored = {node::MirrorDirection::kDownload, std::string(kDown)};
     edges_[index] = std::make_unique<EdgeHost>(hosts_[index].get(), &way_, options);
+  }
+
+  // The serial call with which an operator adds an anchor gives the hub its cluster id.
+  void FoundHub() {
+    for (NodeHost* const node : way_.nodes) node->Start();
+    const std::unique_ptr<node::LocalSide> side = way_.OpenSide(way_.nodes[0]);
+    side->Read({node::AnchorKeyOf(kUp)}, gossip::Level::kSerial, [](const auto&) {});
+    RunFor(kAmpleTime / 3);
   }
 
   void StartAll() {
@@ -166,11 +198,12 @@ class EdgesRun {
     NodeHost& node = is_at_hub ? SomeHubNode() : *hosts_[is_at_clone ? kClone : kUploader];
     if (!node.is_up()) return;
     node::KeyContent content{.value = absl::StrCat(++write_count_)};
-    if (!is_at_hub && rng_.OneIn(4))
-      return Put(node, absl::StrCat(kLastingUp, write_count_), content);
+    if (!is_at_hub && rng_.OneIn(4)) return PutLasting(node);
     // Now and then a client of the hub writes where it should not.
-    const std::string key =
-        absl::StrCat(is_at_hub && !rng_.OneIn(8) ? kDown : kUp, rng_.Below(key_count_));
+    const bool is_up = !is_at_hub || rng_.OneIn(6);
+    if (is_at_hub && is_up && (setting_.keeps || rng_.OneIn(3)))
+      return Put(node, absl::StrCat(kAdopted, write_count_), content);
+    const std::string key = absl::StrCat(is_up ? kUp : kDown, rng_.Below(key_count_));
     if (rng_.OneIn(4)) return Write(node, {.kind = storage::Mutation::Kind::kDelete, .key = key});
     if (rng_.OneIn(2)) {
       const absl::Duration life = rng_.OneIn(2) ? 2 * kLongLife : absl::Seconds(rng_.Fraction());
@@ -179,6 +212,14 @@ class EdgesRun {
       if (old.ok() && old->found && rng_.OneIn(2)) content.value = old->value;
     }
     Put(node, key, content);
+  }
+
+  // A hub that keeps the history must get it even if it has expired.
+  void PutLasting(NodeHost& node) {
+    const absl::Duration life = setting_.keeps ? absl::Seconds(rng_.Fraction()) : 2 * kLongLife;
+    const uint64_t end_ms = rng_.OneIn(2) ? 0 : absl::ToUnixMillis(node.Now() + life);
+    const std::string key = absl::StrCat(kLastingUp, ++write_count_);
+    Put(node, key, {absl::StrCat(write_count_), end_ms});
   }
 
   void Put(NodeHost& node, absl::string_view key, const node::KeyContent& content) {
@@ -190,7 +231,7 @@ class EdgesRun {
     node.Record("client writes", written.ok(), write.expires_at_ms,
                 absl::StrCat(write.key, "=", write.value));
     if (!written.ok()) return;
-    versions_[{std::string(write.value), write.expires_at_ms}] = written->versions[0];
+    judge_.OnClientWrite(node, write, written->versions[0]);
     node.Wake();
   }
 
@@ -234,6 +275,7 @@ class EdgesRun {
   void StartFrom(NodeHost& node, std::unique_ptr<storage::MemoryFileSystem> disk) {
     node.Crash(Death::kKill);
     node.ReplaceDisk(std::move(disk), Replacement::kOldCopy);
+    node.index() < kUploader ? judge_.OnHubRestored() : judge_.OnOtherDisk(node.index());
     node.Start();
   }
 
@@ -242,15 +284,11 @@ class EdgesRun {
       edge_backup_ = hosts_[kUploader]->disk().Clone();
       return;
     }
-    has_other_disk_ = true;
     if (edge_backup_ == nullptr) edge_backup_ = std::make_unique<storage::MemoryFileSystem>();
     StartFrom(*hosts_[kUploader], std::move(edge_backup_));
   }
 
-  void CloneUploader() {
-    has_other_disk_ = true;
-    StartFrom(*hosts_[kClone], hosts_[kUploader]->disk().Clone());
-  }
+  void CloneUploader() { StartFrom(*hosts_[kClone], hosts_[kUploader]->disk().Clone()); }
 
   void RestoreHub() {
     if (way_.nodes.size() != 1) return;
@@ -258,54 +296,143 @@ class EdgesRun {
       hub_backup_ = hosts_[0]->disk().Clone();
       return;
     }
-    has_restored_hub_ = true;
     StartFrom(*hosts_[0], std::move(hub_backup_));
   }
 
+  node::Mirror& UploadAt(size_t edge) { return *edges_.at(edge)->mirrors().back(); }
+  bool IsStopped(size_t edge) {
+    return UploadAt(edge).Report().phase == node::MirrorPhase::kStopped;
+  }
+
   void ResumeUploader() {
-    if (!edges_.contains(kUploader)) return;
-    node::Mirror& upload = *edges_[kUploader]->mirrors().back();
-    if (upload.Report().phase != node::MirrorPhase::kStopped) return;
-    if (!has_other_disk_) Report("mirror stop", upload.Report().problem.ToString());
-    hosts_[kUploader]->Record("resume", 0, 0);
-    SLIP_CHECK_OK(upload.Resume(node::ResumeKeeps::kHub));
-    is_resuming_ = true;
+    if (!edges_.contains(kUploader) || !IsStopped(kUploader)) return;
+    if (!judge_.has_other_disk())
+      Report("mirror stop", UploadAt(kUploader).Report().problem.ToString());
+    // The last side is the one that deletes, unless the hub keeps the history.
+    Resume(kUploader, {static_cast<node::ResumeSide>(rng_.Below(setting_.keeps ? 4 : 3))});
   }
 
-  std::function<void()> OnUpload(const node::MirrorSide::Batch& batch) {
-    return [this, writes = batch.writes, number = ++sent_count_] {
-      // A known limit: a late batch can pass at a node that lags, also behind a resume.
-      if (way_.nodes.size() != 1 && (is_resuming_ || number < sent_count_)) return;
-      if (std::exchange(taken_number_, number) > number)
-        Report("mirror fence", "the hub has taken a late batch");
-      for (const auto& [key, content] : writes) {
-        if (absl::StartsWith(key, kLastingUp) && content.has_value()) uploaded_.insert(key);
-      }
-    };
+  // Damage may have cost a download its pairing.
+  void ResumeDownloads() {
+    for (const auto& [index, edge] : edges_) {
+      node::Mirror& download = *edge->mirrors().front();
+      const bool may_stop = has_damage_ && index != kDownloader;
+      if (may_stop && download.Report().phase == node::MirrorPhase::kStopped)
+        SLIP_CHECK_OK(download.Resume({}));
+    }
   }
 
-  void CheckCopied(size_t node, const storage::Record& record) {
-    hosts_[node]->Record("mirror writes", record.tombstone, record.expires_at_ms,
-                         record.key + "=" + record.value);
-    const bool is_down = absl::StartsWith(record.key, kDown);
-    if (!is_down && !absl::StartsWith(record.key, kUp)) return;
-    if (record.tombstone) {
-      // Another known limit: a restored hub cannot tell two disks of an edge apart.
-      const bool is_excused = has_restored_hub_ && has_other_disk_;
-      if (record.key == kLastingDown || (uploaded_.contains(record.key) && !is_excused) ||
-          (!is_down && node >= kUploader)) {
-        Report("mirror loss", absl::StrCat("node ", node, " deletes ", record.key));
+  void Resume(size_t edge, const node::ResumeOrder& order) {
+    hosts_[edge]->Record("resume", static_cast<uint64_t>(order.side), order.expected.has_value());
+    judge_.OnResume(edge);
+    SLIP_CHECK_OK(UploadAt(edge).Resume(order));
+  }
+
+  // One thing happens to an uploader that is at rest, and nothing else fails.
+  void RunMishap() {
+    using Event = void (EdgesRun::*)();
+    constexpr Event kMishaps[] = {&EdgesRun::FillEmptyDisk, &EdgesRun::DamageUploader,
+                                  &EdgesRun::SetClockAhead, &EdgesRun::OrderTwins};
+    const size_t index = rng_.Below(std::size(kMishaps));
+    PutLasting(*hosts_[kUploader]);
+    Settle();
+    if (HasFailed()) return;
+    ++fault_count_;
+    hosts_[kUploader]->Record("mishap", index, 0);
+    (this->*kMishaps[index])();
+    Settle();
+  }
+
+  void FillEmptyDisk() {
+    if (!setting_.keeps) to_fill_ = LongLivedContent(*hosts_[0], storage::RangeOfPrefix(kUp));
+    if (setting_.hub_count != 1 && rng_.OneIn(2)) SomeHubNode().Crash(Death::kKill);
+    emptied_at_ = world_.scheduler.now();
+    StartFrom(*hosts_[kUploader], std::make_unique<storage::MemoryFileSystem>());
+    RunFor(kAmpleTime);
+    StartAll();
+    to_fill_.clear();
+    if (UploadAt(kUploader).Report().phase == node::MirrorPhase::kFollowing)
+      Report("mirror takeover", "an empty disk uploads without an order");
+  }
+
+  // Hits the last record of a lasting key. A read finds that, or the next start.
+  void DamageUploader() {
+    NodeHost& edge = *hosts_[kUploader];
+    const Content lasting = LongLivedContent(edge, storage::RangeOfPrefix(kLastingUp));
+    if (lasting.empty()) return;
+    const std::string key = std::next(lasting.begin(), rng_.Below(lasting.size()))->first;
+    edge.Crash(Death::kStop);  // Or the value would be in its cache.
+    edge.Start();
+    judge_.OnOtherDisk(kUploader);
+    judge_.OnLoss();
+    has_damage_ = true;
+    const absl::string_view directory = edge.resting().directory;
+    const std::vector<std::string> names = edge.disk().ListDirectory(directory).value();
+    for (const std::string& name : names) {
+      const std::string path = storage::JoinPath(directory, name);
+      const size_t offset = edge.disk().Contents(path).rfind(key + lasting.at(key).value);
+      if (storage::ParseSegmentFileName(name).has_value() && offset != std::string::npos)
+        edge.disk().FlipBit(path, offset + key.size(), 0);
+    }
+    if (rng_.OneIn(2)) edge.Crash(Death::kKill);
+    edge.Start();
+    edge.Record("damage", edge.replica().Get(key, edge.Now()).ok(), 0, key);
+  }
+
+  // For so long that the edge drops and collects what seems to have expired.
+  void SetClockAhead() {
+    NodeHost& edge = *hosts_[kUploader];
+    judge_.OnLoss();
+    const bool restarts = rng_.OneIn(2);  // Then the node does not see the leap.
+    for (const absl::Duration step : {3 * kLongLife, -3 * kLongLife}) {
+      if (restarts) edge.Crash(Death::kStop);
+      edge.clock().Step(step);
+      edge.Start();
+      RunFor(kAmpleTime);
+    }
+  }
+
+  // Returns an order for the hub's present generation.
+  node::ResumeOrder NewOrder() {
+    const std::string text =
+        hosts_[0]->replica().Get(node::AnchorKeyOf(kUp), hosts_[0]->Now()).value().value;
+    return {node::ResumeSide::kHub, node::ParseAnchor(text).value().generation};
+  }
+
+  // Two copies of a stopped disk get the same order, again and again.
+  void OrderTwins() {
+    StartFrom(*hosts_[kUploader], std::make_unique<storage::MemoryFileSystem>());
+    for (int left = 20; left > 0 && !IsStopped(kUploader); --left) RunFor(kAmpleTime / 3);
+    CloneUploader();
+    RunFor(kAmpleTime);
+    const node::ResumeOrder order = NewOrder();
+    std::set<size_t> resumed;
+    for (int left = 30; left > 0; --left) {
+      for (const size_t twin : {kUploader, kClone}) {
+        if (IsStopped(twin) && rng_.OneIn(2)) Resume(twin, order);
+        if (UploadAt(twin).Report().phase == node::MirrorPhase::kFollowing) resumed.insert(twin);
       }
+      RunFor(kSettleStep);
+    }
+    if (resumed.size() > 1) Report("mirror takeover", "one order has resumed two disks");
+    hosts_[kClone]->Crash(Death::kKill);
+    PutLasting(*hosts_[kUploader]);
+  }
+
+  void CheckGaps(size_t index) {
+    EdgeHost& edge = *edges_.at(index);
+    // A known limit: the node cannot name the keys of records that it has lost.
+    if (edge.Denies(kLastingDown) && !(has_damage_ && index != kDownloader))
+      Report("mirror gap", absl::StrCat("node ", index, " denies ", kLastingDown));
+    for (const auto& [key, content] : to_fill_) {
+      if (index != kUploader || !edge.Denies(key)) continue;
+      // It gives up on a hub that it cannot reach, but not at the first try.
+      const bool has_tried = world_.scheduler.now() - emptied_at_ >= options_.tick();
+      if (!has_tried || UploadAt(index).Report().problem.ok())
+        Report("mirror gap", "a new disk denies " + key);
+      to_fill_.clear();
       return;
     }
-    const auto version = versions_.find({record.value, record.expires_at_ms});
-    if (version == versions_.end())
-      return Report("mirror content", "nobody wrote this " + record.key);
-    if (!is_down || has_restored_hub_ || record.key == kLastingDown) return;
-    const base::Version before = std::exchange(shown_[node][record.key], version->second);
-    if (before > version->second) Report("mirror order", record.key + " goes back in time");
-    if (before == version->second && record.expires_at_ms == 0)
-      Report("mirror rest", record.key + " is written again");
   }
 
   void Settle() {
@@ -315,11 +442,12 @@ class EdgesRun {
       if (spent > kSettleTimeMax) return Report("mirror agreement", unrest);
       RunFor(kSettleStep);
       ResumeUploader();
+      ResumeDownloads();
       const std::string found = FindUnrest();
       rest = found.empty() ? rest + kSettleStep : absl::ZeroDuration();
       if (!found.empty()) unrest = found;
     }
-    is_resuming_ = false;
+    if (!HasFailed()) judge_.OnSettled(*hosts_[0]);
   }
 
   std::string FindUnrest() {
@@ -331,23 +459,32 @@ class EdgesRun {
           return absl::StrCat(subject, " has phase ", report.phase, ": ",
                               report.problem.ToString());
         }
-        const Content own = LongLivedContent(*hosts_[index], report.mirrored);
+        if (report.keeps != (setting_.keeps && report.mirrored.uploads()))
+          return subject + " is wrong about the history";
+        if (!edge->Denies(report.mirrored.prefix + "none")) return subject + " has a gap";
+        const Content own = LongLivedContent(*hosts_[index], report.mirrored.range());
         for (NodeHost* const node : way_.nodes) {
-          if (!node->is_up() || LongLivedContent(*node, report.mirrored) != own)
-            return subject + " differs from the hub";
+          if (!node->is_up()) return "a node of the hub is down";
+          const Content at_hub = LongLivedContent(*node, report.mirrored.range());
+          if (const absl::optional<std::string> key = FindDifference(own, at_hub, report))
+            return absl::StrCat(subject, " differs from the hub in ", *key);
         }
       }
     }
     return "";
   }
 
-  Content LongLivedContent(NodeHost& node, const node::MirroredPrefix& mirrored) {
+  // What lives shorter is left out, as the clocks differ. A list that fails gives its error as a
+  // key.
+  Content LongLivedContent(NodeHost& node, const storage::ListRange& range) {
     Content content;
-    node::ReplicaList list = node.replica().List({.range = mirrored.range()});
-    for (node::ListPage page; !page.is_last;) {
-      page = list.Next({}, world_.scheduler.now() + kLongLife).value();
-      for (const node::ListItem& item : page.items)
+    node::ReplicaList list = node.replica().List({.range = range});
+    for (bool is_last = false; !is_last;) {
+      const absl::StatusOr<node::ListPage> page = list.Next({}, world_.scheduler.now() + kLongLife);
+      if (!page.ok()) return {{page.status().ToString(), {}}};
+      for (const node::ListItem& item : page->items)
         content[item.key] = {item.value, item.expires_at_ms};
+      is_last = page->is_last;
     }
     return content;
   }
@@ -365,6 +502,8 @@ class EdgesRun {
   World world_;
   std::vector<std::unique_ptr<NodeHost>> hosts_;
   HubWay way_;
+  const EdgeJudge::Setting setting_;
+  EdgeJudge judge_;
   node::MirrorOptions options_;
   std::map<size_t, std::unique_ptr<EdgeHost>> edges_;  // Of those that are up.
   const size_t key_count_ = 2 + rng_.Below(rng_.OneIn(2) ? 3 : 20);
@@ -372,17 +511,9 @@ class EdgesRun {
   std::unique_ptr<storage::MemoryFileSystem> hub_backup_;
   uint64_t write_count_ = 0;
   uint64_t fault_count_ = 0;
-
-  // For the checks.
-  std::map<std::pair<std::string, uint64_t>, base::Version> versions_;  // By value and expiry.
-  std::map<size_t, std::map<std::string, base::Version>>
-      shown_;                       // The hub's, of what each edge got.
-  std::set<std::string> uploaded_;  // The lasting keys that the hub took.
-  uint64_t sent_count_ = 0;
-  uint64_t taken_number_ = 0;
-  bool is_resuming_ = false;
-  bool has_other_disk_ = false;
-  bool has_restored_hub_ = false;
+  Content to_fill_;  // What an empty disk must not deny.
+  absl::Time emptied_at_;
+  bool has_damage_ = false;
 };
 
 }  // namespace
