@@ -12,6 +12,8 @@ namespace slipstream::node {
 namespace {
 
 constexpr absl::Duration kClockLeapMin = absl::Seconds(30);
+// A root that changes more often would be outdated at the hub most of the time.
+constexpr absl::Duration kRootLifeMin = absl::Seconds(3);
 
 }  // namespace
 
@@ -28,6 +30,7 @@ void CheckIns::Look(const std::shared_ptr<HubConnection>& connection,
     is_hub_old_ = false;
   }
   v1::CheckInRequest request = Describe(mirrors);
+  DropRestlessRoots(*request.mutable_report(), now);
   const absl::Duration interval = IntervalFor(mirrors);
   // A root that is missing at only one look is about to be there.
   const bool is_busy = HasBusyDownload(request.report());
@@ -45,6 +48,15 @@ void CheckIns::Look(const std::shared_ptr<HubConnection>& connection,
   if (is_hub_old_) request.clear_report();
   call_ = std::make_unique<HubSide>(connection);
   call_->CheckIn(std::move(request), callbacks_.OnOutcome(std::bind_front(&CheckIns::Take, this)));
+}
+
+void CheckIns::DropRestlessRoots(v1::EdgeReport& report, absl::Duration now) {
+  for (v1::MirrorStatus& mirror : *report.mutable_mirrors()) {
+    if (mirror.uploads() || mirror.root().empty()) continue;
+    SeenRoot& seen = roots_[mirror.prefix()];
+    if (mirror.root() != seen.root) seen = {mirror.root(), now, now - seen.since < kRootLifeMin};
+    if (seen.is_restless && now - seen.since < kRootLifeMin) mirror.clear_root();
+  }
 }
 
 v1::CheckInRequest CheckIns::Describe(const std::vector<MirrorReport>& mirrors) const {

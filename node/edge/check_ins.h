@@ -4,6 +4,7 @@
 #define SLIPSTREAM_NODE_EDGE_CHECK_INS_H_
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -40,6 +41,14 @@ class CheckIns {
   const absl::Status& renewal_error() const { return renewal_error_; }
 
  private:
+  // The last root that a download has had.
+  struct SeenRoot {
+    std::string root;
+    absl::Duration since = -absl::InfiniteDuration();  // By the steady clock.
+    bool is_restless = false;                          // It came soon after the one before.
+  };
+
+  void DropRestlessRoots(v1::EdgeReport& report, absl::Duration now);
   v1::CheckInRequest Describe(const std::vector<MirrorReport>& mirrors) const;
   absl::Duration IntervalFor(const std::vector<MirrorReport>& mirrors) const;
   bool HasNews(const v1::CheckInRequest& request) const;
@@ -53,8 +62,9 @@ class CheckIns {
   v1::CheckInRequest told_;
   absl::Duration told_at_;  // By the steady clock.
   absl::Duration due_at_;
-  bool was_busy_ = false;    // At the last look.
-  bool is_hub_old_ = false;  // The node of `connection_` is of version 0.4.0.
+  std::map<std::string, SeenRoot> roots_;  // By prefixes.
+  bool was_busy_ = false;                  // At the last look.
+  bool is_hub_old_ = false;                // The node of `connection_` is of version 0.4.0.
   absl::Status renewal_error_;
 };
 

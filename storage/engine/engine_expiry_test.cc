@@ -176,6 +176,17 @@ TEST_P(ExpiredSpaceTest, CompactionDropsExpiredValuesAndNothingElse) {
   EXPECT_EQ(engine_->stats().failed_segment_count, 0u);
 }
 
+TEST_P(ExpiredSpaceTest, CompactionSparesTheValuesOfARange) {
+  Fill();
+  const ListRange spared = RangeOfPrefix(KeyOf(0));
+  engine_->SpareExpired(spared, /*after=*/0);
+  engine_->AllowDroppingExpired(expiry_);
+  const uint64_t full_bytes = engine_->stats().log_bytes;
+  SettleAtRest();
+  EXPECT_LT(engine_->stats().log_bytes, full_bytes);
+  EXPECT_EQ(Value(KeyOf(0)), values_[0]);
+}
+
 TEST_P(ExpiredSpaceTest, AKeyWhoseValueWasDroppedIsAbsentUntilItIsPutAgain) {
   Fill();
   engine_->AllowDroppingExpired(expiry_);

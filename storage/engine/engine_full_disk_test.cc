@@ -170,6 +170,20 @@ TEST_F(EngineFullDiskTest, DeletesOfAbsentKeysLeaveTheReserveAlone) {
   for (const std::string& key : keys_) ASSERT_OK(Delete(key));
 }
 
+TEST_F(EngineFullDiskTest, TakesAnUrgentPutWhereItTakesNoOther) {
+  Fill(4, 3000);
+  Mutation put{.key = "pairing", .value = "words"};
+  const auto write = [&] {
+    SLIP_RETURN_IF_ERROR(engine_->Write({put}, Atomicity::kEach, Noon()).status());
+    return engine_->Flush(Engine::FlushMode::kSync).status();
+  };
+  absl::Status refused;
+  while (refused.ok()) refused = write();
+  ASSERT_EQ(base::ReasonOf(refused), base::kReasonDiskFull);
+  put.is_urgent = true;
+  EXPECT_OK(write());
+}
+
 // Earlier versions let deletes and halves of copies take the whole reserve.
 TEST_F(EngineFullDiskTest, GoesOnWhereTheReserveIsGone) {
   Fill(8, 3000);

@@ -68,6 +68,15 @@ TEST_F(EngineTransactTest, AbsentHoldsForWhatNoReadWouldFind) {
   EXPECT_OK(Check(absent));
 }
 
+TEST_F(EngineTransactTest, LackingHoldsNeitherForAValueNorForATombstone) {
+  const Precondition lacking{.kind = Kind::kLacking, .key = "key"};
+  EXPECT_OK(Check(lacking));
+  ASSERT_OK(Put("key", "value"));
+  ExpectConflict(Check(lacking), "is present");
+  ASSERT_OK(Delete("key"));
+  ExpectConflict(Check(lacking), "is absent");
+}
+
 TEST_F(EngineTransactTest, PresentHoldsForWhatAReadWouldFind) {
   const Precondition present{.kind = Kind::kPresent, .key = "key"};
   ExpectConflict(Check(present), "key \"key\" is absent: not present");

@@ -100,6 +100,21 @@ class EdgeCrowd {
   std::deque<Simulated> edges_;
 };
 
+// Waits until the hub has checked that each edge has the configuration of this moment.
+absl::Status AwaitConfirmed(Bench& bench, Hub& hub) {
+  const uint64_t since_ms = absl::ToUnixMillis(absl::Now());
+  v1::AdminService::Stub stub(hub.cluster().member(0).channel());
+  return Await("the hub to confirm all edges", [&] {
+    StandBy(absl::Milliseconds(100));  // As slipctl does.
+    const v1::ListEdgesResponse fleet = Ask(stub, &v1::AdminService::Stub::ListEdges);
+    const auto is_confirmed = [since_ms](const v1::EdgeStatus& edge) {
+      return edge.has_report() && edge.report().mirrors(0).agreed_at_ms() >= since_ms;
+    };
+    return std::count_if(fleet.edges().begin(), fleet.edges().end(), is_confirmed) ==
+           static_cast<std::ptrdiff_t>(bench.Scaled(1000));
+  });
+}
+
 absl::Status MeasureReconnection(Bench& bench, Hub& hub, EdgeCrowd& crowd) {
   crowd.SetLinks(node::Link::kCut);
   std::vector<std::string> missed;
@@ -259,17 +274,25 @@ absl::Status MeasureThousandEdges(Bench& bench) {
   const double mebibytes = HubMebibytes(hub);
   SLIP_RETURN_IF_ERROR(MeasureReconnection(bench, hub, crowd));
 
+  SLIP_RETURN_IF_ERROR(AwaitConfirmed(bench, hub));
+  StandBy(idle_time / 6);  // One change, and not the last of a row.
+
   const absl::Time begin = absl::Now();
   SLIP_RETURN_IF_ERROR(hub.Put(ConfigKey(0), "changed"));
   SLIP_RETURN_IF_ERROR(crowd.AwaitAll({ConfigKey(0)}, "changed"));
   const double seconds = SecondsFrom(begin);
+  SLIP_RETURN_IF_ERROR(AwaitConfirmed(bench, hub));
+  const double confirmed_seconds = SecondsFrom(begin);
 
   Report& report = bench.report();
   report.Add({.workload = "thousand_edges"}, {{"change_seconds", seconds},
+                                              {"confirmed_seconds", confirmed_seconds},
                                               {"idle_cpu_percent", percent},
                                               {"hub_mib", mebibytes},
                                               {"hub_mib_without_edges", mebibytes_before}});
   report.Add(AtMost(2, "thousand_edges: seconds until all have a change"), seconds);
+  report.Add(AtMost(5, "thousand_edges: seconds until the hub has confirmed it"),
+             confirmed_seconds);
   report.Add(AtMost(10, "thousand_edges: % of a core at the idle hub"), percent);
   report.Add(AtMost(250, "thousand_edges: MiB of the idle hub"), mebibytes);
   return absl::OkStatus();

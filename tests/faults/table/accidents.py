@@ -158,6 +158,13 @@ def disk_full_of_expiring_keys(site: Site, workload: Workload) -> Iterator[Strik
 
 @needs(disk_bytes=_SMALL_DISK_BYTES)
 def disk_filled_by_another(site: Site, workload: Workload) -> Iterator[Strike]:
+  uplinks = site.links_of(site.edge) if site.kind == Struck.EDGE else []
+
+  def the_backlog_is_uploaded(seconds: float):
+    wait_until_none(lambda: workload.broken_copies(site.voters, (UPLOAD,)), seconds)
+
+  for link in uplinks:
+    link.is_open.clear()
   for machine in site.struck:
     machine.disk.fill()
   # A node notices when it has used up the segments that it has prepared.
@@ -168,7 +175,9 @@ def disk_filled_by_another(site: Site, workload: Workload) -> Iterator[Strike]:
       if refusal_of(workload.clients[machine].put, key, size=200_000, level=kv.LEVEL_ONE):
         break
       machine.disk.fill()
-  yield _full_disk(site)
+  for link in uplinks:
+    link.is_open.set()
+  yield _full_disk(site)._replace(during=[the_backlog_is_uploaded] if uplinks else [])
 
 
 def frozen_process(site: Site, _: Workload) -> Iterator[Strike]:
