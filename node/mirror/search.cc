@@ -61,7 +61,9 @@ void Search::ListOn() {
     dirty_.unsearched() = std::move(found.rest);
     EndStep();
   };
-  sides_.edge.ListWrites(*dirty_.unsearched(), state_.copied, sides_.callbacks.OnSuccess(take));
+  // A resume looks at all, as another disk may have replaced what this one had uploaded.
+  const base::Hlc after = state_.resume.has_value() ? 0 : state_.copied;
+  sides_.edge.ListWrites(*dirty_.unsearched(), after, sides_.callbacks.OnSuccess(take));
 }
 
 void Search::EndStep() {
