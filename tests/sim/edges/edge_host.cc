@@ -102,12 +102,16 @@ class LinkedSide final : public node::MirrorSide {
   void Write(Batch batch, Reply<Written> reply) override {
     const auto on_taken =
         batch.level == gossip::Level::kSerial ? [] {} : way_.on_upload(link_->edge, batch);
-    Call(link_->end, reply, [=](auto& side, auto answer) {
+    const auto serve = [=](node::LocalSide& side, Reply<Written> answer) {
       side.Write(batch, [=](const absl::StatusOr<Written>& written) {
         if (written.ok()) on_taken();
         answer(written);
       });
-    });
+    };
+    if (batch.level == gossip::Level::kSerial || !std::exchange(way_.delays_batch, false))
+      return Call(link_->end, reply, serve);
+    Send(link_->end, kLatenessMax, [=](auto& side) { serve(side, [](const auto&) {}); });
+    reply(absl::UnavailableError("lost"));
   }
 
  private:

@@ -34,6 +34,7 @@ struct HubWay {
   std::vector<NodeHost*> nodes = {};
   NodeHost* stand_in = nullptr;  // If set, reads come to this node, which is of another cluster.
   double fault_rate = 0;
+  bool delays_batch = false;  // The next one of an upload seems lost, and comes late.
   absl::Duration delay_max = absl::Milliseconds(5);
   std::set<size_t> cut_off = {};  // Edges.
   // The hub's ends of the connections, by node. To be cleared before that node's replica goes.

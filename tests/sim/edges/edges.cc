@@ -36,6 +36,8 @@ constexpr uint64_t kKeepPeriod = 5;
 // Ample for a mirror to do all that it will, while nothing fails.
 constexpr absl::Duration kAmpleTime = absl::Seconds(3);
 
+constexpr absl::string_view kFirstUp = "e/0";
+
 using Content = std::map<std::string, node::KeyContent>;
 
 // Returns a key in which they differ. A hub that keeps the history has more keys, and no expiry.
@@ -105,7 +107,7 @@ class EdgesRun {
     for (size_t round = 0; round < kRoundCount && !HasFailed(); ++round) {
       RunRound();
       Settle();
-      if (!HasFailed() && rng_.OneIn(2)) RunMishap();
+      if (!HasFailed() && !rng_.OneIn(3)) RunMishap();
     }
     return {.seed = seed_,
             .trace_hash = world_.trace.hash(),
@@ -331,16 +333,51 @@ class EdgesRun {
   // One thing happens to an uploader that is at rest, and nothing else fails.
   void RunMishap() {
     using Event = void (EdgesRun::*)();
-    constexpr Event kMishaps[] = {&EdgesRun::FillEmptyDisk, &EdgesRun::DamageUploader,
-                                  &EdgesRun::SetClockAhead, &EdgesRun::OrderTwins};
+    constexpr Event kMishaps[] = {&EdgesRun::FillEmptyDisk,        &EdgesRun::DamageUploader,
+                                  &EdgesRun::SetClockAhead,        &EdgesRun::OrderTwins,
+                                  &EdgesRun::DelayPutBehindDelete, &EdgesRun::RestoreDeletedKey,
+                                  &EdgesRun::LetCloneTakeOver};
     const size_t index = rng_.Below(std::size(kMishaps));
     PutLasting(*hosts_[kUploader]);
+    PutFirstKey(kUploader);
     Settle();
     if (HasFailed()) return;
     ++fault_count_;
     hosts_[kUploader]->Record("mishap", index, 0);
     (this->*kMishaps[index])();
     Settle();
+  }
+
+  void PutFirstKey(size_t edge) { Put(*hosts_[edge], kFirstUp, {absl::StrCat(++write_count_)}); }
+  // Waits until the tombstone may be collected.
+  void DeleteFirstKey() {
+    Write(*hosts_[kUploader], {.kind = storage::Mutation::Kind::kDelete, .key = kFirstUp});
+    RunFor(kAmpleTime);
+  }
+
+  void DelayPutBehindDelete() {
+    way_.delays_batch = true;
+    PutFirstKey(kUploader);
+    RunFor(3 * kSettleStep);
+    DeleteFirstKey();
+  }
+
+  void RestoreDeletedKey() {
+    hub_backup_ = nullptr;
+    RestoreHub();
+    DeleteFirstKey();
+    RestoreHub();
+  }
+
+  void LetCloneTakeOver() {
+    // Then the uploader has not stored that the hub has this write.
+    if (rng_.OneIn(2)) PutFirstKey(kUploader);
+    RunFor(2 * kSettleStep);
+    CloneUploader();
+    PutFirstKey(kClone);
+    RunFor(kAmpleTime / 3);
+    hosts_[kClone]->Crash(Death::kKill);
+    PutLasting(*hosts_[kUploader]);
   }
 
   void FillEmptyDisk() {
@@ -388,6 +425,7 @@ class EdgesRun {
       if (restarts) edge.Crash(Death::kStop);
       edge.clock().Step(step);
       edge.Start();
+      if (rng_.OneIn(2)) PutLasting(edge);
       RunFor(kAmpleTime);
     }
   }
