@@ -24,11 +24,11 @@ void EdgeJudge::OnClientWrite(NodeHost& node, const storage::Mutation& write,
   const Written written(write.value, write.expires_at_ms);
   const bool is_at_edge = node.index() >= kUploader;
   versions_[written] = version;
-  if (is_at_edge && !write.value.empty()) own_[node.index()].insert(written);
-  if ((is_at_edge && write.kind == storage::Mutation::Kind::kDelete) ||
-      storage::IsExpired(write.expires_at_ms, node.Now() + kLongLife)) {
-    ended_.insert(key);
-  }
+  const bool deletes = write.kind == storage::Mutation::Kind::kDelete;
+  const bool is_brief = storage::IsExpired(write.expires_at_ms, node.Now() + kLongLife);
+  if ((is_at_edge && deletes) || is_brief) ended_.insert(key);
+  // An edge whose clock is a grace ahead drops a brief value while the hub has it, and fetches it.
+  if (is_at_edge && !deletes && !is_brief) own_[node.index()].insert(written);
   if (node.index() == kUploader && absl::StartsWith(key, kLastingUp))
     node.WhenDurable(node.replica().engine().appended_lsn(), [this, key] { owed_.insert(key); });
 }
