@@ -189,9 +189,9 @@ absl::StatusOr<ExitCode> ResumeMirror(v1::ResumeMirrorRequest request, Consent c
   }
   session.out << NameMirror(mirror) << " has caught up\n";
   if (kept.count() > 0) {
-    session.out << Wrap(
-        absl::StrCat("The hub had another value for ", FormatCount(kept.count(), "key", "keys"),
-                     ". What this edge had is kept under ", Quote(replaced.prefix()), "."));
+    session.out << Wrap(absl::StrCat("This edge keeps ",
+                                     FormatCount(kept.count(), "earlier value", "earlier values"),
+                                     " under ", Quote(replaced.prefix()), "."));
   }
   return ExitCode::kOk;
 }

@@ -178,7 +178,9 @@ absl::StatusOr<v1::MirrorSide> AskForSide(const std::vector<Stop>& stops, Sessio
     session.error << "slipctl: " << stop.InWords() << " has other values than the hub for "
                   << FormatCount(stop.mirror.conflict_count(), "key", "keys") << "\n";
   }
-  if (!CanAsk()) return UsageError("say whose values stay: --prefer hub or --prefer edge");
+  if (!CanAsk())
+    return UsageError(
+        "the other keys are fetched; say whose values stay: --prefer hub or --prefer edge");
   session.error << "Whose values stay, hub or edge? " << std::flush;
   std::string line;
   std::getline(session.in, line);

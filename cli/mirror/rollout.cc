@@ -18,6 +18,9 @@
 namespace slipstream::cli {
 namespace {
 
+// An edge that runs is back so soon after its hub node has started.
+constexpr uint64_t kReconnectionMs = 15'000;
+
 // Not thread-safe.
 class Rollout {
  public:
@@ -39,6 +42,10 @@ class Rollout {
     if (!edges_.behind.empty()) {
       return absl::UnavailableError(
           absl::StrCat(Quote(prefix_), " is not confirmed at ", Name(edges_.behind)));
+    }
+    if (!edges_.away.empty() && fleet.clock_ms() < reconnected_at_ms_) {
+      return absl::UnavailableError(
+          absl::StrCat("the hub's node has just started, and waits for ", Name(edges_.away)));
     }
     if (edges_.stopped.empty()) return absl::OkStatus();
     return absl::FailedPreconditionError(absl::StrCat(Quote(prefix_), " is stopped at ",
@@ -81,6 +88,8 @@ class Rollout {
       return absl::FailedPreconditionError(
           absl::StrCat(Quote(prefix_), " is not mirrored; slipctl mirror list shows what is"));
     }
+    SLIP_ASSIGN_OR_RETURN(const v1::StatusResponse status, hub.Status());
+    reconnected_at_ms_ = status.clock_ms() - status.uptime_ms() + kReconnectionMs;
     caught_up_ = hub.endpoint();
     since_ms_ = 0;
     return absl::OkStatus();
@@ -108,8 +117,9 @@ class Rollout {
   }
 
   const std::string prefix_;
-  std::string caught_up_;         // The endpoint.
-  uint64_t since_ms_ = 0;         // When it had done so, by its clock.
+  std::string caught_up_;  // The endpoint.
+  uint64_t since_ms_ = 0;  // When it had done so, by its clock.
+  uint64_t reconnected_at_ms_ = 0;
   std::set<std::string> agreed_;  // At any look: later changes do not count.
   Edges edges_;                   // Of the last look.
 };

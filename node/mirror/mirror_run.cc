@@ -1,6 +1,7 @@
 #include "node/mirror/mirror_run.h"
 
 #include <algorithm>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -16,6 +17,7 @@ namespace {
 constexpr absl::Duration kRunTimeMax = absl::Hours(24);
 // A stopped download looks again so soon after a change at the hub, which may end its stop.
 constexpr absl::Duration kStoppedLookDelay = absl::Minutes(1);
+constexpr absl::Duration kSetBackMin = absl::Seconds(1);
 
 }  // namespace
 
@@ -52,10 +54,14 @@ void MirrorRun::Step() {
 }
 
 void MirrorRun::WatchHub() {
-  const auto take = [this](MirrorSide::News news) {
+  const auto take = [this, last_moment = std::make_shared<base::Hlc>(0)](MirrorSide::News news) {
     silence_.NoteLife();
     if (news.fell_behind) WatchHub();
-    const bool has_missed = has_begun_ && (news.is_first || news.fell_behind);
+    // A hub node whose clock is set back shows keys again that had expired, and tells of none.
+    const bool is_set_back =
+        news.moment != 0 && base::TimeFromHlc(std::exchange(*last_moment, news.moment)) >
+                                base::TimeFromHlc(news.moment) + kSetBackMin;
+    const bool has_missed = has_begun_ && (news.is_first || news.fell_behind || is_set_back);
     if (has_missed && !state_.report.keeps) state_.dirty.MarkIncomplete();
     if (has_stopped_ && !mirrored_.uploads() && (has_missed || !news.changes.empty()))
       time_left_ = std::min(time_left_, kStoppedLookDelay);

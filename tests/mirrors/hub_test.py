@@ -105,6 +105,14 @@ class RolloutTest(HubTestCase):
     self.assertEqual(self.ctl(self.hub, *gate).json["confirmed"], ["edge", "other"])
     self.assertEqual([edge.get(b"config/a").value for edge in edges], [b"2", b"2"])
 
+  def test_the_gate_of_a_hub_that_has_just_started_waits_for_its_edges(self):
+    edge = self.start_edge()
+    self.wait_for_states("agrees")
+    self.hub.kill()
+    self.hub.start().put(b"config/a", b"1")
+    gate = self.ctl(self.hub, "wait", "--mirrored", "--prefix=config/", "-o", "json")
+    self.assertEqual((gate.json["confirmed"], edge.get(b"config/a").value), (["edge"], b"1"))
+
   def test_the_gate_names_an_edge_that_is_away_and_a_prefix_that_nobody_mirrors(self):
     edge = self.start_edge()
     self.wait_for_states("agrees")

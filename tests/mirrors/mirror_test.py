@@ -290,6 +290,19 @@ class GuardTest(TestCase):
     self.assertEqual(values(self.edge, b"config/"), {})
     wait_until_none(lambda: "no longer has: 2" not in self.edge.log())
 
+  def test_a_download_gets_a_key_back_that_had_expired_by_a_wrong_clock_of_the_hub(self):
+    self.hub.put(b"config/offer", ttl={"seconds": 600})
+    self.assert_mirrored(self.edge, self.hub)
+    self.hub.stop()
+    clock = pathlib.Path(self.path("clock"))
+    clock.write_bytes(struct.pack("q", 1200))
+    self.start("hub", listen=self.hub_address,
+               variables={"LD_PRELOAD": CLOCK_OFFSET, "CLOCK_OFFSET_FILE": str(clock)})
+    cluster.wait_for_outcome("KEY_NOT_FOUND", self.edge.get, b"config/offer")
+    with clock.open("r+b") as file:
+      file.write(struct.pack("q", 0))
+    cluster.wait_for_outcome("OK", self.edge.get, b"config/offer")
+
   def test_a_clock_that_is_ahead_deletes_nothing_at_the_hub(self):
     self.edge.put(b"shop/lease", ttl={"seconds": 600})
     self.assert_mirrored(self.edge, self.hub)
