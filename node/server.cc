@@ -377,6 +377,8 @@ void Server::ReportFailure(const absl::Status& status) {
 
 void SetUpGrpc() {
   AllowTls13Alone();
+  // Only --hub-proxy makes a connection use a proxy, and no_proxy must not undo that flag.
+  setenv("no_grpc_proxy", "none.invalid", /*replace=*/1);
   grpc_init();
   if (std::getenv("GRPC_VERBOSITY") == nullptr) {
     gpr_set_log_function([](gpr_log_func_args*) {});

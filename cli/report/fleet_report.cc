@@ -33,6 +33,11 @@ std::string DescribeCopy(const v1::EdgeStatus& edge) {
   }
 }
 
+std::string DescribeVersion(const v1::EdgeStatus& edge) {
+  if (edge.has_report()) return Escape(edge.report().program_version());
+  return edge.state() == v1::EDGE_STATE_UNSPECIFIED ? "unknown" : "0.4.0";
+}
+
 // Adds one sentence that names the edges to which `applies` does, if there are any.
 void AddSome(const v1::ListEdgesResponse& fleet,
              absl::FunctionRef<bool(const v1::EdgeStatus&)> applies, absl::string_view before,
@@ -129,10 +134,10 @@ std::string EdgesText(const v1::ListEdgesResponse& fleet, absl::Time now) {
                   edge.connected()
                       ? "connected"
                       : TimeBetween(edge.seen_at_ms(), absl::ToUnixMillis(now)) + " ago",
-                  DescribeCopy(edge),
-                  edge.has_report() ? Escape(edge.report().program_version()) : "0.4.0"});
+                  DescribeCopy(edge), DescribeVersion(edge)});
     if (edge.connected()) ++connected_count;
-    if (edge.connected() && edge.agrees()) ++agreeing_count;
+    if (edge.connected() && edge.agrees() && edge.state() != v1::EDGE_STATE_UNCHECKED)
+      ++agreeing_count;
     if (!edge.problem().empty())
       problems += Wrap(absl::StrCat(label, ": ", Escape(edge.problem())), "- ");
   }

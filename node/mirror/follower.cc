@@ -78,8 +78,14 @@ void Follower::NoteProgress() {
   report.problem = copier_.skipped().problem();
   if (!has_caught_up || !report.problem.ok()) return;
   const DirtySet::Entry* const oldest = state_.dirty.oldest();
-  report.agreed_at = oldest != nullptr ? oldest->since : state_.host.Now();
   const base::Hlc reached = state_.dirty.ReachedMoment();
+  // The silence of a hub that names its moments is no agreement.
+  const bool is_silent = !mirrored_.uploads() && reached != 0 && reached == report.confirmed;
+  if (oldest != nullptr) {
+    report.agreed_at = oldest->since;
+  } else if (!is_silent || !report.agreed_at.has_value()) {
+    report.agreed_at = state_.host.Now();
+  }
   if (!mirrored_.uploads()) {
     report.confirmed = reached;
     return;

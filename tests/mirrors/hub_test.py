@@ -223,7 +223,8 @@ class LinkTest(HubTestCase):
     self.hub.put(b"config/a", b"1")
     name = self.hub_address.replace("127.0.0.1", "localhost")
     edge = self.start("edge", f"--hub={name}", "--download=config/",
-                      f"--hub-proxy=http://127.0.0.1:{proxy.server_address[1]}")
+                      f"--hub-proxy=http://127.0.0.1:{proxy.server_address[1]}",
+                      variables={"no_proxy": "localhost"})
     self.assert_mirrored(edge, self.hub)
     self.assertEqual(proxy.targets, {name})
 
