@@ -41,30 +41,31 @@ std::vector<StateEvent> MirrorLog::LookAtCertificate(const Edge& edge, absl::Tim
 
 void MirrorLog::LookAtCounts(const MirrorReport& report, absl::Duration now, Told& told,
                              std::vector<StateEvent>& events) {
-  const auto tell = [&](const char* name, absl::string_view words, uint64_t count,
+  const auto tell = [&](LogLevel level, const char* name, absl::string_view words, uint64_t count,
                         uint64_t& told_count) {
     const auto last = told.counted_at.find(name);
     if (count == told_count || (last != told.counted_at.end() && now - last->second < kPeriod))
       return;
     told.counted_at[name] = now;
-    events.push_back({.level = LogLevel::kWarning,
+    events.push_back({.level = level,
                       .name = name,
                       .message = absl::StrCat(InWords(report.mirrored), " ", words, ": ",
                                               count - std::exchange(told_count, count))});
   };
-  tell("mirror_undid", "has undone writes of others in its copy", report.undone_count,
-       told.undone_count);
+  tell(LogLevel::kWarning, "mirror_undid", "has undone writes of others in its copy",
+       report.undone_count, told.undone_count);
   // The others come in bulk, so they are summed up at the end.
   if (report.phase == MirrorPhase::kCatchingUp) return;
-  tell("mirror_deleted",
+  tell(LogLevel::kWarning, "mirror_deleted",
        report.mirrored.uploads()
            ? "has deleted keys at the hub that this node no longer has, and keeps their values for "
              "30 days under mirror-replaced"
            : "has deleted keys that the hub no longer has",
        report.pruned_count, told.pruned_count);
-  tell("mirror_expired", "has lost keys that expired before they reached the hub",
-       report.expired_count, told.expired_count);
-  tell("mirror_fetched", "has fetched keys from the hub that this node lacked",
+  tell(LogLevel::kWarning, "mirror_expired",
+       "has lost keys that expired before they reached the hub", report.expired_count,
+       told.expired_count);
+  tell(LogLevel::kWarning, "mirror_fetched", "has fetched keys from the hub that this node lacked",
        report.fetched_count, told.fetched_count);
 }
 
