@@ -363,7 +363,7 @@ void ClusterCommands::RegisterWait(CommandLine& line) {
   wait.add_flag("--converged", converged_, "Wait until every member has caught up, and votes");
   wait.add_flag("--mirrored", mirrored_, "At an edge: wait until each prefix has the hub's root");
   wait.add_option("--prefix", prefix_,
-                  "With --mirrored, at a hub: wait until all connected edges have these keys")
+                  "With --mirrored, at a hub: wait until the edges have these keys")
       ->type_name("PREFIX")
       ->check(base::WhyNoValue);
   wait.add_flag("--voters", voters_,
