@@ -39,13 +39,20 @@ def _small_header(ctx):
     rule = ask_compiler(ctx, "-M", "-include", "stdc-predef.h", "-x", "c", "/dev/null").stdout
     return ([word for word in rule.replace("\n", " ").split(" ") if word.endswith(".h")] + [""])[0]
 
-def _write_module_map(ctx, packages):
+def _compiler_headers(ctx, clang):
+    """Returns the headers that come with that version of clang."""
+    folder = ask_compiler(ctx, "-print-resource-dir").stdout.strip() + "/include"
+    headers = [str(file) for file in ctx.path(folder).readdir() if file.basename.endswith(".h")]
+
+    # Other packages, such as that of OpenMP, put theirs into the same folder.
+    query = ["dpkg-query", "--admindir=/var/lib/dpkg", "--listfiles"]
+    packaged = ctx.execute(query + ["libclang-common-%s-dev" % clang]).stdout.splitlines()
+    return [file for file in headers if file in packaged] or headers
+
+def _write_module_map(ctx, packages, clang):
     """Lists the system's headers that layering_check lets every file include."""
     files = ctx.execute(["dpkg-query", "--listfiles"] + packages).stdout.splitlines()
-
-    # Not the folders in it: the package of the sanitizers adds some.
-    own = ask_compiler(ctx, "-print-resource-dir").stdout.strip() + "/include"
-    files += [str(file) for file in ctx.path(own).readdir() if file.basename.endswith(".h")]
+    files += _compiler_headers(ctx, clang)
     folders = {file.rpartition("/")[0]: None for file in files}
     headers = {file: None for file in files if "/include/" in file and file not in folders}
     lines = ['  textual header "%s"\n' % file for file in sorted(headers) if file.startswith("/")]
@@ -72,7 +79,7 @@ def write_build_inputs(ctx, library_versions):
         versions = _versions(ctx, packages) + _versions(ctx, programs, ["--admindir=/var/lib/dpkg"])
         optional_versions = _versions(ctx, _OPTIONAL_PACKAGES)
         if clang:
-            _write_module_map(ctx, packages)
+            _write_module_map(ctx, packages, clang)
             module_map = "@system_libraries//:module.modulemap"
     constants = {
         "CLANG_VERSION": int(clang) if clang else None,
