@@ -49,6 +49,7 @@ constexpr Scenario kScenarios[] = {
     {"deleted_at_rest", MeasureDeletedAtRest},
     {"member_change", MeasureMemberChange},
     {"edge_daemons", MeasureEdgeDaemons},
+    {"idle_edges", MeasureIdleEdges},
     {"thousand_edges", MeasureThousandEdges},
     {"mirror_comparison", MeasureMirrorComparison},
     {"fetch", MeasureFetch},

@@ -11,10 +11,10 @@ import unittest
 PROGRAM = os.path.join("tests", "bench", "cluster_compare")
 KEYS = ["workload", "system", "api", "level", "in_flight", "ops_per_s", "p50_us", "p99_us"]
 SCENARIOS = {"copies", "many_members", "most_members", "serial_cas", "serial_incr",
-             "serial_failover", "sessions", "edge_daemons", "thousand_edges", "mirror_comparison",
-             "quorum", "one", "idle", "watchers", "import", "few_missed", "partition", "catch_up",
-             "partition_cold", "catch_up_load", "join", "repair_cost", "steady_ttl",
-             "deleted_at_rest", "member_change", "join_under_load", "fetch"}
+             "serial_failover", "sessions", "edge_daemons", "idle_edges", "thousand_edges",
+             "mirror_comparison", "quorum", "one", "idle", "watchers", "import", "few_missed",
+             "partition", "catch_up", "partition_cold", "catch_up_load", "join", "repair_cost",
+             "steady_ttl", "deleted_at_rest", "member_change", "join_under_load", "fetch"}
 
 
 def run(*flags):

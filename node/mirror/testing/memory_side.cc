@@ -15,12 +15,21 @@ MaybeContent MemoryKeys::Get(const std::string& key) const {
 }
 
 RangeDigest MemoryKeys::Digest(const storage::ListRange& range) const {
-  const auto own = held_.lower_bound(range.first);
-  if (base_ != nullptr && (own == held_.end() || !range.Contains(own->first))) {
-    const auto [known, is_new] = base_->digests_.try_emplace({range.first, range.end});
-    if (is_new) known->second = base_->Digest(range);
-    return known->second;
+  if (base_ == nullptr) return Hash(range);
+  RangeHasher changes;
+  for (auto own = held_.lower_bound(range.first); own != held_.end() && range.Contains(own->first);
+       ++own) {
+    const MaybeContent& content = own->second.content;
+    changes.Add(own->first, content.has_value() ? content->expires_at_ms : UINT64_MAX,
+                own->second.digest);
   }
+  const auto [known, is_new] = base_->digests_.try_emplace(
+      {range.first, range.end, std::string(changes.Finish().digest.view())});
+  if (is_new) known->second = Hash(range);
+  return known->second;
+}
+
+RangeDigest MemoryKeys::Hash(const storage::ListRange& range) const {
   RangeHasher hasher;
   Visit(range, [&hasher](const std::string& key, const Held& held) {
     hasher.Add(key, held.content->expires_at_ms, held.digest);

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <map>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -31,14 +32,17 @@ class MemoryKeys {
     base::ValueDigest digest;
   };
 
+  RangeDigest Hash(const storage::ListRange& range) const;
   // Visits the live keys in order, while `visit` returns true.
   void Visit(const storage::ListRange& range,
              absl::FunctionRef<bool(const std::string&, const Held&)> visit) const;
 
   const MemoryKeys* base_ = nullptr;
   std::map<std::string, Held> held_;
-  // Of ranges in which those that have this base are like it. One process can then be many edges.
-  mutable std::map<std::pair<std::string, absl::optional<std::string>>, RangeDigest> digests_;
+  // Of those that have this base, by the range and by how they differ from it there. One process
+  // can then be many edges, each of which would have a processor of its own.
+  mutable std::map<std::tuple<std::string, absl::optional<std::string>, std::string>, RangeDigest>
+      digests_;
 };
 
 // It answers at once, checks no condition, and its watch tells of no change. Not thread-safe.

@@ -53,19 +53,10 @@ class EdgeCrowd {
     loop_->Stop();
   }
 
-  absl::Status AddEdge(Hub& hub) {
-    const std::string name = absl::StrCat("shop", edges_.size());
-    SLIP_ASSIGN_OR_RETURN(const std::string certificate, hub.AddEdge(name));
-    Simulated& added = edges_.emplace_back(Simulated{.keys = node::MemoryKeys(&hub.config())});
-    added.certificate = std::make_unique<node::HubCertificate>(certificate, &disk_, name);
-    const node::EdgeOptions options{.prefixes = {{node::MirrorDirection::kDownload, kConfigPrefix},
-                                                 {node::MirrorDirection::kUpload, name + "/"}},
-                                    .hub = hub.addresses(),
-                                    .certificate = added.certificate.get()};
-    const auto open_side = [&added] { return std::make_unique<node::MemorySide>(&added.keys); };
-    added.edge = std::make_unique<node::Edge>(
-        options, node::Edge::Parts{name, loop_, open_side, edges_.size()});
-    return absl::OkStatus();
+  // Adds `count` edges, and waits until their mirrors follow.
+  absl::Status Gather(size_t count, Hub& hub) {
+    for (; count > 0; --count) SLIP_RETURN_IF_ERROR(AddEdge(hub));
+    return AwaitAll({}, "");
   }
 
   void SetLinks(node::Link link) {
@@ -94,6 +85,21 @@ class EdgeCrowd {
     std::unique_ptr<node::HubCertificate> certificate;
     std::unique_ptr<node::Edge> edge;
   };
+
+  absl::Status AddEdge(Hub& hub) {
+    const std::string name = absl::StrCat("shop", edges_.size());
+    SLIP_ASSIGN_OR_RETURN(const std::string certificate, hub.AddEdge(name));
+    Simulated& added = edges_.emplace_back(Simulated{.keys = node::MemoryKeys(&hub.config())});
+    added.certificate = std::make_unique<node::HubCertificate>(certificate, &disk_, name);
+    const node::EdgeOptions options{.prefixes = {{node::MirrorDirection::kDownload, kConfigPrefix},
+                                                 {node::MirrorDirection::kUpload, name + "/"}},
+                                    .hub = hub.addresses(),
+                                    .certificate = added.certificate.get()};
+    const auto open_side = [&added] { return std::make_unique<node::MemorySide>(&added.keys); };
+    added.edge = std::make_unique<node::Edge>(
+        options, node::Edge::Parts{name, loop_, open_side, edges_.size()});
+    return absl::OkStatus();
+  }
 
   const std::shared_ptr<node::TaskLoop> loop_ = std::make_shared<node::TaskLoop>();
   storage::MemoryFileSystem disk_;
@@ -257,14 +263,13 @@ absl::Status MeasureEdgeDaemons(Bench& bench) {
   return absl::OkStatus();
 }
 
-absl::Status MeasureThousandEdges(Bench& bench) {
+absl::Status MeasureIdleEdges(Bench& bench) {
   node::RaiseDescriptorLimit();
   Hub hub(bench.options());
   SLIP_RETURN_IF_ERROR(hub.Start(bench.Scaled(kConfigKeyCount)));
   const double mebibytes_before = HubMebibytes(hub);
   EdgeCrowd crowd;
-  for (size_t left = bench.Scaled(1000); left > 0; --left) SLIP_RETURN_IF_ERROR(crowd.AddEdge(hub));
-  SLIP_RETURN_IF_ERROR(crowd.AwaitAll({}, ""));
+  SLIP_RETURN_IF_ERROR(crowd.Gather(bench.Scaled(1000), hub));
 
   const absl::Duration idle_time = absl::Seconds(bench.Scaled(30));
   StandBy(idle_time / 10);
@@ -272,10 +277,26 @@ absl::Status MeasureThousandEdges(Bench& bench) {
   StandBy(idle_time);
   const double percent = 100 * absl::FDivDuration(hub.cluster().ProcessorTime() - spent, idle_time);
   const double mebibytes = HubMebibytes(hub);
+
+  Report& report = bench.report();
+  report.Add({.workload = "idle_edges"}, {{"idle_cpu_percent", percent},
+                                          {"hub_mib", mebibytes},
+                                          {"hub_mib_without_edges", mebibytes_before}});
+  report.Add(AtMost(10, "idle_edges: % of a core at the hub"), percent);
+  report.Add(AtMost(250, "idle_edges: MiB of the hub"), mebibytes);
+  return absl::OkStatus();
+}
+
+absl::Status MeasureThousandEdges(Bench& bench) {
+  node::RaiseDescriptorLimit();
+  Hub hub(bench.options());
+  SLIP_RETURN_IF_ERROR(hub.Start(bench.Scaled(kConfigKeyCount)));
+  EdgeCrowd crowd;
+  SLIP_RETURN_IF_ERROR(crowd.Gather(bench.Scaled(1000), hub));
   SLIP_RETURN_IF_ERROR(MeasureReconnection(bench, hub, crowd));
 
   SLIP_RETURN_IF_ERROR(AwaitConfirmed(bench, hub));
-  StandBy(idle_time / 6);  // One change, and not the last of a row.
+  StandBy(absl::Seconds(bench.Scaled(30)) / 6);  // One change, and not the last of a row.
 
   const absl::Time begin = absl::Now();
   SLIP_RETURN_IF_ERROR(hub.Put(ConfigKey(0), "changed"));
@@ -285,16 +306,11 @@ absl::Status MeasureThousandEdges(Bench& bench) {
   const double confirmed_seconds = SecondsFrom(begin);
 
   Report& report = bench.report();
-  report.Add({.workload = "thousand_edges"}, {{"change_seconds", seconds},
-                                              {"confirmed_seconds", confirmed_seconds},
-                                              {"idle_cpu_percent", percent},
-                                              {"hub_mib", mebibytes},
-                                              {"hub_mib_without_edges", mebibytes_before}});
+  report.Add({.workload = "thousand_edges"},
+             {{"change_seconds", seconds}, {"confirmed_seconds", confirmed_seconds}});
   report.Add(AtMost(2, "thousand_edges: seconds until all have a change"), seconds);
   report.Add(AtMost(5, "thousand_edges: seconds until the hub has confirmed it"),
              confirmed_seconds);
-  report.Add(AtMost(10, "thousand_edges: % of a core at the idle hub"), percent);
-  report.Add(AtMost(250, "thousand_edges: MiB of the idle hub"), mebibytes);
   return absl::OkStatus();
 }
 

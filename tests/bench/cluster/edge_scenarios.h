@@ -14,9 +14,11 @@ namespace slipstream::bench {
 absl::Status MeasureEdgeDaemons(Bench& bench);
 
 // A thousand edges in this process. They run the real mirrors and connections, but keep their keys
-// in memory, and begin with the 10,000. The figures are of one change; of 30 idle seconds, for all
-// of the hub; and of a reconnection of all at once,
-// after they have missed ten changes. Meanwhile another client puts and reads at QUORUM.
+// in memory, and begin with the 10,000. The figures are of 30 idle seconds, for all of the hub.
+absl::Status MeasureIdleEdges(Bench& bench);
+
+// The same edges. The figures are of one change, and of a reconnection of all at once after they
+// have missed ten changes. Meanwhile another client puts and reads at QUORUM.
 absl::Status MeasureThousandEdges(Bench& bench);
 
 // A comparison of 10^5 keys with 0 and with 10 differences, alone and beside 10^6 other keys at the
