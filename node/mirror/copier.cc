@@ -11,8 +11,12 @@ namespace slipstream::node {
 namespace {
 
 constexpr size_t kFirstBatchKeys = 16;
-// Nobody is at an edge to delete the copies of what an upload has pruned.
-constexpr absl::Duration kPrunedLife = absl::Hours(24 * 30);
+// Nobody is at an edge to delete its copies of what the hub has lost.
+constexpr absl::Duration kHubValueLife = absl::Hours(24 * 30);
+
+KeyContent CopyOfHubValue(const KeyContent& at_hub, absl::Time now) {
+  return {at_hub.value, static_cast<uint64_t>(absl::ToUnixMillis(now + kHubValueLife))};
+}
 
 int64_t LogBytesOf(const std::string& key, const MaybeContent& content) {
   if (!content.has_value()) return 0;
@@ -182,11 +186,11 @@ void Copier::Prepare(Deed deed, size_t index, absl::Time now) {
     case Deed::kPutAtHub:
       if (state_.report.keeps) key.at_edge.content.expires_at_ms = 0;
       return PrepareAtHub(index, std::move(key.at_edge.content));
+    case Deed::kOverrule:
+      return PrepareCopy(index, CopyOfHubValue(*key.at_hub, now), now);
     case Deed::kPruneAtHub:
       ++tally.pruned;
-      PrepareCopy(index,
-                  {key.at_hub->value, static_cast<uint64_t>(absl::ToUnixMillis(now + kPrunedLife))},
-                  now);
+      PrepareCopy(index, CopyOfHubValue(*key.at_hub, now), now);
       return PrepareAtHub(index, absl::nullopt);
     case Deed::kDeleteAtHub:
       return PrepareAtHub(index, absl::nullopt);

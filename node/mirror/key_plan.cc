@@ -56,7 +56,7 @@ Deed PlanMerge(const KeySides& key, const PlanTerms& terms) {
   }
   // The hub has had such a write, so what it has now is newer.
   if (own.hlc <= terms.copied || terms.side == ResumeSide::kHub) return Deed::kReplace;
-  return terms.side == ResumeSide::kNone ? Deed::kCount : Deed::kNothing;
+  return terms.side == ResumeSide::kNone ? Deed::kCount : Deed::kOverrule;
 }
 
 }  // namespace

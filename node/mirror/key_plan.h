@@ -43,8 +43,9 @@ enum class Deed {
   kPruneAtHub,  // Deletes it there, and keeps a copy at the edge.
   kPutAtEdge,
   kDeleteAtEdge,
-  kFetch,    // Puts it at the edge, unless a client has written it meanwhile.
-  kReplace,  // Likewise, and keeps a copy of the edge's value.
+  kFetch,     // Puts it at the edge, unless a client has written it meanwhile.
+  kReplace,   // Likewise, and keeps a copy of the edge's value.
+  kOverrule,  // The edge's value will be uploaded, so it keeps a copy of the hub's.
   kCount,
   kSkipDamaged,  // The hub cannot give the value that the edge needs.
   kSkipExpired,  // It has long expired by the edge's clock, but not by the hub's.

@@ -68,7 +68,7 @@ TEST(KeyPlanTest, AsksForASideOnlyWhereTheHubHasMissedAWrite) {
     terms.side = ResumeSide::kHub;
     EXPECT_EQ(PlanKey(Both(state), terms), Deed::kReplace);
     terms.side = ResumeSide::kEdge;
-    EXPECT_EQ(PlanKey(Both(state), terms), Deed::kNothing);
+    EXPECT_EQ(PlanKey(Both(state), terms), Deed::kOverrule);
     terms.copied = kWritten;
     EXPECT_EQ(PlanKey(Both(state), terms), Deed::kReplace);
   }

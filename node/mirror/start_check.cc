@@ -77,11 +77,10 @@ absl::Status CheckStart(const MirrorStart& start) {
 
 bool HasHubGoneBack(const MirrorStart& start) {
   const Pairing& own = *start.pairing;
-  const bool is_other_cluster = own.cluster_id != start.roots.cluster_id;
-  // A snapshot may have a generation without its batch. Other uploads find that by a comparison.
-  if (own.anchor.generation == start.anchor.generation) return is_other_cluster && own.anchor.keeps;
-  return is_other_cluster || own.is_confirmed ||
-         own.anchor.generation.count > start.anchor.generation.count + 1;
+  // Even with the same generation, as a snapshot may have that without its batch.
+  if (own.cluster_id != start.roots.cluster_id) return true;
+  if (own.anchor.generation == start.anchor.generation) return false;
+  return own.is_confirmed || own.anchor.generation.count > start.anchor.generation.count + 1;
 }
 
 bool NeedsFilling(const MirrorStart& start) {

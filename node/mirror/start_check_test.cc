@@ -90,6 +90,12 @@ TEST(StartCheckTest, TellsARestoredHubFromALostSwap) {
   EXPECT_FALSE(HasHubGoneBack(UploadWith({5, 7}, {5, 7})));
 }
 
+TEST(StartCheckTest, DoesNotTakeTheLastGenerationInASnapshotForItsBatch) {
+  MirrorStart start = UploadWith({5, 7}, {5, 7});
+  start.roots.cluster_id = 2;
+  EXPECT_TRUE(HasHubGoneBack(start));
+}
+
 TEST(StartCheckTest, FillsAnEmptyDiskToTheEndUnlessTheHubKeepsTheHistory) {
   MirrorStart start = UploadWith({}, {5, 7});
   EXPECT_FALSE(NeedsFilling(start));
