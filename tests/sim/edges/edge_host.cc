@@ -102,7 +102,9 @@ class LinkedSide final : public node::MirrorSide {
   void Write(Batch batch, Reply<Written> reply) override {
     const auto on_taken =
         batch.level == gossip::Level::kSerial ? [] {} : way_.on_upload(link_->edge, batch);
-    const auto serve = [=](node::LocalSide& side, Reply<Written> answer) {
+    const auto serve = [=, link = link_](node::LocalSide& side, Reply<Written> answer) {
+      if (batch.level != gossip::Level::kSerial && link->way.before_batch)
+        std::exchange(link->way.before_batch, nullptr)(link->node);
       side.Write(batch, [=](const absl::StatusOr<Written>& written) {
         if (written.ok()) on_taken();
         answer(written);

@@ -42,6 +42,8 @@ struct HubWay {
 
   // Is told when a batch of an upload leaves. What it returns is told if the hub takes the batch.
   std::function<std::function<void()>(size_t edge, const node::MirrorSide::Batch&)> on_upload = {};
+  // Is told once, right before a node of the hub serves the next batch.
+  std::function<void(NodeHost&)> before_batch = {};
   // Is told when the gaps of an edge have changed.
   std::function<void(size_t edge)> on_gaps = {};
 };

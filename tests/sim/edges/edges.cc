@@ -37,6 +37,7 @@ constexpr uint64_t kKeepPeriod = 5;
 constexpr absl::Duration kAmpleTime = absl::Seconds(3);
 
 constexpr absl::string_view kFirstUp = "e/0";
+constexpr absl::string_view kStranded = "e/stranded";
 
 using Content = std::map<std::string, node::KeyContent>;
 
@@ -109,6 +110,7 @@ class EdgesRun {
       Settle();
       if (!HasFailed() && !rng_.OneIn(3)) RunMishap();
     }
+    if (!HasFailed() && setting_.hub_count == 3 && rng_.OneIn(2)) StrandPutBehindDelete();
     return {.seed = seed_,
             .trace_hash = world_.trace.hash(),
             .operation_count = write_count_,
@@ -360,6 +362,23 @@ class EdgesRun {
     PutFirstKey(kUploader);
     RunFor(3 * kSettleStep);
     DeleteFirstKey();
+  }
+
+  // A new key reaches only a node that then dies. So the others have nothing to delete.
+  void StrandPutBehindDelete() {
+    ++fault_count_;
+    way_.before_batch = [this](NodeHost& node) {
+      for (const size_t step : {1, 2}) CutBothWays(node.index(), (node.index() + step) % 3);
+      world_.scheduler.After(kSettleStep, [&node] { node.Crash(Death::kKill); });
+      Write(*hosts_[kUploader], {.kind = storage::Mutation::Kind::kDelete, .key = kStranded});
+    };
+    Put(*hosts_[kUploader], kStranded, {absl::StrCat(++write_count_)});
+    RunFor(2 * kAmpleTime);
+    way_.before_batch = nullptr;
+    RunFor(kSettleStep);
+    world_.network.MendAll();
+    StartAll();
+    Settle();
   }
 
   void RestoreDeletedKey() {
