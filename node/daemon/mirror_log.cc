@@ -29,12 +29,11 @@ std::vector<StateEvent> MirrorLog::LookAtCertificate(const Edge& edge, absl::Tim
   std::vector<StateEvent> events = certificate_.Look(*certificate->security(), now);
   const absl::Status before = std::exchange(renewal_error_, edge.RenewalError());
   if (!renewal_error_.ok() && renewal_error_ != before) {
-    events.push_back(
-        {.level = LogLevel::kWarning,
-         .name = "certificates_wrong",
-         .message = absl::StrCat("the certificate that the hub has handed over was not "
-                                 "stored: ",
-                                 renewal_error_.message())});
+    events.push_back({.level = LogLevel::kWarning,
+                      .name = "certificates_wrong",
+                      .message = absl::StrCat("the certificate that the hub has handed over is not "
+                                              "stored in both --data-dir and --hub-tls-dir: ",
+                                              renewal_error_.message())});
   }
   return events;
 }

@@ -34,13 +34,13 @@ bool IsSigned(const std::string& pem, const std::string& authorities_pem) {
 }  // namespace
 
 HubCertificate::HubCertificate(std::string directory, storage::FileSystem* fs,
-                               std::string data_directory)
-    : directory_(std::move(directory)),
-      fs_(fs),
-      data_directory_(std::move(data_directory)),
-      // The hub hands over again one that cannot be read.
-      renewed_pem_(
-          ReadPemFile(storage::JoinPath(data_directory_, kRenewedCertificateFile)).value_or("")) {}
+                               const std::string& data_directory)
+    : directory_(std::move(directory)), fs_(fs) {
+  for (const std::string& each : {directory_, data_directory}) {
+    // Save replaces one that cannot be read.
+    stored_pems_[each] = ReadPemFile(storage::JoinPath(each, kRenewedCertificateFile)).value_or("");
+  }
+}
 
 absl::StatusOr<TransportSecurity*> HubCertificate::Open(absl::Time now) {
   absl::MutexLock lock(&open_mutex_);
@@ -77,7 +77,6 @@ absl::Status HubCertificate::TakeRenewal(const std::string& pem, absl::Time now)
   {
     absl::MutexLock lock(&mutex_);
     renewed_pem_ = pem;
-    is_saved_ = false;
     compared_pem_.clear();
   }
   return Save();
@@ -85,21 +84,29 @@ absl::Status HubCertificate::TakeRenewal(const std::string& pem, absl::Time now)
 
 absl::Status HubCertificate::Save() {
   absl::MutexLock lock(&mutex_);
-  if (is_saved_) return absl::OkStatus();
-  SLIP_RETURN_IF_ERROR(
-      storage::ReplaceFile(fs_, data_directory_, kRenewedCertificateFile, renewed_pem_));
-  is_saved_ = true;
-  return absl::OkStatus();
+  absl::Status status;
+  for (auto& [directory, pem] : stored_pems_) {
+    if (renewed_pem_.empty() || pem == renewed_pem_) continue;
+    const absl::Status stored =
+        storage::ReplaceFile(fs_, directory, kRenewedCertificateFile, renewed_pem_);
+    if (stored.ok()) pem = renewed_pem_;
+    status.Update(stored);
+  }
+  return status;
 }
 
 void HubCertificate::Amend(CredentialFiles& files) {
   absl::MutexLock lock(&mutex_);
   if (std::exchange(compared_pem_, files.certificate_pem) != files.certificate_pem) {
-    // A damaged file must not lock the edge out while the directory's certificate still counts.
-    is_replaced_ = IsRenewalOf(files.certificate_pem, renewed_pem_) &&
-                   IsSigned(renewed_pem_, files.authorities_pem);
+    std::vector<std::string> renewals = {std::exchange(renewed_pem_, "")};
+    for (const auto& [directory, pem] : stored_pems_) renewals.push_back(pem);
+    for (const std::string& pem : renewals) {
+      // A damaged file must not lock the edge out while another certificate still counts.
+      if (IsRenewalOf(files.certificate_pem, pem) && IsSigned(pem, files.authorities_pem))
+        files.certificate_pem = renewed_pem_ = pem;
+    }
   }
-  if (is_replaced_) files.certificate_pem = renewed_pem_;
+  if (!renewed_pem_.empty()) files.certificate_pem = renewed_pem_;
 }
 
 }  // namespace slipstream::node

@@ -1,10 +1,12 @@
 // HubCertificate: what an edge shows its hub. That is the certificate in --hub-tls-dir, or one that
-// the hub has handed over for the same key, which is kept in the data directory.
+// the hub has handed over for the same key, which is kept both there and in the data
+// directory. The first may be read-only, and the second may be emptied or restored.
 //
 // A certificate that is missing or does not count holds up the mirrors, and never the node.
 #ifndef SLIPSTREAM_NODE_EDGE_HUB_CERTIFICATE_H_
 #define SLIPSTREAM_NODE_EDGE_HUB_CERTIFICATE_H_
 
+#include <map>
 #include <memory>
 #include <string>
 
@@ -25,7 +27,7 @@ inline constexpr absl::string_view kRenewedCertificateFile = "hub.crt";
 class HubCertificate {
  public:
   // `fs` must outlive this object.
-  HubCertificate(std::string directory, storage::FileSystem* fs, std::string data_directory);
+  HubCertificate(std::string directory, storage::FileSystem* fs, const std::string& data_directory);
 
   // Reads the directory, until that has succeeded once. UNAVAILABLE, with the reason in words,
   // unless the certificate counts at `now`.
@@ -37,7 +39,7 @@ class HubCertificate {
   // name, and it ends later. After an error of the file system it is in use all the same.
   absl::Status TakeRenewal(const std::string& pem, absl::Time now)
       ABSL_LOCKS_EXCLUDED(open_mutex_, mutex_);
-  // Tries again to store a renewal, if that has failed; returns the error.
+  // Stores the renewal in each directory that lacks it, and returns the first error.
   absl::Status Save() ABSL_LOCKS_EXCLUDED(mutex_);
 
  private:
@@ -45,14 +47,12 @@ class HubCertificate {
 
   const std::string directory_;
   storage::FileSystem* const fs_;
-  const std::string data_directory_;
 
   absl::Mutex mutex_;  // Held while the renewal is stored, which is rare.
-  std::string renewed_pem_ ABSL_GUARDED_BY(mutex_);
-  bool is_saved_ ABSL_GUARDED_BY(mutex_) = true;
-  // The directory's certificate at the last look, and whether the renewal takes its place.
+  std::string renewed_pem_ ABSL_GUARDED_BY(mutex_);  // Empty if there is none that fits.
+  std::map<std::string, std::string> stored_pems_ ABSL_GUARDED_BY(mutex_);  // By directories.
+  // The directory's certificate at the last look.
   std::string compared_pem_ ABSL_GUARDED_BY(mutex_);
-  bool is_replaced_ ABSL_GUARDED_BY(mutex_) = false;
 
   mutable absl::Mutex open_mutex_;  // Held while the directory is read.
   std::unique_ptr<TransportSecurity> security_ ABSL_GUARDED_BY(open_mutex_);
