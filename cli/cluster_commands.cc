@@ -39,6 +39,8 @@ namespace slipstream::cli {
 namespace {
 
 constexpr absl::Duration kWaitTimeout = absl::Seconds(30);
+// Longer than a hub takes to find that an edge is away.
+constexpr absl::Duration kRolloutTimeout = absl::Minutes(2);
 // Wait bears with silence for half of its time, within these bounds. Then it asks another node.
 constexpr absl::Duration kWaitCallTimeoutMin = absl::Seconds(2);
 constexpr absl::Duration kWaitCallTimeoutMax = absl::Seconds(15);
@@ -196,7 +198,7 @@ absl::StatusOr<ExitCode> ClusterCommands::Status(Session& session) const {
   }
   // Last, as the client leaves a node that cannot list them.
   if (answers.status.key_index_share() == 1 && node::SteadyNow() < deadline)
-    answers.fleet = client->ListEdges().value_or(v1::ListEdgesResponse());
+    answers.fleet = client->ListEdges();
   session.out << HealthText(Examine(answers), session.colors) << "\n"
               << StatusTable(answers.status, detail());
   return ExitCode::kOk;
@@ -207,6 +209,7 @@ absl::StatusOr<ExitCode> ClusterCommands::Wait(Session& session) const {
   if (mirrored_) {
     if (converged_ || voters_ || names_writes || consistency_.has_level())
       return UsageError("--mirrored goes alone");
+    if (!prefix_.empty() && !session.is_timeout_given) session.timeout = kRolloutTimeout;
     const absl::Duration deadline = node::SteadyNow() + session.timeout;
     SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client, ConnectPatiently(session));
     return prefix_.empty() ? AwaitMirrors(prefix_, deadline, *client, session)
@@ -354,7 +357,8 @@ void ClusterCommands::RegisterWait(CommandLine& line) {
                 "what "
                 "is missing.\n\n"
                 "--version waits until a write has reached --level, which settles an unknown "
-                "outcome.\n--token-file does the same for all that a token names.",
+                "outcome.\n--token-file does the same for all that a token names.\n\n"
+                "--mirrored with --prefix has a default timeout of 2m.",
             .examples = {"slipctl wait --converged",
                          "slipctl wait --version 01a2b3c4d5e60000-9f3c5a7e1b2d4c68 --level quorum",
                          "slipctl wait --converged --timeout 5m --endpoint 127.0.0.1:7401"}},

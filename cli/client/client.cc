@@ -463,9 +463,9 @@ absl::Status Client::ResumeMirror(const v1::ResumeMirrorRequest& request) {
   return Call(&v1::AdminService::Stub::ResumeMirror, connection_->admin(), request, call).status();
 }
 
-absl::StatusOr<v1::ListEdgesResponse> Client::ListEdges() {
-  const auto response = connection_->AskAdmin(&v1::AdminService::Stub::ListEdges,
-                                              v1::ListEdgesRequest(), absl::InfiniteDuration());
+absl::StatusOr<v1::ListEdgesResponse> Client::ListEdges(const v1::ListEdgesRequest& request) {
+  const auto response =
+      connection_->AskAdmin(&v1::AdminService::Stub::ListEdges, request, absl::InfiniteDuration());
   return response.ok() ? response : IfEarlier(response.status(), endpoint(), kLacksMirrors);
 }
 

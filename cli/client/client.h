@@ -101,7 +101,7 @@ class Client {
   absl::StatusOr<v1::CompareMirrorResponse> CompareMirror(absl::string_view prefix,
                                                           absl::Duration timeout);
   absl::Status ResumeMirror(const v1::ResumeMirrorRequest& request);
-  absl::StatusOr<v1::ListEdgesResponse> ListEdges();
+  absl::StatusOr<v1::ListEdgesResponse> ListEdges(const v1::ListEdgesRequest& request = {});
 
   absl::StatusOr<v1::StatusResponse> Status();
   absl::StatusOr<v1::ExplainResponse> Explain(absl::string_view key);

@@ -17,6 +17,7 @@
 #include "cli/mirror/poll.h"
 #include "cli/report/fleet_report.h"
 #include "cli/report/mirror_report.h"
+#include "cli/terminal/duration.h"
 #include "cli/terminal/text.h"
 #include "google/protobuf/util/json_util.h"
 #include "node/threads/real_clock.h"
@@ -25,6 +26,7 @@ namespace slipstream::cli {
 namespace {
 
 constexpr absl::Duration kOrderLife = absl::Hours(30 * 24);
+constexpr absl::Duration kNoticeableWait = absl::Seconds(10);
 
 // One stopped mirror of one machine.
 struct Stop {
@@ -172,6 +174,21 @@ absl::Status LookAtStops(std::vector<Stop>& stops, Client& client) {
   return status;
 }
 
+// A stopped edge asks for its orders six times in a heartbeat.
+void TellOfSlowEdges(const std::vector<Stop>& stops, Session& session) {
+  std::vector<std::string> labels;
+  absl::Duration longest;
+  for (const Stop& stop : stops) {
+    const absl::Duration wait = absl::Seconds(stop.machine.interval_ms() / 6000);
+    if (stop.is_away || wait < kNoticeableWait) continue;
+    labels.push_back(stop.label);
+    longest = std::max(longest, wait);
+  }
+  if (labels.empty()) return;
+  session.error << "slipctl: with a long --hub-heartbeat, the order takes up to "
+                << DescribeDuration(longest) << " to reach " << ListEdgeLabels(labels) << "\n";
+}
+
 absl::StatusOr<v1::MirrorSide> AskForSide(const std::vector<Stop>& stops, Session& session) {
   for (const Stop& stop : stops) {
     if (!stop.needs_side()) continue;
@@ -221,6 +238,7 @@ absl::StatusOr<ExitCode> ResumeEdges(const ResumeWish& wish, Session& session) {
   SLIP_ASSIGN_OR_RETURN(std::vector<Stop> stops, FindStops(wish, fleet, session));
   if (const std::string said = DescribeConsequences(stops, wish.side, fleet); !said.empty())
     SLIP_RETURN_IF_ERROR(Confirm(said, wish.consent, session));
+  TellOfSlowEdges(stops, session);
   for (v1::MirrorSide side = wish.side;;) {
     for (Stop& stop : stops) {
       if (!stop.is_over && (side != v1::MIRROR_SIDE_UNSPECIFIED || !stop.needs_side()))

@@ -18,9 +18,6 @@
 namespace slipstream::cli {
 namespace {
 
-// An edge that runs is back so soon after its hub node has started.
-constexpr uint64_t kReconnectionMs = 15'000;
-
 // Not thread-safe.
 class Rollout {
  public:
@@ -29,7 +26,7 @@ class Rollout {
   // UNAVAILABLE while an edge may still come to agree. `hub` is at QUORUM.
   absl::Status Look(Client& hub) {
     if (hub.endpoint() != caught_up_) SLIP_RETURN_IF_ERROR(CatchUp(hub));
-    SLIP_ASSIGN_OR_RETURN(const v1::ListEdgesResponse fleet, hub.ListEdges());
+    SLIP_ASSIGN_OR_RETURN(const v1::ListEdgesResponse fleet, hub.ListEdges(request_));
     if (hub.endpoint() != caught_up_) return absl::UnavailableError("the hub's node has left");
     if (fleet.clock_ms() == 0) {
       return absl::UnimplementedError(absl::StrCat(
@@ -43,9 +40,9 @@ class Rollout {
       return absl::UnavailableError(
           absl::StrCat(Quote(prefix_), " is not confirmed at ", Name(edges_.behind)));
     }
-    if (!edges_.away.empty() && fleet.clock_ms() < reconnected_at_ms_) {
-      return absl::UnavailableError(
-          absl::StrCat("the hub's node has just started, and waits for ", Name(edges_.away)));
+    if (!edges_.awaited.empty()) {
+      return absl::UnavailableError(absl::StrCat("a node of the hub has stopped or started, and ",
+                                                 Name(edges_.awaited), " may still reconnect"));
     }
     if (edges_.stopped.empty()) return absl::OkStatus();
     return absl::FailedPreconditionError(absl::StrCat(Quote(prefix_), " is stopped at ",
@@ -70,7 +67,7 @@ class Rollout {
  private:
   // By their labels.
   struct Edges {
-    std::vector<std::string> confirmed, behind, stopped, away, unchecked;
+    std::vector<std::string> confirmed, behind, stopped, awaited, away, unchecked;
   };
 
   static std::string Name(const std::vector<std::string>& labels) {
@@ -88,8 +85,6 @@ class Rollout {
       return absl::FailedPreconditionError(
           absl::StrCat(Quote(prefix_), " is not mirrored; slipctl mirror list shows what is"));
     }
-    SLIP_ASSIGN_OR_RETURN(const v1::StatusResponse status, hub.Status());
-    reconnected_at_ms_ = status.clock_ms() - status.uptime_ms() + kReconnectionMs;
     caught_up_ = hub.endpoint();
     since_ms_ = 0;
     return absl::OkStatus();
@@ -104,12 +99,14 @@ class Rollout {
     for (const v1::MirrorStatus& mirror : edge.report().mirrors()) {
       if (!node::PrefixesOverlap(mirror.prefix(), prefix_)) continue;
       is_meant = true;
+      if (mirror.uploads()) request_.set_roll_call(true);
       agrees = agrees && mirror.agreed_at_ms() >= since_ms_;
       is_stopped = is_stopped || mirror.phase() == v1::MIRROR_PHASE_STOPPED;
     }
     if (!is_meant) return;
     if (agrees) agreed_.insert(label);
     (agreed_.contains(label) ? edges_.confirmed
+     : edge.awaited()        ? edges_.awaited
      : !edge.connected()     ? edges_.away
      : is_stopped            ? edges_.stopped
                              : edges_.behind)
@@ -117,9 +114,9 @@ class Rollout {
   }
 
   const std::string prefix_;
-  std::string caught_up_;  // The endpoint.
-  uint64_t since_ms_ = 0;  // When it had done so, by its clock.
-  uint64_t reconnected_at_ms_ = 0;
+  v1::ListEdgesRequest request_;
+  std::string caught_up_;         // The endpoint.
+  uint64_t since_ms_ = 0;         // When it had done so, by its clock.
   std::set<std::string> agreed_;  // At any look: later changes do not count.
   Edges edges_;                   // Of the last look.
 };

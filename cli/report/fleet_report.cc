@@ -5,6 +5,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
@@ -59,6 +60,8 @@ void AddEdgeProblems(const v1::ListEdgesResponse& fleet, std::vector<std::string
     const std::string label = Escape(LabelOfEdge(fleet, index));
     std::string& task =
         tasks.emplace_back(absl::StrCat("At the edge ", label, ", ", Escape(edge.problem()), "."));
+    if (!edge.has_report() && absl::StrContains(edge.problem(), "no anchor"))
+      task += " If the prefix is allowed with --keep, update the edge: 0.4.0 cannot read that.";
     if (edge.state() != v1::EDGE_STATE_STOPPED) continue;
     absl::StrAppend(&task, " If that machine is the right one, run",
                     edge.has_report() ? ": slipctl mirror resume --edge " + label
@@ -86,16 +89,23 @@ void AddEdgeMachines(const v1::ListEdgesResponse& fleet, std::vector<std::string
 
 void AddEdgeCertificates(const v1::ListEdgesResponse& fleet, std::vector<std::string>& tasks) {
   const auto ends_by = [](const v1::EdgeStatus& edge, uint64_t time_ms) {
-    const uint64_t end_ms = edge.report().certificate_expires_at_ms();
+    const uint64_t end_ms = edge.certificate_expires_at_ms();
     return end_ms != 0 && end_ms <= time_ms;
   };
   const uint64_t now_ms = fleet.clock_ms();
   const uint64_t soon_ms = now_ms + absl::ToInt64Milliseconds(gossip::kRenewalNotice);
+  const auto ends_soon = [&](const auto& edge) {
+    return ends_by(edge, soon_ms) && !ends_by(edge, now_ms);
+  };
+  const std::string soon = absl::StrCat("The certificate ends within ",
+                                        DescribeDuration(gossip::kRenewalNotice), " at ");
   AddSome(
-      fleet, [&](const auto& edge) { return ends_by(edge, soon_ms) && !ends_by(edge, now_ms); },
-      absl::StrCat("The certificate ends within ", DescribeDuration(gossip::kRenewalNotice),
-                   " at "),
+      fleet, [&](const auto& edge) { return ends_soon(edge) && edge.has_report(); }, soon,
       ". An edge that connects before then takes a new one from: slipctl cert renew --publish",
+      tasks);
+  AddSome(
+      fleet, [&](const auto& edge) { return ends_soon(edge) && !edge.has_report(); }, soon,
+      ". Version 0.4.0 takes none from the hub: update it, or copy a new certificate there.",
       tasks);
   AddSome(
       fleet, [&](const auto& edge) { return ends_by(edge, now_ms); },
@@ -156,6 +166,7 @@ Json EdgesJson(const v1::ListEdgesResponse& fleet) {
                    {"seen_at_ms", edge.seen_at_ms()},
                    {"agrees", edge.agrees()},
                    {"problem", edge.problem()},
+                   {"certificate_expires_at_ms", edge.certificate_expires_at_ms()},
                    {"label", LabelOfEdge(fleet, index)},
                    {"state", absl::AsciiStrToLower(absl::StripPrefix(state, "EDGE_STATE_"))}});
     if (!edge.has_report()) continue;
@@ -165,7 +176,6 @@ Json EdgesJson(const v1::ListEdgesResponse& fleet) {
                        {"disk_free_bytes", report.disk_free_bytes()},
                        {"damaged_key_count", report.damaged_key_count()},
                        {"clock_error_ms", edge.clock_error_ms()},
-                       {"certificate_expires_at_ms", report.certificate_expires_at_ms()},
                        {"mirrors", MirrorsJson(report.mirrors())}});
   }
   return all;

@@ -429,7 +429,12 @@ Health Examine(NodeAnswers answers) {
   AddClock(answers, health);
   AddCertificate(answers.status, health.tasks);
   AddDifference(answers, verdict, health.tasks);
-  ExamineFleet(answers.fleet, health);
+  if (answers.fleet.ok()) {
+    ExamineFleet(*answers.fleet, health);
+  } else if (health.tasks.empty() && !absl::IsUnimplemented(answers.fleet.status())) {
+    health.tasks.push_back(absl::StrCat("Whether an edge needs attention could not be found out: ",
+                                        answers.fleet.status().message(), "."));
+  }
   return health;
 }
 

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/statusor.h"
 #include "slipstream/v1/admin.pb.h"
 
 namespace slipstream::cli {
@@ -14,7 +15,7 @@ struct NodeAnswers {
   v1::MembersResponse members;    // Empty, as the next, if it did not come in time.
   v1::RootResponse roots;         // The last answer,
   v1::RootResponse roots_before;  // and the one before it, if it was asked twice.
-  v1::ListEdgesResponse fleet = {};
+  absl::StatusOr<v1::ListEdgesResponse> fleet = v1::ListEdgesResponse();
 };
 
 struct Health {

@@ -58,6 +58,24 @@ TEST(HealthTest, SaysThatAllIsWell) {
   EXPECT_THAT(health.tasks, IsEmpty());
 }
 
+TEST(HealthTest, DoesNotSayThatAllIsWellWithoutTheListOfEdges) {
+  NodeAnswers answers = Cluster(3);
+  answers.fleet = absl::DeadlineExceededError("no answer");
+  EXPECT_THAT(Examine(answers).tasks, ElementsAre(HasSubstr("could not be found out: no answer")));
+  answers.fleet = absl::UnimplementedError("it knows no mirrors");
+  EXPECT_THAT(Examine(answers).tasks, IsEmpty());
+}
+
+TEST(HealthTest, AdvisesAnUpdateOfAnEdgeThatKnowsNoRenewalAndNoHistory) {
+  NodeAnswers answers = Cluster(3);
+  v1::EdgeStatus& edge = *answers.fleet->add_edges();
+  edge.set_connected(true);
+  edge.set_problem("the upload of \"a/\": the hub has no anchor for it");
+  edge.set_certificate_expires_at_ms(1000);
+  EXPECT_THAT(Examine(answers).tasks,
+              ElementsAre(HasSubstr("--keep, update"), HasSubstr("0.4.0 takes none from the hub")));
+}
+
 TEST(HealthTest, SaysWhoIsDownAndSinceWhen) {
   NodeAnswers answers = Cluster(3);
   Silence(2, "UNAVAILABLE: last error: x: Connection refused", answers);

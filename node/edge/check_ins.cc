@@ -50,6 +50,16 @@ void CheckIns::Look(const std::shared_ptr<HubConnection>& connection,
   call_->CheckIn(std::move(request), callbacks_.OnOutcome(std::bind_front(&CheckIns::Take, this)));
 }
 
+void CheckIns::Leave(const std::vector<MirrorReport>& mirrors, std::function<void()> done) {
+  const std::shared_ptr<HubConnection> connection = connection_.lock();
+  if (call_ == nullptr || !connection->has_answered() || is_hub_old_) return done();
+  v1::CheckInRequest request = Describe(mirrors);
+  request.set_leaves(true);
+  call_ = std::make_unique<HubSide>(connection);
+  // If this fails, the hub goes by the edge's silence.
+  call_->CheckIn(std::move(request), [done = std::move(done)](const auto&) { done(); });
+}
+
 void CheckIns::DropRestlessRoots(v1::EdgeReport& report, absl::Duration now) {
   for (v1::MirrorStatus& mirror : *report.mutable_mirrors()) {
     if (mirror.uploads() || mirror.root().empty()) continue;

@@ -37,6 +37,9 @@ class CheckIns {
   void Look(const std::shared_ptr<HubConnection>& connection,
             const std::vector<MirrorReport>& mirrors);
 
+  // Tells the hub that the edge stops. `done` runs once, on any thread. No Look may follow.
+  void Leave(const std::vector<MirrorReport>& mirrors, std::function<void()> done);
+
   // Why the last certificate from the hub was not taken, or is not stored.
   const absl::Status& renewal_error() const { return renewal_error_; }
 

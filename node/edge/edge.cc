@@ -94,6 +94,26 @@ void Edge::AwaitGaps(absl::Duration timeout) {
   decided_.Await(&mutex_, absl::Condition(is_empty, &undecided_), timeout);
 }
 
+void Edge::Leave(absl::Duration timeout) {
+  struct Answer {
+    absl::Mutex mutex;
+    bool has_come ABSL_GUARDED_BY(mutex) = false;
+    SteadyCondition came;
+  };
+  const auto answer = std::make_shared<Answer>();  // It may come when the edge is gone.
+  const auto take = [answer] {
+    absl::MutexLock lock(&answer->mutex);
+    answer->has_come = true;
+    answer->came.Notify();
+  };
+  parts_.loop->RunNow([&] {
+    has_left_ = true;
+    check_ins_ == nullptr ? take() : check_ins_->Leave(GatherReports(), take);
+  });
+  absl::MutexLock lock(&answer->mutex);
+  answer->came.Await(&answer->mutex, absl::Condition(&answer->has_come), timeout);
+}
+
 void Edge::Stop() {
   parts_.loop->RunNow([this] {
     for (const std::unique_ptr<Proof>& proof : proofs_) proof->callbacks->End(DrainingError());
@@ -206,6 +226,7 @@ void Edge::AwaitDownload(const MirroredPrefix& mirrored) {
 }
 
 void Edge::CheckIn() {
+  if (has_left_) return;
   callbacks_->After(kEdgeLookPeriod, [this] { CheckIn(); });
   const std::vector<MirrorReport> reports = GatherReports();
   check_ins_->Look(dialer_->Present(), reports);

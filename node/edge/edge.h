@@ -54,6 +54,8 @@ class Edge final : private MirrorHost {
   // Waits until it is known which prefixes have gaps, which for a new upload takes a call at the
   // hub; but no longer than `timeout`.
   void AwaitGaps(absl::Duration timeout) ABSL_LOCKS_EXCLUDED(mutex_);
+  // Tells the hub that the edge stops, and waits up to `timeout` for that. Only Stop may follow.
+  void Leave(absl::Duration timeout);
   // Ends the mirrors and the comparisons under way, and lets go of `open_side`.
   void Stop();
 
@@ -101,6 +103,7 @@ class Edge final : private MirrorHost {
   absl::optional<Callbacks> callbacks_;
   std::unique_ptr<MirrorSide> own_side_;
   Link link_ = Link::kUp;
+  bool has_left_ = false;
   std::unique_ptr<HubDialer> dialer_;
   std::vector<std::unique_ptr<Mirror>> mirrors_;
   std::list<std::unique_ptr<Proof>> proofs_;

@@ -12,40 +12,23 @@
 #include "google/protobuf/util/json_util.h"
 #include "node/edge/mirror_status.h"
 #include "node/mirror/prefixes.h"
-#include "node/service/ranges/digest_run.h"
 #include "node/threads/real_clock.h"
 
 namespace slipstream::node {
 namespace {
 
-constexpr uint64_t kEdgeRecordAgeMaxMs = 3'600'000;
+constexpr absl::Duration kRollCallLife = absl::Minutes(1);
 
-std::string MainKeyOf(const v1::EdgeStatus& edge) {
-  return absl::StrCat(kEdgeRecordPrefix, edge.name());
+// A key that cannot be read is put again by the next roll call.
+bool IsRollCalled(const Service& service, absl::Time until) {
+  const storage::ReadResult read =
+      service.replica->Get(kRollCallKey, WallNow()).value_or(storage::ReadResult());
+  return read.found && !storage::IsExpired(read.expires_at_ms, until);
 }
 
-std::string TwinKeyOf(const v1::EdgeStatus& edge) {
-  return absl::StrCat(kEdgeRecordPrefix, GuestIdOf(edge));
-}
-
-// A node that has stopped cannot say that its edges are gone.
-std::set<base::ActorId> RunningActors(Replica& replica) {
-  std::set<base::ActorId> actors = {replica.engine().actor()};
-  const std::shared_ptr<const ClusterView> view = replica.view();
-  for (const MemberState& member : view->members) {
-    if (member.reachable && member.summary.has_value()) actors.insert(member.summary->actor);
-  }
-  return actors;
-}
-
-// It has no name if `value` is no record.
-v1::EdgeStatus EdgeOfRecord(const std::string& value, bool is_writer_running) {
-  google::protobuf::util::JsonParseOptions of_any_version;
-  of_any_version.ignore_unknown_fields = true;
-  v1::EdgeStatus edge;
-  if (!JsonStringToMessage(value, &edge, of_any_version).ok()) return {};
-  edge.set_connected(edge.connected() && is_writer_running);
-  return edge;
+bool HasUpload(const v1::EdgeReport& report) {
+  return std::any_of(report.mirrors().begin(), report.mirrors().end(),
+                     [](const v1::MirrorStatus& mirror) { return mirror.uploads(); });
 }
 
 bool IsWorthARecord(const v1::EdgeStatus& before, const v1::EdgeStatus& edge) {
@@ -57,6 +40,7 @@ bool IsWorthARecord(const v1::EdgeStatus& before, const v1::EdgeStatus& edge) {
   };
   return edge.agrees() != before.agrees() || edge.problem() != before.problem() ||
          edge.seen_at_ms() - before.seen_at_ms() > kEdgeRecordAgeMaxMs ||
+         edge.certificate_expires_at_ms() != before.certificate_expires_at_ms() ||
          edge.clock_error_ms() / 60'000 != before.clock_error_ms() / 60'000 ||
          waiting_count(edge) != waiting_count(before) || HasBusyDownload(edge.report()) ||
          GistOf(edge.report()).SerializeAsString() != GistOf(before.report()).SerializeAsString();
@@ -68,28 +52,41 @@ std::string GuestIdOf(const v1::EdgeStatus& edge) {
   return absl::StrCat(edge.name(), "/", absl::Hex(edge.report().actor(), absl::kZeroPad16));
 }
 
-absl::StatusOr<std::vector<v1::EdgeStatus>> ReadEdgeRecords(const Service& service) {
-  Replica& replica = *service.replica;
-  const storage::ListRange range = storage::RangeOfPrefix(kEdgeRecordPrefix);
-  SLIP_RETURN_IF_ERROR(CheckKeyIndex(replica, range));
-  const std::set<base::ActorId> running = RunningActors(replica);
-  std::vector<v1::EdgeStatus> edges;
-  ReplicaList records = replica.List({.range = range});
-  for (bool is_last = false; !is_last;) {
-    SLIP_ASSIGN_OR_RETURN(const ListPage page, records.Next({}, WallNow()));
-    is_last = page.is_last;
-    for (const ListItem& item : page.items) {
-      v1::EdgeStatus edge = EdgeOfRecord(item.value, running.contains(item.version.actor));
-      // Any writer may put such a key.
-      if (!edge.name().empty() &&
-          (item.key == MainKeyOf(edge) || (item.key == TwinKeyOf(edge) && edge.connected()))) {
-        edges.push_back(std::move(edge));
-      }
-    }
+std::string MainKeyOf(const v1::EdgeStatus& edge) {
+  return absl::StrCat(kEdgeRecordPrefix, edge.name());
+}
+
+std::string TwinKeyOf(const v1::EdgeStatus& edge) {
+  return absl::StrCat(kEdgeRecordPrefix, GuestIdOf(edge));
+}
+
+std::set<base::ActorId> RunningActors(Replica& replica) {
+  std::set<base::ActorId> actors = {replica.engine().actor()};
+  const std::shared_ptr<const ClusterView> view = replica.view();
+  for (const MemberState& member : view->members) {
+    if (member.reachable && member.summary.has_value()) actors.insert(member.summary->actor);
   }
-  std::stable_sort(edges.begin(), edges.end(),
-                   [](const auto& a, const auto& b) { return a.name() < b.name(); });
-  return edges;
+  return actors;
+}
+
+v1::EdgeStatus ParseEdgeRecord(const std::string& value) {
+  google::protobuf::util::JsonParseOptions of_any_version;
+  of_any_version.ignore_unknown_fields = true;
+  v1::EdgeStatus edge;
+  if (!JsonStringToMessage(value, &edge, of_any_version).ok()) return {};
+  return edge;
+}
+
+absl::Status CallRoll(const Service& service) {
+  const absl::Time now = WallNow();
+  if (IsRollCalled(service, now + kRollCallLife / 2)) return absl::OkStatus();
+  const storage::Mutation put{
+      .key = kRollCallKey,
+      .expires_at_ms = static_cast<uint64_t>(absl::ToUnixMillis(now + kRollCallLife))};
+  SLIP_ASSIGN_OR_RETURN(const storage::WriteResult written,
+                        service.Write({put}, storage::Atomicity::kEach));
+  service.host->RunWhenDurable(written.lsn, [](const absl::Status&) {});  // Begins a flush.
+  return absl::OkStatus();
 }
 
 bool EdgeRecords::Update(const v1::EdgeStatus& edge) {
@@ -105,8 +102,9 @@ bool EdgeRecords::Update(const v1::EdgeStatus& edge) {
   }
   const bool has_main_key = is_own && stored->second.key == MainKeyOf(edge);
   const std::string key = has_main_key ? MainKeyOf(edge) : ChooseKey(edge, was_here);
-  if (is_own && key == stored->second.key && !IsWorthARecord(stored->second.status, edge))
-    return true;
+  const bool is_same =
+      is_own && key == stored->second.key && !IsWorthARecord(stored->second.status, edge);
+  if (is_same && !(HasUpload(edge.report()) && IsRollCalled(service_, WallNow()))) return true;
   return Store(key, edge);
 }
 
@@ -119,10 +117,9 @@ std::string EdgeRecords::ChooseKey(const v1::EdgeStatus& edge, bool was_here) co
   };
   if (!was_here && !read(TwinKeyOf(edge)).found) return MainKeyOf(edge);
   const storage::ReadResult main = read(MainKeyOf(edge));
-  const v1::EdgeStatus holder =
-      EdgeOfRecord(main.value, RunningActors(replica).contains(main.version.actor));
-  return holder.connected() && GuestIdOf(holder) != GuestIdOf(edge) ? TwinKeyOf(edge)
-                                                                    : MainKeyOf(edge);
+  const v1::EdgeStatus holder = ParseEdgeRecord(main.value);
+  const bool is_held = holder.connected() && RunningActors(replica).contains(main.version.actor);
+  return is_held && GuestIdOf(holder) != GuestIdOf(edge) ? TwinKeyOf(edge) : MainKeyOf(edge);
 }
 
 bool EdgeRecords::Store(const std::string& key, const v1::EdgeStatus& edge) {

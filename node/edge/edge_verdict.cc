@@ -48,18 +48,26 @@ Finding CheckDownload(const v1::MirrorStatus& mirror, const v1::EdgeReport& repo
           moment};
 }
 
-// Only the edge knows what waits there. The hub can tell that its word is wrong once the prefix has
-// been quiet for so long that the last root must have come.
+// Only the edge knows what waits there, so its word holds for the time of its check-in. The hub can
+// tell that it is wrong once the prefix has been quiet for so long that the last root must have
+// come.
 Finding CheckUpload(const v1::MirrorStatus& mirror, const v1::EdgeStatus& edge, FindRoot find_root,
                     absl::Time now) {
   if (!edge.agrees()) return {v1::EDGE_STATE_BEHIND};
+  const uint64_t clock_ms = edge.report().clock_ms();
+  const uint64_t waited_ms = mirror.waiting_key_count() == 0
+                                 ? 0
+                                 : clock_ms - std::min(clock_ms, mirror.waiting_since_ms());
+  const absl::Time told_at = absl::FromUnixMillis(static_cast<int64_t>(edge.seen_at_ms()));
+  const Finding by_word{.agreed_at =
+                            std::min(now, told_at - absl::Milliseconds(waited_ms) - kMomentMargin)};
   if (mirror.root().empty() || now - find_root(mirror.prefix(), RootNeed::kNone).quiet_since <=
                                    SilenceMaxOf(edge.report())) {
-    return {.agreed_at = now};
+    return by_word;
   }
   const PrefixRoot hub = find_root(mirror.prefix(), RootNeed::kOfUpload);
   const bool is_refuted = hub.root.has_value() && !hub.has_expiring && !HasRoot(mirror, hub);
-  return is_refuted ? Finding{v1::EDGE_STATE_BEHIND} : Finding{.agreed_at = now};
+  return is_refuted ? Finding{v1::EDGE_STATE_BEHIND} : by_word;
 }
 
 }  // namespace

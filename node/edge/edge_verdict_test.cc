@@ -59,6 +59,17 @@ TEST_F(EdgeVerdictTest, AWrongRootOfAQuietPrefixRefutesTheEdgeInBothDirections) 
   }
 }
 
+TEST_F(EdgeVerdictTest, AnUploadAgreesOnlyAsOfItsLastWordAndItsOldestWaitingWrite) {
+  mirror_.set_uploads(true);
+  edge_.set_seen_at_ms(absl::ToUnixMillis(kNow - absl::Minutes(1)));
+  const uint64_t agreed_at_ms = Judge().report().mirrors(0).agreed_at_ms();
+  EXPECT_LE(agreed_at_ms, edge_.seen_at_ms());
+  edge_.mutable_report()->set_clock_ms(9000);
+  mirror_.set_waiting_key_count(1);
+  mirror_.set_waiting_since_ms(1000);
+  EXPECT_EQ(Judge().report().mirrors(0).agreed_at_ms(), agreed_at_ms - 8000);
+}
+
 TEST_F(EdgeVerdictTest, AnEdgeWithoutAReportIsUncheckedOrStoppedByItsWords) {
   edge_.clear_report();
   EXPECT_EQ(Judge().state(), v1::EDGE_STATE_UNCHECKED);

@@ -36,18 +36,29 @@ absl::Status CheckCheckIn(const v1::CheckInRequest& request) {
 
 }  // namespace
 
-absl::Status Fleet::CheckIn(const v1::CheckInRequest& request) {
+Fleet::Fleet(const Service* service, const FleetOptions& options)
+    : options_(options),
+      records_(service),
+      roster_(service, SteadyNow()),
+      roots_(service, &loop_) {}
+
+absl::Status Fleet::CheckIn(const v1::CheckInRequest& request,
+                            absl::optional<absl::Time> certificate_end) {
   SLIP_RETURN_IF_ERROR(CheckCheckIn(request));
   const absl::Time now = WallNow();
   Guest guest{
       .silent_at = SteadyNow() + options_.silence_max.value_or(SilenceMaxOf(request.report())),
       .is_new = true};
+  if (request.leaves()) guest = {.silent_at = -absl::InfiniteDuration()};
   v1::EdgeStatus& status = guest.status;
   status.set_name(request.name());
   status.set_connected(true);
   status.set_seen_at_ms(absl::ToUnixMillis(now));
   status.set_agrees(request.agrees());
   status.set_problem(request.problem());
+  status.set_certificate_expires_at_ms(certificate_end.has_value()
+                                           ? absl::ToUnixMillis(*certificate_end)
+                                           : request.report().certificate_expires_at_ms());
   if (request.has_report()) {
     *status.mutable_report() = request.report();
     const absl::Duration error =
@@ -71,7 +82,7 @@ absl::Status Fleet::CheckIn(const v1::CheckInRequest& request) {
 absl::StatusOr<v1::ListEdgesResponse> Fleet::List() {
   // First: a root that is looked up later is no older.
   const absl::Time now = WallNow();
-  SLIP_ASSIGN_OR_RETURN(std::vector<v1::EdgeStatus> edges, ReadEdgeRecords(service_));
+  SLIP_ASSIGN_OR_RETURN(std::vector<v1::EdgeStatus> edges, roster_.Read(SteadyNow()));
   // The many uploads must not use up the time of the downloads.
   std::map<RootNeed, absl::Duration> time_left = {{RootNeed::kOfDownload, kHashingTimeMax},
                                                   {RootNeed::kOfUpload, kHashingTimeMax}};
@@ -110,7 +121,7 @@ void Fleet::Recount() {
                              edge.clock_error_ms() != 0)) {
       ++counts.troubled_count;
     }
-    const uint64_t end_ms = report.certificate_expires_at_ms();
+    const uint64_t end_ms = edge.certificate_expires_at_ms();
     uint64_t& first_ms = counts.first_certificate_end_ms;
     if (end_ms != 0 && (first_ms == 0 || end_ms < first_ms)) first_ms = end_ms;
   }

@@ -16,6 +16,7 @@
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
 #include "node/edge/edge_records.h"
+#include "node/edge/edge_roster.h"
 #include "node/edge/prefix_roots.h"
 #include "node/edge/task_loop.h"
 #include "node/service/service.h"
@@ -41,17 +42,18 @@ struct FleetCounts {
 class Fleet {
  public:
   // `service` must outlive the fleet.
-  Fleet(const Service* service, const FleetOptions& options)
-      : service_(*service), options_(options), records_(service), roots_(service, &loop_) {}
+  Fleet(const Service* service, const FleetOptions& options);
   ~Fleet() { Stop(); }
 
   void Stop() { loop_.Stop(); }
 
   // Notes a check-in, without waiting. INVALID_ARGUMENT (MESSAGE_INVALID) if it has no name or is
-  // too long; RESOURCE_EXHAUSTED (TOO_BUSY) for an edge too many.
-  absl::Status CheckIn(const v1::CheckInRequest& request) ABSL_LOCKS_EXCLUDED(mutex_);
+  // too long; RESOURCE_EXHAUSTED (TOO_BUSY) for an edge too many. `certificate_end` is that of the
+  // connection, for an edge that sends no report.
+  absl::Status CheckIn(const v1::CheckInRequest& request,
+                       absl::optional<absl::Time> certificate_end = {}) ABSL_LOCKS_EXCLUDED(mutex_);
 
-  // May wait for the disk. Errors as ReadEdgeRecords.
+  // May wait for the disk. Errors as EdgeRoster::Read.
   absl::StatusOr<v1::ListEdgesResponse> List();
   // Waits for a moment at most, and returns the last counts if that is not enough.
   FleetCounts Count() ABSL_LOCKS_EXCLUDED(mutex_);
@@ -68,7 +70,6 @@ class Fleet {
   std::vector<v1::EdgeStatus> TakeNews() ABSL_LOCKS_EXCLUDED(mutex_);
   void Recount() ABSL_LOCKS_EXCLUDED(mutex_);
 
-  const Service& service_;
   const FleetOptions options_;
   absl::Mutex mutex_;
   std::map<std::string, Guest> guests_ ABSL_GUARDED_BY(mutex_);  // By GuestIdOf.
@@ -77,6 +78,7 @@ class Fleet {
   bool has_counted_ ABSL_GUARDED_BY(mutex_) = true;  // Else the loop is at it.
   SteadyCondition counted_;
   EdgeRecords records_;  // Of the loop.
+  EdgeRoster roster_;
   TaskLoop loop_;
   PrefixRoots roots_;
 };

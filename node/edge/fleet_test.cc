@@ -58,6 +58,16 @@ TEST_F(FleetTest, CallsNoEdgeConnectedWhoseNodeHasRestarted) {
   EXPECT_TRUE(AwaitEdge(*serving().fleet, false).agrees());
 }
 
+TEST_F(FleetTest, AwaitsTheEdgesOfANodeThatIsGoneForAsLongAsTheyMayBeSilent) {
+  ASSERT_OK(serving().fleet->CheckIn(From("shop")));
+  ASSERT_EQ(AwaitEdge(*serving().fleet, true).name(), "shop");
+  node_.emplace(TestServer::DefaultOptions(), &disk_, /*seed=*/2);
+  ASSERT_EQ(AwaitEdge(*serving().fleet, false).name(), "shop");
+  EdgeRoster roster(serving().service, -absl::Hours(1));
+  for (const int seconds : {0, 69, 70})
+    EXPECT_EQ(roster.Read(absl::Seconds(seconds)).value()[0].awaited(), seconds < 70) << seconds;
+}
+
 TEST_F(FleetTest, RefusesAnEdgeTooManyAndALongCheckIn) {
   Fleet fleet(serving().service, {.edges_max = 1});
   EXPECT_OK(fleet.CheckIn(From("one")));

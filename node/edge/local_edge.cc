@@ -15,6 +15,8 @@ LocalEdge::LocalEdge(const EdgeOptions& options, const Service& service, Gaps* g
       edge_(options, MakeParts(gaps, seed)) {}
 
 void LocalEdge::Stop() {
+  constexpr absl::Duration kLeaveWaitMax = absl::Seconds(1);
+  edge_.Leave(kLeaveWaitMax);
   edge_.Stop();
   loop_->Stop();
   released_.WaitForNotification();

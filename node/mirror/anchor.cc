@@ -96,8 +96,9 @@ bool IsKeptByMirrors(absl::string_view key, absl::string_view value) {
   };
   const absl::string_view prefix = absl::StripPrefix(key.substr(0, key.find(',')), kAnchorPrefix);
   return IsPairing(key, value) || IsAnchor(key, value) || key == BytesMaxKeyOf(prefix) ||
-         key == RemovedAnchorKeyOf(prefix) || is(kEdgeRecordPrefix, R"("seenAtMs")") ||
-         is(kOrderPrefix, R"("stopId")") || is(kRenewalPrefix, "-----BEGIN CERTIFICATE-----");
+         key == RemovedAnchorKeyOf(prefix) || key == kRollCallKey ||
+         is(kEdgeRecordPrefix, R"("seenAtMs")") || is(kOrderPrefix, R"("stopId")") ||
+         is(kRenewalPrefix, "-----BEGIN CERTIFICATE-----");
 }
 
 }  // namespace slipstream::node

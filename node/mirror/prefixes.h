@@ -36,11 +36,14 @@ inline constexpr absl::string_view kAnchorPrefix = "mirror:";
 inline constexpr absl::string_view kEdgeRecordPrefix = "mirror-edge:";
 inline constexpr absl::string_view kOrderPrefix = "mirror-order:";
 inline constexpr absl::string_view kRenewalPrefix = "mirror-cert:";
+// At the hub. No edge has an empty name, so this is no record.
+inline constexpr absl::string_view kRollCallKey = kEdgeRecordPrefix;
 // At the edge, before a mirrored prefix and before a key whose value a resume has replaced.
 inline constexpr absl::string_view kPairingPrefix = "mirrored:";
 inline constexpr absl::string_view kReplacedPrefix = "mirror-replaced:";
 
 inline constexpr absl::string_view kReasonNoMirror = "NO_MIRROR";
+inline constexpr absl::string_view kReasonMirrorHeldUp = "MIRROR_HELD_UP";
 
 // All functions are thread-safe.
 

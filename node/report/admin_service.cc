@@ -69,8 +69,9 @@ class AdminService final : public v1::AdminService::CallbackService {
                                   v1::ProveResponse* response) override {
     return StartSlowCall(
         serving_, context, Method::kProve, 0, [this, request, response](UnaryCall* call) {
-          const absl::Status key_status =
+          absl::Status key_status =
               CheckKeySize(request->key(), serving_.replica->options().storage.limits);
+          if (key_status.ok()) key_status = serving_.service->CheckKnown(request->key());
           if (!key_status.ok()) return call->FinishWith(key_status);
           storage::Lsn lsn = 0;
           const absl::StatusOr<merkle::Tree::RootedProof> proof =
@@ -124,16 +125,18 @@ class AdminService final : public v1::AdminService::CallbackService {
   grpc::ServerUnaryReactor* CheckIn(grpc::CallbackServerContext* context,
                                     const v1::CheckInRequest* request,
                                     v1::CheckInResponse* response) override {
-    return StartSlowCall(
-        *serving_.background, context, Method::kCheckIn, request->SpaceUsedLong(),
-        [=, this](UnaryCall* call) { AnswerCheckIn(serving_, *request, call, response); });
+    return StartSlowCall(*serving_.background, context, Method::kCheckIn, request->SpaceUsedLong(),
+                         [=, this](UnaryCall* call) {
+                           AnswerCheckIn(serving_, *context, *request, call, response);
+                         });
   }
 
   grpc::ServerUnaryReactor* ListEdges(grpc::CallbackServerContext* context,
-                                      const v1::ListEdgesRequest*,
+                                      const v1::ListEdgesRequest* request,
                                       v1::ListEdgesResponse* response) override {
-    return StartSlowCall(serving_, context, Method::kListEdges, 0,
-                         [=, this](UnaryCall* call) { AnswerListEdges(serving_, call, response); });
+    return StartSlowCall(serving_, context, Method::kListEdges, 0, [=, this](UnaryCall* call) {
+      AnswerListEdges(serving_, *request, call, response);
+    });
   }
 
  private:

@@ -6,8 +6,10 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "base/error_reason.h"
 #include "node/edge/edge.h"
 #include "node/edge/edge_mail.h"
+#include "node/edge/edge_records.h"
 #include "node/edge/fleet.h"
 #include "node/rpc/operations.h"
 #include "node/threads/real_clock.h"
@@ -26,10 +28,11 @@ void AnswerCompareMirror(const Serving& serving, const v1::CompareMirrorRequest&
       *response->mutable_edge() = ToProto(roots->edge);
       *response->mutable_hub() = ToProto(roots->hub);
     }
+    if (!absl::IsUnavailable(roots.status())) return call->FinishWith(roots.status());
     // The cause may name the edge's other keys and grants.
-    const bool conceals = call->grants().is_limited() && absl::IsUnavailable(roots.status());
-    call->FinishWith(conceals ? absl::UnavailableError("the mirror cannot compare now")
-                              : roots.status());
+    const absl::string_view cause =
+        call->grants().is_limited() ? "the mirror cannot compare now" : roots.status().message();
+    call->FinishWith(base::WithReason(absl::UnavailableError(cause), kReasonMirrorHeldUp));
   };
   const absl::Duration left = call->consistency().client().deadline() - WallNow();
   serving.edge->Compare(request.prefix(), std::min(0.9 * left, kCompareTimeMax), answer);
@@ -44,10 +47,11 @@ void AnswerResumeMirror(const Serving& serving, const v1::ResumeMirrorRequest& r
   call->FinishWith(status);
 }
 
-void AnswerCheckIn(const Serving& serving, v1::CheckInRequest request, UnaryCall* call,
-                   v1::CheckInResponse* response) {
+void AnswerCheckIn(const Serving& serving, const grpc::CallbackServerContext& context,
+                   v1::CheckInRequest request, UnaryCall* call, v1::CheckInResponse* response) {
   if (!call->caller_name().empty()) request.set_name(call->caller_name());
-  const absl::Status noted = serving.fleet->CheckIn(request);
+  const absl::Status noted = serving.fleet->CheckIn(
+      request, request.has_report() ? absl::nullopt : serving.callers->CertificateEndOf(context));
   if (!noted.ok()) return call->FinishWith(noted);
   absl::StatusOr<v1::CheckInResponse> mail = ReadEdgeMail(*serving.service, request);
   if (!mail.ok()) return call->FinishWith(mail.status());
@@ -55,7 +59,10 @@ void AnswerCheckIn(const Serving& serving, v1::CheckInRequest request, UnaryCall
   call->FinishWhenDurable(serving.replica->store().ExposedLsn());
 }
 
-void AnswerListEdges(const Serving& serving, UnaryCall* call, v1::ListEdgesResponse* response) {
+void AnswerListEdges(const Serving& serving, const v1::ListEdgesRequest& request, UnaryCall* call,
+                     v1::ListEdgesResponse* response) {
+  const absl::Status called = request.roll_call() ? CallRoll(*serving.service) : absl::OkStatus();
+  if (!called.ok()) return call->FinishWith(called);
   absl::StatusOr<v1::ListEdgesResponse> edges = serving.fleet->List();
   if (!edges.ok()) return call->FinishWith(edges.status());
   *response = *std::move(edges);

@@ -32,4 +32,14 @@ absl::StatusOr<Identity> Callers::Identify(const grpc::CallbackServerContext& co
                                    WallNow());
 }
 
+absl::optional<absl::Time> Callers::CertificateEndOf(
+    const grpc::CallbackServerContext& context) const {
+  if (security_ == nullptr) return absl::nullopt;
+  const std::shared_ptr<const grpc::AuthContext> connection = context.auth_context();
+  const absl::StatusOr<Verified> client = security_->VerifyClient(
+      PropertyOf(*connection, GRPC_X509_PEM_CERT_PROPERTY_NAME),
+      PropertyOf(*connection, GRPC_X509_PEM_CERT_CHAIN_PROPERTY_NAME), WallNow());
+  return client.ok() ? absl::make_optional(client->ends_at) : absl::nullopt;
+}
+
 }  // namespace slipstream::node

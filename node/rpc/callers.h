@@ -4,6 +4,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "absl/types/optional.h"
 #include "grpcpp/server_context.h"
 #include "node/tls/identity.h"
 #include "node/tls/transport_security.h"
@@ -23,6 +25,9 @@ class Callers {
   // Only with a security. UNAUTHENTICATED (ACCESS_DENIED) if the certificate does not count any
   // more: connections outlive that.
   absl::StatusOr<Identity> Identify(const grpc::CallbackServerContext& context) const;
+
+  // Returns when the caller's certificate ends; none unless its connection has one that counts.
+  absl::optional<absl::Time> CertificateEndOf(const grpc::CallbackServerContext& context) const;
 
   // Null: there is none.
   const TransportSecurity* security() const { return security_; }

@@ -274,16 +274,16 @@ TransportSecurity::TransportSecurity(std::string directory,
     : directory_(std::move(directory)),
       current_(std::make_shared<Current>(std::move(credentials))) {}
 
-absl::StatusOr<Identity> TransportSecurity::IdentifyClient(absl::string_view pem,
-                                                           absl::string_view between_pem,
-                                                           absl::Time now) const {
+absl::StatusOr<Verified> TransportSecurity::VerifyClient(absl::string_view pem,
+                                                         absl::string_view between_pem,
+                                                         absl::Time now) const {
   std::shared_ptr<const Credentials> current = credentials();
   {
     absl::ReaderMutexLock lock(&known_mutex_);
     const auto found = known_.find(pem);
     if (found != known_.end() && found->second.checked_by == current &&
         now < found->second.client.ends_at) {
-      return found->second.client.identity;
+      return found->second.client;
     }
   }
   const absl::StatusOr<Verified> client = current->CheckClient(pem, between_pem, now);
@@ -292,7 +292,14 @@ absl::StatusOr<Identity> TransportSecurity::IdentifyClient(absl::string_view pem
   if (known_.size() >= kKnownMax) known_.clear();
   known_.insert_or_assign(std::string(pem),
                           Known{.client = *client, .checked_by = std::move(current)});
-  return client->identity;
+  return client;
+}
+
+absl::StatusOr<Identity> TransportSecurity::IdentifyClient(absl::string_view pem,
+                                                           absl::string_view between_pem,
+                                                           absl::Time now) const {
+  SLIP_ASSIGN_OR_RETURN(Verified client, VerifyClient(pem, between_pem, now));
+  return std::move(client.identity);
 }
 
 absl::StatusOr<bool> TransportSecurity::Refresh(absl::Time now) {

@@ -61,6 +61,8 @@ class TransportSecurity {
 
   // As Credentials::CheckClient, with the reason ACCESS_DENIED, and cheap enough for each call:
   // connections outlive certificates.
+  absl::StatusOr<Verified> VerifyClient(absl::string_view pem, absl::string_view between_pem,
+                                        absl::Time now) const ABSL_LOCKS_EXCLUDED(known_mutex_);
   absl::StatusOr<Identity> IdentifyClient(absl::string_view pem, absl::string_view between_pem,
                                           absl::Time now) const ABSL_LOCKS_EXCLUDED(known_mutex_);
 

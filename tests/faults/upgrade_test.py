@@ -471,6 +471,9 @@ class FromVersionWithMirrorsTest(MixedRepair, OldSnapshot, RollingUpgradeWithEpo
     # No node of the old hub is left to have copied these.
     self.write_round(hub[0], shops, written)
     self.assert_copies(hub[0], shops, written)
+    cluster.wait_until_none(lambda: [
+        edge for edge in self.ctl(hub[0], "mirror", "list", "-o", "json").json["edges"]
+        if not edge["certificate_expires_at_ms"]])
     self.assertEqual(old.stop(), 0)
     self.write_round(hub[0], [new], written)
     old.program = cluster.Node.program

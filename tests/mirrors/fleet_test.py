@@ -156,6 +156,42 @@ class FleetTest(edges.TestCase):
     self.assert_mirrored(edge.start(), self.hub[0])
     self.assertEqual(values(edge, b"config/"), {})
 
+  def gate(self, node, prefix: str) -> list:
+    gate = self.ctl(node, "wait", "--mirrored", f"--prefix={prefix}", "-o", "json")
+    return gate.json["confirmed"]
+
+  def test_the_hub_keeps_and_limits_a_busy_upload_and_its_gate_needs_a_new_word_of_the_edge(self):
+    edge = self.edge("shop", EDGE_HOSTS[0], "--insecure-allow-remote", "--hub-heartbeat=2s")
+    self.ctl(self.hub[0], "mirror", "add", "--upload=shop/", "--keep", "--bytes-max=1KiB")
+    writer = self.write([edge.start()], b"shop/")
+    edge.put(b"shop/expired", b"1", ttl={"nanos": 1_000_000})
+    wait_for_problem(edge, b"shop/", "--bytes-max")
+    held = values(self.hub[0], b"shop/")
+    self.assertLessEqual(sum(len(key + value) for key, value in held.items()), 1024)
+    self.ctl(self.hub[1], "mirror", "add", "--upload=shop/", "--bytes-max=0")
+    wait_until_none(lambda: self.fleet() != {"shop": True})
+    edge.delete(b"shop/expired")
+    for node in self.hub:
+      writer.wait_for_progress()
+      owed = {b"shop/expired", *held, *writer.kept.copy()}
+      self.assertEqual(self.gate(node, "shop/"), ["shop"])
+      node.kv.Digests(kv.DigestsRequest(level=kv.LEVEL_QUORUM), timeout=cluster.SECONDS_MAX)
+      self.assertLessEqual(owed, values(node, b"shop/").keys())
+
+  def test_the_rollout_gate_waits_for_an_edge_whose_hub_node_has_vanished(self):
+    # Only the first node answers, so the edge settles there.
+    net.drop_packets(network.both_ways([EDGE_HOSTS[0] - 1], [1, 2]))
+    edge = self.edge("shop", EDGE_HOSTS[0]).start()
+    self.write(self.hub[1:], b"config/")
+    wait_until_none(lambda: self.fleet() != {"shop": True})
+    # A node that is younger waits for all edges anyway.
+    wait_until_none(lambda: self.hub[1].report().uptime_ms < 15_000)
+    net.heal_packets()
+    net.cut_off(1)
+    self.hub[1].put(b"config/rollout", b"1", level=kv.LEVEL_QUORUM)
+    self.assertEqual(self.gate(self.hub[1], "config/"), ["shop"])
+    self.assertEqual(edge.get(b"config/rollout").value, b"1")
+
   def test_a_missing_grant_is_named_and_a_new_certificate_needs_no_restart(self):
     edge = self.edge("shop", EDGE_HOSTS[0])
     self.certify("shop", "--download=config/")
@@ -193,6 +229,13 @@ class FleetTest(edges.TestCase):
     edge.kill()
     self.assert_mirrored(edge.start(), self.hub[0])
     self.assertLessEqual(writer.kept, values(self.hub[0], b"brief/").keys())
+    edge.kill()
+    shutil.rmtree(edge.directory)
+    wait_for_problem(edge.start(), b"brief/", "this disk is new")
+    self.assertLessEqual(writer.kept, values(edge, b"brief/").keys())
+    edge.kill()
+    os.truncate(self.path("brief/hub.crt"), 100)
+    wait_for_problem(edge.start(), b"brief/", "this disk is new")
 
   def test_an_edge_with_the_certificate_of_a_hub_node_does_not_start(self):
     with self.assertRaisesRegex(harness.StartError, "a node of the hub"):

@@ -57,6 +57,7 @@ class OrderTest(HubTestCase):
     self.assert_mirrored(self.edge, self.hub)
     self.assertEqual(values(self.hub, b"shop/"),
                      {b"shop/total": b"3", b"shop/day": b"2", b"shop/later": b"2"})
+    self.assertEqual(list(values(self.edge, b"mirror-replaced:shop/total@").values()), [b"2"])
     self.wait_for_states("agrees")
 
   def test_a_clone_has_a_row_of_its_own_and_takes_over_only_with_consent(self):
@@ -113,13 +114,13 @@ class RolloutTest(HubTestCase):
     gate = self.ctl(self.hub, "wait", "--mirrored", "--prefix=config/", "-o", "json")
     self.assertEqual((gate.json["confirmed"], edge.get(b"config/a").value), (["edge"], b"1"))
 
-  def test_the_gate_names_an_edge_that_is_away_and_a_prefix_that_nobody_mirrors(self):
-    edge = self.start_edge()
+  def test_the_gate_names_an_edge_that_has_stopped_and_a_prefix_that_nobody_mirrors(self):
+    edge = self.start_edge("--hub-heartbeat=1h")
     self.wait_for_states("agrees")
     edge.stop()
-    self.hub.stop()
+    self.wait_for_states("away")
     self.assertEqual(
-        self.ctl(self.hub.start(), "wait", "--mirrored", "--prefix=config/a", "-o", "json").json,
+        self.ctl(self.hub, "wait", "--mirrored", "--prefix=config/a", "-o", "json").json,
         {"confirmed": [], "away": ["edge"], "unchecked": []})
     self.assertIn("not mirrored",
                   self.ctl(self.hub, "wait", "--mirrored", "--prefix=conifg/", code=1).error)
@@ -144,6 +145,9 @@ class RolloutTest(HubTestCase):
     edge = self.start_edge()
     self.assertEqual(cluster.outcome_of(edge.get, b"config/a"), "MIRROR_INCOMPLETE")
     self.assertEqual(cluster.outcome_of(values, edge, b"con"), "MIRROR_INCOMPLETE")
+    refusal = self.ctl(edge, "get", "config/a", code=4).error
+    for command in ("explain", "prove"):
+      self.assertEqual(self.ctl(edge, command, "config/a", code=4).error, refusal)
     edge.put(b"shop/a")
     self.assert_mirrored(edge, self.hub.start())
     self.hub.stop()

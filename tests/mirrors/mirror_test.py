@@ -5,6 +5,7 @@ import concurrent.futures
 import os
 import pathlib
 import shutil
+import signal
 import struct
 import sys
 import time
@@ -131,6 +132,15 @@ class TellingTest(TestCase):
                   ask(edge, "/metrics").body)
     wait_until_none(lambda: ask(edge, "/readyz").status != 200)
     self.assertIsNone(self.ctl(edge, "root", "--prefix=shop/", "-o", "json", code=5).json["hub"])
+    self.assertIn(f"hub {self.hub_address}", self.ctl(edge, "root", "--prefix=shop/", code=5).text)
+
+  def test_without_news_of_the_hub_the_time_of_agreement_stands_still(self):
+    edge = self.start_edge("--hub-heartbeat=1h")
+    self.assert_mirrored(edge, self.hub)
+    os.kill(self.hub.pid, signal.SIGSTOP)
+    self.addCleanup(os.kill, self.hub.pid, signal.SIGCONT)
+    # The mirror looks at its state every four seconds.
+    wait_until_none(lambda: time.time() - mirror_of(edge, b"config/").agreed_at_ms / 1000 < 6)
 
   def test_without_an_anchor_nothing_is_copied_and_both_sides_say_so(self):
     self.ctl(self.hub, "mirror", "remove", "--download=config/")

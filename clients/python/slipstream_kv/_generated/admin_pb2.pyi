@@ -112,16 +112,18 @@ class ChangeMembersResponse(_message.Message):
     def __init__(self, before: _Optional[_Iterable[_Union[ChangeMembersResponse.Seat, _Mapping]]] = ..., after: _Optional[_Iterable[_Union[ChangeMembersResponse.Seat, _Mapping]]] = ..., epoch: _Optional[int] = ..., forced: bool = ..., key_count: _Optional[int] = ..., data_bytes: _Optional[int] = ..., endangered_key_count: _Optional[int] = ...) -> None: ...
 
 class CheckInRequest(_message.Message):
-    __slots__ = ["agrees", "name", "problem", "report"]
+    __slots__ = ["agrees", "leaves", "name", "problem", "report"]
     AGREES_FIELD_NUMBER: _ClassVar[int]
+    LEAVES_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
     PROBLEM_FIELD_NUMBER: _ClassVar[int]
     REPORT_FIELD_NUMBER: _ClassVar[int]
     agrees: bool
+    leaves: bool
     name: str
     problem: str
     report: EdgeReport
-    def __init__(self, name: _Optional[str] = ..., agrees: bool = ..., problem: _Optional[str] = ..., report: _Optional[_Union[EdgeReport, _Mapping]] = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., agrees: bool = ..., problem: _Optional[str] = ..., report: _Optional[_Union[EdgeReport, _Mapping]] = ..., leaves: bool = ...) -> None: ...
 
 class CheckInResponse(_message.Message):
     __slots__ = ["certificate", "knows_reports", "orders"]
@@ -199,8 +201,10 @@ class EdgeReport(_message.Message):
     def __init__(self, program_version: _Optional[str] = ..., node_id: _Optional[int] = ..., actor: _Optional[int] = ..., interval_ms: _Optional[int] = ..., mirrors: _Optional[_Iterable[_Union[MirrorStatus, _Mapping]]] = ..., disk_free_bytes: _Optional[int] = ..., disk_is_nearly_full: bool = ..., damaged_key_count: _Optional[int] = ..., clock_ms: _Optional[int] = ..., certificate_expires_at_ms: _Optional[int] = ..., certificate_key_id: _Optional[str] = ...) -> None: ...
 
 class EdgeStatus(_message.Message):
-    __slots__ = ["agrees", "clock_error_ms", "connected", "name", "problem", "report", "seen_at_ms", "state"]
+    __slots__ = ["agrees", "awaited", "certificate_expires_at_ms", "clock_error_ms", "connected", "name", "problem", "report", "seen_at_ms", "state"]
     AGREES_FIELD_NUMBER: _ClassVar[int]
+    AWAITED_FIELD_NUMBER: _ClassVar[int]
+    CERTIFICATE_EXPIRES_AT_MS_FIELD_NUMBER: _ClassVar[int]
     CLOCK_ERROR_MS_FIELD_NUMBER: _ClassVar[int]
     CONNECTED_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
@@ -209,6 +213,8 @@ class EdgeStatus(_message.Message):
     SEEN_AT_MS_FIELD_NUMBER: _ClassVar[int]
     STATE_FIELD_NUMBER: _ClassVar[int]
     agrees: bool
+    awaited: bool
+    certificate_expires_at_ms: int
     clock_error_ms: int
     connected: bool
     name: str
@@ -216,7 +222,7 @@ class EdgeStatus(_message.Message):
     report: EdgeReport
     seen_at_ms: int
     state: EdgeState
-    def __init__(self, name: _Optional[str] = ..., connected: bool = ..., seen_at_ms: _Optional[int] = ..., agrees: bool = ..., problem: _Optional[str] = ..., report: _Optional[_Union[EdgeReport, _Mapping]] = ..., state: _Optional[_Union[EdgeState, str]] = ..., clock_error_ms: _Optional[int] = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., connected: bool = ..., seen_at_ms: _Optional[int] = ..., agrees: bool = ..., problem: _Optional[str] = ..., report: _Optional[_Union[EdgeReport, _Mapping]] = ..., state: _Optional[_Union[EdgeState, str]] = ..., clock_error_ms: _Optional[int] = ..., certificate_expires_at_ms: _Optional[int] = ..., awaited: bool = ...) -> None: ...
 
 class EpochStatus(_message.Message):
     __slots__ = ["cluster_id", "leader", "number", "phase", "problems", "ready_voter_count", "remarks", "role", "voter_count"]
@@ -321,8 +327,10 @@ class KeyCopy(_message.Message):
     def __init__(self, name: _Optional[str] = ..., endpoint: _Optional[str] = ..., error: _Optional[str] = ..., version: _Optional[_Union[_kv_pb2.Version, _Mapping]] = ..., deleted: bool = ..., expires_at_ms: _Optional[int] = ..., writer: _Optional[str] = ..., votes: bool = ...) -> None: ...
 
 class ListEdgesRequest(_message.Message):
-    __slots__ = []
-    def __init__(self) -> None: ...
+    __slots__ = ["roll_call"]
+    ROLL_CALL_FIELD_NUMBER: _ClassVar[int]
+    roll_call: bool
+    def __init__(self, roll_call: bool = ...) -> None: ...
 
 class ListEdgesResponse(_message.Message):
     __slots__ = ["clock_ms", "edges"]
