@@ -31,7 +31,7 @@ class Story:
   downloads = None
 
   def run_a_cluster(self):
-    self.network = machines.Network(self, ["n1", "n2", "n3", "n4"])
+    self.network = machines.Network(self, ["n1", "n2", "n3", "n4", "shop1"])
     self.hosts = [self.install(name) for name in ("n1", "n2", "n3")]
     self.desk = self.hosts[0]  # Where the operator types.
     self.start()
@@ -193,3 +193,17 @@ class ArchiveTest(Story, unittest.TestCase):
   def test_from_installation_to_upgrade(self):
     self.run_a_cluster()
     self.upgrade(examples("operating", "Upgrade")[1])
+    self.renew_an_edge()
+
+  def renew_an_edge(self):
+    """The sandbox lets it store the new certificate beside its key, but replace no file there."""
+    allow, settings, start = examples("guides/edge", "Add a shop")
+    self.desk.shell("export SLIPCTL_TLS_DIR=admin SLIPCTL_ENDPOINT=n1:7400\n" + allow)
+    edge = self.install("shop1")
+    self.restart = start
+    self.join(edge, settings + 'hub-heartbeat = "1s"\n')
+    self.slipctl("cert renew --publish --ca-dir ca")
+    edge.await_success("cmp /etc/slipstream/hub/hub.crt /var/lib/slipstream/hub.crt")
+    self.assertIn("not permitted", edge.attempt(
+        "setpriv --reuid=slipstream --regid=slipstream --clear-groups "
+        "rm --force /etc/slipstream/hub/ca.crt").error)
