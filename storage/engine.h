@@ -75,7 +75,7 @@ class Engine {
   // (TRANSACTION_CONFLICT) naming the key and what was found, and nothing is written. Without
   // mutations it only compares. Mutations are bounded by Limits::transaction_*; beyond a batch they
   // take several frames of the log. Any number of preconditions a key; together they are bounded as
-  // a batch is. The result's lsn covers what was compared as well: 0 if all of it is durable.
+  // mutations are. The result's lsn covers what was compared as well: 0 if all of it is durable.
   // DATA_LOSS (RECORD_DAMAGED) for a key in quarantine; others as Write. The versions lie `within`,
   // or it is OUT_OF_RANGE and writes nothing. transaction.h builds on this.
   virtual absl::StatusOr<WriteResult> Transact(absl::Span<const Precondition> preconditions,

@@ -13,11 +13,12 @@ namespace slipstream::storage {
 
 // What a client may hand in. Beyond: INVALID_ARGUMENT naming the limit and the size.
 struct Limits {
-  uint32_t key_bytes_max = 4096;         // A key has 1 to key_bytes_max bytes.
-  uint32_t value_bytes_max = 1 << 20;    // Up to kValueBytesCeiling.
-  uint32_t batch_operations_max = 1000;  // Mutations in one Write, preconditions in one Transact.
-  uint32_t batch_bytes_max = 4 << 20;    // Key and value bytes in one Write, of preconditions too.
-  // Mutations in one Transact, and writes in one Transaction; not less than in a batch.
+  uint32_t key_bytes_max = 4096;       // A key has 1 to key_bytes_max bytes.
+  uint32_t value_bytes_max = 1 << 20;  // Up to kValueBytesCeiling.
+  uint32_t batch_operations_max =
+      1000;                            // Mutations in one Write, and keys that a Transaction reads.
+  uint32_t batch_bytes_max = 4 << 20;  // Key and value bytes in one Write.
+  // Mutations or preconditions in one Transact, and writes in one Transaction; at least a batch.
   uint32_t transaction_operations_max = 100'000;
   // Key and value bytes in one Transact, and what a Transaction has of them in memory before it
   // streams them to the log; not less than of a batch. What it commits without that is in memory

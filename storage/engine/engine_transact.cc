@@ -69,8 +69,8 @@ absl::StatusOr<WriteResult> EngineImpl::Transact(absl::Span<const Precondition> 
 
 absl::StatusOr<Guard> EngineImpl::MakeGuard(absl::Span<const Precondition> preconditions) const {
   const Limits& limits = options_.limits;
-  if (preconditions.size() > limits.batch_operations_max) {
-    return TooLarge(preconditions.size(), "keys", limits.batch_operations_max);
+  if (preconditions.size() > limits.transaction_operations_max) {
+    return TooLarge(preconditions.size(), "keys", limits.transaction_operations_max);
   }
   Guard guard{
       .preconditions = preconditions, .key_ids = {}, .value_digests = {}, .is_transaction = true};
@@ -80,7 +80,8 @@ absl::StatusOr<Guard> EngineImpl::MakeGuard(absl::Span<const Precondition> preco
     // What Get takes, too: a transaction may have read a key that another node's limits allow.
     SLIP_RETURN_IF_ERROR(CheckKeySize(key, kKeyBytesCeiling));
     bytes += key.size() + precondition.value.size();
-    if (bytes > limits.batch_bytes_max) return TooLarge(bytes, "bytes", limits.batch_bytes_max);
+    if (bytes > limits.transaction_buffer_bytes)
+      return TooLarge(bytes, "bytes", limits.transaction_buffer_bytes);
     guard.key_ids.push_back(base::KeyIdOf(key));
     guard.stripes |= StripeOf(guard.key_ids.back().shard());
     const bool compares = precondition.kind == Precondition::Kind::kValue;

@@ -173,16 +173,17 @@ TEST_F(EngineTransactTest, ComparingAloneWaitsForWhatItComparedToBeDurable) {
 
 TEST_F(EngineTransactTest, PreconditionsAreBounded) {
   const Limits limits = SmallOptions().limits;
-  std::vector<Precondition> many(limits.batch_operations_max,
+  std::vector<Precondition> many(limits.transaction_operations_max,
                                  {.kind = Kind::kAbsent, .key = "key"});
   EXPECT_OK(engine_->Transact(many, {}, Noon()));
   many.push_back(many[0]);
   EXPECT_EQ(base::ReasonOf(engine_->Transact(many, {}, Noon()).status()), base::kReasonBatchSize);
-  const std::string value(limits.batch_bytes_max, 'v');
+  const std::string value(limits.transaction_buffer_bytes, 'v');
   Precondition large{.kind = Kind::kValue, .key = "k", .value = absl::string_view(value).substr(1)};
   ExpectConflict(Check(large), "is absent");
   large.value = value;
-  EXPECT_THAT(Check(large), StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr("2049")));
+  EXPECT_THAT(Check(large), StatusIs(absl::StatusCode::kInvalidArgument,
+                                     HasSubstr(std::to_string(value.size() + 1))));
   for (const std::string& key : {std::string(), std::string(4097, 'k')}) {
     EXPECT_EQ(base::ReasonOf(Check({.kind = Kind::kAbsent, .key = key})), base::kReasonKeySize);
   }
