@@ -22,6 +22,12 @@ inline bool KnowsEpochs(const EpochProgress& progress) { return KnowsEpochs(prog
 constexpr bool KnowsLineage(Protocol protocol) { return protocol >= Protocol::kLineage; }
 inline bool KnowsLineage(const EpochProgress& progress) { return KnowsLineage(progress.protocol); }
 
+// Whether a node's Redis port reads lists and sorted sets.
+constexpr bool KnowsRedisLists(Protocol protocol) { return protocol >= Protocol::kRedisLists; }
+
+// Whether its Redis port heeds a session's deadline that outlives the value.
+constexpr bool KnowsLongDeadlines(Protocol protocol) { return protocol >= Protocol::kRedisLists; }
+
 }  // namespace slipstream::gossip
 
 #endif  // SLIPSTREAM_GOSSIP_MARKS_FEATURES_H_

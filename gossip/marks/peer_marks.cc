@@ -101,13 +101,19 @@ bool PeerMarks::OnMark(NodeId node_id, base::ActorId actor, const base::Version&
 }
 
 absl::optional<Protocol> PeerMarks::CommonProtocol() const {
-  Protocol common = EpochProgress().protocol;
+  for (const Member* const member : members_.others()) {
+    if (!believed_.contains(member->node_id())) return absl::nullopt;
+  }
+  return OldestProtocol();
+}
+
+Protocol PeerMarks::OldestProtocol() const {
+  Protocol oldest = EpochProgress().protocol;
   for (const Member* const member : members_.others()) {
     const auto believed = believed_.find(member->node_id());
-    if (believed == believed_.end()) return absl::nullopt;
-    common = std::min(common, believed->second.protocol);
+    if (believed != believed_.end()) oldest = std::min(oldest, believed->second.protocol);
   }
-  return common;
+  return oldest;
 }
 
 // Founding takes every peer, as nothing has settled yet who the members are.
@@ -242,6 +248,16 @@ size_t PeerMarks::CountCovering(const Token& token) const {
     if (Votes(peer) && HasSynced(peer, token)) ++count;
   }
   return count;
+}
+
+bool PeerMarks::AllPresentCover(const Token& token) const {
+  return std::all_of(present_.begin(), present_.end(), [&](const auto& each) {
+    const Peer& peer = each.second;
+    const EpochProgress& progress = peer.heartbeat.progress;
+    const bool takes_writes = IsInEpoch(peer) && progress.disk == DiskState::kSound &&
+                              !progress.is_stale && !progress.is_recovering;
+    return !takes_writes || Covers(peer, token);
+  });
 }
 
 bool PeerMarks::Runs(base::ActorId actor) const {

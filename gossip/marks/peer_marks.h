@@ -73,6 +73,8 @@ class PeerMarks {
   // Returns the newest protocol that all members speak; none unless each has answered since this
   // node started.
   absl::optional<Protocol> CommonProtocol() const;
+  // The same of those members that have answered.
+  Protocol OldestProtocol() const;
   // Whether there is no epoch, and nothing keeps the members from founding the first.
   bool CanFound() const;
 
@@ -99,6 +101,8 @@ class PeerMarks {
   // Returns how many members vote and have synced `token`. This node counts if it covers the token,
   // so the caller must see to its disk.
   size_t CountCovering(const Token& token) const;
+  // Whether every present member that takes writes covers `token`.
+  bool AllPresentCover(const Token& token) const;
   // Whether `actor` is that of a present member.
   bool Runs(base::ActorId actor) const;
   // Whether `heartbeat` says that its node can call this one.

@@ -73,6 +73,7 @@ bool Waits::IsReached(const Wait& wait) const {
   if (wait.is_pause) return false;
   if (wait.is_throttled) return !outruns_peers_;
   if (wait.doubted.hlc != 0 && !ledger_.Covers({wait.doubted})) return false;
+  if (wait.needs_all_present && !peer_marks_.AllPresentCover(wait.token)) return false;
   if (wait.level == Level::kOne) return ledger_.Covers(wait.token);
   return peer_marks_.CountCovering(wait.token) >=
          MembersNeeded(wait.level, peer_marks_.voter_count());

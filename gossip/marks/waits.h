@@ -49,7 +49,8 @@ struct Wait {
   KeyPoll* key_poll = nullptr;  // If set, that poll fills it. It must live until `done` runs.
   // The call only waits for backpressure to end; the outcome says nothing about any write.
   bool is_throttled = false;
-  bool is_pause = false;  // The call only waits for `timeout`; the outcome says nothing.
+  bool is_pause = false;           // The call only waits for `timeout`; the outcome says nothing.
+  bool needs_all_present = false;  // The call also waits for PeerMarks::AllPresentCover.
   Done done;
 };
 

@@ -84,6 +84,9 @@ struct ClusterView {
   std::vector<gossip::NodeId> repairs_with;
   bool is_dispensable = false;  // As gossip::IsDispensable.
   ReadSources read_sources = {};
+  // As PeerMarks::CommonProtocol and OldestProtocol.
+  absl::optional<gossip::Protocol> common_protocol = {};
+  gossip::Protocol oldest_protocol = gossip::EpochProgress().protocol;
 };
 
 // Thread-safe.

@@ -239,7 +239,9 @@ void ReplicaProtocol::Publish(absl::Time now) {
       .heartbeat = OwnHeartbeat(),
       .repairs_with = state_.gossiper.RepairsWith(),
       .is_dispensable = gossip::IsDispensable(peer_marks),
-      .read_sources = FindReadSources(state_, now)};
+      .read_sources = FindReadSources(state_, now),
+      .common_protocol = peer_marks.CommonProtocol(),
+      .oldest_protocol = peer_marks.OldestProtocol()};
   for (const gossip::Seat& seat : state_.epoch.seats) view.writers.insert(seat.node_id);
   const std::vector<std::string> unknown = state_.book.Unknown();
   for (const gossip::Member& member : state_.members().all()) {
