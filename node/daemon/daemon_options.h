@@ -55,6 +55,7 @@ struct FlagTexts {
   std::string download;
   std::string upload;
   std::string redis_listen;
+  std::string redis_plain_listen;
   std::string redis_keys;
   std::string redis_databases;
   std::string redis_users;

@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "absl/strings/str_cat.h"
+#include "gossip/marks/features.h"
 #include "node/redis/port/port.h"
 #include "node/replica/cluster_view.h"
 
@@ -33,6 +34,10 @@ v1::RedisStatus ReportRedis(const Serving& serving) {
   message.set_endpoint(ToString(serving.redis->endpoint()));
   message.set_connection_count(figures.connection_count);
   message.set_command_count(figures.command_count);
+  const redis::PortOptions& options = serving.redis->options();
+  message.set_keys(std::string(options.rules.texts().keys));
+  message.set_databases(std::string(options.rules.texts().databases));
+  message.set_writes_lists(gossip::KnowsRedisLists(serving.replica->view()->oldest_protocol));
   for (const std::string& problem : RedisProblems(serving)) message.add_problems(problem);
   return message;
 }

@@ -22,9 +22,9 @@ constexpr std::array<absl::string_view, 3> kModeNames = {"local", "session", "se
 
 constexpr absl::string_view kLastRuleAdvice =
     "--redis-keys: needs a last rule for *. Each mode loses something, so there is no default\n"
-    "for sessions:           --redis-keys='*_LOCK=local,*=session'\n"
-    "for a cache:            --redis-keys='*=local'\n"
-    "for locks and counters: --redis-keys='*=serial'";
+    "to begin with:             --redis-keys='*=local'\n"
+    "for sessions at two sites: --redis-keys='*/sess:*=session,*=local'\n"
+    "for locks across sites:    --redis-keys='*/lock:*=serial,*=local'";
 
 bool Overlap(absl::string_view one, absl::string_view other) {
   return absl::StartsWith(one, other) || absl::StartsWith(other, one);
@@ -50,13 +50,12 @@ absl::StatusOr<KeyRules> KeyRules::Parse(const Texts& texts) {
   for (const absl::string_view entry : EntriesOf(texts.databases))
     SLIP_RETURN_IF_ERROR(rules.AddDatabase(entry));
   const std::vector<absl::string_view> entries = EntriesOf(texts.keys);
-  rules.text_ = absl::StrJoin(entries, ",");
+  rules.keys_text_ = absl::StrJoin(entries, ",");
   if (rules.databases_.empty()) {
     for (int number = 0; number < kDefaultDatabaseCount; ++number)
       rules.databases_[number] = DefaultPrefixOf(number);
   } else {
-    absl::StrAppend(&rules.text_, " in ",
-                    absl::StrJoin(rules.databases_, ",", absl::PairFormatter("=")));
+    rules.databases_text_ = absl::StrJoin(rules.databases_, ",", absl::PairFormatter("="));
   }
   if (!rules.databases_.contains(0))
     return WrongEntry("--redis-databases", texts.databases,
@@ -83,6 +82,10 @@ bool KeyRules::MayHaveSessions(absl::string_view prefix) const {
   return std::any_of(rules_.begin(), rules_.end(), [prefix](const Rule& rule) {
     return rule.mode == Mode::kSession && Overlap(rule.pattern.prefix(), prefix);
   });
+}
+
+std::string KeyRules::text() const {
+  return absl::StrCat(keys_text_, databases_text_.empty() ? "" : " in ", databases_text_);
 }
 
 absl::Status KeyRules::AddDatabase(absl::string_view text) {

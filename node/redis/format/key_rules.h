@@ -44,8 +44,10 @@ class KeyRules {
 
   // The prefixes by their numbers, of which 0 is one.
   const std::map<int64_t, std::string>& databases() const { return databases_; }
-  // Equal rules have equal texts.
-  const std::string& text() const { return text_; }
+  // Returns what Parse takes for these rules. It refers to this object.
+  Texts texts() const { return {keys_text_, databases_text_}; }
+  // Returns both in one. Equal rules have equal texts.
+  std::string text() const;
 
  private:
   struct Rule {
@@ -60,7 +62,8 @@ class KeyRules {
 
   std::map<int64_t, std::string> databases_;
   std::vector<Rule> rules_;
-  std::string text_;
+  std::string keys_text_;
+  std::string databases_text_;
 };
 
 }  // namespace slipstream::node::redis

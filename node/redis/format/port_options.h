@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "absl/types/optional.h"
 #include "node/redis/format/key_rules.h"
 #include "node/sockets/endpoint.h"
 
@@ -14,6 +15,7 @@ struct PortOptions {
   KeyRules rules;
   std::string users_path = {};  // Empty: there are no passwords.
   bool runs_scripts = false;
+  absl::optional<Endpoint> plain_listen = {};  // Without TLS, on loopback.
 };
 
 }  // namespace slipstream::node::redis

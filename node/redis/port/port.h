@@ -50,6 +50,7 @@ class Port {
 
   // With the port that was chosen.
   const Endpoint& endpoint() const { return options_.listen; }
+  const PortOptions& options() const { return options_; }
   PortFigures figures() const;
   ConnectionAcceptor& acceptor() { return *acceptor_; }
 

@@ -511,17 +511,37 @@ class PushStats(_message.Message):
     received_record_count: int
     def __init__(self, pushed_record_count: _Optional[int] = ..., dropped_record_count: _Optional[int] = ..., received_record_count: _Optional[int] = ...) -> None: ...
 
+class RedisNotice(_message.Message):
+    __slots__ = ["age_ms", "count", "text"]
+    AGE_MS_FIELD_NUMBER: _ClassVar[int]
+    COUNT_FIELD_NUMBER: _ClassVar[int]
+    TEXT_FIELD_NUMBER: _ClassVar[int]
+    age_ms: int
+    count: int
+    text: bytes
+    def __init__(self, text: _Optional[bytes] = ..., count: _Optional[int] = ..., age_ms: _Optional[int] = ...) -> None: ...
+
 class RedisStatus(_message.Message):
-    __slots__ = ["command_count", "connection_count", "endpoint", "problems"]
+    __slots__ = ["command_count", "connection_count", "databases", "endpoint", "keys", "notices", "plain_endpoint", "problems", "writes_lists"]
     COMMAND_COUNT_FIELD_NUMBER: _ClassVar[int]
     CONNECTION_COUNT_FIELD_NUMBER: _ClassVar[int]
+    DATABASES_FIELD_NUMBER: _ClassVar[int]
     ENDPOINT_FIELD_NUMBER: _ClassVar[int]
+    KEYS_FIELD_NUMBER: _ClassVar[int]
+    NOTICES_FIELD_NUMBER: _ClassVar[int]
+    PLAIN_ENDPOINT_FIELD_NUMBER: _ClassVar[int]
     PROBLEMS_FIELD_NUMBER: _ClassVar[int]
+    WRITES_LISTS_FIELD_NUMBER: _ClassVar[int]
     command_count: int
     connection_count: int
+    databases: bytes
     endpoint: str
+    keys: bytes
+    notices: _containers.RepeatedCompositeFieldContainer[RedisNotice]
+    plain_endpoint: str
     problems: _containers.RepeatedScalarFieldContainer[bytes]
-    def __init__(self, endpoint: _Optional[str] = ..., connection_count: _Optional[int] = ..., command_count: _Optional[int] = ..., problems: _Optional[_Iterable[bytes]] = ...) -> None: ...
+    writes_lists: bool
+    def __init__(self, endpoint: _Optional[str] = ..., connection_count: _Optional[int] = ..., command_count: _Optional[int] = ..., problems: _Optional[_Iterable[bytes]] = ..., keys: _Optional[bytes] = ..., databases: _Optional[bytes] = ..., plain_endpoint: _Optional[str] = ..., writes_lists: bool = ..., notices: _Optional[_Iterable[_Union[RedisNotice, _Mapping]]] = ...) -> None: ...
 
 class RepairStats(_message.Message):
     __slots__ = ["failed_session_count", "held_back_record_count", "metadata_bytes", "pass_count", "received_record_bytes", "received_record_count", "round_trip_count", "sent_record_bytes", "sent_record_count", "session_count"]
