@@ -172,7 +172,8 @@ std::shared_ptr<node::Executor> EdgeHost::executor() {
 
 absl::StatusOr<std::unique_ptr<node::MirrorSide>> EdgeHost::OpenHub() {
   NodeHost* const node = hub_.nodes[hub_.rng.Below(hub_.nodes.size())];
-  if (!node->is_up()) return absl::UnavailableError("refused");
+  if (hub_.refusal_counts[node_.index()]-- > 0 || !node->is_up())
+    return absl::UnavailableError("refused");
   return std::make_unique<LinkedSide>(std::make_shared<HubLink>(&hub_, node_.index(), node));
 }
 

@@ -36,7 +36,8 @@ struct HubWay {
   double fault_rate = 0;
   bool delays_batch = false;  // The next one of an upload seems lost, and comes late.
   absl::Duration delay_max = absl::Milliseconds(5);
-  std::set<size_t> cut_off = {};  // Edges.
+  std::set<size_t> cut_off = {};              // Edges.
+  std::map<size_t, int> refusal_counts = {};  // By edge: so many of its next connections fail.
   // The hub's ends of the connections, by node. To be cleared before that node's replica goes.
   std::map<size_t, std::vector<std::shared_ptr<node::LocalSide>>> ends = {};
 

@@ -401,7 +401,11 @@ class EdgesRun {
 
   void FillEmptyDisk() {
     if (!setting_.keeps) to_fill_ = LongLivedContent(*hosts_[0], storage::RangeOfPrefix(kUp));
-    if (setting_.hub_count != 1 && rng_.OneIn(2)) SomeHubNode().Crash(Death::kKill);
+    if (setting_.hub_count != 1 && rng_.OneIn(2)) {
+      SomeHubNode().Crash(Death::kKill);
+    } else {
+      way_.refusal_counts[kUploader] = 2;  // One for each of its mirrors.
+    }
     emptied_at_ = world_.scheduler.now();
     StartFrom(*hosts_[kUploader], std::make_unique<storage::MemoryFileSystem>());
     RunFor(kAmpleTime);
