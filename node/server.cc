@@ -359,8 +359,7 @@ void Server::TakeUp(const ServerOptions& options) {
   transactions_.SetLimits(options.transactions);
   listings_.SetLimits(options.listings);
   acceptor_->SetDescriptorCountMax(options.connections.descriptor_count_max);
-  if (redis_ != nullptr)
-    redis_->acceptor().SetDescriptorCountMax(options.connections.descriptor_count_max);
+  if (redis_ != nullptr) redis_->SetDescriptorCountMax(options.connections.descriptor_count_max);
 }
 
 void Server::SetLink(absl::string_view endpoint, Link link) { peers_->SetLink(endpoint, link); }

@@ -17,6 +17,7 @@
 #include "cli/report/epoch_report.h"
 #include "cli/report/fleet_report.h"
 #include "cli/report/mirror_report.h"
+#include "cli/report/redis_report.h"
 #include "cli/report/verdict.h"
 #include "cli/terminal/duration.h"
 #include "cli/terminal/text.h"
@@ -424,6 +425,8 @@ Health Examine(NodeAnswers answers) {
   AddMirrors(answers.status, health.tasks);
   for (const std::string& problem : answers.status.redis().problems())
     health.tasks.push_back(Escape(problem));
+  for (const v1::RedisNotice& notice : answers.status.redis().notices())
+    health.remarks.push_back(DescribeRedisNotice(notice));
   AddDisk(answers.status, health.tasks);
   AddConnections(answers.status, health.tasks);
   AddClock(answers, health);

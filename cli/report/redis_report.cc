@@ -1,23 +1,40 @@
 #include "cli/report/redis_report.h"
 
 #include "absl/strings/str_cat.h"
+#include "absl/time/time.h"
+#include "cli/terminal/duration.h"
 #include "cli/terminal/text.h"
 
 namespace slipstream::cli {
 
 std::string DescribeRedis(const v1::RedisStatus& redis) {
-  return absl::StrCat(Escape(redis.endpoint()), ", ",
+  return absl::StrCat(Escape(redis.endpoint()), redis.plain_endpoint().empty() ? "" : " and ",
+                      Escape(redis.plain_endpoint()), ", ",
                       FormatCount(redis.connection_count(), "connection", "connections"), ", ",
                       FormatCount(redis.command_count(), "command", "commands"));
+}
+
+std::string DescribeRedisNotice(const v1::RedisNotice& notice) {
+  return absl::StrCat(Escape(notice.text()), " (", FormatCount(notice.count(), "time", "times"),
+                      ", last ", DescribeDuration(absl::Seconds(notice.age_ms() / 1000 + 1)),
+                      " ago).");
 }
 
 Json RedisJson(const v1::RedisStatus& redis) {
   Json problems = Json::array();
   for (const std::string& problem : redis.problems()) problems.push_back(Escape(problem));
-  return {{"endpoint", redis.endpoint()},
-          {"connection_count", redis.connection_count()},
-          {"command_count", redis.command_count()},
-          {"problems", problems}};
+  Json notices = Json::array();
+  for (const v1::RedisNotice& notice : redis.notices()) {
+    notices.push_back(
+        {{"text", Escape(notice.text())}, {"count", notice.count()}, {"age_ms", notice.age_ms()}});
+  }
+  return {
+      {"endpoint", redis.endpoint()},
+      {"plain_endpoint", redis.plain_endpoint().empty() ? Json() : Json(redis.plain_endpoint())},
+      {"connection_count", redis.connection_count()},
+      {"command_count", redis.command_count()},
+      {"problems", problems},
+      {"notices", notices}};
 }
 
 }  // namespace slipstream::cli

@@ -414,14 +414,20 @@ void AddFleetMetrics(const Serving& serving, MetricsText& text) {
 }
 
 void AddRedisMetrics(const Serving& serving, MetricsText& text) {
-  const redis::PortFigures figures =
-      serving.redis == nullptr ? redis::PortFigures() : serving.redis->figures();
+  const redis::PortCounts none;
+  const redis::PortCounts& counts = serving.redis == nullptr ? none : serving.redis->counts();
   text.AddGauge("slipstream_redis_connections", "Open connections of Redis clients.",
-                figures.connection_count);
+                counts.connection_count.load());
   text.AddCounter("slipstream_redis_commands_total", "Commands that the Redis port has answered.",
-                  figures.command_count);
+                  counts.command_count.load());
   text.AddCounter("slipstream_redis_errors_total", "Those of them whose reply was an error.",
-                  figures.error_count);
+                  counts.error_count.load());
+  text.AddCounter("slipstream_redis_refusals_total",
+                  "Commands that the Redis port has refused, also within scripts.",
+                  counts.refusal_count.load());
+  text.AddCounter("slipstream_redis_handovers_total",
+                  "Updates that built on what another node had written a moment before.",
+                  counts.other_writer_count.load());
   text.AddGauge("slipstream_redis_problems",
                 "Faults in the users file or the rules of the Redis port.",
                 RedisProblems(serving).size());

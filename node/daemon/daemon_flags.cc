@@ -116,6 +116,10 @@ void AddRedisFlags(CLI::App& app, FlagTexts& texts) {
                  "Where to answer Redis clients, with TLS if there is --tls-dir.\n"
                  "Port 0: a free one, which the log names.\nDefault: nowhere")
       ->type_name("HOST:PORT");
+  app.add_option("--redis-plain-listen", texts.redis_plain_listen,
+                 "Where on loopback to answer Redis clients that cannot speak TLS. They need a\n"
+                 "password of --redis-users.\nDefault: nowhere")
+      ->type_name("HOST:PORT");
   app.add_option("--redis-keys", texts.redis_keys,
                  "The mode of each Redis key: local, session or serial. The first pattern that\n"
                  "matches counts, and the last must be *.\nDefault: none; --redis-listen needs it")

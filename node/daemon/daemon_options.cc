@@ -382,10 +382,24 @@ absl::Status SetEdge(const FlagTexts& texts, ServerOptions& server) {
   return absl::OkStatus();
 }
 
+absl::Status SetRedisPlainListen(const FlagTexts& texts, redis::PortOptions& options) {
+  constexpr absl::string_view kFlag = "--redis-plain-listen";
+  if (texts.redis_plain_listen.empty()) return absl::OkStatus();
+  const absl::StatusOr<Endpoint> listen = ParseEndpoint(texts.redis_plain_listen);
+  if (!listen.ok()) return Invalid(kFlag, listen.status().message());
+  if (listen->port != 0 && *listen == options.listen)
+    return Invalid(kFlag, "is where --redis-listen is; use another port");
+  if (options.users_path.empty())
+    return Invalid(kFlag, "needs --redis-users, as its clients show no certificate");
+  options.plain_listen = *listen;
+  return absl::OkStatus();
+}
+
 absl::Status SetRedis(const FlagTexts& texts, ServerOptions& server) {
   if (texts.redis_listen.empty()) {
     const bool has_other_flag = texts.redis_scripts || !texts.redis_keys.empty() ||
-                                !texts.redis_databases.empty() || !texts.redis_users.empty();
+                                !texts.redis_databases.empty() || !texts.redis_users.empty() ||
+                                !texts.redis_plain_listen.empty();
     return has_other_flag ? Invalid("--redis-listen", "is needed by the other settings for Redis")
                           : absl::OkStatus();
   }
@@ -400,7 +414,7 @@ absl::Status SetRedis(const FlagTexts& texts, ServerOptions& server) {
       redis::KeyRules::Parse({.keys = texts.redis_keys, .databases = texts.redis_databases}));
   server.redis = redis::PortOptions{*listen, rules, texts.redis_users, texts.redis_scripts};
   server.replica.redis_rules_crc = base::Crc32c(rules.text());
-  return absl::OkStatus();
+  return SetRedisPlainListen(texts, *server.redis);
 }
 
 absl::StatusOr<LogLevel> LevelOf(const std::string& text) {
@@ -473,6 +487,14 @@ absl::Status CheckListenReach(const DaemonOptions& options) {
     if (absl::IsFailedPrecondition(reach))
       return absl::FailedPreconditionError(absl::StrCat(reach.message(), " with --redis-users"));
     SLIP_RETURN_IF_ERROR(reach);
+    const absl::Status plain_reach =
+        redis->plain_listen.has_value()
+            ? CheckReach("--redis-plain-listen", *redis->plain_listen, /*is_allowed=*/false)
+            : absl::OkStatus();
+    if (absl::IsFailedPrecondition(plain_reach))
+      return absl::FailedPreconditionError(
+          "--redis-plain-listen: must be on loopback, such as 127.0.0.1, as it encrypts nothing");
+    SLIP_RETURN_IF_ERROR(plain_reach);
   }
   if (!options.admin_listen.has_value()) return absl::OkStatus();
   return CheckReach("--admin-listen", *options.admin_listen, is_allowed);

@@ -3,21 +3,42 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "node/redis/port/port.h"
 #include "node/report/redis_report.h"
 
 namespace slipstream::node {
+namespace {
 
-std::vector<StateEvent> RedisWatch::Look(const Serving& serving) {
+// Between two lines of one kind.
+constexpr absl::Duration kNoticePause = absl::Minutes(1);
+
+}  // namespace
+
+std::vector<StateEvent> RedisWatch::Look(const Serving& serving, absl::Duration now) {
   std::vector<StateEvent> events;
-  if (serving.redis != nullptr && serving.redis->RefreshUsers())
+  if (serving.redis == nullptr) return events;
+  if (serving.redis->RefreshUsers())
     events.push_back({LogLevel::kInfo, "redis_users_read", "reloaded --redis-users", ""});
   const std::vector<std::string> known = std::exchange(problems_, RedisProblems(serving));
   for (const std::string& problem : problems_) {
     if (std::find(known.begin(), known.end(), problem) == known.end())
       events.push_back({LogLevel::kWarning, "redis_problem", problem, ""});
   }
+  AddNotices(*serving.redis, now, events);
   return events;
+}
+
+void RedisWatch::AddNotices(const redis::Port& port, absl::Duration now,
+                            std::vector<StateEvent>& events) {
+  std::map<std::string, Logged> earlier = std::exchange(notices_, {});
+  for (const redis::Notice& notice : port.notices()) {
+    Logged& logged = notices_[notice.text] = earlier[notice.text];
+    if (logged.count == notice.count || now - logged.at < kNoticePause) continue;
+    logged = {notice.count, now};
+    events.push_back({LogLevel::kWarning, "redis_notice",
+                      absl::StrCat(notice.text, " (", notice.count, " so far)"), ""});
+  }
 }
 
 }  // namespace slipstream::node

@@ -236,7 +236,13 @@ void Attach(AdminPort* admin, const Server& server, Log& log) {
 
 void LogRedisPort(const Server& server, Log& log) {
   if (server.serving().redis == nullptr) return;
-  const std::string endpoint = ToString(server.serving().redis->endpoint());
+  const redis::PortOptions& options = server.serving().redis->options();
+  if (options.plain_listen.has_value()) {
+    const std::string plain = ToString(*options.plain_listen);
+    log.Write(LogLevel::kInfo, "redis_plain_listening", "answers at redis://" + plain,
+              {{"endpoint", plain}});
+  }
+  const std::string endpoint = ToString(options.listen);
   log.Write(LogLevel::kInfo, "redis_listening",
             absl::StrCat("answers at ", server.security() == nullptr ? "redis://" : "rediss://",
                          endpoint),
@@ -263,7 +269,7 @@ DaemonEvent ServeUntilTold(Server& server, ParsedFlags flags, const ReadFlags& r
       LogEvents(reload.TakeUp(wanted), log);
     }
     LogNews(server, report, log);
-    LogEvents(redis.Look(server.serving()), log);
+    LogEvents(redis.Look(server.serving(), SteadyNow()), log);
     if (const Edge* const edge = server.serving().edge) {
       LogEvents(mirrors.Look(edge->Reports(), SteadyNow()), log);
       LogEvents(mirrors.LookAtCertificate(*edge, WallNow()), log);
@@ -368,7 +374,7 @@ absl::StatusOr<std::unique_ptr<Server>> StartServer(storage::FileSystem* fs,
 // Has the next server listen where this one does, also if the system has chosen that.
 void KeepPorts(const Server& server, ServerOptions& options) {
   options.listen.port = server.endpoint().port;
-  if (options.redis.has_value()) options.redis->listen = server.serving().redis->endpoint();
+  if (options.redis.has_value()) options.redis = server.serving().redis->options();
 }
 
 int Serve(const ParsedFlags& flags, const ReadFlags& read, DaemonEvents& events) {

@@ -26,6 +26,7 @@
 #include "node/edge/fleet.h"
 #include "node/edge/mirror_status.h"
 #include "node/peer/own_address.h"
+#include "node/redis/port/port.h"
 #include "node/replica/cluster_view.h"
 #include "node/replica/epoch_view.h"
 #include "node/report/epoch_status.h"
@@ -160,6 +161,10 @@ Json TrafficJson(const Serving& serving, const RepairStats& repair) {
     const CallMetrics::Totals totals = serving.records->metrics.Read(static_cast<Method>(i));
     operation_count += totals.operation_count;
     durations.Add(totals.durations);
+  }
+  if (serving.redis != nullptr) {
+    operation_count += serving.redis->counts().command_count;
+    durations.Add(serving.redis->counts().turn_durations.Read());
   }
   std::vector<int64_t> bounds_us;
   for (const absl::Duration bound : base::kLatencyBounds) {

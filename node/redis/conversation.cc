@@ -4,7 +4,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
-#include "gossip/members/phase.h"
 #include "node/redis/commands/errors.h"
 #include "node/redis/in_parts.h"
 
@@ -17,6 +16,9 @@ constexpr RequestLimits kStrangerLimits = {.bytes_max = 16 << 10,
                                            .line_bytes_max = 16 << 10};
 constexpr absl::Duration kAuthenticationTimeMax = absl::Milliseconds(500);
 constexpr size_t kKeptWordsMax = 256;
+// How far ahead a question to other members looks.
+constexpr size_t kLaterRequestsMax = 800;
+constexpr size_t kLaterRecordsMax = 4 * kLaterRequestsMax;
 
 }  // namespace
 
@@ -25,7 +27,10 @@ Conversation::Conversation(PortParts* parts, ClientState client, Identify identi
     : parts_(*parts),
       identify_(std::move(identify)),
       on_turn_end_(std::move(on_turn_end)),
-      client_(std::move(client)) {}
+      client_(std::move(client)),
+      may_have_sessions_(parts->shared.rules->MayHaveSessions("")),
+      context_{.later_keys = [this] { return LaterSessionKeys(); },
+               .hold = [this](size_t bytes) { return turn_->memory().HoldUpdate(bytes); }} {}
 
 void Conversation::Append(absl::string_view bytes) {
   reader_.Append(bytes);
@@ -33,14 +38,14 @@ void Conversation::Append(absl::string_view bytes) {
 }
 
 void Conversation::RunTurn() {
-  const absl::Time now = parts_.shared.service->host->Now();
+  const absl::Time now = parts_.shared.Now();
   if (absl::AbsDuration(now - authenticated_at_) > kAuthenticationTimeMax) {
     authenticated_at_ = now;
     // Clients log in only when they connect.
     const bool was_known = client_.user.has_value();
     if (!Authenticate() && was_known) client_.has_quit = true;
   }
-  turn_ = std::make_unique<Turn>(&parts_, &replies_);
+  turn_ = std::make_unique<Turn>(&parts_, &context_, &replies_);
   Continue();
 }
 
@@ -62,6 +67,10 @@ absl::optional<Words> Conversation::Peek(size_t ahead) {
     if (!has_next.value_or(false)) return absl::nullopt;
     word_ends_.push_back(words_.size());
   }
+  return RequestAt(index);
+}
+
+Words Conversation::RequestAt(size_t index) const {
   return Words(words_).first(word_ends_[index]).subspan(index == 0 ? 0 : word_ends_[index - 1]);
 }
 
@@ -70,14 +79,14 @@ void Conversation::Continue() {
     const absl::optional<Words> words = Peek(0);
     needs_input_ = !words.has_value();
     if (needs_input_ || turn_->is_full()) break;
-    const bool is_plain = CheckNode().ok() && client_.user.has_value() && !transaction_.is_open() &&
+    const bool is_plain = turn_->admission().ok() && client_.user.has_value() &&
+                          !transaction_.is_open() &&
                           group_.emplace(turn_.get(), &client_).Add(*words);
-    if (!(is_plain ? RunGroup() : RunCommand(*words))) return;
+    if (!(is_plain ? RunGroup() : RunCommand())) return;
   }
   if (needs_input_ && !read_error_.ok()) {
-    Reply(&replies_, client_.protocol)
-        .Error(absl::StrCat("ERR Protocol error: ", read_error_.message()));
-    turn_->EndReply();
+    turn_->EndReply("", Refusal(absl::StrCat("ERR Protocol error: ", read_error_.message()),
+                                "it breaks the protocol, or is far too large"));
     client_.has_quit = true;
   }
   if (turn_->is_settled()) return EndTurn();
@@ -98,6 +107,7 @@ void Conversation::EndTurn() {
   group_.reset();
   turn_.reset();
   if (!needs_input_) return;
+  context_.questions.clear();
   reader_.Trim();
   words_.clear();
   word_ends_.clear();
@@ -121,28 +131,60 @@ bool Conversation::RunGroup() {
   return false;
 }
 
-bool Conversation::RunCommand(Words words) {
-  ++next_index_;
-  Reply reply(&replies_, client_.protocol);
+bool Conversation::RunCommand() {
+  // Reading more requests moves their words, so it cannot wait until a command asks for them.
+  if (may_have_sessions_ && client_.user.has_value()) {
+    for (size_t ahead = word_ends_.size() - next_index_;
+         ahead < kLaterRequestsMax && Peek(ahead).has_value();)
+      ++ahead;
+  }
+  const Words words = RequestAt(next_index_++);
   const absl::StatusOr<const CommandSpec*> spec =
       words.empty()
-          ? Error(absl::StrCat("ERR a request has at most ", RequestLimits().bytes_max, " bytes"))
+          ? Refusal(absl::StrCat("ERR a request has at most ", RequestLimits().bytes_max, " bytes"))
           : FindCommand(words);
   if (!spec.ok()) {
-    transaction_.Spoil();
-    Conclude(spec.status(), reply);
-    turn_->EndReply();
+    // A stranger must not crowd out what the operator is told of real clients.
+    const absl::string_view name = words.empty() || !client_.user.has_value() ? "" : words[0];
+    turn_->EndReply(name, RefuseToQueue(name, spec.status()));
     return true;
   }
+  queued_count_ = (*spec)->route == Route::kExec ? transaction_.queued_count() : 0;
+  const Reply reply(&replies_, client_.protocol);
   const absl::optional<absl::Status> status =
       Dispatch(request_.emplace(Request{**spec, words, reply, client_, *turn_}));
   if (status.has_value()) EndCommand(*status);
   return status.has_value();
 }
 
-absl::Status Conversation::CheckNode() const {
-  return parts_.shared.service->replica->store().floors().is_stale() ? gossip::StaleError()
-                                                                     : turn_->admission();
+std::vector<std::string> Conversation::LaterSessionKeys() const {
+  std::vector<std::string> records;
+  for (size_t index = next_index_ - 1; index < word_ends_.size(); ++index) {
+    const Words words = RequestAt(index);
+    const CommandSpec* const spec = words.empty() ? nullptr : FindCommand(words).value_or(nullptr);
+    if (spec == nullptr) continue;
+    for (const absl::string_view name : KeyNamesOf(*spec, words)) {
+      const std::string key = absl::StrCat(request_->prefix(), name);
+      const bool is_sound =
+          key.size() + kKeepAlivePrefix.size() <= parts_.shared.service->limits().key_bytes_max;
+      // The running command may have asked about its first parts already.
+      const bool is_done = index < next_index_ && context_.questions.contains(key);
+      if (!is_sound || is_done || parts_.shared.rules->ModeOf(key) != Mode::kSession) continue;
+      for (std::string& each : Session::RecordKeysOf(key)) records.push_back(std::move(each));
+      if (records.size() >= kLaterRecordsMax) return records;
+    }
+  }
+  return records;
+}
+
+absl::Status Conversation::RefuseToQueue(absl::string_view command, const absl::Status& error) {
+  if (!transaction_.Defer(error)) {
+    transaction_.Spoil();
+    return error;
+  }
+  parts_.shared.NoteRefusal(command, error);
+  Reply(&replies_, client_.protocol).Simple("QUEUED");
+  return absl::OkStatus();
 }
 
 absl::Status Conversation::Admit(const Request& request, Plan& plan) const {
@@ -152,16 +194,21 @@ absl::Status Conversation::Admit(const Request& request, Plan& plan) const {
   // Were MULTI or SELECT refused in a busy moment, the commands behind it would do something else.
   const bool is_of_client = route == Route::kClient || route == Route::kMulti ||
                             route == Route::kDiscard || request.spec.name == "unwatch";
-  if (!is_of_client) SLIP_RETURN_IF_ERROR(CheckNode());
+  if (!is_of_client) SLIP_RETURN_IF_ERROR(turn_->admission());
   return request.AddToPlan(request.spec, request.words, plan);
 }
 
 absl::optional<absl::Status> Conversation::Dispatch(Request& request) {
   Plan plan;
   absl::Status status = Admit(request, plan);
-  if (!status.ok() || transaction_.Takes(request.spec)) {
+  if (transaction_.Takes(request.spec)) {
     if (status.ok()) status = transaction_.Queue(request);
-    status.ok() ? request.reply.Simple("QUEUED") : transaction_.NoteRefused(request.spec);
+    if (status.ok()) request.reply.Simple("QUEUED");
+    if (IsAccessDenied(status)) parts_.access_log->AddRefusal(request.LogEntry());
+    return status.ok() ? status : RefuseToQueue(request.spec.name, status);
+  }
+  if (!status.ok()) {
+    transaction_.NoteRefused(request.spec);
     return status;
   }
   switch (request.spec.route) {
@@ -209,8 +256,8 @@ absl::optional<absl::Status> Conversation::DispatchUpdate(Request& request, Plan
 }
 
 absl::Status Conversation::RunOnClient(Request& request) {
-  Update unused(parts_.shared.service, Update::Source::kGiven, Update::Majority::kAsked);
-  Keyspace keys(&unused, parts_.shared.rules, request.prefix());
+  Update unused(parts_.shared.service, Update::Source::kGiven);
+  Keyspace keys(&unused, &parts_.shared, request.prefix());
   SLIP_RETURN_IF_ERROR(
       request.spec.run({request.words, request.reply, keys, client_, parts_.shared}));
   if (request.spec.name == "reset") {
@@ -228,10 +275,10 @@ Then Conversation::Later() {
 }
 
 void Conversation::EndCommand(const absl::Status& status) {
-  if (IsRefusal(status)) parts_.access_log->AddRefusal(request_->LogEntry());
-  Conclude(client_.user.has_value() ? client_.user->identity.grants.Conceal(status) : status,
-           request_->reply);
-  turn_->EndReply();
+  if (IsAccessDenied(status)) parts_.access_log->AddRefusal(request_->LogEntry());
+  if (!client_.user.has_value()) return turn_->EndReply("", status);
+  turn_->EndReply(request_->spec.name, client_.user->identity.grants.Conceal(status),
+                  queued_count_);
 }
 
 }  // namespace slipstream::node::redis

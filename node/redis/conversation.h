@@ -15,10 +15,10 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
+#include "node/redis/commands/rights.h"
 #include "node/redis/format/request_reader.h"
 #include "node/redis/plain_calls.h"
 #include "node/redis/request.h"
-#include "node/redis/rights.h"
 #include "node/redis/transaction.h"
 #include "node/redis/walk.h"
 
@@ -50,6 +50,7 @@ class Conversation {
  private:
   // Returns the request that comes `ahead` behind the next one; nothing if that is not whole.
   absl::optional<Words> Peek(size_t ahead);
+  Words RequestAt(size_t index) const;
   // Runs commands until one must wait, or the turn ends.
   void Continue();
   void Resume();
@@ -57,10 +58,12 @@ class Conversation {
 
   // These return whether the commands have ended. If not, Resume follows.
   bool RunGroup();
-  bool RunCommand(Words words);
+  bool RunCommand();
 
-  // Whether the node can be asked for keys.
-  absl::Status CheckNode() const;
+  // Returns the records of the sessions that the running command and the next ones name.
+  std::vector<std::string> LaterSessionKeys() const;
+  // Answers a command that cannot be queued, and returns the error that the client is to see now.
+  absl::Status RefuseToQueue(absl::string_view command, const absl::Status& error);
   absl::Status Admit(const Request& request, Plan& plan) const;
   // Returns nothing if the command goes on.
   absl::optional<absl::Status> Dispatch(Request& request);
@@ -85,10 +88,13 @@ class Conversation {
   size_t next_index_ = 0;  // In `word_ends_`.
   bool needs_input_ = true;
 
+  const bool may_have_sessions_;
+  UpdateContext context_;
   std::string replies_;
   std::unique_ptr<Turn> turn_;
   absl::optional<PlainGroup> group_;
   absl::optional<Request> request_;
+  size_t queued_count_ = 0;  // Of that request, if it is an EXEC.
 };
 
 }  // namespace slipstream::node::redis

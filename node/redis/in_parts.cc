@@ -12,7 +12,7 @@
 namespace slipstream::node::redis {
 namespace {
 
-// A session has four records, and a commit takes 1,000 conditions.
+// An update holds the values of all its keys.
 constexpr size_t kPartKeysMax = 200;
 
 struct PartsRun : std::enable_shared_from_this<PartsRun> {
@@ -77,7 +77,7 @@ void RunEachKey(Request& request, Plan plan, Then then) {
       request.reply.Integer(sum);
     }
     request.reply.Append(elements);
-    return request.turn.HoldReply(request.reply);
+    return request.turn.memory().HoldReply(request.reply);
   };
   RunInParts(request.turn, std::move(plan), {attempt, join}, std::move(then));
 }

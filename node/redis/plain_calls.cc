@@ -101,23 +101,24 @@ void PlainGroup::RunRest(absl::AnyInvocable<void()> then) {
 }
 
 size_t PlainGroup::Answer(std::string& replies) {
+  PortCounts& counts = turn_.parts().shared.counts;
   size_t count = 0;
   for (const OperationResult& result : run_->TakeResults()) {
     Reply reply(&replies, client_.protocol);
+    absl::Status status;
     if (!result.status.ok()) {
       if (base::ReasonOf(result.status) == base::kReasonAnswerSize) break;
-      Conclude(client_.user->identity.grants.Conceal(result.status), reply);
+      status = client_.user->identity.grants.Conceal(result.status);
     } else if (access_ == Access::kWrite) {
       reply.Ok();
-    } else if (result.is_absent) {
-      reply.Null();
     } else {
-      TypeOf(result.value) == Type::kString ? reply.Bulk(result.value)
-                                            : Conclude(WrongTypeError(), reply);
+      ++(result.is_absent ? counts.miss_count : counts.hit_count);
+      if (TypeOf(result.value) != Type::kString) status = WrongTypeError();
+      result.is_absent ? reply.Null() : reply.Bulk(result.value);
     }
     if (result.status.ok())
       turn_.Note({.lsn = run_->lsn(), .has_written = access_ == Access::kWrite});
-    turn_.EndReply();
+    turn_.EndReply(access_ == Access::kWrite ? "set" : "get", status);
     ++count;
   }
   return count;

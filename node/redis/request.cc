@@ -5,16 +5,17 @@
 #include "absl/strings/string_view.h"
 #include "base/status_macros.h"
 #include "node/redis/commands/errors.h"
-#include "node/redis/rights.h"
+#include "node/redis/commands/rights.h"
 
 namespace slipstream::node::redis {
 
 absl::Status Request::AddToPlan(const CommandSpec& command, Words its_words, Plan& plan) const {
   if (command.route == Route::kScript) {
     if (shared().scripts == nullptr)
-      return Error("ERR scripts are off; start slipstreamd with --redis-scripts");
+      return Refusal("ERR scripts are off; start slipstreamd with --redis-scripts");
     plan.has_script = true;
   }
+  if (command.name == "info") plan.needs_disk = true;
   SLIP_RETURN_IF_ERROR(CheckMayRun(*client.user, command));
   if (command.access == Access::kWrite) plan.access = Access::kWrite;
   for (const absl::string_view name : KeyNamesOf(command, its_words)) {
@@ -25,10 +26,7 @@ absl::Status Request::AddToPlan(const CommandSpec& command, Words its_words, Pla
 }
 
 absl::Status Request::CheckKey(absl::string_view key, Access access) const {
-  // Even a serial read may have to write its key again.
-  const bool may_write =
-      client.user->identity.grants.is_limited() && shared().rules->ModeOf(key) == Mode::kSerial;
-  return CheckMayUseKey(*client.user, key, may_write ? Access::kWrite : access);
+  return CheckMayUseKey(*client.user, key, access, *shared().rules);
 }
 
 AccessLog::Entry Request::LogEntry() const {
@@ -42,11 +40,22 @@ void Request::Attempt(const CommandSpec& command, Words its_words, Update& updat
                       Reply& its_reply) const {
   if (command.key_words != KeyWords::kFirst && command.route != Route::kEachKey)
     update.RequireSnapshot();
-  Keyspace keys(&update, shared().rules, prefix());
+  Keyspace keys(&update, &shared(), prefix());
+  const auto announce_key = [this, &update](const std::string& key) {
+    turn.AnnounceKey(key, update);
+  };
   its_reply.Clear();
-  Conclude(command.run({its_words, its_reply, keys, client, shared()}), its_reply);
+  its_reply.set_room(&turn.memory());
+  const absl::Status status =
+      command.run({its_words, its_reply, keys, client, shared(), announce_key});
+  Conclude(status, its_reply);
   update.Fail(CheckSize(its_reply));
-  update.Fail(turn.HoldReply(reply));
+  update.Fail(turn.memory().HoldReply(reply));
+  if (!update.counts()) return;
+  shared().NoteRefusal(command.name, status);
+  if (command.access != Access::kRead) return;
+  shared().counts.hit_count += keys.hit_count();
+  shared().counts.miss_count += keys.miss_count();
 }
 
 }  // namespace slipstream::node::redis

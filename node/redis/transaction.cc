@@ -15,6 +15,7 @@ namespace slipstream::node::redis {
 namespace {
 
 constexpr size_t kQueuedBytesMax = 16 << 20;
+constexpr size_t kDeferredMax = 100'000;  // EXEC repeats the error for each.
 constexpr absl::Duration kExecTimeMax = absl::Seconds(5);
 
 }  // namespace
@@ -32,7 +33,7 @@ absl::Status Transaction::Open() {
 
 absl::Status Transaction::Queue(const Request& request) {
   if (request.spec.route > Route::kScript && request.spec.route != Route::kWatch)
-    return Error("ERR Command not allowed inside a transaction");
+    return Refusal("ERR Command not allowed inside a transaction", "no transaction may hold it");
   SLIP_RETURN_IF_ERROR(CountBytes(request.words));
   queued_.push_back({&request.spec, {request.words.begin(), request.words.end()}});
   return absl::OkStatus();
@@ -41,6 +42,15 @@ absl::Status Transaction::Queue(const Request& request) {
 void Transaction::NoteRefused(const CommandSpec& spec) {
   if (spec.route == Route::kWatch) has_failed_to_watch_ = true;
   spec.route == Route::kExec ? Clear() : Spoil();
+}
+
+bool Transaction::Defer(const absl::Status& error) {
+  if (!is_open_ || CauseOf(error).empty() || NeedsOtherNode(error) ||
+      deferred_count_ == kDeferredMax)
+    return false;
+  deferred_error_.Update(error);
+  ++deferred_count_;
+  return true;
 }
 
 void Transaction::Watch(Request& request, Plan plan, Then then) {
@@ -57,7 +67,7 @@ void Transaction::Watch(Request& request, Plan plan, Then then) {
   const auto stamps = std::make_shared<std::map<std::string, Stamp>>();
   const auto attempt = [&parts, stamps, names = plan.keys](Update& update, size_t index,
                                                            size_t end) {
-    Keyspace keys(&update, parts.shared.rules, "");
+    Keyspace keys(&update, &parts.shared, "");
     for (; index < end; ++index) (*stamps)[names[index]] = keys.StampOf(names[index]);
   };
   const auto keep = [this, stamps] {
@@ -84,7 +94,7 @@ absl::Status Transaction::CountBytes(Words words) {
   size_t bytes = bytes_ + sizeof(Queued);
   for (const absl::string_view word : words) bytes += sizeof(std::string) + word.size();
   if (bytes > kQueuedBytesMax)
-    return Error(absl::StrCat("ERR a transaction has at most ", kQueuedBytesMax, " bytes"));
+    return Refusal(absl::StrCat("ERR a transaction has at most ", kQueuedBytesMax, " bytes"));
   bytes_ = bytes;
   return absl::OkStatus();
 }
@@ -92,6 +102,8 @@ absl::Status Transaction::CountBytes(Words words) {
 absl::StatusOr<Plan> Transaction::PlanFor(const Request& request) const {
   if (!is_open_) return Error("ERR EXEC without MULTI");
   if (is_spoilt_) return Error("EXECABORT Transaction discarded because of previous errors.");
+  if (!deferred_error_.ok())
+    return Error("EXECABORT Transaction discarded because of: " + ErrorLine(deferred_error_));
   // The user's rights may have changed meanwhile.
   Plan plan{.is_transaction = true};
   for (const Queued& each : queued_)
@@ -105,14 +117,14 @@ void Transaction::Attempt(Request& request, Update& update) const {
   update.RequireSnapshot();
   request.reply.Clear();
   if (has_failed_to_watch_) return request.reply.NullArray();
-  Keyspace keys(&update, request.shared().rules, "");
+  Keyspace keys(&update, &request.shared(), "");
   for (const auto& [key, stamp] : watched_) {
     if (keys.StampOf(key).HasChangedSince(stamp)) return request.reply.NullArray();
   }
   request.reply.Array(queued_.size());
   for (const Queued& each : queued_) {
-    if (request.shared().service->host->Now() - update.now() > kExecTimeMax)
-      update.Fail(Error("ERR the transaction takes too long, and has written nothing"));
+    if (request.shared().Now() - update.now() > kExecTimeMax)
+      update.Fail(Refusal("ERR the transaction takes too long, and has written nothing"));
     if (update.is_in_vain()) return;
     Reply element = request.reply.Element();
     each.spec->route == Route::kWatch ? element.Ok()

@@ -28,6 +28,11 @@ class Transaction {
   void Spoil() { is_spoilt_ = is_open_; }
   // Likewise for a command that is known, which may be EXEC or WATCH.
   void NoteRefused(const CommandSpec& spec);
+  // Returns whether the error of a command that was to be queued is left to EXEC. The command then
+  // gets QUEUED, as from a Redis, and the client's count of the replies to come stays right.
+  bool Defer(const absl::Status& error);
+  // How many replies the client expects of EXEC; 0 if it has seen that the transaction will fail.
+  size_t queued_count() const { return is_spoilt_ ? 0 : queued_.size() + deferred_count_; }
   void Clear() { *this = {}; }
 
   // In these two, `then` runs as that of Turn::Run. `plan` has the keys of the request.
@@ -49,6 +54,8 @@ class Transaction {
   std::map<std::string, Stamp> watched_;  // By whole keys.
   std::vector<Queued> queued_;
   size_t bytes_ = 0;
+  absl::Status deferred_error_;
+  size_t deferred_count_ = 0;
   bool is_open_ = false;
   bool is_spoilt_ = false;
   bool has_failed_to_watch_ = false;

@@ -4,18 +4,19 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "absl/strings/match.h"
 #include "absl/strings/string_view.h"
-#include "base/status_macros.h"
 #include "node/redis/commands/errors.h"
 
 namespace slipstream::node::redis {
 namespace {
 
 constexpr absl::Duration kTurnTimeMax = absl::Milliseconds(10);
-constexpr size_t kUncountedReplyBytesMax = 64 << 10;
 constexpr size_t kTurnReplyBytesMax = 1 << 20;
 constexpr absl::Duration kUpdateTimeMax = absl::Seconds(5);
+// Then the keys that a script has come across join its plan, so that it gets its turn at them.
+constexpr int kUnplannedAttemptsMax = 2;
+
+absl::Status NewPlanNeeded() { return absl::AbortedError("the update needs a new plan"); }
 
 std::vector<std::string> RecordKeysOf(const Plan& plan, const KeyRules& rules) {
   std::vector<std::string> records;
@@ -36,69 +37,108 @@ bool CanConflict(const Plan& plan) {
 
 }  // namespace
 
-Turn::Turn(PortParts* parts, std::string* replies)
+Turn::Turn(PortParts* parts, UpdateContext* context, std::string* replies)
     : parts_(*parts),
       replies_(*replies),
-      ticket_(parts->gate->Enter()),
-      began_at_(parts->shared.service->host->Now()),
+      context_(*context),
+      memory_(parts->gate),
+      began_at_(parts->shared.Now()),
+      admission_(parts->standing.Check(*parts->shared.service, began_at_)),
       reading_(parts->shared.service, this),
       writing_(parts->shared.service, this),
       serial_(parts->shared.service, this) {
   writing_.SetLevel(absl::nullopt, Consistency::Use::kWrite);
   serial_.SetLevel(gossip::Level::kSerial, Consistency::Use::kWrite);
+  admission_.Update(memory_.admission());
+}
+
+Turn::~Turn() {
+  if (!ended_.empty())
+    parts_.shared.counts.turn_durations.Add(absl::AbsDuration(parts_.shared.Now() - began_at_));
 }
 
 absl::optional<absl::Status> Turn::TryAtOnce(const Plan& plan,
                                              absl::FunctionRef<void(Update&)> attempt) {
-  if (plan.has_script || IsSerial(plan)) return absl::nullopt;
+  if (plan.has_script || plan.needs_disk || IsSerial(plan)) return absl::nullopt;
   if (plan.keys.empty()) {
     // It reads nothing, and is to work however the node is.
-    Update update(parts_.shared.service, Update::Source::kGiven, Update::Majority::kAsked);
+    Update update(parts_.shared.service, Update::Source::kGiven);
     attempt(update);
     return update.status();
   }
   const auto is_taken = [this](const std::string& key) { return parts_.queues.is_taken(key); };
   if (CanConflict(plan) && std::any_of(plan.keys.begin(), plan.keys.end(), is_taken))
     return absl::nullopt;
-  const auto result = TryUpdateAtOnce(ConsistencyFor(plan.access), attempt);
+  const auto result = TryUpdateAtOnce(ConsistencyFor(plan.access), context_, attempt);
   if (!result.has_value()) return absl::nullopt;
   if (result->ok()) Note(**result);
   return result->status();
 }
 
 void Turn::Run(Plan plan, std::function<void(Update&)> attempt, Then then) {
-  std::sort(plan.keys.begin(), plan.keys.end());
-  plan.keys.erase(std::unique(plan.keys.begin(), plan.keys.end()), plan.keys.end());
-  const bool is_serial = IsSerial(plan);
-  if (is_serial && plan.keys.size() > 1) {
-    return parts_.OnPort(std::move(then))(Error(
-        "CROSSSLOT a key of the mode serial cannot be used with another key; see --redis-keys"));
-  }
-  UpdateRequest request{.keys = RecordKeysOf(plan, *parts_.shared.rules),
-                        .attempt = std::move(attempt),
-                        .deadline = parts_.shared.service->host->Now() + kUpdateTimeMax};
-  if (plan.has_script) request.run_on_worker = parts_.run_on_script_thread;
-  if (!CanConflict(plan)) plan.keys.clear();
-  auto end = [this, queued_keys = plan.keys,
-              then = std::move(then)](absl::StatusOr<UpdateResult> result) mutable {
-    parts_.queues.Leave(queued_keys);
-    if (result.ok()) Note(*result);
-    then(result.status());
-  };
-  auto begin = [&consistency = is_serial ? serial_ : ConsistencyFor(plan.access),
-                request = std::move(request), done = parts_.OnPort(std::move(end))]() mutable {
-    ServeUpdate(consistency, std::move(request), std::move(done));
-  };
-  auto enter = [this, keys = std::move(plan.keys), begin = std::move(begin)]() mutable {
-    parts_.queues.Enter(keys, std::move(begin));
-  };
-  is_serial ? WhenSettled(std::move(enter)) : enter();
+  running_ = Running{std::move(plan), std::move(attempt), std::move(then),
+                     parts_.shared.Now() + kUpdateTimeMax};
+  BeginUpdate();
 }
 
-absl::Status Turn::HoldReply(const Reply& reply) {
-  if (reply.size() <= kUncountedReplyBytesMax) return absl::OkStatus();
-  SLIP_RETURN_IF_ERROR(CheckSize(reply));
-  return ticket_->HoldBytes(reply.size());
+void Turn::BeginUpdate() {
+  Plan& plan = running_->plan;
+  std::sort(plan.keys.begin(), plan.keys.end());
+  plan.keys.erase(std::unique(plan.keys.begin(), plan.keys.end()), plan.keys.end());
+  running_->is_serial = IsSerial(plan);
+  if (running_->is_serial && plan.keys.size() > 1) {
+    return parts_.OnPort(std::move(running_->then))(Refusal(
+        "CROSSSLOT a key of the mode serial cannot be used with another key; see --redis-keys"));
+  }
+  const auto begin = [this, &plan] {
+    ServeUpdate(
+        running_->is_serial ? serial_ : ConsistencyFor(plan.access),
+        {.keys = RecordKeysOf(plan, *parts_.shared.rules),
+         .attempt = [this](Update& update) { AttemptUpdate(update); },
+         .context = &context_,
+         .run_on_worker = plan.has_script ? parts_.run_on_script_thread : nullptr,
+         .deadline = running_->deadline},
+        parts_.OnPort([this](const absl::StatusOr<UpdateResult>& result) { EndUpdate(result); }));
+  };
+  const auto enter = [this, &plan, begin] {
+    CanConflict(plan) ? parts_.queues.Enter(plan.keys, begin) : begin();
+  };
+  running_->is_serial ? WhenSettled(enter) : enter();
+}
+
+void Turn::AttemptUpdate(Update& update) {
+  Running& running = *running_;
+  if (++running.attempt_count > kUnplannedAttemptsMax && !running.unplanned_keys.empty())
+    return update.Fail(NewPlanNeeded());
+  running.unplanned_keys.clear();
+  running.attempt(update);
+  // A node that fills has fetched only the keys of the plan.
+  if (!running.unplanned_keys.empty() && parts_.shared.service->replica->reads_through())
+    update.Fail(NewPlanNeeded());
+}
+
+void Turn::AnnounceKey(const std::string& key, Update& update) {
+  Running& running = *running_;
+  if (std::binary_search(running.plan.keys.begin(), running.plan.keys.end(), key) ||
+      update.is_in_vain())
+    return;
+  update.Fail(CheckKeySize(key, update.limits()));
+  running.unplanned_keys.insert(key);
+  if (running.is_serial || parts_.shared.rules->ModeOf(key) == Mode::kSerial)
+    update.Fail(NewPlanNeeded());
+}
+
+void Turn::EndUpdate(const absl::StatusOr<UpdateResult>& result) {
+  Running& running = *running_;
+  if (CanConflict(running.plan)) parts_.queues.Leave(running.plan.keys);
+  if (!running.unplanned_keys.empty() && result.status() == NewPlanNeeded()) {
+    for (const std::string& key : std::exchange(running.unplanned_keys, {}))
+      running.plan.keys.push_back(key);
+    running.attempt_count = 0;
+    return BeginUpdate();
+  }
+  if (result.ok()) Note(*result);
+  std::exchange(running_, absl::nullopt)->then(result.status());
 }
 
 void Turn::Note(const UpdateResult& result) {
@@ -106,17 +146,25 @@ void Turn::Note(const UpdateResult& result) {
               current_.has_written || result.has_written || result.adopts_reads};
   adopts_reads_ = adopts_reads_ || result.adopts_reads;
   lsn_ = std::max(lsn_, result.lsn);
+  spread_ = std::max(spread_, result.spread);
+  if (!result.follows_other_node) return;
+  ++parts_.shared.counts.other_writer_count;
+  parts_.shared.notices.NoteOtherWriter(began_at_);
 }
 
-void Turn::EndReply() {
-  parts_.command_count.fetch_add(1, std::memory_order_relaxed);
-  const absl::string_view reply =
-      absl::string_view(replies_).substr(ended_.empty() ? 0 : ended_.back().end);
-  if (reply[0] == '-') {
-    ++parts_.error_count;
-    if (absl::StartsWith(reply, "-LOADING ")) needs_other_node_ = true;
+void Turn::EndReply(absl::string_view command, const absl::Status& status, size_t queued_count) {
+  PortCounts& counts = parts_.shared.counts;
+  const size_t begin = ended_.empty() ? 0 : ended_.back().end;
+  if (!status.ok()) {
+    Reply reply(&replies_, Protocol::kResp2, begin);
+    Conclude(status, reply, queued_count);
+    parts_.shared.NoteRefusal(command, status);
+    needs_other_node_ = needs_other_node_ || NeedsOtherNode(status);
   }
-  ended_.push_back({replies_.size(), std::exchange(current_, {})});
+  counts.command_count.fetch_add(1, std::memory_order_relaxed);
+  if (!status.ok() || replies_[begin] == '-') ++counts.error_count;
+  memory_.EndCommand(replies_.size() - begin);
+  ended_.push_back({replies_.size(), queued_count, std::exchange(current_, {})});
 }
 
 bool Turn::is_full() const {
@@ -137,6 +185,14 @@ void Turn::AwaitSoFar(Then then) {
     waited_.Update(reached);
     then(waited_);
   });
+  if (spread_ != Spread::kNone) {
+    end = [this, spread = std::exchange(spread_, Spread::kNone),
+           end = std::move(end)](const absl::Status& reached) mutable {
+      if (!reached.ok()) return end(reached);
+      AwaitSpread(writing_, lsn_, spread,
+                  [end = std::move(end)]() mutable { end(absl::OkStatus()); });
+    };
+  }
   adopts_reads_ ? writing_.WhenTokenReached(/*doubted=*/{}, std::move(end))
                 : writing_.WhenReached(lsn_, std::move(end));
 }
@@ -159,12 +215,14 @@ void Turn::Revoke(const absl::Status& why) {
       lsn_ > durable_lsn ? absl::UnavailableError("the node's disk has not taken a write") : why;
   const std::string old = std::exchange(replies_, "");
   size_t begin = 0;
-  for (const auto& [end, result] : ended_) {
+  for (const auto& [end, queued_count, result] : ended_) {
     Reply reply(&replies_, Protocol::kResp2);
     reply.Append(absl::string_view(old).substr(0, end).substr(std::exchange(begin, end)));
     if (!result.has_written && result.lsn <= durable_lsn) continue;
-    Conclude(result.has_written ? InDoubtError(told) : told, reply);
-    ++parts_.error_count;
+    const absl::Status error = result.has_written ? InDoubtError(told) : told;
+    Conclude(error, reply, queued_count);
+    parts_.shared.NoteRefusal("", error);
+    ++parts_.shared.counts.error_count;
   }
 }
 

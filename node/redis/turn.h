@@ -3,10 +3,10 @@
 #ifndef SLIPSTREAM_NODE_REDIS_TURN_H_
 #define SLIPSTREAM_NODE_REDIS_TURN_H_
 
-#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -20,6 +20,8 @@
 #include "node/calls/access_log.h"
 #include "node/redis/commands/command.h"
 #include "node/redis/key_queues.h"
+#include "node/redis/standing.h"
+#include "node/redis/turn_memory.h"
 #include "node/service/update_run.h"
 #include "node/threads/call_gate.h"
 
@@ -43,9 +45,8 @@ struct PortParts {
   std::function<void(absl::AnyInvocable<void()>)> post;  // Thread-safe.
   std::function<void(Then)> run_on_script_thread;        // Thread-safe.
   std::function<void(Then)> run_on_write_thread;         // Thread-safe.
+  Standing standing = {};
   KeyQueues queues = {};
-  std::atomic<uint64_t> command_count = 0;
-  std::atomic<uint64_t> error_count = 0;
 };
 
 // An update, in the terms of Redis.
@@ -54,24 +55,27 @@ struct Plan {
   Access access = Access::kRead;
   bool has_script = false;
   bool is_transaction = false;
+  bool needs_disk = false;  // Whatever its keys are.
 };
 
 // Not thread-safe; owned by a Conversation. Each `then` runs on the port's thread, never at once,
 // and the turn must live until it has.
 class Turn final : private Client {
  public:
-  // It appends to `replies`.
-  Turn(PortParts* parts, std::string* replies);
+  // It appends to `replies`. All must outlive it.
+  Turn(PortParts* parts, UpdateContext* context, std::string* replies);
+  ~Turn() override;
 
-  // Why the node takes no commands now, if so. Errors as CallGate::Enter.
-  const absl::Status& admission() const { return ticket_.status(); }
-  // Counts a reply that is being built against the node's limit. Errors as Ticket::HoldBytes.
-  absl::Status HoldReply(const Reply& reply);
+  // Why the node takes no commands now, if so. Errors as Standing::Check and CallGate::Enter.
+  const absl::Status& admission() const { return admission_; }
+  TurnMemory& memory() { return memory_; }
 
   // Returns nothing if the update needs Run.
   absl::optional<absl::Status> TryAtOnce(const Plan& plan,
                                          absl::FunctionRef<void(Update&)> attempt);
   void Run(Plan plan, std::function<void(Update&)> attempt, Then then);
+  // The script of `update`, which Run is attempting, is about to use `key`.
+  void AnnounceKey(const std::string& key, Update& update);
 
   // For other calls of node/service. Their results must be noted.
   Consistency& ConsistencyFor(Access access) {
@@ -80,8 +84,9 @@ class Turn final : private Client {
   Consistency& serial() { return serial_; }
   void Note(const UpdateResult& result);
 
-  // What was appended since the last call is the reply to one command.
-  void EndReply();
+  // Ends the reply to one command, which is what was appended since the last call. If `status` is
+  // an error, that takes its place. `queued_count` as in Conclude.
+  void EndReply(absl::string_view command, const absl::Status& status, size_t queued_count = 0);
   bool is_full() const;
   // Whether a reply says that this node serves nobody.
   bool needs_other_node() const { return needs_other_node_; }
@@ -104,7 +109,19 @@ class Turn final : private Client {
  private:
   struct Ended {
     size_t end;  // Of its reply.
+    size_t queued_count;
     UpdateResult result;
+  };
+
+  // The update that Run has begun.
+  struct Running {
+    Plan plan;
+    std::function<void(Update&)> attempt;
+    Then then;
+    absl::Time deadline;
+    bool is_serial = false;
+    int attempt_count = 0;
+    std::set<std::string> unplanned_keys = {};  // Those that its script has used beyond the plan.
   };
 
   // Unlimited, as a key's grant also covers the further records of a session.
@@ -113,16 +130,23 @@ class Turn final : private Client {
   bool is_gone() const override { return false; }
   // Each connection has its own text for replies.
   std::string connection() const override { return absl::StrCat(absl::Hex(&replies_)); }
-  // The port counts the replies.
+  // TurnMemory counts what is large.
   absl::Status Hold(size_t) override { return absl::OkStatus(); }
 
+  void BeginUpdate();
+  void AttemptUpdate(Update& update);
+  void EndUpdate(const absl::StatusOr<UpdateResult>& result);
   bool IsSerial(const Plan& plan) const;
   void Revoke(const absl::Status& why);
 
   PortParts& parts_;
   std::string& replies_;
-  absl::StatusOr<CallGate::Ticket> ticket_;
+  UpdateContext& context_;
+  TurnMemory memory_;
   const absl::Time began_at_;
+  absl::Status admission_;
+  absl::optional<Running> running_;
+  Spread spread_ = Spread::kNone;
   const Grants grants_;
   Consistency reading_;
   Consistency writing_;

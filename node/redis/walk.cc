@@ -1,6 +1,5 @@
 #include "node/redis/walk.h"
 
-#include <algorithm>
 #include <cstddef>
 #include <functional>
 #include <memory>
@@ -10,22 +9,17 @@
 #include "absl/status/status.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
-#include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/optional.h"
 #include "base/status_macros.h"
 #include "node/redis/commands/errors.h"
-#include "node/redis/commands/scan_request.h"
+#include "node/redis/commands/key_lister.h"
+#include "node/redis/commands/listing.h"
+#include "node/redis/commands/rights.h"
 #include "node/redis/in_parts.h"
-#include "node/redis/key_lister.h"
-#include "node/redis/rights.h"
 
 namespace slipstream::node::redis {
 namespace {
-
-// Finding a page's beginning costs as much as listing that many keys, whatever COUNT asks for.
-constexpr int64_t kPageKeysMin = 100;
-constexpr int64_t kPageKeysMax = 1000;
 
 // Shared by its steps, which follow each other.
 class Walk : public std::enable_shared_from_this<Walk> {
@@ -39,22 +33,19 @@ class Walk : public std::enable_shared_from_this<Walk> {
   }
 
  private:
-  bool Is(absl::string_view name) const { return request_.spec.name == name; }
   bool deletes() const { return request_.spec.access == Access::kWrite; }
 
   absl::Status Prepare() {
     const Words rest = request_.words.subspan(1);
-    if (Is("scan")) {
-      SLIP_ASSIGN_OR_RETURN(wanted_, ParseScanRequest(rest));
-    } else if (Is("keys")) {
-      SLIP_ASSIGN_OR_RETURN(wanted_.pattern, PatternOf(rest[0]));
+    if (!deletes()) {
+      SLIP_RETURN_IF_ERROR(listing_.Parse(request_.words));
     } else if (!rest.empty()) {
       const std::string option = absl::AsciiStrToLower(rest[0]);
       if (rest.size() > 1 || (option != "sync" && option != "async")) return SyntaxError();
     }
     for (const auto& [number, prefix] : parts_.shared.rules->databases()) {
-      if (number != request_.client.database && !Is("flushall")) continue;
-      prefixes_.push_back(prefix + wanted_.pattern.prefix());
+      if (number != request_.client.database && request_.spec.name != "flushall") continue;
+      prefixes_.push_back(prefix + listing_.wanted().pattern.prefix());
       SLIP_RETURN_IF_ERROR(
           CheckMayUsePrefix(*request_.client.user, prefixes_.back(), request_.spec.access));
       if (deletes())
@@ -76,42 +67,30 @@ class Walk : public std::enable_shared_from_this<Walk> {
   absl::Status ListPage() {
     if (!lister_.has_value()) {
       const std::string& prefix = prefixes_.back();
-      const bool is_known = wanted_.cursor == place_.cursor && absl::StartsWith(place_.key, prefix);
+      const bool is_known =
+          listing_.wanted().cursor == place_.cursor && absl::StartsWith(place_.key, prefix);
       SLIP_ASSIGN_OR_RETURN(
           const std::string after,
-          is_known ? place_.key : KeyLister::KeyOfCursor(wanted_.cursor, prefix, parts_.shared));
+          is_known ? place_.key
+                   : KeyLister::KeyOfCursor(listing_.wanted().cursor, prefix, parts_.shared));
       lister_.emplace(&parts_.shared, prefix, after);
     }
-    SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> keys,
-                          lister_->Next(std::clamp(wanted_.count, kPageKeysMin, kPageKeysMax)));
+    SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> keys, lister_->Next(listing_.page_size()));
     request_.turn.Note({.lsn = lister_->lsn()});
     for (const std::string& key : keys) SLIP_RETURN_IF_ERROR(Take(key));
     if (lister_->is_done()) {
       lister_.reset();
       prefixes_.pop_back();
-    } else if (Is("scan")) {
+    } else if (listing_.is_scan()) {
       SLIP_ASSIGN_OR_RETURN(cursor_, lister_->Cursor());
     }
-    return request_.turn.HoldReply(names_);
+    return request_.turn.memory().HoldReply(listing_.names());
   }
 
   absl::Status Take(const std::string& key) {
-    if (deletes()) {
-      ++count_;
-      doomed_.keys.push_back(key);
-      return absl::OkStatus();
-    }
-    const absl::string_view name = absl::string_view(key).substr(request_.prefix().size());
-    if (!wanted_.pattern.Matches(name)) return absl::OkStatus();
-    if (wanted_.type.has_value() || parts_.shared.rules->ModeOf(key) == Mode::kSession) {
-      Update update(parts_.shared.service, Update::Source::kDisk, Update::Majority::kAsked);
-      const absl::optional<Item> item = Keyspace(&update, parts_.shared.rules, "").Find(key);
-      if (!item.has_value() || !update.status().ok()) return update.status();
-      if (wanted_.type.has_value() && *wanted_.type != NameOf(TypeOf(item->value)))
-        return absl::OkStatus();
-    }
-    ++count_;
-    if (!Is("dbsize")) names_.Bulk(name);
+    if (!deletes()) return listing_.Take(key);
+    has_deleted_ = true;
+    doomed_.keys.push_back(key);
     return absl::OkStatus();
   }
 
@@ -120,7 +99,7 @@ class Walk : public std::enable_shared_from_this<Walk> {
     if (!doomed_.keys.empty()) return DeletePage();
     if (!prefixes_.empty() && !cursor_.has_value()) return Step();
     Answer(request_.reply);
-    deletes() && count_ == 0 ? AwaitEarlierDeletes() : then_(status);
+    deletes() && !has_deleted_ ? AwaitEarlierDeletes() : then_(status);
   }
 
   // The database may be empty by a flush whose outcome was unknown.
@@ -136,7 +115,7 @@ class Walk : public std::enable_shared_from_this<Walk> {
 
   void DeletePage() {
     const auto attempt = [this, names = doomed_.keys](Update& update, size_t index, size_t end) {
-      Keyspace keys(&update, parts_.shared.rules, "");
+      Keyspace keys(&update, &parts_.shared, "");
       for (; index < end; ++index) keys.Delete(names[index]);
     };
     RunInParts(request_.turn, std::exchange(doomed_, {.access = Access::kWrite}), {attempt},
@@ -151,28 +130,20 @@ class Walk : public std::enable_shared_from_this<Walk> {
 
   void Answer(Reply& reply) {
     if (deletes()) return reply.Ok();
-    if (Is("dbsize")) return reply.Integer(count_);
-    if (Is("scan")) {
-      if (cursor_.has_value()) place_ = {*cursor_, lister_->last_key()};
-      reply.Array(2);
-      reply.Bulk(absl::StrCat(cursor_.value_or(0)));
-    }
-    reply.Array(count_);
-    reply.Append(names_text_);
+    if (cursor_.has_value()) place_ = {*cursor_, lister_->last_key()};
+    listing_.Answer(cursor_.value_or(0), reply);
   }
 
   Request& request_;
   PortParts& parts_;
   ScanPlace& place_;
   Then then_;
-  ScanRequest wanted_{.count = kPageKeysMax};
+  Listing listing_{&parts_.shared, request_.prefix()};
   std::vector<std::string> prefixes_;  // Yet to be listed, from the back.
   absl::optional<KeyLister> lister_;
   absl::optional<uint64_t> cursor_;
   Plan doomed_{.access = Access::kWrite};
-  size_t count_ = 0;
-  std::string names_text_;
-  Reply names_{&names_text_, Protocol::kResp2};
+  bool has_deleted_ = false;
 };
 
 }  // namespace

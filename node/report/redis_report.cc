@@ -29,16 +29,23 @@ std::vector<std::string> RedisProblems(const Serving& serving) {
 }
 
 v1::RedisStatus ReportRedis(const Serving& serving) {
-  const redis::PortFigures figures = serving.redis->figures();
-  v1::RedisStatus message;
-  message.set_endpoint(ToString(serving.redis->endpoint()));
-  message.set_connection_count(figures.connection_count);
-  message.set_command_count(figures.command_count);
+  const redis::PortCounts& counts = serving.redis->counts();
   const redis::PortOptions& options = serving.redis->options();
+  v1::RedisStatus message;
+  message.set_endpoint(ToString(options.listen));
+  if (options.plain_listen.has_value()) message.set_plain_endpoint(ToString(*options.plain_listen));
+  message.set_connection_count(counts.connection_count);
+  message.set_command_count(counts.command_count);
   message.set_keys(std::string(options.rules.texts().keys));
   message.set_databases(std::string(options.rules.texts().databases));
   message.set_writes_lists(gossip::KnowsRedisLists(serving.replica->view()->oldest_protocol));
   for (const std::string& problem : RedisProblems(serving)) message.add_problems(problem);
+  for (const redis::Notice& notice : serving.redis->notices()) {
+    v1::RedisNotice& added = *message.add_notices();
+    added.set_text(notice.text);
+    added.set_count(notice.count);
+    added.set_age_ms(absl::ToInt64Milliseconds(notice.age));
+  }
   return message;
 }
 

@@ -18,8 +18,8 @@ constexpr size_t kUpdateBytesMax = 64 << 20;
 
 }  // namespace
 
-Update::Update(const Service* service, Source source, Majority majority)
-    : service_(*service), source_(source), majority_(majority), now_(service->host->Now()) {}
+Update::Update(const Service* service, Source source, const UpdateContext* context)
+    : service_(*service), source_(source), context_(context), now_(service->host->Now()) {}
 
 const storage::ReadResult& Update::Read(absl::string_view key) {
   if (!keys_.contains(key)) Give(key, Fetch(key));
@@ -42,9 +42,41 @@ void Update::Delete(absl::string_view key) {
   keys_.find(key)->second.state.found = false;
 }
 
-void Update::PreferMajorityRead() {
+bool Update::Ask(absl::Span<const std::string> keys, gossip::Level level) {
   RequireSnapshot();
-  if (majority_ == Majority::kNotAsked && service_.replica->has_peers()) lacks_read_ = true;
+  if (!service_.replica->has_peers()) return true;
+  if (context_ == nullptr || is_in_vain()) return false;
+  bool is_answered = true;
+  for (const std::string& key : keys) {
+    const auto found = context_->questions.find(key);
+    const auto question =
+        found == context_->questions.end() ? UpdateContext::Question() : found->second;
+    is_answered = is_answered && question.answered >= level;
+    if (question.asked >= level) continue;
+    if (unasked_keys_.insert(key).second) CountBytes(key.size());
+    unasked_level_ = std::max(unasked_level_, level);
+  }
+  return is_answered;
+}
+
+// No mark ends within a batch. The snapshot notices a record that came between its read and this.
+bool Update::HasBatchOf(const base::Version& version) {
+  RequireSnapshot();
+  return service_.replica->store().ledger().Covers({version});
+}
+
+bool Update::HasWritten(absl::string_view key) const {
+  const auto found = keys_.find(key);
+  return found != keys_.end() && found->second.write_number != 0;
+}
+
+std::vector<std::string> Update::WrittenKeys(const storage::ListRange& range) const {
+  std::vector<std::string> written;
+  for (auto each = keys_.lower_bound(range.first);
+       each != keys_.end() && range.Contains(each->first); ++each) {
+    if (each->second.write_number != 0) written.push_back(each->first);
+  }
+  return written;
 }
 
 void Update::Give(absl::string_view key, storage::ReadResult read) {
@@ -62,7 +94,7 @@ void Update::VisitVersions(absl::FunctionRef<void(const base::Version&)> visit) 
 }
 
 absl::StatusOr<storage::WriteResult> Update::Commit() const {
-  storage::Lsn lsn = 0;
+  storage::Lsn lsn = listed_lsn_;
   if (!has_written() && (!needs_snapshot_ || keys_.size() < 2)) {
     for (const auto& [name, key] : keys_) lsn = std::max(lsn, key.state.lsn);
     return storage::WriteResult{.lsn = lsn};
@@ -79,7 +111,7 @@ absl::StatusOr<storage::WriteResult> Update::Commit() const {
   }
   SLIP_ASSIGN_OR_RETURN(storage::WriteResult result,
                         service_.Transact(preconditions, mutations, now_, &lsn));
-  result.lsn = lsn;
+  result.lsn = std::max(lsn, listed_lsn_);
   return result;
 }
 
@@ -122,7 +154,9 @@ Update::Key& Update::Written(absl::string_view key) {
 
 void Update::CountBytes(size_t bytes) {
   bytes_ += bytes;
-  if (source_ == Source::kMemory && bytes_ > kQuickUpdateBytesMax) lacks_read_ = true;
+  if (bytes_ <= kQuickUpdateBytesMax) return;
+  if (source_ == Source::kMemory) lacks_read_ = true;
+  if (context_ != nullptr && !is_in_vain()) Fail(context_->hold(bytes_));
   if (bytes_ <= kUpdateBytesMax) return;
   Fail(base::WithReason(absl::InvalidArgumentError(absl::StrCat("its keys and values take over ",
                                                                 kUpdateBytesMax, " bytes")),

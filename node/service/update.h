@@ -5,22 +5,46 @@
 #ifndef SLIPSTREAM_NODE_SERVICE_UPDATE_H_
 #define SLIPSTREAM_NODE_SERVICE_UPDATE_H_
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
+#include <set>
 #include <string>
+#include <vector>
 
+#include "absl/container/flat_hash_map.h"
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
+#include "absl/types/span.h"
 #include "node/record/command.h"
 #include "node/service/service.h"
 #include "storage/engine.h"
 
 namespace slipstream::node {
+
+// How far a write is to get before it is answered, if the members can be had soon.
+enum class Spread { kNone, kMajority, kAllReachable };
+
+// What the updates of one pipeline share. Not thread-safe; they run one after the other.
+struct UpdateContext {
+  struct Question {
+    gossip::Level asked = gossip::Level::kOne;
+    gossip::Level answered = gossip::Level::kOne;
+  };
+
+  // By key. An answer serves only the requests that had arrived before its question.
+  absl::flat_hash_map<std::string, Question> questions = {};
+  // Returns keys that later requests may ask about, so that one question serves them too.
+  std::function<std::vector<std::string>()> later_keys;
+  // Is told how many bytes a large update holds. An error fails the update.
+  std::function<absl::Status(size_t)> hold;
+};
 
 // Not thread-safe.
 class Update {
@@ -30,15 +54,15 @@ class Update {
     kDisk,
     kGiven,  // It lacks each read but that of Give.
   };
-  enum class Majority { kNotAsked, kAsked };
 
-  // `service` must outlive the update.
-  Update(const Service* service, Source source, Majority majority);
+  // Both must outlive the update. Without a context, it asks no other member.
+  Update(const Service* service, Source source, const UpdateContext* context = nullptr);
 
   // For the function that is attempted. It need not look for errors: after one, or after a read
   // that is lacking, its result is dropped.
 
-  // Returns the key with this update's writes. The reference lasts as long as the update.
+  // Returns the key with this update's writes, but with the version that was read. The reference
+  // lasts as long as the update.
   const storage::ReadResult& Read(absl::string_view key);
   void Put(absl::string_view key, std::string value, uint64_t expires_at_ms);
   void Delete(absl::string_view key);
@@ -47,16 +71,30 @@ class Update {
   void RequireWritable(absl::string_view key) { Fail(service_.CheckWritable(key)); }
   // All reads must be of one moment, even if nothing is written.
   void RequireSnapshot() { needs_snapshot_ = true; }
-  // The result is to rest on what a majority has, if one answers soon.
-  void PreferMajorityRead();
-  // Likewise, the writes are to reach a majority.
-  void PreferMajorityWrite() { prefers_majority_write_ = true; }
+  // The result is to rest on what the members of `level` have of `keys`, if they answer soon.
+  // Returns whether they have answered. If they have yet to be asked, the attempt goes on to find
+  // its other questions, and is then repeated.
+  bool Ask(absl::Span<const std::string> keys, gossip::Level level);
+  // Whether this node has every write that was made together with that of `version`.
+  bool HasBatchOf(const base::Version& version);
+  void PreferSpread(Spread spread) { spread_ = std::max(spread_, spread); }
+  // The result rests on a list of keys, which is durable with `lsn`.
+  void NoteListed(storage::Lsn lsn) { listed_lsn_ = std::max(listed_lsn_, lsn); }
+  bool HasWritten(absl::string_view key) const;
+  // Returns those keys of `range` that it has put or deleted, in order.
+  std::vector<std::string> WrittenKeys(const storage::ListRange& range) const;
   // Says that this expiry stands for a time to live, which a leader measures by its own clock.
   void NoteRelativeExpiry(uint64_t expires_at_ms) { relative_expiry_ms_ = expires_at_ms; }
 
   absl::Time now() const { return now_; }
+  const Service& service() const { return service_; }
   const storage::Limits& limits() const { return service_.limits(); }
   bool is_in_vain() const { return lacks_read_ || !status_.ok(); }
+  // Whether another attempt is sure to follow.
+  bool is_provisional() const { return lacks_read_ || !unasked_keys_.empty(); }
+  // Whether its result is the one that the client gets, unless the commit meets a conflict.
+  bool counts() const { return status_.ok() && !is_provisional(); }
+  bool may_wait() const { return source_ == Source::kDisk; }
 
   // For whoever makes the attempts.
 
@@ -64,7 +102,10 @@ class Update {
   bool lacks_read() const { return lacks_read_; }
   const absl::Status& status() const { return status_; }
   bool has_written() const { return write_count_ > 0; }
-  bool prefers_majority_write() const { return prefers_majority_write_; }
+  Spread spread() const { return spread_; }
+  // The question that has to come before the next attempt.
+  const std::set<std::string>& unasked_keys() const { return unasked_keys_; }
+  gossip::Level unasked_level() const { return unasked_level_; }
 
   // Those of what it has read.
   void VisitVersions(absl::FunctionRef<void(const base::Version&)> visit) const;
@@ -86,7 +127,7 @@ class Update {
 
   const Service& service_;
   const Source source_;
-  const Majority majority_;
+  const UpdateContext* const context_;
   const absl::Time now_;
   std::map<std::string, Key, std::less<>> keys_;
   absl::Status status_;
@@ -95,7 +136,10 @@ class Update {
   uint64_t relative_expiry_ms_ = 0;
   bool lacks_read_ = false;
   bool needs_snapshot_ = false;
-  bool prefers_majority_write_ = false;
+  Spread spread_ = Spread::kNone;
+  storage::Lsn listed_lsn_ = 0;
+  std::set<std::string> unasked_keys_;
+  gossip::Level unasked_level_ = gossip::Level::kOne;
 };
 
 }  // namespace slipstream::node

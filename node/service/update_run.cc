@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <set>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -15,7 +16,29 @@
 namespace slipstream::node {
 namespace {
 
-constexpr absl::Duration kPreferredMajorityWait = absl::Milliseconds(500);
+constexpr absl::Duration kBriefWait = absl::Milliseconds(500);
+constexpr absl::Duration kRecentWriteAgeMax = absl::Seconds(1);
+
+absl::Duration BriefWait(const Service& service) {
+  return gossip::TimeoutOver(service.replica->round_trip_max(), kBriefWait);
+}
+
+// Returns `level` if it can be had, or else the next lower one that can.
+gossip::Level LevelAtHand(const Service& service, gossip::Level level) {
+  for (const gossip::Level each : {level, gossip::Level::kQuorum}) {
+    if (service.replica->Admits({}, each)) return each;
+  }
+  return gossip::Level::kOne;
+}
+
+bool FollowsOtherNode(const Update& update, base::ActorId own) {
+  bool follows = false;
+  update.VisitVersions([&](const base::Version& read) {
+    follows = follows || (read.hlc != 0 && read.actor != own &&
+                          update.now() - base::TimeFromHlc(read.hlc) < kRecentWriteAgeMax);
+  });
+  return follows;
+}
 
 absl::Status KeyBusyError() {
   return base::WithReason(absl::ResourceExhaustedError("other writes kept the key busy"),
@@ -33,7 +56,11 @@ absl::StatusOr<UpdateResult> CommitHere(const Update& update, Consistency& consi
   const bool adopts_reads = !update.has_written() && consistency.level() != gossip::Level::kOne;
   if (adopts_reads)
     update.VisitVersions([&](const base::Version& read) { consistency.NoteRead(read); });
-  return UpdateResult{written.lsn, update.has_written(), adopts_reads};
+  UpdateResult result{written.lsn, update.has_written(), adopts_reads};
+  if (!update.has_written() || !consistency.service().replica->has_peers()) return result;
+  result.spread = update.spread();
+  result.follows_other_node = FollowsOtherNode(update, consistency.last_written().actor);
+  return result;
 }
 
 // Shared by its steps, which follow each other.
@@ -74,44 +101,41 @@ class UpdateRun : public std::enable_shared_from_this<UpdateRun> {
   }
 
   void AttemptHere() {
-    Update update(&service_, Update::Source::kDisk, majority_);
+    Update update(&service_, Update::Source::kDisk, request_.context);
     request_.attempt(update);
-    if (update.lacks_read()) return ReadMajority();
+    if (update.is_provisional()) return BeginQuestion(update);
     const absl::StatusOr<UpdateResult> result = CommitHere(update, consistency_);
-    if (HasMetOtherWrite(result.status())) return Schedule();
-    if (!result.ok() || !update.prefers_majority_write() || !HasMajority()) return done_(result);
-    // The write stands, however these waits end. The caller's own wait meets a fault of the disk.
-    const auto end = [run = shared_from_this(), result](const auto&...) { run->done_(result); };
-    service_.host->RunWhenDurable(service_.replica->store().LevelLsn(result->lsn),
-                                  [this, end](const absl::Status& durable) {
-                                    if (!durable.ok()) return end();
-                                    service_.Await({.token = {consistency_.last_written()},
-                                                    .level = gossip::Level::kQuorum,
-                                                    .timeout = MajorityWait(),
-                                                    .done = end});
-                                  });
+    HasMetOtherWrite(result.status()) ? Schedule() : done_(result);
   }
 
-  // That read brings this node's copy up to date. If it fails, the copy is the best there is.
-  void ReadMajority() {
-    majority_ = Update::Majority::kAsked;
-    if (!HasMajority()) return Schedule();
-    std::vector<std::string> keys = request_.keys;
-    keys.resize(std::min(keys.size(), kFetchKeyIdsMax));
-    ReadOnce(service_, std::move(keys), gossip::Level::kQuorum, MajorityWait(),
-             [run = shared_from_this()](const QuorumRead::Outcome&) { run->Schedule(); });
+  void BeginQuestion(const Update& update) {
+    UpdateContext& context = *request_.context;
+    unasked_keys_ = update.unasked_keys();
+    unasked_level_ = update.unasked_level();
+    for (std::string& key : context.later_keys()) {
+      if (context.questions[key].asked < unasked_level_) unasked_keys_.insert(std::move(key));
+    }
+    for (const std::string& key : unasked_keys_) context.questions[key].asked = unasked_level_;
+    AskOn();
   }
 
-  bool HasMajority() const {
-    return service_.replica->has_peers() && service_.replica->Admits({}, gossip::Level::kQuorum);
-  }
-
-  absl::Duration MajorityWait() const {
-    return gossip::TimeoutOver(service_.replica->round_trip_max(), kPreferredMajorityWait);
+  // Such a read brings this node's copy up to date. If it fails, the copy is the best there is.
+  void AskOn() {
+    const gossip::Level level = LevelAtHand(service_, unasked_level_);
+    if (level == gossip::Level::kOne) return Schedule();
+    std::vector<std::string> keys;
+    while (!unasked_keys_.empty() && keys.size() < kFetchKeyIdsMax)
+      keys.push_back(std::move(unasked_keys_.extract(unasked_keys_.begin()).value()));
+    auto take = [this, self = shared_from_this(), keys, level](const QuorumRead::Outcome& outcome) {
+      if (!outcome.ok()) return Schedule();
+      for (const std::string& key : keys) request_.context->questions[key].answered = level;
+      unasked_keys_.empty() ? Schedule() : service_.host->RunOnReader(Step(&UpdateRun::AskOn));
+    };
+    ReadOnce(service_, std::move(keys), level, BriefWait(service_), std::move(take));
   }
 
   void AttemptSerially() {
-    Update update(&service_, Update::Source::kGiven, Update::Majority::kAsked);
+    Update update(&service_, Update::Source::kGiven, request_.context);
     if (serial_read_.has_value()) update.Give(request_.keys[0], *std::exchange(serial_read_, {}));
     request_.attempt(update);
     if (update.lacks_read()) return ReadSerially();
@@ -137,21 +161,22 @@ class UpdateRun : public std::enable_shared_from_this<UpdateRun> {
   const Service& service_;
   const UpdateRequest request_;
   Done<UpdateResult> done_;
-  Update::Majority majority_ = Update::Majority::kNotAsked;
+  std::set<std::string> unasked_keys_;
+  gossip::Level unasked_level_ = gossip::Level::kOne;
   absl::optional<storage::ReadResult> serial_read_;
 };
 
 }  // namespace
 
 absl::optional<absl::StatusOr<UpdateResult>> TryUpdateAtOnce(
-    Consistency& consistency, absl::FunctionRef<void(Update&)> attempt) {
+    Consistency& consistency, const UpdateContext& context,
+    absl::FunctionRef<void(Update&)> attempt) {
   const Service& service = consistency.service();
   if (consistency.is_serial() || service.replica->reads_through() || !consistency.IsMet())
     return absl::nullopt;
-  Update update(&service, Update::Source::kMemory, Update::Majority::kNotAsked);
+  Update update(&service, Update::Source::kMemory, &context);
   attempt(update);
-  if (update.lacks_read() || (update.prefers_majority_write() && service.replica->has_peers()))
-    return absl::nullopt;
+  if (update.is_provisional()) return absl::nullopt;
   absl::StatusOr<UpdateResult> result = CommitHere(update, consistency);
   if (HasMetOtherWrite(result.status())) return absl::nullopt;
   return result;
@@ -159,6 +184,22 @@ absl::optional<absl::StatusOr<UpdateResult>> TryUpdateAtOnce(
 
 void ServeUpdate(Consistency& consistency, UpdateRequest request, Done<UpdateResult> done) {
   std::make_shared<UpdateRun>(&consistency, std::move(request), std::move(done))->Start();
+}
+
+void AwaitSpread(const Consistency& consistency, storage::Lsn lsn, Spread spread,
+                 absl::AnyInvocable<void()> then) {
+  const Service& service = consistency.service();
+  gossip::Wait wait{.token = {consistency.last_written()},
+                    .level = LevelAtHand(service, gossip::Level::kQuorum),
+                    .timeout = BriefWait(service),
+                    .needs_all_present = spread == Spread::kAllReachable};
+  if (wait.level == gossip::Level::kOne && !wait.needs_all_present) return then();
+  wait.done = [then = std::move(then)](const absl::Status&, auto) mutable { then(); };
+  service.host->RunWhenDurable(
+      service.replica->store().LevelLsn(lsn),
+      [&service, wait = std::move(wait)](const absl::Status& durable) mutable {
+        durable.ok() ? service.Await(std::move(wait)) : wait.done(durable, {});
+      });
 }
 
 }  // namespace slipstream::node

@@ -20,8 +20,9 @@
 namespace slipstream::node {
 
 struct UpdateRequest {
-  std::vector<std::string> keys;  // All that it may read. One at the level SERIAL.
+  std::vector<std::string> keys;  // Those that it is known to use. One at the level SERIAL.
   std::function<void(Update&)> attempt;
+  UpdateContext* context;                        // It must live until the update has ended.
   std::function<void(Then)> run_on_worker = {};  // If empty, attempts run on a reader.
   absl::Time deadline;                           // No attempt begins later.
 };
@@ -33,15 +34,24 @@ struct UpdateResult {
   // It has found its work done, perhaps by a write whose outcome was unknown. So what it has read
   // must reach the level, and the answer waits for Consistency::WhenTokenReached instead.
   bool adopts_reads = false;
+  Spread spread = Spread::kNone;  // The answer then waits for AwaitSpread.
+  // It has written, after reading what another node had written a moment before.
+  bool follows_other_node = false;
 };
 
 // Makes one attempt that does not wait. If it returns nothing, it has written nothing, and the
 // update needs ServeUpdate.
 absl::optional<absl::StatusOr<UpdateResult>> TryUpdateAtOnce(
-    Consistency& consistency, absl::FunctionRef<void(Update&)> attempt);
+    Consistency& consistency, const UpdateContext& context,
+    absl::FunctionRef<void(Update&)> attempt);
 
 // Runs `done` as the calls of key_calls.h do. RESOURCE_EXHAUSTED (TOO_BUSY) after the deadline.
 void ServeUpdate(Consistency& consistency, UpdateRequest request, Done<UpdateResult> done);
+
+// Runs `then`, which must be short, when the writes of `consistency` up to `lsn` have spread so
+// far, or after half a second and some round trips. They stand in either case.
+void AwaitSpread(const Consistency& consistency, storage::Lsn lsn, Spread spread,
+                 absl::AnyInvocable<void()> then);
 
 }  // namespace slipstream::node
 

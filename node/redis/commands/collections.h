@@ -1,60 +1,49 @@
-// The commands that hashes and sets have in common.
+// What the commands for hashes, sets, lists and sorted sets have in common.
 #ifndef SLIPSTREAM_NODE_REDIS_COMMANDS_COLLECTIONS_H_
 #define SLIPSTREAM_NODE_REDIS_COMMANDS_COLLECTIONS_H_
 
 #include <cstddef>
-#include <vector>
+#include <cstdint>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "base/status_macros.h"
+#include "absl/types/optional.h"
+#include "absl/types/span.h"
 #include "node/redis/commands/command.h"
-#include "node/redis/commands/errors.h"
-#include "node/redis/commands/scan_request.h"
 
 namespace slipstream::node::redis {
 
-template <Type kType>
-absl::Status CountFields(const Call& call) {
-  SLIP_ASSIGN_OR_RETURN(const Collection fields, call.keys.FindCollection(call.key(), kType));
-  call.reply.Integer(fields.size());
-  return absl::OkStatus();
-}
+// Looks for `field` in the hash or set of the call's key, without decoding the others.
+absl::StatusOr<absl::optional<absl::string_view>> FindFieldOf(const Call& call, Type type,
+                                                              absl::string_view field);
 
-template <Type kType>
-absl::Status HasField(const Call& call) {
-  SLIP_ASSIGN_OR_RETURN(const Collection fields, call.keys.FindCollection(call.key(), kType));
-  call.reply.Integer(fields.contains(call.words[2]));
-  return absl::OkStatus();
-}
+// The elements from `begin` up to, and without, `end`.
+struct Slice {
+  size_t size() const { return end - begin; }
 
-template <Type kType>
-absl::Status DeleteFields(const Call& call) {
-  SLIP_ASSIGN_OR_RETURN(Collection fields, call.keys.FindCollection(call.key(), kType));
-  size_t count = 0;
-  for (const absl::string_view field : call.words.subspan(2)) count += fields.erase(field);
-  if (count > 0) call.keys.PutCollection(call.key(), kType, fields);
-  call.reply.Integer(count);
-  return absl::OkStatus();
-}
+  size_t begin = 0;
+  size_t end = 0;
+};
 
+// `first` and `last` are both included. A negative one counts from the back.
+Slice SliceOf(int64_t first, int64_t last, size_t size);
+
+enum class Scores { kLeftOut, kShown };
+void ReplyWithMembers(absl::Span<const Scored> members, Scores scores, Reply& reply);
+void ReplyWithSet(const Collection& set, Reply& reply);
+
+// Commands that differ only in their type.
+absl::Status ReplyWithCount(const Call& call, Type type);
+absl::Status HasField(const Call& call, Type type);
+absl::Status DeleteFields(const Call& call, Type type);
 // It answers in one page, as the collection is one value.
-template <Type kType>
-absl::Status ScanFields(const Call& call) {
-  SLIP_ASSIGN_OR_RETURN(const ScanRequest request, ParseScanRequest(call.words.subspan(2)));
-  if (request.type.has_value()) return SyntaxError();
-  SLIP_ASSIGN_OR_RETURN(const Collection fields, call.keys.FindCollection(call.key(), kType));
-  std::vector<absl::string_view> words;
-  for (const auto& [field, value] : fields) {
-    if (!request.pattern.Matches(field)) continue;
-    words.push_back(field);
-    if (kType == Type::kHash) words.push_back(value);
-  }
-  call.reply.Array(2);
-  call.reply.Bulk("0");
-  call.reply.Array(words.size());
-  for (const absl::string_view word : words) call.reply.Bulk(word);
-  return absl::OkStatus();
+absl::Status ScanElements(const Call& call, Type type);
+
+// Makes one of them fit a CommandSpec.
+template <absl::Status (*kRun)(const Call&, Type), Type kType>
+absl::Status For(const Call& call) {
+  return kRun(call, kType);
 }
 
 }  // namespace slipstream::node::redis

@@ -8,7 +8,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <memory>
 #include <string>
 
 #include "absl/container/flat_hash_map.h"
@@ -21,34 +20,14 @@
 #include "absl/types/optional.h"
 #include "absl/types/span.h"
 #include "node/redis/commands/keyspace.h"
+#include "node/redis/commands/shared.h"
 #include "node/redis/format/resp.h"
 #include "node/redis/format/users.h"
-#include "node/redis/lua/script_cache.h"
-#include "node/service/service.h"
 
 namespace slipstream::node::redis {
 
 // Whose commands these are. Clients choose theirs by it.
 inline constexpr absl::string_view kRedisVersion = "7.0.15";
-
-// What the node tells of its port.
-struct PortFigures {
-  uint16_t port = 0;
-  absl::Duration uptime = {};
-  uint64_t connection_count = 0;
-  uint64_t accepted_count = 0;
-  uint64_t command_count = 0;
-  uint64_t error_count = 0;
-};
-
-// What all connections share. Thread-safe. The parts must outlive them.
-struct Shared {
-  const Service* service = nullptr;
-  const KeyRules* rules = nullptr;
-  ScriptCache* scripts = nullptr;                       // Null if scripts are off.
-  std::function<std::shared_ptr<const Users>()> users;  // Returns null without a users file.
-  std::function<PortFigures()> figures;
-};
 
 // What a connection has said about itself.
 struct ClientState {
@@ -75,6 +54,8 @@ struct Call {
   Keyspace& keys;
   ClientState& client;  // Only the routes kLogin and kClient change it.
   const Shared& shared;
+  // A script calls this before it uses a key, which has its prefix. It may fail the update.
+  std::function<void(const std::string&)> announce_key = {};
 };
 
 // How a command is run. The first three may stand in MULTI, and the first two in a script.
@@ -84,8 +65,8 @@ enum class Route : uint8_t {
   kScript,   // An update on a thread for scripts.
   kLogin,    // At once, even for a stranger.
   kClient,   // At once.
-  // These have no function. A conversation runs them itself.
-  kWalk,
+  // A conversation runs the following ones itself.
+  kWalk,  // One that has a function may stand in a script.
   kMulti,
   kExec,
   kDiscard,
@@ -93,7 +74,17 @@ enum class Route : uint8_t {
 };
 
 // Which words are keys.
-enum class KeyWords : uint8_t { kNone, kFirst, kSecond, kTwo, kAll, kPairs, kCounted };
+enum class KeyWords : uint8_t {
+  kNone,
+  kFirst,
+  kSecond,
+  kTwo,
+  kAll,
+  kPairs,
+  kCountedByFirst,  // The first argument says how many follow.
+  kCountedBySecond,
+  kFirstAndCounted,  // The first argument, and those that the second counts.
+};
 
 struct CommandSpec {
   absl::string_view name;
@@ -108,10 +99,16 @@ struct CommandSpec {
 absl::Span<const CommandSpec> ConnectionCommands();
 absl::Span<const CommandSpec> ExpiryCommands();
 absl::Span<const CommandSpec> HashCommands();
+absl::Span<const CommandSpec> InfoCommands();
 absl::Span<const CommandSpec> KeyCommands();
+absl::Span<const CommandSpec> ListCommands();
+absl::Span<const CommandSpec> ListingCommands();
 absl::Span<const CommandSpec> ScriptCommands();
 absl::Span<const CommandSpec> ServerCommands();
+absl::Span<const CommandSpec> SetAlgebraCommands();
 absl::Span<const CommandSpec> SetCommands();
+absl::Span<const CommandSpec> SortedRangeCommands();
+absl::Span<const CommandSpec> SortedSetCommands();
 absl::Span<const CommandSpec> StringCommands();
 
 // All of them, by their names in lower case.

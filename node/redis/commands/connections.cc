@@ -28,11 +28,13 @@ constexpr absl::string_view kAnyUser = "default";
 absl::Status LogIn(Words name_and_password, const Shared& shared, ClientState& client) {
   const std::shared_ptr<const Users> users = shared.users();
   if (users == nullptr)
-    return Error("ERR AUTH called without any password configured; this node has no --redis-users");
+    return Refusal(
+        "ERR AUTH called without any password configured; this node has no --redis-users");
   const absl::string_view name = name_and_password.size() == 2 ? name_and_password[0] : kAnyUser;
   const User* const user = FindUser(*users, base::Sha256(name_and_password.back()));
   if (user == nullptr || (!name.empty() && name != kAnyUser && name != user->identity.name))
-    return Error("WRONGPASS invalid username-password pair or user is disabled.");
+    return Refusal("WRONGPASS invalid username-password pair or user is disabled.",
+                   "the name or the password is wrong");
   client.user = *user;
   return absl::OkStatus();
 }
@@ -105,7 +107,7 @@ absl::Status Quit(const Call& call) {
 }
 
 absl::Status Reset(const Call& call) {
-  call.client = {.id = call.client.id};
+  call.client = {.id = call.client.id, .host = call.client.host};
   call.reply.Simple("RESET");
   return absl::OkStatus();
 }
@@ -113,7 +115,7 @@ absl::Status Reset(const Call& call) {
 absl::Status Select(const Call& call) {
   SLIP_ASSIGN_OR_RETURN(const int64_t database, IntegerOf(call.words[1]));
   if (!call.shared.rules->databases().contains(database))
-    return Error("ERR DB index is out of range");
+    return Refusal("ERR DB index is out of range", "--redis-databases lacks that database");
   call.client.database = database;
   call.reply.Ok();
   return absl::OkStatus();
@@ -152,7 +154,8 @@ absl::Status DescribeClient(const Call& call) {
 // StackExchange.Redis listens there for a change of the primary, which never happens here.
 absl::Status Subscribe(const Call& call) {
   if (call.words.size() != 2 || !absl::EndsWith(call.words[1], "__Booksleeve_MasterChanged"))
-    return Error("ERR unknown command 'subscribe'; Slipstream has no pub/sub");
+    return Refusal("ERR unknown command 'subscribe'; Slipstream has no pub/sub",
+                   "Slipstream has no pub/sub");
   call.reply.Push(3);
   call.reply.Bulk("subscribe");
   call.reply.Bulk(call.words[1]);

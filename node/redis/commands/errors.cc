@@ -1,11 +1,15 @@
 #include "node/redis/commands/errors.h"
 
+#include <cmath>
 #include <cstddef>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/cord.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/types/optional.h"
 #include "base/error_reason.h"
+#include "node/redis/format/floats.h"
 #include "node/service/service.h"
 
 namespace slipstream::node::redis {
@@ -25,11 +29,33 @@ absl::string_view KindOf(absl::string_view reason) {
 
 // Marks an error whose message is a whole line. It never leaves the node.
 constexpr absl::string_view kWholeLine = "REDIS_LINE";
+constexpr absl::string_view kCausePayload = "slipstream/redis-cause";
+
+absl::Status NoFloatError() { return Error("ERR value is not a valid float"); }
 
 }  // namespace
 
 absl::Status Error(absl::string_view line) {
   return base::WithReason(absl::InvalidArgumentError(line), kWholeLine);
+}
+
+absl::Status Refusal(absl::string_view line, absl::string_view cause) {
+  absl::Status status = Error(line);
+  status.SetPayload(kCausePayload,
+                    absl::Cord(cause.empty() ? line.substr(line.find(' ') + 1) : cause));
+  return status;
+}
+
+std::string CauseOf(const absl::Status& status) {
+  if (status.ok()) return "";
+  const std::string reason = base::ReasonOf(status);
+  if (reason == kWholeLine)
+    return std::string(status.GetPayload(kCausePayload).value_or(absl::Cord()));
+  return reason.empty() ? absl::StatusCodeToString(status.code()) : reason;
+}
+
+bool NeedsOtherNode(const absl::Status& status) {
+  return !status.ok() && absl::StartsWith(ErrorLine(status), "LOADING ");
 }
 
 absl::Status SyntaxError() { return Error("ERR syntax error"); }
@@ -57,10 +83,30 @@ absl::StatusOr<int64_t> IntegerOf(absl::string_view word) {
   return Error("ERR value is not an integer or out of range");
 }
 
+absl::StatusOr<size_t> CountOf(absl::string_view word, absl::string_view error_line) {
+  if (const int64_t number = ParseInteger(word).value_or(-1); number >= 0) return number;
+  return Error(error_line);
+}
+
+absl::StatusOr<double> ScoreOf(absl::string_view word) {
+  if (const absl::optional<double> score = ParseScore(word)) return *score;
+  return NoFloatError();
+}
+
+absl::StatusOr<long double> AmountOf(absl::string_view word) {
+  if (const absl::optional<long double> amount = ParseAmount(word)) return *amount;
+  return NoFloatError();
+}
+
 absl::StatusOr<int64_t> SumOf(int64_t one, int64_t other) {
   int64_t sum = 0;
   if (!__builtin_add_overflow(one, other, &sum)) return sum;
   return Error("ERR increment or decrement would overflow");
+}
+
+absl::StatusOr<std::string> SumOfAmounts(long double one, long double other) {
+  if (std::isfinite(one + other)) return FormatAmount(one + other);
+  return Error("ERR increment would produce NaN or Infinity");
 }
 
 std::string ErrorLine(const absl::Status& status) {
@@ -69,10 +115,13 @@ std::string ErrorLine(const absl::Status& status) {
   return absl::StrCat(KindOf(reason), " ", reason, reason.empty() ? "" : ": ", status.message());
 }
 
-void Conclude(const absl::Status& status, Reply& reply) {
+void Conclude(const absl::Status& status, Reply& reply, size_t queued_count) {
   if (status.ok()) return;
   reply.Clear();
-  reply.Error(ErrorLine(status));
+  const std::string line = ErrorLine(status);
+  if (queued_count == 0 || NeedsOtherNode(status)) return reply.Error(line);
+  reply.Array(queued_count);
+  for (; queued_count > 0; --queued_count) reply.Error(line);
 }
 
 absl::Status CheckSize(const Reply& reply) {

@@ -2,6 +2,7 @@
 #ifndef SLIPSTREAM_NODE_REDIS_COMMANDS_ERRORS_H_
 #define SLIPSTREAM_NODE_REDIS_COMMANDS_ERRORS_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
 
@@ -14,6 +15,13 @@ namespace slipstream::node::redis {
 
 // `line` is all of the reply. It begins with its kind, such as ERR.
 absl::Status Error(absl::string_view line);
+// The same for a command that a Redis would run, so that the operator is told `cause`. That is one
+// of a few phrases, and names no key. If it is empty, the line is such a phrase.
+absl::Status Refusal(absl::string_view line, absl::string_view cause = "");
+// Returns that cause, or the reason of an error of node/service. It is empty for a plain Error.
+std::string CauseOf(const absl::Status& status);
+// Whether `status` is LOADING, behind which the connection is closed.
+bool NeedsOtherNode(const absl::Status& status);
 
 absl::Status SyntaxError();
 absl::Status WrongTypeError();
@@ -25,12 +33,21 @@ absl::Status InDoubtError(const absl::Status& why);
 absl::string_view Abridged(absl::string_view word);
 // As ParseInteger.
 absl::StatusOr<int64_t> IntegerOf(absl::string_view word);
+// The same for a number that must not be negative.
+absl::StatusOr<size_t> CountOf(
+    absl::string_view word,
+    absl::string_view error_line = "ERR value is out of range, must be positive");
+absl::StatusOr<double> ScoreOf(absl::string_view word);
+absl::StatusOr<long double> AmountOf(absl::string_view word);
 absl::StatusOr<int64_t> SumOf(int64_t one, int64_t other);
+// Returns the sum as it is stored.
+absl::StatusOr<std::string> SumOfAmounts(long double one, long double other);
 
 // Returns the line for one of these errors, or for one of node/service.
 std::string ErrorLine(const absl::Status& status);
-// Replaces `reply` by that line, unless `status` is OK.
-void Conclude(const absl::Status& status, Reply& reply);
+// Replaces `reply` by that line, unless `status` is OK. An EXEC gives it once for each of its
+// `queued_count` commands, as some clients wait for that many replies whatever comes.
+void Conclude(const absl::Status& status, Reply& reply, size_t queued_count = 0);
 // Returns an error if `reply` is beyond kReplyBytesMax.
 absl::Status CheckSize(const Reply& reply);
 

@@ -1,5 +1,6 @@
 // The commands for hashes.
 
+#include <cmath>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -14,12 +15,17 @@
 #include "node/redis/commands/collections.h"
 #include "node/redis/commands/command.h"
 #include "node/redis/commands/errors.h"
+#include "node/redis/format/floats.h"
 
 namespace slipstream::node::redis {
 namespace {
 
 absl::StatusOr<Collection> FindHash(const Call& call) {
   return call.keys.FindCollection(call.key(), Type::kHash);
+}
+
+void PutHash(const Call& call, const Collection& hash) {
+  call.keys.PutElements(call.key(), EncodeCollection(Type::kHash, hash));
 }
 
 absl::optional<absl::string_view> FieldOf(const Collection& hash, absl::string_view field) {
@@ -33,7 +39,7 @@ absl::Status HSet(const Call& call) {
   const size_t old_count = hash.size();
   for (size_t index = 2; index < call.words.size(); index += 2)
     hash[call.words[index]] = call.words[index + 1];
-  call.keys.PutCollection(call.key(), Type::kHash, hash);
+  PutHash(call, hash);
   call.Is(0, "hmset") ? call.reply.Ok() : call.reply.Integer(hash.size() - old_count);
   return absl::OkStatus();
 }
@@ -41,26 +47,24 @@ absl::Status HSet(const Call& call) {
 absl::Status HSetNx(const Call& call) {
   SLIP_ASSIGN_OR_RETURN(Collection hash, FindHash(call));
   const bool is_new = hash.emplace(call.words[2], call.words[3]).second;
-  if (is_new) call.keys.PutCollection(call.key(), Type::kHash, hash);
+  if (is_new) PutHash(call, hash);
   call.reply.Integer(is_new);
   return absl::OkStatus();
 }
 
 absl::Status HGet(const Call& call) {
-  SLIP_ASSIGN_OR_RETURN(const Collection hash, FindHash(call));
-  for (const absl::string_view field : call.words.subspan(2))
-    call.reply.BulkOrNull(FieldOf(hash, field));
+  SLIP_ASSIGN_OR_RETURN(const auto content, FindFieldOf(call, Type::kHash, call.words[2]));
+  call.Is(0, "hstrlen") ? call.reply.Integer(content.value_or("").size())
+                        : call.reply.BulkOrNull(content);
   return absl::OkStatus();
 }
 
 absl::Status HMGet(const Call& call) {
   call.reply.Array(call.words.size() - 2);
-  return HGet(call);
-}
-
-absl::Status HStrLen(const Call& call) {
+  if (call.words.size() == 3) return HGet(call);
   SLIP_ASSIGN_OR_RETURN(const Collection hash, FindHash(call));
-  call.reply.Integer(FieldOf(hash, call.words[2]).value_or("").size());
+  for (const absl::string_view field : call.words.subspan(2))
+    call.reply.BulkOrNull(FieldOf(hash, field));
   return absl::OkStatus();
 }
 
@@ -84,25 +88,40 @@ absl::Status HIncrBy(const Call& call) {
   SLIP_ASSIGN_OR_RETURN(const int64_t sum, SumOf(*number, by));
   const std::string text = absl::StrCat(sum);
   hash[call.words[2]] = text;
-  call.keys.PutCollection(call.key(), Type::kHash, hash);
+  PutHash(call, hash);
   call.reply.Integer(sum);
   return absl::OkStatus();
 }
 
+absl::Status HIncrByFloat(const Call& call) {
+  SLIP_ASSIGN_OR_RETURN(const long double by, AmountOf(call.words[3]));
+  if (std::isinf(by)) return Error("ERR value is NaN or Infinity");
+  SLIP_ASSIGN_OR_RETURN(Collection hash, FindHash(call));
+  const absl::optional<long double> amount =
+      ParseAmount(FieldOf(hash, call.words[2]).value_or("0"));
+  if (!amount.has_value()) return Error("ERR hash value is not a float");
+  SLIP_ASSIGN_OR_RETURN(const std::string sum, SumOfAmounts(*amount, by));
+  hash[call.words[2]] = sum;
+  PutHash(call, hash);
+  call.reply.Bulk(sum);
+  return absl::OkStatus();
+}
+
 constexpr CommandSpec kHashCommands[] = {
-    {"hdel", -3, DeleteFields<Type::kHash>, Access::kWrite},
-    {"hexists", 3, HasField<Type::kHash>},
+    {"hdel", -3, For<DeleteFields, Type::kHash>, Access::kWrite},
+    {"hexists", 3, For<HasField, Type::kHash>},
     {"hget", 3, HGet},
     {"hgetall", 2, HGetAll},
     {"hincrby", 4, HIncrBy, Access::kWrite},
+    {"hincrbyfloat", 4, HIncrByFloat, Access::kWrite},
     {"hkeys", 2, HGetAll},
-    {"hlen", 2, CountFields<Type::kHash>},
+    {"hlen", 2, For<ReplyWithCount, Type::kHash>},
     {"hmget", -3, HMGet},
     {"hmset", -4, HSet, Access::kWrite},
-    {"hscan", -3, ScanFields<Type::kHash>},
+    {"hscan", -3, For<ScanElements, Type::kHash>},
     {"hset", -4, HSet, Access::kWrite},
     {"hsetnx", 4, HSetNx, Access::kWrite},
-    {"hstrlen", 3, HStrLen},
+    {"hstrlen", 3, HGet},
     {"hvals", 2, HGetAll},
 };
 

@@ -63,16 +63,11 @@ absl::Status Rename(const Call& call) {
 }
 
 constexpr CommandSpec kKeyCommands[] = {
-    {"dbsize", 1, nullptr, Access::kRead, KeyWords::kNone, Route::kWalk},
     {"del", -2, Del, Access::kWrite, KeyWords::kAll, Route::kEachKey},
     {"exists", -2, Exists, Access::kRead, KeyWords::kAll, Route::kEachKey},
-    {"flushall", -1, nullptr, Access::kWrite, KeyWords::kNone, Route::kWalk},
-    {"flushdb", -1, nullptr, Access::kWrite, KeyWords::kNone, Route::kWalk},
-    {"keys", 2, nullptr, Access::kRead, KeyWords::kNone, Route::kWalk},
     {"memory", -2, Memory, Access::kRead, KeyWords::kSecond},
     {"rename", 3, Rename, Access::kWrite, KeyWords::kTwo},
     {"renamenx", 3, Rename, Access::kWrite, KeyWords::kTwo},
-    {"scan", -2, nullptr, Access::kRead, KeyWords::kNone, Route::kWalk},
     {"touch", -2, Exists, Access::kRead, KeyWords::kAll, Route::kEachKey},
     {"type", 2, TellType},
     {"unlink", -2, Del, Access::kWrite, KeyWords::kAll, Route::kEachKey},

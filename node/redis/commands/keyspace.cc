@@ -5,18 +5,20 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
+#include "gossip/marks/features.h"
 #include "node/redis/commands/errors.h"
 #include "node/service/operation.h"
 
 namespace slipstream::node::redis {
 
 absl::optional<Item> Keyspace::Find(absl::string_view name) {
-  const std::string key = absl::StrCat(prefix_, name);
-  if (rules_.ModeOf(key) == Mode::kSession) {
-    const Session session(&update_, key);
-    if (!session.item().has_value()) update_.PreferMajorityRead();
-    return session.item();
-  }
+  const absl::optional<Item> item = Read(absl::StrCat(prefix_, name));
+  ++(item.has_value() ? hit_count_ : miss_count_);
+  return item;
+}
+
+absl::optional<Item> Keyspace::Read(const std::string& key) {
+  if (rules_.ModeOf(key) == Mode::kSession) return Session(&update_, key).Find();
   const storage::ReadResult& read = update_.Read(key);
   if (!read.found) return absl::nullopt;
   return Item{read.value, static_cast<int64_t>(read.expires_at_ms)};
@@ -32,7 +34,10 @@ absl::StatusOr<absl::optional<absl::string_view>> Keyspace::FindValue(absl::stri
                                                                       Type type) {
   if (const std::string key = absl::StrCat(prefix_, name); rules_.ModeOf(key) == Mode::kSession) {
     const absl::optional<absl::string_view> value = Session::FreshValueOf(key, update_);
-    if (value.has_value() && TypeOf(*value) == type) return value;
+    if (value.has_value() && TypeOf(*value) == type) {
+      ++hit_count_;
+      return value;
+    }
   }
   SLIP_ASSIGN_OR_RETURN(const absl::optional<Item> item, Find(name, type));
   return item.has_value() ? absl::make_optional(item->value) : absl::nullopt;
@@ -41,6 +46,16 @@ absl::StatusOr<absl::optional<absl::string_view>> Keyspace::FindValue(absl::stri
 absl::StatusOr<Collection> Keyspace::FindCollection(absl::string_view name, Type type) {
   SLIP_ASSIGN_OR_RETURN(const absl::optional<absl::string_view> value, FindValue(name, type));
   return value.has_value() && !update_.is_in_vain() ? DecodeCollection(*value) : Collection();
+}
+
+absl::StatusOr<List> Keyspace::FindList(absl::string_view name) {
+  SLIP_ASSIGN_OR_RETURN(const auto value, FindValue(name, Type::kList));
+  return value.has_value() && !update_.is_in_vain() ? DecodeList(*value) : List();
+}
+
+absl::StatusOr<SortedSet> Keyspace::FindSortedSet(absl::string_view name) {
+  SLIP_ASSIGN_OR_RETURN(const auto value, FindValue(name, Type::kSortedSet));
+  return value.has_value() && !update_.is_in_vain() ? DecodeSortedSet(*value) : SortedSet();
 }
 
 Stamp Keyspace::StampOf(absl::string_view name) {
@@ -64,16 +79,31 @@ void Keyspace::Put(absl::string_view name, std::string value, int64_t expires_at
 void Keyspace::PutString(absl::string_view name, std::string value, int64_t expires_at_ms) {
   if (TypeOf(value) == Type::kString) return Put(name, std::move(value), expires_at_ms);
   update_.Fail(
-      Error(R"(ERR a string must not begin with \xff\x00slip1, which marks hashes and sets)"));
+      Refusal(R"(ERR a string must not begin with \xff\x00slip1, which marks other types)"));
 }
 
-void Keyspace::PutCollection(absl::string_view name, Type type, const Collection& collection) {
-  if (collection.empty()) return Delete(name);
-  Put(name, EncodeCollection(type, collection), Find(name).value_or(Item()).expires_at_ms);
+void Keyspace::PutElements(absl::string_view name, std::string value, Expiry expiry) {
+  if (CountElements(value).value() == 0) return Delete(name);
+  const Type type = TypeOf(value);
+  if ((type == Type::kList || type == Type::kSortedSet) &&
+      !gossip::KnowsRedisLists(shared_.service->replica->view()->oldest_protocol)) {
+    return update_.Fail(Refusal("ERR lists and sorted sets need version 0.5.0 on all members"));
+  }
+  const bool is_large = value.size() > update_.limits().value_bytes_max / 2;
+  Put(name, std::move(value),
+      expiry == Expiry::kKept ? Find(name).value_or(Item()).expires_at_ms : 0);
+  if (!is_large || update_.is_provisional()) return;
+  shared_.notices.Add(absl::StrCat("A Redis ", NameOf(type),
+                                   " is beyond half of --value-bytes-max, at which it will take no "
+                                   "more; redis-cli --memkeys finds it"),
+                      update_.now());
 }
 
 void Keyspace::PutExpiry(absl::string_view name, const Item& item, int64_t expires_at_ms) {
-  expires_at_ms <= now_ms() ? Delete(name) : Put(name, std::string(item.value), expires_at_ms);
+  if (expires_at_ms <= now_ms()) return Delete(name);
+  const std::string key = absl::StrCat(prefix_, name);
+  rules_.ModeOf(key) == Mode::kSession ? Session(&update_, key).PutExpiry(expires_at_ms)
+                                       : Put(name, std::string(item.value), expires_at_ms);
 }
 
 void Keyspace::Delete(absl::string_view name) {

@@ -3,6 +3,7 @@
 #define SLIPSTREAM_NODE_REDIS_COMMANDS_KEYSPACE_H_
 
 #include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <string>
@@ -11,7 +12,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/types/optional.h"
 #include "node/redis/commands/session.h"
-#include "node/redis/format/key_rules.h"
+#include "node/redis/commands/shared.h"
 #include "node/redis/format/stored_value.h"
 #include "node/service/update.h"
 
@@ -33,24 +34,27 @@ struct Stamp {
 class Keyspace {
  public:
   // All must outlive this object. With an empty `prefix`, names are whole keys.
-  Keyspace(Update* update, const KeyRules* rules, absl::string_view prefix)
-      : update_(*update), rules_(*rules), prefix_(prefix) {}
+  Keyspace(Update* update, const Shared* shared, absl::string_view prefix)
+      : update_(*update), shared_(*shared), rules_(*shared->rules), prefix_(prefix) {}
 
   absl::optional<Item> Find(absl::string_view name);
   // WRONGTYPE if the key holds something else.
   absl::StatusOr<absl::optional<Item>> Find(absl::string_view name, Type type);
   // The same without the expiry, which is quicker.
   absl::StatusOr<absl::optional<absl::string_view>> FindValue(absl::string_view name, Type type);
-  // That of an absent key is empty.
+  // In these three, an absent key counts as empty.
   absl::StatusOr<Collection> FindCollection(absl::string_view name, Type type);
+  absl::StatusOr<List> FindList(absl::string_view name);
+  absl::StatusOr<SortedSet> FindSortedSet(absl::string_view name);
   Stamp StampOf(absl::string_view name);
 
   // `expires_at_ms` is 0 for never.
   void Put(absl::string_view name, std::string value, int64_t expires_at_ms);
-  // The same for a value that a client has made, which must not pass for a hash or a set.
+  // The same for a value that a client has made, which must not pass for another type.
   void PutString(absl::string_view name, std::string value, int64_t expires_at_ms);
-  // Keeps the expiry. An empty collection is deleted.
-  void PutCollection(absl::string_view name, Type type, const Collection& collection);
+  // Takes an encoded value of such a type. One without elements deletes the key.
+  enum class Expiry { kKept, kNone };
+  void PutElements(absl::string_view name, std::string value, Expiry expiry = Expiry::kKept);
   // Gives `item`, which was found under `name`, another expiry. One that has passed deletes it.
   void PutExpiry(absl::string_view name, const Item& item, int64_t expires_at_ms);
   // It writes even if the key is absent, as it may be on its way here.
@@ -58,11 +62,20 @@ class Keyspace {
 
   int64_t now_ms() const { return absl::ToUnixMillis(update_.now()); }
   Update& update() { return update_; }
+  absl::string_view prefix() const { return prefix_; }
+  // How often a key was looked for and found, and how often not.
+  size_t hit_count() const { return hit_count_; }
+  size_t miss_count() const { return miss_count_; }
 
  private:
+  absl::optional<Item> Read(const std::string& key);
+
   Update& update_;
+  const Shared& shared_;
   const KeyRules& rules_;
   const absl::string_view prefix_;
+  size_t hit_count_ = 0;
+  size_t miss_count_ = 0;
 };
 
 }  // namespace slipstream::node::redis

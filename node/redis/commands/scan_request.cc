@@ -37,8 +37,8 @@ absl::StatusOr<ScanRequest> ParseScanRequest(Words words) {
 absl::StatusOr<Glob> PatternOf(absl::string_view word) {
   Glob pattern(word.substr(0, kGlobBytesMax));
   if (word.size() <= kGlobBytesMax && pattern.cost() <= kPatternCostMax) return pattern;
-  return Error(absl::StrCat("ERR a pattern has at most ", kGlobBytesMax, " bytes, and ",
-                            kPatternCostMax, " from its first wildcard on"));
+  return Refusal(absl::StrCat("ERR a pattern has at most ", kGlobBytesMax, " bytes, and ",
+                              kPatternCostMax, " from its first wildcard on"));
 }
 
 }  // namespace slipstream::node::redis

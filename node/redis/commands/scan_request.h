@@ -1,4 +1,4 @@
-// What SCAN, HSCAN and SSCAN ask for.
+// What SCAN and its kin for collections ask for.
 #ifndef SLIPSTREAM_NODE_REDIS_COMMANDS_SCAN_REQUEST_H_
 #define SLIPSTREAM_NODE_REDIS_COMMANDS_SCAN_REQUEST_H_
 

@@ -1,11 +1,11 @@
 // The commands for scripts. node/redis/lua runs them.
 
 #include <cstdint>
-#include <set>
 #include <string>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/optional.h"
@@ -13,23 +13,25 @@
 #include "base/status_macros.h"
 #include "node/redis/commands/command.h"
 #include "node/redis/commands/errors.h"
+#include "node/redis/commands/rights.h"
 #include "node/redis/lua/script.h"
 
 namespace slipstream::node::redis {
 namespace {
 
-// Runs the command `words` of the script in `outer`. `declared` has its keys.
-absl::Status RunForScript(Words words, const std::set<absl::string_view>& declared,
-                          const Call& outer, Reply& reply) {
+// Runs the command `words` of the script in `outer`, which has the access `granted`.
+absl::Status RunForScript(Words words, Access granted, const Call& outer, Reply& reply) {
   SLIP_ASSIGN_OR_RETURN(const CommandSpec* const spec, FindCommand(words));
-  if (spec->route != Route::kUpdate && spec->route != Route::kEachKey)
-    return Error("ERR This Redis command is not allowed from script");
-  if (spec->access == Access::kWrite && absl::EndsWithIgnoreCase(outer.words[0], "_ro"))
+  const bool lists = spec->route == Route::kWalk && spec->run != nullptr;
+  if (spec->route != Route::kUpdate && spec->route != Route::kEachKey && !lists)
+    return Refusal("ERR This Redis command is not allowed from script", "no script may run it");
+  if (spec->access == Access::kWrite && granted != Access::kWrite)
     return Error("ERR Write commands are not allowed from read-only scripts.");
   for (const absl::string_view name : KeyNamesOf(*spec, words)) {
-    if (!declared.contains(name))
-      return Error(
-          absl::StrCat("ERR the script uses '", Abridged(name), "', which is not among its KEYS"));
+    const std::string key = absl::StrCat(outer.keys.prefix(), name);
+    SLIP_RETURN_IF_ERROR(
+        CheckMayUseKey(*outer.client.user, key, spec->access, *outer.shared.rules));
+    outer.announce_key(key);
   }
   SLIP_RETURN_IF_ERROR(spec->run({words, reply, outer.keys, outer.client, outer.shared}));
   return CheckSize(reply);
@@ -41,23 +43,32 @@ absl::Status Evaluate(absl::string_view source, const Call& call) {
   if (key_count < 0) return Error("ERR Number of keys can't be negative");
   if (key_count > std::ssize(rest))
     return Error("ERR Number of keys can't be greater than number of args");
-  const std::set<absl::string_view> declared(rest.begin(), rest.begin() + key_count);
+  const bool only_reads = absl::EndsWithIgnoreCase(call.words[0], "_ro");
   Update& update = call.keys.update();
   const auto run_command = [&](Words words, Reply& reply) {
-    Conclude(RunForScript(words, declared, call, reply), reply);
+    const absl::Status status =
+        RunForScript(words, only_reads ? Access::kRead : Access::kWrite, call, reply);
+    if (update.counts()) call.shared.NoteRefusal(words[0], status);
+    Conclude(call.client.user->identity.grants.Conceal(status), reply);
   };
   const auto is_given_up = [&] {
-    return update.is_in_vain() || call.shared.service->host->Now() - update.now() > kScriptTimeMax;
+    return update.is_in_vain() || call.shared.Now() - update.now() > kScriptTimeMax;
   };
-  update.Fail(
+  const absl::Status status =
       RunScript({source, rest.first(key_count), rest.subspan(key_count), run_command, is_given_up},
-                call.reply));
+                call.reply);
+  update.Fail(absl::IsResourceExhausted(status) ? Refusal(ErrorLine(status)) : status);
+  if (update.counts() && absl::StartsWith(call.reply.text(), "-ERR user_script:"))
+    call.shared.NoteRefusal(
+        call.words[0],
+        Refusal("ERR the script has failed in Lua, perhaps for lack of a library such as cjson"));
   return absl::OkStatus();
 }
 
 absl::StatusOr<std::string> Load(absl::string_view source, ScriptCache& cache) {
   if (std::string name = Sha1Hex(source); cache.Find(name).has_value()) return name;
-  SLIP_RETURN_IF_ERROR(CheckScript(source));
+  if (const absl::Status status = CheckScript(source); !status.ok())
+    return Refusal(ErrorLine(status), "the script does not compile, or is too long");
   return cache.Add(source);
 }
 
@@ -91,10 +102,10 @@ absl::Status ManageScripts(const Call& call) {
 }
 
 constexpr CommandSpec kScriptCommands[] = {
-    {"eval", -3, Eval, Access::kWrite, KeyWords::kCounted, Route::kScript},
-    {"eval_ro", -3, Eval, Access::kRead, KeyWords::kCounted, Route::kScript},
-    {"evalsha", -3, EvalSha, Access::kWrite, KeyWords::kCounted, Route::kScript},
-    {"evalsha_ro", -3, EvalSha, Access::kRead, KeyWords::kCounted, Route::kScript},
+    {"eval", -3, Eval, Access::kWrite, KeyWords::kCountedBySecond, Route::kScript},
+    {"eval_ro", -3, Eval, Access::kRead, KeyWords::kCountedBySecond, Route::kScript},
+    {"evalsha", -3, EvalSha, Access::kWrite, KeyWords::kCountedBySecond, Route::kScript},
+    {"evalsha_ro", -3, EvalSha, Access::kRead, KeyWords::kCountedBySecond, Route::kScript},
     {"script", -2, ManageScripts, Access::kRead, KeyWords::kNone, Route::kScript},
 };
 

@@ -1,6 +1,5 @@
-// The commands that tell of the node.
+// The commands that tell of the node's settings, its commands and its clock.
 
-#include <algorithm>
 #include <cstdint>
 #include <set>
 #include <string>
@@ -9,12 +8,9 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
-#include "base/program_version.h"
 #include "base/status_macros.h"
 #include "node/redis/commands/command.h"
 #include "node/redis/commands/errors.h"
@@ -24,41 +20,6 @@ namespace slipstream::node::redis {
 namespace {
 
 using NamedTexts = std::vector<std::pair<absl::string_view, std::string>>;
-
-NamedTexts SectionsOf(const PortFigures& figures) {
-  return {
-      {"Server",
-       absl::StrCat("redis_version:", kRedisVersion,
-                    "\r\nslipstream_version:", base::kProgramVersion,
-                    "\r\nredis_mode:standalone\r\narch_bits:64\r\ntcp_port:", figures.port,
-                    "\r\nuptime_in_seconds:", absl::ToInt64Seconds(figures.uptime))},
-      {"Clients", absl::StrCat("connected_clients:", figures.connection_count)},
-      {"Memory", "maxmemory:0\r\nmaxmemory_policy:noeviction"},
-      {"Persistence", "loading:0"},
-      {"Stats", absl::StrCat("total_connections_received:", figures.accepted_count,
-                             "\r\ntotal_commands_processed:", figures.command_count,
-                             "\r\ntotal_error_replies:", figures.error_count)},
-      {"Replication", "role:master\r\nconnected_slaves:0"},
-      {"Cluster", "cluster_enabled:0"},
-  };
-}
-
-absl::Status Info(const Call& call) {
-  const auto names = [&call](absl::string_view name) {
-    return std::any_of(call.words.begin(), call.words.end(), [name](absl::string_view word) {
-      return absl::EqualsIgnoreCase(word, name);
-    });
-  };
-  const bool wants_all =
-      call.words.size() == 1 || names("all") || names("default") || names("everything");
-  std::vector<std::string> sections;
-  for (const auto& [name, lines] : SectionsOf(call.shared.figures())) {
-    if (wants_all || names(name))
-      sections.push_back(absl::StrCat("# ", name, "\r\n", lines, "\r\n"));
-  }
-  call.reply.Verbatim(absl::StrJoin(sections, "\r\n"));
-  return absl::OkStatus();
-}
 
 NamedTexts SettingsFor(const Call& call) {
   return {
@@ -100,14 +61,15 @@ absl::Status Config(const Call& call) {
   for (const auto& [name, value] : SettingsFor(call))
     changes_nothing = changes_nothing || (call.Is(2, name) && call.Is(3, value));
   if (!changes_nothing) {
-    return Error(absl::StrCat("ERR CONFIG SET cannot change '", Abridged(call.words[2]),
-                              "'; the node has the settings of slipstreamd"));
+    return Refusal(absl::StrCat("ERR CONFIG SET cannot change '", Abridged(call.words[2]),
+                                "'; the node has the settings of slipstreamd"),
+                   "it cannot change a setting");
   }
   call.reply.Ok();
   return absl::OkStatus();
 }
 
-absl::Status ListCommands(const Call& call) {
+absl::Status NameCommands(const Call& call) {
   if (call.words.size() != 2 || (!call.Is(1, "count") && !call.Is(1, "list")))
     return UnknownSubcommandError(call);
   std::set<absl::string_view> names;
@@ -136,10 +98,9 @@ absl::Status Time(const Call& call) {
 }
 
 constexpr CommandSpec kServerCommands[] = {
-    {"command", -2, ListCommands, Access::kRead, KeyWords::kNone},
+    {"command", -2, NameCommands, Access::kRead, KeyWords::kNone},
     {"config", -2, Config, Access::kRead, KeyWords::kNone},
     {"function", -2, FlushFunctions, Access::kRead, KeyWords::kNone},
-    {"info", -1, Info, Access::kRead, KeyWords::kNone},
     {"time", 1, Time, Access::kRead, KeyWords::kNone},
 };
 

@@ -37,19 +37,26 @@ class Session {
   // Reads the records. `update` must outlive this object.
   Session(Update* update, absl::string_view key);
 
-  const absl::optional<Item>& item() const { return item_; }
+  // Asks a majority before it calls the session absent.
+  absl::optional<Item> Find();
   Versions versions() const;
 
   // `expires_at_ms` is 0, or in the future.
   void Put(std::string value, int64_t expires_at_ms);
+  // Gives a session that was found another expiry, which is in the future.
+  void PutExpiry(int64_t expires_at_ms);
   void LogOut();
 
  private:
   void ReadDeadline();
+  // Whether a part of a save may still be on its way here, and no majority has said.
+  bool IsInDoubt();
   absl::optional<absl::string_view> Value() const;
-  // In these two, a lifetime of 0 stands for no expiry.
-  void Save(std::string value, int64_t end_ms, int64_t lifetime_ms);
-  void KeepAlive(int64_t end_ms, int64_t lifetime_ms);
+  // Checks that the session may be written. Returns its new lifetime, which is 0 for no expiry.
+  int64_t BeginWrite(int64_t expires_at_ms);
+  void Save(std::string value, int64_t lifetime_ms);
+  void KeepAlive(int64_t lifetime_ms);
+  void MoveDeadline(int64_t lifetime_ms);
 
   Update& update_;
   const int64_t now_ms_;

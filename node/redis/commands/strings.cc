@@ -181,6 +181,17 @@ absl::Status Incr(const Call& call) {
   return absl::OkStatus();
 }
 
+absl::Status IncrByFloat(const Call& call) {
+  SLIP_ASSIGN_OR_RETURN(const absl::optional<Item> found, FindString(call));
+  const Item item = found.value_or(Item{"0"});
+  SLIP_ASSIGN_OR_RETURN(const long double amount, AmountOf(item.value));
+  SLIP_ASSIGN_OR_RETURN(const long double by, AmountOf(call.words[2]));
+  SLIP_ASSIGN_OR_RETURN(std::string sum, SumOfAmounts(amount, by));
+  call.reply.Bulk(sum);
+  call.keys.Put(call.key(), std::move(sum), item.expires_at_ms);
+  return absl::OkStatus();
+}
+
 absl::Status Append(const Call& call) {
   SLIP_ASSIGN_OR_RETURN(const Item item, FindText(call));
   call.reply.Integer(item.value.size() + call.words[2].size());
@@ -216,7 +227,7 @@ absl::Status SetRange(const Call& call) {
   if (part.empty()) return StrLen(call);
   const size_t end = offset + part.size();
   if (end > call.keys.update().limits().value_bytes_max)
-    return Error("ERR string exceeds maximum allowed size (--value-bytes-max)");
+    return Refusal("ERR string exceeds maximum allowed size (--value-bytes-max)");
   std::string value(item.value);
   value.resize(std::max(value.size(), end));
   part.copy(&value[offset], part.size());
@@ -236,6 +247,7 @@ constexpr CommandSpec kStringCommands[] = {
     {"getset", 3, GetSet, Access::kWrite},
     {"incr", 2, Incr<1>, Access::kWrite},
     {"incrby", 3, Incr<1>, Access::kWrite},
+    {"incrbyfloat", 3, IncrByFloat, Access::kWrite},
     {"mget", -2, MGet, Access::kRead, KeyWords::kAll, Route::kEachKey},
     {"mset", -3, MSet, Access::kWrite, KeyWords::kPairs},
     {"msetnx", -3, MSetNx, Access::kWrite, KeyWords::kPairs},

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "node/redis/format/floats.h"
 
 namespace slipstream::node::redis {
 
@@ -29,8 +30,12 @@ absl::optional<absl::string_view> ConsumeBulk(absl::string_view& bytes) {
   return std::exchange(bytes, bytes.substr(size + 2)).substr(0, size);
 }
 
+void Reply::Score(double score) {
+  is_resp3() ? Line(',', FormatScore(score)) : Bulk(FormatScore(score));
+}
+
 void Reply::Bulk(absl::string_view bytes) {
-  if (is_too_large()) return;
+  if (is_too_large() || (room_ != nullptr && !room_->Allows(size() + bytes.size()))) return;
   Head('$', bytes.size());
   Append(bytes);
   Append("\r\n");
@@ -40,6 +45,13 @@ void Reply::Verbatim(absl::string_view lines) {
   if (!is_resp3()) return Bulk(lines);
   constexpr absl::string_view kKind = "txt:";
   absl::StrAppend(&text_, "=", kKind.size() + lines.size(), "\r\n", kKind, lines, "\r\n");
+}
+
+void Reply::Clear() {
+  constexpr size_t kKeptBytesMax = 1 << 20;
+  const bool gives_memory_back = size() > kKeptBytesMax;
+  text_.resize(begin_);
+  if (gives_memory_back) text_.shrink_to_fit();
 }
 
 void Reply::Line(char type, absl::string_view line) {

@@ -26,12 +26,22 @@ absl::optional<int64_t> ParseInteger(absl::string_view text);
 absl::optional<absl::string_view> ConsumeLine(absl::string_view& bytes);
 absl::optional<absl::string_view> ConsumeBulk(absl::string_view& bytes);
 
+// Decides how much memory a reply may take.
+class ReplyRoom {
+ public:
+  virtual ~ReplyRoom() = default;
+  // If it returns false, the reply lacks a part, and must be replaced by an error.
+  virtual bool Allows(size_t reply_bytes) = 0;
+};
+
 // Appends one reply to a text. Thread-compatible.
 class Reply {
  public:
   // `text` must outlive this object.
-  Reply(std::string* text, Protocol protocol)
-      : text_(*text), begin_(text->size()), protocol_(protocol) {}
+  Reply(std::string* text, Protocol protocol) : Reply(text, protocol, text->size()) {}
+  // Goes on with the reply that begins at the index `begin`.
+  Reply(std::string* text, Protocol protocol, size_t begin)
+      : text_(*text), begin_(begin), protocol_(protocol) {}
 
   // In the next two, line ends become blanks, so that no text can forge a reply.
   void Simple(absl::string_view line) { Line('+', line); }
@@ -39,6 +49,7 @@ class Reply {
 
   void Ok() { Simple("OK"); }
   void Integer(int64_t number) { Head(':', number); }
+  void Score(double score);
   void Bulk(absl::string_view bytes);
   void BulkOrNull(absl::optional<absl::string_view> bytes) {
     bytes.has_value() ? Bulk(*bytes) : Null();
@@ -58,20 +69,24 @@ class Reply {
 
   // Returns the writer of the next element, which can be cleared by itself.
   Reply Element() { return {&text_, protocol_}; }
-  void Clear() { text_.resize(begin_); }
+  void Clear();
+  absl::string_view text() const { return absl::string_view(text_).substr(begin_); }
   size_t size() const { return text_.size() - begin_; }
   // Then it has stopped growing, and must be replaced by an error.
   bool is_too_large() const { return size() > kReplyBytesMax; }
   void set_protocol(Protocol protocol) { protocol_ = protocol; }
+  bool is_resp3() const { return protocol_ == Protocol::kResp3; }
+  // `room` may be null.
+  void set_room(ReplyRoom* room) { room_ = room; }
 
  private:
-  bool is_resp3() const { return protocol_ == Protocol::kResp3; }
   void Line(char type, absl::string_view line);
   void Head(char type, int64_t number);
 
   std::string& text_;
   const size_t begin_;
   Protocol protocol_;
+  ReplyRoom* room_ = nullptr;
 };
 
 }  // namespace slipstream::node::redis

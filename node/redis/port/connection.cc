@@ -12,10 +12,10 @@ namespace {
 constexpr size_t kUnsentBytesMax = 16 << 20;
 // More than the buffers of two sockets hold.
 constexpr size_t kEarlyInputBytesMax = 16 << 20;
+constexpr size_t kEarlyChunkBytes = 64 << 10;
 constexpr size_t kKeptOutputBytesMax = 4 << 10;
 
 Identify IdentifyBy(const ClientSocket* socket, const TransportSecurity* security) {
-  if (security == nullptr) return nullptr;
   return [=] {
     return security->IdentifyClient(socket->shown().pem, socket->shown().between_pem, WallNow());
   };
@@ -28,12 +28,13 @@ void ClearOutput(std::string& output) {
 
 }  // namespace
 
-Connection::Connection(ConnectionParts* parts, int64_t id, int socket_fd)
+Connection::Connection(ConnectionParts* parts, int64_t id, int socket_fd, Transport transport)
     : parts_(*parts),
       id_(id),
-      socket_(socket_fd, parts->sessions == nullptr ? nullptr : parts->sessions->Begin()),
+      socket_(socket_fd, transport == Transport::kTls ? parts->sessions->Begin() : nullptr),
       conversation_(parts->port, {.id = id, .host = HostOf(RemoteAddressOf(socket_fd))},
-                    IdentifyBy(&socket_, parts->security), [this] { EndTurn(); }),
+                    transport == Transport::kTls ? IdentifyBy(&socket_, parts->security) : nullptr,
+                    [this] { EndTurn(); }),
       readable_(parts->loop->base(), socket_fd, EV_READ, [this] { Receive(); }),
       writable_(parts->loop->base(), socket_fd, EV_WRITE,
                 [this] { output_.empty() ? Receive() : Send(); }),
@@ -52,7 +53,8 @@ void Connection::DrainIfQuiet() {
 
 void Connection::Abort() {
   is_aborted_ = true;
-  sent_bytes_ = 0;
+  sent_bytes_ = early_bytes_ = 0;
+  early_input_.clear();
   ClearOutput(output_);
   Drain();
 }
@@ -69,12 +71,17 @@ void Connection::Receive() {
   if (!awaits_input()) return readable_.set_on(false);
   const absl::optional<size_t> bytes = socket_.Read(absl::MakeSpan(parts_.read_buffer));
   if (!bytes.has_value()) return Drain();
-  if (is_held_) {
-    early_input_.append(parts_.read_buffer.data(), *bytes);
-  } else if (*bytes > 0) {
-    conversation_.Append({parts_.read_buffer.data(), *bytes});
-  }
+  if (*bytes > 0) Take({parts_.read_buffer.data(), *bytes});
   Serve();
+}
+
+void Connection::Take(absl::string_view bytes) {
+  parts_.port->shared.counts.received_bytes += bytes.size();
+  if (is_idle() && early_input_.empty()) return conversation_.Append(bytes);
+  if (early_input_.empty() || early_input_.back().size() >= kEarlyChunkBytes)
+    early_input_.emplace_back();
+  early_input_.back().append(bytes.data(), bytes.size());
+  early_bytes_ += bytes.size();
 }
 
 void Connection::Serve() {
@@ -123,28 +130,39 @@ void Connection::Send() {
         socket_.Write(absl::string_view(output_).substr(sent_bytes_));
     if (!bytes.has_value()) return Abort();
     sent_bytes_ += *bytes;
+    parts_.port->shared.counts.sent_bytes += *bytes;
     if (sent_bytes_ > output_.size() / 2) output_.erase(0, std::exchange(sent_bytes_, 0));
     if (output_.empty()) ClearOutput(output_);
   }
   Settle();
 }
 
+bool Connection::is_idle() const {
+  return !is_held_ && !conversation_.is_busy() && conversation_.needs_input();
+}
+
+bool Connection::is_congested() const { return output_.size() - sent_bytes_ >= kUnsentBytesMax; }
+
+// Many clients send all of a pipeline before they read, so both sides would wait for good.
 bool Connection::awaits_input() const {
-  if (is_held_) return reads_ && early_input_.size() < kEarlyInputBytesMax;
-  return reads_ && !conversation_.is_busy() && conversation_.needs_input();
+  return reads_ &&
+         (is_idle() || is_congested() || (is_held_ && early_bytes_ < kEarlyInputBytesMax));
 }
 
 bool Connection::is_turn_due() const {
   return !is_aborted_ && !is_held_ && !conversation_.is_busy() && !conversation_.needs_input() &&
-         !conversation_.is_over() && output_.size() - sent_bytes_ < kUnsentBytesMax;
+         !conversation_.is_over() && !is_congested();
 }
 
 void Connection::Settle() {
   if (is_closed_) return;
   is_quiet_ = false;
   const bool is_busy = conversation_.is_busy();
-  if (!early_input_.empty() && !is_held_ && !is_busy && conversation_.needs_input())
-    conversation_.Append(std::exchange(early_input_, {}));
+  if (!early_input_.empty() && is_idle()) {
+    conversation_.Append(early_input_.front());
+    early_bytes_ -= early_input_.front().size();
+    early_input_.pop_front();
+  }
   if (awaits_input()) readable_.set_on(true);
   writable_.set_on(!output_.empty() || (awaits_input() && socket_.read_needs_room()));
   // Other connections come first.
@@ -159,9 +177,8 @@ void Connection::Settle() {
 
   if (!is_busy) conversation_bytes_ = conversation_.memory_bytes();
   const size_t before = std::exchange(
-      held_bytes_, is_closed_ || is_aborted_
-                       ? 0
-                       : conversation_bytes_ + early_input_.size() + output_.capacity());
+      held_bytes_,
+      is_closed_ || is_aborted_ ? 0 : conversation_bytes_ + early_bytes_ + output_.capacity());
   parts_.held_bytes += held_bytes_ - before;
   if (held_bytes_ > before) parts_.on_grown();
 }

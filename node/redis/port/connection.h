@@ -1,11 +1,12 @@
-// Connection: moves bytes between a ClientSocket and its Conversation, no faster than the client
-// reads.
+// Connection: moves bytes between a ClientSocket and its Conversation. Commands run no faster than
+// the client reads their replies.
 #ifndef SLIPSTREAM_NODE_REDIS_PORT_CONNECTION_H_
 #define SLIPSTREAM_NODE_REDIS_PORT_CONNECTION_H_
 
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <list>
 #include <memory>
 #include <string>
 #include <vector>
@@ -33,8 +34,10 @@ struct ConnectionParts {
 // Not thread-safe; owned by the port's thread.
 class Connection {
  public:
+  enum class Transport { kPlain, kTls };
+
   // Owns `socket_fd`.
-  Connection(ConnectionParts* parts, int64_t id, int socket_fd);
+  Connection(ConnectionParts* parts, int64_t id, int socket_fd, Transport transport);
 
   // Reads no more, and closes when all that it has read is answered.
   void Drain();
@@ -50,6 +53,7 @@ class Connection {
 
  private:
   void Receive();
+  void Take(absl::string_view bytes);
   // Runs a turn if one is due.
   void Serve();
   // After a stall: runs nothing until the node is awake, and then only if the client is still
@@ -58,6 +62,9 @@ class Connection {
   void Release();
   void EndTurn();
   void Send();
+  bool is_idle() const;
+  // Whether the client has so many replies to read that its further commands wait.
+  bool is_congested() const;
   bool awaits_input() const;
   bool is_turn_due() const;
   // Waits for what can let it go on, or closes.
@@ -69,7 +76,8 @@ class Connection {
   Conversation conversation_;
   Event readable_;
   Event writable_;
-  std::string early_input_;  // What was read while it was held.
+  std::list<std::string> early_input_;  // What was read while no command could run.
+  size_t early_bytes_ = 0;
   std::string output_;
   size_t sent_bytes_ = 0;  // Of `output_`.
   size_t held_bytes_ = 0;

@@ -20,7 +20,7 @@ class Event {
  public:
   // `what` is EV_READ or EV_WRITE of `fd`. `run` must not destroy this object.
   Event(event_base* base, int fd, short what, std::function<void()> run);
-  // A timer, which is on.
+  // Starts a periodic timer.
   Event(event_base* base, absl::Duration period, std::function<void()> run);
   Event(const Event&) = delete;
   Event& operator=(const Event&) = delete;

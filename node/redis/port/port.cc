@@ -1,6 +1,8 @@
 #include "node/redis/port/port.h"
 
-#include <atomic>
+#include <sys/resource.h>
+#include <unistd.h>
+
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -12,6 +14,7 @@
 #include "absl/types/optional.h"
 #include "base/status_macros.h"
 #include "node/redis/port/connection.h"
+#include "node/threads/heap_trimmer.h"
 #include "node/threads/real_clock.h"
 #include "node/threads/worker_pool.h"
 
@@ -37,11 +40,12 @@ void RunOnPool(WorkerPool* pool, Then then) {
 class Port::Loop {
  public:
   Loop(const Port* port, const Node& node)
-      : parts_{.shared = {.service = node.service,
-                          .rules = &port->options_.rules,
-                          .scripts = port->options_.runs_scripts ? &scripts_ : nullptr,
-                          .users = [port] { return port->users(); },
-                          .figures = [port] { return port->figures(); }},
+      : parts_{.shared = {
+                   .service = node.service,
+                   .rules = &port->options_.rules,
+                   .scripts = port->options_.runs_scripts ? &scripts_ : nullptr,
+                   .users = [port] { return port->users(); },
+                   .process = [this, port] { return DescribeProcess(port->options_.listen.port); }},
                .gate = node.gate,
                .access_log = node.access_log,
                .post = std::bind_front(&EventLoop::Post, &events_),
@@ -58,8 +62,11 @@ class Port::Loop {
                           for (auto& [id, connection] : connections_)
                             connection.AbortIfStranger(time_max);
                         }) {
-    if (node.security != nullptr)
-      connection_parts_.sessions = std::make_unique<TlsSessions>(node.security);
+    if (node.security == nullptr) return;
+    connection_parts_.sessions = std::make_unique<TlsSessions>(node.security);
+    parts_.standing.check_certificate = [security = node.security](absl::Time now) {
+      return security->credentials()->CheckOwn(now);
+    };
   }
 
   void Run() {
@@ -67,11 +74,11 @@ class Port::Loop {
     NoteReadsNoMore();
   }
 
-  void Take(int socket_fd) {
-    events_.Post([this, socket_fd] {
-      const int64_t id = ++accepted_count_;
-      connections_.try_emplace(id, &connection_parts_, id, socket_fd);
-      connection_count_ = connections_.size();
+  void Take(Connection::Transport transport, int socket_fd) {
+    events_.Post([this, transport, socket_fd] {
+      const int64_t id = ++shared().counts.accepted_count;
+      connections_.try_emplace(id, &connection_parts_, id, socket_fd, transport);
+      shared().counts.connection_count = connections_.size();
     });
   }
 
@@ -92,22 +99,27 @@ class Port::Loop {
     reads_no_more_.WaitForNotification();
   }
 
-  PortFigures figures() const {
-    return {.uptime = SteadyNow() - opened_at_,
-            .connection_count = connection_count_,
-            .accepted_count = accepted_count_,
-            .command_count = parts_.command_count,
-            .error_count = parts_.error_count};
-  }
+  const Shared& shared() const { return parts_.shared; }
 
  private:
+  ProcessFigures DescribeProcess(uint16_t port) const {
+    rusage usage = {};
+    SLIP_CHECK(getrusage(RUSAGE_SELF, &usage) == 0);
+    return {.id = getpid(),
+            .port = port,
+            .uptime = SteadyNow() - opened_at_,
+            .user_time = absl::DurationFromTimeval(usage.ru_utime),
+            .system_time = absl::DurationFromTimeval(usage.ru_stime),
+            .resident_bytes = OwnMemoryBytes()};
+  }
+
   void NoteReadsNoMore() {
     if (!reads_no_more_.HasBeenNotified()) reads_no_more_.Notify();
   }
 
   void Forget(int64_t id) {
     connections_.erase(id);
-    connection_count_ = connections_.size();
+    shared().counts.connection_count = connections_.size();
     if (connections_.empty() && drain_timer_.has_value()) events_.End();
   }
 
@@ -118,6 +130,10 @@ class Port::Loop {
     };
     while (connection_parts_.held_bytes > parts_.gate->bytes_max()) {
       std::max_element(connections_.begin(), connections_.end(), holds_less)->second.Abort();
+      shared().notices.Add(
+          "The Redis port has closed a connection, as unread replies and waiting requests took "
+          "over --call-bytes-max",
+          shared().Now());
     }
   }
 
@@ -127,8 +143,6 @@ class Port::Loop {
   PortParts parts_;
   ConnectionParts connection_parts_;
   std::map<int64_t, Connection> connections_;
-  std::atomic<uint64_t> connection_count_ = 0;
-  std::atomic<uint64_t> accepted_count_ = 0;
   absl::Notification reads_no_more_;
   Event stranger_timer_;
   absl::optional<Event> drain_timer_;
@@ -145,13 +159,17 @@ absl::StatusOr<std::unique_ptr<Port>> Port::Open(const PortOptions& options, con
     if (const absl::Status error = port->users_error_; !error.ok())
       return absl::Status(error.code(), absl::StrCat("--redis-users: ", error.message()));
   }
-  SLIP_ASSIGN_OR_RETURN(const std::vector<SocketAddress> addresses, Resolve(options.listen));
-  SLIP_ASSIGN_OR_RETURN(ListenSockets sockets, ListenSockets::Open(options.listen, addresses));
-  port->options_.listen.port = sockets.port();
+  SLIP_RETURN_IF_ERROR(port->Listen(port->options_.listen, node.connections));
+  if (options.plain_listen.has_value())
+    SLIP_RETURN_IF_ERROR(port->Listen(*port->options_.plain_listen, node.connections));
   port->loop_ = std::make_unique<Loop>(port.get(), node);
   port->thread_ = std::thread(&Loop::Run, port->loop_.get());
-  port->acceptor_ = std::make_unique<ConnectionAcceptor>(std::move(sockets), node.connections);
-  port->acceptor_->Start(std::bind_front(&Loop::Take, port->loop_.get()));
+  for (const auto& acceptor : port->acceptors_) {
+    const bool has_tls = node.security != nullptr && acceptor == port->acceptors_.front();
+    acceptor->Start(
+        std::bind_front(&Loop::Take, port->loop_.get(),
+                        has_tls ? Connection::Transport::kTls : Connection::Transport::kPlain));
+  }
   return port;
 }
 
@@ -161,7 +179,7 @@ Port::~Port() { Stop(); }
 
 void Port::Dismiss() {
   if (std::exchange(is_dismissed_, true)) return;
-  acceptor_->Stop();
+  for (const auto& acceptor : acceptors_) acceptor->Stop();
   loop_->Dismiss();
 }
 
@@ -186,10 +204,22 @@ std::string Port::users_problem() const {
   return is_users_error_repeated_ ? std::string(users_error_.message()) : "";
 }
 
-PortFigures Port::figures() const {
-  PortFigures figures = loop_->figures();
-  figures.port = options_.listen.port;
-  return figures;
+const PortCounts& Port::counts() const { return loop_->shared().counts; }
+
+std::vector<Notice> Port::notices() const {
+  return loop_->shared().notices.List(loop_->shared().Now());
+}
+
+void Port::SetDescriptorCountMax(int count) {
+  for (const auto& acceptor : acceptors_) acceptor->SetDescriptorCountMax(count);
+}
+
+absl::Status Port::Listen(Endpoint& endpoint, const ConnectionOptions& connections) {
+  SLIP_ASSIGN_OR_RETURN(const std::vector<SocketAddress> addresses, Resolve(endpoint));
+  SLIP_ASSIGN_OR_RETURN(ListenSockets sockets, ListenSockets::Open(endpoint, addresses));
+  endpoint.port = sockets.port();
+  acceptors_.push_back(std::make_unique<ConnectionAcceptor>(std::move(sockets), connections));
+  return absl::OkStatus();
 }
 
 std::shared_ptr<const Users> Port::users() const {

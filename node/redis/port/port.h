@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 #include <thread>
+#include <vector>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/status/status.h"
@@ -12,7 +13,7 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "node/calls/access_log.h"
-#include "node/redis/commands/command.h"
+#include "node/redis/commands/shared.h"
 #include "node/redis/format/port_options.h"
 #include "node/sockets/connection_acceptor.h"
 #include "node/threads/call_gate.h"
@@ -48,16 +49,19 @@ class Port {
   // That error, once it has come twice in a row: before that, somebody may be copying the file.
   std::string users_problem() const ABSL_LOCKS_EXCLUDED(mutex_);
 
-  // With the port that was chosen.
-  const Endpoint& endpoint() const { return options_.listen; }
+  // With the ports that were chosen.
   const PortOptions& options() const { return options_; }
-  PortFigures figures() const;
-  ConnectionAcceptor& acceptor() { return *acceptor_; }
+  const PortCounts& counts() const;
+  std::vector<Notice> notices() const;
+  // As ConnectionAcceptor::SetDescriptorCountMax.
+  void SetDescriptorCountMax(int count);
 
  private:
   class Loop;
 
   explicit Port(PortOptions options);
+  // Adds an acceptor, and gives `endpoint` the port that was chosen.
+  absl::Status Listen(Endpoint& endpoint, const ConnectionOptions& connections);
   std::shared_ptr<const Users> users() const ABSL_LOCKS_EXCLUDED(mutex_);
 
   PortOptions options_;
@@ -67,7 +71,7 @@ class Port {
   bool is_users_error_repeated_ ABSL_GUARDED_BY(mutex_) = false;
   bool is_dismissed_ = false;
   std::unique_ptr<Loop> loop_;
-  std::unique_ptr<ConnectionAcceptor> acceptor_;
+  std::vector<std::unique_ptr<ConnectionAcceptor>> acceptors_;  // The second is the plain one.
   std::thread thread_;
 };
 

@@ -1,6 +1,6 @@
 // KeyLister: the Redis keys with a prefix, in byte order, and the cursors of SCAN among them.
-#ifndef SLIPSTREAM_NODE_REDIS_KEY_LISTER_H_
-#define SLIPSTREAM_NODE_REDIS_KEY_LISTER_H_
+#ifndef SLIPSTREAM_NODE_REDIS_COMMANDS_KEY_LISTER_H_
+#define SLIPSTREAM_NODE_REDIS_COMMANDS_KEY_LISTER_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -58,4 +58,4 @@ class KeyLister {
 
 }  // namespace slipstream::node::redis
 
-#endif  // SLIPSTREAM_NODE_REDIS_KEY_LISTER_H_
+#endif  // SLIPSTREAM_NODE_REDIS_COMMANDS_KEY_LISTER_H_

@@ -1,4 +1,4 @@
-#include "node/redis/key_lister.h"
+#include "node/redis/commands/key_lister.h"
 
 #include <algorithm>
 #include <utility>

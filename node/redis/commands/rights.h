@@ -1,6 +1,6 @@
 // Who a connection is, and what it may do. The rules are in docs/redis.md.
-#ifndef SLIPSTREAM_NODE_REDIS_RIGHTS_H_
-#define SLIPSTREAM_NODE_REDIS_RIGHTS_H_
+#ifndef SLIPSTREAM_NODE_REDIS_COMMANDS_RIGHTS_H_
+#define SLIPSTREAM_NODE_REDIS_COMMANDS_RIGHTS_H_
 
 #include <functional>
 
@@ -21,12 +21,13 @@ absl::StatusOr<User> CurrentUser(const absl::optional<User>& before, const Ident
 
 // The next three return NOPERM. Keys have their database's prefix.
 absl::Status CheckMayRun(const User& user, const CommandSpec& spec);
-absl::Status CheckMayUseKey(const User& user, absl::string_view key, Access access);
+absl::Status CheckMayUseKey(const User& user, absl::string_view key, Access access,
+                            const KeyRules& rules);
 absl::Status CheckMayUsePrefix(const User& user, absl::string_view prefix, Access access);
 
 // Whether `status` is NOPERM or WRONGPASS.
-bool IsRefusal(const absl::Status& status);
+bool IsAccessDenied(const absl::Status& status);
 
 }  // namespace slipstream::node::redis
 
-#endif  // SLIPSTREAM_NODE_REDIS_RIGHTS_H_
+#endif  // SLIPSTREAM_NODE_REDIS_COMMANDS_RIGHTS_H_

@@ -1,0 +1,45 @@
+#include "node/redis/turn_memory.h"
+
+#include <algorithm>
+
+#include "base/status_macros.h"
+#include "node/redis/commands/errors.h"
+
+namespace slipstream::node::redis {
+namespace {
+
+constexpr size_t kUncountedReplyBytesMax = 64 << 10;
+
+}  // namespace
+
+absl::Status TurnMemory::HoldUpdate(size_t bytes) {
+  update_bytes_ = bytes;
+  Charge();
+  return refusal_;
+}
+
+absl::Status TurnMemory::HoldReply(const Reply& reply) {
+  SLIP_RETURN_IF_ERROR(CheckSize(reply));
+  return Allows(reply.size()) ? absl::OkStatus() : refusal_;
+}
+
+bool TurnMemory::Allows(size_t reply_bytes) {
+  if (reply_bytes > std::max(reply_bytes_, kUncountedReplyBytesMax)) {
+    reply_bytes_ = reply_bytes;
+    Charge();
+  }
+  return refusal_.ok();
+}
+
+void TurnMemory::EndCommand(size_t reply_bytes) {
+  if (update_bytes_ + reply_bytes_ == 0) return;
+  update_bytes_ = 0;
+  reply_bytes_ = std::exchange(refusal_, {}).ok() ? std::min(reply_bytes_, reply_bytes) : 0;
+  Charge();
+}
+
+void TurnMemory::Charge() {
+  if (refusal_.ok()) refusal_ = ticket_->HoldBytes(update_bytes_ + reply_bytes_);
+}
+
+}  // namespace slipstream::node::redis
