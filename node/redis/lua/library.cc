@@ -1,113 +1,110 @@
 #include "node/redis/lua/library.h"
 
-#include <cmath>
-#include <cstddef>
-
-#include "absl/strings/string_view.h"
-#include "node/redis/lua/pattern_cost.h"
-#include "node/redis/lua/values.h"
+#include "node/redis/lua/interpreter.h"
+#include "node/redis/lua/random_functions.h"
+#include "node/redis/lua/stack.h"
+#include "node/redis/lua/string_functions.h"
+#include "node/redis/lua/table_functions.h"
 
 namespace slipstream::node::redis {
 namespace {
 
-constexpr double kIndexMax = 1 << 24;
-constexpr double kMatchStepsMax = 2e9;
-
-template <bool kMayAnchor = true>
-bool IsQuickMatch(lua_State* state) {
-  return MatchStepsBound(TextAt(state, 2), TextAt(state, 1).size(), kMayAnchor) <= kMatchStepsMax;
-}
-
-bool IsQuickFind(lua_State* state) {
-  const bool is_plain = lua_toboolean(state, 4);
-  return is_plain ? TextAt(state, 1).size() * TextAt(state, 2).size() <= kMatchStepsMax
-                  : IsQuickMatch(state);
-}
-
-bool IsSmall(lua_State* state, int index) {
-  return lua_istable(state, index) ? lua_objlen(state, index) <= kIndexMax
-                                   : std::abs(lua_tonumber(state, index)) <= kIndexMax;
-}
-
-bool IsQuickRepeat(lua_State* state) { return IsSmall(state, 2); }
-bool IsQuickInsert(lua_State* state) {
-  return IsSmall(state, 1) && (lua_gettop(state) < 3 || IsSmall(state, 2));
-}
-bool HasSmallIndexes(lua_State* state) {
-  return IsSmall(state, 1) && IsSmall(state, 2) && IsSmall(state, 3);
-}
-
-int IsLess(lua_State* state) {
-  lua_pushboolean(state, lua_lessthan(state, 1, 2));
-  return 1;
-}
-
-// With a function for the order, each comparison is a call, at which the time is checked.
-bool PrepareSort(lua_State* state) {
-  if (lua_isnoneornil(state, 2)) {
-    lua_settop(state, 1);
-    lua_pushcfunction(state, IsLess);
-  }
-  return IsSmall(state, 1);
-}
-
-// Its upvalues are the function that it guards, and the one that refuses.
-template <bool (*kAllows)(lua_State*)>
-int Guarded(lua_State* state) {
-  const int upvalue = kAllows(state) ? 1 : 2;
-  return lua_tocfunction(state, lua_upvalueindex(upvalue))(state);
-}
-
-struct LibraryChange {
+struct LibraryName {
   const char* table;
   const char* name;
-  lua_CFunction guard = nullptr;  // Null: the function is taken away.
 };
 
-// The handler of xpcall could run where the count of instructions is switched off.
-constexpr LibraryChange kLibraryChanges[] = {
-    {"_G", "collectgarbage"},
-    {"_G", "coroutine"},
-    {"_G", "dofile"},
-    {"_G", "gcinfo"},
-    {"_G", "load"},
-    {"_G", "loadfile"},
-    {"_G", "loadstring"},
-    {"_G", "newproxy"},
-    {"_G", "print"},
-    {"_G", "unpack", Guarded<HasSmallIndexes>},
-    {"_G", "xpcall"},
-    {"string", "dump"},
-    {"string", "find", Guarded<IsQuickFind>},
-    {"string", "gfind"},
-    {"string", "gmatch", Guarded<IsQuickMatch<false>>},
-    {"string", "gsub", Guarded<IsQuickMatch>},
-    {"string", "match", Guarded<IsQuickMatch>},
-    {"string", "rep", Guarded<IsQuickRepeat>},
-    {"table", "insert", Guarded<IsQuickInsert>},
-    {"table", "remove", Guarded<HasSmallIndexes>},
-    {"table", "sort", Guarded<PrepareSort>},
+// These reach outside, compile, steer the collector, or run code apart from the limits.
+constexpr LibraryName kTakenAway[] = {
+    {"_G", "collectgarbage"}, {"_G", "coroutine"}, {"_G", "dofile"},     {"_G", "gcinfo"},
+    {"_G", "load"},           {"_G", "loadfile"},  {"_G", "loadstring"}, {"_G", "newproxy"},
+    {"_G", "print"},          {"string", "dump"},
 };
+
+// These may read each of thousands of long strings as a number.
+constexpr LibraryName kVariadic[] = {
+    {"math", "max"}, {"math", "min"}, {"string", "char"}, {"string", "format"}};
+
+int CallVariadic(lua_State* state) {
+  CheckArgumentBytes(state);
+  return CallWrapped(state);
+}
+
+// As on Redis, pcall gives the text of an error reply instead of its table.
+int CallProtected(lua_State* state) {
+  const int count = CallWrapped(state);
+  if (!lua_toboolean(state, -count) && PushField(state, "err", LUA_TSTRING)) lua_remove(state, -2);
+  return count;
+}
+
+// Lua's xpcall would run the handler inside the hook that has raised an error, where no limit is
+// checked. This one unwinds first, which a script without `debug` has no need to notice.
+int CallWithHandler(lua_State* state) {
+  luaL_checkany(state, 2);
+  lua_settop(state, 2);
+  lua_pushvalue(state, 1);
+  const bool is_ok = lua_pcall(state, 0, LUA_MULTRET, 0) == 0;
+  if (is_ok) {
+    lua_remove(state, 2);
+  } else if (lua_pcall(state, 1, 1, 0) != 0) {
+    lua_pushliteral(state, "error in error handling");
+    lua_replace(state, 2);
+  }
+  lua_pushboolean(state, is_ok);
+  lua_replace(state, 1);
+  return lua_gettop(state);
+}
+
+// The upvalue of the next two is the set of the names that were assigned, if only with nil.
+int ReadAbsentGlobal(lua_State* state) {
+  lua_settop(state, 2);
+  lua_pushvalue(state, 2);
+  lua_rawget(state, lua_upvalueindex(1));
+  if (lua_toboolean(state, -1)) return 0;
+  return luaL_error(state, "Script attempted to access nonexistent global variable '%s'",
+                    luaL_checkstring(state, 2));
+}
+
+int AssignAbsentGlobal(lua_State* state) {
+  lua_settop(state, 3);
+  luaL_checktype(state, 1, LUA_TTABLE);
+  lua_pushvalue(state, 2);
+  lua_pushboolean(state, true);
+  lua_rawset(state, lua_upvalueindex(1));
+  lua_rawset(state, 1);
+  return 0;
+}
 
 }  // namespace
 
-void OpenLibrary(lua_State* state, lua_CFunction on_too_costly) {
+void OpenLibrary(lua_State* state) {
   for (const lua_CFunction open : {luaopen_base, luaopen_math, luaopen_string, luaopen_table}) {
     lua_pushcfunction(state, open);
     lua_call(state, 0, 0);
   }
-  for (const LibraryChange& change : kLibraryChanges) {
-    lua_getglobal(state, change.table);
-    if (change.guard == nullptr) {
-      lua_pushnil(state);
-    } else {
-      lua_getfield(state, -1, change.name);
-      lua_pushcfunction(state, on_too_costly);
-      lua_pushcclosure(state, change.guard, 2);
-    }
-    lua_setfield(state, -2, change.name);
+  for (const auto [table, name] : kTakenAway) {
+    lua_getglobal(state, table);
+    lua_pushnil(state);
+    lua_setfield(state, -2, name);
     lua_pop(state, 1);
   }
+  for (const auto [table, name] : kVariadic) WrapFunction(state, table, {name, CallVariadic});
+  WrapFunction(state, "_G", {"pcall", CallProtected});
+  lua_register(state, "xpcall", CallWithHandler);
+  ReplaceRandomFunctions(state);
+  ReplaceStringFunctions(state);
+  ReplaceTableFunctions(state);
+}
+
+void GuardGlobals(lua_State* state) {
+  lua_newtable(state);  // The metatable.
+  lua_newtable(state);  // The assigned names.
+  lua_pushvalue(state, -1);
+  lua_pushcclosure(state, ReadAbsentGlobal, 1);
+  lua_setfield(state, -3, "__index");
+  lua_pushcclosure(state, AssignAbsentGlobal, 1);
+  lua_setfield(state, -2, "__newindex");
+  lua_setmetatable(state, LUA_GLOBALSINDEX);
 }
 
 }  // namespace slipstream::node::redis

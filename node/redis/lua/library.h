@@ -1,7 +1,4 @@
-// The part of Lua's library that scripts get.
-//
-// A count of instructions does not see into the functions that are written in C. So those that can
-// run long, or whose indexes can overflow, have their arguments checked first.
+// The part of Lua's library that scripts get, and the rule for their globals.
 #ifndef SLIPSTREAM_NODE_REDIS_LUA_LIBRARY_H_
 #define SLIPSTREAM_NODE_REDIS_LUA_LIBRARY_H_
 
@@ -9,8 +6,12 @@
 
 namespace slipstream::node::redis {
 
-// May raise an error. A function with too costly arguments calls `on_too_costly`, which raises one.
-void OpenLibrary(lua_State* state, lua_CFunction on_too_costly);
+// `state` is an Interpreter's. May raise an error.
+void OpenLibrary(lua_State* state);
+
+// From now on it is an error to read a global that was never assigned, as on Redis. Assigning one,
+// which Redis refuses, does no harm in a state that no other script sees. May raise an error.
+void GuardGlobals(lua_State* state);
 
 }  // namespace slipstream::node::redis
 

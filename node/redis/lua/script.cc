@@ -1,202 +1,119 @@
 #include "node/redis/lua/script.h"
 
-#include <algorithm>
-#include <cstdlib>
 #include <lua5.1/lua.hpp>
-#include <string>
-#include <vector>
 
+#include "absl/status/statusor.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_format.h"
-#include "absl/strings/strip.h"
-#include "base/check.h"
+#include "base/status_macros.h"
+#include "node/redis/lua/interpreter.h"
 #include "node/redis/lua/library.h"
+#include "node/redis/lua/redis_functions.h"
 #include "node/redis/lua/script_cache.h"
+#include "node/redis/lua/shebang.h"
+#include "node/redis/lua/stack.h"
 #include "node/redis/lua/values.h"
 
 namespace slipstream::node::redis {
 namespace {
 
-constexpr int kInstructionsPerLook = 100;
+constexpr char kChunkName[] = "@user_script";
+// How many calls above an error its line is looked for.
+constexpr int kErrorLevelMax = 8;
 
-// A state of Lua, with all that has a destructor. Not thread-safe.
-struct Interpreter {
-  Interpreter() {
-    SLIP_CHECK(state != nullptr);
-    // Its faults have been exploited, and a state is too short-lived to need it.
-    lua_gc(state, LUA_GCSTOP, 0);
-  }
-  Interpreter(const Interpreter&) = delete;
-  ~Interpreter() { lua_close(state); }
+struct ScriptRun {
+  const Script& script;
+  Reply& reply;
+  RedisContext context = {script.run_command};
+  absl::Status compiled = {};
+  int error_line = 0;
+};
 
-  static Interpreter& Of(lua_State* state) {
-    void* self = nullptr;
-    lua_getallocf(state, &self);
-    return *static_cast<Interpreter*>(self);
-  }
-
-  static void* Allocate(void* self_pointer, void* block, size_t old_bytes, size_t new_bytes) {
-    Interpreter& self = *static_cast<Interpreter*>(self_pointer);
-    if (new_bytes > kScriptMemoryBytesMax - (self.memory_bytes - old_bytes)) {
-      self.exceeded = "memory";
-      return nullptr;
-    }
-    self.memory_bytes += new_bytes - old_bytes;
-    if (new_bytes != 0) return std::realloc(block, new_bytes);
-    std::free(block);
-    return nullptr;
-  }
-
-  // Pushes the function of `source`.
-  absl::Status Compile(absl::string_view source) {
-    if (source.size() > kScriptSourceBytesMax)
-      return absl::InvalidArgumentError(
-          absl::StrCat("a script has at most ", kScriptSourceBytesMax, " bytes"));
-    if (absl::StartsWith(source, absl::string_view(LUA_SIGNATURE, 1)))
-      return absl::InvalidArgumentError("a script must be source, not bytecode");
-    if (luaL_loadbuffer(state, source.data(), source.size(), "@user_script") == 0)
-      return absl::OkStatus();
+// Pushes the function of `source`. Raises no error.
+absl::Status CompileScript(lua_State* state, absl::string_view source) {
+  if (source.size() > kScriptSourceBytesMax)
     return absl::InvalidArgumentError(
-        absl::StrCat("Error compiling script (new function): ", TextAt(state, -1)));
-  }
-
-  const Script* script = nullptr;
-  Reply* reply = nullptr;
-  size_t memory_bytes = 0;
-  int instruction_count = 0;
-  absl::string_view exceeded;  // The limit that ends it, whatever pcall catches.
-  std::vector<absl::string_view> words;
-  std::string text;
-  absl::Status compiled;
-  lua_State* const state = lua_newstate(Allocate, this);
-};
-
-void CheckLimits(lua_State* state, lua_Debug* event) {
-  Interpreter& self = Interpreter::Of(state);
-  if (self.exceeded.empty()) {
-    if (event->event == LUA_HOOKCOUNT) self.instruction_count += kInstructionsPerLook;
-    if (self.instruction_count > kScriptInstructionsMax) self.exceeded = "instructions";
-    if (self.script->is_given_up()) self.exceeded = "time";
-  }
-  if (self.exceeded.empty()) return;
-  lua_sethook(state, CheckLimits, LUA_MASKCOUNT | LUA_MASKCALL, 1);
-  luaL_error(state, "beyond a limit");
+        absl::StrCat("a script has at most ", kScriptSourceBytesMax, " bytes"));
+  SLIP_ASSIGN_OR_RETURN(const Shebang shebang, ParseShebang(source));
+  if (absl::StartsWith(shebang.body, absl::string_view(LUA_SIGNATURE, 1)))
+    return absl::InvalidArgumentError("a script must be source, not bytecode");
+  if (luaL_loadbuffer(state, shebang.body.data(), shebang.body.size(), kChunkName) == 0)
+    return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      absl::StrCat("Error compiling script (new function): ", TextAt(state, -1)));
 }
-
-int RefuseCostly(lua_State* state) {
-  Interpreter::Of(state).exceeded = "the cost of a pattern or an index";
-  return luaL_error(state, "beyond a limit");
-}
-
-int TryCommand(lua_State* state) {
-  Interpreter& self = Interpreter::Of(state);
-  self.words.clear();
-  for (int index = 1; index <= std::max(lua_gettop(state), 1); ++index) {
-    if (lua_type(state, index) == LUA_TNUMBER) {
-      // Lua itself would keep only 14 digits.
-      self.text = absl::StrFormat("%.17g", lua_tonumber(state, index));
-      PushText(state, self.text);
-      lua_replace(state, index);
-    }
-    self.words.push_back(TextAt(state, index));
-  }
-  size_t bytes = 0;
-  for (const absl::string_view word : self.words) bytes += word.size();
-  if (bytes > kScriptMemoryBytesMax) return RefuseCostly(state);
-  self.text.clear();
-  Reply reply(&self.text, Protocol::kResp2);
-  self.script->run_command(self.words, reply);
-  absl::string_view written = self.text;
-  PushReply(state, written);
-  return 1;
-}
-
-int CallCommand(lua_State* state) {
-  TryCommand(state);
-  return Interpreter::Of(state).text[0] == '-' ? lua_error(state) : 1;
-}
-
-int MakeErrorReply(lua_State* state) {
-  PushLine(state, "err", absl::StripPrefix(TextAt(state, 1), "-"));
-  return 1;
-}
-
-int MakeStatusReply(lua_State* state) {
-  PushLine(state, "ok", TextAt(state, 1));
-  return 1;
-}
-
-int MakeSha1Hex(lua_State* state) {
-  std::string& text = Interpreter::Of(state).text;
-  text = Sha1Hex(TextAt(state, 1));
-  PushText(state, text);
-  return 1;
-}
-
-// A script's writes are replicated, never the script.
-int ReplicateCommands(lua_State* state) {
-  lua_pushboolean(state, true);
-  return 1;
-}
-
-constexpr luaL_Reg kRedisFunctions[] = {
-    {"call", CallCommand},    {"error_reply", MakeErrorReply},
-    {"pcall", TryCommand},    {"replicate_commands", ReplicateCommands},
-    {"sha1hex", MakeSha1Hex}, {"status_reply", MakeStatusReply},
-    {nullptr, nullptr},
-};
 
 void SetGlobalArray(lua_State* state, const char* name, Words words) {
-  lua_newtable(state);
+  lua_createtable(state, words.size(), 0);
   for (int index = 0; index < std::ssize(words); ++index) {
+    Interpreter::Of(state).CountStep();
     PushText(state, words[index]);
     lua_rawseti(state, -2, index + 1);
   }
   lua_setglobal(state, name);
 }
 
-// Writes what the script has raised, which is on top of the stack.
-void WriteRaised(lua_State* state, Reply& reply) {
-  const bool is_reply = lua_istable(state, -1);
-  if (is_reply) {
-    lua_pushliteral(state, "err");
-    lua_rawget(state, -2);
+// Handles an error that the script does not catch, and passes it on.
+int NoteErrorLine(lua_State* state) {
+  lua_Debug call;
+  for (int level = 1; level <= kErrorLevelMax && lua_getstack(state, level, &call); ++level) {
+    lua_getinfo(state, "l", &call);
+    if (call.currentline <= 0) continue;
+    UpvalueOf<ScriptRun>(state).error_line = call.currentline;
+    break;
   }
-  if (!lua_isstring(state, -1)) return reply.Error("ERR the script has failed");
-  const absl::string_view text = TextAt(state, -1);
-  reply.Error(absl::StrCat(is_reply ? "" : "ERR ", text));
+  return 1;
+}
+
+// Writes what the script has raised, which is on top of the stack.
+void WriteRaised(lua_State* state, const ScriptRun& run) {
+  const bool is_reply = PushField(state, "err", LUA_TSTRING);
+  const absl::string_view text =
+      lua_isstring(state, -1) ? TextAt(state, -1) : "the script has failed";
+  run.reply.Error(absl::StrCat(is_reply ? "" : "ERR ", text,
+                               " script: ", Sha1Hex(run.script.source), ", on ", kChunkName, ":",
+                               run.error_line, "."));
 }
 
 int RunProtected(lua_State* state) {
-  Interpreter& self = Interpreter::Of(state);
-  OpenLibrary(state, RefuseCostly);
-  luaL_register(state, "redis", kRedisFunctions);
-  SetGlobalArray(state, "KEYS", self.script->keys);
-  SetGlobalArray(state, "ARGV", self.script->arguments);
-  self.compiled = self.Compile(self.script->source);
-  if (!self.compiled.ok()) return 0;
-  lua_sethook(state, CheckLimits, LUA_MASKCOUNT | LUA_MASKCALL, kInstructionsPerLook);
-  if (lua_pcall(state, 0, 1, 0) != 0) {
-    WriteRaised(state, *self.reply);
-  } else if (!WriteValue(state, *self.reply)) {
-    self.exceeded = "the size of its reply";
+  ScriptRun& run = *static_cast<ScriptRun*>(lua_touserdata(state, 1));
+  lua_pushcclosure(state, NoteErrorLine, 1);
+  run.compiled = CompileScript(state, run.script.source);
+  if (!run.compiled.ok()) return 0;
+  OpenLibrary(state);
+  OpenRedisFunctions(state, &run.context);
+  Interpreter::Of(state).Start(run.script.is_given_up);
+  SetGlobalArray(state, "KEYS", run.script.keys);
+  SetGlobalArray(state, "ARGV", run.script.arguments);
+  GuardGlobals(state);
+  if (lua_pcall(state, 0, 1, 1) == 0) {
+    WriteValue(state, run.context.protocol, run.reply);
+  } else {
+    WriteRaised(state, run);
   }
   return 0;
 }
 
 }  // namespace
 
-absl::Status CheckScript(absl::string_view source) { return Interpreter().Compile(source); }
+absl::Status CheckScript(absl::string_view source) {
+  return CompileScript(Interpreter().state(), source);
+}
+
+bool ForbidsWrites(absl::string_view source) {
+  const absl::StatusOr<Shebang> shebang = ParseShebang(source.substr(0, kScriptSourceBytesMax));
+  return shebang.ok() && shebang->forbids_writes;
+}
 
 absl::Status RunScript(const Script& script, Reply& reply) {
-  Interpreter self;
-  self.script = &script;
-  self.reply = &reply;
-  if (lua_cpcall(self.state, RunProtected, nullptr) != 0) self.exceeded = "memory";
-  if (self.exceeded.empty()) return self.compiled;
+  ScriptRun run = {script, reply};
+  Interpreter interpreter;
+  const bool has_ended = lua_cpcall(interpreter.state(), RunProtected, &run) == 0;
+  const absl::string_view limit = interpreter.exceeded();
+  if (has_ended && limit.empty()) return run.compiled;
   return absl::ResourceExhaustedError(absl::StrCat("the script has exceeded the limit on ",
-                                                   self.exceeded, ", and has written nothing"));
+                                                   limit.empty() ? "memory" : limit,
+                                                   ", and has written nothing"));
 }
 
 }  // namespace slipstream::node::redis

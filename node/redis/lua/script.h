@@ -17,8 +17,8 @@
 namespace slipstream::node::redis {
 
 inline constexpr size_t kScriptSourceBytesMax = 64 << 10;
-inline constexpr size_t kScriptMemoryBytesMax = 16 << 20;
-inline constexpr int kScriptInstructionsMax = 10'000'000;
+inline constexpr size_t kScriptMemoryBytesMax = 64 << 20;
+inline constexpr int kScriptInstructionsMax = 100'000'000;
 inline constexpr absl::Duration kScriptTimeMax = absl::Seconds(2);
 
 struct Script {
@@ -29,10 +29,13 @@ struct Script {
   absl::FunctionRef<bool()> is_given_up;  // Is asked often. True after kScriptTimeMax.
 };
 
-// Both functions are thread-safe.
+// These functions are thread-safe.
 
 // INVALID_ARGUMENT if `source` is too long, or does not compile.
 absl::Status CheckScript(absl::string_view source);
+
+// Returns whether its first line has the flag no-writes, which `run_command` has to enforce.
+bool ForbidsWrites(absl::string_view source);
 
 // Writes the script's result or its error. RESOURCE_EXHAUSTED if it has exceeded a limit; then its
 // writes and `reply` are to be dropped.

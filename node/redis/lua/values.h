@@ -9,17 +9,13 @@
 
 namespace slipstream::node::redis {
 
-// Returns the string or the number at `index`, which lasts while it is on the stack.
-absl::string_view TextAt(lua_State* state, int index);
-void PushText(lua_State* state, absl::string_view text);
-// Pushes a table whose `field` is `text`: "ok" for a status, "err" for an error.
-void PushLine(lua_State* state, const char* field, absl::string_view text);
-
-// Takes a reply in RESP2, which Reply has written, off the front of `bytes`, and pushes it.
+// Takes a reply, which Reply has written in either protocol, off the front of `bytes`, and pushes
+// it.
 void PushReply(lua_State* state, absl::string_view& bytes);
 
-// Writes the value on top of the stack. Returns false if that is too deep or has too many elements.
-bool WriteValue(lua_State* state, Reply& reply);
+// Pops a value and writes it. One that is too deep or too large exceeds a limit.
+// `script_protocol` is that of redis.setresp, and says what a boolean means.
+void WriteValue(lua_State* state, Protocol script_protocol, Reply& reply);
 
 }  // namespace slipstream::node::redis
 
