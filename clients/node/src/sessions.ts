@@ -5,7 +5,7 @@
 
 import { Client, type ClientOptions } from "./client";
 import { hasReason, OutcomeUnknownError, UnavailableError } from "./errors";
-import type { Item } from "./types";
+import type { Item, Version } from "./types";
 
 const MARKER_PREFIX = "logout:";
 const KEEP_ALIVE_PREFIX = "keep-alive:";
@@ -19,6 +19,10 @@ const PREFIX_BYTES_MAX = 4000;
 const RESERVE_MS_MIN = HOUR_MS;
 /** An export and an import move the expiries of one batch apart by less than this. */
 const SAME_BATCH_MS = 5000;
+/** The Redis port gives this time to live to a deadline that has to outlive any value. */
+const LONG_DEADLINE_TTL_MS = (60 * 24 + 1) * HOUR_MS;
+/** Of so many sessions in doubt, a store remembers that it has asked. */
+const QUESTIONS_MAX = 32_768;
 /** A lifetime that is worked out from a date varies by less than this. */
 const ROUNDING_MS = 1000;
 /** For so long after a majority has failed to answer, calls wait for it only briefly. */
@@ -51,6 +55,23 @@ export interface Session {
   readonly savedUntil: number;
   /** False if `lifetimeMs` and `deadline` are only guessed from when the records expire. */
   readonly hasDeadline: boolean;
+  /** It may have ended: its deadline is missing, and no majority has answered. */
+  readonly isUnproven?: boolean;
+}
+
+/** A deadline that counts for the saved value. */
+interface Deadline {
+  readonly end: number;
+  readonly lifetimeMs: number;
+  /** It is newer than the value, and expires with it. */
+  readonly isCertain: boolean;
+}
+
+/** What came of asking the other nodes about one state of a session. */
+interface Question {
+  isAnswered: boolean;
+  /** By the monotonic clock. */
+  repeatAt: number;
 }
 
 /** What the keys of a session hold, in the order of keysOf. */
@@ -61,7 +82,10 @@ type Batch = readonly (readonly [string, string | null])[];
 /** The sessions with one prefix. Its methods reject as those of Client do. */
 export class Sessions {
   readonly #client: Client;
-  readonly #majority: Majority | undefined;
+  readonly #majority: Majority;
+  /** By the versions of saved value and deadline, in the order of their last use. */
+  readonly #questions = new Map<string, Question>();
+  readonly #level: SessionOptions["level"];
   readonly #prefix: string;
   readonly #maxAgeMs: number;
 
@@ -82,23 +106,36 @@ export class Sessions {
     this.#maxAgeMs = Math.min(maxAgeMs, TTL_MS_MAX / 2);
     // With a token, a node that lacks one user's write would refuse every user.
     this.#client = new Client(endpoints, { tlsDir, timeoutMs, level, sessionToken: false });
-    this.#majority = level === "one" ? new Majority(endpoints, tlsDir, timeoutMs) : undefined;
+    this.#majority = new Majority(endpoints, tlsDir, timeoutMs);
+    this.#level = level;
   }
 
   close(): void {
     this.#client.close();
-    this.#majority?.close();
+    this.#majority.close();
   }
 
-  /** Returns a session, and asks a majority before it says that there is none. */
+  /** Returns a session. Asks other nodes first if it is absent or in doubt. */
   async load(id: string): Promise<Session | null> {
     const keys = keysOf(this.#prefix + id);
-    const records = await this.#client.getMany(keys);
-    const session = sessionOf(id, records);
+    let records: Records = await this.#client.getMany(keys);
     const [, , , marker] = records;
-    if (session || marker || !this.#majority) return session;
-    // Without an answer, the session may still have reached this node during the wait.
-    return sessionOf(id, (await this.#majority.read(keys)) ?? (await this.#client.getMany(keys)));
+    if (marker) return null;
+    let session = sessionOf(id, records);
+    let question = this.#questionAbout(records);
+    if (!session || (question && question.repeatAt <= performance.now())) {
+      const answer = await this.#ask(keys, records);
+      // Without an answer, the records may still have reached this node during the wait.
+      records = answer ?? (await this.#client.getMany(keys));
+      session = sessionOf(id, records);
+      question = this.#questionAbout(records);
+      if (question && !question.isAnswered) {
+        question.isAnswered = !!answer;
+        question.repeatAt = answer ? Infinity : performance.now() + HURRY_MS;
+      }
+    }
+    const isUnproven = question && !question.isAnswered && isBare(records);
+    return session && isUnproven ? { ...session, isUnproven } : session;
   }
 
   /** Returns the sessions that one node knows of. */
@@ -111,6 +148,11 @@ export class Sessions {
   /** Stores a session. One without a `previous` state is new, and is brought to a majority. */
   async save(id: string, value: string, wantedMs: number, previous?: Session): Promise<Session> {
     const key = this.#prefix + id;
+    if (previous?.isUnproven) {
+      // With the same expiry, the missing deadline will count for this value too.
+      await this.#client.put(key, value, { ttlMs: ttlUntil(previous.savedUntil) });
+      return { ...previous, value };
+    }
     const lifetimeMs = Math.min(wantedMs, this.#maxAgeMs);
     const previousMs = Math.min(previous?.lifetimeMs ?? 0, this.#maxAgeMs);
     const reserveMs = reserveOf(Math.max(lifetimeMs, previousMs));
@@ -124,6 +166,7 @@ export class Sessions {
 
   /** Lets a session that a request has left unchanged end after `wantedMs`. */
   async keepAlive(session: Session, wantedMs: number): Promise<Session> {
+    if (session.isUnproven) return session;
     const lifetimeMs = Math.min(wantedMs, this.#maxAgeMs);
     const end = Date.now() + lifetimeMs;
     const slackMs = lifetimeMs / 100;
@@ -163,9 +206,32 @@ export class Sessions {
     return Math.min(2 * this.#maxAgeMs + reserveOf(this.#maxAgeMs), TTL_MS_MAX);
   }
 
-  /** Writes the deadline alone. It must expire together with the saved value. */
+  /** Returns nothing unless the saved value is in doubt. */
+  #questionAbout(records: Records): Question | undefined {
+    const [saved, deadline] = records;
+    if (!saved?.expiresAt || deadlineIn(records)?.isCertain) return undefined;
+    const name = [saved, deadline].map((item) => [item?.version.hlc, item?.version.actor]).join();
+    const question = this.#questions.get(name) ?? { isAnswered: false, repeatAt: -Infinity };
+    this.#questions.delete(name);
+    this.#questions.set(name, question);
+    if (this.#questions.size > QUESTIONS_MAX) {
+      const [oldest = ""] = this.#questions.keys();
+      this.#questions.delete(oldest);
+    }
+    return question;
+  }
+
+  /** Returns what a majority has, if one answers. `records` were read at the store's level. */
+  async #ask(keys: readonly string[], records: Records): Promise<Records | undefined> {
+    const answer = this.#level === "one" ? await this.#majority.read(keys) : records;
+    if (!answer || !isBare(answer) || this.#level === "all") return answer;
+    // After a partition, the deadline may be on a minority alone.
+    return (await this.#majority.readAtAll(keys)) ?? answer;
+  }
+
+  /** Writes the deadline alone. Version 0.4.0 ignores it unless it expires with the saved value. */
   async #shorten(session: Session, end: number, lifetimeMs: number): Promise<Session> {
-    const ttlMs = Math.min(session.savedUntil - Date.now(), TTL_MS_MAX);
+    const ttlMs = ttlUntil(session.savedUntil);
     const batch = deadlineOf(this.#prefix + session.id, end, lifetimeMs);
     await this.#client.transact({}, batch, { ttlMs });
     return { ...session, lifetimeMs, deadline: end, end };
@@ -189,14 +255,15 @@ export class Sessions {
   /** Writes a batch that begins with a put, and brings it to a majority if there is one. */
   async #writeToMajority(batch: Batch, ttlMs: number): Promise<void> {
     const [version] = await this.#client.transact({}, batch, { ttlMs });
-    const records = await this.#majority?.read(batch.map(([key]) => key));
+    if (this.#level !== "one") return;
+    const records = await this.#majority.read(batch.map(([key]) => key));
     if (!records || !version) return;
     const [found] = records;
-    if (!found || found.version.hlc < version.hlc) await this.#majority?.write(batch, ttlMs);
+    if (!found || found.version.hlc < version.hlc) await this.#majority.write(batch, ttlMs);
   }
 }
 
-/** Makes calls at the level quorum, and gives them up if no majority answers. */
+/** Makes calls to a majority or more, and gives them up if too few answer. */
 class Majority {
   readonly #client: Client;
   readonly #timeoutMs: number;
@@ -218,6 +285,16 @@ class Majority {
 
   read(keys: readonly string[]): Promise<Records | undefined> {
     return this.#call((timeoutMs) => this.#client.getMany(keys, { timeoutMs }));
+  }
+
+  /** Waits only briefly, as a voter may be away for days. */
+  async readAtAll(keys: readonly string[]): Promise<Records | undefined> {
+    try {
+      return await this.#client.getMany(keys, { level: "all", timeoutMs: this.#timeoutMs / 20 });
+    } catch (error) {
+      if (error instanceof UnavailableError) return undefined;
+      throw error;
+    }
   }
 
   async write(batch: Batch, ttlMs: number): Promise<void> {
@@ -278,19 +355,44 @@ function expiryOf(item: Item | null | undefined): number {
   return item ? (item.expiresAt?.getTime() ?? Infinity) : -Infinity;
 }
 
-function sessionOf(id: string, [saved, deadline, keepAlive, marker]: Records): Session | null {
+function ttlUntil(moment: number): number {
+  return Math.min(Math.max(moment - Date.now(), 1), TTL_MS_MAX);
+}
+
+function isAfter(one: Version, other: Version): boolean {
+  return one.hlc === other.hlc ? one.actor > other.actor : one.hlc > other.hlc;
+}
+
+function deadlineIn([saved, record]: Records): Deadline | undefined {
+  const words = record?.value.toString().match(/^(\d+) (\d+)/);
+  if (!saved || !record || !words) return undefined;
+  const [end, lifetimeMs] = [Number(words[1]), Number(words[2])];
+  const [until, savedUntil] = [expiryOf(record), expiryOf(saved)];
+  const isLong = Math.abs(until - (end - lifetimeMs) - LONG_DEADLINE_TTL_MS) < RESERVE_MS_MIN / 2;
+  const hasSameExpiry = Math.abs(until - savedUntil) < SAME_BATCH_MS;
+  const isNewer = isAfter(record.version, saved.version);
+  // An import or a mirror gives new versions in any order, so an older deadline may count too.
+  if (!(isNewer || hasSameExpiry || (isLong && until > savedUntil))) return undefined;
+  return { end: Math.min(end, savedUntil), lifetimeMs, isCertain: isNewer && hasSameExpiry };
+}
+
+/** Says whether nothing but the saved value's expiry tells when the session ends. */
+function isBare(records: Records): boolean {
+  const [saved, , keepAlive, marker] = records;
+  return !!saved?.expiresAt && !keepAlive && !marker && !deadlineIn(records);
+}
+
+function sessionOf(id: string, records: Records): Session | null {
+  const [saved, , keepAlive, marker] = records;
   const holder = saved ?? keepAlive;
   if (marker || !holder || holder.value.length === 0) return null;
   const now = Date.now();
+  const found = deadlineIn(records);
+  if (found && found.end <= now && !keepAlive) return null;
   const savedUntil = expiryOf(saved);
-  let savedEnd = savedUntil;
-  let lifetimeMs = expiryOf(holder) - now;
-  const hasDeadline = !!deadline && Math.abs(expiryOf(deadline) - savedUntil) < SAME_BATCH_MS;
-  if (hasDeadline) {
-    [savedEnd = 0, lifetimeMs = 0] = deadline.value.toString().split(" ").map(Number);
-    if (savedEnd <= now && !keepAlive) return null;
-  }
-  const end = Math.max(savedEnd, expiryOf(keepAlive));
+  const deadline = found?.end ?? savedUntil;
+  const lifetimeMs = found?.lifetimeMs ?? expiryOf(holder) - now;
+  const end = Math.max(deadline, expiryOf(keepAlive));
   const value = holder.value.toString();
-  return { id, value, lifetimeMs, deadline: savedEnd, end, savedUntil, hasDeadline };
+  return { id, value, lifetimeMs, deadline, end, savedUntil, hasDeadline: !!found };
 }
