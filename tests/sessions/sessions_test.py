@@ -21,6 +21,11 @@ from concurrent.futures import ThreadPoolExecutor
 import web
 from web import nodes
 
+# These need the path that web.py sets.
+import case_runner
+import cases
+from lagging_node import LaggingNode
+
 cluster, harness, kv = nodes.cluster, nodes.harness, nodes.cluster.kv
 SECONDS_MAX = nodes.SECONDS_MAX
 HOUR = 3600
@@ -68,21 +73,26 @@ def with_older_cookie(value: bytes, seconds: float) -> bytes:
 
 class TestCase(nodes.TestCase):
 
-  def start_site(self, *at, **options) -> Site:
-    """Sessions slide: each request gives one its whole `lifetime` again."""
+  def start_program(self, python: str, node: str, at, options: dict) -> subprocess.Popen:
+    """Starts whichever of two programs is in the framework's language."""
     if flags.framework == "django":
-      command = [sys.executable, "-B", os.path.join(web.HERE, "django_site.py")]
+      command = [sys.executable, "-B", os.path.join(web.HERE, python)]
       variables = {"PYTHONPATH": web.PYTHON_LIBRARY}
     else:
-      command = [web.NODE, os.path.join(web.HERE, "express_site.js")]
+      command = [web.NODE, os.path.join(web.HERE, node)]
       variables = web.node_variables()
+    process = self.enterContext(subprocess.Popen(
+        [*command, ",".join(nodes.endpoints_of(at)), json.dumps(options)], stdin=subprocess.PIPE,
+        stdout=subprocess.PIPE, text=True, env=harness.environment(**variables)))
+    self.addCleanup(process.kill)
+    return process
+
+  def start_site(self, *at, **options) -> Site:
+    """Sessions slide: each request gives one its whole `lifetime` again."""
     options = {"timeout": SECONDS_MAX, "lifetime": DAY, "slides": True, **options}
     if self.tls_dir:
       options["tls_dir"] = self.tls_dir
-    site = self.enterContext(subprocess.Popen(
-        [*command, ",".join(nodes.endpoints_of(at)), json.dumps(options)], stdout=subprocess.PIPE,
-        env=harness.environment(**variables)))
-    self.addCleanup(site.kill)
+    site = self.start_program("django_site.py", "express_site.js", at, options)
     return Site(int(site.stdout.readline()))
 
   def records(self, node) -> dict:
@@ -99,18 +109,18 @@ class TestCase(nodes.TestCase):
     """Lets time pass for the sessions of `node`: moves all their moments so far back."""
     operations = []
     now = time.time()
-    for kind, items in self.records(node).items():
-      for item in items:
-        value, left = item.value, item.expires_at_ms / 1000 - seconds - now
-        if kind == "deadline":
-          end, rest = value.split(b" ", 1)
-          value = b"%d %s" % (int(end) - seconds * 1000, rest)
-        elif value.startswith(b'{"cookie"'):
-          value = with_older_cookie(value, seconds)
-        operations.append(
-            kv.Operation(kind=kv.OPERATION_KIND_DELETE, key=item.key) if left < 1 else
-            kv.Operation(kind=kv.OPERATION_KIND_PUT, key=item.key, value=value,
-                         ttl={"seconds": round(left)}))
+    # A deadline stays older or newer than its value.
+    for item in sorted(sum(self.records(node).values(), []), key=lambda item: item.version.hlc):
+      value, left = item.value, item.expires_at_ms / 1000 - seconds - now
+      if item.key.startswith(b"deadline:"):
+        end, rest = value.split(b" ", 1)
+        value = b"%d %s" % (int(end) - seconds * 1000, rest)
+      elif value.startswith(b'{"cookie"'):
+        value = with_older_cookie(value, seconds)
+      operations.append(
+          kv.Operation(kind=kv.OPERATION_KIND_DELETE, key=item.key) if left < 1 else
+          kv.Operation(kind=kv.OPERATION_KIND_PUT, key=item.key, value=value,
+                       ttl={"seconds": round(left)}))
     node.kv.BatchWrite(kv.BatchWriteRequest(operations=operations), timeout=SECONDS_MAX)
 
   def store_as_released(self, node) -> dict:
@@ -121,6 +131,74 @@ class TestCase(nodes.TestCase):
       node.put(record["key"].encode(), base64.b64decode(record["value"]),
                ttl={"seconds": record["ttl"]})
     return released["cookies"]
+
+
+class RecordsTest(TestCase):
+  """The library's rules on planted records, without a framework."""
+
+  def setUp(self):
+    super().setUp()
+    self.node = self.start_node()
+    self.front = LaggingNode(self.node)
+    self.addCleanup(self.front.close)
+    self.start_store("one")
+
+  def start_store(self, level: str):
+    # The shortest wait of a store is a twentieth of its timeout.
+    options = {"prefix": case_runner.PREFIX, "timeout": 20 * SECONDS_MAX, "level": level}
+    self.process = self.start_program("python_store.py", "node_store.js", [self.front], options)
+
+  def store(self, *request):
+    print(json.dumps(request), file=self.process.stdin, flush=True)
+    return json.loads(self.process.stdout.readline())
+
+  def check(self, name: str, *fields) -> list:
+    """Runs a case, and returns the levels of its reads above `one`."""
+    self.front.reads.clear()
+    case_runner.check(self, self.node, self.store, cases.Case(name, *fields))
+    return [level for level in self.front.reads if level != "one"]
+
+  def test_the_table_of_cases(self):
+    for case in cases.OF_LIBRARIES:
+      with self.subTest(case.name):
+        self.check(*case)
+
+  def test_a_value_that_is_ahead_of_its_deadline_revives_no_session(self):
+    self.front.lagging = {"one"}
+    self.check("a majority has it", cases.ENDED, None, ("expire", 40))
+    self.front.lagging = {"one", "quorum"}
+    self.check("a minority has it", cases.ENDED, None, ("expire", 40))
+    self.start_store("quorum")
+    self.check("read at quorum", cases.ENDED, None, ("expire", 40))
+
+  def test_each_state_in_doubt_costs_one_question(self):
+    for planted, end, levels in (
+        (cases.BARE, 34, ["quorum", "all"]),
+        (cases.BARE, 34, ["quorum", "all"]),
+        ({cases.DEADLINE: (cases.Deadline(2, 3), 20)}, 2, ["quorum"]),
+        ({cases.DEADLINE: (cases.Deadline(2, 2), cases.LONG)}, 2, ["quorum"]),
+        (cases.imported(cases.LIVE), 10, ["quorum"]),
+        (cases.LIVE, 10, []),
+        (cases.ETERNAL, cases.NEVER, []),
+    ):
+      with self.subTest(planted):
+        self.assertEqual(self.check("id", planted, ("ada", end)), levels)
+        self.assertEqual(self.check("id", {}, ("ada", end)), [])
+
+  def test_without_an_answer_no_request_prolongs_a_session_that_may_have_ended(self):
+    self.front.lagging, self.front.refused = {"one"}, {"quorum", "all"}
+    self.assertEqual(self.check("viewed", cases.ENDED, ("ada", 22), ("expire", 40)), ["quorum"])
+    self.check("saved", cases.ENDED, ("bob", 22), ("save", "bob", 40), {cases.SAVED: ("bob", 22)})
+    self.front.lagging = set()
+    self.assertEqual([self.store("read", name) for name in ("viewed", "saved")], [None, None])
+
+  def test_other_sessions_in_doubt_are_kept_alive_while_voters_are_away(self):
+    prolonged = ("ada", 40), ("expire", 40), {cases.KEEP_ALIVE: ("ada", 40)}
+    self.front.refused = {"all"}
+    self.check("confirmed by a majority", cases.BARE, *prolonged)
+    self.front.refused = {"quorum", "all"}
+    self.check("imported", cases.imported(cases.LIVE), *prolonged)
+    self.check("kept alive before", cases.BARE | {cases.KEEP_ALIVE: ("", 5)}, *prolonged)
 
 
 class OneNodeTest(TestCase):
@@ -279,6 +357,8 @@ class ClusterTest(TestCase):
     self.age(self.n1, 0.5 * DAY)
     cookies = [here.login("young"), middle, old, self.store_as_released(self.n1)["ada"]]
     self.await_agreement()
+    for site in (here, there):
+      site.view(cookies[-1])  # It is in doubt, and the question would wait during the cut.
     self.cut_off(self.n1)
     for cookie in cookies:
       here.save(cookie, cart="cake")
