@@ -20,14 +20,6 @@ constexpr int kValueElementsMax = 1 << 20;
 // A verbatim string begins with its format and a colon.
 constexpr int kFormatBytes = 3;
 
-bool IsResp3(Reply& reply) {
-  Reply probe = reply.Element();
-  probe.Null();
-  const bool is_resp3 = probe.size() == absl::string_view("_\r\n").size();
-  probe.Clear();
-  return is_resp3;
-}
-
 // Each method writes the value on top of the stack. Not thread-safe.
 class ValueWriter {
  public:
@@ -71,15 +63,14 @@ class ValueWriter {
   void WriteBoolean() {
     const bool is_true = lua_toboolean(state_, -1);
     if (script_protocol_ == Protocol::kResp2) return is_true ? reply_.Integer(1) : reply_.Null();
-    is_resp3_ ? reply_.Append(is_true ? "#t\r\n" : "#f\r\n") : reply_.Integer(is_true);
+    reply_.is_resp3() ? reply_.Append(is_true ? "#t\r\n" : "#f\r\n") : reply_.Integer(is_true);
   }
 
   void WriteTable(int depth) {
     if (PushField(state_, "err", LUA_TSTRING)) return reply_.Error(TextAt(state_, -1));
     if (PushField(state_, "ok", LUA_TSTRING)) return reply_.Simple(TextAt(state_, -1));
-    if (PushField(state_, "double", LUA_TNUMBER))
-      return WriteDigits(",", FormatScore(lua_tonumber(state_, -1)));
-    if (PushField(state_, "big_number", LUA_TSTRING)) return WriteDigits("(", TextAt(state_, -1));
+    if (PushField(state_, "double", LUA_TNUMBER)) return reply_.Score(lua_tonumber(state_, -1));
+    if (PushField(state_, "big_number", LUA_TSTRING)) return WriteBigNumber();
     if (PushField(state_, "map", LUA_TTABLE)) return WriteMap(depth);
     if (PushField(state_, "set", LUA_TTABLE)) return WriteSet(depth);
     if (PushField(state_, "verbatim_string", LUA_TTABLE)) {
@@ -89,10 +80,10 @@ class ValueWriter {
     WriteArray(depth);
   }
 
-  void WriteDigits(const char* type, absl::string_view digits) {
-    std::string line(digits);
+  void WriteBigNumber() {
+    std::string line(TextAt(state_, -1));
     for (char& each : line) each = each == '\r' || each == '\n' ? ' ' : each;
-    is_resp3_ ? reply_.Append(absl::StrCat(type, line, "\r\n")) : reply_.Bulk(line);
+    reply_.is_resp3() ? reply_.Append(absl::StrCat("(", line, "\r\n")) : reply_.Bulk(line);
   }
 
   // Returns false, with the stack as it was, if a field is missing.
@@ -103,7 +94,7 @@ class ValueWriter {
     if (!PushField(state_, "string", LUA_TSTRING)) return false;
     const absl::string_view text = TextAt(state_, -1);
     const size_t size = kFormatBytes + 1 + text.size();
-    is_resp3_
+    reply_.is_resp3()
         ? reply_.Append(absl::StrFormat("=%d\r\n%-*s:%s\r\n", size, kFormatBytes, format, text))
         : reply_.Bulk(text);
     return true;
@@ -154,7 +145,6 @@ class ValueWriter {
   lua_State* const state_;
   const Protocol script_protocol_;
   Reply& reply_;
-  const bool is_resp3_ = IsResp3(reply_);
   int elements_left_ = kValueElementsMax;
 };
 
