@@ -10,7 +10,8 @@ issue() {
 
 [ -e /authority/ca.crt ] || slipctl cert init --ca-dir=/authority
 for node in n1 n2 n3; do
-  issue 10001 node "$node" --host="$node"
+  issue 10001 node "$node" --host="$node,redis"
 done
 issue 10001 client operator --role=admin
 issue 65534 client prometheus --role=reader
+install --mode=644 /authority/ca.crt /tls/redis

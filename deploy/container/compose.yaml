@@ -44,6 +44,18 @@ services:
     hostname: n3
     volumes: ["n3-data:/var/lib/slipstream", "n3-tls:/tls:ro"]
 
+  # Leads all Redis clients to one node.
+  redis:
+    <<: *after-certificates
+    image: haproxy:2.6
+    command: [haproxy, -f, /haproxy.cfg]
+    working_dir: /tls
+    environment: {NODE1: n1, NODE2: n2, FOLLOW_DNS: "true", BIND: 0.0.0.0}
+    read_only: true
+    cap_drop: [ALL]
+    restart: unless-stopped
+    volumes: ["../../examples/redis/haproxy.cfg:/haproxy.cfg:ro", "redis-tls:/tls:ro"]
+
   certificates:
     <<: *confined
     # It hands each directory to the user that reads it.
@@ -59,6 +71,7 @@ services:
       - n3-tls:/tls/n3
       - operator-tls:/tls/operator
       - prometheus-tls:/tls/prometheus
+      - redis-tls:/tls/redis
 
   # docker compose run --rm slipctl status
   slipctl:
@@ -103,3 +116,4 @@ volumes:
   n3-tls:
   operator-tls:
   prometheus-tls:
+  redis-tls:

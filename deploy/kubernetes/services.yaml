@@ -8,6 +8,7 @@ spec:
     app.kubernetes.io/name: slipstream
   ports:
     - {name: grpc, port: 7400, targetPort: grpc}
+    # It spreads connections, which suits only serial keys. Other Redis clients need redis/.
     - {name: redis, port: 6379, targetPort: redis}
 ---
 # For peers and Prometheus: gives each pod a name, as slipstream-0.slipstream-peers.

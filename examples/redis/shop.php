@@ -21,6 +21,12 @@ switch ($_SERVER['REQUEST_URI']) {
             $_SESSION['cart'] = $_POST['cart'];
         }
         break;
+    case '/add':
+        // Without locking.ini, two of these at once can count as one.
+        if (isset($_SESSION['user'])) {
+            $_SESSION['cart'] = strval(intval($_SESSION['cart'] ?? 0) + 1);
+        }
+        break;
     case '/logout':
         $_SESSION = [];
         session_destroy();

@@ -22,6 +22,11 @@ from web import Address, Page
 # So many browsers act at a time, each with up to three requests.
 ACTIVE_COUNT = 12
 LOGOUT_CHANCE = 0.25
+# A counter adds from so many tabs at once, each time that the browsers have acted so often.
+TAB_COUNT, ACTIONS_PER_ADDITION = 2, 10
+# A user who sees an error waits so long. Otherwise the machine's speed would decide how many
+# requests fail until a balancer notices.
+RETRY_SECONDS = 1
 
 LOGGED_OUT = "logged out without asking"
 SAVE_UNDONE = "save undone"
@@ -111,6 +116,32 @@ class Browser:
     return pages
 
 
+class Counter:
+  """One user, who adds to a cart from several tabs at once. Thread-safe.
+
+  Each answer shows the new count. So a count that is shown twice tells of a lost save.
+  """
+
+  def __init__(self, address: Address, crowd: "Crowd"):
+    self._address = address
+    self._crowd = crowd
+    self._cookie = crowd.ask([(address, "/login", {"user": "counter"})], "")[0].cookie
+    self._mutex = threading.Lock()
+    self._shown = set()
+
+  def add(self):
+    page, = self._crowd.ask([(self._address, "/add", {})], self._cookie)
+    if page.status != 200:
+      return
+    self._crowd.count("additions")
+    with self._mutex:
+      if not page.user:
+        self._crowd.note(LOGGED_OUT, f"the counter at {self._address}")
+      elif page.cart in self._shown:
+        self._crowd.note(SAVE_UNDONE, f"{self._address} has counted {page.cart} twice")
+      self._shown.add(page.cart)
+
+
 class Crowd:
   """Browsers that share some threads, and what they have seen. Thread-safe."""
 
@@ -125,7 +156,7 @@ class Crowd:
     self.faults = collections.defaultdict(list)
     self._excused_until = -math.inf
     self._mutex = threading.Condition()
-    self._requests = ThreadPoolExecutor(3 * ACTIVE_COUNT)
+    self._requests = ThreadPoolExecutor(3 * ACTIVE_COUNT + TAB_COUNT * len(applications[0]))
     self._browsers = [Browser(f"user{number}", applications[number % len(applications)], self)
                       for number in range(browser_count)]
 
@@ -152,6 +183,29 @@ class Crowd:
         is_over.set()
         for each in runs:
           each.result()
+
+  @contextlib.contextmanager
+  def counting(self, addresses: Sequence[Address]):
+    """Lets a `Counter` add at each address, while browsers act within the block."""
+    tabs = [Counter(address, self) for address in addresses] * TAB_COUNT
+    is_over = threading.Event()
+
+    def run(counter: Counter):
+      while not is_over.is_set():
+        with self._mutex:
+          goal = (self.counts["actions"] // ACTIONS_PER_ADDITION + 1) * ACTIONS_PER_ADDITION
+          self._mutex.wait_for(lambda: self.counts["actions"] >= goal or is_over.is_set())
+        counter.add()
+
+    with ThreadPoolExecutor(len(tabs)) as pool:
+      runs = pool.map(run, tabs)
+      try:
+        yield
+      finally:
+        with self._mutex:
+          is_over.set()
+          self._mutex.notify_all()
+        list(runs)
 
   @contextlib.contextmanager
   def excusing_failures(self):
@@ -199,6 +253,7 @@ class Crowd:
       page, cause = Page(0, None, None, cookie), repr(error)
     if page.status not in statuses and begin < self._excused_until:
       self.count("excused failures")
+      time.sleep(RETRY_SECONDS)
     elif page.status not in statuses:
       self.note(FAILED, f"{site}{path}: {cause or page}")
     return page

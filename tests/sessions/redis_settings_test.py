@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Starts the node of docs/redis.md, and gives each framework the setting that the page shows."""
+"""Gives each framework, and its node, the settings of docs/redis_programs.md."""
 
 import os
 import pathlib
@@ -11,7 +11,9 @@ import sys
 import web
 from web import nodes
 
-PAGE = pathlib.Path(web.ROOT, "docs", "redis.md").read_text(encoding="utf-8")
+PORT_PAGE, PAGE = (pathlib.Path(web.ROOT, "docs", name).read_text(encoding="utf-8")
+                   for name in ("redis.md", "redis_programs.md"))
+FIRST_FLAGS = shlex.split(re.search("^slipstreamd (.*)", PORT_PAGE, re.MULTILINE)[1])
 
 # Each stores a value that holds its own name. SETTING stands for what the page says.
 PROGRAMS = {
@@ -35,8 +37,10 @@ app.test_client().get("/")
 """],
     "Django": [sys.executable, "-c", """
 import django.conf, django.core.cache
+from django.contrib.sessions.backends.cache import SessionStore
 SETTING
-django.conf.settings.configure(CACHES=CACHES)
+django.conf.settings.configure(CACHES=CACHES, SECRET_KEY="of a test")
+SessionStore().create()
 django.core.cache.cache.set("c", "Django")
 """],
     "Express": [web.NODE, "--input-type=module", "-e", """
@@ -49,24 +53,43 @@ await store.client.close();
 }
 
 
-def setting_of(program: str) -> str:
-  cell = re.search(rf"^\| {program} \| (`.*?`(?: and `.*?`)?)", PAGE, re.MULTILINE)[1]
+def cell_of(program: str, heading: str) -> str:
+  section = PAGE.split(f"\n## {heading}\n")[1]
+  cell = re.search(rf"^\| {program} \| (`.*?`(?: and `.*?`)?)", section, re.MULTILINE)[1]
   return "\n".join(re.findall("`(.*?)`", cell))
 
 
+def keys_of(node) -> list:
+  return nodes.harness.slipctl("list", "--keys-only", endpoint=node.endpoint).text.split()
+
+
 class SettingsTest(nodes.TestCase):
+  """The pages' port is free, as this program has a network of its own."""
+
+  def setUp(self):
+    super().setUp()
+    os.symlink(web.node_variables()["NODE_PATH"], self.path("node_modules"))
+    pathlib.Path(self.path("php.ini")).write_text(cell_of("PHP", "Connect"))
+
+  def run_program(self, name: str):
+    subprocess.run([word.replace("SETTING", cell_of(name, "Connect")) for word in PROGRAMS[name]],
+                   check=True, cwd=self.directory, timeout=nodes.SECONDS_MAX)
 
   def test_each_setting_leads_its_framework_to_the_node(self):
-    # The page's port is free, as this program has a network of its own.
-    node = self.start_node(*shlex.split(re.search("^slipstreamd (.*)", PAGE, re.MULTILINE)[1]))
-    os.symlink(web.node_variables()["NODE_PATH"], self.path("node_modules"))
-    pathlib.Path(self.path("php.ini")).write_text(setting_of("PHP"))
-    for name, command in PROGRAMS.items():
+    node = self.start_node(*FIRST_FLAGS)
+    for name in PROGRAMS:
       with self.subTest(name):
-        subprocess.run([word.replace("SETTING", setting_of(name)) for word in command], check=True,
-                       cwd=self.directory, timeout=nodes.SECONDS_MAX)
-        keys = nodes.harness.slipctl("list", "--keys-only", endpoint=node.endpoint).text.split()
-        self.assertIn(name.encode(), b"".join(node.get(key.encode()).value for key in keys))
+        self.run_program(name)
+        values = [node.get(key.encode()).value for key in keys_of(node)]
+        self.assertIn(name.encode(), b"".join(values))
+
+  def test_the_rules_of_a_framework_match_its_session_and_no_other_key(self):
+    names = ("PHP", "Flask", "Django", "Express")
+    rules = ",".join(cell_of(name, "Sessions") for name in names)
+    node = self.start_node("--redis-listen=127.0.0.1:6379", f"--redis-keys={rules},*=local")
+    for count, name in enumerate(names, 1):
+      self.run_program(name)
+      self.assertEqual(sum(key.startswith("deadline:") for key in keys_of(node)), count, name)
 
 
 if __name__ == "__main__":

@@ -5,7 +5,10 @@ All is judged by what the browsers see: browsers.py.
 """
 
 import contextlib
+import csv
 import os
+import pathlib
+import shlex
 import shutil
 import signal
 import socket
@@ -30,6 +33,8 @@ SITES = (["a1", "a2", "a_web"], ["b1", "b2", "b3", "b_web"])
 FOUNDERS = ("a1", "a2", "b1", "b2")
 # Nothing else listens on those hosts.
 SHOP_PORTS = (3000, 8000)
+LOCKING_SHOP_PORT = 8001
+STATISTICS_PORT = 8002
 
 
 class TwoSites:
@@ -82,11 +87,11 @@ class TwoSites:
       self.addCleanup(program.wait)
       self.addCleanup(os.killpg, program.pid, signal.SIGKILL)
 
-  def losing_a_node(self):
+  def losing(self, node: cluster.Node):
     return contextlib.nullcontext()
 
   def stop(self, node: cluster.Node):
-    with self.losing_a_node():
+    with self.losing(node):
       self.assertEqual(node.stop(), 0)
 
   @contextlib.contextmanager
@@ -104,6 +109,15 @@ class TwoSites:
           flush=True)
 
   def test_browsers_notice_nothing(self):
+    self.browse_through_failures()
+    examples = {fault: details[:5] for fault, details in self.crowd.faults.items()}
+    self.assertFalse(examples)
+    self.assertLess(self.crowd.counts["excused failures"], self.crowd.counts["requests"] / 50)
+    self.assertGreater(self.crowd.counts["late saves"], 0)
+    for what in ("logins", "saves", "logouts"):
+      self.assertGreater(self.crowd.counts[what], BROWSER_COUNT // 4, what)
+
+  def browse_through_failures(self):
     a1, _, b1, _ = self.nodes
     self.assertGreaterEqual(self.seconds_of_a_far_write(), ROUND_TRIP_SECONDS)
 
@@ -124,7 +138,7 @@ class TwoSites:
     with self.browsing_while("a member is exchanged"):
       b3 = self.start_member("b3")
       replace = ("member", "replace", "b1", b3.endpoint, "--yes", f"--timeout={nodes.SECONDS_MAX}s")
-      with self.losing_a_node():
+      with self.losing(b1):
         # On a busy machine the new node may answer too late for the first command.
         cluster.wait_until_none(lambda: (done := a1.slipctl(*replace)).code and done)
         self.crowd.await_actions(BROWSER_COUNT // 4)
@@ -143,13 +157,6 @@ class TwoSites:
       self.crowd.await_actions(BROWSER_COUNT // 4)
       self.network.heal()
       cluster.wait_for_votes(self.nodes)
-
-    examples = {fault: details[:5] for fault, details in self.crowd.faults.items()}
-    self.assertFalse(examples)
-    self.assertLess(self.crowd.counts["excused failures"], self.crowd.counts["requests"] / 50)
-    self.assertGreater(self.crowd.counts["late saves"], 0)
-    for what in ("logins", "saves", "logouts"):
-      self.assertGreater(self.crowd.counts[what], BROWSER_COUNT // 4, what)
 
   def seconds_of_a_far_write(self) -> float:
     """Returns the least of some, so that a busy machine does not stand in for the distance."""
@@ -193,29 +200,61 @@ class RedisPortTest(TwoSites, nodes.TestCase):
 
   def admit_shops(self):
     users = self.path("users")
-    added = harness.slipctl("user", "add", "web", "--write=redis/0/", f"--users-file={users}")
+    added = harness.slipctl("user", "add", "web", "--write=redis/0/", "--scripts",
+                            f"--users-file={users}")
     self.password = added.text.strip()
-    self.node_flags = ("--redis-listen=0.0.0.0:6379", "--redis-keys=*=session",
-                       f"--redis-users={users}", "--admin-listen=0.0.0.0:7480")
+    flags = pathlib.Path(self.shops, "README.md").read_text().split("```")[1].removeprefix("sh")
+    self.node_flags = ("--redis-listen=0.0.0.0:6379", f"--redis-users={users}", *shlex.split(flags))
     shutil.copy(self.path("ca/ca.crt"), self.directory)
 
   def start_shops(self, near: list, _):
-    balancer = ["/usr/sbin/haproxy", "-f", f"{self.shops}/haproxy.cfg"]
-    php = ["/usr/bin/php", "-q", "-d", "openssl.cafile=ca.crt", "-d", "error_log=/dev/stderr", "-S",
-           f"0.0.0.0:{SHOP_PORTS[1]}", f"{self.shops}/shop.php"]
-    self.start_programs(near[-1], [balancer, php, [web.NODE, "express_shop.mjs"]],
+    statistics = pathlib.Path(self.path(f"{near[-1]}.cfg"))
+    statistics.write_text(f"global\n  stats socket ipv4@0.0.0.0:{STATISTICS_PORT} level user\n")
+    balancer = ["/usr/sbin/haproxy", "-f", f"{self.shops}/haproxy.cfg", "-f", statistics]
+    php = ["/usr/bin/php", "-q", "-d", "openssl.cafile=ca.crt", "-d", "error_log=/dev/stderr"]
+    shop = [*php, "-S", f"0.0.0.0:{SHOP_PORTS[1]}", f"{self.shops}/shop.php"]
+    # A lock holds at one site. So it is not for the browsers, which use both at once.
+    locking_shop = ["env", f"PHP_INI_SCAN_DIR=:{self.shops}", *php, "-S",
+                    f"0.0.0.0:{LOCKING_SHOP_PORT}", f"{self.shops}/shop.php"]
+    self.start_programs(near[-1], [balancer, shop, locking_shop, [web.NODE, "express_shop.mjs"]],
                         NODE1=self.hosts[near[0]].address, NODE2=self.hosts[near[1]].address,
                         REDIS_PASSWORD=self.password, NODE_EXTRA_CA_CERTS="ca.crt",
                         PHP_CLI_SERVER_WORKERS="8")
 
-  def losing_a_node(self):
+  def browse_through_failures(self):
+    shops = [(self.hosts[site[-1]].address, LOCKING_SHOP_PORT) for site in SITES]
+    harness.wait_until(lambda: all(map(is_listening, shops)), nodes.SECONDS_MAX, "PHP listens")
+    for node in self.nodes:
+      self.await_balancer(node, "UP")
+    with self.crowd.counting(shops):
+      super().browse_through_failures()
+    self.assertGreater(self.crowd.counts["additions"], BROWSER_COUNT // 4)
+
+  @contextlib.contextmanager
+  def losing(self, node: cluster.Node):
     """Redis clients do not repeat a command at another node, so a few requests may fail."""
-    return self.crowd.excusing_failures()
+    with self.crowd.excusing_failures():
+      yield
+      self.await_balancer(node, "DOWN")
 
   def restart(self, node: cluster.Node):
-    super().restart(node)
-    # The load balancer must have found this node before the next one stops.
-    self.crowd.await_actions(BROWSER_COUNT // 2)
+    """The first node of a site takes its clients back, which cuts their connections."""
+    is_first = any(node.name == site[0] for site in SITES)
+    with self.crowd.excusing_failures() if is_first else contextlib.nullcontext():
+      super().restart(node)
+      self.await_balancer(node, "UP")
+    self.crowd.await_actions(BROWSER_COUNT // 4)
+
+  def await_balancer(self, node: cluster.Node, status: str):
+    site, = (site for site in SITES if node.name in site)
+
+    def statuses() -> dict:
+      with socket.create_connection((self.hosts[site[-1]].address, STATISTICS_PORT)) as balancer:
+        balancer.sendall(b"show stat\n")
+        return {row["svname"]: row["status"] for row in csv.DictReader(balancer.makefile())}
+
+    harness.wait_until(lambda: statuses()[f"ready{site.index(node.name) + 1}"] == status,
+                       harness.VOTE_SECONDS_MAX, f"the balancer calls {node.name} {status}")
 
 
 def is_listening(address: web.Address) -> bool:

@@ -8,9 +8,9 @@ from pathlib import Path
 import yaml
 
 import harness
-from containers import Container, Mount, image, new_volume
+from containers import Container, Mount, image, new_volume, start_balancer
 from machines import WAIT_SECONDS_MAX, Network
-from shipped import PATH, VERSION, examples, new_directory, run, unpacked_archive
+from shipped import PATH, VERSION, attempt, examples, new_directory, run, unpacked_archive
 
 PATIENT = f"--timeout={WAIT_SECONDS_MAX}s"
 
@@ -19,6 +19,15 @@ def agreeing_keys(client):
   """Returns how many keys each member has once all agree."""
   report = json.loads(client.run("slipctl", "wait", "--converged", "-o", "json", PATIENT))
   return [node["keys"] for node in report["nodes"]]
+
+
+def count_in_redis(network, host, *flags, **variables):
+  """Returns the answers to some increments at `host`, each on a connection of its own."""
+  command = ("ip", "netns", "exec", "switch", "redis-cli", "--tls", "-h", network.addresses[host],
+             *flags)
+  harness.wait_until(lambda: attempt(*command, "ping", **variables).text == "PONG\n",
+                     WAIT_SECONDS_MAX, f"{host} leads to a node")
+  return [int(run(*command, "incr", "n", **variables)) for _ in range(3)]
 
 
 class ImageTest(unittest.TestCase):
@@ -62,7 +71,7 @@ class ComposeTest(unittest.TestCase):
     return Mount(self.volumes[source], target, *mode)
 
   def test_makes_a_cluster_that_prometheus_can_scrape(self):
-    # Prometheus and Grafana get our image too: enough to see the files as they would.
+    # Prometheus, Grafana and HAProxy get our image too: enough to see the files as they would.
     containers = {name: Container(self.network, name, list(map(self.mount, service["volumes"])),
                                   service.get("user"), service.get("environment"))
                   for name, service in self.services.items()}
@@ -85,6 +94,16 @@ class ComposeTest(unittest.TestCase):
     for target in job["static_configs"][0]["targets"]:
       _, metrics = self.network.get(f"{job['scheme']}://{target}/metrics", *flags)
       self.assertIn("\nslipstream_keys 1\n", metrics)
+    self.count_behind_the_balancer()
+
+  def count_behind_the_balancer(self):
+    service, tls = self.services["redis"], self.volumes["operator-tls"]
+    sources = {mount.target: mount.source for mount in map(self.mount, service["volumes"])}
+    start_balancer(self, self.network, "redis",
+                   [sources.get(word, word) for word in service["command"]],
+                   sources[service["working_dir"]], service["environment"])
+    self.assertEqual(count_in_redis(self.network, "redis", "--cacert", tls / "ca.crt", "--cert",
+                                    tls / "tls.crt", "--key", tls / "tls.key"), [1, 2, 3])
 
 
 def render(folder):
@@ -98,6 +117,8 @@ class KubernetesTest(unittest.TestCase):
 
   def setUp(self):
     self.specs = render("deploy/kubernetes") | render("deploy/kubernetes/backup")
+    self.specs |= render("deploy/kubernetes/redis")
+    self.balancer = self.specs["Deployment", "slipstream-redis"]["template"]
     job = self.specs["CronJob", "slipstream-backup"]["jobTemplate"]
     self.backup_job = job["spec"]
     self.backup = job["spec"]["template"]
@@ -132,13 +153,25 @@ class KubernetesTest(unittest.TestCase):
     self.assertFalse(labels.items() <= self.backup["metadata"]["labels"].items())
     self.assertEqual(self.backup["spec"]["containers"][0]["image"], self.container["image"])
 
+  def test_the_balancers_stand_between_the_clients_and_the_nodes(self):
+    labels = self.balancer["metadata"]["labels"]
+    self.assertEqual(self.specs["Service", "slipstream-redis"]["selector"], labels)
+    nodes, own, onward = (self.specs["NetworkPolicy", f"slipstream{suffix}"]
+                          for suffix in ("", "-redis", "-redis-to-nodes"))
+    self.assertEqual(own["podSelector"]["matchLabels"], labels)
+    self.assertEqual(own["ingress"][0]["from"], nodes["ingress"][0]["from"][1:])
+    self.assertEqual(onward["podSelector"], nodes["podSelector"])
+    self.assertEqual(onward["ingress"], [{
+        "from": [{"podSelector": {"matchLabels": labels}}],
+        "ports": [{"port": self.ports[name]} for name in ("redis", "admin")]}])
+
   def test_a_backup_that_hangs_is_ended_before_the_next_is_due(self):
     self.assertLess(self.backup_job["activeDeadlineSeconds"], 24 * 3600)
 
   def test_the_pods_have_what_restricted_pod_security_asks_for(self):
     asked = {"runAsNonRoot": True, "allowPrivilegeEscalation": False,
              "capabilities": {"drop": ["ALL"]}, "seccompProfile": {"type": "RuntimeDefault"}}
-    for pod in (self.pod, self.backup["spec"]):
+    for pod in (self.pod, self.backup["spec"], self.balancer["spec"]):
       context = {**pod["securityContext"], **pod["containers"][0]["securityContext"]}
       self.assertEqual({key: context.get(key) for key in asked}, asked)
 
@@ -163,7 +196,8 @@ class KubernetesTest(unittest.TestCase):
   def test_the_pods_make_a_cluster_and_pass_their_probes(self):
     names = [f"slipstream-{index}.{self.set['serviceName']}"
              for index in range(self.set["replicas"])]
-    network = Network(self, names, aliases={"slipstream.slipstream": names[1]})  # The Service.
+    network = Network(self, [*names, "balancer"],
+                      aliases={"slipstream.slipstream": names[1]})  # The Service.
     desk = new_directory()
     run("env", f"--chdir={desk}", "bash", "-ec",
         examples("containers", "Kubernetes")[0] + examples("containers", "Back up")[0],
@@ -193,10 +227,16 @@ class KubernetesTest(unittest.TestCase):
             PATIENT)
     self.assertEqual(agreeing_keys(pod), [1, 1, 1])
     self.back_up(network, names[0], desk / "backup")
-    self.assertEqual(run("ip", "netns", "exec", names[0], "redis-cli", "--tls", "--cacert",
-                         desk / "ca/ca.crt", "-h", network.addresses[names[1]], "-p",
-                         str(self.ports["redis"]), "incr", "n", REDISCLI_AUTH=printed.strip()),
-                     "1\n")
+    self.count_behind_the_balancer(network, desk / "ca/ca.crt", printed.strip())
+
+  def count_behind_the_balancer(self, network, authority, password):
+    container, = self.balancer["spec"]["containers"]
+    start_balancer(self, network, "balancer", container["command"],
+                   self.volume(["examples/redis/haproxy.cfg", authority], 0o644),
+                   {one["name"]: one["value"] for one in container["env"]})
+    self.assertEqual(
+        count_in_redis(network, "balancer", "--cacert", authority, REDISCLI_AUTH=password),
+        [1, 2, 3])
 
   def back_up(self, network, host, certificate):
     pod = self.backup["spec"]

@@ -103,3 +103,20 @@ class Container:
         machines.WAIT_SECONDS_MAX, "the container serves")
     test.assertIsNone(process.poll(), self.log.read_text())
     return process
+
+
+def start_balancer(test: unittest.TestCase, network: machines.Network, name: str,
+                   command: Sequence[str], directory: Path, variables: dict[str, str]) -> None:
+  """Starts this machine's HAProxy in the namespace `name`, in place of its image."""
+  root = new_directory()
+  (root / "etc").mkdir()
+  network.write_resolver(root)
+  # The name server has all names in one domain.
+  nodes = {node: variables[node].removesuffix(".slipstream.svc.cluster.local") + ".test"
+           for node in ("NODE1", "NODE2")}
+  process = subprocess.Popen(
+      ["nsenter", f"--net=/run/netns/{name}", "unshare", "--mount", "sh", "-ec",
+       'mount --bind "$0" /etc/resolv.conf; exec "$@"', root / "etc/resolv.conf", *command],
+      cwd=directory, env={"PATH": PATH, **variables, **nodes})
+  test.addCleanup(process.wait)
+  test.addCleanup(process.kill)
