@@ -74,6 +74,8 @@ if $for_all; then
     haproxy php-cli php-illuminate-redis php-redis python3-django-redis python3-flask-session
     ruby-activesupport ruby-redis
   )
+  # What tests/programs runs against that port.
+  packages+=(php-symfony-cache php-symfony-lock python3-limits)
   # What the Go library is generated, built and tested with.
   packages+=(
     golang-github-golang-protobuf-1-5-dev golang-go golang-google-grpc-dev protoc-gen-go
@@ -132,10 +134,9 @@ install_promtool() (
     tar --extract --directory=/usr/local --strip-components=2 ./usr/bin/promtool
 )
 
-# buf, which lints the API, and what builds and tests the library for Node.js and the page.
 install_npm_packages() {
   local folder
-  for folder in tools/buf clients/node node/page/web; do
+  for folder in "$@"; do
     # npm writes this file last, so an interrupted install is made again.
     [[ $folder/node_modules/.package-lock.json -nt $folder/package-lock.json ]] ||
       npm --prefix "$folder" ci --ignore-scripts --no-audit --no-fund
@@ -147,5 +148,9 @@ install_debian_packages
 bazel sync --only=system_libraries
 if $for_tests; then
   command -v promtool >/dev/null || install_promtool
-  install_npm_packages
+  # buf, which lints the API, and what builds and tests the library for Node.js and the page.
+  install_npm_packages tools/buf clients/node node/page/web
+fi
+if $for_all; then
+  install_npm_packages tests/programs
 fi
