@@ -1,5 +1,6 @@
 #include "node/service/caught_up.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <memory>
 #include <utility>
@@ -16,7 +17,9 @@
 namespace slipstream::node {
 namespace {
 
-// Shared by its calls, which may outlast its end. Thread-safe.
+// Ends with the first voters whose marks this node covers. So one whose writes it cannot get, as
+// they are dated in the future, holds nothing up. Shared by its calls, which may outlast its end.
+// Thread-safe.
 class MarksPoll {
  public:
   MarksPoll(Consistency* consistency, size_t needed_count, const Voters& voters, Then then)
@@ -26,20 +29,23 @@ class MarksPoll {
         needed_count_(needed_count),
         spare_count_(voters.peers.size() - needed_count) {}
 
-  // Takes the marks of one voter; null if it does not count.
-  void Take(const gossip::Token* marks) ABSL_LOCKS_EXCLUDED(mutex_) {
+  // Takes the marks of one voter once they are covered, or why it does not count.
+  void Take(const absl::StatusOr<gossip::Token>& marks) ABSL_LOCKS_EXCLUDED(mutex_) {
     {
       absl::MutexLock lock(&mutex_);
       if (is_over_) return;
-      if (marks != nullptr) marks_.Add(*marks);
-      is_over_ = marks != nullptr ? --needed_count_ == 0 : spare_count_-- == 0;
+      if (marks.ok()) marks_.Add(*marks);
+      is_over_ = marks.ok() ? --needed_count_ == 0 : spare_count_-- == 0;
       if (!is_over_) return;
       consistency_.SetToken(marks_);
     }
     Then then = std::move(then_);
-    if (marks != nullptr) return consistency_.WhenMet(std::move(then));
-    then(base::WithReason(absl::UnavailableError("too few voters have told their marks"),
-                          gossip::kReasonLevelUnreachable));
+    marks.ok() ? consistency_.WhenMet(std::move(then)) : then(marks.status());
+  }
+
+  bool is_over() ABSL_LOCKS_EXCLUDED(mutex_) {
+    absl::MutexLock lock(&mutex_);
+    return is_over_;
   }
 
  private:
@@ -51,6 +57,11 @@ class MarksPoll {
   size_t spare_count_ ABSL_GUARDED_BY(mutex_);
   bool is_over_ ABSL_GUARDED_BY(mutex_) = false;
 };
+
+absl::Status TooFewVotersError() {
+  return base::WithReason(absl::UnavailableError("too few voters have told their marks"),
+                          gossip::kReasonLevelUnreachable);
+}
 
 void PollMarks(Consistency& consistency, Then then) {
   const Service service = consistency.service();  // The call may end before the last peer is asked.
@@ -64,15 +75,25 @@ void PollMarks(Consistency& consistency, Then then) {
   if (needed_count == 0) return then(absl::OkStatus());
   const absl::Duration timeout =
       gossip::TimeoutOver(view->round_trip_max, service.replica->options().call_timeout);
+  const absl::Duration patience = consistency.Patience();
+  const absl::Time began_at = service.host->Now();
   const auto poll =
       std::make_shared<MarksPoll>(&consistency, needed_count, voters, std::move(then));
   for (const auto& [endpoint, actor] : voters.peers) {
-    const auto take = [poll, actor = actor,
+    const auto take = [=, actor = actor,
                        epoch = voters.scope.epoch](const absl::StatusOr<PeerResponse>& response) {
-      if (!response.ok()) return poll->Take(nullptr);
+      if (!response.ok()) return poll->Take(TooFewVotersError());
       const gossip::Heartbeat& told = std::get<AskStandingResponse>(*response).heartbeat;
       const bool counts = told.votes && told.actor == actor && told.progress.epoch == epoch;
-      poll->Take(counts ? &told.heads : nullptr);
+      if (!counts) return poll->Take(TooFewVotersError());
+      if (poll->is_over()) return;
+      if (service.replica->Admits(told.heads, gossip::Level::kOne)) return poll->Take(told.heads);
+      const absl::Duration spent = service.host->Now() - began_at;
+      service.Await({.token = told.heads,
+                     .timeout = patience - std::clamp(spent, absl::ZeroDuration(), patience),
+                     .done = [poll, marks = told.heads](const absl::Status& covered, auto) {
+                       covered.ok() ? poll->Take(marks) : poll->Take(covered);
+                     }});
     };
     service.host->CallPeer({.endpoint = endpoint,
                             .request = AskStandingRequest(),

@@ -17,7 +17,7 @@ from typing import Callable, Iterator, List
 
 from machine import GRACE_SECONDS, Machine, wait_until_none
 from busy_front import busy_front
-from cluster import kv, kv_grpc
+from cluster import kv, kv_grpc, outcome_of
 from judge import Strike
 from sites import DAY, DOWNLOAD, HOUR, SECONDS_MAX, UPLOAD, Needs, Site, Struck
 from workload import DATA, PRECIOUS, Workload, refusal_of
@@ -73,7 +73,16 @@ def clock_ahead_unnoticed(site: Site, workload: Workload) -> Iterator[Strike]:
   workload.promises[key].is_hit = True
   for link in site.links_of(machine):
     link.is_open.set()
-  return clock_ahead(site, workload)
+
+  def ranges_need_only_a_majority(seconds: float):
+    """Whichever voter answers first, and the struck one does so in some of these calls."""
+    def outcomes() -> set:
+      return {outcome_of(voter.kv.Digests, kv.DigestsRequest(level=kv.LEVEL_QUORUM), timeout=2)
+              for voter in site.sound_voters * 20}
+
+    wait_until_none(lambda: outcomes() - {"OK"}, seconds)
+
+  yield next(clock_ahead(site, workload))._replace(during=[ranges_need_only_a_majority])
 
 
 def clock_beyond_the_certificates(site: Site, _: Workload) -> Iterator[Strike]:
