@@ -133,6 +133,8 @@ bool Follower::IsPairingDue() const {
   if (stored.agreed_at_ms == 0 || stored.stage != state_.stage) return true;
   if (pairing_age_ >= kAgreementStoreInterval) return true;
   if (state_.copied == stored.copied_hlc || pairing_age_ == absl::ZeroDuration()) return false;
+  // Else a copy of this disk would take its last writes for unsent.
+  if (stored.copied_hlc < state_.last_written && state_.last_written <= state_.copied) return true;
   const EdgeSide::Facts facts = sides_.edge.facts();
   return stored.copied_hlc < facts.floor || stored.copied_hlc == 0 ||
          (facts.wants_floor && pairing_age_ >= facts.grace / kStoresPerGrace);

@@ -27,6 +27,7 @@ void NoteNews(MirrorSide::News news, SideRole role, MirrorState& state) {
   const absl::Time now = state.host.Now();
   for (KeyAndVersion& change : news.changes) {
     if (role == SideRole::kOwner) {
+      state.last_written = std::max(state.last_written, change.version.hlc);
       state.dirty.Add(std::move(change.key), now);
     } else {
       state.dirty.AddCopyWrite(std::move(change), now);

@@ -36,6 +36,9 @@ class OrderTest(HubTestCase):
     self.edge = self.start_edge(HEARTBEAT)
     put_all(self.edge, {b"shop/total": b"1", b"shop/day": b"1"})
     self.assert_mirrored(self.edge, self.hub)
+    # Until the disk notes that the hub has had these writes, a resume takes them for unsent.
+    last = self.edge.get(b"shop/day").version.hlc
+    wait_until_none(lambda: int(self.edge.get(b"mirrored:shop/").value.split()[-3]) < last)
     self.edge.stop()
     shutil.copytree(self.edge.directory, self.path("copy"))
     put_all(self.edge.start(), {b"shop/total": b"2", b"shop/day": b"2", b"shop/later": b"2"})
