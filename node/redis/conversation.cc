@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
 #include "node/redis/commands/errors.h"
@@ -131,13 +132,18 @@ bool Conversation::RunGroup() {
   return false;
 }
 
-bool Conversation::RunCommand() {
-  // Reading more requests moves their words, so it cannot wait until a command asks for them.
-  if (may_have_sessions_ && client_.user.has_value()) {
-    for (size_t ahead = word_ends_.size() - next_index_;
-         ahead < kLaterRequestsMax && Peek(ahead).has_value();)
-      ++ahead;
+// Reading more requests moves their words, so it cannot wait until a command asks for them.
+void Conversation::ReadAhead() {
+  for (size_t ahead = word_ends_.size() - next_index_; ahead < kLaterRequestsMax; ++ahead) {
+    // Behind a RESET the client has the limits of a stranger.
+    const Words last = RequestAt(word_ends_.size() - 1);
+    if ((last.size() == 1 && absl::EqualsIgnoreCase(last[0], "reset")) || !Peek(ahead).has_value())
+      return;
   }
+}
+
+bool Conversation::RunCommand() {
+  if (may_have_sessions_ && client_.user.has_value()) ReadAhead();
   const Words words = RequestAt(next_index_++);
   const absl::StatusOr<const CommandSpec*> spec =
       words.empty()

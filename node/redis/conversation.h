@@ -51,6 +51,7 @@ class Conversation {
   // Returns the request that comes `ahead` behind the next one; nothing if that is not whole.
   absl::optional<Words> Peek(size_t ahead);
   Words RequestAt(size_t index) const;
+  void ReadAhead();
   // Runs commands until one must wait, or the turn ends.
   void Continue();
   void Resume();

@@ -53,6 +53,7 @@ Turn::Turn(PortParts* parts, UpdateContext* context, std::string* replies)
 }
 
 Turn::~Turn() {
+  parts_.last_written = std::max(parts_.last_written, writing_.last_written());
   if (!ended_.empty())
     parts_.shared.counts.turn_durations.Add(absl::AbsDuration(parts_.shared.Now() - began_at_));
 }

@@ -47,6 +47,7 @@ struct PortParts {
   std::function<void(Then)> run_on_write_thread;         // Thread-safe.
   Standing standing = {};
   KeyQueues queues = {};
+  base::Version last_written = {};  // By any turn that has ended.
 };
 
 // An update, in the terms of Redis.

@@ -1,7 +1,10 @@
 #include "node/redis/turn_memory.h"
 
 #include <algorithm>
+#include <utility>
 
+#include "absl/strings/str_cat.h"
+#include "base/error_reason.h"
 #include "base/status_macros.h"
 #include "node/redis/commands/errors.h"
 
@@ -39,7 +42,14 @@ void TurnMemory::EndCommand(size_t reply_bytes) {
 }
 
 void TurnMemory::Charge() {
-  if (refusal_.ok()) refusal_ = ticket_->HoldBytes(update_bytes_ + reply_bytes_);
+  if (!refusal_.ok()) return;
+  const size_t bytes = update_bytes_ + reply_bytes_;
+  refusal_ = ticket_->HoldBytes(bytes);
+  if (refusal_.ok() || bytes <= gate_.bytes_max()) return;
+  refusal_ = base::WithReason(absl::ResourceExhaustedError(absl::StrCat(
+                                  "the values and the reply of this command take over ",
+                                  gate_.bytes_max(), " bytes; see --call-bytes-max")),
+                              base::kReasonAnswerSize);
 }
 
 }  // namespace slipstream::node::redis

@@ -3,7 +3,6 @@
 #define SLIPSTREAM_NODE_REDIS_TURN_MEMORY_H_
 
 #include <cstddef>
-#include <utility>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -15,13 +14,14 @@ namespace slipstream::node::redis {
 // Not thread-safe; owned by a Turn.
 class TurnMemory final : public ReplyRoom {
  public:
-  explicit TurnMemory(CallGate* gate) : ticket_(gate->Enter()) {}
+  explicit TurnMemory(CallGate* gate) : gate_(*gate), ticket_(gate->Enter()) {}
 
   // Why the node takes no commands now, if so. Errors as CallGate::Enter. The other methods are for
   // a turn that was admitted.
   const absl::Status& admission() const { return ticket_.status(); }
 
-  // Errors as Ticket::HoldBytes. After one, both fail until the command ends.
+  // Errors as Ticket::HoldBytes, and ANSWER_SIZE if trying again cannot help. After an error, both
+  // fail until the command ends.
   absl::Status HoldUpdate(size_t bytes);
   absl::Status HoldReply(const Reply& reply);
   bool Allows(size_t reply_bytes) override;
@@ -32,6 +32,7 @@ class TurnMemory final : public ReplyRoom {
  private:
   void Charge();
 
+  const CallGate& gate_;
   absl::StatusOr<CallGate::Ticket> ticket_;
   absl::Status refusal_;
   size_t update_bytes_ = 0;

@@ -33,7 +33,7 @@ void Update::Put(absl::string_view key, std::string value, uint64_t expires_at_m
   bytes_ -= state.value.size();
   CountBytes(value.size());
   state.found = true;
-  state.value = std::move(value);
+  state.value.swap(value);  // An assignment of a short value would keep the old memory.
   state.expires_at_ms = expires_at_ms;
 }
 

@@ -53,7 +53,7 @@ class RedisLoad(Load):
 
   def check_all(self, node: Node):
     """Reads every acknowledged write at `node`, which must agree with the others by now."""
-    redis = self._connect(node)
+    redis = self.connect(node)
     try:
       commands = list(self._replies)
       for first in range(0, len(commands), KEYS_PER_READ):
@@ -67,7 +67,7 @@ class RedisLoad(Load):
     assert len(set(self._counts)) == len(self._counts), "two increments have returned one number"
     assert max(self._counts) <= count <= self._increment_count, f"{node.name} counts {count}"
 
-  def _connect(self, node: Node) -> ports.Client:
+  def connect(self, node: Node) -> ports.Client:
     redis = ports.Client(self._endpoints[node], self._tls)
     try:
       self._call(redis, f"hello 3 auth default {self._password}")
@@ -86,7 +86,7 @@ class RedisLoad(Load):
   def _step(self, node: Node):
     try:
       if node not in self._connections:
-        self._connections[node] = self._connect(node)
+        self._connections[node] = self.connect(node)
       self._write_round(node, self._connections[node])
     except (OSError, EOFError) as error:
       if node in self._connections:

@@ -5,6 +5,7 @@ tests/released/upgrade_test.sh gets that version's daemon, and runs the class th
 """
 
 import argparse
+import contextlib
 import itertools
 import os
 import shutil
@@ -443,7 +444,12 @@ class FromVersionWithMirrorsTest(MixedRepair, OldSnapshot, RollingUpgradeWithEpo
       redis.wait_for_progress(nodes, 5)
       redis.take_errors([node])
       self.assertEqual(redis.take_errors(nodes), [], f"while {node.name} restarts")
+      upgraded.add(node)
+      with contextlib.closing(redis.connect(node)) as client:
+        wanted = "1" if upgraded == set(nodes) else "-ERR lists and sorted sets need"
+        cluster.wait_until_none(lambda: not str(client("zadd", "z", 1, "a")).startswith(wanted))
 
+    upgraded = set()
     with redis_load.RedisLoad(nodes, tls, added.text.strip()) as redis:
       redis.wait_for_progress(nodes, 5)
       self.assertEqual(redis.take_errors(nodes), [])

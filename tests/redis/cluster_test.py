@@ -60,7 +60,7 @@ class ClusterTest(ports.TestCase):
                      "--redis-scripts", f"--redis-users={self.path('users')}", peers=(1, 2, 3))
 
   def log_in(self, node) -> ports.Client:
-    return self.connect(node, tls_of("admin"))
+    return self.connect_when_ready(node, tls_of("admin"))
 
   def test_it_takes_tls_and_a_certificate_or_a_password(self):
     self.assertIn("speaks TLS", self.connect(self.nodes[0])("ping"))
@@ -70,6 +70,16 @@ class ClusterTest(ports.TestCase):
     self.assertRegex(refusal, "^-NOAUTH")
     self.assertTrue(replies == ["+OK", "+OK", *[value] * 8])
     self.assertRegex(self.connect(self.nodes[0], tls_of("n2"))("set", "a", 1), "^-NOPERM")
+
+  def test_a_plain_port_on_loopback_takes_only_passwords(self):
+    self.nodes[0].stop()
+    node = self.member(1, ports.RULES, "--redis-plain-listen=127.0.0.1:0")
+    self.log_in(node)("set", "a", "by TLS")
+    place = node.report().redis.plain_endpoint.replace(":", "/")
+    told = harness.run([*net.hosts[0].prefix, "/bin/bash", "-c",
+                        f"exec 3<>/dev/tcp/{place}; cat >&3; cat <&3"],
+                       stdin=f"get a\nauth {self.password}\nget a\nquit\n".encode())
+    self.assertRegex(told.text, r"^-NOAUTH .*\s\+OK\s+\$6\s+by TLS\s")
 
   def test_across_a_partition_a_logout_wins_and_a_page_view_undoes_no_save(self):
     keys = ("session:out", "session:touched", "session:rewritten")
@@ -90,7 +100,7 @@ class ClusterTest(ports.TestCase):
       self.assertGreater(site("ttl", "session:touched"), 80000)
     self.assertEqual(self.c.pipeline("set session:out again", "get session:out")[1], b"again")
 
-  def test_a_login_is_found_at_a_node_that_has_not_got_it_and_at_one_that_fills(self):
+  def test_a_login_is_found_at_a_node_that_has_not_got_it_and_at_one_with_a_new_disk(self):
     net.drop_packets(network.both_ways([0], [2]))
     keys = [f"session:{number}" for number in range(20)]
     for key in keys:
@@ -165,7 +175,7 @@ class ClusterTest(ports.TestCase):
           ("delete", "eval", "redis.call('del', KEYS[1]) return {ok='OK'}", 1, KEY)])
       begin = time.monotonic_ns()
       try:
-        client = client or self.log_in(chance.choice(self.nodes))
+        client = client or self.connect(chance.choice(self.nodes), tls_of("admin"))
         reply = client(*command)
         outcome = outcome_of(reply, request == "get")
         seen = int(reply) if isinstance(reply, (int, bytes)) else new

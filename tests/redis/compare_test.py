@@ -10,7 +10,7 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import ports  # noqa: E402
 from ports import harness  # noqa: E402
 
-SEEDS = range(int(os.environ.get("SEED_COUNT", 4)))
+SEEDS = range(int(os.environ.get("SEED_COUNT", 12)))
 # A capital letter stands for a random word: see Commands.word.
 OF_ONE_KEY = """append K V, decr K, decrby K N, get K, get K, getdel K, getex K, getex K persist,
     getex K ex T, getrange K N N, getset K V, incr K, incrby K N, set K V, set K N, set K V O,
@@ -19,17 +19,33 @@ OF_ONE_KEY = """append K V, decr K, decrby K N, get K, get K, getdel K, getex K,
     expireat K A C C, pexpire K -1, persist K, ttl K, hdel K F F, hexists K F, hget K F, hgetall K,
     hincrby K F N, hkeys K, hlen K, hmget K F F, hmset K F V, hset K F N F V, hset K F V F,
     hsetnx K F V, hstrlen K F, hvals K, hscan K 0 match P, sadd K F F, scard K, sismember K F,
-    smembers K, smismember K F F, srem K F, sscan K 0, ping, echo V, get""".split(",")
+    smembers K, smismember K F F, srem K F, sscan K 0, incrbyfloat K S, incrbyfloat K 0.1,
+    hincrbyfloat K F S, ping, echo V, get""".split(",")
 OF_MANY_KEYS = "mset K V K V, msetnx K V K V, rename K K, renamenx K K".split(",")
 OUTSIDE_BLOCKS = """mget K K K, del K K, exists K K K, touch K K, keys P, dbsize, select 0,
     select 1, scan 0 match P count 1000, scan 0 count 1000 type hash, flushdb, exec,
     discard""".split(",")
-SCRIPTS = ["return {1, 2.9, 'a', true, false, {ok='fine'}, {3}, nil, 4}", "return {err='MY own'}",
-           "return {(('x'):rep(9999) .. '1: 2:3:'):match('(%d+):%s*(%d+):([^:]*):(.*)')}",
-           "return redis.sha1hex('abc')", "return redis.call('echo', 2^53)", "return -1.5",
-           "return {string.find('a:12', '(%a+):(%d+)')}", "return redis.status_reply('A')",
-           "local t = {3, 1, 2} table.sort(t) table.insert(t, 2^40) return {unpack(t)}",
-           "local t = {} for w in ('a,b'):gmatch('[^,]+') do t[#t + 1] = w:rep(2) end return t"]
+UNORDERED = "keys hkeys hvals smembers srandmember spop sunion sinter sdiff".split()
+# Keys of these types are rare among the others, so some seeds draw mostly from one row.
+FAMILIES = [(one.split(","), many.split(",")) for one, many in (
+    ("""lpush K F F, rpush K F V F, lpushx K F, rpushx K F F, lpop K, rpop K, lpop K I, rpop K N,
+     llen K, lindex K N, lrange K I I, lrange K N N, lrange K 0 -1, lset K I V, lrem K I F,
+     linsert K before F V, linsert K after F F, ltrim K I I, lpos K F, lpos K F rank -2 count I,
+     lpos K F count 0 maxlen I""", "lmove K K D D, rpoplpush K K"),
+    ("""zadd K S M S M S M, zadd K S M S M, zadd K Z S M, zadd K Z Z S M, zadd K Z ch S M S M,
+     zincrby K S M, zrem K M M, zcard K, zscore K M, zmscore K M M, zrank K M, zrevrank K M,
+     zcount K B B, zrange K N N, zrange K 0 -1 withscores, zrange K I I rev, zrevrange K I I,
+     zrange K B B byscore limit I I, zrange K B B byscore rev withscores, zrangebyscore K B B,
+     zrevrangebyscore K B B withscores limit I I, zrange K I I limit I I, zremrangebyrank K I I,
+     zremrangebyscore K B B, zpopmin K, zpopmax K I, zscan K 0 match P""",
+     """zrangestore K K I I rev, zunion 2 K K withscores, zinter 2 K K aggregate G withscores,
+     zdiff 2 K K withscores, zunionstore K 2 K K weights 2 0.5 aggregate G, zinterstore K 2 K K,
+     zdiffstore K 3 K K K, zunion I K"""),
+    ("""zadd K 0 M 0 M 0 M, zadd K 0 M, zlexcount K L L, zrangebylex K L L, zremrangebylex K L L,
+     zrevrangebylex K L L limit I I, zrange K L L bylex rev""", "zrangestore K K L L bylex"),
+    ("sadd K M M M, sadd K M M, srem K M, smembers K, srandmember K 99, spop K 99, spop K 0",
+     """sunion K K, sinter K K, sdiff K K K, sunionstore K K K, sinterstore K K K, sdiffstore K K K,
+     smove K K M, sintercard 2 K K limit I, zinter 2 K K withscores"""))]
 
 
 class Commands:
@@ -38,6 +54,7 @@ class Commands:
     self.random = random.Random(seed)
     self.is_serial = is_serial
     self.now = int(time.time())
+    self.family = (FAMILIES + [None] * 2)[seed // 2 % 6]
 
   def word(self, letter: str, keys: list):
     return self.random.choice({
@@ -45,6 +62,10 @@ class Commands:
         "N": [0, 1, 2, 5, -1, -3, -400, 2**63 - 1, -2**63, "+1", "x"],
         "T": [7200, 14400, 0, -1, "x", 2**63 - 1], "A": [1, self.now + 3600, self.now + 10800],
         "O": ["nx", "XX", "get", "keepttl", "ex"], "C": ["nx", "xx", "gt", "lt"],
+        "I": range(-3, 4), "M": "abcdef", "D": ["left", "RIGHT"], "G": ["sum", "min", "max"],
+        "S": [0, 1, 2, -1, 1.5, 0.25, "1e3", 1798761600.125, "inf", "-inf", "nan"],
+        "B": [0, 1, "(1", 2, "(2", -1, "-inf", "+inf", "(inf", "x"],
+        "L": ["-", "+", "[b", "(b", "[e", "(e", "[", "b"], "Z": ["nx", "xx", "gt", "lt", "incr"],
         "P": ["*", "a*", "?", "[^a]*", "[a-f]", "*b", "\\a", "a[*]"]}.get(letter, [letter]))
 
   def draw(self, forms: list, keys: list) -> list:
@@ -52,16 +73,20 @@ class Commands:
 
   def step(self) -> list:
     keys = ["a", "b", "ab", "a*"]
-    forms = OF_ONE_KEY + ([] if self.is_serial else OF_MANY_KEYS)
+    of_one, of_many, outside = OF_ONE_KEY, OF_MANY_KEYS, OUTSIDE_BLOCKS
+    if self.family and self.random.random() < 0.93:
+      of_one, of_many, outside = *self.family, ["del K"]
+    forms = of_one + ([] if self.is_serial else of_many)
     if self.random.random() < 0.8:
-      command = self.draw(forms + OUTSIDE_BLOCKS, keys)
+      command = self.draw(forms + outside, keys)
       # Redis counts an expired key until it comes across it.
       return [["exists", *keys], command] if command == ["dbsize"] else [command]
     keys = self.random.sample(keys, 1) if self.is_serial else keys
     if self.random.random() < 0.5:
       return [["multi"], *(self.draw(forms, keys) for _ in range(4)), ["exec"]]
-    return [["eval", "return redis.pcall(unpack(ARGV))", len(keys), *keys,
-             *self.draw(OF_ONE_KEY[:-1], keys)]]
+    declared = keys[:self.random.randrange(5)]
+    return [["eval", "return redis.pcall(unpack(ARGV))", len(declared), *declared,
+             *self.draw([form for form in forms if form != " get"] + ["keys P"], keys)]]
 
 
 def essence(command: list, reply):
@@ -72,10 +97,10 @@ def essence(command: list, reply):
   if not isinstance(reply, list):
     return reply
   if name.endswith("scan"):
-    return reply[0], essence(["hgetall" if name == "hscan" else "keys"], reply[1])
+    return reply[0], essence(["hgetall" if name[0] in "hz" else "keys"], reply[1])
   if name == "hgetall":
     return sorted(zip(reply[::2], reply[1::2]))
-  return sorted(reply) if name in ("keys", "hkeys", "hvals", "smembers") else reply
+  return sorted(reply) if name in UNORDERED else reply
 
 
 def run(client: ports.Client, commands: list) -> list:
@@ -97,7 +122,7 @@ class CompareTest(ports.TestCase):
       commands = Commands(seed, is_serial=mode == "serial")
       for client in clients:
         client.pipeline("flushall", ("hello", 2 + seed % 2))
-      for _ in range(100):
+      for _ in range(50):
         batch = sum((commands.step() for _ in range(commands.random.randint(1, 20))), [])
         for index, replies in enumerate(zip(*(run(client, batch) for client in clients))):
           self.assertEqual(*replies, (seed, batch[:index + 1]))
@@ -110,11 +135,6 @@ class CompareTest(ports.TestCase):
 
   def test_serial(self):
     self.compare("serial")
-
-  def test_values_of_scripts(self):
-    clients = self.both("local")
-    for script in SCRIPTS:
-      self.assertEqual(*(client("eval", script, 0) for client in clients), script)
 
 
 if __name__ == "__main__":

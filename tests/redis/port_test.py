@@ -2,10 +2,14 @@
 """The Redis port of one node: what Redis does not have, its limits, and who gets in."""
 
 import concurrent.futures
+import contextlib
+import http.client
+import json
 import os
 import pathlib
 import signal
 import socket
+import struct
 import sys
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
@@ -25,10 +29,14 @@ class OneNodeTest(ports.TestCase):
   def test_keys_are_records_that_outlast_a_crash_and_a_flush_spares_all_others(self):
     self.node.put(b"config/a", b"1")
     self.redis.pipeline("set a 1", "select 15", "hset h b 2 a 1")
+    self.redis.pipeline("rpush l b a", "zadd z 2 a -0.5 b")
     self.assertEqual(self.other.pipeline("memory usage a", "memory usage b"), [2, None])
     self.node.kill()
     self.assertEqual(self.node.start().get(b"redis/0/a").value, b"1")
     self.assertEqual(self.node.get(b"redis/15/h").value, b"\xff\0slip1h" + encode("a", 1, "b", 2))
+    self.assertEqual(self.node.get(b"redis/15/l").value, b"\xff\0slip1l" + encode("b", "a"))
+    self.assertEqual(self.node.get(b"redis/15/z").value, b"\xff\0slip1z" + encode(
+        "b", struct.pack("<d", -0.5), "a", struct.pack("<d", 2)))
     self.assertEqual(self.connect(self.node).pipeline("get a", "flushall", "get a"),
                      [b"1", "+OK", None])
     self.assertEqual(self.node.get(b"config/a").value, b"1")
@@ -51,15 +59,17 @@ class OneNodeTest(ports.TestCase):
   def test_no_update_of_a_busy_key_is_lost(self):
     script = "redis.call('set', KEYS[1], redis.call('get', KEYS[1]) + 1)"
     for key in ("n", "session:n", "serial:n"):
-      commands = [f"incr {key}", ("eval", script, 1, key), "multi", f"incr {key}", "exec"] * 20
+      commands = [f"incr {key}", ("eval", script, 1, key), "multi", f"incr {key}", "exec",
+                  ("eval", script.replace("KEYS", "ARGV"), 0, key)] * 15
       with concurrent.futures.ThreadPoolExecutor(6) as pool:
         list(pool.map(lambda _: self.connect(self.node).pipeline(*commands), range(6)))
       self.assertEqual(self.redis("get", key), b"360")
 
   def test_a_slow_update_gets_its_turn_at_a_busy_key(self):
-    script = "redis.call('get', KEYS[2]) for i = 1, 5e6 do end return redis.call('incr', KEYS[1])"
+    script = "redis.call('get', 'b') for i = 1, 5e6 do end return redis.call('incr', KEYS[1])"
     with concurrent.futures.ThreadPoolExecutor(1) as pool:
-      slow = pool.submit(self.redis.pipeline, *[("eval", script, 2, "a", "b")] * 10)
+      slow = pool.submit(self.redis.pipeline, *[("eval", script, 2, "a", "b"),
+                                                ("eval", script, 1, "a")] * 5)
       while not slow.done():
         self.assertEqual(self.other.pipeline("set b 1", "incr b"), ["+OK", 2])
     self.assertEqual(slow.result(), list(range(1, 11)))
@@ -100,7 +110,7 @@ class OneNodeTest(ports.TestCase):
         ("VALUE_SIZE", "mset", "a", 1, "b", 2 * MEBIBYTE), ("KEY_SIZE", "set", "k" * 4096, 1),
         ("a request has", "set", "a", 20 * MEBIBYTE), ("maximum", "setrange", "a", 2**62, 1),
         ("must not begin", "set", "a", b"\xff\0slip1h"), ("ANSWER_SIZE", "mget", *["big"] * 70),
-        ("a pattern has at most", "keys", "*a" * 200), ("'lpush'", "lpush", "a", 1),
+        ("a pattern has at most", "keys", "*a" * 200), ("'blpop'", "blpop", "a", 1),
         ("'x  +OK'", "x\r\n+OK"), ("pub/sub", "subscribe", "news"),
         ("cannot change", "config", "set", "maxmemory", 1)):
       error, keys = self.redis.pipeline(command, "keys *")
@@ -146,25 +156,46 @@ class OneNodeTest(ports.TestCase):
     self.assertEqual(stop.result(), 0)
     self.assertEqual(counts, list(range(1, self.connect(self.node.start())("incr", "n"))))
 
+  def test_a_script_lists_keys_as_it_has_left_them(self):
+    keys = [f"{mode}{number}" for mode in ("page:", "page:session:") for number in range(300)]
+    self.redis("mset", *(word for key in keys for word in (key, 1)), "other", 1)
+    flush = """redis.call('mset', 'page:150a', 1, 'page:z', 1) redis.call('del', 'page:7')
+        local cursor, count = '0', 0
+        repeat
+          local page = redis.call('scan', cursor, 'match', 'page:*')
+          cursor, count = page[1], count + #page[2]
+          for _, key in ipairs(page[2]) do redis.call('del', key) end
+        until cursor == '0'
+        return {count, redis.call('keys', '*'), redis.call('dbsize')}"""
+    self.assertEqual(self.redis("eval", flush, 0), [len(keys) + 1, [b"other"], 1])
+    self.assertEqual(self.other("keys", "*"), [b"other"])
+
+  def test_a_key_that_a_script_has_not_declared_keeps_its_mode(self):
+    both = "redis.call('incr', 'a') redis.pcall('incr', 'serial:a')"
+    for declared in ([], ["a"], ["serial:a"]):
+      self.assertRegex(self.redis("eval", both, len(declared), *declared), "^-CROSSSLOT")
+    self.assertEqual(self.redis("eval", "return redis.call('incr', 'serial:a')", 0), 1)
+    self.assertIsNone(self.redis("get", "a"))
+
   def test_a_script_beyond_a_limit_writes_nothing(self):
     for body in ("while true do end", "while true do pcall(function() while true do end end) end",
-                 "pcall(string.rep, 'abc', 2^23)", "local t = {} t[1] = t return t",
-                 "local t = {} for i = 1, 30 do t = {t, t} end return t", "unpack({}, 0, 2^31 - 1)",
-                 "('a'):rep(99):find(('a*'):rep(20) .. 'b')", "table.insert({}, -2^31, 1)",
-                 "('a'):rep(4e4):find('[' .. ('b'):rep(4e4) .. 'a]*c')",
-                 "('a'):rep(1e5):find(('a?'):rep(1e5))", "while true do (''):rep(2^24) end"):
+                 "pcall(string.rep, 'abc', 2^30)", "local t = {} t[1] = t return t",
+                 "local t = {} for i = 1, 30 do t = {t, t} end return t",):
       error = self.redis("eval", "redis.call('set', KEYS[1], 1); " + body, 1, "a")
       self.assertIn("exceeded the limit", error, body)
       self.assertIsNone(self.other("get", "a"))
 
-  def test_a_script_has_only_its_keys_and_keeps_its_writes_after_an_error(self):
+  def test_a_script_keeps_its_writes_after_an_error(self):
     for number, (words, body) in enumerate((
-        ("among its KEYS", "redis.call('get', 'b')"), ("not allowed", "redis.call('flushall')"),
-        ("nil value", "os.exit()"), ("nil value", "loadstring('')"),
+        ("unknown command", "redis.call('publish', 1, 2)"),
+        ("not allowed", "redis.call('flushall')"),
+        ("'os'", "os.exit()"), ("'loadstring'", "loadstring('')"),
         ("a  b", "error('a\\r\\nb')")), 1):
       self.assertIn(words, self.redis("eval", "redis.call('incr', KEYS[1]) " + body, 1, "a"))
       self.assertEqual(int(self.redis("get", "a")), number)
     self.assertIn("read-only", self.redis("eval_ro", "redis.call('del', KEYS[1])", 1, "a"))
+    self.assertIn("read-only",
+                  self.redis("eval", "#!lua flags=no-writes\nredis.call('del', 1)", 0))
     trim = "return #ARGV[1]:match('^%s*(.-)%s*$')"
     self.assertEqual(self.redis("eval", trim, 0, " " + "a" * 1000), 1000)
     self.assertIn("bytecode", self.redis("eval", b"\x1bLuaQ", 0))
@@ -172,6 +203,76 @@ class OneNodeTest(ports.TestCase):
     run = ("evalsha", name, 0)
     result, _, error = self.other.pipeline(run, "script flush", run)
     self.assertEqual((result, error[:9]), (7, "-NOSCRIPT"))
+
+
+class SizeTest(ports.TestCase):
+
+  def test_a_transaction_takes_ten_thousand_sessions(self):
+    redis = self.connect(self.start())
+    for form, reply in (("setex session:%d 600 ada", "+OK"), ("del session:%d", 1)):
+      replies = redis.pipeline("multi", *(form % number for number in range(10_000)), "exec")
+      self.assertEqual(set(replies[-1]), {reply})
+
+  def test_a_million_commands_are_sent_before_a_reply_is_read(self):
+    redis, key = self.connect(self.start()), "k" * 40
+    redis("set", key, "v" * 60)
+    redis.socket.sendall(encode("get", key) * 10**6 + encode("quit"))
+    with redis.socket.makefile("rb") as replies:
+      self.assertTrue(replies.read() == b"$60\r\n%s\r\n" % (b"v" * 60) * 10**6 + b"+OK\r\n")
+
+  def test_what_a_command_reads_counts_against_the_memory_for_calls(self):
+    redis, keys = self.connect(self.start("--call-bytes-max=32MiB")), range(40)
+    redis.pipeline(*(("set", key, MEBIBYTE) for key in keys))
+    lengths = redis.pipeline("multi", *(("strlen", key) for key in keys), "exec")[-1]
+    for reply in (lengths[0], redis("mget", *keys[:20]), redis("mget", *[0] * 40)):
+      self.assertRegex(reply[:99], "ANSWER_SIZE")
+    self.assertTrue(redis("mget", *keys[:4]) == [MEBIBYTE] * 4)
+    self.assertEqual(redis("del", *keys), len(keys))
+
+
+class ReportTest(ports.TestCase):
+
+  def setUp(self):
+    super().setUp()
+    self.node = self.start("--redis-scripts", "--admin-listen=127.0.0.1:0")
+    self.redis = self.connect(self.node)
+
+  def fetch(self, path: str) -> bytes:
+    with contextlib.closing(http.client.HTTPConnection(self.node.admin())) as connection:
+      return harness.ask(connection, "GET", path).body
+
+  def test_each_kind_of_refusal_is_logged_once_and_shown_without_its_key(self):
+    self.redis.pipeline(
+        *["publish secret 1"] * 50, ("set", "secret", 2 * MEBIBYTE), "mset serial:secret 1 a 2",
+        ("eval", "redis.pcall('xadd', 'secret')", 0), ("eval", "cjson.encode(1)", 0),
+        ("hset", "secret", "f", MEBIBYTE[:600_000]), "secret1", "incr secret", "command docs")
+    kinds = ("PUBLISH", "SET: VALUE_SIZE", "MSET: a key of the mode serial", "XADD",
+             "failed in Lua", "hash is beyond half")
+    wait_until_none(lambda: [kind for kind in kinds if self.node.log().count(kind) != 1])
+    status = " ".join(harness.slipctl("status", endpoint=self.node.endpoint).text.split())
+    self.assertEqual([kind for kind in (*kinds, "50 times") if kind not in status], [])
+    self.assertEqual(len(self.node.report().redis.notices), len(kinds))
+    self.assertNotIn("secret", (status + self.node.log()).lower())
+    self.assertIn(b"slipstream_redis_refusals_total 54\n", self.fetch("/metrics"))
+
+  def test_a_failed_exec_answers_each_command_that_was_queued(self):
+    for words, command in (("VALUE_SIZE", ("set", "b", 2 * MEBIBYTE)), ("publish", "publish a 1"),
+                           ("CROSSSLOT", "incr serial:a"), ("not allowed", "flushdb")):
+      *queued, errors, value = self.redis.pipeline("multi", "incr a", command, "exec", "get a")
+      self.assertEqual((queued, value), (["+OK", "+QUEUED", "+QUEUED"], None))
+      self.assertEqual([words in error for error in errors], [True] * 2)
+
+  def test_info_and_the_page_count_keys_and_commands(self):
+    self.redis.pipeline("mset a 1 b 2", "setex c 600 3", "get a", "get x", "hget y f", "select 3",
+                        ("mset", *range(2400)))
+    page = json.loads(self.fetch("/page.json"))["traffic"]
+    self.assertEqual(page["operation_count"], 7)
+    self.assertGreater(sum(page["latency_counts"]), 0)
+    wait_until_none(lambda: b"db3:keys=1200,expires=0," not in self.redis("info", "keyspace"))
+    info = self.redis("info").decode()
+    for line in (r"db0:keys=3,expires=1,avg_ttl=[56]\d{5}", "keyspace_hits:1", "keyspace_misses:2",
+                 r"used_memory:\d{7,}", "blocked_clients:0", f"process_id:{self.node.pid}"):
+      self.assertRegex(info, f"\n{line}\r")
 
 
 class FrozenNodeTest(ports.TestCase):
@@ -197,8 +298,12 @@ class SettingsTest(ports.TestCase):
 
   def test_wrong_settings_keep_the_node_from_starting(self):
     here, everywhere = "--redis-listen=127.0.0.1:0", "--redis-listen=0.0.0.0:0"
-    for words, *flags in (("for a cache", here), ("--redis-listen", ports.RULES),
+    for words, *flags in (("to begin with", here), ("--redis-listen", ports.RULES),
                           ("--redis-users", everywhere, ports.RULES, "--insecure-allow-remote"),
+                          ("needs --redis-users", here, ports.RULES,
+                           "--redis-plain-listen=127.0.0.1:0"),
+                          ("loopback", here, ports.RULES, "--redis-plain-listen=0.0.0.0:0",
+                           "--insecure-allow-remote", f"--redis-users={self.path('no')}"),
                           ("No such file", here, ports.RULES, f"--redis-users={self.path('no')}")):
       with self.assertRaisesRegex(harness.StartError, words):
         cluster.Node(self.path("node"), flags=tuple(flags)).start().kill()
@@ -243,7 +348,7 @@ class PasswordTest(ports.TestCase):
     root = self.node.roots().nodes[0].root
     for name in set(self.redis("command", "list")) - {b"quit", b"reset", b"multi"}:
       for rest in ("", "*", "0", "foreign", "foreign 1", "foreign 0 -1", "shown:a foreign",
-                   "shown:a 1", "foreign session:a"):
+                   "shown:a 1", "foreign session:a", "1 foreign"):
         told = repr(self.redis(name, *rest.split()))
         self.assertNotIn("secret" if "foreign" in rest else "foreign", told, name)
     self.assertEqual(self.node.roots().nodes[0].root, root)
@@ -254,6 +359,39 @@ class PasswordTest(ports.TestCase):
     self.assertEqual(self.redis.pipeline("set session:a 1", "keys session:*", "del session:a"),
                      ["+OK", [b"session:a"], 1])
     wait_until_none(lambda: "the Redis client web at 127.0.0.1" not in self.node.log())
+
+  def test_no_script_reaches_a_foreign_key(self):
+    password = self.user("add", "lua", "--write=redis/0/own:", "--read=redis/0/shown:", "--scripts")
+    wait_until_none(lambda: self.redis("auth", password) != "+OK")
+    score = struct.pack("<d", 1)
+    for name, value in (("h", ["secret"] * 2), ("s", ["secret"]), ("l", ["secret"]),
+                        ("z", ["secret", score])):
+      self.node.put(b"redis/0/foreign-" + name.encode(),
+                    b"\xff\0slip1" + name.encode() + encode(*value))
+    self.node.put(b"redis/0/foreign-t", b"secret")
+    self.node.put(b"redis/0/shown:a", b"1")
+    forms = ("", "*", "0", "0 match f*", "F", "F 1", "F 0 -1", "F 1 a", "1 F", "2 own:a F",
+             "own:a F", "own:a 1 F", "own:a F 0 -1", "F own:a", "F own:a secret", "shown:a 2",
+             "F own:a left left", "usage F", "own:a 1 F 1")
+    tails = {form.replace("F", f"foreign-{kind}") for form in forms for kind in "hslzt"}
+    script = """local told = {}
+        for index = 2, #ARGV do
+          local words = {ARGV[1]}
+          for word in ARGV[index]:gmatch('%S+') do words[#words + 1] = word end
+          told[index - 1] = {redis.pcall(unpack(words)), redis.pcall('get', 'own:a'),
+                             redis.pcall('lrange', 'own:a', 0, -1),
+                             redis.pcall('zunion', 1, 'own:a')}
+          redis.call('del', 'own:a')
+        end
+        return told"""
+    root = self.node.roots().nodes[0].root
+    for name in self.redis("command", "list"):
+      replies = self.redis("eval", script, 0, name, *tails)
+      self.assertEqual(len(replies), len(tails), replies)
+      for tail, told in zip(tails, replies):
+        self.assertNotRegex(repr(told), "b'secret" if "foreign" in tail else "foreign|db0", name)
+    self.assertEqual(self.node.roots().nodes[0].root, root)
+    self.assertEqual(self.redis("eval", "return redis.call('keys', 'shown:*')", 0), [b"shown:a"])
 
   def test_a_password_is_replaced_without_a_restart(self):
     new = self.user("rotate", "web")

@@ -52,6 +52,8 @@ class Client:
       return line[:-2].decode("latin-1")
     if kind == b":":
       return int(line[1:])
+    if kind == b",":
+      return float(line[1:])
     if kind == b"_" or (count := int(line[1:])) < 0:
       return None
     if kind in b"$=":
@@ -86,6 +88,14 @@ class TestCase(cluster.TestCase):
     client = Client(server if isinstance(server, str) else port_of(server), tls)
     self.addCleanup(client.close)
     return client
+
+  def connect_when_ready(self, node: cluster.Node, tls: ssl.SSLContext = None) -> Client:
+    """A member sends its clients away until it has caught up."""
+    def attempt():
+      client = self.connect(node, tls)
+      return client if client("ping") == "+PONG" else client.close()
+
+    return harness.wait_until(attempt, SECONDS_MAX, f"{node.name} is ready")
 
   def start_redis(self, *flags: str) -> str:
     port, = harness.free_ports(1)

@@ -43,7 +43,7 @@ absl::Status Evaluate(absl::string_view source, const Call& call) {
   if (key_count < 0) return Error("ERR Number of keys can't be negative");
   if (key_count > std::ssize(rest))
     return Error("ERR Number of keys can't be greater than number of args");
-  const bool only_reads = absl::EndsWithIgnoreCase(call.words[0], "_ro");
+  const bool only_reads = absl::EndsWithIgnoreCase(call.words[0], "_ro") || ForbidsWrites(source);
   Update& update = call.keys.update();
   const auto run_command = [&](Words words, Reply& reply) {
     const absl::Status status =

@@ -22,8 +22,8 @@ constexpr int64_t kHourMs = 3'600'000;
 constexpr int64_t kLifetimeMsMax = 30 * 24 * kHourMs;
 constexpr int64_t kMarkerLifetimeMs = 2 * kLifetimeMsMax;
 constexpr int64_t kReserveMsMin = kHourMs;
-// No saved value lives longer, with its reserve.
-constexpr int64_t kSavedMsMax = 2 * kLifetimeMsMax;
+// It outlives any saved value with its reserve, and no save gives its deadline that time to live.
+constexpr int64_t kLongDeadlineMs = 2 * kLifetimeMsMax + kHourMs;
 // An export and an import move the expiries of one batch apart by less than this.
 constexpr int64_t kSameBatchMs = 5000;
 
@@ -58,8 +58,11 @@ bool AreOfOneSave(const storage::ReadResult& saved, const storage::ReadResult& r
 // An import or a mirror gives new versions in any order, so an older deadline may count too.
 bool Counts(const Deadline& deadline, const storage::ReadResult& saved,
             const storage::ReadResult& record) {
+  const int64_t written_at_ms = deadline.end_ms - deadline.lifetime_ms;
+  const int64_t long_since_ms = EndOf(record) - kLongDeadlineMs;
   const bool is_long = EndOf(record) > EndOf(saved) &&
-                       EndOf(record) - kSavedMsMax >= deadline.end_ms - deadline.lifetime_ms;
+                       written_at_ms > long_since_ms - kHourMs / 2 &&
+                       written_at_ms < long_since_ms + kHourMs / 2;
   return record.version > saved.version || ExpireTogether(saved, record) || is_long;
 }
 
@@ -147,10 +150,11 @@ void Session::ReadDeadline() {
   }
 }
 
+// No majority would do, as the save may have been made while its node was cut off.
 bool Session::IsInDoubt() {
   if (!saved_.found || saved_.expires_at_ms == 0 || AreOfOneSave(saved_, deadline_)) return false;
   return !update_.HasBatchOf(std::max(saved_.version, deadline_.version)) &&
-         !update_.Ask(keys_, gossip::Level::kQuorum);
+         !update_.Ask(keys_, gossip::Level::kAll);
 }
 
 absl::optional<absl::string_view> Session::Value() const {
@@ -197,7 +201,7 @@ void Session::MoveDeadline(int64_t lifetime_ms) {
       update_.service().replica->view()->common_protocol;
   const bool may_be_long = common.has_value() && gossip::KnowsLongDeadlines(*common);
   update_.Put(keys_[kDeadline], absl::StrCat(now_ms_ + lifetime_ms, " ", lifetime_ms),
-              std::max(saved_until_ms_, may_be_long ? now_ms_ + kSavedMsMax + kHourMs : 0));
+              std::max(saved_until_ms_, may_be_long ? now_ms_ + kLongDeadlineMs : 0));
 }
 
 }  // namespace slipstream::node::redis

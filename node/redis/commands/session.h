@@ -49,7 +49,7 @@ class Session {
 
  private:
   void ReadDeadline();
-  // Whether a part of a save may still be on its way here, and no majority has said.
+  // Whether a part of a save may still be on its way here.
   bool IsInDoubt();
   absl::optional<absl::string_view> Value() const;
   // Checks that the session may be written. Returns its new lifetime, which is 0 for no expiry.

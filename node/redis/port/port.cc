@@ -26,6 +26,7 @@ constexpr absl::Duration kQuietTime = absl::Milliseconds(100);
 constexpr absl::Duration kDismissTimeMax = absl::Seconds(1);
 // For the replies that are on their way when the node leaves.
 constexpr absl::Duration kLastRepliesTime = absl::Seconds(3);
+constexpr absl::Duration kHandOverTimeMax = absl::Seconds(2);
 
 void RunOnPool(WorkerPool* pool, Then then) {
   // Shared, as it is also needed when the pool refuses the task.
@@ -36,7 +37,7 @@ void RunOnPool(WorkerPool* pool, Then then) {
 
 }  // namespace
 
-// What the port's thread owns. The public methods but Run are thread-safe.
+// What the port's thread owns. The public methods but Run and HandOver are thread-safe.
 class Port::Loop {
  public:
   Loop(const Port* port, const Node& node)
@@ -72,6 +73,18 @@ class Port::Loop {
   void Run() {
     events_.Run();
     NoteReadsNoMore();
+  }
+
+  // After Run. The clients go on at another node, which must have what they wrote last.
+  void HandOver() {
+    const Service& service = *shared().service;
+    if (parts_.last_written.hlc == 0 || !service.replica->has_peers()) return;
+    absl::Notification ended;
+    service.Await({.token = {parts_.last_written},
+                   .timeout = kHandOverTimeMax,
+                   .needs_all_present = true,
+                   .done = [&ended](const absl::Status&, auto) { ended.Notify(); }});
+    ended.WaitForNotification();
   }
 
   void Take(Connection::Transport transport, int socket_fd) {
@@ -187,6 +200,7 @@ void Port::Stop() {
   if (!thread_.joinable()) return;
   Dismiss();
   thread_.join();
+  loop_->HandOver();
 }
 
 bool Port::RefreshUsers() {

@@ -41,7 +41,8 @@ class Port {
   // Takes no more connections, and serves the open ones for a moment, so that most can be closed
   // between two commands. Clients notice that, and connect again. Then it reads no more.
   void Dismiss();
-  // Also waits for the commands under way. Both may be called again.
+  // Also waits for the commands under way, and briefly until the members have their writes. Both
+  // may be called again.
   void Stop();
 
   // Reads the users file again, and returns whether it has changed. After an error the users stay.

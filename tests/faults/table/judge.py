@@ -4,7 +4,7 @@ import contextlib
 import json
 import re
 import time
-from typing import Callable, Collection, Dict, Iterator, List, NamedTuple, Optional, Sequence
+from typing import Callable, Dict, Iterator, List, NamedTuple, Optional, Sequence
 
 from machine import GRACE_SECONDS, SEGMENT_BYTES, Machine, wait_until_none
 from advice import Operator
@@ -15,7 +15,7 @@ from workload import DATA, HELD_LOCK, PRECIOUS, Workload
 
 # An accident lasts so long at least.
 _GRACE_COUNT = 6
-# The wait for what is known to fail, and for all that follows a failure.
+# The wait for all that follows a failure.
 _SHORT_SECONDS = 10
 # How long a client waits at a struck machine, and at one that is frozen or has let it wait.
 _STRUCK_SECONDS, _SILENT_SECONDS = 5, 0.2
@@ -24,7 +24,7 @@ _SPARE_BYTES = 4 * SEGMENT_BYTES
 # A node counts the keys that wait for collection only roughly.
 _GONE_KEYS_MAX = 100
 
-# It gets the seconds that it may wait, and fails by an assertion. The table knows it by its name.
+# It gets the seconds that it may wait, and fails by an assertion.
 Check = Callable[[float], None]
 
 
@@ -42,11 +42,9 @@ class Strike(NamedTuple):
 class Judge:
   """It goes on after a failure, so that one run shows all that is wrong."""
 
-  def __init__(self, site: Site, workload: Workload, known_failures: Collection[str],
-               patience_seconds: float):
+  def __init__(self, site: Site, workload: Workload, patience_seconds: float):
     self.failures: Dict[str, str] = {}  # By the name of the check.
     self._site, self._workload, self._promises = site, workload, workload.promises
-    self._known_failures = known_failures
     self._patience_seconds = patience_seconds
     self._operator = Operator(site, workload)
     self._wrong_answers: List[str] = []
@@ -62,22 +60,18 @@ class Judge:
     next(accident, None)
     self._step("advice", self.advice_works, self.nobody_visits_the_edge)
     self._promises.phase = Phase.AFTER
-    self._step("afterwards", self.copies_are_whole)
-    if "copies_are_whole" in set(self.failures) & set(self._known_failures):
-      return  # Most other checks would find the same.
-    self._step("afterwards", *self._strike.afterwards, self.disks_level_off, self.new_keys_live,
-               self.backup_is_whole, self.restart_works, self.nothing_is_to_do)
+    self._step("afterwards", self.copies_are_whole, *self._strike.afterwards, self.disks_level_off,
+               self.new_keys_live, self.backup_is_whole, self.restart_works, self.nothing_is_to_do)
 
   def _step(self, step: str, *checks: Check):
     for check in checks:
       name = check.__name__
-      is_lost = name in self._known_failures or set(self.failures) - set(self._known_failures)
       try:
-        check(_SHORT_SECONDS if is_lost else self._patience_seconds)
+        check(_SHORT_SECONDS if self.failures else self._patience_seconds)
         self._say(f"{step}, {name}: ok")
       except (AssertionError, Refusal) as error:
         self.failures[name] = str(error)
-        self._say(f"{step}, {name}: FAILED{' as known' * (name in self._known_failures)}: {error}")
+        self._say(f"{step}, {name}: FAILED: {error}")
 
   def _say(self, words: str):
     print(f"{time.monotonic() - self._began_at:6.1f} s  {words}", flush=True)

@@ -8,7 +8,7 @@ import subprocess
 import sys
 import unittest
 from pathlib import Path
-from typing import Dict, List, NamedTuple
+from typing import List, NamedTuple
 
 from machine import harness
 import network
@@ -30,8 +30,6 @@ class Cell(NamedTuple):
   accident: Accident
   struck: Struck
   may_lose: Loss = NO_LOSS
-  # The checks that are known to fail, each with its reason. All others must pass.
-  fails: Dict[str, str] = {}
   release_only: bool = False
 
   @property
@@ -51,9 +49,6 @@ SINCE_THE_COPY = Loss("the writes since the copy was made", lambda key: key.phas
 UNDONE = Loss("no key, but the resume undoes deletes and overwrites that were made at the edge",
               lambda key: key.key.startswith(UPLOAD) and key.phase != Phase.STOCK,
               instead=lambda key: key.earlier_values - {None})
-
-KEEPS_REDIS_CLIENTS = {
-    "sessions_follow": "A node that gets no new writes goes on serving old sessions by Redis."}
 
 TABLE = [
     Cell(clock_ahead, LONE, may_lose=EXPIRED),
@@ -92,8 +87,8 @@ TABLE = [
     Cell(disk_full_of_expiring_keys, ALL),
 
     Cell(disk_filled_by_another, LONE, release_only=True),
-    Cell(disk_filled_by_another, VOTER, fails=KEEPS_REDIS_CLIENTS, release_only=True),
-    Cell(disk_filled_by_another, LEADER, fails=KEEPS_REDIS_CLIENTS),
+    Cell(disk_filled_by_another, VOTER, release_only=True),
+    Cell(disk_filled_by_another, LEADER),
     Cell(disk_filled_by_another, EDGE, release_only=True),
     Cell(disk_filled_by_another, ALL, release_only=True),
 
@@ -111,8 +106,8 @@ TABLE = [
     Cell(thin_uplink, EDGE, release_only=True),
 
     Cell(expired_certificate, LONE, release_only=True),
-    Cell(expired_certificate, VOTER, fails=KEEPS_REDIS_CLIENTS),
-    Cell(expired_certificate, LEADER, fails=KEEPS_REDIS_CLIENTS, release_only=True),
+    Cell(expired_certificate, VOTER),
+    Cell(expired_certificate, LEADER, release_only=True),
     Cell(expired_certificate, EDGE, release_only=True),
 
     Cell(new_disk, VOTER, release_only=True),
@@ -149,14 +144,10 @@ class CellTest(harness.TestCase):
       site.start()
       workload = Workload(site, cell.may_lose)
       workload.lay_in_stock()
-      judge = Judge(site, workload, cell.fails, self._patience_seconds)
+      judge = Judge(site, workload, self._patience_seconds)
       judge.judge(cell.accident(site, workload))
-    problems = [f"{check}: {failure}" for check, failure in judge.failures.items()
-                if check not in cell.fails]
-    problems += [f"{check} passes, so the table must no longer say: {reason}"
-                 for check, reason in cell.fails.items() if check not in judge.failures]
-    if problems:
-      self.fail("\n".join(problems))
+    if judge.failures:
+      self.fail("\n".join(f"{check}: {failure}" for check, failure in judge.failures.items()))
 
   def _keep_logs(self):
     if outputs := os.environ.get("TEST_UNDECLARED_OUTPUTS_DIR"):
@@ -180,8 +171,6 @@ def parse_flags() -> argparse.Namespace:
 def print_table():
   for cell in TABLE:
     print(f"{cell.name}{' (release)' * cell.release_only} may lose {cell.may_lose.words}")
-    for check, reason in cell.fails.items():
-      print(f"  fails {check}: {reason}")
 
 
 def shard_of(cells: List[Cell]) -> List[Cell]:
