@@ -16,6 +16,7 @@
 #include "base/suggest.h"
 #include "node/daemon/daemon_flags.h"
 #include "node/daemon/given_settings.h"
+#include "node/redis/format/users.h"
 
 namespace slipstream::node {
 namespace {
@@ -23,8 +24,8 @@ namespace {
 constexpr absl::string_view kHelp = R"(slipstreamd config print-default
     Prints a configuration file with all options and their defaults.
 slipstreamd config check [--config=FILE] [FLAGS]
-    Reads flags, environment and file as a start would, and says in one line each what is wrong;
-    else prints what is in force, and where it comes from.
+    Reads flags, environment, file and Redis users as a start would, and says in one line each what
+    is wrong; else prints what is in force, and where it comes from.
 )";
 
 constexpr absl::string_view kOpening =
@@ -97,6 +98,14 @@ std::string PrintInForce(const ParsedFlags& parsed) {
   return text;
 }
 
+absl::Status CheckUsersFile(const DaemonOptions& options) {
+  const auto& port = options.server.redis;
+  if (!port.has_value() || port->users_path.empty()) return absl::OkStatus();
+  const absl::Status read = redis::ReadUsers(port->users_path).status();
+  if (read.ok()) return read;
+  return absl::InvalidArgumentError(absl::StrCat("--redis-users: ", read.message()));
+}
+
 }  // namespace
 
 absl::StatusOr<std::string> RunConfigCommand(const std::vector<std::string>& arguments,
@@ -107,7 +116,9 @@ absl::StatusOr<std::string> RunConfigCommand(const std::vector<std::string>& arg
   if (word == "check") {
     SLIP_ASSIGN_OR_RETURN(const ParsedFlags parsed,
                           ParseDaemonFlags({arguments.begin() + 1, arguments.end()}, environment));
-    return parsed.text.has_value() ? std::string(kHelp) : PrintInForce(parsed);
+    if (parsed.text.has_value()) return std::string(kHelp);
+    SLIP_RETURN_IF_ERROR(CheckUsersFile(parsed.options));
+    return PrintInForce(parsed);
   }
   const std::string meant = base::Suggest(word, {"print-default", "check"});
   return absl::InvalidArgumentError(
