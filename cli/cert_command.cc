@@ -24,6 +24,7 @@
 #include "cli/cert/pem_files.h"
 #include "cli/cert/tls_directory.h"
 #include "cli/mirror/renewals.h"
+#include "cli/sessions/session_records.h"
 #include "cli/terminal/json.h"
 #include "cli/terminal/table.h"
 #include "cli/terminal/text.h"
@@ -191,6 +192,7 @@ absl::Status CertCommand::CheckFlags() const {
       {"--read", !read_prefixes_.empty(), "", " client "},
       {"--write", !write_prefixes_.empty(), "", " client "},
       {"--download or --upload", !mirrored_.empty(), "", " client "},
+      {"--sessions", mirrored_.covers_sessions(), "", " client "},
       {"--cluster-name", !cluster_name_.empty(), "", " init "},
       {"--valid-for", !valid_for_.empty(), "",
        " init node client renew add-authority switch-authority "},
@@ -280,6 +282,15 @@ absl::StatusOr<std::vector<node::Grant>> CertCommand::ParseGrants() const {
   for (const std::string& prefix : read_prefixes_) grants.push_back({node::Access::kRead, prefix});
   for (const std::string& prefix : write_prefixes_)
     grants.push_back({node::Access::kWrite, prefix});
+  if (mirrored_.covers_sessions()) {
+    if (grants.empty() && mirrored_.empty())
+      return UsageError("--sessions goes with --read, --write, --download or --upload");
+    for (const node::Grant& grant : std::exchange(grants, {})) {
+      SLIP_RETURN_IF_ERROR(CheckSessionPrefix(grant.prefix));
+      for (const SessionRecord record : kSessionRecords)
+        grants.push_back({grant.access, RecordKeyOf(record, grant.prefix)});
+    }
+  }
   SLIP_ASSIGN_OR_RETURN(const std::vector<node::MirroredPrefix> mirrored, mirrored_.Parse());
   for (const node::MirroredPrefix& each : mirrored) {
     const node::Access access = each.uploads() ? node::Access::kWrite : node::Access::kRead;
@@ -305,10 +316,12 @@ absl::StatusOr<ExitCode> CertCommand::MakeForClient(Session& session) const {
     if (!limited.ok()) return UsageError(limited.status().message());
     identity.grants = *limited;
   }
+  if (mirrored_.empty()) return Make({.identity = identity}, "slipctl status --tls-dir ", session);
+  SLIP_ASSIGN_OR_RETURN(const std::vector<node::MirroredPrefix> mirrored, mirrored_.Parse());
+  const std::string flags = mirrored_.covers_sessions() ? EdgeFlagsFor(mirrored) + " " : "";
   return Make({.identity = identity},
-              mirrored_.empty()
-                  ? "slipctl status --tls-dir "
-                  : "on the edge: slipstreamd --hub-tls-dir DIR, where DIR is a copy of ",
+              absl::StrCat("on the edge: slipstreamd ", flags,
+                           "--hub-tls-dir DIR, where DIR is a copy of "),
               session);
 }
 

@@ -3,16 +3,19 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
 #include "cli/client/client.h"
 #include "cli/client/outcome.h"
 #include "cli/mirror/mirror_warnings.h"
 #include "cli/range_flags.h"
+#include "cli/sessions/session_records.h"
 #include "cli/terminal/error_message.h"
 #include "cli/terminal/interrupt.h"
 #include "cli/terminal/json.h"
@@ -52,17 +55,21 @@ absl::Status AwaitEmpty(Client& client) {
                                           status.message()));
 }
 
-// Deletes the keys of `range`, about `count`; returns how many they were.
-absl::StatusOr<uint64_t> DeleteCounted(const v1::KeyRange& range, uint64_t count, Client& client,
-                                       Session& session) {
+// Deletes the keys of `ranges`, about `count`; returns how many they were.
+absl::StatusOr<uint64_t> DeleteCounted(const std::vector<v1::KeyRange>& ranges, uint64_t count,
+                                       Client& client, Session& session) {
   Progress progress(session.error, "deleted");
   const Interrupt interrupt;
   uint64_t deleted_count = 0;
-  absl::Status status = client.DeleteRange(range, [&](uint64_t so_far) {
-    deleted_count = so_far;
-    progress.Show({.key_count = so_far, .key_count_total = count});
-    return interrupt.is_noted() ? absl::CancelledError("interrupted") : absl::OkStatus();
-  });
+  absl::Status status;
+  for (const v1::KeyRange& range : ranges) {
+    status = client.DeleteRange(range, [&, count_before = deleted_count](uint64_t so_far) {
+      deleted_count = count_before + so_far;
+      progress.Show({.key_count = deleted_count, .key_count_total = count});
+      return interrupt.is_noted() ? absl::CancelledError("interrupted") : absl::OkStatus();
+    });
+    if (!status.ok()) break;
+  }
   if (status.ok()) return deleted_count;
   status =
       WithMessage(status, absl::StrCat(status.message(), "; at least ", FormatCount(deleted_count),
@@ -91,8 +98,11 @@ void Report(uint64_t deleted_count, Session& session) {
 
 }  // namespace
 
-absl::StatusOr<ExitCode> DeleteRange(const v1::KeyRange& range, const Consistency& consistency,
+absl::StatusOr<ExitCode> DeleteRange(const DeleteScope& scope, const Consistency& consistency,
                                      Consent consent, Session& session) {
+  SLIP_ASSIGN_OR_RETURN(std::vector<v1::KeyRange> ranges, scope.covers_sessions
+                                                              ? SessionRangesOf(scope.range)
+                                                              : std::vector{scope.range});
   if (consent == Consent::kAsked && !CanAsk()) {
     return UsageError(
         "nobody can be asked whether to delete a range, as standard input or standard error is no "
@@ -100,22 +110,33 @@ absl::StatusOr<ExitCode> DeleteRange(const v1::KeyRange& range, const Consistenc
   }
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
                         Client::Connect(session.nodes, session.timeout, consistency));
-  SLIP_ASSIGN_OR_RETURN(const v1::CountResponse counted, Count(range, *client, session));
-  const uint64_t count = counted.count();
+  uint64_t count = 0;
+  std::vector<std::string> parts;
+  for (const v1::KeyRange& range : ranges) {
+    SLIP_ASSIGN_OR_RETURN(const v1::CountResponse counted, Count(range, *client, session));
+    count += counted.count();
+    if (counted.count() > 0) parts.push_back(DescribeKeys(counted.count(), range));
+  }
+  if (scope.covers_sessions) {
+    // A session that is saved meanwhile may lose its deadline, and must not outlast that.
+    ranges.push_back(scope.range);
+  } else if (HasFurtherRecords(scope.range, client->endpoint(), session)) {
+    session.error << SessionsWarning("their users can stay logged in") << "\n";
+  }
   uint64_t deleted_count = 0;
   if (count > 0) {
     MirrorWarnings warnings = MirrorWarnings::Read(client->endpoint(), session);
-    warnings.NoteRange(range);
+    for (const v1::KeyRange& range : ranges) warnings.NoteRange(range);
     for (const std::string& warning : warnings.Take()) session.error << warning << "\n";
     const std::string plan =
-        absl::StrCat("slipctl: ", DescribeKeys(count, range), " will be deleted on ",
+        absl::StrCat("slipctl: ", absl::StrJoin(parts, " and "), " will be deleted on ",
                      client->endpoint(), " and its peers.");
     if (consent == Consent::kGiven) {
       session.error << plan << "\n";
     } else if (!IsAnsweredYes(absl::StrCat(plan, " Go on?"), session.in, session.error)) {
       return absl::CancelledError("nothing was deleted");
     }
-    SLIP_ASSIGN_OR_RETURN(deleted_count, DeleteCounted(range, count, *client, session));
+    SLIP_ASSIGN_OR_RETURN(deleted_count, DeleteCounted(ranges, count, *client, session));
   } else if (consistency.level() != v1::LEVEL_ONE) {  // Without one, the node's own holds.
     SLIP_RETURN_IF_ERROR(AwaitEmpty(*client));
   }

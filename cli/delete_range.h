@@ -11,9 +11,14 @@
 
 namespace slipstream::cli {
 
-// Deletes the keys of `range`, which has a condition, and prints how many they were. An error in
+struct DeleteScope {
+  v1::KeyRange range;  // With a condition.
+  bool covers_sessions = false;
+};
+
+// Deletes the keys of `scope`, and prints how many they were. An error in
 // the middle says how many are gone.
-absl::StatusOr<ExitCode> DeleteRange(const v1::KeyRange& range, const Consistency& consistency,
+absl::StatusOr<ExitCode> DeleteRange(const DeleteScope& scope, const Consistency& consistency,
                                      Consent consent, Session& session);
 
 }  // namespace slipstream::cli

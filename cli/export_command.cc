@@ -16,6 +16,7 @@
 #include "cli/client/client.h"
 #include "cli/client/key_listing.h"
 #include "cli/offline/snapshot_keys.h"
+#include "cli/sessions/session_records.h"
 #include "cli/terminal/command_line.h"
 #include "cli/terminal/duration.h"
 #include "cli/terminal/exit_code.h"
@@ -36,6 +37,7 @@ namespace slipstream::cli {
 namespace {
 
 constexpr size_t kPieceBytes = 256 << 10;
+constexpr absl::string_view kLossOfExport = "an import of this export can bring ended ones back";
 
 absl::StatusOr<PairFormat> ParseExportFormat(absl::string_view text) {
   if (text.empty() || text == "jsonl") return PairFormat::kJsonLines;
@@ -66,6 +68,9 @@ absl::StatusOr<PairFormat> ExportCommand::ChooseFormat() const {
 absl::StatusOr<ExitCode> ExportCommand::Export(Session& session) const {
   v1::ListRequest request;
   SLIP_ASSIGN_OR_RETURN(*request.mutable_range(), range_.Parse());
+  SLIP_ASSIGN_OR_RETURN(
+      const std::vector<v1::KeyRange> ranges,
+      sessions_ ? SessionRangesOf(request.range()) : std::vector{request.range()});
   request.set_detail(v1::LIST_DETAIL_VALUES);
   SLIP_ASSIGN_OR_RETURN(const PairFormat format, ChooseFormat());
   const bool to_file = file_ != "-";
@@ -75,8 +80,9 @@ absl::StatusOr<ExitCode> ExportCommand::Export(Session& session) const {
                                    "; leave one out, or name a FILE"));
   }
   const absl::Time begin = absl::Now();
-  SLIP_ASSIGN_OR_RETURN(const Source source, snapshot_.is_given() ? OpenSnapshot(request, session)
-                                                                  : OpenNode(request, session));
+  SLIP_ASSIGN_OR_RETURN(const Source source, snapshot_.is_given()
+                                                 ? OpenSnapshot(request, session)
+                                                 : OpenNode(request, ranges, session));
   const Interrupt interrupt;
   const absl::StatusOr<Amount> written =
       to_file ? WriteFile(source, format, interrupt, session)
@@ -105,8 +111,9 @@ absl::StatusOr<ExitCode> ExportCommand::Export(Session& session) const {
   return ExitCode::kOk;
 }
 
-absl::StatusOr<ExportCommand::Source> ExportCommand::OpenNode(const v1::ListRequest& request,
-                                                              Session& session) const {
+absl::StatusOr<ExportCommand::Source> ExportCommand::OpenNode(
+    const v1::ListRequest& request, const std::vector<v1::KeyRange>& ranges,
+    Session& session) const {
   SLIP_ASSIGN_OR_RETURN(const Consistency consistency, consistency_.Open());
   // Shared, as a std::function must be copyable.
   SLIP_ASSIGN_OR_RETURN(const std::shared_ptr<Client> client,
@@ -118,16 +125,23 @@ absl::StatusOr<ExportCommand::Source> ExportCommand::OpenNode(const v1::ListRequ
                        request.range().from().empty() && request.range().to().empty();
   Source source;
   if (!range_.is_given()) source.key_count = node_status.key_count();
-  const auto list = [client, request, by_hash, &session](Client::TakeItems take) {
-    if (!by_hash) return ListKeys(request, *client, session.error, take);
-    session.error << "slipctl: " << client->endpoint()
-                  << " has no whole index of keys: it reads through all keys, and lists them in "
-                     "the order of SHA-256(key)\n";
-    return ScanKeys(request, *client, take);
-  };
-  source.list = [this, client, list](Client::TakeItems take) -> absl::Status {
+  if (!sessions_ && !IsAllKeys(request.range()) &&
+      HasFurtherRecords(request.range(), client->endpoint(), session))
+    session.error << SessionsWarning(kLossOfExport) << "\n";
+  source.list = [this, client, request, ranges, by_hash,
+                 &session](Client::TakeItems take) -> absl::Status {
     const std::string first_endpoint = client->endpoint();
-    SLIP_RETURN_IF_ERROR(list(take));
+    if (by_hash) {
+      session.error << "slipctl: " << client->endpoint()
+                    << " has no whole index of keys: it reads through all keys, and lists them in "
+                       "the order of SHA-256(key)\n";
+    }
+    for (const v1::KeyRange& range : ranges) {
+      v1::ListRequest part = request;
+      *part.mutable_range() = range;
+      SLIP_RETURN_IF_ERROR(by_hash ? ScanKeys(part, *client, take)
+                                   : ListKeys(part, *client, session.error, take));
+    }
     const bool is_trusted =
         client->endpoint() == first_endpoint || allow_behind_.value() == node::IfBehind::kAllow;
     return is_trusted ? absl::OkStatus() : CheckSuccessor(*client);
@@ -141,9 +155,17 @@ absl::StatusOr<ExportCommand::Source> ExportCommand::OpenSnapshot(const v1::List
     return UsageError("--allow-behind is about a node, and --snapshot asks none");
   }
   if (file_ != "-") SLIP_RETURN_IF_ERROR(CheckOutsideSnapshot(file_, snapshot_.path()));
+  bool has_sessions = false;
+  const auto also = [&](absl::string_view key) {
+    if (!IsFurtherRecordOf(request.range(), key)) return false;
+    has_sessions = true;
+    return sessions_;
+  };
   // Shared, as a std::function must be copyable.
-  SLIP_ASSIGN_OR_RETURN(const std::shared_ptr<SnapshotKeys> keys,
-                        snapshot_.Open(request, consistency_, session.error));
+  SLIP_ASSIGN_OR_RETURN(
+      const std::shared_ptr<SnapshotKeys> keys,
+      snapshot_.Open(request, consistency_, session.error, KeyOrder::kBytes, also));
+  if (has_sessions && !sessions_) session.error << SessionsWarning(kLossOfExport) << "\n";
   return Source{.list = [keys](Client::TakeItems take) { return keys->List(take); },
                 .key_count = keys->key_count()};
 }
@@ -221,6 +243,7 @@ void ExportCommand::Register(CommandLine& line) {
       ->check(base::WhyNoValue);
   command.add_flag("--spreadsheet", spreadsheet_, "Write CSV in which a spreadsheet runs no cell");
   range_.AddTo(command);
+  command.add_flag("--sessions", sessions_, kSessionsHelp);
   command.add_flag("--force", force_, "Replace FILE if it is there");
   consistency_.AddTokenFileTo(command);
   allow_behind_.AddTo(command);

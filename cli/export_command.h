@@ -6,6 +6,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -41,7 +42,8 @@ class ExportCommand {
 
   absl::StatusOr<ExitCode> Export(Session& session) const;
   absl::StatusOr<PairFormat> ChooseFormat() const;
-  absl::StatusOr<Source> OpenNode(const v1::ListRequest& request, Session& session) const;
+  absl::StatusOr<Source> OpenNode(const v1::ListRequest& request,
+                                  const std::vector<v1::KeyRange>& ranges, Session& session) const;
   absl::StatusOr<Source> OpenSnapshot(const v1::ListRequest& request, Session& session) const;
   absl::StatusOr<Amount> WriteFile(const Source& source, PairFormat format,
                                    const Interrupt& interrupt, Session& session) const;
@@ -54,6 +56,7 @@ class ExportCommand {
   std::string format_text_;
   bool spreadsheet_ = false;
   RangeFlags range_;
+  bool sessions_ = false;
   bool force_ = false;
   ConsistencyFlags consistency_;
   AllowBehindFlag allow_behind_;

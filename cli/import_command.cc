@@ -17,7 +17,9 @@
 #include "base/status_macros.h"
 #include "cli/client/client.h"
 #include "cli/import_run.h"
+#include "cli/import_sessions.h"
 #include "cli/redis/redis_import.h"
+#include "cli/sessions/session_records.h"
 #include "cli/terminal/command_line.h"
 #include "cli/terminal/duration.h"
 #include "cli/terminal/error_message.h"
@@ -112,6 +114,10 @@ absl::StatusOr<ReadOptions> ImportCommand::ParseOptions() const {
     return UsageError(absl::StrCat("--from-entry: ", Quote(from_entry_text_),
                                    " is no entry; entries are counted from 1"));
   }
+  if (merge_) return UsageError("--merge is for a Redis; a file is always merged");
+  if (sessions_ && (keep_going_ || options.from_line > 1 || options.from_entry > 1))
+    return UsageError(
+        "--sessions needs the whole file, as any line may hold a deadline or a logout");
   return options;
 }
 
@@ -130,18 +136,24 @@ absl::StatusOr<ExitCode> ImportCommand::ImportFromRedis(Session& session) const 
   SLIP_ASSIGN_OR_RETURN(const Consistency consistency, consistency_.Open());
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
                         Client::Connect(session.nodes, session.timeout, consistency));
-  return ImportRedis(url, key_prefix_, *client, session);
+  return ImportRedis(
+      {.url = url, .key_prefix = key_prefix_, .merges = merge_, .keeps_going = keep_going_},
+      *client, session);
 }
 
 absl::StatusOr<ExitCode> ImportCommand::Import(Session& session) const {
   if (IsRedisUrl(file_)) return ImportFromRedis(session);
   SLIP_ASSIGN_OR_RETURN(ReadOptions options, ParseOptions());
   Input file(session.in);
-  SLIP_RETURN_IF_ERROR(file.Open(file_));
+  if (const absl::Status opened = file.Open(file_); !opened.ok()) {
+    if (!MayHoldPassword(file_)) return opened;
+    return WithMessage(opened, absl::StrCat("cannot read that file; ", kRedisUrlAdvice));
+  }
   SLIP_ASSIGN_OR_RETURN(const Consistency consistency, consistency_.Open());
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
                         Client::Connect(session.nodes, session.timeout, consistency));
   ByteInput input(file.stream());
+  if (sessions_) return StoreSessions(input, options, *client, session);
   if (!keep_going_) {
     const absl::StatusOr<bool> can_repeat = input.ReadAhead(kPipeBytesMax);
     if (!can_repeat.ok()) return InFile(can_repeat.status());
@@ -206,43 +218,66 @@ absl::StatusOr<ExitCode> ImportCommand::Store(ByteInput& input, const ReadOption
     interrupt.Obey();
   }
   SLIP_RETURN_IF_ERROR(status);
-  Report(run, **pairs, absl::Now() - begin, session);
-  return run.left_out_count() > 0 ? ExitCode::kError : ExitCode::kOk;
+  if (const auto range = run.SentRange();
+      range.has_value() && HasFurtherRecords(*range, client.endpoint(), session))
+    progress.Say(SessionsWarning("what earlier ones have left stays, such as their logouts"));
+  const ImportCounts counts = run.counts();
+  Report(counts, **pairs, absl::Now() - begin, session);
+  return counts.left_out_count > 0 ? ExitCode::kError : ExitCode::kOk;
 }
 
-void ImportCommand::Report(const ImportRun& run, const PairReader& pairs, absl::Duration elapsed,
-                           Session& session) const {
+absl::StatusOr<ExitCode> ImportCommand::StoreSessions(ByteInput& input, ReadOptions options,
+                                                      Client& client, Session& session) const {
+  const absl::Time begin = absl::Now();
+  options.key_prefix.clear();
+  const absl::StatusOr<std::unique_ptr<PairReader>> pairs = PairReader::Open(input, options);
+  if (!pairs.ok()) return InFile(pairs.status());
+  Progress progress(session.error, delete_ ? "deleted" : "stored");
+  const ImportRun::Options run{.mode = options.dialect.mode,
+                               .file_name = file_name(),
+                               .warnings = MirrorWarnings::Read(client.endpoint(), session)};
+  SLIP_ASSIGN_OR_RETURN(const ImportCounts counts,
+                        ImportSessions(**pairs, key_prefix_, run, client, progress));
+  for (const std::string& remark : (*pairs)->Remarks()) {
+    progress.Say(absl::StrCat("slipctl: ", file_name(), ": ", remark));
+  }
+  Report(counts, **pairs, absl::Now() - begin, session);
+  return ExitCode::kOk;
+}
+
+void ImportCommand::Report(const ImportCounts& counts, const PairReader& pairs,
+                           absl::Duration elapsed, Session& session) const {
   const Dialect& dialect = pairs.dialect();
   if (session.format == OutputFormat::kJson) {
     Json json;
-    json["put"] = run.put_count();
-    json["deleted"] = run.deleted_count();
-    json["bytes"] = run.sent_bytes();
+    json["put"] = counts.put_count;
+    json["deleted"] = counts.deleted_count;
+    json["bytes"] = counts.sent_bytes;
     json["elapsed_ms"] = absl::ToInt64Milliseconds(elapsed);
-    if (run.expired_count() > 0) json["expired"] = run.expired_count();
-    if (run.left_out_count() > 0) json["left_out"] = run.left_out_count();
-    if (run.superseded_count() > 0) json["superseded"] = run.superseded_count();
+    if (counts.expired_count > 0) json["expired"] = counts.expired_count;
+    if (counts.left_out_count > 0) json["left_out"] = counts.left_out_count;
+    if (counts.superseded_count > 0) json["superseded"] = counts.superseded_count;
     if (!IsUnnamedInJson(dialect.format)) json["format"] = std::string(FlagValueOf(dialect.format));
     session.out << Line(json);
     return;
   }
-  if (!delete_) session.out << "stored " << FormatCount(run.put_count(), "key", "keys");
-  if (delete_ || run.deleted_count() > 0) {
+  if (!delete_) session.out << "stored " << FormatCount(counts.put_count, "key", "keys");
+  if (delete_ || counts.deleted_count > 0) {
     session.out << (delete_ ? "deleted " : " and deleted ")
-                << FormatCount(run.deleted_count(), "key", "keys");
+                << FormatCount(counts.deleted_count, "key", "keys");
   }
-  session.out << " (" << FormatBytes(run.sent_bytes()) << ") in " << DescribeDuration(elapsed);
+  session.out << " (" << FormatBytes(counts.sent_bytes) << ") in " << DescribeDuration(elapsed);
   if (dialect.format != ImportFormat::kTsv) session.out << ", read as " << DescribeDialect(dialect);
-  if (run.expired_count() > 0) {
-    session.out << "; left out " << FormatCount(run.expired_count()) << " that had expired";
+  if (counts.expired_count > 0) {
+    session.out << "; left out " << FormatCount(counts.expired_count) << " that had expired";
   }
-  if (run.left_out_count() > 0) {
+  if (counts.left_out_count > 0) {
     session.out << "; left out "
-                << FormatCount(run.left_out_count(), absl::StrCat("wrong ", pairs.place_word()),
+                << FormatCount(counts.left_out_count, absl::StrCat("wrong ", pairs.place_word()),
                                absl::StrCat("wrong ", pairs.places_word()));
   }
-  if (run.superseded_count() > 0) {
-    session.out << "; " << FormatCount(run.superseded_count(), "was", "were")
+  if (counts.superseded_count > 0) {
+    session.out << "; " << FormatCount(counts.superseded_count, "was", "were")
                 << " superseded by a greater version";
   }
   session.out << "\n";
@@ -303,7 +338,10 @@ void ImportCommand::Register(CommandLine& line) {
       .add_option("--from-entry", from_entry_text_, "The same for the entries of a JSON document")
       ->type_name("NUMBER");
   import.add_flag("--keep-going", keep_going_,
-                  "Leave out lines that are wrong, and check nothing\nbefore the rest is written");
+                  "Leave out lines that are wrong, and check nothing\nbefore the rest is written; "
+                  "read a Redis\nthat is full or cut off");
+  import.add_flag("--sessions", sessions_, kSessionsHelp);
+  import.add_flag("--merge", merge_, "From a Redis: expect keys here that it lacks");
   consistency_.AddToWrite(import, ConsistencyFlags::Keys::kMany);
 }
 

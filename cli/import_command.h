@@ -36,7 +36,9 @@ class ImportCommand {
   absl::Status Check(ByteInput& input, const ReadOptions& options, Session& session) const;
   absl::StatusOr<ExitCode> Store(ByteInput& input, const ReadOptions& options, Client& client,
                                  Session& session) const;
-  void Report(const ImportRun& run, const PairReader& pairs, absl::Duration elapsed,
+  absl::StatusOr<ExitCode> StoreSessions(ByteInput& input, ReadOptions options, Client& client,
+                                         Session& session) const;
+  void Report(const ImportCounts& counts, const PairReader& pairs, absl::Duration elapsed,
               Session& session) const;
   std::string file_name() const { return file_ == "-" ? "standard input" : file_; }
   // Puts the file's name before the message.
@@ -53,6 +55,8 @@ class ImportCommand {
   ColumnChoice columns_;
   bool heading_ = false;
   bool no_heading_ = false;
+  bool sessions_ = false;
+  bool merge_ = false;
   bool keep_going_ = false;
   ConsistencyFlags consistency_;
 };

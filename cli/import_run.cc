@@ -60,6 +60,23 @@ absl::Status ImportRun::Run(const Interrupt& interrupt) {
   return status.ok() ? status : WithProgress(status);
 }
 
+ImportCounts ImportRun::counts() const {
+  return {.put_count = done_count_ - deleted_count_,
+          .deleted_count = deleted_count_,
+          .sent_bytes = sent_bytes_,
+          .expired_count = reader_.expired_count(),
+          .left_out_count = left_out_count_,
+          .superseded_count = superseded_count_};
+}
+
+std::optional<v1::KeyRange> ImportRun::SentRange() const {
+  if (least_key_.empty()) return std::nullopt;
+  v1::KeyRange range;
+  range.set_from(least_key_);
+  range.set_to(greatest_key_ + '\0');
+  return range;
+}
+
 bool ImportRun::SendNext(v1::PipelineRequest& group) {
   std::vector<uint64_t> places;
   const absl::StatusOr<bool> more = reader_.Next(absl::Now(), group, places);
@@ -70,6 +87,8 @@ bool ImportRun::SendNext(v1::PipelineRequest& group) {
   for (const v1::Operation& operation : group.operations()) {
     sent.push_back({places[sent.size()], operation.kind() == v1::OPERATION_KIND_DELETE});
     sent_bytes_ += operation.key().size() + operation.value().size();
+    if (least_key_.empty() || operation.key() < least_key_) least_key_ = operation.key();
+    if (operation.key() > greatest_key_) greatest_key_ = operation.key();
     options_.warnings.NoteKey(operation.key());
   }
   for (const std::string& warning : options_.warnings.Take()) progress_.Say(warning);

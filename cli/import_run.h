@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -12,6 +13,7 @@
 #include "cli/client/client.h"
 #include "cli/import_reader.h"
 #include "cli/mirror/mirror_warnings.h"
+#include "cli/sessions/session_writer.h"
 #include "cli/terminal/interrupt.h"
 #include "cli/terminal/progress.h"
 #include "cli/transfer/pair.h"
@@ -44,12 +46,9 @@ class ImportRun {
   // on from there; CANCELLED if `interrupt` notes a signal.
   absl::Status Run(const Interrupt& interrupt);
 
-  uint64_t put_count() const { return done_count_ - deleted_count_; }
-  uint64_t deleted_count() const { return deleted_count_; }
-  uint64_t sent_bytes() const { return sent_bytes_; }
-  uint64_t expired_count() const { return reader_.expired_count(); }
-  uint64_t left_out_count() const { return left_out_count_; }
-  uint64_t superseded_count() const { return superseded_count_; }
+  ImportCounts counts() const;
+  // Returns a narrow range that holds all keys that were sent; nothing if none was.
+  std::optional<v1::KeyRange> SentRange() const;
 
  private:
   struct Sent {
@@ -76,6 +75,8 @@ class ImportRun {
   // The operations that are not answered yet, a list for each group.
   std::deque<std::vector<Sent>> in_flight_;
   uint64_t unsure_place_ = 0;  // Of the operation that was refused; 0: none was.
+  std::string least_key_;      // Of those that were sent.
+  std::string greatest_key_;
   uint64_t done_count_ = 0;
   uint64_t deleted_count_ = 0;  // Of those that are done.
   uint64_t sent_bytes_ = 0;

@@ -20,6 +20,7 @@
 #include "cli/delete_range.h"
 #include "cli/offline/snapshot_keys.h"
 #include "cli/report/level_name.h"
+#include "cli/sessions/session_records.h"
 #include "cli/terminal/command_line.h"
 #include "cli/terminal/duration.h"
 #include "cli/terminal/exit_code.h"
@@ -270,6 +271,7 @@ absl::StatusOr<ExitCode> KeyCommands::Get(Session& session) const {
 
 absl::StatusOr<ExitCode> KeyCommands::Delete(Session& session) const {
   if (delete_range_.is_given()) return DeleteMany(session);
+  if (sessions_) return UsageError("--sessions goes with --prefix");
   if (delete_key_option_->count() == 0) {
     return UsageError("KEY is required; for many keys: --prefix, --from, --to");
   }
@@ -294,7 +296,8 @@ absl::StatusOr<ExitCode> KeyCommands::DeleteMany(Session& session) const {
   if (!if_version_.empty()) return UsageError("--if-version goes with KEY alone");
   SLIP_ASSIGN_OR_RETURN(const v1::KeyRange range, delete_range_.Parse());
   SLIP_ASSIGN_OR_RETURN(const Consistency consistency, consistency_.Open(Keys::kMany));
-  return DeleteRange(range, consistency, yes_ ? Consent::kGiven : Consent::kAsked, session);
+  return DeleteRange({.range = range, .covers_sessions = sessions_}, consistency,
+                     yes_ ? Consent::kGiven : Consent::kAsked, session);
 }
 
 absl::StatusOr<ExitCode> KeyCommands::Increment(Session& session) const {
@@ -386,6 +389,7 @@ void KeyCommands::RegisterDelete(CommandLine& line) {
   // An unset variable deletes nothing: not all keys, and not those from the next flag's name on.
   remove.get_option("--prefix")->check(WhyEmpty);
   for (const char* bound : {"--from", "--to"}) remove.get_option(bound)->check(base::WhyNoValue);
+  remove.add_flag("--sessions", sessions_, kSessionsHelp);
   remove.add_flag("--yes", yes_, "Do not ask");
   consistency_.AddToWrite(remove, Keys::kOne);
 }

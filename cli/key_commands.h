@@ -57,6 +57,7 @@ class KeyCommands {
   std::string by_text_ = "1";
   const CLI::Option* delete_key_option_ = nullptr;
   RangeFlags delete_range_;
+  bool sessions_ = false;
   bool yes_ = false;
   ConsistencyFlags consistency_;
   SnapshotFlag snapshot_;

@@ -3,6 +3,7 @@
 #include "absl/time/time.h"
 #include "base/arguments.h"
 #include "base/status_macros.h"
+#include "cli/sessions/session_records.h"
 #include "cli/terminal/question.h"
 
 namespace slipstream::cli {
@@ -16,6 +17,8 @@ constexpr absl::Duration kRevertTimeout = absl::Seconds(30);
 absl::StatusOr<ExitCode> RevertAction::Run(Session& session) const {
   RevertOptions options = options_;
   SLIP_ASSIGN_OR_RETURN(options.scope.range, range_.Parse());
+  if (options.scope.covers_sessions)
+    SLIP_RETURN_IF_ERROR(SessionRangesOf(options.scope.range).status());
   SLIP_ASSIGN_OR_RETURN(options.consistency, consistency_.Open());
   options.consent = yes_ ? Consent::kGiven : Consent::kAsked;
   SLIP_RETURN_IF_ERROR(Revert(options, session));
@@ -46,6 +49,7 @@ void RevertAction::Register(CommandLine& line, CLI::App& snapshot) {
                    "Only put back keys that are not there");
   command.add_flag("--include-locks", options_.scope.includes_locks,
                    "Also revert keys that look like locks");
+  command.add_flag("--sessions", options_.scope.covers_sessions, kSessionsHelp);
   command.add_flag("--yes", yes_, "Do not ask");
   command
       .add_option("--undo-file", options_.undo_path,

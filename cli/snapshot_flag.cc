@@ -18,7 +18,7 @@ void SnapshotFlag::AddTo(CLI::App& command) {
 
 absl::StatusOr<std::unique_ptr<SnapshotKeys>> SnapshotFlag::Open(
     const v1::ListRequest& request, const ConsistencyFlags& consistency, std::ostream& error,
-    KeyOrder order) const {
+    KeyOrder order, const AlsoWanted& also) const {
   if (consistency.has_level()) {
     return UsageError("--level says how many members are asked, and --snapshot asks none");
   }
@@ -26,7 +26,7 @@ absl::StatusOr<std::unique_ptr<SnapshotKeys>> SnapshotFlag::Open(
     return UsageError("--token-file has a node wait for writes, and --snapshot asks no node");
   }
   SLIP_ASSIGN_OR_RETURN(std::unique_ptr<SnapshotKeys> keys,
-                        SnapshotKeys::Open(path_, request, order, absl::Now()));
+                        SnapshotKeys::Open(path_, request, order, absl::Now(), also));
   storage::PosixFileSystem disk;
   SLIP_ASSIGN_OR_RETURN(const node::SnapshotInfo info, node::ReadSnapshotInfo(&disk, path_));
   WarnIfIncomplete(info, error);

@@ -28,7 +28,8 @@ class SnapshotFlag {
   absl::StatusOr<std::unique_ptr<SnapshotKeys>> Open(const v1::ListRequest& request,
                                                      const ConsistencyFlags& consistency,
                                                      std::ostream& error,
-                                                     KeyOrder order = KeyOrder::kBytes) const;
+                                                     KeyOrder order = KeyOrder::kBytes,
+                                                     const AlsoWanted& also = nullptr) const;
 
  private:
   std::string path_;

@@ -2,6 +2,7 @@
 
 #include <memory>
 
+#include "absl/algorithm/container.h"
 #include "absl/random/random.h"
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
@@ -10,6 +11,7 @@
 #include "cli/client/client.h"
 #include "cli/mirror/offers.h"
 #include "cli/report/fleet_report.h"
+#include "cli/sessions/session_records.h"
 #include "cli/terminal/table.h"
 #include "cli/terminal/text.h"
 
@@ -44,6 +46,21 @@ absl::Status WarnOfOldEdges(Client& client, Session& session) {
                   << ListEdgeLabels(names) << "\n";
   }
   return absl::OkStatus();
+}
+
+void WarnOfSessions(const std::string& prefix, const Offers& offers, Client& client,
+                    Session& session) {
+  const auto is_offered = [&](SessionRecord record) {
+    return offers.anchors.contains(RecordKeyOf(record, prefix));
+  };
+  v1::KeyRange range;
+  range.set_prefix(prefix);
+  if (absl::c_all_of(kSessionRecords, is_offered) ||
+      !HasFurtherRecords(range, client.endpoint(), session))
+    return;
+  session.error << SessionsWarning(
+                       absl::StrCat("ended ones can live on in a copy of ", Quote(prefix)))
+                << "\n";
 }
 
 absl::Status SwitchKeepOn(const std::string& prefix, Client& serial) {
@@ -141,6 +158,8 @@ absl::StatusOr<ExitCode> AddAnchors(const std::vector<node::MirroredPrefix>& pre
     session.out << (is_new ? "added " : "kept ") << InWords(each)
                 << (said.empty() ? "" : absl::StrCat(" (", said, ")")) << "\n";
   }
+  for (const node::MirroredPrefix& each : prefixes)
+    WarnOfSessions(each.prefix, offers, *client, session);
   if (session.format == OutputFormat::kJson) session.out << Line({{"added", added}});
   return ExitCode::kOk;
 }

@@ -47,7 +47,14 @@ void MirrorCommand::RegisterAdd(CommandLine& line, CLI::App& mirror) {
     const auto uploads = [](const node::MirroredPrefix& each) { return each.uploads(); };
     if ((keep_ || !bytes_max_.empty()) && std::none_of(prefixes.begin(), prefixes.end(), uploads))
       return UsageError("--keep and --bytes-max go with --upload");
-    return AddAnchors(prefixes, terms, session);
+    if (!prefixes_.covers_sessions()) return AddAnchors(prefixes, terms, session);
+    if (keep_)
+      return UsageError("--keep goes without --sessions, which would never end at the hub");
+    // The values come last, so that a command that is broken off offers none without its deadline.
+    SLIP_ASSIGN_OR_RETURN(const ExitCode code,
+                          AddAnchors({prefixes.rbegin(), prefixes.rend()}, terms, session));
+    session.error << "slipctl: an edge needs " << EdgeFlagsFor(prefixes) << "\n";
+    return code;
   };
   CLI::App& add = line.AddAction(
       mirror,

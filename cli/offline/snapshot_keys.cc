@@ -25,11 +25,6 @@
 namespace slipstream::cli {
 namespace {
 
-bool IsIn(const v1::KeyRange& range, absl::string_view key) {
-  return absl::StartsWith(key, range.prefix()) && key >= range.from() &&
-         (range.to().empty() || key < range.to());
-}
-
 absl::Status Verify(const std::string& directory, storage::WhatIsWanted wanted,
                     storage::OnSnapshotRecord use) {
   storage::PosixFileSystem disk;
@@ -45,6 +40,11 @@ absl::Status Verify(const std::string& directory, storage::WhatIsWanted wanted,
 
 }  // namespace
 
+bool IsInRange(const v1::KeyRange& range, absl::string_view key) {
+  return absl::StartsWith(key, range.prefix()) && key >= range.from() &&
+         (range.to().empty() || key < range.to());
+}
+
 SnapshotKeys::SnapshotKeys(const v1::ListRequest& request)
     : has_values_(request.detail() != v1::LIST_DETAIL_KEYS &&
                   request.detail() != v1::LIST_DETAIL_VERSIONS),
@@ -53,10 +53,11 @@ SnapshotKeys::SnapshotKeys(const v1::ListRequest& request)
 
 absl::StatusOr<std::unique_ptr<SnapshotKeys>> SnapshotKeys::Open(const std::string& directory,
                                                                  const v1::ListRequest& request,
-                                                                 KeyOrder order, absl::Time now) {
+                                                                 KeyOrder order, absl::Time now,
+                                                                 const AlsoWanted& also) {
   std::unique_ptr<SnapshotKeys> keys(new SnapshotKeys(request));
   const auto wanted = [&](absl::string_view key) {
-    if (!IsIn(request.range(), key)) return storage::Wanted::kNothing;
+    if (!IsInRange(request.range(), key) && !(also && also(key))) return storage::Wanted::kNothing;
     return keys->has_values_ ? storage::Wanted::kKeyAndValue : storage::Wanted::kKey;
   };
   const auto add = [&](const storage::RecordView& record) { return keys->Add(record, order, now); };

@@ -6,6 +6,7 @@
 #define SLIPSTREAM_CLI_OFFLINE_SNAPSHOT_KEYS_H_
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -13,6 +14,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "cli/offline/external_sorter.h"
 #include "google/protobuf/repeated_ptr_field.h"
@@ -26,6 +28,11 @@ enum class KeyOrder {
   kHash,  // Of SHA-256(key), as a Scan has it.
 };
 
+bool IsInRange(const v1::KeyRange& range, absl::string_view key);
+
+// Hears of the keys outside of a range, deleted ones too, and returns which to read all the same.
+using AlsoWanted = std::function<bool(absl::string_view key)>;
+
 // Not thread-safe.
 class SnapshotKeys {
  public:
@@ -36,7 +43,8 @@ class SnapshotKeys {
   // that have expired at `now` are absent. Errors as of storage::VerifySnapshot and ScratchFile.
   static absl::StatusOr<std::unique_ptr<SnapshotKeys>> Open(const std::string& directory,
                                                             const v1::ListRequest& request,
-                                                            KeyOrder order, absl::Time now);
+                                                            KeyOrder order, absl::Time now,
+                                                            const AlsoWanted& also = nullptr);
 
   // Returns the next key, with its version, expiry and digest whatever the request's detail;
   // nothing at the end, however often it is asked.

@@ -1,8 +1,8 @@
-// import redis://: copies the strings, hashes and sets of a running Redis, which it only reads.
+// import redis://: copies the keys of a running Redis, which it only reads. What users are
+// promised: docs/migrating.md.
 #ifndef SLIPSTREAM_CLI_REDIS_REDIS_IMPORT_H_
 #define SLIPSTREAM_CLI_REDIS_REDIS_IMPORT_H_
 
-#include <optional>
 #include <string>
 
 #include "absl/status/statusor.h"
@@ -13,10 +13,15 @@
 
 namespace slipstream::cli {
 
-// Without `key_prefix`, each database goes where the Redis port looks for it by default. The exit
-// code is kError if a key was left out.
-absl::StatusOr<ExitCode> ImportRedis(RedisUrl url, const std::string& key_prefix, Client& client,
-                                     Session& session);
+struct RedisImportOptions {
+  RedisUrl url;
+  std::string key_prefix;    // Empty: each database goes where the Redis port looks for it.
+  bool merges = false;       // Keys that only the node has are no fault.
+  bool keeps_going = false;  // A source that is full or behind is read all the same.
+};
+
+// The exit code is kError if clients may now read something else than the source had.
+absl::StatusOr<ExitCode> ImportRedis(RedisImportOptions options, Client& client, Session& session);
 
 }  // namespace slipstream::cli
 

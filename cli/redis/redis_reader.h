@@ -1,58 +1,81 @@
 // RedisReader: the keys of one database of a running Redis, as our Redis port stores them.
+//
+// It first lists all names with their expiries. So it can tell a key that has expired from one that
+// has vanished, without the right to INFO.
 #ifndef SLIPSTREAM_CLI_REDIS_REDIS_READER_H_
 #define SLIPSTREAM_CLI_REDIS_REDIS_READER_H_
 
+#include <cstddef>
 #include <cstdint>
-#include <deque>
-#include <functional>
 #include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "absl/strings/string_view.h"
 #include "absl/types/span.h"
+#include "cli/offline/external_sorter.h"
 #include "cli/redis/redis_link.h"
-#include "node/redis/format/stored_value.h"
+#include "cli/redis/source_value.h"
 
 namespace slipstream::cli {
 
-// It holds one value at a time. Not thread-safe.
+// It holds one large value, or a few small ones. Not thread-safe.
 class RedisReader {
  public:
   struct Key {
     std::string name;
+    int64_t expires_at_ms = 0;  // By this machine's clock; 0: never.
     std::string value = {};
-    int64_t expires_at_ms = 0;  // By this machine's clock.
+    std::string why_left_out = {};  // Words that can follow "3 keys "; empty if it was read.
   };
-  using LeaveOut = std::function<void(absl::string_view name, absl::string_view why)>;
 
   // `link` has selected the database, and must outlive the reader.
-  RedisReader(RedisLink* link, LeaveOut leave_out)
-      : link_(*link), leave_out_(std::move(leave_out)) {}
+  explicit RedisReader(RedisLink* link) : link_(*link) {}
 
-  // Returns nothing at the end. A key may come twice.
+  // Comes before Next.
+  absl::Status ListNames();
+  // Returns each key once that is still there, and then nothing.
   absl::StatusOr<std::optional<Key>> Next();
 
- private:
-  struct Asked {
-    std::string name;
-    node::redis::Type type;
-  };
+  // Of the keys that were gone before their time.
+  uint64_t vanished_count() const { return vanished_count_; }
 
-  // Finds the next names, and asks for their values.
-  absl::Status AskForPage();
-  absl::StatusOr<std::vector<Asked>> FindTypes(absl::Span<const std::string> names);
-  // Returns nothing if the key is gone, or left out.
-  absl::StatusOr<std::optional<Key>> ReceiveKey(Asked asked);
+ private:
+  struct Entry {
+    Key key;
+    absl::Status status = {};  // After an error nothing more is asked about it.
+    const SourceType* type = nullptr;
+    int64_t element_count = 0;
+    int64_t reply_bytes = 0;  // An estimate. Beyond kPieceBytesMax it comes in pieces.
+  };
+  using Entries = absl::Span<Entry>;
+  using Commands = std::vector<RedisLink::Texts>;
+
+  // Sends the commands that `ask` makes for each entry, and hands each reply to `take`, whose error
+  // becomes that of the entry.
+  absl::Status AskEach(Entries entries, absl::FunctionRef<Commands(const Entry&)> ask,
+                       absl::FunctionRef<absl::Status(Entry&, const RedisLink::Reply&)> take);
+
+  absl::Status TurnPage();
+  absl::Status FindTypes(Entries entries);
+  absl::Status CountElements(Entries entries);
+  absl::Status WeighCollections(Entries entries);
+  // Reads as many further entries of the page as make one piece.
+  absl::Status ReadSome();
+  absl::Status ReadValues(Entries entries);
+  absl::Status CheckFields(Entries entries);
+  absl::Status ReadExpiries(Entries entries);
 
   RedisLink& link_;
-  const LeaveOut leave_out_;
-  std::optional<std::string> cursor_ = "0";  // None behind the last page.
-  std::deque<Asked> asked_;
-  int64_t asked_at_ms_ = 0;
+  ExternalSorter names_;
+  std::optional<std::string> last_name_;
+  std::vector<Entry> page_;
+  size_t read_count_ = 0;  // Of the page.
+  size_t given_count_ = 0;
+  bool may_expire_fields_ = true;
+  uint64_t vanished_count_ = 0;
 };
 
 }  // namespace slipstream::cli

@@ -1,8 +1,11 @@
 #include "cli/redis/redis_url.h"
 
+#include <arpa/inet.h>
+
 #include <cstddef>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
@@ -25,10 +28,24 @@ std::string PercentDecoded(absl::string_view text) {
   return bytes;
 }
 
+// Messages name the host, so a misplaced login must not pass for one.
+bool IsHost(const std::string& text) {
+  if (in6_addr address; absl::StrContains(text, ':'))
+    return inet_pton(AF_INET6, text.substr(0, text.find('%')).c_str(), &address) == 1;
+  return !text.empty() && absl::c_all_of(text, [](char letter) {
+    return absl::ascii_isalnum(letter) || absl::StrContains(".-_", letter);
+  });
+}
+
 }  // namespace
 
 bool IsRedisUrl(absl::string_view text) {
   return absl::StartsWith(text, "redis://") || absl::StartsWith(text, "rediss://");
+}
+
+bool MayHoldPassword(absl::string_view text) {
+  return (absl::StrContains(text, ':') && absl::StrContains(text, '@')) ||
+         absl::StrContains(absl::AsciiStrToLower(text), "password=");
 }
 
 absl::StatusOr<RedisUrl> ParseRedisUrl(absl::string_view text) {
@@ -50,8 +67,8 @@ absl::StatusOr<RedisUrl> ParseRedisUrl(absl::string_view text) {
     host = host.substr(0, colon);
   }
   url.host = std::string(absl::StripSuffix(absl::StripPrefix(host, "["), "]"));
-  if (url.host.empty() || url.port < 1 || url.port > 65535 || url.database.value_or(0) < 0)
-    return UsageError("write the Redis as redis://[[USER]:PASSWORD@]HOST[:PORT][/DATABASE]");
+  if (!IsHost(url.host) || url.port < 1 || url.port > 65535 || url.database.value_or(0) < 0)
+    return UsageError(kRedisUrlAdvice);
   return url;
 }
 

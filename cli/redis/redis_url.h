@@ -19,7 +19,12 @@ struct RedisUrl {
   std::optional<int64_t> database;  // None: all.
 };
 
+inline constexpr absl::string_view kRedisUrlAdvice =
+    "write a Redis as redis://[[USER]:PASSWORD@]HOST[:PORT][/DATABASE]";
+
 bool IsRedisUrl(absl::string_view text);
+// Returns whether `text` looks like an address with a login, in whatever form.
+bool MayHoldPassword(absl::string_view text);
 
 // Its errors are those of usage, and do not repeat `text`, which may hold a password.
 absl::StatusOr<RedisUrl> ParseRedisUrl(absl::string_view text);

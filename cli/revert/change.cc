@@ -19,18 +19,25 @@ absl::Status ChangeQueue::Push(const Change& change) {
   gossip::AppendLittle(static_cast<uint8_t>(change.kind), payload);
   gossip::AppendVersion(change.compared, payload);
   gossip::AppendLittle(change.expires_at_ms, payload);
-  absl::StrAppend(&payload, change.value);
-  return rows_.Add({.key = change.key, .payload = payload});
+  gossip::AppendLittle(static_cast<uint8_t>(change.joins_previous), payload);
+  gossip::AppendLittle(static_cast<uint8_t>(change.is_kept), payload);
+  gossip::AppendLittle(static_cast<uint32_t>(change.key.size()), payload);
+  absl::StrAppend(&payload, change.key, change.value);
+  // Rows with equal keys keep their order.
+  return rows_.Add({.key = "", .payload = payload});
 }
 
 absl::StatusOr<std::optional<Change>> ChangeQueue::Pop() {
   SLIP_ASSIGN_OR_RETURN(const auto row, rows_.Next());
   if (!row.has_value()) return std::nullopt;
   base::ByteReader reader(row->payload);
-  Change change{.key = std::string(row->key)};
+  Change change;
   change.kind = static_cast<ChangeKind>(reader.ReadLittle<uint8_t>());
   change.compared = gossip::ReadVersion(reader);
   change.expires_at_ms = reader.ReadLittle<uint64_t>();
+  change.joins_previous = reader.ReadLittle<uint8_t>() != 0;
+  change.is_kept = reader.ReadLittle<uint8_t>() != 0;
+  change.key = std::string(reader.ReadBytes(reader.ReadLittle<uint32_t>()));
   change.value = std::string(reader.ReadBytes(reader.remaining()));
   return change;
 }

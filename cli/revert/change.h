@@ -44,6 +44,10 @@ struct Change {
   base::Version compared;      // What the node had; nothing for kPutBack.
   std::string value;           // The snapshot's,
   uint64_t expires_at_ms = 0;  // and when it expires there; 0: never.
+  // The records of a session are written together or not at all. Those that do not differ are only
+  // checked, and saved for the undo.
+  bool joins_previous = false;
+  bool is_kept = false;
 };
 
 // Memory and errors are those of ExternalSorter. Not thread-safe.
@@ -51,7 +55,7 @@ class ChangeQueue {
  public:
   // Not after Pop.
   absl::Status Push(const Change& change);
-  // Returns the changes in the byte order of their keys; then nothing.
+  // Returns the changes in the order in which they came; then nothing.
   absl::StatusOr<std::optional<Change>> Pop();
 
  private:

@@ -5,23 +5,19 @@
 #include <optional>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
 #include "cli/client/outcome.h"
+#include "cli/sessions/batch_calls.h"
 #include "cli/transfer/item_json.h"
 #include "google/protobuf/util/time_util.h"
 
 namespace slipstream::cli {
 namespace {
 
-// The limits of a node: docs/limits.md.
-constexpr size_t kBatchKeysMax = 1000;
-constexpr size_t kTransactBytesMax = 4 << 20;
+// The limit of a node: docs/limits.md.
 constexpr absl::Duration kTtlMax = absl::Hours(24 * 3650);
-// A peer gets a batch of this size in one push.
-constexpr size_t kBatchBytesMax = 1 << 20;
 
 bool IsConflict(const absl::Status& status) {
   return base::ReasonOf(status) == base::kReasonTransactionConflict;
@@ -33,23 +29,9 @@ bool IsRefusal(const absl::Status& status) {
          absl::IsPermissionDenied(status);
 }
 
-// Sends `request`; returns how many of its writes were superseded. A value that is too long for a
-// Transact is put just after its condition was
-// checked, and a write that comes between the two calls is not noticed.
-absl::StatusOr<uint64_t> Send(v1::TransactRequest& request, Client& client) {
-  v1::Operation& first = *request.mutable_operations(0);
-  if (first.key().size() + first.value().size() <= kTransactBytesMax) {
-    SLIP_ASSIGN_OR_RETURN(const v1::TransactResponse response, client.Transact(request));
-    return response.superseded().size();
-  }
-  v1::PutRequest put;
-  put.set_key(first.key());
-  put.set_value(std::move(*first.mutable_value()));
-  if (first.has_ttl()) *put.mutable_ttl() = first.ttl();
-  request.clear_operations();
-  SLIP_RETURN_IF_ERROR(client.Transact(request).status());
-  SLIP_ASSIGN_OR_RETURN(const v1::PutResponse response, client.Put(put));
-  return response.superseded().size();
+bool IsAsCompared(const Change& change, const v1::MultiGetResponse::Item& held) {
+  if (change.kind == ChangeKind::kPutBack) return !held.found();
+  return held.found() && VersionOf(held.version()) == change.compared;
 }
 
 }  // namespace
@@ -71,7 +53,7 @@ absl::StatusOr<bool> ChangeWriter::Step() {
     batch_keys_max_ = std::min(2 * batch_keys_max_, kBatchKeysMax);
   } else if (!IsConflict(written)) {
     return written;
-  } else if (batch.change_count > 1) {
+  } else if (batch.change_count > EndOfJoined(0)) {
     // Where clients are busy, only a small batch gets through. Halving also bounds the tries.
     batch_keys_max_ = batch.change_count / 2;
     return true;
@@ -83,40 +65,52 @@ absl::StatusOr<bool> ChangeWriter::Step() {
 }
 
 absl::StatusOr<size_t> ChangeWriter::Gather() {
-  size_t count = 0;
-  for (size_t bytes = 0; count < batch_keys_max_; ++count) {
+  size_t fitting_count = 0;
+  for (size_t count = 0, bytes = 0;; ++count) {
     if (count == pending_.size()) {
       SLIP_ASSIGN_OR_RETURN(std::optional<Change> next, queue_.Pop());
-      if (!next.has_value()) break;
+      if (!next.has_value()) return count;
       pending_.push_back(*std::move(next));
     }
+    if (!pending_[count].joins_previous) fitting_count = count;
     bytes += pending_[count].key.size() + pending_[count].value.size();
-    if (bytes > kBatchBytesMax && count > 0) break;
+    if (fitting_count > 0 && (bytes > kBatchBytesMax || count >= batch_keys_max_))
+      return fitting_count;
   }
-  return count;
+}
+
+size_t ChangeWriter::EndOfJoined(size_t index) const {
+  size_t end = index + 1;
+  while (end < pending_.size() && pending_[end].joins_previous) ++end;
+  return end;
 }
 
 absl::StatusOr<ChangeWriter::Batch> ChangeWriter::Prepare(size_t change_count) {
-  v1::MultiGetRequest request;
-  for (size_t i = 0; i < change_count; ++i) request.add_keys(pending_[i].key);
-  // Above level one, this also fetches what clients have written at other nodes.
-  SLIP_ASSIGN_OR_RETURN(const v1::MultiGetResponse response, node_.client().MultiGet(request));
-  if (response.items().empty() || response.items_size() > request.keys_size()) {
-    return absl::InternalError(absl::StrCat(node_.client().endpoint(), " answered ", change_count,
-                                            " keys with ", response.items_size()));
+  std::vector<std::string> keys;
+  for (size_t i = 0; i < change_count; ++i) keys.push_back(pending_[i].key);
+  std::vector<v1::MultiGetResponse::Item> held;
+  while (held.size() < keys.size()) {
+    // Above level one, this also fetches what clients have written at other nodes.
+    SLIP_ASSIGN_OR_RETURN(v1::MultiGetResponse response,
+                          ReadSomeKeys(absl::MakeSpan(keys).subspan(held.size()), node_.client()));
+    for (auto& item : *response.mutable_items()) held.push_back(std::move(item));
+    keys.resize(EndOfJoined(held.size() - 1));
   }
-  Batch batch{.outcome = outcome_};
-  for (const auto& held : response.items()) AddTo(batch, pending_[batch.change_count++], held);
+  Batch batch{.change_count = held.size(), .outcome = outcome_};
+  for (size_t begin = 0, end = 0; begin < held.size(); begin = end) {
+    end = EndOfJoined(begin);
+    if (std::equal(pending_.begin() + begin, pending_.begin() + end, held.begin() + begin,
+                   IsAsCompared)) {
+      for (size_t i = begin; i < end; ++i) AddTo(batch, pending_[i], held[i]);
+    } else {
+      batch.outcome.changed_meanwhile.Add(keys[begin]);
+    }
+  }
   return batch;
 }
 
 void ChangeWriter::AddTo(Batch& batch, const Change& change,
                          const v1::MultiGetResponse::Item& held) const {
-  const bool is_as_compared = change.kind == ChangeKind::kPutBack
-                                  ? !held.found()
-                                  : held.found() && VersionOf(held.version()) == change.compared;
-  if (!is_as_compared) return batch.outcome.changed_meanwhile.Add(change.key);
-
   const absl::Duration ttl =
       absl::FromUnixMillis(static_cast<int64_t>(change.expires_at_ms)) - node_.Now();
   ChangeKind kind = change.kind;
@@ -125,7 +119,6 @@ void ChangeWriter::AddTo(Batch& batch, const Change& change,
     if (!held.found()) return;
     kind = ChangeKind::kDelete;
   }
-  ++batch.outcome.written[kind];
   AppendUndoLine(change.key, held, batch.undo_lines);
 
   v1::Precondition& condition = *batch.request.add_preconditions();
@@ -135,6 +128,8 @@ void ChangeWriter::AddTo(Batch& batch, const Change& change,
   } else {
     condition.set_present(false);
   }
+  if (change.is_kept) return;
+  ++batch.outcome.written[kind];
   v1::Operation& operation = *batch.request.add_operations();
   operation.set_key(change.key);
   if (kind == ChangeKind::kDelete) return operation.set_kind(v1::OPERATION_KIND_DELETE);
@@ -148,7 +143,8 @@ void ChangeWriter::AddTo(Batch& batch, const Change& change,
 absl::Status ChangeWriter::Write(Batch& batch) {
   if (batch.request.operations().empty()) return absl::OkStatus();
   SLIP_RETURN_IF_ERROR(undo_.Save(batch.undo_lines));
-  const absl::StatusOr<uint64_t> superseded_count = Send(batch.request, node_.client());
+  const absl::StatusOr<uint64_t> superseded_count =
+      SendBatch(std::move(batch.request), node_.client());
   if (superseded_count.ok()) batch.outcome.superseded_count += *superseded_count;
   // An undo must not touch keys that the revert has left alone.
   if (IsRefusal(superseded_count.status())) SLIP_RETURN_IF_ERROR(undo_.TakeBack());

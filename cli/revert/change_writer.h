@@ -56,6 +56,8 @@ class ChangeWriter {
 
   // Returns how many of the pending changes fit in a batch, having fetched enough of them.
   absl::StatusOr<size_t> Gather();
+  // Returns the end of the pending changes that are joined to the one at `index`.
+  size_t EndOfJoined(size_t index) const;
   absl::StatusOr<Batch> Prepare(size_t change_count);
   void AddTo(Batch& batch, const Change& change, const v1::MultiGetResponse::Item& held) const;
   // ABORTED if a key has changed since it was read; then nothing is written, nor saved.
@@ -64,7 +66,7 @@ class ChangeWriter {
   ChangeQueue& queue_;
   RevertNode& node_;
   UndoFile& undo_;
-  std::deque<Change> pending_;  // At most a batch and one change.
+  std::deque<Change> pending_;  // At most a batch, a session and one change.
   size_t batch_keys_max_;
   RevertOutcome outcome_;
 };

@@ -3,9 +3,12 @@
 #include <optional>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/status/status.h"
 #include "base/status_macros.h"
-#include "cli/lock/holder_name.h"
+#include "cli/revert/lock_rule.h"
+#include "cli/sessions/session_records.h"
+#include "cli/sessions/session_sorter.h"
 #include "cli/transfer/item_json.h"
 #include "node/mirror/anchor.h"
 
@@ -14,91 +17,136 @@ namespace {
 
 using Item = v1::ScanResponse::Item;
 
-// Is handed the keys of the node in byte order, and fetches those of the snapshot.
+// Versions do not count: those of a key that was reverted are new.
+bool IsSameItem(const std::optional<Item>& a, const std::optional<Item>& b) {
+  if (!a.has_value() || !b.has_value()) return a.has_value() == b.has_value();
+  return a->value() == b->value() && IsSameExpiry(a->expires_at_ms(), b->expires_at_ms());
+}
+
+// One of the two is there.
+Change ChangeOf(std::optional<Item> saved, const std::optional<Item>& live) {
+  Change change{.key = live.has_value() ? live->key() : saved->key(),
+                .is_kept = IsSameItem(saved, live)};
+  if (live.has_value()) {
+    change.kind = saved.has_value() ? ChangeKind::kOverwrite : ChangeKind::kDelete;
+    change.compared = VersionOf(live->version());
+  }
+  if (saved.has_value() && !change.is_kept) {
+    change.value = std::move(*saved->mutable_value());
+    change.expires_at_ms = saved->expires_at_ms();
+  }
+  return change;
+}
+
+// Not thread-safe.
 class Planner {
  public:
-  Planner(const RevertScope* scope, SnapshotKeys* snapshot, ChangeQueue* queue,
-          MirrorWarnings* warnings)
-      : scope_(*scope), snapshot_(*snapshot), queue_(*queue), warnings_(*warnings) {}
+  Planner(const RevertScope* scope, RevertNode* node, ChangeQueue* queue, MirrorWarnings* warnings,
+          Progress* progress)
+      : scope_(*scope),
+        client_(node->client()),
+        locks_(node->status()),
+        queue_(*queue),
+        warnings_(*warnings),
+        progress_(*progress) {}
 
-  absl::Status Add(const Item& live) {
-    SLIP_RETURN_IF_ERROR(PutBackUntil(&live.key()));
-    std::optional<Item> saved;
-    if (saved_.has_value() && saved_->key() == live.key()) saved.swap(saved_);
-    // An older generation would let a clone of an edge pass.
-    if (node::IsKeptByMirrors(live.key(), live.value())) return absl::OkStatus();
-    if (IsLock(live)) {
-      plan_.held_locks.Add(live.key());
+  // Both sides come in byte order, so one key of each is held.
+  absl::Status CompareKeys(SnapshotKeys& snapshot) {
+    SLIP_ASSIGN_OR_RETURN(std::optional<Item> saved, snapshot.Next());
+    const auto take_saved = [&](std::optional<Item> live) -> absl::Status {
+      SLIP_RETURN_IF_ERROR(Compare({std::move(saved)}, {std::move(live)}));
+      SLIP_ASSIGN_OR_RETURN(saved, snapshot.Next());
       return absl::OkStatus();
-    }
-    if (saved.has_value() && LeavesOut(*saved)) saved.reset();
-    if (saved.has_value() && (scope_.is_missing_only || IsSame(*saved, live))) {
-      ++plan_.equal_count;
-      return absl::OkStatus();
-    }
-    if (scope_.is_missing_only) return absl::OkStatus();
-    Change change = saved.has_value() ? PutOf(ChangeKind::kOverwrite, *std::move(saved))
-                                      : Change{.kind = ChangeKind::kDelete, .key = live.key()};
-    change.compared = VersionOf(live.version());
-    return Push(change);
+    };
+    const auto take_live = [&](const Item& live) -> absl::Status {
+      while (saved.has_value() && saved->key() < live.key())
+        SLIP_RETURN_IF_ERROR(take_saved(std::nullopt));
+      return saved.has_value() && saved->key() == live.key() ? take_saved(live)
+                                                             : Compare({}, {live});
+    };
+    SLIP_RETURN_IF_ERROR(List(scope_.range, take_live));
+    while (saved.has_value()) SLIP_RETURN_IF_ERROR(take_saved(std::nullopt));
+    return absl::OkStatus();
   }
 
-  // Follows the last key of the node.
-  absl::StatusOr<RevertPlan> Finish() {
-    SLIP_RETURN_IF_ERROR(PutBackUntil(nullptr));
-    plan_.expired_count = snapshot_.expired_count();
-    return plan_;
+  absl::Status CompareSessions(SnapshotKeys& snapshot) {
+    SessionSorter sorter;
+    const auto take_saved = [&](const Client::Items& saved) {
+      return sorter.Add(SessionSorter::Side::kWanted, saved);
+    };
+    const auto take_live = [&](const Item& live) {
+      return sorter.Add(SessionSorter::Side::kHeld, live);
+    };
+    SLIP_RETURN_IF_ERROR(snapshot.List(take_saved));
+    SLIP_ASSIGN_OR_RETURN(const std::vector<v1::KeyRange> ranges, SessionRangesOf(scope_.range));
+    for (const v1::KeyRange& range : ranges) SLIP_RETURN_IF_ERROR(List(range, take_live));
+    while (true) {
+      SLIP_ASSIGN_OR_RETURN(std::optional<SortedSession> sorted, sorter.Next());
+      if (!sorted.has_value()) return absl::OkStatus();
+      SLIP_RETURN_IF_ERROR(Compare(std::move(sorted->wanted), sorted->held));
+    }
   }
+
+  const RevertPlan& plan() const { return plan_; }
 
  private:
-  // Versions do not count: those of a key that was reverted are new.
-  static bool IsSame(const Item& a, const Item& b) {
-    return a.value() == b.value() && IsSameExpiry(a.expires_at_ms(), b.expires_at_ms());
+  absl::Status List(const v1::KeyRange& range, absl::FunctionRef<absl::Status(const Item&)> take) {
+    v1::ListRequest request;
+    *request.mutable_range() = range;
+    const bool needs_values = !scope_.is_missing_only || scope_.covers_sessions;
+    request.set_detail(needs_values ? v1::LIST_DETAIL_VALUES : v1::LIST_DETAIL_KEYS);
+    return client_.List(request, [&](const Client::Items& items) -> absl::Status {
+      for (const Item& item : items) SLIP_RETURN_IF_ERROR(take(item));
+      amount_.key_count += static_cast<uint64_t>(items.size());
+      progress_.Show(amount_);
+      return absl::OkStatus();
+    });
   }
 
-  bool IsLock(const Item& item) const {
-    return !scope_.includes_locks && item.expires_at_ms() != 0 && IsHolderName(item.value());
+  // An ordinary key is like a session that has only its saved value.
+  absl::Status Compare(SessionItems saved, const SessionItems& live) {
+    if (Spares(live[kSavedValue], plan_.held_locks)) return absl::OkStatus();
+    if (Spares(saved[kSavedValue], plan_.saved_locks)) saved = {};
+    const bool stays = scope_.is_missing_only ? HasUnhiddenValue(live) || !HasUnhiddenValue(saved)
+                                              : absl::c_equal(saved, live, IsSameItem);
+    bool is_begun = false;
+    for (const SessionRecord record : kSessionRecords) {
+      if (stays && saved[record].has_value() && live[record].has_value()) ++plan_.equal_count;
+      if (stays || (!saved[record].has_value() && !live[record].has_value())) continue;
+      Change change = ChangeOf(std::move(saved[record]), live[record]);
+      change.joins_previous = std::exchange(is_begun, true);
+      SLIP_RETURN_IF_ERROR(Push(change));
+    }
+    return absl::OkStatus();
   }
 
-  // Returns whether a key of the snapshot counts as absent, and notes a lock.
-  bool LeavesOut(const Item& saved) {
-    if (node::IsKeptByMirrors(saved.key(), saved.value())) return true;
-    if (!IsLock(saved)) return false;
-    plan_.saved_locks.Add(saved.key());
+  // Returns whether `item` is not to be reverted, and notes a lock.
+  bool Spares(const std::optional<Item>& item, KeyTally& locks) const {
+    if (!item.has_value()) return false;
+    // An older generation would let a clone of an edge pass.
+    if (node::IsKeptByMirrors(item->key(), item->value())) return true;
+    if (scope_.includes_locks || !locks_.IsLock(*item)) return false;
+    locks.Add(item->key());
     return true;
   }
 
-  static Change PutOf(ChangeKind kind, Item saved) {
-    return {.kind = kind,
-            .key = std::move(*saved.mutable_key()),
-            .value = std::move(*saved.mutable_value()),
-            .expires_at_ms = saved.expires_at_ms()};
-  }
-
-  // Takes the keys of the snapshot below `end`, as the node lacks them; null: all.
-  absl::Status PutBackUntil(const std::string* end) {
-    while (true) {
-      if (!saved_.has_value()) {
-        SLIP_ASSIGN_OR_RETURN(saved_, snapshot_.Next());
-      }
-      if (!saved_.has_value() || (end != nullptr && saved_->key() >= *end)) return absl::OkStatus();
-      Item saved = *std::exchange(saved_, std::nullopt);
-      if (LeavesOut(saved)) continue;
-      SLIP_RETURN_IF_ERROR(Push(PutOf(ChangeKind::kPutBack, std::move(saved))));
-    }
-  }
-
   absl::Status Push(const Change& change) {
-    plan_.changes[change.kind].Add(change.key);
-    warnings_.NoteKey(change.key);
+    if (change.is_kept) {
+      ++plan_.equal_count;
+    } else {
+      plan_.changes[change.kind].Add(change.key);
+      warnings_.NoteKey(change.key);
+    }
     return queue_.Push(change);
   }
 
   const RevertScope& scope_;
-  SnapshotKeys& snapshot_;
+  Client& client_;
+  const LockRule locks_;
   ChangeQueue& queue_;
   MirrorWarnings& warnings_;
-  std::optional<Item> saved_;  // Fetched, and not compared yet.
+  Progress& progress_;
+  Amount amount_;
   RevertPlan plan_;
 };
 
@@ -116,20 +164,14 @@ uint64_t RevertPlan::change_count() const {
 }
 
 absl::StatusOr<RevertPlan> MakeRevertPlan(const RevertScope& scope, SnapshotKeys& snapshot,
-                                          Client& node, ChangeQueue& queue,
+                                          RevertNode& node, ChangeQueue& queue,
                                           MirrorWarnings& warnings, Progress& progress) {
-  Planner planner(&scope, &snapshot, &queue, &warnings);
-  v1::ListRequest request;
-  *request.mutable_range() = scope.range;
-  request.set_detail(scope.is_missing_only ? v1::LIST_DETAIL_KEYS : v1::LIST_DETAIL_VALUES);
-  Amount amount;
-  SLIP_RETURN_IF_ERROR(node.List(request, [&](const Client::Items& items) -> absl::Status {
-    for (const Item& item : items) SLIP_RETURN_IF_ERROR(planner.Add(item));
-    amount.key_count += static_cast<uint64_t>(items.size());
-    progress.Show(amount);
-    return absl::OkStatus();
-  }));
-  return planner.Finish();
+  Planner planner(&scope, &node, &queue, &warnings, &progress);
+  SLIP_RETURN_IF_ERROR(scope.covers_sessions ? planner.CompareSessions(snapshot)
+                                             : planner.CompareKeys(snapshot));
+  RevertPlan plan = planner.plan();
+  plan.expired_count = snapshot.expired_count();
+  return plan;
 }
 
 }  // namespace slipstream::cli

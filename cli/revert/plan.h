@@ -9,10 +9,10 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "cli/client/client.h"
 #include "cli/mirror/mirror_warnings.h"
 #include "cli/offline/snapshot_keys.h"
 #include "cli/revert/change.h"
+#include "cli/revert/revert_node.h"
 #include "cli/terminal/progress.h"
 #include "slipstream/v1/kv.pb.h"
 
@@ -32,6 +32,7 @@ struct RevertScope {
   v1::KeyRange range;
   bool is_missing_only = false;  // Keys that the node has stay as they are.
   bool includes_locks = false;   // Keys that look like locks are reverted like all others.
+  bool covers_sessions = false;  // A key is reverted together with its further records.
 };
 
 struct RevertPlan {
@@ -44,10 +45,10 @@ struct RevertPlan {
   KeyTally saved_locks;  // They count as absent, as no holder would release one that came back.
 };
 
-// Compares `snapshot`, the keys of the range in byte order, with what `node` has, and adds a change
+// Compares `snapshot`, the keys of the scope in byte order, with what `node` has, and adds a change
 // to `queue` for each that differs. `warnings` hears of those.
 absl::StatusOr<RevertPlan> MakeRevertPlan(const RevertScope& scope, SnapshotKeys& snapshot,
-                                          Client& node, ChangeQueue& queue,
+                                          RevertNode& node, ChangeQueue& queue,
                                           MirrorWarnings& warnings, Progress& progress);
 
 }  // namespace slipstream::cli

@@ -39,11 +39,13 @@ std::string DescribeScope(const RevertScope& scope) {
   if (!range.from().empty()) parts.push_back(absl::StrCat("from ", Quote(range.from()), " on"));
   if (!range.to().empty()) parts.push_back("below " + Quote(range.to()));
   return absl::StrCat(parts.empty() ? "ALL KEYS" : "those ", absl::StrJoin(parts, ", "),
+                      scope.covers_sessions ? ", as whole sessions" : "",
                       scope.is_missing_only ? ", as far as they are missing" : "");
 }
 
 std::string UndoCommand(const RevertReport& report) {
-  return absl::StrCat("slipctl import ", ShellWord(report.undo_path), " ",
+  return absl::StrCat("slipctl import ", ShellWord(report.undo_path),
+                      report.scope.covers_sessions ? " --sessions " : " ",
                       FlagsFor(report.level, report.nodes));
 }
 

@@ -15,6 +15,7 @@
 #include "cli/revert/revert_node.h"
 #include "cli/revert/revert_report.h"
 #include "cli/revert/undo_file.h"
+#include "cli/sessions/session_records.h"
 #include "cli/snapshot/snapshot_words.h"
 #include "cli/terminal/error_message.h"
 #include "cli/terminal/exit_code.h"
@@ -114,12 +115,28 @@ class RevertRun {
         absl::StrCat(why, ". Nothing was changed; --force reverts to it all the same"));
   }
 
-  absl::Status Plan() {
+  // Also warns of sessions that are not covered, in the snapshot or at the node.
+  absl::StatusOr<std::unique_ptr<SnapshotKeys>> OpenSnapshot() {
+    const RevertScope& scope = options_.scope;
     v1::ListRequest request;
-    *request.mutable_range() = options_.scope.range;
+    *request.mutable_range() = scope.range;
+    bool has_sessions = false;
+    const auto also = [&](absl::string_view key) {
+      if (!IsFurtherRecordOf(scope.range, key)) return false;
+      has_sessions = true;
+      return scope.covers_sessions;
+    };
     SLIP_ASSIGN_OR_RETURN(
-        const std::unique_ptr<SnapshotKeys> keys,
-        SnapshotKeys::Open(report_.snapshot.path, request, KeyOrder::kBytes, node_.Now()));
+        std::unique_ptr<SnapshotKeys> keys,
+        SnapshotKeys::Open(report_.snapshot.path, request, KeyOrder::kBytes, node_.Now(), also));
+    if (scope.covers_sessions || (IsAllKeys(scope.range) && !scope.is_missing_only)) return keys;
+    if (has_sessions || HasFurtherRecords(scope.range, node_.client().endpoint(), session_))
+      session_.error << SessionsWarning("they can stay logged out, or outlive their end") << "\n";
+    return keys;
+  }
+
+  absl::Status Plan() {
+    SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<SnapshotKeys> keys, OpenSnapshot());
     if (const std::string loss = keys->LossInWords(); !loss.empty()) {
       if (!options_.is_forced && !options_.scope.is_missing_only) {
         return absl::FailedPreconditionError(absl::StrCat(
@@ -138,8 +155,8 @@ class RevertRun {
     }
     mirror_warnings_ = MirrorWarnings::Read(node_.client().endpoint(), session_);
     Progress progress(session_.error, "compared");
-    SLIP_ASSIGN_OR_RETURN(report_.plan, MakeRevertPlan(options_.scope, *keys, node_.client(),
-                                                       queue_, mirror_warnings_, progress));
+    SLIP_ASSIGN_OR_RETURN(report_.plan, MakeRevertPlan(options_.scope, *keys, node_, queue_,
+                                                       mirror_warnings_, progress));
     return absl::OkStatus();
   }
 
@@ -163,9 +180,7 @@ class RevertRun {
   }
 
   void WarnOfLosses() {
-    const v1::KeyRange& range = options_.scope.range;
-    if (range.prefix().empty() && range.from().empty() && range.to().empty() &&
-        !options_.scope.is_missing_only) {
+    if (IsAllKeys(options_.scope.range) && !options_.scope.is_missing_only) {
       Warn(
           "no range is given, so ALL KEYS go back, and EVERY WRITE since the snapshot is undone; "
           "--prefix, --from and --to name a range");

@@ -28,6 +28,7 @@
 #include "cli/terminal/endpoint.h"
 #include "cli/terminal/exit_code.h"
 #include "cli/terminal/help.h"
+#include "cli/terminal/logins.h"
 #include "cli/terminal/session.h"
 #include "cli/terminal/text.h"
 #include "cli/terminal/unheard_input.h"
@@ -197,6 +198,10 @@ ExitCode CommandLine::Run(const std::vector<std::string>& arguments, const Strea
     streams.out << Completions(app_, absl::MakeConstSpan(arguments).subspan(1)) << std::flush;
     return ExitCode::kOk;
   }
+  given_ = arguments;
+  for (const std::string& variable : environment_) {
+    if (absl::StartsWith(variable, kEndpointVariable)) given_.push_back(variable);
+  }
   std::vector<std::string> words = Normalize(arguments);
   CutTail(words);
   MoveActionUp(words);
@@ -234,7 +239,7 @@ ExitCode CommandLine::Run(const std::vector<std::string>& arguments, const Strea
     return ReportUsage(heard.message(), streams);
   }
   for (const std::string& note : NoteUnheard(line, Environment())) {
-    streams.error << "slipctl: " << note << "\n";
+    streams.error << "slipctl: " << WithoutLogins(note, given_) << "\n";
   }
   return RunChosen(streams);
 }
@@ -285,7 +290,7 @@ ExitCode CommandLine::RunChosen(const Streams& streams) {
   const absl::Status& status = code.status();
   if (IsUsageError(status)) return ReportUsage(status.message(), streams);
   const std::string reason = base::ReasonOf(status);
-  streams.error << "slipctl: " << status.message()
+  streams.error << "slipctl: " << WithoutLogins(std::string(status.message()), given_)
                 << (reason.empty() ? "" : absl::StrCat(" (", reason, ")")) << "\n";
   return ExitCodeOf(status);
 }
@@ -394,7 +399,8 @@ std::string CommandLine::ExplainUnexpectedArgument(const std::string& word,
 ExitCode CommandLine::ReportUsage(absl::string_view message, const Streams& streams) const {
   const Entry* entry = Chosen();
   const std::string program = FullName(entry == nullptr ? app_ : *entry->app);
-  streams.error << program << ": " << message << "\nsee: " << program << " --help\n";
+  streams.error << program << ": " << WithoutLogins(std::string(message), given_)
+                << "\nsee: " << program << " --help\n";
   return ExitCode::kUsage;
 }
 

@@ -94,6 +94,7 @@ class CommandLine {
   std::string timeout_text_;
   std::string format_text_;
   std::vector<std::string> tail_;
+  Words given_;  // What messages may repeat: the arguments, and the variable for the endpoints.
 };
 
 }  // namespace slipstream::cli

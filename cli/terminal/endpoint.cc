@@ -41,7 +41,7 @@ absl::Status CheckKind(absl::string_view text) {
     return WrongEndpoint(text, "is no address (is a variable unset, or a comma too many?)");
   }
   if (const size_t scheme = text.find("://"); scheme != absl::string_view::npos) {
-    const absl::string_view rest = text.substr(scheme + 3);
+    const absl::string_view rest = text.substr(std::max(scheme + 3, text.rfind('@') + 1));
     const absl::string_view address = rest.substr(0, rest.find('/'));
     return WrongEndpoint(text, "is a URL", CheckEndpoint(address).ok() ? address : kExample);
   }
