@@ -8,6 +8,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "base/status_macros.h"
+#include "cli/sessions/batch_calls.h"
 #include "google/protobuf/duration.pb.h"
 #include "slipstream/v1/kv.pb.h"
 
@@ -60,10 +61,7 @@ void ImportReader::AddOperation(absl::Time now, v1::PipelineRequest& group) cons
   }
   operation.set_kind(v1::OPERATION_KIND_PUT);
   operation.mutable_value()->assign(pending_.value.data(), pending_.value.size());
-  if (pending_.expires_at_ms == 0) return;
-  const uint64_t left_ms = pending_.expires_at_ms - static_cast<uint64_t>(absl::ToUnixMillis(now));
-  operation.mutable_ttl()->set_seconds(static_cast<int64_t>(left_ms / 1000));
-  operation.mutable_ttl()->set_nanos(static_cast<int32_t>(left_ms % 1000 * 1'000'000));
+  SetExpiry(pending_.expires_at_ms, absl::ToUnixMillis(now), operation);
 }
 
 uint64_t ImportReader::next_place() const {

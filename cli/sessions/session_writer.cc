@@ -6,7 +6,6 @@
 #include "absl/types/span.h"
 #include "base/status_macros.h"
 #include "cli/sessions/batch_calls.h"
-#include "google/protobuf/util/time_util.h"
 #include "storage/ceilings.h"
 
 namespace slipstream::cli {
@@ -64,10 +63,7 @@ void SessionWriter::AddPut(const v1::ScanResponse::Item& item, int64_t now_ms) {
   put.set_kind(v1::OPERATION_KIND_PUT);
   put.set_key(item.key());
   put.set_value(item.value());
-  if (item.expires_at_ms() != 0) {
-    *put.mutable_ttl() = google::protobuf::util::TimeUtil::MillisecondsToDuration(
-        static_cast<int64_t>(item.expires_at_ms() - now_ms));
-  }
+  SetExpiry(item.expires_at_ms(), now_ms, put);
   ++counts_.put_count;
   counts_.sent_bytes += item.key().size() + item.value().size();
 }

@@ -46,6 +46,14 @@ class NodeTest(ports.TestCase):
   def revert(self, *words: str) -> harness.Result:
     return self.ctl("snapshot", "revert", *words, "--yes", "-o", "json")
 
+  def test_a_key_that_lives_for_over_ten_years_is_imported(self):
+    end = self.redis.pipeline(f"setex far {2**31 - 1} 1", "pexpiretime far")[1]
+    self.ctl("export", "all.jsonl")
+    for flags in ((), ("--sessions",)):
+      self.redis("del", "far")
+      self.ctl("import", "all.jsonl", *flags)
+      self.assertEqual(self.redis("pexpiretime", "far"), end)
+
   def test_export_has_the_further_records_of_its_range(self):
     before = self.records()
     self.redis.pipeline("select 1", "setex session:other 600 x")
