@@ -8,6 +8,7 @@
 #include "absl/time/time.h"
 #include "gossip/marks/disk_state.h"
 #include "node/edge/edge.h"
+#include "node/redis/port/port.h"
 #include "node/threads/real_clock.h"
 #include "storage/engine.h"
 
@@ -22,6 +23,7 @@ constexpr absl::string_view kTls = "tls";
 constexpr absl::string_view kPeers = "peers";
 constexpr absl::string_view kMember = "member";
 constexpr absl::string_view kMirror = "mirror";
+constexpr absl::string_view kRedis = "redis";
 constexpr absl::string_view kLeaving = "leaving";
 
 ReadinessCheck CheckEngine(const WatchedNode& node) {
@@ -77,6 +79,12 @@ ReadinessCheck CheckDownloads(const Edge& edge) {
   return {kMirror, true, "it has its downloads"};
 }
 
+ReadinessCheck CheckRedis(const redis::Port& port) {
+  const absl::string_view why = port.WhyToYield();
+  if (why.empty()) return {kRedis, true, "it serves its Redis clients"};
+  return {kRedis, false, absl::StrCat("it sends its Redis clients away, as ", why)};
+}
+
 }  // namespace
 
 std::vector<ReadinessCheck> CheckStartingNode() {
@@ -91,6 +99,7 @@ std::vector<ReadinessCheck> CheckServingNode(const WatchedNode& node) {
       {kLeaving, true, "the node stays"}};
   if (node.security != nullptr) checks.push_back(CheckTls(*node.security));
   if (node.serving->edge != nullptr) checks.push_back(CheckDownloads(*node.serving->edge));
+  if (node.serving->redis != nullptr) checks.push_back(CheckRedis(*node.serving->redis));
   return checks;
 }
 

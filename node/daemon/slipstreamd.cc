@@ -296,6 +296,10 @@ int Leave(DaemonEvent why, Server& server, DaemonEvents& events, Log& log) {
               {{"error", closed.ToString()}});
     return kExitError;
   }
+  if (server.serving().redis != nullptr && server.serving().redis->keeps_last_writes()) {
+    log.Write(LogLevel::kWarning, "redis_writes_kept",
+              "other members may lack the last writes of its Redis clients until it runs again");
+  }
   log.Write(LogLevel::kInfo, "stopped", "all that was written is on disk");
   return kExitOk;
 }

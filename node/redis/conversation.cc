@@ -87,7 +87,7 @@ void Conversation::Continue() {
   }
   if (needs_input_ && !read_error_.ok()) {
     turn_->EndReply("", Refusal(absl::StrCat("ERR Protocol error: ", read_error_.message()),
-                                "it breaks the protocol, or is far too large"));
+                                "it is TLS at a plain port, no RESP, or far too large"));
     client_.has_quit = true;
   }
   if (turn_->is_settled()) return EndTurn();

@@ -18,9 +18,9 @@ absl::Status Request::AddToPlan(const CommandSpec& command, Words its_words, Pla
   if (command.name == "info") plan.needs_disk = true;
   SLIP_RETURN_IF_ERROR(CheckMayRun(*client.user, command));
   if (command.access == Access::kWrite) plan.access = Access::kWrite;
-  for (const absl::string_view name : KeyNamesOf(command, its_words)) {
-    SLIP_RETURN_IF_ERROR(
-        CheckKey(plan.keys.emplace_back(absl::StrCat(prefix(), name)), command.access));
+  for (size_t index = 0; const absl::string_view name : KeyNamesOf(command, its_words)) {
+    SLIP_RETURN_IF_ERROR(CheckKey(plan.keys.emplace_back(absl::StrCat(prefix(), name)),
+                                  AccessToKey(command, index++)));
   }
   return absl::OkStatus();
 }
@@ -44,10 +44,11 @@ void Request::Attempt(const CommandSpec& command, Words its_words, Update& updat
   const auto announce_key = [this, &update](const std::string& key) {
     turn.AnnounceKey(key, update);
   };
+  const auto announce_listing = [this, &update] { turn.AnnounceListing(update); };
   its_reply.Clear();
   its_reply.set_room(&turn.memory());
   const absl::Status status =
-      command.run({its_words, its_reply, keys, client, shared(), announce_key});
+      command.run({its_words, its_reply, keys, client, shared(), announce_key, announce_listing});
   Conclude(status, its_reply);
   update.Fail(CheckSize(its_reply));
   update.Fail(turn.memory().HoldReply(reply));

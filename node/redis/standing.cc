@@ -1,10 +1,9 @@
 #include "node/redis/standing.h"
 
-#include <algorithm>
 #include <memory>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/string_view.h"
 #include "gossip/members/phase.h"
 #include "node/redis/commands/errors.h"
 
@@ -12,41 +11,52 @@ namespace slipstream::node::redis {
 namespace {
 
 constexpr absl::Duration kStandingLife = absl::Milliseconds(50);
+constexpr absl::Duration kClockDistanceMax = absl::Minutes(1);
 
-// The checks of /readyz that leave the port able to answer. Returns nothing if all pass.
-absl::string_view WhyUnready(Replica& replica, const ClusterView& cluster, absl::Time now) {
-  if (!replica.engine().status().ok()) return "its storage has a fault";
-  if (replica.stands_aside()) return "its disk is full or slow";
-  if (!replica.CheckClock(now).ok()) return "its clock is wrong";
-  return cluster.awaited.empty() ? "" : "it is catching up";
+bool HasSameClock(const MemberState& member) {
+  return !member.self && member.reachable &&
+         absl::AbsDuration(member.clock_ahead.value_or(absl::ZeroDuration())) <= kClockDistanceMax;
 }
 
-bool CanTakeOver(const MemberState& member) {
-  return !member.self && member.reachable && member.phase == MemberPhase::kReady &&
-         member.disk == gossip::DiskState::kSound && member.summary.has_value() &&
-         member.summary->redis_rules_crc != 0;
-}
-
-absl::Status NotReadyError(absl::string_view why) {
-  return Refusal(absl::StrCat("LOADING this node is not ready, as ", why));
+// A member that has agreed with this node may be waiting for the same third one.
+bool MayHaveMore(const MemberState& member) {
+  return CanTakeOver(member) && !member.last_agreed_at.has_value();
 }
 
 }  // namespace
 
 absl::Status Standing::Check(const Service& service, absl::Time now) {
-  Replica& replica = *service.replica;
-  if (replica.store().floors().is_stale()) return gossip::StaleError();
-  if (absl::AbsDuration(now - passed_at) < kStandingLife || !replica.has_peers())
-    return absl::OkStatus();
-  // Then it cannot ask whether another member is ready.
-  if (check_certificate && !check_certificate(now).ok())
-    return NotReadyError("its certificate does not count");
-  const std::shared_ptr<const ClusterView> cluster = replica.view();
-  const absl::string_view why = WhyUnready(replica, *cluster, now);
-  if (!why.empty() && std::any_of(cluster->members.begin(), cluster->members.end(), CanTakeOver))
-    return NotReadyError(why);
+  if (service.replica->store().floors().is_stale()) return gossip::StaleError();
+  if (absl::AbsDuration(now - passed_at) < kStandingLife) return absl::OkStatus();
+  if (const absl::string_view why = WhyToYield(service, now); !why.empty())
+    return Refusal(absl::StrCat("LOADING this node is not ready, as ", why));
   passed_at = now;
+  absence.NoteServing();
   return absl::OkStatus();
+}
+
+absl::string_view Standing::WhyToYield(const Service& service, absl::Time now) {
+  Replica& replica = *service.replica;
+  const bool is_behind = absence.Look(service, steady_now());
+  if (!replica.has_peers()) return "";
+  const std::shared_ptr<const ClusterView> cluster = replica.view();
+  const bool is_arriving = !cluster->awaited.empty();
+  // The verdict of the voters holds while too few of them are left to repeat it.
+  has_wrong_clock = !replica.CheckClock(now).ok() ||
+                    (has_wrong_clock && absl::c_none_of(cluster->members, HasSameClock));
+
+  // In these two cases it cannot know whether it is the last one.
+  if (check_certificate && !check_certificate(now).ok()) return "its certificate does not count";
+  if (is_arriving && !ReachesMember(*cluster))
+    return "it has just started, and looks for its peers";
+  if (absl::c_none_of(cluster->members, CanTakeOver)) return "";
+  if (!replica.engine().status().ok()) return "its storage has a fault";
+  if (replica.stands_aside() || replica.store().disk().state() == gossip::DiskState::kFull)
+    return "its disk is full or slow";
+  if (has_wrong_clock) return "its clock is wrong";
+  return is_behind || (is_arriving && absl::c_any_of(cluster->members, MayHaveMore))
+             ? "it is catching up"
+             : "";
 }
 
 }  // namespace slipstream::node::redis

@@ -1,25 +1,35 @@
-// Standing: whether a node should send its Redis clients away. A load balancer moves only new
-// connections, and a node that is not ready would give the others old values, or refuse their
-// writes.
+// Standing: whether a node should send its Redis clients away, and tell load balancers so. A node
+// that is not ready would give them old values, or refuse their writes.
+//
+// Redis clients need only one node. So a node yields to any member that does better, also while the
+// voters cannot do without it. The last node standing serves what it can.
 #ifndef SLIPSTREAM_NODE_REDIS_STANDING_H_
 #define SLIPSTREAM_NODE_REDIS_STANDING_H_
 
+#include <atomic>
 #include <functional>
 
 #include "absl/status/status.h"
+#include "absl/strings/string_view.h"
 #include "absl/time/time.h"
+#include "node/redis/absence.h"
 #include "node/service/service.h"
 
 namespace slipstream::node::redis {
 
-// Not thread-safe; owned by the port's thread.
+// Only WhyToYield is thread-safe.
 struct Standing {
-  // Returns LOADING if the node is stale, or if it is not ready and a member with a Redis port is.
-  // The last node standing serves what it can.
+  // Returns LOADING if the node is stale, or is to yield. It is asked before each turn.
   absl::Status Check(const Service& service, absl::Time now);
+  // Returns nothing if the node is to serve. To be called at least once a second.
+  absl::string_view WhyToYield(const Service& service, absl::Time now);
 
+  std::function<absl::Duration()> steady_now = absl::ZeroDuration;
   // Tells why peers refuse the node's certificate. It is empty without TLS.
   std::function<absl::Status(absl::Time)> check_certificate = {};
+
+  Absence absence = {};
+  std::atomic<bool> has_wrong_clock = false;
   absl::Time passed_at = absl::InfinitePast();
 };
 

@@ -101,9 +101,11 @@ void Turn::BeginUpdate() {
          .deadline = running_->deadline},
         parts_.OnPort([this](const absl::StatusOr<UpdateResult>& result) { EndUpdate(result); }));
   };
-  const auto enter = [this, &plan, begin] {
-    CanConflict(plan) ? parts_.queues.Enter(plan.keys, begin) : begin();
-  };
+  if (CanConflict(plan)) running_->queued_keys.assign(plan.keys.begin(), plan.keys.end());
+  // No record has the empty key, so its queue is that of the lists.
+  if (running_->lists && (plan.keys.empty() || !plan.keys[0].empty()))
+    running_->queued_keys.emplace_back();
+  const auto enter = [this, begin] { parts_.queues.Enter(running_->queued_keys, begin); };
   running_->is_serial ? WhenSettled(enter) : enter();
 }
 
@@ -129,10 +131,17 @@ void Turn::AnnounceKey(const std::string& key, Update& update) {
     update.Fail(NewPlanNeeded());
 }
 
+void Turn::AnnounceListing(Update& update) {
+  // A provisional attempt is repeated whatever its error, and then comes here again.
+  if (running_->plan.access == Access::kWrite && update.counts() &&
+      !std::exchange(running_->lists, true))
+    update.Fail(NewPlanNeeded());
+}
+
 void Turn::EndUpdate(const absl::StatusOr<UpdateResult>& result) {
   Running& running = *running_;
-  if (CanConflict(running.plan)) parts_.queues.Leave(running.plan.keys);
-  if (!running.unplanned_keys.empty() && result.status() == NewPlanNeeded()) {
+  parts_.queues.Leave(std::exchange(running.queued_keys, {}));
+  if (absl::IsAborted(result.status()) && result.status() == NewPlanNeeded()) {
     for (const std::string& key : std::exchange(running.unplanned_keys, {}))
       running.plan.keys.push_back(key);
     running.attempt_count = 0;

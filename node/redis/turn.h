@@ -77,6 +77,8 @@ class Turn final : private Client {
   void Run(Plan plan, std::function<void(Update&)> attempt, Then then);
   // The script of `update`, which Run is attempting, is about to use `key`.
   void AnnounceKey(const std::string& key, Update& update);
+  // Likewise, it is about to list keys. No condition covers a list, so such scripts take turns.
+  void AnnounceListing(Update& update);
 
   // For other calls of node/service. Their results must be noted.
   Consistency& ConsistencyFor(Access access) {
@@ -121,6 +123,8 @@ class Turn final : private Client {
     Then then;
     absl::Time deadline;
     bool is_serial = false;
+    bool lists = false;
+    std::vector<std::string> queued_keys = {};
     int attempt_count = 0;
     std::set<std::string> unplanned_keys = {};  // Those that its script has used beyond the plan.
   };

@@ -23,7 +23,24 @@ Update::Update(const Service* service, Source source, const UpdateContext* conte
 
 const storage::ReadResult& Update::Read(absl::string_view key) {
   if (!keys_.contains(key)) Give(key, Fetch(key));
-  return keys_.find(key)->second.state;
+  Key& known = keys_.find(key)->second;
+  if (std::exchange(known.lacks_value, false)) {
+    storage::ReadResult read = Fetch(key);
+    if (!read.found || read.version != known.state.version)
+      Fail(storage::ConflictOver(key, "has changed"));
+    CountBytes(read.value.size());
+    known.state = std::move(read);
+  }
+  return known.state;
+}
+
+bool Update::Exists(absl::string_view key) {
+  if (const auto known = keys_.find(key); known != keys_.end()) return known->second.state.found;
+  absl::optional<storage::ReadResult> read = FetchWithoutValue(key);
+  if (!read.has_value()) return Read(key).found;
+  Give(key, *std::move(read));
+  keys_.find(key)->second.lacks_value = true;
+  return true;
 }
 
 void Update::Put(absl::string_view key, std::string value, uint64_t expires_at_ms) {
@@ -145,9 +162,28 @@ storage::ReadResult Update::Fetch(absl::string_view key) {
   return {};
 }
 
+// Fetch meets whatever error this passes over.
+absl::optional<storage::ReadResult> Update::FetchWithoutValue(absl::string_view key) {
+  if (source_ != Source::kDisk || is_in_vain()) return absl::nullopt;
+  ReplicaStore& store = service_.replica->store();
+  const ReadClock clock = store.clock_trust().ForRead(now_);
+  const auto entries = store.engine().GetEntries({key});
+  if (!entries.ok() || !entries->front().has_value()) return absl::nullopt;
+  const storage::Entry& entry = *entries->front();
+  storage::ReadResult read{.found = true};
+  read.version = entry.version;
+  read.expires_at_ms = entry.expires_at_ms;
+  read.lsn = store.ExposedLsn();
+  const bool is_there = !storage::IsHidden(entry, clock.time()) &&
+                        store.quarantine().Check(key, read.version).ok() &&
+                        store.clock_trust().Check(read, clock).ok();
+  return is_there ? absl::make_optional(read) : absl::nullopt;
+}
+
 Update::Key& Update::Written(absl::string_view key) {
   const auto [place, is_new] = keys_.try_emplace(std::string(key));
   if (is_new) CountBytes(key.size());
+  place->second.lacks_value = false;
   if (place->second.write_number == 0) place->second.write_number = ++write_count_;
   return place->second;
 }

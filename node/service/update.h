@@ -64,6 +64,8 @@ class Update {
   // Returns the key with this update's writes, but with the version that was read. The reference
   // lasts as long as the update.
   const storage::ReadResult& Read(absl::string_view key);
+  // Returns Read(key).found, mostly without reading the value from the disk.
+  bool Exists(absl::string_view key);
   void Put(absl::string_view key, std::string value, uint64_t expires_at_ms);
   void Delete(absl::string_view key);
   void Fail(const absl::Status& why) { status_.Update(why); }
@@ -118,10 +120,13 @@ class Update {
   struct Key {
     storage::ReadResult state;
     absl::optional<storage::Precondition::Kind> unchanged;  // None if it was written unread.
-    size_t write_number = 0;  // From 1; versions are given in this order.
+    size_t write_number = 0;   // From 1; versions are given in this order.
+    bool lacks_value = false;  // Only Exists has asked for it.
   };
 
   storage::ReadResult Fetch(absl::string_view key);
+  // Returns nothing unless the entry alone shows that the key is there.
+  absl::optional<storage::ReadResult> FetchWithoutValue(absl::string_view key);
   Key& Written(absl::string_view key);
   void CountBytes(size_t bytes);
 

@@ -12,6 +12,7 @@
 #include "node/redis/format/request_reader.h"
 #include "node/redis/format/stored_value.h"
 #include "node/redis/format/users.h"
+#include "node/redis/format/value_edits.h"
 
 namespace slipstream::node::redis {
 namespace {
@@ -35,10 +36,32 @@ std::vector<std::vector<std::string>> RequestsIn(absl::string_view bytes, size_t
   return requests;
 }
 
+// An edit must give what decoding, changing and encoding gives, and bear any other bytes.
+void CheckStoredValue(absl::string_view text) {
+  const auto with_field = ChangeFields(text, {{"a", absl::nullopt}, {"b", ""}});
+  if (auto read = DecodeCollection(text); read.ok()) {
+    SLIP_CHECK(EncodeCollection(TypeOf(text), *read) == text);
+    read->erase("a");
+    (*read)["b"] = "";
+    SLIP_CHECK(EncodeCollection(TypeOf(text), *read) == with_field->value);
+  }
+  const auto pushed = PushElements(text, Side::kRight, {"a"});
+  if (auto list = DecodeList(text); list.ok()) {
+    list->push_back("a");
+    SLIP_CHECK(EncodeList(*list) == *pushed);
+  }
+  ScoresByMember scores = {{"a", absl::nullopt}};
+  if (!FindScores(text, scores).ok()) return;
+  const auto with_score = ChangeScores(text, scores, {{"a", 1}});
+  if (const auto set = DecodeSortedSet(text); set.ok()) {
+    SLIP_CHECK(EncodeSortedSet(*set) == text);
+    SLIP_CHECK_OK(DecodeSortedSet(with_score->value).status());
+  }
+}
+
 void CheckParsers(absl::string_view text) {
   SLIP_CHECK(RequestsIn(text, 1) == RequestsIn(text, text.size()));
-  if (const auto read = DecodeCollection(text); read.ok())
-    SLIP_CHECK(EncodeCollection(TypeOf(text), *read) == text);
+  CheckStoredValue(text);
   if (const auto users = ParseUsers(text); users.ok())
     SLIP_CHECK(ParseUsers(FormatUsers(*users)) == users);
   if (const auto rules = KeyRules::Parse({text}); rules.ok())

@@ -75,7 +75,7 @@ class DistanceTest(ports.TestCase):
 
     def differs() -> bool:
       self.assertEqual([site("keys", "session:[nf]*") for site in keys], [[], []])
-      return len({node.report().root for node in self.nodes}) > 1
+      return len({node.report().key_count for node in self.nodes}) > 1
 
     wait_until_none(differs)
     self.assertIsNone(self.far("get", "session:unseen"))

@@ -170,6 +170,27 @@ class OneNodeTest(ports.TestCase):
     self.assertEqual(self.redis("eval", flush, 0), [len(keys) + 1, [b"other"], 1])
     self.assertEqual(self.other("keys", "*"), [b"other"])
 
+  def test_scripts_that_list_keys_take_turns(self):
+    first = """if #redis.call('keys', ARGV[1] .. ':*') > 0 then return 0 end
+        for i = 1, 1e5 do end return redis.call('incr', ARGV[1] .. ':' .. ARGV[2])"""
+    for number in range(20):
+      for name, client in (("a", self.redis), ("b", self.other)):
+        client.socket.sendall(encode("eval", first, 0, number, name))
+      self.assertEqual(self.redis.read() + self.other.read(), 1)
+
+  def test_a_scan_of_a_collection_goes_by_pages_while_its_elements_are_removed(self):
+    names = [b"%d" % number for number in range(2500)]
+    for kind, add, remove, width in (("s", "sadd", "srem", 1), ("h", "hset", "hdel", 2),
+                                     ("z", "zadd", "zrem", 2)):
+      self.redis(add, "a", *sorted(names * width))
+      cursor, pages = 0, []
+      while cursor != b"0":
+        cursor, words = self.redis(kind + "scan", "a", cursor)
+        pages.append(words[::width])
+        self.redis(remove, "a", *pages[-1][::2])
+      self.assertEqual((len(pages), sorted(sum(pages, []))), (3, sorted(names)))
+      self.redis("del", "a")
+
   def test_a_key_that_a_script_has_not_declared_keeps_its_mode(self):
     both = "redis.call('incr', 'a') redis.pcall('incr', 'serial:a')"
     for declared in ([], ["a"], ["serial:a"]):
@@ -227,7 +248,7 @@ class SizeTest(ports.TestCase):
     for reply in (lengths[0], redis("mget", *keys[:20]), redis("mget", *[0] * 40)):
       self.assertRegex(reply[:99], "ANSWER_SIZE")
     self.assertTrue(redis("mget", *keys[:4]) == [MEBIBYTE] * 4)
-    self.assertEqual(redis("del", *keys), len(keys))
+    self.assertEqual(redis.pipeline(("exists", *keys), ("del", *keys)), [len(keys)] * 2)
 
 
 class ReportTest(ports.TestCase):
@@ -358,6 +379,8 @@ class PasswordTest(ports.TestCase):
       self.assertRegex(self.redis(*command.split()), "^-NOPERM")
     self.assertEqual(self.redis.pipeline("set session:a 1", "keys session:*", "del session:a"),
                      ["+OK", [b"session:a"], 1])
+    self.assertEqual(self.redis("sunionstore", "session:a", "shown:a"), 0)
+    self.assertRegex(self.redis("sunionstore", "shown:a", "session:a"), "^-NOPERM")
     wait_until_none(lambda: "the Redis client web at 127.0.0.1" not in self.node.log())
 
   def test_no_script_reaches_a_foreign_key(self):

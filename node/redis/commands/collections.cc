@@ -2,20 +2,53 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
+#include "base/crc32c.h"
 #include "base/status_macros.h"
 #include "node/redis/commands/errors.h"
 #include "node/redis/commands/scan_request.h"
 #include "node/redis/format/floats.h"
 
 namespace slipstream::node::redis {
+namespace {
+
+// Each page reads the whole value, whatever COUNT asks for.
+constexpr int64_t kPageElementsMin = 1000;
+
+// A page has the elements whose names have their CRCs in one interval, so its cursor holds whatever
+// is added or removed meanwhile. Leaves those in `elements`, and returns the next cursor.
+template <typename Each, typename NameOfEach>
+uint64_t KeepPage(const ScanRequest& request, NameOfEach name_of, std::vector<Each>& elements) {
+  const auto place_of = [&](const Each& each) { return uint64_t{base::Crc32c(name_of(each))}; };
+  std::erase_if(elements, [&](const Each& each) { return place_of(each) < request.cursor; });
+  const size_t count = std::max(request.count, kPageElementsMin);
+  if (elements.size() <= count) return 0;
+  std::vector<uint64_t> places(elements.size());
+  std::transform(elements.begin(), elements.end(), places.begin(), place_of);
+  const auto last = places.begin() + count - 1;
+  std::nth_element(places.begin(), last, places.end());
+  std::erase_if(elements, [&](const Each& each) { return place_of(each) > *last; });
+  return *last + 1;
+}
+
+}  // namespace
 
 absl::StatusOr<absl::optional<absl::string_view>> FindFieldOf(const Call& call, Type type,
                                                               absl::string_view field) {
-  SLIP_ASSIGN_OR_RETURN(const auto value, call.keys.FindValue(call.key(), type));
-  return value.has_value() && !call.keys.update().is_in_vain() ? FindField(*value, field)
-                                                               : absl::nullopt;
+  SLIP_ASSIGN_OR_RETURN(const absl::string_view value, call.keys.FindElements(call.key(), type));
+  return FindField(value, field);
+}
+
+absl::StatusOr<size_t> ChangeFieldsOf(const Call& call, Type type, const FieldChanges& changes) {
+  SLIP_ASSIGN_OR_RETURN(const absl::string_view value, call.keys.FindElements(call.key(), type));
+  SLIP_ASSIGN_OR_RETURN(Edited edited, ChangeFields(value, changes));
+  const size_t count = edited.added_count + edited.removed_count;
+  const bool sets_contents = type == Type::kHash && changes.begin()->second.has_value();
+  if (count > 0 || sets_contents) call.keys.PutElements(call.key(), std::move(edited.value));
+  return count;
 }
 
 Slice SliceOf(int64_t first, int64_t last, size_t size) {
@@ -42,8 +75,8 @@ void ReplyWithSet(const Collection& set, Reply& reply) {
 }
 
 absl::Status ReplyWithCount(const Call& call, Type type) {
-  SLIP_ASSIGN_OR_RETURN(const auto value, call.keys.FindValue(call.key(), type));
-  SLIP_ASSIGN_OR_RETURN(const size_t count, value.has_value() ? CountElements(*value) : 0);
+  SLIP_ASSIGN_OR_RETURN(const absl::string_view value, call.keys.FindElements(call.key(), type));
+  SLIP_ASSIGN_OR_RETURN(const size_t count, CountElements(value));
   call.reply.Integer(count);
   return absl::OkStatus();
 }
@@ -55,10 +88,9 @@ absl::Status HasField(const Call& call, Type type) {
 }
 
 absl::Status DeleteFields(const Call& call, Type type) {
-  SLIP_ASSIGN_OR_RETURN(Collection fields, call.keys.FindCollection(call.key(), type));
-  size_t count = 0;
-  for (const absl::string_view field : call.words.subspan(2)) count += fields.erase(field);
-  if (count > 0) call.keys.PutElements(call.key(), EncodeCollection(type, fields));
+  FieldChanges changes;
+  for (const absl::string_view field : call.words.subspan(2)) changes.try_emplace(field);
+  SLIP_ASSIGN_OR_RETURN(const size_t count, ChangeFieldsOf(call, type, changes));
   call.reply.Integer(count);
   return absl::OkStatus();
 }
@@ -72,15 +104,21 @@ absl::Status ScanElements(const Call& call, Type type) {
     words.emplace_back(name);
     if (type != Type::kSet) words.emplace_back(content);
   };
+  uint64_t cursor = 0;
   if (type == Type::kSortedSet) {
-    SLIP_ASSIGN_OR_RETURN(const SortedSet set, call.keys.FindSortedSet(call.key()));
+    SLIP_ASSIGN_OR_RETURN(SortedSet set, call.keys.FindSortedSet(call.key()));
+    cursor = KeepPage(
+        request, [](const Scored& each) { return each.member; }, set);
     for (const auto& [score, member] : set) add(member, FormatScore(score));
   } else {
     SLIP_ASSIGN_OR_RETURN(const Collection fields, call.keys.FindCollection(call.key(), type));
-    for (const auto& [field, content] : fields) add(field, content);
+    std::vector<std::pair<absl::string_view, absl::string_view>> page(fields.begin(), fields.end());
+    cursor = KeepPage(
+        request, [](const auto& each) { return each.first; }, page);
+    for (const auto& [field, content] : page) add(field, content);
   }
   call.reply.Array(2);
-  call.reply.Bulk("0");
+  call.reply.Bulk(absl::StrCat(cursor));
   call.reply.Array(words.size());
   for (const std::string& word : words) call.reply.Bulk(word);
   return absl::OkStatus();

@@ -11,12 +11,16 @@
 #include "absl/types/optional.h"
 #include "absl/types/span.h"
 #include "node/redis/commands/command.h"
+#include "node/redis/format/value_edits.h"
 
 namespace slipstream::node::redis {
 
 // Looks for `field` in the hash or set of the call's key, without decoding the others.
 absl::StatusOr<absl::optional<absl::string_view>> FindFieldOf(const Call& call, Type type,
                                                               absl::string_view field);
+
+// Applies `changes` to it, and returns how many fields that has added or removed.
+absl::StatusOr<size_t> ChangeFieldsOf(const Call& call, Type type, const FieldChanges& changes);
 
 // The elements from `begin` up to, and without, `end`.
 struct Slice {
@@ -37,7 +41,6 @@ void ReplyWithSet(const Collection& set, Reply& reply);
 absl::Status ReplyWithCount(const Call& call, Type type);
 absl::Status HasField(const Call& call, Type type);
 absl::Status DeleteFields(const Call& call, Type type);
-// It answers in one page, as the collection is one value.
 absl::Status ScanElements(const Call& call, Type type);
 
 // Makes one of them fit a CommandSpec.

@@ -108,6 +108,10 @@ absl::InlinedVector<absl::string_view, 2> KeyNamesOf(const CommandSpec& spec, Wo
   return result;
 }
 
+Access AccessToKey(const CommandSpec& spec, size_t index) {
+  return index > 0 && absl::EndsWith(spec.name, "store") ? Access::kRead : spec.access;
+}
+
 absl::Status UnknownSubcommandError(const Call& call) {
   return UnknownError(
       call.words[0],

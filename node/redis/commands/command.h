@@ -56,6 +56,7 @@ struct Call {
   const Shared& shared;
   // A script calls this before it uses a key, which has its prefix. It may fail the update.
   std::function<void(const std::string&)> announce_key = {};
+  std::function<void()> announce_listing = {};  // Likewise before it lists keys.
 };
 
 // How a command is run. The first three may stand in MULTI, and the first two in a script.
@@ -119,6 +120,9 @@ absl::StatusOr<const CommandSpec*> FindCommand(Words words);
 
 // Returns the names of the keys among `words`.
 absl::InlinedVector<absl::string_view, 2> KeyNamesOf(const CommandSpec& spec, Words words);
+
+// Returns what the command does to the one of those keys at `index`.
+Access AccessToKey(const CommandSpec& spec, size_t index);
 
 absl::Status UnknownSubcommandError(const Call& call);
 

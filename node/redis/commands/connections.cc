@@ -134,6 +134,9 @@ absl::Status DescribeClient(const Call& call) {
     call.reply.Ok();
     return AssignName(call.words.back(), *name);
   }
+  // A client counts on these, while it only tries the others.
+  if (call.Is(1, "tracking") || call.Is(1, "reply"))
+    return Refusal(UnknownSubcommandError(call).message(), "Slipstream lacks TRACKING and REPLY");
   if (call.words.size() != 2) return UnknownSubcommandError(call);
   const ClientState& client = call.client;
   if (call.Is(1, "id")) {

@@ -24,8 +24,9 @@ absl::StatusOr<Collection> FindHash(const Call& call) {
   return call.keys.FindCollection(call.key(), Type::kHash);
 }
 
-void PutHash(const Call& call, const Collection& hash) {
-  call.keys.PutElements(call.key(), EncodeCollection(Type::kHash, hash));
+// Sets the field that the call names.
+absl::Status PutField(const Call& call, absl::string_view content) {
+  return ChangeFieldsOf(call, Type::kHash, {{call.words[2], content}}).status();
 }
 
 absl::optional<absl::string_view> FieldOf(const Collection& hash, absl::string_view field) {
@@ -35,21 +36,18 @@ absl::optional<absl::string_view> FieldOf(const Collection& hash, absl::string_v
 
 absl::Status HSet(const Call& call) {
   if (call.words.size() % 2 != 0) return ArityError(call.words[0]);
-  SLIP_ASSIGN_OR_RETURN(Collection hash, FindHash(call));
-  const size_t old_count = hash.size();
+  FieldChanges changes;
   for (size_t index = 2; index < call.words.size(); index += 2)
-    hash[call.words[index]] = call.words[index + 1];
-  PutHash(call, hash);
-  call.Is(0, "hmset") ? call.reply.Ok() : call.reply.Integer(hash.size() - old_count);
+    changes[call.words[index]] = call.words[index + 1];
+  SLIP_ASSIGN_OR_RETURN(const size_t added_count, ChangeFieldsOf(call, Type::kHash, changes));
+  call.Is(0, "hmset") ? call.reply.Ok() : call.reply.Integer(added_count);
   return absl::OkStatus();
 }
 
 absl::Status HSetNx(const Call& call) {
-  SLIP_ASSIGN_OR_RETURN(Collection hash, FindHash(call));
-  const bool is_new = hash.emplace(call.words[2], call.words[3]).second;
-  if (is_new) PutHash(call, hash);
-  call.reply.Integer(is_new);
-  return absl::OkStatus();
+  SLIP_ASSIGN_OR_RETURN(const auto content, FindFieldOf(call, Type::kHash, call.words[2]));
+  call.reply.Integer(!content.has_value());
+  return content.has_value() ? absl::OkStatus() : PutField(call, call.words[3]);
 }
 
 absl::Status HGet(const Call& call) {
@@ -82,29 +80,23 @@ absl::Status HGetAll(const Call& call) {
 
 absl::Status HIncrBy(const Call& call) {
   SLIP_ASSIGN_OR_RETURN(const int64_t by, IntegerOf(call.words[3]));
-  SLIP_ASSIGN_OR_RETURN(Collection hash, FindHash(call));
-  const absl::optional<int64_t> number = ParseInteger(FieldOf(hash, call.words[2]).value_or("0"));
+  SLIP_ASSIGN_OR_RETURN(const auto content, FindFieldOf(call, Type::kHash, call.words[2]));
+  const absl::optional<int64_t> number = ParseInteger(content.value_or("0"));
   if (!number.has_value()) return Error("ERR hash value is not an integer");
   SLIP_ASSIGN_OR_RETURN(const int64_t sum, SumOf(*number, by));
-  const std::string text = absl::StrCat(sum);
-  hash[call.words[2]] = text;
-  PutHash(call, hash);
   call.reply.Integer(sum);
-  return absl::OkStatus();
+  return PutField(call, absl::StrCat(sum));
 }
 
 absl::Status HIncrByFloat(const Call& call) {
   SLIP_ASSIGN_OR_RETURN(const long double by, AmountOf(call.words[3]));
   if (std::isinf(by)) return Error("ERR value is NaN or Infinity");
-  SLIP_ASSIGN_OR_RETURN(Collection hash, FindHash(call));
-  const absl::optional<long double> amount =
-      ParseAmount(FieldOf(hash, call.words[2]).value_or("0"));
+  SLIP_ASSIGN_OR_RETURN(const auto content, FindFieldOf(call, Type::kHash, call.words[2]));
+  const absl::optional<long double> amount = ParseAmount(content.value_or("0"));
   if (!amount.has_value()) return Error("ERR hash value is not a float");
   SLIP_ASSIGN_OR_RETURN(const std::string sum, SumOfAmounts(*amount, by));
-  hash[call.words[2]] = sum;
-  PutHash(call, hash);
   call.reply.Bulk(sum);
-  return absl::OkStatus();
+  return PutField(call, sum);
 }
 
 constexpr CommandSpec kHashCommands[] = {

@@ -16,7 +16,7 @@ namespace {
 absl::Status Del(const Call& call) {
   int64_t count = 0;
   for (const absl::string_view name : call.words.subspan(1)) {
-    count += call.keys.Find(name).has_value();
+    count += call.keys.Exists(name);
     call.keys.Delete(name);
   }
   call.reply.Integer(count);
@@ -25,8 +25,7 @@ absl::Status Del(const Call& call) {
 
 absl::Status Exists(const Call& call) {
   int64_t count = 0;
-  for (const absl::string_view name : call.words.subspan(1))
-    count += call.keys.Find(name).has_value();
+  for (const absl::string_view name : call.words.subspan(1)) count += call.keys.Exists(name);
   call.reply.Integer(count);
   return absl::OkStatus();
 }

@@ -17,6 +17,14 @@ absl::optional<Item> Keyspace::Find(absl::string_view name) {
   return item;
 }
 
+bool Keyspace::Exists(absl::string_view name) {
+  const std::string key = absl::StrCat(prefix_, name);
+  const bool exists =
+      rules_.ModeOf(key) == Mode::kSession ? Read(key).has_value() : update_.Exists(key);
+  ++(exists ? hit_count_ : miss_count_);
+  return exists;
+}
+
 absl::optional<Item> Keyspace::Read(const std::string& key) {
   if (rules_.ModeOf(key) == Mode::kSession) return Session(&update_, key).Find();
   const storage::ReadResult& read = update_.Read(key);
@@ -43,19 +51,24 @@ absl::StatusOr<absl::optional<absl::string_view>> Keyspace::FindValue(absl::stri
   return item.has_value() ? absl::make_optional(item->value) : absl::nullopt;
 }
 
-absl::StatusOr<Collection> Keyspace::FindCollection(absl::string_view name, Type type) {
+absl::StatusOr<absl::string_view> Keyspace::FindElements(absl::string_view name, Type type) {
   SLIP_ASSIGN_OR_RETURN(const absl::optional<absl::string_view> value, FindValue(name, type));
-  return value.has_value() && !update_.is_in_vain() ? DecodeCollection(*value) : Collection();
+  return value.has_value() && !update_.is_in_vain() ? *value : EmptyValue(type);
+}
+
+absl::StatusOr<Collection> Keyspace::FindCollection(absl::string_view name, Type type) {
+  SLIP_ASSIGN_OR_RETURN(const absl::string_view value, FindElements(name, type));
+  return DecodeCollection(value);
 }
 
 absl::StatusOr<List> Keyspace::FindList(absl::string_view name) {
-  SLIP_ASSIGN_OR_RETURN(const auto value, FindValue(name, Type::kList));
-  return value.has_value() && !update_.is_in_vain() ? DecodeList(*value) : List();
+  SLIP_ASSIGN_OR_RETURN(const absl::string_view value, FindElements(name, Type::kList));
+  return DecodeList(value);
 }
 
 absl::StatusOr<SortedSet> Keyspace::FindSortedSet(absl::string_view name) {
-  SLIP_ASSIGN_OR_RETURN(const auto value, FindValue(name, Type::kSortedSet));
-  return value.has_value() && !update_.is_in_vain() ? DecodeSortedSet(*value) : SortedSet();
+  SLIP_ASSIGN_OR_RETURN(const absl::string_view value, FindElements(name, Type::kSortedSet));
+  return DecodeSortedSet(value);
 }
 
 Stamp Keyspace::StampOf(absl::string_view name) {
@@ -83,8 +96,8 @@ void Keyspace::PutString(absl::string_view name, std::string value, int64_t expi
 }
 
 void Keyspace::PutElements(absl::string_view name, std::string value, Expiry expiry) {
-  if (CountElements(value).value() == 0) return Delete(name);
   const Type type = TypeOf(value);
+  if (value == EmptyValue(type)) return Delete(name);
   if ((type == Type::kList || type == Type::kSortedSet) &&
       !gossip::KnowsRedisLists(shared_.service->replica->view()->oldest_protocol)) {
     return update_.Fail(Refusal("ERR lists and sorted sets need version 0.5.0 on all members"));

@@ -38,11 +38,14 @@ class Keyspace {
       : update_(*update), shared_(*shared), rules_(*shared->rules), prefix_(prefix) {}
 
   absl::optional<Item> Find(absl::string_view name);
+  // Quicker, as it mostly needs no value.
+  bool Exists(absl::string_view name);
   // WRONGTYPE if the key holds something else.
   absl::StatusOr<absl::optional<Item>> Find(absl::string_view name, Type type);
   // The same without the expiry, which is quicker.
   absl::StatusOr<absl::optional<absl::string_view>> FindValue(absl::string_view name, Type type);
-  // In these three, an absent key counts as empty.
+  // In these four, an absent key counts as empty. The first returns the value as it is stored.
+  absl::StatusOr<absl::string_view> FindElements(absl::string_view name, Type type);
   absl::StatusOr<Collection> FindCollection(absl::string_view name, Type type);
   absl::StatusOr<List> FindList(absl::string_view name);
   absl::StatusOr<SortedSet> FindSortedSet(absl::string_view name);

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -16,8 +18,6 @@
 
 namespace slipstream::node::redis {
 namespace {
-
-enum class Side { kLeft, kRight };
 
 void PutList(const Call& call, const List& list) {
   call.keys.PutElements(call.key(), EncodeList(list));
@@ -33,19 +33,17 @@ void RemoveAt(Side side, size_t count, List& list) {
   list.erase(first, first + count);
 }
 
-void AddAt(Side side, Words elements, List& list) {
-  side == Side::kLeft ? list.insert(list.begin(), elements.rbegin(), elements.rend())
-                      : list.insert(list.end(), elements.begin(), elements.end());
-}
-
 template <Side kSide>
 absl::Status Push(const Call& call) {
-  SLIP_ASSIGN_OR_RETURN(List list, call.keys.FindList(call.key()));
-  if (!list.empty() || !absl::EndsWithIgnoreCase(call.words[0], "pushx")) {
-    AddAt(kSide, call.words.subspan(2), list);
-    PutList(call, list);
+  SLIP_ASSIGN_OR_RETURN(const absl::string_view value,
+                        call.keys.FindElements(call.key(), Type::kList));
+  SLIP_ASSIGN_OR_RETURN(size_t count, CountElements(value));
+  if (count > 0 || !absl::EndsWithIgnoreCase(call.words[0], "pushx")) {
+    SLIP_ASSIGN_OR_RETURN(std::string pushed, PushElements(value, kSide, call.words.subspan(2)));
+    call.keys.PutElements(call.key(), std::move(pushed));
+    count += call.words.size() - 2;
   }
-  call.reply.Integer(list.size());
+  call.reply.Integer(count);
   return absl::OkStatus();
 }
 
@@ -79,7 +77,7 @@ absl::Status MoveElement(const Call& call, Side from, Side to) {
   call.reply.Bulk(element);
   const bool rotates = call.key() == call.words[2];
   RemoveAt(from, 1, rotates ? target : source);
-  AddAt(to, {element}, target);
+  target.insert(to == Side::kLeft ? target.begin() : target.end(), element);
   call.keys.PutElements(call.words[2], EncodeList(target));
   if (!rotates) PutList(call, source);
   return absl::OkStatus();

@@ -27,10 +27,11 @@ absl::Status RunForScript(Words words, Access granted, const Call& outer, Reply&
     return Refusal("ERR This Redis command is not allowed from script", "no script may run it");
   if (spec->access == Access::kWrite && granted != Access::kWrite)
     return Error("ERR Write commands are not allowed from read-only scripts.");
-  for (const absl::string_view name : KeyNamesOf(*spec, words)) {
+  if (lists) outer.announce_listing();
+  for (size_t index = 0; const absl::string_view name : KeyNamesOf(*spec, words)) {
     const std::string key = absl::StrCat(outer.keys.prefix(), name);
     SLIP_RETURN_IF_ERROR(
-        CheckMayUseKey(*outer.client.user, key, spec->access, *outer.shared.rules));
+        CheckMayUseKey(*outer.client.user, key, AccessToKey(*spec, index++), *outer.shared.rules));
     outer.announce_key(key);
   }
   SLIP_RETURN_IF_ERROR(spec->run({words, reply, outer.keys, outer.client, outer.shared}));

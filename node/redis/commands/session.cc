@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "base/digest.h"
@@ -64,6 +65,14 @@ bool Counts(const Deadline& deadline, const storage::ReadResult& saved,
                        written_at_ms > long_since_ms - kHourMs / 2 &&
                        written_at_ms < long_since_ms + kHourMs / 2;
   return record.version > saved.version || ExpireTogether(saved, record) || is_long;
+}
+
+// No question reaches a non-voter, so a session may be on its way from one.
+bool OnlyVotersSave(const Replica& replica) {
+  return absl::c_all_of(replica.view()->members, [](const MemberState& member) {
+    return member.self || member.role == gossip::MemberRole::kVoter ||
+           (member.summary.has_value() && member.summary->redis_rules_crc == 0);
+  });
 }
 
 }  // namespace
@@ -128,7 +137,9 @@ void Session::PutExpiry(int64_t expires_at_ms) {
 void Session::LogOut() {
   update_.RequireWritable(keys_[kSaved]);
   const bool has_record = saved_.found || deadline_.found || keep_alive_.found || marker_.found;
-  if (!has_record && update_.Ask(keys_, gossip::Level::kAll)) return;
+  if (!has_record && OnlyVotersSave(*update_.service().replica) &&
+      update_.Ask(keys_, gossip::Level::kAll))
+    return;
   update_.PreferSpread(Spread::kAllReachable);
   update_.Put(keys_[kMarker], "", now_ms_ + kMarkerLifetimeMs);
   for (const RecordIndex index : {kSaved, kDeadline, kKeepAlive}) update_.Delete(keys_[index]);

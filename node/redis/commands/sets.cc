@@ -26,11 +26,9 @@ void PutSet(absl::string_view name, const Collection& set, const Call& call) {
 }
 
 absl::Status SAdd(const Call& call) {
-  SLIP_ASSIGN_OR_RETURN(Collection set, call.keys.FindCollection(call.key(), Type::kSet));
-  size_t count = 0;
-  for (const absl::string_view member : call.words.subspan(2))
-    count += set.try_emplace(member).second;
-  if (count > 0) PutSet(call.key(), set, call);
+  FieldChanges changes;
+  for (const absl::string_view member : call.words.subspan(2)) changes[member] = "";
+  SLIP_ASSIGN_OR_RETURN(const size_t count, ChangeFieldsOf(call, Type::kSet, changes));
   call.reply.Integer(count);
   return absl::OkStatus();
 }

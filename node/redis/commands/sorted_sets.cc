@@ -4,10 +4,9 @@
 #include <cmath>
 #include <cstddef>
 #include <cstdint>
+#include <utility>
 #include <vector>
 
-#include "absl/container/flat_hash_map.h"
-#include "absl/container/flat_hash_set.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
@@ -21,13 +20,18 @@
 namespace slipstream::node::redis {
 namespace {
 
-using ScoresByMember = absl::flat_hash_map<absl::string_view, absl::optional<double>>;
+// The sorted set of a call, with the scores of some members.
+struct Lookup {
+  absl::string_view value;
+  ScoresByMember scores;
+};
 
-// Fills in the scores of those members that `set` has.
-void LookUp(const SortedSet& set, ScoresByMember& scores) {
-  for (const auto& [score, member] : set) {
-    if (const auto found = scores.find(member); found != scores.end()) found->second = score;
-  }
+absl::StatusOr<Lookup> LookUp(const Call& call, Words members) {
+  Lookup lookup;
+  SLIP_ASSIGN_OR_RETURN(lookup.value, call.keys.FindElements(call.key(), Type::kSortedSet));
+  for (const absl::string_view member : members) lookup.scores.try_emplace(member);
+  SLIP_RETURN_IF_ERROR(FindScores(lookup.value, lookup.scores));
+  return lookup;
 }
 
 void ReplyWithScore(absl::optional<double> score, Reply& reply) {
@@ -74,23 +78,12 @@ absl::StatusOr<Addition> AdditionOf(const Call& call) {
   return given;
 }
 
-// Gives the members of `scores` their places in `set`. One without a score has none.
-void Merge(const ScoresByMember& scores, SortedSet& set) {
-  std::erase_if(set, [&scores](const Scored& each) { return scores.contains(each.member); });
-  const size_t kept_count = set.size();
-  for (const auto& [member, score] : scores) {
-    if (score.has_value()) set.push_back({*score, member});
-  }
-  std::sort(set.begin() + kept_count, set.end());
-  std::inplace_merge(set.begin(), set.begin() + kept_count, set.end());
-}
-
 absl::Status ZAdd(const Call& call) {
   SLIP_ASSIGN_OR_RETURN(const Addition addition, AdditionOf(call));
-  SLIP_ASSIGN_OR_RETURN(SortedSet set, call.keys.FindSortedSet(call.key()));
-  ScoresByMember scores;
-  for (const Scored& each : addition.members) scores.try_emplace(each.member);
-  LookUp(set, scores);
+  List members;
+  for (const Scored& each : addition.members) members.push_back(each.member);
+  SLIP_ASSIGN_OR_RETURN(const Lookup before, LookUp(call, members));
+  ScoresByMember scores = before.scores;
   size_t added_count = 0;
   size_t changed_count = 0;
   absl::optional<double> last_score;
@@ -106,37 +99,25 @@ absl::Status ZAdd(const Call& call) {
   addition.increments ? ReplyWithScore(last_score, call.reply)
                       : call.reply.Integer(addition.counts_changes ? changed_count : added_count);
   if (changed_count == 0) return absl::OkStatus();
-  Merge(scores, set);
-  call.keys.PutElements(call.key(), EncodeSortedSet(set));
+  SLIP_ASSIGN_OR_RETURN(Edited edited, ChangeScores(before.value, before.scores, scores));
+  call.keys.PutElements(call.key(), std::move(edited.value));
   return absl::OkStatus();
 }
 
 absl::Status ZRem(const Call& call) {
-  SLIP_ASSIGN_OR_RETURN(SortedSet set, call.keys.FindSortedSet(call.key()));
-  const absl::flat_hash_set<absl::string_view> doomed(call.words.begin() + 2, call.words.end());
-  const size_t count =
-      std::erase_if(set, [&doomed](const Scored& each) { return doomed.contains(each.member); });
-  if (count > 0) call.keys.PutElements(call.key(), EncodeSortedSet(set));
-  call.reply.Integer(count);
+  SLIP_ASSIGN_OR_RETURN(const Lookup before, LookUp(call, call.words.subspan(2)));
+  SLIP_ASSIGN_OR_RETURN(Edited edited, ChangeScores(before.value, before.scores, {}));
+  if (edited.removed_count > 0) call.keys.PutElements(call.key(), std::move(edited.value));
+  call.reply.Integer(edited.removed_count);
   return absl::OkStatus();
 }
 
 absl::Status ZScore(const Call& call) {
-  SLIP_ASSIGN_OR_RETURN(const auto value, call.keys.FindValue(call.key(), Type::kSortedSet));
-  SLIP_ASSIGN_OR_RETURN(const absl::optional<double> score,
-                        value.has_value() ? FindScore(*value, call.words[2]) : absl::nullopt);
-  ReplyWithScore(score, call.reply);
-  return absl::OkStatus();
-}
-
-absl::Status ZMScore(const Call& call) {
-  SLIP_ASSIGN_OR_RETURN(const SortedSet set, call.keys.FindSortedSet(call.key()));
   const Words members = call.words.subspan(2);
-  ScoresByMember scores;
-  for (const absl::string_view member : members) scores.try_emplace(member);
-  LookUp(set, scores);
-  call.reply.Array(members.size());
-  for (const absl::string_view member : members) ReplyWithScore(scores[member], call.reply);
+  SLIP_ASSIGN_OR_RETURN(const Lookup lookup, LookUp(call, members));
+  if (call.Is(0, "zmscore")) call.reply.Array(members.size());
+  for (const absl::string_view member : members)
+    ReplyWithScore(lookup.scores.at(member), call.reply);
   return absl::OkStatus();
 }
 
@@ -177,7 +158,7 @@ constexpr CommandSpec kSortedSetCommands[] = {
     {"zadd", -4, ZAdd, Access::kWrite},
     {"zcard", 2, For<ReplyWithCount, Type::kSortedSet>},
     {"zincrby", 4, ZAdd, Access::kWrite},
-    {"zmscore", -3, ZMScore},
+    {"zmscore", -3, ZScore},
     {"zpopmax", -2, ZPop, Access::kWrite},
     {"zpopmin", -2, ZPop, Access::kWrite},
     {"zrank", 3, ZRank},

@@ -1,77 +1,13 @@
 #include "node/redis/format/stored_value.h"
 
 #include <array>
-#include <bit>
 #include <cmath>
-#include <cstdint>
 
-#include "absl/status/status.h"
-#include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "base/coding.h"
 #include "base/status_macros.h"
-#include "node/redis/format/resp.h"
+#include "node/redis/format/elements.h"
 
 namespace slipstream::node::redis {
-namespace {
-
-constexpr size_t kTagBytes = kEmptyCopy.size();
-constexpr absl::string_view kTagStart = kEmptyCopy.substr(0, kTagBytes - 1);
-constexpr absl::string_view kTagLetters = "hslz";  // In the order of Type, from kHash on.
-
-size_t WordsPerElement(Type type) {
-  return type == Type::kHash || type == Type::kSortedSet ? 2 : 1;
-}
-
-absl::Status MalformedCollection() {
-  return absl::DataLossError("the value has the tag of a Redis type, but not its form");
-}
-
-std::string BeginValue(Type type, size_t element_count) {
-  return absl::StrCat(kTagStart, kTagLetters.substr(static_cast<size_t>(type) - 1, 1), "*",
-                      element_count * WordsPerElement(type), "\r\n");
-}
-
-void AppendWord(absl::string_view word, std::string& value) {
-  Reply(&value, Protocol::kResp2).Bulk(word);
-}
-
-// Takes what BeginValue has written off `value`, and returns the number of elements.
-absl::StatusOr<size_t> ConsumeHead(absl::string_view& value) {
-  const Type type = TypeOf(value);
-  if (type == Type::kString || type == Type::kUnknown) return MalformedCollection();
-  value.remove_prefix(kTagBytes);
-  if (!absl::ConsumePrefix(&value, "*")) return MalformedCollection();
-  const size_t word_count = ParseInteger(ConsumeLine(value).value_or("")).value_or(-1);
-  if (word_count > value.size() || word_count % WordsPerElement(type) != 0)
-    return MalformedCollection();
-  return word_count / WordsPerElement(type);
-}
-
-enum class Visited { kGoOn, kStop, kMalformed };
-
-// Calls `visit` with the two words of each element. The second is empty if the type has none.
-template <typename Visit>
-absl::Status VisitElements(absl::string_view value, Visit visit) {
-  const bool has_pairs = WordsPerElement(TypeOf(value)) == 2;
-  SLIP_ASSIGN_OR_RETURN(size_t count, ConsumeHead(value));
-  for (; count > 0; --count) {
-    const absl::optional<absl::string_view> first = ConsumeBulk(value);
-    const absl::optional<absl::string_view> second = has_pairs ? ConsumeBulk(value) : "";
-    const Visited visited = first && second ? visit(*first, *second) : Visited::kMalformed;
-    if (visited == Visited::kMalformed) return MalformedCollection();
-    if (visited == Visited::kStop) return absl::OkStatus();
-  }
-  return value.empty() ? absl::OkStatus() : MalformedCollection();
-}
-
-absl::optional<double> DecodeScore(absl::string_view word) {
-  if (word.size() != sizeof(double)) return absl::nullopt;
-  const auto score = std::bit_cast<double>(base::LoadLittle<uint64_t>(word.data()));
-  return std::isnan(score) ? absl::nullopt : absl::make_optional(score);
-}
-
-}  // namespace
 
 Type TypeOf(absl::string_view value) {
   if (!absl::ConsumePrefix(&value, kTagStart)) return Type::kString;
@@ -101,21 +37,24 @@ std::string EncodeList(const List& list) {
 
 std::string EncodeSortedSet(const SortedSet& set) {
   std::string value = BeginValue(Type::kSortedSet, set.size());
-  for (const auto& [score, member] : set) {
-    char bytes[sizeof(score)];
-    base::StoreLittle(std::bit_cast<uint64_t>(score), bytes);
-    AppendWord(member, value);
-    AppendWord({bytes, sizeof(bytes)}, value);
-  }
+  for (const Scored& scored : set) AppendScored(scored, value);
   return value;
+}
+
+absl::string_view EmptyValue(Type type) {
+  static const auto* const kValues =
+      new std::array{BeginValue(Type::kHash, 0), BeginValue(Type::kSet, 0),
+                     BeginValue(Type::kList, 0), BeginValue(Type::kSortedSet, 0)};
+  return kValues->at(static_cast<size_t>(type) - 1);
 }
 
 absl::StatusOr<Collection> DecodeCollection(absl::string_view value) {
   if (TypeOf(value) != Type::kHash && TypeOf(value) != Type::kSet) return MalformedCollection();
   Collection collection;
-  const auto add = [&collection](absl::string_view field, absl::string_view content) {
-    if (!collection.empty() && field <= collection.rbegin()->first) return Visited::kMalformed;
-    collection.emplace_hint(collection.end(), field, content);
+  const auto add = [&collection](const Element& element) {
+    if (!collection.empty() && element.name <= collection.rbegin()->first)
+      return Visited::kMalformed;
+    collection.emplace_hint(collection.end(), element.name, element.content);
     return Visited::kGoOn;
   };
   SLIP_RETURN_IF_ERROR(VisitElements(value, add));
@@ -125,8 +64,8 @@ absl::StatusOr<Collection> DecodeCollection(absl::string_view value) {
 absl::StatusOr<List> DecodeList(absl::string_view value) {
   if (TypeOf(value) != Type::kList) return MalformedCollection();
   List list;
-  const auto add = [&list](absl::string_view element, absl::string_view) {
-    list.push_back(element);
+  const auto add = [&list](const Element& element) {
+    list.push_back(element.name);
     return Visited::kGoOn;
   };
   SLIP_RETURN_IF_ERROR(VisitElements(value, add));
@@ -136,11 +75,11 @@ absl::StatusOr<List> DecodeList(absl::string_view value) {
 absl::StatusOr<SortedSet> DecodeSortedSet(absl::string_view value) {
   if (TypeOf(value) != Type::kSortedSet) return MalformedCollection();
   SortedSet set;
-  const auto add = [&set](absl::string_view member, absl::string_view word) {
-    const absl::optional<double> score = DecodeScore(word);
-    if (!score.has_value() || !(set.empty() || set.back() < Scored{*score, member}))
+  const auto add = [&set](const Element& element) {
+    const Scored scored{DecodeScore(element.content), element.name};
+    if (std::isnan(scored.score) || !(set.empty() || set.back() < scored))
       return Visited::kMalformed;
-    set.push_back({*score, member});
+    set.push_back(scored);
     return Visited::kGoOn;
   };
   SLIP_RETURN_IF_ERROR(VisitElements(value, add));
@@ -152,25 +91,28 @@ absl::StatusOr<size_t> CountElements(absl::string_view value) { return ConsumeHe
 absl::StatusOr<absl::optional<absl::string_view>> FindField(absl::string_view value,
                                                             absl::string_view field) {
   absl::optional<absl::string_view> found;
-  const auto compare = [&found, field](absl::string_view each, absl::string_view content) {
-    if (each < field) return Visited::kGoOn;
-    if (each == field) found = content;
+  const auto compare = [&found, field](const Element& element) {
+    if (element.name < field) return Visited::kGoOn;
+    if (element.name == field) found = element.content;
     return Visited::kStop;
   };
   SLIP_RETURN_IF_ERROR(VisitElements(value, compare));
   return found;
 }
 
-absl::StatusOr<absl::optional<double>> FindScore(absl::string_view value,
-                                                 absl::string_view member) {
-  absl::optional<double> found;
-  const auto compare = [&found, member](absl::string_view each, absl::string_view word) {
-    if (each != member) return Visited::kGoOn;
-    found = DecodeScore(word);
-    return found.has_value() ? Visited::kStop : Visited::kMalformed;
-  };
-  SLIP_RETURN_IF_ERROR(VisitElements(value, compare));
-  return found;
+absl::Status FindScores(absl::string_view value, ScoresByMember& scores) {
+  if (scores.empty()) return absl::OkStatus();
+  size_t missing_count = scores.size();
+  // Most commands name one member, and comparing is quicker than hashing.
+  const auto first = scores.begin();
+  return VisitElements(value, [&](const Element& element) {
+    if (scores.size() == 1 && element.name != first->first) return Visited::kGoOn;
+    const auto found = scores.find(element.name);
+    if (found == scores.end()) return Visited::kGoOn;
+    found->second = DecodeScore(element.content);
+    if (std::isnan(*found->second)) return Visited::kMalformed;
+    return --missing_count == 0 ? Visited::kStop : Visited::kGoOn;
+  });
 }
 
 }  // namespace slipstream::node::redis

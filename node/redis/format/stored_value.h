@@ -7,6 +7,8 @@
 #include <vector>
 
 #include "absl/container/btree_map.h"
+#include "absl/container/flat_hash_map.h"
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/optional.h"
@@ -44,6 +46,8 @@ absl::string_view NameOf(Type type);
 std::string EncodeCollection(Type type, const Collection& collection);
 std::string EncodeList(const List& list);
 std::string EncodeSortedSet(const SortedSet& set);
+// Stands for an absent key, and is never stored.
+absl::string_view EmptyValue(Type type);
 
 // The remaining functions return DATA_LOSS if `value` is not what those return.
 absl::StatusOr<Collection> DecodeCollection(absl::string_view value);
@@ -55,7 +59,9 @@ absl::StatusOr<size_t> CountElements(absl::string_view value);
 // Returns the value of a hash's field, or an empty one for a set's member.
 absl::StatusOr<absl::optional<absl::string_view>> FindField(absl::string_view value,
                                                             absl::string_view field);
-absl::StatusOr<absl::optional<double>> FindScore(absl::string_view value, absl::string_view member);
+// Fills in the scores of those members that the sorted set has.
+using ScoresByMember = absl::flat_hash_map<absl::string_view, absl::optional<double>>;
+absl::Status FindScores(absl::string_view value, ScoresByMember& scores);
 
 }  // namespace slipstream::node::redis
 

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/notification.h"
 #include "absl/types/optional.h"
@@ -22,6 +23,7 @@ namespace slipstream::node::redis {
 namespace {
 
 constexpr absl::Duration kStrangerLookPeriod = absl::Seconds(1);
+constexpr absl::Duration kStandingLookPeriod = absl::Milliseconds(500);
 constexpr absl::Duration kQuietTime = absl::Milliseconds(100);
 constexpr absl::Duration kDismissTimeMax = absl::Seconds(1);
 // For the replies that are on their way when the node leaves.
@@ -51,7 +53,8 @@ class Port::Loop {
                .access_log = node.access_log,
                .post = std::bind_front(&EventLoop::Post, &events_),
                .run_on_script_thread = std::bind_front(RunOnPool, &script_threads_),
-               .run_on_write_thread = std::bind_front(RunOnPool, &write_thread_)},
+               .run_on_write_thread = std::bind_front(RunOnPool, &write_thread_),
+               .standing = {.steady_now = SteadyNow}},
         connection_parts_{
             .port = &parts_,
             .loop = &events_,
@@ -62,7 +65,8 @@ class Port::Loop {
                         [this, time_max = node.handshake_time_max] {
                           for (auto& [id, connection] : connections_)
                             connection.AbortIfStranger(time_max);
-                        }) {
+                        }),
+        standing_timer_(events_.base(), kStandingLookPeriod, [this] { WhyToYield(); }) {
     if (node.security == nullptr) return;
     connection_parts_.sessions = std::make_unique<TlsSessions>(node.security);
     parts_.standing.check_certificate = [security = node.security](absl::Time now) {
@@ -75,16 +79,30 @@ class Port::Loop {
     NoteReadsNoMore();
   }
 
-  // After Run. The clients go on at another node, which must have what they wrote last.
-  void HandOver() {
+  // After Run. The clients go on at another node, which must have what they wrote last. Returns
+  // whether that is so.
+  bool HandOver() {
     const Service& service = *shared().service;
-    if (parts_.last_written.hlc == 0 || !service.replica->has_peers()) return;
+    if (parts_.last_written.hlc == 0 || !service.replica->has_peers()) return true;
+    absl::Status spread;
     absl::Notification ended;
     service.Await({.token = {parts_.last_written},
                    .timeout = kHandOverTimeMax,
                    .needs_all_present = true,
-                   .done = [&ended](const absl::Status&, auto) { ended.Notify(); }});
+                   .done = [&](const absl::Status& status, auto) {
+                     spread = status;
+                     ended.Notify();
+                   }});
     ended.WaitForNotification();
+    const auto has_them = [this](const MemberState& member) {
+      return !member.self && (member.reachable ||
+                              member.last_agreed_at > base::TimeFromHlc(parts_.last_written.hlc));
+    };
+    return spread.ok() && absl::c_any_of(service.replica->view()->members, has_them);
+  }
+
+  absl::string_view WhyToYield() {
+    return parts_.standing.WhyToYield(*shared().service, shared().Now());
   }
 
   void Take(Connection::Transport transport, int socket_fd) {
@@ -158,6 +176,7 @@ class Port::Loop {
   std::map<int64_t, Connection> connections_;
   absl::Notification reads_no_more_;
   Event stranger_timer_;
+  Event standing_timer_;
   absl::optional<Event> drain_timer_;
   absl::optional<Event> abort_timer_;
   WorkerPool script_threads_{{.thread_count = 2}};
@@ -200,7 +219,7 @@ void Port::Stop() {
   if (!thread_.joinable()) return;
   Dismiss();
   thread_.join();
-  loop_->HandOver();
+  keeps_last_writes_ = !loop_->HandOver();
 }
 
 bool Port::RefreshUsers() {
@@ -223,6 +242,8 @@ const PortCounts& Port::counts() const { return loop_->shared().counts; }
 std::vector<Notice> Port::notices() const {
   return loop_->shared().notices.List(loop_->shared().Now());
 }
+
+absl::string_view Port::WhyToYield() const { return loop_->WhyToYield(); }
 
 void Port::SetDescriptorCountMax(int count) {
   for (const auto& acceptor : acceptors_) acceptor->SetDescriptorCountMax(count);

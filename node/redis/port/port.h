@@ -45,6 +45,9 @@ class Port {
   // may be called again.
   void Stop();
 
+  // After Stop: whether its last writes may be on no other member.
+  bool keeps_last_writes() const { return keeps_last_writes_; }
+
   // Reads the users file again, and returns whether it has changed. After an error the users stay.
   bool RefreshUsers() ABSL_LOCKS_EXCLUDED(mutex_);
   // That error, once it has come twice in a row: before that, somebody may be copying the file.
@@ -54,6 +57,8 @@ class Port {
   const PortOptions& options() const { return options_; }
   const PortCounts& counts() const;
   std::vector<Notice> notices() const;
+  // As Standing::WhyToYield.
+  absl::string_view WhyToYield() const;
   // As ConnectionAcceptor::SetDescriptorCountMax.
   void SetDescriptorCountMax(int count);
 
@@ -71,6 +76,7 @@ class Port {
   absl::Status users_error_ ABSL_GUARDED_BY(mutex_);
   bool is_users_error_repeated_ ABSL_GUARDED_BY(mutex_) = false;
   bool is_dismissed_ = false;
+  bool keeps_last_writes_ = false;
   std::unique_ptr<Loop> loop_;
   std::vector<std::unique_ptr<ConnectionAcceptor>> acceptors_;  // The second is the plain one.
   std::thread thread_;

@@ -1,0 +1,97 @@
+#!/usr/bin/python3
+"""What the Redis port of one member does about the state of another."""
+
+import contextlib
+import http.client
+import os
+import re
+import signal
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+import ports  # noqa: E402
+import network  # noqa: E402
+from ports import cluster, harness, wait_until_none  # noqa: E402
+from relay import Relay  # noqa: E402
+
+FLAGS = (*cluster.FLAGS, "--redis-listen=127.0.0.1:0", ports.RULES, "--admin-listen=127.0.0.1:0")
+
+
+def fetch(node: cluster.Node, path: str) -> harness.Answer:
+  with contextlib.closing(http.client.HTTPConnection(node.admin())) as connection:
+    return harness.ask(connection, "GET", path)
+
+
+class StandbyTest(ports.TestCase):
+
+  def start_voters(self, count: int) -> list:
+    nodes = self.members([f"127.0.0.1:{port}" for port in harness.free_ports(count)], FLAGS)
+    cluster.wait_for_votes([node.start() for node in nodes])
+    return nodes
+
+  def test_a_full_disk_yields_to_any_member_with_room_and_serves_as_the_last(self):
+    os.mkdir(self.path("n1"))
+    subprocess.run(["mount", "-t", "tmpfs", "-o", "size=40m", "none", self.path("n1")], check=True)
+    self.addCleanup(subprocess.run, ["umount", self.path("n1")], check=True)
+    full, other = self.start_voters(2)
+    client = self.connect_when_ready(full)
+    client("set", "a", 1)
+    with self.assertRaises(OSError):
+      Path(full.directory, "filler").write_bytes(bytes(40 << 20))
+    wait_until_none(lambda: "LOADING" not in client("set", os.urandom(8), os.urandom(500_000)))
+    self.assertRaises(EOFError, client.read)
+    wait_until_none(lambda: fetch(full, "/readyz").status != 503)
+    other.stop()
+    self.assertEqual(self.connect_when_ready(full)("get", "a"), b"1")
+
+  def test_two_that_start_beside_a_silent_voter_serve_once_they_agree(self):
+    *majority, silent = self.start_voters(3)
+    silent.signal(signal.SIGSTOP)
+    for node in majority:
+      node.kill()
+    first, second = [node.start() for node in majority]
+    cluster.wait_for_outcome("OK", first.put, b"a", level=cluster.kv.LEVEL_QUORUM)
+    agreement = rb'last_agreement_timestamp_seconds{.*"%s".*} [1-9]' % second.endpoint.encode()
+    wait_until_none(lambda: not re.search(agreement, fetch(first, "/metrics").body))
+    self.assertEqual(self.connect(first)("set", "a", 1), "+OK")
+
+  def test_a_node_that_starts_alone_first_looks_for_its_peers(self):
+    first, second = self.start_voters(2)
+    first.stop()
+    self.connect_when_ready(second)("set", "a", 1)
+    second.stop()
+    self.assertIn("event=redis_writes_kept", second.log())
+    self.assertRegex(self.connect(first.start())("get", "a"), "^-LOADING")
+    second.start()
+    self.assertEqual(self.connect_when_ready(first)("get", "a"), b"1")
+
+  def test_a_node_that_was_frozen_takes_clients_only_when_it_has_caught_up(self):
+    endpoints = [f"127.0.0.1:{port}" for port in harness.free_ports(2)]
+    links = [self.enterContext(contextlib.closing(Relay(each))) for each in reversed(endpoints)]
+    nodes = [self.start(*cluster.FLAGS, name=f"n{number}", listen=endpoint, peers=link.endpoint)
+             for number, (endpoint, link) in enumerate(zip(endpoints, links))]
+    cluster.wait_for_votes(nodes)
+    standby, _ = map(self.connect_when_ready, nodes)
+    nodes[1].signal(signal.SIGSTOP)
+    time.sleep(5)  # This is the length of the accident.
+    for link in links:
+      link.bytes_per_second = 1e6
+    standby.pipeline(*(("set", number, os.urandom(10_000)) for number in range(200)))
+    nodes[1].signal(signal.SIGCONT)
+    self.assertEqual(self.connect_when_ready(nodes[1])("dbsize"), 200)
+
+  def test_deleting_nothing_leaves_a_marker_if_a_non_voter_may_have_the_session(self):
+    voter = self.start(*cluster.FLAGS, name="n1")
+    other = self.start("--non-voter", f"--join={voter.endpoint}", *cluster.FLAGS, name="n2")
+    cluster.wait_for_roles([voter, other], n1="voter", n2="non-voter")
+    self.assertEqual(self.connect_when_ready(voter)("del", "session:a"), 0)
+    self.assertEqual(cluster.outcome_of(voter.get, b"logout:redis/0/session:a"), "OK")
+
+
+if __name__ == "__main__":
+  network.become_router()  # There it may mount a small disk.
+  subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+  harness.main()
