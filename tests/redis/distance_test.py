@@ -2,6 +2,7 @@
 """Sessions at the Redis ports of three nodes with certificates, of which the third is far away."""
 
 import os
+import signal
 import ssl
 import sys
 import time
@@ -54,23 +55,27 @@ class DistanceTest(ports.TestCase):
       self.assertEqual(set(self.far.pipeline(*(form % number for number in range(count)))), {reply})
       self.assertLess(time.monotonic() - began_at, count * ROUND_TRIP_SECONDS / 4, form)
 
-  def test_a_node_that_stops_hands_its_last_writes_over(self):
-    value = os.urandom(100_000)
+  def test_a_node_that_stops_hands_its_last_writes_over_or_warns(self):
+    value = os.urandom(1000)
     self.far.pipeline(*(("set", number, value) for number in range(3)))
     self.far.close()
     self.assertEqual(self.nodes[2].stop(), 0)
     self.assertEqual(self.near("exists", *range(3)), 3)
+    self.nodes[1].signal(signal.SIGSTOP)
+    self.near("set", "a", 1)
+    self.nodes[0].stop()
+    self.assertIn("event=redis_writes_kept", self.nodes[0].log())
 
   def test_sessions_that_end_during_a_partition_stay_ended(self):
     net.cut_off(3)
     self.far("setex", "session:unseen", 600, "ada")
     self.assertEqual(self.near("del", "session:unseen"), 0)
+    # Else the pushes would still arrive, each with a whole batch.
+    wait_until_none(lambda: "CLUSTERDOWN" not in str(self.far("get", "serial:a")))
     keys = {site: [f"session:{name}{number}" for number in range(3000)]
             for name, site in (("near", self.near), ("far", self.far))}
     for site, its_keys in keys.items():
-      site.pipeline("multi", *(f"set {key} ada px 1" for key in its_keys), "exec")
-    # Else the pushes would still arrive, each with a whole batch.
-    wait_until_none(lambda: "CLUSTERDOWN" not in str(self.far("get", "serial:a")))
+      site.pipeline("multi", *(("set", key, os.urandom(1000), "px", 1) for key in its_keys), "exec")
     net.heal_packets()
 
     def differs() -> bool:
