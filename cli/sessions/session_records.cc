@@ -74,7 +74,8 @@ bool HasFurtherRecords(const v1::KeyRange& range, const std::string& endpoint,
       Client::Connect({{endpoint}, session.nodes.tls_directory}, ConnectTimeout(session));
   if (!connected.ok()) return false;
   Client& client = **connected;
-  if (!client.is_limited() && client.Status().value_or(v1::StatusResponse()).key_index_share() < 1)
+  // The node would log the question of a limited client as a refused call.
+  if (client.is_limited() || client.Status().value_or(v1::StatusResponse()).key_index_share() < 1)
     return false;
   return absl::c_any_of(kFurtherRecords, [&](SessionRecord record) {
     v1::ListRequest request;

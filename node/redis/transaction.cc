@@ -16,7 +16,7 @@ namespace {
 
 constexpr size_t kQueuedBytesMax = 16 << 20;
 constexpr size_t kDeferredMax = 100'000;  // EXEC repeats the error for each.
-constexpr absl::Duration kExecTimeMax = absl::Seconds(5);
+constexpr absl::Duration kExecTimeMax = absl::Seconds(30);
 
 }  // namespace
 

@@ -13,6 +13,8 @@ namespace {
 constexpr absl::Duration kTurnTimeMax = absl::Milliseconds(10);
 constexpr size_t kTurnReplyBytesMax = 1 << 20;
 constexpr absl::Duration kUpdateTimeMax = absl::Seconds(5);
+// A large update may need a second attempt too.
+constexpr absl::Duration kUpdateTimePerKey = absl::Milliseconds(1);
 // Then the keys that a script has come across join its plan, so that it gets its turn at them.
 constexpr int kUnplannedAttemptsMax = 2;
 
@@ -77,8 +79,9 @@ absl::optional<absl::Status> Turn::TryAtOnce(const Plan& plan,
 }
 
 void Turn::Run(Plan plan, std::function<void(Update&)> attempt, Then then) {
-  running_ = Running{std::move(plan), std::move(attempt), std::move(then),
-                     parts_.shared.Now() + kUpdateTimeMax};
+  const absl::Duration time_max = kUpdateTimeMax + kUpdateTimePerKey * plan.keys.size();
+  running_ =
+      Running{std::move(plan), std::move(attempt), std::move(then), parts_.shared.Now() + time_max};
   BeginUpdate();
 }
 

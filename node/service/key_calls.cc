@@ -172,6 +172,22 @@ absl::Status CheckReadable(absl::Span<const absl::string_view> keys,
   return absl::OkStatus();
 }
 
+// The engine takes more, as an Update has a condition for each record that it has read.
+absl::Status CheckConditions(absl::Span<const storage::Precondition> preconditions,
+                             const storage::Limits& limits) {
+  size_t bytes = 0;
+  for (const storage::Precondition& each : preconditions)
+    bytes += each.key.size() + each.value.size();
+  const auto check = [](size_t size, absl::string_view unit, size_t size_max) {
+    if (size <= size_max) return absl::OkStatus();
+    return base::WithReason(absl::InvalidArgumentError(absl::StrCat(
+                                "preconditions of ", size, " ", unit, ", more than ", size_max)),
+                            base::kReasonBatchSize);
+  };
+  SLIP_RETURN_IF_ERROR(check(preconditions.size(), "keys", limits.batch_operations_max));
+  return check(bytes, "bytes", limits.batch_bytes_max);
+}
+
 }  // namespace
 
 void ServeGet(Consistency& consistency, absl::string_view key, Done<storage::ReadResult> done) {
@@ -263,9 +279,10 @@ void ServeTransact(Consistency& consistency, std::vector<storage::Precondition> 
   if (operations.empty()) consistency.DropLevel();
   std::vector<absl::string_view> keys;
   for (const storage::Precondition& each : preconditions) keys.push_back(each.key);
-  absl::Status granted = CheckGrants(operations, consistency.client().grants());
-  granted.Update(CheckReadable(keys, consistency));
-  if (!granted.ok()) return done(granted);
+  absl::Status admitted = CheckGrants(operations, consistency.client().grants());
+  admitted.Update(CheckReadable(keys, consistency));
+  admitted.Update(CheckConditions(preconditions, consistency.service().limits()));
+  if (!admitted.ok()) return done(admitted);
   auto transact = [&consistency, preconditions = std::move(preconditions),
                    operations = std::move(operations),
                    done = std::move(done)](const absl::Status& met) mutable {

@@ -157,7 +157,7 @@ class OneNodeTest(ports.TestCase):
     self.assertEqual(counts, list(range(1, self.connect(self.node.start())("incr", "n"))))
 
   def test_a_script_lists_keys_as_it_has_left_them(self):
-    keys = [f"{mode}{number}" for mode in ("page:", "page:session:") for number in range(300)]
+    keys = [f"{mode}{number}" for mode in ("page:", "page:session:") for number in range(110)]
     self.redis("mset", *(word for key in keys for word in (key, 1)), "other", 1)
     flush = """redis.call('mset', 'page:150a', 1, 'page:z', 1) redis.call('del', 'page:7')
         local cursor, count = '0', 0
