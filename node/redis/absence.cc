@@ -1,5 +1,6 @@
 #include "node/redis/absence.h"
 
+#include <algorithm>
 #include <utility>
 #include <variant>
 
@@ -11,6 +12,8 @@ namespace {
 
 // No load balancer gives a node up much sooner.
 constexpr absl::Duration kAbsenceMin = absl::Seconds(4);
+// After a freeze its calls have timed out, so for a moment its peers seem to be gone.
+constexpr absl::Duration kStandbyGrace = absl::Seconds(10);
 // Some writes may never come, such as those that are dated in the future.
 constexpr absl::Duration kReturnTimeMax = absl::Minutes(10);
 
@@ -74,7 +77,10 @@ bool Absence::Look(const Service& service, absl::Duration now) {
   const std::shared_ptr<const ClusterView> cluster = service.replica->view();
   const bool has_standby = absl::c_any_of(cluster->members, CanTakeOver);
   absl::ReleasableMutexLock lock(&mutex_);
-  bool is_back = now - std::exchange(looked_at_, now) > kAbsenceMin;
+  const absl::Duration pause = std::max(now - std::exchange(looked_at_, now), absl::ZeroDuration());
+  bool is_back = pause > kAbsenceMin;
+  if (!is_back) without_standby_ += pause;
+  if (has_standby) without_standby_ = absl::ZeroDuration();
   if (ReachesMember(*cluster) || !service.replica->has_peers()) {
     is_back = is_back || (!has_served_alone_ && now - alone_since_.value_or(now) > kAbsenceMin);
     alone_since_.reset();
@@ -83,8 +89,9 @@ bool Absence::Look(const Service& service, absl::Duration now) {
     alone_since_ = alone_since_.value_or(now);
   }
   was_away_ = was_away_ || is_back;
-  if (is_back || !has_standby) missed_.reset();
-  if (!was_away_ || !has_standby) return false;
+  const bool is_last = without_standby_ > kStandbyGrace;
+  if (is_back || is_last) missed_.reset();
+  if (!was_away_ || is_last) return false;
   if (missed_ == nullptr) missed_ = std::make_shared<Missed>(now);
   if (missed_->IsOver(service.replica->store().ledger(), now)) {
     was_away_ = false;

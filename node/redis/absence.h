@@ -31,6 +31,8 @@ class Absence {
   absl::Mutex mutex_;
   bool was_away_ ABSL_GUARDED_BY(mutex_) = false;
   absl::Duration looked_at_ ABSL_GUARDED_BY(mutex_) = absl::InfiniteDuration();
+  // How long it has been without a standby, not counting while it was frozen.
+  absl::Duration without_standby_ ABSL_GUARDED_BY(mutex_) = absl::InfiniteDuration();
   // Since when it reaches no member, and whether it has had clients meanwhile.
   absl::optional<absl::Duration> alone_since_ ABSL_GUARDED_BY(mutex_);
   bool has_served_alone_ ABSL_GUARDED_BY(mutex_) = false;

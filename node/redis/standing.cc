@@ -49,14 +49,13 @@ absl::string_view Standing::WhyToYield(const Service& service, absl::Time now) {
   if (check_certificate && !check_certificate(now).ok()) return "its certificate does not count";
   if (is_arriving && !ReachesMember(*cluster))
     return "it has just started, and looks for its peers";
+  if (is_behind) return "it is catching up";
   if (absl::c_none_of(cluster->members, CanTakeOver)) return "";
   if (!replica.engine().status().ok()) return "its storage has a fault";
   if (replica.stands_aside() || replica.store().disk().state() == gossip::DiskState::kFull)
     return "its disk is full or slow";
   if (has_wrong_clock) return "its clock is wrong";
-  return is_behind || (is_arriving && absl::c_any_of(cluster->members, MayHaveMore))
-             ? "it is catching up"
-             : "";
+  return is_arriving && absl::c_any_of(cluster->members, MayHaveMore) ? "it is catching up" : "";
 }
 
 }  // namespace slipstream::node::redis
