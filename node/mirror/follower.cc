@@ -60,7 +60,7 @@ void Follower::Tick() {
   }
   const bool awaits_proof = mirrored_.uploads() && !state_.report.keeps && state_.needs_proof;
   is_proof_due_ =
-      awaits_proof && facts.wants_floor && proof_ != Proof::kSearching && proof_retry_.Tick();
+      awaits_proof && facts.wants_floor && proof_ < Proof::kAsking && proof_retry_.Tick();
   absl::optional<RangeDigest>& root = state_.report.root;
   if (root.has_value() && root_age_ >= state_.options.root_interval &&
       storage::IsExpired(root->first_end_ms, state_.host.Now())) {
@@ -141,28 +141,31 @@ bool Follower::IsPairingDue() const {
 }
 
 // A new generation that all voters have keeps every earlier request out. Then the node fetches what
-// any of them has taken, and a search finds it. While a voter is away, the mirror goes on without.
+// any of them has taken, and a search finds it.
 void Follower::Prove() {
   is_proof_due_ = false;
   proof_retry_.Double();
-  const Executor::Task end = BeginWrite();
-  const auto search = [this, end](const absl::StatusOr<RangeDigests>& caught_up) {
-    if (caught_up.ok()) {
-      proof_ = Proof::kSearching;
-      state_.dirty.MarkIncomplete();
-    }
+  const auto ask = [this, end = BeginWrite()] {
+    AskAllVoters();
     end();
   };
-  const auto gather = [this, end, search](const absl::StatusOr<std::vector<MaybeContent>>& spread) {
-    if (!spread.ok()) return end();
+  if (std::exchange(proof_, Proof::kAsking) == Proof::kFenced) return ask();
+  has_uploaded_ = true;
+  fence_.Advance(ask);
+}
+
+// The batches go on meanwhile, as one voter can hold these calls up for long.
+void Follower::AskAllVoters() {
+  const auto search = [this](const absl::StatusOr<RangeDigests>& caught_up) {
+    proof_ = caught_up.ok() ? Proof::kSearching : Proof::kFenced;
+    if (caught_up.ok()) state_.dirty.MarkIncomplete();
+    Step();
+  };
+  const auto gather = [this, search](const absl::StatusOr<std::vector<MaybeContent>>& spread) {
+    if (!spread.ok()) return search(spread.status());
     sides_.hub.Digest({}, gossip::Level::kAll, sides_.callbacks.OnOutcome(search));
   };
-  const auto spread = [this, gather] {
-    sides_.hub.Read(fence_.HubKeys(), gossip::Level::kAll, sides_.callbacks.OnOutcome(gather));
-  };
-  if (std::exchange(proof_, Proof::kFenced) == Proof::kFenced) return spread();
-  has_uploaded_ = true;
-  fence_.Advance(spread);
+  sides_.hub.Read(fence_.HubKeys(), gossip::Level::kAll, sides_.callbacks.OnOutcome(gather));
 }
 
 void Follower::HashRoot() {

@@ -31,7 +31,7 @@ class Follower {
 
  private:
   // The steps by which an upload makes sure that no earlier put can still show at the hub.
-  enum class Proof { kUnfenced, kFenced, kSearching };
+  enum class Proof { kUnfenced, kFenced, kAsking, kSearching };
 
   // Counts ticks, as the wall clock may jump. Each wait is twice the last, up to five minutes.
   class Backoff {
@@ -49,6 +49,7 @@ class Follower {
   void CopyBatch();
   bool IsPairingDue() const;
   void Prove();
+  void AskAllVoters();
   void HashRoot();
   void CheckOwner();
   // Returns what ends the write that begins now.

@@ -82,6 +82,9 @@ def clock_ahead_unnoticed(site: Site, workload: Workload) -> Iterator[Strike]:
 
     wait_until_none(lambda: outcomes() - {"OK"}, seconds)
 
+  # A new process owes a proof, for which it asks all voters. Its uploads must not wait for that.
+  site.edge.stop()
+  site.edge.start()
   yield next(clock_ahead(site, workload))._replace(during=[ranges_need_only_a_majority])
 
 
