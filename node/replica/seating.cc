@@ -318,7 +318,11 @@ void Seating::ReviewTransfer(absl::Time now) {
     return;
   }
   state_.own.window_end = window_end;
-  state_.store.ledger().set_doubt(gossip::Doubt::kNone);
+  if (!state_.store.ledger().votes()) {
+    state_.store.ledger().set_doubt(gossip::Doubt::kNone);
+    // Its peers rely on the vote once they hear of it, so a crash must not take it back.
+    state_.store.keeper().Save();
+  }
   Settle(now);
 }
 

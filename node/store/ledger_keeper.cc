@@ -104,6 +104,9 @@ void LedgerKeeper::Save() {
   absl::MutexLock lock(&step_mutex_);
   captured_ = Capture();
   captured_vote_ = captured_->votes;
+  // A flush that fails ends the engine, which tells of that itself.
+  if (captured_->lsn > parts_.engine->durable_lsn())
+    parts_.engine->Flush(storage::Engine::FlushMode::kSync).IgnoreError();
   WriteCaptured();
 }
 

@@ -57,7 +57,7 @@ class LedgerKeeper {
   absl::StatusOr<bool> Step(absl::Duration steady) ABSL_LOCKS_EXCLUDED(step_mutex_);
   // A step of the survey alone; returns whether more are needed.
   absl::StatusOr<bool> Survey() ABSL_LOCKS_EXCLUDED(step_mutex_);
-  // Writes the file if the log is durable. A node can do without: see save_error.
+  // Makes the log durable, and writes the file. A node can do without: see save_error.
   void Save() ABSL_LOCKS_EXCLUDED(step_mutex_);
 
   // Returns the bytes of a file `marks` that is true of every snapshot pinned after this call.

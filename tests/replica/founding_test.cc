@@ -11,6 +11,7 @@
 #include "base/testing/status_matchers.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "node/files/marks_file.h"
 #include "node/testing/replica_cluster.h"
 
 namespace slipstream::node {
@@ -43,6 +44,19 @@ TEST(FoundingTest, WaitsForAMemberWithoutEpochsAndLevelsWorkMeanwhile) {
   EXPECT_OK(cluster.at(0).CheckLevel(Level::kAll));
   EXPECT_THAT(cluster.Change(0, {.kind = Order::Kind::kRemove, .members = {"name2"}}),
               StatusIs(absl::StatusCode::kFailedPrecondition, HasSubstr("no epoch yet")));
+}
+
+TEST(FoundingTest, AVoteIsOnDiskBeforeAPeerCanHearOfIt) {
+  ReplicaCluster cluster(3);
+  size_t vote_count = 0;
+  cluster.observer = [&](size_t, size_t to, const PeerRequest&, PeerResponse&) {
+    if (!cluster.at(to).store().ledger().votes()) return;
+    ++vote_count;
+    const absl::StatusOr<MarksFile> file = ReadMarksFile(&cluster.disk(to), "data");
+    EXPECT_TRUE(file.ok() && file->votes) << "node " << to;
+  };
+  cluster.Run(absl::Seconds(2));
+  EXPECT_GT(vote_count, 0);
 }
 
 TEST(FoundingTest, ComesBeforeAnyVote) {
