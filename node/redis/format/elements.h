@@ -11,11 +11,11 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "absl/strings/ascii.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/optional.h"
 #include "base/coding.h"
 #include "base/status_macros.h"
+#include "node/redis/format/resp.h"
 #include "node/redis/format/stored_value.h"
 
 namespace slipstream::node::redis {
@@ -40,25 +40,6 @@ absl::StatusOr<size_t> ConsumeHead(absl::string_view& value);
 void AppendWord(absl::string_view word, std::string& value);
 void AppendScored(const Scored& scored, std::string& value);
 
-// As ConsumeBulk. It is inline, as a command runs it for each element.
-inline absl::optional<absl::string_view> ConsumeWord(absl::string_view& bytes) {
-  constexpr size_t kDigitsEndMax = 10;
-  size_t end = 1;
-  size_t size = 0;
-  for (; end < bytes.size() && end < kDigitsEndMax && absl::ascii_isdigit(bytes[end]); ++end)
-    size = 10 * size + (bytes[end] - '0');
-  const auto ends_line = [&bytes](size_t index) {
-    return bytes[index] == '\r' && bytes[index + 1] == '\n';
-  };
-  if (end == 1 || end + size + 4 > bytes.size() || bytes[0] != '$' ||
-      (bytes[1] == '0' && end > 2) || !ends_line(end) || !ends_line(end + 2 + size)) {
-    return absl::nullopt;
-  }
-  const absl::string_view word(bytes.data() + end + 2, size);
-  bytes.remove_prefix(end + size + 4);
-  return word;
-}
-
 // Returns NaN if `content` is no score.
 inline double DecodeScore(absl::string_view content) {
   return content.size() == sizeof(double)
@@ -73,8 +54,8 @@ absl::Status VisitElements(absl::string_view value, Visit visit) {
   const bool has_contents = HasContents(TypeOf(value));
   SLIP_ASSIGN_OR_RETURN(size_t count, ConsumeHead(value));
   for (absl::string_view rest = value; count > 0; --count, value = rest) {
-    const absl::optional<absl::string_view> name = ConsumeWord(rest);
-    const absl::optional<absl::string_view> content = has_contents ? ConsumeWord(rest) : "";
+    const absl::optional<absl::string_view> name = ConsumeBulk(rest);
+    const absl::optional<absl::string_view> content = has_contents ? ConsumeBulk(rest) : "";
     if (!name.has_value() || !content.has_value()) return MalformedCollection();
     const Visited visited =
         visit(Element{*name, *content, {value.data(), value.size() - rest.size()}});

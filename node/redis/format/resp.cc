@@ -23,13 +23,6 @@ absl::optional<absl::string_view> ConsumeLine(absl::string_view& bytes) {
   return std::exchange(bytes, bytes.substr(end + 1)).substr(0, end - 1);
 }
 
-absl::optional<absl::string_view> ConsumeBulk(absl::string_view& bytes) {
-  if (!absl::ConsumePrefix(&bytes, "$")) return absl::nullopt;
-  const size_t size = ParseInteger(ConsumeLine(bytes).value_or("")).value_or(-1);
-  if (size > bytes.size() || bytes.substr(size, 2) != "\r\n") return absl::nullopt;
-  return std::exchange(bytes, bytes.substr(size + 2)).substr(0, size);
-}
-
 void Reply::Score(double score) {
   is_resp3() ? Line(',', FormatScore(score)) : Bulk(FormatScore(score));
 }

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <string>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/optional.h"
 #include "absl/types/span.h"
@@ -24,7 +25,24 @@ absl::optional<int64_t> ParseInteger(absl::string_view text);
 
 // The next two take a part off the front of `bytes`, or return nothing if it is not there.
 absl::optional<absl::string_view> ConsumeLine(absl::string_view& bytes);
-absl::optional<absl::string_view> ConsumeBulk(absl::string_view& bytes);
+// This one is inline, as a command runs it for each element of a collection.
+inline absl::optional<absl::string_view> ConsumeBulk(absl::string_view& bytes) {
+  constexpr size_t kDigitsEndMax = 10;
+  size_t end = 1;
+  size_t size = 0;
+  for (; end < bytes.size() && end < kDigitsEndMax && absl::ascii_isdigit(bytes[end]); ++end)
+    size = 10 * size + (bytes[end] - '0');
+  const auto ends_line = [&bytes](size_t index) {
+    return bytes[index] == '\r' && bytes[index + 1] == '\n';
+  };
+  if (end == 1 || end + size + 4 > bytes.size() || bytes[0] != '$' ||
+      (bytes[1] == '0' && end > 2) || !ends_line(end) || !ends_line(end + 2 + size)) {
+    return absl::nullopt;
+  }
+  const absl::string_view word(bytes.data() + end + 2, size);
+  bytes.remove_prefix(end + size + 4);
+  return word;
+}
 
 // Decides how much memory a reply may take.
 class ReplyRoom {
