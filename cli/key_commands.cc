@@ -15,6 +15,7 @@
 #include "absl/time/time.h"
 #include "base/arguments.h"
 #include "base/status_macros.h"
+#include "base/ttl.h"
 #include "cli/client/client.h"
 #include "cli/client/outcome.h"
 #include "cli/delete_range.h"
@@ -38,14 +39,13 @@ namespace {
 
 using Keys = ConsistencyFlags::Keys;
 
-// No node takes a longer value, nor a longer time to live.
+// No node takes a longer value.
 constexpr size_t kValueBytesMax = 8 << 20;
-constexpr absl::Duration kTtlMax = absl::Hours(24 * 3650);
 // What touch takes for no time to live.
 constexpr absl::string_view kNever = "never";
 
 absl::StatusOr<google::protobuf::Duration> ParseTtl(absl::string_view text) {
-  const absl::StatusOr<absl::Duration> ttl = ParseDurationUpTo(kTtlMax, text);
+  const absl::StatusOr<absl::Duration> ttl = ParseDurationUpTo(base::kTtlMax, text);
   if (!ttl.ok()) return UsageError(absl::StrCat("--ttl: ", ttl.status().message()));
   return google::protobuf::util::TimeUtil::NanosecondsToDuration(absl::ToInt64Nanoseconds(*ttl));
 }

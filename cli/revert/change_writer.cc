@@ -8,6 +8,7 @@
 #include "absl/time/time.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
+#include "base/ttl.h"
 #include "cli/client/outcome.h"
 #include "cli/sessions/batch_calls.h"
 #include "cli/transfer/item_json.h"
@@ -15,9 +16,6 @@
 
 namespace slipstream::cli {
 namespace {
-
-// The limit of a node: docs/limits.md.
-constexpr absl::Duration kTtlMax = absl::Hours(24 * 3650);
 
 bool IsConflict(const absl::Status& status) {
   return base::ReasonOf(status) == base::kReasonTransactionConflict;
@@ -137,7 +135,7 @@ void ChangeWriter::AddTo(Batch& batch, const Change& change,
   operation.set_value(change.value);
   if (change.expires_at_ms == 0) return;
   *operation.mutable_ttl() = google::protobuf::util::TimeUtil::NanosecondsToDuration(
-      absl::ToInt64Nanoseconds(std::min(ttl, kTtlMax)));
+      absl::ToInt64Nanoseconds(std::min(ttl, base::kTtlMax)));
 }
 
 absl::Status ChangeWriter::Write(Batch& batch) {

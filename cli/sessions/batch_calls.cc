@@ -4,16 +4,16 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
+#include "base/ttl.h"
 
 namespace slipstream::cli {
 
 // Every released node knows a time to live. Only a key that outlives the longest one, as that of a
 // Redis client may, needs the moment itself.
 void SetExpiry(uint64_t expires_at_ms, int64_t now_ms, v1::Operation& put) {
-  constexpr uint64_t kTtlMsMax = uint64_t{3650} * 24 * 3'600'000;
   if (expires_at_ms == 0) return;
   const uint64_t left_ms = expires_at_ms - now_ms;
-  if (left_ms > kTtlMsMax) return put.set_expires_at_ms(expires_at_ms);
+  if (absl::Milliseconds(left_ms) > base::kTtlMax) return put.set_expires_at_ms(expires_at_ms);
   put.mutable_ttl()->set_seconds(static_cast<int64_t>(left_ms / 1000));
   put.mutable_ttl()->set_nanos(static_cast<int32_t>(left_ms % 1000 * 1'000'000));
 }

@@ -10,6 +10,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
 #include "base/error_reason.h"
+#include "base/ttl.h"
 #include "node/redis/commands/errors.h"
 #include "node/redis/commands/expiry.h"
 #include "node/service/command_run.h"
@@ -28,7 +29,7 @@ absl::optional<Operation> WithExpiry(Operation put, absl::string_view word,
                                      absl::optional<TimeForm> form, const Service& service) {
   const int64_t number = ParseInteger(word).value_or(0);
   if (!form.has_value() || !form->is_relative || number <= 0 ||
-      number > absl::ToInt64Milliseconds(kTtlMax) / form->unit_ms)
+      number > absl::ToInt64Milliseconds(base::kTtlMax) / form->unit_ms)
     return absl::nullopt;
   put.expires_at_ms = absl::ToUnixMillis(service.host->Now()) + number * form->unit_ms;
   return put;

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
+#include "base/ttl.h"
 #include "node/service/field_error.h"
 
 namespace slipstream::node {
@@ -28,11 +29,11 @@ absl::Status CheckGrants(absl::Span<const Operation> operations, const Grants& g
 }
 
 absl::Status CheckTtl(absl::Duration ttl) {
-  if (ttl > absl::ZeroDuration() && ttl <= kTtlMax) return absl::OkStatus();
+  if (ttl > absl::ZeroDuration() && ttl <= base::kTtlMax) return absl::OkStatus();
   return InvalidField("ttl", absl::StrCat(absl::ToInt64Seconds(ttl), " s and ",
                                           absl::ToInt64Nanoseconds(ttl % absl::Seconds(1)),
                                           " ns, must be longer than 0 and at most ",
-                                          absl::ToInt64Seconds(kTtlMax), " s"));
+                                          absl::ToInt64Seconds(base::kTtlMax), " s"));
 }
 
 uint64_t ExpiryOf(absl::optional<absl::Duration> ttl, absl::Time now) {

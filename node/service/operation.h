@@ -30,8 +30,6 @@ struct Operation {
   absl::Status error = {};  // Why its protocol could not make sense of it; it then fails with that.
 };
 
-// The longest time to live: ten years.
-inline constexpr absl::Duration kTtlMax = absl::Hours(24 * 3650);
 // Times of expiry are below this, which is in the year 4199.
 inline constexpr uint64_t kExpiryEndMs = uint64_t{1} << 46;
 
@@ -53,7 +51,7 @@ Access AccessFor(absl::Span<const Operation> operations);
 // As Grants::CheckKey, for each of `operations`.
 absl::Status CheckGrants(absl::Span<const Operation> operations, const Grants& grants);
 
-// MESSAGE_INVALID unless `ttl` is longer than 0 and at most kTtlMax.
+// MESSAGE_INVALID unless `ttl` is longer than 0 and at most base::kTtlMax.
 absl::Status CheckTtl(absl::Duration ttl);
 // Returns the Unix milliseconds, rounded up, at which `ttl` from `now` is over; 0 for none.
 uint64_t ExpiryOf(absl::optional<absl::Duration> ttl, absl::Time now);

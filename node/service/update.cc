@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
+#include "base/ttl.h"
 #include "node/service/operation.h"
 
 namespace slipstream::node {
@@ -142,8 +143,9 @@ Command Update::AsCommand() const {
   const uint64_t expires_at_ms = key.state.expires_at_ms;
   if (expires_at_ms == 0) return command;
   const absl::Duration left = absl::FromUnixMillis(static_cast<int64_t>(expires_at_ms)) - now_;
-  command.ttl = std::clamp(left, absl::Milliseconds(1), kTtlMax);
-  if (expires_at_ms != relative_expiry_ms_ || left > kTtlMax) command.expires_at_ms = expires_at_ms;
+  command.ttl = std::clamp(left, absl::Milliseconds(1), base::kTtlMax);
+  if (expires_at_ms != relative_expiry_ms_ || left > base::kTtlMax)
+    command.expires_at_ms = expires_at_ms;
   return command;
 }
 
