@@ -180,13 +180,15 @@ def slipstream_cc_test(
         **kwargs
     )
 
-def slipstream_sh_test(name, sample = False, tags = [], **kwargs):
+def slipstream_sh_test(name, sample = False, shorter_in_ci = {}, tags = [], **kwargs):
     """A test that is a program or a script.
 
     Args:
       sample: if True, the test needs --all, and the plain tools/test.sh runs NAME_sample_test. That
         is the same program with SLIPSTREAM_TEST_SAMPLE set: see base/testing/sample.h, and main()
         in tests/integration/harness.py.
+      shorter_in_ci: variables with which --all runs the test, as NAME_ci_test. The test itself then
+        needs --release.
     """
     if sample:
         sh_test(
@@ -195,7 +197,15 @@ def slipstream_sh_test(name, sample = False, tags = [], **kwargs):
             tags = tags + ["sample"],
             **dict(kwargs, shard_count = None)
         )
-    sh_test(name = name, tags = tags + (["all_only"] if sample else []), **kwargs)
+    if shorter_in_ci:
+        sh_test(
+            name = name[:-len("_test")] + "_ci_test",
+            env = shorter_in_ci,
+            tags = tags + ["all_only"],
+            **kwargs
+        )
+    tier = ["release_only"] if shorter_in_ci else ["all_only"] if sample else []
+    sh_test(name = name, tags = tags + tier, **kwargs)
 
 def slipstream_cc_tests(name = "test_program", apart = [], deps = [], options = {}, tags = []):
     """One program of all NAME_test.cc of a folder, and for each a test NAME_test that runs it.

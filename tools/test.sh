@@ -3,7 +3,7 @@
 # with the time of each stage, what it has skipped, and the line "N passed, N failed".
 #
 #   no argument   every feature, with real clusters too, at sample size
-#   --all         also the tests at full size, all client libraries, the browser, the packages, and
+#   --all         also the tests in depth, all client libraries, the browser, the packages, and
 #                 the upgrade from the last release. CI runs this.
 #   --release     everything, and no result from the cache
 #

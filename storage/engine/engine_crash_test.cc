@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <cstdio>
+#include <cstdlib>
 #include <functional>
 #include <initializer_list>
 #include <memory>
@@ -152,6 +153,11 @@ struct StateCounts {
 
 // Crashes a course at its calls, one after the other. What a crash leaves that was checked before,
 // with the same account, is not checked again.
+// CI crashes at every call too, but checks only some of the states that each may leave.
+uint64_t StateStride() {
+  return std::getenv("SLIPSTREAM_FEWER_CRASH_STATES") != nullptr ? 5 : Stride();
+}
+
 class CrashRun {
  public:
   explicit CrashRun(const Course& course) : course_(course) {}
@@ -185,7 +191,7 @@ class CrashRun {
     const uint64_t mixture_count =
         enumerated ? uint64_t{1} << unit_count : course_.random_mixture_count;
     for (uint64_t mask = 0; mask < mixture_count && !::testing::Test::HasFailure(); ++mask) {
-      if (++state_number_ % Stride() != 0) continue;
+      if (++state_number_ % StateStride() != 0) continue;
       SCOPED_TRACE(absl::StrCat(course_.name, course_.seed, " call ", call, " mask ", mask));
       const std::unique_ptr<MemoryFileSystem> crashed = fs.Clone();
       if (enumerated) {
@@ -412,7 +418,7 @@ class EngineCrashTest : public ::testing::TestWithParam<Course> {
 TEST_P(EngineCrashTest, EveryCallAndEveryMixtureKeepsWhatWasDurable) {
   const StateCounts counts = CrashRun(GetParam()).Everywhere();
   std::printf("%d crashed states, %d of them different\n", counts.all, counts.different);
-  EXPECT_GE(counts.all, Stride() == 1 ? GetParam().state_count_min : 1);
+  EXPECT_GE(counts.all, StateStride() == 1 ? GetParam().state_count_min : 1);
 }
 
 INSTANTIATE_TEST_SUITE_P(Courses, EngineCrashTest, ::testing::ValuesIn(Plan()),
