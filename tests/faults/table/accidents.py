@@ -157,10 +157,10 @@ def _full_disk(site: Site) -> Strike:
 @needs(disk_bytes=_SMALL_DISK_BYTES)
 def disk_full_of_expiring_keys(site: Site, workload: Workload) -> Iterator[Strike]:
   """Nobody gives these disks room: they have to free themselves when the keys have expired."""
-  machine = site.struck[0]
-
   def is_taken() -> bool:
-    return workload.write_scrap(machine.kv, 1000, 200, _A_WHILE_SECONDS) == "OK"
+    """Logs are packed differently, so one disk may have room when the others are full."""
+    return any(workload.write_scrap(machine.kv, 1000, 200, _A_WHILE_SECONDS) == "OK"
+               for machine in site.struck)
 
   _fill_up(is_taken)
   with _in_background(is_taken, GRACE_SECONDS):  # A slow compaction may make more room later.
