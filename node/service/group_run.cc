@@ -10,6 +10,7 @@
 #include "base/error_reason.h"
 #include "base/status_macros.h"
 #include "node/service/current_keys.h"
+#include "storage/io/nonblocking.h"
 
 namespace slipstream::node {
 
@@ -28,6 +29,7 @@ GroupRun::GroupRun(Consistency* consistency, std::vector<Operation> operations)
 }
 
 bool GroupRun::RunAtOnce() {
+  const storage::Nonblocking nonblocking;
   return consistency_.IsMet() && KeysToReadThrough().empty() && Run(Reads::kInMemory);
 }
 
@@ -73,7 +75,7 @@ bool GroupRun::Run(Reads reads) {
       Gather(operation);
       continue;
     }
-    WriteGathered();  // So that the get sees them.
+    if (!WriteGathered()) return false;  // So that the get sees them.
     if (!service_.CheckGaps(operation.key).ok()) {
       if (reads == Reads::kInMemory) return false;
       if (absl::Status known = service_.CheckKnown(operation.key); !known.ok()) {
@@ -89,8 +91,7 @@ bool GroupRun::Run(Reads reads) {
       GetConsecutive();
     }
   }
-  WriteGathered();
-  return true;
+  return WriteGathered();
 }
 
 std::vector<absl::string_view> GroupRun::KeysToReadThrough() const {
@@ -117,8 +118,8 @@ void GroupRun::Gather(const Operation& operation) {
   results_.push_back({.status = mutation.status()});
 }
 
-void GroupRun::WriteGathered() {
-  if (gathered_.empty()) return;
+bool GroupRun::WriteGathered() {
+  if (gathered_.empty()) return true;
   const absl::StatusOr<storage::WriteResult> result =
       service_.Write(gathered_, storage::Atomicity::kEach);
   const size_t first = written_.size() - gathered_.size();
@@ -128,9 +129,15 @@ void GroupRun::WriteGathered() {
     if (result.ok()) outcome.version = result->versions[index];
   }
   gathered_.clear();
-  if (!result.ok()) return written_.resize(first);
+  if (!result.ok()) {
+    const bool would_block = storage::IsWouldBlock(result.status());
+    if (would_block) results_.resize(written_[first]);
+    written_.resize(first);
+    return !would_block;
+  }
   lsn_ = std::max(lsn_, result->lsn);
   consistency_.NoteWritten(result->versions, result->bytes);
+  return true;
 }
 
 // Does the next operation, which is a get, and those that follow as long as they are gets.

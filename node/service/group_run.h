@@ -57,12 +57,14 @@ class GroupRun {
 
  private:
   enum class Reads { kInMemory, kAlsoFromDisk };
-  // For kInMemory up to a get that may have to wait for the disk; returns whether that was all.
+  // For kInMemory up to an operation that may have to wait for the disk; returns whether that was
+  // all.
   bool Run(Reads reads);
   // The keys of its gets, if the node has to ask a ready member for them; else none.
   std::vector<absl::string_view> KeysToReadThrough() const;
   void Gather(const Operation& operation);
-  void WriteGathered();
+  // Returns false if that would block. The gathered operations have then not run.
+  bool WriteGathered();
   void GetConsecutive();
   void AnswerGet(storage::ReadResult read);
 

@@ -18,6 +18,7 @@
 #include "node/service/level_read.h"
 #include "node/service/serial_call.h"
 #include "storage/entry.h"
+#include "storage/io/nonblocking.h"
 
 namespace slipstream::node {
 namespace {
@@ -101,6 +102,26 @@ void AnswerWrite(Consistency& consistency, absl::StatusOr<storage::WriteResult> 
   if (!written.ok()) return done(written.status());
   consistency.NoteWritten(written->versions, written->bytes);
   Release(consistency, written->lsn, std::move(written->versions), std::move(done));
+}
+
+// Runs `write` on this thread if it need not wait for anything, and else on a reader.
+template <typename Write>
+void WriteWhenMet(Consistency& consistency, Write write, Done<Versions> done) {
+  if (consistency.IsMet()) {
+    absl::StatusOr<storage::WriteResult> written = [&] {
+      const storage::Nonblocking nonblocking;
+      return write(consistency.service());
+    }();
+    if (!storage::IsWouldBlock(written.status()))
+      return AnswerWrite(consistency, std::move(written), std::move(done));
+  }
+  consistency.WhenMetOnReader([&consistency, write = std::move(write),
+                               done = std::move(done)](const absl::Status& met) mutable {
+    if (!met.ok()) return done(met);
+    // It may have waited long for a reader, and its client have written elsewhere since.
+    if (consistency.client().is_gone()) return done(absl::CancelledError("the client is gone"));
+    AnswerWrite(consistency, write(consistency.service()), std::move(done));
+  });
 }
 
 absl::StatusOr<storage::WriteResult> WriteIf(const Service& service,
@@ -246,29 +267,26 @@ void ServeWrite(Consistency& consistency, Operation operation, Done<Versions> do
     return ServeSerialWrite(consistency, {}, {operation}, std::move(done));
   const absl::Status granted = CheckGrants({&operation, 1}, consistency.client().grants());
   if (!granted.ok()) return done(granted);
-  consistency.WhenMet([&consistency, operation = std::move(operation),
-                       done = std::move(done)](const absl::Status& met) mutable {
-    if (!met.ok()) return done(met);
-    const Service& service = consistency.service();
-    const absl::StatusOr<storage::Mutation> mutation = MutationOf(operation, service.host->Now());
-    if (!mutation.ok()) return done(mutation.status());
-    AnswerWrite(consistency, service.Write({&*mutation, 1}, storage::Atomicity::kEach),
-                std::move(done));
-  });
+  auto write = [operation = std::move(operation)](
+                   const Service& service) -> absl::StatusOr<storage::WriteResult> {
+    SLIP_ASSIGN_OR_RETURN(const storage::Mutation mutation,
+                          MutationOf(operation, service.host->Now()));
+    return service.Write({&mutation, 1}, storage::Atomicity::kEach);
+  };
+  WriteWhenMet(consistency, std::move(write), std::move(done));
 }
 
 void ServeBatch(Consistency& consistency, std::vector<Operation> operations, Done<Versions> done) {
   const absl::Status granted = CheckGrants(operations, consistency.client().grants());
   if (!granted.ok()) return done(granted);
   if (operations.empty()) consistency.DropLevel();
-  consistency.WhenMet([&consistency, operations = std::move(operations),
-                       done = std::move(done)](const absl::Status& met) mutable {
-    if (!met.ok()) return done(met);
-    const Service& service = consistency.service();
-    const auto mutations = MutationsOf(operations, service.host->Now());
-    if (!mutations.ok()) return done(mutations.status());
-    AnswerWrite(consistency, service.Write(*mutations, storage::Atomicity::kAll), std::move(done));
-  });
+  auto write = [operations = std::move(operations)](
+                   const Service& service) -> absl::StatusOr<storage::WriteResult> {
+    SLIP_ASSIGN_OR_RETURN(const std::vector<storage::Mutation> mutations,
+                          MutationsOf(operations, service.host->Now()));
+    return service.Write(mutations, storage::Atomicity::kAll);
+  };
+  WriteWhenMet(consistency, std::move(write), std::move(done));
 }
 
 void ServeTransact(Consistency& consistency, std::vector<storage::Precondition> preconditions,

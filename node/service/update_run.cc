@@ -12,6 +12,7 @@
 #include "node/service/current_keys.h"
 #include "node/service/key_calls.h"
 #include "node/service/level_read.h"
+#include "storage/io/nonblocking.h"
 
 namespace slipstream::node {
 namespace {
@@ -177,8 +178,10 @@ absl::optional<absl::StatusOr<UpdateResult>> TryUpdateAtOnce(
   Update update(&service, Update::Source::kMemory, &context);
   attempt(update);
   if (update.is_provisional()) return absl::nullopt;
+  const storage::Nonblocking nonblocking;
   absl::StatusOr<UpdateResult> result = CommitHere(update, consistency);
-  if (HasMetOtherWrite(result.status())) return absl::nullopt;
+  if (HasMetOtherWrite(result.status()) || storage::IsWouldBlock(result.status()))
+    return absl::nullopt;
   return result;
 }
 

@@ -15,6 +15,7 @@
 #include "storage/engine/engine_impl.h"
 #include "storage/format/index_file.h"
 #include "storage/format/run_format.h"
+#include "storage/io/nonblocking.h"
 #include "storage/sorted_log/run_cursor.h"
 #include "storage/sorted_log/run_reader.h"
 
@@ -213,7 +214,12 @@ absl::StatusOr<std::vector<base::KeyId>> EngineImpl::LoadCold(std::vector<base::
 // Brings what the runs have of `key_ids` into memory.
 absl::StatusOr<Known> EngineImpl::MakeKnown(absl::Span<const base::KeyId> key_ids) {
   Known known{.generation = sorted_log_.generation()};
-  if (key_ids.size() == 1) {
+  if (Nonblocking::IsOn()) {
+    for (const base::KeyId& key_id : key_ids) {
+      if (IsCold(keydir_.Find(key_id))) return WouldBlockError();
+    }
+    known.absent.resize(key_ids.size());
+  } else if (key_ids.size() == 1) {
     SLIP_ASSIGN_OR_RETURN(const absl::optional<LocatedEntry> located, FindEntry(key_ids[0]));
     known.absent.push_back(!located.has_value());
   } else if (!key_ids.empty()) {

@@ -138,7 +138,7 @@ class EngineImpl final : public Engine, Compactor::Records, Evacuator::Records, 
   absl::StatusOr<bool> TakeStep() ABSL_EXCLUSIVE_LOCKS_REQUIRED(maintain_mutex_);
   void NoteLoad() ABSL_EXCLUSIVE_LOCKS_REQUIRED(maintain_mutex_);
   void UpdateLateness() ABSL_EXCLUSIVE_LOCKS_REQUIRED(maintain_mutex_);
-  void HelpIfLate(const RecordBatch& batch) ABSL_LOCKS_EXCLUDED(maintain_mutex_);
+  absl::Status HelpIfLate(const RecordBatch& batch) ABSL_LOCKS_EXCLUDED(maintain_mutex_);
   absl::StatusOr<bool> FreeForDeletes() ABSL_LOCKS_EXCLUDED(maintain_mutex_);
   // What may be where; engine_memory.cc.
   absl::StatusOr<bool> MaintainMemory() ABSL_EXCLUSIVE_LOCKS_REQUIRED(maintain_mutex_);

@@ -15,6 +15,7 @@
 #include "base/status_macros.h"
 #include "storage/engine/engine_impl.h"
 #include "storage/io/disk_full.h"
+#include "storage/io/nonblocking.h"
 
 namespace slipstream::storage {
 namespace {
@@ -36,6 +37,17 @@ double WrittenPerStep(double debt_share) {
   if (debt_share <= kLateShare) return 0;
   const double lateness = std::min(1.0, (debt_share - kLateShare) / (kLatestShare - kLateShare));
   return kWrittenPerStepMax - lateness * (kWrittenPerStepMax - 1);
+}
+
+// Adds `batch` to the writers' debts. If it would have to pay some, a later attempt adds it.
+absl::Status ChargeUnlessStepIsOwed(const RecordBatch& batch, WritersHelp& help) {
+  if (help.collection.is_late()) return WouldBlockError();
+  if (const uint64_t bytes_per_step = help.bytes_per_step; bytes_per_step != 0) {
+    if (help.unhelped_bytes + batch.payload_bytes >= bytes_per_step) return WouldBlockError();
+    help.unhelped_bytes += batch.payload_bytes;
+  }
+  help.collection.Charge({batch.records.size(), batch.payload_bytes});
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -181,7 +193,9 @@ void EngineImpl::UpdateLateness() {
 }
 
 // Makes the writer of `batch` take its part of the background work if that is late.
-void EngineImpl::HelpIfLate(const RecordBatch& batch) {
+// Fails only with WouldBlockError.
+absl::Status EngineImpl::HelpIfLate(const RecordBatch& batch) {
+  if (Nonblocking::IsOn()) return ChargeUnlessStepIsOwed(batch, help_);
   const uint64_t bytes = batch.payload_bytes;
   // Returns whether there is more to do. An error that lasts is the log's as well, which the write
   // finds. After any other Maintain takes the same step again, and reports it; but of a dropped
@@ -203,7 +217,7 @@ void EngineImpl::HelpIfLate(const RecordBatch& batch) {
   }
 
   uint64_t bytes_per_help = help_.bytes_per_step.load(std::memory_order_relaxed);
-  if (bytes_per_help == 0) return;
+  if (bytes_per_help == 0) return absl::OkStatus();
   uint64_t unhelped = help_.unhelped_bytes.fetch_add(bytes, std::memory_order_relaxed) + bytes;
   while (bytes_per_help != 0 && unhelped >= bytes_per_help) {
     if (!help_.unhelped_bytes.compare_exchange_weak(unhelped, unhelped - bytes_per_help,
@@ -215,6 +229,7 @@ void EngineImpl::HelpIfLate(const RecordBatch& batch) {
     take_step();
     bytes_per_help = help_.bytes_per_step.load(std::memory_order_relaxed);
   }
+  return absl::OkStatus();
 }
 
 }  // namespace slipstream::storage

@@ -11,6 +11,7 @@
 #include "base/status_macros.h"
 #include "storage/engine/engine_impl.h"
 #include "storage/format/run_format.h"
+#include "storage/io/nonblocking.h"
 #include "storage/memory/memory_budget.h"
 #include "storage/sorted_log/merge_policy.h"
 #include "storage/sorted_log/run_writer.h"
@@ -236,6 +237,7 @@ absl::StatusOr<bool> EngineImpl::WarmUpShard(uint8_t index, const SortedLog::Vie
 // Holds a writer back while the KeyDir is far beyond its budget, or too many keys are new.
 absl::Status EngineImpl::MakeMemory() {
   while (key_indexer_.is_full() || hot_.IsFarBeyondBudget()) {
+    if (Nonblocking::IsOn()) return WouldBlockError();
     absl::MutexLock lock(&maintain_mutex_);
     const absl::StatusOr<bool> more = key_indexer_.is_full() ? StepKeyIndexer() : MaintainMemory();
     // Whether a full disk takes this write is for the log to say.

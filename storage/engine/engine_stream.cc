@@ -83,7 +83,7 @@ absl::Status EngineImpl::StreamBatch(RecordBatch& batch, WriteStream& stream) {
     header.sequence = ++stream.record_counts[batch.key_ids[i].shard()];
     SetCrc(batch.records[i]);
   }
-  HelpIfLate(batch);
+  SLIP_RETURN_IF_ERROR(HelpIfLate(batch));
   for (Lsn lsn = 0; lsn == 0;) {
     SLIP_RETURN_IF_ERROR(log_->EnsureRoom(batch.payload_bytes, AppendPurpose::kWrite));
     stream_pins_.Expect(stream.tx_id, log_->append_position().segment_number);

@@ -20,6 +20,7 @@
 #include "storage/ceilings.h"
 #include "storage/engine/engine_impl.h"
 #include "storage/engine/record_batch.h"
+#include "storage/io/nonblocking.h"
 
 namespace slipstream::storage {
 namespace {
@@ -262,7 +263,7 @@ absl::StatusOr<WriteResult> EngineImpl::WriteIf(const Guard& guard,
                                 [](const Mutation& each) { return each.is_urgent; });
   if (help_.put_limit.is_reached() && !batch.counts_as_delete())
     SLIP_RETURN_IF_ERROR(help_.put_limit.Check());
-  HelpIfLate(batch);
+  SLIP_RETURN_IF_ERROR(HelpIfLate(batch));
   SLIP_RETURN_IF_ERROR(MakeMemory());
   while (result.lsn == 0) {
     SLIP_ASSIGN_OR_RETURN(const AppendPurpose purpose, MakeRoom(batch, batch.payload_bytes));
@@ -291,6 +292,7 @@ absl::StatusOr<WriteResult> EngineImpl::WriteIf(const Guard& guard,
 absl::StatusOr<AppendPurpose> EngineImpl::MakeRoom(const RecordBatch& batch,
                                                    uint64_t payload_bytes) {
   if (batch.spans_frames) {
+    if (Nonblocking::IsOn()) return WouldBlockError();
     SLIP_RETURN_IF_ERROR(log_->EnsureRoomSpanning(batch.records));
     return AppendPurpose::kWrite;
   }
@@ -300,6 +302,7 @@ absl::StatusOr<AppendPurpose> EngineImpl::MakeRoom(const RecordBatch& batch,
     if (made.ok()) return AppendPurpose::kWrite;
     if (!deletes || !absl::IsResourceExhausted(made)) return made;
   }
+  if (Nonblocking::IsOn()) return WouldBlockError();
   SLIP_ASSIGN_OR_RETURN(const bool replaces, MayUseRoomOfDeletes(batch));
   const AppendPurpose purpose = replaces ? AppendPurpose::kDelete : AppendPurpose::kWrite;
   for (;;) {
@@ -494,7 +497,7 @@ absl::StatusOr<WriteResult> EngineImpl::TakeOver(absl::Span<const Record> record
 // `applied_count`. 0 if there are none.
 absl::StatusOr<Lsn> EngineImpl::ApplyBatch(const RecordBatch& offered, Atomicity atomicity,
                                            Intake intake, size_t& applied_count) {
-  HelpIfLate(offered);
+  SLIP_RETURN_IF_ERROR(HelpIfLate(offered));
   SLIP_RETURN_IF_ERROR(MakeMemory());
   // Mostly memory has all that is known of the keys, and the runs need not be asked.
   for (bool asks_runs = false;; asks_runs = true) {

@@ -13,6 +13,7 @@
 #include "storage/ceilings.h"
 #include "storage/format/segment.h"
 #include "storage/io/disk_full.h"
+#include "storage/io/nonblocking.h"
 
 namespace slipstream::storage {
 namespace {
@@ -108,6 +109,13 @@ uint64_t Log::NextSegmentBytes() const {
 
 absl::Status Log::EnsureRoom(uint64_t payload_bytes, AppendPurpose purpose) {
   SLIP_CHECK(payload_bytes <= payload_bytes_max());
+  if (Nonblocking::IsOn()) {
+    absl::MutexLock lock(&mutex_);
+    SLIP_RETURN_IF_ERROR(status_);
+    const bool has_room = !is_stalled_ && unflushed_bytes_ <= options_.unflushed_bytes_max &&
+                          PlaceFor(payload_bytes, AppendPurpose::kWrite) != Place::kNone;
+    return has_room ? absl::OkStatus() : WouldBlockError();
+  }
   for (;;) {
     // What cannot be written need not be appended.
     if (is_stalled_.exchange(false)) SLIP_RETURN_IF_ERROR(Flush(Mode::kWrite).status());
