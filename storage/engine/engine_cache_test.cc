@@ -254,5 +254,18 @@ TEST_F(EngineCacheTest, ABulkLoadKeepsNoValueAndLeavesNoOldOne) {
   EXPECT_TRUE(engine_->GetInMemory("1", Noon()).has_value());
 }
 
+TEST_F(EngineCacheTest, OfWhatPeersPushTheNewestIsReadWithoutDisk) {
+  const auto record = [](std::string value, base::Hlc hlc) {
+    return Record{
+        .key = "key", .value = value, .version = {hlc, base::ActorId{7}}, .sequence = hlc};
+  };
+  ASSERT_OK(engine_->Apply({record("old", 1), record("newest", 3), record("late", 2)},
+                           Atomicity::kEach, Noon()));
+  Sync();
+  const uint64_t before = read_count();
+  EXPECT_EQ(Value("key"), "newest");
+  EXPECT_EQ(read_count(), before);
+}
+
 }  // namespace
 }  // namespace slipstream::storage

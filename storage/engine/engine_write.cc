@@ -149,6 +149,24 @@ void KeepWritten(absl::Span<const Mutation> mutations, const RecordBatch& batch,
   }
 }
 
+// The same for what peers have put, so that a standby is warm when the clients come to it.
+void KeepApplied(const RecordBatch& offered, KeyDir::Exclusive& locked, ValueCache& value_cache) {
+  for (size_t i = 0; i < offered.to_keep.size(); ++i) {
+    const Record& record = offered.to_keep[i];
+    if (record.tombstone || record.dropped_digest.has_value()) continue;
+    const base::KeyId& key_id = offered.key_ids[i];
+    const absl::optional<LocatedEntry> held = locked.shard(key_id.shard()).table.Find(key_id);
+    if (!held.has_value() || held->damaged || held->entry.version != record.version ||
+        held->entry.tombstone || held->entry.value_dropped)
+      continue;
+    value_cache.InsertWritten(key_id, record.key,
+                              {.version = record.version,
+                               .expires_at_ms = record.expires_at_ms,
+                               .location = held->location},
+                              record.value);
+  }
+}
+
 // Returns what is to be stored of a record that a peer handed over.
 PendingRecord PendingOf(const Record& record) {
   PendingRecord pending = MakePending(record.tombstone, record.key, record.value);
@@ -486,6 +504,8 @@ absl::StatusOr<WriteResult> EngineImpl::TakeOver(absl::Span<const Record> record
       if (atomicity == Atomicity::kEach && full) break;
       batch.Add(pending, base::KeyIdOf(record.key));
     }
+    if (value_cache_.is_on() && records.size() < kBulkMutationsMin)
+      batch.to_keep = records.first(next).last(batch.records.size());
     SLIP_ASSIGN_OR_RETURN(const Lsn lsn,
                           ApplyBatch(batch, atomicity, intake, result.applied_count));
     if (lsn != 0) result.lsn = lsn;
@@ -523,6 +543,7 @@ absl::StatusOr<Lsn> EngineImpl::ApplyBatch(const RecordBatch& offered, Atomicity
     Publish(batch, locked);
     // Not before: who has seen the count finds none of the old values in the value cache any more.
     counts_.applies.fetch_add(1, std::memory_order_acq_rel);
+    KeepApplied(offered, locked, value_cache_);
     applied_count += batch.key_ids.size();
     return lsn;
   }

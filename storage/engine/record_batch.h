@@ -8,7 +8,9 @@
 
 #include "absl/container/inlined_vector.h"
 #include "absl/strings/string_view.h"
+#include "absl/types/span.h"
 #include "base/key_id.h"
+#include "storage/entry.h"
 #include "storage/log/log.h"
 #include "storage/memory/keydir.h"
 #include "storage/options.h"
@@ -29,6 +31,8 @@ struct RecordBatch {
   uint64_t payload_bytes = 0;
   bool spans_frames = false;  // One may be too small for it.
   bool is_urgent = false;     // As Mutation::is_urgent, of all its records.
+  // What peers have handed over, one for each of `records`, if the value cache is to have that.
+  absl::Span<const Record> to_keep;
   // What the values of `records` point into where compressed; a list, as its elements stay put.
   std::list<std::string> compressed;
 
