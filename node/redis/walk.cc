@@ -77,7 +77,7 @@ class Walk : public std::enable_shared_from_this<Walk> {
     }
     SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> keys, lister_->Next(listing_.page_size()));
     request_.turn.Note({.lsn = lister_->lsn()});
-    for (const std::string& key : keys) SLIP_RETURN_IF_ERROR(Take(key));
+    SLIP_RETURN_IF_ERROR(Take(keys));
     if (lister_->is_done()) {
       lister_.reset();
       prefixes_.pop_back();
@@ -87,10 +87,10 @@ class Walk : public std::enable_shared_from_this<Walk> {
     return request_.turn.memory().HoldReply(listing_.names());
   }
 
-  absl::Status Take(const std::string& key) {
-    if (!deletes()) return listing_.Take(key);
-    has_deleted_ = true;
-    doomed_.keys.push_back(key);
+  absl::Status Take(const std::vector<std::string>& keys) {
+    if (!deletes()) return listing_.Take(keys);
+    has_deleted_ = has_deleted_ || !keys.empty();
+    doomed_.keys.insert(doomed_.keys.end(), keys.begin(), keys.end());
     return absl::OkStatus();
   }
 

@@ -15,6 +15,7 @@ namespace slipstream::node {
 namespace {
 
 constexpr size_t kQuickUpdateBytesMax = 64 << 10;
+constexpr size_t kReadAheadBytesMax = 1 << 20;
 constexpr size_t kUpdateBytesMax = 64 << 20;
 
 }  // namespace
@@ -35,13 +36,29 @@ const storage::ReadResult& Update::Read(absl::string_view key) {
   return known.state;
 }
 
-bool Update::Exists(absl::string_view key) {
-  if (const auto known = keys_.find(key); known != keys_.end()) return known->second.state.found;
+const storage::ReadResult& Update::ReadWithoutValue(absl::string_view key) {
+  if (const auto known = keys_.find(key); known != keys_.end()) return known->second.state;
   absl::optional<storage::ReadResult> read = FetchWithoutValue(key);
-  if (!read.has_value()) return Read(key).found;
+  if (!read.has_value()) return Read(key);
   Give(key, *std::move(read));
-  keys_.find(key)->second.lacks_value = true;
-  return true;
+  Key& given = keys_.find(key)->second;
+  given.lacks_value = true;
+  return given.state;
+}
+
+// Fetch meets whatever this passes over: errors, and the keys beyond its bound.
+void Update::ReadAhead(absl::Span<const std::string> keys) {
+  if (!may_wait() || is_in_vain()) return;
+  std::vector<absl::string_view> unread;
+  for (const std::string& key : keys) {
+    if (!keys_.contains(key) && service_.CheckGaps(key).ok()) unread.push_back(key);
+  }
+  if (unread.size() < 2) return;
+  auto reads = service_.replica->GetMany(unread, now_, kReadAheadBytesMax);
+  for (size_t index = 0; index < reads.size(); ++index) {
+    if (reads[index].ok() && !keys_.contains(unread[index]))
+      Give(unread[index], *std::move(reads[index]));
+  }
 }
 
 void Update::Put(absl::string_view key, std::string value, uint64_t expires_at_ms) {

@@ -64,8 +64,10 @@ class Update {
   // Returns the key with this update's writes, but with the version that was read. The reference
   // lasts as long as the update.
   const storage::ReadResult& Read(absl::string_view key);
-  // Returns Read(key).found, mostly without reading the value from the disk.
-  bool Exists(absl::string_view key);
+  // The same, but the value may be missing until Read is called. That mostly spares the disk.
+  const storage::ReadResult& ReadWithoutValue(absl::string_view key);
+  // Announces Read of each of `keys`, so that their reads go to the disk together.
+  void ReadAhead(absl::Span<const std::string> keys);
   void Put(absl::string_view key, std::string value, uint64_t expires_at_ms);
   void Delete(absl::string_view key);
   void Fail(const absl::Status& why) { status_.Update(why); }
@@ -96,6 +98,7 @@ class Update {
   bool is_provisional() const { return lacks_read_ || !unasked_keys_.empty(); }
   // Whether its result is the one that the client gets, unless the commit meets a conflict.
   bool counts() const { return status_.ok() && !is_provisional(); }
+  size_t held_bytes() const { return bytes_; }
   bool may_wait() const { return source_ == Source::kDisk; }
 
   // For whoever makes the attempts.
@@ -121,7 +124,7 @@ class Update {
     storage::ReadResult state;
     absl::optional<storage::Precondition::Kind> unchanged;  // None if it was written unread.
     size_t write_number = 0;   // From 1; versions are given in this order.
-    bool lacks_value = false;  // Only Exists has asked for it.
+    bool lacks_value = false;  // Only ReadWithoutValue has asked for it.
   };
 
   storage::ReadResult Fetch(absl::string_view key);

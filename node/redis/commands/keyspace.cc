@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
@@ -19,10 +20,24 @@ absl::optional<Item> Keyspace::Find(absl::string_view name) {
 
 bool Keyspace::Exists(absl::string_view name) {
   const std::string key = absl::StrCat(prefix_, name);
-  const bool exists =
-      rules_.ModeOf(key) == Mode::kSession ? Read(key).has_value() : update_.Exists(key);
+  const bool exists = rules_.ModeOf(key) == Mode::kSession
+                          ? Session(&update_, key, Session::Detail::kLiveness).Find().has_value()
+                          : update_.ReadWithoutValue(key).found;
   ++(exists ? hit_count_ : miss_count_);
   return exists;
+}
+
+void Keyspace::ReadAhead(absl::Span<const absl::string_view> names, Session::Detail detail) {
+  if (!update_.may_wait()) return;
+  std::vector<std::string> records;
+  for (const absl::string_view name : names) {
+    const std::string key = absl::StrCat(prefix_, name);
+    if (detail == Session::Detail::kValue) records.push_back(key);
+    if (rules_.ModeOf(key) != Mode::kSession) continue;
+    const Session::RecordKeys all = Session::RecordKeysOf(key);
+    for (const std::string& each : Session::BesideValue(all)) records.push_back(each);
+  }
+  update_.ReadAhead(records);
 }
 
 absl::optional<Item> Keyspace::Read(const std::string& key) {

@@ -11,6 +11,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/optional.h"
+#include "absl/types/span.h"
 #include "node/redis/commands/session.h"
 #include "node/redis/commands/shared.h"
 #include "node/redis/format/stored_value.h"
@@ -40,6 +41,8 @@ class Keyspace {
   absl::optional<Item> Find(absl::string_view name);
   // Quicker, as it mostly needs no value.
   bool Exists(absl::string_view name);
+  // Announces Find or Exists of each of `names`, so that their reads go to the disk together.
+  void ReadAhead(absl::Span<const absl::string_view> names, Session::Detail detail);
   // WRONGTYPE if the key holds something else.
   absl::StatusOr<absl::optional<Item>> Find(absl::string_view name, Type type);
   // The same without the expiry, which is quicker.

@@ -18,6 +18,10 @@ namespace {
 // Finding a page's beginning costs as much as listing that many keys, whatever COUNT asks for.
 constexpr int64_t kPageKeysMin = 100;
 constexpr int64_t kPageKeysMax = 1000;
+// With more, the reads of other clients would queue behind them.
+constexpr size_t kKeysReadTogether = 32;
+// What a listing holds of values at a time.
+constexpr size_t kListedValueBytesMax = 2 << 20;
 
 // The keys that the script has written count as it has left them. The others are no conditions of
 // its update, as it may well run while they change.
@@ -36,10 +40,9 @@ absl::Status ListForScript(const Call& call) {
       update.Fail(
           Refusal("ERR the script has exceeded the limit on time, and has written nothing"));
     SLIP_RETURN_IF_ERROR(update.status());
-    SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> keys, lister.Next(listing.page_size()));
-    for (const std::string& key : keys) {
-      if (!update.HasWritten(key)) SLIP_RETURN_IF_ERROR(listing.Take(key));
-    }
+    SLIP_ASSIGN_OR_RETURN(std::vector<std::string> keys, lister.Next(listing.page_size()));
+    std::erase_if(keys, [&update](const std::string& key) { return update.HasWritten(key); });
+    SLIP_RETURN_IF_ERROR(listing.Take(keys));
     if (listing.is_scan() && !lister.is_done()) {
       SLIP_ASSIGN_OR_RETURN(cursor, lister.Cursor());
     }
@@ -80,22 +83,36 @@ size_t Listing::page_size() const {
   return is_scan() ? std::clamp(wanted_.count, kPageKeysMin, kPageKeysMax) : kPageKeysMax;
 }
 
-absl::Status Listing::Take(const std::string& key) {
-  if (!wanted_.type.has_value() && shared_.rules->ModeOf(key) != Mode::kSession) {
-    if (wanted_.pattern.Matches(NameOfKey(key))) Add(key);
-    return absl::OkStatus();
+absl::Status Listing::Take(absl::Span<const std::string> keys) {
+  std::vector<absl::string_view> matches;
+  for (const std::string& key : keys) {
+    if (wanted_.pattern.Matches(NameOfKey(key))) matches.push_back(key);
   }
-  Update update(shared_.service, Update::Source::kDisk);
-  Take(key, update);
-  return update.status();
+  const bool needs_values = wanted_.type.has_value();
+  for (auto rest = absl::MakeConstSpan(matches); !rest.empty();) {
+    Update update(shared_.service, Update::Source::kDisk);
+    const auto together = rest.subspan(0, kKeysReadTogether);
+    Keyspace(&update, &shared_, "")
+        .ReadAhead(together, needs_values ? Session::Detail::kValue : Session::Detail::kLiveness);
+    for (const absl::string_view key : together) {
+      needs_values || shared_.rules->ModeOf(key) == Mode::kSession ? Take(key, update) : Add(key);
+      rest.remove_prefix(1);
+      if (update.held_bytes() > kListedValueBytesMax) break;
+    }
+    SLIP_RETURN_IF_ERROR(update.status());
+  }
+  return absl::OkStatus();
 }
 
-void Listing::Take(const std::string& key, Update& update) {
+void Listing::Take(absl::string_view key, Update& update) {
   if (!wanted_.pattern.Matches(NameOfKey(key))) return;
-  const absl::optional<Item> item = Keyspace(&update, &shared_, "").Find(key);
-  if (item.has_value() &&
-      (!wanted_.type.has_value() || *wanted_.type == NameOf(TypeOf(item->value))))
-    Add(key);
+  Keyspace keys(&update, &shared_, "");
+  if (!wanted_.type.has_value()) {
+    if (keys.Exists(key)) Add(key);
+    return;
+  }
+  const absl::optional<Item> item = keys.Find(key);
+  if (item.has_value() && *wanted_.type == NameOf(TypeOf(item->value))) Add(key);
 }
 
 void Listing::Answer(uint64_t cursor, Reply& reply) const {

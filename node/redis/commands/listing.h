@@ -10,6 +10,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "absl/types/span.h"
 #include "node/redis/commands/command.h"
 #include "node/redis/commands/scan_request.h"
 
@@ -29,10 +30,10 @@ class Listing {
   // How many keys to list at a time.
   size_t page_size() const;
 
-  // Adds `key`, which a KeyLister has returned, if it is wanted. Waits for the disk.
-  absl::Status Take(const std::string& key);
+  // Adds those of `keys`, which a KeyLister has returned, that are wanted. Waits for the disk.
+  absl::Status Take(absl::Span<const std::string> keys);
   // The same for a key as an update sees it.
-  void Take(const std::string& key, Update& update);
+  void Take(absl::string_view key, Update& update);
 
   const Reply& names() const { return names_; }
   // `cursor` is where a SCAN goes on.

@@ -75,6 +75,16 @@ bool OnlyVotersSave(const Replica& replica) {
   });
 }
 
+// Reads the records of a session together, and returns the saved value's.
+const storage::ReadResult& ReadSaved(const Session::RecordKeys& keys, Session::Detail detail,
+                                     Update& update) {
+  const bool needs_value = detail == Session::Detail::kValue;
+  update.ReadAhead(needs_value ? absl::MakeConstSpan(keys) : Session::BesideValue(keys));
+  // A marker is held against the value.
+  return needs_value || update.Read(keys[kMarker]).found ? update.Read(keys[kSaved])
+                                                         : update.ReadWithoutValue(keys[kSaved]);
+}
+
 }  // namespace
 
 Session::RecordKeys Session::RecordKeysOf(absl::string_view key) {
@@ -83,6 +93,7 @@ Session::RecordKeys Session::RecordKeysOf(absl::string_view key) {
 }
 
 absl::optional<absl::string_view> Session::FreshValueOf(absl::string_view key, Update& update) {
+  if (update.may_wait()) update.ReadAhead({std::string(key), absl::StrCat(kDeadlinePrefix, key)});
   const storage::ReadResult& saved = update.Read(key);
   const storage::ReadResult& record = update.Read(absl::StrCat(kDeadlinePrefix, key));
   const absl::optional<Deadline> deadline = ParseDeadline(record.value);
@@ -93,11 +104,11 @@ absl::optional<absl::string_view> Session::FreshValueOf(absl::string_view key, U
   return saved.value;
 }
 
-Session::Session(Update* update, absl::string_view key)
+Session::Session(Update* update, absl::string_view key, Detail detail)
     : update_(*update),
       now_ms_(absl::ToUnixMillis(update->now())),
       keys_(RecordKeysOf(key)),
-      saved_(update->Read(keys_[kSaved])),
+      saved_(ReadSaved(keys_, detail, *update)),
       deadline_(update->Read(keys_[kDeadline])),
       keep_alive_(update->Read(keys_[kKeepAlive])),
       marker_(update->Read(keys_[kMarker])) {

@@ -12,6 +12,7 @@
 
 #include "absl/strings/string_view.h"
 #include "absl/types/optional.h"
+#include "absl/types/span.h"
 #include "node/service/update.h"
 
 namespace slipstream::node::redis {
@@ -29,13 +30,19 @@ class Session {
   using RecordKeys = std::array<std::string, 4>;
   using Versions = std::array<base::Version, 4>;
   static RecordKeys RecordKeysOf(absl::string_view key);
+  // Returns those of them that are read whole for Detail::kLiveness.
+  static absl::Span<const std::string> BesideValue(const RecordKeys& keys) {
+    return absl::MakeConstSpan(keys).subspan(1);
+  }
 
   // Returns the value of a session that its last save keeps alive, and that never had a logout.
   // Most are such, and this spares them the read of the keep-alive.
   static absl::optional<absl::string_view> FreshValueOf(absl::string_view key, Update& update);
 
   // Reads the records. `update` must outlive this object.
-  Session(Update* update, absl::string_view key);
+  // With kLiveness it is only good for telling whether Find finds something.
+  enum class Detail { kValue, kLiveness };
+  Session(Update* update, absl::string_view key, Detail detail = Detail::kValue);
 
   // Asks a majority before it calls the session absent.
   absl::optional<Item> Find();

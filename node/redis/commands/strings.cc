@@ -141,6 +141,7 @@ absl::Status GetSet(const Call& call) {
 }
 
 absl::Status MGet(const Call& call) {
+  call.keys.ReadAhead(call.words.subspan(1), Session::Detail::kValue);
   call.reply.Array(call.words.size() - 1);
   for (const absl::string_view name : call.words.subspan(1)) {
     const absl::optional<Item> item = call.keys.Find(name);
