@@ -6,12 +6,15 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <string>
 #include <utility>
 
 #include "base/check.h"
 
 namespace slipstream::node::redis {
 namespace {
+
+constexpr size_t kPlainInputBytesMax = 256 << 10;
 
 absl::optional<size_t> MovedBytes(ssize_t result) {
   if (result > 0) return result;
@@ -45,9 +48,19 @@ ClientSocket::~ClientSocket() {
   close(socket_fd_);
 }
 
+bool ClientSocket::ShakeHands() {
+  if (!std::exchange(has_begun_, true) && !CheckFirstByte()) return false;
+  ERR_clear_error();
+  const int result = SSL_do_handshake(session_);
+  read_needs_room_ = SSL_want_write(session_);
+  if (result != 1) return IsOnlyBlocked(session_, result);
+  shown_ = ShownIn(session_);
+  needs_handshake_ = false;
+  return true;
+}
+
 absl::optional<size_t> ClientSocket::Read(absl::Span<char> buffer) {
   if (session_ == nullptr) return MovedBytes(recv(socket_fd_, buffer.data(), buffer.size(), 0));
-  if (!std::exchange(has_begun_, true) && !CheckFirstByte(buffer)) return absl::nullopt;
   return ReadRecords(buffer);
 }
 
@@ -73,18 +86,17 @@ absl::optional<size_t> ClientSocket::ReadRecords(absl::Span<char> buffer) {
     break;
   }
   read_needs_room_ = has_ended_ || SSL_want_write(session_);
-  if (SSL_is_init_finished(session_) && !std::exchange(has_shaken_hands_, true))
-    shown_ = ShownIn(session_);
   return has_ended_ && total == 0 ? absl::nullopt : absl::make_optional(total);
 }
 
-bool ClientSocket::CheckFirstByte(absl::Span<char> buffer) {
-  if (recv(socket_fd_, buffer.data(), 1, MSG_PEEK) != 1 || buffer[0] == SSL3_RT_HANDSHAKE)
-    return true;
+bool ClientSocket::CheckFirstByte() {
+  char first = 0;
+  if (recv(socket_fd_, &first, 1, MSG_PEEK) != 1 || first == SSL3_RT_HANDSHAKE) return true;
   // A socket that is closed with bytes unread takes its answer back. It ends in any case.
   constexpr absl::string_view kAnswer =
       "-ERR this port speaks TLS: use rediss://, or redis-cli --tls\r\n";
-  recv(socket_fd_, buffer.data(), buffer.size(), 0);
+  std::string unread(kPlainInputBytesMax, '\0');
+  recv(socket_fd_, unread.data(), unread.size(), 0);
   send(socket_fd_, kAnswer.data(), kAnswer.size(), MSG_NOSIGNAL);
   return false;
 }

@@ -20,13 +20,19 @@ class ClientSocket {
   ClientSocket& operator=(const ClientSocket&) = delete;
   ~ClientSocket();
 
-  // These return how many bytes they have moved, perhaps 0; nothing at the end of that direction.
-  // What does not fit into `buffer`, of at least 16 KiB, leaves the socket readable.
+  bool needs_handshake() const { return needs_handshake_; }
+  // Takes the handshake as far as it goes without the client, which costs much CPU time. Returns
+  // false if it has failed.
+  bool ShakeHands();
+
+  // These come after the handshake. They return how many bytes they have moved, perhaps 0; nothing
+  // at the end of that direction. What does not fit into `buffer`, of at least 16 KiB, leaves the
+  // socket readable.
   absl::optional<size_t> Read(absl::Span<char> buffer);
   absl::optional<size_t> Write(absl::string_view bytes);
 
   int fd() const { return socket_fd_; }
-  // Whether Read is to be called when the socket takes bytes, for the handshake.
+  // Whether ShakeHands or Read is to be called when the socket takes bytes.
   bool read_needs_room() const { return read_needs_room_; }
   // Empty before the handshake is over.
   const ShownCertificate& shown() const { return shown_; }
@@ -34,13 +40,13 @@ class ClientSocket {
  private:
   absl::optional<size_t> ReadRecords(absl::Span<char> buffer);
   // Returns false, and tells the client, if that does not speak TLS.
-  bool CheckFirstByte(absl::Span<char> buffer);
+  bool CheckFirstByte();
 
   const int socket_fd_;
   ssl_st* const session_;
   ShownCertificate shown_;
   bool has_begun_ = false;
-  bool has_shaken_hands_ = false;
+  bool needs_handshake_ = session_ != nullptr;
   bool read_needs_room_ = false;
   bool has_ended_ = false;
 };

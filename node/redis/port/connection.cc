@@ -60,7 +60,7 @@ void Connection::Abort() {
 }
 
 void Connection::AbortIfStranger(absl::Duration time_max) {
-  if (!stranger_since_.has_value() || conversation_.is_busy() ||
+  if (!stranger_since_.has_value() || conversation_.is_busy() || is_socket_lent_ ||
       SteadyNow() - *stranger_since_ < time_max)
     return;
   conversation_.Authenticate() ? stranger_since_.reset() : Abort();
@@ -69,10 +69,23 @@ void Connection::AbortIfStranger(absl::Duration time_max) {
 void Connection::Receive() {
   // Most clients wait for their replies, so the event is switched off only for those that do not.
   if (!awaits_input()) return readable_.set_on(false);
+  if (socket_.needs_handshake()) return ShakeHands();
   const absl::optional<size_t> bytes = socket_.Read(absl::MakeSpan(parts_.read_buffer));
   if (!bytes.has_value()) return Drain();
   if (*bytes > 0) Take({parts_.read_buffer.data(), *bytes});
   Serve();
+}
+
+void Connection::ShakeHands() {
+  is_socket_lent_ = true;
+  readable_.set_on(false);
+  writable_.set_on(false);
+  parts_.run_on_handshake_thread([this](const absl::Status& taken) {
+    parts_.loop->Post([this, goes_on = taken.ok() && socket_.ShakeHands()] {
+      is_socket_lent_ = false;
+      goes_on ? Settle() : Abort();
+    });
+  });
 }
 
 void Connection::Take(absl::string_view bytes) {
@@ -145,7 +158,7 @@ bool Connection::is_congested() const { return output_.size() - sent_bytes_ >= k
 
 // Many clients send all of a pipeline before they read, so both sides would wait for good.
 bool Connection::awaits_input() const {
-  return reads_ &&
+  return reads_ && !is_socket_lent_ &&
          (is_idle() || is_congested() || (is_held_ && early_bytes_ < kEarlyInputBytesMax));
 }
 
@@ -172,7 +185,8 @@ void Connection::Settle() {
       Serve();
     });
   }
-  is_closed_ = !reads_ && !is_busy && !is_held_ && !is_turn_posted_ && output_.empty();
+  is_closed_ =
+      !reads_ && !is_busy && !is_held_ && !is_socket_lent_ && !is_turn_posted_ && output_.empty();
   if (is_closed_) parts_.on_closed(id_);
 
   if (!is_busy) conversation_bytes_ = conversation_.memory_bytes();

@@ -23,8 +23,9 @@ namespace slipstream::node::redis {
 struct ConnectionParts {
   PortParts* port = nullptr;
   EventLoop* loop = nullptr;
-  const TransportSecurity* security = nullptr;  // Null without TLS, as the next.
+  const TransportSecurity* security = nullptr;  // Null without TLS, as the next two.
   std::unique_ptr<TlsSessions> sessions = {};
+  std::function<void(Then)> run_on_handshake_thread = {};
   std::function<void(int64_t id)> on_closed;  // It must destroy the connection, but not at once.
   std::function<void()> on_grown;             // `held_bytes` has.
   size_t held_bytes = 0;
@@ -53,6 +54,8 @@ class Connection {
 
  private:
   void Receive();
+  // Lends the socket to another thread for a step of the handshake.
+  void ShakeHands();
   void Take(absl::string_view bytes);
   // Runs a turn if one is due.
   void Serve();
@@ -87,6 +90,7 @@ class Connection {
   bool reads_ = true;
   bool is_aborted_ = false;
   bool is_held_ = false;
+  bool is_socket_lent_ = false;
   bool is_turn_posted_ = false;
   bool is_closed_ = false;
 };

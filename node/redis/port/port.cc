@@ -30,6 +30,13 @@ constexpr absl::Duration kDismissTimeMax = absl::Seconds(1);
 constexpr absl::Duration kLastRepliesTime = absl::Seconds(3);
 constexpr absl::Duration kHandOverTimeMax = absl::Seconds(2);
 
+// They leave half of the cores to the open connections. Each connection has one task at most, so
+// the limit on connections bounds the queue.
+WorkerPoolOptions HandshakeThreads() {
+  return {.thread_count = std::clamp(std::thread::hardware_concurrency() / 2, 1u, 8u),
+          .queued_tasks_max = SIZE_MAX};
+}
+
 void RunOnPool(WorkerPool* pool, Then then) {
   // Shared, as it is also needed when the pool refuses the task.
   const auto shared = std::make_shared<Then>(std::move(then));
@@ -69,6 +76,8 @@ class Port::Loop {
         standing_timer_(events_.base(), kStandingLookPeriod, [this] { WhyToYield(); }) {
     if (node.security == nullptr) return;
     connection_parts_.sessions = std::make_unique<TlsSessions>(node.security);
+    connection_parts_.run_on_handshake_thread =
+        std::bind_front(RunOnPool, &handshake_threads_.emplace(HandshakeThreads()));
     parts_.standing.check_certificate = [security = node.security](absl::Time now) {
       return security->credentials()->CheckOwn(now);
     };
@@ -181,6 +190,7 @@ class Port::Loop {
   absl::optional<Event> abort_timer_;
   WorkerPool script_threads_{{.thread_count = 2}};
   WorkerPool write_thread_{{.thread_count = 1}};
+  absl::optional<WorkerPool> handshake_threads_;
 };
 
 absl::StatusOr<std::unique_ptr<Port>> Port::Open(const PortOptions& options, const Node& node) {
