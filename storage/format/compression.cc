@@ -95,15 +95,19 @@ bool LooksUneven(absl::string_view raw) {
   return seen.count() < kSampleDistinctMax;
 }
 
-StoredValue CompressAuto(absl::string_view raw, size_t bytes_max) {
-  StoredValue stored{.codec = Codec::kLz4, .bytes = CompressLz4(raw, bytes_max)};
-  const bool gained = !stored.bytes.empty();
-  if (!gained) stored.codec = Codec::kNone;
-  if (raw.size() < kZstdRawBytesMin || (!gained && !LooksUneven(raw))) return stored;
-  const size_t zstd_bytes_max = gained ? WorthwhileBytes(stored.bytes.size()) : bytes_max;
-  std::string bytes = CompressZstd(raw, zstd_bytes_max);
-  if (!bytes.empty()) stored = {.codec = Codec::kZstd, .bytes = std::move(bytes)};
-  return stored;
+Codec ChooseCodec(absl::string_view raw, Compression policy) {
+  if (raw.size() < kCompressedRawBytesMin) return Codec::kNone;
+  switch (policy) {
+    case Compression::kNone:
+      break;
+    case Compression::kAuto:
+      return raw.size() >= kZstdRawBytesMin && LooksUneven(raw) ? Codec::kZstd : Codec::kLz4;
+    case Compression::kLz4:
+      return Codec::kLz4;
+    case Compression::kZstd:
+      return Codec::kZstd;
+  }
+  return Codec::kNone;
 }
 
 // Decodes into `raw`, all of which must be filled; returns what is wrong, or nothing.
@@ -129,21 +133,11 @@ std::string Decode(Codec codec, absl::string_view stored, std::string& raw) {
 }  // namespace
 
 StoredValue CompressValue(absl::string_view raw, Compression policy) {
-  if (raw.size() < kCompressedRawBytesMin) return {};
+  StoredValue stored{.codec = ChooseCodec(raw, policy)};
+  if (stored.codec == Codec::kNone) return stored;
   const size_t bytes_max = WorthwhileBytes(raw.size());
-  StoredValue stored;
-  switch (policy) {
-    case Compression::kNone:
-      return {};
-    case Compression::kAuto:
-      return CompressAuto(raw, bytes_max);
-    case Compression::kLz4:
-      stored = {.codec = Codec::kLz4, .bytes = CompressLz4(raw, bytes_max)};
-      break;
-    case Compression::kZstd:
-      stored = {.codec = Codec::kZstd, .bytes = CompressZstd(raw, bytes_max)};
-      break;
-  }
+  stored.bytes =
+      stored.codec == Codec::kLz4 ? CompressLz4(raw, bytes_max) : CompressZstd(raw, bytes_max);
   if (stored.bytes.empty()) stored.codec = Codec::kNone;
   return stored;
 }

@@ -21,7 +21,7 @@ namespace slipstream::storage {
 inline constexpr size_t kCompressedRawBytesMin = 64;
 // A compressed form that saves less than this part of the value is not worth the decoding.
 inline constexpr size_t kGainDivisor = 8;
-// From here on kAuto gives zstd a chance as well: a shorter value is one page on disk either way.
+// From here on kAuto may take zstd: a shorter value is one page on disk either way.
 inline constexpr size_t kZstdRawBytesMin = 4096;
 
 // How a value is to be stored.
@@ -31,9 +31,8 @@ struct StoredValue {
 };
 
 // Returns the form in which `policy` stores `raw`, of at most kValueBytesCeiling bytes. kLz4 and
-// kZstd take that codec where it gains enough. kAuto tries LZ4; for values of kZstdRawBytesMin and
-// more in which LZ4 found something, or whose bytes are unevenly spread, it tries zstd level 1 too,
-// and takes that if it is smaller by one kGainDivisor-th again, as it takes longer to decode.
+// kZstd take that codec where it gains enough. kAuto tries one of them: zstd level 1 for values of
+// kZstdRawBytesMin and more whose bytes are unevenly spread, and else LZ4.
 // Depends on nothing but its arguments.
 StoredValue CompressValue(absl::string_view raw, Compression policy);
 

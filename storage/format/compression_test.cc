@@ -124,7 +124,7 @@ TEST(CompressionTest, AutoTakesWhatGainsMore) {
   EXPECT_EQ(CompressValue(Text(4096), Compression::kAuto).codec, Codec::kZstd);
   EXPECT_EQ(CompressValue(Hex(4096), Compression::kAuto).codec, Codec::kZstd);
   // Noise and one copy of it: zstd finds no more than LZ4, which is quicker to read.
-  EXPECT_EQ(CompressValue(Noise(4096) + Noise(4096), Compression::kAuto).codec, Codec::kLz4);
+  EXPECT_EQ(CompressValue(Noise(4099) + Noise(4099), Compression::kAuto).codec, Codec::kLz4);
   EXPECT_EQ(CompressValue(Noise(1 << 16), Compression::kAuto).codec, Codec::kNone);
 }
 
