@@ -170,6 +170,7 @@ absl::Status Server::Open(storage::FileSystem* fs) {
   workers_ = std::make_unique<WorkerPool>(options_.workers);
   readers_ = std::make_unique<WorkerPool>(options_.readers);
   peer_workers_ = std::make_unique<WorkerPool>(options_.workers);
+  repair_workers_ = std::make_unique<WorkerPool>(options_.workers);
   admin_workers_ = std::make_unique<WorkerPool>(options_.admin_workers);
   watcher_workers_ =
       std::make_unique<WorkerPool>(WorkerPoolOptions{.queued_tasks_max = kWatchersMax});
@@ -186,6 +187,7 @@ absl::Status Server::Open(storage::FileSystem* fs) {
               .callers = &callers_,
               .gate = &gate_,
               .workers = workers_.get(),
+              .repair_workers = repair_workers_.get(),
               .peers = peers_.get(),
               .streams = &streams_,
               .transactions = &transactions_,
@@ -334,6 +336,7 @@ absl::Status Server::Drain() {
   workers_->Stop();
   readers_->Stop();
   peer_workers_->Stop();
+  repair_workers_->Stop();
   admin_workers_->Stop();
   watcher_workers_->Stop();
   background_workers_->Stop();

@@ -198,6 +198,7 @@ class Server {
   std::unique_ptr<WorkerPool> workers_;
   std::unique_ptr<WorkerPool> readers_;
   std::unique_ptr<WorkerPool> peer_workers_;
+  std::unique_ptr<WorkerPool> repair_workers_;
   std::unique_ptr<WorkerPool> admin_workers_;
   std::unique_ptr<WorkerPool> watcher_workers_;
   std::unique_ptr<WorkerPool> background_workers_;

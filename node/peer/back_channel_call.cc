@@ -55,7 +55,7 @@ class IncomingCall {
   void Start() {
     absl::Status status = counted_.Enter(*serving_.gate, call_.SpaceUsedLong());
     served_.ticket = std::move(counted_.ticket());  // It is held until the answer has left.
-    if (status.ok()) status = serving_.workers->Submit([this] { Run(); });
+    if (status.ok()) status = serving_.WorkersFor(MethodOf(kind_)).Submit([this] { Run(); });
     if (!status.ok()) Finish(status);
   }
 

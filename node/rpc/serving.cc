@@ -6,6 +6,12 @@
 
 namespace slipstream::node {
 
+WorkerPool& Serving::WorkersFor(Method method) const {
+  const bool reads_much = method == Method::kExchangeRoots || method == Method::kReconcile ||
+                          method == Method::kListChanges || method == Method::kFetchRecords;
+  return reads_much ? *repair_workers : *workers;
+}
+
 absl::StatusOr<PeerResponse> Serving::Answer(PeerRequest request, const PeerCaller& caller,
                                              size_t request_bytes, storage::Lsn* lsn) const {
   absl::StatusOr<PeerResponse> response =

@@ -45,7 +45,8 @@ struct Serving {
   CommitQueue* commits = nullptr;
   const Callers* callers = nullptr;
   CallGate* gate = nullptr;
-  WorkerPool* workers = nullptr;  // For what takes long.
+  WorkerPool* workers = nullptr;         // For what takes long.
+  WorkerPool* repair_workers = nullptr;  // See WorkersFor.
   PeerTransport* peers = nullptr;
   OpenStreams* streams = nullptr;
   ClientWatch* transactions = nullptr;
@@ -68,6 +69,10 @@ struct Serving {
   std::string listen_address;
   std::string data_directory;
   absl::Duration started_at;  // On the steady clock.
+
+  // Returns where a long call runs. Pushes and votes never queue behind those that hash the tree
+  // or search the store.
+  WorkerPool& WorkersFor(Method method) const;
 
   // As Replica::Answer, at the wall clock's time. Also sees to it that what was written gets to the
   // disk and to the peers.

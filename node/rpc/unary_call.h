@@ -130,8 +130,8 @@ template <typename Handle>
 grpc::ServerUnaryReactor* StartSlowCall(const Serving& serving,
                                         grpc::CallbackServerContext* context, Method method,
                                         size_t request_bytes, Handle handle) {
-  return StartCall(serving, context, method, request_bytes, [&serving, &handle](UnaryCall* call) {
-    Continue(*serving.workers, call, std::move(handle));
+  return StartCall(serving, context, method, request_bytes, [&](UnaryCall* call) {
+    Continue(serving.WorkersFor(method), call, std::move(handle));
   });
 }
 
