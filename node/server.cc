@@ -356,7 +356,7 @@ void Server::HurryDrain() {
 void Server::TakeUp(const ServerOptions& options) {
   replica_->SetGossipInterval(options.replica.gossip_interval);
   protocol_->SetPeers(options.replica.peers);  // Wakes it, for the interval too.
-  maintenance_->SetScrubRate(options.maintenance.scrub_bytes_per_second);
+  maintenance_->SetScrubOptions(options.maintenance.scrub);
   gate_.SetLimits(options.calls);
   peer_gate_.SetLimits(options.calls);
   transactions_.SetLimits(options.transactions);

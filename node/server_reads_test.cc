@@ -65,7 +65,7 @@ ServerOptions WithoutValueCache() {
   ServerOptions options = TestServer::DefaultOptions();
   options.replica.storage.value_cache_bytes = 0;
   // Its searches for damage read, too.
-  options.maintenance.scrub_bytes_per_second = 0;
+  options.maintenance.scrub.bytes_per_second = 0;
   return options;
 }
 

@@ -186,6 +186,12 @@ void AddStorageFlags(CLI::App& app, FlagTexts& texts) {
                  "What the search for damage reads in a second while there is no other background\n"
                  "work; 0: it is off. SIGHUP reloads it.\nDefault: 8MiB")
       ->type_name("SIZE");
+  app.add_option(
+         "--scrub-interval", texts.scrub_interval,
+         "How often that search reads all data: 1s to 365d. It also does so an hour after a\n"
+         "start, and at once after a crash or when a read finds damage. SIGHUP reloads "
+         "it.\nDefault: 1d")
+      ->type_name("TIME");
   app.add_option("--expired-grace", texts.expired_grace,
                  "How long deleted and expired keys are remembered at least: 1s to 365d. A watch\n"
                  "can be resumed for so long, and a clock that is ahead by mistake for a shorter\n"

@@ -67,7 +67,8 @@ TEST(DaemonFlagsTest, DefaultsAreASingleLocalNode) {
   EXPECT_EQ(options.server.replica.storage.compression, storage::Compression::kAuto);
   EXPECT_TRUE(options.server.replica.storage.key_index);
   EXPECT_EQ(options.log_format, LogFormat::kText);
-  EXPECT_EQ(options.server.maintenance.scrub_bytes_per_second, 8u << 20);
+  EXPECT_EQ(options.server.maintenance.scrub.bytes_per_second, 8u << 20);
+  EXPECT_EQ(options.server.maintenance.scrub.interval, absl::Hours(24));
   EXPECT_EQ(options.server.replica.expired_grace, absl::Hours(1));
 }
 
@@ -97,6 +98,7 @@ TEST(DaemonFlagsTest, ReadsEveryFlag) {
                               "--value-cache=0",
                               "--key-index=off",
                               "--scrub-rate=1MiB",
+                              "--scrub-interval=7d",
                               "--expired-grace=10m",
                               "--admin-listen=127.0.0.1:9100"}));
   EXPECT_EQ(options.server.listen.port, 7401);
@@ -118,7 +120,8 @@ TEST(DaemonFlagsTest, ReadsEveryFlag) {
   EXPECT_EQ(options.server.replica.storage.segment_bytes, 16u << 20);
   EXPECT_EQ(options.server.replica.storage.memory_limit_bytes, 256u << 20);
   EXPECT_EQ(options.server.replica.storage.value_cache_bytes, 0u);
-  EXPECT_EQ(options.server.maintenance.scrub_bytes_per_second, 1u << 20);
+  EXPECT_EQ(options.server.maintenance.scrub.bytes_per_second, 1u << 20);
+  EXPECT_EQ(options.server.maintenance.scrub.interval, absl::Hours(7 * 24));
   EXPECT_EQ(options.server.replica.expired_grace, absl::Minutes(10));
   EXPECT_OK(storage::ValidateOptions(options.server.replica.storage));
 }
@@ -134,7 +137,7 @@ TEST(DaemonFlagsTest, AllSizesAndDurationsHaveOneSyntax) {
   EXPECT_EQ(storage.limits.value_bytes_max, 2u << 20);
   EXPECT_EQ(storage.memory_limit_bytes, 1u << 30);
   EXPECT_EQ(storage.value_cache_bytes, 128u << 20);
-  EXPECT_EQ(options.server.maintenance.scrub_bytes_per_second, 65536u);
+  EXPECT_EQ(options.server.maintenance.scrub.bytes_per_second, 65536u);
   EXPECT_EQ(options.server.replica.gossip_interval, absl::Seconds(90));
   EXPECT_EQ(options.server.replica.expired_grace, absl::Hours(24));
   EXPECT_EQ(options.server.sync_interval, absl::Seconds(2));
@@ -344,7 +347,7 @@ TEST(DaemonFlagsTest, AFlagCountsBeforeAVariableAndThatBeforeTheFile) {
   EXPECT_EQ(parsed.options.server.replica.name, "flag");
   EXPECT_EQ(parsed.options.server.data_directory, "/variable");
   EXPECT_TRUE(parsed.options.data_directory_was_named);
-  EXPECT_EQ(parsed.options.server.maintenance.scrub_bytes_per_second, 1u);
+  EXPECT_EQ(parsed.options.server.maintenance.scrub.bytes_per_second, 1u);
   EXPECT_EQ(parsed.options.server.replica.gossip_interval, absl::Seconds(1));
 }
 

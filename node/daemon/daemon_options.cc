@@ -34,6 +34,8 @@ namespace {
 
 constexpr uint64_t kMebibyte = 1 << 20;
 constexpr uint64_t kScrubRateMax = uint64_t{1} << 40;  // More than any device reads.
+constexpr absl::Duration kScrubIntervalMin = absl::Seconds(1);
+constexpr absl::Duration kScrubIntervalMax = absl::Hours(24 * 365);
 // With less there is no room for what does not grow with the keys.
 constexpr uint64_t kMemoryLimitBytesMin = 64 << 20;
 constexpr uint64_t kMemoryLimitBytesMax = uint64_t{1} << 44;  // More than any machine has.
@@ -312,8 +314,11 @@ absl::Status SetServer(const FlagTexts& texts, ServerOptions& server) {
   server.write_level = *level;
   SLIP_RETURN_IF_ERROR(SetStorage(texts, server.replica.storage));
   SLIP_RETURN_IF_ERROR(SetLimits(texts, server));
-  SLIP_ASSIGN_OR_RETURN(server.maintenance.scrub_bytes_per_second,
+  SLIP_ASSIGN_OR_RETURN(server.maintenance.scrub.bytes_per_second,
                         SizeOf("--scrub-rate", texts.scrub_rate, {0, kScrubRateMax}));
+  SLIP_ASSIGN_OR_RETURN(
+      server.maintenance.scrub.interval,
+      DurationOf("--scrub-interval", texts.scrub_interval, {kScrubIntervalMin, kScrubIntervalMax}));
   SLIP_ASSIGN_OR_RETURN(
       server.replica.expired_grace,
       DurationOf("--expired-grace", texts.expired_grace, {kExpiredGraceMin, kExpiredGraceMax}));

@@ -75,6 +75,7 @@ struct FlagTexts {
   std::string value_bytes_max = "1MiB";
   std::string segment_bytes = "64MiB";
   std::string scrub_rate = "8MiB";
+  std::string scrub_interval = "1d";
   std::string connections_max = "10000";
   std::string connection_age_max = "1h";
   std::string calls_per_connection_max = "1024";

@@ -14,8 +14,8 @@ namespace slipstream::node {
 
 std::vector<LivePart> LivePartsOf(Server& server, Log& log) {
   return {
-      {.options = {"peers", "gossip-interval", "scrub-rate", "connections-max", "calls-max",
-                   "call-bytes-max", "transactions-max", "transaction-silence-max",
+      {.options = {"peers", "gossip-interval", "scrub-rate", "scrub-interval", "connections-max",
+                   "calls-max", "call-bytes-max", "transactions-max", "transaction-silence-max",
                    "reader-silence-max"},
        .take_up = [&server](const DaemonOptions& wanted) { server.TakeUp(wanted.server); }},
       {.options = {"log-level"},

@@ -10,12 +10,11 @@
 #include "merkle/tree.h"
 #include "node/threads/real_clock.h"
 #include "storage/engine.h"
+#include "storage/recovery_report.h"
 
 namespace slipstream::node {
 namespace {
 
-// What a step of the search for damage counts for at least: finding nothing to read is work, too.
-constexpr uint64_t kScrubStepBytesMin = 16 << 10;
 // A node to which nothing happens looks for work so much less often.
 constexpr int kIdlePeriods = 5;
 // On a full disk, jobs that will fail take turns with those that free space.
@@ -34,7 +33,10 @@ Maintenance::Maintenance(Replica* replica, const MaintenanceOptions& options,
                          FailureHandler on_failure)
     : replica_(replica),
       options_(options),
-      scrub_bytes_per_second_(options.scrub_bytes_per_second) {
+      scrub_options_(options.scrub),
+      scrub_schedule_(options.scrub, SteadyNow()) {
+  const storage::RecoveryReport& report = replica->engine().recovery_report();
+  if (!report.clean || !report.damaged.empty()) scrub_schedule_.SuspectDamage();
   thread_ = std::thread(
       [this, on_failure = std::move(on_failure)]() mutable { Run(std::move(on_failure)); });
 }
@@ -48,6 +50,11 @@ void Maintenance::Stop() {
   if (thread_.joinable()) thread_.join();
 }
 
+void Maintenance::SetScrubOptions(const ScrubOptions& options) {
+  absl::MutexLock lock(&mutex_);
+  scrub_options_ = options;
+}
+
 void Maintenance::Run(FailureHandler on_failure) {
   absl::Duration pause = options_.period;
   size_t idle_count = 0;  // Of steps in a row.
@@ -56,6 +63,7 @@ void Maintenance::Run(FailureHandler on_failure) {
     {
       absl::MutexLock lock(&mutex_);
       if (stopped_.Await(&mutex_, absl::Condition(&stopping_), pause)) return;
+      scrub_schedule_.SetOptions(scrub_options_);
     }
     const absl::Duration started = SteadyNow();
     const absl::StatusOr<bool> more = Step();
@@ -72,8 +80,8 @@ void Maintenance::Run(FailureHandler on_failure) {
     const bool has_work = *more || pause == absl::ZeroDuration() || periods_to_skip_ > 0 ||
                           change_count != count_before;
     idle_count = has_work ? 0 : idle_count + 1;
-    const bool scrubs = last_scrub_rate_ != 0 && !scrub_pass_ended_;
-    if (idle_count > storage::Engine::kRestCalls && !scrubs) pause = kIdlePeriods * options_.period;
+    if (idle_count > storage::Engine::kRestCalls && !scrub_schedule_.is_scrubbing())
+      pause = kIdlePeriods * options_.period;
   }
 }
 
@@ -162,28 +170,20 @@ void Maintenance::SetSpaceError(const absl::Status& status) {
 }
 
 void Maintenance::ScrubSome() {
-  const uint64_t rate = scrub_bytes_per_second_.load();
-  if (rate != std::exchange(last_scrub_rate_, rate)) next_scrub_at_ = absl::ZeroDuration();
-  if (rate == 0) return;
-  for (size_t step = 0; step < options_.steps_max; ++step) {
-    const absl::Duration now = SteadyNow();
-    if (now < next_scrub_at_ || (scrub_pass_ended_ && now < next_scrub_pass_at_)) return;
-    if (scrub_pass_ended_) next_scrub_pass_at_ = now + options_.scrub_pass_period;
+  for (size_t step = 0; step < options_.steps_max && scrub_schedule_.BeginStep(SteadyNow());
+       ++step) {
     const absl::StatusOr<ScrubStep> scrubbed = replica_->Scrub();
-    // What the device does not give now is tried again by the next search.
-    scrub_pass_ended_ = scrubbed.ok() && scrubbed->store.ended_pass;
+    scrub_schedule_.EndStep(scrubbed.ok() ? scrubbed->store.bytes : 0);
     if (absl::IsUnavailable(scrubbed.status()) || absl::IsPermissionDenied(scrubbed.status())) {
       scrub_error_ = scrubbed.status();
       has_scrub_failed_ = true;
     }
-    if (scrub_pass_ended_ && !std::exchange(has_scrub_failed_, false))
-      scrub_error_ = absl::OkStatus();
-    const uint64_t bytes = scrubbed.ok() ? scrubbed->store.bytes : 0;
-    // Time in which there was other work is not made up for, but for one period.
-    next_scrub_at_ = std::max(next_scrub_at_, now - options_.period) +
-                     absl::Seconds(static_cast<double>(std::max(bytes, kScrubStepBytesMin)) /
-                                   static_cast<double>(rate));
-    if (!scrubbed.ok()) return;
+    // What the device does not give now is tried again by the next pass.
+    if (!scrubbed.ok()) return scrub_schedule_.SuspectDamage();
+    if (scrubbed->store.ended_pass) {
+      scrub_schedule_.EndPass();
+      if (!std::exchange(has_scrub_failed_, false)) scrub_error_ = absl::OkStatus();
+    }
     const bool found = scrubbed->store.finding.has_value() || scrubbed->tree_difference_count != 0;
     if (found && options_.on_damage) options_.on_damage(*scrubbed);
   }
@@ -204,6 +204,7 @@ void Maintenance::TellFoundDamage() {
   for (storage::ScrubFinding& finding : replica_->engine().TakeFoundDamage()) {
     ScrubStep step{.has_peers = replica_->has_peers()};
     step.store.finding = std::move(finding);
+    scrub_schedule_.SuspectDamage();
     options_.on_damage(step);
   }
 }

@@ -7,7 +7,6 @@
 #ifndef SLIPSTREAM_NODE_THREADS_MAINTENANCE_H_
 #define SLIPSTREAM_NODE_THREADS_MAINTENANCE_H_
 
-#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -22,6 +21,7 @@
 #include "gossip/marks/troubles.h"
 #include "node/replica/replica.h"
 #include "node/replica/replica_types.h"
+#include "node/threads/scrub_schedule.h"
 #include "node/threads/steady_condition.h"
 
 namespace slipstream::node {
@@ -35,10 +35,7 @@ struct MaintenanceOptions {
   size_t buckets_max = 256;
   // Tries that fail, as on a full disk, get rarer up to this.
   absl::Duration retry_period_max = absl::Seconds(5);
-  // What the search for damage reads on average, when there is nothing else to do; 0: it is off.
-  uint64_t scrub_bytes_per_second = 8 << 20;
-  // From the start of one search through everything to that of the next, at least.
-  absl::Duration scrub_pass_period = absl::Seconds(10);
+  ScrubOptions scrub = {};
   // Told of each step of the search that found damage, and of what others came across, in the same
   // form; from the thread. May be empty. Must not block.
   std::function<void(const ScrubStep&)> on_damage;
@@ -61,8 +58,8 @@ class Maintenance {
   // Ends the thread. May be called again.
   void Stop() ABSL_LOCKS_EXCLUDED(mutex_);
 
-  // Changes MaintenanceOptions::scrub_bytes_per_second from the next burst of work on.
-  void SetScrubRate(uint64_t bytes_per_second) { scrub_bytes_per_second_.store(bytes_per_second); }
+  // Changes MaintenanceOptions::scrub from the next burst of work on.
+  void SetScrubOptions(const ScrubOptions& options) ABSL_LOCKS_EXCLUDED(mutex_);
 
   // Why the engine's last step found no space for the log, nor any to free; OK if it did.
   absl::Status space_error() const ABSL_LOCKS_EXCLUDED(mutex_);
@@ -86,8 +83,8 @@ class Maintenance {
 
   Replica* const replica_;
   const MaintenanceOptions options_;
-  std::atomic<uint64_t> scrub_bytes_per_second_;
   mutable absl::Mutex mutex_;
+  ScrubOptions scrub_options_ ABSL_GUARDED_BY(mutex_);
   absl::Status space_error_ ABSL_GUARDED_BY(mutex_);
   bool stopping_ ABSL_GUARDED_BY(mutex_) = false;
   SteadyCondition stopped_;
@@ -101,10 +98,7 @@ class Maintenance {
   uint64_t settled_mark_count_ = 0;  // Of the tree, when the last period began.
   absl::Duration hashing_rests_until_ = absl::ZeroDuration();
   bool clients_write_little_ = false;
-  uint64_t last_scrub_rate_ = 0;                         // By which next_scrub_at_ was worked out.
-  absl::Duration next_scrub_at_ = absl::ZeroDuration();  // By the steady clock.
-  absl::Duration next_scrub_pass_at_ = absl::ZeroDuration();
-  bool scrub_pass_ended_ = true;
+  ScrubSchedule scrub_schedule_;
   absl::Status engine_error_;      // Of the engine's last step, but for a lack of space.
   absl::Status scrub_error_;       // The last one of the present search, or of the last whole one.
   bool has_scrub_failed_ = false;  // The present one.

@@ -67,7 +67,7 @@ TEST_F(MaintenanceTest, TellsOfDamageThatAReadFinds) {
   absl::optional<storage::ScrubFinding> finding;
   {
     Maintenance maintenance(replica_.get(),
-                            {.scrub_bytes_per_second = 0,
+                            {.scrub = {.bytes_per_second = 0},
                              .on_damage =
                                  [&](const ScrubStep& step) {
                                    finding = step.store.finding;
@@ -93,8 +93,7 @@ TEST_F(MaintenanceTest, ANewRateOfTheSearchForDamageCountsAtOnce) {
                           // After a step it would pause for hours.
                           {.period = absl::Milliseconds(1),
                            .steps_max = 1000,
-                           .scrub_bytes_per_second = 1,
-                           .scrub_pass_period = absl::ZeroDuration(),
+                           .scrub = {.bytes_per_second = 1, .interval = absl::ZeroDuration()},
                            .on_damage =
                                [&](const ScrubStep&) {
                                  if (told_count < told.size()) told[told_count++].Notify();
@@ -102,7 +101,7 @@ TEST_F(MaintenanceTest, ANewRateOfTheSearchForDamageCountsAtOnce) {
                           [](const absl::Status&) {});
   ASSERT_TRUE(told[0].WaitForNotificationWithTimeout(kTimeout));
   Damage("second");
-  maintenance.SetScrubRate(1 << 30);
+  maintenance.SetScrubOptions({.bytes_per_second = 1 << 30, .interval = absl::ZeroDuration()});
   EXPECT_TRUE(told[1].WaitForNotificationWithTimeout(kTimeout));
 }
 

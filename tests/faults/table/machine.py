@@ -26,6 +26,7 @@ _LARGE_DISK_BYTES = 1 << 30
 _LIBRARIES = Path(harness.SLIPSTREAMD).parents[1] / "tests" / "faults"
 _FLAGS = (
     "--admin-listen=127.0.0.1:0", "--gossip-interval=500ms", f"--expired-grace={GRACE_SECONDS}s",
+    "--scrub-interval=10s",
     f"--segment-bytes={SEGMENT_BYTES}",
     # So a value can be found in the files, and each read of it meets the disk.
     "--compression=none", "--value-cache=0")
