@@ -2,17 +2,14 @@
 """A leader whose disk fails it is replaced and named, and levels count only what is synced."""
 
 import contextlib
-import fcntl
 import http.client
-import os
 import time
-from pathlib import Path
 
 import cluster
 import grpc
 from cluster import harness, kv
+from disk import Disk
 
-LIBRARY = os.path.abspath("tests/faults/disk_trouble.so")
 REPLACEMENT_SECONDS_MAX = 10
 SERVING = b"\x08\x01"  # A HealthCheckResponse.
 
@@ -32,35 +29,6 @@ def wait_until(condition, what: str):
   harness.wait_until(condition, cluster.SECONDS_MAX, what)
 
 
-class Disk:
-  """The disk that disk_trouble.cc gives a node."""
-
-  def __init__(self, directory: str):
-    self.directory = Path(directory)
-    self.directory.mkdir()
-    self._gate = None
-
-  def fill(self):
-    (self.directory / "full").touch()
-
-  def hang(self):
-    if self._gate is None:
-      self.crawl()
-
-  def crawl(self):
-    """Ends the syncs that wait, and holds the next ones."""
-    gate = open(self.directory / "next", "wb")
-    fcntl.flock(gate, fcntl.LOCK_EX)
-    os.rename(gate.name, self.directory / "gate")
-    self.resume()
-    self._gate = gate
-
-  def resume(self):
-    if self._gate is not None:
-      self._gate.close()
-    self._gate = None
-
-
 class DisksTest(cluster.TestCase):
 
   def start(self, *flags: str):
@@ -69,8 +37,7 @@ class DisksTest(cluster.TestCase):
     for node in nodes:
       node.disk = Disk(self.path(f"{node.name}-disk"))
       self.addCleanup(node.disk.resume)
-      node.program = ("env", f"LD_PRELOAD={LIBRARY}", "ASAN_OPTIONS=verify_asan_link_order=0",
-                      f"DISK_TROUBLE_DIRECTORY={node.disk.directory}", harness.SLIPSTREAMD)
+      node.program = node.disk.program
       node.start()
     cluster.wait_for_votes(nodes)
     cluster.wait_for_outcome("OK", nodes[0].put, b"k", level=kv.LEVEL_SERIAL)
