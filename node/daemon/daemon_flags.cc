@@ -191,7 +191,7 @@ void AddStorageFlags(CLI::App& app, FlagTexts& texts) {
          "How often that search reads all data: 1s to 365d. It also does so an hour after a\n"
          "start, and at once after a crash or when a read finds damage. SIGHUP reloads "
          "it.\nDefault: 1d")
-      ->type_name("TIME");
+      ->type_name("DURATION");
   app.add_option("--expired-grace", texts.expired_grace,
                  "How long deleted and expired keys are remembered at least: 1s to 365d. A watch\n"
                  "can be resumed for so long, and a clock that is ahead by mistake for a shorter\n"

@@ -13,6 +13,9 @@ namespace slipstream::node {
 namespace {
 
 constexpr absl::Duration kLedgerSaveInterval = absl::Seconds(1);
+// Without peers, an older file only makes the survey after a crash find more. And such a node is
+// often an edge, whose card wears with each sync.
+constexpr absl::Duration kLoneSaveDelay = absl::Minutes(1);
 constexpr size_t kSurveyEntriesMax = 1 << 14;
 
 }  // namespace
@@ -71,7 +74,8 @@ absl::StatusOr<bool> LedgerKeeper::Step(absl::Duration steady) {
     sampled_lsn_ = lsn;
     parts_.changes->TakeCensus([this] { return Held(); });
   }
-  const bool is_due = steady >= next_capture_ && !captured_.has_value();
+  const absl::Duration delay = others().empty() ? kLoneSaveDelay : absl::ZeroDuration();
+  const bool is_due = steady >= next_capture_ + delay && !captured_.has_value();
   if (is_due || captured_vote_ != parts_.ledger->votes()) {
     next_capture_ = steady + kLedgerSaveInterval;
     captured_ = Capture();

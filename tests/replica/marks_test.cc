@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <thread>
 #include <utility>
@@ -409,6 +410,18 @@ TEST_F(SmallMessagesTest, WhatTheQueueGaveUpComesAtOnceByCatchUp) {
   cluster_.Step();
   EXPECT_TRUE(Covers(1, last));
   EXPECT_TRUE(cluster_.Converged());
+}
+
+TEST(LoneMarksTest, AreSavedAboutOnceAMinute) {
+  ReplicaCluster cluster(1);
+  cluster.Run(absl::Seconds(5));
+  std::set<std::string> files;
+  for (int second = 0; second < 150; ++second) {
+    cluster.Put(0, "reading", "1");
+    cluster.Run(absl::Seconds(1));
+    files.insert(cluster.disk(0).Contents("data/marks"));
+  }
+  EXPECT_EQ(files.size(), 3);
 }
 
 }  // namespace
