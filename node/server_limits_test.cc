@@ -236,6 +236,9 @@ TEST(ServerLimitsTest, CallsThatWaitForAWorkerAreBounded) {
   TestServer server(options);
   ExpectTooBusy(server.MultiGet({"k"}).status());
   ExpectTooBusy(server.Scan({}).status);
+  // Once the log has a segment, a put needs no worker.
+  ASSERT_OK(
+      server.server().replica().Write({{.key = "first"}}, storage::Atomicity::kEach, absl::Now()));
   EXPECT_OK(server.Put("k", "v"));
 }
 

@@ -418,6 +418,7 @@ TEST(LoneMarksTest, AreSavedAboutOnceAMinute) {
   std::set<std::string> files;
   for (int second = 0; second < 150; ++second) {
     cluster.Put(0, "reading", "1");
+    ASSERT_OK(cluster.at(0).engine().Flush(storage::Engine::FlushMode::kSync));
     cluster.Run(absl::Seconds(1));
     files.insert(cluster.disk(0).Contents("data/marks"));
   }

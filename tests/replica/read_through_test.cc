@@ -172,6 +172,7 @@ TEST_F(ReadThroughTest, AMultiGetTakesAsManyFetchesAsItsValuesNeed) {
 TEST_F(ReadThroughTest, TheGetsOfAPipelineFindWhatTheMembersHave) {
   ReplaceDisk();
   Rest();
+  cluster_.Put(2, "first", "makes the log");
   Consistency consistency(&cluster_.service(2), this);
   GroupRun writes(&consistency, {{.key = "other", .value = "v"}});
   EXPECT_TRUE(writes.RunAtOnce());

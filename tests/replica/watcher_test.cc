@@ -38,6 +38,13 @@ using testing::ElementsAre;
 using testing::IsEmpty;
 using testing::UnorderedElementsAre;
 
+// So that a read finds damage.
+ReplicaOptions WithoutValueCache() {
+  ReplicaOptions options = ReplicaCluster::DefaultOptions();
+  options.storage.value_cache_bytes = 0;
+  return options;
+}
+
 class WatcherTest : public testing::Test {
  protected:
   WatcherTest() { cluster_.Run(absl::Seconds(2)); }
@@ -64,7 +71,7 @@ class WatcherTest : public testing::Test {
     }
   }
 
-  ReplicaCluster cluster_{3};
+  ReplicaCluster cluster_{3, WithoutValueCache()};
   absl::optional<gossip::Token> token_;
   int wake_count_ = 0;
 };
@@ -252,7 +259,7 @@ class ExpiryWatchTest : public testing::Test {
   }
 
   static ReplicaOptions OptionsWith(absl::Duration grace) {
-    ReplicaOptions options = ReplicaCluster::DefaultOptions();
+    ReplicaOptions options = WithoutValueCache();
     options.expired_grace = grace;
     return options;
   }

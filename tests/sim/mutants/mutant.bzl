@@ -71,7 +71,7 @@ def _mutate(name, source, right, wrong):
         wrong = wrong,
     )
 
-def mutant_test(name, source, right, wrong, breaks, first_seed = 1, kind = "short"):
+def mutant_test(name, source, right, wrong, breaks, first_seed = 1, kind = "short", deps = []):
     """Links the simulator with a changed copy of a file, so the linker leaves the true one out.
 
     Args:
@@ -81,6 +81,7 @@ def mutant_test(name, source, right, wrong, breaks, first_seed = 1, kind = "shor
       breaks: the invariants, one of which the simulator must report.
       first_seed: where the search begins. Any will do; the one that the test prints saves time.
       kind: of the runs: as sim::ParseKind takes it.
+      deps: what the file includes beyond the usual libraries.
     """
     _mutate(name, source, right, wrong)
     slipstream_cc_test(
@@ -89,7 +90,7 @@ def mutant_test(name, source, right, wrong, breaks, first_seed = 1, kind = "shor
         args = [kind, str(first_seed)] + ["'%s'" % invariant for invariant in breaks],
         copts = ["-w"],  # A fault leaves things unused.
         tags = ["all_only", "deterministic", "sim"],
-        deps = [":mutant_main"] + _INCLUDED,
+        deps = [":mutant_main"] + _INCLUDED + deps,
     )
 
 def unit_mutant_test(name, source, right, wrong, test, fails, deps = []):
