@@ -2,6 +2,7 @@ package slipstream
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"google.golang.org/grpc"
@@ -39,6 +40,8 @@ type Client struct {
 	token    *sessionToken
 	pool     *pool
 	failover *failover
+	// withdrawals has a channel for each *Lock whose claim is being withdrawn.
+	withdrawals sync.Map
 }
 
 // New returns a client, which connects at its first call. The caller must close it.

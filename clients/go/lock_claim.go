@@ -14,6 +14,8 @@ type claim struct {
 	// mayBeOurs is set once a grant may have been made. That may still happen long after it was
 	// asked for.
 	mayBeOurs bool
+	// unfinished gives the outcome of a try that the caller has not waited for. It may be nil.
+	unfinished <-chan *Error
 }
 
 // await returns nil when l is granted, and has set its lease and its fencing token then.
@@ -21,13 +23,16 @@ func (c *claim) await(ctx context.Context, l *Lock) *Error {
 	if ctx.Err() != nil {
 		return endedError(ctx)
 	}
+	if !c.waits {
+		awaitWithdrawals(ctx, l)
+	}
 	pauses := backoff{limit: lockPauseMax}
 	var obstacle *Error
 	for ctx.Err() == nil {
 		wasSettled := !c.mayBeOurs
 		err, isOver := c.tryBeside(ctx, l)
 		if !isOver {
-			return abandoned(ctx, l, obstacle)
+			break
 		}
 		if err == nil {
 			return nil
@@ -35,30 +40,25 @@ func (c *claim) await(ctx context.Context, l *Lock) *Error {
 		obstacle = err
 		// Even without a wait, an unknown outcome gets one more try that settles it.
 		if !mayPassWhileWaiting(err) || !c.waits && !(wasSettled && c.mayBeOurs) {
-			go c.withdraw(l)
+			c.withdraw(l)
 			return err
 		}
 		sleep(ctx, l.client.pool, pauses.next())
 	}
-	go c.withdraw(l)
+	c.withdraw(l)
 	return abandoned(ctx, l, obstacle)
 }
 
 // tryBeside makes a try, and waits for it until ctx is done. The try is not cancelled then, since
 // the lock might be granted unseen and keep others out. It runs to its end, and is withdrawn.
 func (c *claim) tryBeside(ctx context.Context, l *Lock) (err *Error, isOver bool) {
-	outcome := make(chan *Error)
-	go func() {
-		select {
-		case outcome <- c.try(l):
-		case <-ctx.Done():
-			c.withdraw(l)
-		}
-	}()
+	outcome := make(chan *Error, 1)
+	go func() { outcome <- c.try(l) }()
 	select {
 	case err := <-outcome:
 		return err, true
 	case <-ctx.Done():
+		c.unfinished = outcome
 		return nil, false
 	}
 }
@@ -97,12 +97,35 @@ func (c *claim) try(l *Lock) *Error {
 	return err
 }
 
-// withdraw frees the lock if it may have been granted to a caller who has given up.
+// withdraw frees the lock in the background, if it may be granted to a caller who has given up.
 func (c *claim) withdraw(l *Lock) {
-	if c.mayBeOurs {
-		// Nobody is left to be told of an error, and the key expires anyway.
-		_ = l.release(context.Background())
-	}
+	done := make(chan struct{})
+	l.client.withdrawals.Store(l, done)
+	go func() {
+		if c.unfinished != nil {
+			<-c.unfinished
+		}
+		if c.mayBeOurs {
+			// Nobody is left to be told of an error, and the key expires anyway.
+			_ = l.release(context.Background())
+		}
+		l.client.withdrawals.Delete(l)
+		close(done)
+	}()
+}
+
+// awaitWithdrawals waits until the client's earlier claims of that name are withdrawn, or ctx is
+// done. Else it might be told that the lock is taken, although by itself.
+func awaitWithdrawals(ctx context.Context, l *Lock) {
+	l.client.withdrawals.Range(func(earlier, done any) bool {
+		if earlier.(*Lock).name == l.name {
+			select {
+			case <-done.(chan struct{}):
+			case <-ctx.Done():
+			}
+		}
+		return ctx.Err() == nil
+	})
 }
 
 func mayPassWhileWaiting(err *Error) bool {

@@ -85,3 +85,15 @@ func TestAGrantThatComesAfterItsCallerHasLeftIsGivenBack(t *testing.T) {
 	})
 	must(t, errorOf(db.TryLock(background, "job")))
 }
+
+func TestATryIsNotRefusedForAGrantThatItsOwnClientIsGivingBack(t *testing.T) {
+	node := startNode(t, "127.0.0.1")
+	db := node.client()
+	for _, name := range []string{"a", "b", "c", "d", "e"} {
+		node.freeze()
+		_, err := db.Lock(within(t, moment), name)
+		wantKinds(t, err, ErrUnavailable, context.DeadlineExceeded)
+		node.thaw()
+		must(t, errorOf(db.TryLock(background, name)))
+	}
+}
