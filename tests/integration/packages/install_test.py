@@ -96,7 +96,9 @@ class Story:
     # The sandbox lets it read /proc/stat.
     self.assertRegex(metrics, r"(?m)^process_start_time_seconds \d{10}")
     self.assertRegex(self.network.get("https://n3:7480/", *known)[1], r"<title>[^<]*Slipstream")
-    self.assertEqual(self.network.get("https://n3:7480/readyz", *stranger)[0], 200)
+    # Roots can agree a moment before a restarted node has heard that each peer reaches it.
+    machines.harness.wait_until(
+        lambda: self.network.get("https://n3:7480/readyz", *stranger)[0] == 200, 30, "n3 is ready")
     self.assertIn(self.network.get("https://n3:7480/metrics", *stranger)[0], (401, 403))
 
   def back_up(self):
