@@ -52,6 +52,8 @@ constexpr absl::Duration kStartPatience = absl::Seconds(5);
 // arrived by then, and a slow writer pauses now and then.
 constexpr absl::Duration kLookPeriod = absl::Milliseconds(50);
 constexpr absl::Duration kLookPatience = absl::Milliseconds(500);
+// How long writes that are under way may take to arrive everywhere.
+constexpr absl::Duration kMarksPatience = absl::Seconds(5);
 
 // How long status asks again for the roots: it has more to tell.
 constexpr absl::Duration kStatusPatience = absl::Seconds(1);
@@ -62,6 +64,23 @@ struct Looks {
   v1::RootResponse before;
 };
 
+// Asks for the roots. Under a full load the writes that they differ by may take longer to arrive
+// than the node waits, so this waits on for them until `deadline`.
+absl::StatusOr<v1::RootResponse> AskForRoots(Client& client, absl::Duration timeout,
+                                             absl::Duration deadline) {
+  const absl::Duration asked_at = node::SteadyNow();
+  SLIP_ASSIGN_OR_RETURN(v1::RootResponse roots, client.Root(timeout));
+  const absl::Duration left = deadline - node::SteadyNow();
+  if (roots.token().empty() || roots.has_agreed_ms_ago() || left <= kLookPeriod) return roots;
+  v1::WaitRequest request;
+  request.set_token(roots.token());
+  request.set_level(v1::LEVEL_ALL);
+  // If that fails, the verdict says that the writes have yet to arrive.
+  if (client.Wait(request, left).ok())
+    roots.set_agreed_ms_ago(absl::ToInt64Milliseconds(node::SteadyNow() - asked_at));
+  return roots;
+}
+
 // Asks for the roots, and again for up to `patience_max` while that may show that the members
 // agree. People are content with an agreement of a moment ago; the other formats speak of equal
 // roots. Who is excused by `members` is not waited for.
@@ -70,7 +89,8 @@ absl::StatusOr<Looks> LookAtRoots(Client& client, OutputFormat format, absl::Dur
                                   const v1::MembersResponse& members = {}) {
   const absl::Duration begin = node::SteadyNow();
   Looks looks;
-  SLIP_ASSIGN_OR_RETURN(looks.roots, client.Root(timeout));
+  const absl::Duration marks_deadline = begin + std::min(patience_max, kMarksPatience);
+  SLIP_ASSIGN_OR_RETURN(looks.roots, AskForRoots(client, timeout, marks_deadline));
   while (true) {
     const Agreement agreement =
         Judge(WithoutExcused(looks.roots, members), WithoutExcused(looks.before, members))
@@ -81,7 +101,7 @@ absl::StatusOr<Looks> LookAtRoots(Client& client, OutputFormat format, absl::Dur
         agreement == Agreement::kSettling ? patience_max : std::min(patience_max, kLookPatience);
     if (node::SteadyNow() + kLookPeriod >= begin + patience) return looks;
     absl::SleepFor(kLookPeriod);
-    absl::StatusOr<v1::RootResponse> roots = client.Root(timeout);
+    absl::StatusOr<v1::RootResponse> roots = AskForRoots(client, timeout, marks_deadline);
     if (!roots.ok()) return looks;
     looks = {.roots = *std::move(roots), .before = std::move(looks.roots)};
   }

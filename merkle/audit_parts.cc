@@ -10,7 +10,7 @@
 namespace slipstream::merkle {
 namespace {
 
-// Pushes wait while a part is hashed.
+// Other repairs wait while a part is hashed.
 constexpr uint64_t kPartsMin = 8;
 constexpr int kPartBitsMax = 32;
 

@@ -1,6 +1,7 @@
 #include "merkle/tree.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -79,13 +80,22 @@ base::Digest Tree::Root() {
   return root.digest;
 }
 
-absl::optional<base::Digest> Tree::RootWithin(size_t bucket_count_max) {
-  // A shard that somebody else settles is waited for, or its entries might be left out. It comes
-  // last, so that two threads hash side by side and not in turns.
-  size_t left = bucket_count_max;
-  left -= SettleShards(&TreeShard::SettleUnlessBusy, left);
-  if (SettleShards(&TreeShard::Settle, left) == left) return absl::nullopt;
-  return Root();
+absl::optional<base::Digest> Tree::RootWhile(absl::FunctionRef<bool()> may_go_on) {
+  std::array<Subtree, base::kShardCount> subtrees;
+  const size_t first = next_shard_.load(std::memory_order_relaxed);
+  bool has_hashed = false;
+  for (size_t done = 0; done < shards_.size();) {
+    const size_t index = (first + done) % shards_.size();
+    if (has_hashed && shards_[index]->has_dirty() && !may_go_on()) {
+      next_shard_.store(index, std::memory_order_relaxed);
+      return absl::nullopt;
+    }
+    const size_t count = shards_[index]->SettleInto(subtrees[index], kBucketsPerBatch);
+    has_hashed = has_hashed || count > 0;
+    if (count < kBucketsPerBatch) ++done;
+  }
+  return FoldShards(0, shards_.size(), [&subtrees](size_t index) { return subtrees[index]; })
+      .digest;
 }
 
 base::Digest Tree::DigestOf(const base::KeyPrefix& prefix) {

@@ -65,9 +65,10 @@ class Tree {
   // even so.
   base::Digest Root();
 
-  // The same if it takes no more than `bucket_count_max` buckets; else settles as many, so that the
-  // next call has less to do, and returns nullopt.
-  absl::optional<base::Digest> RootWithin(size_t bucket_count_max);
+  // The same in a single pass. Between two batches of buckets it asks `may_go_on`, and returns
+  // nullopt if not. The next call goes on from there.
+  static constexpr size_t kBucketsPerBatch = 16;
+  absl::optional<base::Digest> RootWhile(absl::FunctionRef<bool()> may_go_on);
 
   // Settles what lies under `prefix`, then returns its digest: zero if there is no live entry, the
   // leaf's if there is one.

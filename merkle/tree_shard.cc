@@ -38,13 +38,10 @@ bool DepthSuits(int depth, uint64_t leaf_count) {
   return depth == 0 || leaf_count >= TreeShard::kLeavesPerBucketMin << depth;
 }
 
-Subtree FoldRange(LeafReader& reader, const base::KeyPrefix& prefix, uint64_t& leaf_count) {
+Subtree FoldRange(LeafReader& reader, const base::KeyPrefix& prefix) {
   SubtreeFolder folder(prefix.bit_count);
-  leaf_count = 0;
-  reader.ForEach(base::RangeOf(prefix), [&folder, &leaf_count](const Leaf& leaf) {
-    folder.Add(leaf.key_id, DigestOfLeaf(leaf));
-    ++leaf_count;
-  });
+  reader.ForEach(base::RangeOf(prefix),
+                 [&folder](const Leaf& leaf) { folder.Add(leaf.key_id, DigestOfLeaf(leaf)); });
   return folder.Finish();
 }
 
@@ -68,6 +65,13 @@ size_t TreeShard::SettleUnlessBusy(size_t bucket_count_max) {
   return count;
 }
 
+size_t TreeShard::SettleInto(Subtree& whole, size_t bucket_count_max) {
+  absl::MutexLock lock(&mutex_);
+  const size_t count = SettleLocked(bucket_count_max);
+  whole = nodes_[1];
+  return count;
+}
+
 size_t TreeShard::SettleLocked(size_t bucket_count_max) {
   if (!dirty_.any()) return 0;
   AdaptDepth();
@@ -83,8 +87,7 @@ Subtree TreeShard::SubtreeAt(const base::KeyPrefix& prefix) {
     if (const auto settled = SettledSubtree(prefix, kNoLimit)) return settled->subtree;
   }
   LeafReader reader(source_);
-  uint64_t leaf_count = 0;
-  return FoldRange(reader, prefix, leaf_count);
+  return FoldRange(reader, prefix);
 }
 
 absl::optional<TreeShard::Kept> TreeShard::KeptSubtreeAt(const base::KeyPrefix& prefix,
@@ -123,21 +126,19 @@ uint64_t TreeShard::LeafCountMax() const {
 TreeShard::Verified TreeShard::Verify(uint32_t first, size_t count_max) {
   absl::MutexLock lock(&mutex_);
   const uint32_t bucket_count = uint32_t{1} << depth_;
-  Verified verified;
-  LeafReader reader(source_);
-  uint32_t bucket = std::min(first, bucket_count - 1);  // The depth may be another than last time.
-  for (; bucket < bucket_count && verified.checked_count < count_max; ++bucket) {
-    ++verified.checked_count;
-    uint64_t leaf_count = 0;
-    const base::KeyPrefix prefix = PrefixOf(bucket, depth_);
-    const Subtree found = FoldRange(reader, prefix, leaf_count);
-    if (found == nodes_[bucket_count + bucket] && leaf_count == leaf_counts_[bucket]) continue;
+  first = std::min(first, bucket_count - 1);  // The depth may be another than last time.
+  const auto count = static_cast<uint32_t>(std::min<size_t>(count_max, bucket_count - first));
+  Verified verified{.next_bucket = (first + count) % bucket_count, .checked_count = count};
+  const auto compare = [&](uint32_t bucket, const Subtree& found,
+                           uint32_t leaves) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+    if (found == nodes_[bucket_count + bucket] && leaves == leaf_counts_[bucket]) return;
     // Whoever sees a change sees its mark, too; and only those who hold mutex_ take marks away.
-    if (dirty_.Contains(bucket)) continue;
+    if (dirty_.Contains(bucket)) return;
     ++verified.difference_count;
-    dirty_.Mark(prefix.bits);
-  }
-  verified.next_bucket = bucket == bucket_count ? 0 : bucket;
+    dirty_.Mark(PrefixOf(bucket, depth_).bits);
+  };
+  LeafReader reader(source_);
+  if (count > 0) HashNeighbors(reader, first, count, compare);
   return verified;
 }
 
@@ -235,9 +236,15 @@ size_t TreeShard::SettleBuckets(uint32_t first, uint32_t last, size_t count_max)
   if (buckets.empty()) return 0;
   const size_t count = buckets.size();
   LeafReader reader(source_);
+  const auto keep = [this](uint32_t bucket, const Subtree& subtree,
+                           uint32_t leaves) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+    nodes_[(size_t{1} << depth_) + bucket] = subtree;
+    leaf_count_.store(leaf_count() + leaves - leaf_counts_[bucket], std::memory_order_relaxed);
+    leaf_counts_[bucket] = leaves;
+  };
   for (size_t i = 0; i < count;) {
     const uint32_t neighbor_count = NeighborCount(absl::MakeConstSpan(buckets).subspan(i));
-    HashNeighbors(reader, buckets[i], neighbor_count);
+    HashNeighbors(reader, buckets[i], neighbor_count, keep);
     i += neighbor_count;
   }
   HashAbove(std::move(buckets));
@@ -257,17 +264,13 @@ uint32_t TreeShard::NeighborCount(absl::Span<const uint32_t> buckets) const {
   return count;
 }
 
-void TreeShard::HashNeighbors(LeafReader& reader, uint32_t first, uint32_t bucket_count) {
+void TreeShard::HashNeighbors(LeafReader& reader, uint32_t first, uint32_t bucket_count,
+                              TakeBucket take) {
   const uint32_t last = first + bucket_count - 1;
   SubtreeFolder folder(kPrefixBits + depth_);
   uint32_t bucket = first;
   uint32_t count = 0;  // Of its leaves.
-  const auto end_bucket = [&]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
-    nodes_[(size_t{1} << depth_) + bucket] = folder.Finish();
-    leaf_count_.store(leaf_count() + count - leaf_counts_[bucket], std::memory_order_relaxed);
-    leaf_counts_[bucket] = std::exchange(count, 0);
-    ++bucket;
-  };
+  const auto end_bucket = [&] { take(bucket++, folder.Finish(), std::exchange(count, 0)); };
   const base::KeyRange range{.first = base::RangeOf(PrefixOf(first, depth_)).first,
                              .last = base::RangeOf(PrefixOf(last, depth_)).last};
   reader.ForEach(range, [&](const Leaf& leaf) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "absl/base/thread_annotations.h"
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "absl/synchronization/mutex.h"
@@ -44,6 +45,8 @@ class TreeShard {
   size_t Settle(size_t bucket_count_max) ABSL_LOCKS_EXCLUDED(mutex_);
   // The same, but does nothing while another call holds the shard.
   size_t SettleUnlessBusy(size_t bucket_count_max) ABSL_LOCKS_EXCLUDED(mutex_);
+  // As Settle. If it returns less than `bucket_count_max`, then `whole` is the settled shard.
+  size_t SettleInto(Subtree& whole, size_t bucket_count_max) ABSL_LOCKS_EXCLUDED(mutex_);
 
   // Settles what lies under `prefix`, which is of this shard, then returns its digest.
   Subtree SubtreeAt(const base::KeyPrefix& prefix) ABSL_LOCKS_EXCLUDED(mutex_);
@@ -100,8 +103,9 @@ class TreeShard {
   // about a chunk of leaves. If their entries are on disk, they stand next to each other there.
   uint32_t NeighborCount(absl::Span<const uint32_t> buckets) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  // Re-hashes the buckets `first` to `first + bucket_count - 1`.
-  void HashNeighbors(LeafReader& reader, uint32_t first, uint32_t bucket_count)
+  // Hashes the buckets `first` to `first + bucket_count - 1`, and gives each to `take`.
+  using TakeBucket = absl::FunctionRef<void(uint32_t bucket, const Subtree&, uint32_t leaf_count)>;
+  void HashNeighbors(LeafReader& reader, uint32_t first, uint32_t bucket_count, TakeBucket take)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Re-computes every node above `buckets`, which are in order, once.
   void HashAbove(std::vector<uint32_t> buckets) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);

@@ -254,17 +254,13 @@ TEST(TreeTest, ThreadsThatSettleDoNotWaitForEachOther) {
   EXPECT_EQ(tree.Root(), source.RootByDefinition());
 }
 
-TEST(TreeTest, AStepTowardsTheRootTakesTheShardsThatNobodySettles) {
+TEST(TreeTest, OnePassGivesARootHoweverFastKeysChange) {
   HookedSource source;
   Tree tree(&source);
   PutInThreeShards(source, tree);
-  bool acted = false;
-  source.set_after_visit([&] {
-    if (std::exchange(acted, true)) return;
-    std::thread([&tree] { EXPECT_EQ(tree.RootWithin(2), absl::nullopt); }).join();
-  });
-  EXPECT_FALSE(tree.Settle(1));
-  EXPECT_EQ(tree.RootWithin(1), source.RootByDefinition());
+  source.set_after_visit([&] { tree.MarkDirty({}); });
+  size_t batch_count = 0;
+  EXPECT_EQ(tree.RootWhile([&] { return ++batch_count <= 3; }), source.RootByDefinition());
 }
 
 TEST(TreeTest, SettleDoesNoMoreThanItIsToldAndEndsClean) {
@@ -325,7 +321,7 @@ TEST(TreeTest, ARootThatTakesTooMuchIsHadInSteps) {
   size_t call_count = 1;
   absl::optional<base::Digest> root;
   for (; !root.has_value(); ++call_count) {
-    root = tree.RootWithin(100);
+    root = tree.RootWhile([] { return false; });
     const uint64_t dirty = tree.progress().dirty_bucket_count;
     ASSERT_LT(dirty, dirty_before) << call_count;
     dirty_before = dirty;

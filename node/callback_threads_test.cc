@@ -1,4 +1,6 @@
 // No test of this file starts a server, which would keep the threads by itself.
+#include "node/threads/callback_threads.h"
+
 #include <unistd.h>
 
 #include <cstddef>
@@ -10,11 +12,12 @@
 #include "absl/synchronization/notification.h"
 #include "base/testing/status_matchers.h"
 #include "gtest/gtest.h"
+#include "node/messages/peer_messages.h"
 #include "node/peer/peer_client.h"
-#include "node/replica/peer_messages.h"
 #include "node/sockets/endpoint.h"
 #include "node/sockets/listen_sockets.h"
 #include "node/testing/test_server.h"
+#include "storage/io/shared_thread.h"
 
 namespace slipstream::node {
 namespace {
@@ -37,6 +40,8 @@ TEST(CallbackThreadsTest, OutliveTheLastChannelThatEndsOnOneOfThem) {
         [&](absl::StatusOr<PeerResponse> response, const WireBytes&) {
           EXPECT_EQ(response.status().code(), absl::StatusCode::kCancelled);
           thread_ids.insert(gettid());
+          MarkIfCallbackThread();
+          EXPECT_TRUE(storage::SharedThread::IsOn()) << "gRPC has renamed its threads";
           removed.WaitForNotification();
         });
     client.SetContacts({});

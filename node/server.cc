@@ -169,7 +169,9 @@ absl::Status Server::Open(storage::FileSystem* fs) {
   trimmer_ = std::make_unique<HeapTrimmer>(options_.replica.storage.memory_limit_bytes);
   workers_ = std::make_unique<WorkerPool>(options_.workers);
   readers_ = std::make_unique<WorkerPool>(options_.readers);
-  peer_workers_ = std::make_unique<WorkerPool>(options_.workers);
+  writers_ = std::make_unique<WorkerPool>(options_.writers);
+  peer_workers_ = std::make_unique<WorkerPool>(options_.peer_workers);
+  root_workers_ = std::make_unique<WorkerPool>(options_.workers);
   repair_workers_ = std::make_unique<WorkerPool>(options_.workers);
   admin_workers_ = std::make_unique<WorkerPool>(options_.admin_workers);
   watcher_workers_ =
@@ -188,6 +190,7 @@ absl::Status Server::Open(storage::FileSystem* fs) {
               .gate = &gate_,
               .workers = workers_.get(),
               .repair_workers = repair_workers_.get(),
+              .root_workers = root_workers_.get(),
               .peers = peers_.get(),
               .streams = &streams_,
               .transactions = &transactions_,
@@ -245,6 +248,7 @@ absl::Status Server::Listen() {
   service_.host = &host_.emplace(ServerHost::Parts{.replica = replica_.get(),
                                                    .commits = commits_.get(),
                                                    .readers = readers_.get(),
+                                                   .writers = writers_.get(),
                                                    .peers = peers_.get(),
                                                    .protocol = protocol_.get(),
                                                    .stalls = &stalls_});
@@ -335,8 +339,10 @@ absl::Status Server::Drain() {
   peers_->Stop();
   workers_->Stop();
   readers_->Stop();
+  writers_->Stop();
   peer_workers_->Stop();
   repair_workers_->Stop();
+  root_workers_->Stop();
   admin_workers_->Stop();
   watcher_workers_->Stop();
   background_workers_->Stop();

@@ -98,9 +98,12 @@ struct ServerOptions {
   WatchLimits listings = {.open_max = std::numeric_limits<size_t>::max(),
                           .idle_timeout = absl::Hours(1)};
   WorkerPoolOptions workers;
+  // They wait for the disk when the key of a push or of a vote is cold.
+  WorkerPoolOptions peer_workers = {.thread_count = 6};
   WorkerPoolOptions admin_workers = {.thread_count = 2};
   // Reads that wait for the disk: as many as a device likes to have at once.
   WorkerPoolOptions readers = {.thread_count = 16};
+  WorkerPoolOptions writers = {.thread_count = 16};  // Likewise for writes.
   MaintenanceOptions maintenance;
   // How long Drain waits for calls under way.
   absl::Duration drain_timeout = absl::Seconds(5);
@@ -197,8 +200,10 @@ class Server {
   std::unique_ptr<HeapTrimmer> trimmer_;
   std::unique_ptr<WorkerPool> workers_;
   std::unique_ptr<WorkerPool> readers_;
+  std::unique_ptr<WorkerPool> writers_;
   std::unique_ptr<WorkerPool> peer_workers_;
   std::unique_ptr<WorkerPool> repair_workers_;
+  std::unique_ptr<WorkerPool> root_workers_;
   std::unique_ptr<WorkerPool> admin_workers_;
   std::unique_ptr<WorkerPool> watcher_workers_;
   std::unique_ptr<WorkerPool> background_workers_;

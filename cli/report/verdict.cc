@@ -81,6 +81,10 @@ Verdict UnderWay(const v1::RootResponse& roots) {
     return {.agreement = Agreement::kMoving,
             .text = "writes under way: whether the members agree shows when these have arrived"};
   }
+  if (roots.nodes_size() == 1) {
+    return {.agreement = Agreement::kRecent,
+            .text = "the only member takes writes faster than it works out its root"};
+  }
   return {.agreement = Agreement::kRecent,
           .text = absl::StrCat("all ", roots.nodes_size(), " members ", DescribeRecent(roots))};
 }

@@ -28,6 +28,9 @@ constexpr bool KnowsRedisLists(Protocol protocol) { return protocol >= Protocol:
 // Whether its Redis port heeds a session's deadline that outlives the value.
 constexpr bool KnowsLongDeadlines(Protocol protocol) { return protocol >= Protocol::kRedisLists; }
 
+// Whether a node answers gossip without hashing first.
+constexpr bool PublishesRoots(Protocol protocol) { return protocol >= Protocol::kRedisLists; }
+
 }  // namespace slipstream::gossip
 
 #endif  // SLIPSTREAM_GOSSIP_MARKS_FEATURES_H_

@@ -60,6 +60,7 @@
 #include "storage/engine.h"
 #include "storage/io/file_system.h"
 #include "storage/io/posix_file_system.h"
+#include "storage/io/shared_thread.h"
 
 namespace slipstream::node {
 namespace {
@@ -484,6 +485,8 @@ int main(int argc, char** argv) {
   // Debian builds Abseil with its search for lock cycles on, a graph under one lock for the whole
   // process that each nested Lock updates. Tests keep it; what serves does without.
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
+  if (std::getenv("SLIP_ENFORCE_SHARED_THREADS") != nullptr)
+    slipstream::storage::EnforceSharedThreads();
   std::vector<std::string> environment;
   for (char** variable = environ; *variable != nullptr; ++variable) {
     environment.emplace_back(*variable);

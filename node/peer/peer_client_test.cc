@@ -33,7 +33,7 @@
 #include "grpcpp/server_builder.h"
 #include "grpcpp/server_posix.h"
 #include "gtest/gtest.h"
-#include "node/replica/peer_messages.h"
+#include "node/messages/peer_messages.h"
 #include "node/rpc/caller_metadata.h"
 #include "node/rpc/grpc_status.h"
 #include "node/sockets/connection_acceptor.h"

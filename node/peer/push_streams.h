@@ -19,8 +19,8 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "grpcpp/support/slice.h"
+#include "node/messages/peer_messages.h"
 #include "node/peer/peer_connection.h"
-#include "node/replica/peer_messages.h"
 #include "slipstream/v1/peer.pb.h"
 
 namespace slipstream::node {

@@ -17,6 +17,8 @@ Route RouteTo(const gossip::Member& member, absl::Duration work, storage::Lsn re
 void Calls::MoveTo(Outbox& outbox) {
   for (PeerCall& call : made_) outbox.calls.push_back(std::move(call));
   made_.clear();
+  for (Task& task : tasks_) outbox.tasks.push_back(std::move(task));
+  tasks_.clear();
 }
 
 void Calls::OnReply(Reply<PeerResponse> reply) {
@@ -35,10 +37,19 @@ Conversation::~Conversation() {
   std::erase_if(calls_.open_, [this](const auto& each) { return each.second.owner == this; });
 }
 
-void Conversation::Open(Route route, PeerRequest request, Calls::Handler handler) {
+CallId Conversation::Open(size_t kind, ReplyHandler handler) {
   const CallId call_id = ++calls_.last_call_id_;
-  calls_.open_[call_id] = {.owner = this, .kind = request.index(), .handler = std::move(handler)};
+  calls_.open_[call_id] = {.owner = this, .kind = kind, .handler = std::move(handler)};
   ++call_count_;
+  return call_id;
+}
+
+void Conversation::AddTask(Task::Lane lane, std::function<void()> run, ReplyHandler handler) {
+  calls_.tasks_.push_back({Open(PeerResponse().index(), std::move(handler)), lane, std::move(run)});
+}
+
+void Conversation::CallAny(Route route, PeerRequest request, ReplyHandler handler) {
+  const CallId call_id = Open(request.index(), std::move(handler));
   calls_.made_.push_back({.call_id = call_id,
                           .endpoint = std::move(route.endpoint),
                           .request = std::move(request),

@@ -1,34 +1,30 @@
 // Calls: the calls to peers that are under way. It gives each its id, checks that the answer is of
 // the right kind, and hands it to the conversation that made the call.
 //
-// It has no transport: its owner takes the calls out and brings the replies.
+// It has no transport: its owner takes the calls out and brings the replies. A task for a worker
+// counts as a call whose reply is empty.
 #ifndef SLIPSTREAM_NODE_REPLICA_CALLS_H_
 #define SLIPSTREAM_NODE_REPLICA_CALLS_H_
 
 #include <cstddef>
+#include <functional>
 #include <map>
+#include <memory>
 #include <string>
+#include <type_traits>
 #include <utility>
-#include <variant>
 #include <vector>
 
-#include "absl/functional/any_invocable.h"
-#include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
 #include "gossip/peer_table.h"
-#include "node/replica/peer_messages.h"
+#include "node/messages/peer_messages.h"
+#include "node/messages/reply.h"
 #include "node/replica/replica_types.h"
 #include "node/store/scope.h"
 #include "storage/entry.h"
 
 namespace slipstream::node {
-
-// One moment on both clocks of a node.
-struct Moment {
-  absl::Time now;   // Never goes back.
-  absl::Time wall;  // Versions and times of expiry are judged by this.
-};
 
 // Where a call goes, and when. The fields are those of PeerCall.
 struct Route {
@@ -42,37 +38,28 @@ struct Route {
 // Returns the route to `member`. Its timeout is `work` plus an allowance for the network.
 Route RouteTo(const gossip::Member& member, absl::Duration work, storage::Lsn release_lsn);
 
-// How a call has ended. INVALID_ARGUMENT (MESSAGE_INVALID) if the answer was of another kind.
-template <typename Response>
-struct Reply {
-  CallId call_id = 0;  // Later calls have greater ones.
-  absl::StatusOr<Response> response;
-  WireBytes bytes;
-  Moment at;
-};
-
 class Conversation;
 
 // Not thread-safe. It must outlive its conversations.
 class Calls {
  public:
-  // Appends the calls that were made since the last time to `outbox`.
+  // Appends the calls and tasks that were made since the last time to `outbox`.
   void MoveTo(Outbox& outbox);
   // Ignores the reply to a call whose conversation has ended. No id is given twice.
   void OnReply(Reply<PeerResponse> reply);
 
  private:
   friend class Conversation;
-  using Handler = absl::AnyInvocable<void(Reply<PeerResponse>)>;
   struct OpenCall {
     Conversation* owner = nullptr;
     size_t kind = 0;
-    Handler handler;
+    ReplyHandler handler;
   };
 
   CallId last_call_id_ = 0;
   std::map<CallId, OpenCall> open_;
   std::vector<PeerCall> made_;
+  std::vector<Task> tasks_;
 };
 
 // Some calls that belong together. They end with this object, so a part that forgets a member never
@@ -88,26 +75,39 @@ class Conversation {
   // method; it may destroy the conversation.
   template <typename Request, typename OnReply>
   void Call(Route route, Request request, OnReply on_reply) {
-    using Response = ResponseTo<Request>;
-    Open(std::move(route), std::move(request),
-         [on_reply = std::move(on_reply)](Reply<PeerResponse> any) mutable {
-           using Result = absl::StatusOr<Response>;
-           on_reply(Reply<Response>{
-               .call_id = any.call_id,
-               .response = any.response.ok() ? Result(std::get<Response>(*std::move(any.response)))
-                                             : Result(any.response.status()),
-               .bytes = any.bytes,
-               .at = any.at});
-         });
+    CallAny(std::move(route), std::move(request), HandlerFor<Request>(std::move(on_reply)));
+  }
+  void CallAny(Route route, PeerRequest request, ReplyHandler handler);
+
+  // Has a worker run `work`, and then runs `on_end(result, moment)` as it would the handler of a
+  // reply. The conversation may end while `work` runs, so `work` must not refer to its owner. Work
+  // that has not begun by then is dropped.
+  template <typename Work, typename OnEnd>
+  void Offload(Task::Lane lane, Work work, OnEnd on_end) {
+    struct Shared {
+      absl::optional<Work> work;
+      absl::optional<std::invoke_result_t<Work&>> result = {};
+    };
+    const auto shared = std::make_shared<Shared>(Shared{std::move(work)});
+    auto run = [weak = std::weak_ptr(shared)] {
+      if (const std::shared_ptr<Shared> task = weak.lock()) {
+        task->result.emplace((*task->work)());
+        task->work.reset();
+      }
+    };
+    AddTask(lane, std::move(run), [shared, on_end](const Reply<PeerResponse>& end) {
+      on_end(*std::move(shared->result), end.at);
+    });
   }
 
-  // The number of calls in flight.
+  // The number of calls and tasks under way.
   size_t call_count() const { return call_count_; }
 
  private:
   friend class Calls;
 
-  void Open(Route route, PeerRequest request, Calls::Handler handler);
+  CallId Open(size_t kind, ReplyHandler handler);
+  void AddTask(Task::Lane lane, std::function<void()> run, ReplyHandler handler);
 
   Calls& calls_;
   size_t call_count_ = 0;

@@ -16,8 +16,8 @@
 #include "gossip/marks/peer_marks.h"
 #include "gossip/members/epoch.h"
 #include "node/files/members_file.h"
+#include "node/messages/peer_answer.h"
 #include "node/replica/cluster_view.h"
-#include "node/replica/peer_answer.h"
 #include "storage/engine.h"
 
 namespace slipstream::node {
@@ -48,10 +48,16 @@ absl::StatusOr<std::vector<base::Version>> VersionsToTell(ReplicaStore& store,
   return versions;
 }
 
+absl::Status NoReadyVoter() {
+  return ScopeChanged("this node is no ready voter of the caller's epoch");
+}
+
 }  // namespace
 
 void Confirmer::OnNewEpoch() {
   links_.clear();
+  saving_.emplace(&state_.calls);
+  saved_end_ = 0;
   state_.window.OnNewEpoch(state_.epoch.Voters().size());
   Review();
 }
@@ -83,13 +89,33 @@ void Confirmer::Advance(const Moment& at) {
 void Confirmer::ConfirmHere(const Moment& at) {
   const absl::optional<gossip::Confirmation> due = state_.window.DueFromLeader();
   if (!due.has_value() || at.now < not_before_) return;
-  if (!Answer({.window_end = due->end}, state_.scope(), at.wall).ok()) {
+  if (!CheckMayGrant(*state_.view.Get(), state_.scope(), due->end, at.wall).ok()) {
     not_before_ = at.now + kRetryPause;
     return;
   }
+  due->end <= saved_end_ ? Grant(*due) : SaveAndGrant(*due, at.wall);
+}
+
+void Confirmer::SaveAndGrant(const gossip::Confirmation& due, absl::Time wall) {
+  if (saving_->call_count() > 0) return;
+  // Answer is thread-safe, and this object outlives the workers.
+  saving_->Offload(
+      Task::Lane::kWindow,
+      [this, due, wall, scope = state_.scope()] { return Answer({due.end}, scope, wall).status(); },
+      [this, due, term = state_.window.lead().term](const absl::Status& status, const Moment& at) {
+        if (!status.ok()) {
+          not_before_ = at.now + kRetryPause;
+          return;
+        }
+        saved_end_ = due.end;
+        if (term == state_.window.lead().term) Grant(due);
+      });
+}
+
+void Confirmer::Grant(const gossip::Confirmation& due) {
   // Calls take the window from the view.
-  if (due->end > state_.window.lead().end) state_.has_changed = true;
-  state_.window.OnConfirmedByLeader(*due);
+  if (due.end > state_.window.lead().end) state_.has_changed = true;
+  state_.window.OnConfirmedByLeader(due);
 }
 
 void Confirmer::Ask(const gossip::Heartbeat& voter, const gossip::Confirmation& due,
@@ -114,26 +140,31 @@ void Confirmer::Ask(const gossip::Heartbeat& voter, const gossip::Confirmation& 
                          std::move(request), std::move(on_reply));
 }
 
-absl::StatusOr<ConfirmResponse> Confirmer::Answer(const ConfirmRequest& request, const Scope& scope,
-                                                  absl::Time wall) {
-  const std::shared_ptr<const ClusterView> view = state_.view.Get();
+absl::Status Confirmer::CheckMayGrant(const ClusterView& view, const Scope& scope, base::Hlc end,
+                                      absl::Time wall) const {
   // The next leader would have to set its clock there. A single voter has only its own to go by.
   const absl::Time end_max = wall + state_.options.clock_skew_max + gossip::Window::kSpanMax;
-  if (view->voters.member_count > 1 && request.window_end > base::HlcFromTime(end_max)) {
+  if (view.voters.member_count > 1 && end > base::HlcFromTime(end_max)) {
     return base::WithReason(absl::UnavailableError("the leader's clock is too far ahead"),
                             base::kReasonClockWrong);
   }
-  bool is_granted = view->heartbeat.votes && view->voters.scope == scope;
+  return view.heartbeat.votes && view.voters.scope == scope ? absl::OkStatus() : NoReadyVoter();
+}
+
+absl::StatusOr<ConfirmResponse> Confirmer::Answer(const ConfirmRequest& request, const Scope& scope,
+                                                  absl::Time wall) {
+  SLIP_RETURN_IF_ERROR(CheckMayGrant(*state_.view.Get(), scope, request.window_end, wall));
   // The versions are read between two looks at the epoch, so they are true of it.
   SLIP_ASSIGN_OR_RETURN(std::vector<base::Version> versions, VersionsToTell(state_.store, request));
+  bool is_granted = false;
   // Under the file's lock: who enters the next epoch tells an end that no longer rises for this
   // one.
   SLIP_RETURN_IF_ERROR(state_.store.members().Change([&](MembersFile& file) {
-    is_granted = is_granted && file.epoch.cluster_id == scope.cluster_id &&
-                 file.epoch.number == scope.epoch && file.epoch.tag == scope.tag;
+    is_granted = file.epoch.cluster_id == scope.cluster_id && file.epoch.number == scope.epoch &&
+                 file.epoch.tag == scope.tag;
     if (is_granted) file.window_end = std::max(file.window_end, request.window_end);
   }));
-  if (!is_granted) return ScopeChanged("this node is no ready voter of the caller's epoch");
+  if (!is_granted) return NoReadyVoter();
   return ConfirmResponse{.actor = state_.store.engine().actor(), .versions = std::move(versions)};
 }
 

@@ -8,15 +8,18 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
+#include "absl/types/optional.h"
 #include "base/version.h"
 #include "gossip/marks/heartbeat.h"
 #include "gossip/marks/window.h"
 #include "gossip/node_summary.h"
+#include "node/messages/peer_messages.h"
 #include "node/replica/calls.h"
-#include "node/replica/peer_messages.h"
+#include "node/replica/cluster_view.h"
 #include "node/replica/protocol_state.h"
 #include "node/store/scope.h"
 #include "storage/engine.h"
@@ -54,12 +57,18 @@ class Confirmer {
     absl::Time not_before = absl::InfinitePast();
   };
 
+  absl::Status CheckMayGrant(const ClusterView& view, const Scope& scope, base::Hlc end,
+                             absl::Time wall) const;
   void ConfirmHere(const Moment& at);
+  void SaveAndGrant(const gossip::Confirmation& due, absl::Time wall);
+  void Grant(const gossip::Confirmation& due);
   void Ask(const gossip::Heartbeat& voter, const gossip::Confirmation& due, absl::Time now);
 
   ProtocolState& state_;
   std::map<gossip::NodeId, Link> links_;          // Of this epoch.
   absl::Time not_before_ = absl::InfinitePast();  // This node confirms.
+  absl::optional<Conversation> saving_;           // Of this epoch, as is the next.
+  base::Hlc saved_end_ = 0;  // How far this node has granted itself the window on disk.
 
   absl::Mutex signing_mutex_;  // Shared during a write, which the end of a term waits for.
   base::Hlc closed_end_ ABSL_GUARDED_BY(signing_mutex_) = 0;  // The last window of the last term.

@@ -12,6 +12,7 @@
 #include "gossip/marks/peer_marks.h"
 #include "gossip/members/phase.h"
 #include "node/files/members_file.h"
+#include "storage/io/shared_thread.h"
 
 namespace slipstream::node {
 namespace {
@@ -28,6 +29,7 @@ bool ContactKeeper::Review(absl::Time now) {
   state_.book.Review();
   if (const std::vector<gossip::Alias>& aliases = state_.book.aliases();
       aliases != state_.store.members().saved()->aliases) {
+    const storage::ExcusedWait for_members;
     // If it fails, status says so, and the next review tries again.
     state_.store.members().Change([&](MembersFile& file) { file.aliases = aliases; }).IgnoreError();
   }

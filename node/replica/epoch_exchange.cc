@@ -20,10 +20,11 @@
 #include "gossip/node_summary.h"
 #include "gossip/peer_table.h"
 #include "node/files/members_file.h"
+#include "node/messages/peer_messages.h"
 #include "node/replica/calls.h"
 #include "node/replica/cluster_view.h"
-#include "node/replica/peer_messages.h"
 #include "node/replica/seating.h"
+#include "storage/io/shared_thread.h"
 
 namespace slipstream::node {
 namespace {
@@ -115,7 +116,7 @@ void EpochExchange::Propose(gossip::Epoch next, absl::Time now) {
     if (seat.role == gossip::MemberRole::kVoter) acceptors[seat.id] = seat.node_id;
   }
   greatest_round_ =
-      1 + std::max(greatest_round_, state_.store.members().file().promise.promised.round);
+      1 + std::max(greatest_round_, state_.store.members().saved()->promise.promised.round);
   proposal_.emplace(gossip::Ballot{greatest_round_, state_.store.engine().actor()}, std::move(next),
                     std::move(acceptors));
   AskAll(now);
@@ -131,6 +132,7 @@ void EpochExchange::AskAll(absl::Time now) {
     const gossip::Member* const member = AcceptorAt(seat);
     if (node_id == own ||
         (member != nullptr && member->is_self && state_.epoch.SeatOf(own) == nullptr)) {
+      const storage::ExcusedWait for_members;
       known.emplace_back(seat, Answer(request).value_or(ChooseEpochResponse()).vote);
     } else if (member == nullptr || !member->is_reachable()) {
       known.emplace_back(seat, gossip::Vote());

@@ -22,8 +22,8 @@
 #include "gossip/members/epoch.h"
 #include "gossip/members/paxos.h"
 #include "gossip/peer_table.h"
+#include "node/messages/peer_messages.h"
 #include "node/replica/calls.h"
-#include "node/replica/peer_messages.h"
 #include "node/replica/protocol_state.h"
 
 namespace slipstream::node {

@@ -22,10 +22,10 @@
 #include "gossip/marks/waits.h"
 #include "gossip/node_summary.h"
 #include "gossip/peer_table.h"
+#include "node/messages/peer_messages.h"
 #include "node/record/command.h"
 #include "node/replica/calls.h"
 #include "node/replica/cluster_view.h"
-#include "node/replica/peer_messages.h"
 #include "node/replica/protocol_state.h"
 
 namespace slipstream::node {

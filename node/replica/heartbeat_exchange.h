@@ -19,9 +19,9 @@
 #include "gossip/marks/token.h"
 #include "gossip/members/fitness.h"
 #include "gossip/node_summary.h"
+#include "node/messages/peer_messages.h"
 #include "node/replica/calls.h"
 #include "node/replica/epoch_exchange.h"
-#include "node/replica/peer_messages.h"
 #include "node/replica/protocol_state.h"
 
 namespace slipstream::node {

@@ -146,7 +146,7 @@ absl::optional<gossip::Epoch> MemberChanger::FindDue(const gossip::Outlook& outl
   if (!state_.own.is_ready || !state_.store.members().has_accepted()) return absl::nullopt;
   if (!accepted_since_.has_value()) accepted_since_ = now;
   if (now < *accepted_since_ + 2 * TurnTime(state_)) return absl::nullopt;
-  return state_.store.members().file().promise.accepted;
+  return state_.store.members().saved()->promise.accepted;
 }
 
 void MemberChanger::Propose(gossip::Epoch next, absl::Time now) {

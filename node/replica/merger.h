@@ -13,8 +13,8 @@
 #include "absl/types/optional.h"
 #include "base/key_id.h"
 #include "gossip/node_summary.h"
+#include "node/messages/peer_messages.h"
 #include "node/replica/calls.h"
-#include "node/replica/peer_messages.h"
 #include "node/replica/protocol_state.h"
 #include "node/store/scope.h"
 
@@ -30,14 +30,13 @@ class Merger {
         scope_(state->FillScope()),
         conversation_(&state->calls) {}
 
-  // Makes a call if none is under way. Returns the outcome when it is over.
+  // Takes up the next keys if it is not busy. Returns the outcome when it is over.
   absl::optional<absl::Status> Advance();
 
   gossip::NodeId node_id() const { return node_id_; }
 
  private:
-  absl::Status OnVersions(const std::vector<base::KeyId>& key_ids,
-                          const ReadVersionsResponse& theirs, absl::Time wall);
+  void Merge(const std::vector<base::KeyId>& key_ids);
 
   ProtocolState& state_;
   const gossip::NodeId node_id_;

@@ -31,6 +31,7 @@
 #include "gossip/node_summary.h"
 #include "gossip/peer_table.h"
 #include "node/files/members_file.h"
+#include "node/repair/repair.h"
 #include "node/replica/calls.h"
 #include "node/replica/cluster_view.h"
 #include "node/replica/replica_types.h"
@@ -92,10 +93,11 @@ struct ProtocolState {
   LatestView view = {};
   std::atomic<bool> is_tick_due = false;  // Another thread has left something to do.
   std::atomic<uint64_t> busy_step = 0;    // As in Heartbeat.
-
-  base::Random& rng;
+  RepairTotals repair_totals = {};
   // Writes a record anew unless its key has changed, as Replica::Transact.
   absl::AnyInvocable<absl::Status(const storage::Record&, absl::Time)> rewrite;
+
+  base::Random& rng;
   const std::string cluster_name = store.engine().cluster_name();
   gossip::Epoch epoch = store.members().file().epoch;
   gossip::Phase phase = gossip::Phase::kAlone;  // Only Seating sets it.
@@ -118,12 +120,7 @@ struct ProtocolState {
   gossip::Succession succession{&epoch};
   gossip::Waits waits{store.engine().actor(), &peer_marks, &store.ledger(), &window};
   gossip::Arrival arrival{store.engine().actor(), &peer_marks, &store.ledger(), &round};
-  // A node makes one bulk copy in a life. It goes on when a repair begins again.
-  struct BulkCopy {
-    gossip::NodeId source = 0;  // 0: it has not begun.
-    int refusal_count = 0;      // Pages in a row that were refused for their scope.
-    bool is_over = false;
-  } bulk_copy = {};
+  BulkCopy bulk_copy = {};
   // When a peer last appeared; at first, when this node started.
   absl::Time last_meeting = absl::InfiniteFuture();
   bool has_changed = true;  // Something has changed since the last review.

@@ -8,7 +8,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
-#include "base/coding.h"
 #include "base/key_id.h"
 #include "base/version.h"
 #include "gossip/contact.h"
@@ -20,11 +19,11 @@
 #include "gossip/members/transfer.h"
 #include "gossip/node_summary.h"
 #include "gossip/peer_table.h"
-#include "merkle/tree.h"
 #include "node/replica/heartbeat_exchange.h"
 #include "node/replica/protocol_state.h"
 #include "node/replica/seating.h"
 #include "node/store/scope.h"
+#include "storage/io/shared_thread.h"
 
 namespace slipstream::node {
 namespace {
@@ -37,30 +36,6 @@ constexpr std::array kDifferenceBounds = {
     absl::Minutes(30),        absl::Hours(1)};
 
 constexpr absl::Duration kScopePause = absl::Milliseconds(20);
-
-// An unsettled tree has not counted them. But key_ids are spread evenly, so the first ones tell.
-uint64_t EstimateEntryCount(const ReplicaStore& store) {
-  constexpr uint64_t kSampleCount = 512;
-  uint64_t count = 0;
-  uint64_t last_place = 0;
-  store.VisitEntries(base::RangeOf({}), kSampleCount, [&](const storage::Entry& entry) {
-    last_place = base::LoadBig64(entry.key_id.bytes.data());
-    return ++count < kSampleCount;
-  });
-  return count < kSampleCount ? count : UINT64_MAX / (last_place / count + 1);
-}
-
-merkle::AuditParts::Situation SituationOf(const ProtocolState& state) {
-  ReplicaStore& store = state.store;
-  const merkle::Tree::Progress progress = store.tree().progress();
-  return {.entry_count = EstimateEntryCount(store),
-          .unsettled_share = static_cast<double>(progress.dirty_bucket_count) /
-                             static_cast<double>(progress.bucket_count),
-          // A delete that a node has missed must be found before the others forget it.
-          .share_min = absl::FDivDuration(gossip::Audit::kIntervals * state.gossiper.cycle(),
-                                          state.options.expired_grace / 2),
-          .fault_count = store.faults().report().count};
-}
 
 }  // namespace
 
@@ -102,9 +77,9 @@ absl::Time Repairer::next_tick() const {
 }
 
 uint64_t Repairer::memory_bytes() const {
-  uint64_t bytes = catch_up_.has_value() ? catch_up_->memory_bytes() : 0;
+  uint64_t bytes = catch_up_.has_value() ? catch_up_->progress().memory_bytes : 0;
   for (const auto& [node_id, peer] : peers_) {
-    if (peer.audit.has_value()) bytes += peer.audit->memory_bytes();
+    if (peer.audit.has_value()) bytes += peer.audit->progress().memory_bytes;
   }
   return bytes;
 }
@@ -181,13 +156,13 @@ void Repairer::Take(gossip::AuditAction action, gossip::NodeId node_id, absl::Ti
   if (action == gossip::AuditAction::kNone) return;
   Peer& peer = peers_.at(node_id);
   if (action == gossip::AuditAction::kDrop) return Finish(peer.audit, {});
-  peer.audit.emplace(&state_, node_id, Repair::Purpose::kAudit, now);
-  if (!peer.is_traffic) return;
   // Each run of each node begins elsewhere, so that no keys always come last.
-  if (!peer.parts.has_value())
-    peer.parts.emplace(state_.options.audit_entries_max,
-                       base::KeyIdOf(absl::StrCat(state_.store.run())));
-  if (peer.parts->Begin(SituationOf(state_))) peer.audit->LimitTo(&*peer.parts);
+  if (peer.is_traffic && peer.parts == nullptr) {
+    peer.parts = std::make_shared<merkle::AuditParts>(
+        state_.options.audit_entries_max, base::KeyIdOf(absl::StrCat(state_.store.run())));
+  }
+  peer.audit.emplace(&state_, node_id, Repair::Purpose::kAudit, now,
+                     RepairRun::Inheritance{.parts = peer.is_traffic ? peer.parts : nullptr});
 }
 
 void Repairer::BeginCatchUp(absl::Time now) {
@@ -253,6 +228,7 @@ bool Repairer::BeginUniting(absl::Time now) {
       pool_.FromAllMembers(state_.own.floor.hlc);
   if (!missing.has_value()) return false;
   if (missing->empty()) {
+    const storage::ExcusedWait for_members;
     // What the pass has fetched must be on disk before others discard on this node's word.
     if (state_.store.engine().Flush(storage::Engine::FlushMode::kSync).ok() &&
         seating_.SetPooled(false))
@@ -267,7 +243,7 @@ bool Repairer::BeginUniting(absl::Time now) {
 
 void Repairer::Begin(gossip::NodeId source, Repair::Purpose purpose, absl::Time now) {
   catch_up_.emplace(&state_, source, purpose, now,
-                    std::exchange(peers_[source].sampled, absl::nullopt));
+                    RepairRun::Inheritance{.sampled = std::exchange(peers_[source].sampled, {})});
   catch_up_round_ = state_.round.number();
   lost_at_begin_ = state_.store.clock_trust().lost();
   const gossip::PeerMarks::Peer& peer = *state_.peer_marks.Find(source);
@@ -286,7 +262,8 @@ void Repairer::EndCatchUp(const Repair::Outcome& outcome, absl::Time now) {
                       state_.repair_interval());
   if (!outcome.shortfall.ok()) state_.arrival.OnExhausted(node_id);
   if (outcome.error.ok()) {
-    peers_.at(node_id).held_back_record_count = catch_up_->traffic().held_back_record_count;
+    peers_.at(node_id).held_back_record_count =
+        catch_up_->progress().traffic.held_back_record_count;
     if (catch_up_->purpose() == Repair::Purpose::kHealing) OnAskedForLost(node_id);
   }
   if (!outcome.has_marks) return Finish(catch_up_, {.failed_repair_count = 1});
@@ -304,7 +281,7 @@ void Repairer::EndCatchUp(const Repair::Outcome& outcome, absl::Time now) {
   }
   // One that finds nothing to fetch, as most do after a start, has repaired nothing. Each member
   // makes one from each other then, so that is no news for many.
-  const uint64_t count = catch_up_->traffic().received_record_count > 0 ? 1 : 0;
+  const uint64_t count = catch_up_->progress().traffic.received_record_count > 0 ? 1 : 0;
   if (count > 0 || state_.gossiper.turn_count() == 1) heartbeats_.TellAll();
   Finish(catch_up_, {.repair_count = count, .catch_up_count = count});
 }
@@ -327,7 +304,7 @@ void Repairer::OnAskedForLost(gossip::NodeId node_id) {
 void Repairer::PostponeCatchUp(absl::Time time) {
   const gossip::NodeId node_id = catch_up_->node_id();
   state_.plan.Postpone(node_id, time);
-  peers_[node_id].sampled = catch_up_->sampled();
+  peers_[node_id].sampled = catch_up_->progress().sampled;
   Finish(catch_up_, {});
 }
 
@@ -348,19 +325,17 @@ void Repairer::EndAudit(Peer& peer, const Repair::Outcome& outcome, absl::Time n
     return Finish(peer.audit, {});
   }
   peer.audit_error = outcome.error;
-  peer.held_back_record_count = peer.audit->traffic().held_back_record_count;
+  peer.held_back_record_count = peer.audit->progress().traffic.held_back_record_count;
   if (!outcome.error.ok()) return Finish(peer.audit, {.failed_repair_count = 1});
   peer.judge.OnCompared(now);
   Finish(peer.audit, {.repair_count = 1});
 }
 
-void Repairer::Finish(absl::optional<Repair>& repair, RepairStats counts) {
+void Repairer::Finish(absl::optional<RepairRun>& repair, RepairStats counts) {
   if (!repair.has_value()) return;
-  counts.Add(repair->traffic());
   repair.reset();
   state_.has_changed = true;
-  absl::MutexLock lock(&mutex_);
-  stats_.Add(counts);
+  state_.repair_totals.Add(counts);
 }
 
 void Repairer::NoteDifferenceEnded(const absl::optional<absl::Duration>& lasted) {
@@ -378,14 +353,9 @@ void Repairer::Describe(const gossip::Member& member, MemberState& state) const 
   state.held_back_record_count = peer.held_back_record_count;
   state.last_agreed_at = peer.agreement.last_agreed_at();
   state.differs_since = peer.agreement.differs_since();
-  const absl::optional<Repair>& repair = peer.audit.has_value() ? peer.audit : catch_up_;
+  const absl::optional<RepairRun>& repair = peer.audit.has_value() ? peer.audit : catch_up_;
   if (!repair.has_value() || repair->node_id() != member.node_id()) return;
-  state.differing_key_count = repair->EstimateUnmoved(member.summary->key_count);
-}
-
-RepairStats Repairer::stats() const {
-  absl::MutexLock lock(&mutex_);
-  return stats_;
+  state.differing_key_count = repair->progress().unmoved_count;
 }
 
 }  // namespace slipstream::node

@@ -1,18 +1,17 @@
 // Repairer: begins and ends the repairs of one node, and knows how far it agrees with each member.
 //
 // It runs one catch-up at a time, from the member that CatchUpPlan names, and the audits that
-// Gossip asks for. Each is a Repair, and all are counted as one thing.
+// Gossip asks for. Each is a RepairRun, and all are counted as one thing.
 #ifndef SLIPSTREAM_NODE_REPLICA_REPAIRER_H_
 #define SLIPSTREAM_NODE_REPLICA_REPAIRER_H_
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <set>
 #include <vector>
 
-#include "absl/base/thread_annotations.h"
 #include "absl/status/status.h"
-#include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
 #include "base/duration_histogram.h"
@@ -24,13 +23,14 @@
 #include "gossip/node_summary.h"
 #include "gossip/peer_table.h"
 #include "merkle/audit_parts.h"
+#include "node/messages/peer_messages.h"
+#include "node/repair/lister.h"
+#include "node/repair/repair.h"
 #include "node/replica/calls.h"
 #include "node/replica/heartbeat_exchange.h"
-#include "node/replica/lister.h"
 #include "node/replica/merger.h"
-#include "node/replica/peer_messages.h"
 #include "node/replica/protocol_state.h"
-#include "node/replica/repair.h"
+#include "node/replica/repair_run.h"
 #include "node/replica/replica_types.h"
 #include "node/replica/seating.h"
 #include "storage/engine_stats.h"
@@ -67,7 +67,7 @@ class Repairer {
   // The rest is thread-safe.
 
   // Returns the totals of the repairs that have ended.
-  RepairStats stats() const ABSL_LOCKS_EXCLUDED(mutex_);
+  RepairStats stats() const { return state_.repair_totals.Get(); }
   // The durations of past differences, each from its first sighting to agreement.
   const base::DurationHistogram& difference_durations() const { return difference_durations_; }
 
@@ -75,9 +75,9 @@ class Repairer {
   struct Peer {
     gossip::Agreement agreement;
     gossip::Audit judge;
-    bool is_traffic = false;                   // By the last verdict.
-    absl::optional<merkle::AuditParts> parts;  // From the first regular audit on.
-    absl::optional<Repair> audit;
+    bool is_traffic = false;                    // By the last verdict.
+    std::shared_ptr<merkle::AuditParts> parts;  // From the first regular audit on.
+    absl::optional<RepairRun> audit;
     absl::Status audit_error;             // Why the last audit failed, if it did.
     uint64_t held_back_record_count = 0;  // In the last repair.
     // LostValueStats::total_count when the last healing from it began.
@@ -104,14 +104,14 @@ class Repairer {
   void EndAudit(Peer& peer, const Repair::Outcome& outcome, absl::Time now);
   // Counts what `repair` has moved, beside `counts`, and destroys it. Does nothing if there is
   // none.
-  void Finish(absl::optional<Repair>& repair, RepairStats counts) ABSL_LOCKS_EXCLUDED(mutex_);
+  void Finish(absl::optional<RepairRun>& repair, RepairStats counts);
   void NoteDifferenceEnded(const absl::optional<absl::Duration>& lasted);
 
   ProtocolState& state_;
   HeartbeatExchange& heartbeats_;
   Seating& seating_;
   std::map<gossip::NodeId, Peer> peers_;
-  absl::optional<Repair> catch_up_;
+  absl::optional<RepairRun> catch_up_;
   uint64_t catch_up_round_ = 0;  // Round::number when the catch-up began.
   storage::LostValueStats lost_at_begin_;
   gossip::EpochProgress source_;                  // The progress of its source at that time.
@@ -121,8 +121,6 @@ class Repairer {
   gossip::Pool pool_{&state_.peer_marks};
 
   base::DurationHistogram difference_durations_;
-  mutable absl::Mutex mutex_;
-  RepairStats stats_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace slipstream::node

@@ -16,14 +16,16 @@
 #include "gossip/contact.h"
 #include "gossip/members/fitness.h"
 #include "gossip/node_check.h"
+#include "node/messages/peer_answer.h"
 #include "node/replica/cluster_view.h"
-#include "node/replica/peer_answer.h"
 #include "node/replica/push_queue.h"
 #include "node/replica/replica_protocol.h"
 #include "node/store/replica_store.h"
 #include "node/store/scope.h"
 #include "node/store/write_order.h"
 #include "storage/engine.h"
+#include "storage/io/nonblocking.h"
+#include "storage/io/shared_thread.h"
 
 namespace slipstream::node {
 namespace {
@@ -32,6 +34,7 @@ namespace {
 constexpr size_t kMessageBytesMin = 4096;
 // Some 16 to 64 entries each: about what a step reads of the log in small records.
 constexpr size_t kBucketsPerScrub = 16;
+constexpr uint64_t kLeavesPerScrub = 32 * kBucketsPerScrub;
 // How long a call waits for its level while a member has just come.
 constexpr absl::Duration kFormingWaitMax = absl::Milliseconds(1500);
 // With less time left, it no longer waits for the members to get ready in a new epoch.
@@ -56,6 +59,7 @@ absl::Status ValidateOptions(const ReplicaOptions& options) {
 absl::Status CheckReadable(absl::Span<const storage::Precondition> preconditions,
                            const Quarantine& quarantine) {
   if (quarantine.inherited_count() == 0) return absl::OkStatus();
+  if (storage::Nonblocking::IsOn() && !preconditions.empty()) return storage::WouldBlockError();
   for (const storage::Precondition& each : preconditions)
     SLIP_RETURN_IF_ERROR(quarantine.Check(base::KeyIdOf(each.key)));
   return absl::OkStatus();
@@ -70,6 +74,20 @@ bool CountsForLevel(const PeerRequest& request) {
   }
   return std::holds_alternative<ReadVersionsRequest>(request) ||
          std::holds_alternative<ConfirmRequest>(request);
+}
+
+// Verifies the next buckets, and returns how many differ. After the last one, `place` is none.
+size_t VerifySome(merkle::Tree& tree, absl::optional<merkle::Tree::VerifyPlace>& place) {
+  // A call of Verify ends with its shard, which may be nearly empty.
+  const uint64_t shard_leaf_count = 1 + tree.leaf_count() / base::kShardCount;
+  size_t difference_count = 0;
+  for (uint64_t done = 0; place.has_value() && done < kLeavesPerScrub; done += shard_leaf_count) {
+    const merkle::Tree::Verified verified = tree.Verify(*place, kBucketsPerScrub);
+    difference_count += verified.difference_count;
+    place = verified.next;
+    if (place->shard == 0 && place->bucket == 0) place.reset();
+  }
+  return difference_count;
 }
 
 // Writes `record` with a new version, unless its key has changed.
@@ -188,10 +206,14 @@ absl::StatusOr<merkle::Tree::RootedProof> Replica::Prove(absl::string_view key, 
   return proof;
 }
 
-NodeSummary Replica::Summary(storage::Lsn* lsn) { return Describe(lsn).responder; }
+NodeSummary Replica::Summary(storage::Lsn* lsn) {
+  NodeSummary own = protocol_->roots().DescribeForClient(RootKeeper::kMuch).responder;
+  *lsn = store_->ExposedLsn();
+  return own;
+}
 
 ExchangeRootsResponse Replica::Describe(storage::Lsn* lsn) {
-  ExchangeRootsResponse own = protocol_->roots().Describe(RootExchange::Purpose::kClient);
+  ExchangeRootsResponse own = protocol_->roots().DescribeForClient(RootKeeper::kBrief);
   *lsn = store_->ExposedLsn();
   return own;
 }
@@ -275,20 +297,27 @@ PeerCaller Replica::caller() const {
 
 absl::StatusOr<ScrubStep> Replica::Scrub() {
   ScrubStep step{.has_peers = has_peers()};
-  SLIP_ASSIGN_OR_RETURN(step.store, engine().Scrub());
   absl::MutexLock lock(&scrub_mutex_);
+  if (!has_scrubbed_log_) {
+    SLIP_ASSIGN_OR_RETURN(step.store, engine().Scrub());
+    has_scrubbed_log_ = step.store.ended_pass;
+  }
   const bool was_sweeping = store_->floors().is_sweeping();
-  const merkle::Tree::Verified verified = tree().Verify(verify_place_, kBucketsPerScrub);
-  verify_place_ = verified.next;
+  const size_t difference_count = VerifySome(tree(), verify_place_);
+  // A pass covers all of both.
+  step.store.ended_pass = has_scrubbed_log_ && !verify_place_.has_value();
+  if (step.store.ended_pass) {
+    has_scrubbed_log_ = false;
+    verify_place_.emplace();
+  }
   // Of an engine that fails entries may be missing.
   SLIP_RETURN_IF_ERROR(engine().status());
   // Until the sweep has told it, the tree has the expired keys that a new floor hides.
-  if (verified.difference_count == 0 || was_sweeping ||
-      engine().stats().swept_floor != engine().floor()) {
+  if (difference_count == 0 || was_sweeping || engine().stats().swept_floor != engine().floor()) {
     return step;
   }
-  step.tree_difference_count = verified.difference_count;
-  tree_difference_count_.fetch_add(verified.difference_count, std::memory_order_relaxed);
+  step.tree_difference_count = difference_count;
+  tree_difference_count_.fetch_add(difference_count, std::memory_order_relaxed);
   return step;
 }
 
@@ -383,6 +412,10 @@ void Replica::OnReply(CallId call_id, absl::StatusOr<PeerResponse> response, con
   protocol_->OnReply(call_id, std::move(response), bytes, now, outbox);
 }
 
+void Replica::OnTaskEnded(CallId call_id, absl::Time now, Outbox& outbox) {
+  protocol_->OnReply(call_id, PeerResponse(), {}, now, outbox);
+}
+
 void Replica::SetGossipInterval(absl::Duration interval) {
   protocol_->roots().SetInterval(interval);
 }
@@ -410,6 +443,7 @@ const base::DurationHistogram& Replica::difference_durations() const {
 absl::StatusOr<storage::WriteResult> Replica::WriteInOrder(
     absl::Span<const storage::Mutation> mutations, storage::Atomicity atomicity,
     absl::FunctionRef<absl::StatusOr<storage::WriteResult>()> write) {
+  if (!storage::Nonblocking::IsOn()) storage::NoteDiskWait("writing");
   const base::Hlc last_hlc = engine().last_hlc();
   store_->order().Begin(last_hlc);
   // Asked only now: a member that takes over from a removed node waits for the writes under way.

@@ -38,9 +38,9 @@
 #include "gossip/marks/waits.h"
 #include "gossip/marks/window.h"
 #include "merkle/tree.h"
+#include "node/messages/peer_messages.h"
 #include "node/record/command.h"
 #include "node/replica/cluster_view.h"
-#include "node/replica/peer_messages.h"
 #include "node/replica/replica_types.h"
 #include "node/store/key_count.h"
 #include "node/store/replica_list.h"
@@ -102,7 +102,7 @@ class Replica {
   absl::StatusOr<merkle::Tree::RootedProof> Prove(absl::string_view key, storage::Lsn* lsn);
   // This node's root, key count and clock, now; `lsn` as in ReadResult.
   NodeSummary Summary(storage::Lsn* lsn);
-  // Like Summary, with this node's heartbeat added.
+  // Like Summary, with this node's heartbeat added. It waits less for the disk.
   ExchangeRootsResponse Describe(storage::Lsn* lsn);
   // Answers `caller`, a peer. The response may leave when durable_lsn() has reached `lsn`.
   // INVALID_ARGUMENT (MESSAGE_INVALID) if the request breaks the protocol, FAILED_PRECONDITION
@@ -177,6 +177,8 @@ class Replica {
   // Takes the answer to a call of an earlier Outbox; `bytes` may be zero if nothing arrived.
   void OnReply(CallId call_id, absl::StatusOr<PeerResponse> response, const WireBytes& bytes,
                absl::Time now, Outbox& outbox);
+  // A task of an earlier Outbox has run.
+  void OnTaskEnded(CallId call_id, absl::Time now, Outbox& outbox);
 
   // Thread-safe.
 
@@ -234,7 +236,10 @@ class Replica {
   const std::unique_ptr<ReplicaProtocol> protocol_;
 
   absl::Mutex scrub_mutex_;
-  merkle::Tree::VerifyPlace verify_place_ ABSL_GUARDED_BY(scrub_mutex_);
+  // None: this pass has verified the whole tree.
+  absl::optional<merkle::Tree::VerifyPlace> verify_place_ ABSL_GUARDED_BY(scrub_mutex_){
+      absl::in_place};
+  bool has_scrubbed_log_ ABSL_GUARDED_BY(scrub_mutex_) = false;  // In this pass.
   std::atomic<uint64_t> tree_difference_count_{0};
 };
 

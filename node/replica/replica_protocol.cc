@@ -25,14 +25,15 @@
 #include "gossip/members/leadership.h"
 #include "gossip/node_check.h"
 #include "merkle/reconcile_message.h"
+#include "node/messages/peer_answer.h"
+#include "node/messages/peer_messages.h"
 #include "node/replica/cluster_view.h"
 #include "node/replica/epoch_report.h"
-#include "node/replica/peer_answer.h"
-#include "node/replica/peer_messages.h"
 #include "node/replica/protocol_state.h"
 #include "node/replica/read_sources.h"
 #include "node/store/replica_store.h"
 #include "node/store/scope.h"
+#include "storage/io/shared_thread.h"
 
 namespace slipstream::node {
 namespace {
@@ -111,12 +112,13 @@ absl::Status CheckUndisputed(const PeerCaller& caller, const ClusterView& view) 
 
 ReplicaProtocol::ReplicaProtocol(ReplicaStore* store, const ReplicaOptions& options,
                                  base::Random* rng, decltype(ProtocolState::rewrite) rewrite)
-    : state_{.store = *store, .options = options, .rng = *rng, .rewrite = std::move(rewrite)} {
+    : state_{.store = *store, .options = options, .rewrite = std::move(rewrite), .rng = *rng} {
   SetPeers(options.peers, absl::InfinitePast());
   confirmer_.OnNewEpoch();
 }
 
 void ReplicaProtocol::Tick(absl::Time now, Outbox& outbox) {
+  const storage::SharedThread shared("the protocol");
   TakeClockLeap(now);
   state_.busy_step = ++step_count_;
   // Cleared before anything is looked at: what comes meanwhile sets it again.
@@ -140,6 +142,7 @@ absl::Time ReplicaProtocol::next_tick() const {
 
 void ReplicaProtocol::OnReply(CallId call_id, absl::StatusOr<PeerResponse> response,
                               const WireBytes& bytes, absl::Time now, Outbox& outbox) {
+  const storage::SharedThread shared("the protocol");
   TakeClockLeap(now);
   state_.busy_step = ++step_count_;
   state_.calls.OnReply(
@@ -182,8 +185,7 @@ void ReplicaProtocol::Advance(absl::Time now, Outbox& outbox) {
   confirmer_.Advance(MomentAt(now));
   if (now >= next_review() || state_.own.disk != state_.store.disk().state())
     state_.has_changed = true;
-  // The review comes first, as a step of a repair may take long. A repair that ends calls for
-  // another.
+  // A repair that ends calls for another review.
   do {
     if (std::exchange(state_.has_changed, false)) Review(now);
     repairer_.Advance(MomentAt(now));

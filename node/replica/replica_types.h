@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -18,8 +19,11 @@
 #include "gossip/marks/waits.h"
 #include "gossip/members/order.h"
 #include "gossip/newcomers.h"
+#include "node/messages/peer_answer.h"
+#include "node/messages/peer_messages.h"
+#include "node/messages/reply.h"
+#include "node/repair/repair_stats.h"
 #include "node/replica/epoch_view.h"
-#include "node/replica/peer_messages.h"
 #include "node/store/scope.h"
 #include "storage/entry.h"
 #include "storage/options.h"
@@ -28,8 +32,6 @@
 namespace slipstream::node {
 
 using gossip::Newcomer;
-
-using CallId = uint64_t;
 
 // A request to a peer. Every call is answered once with OnReply, by the peer's response or by an
 // error (DEADLINE_EXCEEDED after `timeout`, UNAVAILABLE).
@@ -44,10 +46,20 @@ struct PeerCall {
   bool is_bulk = false;
 };
 
+// Work that may wait for the disk, which the protocol path must not. The owner runs it on another
+// thread, and then calls OnTaskEnded. The tasks of one lane run one at a time, in their order.
+struct Task {
+  enum class Lane { kRepair, kWindow };
+  CallId call_id = 0;
+  Lane lane = Lane::kRepair;
+  std::function<void()> run;
+};
+
 struct Outbox {
   // Whom the node calls from now on, if that has changed. The transport is told before the calls.
   absl::optional<std::vector<gossip::Contact>> contacts;
   std::vector<PeerCall> calls;
+  std::vector<Task> tasks;
   // To be run when the calls are sent; they may set Replica::has_outgoing.
   gossip::Answers answers;
 };
@@ -83,6 +95,10 @@ struct ReplicaOptions {
   storage::Options storage;
 };
 
+inline PeerAnswerLimits LimitsOf(const ReplicaOptions& options) {
+  return {.clock_skew_max = options.clock_skew_max, .message_bytes_max = options.message_bytes_max};
+}
+
 // An operator's request.
 struct MemberChange {
   gossip::Order order;
@@ -92,33 +108,6 @@ struct MemberChange {
   absl::AnyInvocable<void(absl::StatusOr<gossip::ChangePlan>)> done;
 };
 
-// Totals since Open, of the repairs that this node began and that have ended: catch-ups and audits.
-struct RepairStats {
-  uint64_t repair_count = 0;         // Successful repairs, except catch-ups that fetched nothing.
-  uint64_t failed_repair_count = 0;  // Ended early, or as a catch-up without marks.
-  uint64_t round_trip_count = 0;     // Answered calls.
-  uint64_t metadata_bytes = 0;       // The size of the messages without keys and values.
-  uint64_t received_record_count = 0;
-  uint64_t received_record_bytes = 0;  // Keys and values.
-  uint64_t sent_record_count = 0;
-  uint64_t sent_record_bytes = 0;
-  // Records that came to this node, in its repairs or by its peers' pushes, from too far ahead.
-  uint64_t held_back_record_count = 0;
-  uint64_t catch_up_count = 0;  // The part of `repair_count` that is catch-ups.
-
-  void Add(const RepairStats& other) {
-    repair_count += other.repair_count;
-    failed_repair_count += other.failed_repair_count;
-    round_trip_count += other.round_trip_count;
-    metadata_bytes += other.metadata_bytes;
-    received_record_count += other.received_record_count;
-    received_record_bytes += other.received_record_bytes;
-    sent_record_count += other.sent_record_count;
-    sent_record_bytes += other.sent_record_bytes;
-    held_back_record_count += other.held_back_record_count;
-    catch_up_count += other.catch_up_count;
-  }
-};
 struct PushStats {
   uint64_t pushed_record_count = 0;     // Acknowledged by the peer.
   uint64_t dropped_record_count = 0;    // Given up; repair brings them over.

@@ -18,7 +18,7 @@ namespace {
 // The time an exchange may take at least, however short the interval.
 constexpr absl::Duration kTimeoutMin = absl::Seconds(1);
 
-// A node is busy if so many keys change in such a time: each takes a bucket to be hashed.
+// A node is busy if so many keys change in such a time.
 constexpr uint64_t kBusyChanges = 500;
 constexpr absl::Duration kLoadPeriod = absl::Milliseconds(250);
 // It stays so for this long, as a period with few changes may be only a stall.
@@ -31,14 +31,6 @@ void HurryIfClockHasJumped(absl::Duration jump, absl::Time now, ProtocolState& s
   for (const gossip::Member* const member : state.members().others()) {
     if (member->is_reachable()) state.gossiper.HurryExchange(*member, now);
   }
-}
-
-// What a heavy load has left to hash is for other threads, as pushes wait for this one.
-ReplicaStore::Effort EffortOfProtocolPath(ReplicaStore& store) {
-  constexpr uint64_t kDirtyBucketsMax = 4096;
-  return store.tree().progress().dirty_bucket_count > kDirtyBucketsMax
-             ? ReplicaStore::Effort::kLittle
-             : ReplicaStore::Effort::kSome;
 }
 
 }  // namespace
@@ -54,7 +46,7 @@ void RootExchange::Tick(absl::Time now) {
   if (interval != state_.interval()) state_.gossiper.SetInterval(interval, now);
   if (heard.empty() && now < next_tick()) return;
   NoteLoad(now);
-  NodeSummary own = Describe(Purpose::kGossip).responder;
+  NodeSummary own = DescribeForGossip().responder;
   for (const auto& [node_id, request] : heard) OnHeard(request, own, now);
   own.repairs_with = state_.gossiper.RepairsWith();
   for (const std::string& endpoint : state_.gossiper.Tick(now)) {
@@ -158,7 +150,7 @@ void RootExchange::OnAnswered(const gossip::Member& member,
                               const Reply<ExchangeRootsResponse>& reply, absl::Duration took) {
   const ExchangeRootsResponse& theirs = *reply.response;
   NoteClock(links_.at(member.endpoint), theirs.responder.clock_ms, reply.at, took);
-  const ExchangeRootsResponse own = Describe(Purpose::kGossip);
+  const ExchangeRootsResponse own = DescribeForGossip();
   state_.gossiper.OnExchanged(member.endpoint, theirs.responder, own.responder, reply.at.now);
   listeners_.on_members_changed();
   const auto progress =
@@ -188,7 +180,7 @@ void RootExchange::OnFailed(const gossip::Member& member, const Reply<ExchangeRo
   if (absl::IsDeadlineExceeded(error) && took >= UsualTimeout(member) &&
       took < state_.options.call_timeout) {
     // The load may have begun after the call.
-    const NodeSummary own = Describe(Purpose::kGossip).responder;
+    const NodeSummary own = DescribeForGossip().responder;
     if (IsLoaded(member, own)) return Send(member, own, reply.at.now);
   }
   links_.at(member.endpoint).has_failed = true;
@@ -205,12 +197,18 @@ absl::Duration RootExchange::UsualTimeout(const gossip::Member& member) const {
   return std::min(state_.options.call_timeout, std::max(2 * pause, kTimeoutMin));
 }
 
-// Under load a peer answers after the pushes that it has taken, and after hashing what they have
-// changed. To count it out for that would fail writes at a level just because there are many.
+// Under load a peer answers when the records that it has taken are on disk. To count it out for
+// that would fail writes at a level just because there are many.
 bool RootExchange::IsLoaded(const gossip::Member& member, const NodeSummary& own) const {
-  return member.is_reachable() &&
-         (own.settling || member.summary->settling ||
-          listeners_.pusher->CountUnderWay(member.node_id()) >= kBusyChanges);
+  if (!member.is_reachable()) return false;
+  if (state_.store.tree().mark_count() >= busy_change_count_ ||
+      listeners_.pusher->CountUnderWay(member.node_id()) >= kBusyChanges)
+    return true;
+  if (!own.settling && !member.summary->settling) return false;
+  // With its keys on disk a node may be settling for as long as anybody writes, and yet be idle.
+  const gossip::PeerMarks::Peer* const peer = state_.peer_marks.Find(member);
+  return peer == nullptr || !PublishesRoots(peer->heartbeat.progress.protocol) ||
+         peer->heartbeat.is_catching_up || listeners_.repairer->is_catching_up();
 }
 
 void RootExchange::NoteLoad(absl::Time now) {
@@ -230,25 +228,34 @@ const std::string& RootExchange::OwnEndpoint() const {
   return listen_endpoint_;
 }
 
-ExchangeRootsResponse RootExchange::Describe(Purpose purpose) const {
-  ReplicaStore& store = state_.store;
-  using Effort = ReplicaStore::Effort;
-  const Effort effort = purpose == Purpose::kGossip ? EffortOfProtocolPath(store) : Effort::kMuch;
-  const bool spares = purpose != Purpose::kClient &&
-                      store.tree().mark_count() >= busy_change_count_ &&
-                      state_.view.Get()->versions.ok();
-  gossip::Token heads = store.ledger().heads();
-  ExchangeRootsResponse own{
-      .responder = store.Summary(state_.options.name, spares ? Effort::kLittle : effort),
-      .heartbeat = listeners_.heartbeats->Own(std::move(heads))};
-  if (purpose == Purpose::kClient) {
-    // A client waits for what is ahead, so this names no write that may come to nothing. But one
-    // that was acknowledged may still wait for a slower one to be released.
-    own.heartbeat->ahead = {};
-    for (const base::Version& version : store.keeper().Held()) {
-      if (!own.heartbeat->heads.Covers(version)) own.heartbeat->ahead.Add(version);
-    }
+ExchangeRootsResponse RootExchange::DescribeForGossip() const {
+  RootKeeper::Published published;
+  ExchangeRootsResponse own = Describe([&] {
+    published = state_.store.roots().published();
+    return published.root;
+  });
+  // The root may lack what the heads cover. As for a write in progress, that is no cause to audit.
+  if (gossip::Heartbeat& heartbeat = *own.heartbeat; !published.is_current)
+    heartbeat.ahead.Add(base::Version{heartbeat.heads.Of(heartbeat.actor) + 1, heartbeat.actor});
+  return own;
+}
+
+ExchangeRootsResponse RootExchange::DescribeForClient(const RootKeeper::Work& effort) const {
+  ExchangeRootsResponse own = Describe([&] { return state_.store.roots().Settle(effort); });
+  // A client waits for what is ahead, so this names no write that may come to nothing. But one
+  // that was acknowledged may still wait for a slower one to be released.
+  own.heartbeat->ahead = {};
+  for (const base::Version& version : state_.store.keeper().Held()) {
+    if (!own.heartbeat->heads.Covers(version)) own.heartbeat->ahead.Add(version);
   }
+  return own;
+}
+
+ExchangeRootsResponse RootExchange::Describe(
+    absl::FunctionRef<absl::optional<base::Digest>()> find_root) const {
+  gossip::Token heads = state_.store.ledger().heads();
+  ExchangeRootsResponse own{.responder = state_.store.Summary(state_.options.name, find_root),
+                            .heartbeat = listeners_.heartbeats->Own(std::move(heads))};
   own.responder.machine = state_.options.machine;
   own.responder.redis_rules_crc = state_.options.redis_rules_crc;
   own.responder.repairs_with = state_.view.Get()->repairs_with;
@@ -263,8 +270,12 @@ ExchangeRootsResponse RootExchange::Answer(const ExchangeRootsRequest& request, 
   }
   state_.is_tick_due = true;
   // Who asks for a client names no interval.
+  const bool is_for_client = request.interval == absl::ZeroDuration();
+  // Whoever adds a lone node to a cluster is told how many keys that puts at risk.
+  if (!is_for_client && !state_.view.Get()->writers.contains(request.sender.node_id))
+    state_.store.roots().Settle(RootKeeper::kLittle);
   ExchangeRootsResponse own =
-      Describe(request.interval == absl::ZeroDuration() ? Purpose::kClient : Purpose::kPeer);
+      is_for_client ? DescribeForClient(RootKeeper::kBrief) : DescribeForGossip();
   own.responder.clock_ms = static_cast<uint64_t>(std::max<int64_t>(absl::ToUnixMillis(wall), 0));
   return own;
 }

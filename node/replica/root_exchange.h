@@ -3,7 +3,6 @@
 #ifndef SLIPSTREAM_NODE_REPLICA_ROOT_EXCHANGE_H_
 #define SLIPSTREAM_NODE_REPLICA_ROOT_EXCHANGE_H_
 
-#include <atomic>
 #include <cstdint>
 #include <map>
 #include <string>
@@ -11,20 +10,23 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/functional/any_invocable.h"
+#include "absl/functional/function_ref.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
+#include "base/digest.h"
 #include "gossip/node_summary.h"
 #include "gossip/peer_table.h"
+#include "node/messages/peer_messages.h"
 #include "node/replica/calls.h"
 #include "node/replica/contact_keeper.h"
 #include "node/replica/epoch_exchange.h"
 #include "node/replica/heartbeat_exchange.h"
 #include "node/replica/member_changer.h"
-#include "node/replica/peer_messages.h"
 #include "node/replica/protocol_state.h"
 #include "node/replica/pusher.h"
 #include "node/replica/repairer.h"
+#include "node/store/root_keeper.h"
 
 namespace slipstream::node {
 
@@ -62,11 +64,10 @@ class RootExchange {
 
   // The rest is thread-safe.
 
-  // Returns this node's summary and heartbeat, without `clock_ms`. While many keys change, gossip
-  // does without a root: it would differ anyway, and take much hashing. kGossip is for the protocol
-  // path, and kPeer for answering another node's gossip.
-  enum class Purpose { kGossip, kPeer, kClient };
-  ExchangeRootsResponse Describe(Purpose purpose) const;
+  // These return this node's summary and heartbeat, without `clock_ms`. Gossip makes do with the
+  // published root. A client gets a current one if `effort` is enough, and may wait for the disk.
+  ExchangeRootsResponse DescribeForGossip() const;
+  ExchangeRootsResponse DescribeForClient(const RootKeeper::Work& effort) const;
   // Another node asks for an exchange when the wall clock shows `wall`.
   ExchangeRootsResponse Answer(const ExchangeRootsRequest& request, absl::Time wall)
       ABSL_LOCKS_EXCLUDED(mutex_);
@@ -83,7 +84,7 @@ class RootExchange {
     bool has_own_clock_leapt = false;
   };
 
-  // Finds out whether gossip may do without roots.
+  ExchangeRootsResponse Describe(absl::FunctionRef<absl::optional<base::Digest>()> find_root) const;
   void NoteLoad(absl::Time now);
   void NoteClock(Link& link, uint64_t clock_ms, const Moment& at, absl::Duration took);
   bool IsLoaded(const gossip::Member& member, const NodeSummary& own) const;
@@ -102,8 +103,8 @@ class RootExchange {
   absl::Time load_noted_at_ = absl::InfinitePast();
   absl::Time busy_until_ = absl::InfinitePast();
   uint64_t noted_change_count_ = 0;  // The tree's count of changes at `load_noted_at_`.
-  // From this count of the tree's changes on, gossip does without roots.
-  std::atomic<uint64_t> busy_change_count_ = UINT64_MAX;
+  // From this count of the tree's changes on, the node is busy.
+  uint64_t busy_change_count_ = UINT64_MAX;
 
   absl::Mutex mutex_;
   // The latest request of each caller since the last Tick.

@@ -32,6 +32,7 @@
 #include "node/store/floor_keeper.h"
 #include "node/store/replica_store.h"
 #include "storage/engine.h"
+#include "storage/io/shared_thread.h"
 
 namespace slipstream::node {
 namespace {
@@ -101,6 +102,7 @@ Seating::Seating(ProtocolState* state, ContactKeeper* contacts)
 }
 
 bool Seating::Enter(const gossip::Epoch& epoch, gossip::Delivery delivery, absl::Time now) {
+  const storage::ExcusedWait for_members;
   using gossip::Entry;
   ReplicaStore& store = state_.store;
   if (delivery != gossip::Delivery::kMade && IsForcedByCopy(epoch, state_)) return false;
@@ -149,6 +151,7 @@ bool Seating::Enter(const gossip::Epoch& epoch, gossip::Delivery delivery, absl:
 }
 
 bool Seating::Save(absl::FunctionRef<void(MembersFile&)> change) {
+  const storage::ExcusedWait for_members;
   if (!state_.store.members().Change(change).ok()) return false;
   state_.has_changed = true;
   return true;
@@ -305,6 +308,7 @@ void Seating::ReviewTransfer(absl::Time now) {
       next_review_ = std::min(next_review_, transfer_->farewell_end());
     return;
   }
+  const storage::ExcusedWait for_members;
   const uint64_t number = state_.epoch.number;
   const bool is_durable = (state_.store.ExposedLsn() == 0 && !state_.store.ShowsUnsynced()) ||
                           state_.store.engine().Flush(storage::Engine::FlushMode::kSync).ok();

@@ -6,6 +6,7 @@
 #include "gossip/members/succession.h"
 #include "gossip/members/transfer.h"
 #include "node/files/members_file.h"
+#include "storage/io/shared_thread.h"
 
 namespace slipstream::node {
 
@@ -69,6 +70,7 @@ void SureTerm::Save(uint64_t term, absl::Time now) {
   if (term <= state_.own.sure_term || now < retry_at_) return;
   const gossip::Term* const sure = gossip::FindTerm(state_.epoch, term);
   if (sure == nullptr) return;
+  const storage::ExcusedWait for_members;
   // The leader has counted its own copy for the majority.
   const bool is_durable = term != state_.window.lead().term ||
                           state_.store.engine().Flush(storage::Engine::FlushMode::kSync).ok();

@@ -42,7 +42,7 @@ class AdminService final : public v1::AdminService::CallbackService {
                                     v1::MembersResponse* response) override {
     return StartSlowCall(serving_, context, Method::kMembers, 0, [this, response](UnaryCall* call) {
       storage::Lsn lsn = 0;
-      const NodeSummary self = serving_.replica->Summary(&lsn);
+      const NodeSummary self = serving_.replica->Describe(&lsn).responder;
       *response = ReportMembers(serving_, self);
       call->FinishWhenDurable(lsn);
     });

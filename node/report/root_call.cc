@@ -132,19 +132,21 @@ void RootQuestion::AwaitAgreement(gossip::Token held) const {
                            .done = std::move(done)});
 }
 
-// Whether writes came while its tree was hashed, and marks can say what the root does not.
-bool IsBusyMember(const Replica& replica, const ExchangeRootsResponse& self) {
-  return replica.has_peers() && !self.heartbeat->ahead.empty();
-}
+// Whether writes came while its tree was hashed, so that marks can say what the root does not.
+bool IsBusy(const ExchangeRootsResponse& self) { return !self.heartbeat->ahead.empty(); }
 
 // Describes the node once the tree has settled, or is still settling after `patience`.
 ExchangeRootsResponse DescribeSettled(Replica& replica, absl::Duration patience,
                                       storage::Lsn* lsn) {
-  const absl::Duration end = SteadyNow() + patience;
-  ExchangeRootsResponse self = replica.Describe(lsn);
-  while (self.responder.settling && !IsBusyMember(replica, self) && SteadyNow() < end)
-    self = replica.Describe(lsn);
-  return self;
+  const absl::Duration began_at = SteadyNow();
+  // A lone node has nothing to tell but its root, so it tries for longer.
+  const absl::Duration busy_patience = replica.has_peers() ? absl::ZeroDuration() : kPeerWorkMax;
+  while (true) {
+    ExchangeRootsResponse self = replica.Describe(lsn);
+    const absl::Duration took = SteadyNow() - began_at;
+    if (!self.responder.settling || took >= patience || (IsBusy(self) && took >= busy_patience))
+      return self;
+  }
 }
 
 }  // namespace
@@ -158,7 +160,7 @@ void AnswerRoot(const Serving& serving, const v1::RootRequest& request, UnaryCal
   ExchangeRootsResponse self = DescribeSettled(replica, std::min(spare, kSettlingMax), &lsn);
   const bool settling = self.responder.settling;
   if (settling) ReportSettling(replica.tree().progress(), *response);
-  if (request.local_only() || (settling && !IsBusyMember(replica, self))) {
+  if (request.local_only() || (settling && !IsBusy(self))) {
     *response->add_nodes() = ReportRoot(self.responder, OwnAddress(serving));
     response->set_converged(!settling);
     return call->FinishWhenDurable(lsn);

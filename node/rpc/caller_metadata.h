@@ -8,7 +8,7 @@
 #include "absl/strings/string_view.h"
 #include "grpcpp/client_context.h"
 #include "grpcpp/server_context.h"
-#include "node/replica/peer_messages.h"
+#include "node/messages/peer_messages.h"
 
 namespace slipstream::node {
 

@@ -9,6 +9,7 @@
 #include "grpcpp/support/status.h"
 #include "node/calls/served_call.h"
 #include "node/rpc/serving.h"
+#include "node/threads/callback_threads.h"
 
 namespace slipstream::node {
 
@@ -17,7 +18,9 @@ class GrpcServedCall : public ServedCall {
  public:
   // Both must outlive the call.
   GrpcServedCall(const Serving* serving, grpc::CallbackServerContext* context, Method method)
-      : ServedCall(serving->records, method), callers_(*serving->callers), context_(*context) {}
+      : ServedCall(serving->records, method), callers_(*serving->callers), context_(*context) {
+    MarkIfCallbackThread();
+  }
 
   // Errors as Callers::Identify and ServedCall::Authorize.
   absl::Status Authorize();

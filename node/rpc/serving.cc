@@ -7,8 +7,9 @@
 namespace slipstream::node {
 
 WorkerPool& Serving::WorkersFor(Method method) const {
-  const bool reads_much = method == Method::kExchangeRoots || method == Method::kReconcile ||
-                          method == Method::kListChanges || method == Method::kFetchRecords;
+  if (method == Method::kExchangeRoots) return *root_workers;
+  const bool reads_much = method == Method::kReconcile || method == Method::kListChanges ||
+                          method == Method::kFetchRecords;
   return reads_much ? *repair_workers : *workers;
 }
 

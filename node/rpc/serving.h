@@ -47,6 +47,7 @@ struct Serving {
   CallGate* gate = nullptr;
   WorkerPool* workers = nullptr;         // For what takes long.
   WorkerPool* repair_workers = nullptr;  // See WorkersFor.
+  WorkerPool* root_workers = nullptr;    // Likewise.
   PeerTransport* peers = nullptr;
   OpenStreams* streams = nullptr;
   ClientWatch* transactions = nullptr;
@@ -70,8 +71,8 @@ struct Serving {
   std::string data_directory;
   absl::Duration started_at;  // On the steady clock.
 
-  // Returns where a long call runs. Pushes and votes never queue behind those that hash the tree
-  // or search the store.
+  // Returns where a long call runs. Pushes and votes never queue behind a repair's search of the
+  // store, and the exchanges that detect failures queue behind neither.
   WorkerPool& WorkersFor(Method method) const;
 
   // As Replica::Answer, at the wall clock's time. Also sees to it that what was written gets to the

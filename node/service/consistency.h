@@ -87,6 +87,10 @@ class Consistency {
   void WhenMetOnReader(Then then) const {
     IsMet() ? service_.host->RunOnReader(std::move(then)) : AwaitMet(std::move(then));
   }
+  // The same on a writer, unless the call has to wait for its token or its level first.
+  void WhenMetOnWriter(Then then) const {
+    IsMet() ? service_.host->RunOnWriter(std::move(then)) : AwaitMet(std::move(then));
+  }
 
   // What the answer tells of.
   void NoteRead(const base::Version& version) { token_.Add(version); }

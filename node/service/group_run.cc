@@ -38,10 +38,13 @@ void GroupRun::RunRest(Then then) {
     if (status.ok()) Run(Reads::kAlsoFromDisk);
     then(status);
   };
-  // A group that has begun is not refused halfway.
-  if (!results_.empty()) return service_.host->RunOnReader(std::move(run));
   const auto use =
       AccessFor(operations_) == Access::kRead ? Consistency::Use::kRead : Consistency::Use::kWrite;
+  // A group that has begun is not refused halfway.
+  if (!results_.empty() || (consistency_.IsMet() && KeysToReadThrough().empty())) {
+    return use == Consistency::Use::kRead ? service_.host->RunOnReader(std::move(run))
+                                          : service_.host->RunOnWriter(std::move(run));
+  }
   WhenKeysAreCurrent(consistency_, KeysToReadThrough(), use,
                      [this, run = std::move(run)](const absl::Status& met) mutable {
                        if (met.ok()) return run(met);

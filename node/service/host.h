@@ -4,6 +4,7 @@
 #define SLIPSTREAM_NODE_SERVICE_HOST_H_
 
 #include <cstdint>
+#include <utility>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
@@ -11,7 +12,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "absl/types/span.h"
-#include "node/replica/peer_messages.h"
+#include "node/messages/peer_messages.h"
 #include "node/replica/replica_types.h"
 #include "storage/engine_results.h"
 #include "storage/entry.h"
@@ -36,6 +37,9 @@ class Host {
   virtual void RunWhenDurable(storage::Lsn lsn, Then then) = 0;
   // Runs `then` where it may wait for the disk to read.
   virtual void RunOnReader(Then then) = 0;
+  // Likewise for a write, which may wait much longer: for memory, or for room in the log. A host
+  // with threads keeps the two apart.
+  virtual void RunOnWriter(Then then) { RunOnReader(std::move(then)); }
   // Makes `call` at once, and runs `on_reply`, which must be short, with its outcome.
   virtual void CallPeer(PeerCall call,
                         absl::AnyInvocable<void(absl::StatusOr<PeerResponse>)> on_reply) = 0;

@@ -11,7 +11,7 @@
 #include "base/error_reason.h"
 #include "base/status_macros.h"
 #include "gossip/marks/level.h"
-#include "node/replica/peer_answer.h"
+#include "node/messages/peer_answer.h"
 #include "node/service/caught_up.h"
 #include "node/service/command_run.h"
 #include "node/service/current_keys.h"
@@ -104,7 +104,7 @@ void AnswerWrite(Consistency& consistency, absl::StatusOr<storage::WriteResult> 
   Release(consistency, written->lsn, std::move(written->versions), std::move(done));
 }
 
-// Runs `write` on this thread if it need not wait for anything, and else on a reader.
+// Runs `write` on this thread if it need not wait for anything, and else on a writer.
 template <typename Write>
 void WriteWhenMet(Consistency& consistency, Write write, Done<Versions> done) {
   if (consistency.IsMet()) {
@@ -115,10 +115,10 @@ void WriteWhenMet(Consistency& consistency, Write write, Done<Versions> done) {
     if (!storage::IsWouldBlock(written.status()))
       return AnswerWrite(consistency, std::move(written), std::move(done));
   }
-  consistency.WhenMetOnReader([&consistency, write = std::move(write),
+  consistency.WhenMetOnWriter([&consistency, write = std::move(write),
                                done = std::move(done)](const absl::Status& met) mutable {
     if (!met.ok()) return done(met);
-    // It may have waited long for a reader, and its client have written elsewhere since.
+    // It may have waited long for a writer, and its client have written elsewhere since.
     if (consistency.client().is_gone()) return done(absl::CancelledError("the client is gone"));
     AnswerWrite(consistency, write(consistency.service()), std::move(done));
   });

@@ -13,7 +13,7 @@
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/types/optional.h"
-#include "node/replica/peer_messages.h"
+#include "node/messages/peer_messages.h"
 #include "node/replica/replica_types.h"
 #include "node/service/host.h"
 #include "storage/entry.h"

@@ -7,8 +7,8 @@
 #define SLIPSTREAM_NODE_SERVICE_SERIAL_CALL_H_
 
 #include "absl/functional/any_invocable.h"
+#include "node/messages/peer_messages.h"
 #include "node/record/command.h"
-#include "node/replica/peer_messages.h"
 #include "node/service/host.h"
 #include "node/service/service.h"
 

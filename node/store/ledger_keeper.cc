@@ -7,6 +7,7 @@
 #include "base/version.h"
 #include "gossip/marks/token.h"
 #include "storage/format/replace_file.h"
+#include "storage/io/shared_thread.h"
 #include "storage/recovery_report.h"
 
 namespace slipstream::node {
@@ -87,6 +88,7 @@ absl::StatusOr<bool> LedgerKeeper::Step(absl::Duration steady) {
 
 absl::StatusOr<bool> LedgerKeeper::Survey() {
   if (is_surveyed_) return false;
+  storage::NoteDiskWait("surveying the store");
   absl::MutexLock lock(&step_mutex_);
   gossip::Ledger& ledger = *parts_.ledger;
   gossip::Token known = ledger.Expand(ledger.Held());

@@ -14,6 +14,7 @@
 #include "node/files/members_file.h"
 #include "node/store/ledger_keeper.h"
 #include "storage/format/replace_file.h"
+#include "storage/io/shared_thread.h"
 
 namespace slipstream::node {
 
@@ -74,11 +75,13 @@ std::shared_ptr<const MembersFile> MembersKeeper::saved() const {
 }
 
 MembersFile MembersKeeper::file() const {
+  storage::NoteDiskWait("the lock of the members");
   absl::MutexLock lock(&mutex_);
   return file_;
 }
 
 absl::Status MembersKeeper::Change(absl::FunctionRef<void(MembersFile&)> change) {
+  storage::NoteDiskWait("the lock of the members");
   absl::MutexLock lock(&mutex_);
   MembersFile next = file_;
   change(next);

@@ -11,6 +11,7 @@
 #include "absl/synchronization/mutex.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
+#include "storage/io/shared_thread.h"
 
 namespace slipstream::node {
 namespace {
@@ -94,6 +95,7 @@ void Quarantine::Set(Inherited next) {
 }
 
 absl::StatusOr<std::shared_ptr<const Quarantine::List>> Quarantine::Current() {
+  storage::NoteDiskWait("the lock of the quarantine");
   absl::MutexLock lock(&change_mutex_);
   const uint64_t count = engine_->stats().damaged_key_count;
   const auto is_damaged = [this](const storage::QuarantinedKey& each) {

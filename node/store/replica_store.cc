@@ -29,18 +29,13 @@
 #include "node/store/scope.h"
 #include "storage/engine.h"
 #include "storage/format/identity.h"
+#include "storage/io/shared_thread.h"
 
 namespace slipstream::node {
 namespace {
 
 // Entries that are visited and hashed in about the time of a read of the disk.
 constexpr uint64_t kEntriesPerRead = 300;
-// What SettleTree takes at most, as ReplicaStore::work counts it, and how many buckets of the tree
-// are hashed between two looks at that.
-constexpr uint64_t kWorkOfMuchEffort = 500'000;
-constexpr uint64_t kWorkOfSomeEffort = 50'000;
-constexpr size_t kBucketsPerLook = 256;
-constexpr size_t kBucketsOfLittleEffort = 16;
 
 // Of the records that are read, and discarded, at once.
 constexpr size_t kDiscardBytesMax = 256 << 10;
@@ -70,6 +65,10 @@ ReplicaStore::ReplicaStore(storage::SyncPolicy sync, size_t waiting_bytes_max, b
       run_(1 + rng->Below(UINT64_MAX)),
       engine_rng_(rng->Fork()),
       tree_(this),
+      roots_(&tree_,
+             [this] {
+               return RootKeeper::Work{visited_count_, engine_->run_read_count()};
+             }),
       order_(waiting_bytes_max) {}
 
 absl::StatusOr<std::unique_ptr<ReplicaStore>> ReplicaStore::Open(storage::FileSystem* fs,
@@ -128,6 +127,7 @@ absl::StatusOr<storage::WriteResult> ReplicaStore::Apply(absl::Span<const storag
                                                          storage::Atomicity atomicity,
                                                          absl::Time now,
                                                          const absl::optional<Scope>& scope) {
+  storage::NoteDiskWait("applying records");
   const bool fills = scope.has_value() && scope->floor.has_value();
   std::vector<gossip::Fault> faults;
   // At or below the floor, a key that is absent may have been deleted; and a stale node lacks much.
@@ -208,6 +208,7 @@ absl::Status ReplicaStore::DiscardDamaged(const QuarantinedKeys& keys, absl::Tim
 
 std::vector<absl::StatusOr<storage::ReadResult>> ReplicaStore::GetMany(
     absl::Span<const absl::string_view> keys, absl::Time now, size_t bytes_max) {
+  storage::NoteDiskWait("reading values");
   const ReadClock clock = clock_trust_.ForRead(now);
   std::vector<absl::StatusOr<storage::ReadResult>> reads =
       engine_->GetMany(keys, clock.time(), bytes_max);
@@ -220,6 +221,7 @@ std::vector<absl::StatusOr<storage::ReadResult>> ReplicaStore::GetMany(
 }
 
 absl::StatusOr<storage::ReadResult> ReplicaStore::Get(absl::string_view key, absl::Time now) {
+  storage::NoteDiskWait("reading a value");
   const ReadClock clock = clock_trust_.ForRead(now);
   SLIP_ASSIGN_OR_RETURN(storage::ReadResult read, engine_->Get(key, clock.time()));
   SLIP_RETURN_IF_ERROR(CheckRead(key, read, clock));
@@ -306,23 +308,17 @@ storage::Lsn ReplicaStore::ToldLsn() const {
   return std::max(engine_->durable_lsn(), ReleaseLsn(engine_->appended_lsn()));
 }
 
-absl::optional<base::Digest> ReplicaStore::SettleTree(Effort effort) {
-  const uint64_t work_max = effort == Effort::kMuch ? kWorkOfMuchEffort : kWorkOfSomeEffort;
-  const uint64_t work_end = effort == Effort::kLittle ? 0 : work() + work_max;
-  absl::optional<base::Digest> root = tree_.RootWithin(kBucketsOfLittleEffort);
-  while (!root.has_value() && work() < work_end) root = tree_.RootWithin(kBucketsPerLook);
-  return root;
-}
-
-gossip::NodeSummary ReplicaStore::Summary(absl::string_view name, Effort effort) {
+gossip::NodeSummary ReplicaStore::Summary(
+    absl::string_view name, absl::FunctionRef<absl::optional<base::Digest>()> find_root) {
   gossip::NodeSummary summary;
   summary.node_id = engine_->node_id();
   summary.actor = engine_->actor();
   summary.name = std::string(name);
   const bool is_sweeping = floors_->is_sweeping();
-  const absl::optional<base::Digest> root = SettleTree(effort);
+  const absl::optional<base::Digest> root = find_root();
   summary.settling = !root.has_value() || is_sweeping || floors_->is_sweeping();
-  summary.root = root.has_value() ? *root : tree_.KeptDigestOf({}, 0)->digest;
+  summary.root =
+      root.has_value() ? *root : base::Sha256(absl::StrCat(run_, " ", tree_.mark_count()));
   summary.key_count = tree_.leaf_count();
   summary.expired_count = std::min(summary.key_count, engine_->expired_count());
   summary.hlc = engine_->last_hlc();
@@ -380,6 +376,7 @@ uint64_t ReplicaStore::memory_bytes() const {
 
 void ReplicaStore::VisitEntries(const base::KeyRange& range, size_t expected_count,
                                 absl::FunctionRef<bool(const storage::Entry&)> visit) const {
+  if (range.first != range.last) storage::NoteDiskWait("visiting entries");
   uint64_t count = 0;
   const auto visit_counted = [this, &count, visit](const storage::Entry& entry) {
     ++count;

@@ -46,6 +46,7 @@
 #include "node/store/members_keeper.h"
 #include "node/store/quarantine.h"
 #include "node/store/restore_watch.h"
+#include "node/store/root_keeper.h"
 #include "node/store/scope.h"
 #include "node/store/write_order.h"
 #include "storage/change_observer.h"
@@ -76,6 +77,7 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
 
   storage::Engine& engine() { return *engine_; }
   merkle::Tree& tree() { return tree_; }
+  RootKeeper& roots() { return roots_; }
   gossip::Ledger& ledger() { return ledger_; }
   LedgerKeeper& keeper() { return *keeper_; }
   MembersKeeper& members() { return *members_; }
@@ -137,13 +139,9 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
   // Returns Heartbeat::lsn, for an answer that waits for ExposedLsn.
   storage::Lsn ToldLsn() const;
 
-  // Settles the tree for about a millisecond, a tenth of a second, or up to a second. Returns the
-  // root if that was enough. Else the next call has less to do. kMuch is not for the protocol path,
-  // where pushes would wait for it.
-  enum class Effort { kLittle, kSome, kMuch };
-  absl::optional<base::Digest> SettleTree(Effort effort);
-  // This node now, under `name`, but for its clock. Settles the tree, and says if it could not.
-  gossip::NodeSummary Summary(absl::string_view name, Effort effort);
+  // This node now, under `name`, but for its clock. It is settling unless `find_root` has a root.
+  gossip::NodeSummary Summary(absl::string_view name,
+                              absl::FunctionRef<absl::optional<base::Digest>()> find_root);
   // As NodeSummary::run.
   uint64_t run() const { return run_; }
 
@@ -196,6 +194,7 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
   ChangeIndex changes_;      // Likewise.
   std::unique_ptr<Quarantine> quarantine_;  // The tree asks it, so it is there before the engine.
   std::unique_ptr<storage::Engine> engine_;
+  RootKeeper roots_;
   gossip::Ledger ledger_;
   WriteOrder order_;
   DiskWatch disk_;

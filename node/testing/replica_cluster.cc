@@ -22,12 +22,13 @@
 #include "gossip/contact.h"
 #include "gossip/marks/features.h"
 #include "gossip/members/order.h"
-#include "node/replica/peer_messages.h"
+#include "node/messages/peer_messages.h"
 #include "node/replica/replica_types.h"
 #include "node/service/quorum_read.h"
 #include "node/service/serial_call.h"
 #include "node/store/scope.h"
 #include "storage/engine.h"
+#include "storage/io/shared_thread.h"
 
 namespace slipstream::node {
 namespace {
@@ -94,8 +95,23 @@ class InstantHost final : public Host {
 
 }  // namespace
 
+void RunTasks(Replica& replica, absl::Time now, Outbox& outbox) {
+  while (!outbox.tasks.empty()) {
+    for (const Task& task : std::exchange(outbox.tasks, {})) {
+      task.run();
+      replica.OnTaskEnded(task.call_id, now, outbox);
+    }
+  }
+}
+
+void HashInBackground(Replica& replica) {
+  RootKeeper& roots = replica.store().roots();
+  if (!roots.published().is_current) roots.Settle(RootKeeper::kSome);
+}
+
 ReplicaCluster::ReplicaCluster(size_t replica_count, ReplicaOptions options)
     : request_bytes(RequestBytes), response_bytes(ResponseBytes), options_(std::move(options)) {
+  storage::EnforceSharedThreads();
   for (size_t index = 0; index < replica_count; ++index) {
     options_.peers.push_back(absl::StrCat("node", index));
   }
@@ -260,6 +276,7 @@ void ReplicaCluster::Step() {
       if (at(index).store().must_reopen()) Reopen(index);
       SLIP_CHECK_OK(at(index).KeepMarks(now_ - absl::UnixEpoch(), NowOf(index)).status());
       if (!at(index).has_outgoing() && at(index).next_tick() > NowOf(index)) continue;
+      Hash(index);
       Outbox outbox;
       at(index).Tick(NowOf(index), outbox);
       Enqueue(index, std::move(outbox));
@@ -308,6 +325,7 @@ void ReplicaCluster::Deliver(Sent sent) {
       Answer(from, to, sent.call.request, sent.call.scope);
   const WireBytes bytes{.request = request_bytes(sent.call.request),
                         .response = response.ok() ? response_bytes(*response) : 0};
+  if (std::holds_alternative<ExchangeRootsRequest>(sent.call.request)) Hash(from);
   Outbox outbox;
   at(from).OnReply(sent.call.call_id, response, bytes, NowOf(from), outbox);
   Enqueue(from, std::move(outbox));
@@ -364,6 +382,7 @@ absl::StatusOr<PeerResponse> ReplicaCluster::Answer(size_t from, size_t to,
   storage::Lsn lsn = 0;
   PeerCaller caller = at(from).caller();
   if (!nodes_[from].is_old && !nodes_[to].is_old) caller.scope = scope;
+  if (std::holds_alternative<ExchangeRootsRequest>(request)) Hash(to);
   absl::StatusOr<PeerResponse> response = at(to).Answer(request, NowOf(to), &lsn, caller);
   SLIP_CHECK_OK(at(to).engine().Flush(storage::Engine::FlushMode::kSync).status());
   SLIP_CHECK(lsn <= at(to).engine().durable_lsn());
@@ -384,7 +403,18 @@ bool ReplicaCluster::HasBackChannel(size_t opener, size_t to) const {
          });
 }
 
+void ReplicaCluster::HoldWorkers(size_t index, bool are_held) {
+  nodes_[index].are_workers_held = are_held;
+  Enqueue(index, {.tasks = std::exchange(nodes_[index].held_tasks, {})});
+}
+
+void ReplicaCluster::Hash(size_t index) {
+  if (!nodes_[index].are_workers_held) HashInBackground(at(index));
+}
+
 void ReplicaCluster::Enqueue(size_t from, Outbox outbox) {
+  if (!nodes_[from].are_workers_held) RunTasks(at(from), NowOf(from), outbox);
+  for (Task& task : outbox.tasks) nodes_[from].held_tasks.push_back(std::move(task));
   if (outbox.contacts.has_value()) nodes_[from].contacts = *std::move(outbox.contacts);
   for (PeerCall& call : outbox.calls) {
     under_way_.push_back({.from = from, .call = std::move(call)});

@@ -25,7 +25,7 @@
 #include "gossip/contact.h"
 #include "gossip/marks/level.h"
 #include "gossip/members/order.h"
-#include "node/replica/peer_messages.h"
+#include "node/messages/peer_messages.h"
 #include "node/replica/replica.h"
 #include "node/replica/replica_types.h"
 #include "node/service/host.h"
@@ -35,6 +35,10 @@
 #include "storage/io/memory_file_system.h"
 
 namespace slipstream::node {
+
+// These do at once what the threads of a server do. RunTasks also runs the tasks that follow.
+void RunTasks(Replica& replica, absl::Time now, Outbox& outbox);
+void HashInBackground(Replica& replica);
 
 // Not thread-safe.
 class ReplicaCluster {
@@ -77,6 +81,9 @@ class ReplicaCluster {
   void SetOld(size_t index, bool is_old) { nodes_[index].is_old = is_old; }
   // From now on it tells no progress, as a version without epochs: so none is founded.
   void SetWithoutEpochs(size_t index) { nodes_[index].has_epochs = false; }
+
+  // Stops, or lets go on, what a replica does on workers: its tasks and its hashing.
+  void HoldWorkers(size_t index, bool are_held);
 
   // Whether calls from `from` reach `to`; the answers take the way of the call. They also do
   // by a back channel that `to` keeps open.
@@ -138,6 +145,8 @@ class ReplicaCluster {
     bool is_old = false;
     bool has_epochs = true;
     std::vector<gossip::Contact> contacts = {};
+    bool are_workers_held = false;
+    std::vector<Task> held_tasks = {};
   };
   struct Sent {
     size_t from = 0;
@@ -151,6 +160,7 @@ class ReplicaCluster {
   void DeliverForward(size_t from, size_t to, const PeerCall& call);
   bool Reaches(size_t from, size_t to) const;
   bool HasBackChannel(size_t opener, size_t to) const;
+  void Hash(size_t index);
   void Enqueue(size_t from, Outbox outbox);
 
   ReplicaOptions options_;

@@ -5,6 +5,7 @@
 #include "grpcpp/create_channel.h"
 #include "grpcpp/security/credentials.h"
 #include "grpcpp/support/channel_arguments.h"
+#include "storage/io/shared_thread.h"
 
 namespace slipstream::node {
 
@@ -25,6 +26,7 @@ ServerOptions TestServer::DefaultOptions() {
 
 TestServer::TestServer(const ServerOptions& options, storage::MemoryFileSystem* disk, uint64_t seed)
     : disk_(disk) {
+  storage::EnforceSharedThreads();
   if (disk_ == nullptr) {
     own_disk_ = std::make_unique<storage::MemoryFileSystem>();
     disk_ = own_disk_.get();

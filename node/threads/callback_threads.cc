@@ -1,10 +1,14 @@
 #include "node/threads/callback_threads.h"
 
+#include <pthread.h>
+
 #include "absl/base/call_once.h"
+#include "absl/strings/string_view.h"
 #include "absl/synchronization/notification.h"
 #include "absl/time/time.h"
 #include "grpcpp/generic/generic_stub.h"
 #include "grpcpp/grpcpp.h"
+#include "storage/io/shared_thread.h"
 
 namespace slipstream::node {
 namespace {
@@ -24,11 +28,24 @@ void CallNobody() {
   ended.WaitForNotification();
 }
 
+bool IsCallbackThread() {
+  char name[16] = {};
+  return pthread_getname_np(pthread_self(), name, sizeof(name)) == 0 &&
+         absl::string_view(name) == "nexting_thread";
+}
+
 }  // namespace
 
 void KeepCallbackThreads() {
   static absl::once_flag once;
   absl::call_once(once, CallNobody);
+}
+
+void MarkIfCallbackThread() {
+  thread_local const bool is_one = IsCallbackThread();
+  if (is_one) {
+    thread_local const storage::SharedThread shared("gRPC");
+  }
 }
 
 CallbackWaker::CallbackWaker() : thread_([this] { Run(); }) {}

@@ -16,6 +16,10 @@ namespace slipstream::node {
 // freed queue. Thread-safe.
 void KeepCallbackThreads();
 
+// Makes the calling thread a storage::SharedThread for good, if it is one of them. gRPC has no hook
+// for their start, and also runs callbacks on threads that call it. Thread-safe.
+void MarkIfCallbackThread();
+
 // Each of the threads sleeps for 100 ms after a second without an event, and while all do, no
 // socket is read. This gives them an event more often than that, so that one is always awake.
 // Thread-safe.

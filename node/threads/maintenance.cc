@@ -8,6 +8,7 @@
 #include "absl/status/statusor.h"
 #include "base/status_macros.h"
 #include "merkle/tree.h"
+#include "node/store/root_keeper.h"
 #include "node/threads/real_clock.h"
 #include "storage/engine.h"
 #include "storage/recovery_report.h"
@@ -20,10 +21,17 @@ constexpr int kIdlePeriods = 5;
 // On a full disk, jobs that will fail take turns with those that free space.
 constexpr int kPausePerStepOnFullDisk = 3;
 
+// About as many as RootKeeper::kLittle hashes.
+constexpr uint64_t kBucketsPerStep = 256;
 // If so many keys change for each bucket that is hashed, hashing does not bring a root nearer.
 constexpr uint64_t kFutileChangesPerBucket = 4;
 // It then rests for some periods, as one without writes may be only a stall.
 constexpr int kHashingRestPeriods = 4;
+// Hashing has one read under way for at most this share of the time. Once no key has changed for a
+// while, a root is in reach, and worth more.
+constexpr double kDiskShareUnderWrites = 0.1;
+constexpr double kDiskShareWhenQuiet = 0.5;
+constexpr absl::Duration kQuietTime = absl::Milliseconds(250);
 
 constexpr absl::Duration kTroublesPeriod = absl::Seconds(1);
 
@@ -71,14 +79,14 @@ void Maintenance::Run(FailureHandler on_failure) {
       on_failure(more.status());
       return;
     }
-    const bool settles_on = SettleSome(*more ? OtherWork::kWaits : OtherWork::kNone);
-    pause = settles_on || *more ? absl::ZeroDuration() : options_.period;
+    pause = SettleSome(*more ? OtherWork::kWaits : OtherWork::kNone);
+    if (*more) pause = absl::ZeroDuration();
     if (*more && lacks_space_) {
       pause = std::min(options_.period, kPausePerStepOnFullDisk * (SteadyNow() - started));
     }
     const uint64_t count_before = std::exchange(change_count, replica_->tree().mark_count());
-    const bool has_work = *more || pause == absl::ZeroDuration() || periods_to_skip_ > 0 ||
-                          change_count != count_before;
+    const bool has_work = *more || !replica_->store().roots().published().is_current ||
+                          periods_to_skip_ > 0 || change_count != count_before;
     idle_count = has_work ? 0 : idle_count + 1;
     if (idle_count > storage::Engine::kRestCalls && !scrub_schedule_.is_scrubbing())
       pause = kIdlePeriods * options_.period;
@@ -102,30 +110,44 @@ absl::StatusOr<bool> Maintenance::Step() {
   return more_engine || more_counting || more_marks;
 }
 
-bool Maintenance::SettleSome(OtherWork other_work) {
-  merkle::Tree& tree = replica_->tree();
-  if (const absl::Duration now = SteadyNow(); now >= next_settling_at_) {
-    const uint64_t count_before = std::exchange(settled_mark_count_, tree.mark_count());
-    const uint64_t change_count = settled_mark_count_ - count_before;
-    next_settling_at_ = now + options_.period;
-    if (change_count >= options_.buckets_max &&
-        (change_count >= kFutileChangesPerBucket * options_.buckets_max ||
-         change_count >= tree.progress().bucket_count)) {
-      hashing_rests_until_ = now + kHashingRestPeriods * options_.period;
-    }
-    const bool rests = now < hashing_rests_until_;
-    clients_write_little_ = !rests && change_count < options_.buckets_max;
-    if (rests) return false;
-    // It takes as long as dozens of steps.
-    if (!clients_write_little_ && other_work == OtherWork::kWaits) return false;
-  } else if (!clients_write_little_) {
-    // What is hashed while many keys change is soon to be hashed again.
-    return false;
+bool Maintenance::IsSettlingDue(OtherWork other_work) {
+  const absl::Duration now = SteadyNow();
+  // What is hashed while many keys change is soon to be hashed again.
+  if (now < next_settling_at_)
+    return clients_write_little_ && !replica_->store().roots().published().root.has_value();
+  const merkle::Tree& tree = replica_->tree();
+  const uint64_t count_before = std::exchange(settled_mark_count_, tree.mark_count());
+  const uint64_t change_count = settled_mark_count_ - count_before;
+  if (change_count > 0) changed_at_ = now;
+  next_settling_at_ = now + options_.period;
+  if (change_count >= kBucketsPerStep &&
+      (change_count >= kFutileChangesPerBucket * kBucketsPerStep ||
+       change_count >= tree.progress().bucket_count)) {
+    hashing_rests_until_ = now + kHashingRestPeriods * options_.period;
   }
-  tree.Settle(options_.buckets_max);
+  const bool rests = now < hashing_rests_until_;
+  clients_write_little_ = !rests && change_count < kBucketsPerStep;
+  // It takes as long as dozens of other steps.
+  return clients_write_little_ || (!rests && other_work == OtherWork::kNone);
+}
+
+absl::Duration Maintenance::SettleSome(OtherWork other_work) {
+  RootKeeper& roots = replica_->store().roots();
+  if (!IsSettlingDue(other_work) || roots.published().is_current) return options_.period;
+  if (const absl::Duration began = SteadyNow(); began >= disk_rests_until_) {
+    const uint64_t read_count = replica_->engine().run_read_count();
+    const bool has_root = roots.Settle(RootKeeper::kLittle).has_value();
+    if (replica_->engine().run_read_count() != read_count) {
+      const bool is_quiet = began - changed_at_ >= kQuietTime;
+      const double share = is_quiet ? kDiskShareWhenQuiet : kDiskShareUnderWrites;
+      // A step that a frozen process or a hanging disk has drawn out earns no long rest.
+      disk_rests_until_ = began + std::min(SteadyNow() - began, absl::Seconds(1)) / share;
+    }
+    if (has_root) return options_.period;
+  }
   // Tries on a full disk are counted by pauses.
-  return clients_write_little_ && periods_to_skip_ == 0 &&
-         tree.progress().dirty_bucket_count >= options_.buckets_max;
+  if (!clients_write_little_ || periods_to_skip_ > 0) return options_.period;
+  return std::clamp(disk_rests_until_ - SteadyNow(), absl::ZeroDuration(), options_.period);
 }
 
 // Returns whether there is more to do now.

@@ -29,10 +29,8 @@ namespace slipstream::node {
 struct MaintenanceOptions {
   // The pause when there is nothing to do.
   absl::Duration period = absl::Milliseconds(50);
-  // Steps of the search for damage in a period, and buckets of the tree that are hashed in one;
-  // more buckets while clients write little.
+  // Steps of the search for damage in a period.
   size_t steps_max = 1;
-  size_t buckets_max = 256;
   // Tries that fail, as on a full disk, get rarer up to this.
   absl::Duration retry_period_max = absl::Seconds(5);
   ScrubOptions scrub = {};
@@ -68,9 +66,11 @@ class Maintenance {
   void Run(FailureHandler on_failure) ABSL_LOCKS_EXCLUDED(mutex_);
   // Does one burst of work and returns whether there is more; not OK if the engine has failed.
   absl::StatusOr<bool> Step();
-  // Hashes some of what has changed in the tree, if that is due; returns whether to go on at once.
+  // Hashes some of what has changed in the tree, if that is due. Returns the pause until it
+  // wants to go on, at most a period.
   enum class OtherWork { kNone, kWaits };
-  bool SettleSome(OtherWork other_work);
+  absl::Duration SettleSome(OtherWork other_work);
+  bool IsSettlingDue(OtherWork other_work);
   // Calls the engine's steps, unless it is too early to try again after an error; returns whether
   // there are more.
   bool MaintainEngine() ABSL_LOCKS_EXCLUDED(mutex_);
@@ -97,6 +97,8 @@ class Maintenance {
   absl::Duration next_settling_at_ = absl::ZeroDuration();
   uint64_t settled_mark_count_ = 0;  // Of the tree, when the last period began.
   absl::Duration hashing_rests_until_ = absl::ZeroDuration();
+  absl::Duration disk_rests_until_ = absl::ZeroDuration();  // From hashing.
+  absl::Duration changed_at_ = -absl::InfiniteDuration();   // When a change was last noticed.
   bool clients_write_little_ = false;
   ScrubSchedule scrub_schedule_;
   absl::Status engine_error_;      // Of the engine's last step, but for a lack of space.

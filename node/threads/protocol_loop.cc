@@ -8,8 +8,10 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/types/optional.h"
-#include "node/replica/peer_messages.h"
+#include "base/check.h"
+#include "node/messages/peer_messages.h"
 #include "node/replica/replica_types.h"
+#include "storage/io/shared_thread.h"
 
 namespace slipstream::node {
 
@@ -41,12 +43,16 @@ void ProtocolLoop::Stop() {
     changed_.Notify();
   }
   if (thread_.joinable()) thread_.join();
+  repair_lane_.Stop();
+  window_lane_.Stop();
 }
 
 void ProtocolLoop::Run() {
+  const storage::SharedThread shared("the protocol");
   while (true) {
     std::vector<Reply> replies;
     std::vector<PeerCall> released;
+    std::vector<CallId> ended_tasks;
     absl::optional<std::vector<std::string>> peers;
     {
       absl::MutexLock lock(&mutex_);
@@ -56,6 +62,7 @@ void ProtocolLoop::Run() {
       woken_ = false;
       replies.swap(replies_);
       released.swap(released_);
+      ended_tasks.swap(ended_tasks_);
       peers = next_peers_;
     }
     // A Wake from now on asks for another round: what it is about may come after this Tick.
@@ -68,11 +75,13 @@ void ProtocolLoop::Run() {
       replica_->OnReply(reply.call_id, std::move(reply.response), reply.bytes, clock_.Now(),
                         outbox);
     }
+    for (const CallId task : ended_tasks) replica_->OnTaskEnded(task, clock_.Now(), outbox);
     replica_->Tick(clock_.Now(), outbox);
     if (outbox.contacts.has_value()) transport_->SetContacts(*outbox.contacts);
     if (peers.has_value()) NotePeersTaken();
     for (PeerCall& call : released) Send(std::move(call));
     for (PeerCall& call : outbox.calls) Release(std::move(call));
+    for (Task& task : outbox.tasks) Submit(std::move(task));
     for (auto& answer : outbox.answers) answer();
     if (replica_->has_outgoing()) Wake();
   }
@@ -107,6 +116,16 @@ void ProtocolLoop::Send(PeerCall call) {
                                                     const WireBytes& bytes) {
     AddReply({.call_id = call_id, .response = std::move(response), .bytes = bytes});
   });
+}
+
+void ProtocolLoop::Submit(Task task) {
+  WorkerPool& lane = task.lane == Task::Lane::kRepair ? repair_lane_ : window_lane_;
+  SLIP_CHECK_OK(lane.Submit([this, task = std::move(task)] {
+    task.run();
+    absl::MutexLock lock(&mutex_);
+    ended_tasks_.push_back(task.call_id);
+    changed_.Notify();
+  }));
 }
 
 void ProtocolLoop::AddReply(Reply reply) {

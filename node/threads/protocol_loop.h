@@ -1,10 +1,12 @@
 // ProtocolLoop: the thread that owns a replica's protocol path. It wakes when a tick is due, when a
 // reply has come and when writes wait to be pushed; it sends each call when the records it speaks
-// of are durable. PeerTransport is what it sends them through.
+// of are durable. PeerTransport is what it sends them through. The thread never waits for the
+// disk: each lane of tasks has a worker.
 #ifndef SLIPSTREAM_NODE_THREADS_PROTOCOL_LOOP_H_
 #define SLIPSTREAM_NODE_THREADS_PROTOCOL_LOOP_H_
 
 #include <atomic>
+#include <cstdint>
 #include <string>
 #include <thread>
 #include <vector>
@@ -16,12 +18,13 @@
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
 #include "gossip/contact.h"
-#include "node/replica/peer_messages.h"
+#include "node/messages/peer_messages.h"
 #include "node/replica/replica.h"
 #include "node/replica/replica_types.h"
 #include "node/threads/commit_queue.h"
 #include "node/threads/real_clock.h"
 #include "node/threads/steady_condition.h"
+#include "node/threads/worker_pool.h"
 
 namespace slipstream::node {
 
@@ -59,7 +62,7 @@ class ProtocolLoop {
   // that follow from them, or the loop has stopped.
   void SetPeers(std::vector<std::string> endpoints) ABSL_LOCKS_EXCLUDED(mutex_);
 
-  // Ends the thread; replies that come later are dropped. May be called again.
+  // Ends the threads; replies that come later are dropped. May be called again.
   void Stop() ABSL_LOCKS_EXCLUDED(mutex_);
 
  private:
@@ -75,10 +78,11 @@ class ProtocolLoop {
   // Lets `call` be sent when what it speaks of is durable.
   void Release(PeerCall call) ABSL_LOCKS_EXCLUDED(mutex_);
   void Send(PeerCall call);
+  void Submit(Task task) ABSL_LOCKS_EXCLUDED(mutex_);
   void AddReply(Reply reply) ABSL_LOCKS_EXCLUDED(mutex_);
 
   bool HasWork() const ABSL_SHARED_LOCKS_REQUIRED(mutex_) {
-    return stopping_ || woken_ || !replies_.empty() || !released_.empty();
+    return stopping_ || woken_ || !replies_.empty() || !released_.empty() || !ended_tasks_.empty();
   }
   bool HasTakenPeers() const ABSL_SHARED_LOCKS_REQUIRED(mutex_) {
     return stopping_ || !next_peers_.has_value();
@@ -96,7 +100,12 @@ class ProtocolLoop {
   bool stopping_ ABSL_GUARDED_BY(mutex_) = false;
   std::vector<Reply> replies_ ABSL_GUARDED_BY(mutex_);
   std::vector<PeerCall> released_ ABSL_GUARDED_BY(mutex_);
+  std::vector<CallId> ended_tasks_ ABSL_GUARDED_BY(mutex_);
   absl::optional<std::vector<std::string>> next_peers_ ABSL_GUARDED_BY(mutex_);
+  // Each conversation has one task at a time, so the queues need no bound.
+  static constexpr WorkerPoolOptions kLane = {.thread_count = 1, .queued_tasks_max = SIZE_MAX};
+  WorkerPool repair_lane_{kLane};
+  WorkerPool window_lane_{kLane};
   std::thread thread_;  // Made by the constructor, joined by Stop.
 };
 

@@ -5,6 +5,16 @@
 #include <utility>
 
 namespace slipstream::node {
+namespace {
+
+void RunOn(WorkerPool& pool, Then then) {
+  // Shared, as it is also needed when the pool refuses the task.
+  const auto shared = std::make_shared<Then>(std::move(then));
+  const absl::Status status = pool.Submit([shared] { (*shared)(absl::OkStatus()); });
+  if (!status.ok()) (*shared)(status);
+}
+
+}  // namespace
 
 absl::Time ServerHost::Now() {
   const absl::Time wall = WallNow();
@@ -12,12 +22,9 @@ absl::Time ServerHost::Now() {
   return wall;
 }
 
-void ServerHost::RunOnReader(Then then) {
-  // Shared, as it is also needed when the pool refuses the task.
-  const auto shared = std::make_shared<Then>(std::move(then));
-  const absl::Status status = parts_.readers->Submit([shared] { (*shared)(absl::OkStatus()); });
-  if (!status.ok()) (*shared)(status);
-}
+void ServerHost::RunOnReader(Then then) { RunOn(*parts_.readers, std::move(then)); }
+
+void ServerHost::RunOnWriter(Then then) { RunOn(*parts_.writers, std::move(then)); }
 
 void ServerHost::CallPeer(PeerCall call,
                           absl::AnyInvocable<void(absl::StatusOr<PeerResponse>)> on_reply) {

@@ -24,6 +24,7 @@ class ServerHost final : public Host {
     Replica* replica = nullptr;
     CommitQueue* commits = nullptr;
     WorkerPool* readers = nullptr;
+    WorkerPool* writers = nullptr;
     PeerTransport* peers = nullptr;
     ProtocolLoop* protocol = nullptr;
     StallWatch* stalls = nullptr;
@@ -35,6 +36,7 @@ class ServerHost final : public Host {
     parts_.commits->RunWhenDurable(lsn, std::move(then));
   }
   void RunOnReader(Then then) override;
+  void RunOnWriter(Then then) override;
   void CallPeer(PeerCall call,
                 absl::AnyInvocable<void(absl::StatusOr<PeerResponse>)> on_reply) override;
   void OnStreamed(uint64_t bytes) override;

@@ -17,7 +17,7 @@
 #include "base/version.h"
 #include "gossip/marks/heartbeat.h"
 #include "gossip/marks/token.h"
-#include "node/replica/peer_messages.h"
+#include "node/messages/peer_messages.h"
 #include "storage/options.h"
 
 namespace slipstream::node {

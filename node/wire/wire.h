@@ -11,7 +11,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "node/replica/peer_messages.h"
+#include "node/messages/peer_messages.h"
 #include "node/wire/wire_marks.h"
 #include "node/wire/wire_members.h"
 #include "node/wire/wire_serial.h"

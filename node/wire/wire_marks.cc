@@ -11,7 +11,7 @@
 #include "gossip/marks/features.h"
 #include "gossip/marks/marks.h"
 #include "node/files/quarantine_file.h"
-#include "node/replica/peer_messages.h"
+#include "node/messages/peer_messages.h"
 #include "node/wire/wire_members.h"
 #include "node/wire/wire_values.h"
 

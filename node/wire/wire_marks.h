@@ -8,7 +8,7 @@
 #include "absl/strings/string_view.h"
 #include "gossip/marks/heartbeat.h"
 #include "gossip/marks/token.h"
-#include "node/replica/peer_messages.h"
+#include "node/messages/peer_messages.h"
 #include "slipstream/v1/peer.pb.h"
 
 namespace slipstream::node {

@@ -20,7 +20,7 @@
 #include "gossip/marks/token.h"
 #include "gossip/members/epoch.h"
 #include "gossip/members/paxos.h"
-#include "node/replica/peer_messages.h"
+#include "node/messages/peer_messages.h"
 #include "node/service/field_error.h"
 #include "node/store/scope.h"
 #include "node/wire/wire_marks.h"

@@ -9,7 +9,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/types/optional.h"
 #include "gossip/marks/heartbeat.h"
-#include "node/replica/peer_messages.h"
+#include "node/messages/peer_messages.h"
 #include "node/store/scope.h"
 #include "slipstream/v1/peer.pb.h"
 

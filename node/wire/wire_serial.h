@@ -4,7 +4,7 @@
 #define SLIPSTREAM_NODE_WIRE_WIRE_SERIAL_H_
 
 #include "absl/status/statusor.h"
-#include "node/replica/peer_messages.h"
+#include "node/messages/peer_messages.h"
 #include "slipstream/v1/kv.pb.h"
 #include "slipstream/v1/peer.pb.h"
 #include "storage/precondition.h"

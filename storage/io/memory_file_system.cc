@@ -10,6 +10,7 @@
 #include "base/error_reason.h"
 #include "base/status_macros.h"
 #include "storage/io/memory_file.h"
+#include "storage/io/shared_thread.h"
 
 namespace slipstream::storage {
 namespace {
@@ -55,6 +56,7 @@ class MemoryDirectoryLock : public DirectoryLock {
 };
 
 absl::Status MemoryFileSystem::Enter(Operation operation, absl::string_view path) {
+  NoteDiskWait(path);
   ++call_counts_[static_cast<size_t>(operation)];
   absl::Status result;
   for (PendingFault& pending : faults_) {

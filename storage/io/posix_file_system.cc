@@ -21,6 +21,7 @@
 #include "base/status_macros.h"
 #include "storage/io/aligned_buffer.h"
 #include "storage/io/direct_io.h"
+#include "storage/io/shared_thread.h"
 
 namespace slipstream::storage {
 namespace {
@@ -112,6 +113,7 @@ class Descriptor {
 };
 
 absl::StatusOr<Descriptor> OpenDescriptor(const std::string& path, int flags) {
+  NoteDiskWait(path);
   int descriptor;
   do {
     descriptor = ::open(path.c_str(), flags | O_CLOEXEC, kFileMode);
@@ -155,6 +157,7 @@ class PosixFile : public File {
         heeds_dsync_(IsOnDsync(descriptor_.get())) {}
 
   absl::Status Read(uint64_t offset, size_t count, char* destination) const override {
+    NoteDiskWait(path_);
     size_t done = 0;
     bool has_failed = false;
     while (done < count) {
@@ -194,6 +197,7 @@ class PosixFile : public File {
   }
 
   absl::Status Write(uint64_t offset, absl::string_view bytes) override {
+    NoteDiskWait(path_);
     while (!bytes.empty()) {
       const ssize_t put =
           ::pwrite(descriptor_.get(), bytes.data(), bytes.size(), static_cast<off_t>(offset));
@@ -208,12 +212,14 @@ class PosixFile : public File {
   }
 
   absl::Status SyncData() override {
+    NoteDiskWait(path_);
     // Not even EINTR is tried again: after any error the state of the pages is unknown.
     if (::fdatasync(descriptor_.get()) != 0) return Failure(errno, "fdatasync");
     return absl::OkStatus();
   }
 
   absl::Status WriteDurably(uint64_t offset, absl::string_view bytes) override {
+    NoteDiskWait(path_);
     while (heeds_dsync_ && !bytes.empty()) {
       const iovec part = {.iov_base = const_cast<char*>(bytes.data()), .iov_len = bytes.size()};
       const ssize_t put =
@@ -319,6 +325,7 @@ std::unique_ptr<IoRing> PosixFileSystem::TakeRing() {
 }
 
 void PosixFileSystem::ReadMany(absl::Span<FileRead> reads) {
+  NoteDiskWait("reading");
   std::unique_ptr<IoRing> ring = reads.size() < 2 ? nullptr : TakeRing();
   if (ring == nullptr) return FileSystem::ReadMany(reads);
   std::vector<IoRing::Read> ring_reads;
@@ -384,6 +391,7 @@ absl::Status PosixFileSystem::CreateDirectory(absl::string_view path) {
 }
 
 absl::StatusOr<std::vector<std::string>> PosixFileSystem::ListDirectory(absl::string_view path) {
+  NoteDiskWait(path);
   const std::string owned(path);
   DIR* const directory = ::opendir(owned.c_str());
   if (directory == nullptr) return ErrnoToStatus(errno, "opendir", owned);
@@ -401,6 +409,7 @@ absl::StatusOr<std::vector<std::string>> PosixFileSystem::ListDirectory(absl::st
 }
 
 absl::Status PosixFileSystem::Rename(absl::string_view from, absl::string_view to) {
+  NoteDiskWait(from);
   const std::string source(from);
   const std::string target(to);
   if (::rename(source.c_str(), target.c_str()) != 0) return ErrnoToStatus(errno, "rename", source);
@@ -408,12 +417,14 @@ absl::Status PosixFileSystem::Rename(absl::string_view from, absl::string_view t
 }
 
 absl::Status PosixFileSystem::Remove(absl::string_view path) {
+  NoteDiskWait(path);
   const std::string owned(path);
   if (::unlink(owned.c_str()) != 0) return ErrnoToStatus(errno, "unlink", owned);
   return absl::OkStatus();
 }
 
 absl::Status PosixFileSystem::Link(absl::string_view from, absl::string_view to) {
+  NoteDiskWait(from);
   const std::string source(from);
   const std::string target(to);
   if (::link(source.c_str(), target.c_str()) == 0) return absl::OkStatus();

@@ -7,8 +7,7 @@ namespace {
 
 constexpr uint64_t kHotDivisor = 16;
 
-// With many keys: docs/benchmarks.md, docs/internals/sorted_log.md ("fence and block"),
-// docs/internals/merkle.md.
+// With many keys: docs/internals/sorted_log.md ("fence and block"), docs/internals/merkle.md.
 constexpr BytesPerKey kTypical{.keydir = 70, .runs = 1.6, .tree = 2.4};
 
 double PerKey(uint64_t bytes, uint64_t key_count, double typical) {

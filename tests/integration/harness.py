@@ -54,7 +54,8 @@ def repository_path(*parts: str) -> str:
 
 def environment(**changes: str) -> dict:
   """Returns a clean environment: nothing of the caller's may steer the programs."""
-  return {"PATH": "/usr/bin:/bin", "HOME": "/nonexistent", "LC_ALL": "C.UTF-8", **changes}
+  return {"PATH": "/usr/bin:/bin", "HOME": "/nonexistent", "LC_ALL": "C.UTF-8",
+          "SLIP_ENFORCE_SHARED_THREADS": "1", **changes}
 
 
 def wait_until(condition: Callable[[], object], seconds: float, what: str):
@@ -255,9 +256,13 @@ class Daemon:
     return code
 
   def discard(self):
-    """Ends the process if it runs."""
-    if self._process is not None and self._process.poll() is None:
+    """Ends the process if it runs. Fails if it has ended by a check of its own."""
+    if self._process is None:
+      return
+    if self._process.poll() is None:
       self.kill()
+    elif self._process.returncode == -signal.SIGABRT:
+      raise AssertionError(f"slipstreamd has aborted: {self.log()[-2000:]}")
 
   def log(self) -> str:
     with open(self.log_path, encoding="utf-8") as log:

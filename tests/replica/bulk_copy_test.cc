@@ -11,7 +11,7 @@
 #include "absl/time/time.h"
 #include "base/testing/status_matchers.h"
 #include "gtest/gtest.h"
-#include "node/replica/peer_messages.h"
+#include "node/messages/peer_messages.h"
 #include "node/store/bulk_source.h"
 #include "tests/replica/grown_fixture.h"
 

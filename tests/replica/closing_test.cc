@@ -13,7 +13,7 @@
 #include "base/testing/status_matchers.h"
 #include "base/version.h"
 #include "gtest/gtest.h"
-#include "node/replica/peer_messages.h"
+#include "node/messages/peer_messages.h"
 #include "tests/replica/grown_fixture.h"
 
 namespace slipstream::node {

@@ -22,7 +22,7 @@
 #include "gossip/marks/audit.h"
 #include "gtest/gtest.h"
 #include "merkle/reconcile_message.h"
-#include "node/replica/peer_messages.h"
+#include "node/messages/peer_messages.h"
 #include "node/replica/replica.h"
 #include "node/store/repair_view.h"
 #include "node/store/scope.h"

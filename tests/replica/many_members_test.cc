@@ -11,8 +11,8 @@
 #include "gossip/gossip.h"
 #include "gossip/marks/level.h"
 #include "gtest/gtest.h"
+#include "node/messages/peer_messages.h"
 #include "node/record/command.h"
-#include "node/replica/peer_messages.h"
 #include "node/service/serial_call.h"
 #include "tests/replica/epoch_fixture.h"
 

@@ -18,7 +18,7 @@
 #include "gossip/marks/ledger.h"
 #include "gossip/marks/level.h"
 #include "gtest/gtest.h"
-#include "node/replica/peer_messages.h"
+#include "node/messages/peer_messages.h"
 #include "node/replica/replica_types.h"
 #include "node/testing/replica_cluster.h"
 #include "storage/io/memory_file_system.h"

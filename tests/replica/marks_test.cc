@@ -24,7 +24,7 @@
 #include "gossip/marks/ledger.h"
 #include "gossip/marks/level.h"
 #include "gtest/gtest.h"
-#include "node/replica/peer_messages.h"
+#include "node/messages/peer_messages.h"
 #include "node/replica/replica.h"
 #include "node/store/replica_store.h"
 #include "node/testing/replica_cluster.h"

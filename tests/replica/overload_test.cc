@@ -65,6 +65,7 @@ class OverloadTest : public testing::Test {
   }
 
   void Hold(Outbox outbox) {
+    RunTasks(writer(), cluster_.now(), outbox);
     for (PeerCall& call : outbox.calls) held_.push_back(std::move(call));
     for (auto& answer : outbox.answers) answer();
   }

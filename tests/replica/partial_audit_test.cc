@@ -14,7 +14,7 @@
 #include "gossip/marks/audit.h"
 #include "gtest/gtest.h"
 #include "merkle/reconcile_message.h"
-#include "node/replica/peer_messages.h"
+#include "node/messages/peer_messages.h"
 #include "node/testing/replica_cluster.h"
 
 namespace slipstream::node {

@@ -37,7 +37,9 @@ class ReplicaPeersTest : public testing::Test {
 
   std::vector<PeerCall> Tick() {
     Outbox outbox;
+    HashInBackground(first());
     first().Tick(now_, outbox);
+    RunTasks(first(), now_, outbox);
     return std::move(outbox.calls);
   }
 
@@ -47,10 +49,12 @@ class ReplicaPeersTest : public testing::Test {
     for (const PeerCall& call : calls) {
       storage::Lsn lsn = 0;
       Replica& peer = cluster_.at(ReplicaCluster::IndexOf(call.endpoint));
+      HashInBackground(peer);
       PeerResponse response = peer.Answer(call.request, now_, &lsn).value();
       if (auto* exchanged = std::get_if<ExchangeRootsResponse>(&response))
         exchanged->heartbeat.reset();
       first().OnReply(call.call_id, std::move(response), {}, now_, outbox);
+      RunTasks(first(), now_, outbox);
     }
     return std::move(outbox.calls);
   }

@@ -391,6 +391,7 @@ TEST_F(ReplicaRepairTest, RepairsUnderWayAreBounded) {
   }
   // One by one the replicas meet all peers; the calls of their repairs are left without answer.
   Outbox outbox;
+  HashInBackground(cluster.at(0));
   cluster.at(0).Tick(cluster.now(), outbox);
   size_t repair_count = 0;
   std::vector<PeerCall> calls = std::move(outbox.calls);
@@ -401,6 +402,7 @@ TEST_F(ReplicaRepairTest, RepairsUnderWayAreBounded) {
     Outbox next;
     cluster.at(0).OnReply(call.call_id, PeerResponse(ExchangeRootsResponse{.responder = summary}),
                           WireBytes{}, cluster.now(), next);
+    RunTasks(cluster.at(0), cluster.now(), next);
     for (const PeerCall& repair_call : next.calls) {
       EXPECT_EQ(repair_call.request.index(), kReconcileKind);
       ++repair_count;
@@ -417,6 +419,7 @@ TEST_F(ReplicaRepairTest, RepairCallsWaitForWhatTheyShow) {
     // Time passes for replica 0 alone, whose exchanges are answered by a stranger.
     const absl::Time now = std::max(cluster_.now(), cluster_.at(0).next_tick());
     Outbox outbox;
+    HashInBackground(cluster_.at(0));
     cluster_.at(0).Tick(now, outbox);
     for (const PeerCall& call : outbox.calls) {
       EXPECT_GE(call.release_lsn, written.lsn);
@@ -425,6 +428,7 @@ TEST_F(ReplicaRepairTest, RepairCallsWaitForWhatTheyShow) {
       cluster_.at(0).OnReply(call.call_id,
                              PeerResponse(ExchangeRootsResponse{.responder = summary}), WireBytes{},
                              now, next);
+      RunTasks(cluster_.at(0), now, next);
       for (PeerCall& repair_call : next.calls) calls.push_back(std::move(repair_call));
     }
   }

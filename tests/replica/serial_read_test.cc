@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/key_id.h"
 #include "gtest/gtest.h"
-#include "node/replica/peer_answer.h"
+#include "node/messages/peer_answer.h"
 #include "node/service/command_run.h"
 #include "tests/replica/serial_fixture.h"
 

@@ -49,7 +49,9 @@ class ReplicaThreadsTest : public testing::Test {
         replica.SetPeers(replica.options().peers, now);
       }
       Outbox outbox;
+      HashInBackground(replica);
       replica.Tick(now, outbox);
+      RunTasks(replica, now, outbox);
       while (!outbox.calls.empty()) {
         Outbox next;
         for (PeerCall& call : outbox.calls) {
@@ -60,6 +62,7 @@ class ReplicaThreadsTest : public testing::Test {
           EXPECT_OK(peer.engine().Flush(storage::Engine::FlushMode::kSync));
           replica.OnReply(call.call_id, std::move(response), WireBytes{}, now, next);
         }
+        RunTasks(replica, now, next);
         outbox = std::move(next);
       }
     }

@@ -11,8 +11,8 @@
 #include "base/testing/status_matchers.h"
 #include "gossip/marks/level.h"
 #include "gtest/gtest.h"
+#include "node/messages/peer_messages.h"
 #include "node/replica/epoch_view.h"
-#include "node/replica/peer_messages.h"
 #include "node/testing/replica_cluster.h"
 #include "tests/replica/epoch_fixture.h"
 

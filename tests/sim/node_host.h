@@ -8,6 +8,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -182,6 +183,9 @@ class NodeHost {
   void Pump();
   // Runs `step` on the protocol path, and does what it puts in the outbox.
   void RunProtocol(absl::FunctionRef<void(node::Outbox&)> step);
+  // Other events come between the beginning and the end of the first task of a lane.
+  void RunTask(node::Task::Lane lane);
+  void EndTask(node::Task::Lane lane);
   // Returns the node that a call to `endpoint` reaches; null if it reaches none.
   NodeHost* Reach(const std::string& endpoint) const;
   void TellOfEpoch();
@@ -224,6 +228,7 @@ class NodeHost {
   std::map<Endpoint, node::WatchRun> watchers_;
   node::CallId last_call_id_ = 0;  // The protocol and each read count by themselves.
   std::map<node::CallId, PendingCall> calls_;
+  std::map<node::Task::Lane, std::deque<node::Task>> lanes_;
   std::multimap<storage::Lsn, Action> waiting_;  // By what must be durable.
   bool flush_is_scheduled_ = false;
   bool is_woken_ = false;

@@ -14,7 +14,7 @@
 #include "base/version.h"
 #include "gossip/marks/level.h"
 #include "gossip/members/epoch.h"
-#include "node/replica/peer_messages.h"
+#include "node/messages/peer_messages.h"
 #include "node/replica/replica.h"
 #include "storage/engine.h"
 #include "storage/entry.h"

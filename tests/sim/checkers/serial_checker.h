@@ -20,7 +20,7 @@
 
 #include "base/version.h"
 #include "gossip/members/epoch.h"
-#include "node/replica/peer_messages.h"
+#include "node/messages/peer_messages.h"
 #include "storage/entry.h"
 #include "tests/sim/checkers/checker.h"
 #include "tests/sim/checkers/tolerance.h"

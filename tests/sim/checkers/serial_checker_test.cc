@@ -6,7 +6,7 @@
 
 #include "absl/strings/string_view.h"
 #include "gtest/gtest.h"
-#include "node/replica/peer_messages.h"
+#include "node/messages/peer_messages.h"
 #include "tests/linearizability/call.h"
 #include "tests/sim/checkers/checker.h"
 #include "tests/sim/checkers/tolerance.h"

@@ -5,8 +5,10 @@ load("//bazel:slipstream.bzl", "slipstream_cc_test")
 # What the files with faults include.
 _INCLUDED = [
     "//base:coding",
+    "//base:digest",
     "//base:error_reason",
     "//base:key_id",
+    "//base:random",
     "//base:version",
     "//gossip",
     "//gossip/marks",
@@ -14,9 +16,11 @@ _INCLUDED = [
     "//merkle",
     "//node/clock",
     "//node/files",
+    "//node/messages",
     "//node/mirror",
     "//node/mirror:anchor",
     "//node/record",
+    "//node/repair",
     "//node/replica",
     "//node/service",
     "//node/service:field_error",
@@ -25,6 +29,7 @@ _INCLUDED = [
     "//storage:types",
     "//storage/engine",
     "//storage/format",
+    "//storage/io",
 ]
 
 _SourcesInfo = provider("The source files of a library.", fields = ["files"])

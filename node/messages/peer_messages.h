@@ -1,7 +1,7 @@
 // What replicas say to each other, as plain values. node/wire/wire.h turns them into Protobuf and
 // back and checks every bound on the way in; nothing else knows both forms.
-#ifndef SLIPSTREAM_NODE_REPLICA_PEER_MESSAGES_H_
-#define SLIPSTREAM_NODE_REPLICA_PEER_MESSAGES_H_
+#ifndef SLIPSTREAM_NODE_MESSAGES_PEER_MESSAGES_H_
+#define SLIPSTREAM_NODE_MESSAGES_PEER_MESSAGES_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -189,4 +189,4 @@ struct WireBytes {
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_REPLICA_PEER_MESSAGES_H_
+#endif  // SLIPSTREAM_NODE_MESSAGES_PEER_MESSAGES_H_

@@ -1,4 +1,4 @@
-#include "node/replica/peer_answer.h"
+#include "node/messages/peer_answer.h"
 
 #include <algorithm>
 #include <utility>
@@ -189,7 +189,7 @@ absl::StatusOr<merkle::ReconcileResponse> AnswerReconcile(ReplicaStore& store,
   // entries goes down all of them anyway.
   if (!request.subtrees.empty() && request.subtrees[0].prefix.bit_count == 0 &&
       request.subtrees[0].present != 0) {
-    store.SettleTree(ReplicaStore::Effort::kMuch);
+    store.roots().Settle(RootKeeper::kMuch);
   }
   SLIP_ASSIGN_OR_RETURN(const auto before, store.quarantine().Current());
   RepairView view(&store);

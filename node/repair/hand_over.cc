@@ -1,4 +1,4 @@
-#include "node/replica/hand_over.h"
+#include "node/repair/hand_over.h"
 
 #include <algorithm>
 #include <utility>
@@ -6,8 +6,8 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "merkle/reconcile_message.h"
+#include "node/messages/peer_answer.h"
 #include "node/record/record_check.h"
-#include "node/replica/peer_answer.h"
 #include "storage/entry.h"
 
 namespace slipstream::node {

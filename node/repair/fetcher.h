@@ -1,8 +1,8 @@
 // Fetcher: fetches the records that a repair has found to be newer on the peer, and applies them.
 // It does not care how they were found. It has no transport: its owner sends the batches and brings
 // the answers.
-#ifndef SLIPSTREAM_NODE_REPLICA_FETCHER_H_
-#define SLIPSTREAM_NODE_REPLICA_FETCHER_H_
+#ifndef SLIPSTREAM_NODE_REPAIR_FETCHER_H_
+#define SLIPSTREAM_NODE_REPAIR_FETCHER_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -14,8 +14,8 @@
 #include "absl/time/time.h"
 #include "absl/types/span.h"
 #include "merkle/reconcile_message.h"
-#include "node/replica/peer_answer.h"
-#include "node/replica/peer_messages.h"
+#include "node/messages/peer_answer.h"
+#include "node/messages/peer_messages.h"
 #include "node/store/replica_store.h"
 
 namespace slipstream::node {
@@ -92,4 +92,4 @@ class Fetcher {
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_REPLICA_FETCHER_H_
+#endif  // SLIPSTREAM_NODE_REPAIR_FETCHER_H_

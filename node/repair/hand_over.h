@@ -1,8 +1,8 @@
 // HandOver: sends the peer the records that an audit has found to be newer here. A peer that cannot
 // call this node, or has no marks, gets them in no other way. It has no transport: its owner sends
 // the requests and brings the answers, one at a time.
-#ifndef SLIPSTREAM_NODE_REPLICA_HAND_OVER_H_
-#define SLIPSTREAM_NODE_REPLICA_HAND_OVER_H_
+#ifndef SLIPSTREAM_NODE_REPAIR_HAND_OVER_H_
+#define SLIPSTREAM_NODE_REPAIR_HAND_OVER_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -13,8 +13,8 @@
 #include "absl/types/optional.h"
 #include "absl/types/span.h"
 #include "base/key_id.h"
-#include "node/replica/fetcher.h"
-#include "node/replica/peer_messages.h"
+#include "node/messages/peer_messages.h"
+#include "node/repair/fetcher.h"
 #include "node/store/replica_store.h"
 
 namespace slipstream::node {
@@ -57,4 +57,4 @@ class HandOver {
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_REPLICA_HAND_OVER_H_
+#endif  // SLIPSTREAM_NODE_REPAIR_HAND_OVER_H_

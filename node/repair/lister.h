@@ -7,8 +7,8 @@
 // descent of the Merkle trees finds the rest for less. After a descent the list goes on with only
 // those entries that the descent cannot have seen. Why that is enough:
 // docs/internals/replication.md.
-#ifndef SLIPSTREAM_NODE_REPLICA_LISTER_H_
-#define SLIPSTREAM_NODE_REPLICA_LISTER_H_
+#ifndef SLIPSTREAM_NODE_REPAIR_LISTER_H_
+#define SLIPSTREAM_NODE_REPAIR_LISTER_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -24,7 +24,7 @@
 #include "gossip/marks/marks.h"
 #include "gossip/marks/token.h"
 #include "merkle/reconcile_message.h"
-#include "node/replica/peer_messages.h"
+#include "node/messages/peer_messages.h"
 #include "node/store/change_index.h"
 #include "node/store/replica_store.h"
 
@@ -121,4 +121,4 @@ class Lister {
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_REPLICA_LISTER_H_
+#endif  // SLIPSTREAM_NODE_REPAIR_LISTER_H_

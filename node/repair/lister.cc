@@ -1,11 +1,11 @@
-#include "node/replica/lister.h"
+#include "node/repair/lister.h"
 
 #include <algorithm>
 #include <cmath>
 
 #include "absl/status/status.h"
-#include "node/replica/fetcher.h"
-#include "node/replica/peer_answer.h"
+#include "node/messages/peer_answer.h"
+#include "node/repair/fetcher.h"
 #include "node/store/scope.h"
 #include "storage/engine.h"
 #include "storage/entry.h"

@@ -1,4 +1,4 @@
-#include "node/replica/repair.h"
+#include "node/repair/repair.h"
 
 #include <algorithm>
 #include <cmath>
@@ -11,22 +11,17 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
-#include "base/check.h"
+#include "base/coding.h"
 #include "base/key_id.h"
 #include "base/status_macros.h"
 #include "base/version.h"
-#include "gossip/marks/features.h"
 #include "gossip/marks/ledger.h"
-#include "gossip/marks/peer_marks.h"
 #include "gossip/marks/token.h"
-#include "gossip/node_summary.h"
-#include "gossip/peer_table.h"
-#include "node/replica/calls.h"
-#include "node/replica/peer_answer.h"
-#include "node/replica/peer_messages.h"
-#include "node/replica/protocol_state.h"
-#include "node/replica/replica_types.h"
+#include "merkle/tree.h"
+#include "node/messages/peer_answer.h"
+#include "node/messages/peer_messages.h"
 #include "node/store/replica_store.h"
+#include "node/store/root_keeper.h"
 #include "node/store/scope.h"
 #include "storage/engine.h"
 
@@ -35,9 +30,7 @@ namespace {
 
 // With each late answer a request gets smaller; it is of one thing after four.
 constexpr int kLateAnswersMax = 8;
-// The peer should work on a page of its list for this part of a call's time-out.
-constexpr int kPagesPerTimeout = 8;
-// And on a step of a descent, at most.
+// The peer should work on a step of a descent for this part of a call's time-out, at most.
 constexpr int kStepsPerTimeout = 3;
 // Other work gets this part of an interval between two steps of settling the tree.
 constexpr int kSettlingStepsPerInterval = 64;
@@ -54,47 +47,10 @@ constexpr absl::string_view kQuarantine = "the peer has keys in quarantine";
 
 // A node with more keys is taken to have one at or below the floor.
 constexpr size_t kLookedAtMax = 1 << 16;
-// A bulk copy also brings what the node has, so the peer must have so many times as much.
-constexpr uint64_t kBulkCopyFactor = 8;
 // The peer reads one page while this node applies another.
 constexpr size_t kCopyCallsMax = 2;
 // A source that stays in another epoch, or under another floor, is given up after some seconds.
 constexpr int kCopyRefusalsMax = 200;
-
-Scope ScopeFor(const ProtocolState& state, gossip::NodeId node_id, Repair::Purpose purpose) {
-  using Purpose = Repair::Purpose;
-  const gossip::PeerMarks::Peer* const peer = state.peer_marks.Find(node_id);
-  // A version without epochs cannot tell that it is stale.
-  const bool is_vouched_for = peer != nullptr && KnowsEpochs(peer->heartbeat.progress);
-  const bool has_floor = state.epoch.number != 0 && state.own.floor.hlc != 0;
-  if (purpose == Purpose::kCatchUp || purpose == Purpose::kHealing || !is_vouched_for || !has_floor)
-    return state.scope();
-  Scope scope = state.FillScope();
-  scope.pools = purpose == Purpose::kPooling;
-  return scope;
-}
-
-PeerAnswerLimits LimitsIn(const Scope& scope, const ReplicaOptions& options) {
-  PeerAnswerLimits limits = LimitsOf(options);
-  limits.scope = scope;
-  return limits;
-}
-
-bool IsCopying(const ProtocolState& state) {
-  return state.bulk_copy.source != 0 && !state.bulk_copy.is_over;
-}
-
-// Begins the bulk copy if a repair with `peer` calls for it. Returns whether it takes part in that.
-bool JoinBulkCopy(ProtocolState& state, const gossip::PeerMarks::Peer& peer,
-                  Repair::Purpose purpose) {
-  const bool is_current = peer.heartbeat.progress.floor.hlc <= state.store.ledger().stable();
-  if (purpose != Repair::Purpose::kFull && (purpose != Repair::Purpose::kCatchUp || !is_current))
-    return false;
-  const gossip::NodeId node_id = peer.heartbeat.node_id;
-  if (state.bulk_copy.source == 0 && IsBulkCopyDue(state, node_id))
-    state.bulk_copy.source = node_id;
-  return IsCopying(state);
-}
 
 // Whether `store` may have a key that a full repair would discard. A new node has none.
 bool MayHaveOldKeys(ReplicaStore& store, base::Hlc floor) {
@@ -108,86 +64,111 @@ bool MayHaveOldKeys(ReplicaStore& store, base::Hlc floor) {
   return may_have;
 }
 
+// An unsettled tree has not counted them. But key_ids are spread evenly, so the first ones tell.
+uint64_t EstimateEntryCount(const ReplicaStore& store) {
+  constexpr uint64_t kSampleCount = 512;
+  uint64_t count = 0;
+  uint64_t last_place = 0;
+  store.VisitEntries(base::RangeOf({}), kSampleCount, [&](const storage::Entry& entry) {
+    last_place = base::LoadBig64(entry.key_id.bytes.data());
+    return ++count < kSampleCount;
+  });
+  return count < kSampleCount ? count : UINT64_MAX / (last_place / count + 1);
+}
+
+merkle::AuditParts::Situation SituationOf(ReplicaStore& store, double share_min) {
+  const merkle::Tree::Progress progress = store.tree().progress();
+  return {.entry_count = EstimateEntryCount(store),
+          .unsettled_share = static_cast<double>(progress.dirty_bucket_count) /
+                             static_cast<double>(progress.bucket_count),
+          .share_min = share_min,
+          .fault_count = store.faults().report().count};
+}
+
 }  // namespace
 
-bool IsBulkCopyDue(const ProtocolState& state, gossip::NodeId node_id) {
-  if (state.bulk_copy.source != 0) return IsCopying(state);
-  const uint64_t key_count = state.members().Find(node_id)->summary->key_count;
-  return key_count >= state.options.bulk_copy_keys_min &&
-         key_count / kBulkCopyFactor >= state.store.engine().appended_lsn();
+Repair::Repair(ReplicaStore* store, Options options, base::Random rng, RepairTotals* totals)
+    : store_(*store),
+      options_(std::move(options)),
+      rng_(rng),
+      totals_(*totals),
+      view_(store),
+      fetcher_(store, options_.limits),
+      hand_over_(store, options_.limits.message_bytes_max) {}
+
+Repair::Progress Repair::TakeTurn(News news) {
+  news_ = std::move(news);
+  for (EndedCall& call : std::exchange(news_.ended_calls, {})) {
+    --open_call_count_;
+    if (error_.ok()) call.handler(std::move(call.reply));
+  }
+  Progress progress{.is_over = Advance(news_.at.now)};
+  if (progress.is_over) progress.outcome = End(news_.at.wall);
+  progress.outcome.was_of_use = was_of_use();
+  open_call_count_ += calls_.size();
+  progress.calls = std::exchange(calls_, {});
+  progress.next_turn =
+      rests_until_.value_or(open_call_count_ > 0 ? absl::InfiniteFuture() : news_.at.now);
+  progress.copy = news_.copy;
+  if (purpose_ == Purpose::kCatchUp) {
+    progress.peer_held = lister_->held();
+    progress.sampled = lister_->sampled();
+  }
+  progress.traffic = traffic();
+  progress.memory_bytes = fetcher_.memory_bytes();
+  progress.unmoved_count = EstimateUnmoved(news_.peer_key_count);
+  return progress;
 }
 
-Repair::Repair(ProtocolState* state, gossip::NodeId node_id, Purpose purpose, absl::Time now,
-               absl::optional<ListEstimate> sampled)
-    : state_(*state),
-      node_id_(node_id),
-      purpose_(purpose),
-      began_at_(now),
-      scope_(ScopeFor(*state, node_id, purpose)),
-      // A bulk copy that began under an earlier floor may bring keys that were collected since.
-      must_descend_(purpose == Purpose::kAudit ||
-                    (purpose == Purpose::kFull &&
-                     (IsCopying(*state) || MayHaveOldKeys(state->store, *scope_.floor)))),
-      conversation_(&state->calls),
-      view_(&state->store),
-      fetcher_(&state->store, LimitsIn(scope_, state->options)),
-      hand_over_(&state->store, state->options.message_bytes_max) {
-  error_ = state_.store.members().EndPristine();
-  // Those that the peer still has are inherited again at the end.
-  if (purpose == Purpose::kFull) {
-    error_.Update(state_.store.quarantine().Release(*scope_.floor));
-    damaged_ = state_.store.quarantine().last()->keys;
+void Repair::Begin() {
+  step_ = options_.copies ? Step::kCopy : Step::kSample;
+  must_descend_ = purpose_ == Purpose::kAudit;
+  error_ = store_.members().EndPristine();
+  if (purpose_ == Purpose::kFull) {
+    // A bulk copy that began under an earlier floor may bring keys that were collected since.
+    must_descend_ = options_.finds_copy_begun || MayHaveOldKeys(store_, *scope_.floor);
+    // Those that the peer still has are inherited again at the end.
+    error_.Update(store_.quarantine().Release(*scope_.floor));
+    damaged_ = store_.quarantine().last()->keys;
   }
-  const gossip::PeerMarks::Peer* const peer = state_.peer_marks.Find(node_id);
-  if (peer == nullptr) return;
-  // Most audits find the marks equal: then a list would cost the peer a search, and give none.
-  if (purpose == Purpose::kAudit && state_.store.ledger().Covers(peer->heartbeat.heads)) return;
-  ListerOptions options{.peer_actor = peer->heartbeat.actor,
-                        .sample_count = state_.options.sample_count,
-                        .page_time = state_.options.call_timeout / kPagesPerTimeout +
-                                     state_.members().Find(node_id)->round_trip};
-  options.is_full = is_of_stale();
+  if (options_.parts != nullptr &&
+      options_.parts->Begin(SituationOf(store_, options_.part_share_min))) {
+    // It gives no marks: the list that closes a descent leaves out what a whole one would find.
+    parts_ = options_.parts.get();
+    return BeginDescent(parts_->current());
+  }
+  if (options_.list.has_value()) BeginList(*options_.list);
+}
+
+void Repair::BeginList(ListerOptions list) {
+  list.is_full = IsOfStale(purpose_);
   // A stale node that does not descend trusts no mark either.
-  const bool lists_all = (is_of_stale() && !must_descend_) || purpose == Purpose::kUniting;
-  if (purpose != Purpose::kHealing && !lists_all) options.peer_heads = peer->heartbeat.heads;
-  if (JoinBulkCopy(state_, *peer, purpose)) step_ = Step::kCopy;
-  const bool lacks_all = state_.store.engine().appended_lsn() == 0 && step_ != Step::kCopy;
-  if (lists_all || (purpose == Purpose::kCatchUp && lacks_all)) {
-    options.sample_count = 0;
-  } else if (purpose == Purpose::kCatchUp) {
-    options.sampled = sampled;
+  const bool lists_all = (list.is_full && !must_descend_) || purpose_ == Purpose::kUniting;
+  if (purpose_ == Purpose::kHealing || lists_all) list.peer_heads.reset();
+  const bool lacks_all = store_.engine().appended_lsn() == 0 && !options_.copies;
+  if (lists_all || (purpose_ == Purpose::kCatchUp && lacks_all)) {
+    list.sample_count = 0;
+    list.sampled.reset();
   }
-  lister_.emplace(&state_.store, std::move(options));
+  lister_.emplace(&store_, std::move(list));
 }
 
-void Repair::LimitTo(merkle::AuditParts* parts) {
-  SLIP_CHECK(purpose_ == Purpose::kAudit);
-  SLIP_CHECK(conversation_.call_count() == 0);
-  // The list that closes a descent leaves out what a whole one would have found.
-  lister_.reset();
-  parts_ = parts;
-  BeginDescent(parts_->current());
-}
-
-absl::optional<Repair::Outcome> Repair::Advance(const Moment& moment) {
-  // Records at or below a floor that has risen since were not taken.
-  if (is_of_stale() ? state_.store.floors().heard_hlc() != *scope_.floor
-                    : state_.store.floors().is_stale()) {
-    error_.Update(ScopeChanged("the floor has risen"));
-  }
-  if (!error_.ok()) return End(moment.wall);
-  if (rests_until_ > moment.now) return absl::nullopt;
+bool Repair::Advance(absl::Time now) {
+  if (!error_.ok()) return true;
+  if (rests_until_ > now) return false;
   rests_until_.reset();
-  while (!is_searching_ && !fetcher_.is_full() && Search(moment.now)) {
+  while (!is_searching_ && !fetcher_.is_full() && Search(now)) {
   }
-  if (!error_.ok()) return End(moment.wall);
-  Move(moment.now);
-  if (step_ != Step::kDone || conversation_.call_count() > 0) return absl::nullopt;
-  return End(moment.wall);
+  if (!error_.ok()) return true;
+  Move(now);
+  return step_ == Step::kDone && call_count() == 0;
 }
 
 bool Repair::Search(absl::Time now) {
   switch (step_) {
+    case Step::kBegin:
+      Begin();
+      return error_.ok();
     case Step::kCopy:
       if (!Copy()) return false;
       late_count_ = 0;
@@ -223,9 +204,7 @@ bool Repair::Search(absl::Time now) {
 // The search finds whatever the copy has not brought, and meets again any error that lasts. So a
 // page that fails only ends the copy.
 bool Repair::Copy() {
-  ProtocolState::BulkCopy& copy = state_.bulk_copy;
-  if (state_.peer_marks.Find(copy.source) == nullptr || state_.peer_marks.IsDisputed(copy.source))
-    copy.is_over = true;
+  BulkCopy& copy = news_.copy;
   const auto on_page = [this, &copy](Reply<FetchRecordsResponse> reply) {
     wire_bytes_ += reply.bytes.request + reply.bytes.response;
     absl::Status status = reply.response.status();
@@ -242,26 +221,28 @@ bool Repair::Copy() {
         absl::IsDeadlineExceeded(status) && std::cmp_less_equal(++late_count_, kCopyCallsMax);
     if (!status.ok() && !has_stalled) copy.is_over = true;
   };
-  while (!copy.is_over && conversation_.call_count() < kCopyCallsMax) {
-    conversation_.Call(state_.BulkRouteTo(copy.source, /*release_lsn=*/0, scope_),
-                       FetchRecordsRequest{.key_ids = {}, .copy_id = state_.store.run()}, on_page);
+  while (!copy.is_over && call_count() < kCopyCallsMax) {
+    calls_.push_back({.request = FetchRecordsRequest{.key_ids = {}, .copy_id = store_.run()},
+                      .is_for_copy = true,
+                      .handler = HandlerFor<FetchRecordsRequest>(on_page)});
   }
-  return conversation_.call_count() == 0;
+  return call_count() == 0;
 }
 
 // Under load a peer always holds writes that are on their way here. A search for them would cost
 // both nodes a walk over their entries, or the hashing of their trees.
 bool Repair::AwaitPushes(absl::Time now) {
-  if (purpose_ != Purpose::kCatchUp || !state_.own.is_ready || lister_->held().empty())
-    return false;
-  if (state_.store.ledger().Covers(lister_->held())) {
+  if (purpose_ != Purpose::kCatchUp || !news_.is_ready || lister_->held().empty()) return false;
+  if (store_.ledger().Covers(lister_->held())) {
     lister_->OnCovered();
     return false;
   }
-  if (now >= began_at_ + state_.options.call_timeout ||
-      !state_.plan.LeavesToPushes(lister_->held()))
+  if (now >= options_.began_at + options_.call_timeout || news_.will_be_pushed == false)
     return false;
-  rests_until_ = now + state_.repair_interval() / kLooksForPushesPerInterval;
+  // If the protocol has yet to judge that, the next turn knows.
+  rests_until_ = now;
+  if (news_.will_be_pushed.has_value())
+    *rests_until_ += options_.interval / kLooksForPushesPerInterval;
   return true;
 }
 
@@ -288,11 +269,11 @@ bool Repair::Settle(absl::Time now) {
   if (was_descent_cut_ && fetcher_.size() > 0) return false;
   // The rest counts from the end of a step, and only the next call knows that time.
   if (std::exchange(needs_rest_, false)) {
-    rests_until_ = now + state_.repair_interval() / kSettlingStepsPerInterval;
+    rests_until_ = now + options_.interval / kSettlingStepsPerInterval;
     return false;
   }
-  if (!state_.store.SettleTree(ReplicaStore::Effort::kSome).has_value()) {
-    const uint64_t dirty_count = state_.store.tree().progress().dirty_bucket_count;
+  if (!store_.roots().Settle(RootKeeper::kSome).has_value()) {
+    const uint64_t dirty_count = store_.tree().progress().dirty_bucket_count;
     if (++settling_step_count_ % kSettlingStepsPerLook != 0 ||
         dirty_count < std::exchange(dirty_bucket_count_, dirty_count)) {
       needs_rest_ = true;
@@ -306,8 +287,7 @@ bool Repair::Settle(absl::Time now) {
 }
 
 void Repair::BeginDescent(const base::KeyPrefix& top) {
-  reconciler_.emplace(&view_, ReconcileLimitsFor(state_.options.message_bytes_max), &state_.rng,
-                      top);
+  reconciler_.emplace(&view_, ReconcileLimitsFor(options_.limits.message_bytes_max), &rng_, top);
   applied_before_descent_ = fetcher_.fetched().applied_count;
   step_ = Step::kDescend;
 }
@@ -331,13 +311,13 @@ void Repair::Descend(absl::Time now) {
     SLIP_RETURN_IF_ERROR(reconciler_->HandleResponse(response));
     // A peer with a slow disk must not be swamped: it would count as gone before a late answer
     // could teach this repair, and the next would begin as large again.
-    const absl::Duration work_time = at.now - now - state_.members().Find(node_id_)->round_trip;
-    reconciler_->Pace(absl::FDivDuration(state_.options.call_timeout / kStepsPerTimeout,
+    const absl::Duration work_time = at.now - now - news_.round_trip;
+    reconciler_->Pace(absl::FDivDuration(options_.call_timeout / kStepsPerTimeout,
                                          std::max(work_time, absl::Nanoseconds(1))));
     return TakeFound(at);
   };
   merkle::ReconcileRequest request = reconciler_->NextRequest();
-  Call(std::move(request), state_.store.ExposedLsn(), on_answer, [this] {
+  Call(std::move(request), store_.ExposedLsn(), on_answer, [this] {
     is_searching_ = false;
     reconciler_->HandleNoResponse();
   });
@@ -355,7 +335,7 @@ absl::Status Repair::TakeFound(const Moment& at) {
     // This node may have the last sound copy.
     for (const storage::QuarantinedKey& each : *theirs) std::erase(offered, each.key_id);
   }
-  SLIP_ASSIGN_OR_RETURN(const uint64_t count, state_.store.Discard(offered, at.wall, scope_));
+  SLIP_ASSIGN_OR_RETURN(const uint64_t count, store_.Discard(offered, at.wall, scope_));
   has_discarded_ = has_discarded_ || count > 0;
   return absl::OkStatus();
 }
@@ -383,7 +363,7 @@ void Repair::Move(absl::Time now) {
   // The list that closes a descent seldom finds more, and a slow search must not hold all up.
   const bool is_urgent = step_ == Step::kDone || (step_ == Step::kSettle && was_descent_cut_) ||
                          (lister_.has_value() && lister_->has_descended()) ||
-                         now >= moved_at_ + state_.options.call_timeout;
+                         now >= moved_at_ + options_.call_timeout;
   if (is_urgent) moved_at_ = now;
   const auto gather = is_urgent ? Gather::kNoMore : Gather::kMore;
   for (FetchBatch batch = fetcher_.Next(gather); !batch.empty(); batch = fetcher_.Next(gather)) {
@@ -399,7 +379,7 @@ void Repair::Move(absl::Time now) {
     const auto on_pushed = [this](const PushRecordsResponse& response, const Moment&) {
       return hand_over_.OnPushed(response);
     };
-    Call(*std::move(push), state_.store.ExposedLsn(), on_pushed, [this] { hand_over_.OnLate(); });
+    Call(*std::move(push), store_.ExposedLsn(), on_pushed, [this] { hand_over_.OnLate(); });
   }
 }
 
@@ -426,16 +406,17 @@ void Repair::Call(Request request, storage::Lsn release_lsn, OnResponse on_respo
     }
     error_.Update(status);
   };
-  conversation_.Call(state_.BulkRouteTo(node_id_, release_lsn, scope_), std::move(request),
-                     std::move(on_reply));
+  calls_.push_back({.request = std::move(request),
+                    .release_lsn = release_lsn,
+                    .handler = HandlerFor<Request>(std::move(on_reply))});
 }
 
 // A peer that is late is asked for less, one that is gone is not.
 bool Repair::Forgives(const absl::Status& error, absl::Time now) {
   if (!absl::IsDeadlineExceeded(error) || ++late_count_ > kLateAnswersMax) return false;
-  if (state_.members().FindReachable(node_id_) == nullptr) return false;
+  if (!news_.is_peer_reachable) return false;
   // The peer is still at work on that call. Several nodes that ask again at once keep it late.
-  rests_until_ = now + state_.repair_interval() / 2;
+  rests_until_ = now + options_.interval / 2;
   return true;
 }
 
@@ -448,18 +429,17 @@ absl::Status Repair::TakeQuarantine(absl::Time wall) {
       return own.key_id == each.key_id;
     });
   }
-  SLIP_RETURN_IF_ERROR(state_.store.DiscardDamaged(damaged_, wall, scope_));
+  SLIP_RETURN_IF_ERROR(store_.DiscardDamaged(damaged_, wall, scope_));
   // A node that covers a version and lacks its key has collected a later delete.
   std::erase_if(theirs, [this](const storage::QuarantinedKey& each) {
-    return !is_of_stale() && state_.store.ledger().Covers({each.version});
+    return !IsOfStale(purpose_) && store_.ledger().Covers({each.version});
   });
-  return state_.store.quarantine().Inherit(theirs);
+  return store_.quarantine().Inherit(theirs);
 }
 
 Repair::Outcome Repair::End(absl::Time wall) {
   const Fetched& fetched = fetcher_.fetched();
-  Outcome outcome{.error = error_,
-                  .was_of_use = fetched.applied_count + hand_over_.handed().applied_count > 0};
+  Outcome outcome{.error = error_};
   if (!error_.ok()) return outcome;
   outcome.shortfall = fetched.Shortfall();
   outcome.has_moved_all = outcome.shortfall.ok() && !was_descent_cut_ && parts_ == nullptr &&
@@ -467,21 +447,11 @@ Repair::Outcome Repair::End(absl::Time wall) {
   if (!lister_.has_value()) return outcome;
   if (outcome.shortfall.ok()) outcome.shortfall = TakeQuarantine(wall);
   outcome.has_marks = outcome.shortfall.ok();
-  // A stale node's marks say nothing of what the others have forgotten.
-  if (!outcome.has_marks || purpose_ == Purpose::kPooling) return outcome;
-  if (IsCopying(state_)) state_.bulk_copy.is_over = true;
-  gossip::Ledger& ledger = state_.store.ledger();
-  // The clock must not be below the stable mark, or an own write might be.
-  const base::Hlc stable = std::min(lister_->stable(), state_.store.engine().last_hlc());
-  if (state_.epoch.number != 0) ledger.set_stable(std::max(ledger.stable(), stable));
-  ledger.Add(lister_->noted());
-  if (is_of_stale()) ledger.Raise({*scope_.floor, gossip::kEveryActor});
+  if (!outcome.has_marks) return outcome;
+  outcome.marks = lister_->noted();
+  outcome.stable = lister_->stable();
   outcome.closed = lister_->closed();
   return outcome;
-}
-
-absl::optional<ListEstimate> Repair::sampled() const {
-  return purpose_ == Purpose::kCatchUp ? lister_->sampled() : absl::nullopt;
 }
 
 RepairStats Repair::traffic() const {
@@ -498,7 +468,7 @@ RepairStats Repair::traffic() const {
 }
 
 uint64_t Repair::EstimateUnmoved(uint64_t peer_key_count) const {
-  const uint64_t key_count = state_.store.tree().leaf_count();
+  const uint64_t key_count = store_.tree().leaf_count();
   uint64_t count = fetcher_.size() + hand_over_.size();
   if (parts_ != nullptr) return count;  // The counts of unsettled trees say nothing.
   // The sample is blind to what marks cover, which is what an audit looks for.

@@ -2,8 +2,8 @@
 //
 // Answered from the state at hand: nothing is kept between calls. Requests may be hostile: what
 // breaks the protocol is refused, whole, before anything is applied.
-#ifndef SLIPSTREAM_NODE_REPLICA_PEER_ANSWER_H_
-#define SLIPSTREAM_NODE_REPLICA_PEER_ANSWER_H_
+#ifndef SLIPSTREAM_NODE_MESSAGES_PEER_ANSWER_H_
+#define SLIPSTREAM_NODE_MESSAGES_PEER_ANSWER_H_
 
 #include <cstddef>
 
@@ -11,8 +11,7 @@
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
 #include "merkle/reconcile.h"
-#include "node/replica/peer_messages.h"
-#include "node/replica/replica_types.h"
+#include "node/messages/peer_messages.h"
 #include "node/store/replica_store.h"
 #include "node/store/scope.h"
 #include "storage/entry.h"
@@ -25,10 +24,6 @@ struct PeerAnswerLimits {
   size_t message_bytes_max = 0;
   absl::optional<Scope> scope = {};  // The scope in which records are applied.
 };
-
-inline PeerAnswerLimits LimitsOf(const ReplicaOptions& options) {
-  return {.clock_skew_max = options.clock_skew_max, .message_bytes_max = options.message_bytes_max};
-}
 
 // The key_ids that one request may ask for.
 inline constexpr size_t kFetchKeyIdsMax = 4096;
@@ -74,4 +69,4 @@ absl::StatusOr<ReadVersionsResponse> AnswerReadVersions(ReplicaStore& store,
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_REPLICA_PEER_ANSWER_H_
+#endif  // SLIPSTREAM_NODE_MESSAGES_PEER_ANSWER_H_

@@ -1,4 +1,4 @@
-#include "node/replica/fetcher.h"
+#include "node/repair/fetcher.h"
 
 #include <algorithm>
 #include <tuple>
