@@ -4,6 +4,7 @@
 #include <signal.h>
 #include <spawn.h>
 #include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -15,6 +16,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "base/check.h"
 #include "base/status_macros.h"
 
 namespace slipstream::bench {
@@ -57,7 +59,8 @@ absl::StatusOr<std::unique_ptr<ChildProcess>> ChildProcess::Start(
 }
 
 absl::StatusOr<std::unique_ptr<ChildProcess>> ChildProcess::Spawn(
-    const std::string& program, std::vector<std::string> arguments) {
+    const std::string& program, std::vector<std::string> arguments,
+    std::vector<std::string> environment) {
   int ends[2];
   if (pipe2(ends, O_CLOEXEC) != 0) return absl::UnavailableError(std::strerror(errno));
   posix_spawn_file_actions_t actions;
@@ -66,8 +69,13 @@ absl::StatusOr<std::unique_ptr<ChildProcess>> ChildProcess::Spawn(
   std::vector<char*> argv;
   for (std::string& argument : arguments) argv.push_back(argument.data());
   argv.push_back(nullptr);
+  std::vector<char*> variables;
+  for (std::string& variable : environment) variables.push_back(variable.data());
+  for (char** own = environ; *own != nullptr; ++own) variables.push_back(*own);
+  variables.push_back(nullptr);
   pid_t pid = 0;
-  const int error = posix_spawnp(&pid, program.c_str(), &actions, nullptr, argv.data(), environ);
+  const int error =
+      posix_spawnp(&pid, program.c_str(), &actions, nullptr, argv.data(), variables.data());
   posix_spawn_file_actions_destroy(&actions);
   close(ends[1]);
   if (error != 0) {
@@ -78,8 +86,10 @@ absl::StatusOr<std::unique_ptr<ChildProcess>> ChildProcess::Spawn(
 }
 
 absl::StatusOr<std::unique_ptr<ChildProcess>> ChildProcess::StartUntil(
-    const std::string& program, std::vector<std::string> arguments, absl::string_view ready_words) {
-  SLIP_ASSIGN_OR_RETURN(std::unique_ptr<ChildProcess> child, Spawn(program, std::move(arguments)));
+    const std::string& program, std::vector<std::string> arguments, absl::string_view ready_words,
+    std::vector<std::string> environment) {
+  SLIP_ASSIGN_OR_RETURN(std::unique_ptr<ChildProcess> child,
+                        Spawn(program, std::move(arguments), std::move(environment)));
   do {
     SLIP_ASSIGN_OR_RETURN(child->ready_line_, ReadLine(child->output_));
   } while (!absl::StrContains(child->ready_line_, ready_words));
@@ -100,6 +110,14 @@ absl::StatusOr<std::string> ChildProcess::OutputOf(std::vector<std::string> argu
   }
   SLIP_RETURN_IF_ERROR(child->Wait());
   return output;
+}
+
+absl::Duration ChildProcess::ProcessorTime() const {
+  clockid_t clock = 0;
+  timespec time = {};
+  SLIP_CHECK(clock_getcpuclockid(pid_, &clock) == 0);
+  SLIP_CHECK(clock_gettime(clock, &time) == 0);
+  return absl::DurationFromTimespec(time);
 }
 
 absl::Status ChildProcess::Wait() {

@@ -11,6 +11,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "absl/time/time.h"
 
 namespace slipstream::bench {
 
@@ -24,13 +25,15 @@ class ChildProcess {
 
   // Starts `program`, found as a shell would, with `arguments`, of which the first is the name that
   // it sees itself called by, and waits until a line on its standard output contains `ready_words`.
+  // It has the variables of this process, and those of `environment`, each as NAME=VALUE.
   static absl::StatusOr<std::unique_ptr<ChildProcess>> StartUntil(
-      const std::string& program, std::vector<std::string> arguments,
-      absl::string_view ready_words);
+      const std::string& program, std::vector<std::string> arguments, absl::string_view ready_words,
+      std::vector<std::string> environment = {});
 
   // As StartUntil, but waits for nothing.
-  static absl::StatusOr<std::unique_ptr<ChildProcess>> Spawn(const std::string& program,
-                                                             std::vector<std::string> arguments);
+  static absl::StatusOr<std::unique_ptr<ChildProcess>> Spawn(
+      const std::string& program, std::vector<std::string> arguments,
+      std::vector<std::string> environment = {});
 
   // Runs `arguments[0]`, found likewise, to its end and returns its standard output. UNAVAILABLE if
   // it did not exit with 0.
@@ -42,6 +45,8 @@ class ChildProcess {
   ChildProcess& operator=(const ChildProcess&) = delete;
 
   pid_t pid() const { return pid_; }
+  // Of all its threads so far, in the kernel too.
+  absl::Duration ProcessorTime() const;
   // Start: where it listens.
   const std::string& address() const { return address_; }
   // The line that was waited for.

@@ -1,4 +1,4 @@
-// cluster_compare: what three daemons on one machine do, beside etcd and an earlier slipstreamd.
+// cluster_compare: what three daemons on one machine do, beside other stores and a baseline.
 //
 //   bazel run //tests/bench:cluster_compare [-- --scenario=quorum,join --json=FILE]
 //
@@ -18,6 +18,7 @@
 #include "base/status_macros.h"
 #include "tests/bench/cluster/bench.h"
 #include "tests/bench/cluster/edge_scenarios.h"
+#include "tests/bench/cluster/port_scenarios.h"
 #include "tests/bench/cluster/scenarios.h"
 #include "tests/bench/cluster/serial_scenarios.h"
 #include "tests/bench/user_path.h"
@@ -45,6 +46,11 @@ constexpr Scenario kScenarios[] = {
     {"import", MeasureImport},
     {"repair_cost", MeasureRepairCost},
     {"sessions", MeasureSessions},
+    {"redis_port", MeasureRedisPort},
+    {"session_load", MeasureSessionLoad},
+    {"session_failover", MeasureSessionFailover},
+    {"beyond_memory", MeasureBeyondMemory},
+    {"ping_beside_import", MeasurePingBesideImport},
     {"steady_ttl", MeasureSteadyTtl},
     {"deleted_at_rest", MeasureDeletedAtRest},
     {"member_change", MeasureMemberChange},
@@ -79,7 +85,7 @@ int Run(int argc, char** argv) {
   for (const Scenario& scenario : kScenarios) names.push_back(scenario.name);
   size_t round_count = 3;
   std::string json;
-  CLI::App app("Measures a cluster of three slipstreamd, beside etcd and an earlier version.");
+  CLI::App app("Measures a cluster of three slipstreamd, beside other stores and a baseline.");
   app.add_option("--scenario", names, "What to measure, with commas; by default all")
       ->delimiter(',')
       ->check(CLI::IsMember(names));
@@ -96,9 +102,10 @@ int Run(int argc, char** argv) {
   const auto add_program = [&app](const char* flag, std::string& path, const char* help) {
     app.add_option(flag, path, help)->transform(UserPath)->check(CLI::ExistingFile);
   };
-  add_program("--baseline", options.baseline, "An earlier slipstreamd, for the scenario \"one\"");
+  add_program("--baseline", options.baseline, "An earlier slipstreamd to compare with");
   add_program("--daemon", options.daemon, "The slipstreamd to measure");
   add_program("--slipctl", options.slipctl, "The slipctl that runs the commands");
+  add_program("--cloud-disk", options.cloud_disk, "The library that models a cloud's disk");
   CLI11_PARSE(app, argc, argv);
 
   Bench bench(options);

@@ -14,7 +14,9 @@ SCENARIOS = {"copies", "many_members", "most_members", "serial_cas", "serial_inc
              "serial_failover", "sessions", "edge_daemons", "idle_edges", "thousand_edges",
              "mirror_comparison", "quorum", "one", "idle", "watchers", "import", "few_missed",
              "partition", "catch_up", "partition_cold", "catch_up_load", "join", "repair_cost",
-             "steady_ttl", "deleted_at_rest", "member_change", "join_under_load", "fetch"}
+             "steady_ttl", "deleted_at_rest", "member_change", "join_under_load", "fetch",
+             "session_load", "session_failover", "beyond_memory", "ping_beside_import"}
+WITHOUT_BARS = {"redis_port"}
 
 
 def run(*flags):
@@ -39,7 +41,7 @@ class ClusterCompareTest(unittest.TestCase):
     rows, judged = self.measure("--rounds=1", "--steady-seconds=2",
                                 "--baseline=node/slipstreamd")
     self.assertEqual(judged, SCENARIOS)
-    self.assertLessEqual(SCENARIOS, {row["workload"].split(":")[0] for row in rows})
+    self.assertLessEqual(SCENARIOS | WITHOUT_BARS, {row["workload"].split(":")[0] for row in rows})
     self.assertCountEqual(
         [(row["system"], row["api"]) for row in rows
          if (row["level"], row["in_flight"]) == ("quorum", 64)
@@ -50,6 +52,14 @@ class ClusterCompareTest(unittest.TestCase):
       if row["api"]:
         self.assertGreater(row["ops_per_s"], 0)
         self.assertLessEqual(row["p50_us"], row["p99_us"])
+
+  def test_both_stores_answer_every_session_rightly_and_wait_for_the_slow_disk(self):
+    rows, _ = self.measure("--rounds=1", "--scenario=session_load")
+    ours, theirs = (row for row in rows if row["workload"] == "session_load: cloud")
+    for row in (ours, theirs):
+      self.assertGreaterEqual(row["requests"], 400)
+      self.assertEqual((row["errors"], row["stale"]), (0, 0))
+      self.assertGreater(row["p99_us"], 2000)
 
   def test_rounds_of_a_chosen_scenario_make_one_row(self):
     rows, judged = self.measure("--rounds=2", "--scenario=join")

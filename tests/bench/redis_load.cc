@@ -1,14 +1,9 @@
-#include <arpa/inet.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <sys/epoll.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <cstring>
 #include <memory>
 #include <string>
 #include <utility>
@@ -16,9 +11,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
@@ -27,77 +20,16 @@
 #include "base/status_macros.h"
 #include "tests/bench/load.h"
 #include "tests/bench/resp.h"
+#include "tests/bench/resp_connection.h"
 
 namespace slipstream::bench {
 namespace {
 
-constexpr size_t kReadBytes = 64 << 10;
-
-absl::Status SystemError(absl::string_view what) {
-  return absl::UnavailableError(absl::StrCat(what, ": ", std::strerror(errno)));
-}
-
-// One connection, with one batch under way at a time. Not thread-safe.
-class Connection {
- public:
-  Connection() : buffer_(kReadBytes, '\0') {}
-  ~Connection() {
-    if (descriptor_ >= 0) close(descriptor_);
-  }
-  Connection(const Connection&) = delete;
-  Connection& operator=(const Connection&) = delete;
-
-  absl::Status Connect(absl::string_view address_text) {
-    const std::pair<std::string, std::string> parts = absl::StrSplit(address_text, ':');
-    int port = 0;
-    sockaddr_in address{};
-    address.sin_family = AF_INET;
-    if (!absl::SimpleAtoi(parts.second, &port) ||
-        inet_pton(AF_INET, parts.first.c_str(), &address.sin_addr) != 1) {
-      return absl::InvalidArgumentError(absl::StrCat("not an address: ", address_text));
-    }
-    address.sin_port = htons(static_cast<uint16_t>(port));
-    descriptor_ = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    if (descriptor_ < 0) return SystemError("socket");
-    const int one = 1;
-    setsockopt(descriptor_, IPPROTO_TCP, TCP_NODELAY, &one, sizeof(one));
-    if (connect(descriptor_, reinterpret_cast<sockaddr*>(&address), sizeof(address)) != 0) {
-      return SystemError("connect");
-    }
-    return absl::OkStatus();
-  }
-
-  // A batch is a few KiB and nothing else is under way, so this does not block for long.
-  absl::Status Send(absl::string_view bytes) {
-    while (!bytes.empty()) {
-      const ssize_t sent = send(descriptor_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
-      if (sent < 0 && errno == EINTR) continue;
-      if (sent <= 0) return SystemError("send");
-      bytes.remove_prefix(static_cast<size_t>(sent));
-    }
-    return absl::OkStatus();
-  }
-
-  // Reads what is there; the connection must be readable.
-  absl::Status Receive() {
-    const ssize_t count = recv(descriptor_, buffer_.data(), buffer_.size(), 0);
-    if (count < 0 && errno == EINTR) return absl::OkStatus();
-    if (count <= 0) return SystemError("recv");
-    reader_.Append({buffer_.data(), static_cast<size_t>(count)});
-    return absl::OkStatus();
-  }
-
-  int descriptor() const { return descriptor_; }
-  RespReader& reader() { return reader_; }
-
+// It has one batch under way at a time. That is a few KiB, so sending does not block for long.
+struct Connection : RespConnection {
   size_t batch_index = 0;   // Of the one under way.
   size_t replies_read = 0;  // Of its replies.
   absl::Time sent;
-
- private:
-  int descriptor_ = -1;
-  std::string buffer_;
-  RespReader reader_;
 };
 
 // One thread for all connections: the server has one, too, and the machine two cores. Requests are

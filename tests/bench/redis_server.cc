@@ -44,9 +44,9 @@ absl::StatusOr<RedisServer> TryStart(const RedisOptions& options) {
     const std::pair<std::string, std::string> parts = absl::StrSplit(options.primary, ':');
     arguments.insert(arguments.end(), {"--replicaof", parts.first, parts.second});
   }
-  SLIP_ASSIGN_OR_RETURN(server.process,
-                        ChildProcess::StartUntil(options.program, std::move(arguments),
-                                                 "Ready to accept connections"));
+  SLIP_ASSIGN_OR_RETURN(
+      server.process, ChildProcess::StartUntil(options.program, std::move(arguments),
+                                               "Ready to accept connections", options.environment));
   return server;
 }
 

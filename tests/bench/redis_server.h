@@ -4,6 +4,7 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "tests/bench/child_process.h"
@@ -24,6 +25,7 @@ struct RedisOptions {
   std::string appendfsync;  // "everysec" or "always".
   std::string program = kRedisProgram;
   std::string primary = {};  // The address of the server whose replica it is; may be empty.
+  std::vector<std::string> environment = {};  // Further variables, each as NAME=VALUE.
 };
 
 // Starts one on a free port of loopback, and returns when it takes connections. UNAVAILABLE if it

@@ -1,10 +1,23 @@
 #include "tests/bench/cluster/bench.h"
 
 #include <algorithm>
+#include <fstream>
 
+#include "absl/strings/escaping.h"
 #include "base/status_macros.h"
 
 namespace slipstream::bench {
+
+absl::StatusOr<std::string> WriteImportFile(const TemporaryDirectory& directory, size_t key_count) {
+  const std::string path = directory.path() + "/keys.tsv";
+  std::ofstream file(path);
+  for (size_t i = 0; i < key_count; ++i) {
+    // As text, 75 bytes become 100.
+    file << KeyOf(i) << '\t' << absl::Base64Escape(ValueOf(i, 75)) << '\n';
+  }
+  if (!file.flush()) return absl::UnavailableError("cannot write " + path);
+  return path;
+}
 
 size_t Bench::Scaled(size_t count) const {
   return std::max<size_t>(1, static_cast<size_t>(static_cast<double>(count) * options_.scale));
@@ -30,6 +43,12 @@ absl::StatusOr<double> Bench::Measure(Subject subject, const LoadOptions& load) 
                         {"p99_us", result.p99_us},
                         {"seconds", result.seconds}});
   return result.operations_per_second;
+}
+
+absl::Status Bench::Import(const std::string& path, const Daemon& member) const {
+  return ChildProcess::OutputOf(
+             {options_.slipctl, "import", path, "--timeout=1m", "--endpoint=" + member.address()})
+      .status();
 }
 
 absl::StatusOr<std::unique_ptr<Cluster>> Bench::EmptyCluster(size_t member_count) const {

@@ -10,12 +10,14 @@
 #include "tests/bench/cluster/cluster.h"
 #include "tests/bench/cluster/report.h"
 #include "tests/bench/load.h"
+#include "tests/bench/temporary_directory.h"
 
 namespace slipstream::bench {
 
 struct BenchOptions {
   std::string daemon = "node/slipstreamd";
   std::string slipctl = "cli/slipctl";
+  std::string cloud_disk = "tests/bench/cloud_disk.so";
   std::string baseline;  // An earlier slipstreamd; may be empty.
   std::string directory = "/tmp";
   double scale = 1;
@@ -35,6 +37,9 @@ struct Puts {
   }
 };
 
+// Writes keys with values of 100 bytes for `slipctl import`, and returns the path of the file.
+absl::StatusOr<std::string> WriteImportFile(const TemporaryDirectory& directory, size_t key_count);
+
 // Not thread-safe; lasts for the rounds of all scenarios.
 class Bench {
  public:
@@ -51,6 +56,8 @@ class Bench {
 
   // Runs `load`, reports it with the workload and the system of `subject`, and returns its rate.
   absl::StatusOr<double> Measure(Subject subject, const LoadOptions& load);
+  // Runs `slipctl import` to its end. Any thread may call this.
+  absl::Status Import(const std::string& path, const Daemon& member) const;
 
   absl::StatusOr<std::unique_ptr<Cluster>> EmptyCluster(size_t member_count = 3) const;
   // Returns three members at rest with kManyKeys, scaled. They are filled once, and then run for as

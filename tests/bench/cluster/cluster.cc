@@ -1,6 +1,5 @@
 #include "tests/bench/cluster/cluster.h"
 
-#include <time.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -54,6 +53,8 @@ absl::Status Daemon::Start() {
                                       options_.program,
                                       "--listen=" + options_.address,
                                       "--data-dir=" + options_.directory};
+  command.insert(command.begin() + 1, options_.environment.begin(), options_.environment.end());
+  if (!redis_address().empty()) command.push_back("--redis-listen=" + redis_address());
   if (!options_.peers.empty()) command.push_back("--peers=" + options_.peers);
   command.insert(command.end(), options_.flags.begin(), options_.flags.end());
   SLIP_ASSIGN_OR_RETURN(process_, ChildProcess::Start(std::move(command)));
@@ -67,14 +68,6 @@ absl::Status Daemon::Start() {
 void Daemon::Wipe() {
   Stop();
   std::filesystem::remove_all(options_.directory);
-}
-
-absl::Duration Daemon::ProcessorTime() const {
-  clockid_t clock = 0;
-  timespec time = {};
-  SLIP_CHECK(clock_getcpuclockid(pid(), &clock) == 0);
-  SLIP_CHECK(clock_gettime(clock, &time) == 0);
-  return absl::DurationFromTimespec(time);
 }
 
 uint64_t Daemon::ResidentBytes() const {
@@ -129,11 +122,14 @@ absl::StatusOr<int64_t> Daemon::PayloadBytes() const {
 absl::StatusOr<std::unique_ptr<Cluster>> Cluster::Launch(const Options& options) {
   std::unique_ptr<Cluster> cluster(new Cluster(options));
   SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> free,
-                        FreeAddresses(2 * options.member_count));
+                        FreeAddresses(3 * options.member_count));
   const std::vector<std::string> addresses(free.begin(), free.begin() + options.member_count);
   for (size_t i = 0; i < addresses.size(); ++i) {
-    SLIP_RETURN_IF_ERROR(cluster->StartDaemon(addresses[i], free[addresses.size() + i],
-                                              absl::StrJoin(addresses, ",")));
+    SLIP_RETURN_IF_ERROR(cluster->StartDaemon(
+        {.address = addresses[i],
+         .admin_address = free[addresses.size() + i],
+         .peers = absl::StrJoin(addresses, ","),
+         .redis_address = options.redis_keys.empty() ? "" : free[2 * addresses.size() + i]}));
   }
   return cluster;
 }
@@ -150,25 +146,28 @@ absl::Duration Cluster::ProcessorTime() const {
   return sum;
 }
 
-absl::Status Cluster::StartDaemon(const std::string& address, const std::string& admin_address,
-                                  const std::string& peers) {
-  std::vector<std::string> flags = options_.flags;
+absl::Status Cluster::FailOver() {
+  members_.erase(members_.begin());
+  return absl::OkStatus();
+}
+
+absl::Status Cluster::StartDaemon(Daemon::Options daemon) {
+  const std::string name = absl::StrCat("n", started_count_++);
+  daemon.program = options_.program;
+  daemon.directory = absl::StrCat(directory_.path(), "/", name);
+  daemon.credentials = options_.credentials;
+  daemon.environment = options_.environment;
+  daemon.flags = options_.flags;
   if (!options_.certificates.empty())
-    flags.push_back(absl::StrCat("--tls-dir=", options_.certificates, "/n", started_count_));
-  members_.push_back(std::make_unique<Daemon>(
-      Daemon::Options{.program = options_.program,
-                      .directory = absl::StrCat(directory_.path(), "/n", started_count_++),
-                      .address = address,
-                      .admin_address = admin_address,
-                      .peers = peers,
-                      .flags = flags,
-                      .credentials = options_.credentials}));
+    daemon.flags.push_back(absl::StrCat("--tls-dir=", options_.certificates, "/", name));
+  if (!daemon.redis_address.empty()) daemon.flags.push_back("--redis-keys=" + options_.redis_keys);
+  members_.push_back(std::make_unique<Daemon>(daemon));
   return members_.back()->Start();
 }
 
 absl::StatusOr<Daemon*> Cluster::StartAnother() {
   SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> free, FreeAddresses(2));
-  SLIP_RETURN_IF_ERROR(StartDaemon(free[0], free[1], /*peers=*/""));
+  SLIP_RETURN_IF_ERROR(StartDaemon({.address = free[0], .admin_address = free[1]}));
   return members_.back().get();
 }
 

@@ -18,6 +18,7 @@
 #include "grpcpp/grpcpp.h"
 #include "slipstream/v1/admin.grpc.pb.h"
 #include "tests/bench/child_process.h"
+#include "tests/bench/cluster/session_store.h"
 #include "tests/bench/temporary_directory.h"
 
 namespace slipstream::bench {
@@ -33,6 +34,8 @@ class Daemon {
     std::string peers;
     std::vector<std::string> flags;
     std::shared_ptr<grpc::ChannelCredentials> credentials;
+    std::vector<std::string> environment;
+    std::string redis_address;  // May be empty.
   };
   explicit Daemon(const Options& options) : options_(options) {}
   ~Daemon() { Kill(); }
@@ -46,14 +49,14 @@ class Daemon {
   void Wipe();
 
   const std::string& address() const { return options_.address; }
+  const std::string& redis_address() const { return options_.redis_address; }
   const std::string& directory() const { return options_.directory; }
 
   // For the rest it must have been started.
   pid_t pid() const { return process_->pid(); }
   // A connection that no load shares.
   const std::shared_ptr<grpc::Channel>& channel() const { return channel_; }
-  // Of all its threads so far, in the kernel too.
-  absl::Duration ProcessorTime() const;
+  absl::Duration ProcessorTime() const { return process_->ProcessorTime(); }
   uint64_t ResidentBytes() const;
   // Empty if it does not answer; the root also while its tree settles.
   v1::StatusResponse Status() const;
@@ -73,7 +76,7 @@ class Daemon {
 };
 
 // Not thread-safe.
-class Cluster {
+class Cluster final : public SessionStore {
  public:
   struct Options {
     std::string program;
@@ -83,6 +86,9 @@ class Cluster {
     std::shared_ptr<grpc::ChannelCredentials> credentials = grpc::InsecureChannelCredentials();
     // If set, it has the --tls-dir of each member: n0, n1 and so on.
     std::string certificates = {};
+    std::vector<std::string> environment = {};  // Further variables, each as NAME=VALUE.
+    // If set, the first members have a Redis port with these rules.
+    std::string redis_keys = {};
   };
   // Returns when they listen.
   static absl::StatusOr<std::unique_ptr<Cluster>> Launch(const Options& options);
@@ -99,12 +105,14 @@ class Cluster {
   void Discard(size_t index);
 
   // Waits until all have one root. Asks each for its own, which makes none of them call a peer.
-  absl::Status AwaitEqual() const;
+  absl::Status AwaitEqual() const override;
   // Waits until, besides, all reach each other and vote.
   absl::Status AwaitRest() const;
 
-  // The sum of all members'.
-  absl::Duration ProcessorTime() const;
+  const std::string& redis_address() const override { return members_[0]->redis_address(); }
+  absl::Status FailOver() override;
+  absl::Duration ProcessorTime() const override;
+
   // Returns the bytes that TCP has carried, both ways, on the open connections between members.
   absl::StatusOr<int64_t> WireBytes() const;
   // The same for the connections that these processes have opened to members.
@@ -115,8 +123,8 @@ class Cluster {
  private:
   explicit Cluster(const Options& options) : options_(options), directory_(options.parent) {}
 
-  absl::Status StartDaemon(const std::string& address, const std::string& admin_address,
-                           const std::string& peers);
+  // `daemon` has the addresses and the peers.
+  absl::Status StartDaemon(Daemon::Options daemon);
 
   const Options options_;
   const TemporaryDirectory directory_;

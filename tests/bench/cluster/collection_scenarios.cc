@@ -31,9 +31,10 @@ size_t ScaledMilliseconds(const Bench& bench, size_t milliseconds) {
   return std::max<size_t>(1'000, bench.Scaled(milliseconds));
 }
 
-absl::StatusOr<std::unique_ptr<Cluster>> StartCollecting(const Bench& bench) {
+absl::StatusOr<std::unique_ptr<Cluster>> StartCollecting(const Bench& bench,
+                                                         const std::string& program) {
   return Cluster::Start(
-      {.program = bench.options().daemon,
+      {.program = program,
        .parent = bench.options().directory,
        .flags = {absl::StrCat("--expired-grace=", ScaledMilliseconds(bench, 5'000), "ms")}});
 }
@@ -124,18 +125,23 @@ absl::StatusOr<double> RateOfSessions(const Bench& bench, LoadOptions load,
 
 absl::Status MeasureSessions(Bench& bench) {
   constexpr size_t kCount = 50'000;
-  SLIP_ASSIGN_OR_RETURN(std::unique_ptr<Cluster> cluster, StartCollecting(bench));
-  const LoadOptions own_load = bench.LoadOf({.count = kCount}, cluster->member(0).address());
-  SLIP_ASSIGN_OR_RETURN(const double own, RateOfSessions(bench, own_load, RunPipelineLoad));
-  cluster.reset();
+  const auto rate_of = [&bench](const std::string& program) -> absl::StatusOr<double> {
+    SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Cluster> cluster, StartCollecting(bench, program));
+    const LoadOptions load = bench.LoadOf({.count = kCount}, cluster->member(0).address());
+    return RateOfSessions(bench, load, RunPipelineLoad);
+  };
+  SLIP_ASSIGN_OR_RETURN(const double own, rate_of(bench.options().daemon));
   bench.report().Add({.workload = "sessions"}, {{"ops_per_s", own}});
+  if (!bench.options().baseline.empty()) {
+    SLIP_ASSIGN_OR_RETURN(const double before, rate_of(bench.options().baseline));
+    bench.report().Add({.workload = "sessions", .system = "baseline"}, {{"ops_per_s", before}});
+    bench.report().Add(AtLeast(1, "sessions: three nodes / baseline"), own / before);
+  }
 
-  const bool has_valkey = HasValkey();
-  const std::string system = has_valkey ? "valkey" : "redis";
+  const auto [system, program] = ValkeyOrRedis();
   RedisCluster redis;
-  SLIP_RETURN_IF_ERROR(
-      redis.Start(has_valkey ? kValkeyProgram : kRedisProgram, bench.options().directory));
-  const LoadOptions their_load = bench.LoadOf(RedisCluster::PutsOf(kCount), redis.address());
+  SLIP_RETURN_IF_ERROR(redis.Start(program, bench.options().directory));
+  const LoadOptions their_load = bench.LoadOf(RedisCluster::PutsOf(kCount), redis.redis_address());
   SLIP_ASSIGN_OR_RETURN(const double theirs, RateOfSessions(bench, their_load, RunRedisLoad));
   bench.report().Add({.workload = "sessions", .system = system}, {{"ops_per_s", theirs}});
   bench.report().Add(
@@ -145,7 +151,8 @@ absl::Status MeasureSessions(Bench& bench) {
 }
 
 absl::Status MeasureSteadyTtl(Bench& bench) {
-  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Cluster> cluster, StartCollecting(bench));
+  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Cluster> cluster,
+                        StartCollecting(bench, bench.options().daemon));
   LoadOptions load = bench.LoadOf({.count = 50'000}, cluster->member(0).address());
   load.ttl = absl::Milliseconds(ScaledMilliseconds(bench, 20'000));
   std::array<Figures, 5> fifths;
@@ -163,7 +170,8 @@ absl::Status MeasureSteadyTtl(Bench& bench) {
 }
 
 absl::Status MeasureDeletedAtRest(Bench& bench) {
-  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Cluster> cluster, StartCollecting(bench));
+  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Cluster> cluster,
+                        StartCollecting(bench, bench.options().daemon));
   SLIP_ASSIGN_OR_RETURN(const Figures empty, SizesOf(*cluster));
   LoadOptions load = bench.LoadOf({.count = Bench::kManyKeys}, cluster->member(0).address());
   SLIP_RETURN_IF_ERROR(RunPipelineLoad(load).status());

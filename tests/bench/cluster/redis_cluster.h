@@ -9,6 +9,7 @@
 
 #include "absl/status/status.h"
 #include "tests/bench/cluster/bench.h"
+#include "tests/bench/cluster/session_store.h"
 #include "tests/bench/redis_server.h"
 #include "tests/bench/temporary_directory.h"
 
@@ -19,8 +20,14 @@ inline constexpr char kValkeyProgram[] = "valkey-server";
 // Whether that program is on the PATH.
 bool HasValkey();
 
+struct RedisFlavor {
+  std::string system;  // Its name in a report.
+  std::string program;
+};
+RedisFlavor ValkeyOrRedis();
+
 // Not thread-safe.
-class RedisCluster {
+class RedisCluster final : public SessionStore {
  public:
   // As many are in flight as with Slipstream, but on 50 connections.
   static Puts PutsOf(size_t count) {
@@ -28,14 +35,19 @@ class RedisCluster {
   }
 
   // Starts the three in new directories of `parent`, and returns when the replicas follow.
-  absl::Status Start(const std::string& program, const std::string& parent);
+  absl::Status Start(const std::string& program, const std::string& parent,
+                     const std::vector<std::string>& environment = {});
+
+  const std::string& redis_address() const override { return servers_[0].address; }
+  // Goes by the number of keys.
+  absl::Status AwaitEqual() const override;
+  absl::Status FailOver() override;
+  absl::Duration ProcessorTime() const override;
+
+ private:
   // Waits until each replica answers `command` with something that has `words`.
   absl::Status AwaitReplicas(const std::string& command, const std::string& words) const;
 
-  // Of the primary.
-  const std::string& address() const { return servers_[0].address; }
-
- private:
   std::deque<TemporaryDirectory> directories_;
   std::vector<RedisServer> servers_;
 };

@@ -6,7 +6,6 @@
 #include <string>
 #include <vector>
 
-#include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "base/status_macros.h"
 #include "slipstream/v1/kv.grpc.pb.h"
@@ -45,8 +44,12 @@ struct Copied {
   double peer_us = 0;
 };
 
-absl::StatusOr<Copied> CopyToMembers(Bench& bench, size_t member_count) {
-  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Cluster> cluster, bench.EmptyCluster(member_count));
+absl::StatusOr<Copied> CopyToMembers(Bench& bench, const std::string& program,
+                                     size_t member_count) {
+  SLIP_ASSIGN_OR_RETURN(
+      const std::unique_ptr<Cluster> cluster,
+      Cluster::Start(
+          {.program = program, .parent = bench.options().directory, .member_count = member_count}));
   const Daemon& writer = cluster->member(0);
   LoadOptions load = bench.LoadOf({.count = Bench::kManyKeys}, writer.address());
   load.streams = 2;
@@ -69,9 +72,10 @@ absl::StatusOr<Copied> CopyToMembers(Bench& bench, size_t member_count) {
 absl::StatusOr<double> CopyToReplicas(Bench& bench, const std::string& program) {
   RedisCluster redis;
   SLIP_RETURN_IF_ERROR(redis.Start(program, bench.options().directory));
-  const LoadOptions load = bench.LoadOf(RedisCluster::PutsOf(Bench::kManyKeys), redis.address());
+  const LoadOptions load =
+      bench.LoadOf(RedisCluster::PutsOf(Bench::kManyKeys), redis.redis_address());
   SLIP_ASSIGN_OR_RETURN(const LoadResult result, RunRedisLoad(load));
-  SLIP_RETURN_IF_ERROR(redis.AwaitReplicas("dbsize", absl::StrCat(load.operations, "\n")));
+  SLIP_RETURN_IF_ERROR(redis.AwaitEqual());
   return static_cast<double>(load.operations) / SecondsSince(result);
 }
 
@@ -127,10 +131,10 @@ absl::StatusOr<Crowd> MeasureCrowd(Bench& bench, const std::string& workload, si
 
 absl::Status MeasureCopies(Bench& bench) {
   Report& report = bench.report();
-  SLIP_ASSIGN_OR_RETURN(const Copied lone, CopyToMembers(bench, 1));
+  SLIP_ASSIGN_OR_RETURN(const Copied lone, CopyToMembers(bench, bench.options().daemon, 1));
   report.Add({.workload = "copies:lone"},
              {{"ops_per_s", lone.rate}, {"writer_us", lone.writer_us}});
-  SLIP_ASSIGN_OR_RETURN(const Copied three, CopyToMembers(bench, 3));
+  SLIP_ASSIGN_OR_RETURN(const Copied three, CopyToMembers(bench, bench.options().daemon, 3));
   report.Add(
       {.workload = "copies"},
       {{"ops_per_s", three.rate}, {"writer_us", three.writer_us}, {"peer_us", three.peer_us}});
@@ -138,6 +142,13 @@ absl::Status MeasureCopies(Bench& bench) {
              three.writer_us / lone.writer_us);
   report.Add(AtMost(0.7, "copies: processor time of a peer / a lone node"),
              three.peer_us / lone.writer_us);
+  if (const std::string& baseline = bench.options().baseline; !baseline.empty()) {
+    SLIP_ASSIGN_OR_RETURN(const Copied before, CopyToMembers(bench, baseline, 3));
+    report.Add(
+        {.workload = "copies", .system = "baseline"},
+        {{"ops_per_s", before.rate}, {"writer_us", before.writer_us}, {"peer_us", before.peer_us}});
+    report.Add(AtLeast(1, "copies: three nodes / baseline"), three.rate / before.rate);
+  }
   SLIP_ASSIGN_OR_RETURN(const double redis, CopyToReplicas(bench, kRedisProgram));
   report.Add({.workload = "copies", .system = "redis"}, {{"ops_per_s", redis}});
   report.Add(AtLeast(1.2, "copies: three nodes / redis with two replicas"), three.rate / redis);

@@ -15,8 +15,8 @@ namespace slipstream::bench {
 
 // Pipelined puts of 10^6 new keys, until every copy has them on its disk: on a lone node, on three,
 // and on Redis with two replicas and `appendfsync always`. On Valkey too, if `valkey-server` is in
-// the PATH. The clients are those of server_compare. writer_us and peer_us are the processor time
-// of one put.
+// the PATH, and on three of the baseline, if there is one. The clients are those of server_compare.
+// writer_us and peer_us are the processor time of one put.
 absl::Status MeasureCopies(Bench& bench);
 
 // 32 members. form_cpu_seconds are the processor time of all, from their start until a put at ALL
@@ -60,7 +60,7 @@ absl::Status MeasureRepairCost(Bench& bench);
 // and with means of what a member holds: entries (keys, expired keys and tombstones), resident
 // memory, and the blocks of its files. The bars compare the last fifth with the third.
 absl::Status MeasureSteadyTtl(Bench& bench);
-// The rate of the same puts, beside Valkey or else Redis with two replicas.
+// The rate of the same puts, beside Valkey or else Redis with two replicas, and the baseline.
 absl::Status MeasureSessions(Bench& bench);
 
 // 10^6 keys are put and deleted, with a grace of 5 s. The seconds are from the last delete until no

@@ -1,11 +1,9 @@
 #include <cstddef>
 #include <cstdint>
-#include <fstream>
 #include <list>
 #include <memory>
 #include <string>
 
-#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "base/status_macros.h"
@@ -190,20 +188,11 @@ absl::Status MeasureWatchers(Bench& bench) {
 
 absl::Status MeasureImport(Bench& bench) {
   const TemporaryDirectory directory(bench.options().directory);
-  const std::string path = directory.path() + "/keys.tsv";
   const size_t key_count = bench.Scaled(300'000);
-  std::ofstream file(path);
-  for (size_t i = 0; i < key_count; ++i) {
-    // As text, 75 bytes become 100.
-    file << KeyOf(i) << '\t' << absl::Base64Escape(ValueOf(i, 75)) << '\n';
-  }
-  if (!file.flush()) return absl::UnavailableError(absl::StrCat("cannot write ", path));
+  SLIP_ASSIGN_OR_RETURN(const std::string path, WriteImportFile(directory, key_count));
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Cluster> cluster, bench.EmptyCluster());
   const absl::Time start = absl::Now();
-  SLIP_RETURN_IF_ERROR(
-      ChildProcess::OutputOf({bench.options().slipctl, "import", path, "--timeout=1m",
-                              "--endpoint=" + cluster->member(0).address()})
-          .status());
+  SLIP_RETURN_IF_ERROR(bench.Import(path, cluster->member(0)));
   const absl::Time end = absl::Now();
   SLIP_RETURN_IF_ERROR(cluster->AwaitEqual());
   const double lag = absl::ToDoubleSeconds(absl::Now() - end);
