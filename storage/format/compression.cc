@@ -79,11 +79,11 @@ std::string CompressLz4(absl::string_view raw, size_t bytes_max) {
 std::string CompressZstd(absl::string_view raw, size_t bytes_max) {
   ZSTD_CCtx* const context = ScratchOfThread().compressing.get();
   if (context == nullptr) return "";
-  std::string bytes(bytes_max, '\0');
+  // It is not cleared, as most of its pages are never touched.
+  const std::unique_ptr<char[]> room(new char[bytes_max]);
   const size_t count =
-      ZSTD_compressCCtx(context, bytes.data(), bytes.size(), raw.data(), raw.size(), kZstdLevel);
-  bytes.resize(ZSTD_isError(count) != 0 ? 0 : count);
-  return bytes;
+      ZSTD_compressCCtx(context, room.get(), bytes_max, raw.data(), raw.size(), kZstdLevel);
+  return {room.get(), ZSTD_isError(count) != 0 ? 0 : count};
 }
 
 // Returns whether some bytes are so much more frequent than others that coding them by frequency

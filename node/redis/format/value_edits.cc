@@ -1,8 +1,10 @@
 #include "node/redis/format/value_edits.h"
 
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "base/status_macros.h"
 #include "node/redis/format/elements.h"
 
@@ -18,13 +20,14 @@ absl::StatusOr<Edited> Splice(absl::string_view value,
   absl::string_view uncopied = value;
   SLIP_ASSIGN_OR_RETURN(const size_t count, ConsumeHead(uncopied));
   Edited edited;
-  std::string front;
+  std::vector<absl::string_view> pieces(1);  // The first is for the head.
   auto change = changes.begin();
   const auto end = changes.end();
   // Puts the next change in place of `old`, which is empty where there is no such element.
   const auto apply = [&](absl::string_view old) {
     const std::string& encoded = (change++)->second;
-    front.append(uncopied.data(), old.data()).append(encoded);
+    pieces.push_back(uncopied.substr(0, old.begin() - uncopied.begin()));
+    pieces.push_back(encoded);
     uncopied.remove_prefix(old.end() - uncopied.begin());
     edited.added_count += old.empty() && !encoded.empty();
     edited.removed_count += !old.empty() && encoded.empty();
@@ -40,9 +43,11 @@ absl::StatusOr<Edited> Splice(absl::string_view value,
   };
   SLIP_RETURN_IF_ERROR(VisitElements(value, visit));
   while (change != end) apply(value.substr(value.size()));
-  edited.value =
-      absl::StrCat(BeginValue(TypeOf(value), count + edited.added_count - edited.removed_count),
-                   front, uncopied);
+  const std::string head =
+      BeginValue(TypeOf(value), count + edited.added_count - edited.removed_count);
+  pieces.front() = head;
+  pieces.push_back(uncopied);
+  edited.value = absl::StrJoin(pieces, "");
   return edited;
 }
 
