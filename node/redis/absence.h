@@ -1,5 +1,9 @@
 // Absence: whether a node has missed writes while it was frozen or cut off, and still lacks them.
 // Its standby has served the clients meanwhile, and must keep them until then.
+//
+// gossip::Arrival covers a node's start instead. That holds for all clients, and happens once, as
+// after a partition every member is behind. An absence may come again and again, but counts only
+// for Redis clients, and only while another port can serve them. Standing asks both.
 #ifndef SLIPSTREAM_NODE_REDIS_ABSENCE_H_
 #define SLIPSTREAM_NODE_REDIS_ABSENCE_H_
 
