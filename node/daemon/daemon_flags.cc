@@ -131,6 +131,10 @@ void AddRedisFlags(CLI::App& app, FlagTexts& texts) {
   app.add_option("--redis-users", texts.redis_users,
                  "File with the passwords of Redis clients, from slipctl user add.\nDefault: none")
       ->type_name("FILE");
+  app.add_option("--redis-threads", texts.redis_threads,
+                 "How many threads serve the connections of Redis clients.\n"
+                 "Default: half of the cores that the process may use, from 1 to 8")
+      ->type_name("COUNT");
   app.add_flag("--redis-scripts", texts.redis_scripts, "Let Redis clients run Lua scripts.");
 }
 

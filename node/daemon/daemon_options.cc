@@ -21,7 +21,7 @@
 #include "base/crc32c.h"
 #include "base/status_macros.h"
 #include "gossip/marks/level.h"
-#include "node/daemon/machine_memory.h"
+#include "node/daemon/machine_limits.h"
 #include "node/peer/own_address.h"
 #include "node/replica/replica_types.h"
 #include "node/sockets/endpoint.h"
@@ -52,6 +52,8 @@ constexpr absl::Duration kConnectionAgeMin = absl::Seconds(1);
 constexpr absl::Duration kConnectionAgeMax = absl::Hours(480);  // gRPC counts it in 31 bits.
 constexpr absl::Duration kClientSilenceMin = absl::Seconds(1);
 constexpr absl::Duration kClientSilenceMax = absl::Hours(24);
+constexpr size_t kDefaultRedisLoopsMax = 8;
+constexpr size_t kRedisLoopsMax = 64;
 
 // Returns the limit's share of the memory that there is, and the cache's of the limit: a quarter,
 // in a number that people can read.
@@ -400,11 +402,19 @@ absl::Status SetRedisPlainListen(const FlagTexts& texts, redis::PortOptions& opt
   return absl::OkStatus();
 }
 
+absl::StatusOr<size_t> RedisLoopCount(const std::string& text) {
+  // The other half is for the log, the peers and the tree.
+  if (text.empty()) return std::clamp<size_t>(CoresForThisProcess() / 2, 1, kDefaultRedisLoopsMax);
+  size_t count = 0;
+  if (absl::SimpleAtoi(text, &count) && count >= 1 && count <= kRedisLoopsMax) return count;
+  return Invalid("--redis-threads", absl::StrCat("\"", text, "\" must be 1 to ", kRedisLoopsMax));
+}
+
 absl::Status SetRedis(const FlagTexts& texts, ServerOptions& server) {
   if (texts.redis_listen.empty()) {
     const bool has_other_flag = texts.redis_scripts || !texts.redis_keys.empty() ||
                                 !texts.redis_databases.empty() || !texts.redis_users.empty() ||
-                                !texts.redis_plain_listen.empty();
+                                !texts.redis_plain_listen.empty() || !texts.redis_threads.empty();
     return has_other_flag ? Invalid("--redis-listen", "is needed by the other settings for Redis")
                           : absl::OkStatus();
   }
@@ -418,6 +428,7 @@ absl::Status SetRedis(const FlagTexts& texts, ServerOptions& server) {
       const redis::KeyRules rules,
       redis::KeyRules::Parse({.keys = texts.redis_keys, .databases = texts.redis_databases}));
   server.redis = redis::PortOptions{*listen, rules, texts.redis_users, texts.redis_scripts};
+  SLIP_ASSIGN_OR_RETURN(server.redis->loop_count, RedisLoopCount(texts.redis_threads));
   server.replica.redis_rules_crc = base::Crc32c(rules.text());
   return SetRedisPlainListen(texts, *server.redis);
 }

@@ -59,6 +59,7 @@ struct FlagTexts {
   std::string redis_keys;
   std::string redis_databases;
   std::string redis_users;
+  std::string redis_threads;
   std::string non_voter_absence_max = "off";
   std::string node_name;
   std::string cluster_name;

@@ -23,9 +23,10 @@ constexpr size_t kLaterRecordsMax = 4 * kLaterRequestsMax;
 
 }  // namespace
 
-Conversation::Conversation(PortParts* parts, ClientState client, Identify identify,
-                           std::function<void()> on_turn_end)
+Conversation::Conversation(PortParts* parts, const PostToLoop* post, ClientState client,
+                           Identify identify, std::function<void()> on_turn_end)
     : parts_(*parts),
+      post_(*post),
       identify_(std::move(identify)),
       on_turn_end_(std::move(on_turn_end)),
       client_(std::move(client)),
@@ -46,7 +47,7 @@ void Conversation::RunTurn() {
     const bool was_known = client_.user.has_value();
     if (!Authenticate() && was_known) client_.has_quit = true;
   }
-  turn_ = std::make_unique<Turn>(&parts_, &context_, &replies_);
+  turn_ = std::make_unique<Turn>(&parts_, &post_, &context_, &replies_);
   Continue();
 }
 

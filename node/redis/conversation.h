@@ -27,8 +27,8 @@ namespace slipstream::node::redis {
 // Not thread-safe; owned by a Connection. While it is busy, it must be neither used nor destroyed.
 class Conversation {
  public:
-  // `on_turn_end` runs on the port's thread when it is no longer busy.
-  Conversation(PortParts* parts, ClientState client, Identify identify,
+  // `on_turn_end` runs on the loop of `post` when it is no longer busy.
+  Conversation(PortParts* parts, const PostToLoop* post, ClientState client, Identify identify,
                std::function<void()> on_turn_end);
 
   // Only while it needs input.
@@ -74,6 +74,7 @@ class Conversation {
   void EndCommand(const absl::Status& status);
 
   PortParts& parts_;
+  const PostToLoop& post_;
   const Identify identify_;
   const std::function<void()> on_turn_end_;
   ClientState client_;

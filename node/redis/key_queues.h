@@ -8,22 +8,26 @@
 #include <memory>
 #include <string>
 
+#include "absl/base/thread_annotations.h"
 #include "absl/container/flat_hash_map.h"
 #include "absl/functional/any_invocable.h"
 #include "absl/strings/string_view.h"
+#include "absl/synchronization/mutex.h"
 #include "absl/types/span.h"
 
 namespace slipstream::node::redis {
 
-// Not thread-safe; owned by the port's thread.
+// Thread-safe.
 class KeyQueues {
  public:
-  bool is_taken(absl::string_view key) const { return !queues_.empty() && queues_.contains(key); }
+  // Another thread may enter right afterwards. That costs it one conflict.
+  bool IsTaken(absl::string_view key) const ABSL_LOCKS_EXCLUDED(mutex_);
 
-  // Runs `begin` when all who came earlier for any of these keys have left; at once if there is
-  // nobody. The keys must differ, and `begin` must not call Leave.
-  void Enter(absl::Span<const std::string> keys, absl::AnyInvocable<void()> begin);
-  void Leave(absl::Span<const std::string> keys);
+  // Runs `begin` when all who came earlier for any of these keys have left, on the thread of the
+  // last one; at once if there is nobody. The keys must differ, and `begin` must not call Leave.
+  void Enter(absl::Span<const std::string> keys, absl::AnyInvocable<void()> begin)
+      ABSL_LOCKS_EXCLUDED(mutex_);
+  void Leave(absl::Span<const std::string> keys) ABSL_LOCKS_EXCLUDED(mutex_);
 
  private:
   // It joins all its queues in one step, so no two can wait for each other.
@@ -32,7 +36,9 @@ class KeyQueues {
     size_t lacking_count = 0;
   };
 
-  absl::flat_hash_map<std::string, std::list<std::shared_ptr<Waiter>>> queues_;
+  mutable absl::Mutex mutex_;
+  absl::flat_hash_map<std::string, std::list<std::shared_ptr<Waiter>>> queues_
+      ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace slipstream::node::redis

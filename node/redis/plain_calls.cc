@@ -70,7 +70,7 @@ bool PlainGroup::Add(Words words) {
   if (shared.rules->ModeOf(key) != Mode::kLocal || !MayDo(identity.role, access) ||
       !identity.grants.CheckKey(key, access).ok())
     return false;
-  if (access == Access::kWrite && turn_.parts().queues.is_taken(key)) return false;
+  if (access == Access::kWrite && turn_.parts().queues.IsTaken(key)) return false;
   access_ = access;
   operations_.push_back(*std::move(operation));
   return true;
@@ -89,11 +89,10 @@ bool PlainGroup::RunAtOnce() {
 }
 
 void PlainGroup::RunRest(absl::AnyInvocable<void()> then) {
-  Then end =
-      turn_.parts().OnPort([this, then = std::move(then)](const absl::Status& status) mutable {
-        if (!status.ok()) run_->Refuse(status);
-        then();
-      });
+  Then end = turn_.OnLoop([this, then = std::move(then)](const absl::Status& status) mutable {
+    if (!status.ok()) run_->Refuse(status);
+    then();
+  });
   if (!is_long_write_) return run_->RunRest(std::move(end));
   turn_.parts().run_on_write_thread(
       [this, end = std::move(end)](const absl::Status& taken) mutable {
@@ -163,8 +162,8 @@ void RunAtLeader(Request& request, Plan plan, Command command, Then then) {
   PortParts& parts = request.turn.parts();
   const std::string key = command.key;
   auto begin = [&, key, command = std::move(command), end = std::move(end)]() mutable {
-    parts.post([&parts, key] { parts.queues.Leave({key}); });
-    ServeCommand(request.turn.serial(), std::move(command), parts.OnPort(std::move(end)));
+    request.turn.Post([&parts, key] { parts.queues.Leave({key}); });
+    ServeCommand(request.turn.serial(), std::move(command), request.turn.OnLoop(std::move(end)));
   };
   request.turn.WhenSettled([&parts, key, begin = std::move(begin)]() mutable {
     parts.queues.Enter({key}, std::move(begin));

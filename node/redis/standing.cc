@@ -27,10 +27,11 @@ bool MayHaveMore(const MemberState& member) {
 
 absl::Status Standing::Check(const Service& service, absl::Time now) {
   if (service.replica->store().floors().is_stale()) return gossip::StaleError();
-  if (absl::AbsDuration(now - passed_at) < kStandingLife) return absl::OkStatus();
+  if (absl::AbsDuration(now - absl::FromUnixMillis(passed_at_ms)) < kStandingLife)
+    return absl::OkStatus();
   if (const absl::string_view why = WhyToYield(service, now); !why.empty())
     return Refusal(absl::StrCat("LOADING this node is not ready, as ", why));
-  passed_at = now;
+  passed_at_ms = absl::ToUnixMillis(now);
   absence.NoteServing();
   return absl::OkStatus();
 }

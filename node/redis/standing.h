@@ -7,6 +7,7 @@
 #define SLIPSTREAM_NODE_REDIS_STANDING_H_
 
 #include <atomic>
+#include <cstdint>
 #include <functional>
 
 #include "absl/status/status.h"
@@ -17,7 +18,7 @@
 
 namespace slipstream::node::redis {
 
-// Only WhyToYield is thread-safe.
+// Thread-safe.
 struct Standing {
   // Returns LOADING if the node is stale, or is to yield. It is asked before each turn.
   absl::Status Check(const Service& service, absl::Time now);
@@ -30,7 +31,7 @@ struct Standing {
 
   Absence absence = {};
   std::atomic<bool> has_wrong_clock = false;
-  absl::Time passed_at = absl::InfinitePast();
+  std::atomic<int64_t> passed_at_ms = 0;  // Unix time.
 };
 
 }  // namespace slipstream::node::redis

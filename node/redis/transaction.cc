@@ -56,14 +56,14 @@ bool Transaction::Defer(const absl::Status& error) {
 void Transaction::Watch(Request& request, Plan plan, Then then) {
   PortParts& parts = request.turn.parts();
   if (is_open_)
-    return parts.OnPort(std::move(then))(Error("ERR WATCH inside MULTI is not allowed"));
+    return request.turn.OnLoop(std::move(then))(Error("ERR WATCH inside MULTI is not allowed"));
   // A pipeline goes on to its EXEC without looking at this reply.
   Then end = [this, then = std::move(then)](const absl::Status& status) mutable {
     has_failed_to_watch_ = has_failed_to_watch_ || !status.ok();
     then(status);
   };
   if (const absl::Status status = CountBytes(request.words); !status.ok())
-    return parts.OnPort(std::move(end))(status);
+    return request.turn.OnLoop(std::move(end))(status);
   const auto stamps = std::make_shared<std::map<std::string, Stamp>>();
   const auto attempt = [&parts, stamps, names = plan.keys](Update& update, size_t index,
                                                            size_t end) {
@@ -84,7 +84,7 @@ void Transaction::Execute(Request& request, Then then) {
     then(status);
   };
   absl::StatusOr<Plan> plan = PlanFor(request);
-  if (!plan.ok()) return request.turn.parts().OnPort(std::move(end))(plan.status());
+  if (!plan.ok()) return request.turn.OnLoop(std::move(end))(plan.status());
   request.turn.Run(
       *std::move(plan), [this, &request](Update& update) { Attempt(request, update); },
       std::move(end));

@@ -39,8 +39,9 @@ bool CanConflict(const Plan& plan) {
 
 }  // namespace
 
-Turn::Turn(PortParts* parts, UpdateContext* context, std::string* replies)
+Turn::Turn(PortParts* parts, const PostToLoop* post, UpdateContext* context, std::string* replies)
     : parts_(*parts),
+      post_(*post),
       replies_(*replies),
       context_(*context),
       memory_(parts->gate),
@@ -55,7 +56,7 @@ Turn::Turn(PortParts* parts, UpdateContext* context, std::string* replies)
 }
 
 Turn::~Turn() {
-  parts_.last_written = std::max(parts_.last_written, writing_.last_written());
+  parts_.last_written.Note(writing_.last_written());
   if (!ended_.empty())
     parts_.shared.counts.turn_durations.Add(absl::AbsDuration(parts_.shared.Now() - began_at_));
 }
@@ -69,7 +70,10 @@ absl::optional<absl::Status> Turn::TryAtOnce(const Plan& plan,
     attempt(update);
     return update.status();
   }
-  const auto is_taken = [this](const std::string& key) { return parts_.queues.is_taken(key); };
+  absl::optional<KeyLatches::Hold> hold;
+  if (plan.access == Access::kWrite || plan.keys.size() > 1)
+    hold.emplace(&parts_.latches, plan.keys);
+  const auto is_taken = [this](const std::string& key) { return parts_.queues.IsTaken(key); };
   if (CanConflict(plan) && std::any_of(plan.keys.begin(), plan.keys.end(), is_taken))
     return absl::nullopt;
   const auto result = TryUpdateAtOnce(ConsistencyFor(plan.access), context_, attempt);
@@ -91,18 +95,17 @@ void Turn::BeginUpdate() {
   plan.keys.erase(std::unique(plan.keys.begin(), plan.keys.end()), plan.keys.end());
   running_->is_serial = IsSerial(plan);
   if (running_->is_serial && plan.keys.size() > 1) {
-    return parts_.OnPort(std::move(running_->then))(Refusal(
+    return OnLoop(std::move(running_->then))(Refusal(
         "CROSSSLOT a key of the mode serial cannot be used with another key; see --redis-keys"));
   }
   const auto begin = [this, &plan] {
-    ServeUpdate(
-        running_->is_serial ? serial_ : ConsistencyFor(plan.access),
-        {.keys = RecordKeysOf(plan, *parts_.shared.rules),
-         .attempt = [this](Update& update) { AttemptUpdate(update); },
-         .context = &context_,
-         .run_on_worker = plan.has_script ? parts_.run_on_script_thread : nullptr,
-         .deadline = running_->deadline},
-        parts_.OnPort([this](const absl::StatusOr<UpdateResult>& result) { EndUpdate(result); }));
+    ServeUpdate(running_->is_serial ? serial_ : ConsistencyFor(plan.access),
+                {.keys = RecordKeysOf(plan, *parts_.shared.rules),
+                 .attempt = [this](Update& update) { AttemptUpdate(update); },
+                 .context = &context_,
+                 .run_on_worker = plan.has_script ? parts_.run_on_script_thread : nullptr,
+                 .deadline = running_->deadline},
+                OnLoop([this](const absl::StatusOr<UpdateResult>& result) { EndUpdate(result); }));
   };
   if (CanConflict(plan)) running_->queued_keys.assign(plan.keys.begin(), plan.keys.end());
   // No record has the empty key, so its queue is that of the lists.
@@ -194,7 +197,7 @@ void Turn::Await(absl::AnyInvocable<void()> then) {
 }
 
 void Turn::AwaitSoFar(Then then) {
-  Then end = parts_.OnPort([this, then = std::move(then)](const absl::Status& reached) mutable {
+  Then end = OnLoop([this, then = std::move(then)](const absl::Status& reached) mutable {
     waited_.Update(reached);
     then(waited_);
   });

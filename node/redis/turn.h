@@ -17,38 +17,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
-#include "node/calls/access_log.h"
 #include "node/redis/commands/command.h"
-#include "node/redis/key_queues.h"
-#include "node/redis/standing.h"
+#include "node/redis/port_parts.h"
 #include "node/redis/turn_memory.h"
 #include "node/service/update_run.h"
-#include "node/threads/call_gate.h"
 
 namespace slipstream::node::redis {
-
-// What the port gives its conversations. The parts must outlive them.
-struct PortParts {
-  // Returns what runs `then` on the port's thread, never at once.
-  template <typename Function>
-  auto OnPort(Function then) {
-    return [this, then = std::move(then)](auto outcome) mutable -> void {
-      post([then = std::move(then), outcome = std::move(outcome)]() mutable {
-        then(std::move(outcome));
-      });
-    };
-  }
-
-  Shared shared;
-  CallGate* gate = nullptr;
-  AccessLog* access_log = nullptr;
-  std::function<void(absl::AnyInvocable<void()>)> post;  // Thread-safe.
-  std::function<void(Then)> run_on_script_thread;        // Thread-safe.
-  std::function<void(Then)> run_on_write_thread;         // Thread-safe.
-  Standing standing = {};
-  KeyQueues queues = {};
-  base::Version last_written = {};  // By any turn that has ended.
-};
 
 // An update, in the terms of Redis.
 struct Plan {
@@ -59,12 +33,12 @@ struct Plan {
   bool needs_disk = false;  // Whatever its keys are.
 };
 
-// Not thread-safe; owned by a Conversation. Each `then` runs on the port's thread, never at once,
+// Not thread-safe; owned by a Conversation. Each `then` runs on its loop, never at once,
 // and the turn must live until it has.
 class Turn final : private Client {
  public:
   // It appends to `replies`. All must outlive it.
-  Turn(PortParts* parts, UpdateContext* context, std::string* replies);
+  Turn(PortParts* parts, const PostToLoop* post, UpdateContext* context, std::string* replies);
   ~Turn() override;
 
   // Why the node takes no commands now, if so. Errors as Standing::Check and CallGate::Enter.
@@ -107,6 +81,17 @@ class Turn final : private Client {
   // not released before the writes that it guards have reached their level.
   void WhenSettled(absl::AnyInvocable<void()> next);
 
+  void Post(absl::AnyInvocable<void()> task) const { post_(std::move(task)); }
+  // Returns what runs `then` on the turn's loop, never at once.
+  template <typename Function>
+  auto OnLoop(Function then) const {
+    return [&post = post_, then = std::move(then)](auto outcome) mutable -> void {
+      post([then = std::move(then), outcome = std::move(outcome)]() mutable {
+        then(std::move(outcome));
+      });
+    };
+  }
+
   PortParts& parts() const { return parts_; }
 
  private:
@@ -145,6 +130,7 @@ class Turn final : private Client {
   void Revoke(const absl::Status& why);
 
   PortParts& parts_;
+  const PostToLoop& post_;
   std::string& replies_;
   UpdateContext& context_;
   TurnMemory memory_;

@@ -29,7 +29,7 @@ class Walk : public std::enable_shared_from_this<Walk> {
 
   void Start() {
     const absl::Status status = Prepare();
-    status.ok() ? Step() : parts_.OnPort(std::move(then_))(status);
+    status.ok() ? Step() : request_.turn.OnLoop(std::move(then_))(status);
   }
 
  private:
@@ -56,10 +56,10 @@ class Walk : public std::enable_shared_from_this<Walk> {
   }
 
   void Step() {
-    if (parts_.gate->draining()) return parts_.OnPort(std::move(then_))(DrainingError());
+    if (parts_.gate->draining()) return request_.turn.OnLoop(std::move(then_))(DrainingError());
     request_.turn.ConsistencyFor(Access::kRead)
         .WhenMetOnReader([this, self = shared_from_this()](const absl::Status& met) {
-          parts_.OnPort(std::bind_front(&Walk::GoOn, self))(met.ok() ? ListPage() : met);
+          request_.turn.OnLoop(std::bind_front(&Walk::GoOn, self))(met.ok() ? ListPage() : met);
         });
   }
 
@@ -108,7 +108,7 @@ class Walk : public std::enable_shared_from_this<Walk> {
     if (writing.level() == gossip::Level::kOne) return then_(absl::OkStatus());
     writing.AdoptAllRead();
     writing.WhenMetOnReader(
-        [&writing, end = parts_.OnPort(std::move(then_))](const absl::Status& met) mutable {
+        [&writing, end = request_.turn.OnLoop(std::move(then_))](const absl::Status& met) mutable {
           met.ok() ? writing.WhenAllReadReached(0, std::move(end)) : end(met);
         });
   }

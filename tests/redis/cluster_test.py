@@ -57,7 +57,8 @@ class ClusterTest(ports.TestCase):
 
   def member(self, number: int, *flags: str) -> cluster.SecureNode:
     return net.start(self, number, f"--redis-listen={net.hosts[number - 1].address}:0", *flags,
-                     "--redis-scripts", f"--redis-users={self.path('users')}", peers=(1, 2, 3))
+                     ports.LOOPS, "--redis-scripts", f"--redis-users={self.path('users')}",
+                     peers=(1, 2, 3))
 
   def log_in(self, node) -> ports.Client:
     return self.connect_when_ready(node, tls_of("admin"))

@@ -57,6 +57,7 @@ def mebibytes_of(pid: int) -> float:
 
 
 class Benchmark(ports.TestCase):
+  port_flags = ()
 
   def filled(self, endpoint: str) -> str:
     """Writes each key, and reads it once."""

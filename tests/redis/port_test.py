@@ -7,6 +7,7 @@ import http.client
 import json
 import os
 import pathlib
+import re
 import signal
 import socket
 import struct
@@ -226,6 +227,71 @@ class OneNodeTest(ports.TestCase):
     self.assertEqual((result, error[:9]), (7, "-NOSCRIPT"))
 
 
+class LoopsTest(ports.TestCase):
+
+  def setUp(self):
+    super().setUp()
+    self.node = self.start("--redis-scripts")
+
+  def connect_to_all_loops(self) -> list:
+    clients = [self.connect(self.node) for _ in range(6)]
+    self.assertCountEqual([client("client", "id") for client in clients], range(1, 7))
+    return clients
+
+  def watched_files(self) -> set:
+    """Returns pairs of an epoll instance of the node and a descriptor that it waits for."""
+    pairs = set()
+    for path in pathlib.Path(f"/proc/{self.node.pid}/fdinfo").iterdir():
+      with contextlib.suppress(FileNotFoundError):
+        pairs.update((path.name, each) for each in re.findall(r"tfd: +(\d+)", path.read_text()))
+    return pairs
+
+  def test_connections_are_spread_and_counted_together(self):
+    before = self.watched_files()
+    first, *others = self.connect_to_all_loops()
+    self.assertGreaterEqual(len({epoll for epoll, _ in self.watched_files() - before}), 3)
+    self.assertIn(b"connected_clients:6\r", first("info", "clients"))
+    for client in others:
+      client.close()
+    wait_until_none(lambda: b"connected_clients:1\r" not in first("info", "clients"))
+
+  def test_quick_updates_of_one_key_follow_each_other(self):
+    def work(number: int, client: ports.Client) -> list:
+      return client.pipeline(*(command for step in range(100) for command in (
+          "incr n", "incr session:n", f"hset h {number}:{step} 1")))
+
+    clients = self.connect_to_all_loops()
+    with concurrent.futures.ThreadPoolExecutor(6) as pool:
+      replies = sum(pool.map(work, range(6), clients), [])
+    for counts in (replies[0::3], replies[1::3]):
+      self.assertCountEqual(counts, range(1, 601))
+    self.assertEqual(clients[0]("hlen", "h"), 600)
+
+  def test_transactions_and_scripts_see_no_half_of_an_update(self):
+    clients = self.connect_to_all_loops()
+    name = clients[0]("script", "load", "return {redis.call('incr', 'b'), redis.call('incr', 'a')}")
+    loads = (["multi", "incr a", "incr b", "exec"], [("evalsha", name, 2, "b", "a")],
+             ["mset a 0 b 0"], ["mset b 7 a 7"], ["multi", "get b", "get a", "exec"],
+             [("evalsha", name, 0)])
+    with concurrent.futures.ThreadPoolExecutor(6) as pool:
+      replies = sum(pool.map(lambda client, load: client.pipeline(*load * 100), clients, loads), [])
+    pairs = [reply for reply in replies if reply not in ("+OK", "+QUEUED")]
+    self.assertEqual([one == other for one, other in pairs], [True] * 400)
+
+  def test_a_stop_answers_all_that_any_loop_has_run(self):
+    def count_to_the_end(client: ports.Client) -> list:
+      counts = []
+      with contextlib.suppress(EOFError, ConnectionError):
+        while True:
+          counts.append(client("incr", "n"))
+      return counts
+
+    with concurrent.futures.ThreadPoolExecutor(6) as pool:
+      counts = pool.map(count_to_the_end, self.connect_to_all_loops())
+      self.assertEqual(self.node.stop(), 0)
+    self.assertCountEqual(sum(counts, []), range(1, self.connect(self.node.start())("incr", "n")))
+
+
 class SizeTest(ports.TestCase):
 
   def test_a_transaction_takes_ten_thousand_sessions(self):
@@ -321,6 +387,8 @@ class SettingsTest(ports.TestCase):
     here, everywhere = "--redis-listen=127.0.0.1:0", "--redis-listen=0.0.0.0:0"
     for words, *flags in (("to begin with", here), ("--redis-listen", ports.RULES),
                           ("--redis-users", everywhere, ports.RULES, "--insecure-allow-remote"),
+                          ("1 to 64", here, ports.RULES, "--redis-threads=0"),
+                          ("1 to 64", here, ports.RULES, "--redis-threads=65"),
                           ("needs --redis-users", here, ports.RULES,
                            "--redis-plain-listen=127.0.0.1:0"),
                           ("loopback", here, ports.RULES, "--redis-plain-listen=0.0.0.0:0",

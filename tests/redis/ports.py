@@ -15,6 +15,8 @@ import cluster  # noqa: E402
 from cluster import SECONDS_MAX, harness, wait_until_none  # noqa: E402
 
 RULES = "--redis-keys=*serial:*=serial,*session:*=session,*=local"
+# Connections that are opened one after the other get different loops.
+LOOPS = "--redis-threads=3"
 # Debian's redis-tools has the server under the name of this check.
 REDIS_SERVER = os.environ.get("REDIS_SERVER") or shutil.which("redis-check-rdb")
 
@@ -77,10 +79,11 @@ def is_listening(port: int) -> bool:
 
 
 class TestCase(cluster.TestCase):
+  port_flags = (LOOPS,)
 
   def start(self, *flags: str, rules: str = RULES, name: str = "node", **options) -> cluster.Node:
-    node = cluster.Node(self.path(name), name, flags=("--redis-listen=127.0.0.1:0", rules, *flags),
-                        **options)
+    flags = ("--redis-listen=127.0.0.1:0", rules, *self.port_flags, *flags)
+    node = cluster.Node(self.path(name), name, flags=flags, **options)
     self.addCleanup(node.discard)
     return node.start()
 

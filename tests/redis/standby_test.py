@@ -17,7 +17,8 @@ import network  # noqa: E402
 from ports import cluster, harness, wait_until_none  # noqa: E402
 from relay import Relay  # noqa: E402
 
-FLAGS = (*cluster.FLAGS, "--redis-listen=127.0.0.1:0", ports.RULES, "--admin-listen=127.0.0.1:0")
+FLAGS = (*cluster.FLAGS, "--redis-listen=127.0.0.1:0", ports.RULES, ports.LOOPS,
+         "--admin-listen=127.0.0.1:0")
 
 
 def fetch(node: cluster.Node, path: str) -> harness.Answer:

@@ -2,6 +2,7 @@
 #ifndef SLIPSTREAM_NODE_REDIS_FORMAT_PORT_OPTIONS_H_
 #define SLIPSTREAM_NODE_REDIS_FORMAT_PORT_OPTIONS_H_
 
+#include <cstddef>
 #include <string>
 
 #include "absl/types/optional.h"
@@ -16,6 +17,7 @@ struct PortOptions {
   std::string users_path = {};  // Empty: there are no passwords.
   bool runs_scripts = false;
   absl::optional<Endpoint> plain_listen = {};  // Without TLS, on loopback.
+  size_t loop_count = 1;
 };
 
 }  // namespace slipstream::node::redis

@@ -32,11 +32,12 @@ Connection::Connection(ConnectionParts* parts, int64_t id, int socket_fd, Transp
     : parts_(*parts),
       id_(id),
       socket_(socket_fd, transport == Transport::kTls ? parts->sessions->Begin() : nullptr),
-      conversation_(parts->port, {.id = id, .host = HostOf(RemoteAddressOf(socket_fd))},
+      conversation_(parts->port, &parts->post,
+                    {.id = id, .host = HostOf(RemoteAddressOf(socket_fd))},
                     transport == Transport::kTls ? IdentifyBy(&socket_, parts->security) : nullptr,
                     [this] { EndTurn(); }),
-      readable_(parts->loop->base(), socket_fd, EV_READ, [this] { Receive(); }),
-      writable_(parts->loop->base(), socket_fd, EV_WRITE,
+      readable_(parts->events, socket_fd, EV_READ, [this] { Receive(); }),
+      writable_(parts->events, socket_fd, EV_WRITE,
                 [this] { output_.empty() ? Receive() : Send(); }),
       stranger_since_(SteadyNow()) {
   readable_.set_on(true);
@@ -81,7 +82,7 @@ void Connection::ShakeHands() {
   readable_.set_on(false);
   writable_.set_on(false);
   parts_.run_on_handshake_thread([this](const absl::Status& taken) {
-    parts_.loop->Post([this, goes_on = taken.ok() && socket_.ShakeHands()] {
+    parts_.post([this, goes_on = taken.ok() && socket_.ShakeHands()] {
       is_socket_lent_ = false;
       goes_on ? Settle() : Abort();
     });
@@ -108,7 +109,7 @@ void Connection::Serve() {
 void Connection::Hold() {
   is_held_ = true;
   parts_.port->shared.service->host->RunWhenAwake(
-      [this](const absl::Status&) { parts_.loop->Post([this] { Release(); }); });
+      [this](const absl::Status&) { parts_.post([this] { Release(); }); });
   Settle();
 }
 
@@ -180,7 +181,7 @@ void Connection::Settle() {
   writable_.set_on(!output_.empty() || (awaits_input() && socket_.read_needs_room()));
   // Other connections come first.
   if (is_turn_due() && !std::exchange(is_turn_posted_, true)) {
-    parts_.loop->Post([this] {
+    parts_.post([this] {
       is_turn_posted_ = false;
       Serve();
     });
@@ -193,8 +194,7 @@ void Connection::Settle() {
   const size_t before = std::exchange(
       held_bytes_,
       is_closed_ || is_aborted_ ? 0 : conversation_bytes_ + early_bytes_ + output_.capacity());
-  parts_.held_bytes += held_bytes_ - before;
-  if (held_bytes_ > before) parts_.on_grown();
+  if (held_bytes_ != before) parts_.on_held(id_, held_bytes_);
 }
 
 }  // namespace slipstream::node::redis

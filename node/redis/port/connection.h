@@ -19,20 +19,21 @@
 
 namespace slipstream::node::redis {
 
-// What the connections of a port share. Not thread-safe; owned by the port's thread.
+// What the connections of a loop share. Not thread-safe; owned by a ClientLoop.
 struct ConnectionParts {
   PortParts* port = nullptr;
-  EventLoop* loop = nullptr;
+  event_base* events = nullptr;
+  PostToLoop post;
   const TransportSecurity* security = nullptr;  // Null without TLS, as the next two.
   std::unique_ptr<TlsSessions> sessions = {};
   std::function<void(Then)> run_on_handshake_thread = {};
   std::function<void(int64_t id)> on_closed;  // It must destroy the connection, but not at once.
-  std::function<void()> on_grown;             // `held_bytes` has.
-  size_t held_bytes = 0;
+  // Is told what a connection holds of requests and replies, whenever that changes.
+  std::function<void(int64_t id, size_t bytes)> on_held;
   std::vector<char> read_buffer = std::vector<char>(256 << 10);
 };
 
-// Not thread-safe; owned by the port's thread.
+// Not thread-safe; owned by a ClientLoop.
 class Connection {
  public:
   enum class Transport { kPlain, kTls };
@@ -48,9 +49,6 @@ class Connection {
   void Abort();
   // Does that if the client has not said who it is within `time_max`.
   void AbortIfStranger(absl::Duration time_max);
-
-  // Of requests and replies.
-  size_t held_bytes() const { return held_bytes_; }
 
  private:
   void Receive();

@@ -1,10 +1,9 @@
-// Port: where a node listens for Redis clients. One thread serves them all. See docs/redis.md.
+// Port: where a node listens for Redis clients. It spreads them over its loops. See docs/redis.md.
 #ifndef SLIPSTREAM_NODE_REDIS_PORT_PORT_H_
 #define SLIPSTREAM_NODE_REDIS_PORT_PORT_H_
 
 #include <memory>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "absl/base/thread_annotations.h"
@@ -63,7 +62,7 @@ class Port {
   void SetDescriptorCountMax(int count);
 
  private:
-  class Loop;
+  class Threads;
 
   explicit Port(PortOptions options);
   // Adds an acceptor, and gives `endpoint` the port that was chosen.
@@ -76,10 +75,10 @@ class Port {
   absl::Status users_error_ ABSL_GUARDED_BY(mutex_);
   bool is_users_error_repeated_ ABSL_GUARDED_BY(mutex_) = false;
   bool is_dismissed_ = false;
+  bool is_stopped_ = false;
   bool keeps_last_writes_ = false;
-  std::unique_ptr<Loop> loop_;
+  std::unique_ptr<Threads> threads_;
   std::vector<std::unique_ptr<ConnectionAcceptor>> acceptors_;  // The second is the plain one.
-  std::thread thread_;
 };
 
 }  // namespace slipstream::node::redis

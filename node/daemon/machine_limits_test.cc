@@ -1,4 +1,4 @@
-#include "node/daemon/machine_memory.h"
+#include "node/daemon/machine_limits.h"
 
 #include <cstdint>
 #include <map>
@@ -12,8 +12,9 @@ namespace {
 
 using Files = std::map<std::string, std::string>;
 
-absl::optional<uint64_t> LimitIn(const Files& files) {
-  return CgroupMemoryLimit([&files](const std::string& path) -> absl::optional<std::string> {
+absl::optional<uint64_t> LimitIn(const Files& files,
+                                 decltype(&CgroupMemoryLimit) limit_of = CgroupMemoryLimit) {
+  return limit_of([&files](const std::string& path) -> absl::optional<std::string> {
     const auto file = files.find(path);
     if (file == files.end()) return absl::nullopt;
     return file->second;
@@ -56,6 +57,25 @@ TEST(CgroupMemoryLimitTest, KnowsVersionOne) {
   EXPECT_EQ(LimitIn({{"/proc/self/cgroup", groups},
                      {"/sys/fs/cgroup/memory/memory.limit_in_bytes", "134217728\n"}}),
             134217728u);
+}
+
+TEST(CgroupCoreLimitTest, IsTheLeastQuotaRoundedUp) {
+  Files files = {{"/proc/self/cgroup", "0::/pod/1\n"},
+                 {"/sys/fs/cgroup/pod/1/cpu.max", "max 100000\n"}};
+  EXPECT_EQ(LimitIn(files, CgroupCoreLimit), absl::nullopt);
+  files["/sys/fs/cgroup/pod/1/cpu.max"] = "800000 100000\n";
+  EXPECT_EQ(LimitIn(files, CgroupCoreLimit), 8u);
+  files["/sys/fs/cgroup/pod/cpu.max"] = "125000 50000\n";
+  EXPECT_EQ(LimitIn(files, CgroupCoreLimit), 3u);
+}
+
+TEST(CgroupCoreLimitTest, KnowsVersionOne) {
+  Files files = {{"/proc/self/cgroup", "12:cpu,cpuacct:/docker/1\n"},
+                 {"/sys/fs/cgroup/cpu/cpu.cfs_quota_us", "-1\n"},
+                 {"/sys/fs/cgroup/cpu/cpu.cfs_period_us", "100000\n"}};
+  EXPECT_EQ(LimitIn(files, CgroupCoreLimit), absl::nullopt);
+  files["/sys/fs/cgroup/cpu/cpu.cfs_quota_us"] = "400000\n";
+  EXPECT_EQ(LimitIn(files, CgroupCoreLimit), 4u);
 }
 
 TEST(MemoryForThisProcessTest, IsSome) { EXPECT_GT(MemoryForThisProcess(), uint64_t{1} << 20); }

@@ -1,6 +1,7 @@
-// How much memory this process may use: the machine's, or what its container or service is allowed.
-#ifndef SLIPSTREAM_NODE_DAEMON_MACHINE_MEMORY_H_
-#define SLIPSTREAM_NODE_DAEMON_MACHINE_MEMORY_H_
+// How much memory and how many cores this process may use: the machine's, or what its container or
+// service is allowed.
+#ifndef SLIPSTREAM_NODE_DAEMON_MACHINE_LIMITS_H_
+#define SLIPSTREAM_NODE_DAEMON_MACHINE_LIMITS_H_
 
 #include <cstdint>
 #include <string>
@@ -21,6 +22,12 @@ absl::optional<uint64_t> CgroupMemoryLimit(ReadText read);
 // not tell.
 uint64_t MemoryForThisProcess();
 
+// As CgroupMemoryLimit, for their quotas of CPU time. A part of a core counts as one.
+absl::optional<uint64_t> CgroupCoreLimit(ReadText read);
+
+// Returns on how many cores this process may run, or the control groups' limit if that is less.
+uint64_t CoresForThisProcess();
+
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_DAEMON_MACHINE_MEMORY_H_
+#endif  // SLIPSTREAM_NODE_DAEMON_MACHINE_LIMITS_H_
