@@ -28,9 +28,8 @@ class RedisConnection final : public CallHost {
         parts_{.shared = {.service = &service(), .rules = &rules_, .users = [] { return nullptr; }},
                .gate = &gate_,
                .access_log = &access_log_,
-               .post = [this](absl::AnyInvocable<void()> task) { Post(std::move(task)); },
                .run_on_write_thread = [this](node::Then then) { RunOnReader(std::move(then)); }},
-        conversation_(&parts_, {}, /*identify=*/nullptr, /*on_turn_end=*/[] {}) {}
+        conversation_(&parts_, &post_, {}, /*identify=*/nullptr, /*on_turn_end=*/[] {}) {}
 
   node::redis::Conversation& conversation() { return conversation_; }
 
@@ -43,6 +42,7 @@ class RedisConnection final : public CallHost {
   const node::redis::KeyRules rules_ = node::redis::KeyRules::Parse({.keys = "*=session"}).value();
   node::CallGate gate_{node::CallLimits()};
   node::AccessLog access_log_;
+  const node::redis::PostToLoop post_ = [this](auto task) { Post(std::move(task)); };
   node::redis::PortParts parts_;
   node::redis::Conversation conversation_;
 };
