@@ -23,25 +23,52 @@ bool IsOfTransport(const absl::Status& error) {
 
 }  // namespace
 
+Pusher::Pusher(ProtocolState* state, HeartbeatExchange* heartbeats)
+    : state_(*state), heartbeats_(*heartbeats), gathering_(state->options.push_queue_bytes_max) {
+  // Only its push then saves an acknowledged write from a crash.
+  if (state_.options.storage.sync != storage::SyncPolicy::kAlways) gathering_.Stop();
+}
+
 void Pusher::Advance(absl::Time now) {
   bool outruns_peers = false;
-  next_tick_ = absl::InfiniteFuture();
+  const bool is_released = gathering_.Release(now);
+  next_tick_ = gathering_.next_release();
   for (auto& [node_id, link] : links_) {
-    while (MaySend(link)) {
+    link.is_due |= is_released;
+    while (link.is_due && MaySend(link)) {
       absl::optional<PushLoad> load =
           link.queue.Take(std::min(kLoadBytesTarget, kLoadsBytesTarget / links_.size()));
       if (!load.has_value()) break;
       Send(node_id, link, *std::move(load));
     }
+    link.is_due = link.is_due && link.queue.bytes() > 0;
     if (link.queue.TakeGap()) heartbeats_.OnGap(node_id);
     // A non-voter may be a machine at the edge, on a slow link.
     const bool votes = state_.members().Find(node_id)->role == gossip::MemberRole::kVoter;
-    const gossip::Backlog backlog = votes ? link.queue.backlog() : gossip::Backlog::kNone;
+    const gossip::Backlog backlog =
+        votes && link.is_due ? link.queue.backlog() : gossip::Backlog::kNone;
     if (link.pressure.Observe(backlog, state_.gossiper.turn_count(), now)) outruns_peers = true;
     next_tick_ = std::min(next_tick_, link.pressure.next_tick());
   }
   outruns_peers_.store(outruns_peers, std::memory_order_relaxed);
   state_.waits.set_outruns_peers(outruns_peers);
+}
+
+void Pusher::Hurry(const gossip::Token& token, absl::Time now) {
+  const storage::Engine& engine = state_.store.engine();
+  // A client's token may name any time.
+  gathering_.OnAwaited(std::min(token.Of(engine.actor()), engine.last_hlc()));
+  for (auto& [node_id, link] : links_) {
+    const gossip::PeerMarks::Peer* const peer = state_.peer_marks.Find(node_id);
+    if (peer == nullptr || now < link.hurried_at + PushGathering::kHurryTime / 2) continue;
+    const base::Hlc awaited = token.Of(peer->heartbeat.actor);
+    if (awaited == 0 || awaited <= state_.store.ledger().Of(peer->heartbeat.actor)) continue;
+    link.hurried_at = now;
+    // The push is the answer that counts.
+    link.hurrying.Call(
+        RouteTo(*state_.members().Find(node_id), state_.options.call_timeout, /*release_lsn=*/0),
+        AskStandingRequest(), [](const Reply<AskStandingResponse>&) {});
+  }
 }
 
 // Few writes wait for a free call, and so gather. Many go out in more calls, for as long as those
@@ -152,7 +179,11 @@ void Pusher::Push(const std::shared_ptr<const PushBatch>& batch) {
     for (PushQueue* const queue : queues_) dropped_count += queue->Add(batch);
   }
   if (dropped_count > 0) CountDropped(dropped_count);
-  state_.is_tick_due.store(true, std::memory_order_release);
+  if (gathering_.OnQueued(*batch) || dropped_count > 0) state_.is_tick_due = true;
+}
+
+void Pusher::OnAsked() {
+  if (gathering_.OnAskedByPeer()) state_.is_tick_due = true;
 }
 
 void Pusher::OnReceived(gossip::NodeId caller, const PushRecordsResponse& response) {

@@ -15,11 +15,13 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
 #include "gossip/backpressure.h"
+#include "gossip/marks/token.h"
 #include "gossip/node_summary.h"
 #include "node/messages/peer_messages.h"
 #include "node/replica/calls.h"
 #include "node/replica/heartbeat_exchange.h"
 #include "node/replica/protocol_state.h"
+#include "node/replica/push_gathering.h"
 #include "node/replica/push_queue.h"
 #include "node/replica/replica_types.h"
 #include "node/store/write_order.h"
@@ -30,13 +32,16 @@ namespace slipstream::node {
 class Pusher {
  public:
   // Both must outlive this object.
-  Pusher(ProtocolState* state, HeartbeatExchange* heartbeats)
-      : state_(*state), heartbeats_(*heartbeats) {}
+  Pusher(ProtocolState* state, HeartbeatExchange* heartbeats);
 
-  // Sends what is queued, tells members of writes that they will not get, and finds out whether
+  // Sends what is due, tells members of writes that they will not get, and finds out whether
   // writers should wait.
   void Advance(absl::Time now);
   absl::Time next_tick() const { return next_tick_; }
+  // A call waits for the writes of `token`. They gather no longer, here or at their members.
+  void Hurry(const gossip::Token& token, absl::Time now);
+  // For a node that is about to stop.
+  void StopGathering() { gathering_.Stop(); }
   void OnMembersChanged() ABSL_LOCKS_EXCLUDED(queues_mutex_, mutex_);
   // What is queued and in flight, about.
   uint64_t memory_bytes() const;
@@ -53,6 +58,8 @@ class Pusher {
   bool outruns_peers() const { return outruns_peers_.load(std::memory_order_relaxed); }
   // Queues `batch` for every member that takes pushes.
   void Push(const std::shared_ptr<const PushBatch>& batch) ABSL_LOCKS_EXCLUDED(queues_mutex_);
+  // A peer has asked for this node's standing, as it does when a call waits there.
+  void OnAsked();
   // This node has answered a push of `caller`.
   void OnReceived(gossip::NodeId caller, const PushRecordsResponse& response)
       ABSL_LOCKS_EXCLUDED(mutex_);
@@ -64,9 +71,13 @@ class Pusher {
   struct Link {
     explicit Link(ProtocolState& state)
         : conversation(&state.calls),
+          hurrying(&state.calls),
           queue(state.options.push_queue_bytes_max, state.options.message_bytes_max) {}
     Conversation conversation;
+    Conversation hurrying;  // Asks the member for the writes that gather there.
+    absl::Time hurried_at = absl::InfinitePast();
     PushQueue queue;
+    bool is_due = false;  // The queue has writes that gather no longer.
     gossip::Backpressure pressure;
     uint64_t record_count = 0;  // The records in flight.
     size_t bytes = 0;           // Their size.
@@ -80,6 +91,7 @@ class Pusher {
 
   ProtocolState& state_;
   HeartbeatExchange& heartbeats_;
+  PushGathering gathering_;
   std::map<gossip::NodeId, Link> links_;
   absl::Time next_tick_ = absl::InfiniteFuture();
   std::atomic<bool> outruns_peers_ = false;

@@ -410,6 +410,7 @@ absl::StatusOr<PeerResponse> ReplicaProtocol::Answer(PeerRequest request, const 
     return roots_.Answer(*exchange, wall);
   }
   if (const auto* ask = std::get_if<AskStandingRequest>(&request)) {
+    pusher_.OnAsked();
     return heartbeats_.Answer(caller.node_id, *ask);
   }
   if (const auto* choose = std::get_if<ChooseEpochRequest>(&request)) {

@@ -140,7 +140,7 @@ class ReplicaProtocol {
                        .contacts = &contacts_,
                        .epochs = &epochs_,
                        .changer = &changer_}};
-  Waiter waiter_{&state_};
+  Waiter waiter_{&state_, &pusher_};
   Forwarder forwarder_{&state_};
   Confirmer confirmer_{&state_};
   SureTerm sure_term_{&state_};

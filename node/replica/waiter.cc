@@ -10,9 +10,13 @@ namespace slipstream::node {
 
 void Waiter::Tick(absl::Time now) {
   absl::MutexLock lock(&mutex_);
-  for (gossip::Wait& wait : new_waits_) state_.waits.Add(std::move(wait), now);
+  for (gossip::Wait& wait : new_waits_) {
+    pusher_.Hurry(wait.token, now);
+    state_.waits.Add(std::move(wait), now);
+  }
   new_waits_.clear();
   if (timeout_max_ == absl::InfiniteDuration()) return;
+  pusher_.StopGathering();
   end_ = now + timeout_max_ + 2 * state_.view.Get()->round_trip_max;
   state_.waits.EndBy(end_);
 }

@@ -12,16 +12,17 @@
 #include "absl/time/time.h"
 #include "gossip/marks/waits.h"
 #include "node/replica/protocol_state.h"
+#include "node/replica/pusher.h"
 
 namespace slipstream::node {
 
 // Not thread-safe except where noted; owned by ReplicaProtocol.
 class Waiter {
  public:
-  // `state` must outlive this object.
-  explicit Waiter(ProtocolState* state) : state_(*state) {}
+  // Both must outlive this object.
+  Waiter(ProtocolState* state, Pusher* pusher) : state_(*state), pusher_(*pusher) {}
 
-  // Queues the new waits.
+  // Queues the new waits, and hurries the pushes that they wait for.
   void Tick(absl::Time now) ABSL_LOCKS_EXCLUDED(mutex_);
   // Ends the waits that are over.
   void Advance(absl::Time now, gossip::Answers& answers);
@@ -39,6 +40,7 @@ class Waiter {
 
  private:
   ProtocolState& state_;
+  Pusher& pusher_;
   absl::Time end_ = absl::InfiniteFuture();
   std::atomic<size_t> wait_count_ = 0;
   absl::Mutex mutex_;

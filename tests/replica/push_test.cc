@@ -7,13 +7,16 @@
 #include "absl/time/time.h"
 #include "base/digest.h"
 #include "base/testing/status_matchers.h"
+#include "base/version.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "node/replica/push_gathering.h"
 #include "node/replica/replica.h"
 #include "node/testing/replica_cluster.h"
 #include "storage/engine.h"
 #include "storage/entry.h"
 #include "storage/precondition.h"
+#include "tests/replica/marks_fixture.h"
 
 namespace slipstream::node {
 namespace {
@@ -240,6 +243,122 @@ TEST(ReplicaLevelTest, AWriteWaitsForAMajorityThatComesBackInTime) {
   cluster.Isolate(0, false);
   cluster.Run(absl::Seconds(5));
   EXPECT_EQ(outcome, absl::OkStatus());
+}
+
+// Pushes under a steady load: which writes wait for each other, and for how long.
+class GatheringTest : public MarksFixture {
+ protected:
+  void SetUp() override { MakeSteady(); }
+
+  void MakeSteady() {
+    for (int count = 0; count < PushGathering::kSteadyCount; ++count) {
+      ASSERT_TRUE(LeavesAtOnce());
+      Pass(absl::Milliseconds(1));
+    }
+  }
+
+  void Pass(absl::Duration duration) {
+    cluster_.Run(duration);
+    cluster_.Step();
+  }
+
+  // Makes a write at node 0.
+  bool LeavesAtOnce(const std::string& value = "v") {
+    last_ = Put(0, "key", value);
+    cluster_.Step();
+    return HasLeft();
+  }
+
+  bool HasLeft() { return Covers(1, last_) && Covers(2, last_); }
+
+  void ExpectNoWait(size_t index, gossip::Level level) {
+    const absl::Time began_at = cluster_.now();
+    EXPECT_OK(Await(index, last_, level));
+    EXPECT_EQ(cluster_.now(), began_at);
+  }
+
+  base::Version last_;
+};
+
+TEST_F(GatheringTest, WritesShareAPushWithinFiveMillisecondsOfTheFirst) {
+  cluster_.deliveries.clear();
+  for (int count = 0; count < 5; ++count) {
+    EXPECT_FALSE(LeavesAtOnce());
+    Pass(absl::Milliseconds(1));
+  }
+  EXPECT_TRUE(HasLeft());
+  EXPECT_EQ(CountCalls<PushRecordsRequest>(), 2);
+}
+
+TEST_F(GatheringTest, OnlyTheFirstWriteWakesTheProtocol) {
+  ASSERT_FALSE(LeavesAtOnce());
+  Put(0, "second");
+  EXPECT_FALSE(cluster_.at(0).has_outgoing());
+}
+
+TEST_F(GatheringTest, NeitherALoneWriteNorABurstWaits) {
+  Pass(PushGathering::kSteadyPauseMax);
+  for (int count = 0; count < 2 * PushGathering::kSteadyCount; ++count) EXPECT_TRUE(LeavesAtOnce());
+}
+
+TEST_F(GatheringTest, ALevelDoesNotWait) {
+  for (const gossip::Level level : {gossip::Level::kQuorum, gossip::Level::kAll}) {
+    ASSERT_FALSE(LeavesAtOnce());
+    ExpectNoWait(0, level);
+  }
+}
+
+TEST_F(GatheringTest, ALevelDoesNotWaitForAWriteThatIsQueuedAfterItsWaitBegan) {
+  PushGathering gathering(/*queue_bytes_max=*/1 << 20);
+  PushBatch batch{.after = 1, .through = 2};
+  batch.groups.Add({RecordRef{.key = "key"}});
+  gathering.OnAwaited(batch.through);
+  for (int count = 0; count <= PushGathering::kSteadyCount; ++count) {
+    gathering.OnQueued(batch);
+    EXPECT_TRUE(gathering.Release(cluster_.now() + absl::Milliseconds(count)));
+  }
+}
+
+TEST_F(GatheringTest, TokensAtAnotherNodeDoNotWaitAndSeldomAsk) {
+  cluster_.deliveries.clear();
+  for (int count = 0; count < 200; ++count) {
+    last_ = Put(0, "key");
+    ExpectNoWait(1, gossip::Level::kOne);
+    Pass(absl::Milliseconds(1));
+  }
+  EXPECT_EQ(CountCalls<AskStandingRequest>(), 4);
+}
+
+TEST_F(GatheringTest, ATokenFromTheFutureDoesNotEndItForGood) {
+  const base::Version future{base::HlcFromTime(cluster_.now() + absl::Hours(1)), last_.actor};
+  EXPECT_FALSE(Await(0, future, gossip::Level::kOne).ok());
+  MakeSteady();
+  EXPECT_FALSE(LeavesAtOnce());
+}
+
+TEST_F(GatheringTest, EnoughForAPushLeavesAtOnce) {
+  for (size_t count = 1; count < PushGathering::kGroupsMax; ++count) ASSERT_FALSE(LeavesAtOnce());
+  EXPECT_TRUE(LeavesAtOnce());
+  const std::string value(PushGathering::kBytesMax / 16, 'v');
+  for (int count = 1; count < 16; ++count) ASSERT_FALSE(LeavesAtOnce(value));
+  EXPECT_TRUE(LeavesAtOnce(value));
+}
+
+TEST_F(GatheringTest, ANodeThatStopsHoldsNothingBack) {
+  ASSERT_FALSE(LeavesAtOnce());
+  cluster_.at(0).LimitWaits(absl::Seconds(1));
+  cluster_.Step();
+  EXPECT_TRUE(HasLeft());
+  EXPECT_TRUE(LeavesAtOnce());
+}
+
+TEST_F(GatheringTest, UnsyncedWritesDoNotWait) {
+  cluster_.Kill(0);
+  cluster_.StartWith(
+      0, [](ReplicaOptions& options) { options.storage.sync = storage::SyncPolicy::kInterval; });
+  Rest();
+  MakeSteady();
+  EXPECT_TRUE(LeavesAtOnce());
 }
 
 }  // namespace
