@@ -25,6 +25,7 @@
 #include "storage/entry.h"
 #include "storage/io/file_system.h"
 #include "storage/io/memory_file_system.h"
+#include "storage/log/witness_pace.h"
 #include "storage/options.h"
 #include "storage/testing/engine_fixture.h"
 #include "storage/testing/small_store.h"
@@ -513,6 +514,28 @@ TEST_F(EngineTest, WitnessIsWrittenOnceWhenIdle) {
   for (int i = 0; i < 3; ++i) ASSERT_OK(engine_->Maintain());
   EXPECT_EQ(engine_->stats().flush_count, 2u);
   EXPECT_EQ(engine_->appended_lsn(), 1u);
+}
+
+class EngineTrickleTest : public testing::EngineFixture {
+ protected:
+  // Makes a write, and returns how many frames it and the pause after it have cost.
+  uint64_t WriteAndPause(uint64_t step_count) {
+    const uint64_t count_before = engine_->stats().flush_count;
+    EXPECT_OK(Put("key", "value"));
+    Sync();
+    for (uint64_t step = 0; step <= step_count; ++step) EXPECT_OK(engine_->Maintain());
+    return engine_->stats().flush_count - count_before;
+  }
+};
+
+TEST_F(EngineTrickleTest, WitnessWaitsForALongPause) {
+  options_.segment_bytes = 1 << 20;
+  Open();
+  Settle();
+  for (uint64_t i = 0; i < WitnessPace::kShortPausesMax; ++i) WriteAndPause(10);
+  EXPECT_EQ(WriteAndPause(WitnessPace::kLongPauseSteps - 1), 1);
+  EXPECT_EQ(WriteAndPause(WitnessPace::kLongPauseSteps), 2);
+  EXPECT_EQ(WriteAndPause(1), 2);
 }
 
 TEST_F(EngineTest, NoWitnessForWhatIsNotDurable) {

@@ -39,6 +39,7 @@
 #include "storage/log/log_segment.h"
 #include "storage/log/pending_record.h"
 #include "storage/log/used_segments.h"
+#include "storage/log/witness_pace.h"
 
 namespace slipstream::storage {
 
@@ -100,8 +101,7 @@ class Log {
 
   // Returns the segments that take no more frames and are durable, ascending.
   std::vector<SealedSegment> SealedSegments() const { return used_.ListSealed(); }
-  // Returns the segment that is appended to, as if it ended where that has come to; nullopt if
-  // there is none yet.
+  // Returns the segment that is appended to, if any, as if it ended where that has come to.
   absl::optional<SealedSegment> OpenSegment() const ABSL_LOCKS_EXCLUDED(mutex_);
   // Makes the segment that is appended to take no more frames, and puts the next prepared one into
   // use; if there is none, one that is made for it, just long enough for `payload_bytes`. Errors as
@@ -132,6 +132,7 @@ class Log {
 
   // See Engine::Maintain.
   absl::StatusOr<bool> Maintain() ABSL_LOCKS_EXCLUDED(flush_mutex_, prepare_mutex_, mutex_);
+  void HurryWitness() ABSL_LOCKS_EXCLUDED(flush_mutex_);  // As WitnessPace::Hurry.
   Lsn appended_lsn() const { return appended_lsn_.load(std::memory_order_acquire); }
   Lsn durable_lsn() const { return durable_lsn_.load(std::memory_order_acquire); }
   bool IsDurable(const Location& location) const;
@@ -210,8 +211,8 @@ class Log {
   // As of the last frame written that is not undecided: a crash may take back those behind.
   Lsn decided_lsn_ ABSL_GUARDED_BY(flush_mutex_);
   uint64_t decided_position_ ABSL_GUARDED_BY(flush_mutex_);
-  Lsn witnessed_lsn_ ABSL_GUARDED_BY(flush_mutex_);          // What the disk says was durable.
-  Lsn maintained_lsn_ ABSL_GUARDED_BY(flush_mutex_);         // appended_lsn() at the last Maintain.
+  Lsn witnessed_lsn_ ABSL_GUARDED_BY(flush_mutex_);  // What the disk says was durable.
+  WitnessPace witness_pace_ ABSL_GUARDED_BY(flush_mutex_);
   bool write_failed_ ABSL_GUARDED_BY(flush_mutex_) = false;  // Of a frame; for good.
   // One in flight found no space: no other is started until all have ended.
   bool lacks_space_ ABSL_GUARDED_BY(flush_mutex_) = false;

@@ -351,6 +351,11 @@ absl::Status Log::WriteEmptyFrame() {
   return own.no_space;
 }
 
+void Log::HurryWitness() {
+  absl::MutexLock flush_lock(&flush_mutex_);
+  witness_pace_.Hurry();
+}
+
 absl::StatusOr<bool> Log::Maintain() {
   // What found no space may have nobody else to write it.
   if (is_stalled_.exchange(false)) SLIP_RETURN_IF_ERROR(Flush(Mode::kSync).status());
@@ -365,9 +370,7 @@ absl::StatusOr<bool> Log::Maintain() {
     absl::MutexLock flush_lock(&flush_mutex_);
     SLIP_RETURN_IF_ERROR(status());
     const Lsn appended = appended_lsn();
-    const bool idle = appended == maintained_lsn_;
-    maintained_lsn_ = appended;
-    if (idle && appended == durable_lsn()) {
+    if (witness_pace_.Step(appended) && appended == durable_lsn()) {
       AwaitQuiet();
       if (!unsynced_) SLIP_RETURN_IF_ERROR(WriteWitnessLocked());
     }
