@@ -209,12 +209,18 @@ EngineStats EngineImpl::stats() const {
   const ValueCacheStats value_cache = value_cache_.stats();
   const LogStats log = log_->stats();
   const std::shared_ptr<const RunSet> runs = sorted_log_.view().runs;
-  absl::MutexLock lock(&maintain_mutex_);
-  const CompactionStats compaction = compactor_->stats();
+  absl::MutexLock lock(&last_background_.mutex);
+  BackgroundStats& background = last_background_.stats;
+  bool may_have_mortals = true;
+  // A step may be waiting for the disk. Then the count from before it stands.
+  if (maintain_mutex_.TryLock()) {
+    background = CountBackground();
+    may_have_mortals = collector_.may_have_mortals();
+    maintain_mutex_.Unlock();
+  }
+  const CompactionStats& compaction = background.compaction;
   const ScrubStats scrub = scrubber_->stats();
   const uint64_t run_memory_bytes = runs->memory_bytes();
-  const uint64_t checkpoint_memory_bytes = checkpointer_->memory_bytes();
-  const uint64_t key_index_memory_bytes = key_indexer_.memory_bytes();
   return {
       .live_key_count = keydir.live_count,
       .tombstone_count = keydir.tombstone_count,
@@ -225,14 +231,14 @@ EngineStats EngineImpl::stats() const {
       .run_entry_count = runs->entry_count(),
       .run_bytes = runs->file_bytes(),
       .evicted_count = hot_.evicted_count(),
-      .checkpoint_count = checkpointer_->checkpoint_count(),
-      .replay_bytes = ReplayBytes(),
-      .checkpoint_debt_bytes = CheckpointDebtBytes(),
+      .checkpoint_count = background.checkpoint_count,
+      .replay_bytes = background.replay_bytes,
+      .checkpoint_debt_bytes = background.checkpoint_debt_bytes,
       .memory_bytes = keydir.bytes + value_cache.bytes + run_memory_bytes +
-                      checkpoint_memory_bytes + key_index_memory_bytes +
+                      background.checkpoint_memory_bytes + background.key_index_memory_bytes +
                       (observer_ == nullptr ? 0 : observer_->memory_bytes()),
       .run_memory_bytes = run_memory_bytes,
-      .checkpoint_memory_bytes = checkpoint_memory_bytes,
+      .checkpoint_memory_bytes = background.checkpoint_memory_bytes,
       .segment_count = log.segment_count,
       .log_bytes = log.log_bytes,
       .keydir_bytes = keydir.bytes,
@@ -260,11 +266,11 @@ EngineStats EngineImpl::stats() const {
       .scrub_damaged_key_count = scrub.damaged_key_count,
       .key_index_share = key_indexer_.built_share(),
       .key_index_bytes = key_indexer_.file_bytes(),
-      .key_index_memory_bytes = key_index_memory_bytes,
-      .swept_floor = collector_.swept_floor(),
+      .key_index_memory_bytes = background.key_index_memory_bytes,
+      .swept_floor = background.swept_floor,
       .remnant_bytes = compaction.remnant_bytes,
-      .may_have_mortals = collector_.may_have_mortals(),
-      .lost_values = lost_values_.stats(),
+      .may_have_mortals = may_have_mortals,
+      .lost_values = background.lost_values,
   };
 }
 

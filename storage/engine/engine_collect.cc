@@ -99,7 +99,10 @@ absl::StatusOr<bool> EngineImpl::FindLostValues(absl::Time now) {
           ? UINT64_MAX
           : static_cast<uint64_t>(std::max<int64_t>(absl::ToUnixMillis(now), 0));
   absl::MutexLock lock(&maintain_mutex_);
-  return lost_values_.Step(now_ms, std::bind_front(&EngineImpl::VisitMortals, this), toggle);
+  const absl::StatusOr<bool> more =
+      lost_values_.Step(now_ms, std::bind_front(&EngineImpl::VisitMortals, this), toggle);
+  PublishBackground();  // The caller acts on what was found.
+  return more;
 }
 
 // A MortalWalk, under maintain_mutex_.

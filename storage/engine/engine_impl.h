@@ -2,10 +2,7 @@
 #ifndef SLIPSTREAM_STORAGE_ENGINE_ENGINE_IMPL_H_
 #define SLIPSTREAM_STORAGE_ENGINE_ENGINE_IMPL_H_
 
-#include "absl/base/thread_annotations.h"
-#include "absl/synchronization/mutex.h"
 #include "storage/background/checkpointer.h"
-#include "storage/background/compactor.h"
 #include "storage/background/expired_count.h"
 #include "storage/background/expiry_sweep.h"
 #include "storage/background/key_indexer.h"
@@ -137,6 +134,8 @@ class EngineImpl final : public Engine, Compactor::Records, Evacuator::Records, 
   absl::StatusOr<bool> MaintainSome() ABSL_LOCKS_EXCLUDED(maintain_mutex_);
   absl::StatusOr<bool> TakeStep() ABSL_EXCLUSIVE_LOCKS_REQUIRED(maintain_mutex_);
   void NoteLoad() ABSL_EXCLUSIVE_LOCKS_REQUIRED(maintain_mutex_);
+  BackgroundStats CountBackground() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(maintain_mutex_);
+  BackgroundStats PublishBackground() ABSL_EXCLUSIVE_LOCKS_REQUIRED(maintain_mutex_);
   void UpdateLateness() ABSL_EXCLUSIVE_LOCKS_REQUIRED(maintain_mutex_);
   absl::Status HelpIfLate(const RecordBatch& batch) ABSL_LOCKS_EXCLUDED(maintain_mutex_);
   absl::StatusOr<bool> FreeForDeletes() ABSL_LOCKS_EXCLUDED(maintain_mutex_);
@@ -234,6 +233,7 @@ class EngineImpl final : public Engine, Compactor::Records, Evacuator::Records, 
   MortalFinder mortal_finder_{&keydir_, &sorted_log_, &collector_};
   ExpiredCount expired_count_;
   WritersHelp help_;
+  mutable LastBackgroundStats last_background_;
   StreamPins stream_pins_;
   std::atomic<Lsn> stream_lsn_{0};  // Of the last Commit of one: what it made visible waits for it.
   // One step of background work at a time. Taken before every other lock.

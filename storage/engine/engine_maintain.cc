@@ -56,6 +56,8 @@ absl::StatusOr<bool> EngineImpl::Maintain() {
   const absl::StatusOr<bool> more = MaintainSome();
   // What is open to be read again must not keep the work off that is to be done.
   if (IsShortOfDescriptors(more.status())) log_->GiveUpDescriptors();
+  // After an error the owner calls less often.
+  if (!more.ok()) log_->HurryWitness();
   return more;
 }
 
@@ -170,8 +172,26 @@ void EngineImpl::NoteLoad() {
   if (counts_.logout_bytes != 0 && log_->HasPreparedEnough()) counts_.logout_bytes = 0;
 }
 
+BackgroundStats EngineImpl::CountBackground() const {
+  return {.compaction = compactor_->stats(),
+          .checkpoint_count = checkpointer_->checkpoint_count(),
+          .checkpoint_memory_bytes = checkpointer_->memory_bytes(),
+          .checkpoint_debt_bytes = CheckpointDebtBytes(),
+          .replay_bytes = ReplayBytes(),
+          .key_index_memory_bytes = key_indexer_.memory_bytes(),
+          .swept_floor = collector_.swept_floor(),
+          .lost_values = lost_values_.stats()};
+}
+
+BackgroundStats EngineImpl::PublishBackground() {
+  const BackgroundStats stats = CountBackground();
+  absl::MutexLock lock(&last_background_.mutex);
+  last_background_.stats = stats;
+  return stats;
+}
+
 void EngineImpl::UpdateLateness() {
-  const auto debt_bytes = static_cast<double>(compactor_->stats().debt_bytes);
+  const auto debt_bytes = static_cast<double>(PublishBackground().compaction.debt_bytes);
   const auto log_bytes = static_cast<double>(std::max<uint64_t>(log_->stats().log_bytes, 1));
   double times = compaction_is_paused_ ? 0 : WrittenPerStep(debt_bytes / log_bytes);
   compaction_is_late_ = times != 0;

@@ -187,6 +187,8 @@ absl::Status EngineImpl::Start(base::Random* rng) {
   SLIP_RETURN_IF_ERROR(Recover(rng));
   SLIP_RETURN_IF_ERROR(NotifyAll());
   loaded_.reset();
+  absl::MutexLock lock(&maintain_mutex_);
+  PublishBackground();
   return absl::OkStatus();
 }
 

@@ -9,18 +9,22 @@
 #include <variant>
 #include <vector>
 
+#include "absl/base/thread_annotations.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "absl/synchronization/mutex.h"
 #include "absl/types/optional.h"
 #include "absl/types/span.h"
 #include "base/digest.h"
 #include "base/key_id.h"
 #include "base/version.h"
 #include "storage/background/collection_pace.h"
+#include "storage/background/compactor.h"
 #include "storage/background/put_limit.h"
 #include "storage/background/slack.h"
 #include "storage/engine_results.h"
+#include "storage/engine_stats.h"
 #include "storage/entry.h"
 #include "storage/floor.h"
 #include "storage/format/record.h"
@@ -155,6 +159,24 @@ struct EngineCounts {
   std::atomic<uint64_t> stored_value_bytes{0};
   // By how much logouts have made the current records grow since the disk is full.
   std::atomic<uint64_t> logout_bytes{0};
+};
+
+// What only the holder of the maintenance lock can count.
+struct BackgroundStats {
+  CompactionStats compaction;
+  uint64_t checkpoint_count = 0;
+  uint64_t checkpoint_memory_bytes = 0;
+  uint64_t checkpoint_debt_bytes = 0;
+  uint64_t replay_bytes = 0;
+  uint64_t key_index_memory_bytes = 0;
+  Floor swept_floor;
+  LostValueStats lost_values;
+};
+
+// The last count, for those who ask while a step holds that lock.
+struct LastBackgroundStats {
+  absl::Mutex mutex;
+  BackgroundStats stats ABSL_GUARDED_BY(mutex);
 };
 
 // How far a visit came.
