@@ -15,6 +15,8 @@ constexpr uint64_t kTicksPerCheck = 75;
 constexpr absl::Duration kAgreementStoreInterval = absl::Minutes(10);
 // And so often, while the node waits for it in order to collect.
 constexpr int kStoresPerGrace = 4;
+// An upload is steady after so many intervals in a row with a batch.
+constexpr uint64_t kSteadyIntervals = 4;
 // About fifty times what hashing it takes.
 constexpr absl::Duration kRestPerHashedKey = absl::Microseconds(50);
 
@@ -103,7 +105,8 @@ void Follower::NoteProgress() {
 
 void Follower::StepWriter() {
   const bool is_idle = state_.dirty.size() == 0 && search_.is_done();
-  if ((is_idle && std::exchange(has_uploaded_, false)) || IsPairingDue()) {
+  if (is_idle && has_uploaded_) state_.confirmed = fence_.anchor().generation;
+  if ((is_idle && !IsSteady() && std::exchange(has_uploaded_, false)) || IsPairingDue()) {
     pairing_age_ = absl::ZeroDuration();
     return fence_.Pair(BeginWrite());
   }
@@ -116,16 +119,28 @@ void Follower::CopyBatch() {
   if (mirrored_.uploads()) {
     if (is_pacing_ && !copier_.has_full_batch()) return;
     has_uploaded_ = true;
-    if (!std::exchange(is_pacing_, true)) {
-      sides_.callbacks.After(state_.options.upload_interval, [this] {
-        is_pacing_ = false;
-        Step();
-      });
-    }
+    if (!is_pacing_) Pace();
   }
   state_.report.root.reset();
   copier_.CopyBatch(BeginWrite());
 }
+
+void Follower::Pace() {
+  is_pacing_ = true;
+  const auto rest = [this, count = ++interval_count_] {
+    if (interval_count_ != count) return;
+    interval_count_ = 0;
+    Step();
+  };
+  sides_.callbacks.After(state_.options.upload_interval, [this, rest] {
+    is_pacing_ = false;
+    sides_.callbacks.After(state_.options.upload_interval, rest);
+    Step();
+  });
+}
+
+// The next batch then stores the progress with its generation, which saves the edge's card a sync.
+bool Follower::IsSteady() const { return interval_count_ >= kSteadyIntervals; }
 
 bool Follower::IsPairingDue() const {
   if (!state_.report.agreed_at.has_value()) return false;
@@ -134,7 +149,9 @@ bool Follower::IsPairingDue() const {
   if (pairing_age_ >= kAgreementStoreInterval) return true;
   if (state_.copied == stored.copied_hlc || pairing_age_ == absl::ZeroDuration()) return false;
   // Else a copy of this disk would take its last writes for unsent.
-  if (stored.copied_hlc < state_.last_written && state_.last_written <= state_.copied) return true;
+  if (!IsSteady() && stored.copied_hlc < state_.last_written &&
+      state_.last_written <= state_.copied)
+    return true;
   const EdgeSide::Facts facts = sides_.edge.facts();
   return stored.copied_hlc < facts.floor || stored.copied_hlc == 0 ||
          (facts.wants_floor && pairing_age_ >= facts.grace / kStoresPerGrace);

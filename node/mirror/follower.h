@@ -47,6 +47,8 @@ class Follower {
   void NoteProgress();
   void StepWriter();
   void CopyBatch();
+  void Pace();
+  bool IsSteady() const;
   bool IsPairingDue() const;
   void Prove();
   void AskAllVoters();
@@ -69,6 +71,7 @@ class Follower {
   Proof proof_ = Proof::kUnfenced;
   bool is_proof_due_ = false;
 
+  uint64_t interval_count_ = 0;  // Those with a batch, since the last one without.
   uint64_t tick_count_ = 0;
   absl::Duration pairing_age_;
   absl::Duration root_age_;

@@ -93,6 +93,8 @@ void MirrorRun::ReadStart() {
             .pairing = fence_.pairing(),
             .roots = {.cluster_id = fence_.cluster_id()},
             .was_stopped = state_.report.phase == MirrorPhase::kStopped};
+  if (IsPaired(start_) && start_.pairing->anchor.generation == state_.confirmed)
+    start_.pairing->is_confirmed = true;
   const Pairing own = IsPaired(start_) ? *start_.pairing : Pairing();
   state_.report.keeps = mirrored_.uploads() && (start_.anchor.keeps || own.anchor.keeps);
   // The hub's history may be long, and its root decides nothing.

@@ -119,7 +119,8 @@ struct MirrorState {
   // The rest is of an upload. The first two are as in its pairing, or ahead of that.
   base::Hlc copied = 0;
   UploadStage stage = UploadStage::kCopying;
-  base::Hlc last_written = 0;  // Of the keys that the watch has told of.
+  absl::optional<Generation> confirmed = {};  // The hub has had it, which may not be stored yet.
+  base::Hlc last_written = 0;                 // Of the keys that the watch has told of.
   // A put may have reached a hub node, or be on its way there, without the mirror's knowledge.
   bool needs_proof = true;
   base::Hlc proved = 0;  // No key that was deleted up to this HLC can show at the hub again.

@@ -1,0 +1,121 @@
+// What a steady upload stores at its edge, and when.
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "absl/time/time.h"
+#include "base/random.h"
+#include "base/version.h"
+#include "gtest/gtest.h"
+#include "node/mirror/anchor.h"
+#include "node/mirror/mirror.h"
+#include "node/mirror/prefixes.h"
+#include "node/mirror/testing/memory_side.h"
+
+namespace slipstream::node {
+namespace {
+
+// One edge and its hub, whose time moves only when told.
+class FollowerTest : public testing::Test, MirrorHost, Executor {
+ protected:
+  FollowerTest() {
+    const Anchor anchor{.direction = MirrorDirection::kUpload, .id = 1, .keeps = true};
+    hub_.Set(AnchorKeyOf("up/"), KeyContent{ToString(anchor)});
+    Pass(absl::Seconds(5));
+    for (int count = 0; count < 5; ++count) PutAndPassASecond();
+  }
+
+  std::string PutAndPassASecond() {
+    const base::Hlc hlc = base::HlcFromTime(now_);
+    std::string key = absl::StrCat("up/", hlc);
+    edge_.Set(key, KeyContent{"v"});
+    written_.push_back({.key = key, .hlc = hlc});
+    watcher_(MirrorSide::News{.changes = {{key, {hlc}}}, .moment = hlc});
+    Pass(absl::Seconds(1));
+    return key;
+  }
+
+  void Pass(absl::Duration duration) {
+    const absl::Time end = now_ + duration;
+    while (!tasks_.empty() && tasks_.begin()->first <= end) {
+      const auto next = tasks_.extract(tasks_.begin());
+      now_ = next.key();
+      next.mapped()();
+    }
+    now_ = end;
+  }
+
+  absl::Time now_ = absl::UnixEpoch();
+  std::multimap<absl::Time, Task> tasks_;
+  MemoryKeys edge_;
+  MemoryKeys hub_;
+  std::vector<EdgeSide::Writes::Write> written_;
+  MirrorSide::Reply<MirrorSide::News> watcher_;
+  int sync_count_ = 0;
+  Mirror mirror_{{.mirrored = {MirrorDirection::kUpload, "up/"}, .heartbeat = absl::Hours(1)},
+                 this,
+                 base::Random(1)};
+
+ private:
+  class Edge : public MemorySide {
+   public:
+    explicit Edge(FollowerTest* test) : MemorySide(&test->edge_), test_(*test) {}
+
+    void Watch(const storage::ListRange& range, Reply<News> reply) override {
+      test_.watcher_ = reply;
+      MemorySide::Watch(range, reply);
+    }
+    void Write(Batch batch, Reply<Written> reply) override {
+      ++test_.sync_count_;
+      MemorySide::Write(std::move(batch), reply);
+    }
+    void ListWrites(const storage::ListRange&, base::Hlc after, Reply<Writes> reply) override {
+      Writes found{.writes = test_.written_};
+      std::erase_if(found.writes, [after](const auto& write) { return write.hlc <= after; });
+      reply(found);
+    }
+
+   private:
+    FollowerTest& test_;
+  };
+
+  absl::Time Now() final { return now_; }
+  std::shared_ptr<Executor> executor() final {
+    return {static_cast<Executor*>(this), [](Executor*) {}};
+  }
+  std::unique_ptr<EdgeSide> OpenEdge() final { return std::make_unique<Edge>(this); }
+  absl::StatusOr<std::unique_ptr<MirrorSide>> OpenHub() final {
+    return std::make_unique<MemorySide>(&hub_);
+  }
+  void SetGaps(const MirroredPrefix&, std::vector<storage::ListRange>) final {}
+  void RunAfter(absl::Duration delay, Task task) final { tasks_.emplace(now_ + delay, task); }
+};
+
+TEST_F(FollowerTest, SyncsOnceForEachBatch) {
+  sync_count_ = 0;
+  for (int count = 0; count < 10; ++count) EXPECT_TRUE(hub_.Get(PutAndPassASecond()).has_value());
+  EXPECT_EQ(sync_count_, 10);
+}
+
+TEST_F(FollowerTest, StoresItsProgressTwoIntervalsAfterTheLastBatch) {
+  Pass(absl::Seconds(1));
+  const Pairing stored = ParsePairing(edge_.Get(PairingKeyOf("up/")).value().value).value();
+  EXPECT_TRUE(stored.is_confirmed);
+  EXPECT_EQ(stored.copied_hlc, written_.back().hlc);
+}
+
+TEST_F(FollowerTest, NoticesBeforeThenThatTheHubHasLostTheLastBatch) {
+  const MemoryKeys old_copy = hub_;
+  const std::string key = PutAndPassASecond();
+  hub_ = old_copy;
+  mirror_.StartOver();
+  Pass(absl::Seconds(5));
+  EXPECT_TRUE(hub_.Get(key).has_value());
+}
+
+}  // namespace
+}  // namespace slipstream::node
