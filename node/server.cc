@@ -11,6 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "absl/synchronization/notification.h"
 #include "absl/time/time.h"
 #include "base/status_macros.h"
 #include "google/protobuf/message.h"
@@ -49,6 +50,9 @@ static_assert(kReceiveBytesMax >= kPeerReceiveBytesMax);
 
 // How long a node that leaves waits for a token, a level, or a watcher that does not read.
 constexpr absl::Duration kDrainingWaitMax = absl::Seconds(1);
+
+// And for its last pushes, beside the round trips.
+constexpr absl::Duration kLastPushesWaitMax = absl::Milliseconds(100);
 
 // An edge with a new disk serves its uploads after so long, even if it has not reached its hub.
 constexpr absl::Duration kFirstContactMax = absl::Seconds(2);
@@ -115,6 +119,20 @@ void AnnounceServices(grpc::Server& server) {
   for (const char* name : {"KvService", "AdminService", "PeerService"}) {
     server.GetHealthCheckService()->SetServingStatus(absl::StrCat("slipstream.v1.", name), true);
   }
+}
+
+// Waits until the peers have this node's writes. The last ones may have been gathering.
+void AwaitLastPushes(Replica& replica, ProtocolLoop& protocol) {
+  const base::ActorId actor = replica.engine().actor();
+  const base::Version last{replica.store().ledger().Of(actor), actor};
+  if (last.hlc == 0 || !replica.has_peers()) return;
+  absl::Notification ended;
+  replica.Await({.token = {last},
+                 .timeout = kLastPushesWaitMax + 2 * replica.round_trip_max(),
+                 .needs_all_present = true,
+                 .done = [&ended](const absl::Status&, auto) { ended.Notify(); }});
+  protocol.Wake();
+  ended.WaitForNotification();
 }
 
 }  // namespace
@@ -322,6 +340,7 @@ absl::Status Server::Drain() {
     // Not gRPC's own deadline: it waits for connections too, which idle clients keep open.
     const absl::Duration deadline = SteadyNow() + options_.drain_timeout;
     gate_.AwaitIdle(options_.drain_timeout);
+    if (protocol_ != nullptr) AwaitLastPushes(*replica_, *protocol_);
     peer_gate_.AwaitIdle(deadline - SteadyNow());
     admin_gate_.AwaitIdle(deadline - SteadyNow());
     background_gate_.AwaitIdle(deadline - SteadyNow());
