@@ -7,7 +7,7 @@
 namespace slipstream::node {
 namespace {
 
-// About as many as a node hashes before it tells its peers that it is settling.
+// With more still to hash, the kept digests say too little.
 constexpr uint64_t kDirtyBucketsMax = 16'384;
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include "absl/status/statusor.h"
 #include "gossip/difference.h"
 #include "node/page/shard_comparison.h"
+#include "node/store/root_keeper.h"
 #include "node/threads/real_clock.h"
 #include "node/threads/steady_condition.h"
 
@@ -100,8 +101,10 @@ void ShardSurvey::Run() {
 Survey ShardSurvey::Look() {
   const ClusterView cluster = replica_->cluster();
   const absl::Time wall = WallNow();
-  own_.LookAt(replica_->tree(), SteadyNow());
   const bool is_wanted = TakeInterest();
+  // A busy node hashes little unless somebody asks.
+  if (is_wanted) replica_->store().roots().Settle(RootKeeper::kBrief);
+  own_.LookAt(replica_->tree(), SteadyNow());
   const ShardMap::AgeLimits limits{.patience = PatienceAt(cluster.gossip_cycle),
                                    .root_delay = cluster.gossip_delay * 5 / 4};
 

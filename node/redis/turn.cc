@@ -104,6 +104,7 @@ void Turn::BeginUpdate() {
                  .attempt = [this](Update& update) { AttemptUpdate(update); },
                  .context = &context_,
                  .run_on_worker = plan.has_script ? parts_.run_on_script_thread : nullptr,
+                 .may_write = plan.access == Access::kWrite,
                  .deadline = running_->deadline},
                 OnLoop([this](const absl::StatusOr<UpdateResult>& result) { EndUpdate(result); }));
   };

@@ -60,9 +60,11 @@ class SerialCall : public std::enable_shared_from_this<SerialCall> {
     if (!service_.replica->Admits(command_.token, gossip::Level::kOne)) return AwaitToken();
     if (!IsPolled() && !command_.may_write()) return Poll();
     if (thread == Thread::kReader) return Run();
-    service_.host->RunOnReader([self = shared_from_this()](const absl::Status& status) {
+    Then run = [self = shared_from_this()](const absl::Status& status) {
       status.ok() ? self->Run() : self->done_(status);
-    });
+    };
+    command_.may_write() ? service_.host->RunOnWriter(std::move(run))
+                         : service_.host->RunOnReader(std::move(run));
   }
 
  private:

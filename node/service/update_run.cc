@@ -75,7 +75,8 @@ class UpdateRun : public std::enable_shared_from_this<UpdateRun> {
 
   void Start() {
     if (is_overdue()) return done_(KeyBusyError());
-    if (consistency_.is_serial()) return Schedule();
+    if (consistency_.is_serial() || (consistency_.IsMet() && !service_.replica->reads_through()))
+      return Schedule();
     const std::vector<absl::string_view> keys(request_.keys.begin(), request_.keys.end());
     WhenKeysAreCurrent(consistency_, keys, Consistency::Use::kWrite,
                        Step(request_.run_on_worker ? &UpdateRun::Schedule : &UpdateRun::Attempt));
@@ -92,8 +93,9 @@ class UpdateRun : public std::enable_shared_from_this<UpdateRun> {
 
   void Schedule() {
     Then attempt = Step(&UpdateRun::Attempt);
-    request_.run_on_worker ? request_.run_on_worker(std::move(attempt))
-                           : service_.host->RunOnReader(std::move(attempt));
+    if (request_.run_on_worker) return request_.run_on_worker(std::move(attempt));
+    request_.may_write ? service_.host->RunOnWriter(std::move(attempt))
+                       : service_.host->RunOnReader(std::move(attempt));
   }
 
   void Attempt() {

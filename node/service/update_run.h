@@ -23,8 +23,9 @@ struct UpdateRequest {
   std::vector<std::string> keys;  // Those that it is known to use. One at the level SERIAL.
   std::function<void(Update&)> attempt;
   UpdateContext* context;                        // It must live until the update has ended.
-  std::function<void(Then)> run_on_worker = {};  // If empty, attempts run on a reader.
-  absl::Time deadline;                           // No attempt begins later.
+  std::function<void(Then)> run_on_worker = {};  // If empty, attempts run on a reader or a writer.
+  bool may_write = false;
+  absl::Time deadline;  // No attempt begins later.
 };
 
 // The answer waits for Consistency::WhenReached(lsn).

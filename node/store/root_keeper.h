@@ -24,7 +24,7 @@ class RootKeeper {
   };
   static constexpr Work kLittle{10'000, 32};    // A step in the background.
   static constexpr Work kSome{50'000, 160};     // A turn of a repair.
-  static constexpr Work kBrief{500'000, 32};    // Well below a second, on a slow disk too.
+  static constexpr Work kBrief{150'000, 32};    // Well below a second, on a slow disk too.
   static constexpr Work kMuch{500'000, 1'600};  // Up to a second on a fast disk.
 
   // A root that lacks more changes than this is not told any more.
@@ -38,6 +38,8 @@ class RootKeeper {
   // none once it is past either part of `effort`; the next call then has less to do. May wait for
   // the disk.
   absl::optional<base::Digest> Settle(const Work& effort) ABSL_LOCKS_EXCLUDED(mutex_);
+
+  Work work() const { return work_(); }
 
   struct Published {
     absl::optional<base::Digest> root;  // None while hashing does not keep up.

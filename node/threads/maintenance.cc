@@ -21,18 +21,6 @@ constexpr int kIdlePeriods = 5;
 // On a full disk, jobs that will fail take turns with those that free space.
 constexpr int kPausePerStepOnFullDisk = 3;
 
-// About as many as RootKeeper::kLittle hashes.
-constexpr uint64_t kBucketsPerStep = 256;
-// If so many keys change for each bucket that is hashed, hashing does not bring a root nearer.
-constexpr uint64_t kFutileChangesPerBucket = 4;
-// It then rests for some periods, as one without writes may be only a stall.
-constexpr int kHashingRestPeriods = 4;
-// Hashing has one read under way for at most this share of the time. Once no key has changed for a
-// while, a root is in reach, and worth more.
-constexpr double kDiskShareUnderWrites = 0.1;
-constexpr double kDiskShareWhenQuiet = 0.5;
-constexpr absl::Duration kQuietTime = absl::Milliseconds(250);
-
 constexpr absl::Duration kTroublesPeriod = absl::Seconds(1);
 
 }  // namespace
@@ -79,7 +67,7 @@ void Maintenance::Run(FailureHandler on_failure) {
       on_failure(more.status());
       return;
     }
-    pause = SettleSome(*more ? OtherWork::kWaits : OtherWork::kNone);
+    pause = SettleSome();
     if (*more) pause = absl::ZeroDuration();
     if (*more && lacks_space_) {
       pause = std::min(options_.period, kPausePerStepOnFullDisk * (SteadyNow() - started));
@@ -110,44 +98,25 @@ absl::StatusOr<bool> Maintenance::Step() {
   return more_engine || more_counting || more_marks;
 }
 
-bool Maintenance::IsSettlingDue(OtherWork other_work) {
-  const absl::Duration now = SteadyNow();
-  // What is hashed while many keys change is soon to be hashed again.
-  if (now < next_settling_at_)
-    return clients_write_little_ && !replica_->store().roots().published().root.has_value();
-  const merkle::Tree& tree = replica_->tree();
-  const uint64_t count_before = std::exchange(settled_mark_count_, tree.mark_count());
-  const uint64_t change_count = settled_mark_count_ - count_before;
-  if (change_count > 0) changed_at_ = now;
-  next_settling_at_ = now + options_.period;
-  if (change_count >= kBucketsPerStep &&
-      (change_count >= kFutileChangesPerBucket * kBucketsPerStep ||
-       change_count >= tree.progress().bucket_count)) {
-    hashing_rests_until_ = now + kHashingRestPeriods * options_.period;
-  }
-  const bool rests = now < hashing_rests_until_;
-  clients_write_little_ = !rests && change_count < kBucketsPerStep;
-  // It takes as long as dozens of other steps.
-  return clients_write_little_ || (!rests && other_work == OtherWork::kNone);
-}
-
-absl::Duration Maintenance::SettleSome(OtherWork other_work) {
+absl::Duration Maintenance::SettleSome() {
   RootKeeper& roots = replica_->store().roots();
-  if (!IsSettlingDue(other_work) || roots.published().is_current) return options_.period;
-  if (const absl::Duration began = SteadyNow(); began >= disk_rests_until_) {
-    const uint64_t read_count = replica_->engine().run_read_count();
-    const bool has_root = roots.Settle(RootKeeper::kLittle).has_value();
-    if (replica_->engine().run_read_count() != read_count) {
-      const bool is_quiet = began - changed_at_ >= kQuietTime;
-      const double share = is_quiet ? kDiskShareWhenQuiet : kDiskShareUnderWrites;
-      // A step that a frozen process or a hanging disk has drawn out earns no long rest.
-      disk_rests_until_ = began + std::min(SteadyNow() - began, absl::Seconds(1)) / share;
-    }
-    if (has_root) return options_.period;
+  const absl::Duration now = SteadyNow();
+  if (now < rooted_at_ + options_.period) return options_.period;
+  settle_schedule_.NoteChanges(replica_->tree().mark_count(), now);
+  if (roots.published().is_current) return options_.period;
+  if (now >= settle_schedule_.next_step_at()) {
+    const RootKeeper::Work before = roots.work();
+    if (roots.Settle(RootKeeper::kLittle).has_value()) rooted_at_ = now;
+    const RootKeeper::Work after = roots.work();
+    settle_schedule_.NoteStep({.began_at = now,
+                               .took = SteadyNow() - now,
+                               .entry_count = after.entry_count - before.entry_count,
+                               .has_read_disk = after.read_count != before.read_count});
   }
   // Tries on a full disk are counted by pauses.
-  if (!clients_write_little_ || periods_to_skip_ > 0) return options_.period;
-  return std::clamp(disk_rests_until_ - SteadyNow(), absl::ZeroDuration(), options_.period);
+  if (rooted_at_ == now || periods_to_skip_ > 0) return options_.period;
+  return std::clamp(settle_schedule_.next_step_at() - SteadyNow(), absl::ZeroDuration(),
+                    options_.period);
 }
 
 // Returns whether there is more to do now.

@@ -19,6 +19,7 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "gossip/marks/troubles.h"
+#include "merkle/settle_schedule.h"
 #include "node/replica/replica.h"
 #include "node/replica/replica_types.h"
 #include "node/threads/scrub_schedule.h"
@@ -68,9 +69,7 @@ class Maintenance {
   absl::StatusOr<bool> Step();
   // Hashes some of what has changed in the tree, if that is due. Returns the pause until it
   // wants to go on, at most a period.
-  enum class OtherWork { kNone, kWaits };
-  absl::Duration SettleSome(OtherWork other_work);
-  bool IsSettlingDue(OtherWork other_work);
+  absl::Duration SettleSome();
   // Calls the engine's steps, unless it is too early to try again after an error; returns whether
   // there are more.
   bool MaintainEngine() ABSL_LOCKS_EXCLUDED(mutex_);
@@ -94,12 +93,8 @@ class Maintenance {
   bool lacks_space_ =
       false;  // From a step that found none until all work is done, or has gone well.
   absl::Duration failed_at_ = absl::ZeroDuration();  // By the steady clock.
-  absl::Duration next_settling_at_ = absl::ZeroDuration();
-  uint64_t settled_mark_count_ = 0;  // Of the tree, when the last period began.
-  absl::Duration hashing_rests_until_ = absl::ZeroDuration();
-  absl::Duration disk_rests_until_ = absl::ZeroDuration();  // From hashing.
-  absl::Duration changed_at_ = -absl::InfiniteDuration();   // When a change was last noticed.
-  bool clients_write_little_ = false;
+  merkle::SettleSchedule settle_schedule_;
+  absl::Duration rooted_at_ = -absl::InfiniteDuration();  // When a step last reached a root.
   ScrubSchedule scrub_schedule_;
   absl::Status engine_error_;      // Of the engine's last step, but for a lack of space.
   absl::Status scrub_error_;       // The last one of the present search, or of the last whole one.

@@ -3,6 +3,7 @@
 #include <memory>
 
 #include "node/threads/real_clock.h"
+#include "storage/io/shared_thread.h"
 
 namespace slipstream::node::redis {
 namespace {
@@ -78,6 +79,7 @@ void ClientLoop::Evict(int64_t id) {
 }
 
 void ClientLoop::Run() {
+  const storage::SharedThread shared("the Redis port");
   events_.Run();
   NoteReadsNoMore();
 }
