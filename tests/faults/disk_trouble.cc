@@ -1,8 +1,8 @@
 // A library to be loaded into a program before all others. It gives the program a disk that a test
 // can spoil at any time, by files in $DISK_TROUBLE_DIRECTORY. A sync waits while the test has
 // locked `gate`, and no file grows while `full` exists. While the link `unreadable` leads to a
-// file, no pread of that gets the sector whose offset `sector` has as an int64_t. A pread
-// waits while the test has locked `read_gate`.
+// file, no pread of that gets the sector whose offset `sector` has as an int64_t. While `slow` exists,
+// each pread takes 5 ms.
 
 #include <fcntl.h>
 #include <sys/file.h>
@@ -18,6 +18,7 @@
 namespace {
 
 constexpr int64_t kSectorBytes = 4096;
+constexpr useconds_t kSlowReadMicroseconds = 5000;
 
 int directory = -1;
 
@@ -29,8 +30,8 @@ __attribute__((constructor)) void OpenDirectory() {
 
 bool IsFull() { return faccessat(directory, "full", F_OK, 0) == 0; }
 
-void PassGate(const char* name) {
-  const int gate = openat(directory, name, O_RDONLY | O_CLOEXEC);
+void DelaySync() {
+  const int gate = openat(directory, "gate", O_RDONLY | O_CLOEXEC);
   if (gate < 0) return;
   flock(gate, LOCK_SH);
   close(gate);
@@ -53,7 +54,7 @@ bool MeetsBadSector(int descriptor, int64_t begin, int64_t end) {
 // A fortified build has a function of that name in <unistd.h>.
 extern "C" ssize_t ReadAt(int descriptor, void* bytes, size_t count, off_t offset) asm("pread");
 extern "C" ssize_t ReadAt(int descriptor, void* bytes, size_t count, off_t offset) {
-  PassGate("read_gate");
+  if (faccessat(directory, "slow", F_OK, 0) == 0) usleep(kSlowReadMicroseconds);
   if (MeetsBadSector(descriptor, offset, offset + static_cast<int64_t>(count))) {
     errno = EIO;
     return -1;
@@ -62,7 +63,7 @@ extern "C" ssize_t ReadAt(int descriptor, void* bytes, size_t count, off_t offse
 }
 
 extern "C" int fsync(int descriptor) {
-  PassGate("gate");
+  DelaySync();
   return static_cast<int>(syscall(SYS_fsync, descriptor));
 }
 
@@ -70,7 +71,7 @@ extern "C" int fdatasync(int descriptor) { return fsync(descriptor); }
 
 extern "C" ssize_t pwritev2(int descriptor, const iovec* parts, int count, off_t offset,
                             int flags) {
-  if ((flags & RWF_DSYNC) != 0) PassGate("gate");
+  if ((flags & RWF_DSYNC) != 0) DelaySync();
   if (IsFull() && offset >= lseek(descriptor, 0, SEEK_END)) {
     errno = ENOSPC;
     return -1;

@@ -24,12 +24,14 @@ def read_call_count(node: Node) -> int:
 
 class StallsTest(ports.TestCase):
 
-  def test_reads_from_memory_go_on_while_writes_of_each_kind_wait_for_the_disk(self):
+  def test_reads_go_on_while_writes_of_each_kind_wait_for_the_disk(self):
     disk = Disk(self.path("disk"))
     node = Node(self.path("node"), flags=("--redis-listen=127.0.0.1:0", ports.RULES, "--sync=none"))
     node.program = disk.program
     self.addCleanup(node.discard)
     self.addCleanup(disk.resume)
+    node.start().put(b"cold", b"on disk")
+    self.assertEqual(node.stop(), 0)
     reader, plain, session = self.connect(node.start()), self.connect(node), self.connect(node)
     reader("set", "known", 1)
     value = os.urandom(30_000)
@@ -40,12 +42,13 @@ class StallsTest(ports.TestCase):
       self.assertEqual(plain.read(), "+OK")
       plain.socket.sendall(ports.encode("set", "plain", value))
     session.socket.sendall(ports.encode("setex", "session:a", 600, value))
-    # More than gRPC has threads.
+    # More than gRPC has threads, and than the node has readers.
     puts = [node.kv.Put.future(kv.PutRequest(key=b"put/%d" % number, value=value),
                                timeout=3 * SECONDS_MAX) for number in range(40)]
     for _ in puts:
       self.assertEqual(node.get(b"redis/0/known").value, b"1")
       self.assertEqual(reader.pipeline("ping", "get known"), ["+PONG", b"1"])
+    self.assertEqual(node.get(b"cold").value, b"on disk")
 
     disk.resume()
     self.assertEqual([plain.read(), session.read()], ["+OK", "+OK"])

@@ -354,3 +354,38 @@ def restored_snapshot(site: Site, workload: Workload) -> Iterator[Strike]:
     site.offline("snapshot", "restore", snapshot.json["path"], f"--data-dir={machine.disk.data}")
 
   yield _other_disk(site, workload, restore, "event=restore_undone")
+
+
+@needs(flags=("--memory-limit=64MiB", "--value-cache=24MiB"))
+def keys_on_a_slow_disk(site: Site, workload: Workload) -> Iterator[Strike]:
+  """The keys outgrow the memory, and then change faster than the disks let them be hashed."""
+  writer = site.voters[0]
+  importer = kv_grpc.KvServiceStub(site.enter_context(writer.new_channel()))
+
+  def write(count: int):
+    workload.write_scrap(importer, count, 20, _A_WHILE_SECONDS)
+
+  def has_few_cold_keys() -> bool:
+    write(10_000)
+    return any(voter.report().cold_key_count < 100_000 for voter in site.voters)
+
+  def root_has_a_verdict(seconds: float):
+    wait_until_none(lambda: "agree as of" not in (done := writer.slipctl("root")).text and done,
+                    seconds)
+
+  def pushes_are_quick(_: float):
+    times = []
+    for _ in range(21):
+      begin = time.monotonic()
+      workload.clients[writer].put(DATA + b"login", level=kv.LEVEL_ALL)
+      times.append(time.monotonic() - begin)
+    assert sum(times) < 10, f"puts at the level all take {times} s"
+
+  wait_until_none(has_few_cold_keys, 3 * SECONDS_MAX)
+  for machine in site.struck:
+    machine.disk.set_slow(True)
+  with _in_background(lambda: write(20), 0.05):
+    yield Strike(cause=None, during=[root_has_a_verdict, pushes_are_quick])
+  for machine in site.struck:
+    machine.disk.set_slow(False)
+  site.let_time_pass(2 * _A_WHILE_SECONDS)

@@ -120,6 +120,10 @@ class Disk:
     (self.troubles / "unreadable").symlink_to(path)
     return path
 
+  def set_slow(self, is_slow: bool):
+    """A read of a slow disk takes 5 ms."""
+    (self.troubles / "slow").touch() if is_slow else _remove(self.troubles / "slow")
+
   def mend(self) -> bool:
     """Makes all sectors readable, and returns whether one was not."""
     return _remove(self.troubles / "unreadable")
