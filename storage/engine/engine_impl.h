@@ -152,7 +152,7 @@ class EngineImpl final : public Engine, Compactor::Records, Evacuator::Records, 
   absl::StatusOr<bool> WarmUp() ABSL_EXCLUSIVE_LOCKS_REQUIRED(maintain_mutex_);
   absl::StatusOr<bool> WarmUpShard(uint8_t index, const SortedLog::View& view)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(maintain_mutex_);
-  absl::Status MakeMemory() ABSL_LOCKS_EXCLUDED(maintain_mutex_);
+  absl::Status MakeMemory(const RecordBatch* batch) ABSL_LOCKS_EXCLUDED(maintain_mutex_);
   absl::Status CheckpointAtEnd() ABSL_LOCKS_EXCLUDED(maintain_mutex_);
   // Compaction; engine_compact.cc.
   absl::StatusOr<bool> MoveIfNeeded(const RecordView&, const Location&, Compactor::Age) override;

@@ -206,6 +206,30 @@ TEST_F(EngineNonblockingTest, LeavesFlushesSegmentsAndLateWorkToASecondAttempt) 
   for (const auto& [key, value] : expected) EXPECT_EQ(Value(key), value);
 }
 
+TEST_F(EngineNonblockingTest, SomeSmallWritesPassWhileALoadWaitsForMemory) {
+  options_ = {};
+  options_.segment_bytes = 8 << 20;
+  options_.value_cache_bytes = 0;
+  options_.memory_limit_bytes = 1 << 20;
+  Open();
+  Settle();
+  ASSERT_OK(Put("first", ""));
+  const Nonblocking nonblocking;
+  const auto write = [this](size_t count) {
+    std::vector<std::string> keys(count);
+    std::vector<Mutation> puts;
+    for (std::string& key : keys) puts.push_back({.key = key = rng_.Bytes(8)});
+    return engine_->Write(puts, Atomicity::kEach, testing::Noon()).status();
+  };
+  while (write(100).ok()) {
+  }
+  ASSERT_TRUE(IsWouldBlock(write(100)));
+  size_t passed_count = 0;
+  while (write(1).ok()) ++passed_count;
+  EXPECT_GT(passed_count, 100);
+  EXPECT_LT(passed_count, 1000);
+}
+
 TEST_F(EngineNonblockingTest, RefusesAConditionOnAColdKey) {
   options_.checkpoint_bytes = 4096;
   Open();

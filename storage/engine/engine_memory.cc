@@ -40,6 +40,23 @@ uint64_t MergeBytes(uint64_t entry_count, const Options& options) {
          std::min<uint64_t>(kSmallFilesBytes, options.segment_bytes / 4);
 }
 
+constexpr size_t kSmallWriteRecordsMax = 16;
+
+// It fits into the part of the limit that no budget has.
+int64_t LeewayBytes(uint64_t limit_bytes) {
+  constexpr uint64_t kBytesMax = 4 << 20;
+  return static_cast<int64_t>(limit_bytes == 0 ? kBytesMax : std::min(kBytesMax, limit_bytes / 32));
+}
+
+// About what `batch` adds to the KeyDir and to the index of keys.
+int64_t IndexBytesOf(const RecordBatch& batch) {
+  constexpr int64_t kBytesBesideKey = 128;
+  int64_t bytes = 0;
+  for (const PendingRecord& record : batch.records)
+    bytes += kBytesBesideKey + std::ssize(record.key);
+  return bytes;
+}
+
 }  // namespace
 
 // Takes one step of what concerns memory, if there is one to take; returns whether there is more to
@@ -234,9 +251,12 @@ absl::StatusOr<bool> EngineImpl::WarmUpShard(uint8_t index, const SortedLog::Vie
   return true;
 }
 
-// Holds a writer back while the KeyDir is far beyond its budget, or too many keys are new.
-absl::Status EngineImpl::MakeMemory() {
+// Holds a writer back while the KeyDir is far beyond its budget, or too many keys are new. That can
+// take seconds, which a login should not pay for an import. `batch` is null for a stream.
+absl::Status EngineImpl::MakeMemory(const RecordBatch* batch) {
+  const bool is_small = batch != nullptr && batch->records.size() <= kSmallWriteRecordsMax;
   while (key_indexer_.is_full() || hot_.IsFarBeyondBudget()) {
+    if (is_small && (help_.leeway_bytes -= IndexBytesOf(*batch)) >= 0) return absl::OkStatus();
     if (Nonblocking::IsOn()) return WouldBlockError();
     absl::MutexLock lock(&maintain_mutex_);
     const absl::StatusOr<bool> more = key_indexer_.is_full() ? StepKeyIndexer() : MaintainMemory();
@@ -245,6 +265,7 @@ absl::Status EngineImpl::MakeMemory() {
     SLIP_RETURN_IF_ERROR(more.status());
     if (!*more) break;
   }
+  if (!is_small) help_.leeway_bytes = LeewayBytes(options_.memory_limit_bytes);
   return absl::OkStatus();
 }
 

@@ -73,6 +73,8 @@ bool TakesBelowFloor(const Entry& offered, const absl::optional<LocatedEntry>& h
 struct WritersHelp {
   std::atomic<uint64_t> bytes_per_step{0};  // That they put for each step; 0: none is late.
   std::atomic<uint64_t> unhelped_bytes{0};  // Put since the last such step.
+  // What small writes may still take while large ones are held back for memory.
+  std::atomic<int64_t> leeway_bytes{0};
   CollectionPace collection;
   PutLimit put_limit;
 };

@@ -158,7 +158,7 @@ absl::StatusOr<WriteResult> EngineImpl::CommitStream(absl::Span<const Preconditi
             commit.extents.size(), commit_bytes, log_->payload_bytes_max())),
         base::kReasonTransactionSize);
   }
-  SLIP_RETURN_IF_ERROR(MakeMemory());
+  SLIP_RETURN_IF_ERROR(MakeMemory(/*batch=*/nullptr));
   WriteResult result;
   while (result.lsn == 0) {
     SLIP_RETURN_IF_ERROR(log_->EnsureRoom(commit_bytes, AppendPurpose::kWrite));

@@ -282,7 +282,7 @@ absl::StatusOr<WriteResult> EngineImpl::WriteIf(const Guard& guard,
   if (help_.put_limit.is_reached() && !batch.counts_as_delete())
     SLIP_RETURN_IF_ERROR(help_.put_limit.Check());
   SLIP_RETURN_IF_ERROR(HelpIfLate(batch));
-  SLIP_RETURN_IF_ERROR(MakeMemory());
+  SLIP_RETURN_IF_ERROR(MakeMemory(&batch));
   while (result.lsn == 0) {
     SLIP_ASSIGN_OR_RETURN(const AppendPurpose purpose, MakeRoom(batch, batch.payload_bytes));
     SLIP_ASSIGN_OR_RETURN(const Known known, MakeKnown(guard.key_ids));
@@ -518,7 +518,7 @@ absl::StatusOr<WriteResult> EngineImpl::TakeOver(absl::Span<const Record> record
 absl::StatusOr<Lsn> EngineImpl::ApplyBatch(const RecordBatch& offered, Atomicity atomicity,
                                            Intake intake, size_t& applied_count) {
   SLIP_RETURN_IF_ERROR(HelpIfLate(offered));
-  SLIP_RETURN_IF_ERROR(MakeMemory());
+  SLIP_RETURN_IF_ERROR(MakeMemory(&offered));
   // Mostly memory has all that is known of the keys, and the runs need not be asked.
   for (bool asks_runs = false;; asks_runs = true) {
     // For all of them and a Commit, though some may be skipped.
