@@ -8,7 +8,7 @@
 namespace slipstream::merkle {
 namespace {
 
-class SettleScheduleTest : public testing::Test {
+class SettleScheduleTest : public ::testing::Test {
  protected:
   // Returns for which share of a minute steps like `step` run, of which there is always another.
   double ShareOfTime(SettleSchedule::Step step, double changes_per_second) {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "base/random.h"
 #include "base/version.h"
 #include "gossip/marks/audit.h"
 #include "gossip/marks/features.h"
@@ -86,8 +87,9 @@ RepairRun::RepairRun(ProtocolState* state, gossip::NodeId node_id, Repair::Purpo
     options.list = ListOptionsFor(*peer);
     options.copies = copies_ = JoinBulkCopy(state_, *peer, purpose);
   }
-  repair_ = std::make_shared<Repair>(&state_.store, std::move(options), state_.rng.Fork(),
-                                     &state_.repair_totals);
+  // Only for salts, which must differ from one repair to the next.
+  const base::Random rng(state_.store.run() + static_cast<uint64_t>(absl::ToUnixNanos(now)));
+  repair_ = std::make_shared<Repair>(&state_.store, std::move(options), rng, &state_.repair_totals);
 }
 
 absl::optional<ListerOptions> RepairRun::ListOptionsFor(const gossip::PeerMarks::Peer& peer) const {

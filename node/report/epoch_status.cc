@@ -75,7 +75,7 @@ v1::CollectionStatus ReportCollection(Replica& replica, const EpochView& epoch,
   }
   message.set_grace_ms(absl::ToInt64Milliseconds(replica.options().expired_grace));
   message.set_discarded_key_count(store.discarder().discarded_count());
-  message.set_unconfirmed_file(absl::Utf8SafeCHexEscape(store.discarder().FindFile()));
+  message.set_unconfirmed_file(absl::Utf8SafeCHexEscape(store.discarder().unconfirmed_file()));
   return message;
 }
 

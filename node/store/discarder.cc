@@ -94,15 +94,15 @@ absl::Status Discarder::Append(const std::string& directory, absl::string_view n
 
 void Discarder::Refresh() {
   absl::MutexLock lock(&mutex_);
-  if (has_unconfirmed_) has_unconfirmed_ = !FindFile().empty();
+  if (has_unconfirmed_)
+    has_unconfirmed_ = fs_->Open(unconfirmed_file(), storage::OpenMode::kRead).ok();
   if (!has_folder_) return;
   const auto names = fs_->ListDirectory(folder_);
   has_folder_ = names.ok() ? !names->empty() : !absl::IsNotFound(names.status());
 }
 
-std::string Discarder::FindFile() const {
-  std::string path = storage::JoinPath(directory_, kUnconfirmedFileName);
-  return fs_->Open(path, storage::OpenMode::kRead).ok() ? path : "";
+std::string Discarder::unconfirmed_file() const {
+  return has_unconfirmed_ ? storage::JoinPath(directory_, kUnconfirmedFileName) : "";
 }
 
 }  // namespace slipstream::node

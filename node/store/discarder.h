@@ -36,8 +36,8 @@ class Discarder {
   void NoteDiscarded(uint64_t count) { discarded_count_ += count; }
   uint64_t discarded_count() const { return discarded_count_.load(); }
 
-  // Returns the path of the file of unconfirmed writes; empty if there is none. Asks the disk.
-  std::string FindFile() const;
+  // Returns the path of the file of unconfirmed writes; empty unless has_unconfirmed().
+  std::string unconfirmed_file() const;
   // Notices that the operator has removed what was set aside. Asks the disk while there is any.
   void Refresh() ABSL_LOCKS_EXCLUDED(mutex_);
   bool has_unconfirmed() const { return has_unconfirmed_.load(); }

@@ -409,7 +409,7 @@ void ReplicaCluster::HoldWorkers(size_t index, bool are_held) {
 }
 
 void ReplicaCluster::Hash(size_t index) {
-  if (!nodes_[index].are_workers_held) HashInBackground(at(index));
+  if (hashes && !nodes_[index].are_workers_held) HashInBackground(at(index));
 }
 
 void ReplicaCluster::Enqueue(size_t from, Outbox outbox) {

@@ -120,6 +120,9 @@ class ReplicaCluster {
   // arrive, with an empty answer.
   std::function<void(size_t from, size_t to, const PeerRequest&, PeerResponse&)> observer;
 
+  // Whether the trees are settled before each exchange of roots, as on nodes with little load.
+  bool hashes = true;
+
   // Calls delivered up to now: {from, to, index of the request's alternative}.
   struct Delivery {
     size_t from = 0;

@@ -269,7 +269,7 @@ TEST_F(FloorTest, AnOldDiskResurrectsNothing) {
   ASSERT_EQ(DoomedCount(2), kDoomedCount);
   Collect();
   ExpectNothingResurrected();
-  EXPECT_EQ(cluster_.at(2).store().discarder().FindFile(), "");
+  EXPECT_EQ(cluster_.at(2).store().discarder().unconfirmed_file(), "");
 }
 
 TEST_F(FloorTest, ARepairThatBringsAnExpiredPutLeavesNoOlderValue) {
@@ -379,7 +379,7 @@ TEST_F(FloorTest, ARemovedMemberResurrectsNothingAndSetsItsUnconfirmedWritesAsid
   Collect();
   ExpectNothingResurrected();
   EXPECT_EQ(cluster_.Get(2, "unconfirmed"), absl::nullopt);
-  ASSERT_EQ(cluster_.at(2).store().discarder().FindFile(), "data/unconfirmed.jsonl");
+  ASSERT_EQ(cluster_.at(2).store().discarder().unconfirmed_file(), "data/unconfirmed.jsonl");
   EXPECT_EQ(cluster_.disk(2).Contents("data/unconfirmed.jsonl"),
             "{\"key\":\"unconfirmed\",\"value\":\"v\"}\n");
 }

@@ -35,6 +35,7 @@ class PartialAuditTest : public testing::Test {
  protected:
   PartialAuditTest() {
     cluster_.Run(absl::Seconds(5));
+    cluster_.hashes = false;
     cluster_.interceptor = [this](size_t, size_t to, const PeerRequest& request) {
       if (std::holds_alternative<ExchangeRootsRequest>(request)) cluster_.Put(to, "busy", "v");
       if (const auto* const step = std::get_if<merkle::ReconcileRequest>(&request)) {
@@ -83,6 +84,7 @@ TEST_F(PartialAuditTest, SoundNodesCompareOnlyPartsAndAgreeWhenTheLoadEnds) {
   EXPECT_GT(lower_step_count_, 0);
   EXPECT_EQ(whole_count_, 0);
   cluster_.interceptor = nullptr;
+  cluster_.hashes = true;
   cluster_.Run(absl::Seconds(3));
   EXPECT_TRUE(cluster_.Converged());
   EXPECT_EQ(CountFaults(0) + CountFaults(1), 0);

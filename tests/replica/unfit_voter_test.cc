@@ -112,12 +112,15 @@ TEST_F(UnfitVoterTest, TheyKeepOneThatIsOnlyBusy) {
 TEST_F(UnfitVoterTest, AHeartbeatNamesAStepOnlyWhileThatIsUnderWay) {
   Rest();
   uint64_t step = 0;
-  cluster_.disk(leader_).set_write_hook(
-      [&] { step = std::max(step, cluster_.at(leader_).heartbeat().busy_step); });
-  EXPECT_EQ(Show(leader_, Get("k")), "absent");
-  cluster_.disk(leader_).set_write_hook(nullptr);
+  const size_t voter = nodes_[1];
+  cluster_.disk(voter).set_write_hook(
+      [&] { step = std::max(step, cluster_.at(voter).heartbeat().busy_step); });
+  cluster_.Kill(leader_);
+  Rest();
+  EXPECT_NE(Elect(voter)[0], leader_);
+  cluster_.disk(voter).set_write_hook(nullptr);
   EXPECT_NE(step, 0);
-  EXPECT_EQ(cluster_.at(leader_).heartbeat().busy_step, 0);
+  EXPECT_EQ(cluster_.at(voter).heartbeat().busy_step, 0);
 }
 
 TEST_F(UnfitVoterTest, AVoterThatCouldNotSaveAWindowCanLeadAgainOnceItHasRoom) {

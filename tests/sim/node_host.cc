@@ -92,6 +92,7 @@ void NodeHost::Crash(Death death) {
   timer_ = absl::InfiniteFuture();
   calls_.clear();
   lanes_.clear();
+  fetched_.clear();
   contacts_.clear();
   epoch_ = ready_in_ = term_ = 0;
   waiting_.clear();
@@ -368,6 +369,8 @@ void NodeHost::RunProtocol(absl::FunctionRef<void(node::Outbox&)> step) {
 void NodeHost::RunTask(node::Task::Lane lane) {
   bool hangs = false;
   const absl::Duration delay = TimeToDo([&] { hangs = HangsIn(lanes_[lane].front().run); });
+  for (const storage::Record& record : fetched_)
+    world_->Tell(&Checker::OnRecordReceived, index_, record);
   const Action end = [this, lane] { EndTask(lane); };
   hangs ? hang_.Hold(end) : Later(delay + kPumpDelayMax * rng_.Fraction(), end);
 }
@@ -378,6 +381,7 @@ void NodeHost::EndTask(node::Task::Lane lane) {
   lanes_[lane].pop_front();
   if (!lanes_[lane].empty()) Soon([this, lane] { RunTask(lane); });
   RunProtocol([&](node::Outbox& outbox) { replica_->OnTaskEnded(call_id, ForwardNow(), outbox); });
+  if (lanes_[node::Task::Lane::kRepair].empty()) fetched_.clear();
   Pump();
 }
 

@@ -229,6 +229,7 @@ class NodeHost {
   node::CallId last_call_id_ = 0;  // The protocol and each read count by themselves.
   std::map<node::CallId, PendingCall> calls_;
   std::map<node::Task::Lane, std::deque<node::Task>> lanes_;
+  std::vector<storage::Record> fetched_;         // Those that a task may have yet to apply.
   std::multimap<storage::Lsn, Action> waiting_;  // By what must be durable.
   bool flush_is_scheduled_ = false;
   bool is_woken_ = false;

@@ -216,6 +216,7 @@ void NodeHost::EndCall(node::CallId call_id, absl::StatusOr<node::PeerResponse> 
   call.on_reply(response, {.request = call.request_bytes, .response = response_bytes});
   ForEachRecord(response, [this](const storage::Record& record) {
     world_->Tell(&Checker::OnRecordReceived, index_, record);
+    if (!lanes_[node::Task::Lane::kRepair].empty()) fetched_.push_back(record);
   });
 }
 

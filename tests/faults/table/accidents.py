@@ -356,7 +356,7 @@ def restored_snapshot(site: Site, workload: Workload) -> Iterator[Strike]:
   yield _other_disk(site, workload, restore, "event=restore_undone")
 
 
-@needs(flags=("--memory-limit=64MiB", "--value-cache=24MiB"))
+@needs(flags=("--memory-limit=64MiB",))
 def keys_on_a_slow_disk(site: Site, workload: Workload) -> Iterator[Strike]:
   """The keys outgrow the memory, and then change faster than the disks let them be hashed."""
   writer = site.voters[0]

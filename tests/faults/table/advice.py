@@ -135,6 +135,7 @@ class Operator:
   def import_unconfirmed(self, machine: Machine, path: str) -> bool:
     self._type(machine, "import", path)
     Path(path).unlink()
+    wait_until_none(lambda: machine.report().collection.unconfirmed_file, SECONDS_MAX)
     return True
 
   def delete_folder(self, _: Machine, path: str) -> bool:
