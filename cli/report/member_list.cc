@@ -66,7 +66,8 @@ std::string MembersTable(const v1::MembersResponse& members) {
     const bool heard = !member.root().empty();
     const absl::string_view no_root = member.reachable() ? "settling" : kEmptyCell;
     table.AddRow({DescribeState(member), TextCell(member.name()), Escape(member.endpoint()),
-                  heard ? FormatCount(member.key_count()) : std::string(kEmptyCell),
+                  heard || member.key_count() > 0 ? FormatCount(member.key_count())
+                                                  : std::string(kEmptyCell),
                   heard ? ShortRoot(member.root()) : std::string(no_root), DescribeSeen(member)});
   }
   return absl::StrCat(

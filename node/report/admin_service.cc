@@ -1,7 +1,9 @@
 #include "node/report/admin_service.h"
 
 #include <atomic>
+#include <cstdint>
 #include <memory>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -16,6 +18,7 @@
 #include "node/report/root_call.h"
 #include "node/rpc/unary_call.h"
 #include "node/service/operation.h"
+#include "node/store/root_keeper.h"
 #include "node/wire/wire_values.h"
 #include "slipstream/v1/admin.grpc.pb.h"
 #include "slipstream/v1/admin.pb.h"
@@ -23,6 +26,13 @@
 
 namespace slipstream::node {
 namespace {
+
+// Takes a step of settling. Returns whether more is left, and less than the last `dirty_count`.
+bool SettlesOn(Replica& replica, uint64_t& dirty_count) {
+  if (replica.store().roots().Settle(RootKeeper::kSome).has_value()) return false;
+  const uint64_t left = replica.tree().progress().dirty_bucket_count;
+  return left < std::exchange(dirty_count, left);
+}
 
 // Thread-safe.
 class AdminService final : public v1::AdminService::CallbackService {
@@ -73,6 +83,12 @@ class AdminService final : public v1::AdminService::CallbackService {
               CheckKeySize(request->key(), serving_.replica->options().storage.limits);
           if (key_status.ok()) key_status = serving_.service->CheckKnown(request->key());
           if (!key_status.ok()) return call->FinishWith(key_status);
+          uint64_t dirty_count = UINT64_MAX;
+          // A busy node may have much to hash, which is of no use once the client has left.
+          while (SettlesOn(*serving_.replica, dirty_count)) {
+            if (call->is_cancelled())
+              return call->FinishWith(absl::CancelledError("the client is gone"));
+          }
           storage::Lsn lsn = 0;
           const absl::StatusOr<merkle::Tree::RootedProof> proof =
               serving_.replica->Prove(request->key(), &lsn);
