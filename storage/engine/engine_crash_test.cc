@@ -373,14 +373,16 @@ TEST(CrashPlanTest, HasAHundredThousandStates) {
 TEST(CrashPlanTest, ExpiringCoursesDropValues) {
   for (const Course& course : Plan()) {
     if (!course.expiring || course.collecting) continue;
-    MemoryFileSystem fs;
-    Script script(&fs, course.options, course.seed);
-    Prepare(course, script);
-    ASSERT_OK(script.Run(course.step_count, Script::OnError::kStop));
-    const std::vector<Entry> entries = AllEntries(*script.engine());
-    EXPECT_TRUE(std::any_of(entries.begin(), entries.end(),
-                            [](const Entry& entry) { return entry.value_dropped; }))
-        << course.name << course.seed;
+    // A later step may overwrite the key, so each length of the course is tried.
+    bool has_dropped = false;
+    for (auto step_count = course.step_count; step_count > 0 && !has_dropped; --step_count) {
+      MemoryFileSystem fs;
+      Script script(&fs, course.options, course.seed);
+      Prepare(course, script);
+      ASSERT_OK(script.Run(step_count, Script::OnError::kStop));
+      for (const Entry& entry : AllEntries(*script.engine())) has_dropped |= entry.value_dropped;
+    }
+    EXPECT_TRUE(has_dropped) << course.name << course.seed;
   }
 }
 

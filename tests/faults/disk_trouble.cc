@@ -1,8 +1,8 @@
 // A library to be loaded into a program before all others. It gives the program a disk that a test
 // can spoil at any time, by files in $DISK_TROUBLE_DIRECTORY. A sync waits while the test has
 // locked `gate`, and no file grows while `full` exists. While the link `unreadable` leads to a
-// file, no pread of that gets the sector whose offset `sector` has as an int64_t. While `slow` exists,
-// each pread takes 5 ms.
+// file, no pread of that gets the sector whose offset `sector` has as an int64_t. While `slow`
+// exists, each pread takes 5 ms.
 
 #include <fcntl.h>
 #include <sys/file.h>
@@ -14,11 +14,12 @@
 #include <cerrno>
 #include <cstdint>
 #include <cstdlib>
+#include <ctime>
 
 namespace {
 
 constexpr int64_t kSectorBytes = 4096;
-constexpr useconds_t kSlowReadMicroseconds = 5000;
+constexpr timespec kSlowReadTime = {.tv_sec = 0, .tv_nsec = 5'000'000};
 
 int directory = -1;
 
@@ -54,7 +55,8 @@ bool MeetsBadSector(int descriptor, int64_t begin, int64_t end) {
 // A fortified build has a function of that name in <unistd.h>.
 extern "C" ssize_t ReadAt(int descriptor, void* bytes, size_t count, off_t offset) asm("pread");
 extern "C" ssize_t ReadAt(int descriptor, void* bytes, size_t count, off_t offset) {
-  if (faccessat(directory, "slow", F_OK, 0) == 0) usleep(kSlowReadMicroseconds);
+  if (faccessat(directory, "slow", F_OK, 0) == 0)
+    clock_nanosleep(CLOCK_MONOTONIC, 0, &kSlowReadTime, nullptr);
   if (MeetsBadSector(descriptor, offset, offset + static_cast<int64_t>(count))) {
     errno = EIO;
     return -1;

@@ -32,6 +32,8 @@ wait 3s
     c -> b  list: nothing
     a -> b  list: nothing
     c -> a  list: nothing
+    a -> b  list: nothing
+    c -> a  list: nothing
     b -> c  list: nothing
     b -> a  list: nothing
 votes

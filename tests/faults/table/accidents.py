@@ -363,11 +363,9 @@ def keys_on_a_slow_disk(site: Site, workload: Workload) -> Iterator[Strike]:
   importer = kv_grpc.KvServiceStub(site.enter_context(writer.new_channel()))
 
   def write(count: int):
-    workload.write_scrap(importer, count, 20, _A_WHILE_SECONDS)
-
-  def has_few_cold_keys() -> bool:
-    write(10_000)
-    return any(voter.report().cold_key_count < 100_000 for voter in site.voters)
+    wait_until_none(
+        lambda: {workload.write_scrap(importer, count, 20, 2 * _A_WHILE_SECONDS)} - {"OK"},
+        SECONDS_MAX)
 
   def root_has_a_verdict(seconds: float):
     wait_until_none(lambda: "agree as of" not in (done := writer.slipctl("root")).text and done,
@@ -381,7 +379,10 @@ def keys_on_a_slow_disk(site: Site, workload: Workload) -> Iterator[Strike]:
       times.append(time.monotonic() - begin)
     assert sum(times) < 10, f"puts at the level all take {times} s"
 
-  wait_until_none(has_few_cold_keys, 3 * SECONDS_MAX)
+  key_count = 0
+  while key_count < writer.report().hot_key_count + 50_000:
+    write(1000)
+    key_count += 1000
   for machine in site.struck:
     machine.disk.set_slow(True)
   with _in_background(lambda: write(20), 0.05):
