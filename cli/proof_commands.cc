@@ -163,6 +163,7 @@ void ProofCommands::Register(CommandLine& line) {
                 .details = "Prints the proof as JSON; its format is in docs/internals/merkle.md.",
                 .examples = {"slipctl prove greeting > proof.json",
                              "slipctl prove nobody -o json | jq .presence"}},
+       .timeout = absl::Seconds(30),
        .has_raw_output = true},
       [this](Session& session) { return Prove(session); });
   prove.add_option("KEY", key_, "The key, there or not")->required();
