@@ -1,6 +1,9 @@
 """Tests that a fault is found which is put into one source file of the product."""
 
+load("@rules_shell//shell:sh_test.bzl", "sh_test")
 load("//bazel:slipstream.bzl", "slipstream_cc_test")
+
+_TESTED_SEED_COUNT = 50  # As sim::kTestedSeedCount.
 
 # What the files with faults include.
 _INCLUDED = [
@@ -85,6 +88,7 @@ def mutant_test(name, source, right, wrong, breaks, first_seed = 1, kind = "shor
       wrong: what takes its place.
       breaks: the invariants, one of which the simulator must report.
       first_seed: where the search begins. Any will do; the one that the test prints saves time.
+        A rare fault may need one beyond those of sim_test, which the true code then runs too.
       kind: of the runs: as sim::ParseKind takes it.
       deps: what the file includes beyond the usual libraries.
     """
@@ -97,6 +101,14 @@ def mutant_test(name, source, right, wrong, breaks, first_seed = 1, kind = "shor
         tags = ["all_only", "deterministic", "sim"],
         deps = [":mutant_main"] + _INCLUDED + deps,
     )
+    if first_seed > _TESTED_SEED_COUNT:
+        sh_test(
+            name = "without_" + name,
+            size = "small",
+            srcs = ["//tests/sim:sim_main"],
+            args = ["--seed=%d" % first_seed] + ([] if kind == "short" else ["--" + kind]),
+            tags = ["all_only", "deterministic", "sim"],
+        )
 
 def unit_mutant_test(name, source, right, wrong, test, fails, deps = []):
     """As mutant_test, for a rule that the simulator does not reach.

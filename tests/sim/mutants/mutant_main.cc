@@ -1,7 +1,7 @@
 // The program of every mutant_test: MUTANT short|churn|past|serial FIRST_SEED INVARIANT...
 //
-// Exits with 0 as soon as a seed breaks one of the invariants. It takes only the seeds of sim_test,
-// which the true code passes.
+// Exits with 0 as soon as a seed breaks one of the invariants. After FIRST_SEED it takes only the
+// seeds of sim_test, which the true code passes.
 #include <algorithm>
 #include <cstdint>
 
@@ -15,7 +15,6 @@ int main(int argc, char** argv) {
   uint64_t seed = 0;
   SLIP_CHECK(argc > 3 && absl::SimpleAtoi(argv[2], &seed));
   const sim::Kind kind = sim::ParseKind(argv[1]).value();
-  SLIP_CHECK(seed >= 1 && seed <= sim::kTestedSeedCount);
   for (uint64_t left = sim::kTestedSeedCount; left > 0; --left) {
     if (const auto failure = sim::RunSimulation(seed, kind).failure) {
       absl::PrintF("seed %d broke %s: %s\n", seed, failure->invariant, failure->what);
