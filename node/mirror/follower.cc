@@ -105,7 +105,8 @@ void Follower::NoteProgress() {
 
 void Follower::StepWriter() {
   const bool is_idle = state_.dirty.size() == 0 && search_.is_done();
-  if (is_idle && has_uploaded_) state_.confirmed = fence_.anchor().generation;
+  // The keys of the last batch are dirty no more, so a hub that loses it must count as gone back.
+  if (has_uploaded_) state_.confirmed = fence_.anchor().generation;
   if ((is_idle && !IsSteady() && std::exchange(has_uploaded_, false)) || IsPairingDue()) {
     pairing_age_ = absl::ZeroDuration();
     return fence_.Pair(BeginWrite());
