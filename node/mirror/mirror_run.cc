@@ -144,9 +144,12 @@ void MirrorRun::StartUpload() {
   if (!IsPaired(start_) && start_.roots.edge.count == 0) state_.report.agreed_at.reset();
   if (!IsPaired(start_) || own.anchor.generation == Generation()) return Follow();
   // The hub has missed the last generation, or was restored.
-  const Generation generation = own.anchor.generation;
+  const bool has_gone_back = HasHubGoneBack(start_);
+  Generation generation = own.anchor.generation;
+  // No root checks a history. So a clone must not find its generation there again, and rely on it.
+  if (has_gone_back && state_.report.keeps) generation = {generation.count + 1, state_.rng.Next()};
   const auto raise = [this, generation] { fence_.SwapAnchor(generation, [this] { Follow(); }); };
-  if (!HasHubGoneBack(start_)) return raise();
+  if (!has_gone_back) return raise();
   // First, as the hub shows no sign of it afterwards.
   state_.copied = state_.proved = 0;
   state_.needs_proof = true;
