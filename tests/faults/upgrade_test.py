@@ -326,6 +326,7 @@ class RollingUpgradeWithEpochs(RollingUpgrade):
     wait_for_outcome("TOKEN_TOO_OLD", lambda: watch(others[0], b"", watch(first, b"app/")))
 
   def upgrade_under_load(self, nodes, after_each=lambda node: None) -> PatientLoad:
+    """Returns the load, for assert_nothing_is_lost. That takes a cluster to which nobody writes."""
     cluster.wait_for_roles(nodes, n1="voter", n2="voter", n3="voter")
     with PatientLoad(nodes) as load, Sessions(nodes) as sessions, SerialCalls(nodes) as serial:
       serial.wait_for_progress(nodes, 20)
@@ -337,7 +338,6 @@ class RollingUpgradeWithEpochs(RollingUpgrade):
       self.assertEqual(load.take_errors(nodes), [])
     serial.read_all(nodes[0])
     self.assertEqual(serial.findings(), {})
-    self.assert_nothing_is_lost(nodes, load)
     return load
 
 
@@ -346,7 +346,8 @@ class FromVersionWithEpochsTest(MixedRepair, OldSnapshot, RollingUpgradeWithEpoc
   can_be_reverted = True
 
   def test_a_cluster_that_was_founded_by_three_serves_every_level_throughout(self):
-    self.upgrade_under_load(self.start_with_certificates())
+    nodes = self.start_with_certificates()
+    self.assert_nothing_is_lost(nodes, self.upgrade_under_load(nodes))
 
   def test_a_cluster_that_grew_from_one_then_survives_an_early_copy_of_its_first_node(self):
     first, *others = nodes = self.certified_nodes(
@@ -360,6 +361,7 @@ class FromVersionWithEpochsTest(MixedRepair, OldSnapshot, RollingUpgradeWithEpoc
       cluster.wait_for_roles(nodes[:count], **{each.name: "voter" for each in nodes[:count]})
     cluster.wait_for_votes(nodes)
     load = self.upgrade_under_load(nodes)
+    self.assert_nothing_is_lost(nodes, load)
 
     for node in nodes:
       self.assertEqual(node.stop(), 0)
@@ -453,9 +455,9 @@ class FromVersionWithMirrorsTest(MixedRepair, OldSnapshot, RollingUpgradeWithEpo
     with redis_load.RedisLoad(nodes, tls, added.text.strip()) as redis:
       redis.wait_for_progress(nodes, 5)
       self.assertEqual(redis.take_errors(nodes), [])
-      self.upgrade_under_load(nodes, assert_only_its_client_has_failed)
+      load = self.upgrade_under_load(nodes, assert_only_its_client_has_failed)
     self.assertEqual(redis.take_errors(nodes), [])
-    cluster.wait_for_agreement(nodes[0])
+    self.assert_nothing_is_lost(nodes, load)
     for node in nodes:
       redis.check_all(node)
 
