@@ -264,7 +264,7 @@ void AddTransactions(const Options& compacting, std::vector<Course>& plan) {
                  .maintenance_per_step = 4,
                  .streams = true,
                  .compacted_segment_count_min = 1};
-  AddCourses(streams, {{1, 6200}, {4, 6700}, {6, 2500}, {7, 4800}, {8, 6200}}, plan);
+  AddCourses(streams, {{1, 6200}, {4, 18'400}, {6, 2500}, {7, 4800}, {8, 2500}}, plan);
   queued = streams;
   queued.name = "QueuedStreams";
   queued.write_queue_depth = 4;
@@ -285,7 +285,7 @@ void AddExpiring(const Options& compacting, std::vector<Course>& plan) {
                   .streams = true,
                   .expiring = true,
                   .compacted_segment_count_min = 1};
-  AddCourses(expiring, {{1, 9300}, {2, 4400}, {3, 2600}}, plan);
+  AddCourses(expiring, {{1, 6700}, {2, 1200}, {3, 2600}}, plan);
 }
 
 // A floor that rises, so that keys leave memory, the runs and the log.
@@ -297,7 +297,7 @@ void AddCollecting(const Options& compacting, std::vector<Course>& plan) {
                     .streams = true,
                     .expiring = true,
                     .collecting = true};
-  AddCourses(collecting, {{1, 1200}, {2, 11'000}, {3, 2400}}, plan);
+  AddCourses(collecting, {{1, 3000}, {2, 11'000}, {3, 14'500}}, plan);
   collecting.name = "ColdCollecting";
   collecting.step_count = 24;
   collecting.options = ColdOptions();
@@ -352,8 +352,8 @@ std::vector<Course> Plan() {
   AddCourses({.name = "SyncInterval", .options = WithSync(small, SyncPolicy::kInterval)},
              {{4, 350}}, plan);
   AddCourses({.name = "SyncNone", .options = WithSync(small, SyncPolicy::kNone)}, {{4, 350}}, plan);
-  AddCourses(compaction, {{1, 1200}, {2, 850}, {3, 1100}, {4, 1200}, {5, 1200}}, plan);
-  AddCourses(compaction_without_sync, {{1, 1200}, {2, 850}, {4, 1100}, {5, 1200}, {7, 1000}}, plan);
+  AddCourses(compaction, {{1, 1000}, {2, 640}, {3, 1100}, {4, 510}, {5, 850}, {7, 770}}, plan);
+  AddCourses(compaction_without_sync, {{1, 1000}, {2, 640}, {4, 750}, {5, 850}, {7, 1200}}, plan);
   AddCourses({.name = "Cold", .options = ColdOptions(), .step_count = 40},
              {{1, 6200}, {2, 10'400}, {3, 9500}, {4, 16'200}, {5, 7000}, {6, 11'000}, {8, 13'400}},
              plan);
