@@ -40,10 +40,19 @@ absl::Status CheckValue(const RecordView& record) {
       absl::StrFormat("value of %d other bytes than its digest tells", record.value.size()));
 }
 
+// A quiet store may stay in one segment for years. A busy one is spared the flush of a cut.
+absl::StatusOr<std::vector<SealedSegment>> SegmentsToScrub(Log& log) {
+  if (log.appended_lsn() != log.durable_lsn()) return log.SealedSegments();
+  SLIP_ASSIGN_OR_RETURN(const LogCut cut, log.Cut());
+  std::vector<SealedSegment> segments;
+  for (const CutSegment& segment : cut.segments) segments.push_back(segment.as_sealed);
+  return segments;
+}
+
 }  // namespace
 
-Scrubber::Scrubber(uint64_t step_bytes, const Log* log, const SortedLog* sorted_log,
-                   KeyIndexer* keys, Records* records)
+Scrubber::Scrubber(uint64_t step_bytes, Log* log, const SortedLog* sorted_log, KeyIndexer* keys,
+                   Records* records)
     : step_bytes_(step_bytes), log_(log), sorted_log_(sorted_log), keys_(keys), records_(records) {}
 
 absl::StatusOr<ScrubProgress> Scrubber::Step() {
@@ -92,13 +101,11 @@ absl::Status Scrubber::StepSegments(ScrubProgress& progress) {
 
 // Starts with the segment after the last one; if there is none, goes on to the runs.
 absl::Status Scrubber::TakeUpSegment(ScrubProgress& progress) {
-  const std::vector<SealedSegment> sealed = log_->SealedSegments();
-  if (!segment_number_last_.has_value()) {
-    segment_number_last_ = sealed.empty() ? 0 : sealed.back().link.number;
+  if (!segments_.has_value()) {
+    SLIP_ASSIGN_OR_RETURN(segments_, SegmentsToScrub(*log_));
   }
-  for (const SealedSegment& segment : sealed) {
+  for (const SealedSegment& segment : *segments_) {
     if (segment.link.number <= segment_number_) continue;
-    if (segment.link.number > *segment_number_last_) break;
     const std::shared_ptr<const File> file = log_->FindFile(segment.link.number);
     if (file == nullptr) continue;  // Dropped meanwhile.
     segment_number_ = segment.link.number;
@@ -307,7 +314,7 @@ void Scrubber::EndPass(ScrubProgress& progress) {
   pass_count_.fetch_add(1, std::memory_order_relaxed);
   stage_ = Stage::kSegments;
   segment_number_ = 0;
-  segment_number_last_.reset();
+  segments_.reset();
   run_number_ = 0;
   run_number_last_ = 0;
   // Of segments that are gone nothing need be known any more.

@@ -1,6 +1,6 @@
 // Scrubber: reads what nobody asks for, so that damage is found while replicas can still heal it.
 //
-// It walks the sealed segments, oldest first, then the runs, those of keys last, and starts again,
+// It walks the segments, oldest first, then the runs, those of keys last, and starts again,
 // one bounded step at a time. Where a segment fails its checks, it asks the engine to read each
 // record of a current entry that stands there, as a read does; that of nobody is only counted. What
 // is current, and what happens to a key whose record is damaged, is the engine's to say. Who calls
@@ -62,7 +62,7 @@ class Scrubber {
   };
 
   // All must outlive this.
-  Scrubber(uint64_t step_bytes, const Log* log, const SortedLog* sorted_log, KeyIndexer* keys,
+  Scrubber(uint64_t step_bytes, Log* log, const SortedLog* sorted_log, KeyIndexer* keys,
            Records* records);
   Scrubber(const Scrubber&) = delete;
   Scrubber& operator=(const Scrubber&) = delete;
@@ -101,7 +101,7 @@ class Scrubber {
   void EndPass(ScrubProgress& progress) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   const uint64_t step_bytes_;
-  const Log* const log_;
+  Log* const log_;
   const SortedLog* const sorted_log_;
   KeyIndexer* const keys_;
   Records* const records_;
@@ -114,8 +114,8 @@ class Scrubber {
 
   // Of the segment taken up last.
   uint64_t segment_number_ ABSL_GUARDED_BY(mutex_) = 0;  // 0: none in this pass.
-  // What becomes full later is for the next pass: else writers could keep this one from ending.
-  absl::optional<uint64_t> segment_number_last_ ABSL_GUARDED_BY(mutex_);
+  // As they were when the pass began: else writers could keep it from ending.
+  absl::optional<std::vector<SealedSegment>> segments_ ABSL_GUARDED_BY(mutex_);
   absl::optional<SegmentReader> reader_ ABSL_GUARDED_BY(mutex_);
   std::vector<Stretch> damaged_ ABSL_GUARDED_BY(mutex_);  // Ascending; may hold good bytes, too.
   ScrubFinding finding_ ABSL_GUARDED_BY(mutex_);

@@ -191,6 +191,14 @@ TEST_P(EngineScrubTest, EveryByteOfAFrameQuarantinesWhatAReadFindsDamaged) {
   }
 }
 
+TEST_P(EngineScrubTest, FindsDamageInTheSegmentInUse) {
+  ASSERT_OK(Settle(*engine_));
+  fs_.FlipBit(SegmentPath(2), OffsetOfFrame(1) + kFrameHeaderBytes + 3, 0);
+  ASSERT_OK_AND_ASSIGN(const std::vector<ScrubFinding> findings, ScrubPass(*engine_));
+  ASSERT_EQ(findings.size(), 1u);
+  EXPECT_THAT(findings[0].key_ids, ElementsAre(base::KeyIdOf("c")));
+}
+
 TEST_P(EngineScrubTest, DamageIsNewsOnceAndAPassStartsAnewAfterTheLast) {
   ASSERT_OK(Settle(*engine_));
   ASSERT_OK(ScrubPass(*engine_));
@@ -498,8 +506,7 @@ TEST_P(EngineScrubMixtureTest, APassLeavesNoDamageForAReadToFind) {
   options.compression = Compression::kNone;
   ASSERT_OK_AND_ASSIGN(engine_, Engine::Open(&fs_, kDirectory, options, &rng_, nullptr));
   for (int step = 0; step < 1500; ++step) ASSERT_NO_FATAL_FAILURE(Step());
-  // The last segment in use, which is not scrubbed, was never damaged. The pass under way may be
-  // past the last flip.
+  // The pass under way may be past the last flip.
   for (int pass = 0; pass < 2; ++pass) ASSERT_OK(ScrubPass(*engine_));
   const std::vector<Entry> entries = AllEntries(*engine_);
   for (const Entry& entry : entries) EXPECT_OK(engine_->GetRecord(entry.key_id, nullptr));
