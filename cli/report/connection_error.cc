@@ -7,8 +7,10 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/string_view.h"
 #include "cli/terminal/text.h"
+#include "gossip/marks/disk_state.h"
 #include "node/rpc/connection_cause.h"
 
 namespace slipstream::cli {
@@ -52,7 +54,10 @@ std::string RefusedCertificate(absl::string_view identity) {
 }
 
 std::string ExplainConnectionFailure(absl::string_view grpc_message) {
-  return Escape(node::CauseOf(grpc_message));
+  // A node reports a peer's error with its reason in brackets, and with its quotes escaped.
+  const std::string message = absl::StrReplaceAll(
+      grpc_message.substr(0, grpc_message.find(" [slipstream.")), {{"\\'", "'"}});
+  return Escape(node::CauseOf(message));
 }
 
 bool HasKnownCause(absl::string_view grpc_message) {
@@ -61,6 +66,7 @@ bool HasKnownCause(absl::string_view grpc_message) {
 
 std::string AdviceForMember(absl::string_view cause, bool has_answered,
                             absl::string_view member_name) {
+  if (cause == gossip::DiskHangsError().message()) return "It catches up when that works again.";
   if (cause == node::kCauseNoTls) return "Give --tls-dir to all members, or to none.";
   if (absl::StrContains(cause, "certificate"))
     return "Run slipctl cert show on both, and compare their clocks.";

@@ -106,6 +106,9 @@ std::string Summarize(const v1::RootResponse& roots, const Verdict& verdict) {
   if (verdict.agreement == Agreement::kMoving) {
     return absl::StrCat(members, "; writes are under way, so that their roots differ all the time");
   }
+  if (verdict.agreement == Agreement::kSilence) {
+    return absl::StrCat(members, "; their roots differ, which is usual while clients write");
+  }
   return absl::StrCat(members, ", but do not agree");
 }
 

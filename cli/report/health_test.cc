@@ -87,6 +87,20 @@ TEST(HealthTest, SaysWhoIsDownAndSinceWhen) {
                           "Start it again; it catches up by itself."));
 }
 
+TEST(HealthTest, TellsOfAPeersHangingDiskInPlainWords) {
+  NodeAnswers answers = Cluster(3);
+  Silence(2, R"(UNAVAILABLE: the node\'s disk hangs [slipstream.reason=\'DISK_HANGS\'])", answers);
+  EXPECT_THAT(Examine(answers).tasks,
+              ElementsAre(HasSubstr(": the node's disk hangs. It catches up when")));
+}
+
+TEST(HealthTest, ClaimsNoDisagreementFromOneLookAtSomeMembers) {
+  NodeAnswers answers = Cluster(3);
+  Silence(2, "Connection refused", answers);
+  answers.roots.mutable_nodes(1)->set_root(std::string(32, 'B'));
+  EXPECT_THAT(Examine(answers).summary, HasSubstr("usual while clients write"));
+}
+
 TEST(HealthTest, WithoutRootsItSaysSoAndKnowsFromGossipWhoIsDown) {
   NodeAnswers answers = Cluster(3);
   answers.roots.Clear();
