@@ -241,7 +241,11 @@ ExchangeRootsResponse RootExchange::DescribeForGossip() const {
 }
 
 ExchangeRootsResponse RootExchange::DescribeForClient(const RootKeeper::Work& effort) const {
-  ExchangeRootsResponse own = Describe([&] { return state_.store.roots().Settle(effort); });
+  ExchangeRootsResponse own = Describe([&] {
+    if (effort.entry_count != 0) return state_.store.roots().Settle(effort);
+    const RootKeeper::Published published = state_.store.roots().published();
+    return published.is_current ? published.root : absl::nullopt;
+  });
   // A client waits for what is ahead, so this names no write that may come to nothing. But one
   // that was acknowledged may still wait for a slower one to be released.
   own.heartbeat->ahead = {};
@@ -274,8 +278,9 @@ ExchangeRootsResponse RootExchange::Answer(const ExchangeRootsRequest& request, 
   // Whoever adds a lone node to a cluster is told how many keys that puts at risk.
   if (!is_for_client && !state_.view.Get()->writers.contains(request.sender.node_id))
     state_.store.roots().Settle(RootKeeper::kLittle);
-  ExchangeRootsResponse own =
-      is_for_client ? DescribeForClient(RootKeeper::kBrief) : DescribeForGossip();
+  // A caller without a root has nothing to compare one with, and is in a hurry for the marks.
+  const RootKeeper::Work effort = request.sender.settling ? RootKeeper::Work() : RootKeeper::kBrief;
+  ExchangeRootsResponse own = is_for_client ? DescribeForClient(effort) : DescribeForGossip();
   own.responder.clock_ms = static_cast<uint64_t>(std::max<int64_t>(absl::ToUnixMillis(wall), 0));
   return own;
 }

@@ -202,6 +202,17 @@ TEST_F(WorkersTest, AClientNeverGetsAnOutdatedRoot) {
   EXPECT_EQ(std::get<ExchangeRootsResponse>(answer).responder.root, cluster_.Root(0));
 }
 
+TEST_F(WorkersTest, NothingIsHashedForACallerThatHasNoRootItself) {
+  cluster_.HoldWorkers(1, true);
+  cluster_.Put(0, "k", "v");
+  Gossip();
+  const uint64_t entry_count = cluster_.at(1).store().roots().work().entry_count;
+  ASSERT_OK_AND_ASSIGN(const PeerResponse answer,
+                       cluster_.Answer(0, 1, ExchangeRootsRequest{.sender = {.settling = true}}));
+  EXPECT_TRUE(std::get<ExchangeRootsResponse>(answer).responder.settling);
+  EXPECT_EQ(cluster_.at(1).store().roots().work().entry_count, entry_count);
+}
+
 TEST_F(WorkersTest, PushesLeaveWhileARepairWaits) {
   cluster_.Isolate(1, true);
   cluster_.Put(0, "missed", "v");
