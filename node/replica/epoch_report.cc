@@ -34,9 +34,10 @@ MemberPhase PhaseOf(const gossip::EpochProgress& progress, const gossip::Epoch& 
     return MemberPhase::kOld;
   if (progress.is_recovering || progress.epoch == 0) return MemberPhase::kRecovering;
   if (progress.is_stale) return MemberPhase::kStale;
-  return progress.is_ready && progress.epoch == epoch.number && progress.tag == epoch.tag
-             ? MemberPhase::kReady
-             : MemberPhase::kTransferring;
+  // This node may be the one that lags, and stays behind for as long as its disk is full.
+  const bool is_current =
+      progress.epoch == epoch.number ? progress.tag == epoch.tag : progress.epoch > epoch.number;
+  return progress.is_ready && is_current ? MemberPhase::kReady : MemberPhase::kTransferring;
 }
 
 // Says which members are not believed, and which keep data for the operator.

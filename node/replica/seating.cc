@@ -468,7 +468,9 @@ bool Seating::IsChanging(absl::Time now) const {
   for (const gossip::Member* const member : state_.members().others()) {
     const gossip::PeerMarks::Peer* const peer = peer_marks.Find(*member);
     if (peer == nullptr || !KnowsEpochs(peer->heartbeat.progress)) continue;
-    if (peer->heartbeat.progress.epoch > state_.epoch.number) return true;
+    // A node that cannot save that epoch will not be in it soon.
+    if (peer->heartbeat.progress.epoch > state_.epoch.number)
+      return state_.store.members().save_error().ok();
     if (member->role != gossip::MemberRole::kVoter) continue;
     ++present_count;
     is_someone_late = is_someone_late || !peer_marks.Votes(*peer);

@@ -64,6 +64,20 @@ TEST_F(UnfitVoterTest, ALeaderWithAFullDiskIsReplaced) {
   ExpectReplacedAndNamed("is full");
 }
 
+TEST_F(UnfitVoterTest, OneThatCannotSaveTheNextEpochSeesItsPeersReadyAndLetsNoCallWait) {
+  storage::MemoryFileSystem& disk = cluster_.disk(leader_);
+  disk.set_capacity_bytes(disk.used_bytes());
+  WatchOf(leader_).Look(DiskWatch::Space::kNone);
+  Rest();
+  ASSERT_EQ(Show(nodes_[1], Get("k")), "absent");
+  Rest();
+  ASSERT_LT(ViewOf(leader_).number, ViewOf(nodes_[1]).number);
+  const ClusterView view = cluster_.at(leader_).cluster();
+  EXPECT_FALSE(view.is_changing);
+  for (const MemberState& member : view.members)
+    EXPECT_TRUE(member.self || member.phase == MemberPhase::kReady) << member.endpoint;
+}
+
 TEST_F(UnfitVoterTest, ALeaderWithASlowDiskIsReplaced) {
   Stall(leader_, DiskWatch::kSlowSum);
   ExpectReplacedAndNamed("is very slow");
