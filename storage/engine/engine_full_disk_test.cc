@@ -23,6 +23,7 @@
 #include "storage/engine.h"
 #include "storage/entry.h"
 #include "storage/format/frame.h"
+#include "storage/format/segment.h"
 #include "storage/io/memory_file_system.h"
 #include "storage/options.h"
 #include "storage/testing/small_store.h"
@@ -36,6 +37,14 @@ using testing::Noon;
 
 constexpr uint64_t kSegmentBytes = 512 << 10;
 constexpr size_t kKeysPerBatch = 50;
+
+// Maintains `engine` until it has nothing more to do, or fails.
+absl::Status Settle(Engine& engine) {
+  for (;;) {
+    const absl::StatusOr<bool> more = engine.Maintain();
+    if (!more.value_or(false)) return more.status();
+  }
+}
 
 class EngineFullDiskTest : public ::testing::Test {
  protected:
@@ -79,6 +88,10 @@ class EngineFullDiskTest : public ::testing::Test {
                            kSegmentBytes / 3);
     Open();
     ASSERT_OK(engine_->Maintain());
+    PutUntilFull(value_bytes);
+  }
+
+  void PutUntilFull(size_t value_bytes) {
     // Whole batches, then what still fits of one.
     size_t batch_size = std::min(kKeysPerBatch, (64 << 10) / (value_bytes + 1) + 1);
     for (int number = 0; batch_size != 0;) {
@@ -90,6 +103,22 @@ class EngineFullDiskTest : public ::testing::Test {
       batch_size /= 2;
     }
     for (size_t i = keys_.size() - 1; i > 0; --i) std::swap(keys_[i], keys_[rng_.Below(i + 1)]);
+  }
+
+  absl::Status PutUrgently() {
+    const Mutation put{.key = "pairing", .value = "words", .is_urgent = true};
+    SLIP_RETURN_IF_ERROR(engine_->Write({put}, Atomicity::kEach, Noon()).status());
+    return engine_->Flush(Engine::FlushMode::kSync).status();
+  }
+
+  // Maintains the store while another program takes whatever is free.
+  void MaintainBesideAFiller() {
+    for (absl::StatusOr<bool> more = true; more.value_or(false);) {
+      fs_.set_capacity_bytes(fs_.used_bytes());
+      more = engine_->Maintain();
+      ASSERT_TRUE(more.ok() || absl::IsResourceExhausted(more.status())) << more.status();
+    }
+    fs_.set_capacity_bytes(fs_.used_bytes());
   }
 
   MemoryFileSystem fs_;
@@ -154,9 +183,7 @@ TEST_F(EngineFullDiskTest, ANewStoreTakesLittle) {
   Open();
   const std::vector<std::string> one = {"key"};
   ASSERT_OK(Put(one, 100));
-  for (bool more = true; more;) {
-    ASSERT_OK_AND_ASSIGN(more, engine_->Maintain());
-  }
+  ASSERT_OK(Settle(*engine_));
   EXPECT_LT(fs_.used_bytes(), uint64_t{40} << 20);
 }
 
@@ -182,6 +209,72 @@ TEST_F(EngineFullDiskTest, TakesAnUrgentPutWhereItTakesNoOther) {
   ASSERT_EQ(base::ReasonOf(refused), base::kReasonDiskFull);
   put.is_urgent = true;
   EXPECT_OK(write());
+}
+
+TEST_F(EngineFullDiskTest, KeepsItsReserveFromAProgramThatTakesAllFreeSpace) {
+  Open();
+  ASSERT_OK(Settle(*engine_));
+  fs_.set_capacity_bytes(6 * kSegmentBytes + kSegmentBytes / 3);
+  PutUntilFull(3000);
+  for (size_t i = 0; i < 20; ++i) ASSERT_OK(Delete(keys_[i]));
+  const uint64_t used_bytes = fs_.used_bytes();
+  MaintainBesideAFiller();
+  EXPECT_GT(engine_->stats().compacted_segment_count, 1u);
+  EXPECT_GT(fs_.used_bytes() + kSegmentBytes / 2, used_bytes);
+  EXPECT_OK(Delete(keys_.back()));
+}
+
+// Each round loses power at a later call, until two segments have been compacted.
+TEST_F(EngineFullDiskTest, KeepsAllKeysThroughACrashWhileADroppedFileBecomesTheReserve) {
+  Fill(4, 30'000);
+  const size_t deleted_count = keys_.size() / 5;
+  for (size_t i = 0; i < deleted_count; ++i) ASSERT_OK(Delete(keys_[i]));
+  ASSERT_OK(engine_->Close());
+  for (uint64_t call = 1, compacted_count = 0; compacted_count < 2; ++call) {
+    ASSERT_LT(call, 1000u);
+    const std::unique_ptr<MemoryFileSystem> disk = fs_.Clone();
+    ASSERT_OK_AND_ASSIGN(std::unique_ptr<Engine> engine,
+                         Engine::Open(disk.get(), kDirectory, options_, &rng_, nullptr));
+    disk->InjectFault({.call = call, .lasting = true});
+    ASSERT_FALSE(Settle(*engine).ok());
+    compacted_count = engine->stats().compacted_segment_count;
+    engine.reset();
+    disk->Crash(&rng_);
+    const std::unique_ptr<MemoryFileSystem> left = disk->Clone();
+    ASSERT_OK_AND_ASSIGN(const std::unique_ptr<Engine> reopened,
+                         Engine::Open(left.get(), kDirectory, options_, &rng_, nullptr));
+    ASSERT_TRUE(reopened->recovery_report().damaged.empty()) << call;
+    for (size_t i = 0; i < keys_.size(); ++i) {
+      ASSERT_OK_AND_ASSIGN(const ReadResult read, reopened->Get(keys_[i], Noon()));
+      ASSERT_EQ(read.found, i >= deleted_count) << call;
+    }
+  }
+}
+
+TEST_F(EngineFullDiskTest, DoesNotClearAFileThatASnapshotLinksDuringItsCompaction) {
+  Fill(4, 30'000);
+  for (const absl::string_view key : {"key0", "key1"}) ASSERT_OK(Delete(key));
+  while (engine_->stats().copied_bytes == 0) ASSERT_OK(engine_->Maintain());
+  const std::string path = JoinPath(kDirectory, SegmentFileName(1));
+  const std::string contents = fs_.Contents(path);
+  ASSERT_OK(fs_.Link(path, "/linked"));
+  while (engine_->stats().compacted_segment_count == 0) ASSERT_OK(engine_->Maintain());
+  ASSERT_THAT(fs_.Open(path, OpenMode::kRead), StatusIs(absl::StatusCode::kNotFound));
+  EXPECT_TRUE(fs_.Contents("/linked") == contents);
+}
+
+TEST_F(EngineFullDiskTest, TakesAnUrgentPutWhereOthersHaveTheSpaceOfTheReserve) {
+  options_.reserve_segments = 0;
+  Open();
+  ASSERT_OK(PutUrgently());
+  ASSERT_OK(engine_->Close());
+  ASSERT_LT(fs_.used_bytes(), 2 * kSegmentBytes);
+  fs_.set_capacity_bytes(fs_.used_bytes() + 4 * kPageBytes);
+  options_.reserve_segments = 1;
+  Open();
+  MaintainBesideAFiller();
+  ASSERT_EQ(base::ReasonOf(Delete("pairing")), base::kReasonDiskFull);
+  EXPECT_OK(PutUrgently());
 }
 
 // Earlier versions let deletes and halves of copies take the whole reserve.

@@ -335,6 +335,10 @@ absl::StatusOr<AppendPurpose> EngineImpl::MakeRoom(const RecordBatch& batch,
     const absl::StatusOr<bool> more = FreeForDeletes();
     if (more.ok() && *more) continue;
     if (!absl::IsResourceExhausted(more.status())) SLIP_RETURN_IF_ERROR(more.status());
+    // Maintenance may have ended a compaction while this waited for its turn.
+    if (log_->EnsureRoom(payload_bytes, purpose).ok()) return purpose;
+    // Others have taken what was freed, and compaction has no use for what is left.
+    if (batch.is_urgent && fits_urgently()) return AppendPurpose::kUrgentDelete;
     if (!IsASegmentShort()) return made;
     if (fits_urgently()) return AppendPurpose::kUrgentDelete;
     if (!has_no_reserve || options_.reserve_segments > 1) return made;

@@ -113,7 +113,6 @@ class Log {
   std::shared_ptr<const File> FindFile(uint64_t segment_number) const;
   // Closes some files that are open only to be read again: the process has no descriptor left.
   void GiveUpDescriptors() { used_.GiveUpDescriptors(); }
-
   // Removes a sealed segment that the manifest says is dropped. After an error the next Open does.
   absl::Status DropSegment(uint64_t segment_number)
       ABSL_LOCKS_EXCLUDED(flush_mutex_, prepare_mutex_, mutex_);
@@ -159,6 +158,7 @@ class Log {
   absl::Status CheckHeadroom() ABSL_EXCLUSIVE_LOCKS_REQUIRED(prepare_mutex_);
   absl::StatusOr<std::unique_ptr<LogSegment>> MakeSegment(uint64_t bytes)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(prepare_mutex_);
+  absl::StatusOr<bool> KeepAsReserve(const LogSegment& dropped) ABSL_LOCKS_EXCLUDED(prepare_mutex_);
   void NoteSpace(absl::Status no_space) ABSL_EXCLUSIVE_LOCKS_REQUIRED(prepare_mutex_);
   absl::Status MendTail();
 

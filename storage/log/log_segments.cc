@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <string>
 #include <utility>
 
 #include "base/check.h"
@@ -11,6 +12,12 @@
 #include "storage/log/log.h"
 
 namespace slipstream::storage {
+namespace {
+
+// In doubt it is.
+bool IsInASnapshot(const File& file) { return file.LinkCount().value_or(0) != 1; }
+
+}  // namespace
 
 std::shared_ptr<const File> Log::FindFile(uint64_t segment_number) const {
   std::shared_ptr<LogSegment> segment = used_.Find(segment_number);
@@ -93,7 +100,12 @@ absl::Status Log::MendTail() {
 
 absl::Status Log::DropSegment(uint64_t segment_number) {
   const std::shared_ptr<LogSegment> dropped = used_.Take(segment_number);
-  if (!UsedSegments::IsAlone(dropped)) SLIP_RETURN_IF_ERROR(used_.KeepOpen(dropped));
+  if (!UsedSegments::IsAlone(dropped)) {
+    SLIP_RETURN_IF_ERROR(used_.KeepOpen(dropped));
+  } else if (is_out_of_space()) {
+    SLIP_ASSIGN_OR_RETURN(const bool is_kept, KeepAsReserve(*dropped));
+    if (is_kept) return absl::OkStatus();
+  }
   const absl::Status removed = fs_->Remove(JoinPath(directory_, SegmentFileName(segment_number)));
   // Whoever removed it before did no harm.
   if (!removed.ok() && !absl::IsNotFound(removed)) return removed;
@@ -103,6 +115,41 @@ absl::Status Log::DropSegment(uint64_t segment_number) {
   absl::MutexLock prepare_lock(&prepare_mutex_);
   NoteSpace(absl::OkStatus());
   return absl::OkStatus();
+}
+
+// Makes the file of `dropped` the next segment if compaction has used the last prepared one. Space
+// that is given back may go to the program that has filled the disk. Returns whether it did.
+absl::StatusOr<bool> Log::KeepAsReserve(const LogSegment& dropped) {
+  absl::MutexLock prepare_lock(&prepare_mutex_);
+  if (options_.reserve_segments == 0 || room().prepared_bytes != 0) return false;
+  const bool may_get_longer = dropped.bytes < NextSegmentBytes() &&
+                              dropped.bytes + fs_->FreeBytes(directory_) >= NextSegmentBytes();
+  if (may_get_longer || dropped.bytes < FirstSegmentBytes(options_)) return false;
+  if (dropped.damaged || next_segment_number_ > kSegmentNumberMax) return false;
+  SLIP_RETURN_IF_ERROR(CheckDirectory());
+
+  // Under its old name the file is a leftover, whatever a crash leaves in it. If it cannot be
+  // cleared or renamed, as on a file system that copies on write, it is removed like any other.
+  const std::string old_path = JoinPath(directory_, SegmentFileName(dropped.number));
+  const std::string path = JoinPath(directory_, SegmentFileName(next_segment_number_));
+  absl::StatusOr<std::unique_ptr<File>> file = fs_->OpenDirect(old_path, OpenMode::kReadWrite);
+  if (!file.ok() || IsInASnapshot(**file)) return false;
+  if (!WriteZeros(file->get(), 0, dropped.bytes, options_.zero_writes).ok()) return false;
+  if (!fs_->Rename(old_path, path).ok()) return false;
+  if (const absl::Status synced = fs_->SyncDirectory(directory_); !synced.ok()) {
+    // Its number will be given again.
+    fs_->Remove(path).IgnoreError();
+    return absl::IsResourceExhausted(synced) ? synced : Fail(synced);
+  }
+
+  auto segment = std::make_unique<LogSegment>();
+  segment->number = next_segment_number_++;
+  segment->bytes = dropped.bytes;
+  segment->file = *std::move(file);
+  NoteSpace(absl::OkStatus());
+  absl::MutexLock lock(&mutex_);
+  prepared_.push_back(std::move(segment));
+  return true;
 }
 
 }  // namespace slipstream::storage

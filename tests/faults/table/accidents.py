@@ -175,21 +175,25 @@ def disk_filled_by_another(site: Site, workload: Workload) -> Iterator[Strike]:
   def the_backlog_is_uploaded(seconds: float):
     wait_until_none(lambda: workload.broken_copies(site.voters, (UPLOAD,)), seconds)
 
+  def fill():
+    for machine in site.struck:
+      machine.disk.fill()
+
   for link in uplinks:
     link.is_open.clear()
-  for machine in site.struck:
-    machine.disk.fill()
-  # A node notices when it has used up the segments that it has prepared.
-  prefix = (UPLOAD if site.kind == Struck.EDGE else DATA) + b"ballast/"
-  for machine in site.struck:
-    for number in range(_SMALL_DISK_BYTES // 200_000):
-      key = prefix + b"%s/%d" % (machine.name.encode(), number)
-      if refusal_of(workload.clients[machine].put, key, size=200_000, level=kv.LEVEL_ONE):
-        break
-      machine.disk.fill()
-  for link in uplinks:
-    link.is_open.set()
-  yield _full_disk(site)._replace(during=[the_backlog_is_uploaded] if uplinks else [])
+  fill()
+  # Like a log that runs away, the other program also takes what compaction frees.
+  with _in_background(fill, 0.005):
+    # A node notices when it has used up the segments that it has prepared.
+    prefix = (UPLOAD if site.kind == Struck.EDGE else DATA) + b"ballast/"
+    for machine in site.struck:
+      for number in range(_SMALL_DISK_BYTES // 200_000):
+        key = prefix + b"%s/%d" % (machine.name.encode(), number)
+        if refusal_of(workload.clients[machine].put, key, size=200_000, level=kv.LEVEL_ONE):
+          break
+    for link in uplinks:
+      link.is_open.set()
+    yield _full_disk(site)._replace(during=[the_backlog_is_uploaded] if uplinks else [])
 
 
 def frozen_process(site: Site, _: Workload) -> Iterator[Strike]:
