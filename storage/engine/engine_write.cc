@@ -540,6 +540,7 @@ absl::StatusOr<Lsn> EngineImpl::ApplyBatch(const RecordBatch& offered, Atomicity
     if (batch.records.empty()) return Lsn{0};
     if (atomicity == Atomicity::kAll && batch.records.size() > 1)
       batch.AddCommit(counts_.NextTxId());
+    for (const base::KeyId& key_id : batch.key_ids) value_cache_.Prefetch(key_id);
     for (PendingRecord& record : batch.records) SetCrc(record);
     SLIP_RETURN_IF_ERROR(AdmitAll(batch, locked, hot_));
     SLIP_ASSIGN_OR_RETURN(const Lsn lsn, log_->TryAppend(absl::MakeSpan(batch.records), purpose));
