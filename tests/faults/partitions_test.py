@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Five nodes keep the promises of QUORUM and of tokens through partitions, pauses and clock jumps.
 
-Under each fault, the nodes that can call a majority must go on, and the others acknowledge nothing.
+Under each fault, the nodes that reach a majority must go on, and the others acknowledge nothing.
 """
 
 import itertools
@@ -99,10 +99,11 @@ class PartitionsTest(cluster.TestCase):
     self.nodes[4].get(b"passed on", token=self.nodes[0].put(b"passed on").token)
 
   def calls_go_one_way(self):
-    """The first node can call nobody, and nobody can call the last."""
+    """The first node can call nobody, and nobody can call the last. Back channels mend both."""
     self.network.drop_calls([(0, 1), (0, 2), (0, 3), (0, 4), (1, 4), (2, 4), (3, 4)])
-    self.assert_cannot_reach(self.nodes[0], kv.LEVEL_QUORUM)
     self.assert_serve(self.nodes[1:])
+    self.load.wait_for_progress(self.nodes[:1], 10)
+    self.load.check_new(self.nodes[1])
 
   def packets_go_one_way(self):
     """What the last node sends arrives, but it hears nothing."""
