@@ -78,16 +78,22 @@ gossip::Entry JudgeEntry(const gossip::Epoch& heard, gossip::Delivery delivery,
   gossip::Past past = file.is_pristine ? gossip::Past::kNew : gossip::Past::kAmongOthers;
   if (HasRunAlone(file, engine.node_id()) && engine.appended_lsn() != 0)
     past = gossip::Past::kAlone;
+  // A peer's call runs this too, so it must not look at the protocol's own tables.
+  const std::shared_ptr<const ClusterView> view = state.view.Get();
+  const bool reaches_voter =
+      std::any_of(view->members.begin(), view->members.end(), [](const MemberState& member) {
+        return !member.self && member.reachable && member.role == gossip::MemberRole::kVoter;
+      });
   // A node that has been among others offers its keys only while it is stranded.
   const bool is_stranded =
-      past == gossip::Past::kAmongOthers && state.view.Get()->heartbeat.progress.brings_keys;
+      past == gossip::Past::kAmongOthers && view->heartbeat.progress.brings_keys;
   return gossip::JudgeEntry(heard, delivery,
                             {.node_id = engine.node_id(),
                              .machine = state.options.machine,
                              .past = past,
                              .is_merging = file.is_merging,
                              .is_stranded = is_stranded,
-                             .reaches_voter = state.peer_marks.ReachesVoter(),
+                             .reaches_voter = reaches_voter,
                              .present = file.epoch,
                              .accepted = file.promise.accepted});
 }
