@@ -149,11 +149,13 @@ void MirrorRun::StartUpload() {
   // No root checks a history. So a clone must not find its generation there again, and rely on it.
   if (has_gone_back && state_.report.keeps) generation = {generation.count + 1, state_.rng.Next()};
   const auto raise = [this, generation] { fence_.SwapAnchor(generation, [this] { Follow(); }); };
+  // A hub that has missed a generation looks like a copy that lacks the batch before that, too.
+  const bool may_lack_keys = has_gone_back || start_.anchor.generation != generation;
+  if (may_lack_keys && state_.report.keeps) state_.dirty.MarkIncomplete();
   if (!has_gone_back) return raise();
   // First, as the hub shows no sign of it afterwards.
   state_.copied = state_.proved = 0;
   state_.needs_proof = true;
-  if (state_.report.keeps) state_.dirty.MarkIncomplete();
   fence_.PairWith(generation, raise);
 }
 
