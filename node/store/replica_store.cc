@@ -140,6 +140,10 @@ absl::StatusOr<storage::WriteResult> ReplicaStore::Apply(absl::Span<const storag
     // The marks first: one that rose after the look at the entry would prove nothing.
     if (ledger_.NoteHeld(record.version) && VersionOf(base::KeyIdOf(record.key)) < record.version &&
         quarantine_->Check(record.key, {}).ok()) {
+      // A lost value that has expired over a restart is counted no more, but stays in quarantine.
+      if (storage::IsExpired(record.expires_at_ms, now) &&
+          absl::IsDataLoss(engine_->GetRecord(base::KeyIdOf(record.key), nullptr).status()))
+        continue;
       faults.push_back({.key = record.key, .version = record.version});
     }
   }

@@ -37,7 +37,7 @@ void FlipBits(NodeHost& host, size_t flip_count, base::Random& rng) {
     const size_t last = contents.find_last_not_of('\0');
     if (last != std::string::npos) segments.emplace_back(std::move(path), last + 1);
   }
-  // Where it still writes, nobody scrubs.
+  // A pass may leave out the segment in use.
   if (host.scrubs() && !segments.empty()) segments.pop_back();
   if (segments.empty()) return;
   for (size_t index = 0; index < flip_count; ++index) {

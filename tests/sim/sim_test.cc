@@ -51,6 +51,10 @@ TEST_P(SimTest, KeepsMirrorsEqualAndLosesNoUpload) {
 INSTANTIATE_TEST_SUITE_P(Seeds, SimTest, SeedsUpTo(kTestedSeedCount),
                          testing::PrintToStringParamName());
 
+TEST(LostValueSimTest, IsNoFaultOfTheMarksWhenItHasExpiredOverARestart) {
+  EXPECT_TRUE(KeptAllPromises(RunSimulation(812559)));
+}
+
 TEST(HangingLeaderSimTest, IsNamedByAPeerWhoseCallAlreadyWaitsForItsDisk) {
   EXPECT_TRUE(KeptAllPromises(RunSimulation(551037, Kind::kSerial))) << "with --serial";
 }
