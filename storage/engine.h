@@ -182,7 +182,7 @@ class Engine {
   static constexpr size_t kRestCalls = 64;
   virtual absl::StatusOr<bool> Maintain() = 0;
 
-  // One bounded step of a search for damage: reads Options::scrub_step_bytes of the full segments,
+  // One bounded step of a search for damage: reads Options::scrub_step_bytes of the segments,
   // oldest first, or of the runs, and starts anew after the last. Each record is held against its
   // checksums, its value's digest and its entry; a current one that fails quarantines its key as
   // Get does, damage of others is only counted. UNAVAILABLE (device; the next call goes on behind
