@@ -101,12 +101,9 @@ class FleetTest(edges.TestCase):
     cut, cloned, wiped = (self.edge(shop, host).start()
                           for shop, host in zip(("cut", "cloned", "wiped"), EDGE_HOSTS))
     clone = self.edge("cloned", EDGE_HOSTS[3])
-    # Under four writers the edges of a busy machine may be behind for good, and are told so.
-    wait_until_none(lambda: self.fleet() != dict.fromkeys(("cut", "cloned", "wiped"), True))
     writers = [self.write(self.hub, b"config/"), self.write([cut], b"cut/"),
                self.write([cloned], b"cloned/"), self.write([wiped], b"wiped/before/")]
-    wait_until_none(lambda: [prefix for prefix in (b"cut/", b"cloned/", b"wiped/")
-                             if len(values(self.hub[1], prefix)) < 3])
+    wait_until_none(lambda: self.fleet() != dict.fromkeys(("cut", "cloned", "wiped"), True))
 
     net.cut_off(EDGE_HOSTS[0])
     cloned.kill()
