@@ -233,6 +233,8 @@ class FleetTest(edges.TestCase):
     shutil.rmtree(edge.directory)
     wait_for_problem(edge.start(), b"brief/", "this disk is new")
     self.assertLessEqual(writer.kept, values(edge, b"brief/").keys())
+    # The new disk gets its copy at a check-in, which runs apart from the mirrors.
+    wait_until_none(lambda: not os.path.exists(f"{edge.directory}/hub.crt"))
     edge.kill()
     os.truncate(self.path("brief/hub.crt"), 100)
     wait_for_problem(edge.start(), b"brief/", "this disk is new")
