@@ -14,6 +14,15 @@
 #include "node/sockets/listen_sockets.h"
 
 namespace slipstream::node {
+namespace {
+
+// A script cannot see the certificate that its browser shows, and so not its grants.
+HttpResponse AnswerCaller(const HttpRequest& request) {
+  const bool is_known = request.client.has_value() && request.client->ok();
+  return {.body = is_known ? ToUri(**request.client) : ""};
+}
+
+}  // namespace
 
 absl::StatusOr<std::unique_ptr<AdminPort>> AdminPort::Open(const Endpoint& listen,
                                                            const HttpServerOptions& options) {
@@ -51,6 +60,10 @@ AdminPort::AdminPort(Endpoint endpoint, const TransportSecurity* security)
                .path = "/page.json",
                .about = "what the status page shows",
                .handle = [this](const HttpRequest&) { return page_.AnswerState(); }});
+  router_.Add({.method = "GET",
+               .path = "/page.caller",
+               .about = "who looks at the status page",
+               .handle = AnswerCaller});
   router_.Mention({.method = "GET", .path = "/v1/kv/KEY", .about = "a value; also PUT and DELETE"});
   router_.Mention({.method = "POST", .path = "/v1/increment/KEY", .about = "adds to a number"});
   router_.Mention({.method = "POST", .path = "/v1/touch/KEY", .about = "sets a new time to live"});
@@ -123,6 +136,8 @@ void AdminPort::Answer(HttpRequest request, const HttpReply& reply) {
 
 absl::Status AdminPort::Authorize(const HttpRequest& request) const {
   if (!request.client.has_value()) return absl::OkStatus();
+  // A limited client needs these to browse its keys. Neither tells of the node's state.
+  if (request.path == "/" || request.path == "/page.caller") return absl::OkStatus();
   const Identity& client = **request.client;
   absl::Status status = CheckUnlimited(client);
   absl::ReaderMutexLock lock(&mutex_);

@@ -178,26 +178,36 @@ TEST_F(AdminPortTest, WithoutACertificateProbesAreForAllMetricsForLoopbackAndKey
   request.client.emplace(absl::UnauthenticatedError("it showed no certificate"));
   EXPECT_EQ(status_of("/livez"), 200);
   EXPECT_EQ(status_of("/readyz"), 503);
-  for (const char* path : {"/", "/metrics", "/v1/kv/key", "/livez/../metrics"}) {
+  for (const char* path : {"/", "/page.caller", "/metrics", "/v1/kv/key", "/livez/../metrics"}) {
     EXPECT_EQ(status_of(path), 401) << path;
   }
   request.is_from_loopback = true;
   EXPECT_EQ(status_of("/metrics"), 200);
+  EXPECT_EQ(status_of("/page.caller"), 200);
   EXPECT_EQ(status_of("/v1/kv/key"), 401);
   request.is_from_loopback = false;
   request.client.emplace(Identity{.role = Role::kReader});
   EXPECT_EQ(status_of("/metrics"), 200);
 }
 
-TEST_F(AdminPortTest, ALimitedClientGetsThePageAndTheMetricsOnlyFromLoopback) {
+TEST_F(AdminPortTest, ALimitedClientGetsTheStatusAndTheMetricsOnlyFromLoopback) {
   HttpRequest request;
   request.client.emplace(ParseIdentity("slipstream://c/reader/n?read=a"));
-  for (const char* path : {"/", "/page.json", "/metrics"}) {
+  for (const char* path : {"/page.json", "/metrics"}) {
     request.path = path;
     EXPECT_EQ(Ask(request).status, 403) << path;
   }
   request.is_from_loopback = true;
   EXPECT_EQ(Ask(request).status, 200);
+}
+
+TEST_F(AdminPortTest, ALimitedClientGetsTheKeyBrowserAndItsOwnGrants) {
+  const std::string uri = "slipstream://c/reader/n?read=a";
+  HttpRequest request;
+  request.client.emplace(ParseIdentity(uri));
+  EXPECT_EQ(Ask(request).status, 200);
+  request.path = "/page.caller";
+  EXPECT_EQ(Ask(request).body, uri);
 }
 
 TEST_F(AdminPortTest, MonitoringMayAskByAnyName) {
