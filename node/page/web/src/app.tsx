@@ -1,54 +1,34 @@
-// The whole page: first whether the copies agree, then the cards that say why.
+// The whole page: a header, and below it the status or the keys, as the address says.
 import type { VNode } from "preact";
-import { useEffect, useState } from "preact/hooks";
-import { LatencyChart, OperationsChart } from "./charts";
-import { Edges } from "./edges";
-import { floorLines } from "./floor";
-import type { Sample } from "./history";
-import { Members } from "./members";
-import { Mirrors } from "./mirrors";
-import { Notice, Sign } from "./parts";
-import { Repairs } from "./repairs";
-import { DiskUse, MemoryUse } from "./resources";
-import { ShardMap } from "./shard_map";
-import type { Serving } from "./state";
+import { useEffect, useLayoutEffect, useMemo, useState } from "preact/hooks";
+import { KeyBrowser } from "./keys/browser";
+import { linkTo, type Place, placeOf, START } from "./keys/place";
+import { Status } from "./status";
 import { useNode } from "./use_node";
 import { verdictOf } from "./verdict";
 import { counted, duration } from "./words";
 
-function Cards({ node, history }: { node: Serving; history: Sample[] }): VNode {
-  return (
-    <>
-      {node.members.length > 0 && (
-        <div class="copies">
-          <div class="stack">
-            <Members node={node} />
-            <Repairs node={node} />
-          </div>
-          <ShardMap members={node.members} />
-        </div>
-      )}
-      {node.mirrors.length > 0 && <Mirrors mirrors={node.mirrors} />}
-      {node.edges !== null && node.edges.length > 0 && <Edges edges={node.edges} />}
-      <div class="pairs">
-        <OperationsChart history={history} />
-        <LatencyChart history={history} />
-        <MemoryUse memory={node.memory} />
-        <DiskUse disk={node.disk} />
-      </div>
-    </>
-  );
+function usePlace(): Place | null {
+  const [place, setPlace] = useState(placeOf(location.hash));
+  useLayoutEffect(() => {
+    const follow = (): void => setPlace(placeOf(location.hash));
+    addEventListener("hashchange", follow);
+    return () => removeEventListener("hashchange", follow);
+  }, []);
+  return place;
 }
 
 export function App(): VNode {
   const [paused, setPaused] = useState(false);
-  const { state, history, failure } = useNode(paused);
+  const heard = useNode(paused);
+  const { state, failure, denied } = heard;
+  const place = usePlace() ?? (denied ? START : null);
+  // The keys are not drawn again with each second's status.
+  const browser = useMemo(() => place && <KeyBrowser place={place} />, [place]);
   const node = state?.phase === "serving" ? state : null;
   const redis = node?.redis;
-  const { tone, headline, detail } = verdictOf(state, failure);
-  const title = [paused ? "Paused" : headline, node?.name, "Slipstream"]
-    .filter(Boolean)
-    .join(" · ");
+  const headline = paused ? "Paused" : verdictOf(state, failure).headline;
+  const title = [place ? "Keys" : headline, node?.name, "Slipstream"].filter(Boolean).join(" · ");
   useEffect(() => {
     document.title = title;
   }, [title]);
@@ -65,24 +45,26 @@ export function App(): VNode {
             {redis && ` · ${counted(redis.connection_count, "Redis client")} at ${redis.endpoint}`}
           </p>
         )}
-        <button type="button" onClick={() => setPaused(!paused)}>
-          {paused ? "Resume" : "Pause"}
-        </button>
+        {denied && <p class="quiet">The status needs a certificate for all keys.</p>}
+        <div class="controls">
+          {!place && (
+            <button type="button" onClick={() => setPaused(!paused)}>
+              {paused ? "Resume" : "Pause"}
+            </button>
+          )}
+          {!denied && (
+            <nav aria-label="Views">
+              <a href="#status" aria-current={!place}>
+                Status
+              </a>
+              <a href={linkTo(START)} aria-current={!!place}>
+                Keys
+              </a>
+            </nav>
+          )}
+        </div>
       </header>
-      <main class={failure === null ? "stack" : "stack stale"}>
-        <section class={`banner ${tone}`} aria-label="Verdict">
-          <Sign tone={tone} />
-          <div>
-            <h2 aria-live="polite">{paused ? `${headline} (paused)` : headline}</h2>
-            <p>{detail}</p>
-          </div>
-        </section>
-        {node?.problems.map((problem) => (
-          <Notice key={problem} tone="bad" text={problem} />
-        ))}
-        {node && floorLines(node.collection).map((line) => <Notice key={line.text} {...line} />)}
-        {node && <Cards node={node} history={history} />}
-      </main>
+      {browser ?? <Status heard={heard} paused={paused} />}
     </>
   );
 }

@@ -5,6 +5,7 @@ import type { State } from "./state";
 
 const PAUSE_MS = 1000;
 const TIMEOUT_MS = 5000;
+const DENIED = "HTTP status 403";
 
 export interface Heard {
   /** The last answer. */
@@ -12,6 +13,8 @@ export interface Heard {
   history: Sample[];
   /** Why the last question got none. */
   failure: string | null;
+  /** The caller is limited to some keys, and is not told the status. */
+  denied?: true;
 }
 
 /** Returns the node's state, or why there is none. */
@@ -27,6 +30,7 @@ async function ask(): Promise<State | string> {
 }
 
 function after(heard: Heard, answer: State | string): Heard {
+  if (answer === DENIED) return { state: null, history: [], failure: answer, denied: true };
   if (typeof answer === "string") return { ...heard, failure: answer };
   const { state } = heard;
   const goesOn = state?.phase === "serving" && answer.phase === "serving";
@@ -42,7 +46,8 @@ export function useNode(paused: boolean): Heard {
       if (!wanted) return;
       const answer = await ask();
       if (wanted) setHeard((before) => after(before, answer));
-      setTimeout(poll, PAUSE_MS);
+      // Asking again would only add to the refusals in the node's log.
+      if (answer !== DENIED) setTimeout(poll, PAUSE_MS);
     };
     void poll();
     return () => {

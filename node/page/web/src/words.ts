@@ -38,6 +38,10 @@ export function ago(ms: number): string {
   return ms < 3000 ? "just now" : `${duration(ms)} ago`;
 }
 
+export function moment(unixMs: number): string {
+  return new Date(unixMs).toISOString().replace(/T(.{8}).*/, " $1 UTC");
+}
+
 export const nameOf = (member: Member): string => member.name || member.endpoint;
 
 export function namesOf(members: Member[]): string {

@@ -33,6 +33,7 @@ async function freeAddress(): Promise<string> {
 export class Daemon {
   peers: Daemon[] = [];
   gossipInterval = "1s";
+  flags: string[] = [];
   process?: ChildProcess;
 
   constructor(
@@ -43,7 +44,8 @@ export class Daemon {
   ) {}
 
   get url(): string {
-    return `http://${this.admin}/`;
+    const hasTls = this.flags.some((flag) => flag.startsWith("--tls-dir"));
+    return `${hasTls ? "https" : "http"}://${this.admin}/`;
   }
 
   /** Returns when the daemon is ready; throws its log if it ends instead. */
@@ -56,6 +58,7 @@ export class Daemon {
       `--peers=${this.peers.map((peer) => peer.endpoint).join(",")}`,
       `--gossip-interval=${this.gossipInterval}`,
       "--scrub-rate=0",
+      ...this.flags,
     ];
     const child = spawn(join(BINARIES, "node/slipstreamd"), flags, { env: {} });
     this.process = child;
@@ -70,6 +73,12 @@ export class Daemon {
 
   async stop(signal: NodeJS.Signals = "SIGTERM"): Promise<void> {
     if (this.process?.kill(signal)) await once(this.process, "exit");
+  }
+
+  async restartWith(...flags: string[]): Promise<void> {
+    await this.stop();
+    this.flags = flags;
+    await this.start();
   }
 
   /** Throws unless the command succeeds. */
@@ -129,12 +138,13 @@ export const test = base.extend<{ cluster: Cluster }>({
         }
       }
     };
-    // Whatever else a test is about, the page neither throws nor asks anybody but its node.
+    // Whatever else a test is about, the page never throws, writes, or asks anybody but its node.
     const faults: string[] = [];
     page.on("pageerror", (error) => faults.push(String(error)));
     page.on("request", (request) => {
       const isOwn = daemons.some((daemon) => request.url().startsWith(daemon.url));
-      if (!isOwn || request.method() !== "GET") faults.push(request.url());
+      const reads = /GET|HEAD/.test(request.method()) || request.url().endsWith("KvService/Get");
+      if (!isOwn || !reads) faults.push(request.url());
     });
     await use(start as Cluster);
     await killAll();

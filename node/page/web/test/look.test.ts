@@ -101,7 +101,7 @@ test("the map is used with the keyboard", async ({ page, cluster }) => {
   const press = async (keys: string) => {
     for (const key of keys.split(" ")) await page.keyboard.press(key);
   };
-  await press("Tab Tab Tab ArrowUp ArrowLeft ArrowDown End ArrowRight ArrowLeft");
+  await press("Tab Tab Tab Tab Tab ArrowUp ArrowLeft ArrowDown End ArrowRight ArrowLeft");
   await expect(page.getByLabel("Shard 1e: different")).toBeFocused();
   await expect(page.getByText("Shard 1e. n2: equal. n3: different.")).toBeVisible();
   await press("Shift+Tab ArrowDown Tab Home");
