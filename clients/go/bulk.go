@@ -3,6 +3,7 @@ package slipstream
 import (
 	"context"
 	"io"
+	"sync/atomic"
 
 	"google.golang.org/grpc/codes"
 
@@ -71,10 +72,10 @@ func (c *Client) PutMany(ctx context.Context, pairs []Pair, opts ...Option) erro
 			}
 			window, pairs = append(window, group), pairs[len(group.Operations):]
 		}
-		err := c.call(ctx, repeatable, func(ctx context.Context, conn *connection) *Error {
-			return c.pipe(ctx, conn, window)
-		})
-		if err != nil {
+		attempt := func(ctx context.Context, conn *connection) (struct{}, *Error) {
+			return struct{}{}, c.pipe(ctx, conn, window)
+		}
+		if _, err := invoke(ctx, c, repeatable, attempt); err != nil {
 			return err
 		}
 	}
@@ -158,23 +159,36 @@ func (c *Client) DeletePrefix(ctx context.Context, prefix string, opts ...Option
 	request := &pb.DeleteRangeRequest{
 		Range: &pb.KeyRange{Prefix: []byte(prefix)}, Level: o.level, Token: c.Token(),
 	}
-	var count int64
-	err = c.call(ctx, repeatable, func(ctx context.Context, conn *connection) *Error {
-		stream, err := conn.kv.DeleteRange(ctx, request)
+	var count atomic.Int64
+	attempt := func(ctx context.Context, conn *connection) (struct{}, *Error) {
+		return struct{}{}, c.deleteRange(ctx, conn, request, &count)
+	}
+	_, err = invoke(ctx, c, repeatable, attempt)
+	return count.Load(), orNil(err)
+}
+
+// deleteRange raises count by the deletes that a node confirms. Attempts that run at the same time
+// may find the same keys, so of them the greatest number counts.
+func (c *Client) deleteRange(
+	ctx context.Context, conn *connection, request *pb.DeleteRangeRequest, count *atomic.Int64,
+) *Error {
+	earlierCount := count.Load()
+	stream, err := conn.kv.DeleteRange(ctx, request)
+	if err != nil {
+		return errorOfRPC(conn.endpoint, err, nil)
+	}
+	for {
+		response, err := stream.Recv()
+		if err == io.EOF {
+			return nil
+		}
 		if err != nil {
-			return errorOfRPC(conn.endpoint, err, nil)
+			return errorOfRPC(conn.endpoint, err, stream.Trailer())
 		}
-		for earlierCount := count; ; {
-			response, err := stream.Recv()
-			if err == io.EOF {
-				return nil
-			}
-			if err != nil {
-				return errorOfRPC(conn.endpoint, err, stream.Trailer())
-			}
-			count = earlierCount + int64(response.DeletedCount)
-			c.token.advance(request.Token, response.Token)
+		sum := earlierCount + int64(response.DeletedCount)
+		for seen := count.Load(); seen < sum; seen = count.Load() {
+			count.CompareAndSwap(seen, sum)
 		}
-	})
-	return count, orNil(err)
+		c.token.advance(request.Token, response.Token)
+	}
 }

@@ -12,7 +12,11 @@ import (
 	pb "slipstream/v1"
 )
 
-const defaultTimeout = 10 * time.Second
+const (
+	defaultTimeout = 10 * time.Second
+	// withdrawalWaitMax is how long Close waits for locks that are being given back.
+	withdrawalWaitMax = time.Second
+)
 
 // Config holds the settings of a [Client]. Only Endpoints is needed.
 type Config struct {
@@ -40,7 +44,7 @@ type Client struct {
 	token    *sessionToken
 	pool     *pool
 	failover *failover
-	// withdrawals has a channel for each *Lock whose claim is being withdrawn.
+	// withdrawals has a channel for each *Lock whose key is being freed.
 	withdrawals sync.Map
 }
 
@@ -70,9 +74,12 @@ func New(config Config) (*Client, error) {
 	}, nil
 }
 
-// Close cancels all calls and ends all watches. Locks are lost, and their keys expire. The result
-// is always nil.
+// Close cancels all calls and ends all watches. Locks are lost, and their keys expire. It first
+// waits up to a second for locks that are being given back. The result is always nil.
 func (c *Client) Close() error {
+	ctx, cancel := context.WithTimeout(context.Background(), withdrawalWaitMax)
+	defer cancel()
+	c.awaitWithdrawals(ctx, func(*Lock) bool { return true })
 	c.pool.close()
 	return nil
 }
@@ -87,18 +94,27 @@ func (c *Client) SetToken(token string) { c.token.set(token) }
 // serialDefaults is for calls that would be atomic on one node only at a lower level.
 func serialDefaults() options { return options{level: pb.Level_LEVEL_SERIAL, ttl: Forever} }
 
-// call makes attempts until one succeeds, within the deadline of ctx or else the client's timeout.
-func (c *Client) call(ctx context.Context, effect effect, attempt attempt) *Error {
+// invoke makes attempts until one succeeds, by the deadline of ctx or else the client's timeout.
+// The context of an attempt ends when it returns.
+func invoke[T any](
+	ctx context.Context, c *Client, effect effect,
+	attempt func(context.Context, *connection) (T, *Error),
+) (T, *Error) {
 	timeout := c.timeout
 	if deadline, ok := ctx.Deadline(); ok {
 		timeout = time.Until(deadline)
 	}
-	err := c.failover.call(ctx, effect, timeout, attempt)
+	limited := func(ctx context.Context, conn *connection, limit time.Duration) (T, *Error) {
+		ctx, cancel := context.WithTimeout(ctx, limit)
+		defer cancel()
+		return attempt(ctx, conn)
+	}
+	result, err := callAny(ctx, c.failover, effect, timeout, limited)
 	// The writes may be lost for good, and then the token would have every later call refused.
 	if err != nil && err.Reason == "TOKEN_AHEAD" && ctx.Err() != context.Canceled {
 		c.token.set("")
 	}
-	return err
+	return result, err
 }
 
 // tokenMessage is a request or a response that carries a session token.
@@ -110,24 +126,22 @@ func unary[Request, Response tokenMessage](
 	method func(pb.KvServiceClient, context.Context, Request, ...grpc.CallOption) (Response, error),
 	request Request,
 ) (Response, *Error) {
-	var response Response
-	err := c.call(ctx, effect, func(ctx context.Context, conn *connection) *Error {
+	return invoke(ctx, c, effect, func(ctx context.Context, conn *connection) (Response, *Error) {
 		var trailer metadata.MD
 		var reached peer.Peer
-		var err error
 		opts := []grpc.CallOption{grpc.Trailer(&trailer), grpc.Peer(&reached)}
 		// gRPC itself sends a call that was turned away again, but only once.
-		if response, err = method(conn.kv, ctx, request, opts...); isTurnedAway(err) {
+		response, err := method(conn.kv, ctx, request, opts...)
+		if isTurnedAway(err) {
 			response, err = method(conn.kv, ctx, request, opts...)
 		}
 		if err == nil {
 			c.token.advance(request.GetToken(), response.GetToken())
-			return nil
+			return response, nil
 		}
 		c.token.advance(request.GetToken(), entryOf(trailer, "slipstream-token"))
 		failure := errorOfRPC(conn.endpoint, err, trailer)
 		failure.isUnsent = reached.Addr == nil || isTurnedAway(err)
-		return failure
+		return response, failure
 	})
-	return response, err
 }

@@ -107,6 +107,7 @@ func (c *connection) noteAnswer() { c.answeredAt.Store(int64(c.age())) }
 
 func (c *connection) noteDoubt() { c.answeredAt.Store(0) }
 
+// needsProbe reports whether it is in doubt that the node is there, and knows levels and tokens.
 func (c *connection) needsProbe(effect effect) bool {
 	answeredAt := time.Duration(c.answeredAt.Load())
 	if answeredAt == 0 || effect == read {
@@ -114,19 +115,6 @@ func (c *connection) needsProbe(effect effect) bool {
 	}
 	return c.channel.GetState() != connectivity.Ready ||
 		effect == once && c.age()-answeredAt > freshness
-}
-
-// probe finds out, unless that is known, that the node is there and knows levels and tokens. If it
-// fails, the call is not even sent, so no write is put at stake.
-func (c *connection) probe(ctx context.Context, effect effect, timeout time.Duration) *Error {
-	if !c.needsProbe(effect) {
-		return nil
-	}
-	err := c.wait(ctx, "", timeout)
-	if err != nil {
-		err.isUnsent = true
-	}
-	return err
 }
 
 // wait returns when the node has the writes of a token, so at once for an empty one.

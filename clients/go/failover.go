@@ -1,30 +1,9 @@
 package slipstream
 
 import (
-	"context"
 	"sync"
 	"time"
 )
-
-// shareCountMax is how many silent nodes use up the time of a call.
-const shareCountMax = 3
-
-// silenceMin is how long a node must have failed to answer before later calls leave it.
-const silenceMin = 50 * time.Millisecond
-
-// An effect says what a call does to the keys, and so whether it is sent again after an attempt of
-// unknown outcome.
-type effect int
-
-const (
-	read effect = iota
-	// repeatable is a write that leaves the same state if it is done twice.
-	repeatable
-	once
-)
-
-// An attempt makes a call at one node. Its context ends when it returns.
-type attempt func(context.Context, *connection) *Error
 
 // A failover decides which node a call goes to. It is safe for concurrent use.
 type failover struct {
@@ -35,76 +14,6 @@ type failover struct {
 	// current is the index of the endpoint that calls begin with.
 	current  int
 	failback failbackSchedule
-}
-
-// call makes attempts at one node after the other, until one succeeds or none may.
-func (f *failover) call(
-	ctx context.Context, effect effect, timeout time.Duration, attempt attempt,
-) *Error {
-	if ctx.Err() != nil || timeout <= 0 {
-		return endedError(ctx)
-	}
-	end := time.Now().Add(timeout)
-	share := timeout / shareCountMax
-	if count := len(f.pool.endpoints); count < shareCountMax {
-		share = timeout / time.Duration(count)
-	}
-	var failed *failures
-	isJudged := false
-	for index := f.begin(); ; {
-		conn, err := f.pool.hold(index)
-		if err != nil {
-			return failed.outcomeOr(err)
-		}
-		err = conn.probe(ctx, effect, shorter(share, time.Until(end)))
-		if err == nil && failed != nil && failed.isLate() {
-			f.pool.release(conn)
-			return failed.timedOut() // To connect anew has used up the time.
-		}
-		if err == nil {
-			err = attemptAt(ctx, conn, effect, share, end, attempt)
-		}
-		f.pool.release(conn)
-		if err == nil {
-			if isJudged {
-				f.prefer(index)
-			}
-			return nil
-		}
-		if failed == nil {
-			// An attempt in the last moments would only turn a refusal into an unknown outcome.
-			failed = newFailures(f.pool, effect, end.Add(-timeout/10))
-		}
-		// That the program has given up, or has hardly any time, says nothing about the node.
-		isRushed := err.Reason == "DEADLINE_EXCEEDED" && share < silenceMin
-		isJudged = isJudged || !isRushed
-		goesOn := ctx.Err() != context.Canceled && !f.pool.isClosed() &&
-			(isRushed || f.judge(conn, err))
-		if err := failed.note(ctx, index, err, goesOn); err != nil {
-			return err
-		}
-		if index, err = failed.awaitNext(ctx, index); err != nil {
-			return err
-		}
-	}
-}
-
-// attemptAt gives a node its share of the time, or all of it if no other may be asked after it.
-func attemptAt(
-	ctx context.Context, conn *connection, effect effect, share time.Duration, end time.Time,
-	attempt attempt,
-) *Error {
-	limit := time.Until(end)
-	if effect != once {
-		limit = shorter(limit, share)
-	}
-	ctx, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
-	err := attempt(ctx, conn)
-	if err == nil || !verdicts[err.Reason].isSilence {
-		conn.noteAnswer()
-	}
-	return err
 }
 
 // begin returns the endpoint that a call asks first, and starts a check for failback if one is due.
@@ -141,12 +50,16 @@ func (f *failover) judge(conn *connection, err *Error) bool {
 		return false
 	}
 	f.review(conn, err)
+	return true
+}
+
+// leave has later calls begin behind an endpoint that has failed, if they would begin there.
+func (f *failover) leave(index int, err *Error) {
 	f.mutex.Lock()
 	defer f.mutex.Unlock()
-	if f.current == conn.index {
-		f.moveLocked((f.current + 1) % len(f.pool.endpoints))
+	if _, isOfNode := verdicts[err.Reason]; isOfNode && f.current == index {
+		f.moveLocked((index + 1) % len(f.pool.endpoints))
 	}
-	return true
 }
 
 // review drops a connection that has failed, if a new one may do better.

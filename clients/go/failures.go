@@ -2,7 +2,6 @@ package slipstream
 
 import (
 	"context"
-	"time"
 
 	"google.golang.org/grpc/codes"
 
@@ -55,95 +54,35 @@ func writeAt(level pb.Level) effect {
 	return repeatable
 }
 
-// failures keeps the failed attempts of one call. Its methods return the call's error when the call
-// is over.
+// isAnswer reports whether an error says what the store holds, however other attempts go.
+func isAnswer(err *Error) bool {
+	return err.Is(ErrNotFound) || err.Is(ErrConflict) || err.Reason == "TOKEN_TOO_OLD"
+}
+
+// failures is what the failed attempts of one call amount to.
 type failures struct {
-	pool    *pool
-	effect  effect
-	beginBy time.Time // No attempt begins after this moment.
-	pauses  backoff
-	// hopeless has the endpoints that are not asked again, and asked those of the present round.
-	hopeless, asked map[int]bool
-	// told is the last error that had a reason, or else the last of all.
-	told    *Error
+	// unknown is the error of a write that may have been done.
 	unknown *Error
+	// refusal is an error after which no further node is asked.
+	refusal *Error
+	// told is the last of the errors that say most.
+	told *Error
 }
 
-func newFailures(pool *pool, effect effect, beginBy time.Time) *failures {
-	return &failures{
-		pool: pool, effect: effect, beginBy: beginBy, pauses: backoff{limit: pauseMax},
-		hopeless: map[int]bool{}, asked: map[int]bool{},
-	}
-}
-
-func (f *failures) note(ctx context.Context, index int, err *Error, goesOn bool) *Error {
-	if err.Is(ErrNotFound) || err.Is(ErrConflict) {
-		return err // It says what a key holds, however the earlier attempts went.
-	}
-	verdict := verdicts[err.Reason]
-	if verdict.isUnknown && !err.isUnsent && f.effect != read {
-		f.unknown = err
-	}
-	if interruption := f.interruption(ctx); interruption != nil {
-		return f.outcomeOr(interruption)
-	}
-	if !goesOn || f.unknown != nil && f.effect == once {
-		if err.Code == codes.DeadlineExceeded && f.isLate() {
-			err = err.causedBy(context.DeadlineExceeded)
-		}
-		return f.outcomeOr(err)
-	}
-	if f.told == nil || !verdict.isSilence || verdicts[f.told.Reason].isSilence {
+func (f *failures) note(err *Error) {
+	if f.told == nil || weightOf(err) >= weightOf(f.told) {
 		f.told = err
 	}
-	f.asked[index] = true
-	if verdict.isLasting {
-		f.hopeless[index] = true
-	}
-	return nil
 }
 
-// awaitNext returns the endpoint to ask after index, with a pause between two rounds.
-func (f *failures) awaitNext(ctx context.Context, index int) (int, *Error) {
-	count := len(f.pool.endpoints)
-	if len(f.hopeless) == count {
-		return 0, f.outcomeOr(f.unavailable())
+func weightOf(err *Error) int {
+	switch {
+	case err.Reason == "TOKEN_AHEAD":
+		return 2 // Else a node that refuses all would keep the token from being dropped.
+	case verdicts[err.Reason].isSilence:
+		return 0
 	}
-	if len(f.asked) == count {
-		sleep(ctx, f.pool, shorter(f.pauses.next(), time.Until(f.beginBy)))
-		for other := range f.asked {
-			if !f.hopeless[other] {
-				delete(f.asked, other)
-			}
-		}
-	}
-	if interruption := f.interruption(ctx); interruption != nil {
-		return 0, f.outcomeOr(interruption)
-	}
-	if ctx.Err() != nil || f.isLate() {
-		return 0, f.timedOut()
-	}
-	for index = (index + 1) % count; f.asked[index]; {
-		index = (index + 1) % count
-	}
-	return index, nil
-}
-
-// interruption returns an error if the program has cancelled the call or closed the client.
-func (f *failures) interruption(ctx context.Context) *Error {
-	if f.pool.isClosed() {
-		return closedError()
-	}
-	if ctx.Err() == context.Canceled {
-		return endedError(ctx)
-	}
-	return nil
-}
-
-func (f *failures) isLate() bool { return !time.Now().Before(f.beginBy) }
-
-func (f *failures) timedOut() *Error {
-	return f.outcomeOr(f.unavailable().causedBy(context.DeadlineExceeded))
+	return 1
 }
 
 func (f *failures) unavailable() *Error {
@@ -155,9 +94,9 @@ func (f *failures) unavailable() *Error {
 	return &err
 }
 
-// outcomeOr returns err, unless an earlier attempt may have written. f is nil if none has failed.
+// outcomeOr returns err, unless an attempt may have written.
 func (f *failures) outcomeOr(err *Error) *Error {
-	if f == nil || f.unknown == nil {
+	if f.unknown == nil {
 		return err
 	}
 	unknown := f.unknown.causedBy(err.cause)

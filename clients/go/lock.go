@@ -38,6 +38,8 @@ type Lock struct {
 	obstacle   *Error // This is why the last renewal has failed.
 	loss       *Error
 	isReleased bool
+	// unlocking is the release whose outcome no call of Unlock has returned yet. It may be nil.
+	unlocking *withdrawal
 }
 
 // Lock takes the lock that is the key name, and waits for it until ctx is done. If somebody else
@@ -109,21 +111,41 @@ func (l *Lock) Held() bool {
 	return l.checkLocked()
 }
 
-// Unlock gives the lock back. It returns [ErrLockLost] if the lock was lost before. After any other
-// error the lock is not renewed any more, and expires. A second call does nothing.
+// Unlock gives the lock back. It returns [ErrLockLost] if the lock was lost before.
+//
+// If ctx is done, only the wait ends: the release goes on, and a second call waits for it. After
+// any other error the lock is not renewed any more, and expires, and a second call does nothing.
 func (l *Lock) Unlock(ctx context.Context) error {
 	l.mutex.Lock()
-	wasHeld, loss := l.checkLocked(), l.loss
+	if l.checkLocked() {
+		l.stopHolding()
+		timeout := l.client.timeout
+		if deadline, ok := ctx.Deadline(); ok {
+			timeout = longer(timeout, time.Until(deadline))
+		}
+		l.unlocking = l.withdraw(func() *Error { return l.release(timeout) })
+	}
+	unlocking, loss := l.unlocking, l.loss
 	l.isReleased, l.loss = true, nil
 	l.mutex.Unlock()
-	if !wasHeld {
+	if unlocking == nil {
 		return orNil(loss)
 	}
-	l.stopHolding()
-	return orNil(l.release(ctx))
+	select {
+	case <-unlocking.done:
+	case <-ctx.Done():
+		unfinished := failures{unknown: endedError(ctx)}
+		return unfinished.outcomeOr(unfinished.unknown)
+	}
+	l.mutex.Lock()
+	defer l.mutex.Unlock()
+	l.unlocking = nil
+	return orNil(unlocking.err)
 }
 
-func (l *Lock) release(ctx context.Context) *Error {
+func (l *Lock) release(timeout time.Duration) *Error {
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	defer cancel()
 	_, err := l.client.swap(ctx, repeatable, l.isOurs(), OpDelete(l.name), serialDefaults())
 	if err != nil && err.Is(ErrConflict) {
 		return nil // An earlier attempt has deleted the key.

@@ -24,7 +24,8 @@ func (c *claim) await(ctx context.Context, l *Lock) *Error {
 		return endedError(ctx)
 	}
 	if !c.waits {
-		awaitWithdrawals(ctx, l)
+		// Else it might be told that the lock is taken, although by its own client.
+		l.client.awaitWithdrawals(ctx, func(earlier *Lock) bool { return earlier.name == l.name })
 	}
 	pauses := backoff{limit: lockPauseMax}
 	var obstacle *Error
@@ -99,32 +100,15 @@ func (c *claim) try(l *Lock) *Error {
 
 // withdraw frees the lock in the background, if it may be granted to a caller who has given up.
 func (c *claim) withdraw(l *Lock) {
-	done := make(chan struct{})
-	l.client.withdrawals.Store(l, done)
-	go func() {
+	// Nobody is left to be told of an error, and the key expires anyway.
+	l.withdraw(func() *Error {
 		if c.unfinished != nil {
 			<-c.unfinished
 		}
-		if c.mayBeOurs {
-			// Nobody is left to be told of an error, and the key expires anyway.
-			_ = l.release(context.Background())
+		if !c.mayBeOurs {
+			return nil
 		}
-		l.client.withdrawals.Delete(l)
-		close(done)
-	}()
-}
-
-// awaitWithdrawals waits until the client's earlier claims of that name are withdrawn, or ctx is
-// done. Else it might be told that the lock is taken, although by itself.
-func awaitWithdrawals(ctx context.Context, l *Lock) {
-	l.client.withdrawals.Range(func(earlier, done any) bool {
-		if earlier.(*Lock).name == l.name {
-			select {
-			case <-done.(chan struct{}):
-			case <-ctx.Done():
-			}
-		}
-		return ctx.Err() == nil
+		return l.release(l.client.timeout)
 	})
 }
 

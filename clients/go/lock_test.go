@@ -86,6 +86,31 @@ func TestAGrantThatComesAfterItsCallerHasLeftIsGivenBack(t *testing.T) {
 	must(t, errorOf(db.TryLock(background, "job")))
 }
 
+func TestAnUnlockGoesOnAfterItsContextAndLaterCallsWaitForIt(t *testing.T) {
+	node := startNode(t, "127.0.0.1")
+	db := node.client()
+	cancelled, cancel := context.WithCancel(background)
+	cancel()
+	unlockAtFrozenNode := func() *Lock {
+		lock, err := db.TryLock(background, "job", WithTTL(time.Hour))
+		must(t, err)
+		node.freeze()
+		wantKinds(t, lock.Unlock(cancelled), ErrOutcomeUnknown, context.Canceled)
+		return lock
+	}
+	lock := unlockAtFrozenNode()
+	node.thaw()
+	must(t, lock.Unlock(background))
+	wantKinds(t, errorOf(db.Get(background, "job")), ErrNotFound)
+
+	unlockAtFrozenNode()
+	begin := time.Now()
+	must(t, db.Close())
+	if waited := time.Since(begin); waited < time.Second {
+		t.Errorf("Close has waited for %v only", waited)
+	}
+}
+
 func TestATryIsNotRefusedForAGrantThatItsOwnClientIsGivingBack(t *testing.T) {
 	node := startNode(t, "127.0.0.1")
 	db := node.client()

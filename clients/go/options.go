@@ -36,6 +36,7 @@ type options struct {
 	expiry     bool
 	progress   bool
 	token      string
+	known      []string
 }
 
 // with returns o as the given options change it. They must be of the kinds that the call takes.
@@ -102,6 +103,13 @@ func WithExpiry() Option {
 // WithProgress makes a watch give an [EventCurrent] when it has caught up.
 func WithProgress() Option {
 	return setting(watchOption, "WithProgress", func(o *options) { o.progress = true })
+}
+
+// WithKnown names the keys that the program has from an earlier watch. Whenever all live keys have
+// come, the watch gives an [EventDelete] for each of these that is gone.
+func WithKnown(keys []string) Option {
+	known := append([]string{}, keys...)
+	return setting(watchOption, "WithKnown", func(o *options) { o.known = known })
 }
 
 // WithToken makes a watch go on behind an earlier one of the same keys: see [Watcher.Token].

@@ -45,7 +45,10 @@ func (s *Scanner) Next() bool {
 		// The page's own token is not taken. It names all that the node has, and while a member is
 		// away that may be writes for which no node can vouch: the next page would be refused.
 		s.request.Token = s.client.Token()
-		s.err = s.client.call(s.ctx, read, s.readPage)
+		var response *pb.ListResponse
+		response, s.err = invoke(s.ctx, s.client, read, s.readPage)
+		s.page, s.request.PageToken = response.GetItems(), response.GetNextPageToken()
+		s.isLast = len(s.request.PageToken) == 0
 	}
 	s.item, s.page = itemOf(string(s.page[0].Key), s.page[0]), s.page[1:]
 	return true
@@ -58,16 +61,14 @@ func (s *Scanner) Item() Item { return s.item }
 func (s *Scanner) Err() error { return orNil(s.err) }
 
 // readPage makes a call for each page, so that no timeout runs while the program handles an item.
-func (s *Scanner) readPage(ctx context.Context, conn *connection) *Error {
+func (s *Scanner) readPage(ctx context.Context, conn *connection) (*pb.ListResponse, *Error) {
 	stream, err := conn.kv.List(ctx, s.request)
 	if err != nil {
-		return errorOfRPC(conn.endpoint, err, nil)
+		return nil, errorOfRPC(conn.endpoint, err, nil)
 	}
 	response, err := stream.Recv()
 	if err != nil && err != io.EOF {
-		return errorOfRPC(conn.endpoint, err, stream.Trailer())
+		return nil, errorOfRPC(conn.endpoint, err, stream.Trailer())
 	}
-	s.page, s.request.PageToken = response.GetItems(), response.GetNextPageToken()
-	s.isLast = len(s.request.PageToken) == 0
-	return nil
+	return response, nil
 }

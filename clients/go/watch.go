@@ -25,7 +25,7 @@ type Watcher struct {
 
 // Watch follows one key until ctx is done or the watcher is closed. It returns when the watch has
 // begun, so it misses no later write; that may take the client's timeout.
-// It takes [WithPresent], [WithExpiry], [WithProgress] and [WithToken].
+// It takes [WithPresent], [WithExpiry], [WithProgress], [WithToken] and [WithKnown].
 func (c *Client) Watch(ctx context.Context, key string, opts ...Option) (*Watcher, error) {
 	return c.watch(ctx, &pb.WatchRequest{Keys: &pb.WatchRequest_Key{Key: []byte(key)}}, opts)
 }

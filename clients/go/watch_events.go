@@ -17,7 +17,8 @@ const (
 	// EventExpire means that the key has expired. Only a watch with [WithExpiry] gives it.
 	EventExpire EventKind = "expire"
 	// EventReset means that changes were lost: forget all keys, as the live ones come again. A
-	// watch with [WithPresent] gives an EventDelete for each key that is gone instead.
+	// watch with [WithPresent] or [WithKnown] gives an EventDelete for each key that is gone
+	// instead.
 	EventReset EventKind = "reset"
 	// EventCurrent means that the watch has caught up, at its start or after changes were lost.
 	// Only a watch with [WithProgress] gives it.
@@ -37,7 +38,7 @@ func (e Event) Deleted() bool { return e.Kind == EventDelete || e.Kind == EventE
 type eventMaker struct {
 	wantsProgress bool
 	isCatchingUp  bool
-	// shown has the live keys that the program knows. It is nil unless the watch has WithPresent.
+	// shown has the live keys that the program has. It is nil if they are not known.
 	shown map[string]bool
 	// doubted has those of them that have yet to come anew.
 	doubted map[string]bool
@@ -45,8 +46,11 @@ type eventMaker struct {
 
 func newEventMaker(o options) *eventMaker {
 	maker := &eventMaker{wantsProgress: o.progress, isCatchingUp: true}
-	if o.present {
+	if o.present || o.known != nil {
 		maker.shown = map[string]bool{}
+	}
+	for _, key := range o.known {
+		maker.shown[key] = true
 	}
 	return maker
 }

@@ -2,6 +2,7 @@ package slipstream
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -43,9 +44,13 @@ func (f *follower) follow(
 			f.client.failover.prefer(index)
 			f.request.MayStartOver = true
 		default:
-			if err.Reason != "TOKEN_TOO_OLD" && !f.client.failover.judge(stream.conn, err) {
+			if err == nil || err.Reason == "TOKEN_TOO_OLD" {
+				break
+			}
+			if !f.client.failover.judge(stream.conn, err) {
 				return err
 			}
+			f.client.failover.leave(stream.conn.index, err)
 		}
 		for stream = nil; stream == nil; {
 			sleep(ctx, f.client.pool, f.pauses.next())
@@ -65,24 +70,10 @@ func (f *follower) open(
 	ctx context.Context,
 ) (stream *watchStream, first *pb.WatchResponse, err *Error) {
 	if f.request.Present {
-		f.maker.beginAnew() // An earlier call may have broken off within the present state.
-	}
-	attempt := func(attemptCtx context.Context, conn *connection) (err *Error) {
-		deadline, _ := attemptCtx.Deadline()
-		limit := time.Until(deadline)
-		if f.request.Token != "" {
-			// The node may wait some seconds for the writes of the token. So only a call that it
-			// answers at once tells in time that it is frozen.
-			if err := conn.wait(ctx, "", limit); err != nil {
-				return err
-			}
-			limit = silenceMax
-		}
-		stream, first, err = openWatchStream(ctx, f.client.pool, conn, f.request, limit)
-		return err
+		f.maker.beginAnew() // The program may have keys of an earlier call or watch.
 	}
 	for {
-		err = f.client.failover.call(ctx, read, f.client.timeout, attempt)
+		stream, first, err = f.openAny(ctx)
 		isRefused := err != nil && (err.Reason == "TOKEN_AHEAD" || err.Reason == "TOKEN_TOO_OLD")
 		if !isRefused || f.request.MayStartOver {
 			return stream, first, err
@@ -91,7 +82,40 @@ func (f *follower) open(
 	}
 }
 
-// read delivers the events of one call, and returns why that has ended.
+// openAny keeps the call that is answered first, and closes the others.
+func (f *follower) openAny(ctx context.Context) (*watchStream, *pb.WatchResponse, *Error) {
+	var mutex sync.Mutex
+	firsts := map[*watchStream]*pb.WatchResponse{}
+	attempt := func(
+		opening context.Context, conn *connection, limit time.Duration,
+	) (*watchStream, *Error) {
+		if f.request.Token != "" {
+			// The node may wait some seconds for the writes of the token. So only a call that it
+			// answers at once tells in time that it is frozen.
+			if err := conn.wait(opening, "", limit); err != nil {
+				return nil, err
+			}
+			limit = silenceMax
+		}
+		stream, first, err := openWatchStream(
+			ctx, opening.Done(), f.client.pool, conn, f.request, limit)
+		if err == nil {
+			mutex.Lock()
+			defer mutex.Unlock()
+			firsts[stream] = first
+		}
+		return stream, err
+	}
+	kept, err := callAny(ctx, f.client.failover, read, f.client.timeout, attempt)
+	for stream := range firsts {
+		if stream != kept {
+			stream.close()
+		}
+	}
+	return kept, firsts[kept], err
+}
+
+// read delivers the events of one call, and returns why that has ended, or nil if its work is done.
 func (f *follower) read(ctx context.Context, stream *watchStream, first *pb.WatchResponse) *Error {
 	// The channel is full while the next survey has to wait.
 	surveying := make(chan struct{}, 1)
@@ -105,6 +129,13 @@ func (f *follower) read(ctx context.Context, stream *watchStream, first *pb.Watc
 				sleep(stream.ctx, f.client.pool, surveyInterval)
 				<-surveying
 			}(response.ReachableCount)
+		}
+		if f.request.Present && f.request.Token != "" && response.Token != "" &&
+			!response.StartsOver {
+			// The present state is complete, but lacks the deletes since the program's token.
+			f.request.Present = false
+			f.take(ctx, &pb.WatchResponse{Events: response.Events})
+			return nil
 		}
 		if !f.take(ctx, response) {
 			return errorAt("", codes.Canceled, "", "the watch is closed")
@@ -125,14 +156,18 @@ func (f *follower) take(ctx context.Context, response *pb.WatchResponse) bool {
 		f.request.MayStartOver, f.pauses.last = false, 0
 	}
 	events := f.maker.eventsOf(response)
+	next := response.Token
+	if len(f.maker.doubted) > 0 && !response.StartsOver {
+		next = "" // A later watch would not know of the deletes that this one still owes.
+	}
 	// The token of an unfinished start-over makes a later watch start over too, so it may go first.
 	if len(events) == 0 || response.StartsOver && !response.Current {
-		f.watcher.keep(response.Token)
+		f.watcher.keep(next)
 	}
 	for i, event := range events {
 		token := ""
 		if i == len(events)-1 {
-			token = response.Token
+			token = next
 		}
 		if !f.watcher.deliver(ctx, event, token) {
 			return false
@@ -151,7 +186,7 @@ func survey(pool *pool, from *watchStream, request *pb.WatchRequest, reachableCo
 			return
 		}
 		// A node that fails is no better.
-		stream, first, err := openWatchStream(from.ctx, pool, conn, request, surveyTimeout)
+		stream, first, err := openWatchStream(from.ctx, nil, pool, conn, request, surveyTimeout)
 		pool.release(conn)
 		if err == nil {
 			stream.close()

@@ -25,14 +25,24 @@ type watchStream struct {
 }
 
 // openWatchStream begins a call on a connection that the caller holds, and waits up to limit for
-// its first response.
+// its first response. If abandoned is closed during that wait, the call is cancelled.
 func openWatchStream(
-	ctx context.Context, pool *pool, conn *connection, request *pb.WatchRequest,
-	limit time.Duration,
+	ctx context.Context, abandoned <-chan struct{}, pool *pool, conn *connection,
+	request *pb.WatchRequest, limit time.Duration,
 ) (*watchStream, *pb.WatchResponse, *Error) {
 	pool.share(conn)
 	s := &watchStream{pool: pool, conn: conn, destination: make(chan int, 1)}
 	s.ctx, s.cancel = context.WithCancel(ctx)
+	waited := make(chan struct{})
+	defer func() { waited <- struct{}{} }() // Unlike a close, this rules out a later cancel.
+	go func() {
+		select {
+		case <-abandoned:
+			s.cancel()
+			<-waited
+		case <-waited:
+		}
+	}()
 	first, err := s.await(limit, func() (_ *pb.WatchResponse, err error) {
 		if s.call, err = conn.kv.Watch(s.ctx, request); err != nil {
 			return nil, err

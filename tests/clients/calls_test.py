@@ -1,8 +1,10 @@
 #!/usr/bin/python3
 """What each call does at a node that is well, and how it tells of a refusal."""
 
+import socket
 import threading
 import time
+from types import SimpleNamespace
 
 import scenario
 from nodes import SECONDS_MAX, cluster, harness
@@ -206,6 +208,13 @@ class LostAnswerTest(scenario.TestCase):
     self.db.unlock(name="job")
     self.assertIsNone(self.db.get(key="job"))
 
+  def test_a_lock_that_is_given_up_after_its_grant_is_freed(self):
+    self.proxy.answers_to_lose["Transact"] = 1
+    self.proxy.refusals["Transact", 2] = "MEMBER_OLD"
+    with self.assert_fails("Unavailable", "MEMBER_OLD"):
+      self.db.lock(name="job", ttl=HOUR)
+    cluster.wait_for_outcome("KEY_NOT_FOUND", self.node.get, b"job")
+
   def test_a_late_answer_does_not_take_a_write_out_of_the_token(self):
     self.node.put(b"old")
     may_answer = threading.Event()
@@ -218,6 +227,86 @@ class LostAnswerTest(scenario.TestCase):
     may_answer.set()
     read.result(SECONDS_MAX)
     self.assertEqual(self.db.token(), token)
+
+
+class SlowNodeTest(scenario.TestCase):
+  """Two proxies before one node. Many silent endpoints make a head start short, but no timeout."""
+
+  SILENT_COUNT = 150
+  HEAD_START_SECONDS = SECONDS_MAX * 2 / 3 / (SILENT_COUNT + 1)
+
+  def setUp(self):
+    super().setUp()
+    self.node = self.start_node()
+    self.near, self.far = Proxy(self.node.endpoint), Proxy(self.node.endpoint)
+    self.addCleanup(self.near.close)
+    self.addCleanup(self.far.close)
+    listeners = [self.enterContext(socket.create_server(("127.0.0.1", 0)))
+                 for _ in range(self.SILENT_COUNT)]
+    self.silent = [SimpleNamespace(endpoint="%s:%d" % each.getsockname()) for each in listeners]
+
+  def hold(self, proxy: Proxy, *methods: str) -> threading.Event:
+    """Keeps answers back until the event is set."""
+    may_answer = threading.Event()
+    self.addCleanup(may_answer.set)
+    proxy.on_answer.update(dict.fromkeys(methods, may_answer.wait))
+    return may_answer
+
+  def await_calls(self, proxy: Proxy, method: str, count: int = 1) -> None:
+    harness.wait_until(lambda: proxy.calls[method] >= count, SECONDS_MAX, f"{method} is sent")
+
+  def test_an_answer_counts_after_the_next_endpoint_was_asked(self):
+    self.node.put(b"k")
+    asked = {"Get": ("get", {"key": "k"}), "List": ("scan", {}), "Watch": ("watch", {"name": "w"}),
+             "Put": ("put", {"key": "k", "value": ""}),
+             "Pipeline": ("put_many", {"pairs": [["k", ""]]}),
+             "DeleteRange": ("delete_prefix", {"prefix": "other"})}
+    may_answer = self.hold(self.near, *asked)
+    self.hold(self.far, "Wait")
+    db = self.client(self.near, self.far, *self.silent)
+    calls = [db.begin(op, **fields) for op, fields in asked.values()]
+    self.await_calls(self.far, "Wait", len(calls))
+    may_answer.set()
+    for method, call in zip(asked, calls):
+      call.result(SECONDS_MAX)
+      self.assertEqual(self.near.calls[method], 1, method)
+
+  def test_a_call_gets_past_more_than_three_silent_endpoints(self):
+    db = self.client(*self.silent[:4], self.node, *self.silent[4:])
+    self.assertEqual(db.incr(key="n"), "1")
+
+  def test_an_increment_goes_to_one_of_the_nodes_that_answer_their_probes(self):
+    may_answer_probe, may_answer = self.hold(self.near, "Wait"), self.hold(self.far, "Increment")
+    db = self.client(self.near, self.far, *self.silent)
+    call = db.begin("incr", key="n")
+    self.await_calls(self.far, "Increment")
+    may_answer_probe.set()
+    db.get(key="n")  # Meanwhile the answer to the probe arrives.
+    may_answer.set()
+    self.assertEqual((call.result(SECONDS_MAX), db.value_of("n")), ("1", "1"))
+    self.assertEqual(self.near.calls["Increment"], 0)
+
+  def test_a_write_gives_its_copy_time_to_land_before_the_next_write(self):
+    may_answer = self.hold(self.near, "Put")
+    self.far.on_answer["Put"] = lambda: (may_answer.set(), self.far.stopped.wait())
+    db = self.client(self.near, self.far, *self.silent)
+    begin = time.monotonic()
+    db.put(key="k", value="v")
+    self.assertGreaterEqual(time.monotonic() - begin, 2 * self.HEAD_START_SECONDS)
+
+  def test_a_watch_that_was_overtaken_is_ended(self):
+    may_answer = self.hold(self.far, "Watch")
+    self.near.on_answer["Watch"] = lambda: (may_answer.set(), self.near.stopped.wait())
+    self.client(self.near, self.far, *self.silent).watch(name="w")
+    cluster.wait_until_none(lambda: self.node.report().replication.watcher_count - 1)
+
+  def test_a_node_that_refuses_all_does_not_hide_that_the_token_is_refused(self):
+    db = self.client(self.near, self.far)
+    db.put(key="k", value="v")
+    self.near.refusals["Get"], self.far.refusals["Get"] = "TOKEN_AHEAD", "MEMBERS_DIFFER"
+    with self.assert_fails("Unavailable", "TOKEN_AHEAD"):
+      db.get(key="k")
+    self.assertEqual(db.token(), "")
 
 
 if __name__ == "__main__":

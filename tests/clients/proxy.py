@@ -21,7 +21,8 @@ class Proxy(grpc.GenericRpcHandler):
     self.on_answer = {}
     # For a method, what turns the bytes of each answer into those that the client gets.
     self.rewrites = {}
-    # For a method, the reason with which its calls are refused before they reach the node.
+    # For a method, the reason with which its calls are refused before they reach the node. With
+    # a method and a number from 1, it is for that call alone.
     self.refusals = {}
     self.stopped = threading.Event()
     self._channel = grpc.insecure_channel(target, [("grpc.enable_http_proxy", 0)])
@@ -45,7 +46,7 @@ class Proxy(grpc.GenericRpcHandler):
 
     def relay(requests, context):
       self.calls[method] += 1
-      if reason := self.refusals.get(method):
+      if reason := self.refusals.get(method) or self.refusals.get((method, self.calls[method])):
         context.set_trailing_metadata([("slipstream-reason", reason)])
         context.abort(grpc.StatusCode.UNAVAILABLE, "the call is refused")
       loses = self.answers_to_lose[method] > 0

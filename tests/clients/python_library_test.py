@@ -5,12 +5,15 @@ import gc
 import inspect
 import os
 import pickle
+import signal
 import sys
+import threading
 import time
 from unittest import mock
 
 import nodes
 from nodes import SECONDS_MAX, cluster, harness
+from proxy import Proxy
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "clients",
                                 "python"))
@@ -45,6 +48,36 @@ class LibraryTest(nodes.TestCase):
         self.assertTrue(lock.lost.wait(SECONDS_MAX))
         if expected is ZeroDivisionError:
           raise ZeroDivisionError
+
+  def interrupt_before_answer(self, method: str, call) -> None:
+    proxy = Proxy(self.node.endpoint)
+    self.addCleanup(proxy.close)
+    db = self.enterContext(slipstream_kv.Client(proxy.endpoint, timeout=SECONDS_MAX))
+    is_interrupted = threading.Event()
+
+    def interrupt(*_):
+      if not is_interrupted.is_set():
+        is_interrupted.set()
+        raise KeyboardInterrupt
+
+    def interrupt_caller():
+      while not is_interrupted.wait(0.05):
+        signal.pthread_kill(threading.main_thread().ident, signal.SIGUSR1)
+
+    signal.signal(signal.SIGUSR1, interrupt)
+    proxy.on_answer[method] = interrupt_caller
+    try:
+      self.fail(call(db))
+    except KeyboardInterrupt as error:
+      self.error = error  # What it refers to must not be left to the garbage collector.
+
+  def test_a_watch_that_is_interrupted_as_it_begins_ends_at_the_node(self):
+    self.interrupt_before_answer("Watch", lambda db: db.watch("k"))
+    cluster.wait_until_none(lambda: self.node.report().replication.watcher_count)
+
+  def test_a_lock_that_is_interrupted_as_it_is_granted_is_freed(self):
+    self.interrupt_before_answer("Transact", lambda db: db.lock("job", ttl=3600))
+    cluster.wait_until_none(lambda: self.db.get("job"))
 
   def test_a_lock_counts_the_time_for_which_the_machine_was_suspended(self):
     asked, awaited = self.db.lock("asked", ttl=3600), self.db.lock("awaited", ttl=3600)

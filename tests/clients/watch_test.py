@@ -91,6 +91,31 @@ class OneNodeTest(TestCase):
     db.watch(name="w", token=token, progress=True)
     self.assertEqual(self.events_until_current(db), [("reset", "", ""), ("put", "stays", "2")])
 
+  def test_a_watch_that_resumes_with_the_present_state_tells_of_deletes(self):
+    db = self.client(self.start_node())
+    db.put_many(pairs=[["gone", "1"], ["stays", "2"]])
+    db.watch(name="w", present=True, progress=True)
+    self.events_until_current(db)
+    token = db.watch_token(name="w")
+    db.delete(key="gone")
+    db.watch(name="w", present=True, progress=True, token=token)
+    self.assertEqual(self.next_event(db), ("put", "stays", "2"))
+    self.assertEqual(db.watch_token(name="w"), token)
+    self.assertEqual(self.events_until_current(db), [("delete", "gone", "")])
+
+  def test_known_keys_that_are_gone_are_deleted_wherever_a_start_over_is_resumed(self):
+    db = self.client(self.start_node())
+    db.put(key="stays", value="1")
+    db.watch(name="w", prefix="other")
+    token = db.watch_token(name="w")  # A token of other keys starts over.
+    put, delete_a, delete_b = ("put", "stays", "1"), ("delete", "a", ""), ("delete", "b", "")
+    db.watch(name="w", token=token, known=["a", "b", "stays"])
+    self.assertEqual([self.next_event(db), self.next_event(db)], [put, delete_a])
+    token = db.watch_token(name="w")
+    for terms in ({"token": token}, {"token": token, "present": True}, {"present": True}):
+      db.watch(name="w", known=["b", "stays"], progress=True, **terms)
+      self.assertEqual(self.events_until_current(db), [put, delete_b], terms)
+
 
 class ClusterTest(TestCase):
 

@@ -1,9 +1,10 @@
 // The calls of the library: docs/clients.md.
 
 import { type Pairs, windowsOf } from "./bulk";
-import { type Connection, Failure } from "./connection";
+import { type Attempt, Call, type Kind } from "./call";
+import { type Connection, Failure, type Limit } from "./connection";
 import { hasReason, instead } from "./errors";
-import { Failover, type Kind } from "./failover";
+import { Failover } from "./failover";
 import { ListDetail } from "./generated/slipstream/v1/ListDetail";
 import { Lock, type LockOptions } from "./lock";
 import { checkDuration } from "./time";
@@ -55,6 +56,8 @@ export interface ScanOptions {
   keysOnly?: boolean;
   /** For each page of up to 1,000 keys. */
   timeoutMs?: number;
+  /** Ends the scan, which then rejects with the signal's reason. */
+  signal?: AbortSignal;
 }
 
 type Unary = "Get" | "MultiGet" | "Put" | "Delete" | "Transact" | "Increment" | "Touch";
@@ -62,7 +65,7 @@ type Unary = "Get" | "MultiGet" | "Put" | "Delete" | "Transact" | "Increment" | 
 /** An attempt that is given the session token, and hands on the token of each answer. */
 type TokenAttempt<T> = (
   connection: Connection,
-  limitMs: number,
+  limit: Limit,
   token: string,
   keep: (answer: string) => void,
 ) => Promise<T>;
@@ -159,9 +162,9 @@ export class Client {
     const source = Symbol.asyncIterator in pairs ? pairs : wire.pairsOf(pairs);
     let count = 0;
     for await (const { groups, pairCount } of windowsOf(source, wire.toTtl(options.ttlMs))) {
-      await this.#call("repeatable", options, async (connection, limitMs, token, keep) => {
+      await this.#call("repeatable", options, async (connection, limit, token, keep) => {
         const requests = groups.map((operations) => ({ operations, level, token }));
-        for await (const response of connection.responses("Pipeline", requests, limitMs)) {
+        for await (const response of connection.responses("Pipeline", requests, limit)) {
           keep(response.token);
           const bad = response.results.find(({ code }) => code !== 0);
           if (bad) throw new Failure(connection.endpoint, bad.code, bad.reason, bad.message);
@@ -176,12 +179,13 @@ export class Client {
   async deletePrefix(prefix: Bytes, options: CallOptions = {}): Promise<number> {
     const request = { range: { prefix: wire.toBytes(prefix) }, level: this.#levelOf(options) };
     let count = 0;
-    await this.#call("repeatable", options, async (connection, limitMs, token, keep) => {
+    await this.#call("repeatable", options, async (connection, limit, token, keep) => {
       const before = count;
       const requests = [{ ...request, token }];
-      for await (const response of connection.responses("DeleteRange", requests, limitMs)) {
+      for await (const response of connection.responses("DeleteRange", requests, limit)) {
         keep(response.token);
-        count = before + Number(response.deletedCount);
+        // Attempts that run at the same time may find the same keys.
+        count = Math.max(count, before + Number(response.deletedCount));
       }
     });
     return count;
@@ -236,23 +240,27 @@ export class Client {
    */
   async *scan(options: ScanOptions = {}): AsyncGenerator<Item, void> {
     checkOptions(options);
-    const { prefix = "", start = "", end = "", reverse, keysOnly } = options;
+    const { prefix = "", start = "", end = "", reverse, keysOnly, signal } = options;
     const request: wire.Request<"List"> = {
       range: { prefix: wire.toBytes(prefix), from: wire.toBytes(start), to: wire.toBytes(end) },
       reverse,
       limit: KEYS_PER_CALL_MAX,
       detail: keysOnly ? ListDetail.LIST_DETAIL_VERSIONS : ListDetail.LIST_DETAIL_VALUES,
     };
+    // A call for each page: no deadline runs while the program handles the items.
+    const readPage = async (connection: Connection, limit: Limit, token: string) => {
+      // A page's own token is not kept. It names all that the node has, and while a member is
+      // away that may be writes for which no node can vouch: the next page would be refused.
+      for await (const first of connection.responses("List", [{ ...request, token }], limit)) {
+        return first;
+      }
+    };
     do {
-      // A call for each page: no deadline runs while the program handles the items.
-      const page = await this.#call("read", options, async (connection, limitMs, token) => {
-        // A page's own token is not kept. It names all that the node has, and while a member is
-        // away that may be writes for which no node can vouch: the next page would be refused.
-        for await (const first of connection.responses("List", [{ ...request, token }], limitMs)) {
-          return first;
-        }
-      });
-      for (const item of page?.items ?? []) yield wire.itemOf(item.key, item);
+      const page = await this.#call("read", options, readPage, signal);
+      for (const item of page?.items ?? []) {
+        signal?.throwIfAborted();
+        yield wire.itemOf(item.key, item);
+      }
       request.pageToken = page?.nextPageToken;
     } while (request.pageToken?.length);
   }
@@ -314,26 +322,32 @@ export class Client {
   }
 
   #unary<M extends Unary>(method: M, request: wire.Request<M>, kind: Kind, options: CallOptions) {
-    return this.#call(kind, options, async (connection, limitMs, token, keep) => {
+    return this.#call(kind, options, async (connection, limit, token, keep) => {
       request.token = token;
-      const response = await connection.unary(method, request, limitMs);
+      const response = await connection.unary(method, request, limit);
       keep(response.token);
       return response;
     });
   }
 
-  async #call<T>(kind: Kind, options: CallOptions, attempt: TokenAttempt<T>): Promise<T> {
-    try {
-      return await this.#failover.call(kind, this.#timeoutOf(options), (connection, limitMs) => {
-        const sent = this.#tokenToSend;
-        const keep = (answer: string) => {
-          if (this.#usesToken) this.token = mergeTokens(this.token, sent, answer);
-        };
-        return attempt(connection, limitMs, sent, keep).catch((error: unknown) => {
-          if (error instanceof Failure) keep(error.token);
-          throw error;
-        });
+  async #call<T>(
+    kind: Kind,
+    options: CallOptions,
+    attempt: TokenAttempt<T>,
+    signal?: AbortSignal,
+  ): Promise<T> {
+    const withToken: Attempt<T> = (connection, limit) => {
+      const sent = this.#tokenToSend;
+      const keep = (answer: string) => {
+        if (this.#usesToken) this.token = mergeTokens(this.token, sent, answer);
+      };
+      return attempt(connection, limit, sent, keep).catch((error: unknown) => {
+        if (error instanceof Failure) keep(error.token);
+        throw error;
       });
+    };
+    try {
+      return await new Call(this.#failover, kind, this.#timeoutOf(options), withToken).run(signal);
     } catch (error) {
       // The writes of the token may be lost for good. The program is told once, and can go on.
       if (hasReason(error, "TOKEN_AHEAD")) this.token = "";

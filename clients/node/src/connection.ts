@@ -63,6 +63,35 @@ export class Failure implements ErrorFacts {
   }
 }
 
+/** gRPC goes on to open a call that is cancelled while it is set up, so that takes two cancels. */
+function cancel(call: grpc.Call): void {
+  call.cancel();
+  setImmediate(() => call.cancel());
+}
+
+/** Ends the attempts of one call: at a deadline, or when they are no longer wanted. */
+export class Limit {
+  readonly #end: number;
+  readonly #calls = new Set<grpc.Call>();
+
+  constructor(ms: number) {
+    this.#end = performance.now() + ms;
+  }
+
+  get leftMs(): number {
+    return this.#end - performance.now();
+  }
+
+  guard(call: grpc.Call): void {
+    this.#calls.add(call);
+    call.once("status", () => this.#calls.delete(call));
+  }
+
+  cancel(): void {
+    for (const call of this.#calls) cancel(call);
+  }
+}
+
 /** The responses of a streaming call. Whoever has one must cancel it in the end. */
 export interface Stream<T> {
   /** Returns undefined at the end. A node that is silent for `silenceMs` fails the call. */
@@ -117,7 +146,7 @@ export class Connection {
   }
 
   /** Rejects with a Failure. */
-  unary<M extends Method>(method: M, request: Request<M>, limitMs: number): Promise<Response<M>> {
+  unary<M extends Method>(method: M, request: Request<M>, limit: Limit): Promise<Response<M>> {
     const { path, requestSerialize, responseDeserialize } = METHODS[method];
     return new Promise((resolve, reject) => {
       const call = this.#channel.makeUnaryRequest(
@@ -125,7 +154,7 @@ export class Connection {
         requestSerialize,
         responseDeserialize,
         request,
-        { deadline: Date.now() + limitMs },
+        { deadline: Date.now() + limit.leftMs },
         (error, response) => {
           if (error) return reject(this.#failureOf(error));
           this.#keepalive.noteAnswer();
@@ -133,6 +162,7 @@ export class Connection {
         },
       );
       this.#keepalive.guard(call);
+      limit.guard(call);
     });
   }
 
@@ -140,12 +170,13 @@ export class Connection {
   stream<M extends Method>(
     method: M,
     requests: Request<M>[],
-    limitMs = Infinity,
+    limit = new Limit(Infinity),
   ): Stream<Response<M>> {
     const { path, requestSerialize, responseDeserialize } = METHODS[method];
     const call = this.#channel.makeBidiStreamRequest(path, requestSerialize, responseDeserialize, {
-      deadline: Date.now() + limitMs,
+      deadline: Date.now() + limit.leftMs,
     });
+    limit.guard(call);
     this.#keepalive.guard(call);
     this.hold();
     call.once("status", () => this.release());
@@ -177,16 +208,16 @@ export class Connection {
         clearTimeout(timer);
       }
     };
-    return { next, cancel: () => call.cancel() };
+    return { next, cancel: () => cancel(call) };
   }
 
   /** Yields the responses of a streaming call. Leaving the loop cancels it. */
   async *responses<M extends Method>(
     method: M,
     requests: Request<M>[],
-    limitMs: number,
+    limit: Limit,
   ): AsyncGenerator<Response<M>, void> {
-    const stream = this.stream(method, requests, limitMs);
+    const stream = this.stream(method, requests, limit);
     try {
       for (let next = await stream.next(); next; next = await stream.next()) yield next;
     } finally {

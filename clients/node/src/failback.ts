@@ -1,7 +1,7 @@
 // When a client may return to a node that it has left: docs/clients.md.
 
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Connection } from "./connection";
+import { type Connection, Limit } from "./connection";
 import { MemberPhase } from "./generated/slipstream/v1/MemberPhase";
 import type { Response } from "./wire";
 
@@ -53,12 +53,13 @@ export class FailbackSchedule {
 
 /** Returns whether a node would serve the client's calls without delay. Rejects with a Failure. */
 export async function isNodeReady(connection: Connection, token: () => string): Promise<boolean> {
-  const isWell = async () => isStatusWell(await connection.unary("Status", {}, ANSWER_MS));
+  const isWell = async () =>
+    isStatusWell(await connection.unary("Status", {}, new Limit(ANSWER_MS)));
   if (!(await isWell())) return false;
   // A program that has nothing else to do may end meanwhile.
   await sleep(SETTLING_MS, undefined, { ref: false });
   if (!(await isWell())) return false;
-  await connection.unary("Wait", { token: token() }, ANSWER_MS);
+  await connection.unary("Wait", { token: token() }, new Limit(ANSWER_MS));
   return true;
 }
 

@@ -1,61 +1,15 @@
-// Which node a call goes to, and what follows when it fails there: docs/clients.md.
+// Which node calls begin at, and what a client learns from a failure: docs/clients.md.
 
 import { setMaxListeners } from "node:events";
 import { Connection, Failure } from "./connection";
-import { ConflictError, OutcomeUnknownError, SlipstreamError, UnavailableError } from "./errors";
+import { SlipstreamError } from "./errors";
 import { FailbackSchedule, isNodeReady } from "./failback";
-import { backoffMs, pause } from "./time";
+import { PASSING, VERDICTS, type Verdict } from "./failures";
 import type { TlsDirectory } from "./tls";
 
-/** A call's time is shared among so many nodes, so that silent ones do not use it up. */
-const SHARES_MAX = 3;
-/** A write that cannot be repeated goes only to a node that has answered this lately. */
-const FRESH_MS = 1000;
 const TLS_CHECK_MS = 2000;
 /** A refusal leaves a younger connection alone, so that handshakes do not swamp the node. */
 const RENEWAL_AGE_MS_MIN = 200;
-
-/** A read; a write that may be done twice; a write that must not. */
-export type Kind = "read" | "repeatable" | "once";
-
-export type Attempt<T> = (connection: Connection, limitMs: number) => Promise<T>;
-
-interface Verdict {
-  /** Whether a write may have been done. */
-  isUnknown: boolean;
-  /** Whether the same node may do better within the call. */
-  mayPass: boolean;
-}
-
-const PASSING = { isUnknown: false, mayPass: true };
-const LASTING = { isUnknown: false, mayPass: false };
-const UNKNOWN = { isUnknown: true, mayPass: true };
-
-/** The failures after which another node is worth asking, by reason. */
-const VERDICTS: Readonly<Record<string, Verdict>> = {
-  DISK_HANGS: PASSING,
-  DRAINING: PASSING,
-  LEVEL_UNREACHABLE: PASSING,
-  MIRROR_INCOMPLETE: PASSING,
-  NODE_STALE: PASSING,
-  NOT_A_MEMBER: PASSING,
-  TOO_BUSY: PASSING,
-  CLOCK_WRONG: LASTING,
-  MEMBERS_DIFFER: LASTING,
-  MEMBER_OLD: LASTING,
-  RECORD_DAMAGED: LASTING,
-  SERVER_OLD: LASTING,
-  TOKEN_AHEAD: LASTING,
-  DISK_FULL: { isUnknown: true, mayPass: false },
-  ENGINE_FAILED: UNKNOWN,
-  OUTCOME_UNKNOWN: UNKNOWN,
-  // The codes of failures without a reason.
-  CANCELLED: UNKNOWN,
-  DEADLINE_EXCEEDED: UNKNOWN,
-  INTERNAL: UNKNOWN,
-  UNAVAILABLE: UNKNOWN,
-  UNKNOWN: UNKNOWN,
-};
 
 /** The nodes that a client knows, and its connections to them. */
 export class Failover {
@@ -94,60 +48,10 @@ export class Failover {
     this.#dropAll();
   }
 
-  /** Returns how much of a call's time one node may take. */
-  shareOf(timeoutMs: number): number {
-    return timeoutMs / Math.min(SHARES_MAX, this.#endpoints.length);
-  }
-
-  /** Makes attempts at one node after the other. Rejects with an error of errors.ts. */
-  async call<T>(kind: Kind, timeoutMs: number, attempt: Attempt<T>): Promise<T> {
+  /** Returns the order for a new call, and starts a check for failback if one is due. */
+  begin(): readonly string[] {
     if (this.#current > 0 && this.#failback.beginCheck()) void this.#failBack();
-    const end = performance.now() + timeoutMs;
-    const shareMs = this.shareOf(timeoutMs);
-    // An attempt with next to no time would only turn a refusal into an unknown outcome.
-    const isLate = (pauseMs = 0) => end - performance.now() - pauseMs < timeoutMs / 10;
-    const failures: Failure[] = [];
-    let unknown: Failure | undefined;
-    let endpoints = this.order;
-    for (let round = 0; ; round++) {
-      for (const endpoint of endpoints) {
-        let connection: Connection | undefined;
-        let isSent = false;
-        try {
-          connection = this.hold(endpoint);
-          if (needsProbe(connection, kind)) {
-            await probe(connection, Math.min(shareMs, end - performance.now()));
-            if (failures.length > 0 && isLate()) break;
-          }
-          const leftMs = end - performance.now();
-          isSent = true;
-          const limitMs = kind === "once" ? leftMs : Math.min(shareMs, leftMs);
-          const result = await attempt(connection, limitMs);
-          connection.answeredAt = performance.now();
-          if (failures.length > 0) this.prefer(endpoint);
-          return result;
-        } catch (error) {
-          if (!connection || !(error instanceof Failure)) {
-            throw unknown ? outcomeUnknown(unknown) : error;
-          }
-          const verdict = this.judge(connection, error);
-          if (!verdict) throw refusal(error, unknown);
-          const mayBeDone = verdict.isUnknown && isSent && !error.isUnsent;
-          if (mayBeDone && kind !== "read") unknown = error;
-          if (unknown && kind === "once") throw outcomeUnknown(unknown);
-          if (!verdict.mayPass) endpoints = endpoints.filter((other) => other !== endpoint);
-          failures.push(error);
-        } finally {
-          connection?.release();
-        }
-        if (isLate()) break;
-      }
-      const pauseMs = backoffMs(round);
-      if (endpoints.length === 0 || isLate(pauseMs)) {
-        throw unknown ? outcomeUnknown(unknown) : unavailable(failures);
-      }
-      await pause(pauseMs, this.closed);
-    }
+    return this.order;
   }
 
   /** Returns the connection to a node, which the caller must release. Throws CLOSED. */
@@ -175,11 +79,14 @@ export class Failover {
       // The certificate that was refused may be one that has been replaced.
       return this.#connections.get(connection.endpoint) === connection ? undefined : PASSING;
     }
-    const verdict = VERDICTS[failure.reason];
-    if (verdict && this.#endpoints[this.#current] === connection.endpoint) {
+    return VERDICTS[failure.reason];
+  }
+
+  /** Has later calls begin behind a node that has failed, if they would begin there. */
+  leave({ endpoint, reason }: Failure): void {
+    if (VERDICTS[reason] && this.#endpoints[this.#current] === endpoint) {
       this.#moveTo((this.#current + 1) % this.#endpoints.length);
     }
-    return verdict;
   }
 
   /** Lets the next calls begin at a node. */
@@ -256,38 +163,4 @@ export class Failover {
     this.#connections.set(connection.endpoint, null);
     connection.release();
   }
-}
-
-export function needsProbe(connection: Connection, kind: Kind): boolean {
-  if (connection.answeredAt === undefined) return true;
-  if (kind !== "once") return false;
-  return !connection.isReady || performance.now() - connection.answeredAt > FRESH_MS;
-}
-
-/**
- * Finds out that a node is there, and knows levels and tokens, before a write is put at stake: if
- * this fails, nothing was written.
- */
-export async function probe(connection: Connection, limitMs: number): Promise<void> {
-  await connection.unary("Wait", {}, limitMs);
-  connection.answeredAt = performance.now();
-}
-
-/** Returns the error of a call that no node has done. There is at least one failure. */
-export function unavailable(failures: readonly Failure[]): UnavailableError {
-  const told = failures.filter(({ reason, code }) => reason !== code).at(-1);
-  if (told) return new UnavailableError(told);
-  const { endpoint, detail } = failures.at(-1) as Failure;
-  return new UnavailableError({ reason: "UNREACHABLE", code: "UNAVAILABLE", endpoint, detail });
-}
-
-/** Returns the error of a call that ends with `failure`, perhaps after an `unknown` attempt. */
-export function refusal(failure: Failure, unknown?: Failure): SlipstreamError {
-  if (failure.reason === "TRANSACTION_CONFLICT") return new ConflictError(failure);
-  if (unknown && failure.reason !== "KEY_NOT_FOUND") return outcomeUnknown(unknown);
-  return new SlipstreamError(failure);
-}
-
-function outcomeUnknown(failure: Failure): OutcomeUnknownError {
-  return new OutcomeUnknownError({ ...failure, reason: "OUTCOME_UNKNOWN" });
 }

@@ -2,15 +2,17 @@
 
 import { randomBytes } from "node:crypto";
 import { hostname } from "node:os";
+import type { Kind } from "./call";
 import { LockHeldError, LockLostError, OutcomeUnknownError, UnavailableError } from "./errors";
-import type { Kind } from "./failover";
-import { backoffMs, checkDuration, pause, Stopwatch } from "./time";
+import { awaitUnlessAborted, backoffMs, checkDuration, pause, Stopwatch } from "./time";
 import type { Version } from "./types";
 
 const TTL_MS = 10_000;
 const PAUSE_MS_MAX = 500;
 /** Timers stand still while the machine is suspended, so a holder reads the clock this often. */
 const TICK_MS = 1000;
+/** A caller that gives up may close its client next, so it waits this long for a withdrawal. */
+const WITHDRAWAL_MS_MAX = 1000;
 /** Waiting does not mend these. */
 const LASTING_REASONS = ["SERVER_OLD", "MEMBER_OLD"];
 
@@ -19,6 +21,8 @@ export interface LockOptions {
   ttlMs?: number;
   /** How long to wait for another holder, or for a majority. By default, for ever. */
   waitMs?: number;
+  /** Ends the wait with the signal's reason. It has no effect on a lock that the program has. */
+  signal?: AbortSignal;
 }
 
 /** @internal The key of a lock. */
@@ -33,6 +37,16 @@ export interface LockKey {
     value: string | null,
     options: { ttlMs?: number; timeoutMs?: number },
   ): Promise<Version | null>;
+}
+
+/** The effort to get a lock. */
+interface Claim {
+  readonly holder: string;
+  readonly ttlMs: number;
+  readonly waitMs: number;
+  readonly givenUp: AbortSignal;
+  /** Whether a grant may have been made. That may still happen long after it was asked for. */
+  mayBeOurs: boolean;
 }
 
 /** A lock that is renewed until it is released or lost. */
@@ -51,40 +65,62 @@ export class Lock {
 
   /** @internal Programs call Client.lock. */
   static async acquire(key: LockKey, options: LockOptions): Promise<Lock> {
-    const { ttlMs = TTL_MS, waitMs = Infinity } = options;
+    const { ttlMs = TTL_MS, waitMs = Infinity, signal } = options;
     checkDuration("ttlMs", ttlMs);
     if (!(waitMs >= 0)) throw new RangeError(`waitMs is ${waitMs}, not 0 or more`);
     const holder = `${hostname()}:${process.pid}:${randomBytes(8).toString("hex")}`;
+    signal?.throwIfAborted();
+    const giving = new AbortController();
+    const giveUp = () => giving.abort(signal?.reason);
+    const claim = { holder, ttlMs, waitMs, givenUp: giving.signal, mayBeOurs: false };
+    // A try is not cancelled with its caller, since it might be granted after its withdrawal.
+    const contest = Lock.#contend(key, claim).catch(async (error: unknown) => {
+      giving.abort(error);
+      // The first error says more, and the key expires anyway.
+      if (claim.mayBeOurs) await key.swap("repeatable", holder, null, {}).catch(() => {});
+      throw giving.signal.reason;
+    });
+    signal?.addEventListener("abort", giveUp);
+    try {
+      return await awaitUnlessAborted(contest, giving.signal, WITHDRAWAL_MS_MAX);
+    } finally {
+      signal?.removeEventListener("abort", giveUp);
+    }
+  }
+
+  static async #contend(key: LockKey, claim: Claim): Promise<Lock> {
+    const { holder, ttlMs, waitMs, givenUp } = claim;
     const waiting = new Stopwatch();
-    let mayBeOurs = false;
-    for (let round = 0; ; round++) {
-      const wasSettled: boolean = !mayBeOurs;
+    for (let round = 0; !givenUp.aborted; round++) {
+      const wasSettled = !claim.mayBeOurs;
       let obstacle: Error | undefined;
       try {
         let lease = new Stopwatch();
         // After one unknown outcome a second does no harm, as a renewal follows.
-        let grant = await key.swap(mayBeOurs ? "repeatable" : "once", null, holder, { ttlMs });
+        let grant = await key.swap(wasSettled ? "once" : "repeatable", null, holder, { ttlMs });
+        if (grant) claim.mayBeOurs = true;
         const isShort = () => lease.elapsedMs > (ttlMs * 2) / 3;
         // A renewal adopts a grant whose answer was lost, and lengthens one that came late.
-        if (grant ? isShort() : mayBeOurs) {
-          mayBeOurs = true;
+        if (grant ? isShort() : claim.mayBeOurs) {
           lease = new Stopwatch();
           grant = await key.swap("repeatable", holder, holder, { ttlMs });
         }
+        if (givenUp.aborted) break;
         if (grant && !isShort()) return new Lock(grant.hlc, key, holder, ttlMs, lease);
       } catch (error) {
-        if (error instanceof OutcomeUnknownError) mayBeOurs = true;
+        if (error instanceof OutcomeUnknownError) claim.mayBeOurs = true;
         else if (!isPassing(error)) throw error;
         obstacle = error;
       }
       const leftMs = waitMs - waiting.elapsedMs;
       // However short the wait, an unknown outcome gets one more try that settles it.
-      if (leftMs <= 0 && !(wasSettled && mayBeOurs)) {
+      if (leftMs <= 0 && !(wasSettled && claim.mayBeOurs)) {
         const detail = `somebody else holds the lock ${key.name}`;
         throw obstacle ?? new LockHeldError({ reason: "LOCK_HELD", code: "ABORTED", detail });
       }
       await pause(Math.min(backoffMs(round, PAUSE_MS_MAX), leftMs), key.closed);
     }
+    throw givenUp.reason;
   }
 
   private constructor(

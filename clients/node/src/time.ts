@@ -1,5 +1,6 @@
 // Clocks, pauses and time limits. Moments are those of performance.now(), which nobody can set.
 
+import { once } from "node:events";
 import { uptime } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 
@@ -34,6 +35,25 @@ export async function pause(ms: number, signal: AbortSignal): Promise<void> {
     await sleep(Math.max(ms, 0), undefined, { signal });
   } catch (error) {
     if (!signal.aborted) throw error;
+  }
+}
+
+/** Waits for `work`, but only for `graceMs` once the signal is aborted. The work goes on then. */
+export async function awaitUnlessAborted<T>(
+  work: Promise<T>,
+  signal: AbortSignal,
+  graceMs: number,
+): Promise<T> {
+  const ending = new AbortController();
+  const giveUp = async () => {
+    if (!signal.aborted) await once(signal, "abort", { signal: ending.signal });
+    await pause(graceMs, ending.signal);
+    throw signal.reason;
+  };
+  try {
+    return await Promise.race([work, giveUp()]);
+  } finally {
+    ending.abort();
   }
 }
 

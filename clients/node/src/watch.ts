@@ -1,8 +1,11 @@
 // A watch that moves from node to node. Its rules are those of docs/watch.md.
 
 import { status } from "@grpc/grpc-js";
+import { type Attempt, Call } from "./call";
 import { type Connection, Failure, type Stream } from "./connection";
-import { type Failover, needsProbe, probe, refusal, unavailable } from "./failover";
+import { hasReason, UnavailableError } from "./errors";
+import type { Failover } from "./failover";
+import { refusalOf } from "./failures";
 import { backoffMs, pause } from "./time";
 import type { Bytes } from "./types";
 import { EventMaker, type WatchEvent } from "./watch_events";
@@ -12,6 +15,7 @@ import { type Request, type Response, toBytes } from "./wire";
 const SILENCE_MS = 12_000;
 /** How often a watch at a node that is cut off looks for a better one. */
 const SURVEY_MS = 5000;
+const SURVEY_ANSWER_MS = 3000;
 
 export interface WatchOptions {
   /** Only this key. */
@@ -26,6 +30,10 @@ export interface WatchOptions {
   progress?: boolean;
   /** Goes on where an earlier watch of the same keys was. */
   token?: string;
+  /** The keys that the program has from an earlier watch, to be told which are gone. */
+  known?: Iterable<Bytes>;
+  /** Closes the watch. */
+  signal?: AbortSignal;
   /** How long the watch may take to begin. */
   timeoutMs?: number;
 }
@@ -42,7 +50,9 @@ export class Watch implements AsyncIterable<WatchEvent> {
   /** Resolves when the watch has begun: it misses no later write. The loop has the error too. */
   readonly ready: Promise<void>;
   readonly #failover: Failover;
-  readonly #shareMs: number;
+  readonly #timeoutMs: number;
+  /** Each of these closes the watch. */
+  readonly #signals: AbortSignal[];
   readonly #keys: Request<"Watch">;
   readonly #expiry: boolean;
   readonly #maker: EventMaker;
@@ -50,6 +60,8 @@ export class Watch implements AsyncIterable<WatchEvent> {
   readonly #streams = new Set<Stream<unknown>>();
   readonly #closing = new AbortController();
   #token: string;
+  /** What the next call resumes with. It may be ahead of the program's token. */
+  #callToken: string;
   #wantsPresent: boolean;
   #mayStartOver = false;
   /** When to look for a better node next. */
@@ -64,20 +76,24 @@ export class Watch implements AsyncIterable<WatchEvent> {
     this.#keys =
       key === undefined ? { range: { prefix: toBytes(prefix ?? "") } } : { key: toBytes(key) };
     this.#failover = failover;
-    this.#shareMs = failover.shareOf(timeoutMs);
+    this.#timeoutMs = timeoutMs;
     this.#expiry = expiry;
-    this.#maker = new EventMaker({ present, progress });
+    const known = options.known ?? (present ? [] : undefined);
+    this.#maker = new EventMaker({ known, progress });
     this.#token = token;
+    this.#callToken = token;
     this.#wantsPresent = present;
-    failover.closed.addEventListener("abort", this.close);
+    this.#signals = options.signal ? [options.signal, failover.closed] : [failover.closed];
+    for (const signal of this.#signals) signal.addEventListener("abort", this.close);
+    if (options.signal?.aborted) this.close();
 
-    const opening = this.#open(performance.now() + timeoutMs);
+    const opening = this.#open();
     this.ready = opening.then((opened) => {
       if (opened?.first.events.length === 0 && !present && !token) this.#token = opened.first.token;
     });
     // A program may leave the error to its loop.
     this.ready.catch(this.close);
-    this.#events = this.#follow(opening);
+    this.#events = closingAtOnce(this.#follow(opening), this.close);
   }
 
   /** Lets a later watch go on after the events that were handed out. It may repeat some. */
@@ -88,7 +104,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
   /** Ends the watch, and with it the loop. */
   readonly close = (): void => {
     this.#closing.abort();
-    this.#failover.closed.removeEventListener("abort", this.close);
+    for (const signal of this.#signals) signal.removeEventListener("abort", this.close);
     for (const stream of this.#streams) this.#cancel(stream);
   };
 
@@ -102,7 +118,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
 
   async *#follow(opening: Promise<Opened | undefined>): AsyncGenerator<WatchEvent, void> {
     try {
-      for (let opened = await opening; opened; opened = await this.#open(Infinity)) {
+      for (let opened = await opening; opened; opened = await this.#reopen()) {
         try {
           yield* this.#read(opened);
         } catch (error) {
@@ -125,69 +141,77 @@ export class Watch implements AsyncIterable<WatchEvent> {
         // Beside the events: the other nodes may be silent, and this one still takes writes.
         void this.#survey(opened, response.reachableCount);
       }
-      const events = this.#maker.eventsOf(response);
-      if (response.startsOver || events.length === 0) this.#keep(response.token);
-      for (const [index, event] of events.entries()) {
-        if (this.#isClosed) return;
-        if (index === events.length - 1) this.#keep(response.token);
-        yield event;
+      if (this.#wantsPresent && this.#callToken && response.token && !response.startsOver) {
+        // The present state is complete, but lacks the deletes since the program's token.
+        this.#wantsPresent = false;
+        return yield* this.#take({ ...response, token: "", current: false });
       }
+      yield* this.#take(response);
     }
   }
 
-  #keep(token: string): void {
-    if (token === "") return;
-    this.#token = token;
-    this.#wantsPresent = false;
-    this.#mayStartOver = false;
+  *#take(response: Response<"Watch">): Generator<WatchEvent, void> {
+    const { token, startsOver, current } = response;
+    const events = this.#maker.eventsOf(response);
+    if (token) {
+      this.#callToken = token;
+      this.#wantsPresent = false;
+      this.#mayStartOver = false;
+    }
+    // A later watch would not know of the deletes that this one still owes, unless it starts over.
+    const next = token && (startsOver || !this.#maker.owesDeletes) ? token : this.#token;
+    if (events.length === 0 || (startsOver && !current)) this.#token = next;
+    for (const [index, event] of events.entries()) {
+      if (this.#isClosed) return;
+      if (index === events.length - 1) this.#token = next;
+      yield event;
+    }
   }
 
-  /** Asks node after node, until the moment `end`. Returns undefined if the watch was closed. */
-  async #open(end: number): Promise<Opened | undefined> {
+  /** Like #open, but it goes on for as long as no node is available. */
+  async #reopen(): Promise<Opened | undefined> {
     if (this.#destination) {
       this.#failover.prefer(this.#destination);
       this.#destination = undefined;
       this.#mayStartOver = true;
     }
     for (let round = 0; ; round++) {
-      const failures: Failure[] = [];
-      const isRefused = () => failures.some(({ reason }) => reason.startsWith("TOKEN_"));
-      const mayStartOver = this.#mayStartOver;
-      for (const endpoint of this.#failover.order) {
-        if (this.#isClosed) return undefined;
-        const connection = this.#failover.hold(endpoint);
-        try {
-          return await this.#openAt(connection, {
-            token: this.#token,
-            present: this.#wantsPresent,
-            mayStartOver,
-          });
-        } catch (error) {
-          if (this.#isClosed) return undefined;
-          failures.push(this.#learn(connection, error));
-        } finally {
-          connection.release();
-        }
-        if (this.#mayStartOver !== mayStartOver) break;
-        if (performance.now() >= end && !isRefused()) break;
+      try {
+        return await this.#open();
+      } catch (error) {
+        if (!(error instanceof UnavailableError) || error.reason === "SERVER_OLD") throw error;
       }
-      if (!mayStartOver && isRefused()) {
-        this.#mayStartOver = true;
-      } else if (performance.now() >= end || failures.every((it) => it.reason === "SERVER_OLD")) {
-        throw unavailable(failures);
-      } else {
-        await pause(backoffMs(round), this.#closing.signal);
-      }
+      await pause(backoffMs(round), this.#closing.signal);
     }
   }
 
-  async #openAt(connection: Connection, terms: Request<"Watch">): Promise<Opened> {
+  /** Begins a call at some node. Returns undefined if the watch was closed. */
+  async #open(): Promise<Opened | undefined> {
+    const token = this.#callToken;
+    const terms = { token, present: this.#wantsPresent, mayStartOver: this.#mayStartOver };
+    const attempt: Attempt<Opened> = (connection, { leftMs }) =>
+      this.#openAt(connection, terms, token ? SILENCE_MS : Math.max(leftMs, 0));
+    let opened: Opened | undefined;
+    try {
+      const call = new Call(this.#failover, "read", this.#timeoutMs, attempt);
+      opened = await call.run(this.#closing.signal);
+      return opened;
+    } catch (error) {
+      if (this.#isClosed) return undefined;
+      const isRefused = hasReason(error, "TOKEN_AHEAD") || hasReason(error, "TOKEN_TOO_OLD");
+      if (!isRefused || this.#mayStartOver) throw error;
+    } finally {
+      for (const stream of this.#streams) if (stream !== opened?.stream) this.#cancel(stream);
+    }
+    this.#mayStartOver = true;
+    return this.#open();
+  }
+
+  async #openAt(connection: Connection, terms: Request<"Watch">, limitMs: number): Promise<Opened> {
     const { endpoint } = connection;
-    if (needsProbe(connection, "read")) await probe(connection, this.#shareMs);
     const stream = connection.stream("Watch", [{ ...this.#keys, expiry: this.#expiry, ...terms }]);
     this.#streams.add(stream);
     try {
-      const limitMs = terms.token ? SILENCE_MS : this.#shareMs;
       const first = this.#isClosed ? undefined : await stream.next(limitMs);
       if (!first) throw new Failure(endpoint, status.CANCELLED, "", "the watch has ended");
       if (this.#expiry && !first.expiry) {
@@ -200,12 +224,12 @@ export class Watch implements AsyncIterable<WatchEvent> {
     }
   }
 
-  /** Returns the failure if the watch can go on after it. Else throws. */
-  #learn(connection: Connection, error: unknown): Failure {
+  /** Throws unless the watch can go on after the error. */
+  #learn(connection: Connection, error: unknown): void {
     if (!(error instanceof Failure)) throw error;
     if (error.reason === "TOKEN_TOO_OLD" && !this.#mayStartOver) this.#mayStartOver = true;
-    else if (!this.#failover.judge(connection, error)) throw refusal(error);
-    return error;
+    else if (this.#failover.judge(connection, error)) this.#failover.leave(error);
+    else throw refusalOf(error);
   }
 
   /** Ends the call `from` if another node reaches more voters. */
@@ -214,7 +238,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
     const findBetter = async (endpoint: string) => {
       const connection = this.#failover.hold(endpoint);
       try {
-        const { stream, first } = await this.#openAt(connection, {});
+        const { stream, first } = await this.#openAt(connection, {}, SURVEY_ANSWER_MS);
         this.#cancel(stream);
         if (first.reachableCount > reachableCount) return endpoint;
         this.#failover.renew(connection);
@@ -235,4 +259,22 @@ export class Watch implements AsyncIterable<WatchEvent> {
   #cancel(stream: Stream<unknown>): void {
     if (this.#streams.delete(stream)) stream.cancel();
   }
+}
+
+/**
+ * Has `return` and `throw` call `close` first, as when a stream made of the events is aborted. A
+ * generator's own `finally` runs only after its next event, and never if it has not begun.
+ */
+function closingAtOnce<T>(
+  events: AsyncGenerator<T, void>,
+  close: () => void,
+): AsyncGenerator<T, void> {
+  for (const name of ["return", "throw"] as const) {
+    const end = events[name].bind(events);
+    events[name] = (argument: undefined) => {
+      close();
+      return end(argument);
+    };
+  }
+  return events;
 }

@@ -1,11 +1,12 @@
 // Turns the responses of a watch into events, so that a copy made of these ends up right.
 
-import type { Item } from "./types";
-import { itemOf, type Response } from "./wire";
+import type { Bytes, Item } from "./types";
+import { itemOf, type Response, toBytes } from "./wire";
 
 /**
  * - "put", "delete", "expire": the new state of the key.
- * - "reset": forget all keys; each live one follows. Only a watch without `present` gives it.
+ * - "reset": forget all keys; each live one follows. Only a watch without `present` and `known`
+ *   gives it.
  * - "current": all that the node had has come. Only a watch with `progress` gives it.
  */
 export type WatchEventKind = "put" | "delete" | "expire" | "reset" | "current";
@@ -20,15 +21,21 @@ const EMPTY = Buffer.alloc(0);
 
 export class EventMaker {
   readonly #tellsProgress: boolean;
-  /** The live keys that were shown, as Latin-1. Known only if the watch began with all of them. */
+  /** The live keys that the program has, as Latin-1; undefined if they are not known. */
   readonly #shown: Set<string> | undefined;
   /** While the state comes anew: the shown keys that have not come again yet. */
   #missing = new Set<string>();
   #isCurrent = false;
 
-  constructor({ present, progress }: { present: boolean; progress: boolean }) {
-    this.#shown = present ? new Set() : undefined;
+  constructor({ known, progress }: { known: Iterable<Bytes> | undefined; progress: boolean }) {
+    if (typeof known === "string") throw new TypeError("known is a list of keys");
+    this.#shown = known && new Set(Array.from(known, (key) => toBytes(key).toString("latin1")));
     this.#tellsProgress = progress;
+  }
+
+  /** Whether the program has keys that may turn out to be gone. */
+  get owesDeletes(): boolean {
+    return this.#missing.size > 0;
   }
 
   /** All live keys follow. One that has not come by the next `current` is gone. */

@@ -140,12 +140,14 @@ class AsyncClient(Calls):
 
   def watch(self, key: Bytes | None = None, *, prefix: Bytes = b"", present: bool = False,
             expiry: bool = False, progress: bool = False, token: str = "",
+            known: Iterable[Bytes] | None = None,
             timeout: float | None = None) -> Opening[AsyncWatch]:
     """Like Client.watch, for `async with` or `await`."""
 
     async def begin() -> AsyncWatch:
       return AsyncWatch(await self._watch(key, prefix, present=present, expiry=expiry,
-                                          progress=progress, token=token, timeout=timeout))
+                                          progress=progress, token=token, known=known,
+                                          timeout=timeout))
 
     return Opening(begin())
 

@@ -1,10 +1,12 @@
 """The runtime for asyncio, on grpc.aio."""
 
 import asyncio
+import collections
+import math
 import socket
 import weakref
 from collections.abc import Callable, Coroutine
-from typing import Any
+from typing import Any, Generic, TypeVar
 
 import grpc
 
@@ -12,12 +14,14 @@ from . import _fork
 from ._errors import Error
 from ._runtime import ChannelClosed, Flag, Target, open_channel
 
+T = TypeVar("T")
+
 
 class AsyncioRuntime:
   """Suspends the task that waits, and runs work in the background as tasks."""
 
   def __init__(self) -> None:
-    self._tasks: set[asyncio.Task[None]] = set()  # An event loop holds its tasks only weakly.
+    self._tasks: set[asyncio.Task[Any]] = set()  # An event loop holds its tasks only weakly.
 
   def connect(self, target: Target) -> "_Channel":
     return _fork.admit(lambda: _Channel(target))
@@ -39,10 +43,47 @@ class AsyncioRuntime:
       timer.cancel()
 
   def spawn(self, name: str, work: Callable[[], Coroutine[Any, Any, None]]) -> Callable[[], bool]:
-    task = asyncio.create_task(work(), name=name)
+    task = self.keep(asyncio.create_task(work(), name=name))
+    return lambda: not task.done() and task.get_loop() is asyncio.get_running_loop()
+
+  def jobs(self) -> "_Jobs[Any]":
+    return _Jobs(self)
+
+  def keep(self, task: asyncio.Task[T]) -> asyncio.Task[T]:
     self._tasks.add(task)
     task.add_done_callback(self._tasks.discard)
-    return lambda: not task.done() and task.get_loop() is asyncio.get_running_loop()
+    return task
+
+
+class _Jobs(Generic[T]):
+  """Runs each job as a task."""
+
+  def __init__(self, runtime: AsyncioRuntime) -> None:
+    self._runtime = runtime
+    self._running: set[asyncio.Task[T]] = set()
+    self._ended: collections.deque[asyncio.Task[T]] = collections.deque()
+
+  def start(self, work: Callable[[], Coroutine[Any, Any, T]]) -> None:
+    task = self._runtime.keep(asyncio.create_task(work()))
+    self._running.add(task)
+    task.add_done_callback(self._note_end)
+
+  async def next(self, seconds: float) -> T | None:
+    if not self._ended:
+      await asyncio.wait(self._running, timeout=None if seconds == math.inf else seconds,
+                         return_when=asyncio.FIRST_COMPLETED)
+    return self._ended.popleft().result() if self._ended else None
+
+  def cancel(self) -> None:
+    for task in self._running:
+      if not task.get_loop().is_closed():
+        task.cancel()
+
+  def _note_end(self, task: asyncio.Task[T]) -> None:
+    self._running.remove(task)
+    self._ended.append(task)
+    if not task.cancelled():
+      task.exception()  # Else asyncio would log it, if the caller has left.
 
 
 class _Channel:
@@ -156,6 +197,7 @@ class _Stream:
       return None if response is grpc.aio.EOF else response
     except asyncio.CancelledError:
       self._channel.explain_cancellation(is_ours=self.call is None)
+      self.cancel()  # grpc.aio leaves a call open whose read is cancelled at the wrong moment.
       raise
     finally:
       watchdog.cancel()

@@ -1,38 +1,33 @@
 """The runtime for threads, and for the greenlets that gevent puts in their place."""
 
 import concurrent.futures
+import contextlib
 import itertools
 import socket
-import sys
 import threading
 import weakref
-from collections.abc import Callable, Coroutine
-from typing import Any, TypeVar
+from collections.abc import Callable, Coroutine, Iterator
+from typing import Any
 
 import grpc
 
 from . import _fork
 from ._runtime import ChannelClosed, Flag, Target, open_channel
+from ._threads import ThreadJobs, Threads, are_greenlets, cancellation, run
 
-T = TypeVar("T")
-
-
-def run(coroutine: Coroutine[Any, Any, T]) -> T:
-  """Runs a coroutine that waits only through a BlockingRuntime."""
-  try:
-    coroutine.send(None)
-  except StopIteration as end:
-    result: T = end.value
-    return result
-  raise AssertionError("a blocking call was suspended")
+# Only a future can be cancelled, and gRPC starts a thread for it. These methods change nothing, so
+# a cancelled job leaves them to their deadline.
+_READS = frozenset({"Get", "MultiGet", "Wait"})
 
 
 class BlockingRuntime:
   """Blocks the thread that waits, and runs work in the background on daemon threads."""
 
+  def __init__(self) -> None:
+    self._threads = Threads()
+
   def connect(self, target: Target) -> "_Channel":
-    monkey = sys.modules.get("gevent.monkey")
-    kind = _GeventChannel if monkey and monkey.is_module_patched("threading") else _Channel
+    kind = _GeventChannel if are_greenlets() else _Channel
     return _fork.admit(lambda: kind(target))
 
   async def resolve(self, host: str, seconds: float) -> list[str]:
@@ -62,6 +57,11 @@ class BlockingRuntime:
     mark = _fork.mark()
     return lambda: mark[0] == 1 and thread.is_alive()
 
+  def jobs(self) -> ThreadJobs[Any]:
+    if not self._threads.mark[0]:
+      self._threads = Threads()
+    return ThreadJobs(self._threads)
+
 
 class _Channel:
   """A channel of gRPC's synchronous API. Thread-safe."""
@@ -79,7 +79,12 @@ class _Channel:
   async def call(self, method: str, request: Any, seconds: float) -> Any:
     self._calls.append(method)
     try:
-      return self._invoke(method, request, seconds)
+      if self._needs_future(method):
+        with _awaiting(self._invoke(self._methods[method].future, request, seconds)) as future:
+          return future.result()
+      response = self._invoke(self._methods[method], request, seconds)
+      _check_job()  # Its token must not bind the client to a node that the call has left.
+      return response
     finally:
       self._calls.pop()
 
@@ -87,16 +92,15 @@ class _Channel:
                     count_max: int | None = None) -> list[Any]:
     self._calls.append(method)
     try:
-      call = self._invoke(method, request, seconds)
-      try:
-        return list(itertools.islice(call, count_max))
-      finally:
-        call.cancel()
+      with _awaiting(self._invoke(self._methods[method], request, seconds)) as call:
+        responses = list(itertools.islice(call, count_max))
+      call.cancel()
+      return responses
     finally:
       self._calls.pop()
 
   def stream(self, method: str, request: Any) -> "_Stream":
-    stream = _Stream(self, self._invoke(method, request, None))
+    stream = _Stream(self, self._invoke(self._methods[method], request, None))
     with _fork.mutex():
       self._streams.add(stream)
     return stream
@@ -120,10 +124,14 @@ class _Channel:
   def belongings(self) -> object:
     return self, list(self._streams)
 
-  def _invoke(self, method: str, request: Any, seconds: float | None) -> Any:
+  def _needs_future(self, method: str) -> bool:
+    return method not in _READS and cancellation.get(None) is not None
+
+  def _invoke(self, method: Callable[..., Any], request: Any, seconds: float | None) -> Any:
+    _check_job()
     try:
       if self._takes_calls:
-        return self._methods[method](request, timeout=seconds)
+        return method(request, timeout=seconds)
     except ValueError:  # So gRPC refuses a call on a closed channel.
       if self._takes_calls:
         raise
@@ -143,19 +151,9 @@ class _GeventChannel(_Channel):
     pool.maxsize += 1
     weakref.finalize(self, lambda: setattr(pool, "maxsize", pool.maxsize - 1)).atexit = False
 
-  async def call(self, method: str, request: Any, seconds: float) -> Any:
+  def _needs_future(self, method: str) -> bool:
     # The futures of a channel share one thread, whereas each blocking call would take its own.
-    self._calls.append(method)
-    try:
-      if not self._takes_calls:
-        raise ChannelClosed
-      future = self._methods[method].future(request, timeout=seconds)
-      try:
-        return future.result()
-      finally:
-        future.cancel()  # The greenlet may have been killed.
-    finally:
-      self._calls.pop()
+    return True
 
 
 class _Stream:
@@ -172,7 +170,8 @@ class _Stream:
     watchdog.daemon = True
     watchdog.start()
     try:
-      return next(self._call, None)
+      with cancellation.get(Flag()).waking(self.cancel):
+        return next(self._call, None)
     except ValueError:  # So gRPC refuses to read on a closed channel.
       if self._channel.is_usable():
         raise
@@ -183,3 +182,19 @@ class _Stream:
   def cancel(self) -> None:
     if self._channel.mark[0]:
       self._call.cancel()
+
+
+def _check_job() -> None:
+  if (cancelled := cancellation.get(None)) and cancelled.is_set:
+    raise ChannelClosed
+
+
+@contextlib.contextmanager
+def _awaiting(call: Any) -> Iterator[Any]:
+  """Cancels a call if the job that waits for it is cancelled, or the wait is interrupted."""
+  try:
+    with cancellation.get(Flag()).waking(call.cancel):
+      yield call
+  except BaseException:
+    call.cancel()
+    raise

@@ -196,7 +196,10 @@ class Calls:
     return read_page
 
   async def _watch(self, key: Bytes | None, prefix: Bytes, *, present: bool, expiry: bool,
-                   progress: bool, token: str, timeout: float | None) -> Watcher:
+                   progress: bool, token: str, known: Iterable[Bytes] | None,
+                   timeout: float | None) -> Watcher:
+    if isinstance(known, (str, bytes)):
+      raise TypeError("known is a list of keys")
     request = kv_pb2.WatchRequest(present=present, expiry=expiry, token=token)
     if key is None:
       request.range.prefix = to_bytes(prefix)
@@ -205,6 +208,7 @@ class Calls:
     else:
       request.key = to_bytes(key)
     watcher = Watcher(self._failover, request, progress=progress,
+                      known=None if known is None else set(map(to_bytes, known)),
                       timeout=self._timeout_or(timeout))
     await watcher.begin()
     return watcher

@@ -7,9 +7,10 @@ import threading
 from collections.abc import Callable, Coroutine, Iterable, Iterator
 from typing import Any, Concatenate, ParamSpec, TypeVar
 
-from ._blocking import BlockingRuntime, run
+from ._blocking import BlockingRuntime
 from ._calls import Calls
 from ._lock import Lease
+from ._threads import run
 from ._values import Bytes, Event, Item, Level
 from ._watch import Watcher
 
@@ -21,8 +22,8 @@ class Watch:
   """An iterator of events: see Client.watch. One thread may iterate, and any may close it.
 
   It goes on at another node when its node fails, for as long as it takes. An event may then come
-  again. If changes are lost, all live keys come anew. A watch with `present` then also gives a
-  "delete" for each key that is gone. One without it first gives a "reset": forget all keys.
+  again. If changes are lost, all live keys come anew. A watch with `present` or `known` then also
+  gives a "delete" for each key that is gone. Any other first gives a "reset": forget all keys.
   """
 
   def __init__(self, watcher: Watcher) -> None:
@@ -161,7 +162,7 @@ class Client:
 
   def watch(self, key: Bytes | None = None, *, prefix: Bytes = b"", present: bool = False,
             expiry: bool = False, progress: bool = False, token: str = "",
-            timeout: float | None = None) -> Watch:
+            known: Iterable[Bytes] | None = None, timeout: float | None = None) -> Watch:
     """Follows a key, or all keys with a prefix. Returns when the watch has begun.
 
     Args:
@@ -169,9 +170,11 @@ class Client:
       expiry: Also tell when a key expires.
       progress: Give the event "current" when the watch has caught up.
       token: Go on where the watch with this Watch.token has stopped.
+      known: The keys that the program has from an earlier watch, to be told which are gone.
     """
     return Watch(run(self._calls._watch(key, prefix, present=present, expiry=expiry,
-                                        progress=progress, token=token, timeout=timeout)))
+                                        progress=progress, token=token, known=known,
+                                        timeout=timeout)))
 
   def lock(self, name: Bytes, *, ttl: float = 10, wait: float | None = None) -> Lock:
     """Takes the lock that is the key `name`, and renews it until its release.

@@ -1,10 +1,10 @@
 """Takes a call from node to node until one answers, and decides what may be sent again."""
 
 import enum
-import random
+import math
 import time
-from collections.abc import Awaitable, Callable, Iterator
-from typing import TypeVar
+from collections.abc import Awaitable, Callable
+from typing import Generic, TypeVar
 
 import grpc
 
@@ -13,11 +13,13 @@ from ._connections import Connection, Connections
 from ._errors import Error, OutcomeUnknown, Unavailable
 from ._generated import kv_pb2
 from ._route import Route
-from ._runtime import ChannelClosed
+from ._runtime import ChannelClosed, Jobs
 from ._token import SessionToken
+from ._turns import Turns
 
 T = TypeVar("T")
 # Makes a call on a connection, within so many seconds. It raises like a call of a channel.
+# Unless its effect is ONCE, it may run on several connections at a time.
 Attempt = Callable[[Connection, float], Awaitable[T]]
 
 # The node has written nothing, and may serve the call a moment later.
@@ -30,11 +32,9 @@ _LASTING = frozenset({"TOKEN_AHEAD", "MEMBER_OLD", "MEMBERS_DIFFER", "CLOCK_WRON
 _BROKEN = frozenset({"UNAVAILABLE", "DEADLINE_EXCEEDED", "CANCELLED", "INTERNAL", "UNKNOWN"})
 # A write may have been done.
 _UNKNOWN = _BROKEN | {"OUTCOME_UNKNOWN", "ENGINE_FAILED", "DISK_FULL"}
-# These say what a key holds, so they end a call however its earlier attempts went.
-_ANSWERS = frozenset({"KEY_NOT_FOUND", "TRANSACTION_CONFLICT"})
+# These say what the store holds, so they end a call however its other attempts go.
+_ANSWERS = frozenset({"KEY_NOT_FOUND", "TRANSACTION_CONFLICT", "TOKEN_TOO_OLD"})
 
-# So many silent nodes use up the timeout of a call.
-_SHARE_COUNT_MAX = 3
 # A connection that has been idle for longer is probed before a call that cannot be repeated. It is
 # so short because gRPC does not notice by itself that an idle connection was closed.
 _IDLE_SECONDS_MAX = 0.01
@@ -50,14 +50,6 @@ class Effect(enum.Enum):
   ONCE = enum.auto()
 
 
-def pauses(seconds_max: float) -> Iterator[float]:
-  """Yields ever longer pauses, with jitter so that clients do not return all at once."""
-  seconds = 0.05
-  while True:
-    yield seconds * random.uniform(0.5, 1)
-    seconds = min(2 * seconds, seconds_max)
-
-
 class Failover:
   """Begins each call where its route says, and moves that on when the node fails. Thread-safe.
 
@@ -68,60 +60,19 @@ class Failover:
   def __init__(self, connections: Connections, route: Route, token: SessionToken | None) -> None:
     self.connections = connections
     self.route = route
-    self._token = token
-    self._share_count = min(connections.count, _SHARE_COUNT_MAX)
+    self.token = token
 
-  async def call(self, attempt: Attempt[T], effect: Effect, timeout: float) -> T:
+  def call(self, attempt: Attempt[T], effect: Effect, timeout: float) -> Awaitable[T]:
     """Returns what the first successful attempt returns."""
-    now = time.monotonic()
-    deadline = now + timeout
-    # An attempt in the last moments would only turn a refusal into an unknown outcome.
-    begin_by = deadline - timeout / 10
-    share = timeout / self._share_count
-    is_once = effect is Effect.ONCE
-    index = self.route.index and self.route.begin(now)
-    failures = None
-    while True:
-      connection = self.connections.present(index)
-      is_sent = False
-      try:
-        if connection is None:
-          connection = await self.connections.get(index, min(share, deadline - now))
-          now = time.monotonic()
-        answered_at = connection.answered_at
-        if answered_at is None or (is_once and now - answered_at > _IDLE_SECONDS_MAX):
-          # A call that fails may have been done. If a probe fails, the call is not even sent.
-          await connection.channel.call("Wait", kv_pb2.WaitRequest(), min(share, deadline - now))
-          now = connection.answered_at = time.monotonic()
-        if failures and now >= begin_by:
-          break
-        is_sent = True
-        left = deadline - now
-        result = await attempt(connection, left if is_once or left < share else share)
-        connection.answered_at = time.monotonic()
-        if failures:
-          self.route.move_to(index)
-        return result
-      except ChannelClosed:
-        await self.connections.sleep(_FORK_PAUSE_SECONDS)
-        now = time.monotonic()
-        if now < begin_by:
-          continue
-        failures = failures or _Failures(self.connections, effect, self._token)
-        raise failures.outcome_or(Unavailable(
-            "UNREACHABLE", "DEADLINE_EXCEEDED", "a fork has held the call up")) from None
-      except (grpc.RpcError, Error) as cause:
-        failures = failures or _Failures(self.connections, effect, self._token)
-        error = _errors.of(cause, self.connections.endpoints[index])
-      is_sent = is_sent and not error.message.startswith(_NOT_SENT)
-      goes_on = connection is not None and self.leave(index, connection, error)
-      failures.note(index, error, is_sent=is_sent, goes_on=goes_on)
-      index = await failures.await_next(index, begin_by)
-      now = time.monotonic()
-    raise failures.give_up()
+    return _Call(self, attempt, effect, timeout).run()
 
-  def leave(self, index: int, connection: Connection, error: Error) -> bool:
-    """Moves on from a node if its error is one that another attempt may mend; else false."""
+  def leave(self, index: int) -> None:
+    """Has later calls begin behind an endpoint, if they would begin there."""
+    if self.route.index == index:
+      self.route.move_to((index + 1) % self.connections.count)
+
+  def review(self, connection: Connection, error: Error) -> bool:
+    """Learns from a failure, and returns whether another attempt may mend it."""
     reason = error.reason
     if reason == "ACCESS_DENIED" and self.connections.is_outdated(connection):
       self.connections.drop(connection)
@@ -133,58 +84,193 @@ class Failover:
       self.connections.renew(connection)  # The endpoint may stand for other nodes too.
     if reason == "UNAVAILABLE":
       self.connections.drop(connection)
-    if self.route.index == index:
-      self.route.move_to((index + 1) % self.connections.count)
     return True
 
 
-class _Failures:
-  """The failed attempts of one call. note and await_next raise its error when it is over."""
+class _Visit(Generic[T]):
+  """One turn of an endpoint in a call: a probe if that is needed, and then an attempt."""
 
-  def __init__(self, connections: Connections, effect: Effect, token: SessionToken | None) -> None:
-    self._token = token
-    self._connections = connections
+  result: T
+  sent_at: float | None = None
+  cause: Exception | None = None  # Why it has failed.
+
+  def __init__(self, index: int, connection: Connection | None, *, is_first: bool,
+               is_hedge: bool) -> None:
+    self.index = index
+    self.connection = connection
+    self.is_first = is_first
+    self.is_hedge = is_hedge  # It has begun while another was under way.
+
+
+class _Call(Generic[T]):
+  """One call. Each node that it asks has until the deadline, as if it were the only one."""
+
+  def __init__(self, failover: Failover, attempt: Attempt[T], effect: Effect,
+               timeout: float) -> None:
+    now = time.monotonic()
+    self._failover = failover
+    self._connections = failover.connections
+    self._attempt = attempt
     self._effect = effect
-    self._pauses = pauses(1.0)
-    self._unasked = set(range(connections.count))  # In this round.
-    self._hopeful = set(range(connections.count))
-    # The last error that had a reason, or else the last of all.
-    self._told = Error("UNAVAILABLE", "UNAVAILABLE", "no node was asked")
-    self._unknown: Error | None = None
+    self._deadline = now + timeout
+    # An attempt in the last moments would only turn a refusal into an unknown outcome.
+    self._begin_by = self._deadline - timeout / 10
+    first = failover.route.index and failover.route.begin(now)
+    self._turns = Turns(first, self._connections.count, timeout)
+    self._failures = _Failures()
+    self._jobs: Jobs[_Visit[T]] | None = None
+    self._pending: list[_Visit[T]] = []  # The visits that have a job.
 
-  def note(self, index: int, error: Error, *, is_sent: bool, goes_on: bool) -> None:
-    if error.reason in _ANSWERS:
+  async def run(self) -> T:
+    try:
+      visit = await self._begin(is_first=True)
+      while True:
+        if visit is None:
+          visit = await self._wait()
+        elif visit.cause is not None:
+          await self._note(visit)
+          visit = None
+        elif visit.sent_at is None:
+          visit = await self._send(visit)
+        else:
+          await self._settle(visit)
+          return visit.result
+    finally:
+      if self._pending and self._jobs:
+        self._jobs.cancel()
+
+  async def _wait(self) -> _Visit[T] | None:
+    """Waits until a step has ended or a turn is due. Raises if neither is to come."""
+    now = time.monotonic()
+    is_over = self._failures.refusal or now >= self._begin_by
+    next_at = math.inf if is_over else self._turns.next_at()
+    if next_at <= now or (next_at < math.inf and self._connections.closed.is_set):
+      return await self._begin(is_first=False)
+    if self._pending:
+      return await self._next_ended(next_at - now)
+    if next_at == math.inf:
+      raise self._failures.give_up(self._failover.token)
+    await self._connections.sleep(min(next_at, self._begin_by) - now)
+    return None
+
+  async def _begin(self, *, is_first: bool) -> _Visit[T] | None:
+    now = time.monotonic()
+    index = self._turns.take(now)
+    connection = self._connections.present(index)
+    visit: _Visit[T] = _Visit(index, connection, is_first=is_first, is_hedge=bool(self._pending))
+    # A call that fails may have been done. If a probe fails, the call is not even sent.
+    if (connection is None or (answered_at := connection.answered_at) is None
+        or (self._effect is Effect.ONCE and now - answered_at > _IDLE_SECONDS_MAX)
+        or (self._effect is not Effect.READ and visit.is_hedge)):
+      return await self._start(visit)
+    return visit
+
+  async def _send(self, visit: _Visit[T]) -> _Visit[T] | None:
+    now = time.monotonic()
+    if now >= self._begin_by and not visit.is_first:
+      return None
+    visit.sent_at = now
+    # Without a job, nothing else is sent until the outcome is known.
+    return await (self._step(visit) if self._effect is Effect.ONCE else self._start(visit))
+
+  async def _start(self, visit: _Visit[T]) -> _Visit[T] | None:
+    """Starts the next step of a visit. Returns the visit if that has ended already."""
+    if self._connections.count == 1:
+      return await self._step(visit)
+    self._jobs = self._jobs or self._connections.runtime.jobs()
+    self._pending.append(visit)
+    self._jobs.start(lambda: self._step(visit))
+    return None
+
+  async def _step(self, visit: _Visit[T]) -> _Visit[T]:
+    """Makes the probe or the attempt. It may run on another thread, so it changes only `visit`."""
+    try:
+      if visit.connection is None:
+        visit.connection = await self._connections.get(visit.index,
+                                                       self._deadline - time.monotonic())
+      left = self._deadline - time.monotonic()
+      if visit.sent_at is None:
+        await visit.connection.channel.call("Wait", kv_pb2.WaitRequest(), left)
+      else:
+        visit.result = await self._attempt(visit.connection, left)
+      visit.connection.answered_at = time.monotonic()
+    except grpc.RpcError as cause:
+      visit.cause = _errors.of(cause, self._connections.endpoints[visit.index])
+    except (Error, ChannelClosed) as cause:
+      visit.cause = cause.with_traceback(None)  # Its frames would keep a dropped channel open.
+    return visit
+
+  async def _next_ended(self, seconds: float) -> _Visit[T] | None:
+    assert self._jobs is not None
+    if visit := await self._jobs.next(seconds):
+      self._pending.remove(visit)
+    return visit
+
+  async def _note(self, visit: _Visit[T]) -> None:
+    """Learns from a visit that has failed. Raises if that ends the call."""
+    error = visit.cause
+    if not isinstance(error, Error):
+      self._turns.put_off(visit.index, time.monotonic() + _FORK_PAUSE_SECONDS)
+      return
+    goes_on = visit.connection is not None and self._failover.review(visit.connection, error)
+    is_sent = visit.sent_at is not None and not error.message.startswith(_NOT_SENT)
+    if error.reason in _ANSWERS or (is_sent and not goes_on and self._effect is Effect.ONCE):
+      await self._settle(visit)
       raise error
-    if is_sent and error.reason in _UNKNOWN and self._effect is not Effect.READ:
-      self._unknown = error
-    if not goes_on or (self._unknown and self._effect is Effect.ONCE):
-      raise self.outcome_or(error)
-    if error.reason not in _BROKEN or self._told.reason in _BROKEN:
+    if goes_on and not visit.is_hedge:  # A hedge has had only a part of the time.
+      self._failover.leave(visit.index)
+    self._failures.note(error, is_write=is_sent and self._effect is not Effect.READ,
+                        goes_on=goes_on)
+    if self._failures.unknown and self._effect is Effect.ONCE:
+      raise self._failures.give_up(self._failover.token)
+    self._turns.end(visit.index, time.monotonic(), may_pass=error.reason not in _LASTING)
+
+  async def _settle(self, winner: _Visit[T]) -> None:
+    """Prepares for later calls, once a node has answered this one."""
+    if not winner.is_first:
+      self._failover.route.move_to(winner.index)
+    # A copy of a write that has only just been sent could land after the program's next write.
+    while self._effect is Effect.REPEATABLE and self._pending:
+      sent_at = max(visit.sent_at or -math.inf for visit in self._pending)
+      left = min(sent_at + self._turns.head_start, self._begin_by) - time.monotonic()
+      if left <= 0:
+        break
+      await self._next_ended(left)
+    for visit in self._pending:
+      if visit.connection is not None:
+        visit.connection.answered_at = None
+
+
+class _Failures:
+  """What the failed attempts of one call amount to."""
+
+  unknown: Error | None = None  # That of a write which may have been done.
+  refusal: Error | None = None  # After this one, no further node is asked.
+  _told: Error | None = None  # The last of those that say most.
+
+  def note(self, error: Error, *, is_write: bool, goes_on: bool) -> None:
+    if is_write and error.reason in _UNKNOWN:
+      self.unknown = error
+    if not goes_on:
+      self.refusal = error
+    elif self._told is None or _weight_of(error) >= _weight_of(self._told):
       self._told = error
-    if error.reason in _LASTING:
-      self._hopeful.discard(index)
-    self._unasked.discard(index)
 
-  async def await_next(self, index: int, begin_by: float) -> int:
-    """Returns the endpoint to ask after `index`, with a pause between two rounds."""
-    if self._hopeful and not self._unasked:
-      self._unasked = set(self._hopeful)
-      await self._connections.sleep(min(next(self._pauses), begin_by - time.monotonic()))
-    if not self._hopeful or time.monotonic() >= begin_by:
-      raise self.give_up()
-    return min(self._unasked, key=lambda other: (other - index) % self._connections.count)
-
-  def give_up(self) -> Error:
-    """Returns the error of a call that has no time or no endpoint left."""
-    told = self._told
-    reason = "UNREACHABLE" if told.reason in _BROKEN else told.reason
-    if reason == "TOKEN_AHEAD" and self._unknown is None and self._token is not None:
+  def give_up(self, token: SessionToken | None) -> Error:
+    """Returns the error of the call."""
+    if unknown := self.unknown:
+      return OutcomeUnknown("OUTCOME_UNKNOWN", unknown.code, unknown.message, unknown.endpoint)
+    if self.refusal:
+      return self.refusal
+    if (told := self._told) is None:
+      return Unavailable("UNREACHABLE", "DEADLINE_EXCEEDED", "a fork has held the call up")
+    if told.reason == "TOKEN_AHEAD" and token is not None:
       # The writes may be lost for good, and then the token would have every later call refused.
-      self._token.set("")
-    return self.outcome_or(Unavailable(reason, told.code, told.message, told.endpoint))
+      token.set("")
+    reason = "UNREACHABLE" if told.reason in _BROKEN else told.reason
+    return Unavailable(reason, told.code, told.message, told.endpoint)
 
-  def outcome_or(self, error: Error) -> Error:
-    if self._unknown is None:
-      return error
-    return OutcomeUnknown("OUTCOME_UNKNOWN", self._unknown.code, self._unknown.message,
-                          self._unknown.endpoint)
+
+def _weight_of(error: Error) -> int:
+  """A refused token weighs most, or a node that refuses all would keep it from being dropped."""
+  return 2 if error.reason == "TOKEN_AHEAD" else 0 if error.reason in _BROKEN else 1

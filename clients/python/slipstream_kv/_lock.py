@@ -1,5 +1,6 @@
 """A lock is a key whose value names its holder, and which expires unless the holder renews it."""
 
+import contextlib
 import math
 import os
 import secrets
@@ -11,8 +12,9 @@ from typing import Protocol
 
 from . import _fork
 from ._errors import Conflict, Error, LockHeld, LockLost, OutcomeUnknown, Unavailable
-from ._failover import Effect, pauses
-from ._runtime import Flag, Runtime
+from ._failover import Effect
+from ._runtime import Flag, Jobs, Runtime
+from ._turns import pauses
 
 # Sets the key from one value to another at the level serial, within so many seconds, and returns
 # the HLC of that write. None is absence. Raises Conflict if the key has another value.
@@ -21,6 +23,8 @@ Swap = Callable[[bytes | None, bytes | None, Effect, float], Awaitable[int]]
 _PAUSE_SECONDS_MAX = 0.5
 # Timers stand still while the machine is suspended, so a holder reads the clock this often.
 _SLEEP_SECONDS_MAX = 1.0
+# A caller that gives up may close its client next, so it waits this long for the key to be freed.
+_WITHDRAWAL_SECONDS_MAX = 1.0
 
 
 class Signal(Protocol):
@@ -46,14 +50,33 @@ class Lease:
     self._mark = _fork.mark()
     self._holder = f"{socket.gethostname()}:{os.getpid()}:{secrets.token_hex(8)}".encode()
     self._released = Flag()
+    self._contended: Flag | None = None  # Made before the first try, and set after the last.
+    self._may_be_ours = False
     self._end = -math.inf  # By _now. No node lets the key expire before it.
     self._trouble = "it was not renewed in time"
 
   async def acquire(self, wait: float | None) -> None:
     if wait is not None and not wait >= 0:
       raise ValueError(f"wait is None or a number of seconds, not {wait!r}")
-    self.fencing_token = await self._contend(math.inf if wait is None else _now() + wait)
-    self._runtime.spawn("slipstream-lock", self._keep)
+    deadline = math.inf if wait is None else _now() + wait
+
+    async def contend() -> None:
+      self._contended = Flag()
+      try:
+        await self._contend(deadline)
+      finally:
+        self._contended.set()
+
+    # A try is not cancelled with its caller, since it might be granted after its withdrawal.
+    jobs: Jobs[None] = self._runtime.jobs()
+    try:
+      jobs.start(contend)
+      await jobs.next(math.inf)
+      self._runtime.spawn("slipstream-lock", self._keep)
+    except BaseException as raised:
+      if self._may_be_ours or not isinstance(raised, Error):
+        await self._withdraw(raised)
+      raise
 
   def is_held(self) -> bool:
     if self._released.is_set:
@@ -73,9 +96,11 @@ class Lease:
     if not was_held:
       raise LockLost("LOCK_LOST", "ABORTED", f"the lock {self._name!r} is lost: {self._trouble}")
     try:
-      await self._swap(self._holder, None, Effect.REPEATABLE, math.inf)
-    except Conflict:  # An earlier attempt has deleted it.
-      pass
+      await self._free()
+    except BaseException as raised:
+      if not isinstance(raised, Error):
+        await self._withdraw(raised)
+      raise
 
   async def end_block(self, raised: BaseException | None) -> None:
     """Releases the lock at the end of a `with` block."""
@@ -85,27 +110,50 @@ class Lease:
       if raised is None:  # Else the block's own error says more, and the lock expires anyway.
         raise
 
-  async def _contend(self, deadline: float) -> int:
-    """Returns the fencing token."""
-    may_be_ours = False
+  async def _free(self) -> None:
+    with contextlib.suppress(Conflict):  # An earlier attempt has deleted the key.
+      await self._swap(self._holder, None, Effect.REPEATABLE, math.inf)
+
+  async def _withdraw(self, raised: BaseException) -> None:
+    """Frees the key in the background, for a caller that leaves with `raised`."""
+    if isinstance(raised, GeneratorExit):  # Its event loop is gone.
+      return
+
+    async def free() -> None:
+      while self._contended and not self._contended.is_set:
+        await self._runtime.sleep(_SLEEP_SECONDS_MAX, self._contended)
+      if self._may_be_ours:
+        with contextlib.suppress(Error):  # Nobody is left to be told, and the key expires anyway.
+          await self._free()
+
+    self._released.set()
+    jobs: Jobs[None] = self._runtime.jobs()
+    jobs.start(free)
+    await jobs.next(_WITHDRAWAL_SECONDS_MAX)
+
+  async def _contend(self, deadline: float) -> None:
+    """Returns when the lock is granted, or the caller has withdrawn."""
     waits = pauses(_PAUSE_SECONDS_MAX)
-    while True:
+    while not self._released.is_set:
       is_settling = False
       try:
-        fencing_token = await self._try(may_be_ours)
-        may_be_ours = True
+        self.fencing_token = await self._try(self._may_be_ours)
+        self._may_be_ours = True
         if self._end - _now() < self._ttl / 3:  # The answer was slow to come.
           await self._write(self._holder, Effect.REPEATABLE, self._ttl * 2 / 3)
-        return fencing_token
+        return
       except Conflict as conflict:
         error: Error = LockHeld("LOCK_HELD", "ABORTED", f"the lock {self._name!r} is taken",
                                 conflict.endpoint)
       except OutcomeUnknown as unknown:
-        error, is_settling, may_be_ours = unknown, not may_be_ours, True
+        error, is_settling, self._may_be_ours = unknown, not self._may_be_ours, True
       except Unavailable as unavailable:
         if unavailable.reason in ("SERVER_OLD", "MEMBER_OLD"):
           raise
         error = unavailable
+      except BaseException as raised:  # At its end, asyncio.run cancels this task too.
+        self._may_be_ours |= not isinstance(raised, Error)
+        raise
       left = deadline - _now()
       if left <= 0 and not is_settling:
         raise error

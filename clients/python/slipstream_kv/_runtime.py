@@ -8,11 +8,13 @@ coroutine runs to its end in one step, without an event loop.
 import contextlib
 import types
 from collections.abc import Callable, Coroutine, Iterator
-from typing import Any, NamedTuple, Protocol
+from typing import Any, NamedTuple, Protocol, TypeVar
 
 import grpc
 
 from ._generated import admin_pb2_grpc, kv_pb2_grpc
+
+T = TypeVar("T")
 
 # The longest pause before gRPC itself tries a connection again. It adds up to a fifth by chance.
 BACKOFF_SECONDS_MAX = 1
@@ -48,7 +50,7 @@ class Target(NamedTuple):
 
 
 class ChannelClosed(Exception):
-  """A call was not sent, as the client has just been closed or the process is about to fork."""
+  """A call was not sent, as the client is closed or a fork is near. Or its job is cancelled."""
 
 
 class Flag:
@@ -111,6 +113,19 @@ class Channel(Protocol):
     """Cancels all calls."""
 
 
+class Jobs(Protocol[T]):
+  """Work that runs beside one caller. It goes on if that is cancelled or interrupted."""
+
+  def start(self, work: Callable[[], Coroutine[Any, Any, T]]) -> None:
+    ...
+
+  async def next(self, seconds: float) -> T | None:
+    """Returns or raises like the next job that ends. None if `seconds` pass, which may be inf."""
+
+  def cancel(self) -> None:
+    """Cancels all jobs, and does not wait for them."""
+
+
 class Runtime(Protocol):
   """A way to wait, and to do several things at once."""
 
@@ -125,6 +140,9 @@ class Runtime(Protocol):
 
   def spawn(self, name: str, work: Callable[[], Coroutine[Any, Any, None]]) -> Callable[[], bool]:
     """Starts `work` in the background, and returns what tells whether it still runs."""
+
+  def jobs(self) -> Jobs[Any]:
+    """Returns an empty set of jobs."""
 
 
 def open_channel(api: types.ModuleType, target: Target) -> tuple[Any, dict[str, Any]]:

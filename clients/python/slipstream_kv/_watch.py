@@ -10,10 +10,11 @@ import grpc
 from . import _errors
 from ._connections import Connection
 from ._errors import Error, Unavailable
-from ._failover import Effect, Failover, pauses
+from ._failover import Effect, Failover
 from ._generated import kv_pb2
 from ._route import Route
 from ._runtime import ChannelClosed, Flag
+from ._turns import pauses
 from ._values import Event, item_of
 
 _SILENCE_SECONDS_MAX = 12  # A node sends a response at least every 5 s.
@@ -52,8 +53,9 @@ class Watcher:
   """
 
   def __init__(self, of_client: Failover, request: kv_pb2.WatchRequest, *, progress: bool,
-               timeout: float) -> None:
+               known: set[bytes] | None, timeout: float) -> None:
     self.token = request.token
+    self._next_token = request.token  # It holds once the events that have come are handed out.
     self._connections = of_client.connections
     self._clients_route = of_client.route
     # A watch leaves a node for reasons of its own, which must not move the client's calls.
@@ -64,16 +66,21 @@ class Watcher:
     self._timeout = timeout
     self._closed = Flag()
     self._stream: _Stream | None = None
+    self._opening: list[_Stream] = []  # The calls of which one is to become the stream.
     self._pauses = pauses(1.0)
     self._looked_at = -float(_LOOK_AROUND_SECONDS)
     self._events: collections.deque[Event] = collections.deque()  # Of one response.
     self._is_catching_up = True
-    # With `present`: the live keys that were shown, and those of them that have yet to come anew.
-    self._shown: set[bytes] | None = set() if request.present else None
+    # The keys that the program has, if that is known, and those of them that have yet to come anew.
+    self._shown = set() if known is None and request.present else known
     self._doubted: set[bytes] = set()
 
   async def begin(self) -> None:
-    await self._take(await self._open())
+    try:
+      await self._take(await self._open())
+    except BaseException:
+      self.close()
+      raise
 
   def is_closed(self) -> bool:
     return self._closed.is_set or self._connections.closed.is_set
@@ -84,7 +91,7 @@ class Watcher:
       return None
     event = self._events.popleft()
     if not self._events:
-      self.token = self._request.token
+      self.token = self._next_token
     return event
 
   async def advance(self) -> None:
@@ -102,22 +109,29 @@ class Watcher:
 
   def close(self) -> None:
     self._closed.set()
-    if stream := self._stream:
-      stream.cancel()
+    for stream in [*self._opening, self._stream]:
+      if stream is not None:
+        stream.cancel()
 
   async def _open(self) -> kv_pb2.WatchResponse:
     """Begins a call at some node, and returns its first response."""
-    if self._request.present and self._shown:  # The present state has broken off.
+    if self._request.present and self._shown:
       self._doubted = set(self._shown)
     while True:
       try:
-        return await self._failover.call(self._attempt, Effect.READ, self._timeout)
+        self._stream, first = await self._failover.call(self._attempt, Effect.READ, self._timeout)
+        return first
       except Error as error:
         if self._request.may_start_over or error.reason not in ("TOKEN_AHEAD", "TOKEN_TOO_OLD"):
           raise
         self._request.may_start_over = True
+      finally:
+        while self._opening:
+          if (stream := self._opening.pop()) is not self._stream:
+            stream.cancel()
 
-  async def _attempt(self, connection: Connection, seconds: float) -> kv_pb2.WatchResponse:
+  async def _attempt(self, connection: Connection,
+                     seconds: float) -> tuple[_Stream, kv_pb2.WatchResponse]:
     if self._closed.is_set:
       raise Error("CLOSED", "CANCELLED", "the watch is closed")
     if self._request.token:
@@ -126,12 +140,12 @@ class Watcher:
       await connection.channel.call("Wait", kv_pb2.WaitRequest(), seconds)
       seconds = _SILENCE_SECONDS_MAX
     stream = _Stream(connection, self._request)
+    self._opening.append(stream)
     response = await stream.read(seconds)
     if self._request.expiry and not response.expiry:
       stream.cancel()
       raise _errors.server_old(connection.endpoint)
-    self._stream = stream
-    return response
+    return stream, response
 
   async def _recover(self, cause: Exception) -> None:
     """Prepares for the next call. Raises if that would fail like the last."""
@@ -145,7 +159,8 @@ class Watcher:
     elif error.reason == "TOKEN_TOO_OLD":
       goes_on = True
     else:
-      goes_on = self._failover.leave(index, stream.connection, error)
+      goes_on = self._failover.review(stream.connection, error)
+      self._failover.leave(index)
       if self._clients_route.index != index:
         self._route.move_to(self._clients_route.index)
     if not goes_on:
@@ -162,6 +177,12 @@ class Watcher:
         self._doubted = set(self._shown)
     for event in response.events:
       self._show(_event_of(event))
+    if self._request.present and self._request.token and response.token and (
+        not response.starts_over):
+      # The present state is complete, but lacks the deletes since the program's token.
+      self._request.present = False
+      self._end_call()
+      return
     if response.current:
       for key in sorted(self._doubted):
         self._show(Event("delete", key))
@@ -172,10 +193,18 @@ class Watcher:
     if response.token:
       self._request.token = response.token
       self._request.present = False
+      # A later watch would not know of the deletes that this one still owes, unless it starts over.
+      if response.starts_over or not self._doubted:
+        self._next_token = response.token
       if not self._events or (response.starts_over and not response.current):
-        self.token = response.token
+        self.token = self._next_token
     if response.cut_off and time.monotonic() >= self._looked_at + _LOOK_AROUND_SECONDS:
       await self._look_around(response.reachable_count)
+
+  def _end_call(self) -> None:
+    stream, self._stream = self._stream, None
+    if stream is not None:
+      stream.cancel()
 
   def _show(self, event: Event) -> None:
     self._events.append(event)
@@ -192,8 +221,7 @@ class Watcher:
     self._connections.renew(self._stream.connection)
     for index in range(self._connections.count):
       if await self._reachable_count_at(index) > reachable_count:
-        self._stream.cancel()
-        self._stream = None
+        self._end_call()
         self._route.move_to(index)
         self._request.may_start_over = True
         break

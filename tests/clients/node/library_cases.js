@@ -4,7 +4,7 @@ const assert = require("node:assert/strict");
 const { once } = require("node:events");
 const net = require("node:net");
 const os = require("node:os");
-const { pipeline } = require("node:stream");
+const { pipeline, Readable } = require("node:stream");
 const { after, test } = require("node:test");
 const { Client, LockLostError, SlipstreamError } = require("slipstream-kv");
 
@@ -92,6 +92,39 @@ test("an error of a watch comes from its loop, and from `ready`", async () => {
     for await (const event of watch) assert.fail(event);
   }, SlipstreamError);
   await assert.rejects(watch.ready, { reason: "MESSAGE_INVALID" });
+});
+
+test("a signal ends the wait for a lock, and a late grant is given back", async () => {
+  const watch = db.watch({ key: "aborted" });
+  await watch.ready;
+  const aborting = new AbortController();
+  const locking = db.lock("aborted", { ttlMs: HOUR_MS, signal: aborting.signal });
+  aborting.abort();
+  await assert.rejects(locking, { name: "AbortError" });
+  for await (const { deleted } of watch) if (deleted) break;
+});
+
+// A call that stayed open would keep this program from ending.
+test("a signal ends a scan and a watch, however far they are", { timeout: 50_000 }, async () => {
+  for (const hasBegun of [false, true]) {
+    await db.putMany({ "signal/a": "", "signal/b": "" });
+    const aborting = new AbortController();
+    const options = { prefix: "signal/", signal: aborting.signal };
+    const [scan, watch] = [db.scan(options), db.watch(options)];
+    if (hasBegun) await Promise.all([scan.next(), watch.ready]);
+    const event = watch[Symbol.asyncIterator]().next();
+    const item = hasBegun ? undefined : scan.next();
+    aborting.abort();
+    await assert.rejects(item ?? scan.next(), { name: "AbortError" });
+    assert.equal((await event).done, true);
+  }
+});
+
+test("a stream that is destroyed closes its watch at once", { timeout: 50_000 }, async () => {
+  const watch = db.watch({ key: "quiet" });
+  const stream = Readable.from(watch).resume();
+  await watch.ready;
+  await once(stream.destroy(), "close");
 });
 
 test("withLock gives the result or the error of its work, and frees the lock", async () => {

@@ -4,9 +4,13 @@ import asyncio
 import gc
 import inspect
 import os
+import time
+
+import grpc
 
 import slipstream_kv
 from case import NODE, SECONDS_MAX, check, frozen_node, in_event_loop
+from slipstream_kv._generated import admin_pb2, admin_pb2_grpc
 
 db = slipstream_kv.AsyncClient(NODE, timeout=SECONDS_MAX)
 
@@ -16,6 +20,23 @@ async def begin(coroutine) -> asyncio.Task:
   task = asyncio.create_task(coroutine)
   await asyncio.sleep(0)
   return task
+
+
+async def cancel_at_each_step(work, after_each) -> None:
+  """Runs `work` with one endpoint and with two, and cancels it ever later."""
+  tasks = []  # What their errors refer to must not be left to the garbage collector.
+  for client in (db, slipstream_kv.AsyncClient([NODE, NODE], timeout=SECONDS_MAX)):
+    await client.get("k")
+    with slipstream_kv.Client(NODE, timeout=SECONDS_MAX) as blocking:
+      for step_count in range(1, 30):
+        tasks.append(asyncio.create_task(work(client)))
+        for _ in range(step_count):
+          await asyncio.sleep(0)
+          blocking.get("k")  # As in a busy loop, answers arrive between two steps.
+        was_running = tasks[-1].cancel()
+        await asyncio.wait(tasks[-1:])
+        check.assertEqual(tasks[-1].cancelled(), was_running)
+        await after_each()
 
 
 def test_both_clients_have_the_same_calls_with_the_same_arguments():
@@ -52,6 +73,31 @@ async def test_a_block_releases_its_lock_also_when_its_task_is_cancelled():
   check.assertTrue(holder.cancelled())
   lock = await asyncio.create_task(db.lock("job", wait=0))
   await lock.release()
+
+
+@in_event_loop
+async def test_a_task_that_is_cancelled_at_any_step_leaves_no_lock():
+  async def pass_lock(client=db):
+    async with client.lock("job", ttl=3600, wait=SECONDS_MAX):
+      pass
+
+  await cancel_at_each_step(pass_lock, after_each=pass_lock)
+
+
+@in_event_loop
+async def test_a_task_that_is_cancelled_at_any_step_leaves_no_watch():
+  async def follow(client):
+    async with client.watch("k", present=True) as watch:
+      await anext(watch)
+
+  async def await_no_watch():
+    deadline = time.monotonic() + SECONDS_MAX
+    while (await admin.Status(admin_pb2.StatusRequest())).replication.watcher_count:
+      check.assertLess(time.monotonic(), deadline, "a watch stays open")
+
+  async with grpc.aio.insecure_channel(NODE, [("grpc.enable_http_proxy", 0)]) as channel:
+    admin = admin_pb2_grpc.AdminServiceStub(channel)
+    await cancel_at_each_step(follow, after_each=await_no_watch)
 
 
 @in_event_loop

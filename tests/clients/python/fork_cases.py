@@ -16,7 +16,8 @@ import slipstream_kv
 from case import NODE, SECONDS_MAX, check, frozen_node, in_child, in_event_loop
 
 # To resolve a name takes gRPC's threads, so a child that lacks them would hang.
-db = slipstream_kv.Client(NODE.replace("127.0.0.1", "localhost"), timeout=SECONDS_MAX)
+# With two endpoints, calls take threads of the library too.
+db = slipstream_kv.Client([NODE.replace("127.0.0.1", "localhost")] * 2, timeout=SECONDS_MAX)
 
 
 def use_each_kind_of_call():

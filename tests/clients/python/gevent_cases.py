@@ -7,7 +7,8 @@ import slipstream_kv
 from case import NODE, SECONDS_MAX, check, frozen_node, in_child
 
 # A server that loads the application first makes the client before it patches the library.
-db = slipstream_kv.Client(NODE, timeout=SECONDS_MAX)
+# With two endpoints, its calls run as jobs.
+db = slipstream_kv.Client([NODE, NODE], timeout=SECONDS_MAX)
 
 
 def use_each_kind_of_call():

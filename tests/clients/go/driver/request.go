@@ -40,6 +40,7 @@ type request struct {
 
 	Present, Expiry, Progress bool
 	Token                     string
+	Known                     []string
 }
 
 type seconds float64
@@ -66,6 +67,7 @@ func (r request) options() []slipstream.Option {
 	add(r.Expiry, slipstream.WithExpiry())
 	add(r.Progress, slipstream.WithProgress())
 	add(r.Token != "", slipstream.WithToken(r.Token))
+	add(r.Known != nil, slipstream.WithKnown(r.Known))
 	return options
 }
 
