@@ -48,12 +48,6 @@ constexpr absl::Duration kRenewalPause = absl::Seconds(1);
 constexpr absl::string_view kLacksMirrors = "knows no mirrors";
 constexpr absl::string_view kLacksConsistency = "knows no levels and tokens";
 
-// How many items a listing may still have; 0: no limit.
-uint32_t ItemsMaxOf(const v1::ScanRequest& request) { return request.page_size(); }
-uint32_t ItemsMaxOf(const v1::ListRequest& request) { return request.limit(); }
-void SetItemsMax(uint32_t count, v1::ScanRequest& request) { request.set_page_size(count); }
-void SetItemsMax(uint32_t count, v1::ListRequest& request) { request.set_limit(count); }
-
 }  // namespace
 
 // The connection to one endpoint, and what is left to try after it.
@@ -77,33 +71,32 @@ class Client::Connection {
   v1::KvService::Stub& kv() { return *kv_; }
   v1::AdminService::Stub& admin() { return *admin_; }
 
-  // Connects to the next endpoint that answers within its share of the timeout, and knows levels
-  // and tokens.
-  absl::Status ConnectNext() {
-    const absl::Duration share = timeout_ / static_cast<int64_t>(nodes_.endpoints.size());
+  // Connects to one of the next `count` endpoints that knows levels and tokens. After the last
+  // comes the first.
+  absl::Status ConnectAmong(size_t count) {
+    const std::vector<std::string>& all = nodes_.endpoints;
     const absl::Status refreshed = connector_->Refresh();
-    std::vector<FailedEndpoint> failed;
+    std::vector<std::string> left;
+    for (size_t i = 0; i < count; ++i) left.push_back(all[(next_ + i) % all.size()]);
+    Connector::Reached reached;
     absl::Status refusal;
-    while (has_next()) {
-      const std::string& endpoint = nodes_.endpoints[next_++];
-      const absl::StatusOr<std::shared_ptr<grpc::Channel>> channel =
-          connector_->Connect(endpoint, share);
-      if (!channel.ok()) {
-        failed.push_back({endpoint, std::string(channel.status().message())});
-        continue;
+    while (!left.empty()) {
+      reached = connector_->ConnectToFirst(
+          left, {.timeout = timeout_, .share = timeout_ / static_cast<int64_t>(all.size())});
+      if (reached.channel == nullptr) break;
+      refusal = CheckConsistency(reached);
+      if (refusal.ok()) {
+        while (all[next_ %= all.size()] != reached.endpoint) ++next_;
+        endpoint_ = all[next_++];
+        Use(reached.channel);
+        return absl::OkStatus();
       }
-      if (consistency_.is_binding()) {
-        const absl::StatusOr<v1::WaitResponse> waited =
-            Call(&v1::KvService::Stub::Wait, *v1::KvService::NewStub(*channel), v1::WaitRequest(),
-                 {endpoint, timeout_});
-        refusal = IfEarlier(waited.status(), endpoint, kLacksConsistency);
-        if (!refusal.ok()) continue;
-        const bool is_at_edge = waited.ok() && waited->edge() && nodes_.on_level_at_edge;
-        if (is_at_edge && consistency_.level() > v1::LEVEL_ONE) nodes_.on_level_at_edge(endpoint);
-      }
-      endpoint_ = endpoint;
-      Use(*channel);
-      return absl::OkStatus();
+      std::erase(left, reached.endpoint);
+    }
+    next_ = all.size();
+    std::vector<FailedEndpoint> failed;
+    for (const std::string& endpoint : all) {
+      if (reached.causes.contains(endpoint)) failed.push_back({endpoint, reached.causes[endpoint]});
     }
     if (refusal.ok() && refreshed.ok()) return UnreachableError(failed);
     if (refusal.ok()) {
@@ -114,12 +107,17 @@ class Client::Connection {
     return WithMessage(refusal, absl::StrCat(refusal.message(), "; nothing was done"));
   }
 
+  absl::Status ConnectNext() { return ConnectAmong(nodes_.endpoints.size() - next_); }
+
   absl::Status StartOver() {
     next_ = 0;
     return ConnectNext();
   }
 
-  void Rotate() { connector_->Rotate(endpoint_); }
+  absl::Status MoveOn() {
+    connector_->Rotate(endpoint_);
+    return ConnectAmong(nodes_.endpoints.size());
+  }
 
   // Connects anew to the same endpoint. If that fails, the old connection stays.
   absl::Status Reconnect() {
@@ -287,6 +285,17 @@ class Client::Connection {
   }
 
  private:
+  absl::Status CheckConsistency(const Connector::Reached& node) const {
+    if (!consistency_.is_binding()) return absl::OkStatus();
+    const absl::StatusOr<v1::WaitResponse> waited =
+        Call(&v1::KvService::Stub::Wait, *v1::KvService::NewStub(node.channel), v1::WaitRequest(),
+             {node.endpoint, timeout_});
+    SLIP_RETURN_IF_ERROR(IfEarlier(waited.status(), node.endpoint, kLacksConsistency));
+    if (waited->edge() && nodes_.on_level_at_edge && consistency_.level() > v1::LEVEL_ONE)
+      nodes_.on_level_at_edge(node.endpoint);
+    return absl::OkStatus();
+  }
+
   // A node takes a level that it does not know for a wrong message. Touch came with this level, and
   // changes nothing without a key.
   bool IsForLackOfSerial(const absl::Status& status) {
@@ -365,11 +374,7 @@ Client::~Client() = default;
 
 absl::Status Client::StartOver() { return connection_->StartOver(); }
 
-absl::Status Client::MoveOn() {
-  connection_->Rotate();
-  if (connection_->has_next() && connection_->ConnectNext().ok()) return absl::OkStatus();
-  return StartOver();
-}
+absl::Status Client::MoveOn() { return connection_->MoveOn(); }
 
 absl::StatusOr<bool> Client::Renew() { return connection_->Renew(); }
 

@@ -53,7 +53,7 @@ class Client {
   // is returned by it.
   using TakeItems = absl::FunctionRef<absl::Status(const Items&)>;
 
-  // Connects to the first endpoint of `nodes` (at least one) that answers within its share of
+  // Connects to the first endpoint of `nodes` (at least one) that answers within
   // `timeout`. UNAVAILABLE, with the cause for each, if none does; before that, errors of the own
   // certificate, as node::TransportSecurity::Open. `timeout` is also the longest silence that
   // later calls bear with. UNIMPLEMENTED if those that answer are too old for `consistency`.

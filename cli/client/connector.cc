@@ -2,6 +2,8 @@
 
 #include <grpcpp/grpcpp.h>
 
+#include <list>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -11,6 +13,7 @@
 #include "cli/report/connection_error.h"
 #include "cli/terminal/duration.h"
 #include "node/rpc/grpc_deadline.h"
+#include "node/threads/real_clock.h"
 #include "node/tls/transport_security.h"
 #include "slipstream/v1/admin.grpc.pb.h"
 
@@ -25,6 +28,8 @@ constexpr int kKeepaliveTimeoutMs = 10'000;
 // gRPC 1.51 reads errno long after connect(2). Whatever has set it in between then passes for the
 // failure of a connection that was well on its way, so an unknown cause is not believed at once.
 constexpr int kConnectAttemptsMax = 3;
+// gRPC waits for one channel at a time, so those that are connecting take turns.
+constexpr absl::Duration kDialTurn = absl::Milliseconds(20);
 
 using node::DeadlineAfter;
 
@@ -72,35 +77,49 @@ grpc::Status FailureOf(const std::shared_ptr<grpc::Channel>& channel,
   return v1::AdminService::NewStub(channel)->Status(&context, v1::StatusRequest(), &response);
 }
 
-// Waits until `channel` is ready, or has failed. Returns its state then, or at `deadline`.
-grpc_connectivity_state AwaitConnection(grpc::Channel& channel, const gpr_timespec& deadline) {
-  grpc_connectivity_state state = channel.GetState(/*try_to_connect=*/true);
-  while (state != GRPC_CHANNEL_READY && state != GRPC_CHANNEL_TRANSIENT_FAILURE &&
-         channel.WaitForStateChange(state, deadline)) {
-    state = channel.GetState(/*try_to_connect=*/true);
-  }
-  return state;
-}
+// The attempt to reach one target. Not thread-safe.
+class Dial {
+ public:
+  Dial(Target target, std::shared_ptr<grpc::ChannelCredentials> credentials, absl::Duration timeout)
+      : target_(std::move(target)),
+        credentials_(std::move(credentials)),
+        timeout_(timeout),
+        ends_at_(node::SteadyNow() + timeout),
+        channel_(MakeChannel(target_, credentials_)) {}
 
-// Returns a channel that is ready, or UNAVAILABLE with the cause alone, in words.
-absl::StatusOr<std::shared_ptr<grpc::Channel>> Reach(
-    const Target& target, const std::shared_ptr<grpc::ChannelCredentials>& credentials,
-    absl::Duration timeout) {
-  const gpr_timespec deadline = DeadlineAfter(timeout);
-  for (int attempt = 1;; ++attempt) {
-    const std::shared_ptr<grpc::Channel> channel = MakeChannel(target, credentials);
-    const grpc_connectivity_state state = AwaitConnection(*channel, deadline);
-    if (state == GRPC_CHANNEL_READY) return channel;
-    if (state != GRPC_CHANNEL_TRANSIENT_FAILURE) {
-      return absl::UnavailableError(absl::StrCat("no answer within ", DescribeDuration(timeout)));
+  // Waits for `patience` at most, and returns whether the channel is ready. UNAVAILABLE with the
+  // cause alone, in words, if it never will be.
+  absl::StatusOr<bool> Await(absl::Duration patience) {
+    const gpr_timespec deadline = DeadlineAfter(patience);
+    grpc_connectivity_state state = channel_->GetState(/*try_to_connect=*/true);
+    while (state != GRPC_CHANNEL_READY && state != GRPC_CHANNEL_TRANSIENT_FAILURE &&
+           channel_->WaitForStateChange(state, deadline)) {
+      state = channel_->GetState(/*try_to_connect=*/true);
     }
-    const grpc::Status failure = FailureOf(channel, deadline);
-    if (failure.ok()) return channel;
-    if (HasKnownCause(failure.error_message()) || attempt == kConnectAttemptsMax) {
+    if (state == GRPC_CHANNEL_READY) return true;
+    const absl::Duration left = ends_at_ - node::SteadyNow();
+    if (left <= absl::ZeroDuration())
+      return absl::UnavailableError(absl::StrCat("no answer within ", DescribeDuration(timeout_)));
+    if (state != GRPC_CHANNEL_TRANSIENT_FAILURE) return false;
+    const grpc::Status failure = FailureOf(channel_, DeadlineAfter(left));
+    if (failure.ok()) return true;
+    if (HasKnownCause(failure.error_message()) || ++failure_count_ == kConnectAttemptsMax)
       return absl::UnavailableError(ExplainConnectionFailure(failure.error_message()));
-    }
+    channel_ = MakeChannel(target_, credentials_);
+    return false;
   }
-}
+
+  const std::string& endpoint() const { return target_.endpoint; }
+  const std::shared_ptr<grpc::Channel>& channel() const { return channel_; }
+
+ private:
+  const Target target_;
+  const std::shared_ptr<grpc::ChannelCredentials> credentials_;
+  const absl::Duration timeout_;
+  const absl::Duration ends_at_;  // On the steady clock.
+  std::shared_ptr<grpc::Channel> channel_;
+  int failure_count_ = 0;
+};
 
 }  // namespace
 
@@ -119,15 +138,48 @@ Connector::~Connector() = default;
 
 absl::StatusOr<std::shared_ptr<grpc::Channel>> Connector::Connect(const std::string& endpoint,
                                                                   absl::Duration timeout) {
-  *has_met_ = false;
-  const std::vector<Target> targets = TargetsOf(endpoint, turns_[endpoint]);
-  absl::StatusOr<std::shared_ptr<grpc::Channel>> channel;
-  for (const Target& target : targets) {
-    channel = Reach(target, credentials_, timeout / static_cast<int64_t>(targets.size()));
-    if (channel.ok()) break;
+  const Reached reached = ConnectToFirst({endpoint}, {.timeout = timeout, .share = timeout});
+  if (reached.channel != nullptr) return reached.channel;
+  return absl::UnavailableError(reached.causes.at(endpoint));
+}
+
+Connector::Reached Connector::ConnectToFirst(const std::vector<std::string>& endpoints,
+                                             const Pace& pace) {
+  std::map<std::string, std::string> causes;
+  std::list<Dial> dials;
+  auto next_endpoint = endpoints.begin();
+  std::vector<Target> targets;  // Of the endpoint before that.
+  size_t next_target = 0;
+  absl::Duration next_at = -absl::InfiniteDuration();
+  const auto has_next = [&] {
+    return next_target < targets.size() || next_endpoint != endpoints.end();
+  };
+  while (has_next() || !dials.empty()) {
+    if (has_next() && node::SteadyNow() >= next_at) {
+      if (next_target == targets.size()) {
+        const std::string& endpoint = *next_endpoint++;
+        targets = TargetsOf(endpoint, turns_[endpoint]);
+        next_target = 0;
+      }
+      *has_met_ = false;
+      dials.emplace_back(targets[next_target++], credentials_, pace.timeout);
+      next_at = node::SteadyNow() + pace.share / static_cast<int64_t>(targets.size());
+    }
+    for (auto dial = dials.begin(); dial != dials.end();) {
+      const absl::StatusOr<bool> is_ready = dial->Await(kDialTurn);
+      if (is_ready.value_or(false)) return {dial->channel(), dial->endpoint(), std::move(causes)};
+      if (is_ready.ok()) {
+        ++dial;
+        continue;
+      }
+      const std::string cause(is_ready.status().message());
+      causes[dial->endpoint()] =
+          cause == kClosedAtOnce ? WhyClosed(dial->endpoint(), pace.share) : cause;
+      dial = dials.erase(dial);
+      if (dial == dials.end()) next_at = -absl::InfiniteDuration();
+    }
   }
-  if (channel.status().message() != kClosedAtOnce) return channel;
-  return absl::UnavailableError(WhyClosed(endpoint, timeout));
+  return {.causes = std::move(causes)};
 }
 
 bool Connector::is_limited() const {

@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -28,6 +29,16 @@ namespace slipstream::cli {
 // Not thread-safe.
 class Connector {
  public:
+  struct Pace {
+    absl::Duration timeout;  // For each endpoint.
+    absl::Duration share;    // After so long, the next one is tried beside it.
+  };
+  struct Reached {
+    std::shared_ptr<grpc::Channel> channel;  // Ready; null if all endpoints have failed.
+    std::string endpoint;
+    std::map<std::string, std::string> causes;  // By the endpoints that have failed.
+  };
+
   // Without `tls_directory` nothing is encrypted. Errors as node::TransportSecurity::Open.
   static absl::StatusOr<std::unique_ptr<Connector>> Open(const std::string& tls_directory);
   ~Connector();
@@ -36,6 +47,9 @@ class Connector {
   // looked up anew each time.
   absl::StatusOr<std::shared_ptr<grpc::Channel>> Connect(const std::string& endpoint,
                                                          absl::Duration timeout);
+
+  // Connects to one of `endpoints`. A further endpoint takes no time from a slow one.
+  Reached ConnectToFirst(const std::vector<std::string>& endpoints, const Pace& pace);
 
   // Makes the next connection to `endpoint` begin with another of its addresses, if it is a name
   // that has several. A node that refuses may stay in the name, and would be the first each time.
@@ -62,7 +76,7 @@ class Connector {
   std::shared_ptr<grpc::ChannelCredentials> credentials_;
   uint64_t generation_ = 0;
   std::map<std::string, size_t> turns_;  // How often each endpoint was rotated.
-  // Whether the endpoint that was tried last has shown its certificate. Set by gRPC's threads.
+  // Whether a node has shown its certificate since the last attempt began. Set by gRPC's threads.
   const std::shared_ptr<std::atomic<bool>> has_met_ = std::make_shared<std::atomic<bool>>(false);
 };
 

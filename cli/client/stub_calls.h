@@ -4,6 +4,7 @@
 
 #include <grpcpp/grpcpp.h>
 
+#include <cstdint>
 #include <memory>
 #include <string>
 
@@ -38,6 +39,12 @@ inline absl::Status IfEarlier(const absl::Status& status, const std::string& end
   return WithMessage(
       status, absl::StrCat(endpoint, " is of an earlier version, which ", lack, ": update it"));
 }
+
+// How many items a listing may still have; 0: no limit.
+inline uint32_t ItemsMaxOf(const v1::ScanRequest& request) { return request.page_size(); }
+inline uint32_t ItemsMaxOf(const v1::ListRequest& request) { return request.limit(); }
+inline void SetItemsMax(uint32_t count, v1::ScanRequest& request) { request.set_page_size(count); }
+inline void SetItemsMax(uint32_t count, v1::ListRequest& request) { request.set_limit(count); }
 
 template <typename Request, typename Response>
 using KvMethod = grpc::Status (v1::KvService::Stub::*)(grpc::ClientContext*, const Request&,

@@ -20,6 +20,12 @@ class LongLinkTest(TestCase):
     for run in runs:
       self.assertEqual(run.process.wait(SECONDS_MAX), OK, run.read("error"))
 
+  def test_further_endpoints_take_no_time_from_a_far_one(self):
+    node = self.daemon().start()
+    # Connecting takes over 1 s, and a share of the time is half of that.
+    links = [self.relay(node.endpoint, round_trip_seconds=1) for _ in range(40)]
+    self.expect(OK, links, "put", "a", "1", "--timeout=20s")
+
   def test_imports_at_quorum_in_few_round_trips(self):
     nodes, links, tls = self.linked_cluster()
     pairs = "".join(f"key{number}\t{'v' * 100}\n" for number in range(50_000)).encode()
