@@ -285,7 +285,13 @@ std::optional<ForeignDump> RecognizeDump(const TextHead& head, const DialectHint
   // Any line is a key to delete, and a file of settings may have any keys.
   if (hints.mode == ImportMode::kDelete || FormatOfName(hints.file_name).has_value())
     return std::nullopt;
-  return RecognizeTextDump(head, sample);
+  if (std::optional<ForeignDump> dump = RecognizeTextDump(head, sample)) return dump;
+  if (std::optional<ForeignDump> named = RecognizeConfiguration(hints.file_name)) {
+    const auto settings = DetectSettingsIn(head, hints);
+    if (settings.ok() && !settings->has_value() && !absl::StrContains(sample.front().text, '\t'))
+      return named;
+  }
+  return RecognizeYaml(hints.file_name, sample);
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <initializer_list>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
@@ -18,6 +19,8 @@ constexpr absl::string_view kOfEtcd = "import reads what `etcdctl get -w json` w
 constexpr absl::string_view kOfConsul = "import reads what `consul kv export` writes";
 constexpr absl::string_view kOfRedis =
     "the manual's page \"Coming from etcd, Consul or Redis\" has a script that exports Redis";
+constexpr absl::string_view kOfConfiguration =
+    "import does not read that, and `slipctl apply` stores the files of a folder as they are";
 
 // What a kind of file has at a fixed place.
 struct Signature {
@@ -132,6 +135,18 @@ bool HasKeysAboveValues(const std::vector<TextLine>& lines) {
          });
 }
 
+bool HasEnding(absl::string_view path, const std::vector<absl::string_view>& endings) {
+  return absl::c_any_of(
+      endings, [path](absl::string_view each) { return absl::EndsWithIgnoreCase(path, each); });
+}
+
+// `name:` or `name: value`.
+bool IsYamlEntry(absl::string_view text) {
+  const size_t end = text.find_first_of(":\t,;=");
+  return end != absl::string_view::npos && text[end] == ':' &&
+         (end + 1 == text.size() || text[end + 1] == ' ');
+}
+
 }  // namespace
 
 std::optional<ForeignDump> RecognizeJsonDump(const TextHead& head) {
@@ -164,6 +179,33 @@ std::optional<ForeignDump> RecognizeTextDump(const TextHead& head,
   }
   if (dump.has_value()) dump->is_sure = HasLineWithoutSeparator(lines);
   return dump;
+}
+
+std::optional<ForeignDump> RecognizeYaml(absl::string_view path, std::vector<TextLine> lines) {
+  if (HasEnding(path, {".yaml", ".yml"})) return Dump("YAML", kOfConfiguration);
+  if (HasEnding(path, {".csv", ".tsv"}) || absl::StrContains(lines.front().text, '\t'))
+    return std::nullopt;
+  std::erase_if(lines, [](const TextLine& line) { return absl::StartsWith(line.text, "#"); });
+  bool has_entry = false;
+  bool has_brackets = false;
+  for (const TextLine& line : lines) {
+    const absl::string_view text = absl::StripTrailingAsciiWhitespace(line.text);
+    const bool is_structure = text == "---" || text == "..." || absl::StartsWith(text, "%YAML") ||
+                              absl::StartsWith(text, "- ") || absl::StartsWith(text, " ");
+    if (!is_structure && !IsYamlEntry(text)) return std::nullopt;
+    has_entry = has_entry || IsYamlEntry(text);
+    has_brackets = has_brackets || HasEnding(text, {"]", "}"});
+  }
+  if (!has_entry && !has_brackets) return std::nullopt;
+  ForeignDump dump = Dump("YAML", kOfConfiguration);
+  dump.is_sure = has_brackets || HasLineWithoutSeparator(lines);
+  return dump;
+}
+
+std::optional<ForeignDump> RecognizeConfiguration(absl::string_view path) {
+  if (!HasEnding(path, {".cfg", ".conf", ".hcl", ".ini", ".service", ".toml", ".xml"}))
+    return std::nullopt;
+  return Dump("the configuration of a program", kOfConfiguration);
 }
 
 }  // namespace slipstream::cli

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/string_view.h"
 #include "cli/transfer/text/text_lines.h"
 
 namespace slipstream::cli {
@@ -21,6 +22,10 @@ std::optional<ForeignDump> RecognizeJsonDump(const TextHead& head);
 // `lines` are the first of `head` that are not empty, at least one.
 std::optional<ForeignDump> RecognizeTextDump(const TextHead& head,
                                              const std::vector<TextLine>& lines);
+// `path` is that of the file, which holds no JSON. `lines` as above.
+std::optional<ForeignDump> RecognizeYaml(absl::string_view path, std::vector<TextLine> lines);
+// Goes by the name alone, so such a file may still hold settings that import reads.
+std::optional<ForeignDump> RecognizeConfiguration(absl::string_view path);
 
 }  // namespace slipstream::cli
 

@@ -54,6 +54,20 @@ TEST(ForeignDumpTest, IsRefusedByItsName) {
   for (const auto& [text, name] : cases) EXPECT_THAT(ReadText(text), Refuses(name)) << text;
 }
 
+TEST(ForeignDumpTest, YamlIsRefusedByContentOrFileNameAndPointsToApply) {
+  for (const char* text : {"hosts: [a, b]\nports: [1, 2]\n", "# a, b\r\nserver:\r\n  port: 80\r\n",
+                           "---\n- name: a, b\n  when: x=1\n", "color: blue\n"}) {
+    EXPECT_THAT(ReadText(text), Refuses("seems to be YAML")) << text;
+  }
+  EXPECT_THAT(Said("- a,b\n", {.file_name = "list.YML"}), HasSubstr("slipctl apply"));
+  EXPECT_THAT(Said("ports = [80, 443]\n", {.file_name = "a.toml"}), HasSubstr("slipctl apply"));
+  EXPECT_EQ(Said("PORT=80\n", {.file_name = "a.conf"}), "");
+  EXPECT_EQ(Said("re: tea,3\n", {.file_name = "a.csv"}), "");
+  EXPECT_THAT(Said("Re: tea,3\n"), HasSubstr("but may be YAML"));
+  EXPECT_EQ(Said(R"({"a":"1"})", {.file_name = "a.yaml"}), "");
+  EXPECT_EQ(Said("color: blue\n", {.file_name = "a.properties"}), "");
+}
+
 TEST(ForeignDumpTest, IsReadAsTheUserSays) {
   EXPECT_THAT(ReadText(R"({"a":{"type":"string","value":"1"}})",
                        {.dialect = {.format = ImportFormat::kJsonEntries}}),
