@@ -14,12 +14,6 @@ namespace {
 
 constexpr absl::Duration kTtlMin = absl::Seconds(1);
 
-absl::StatusOr<absl::Duration> ParseDurationFlag(const char* flag, absl::string_view text) {
-  const absl::StatusOr<absl::Duration> duration = ParseDuration(text);
-  if (duration.ok()) return duration;
-  return UsageError(absl::StrCat(flag, ": ", duration.status().message()));
-}
-
 }  // namespace
 
 absl::StatusOr<ExitCode> LockCommand::Run(Session& session) const {

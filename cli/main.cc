@@ -12,6 +12,8 @@
 #include "cli/cluster_commands.h"
 #include "cli/diff_command.h"
 #include "cli/export_command.h"
+#include "cli/folder/apply_command.h"
+#include "cli/folder/sync_command.h"
 #include "cli/import_command.h"
 #include "cli/inspect_command.h"
 #include "cli/key_commands.h"
@@ -51,6 +53,8 @@ int main(int argc, char** argv) {
   slipstream::cli::ExportCommand export_command;
   slipstream::cli::WatchCommand watch_command;
   slipstream::cli::LockCommand lock_command;
+  slipstream::cli::ApplyCommand apply_command;
+  slipstream::cli::SyncCommand sync_command;
   slipstream::cli::ClusterCommands cluster_commands;
   slipstream::cli::MemberCommand member_command;
   slipstream::cli::MirrorCommand mirror_command;
@@ -71,6 +75,8 @@ int main(int argc, char** argv) {
   export_command.Register(line);
   watch_command.Register(line);
   lock_command.Register(line);
+  apply_command.Register(line);
+  sync_command.Register(line);
   cluster_commands.Register(line);
   member_command.Register(line);
   mirror_command.Register(line);

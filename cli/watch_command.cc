@@ -16,7 +16,7 @@
 #include "cli/terminal/shell.h"
 #include "cli/terminal/text.h"
 #include "cli/transfer/item_json.h"
-#include "cli/watch_run.h"
+#include "cli/watch/watch_run.h"
 
 namespace slipstream::cli {
 namespace {
@@ -105,11 +105,15 @@ absl::StatusOr<ExitCode> WatchCommand::Watch(Session& session) const {
   const auto handle = [&](const v1::WatchResponse& response) {
     return Handle(response, command_, shell.get(), session);
   };
+  const auto say = [&session](absl::string_view message) {
+    session.error << absl::StrCat("slipctl: ", message, "\n");
+  };
   WatchRun run(std::move(request),
                {.token_path = token_path_,
                 .wants_present = present_,
                 .may_start_over = !no_start_over_,
-                .handle = handle},
+                .handle = handle,
+                .say = say},
                std::move(client), &session);
   return run.Run();
 }

@@ -20,6 +20,12 @@ std::string FlagsFor(v1::Level level, const Nodes& nodes);
 // as the node is no member or stale.
 bool IsRefusalOfConsistency(const absl::Status& status);
 
+// Returns whether another node, or the same one later, may answer a call that ended so.
+bool IsTransient(const absl::Status& status);
+
+// Returns the first line of the message, and the reason.
+std::string DescribeError(const absl::Status& status);
+
 // Returns `status` as the error of a write that was given `version`, and may or may not last.
 absl::Status WithUnsettledVersion(absl::Status status, absl::string_view version);
 // Returns that version; empty for other errors.

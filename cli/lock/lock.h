@@ -29,6 +29,9 @@ class Lock {
   absl::Status Renew();
   absl::Status Release();
 
+  // Holds at a node for as long as that sees this contender as the holder.
+  v1::Precondition IsOwn() const;
+
   // Whether the key may name this contender.
   bool may_be_held() const { return may_be_held_; }
   // Of the last Take that succeeded. Greater than that of every earlier holder.
@@ -39,7 +42,6 @@ class Lock {
 
  private:
   v1::Precondition IsAbsent() const;
-  v1::Precondition IsOwn() const;
   // Puts the holder's name, and returns the version.
   absl::StatusOr<v1::Version> PutIf(const v1::Precondition& precondition);
   absl::StatusOr<v1::Version> WriteIf(const v1::Precondition& precondition,

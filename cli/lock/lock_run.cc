@@ -11,16 +11,15 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/clock.h"
-#include "base/error_reason.h"
 #include "base/status_macros.h"
 #include "cli/client/client.h"
+#include "cli/client/outcome.h"
 #include "cli/lock/boot_clock.h"
 #include "cli/lock/job.h"
 #include "cli/lock/lock.h"
 #include "cli/terminal/duration.h"
 #include "cli/terminal/shell.h"
 #include "cli/terminal/text.h"
-#include "gossip/marks/level.h"
 
 namespace slipstream::cli {
 namespace {
@@ -44,21 +43,6 @@ absl::Duration Grace(absl::Duration ttl) { return std::min(ttl / 5, kCommandGrac
 absl::Duration CallTimeout(absl::Duration ttl, const Session& session) {
   if (session.is_timeout_given) return session.timeout;
   return std::clamp(ttl / 5, kCallTimeoutMin, kSerialTimeout);
-}
-
-// Whether another node, or the same one later, may answer a call that ended so.
-bool IsPassing(const absl::Status& status) {
-  const std::string reason = base::ReasonOf(status);
-  return absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status) ||
-         absl::IsCancelled(status) || reason == base::kReasonTooBusy ||
-         reason == gossip::kReasonOutcomeUnknown;
-}
-
-// Returns the first line of the message, and the reason.
-std::string Describe(const absl::Status& status) {
-  const std::string reason = base::ReasonOf(status);
-  return absl::StrCat(status.message().substr(0, status.message().find('\n')),
-                      reason.empty() ? "" : absl::StrCat(" (", reason, ")"));
 }
 
 // Not thread-safe.
@@ -102,11 +86,11 @@ class LockRun {
         }
         if (!std::exchange(is_waiting, true)) Say(absl::StrCat(status.message(), "; waiting"));
         failure_count = 0;
-      } else if (!IsPassing(status) ||
+      } else if (!IsTransient(status) ||
                  (++failure_count >= attempts_max() && (!is_waiting || now >= deadline))) {
         return status;
       } else if (failure_count == attempts_max()) {
-        Say(absl::StrCat(Describe(status), "; trying again"));
+        Say(absl::StrCat(DescribeError(status), "; trying again"));
       }
       SLIP_ASSIGN_OR_RETURN(
           const std::optional<JobEnd> end,
@@ -148,7 +132,7 @@ class LockRun {
       SayOfLock("is lost: its key was deleted, overwritten or has expired; the command was ended");
     } else if (end.is_overdue) {
       SayOfLock(absl::StrCat("was not renewed in time, so the command was ended",
-                             last_renewal_.ok() ? "" : ": " + Describe(last_renewal_)));
+                             last_renewal_.ok() ? "" : ": " + DescribeError(last_renewal_)));
     }
     if (end.has_survivors) {
       Say("some processes of the command cannot be killed, and go on without the lock");
@@ -167,13 +151,13 @@ class LockRun {
   bool Release() {
     absl::Status status = lock_.Release();
     if (absl::IsAborted(status)) return false;
-    for (size_t count = 1; IsPassing(status) && count < attempts_max(); ++count) {
+    for (size_t count = 1; IsTransient(status) && count < attempts_max(); ++count) {
       absl::SleepFor(kRetryPause);
       status = lock_.Release();
     }
     // An attempt with an unknown outcome may have released it.
     if (!status.ok() && !absl::IsAborted(status)) {
-      SayOfLock(absl::StrCat("may be held until its time to live ends: ", Describe(status)));
+      SayOfLock(absl::StrCat("may be held until its time to live ends: ", DescribeError(status)));
     }
     return true;
   }

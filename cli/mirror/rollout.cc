@@ -18,6 +18,14 @@
 namespace slipstream::cli {
 namespace {
 
+// A silent node must leave time to ask another.
+constexpr absl::Duration kRolloutCallTimeoutMax = absl::Seconds(15);
+
+std::string NameEdges(const std::vector<std::string>& labels) {
+  return absl::StrCat(FormatCount(labels.size(), "edge", "edges"), " (", ListEdgeLabels(labels),
+                      ")");
+}
+
 // Not thread-safe.
 class Rollout {
  public:
@@ -25,8 +33,11 @@ class Rollout {
 
   // UNAVAILABLE while an edge may still come to agree. `hub` is at QUORUM.
   absl::Status Look(Client& hub) {
+    // A call moves on by itself, but not from the last endpoint, nor from a silent one.
+    if (std::exchange(is_unanswered_, true)) SLIP_RETURN_IF_ERROR(hub.MoveOn());
     if (hub.endpoint() != caught_up_) SLIP_RETURN_IF_ERROR(CatchUp(hub));
     SLIP_ASSIGN_OR_RETURN(const v1::ListEdgesResponse fleet, hub.ListEdges(request_));
+    is_unanswered_ = false;
     if (hub.endpoint() != caught_up_) return absl::UnavailableError("the hub's node has left");
     if (fleet.clock_ms() == 0) {
       return absl::UnimplementedError(absl::StrCat(
@@ -38,43 +49,22 @@ class Rollout {
       Sort(fleet.edges(index), LabelOfEdge(fleet, index));
     if (!edges_.behind.empty()) {
       return absl::UnavailableError(
-          absl::StrCat(Quote(prefix_), " is not confirmed at ", Name(edges_.behind)));
+          absl::StrCat(Quote(prefix_), " is not confirmed at ", NameEdges(edges_.behind)));
     }
     if (!edges_.awaited.empty()) {
       return absl::UnavailableError(absl::StrCat("a node of the hub has stopped or started, and ",
-                                                 Name(edges_.awaited), " may still reconnect"));
+                                                 NameEdges(edges_.awaited),
+                                                 " may still reconnect"));
     }
     if (edges_.stopped.empty()) return absl::OkStatus();
     return absl::FailedPreconditionError(absl::StrCat(Quote(prefix_), " is stopped at ",
-                                                      Name(edges_.stopped),
+                                                      NameEdges(edges_.stopped),
                                                       "; slipctl status says what to do"));
   }
 
-  void Print(Session& session) const {
-    if (session.format == OutputFormat::kJson) {
-      session.out << Line({{"confirmed", edges_.confirmed},
-                           {"away", edges_.away},
-                           {"unchecked", edges_.unchecked}});
-      return;
-    }
-    session.out << Quote(prefix_) << " is confirmed at "
-                << FormatCount(edges_.confirmed.size(), "edge", "edges") << "\n";
-    if (!edges_.away.empty()) session.out << Wrap("away: " + Name(edges_.away));
-    if (!edges_.unchecked.empty())
-      session.out << Wrap("unchecked, as of version 0.4.0: " + Name(edges_.unchecked));
-  }
+  const RolloutEdges& edges() const { return edges_; }
 
  private:
-  // By their labels.
-  struct Edges {
-    std::vector<std::string> confirmed, behind, stopped, awaited, away, unchecked;
-  };
-
-  static std::string Name(const std::vector<std::string>& labels) {
-    return absl::StrCat(FormatCount(labels.size(), "edge", "edges"), " (", ListEdgeLabels(labels),
-                        ")");
-  }
-
   // The roots that count are of a node which has all that a majority had.
   absl::Status CatchUp(Client& hub) {
     SLIP_ASSIGN_OR_RETURN(const Offers offers, ReadCurrentOffers(hub));
@@ -115,10 +105,11 @@ class Rollout {
 
   const std::string prefix_;
   v1::ListEdgesRequest request_;
+  bool is_unanswered_ = false;    // The last look.
   std::string caught_up_;         // The endpoint.
   uint64_t since_ms_ = 0;         // When it had done so, by its clock.
   std::set<std::string> agreed_;  // At any look: later changes do not count.
-  Edges edges_;                   // Of the last look.
+  RolloutEdges edges_;            // Of the last look.
 };
 
 }  // namespace
@@ -131,11 +122,33 @@ absl::StatusOr<ExitCode> AwaitRollout(const std::string& prefix, absl::Duration 
       [&prefix](const auto& mirror) { return node::PrefixesOverlap(mirror.prefix(), prefix); });
   if (is_edge) return AwaitMirrors(prefix, deadline, client, session);
 
-  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> hub, ConnectAt(v1::LEVEL_QUORUM, session));
+  SLIP_ASSIGN_OR_RETURN(const RolloutEdges edges, AwaitEdgesAtHub(prefix, deadline, session));
+  session.out << (session.format == OutputFormat::kJson ? Line(RolloutJson(edges))
+                                                        : RolloutText(prefix, edges));
+  return ExitCode::kOk;
+}
+
+absl::StatusOr<RolloutEdges> AwaitEdgesAtHub(const std::string& prefix, absl::Duration deadline,
+                                             const Session& session) {
+  Session calls = session;
+  calls.timeout = std::min(session.timeout, kRolloutCallTimeoutMax);
+  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> hub, ConnectAt(v1::LEVEL_QUORUM, calls));
   Rollout rollout(prefix);
   SLIP_RETURN_IF_ERROR(Poll(deadline, session, [&] { return rollout.Look(*hub); }));
-  rollout.Print(session);
-  return ExitCode::kOk;
+  return rollout.edges();
+}
+
+std::string RolloutText(const std::string& prefix, const RolloutEdges& edges) {
+  std::string text = absl::StrCat(Quote(prefix), " is confirmed at ",
+                                  FormatCount(edges.confirmed.size(), "edge", "edges"), "\n");
+  if (!edges.away.empty()) text += Wrap("away: " + NameEdges(edges.away));
+  if (!edges.unchecked.empty())
+    text += Wrap("unchecked, as of version 0.4.0: " + NameEdges(edges.unchecked));
+  return text;
+}
+
+Json RolloutJson(const RolloutEdges& edges) {
+  return {{"confirmed", edges.confirmed}, {"away", edges.away}, {"unchecked", edges.unchecked}};
 }
 
 }  // namespace slipstream::cli

@@ -16,21 +16,13 @@ namespace {
 
 struct KindWords {
   ChangeKind kind;
-  const char* planned;
-  const char* json;
+  const char* name;
 };
-constexpr KindWords kKinds[] = {{ChangeKind::kPutBack, "put back", "put_back"},
-                                {ChangeKind::kOverwrite, "overwrite", "overwrite"},
-                                {ChangeKind::kDelete, "delete", "delete"}};
+constexpr KindWords kKinds[] = {{ChangeKind::kPutBack, "put_back"},
+                                {ChangeKind::kOverwrite, "overwrite"},
+                                {ChangeKind::kDelete, "delete"}};
 
 std::string Keys(uint64_t count) { return FormatCount(count, "key", "keys"); }
-
-std::string Examples(const KeyTally& keys) {
-  std::vector<std::string> words;
-  for (const std::string& key : keys.examples) words.push_back(Quote(key));
-  if (keys.count > words.size()) words.push_back("...");
-  return absl::StrJoin(words, ", ");
-}
 
 std::string DescribeScope(const RevertScope& scope) {
   const v1::KeyRange& range = scope.range;
@@ -58,6 +50,24 @@ std::string DescribeReach(const RevertReport& report) {
 
 }  // namespace
 
+std::string Examples(const KeyTally& keys) {
+  std::vector<std::string> words;
+  for (const std::string& key : keys.examples) words.push_back(Quote(key));
+  if (keys.count > words.size()) words.push_back("...");
+  return absl::StrJoin(words, ", ");
+}
+
+Table PlanTable(const RevertPlan& plan, const char* put_word) {
+  Table counts({{}, {.align = Table::Align::kRight}, {}});
+  for (const KindWords& words : kKinds) {
+    const KeyTally& keys = plan.changes[words.kind];
+    counts.AddRow({words.kind == ChangeKind::kPutBack ? put_word : words.name,
+                   FormatCount(keys.count), Examples(keys)});
+  }
+  counts.AddRow({"keep", FormatCount(plan.equal_count), ""});
+  return counts;
+}
+
 std::string RevertPlanText(const RevertReport& report) {
   const RevertPlan& plan = report.plan;
   Table head({{}, {}});
@@ -65,13 +75,7 @@ std::string RevertPlanText(const RevertReport& report) {
   head.AddRow({"", DescribeOrigin(report.snapshot)});
   head.AddRow({"node", report.nodes.endpoints.front()});
   head.AddRow({"keys", DescribeScope(report.scope)});
-  Table counts({{}, {.align = Table::Align::kRight}, {}});
-  for (const KindWords& words : kKinds) {
-    const KeyTally& keys = plan.changes[words.kind];
-    counts.AddRow({words.planned, FormatCount(keys.count), Examples(keys)});
-  }
-  counts.AddRow({"keep", FormatCount(plan.equal_count), ""});
-  std::string text = absl::StrCat(head.Render(), "\n", counts.Render());
+  std::string text = absl::StrCat(head.Render(), "\n", PlanTable(plan, "put back").Render());
   if (plan.expired_count > 0) {
     absl::StrAppend(&text, "\nThe snapshot also has ",
                     FormatCount(plan.expired_count, "key that has", "keys that have"),
@@ -124,7 +128,7 @@ Json RevertJson(const RevertReport& report) {
   Json json;
   json["state"] = report.is_done ? "done" : outcome.has_value() ? "ended early" : "planned";
   for (const KindWords& words : kKinds) {
-    json[words.json] =
+    json[words.name] =
         outcome.has_value() ? outcome->written[words.kind] : report.plan.changes[words.kind].count;
   }
   json["keep"] = report.plan.equal_count;

@@ -10,6 +10,7 @@
 #include "cli/revert/plan.h"
 #include "cli/terminal/json.h"
 #include "cli/terminal/session.h"
+#include "cli/terminal/table.h"
 #include "node/backup/snapshot_info.h"
 #include "slipstream/v1/kv.pb.h"
 
@@ -27,6 +28,12 @@ struct RevertReport {
   bool is_done = false;                  // All is written, and at the level.
   std::vector<std::string> away;         // The members that the node did not reach at the end.
 };
+
+// Returns the first few of `keys`, in quotes.
+std::string Examples(const KeyTally& keys);
+// Returns a row for each kind of change: its name, its count and examples. `put_word` names the
+// put of a key that the node lacks.
+Table PlanTable(const RevertPlan& plan, const char* put_word);
 
 std::string RevertPlanText(const RevertReport& report);
 // These two are also for a revert that has ended early. The text needs an outcome.

@@ -11,6 +11,7 @@
 #include "absl/time/time.h"
 #include "base/arguments.h"
 #include "base/status_macros.h"
+#include "cli/terminal/exit_code.h"
 
 namespace slipstream::cli {
 namespace {
@@ -37,6 +38,12 @@ absl::StatusOr<absl::Duration> ParseDurationUpTo(absl::Duration max, absl::strin
                      base::FormatDuration(max)));
   }
   return duration;
+}
+
+absl::StatusOr<absl::Duration> ParseDurationFlag(const char* flag, absl::string_view text) {
+  const absl::StatusOr<absl::Duration> duration = ParseDuration(text);
+  if (duration.ok()) return duration;
+  return UsageError(absl::StrCat(flag, ": ", duration.status().message()));
 }
 
 std::string DescribeDuration(absl::Duration duration) {

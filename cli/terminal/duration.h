@@ -18,6 +18,8 @@ inline constexpr absl::Duration kDurationMax = absl::Hours(24 * 365);
 absl::StatusOr<absl::Duration> ParseDuration(absl::string_view text);
 // The same, with `max` in place of kDurationMax.
 absl::StatusOr<absl::Duration> ParseDurationUpTo(absl::Duration max, absl::string_view text);
+// As ParseDuration, with a usage error that names `flag`.
+absl::StatusOr<absl::Duration> ParseDurationFlag(const char* flag, absl::string_view text);
 
 // Returns the two greatest units that matter: "120 ms", "2.5 s", "3 min 20 s", "5 h 1 min",
 // "2 days 3 h". `duration` must not be negative.

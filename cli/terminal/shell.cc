@@ -18,6 +18,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "base/status_macros.h"
+#include "cli/terminal/duration.h"
 #include "cli/terminal/interrupt.h"
 
 namespace slipstream::cli {
@@ -110,15 +111,22 @@ absl::Status StatusOfEnd(int end) {
 
 // Waits for the leader of `group`. A command that asks for the terminal, as for a password, gets
 // it.
-absl::Status Await(pid_t group, const Interrupt& interrupt) {
+absl::Status Await(pid_t group, const Interrupt& interrupt, absl::Duration time_max) {
   bool has_terminal = false;
+  absl::Duration waited;
   for (absl::Duration pause = kLookPauseMin; !interrupt.is_noted();
        pause = std::min(pause * 5 / 4, kLookPauseMax)) {
     int end = 0;
     const pid_t changed = ::waitpid(group, &end, WNOHANG | WUNTRACED);
     if (changed < 0) return CannotRun(errno);
+    if (changed == 0 && waited >= time_max) {
+      EndGroup(group, SIGTERM);
+      return absl::UnknownError(
+          absl::StrCat("the command was ended after ", DescribeDuration(time_max)));
+    }
     if (changed == 0) {
       absl::SleepFor(pause);
+      waited += pause;
     } else if (!WIFSTOPPED(end)) {
       return StatusOfEnd(end);
     } else if (has_terminal || WSTOPSIG(end) == SIGTTIN || WSTOPSIG(end) == SIGTTOU) {
@@ -172,7 +180,7 @@ Shell::~Shell() {
 
 absl::Status Shell::Run(const std::string& command,
                         const std::map<std::string, std::string>& variables,
-                        absl::string_view input) {
+                        absl::string_view input, absl::Duration time_max) {
   // A pipe would break if the command did not read, and give it a part if this process died.
   const int descriptor = ::memfd_create("input", MFD_CLOEXEC);
   if (descriptor < 0) return CannotRun(errno);
@@ -185,7 +193,7 @@ absl::Status Shell::Run(const std::string& command,
   if (group.ok()) {
     status = Guard(*group);
     if (status.ok()) {
-      status = Await(*group, interrupt);
+      status = Await(*group, interrupt, time_max);
     } else {
       EndGroup(*group, SIGTERM);
     }

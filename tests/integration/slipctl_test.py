@@ -733,7 +733,7 @@ class UsageTest(harness.TestCase):
     self.assertEqual((overview.code, overview.error), (OK, ""))
     for command in ("put", "get", "delete", "scan", "count", "import", "export", "root", "status",
                     "members", "wait", "prove", "verify", "inspect", "watch", "diff", "explain",
-                    "incr", "touch", "lock"):
+                    "incr", "touch", "lock", "apply", "sync"):
       self.assertRegex(overview.text, rf"(?m)^  {command} ")
       result = slipctl(command, "--help")
       self.assertEqual((result.code, result.error), (OK, ""))
@@ -743,7 +743,7 @@ class UsageTest(harness.TestCase):
   def test_keeps_help_within_100_columns(self):
     for arguments in ([], ["put"], ["delete"], ["scan"], ["count"], ["import"], ["export"],
                       ["root"], ["wait"], ["verify"], ["inspect"], ["get"], ["watch"], ["diff"],
-                      ["explain"], ["incr"], ["touch"], ["lock"]):
+                      ["explain"], ["incr"], ["touch"], ["lock"], ["apply"], ["sync"]):
       for line in slipctl(*arguments, "--help").text.splitlines():
         self.assertLessEqual(len(line), 100, line)
 

@@ -142,12 +142,15 @@ class NodeTest(TestCase):
     watch = Watch(self, self.node, self.flag, *arguments)
     self.put(self.node, "k", "bad")
     watch.until("put\tk\tbad\n")
+    self.restore(snapshot)
+    return watch
+
+  def restore(self, snapshot: harness.Result):
     self.assertEqual(self.node.stop(), 0)
     shutil.rmtree(self.node.directory)
     self.expect(OK, self.node, "snapshot", "restore", snapshot.json["path"], "--data-dir",
                 self.node.directory)
     self.node.start()
-    return watch
 
   def test_starts_over_after_a_restore(self):
     watch = self.restore_under()
@@ -161,6 +164,19 @@ class NodeTest(TestCase):
     self.assertEqual(watch.process.wait(SECONDS_MAX), UNREACHABLE)
     watch.until("has passed (TOKEN_AHEAD)", "error")
     self.assertEqual(Watch(self, self.node, self.flag, "--present").until("\n"), "put\tk\tgood\n")
+
+  def test_with_and_without_a_restart_deletes_what_a_restore_has_taken(self):
+    self.put(self.node, "stays", "1")
+    snapshot = self.expect(OK, self.node, "snapshot", "save", self.path("backup"), "-o", "json")
+    self.put(self.node, "goes", "1")
+    running = Watch(self, self.node, "--present")
+    ended = Watch(self, self.node, "--present", self.flag)
+    running.until("stays")
+    wait_until(self.token.exists, "a token")
+    ended.process.kill()
+    self.restore(snapshot)
+    for watch in (running, Watch(self, self.node, "--present", self.flag)):
+      self.assertTrue(watch.until("delete\tgoes\n").endswith("put\tstays\t1\ndelete\tgoes\n"))
 
   def test_writes_its_file_anew_and_ends_if_it_cannot(self):
     token = pathlib.Path(self.path("state/token"))

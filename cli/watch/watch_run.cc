@@ -1,4 +1,4 @@
-#include "cli/watch_run.h"
+#include "cli/watch/watch_run.h"
 
 #include <algorithm>
 #include <map>
@@ -72,14 +72,17 @@ size_t RoundsToAskAll(const Nodes& nodes) {
 }  // namespace
 
 WatchRun::WatchRun(v1::WatchRequest request, Options options, std::unique_ptr<Client> client,
-                   Session* session)
+                   const Session* session)
     : request_(std::move(request)),
       options_(std::move(options)),
       session_(*session),
+      shown_(options_.token_path.empty() ? "" : options_.token_path + ".keys"),
       client_(std::move(client)),
       pause_(kPauseMin) {}
 
 absl::Status WatchRun::Run() {
+  SLIP_RETURN_IF_ERROR(shown_.Load(request_));
+  if (request_.present()) shown_.StartOver();
   while (true) {
     const absl::Status failure = Call();
     SLIP_RETURN_IF_ERROR(own_error_);
@@ -160,11 +163,12 @@ absl::StatusOr<bool> WatchRun::Take(const v1::WatchResponse& response) {
   }
   if (response.starts_over()) {
     repeats_present_ = false;
+    shown_.StartOver();
     // Before an event undoes one that the token in the file has passed. This token claims nothing
     // of the events that it comes with.
     SLIP_RETURN_IF_ERROR(Advance(response.token()));
   }
-  SLIP_RETURN_IF_ERROR(options_.handle(response));
+  SLIP_RETURN_IF_ERROR(Show(response));
   if (repeats_present_ && !response.token().empty()) {
     // A key that was shown before may be deleted by now: that is among the changes since then.
     SLIP_RETURN_IF_ERROR(Advance(origin_));
@@ -201,6 +205,15 @@ absl::StatusOr<bool> WatchRun::Review(const v1::WatchResponse& response) {
   return false;
 }
 
+absl::Status WatchRun::Show(const v1::WatchResponse& response) {
+  SLIP_RETURN_IF_ERROR(shown_.NotePuts(response));
+  SLIP_RETURN_IF_ERROR(options_.handle(response));
+  SLIP_RETURN_IF_ERROR(shown_.NoteDeletes(response));
+  if (!response.current()) return absl::OkStatus();
+  const v1::WatchResponse missed = shown_.TakeMissedDeletes();
+  return missed.events().empty() ? absl::OkStatus() : Show(missed);
+}
+
 void WatchRun::Report(const v1::WatchResponse& response) {
   const std::string& endpoint = client_->endpoint();
   if (!is_answered_) {
@@ -209,9 +222,11 @@ void WatchRun::Report(const v1::WatchResponse& response) {
                      repeats_present_ ? "; the present state starts over" : ""));
   }
   if (response.starts_over()) {
-    Say(absl::StrCat(is_token_too_old_ ? kTokenUnfit : kWritesMissing,
-                     "; it starts over with the present state, and a key that does "
-                     "not come again is gone"));
+    Say(absl::StrCat(
+        is_token_too_old_ ? kTokenUnfit : kWritesMissing,
+        "; it starts over with the present state, and a key that does "
+        "not come again is gone",
+        shown_.has_overflowed() ? "; the keys are too many to give each a delete" : ""));
   }
   if (response.fell_behind()) Say("fell behind; the last state of each changed key follows");
   if (std::exchange(is_cut_off_, response.cut_off()) == response.cut_off()) return;
@@ -248,10 +263,6 @@ std::unique_ptr<Client> WatchRun::FindBetterNode(uint32_t reachable_count) const
     if (!(*other)->MoveOn().ok()) break;
   }
   return nullptr;
-}
-
-void WatchRun::Say(absl::string_view message) const {
-  session_.error << absl::StrCat("slipctl: ", message, "\n");
 }
 
 void WatchRun::SayOnce(absl::string_view cause, absl::string_view message) {

@@ -1,7 +1,7 @@
 // WatchRun: one watch, over as many calls and nodes as it takes. It gets its events, moves to
 // another node, starts over and says so, or ends with a reason. Rules: docs/watch.md.
-#ifndef SLIPSTREAM_CLI_WATCH_RUN_H_
-#define SLIPSTREAM_CLI_WATCH_RUN_H_
+#ifndef SLIPSTREAM_CLI_WATCH_WATCH_RUN_H_
+#define SLIPSTREAM_CLI_WATCH_WATCH_RUN_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -16,6 +16,7 @@
 #include "absl/time/time.h"
 #include "cli/client/client.h"
 #include "cli/terminal/session.h"
+#include "cli/watch/shown_keys.h"
 #include "slipstream/v1/kv.pb.h"
 
 namespace slipstream::cli {
@@ -29,11 +30,13 @@ class WatchRun {
     bool may_start_over = true;  // Else that ends it.
     // Handles the events of a response. An error ends the watch.
     std::function<absl::Status(const v1::WatchResponse&)> handle;
+    // Hears what the user should know, a line at a time.
+    std::function<void(absl::string_view)> say;
   };
 
   // `client` is connected to one of the nodes of `session`, which must outlive this object.
   WatchRun(v1::WatchRequest request, Options options, std::unique_ptr<Client> client,
-           Session* session);
+           const Session* session);
 
   // Returns what has ended it. A watch that no endpoint begins is an error; one that has begun
   // waits for a node as long as it takes.
@@ -50,6 +53,8 @@ class WatchRun {
   // Sees to what may have changed under the watch: its node's peers, certificates, the token file.
   absl::StatusOr<bool> Review(const v1::WatchResponse& response);
 
+  // Hands the events on, and after them the deletes that a start over has left out.
+  absl::Status Show(const v1::WatchResponse& response);
   // Says what `response` tells beside its events.
   void Report(const v1::WatchResponse& response);
   // Notes that all before `token` is handled.
@@ -58,14 +63,15 @@ class WatchRun {
   // Returns a client of a node that reaches more members than so many; null if there is none.
   std::unique_ptr<Client> FindBetterNode(uint32_t reachable_count) const;
 
-  void Say(absl::string_view message) const;
+  void Say(absl::string_view message) const { options_.say(message); }
   // Says it unless `cause` was told since the last call that was answered.
   void SayOnce(absl::string_view cause, absl::string_view message);
 
   v1::WatchRequest request_;  // Of the next call.
   std::string origin_;        // A token from before the present state was asked for.
   const Options options_;
-  Session& session_;
+  const Session& session_;
+  ShownKeys shown_;
   std::unique_ptr<Client> client_;
   std::unique_ptr<Client> better_client_;  // Takes its place when the call has ended.
 
@@ -87,4 +93,4 @@ class WatchRun {
 
 }  // namespace slipstream::cli
 
-#endif  // SLIPSTREAM_CLI_WATCH_RUN_H_
+#endif  // SLIPSTREAM_CLI_WATCH_WATCH_RUN_H_

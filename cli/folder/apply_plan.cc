@@ -1,0 +1,175 @@
+#include "cli/folder/apply_plan.h"
+
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_split.h"
+#include "base/status_macros.h"
+#include "cli/revert/revert_report.h"
+#include "cli/terminal/table.h"
+#include "cli/terminal/text.h"
+#include "cli/transfer/item_json.h"
+
+namespace slipstream::cli {
+namespace {
+
+absl::Status KeepStrays(const HeldKeys& held, ApplyPlan& plan) {
+  std::vector<std::string> faults;
+  Files known;
+  for (const auto& [path, content] : held.files) {
+    if (!plan.wanted.files.emplace(path, content).second) continue;
+    plan.strays.Add(path);
+    if (held.expiring.contains(path)) faults.push_back(Quote(path) + " expires");
+    // A later key may be a private file of a run that broke off.
+    if (plan.is_present_whole ||
+        (plan.present.has_value() && held.versions.at(path) < held.versions.at(kManifestPath))) {
+      known.emplace(path, content);
+    } else {
+      plan.private_strays.Add(path);
+    }
+  }
+  if (plan.strays.count == 0) return absl::OkStatus();
+  for (std::string& fault : FaultsOfPaths(plan.wanted.files)) faults.push_back(std::move(fault));
+  SLIP_RETURN_IF_ERROR(RefuseFaults(
+      "nothing was changed: keys without a file would spoil the version, and --prune deletes them",
+      faults));
+  // A merge leaves the modes that are there.
+  if (!known.empty()) plan.wanted.modes.merge(plan.present->modes.ApplyTo(std::move(known)).modes);
+  plan.wanted.modes.merge(ModeRules().ApplyTo(plan.wanted.files).modes);
+  uint64_t bytes = 0;
+  for (const auto& [path, content] : plan.wanted.files)
+    bytes += path.size() + content.bytes().size();
+  return CheckFolderSize("the version", plan.wanted.files.size(), bytes);
+}
+
+void CompareFiles(const HeldKeys& held, ApplyPlan& plan) {
+  const auto note = [&](const std::string& path, ChangeKind kind, const char* action) {
+    plan.counts.changes[kind].Add(path);
+    plan.actions[path] = action;
+    if (!held.intent.has_value() || !held.intent->contains(path)) plan.writes.push_back(path);
+  };
+  // Deletes come first, so that the two versions do not add up.
+  for (const auto& [path, content] : held.files) {
+    if (!plan.wanted.files.contains(path)) note(path, ChangeKind::kDelete, "delete");
+  }
+  for (const auto& [path, content] : plan.wanted.files) {
+    if (!held.files.contains(path)) {
+      note(path, ChangeKind::kPutBack, "add");
+    } else if (held.files.at(path) != content || held.expiring.contains(path)) {
+      note(path, ChangeKind::kOverwrite, "overwrite");
+    } else {
+      ++plan.counts.equal_count;
+    }
+  }
+}
+
+void CompareModes(const HeldKeys& held, ApplyPlan& plan) {
+  for (const std::string& path : PathsOf(held.files)) {
+    const auto wanted = plan.wanted.modes.find(path);
+    if (wanted == plan.wanted.modes.end() || wanted->second == plan.present->modes.ModeOf(path))
+      continue;
+    plan.new_modes.Add(path);
+    const FileMode before = plan.present->modes.ModeOf(path);
+    const std::string change = absl::StrFormat("mode %03o to %03o", before, wanted->second);
+    std::string& action = plan.actions[path];
+    absl::StrAppend(&action, action.empty() ? "" : ", ", change);
+    const FileMode access = path.back() == '/' ? 0011 : 0044;
+    if ((wanted->second & ~before & access) != 0)
+      plan.exposed.push_back(absl::StrCat("\"", Escape(path), "\": ", change));
+  }
+}
+
+}  // namespace
+
+absl::Status HeldKeys::Add(const std::string& prefix, const v1::ScanResponse::Item& item) {
+  const std::string path = item.key().substr(prefix.size());
+  if (path == kManifestPath) {
+    manifest = item.value();
+  } else if (path == kIntentPath) {
+    intent = std::set<std::string>(absl::StrSplit(item.value(), '\0', absl::SkipEmpty()));
+  } else if (absl::EndsWith(path, kManifestPath)) {
+    return NestingError(item.key());
+  } else if (IsFileKey(path, item.value())) {
+    files.emplace(path, item.value());
+    bytes += path.size() + item.value().size();
+  }
+  versions[path] = VersionOf(item.version());
+  if (item.expires_at_ms() != 0) expiring.insert(path);
+  // Between two versions it may hold both.
+  return CheckFolderSize(prefix, versions.size() / 2, bytes / 2);
+}
+
+absl::Status NestingError(const std::string& manifest_key) {
+  return absl::FailedPreconditionError(absl::StrCat(
+      "nothing was changed: one folder cannot be applied within another, and \"",
+      Escape(manifest_key), "\" belongs to one; delete that key if nobody syncs it any more"));
+}
+
+absl::StatusOr<ApplyPlan> MakeApplyPlan(const Folder& local, const HeldKeys& held, Prune prune) {
+  ApplyPlan plan{.wanted = local};
+  absl::StatusOr<Manifest> present = ParseManifest(held.manifest);
+  if (absl::IsUnimplemented(present.status())) return present.status();
+  if (present.ok()) {
+    plan.is_present_whole = present->digest == DigestOf(held.files);
+    plan.present = *std::move(present);
+  }
+  if (prune == Prune::kNo) SLIP_RETURN_IF_ERROR(KeepStrays(held, plan));
+  CompareFiles(held, plan);
+  if (plan.present.has_value()) CompareModes(held, plan);
+  if (held.intent.has_value()) plan.in_doubt.assign(held.intent->begin(), held.intent->end());
+  plan.needs_manifest = !plan.is_present_whole || !plan.actions.empty() ||
+                        held.intent.has_value() || held.expiring.contains(kManifestPath);
+  return plan;
+}
+
+std::string ApplyPlanText(const ApplyPlan& plan) {
+  std::string text = "The prefix has no version yet.\n";
+  if (plan.present.has_value()) {
+    text = absl::StrCat("The prefix has ", DescribeVersion(*plan.present), "\n",
+                        plan.is_present_whole
+                            ? ""
+                            : "Keys were written since, by hand or by an unfinished apply.\n");
+  }
+  Table counts = PlanTable(plan.counts, "add");
+  if (plan.new_modes.count > 0)
+    counts.AddRow({"new mode", FormatCount(plan.new_modes.count), Examples(plan.new_modes)});
+  absl::StrAppend(&text, "\n", counts.Render());
+  if (plan.strays.count > 0) {
+    absl::StrAppend(
+        &text, "\nWithout --prune, ",
+        FormatCount(plan.strays.count, "key that has no file stays", "keys that have no file stay"),
+        " in the version: ", Examples(plan.strays), "\n");
+  }
+  if (plan.private_strays.count > 0)
+    absl::StrAppend(
+        &text, "Those whose mode is not known get 0600: ", Examples(plan.private_strays), "\n");
+  KeyTally writable;
+  for (const auto& [path, mode] : plan.wanted.modes) {
+    if ((mode & 0002) != 0) writable.Add(path);
+  }
+  if (writable.count > 0)
+    absl::StrAppend(&text, "\nEvery user of a host may write to ", Examples(writable), "\n");
+  if (plan.wanted.modes.at(kTopPath) == kPrivateFolderMode)
+    text += "\nThe folder has the mode 700, so on a host only the user of sync can enter it.\n";
+  return text;
+}
+
+std::string ActionsText(const ApplyPlan& plan) {
+  Table lines({{}, {}});
+  for (const auto& [path, action] : plan.actions) lines.AddRow({action, Escape(path)});
+  return lines.Render();
+}
+
+Json ApplyPlanJson(const ApplyPlan& plan) {
+  return {{"add", plan.counts.changes[ChangeKind::kPutBack].count},
+          {"overwrite", plan.counts.changes[ChangeKind::kOverwrite].count},
+          {"delete", plan.counts.changes[ChangeKind::kDelete].count},
+          {"keep", plan.counts.equal_count},
+          {"new_mode", plan.new_modes.count},
+          {"without_file", plan.strays.count},
+          {"digest", DigestOf(plan.wanted.files)}};
+}
+
+}  // namespace slipstream::cli

@@ -1,0 +1,88 @@
+// Folder: one version of some files, in memory, and which paths it may have. It knows neither the
+// disk nor a node. Rules: docs/internals/folders.md.
+#ifndef SLIPSTREAM_CLI_FOLDER_FOLDER_H_
+#define SLIPSTREAM_CLI_FOLDER_FOLDER_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "base/digest.h"
+
+namespace slipstream::cli {
+
+inline constexpr size_t kFolderFilesMax = 100'000;
+inline constexpr size_t kFolderBytesMax = 256 << 20;    // Of paths and contents.
+inline constexpr size_t kFolderFileBytesMax = 3 << 20;  // So that it fits in a batch.
+inline constexpr size_t kPathBytesMax = 1024;
+inline constexpr size_t kPathPartBytesMax = 255;
+
+// The keys of apply itself, behind the prefix.
+inline constexpr char kManifestPath[] = ".slipstream/manifest";
+inline constexpr char kLockPath[] = ".slipstream/lock";
+inline constexpr char kIntentPath[] = ".slipstream/intent";
+
+inline constexpr char kTopPath[] = "./";
+
+using FileMode = uint32_t;
+inline constexpr FileMode kModeMax = 0777;
+inline constexpr FileMode kPrivateFileMode = 0600;
+inline constexpr FileMode kPrivateFolderMode = 0700;  // Every folder has these bits at least.
+
+// Thread-compatible.
+class Content {
+ public:
+  explicit Content(std::string bytes);
+
+  const std::string& bytes() const { return *bytes_; }
+  const base::Digest& digest() const { return digest_; }
+  bool operator==(const Content& other) const { return digest_ == other.digest_; }
+
+ private:
+  base::Digest digest_;
+  std::shared_ptr<const std::string> bytes_;  // Versions share the files that stay.
+};
+
+// Both by path.
+using Files = std::map<std::string, Content>;
+using FileModes = std::map<std::string, FileMode>;
+
+struct Folder {
+  Files files;
+  FileModes modes;  // Of all PathsOf(files).
+};
+
+// Returns the paths of `files`, of the folders above them, which end in "/", and kTopPath.
+std::set<std::string> PathsOf(const Files& files);
+
+// Returns 64 hexadecimal digits.
+std::string DigestOf(const Files& files);
+
+// Returns the first few of `paths`, in quotes.
+std::string NamePaths(const std::set<std::string>& paths);
+
+// Returns whether a key stands for a file. Those of apply do not, nor the empty values by which
+// Consul marks its folders.
+bool IsFileKey(absl::string_view path, absl::string_view value);
+
+// Returns a line for each of `files` that no folder can hold.
+std::vector<std::string> FaultsOfPaths(const Files& files);
+
+// Returns FAILED_PRECONDITION with `heading` and the first few `faults`; OK if there are none.
+absl::Status RefuseFaults(absl::string_view heading, const std::vector<std::string>& faults);
+
+// RESOURCE_EXHAUSTED if `what` is beyond the bounds of a folder.
+absl::Status CheckFolderSize(absl::string_view what, size_t file_count, uint64_t bytes);
+
+// Returns why the keys of a folder cannot have this prefix; empty if they can.
+std::string WhyNoFolderPrefix(const std::string& prefix);
+
+}  // namespace slipstream::cli
+
+#endif  // SLIPSTREAM_CLI_FOLDER_FOLDER_H_

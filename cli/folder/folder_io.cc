@@ -1,0 +1,218 @@
+#include "cli/folder/folder_io.h"
+
+#include <fcntl.h>
+#include <fnmatch.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstddef>
+#include <cstdint>
+#include <cstring>
+#include <filesystem>
+#include <system_error>
+#include <utility>
+
+#include "absl/cleanup/cleanup.h"
+#include "absl/functional/function_ref.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "base/status_macros.h"
+#include "cli/terminal/text.h"
+
+namespace slipstream::cli {
+namespace {
+
+// Errors say what is wrong with the file, without its name.
+absl::StatusOr<std::string> ReadContent(const std::string& path, const struct stat& facts) {
+  if (S_ISLNK(facts.st_mode)) return absl::UnknownError("is a link; put a copy in its place");
+  if (!S_ISREG(facts.st_mode)) return absl::UnknownError("is neither a file nor a folder");
+  const auto size = static_cast<size_t>(facts.st_size);
+  if (size > kFolderFileBytesMax)
+    return absl::UnknownError(absl::StrCat("is too large, with ", FormatBytes(size)));
+  const auto unreadable = [] {
+    return absl::UnknownError(absl::StrCat("cannot be read: ", std::strerror(errno)));
+  };
+  const int file = ::open(path.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+  if (file < 0) return unreadable();
+  const absl::Cleanup close = [file] { ::close(file); };
+  std::string bytes(size + 1, '\0');
+  size_t done = 0;
+  while (const ssize_t count = ::read(file, bytes.data() + done, bytes.size() - done)) {
+    if (count < 0) return unreadable();
+    done += static_cast<size_t>(count);
+  }
+  if (done != size) return absl::UnknownError("has changed while it was read");
+  bytes.pop_back();
+  return bytes;
+}
+
+// Not thread-safe.
+class FolderReader {
+ public:
+  FolderReader(std::string top, std::vector<std::string> excluded)
+      : top_(std::move(top)), excluded_(std::move(excluded)) {}
+
+  absl::StatusOr<Folder> Read() {
+    struct stat facts;
+    if (::stat(top_.c_str(), &facts) != 0) return DiskError("read", top_);
+    folder_.modes[kTopPath] = (facts.st_mode & kModeMax) | kPrivateFolderMode;
+    SLIP_RETURN_IF_ERROR(ReadBelow(""));
+    for (std::string& fault : FaultsOfPaths(folder_.files)) faults_.push_back(std::move(fault));
+    std::sort(faults_.begin(), faults_.end());
+    SLIP_RETURN_IF_ERROR(
+        RefuseFaults(absl::StrCat(Escape(top_), " has files that cannot be applied"), faults_));
+    return std::move(folder_);
+  }
+
+ private:
+  // `parent` is empty or ends in "/". The system's bound on paths ends the recursion.
+  absl::Status ReadBelow(const std::string& parent) {
+    const std::string place = absl::StrCat(top_, "/", parent);
+    std::error_code error;
+    for (std::filesystem::directory_iterator entry(place, error), end; !error && entry != end;
+         entry.increment(error)) {
+      const std::string name = entry->path().filename();
+      if (!IsExcluded(name) && !IsExcluded(parent + name))
+        SLIP_RETURN_IF_ERROR(ReadEntry(parent + name));
+    }
+    errno = error.value();
+    return error ? DiskError("read", place) : absl::OkStatus();
+  }
+
+  bool IsExcluded(const std::string& path) const {
+    for (const std::string& pattern : excluded_) {
+      if (::fnmatch(pattern.c_str(), path.c_str(), FNM_PATHNAME) == 0 || pattern == path + "/")
+        return true;
+    }
+    return false;
+  }
+
+  absl::Status ReadEntry(const std::string& path) {
+    const std::string place = absl::StrCat(top_, "/", path);
+    struct stat facts;
+    if (::lstat(place.c_str(), &facts) != 0) return DiskError("read", place);
+    const FileMode mode = facts.st_mode & kModeMax;
+    if (S_ISDIR(facts.st_mode)) {
+      const size_t count_before = folder_.files.size();
+      SLIP_RETURN_IF_ERROR(ReadBelow(path + "/"));
+      if (folder_.files.size() > count_before)
+        folder_.modes[path + "/"] = mode | kPrivateFolderMode;
+    } else if (absl::StatusOr<std::string> bytes = ReadContent(place, facts); bytes.ok()) {
+      bytes_ += path.size() + bytes->size();
+      folder_.files.emplace(path, *std::move(bytes));
+      folder_.modes[path] = mode;
+    } else {
+      faults_.push_back(absl::StrCat("\"", Escape(path), "\" ", bytes.status().message()));
+    }
+    return CheckFolderSize(top_, folder_.files.size() + faults_.size(), bytes_);
+  }
+
+  const std::string top_;
+  const std::vector<std::string> excluded_;
+  Folder folder_;
+  uint64_t bytes_ = 0;
+  std::vector<std::string> faults_;
+};
+
+// Visits all below `top` that can be read. Enters a folder if `visit` returns true, and no link.
+void Walk(const std::string& top, absl::FunctionRef<bool(const std::string&)> visit) {
+  std::error_code error;
+  std::filesystem::recursive_directory_iterator entry(
+      top, std::filesystem::directory_options::skip_permission_denied, error);
+  for (; !error && entry != end(entry); entry.increment(error)) {
+    if (!visit(entry->path())) entry.disable_recursion_pending();
+  }
+}
+
+absl::Status WriteContent(const std::string& path, absl::string_view bytes, FileMode mode) {
+  const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, kPrivateFileMode);
+  if (file < 0) return DiskError("write", path);
+  const absl::Cleanup close = [file] { ::close(file); };
+  while (!bytes.empty()) {
+    const ssize_t count = ::write(file, bytes.data(), bytes.size());
+    if (count < 0) return DiskError("write", path);
+    bytes.remove_prefix(static_cast<size_t>(count));
+  }
+  return ::fchmod(file, mode) == 0 ? absl::OkStatus() : DiskError("write", path);
+}
+
+absl::Status MakeFolder(const std::string& path, FileMode mode) {
+  // The umask has no say in chmod.
+  const bool is_made =
+      ::mkdir(path.c_str(), kPrivateFolderMode) == 0 && ::chmod(path.c_str(), mode) == 0;
+  return is_made ? absl::OkStatus() : DiskError("make", path);
+}
+
+}  // namespace
+
+absl::StatusOr<Folder> ReadFolder(const std::string& top,
+                                  const std::vector<std::string>& excluded) {
+  return FolderReader(top, excluded).Read();
+}
+
+Drift FindDrift(const std::string& top, const Files& files) {
+  const std::set<std::string> paths = PathsOf(files);
+  Drift drift;
+  for (const auto& [path, content] : files) drift.changed.insert(drift.changed.end(), path);
+  Walk(top, [&](const std::string& place) {
+    const std::string path = place.substr(top.size() + 1);
+    struct stat facts;
+    if (::lstat(place.c_str(), &facts) != 0) return false;
+    if (const auto file = files.find(path); file != files.end()) {
+      const absl::StatusOr<std::string> bytes = ReadContent(place, facts);
+      if (bytes.ok() && *bytes == file->second.bytes()) drift.changed.erase(path);
+      return false;
+    }
+    if (paths.contains(path + "/")) return true;
+    drift.foreign.insert(path);
+    return false;
+  });
+  return drift;
+}
+
+absl::Status WriteFolder(const Folder& folder, const std::string& top) {
+  SLIP_RETURN_IF_ERROR(RefuseFaults("these are no paths", FaultsOfPaths(folder.files)));
+  SLIP_RETURN_IF_ERROR(MakeFolder(top, folder.modes.at(kTopPath)));
+  // In byte order, a folder comes before what it holds.
+  for (const auto& [path, mode] : folder.modes) {
+    if (path == kTopPath) continue;
+    const std::string place = absl::StrCat(top, "/", path);
+    const auto file = folder.files.find(path);
+    SLIP_RETURN_IF_ERROR(file == folder.files.end()
+                             ? MakeFolder(place, mode)
+                             : WriteContent(place, file->second.bytes(), mode));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckNoMounts(const std::string& top) {
+  absl::Status status;
+  const auto visit = [&status](const std::string& place) {
+    struct statx facts;
+    if (::statx(AT_FDCWD, place.c_str(), AT_SYMLINK_NOFOLLOW, STATX_TYPE, &facts) != 0)
+      return false;
+    if ((facts.stx_attributes & STATX_ATTR_MOUNT_ROOT) == 0) return S_ISDIR(facts.stx_mode);
+    status = absl::FailedPreconditionError(Escape(place) +
+                                           " is a mount point, which sync cannot replace");
+    return false;
+  };
+  if (visit(top)) Walk(top, visit);
+  return status;
+}
+
+absl::Status RemoveFolder(const std::string& top) {
+  SLIP_RETURN_IF_ERROR(CheckNoMounts(top));
+  std::error_code error;
+  std::filesystem::remove_all(top, error);
+  errno = error.value();
+  return error ? DiskError("remove", top) : absl::OkStatus();
+}
+
+absl::Status DiskError(const char* verb, const std::string& path) {
+  const char* const reason = std::strerror(errno);
+  return absl::UnknownError(absl::StrCat("cannot ", verb, " ", Escape(path), ": ", reason));
+}
+
+}  // namespace slipstream::cli

@@ -1,0 +1,42 @@
+// Reads a Folder from the disk, and writes one to it.
+#ifndef SLIPSTREAM_CLI_FOLDER_FOLDER_IO_H_
+#define SLIPSTREAM_CLI_FOLDER_FOLDER_IO_H_
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "cli/folder/folder.h"
+
+namespace slipstream::cli {
+
+// Leaves out folders without files, the bits of modes beyond kModeMax, and whatever has a name or a
+// path that matches one of the shell patterns `excluded`. FAILED_PRECONDITION names links, other
+// special files, and files that are unreadable, too large or of a bad name.
+absl::StatusOr<Folder> ReadFolder(const std::string& top,
+                                  const std::vector<std::string>& excluded = {});
+
+// How a folder on the disk differs from some files, by paths. Modes and owners do not count.
+struct Drift {
+  std::set<std::string> changed;  // Also those that are missing or unreadable.
+  std::set<std::string> foreign;  // Of a foreign folder, only its own path.
+};
+Drift FindDrift(const std::string& top, const Files& files);
+
+// Makes `top`, which must not exist, in a folder that nobody else can enter. Flushes nothing.
+absl::Status WriteFolder(const Folder& folder, const std::string& top);
+
+// FAILED_PRECONDITION if something is mounted at or below `top`.
+absl::Status CheckNoMounts(const std::string& top);
+
+// Removes all of `top`, if it is there and has no mounts. Follows no link.
+absl::Status RemoveFolder(const std::string& top);
+
+// Returns UNKNOWN: "cannot `verb` `path`", with the reason in errno.
+absl::Status DiskError(const char* verb, const std::string& path);
+
+}  // namespace slipstream::cli
+
+#endif  // SLIPSTREAM_CLI_FOLDER_FOLDER_IO_H_

@@ -1,0 +1,193 @@
+#include "cli/folder/installer.h"
+
+#include <set>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "base/status_macros.h"
+#include "cli/client/client.h"
+#include "cli/client/outcome.h"
+#include "cli/folder/folder_io.h"
+#include "cli/mirror/offers.h"
+#include "cli/terminal/error_message.h"
+#include "cli/terminal/json.h"
+#include "cli/terminal/text.h"
+
+namespace slipstream::cli {
+namespace {
+
+using Outcome = TargetFolder::Outcome;
+
+absl::StatusOr<std::string> ReadAgreedManifest(const std::string& prefix, const Session& session) {
+  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client, ConnectAt(v1::LEVEL_QUORUM, session));
+  // The level of an edge leaves its hub out.
+  SLIP_ASSIGN_OR_RETURN(const v1::StatusResponse status, client->Status());
+  for (const v1::MirrorStatus& mirror : status.mirrors()) {
+    if (!mirror.uploads() && absl::StartsWith(prefix, mirror.prefix()) &&
+        mirror.phase() != v1::MIRROR_PHASE_FOLLOWING)
+      return absl::UnavailableError("the edge has not caught up with its hub");
+  }
+  SLIP_ASSIGN_OR_RETURN(const v1::GetResponse agreed, client->Get(prefix + kManifestPath));
+  return agreed.value();
+}
+
+std::string NameVersion(const Manifest& manifest) {
+  if (manifest.number != 0) return DescribeVersion(manifest);
+  return FormatCount(manifest.file_count, "key", "keys") + " without a manifest";
+}
+
+absl::Status CheckFit(const SyncedKeys& keys, const SyncOptions& options) {
+  if (keys.files.empty() && !options.allows_empty) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        Quote(options.prefix), " has no files; --allow-empty lets sync empty the folder"));
+  }
+  return CheckFolderSize(options.prefix, keys.files.size(), keys.bytes);
+}
+
+std::vector<std::string> FaultsOfKeys(const Files& files) {
+  std::vector<std::string> faults = FaultsOfPaths(files);
+  for (const auto& [path, content] : files) {
+    if (content.bytes().size() > kFolderFileBytesMax)
+      faults.push_back(absl::StrCat(Quote(path), " has over ", FormatBytes(kFolderFileBytesMax)));
+  }
+  return faults;
+}
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<Installer>> Installer::Open(const SyncOptions* options,
+                                                           Session* session) {
+  std::unique_ptr<Installer> installer(new Installer(options, session));
+  SLIP_ASSIGN_OR_RETURN(installer->shell_, Shell::Open(session->environment));
+  const auto say = [self = installer.get()](absl::string_view message) { self->Say(message); };
+  SLIP_ASSIGN_OR_RETURN(installer->target_, TargetFolder::Open(options->directory, say));
+  return installer;
+}
+
+absl::Status Installer::Install(const SyncedKeys& keys) {
+  const bool was_settled = std::exchange(is_settled_, false);
+  SLIP_ASSIGN_OR_RETURN(const Manifest manifest, FindVersion(keys));
+  SLIP_RETURN_IF_ERROR(CheckFit(keys, options_));
+  SLIP_ASSIGN_OR_RETURN(const Outcome outcome, Place(manifest, keys.files));
+  if (outcome != Outcome::kUnchanged || !was_settled) Print(outcome, manifest);
+  last_.emplace(manifest, keys.files);
+  is_settled_ = true;
+  return absl::OkStatus();
+}
+
+absl::Status Installer::RestoreLast() {
+  if (is_settled_ || !last_.has_value()) return absl::OkStatus();
+  SLIP_ASSIGN_OR_RETURN(const Outcome outcome, Place(last_->first, last_->second));
+  if (outcome != Outcome::kUnchanged) Print(outcome, last_->first);
+  return absl::OkStatus();
+}
+
+absl::StatusOr<Outcome> Installer::Place(const Manifest& manifest, const Files& files) {
+  const auto check = [&](const std::string& staged) {
+    if (!options_.check.empty()) WarnOfAbsolutePaths(files);
+    const absl::Status status = Run(options_.check, staged);
+    if (status.ok()) return status;
+    return absl::FailedPreconditionError(
+        absl::StrCat("--check has failed (", status.message(), ") for ", NameVersion(manifest)));
+  };
+  return target_->Install(manifest.modes.ApplyTo(files), manifest.number, check);
+}
+
+void Installer::WarnOfAbsolutePaths(const Files& files) {
+  const std::string top = target_->path() + "/";
+  std::set<std::string> paths;
+  for (const auto& [path, content] : files) {
+    if (absl::StrContains(content.bytes(), top)) paths.insert(path);
+  }
+  if (paths.empty() || std::exchange(has_warned_, true)) return;
+  Say(absl::StrCat(
+      "warning: ", Escape(top), " stands in ", NamePaths(paths),
+      "; a check that follows such a path reads the old version, so make it relative"));
+}
+
+absl::StatusOr<Manifest> Installer::FindVersion(const SyncedKeys& keys) const {
+  const std::string prefix = Quote(options_.prefix);
+  const std::string digest = DigestOf(keys.files);
+  const absl::Status fit =
+      RefuseFaults(absl::StrCat("keys of ", prefix, " cannot be files"), FaultsOfKeys(keys.files));
+  if (options_.ignores_manifest) {
+    SLIP_RETURN_IF_ERROR(fit);
+    return Manifest{.file_count = keys.files.size(), .digest = digest, .modes = options_.modes};
+  }
+  if (keys.manifest.empty()) {
+    return absl::UnavailableError(
+        absl::StrCat(prefix,
+                     " has no manifest at this node; is it the prefix of an apply, and at an edge "
+                     "downloaded? --no-manifest does without one"));
+  }
+  SLIP_ASSIGN_OR_RETURN(const Manifest manifest, ParseManifest(keys.manifest));
+  if (manifest.digest != digest) {
+    // Between two versions, one name may be a file and a folder.
+    if (!fit.ok()) return absl::UnavailableError(fit.message());
+    return absl::UnavailableError(absl::StrCat(
+        "the keys of ", prefix, " do not match the manifest of version ", manifest.number,
+        "; if an apply has broken off, or a key was written by hand, apply again"));
+  }
+  SLIP_RETURN_IF_ERROR(fit);
+  if (manifest.number < target_->number()) SLIP_RETURN_IF_ERROR(ConfirmOlder(keys.manifest));
+  return manifest;
+}
+
+absl::Status Installer::ConfirmOlder(const std::string& manifest) const {
+  const absl::StatusOr<std::string> agreed = ReadAgreedManifest(options_.prefix, session_);
+  if (agreed.ok() && *agreed == manifest) return absl::OkStatus();
+  return absl::UnavailableError(
+      absl::StrCat("the node has an older version than the folder, which no majority confirms",
+                   agreed.ok() ? "" : ": " + DescribeError(agreed.status())));
+}
+
+absl::Status Installer::RunCommand() {
+  const absl::Status status = Run(options_.command, target_->path());
+  if (status.ok()) return target_->NoteCommandDone();
+  return WithMessage(
+      status, absl::StrCat("the folder is in place, but --exec has failed: ", status.message()));
+}
+
+absl::Status Installer::Run(const std::string& command, const std::string& directory) {
+  if (command.empty()) return absl::OkStatus();
+  // Standard output is for sync's own lines.
+  return shell_->Run("exec >&2; " + command, {{"SLIPCTL_DIR", directory}}, /*input=*/"",
+                     options_.time_limit);
+}
+
+std::string Installer::DescribeDifference(const SyncedKeys& keys) const {
+  if (target_->number() == 0) return "";
+  Drift drift = FindDrift(target_->path(), keys.files);
+  drift.changed.merge(drift.foreign);
+  return drift.changed.empty()
+             ? ""
+             : "\n  The keys differ from the folder in " + NamePaths(drift.changed);
+}
+
+void Installer::Say(absl::string_view message) {
+  absl::MutexLock lock(&streams_mutex_);
+  session_.error << absl::StrCat("slipctl: ", message, "\n");
+}
+
+void Installer::Print(Outcome outcome, const Manifest& manifest) {
+  const char* const state = outcome == Outcome::kInstalled  ? "installed"
+                            : outcome == Outcome::kRestored ? "restored"
+                                                            : "unchanged";
+  Json json{{"state", state}, {"file_count", manifest.file_count}, {"digest", manifest.digest}};
+  if (manifest.number != 0) {
+    json.update({{"number", manifest.number},
+                 {"applied_by", manifest.applied_by},
+                 {"applied_at", manifest.applied_at},
+                 {"message", manifest.message},
+                 {"changed", manifest.changed}});
+  }
+  std::string text = absl::StrCat(state, ": ", NameVersion(manifest));
+  if (outcome == Outcome::kInstalled && !manifest.changed.empty())
+    absl::StrAppend(&text, " (changes ",
+                    NamePaths({manifest.changed.begin(), manifest.changed.end()}), ")");
+  absl::MutexLock lock(&streams_mutex_);
+  session_.out << (session_.format == OutputFormat::kJson ? Line(json) : text + "\n") << std::flush;
+}
+
+}  // namespace slipstream::cli

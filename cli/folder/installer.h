@@ -1,0 +1,72 @@
+// Installer: decides whether some keys are a version, has that checked and put in place, and runs
+// the command. When to do so is for sync_run.h.
+#ifndef SLIPSTREAM_CLI_FOLDER_INSTALLER_H_
+#define SLIPSTREAM_CLI_FOLDER_INSTALLER_H_
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "absl/synchronization/mutex.h"
+#include "cli/folder/key_feed.h"
+#include "cli/folder/sync_options.h"
+#include "cli/folder/target_folder.h"
+#include "cli/terminal/session.h"
+#include "cli/terminal/shell.h"
+
+namespace slipstream::cli {
+
+// Not thread-safe, but for Say.
+class Installer {
+ public:
+  // Both must outlive the result. Errors as TargetFolder::Open.
+  static absl::StatusOr<std::unique_ptr<Installer>> Open(const SyncOptions* options,
+                                                         Session* session);
+
+  // Makes the folder equal to `keys`, and prints what it did. UNAVAILABLE if they are no version
+  // yet, FAILED_PRECONDITION if that is refused, and UNKNOWN for an error of the disk.
+  absl::Status Install(const SyncedKeys& keys);
+
+  // Undoes changes to the folder while no newer version can be installed.
+  absl::Status RestoreLast();
+
+  bool is_command_due() const { return target_->is_command_due(); }
+  absl::Status RunCommand();
+
+  // Returns words on how `keys` differ from the folder, to follow a message; may be empty.
+  std::string DescribeDifference(const SyncedKeys& keys) const;
+
+  // Writes a line to standard error.
+  void Say(absl::string_view message) ABSL_LOCKS_EXCLUDED(streams_mutex_);
+
+ private:
+  Installer(const SyncOptions* options, Session* session)
+      : options_(*options), session_(*session) {}
+
+  // Without a manifest, the result has the number 0.
+  absl::StatusOr<Manifest> FindVersion(const SyncedKeys& keys) const;
+  // A node that is behind must not take the folder back.
+  absl::Status ConfirmOlder(const std::string& manifest) const;
+  absl::StatusOr<TargetFolder::Outcome> Place(const Manifest& manifest, const Files& files);
+  void WarnOfAbsolutePaths(const Files& files);
+  absl::Status Run(const std::string& command, const std::string& directory);
+  void Print(TargetFolder::Outcome outcome, const Manifest& manifest)
+      ABSL_LOCKS_EXCLUDED(streams_mutex_);
+
+  const SyncOptions& options_;
+  Session& session_;
+  std::unique_ptr<TargetFolder> target_;
+  std::unique_ptr<Shell> shell_;
+  std::optional<std::pair<Manifest, Files>> last_;  // What this run has had in place.
+  bool has_warned_ = false;
+  bool is_settled_ = false;    // The last Install has succeeded.
+  absl::Mutex streams_mutex_;  // Held while a line is written to the session's streams.
+};
+
+}  // namespace slipstream::cli
+
+#endif  // SLIPSTREAM_CLI_FOLDER_INSTALLER_H_

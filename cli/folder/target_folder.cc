@@ -1,0 +1,286 @@
+#include "cli/folder/target_folder.h"
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdio>
+#include <filesystem>
+#include <fstream>
+#include <system_error>
+#include <utility>
+
+#include "absl/cleanup/cleanup.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "base/digest.h"
+#include "base/status_macros.h"
+#include "cli/folder/folder_io.h"
+#include "cli/snapshot/snapshot_words.h"
+#include "cli/terminal/json.h"
+#include "cli/terminal/output_file.h"
+#include "cli/terminal/text.h"
+
+namespace slipstream::cli {
+namespace {
+
+constexpr uint64_t kStateFormat = 1;
+
+std::string HomeOf(const std::filesystem::path& path) {
+  return path.parent_path() / absl::StrCat(".", path.filename().string(), ".slipctl");
+}
+
+bool IsThere(const std::string& path) { return ::access(path.c_str(), F_OK) == 0; }
+
+std::string FingerprintOf(const Folder& folder) {
+  std::string text = DigestOf(folder.files);
+  for (const auto& [path, mode] : folder.modes) absl::StrAppend(&text, " ", mode);
+  return base::ToHex(base::Sha256(text));
+}
+
+absl::Status CheckPlace(const std::filesystem::path& path) {
+  if (!IsThere(path.parent_path())) return DiskError("use", path.parent_path());
+  for (auto above = path.parent_path(); above.has_relative_path(); above = above.parent_path()) {
+    if (IsThere(HomeOf(above) + "/state"))
+      return absl::FailedPreconditionError(absl::StrCat(
+          "another sync replaces ", Escape(above.string()), ", with all that is in it"));
+  }
+  std::error_code error;
+  if (absl::StartsWith(std::filesystem::current_path(error).string() + "/", path.string() + "/"))
+    return absl::FailedPreconditionError("run sync from outside its folder, which it replaces");
+  return absl::OkStatus();
+}
+
+// Returns what the folder at `path` is known again by. `folder` is its content, if that is
+// readable.
+std::set<std::string> MarksOf(const std::string& path, const Folder* folder) {
+  std::set<std::string> marks;
+  struct statx facts;
+  // The number of an inode alone is soon used again.
+  if (::statx(AT_FDCWD, path.c_str(), AT_SYMLINK_NOFOLLOW, STATX_INO | STATX_BTIME, &facts) == 0 &&
+      (facts.stx_mask & STATX_BTIME) != 0) {
+    marks.insert(
+        absl::StrCat(facts.stx_ino, "@", facts.stx_btime.tv_sec, ".", facts.stx_btime.tv_nsec));
+  }
+  if (folder != nullptr) marks.insert(DigestOf(folder->files));
+  return marks;
+}
+
+absl::Status SyncFolder(const std::string& path) {
+  const int folder = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (folder < 0) return DiskError("flush", path);
+  const absl::Cleanup close = [folder] { ::close(folder); };
+  return ::fsync(folder) == 0 ? absl::OkStatus() : DiskError("flush", path);
+}
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<TargetFolder>> TargetFolder::Open(const std::string& path, Say say) {
+  SLIP_ASSIGN_OR_RETURN(const std::string absolute, AbsolutePath(path));
+  SLIP_RETURN_IF_ERROR(CheckPlace(absolute));
+  std::unique_ptr<TargetFolder> target(new TargetFolder(absolute, std::move(say)));
+  // A mistyped path is to get nothing beside it.
+  if (!IsThere(target->home_)) SLIP_RETURN_IF_ERROR(target->Claim().status());
+  SLIP_RETURN_IF_ERROR(target->LockHome());
+  SLIP_RETURN_IF_ERROR(target->Load());
+  SLIP_RETURN_IF_ERROR(target->Claim().status());
+  return target;
+}
+
+TargetFolder::TargetFolder(const std::string& path, Say say)
+    : path_(path),
+      home_(HomeOf(path)),
+      staged_(home_ + "/staged"),
+      previous_(home_ + "/previous"),
+      say_(std::move(say)) {}
+
+TargetFolder::~TargetFolder() {
+  if (home_descriptor_ >= 0) ::close(home_descriptor_);
+}
+
+absl::Status TargetFolder::LockHome() {
+  struct stat facts;
+  if (home_descriptor_ >= 0) {
+    if (::fstat(home_descriptor_, &facts) == 0 && facts.st_nlink > 0 && IsThere(home_))
+      return absl::OkStatus();
+    ::close(std::exchange(home_descriptor_, -1));  // Somebody has removed it.
+  }
+  if (::mkdir(home_.c_str(), kPrivateFolderMode) != 0 && errno != EEXIST)
+    return DiskError("make", home_);
+  const int home = ::open(home_.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+  if (home < 0) return DiskError("open", home_);
+  absl::Cleanup close = [home] { ::close(home); };
+  if (::fstat(home, &facts) != 0 || facts.st_uid != ::geteuid()) {
+    return absl::FailedPreconditionError(
+        absl::StrCat(Escape(home_), " belongs to another user; run sync as that one"));
+  }
+  if (::fchmod(home, kPrivateFolderMode) != 0) return DiskError("protect", home_);
+  if (::flock(home, LOCK_EX | LOCK_NB) != 0) {
+    if (errno != EWOULDBLOCK) return DiskError("lock", home_);
+    return absl::FailedPreconditionError(absl::StrCat("another sync keeps ", Escape(path_)));
+  }
+  std::move(close).Cancel();
+  home_descriptor_ = home;
+  return absl::OkStatus();
+}
+
+absl::Status TargetFolder::Load() {
+  const std::string path = home_ + "/state";
+  std::ifstream file(path);
+  if (!file) return errno == ENOENT ? absl::OkStatus() : DiskError("read", path);
+  std::string line;
+  std::getline(file, line);
+  auto json = nlohmann::json::parse(line, nullptr, /*allow_exceptions=*/false);
+  if (!json.is_object() || json["format"] != kStateFormat || !json["version"].is_string() ||
+      !json["number"].is_number_unsigned() || !json["top_mode_max"].is_number_unsigned()) {
+    return absl::FailedPreconditionError(
+        absl::StrCat(Escape(path), " is damaged, or of a later slipctl; remove it, and move ",
+                     Escape(path_), " away"));
+  }
+  state_ = {.version = json["version"],
+            .number = json["number"],
+            .top_mode_max = json["top_mode_max"],
+            .is_command_due = json["command_due"] != false};
+  for (const nlohmann::json& mark : json["own"]) {
+    if (mark.is_string()) state_.own.insert(mark.get<std::string>());
+  }
+  return absl::OkStatus();
+}
+
+absl::Status TargetFolder::Save(State state) {
+  const Json json{{"format", kStateFormat},
+                  {"own", state.own},
+                  {"version", state.version},
+                  {"number", state.number},
+                  {"top_mode_max", state.top_mode_max},
+                  {"command_due", state.is_command_due}};
+  SLIP_RETURN_IF_ERROR(
+      WriteFile(home_ + "/state", Line(json), OnExisting::kReplace, Readers::kOwner));
+  state_ = std::move(state);
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::set<std::string>> TargetFolder::Claim() {
+  struct stat facts;
+  if (::lstat(path_.c_str(), &facts) != 0) {
+    if (errno != ENOENT) return DiskError("read", path_);
+    return std::set<std::string>();
+  }
+  if (S_ISDIR(facts.st_mode)) {
+    const absl::StatusOr<Folder> found =
+        state_.own.empty() ? absl::NotFoundError("") : ReadFolder(path_);
+    const std::set<std::string> marks = MarksOf(path_, found.ok() ? &*found : nullptr);
+    for (const std::string& mark : marks) {
+      if (state_.own.contains(mark)) return marks;
+    }
+    // Nothing is lost with an empty one, unless its owner or group was chosen.
+    const bool is_plain = facts.st_uid == ::geteuid() && facts.st_gid == ::getegid();
+    if (std::error_code error; is_plain && std::filesystem::is_empty(path_, error)) {
+      state_.top_mode_max = (facts.st_mode & kModeMax) | kPrivateFolderMode;
+      return std::set<std::string>();
+    }
+  }
+  return absl::FailedPreconditionError(absl::StrCat(
+      Escape(path_),
+      " was not made by sync, so it is not replaced; move it away, or name a new folder"));
+}
+
+absl::StatusOr<TargetFolder::Outcome> TargetFolder::Install(Folder folder, uint64_t number,
+                                                            Check check) {
+  SLIP_RETURN_IF_ERROR(LockHome());
+  SLIP_ASSIGN_OR_RETURN(const std::set<std::string> marks, Claim());
+  folder.modes[kTopPath] &= state_.top_mode_max;
+  Drift drift = FindDrift(path_, folder.files);
+  const bool is_known = FingerprintOf(folder) == state_.version;
+  if (is_known && IsThere(path_) && drift.changed.empty() &&
+      (drift.foreign.empty() || has_matched_)) {
+    has_matched_ = true;
+    if (!drift.foreign.empty() && !std::exchange(has_told_of_foreign_, true))
+      say_("the next version will remove what others have put into the folder: " +
+           NamePaths(drift.foreign));
+    State next = state_;
+    next.number = number;
+    if (drift.foreign.empty()) next.own = marks;
+    if (next.own != state_.own || number != state_.number || !IsThere(home_ + "/state"))
+      SLIP_RETURN_IF_ERROR(Save(next));
+    return Outcome::kUnchanged;
+  }
+  SLIP_RETURN_IF_ERROR(CheckNoMounts(path_));
+  SLIP_RETURN_IF_ERROR(Stage(folder, drift.changed, check));
+  SLIP_RETURN_IF_ERROR(Swap(folder, number));
+  has_matched_ = true;
+  if (!is_known) return Outcome::kInstalled;
+  drift.changed.merge(drift.foreign);
+  say_("the folder was changed on this host: " + NamePaths(drift.changed));
+  return Outcome::kRestored;
+}
+
+absl::Status TargetFolder::Stage(const Folder& folder, const std::set<std::string>& changed,
+                                 Check check) const {
+  SLIP_RETURN_IF_ERROR(Discard(previous_));
+  SLIP_RETURN_IF_ERROR(Discard(staged_));
+  if (absl::Status status = WriteFolder(folder, staged_); !status.ok()) {
+    status.Update(Discard(staged_));  // Half of a version is not to keep a disk full.
+    return status;
+  }
+  for (const auto& [path, content] : folder.files) {
+    struct stat old;
+    if (changed.contains(path) || ::lstat((path_ + "/" + path).c_str(), &old) != 0) continue;
+    const timespec times[] = {old.st_atim, old.st_mtim};
+    if (::utimensat(AT_FDCWD, (staged_ + "/" + path).c_str(), times, 0) != 0)
+      return DiskError("date", path);
+  }
+  SLIP_RETURN_IF_ERROR(check(staged_));
+  const Drift drift = FindDrift(staged_, folder.files);
+  if (!drift.changed.empty())
+    return absl::FailedPreconditionError("--check must not change files, but has changed " +
+                                         NamePaths(drift.changed));
+  // A check may leave a log or a cache behind.
+  for (const std::string& path : drift.foreign)
+    SLIP_RETURN_IF_ERROR(RemoveFolder(staged_ + "/" + path));
+  return ::syncfs(home_descriptor_) == 0 ? absl::OkStatus() : DiskError("flush", staged_);
+}
+
+absl::Status TargetFolder::Swap(const Folder& folder, uint64_t number) {
+  const State before = state_;
+  State next{.number = number, .top_mode_max = state_.top_mode_max, .is_command_due = true};
+  SLIP_ASSIGN_OR_RETURN(next.own, Claim());  // The check may have taken long.
+  next.own.merge(MarksOf(staged_, &folder));
+  SLIP_RETURN_IF_ERROR(Save(next));
+  const bool replaces = IsThere(path_);
+  if (::renameat2(AT_FDCWD, staged_.c_str(), AT_FDCWD, path_.c_str(),
+                  replaces ? RENAME_EXCHANGE : RENAME_NOREPLACE) != 0) {
+    absl::Status error =
+        errno == EINVAL
+            ? absl::UnknownError("the file system cannot swap two folders; use a local one")
+            : DiskError("replace", path_);
+    error.Update(Save(before));
+    return error;
+  }
+  if (replaces && std::rename(staged_.c_str(), previous_.c_str()) != 0)
+    return DiskError("rename", staged_);
+  SLIP_RETURN_IF_ERROR(SyncFolder(std::filesystem::path(path_).parent_path()));
+  state_.version = FingerprintOf(folder);
+  return Save(state_);
+}
+
+absl::Status TargetFolder::Discard(const std::string& path) const {
+  const absl::Status removed = RemoveFolder(path);
+  if (removed.ok()) return removed;
+  const std::string aside = absl::StrCat(home_, "/left-", absl::ToUnixMicros(absl::Now()));
+  if (std::rename(path.c_str(), aside.c_str()) != 0) return removed;
+  say_(absl::StrCat(removed.message(), "; it is left for you as ", Escape(aside)));
+  return absl::OkStatus();
+}
+
+bool TargetFolder::is_command_due() const { return state_.is_command_due && IsThere(path_); }
+
+absl::Status TargetFolder::NoteCommandDone() {
+  state_.is_command_due = false;  // A full disk is no reason to repeat the command.
+  return Save(state_);
+}
+
+}  // namespace slipstream::cli

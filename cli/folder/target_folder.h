@@ -1,0 +1,82 @@
+// TargetFolder: the folder that a sync keeps, and replaces in one step. Its files on disk, and what
+// a crash leaves: docs/internals/folders.md.
+#ifndef SLIPSTREAM_CLI_FOLDER_TARGET_FOLDER_H_
+#define SLIPSTREAM_CLI_FOLDER_TARGET_FOLDER_H_
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <set>
+#include <string>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "cli/folder/folder.h"
+
+namespace slipstream::cli {
+
+// Not thread-safe.
+class TargetFolder {
+ public:
+  enum class Outcome { kUnchanged, kInstalled, kRestored };
+  using Check = absl::FunctionRef<absl::Status(const std::string&)>;
+  using Say = std::function<void(absl::string_view)>;
+
+  // Locks it. FAILED_PRECONDITION if another sync has, or if `path` holds what no sync has made.
+  static absl::StatusOr<std::unique_ptr<TargetFolder>> Open(const std::string& path, Say say);
+  ~TargetFolder();
+  TargetFolder(const TargetFolder&) = delete;
+  TargetFolder& operator=(const TargetFolder&) = delete;
+
+  // Puts `folder` in place, unless it is there. `number` is that of its manifest. `check` gets the
+  // path of the staged folder, and its error leaves the old one.
+  //
+  // Files that others have added count as a difference only the first time. A program that makes
+  // them would else be reloaded without end.
+  absl::StatusOr<Outcome> Install(Folder folder, uint64_t number, Check check);
+
+  // From an Install until NoteCommandDone, also over a crash.
+  bool is_command_due() const;
+  absl::Status NoteCommandDone();
+
+  const std::string& path() const { return path_; }  // Absolute.
+  uint64_t number() const { return state_.number; }
+
+ private:
+  struct State {
+    std::set<std::string> own;
+    std::string version;
+    uint64_t number = 0;
+    FileMode top_mode_max = kModeMax;
+    bool is_command_due = false;
+  };
+
+  TargetFolder(const std::string& path, Say say);
+
+  absl::Status LockHome();
+  absl::Status Load();
+  absl::Status Save(State state);
+  // Returns the marks of what is in place, if that may be replaced.
+  absl::StatusOr<std::set<std::string>> Claim();
+  // Files that are not `changed` keep their times, which caches go by.
+  absl::Status Stage(const Folder& folder, const std::set<std::string>& changed, Check check) const;
+  absl::Status Swap(const Folder& folder, uint64_t number);
+  // Removes a folder of the home, or else puts it aside.
+  absl::Status Discard(const std::string& path) const;
+
+  const std::string path_;
+  const std::string home_;  // Beside it, with the state and the staged folder.
+  const std::string staged_;
+  const std::string previous_;
+  const Say say_;
+  int home_descriptor_ = -1;
+  State state_;
+  bool has_matched_ = false;  // In this run.
+  bool has_told_of_foreign_ = false;
+};
+
+}  // namespace slipstream::cli
+
+#endif  // SLIPSTREAM_CLI_FOLDER_TARGET_FOLDER_H_

@@ -1,0 +1,170 @@
+#!/usr/bin/python3
+"""slipctl apply."""
+
+import os
+import pty
+import signal
+import subprocess
+import threading
+
+import grpc
+
+from fixture import (CONFLICT, ERROR, OK, SECONDS_MAX, USAGE, Running, fake_node, harness, kv,
+                     wait_until)
+from folders import INTENT, LOCK, MANIFEST, PREFIX, TestCase, modes, read
+
+
+class ApplyTest(TestCase):
+
+  def test_applies_only_what_differs_and_the_manifest_last(self):
+    self.put(self.node, "c2", "a neighbour")
+    self.publish({"a": "1", "b": "1", "d/e": "1", ".git/HEAD": "", "d/.git": "", ".gitignore": ""})
+    before = self.keys("version")
+    self.assertCountEqual(before, ["c2", "c/a", "c/b", "c/d/e", "c/.gitignore", MANIFEST])
+    self.assertEqual(self.apply("--yes", "-o", "json").json["state"], "unchanged")
+
+    self.write({"a": "1", "b": "2", "d": "a file now", ".gitignore": ""})
+    self.assertRegex(self.apply("--prune", "--dry-run").text, "overwrite +b\nadd +d\ndelete +d/e\n")
+    self.assertIn("add --yes", self.apply("--prune", code=USAGE).error)
+    self.assertIn('"d" is a file, and also', self.apply("--yes", code=ERROR).error)
+    self.assertEqual(self.keys("version"), before)
+
+    done = self.apply("--prune", "--yes", "--message=Why", "-o", "json").json
+    self.assertEqual([done[kind] for kind in ("add", "overwrite", "delete", "keep")], [1, 1, 1, 2])
+    after, manifest = self.keys("version"), self.manifest()
+    self.assertCountEqual(dict(after.items() - before.items()), ["c/b", "c/d", MANIFEST])
+    self.assertEqual(max(after, key=after.get), MANIFEST)
+    self.assertEqual((manifest["number"], manifest["message"], manifest["changed"]),
+                     (2, "Why", ["b", "d", "d/e"]))
+    self.assertIn("@" + os.uname().nodename, manifest["applied_by"])
+    self.assertIn(manifest["digest"] + " ", subprocess.check_output(
+        "sha256sum --zero .gitignore a b d | sha256sum", shell=True, cwd=self.source, text=True))
+
+  def test_keeps_keys_without_files_and_makes_unknown_ones_private(self):
+    self.write({"a": "1", "old": "1"})
+    (self.source / "old").chmod(0o754)
+    self.apply("--yes")
+    self.put(self.node, "c/by hand", "1")
+    self.write({"a": "2"})
+    self.assertIn('get 0600: "by hand"', self.apply("--yes").text)
+    self.sync_once()
+    self.assertEqual(read(self.target), {"a": "2", "old": "1", "by hand": "1"})
+    self.assertLessEqual({("old", 0o754), ("by hand", 0o600)}, modes(self.target).items())
+
+  def test_makes_nothing_private_readable_unasked_and_skips_what_is_excluded(self):
+    self.write({"tls/key": "1", "tls/.key.swp": "", "notes/a": ""})
+    flags = ("--yes", "--exclude=*.swp", "--exclude", "notes/")
+    (self.source / "tls/key").chmod(0o600)
+    self.apply(*flags)
+    self.assertCountEqual(self.keys(), ["c/tls/key", MANIFEST])
+    (self.source / "tls/key").chmod(0o644)
+    self.assertIn('"tls/key": mode 600 to 644', self.apply(*flags, code=ERROR).error)
+    self.assertIn("applied version 2", self.apply(*flags, "--allow-readable").text)
+
+  def test_names_links_and_large_files_before_it_writes(self):
+    self.write({"a": "1", "huge": "x" * (4 << 20), "large": "x" * ((1 << 20) + 1),
+                "larger": "x" * (2 << 20), "fits": "x" * (1 << 20)})
+    (self.source / "link").symlink_to("a")
+    os.mkfifo(self.source / "pipe")
+    self.assertRegex(self.apply("--yes", code=ERROR).error,
+                     '"huge" is too large.*\n.*"link" is a link.*\n.*"pipe" is neither')
+    for name in ("huge", "link", "pipe"):
+      (self.source / name).unlink()
+    self.assertRegex(self.apply("--yes", code=ERROR).error, '"larger":.*\n.*"large":.*\n$')
+    self.assertEqual(self.keys(), {})
+
+  def test_refuses_an_empty_folder_and_a_wrong_or_nested_prefix(self):
+    self.write({"a": "1"})
+    self.expect(OK, self.node, "apply", self.source, "--prefix=c/d/", "--yes")
+    before = self.keys()
+    for prefix, code in (("", USAGE), ("c", USAGE), ("c/", ERROR), ("c/d/e/", ERROR)):
+      self.expect(code, self.node, "apply", self.source, "--prefix", prefix, "--prune", "--yes")
+    self.write({".git/HEAD": ""})
+    self.assertIn("--allow-empty", self.apply("--prune", "--yes", code=ERROR).error)
+    self.assertEqual(self.keys(), before)
+
+  def test_takes_turns(self):
+    self.write({"a": "1"})
+    self.put(self.node, LOCK, "somebody", "--level=serial")
+    runs = [Running(self, self.node, "apply", self.source, PREFIX, "--yes") for _ in range(3)]
+    for run in runs:
+      run.until('is held by "somebody"', "error")
+    self.assertCountEqual(self.keys(), [LOCK])
+    self.expect(OK, self.node, "delete", LOCK, "--level=serial")
+    self.assertEqual([run.process.wait(SECONDS_MAX) for run in runs], [OK] * 3)
+    self.assertEqual(sum("applied version" in run.read() for run in runs), 1)
+
+  def test_writes_only_the_plan_that_was_confirmed(self):
+    self.write({"a": "1"})
+    for answer, key, code in ((b"n\n", "x", ERROR), (b"y\n", "c/new", CONFLICT), (b"y\n", "x", OK)):
+      ours, theirs = pty.openpty()
+      self.addCleanup(os.close, ours)
+      self.addCleanup(os.close, theirs)
+      run = Running(self, self.node, "apply", self.source, PREFIX, "--prune", stdin=theirs,
+                    stderr=theirs)
+      self.assertRegex(harness.read_until(ours, b"[y/N]"), 'add +1 +"a"')
+      self.put(self.node, key, "1")
+      os.write(ours, answer)
+      self.assertEqual(run.process.wait(SECONDS_MAX), code)
+      self.assertEqual("c/a" in self.keys(), code == OK)
+
+
+class StalledTest(TestCase):
+  """A front holds up the batch with the files of an apply."""
+
+  def setUp(self):
+    super().setUp()
+    self.publish({"a": "1"})
+    self.write({"a": "2", "b": "2"})
+    self.has_come, self.may_pass = threading.Event(), threading.Event()
+    self.channel = self.enterContext(
+        grpc.insecure_channel(self.node.endpoint, [("grpc.enable_http_proxy", 0)]))
+
+    def list_keys(request, _context):
+      yield from self.channel.unary_stream(fake_node.KV + "List")(request)
+    front = self.fake(List=list_keys, **{method: self.forward(method)
+                                         for method in ("Wait", "Get", "Digests", "Transact")})
+    self.addCleanup(self.may_pass.set)
+    self.stalled = Running(self, front, "apply", self.source, PREFIX, "--yes")
+    self.assertTrue(self.has_come.wait(SECONDS_MAX), self.stalled.read("error"))
+
+  def forward(self, method: str):
+    def answer(request, context):
+      if method == "Transact" and len(kv.TransactRequest.FromString(request).operations) == 2:
+        self.has_come.set()
+        self.may_pass.wait()
+      try:
+        return self.channel.unary_unary(fake_node.KV + method)(request)
+      except grpc.RpcError as error:
+        context.set_trailing_metadata(error.trailing_metadata())
+        return context.abort(error.code(), error.details())
+    return answer
+
+  def test_does_not_undo_the_next_apply_which_outdates_its_batch(self):
+    self.stalled.process.send_signal(signal.SIGSTOP)
+    stalled_at = self.keys("version")[INTENT]
+    self.expect(OK, self.node, "delete", LOCK, "--level=serial")
+    self.publish({"a": "1"})
+    # Had the batch reached a node that is away, these writes would win over it.
+    for key in ("c/a", "c/b"):
+      last_write = self.expect(OK, self.node, "explain", key, "-o", "json").json
+      self.assertGreater(last_write["version"], stalled_at)
+    self.may_pass.set()
+    self.stalled.process.send_signal(signal.SIGCONT)
+    self.assertEqual(self.stalled.process.wait(SECONDS_MAX), CONFLICT)
+    self.assertEqual(self.keys() | {MANIFEST: ""}, {"c/a": "1", MANIFEST: ""})
+
+  def test_keeps_its_lock_alive_during_a_long_call(self):
+    end = self.expect(OK, self.node, "get", LOCK, "-o", "json").json["expires_at_ms"]
+    wait_until(lambda: self.expect(OK, self.node, "get", LOCK, "-o", "json").json["expires_at_ms"]
+               > end, "a renewal")
+
+  def test_leaves_no_lock_when_it_is_interrupted(self):
+    self.stalled.process.terminate()
+    self.may_pass.set()
+    self.assertEqual(self.stalled.process.wait(SECONDS_MAX), -signal.SIGTERM)
+    self.assertNotIn(LOCK, self.keys())
+
+
+if __name__ == "__main__":
+  harness.main()

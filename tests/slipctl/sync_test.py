@@ -1,0 +1,202 @@
+#!/usr/bin/python3
+"""slipctl sync."""
+
+import os
+import shutil
+import subprocess
+
+from fixture import ERROR, OK, SECONDS_MAX, TIMEOUT, Running, harness
+from folders import MANIFEST, PREFIX, TestCase, modes, read
+
+
+class OnceTest(TestCase):
+
+  def test_carries_modes_and_stages_in_private(self):
+    self.write({"run": "1", "key": "2", "tls/a": "3", "$(id) -\n*": "4"})
+    for name, mode in {".": 0o755, "run": 0o4777, "key": 0o400, "tls": 0o2750}.items():
+      (self.source / name).chmod(mode)
+    self.apply("--yes")
+    done = self.sync_once('--check=cd "$SLIPCTL_DIR"; stat --format=%a .. key; touch cache')
+    self.assertEqual(done.error, "700\n400\n")
+    self.assertEqual(read(self.target), read(self.source))
+    self.assertEqual(modes(self.target), modes(self.source) | {"run": 0o777, "tls": 0o750})
+    (self.source / "run").chmod(0o700)
+    self.apply("--yes")
+    self.sync_once()
+    self.assertEqual(modes(self.target)["run"], 0o700)
+
+  def test_empties_the_folder_only_if_told_to(self):
+    self.publish({"a": "1"})
+    self.sync_once()
+    self.publish({}, "--allow-empty")
+    for flags in ([], ["--no-manifest", "--quiet-time=1ms"]):
+      self.assertIn("--allow-empty", self.sync_once(*flags, code=ERROR).error)
+    self.assertEqual(read(self.target), {"a": "1"})
+    self.sync_once("--allow-empty")
+    self.assertEqual(os.listdir(self.target), [])
+
+  def test_ends_a_command_that_hangs_and_runs_it_the_next_time(self):
+    self.publish({"a": "1"})
+    hung = self.sync_once("--exec=tail -f /dev/null", "--time-limit=50ms", code=ERROR)
+    self.assertIn("was ended after 50 ms", hung.error)
+    self.assertEqual([self.sync_once("--exec=echo ran").error for _ in range(2)], ["ran\n", ""])
+
+  def test_knows_its_folder_after_a_restore_and_undoes_edits(self):
+    self.publish({"a": "1"})
+    self.sync_once()
+    shutil.copytree(self.target.parent.rename(self.path("backup")), self.target.parent)
+    self.assertEqual(self.sync_once("-o", "json").json["state"], "unchanged")
+    for name in ("a", "stray"):
+      (self.target / name).write_text("2")
+      self.assertIn(f'changed on this host: "{name}"', self.sync_once().error)
+      self.assertEqual(read(self.target), {"a": "1"})
+
+  def test_lets_a_check_change_modes_but_no_content(self):
+    self.publish({"a": f"include {self.target}/b"})
+    self.assertRegex(self.sync_once('--check=echo >"$SLIPCTL_DIR/a"', code=ERROR).error,
+                     'make it relative\n.*has changed "a"')
+    self.sync_once('--check=cd "$SLIPCTL_DIR"; chmod 440 a; mkdir cache')
+    self.assertEqual(self.sync_once("-o", "json").json["state"], "unchanged")
+    self.assertEqual(modes(self.target), modes(self.source) | {"a": 0o440})
+
+  def test_outlives_the_reader_of_its_output_and_keeps_the_times_of_equal_files(self):
+    self.publish({"a": "1", "b": "1"})
+    self.sync_once("--exec=touch --date=@1000 $SLIPCTL_DIR/*")
+    self.publish({"a": "1", "b": "2"})
+    run = Running(self, self.node, "sync", self.target, PREFIX, "--once", "--exec=echo ran",
+                  stdout=subprocess.PIPE)
+    run.process.stdout.close()
+    run.until("ran", "error")
+    self.assertEqual([(self.target / name).stat().st_mtime == 1000 for name in "ab"], [True, False])
+
+  def test_refuses_a_mount_or_another_sync_within_its_folder(self):
+    self.publish({"d/a": "1"})
+    self.sync_once()
+    self.expect(ERROR, self.node, "sync", self.target / "inner", PREFIX, "--once")
+    run = Running(self, self.node, "sync", self.target, PREFIX, "--once", prefix=(
+        "unshare", "--map-root-user", "--mount", "sh", "-c",
+        'mount --types tmpfs none "$0" && exec "$@"', self.target / "d"))
+    run.until("/d is a mount point", "error")
+
+  def test_names_keys_that_are_no_paths_and_writes_nothing(self):
+    for path in ("../../x", self.path("etc/y"), "a", "a/b"):
+      self.put(self.node, "c/" + path, "1")
+    self.assertRegex(self.sync_once("--no-manifest", "--quiet-time=1ms", code=ERROR).error,
+                     '"../../x" has ".."(.*\n.*)etc/y" is an absolute(.*\n.*)"a" is a file')
+    self.assertEqual(read(self.target.parent), {})
+
+  def test_replaces_no_folder_that_it_did_not_make(self):
+    self.publish({"a": "1"})
+    for _ in ("before its first run", "where its own was"):
+      self.target.mkdir(0o750)
+      (self.target / "mine").write_text("1")
+      self.assertIn("not made by sync", self.sync_once(code=ERROR).error)
+      (self.target / "mine").unlink()
+      self.sync_once()
+      self.assertEqual(modes(self.target)["."] & 0o007, 0)
+      shutil.rmtree(self.target)
+    self.target.symlink_to(self.source)
+    self.sync_once(code=ERROR)
+
+
+class RunningTest(TestCase):
+
+  def sync(self, *flags) -> Running:
+    return Running(self, self.node, "sync", self.target, PREFIX, *flags)
+
+  def test_goes_on_after_a_failed_check_and_runs_the_command_once_for_a_version(self):
+    sync = self.sync('--check=test -e "$SLIPCTL_DIR/upstream"',
+                     '--exec=echo "reload $(cat "$SLIPCTL_DIR/site0")"')
+    sites = [{f"site{n}": str(version) for n in range(50)} for version in range(3)]
+    self.publish(sites[0] | {"upstream": ""})
+    sync.until("reload 0", "error")
+    self.publish(sites[1], "--message=broken")
+    self.assertRegex(sync.until("broken", "error"), "--check has failed .* version 2")
+    self.assertEqual(read(self.target), sites[0] | {"upstream": ""})
+    self.publish(sites[2] | {"upstream": ""})
+    self.assertEqual(sync.until("reload 2", "error").count("reload"), 2)
+    self.assertIn("another sync", self.sync_once(code=ERROR).error)
+
+  def test_only_tells_of_what_its_program_writes_into_the_folder(self):
+    self.publish({"a": "1"})
+    sync = self.sync('--exec=mkfifo "$SLIPCTL_DIR/socket"; echo reload')
+    sync.until("reload", "error")
+    self.put(self.node, MANIFEST, self.keys()[MANIFEST] + " ")  # Has it look again.
+    sync.until('put into the folder: "socket"', "error")
+    self.assertTrue((self.target / "socket").exists())
+
+  def test_takes_keys_without_a_manifest_and_learns_of_those_that_a_restore_took(self):
+    self.put(self.node, "c/d/a", "1")
+    snapshot = self.expect(OK, self.node, "snapshot", "save", self.path("backup"), "-o", "json")
+    self.put(self.node, "c/lost", "1")
+    sync = self.sync("--no-manifest", "--quiet-time=100ms", "--mode=640")
+    sync.until("installed: 2 keys")
+    self.node.stop()
+    shutil.rmtree(self.node.directory)
+    self.expect(OK, self.node, "snapshot", "restore", snapshot.json["path"], "--data-dir",
+                self.node.directory)
+    self.node.start()
+    sync.until("installed: 1 key")
+    self.assertEqual(modes(self.target), {".": 0o750, "d": 0o750, "d/a": 0o640})
+
+  def test_tells_of_a_mismatch_and_without_a_manifest_waits_for_quiet(self):
+    self.publish({"a": "1", "b": "1"})
+    sync = self.sync()
+    sync.until("installed")
+    patient = Running(self, self.node, "sync", "other", PREFIX, "--no-manifest", "--quiet-time=1h")
+    self.put(self.node, "c/b", "by hand")
+    self.assertIn("do not match the manifest", sync.until('from the folder in "b"', "error"))
+    self.assertEqual(read(self.target), {"a": "1", "b": "1"})
+    self.assertIsNone(patient.process.poll())
+    self.assertFalse((patient.folder / "other").exists())
+
+  def test_tries_a_command_again_after_a_crash_and_without_its_node(self):
+    self.publish({"a": "1"})
+    self.sync("--exec=kill -KILL $PPID").process.wait(SECONDS_MAX)
+    self.node.stop()
+    sync = self.sync("--exec=mkdir first 2>/dev/null && exit 3; echo reloaded")
+    self.assertIn("exited with 3; trying again", sync.until("reloaded", "error"))
+    self.node.start()
+    self.publish({"a": "2"})
+    sync.until("installed: version 2")
+
+
+class ClusterTest(TestCase):
+
+  def start_node(self):
+    self.nodes = self.await_votes(self.cluster())
+    return self.nodes[0]
+
+  def test_does_not_go_back_at_a_node_that_is_behind(self):
+    self.publish({"a": "1"})
+    self.assert_converged(self.nodes)
+    self.nodes[2].stop()
+    self.publish({"a": "2"})
+    self.sync_once()
+    for node in self.nodes[:2]:
+      node.kill()
+    self.node = self.nodes[2].start()
+    self.assertRegex(self.sync_once("--timeout=4s", code=TIMEOUT).error,
+                     "may be a newer version.*\n.*an older version")
+    self.assertEqual(read(self.target), {"a": "2"})
+
+
+class EdgeTest(TestCase):
+
+  def test_does_not_go_back_with_an_old_copy_of_the_edge(self):
+    hub = self.node
+    self.expect(OK, hub, "mirror", "add", "--download=c/")
+    edge = self.daemon("edge", flags=(f"--hub={hub.endpoint}", "--download=c/"),
+                       listen=f"127.0.0.1:{harness.free_ports(1)[0]}")
+    self.publish({"a": "1"})
+    self.expect(OK, edge.start(), "wait", "--mirrored")
+    edge.stop()
+    self.publish({"a": "2"})
+    self.sync_once()
+    hub.stop()
+    self.node = edge.start()
+    self.assertIn("caught up with its hub", self.sync_once("--timeout=4s", code=TIMEOUT).error)
+
+
+if __name__ == "__main__":
+  harness.main()
