@@ -4,7 +4,7 @@
 # go to dist/arm64.
 #
 #   slipstream_*.deb      for the Debian that makes it: the daemon and its service
-#   slipctl_*.deb         for the same: the command line, and the timer for backups
+#   slipctl_*.deb         for the same: the command line, and the services for backups and folders
 #   slipstream-*.tar.gz   both; if made on Debian 12, for any Linux with glibc 2.34 or later
 #   libslipstream-dev*    the engine as a static library, in both forms: docs/library.md
 #   slipstream?kv-*       the client libraries, by package_clients.sh: docs/clients.md
@@ -170,7 +170,7 @@ put_api() {
 put_client() {
   put_program "$1/usr" cli/slipctl 1
   put_completions "$1/usr" vendor-completions
-  put_units "$1" /usr slipstream-backup.{service,timer}
+  put_units "$1" /usr slipstream-backup.{service,timer} slipstream-sync@.service
   put_notices "$1/usr/share/doc/slipctl" "${compiled_in[@]}"
 }
 
@@ -186,7 +186,7 @@ put_portable() {
   put_monitoring "$1"
   put_api "$1"
   configuration | put "$1/share/slipstream/slipstreamd.toml"
-  put_units "$1" /usr/local slipstream.service slipstream-backup.{service,timer}
+  put_units "$1" /usr/local slipstream{,-sync@}.service slipstream-backup.{service,timer}
   put "$1/lib/sysusers.d/slipstream.conf" <deploy/systemd/slipstream.sysusers
 
   packages=$(realpath --zero "$output_base"/external/system_libraries/archives/*.a |

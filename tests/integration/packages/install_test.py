@@ -37,6 +37,7 @@ class Story:
     self.start()
     self.kill_and_heal()
     self.watch()
+    self.sync_a_folder()
     self.back_up()
     self.add_a_node()
     self.reload_a_wrong_file()
@@ -100,6 +101,15 @@ class Story:
     machines.harness.wait_until(
         lambda: self.network.get("https://n3:7480/readyz", *stranger)[0] == 200, 30, "n3 is ready")
     self.assertIn(self.network.get("https://n3:7480/metrics", *stranger)[0], (401, 403))
+
+  def sync_a_folder(self):
+    self.desk.shell("""mkdir app; echo blue >app/color
+      printf '%s\\n' DIR=/etc/app PREFIX=app/ SLIPCTL_TLS_DIR=/root/admin \\
+        'EXEC=cp $SLIPCTL_DIR/color /run/color' >/etc/slipstream/sync-app.env
+      systemctl enable --now slipstream-sync@app""")
+    self.slipctl("apply app --prefix=app/ --yes")
+    self.desk.await_success("grep blue /run/color")
+    self.desk.shell("systemctl disable --now slipstream-sync@app")
 
   def back_up(self):
     certificate, timer = examples("backups", "Fetch one every day")
