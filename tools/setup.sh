@@ -81,6 +81,8 @@ if $for_all; then
     golang-github-golang-protobuf-1-5-dev golang-go golang-google-grpc-dev protoc-gen-go
     protoc-gen-go-grpc
   )
+  # What slipctl sync configures.
+  packages+=(nginx)
   # The browser for the page.
   packages+=(chromium fonts-dejavu-core)
 fi
@@ -116,6 +118,7 @@ install_debian_packages() {
   # Only their programs are wanted: the next boot is not to start them either.
   [[ " ${missing[*]} " != *" etcd-server "* ]] || systemctl disable etcd.service
   [[ " ${missing[*]} " != *" haproxy "* ]] || systemctl disable haproxy.service
+  [[ " ${missing[*]} " != *" nginx "* ]] || systemctl disable nginx.service
 }
 
 # promtool checks the metrics. Its package would start a server and bring along that server's pages,

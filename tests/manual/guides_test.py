@@ -71,18 +71,30 @@ class GuidesTest(harness.TestCase):
     self.open_guide("configuration")
     self.add_edge("Add a host", "web1")
 
-    watch, publish, look = self.steps("Keep a file current")
-    self.follow(watch)
-    self.follow(publish)
-    eventually(lambda: "app.conf" in self.site.hosts["web1"].type("ls /etc"), "it has the file")
-    self.assertEqual(self.follow(look), "color = blue\n")
+    host = self.site.hosts["web1"]
+    host.type("mkdir /etc/nginx /var/lib/nginx /var/log/nginx")  # As its package does.
+    self.site.type("git config --global user.name a; git config --global user.email a@b.test")
+
+    apply, = self.steps("Apply a folder")
+    self.assertIn("is confirmed at", self.follow(apply))
+    keep, look = self.steps("Keep the folder current")
+    self.follow(keep)
+    look = look._replace(text=look.text.strip() + " || true")
+    eventually(lambda: self.follow(look) == "blue", "nginx serves the first version")
+
+    mistake, roll_back = self.steps("Make a mistake")
+    self.follow(mistake)
+    eventually(lambda: "--check has failed" in host.log(), "sync tells of the mistake")
+    self.assertIn("blue", host.type("cat /etc/nginx/sites/shop"))
+    self.follow(roll_back)
+    eventually(lambda: "unchanged: version 3" in host.log(), "sync has the rollback")
 
     change, restart_and_read = self.steps("Cut a host off")
     self.site.disconnect("web1")
     self.follow(change)
-    self.assertEqual(self.follow(restart_and_read).strip(), "color = blue")
+    self.assertIn("blue", self.follow(restart_and_read))
     self.site.reconnect()
-    eventually(lambda: self.follow(look) == "color = green\n", "the file has changed")
+    eventually(lambda: self.follow(look) == "green", "nginx serves the change")
     self.assertEqual(self.unread, [])
 
   def test_a_machine_behind_nat_works_offline(self):

@@ -1,6 +1,6 @@
 """Hosts on which the package is as good as installed, and the operator's machine.
 
-A host is a network namespace with a name, and its own /etc, /var/lib and /var/backups.
+A host is a network namespace with a name, and its own /etc, /run and parts of /var.
 The test itself is the operator's machine. None of it needs root.
 """
 
@@ -61,11 +61,12 @@ class Host:
     self._path = path
     self._configuration = root / "etc/slipstream/slipstreamd.toml"
     data = root / "var/lib/slipstream"
-    for folder in (self.home, self.snapshots, self._configuration.parent, data):
+    for folder in (self.home, self.snapshots, self._configuration.parent, data, root / "run",
+                   root / "var/log"):
       folder.mkdir(parents=True)
     self._configuration.write_text('data-dir = "/var/lib/slipstream"\n')
     shutil.copytree("/etc", root / "etc", dirs_exist_ok=True)  # The few files that Site has made.
-    mounts = _cover(root, "/etc", "/var/backups", "/var/lib")
+    mounts = _cover(root, "/etc", "/run", "/var/backups", "/var/lib", "/var/log")
     # Says when the namespaces are there, and keeps them until its input ends.
     self._keeper = subprocess.Popen(
         [*link.prefix, "unshare", "--mount", "--uts", "sh", "-ec", f"{mounts}echo; exec cat"],
@@ -93,6 +94,8 @@ class Host:
     return int((self._root / "service.pid").read_text())
 
   def close(self):
+    for file in self._root.glob("run/*.pid"):
+      subprocess.run(["sh", "-c", 'kill $(cat "$0")', file], check=False)  # It may have ended.
     if (self._root / "service.pid").exists():
       try:
         os.kill(self.pid(), signal.SIGKILL)
@@ -112,6 +115,9 @@ class Site:
     for folder in (self.home, programs, etc):
       folder.mkdir()
     (programs / "systemctl").symlink_to(SYSTEMCTL)
+    # As root, nginx would look for other users.
+    (programs / "nginx").write_text('#!/bin/sh\nexec unshare --map-user=1 /usr/sbin/nginx "$@"\n')
+    (programs / "nginx").chmod(0o755)
     for program in (harness.SLIPSTREAMD, harness.SLIPCTL):
       (programs / os.path.basename(program)).symlink_to(program)
     self._path = f"{programs}:/usr/bin:/bin"

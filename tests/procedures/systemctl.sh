@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# systemctl.sh start|stop|restart|reload slipstream: does what deploy/systemd/slipstream.service has
-# systemd do, where there is no systemd. tests/integration/packages tries the real one.
+# systemctl.sh start|stop|restart|reload UNIT: does what the units in deploy/systemd have systemd
+# do, where there is no systemd. tests/integration/packages tries the real one.
 set -euo pipefail
 
 readonly config=--config=/etc/slipstream/slipstreamd.toml
@@ -24,7 +24,17 @@ stop() {
   flock "$state.lock" rm "$state.pid"
 }
 
+start_sync() {
+  # shellcheck source=/dev/null
+  source "/etc/slipstream/sync-$1.env"
+  slipctl sync "$DIR" --prefix="$PREFIX" --check="$CHECK" --exec="$EXEC" \
+    </dev/null &>>"$state.log" &
+  echo $! >"/run/sync-$1.pid"
+}
+
 case $* in
+  "enable --now slipstream-sync@"*) start_sync "${3#*@}" ;;
+  "reload-or-restart nginx") nginx -s reload || nginx ;;
   "start slipstream") start ;;
   "stop slipstream" | "disable --now slipstream") stop ;;
   "restart slipstream")
