@@ -18,7 +18,7 @@ namespace slipstream::node {
 namespace {
 
 // A page token is this byte, the first bytes of a digest of the range and the order, and the last
-// key. Clients do not look into it. Those of scans begin with another byte.
+// key. Only node/page/web/src/keys/calls.ts looks into it. Those of scans begin with another byte.
 constexpr char kListTokenVersion = 2;
 constexpr size_t kTokenDigestBytes = 8;
 
