@@ -297,7 +297,8 @@ class SlowNodeTest(scenario.TestCase):
   def test_a_watch_that_was_overtaken_is_ended(self):
     may_answer = self.hold(self.far, "Watch")
     self.near.on_answer["Watch"] = lambda: (may_answer.set(), self.near.stopped.wait())
-    self.client(self.near, self.far, *self.silent).watch(name="w")
+    # Its timeout must not be what ends it.
+    self.client(self.near, self.far, *self.silent, timeout=3 * SECONDS_MAX).watch(name="w")
     cluster.wait_until_none(lambda: self.node.report().replication.watcher_count - 1)
 
   def test_a_node_that_refuses_all_does_not_hide_that_the_token_is_refused(self):

@@ -108,13 +108,14 @@ class OneNodeTest(TestCase):
     db.put(key="stays", value="1")
     db.watch(name="w", prefix="other")
     token = db.watch_token(name="w")  # A token of other keys starts over.
+    db.delete(key="a")  # The node tells of this one, in a response with an ordinary token.
     put, delete_a, delete_b = ("put", "stays", "1"), ("delete", "a", ""), ("delete", "b", "")
     db.watch(name="w", token=token, known=["a", "b", "stays"])
     self.assertEqual([self.next_event(db), self.next_event(db)], [put, delete_a])
     token = db.watch_token(name="w")
     for terms in ({"token": token}, {"token": token, "present": True}, {"present": True}):
       db.watch(name="w", known=["b", "stays"], progress=True, **terms)
-      self.assertEqual(self.events_until_current(db), [put, delete_b], terms)
+      self.assertEqual(set(self.events_until_current(db)) - {delete_a}, {put, delete_b}, terms)
 
 
 class ClusterTest(TestCase):
