@@ -70,6 +70,8 @@ TEST_F(MaintenanceTest, TellsOfDamageThatAReadFinds) {
                             {.scrub = {.bytes_per_second = 0},
                              .on_damage =
                                  [&](const ScrubStep& step) {
+                                   // Compaction goes on to find the damaged frame.
+                                   if (told.HasBeenNotified()) return;
                                    finding = step.store.finding;
                                    told.Notify();
                                  }},
