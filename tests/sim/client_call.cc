@@ -27,12 +27,23 @@
 namespace slipstream::sim {
 namespace {
 
+// Whether a read has met a value that this node has dropped early, or whose quarantine it has
+// inherited from a peer that did. Only a key that expires can be either.
+bool IsOfLostValue(node::Replica& replica, const absl::Status& status) {
+  if (!absl::IsDataLoss(status)) return false;
+  if (absl::StrContains(status.message(), "before its time")) return true;
+  if (!absl::StrContains(status.message(), "caught up from")) return false;
+  const auto list = replica.store().quarantine().Current().value();
+  return std::all_of(list->keys.begin(), list->keys.end(),
+                     [](const auto& key) { return key.ends_at_ms > 1; });
+}
+
 // Whether a node may answer a read so: its engine has failed, or a clock is or was wrong.
 bool MayRefuse(node::Replica& replica, const absl::Status& status) {
   return !replica.engine().status().ok() ||
          (replica.store().clock_trust().is_disputed() &&
           base::ReasonOf(status) == base::kReasonClockWrong) ||
-         (absl::IsDataLoss(status) && absl::StrContains(status.message(), "before its time"));
+         IsOfLostValue(replica, status);
 }
 
 // So few, that the delete of a range takes several steps.

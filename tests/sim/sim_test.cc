@@ -55,6 +55,10 @@ TEST(LostValueSimTest, IsNoFaultOfTheMarksWhenItHasExpiredOverARestart) {
   EXPECT_TRUE(KeptAllPromises(RunSimulation(812559)));
 }
 
+TEST(LostValueSimTest, IsInheritedByANewDiskAndThenHealed) {
+  EXPECT_TRUE(KeptAllPromises(RunSimulation(822083)));
+}
+
 TEST(HangingLeaderSimTest, IsNamedByAPeerWhoseCallAlreadyWaitsForItsDisk) {
   EXPECT_TRUE(KeptAllPromises(RunSimulation(551037, Kind::kSerial))) << "with --serial";
 }

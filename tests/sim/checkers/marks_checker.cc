@@ -41,6 +41,13 @@ void MarksChecker::OnQuiesced(const std::vector<RestingNode>& nodes) {
     node::Replica& replica = *nodes[node].replica;
     CheckMarks(node, replica);
     CheckAudit(node, replica);
+    std::map<base::KeyId, base::Version> versions = VersionsOf(replica.engine());
+    for (const auto& [name, key] : copies_->keys()) {
+      const base::Version held = versions[key.id];
+      if (key.kept.upper_bound(held) != key.kept.end() &&
+          replica.store().quarantine().Hides(key.id, held))
+        failures_->Report("marks", absl::StrCat("node ", node, " never heals ", name));
+    }
     for (const auto& [writer, token] : acknowledged_) {
       if (replica.Admits(token, gossip::Level::kOne)) continue;
       failures_->Report("liveness",
@@ -63,6 +70,11 @@ void MarksChecker::CheckMarks(size_t node, node::Replica& replica) {
     }
     for (auto newer = key.kept.upper_bound(held); newer != key.kept.end(); ++newer) {
       if (!marks.Covers(*newer)) continue;
+      // A peer whose clock was set back has lost values, and hands their quarantine on with its
+      // marks.
+      const base::Version just_below{
+          .hlc = newer->hlc, .actor = base::ActorId{static_cast<uint64_t>(newer->actor) - 1}};
+      if (replica.store().quarantine().Hides(key.id, just_below)) continue;
       failures_->Report("marks",
                         absl::StrCat("node ", node, " covers ", name, "@", base::ToString(*newer),
                                      ", but holds ", base::ToString(held)));
