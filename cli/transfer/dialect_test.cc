@@ -120,12 +120,12 @@ TEST(DialectTest, TellsSettingsFromTablesAndFromEachOther) {
       {"a=1\tx\nwrong\n", "--format=tsv"},
       {"id=7,x\nid=8,y\n", "--separator=','"},
       {"QQ==,1\n", "--separator=','"},
-      {"a: 1\nb: 2\n", "--format=tsv"},
   };
   for (const auto& [text, flag] : cases) EXPECT_EQ(Detect(text), flag) << text;
   for (const char* text : {"a=\"1\"\n", "a=1 # one\n", "a.b='1'\n", "a=`1`\n"}) {
     EXPECT_THAT(Detect(text), HasSubstr("with --format=env or --format=properties")) << text;
   }
+  EXPECT_THAT(Detect("a: 1\nb: 2\n"), HasSubstr("seems to be YAML"));
   EXPECT_THAT(Detect("HOSTS=a,b\n"), HasSubstr("with --format=env or --separator=','"));
 }
 
