@@ -67,10 +67,13 @@ bool ReachesMember(const ClusterView& cluster) {
                         [](const MemberState& member) { return !member.self && member.reachable; });
 }
 
+bool OffersPort(const MemberState& member) {
+  return !member.self && member.reachable && member.disk == gossip::DiskState::kSound &&
+         member.summary.has_value() && member.summary->redis_rules_crc != 0;
+}
+
 bool CanTakeOver(const MemberState& member) {
-  return !member.self && member.reachable && member.phase == MemberPhase::kReady &&
-         member.disk == gossip::DiskState::kSound && member.summary.has_value() &&
-         member.summary->redis_rules_crc != 0;
+  return OffersPort(member) && member.phase == MemberPhase::kReady;
 }
 
 bool Absence::Look(const Service& service, absl::Duration now) {

@@ -18,9 +18,13 @@ bool HasSameClock(const MemberState& member) {
          absl::AbsDuration(member.clock_ahead.value_or(absl::ZeroDuration())) <= kClockDistanceMax;
 }
 
-// A member that has agreed with this node may be waiting for the same third one.
 bool MayHaveMore(const MemberState& member) {
-  return CanTakeOver(member) && !member.last_agreed_at.has_value();
+  // A node that starts does not know the phases at first, and its admission begins a new epoch.
+  const bool may_be_ready = member.phase == MemberPhase::kReady ||
+                            member.phase == MemberPhase::kUnknown ||
+                            member.phase == MemberPhase::kTransferring;
+  // A member that has agreed with this node may be waiting for the same third one.
+  return OffersPort(member) && may_be_ready && !member.last_agreed_at.has_value();
 }
 
 }  // namespace
@@ -50,13 +54,13 @@ absl::string_view Standing::WhyToYield(const Service& service, absl::Time now) {
   if (check_certificate && !check_certificate(now).ok()) return "its certificate does not count";
   if (is_arriving && !ReachesMember(*cluster))
     return "it has just started, and looks for its peers";
-  if (is_behind) return "it is catching up";
+  if (is_behind || (is_arriving && absl::c_any_of(cluster->members, MayHaveMore)))
+    return "it is catching up";
   if (absl::c_none_of(cluster->members, CanTakeOver)) return "";
   if (!replica.engine().status().ok()) return "its storage has a fault";
   if (replica.stands_aside() || replica.store().disk().state() == gossip::DiskState::kFull)
     return "its disk is full or slow";
-  if (has_wrong_clock) return "its clock is wrong";
-  return is_arriving && absl::c_any_of(cluster->members, MayHaveMore) ? "it is catching up" : "";
+  return has_wrong_clock ? "its clock is wrong" : "";
 }
 
 }  // namespace slipstream::node::redis

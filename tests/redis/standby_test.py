@@ -5,6 +5,7 @@ import contextlib
 import http.client
 import os
 import re
+import shutil
 import signal
 import subprocess
 import sys
@@ -32,6 +33,14 @@ class StandbyTest(ports.TestCase):
     nodes = self.members([f"127.0.0.1:{port}" for port in harness.free_ports(count)], FLAGS)
     cluster.wait_for_votes([node.start() for node in nodes])
     return nodes
+
+  def start_two_behind_links(self) -> tuple:
+    endpoints = [f"127.0.0.1:{port}" for port in harness.free_ports(2)]
+    links = [self.enterContext(contextlib.closing(Relay(each))) for each in reversed(endpoints)]
+    nodes = [self.start(*cluster.FLAGS, name=f"n{number}", listen=endpoint, peers=link.endpoint)
+             for number, (endpoint, link) in enumerate(zip(endpoints, links))]
+    cluster.wait_for_votes(nodes)
+    return nodes, links
 
   def test_a_full_disk_yields_to_any_member_with_room_and_serves_as_the_last(self):
     os.mkdir(self.path("n1"))
@@ -69,12 +78,20 @@ class StandbyTest(ports.TestCase):
     second.start()
     self.assertEqual(self.connect_when_ready(first)("get", "a"), b"1")
 
+  def test_a_node_with_a_new_disk_takes_clients_only_when_it_has_caught_up(self):
+    (standby, emptied), links = self.start_two_behind_links()
+    self.connect_when_ready(standby).pipeline(*(("set", number, 1) for number in range(200)))
+    emptied.kill()
+    shutil.rmtree(emptied.directory)
+    for link in links:
+      link.round_trip_seconds = 0.2  # So a client meets it at each step of its admission.
+    client = self.connect_when_ready(emptied.start())
+    self.assertEqual(client("dbsize"), 200)
+    wait_until_none(lambda: self.assertEqual(client("ping"), "+PONG") or
+                    cluster.outcome_of(emptied.put, b"a", level=cluster.kv.LEVEL_ALL) != "OK")
+
   def test_a_node_that_was_frozen_takes_clients_only_when_it_has_caught_up(self):
-    endpoints = [f"127.0.0.1:{port}" for port in harness.free_ports(2)]
-    links = [self.enterContext(contextlib.closing(Relay(each))) for each in reversed(endpoints)]
-    nodes = [self.start(*cluster.FLAGS, name=f"n{number}", listen=endpoint, peers=link.endpoint)
-             for number, (endpoint, link) in enumerate(zip(endpoints, links))]
-    cluster.wait_for_votes(nodes)
+    nodes, links = self.start_two_behind_links()
     standby, _ = map(self.connect_when_ready, nodes)
     nodes[1].signal(signal.SIGSTOP)
     time.sleep(5)  # This is the length of the accident.
