@@ -61,7 +61,14 @@ def forward(endpoint: str, method: str):
     def stream(request: bytes, _context):
       yield from channel.unary_stream(method)(request)
     return stream
-  return lambda request, _context: channel.unary_unary(method)(request)
+
+  def answer(request: bytes, context) -> bytes:
+    try:
+      return channel.unary_unary(method)(request)
+    except grpc.RpcError as error:
+      context.set_trailing_metadata(error.trailing_metadata())
+      return context.abort(error.code(), error.details())
+  return answer
 
 
 def earlier_node(endpoint: str) -> FakeNode:

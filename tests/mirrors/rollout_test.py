@@ -207,13 +207,24 @@ class RolloutTest(edges.TestCase):
     hosts = itertools.takewhile(lambda _: not end.wait(0.05), itertools.cycle(self.hosts))
     return set().union(*(host.look() for host in hosts))
 
+  def write_until(self, end: threading.Event) -> list:
+    """Another client writes beside the folder. Returns its keys that a majority has."""
+    written = []
+    for count, node in enumerate(itertools.cycle(self.hub)):
+      key = f"config/other/{count}"
+      if node.slipctl("put", key, "1", "--level=quorum", "--timeout=2s").code == 0:
+        written.append(key.encode())
+      if end.wait(0.2):
+        return written
+
   def test_every_folder_in_place_is_a_good_version_and_all_end_on_the_last(self):
     self.assertEqual(self.begin_apply(0).wait(SECONDS_MAX), 0)
     for host in self.hosts:
       host.start_nginx()
     self.await_version(0)
     end = threading.Event()
-    looks = self.enterContext(concurrent.futures.ThreadPoolExecutor()).submit(self.look_until, end)
+    threads = self.enterContext(concurrent.futures.ThreadPoolExecutor())
+    looks, writes = threads.submit(self.look_until, end), threads.submit(self.write_until, end)
     self.addCleanup(end.set)
     for version in range(1, VERSION_COUNT + 1):
       self.apply_amid_accidents(version)
@@ -229,7 +240,10 @@ class RolloutTest(edges.TestCase):
     print(f"{len(noted)} checks; {len(seen)} different folders were in place")
     self.assertLessEqual(seen, self.versions.keys())
     self.assertEqual([self.versions[each] for each in seen if is_broken(self.versions[each])], [])
+    self.assertTrue(writes.result())
     self.assert_wait_names_an_edge_that_is_off()
+    for key in writes.result():
+      cluster.wait_for_outcome("OK", self.hosts[-1].edge.get, key)
 
   def assert_wait_names_an_edge_that_is_off(self):
     names = [host.home.name for host in self.hosts]

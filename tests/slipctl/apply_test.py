@@ -14,6 +14,13 @@ from fixture import (CONFLICT, ERROR, OK, SECONDS_MAX, USAGE, Running, fake_node
 from folders import INTENT, LOCK, MANIFEST, PREFIX, TestCase, modes, read
 
 
+def front_of(test: TestCase, transact) -> fake_node.FakeNode:
+  """Returns the test's node, with another answer to its writes."""
+  return test.fake(Transact=transact, **{
+      method: fake_node.forward(test.node.endpoint, fake_node.KV + method)
+      for method in ("Wait", "Get", "Digests", "List")})
+
+
 class ApplyTest(TestCase):
 
   def test_applies_only_what_differs_and_the_manifest_last(self):
@@ -83,6 +90,12 @@ class ApplyTest(TestCase):
     self.assertIn("--allow-empty", self.apply("--prune", "--yes", code=ERROR).error)
     self.assertEqual(self.keys(), before)
 
+  def test_turns_to_the_next_node_if_a_disk_is_full(self):
+    full = front_of(self, fake_node.refuse(grpc.StatusCode.RESOURCE_EXHAUSTED, "full", "DISK_FULL"))
+    self.write({"a": "1"})
+    self.expect(OK, [full, self.node], "apply", self.source, PREFIX, "--yes")
+    self.assertEqual(self.keys()["c/a"], "1")
+
   def test_takes_turns(self):
     self.write({"a": "1"})
     self.put(self.node, LOCK, "somebody", "--level=serial")
@@ -117,28 +130,17 @@ class StalledTest(TestCase):
     self.publish({"a": "1"})
     self.write({"a": "2", "b": "2"})
     self.has_come, self.may_pass = threading.Event(), threading.Event()
-    self.channel = self.enterContext(
-        grpc.insecure_channel(self.node.endpoint, [("grpc.enable_http_proxy", 0)]))
+    forward = fake_node.forward(self.node.endpoint, fake_node.KV + "Transact")
 
-    def list_keys(request, _context):
-      yield from self.channel.unary_stream(fake_node.KV + "List")(request)
-    front = self.fake(List=list_keys, **{method: self.forward(method)
-                                         for method in ("Wait", "Get", "Digests", "Transact")})
+    def transact(request, context):
+      if len(kv.TransactRequest.FromString(request).operations) == 2:
+        self.has_come.set()
+        self.may_pass.wait()
+      return forward(request, context)
+    front = front_of(self, transact)
     self.addCleanup(self.may_pass.set)
     self.stalled = Running(self, front, "apply", self.source, PREFIX, "--yes")
     self.assertTrue(self.has_come.wait(SECONDS_MAX), self.stalled.read("error"))
-
-  def forward(self, method: str):
-    def answer(request, context):
-      if method == "Transact" and len(kv.TransactRequest.FromString(request).operations) == 2:
-        self.has_come.set()
-        self.may_pass.wait()
-      try:
-        return self.channel.unary_unary(fake_node.KV + method)(request)
-      except grpc.RpcError as error:
-        context.set_trailing_metadata(error.trailing_metadata())
-        return context.abort(error.code(), error.details())
-    return answer
 
   def test_does_not_undo_the_next_apply_which_outdates_its_batch(self):
     self.stalled.process.send_signal(signal.SIGSTOP)

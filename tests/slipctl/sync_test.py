@@ -78,6 +78,21 @@ class OnceTest(TestCase):
         'mount --types tmpfs none "$0" && exec "$@"', self.target / "d"))
     run.until("/d is a mount point", "error")
 
+  def test_sets_an_old_version_aside_that_it_cannot_remove(self):
+    for version in "12":
+      self.publish({"d/a": version})
+      self.sync_once()
+    home = self.target.with_name(".app.slipctl")
+    (home / "previous/d").chmod(0o500)
+    self.publish({"d/a": "3"})
+    run = Running(self, self.node, "sync", self.target, PREFIX, "--once",
+                  prefix=("unshare", "--map-user=1"))  # Root could remove it.
+    self.assertEqual(run.process.wait(SECONDS_MAX), OK, run.read("error"))
+    left, = home.glob("left-*")
+    (left / "d").chmod(0o700)
+    self.assertIn(left.name, run.read("error"))
+    self.assertEqual([read(left), read(self.target)], [{"d/a": "1"}, {"d/a": "3"}])
+
   def test_names_keys_that_are_no_paths_and_writes_nothing(self):
     for path in ("../../x", self.path("etc/y"), "a", "a/b"):
       self.put(self.node, "c/" + path, "1")
@@ -159,6 +174,17 @@ class RunningTest(TestCase):
     self.node.start()
     self.publish({"a": "2"})
     sync.until("installed: version 2")
+
+  def test_undoes_an_edit_while_the_next_version_fails_its_check(self):
+    sync = self.sync('--check=grep -q good "$SLIPCTL_DIR/a"')
+    self.publish({"a": "good"})
+    sync.until("installed: version 1")
+    self.publish({"a": "bad"})
+    sync.until("--check has failed", "error")
+    (self.target / "a").write_text("edited")
+    harness.wait_until(lambda: "restored: version 1" in sync.read(), 3 * SECONDS_MAX,
+                       "sync looks at its folder, as it does once a minute")
+    self.assertEqual(read(self.target), {"a": "good"})
 
 
 class ClusterTest(TestCase):
