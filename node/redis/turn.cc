@@ -6,6 +6,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "node/redis/commands/errors.h"
+#include "node/service/operation.h"
 
 namespace slipstream::node::redis {
 namespace {

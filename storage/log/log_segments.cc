@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/status_macros.h"
+#include "storage/ceilings.h"
 #include "storage/format/frame.h"
 #include "storage/format/segment.h"
 #include "storage/log/log.h"

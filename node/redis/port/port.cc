@@ -14,6 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/notification.h"
 #include "absl/types/optional.h"
+#include "base/check.h"
 #include "base/status_macros.h"
 #include "node/redis/port/client_loop.h"
 #include "node/threads/heap_trimmer.h"
