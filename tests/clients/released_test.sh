@@ -3,13 +3,16 @@
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
-# Version 0.2.0 lacks calls that most scenarios make, so it has scenarios of its own.
-daemon=$(tests/released/daemon.sh 0.2.0)
-bazel test //tests/clients:released_tests --test_arg=--daemon="$daemon"
-bazel test //tests/sessions:scenarios --test_arg=--daemon="$daemon" \
-  --test_arg=-k --test_arg=a_logout_wins
+# try VERSION ARGUMENT...: runs tests with that version's daemon. They mostly wait for it.
+try() {
+  local daemon jobs=$((3 * $(nproc)))
+  daemon=$(tests/released/daemon.sh "$1")
+  bazel test --nocache_test_results --jobs="$jobs" --local_test_jobs="$jobs" \
+    --show_progress_rate_limit=20 --test_arg=--daemon="$daemon" "${@:2}"
+}
 
-for version in 0.3.0 0.4.0; do
-  daemon=$(tests/released/daemon.sh "$version")
-  bazel test //tests/clients:scenarios //tests/sessions:scenarios --test_arg=--daemon="$daemon"
-done
+# Version 0.2.0 lacks calls that most scenarios make, so it has scenarios of its own.
+try 0.2.0 //tests/clients:released_tests
+try 0.2.0 //tests/sessions:scenarios --test_arg=-k --test_arg=a_logout_wins
+try 0.3.0 //tests/clients:scenarios //tests/sessions:scenarios
+try 0.4.0 //tests/clients:scenarios //tests/sessions:scenarios
