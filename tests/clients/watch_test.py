@@ -104,10 +104,14 @@ class OneNodeTest(TestCase):
     self.assertEqual(self.events_until_current(db), [("delete", "gone", "")])
 
   def test_known_keys_that_are_gone_are_deleted_wherever_a_start_over_is_resumed(self):
-    db = self.client(self.start_node())
-    db.put(key="stays", value="1")
-    db.watch(name="w", prefix="other")
-    token = db.watch_token(name="w")  # A token of other keys starts over.
+    node = self.start_node(COLLECTING)
+    db = self.client(node)
+    db.put_many(pairs=[["a", "1"], ["b", "1"], ["stays", "1"]])
+    db.watch(name="w")
+    token = db.watch_token(name="w")
+    db.watch_close(name="w")
+    db.delete(key="b")
+    self.await_collection(node, token)
     db.delete(key="a")  # The node tells of this one, in a response with an ordinary token.
     put, delete_a, delete_b = ("put", "stays", "1"), ("delete", "a", ""), ("delete", "b", "")
     db.watch(name="w", token=token, known=["a", "b", "stays"])
