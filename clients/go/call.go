@@ -35,6 +35,10 @@ type visit[T any] struct {
 	err     *Error
 }
 
+// A node may hold a write until shortly before its deadline, and then refuse it. A second refusal
+// would hardly be back in time, and the outcome would then be unknown.
+const lastRefusalTime = 500 * time.Millisecond
+
 // A call gives each node that it asks until its end, as if that were the only one. It belongs to
 // the caller's goroutine.
 type call[T any] struct {
@@ -44,6 +48,7 @@ type call[T any] struct {
 	attempt  attempt[T]
 	end      time.Time
 	beginBy  time.Time // No further attempt begins after this moment.
+	repeatBy time.Time // A node that refuses a write after this moment is not asked again.
 	turns    turns
 	failures failures
 	// pending has the visits that a goroutine works on, which hands them to ended.
@@ -63,9 +68,10 @@ func callAny[T any](
 	c := &call[T]{
 		failover: f, ctx: ctx, effect: effect, attempt: attempt, end: end,
 		// An attempt in the last moments would only turn a refusal into an unknown outcome.
-		beginBy: end.Add(-timeout / 10),
-		turns:   newTurns(f.begin(), len(f.pool.endpoints), timeout),
-		pending: map[*visit[T]]bool{}, ended: make(chan *visit[T]),
+		beginBy:  end.Add(-timeout / 10),
+		repeatBy: end.Add(-shorter(timeout/4, lastRefusalTime)),
+		turns:    newTurns(f.begin(), len(f.pool.endpoints), timeout),
+		pending:  map[*visit[T]]bool{}, ended: make(chan *visit[T]),
 	}
 	if winner := c.run(); winner != nil {
 		c.settle(winner)
@@ -206,6 +212,9 @@ func (c *call[T]) note(v *visit[T]) bool {
 		c.leave(v.index, v.err)
 	}
 	c.failures.note(v.err)
+	if isSent && c.effect != read && time.Now().After(c.repeatBy) {
+		verdict.isLasting = true
+	}
 	c.turns.end(v.turn, verdict)
 	return false
 }

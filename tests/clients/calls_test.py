@@ -215,6 +215,12 @@ class LostAnswerTest(scenario.TestCase):
       self.db.lock(name="job", ttl=HOUR)
     cluster.wait_for_outcome("KEY_NOT_FOUND", self.node.get, b"job")
 
+  def test_a_write_that_is_refused_at_the_last_moment_is_not_sent_there_again(self):
+    self.db.get(key="n")
+    self.proxy.refusals["Increment"], self.proxy.refusal_margin = "LEVEL_UNREACHABLE", 0.45
+    self.assertRaises(scenario.Failure, self.db.incr, key="n", timeout=2)
+    self.assertEqual(self.proxy.calls["Increment"], 1)
+
   def test_a_late_answer_does_not_take_a_write_out_of_the_token(self):
     self.node.put(b"old")
     may_answer = threading.Event()

@@ -24,6 +24,8 @@ class Proxy(grpc.GenericRpcHandler):
     # For a method, the reason with which its calls are refused before they reach the node. With
     # a method and a number from 1, it is for that call alone.
     self.refusals = {}
+    # If it is set, a refusal waits until its call has so many seconds left.
+    self.refusal_margin = None
     self.stopped = threading.Event()
     self._channel = grpc.insecure_channel(target, [("grpc.enable_http_proxy", 0)])
     # It answers pings as a node does, so keepalive sees nothing wrong.
@@ -47,6 +49,8 @@ class Proxy(grpc.GenericRpcHandler):
     def relay(requests, context):
       self.calls[method] += 1
       if reason := self.refusals.get(method) or self.refusals.get((method, self.calls[method])):
+        if self.refusal_margin is not None:
+          self.stopped.wait(context.time_remaining() - self.refusal_margin)
         context.set_trailing_metadata([("slipstream-reason", reason)])
         context.abort(grpc.StatusCode.UNAVAILABLE, "the call is refused")
       loses = self.answers_to_lose[method] > 0

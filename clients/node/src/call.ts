@@ -7,6 +7,11 @@ import { type Turn, Turns } from "./turns";
 
 /** A write that cannot be repeated goes only to a node that has answered this lately. */
 const FRESH_MS = 1000;
+/**
+ * A node may hold a write until shortly before its deadline, and then refuse it. A second refusal
+ * would hardly be back in time, and the outcome would then be unknown.
+ */
+const LAST_REFUSAL_MS = 500;
 
 /** A read; a write that may be done twice; a write that must not. */
 export type Kind = "read" | "repeatable" | "once";
@@ -32,6 +37,7 @@ export class Call<T> {
   readonly #attempt: Attempt<T>;
   readonly #limit: Limit;
   readonly #beginBy: number;
+  readonly #repeatBy: number;
   readonly #turns: Turns;
   readonly #failures = new Failures();
   /** The visits that hold a connection, and those of them that are between two steps. */
@@ -46,6 +52,7 @@ export class Call<T> {
     this.#limit = new Limit(timeoutMs);
     // An attempt with next to no time would only turn a refusal into an unknown outcome.
     this.#beginBy = performance.now() + timeoutMs * 0.9;
+    this.#repeatBy = performance.now() + timeoutMs - Math.min(timeoutMs / 4, LAST_REFUSAL_MS);
     this.#turns = new Turns(failover.begin(), timeoutMs);
   }
 
@@ -164,9 +171,11 @@ export class Call<T> {
     // A hedge has had only a part of the time.
     if (!visit.isHedge) this.#failover.leave(error);
     this.#failures.note(error);
-    if (verdict.isUnknown && isSent && this.#kind !== "read") this.#failures.unknown = error;
+    const isWrite = isSent && this.#kind !== "read";
+    if (verdict.isUnknown && isWrite) this.#failures.unknown = error;
     if (this.#failures.unknown && this.#kind === "once") throw this.#failures.error;
-    this.#turns.end(visit.turn, verdict);
+    const isLast = isWrite && performance.now() >= this.#repeatBy;
+    this.#turns.end(visit.turn, { mayPass: verdict.mayPass && !isLast });
     return false;
   }
 

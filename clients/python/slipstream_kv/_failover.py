@@ -38,6 +38,9 @@ _ANSWERS = frozenset({"KEY_NOT_FOUND", "TRANSACTION_CONFLICT", "TOKEN_TOO_OLD"})
 # A connection that has been idle for longer is probed before a call that cannot be repeated. It is
 # so short because gRPC does not notice by itself that an idle connection was closed.
 _IDLE_SECONDS_MAX = 0.01
+# A node may hold a write until shortly before its deadline, and then refuse it. A second refusal
+# would hardly be back in time, and the outcome would then be unknown.
+_LAST_REFUSAL_SECONDS = 0.5
 _FORK_PAUSE_SECONDS = 0.01  # How often a call looks whether a fork is over.
 # How gRPC says that it had no connection to send a call on. Other words only make us more careful.
 _NOT_SENT = "failed to connect to all addresses"
@@ -115,6 +118,7 @@ class _Call(Generic[T]):
     self._deadline = now + timeout
     # An attempt in the last moments would only turn a refusal into an unknown outcome.
     self._begin_by = self._deadline - timeout / 10
+    self._repeat_by = self._deadline - min(timeout / 4, _LAST_REFUSAL_SECONDS)
     first = failover.route.index and failover.route.begin(now)
     self._turns = Turns(first, self._connections.count, timeout)
     self._failures = _Failures()
@@ -219,11 +223,13 @@ class _Call(Generic[T]):
       raise error
     if goes_on and not visit.is_hedge:  # A hedge has had only a part of the time.
       self._failover.leave(visit.index)
-    self._failures.note(error, is_write=is_sent and self._effect is not Effect.READ,
-                        goes_on=goes_on)
+    is_write = is_sent and self._effect is not Effect.READ
+    self._failures.note(error, is_write=is_write, goes_on=goes_on)
     if self._failures.unknown and self._effect is Effect.ONCE:
       raise self._failures.give_up(self._failover.token)
-    self._turns.end(visit.index, time.monotonic(), may_pass=error.reason not in _LASTING)
+    now = time.monotonic()
+    is_last = error.reason in _LASTING or (is_write and now >= self._repeat_by)
+    self._turns.end(visit.index, now, may_pass=not is_last)
 
   async def _settle(self, winner: _Visit[T]) -> None:
     """Prepares for later calls, once a node has answered this one."""
