@@ -117,6 +117,14 @@ func invoke[T any](
 	return result, err
 }
 
+// timeoutWithin returns the client's timeout, or what is left of ctx if that is less.
+func (c *Client) timeoutWithin(ctx context.Context) time.Duration {
+	if deadline, ok := ctx.Deadline(); ok {
+		return shorter(c.timeout, time.Until(deadline))
+	}
+	return c.timeout
+}
+
 // tokenMessage is a request or a response that carries a session token.
 type tokenMessage interface{ GetToken() string }
 

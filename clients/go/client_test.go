@@ -148,6 +148,19 @@ func TestACallWithHardlyAnyTimeDoesNotMakeTheClientLeaveItsNode(t *testing.T) {
 	must(t, errorOf(db.Get(background, "near")))
 }
 
+func TestALockAndAWatchLeaveASilentNodeWithinTheirContext(t *testing.T) {
+	silent, sound := startNode(t, "127.0.0.1"), startNode(t, "127.0.0.1")
+	must(t, errorOf(sound.client().TryLock(background, "it leads")))
+	silent.freeze()
+	config := Config{Endpoints: []string{silent.endpoint, sound.endpoint}}
+	// The client's own timeout would give the silent node half of the patience.
+	lock, watch := within(t, patience/6), within(t, patience/6)
+	locked := make(chan error)
+	go func(db *Client) { locked <- errorOf(db.TryLock(lock, "job")) }(newClient(t, config))
+	must(t, errorOf(newClient(t, config).Watch(watch, "key")))
+	must(t, <-locked)
+}
+
 func TestKeysAndValuesMayHoldAnyBytes(t *testing.T) {
 	const bytes = "\x00\xff\xc3"
 	db := startNode(t, "127.0.0.1").client()

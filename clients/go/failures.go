@@ -78,11 +78,13 @@ func (f *failures) note(err *Error) {
 func weightOf(err *Error) int {
 	switch {
 	case err.Reason == "TOKEN_AHEAD":
-		return 2 // Else a node that refuses all would keep the token from being dropped.
+		return 3 // Else a node that refuses all would keep the token from being dropped.
+	case err.Reason == "SERVER_OLD":
+		return 0 // It ends a watch or the wait for a lock, which a node that is away may yet serve.
 	case verdicts[err.Reason].isSilence:
-		return 0
+		return 1
 	}
-	return 1
+	return 2
 }
 
 func (f *failures) unavailable() *Error {

@@ -3,6 +3,7 @@ package slipstream
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"google.golang.org/grpc/codes"
 )
@@ -27,6 +28,7 @@ func (c *claim) await(ctx context.Context, l *Lock) *Error {
 		// Else it might be told that the lock is taken, although by its own client.
 		l.client.awaitWithdrawals(ctx, func(earlier *Lock) bool { return earlier.name == l.name })
 	}
+	leaveSilentNodes(ctx, l.client)
 	pauses := backoff{limit: lockPauseMax}
 	var obstacle *Error
 	for ctx.Err() == nil {
@@ -48,6 +50,16 @@ func (c *claim) await(ctx context.Context, l *Lock) *Error {
 	}
 	c.withdraw(l)
 	return abandoned(ctx, l, obstacle)
+}
+
+// leaveSilentNodes has the next call begin at a node that answers, if ctx has less time than the
+// client's timeout. A try does not know ctx, and could spend all that time at a silent node.
+func leaveSilentNodes(ctx context.Context, client *Client) {
+	if timeout := client.timeoutWithin(ctx); timeout < client.timeout {
+		// Only the probes are wanted. If these fail, the try meets the same error and returns it.
+		callAny(ctx, client.failover, once, timeout,
+			func(context.Context, *connection, time.Duration) (any, *Error) { return nil, nil })
+	}
 }
 
 // tryBeside makes a try, and waits for it until ctx is done. The try is not cancelled then, since

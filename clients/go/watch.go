@@ -50,7 +50,10 @@ func (c *Client) watch(
 		token: make(chan string, 1), tokenOffer: make(chan string),
 	}
 	f := &follower{client: c, watcher: w, request: request, maker: newEventMaker(o)}
-	stream, first, err := f.open(ctx)
+	if o.present {
+		f.deletesToken = o.token
+	}
+	stream, first, err := f.open(ctx, c.timeoutWithin(ctx))
 	if err != nil {
 		cancel()
 		return nil, err

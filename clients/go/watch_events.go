@@ -64,7 +64,9 @@ func (m *eventMaker) beginAnew() {
 	}
 }
 
-func (m *eventMaker) eventsOf(response *pb.WatchResponse) []Event {
+// eventsOf returns the events of a response. If that is the first to say current, those of
+// deletedKeys that have not come are gone too.
+func (m *eventMaker) eventsOf(response *pb.WatchResponse, deletedKeys []string) []Event {
 	var events []Event
 	if response.StartsOver {
 		m.beginAnew()
@@ -83,6 +85,11 @@ func (m *eventMaker) eventsOf(response *pb.WatchResponse) []Event {
 	}
 	if response.Current && m.isCatchingUp {
 		m.isCatchingUp = false
+		for _, key := range deletedKeys {
+			if !m.shown[key] {
+				m.doubted[key] = true
+			}
+		}
 		for _, key := range sortedKeys(m.doubted) {
 			events = append(events, m.show(Event{EventDelete, Item{Key: key}}))
 		}

@@ -23,8 +23,11 @@ type follower struct {
 	watcher *Watcher
 	// request is what the next call asks for.
 	request *pb.WatchRequest
-	maker   *eventMaker
-	pauses  backoff
+	// deletesToken is the token since which the present state lacks the deletes. It is empty once
+	// they are known.
+	deletesToken string
+	maker        *eventMaker
+	pauses       backoff
 }
 
 // follow delivers events until ctx is done, or until an error that no node would mend.
@@ -44,7 +47,7 @@ func (f *follower) follow(
 			f.client.failover.prefer(index)
 			f.request.MayStartOver = true
 		default:
-			if err == nil || err.Reason == "TOKEN_TOO_OLD" {
+			if err.Reason == "TOKEN_TOO_OLD" {
 				break
 			}
 			if !f.client.failover.judge(stream.conn, err) {
@@ -54,7 +57,7 @@ func (f *follower) follow(
 		}
 		for stream = nil; stream == nil; {
 			sleep(ctx, f.client.pool, f.pauses.next())
-			stream, first, err = f.open(ctx)
+			stream, first, err = f.open(ctx, f.client.timeout)
 			if err != nil && isOver() {
 				return nil
 			}
@@ -67,13 +70,13 @@ func (f *follower) follow(
 
 // open begins a call at some node, and returns it with its first response.
 func (f *follower) open(
-	ctx context.Context,
+	ctx context.Context, timeout time.Duration,
 ) (stream *watchStream, first *pb.WatchResponse, err *Error) {
 	if f.request.Present {
 		f.maker.beginAnew() // The program may have keys of an earlier call or watch.
 	}
 	for {
-		stream, first, err = f.openAny(ctx)
+		stream, first, err = f.openAny(ctx, timeout)
 		isRefused := err != nil && (err.Reason == "TOKEN_AHEAD" || err.Reason == "TOKEN_TOO_OLD")
 		if !isRefused || f.request.MayStartOver {
 			return stream, first, err
@@ -83,7 +86,9 @@ func (f *follower) open(
 }
 
 // openAny keeps the call that is answered first, and closes the others.
-func (f *follower) openAny(ctx context.Context) (*watchStream, *pb.WatchResponse, *Error) {
+func (f *follower) openAny(
+	ctx context.Context, timeout time.Duration,
+) (*watchStream, *pb.WatchResponse, *Error) {
 	var mutex sync.Mutex
 	firsts := map[*watchStream]*pb.WatchResponse{}
 	attempt := func(
@@ -106,7 +111,7 @@ func (f *follower) openAny(ctx context.Context) (*watchStream, *pb.WatchResponse
 		}
 		return stream, err
 	}
-	kept, err := callAny(ctx, f.client.failover, read, f.client.timeout, attempt)
+	kept, err := callAny(ctx, f.client.failover, read, timeout, attempt)
 	for stream := range firsts {
 		if stream != kept {
 			stream.close()
@@ -115,7 +120,7 @@ func (f *follower) openAny(ctx context.Context) (*watchStream, *pb.WatchResponse
 	return kept, firsts[kept], err
 }
 
-// read delivers the events of one call, and returns why that has ended, or nil if its work is done.
+// read delivers the events of one call, and returns why that has ended.
 func (f *follower) read(ctx context.Context, stream *watchStream, first *pb.WatchResponse) *Error {
 	// The channel is full while the next survey has to wait.
 	surveying := make(chan struct{}, 1)
@@ -130,34 +135,64 @@ func (f *follower) read(ctx context.Context, stream *watchStream, first *pb.Watc
 				<-surveying
 			}(response.ReachableCount)
 		}
-		if f.request.Present && f.request.Token != "" && response.Token != "" &&
-			!response.StartsOver {
-			// The present state is complete, but lacks the deletes since the program's token.
-			f.request.Present = false
-			f.take(ctx, &pb.WatchResponse{Events: response.Events})
-			return nil
+		var deletedKeys []string
+		var err *Error
+		if response.Current && f.deletesToken != "" {
+			if deletedKeys, err = f.deletedKeys(stream); err != nil {
+				return err
+			}
+			f.deletesToken = ""
 		}
-		if !f.take(ctx, response) {
+		if !f.take(ctx, response, deletedKeys) {
 			return errorAt("", codes.Canceled, "", "the watch is closed")
 		}
-		var err *Error
 		if response, err = stream.next(silenceMax); err != nil {
 			return err
 		}
 	}
 }
 
+// deletedKeys asks the watch's node, in a side call, which keys were deleted since the program's
+// token.
+func (f *follower) deletedKeys(beside *watchStream) (keys []string, _ *Error) {
+	request := &pb.WatchRequest{
+		Keys: f.request.Keys, Expiry: f.request.Expiry,
+		Token: f.deletesToken, MayStartOver: true, KeysOnly: true,
+	}
+	side, response, err := openWatchStream(
+		beside.ctx, nil, f.client.pool, beside.conn, request, silenceMax)
+	if err == nil {
+		defer side.close()
+	}
+	for ; err == nil; response, err = side.next(silenceMax) {
+		for _, event := range response.Events {
+			if event.Deleted {
+				keys = append(keys, string(event.Key))
+			}
+		}
+		if response.Current {
+			return keys, nil
+		}
+	}
+	if err.Reason == "TOKEN_TOO_OLD" { // Version 0.2.0 cannot start over.
+		return keys, nil
+	}
+	return nil, err
+}
+
 // take delivers the events of one response. It returns false if ctx is done first.
-func (f *follower) take(ctx context.Context, response *pb.WatchResponse) bool {
+func (f *follower) take(
+	ctx context.Context, response *pb.WatchResponse, deletedKeys []string,
+) bool {
 	if response.Token != "" {
 		f.request.Token, f.request.Present = response.Token, false
 	}
 	if response.Current {
 		f.request.MayStartOver, f.pauses.last = false, 0
 	}
-	events := f.maker.eventsOf(response)
+	events := f.maker.eventsOf(response, deletedKeys)
 	next := response.Token
-	if len(f.maker.doubted) > 0 && !response.StartsOver {
+	if f.deletesToken != "" || len(f.maker.doubted) > 0 && !response.StartsOver {
 		next = "" // A later watch would not know of the deletes that this one still owes.
 	}
 	// The token of an unfinished start-over makes a later watch start over too, so it may go first.

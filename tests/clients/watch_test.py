@@ -1,8 +1,10 @@
 #!/usr/bin/python3
 """A watcher ends up with the state of the keys, whatever becomes of its node."""
 
+import shutil
+
 import scenario
-from nodes import SECONDS_MAX, cluster
+from nodes import SECONDS_MAX, cluster, harness
 from proxy import Proxy
 
 COLLECTING = "--expired-grace=1s"
@@ -102,6 +104,43 @@ class OneNodeTest(TestCase):
     self.assertEqual(self.next_event(db), ("put", "stays", "2"))
     self.assertEqual(db.watch_token(name="w"), token)
     self.assertEqual(self.events_until_current(db), [("delete", "gone", "")])
+
+  def test_a_present_state_that_is_lost_comes_anew_though_the_watch_has_an_older_token(self):
+    node = self.start_node()
+    db = self.client(node)
+    db.put(key="color", value="blue")
+    db.watch(name="w", present=True, progress=True)
+    self.events_until_current(db)
+    token = db.watch_token(name="w")
+    db.watch_close(name="w")
+    node.stop()
+    copy = shutil.copytree(node.directory, self.path("copy"))
+    node.start()
+    db = self.client(node)
+    db.put_many(pairs=[["color", "red"], ["new", "1"]])
+    db.watch(name="w", present=True, token=token)
+    self.assertEqual(self.next_event(db), ("put", "color", "red"))
+    node.kill()
+    shutil.rmtree(node.directory)
+    shutil.move(copy, node.directory)
+    node.start()
+    self.assertEqual([self.next_event(db) for _ in range(3)],
+                     [("put", "new", "1"), ("put", "color", "blue"), ("delete", "new", "")])
+
+  def test_a_node_that_is_too_old_does_not_outweigh_one_that_is_away(self):
+    node = self.start_node()
+    old = Proxy(node.endpoint)
+    self.addCleanup(old.close)
+    old.refusals.update(Wait="SERVER_OLD", Watch="SERVER_OLD")
+    db = self.client(node, old, timeout=2)
+    db.put(key="before", value="")
+    db.watch(name="w")
+    node.stop()
+    waiting = db.begin("watch_next", name="w")
+    harness.wait_until(lambda: waiting.done() or old.calls.total() >= 2, SECONDS_MAX,
+                       "the watch has asked the old node in two rounds")
+    node.start().put(b"k", b"v")
+    self.assertEqual(waiting.result(SECONDS_MAX)["key"], "k")
 
   def test_known_keys_that_are_gone_are_deleted_wherever_a_start_over_is_resumed(self):
     node = self.start_node(COLLECTING)

@@ -73,7 +73,10 @@ export function refusalOf(failure: Failure): SlipstreamError {
   return isConflict ? new ConflictError(failure) : new SlipstreamError(failure);
 }
 
-/** A refused token weighs most, or a node that refuses all would keep it from being dropped. */
 function weightOf({ reason, code }: Failure): number {
-  return reason === "TOKEN_AHEAD" ? 2 : reason === code ? 0 : 1;
+  // Else a node that refuses all would keep the token from being dropped.
+  if (reason === "TOKEN_AHEAD") return 3;
+  // It ends a watch or the wait for a lock, which a node that is away may yet serve.
+  if (reason === "SERVER_OLD") return 0;
+  return reason === code ? 1 : 2;
 }

@@ -63,6 +63,8 @@ export class Watch implements AsyncIterable<WatchEvent> {
   /** What the next call resumes with. It may be ahead of the program's token. */
   #callToken: string;
   #wantsPresent: boolean;
+  /** The present state lacks the deletes since this token. It is empty once they are known. */
+  #deletesToken: string;
   #mayStartOver = false;
   /** When to look for a better node next. */
   #surveyAt = 0;
@@ -83,6 +85,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
     this.#token = token;
     this.#callToken = token;
     this.#wantsPresent = present;
+    this.#deletesToken = present ? token : "";
     this.#signals = options.signal ? [options.signal, failover.closed] : [failover.closed];
     for (const signal of this.#signals) signal.addEventListener("abort", this.close);
     if (options.signal?.aborted) this.close();
@@ -119,12 +122,15 @@ export class Watch implements AsyncIterable<WatchEvent> {
   async *#follow(opening: Promise<Opened | undefined>): AsyncGenerator<WatchEvent, void> {
     try {
       for (let opened = await opening; opened; opened = await this.#reopen()) {
+        // A side call needs the connection even if this call has ended.
+        opened.connection.hold();
         try {
           yield* this.#read(opened);
         } catch (error) {
           if (!this.#isClosed && !this.#destination) this.#learn(opened.connection, error);
         } finally {
           this.#cancel(opened.stream);
+          opened.connection.release();
         }
         await pause(backoffMs(0), this.#closing.signal);
       }
@@ -141,25 +147,45 @@ export class Watch implements AsyncIterable<WatchEvent> {
         // Beside the events: the other nodes may be silent, and this one still takes writes.
         void this.#survey(opened, response.reachableCount);
       }
-      if (this.#wantsPresent && this.#callToken && response.token && !response.startsOver) {
-        // The present state is complete, but lacks the deletes since the program's token.
-        this.#wantsPresent = false;
-        return yield* this.#take({ ...response, token: "", current: false });
-      }
-      yield* this.#take(response);
+      const isDue = response.current && this.#deletesToken;
+      yield* this.#take(response, isDue ? await this.#deletedKeys(opened.connection) : []);
     }
   }
 
-  *#take(response: Response<"Watch">): Generator<WatchEvent, void> {
+  /** Asks the watch's node, in a side call, which keys were deleted since the program's token. */
+  async #deletedKeys(connection: Connection): Promise<Buffer[]> {
+    const keys: Buffer[] = [];
+    const terms = { token: this.#deletesToken, mayStartOver: true, keysOnly: true };
+    let side: Opened | undefined;
+    try {
+      side = await this.#openAt(connection, terms, SILENCE_MS);
+      let response: Response<"Watch"> | undefined = side.first;
+      for (; response; response = await side.stream.next(SILENCE_MS)) {
+        for (const { key, deleted } of response.events) if (deleted) keys.push(key);
+        if (response.current) return keys;
+      }
+      throw new Failure(connection.endpoint, status.CANCELLED, "", "the watch has ended");
+    } catch (error) {
+      // Version 0.2.0 cannot start over.
+      if (error instanceof Failure && error.reason === "TOKEN_TOO_OLD") return keys;
+      throw error;
+    } finally {
+      if (side) this.#cancel(side.stream);
+    }
+  }
+
+  *#take(response: Response<"Watch">, deletedKeys: Buffer[]): Generator<WatchEvent, void> {
     const { token, startsOver, current } = response;
-    const events = this.#maker.eventsOf(response);
+    const events = this.#maker.eventsOf(response, deletedKeys);
+    if (current) this.#deletesToken = "";
     if (token) {
       this.#callToken = token;
       this.#wantsPresent = false;
       this.#mayStartOver = false;
     }
     // A later watch would not know of the deletes that this one still owes, unless it starts over.
-    const next = token && (startsOver || !this.#maker.owesDeletes) ? token : this.#token;
+    const mayPass = !this.#deletesToken && (startsOver || !this.#maker.owesDeletes);
+    const next = token && mayPass ? token : this.#token;
     if (events.length === 0 || (startsOver && !current)) this.#token = next;
     for (const [index, event] of events.entries()) {
       if (this.#isClosed) return;

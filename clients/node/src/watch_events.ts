@@ -44,7 +44,8 @@ export class EventMaker {
     this.#isCurrent = false;
   }
 
-  eventsOf(response: Response<"Watch">): WatchEvent[] {
+  /** With the first `current`, those of `deletedKeys` that have not come are gone too. */
+  eventsOf(response: Response<"Watch">, deletedKeys: Buffer[]): WatchEvent[] {
     const events: WatchEvent[] = [];
     if (response.startsOver) {
       this.beginAnew();
@@ -61,6 +62,10 @@ export class EventMaker {
     }
     if (response.current && !this.#isCurrent) {
       this.#isCurrent = true;
+      for (const key of deletedKeys) {
+        const name = key.toString("latin1");
+        if (!this.#shown?.has(name)) this.#missing.add(name);
+      }
       for (const name of this.#missing) {
         this.#shown?.delete(name);
         events.push(ownEvent("delete", Buffer.from(name, "latin1")));

@@ -278,5 +278,8 @@ class _Failures:
 
 
 def _weight_of(error: Error) -> int:
-  """A refused token weighs most, or a node that refuses all would keep it from being dropped."""
-  return 2 if error.reason == "TOKEN_AHEAD" else 0 if error.reason in _BROKEN else 1
+  if error.reason == "TOKEN_AHEAD":
+    return 3  # Else a node that refuses all would keep the token from being dropped.
+  if error.reason == "SERVER_OLD":
+    return 0  # It ends a watch or the wait for a lock, which a node that is away may yet serve.
+  return 1 if error.reason in _BROKEN else 2

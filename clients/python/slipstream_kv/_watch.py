@@ -3,6 +3,7 @@
 import collections
 import contextlib
 import time
+from collections.abc import Awaitable
 from typing import Any
 
 import grpc
@@ -66,7 +67,7 @@ class Watcher:
     self._timeout = timeout
     self._closed = Flag()
     self._stream: _Stream | None = None
-    self._opening: list[_Stream] = []  # The calls of which one is to become the stream.
+    self._side_calls: list[_Stream] = []  # Also those of which one is to become the stream.
     self._pauses = pauses(1.0)
     self._looked_at = -float(_LOOK_AROUND_SECONDS)
     self._events: collections.deque[Event] = collections.deque()  # Of one response.
@@ -74,10 +75,12 @@ class Watcher:
     # The keys that the program has, if that is known, and those of them that have yet to come anew.
     self._shown = set() if known is None and request.present else known
     self._doubted: set[bytes] = set()
+    # The present state lacks the deletes since this token. It is empty once they are known.
+    self._deletes_token = request.token if request.present else ""
 
   async def begin(self) -> None:
     try:
-      await self._take(await self._open())
+      await self._get_through(self._take(await self._open()))
     except BaseException:
       self.close()
       raise
@@ -96,22 +99,29 @@ class Watcher:
 
   async def advance(self) -> None:
     """Takes in one response, which may have no event, or gets over one failure."""
+    await self._get_through(self._take_next())
+
+  def close(self) -> None:
+    self._closed.set()
+    for stream in [*self._side_calls, self._stream]:
+      if stream is not None:
+        stream.cancel()
+
+  async def _get_through(self, step: Awaitable[None]) -> None:
+    """Awaits a step, and gets over its failure."""
     try:
-      await self._take(await (self._open() if self._stream is None else
-                              self._stream.read(_SILENCE_SECONDS_MAX)))
+      await step
     except ChannelClosed:
-      self._stream = None
+      self._end_call()
     except (grpc.RpcError, Error) as cause:
       if not self.is_closed():
         await self._recover(cause)
     if self.is_closed():
       self.close()  # A call may have been opened just as the watch was closed.
 
-  def close(self) -> None:
-    self._closed.set()
-    for stream in [*self._opening, self._stream]:
-      if stream is not None:
-        stream.cancel()
+  async def _take_next(self) -> None:
+    await self._take(await (self._open() if self._stream is None else
+                            self._stream.read(_SILENCE_SECONDS_MAX)))
 
   async def _open(self) -> kv_pb2.WatchResponse:
     """Begins a call at some node, and returns its first response."""
@@ -126,8 +136,8 @@ class Watcher:
           raise
         self._request.may_start_over = True
       finally:
-        while self._opening:
-          if (stream := self._opening.pop()) is not self._stream:
+        while self._side_calls:
+          if (stream := self._side_calls.pop()) is not self._stream:
             stream.cancel()
 
   async def _attempt(self, connection: Connection,
@@ -140,7 +150,7 @@ class Watcher:
       await connection.channel.call("Wait", kv_pb2.WaitRequest(), seconds)
       seconds = _SILENCE_SECONDS_MAX
     stream = _Stream(connection, self._request)
-    self._opening.append(stream)
+    self._side_calls.append(stream)
     response = await stream.read(seconds)
     if self._request.expiry and not response.expiry:
       stream.cancel()
@@ -149,7 +159,8 @@ class Watcher:
 
   async def _recover(self, cause: Exception) -> None:
     """Prepares for the next call. Raises if that would fail like the last."""
-    stream, self._stream = self._stream, None
+    stream = self._stream
+    self._end_call()  # It still runs if a side call has failed.
     index = self._route.index
     error = _errors.of(cause, self._connections.endpoints[index])
     if stream is None:
@@ -169,6 +180,7 @@ class Watcher:
     await self._connections.runtime.sleep(next(self._pauses), self._closed)
 
   async def _take(self, response: kv_pb2.WatchResponse) -> None:
+    deleted = await self._deleted_keys() if response.current and self._deletes_token else set()
     if response.starts_over:
       self._is_catching_up = True
       if self._shown is None:
@@ -177,13 +189,9 @@ class Watcher:
         self._doubted = set(self._shown)
     for event in response.events:
       self._show(_event_of(event))
-    if self._request.present and self._request.token and response.token and (
-        not response.starts_over):
-      # The present state is complete, but lacks the deletes since the program's token.
-      self._request.present = False
-      self._end_call()
-      return
     if response.current:
+      self._doubted |= deleted.difference(self._shown or ())
+      self._deletes_token = ""
       for key in sorted(self._doubted):
         self._show(Event("delete", key))
       if self._progress and self._is_catching_up:
@@ -194,12 +202,37 @@ class Watcher:
       self._request.token = response.token
       self._request.present = False
       # A later watch would not know of the deletes that this one still owes, unless it starts over.
-      if response.starts_over or not self._doubted:
+      if not self._deletes_token and (response.starts_over or not self._doubted):
         self._next_token = response.token
       if not self._events or (response.starts_over and not response.current):
         self.token = self._next_token
     if response.cut_off and time.monotonic() >= self._looked_at + _LOOK_AROUND_SECONDS:
       await self._look_around(response.reachable_count)
+
+  async def _deleted_keys(self) -> set[bytes]:
+    """Asks the watch's node, in a side call, which keys were deleted since the program's token."""
+    assert self._stream is not None
+    request = kv_pb2.WatchRequest()
+    request.CopyFrom(self._request)
+    request.token, request.present = self._deletes_token, False
+    request.may_start_over = request.keys_only = True
+    keys: set[bytes] = set()
+    self._side_calls.append(stream := _Stream(self._stream.connection, request))
+    try:
+      while not self.is_closed():
+        response = await stream.read(_SILENCE_SECONDS_MAX)
+        keys.update(event.key for event in response.events if event.deleted)
+        if response.current:
+          break
+    except (grpc.RpcError, Error) as cause:
+      if _errors.of(cause, "").reason != "TOKEN_TOO_OLD":  # Version 0.2.0 cannot start over.
+        raise
+    except BaseException:
+      self._end_call()  # If the program goes on, the response that waits has to come again.
+      raise
+    finally:
+      self._side_calls.pop().cancel()
+    return keys
 
   def _end_call(self) -> None:
     stream, self._stream = self._stream, None
