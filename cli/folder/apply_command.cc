@@ -39,7 +39,7 @@ void ApplyCommand::Register(CommandLine& line) {
   apply.add_flag("--prune", options_.prunes, "Delete the keys that have no file");
   apply
       .add_option("--exclude", options_.excluded,
-                  "Skip such names or paths, as in '*.swp'; may be repeated")
+                  "Skip what a pattern of .gitignore names; may be repeated")
       ->type_name("PATTERN")
       ->allow_extra_args(false)
       ->take_all()

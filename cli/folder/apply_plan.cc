@@ -71,14 +71,40 @@ void CompareModes(const HeldKeys& held, ApplyPlan& plan) {
     if (wanted == plan.wanted.modes.end() || wanted->second == plan.present->modes.ModeOf(path))
       continue;
     plan.new_modes.Add(path);
-    const FileMode before = plan.present->modes.ModeOf(path);
-    const std::string change = absl::StrFormat("mode %03o to %03o", before, wanted->second);
     std::string& action = plan.actions[path];
-    absl::StrAppend(&action, action.empty() ? "" : ", ", change);
-    const FileMode access = path.back() == '/' ? 0011 : 0044;
-    if ((wanted->second & ~before & access) != 0)
-      plan.exposed.push_back(absl::StrCat("\"", Escape(path), "\": ", change));
+    absl::StrAppendFormat(&action, "%smode %03o to %03o", action.empty() ? "" : ", ",
+                          plan.present->modes.ModeOf(path), wanted->second);
   }
+}
+
+void FindExposed(const HeldKeys& held, ApplyPlan& plan) {
+  const Manifest& present = *plan.present;
+  const std::set<std::string> held_paths = PathsOf(held.files);
+  for (const auto& [path, mode] : plan.wanted.modes) {
+    const auto removed = present.removed_modes.find(path);
+    const bool returns = removed != present.removed_modes.end();
+    if (!returns && plan.is_present_whole && !held_paths.contains(path)) continue;
+    const FileMode before = returns ? removed->second : present.modes.ModeOf(path);
+    if ((mode & ~before & ReadingBitsOf(path)) == 0) continue;
+    // Keys that do not match their manifest do not tell which paths its common modes were for.
+    const bool is_sure = returns || plan.is_present_whole || present.modes.others.contains(path);
+    plan.exposed.push_back(absl::StrFormat("\"%s\": mode %03o to %03o%s", Escape(path), before,
+                                           mode, is_sure ? "" : ", unless it is new"));
+  }
+}
+
+// A rollback may bring a private file back, with the mode that git gives it.
+void RememberRemoved(const HeldKeys& held, ApplyPlan& plan) {
+  const Manifest& present = *plan.present;
+  const auto remember = [&plan](const std::string& path, FileMode mode) {
+    if (IsPrivate(path, mode) && !plan.wanted.modes.contains(path) &&
+        plan.removed_modes.size() < kRemovedModesMax)
+      plan.removed_modes.emplace(path, mode);
+  };
+  // A run that broke off may have deleted these already.
+  for (const auto& [path, mode] : present.modes.others) remember(path, mode);
+  for (const std::string& path : PathsOf(held.files)) remember(path, present.modes.ModeOf(path));
+  for (const auto& [path, mode] : present.removed_modes) remember(path, mode);
 }
 
 }  // namespace
@@ -117,7 +143,11 @@ absl::StatusOr<ApplyPlan> MakeApplyPlan(const Folder& local, const HeldKeys& hel
   }
   if (prune == Prune::kNo) SLIP_RETURN_IF_ERROR(KeepStrays(held, plan));
   CompareFiles(held, plan);
-  if (plan.present.has_value()) CompareModes(held, plan);
+  if (plan.present.has_value()) {
+    CompareModes(held, plan);
+    FindExposed(held, plan);
+    RememberRemoved(held, plan);
+  }
   if (held.intent.has_value()) plan.in_doubt.assign(held.intent->begin(), held.intent->end());
   plan.needs_manifest = !plan.is_present_whole || !plan.actions.empty() ||
                         held.intent.has_value() || held.expiring.contains(kManifestPath);

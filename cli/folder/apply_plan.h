@@ -53,6 +53,7 @@ struct ApplyPlan {
   std::map<std::string, std::string> actions;  // What users are told of each path that changes.
   KeyTally new_modes;
   std::vector<std::string> exposed;  // A line for each path that more users could read.
+  FileModes removed_modes;           // For the manifest.
   KeyTally strays;                   // Keys that stay without a file,
   KeyTally private_strays;           // and those of them whose mode no manifest tells.
 };

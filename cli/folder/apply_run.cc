@@ -8,10 +8,13 @@
 #include <optional>
 #include <set>
 #include <utility>
+#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "absl/time/clock.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
@@ -41,6 +44,17 @@ absl::StatusOr<std::string> WhoApplies(const Nodes& nodes) {
   SLIP_ASSIGN_OR_RETURN(const auto security,
                         node::TransportSecurity::Open(nodes.tls_directory, absl::Now()));
   return absl::StrCat(who, " as ", security->credentials()->identity().name);
+}
+
+std::vector<Exclusion> ExclusionsOf(const ApplyOptions& options) {
+  std::vector<Exclusion> excluded = {Exclusion(".git")};
+  const std::string top = absl::StrCat(absl::StripSuffix(options.directory, "/"), "/");
+  for (const std::string& pattern : options.excluded) {
+    excluded.emplace_back(pattern);
+    // So a shell completes a path.
+    if (absl::StartsWith(pattern, top)) excluded.emplace_back(pattern.substr(top.size() - 1));
+  }
+  return excluded;
 }
 
 bool IsOfOneNode(const absl::Status& error) {
@@ -122,7 +136,8 @@ class ApplyRun {
         .number = plan_.present.has_value() ? plan_.present->number + 1 : 1,
         .applied_by = who_,
         .applied_at = absl::FormatTime("%Y-%m-%dT%H:%M:%SZ", absl::Now(), absl::UTCTimeZone()),
-        .message = options_.message};
+        .message = options_.message,
+        .removed_modes = plan_.removed_modes};
     for (const auto& [path, action] : plan_.actions) {
       if (manifest.changed.size() < kChangedPathsMax) manifest.changed.push_back(path);
     }
@@ -219,9 +234,7 @@ class ApplyRun {
 
 absl::Status Apply(const ApplyOptions& options, Session& session) {
   OutliveReaders();
-  std::vector<std::string> excluded = options.excluded;
-  excluded.push_back(".git");
-  SLIP_ASSIGN_OR_RETURN(Folder local, ReadFolder(options.directory, excluded));
+  SLIP_ASSIGN_OR_RETURN(Folder local, ReadFolder(options.directory, ExclusionsOf(options)));
   if (local.files.empty() && !options.allows_empty) {
     return absl::FailedPreconditionError(
         absl::StrCat("nothing was changed: ", Escape(options.directory),

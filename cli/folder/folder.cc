@@ -49,6 +49,12 @@ std::set<std::string> PathsOf(const Files& files) {
   return paths;
 }
 
+FileMode ReadingBitsOf(const std::string& path) { return absl::EndsWith(path, "/") ? 0011 : 0044; }
+
+bool IsPrivate(const std::string& path, FileMode mode) {
+  return (ReadingBitsOf(path) & ~mode) != 0;
+}
+
 std::string DigestOf(const Files& files) {
   std::string lines;
   for (const auto& [path, content] : files) {

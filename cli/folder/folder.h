@@ -61,6 +61,11 @@ struct Folder {
 // Returns the paths of `files`, of the folders above them, which end in "/", and kTopPath.
 std::set<std::string> PathsOf(const Files& files);
 
+// Returns the bits of a mode that let other users than the owner read a file, or enter a folder.
+FileMode ReadingBitsOf(const std::string& path);
+// Returns whether `mode` keeps some user out.
+bool IsPrivate(const std::string& path, FileMode mode);
+
 // Returns 64 hexadecimal digits.
 std::string DigestOf(const Files& files);
 

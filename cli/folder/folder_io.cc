@@ -1,7 +1,6 @@
 #include "cli/folder/folder_io.h"
 
 #include <fcntl.h>
-#include <fnmatch.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -14,10 +13,12 @@
 #include <system_error>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/cleanup/cleanup.h"
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "base/digest.h"
 #include "base/status_macros.h"
 #include "cli/terminal/text.h"
 
@@ -51,7 +52,7 @@ absl::StatusOr<std::string> ReadContent(const std::string& path, const struct st
 // Not thread-safe.
 class FolderReader {
  public:
-  FolderReader(std::string top, std::vector<std::string> excluded)
+  FolderReader(std::string top, std::vector<Exclusion> excluded)
       : top_(std::move(top)), excluded_(std::move(excluded)) {}
 
   absl::StatusOr<Folder> Read() {
@@ -73,20 +74,17 @@ class FolderReader {
     std::error_code error;
     for (std::filesystem::directory_iterator entry(place, error), end; !error && entry != end;
          entry.increment(error)) {
-      const std::string name = entry->path().filename();
-      if (!IsExcluded(name) && !IsExcluded(parent + name))
-        SLIP_RETURN_IF_ERROR(ReadEntry(parent + name));
+      const std::string path = parent + entry->path().filename().string();
+      std::error_code of_link;  // ReadEntry names a link, wherever that leads.
+      if (!IsExcluded(entry->is_directory(of_link) ? path + "/" : path))
+        SLIP_RETURN_IF_ERROR(ReadEntry(path));
     }
     errno = error.value();
     return error ? DiskError("read", place) : absl::OkStatus();
   }
 
   bool IsExcluded(const std::string& path) const {
-    for (const std::string& pattern : excluded_) {
-      if (::fnmatch(pattern.c_str(), path.c_str(), FNM_PATHNAME) == 0 || pattern == path + "/")
-        return true;
-    }
-    return false;
+    return absl::c_any_of(excluded_, [&](const Exclusion& each) { return each.Matches(path); });
   }
 
   absl::Status ReadEntry(const std::string& path) {
@@ -110,7 +108,7 @@ class FolderReader {
   }
 
   const std::string top_;
-  const std::vector<std::string> excluded_;
+  const std::vector<Exclusion> excluded_;
   Folder folder_;
   uint64_t bytes_ = 0;
   std::vector<std::string> faults_;
@@ -147,8 +145,7 @@ absl::Status MakeFolder(const std::string& path, FileMode mode) {
 
 }  // namespace
 
-absl::StatusOr<Folder> ReadFolder(const std::string& top,
-                                  const std::vector<std::string>& excluded) {
+absl::StatusOr<Folder> ReadFolder(const std::string& top, const std::vector<Exclusion>& excluded) {
   return FolderReader(top, excluded).Read();
 }
 
@@ -170,6 +167,23 @@ Drift FindDrift(const std::string& top, const Files& files) {
     return false;
   });
   return drift;
+}
+
+std::string AccessTo(const std::string& top, const FileModes& modes) {
+  std::string text;
+  for (const auto& [path, mode] : modes) {
+    struct stat facts;
+    if (IsPrivate(path, mode) && ::lstat(absl::StrCat(top, "/", path).c_str(), &facts) == 0)
+      absl::StrAppend(&text, facts.st_mode & kModeMax, " ", facts.st_uid, " ", facts.st_gid, "\n");
+  }
+  return base::ToHex(base::Sha256(text));
+}
+
+bool OpenToOwner(const std::string& path) {
+  struct stat facts;
+  if (::lstat(path.c_str(), &facts) != 0 || !S_ISDIR(facts.st_mode)) return false;
+  return ::access(path.c_str(), R_OK | W_OK | X_OK) == 0 ||
+         ::chmod(path.c_str(), (facts.st_mode & 07777) | kPrivateFolderMode) == 0;
 }
 
 absl::Status WriteFolder(const Folder& folder, const std::string& top) {
@@ -204,6 +218,7 @@ absl::Status CheckNoMounts(const std::string& top) {
 
 absl::Status RemoveFolder(const std::string& top) {
   SLIP_RETURN_IF_ERROR(CheckNoMounts(top));
+  if (OpenToOwner(top)) Walk(top, OpenToOwner);
   std::error_code error;
   std::filesystem::remove_all(top, error);
   errno = error.value();

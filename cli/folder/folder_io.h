@@ -8,15 +8,16 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "cli/folder/exclusion.h"
 #include "cli/folder/folder.h"
 
 namespace slipstream::cli {
 
-// Leaves out folders without files, the bits of modes beyond kModeMax, and whatever has a name or a
-// path that matches one of the shell patterns `excluded`. FAILED_PRECONDITION names links, other
-// special files, and files that are unreadable, too large or of a bad name.
+// Leaves out folders without files, the bits of modes beyond kModeMax, and what is `excluded`.
+// FAILED_PRECONDITION names links, other special files, and files that are unreadable, too large or
+// of a bad name.
 absl::StatusOr<Folder> ReadFolder(const std::string& top,
-                                  const std::vector<std::string>& excluded = {});
+                                  const std::vector<Exclusion>& excluded = {});
 
 // How a folder on the disk differs from some files, by paths. Modes and owners do not count.
 struct Drift {
@@ -25,13 +26,20 @@ struct Drift {
 };
 Drift FindDrift(const std::string& top, const Files& files);
 
+// Returns a hash of the modes and owners that the private paths of `modes` have below `top`.
+std::string AccessTo(const std::string& top, const FileModes& modes);
+
+// Gives its owner all rights to a folder, if this user lacks any. Returns whether `path` is a
+// folder that this user may now change.
+bool OpenToOwner(const std::string& path);
+
 // Makes `top`, which must not exist, in a folder that nobody else can enter. Flushes nothing.
 absl::Status WriteFolder(const Folder& folder, const std::string& top);
 
 // FAILED_PRECONDITION if something is mounted at or below `top`.
 absl::Status CheckNoMounts(const std::string& top);
 
-// Removes all of `top`, if it is there and has no mounts. Follows no link.
+// Removes all of `top`, also what is read-only, if it is there and has no mounts. Follows no link.
 absl::Status RemoveFolder(const std::string& top);
 
 // Returns UNKNOWN: "cannot `verb` `path`", with the reason in errno.

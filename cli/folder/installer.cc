@@ -19,14 +19,22 @@ namespace {
 
 using Outcome = TargetFolder::Outcome;
 
+// An edge takes a while to notice a silent link, so its phase alone is not enough.
+absl::Status CheckEdge(const v1::MirrorStatus& mirror, const std::string& key,
+                       absl::Duration timeout, Client& client) {
+  const absl::Status behind = absl::UnavailableError("the edge has not caught up with its hub");
+  if (mirror.phase() != v1::MIRROR_PHASE_FOLLOWING) return behind;
+  SLIP_ASSIGN_OR_RETURN(const v1::CompareMirrorResponse both, client.CompareMirror(key, timeout));
+  return both.edge().digest() == both.hub().digest() ? absl::OkStatus() : behind;
+}
+
 absl::StatusOr<std::string> ReadAgreedManifest(const std::string& prefix, const Session& session) {
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client, ConnectAt(v1::LEVEL_QUORUM, session));
   // The level of an edge leaves its hub out.
   SLIP_ASSIGN_OR_RETURN(const v1::StatusResponse status, client->Status());
   for (const v1::MirrorStatus& mirror : status.mirrors()) {
-    if (!mirror.uploads() && absl::StartsWith(prefix, mirror.prefix()) &&
-        mirror.phase() != v1::MIRROR_PHASE_FOLLOWING)
-      return absl::UnavailableError("the edge has not caught up with its hub");
+    if (!mirror.uploads() && absl::StartsWith(prefix, mirror.prefix()))
+      SLIP_RETURN_IF_ERROR(CheckEdge(mirror, prefix + kManifestPath, session.timeout, *client));
   }
   SLIP_ASSIGN_OR_RETURN(const v1::GetResponse agreed, client->Get(prefix + kManifestPath));
   return agreed.value();
@@ -77,7 +85,13 @@ absl::Status Installer::Install(const SyncedKeys& keys) {
 }
 
 absl::Status Installer::RestoreLast() {
-  if (is_settled_ || !last_.has_value()) return absl::OkStatus();
+  if (is_settled_) return absl::OkStatus();
+  if (!last_.has_value()) {
+    if (has_told_of_edit_ || target_->is_as_installed()) return absl::OkStatus();
+    has_told_of_edit_ = true;
+    return absl::FailedPreconditionError(
+        "the folder was changed on this host, and stays so until a version can be installed");
+  }
   SLIP_ASSIGN_OR_RETURN(const Outcome outcome, Place(last_->first, last_->second));
   if (outcome != Outcome::kUnchanged) Print(outcome, last_->first);
   return absl::OkStatus();

@@ -31,7 +31,8 @@ class Installer {
   // yet, FAILED_PRECONDITION if that is refused, and UNKNOWN for an error of the disk.
   absl::Status Install(const SyncedKeys& keys);
 
-  // Undoes changes to the folder while no newer version can be installed.
+  // Undoes changes to the folder while no newer version can be installed. If this run has never had
+  // the files, FAILED_PRECONDITION tells of such changes, once.
   absl::Status RestoreLast();
 
   bool is_command_due() const { return target_->is_command_due(); }
@@ -63,6 +64,7 @@ class Installer {
   std::unique_ptr<Shell> shell_;
   std::optional<std::pair<Manifest, Files>> last_;  // What this run has had in place.
   bool has_warned_ = false;
+  bool has_told_of_edit_ = false;
   bool is_settled_ = false;    // The last Install has succeeded.
   absl::Mutex streams_mutex_;  // Held while a line is written to the session's streams.
 };

@@ -20,6 +20,12 @@ bool IsFolderPath(const std::string& path) { return absl::EndsWith(path, "/"); }
 
 std::string ModeText(FileMode mode) { return absl::StrFormat("%03o", mode); }
 
+Json PathsByMode(const FileModes& modes) {
+  Json json = Json::object();
+  for (const auto& [path, mode] : modes) json[ModeText(mode)].push_back(path);
+  return json;
+}
+
 FileMode MostCommon(const std::map<FileMode, size_t>& counts) {
   return absl::c_max_element(counts,
                              [](const auto& a, const auto& b) { return a.second < b.second; })
@@ -44,6 +50,15 @@ class JsonFields {
   FileMode Mode(const nlohmann::json& json) {
     const std::optional<FileMode> mode = ParseMode(Text(json));
     return Expect(mode.has_value()) ? *mode : 0;
+  }
+  FileModes Modes(const nlohmann::json& paths_by_mode) {
+    Expect(paths_by_mode.is_object());
+    FileModes modes;
+    for (const auto& [mode_text, paths] : paths_by_mode.items()) {
+      const FileMode mode = Mode(mode_text);
+      for (const std::string& path : Texts(paths)) modes[path] = mode;
+    }
+    return modes;
   }
 
   bool Expect(bool holds) { return is_ok_ = is_ok_ && holds; }
@@ -88,8 +103,6 @@ std::optional<FileMode> ParseMode(absl::string_view text) {
 }
 
 std::string ToString(const Manifest& manifest) {
-  Json others = Json::object();
-  for (const auto& [path, mode] : manifest.modes.others) others[ModeText(mode)].push_back(path);
   return Line({{"format", kManifestFormat},
                {"number", manifest.number},
                {"applied_by", manifest.applied_by},
@@ -100,7 +113,8 @@ std::string ToString(const Manifest& manifest) {
                {"digest", manifest.digest},
                {"file_mode", ModeText(manifest.modes.file)},
                {"folder_mode", ModeText(manifest.modes.folder)},
-               {"other_modes", std::move(others)}});
+               {"other_modes", PathsByMode(manifest.modes.others)},
+               {"removed_modes", PathsByMode(manifest.removed_modes)}});
 }
 
 absl::StatusOr<Manifest> ParseManifest(absl::string_view text) {
@@ -118,12 +132,9 @@ absl::StatusOr<Manifest> ParseManifest(absl::string_view text) {
                     .file_count = fields.Number(json["file_count"]),
                     .digest = fields.Text(json["digest"]),
                     .modes = {.file = fields.Mode(json["file_mode"]),
-                              .folder = fields.Mode(json["folder_mode"])}};
-  fields.Expect(json["other_modes"].is_object());
-  for (const auto& [mode_text, paths] : json["other_modes"].items()) {
-    const FileMode mode = fields.Mode(mode_text);
-    for (const std::string& path : fields.Texts(paths)) manifest.modes.others[path] = mode;
-  }
+                              .folder = fields.Mode(json["folder_mode"]),
+                              .others = fields.Modes(json["other_modes"])}};
+  if (json.contains("removed_modes")) manifest.removed_modes = fields.Modes(json["removed_modes"]);
   if (fields.is_ok()) return manifest;
   return absl::FailedPreconditionError(absl::StrCat(
       kManifestPath, " is malformed, or has a mode beyond 0777; slipctl apply writes a new one"));

@@ -16,6 +16,7 @@
 namespace slipstream::cli {
 
 inline constexpr size_t kChangedPathsMax = 100;
+inline constexpr size_t kRemovedModesMax = 100;
 
 // The mode of every path, in little room.
 struct ModeRules {
@@ -39,6 +40,7 @@ struct Manifest {
   uint64_t file_count = 0;
   std::string digest;
   ModeRules modes;
+  FileModes removed_modes;  // Of private paths that earlier versions had, and this one lacks.
 };
 
 // Takes "644" or "0644", up to kModeMax.

@@ -104,9 +104,11 @@ TargetFolder::~TargetFolder() {
 absl::Status TargetFolder::LockHome() {
   struct stat facts;
   if (home_descriptor_ >= 0) {
-    if (::fstat(home_descriptor_, &facts) == 0 && facts.st_nlink > 0 && IsThere(home_))
+    struct stat named;
+    if (::fstat(home_descriptor_, &facts) == 0 && ::lstat(home_.c_str(), &named) == 0 &&
+        facts.st_dev == named.st_dev && facts.st_ino == named.st_ino)
       return absl::OkStatus();
-    ::close(std::exchange(home_descriptor_, -1));  // Somebody has removed it.
+    ::close(std::exchange(home_descriptor_, -1));  // Somebody has removed or replaced it.
   }
   if (::mkdir(home_.c_str(), kPrivateFolderMode) != 0 && errno != EEXIST)
     return DiskError("make", home_);
@@ -141,6 +143,7 @@ absl::Status TargetFolder::Load() {
                      Escape(path_), " away"));
   }
   state_ = {.version = json["version"],
+            .access = json["access"].is_string() ? json["access"].get<std::string>() : "",
             .number = json["number"],
             .top_mode_max = json["top_mode_max"],
             .is_command_due = json["command_due"] != false};
@@ -154,6 +157,7 @@ absl::Status TargetFolder::Save(State state) {
   const Json json{{"format", kStateFormat},
                   {"own", state.own},
                   {"version", state.version},
+                  {"access", state.access},
                   {"number", state.number},
                   {"top_mode_max", state.top_mode_max},
                   {"command_due", state.is_command_due}};
@@ -176,16 +180,20 @@ absl::StatusOr<std::set<std::string>> TargetFolder::Claim() {
     for (const std::string& mark : marks) {
       if (state_.own.contains(mark)) return marks;
     }
-    // Nothing is lost with an empty one, unless its owner or group was chosen.
-    const bool is_plain = facts.st_uid == ::geteuid() && facts.st_gid == ::getegid();
-    if (std::error_code error; is_plain && std::filesystem::is_empty(path_, error)) {
+    if (std::error_code error; std::filesystem::is_empty(path_, error)) {
+      if (facts.st_uid != ::geteuid() || facts.st_gid != ::getegid()) {
+        return absl::FailedPreconditionError(
+            absl::StrCat(Escape(path_),
+                         " has another owner or group than sync would give it; "
+                         "remove it, and let --check run chown"));
+      }
       state_.top_mode_max = (facts.st_mode & kModeMax) | kPrivateFolderMode;
       return std::set<std::string>();
     }
   }
   return absl::FailedPreconditionError(absl::StrCat(
-      Escape(path_),
-      " was not made by sync, so it is not replaced; move it away, or name a new folder"));
+      Escape(path_), " was not made by sync", state_.own.empty() ? "" : ", or is a changed copy",
+      ", so it is not replaced; move it away, or name a new folder"));
 }
 
 absl::StatusOr<TargetFolder::Outcome> TargetFolder::Install(Folder folder, uint64_t number,
@@ -195,27 +203,39 @@ absl::StatusOr<TargetFolder::Outcome> TargetFolder::Install(Folder folder, uint6
   folder.modes[kTopPath] &= state_.top_mode_max;
   Drift drift = FindDrift(path_, folder.files);
   const bool is_known = FingerprintOf(folder) == state_.version;
+  const std::string access = AccessTo(path_, folder.modes);
   if (is_known && IsThere(path_) && drift.changed.empty() &&
-      (drift.foreign.empty() || has_matched_)) {
-    has_matched_ = true;
+      (drift.foreign.empty() || modes_.has_value()) && !NeedsAccessRestored(access)) {
+    modes_ = std::move(folder.modes);
     if (!drift.foreign.empty() && !std::exchange(has_told_of_foreign_, true))
       say_("the next version will remove what others have put into the folder: " +
            NamePaths(drift.foreign));
     State next = state_;
     next.number = number;
+    next.access = access;
     if (drift.foreign.empty()) next.own = marks;
-    if (next.own != state_.own || number != state_.number || !IsThere(home_ + "/state"))
-      SLIP_RETURN_IF_ERROR(Save(next));
+    if (next != state_ || !IsThere(home_ + "/state")) SLIP_RETURN_IF_ERROR(Save(next));
     return Outcome::kUnchanged;
   }
   SLIP_RETURN_IF_ERROR(CheckNoMounts(path_));
   SLIP_RETURN_IF_ERROR(Stage(folder, drift.changed, check));
   SLIP_RETURN_IF_ERROR(Swap(folder, number));
-  has_matched_ = true;
-  if (!is_known) return Outcome::kInstalled;
+  modes_ = std::move(folder.modes);
   drift.changed.merge(drift.foreign);
-  say_("the folder was changed on this host: " + NamePaths(drift.changed));
+  has_restored_access_ = is_known && drift.changed.empty();
+  if (!is_known) return Outcome::kInstalled;
+  say_("the folder was changed on this host: " +
+       (has_restored_access_ ? "the modes or owners of private files" : NamePaths(drift.changed)));
   return Outcome::kRestored;
+}
+
+bool TargetFolder::NeedsAccessRestored(const std::string& access) {
+  // A command that has failed or was cut short may have changed them, and runs again.
+  const bool differs = access != state_.access && !state_.is_command_due;
+  if (differs && !has_restored_access_) return true;
+  if (differs) say_("the modes or owners of private files were changed again, and stay so");
+  has_restored_access_ = false;
+  return false;
 }
 
 absl::Status TargetFolder::Stage(const Folder& folder, const std::set<std::string>& changed,
@@ -234,10 +254,13 @@ absl::Status TargetFolder::Stage(const Folder& folder, const std::set<std::strin
       return DiskError("date", path);
   }
   SLIP_RETURN_IF_ERROR(check(staged_));
+  // No folder can be moved to another parent without the right to write to it.
+  if (!OpenToOwner(staged_)) return DiskError("move", staged_);
   const Drift drift = FindDrift(staged_, folder.files);
   if (!drift.changed.empty())
-    return absl::FailedPreconditionError("--check must not change files, but has changed " +
-                                         NamePaths(drift.changed));
+    return absl::FailedPreconditionError(
+        absl::StrCat("--check has changed ", NamePaths(drift.changed),
+                     ", which it must not, or the modes do not let sync read that"));
   // A check may leave a log or a cache behind.
   for (const std::string& path : drift.foreign)
     SLIP_RETURN_IF_ERROR(RemoveFolder(staged_ + "/" + path));
@@ -246,7 +269,10 @@ absl::Status TargetFolder::Stage(const Folder& folder, const std::set<std::strin
 
 absl::Status TargetFolder::Swap(const Folder& folder, uint64_t number) {
   const State before = state_;
-  State next{.number = number, .top_mode_max = state_.top_mode_max, .is_command_due = true};
+  State next{.access = AccessTo(staged_, folder.modes),
+             .number = number,
+             .top_mode_max = state_.top_mode_max,
+             .is_command_due = true};
   SLIP_ASSIGN_OR_RETURN(next.own, Claim());  // The check may have taken long.
   next.own.merge(MarksOf(staged_, &folder));
   SLIP_RETURN_IF_ERROR(Save(next));
@@ -260,11 +286,13 @@ absl::Status TargetFolder::Swap(const Folder& folder, uint64_t number) {
     error.Update(Save(before));
     return error;
   }
+  absl::Status status = SyncFolder(std::filesystem::path(path_).parent_path());
   if (replaces && std::rename(staged_.c_str(), previous_.c_str()) != 0)
-    return DiskError("rename", staged_);
-  SLIP_RETURN_IF_ERROR(SyncFolder(std::filesystem::path(path_).parent_path()));
+    status.Update(DiskError("rename", staged_));
   state_.version = FingerprintOf(folder);
-  return Save(state_);
+  status.Update(Save(state_));
+  if (!status.ok()) say_(absl::StrCat("the version is in place, but sync ", status.message()));
+  return absl::OkStatus();
 }
 
 absl::Status TargetFolder::Discard(const std::string& path) const {
@@ -276,10 +304,17 @@ absl::Status TargetFolder::Discard(const std::string& path) const {
   return absl::OkStatus();
 }
 
+bool TargetFolder::is_as_installed() const {
+  if (state_.own.empty()) return true;
+  const absl::StatusOr<Folder> found = ReadFolder(path_);
+  return found.ok() && state_.own.contains(DigestOf(found->files));
+}
+
 bool TargetFolder::is_command_due() const { return state_.is_command_due && IsThere(path_); }
 
 absl::Status TargetFolder::NoteCommandDone() {
   state_.is_command_due = false;  // A full disk is no reason to repeat the command.
+  if (modes_.has_value()) state_.access = AccessTo(path_, *modes_);  // It may have run chown.
   return Save(state_);
 }
 

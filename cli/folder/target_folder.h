@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -33,9 +34,12 @@ class TargetFolder {
   // Puts `folder` in place, unless it is there. `number` is that of its manifest. `check` gets the
   // path of the staged folder, and its error leaves the old one.
   //
-  // Files that others have added count as a difference only the first time. A program that makes
-  // them would else be reloaded without end.
+  // Files that others have added count as a difference only the first time, and so do other modes
+  // or owners of private files. A program that causes these would else be reloaded without end.
   absl::StatusOr<Outcome> Install(Folder folder, uint64_t number, Check check);
+
+  // Returns whether the folder has just the files that some run has put there, if any has.
+  bool is_as_installed() const;
 
   // From an Install until NoteCommandDone, also over a crash.
   bool is_command_due() const;
@@ -46,8 +50,11 @@ class TargetFolder {
 
  private:
   struct State {
+    bool operator==(const State&) const = default;
+
     std::set<std::string> own;
     std::string version;
+    std::string access;  // As of AccessTo.
     uint64_t number = 0;
     FileMode top_mode_max = kModeMax;
     bool is_command_due = false;
@@ -60,6 +67,8 @@ class TargetFolder {
   absl::Status Save(State state);
   // Returns the marks of what is in place, if that may be replaced.
   absl::StatusOr<std::set<std::string>> Claim();
+  // Returns whether the modes or owners of private files have changed, and are to be restored.
+  bool NeedsAccessRestored(const std::string& access);
   // Files that are not `changed` keep their times, which caches go by.
   absl::Status Stage(const Folder& folder, const std::set<std::string>& changed, Check check) const;
   absl::Status Swap(const Folder& folder, uint64_t number);
@@ -73,7 +82,8 @@ class TargetFolder {
   const Say say_;
   int home_descriptor_ = -1;
   State state_;
-  bool has_matched_ = false;  // In this run.
+  std::optional<FileModes> modes_;    // Of what is in place, once this run has seen that.
+  bool has_restored_access_ = false;  // At the last look.
   bool has_told_of_foreign_ = false;
 };
 

@@ -60,13 +60,27 @@ class ApplyTest(TestCase):
 
   def test_makes_nothing_private_readable_unasked_and_skips_what_is_excluded(self):
     self.write({"tls/key": "1", "tls/.key.swp": "", "notes/a": ""})
-    flags = ("--yes", "--exclude=*.swp", "--exclude", "notes/")
+    (self.source / ".env").touch()
+    flags = ("--yes", "--exclude=*.swp", "--exclude", "notes/", f"--exclude={self.source}/.env")
     (self.source / "tls/key").chmod(0o600)
     self.apply(*flags)
     self.assertCountEqual(self.keys(), ["c/tls/key", MANIFEST])
     (self.source / "tls/key").chmod(0o644)
     self.assertIn('"tls/key": mode 600 to 644', self.apply(*flags, code=ERROR).error)
     self.assertIn("applied version 2", self.apply(*flags, "--allow-readable").text)
+
+  def test_remembers_the_mode_of_a_private_file_that_a_rollback_brings_back(self):
+    first = {"a": "1", "b": "1", "key": "secret"}
+    self.write(first)
+    (self.source / "key").chmod(0o600)
+    self.apply("--yes")
+    self.expect(OK, self.node, "delete", "c/key")  # As by an apply that broke off.
+    for later in ({"a": "2"}, {"a": "3"}, first):
+      self.write(first)
+      (self.source / "key").chmod(0o644)
+      self.assertIn('"key": mode 600 to 644\n', self.apply("--yes", code=ERROR).error)
+      self.publish(later, *["--allow-readable"] * (later is first))
+    self.assertEqual(self.manifest()["removed_modes"], {})
 
   def test_names_links_and_large_files_before_it_writes(self):
     self.write({"a": "1", "huge": "x" * (4 << 20), "large": "x" * ((1 << 20) + 1),

@@ -2,11 +2,18 @@
 """slipctl sync."""
 
 import os
+import pathlib
 import shutil
 import subprocess
 
-from fixture import ERROR, OK, SECONDS_MAX, TIMEOUT, Running, harness
+from fixture import ERROR, OK, SECONDS_MAX, TIMEOUT, Relay, Running, harness
 from folders import MANIFEST, PREFIX, TestCase, modes, read
+
+
+def with_mount_at(folder) -> tuple:
+  """Returns the prefix of a command that alone sees something mounted at `folder`."""
+  return ("unshare", "--map-root-user", "--mount", "sh", "-c",
+          'mount --types tmpfs none "$0" && exec "$@"', folder)
 
 
 class OnceTest(TestCase):
@@ -73,23 +80,42 @@ class OnceTest(TestCase):
     self.publish({"d/a": "1"})
     self.sync_once()
     self.expect(ERROR, self.node, "sync", self.target / "inner", PREFIX, "--once")
-    run = Running(self, self.node, "sync", self.target, PREFIX, "--once", prefix=(
-        "unshare", "--map-root-user", "--mount", "sh", "-c",
-        'mount --types tmpfs none "$0" && exec "$@"', self.target / "d"))
+    run = Running(self, self.node, "sync", self.target, PREFIX, "--once",
+                  prefix=with_mount_at(self.target / "d"))
     run.until("/d is a mount point", "error")
+
+  def test_restores_the_mode_of_a_private_file_but_not_against_its_command(self):
+    self.write({"a": "1", "key": "2"})
+    (self.source / "key").chmod(0o600)
+    self.apply("--yes")
+    command = '--exec=chmod 640 "$SLIPCTL_DIR/key"'
+    self.sync_once(command)
+    self.assertEqual(self.sync_once(command, "-o", "json").json["state"], "unchanged")
+    (self.target / "key").chmod(0o644)
+    self.assertIn("modes or owners of private files", self.sync_once(command).error)
+    self.assertEqual(modes(self.target)["key"], 0o640)
+
+  def test_replaces_versions_that_its_check_makes_read_only(self):
+    for version in "123":
+      self.publish({"d/a": version})
+      run = Running(self, self.node, "sync", self.target, PREFIX, "--once",
+                    '--check=chmod -R a-w "$SLIPCTL_DIR"',
+                    prefix=("unshare", "--map-user=1"))  # Root needs no rights.
+      self.assertEqual((run.process.wait(SECONDS_MAX), run.read("error")), (OK, ""))
+    subprocess.run(["chmod", "-R", "u+w", self.target.parent], check=True)
+    self.assertCountEqual(os.listdir(self.target.with_name(".app.slipctl")), ["previous", "state"])
+    self.assertEqual(read(self.target), {"d/a": "3"})
 
   def test_sets_an_old_version_aside_that_it_cannot_remove(self):
     for version in "12":
       self.publish({"d/a": version})
       self.sync_once()
     home = self.target.with_name(".app.slipctl")
-    (home / "previous/d").chmod(0o500)
     self.publish({"d/a": "3"})
     run = Running(self, self.node, "sync", self.target, PREFIX, "--once",
-                  prefix=("unshare", "--map-user=1"))  # Root could remove it.
+                  prefix=with_mount_at(home / "previous/d"))
     self.assertEqual(run.process.wait(SECONDS_MAX), OK, run.read("error"))
     left, = home.glob("left-*")
-    (left / "d").chmod(0o700)
     self.assertIn(left.name, run.read("error"))
     self.assertEqual([read(left), read(self.target)], [{"d/a": "1"}, {"d/a": "3"}])
 
@@ -181,9 +207,15 @@ class RunningTest(TestCase):
     sync.until("installed: version 1")
     self.publish({"a": "bad"})
     sync.until("--check has failed", "error")
-    (self.target / "a").write_text("edited")
-    harness.wait_until(lambda: "restored: version 1" in sync.read(), 3 * SECONDS_MAX,
-                       "sync looks at its folder, as it does once a minute")
+    # One that starts now does not have the files of version 1.
+    copy = shutil.copytree(self.target.parent, self.path("copy"))
+    late = Running(self, self.node, "sync", f"{copy}/app", PREFIX, "--check=false")
+    late.until("--check has failed", "error")
+    for top in (self.target, pathlib.Path(copy, "app")):
+      (top / "a").write_text("edited")
+    harness.wait_until(
+        lambda: "restored: version 1" in sync.read() and "and stays so" in late.read("error"),
+        3 * SECONDS_MAX, "each sync looks at its folder, as it does once a minute")
     self.assertEqual(read(self.target), {"a": "good"})
 
 
@@ -209,13 +241,36 @@ class ClusterTest(TestCase):
 
 class EdgeTest(TestCase):
 
-  def test_does_not_go_back_with_an_old_copy_of_the_edge(self):
-    hub = self.node
-    self.expect(OK, hub, "mirror", "add", "--download=c/")
-    edge = self.daemon("edge", flags=(f"--hub={hub.endpoint}", "--download=c/"),
-                       listen=f"127.0.0.1:{harness.free_ports(1)[0]}")
+  def start_edge(self, hub_endpoint: str) -> harness.Daemon:
+    """Returns an edge that has version 1."""
+    self.expect(OK, self.node, "mirror", "add", "--download=c/")
+    edge = self.daemon("edge", listen=f"127.0.0.1:{harness.free_ports(1)[0]}",
+                       flags=(f"--hub={hub_endpoint}", "--hub-heartbeat=10m", "--download=c/"))
     self.publish({"a": "1"})
     self.expect(OK, edge.start(), "wait", "--mirrored")
+    return edge
+
+  def test_goes_back_only_with_the_hub_and_not_at_an_edge_whose_link_is_silent(self):
+    hub, link = self.node, Relay(self.node.endpoint)
+    self.addCleanup(link.close)
+    edge = self.start_edge(link.endpoint)
+    link.is_open.clear()
+    self.publish({"a": "2"})
+    self.sync_once()
+    self.node = edge
+    self.assertIn("an older version", self.sync_once("--timeout=2s", code=TIMEOUT).error)
+
+    self.node = hub
+    self.expect(OK, hub, "delete", MANIFEST)
+    self.publish({"a": "the numbers begin again"})
+    link.is_open.set()
+    self.expect(OK, edge, "wait", "--mirrored", f"--timeout={SECONDS_MAX}s")
+    self.node = edge
+    self.assertIn("installed: version 1", self.sync_once().text)
+
+  def test_does_not_go_back_with_an_old_copy_of_the_edge(self):
+    hub = self.node
+    edge = self.start_edge(hub.endpoint)
     edge.stop()
     self.publish({"a": "2"})
     self.sync_once()
