@@ -211,6 +211,11 @@ test("keys are browsed with the keyboard, and look as they did", async ({ page, 
 
   await page.keyboard.press("Enter");
   await expect(times).toHaveCount(2);
+  await page.getByRole("button", { name: "Refresh" }).press("Escape");
+  await expect(link(page, "maintenance.conf")).toBeFocused();
+
+  await page.keyboard.press("Enter");
+  await expect(times).toHaveCount(2);
   await times.evaluateAll(([first, second]) => {
     first?.replaceChildren("2027-01-01 08:00:00 UTC");
     second?.replaceChildren("2027-01-02 20:54:00 UTC");

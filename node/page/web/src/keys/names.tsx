@@ -1,6 +1,6 @@
 // How keys, folders and values are written on the page.
 import type { VNode } from "preact";
-import { type Bytes, cutAt, piecesOf } from "./bytes";
+import { type Bytes, cutAt, piecesOf, toTyped } from "./bytes";
 
 const NAME_BYTES_MAX = 96;
 
@@ -26,12 +26,12 @@ export function Spelled({ bytes, kind }: { bytes: Bytes; kind: "key" | "value" }
   );
 }
 
-/** A part of a key. A long one loses its middle. */
+/** A part of a key. A long one has its middle only in the tooltip. */
 export function Name({ bytes }: { bytes: Bytes }): VNode {
   if (bytes.length <= NAME_BYTES_MAX) return <Spelled bytes={bytes} kind="key" />;
   const kept = NAME_BYTES_MAX / 3;
   return (
-    <span>
+    <span title={toTyped(bytes)}>
       <Spelled bytes={bytes.slice(0, cutAt(bytes, kept))} kind="key" />
       <mark>…</mark>
       <Spelled bytes={bytes.slice(cutAt(bytes, bytes.length - kept))} kind="key" />

@@ -1,6 +1,6 @@
 // The card with one key and its value.
 import type { VNode } from "preact";
-import { useEffect, useMemo } from "preact/hooks";
+import { useEffect, useLayoutEffect, useMemo } from "preact/hooks";
 import { Figures } from "../parts";
 import { bytes, counted, moment } from "../words";
 import { type Bytes, cutAt, toArray, toTyped } from "./bytes";
@@ -64,14 +64,16 @@ function Content({ place }: { place: Place }): VNode {
 
 export function Value({ place }: { place: Place }): VNode {
   const closed = linkTo({ ...place, key: "" });
+  // The focus may be anywhere, as after a link or Refresh.
+  useLayoutEffect(() => {
+    const close = (event: KeyboardEvent): void => {
+      if (event.key === "Escape") location.assign(closed);
+    };
+    addEventListener("keydown", close);
+    return () => removeEventListener("keydown", close);
+  }, [closed]);
   return (
-    <section
-      id="value"
-      class="card"
-      aria-label="Value"
-      tabIndex={-1}
-      onKeyDown={(event) => event.key === "Escape" && location.assign(closed)}
-    >
+    <section id="value" class="card" aria-label="Value" tabIndex={-1}>
       <div class="pager">
         <h2>
           <Spelled bytes={place.key} kind="key" />
