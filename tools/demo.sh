@@ -49,7 +49,7 @@ while [[ $# -gt 0 ]]; do
   case $1 in
     --keep) keep=true ;;
     --binaries)
-      [[ $# -ge 2 ]] || fail "--binaries needs a folder" 2
+      [[ -d ${2-} ]] || fail "--binaries needs a folder" 2
       binaries=$2
       shift
       ;;

@@ -46,6 +46,13 @@ class SupportedSystemTest(unittest.TestCase):
       self.assertEqual(command[-4:-1], ["debian:12", "bash", "-c"])
       self.assertRegex(command[-1], " tools/test.sh --all$")
 
+  def test_the_tests_keep_a_flag_with_a_space_whole_and_refuse_a_bare_word(self):
+    command = self.container_command(self.run_on(UBUNTU, "test.sh", "--test_arg=a b"))
+    self.assertEqual(shlex.split(command[-1])[-2:], ["tools/test.sh", "--test_arg=a b"])
+    done = self.run_on(UBUNTU, "test.sh", "all")
+    self.assertEqual(done.returncode, 2)
+    self.assertIn("unknown argument all", done.stderr)
+
   def test_the_packages_are_made_in_one_and_come_out_of_it(self):
     command = self.container_command(self.run_on(UBUNTU, "setup.sh", "--build-only"))
     self.assertIn("$PWD:/out", command)

@@ -27,11 +27,19 @@ for argument in "$@"; do
       echo "test.sh: this runs whole tiers. For single tests, run: bazel test $argument" >&2
       exit 2
       ;;
-    *) bazel_flags+=("$argument") ;;
+    -*) bazel_flags+=("$argument") ;;
+    *)
+      # It may be the value of a flag.
+      if [[ ${#bazel_flags[@]} -eq 0 ]]; then
+        echo "test.sh: unknown argument $argument; there are --all, --release and Bazel's flags" >&2
+        exit 2
+      fi
+      bazel_flags+=("$argument")
+      ;;
   esac
 done
 
-tools/supported_system.sh "tools/test.sh${*:+ $*}" 12
+tools/supported_system.sh "tools/test.sh${*:+$(printf ' %q' "$@")}" 12
 if [[ ! -e .git ]]; then
   echo "test.sh: the checks ask git for the files. Use a clone, or run: git init && git add ." >&2
   exit 2
