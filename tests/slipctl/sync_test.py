@@ -258,7 +258,7 @@ class EdgeTest(TestCase):
     self.publish({"a": "2"})
     self.sync_once()
     self.node = edge
-    self.assertIn("an older version", self.sync_once("--timeout=2s", code=TIMEOUT).error)
+    self.assertIn("an older version", self.sync_once("--timeout=4s", code=TIMEOUT).error)
 
     self.node = hub
     self.expect(OK, hub, "delete", MANIFEST)
