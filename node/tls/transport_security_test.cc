@@ -104,10 +104,13 @@ TEST_F(TransportSecurityTest, LetsInWhoseCertificateTheClusterMade) {
 
 TEST_F(TransportSecurityTest, SaysWhyAClientIsNotLetIn) {
   TestAuthority other("other");
-  const std::string foreign = other.MakeDirectory(Role::kAdmin, "eve");
-  // Eve believes this cluster; it does not believe her.
-  WriteTestFile(foreign + "/ca.crt", other.certificate_pem() + authority_.certificate_pem());
-  EXPECT_NE(ConnectWith(foreign), "");
+  const CredentialFiles eve = *ReadCredentialFiles(other.MakeDirectory(Role::kAdmin, "eve"));
+  // This client trusts the node. One of ours would refuse a node of another cluster by itself, and
+  // could return before the node has judged it.
+  EXPECT_NE(Connect(grpc::SslCredentials({.pem_root_certs = authority_.certificate_pem(),
+                                          .pem_private_key = eve.key_pem,
+                                          .pem_cert_chain = eve.certificate_pem})),
+            "");
   EXPECT_NE(Connect(grpc::SslCredentials({.pem_root_certs = authority_.certificate_pem()})), "");
   EXPECT_THAT(
       refused(),
