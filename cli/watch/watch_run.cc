@@ -95,7 +95,9 @@ absl::Status WatchRun::Run() {
     if (base::ReasonOf(failure) == base::kReasonAccessDenied && client_->Renew().value_or(false)) {
       continue;
     }
-    if (base::ReasonOf(failure) == gossip::kReasonTokenTooOld && !request_.may_start_over()) {
+    // A call that has started over can end so too, as when a clock is set back.
+    if (base::ReasonOf(failure) == gossip::kReasonTokenTooOld &&
+        (is_answered_ || !request_.may_start_over())) {
       if (!options_.may_start_over) {
         return base::WithReason(absl::UnavailableError(kTokenUnfit), gossip::kReasonTokenTooOld);
       }
