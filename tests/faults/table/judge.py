@@ -9,8 +9,8 @@ from typing import Callable, Dict, Iterator, List, NamedTuple, Optional, Sequenc
 from machine import GRACE_SECONDS, SEGMENT_BYTES, Machine, wait_until_none
 from advice import Operator
 from client import SESSIONS, Refusal
-from promises import Phase
-from sites import DAY, DOWNLOAD, HOUR, SECONDS_MAX, UPLOAD, Site
+from promises import Phase, Promise
+from sites import DAY, DOWNLOAD, FOLDER, HOUR, SECONDS_MAX, UPLOAD, Site
 from workload import DATA, HELD_LOCK, PRECIOUS, Workload
 
 # An accident lasts so long at least.
@@ -55,13 +55,14 @@ class Judge:
     self._promises.phase = Phase.DURING
     self._was_told_at_once = not self._untold()  # The first round may heal it.
     self._step("during", self.others_serve, self.answers_are_right, self.mirrors_follow,
-               self.sessions_follow, *self._strike.during)
+               self.sessions_follow, self.folders_follow, *self._strike.during)
     self._step("told", self.status_tells)
     next(accident, None)
     self._step("advice", self.advice_works, self.nobody_visits_the_edge)
     self._promises.phase = Phase.AFTER
     self._step("afterwards", self.copies_are_whole, *self._strike.afterwards, self.disks_level_off,
-               self.new_keys_live, self.backup_is_whole, self.restart_works, self.nothing_is_to_do)
+               self.new_keys_live, self.folders_are_whole, self.backup_is_whole, self.restart_works,
+               self.nothing_is_to_do)
 
   def _step(self, step: str, *checks: Check):
     for check in checks:
@@ -147,6 +148,14 @@ class Judge:
     if self._site.sound_voters and machine is not self._site.edge:
       wait_until_none(stale, seconds)
 
+  def folders_follow(self, seconds: float):
+    """Without a sound voter an apply may fail, and what it leaves is judged afterwards."""
+    site = self._site
+    if site.sound_voters:
+      self._workload.roll_out([] if site.edge in site.struck else [site.edge], seconds)
+    else:
+      self._workload.folder.apply(GRACE_SECONDS)
+
   def status_tells(self, seconds: float):
     if not self._was_told_at_once:
       wait_until_none(self._untold, seconds)
@@ -207,6 +216,11 @@ class Judge:
   def new_keys_live(self, seconds: float):
     """Collection and compaction have passed over them by now."""
     self.copies_are_whole(seconds)
+
+  def folders_are_whole(self, seconds: float):
+    self._workload.roll_out(self._site.machines, seconds)
+    may_go_back = self._promises.may_be_lost(Promise(FOLDER, Phase.BEFORE, set(), set()))
+    assert not (faults := self._workload.folder.faults(may_go_back)), " | ".join(faults)
 
   def backup_is_whole(self, seconds: float):
     machine = self._site.struck[0]

@@ -11,11 +11,12 @@ from cluster import kv
 from ports import RULES
 from relay import Relay
 
-DOWNLOAD, UPLOAD = b"price/", b"sale/"
+DOWNLOAD, FOLDER, UPLOAD = b"price/", b"config/", b"sale/"
 HOUR, DAY = 3600, 24 * 3600
 SECONDS_MAX = 2 * cluster.SECONDS_MAX
 _CERTIFICATE_SECONDS = 1000 * DAY
-_PREFIXES = (f"--download={DOWNLOAD.decode()}", f"--upload={UPLOAD.decode()}")
+_PREFIXES = (f"--download={DOWNLOAD.decode()}", f"--download={FOLDER.decode()}",
+             f"--upload={UPLOAD.decode()}")
 
 
 class Struck(enum.Enum):

@@ -6,6 +6,7 @@ from typing import Callable, Dict, List
 from machine import GRACE_SECONDS, Machine, cluster, wait_until_none
 from client import SESSIONS, Client, Refusal
 from cluster import kv, kv_grpc
+from folder import Folder
 from promises import Loss, Phase, Promises
 from sites import DOWNLOAD, HOUR, SECONDS_MAX, UPLOAD, Site
 
@@ -62,6 +63,7 @@ class Workload:
     self.clients = {machine: Client(machine, self.promises) for machine in site.machines}
     for client in self.clients.values():
       site.callback(client.close)
+    self.folder = Folder(site)
     self._hub_rounds, self._edge_rounds, self._bulks = (itertools.count() for _ in range(3))
 
   def lay_in_stock(self):
@@ -115,9 +117,15 @@ class Workload:
       wait_until_none(lambda: self.try_round(machine)[:2], seconds)
 
   def settle(self):
-    """Has a round served by each machine, and waits until all copies have it."""
+    """Has a round served by each machine and the folder applied, until all copies have both."""
     self.serve(self._site.machines)
+    self.roll_out(self._site.machines)
     wait_until_none(lambda: self.broken_copies(self._site.machines), SECONDS_MAX)
+
+  def roll_out(self, machines: List[Machine], seconds: float = SECONDS_MAX):
+    """One apply must succeed, and its version reach the folders at `machines`."""
+    assert not (failure := self.folder.apply(seconds)), failure
+    wait_until_none(lambda: self.folder.behind(machines), seconds)
 
   def prefixes_at(self, machine: Machine) -> tuple:
     return (DOWNLOAD, UPLOAD) + (() if machine is self._site.edge else (DATA, SESSIONS))
