@@ -274,9 +274,10 @@ TEST_F(ServerClusterTest, PeersChangeWhileClientsWriteAndAsk) {
   } while (!is_done);
   client.join();
   EXPECT_TRUE(Eventually([this] { return AllConverged(); }));
-  // No connection is left over: one of each node, and that of the test.
+  // No connection is left over. There is that of the test, one of each node, and after a late call
+  // a second for its gossip, which stays for LinkSpeed::kMemory.
   EXPECT_TRUE(Eventually([this] {
-    return nodes_[1]->server().serving().connections->CountConnections().open_count <= 4;
+    return nodes_[1]->server().serving().connections->CountConnections().open_count <= 1 + 2 * 3;
   }));
   EXPECT_TRUE(Eventually(
       [&] { return stranger.server().serving().connections->CountConnections().open_count <= 1; }));
