@@ -12,8 +12,6 @@ namespace slipstream::node {
 namespace {
 
 constexpr absl::Duration kClockLeapMin = absl::Seconds(30);
-// A root that changes more often would be outdated at the hub most of the time.
-constexpr absl::Duration kRootLifeMin = absl::Seconds(3);
 
 }  // namespace
 
@@ -30,7 +28,7 @@ void CheckIns::Look(const std::shared_ptr<HubConnection>& connection,
     is_hub_old_ = false;
   }
   v1::CheckInRequest request = Describe(mirrors);
-  DropRestlessRoots(*request.mutable_report(), now);
+  restless_roots_.Drop(*request.mutable_report(), now);
   const absl::Duration interval = IntervalFor(mirrors);
   // A root that is missing at only one look is about to be there.
   const bool is_busy = HasBusyDownload(request.report());
@@ -58,15 +56,6 @@ void CheckIns::Leave(const std::vector<MirrorReport>& mirrors, std::function<voi
   call_ = std::make_unique<HubSide>(connection);
   // If this fails, the hub goes by the edge's silence.
   call_->CheckIn(std::move(request), [done = std::move(done)](const auto&) { done(); });
-}
-
-void CheckIns::DropRestlessRoots(v1::EdgeReport& report, absl::Duration now) {
-  for (v1::MirrorStatus& mirror : *report.mutable_mirrors()) {
-    if (mirror.uploads() || mirror.root().empty()) continue;
-    SeenRoot& seen = roots_[mirror.prefix()];
-    if (mirror.root() != seen.root) seen = {mirror.root(), now, now - seen.since < kRootLifeMin};
-    if (seen.is_restless && now - seen.since < kRootLifeMin) mirror.clear_root();
-  }
 }
 
 v1::CheckInRequest CheckIns::Describe(const std::vector<MirrorReport>& mirrors) const {

@@ -4,7 +4,6 @@
 #define SLIPSTREAM_NODE_EDGE_CHECK_INS_H_
 
 #include <functional>
-#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -14,6 +13,7 @@
 #include "absl/time/time.h"
 #include "node/edge/edge_options.h"
 #include "node/edge/hub_side.h"
+#include "node/edge/restless_roots.h"
 #include "node/mirror/callbacks.h"
 #include "node/mirror/mirror_state.h"
 #include "slipstream/v1/admin.pb.h"
@@ -44,14 +44,6 @@ class CheckIns {
   const absl::Status& renewal_error() const { return renewal_error_; }
 
  private:
-  // The last root that a download has had.
-  struct SeenRoot {
-    std::string root;
-    absl::Duration since = -absl::InfiniteDuration();  // By the steady clock.
-    bool is_restless = false;                          // It came soon after the one before.
-  };
-
-  void DropRestlessRoots(v1::EdgeReport& report, absl::Duration now);
   v1::CheckInRequest Describe(const std::vector<MirrorReport>& mirrors) const;
   absl::Duration IntervalFor(const std::vector<MirrorReport>& mirrors) const;
   bool HasNews(const v1::CheckInRequest& request) const;
@@ -65,9 +57,9 @@ class CheckIns {
   v1::CheckInRequest told_;
   absl::Duration told_at_;  // By the steady clock.
   absl::Duration due_at_;
-  std::map<std::string, SeenRoot> roots_;  // By prefixes.
-  bool was_busy_ = false;                  // At the last look.
-  bool is_hub_old_ = false;                // The node of `connection_` is of version 0.4.0.
+  RestlessRoots restless_roots_;
+  bool was_busy_ = false;    // At the last look.
+  bool is_hub_old_ = false;  // The node of `connection_` is of version 0.4.0.
   absl::Status renewal_error_;
 };
 

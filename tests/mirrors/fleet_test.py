@@ -93,9 +93,21 @@ class FleetTest(edges.TestCase):
     self.hub[index].kill()
     self.hub[index] = new
 
+  def listed_edges(self) -> list:
+    return self.ctl(self.hub[0], "mirror", "list", "-o", "json").json["edges"]
+
   def fleet(self) -> dict:
-    listed = self.ctl(self.hub[0], "mirror", "list", "-o", "json").json["edges"]
-    return {edge["name"]: edge["connected"] and edge["agrees"] for edge in listed}
+    return {edge["name"]: edge["connected"] and edge["agrees"] for edge in self.listed_edges()}
+
+  def wait_for_fleet(self, *shops: str):
+    """Waits until the hub lists just these, and all of them agree."""
+
+    def problem():
+      listed = self.listed_edges()
+      states = {edge["name"]: edge["state"] for edge in listed}
+      return states != dict.fromkeys(shops, "agrees") and [listed]
+
+    wait_until_none(problem)
 
   def test_no_write_is_lost_while_edges_have_accidents_and_all_members_are_exchanged(self):
     cut, cloned, wiped = (self.edge(shop, host).start()
@@ -103,7 +115,7 @@ class FleetTest(edges.TestCase):
     clone = self.edge("cloned", EDGE_HOSTS[3])
     writers = [self.write(self.hub, b"config/"), self.write([cut], b"cut/"),
                self.write([cloned], b"cloned/"), self.write([wiped], b"wiped/before/")]
-    wait_until_none(lambda: self.fleet() != dict.fromkeys(("cut", "cloned", "wiped"), True))
+    self.wait_for_fleet("cut", "cloned", "wiped")
 
     net.cut_off(EDGE_HOSTS[0])
     cloned.kill()
@@ -169,7 +181,7 @@ class FleetTest(edges.TestCase):
     held = values(self.hub[0], b"shop/")
     self.assertLessEqual(sum(len(key + value) for key, value in held.items()), 1024)
     self.ctl(self.hub[1], "mirror", "add", "--upload=shop/", "--bytes-max=0")
-    wait_until_none(lambda: self.fleet() != {"shop": True})
+    self.wait_for_fleet("shop")
     edge.delete(b"shop/expired")
     for node in self.hub:
       writer.wait_for_progress()
@@ -183,7 +195,7 @@ class FleetTest(edges.TestCase):
     net.drop_packets(network.both_ways([EDGE_HOSTS[0] - 1], [1, 2]))
     edge = self.edge("shop", EDGE_HOSTS[0]).start()
     self.write(self.hub[1:], b"config/")
-    wait_until_none(lambda: self.fleet() != {"shop": True})
+    self.wait_for_fleet("shop")
     # A node that is younger waits for all edges anyway.
     wait_until_none(lambda: self.hub[1].report().uptime_ms < 15_000)
     net.heal_packets()
@@ -205,9 +217,8 @@ class FleetTest(edges.TestCase):
              code=code)
 
   def certificate_end_of(self, shop: str) -> float:
-    listed = self.ctl(self.hub[0], "mirror", "list", "-o", "json").json["edges"]
     return max([0] + [edge["certificate_expires_at_ms"] / 1000
-                      for edge in listed if edge["name"] == shop])
+                      for edge in self.listed_edges() if edge["name"] == shop])
 
   def test_an_edge_outlives_three_certificates_and_a_revoked_one_gets_none(self):
     seconds = 15
