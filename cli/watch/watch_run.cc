@@ -82,7 +82,6 @@ WatchRun::WatchRun(v1::WatchRequest request, Options options, std::unique_ptr<Cl
 
 absl::Status WatchRun::Run() {
   SLIP_RETURN_IF_ERROR(shown_.Load(request_));
-  if (request_.present()) shown_.StartOver();
   while (true) {
     const absl::Status failure = Call();
     SLIP_RETURN_IF_ERROR(own_error_);
@@ -115,6 +114,8 @@ absl::Status WatchRun::Call() {
     SLIP_ASSIGN_OR_RETURN(const v1::WatchResponse now, Probe(*client_, request_));
     origin_ = now.token();
   }
+  // A present state that was broken off may have shown a write that is lost by now.
+  if (request_.present()) shown_.StartOver();
   repeats_present_ = request_.present() && has_begun_;
   if (repeats_present_) request_.set_token(origin_);
   // Coming back to an endpoint means that all others have been tried.

@@ -59,6 +59,23 @@ class WatchClusterTest(TestCase):
     self.nodes[0].start()
     watch.until("delete\tw/goes\nput\tw/k\tonly here\n")
 
+  def test_takes_back_a_lost_write_of_a_present_state_that_was_broken_off(self):
+    # More than the connection holds while slipctl stands still at the first key.
+    for index in range(24):
+      self.put(self.nodes[1], self.tls, f"big/b{index:02}", "--value-file=-", "--level=all",
+               stdin=bytes(1 << 20))
+    self.cut_first_off()
+    self.put(self.nodes[0], self.tls, "big/a", "only here")
+    way = self.relay(self.nodes[1].endpoint)
+    way.is_open.clear()
+    watch = Watch(self, [self.nodes[0], way], self.tls, "--prefix=big/", "--present", "--exec",
+                  'mkdir once && kill -STOP $PPID; echo "$SLIPCTL_EVENT $SLIPCTL_KEY"')
+    watch.until("put big/a\n")
+    self.nodes[0].kill()
+    way.is_open.set()
+    watch.process.send_signal(signal.SIGCONT)
+    watch.until("put big/b23\ndelete big/a\n")
+
   def test_leaves_a_node_that_has_lost_its_peers_unless_it_knows_no_other(self):
     free, bound = self.watch(self.nodes), self.watch(self.nodes[0])
     self.cut_first_off()
