@@ -42,6 +42,7 @@ wait_until() {
   done
 }
 
+as_typed="tools/demo.sh${*:+$(printf ' %q' "$@")}"
 keep=false
 binaries=
 many_keys=1000000
@@ -104,7 +105,7 @@ trap 'exit 130' INT
 trap 'exit 143' TERM
 
 build() {
-  "$repository/tools/supported_system.sh" tools/demo.sh 12 13
+  "$repository/tools/supported_system.sh" "$as_typed" 12 13
   section "Setting up and building"
   "$repository/tools/setup.sh" --build-only
   cd "$repository"

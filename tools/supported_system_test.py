@@ -38,6 +38,8 @@ class SupportedSystemTest(unittest.TestCase):
       self.assertEqual(command[:2], ["docker", "run"])
       self.assertNotIn("--privileged", command)
       self.assertRegex(command[-1], " tools/demo.sh$")
+    command = self.container_command(self.run_on(UBUNTU, "demo.sh", "--many-keys", "10"))
+    self.assertRegex(command[-1], " tools/demo.sh --many-keys 10$")
 
   def test_the_tests_show_theirs_with_their_flags_and_the_rights_that_they_need(self):
     for os_release, script in ((UBUNTU, "test.sh"), (DEBIAN_13, "test.sh"), (UBUNTU, "setup.sh")):
