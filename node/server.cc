@@ -1,9 +1,5 @@
 #include "node/server.h"
 
-#include <netinet/in.h>
-#include <netinet/tcp.h>
-#include <sys/socket.h>
-
 #include <algorithm>
 #include <cstdlib>
 #include <memory>
@@ -64,9 +60,9 @@ constexpr size_t kBackgroundKeysMax = 2048;
 // More pings would be most of the traffic of an idle edge on a metered link.
 constexpr int kKeepaliveTimeMs = 60'000;
 constexpr int kKeepaliveTimeoutMs = 10'000;
-// In place of kUnacknowledgedMax. gRPC does not shut down while it writes to a client that reads
-// nothing, so such a client holds a stopping node up for this long.
-constexpr int kWriteStallMaxMs = 10'000;
+// For a node that stops. Before that it would be too short: a proxy in front of a slow link takes a
+// large value in bursts.
+constexpr absl::Duration kLastStallMax = absl::Seconds(10);
 // A client, also an idle one, may ask every two seconds whether the server is there. Since pings do
 // not arrive as evenly as they are sent, only what comes twice as often is abuse.
 constexpr int kClientPingIntervalMinMs = 1'000;
@@ -103,9 +99,6 @@ ConnectionAcceptor::Take AddHandOver(grpc::ServerBuilder& builder,
   return
       [to_grpc = builder.experimental().AddExternalConnectionAcceptor(
            Builder::ExternalConnectionType::FROM_FD, std::move(credentials))](int connection_fd) {
-        // It fails only for a connection that has ended already.
-        ::setsockopt(connection_fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &kWriteStallMaxMs,
-                     sizeof(kWriteStallMaxMs));
         grpc::experimental::ExternalConnectionAcceptor::NewConnectionParameters connection;
         connection.fd = connection_fd;
         to_grpc->HandleNewConnection(&connection);
@@ -347,6 +340,7 @@ absl::Status Server::Drain() {
     watcher_gate_.AwaitIdle(std::min(kDrainingWaitMax, deadline - SteadyNow()));
     acceptor_->Stop();  // What gRPC is handed later would never be closed.
     if (acceptor_->CountConnections().open_count > 0) gate_.Linger(options_.drain_linger);
+    acceptor_->CutStalled(kLastStallMax);  // gRPC does not shut down while one of its writes waits.
     grpc_server_->Shutdown(absl::ToChronoTime(WallNow()));
   }
   if (replica_ == nullptr) return absl::OkStatus();

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <sys/eventfd.h>
 #include <sys/resource.h>
@@ -116,8 +117,25 @@ void ConnectionAcceptor::KeepRoomFor(const std::string& host) {
 }
 
 ConnectionAcceptor::Use ConnectionAcceptor::CountConnections() const {
-  // Whoever was handed a connection closes it without a word, but the system knows which are open.
   Use use;
+  use.room_count = VisitConnections([&use](int) { ++use.open_count; });
+  return use;
+}
+
+void ConnectionAcceptor::CutStalled(absl::Duration stall_max) const {
+  const auto stall_max_ms = static_cast<int>(absl::ToInt64Milliseconds(stall_max));
+  VisitConnections([stall_max_ms](int connection_fd) {
+    // These fail only for a connection that has ended already.
+    setsockopt(connection_fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &stall_max_ms, sizeof(stall_max_ms));
+    pollfd room = {.fd = connection_fd, .events = POLLOUT, .revents = 0};
+    if (poll(&room, 1, /*timeout=*/0) == 0) shutdown(connection_fd, SHUT_WR);
+  });
+}
+
+size_t ConnectionAcceptor::VisitConnections(
+    absl::FunctionRef<void(int connection_fd)> visit) const {
+  // Whoever was handed a connection closes it without a word, but the system knows which are open.
+  size_t room_count = 0;
   const int count = descriptor_count_max_;
   std::vector<pollfd> descriptors;
   for (int fd = 0; fd < count; ++fd) {
@@ -130,14 +148,14 @@ ConnectionAcceptor::Use ConnectionAcceptor::CountConnections() const {
       socklen_t length = sizeof(peer);
       const bool is_closed = (each.revents & POLLNVAL) != 0;
       if (!is_closed && getpeername(each.fd, reinterpret_cast<sockaddr*>(&peer), &length) == 0) {
-        if (LocalPort(each.fd) == port_) ++use.open_count;
+        if (LocalPort(each.fd) == port_) visit(each.fd);
       } else if (is_closed || errno == EBADF) {
-        ++use.room_count;
+        ++room_count;
       }
     }
     descriptors.clear();
   }
-  return use;
+  return room_count;
 }
 
 void ConnectionAcceptor::Run() {

@@ -82,6 +82,10 @@ class ConnectionAcceptor {
   };
   Use CountConnections() const;
 
+  // Makes the writes fail on each connection whose send buffer is full, and on each other one once
+  // its client has taken nothing for `stall_max`. What the buffers hold is still sent.
+  void CutStalled(absl::Duration stall_max) const;
+
  private:
   // Since the first connection that could not be taken, until there is room again.
   struct Shortage {
@@ -89,6 +93,8 @@ class ConnectionAcceptor {
     absl::Duration last_at;  // By the steady clock.
   };
 
+  // Calls `visit` with each connection, and returns for how many more there is room.
+  size_t VisitConnections(absl::FunctionRef<void(int connection_fd)> visit) const;
   void Run();
   // Accepts what waits at `listen_fd`, or a part of it. Returns the error of a system that has no
   // descriptor or no memory for a connection now; else 0.

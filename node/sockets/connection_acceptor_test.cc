@@ -7,6 +7,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <cerrno>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -144,6 +145,28 @@ TEST_F(ConnectionAcceptorTest, HandsOverConnectionsAsGrpcWantsThem) {
   EXPECT_NE(fcntl(fd, F_GETFD) & FD_CLOEXEC, 0);
   EXPECT_EQ(OptionOf(fd, TCP_NODELAY), 1);
   EXPECT_EQ(absl::Milliseconds(OptionOf(fd, TCP_USER_TIMEOUT)), kUnacknowledgedMax);
+}
+
+TEST_F(ConnectionAcceptorTest, CutsOnlyAConnectionWhoseClientTakesNothing) {
+  Start({});
+  Client stalled;
+  Client idle;
+  ASSERT_TRUE(stalled.Connect(port_));
+  const int stalled_fd = AwaitConnections(1);
+  ASSERT_TRUE(idle.Connect(port_));
+  const int idle_fd = AwaitConnections(2);
+  // The client's own buffer takes far less than half of this one, so no room comes back.
+  const int buffer_bytes = 1 << 20;
+  ASSERT_EQ(setsockopt(stalled_fd, SOL_SOCKET, SO_SNDBUF, &buffer_bytes, sizeof(buffer_bytes)), 0);
+  const std::string bytes(1 << 16, 'x');
+  const auto send_to = [&bytes](int fd) {
+    return send(fd, bytes.data(), bytes.size(), MSG_NOSIGNAL) < 0 ? errno : 0;
+  };
+  while (send_to(stalled_fd) == 0) continue;
+  acceptor_->CutStalled(absl::Seconds(7));
+  EXPECT_EQ(send_to(stalled_fd), EPIPE);
+  EXPECT_EQ(send_to(idle_fd), 0);
+  EXPECT_EQ(OptionOf(idle_fd, TCP_USER_TIMEOUT), 7000);
 }
 
 TEST_F(ConnectionAcceptorTest, RefusesWhatThereIsNoRoomForUntilOthersHaveGone) {
