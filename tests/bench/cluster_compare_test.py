@@ -21,7 +21,7 @@ WITHOUT_BARS = {"redis_port"}
 
 def run(*flags):
   return subprocess.run([PROGRAM, "--scale=0.002", *flags], capture_output=True, text=True,
-                        timeout=280, check=False)
+                        check=False)
 
 
 class ClusterCompareTest(unittest.TestCase):

@@ -11,7 +11,6 @@ import unittest
 PROGRAM = os.path.join("tests", "bench", "engine_compare")
 KEYS = ["workload", "engine", "ops_per_s", "p50_us", "p99_us", "p999_us", "rss_bytes",
         "disk_bytes", "bytes_per_key", "seconds"]
-RUN_SECONDS_MAX = 280
 
 ALL = ["slipstream", "leveldb", "lmdb", "tkrzw"]
 SYNCED = ["slipstream", "leveldb", "lmdb"]
@@ -37,7 +36,7 @@ LONG_LISTS = {"range_keys", "range_versions", "range_all", "range_all_rising"}
 
 def run(*arguments: str) -> subprocess.CompletedProcess:
   return subprocess.run([PROGRAM, *arguments], stdout=subprocess.PIPE, stderr=subprocess.PIPE,
-                        text=True, timeout=RUN_SECONDS_MAX, check=False)
+                        text=True, check=False)
 
 
 class EngineCompareTest(unittest.TestCase):

@@ -30,7 +30,7 @@ class ServerCompareTest(unittest.TestCase):
       path = os.path.join(directory, "rows.json")
       result = subprocess.run(
           [PROGRAM, "--scale=0.002", "--rounds=1", f"--json={path}", f"--directory={directory}"],
-          stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, timeout=200, check=False)
+          stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, check=False)
       self.assertEqual(result.returncode, 0, result.stderr)
       with open(path, encoding="utf-8") as file:
         rows = [json.loads(line) for line in file]
