@@ -7,6 +7,7 @@
 #include "base/key_id.h"
 #include "base/status_macros.h"
 #include "storage/format/record.h"
+#include "storage/io/disk_full.h"
 
 namespace slipstream::storage {
 namespace {
@@ -70,15 +71,18 @@ void KeyIndexer::Distrust(uint64_t build_number) {
   if (index_ != nullptr && index_->build_number() == build_number) is_distrusted_ = true;
 }
 
-void KeyIndexer::RenewIfMostlyGone(absl::FunctionRef<Store()> describe) {
-  if (index_ == nullptr || is_given_up_ || (index_->is_building() && renewal_count_ == 0)) return;
+void KeyIndexer::RenewIfOutOfRoom(absl::FunctionRef<Store()> describe) {
+  if (index_ == nullptr || is_given_up_) return;
+  const bool is_stalled =
+      index_->is_build_stalled() ||
+      (index_->is_full() && !index_->is_spilling() && !index_->has_room_to_spill());
   const uint64_t bytes = file_bytes() + memory_bytes();
-  if (fs_->FreeBytes(directory_) / 2 >= bytes) return;
+  if (!is_stalled && fs_->FreeBytes(directory_) / 2 >= bytes) return;
   const Store store = describe();
   uint64_t key_count = 0;
   for (const std::shared_ptr<const KeyRun>& run : runs()) key_count += run->key_count();
   const bool is_mostly_gone = key_count > 2 * store.entry_count || bytes > store.record_bytes;
-  if (!is_mostly_gone || store.log_state == renewed_log_state_) return;
+  if (!(is_stalled || is_mostly_gone) || store.log_state == renewed_log_state_) return;
   renewed_log_state_ = store.log_state;
   ++renewal_count_;
   is_distrusted_ = true;
@@ -109,9 +113,9 @@ absl::StatusOr<bool> KeyIndexer::Step(size_t bytes, bool at_rest, const Records&
     SLIP_RETURN_IF_ERROR(StartAnew());
     return true;
   }
-  if (index_->wants_spill(at_rest) && !index_->is_spilling()) StartSpill();
+  if (index_->wants_spill(at_rest) || index_->position() < owed_position_) TryToSpill();
   absl::StatusOr<bool> more = index_->Step(bytes, at_rest, [this] { return SyncLog(); });
-  if (more.ok() && index_->is_building()) {
+  if (more.ok() && index_->is_building() && !index_->is_build_stalled()) {
     const absl::StatusOr<bool> builds = StepBuild(bytes, records);
     if (!builds.ok() || *builds) more = builds;
   }
@@ -122,9 +126,12 @@ absl::StatusOr<bool> KeyIndexer::Step(size_t bytes, bool at_rest, const Records&
 
 absl::StatusOr<bool> KeyIndexer::Cover(const Location& position, size_t bytes) {
   if (index_ == nullptr || is_given_up_ || index_->Covers(position)) return false;
-  if (!index_->is_spilling() && index_->position() < position) StartSpill();
+  owed_position_ = position;
+  // On a full disk the checkpoint must not wait: it is what frees the room for this spill.
+  if (index_->position() < position && !TryToSpill()) return false;
   const absl::StatusOr<bool> more =
       index_->Step(bytes, /*at_rest=*/false, [this] { return SyncLog(); });
+  if (IsDiskFull(more.status())) return false;
   if (!absl::IsDataLoss(more.status())) {
     SLIP_RETURN_IF_ERROR(more.status());
     return true;
@@ -133,10 +140,14 @@ absl::StatusOr<bool> KeyIndexer::Cover(const Location& position, size_t bytes) {
   return false;
 }
 
-void KeyIndexer::StartSpill() {
+// Starts a spill unless one is under way. Returns false if there is no room for it.
+bool KeyIndexer::TryToSpill() {
+  if (index_->is_spilling()) return true;
+  if (!index_->has_room_to_spill()) return false;
   // Nobody is between appending a record and saying so to the index.
   KeyDir::Exclusive locked(keydir_, kAllStripes);
   index_->StartSpill(log_->append_position());
+  return true;
 }
 
 absl::Status KeyIndexer::StartAnew() {
@@ -173,7 +184,8 @@ absl::StatusOr<bool> KeyIndexer::StepBuild(size_t bytes, const Records& records)
   has_segments_ = false;
   built_share_ = 1;
   // Checkpoints have gone on meanwhile: without a catalog behind them the next start builds again.
-  StartSpill();
+  owed_position_ = log_->append_position();
+  TryToSpill();
   return true;
 }
 

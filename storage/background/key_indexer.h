@@ -83,9 +83,9 @@ class KeyIndexer {
     uint64_t record_bytes = 0;
     uint64_t log_state = 0;  // Changes with the log, as the same log would give the same index.
   };
-  // Has the index built anew if it has no room to be merged, and far more keys than the store.
-  // Unlike a merge, that frees space before it takes any.
-  void RenewIfMostlyGone(absl::FunctionRef<Store()> describe);
+  // Has the index built anew if it has no room to go on, or none to be merged and far more keys
+  // than the store. Unlike a merge, that frees space before it takes any.
+  void RenewIfOutOfRoom(absl::FunctionRef<Store()> describe);
 
   // Whether writers have to take steps before they go on.
   bool is_full() const { return index_ != nullptr && index_->is_full(); }
@@ -98,8 +98,14 @@ class KeyIndexer {
   // there is more to do. RESOURCE_EXHAUSTED; after others the disk must not be trusted.
   absl::StatusOr<bool> Step(size_t bytes, bool at_rest, const Records& records);
   // Takes a step so that the next start will find every record before `position` in the files.
+  // Returns whether there is more to do. Without room it leaves that to a later Step, and a start
+  // before then builds the index anew.
   absl::StatusOr<bool> Cover(const Location& position, size_t bytes);
   uint64_t file_bytes() const { return index_ == nullptr ? 0 : index_->file_bytes(); }
+  // Leaves so much of the disk to the work that frees the log.
+  void set_kept_bytes(uint64_t bytes) {
+    if (index_ != nullptr) index_->set_kept_bytes(bytes);
+  }
   // On a full disk: gives back what a merge has written so far.
   void AbandonMerge() {
     if (index_ != nullptr) index_->AbandonMerge();
@@ -107,7 +113,7 @@ class KeyIndexer {
   uint64_t memory_bytes() const { return index_ == nullptr ? 0 : index_->memory_bytes(); }
 
  private:
-  void StartSpill();
+  bool TryToSpill();
   absl::Status StartAnew();
   absl::Status TakeSegments();
   absl::StatusOr<bool> StepBuild(size_t bytes, const Records& records);
@@ -127,7 +133,8 @@ class KeyIndexer {
   bool cannot_unload_ = false;       // In this start.
   std::atomic<bool> is_distrusted_{false};
   uint64_t renewal_count_ = 0;
-  uint64_t renewed_log_state_ = 0;
+  absl::optional<uint64_t> renewed_log_state_;
+  Location owed_position_;  // The next start needs the files to tell of every record before this.
   std::atomic<bool> is_given_up_{false};  // For this life: there is no index.
   std::atomic<double> built_share_{0};
 

@@ -83,9 +83,8 @@ absl::StatusOr<Held> EngineImpl::FindHolder(const base::KeyId& key_id, const Rec
 uint64_t EngineImpl::ExpiredBytes(uint64_t segment_number) {
   maintain_mutex_.AssertHeld();  // By whoever calls the compactor.
   // On a full disk, a copy that turns out to free nothing would take the last room.
-  const bool is_full = log_->is_out_of_space() || help_.put_limit.is_reached();
   return expiry_sweep_.expired_bytes(segment_number) +
-         (is_full ? 0 : expiry_sweep_.doubtful_bytes(segment_number));
+         (IsShortOfSpace() ? 0 : expiry_sweep_.doubtful_bytes(segment_number));
 }
 
 uint64_t EngineImpl::SlackBytes() {

@@ -111,8 +111,7 @@ class EngineImpl final : public Engine, Compactor::Records, Evacuator::Records, 
   // Streams; engine_stream.cc.
   absl::Status StreamBatch(RecordBatch& batch, WriteStream& stream);
   absl::StatusOr<Lsn> AppendCommit(StreamCommit& commit, absl::Time now, KeyDir::Exclusive& locked);
-  void PublishStream(const WriteStream& stream, const StreamCommit& commit,
-                     KeyDir::Exclusive& locked, WriteResult& result);
+  void PublishStream(const WriteStream&, const StreamCommit&, KeyDir::Exclusive&, WriteResult&);
   bool Upsert(const LocatedEntry&, absl::string_view key, Precedence, KeyDir::Shard& shard);
   void Publish(const RecordBatch& batch, KeyDir::Exclusive& locked);
   // Preconditions; engine_transact.cc.
@@ -144,6 +143,7 @@ class EngineImpl final : public Engine, Compactor::Records, Evacuator::Records, 
   absl::StatusOr<bool> StepCheckpointer() ABSL_EXCLUSIVE_LOCKS_REQUIRED(maintain_mutex_);
   absl::StatusOr<bool> StepKeyIndexer() ABSL_EXCLUSIVE_LOCKS_REQUIRED(maintain_mutex_);
   absl::Status JudgeDerived(const absl::Status& status);
+  bool IsShortOfSpace() const { return log_->is_out_of_space() || help_.put_limit.is_reached(); }
   uint64_t HeadroomBytes() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(maintain_mutex_);
   void UpdateHotBudget() ABSL_EXCLUSIVE_LOCKS_REQUIRED(maintain_mutex_);
   uint64_t ReplayBytes() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(maintain_mutex_);

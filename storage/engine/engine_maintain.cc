@@ -126,8 +126,9 @@ absl::StatusOr<bool> EngineImpl::TakeStep() {
   if (checkpointer_->idle() && may_compact) {
     SLIP_ASSIGN_OR_RETURN(const bool evacuates, StepEvacuator());
     if (evacuates) return true;
-    compacted = compactor_->Step(rest_.call_count >= kRestCalls ? Compactor::Effort::kAtRest
-                                                                : Compactor::Effort::kBusy);
+    // While puts are refused the owner calls rarely, and a rest would be counted for minutes.
+    const bool at_rest = rest_.call_count >= kRestCalls || help_.put_limit.is_reached();
+    compacted = compactor_->Step(at_rest ? Compactor::Effort::kAtRest : Compactor::Effort::kBusy);
   }
   if (!compacted.ok() && !absl::IsResourceExhausted(compacted.status())) return compacted;
   const auto has_more = [](const absl::StatusOr<bool>& job) { return job.ok() && *job; };
@@ -165,7 +166,7 @@ void EngineImpl::NoteLoad() {
                           .unused_bytes = room.rest_bytes + room.prepared_bytes,
                           .segment_bytes = log_->NextSegmentBytes(),
                           .headroom_bytes = headroom_bytes});
-  const bool is_full = log_->is_out_of_space() || help_.put_limit.is_reached();
+  const bool is_full = IsShortOfSpace();
   collector_.set_is_disk_full(is_full);
   if (rest_.call_count >= kRestCalls || is_full) slack_.OnRest();
   slack_.FitInto(free_bytes);

@@ -25,6 +25,8 @@ constexpr size_t kBytesPerStep = 256 << 10;
 constexpr uint64_t kCheckpointsPerMergeTry = 4;
 // A clean end is worth a checkpoint if this part of checkpoint_bytes would be read again.
 constexpr uint64_t kCloseDivisor = 16;
+// While puts are refused, a checkpoint is made once its run would take this part of a segment.
+constexpr uint64_t kHeadroomDivisor = 8;
 // As Rest::call_count. A shorter pause of the writers may be a stall.
 constexpr size_t kRestCallsAfterGrowth = 8;
 
@@ -38,6 +40,11 @@ uint64_t MergeBytes(uint64_t entry_count, const Options& options) {
   // A store of tiny segments has a tiny disk.
   return entry_count * kDerivedBytesPerEntry +
          std::min<uint64_t>(kSmallFilesBytes, options.segment_bytes / 4);
+}
+
+// Returns how much a checkpoint of `hot` and then a merge of all runs write, about.
+uint64_t CollectionBytes(const KeyDirStats& hot, const SortedLog& cold, const Options& options) {
+  return MergeBytes(2 * hot.dirty_count + cold.view().runs->entry_count(), options);
 }
 
 constexpr size_t kSmallWriteRecordsMax = 16;
@@ -130,13 +137,13 @@ absl::Status EngineImpl::JudgeDerived(const absl::Status& status) {
 // Returns how much must stay free beside the log. Collected records become dead only by a
 // checkpoint and a merge of all runs, which write before they free anything.
 uint64_t EngineImpl::HeadroomBytes() const {
-  if (!collector_.may_have_mortals()) return 0;
-  const uint64_t dirty_count = keydir_.stats().dirty_count;
-  const uint64_t entry_count = dirty_count + sorted_log_.view().runs->entry_count();
+  if (!collector_.may_need_room()) return 0;
+  const KeyDirStats hot = keydir_.stats();
+  const uint64_t entry_count = hot.dirty_count + sorted_log_.view().runs->entry_count();
   // The next segment, and what is left of the present one, will bring their share.
   const uint64_t coming_count =
       2 * entry_count / std::max<uint64_t>(log_->stats().segment_count, 2);
-  return MergeBytes(dirty_count + entry_count + 2 * coming_count, options_) +
+  return CollectionBytes(hot, sorted_log_, options_) + 2 * coming_count * kDerivedBytesPerEntry +
          key_indexer_.memory_bytes();
 }
 
@@ -176,11 +183,16 @@ absl::StatusOr<bool> EngineImpl::StepKeyIndexer() {
             .record_bytes = log_bytes - std::min(log_bytes, unneeded_bytes),
             .log_state = compaction.compacted_segment_count};
   };
-  const bool is_full = log_->is_out_of_space() || help_.put_limit.is_reached();
-  if ((rest_.call_count != 0 || is_full) && HasFloor() && checkpointer_->idle())
-    key_indexer_.RenewIfMostlyGone(describe);
+  const bool at_rest = rest_.call_count != 0 || IsShortOfSpace();
+  // During a checkpoint, the entries that it has taken are counted nowhere.
+  if (checkpointer_->idle()) {
+    const bool keeps_room = options_.reserve_segments != 0 && collector_.may_need_room();
+    key_indexer_.set_kept_bytes(keeps_room ? CollectionBytes(keydir_.stats(), sorted_log_, options_)
+                                           : 0);
+    if (at_rest && HasFloor()) key_indexer_.RenewIfOutOfRoom(describe);
+  }
   const absl::StatusOr<bool> more =
-      key_indexer_.Step(kBytesPerStep, /*at_rest=*/rest_.call_count != 0,
+      key_indexer_.Step(kBytesPerStep, at_rest,
                         {.settle = settle, .settle_entry = settle_entry, .visit_from = visit_from});
   SLIP_RETURN_IF_ERROR(JudgeDerived(more.status()));
   return more;
@@ -207,6 +219,12 @@ bool EngineImpl::CheckpointIsDue(const KeyDirStats& stats) const {
   const uint64_t budget = hot_.budget();
   const uint64_t entry_count = stats.live_count + stats.tombstone_count + stats.damaged_count;
   if (collector_.WantsCheckpoint(entry_count)) return true;
+  // Changed entries add to the headroom, and compaction changes all that it moves.
+  const bool shrinks_headroom =
+      help_.put_limit.is_reached() &&
+      stats.dirty_count * kDerivedBytesPerEntry > options_.segment_bytes / kHeadroomDivisor &&
+      fs_->FreeBytes(directory_) >= CollectionBytes(stats, sorted_log_, options_);
+  if (shrinks_headroom) return true;
   return stats.dirty_count != 0 && hot_.bytes() > budget / 4 * 3 &&
          2 * stats.dirty_count >= entry_count;
 }

@@ -15,8 +15,6 @@ namespace slipstream::storage {
 namespace {
 
 constexpr size_t kStepBytesAtStart = 8 << 20;
-// Spills between two tries to merge on a full disk.
-constexpr int kSpillsPerMergeTry = 4;
 // Recent keys that stay in memory where nobody writes: less than so many bytes, or less than this
 // part of the runs' bytes.
 constexpr uint64_t kRecentBytesAtRest = 1 << 20;
@@ -27,17 +25,10 @@ absl::Status RemoveIfThere(FileSystem* fs, const std::string& path) {
   return absl::IsNotFound(status) ? absl::OkStatus() : status;
 }
 
-// A merge only saves reads, so it must not take the last space from the work that frees some.
-bool HasRoomToMerge(const KeyIndex::Options& options, absl::Span<const uint64_t> run_bytes) {
-  const uint64_t free_bytes = options.fs->FreeBytes(options.directory);
-  // Not every file system knows.
-  return free_bytes == 0 ||
-         free_bytes / 2 >= std::accumulate(run_bytes.begin(), run_bytes.end(), uint64_t{0});
-}
-
 }  // namespace
 
-KeyIndex::KeyIndex(const Options& options) : options_(options), layers_(LayerOptions()) {}
+KeyIndex::KeyIndex(const Options& options)
+    : options_(options), layers_(LayerOptions()), room_(options.fs, options.directory) {}
 
 KeyLayers::Options KeyIndex::LayerOptions() {
   return {.fs = options_.fs,
@@ -189,32 +180,41 @@ absl::StatusOr<bool> KeyIndex::StepLayers(KeyLayers& layers, size_t bytes, bool 
     return true;
   }
   if (layers.is_merging()) return StepMerge(layers, bytes);
+  const size_t run_count = RunsToMergeIn(layers, at_rest);
+  if (run_count == 0) return layers.SortSome(bytes);
+  layers.StartMerge(run_count);
+  return true;
+}
+
+size_t KeyIndex::RunsToMergeIn(const KeyLayers& layers, bool at_rest) const {
   std::vector<uint64_t> run_bytes;
   for (const std::shared_ptr<const KeyRun>& run : layers.runs()) {
     run_bytes.push_back(run->file_bytes());
   }
-  size_t run_count = unmerged_spill_count_ > 0 ? 0 : RunsToMerge(run_bytes);
-  if (run_count == 0 && at_rest && unmerged_spill_count_ == 0)
-    run_count = RunsToMergeWhenIdle(run_bytes);
-  if (run_count != 0 && HasRoomToMerge(options_, absl::MakeSpan(run_bytes).first(run_count))) {
-    layers.StartMerge(run_count);
-    return true;
-  }
-  return layers.SortSome(bytes);
+  const absl::Span<const uint64_t> tier = absl::MakeSpan(run_bytes).first(RunsToMerge(run_bytes));
+  if (!tier.empty() && room_.MayMerge(std::reduce(tier.begin(), tier.end()))) return tier.size();
+  const size_t run_count = at_rest ? RunsToMergeWhenIdle(run_bytes) : 0;
+  return run_count != 0 && room_.MayMergeAll(file_bytes()) ? run_count : 0;
 }
 
 absl::StatusOr<bool> KeyIndex::StepMerge(KeyLayers& layers, size_t bytes) {
-  const absl::StatusOr<bool> more = layers.StepMerge(bytes);
-  // It needs as much space as its runs take: spills, without which memory fills, come first.
-  if (absl::IsResourceExhausted(more.status())) unmerged_spill_count_ = kSpillsPerMergeTry;
-  SLIP_RETURN_IF_ERROR(more.status());
+  const absl::Status stepped = layers.StepMerge(bytes).status();
+  const bool is_too_long = layers.is_merging() && !room_.MayMergeOn(layers.merged_bytes());
+  if (is_too_long) layers.AbandonMerge();
+  if (is_too_long || absl::IsResourceExhausted(stepped)) room_.OnMergeAbandoned(file_bytes());
+  SLIP_RETURN_IF_ERROR(stepped);
   return true;
 }
 
 void KeyIndex::AbandonMerge() {
   if (!layers_.is_merging()) return;
   layers_.AbandonMerge();
-  unmerged_spill_count_ = kSpillsPerMergeTry;
+  room_.OnMergeAbandoned(file_bytes());
+}
+
+bool KeyIndex::is_build_stalled() const {
+  return is_building() && !old_->is_spilling() && !old_->is_merging() &&
+         !room_.MaySpill(old_->recent_bytes());
 }
 
 absl::StatusOr<bool> KeyIndex::Step(size_t bytes, bool at_rest,
@@ -230,7 +230,7 @@ absl::StatusOr<bool> KeyIndex::Step(size_t bytes, bool at_rest,
   if (was_spilling && !layers_.is_spilling()) {
     position_ = spill_position_;
     catalog_is_behind_ = true;
-    unmerged_spill_count_ = std::max(0, unmerged_spill_count_ - 1);
+    room_.OnSpilled();
   }
   if (was_merging && !layers_.is_merging()) catalog_is_behind_ = true;
   if (is_building()) {

@@ -24,6 +24,7 @@
 #include "absl/types/span.h"
 #include "storage/io/file_system.h"
 #include "storage/key_index/key_layers.h"
+#include "storage/key_index/key_room.h"
 #include "storage/key_list.h"
 #include "storage/key_state.h"
 #include "storage/location.h"
@@ -95,7 +96,12 @@ class KeyIndex {
   // before `position` was told of.
   void StartSpill(const Location& position);
   bool wants_spill(bool at_rest) const;
+  bool has_room_to_spill() const { return room_.MaySpill(layers_.recent_bytes()); }
   bool is_spilling() const { return layers_.is_spilling(); }
+  // Spills and merges leave so much of the disk free.
+  void set_kept_bytes(uint64_t bytes) { room_.set_kept_bytes(bytes); }
+  // Whether the build under way has read more keys than the disk has room for.
+  bool is_build_stalled() const;
   // Ends a merge that is under way, so that its space is free again.
   void AbandonMerge();
   // Whether the next start would find all records before `position` in the files, or would build
@@ -116,6 +122,7 @@ class KeyIndex {
   KeyLayers::Options LayerOptions();
   absl::StatusOr<bool> TakeUp(const Location& needed);
   absl::StatusOr<bool> StepLayers(KeyLayers& layers, size_t bytes, bool at_rest);
+  size_t RunsToMergeIn(const KeyLayers& layers, bool at_rest) const;
   absl::StatusOr<bool> StepMerge(KeyLayers& layers, size_t bytes);
   absl::Status WriteCatalog(absl::FunctionRef<absl::Status()> sync_log);
   void RemoveReplaced(KeyLayers& layers);
@@ -134,7 +141,7 @@ class KeyIndex {
   Location spill_position_;    // and will, of every one before this, when the spill has ended.
   Location catalog_position_;  // What the catalog says.
   bool catalog_is_behind_ = false;
-  int unmerged_spill_count_ = 0;  // To come before the next merge: the disk was too full for one.
+  KeyRoom room_;
 };
 
 }  // namespace slipstream::storage

@@ -72,6 +72,8 @@ class KeyLayers {
   // Starts to make one run of the `run_count` newest. Only if there is no merge.
   void StartMerge(size_t run_count) ABSL_LOCKS_EXCLUDED(mutex_);
   bool is_merging() const { return merge_ != nullptr; }
+  // What the merge under way has written.
+  uint64_t merged_bytes() const { return merge_->written_bytes(); }
   void AbandonMerge();
   // Returns the runs that were merged since the last call: nothing here needs their files.
   KeyRuns TakeReplaced();

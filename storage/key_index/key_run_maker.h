@@ -34,6 +34,7 @@ class KeyRunMaker {
 
   // Returns the run when Step has returned false; null if no key was left for it.
   std::shared_ptr<const KeyRun> run() const { return run_; }
+  uint64_t written_bytes() const { return writer_ == nullptr ? 0 : writer_->bytes(); }
   uint64_t memory_bytes() const { return writer_ == nullptr ? 0 : writer_->memory_bytes(); }
 
  private:
