@@ -109,6 +109,12 @@ v1::WatchResponse ShownKeys::TakeMissedDeletes() {
   return deletes;
 }
 
+bool ShownKeys::OwesDeletes() const {
+  // From the back, as keys come in byte order.
+  return is_starting_over_ && std::any_of(has_come_.rbegin(), has_come_.rend(),
+                                          [](const auto& key) { return !key.second; });
+}
+
 bool ShownKeys::Add(const std::string& key) {
   const auto [place, is_new] = has_come_.insert_or_assign(key, true);
   if (!is_new) return false;

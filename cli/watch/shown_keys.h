@@ -35,6 +35,8 @@ class ShownKeys {
   void StartOver();
   // They have come. Returns a delete for each other key; nothing without a StartOver before.
   v1::WatchResponse TakeMissedDeletes();
+  // Whether that would return any now.
+  bool OwesDeletes() const;
 
   // Whether a key was left out for the bound.
   bool has_overflowed() const { return has_overflowed_; }

@@ -168,8 +168,9 @@ absl::StatusOr<bool> WatchRun::Take(const v1::WatchResponse& response) {
     repeats_present_ = false;
     shown_.StartOver();
     // Before an event undoes one that the token in the file has passed. This token claims nothing
-    // of the events that it comes with.
+    // of the events that it comes with, and makes a later watch start over too.
     SLIP_RETURN_IF_ERROR(Advance(response.token()));
+    if (is_token_unsaved_) SLIP_RETURN_IF_ERROR(SaveToken());
   }
   SLIP_RETURN_IF_ERROR(Show(response));
   if (repeats_present_ && !response.token().empty()) {
@@ -225,8 +226,9 @@ void WatchRun::Report(const v1::WatchResponse& response) {
                      repeats_present_ ? "; the present state starts over" : ""));
   }
   if (response.starts_over()) {
+    const absl::string_view cause = is_token_too_old_ ? kTokenUnfit : kWritesMissing;
     Say(absl::StrCat(
-        is_token_too_old_ ? kTokenUnfit : kWritesMissing,
+        request_.may_start_over() ? cause : "the watch was interrupted while it started over",
         "; it starts over with the present state, and a key that does "
         "not come again is gone",
         shown_.has_overflowed() ? "; the keys are too many to give each a delete" : ""));
@@ -239,13 +241,16 @@ void WatchRun::Report(const v1::WatchResponse& response) {
 }
 
 absl::Status WatchRun::Advance(const std::string& token) {
-  if (token.empty() || (token == request_.token() && !request_.present())) return absl::OkStatus();
-  request_.set_token(token);
-  request_.set_present(false);
-  return options_.token_path.empty() ? absl::OkStatus() : SaveToken();
+  if (!token.empty() && (token != request_.token() || request_.present())) {
+    request_.set_token(token);
+    request_.set_present(false);
+    is_token_unsaved_ = !options_.token_path.empty();
+  }
+  return is_token_unsaved_ && !shown_.OwesDeletes() ? SaveToken() : absl::OkStatus();
 }
 
-absl::Status WatchRun::SaveToken() const {
+absl::Status WatchRun::SaveToken() {
+  is_token_unsaved_ = false;
   // A signal is how a watch ends, and is to leave no half of a file behind.
   const Interrupt interrupt;
   const absl::Status status = WriteTokenFile(options_.token_path, request_.token());

@@ -57,9 +57,10 @@ class WatchRun {
   absl::Status Show(const v1::WatchResponse& response);
   // Says what `response` tells beside its events.
   void Report(const v1::WatchResponse& response);
-  // Notes that all before `token` is handled.
+  // Notes that all before `token` is handled. The file gets it once no deletes are owed, as a
+  // watch that began with it would not know of them.
   absl::Status Advance(const std::string& token);
-  absl::Status SaveToken() const;
+  absl::Status SaveToken();
   // Returns a client of a node that reaches more members than so many; null if there is none.
   std::unique_ptr<Client> FindBetterNode(uint32_t reachable_count) const;
 
@@ -81,6 +82,7 @@ class WatchRun {
   bool is_cut_off_ = false;        // As its last response says.
   bool repeats_present_ = false;   // It asks for a present state that was broken off.
   bool is_token_too_old_ = false;  // A node has said so since the last answer.
+  bool is_token_unsaved_ = false;  // The request has a later one than the file.
   size_t failure_count_ = 0;       // Before the watch has begun.
   // Since the last answer:
   std::set<std::string> refusers_;  // The endpoints that lack the writes of the token.

@@ -178,6 +178,31 @@ class NodeTest(TestCase):
     for watch in (running, Watch(self, self.node, "--present", self.flag)):
       self.assertTrue(watch.until("delete\tgoes\n").endswith("put\tstays\t1\ndelete\tgoes\n"))
 
+  def test_gives_a_missed_delete_again_at_which_the_command_failed(self):
+    def fails_at(event: str):
+      watch = Watch(self, self.node, "--present", self.flag, "--exec",
+                    f'test "$SLIPCTL_EVENT $SLIPCTL_KEY" != "{event}"')
+      self.assertEqual(watch.process.wait(SECONDS_MAX), ERROR)
+
+    def gets(line: str):
+      watch = Watch(self, self.node, "--present", self.flag)
+      watch.until(line)
+      wait_until(self.token.exists, "a token")
+      watch.process.kill()
+      watch.process.wait()
+
+    self.put(self.node, "stays", "1")
+    snapshot = self.expect(OK, self.node, "snapshot", "save", self.path("backup"), "-o", "json")
+    for key in ("deleted", "lost"):
+      self.put(self.node, key, "1")
+    fails_at("put stays")
+    self.expect(OK, self.node, "delete", "deleted")
+    fails_at("delete deleted")
+    gets("delete\tdeleted\n")
+    self.restore(snapshot)
+    fails_at("delete lost")
+    gets("delete\tlost\n")
+
   def test_writes_its_file_anew_and_ends_if_it_cannot(self):
     token = pathlib.Path(self.path("state/token"))
     token.parent.mkdir()
