@@ -93,6 +93,38 @@ void FindExposed(const HeldKeys& held, ApplyPlan& plan) {
   }
 }
 
+// Returns the reading bits of the file at `path` that the folders above it leave in force.
+FileMode ReadersOf(const std::string& path, const FileModes& modes) {
+  // The bit to enter stands two places below the bit to read.
+  const auto let_in_by = [&modes](const std::string& folder) { return modes.at(folder) << 2; };
+  FileMode readers = modes.at(path) & ReadingBitsOf(path) & let_in_by(kTopPath);
+  for (size_t end = path.find('/'); end != std::string::npos; end = path.find('/', end + 1))
+    readers &= let_in_by(path.substr(0, end + 1));
+  return readers;
+}
+
+// A private file or folder that git has moved or copied is known only by its content.
+void FindExposedCopies(const HeldKeys& held, ApplyPlan& plan) {
+  struct Original {
+    std::string path;
+    FileMode readers = 0;  // Of all files with that content.
+  };
+  const FileModes modes = plan.present->modes.ApplyTo(held.files).modes;
+  std::map<base::Digest, Original> originals;
+  for (const auto& [path, content] : held.files) {
+    Original& original = originals.try_emplace(content.digest(), Original{path}).first->second;
+    original.readers |= ReadersOf(path, modes);
+  }
+  for (const auto& [path, content] : plan.wanted.files) {
+    const auto original = originals.find(content.digest());
+    if (original == originals.end() || content.bytes().empty() || held.files.contains(path))
+      continue;
+    if ((ReadersOf(path, plan.wanted.modes) & ~original->second.readers) == 0) continue;
+    plan.exposed.push_back(absl::StrFormat("\"%s\": has the content of the private \"%s\"",
+                                           Escape(path), Escape(original->second.path)));
+  }
+}
+
 // A rollback may bring a private file back, with the mode that git gives it.
 void RememberRemoved(const HeldKeys& held, ApplyPlan& plan) {
   const Manifest& present = *plan.present;
@@ -146,6 +178,7 @@ absl::StatusOr<ApplyPlan> MakeApplyPlan(const Folder& local, const HeldKeys& hel
   if (plan.present.has_value()) {
     CompareModes(held, plan);
     FindExposed(held, plan);
+    FindExposedCopies(held, plan);
     RememberRemoved(held, plan);
   }
   if (held.intent.has_value()) plan.in_doubt.assign(held.intent->begin(), held.intent->end());

@@ -51,8 +51,11 @@ std::vector<Exclusion> ExclusionsOf(const ApplyOptions& options) {
   const std::string top = absl::StrCat(absl::StripSuffix(options.directory, "/"), "/");
   for (const std::string& pattern : options.excluded) {
     excluded.emplace_back(pattern);
-    // So a shell completes a path.
-    if (absl::StartsWith(pattern, top)) excluded.emplace_back(pattern.substr(top.size() - 1));
+    // A shell completes a path with the top in front, but a folder within may have that name too.
+    const bool is_within =
+        !absl::StrContains(top, "../") && ::access((top + pattern).c_str(), F_OK) == 0;
+    if (absl::StartsWith(pattern, top) && !is_within)
+      excluded.emplace_back(pattern.substr(top.size() - 1));
   }
   return excluded;
 }

@@ -24,8 +24,11 @@ bool PartsMatch(absl::Span<const std::string> parts, absl::Span<const std::strin
 
 }  // namespace
 
-Exclusion::Exclusion(absl::string_view pattern)
-    : needs_folder_(absl::ConsumeSuffix(&pattern, "/")) {
+Exclusion::Exclusion(absl::string_view pattern) {
+  absl::ConsumeSuffix(&pattern, "\r");
+  while (absl::EndsWith(pattern, " ") && !absl::EndsWith(pattern, "\\ ")) pattern.remove_suffix(1);
+  needs_folder_ = absl::ConsumeSuffix(&pattern, "/");
+  if (pattern.empty()) return;
   if (!absl::StrContains(pattern, '/')) parts_.push_back(kAnyFolders);
   for (const absl::string_view part : absl::StrSplit(pattern, '/', absl::SkipEmpty())) {
     if (part != ".") parts_.emplace_back(part);

@@ -13,7 +13,8 @@ namespace slipstream::cli {
 class Exclusion {
  public:
   // A "/" at the end of `pattern` limits it to folders, and any other ties it to the top. "**"
-  // stands for any number of folders. It may begin with "./".
+  // stands for any number of folders. It may begin with "./". Spaces and a carriage return at its
+  // end do not count.
   explicit Exclusion(absl::string_view pattern);
 
   // `path` begins below the top, and ends in "/" if it is that of a folder.

@@ -22,6 +22,9 @@ TEST(ExclusionTest, ReadsPatternsAsGitDoes) {
       {"tls/*.key", {"tls/a.key"}, {"tls/old/a.key", "d/tls/a.key"}},
       {"**/*.key", {"a.key", "d/e/a.key"}, {"d/a.crt"}},
       {"d/**/key", {"d/key", "d/e/f/key"}, {"key", "d/e/"}},
+      {"*.key \r", {"a.key"}, {"a.key "}},
+      {"a\\  ", {"a "}, {"a"}},
+      {"/", {}, {"a", "d/"}},
       {"d/**", {"d/a", "d/e/"}, {"d", "e/a"}},
   };
   for (const auto& [pattern, named, spared] : cases) {

@@ -173,7 +173,7 @@ std::string AccessTo(const std::string& top, const FileModes& modes) {
   std::string text;
   for (const auto& [path, mode] : modes) {
     struct stat facts;
-    if (IsPrivate(path, mode) && ::lstat(absl::StrCat(top, "/", path).c_str(), &facts) == 0)
+    if (::lstat(absl::StrCat(top, "/", path).c_str(), &facts) == 0)
       absl::StrAppend(&text, facts.st_mode & kModeMax, " ", facts.st_uid, " ", facts.st_gid, "\n");
   }
   return base::ToHex(base::Sha256(text));

@@ -26,7 +26,7 @@ struct Drift {
 };
 Drift FindDrift(const std::string& top, const Files& files);
 
-// Returns a hash of the modes and owners that the private paths of `modes` have below `top`.
+// Returns a hash of the modes and owners that the paths of `modes` have below `top`.
 std::string AccessTo(const std::string& top, const FileModes& modes);
 
 // Gives its owner all rights to a folder, if this user lacks any. Returns whether `path` is a

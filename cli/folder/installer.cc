@@ -157,10 +157,12 @@ absl::Status Installer::ConfirmOlder(const std::string& manifest) const {
 }
 
 absl::Status Installer::RunCommand() {
-  const absl::Status status = Run(options_.command, target_->path());
-  if (status.ok()) return target_->NoteCommandDone();
-  return WithMessage(
-      status, absl::StrCat("the folder is in place, but --exec has failed: ", status.message()));
+  return target_->RunCommand([this] {
+    const absl::Status status = Run(options_.command, target_->path());
+    if (status.ok()) return status;
+    return WithMessage(
+        status, absl::StrCat("the folder is in place, but --exec has failed: ", status.message()));
+  });
 }
 
 absl::Status Installer::Run(const std::string& command, const std::string& directory) {

@@ -212,7 +212,6 @@ absl::StatusOr<TargetFolder::Outcome> TargetFolder::Install(Folder folder, uint6
            NamePaths(drift.foreign));
     State next = state_;
     next.number = number;
-    next.access = access;
     if (drift.foreign.empty()) next.own = marks;
     if (next != state_ || !IsThere(home_ + "/state")) SLIP_RETURN_IF_ERROR(Save(next));
     return Outcome::kUnchanged;
@@ -223,17 +222,19 @@ absl::StatusOr<TargetFolder::Outcome> TargetFolder::Install(Folder folder, uint6
   modes_ = std::move(folder.modes);
   drift.changed.merge(drift.foreign);
   has_restored_access_ = is_known && drift.changed.empty();
+  tolerated_access_.clear();
   if (!is_known) return Outcome::kInstalled;
   say_("the folder was changed on this host: " +
-       (has_restored_access_ ? "the modes or owners of private files" : NamePaths(drift.changed)));
+       (has_restored_access_ ? "the modes or owners of files" : NamePaths(drift.changed)));
   return Outcome::kRestored;
 }
 
 bool TargetFolder::NeedsAccessRestored(const std::string& access) {
-  // A command that has failed or was cut short may have changed them, and runs again.
-  const bool differs = access != state_.access && !state_.is_command_due;
-  if (differs && !has_restored_access_) return true;
-  if (differs) say_("the modes or owners of private files were changed again, and stay so");
+  if (access != state_.access && access != tolerated_access_) {
+    if (!has_restored_access_) return true;
+    say_("the modes or owners of files were changed again, and stay so until sync starts anew");
+    tolerated_access_ = access;
+  }
   has_restored_access_ = false;
   return false;
 }
@@ -307,15 +308,20 @@ absl::Status TargetFolder::Discard(const std::string& path) const {
 bool TargetFolder::is_as_installed() const {
   if (state_.own.empty()) return true;
   const absl::StatusOr<Folder> found = ReadFolder(path_);
-  return found.ok() && state_.own.contains(DigestOf(found->files));
+  return found.ok() && state_.own.contains(DigestOf(found->files)) &&
+         (state_.is_command_due || AccessTo(path_, found->modes) == state_.access);
 }
 
 bool TargetFolder::is_command_due() const { return state_.is_command_due && IsThere(path_); }
 
-absl::Status TargetFolder::NoteCommandDone() {
-  state_.is_command_due = false;  // A full disk is no reason to repeat the command.
-  if (modes_.has_value()) state_.access = AccessTo(path_, *modes_);  // It may have run chown.
-  return Save(state_);
+absl::Status TargetFolder::RunCommand(absl::FunctionRef<absl::Status()> command) {
+  // What others have changed before must not pass for the command's work.
+  const bool is_untouched = modes_.has_value() && AccessTo(path_, *modes_) == state_.access;
+  absl::Status status = command();
+  if (is_untouched) state_.access = AccessTo(path_, *modes_);
+  state_.is_command_due = !status.ok();  // A full disk is no reason to repeat the command.
+  status.Update(Save(state_));
+  return status;
 }
 
 }  // namespace slipstream::cli

@@ -35,15 +35,16 @@ class TargetFolder {
   // path of the staged folder, and its error leaves the old one.
   //
   // Files that others have added count as a difference only the first time, and so do other modes
-  // or owners of private files. A program that causes these would else be reloaded without end.
+  // or owners. A program that causes these would else be reloaded without end.
   absl::StatusOr<Outcome> Install(Folder folder, uint64_t number, Check check);
 
-  // Returns whether the folder has just the files that some run has put there, if any has.
+  // Returns whether the folder is just as some run has left it, if any has.
   bool is_as_installed() const;
 
-  // From an Install until NoteCommandDone, also over a crash.
+  // From an Install until RunCommand succeeds, also over a crash.
   bool is_command_due() const;
-  absl::Status NoteCommandDone();
+  // Returns the error of `command`. The modes and owners that it sets count as right.
+  absl::Status RunCommand(absl::FunctionRef<absl::Status()> command);
 
   const std::string& path() const { return path_; }  // Absolute.
   uint64_t number() const { return state_.number; }
@@ -67,7 +68,7 @@ class TargetFolder {
   absl::Status Save(State state);
   // Returns the marks of what is in place, if that may be replaced.
   absl::StatusOr<std::set<std::string>> Claim();
-  // Returns whether the modes or owners of private files have changed, and are to be restored.
+  // Returns whether modes or owners have changed, and are to be restored.
   bool NeedsAccessRestored(const std::string& access);
   // Files that are not `changed` keep their times, which caches go by.
   absl::Status Stage(const Folder& folder, const std::set<std::string>& changed, Check check) const;
@@ -84,6 +85,7 @@ class TargetFolder {
   State state_;
   std::optional<FileModes> modes_;    // Of what is in place, once this run has seen that.
   bool has_restored_access_ = false;  // At the last look.
+  std::string tolerated_access_;      // What came back right after that.
   bool has_told_of_foreign_ = false;
 };
 

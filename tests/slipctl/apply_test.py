@@ -82,6 +82,27 @@ class ApplyTest(TestCase):
       self.publish(later, *["--allow-readable"] * (later is first))
     self.assertEqual(self.manifest()["removed_modes"], {})
 
+  def test_knows_a_private_file_and_folder_again_under_new_names(self):
+    self.write({"a": "1", "key": "secret", "tls/key": "other secret"})
+    (self.source / "key").chmod(0o600)
+    (self.source / "tls").chmod(0o700)
+    self.apply("--yes")
+    (self.source / "key").rename(self.source / "moved").chmod(0o644)
+    (self.source / "tls").rename(self.source / "ssl").chmod(0o755)
+    error = self.apply("--yes", "--prune", code=ERROR).error
+    self.assertIn('"moved": has the content of the private "key"', error)
+    self.assertIn('"ssl/key": has the content of the private "tls/key"', error)
+    (self.source / "moved").chmod(0o600)
+    (self.source / "ssl").chmod(0o700)
+    self.apply("--yes", "--prune")
+
+  def test_excludes_a_folder_within_that_is_named_like_the_top(self):
+    top = str(self.source).lstrip("/")
+    self.write({"a": "1", "d/a": "1", f"{top}/a": "1"})
+    for pattern in (f"{self.source}/", f"{self.source}/a"):
+      self.apply("--yes", "--prune", f"--exclude={pattern}")
+      self.assertCountEqual(self.keys(), ["c/a", "c/d/a", MANIFEST])
+
   def test_names_links_and_large_files_before_it_writes(self):
     self.write({"a": "1", "huge": "x" * (4 << 20), "large": "x" * ((1 << 20) + 1),
                 "larger": "x" * (2 << 20), "fits": "x" * (1 << 20)})

@@ -92,8 +92,16 @@ class OnceTest(TestCase):
     self.sync_once(command)
     self.assertEqual(self.sync_once(command, "-o", "json").json["state"], "unchanged")
     (self.target / "key").chmod(0o644)
-    self.assertIn("modes or owners of private files", self.sync_once(command).error)
+    self.assertIn("modes or owners of files", self.sync_once(command).error)
     self.assertEqual(modes(self.target)["key"], 0o640)
+
+  def test_restores_a_mode_that_its_check_has_set_also_while_its_command_fails(self):
+    self.publish({"key": "1"})
+    check = '--check=chmod 600 "$SLIPCTL_DIR/key"'
+    self.sync_once(check, "--exec=false", code=ERROR)
+    (self.target / "key").chmod(0o644)
+    self.assertIn("modes or owners of files", self.sync_once(check).error)
+    self.assertEqual(modes(self.target)["key"], 0o600)
 
   def test_replaces_versions_that_its_check_makes_read_only(self):
     for version in "123":
