@@ -55,11 +55,6 @@ class Collector {
   const Floor& swept_floor() const { return swept_floor_; }
   // As EngineStats::may_have_mortals.
   bool may_have_mortals() const { return has_mortals_ || had_mortals_; }
-  // Whether a checkpoint or a merge may have something to collect, now or under a higher floor.
-  bool may_need_room() const {
-    return may_have_mortals() || dirty_count_ != 0 || sweeping_floor_.has_value() ||
-           unmerged_bytes_ != 0;
-  }
   // Whether the sweep under way knows of a mortal entry that stays.
   bool has_example() const { return has_mortals_; }
   // Whether a sweep may find that there are none, or something to collect under the same floor.

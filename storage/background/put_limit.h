@@ -18,7 +18,7 @@ class PutLimit {
     uint64_t free_bytes = 0;      // As FileSystem::FreeBytes.
     uint64_t unused_bytes = 0;    // Of the log's files, with the reserve.
     uint64_t segment_bytes = 0;   // Of the next segment.
-    uint64_t headroom_bytes = 0;  // What collection needs; 0 if there is nothing to collect.
+    uint64_t headroom_bytes = 0;  // What collection needs; 0 in a store without a reserve.
   };
   void Update(const Space& space);
 

@@ -1,9 +1,13 @@
-// Bursts of keys that expire fill a small disk. Whatever their shape, and however the background
-// work and restarts fall between them, the store gets the space back by itself.
+// Bursts of keys fill a small disk, and then expire or are deleted. Whatever their shape, and
+// however the background work and restarts fall between them, the store gets the space back by
+// itself.
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -11,10 +15,10 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
+#include "absl/types/span.h"
 #include "base/random.h"
 #include "base/testing/sample.h"
 #include "base/testing/status_matchers.h"
-#include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "storage/engine.h"
 #include "storage/testing/engine_fixture.h"
@@ -29,13 +33,20 @@ constexpr uint64_t kSegmentBytes = 1 << 20;
 constexpr uint64_t kBatchBytes = kSegmentBytes / 4;
 constexpr uint64_t kBytesBesideKeyAndValue = 100;
 constexpr int kStepsMax = 5000;
+constexpr size_t kDeletesMax = 100;
+
+// Two segments are prepared. The one in use may be full of keys that are gone, which the index then
+// has too. On a disk with room, a few more such keys wait for a checkpoint and a spill.
+uint64_t UsedBytesMax(uint64_t lasting_bytes) { return lasting_bytes * 3 / 2 + 6 * kSegmentBytes; }
 
 class BurstTest : public testing::EngineFixture, public ::testing::WithParamInterface<int> {
  protected:
   BurstTest() {
     options_.compression = Compression::kNone;
     options_.limits.key_bytes_max = 4096;
-    options_.limits.batch_bytes_max = 8192;
+    options_.limits.batch_operations_max = kDeletesMax;
+    options_.limits.batch_bytes_max = kBatchBytes;
+    options_.limits.transaction_buffer_bytes = options_.limits.transaction_bytes_max = kBatchBytes;
     options_.segment_bytes = kSegmentBytes;
     options_.frame_bytes_target = options_.unflushed_bytes_max = kBatchBytes;
     options_.compaction_step_bytes = kSegmentBytes / 8;
@@ -72,6 +83,36 @@ class BurstTest : public testing::EngineFixture, public ::testing::WithParamInte
       }
       if (expires_meanwhile && chance_.Below(4) == 0) HadSpace(Expire());
       TakeSteps(1 + chance_.Below(steps_max));
+    }
+  }
+
+  // Puts keys that do not expire, until maintenance makes no more room. Returns them.
+  std::vector<std::string> PutUntilFull() {
+    const std::string tail(60 << chance_.Below(7), '-');
+    std::vector<std::string> keys;
+    for (int refused_count = 0; refused_count < 20;) {
+      std::string key = absl::StrCat("burst", keys.size(), tail);
+      if (HadSpace(PutUntil(0, key, "v"))) {
+        keys.push_back(std::move(key));
+        if (keys.size() % 32 == 0) TakeSteps(1);
+      } else {
+        ++refused_count;
+        TakeSteps(20);
+      }
+    }
+    return keys;
+  }
+
+  // A tombstone is as long as the record of a tiny value, so this may have to wait for collection.
+  absl::Status DeletePatiently(absl::Span<const std::string> keys) {
+    std::vector<Mutation> deletes;
+    for (const std::string& key : keys)
+      deletes.push_back({.kind = Mutation::Kind::kDelete, .key = key});
+    for (int tries = 1;; ++tries) {
+      const absl::Status status = engine_->Write(deletes, Atomicity::kEach, Noon()).status();
+      if (HadSpace(status) || tries == 8) return status;
+      HadSpace(Expire());
+      TakeSteps(100);
     }
   }
 
@@ -115,6 +156,12 @@ class BurstTest : public testing::EngineFixture, public ::testing::WithParamInte
     }
   }
 
+  void ExpectOnlyLasting() {
+    const std::vector<Entry> entries = testing::AllEntries(*engine_);
+    EXPECT_EQ(entries.size(), lasting_count_);
+    EXPECT_OK(testing::CheckList(*engine_, entries));
+  }
+
   std::string Usage() const {
     const EngineStats stats = engine_->stats();
     return absl::StrFormat("KiB: %d of %d used, %d in the log, %d in key runs, %d in recent keys",
@@ -134,9 +181,6 @@ INSTANTIATE_TEST_SUITE_P(Seeds, BurstTest, ::testing::Range(0, base::testing::Is
 TEST_P(BurstTest, GetsItsSpaceBackAndListsWhatIsLeft) {
   constexpr int kBurstCount = 4;
   const uint64_t lasting_bytes = capacity_bytes_ / 5;
-  // Two segments are prepared. The one in use may be full of keys that are gone, which the index
-  // then has too. On a disk with room, a few more such keys wait for a checkpoint and a spill.
-  const uint64_t used_bytes_max = lasting_bytes * 3 / 2 + 6 * kSegmentBytes;
   Open();
   for (int burst = 0; burst < kBurstCount; ++burst) {
     ASSERT_NO_FATAL_FAILURE(PutLasting(lasting_bytes / kBurstCount));
@@ -146,11 +190,38 @@ TEST_P(BurstTest, GetsItsSpaceBackAndListsWhatIsLeft) {
     TakeSteps(chance_.Below(100));
     ASSERT_NO_FATAL_FAILURE(SometimesRestart());
     ASSERT_NO_FATAL_FAILURE(Rest());
-    ASSERT_LT(fs_.used_bytes(), used_bytes_max) << Usage();
+    ASSERT_LT(fs_.used_bytes(), UsedBytesMax(lasting_bytes)) << Usage();
     ASSERT_EQ(engine_->stats().key_index_share, 1) << Usage();
   }
-  EXPECT_THAT(testing::AllEntries(*engine_), ::testing::SizeIs(lasting_count_));
-  EXPECT_OK(testing::CheckList(*engine_, testing::AllEntries(*engine_)));
+  ExpectOnlyLasting();
+}
+
+// Until the first delete, this store may have nothing to collect.
+TEST_P(BurstTest, TakesDeletesOfAllKeysThatHaveFilledIt) {
+  options_.key_index = chance_.Below(3) != 0;
+  Open();
+  const uint64_t lasting_bytes = capacity_bytes_ / 6;
+  ASSERT_NO_FATAL_FAILURE(PutLasting(lasting_bytes));
+  std::vector<std::string> keys = PutUntilFull();
+  if (chance_.Below(2) == 0) {
+    for (size_t i = keys.size() - 1; i > 0; --i) std::swap(keys[i], keys[chance_.Below(i + 1)]);
+  }
+  ASSERT_NO_FATAL_FAILURE(SometimesRestart());
+  const size_t batch_size = std::min(kDeletesMax, kBatchBytes / 8 / keys.front().size());
+  const uint64_t batches_per_floor = 4 << chance_.Below(8);
+  for (size_t first = 0; first < keys.size(); first += batch_size) {
+    ASSERT_OK(DeletePatiently(absl::MakeSpan(keys).subspan(first, batch_size)))
+        << first << " of " << keys.size() << "; " << Usage();
+    Sync();
+    if (chance_.Below(batches_per_floor) == 0) HadSpace(Expire());
+    TakeSteps(chance_.Below(4));
+  }
+  ASSERT_OK(Expire()) << Usage();
+  ASSERT_NO_FATAL_FAILURE(Rest());
+  // On a disk with room, no checkpoint is made for less than an eighth of the entries.
+  const uint64_t waiting_bytes = lasting_count_ / 7 * keys.front().size();
+  EXPECT_LT(fs_.used_bytes(), UsedBytesMax(lasting_bytes) + waiting_bytes) << Usage();
+  ExpectOnlyLasting();
 }
 
 }  // namespace

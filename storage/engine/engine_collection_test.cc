@@ -423,7 +423,8 @@ TEST_F(CollectionTest, ASegmentWithARemnantIsNotDroppedUnread) {
 
 TEST_F(CollectionTest, FreesAFullDisk) {
   OpenTight();
-  fs_.set_capacity_bytes(17 * options_.segment_bytes);
+  // Puts leave six of these to collection: two for the peers, and four of headroom.
+  fs_.set_capacity_bytes(23 * options_.segment_bytes);
   for (int round = 0; round < 5; ++round) {
     int count = 0;
     while (Put(absl::StrCat(round, "/", count), std::string(500, 'x')).ok()) {

@@ -171,6 +171,7 @@ TEST_F(EngineCostTest, TheSlackFadesUnderALightLoad) {
 }
 
 TEST_F(EngineCostTest, TheSlackYieldsBeforeTheDiskIsFull) {
+  options_.reserve_segments = 0;  // With the headroom, this disk would be full already.
   OpenHalfDead();
   fs_.set_capacity_bytes(fs_.used_bytes() + 3 * options_.segment_bytes);
   Settle();

@@ -273,9 +273,10 @@ TEST_F(FilledDiskTest, TakesDeletesWhenTheSpaceOfItsReserveIsALittleShort) {
   options_.frame_bytes_target = options_.unflushed_bytes_max = 64 << 10;
   Open();
   Rest();
-  fs_.set_capacity_bytes(fs_.used_bytes() + options_.segment_bytes);
+  fs_.set_capacity_bytes(fs_.used_bytes() + options_.segment_bytes * 3 / 2);
   int count = 0;
   while (Put(absl::StrCat(count), ValueOf(count)).ok()) ++count;
+  fs_.set_capacity_bytes(fs_.used_bytes());
   bool is_short = false;
   for (int number = 0; number < count; ++number) {
     // Another program takes a page of the first segment that compaction frees.
@@ -309,7 +310,13 @@ TEST_F(FilledDiskTest, TakesLogoutsWithinAnAllowance) {
   Open();
   Fill("lasting", 0);
   Rest();
-  Fill("more", 0);
+  // The records of peers take what puts have left to them.
+  for (uint64_t number = 1;; ++number) {
+    const Record record{.key = absl::StrCat("more", number),
+                        .version = {engine_->last_hlc() + 1, base::ActorId{7}},
+                        .sequence = number};
+    if (!engine_->Apply({record}, Atomicity::kEach, Noon()).ok()) break;
+  }
   int count = 0;
   const auto log_out = [this, &count] {
     const std::string key = absl::StrCat("session", count);

@@ -142,6 +142,11 @@ absl::StatusOr<bool> EngineImpl::TakeStep() {
 // Takes a step towards room for deletes on a full disk; returns whether another may help.
 absl::StatusOr<bool> EngineImpl::FreeForDeletes() {
   absl::MutexLock lock(&maintain_mutex_);
+  // Collection would never get through if each delete ended its checkpoint or merge.
+  if (!checkpointer_->idle() && HasFloor()) {
+    const absl::StatusOr<bool> stepped = StepCheckpointer();
+    if (!absl::IsResourceExhausted(stepped.status())) return stepped;
+  }
   // It would keep compaction off, and takes space itself.
   if (!checkpointer_->idle()) checkpointer_->Abandon();
   key_indexer_.AbandonMerge();

@@ -10,6 +10,7 @@
 
 #include "base/status_macros.h"
 #include "storage/engine/engine_impl.h"
+#include "storage/format/record.h"
 #include "storage/format/run_format.h"
 #include "storage/io/nonblocking.h"
 #include "storage/memory/memory_budget.h"
@@ -25,8 +26,6 @@ constexpr size_t kBytesPerStep = 256 << 10;
 constexpr uint64_t kCheckpointsPerMergeTry = 4;
 // A clean end is worth a checkpoint if this part of checkpoint_bytes would be read again.
 constexpr uint64_t kCloseDivisor = 16;
-// While puts are refused, a checkpoint is made once its run would take this part of a segment.
-constexpr uint64_t kHeadroomDivisor = 8;
 // As Rest::call_count. A shorter pause of the writers may be a stall.
 constexpr size_t kRestCallsAfterGrowth = 8;
 
@@ -42,9 +41,17 @@ uint64_t MergeBytes(uint64_t entry_count, const Options& options) {
          std::min<uint64_t>(kSmallFilesBytes, options.segment_bytes / 4);
 }
 
-// Returns how much a checkpoint of `hot` and then a merge of all runs write, about.
-uint64_t CollectionBytes(const KeyDirStats& hot, const SortedLog& cold, const Options& options) {
-  return MergeBytes(2 * hot.dirty_count + cold.view().runs->entry_count(), options);
+// Returns how many keys have an entry, at most.
+uint64_t KeyCount(const KeyDirStats& hot, const SortedLog& cold) {
+  return hot.complete ? hot.live_count + hot.tombstone_count + hot.damaged_count
+                      : hot.dirty_count + cold.view().runs->entry_count();
+}
+
+// Returns how much a checkpoint and then a merge of all runs write, about. Deletes and compaction
+// may change any key, until so much is written that the checkpoint is due.
+uint64_t CollectionBytes(uint64_t key_count, const Options& options) {
+  const uint64_t changed_count = std::min(key_count, options.checkpoint_bytes / kRecordHeaderBytes);
+  return MergeBytes(changed_count + key_count, options);
 }
 
 constexpr size_t kSmallWriteRecordsMax = 16;
@@ -82,7 +89,7 @@ absl::StatusOr<bool> EngineImpl::MaintainMemory() {
   const bool may_merge =
       !can_wait &&
       (checkpointer_->checkpoint_count() >= sweeps_.next_merge_checkpoint ||
-       fs_->FreeBytes(directory_) >= MergeBytes(sorted_log_.view().runs->entry_count(), options_));
+       fs_->FreeBytes(directory_) >= MergeBytes(KeyCount(stats, sorted_log_), options_));
   const auto merge = [this](size_t run_count)
                          ABSL_EXCLUSIVE_LOCKS_REQUIRED(maintain_mutex_) -> absl::StatusOr<bool> {
     const SortedLog::View view = sorted_log_.view();
@@ -94,10 +101,11 @@ absl::StatusOr<bool> EngineImpl::MaintainMemory() {
     }
     return true;
   };
-  if (const size_t run_count = RunsToMerge(run_bytes); run_count != 0 && may_merge)
-    return merge(run_count);
-  if (may_merge && collector_.WantsMerge(sorted_log_.view().runs->file_bytes(), slack_))
-    return merge(run_bytes.size());
+  const bool collects = collector_.WantsMerge(sorted_log_.view().runs->file_bytes(), slack_);
+  // A merge of some runs keeps the collected keys, for which the headroom has no space.
+  const size_t tier_count = collects && IsShortOfSpace() ? 0 : RunsToMerge(run_bytes);
+  if (may_merge && tier_count != 0) return merge(tier_count);
+  if (may_merge && collects) return merge(run_bytes.size());
   if (CheckpointIsDue(stats) && run_bytes.size() < kRunsMax) {
     checkpointer_->StartCheckpoint();
     return true;
@@ -135,16 +143,13 @@ absl::Status EngineImpl::JudgeDerived(const absl::Status& status) {
 }
 
 // Returns how much must stay free beside the log. Collected records become dead only by a
-// checkpoint and a merge of all runs, which write before they free anything.
+// checkpoint and a merge of all runs, which write before they free anything. A store that has
+// nothing to collect needs it too, for the deletes by which its operator makes room.
 uint64_t EngineImpl::HeadroomBytes() const {
-  if (!collector_.may_need_room()) return 0;
-  const KeyDirStats hot = keydir_.stats();
-  const uint64_t entry_count = hot.dirty_count + sorted_log_.view().runs->entry_count();
+  const uint64_t key_count = KeyCount(keydir_.stats(), sorted_log_);
   // The next segment, and what is left of the present one, will bring their share.
-  const uint64_t coming_count =
-      2 * entry_count / std::max<uint64_t>(log_->stats().segment_count, 2);
-  return CollectionBytes(hot, sorted_log_, options_) + 2 * coming_count * kDerivedBytesPerEntry +
-         key_indexer_.memory_bytes();
+  const uint64_t coming_count = 2 * key_count / std::max<uint64_t>(log_->stats().segment_count, 2);
+  return CollectionBytes(key_count + coming_count, options_) + key_indexer_.memory_bytes();
 }
 
 // Works out what the KeyDir may take of the one limit.
@@ -173,22 +178,20 @@ absl::StatusOr<bool> EngineImpl::StepKeyIndexer() {
     return VisitFrom(first, visit);
   };
   const auto describe = [this]() -> KeyIndexer::Store {
-    const KeyDirStats hot = keydir_.stats();
     const CompactionStats compaction = compactor_->stats();
     const LogRoom room = log_->room();
     const uint64_t log_bytes = log_->stats().log_bytes;
     const uint64_t unneeded_bytes = room.prepared_bytes + room.rest_bytes + compaction.dead_bytes;
-    return {.entry_count = hot.complete ? hot.live_count + hot.tombstone_count + hot.damaged_count
-                                        : hot.dirty_count + sorted_log_.view().runs->entry_count(),
+    return {.entry_count = KeyCount(keydir_.stats(), sorted_log_),
             .record_bytes = log_bytes - std::min(log_bytes, unneeded_bytes),
             .log_state = compaction.compacted_segment_count};
   };
   const bool at_rest = rest_.call_count != 0 || IsShortOfSpace();
-  // During a checkpoint, the entries that it has taken are counted nowhere.
+  // During a checkpoint, the entries that it has taken may be counted nowhere.
   if (checkpointer_->idle()) {
-    const bool keeps_room = options_.reserve_segments != 0 && collector_.may_need_room();
-    key_indexer_.set_kept_bytes(keeps_room ? CollectionBytes(keydir_.stats(), sorted_log_, options_)
-                                           : 0);
+    if (options_.reserve_segments != 0)
+      key_indexer_.set_kept_bytes(
+          CollectionBytes(KeyCount(keydir_.stats(), sorted_log_), options_));
     if (at_rest && HasFloor()) key_indexer_.RenewIfOutOfRoom(describe);
   }
   const absl::StatusOr<bool> more =
@@ -219,12 +222,6 @@ bool EngineImpl::CheckpointIsDue(const KeyDirStats& stats) const {
   const uint64_t budget = hot_.budget();
   const uint64_t entry_count = stats.live_count + stats.tombstone_count + stats.damaged_count;
   if (collector_.WantsCheckpoint(entry_count)) return true;
-  // Changed entries add to the headroom, and compaction changes all that it moves.
-  const bool shrinks_headroom =
-      help_.put_limit.is_reached() &&
-      stats.dirty_count * kDerivedBytesPerEntry > options_.segment_bytes / kHeadroomDivisor &&
-      fs_->FreeBytes(directory_) >= CollectionBytes(stats, sorted_log_, options_);
-  if (shrinks_headroom) return true;
   return stats.dirty_count != 0 && hot_.bytes() > budget / 4 * 3 &&
          2 * stats.dirty_count >= entry_count;
 }

@@ -331,7 +331,9 @@ absl::StatusOr<AppendPurpose> EngineImpl::MakeRoom(const RecordBatch& batch,
       return log_->EnsureRoom(payload_bytes, AppendPurpose::kUrgentDelete).ok();
     };
     const bool has_no_reserve = log_->room().prepared_bytes == 0;
-    if (has_no_reserve && IsASegmentShort() && fits_urgently()) return AppendPurpose::kUrgentDelete;
+    // A compaction that is under way needs all of the segment that it has taken.
+    if (has_no_reserve && !compactor_->is_busy() && IsASegmentShort() && fits_urgently())
+      return AppendPurpose::kUrgentDelete;
     const absl::StatusOr<bool> more = FreeForDeletes();
     if (more.ok() && *more) continue;
     if (!absl::IsResourceExhausted(more.status())) SLIP_RETURN_IF_ERROR(more.status());
@@ -339,6 +341,8 @@ absl::StatusOr<AppendPurpose> EngineImpl::MakeRoom(const RecordBatch& batch,
     if (log_->EnsureRoom(payload_bytes, purpose).ok()) return purpose;
     // Others have taken what was freed, and compaction has no use for what is left.
     if (batch.is_urgent && fits_urgently()) return AppendPurpose::kUrgentDelete;
+    // Collection will make room, but not without the reserve.
+    if (!has_no_reserve && HasFloor() && keydir_.stats().tombstone_count != 0) return made;
     if (!IsASegmentShort()) return made;
     if (fits_urgently()) return AppendPurpose::kUrgentDelete;
     if (!has_no_reserve || options_.reserve_segments > 1) return made;
