@@ -269,9 +269,10 @@ void PeerClient::SetContacts(const std::vector<gossip::Contact>& contacts) {
     peer.admitted = contact.admitted;
     admitted.insert(contact.admitted);
     if (contact.endpoint.starts_with(gossip::kNoAddress)) continue;
+    if (contact.needs_back_channel) cannot_call.insert(contact.endpoint);
+    if (AdmittedAt(contact.endpoint).ok()) continue;  // It keeps the connection that it has.
     peer.main.connection =
         std::make_shared<PeerConnection>(contact.endpoint, NewPeerSecurity(security_));
-    if (contact.needs_back_channel) cannot_call.insert(contact.endpoint);
   }
   push_streams_.Keep([&peers](const std::string& endpoint) { return peers.contains(endpoint); });
   back_channels_.SetAdmitted(std::move(admitted));

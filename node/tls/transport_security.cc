@@ -5,6 +5,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdlib>
+#include <limits>
 #include <utility>
 #include <vector>
 
@@ -94,6 +95,25 @@ std::shared_ptr<CertificateProviderInterface> NewProvider(const std::string& pat
                                                                               kLookPeriodSeconds);
 }
 
+// Returns `credentials` with a channel that uses their provider for as long as the result lives.
+//
+// gRPC forgets a provider's certificates when their last user ends, and tells the provider so under
+// another lock. A connection that begins in between gets none, nor does any later one that overlaps
+// with it. So there must never be a last user. This one fails to connect once, and then waits.
+std::shared_ptr<grpc::ChannelCredentials> KeptInUse(
+    std::shared_ptr<grpc::ChannelCredentials> credentials) {
+  grpc::ChannelArguments arguments;
+  arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
+  arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
+  for (const char* time : {GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, GRPC_ARG_MAX_RECONNECT_BACKOFF_MS,
+                           GRPC_ARG_CLIENT_IDLE_TIMEOUT_MS}) {
+    arguments.SetInt(time, std::numeric_limits<int>::max());
+  }
+  const auto user = grpc::CreateCustomChannel("unix:/dev/null", credentials, arguments);
+  user->GetState(/*try_to_connect=*/true);
+  return {credentials.get(), [credentials, user](grpc::ChannelCredentials*) {}};
+}
+
 std::shared_ptr<grpc::ChannelCredentials> ChannelCredentialsOf(
     std::shared_ptr<CertificateProviderInterface> provider,
     std::shared_ptr<CertificateVerifier> verifier) {
@@ -107,7 +127,7 @@ std::shared_ptr<grpc::ChannelCredentials> ChannelCredentialsOf(
   // The verifier looks at the host of the channel, the only one that calls have.
   options.set_check_call_host(false);
   options.set_certificate_verifier(std::move(verifier));
-  return grpc::experimental::TlsCredentials(options);
+  return KeptInUse(grpc::experimental::TlsCredentials(options));
 }
 
 // A node in a handshake, and what was made of it.

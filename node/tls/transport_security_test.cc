@@ -102,6 +102,19 @@ TEST_F(TransportSecurityTest, LetsInWhoseCertificateTheClusterMade) {
   EXPECT_THAT(refused(), IsEmpty());
 }
 
+// testing/slow_unwatch.cc lets the two meet.
+TEST_F(TransportSecurityTest, KeepsItsCertificateWhileOneConnectionEndsAndTheNextBegins) {
+  const std::shared_ptr<PeerSecurity> peer = node_->ForPeer();
+  for (const auto& credentials : {peer->credentials(), node_->ForChannel()}) {
+    const auto reconnect = [&] {
+      for (int round = 0; round < 100; ++round) ASSERT_EQ(Connect(credentials), "") << round;
+    };
+    std::thread other(reconnect);
+    reconnect();
+    other.join();
+  }
+}
+
 TEST_F(TransportSecurityTest, SaysWhyAClientIsNotLetIn) {
   TestAuthority other("other");
   const CredentialFiles eve = *ReadCredentialFiles(other.MakeDirectory(Role::kAdmin, "eve"));
