@@ -18,6 +18,7 @@
 #include "node/service/consistency.h"
 #include "node/service/host.h"
 #include "node/service/service.h"
+#include "node/service/update.h"
 #include "node/testing/replica_cluster.h"
 #include "storage/engine.h"
 
@@ -140,6 +141,16 @@ TEST_F(KeyCallsTest, AnAnswerThatTheClientMayNotHoldIsRefused) {
   room_ = 4;
   ServeGet(consistency_, "a", Answer());
   EXPECT_TRUE(absl::IsResourceExhausted(answer_.value()));
+}
+
+TEST_F(KeyCallsTest, AnUpdateLacksABatchThatHasArrivedAfterItsRead) {
+  cluster_.Isolate(1, true);
+  const base::Version version = cluster_.Put(1, "deadline", "").versions[0];
+  Update early(&service_, Update::Source::kDisk);
+  ASSERT_FALSE(early.Read("deadline").found);
+  LetTokenArrive();
+  EXPECT_FALSE(early.HasBatchOf(version, "deadline"));
+  EXPECT_TRUE(Update(&service_, Update::Source::kDisk).HasBatchOf(version, "deadline"));
 }
 
 }  // namespace

@@ -95,9 +95,11 @@ bool Update::Ask(absl::Span<const std::string> keys, gossip::Level level) {
 }
 
 // No mark ends within a batch. The snapshot notices a record that came between its read and this.
-bool Update::HasBatchOf(const base::Version& version) {
+// A listing commits nothing, so an update that may wait also looks for itself.
+bool Update::HasBatchOf(const base::Version& version, absl::string_view key) {
   RequireSnapshot();
-  return service_.replica->store().ledger().Covers({version});
+  return service_.replica->store().ledger().Covers({version}) &&
+         (!may_wait() || Read(key).version == Fetch(key).version);
 }
 
 bool Update::HasWritten(absl::string_view key) const {

@@ -79,8 +79,8 @@ class Update {
   // Returns whether they have answered. If they have yet to be asked, the attempt goes on to find
   // its other questions, and is then repeated.
   bool Ask(absl::Span<const std::string> keys, gossip::Level level);
-  // Whether this node has every write that was made together with that of `version`.
-  bool HasBatchOf(const base::Version& version);
+  // Whether Read of `key` misses no write that was made together with that of `version`.
+  bool HasBatchOf(const base::Version& version, absl::string_view key);
   void PreferSpread(Spread spread) { spread_ = std::max(spread_, spread); }
   // The result rests on a list of keys, which is durable with `lsn`.
   void NoteListed(storage::Lsn lsn) { listed_lsn_ = std::max(listed_lsn_, lsn); }

@@ -175,7 +175,7 @@ void Session::ReadDeadline() {
 // No majority would do, as the save may have been made while its node was cut off.
 bool Session::IsInDoubt() {
   if (!saved_.found || saved_.expires_at_ms == 0 || AreOfOneSave(saved_, deadline_)) return false;
-  return !update_.HasBatchOf(std::max(saved_.version, deadline_.version)) &&
+  return !update_.HasBatchOf(std::max(saved_.version, deadline_.version), keys_[kDeadline]) &&
          !update_.Ask(keys_, gossip::Level::kAll);
 }
 
