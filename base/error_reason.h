@@ -25,6 +25,7 @@ inline constexpr absl::string_view kReasonClusterForeign = "CLUSTER_FOREIGN";
 inline constexpr absl::string_view kReasonClockWrong = "CLOCK_WRONG";
 inline constexpr absl::string_view kReasonDiskFull = "DISK_FULL";
 inline constexpr absl::string_view kReasonEngineFailed = "ENGINE_FAILED";
+inline constexpr absl::string_view kReasonMirrorIncomplete = "MIRROR_INCOMPLETE";
 inline constexpr absl::string_view kReasonDraining = "DRAINING";
 inline constexpr absl::string_view kReasonTooBusy = "TOO_BUSY";
 inline constexpr absl::string_view kReasonTreeBusy = "TREE_BUSY";

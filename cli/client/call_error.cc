@@ -16,6 +16,8 @@ constexpr char kReasonMetadata[] = "slipstream-reason";
 constexpr char kTokenMetadata[] = "slipstream-token";
 constexpr char kVersionMetadata[] = "slipstream-version";
 constexpr absl::string_view kTokenPayload = "slipstream.cli/token";
+// Marks the error of a node that had made the write by then.
+constexpr absl::string_view kWrittenPayload = "slipstream.cli/written";
 
 std::string Trailer(const grpc::ClientContext& context, const char* name) {
   const auto& metadata = context.GetServerTrailingMetadata();
@@ -25,6 +27,13 @@ std::string Trailer(const grpc::ClientContext& context, const char* name) {
 
 bool IsHarmless(Effect effect) {
   return effect == Effect::kNone || effect == Effect::kPlanOfMembers;
+}
+
+// Whether `reason` speaks of the node that has refused a call, and not of the call.
+bool IsTroubleOfNode(absl::string_view reason) {
+  return reason == base::kReasonClockWrong || reason == base::kReasonDiskFull ||
+         reason == base::kReasonMirrorIncomplete || reason == base::kReasonRecordDamaged ||
+         reason == base::kReasonTooBusy;
 }
 
 // Adds to the error of a call without an answer what that means for a write.
@@ -62,7 +71,13 @@ absl::Status ErrorOf(const grpc::Status& status, const grpc::ClientContext& cont
   if (absl::IsNotFound(error)) {
     error.SetPayload(kTokenPayload, absl::Cord(Trailer(context, kTokenMetadata)));
   }
-  if (!reason.empty()) return base::WithReason(error, reason);
+  if (!reason.empty()) {
+    error = base::WithReason(error, reason);
+    if (version.empty() || IsHarmless(call.effect)) return error;
+    error = InDoubt(error, call.effect);
+    error.SetPayload(kWrittenPayload, absl::Cord(version));
+    return error;
+  }
   if ((call.effect == Effect::kPlanOfMembers || call.effect == Effect::kChangeOfMembers) &&
       (absl::IsUnavailable(error) || absl::IsDeadlineExceeded(error))) {
     return InDoubt(WithMessage(error, absl::StrCat(call.endpoint, ": ", error.message())),
@@ -89,10 +104,13 @@ std::string TokenOf(const absl::Status& status) {
 bool IsForAnotherNode(const absl::Status& status, Effect effect) {
   // An earlier version does not know the call.
   if (absl::IsUnimplemented(status)) return true;
-  if (!absl::IsUnavailable(status)) return false;
+  if (IsHarmless(effect) && absl::IsUnavailable(status)) return true;
+  if (status.GetPayload(kWrittenPayload).has_value()) return false;
+  const std::string reason = base::ReasonOf(status);
   // A node that is leaving refuses what comes before it looks at it.
-  return IsHarmless(effect) || base::ReasonOf(status) == base::kReasonDraining ||
-         IsRefusalOfConsistency(status);
+  if (reason == base::kReasonDraining || IsRefusalOfConsistency(status)) return true;
+  // A change of members may meet such trouble when it has begun.
+  return effect != Effect::kChangeOfMembers && IsTroubleOfNode(reason);
 }
 
 }  // namespace slipstream::cli

@@ -31,7 +31,7 @@ absl::Status Gaps::Check(const storage::ListRange& range) const {
       return base::WithReason(
           absl::UnavailableError("this node is an edge, and has yet to get such keys from its hub; "
                                  "slipctl status says what it waits for"),
-          kReasonMirrorIncomplete);
+          base::kReasonMirrorIncomplete);
     }
   }
   return absl::OkStatus();

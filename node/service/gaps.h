@@ -16,8 +16,6 @@
 
 namespace slipstream::node {
 
-inline constexpr absl::string_view kReasonMirrorIncomplete = "MIRROR_INCOMPLETE";
-
 // Thread-safe.
 class Gaps {
  public:

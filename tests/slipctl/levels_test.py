@@ -102,6 +102,27 @@ class NodeTest(TestCase):
       self.assertEqual(result.text, printed)
     self.expect(NOT_FOUND, self.node, "get", "a")
 
+  def test_the_next_endpoint_serves_what_an_ailing_node_has_refused(self):
+    codes = grpc.StatusCode
+    troubles = {"DISK_FULL": codes.RESOURCE_EXHAUSTED, "TOO_BUSY": codes.RESOURCE_EXHAUSTED,
+                "CLOCK_WRONG": codes.UNAVAILABLE, "MIRROR_INCOMPLETE": codes.UNAVAILABLE,
+                "RECORD_DAMAGED": codes.DATA_LOSS, "MEMBER_OLD": codes.FAILED_PRECONDITION}
+    for count, (reason, code) in enumerate(troubles.items(), 1):
+      refusal = fake_node.refuse(code, "ailing", reason)
+      nodes = [self.fake(Put=refusal, Get=refusal, Increment=refusal), self.node]
+      self.put(nodes, "a", reason)
+      self.assertEqual(self.expect(OK, nodes, "get", "a", "-o", "raw").text, reason)
+      self.expect(OK, nodes, "incr", "n")
+      self.assertEqual(self.expect(OK, self.node, "get", "n", "-o", "raw").text, str(count))
+
+  def test_a_write_that_a_full_disk_has_yet_to_take_is_not_made_again(self):
+    full = fake_node.refuse(grpc.StatusCode.RESOURCE_EXHAUSTED, "full", "DISK_FULL", SOME_VERSION)
+    nodes = [self.fake(Put=full, Increment=full), self.node]
+    self.assertIn("it is not known whether the write was done (DISK_FULL)",
+                  self.expect(ERROR, nodes, "put", "a", "1").error)
+    self.expect(UNKNOWN, nodes, "incr", "a")
+    self.expect(NOT_FOUND, self.node, "get", "a")
+
   def test_does_not_wait_for_a_write_that_nobody_can_trace(self):
     node = self.fake(
         Wait=fake_node.refuse(grpc.StatusCode.FAILED_PRECONDITION, "lost", "WRITE_UNTRACEABLE"))
