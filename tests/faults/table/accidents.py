@@ -13,14 +13,14 @@ import statistics
 import threading
 import time
 from pathlib import Path
-from typing import Callable, Iterator, List
+from typing import Callable, Iterator, List, Optional
 
 from machine import GRACE_SECONDS, Machine, wait_until_none
 from busy_front import busy_front
 from cluster import kv, kv_grpc, outcome_of
 from judge import Strike
 from sites import DAY, DOWNLOAD, HOUR, SECONDS_MAX, UPLOAD, Needs, Site, Struck
-from workload import DATA, PRECIOUS, Workload, refusal_of
+from workload import DATA, PRECIOUS, SCRAP, Workload, refusal_of
 
 Accident = Callable[[Site, Workload], Iterator[Strike]]
 
@@ -154,18 +154,28 @@ def _full_disk(site: Site) -> Strike:
   return Strike(_cause(site, "the disk of NAME is (nearly )?full", "full"))
 
 
-@needs(disk_bytes=_SMALL_DISK_BYTES)
-def disk_full_of_expiring_keys(site: Site, workload: Workload) -> Iterator[Strike]:
-  """Nobody gives these disks room: they have to free themselves when the keys have expired."""
+def _disk_full_of_scrap(site: Site, workload: Workload, ttl: Optional[int]) -> Iterator[Strike]:
   def is_taken() -> bool:
     """Logs are packed differently, so one disk may have room when the others are full."""
-    return any(workload.write_scrap(machine.kv, 1000, 200, _A_WHILE_SECONDS) == "OK"
-               for machine in site.struck)
+    return any(workload.write_scrap(machine.kv, 1000, 200, ttl) == "OK" for machine in site.struck)
 
   _fill_up(is_taken)
   with _in_background(is_taken, GRACE_SECONDS):  # A slow compaction may make more room later.
     yield _full_disk(site)
+
+
+@needs(disk_bytes=_SMALL_DISK_BYTES)
+def disk_full_of_expiring_keys(site: Site, workload: Workload) -> Iterator[Strike]:
+  """Nobody gives these disks room: they have to free themselves when the keys have expired."""
+  yield from _disk_full_of_scrap(site, workload, _A_WHILE_SECONDS)
   site.let_time_pass(_A_WHILE_SECONDS)
+
+
+@needs(disk_bytes=_SMALL_DISK_BYTES)
+def disk_full_of_lasting_keys(site: Site, workload: Workload) -> Iterator[Strike]:
+  """Nobody gives these disks room either. The keys are deleted, with the manual's one command."""
+  yield from _disk_full_of_scrap(site, workload, ttl=None)
+  site.struck[0].type("delete", f"--prefix={SCRAP.decode()}", "--yes")
 
 
 @needs(disk_bytes=_SMALL_DISK_BYTES)

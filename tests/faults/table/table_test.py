@@ -14,10 +14,11 @@ from machine import harness
 import network
 from accidents import (Accident, clock_ahead, clock_ahead_unnoticed, clock_behind,
                        clock_beyond_the_certificates, death_beside_a_busy_node,
-                       disk_filled_by_another, disk_full_of_expiring_keys, expired_certificate,
-                       flipped_bit, flipped_bit_at_start, frozen_process, keys_on_a_slow_disk,
-                       new_disk, old_copy, restored_snapshot, thin_link, thin_uplink,
-                       unreadable_sector, value_too_large_for_the_link)
+                       disk_filled_by_another, disk_full_of_expiring_keys,
+                       disk_full_of_lasting_keys, expired_certificate, flipped_bit,
+                       flipped_bit_at_start, frozen_process, keys_on_a_slow_disk, new_disk,
+                       old_copy, restored_snapshot, thin_link, thin_uplink, unreadable_sector,
+                       value_too_large_for_the_link)
 from judge import Judge
 from promises import NO_LOSS, Loss, Phase
 from sites import SECONDS_MAX, UPLOAD, Needs, Site, Struck
@@ -85,6 +86,11 @@ TABLE = [
     Cell(disk_full_of_expiring_keys, LEADER, release_only=True),
     Cell(disk_full_of_expiring_keys, EDGE, release_only=True),
     Cell(disk_full_of_expiring_keys, ALL),
+
+    Cell(disk_full_of_lasting_keys, LONE, release_only=True),
+    Cell(disk_full_of_lasting_keys, VOTER, release_only=True),
+    Cell(disk_full_of_lasting_keys, EDGE, release_only=True),
+    Cell(disk_full_of_lasting_keys, ALL, release_only=True),
 
     Cell(disk_filled_by_another, LONE, release_only=True),
     Cell(disk_filled_by_another, VOTER, release_only=True),

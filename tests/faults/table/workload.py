@@ -1,7 +1,7 @@
 """The one workload of all cells. A new feature is a line in HUB_FEATURES or in EDGE_FEATURES."""
 
 import itertools
-from typing import Callable, Dict, List
+from typing import Callable, Dict, List, Optional
 
 from machine import GRACE_SECONDS, Machine, cluster, wait_until_none
 from client import SESSIONS, Client, Refusal
@@ -89,13 +89,14 @@ class Workload:
       prefix = (UPLOAD if is_edge else DATA) + b"bulk/%d/" % next(self._bulks)
       self._insist(client.put, *(prefix + b"%d" % n for n in range(60)), ttl=HOUR, size=15_000)
 
-  def write_scrap(self, stub: kv_grpc.KvServiceStub, count: int, key_bytes: int, ttl: int) -> str:
+  def write_scrap(self, stub: kv_grpc.KvServiceStub, count: int, key_bytes: int,
+                  ttl: Optional[int]) -> str:
     """Writes one batch of keys with tiny values at the level one, and returns the outcome."""
     prefix = SCRAP + b"%d/" % next(self._bulks)
     request = kv.BatchWriteRequest()
     for n in range(count):
-      request.operations.add(kind=kv.OPERATION_KIND_PUT, value=b"1",
-                             key=(prefix + b"%d/" % n).ljust(key_bytes, b"x")).ttl.seconds = ttl
+      request.operations.add(kind=kv.OPERATION_KIND_PUT, value=b"1", ttl=ttl and {"seconds": ttl},
+                             key=(prefix + b"%d/" % n).ljust(key_bytes, b"x"))
     return cluster.outcome_of(stub.BatchWrite, request, timeout=SECONDS_MAX)
 
   def try_round(self, machine: Machine) -> List[str]:
