@@ -36,6 +36,11 @@ bool IsTroubleOfNode(absl::string_view reason) {
          reason == base::kReasonTooBusy;
 }
 
+// Whether no node has given `status`, but gRPC, as when a proxy answers with an error of HTTP.
+bool IsOfTransport(const absl::Status& status) {
+  return base::ReasonOf(status).empty() && (absl::IsUnknown(status) || absl::IsInternal(status));
+}
+
 // Adds to the error of a call without an answer what that means for a write.
 absl::Status InDoubt(const absl::Status& status, Effect effect) {
   if (IsHarmless(effect)) return status;
@@ -104,7 +109,7 @@ std::string TokenOf(const absl::Status& status) {
 bool IsForAnotherNode(const absl::Status& status, Effect effect) {
   // An earlier version does not know the call.
   if (absl::IsUnimplemented(status)) return true;
-  if (IsHarmless(effect) && absl::IsUnavailable(status)) return true;
+  if (IsHarmless(effect) && (absl::IsUnavailable(status) || IsOfTransport(status))) return true;
   if (status.GetPayload(kWrittenPayload).has_value()) return false;
   const std::string reason = base::ReasonOf(status);
   // A node that is leaving refuses what comes before it looks at it.

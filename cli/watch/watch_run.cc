@@ -9,7 +9,7 @@
 #include "base/error_reason.h"
 #include "base/status_macros.h"
 #include "cli/client/addresses.h"
-#include "cli/client/outcome.h"
+#include "cli/client/call_error.h"
 #include "cli/client/token_file.h"
 #include "cli/terminal/error_message.h"
 #include "cli/terminal/interrupt.h"
@@ -38,9 +38,8 @@ constexpr absl::string_view kTokenUnfit =
 // Whether another node, or the same one later, may go on with a watch that ended so. A node that is
 // short of memory cancels that of a client that has long taken nothing.
 bool IsPassing(const absl::Status& status) {
-  return absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status) ||
-         absl::IsCancelled(status) || absl::IsResourceExhausted(status) ||
-         absl::IsUnimplemented(status) || IsRefusalOfConsistency(status);
+  return IsForAnotherNode(status, Effect::kNone) || absl::IsDeadlineExceeded(status) ||
+         absl::IsCancelled(status) || absl::IsResourceExhausted(status);
 }
 
 absl::string_view WithoutHint(const absl::Status& status) {

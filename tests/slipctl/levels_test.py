@@ -8,8 +8,8 @@ import signal
 
 import grpc
 
-from fixture import (ERROR, NOT_FOUND, OK, TIMEOUT, UNKNOWN, UNREACHABLE, USAGE, TestCase, answer,
-                     fake_node, harness, kv, slipctl, wait_until)
+from fixture import (ERROR, NOT_FOUND, OK, TIMEOUT, UNKNOWN, UNREACHABLE, USAGE, TestCase, Watch,
+                     answer, fake_node, harness, kv, slipctl, wait_until)
 
 PAIR = b"a\t1\n"
 # In this order each finds something to do.
@@ -114,6 +114,15 @@ class NodeTest(TestCase):
       self.assertEqual(self.expect(OK, nodes, "get", "a", "-o", "raw").text, reason)
       self.expect(OK, nodes, "incr", "n")
       self.assertEqual(self.expect(OK, self.node, "get", "n", "-o", "raw").text, str(count))
+
+  def test_only_a_read_goes_on_after_the_error_of_a_proxy(self):
+    broken = fake_node.refuse(grpc.StatusCode.UNKNOWN, "Received http2 header with status: 500")
+    nodes = [self.fake(Put=broken, Get=broken, List=broken, Watch=broken), self.node]
+    self.put(self.node, "a", "1")
+    self.expect(ERROR, nodes, "put", "a", "2")
+    self.assertEqual(self.expect(OK, nodes, "get", "a", "-o", "raw").text, "1")
+    self.assertEqual(self.expect(OK, nodes, "scan", "-o", "raw").text, PAIR.decode())
+    self.assertIn(self.node.endpoint, Watch(self, nodes, "a").read("error"))
 
   def test_a_write_that_a_full_disk_has_yet_to_take_is_not_made_again(self):
     full = fake_node.refuse(grpc.StatusCode.RESOURCE_EXHAUSTED, "full", "DISK_FULL", SOME_VERSION)
