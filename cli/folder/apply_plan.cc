@@ -2,10 +2,10 @@
 
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "base/status_macros.h"
 #include "cli/revert/revert_report.h"
 #include "cli/terminal/table.h"
@@ -117,8 +117,8 @@ void FindExposedCopies(const HeldKeys& held, ApplyPlan& plan) {
   }
   for (const auto& [path, content] : plan.wanted.files) {
     const auto original = originals.find(content.digest());
-    if (original == originals.end() || content.bytes().empty() || held.files.contains(path))
-      continue;
+    const bool stays = held.files.contains(path) && held.files.at(path) == content;
+    if (original == originals.end() || content.bytes().empty() || stays) continue;
     if ((ReadersOf(path, plan.wanted.modes) & ~original->second.readers) == 0) continue;
     plan.exposed.push_back(absl::StrFormat("\"%s\": has the content of the private \"%s\"",
                                            Escape(path), Escape(original->second.path)));
@@ -147,7 +147,8 @@ absl::Status HeldKeys::Add(const std::string& prefix, const v1::ScanResponse::It
     manifest = item.value();
   } else if (path == kIntentPath) {
     intent = std::set<std::string>(absl::StrSplit(item.value(), '\0', absl::SkipEmpty()));
-  } else if (absl::EndsWith(path, kManifestPath)) {
+  } else if (absl::string_view above = path; absl::ConsumeSuffix(&above, kManifestPath) &&
+                                             WhyNoFolderPrefix(std::string(above)).empty()) {
     return NestingError(item.key());
   } else if (IsFileKey(path, item.value())) {
     files.emplace(path, item.value());

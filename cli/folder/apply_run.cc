@@ -8,20 +8,17 @@
 #include <optional>
 #include <set>
 #include <utility>
-#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/strip.h"
 #include "absl/time/clock.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
 #include "cli/client/outcome.h"
 #include "cli/folder/apply_calls.h"
 #include "cli/folder/broken_pipe.h"
-#include "cli/folder/folder_io.h"
+#include "cli/folder/source_folder.h"
 #include "cli/mirror/poll.h"
 #include "cli/mirror/rollout.h"
 #include "cli/terminal/error_message.h"
@@ -44,20 +41,6 @@ absl::StatusOr<std::string> WhoApplies(const Nodes& nodes) {
   SLIP_ASSIGN_OR_RETURN(const auto security,
                         node::TransportSecurity::Open(nodes.tls_directory, absl::Now()));
   return absl::StrCat(who, " as ", security->credentials()->identity().name);
-}
-
-std::vector<Exclusion> ExclusionsOf(const ApplyOptions& options) {
-  std::vector<Exclusion> excluded = {Exclusion(".git")};
-  const std::string top = absl::StrCat(absl::StripSuffix(options.directory, "/"), "/");
-  for (const std::string& pattern : options.excluded) {
-    excluded.emplace_back(pattern);
-    // A shell completes a path with the top in front, but a folder within may have that name too.
-    const bool is_within =
-        !absl::StrContains(top, "../") && ::access((top + pattern).c_str(), F_OK) == 0;
-    if (absl::StartsWith(pattern, top) && !is_within)
-      excluded.emplace_back(pattern.substr(top.size() - 1));
-  }
-  return excluded;
 }
 
 bool IsOfOneNode(const absl::Status& error) {
@@ -237,7 +220,7 @@ class ApplyRun {
 
 absl::Status Apply(const ApplyOptions& options, Session& session) {
   OutliveReaders();
-  SLIP_ASSIGN_OR_RETURN(Folder local, ReadFolder(options.directory, ExclusionsOf(options)));
+  SLIP_ASSIGN_OR_RETURN(Folder local, ReadSource(options.directory, options.excluded));
   if (local.files.empty() && !options.allows_empty) {
     return absl::FailedPreconditionError(
         absl::StrCat("nothing was changed: ", Escape(options.directory),

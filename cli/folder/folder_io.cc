@@ -174,7 +174,7 @@ std::string AccessTo(const std::string& top, const FileModes& modes) {
   for (const auto& [path, mode] : modes) {
     struct stat facts;
     if (::lstat(absl::StrCat(top, "/", path).c_str(), &facts) == 0)
-      absl::StrAppend(&text, facts.st_mode & kModeMax, " ", facts.st_uid, " ", facts.st_gid, "\n");
+      absl::StrAppend(&text, facts.st_mode & ALLPERMS, " ", facts.st_uid, " ", facts.st_gid, "\n");
   }
   return base::ToHex(base::Sha256(text));
 }
@@ -183,7 +183,7 @@ bool OpenToOwner(const std::string& path) {
   struct stat facts;
   if (::lstat(path.c_str(), &facts) != 0 || !S_ISDIR(facts.st_mode)) return false;
   return ::access(path.c_str(), R_OK | W_OK | X_OK) == 0 ||
-         ::chmod(path.c_str(), (facts.st_mode & 07777) | kPrivateFolderMode) == 0;
+         ::chmod(path.c_str(), (facts.st_mode & ALLPERMS) | kPrivateFolderMode) == 0;
 }
 
 absl::Status WriteFolder(const Folder& folder, const std::string& top) {

@@ -76,6 +76,15 @@ absl::Status SyncFolder(const std::string& path) {
   return ::fsync(folder) == 0 ? absl::OkStatus() : DiskError("flush", path);
 }
 
+// Puts errno in words.
+absl::Status SwapError(const std::string& path) {
+  if (errno == EINVAL)
+    return absl::UnknownError("the file system cannot swap two folders; use a local one");
+  if (errno != EXDEV) return DiskError("replace", path);
+  return absl::UnknownError(absl::StrCat(
+      Escape(path), " cannot be moved, as when it is of a container's image; remove it first"));
+}
+
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<TargetFolder>> TargetFolder::Open(const std::string& path, Say say) {
@@ -221,21 +230,22 @@ absl::StatusOr<TargetFolder::Outcome> TargetFolder::Install(Folder folder, uint6
   SLIP_RETURN_IF_ERROR(Swap(folder, number));
   modes_ = std::move(folder.modes);
   drift.changed.merge(drift.foreign);
-  has_restored_access_ = is_known && drift.changed.empty();
+  const bool restores_access = is_known && drift.changed.empty();
+  undone_access_ = restores_access ? access : "";
   tolerated_access_.clear();
   if (!is_known) return Outcome::kInstalled;
   say_("the folder was changed on this host: " +
-       (has_restored_access_ ? "the modes or owners of files" : NamePaths(drift.changed)));
+       (restores_access ? "the modes or owners of files" : NamePaths(drift.changed)));
   return Outcome::kRestored;
 }
 
 bool TargetFolder::NeedsAccessRestored(const std::string& access) {
   if (access != state_.access && access != tolerated_access_) {
-    if (!has_restored_access_) return true;
+    if (access != undone_access_) return true;
     say_("the modes or owners of files were changed again, and stay so until sync starts anew");
     tolerated_access_ = access;
   }
-  has_restored_access_ = false;
+  undone_access_.clear();
   return false;
 }
 
@@ -278,12 +288,11 @@ absl::Status TargetFolder::Swap(const Folder& folder, uint64_t number) {
   next.own.merge(MarksOf(staged_, &folder));
   SLIP_RETURN_IF_ERROR(Save(next));
   const bool replaces = IsThere(path_);
-  if (::renameat2(AT_FDCWD, staged_.c_str(), AT_FDCWD, path_.c_str(),
+  // The old folder gets another parent too, and the command may have made it read-only.
+  if ((replaces && !OpenToOwner(path_)) ||
+      ::renameat2(AT_FDCWD, staged_.c_str(), AT_FDCWD, path_.c_str(),
                   replaces ? RENAME_EXCHANGE : RENAME_NOREPLACE) != 0) {
-    absl::Status error =
-        errno == EINVAL
-            ? absl::UnknownError("the file system cannot swap two folders; use a local one")
-            : DiskError("replace", path_);
+    absl::Status error = SwapError(path_);
     error.Update(Save(before));
     return error;
   }

@@ -83,9 +83,9 @@ class TargetFolder {
   const Say say_;
   int home_descriptor_ = -1;
   State state_;
-  std::optional<FileModes> modes_;    // Of what is in place, once this run has seen that.
-  bool has_restored_access_ = false;  // At the last look.
-  std::string tolerated_access_;      // What came back right after that.
+  std::optional<FileModes> modes_;  // Of what is in place, once this run has seen that.
+  std::string undone_access_;       // What the last look has found, and restored.
+  std::string tolerated_access_;    // The same, if it came back right after that.
   bool has_told_of_foreign_ = false;
 };
 

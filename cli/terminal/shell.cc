@@ -161,6 +161,7 @@ std::vector<char*> PointersTo(std::vector<std::string>& words) {
 }
 
 absl::StatusOr<std::unique_ptr<Shell>> Shell::Open(std::vector<std::string> environment) {
+  std::signal(SIGCHLD, SIG_DFL);  // If the parent has ignored it, exit codes would be lost.
   // No pipe: writing to one whose reader is gone would end this process without a word.
   int sockets[2];
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, sockets) != 0) return CannotRun(errno);

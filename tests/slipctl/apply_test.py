@@ -10,7 +10,7 @@ import threading
 import grpc
 
 from fixture import (CONFLICT, ERROR, OK, SECONDS_MAX, USAGE, Running, fake_node, harness, kv,
-                     wait_until)
+                     library, wait_until)
 from folders import INTENT, LOCK, MANIFEST, PREFIX, TestCase, modes, read
 
 
@@ -95,6 +95,37 @@ class ApplyTest(TestCase):
     (self.source / "moved").chmod(0o600)
     (self.source / "ssl").chmod(0o700)
     self.apply("--yes", "--prune")
+
+  def test_knows_a_private_file_that_has_replaced_a_readable_one(self):
+    self.write({"new.key": "secret", "site.key": "none yet"})
+    (self.source / "new.key").chmod(0o600)
+    self.apply("--yes")
+    self.write({"site.key": "secret"})
+    self.assertIn('"site.key": has the content of the private "new.key"',
+                  self.apply("--yes", "--prune", code=ERROR).error)
+
+  def test_excludes_a_file_by_any_path_that_leads_to_it(self):
+    self.write({"a": "1", ".env": "secret"})
+    link = self.source.with_name("link")
+    link.symlink_to(self.source)
+    for top in (os.path.relpath(self.source), f"{self.source.parent}/./source/", link):
+      self.apply("--yes", f"--exclude={top}/.env")
+      self.assertCountEqual(self.keys(), ["c/a", MANIFEST])
+
+  def test_refuses_a_folder_that_changes_while_it_is_read(self):
+    self.write({"a": "1"})
+    checked_out = self.source.with_name("next")
+    checked_out.write_text("2")
+    done = self.expect(ERROR, self.node, "apply", self.source, PREFIX, "--yes",
+                       LD_PRELOAD=library("checkout"), CHECKOUT_FROM=str(checked_out),
+                       CHECKOUT_TO=str(self.source / "a"))
+    self.assertIn("another program is writing", done.error)
+    self.assertEqual(self.keys(), {})
+
+  def test_takes_no_file_for_a_manifest_that_only_ends_like_one(self):
+    self.publish({"old.slipstream/manifest": "1"})
+    self.publish({"a": "1"})
+    self.assertCountEqual(self.keys(), ["c/a", MANIFEST])
 
   def test_excludes_a_folder_within_that_is_named_like_the_top(self):
     top = str(self.source).lstrip("/")

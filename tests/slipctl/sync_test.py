@@ -6,7 +6,7 @@ import pathlib
 import shutil
 import subprocess
 
-from fixture import ERROR, OK, SECONDS_MAX, TIMEOUT, Relay, Running, harness
+from fixture import ERROR, OK, SECONDS_MAX, TIMEOUT, Relay, Running, harness, wait_until
 from folders import MANIFEST, PREFIX, TestCase, modes, read
 
 
@@ -103,11 +103,24 @@ class OnceTest(TestCase):
     self.assertIn("modes or owners of files", self.sync_once(check).error)
     self.assertEqual(modes(self.target)["key"], 0o600)
 
-  def test_replaces_versions_that_its_check_makes_read_only(self):
+  def test_takes_back_a_set_user_id_bit(self):
+    self.publish({"run": "1"})
+    self.sync_once()
+    (self.target / "run").chmod(0o4000 | modes(self.source)["run"])
+    self.sync_once()
+    self.assertEqual(modes(self.target), modes(self.source))
+
+  def test_learns_how_its_check_has_ended_under_a_parent_that_ignores_children(self):
+    self.publish({"a": "1"})
+    run = Running(self, self.node, "sync", self.target, PREFIX, "--once", "--check=true",
+                  prefix=("env", "--ignore-signal=CHLD"))
+    self.assertEqual((run.process.wait(SECONDS_MAX), run.read("error")), (OK, ""))
+
+  def test_replaces_versions_that_its_check_or_command_makes_read_only(self):
     for version in "123":
       self.publish({"d/a": version})
       run = Running(self, self.node, "sync", self.target, PREFIX, "--once",
-                    '--check=chmod -R a-w "$SLIPCTL_DIR"',
+                    *(f'--{flag}=chmod -R a-w "$SLIPCTL_DIR"' for flag in ("check", "exec")),
                     prefix=("unshare", "--map-user=1"))  # Root needs no rights.
       self.assertEqual((run.process.wait(SECONDS_MAX), run.read("error")), (OK, ""))
     subprocess.run(["chmod", "-R", "u+w", self.target.parent], check=True)
@@ -173,6 +186,23 @@ class RunningTest(TestCase):
     self.put(self.node, MANIFEST, self.keys()[MANIFEST] + " ")  # Has it look again.
     sync.until('put into the folder: "socket"', "error")
     self.assertTrue((self.target / "socket").exists())
+
+  def test_restores_each_mode_unless_the_same_change_comes_back_at_once(self):
+    self.publish({"a": "1", "b": "1"})
+    sync = self.sync()
+    sync.until("installed: version 1")
+
+    def change_mode(name: str):
+      (self.target / name).chmod(0o666)
+      # The same manifest in other bytes has sync look now, and not in a minute.
+      self.put(self.node, MANIFEST, " " + self.keys()[MANIFEST])
+
+    for count, name in enumerate("ab", 1):
+      change_mode(name)
+      wait_until(lambda: sync.read().count("restored") == count, f"{name} is restored")
+      self.assertEqual(modes(self.target), modes(self.source))
+    change_mode("b")
+    sync.until("were changed again", "error")
 
   def test_takes_keys_without_a_manifest_and_learns_of_those_that_a_restore_took(self):
     self.put(self.node, "c/d/a", "1")

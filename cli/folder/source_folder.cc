@@ -1,0 +1,51 @@
+#include "cli/folder/source_folder.h"
+
+#include <filesystem>
+#include <optional>
+#include <system_error>
+
+#include "absl/status/status.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "base/status_macros.h"
+#include "cli/folder/exclusion.h"
+#include "cli/folder/folder_io.h"
+#include "cli/terminal/text.h"
+
+namespace slipstream::cli {
+namespace {
+
+// Returns the rest of `pattern`, from a "/" on, if its front is any path to the folder `top`.
+std::optional<std::string> BehindTop(const std::string& pattern, const std::string& top) {
+  std::error_code missing;
+  // A folder within may be named like the top.
+  if (!absl::StrContains(pattern, "../") && std::filesystem::exists(top + "/" + pattern, missing))
+    return std::nullopt;
+  for (size_t end = pattern.find('/'); end != std::string::npos; end = pattern.find('/', end + 1)) {
+    if (std::filesystem::equivalent(pattern.substr(0, end), top, missing))
+      return pattern.substr(end);
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+absl::StatusOr<Folder> ReadSource(const std::string& top,
+                                  const std::vector<std::string>& patterns) {
+  std::vector<Exclusion> excluded = {Exclusion(".git")};
+  for (const std::string& pattern : patterns) {
+    excluded.emplace_back(pattern);
+    if (const std::optional<std::string> rest = BehindTop(pattern, top))
+      excluded.emplace_back(*rest);
+  }
+  SLIP_ASSIGN_OR_RETURN(Folder first, ReadFolder(top, excluded));
+  const std::string digest = DigestOf(first.files);
+  first.files.clear();  // The two need not be in memory together.
+  SLIP_ASSIGN_OR_RETURN(Folder second, ReadFolder(top, excluded));
+  if (DigestOf(second.files) == digest && second.modes == first.modes) return second;
+  return absl::FailedPreconditionError(
+      absl::StrCat("nothing was changed: another program is writing to ", Escape(top),
+                   "; apply again when it has ended, or exclude its files"));
+}
+
+}  // namespace slipstream::cli
