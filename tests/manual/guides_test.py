@@ -95,6 +95,15 @@ class GuidesTest(harness.TestCase):
     self.assertIn("blue", self.follow(restart_and_read))
     self.site.reconnect()
     eventually(lambda: self.follow(look) == "green", "nginx serves the change")
+
+    certificates, settings, restart = self.steps("Keep other users out")
+    self.follow(certificates)
+    host.configure(settings.text)
+    self.site.copy_to_host("web1")
+    self.follow(restart)
+    self.site.type(change.text.replace("blue/green", "green/red"))
+    eventually(lambda: self.follow(look) == "red", "sync goes on with its certificate")
+    self.assertNotIn("red", host.type("slipctl get config/nginx/sites/shop 2>/dev/null || true"))
     self.assertEqual(self.unread, [])
 
   def test_a_machine_behind_nat_works_offline(self):

@@ -25,6 +25,7 @@ stop() {
 }
 
 start_sync() {
+  set -o allexport
   # shellcheck source=/dev/null
   source "/etc/slipstream/sync-$1.env"
   slipctl sync "$DIR" --prefix="$PREFIX" --check="$CHECK" --exec="$EXEC" \
@@ -32,8 +33,19 @@ start_sync() {
   echo $! >"/run/sync-$1.pid"
 }
 
+stop_sync() {
+  # shellcheck source=/dev/null
+  source "/etc/slipstream/sync-$1.env"
+  kill -TERM "$(<"/run/sync-$1.pid")"
+  flock "${DIR%/*}/.${DIR##*/}.slipctl" true
+}
+
 case $* in
   "enable --now slipstream-sync@"*) start_sync "${3#*@}" ;;
+  "restart slipstream-sync@"*)
+    stop_sync "${2#*@}"
+    start_sync "${2#*@}"
+    ;;
   "reload-or-restart nginx") nginx -s reload || nginx ;;
   "start slipstream") start ;;
   "stop slipstream" | "disable --now slipstream") stop ;;
