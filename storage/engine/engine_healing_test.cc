@@ -253,6 +253,23 @@ TEST_F(FilledDiskTest, StillTakesThePeersRecordsWhenItRefusesPuts) {
   EXPECT_OK(engine_->Apply({record}, Atomicity::kEach, Noon()));
 }
 
+TEST_F(FilledDiskTest, KeepsNoRoomFromThePeersRecordsForASpillThatCannotFit) {
+  options_.segment_bytes = kLongSegmentBytes;
+  Open();
+  const auto apply = [this](uint64_t number) {
+    const Record tombstone{.key = absl::StrCat(number, std::string(900, 'k')),
+                           .version = {engine_->last_hlc() + 1, base::ActorId{7}},
+                           .sequence = number,
+                           .tombstone = true};
+    return engine_->Apply({tombstone}, Atomicity::kEach, Noon()).status();
+  };
+  for (uint64_t number = 1; number <= 2000; ++number) ASSERT_OK(apply(number));
+  // The recent keys take more than that, and the further records a third.
+  fs_.set_capacity_bytes(fs_.used_bytes() + 1'500'000);
+  Rest();
+  for (uint64_t number = 2001; number <= 2500; ++number) ASSERT_OK(apply(number)) << number;
+}
+
 TEST_F(FilledDiskTest, GetsBackWhatLongKeysHaveTakenInTheIndexOfKeys) {
   constexpr uint64_t kCapacityBytes = 4 << 20;
   fs_.set_capacity_bytes(kCapacityBytes);

@@ -167,10 +167,13 @@ void EngineImpl::NoteLoad() {
       headroom_bytes != 0 || slack_.bytes() != 0 ? fs_->FreeBytes(directory_) : 0;
   const LogRoom room = log_->room();
   log_->set_headroom_bytes(headroom_bytes);
+  // Only puts leave room for a spill of the key index. Collection does without that, but not
+  // without the records of peers.
+  const uint64_t spill_bytes = headroom_bytes == 0 ? 0 : key_indexer_.memory_bytes();
   help_.put_limit.Update({.free_bytes = free_bytes,
                           .unused_bytes = room.rest_bytes + room.prepared_bytes,
                           .segment_bytes = log_->NextSegmentBytes(),
-                          .headroom_bytes = headroom_bytes});
+                          .headroom_bytes = headroom_bytes + spill_bytes});
   const bool is_full = IsShortOfSpace();
   collector_.set_is_disk_full(is_full);
   if (rest_.call_count >= kRestCalls || is_full) slack_.OnRest();

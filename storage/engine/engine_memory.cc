@@ -149,7 +149,7 @@ uint64_t EngineImpl::HeadroomBytes() const {
   const uint64_t key_count = KeyCount(keydir_.stats(), sorted_log_);
   // The next segment, and what is left of the present one, will bring their share.
   const uint64_t coming_count = 2 * key_count / std::max<uint64_t>(log_->stats().segment_count, 2);
-  return CollectionBytes(key_count + coming_count, options_) + key_indexer_.memory_bytes();
+  return CollectionBytes(key_count + coming_count, options_);
 }
 
 // Works out what the KeyDir may take of the one limit.
