@@ -11,6 +11,7 @@
 #include "node/store/change_index.h"
 #include "storage/engine.h"
 #include "storage/entry.h"
+#include "storage/io/disk_full.h"
 
 namespace slipstream::node {
 namespace {
@@ -30,23 +31,10 @@ bool IsBefore(const merkle::EntrySummary& left, const merkle::EntrySummary& righ
   return std::tie(left.key_id, right.version) < std::tie(right.key_id, left.version);
 }
 
-}  // namespace
-
-FetchRecordsRequest FetchOf(absl::Span<const merkle::EntrySummary> entries) {
-  FetchRecordsRequest request;
-  for (const merkle::EntrySummary& entry : entries) request.key_ids.push_back(entry.key_id);
-  return request;
-}
-
-absl::Status Fetched::Shortfall() const {
-  if (lost_count > 0) return absl::DataLossError("the peer has lost a record that it named");
-  if (held_back_count == 0) return absl::OkStatus();
-  return absl::UnavailableError("a record is held back, as two clocks are too far apart");
-}
-
-absl::Status ApplyFetched(ReplicaStore& store, FetchRecordsResponse response,
-                          const PeerAnswerLimits& limits, absl::Time wall, FetchBatch& asked,
-                          Fetched& fetched) {
+// Checks the answer to FetchOf(asked), counts it in `fetched`, and leaves only the records to
+// apply.
+absl::Status Sift(FetchRecordsResponse& response, const PeerAnswerLimits& limits, absl::Time wall,
+                  const FetchBatch& asked, Fetched& fetched) {
   const size_t count = response.handled_count;
   if (count == 0 || count > asked.size()) {
     return merkle::InvalidMessage(
@@ -69,11 +57,32 @@ absl::Status ApplyFetched(ReplicaStore& store, FetchRecordsResponse response,
   fetched.held_back_count += std::erase_if(response.records, [&](const storage::Record& record) {
     return MustHoldBack(record, wall, limits.clock_skew_max);
   });
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+FetchRecordsRequest FetchOf(absl::Span<const merkle::EntrySummary> entries) {
+  FetchRecordsRequest request;
+  for (const merkle::EntrySummary& entry : entries) request.key_ids.push_back(entry.key_id);
+  return request;
+}
+
+absl::Status Fetched::Shortfall() const {
+  if (lost_count > 0) return absl::DataLossError("the peer has lost a record that it named");
+  if (held_back_count == 0) return absl::OkStatus();
+  return absl::UnavailableError("a record is held back, as two clocks are too far apart");
+}
+
+absl::Status ApplyFetched(ReplicaStore& store, FetchRecordsResponse response,
+                          const PeerAnswerLimits& limits, absl::Time wall, FetchBatch& asked,
+                          Fetched& fetched) {
+  SLIP_RETURN_IF_ERROR(Sift(response, limits, wall, asked, fetched));
   SLIP_ASSIGN_OR_RETURN(
       const storage::WriteResult result,
       store.Apply(response.records, storage::Atomicity::kEach, wall, limits.scope));
   fetched.applied_count += result.applied_count;
-  asked.erase(asked.begin(), end);
+  asked.erase(asked.begin(), asked.begin() + response.handled_count);
   return absl::OkStatus();
 }
 
@@ -102,9 +111,10 @@ FetchBatch Fetcher::Next(Gather gather) {
     queued_.erase(queued_.begin(), end);
     // A push or an earlier fetch may have brought some. Where many fit a call, each is small, and
     // to look them up would cost more than to get them again.
-    if (batch.size() >= kWorthACall) break;
+    if (batch.size() >= kWorthACall && no_room_.ok()) break;
     std::erase_if(batch, [this](const merkle::EntrySummary& entry) {
-      return store_.VersionOf(entry.key_id) >= entry.version;
+      const base::Version held = store_.VersionOf(entry.key_id);
+      return held >= entry.version || (!no_room_.ok() && held.hlc == 0);
     });
   }
   // The order of the entries on disk, on both sides.
@@ -136,11 +146,27 @@ absl::Status Fetcher::OnFetched(FetchBatch asked, FetchRecordsResponse response,
   --call_count_;
   asked_count_ -= asked.size();
   const size_t handled_count = response.handled_count;
-  SLIP_RETURN_IF_ERROR(ApplyFetched(store_, std::move(response), limits_, wall, asked, fetched_));
+  SLIP_RETURN_IF_ERROR(Sift(response, limits_, wall, asked, fetched_));
+  SLIP_RETURN_IF_ERROR(ApplyWhatFits(std::move(response.records), wall));
+  asked.erase(asked.begin(), asked.begin() + handled_count);
   batch_size_ =
       std::clamp(2 * (asked.empty() ? batch_size_ : handled_count), kBatchSizeMin, kFetchKeyIdsMax);
   queued_.insert(queued_.begin(), asked.begin(), asked.end());
   return absl::OkStatus();
+}
+
+absl::Status Fetcher::ApplyWhatFits(std::vector<storage::Record> records, absl::Time wall) {
+  if (!no_room_.ok()) {
+    std::erase_if(records, [this](const storage::Record& record) {
+      return !record.tombstone || store_.VersionOf(base::KeyIdOf(record.key)).hlc == 0;
+    });
+  }
+  const absl::StatusOr<storage::WriteResult> result =
+      store_.Apply(records, storage::Atomicity::kEach, wall, limits_.scope);
+  if (result.ok()) fetched_.applied_count += result->applied_count;
+  if (!no_room_.ok() || !storage::IsDiskFull(result.status())) return result.status();
+  no_room_ = result.status();
+  return ApplyWhatFits(std::move(records), wall);
 }
 
 absl::Status Fetcher::OnCopied(std::vector<storage::Record> records, absl::Time wall) {

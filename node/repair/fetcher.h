@@ -58,7 +58,7 @@ class Fetcher {
   // Returns the next batch to fetch; empty if enough calls are in flight. Report the outcome of
   // each batch with OnFetched or OnLate.
   FetchBatch Next(Gather gather);
-  // Errors as ApplyFetched.
+  // Errors as ApplyFetched, but DISK_FULL only if not even deletes fit: see no_room.
   absl::Status OnFetched(FetchBatch asked, FetchRecordsResponse response, absl::Time wall);
   // The call has timed out. Later batches are smaller.
   void OnLate(const FetchBatch& asked);
@@ -74,8 +74,12 @@ class Fetcher {
   // Whether the search should pause.
   bool is_full() const;
   const Fetched& fetched() const { return fetched_; }
+  // DISK_FULL once a record has not fitted. From then on it takes only the deletes of keys that
+  // this node has, for which a full disk keeps room, and which free more.
+  const absl::Status& no_room() const { return no_room_; }
 
  private:
+  absl::Status ApplyWhatFits(std::vector<storage::Record> records, absl::Time wall);
   // Moves `found_` to `queued_`, which is empty.
   void QueueFound();
 
@@ -88,6 +92,7 @@ class Fetcher {
   size_t batch_size_ = kFetchKeyIdsMax;      // Adapts to how many records an answer holds.
   size_t batch_size_max_ = kFetchKeyIdsMax;  // Shrinks after a timeout.
   Fetched fetched_;
+  absl::Status no_room_;
 };
 
 }  // namespace slipstream::node

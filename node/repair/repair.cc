@@ -154,6 +154,8 @@ void Repair::BeginList(ListerOptions list) {
 }
 
 bool Repair::Advance(absl::Time now) {
+  // Only a catch-up goes on for the deletes. It fails all the same, in End.
+  if (purpose_ != Purpose::kCatchUp) error_.Update(fetcher_.no_room());
   if (!error_.ok()) return true;
   if (rests_until_ > now) return false;
   rests_until_.reset();
@@ -349,6 +351,7 @@ void Repair::EndDescent() {
   if (parts_ != nullptr && parts_->Advance()) return BeginDescent(parts_->current());
   if (!lister_.has_value()) return;
   if (!was_descent_cut_ && lister_->takes_descent()) return lister_->OnDescended();
+  if (!fetcher_.no_room().ok()) return;  // Another descent would find the same, unlike the list.
   if (purpose_ == Purpose::kAudit) {
     if (!lister_->is_done()) lister_.reset();  // The whole list is for a catch-up to pay.
   } else if (has_discarded || fetcher_.size() > 0 ||
@@ -439,6 +442,7 @@ absl::Status Repair::TakeQuarantine(absl::Time wall) {
 
 Repair::Outcome Repair::End(absl::Time wall) {
   const Fetched& fetched = fetcher_.fetched();
+  error_.Update(fetcher_.no_room());
   Outcome outcome{.error = error_};
   if (!error_.ok()) return outcome;
   outcome.shortfall = fetched.Shortfall();

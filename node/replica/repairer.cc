@@ -23,6 +23,7 @@
 #include "node/replica/protocol_state.h"
 #include "node/replica/seating.h"
 #include "node/store/scope.h"
+#include "storage/io/disk_full.h"
 #include "storage/io/shared_thread.h"
 
 namespace slipstream::node {
@@ -36,6 +37,8 @@ constexpr std::array kDifferenceBounds = {
     absl::Minutes(30),        absl::Hours(1)};
 
 constexpr absl::Duration kScopePause = absl::Milliseconds(20);
+// A node with a full disk rests for so many times as long as it has searched for deletes in vain.
+constexpr int kRestPerSearch = 10;
 
 }  // namespace
 
@@ -177,6 +180,10 @@ void Repairer::BeginCatchUp(absl::Time now) {
           state_.plan.NextHealer(state_.store.is_damaged(), now, state_.interval())) {
     return Begin(*healer, Repair::Purpose::kHealing, now);
   }
+  if (now < rests_until_ && state_.store.disk().state() == gossip::DiskState::kFull) {
+    retry_at_ = std::min(retry_at_, rests_until_);
+    return;
+  }
   if (const auto source = state_.plan.Next(now)) Begin(*source, Repair::Purpose::kCatchUp, now);
 }
 
@@ -260,6 +267,8 @@ void Repairer::EndCatchUp(const Repair::Outcome& outcome, absl::Time now) {
   }
   state_.plan.OnEnded(node_id, outcome.error.ok() ? outcome.shortfall : outcome.error, now,
                       state_.repair_interval());
+  if (storage::IsDiskFull(outcome.error) && !outcome.was_of_use)
+    rests_until_ = now + kRestPerSearch * (now - catch_up_->began_at());
   if (!outcome.shortfall.ok()) state_.arrival.OnExhausted(node_id);
   if (outcome.error.ok()) {
     peers_.at(node_id).held_back_record_count =

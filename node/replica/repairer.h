@@ -117,6 +117,8 @@ class Repairer {
   gossip::EpochProgress source_;                  // The progress of its source at that time.
   base::ActorId source_actor_ = {};               // The actor of its source at that time.
   absl::Time retry_at_ = absl::InfiniteFuture();  // As CatchUpPlan::NextPauseEnd.
+  // While the disk stays full, no catch-up begins before this time.
+  absl::Time rests_until_ = absl::InfinitePast();
   absl::optional<Merger> merger_;
   gossip::Pool pool_{&state_.peer_marks};
 

@@ -7,6 +7,7 @@ ends it is done by the operator, and only on advice.
 import concurrent.futures
 import contextlib
 import math
+import os
 import re
 import shutil
 import statistics
@@ -176,6 +177,21 @@ def disk_full_of_lasting_keys(site: Site, workload: Workload) -> Iterator[Strike
   """Nobody gives these disks room either. The keys are deleted, with the manual's one command."""
   yield from _disk_full_of_scrap(site, workload, ttl=None)
   site.struck[0].type("delete", f"--prefix={SCRAP.decode()}", "--yes")
+
+
+@needs(disk_bytes=_SMALL_DISK_BYTES)
+def disk_smaller_than_the_others(site: Site, _: Workload) -> Iterator[Strike]:
+  """The node gets only some of the keys, and has to learn from the others that they are deleted."""
+  sound = site.sound_voters[0]
+  # In the order of the keys, those that it has and those that it lacks take turns.
+  for batch in range(2 * _SMALL_DISK_BYTES // 500_000):
+    request = kv.BatchWriteRequest()
+    for number in range(100):
+      request.operations.add(kind=kv.OPERATION_KIND_PUT, value=os.urandom(5000),
+                             key=SCRAP + b"%0500d/%d" % (number, batch))
+    sound.kv.BatchWrite(request, timeout=SECONDS_MAX)
+  yield _full_disk(site)
+  sound.type("delete", f"--prefix={SCRAP.decode()}", "--yes")
 
 
 @needs(disk_bytes=_SMALL_DISK_BYTES)

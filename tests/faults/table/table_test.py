@@ -15,10 +15,10 @@ import network
 from accidents import (Accident, clock_ahead, clock_ahead_unnoticed, clock_behind,
                        clock_beyond_the_certificates, death_beside_a_busy_node,
                        disk_filled_by_another, disk_full_of_expiring_keys,
-                       disk_full_of_lasting_keys, expired_certificate, flipped_bit,
-                       flipped_bit_at_start, frozen_process, keys_on_a_slow_disk, new_disk,
-                       old_copy, restored_snapshot, thin_link, thin_uplink, unreadable_sector,
-                       value_too_large_for_the_link)
+                       disk_full_of_lasting_keys, disk_smaller_than_the_others, expired_certificate,
+                       flipped_bit, flipped_bit_at_start, frozen_process, keys_on_a_slow_disk,
+                       new_disk, old_copy, restored_snapshot, thin_link, thin_uplink,
+                       unreadable_sector, value_too_large_for_the_link)
 from judge import Judge
 from promises import NO_LOSS, Loss, Phase
 from sites import SECONDS_MAX, UPLOAD, Needs, Site, Struck
@@ -91,6 +91,8 @@ TABLE = [
     Cell(disk_full_of_lasting_keys, VOTER, release_only=True),
     Cell(disk_full_of_lasting_keys, EDGE, release_only=True),
     Cell(disk_full_of_lasting_keys, ALL, release_only=True),
+
+    Cell(disk_smaller_than_the_others, VOTER, release_only=True),
 
     Cell(disk_filled_by_another, LONE, release_only=True),
     Cell(disk_filled_by_another, VOTER, release_only=True),
