@@ -26,9 +26,9 @@ import threading
 import time
 import traceback
 import weakref
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from pathlib import Path
-from typing import Protocol, TypeVar
+from typing import NamedTuple, Protocol, TypeVar
 
 import grpc
 
@@ -62,6 +62,16 @@ class Resident(Protocol):
 
 
 R = TypeVar("R", bound=Resident)
+
+
+class _Thread(NamedTuple):
+  name: str
+  is_at_work: bool
+  has_used_cpu: bool  # For a tick of the clock or more.
+
+  @property
+  def is_starting(self) -> bool:
+    return self.is_at_work and not self.has_used_cpu
 
 
 class _Process:
@@ -166,6 +176,8 @@ def _prepare() -> None:
     _wait(lambda: all(resident.drain() for resident in residents), _REACTION_SECONDS_MAX)
     _await_rest()
   process.has_connected = not is_vacated
+  # Other code may just have started gRPC, whose threads take their names only when they first run.
+  _wait(lambda: not any(thread.is_starting for thread in _other_threads()), _REACTION_SECONDS_MAX)
   process.grpc_threads = set(_grpc_threads()) | ({_AIO_THREAD} if _is_aio_running() else set())
 
 
@@ -202,14 +214,22 @@ def _is_aio_running() -> bool:
 def _grpc_threads() -> dict[str, bool]:
   """Returns the names of gRPC's threads, and for each whether one of them is at work."""
   threads: dict[str, bool] = {}
-  # A listing can break off at a thread that ends, so there are two.
-  for task in {*_TASKS.glob("*"), *_TASKS.glob("*")}:
-    with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # It has just ended.
-      status = (task / "stat").read_text(errors="replace")
-      name, _, rest = status.partition("(")[2].rpartition(") ")
-      if name in _GRPC_THREADS:
-        threads[name] = threads.get(name, False) or not rest.startswith("S")
+  for thread in _other_threads():
+    if thread.name in _GRPC_THREADS:
+      threads[thread.name] = threads.get(thread.name, False) or thread.is_at_work
   return threads
+
+
+def _other_threads() -> Iterator[_Thread]:
+  # A listing can break off at a thread that ends, so there are two.
+  for task in {*_TASKS.glob("*"), *_TASKS.glob("*")} - {_TASKS / str(threading.get_native_id())}:
+    try:
+      status = (task / "stat").read_text(errors="replace")
+    except (FileNotFoundError, ProcessLookupError):
+      continue  # It has just ended.
+    name, _, rest = status.partition("(")[2].rpartition(") ")
+    if fields := rest.split():
+      yield _Thread(name, is_at_work=fields[0] != "S", has_used_cpu=fields[11:13] != ["0", "0"])
 
 
 def _wait(condition: Callable[[], bool], seconds: float) -> bool:
