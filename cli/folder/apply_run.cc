@@ -220,7 +220,8 @@ class ApplyRun {
 
 absl::Status Apply(const ApplyOptions& options, Session& session) {
   OutliveReaders();
-  SLIP_ASSIGN_OR_RETURN(Folder local, ReadSource(options.directory, options.excluded));
+  SLIP_ASSIGN_OR_RETURN(Folder local,
+                        ReadSource(options.directory, options.excluded, session.environment));
   if (local.files.empty() && !options.allows_empty) {
     return absl::FailedPreconditionError(
         absl::StrCat("nothing was changed: ", Escape(options.directory),

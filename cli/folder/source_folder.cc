@@ -10,6 +10,7 @@
 #include "base/status_macros.h"
 #include "cli/folder/exclusion.h"
 #include "cli/folder/folder_io.h"
+#include "cli/folder/git_lock.h"
 #include "cli/terminal/text.h"
 
 namespace slipstream::cli {
@@ -30,17 +31,20 @@ std::optional<std::string> BehindTop(const std::string& pattern, const std::stri
 
 }  // namespace
 
-absl::StatusOr<Folder> ReadSource(const std::string& top,
-                                  const std::vector<std::string>& patterns) {
+absl::StatusOr<Folder> ReadSource(const std::string& top, const std::vector<std::string>& patterns,
+                                  const std::vector<std::string>& environment) {
   std::vector<Exclusion> excluded = {Exclusion(".git")};
   for (const std::string& pattern : patterns) {
     excluded.emplace_back(pattern);
     if (const std::optional<std::string> rest = BehindTop(pattern, top))
       excluded.emplace_back(*rest);
   }
+  SLIP_RETURN_IF_ERROR(AwaitGit(top, environment));
   SLIP_ASSIGN_OR_RETURN(Folder first, ReadFolder(top, excluded));
   const std::string digest = DigestOf(first.files);
   first.files.clear();  // The two need not be in memory together.
+  // If the reads agree, they show the files as they are now, and so outside of any checkout.
+  SLIP_RETURN_IF_ERROR(AwaitGit(top, environment));
   SLIP_ASSIGN_OR_RETURN(Folder second, ReadFolder(top, excluded));
   if (DigestOf(second.files) == digest && second.modes == first.modes) return second;
   return absl::FailedPreconditionError(

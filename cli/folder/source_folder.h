@@ -12,8 +12,9 @@ namespace slipstream::cli {
 
 // Leaves out .git and what `patterns` name. Each is an Exclusion, or a path into `top` as a shell
 // completes it. FAILED_PRECONDITION if the files are changing, as during a checkout; other errors
-// as ReadFolder.
-absl::StatusOr<Folder> ReadSource(const std::string& top, const std::vector<std::string>& patterns);
+// as ReadFolder. `environment` is as in Session.
+absl::StatusOr<Folder> ReadSource(const std::string& top, const std::vector<std::string>& patterns,
+                                  const std::vector<std::string>& environment);
 
 }  // namespace slipstream::cli
 

@@ -1,8 +1,11 @@
 #!/usr/bin/python3
 """slipctl apply."""
 
+import contextlib
 import os
+import pathlib
 import pty
+import shlex
 import signal
 import subprocess
 import threading
@@ -19,6 +22,34 @@ def front_of(test: TestCase, transact) -> fake_node.FakeNode:
   return test.fake(Transact=transact, **{
       method: fake_node.forward(test.node.endpoint, fake_node.KV + method)
       for method in ("Wait", "Get", "Digests", "List")})
+
+
+class Git:
+  """The real git in one working tree, without the settings of this machine."""
+
+  def __init__(self, test: TestCase, top: pathlib.Path):
+    self._scratch = pathlib.Path(test.directory)
+    self._command = ["git", "-C", top, "-c", "user.name=Test", "-c", "user.email=test@example.org"]
+    self._environment = harness.environment(GIT_CONFIG_GLOBAL=os.devnull, GIT_CONFIG_NOSYSTEM="1")
+
+  def run(self, *arguments):
+    subprocess.run([*self._command, *arguments], env=self._environment, check=True)
+
+  def commit(self):
+    self.run("add", ".")
+    self.run("commit", "--message=A version")
+
+  @contextlib.contextmanager
+  def checkout_held_at(self, name: str, commit: str):
+    """Checks `commit` out, and pauses at the file `name` until the block ends."""
+    gate, attributes = self._scratch / "gate", self._scratch / "attributes"
+    os.mkfifo(gate)
+    attributes.write_text(f"{name} filter=held\n")
+    with subprocess.Popen([*self._command, "-c", f"core.attributesFile={attributes}", "-c",
+                           f"filter.held.smudge=cat {shlex.quote(str(gate))} -", "checkout",
+                           commit], env=self._environment), open(gate, "w"):
+      yield
+    gate.unlink()
 
 
 class ApplyTest(TestCase):
@@ -121,6 +152,45 @@ class ApplyTest(TestCase):
                        CHECKOUT_TO=str(self.source / "a"))
     self.assertIn("another program is writing", done.error)
     self.assertEqual(self.keys(), {})
+
+  def test_refuses_a_checkout_that_stands_still(self):
+    self.write({"a": "1", "b": "1"})
+    git = Git(self, self.source)
+    git.run("init")
+    git.commit()
+    git.run("tag", "first")
+    for name in "ab":
+      (self.source / name).write_text("2")
+    git.commit()
+    linked = self.source.with_name("linked")
+    git.run("worktree", "add", linked)
+    for top in (self.source, linked):
+      with Git(self, top).checkout_held_at("b", "first"):
+        self.assertEqual((top / "a").read_text(), "1")
+        self.assertIn("git is at work",
+                      self.expect(ERROR, self.node, "apply", top, PREFIX, "--yes").error)
+      self.assertEqual(self.keys(), {})
+    self.apply("--yes")
+    self.assertEqual([self.keys()[key] for key in ("c/a", "c/b")], ["1", "1"])
+
+  def test_minds_the_lock_of_git_above_its_folder_but_not_in_the_hook_of_a_commit(self):
+    self.write({"d/a": "1"})
+    git = Git(self, self.source)
+    git.run("init")
+    git.commit()
+    (self.source / "d/a").write_text("2")
+    hook = self.source / ".git/hooks/pre-commit"
+    hook.parent.mkdir(exist_ok=True)
+    hook.write_text("#!/bin/sh\ntest -e .git/index.lock && " + shlex.join(
+        [os.path.abspath(harness.SLIPCTL), "apply", "d", PREFIX, "--yes",
+         f"--endpoint={self.node.endpoint}"]))
+    hook.chmod(0o755)
+    git.run("commit", "--all", "--message=Second")
+    self.assertEqual(self.keys()["c/a"], "2")
+
+    (self.source / ".git/index.lock").touch()
+    self.assertIn("source/.git/index.lock",
+                  self.expect(ERROR, self.node, "apply", self.source / "d", PREFIX, "--yes").error)
 
   def test_takes_no_file_for_a_manifest_that_only_ends_like_one(self):
     self.publish({"old.slipstream/manifest": "1"})
