@@ -165,7 +165,7 @@ absl::Status Server::Open(storage::FileSystem* fs) {
   SLIP_ASSIGN_OR_RETURN(replica_,
                         Replica::Open(fs, options_.data_directory, options_.replica, &rng_));
   // Before a checkpoint can hide the loss. Drain needs the parts below, even after an error.
-  const absl::Status unpaired = UnpairUploadsAfterLoss(*replica_, WallNow());
+  const absl::Status marked = MarkPairingsAfterLoss(*replica_, WallNow());
   snapshots_ = std::make_unique<SnapshotSaver>(fs, replica_.get(), options_.data_directory);
   const auto on_failure = [this](const absl::Status& status) { ReportFailure(status); };
   peers_ = std::make_unique<PeerClient>(replica_->caller(), security());
@@ -226,7 +226,7 @@ absl::Status Server::Open(storage::FileSystem* fs) {
   background_serving_ = serving_;
   background_serving_.gate = &background_gate_;
   background_serving_.workers = background_workers_.get();
-  return unpaired;
+  return marked;
 }
 
 absl::Status Server::Listen() {

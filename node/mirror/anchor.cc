@@ -15,10 +15,10 @@ namespace slipstream::node {
 namespace {
 
 constexpr size_t kFormatOneWordCount = 7;
-constexpr size_t kUploadWordCount = 10;
+constexpr size_t kLongWordCount = 10;
 constexpr absl::string_view kConfirmed = "confirmed";
 constexpr absl::string_view kRemoved = "removed ";
-// In the order of UploadStage.
+// In the order of MirrorStage.
 constexpr absl::string_view kStageNames[] = {"copying", "filling", "pruning"};
 
 std::string InFormatOne(const Pairing& pairing) {
@@ -35,7 +35,9 @@ std::string ToString(const Anchor& anchor) {
 }
 
 std::string ToString(const Pairing& pairing) {
-  if (pairing.anchor.direction == MirrorDirection::kDownload) return InFormatOne(pairing);
+  if (pairing.anchor.direction == MirrorDirection::kDownload &&
+      pairing.stage != MirrorStage::kFilling)
+    return InFormatOne(pairing);
   return absl::StrCat(InFormatOne(pairing), " ", pairing.copied_hlc, " ",
                       pairing.is_confirmed ? kConfirmed : "sent", " ",
                       kStageNames[static_cast<size_t>(pairing.stage)]);
@@ -53,8 +55,8 @@ absl::optional<Anchor> ParseAnchor(absl::string_view text) {
 
 absl::optional<Pairing> ParsePairing(absl::string_view text) {
   const std::vector<absl::string_view> words =
-      absl::StrSplit(text, absl::MaxSplits(' ', kUploadWordCount));
-  const bool is_long = words.size() == kUploadWordCount;
+      absl::StrSplit(text, absl::MaxSplits(' ', kLongWordCount));
+  const bool is_long = words.size() == kLongWordCount;
   if (!is_long && words.size() != kFormatOneWordCount) return absl::nullopt;
   Pairing pairing;
   Anchor& anchor = pairing.anchor;
@@ -72,7 +74,7 @@ absl::optional<Pairing> ParsePairing(absl::string_view text) {
     const auto* const name =
         std::find(std::begin(kStageNames), std::end(kStageNames), words[index]);
     if (name == std::end(kStageNames)) return absl::nullopt;
-    pairing.stage = static_cast<UploadStage>(name - kStageNames);
+    pairing.stage = static_cast<MirrorStage>(name - kStageNames);
   }
   if ((is_long ? ToString(pairing) : InFormatOne(pairing)) != text) return absl::nullopt;
   return pairing;

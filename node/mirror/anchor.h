@@ -31,10 +31,10 @@ struct Anchor {
   friend bool operator==(const Anchor&, const Anchor&) = default;
 };
 
-// What an upload has to finish first.
-enum class UploadStage {
+// What a mirror has to finish first.
+enum class MirrorStage {
   kCopying,  // Nothing.
-  kFilling,  // An empty disk fetches the hub's keys.
+  kFilling,  // A download that has lost records, or an upload's empty disk, fetches the keys.
   kPruning,  // An operator has ordered to delete at the hub what the edge lacks.
 };
 
@@ -43,10 +43,10 @@ struct Pairing {
   Anchor anchor;  // With the direction of the edge's mirror, and the edge's generation.
   uint64_t cluster_id = 0;
   uint64_t agreed_at_ms = 0;  // The copy had all changes up to then; 0: it has never caught up.
-  // The rest is of an upload.
+  // The next two are of an upload.
   uint64_t copied_hlc = 0;    // The hub has every write of the edge up to this HLC.
   bool is_confirmed = false;  // The hub is known to have had this generation.
-  UploadStage stage = UploadStage::kCopying;
+  MirrorStage stage = MirrorStage::kCopying;
 
   friend bool operator==(const Pairing&, const Pairing&) = default;
 };

@@ -29,11 +29,17 @@ TEST(AnchorTest, WritesFormatOneUnlessTheHubKeepsTheHistory) {
 TEST(AnchorTest, ReadsHowFarAnUploadIs) {
   const Anchor anchor{MirrorDirection::kUpload, 7, {2, 3}};
   EXPECT_EQ(ParsePairing("m1 upload 7 2 3 9 5 11 confirmed copying"),
-            (Pairing{anchor, 9, 5, 11, true, UploadStage::kCopying}));
+            (Pairing{anchor, 9, 5, 11, true, MirrorStage::kCopying}));
   EXPECT_EQ(ParsePairing("m1 upload 7 2 3 9 5 0 sent filling"),
-            (Pairing{anchor, 9, 5, 0, false, UploadStage::kFilling}));
+            (Pairing{anchor, 9, 5, 0, false, MirrorStage::kFilling}));
   EXPECT_EQ(ParsePairing("m1 upload 7 2 3 9 5 0 sent pruning"),
-            (Pairing{anchor, 9, 5, 0, false, UploadStage::kPruning}));
+            (Pairing{anchor, 9, 5, 0, false, MirrorStage::kPruning}));
+}
+
+TEST(AnchorTest, SaysThatADownloadFills) {
+  const Pairing filling{{.id = 7}, 9, 5, 0, false, MirrorStage::kFilling};
+  EXPECT_EQ(ToString(filling), "m1 download 7 0 0 9 5 0 sent filling");
+  EXPECT_EQ(ParsePairing(ToString(filling)), filling);
 }
 
 TEST(AnchorTest, TellsARemovedAnchorFromAnActiveOne) {

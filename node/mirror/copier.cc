@@ -137,7 +137,7 @@ void Copier::MeasureHubThen(Executor::Task then) {
 void Copier::Plan(absl::Time now) {
   // The floor is read after the keys, as it may have risen meanwhile.
   const bool prunes =
-      state_.stage == UploadStage::kPruning || sides_.edge.facts().floor > state_.copied;
+      state_.stage == MirrorStage::kPruning || sides_.edge.facts().floor > state_.copied;
   const PlanTerms terms{
       .way = way_,
       .now = now,

@@ -88,13 +88,13 @@ void Follower::NoteProgress() {
   } else if (!is_silent || !report.agreed_at.has_value()) {
     report.agreed_at = state_.host.Now();
   }
+  state_.stage = MirrorStage::kCopying;
   if (!mirrored_.uploads()) {
     report.confirmed = reached;
     return;
   }
   // Whatever was collected has been pruned by now.
   state_.copied = std::max({state_.copied, reached, sides_.edge.facts().floor});
-  state_.stage = UploadStage::kCopying;
   if (proof_ == Proof::kSearching) {
     state_.needs_proof = search_.has_missed_damage();
     proof_ = Proof::kFenced;

@@ -1,5 +1,6 @@
 #include "node/mirror/lost_records.h"
 
+#include <algorithm>
 #include <map>
 #include <string>
 #include <vector>
@@ -16,14 +17,20 @@
 namespace slipstream::node {
 namespace {
 
-// Returns a word for each stretch of the log that has cost records, and one for a restore.
-std::vector<std::string> LossesOf(Replica& replica) {
-  std::vector<std::string> losses;
+// Each loss has a word. The key that is only the prefix of pairings names those that were dealt
+// with.
+struct Losses {
+  std::vector<std::string> of_log;  // One for each stretch that has cost records.
+  std::string of_restore;           // Empty if there was none.
+};
+
+Losses LossesOf(Replica& replica) {
+  Losses losses;
   if (const absl::optional<RestoredFile> restored = replica.store().restore_watch().report())
-    losses.push_back(absl::StrCat("[restored ", restored->restored_at_ms, "]"));
+    losses.of_restore = absl::StrCat("[restored ", restored->restored_at_ms, "]");
   for (const storage::DamagedRange& range : replica.engine().recovery_report().damaged) {
     if (range.lost_count() > 0 || range.is_open_ended)
-      losses.push_back(absl::StrCat("[", range.first_lsn, "]"));
+      losses.of_log.push_back(absl::StrCat("[", range.first_lsn, "]"));
   }
   return losses;
 }
@@ -37,8 +44,10 @@ absl::StatusOr<std::string> ValueOrNothing(Replica& replica, absl::string_view k
   return read->value;
 }
 
-// Returns the pairings of the uploads without their generations, by their keys.
-absl::StatusOr<std::map<std::string, std::string>> Unpaired(Replica& replica, absl::Time now) {
+// Returns the pairings that a loss changes, by their keys. A restore leaves the downloads alone:
+// they are old, as after any time without the hub.
+absl::StatusOr<std::map<std::string, std::string>> MarkedPairings(Replica& replica, bool is_of_log,
+                                                                  absl::Time now) {
   std::map<std::string, std::string> pairings;
   ReplicaList list =
       replica.List({.range = storage::RangeOfPrefix(kPairingPrefix), .detail = ListDetail::kKeys});
@@ -46,10 +55,16 @@ absl::StatusOr<std::map<std::string, std::string>> Unpaired(Replica& replica, ab
     SLIP_ASSIGN_OR_RETURN(page, list.Next({}, now));
     for (const ListItem& item : page.items) {
       SLIP_ASSIGN_OR_RETURN(const std::string value, ValueOrNothing(replica, item.key, now));
-      Pairing pairing = ParsePairing(value).value_or(Pairing());
-      if (pairing.anchor.direction != MirrorDirection::kUpload) continue;
-      pairing.anchor.generation = {};
-      pairings[item.key] = ToString(pairing);
+      absl::optional<Pairing> pairing = ParsePairing(value);
+      if (!pairing.has_value()) continue;
+      if (pairing->anchor.direction == MirrorDirection::kUpload) {
+        pairing->anchor.generation = {};
+      } else if (is_of_log) {
+        pairing->stage = MirrorStage::kFilling;
+      } else {
+        continue;
+      }
+      pairings[item.key] = ToString(*pairing);
     }
   }
   return pairings;
@@ -57,21 +72,22 @@ absl::StatusOr<std::map<std::string, std::string>> Unpaired(Replica& replica, ab
 
 }  // namespace
 
-absl::Status UnpairUploadsAfterLoss(Replica& replica, absl::Time now) {
+absl::Status MarkPairingsAfterLoss(Replica& replica, absl::Time now) {
   if (!replica.options().peers.empty() || replica.store().members().saved()->epoch.seats.size() > 1)
     return absl::OkStatus();
-  // The engine calls a loss new only once, and that start may have crashed before it came here. So
-  // the key that is only the prefix of pairings names the losses that were dealt with.
-  const std::vector<std::string> losses = LossesOf(replica);
-  bool is_new = HasLostDurable(replica.engine().recovery_report());
-  for (const std::string& loss : losses) {
-    SLIP_ASSIGN_OR_RETURN(const std::string known, ValueOrNothing(replica, kPairingPrefix, now));
-    if (!absl::StrContains(known, loss)) is_new = true;
+  const Losses losses = LossesOf(replica);
+  std::string known;
+  if (!losses.of_log.empty() || !losses.of_restore.empty()) {
+    SLIP_ASSIGN_OR_RETURN(known, ValueOrNothing(replica, kPairingPrefix, now));
   }
-  if (!is_new) return absl::OkStatus();
-  SLIP_ASSIGN_OR_RETURN(const auto pairings, Unpaired(replica, now));
+  const auto is_new = [&known](const std::string& loss) { return !absl::StrContains(known, loss); };
+  // The engine calls a loss new only once, and that start may have crashed before it came here.
+  const bool is_of_log = HasLostDurable(replica.engine().recovery_report()) ||
+                         std::ranges::any_of(losses.of_log, is_new);
+  if (!is_of_log && !is_new(losses.of_restore)) return absl::OkStatus();
+  SLIP_ASSIGN_OR_RETURN(const auto pairings, MarkedPairings(replica, is_of_log, now));
   if (pairings.empty()) return absl::OkStatus();
-  const std::string named = absl::StrJoin(losses, "");
+  const std::string named = losses.of_restore + absl::StrJoin(losses.of_log, "");
   std::vector<storage::Mutation> writes = {
       {.key = kPairingPrefix, .value = named, .is_urgent = true}};
   for (const auto& [key, value] : pairings)

@@ -1,4 +1,4 @@
-// What becomes of the uploads of an edge whose log has lost records.
+// What becomes of the mirrors of an edge whose log has lost records.
 #ifndef SLIPSTREAM_NODE_MIRROR_LOST_RECORDS_H_
 #define SLIPSTREAM_NODE_MIRROR_LOST_RECORDS_H_
 
@@ -11,8 +11,9 @@ namespace slipstream::node {
 // For a node that has just opened its store. A record that it has lost, and that no peer can give
 // back, may uncover an older value, which an upload would put at the hub. A snapshot may have lost
 // one too. So this takes the generations out of the uploads' pairings, durably, which stops them.
+// A download that may lack a key gets the stage kFilling, so the node calls none absent meanwhile.
 // Errors as ReplicaList::Next and Replica::Write.
-absl::Status UnpairUploadsAfterLoss(Replica& replica, absl::Time now);
+absl::Status MarkPairingsAfterLoss(Replica& replica, absl::Time now);
 
 }  // namespace slipstream::node
 

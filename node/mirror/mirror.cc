@@ -93,8 +93,9 @@ void Mirror::Recall(const absl::StatusOr<std::vector<MaybeContent>>& read) {
   const Pairing pairing = found.value_or(Pairing());
   if (pairing.agreed_at_ms != 0)
     state_.report.agreed_at = absl::FromUnixMillis(static_cast<int64_t>(pairing.agreed_at_ms));
+  state_.stage = pairing.stage;
   const bool is_whole =
-      mirrored().uploads() ? pairing.stage != UploadStage::kFilling : pairing.agreed_at_ms != 0;
+      pairing.stage != MirrorStage::kFilling && (mirrored().uploads() || pairing.agreed_at_ms != 0);
   if (!is_whole) {
     state_.SetGaps({mirrored().range()});
   } else if (found.has_value()) {

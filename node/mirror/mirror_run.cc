@@ -183,9 +183,9 @@ void MirrorRun::Fill() {
   state_.SetGaps({mirrored_.range()});
   state_.report.phase = MirrorPhase::kCatchingUp;
   state_.report.problem = absl::OkStatus();
-  state_.stage = UploadStage::kFilling;
+  state_.stage = MirrorStage::kFilling;
   const auto end = [this] {
-    state_.stage = UploadStage::kCopying;
+    state_.stage = MirrorStage::kCopying;
     fence_.PairWith({}, [this] {
       state_.SetGaps(errand_->copier().skipped().Gaps(mirrored_.range()));
       callbacks_.End(absl::OkStatus());
@@ -212,7 +212,7 @@ void MirrorRun::ResumeUpload() {
       errand_.emplace(Way::kMerge, &state_, sides_, &fence_, [this] { EndMerge(); });
       return;
     }
-    state_.stage = UploadStage::kPruning;
+    state_.stage = MirrorStage::kPruning;
     if (state_.report.keeps) state_.copied = 0;  // No comparison finds what the hub has replaced.
     PairAndEnd();
   });
@@ -232,7 +232,7 @@ void MirrorRun::EndMerge() {
         absl::StrCat("it names no side, and the edge has other values than the hub for keys: ",
                      copier.counted())));
   }
-  state_.stage = UploadStage::kCopying;
+  state_.stage = MirrorStage::kCopying;
   PairAndEnd();
 }
 

@@ -114,11 +114,11 @@ struct MirrorState {
   MirrorReport report = {.mirrored = options.mirrored};  // But for what waits.
   absl::optional<std::vector<storage::ListRange>> gaps = {};
   absl::optional<ResumeOrder> resume = {};
-  absl::Status resume_error = {};  // Why the last one was given up.
+  absl::Status resume_error = {};             // Why the last one was given up.
+  MirrorStage stage = MirrorStage::kCopying;  // As in its pairing, or ahead of that.
 
-  // The rest is of an upload. The first two are as in its pairing, or ahead of that.
-  base::Hlc copied = 0;
-  UploadStage stage = UploadStage::kCopying;
+  // The rest is of an upload.
+  base::Hlc copied = 0;                       // As in its pairing, or ahead of that.
   absl::optional<Generation> confirmed = {};  // The hub has had it, which may not be stored yet.
   base::Hlc last_written = 0;                 // Of the keys that the watch has told of.
   // A put may have reached a hub node, or be on its way there, without the mirror's knowledge.

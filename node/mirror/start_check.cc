@@ -85,7 +85,7 @@ bool HasHubGoneBack(const MirrorStart& start) {
 
 bool NeedsFilling(const MirrorStart& start) {
   if (start.anchor.keeps) return false;
-  if (IsPaired(start)) return start.pairing->stage == UploadStage::kFilling;
+  if (IsPaired(start)) return start.pairing->stage == MirrorStage::kFilling;
   return !start.pairing.has_value() && start.roots.edge.count == 0 && start.roots.hub.count > 0;
 }
 

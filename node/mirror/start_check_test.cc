@@ -99,7 +99,7 @@ TEST(StartCheckTest, DoesNotTakeTheLastGenerationInASnapshotForItsBatch) {
 TEST(StartCheckTest, FillsAnEmptyDiskToTheEndUnlessTheHubKeepsTheHistory) {
   MirrorStart start = UploadWith({}, {5, 7});
   EXPECT_FALSE(NeedsFilling(start));
-  start.pairing->stage = UploadStage::kFilling;
+  start.pairing->stage = MirrorStage::kFilling;
   EXPECT_TRUE(NeedsFilling(start));
   start.pairing.reset();
   start.roots.edge = {};

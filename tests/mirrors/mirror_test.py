@@ -275,6 +275,28 @@ class GuardTest(TestCase):
     self.edge.kill()
     self.assert_mirrored(self.edge.start(), self.hub)
 
+  def test_an_edge_whose_log_has_lost_a_download_calls_no_key_absent_until_it_has_compared(self):
+    self.hub.put(b"config/lost", noise(400))
+    wait_until_none(lambda: cluster.outcome_of(self.edge.get, b"config/lost") != "OK")
+    self.hub.stop()
+    self.edge.put(b"shop/later")  # Else the damage would look like a torn end.
+    self.edge.kill()
+    damage(self.edge, noise(400))
+    for _ in range(2):
+      self.edge.start()
+      self.assertEqual(cluster.outcome_of(self.edge.get, b"config/lost"), "MIRROR_INCOMPLETE")
+      self.assertEqual(cluster.outcome_of(values, self.edge, b"config/"), "MIRROR_INCOMPLETE")
+      self.assertEqual(self.edge.get(b"config/a").value, b"1")
+      wait_until_none(lambda: ask(self.edge, "/readyz").status != 200)
+      self.edge.stop()
+    self.hub.start()
+    self.edge.start()
+    wait_until_none(lambda: b"filling" in self.edge.get(b"mirrored:config/").value)
+    self.hub.stop()
+    self.edge.stop()
+    self.assertEqual(values(self.edge.start(), b"config/"),
+                     {**self.CONFIG, b"config/lost": noise(400)})
+
   def test_an_empty_or_other_hub_empties_no_edge(self):
     self.hub.stop()
     other = self.start_hub("other")

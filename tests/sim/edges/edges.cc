@@ -144,7 +144,7 @@ class EdgesRun {
 
   void StartMirrors(size_t index) {
     if (index < kUploader) return;
-    SLIP_CHECK_OK(node::UnpairUploadsAfterLoss(hosts_[index]->replica(), hosts_[index]->Now()));
+    SLIP_CHECK_OK(node::MarkPairingsAfterLoss(hosts_[index]->replica(), hosts_[index]->Now()));
     std::vector<node::MirrorOptions> options(index == kDownloader ? 1 : 2, options_);
     options.back().mirrored = {node::MirrorDirection::kUpload, std::string(kUp)};
     options.front().mirrored = {node::MirrorDirection::kDownload, std::string(kDown)};
@@ -482,8 +482,7 @@ class EdgesRun {
 
   void CheckGaps(size_t index) {
     EdgeHost& edge = *edges_.at(index);
-    // A known limit: the node cannot name the keys of records that it has lost.
-    if (edge.Denies(kLastingDown) && !(has_damage_ && index != kDownloader))
+    if (edge.Denies(kLastingDown))
       Report("mirror gap", absl::StrCat("node ", index, " denies ", kLastingDown));
     for (const auto& [key, content] : to_fill_) {
       if (index != kUploader || !edge.Denies(key)) continue;
