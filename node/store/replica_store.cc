@@ -58,6 +58,17 @@ absl::StatusOr<storage::WriteResult> FillOver(storage::Engine& engine,
   return engine.Fill(records, now);
 }
 
+// Whether `store` lacks `record`, and neither a wrong clock nor a peer's quarantine explains that.
+bool LacksWithoutCause(ReplicaStore& store, const storage::Record& record) {
+  const base::KeyId key_id = base::KeyIdOf(record.key);
+  if (store.VersionOf(key_id) >= record.version || !store.quarantine().Check(record.key, {}).ok())
+    return false;
+  if (record.expires_at_ms == 0) return true;
+  // A lost value is in the engine's quarantine, unless another thread has just healed it.
+  return !absl::IsDataLoss(store.engine().GetRecord(key_id, nullptr).status()) &&
+         store.VersionOf(key_id) < record.version;
+}
+
 }  // namespace
 
 ReplicaStore::ReplicaStore(storage::SyncPolicy sync, size_t waiting_bytes_max, base::Random* rng)
@@ -133,19 +144,11 @@ absl::StatusOr<storage::WriteResult> ReplicaStore::Apply(absl::Span<const storag
   // At or below the floor, a key that is absent may have been deleted; and a stale node lacks much.
   const base::Hlc excused =
       fills && !floors_->is_stale() && !members_->saved()->is_pooled ? 0 : floors_->heard_hlc();
-  // The node knows why it lacks a lost value.
-  const bool heals_values = is_damaged_ && clock_trust_.lost().count != 0;
   for (const storage::Record& record : records) {
-    if (record.version.hlc <= excused || (heals_values && record.expires_at_ms != 0)) continue;
     // The marks first: one that rose after the look at the entry would prove nothing.
-    if (ledger_.NoteHeld(record.version) && VersionOf(base::KeyIdOf(record.key)) < record.version &&
-        quarantine_->Check(record.key, {}).ok()) {
-      // A lost value that has expired over a restart is counted no more, but stays in quarantine.
-      if (storage::IsExpired(record.expires_at_ms, now) &&
-          absl::IsDataLoss(engine_->GetRecord(base::KeyIdOf(record.key), nullptr).status()))
-        continue;
+    if (record.version.hlc > excused && ledger_.NoteHeld(record.version) &&
+        LacksWithoutCause(*this, record))
       faults.push_back({.key = record.key, .version = record.version});
-    }
   }
   absl::ReaderMutexLock lock(&applying_mutex_);
   absl::optional<absl::ReaderMutexLock> floor_lock;

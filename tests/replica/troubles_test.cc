@@ -94,6 +94,18 @@ TEST_F(TroublesTest, AValueThatOneMemberStillHasIsHealedEverywhere) {
   EXPECT_EQ(cluster_.at(0).store().faults().report().count, 0);
 }
 
+TEST_F(TroublesTest, ALostValueThatComesBackBeforeItIsCountedIsNoFault) {
+  const storage::Record session = Session();
+  Plant(0, Dropped(session));
+  ReplicaStore& store = cluster_.at(0).store();
+  store.ledger().Raise(session.version);
+  while (cluster_.at(0).engine().FindLostValues(cluster_.now()).value()) continue;
+  ASSERT_EQ(store.VersionOf(base::KeyIdOf("session")), base::Version());
+  ASSERT_OK(store.Apply({session}, storage::Atomicity::kEach, cluster_.now()));
+  EXPECT_EQ(cluster_.Get(0, "session"), "cart");
+  EXPECT_EQ(store.faults().report().count, 0);
+}
+
 TEST_F(TroublesTest, AValueIsGivenUpOnlyWhenEveryVoterWasAsked) {
   const storage::Record dropped = Dropped(Session());
   for (size_t index = 0; index < 3; ++index) Plant(index, dropped);
