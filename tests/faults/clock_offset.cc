@@ -33,12 +33,19 @@ __attribute__((constructor)) void MapOffset() {
 
 int64_t OffsetSeconds() { return offset == nullptr ? 0 : offset->load(); }
 
+// A static with an initializer would not do: a thread that finds another one initializing it waits
+// by calling syscall(), and so comes back here until its stack is full.
+decltype(&syscall) NextSyscall() {
+  static constinit std::atomic<void*> next = nullptr;
+  if (next == nullptr) next = dlsym(RTLD_NEXT, "syscall");
+  return reinterpret_cast<decltype(&syscall)>(next.load());
+}
+
 }  // namespace
 
 // Abseil, and so gRPC, waits until a time of the wall clock. The kernel has to get that by its own.
 // Like the function that it stands for, this takes six arguments however many were given.
 extern "C" __attribute__((no_sanitize("address"))) long syscall(long number, ...) noexcept {
-  static const auto next = reinterpret_cast<decltype(&syscall)>(dlsym(RTLD_NEXT, "syscall"));
   long words[6];
   va_list arguments;
   va_start(arguments, number);
@@ -50,7 +57,7 @@ extern "C" __attribute__((no_sanitize("address"))) long syscall(long number, ...
     if (deadline.tv_sec > OffsetSeconds()) deadline.tv_sec -= OffsetSeconds();
     words[3] = reinterpret_cast<long>(&deadline);
   }
-  return next(number, words[0], words[1], words[2], words[3], words[4], words[5]);
+  return NextSyscall()(number, words[0], words[1], words[2], words[3], words[4], words[5]);
 }
 
 extern "C" int clock_gettime(clockid_t clock, timespec* now) noexcept {
