@@ -28,6 +28,19 @@ class TestCase(scenario.TestCase):
     request = cluster.kv.WatchRequest(range={}, token=token)
     cluster.wait_for_outcome("TOKEN_TOO_OLD",
                              lambda: next(node.kv.Watch(request, timeout=SECONDS_MAX)))
+    # The node refuses the token first, and forgets the deletes once that is on its disk.
+    request.may_start_over = True
+    cluster.wait_until_none(lambda: self.deleted_keys(node, request))
+
+  def deleted_keys(self, node, request) -> list:
+    keys = []
+    call = node.kv.Watch(request, timeout=SECONDS_MAX)
+    for response in call:
+      keys += [event.key for event in response.events if event.deleted]
+      if response.current:
+        break
+    call.cancel()
+    return keys
 
 
 class OneNodeTest(TestCase):
