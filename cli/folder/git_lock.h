@@ -9,8 +9,8 @@
 
 namespace slipstream::cli {
 
-// Returns when git holds no lock on the working tree that `folder` is in, and at once if it is in
-// none. FAILED_PRECONDITION if the lock stays for some seconds. `environment` is as in Session.
+// Returns when git holds no lock on the working tree that `folder` is in, or on a submodule of it.
+// FAILED_PRECONDITION if a lock stays for some seconds. `environment` is as in Session.
 absl::Status AwaitGit(const std::string& folder, const std::vector<std::string>& environment);
 
 }  // namespace slipstream::cli

@@ -27,9 +27,10 @@ def front_of(test: TestCase, transact) -> fake_node.FakeNode:
 class Git:
   """The real git in one working tree, without the settings of this machine."""
 
-  def __init__(self, test: TestCase, top: pathlib.Path):
+  def __init__(self, test: TestCase, top: pathlib.Path, *options: str):
     self._scratch = pathlib.Path(test.directory)
-    self._command = ["git", "-C", top, "-c", "user.name=Test", "-c", "user.email=test@example.org"]
+    self._command = ["git", "-C", top, "-c", "user.name=Test", "-c", "user.email=test@example.org",
+                     "-c", "protocol.file.allow=always", *options]
     self._environment = harness.environment(GIT_CONFIG_GLOBAL=os.devnull, GIT_CONFIG_NOSYSTEM="1")
 
   def run(self, *arguments):
@@ -153,7 +154,7 @@ class ApplyTest(TestCase):
     self.assertIn("another program is writing", done.error)
     self.assertEqual(self.keys(), {})
 
-  def test_refuses_a_checkout_that_stands_still(self):
+  def commit_two_versions(self) -> Git:
     self.write({"a": "1", "b": "1"})
     git = Git(self, self.source)
     git.run("init")
@@ -162,6 +163,10 @@ class ApplyTest(TestCase):
     for name in "ab":
       (self.source / name).write_text("2")
     git.commit()
+    return git
+
+  def test_refuses_a_checkout_that_stands_still(self):
+    git = self.commit_two_versions()
     linked = self.source.with_name("linked")
     git.run("worktree", "add", linked)
     for top in (self.source, linked):
@@ -172,6 +177,37 @@ class ApplyTest(TestCase):
       self.assertEqual(self.keys(), {})
     self.apply("--yes")
     self.assertEqual([self.keys()[key] for key in ("c/a", "c/b")], ["1", "1"])
+
+  def test_refuses_a_checkout_in_a_submodule(self):
+    self.commit_two_versions()
+    outer = self.source.with_name("outer")
+    outer.mkdir()
+    Git(self, outer).run("init")
+    Git(self, outer).run("submodule", "add", self.source, "parts/inner")
+    with Git(self, outer / "parts/inner").checkout_held_at("b", "first"):
+      self.assertIn(".git/modules/parts/inner/index.lock",
+                    self.expect(ERROR, self.node, "apply", outer, PREFIX, "--yes").error)
+    self.expect(OK, self.node, "apply", outer, PREFIX, "--yes")
+    self.assertEqual(self.keys()["c/parts/inner/b"], "1")
+
+  def test_refuses_a_checkout_from_the_repository_that_its_environment_names(self):
+    self.commit_two_versions()
+    apart = (self.source / ".git").rename(self.source.with_name("apart.git"))
+    with Git(self, self.source, f"--git-dir={apart}").checkout_held_at("b", "first"):
+      done = self.expect(ERROR, self.node, "apply", self.source, PREFIX, "--yes",
+                         GIT_DIR=os.path.relpath(apart))
+    self.assertIn(f"remove {apart.resolve()}/index.lock", done.error)
+
+  def test_refuses_a_checkout_in_a_hook_whose_commit_does_not_hold_that_lock(self):
+    git = self.commit_two_versions()
+    other = self.source.with_name("other.git")
+    other.mkdir()
+    with git.checkout_held_at("b", "first"):
+      # What git tells a hook after the commit, and one during the commit of another repository.
+      for index in (self.source / ".git/index", other / "index.lock"):
+        done = self.expect(ERROR, self.node, "apply", self.source, PREFIX, "--yes",
+                           GIT_INDEX_FILE=str(index))
+        self.assertIn("git is at work", done.error)
 
   def test_minds_the_lock_of_git_above_its_folder_but_not_in_the_hook_of_a_commit(self):
     self.write({"d/a": "1"})
@@ -187,6 +223,9 @@ class ApplyTest(TestCase):
     hook.chmod(0o755)
     git.run("commit", "--all", "--message=Second")
     self.assertEqual(self.keys()["c/a"], "2")
+    (self.source / "d/a").write_text("3")
+    git.run("commit", "--message=Third", "d/a")
+    self.assertEqual(self.keys()["c/a"], "3")
 
     (self.source / ".git/index.lock").touch()
     self.assertIn("source/.git/index.lock",
