@@ -58,13 +58,13 @@ absl::StatusOr<storage::WriteResult> FillOver(storage::Engine& engine,
   return engine.Fill(records, now);
 }
 
-// Whether `store` lacks `record`, and neither a wrong clock nor a peer's quarantine explains that.
+// Whether `store` lacks `record`, and no quarantine explains that.
 bool LacksWithoutCause(ReplicaStore& store, const storage::Record& record) {
   const base::KeyId key_id = base::KeyIdOf(record.key);
   if (store.VersionOf(key_id) >= record.version || !store.quarantine().Check(record.key, {}).ok())
     return false;
-  if (record.expires_at_ms == 0) return true;
-  // A lost value is in the engine's quarantine, unless another thread has just healed it.
+  // A damaged or lost value is in the engine's quarantine, unless another thread has just healed
+  // it.
   return !absl::IsDataLoss(store.engine().GetRecord(key_id, nullptr).status()) &&
          store.VersionOf(key_id) < record.version;
 }

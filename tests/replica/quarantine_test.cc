@@ -54,6 +54,19 @@ TEST_F(QuarantineTest, AKeyThatIsDamagedEverywhereStopsNoFloorNoJoinAndNoQuorum)
   EXPECT_OK(cluster_.at(added).store().CheckUndamaged());
 }
 
+TEST_F(QuarantineTest, ADamagedRecordThatComesBackIsNoFaultOfReplication) {
+  Grow();
+  cluster_.Put(0, "k", kValue);
+  Settle();
+  ASSERT_OK_AND_ASSIGN(const storage::Record record,
+                       cluster_.at(0).engine().GetRecord(base::KeyIdOf("k"), nullptr));
+  Damage(1);
+  ReplicaStore& store = cluster_.at(1).store();
+  ASSERT_OK(store.Apply({record}, storage::Atomicity::kEach, cluster_.now()));
+  EXPECT_EQ(cluster_.Get(1, "k"), kValue);
+  EXPECT_EQ(store.faults().report().count, 0);
+}
+
 TEST_F(QuarantineTest, ANodeThatHasMissedTheWriteNeverShowsTheOlderValueAndIsHealedLater) {
   Grow();
   ASSERT_OK(PutAt(0, "k", Level::kAll));
