@@ -4,6 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/strings/strip.h"
 #include "node/mirror/anchor.h"
 
@@ -42,11 +44,13 @@ void FindInheritance(const MirrorSides& sides, const MirroredPrefix& mirrored,
   };
   const auto read = [=](const MirrorSide::Page& page) {
     if (page.keys.empty()) return then(false);
-    const auto hash = [=](const std::vector<MaybeContent>& pairings) {
-      sides.edge.Digest(InheritedParts(page.keys, pairings, mirrored, roots.cluster_id),
+    const auto hash = [=](const absl::StatusOr<std::vector<MaybeContent>>& pairings) {
+      if (absl::IsDataLoss(pairings.status())) return then(false);
+      if (!pairings.ok()) return sides.callbacks.End(pairings.status());
+      sides.edge.Digest(InheritedParts(page.keys, *pairings, mirrored, roots.cluster_id),
                         gossip::Level::kOne, sides.callbacks.OnSuccess(count));
     };
-    sides.edge.Read(page.keys, gossip::Level::kQuorum, sides.callbacks.OnSuccess(hash));
+    sides.edge.Read(page.keys, gossip::Level::kQuorum, sides.callbacks.OnOutcome(hash));
   };
   sides.edge.List(storage::RangeOfPrefix(kPairingPrefix), kDigestsMax,
                   sides.callbacks.OnSuccess(read));

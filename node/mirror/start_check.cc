@@ -51,11 +51,11 @@ absl::Status CheckDownloadStart(const MirrorStart& start) {
     return absl::OkStatus();
   const std::string lacked =
       start.doomed_count.has_value() ? absl::StrCat(", lacked there: ", *start.doomed_count) : "";
-  return absl::FailedPreconditionError(
-      absl::StrCat(trust == HubTrust::kNone
-                       ? "this node's keys did not come from this hub, and would be replaced"
-                       : "the hub was restored or set up anew, and lacks many keys",
-                   " (keys here: ", count, ", at the hub: ", start.roots.hub.count, lacked, ")"));
+  return absl::FailedPreconditionError(absl::StrCat(
+      trust == HubTrust::kNone ? "this node's keys did not come from this hub, or it has lost its "
+                                 "record of their source; they would be replaced"
+                               : "the hub was restored or set up anew, and lacks many keys",
+      " (keys here: ", count, ", at the hub: ", start.roots.hub.count, lacked, ")"));
 }
 
 }  // namespace

@@ -9,6 +9,7 @@ import http.client
 import importlib
 import json
 import os
+import pathlib
 import random
 import re
 import select
@@ -125,6 +126,18 @@ def ask(connection: http.client.HTTPConnection, method: str, path: str, body=Non
   connection.request(method, path, body, headers or {})
   response = connection.getresponse()
   return Answer(response.status, response.headers, response.read())
+
+
+def damage(node, value: bytes):
+  """Changes a byte of `value` in the node's log."""
+  for path in pathlib.Path(node.directory).rglob("*"):
+    if path.is_file() and (place := path.read_bytes().find(value)) >= 0:
+      with path.open("r+b") as file:
+        file.seek(place + 1)
+        file.write(bytes([value[1] ^ 1]))
+        os.fsync(file.fileno())
+      return
+  raise AssertionError("the value is in no file")
 
 
 def free_ports(count: int) -> List[int]:

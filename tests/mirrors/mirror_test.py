@@ -15,7 +15,7 @@ import grpc
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from edges import (SECONDS_MAX, cluster, harness, kv, mirror_of, put_all, values,  # noqa: E402
                    wait_for_problem, wait_until_none)
-from pair import CLOCK_OFFSET, PREFIXES, TestCase, ask, damage, noise  # noqa: E402
+from pair import CLOCK_OFFSET, PREFIXES, TestCase, ask, noise  # noqa: E402
 
 
 class CopyTest(TestCase):
@@ -105,11 +105,23 @@ class CopyTest(TestCase):
     edge = self.start_edge("--value-cache=0")
     self.assert_mirrored(edge, self.hub)
     for node, key in zip((self.hub, edge), keys):
-      damage(node, keys[key])
+      harness.damage(node, keys[key])
       cluster.wait_for_outcome("RECORD_DAMAGED", node.get, key)
     wait_for_problem(edge, b"config/", 'it skips "config/at_hub": ')
     cluster.wait_for_outcome("OK", edge.get, b"config/at_edge")
     self.assertEqual({key: edge.get(key).value for key in keys}, keys)
+
+  def test_a_damaged_pairing_holds_no_download_up(self):
+    self.hub.put(b"config/a", b"1")
+    edge = self.start_edge("--value-cache=0")
+    self.assert_mirrored(edge, self.hub)
+    self.hub.stop()
+    harness.damage(edge, edge.get(b"mirrored:config/").value)
+    cluster.wait_for_outcome("RECORD_DAMAGED", edge.get, b"mirrored:config/")
+    self.hub.start()
+    cluster.wait_for_outcome("OK", edge.get, b"mirrored:config/")
+    self.hub.put(b"config/b", b"2")
+    self.assert_mirrored(edge, self.hub)
 
 
 class TellingTest(TestCase):
@@ -243,7 +255,7 @@ class GuardTest(TestCase):
 
   def test_a_resume_waits_while_the_hub_has_a_damaged_key(self):
     self.wipe_edge()
-    damage(self.hub, self.SHOP[b"shop/a"])
+    harness.damage(self.hub, self.SHOP[b"shop/a"])
     cluster.wait_for_outcome("RECORD_DAMAGED", self.hub.get, b"shop/a")
     harness.slipctl("mirror", "resume", "--timeout=2s", endpoint=self.edge.endpoint)
     wait_for_problem(self.edge, b"shop/", "damaged key")
@@ -267,7 +279,7 @@ class GuardTest(TestCase):
 
   def test_an_edge_whose_log_has_lost_records_deletes_nothing(self):
     self.edge.kill()
-    damage(self.edge, b"shop/a" + self.SHOP[b"shop/a"])
+    harness.damage(self.edge, b"shop/a" + self.SHOP[b"shop/a"])
     self.start("edge", "--accept-data-loss").stop()
     wait_for_problem(self.edge.start(), b"shop/", "has lost data")
     self.ctl(self.edge, "mirror", "resume")
@@ -281,7 +293,7 @@ class GuardTest(TestCase):
     self.hub.stop()
     self.edge.put(b"shop/later")  # Else the damage would look like a torn end.
     self.edge.kill()
-    damage(self.edge, noise(400))
+    harness.damage(self.edge, noise(400))
     for _ in range(2):
       self.edge.start()
       self.assertEqual(cluster.outcome_of(self.edge.get, b"config/lost"), "MIRROR_INCOMPLETE")

@@ -2,7 +2,6 @@
 
 import http.client
 import os
-import pathlib
 import random
 
 import edges
@@ -23,18 +22,6 @@ def ask(node, path: str) -> harness.Answer:
 
 def noise(size: int) -> bytes:
   return random.Random(size).randbytes(size)
-
-
-def damage(node, value: bytes):
-  """Changes a byte of `value` in the node's log."""
-  for path in pathlib.Path(node.directory).rglob("*"):
-    if path.is_file() and (place := path.read_bytes().find(value)) >= 0:
-      with path.open("r+b") as file:
-        file.seek(place + 1)
-        file.write(bytes([value[1] ^ 1]))
-        os.fsync(file.fileno())
-      return
-  raise AssertionError("the value is in no file")
 
 
 class TestCase(edges.TestCase):
