@@ -445,14 +445,14 @@ absl::StatusOr<v1::ExplainResponse> Client::Explain(absl::string_view key) {
   return response;
 }
 
-absl::StatusOr<v1::RangeDigest> Client::RootOfPrefix(absl::string_view prefix,
-                                                     absl::Duration timeout) {
+absl::StatusOr<Client::PrefixRoot> Client::RootOfPrefix(absl::string_view prefix,
+                                                        absl::Duration timeout) {
   v1::DigestsRequest request;
   request.add_ranges()->mutable_keys()->set_prefix(std::string(prefix));
   const auto response = connection_->Read(&v1::KvService::Stub::Digests, request, timeout);
   SLIP_RETURN_IF_ERROR(IfEarlier(response.status(), endpoint(), kLacksMirrors));
   if (response->digests().empty()) return absl::InternalError("the answer has no digest");
-  return response->digests(0);
+  return PrefixRoot{response->digests(0), response->damaged()};
 }
 
 absl::StatusOr<v1::CompareMirrorResponse> Client::CompareMirror(absl::string_view prefix,

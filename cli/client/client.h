@@ -96,7 +96,11 @@ class Client {
   // Waits for at most `timeout`, not the client's. Level and token are those of `request`. Only a
   // node of an earlier version is left for the next.
   absl::StatusOr<v1::WaitResponse> Wait(const v1::WaitRequest& request, absl::Duration timeout);
-  absl::StatusOr<v1::RangeDigest> RootOfPrefix(absl::string_view prefix, absl::Duration timeout);
+  struct PrefixRoot {
+    v1::RangeDigest digest;
+    bool has_damage = false;  // As DigestsResponse.damaged.
+  };
+  absl::StatusOr<PrefixRoot> RootOfPrefix(absl::string_view prefix, absl::Duration timeout);
   // These two are about the present node, so no other is asked.
   absl::StatusOr<v1::CompareMirrorResponse> CompareMirror(absl::string_view prefix,
                                                           absl::Duration timeout);

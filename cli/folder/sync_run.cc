@@ -41,11 +41,21 @@ constexpr absl::Duration kCommandPauseMin = absl::Seconds(1);
 constexpr absl::Duration kCommandPauseMax = absl::Seconds(30);
 constexpr absl::Duration kConnectPause = absl::Seconds(1);
 
+// Lists and watches leave a damaged key out, and only a manifest tells that from a delete. So this
+// is UNAVAILABLE while the node has one. A node before 0.4.0 does not say.
+absl::Status CheckUndamaged(const std::string& prefix, const Session& session, Client& client) {
+  const absl::StatusOr<Client::PrefixRoot> root = client.RootOfPrefix(prefix, session.timeout);
+  if (absl::IsUnimplemented(root.status())) return absl::OkStatus();
+  if (!root.ok() || !root->has_damage) return root.status();
+  return absl::UnavailableError(absl::StrCat(
+      client.endpoint(), " has a damaged key that may be of this prefix; slipctl status names it"));
+}
+
 // Installs what a feed brings. Its times are of the boot clock. Not thread-safe.
 class Keeper {
  public:
-  Keeper(const SyncOptions* options, KeyFeed* feed, Installer* installer)
-      : options_(*options), feed_(*feed), installer_(*installer) {}
+  Keeper(const SyncOptions* options, const Session* session, KeyFeed* feed, Installer* installer)
+      : options_(*options), session_(*session), feed_(*feed), installer_(*installer) {}
 
   // Returns at the end of the feed.
   void Run() {
@@ -66,8 +76,16 @@ class Keeper {
       Tell(absl::StrCat("the keys are never quiet for ", DescribeDuration(options_.quiet_time)));
   }
 
+  absl::StatusOr<SyncedKeys> ReadKeys() {
+    if (options_.ignores_manifest) {
+      SLIP_ASSIGN_OR_RETURN(const auto client, Client::Connect(session_.nodes, session_.timeout));
+      SLIP_RETURN_IF_ERROR(CheckUndamaged(options_.prefix, session_, *client));
+    }
+    return feed_.Read();
+  }
+
   void Look() {
-    const absl::StatusOr<SyncedKeys> keys = feed_.Read();
+    const absl::StatusOr<SyncedKeys> keys = ReadKeys();
     const absl::Status status = keys.ok() ? installer_.Install(*keys) : keys.status();
     const bool is_decided = status.ok() || absl::IsFailedPrecondition(status);
     look_at_ = BootNow() + (is_decided ? kRecheckPause : kTroublePause);
@@ -118,6 +136,7 @@ class Keeper {
   }
 
   const SyncOptions& options_;
+  const Session& session_;
   KeyFeed& feed_;
   Installer& installer_;
   absl::Duration look_at_ = BootNow() + kTroublePause;
@@ -187,6 +206,7 @@ absl::Status SyncOnce(const SyncOptions& options, const Session& session, Instal
     is_unanswered = false;
     if (options.ignores_manifest) {
       absl::SleepFor(options.quiet_time);
+      SLIP_RETURN_IF_ERROR(CheckUndamaged(options.prefix, session, *client));
       SLIP_ASSIGN_OR_RETURN(const SyncedKeys later, ListSyncedKeys(options.prefix, *client));
       if (later.files != keys->files) return absl::UnavailableError("the keys keep changing");
     }
@@ -207,7 +227,7 @@ absl::Status Sync(const SyncOptions& options, Session& session) {
                         Installer::Open(&options, &session));
   if (options.is_once) return SyncOnce(options, session, *installer);
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<KeyFeed> feed, KeyFeed::Open(options.prefix));
-  std::thread keeper([&] { Keeper(&options, feed.get(), installer.get()).Run(); });
+  std::thread keeper([&] { Keeper(&options, &session, feed.get(), installer.get()).Run(); });
   const absl::Status status = FeedFromWatch(options.prefix, session, *feed, *installer);
   feed->End();
   keeper.join();

@@ -98,8 +98,10 @@ absl::StatusOr<ExitCode> ShowRootOfPrefix(const std::string& prefix, Session& se
                         Client::Connect(session.nodes, session.timeout));
   const absl::Duration timeout = session.is_timeout_given ? session.timeout : kPrefixRootTimeout;
   const absl::StatusOr<v1::CompareMirrorResponse> both = client->CompareMirror(prefix, timeout);
-  SLIP_ASSIGN_OR_RETURN(const v1::RangeDigest own,
-                        both.ok() ? both->edge() : client->RootOfPrefix(prefix, timeout));
+  SLIP_ASSIGN_OR_RETURN(const Client::PrefixRoot root, both.ok()
+                                                           ? Client::PrefixRoot{both->edge()}
+                                                           : client->RootOfPrefix(prefix, timeout));
+  const v1::RangeDigest& own = root.digest;
   const bool is_mirrored =
       !absl::IsNotFound(both.status()) && !absl::IsUnimplemented(both.status());
   const bool agrees = both.ok() && both->hub().digest() == own.digest();

@@ -98,14 +98,15 @@ absl::StatusOr<node::Anchor> ChooseAnchor(const node::MirroredPrefix& mirrored,
   const bool was_there =
       removed != offers.removed.end() && removed->second.direction == mirrored.direction;
   if (!mirrored.uploads()) return was_there ? removed->second : anchor;
-  SLIP_ASSIGN_OR_RETURN(const v1::RangeDigest held,
+  SLIP_ASSIGN_OR_RETURN(const Client::PrefixRoot held,
                         client.RootOfPrefix(mirrored.prefix, kCountTimeout));
   anchor.keeps = was_there && removed->second.keeps;
-  if (held.count() == 0) return anchor;
+  if (held.digest.count() == 0) return anchor;
   if (was_there) return removed->second;
   anchor.generation.count = 1;
-  session.error << "slipctl: warning: the hub has " << FormatCount(held.count(), "key", "keys")
-                << " in " << Quote(mirrored.prefix)
+  session.error << "slipctl: warning: the hub has "
+                << FormatCount(held.digest.count(), "key", "keys") << " in "
+                << Quote(mirrored.prefix)
                 << ", so an edge that has others will wait for slipctl mirror resume\n";
   return anchor;
 }

@@ -6,7 +6,7 @@ import pathlib
 import shutil
 import subprocess
 
-from fixture import ERROR, OK, SECONDS_MAX, TIMEOUT, Relay, Running, harness, wait_until
+from fixture import CORRUPT, ERROR, OK, SECONDS_MAX, TIMEOUT, Relay, Running, harness, wait_until
 from folders import MANIFEST, PREFIX, TestCase, modes, read
 
 
@@ -228,6 +228,23 @@ class RunningTest(TestCase):
     self.assertEqual(read(self.target), {"a": "1", "b": "1"})
     self.assertIsNone(patient.process.poll())
     self.assertFalse((patient.folder / "other").exists())
+
+  def test_without_a_manifest_takes_no_damaged_key_for_a_deleted_one(self):
+    self.node.stop()
+    self.node = self.daemon("uncached", flags=("--value-cache=0",)).start()
+    for name, value in {"a": "1", "b": "about to rot"}.items():
+      self.put(self.node, f"c/{name}", value)
+    flags = ("--no-manifest", "--quiet-time=1ms")
+    self.sync_once(*flags)
+    harness.damage(self.node, b"about to rot")
+    self.expect(CORRUPT, self.node, "get", "c/b")
+    self.assertIn("damaged key", self.sync_once(*flags, "--timeout=1s", code=TIMEOUT).error)
+    sync = self.sync(*flags)
+    sync.until("damaged key", "error")
+    self.assertEqual(read(self.target), {"a": "1", "b": "about to rot"})
+    self.put(self.node, "c/b", "2")
+    sync.until("installed: 2 keys")
+    self.assertEqual(read(self.target), {"a": "1", "b": "2"})
 
   def test_tries_a_command_again_after_a_crash_and_without_its_node(self):
     self.publish({"a": "1"})
