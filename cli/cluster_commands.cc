@@ -116,9 +116,11 @@ absl::StatusOr<ExitCode> Members(Session& session) {
   return ExitCode::kOk;
 }
 
-// What wait lives through: the nodes that it waits for come and go.
+// What wait lives through: the nodes that it waits for come and go. One that stops just as a
+// call arrives cancels it.
 bool IsNodeAway(const absl::Status& status) {
-  return absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status);
+  return absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status) ||
+         absl::IsCancelled(status);
 }
 
 absl::Status TimedOut(absl::string_view last, const Session& session) {

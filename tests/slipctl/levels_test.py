@@ -137,6 +137,12 @@ class NodeTest(TestCase):
         Wait=fake_node.refuse(grpc.StatusCode.FAILED_PRECONDITION, "lost", "WRITE_UNTRACEABLE"))
     self.expect(UNKNOWN, node, "wait", "--version", SOME_VERSION)
 
+  def test_waits_on_after_a_stopping_node_has_reset_the_call(self):
+    answers = [fake_node.refuse(grpc.StatusCode.CANCELLED, "CANCELLED"), answer(kv.WaitResponse())]
+    node = self.fake(Wait=lambda request, context: answers.pop(0)(request, context))
+    self.expect(OK, node, "wait", "--version", SOME_VERSION)
+    self.assertEqual(answers, [])
+
   def test_an_empty_range_is_held_to_the_level_of_the_node(self):
     alone = self.daemon("alone", peers=self.fake().endpoint, flags=("--write-level=all",)).start()
     result = self.expect(UNKNOWN, alone, *WRITES[3])
