@@ -46,7 +46,7 @@ USERS = {"web": ("--write=redis/", "--scripts"), "viewer": ("--read=redis/0/loca
 class RedisKey(NamedTuple):
   """The commands that made a key, with its name left out, and what it is at the time OPENED."""
   commands: tuple
-  value: Union[bytes, dict, set, None]
+  value: Union[bytes, dict, set, list, None]
   expiry: Optional[int] = None
 
 
@@ -83,8 +83,9 @@ def after(*writes: dict, prefix: bytes = b"") -> dict:
 class Sites:
   """The two nodes in `directory`, which are not started yet, with clocks that show `now`."""
 
-  def __init__(self, directory: Path, now: int):
+  def __init__(self, directory: Path, now: int, more_uploads: tuple = ()):
     self.directory = directory
+    self.prefixes = (*PREFIXES, *(f"--upload={prefix.decode()}" for prefix in more_uploads))
     (directory / "clock").write_bytes(struct.pack("q", now - int(time.time())))
     self.clock = {
         "LD_PRELOAD": str(Path(harness.SLIPSTREAMD).parents[1] / "tests/faults/clock_offset.so"),
@@ -100,7 +101,7 @@ class Sites:
     self.edge = cluster.Node(
         str(directory / "edge"), name="edge", listen="127.0.0.1:7402", variables=self.clock,
         flags=(*flags, f"--hub={self.hub.endpoint}", f"--hub-tls-dir={directory}/tls/shop17",
-               *PREFIXES))
+               *self.prefixes))
 
   def slipctl(self, *arguments: str, node: cluster.Node = None, client: str = "admin"):
     """Runs slipctl by the clock of the nodes. The hub is shown the certificate `client`."""

@@ -1,16 +1,19 @@
 #!/usr/bin/python3
-"""The programs of this tree open a release's hub and edge, with their rights and Redis keys."""
+"""The programs of this tree open a release's hub and edge, with all that they hold."""
 
 import argparse
 import http.client
 import json
 import shutil
+import struct
 from pathlib import Path
 
 import hub_and_edge
+import since_0_5
 import small_cluster
 from hub_and_edge import (DOWNLOAD, EDGE_CONNECTED, EDGE_CUT_OFF, HUB_CONNECTED, HUB_CUT_OFF,
                           REDIS_KEYS, UPLOAD, after, cluster, edges, harness, ports)
+from since_0_5 import FOLDER, KEPT, KEPT_CONNECTED, KEPT_CUT_OFF, SECOND_VERSION
 
 # A recording takes less time than this.
 RECORDING_SECONDS_MAX = 600
@@ -21,22 +24,33 @@ def stored_form(value) -> bytes:
   tag = b"\xff\x00slip1"
   if isinstance(value, dict):
     return tag + b"h" + ports.encode(*(word for pair in sorted(value.items()) for word in pair))
+  if isinstance(value, since_0_5.SortedSet):
+    return tag + b"z" + ports.encode(*(word for member, score in value
+                                       for word in (member, struct.pack("<d", score))))
+  if isinstance(value, list):
+    return tag + b"l" + ports.encode(*value)
   return tag + b"s" + ports.encode(*sorted(value)) if isinstance(value, set) else value
 
 
 def read(redis: ports.Client, name: str):
   """Returns a key of any type from a client that speaks RESP3."""
-  commands = {"+hash": "hgetall", "+set": "smembers"}
-  return redis(commands.get(redis("type", name), "get"), name)
+  commands = {"+hash": ("hgetall",), "+set": ("smembers",), "+list": ("lrange", 0, -1),
+              "+zset": ("zrange", 0, -1, "withscores")}
+  command, *arguments = commands.get(redis("type", name), ("get",))
+  return redis(command, name, *arguments)
 
 
 class OpenEdgeTest(cluster.TestCase):
+  """What holds of every archive."""
+
+  redis_keys = REDIS_KEYS
+  more_uploads = ()
 
   def setUp(self):
     super().setUp()
     shutil.unpack_archive(flags.archive, self.directory)
     self.said = json.loads(Path(self.path("said.json")).read_bytes())
-    self.sites = hub_and_edge.Sites(Path(self.directory), hub_and_edge.OPENED)
+    self.sites = hub_and_edge.Sites(Path(self.directory), hub_and_edge.OPENED, self.more_uploads)
     self.addCleanup(self.sites.discard)
     self.hub, self.edge = self.sites.hub, self.sites.edge
 
@@ -102,9 +116,9 @@ class OpenEdgeTest(cluster.TestCase):
     cluster.wait_for_outcome("KEY_NOT_FOUND", self.hub.get, b"none", level=edges.kv.LEVEL_SERIAL)
     redis = self.log_in("web")
     self.assertCountEqual(redis("keys", "*"), [
-        name.encode() for (database, name), key in REDIS_KEYS.items()
+        name.encode() for (database, name), key in self.redis_keys.items()
         if database == 0 and key.value is not None])
-    for (database, name), key in REDIS_KEYS.items():
+    for (database, name), key in self.redis_keys.items():
       with self.subTest(database=database, name=name):
         redis("select", database)
         self.assertEqual(read(redis, name), key.value)
@@ -131,6 +145,66 @@ class OpenEdgeTest(cluster.TestCase):
     self.assertEqual([value, *(refusal.split()[0] for refusal in refusals)],
                      [b"42", "-NOPERM", "-NOPERM", "-NOPERM"])
     self.assertRegex(viewer("auth", "web", self.said["passwords"]["viewer"][0]), "^-WRONGPASS")
+
+
+class OpenEdgeWithFoldersTest(OpenEdgeTest):
+  """What also holds from 0.5.0 on."""
+
+  redis_keys = REDIS_KEYS | since_0_5.REDIS_KEYS
+  more_uploads = (KEPT,)
+
+  def ctl(self, *arguments: str, node=None, code: int = 0) -> harness.Result:
+    done = self.sites.slipctl(*arguments, f"--timeout={cluster.SECONDS_MAX}s", "-o", "json",
+                              node=node or self.hub)
+    self.assertEqual(done.code, code, done)
+    return done
+
+  def sync(self, host: str) -> harness.Result:
+    return self.ctl("sync", self.path(f"hosts/{host}"), FOLDER, "--once", "--exec=echo ran")
+
+  def apply(self, name: str, version: dict, code: int = 0) -> harness.Result:
+    source = since_0_5.write_folder(Path(self.path(name)), version)
+    return self.ctl("apply", source, FOLDER, "--prune", "--yes", code=code)
+
+  def assert_host_has(self, host: str, version: dict):
+    self.assertEqual(since_0_5.read_folder(Path(self.path(f"hosts/{host}"))), version)
+
+  def test_a_kept_upload_goes_on_and_the_hub_loses_none_of_its_history(self):
+    self.assert_has(self.hub.start(), KEPT, KEPT_CONNECTED)
+    self.assertIn({"prefix": KEPT.decode(), "uploads": True, "keeps": True,
+                   "bytes_max": since_0_5.KEPT_BYTES_MAX},
+                  self.ctl("mirror", "list").json["prefixes"])
+    self.assert_has(self.edge.start(), KEPT, KEPT_CONNECTED, KEPT_CUT_OFF,
+                    dict.fromkeys(since_0_5.KEPT_LIFETIMES))
+    self.edge.delete(b"log/17/stays")
+    self.edge.put(b"log/17/later", b"3")
+    self.ctl("wait", "--mirrored", node=self.edge)
+    self.assert_has(self.hub, KEPT, KEPT_CONNECTED, after(KEPT_CUT_OFF), {b"log/17/later": b"3"})
+
+  def test_a_new_host_gets_the_folder_with_its_modes(self):
+    self.hub.start()
+    said = self.sync("new").json
+    self.assertEqual((said["state"], said["number"], said["message"]),
+                     ("installed", 2, since_0_5.APPLY_MESSAGE))
+    self.assert_host_has("new", SECOND_VERSION)
+
+  def test_a_host_knows_its_folder_and_whether_its_command_is_due(self):
+    self.hub.start()
+    for host, printed in ((since_0_5.CURRENT_HOST, ""), (since_0_5.DUE_HOST, "ran\n")):
+      done = self.sync(host)
+      self.assertEqual((done.json["state"], done.error), ("unchanged", printed), host)
+      self.assert_host_has(host, SECOND_VERSION)
+
+  def test_an_apply_goes_on_from_the_manifest(self):
+    self.hub.start()
+    self.assertEqual(self.apply("same", SECOND_VERSION).json["state"], "unchanged")
+    # Only the manifest remembers that this file of the first version was private.
+    refused = self.apply("opened", SECOND_VERSION | {"secret": (0o644, b"3")}, code=1)
+    self.assertIn("--allow-readable", refused.error)
+    third = SECOND_VERSION | {"main.conf": (0o644, b"3")}
+    self.assertEqual(self.apply("third", third).json["number"], 3)
+    self.assertEqual(self.sync(since_0_5.CURRENT_HOST).json["state"], "installed")
+    self.assert_host_has(since_0_5.CURRENT_HOST, third)
 
 
 if __name__ == "__main__":

@@ -2,13 +2,14 @@
 """Runs the hub and the edge with a release's programs, and packs what they leave on disk.
 
   bazel run //tests/golden/releases:record_edge -- RELEASED/slipstreamd RELEASED/slipctl \\
-    "$PWD/tests/golden/releases/edge_0.4.0.tar.xz"
+    "$PWD/tests/golden/releases/edge_0.5.0.tar.xz"
 
 The two programs are those of the release's package, or are built from its commit.
 
-The archive has the directories `hub` and `edge`, the certificates in `tls` and the file `users`.
-Its file said.json has the passwords, and the first page of a scan with its token. The hub was
-stopped, and the edge was killed while it was cut off. The authority's key is not kept.
+The archive has the directories `hub` and `edge`, the certificates in `tls`, the file `users`, and
+in `hosts` the folders of `sync` with their state. Its file said.json has the passwords, and the
+first page of a scan with its token. The hub was stopped, and the edge was killed while it was cut
+off. The authority's key is not kept.
 """
 
 import json
@@ -18,6 +19,7 @@ import tempfile
 from pathlib import Path
 
 import hub_and_edge
+import since_0_5
 import small_cluster
 from hub_and_edge import PREFIXES, Sites, cluster, harness
 
@@ -33,7 +35,7 @@ def make_certificates(sites: Sites):
   run(sites, "cert", "init", *terms)
   for kind, name, *rights in (("node", "hub", "--host=127.0.0.1"),
                               ("client", "admin", "--role=admin"),
-                              ("client", "shop17", *PREFIXES),
+                              ("client", "shop17", *sites.prefixes),
                               ("client", "app", *hub_and_edge.APP_GRANTS)):
     run(sites, "cert", kind, name, *rights, f"--out={sites.directory}/tls/{name}", *terms)
 
@@ -48,11 +50,12 @@ def make_users(sites: Sites) -> dict:
 
 
 def write(node: cluster.Node, writes: dict):
+  lifetimes = hub_and_edge.LIFETIMES | since_0_5.KEPT_LIFETIMES
   for key, value in writes.items():
     if value is None:
       node.delete(key)
-    elif key in hub_and_edge.LIFETIMES:
-      node.put(key, value, ttl={"seconds": hub_and_edge.LIFETIMES[key]})
+    elif key in lifetimes:
+      node.put(key, value, ttl={"seconds": lifetimes[key]})
     else:
       node.put(key, value)
 
@@ -60,11 +63,23 @@ def write(node: cluster.Node, writes: dict):
 def write_redis_keys(sites: Sites, password: str):
   redis = sites.redis()
   assert redis("auth", password) == "+OK"
-  for (database, name), key in hub_and_edge.REDIS_KEYS.items():
+  for (database, name), key in (hub_and_edge.REDIS_KEYS | since_0_5.REDIS_KEYS).items():
     replies = redis.pipeline(("select", database),
                              *((command, name, *rest) for command, *rest in key.commands))
     assert all(reply == "+OK" or isinstance(reply, int) for reply in replies), (name, replies)
   redis.close()
+
+
+def write_folders(sites: Sites):
+  for name, version, message in (("first", since_0_5.FIRST_VERSION, "The first version"),
+                                 ("second", since_0_5.SECOND_VERSION, since_0_5.APPLY_MESSAGE)):
+    run(sites, "apply", since_0_5.write_folder(sites.directory / name, version), since_0_5.FOLDER,
+        "--prune", "--yes", f"--message={message}", node=sites.hub)
+  (sites.directory / "hosts").mkdir()
+  for host, code in ((since_0_5.CURRENT_HOST, 0), (since_0_5.DUE_HOST, 1)):
+    done = sites.slipctl("sync", f"{sites.directory}/hosts/{host}", since_0_5.FOLDER, "--once",
+                         f"--exec=exit {code}", node=sites.hub)
+    assert done.code == code, done
 
 
 def fill(sites: Sites):
@@ -72,15 +87,18 @@ def fill(sites: Sites):
   make_certificates(sites)
   passwords = make_users(sites)
   run(sites, "mirror", "add", *PREFIXES, node=hub.start())
+  run(sites, "mirror", "add", f"--upload={since_0_5.KEPT.decode()}", "--keep",
+      f"--bytes-max={since_0_5.KEPT_BYTES_MAX}", node=hub)
   write(hub, hub_and_edge.HUB_CONNECTED)
-  write(edge.start(), hub_and_edge.EDGE_CONNECTED)
+  write(edge.start(), hub_and_edge.EDGE_CONNECTED | since_0_5.KEPT_CONNECTED)
   run(sites, "wait", "--mirrored", f"--timeout={cluster.SECONDS_MAX}s", node=edge)
   cluster.wait_for_outcome("OK", hub.get, b"mirror-edge:shop17")
   assert hub.stop() == 0
-  write(edge, hub_and_edge.EDGE_CUT_OFF)
+  write(edge, hub_and_edge.EDGE_CUT_OFF | since_0_5.KEPT_CUT_OFF)
   edge.kill()
   write(hub.start(), hub_and_edge.HUB_CUT_OFF)
   write_redis_keys(sites, passwords["web"][0])
+  write_folders(sites)
   pages = sites.scan(page_size=2)
   said = {"passwords": passwords, "scan_token": pages[-1].next_page_token.hex(),
           "scanned": [item.key.hex() for page in pages for item in page.items]}
@@ -92,15 +110,15 @@ def main(daemon: str, slipctl: str, archive: str):
   # The certificates and the users file are formats of the release too.
   harness.SLIPCTL = slipctl
   with tempfile.TemporaryDirectory() as directory:
-    sites = Sites(Path(directory), hub_and_edge.RECORDED)
+    sites = Sites(Path(directory), hub_and_edge.RECORDED, (since_0_5.KEPT,))
     sites.hub.program = sites.edge.program = (daemon,)
     try:
       fill(sites)
     finally:
       sites.discard()
     subprocess.run(["tar", "--create", "--xz", "--sort=name", f"--file={archive}",
-                    f"--directory={directory}", "edge", "hub", "said.json", "tls", "users"],
-                   check=True)
+                    f"--directory={directory}", "edge", "hosts", "hub", "said.json", "tls",
+                    "users"], check=True)
 
 
 if __name__ == "__main__":
