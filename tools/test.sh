@@ -11,7 +11,7 @@
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-readonly last_release=0.4.0 earlier_releases=(0.1.0 0.2.0 0.3.0)
+readonly last_release=0.5.0 earlier_releases=(0.1.0 0.2.0 0.3.0 0.4.0)
 
 tier=default all=false release=false
 bazel_flags=()

@@ -16,3 +16,4 @@ try 0.2.0 //tests/clients:released_tests
 try 0.2.0 //tests/sessions:scenarios --test_arg=-k --test_arg=a_logout_wins
 try 0.3.0 //tests/clients:scenarios //tests/sessions:scenarios
 try 0.4.0 //tests/clients:scenarios //tests/sessions:scenarios
+try 0.5.0 //tests/clients:scenarios //tests/sessions:scenarios

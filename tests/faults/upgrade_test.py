@@ -20,6 +20,7 @@ from clocks import (EAGER, HOUR, count_missing, put_sessions, set_clock, set_clo
                     wait_until_dropped)
 from cluster import harness, kv, outcome_of, wait_for_outcome
 from load import UNKNOWN_AT_STOP, PatientLoad, QuorumLoad, SessionLoad
+from redis_load import ports
 from serial_load import SerialLoad
 
 sys.path.insert(0, str(Path(__file__).absolute().parents[1] / "mirrors"))
@@ -427,8 +428,9 @@ class LeftByAWrongClock:
     self.assertEqual(count_missing(node, sessions), 0)
 
 
-class FromVersionWithMirrorsTest(MixedRepair, OldSnapshot, RollingUpgradeWithEpochs,
-                                 LeftByAWrongClock, edges.TestCase):
+class RollingUpgradeWithMirrors(MixedRepair, OldSnapshot, RollingUpgradeWithEpochs):
+  """What holds of an upgrade from any version with edges and the Redis port."""
+
   can_be_reverted = True
   knows_grants = True
 
@@ -448,8 +450,10 @@ class FromVersionWithMirrorsTest(MixedRepair, OldSnapshot, RollingUpgradeWithEpo
       self.assertEqual(redis.take_errors(nodes), [], f"while {node.name} restarts")
       upgraded.add(node)
       with contextlib.closing(redis.connect(node)) as client:
-        wanted = "1" if upgraded == set(nodes) else "-ERR lists and sorted sets need"
-        cluster.wait_until_none(lambda: not str(client("zadd", "z", 1, "a")).startswith(wanted))
+        is_taken = self.knows_lists or upgraded == set(nodes)
+        wanted = "1" if is_taken else "-ERR lists and sorted sets need"
+        cluster.wait_until_none(
+            lambda: not str(client("zadd", node.name, 1, "a")).startswith(wanted))
 
     upgraded = set()
     with redis_load.RedisLoad(nodes, tls, added.text.strip()) as redis:
@@ -509,10 +513,10 @@ class FromVersionWithMirrorsTest(MixedRepair, OldSnapshot, RollingUpgradeWithEpo
     edge.program = cluster.Node.program
     self.assert_copies(hub[0], [edge.start()], written)
 
-  def edge_of(self, hub, name: str) -> cluster.Node:
+  def edge_of(self, hub, name: str, *upload_flags: str) -> cluster.Node:
     """Returns an edge that uploads NAME/, which is allowed at the hub and not started yet."""
     prefixes = ("--download=config/", f"--upload={name}/")
-    self.ctl(hub[0], "mirror", "add", *prefixes)
+    self.ctl(hub[0], "mirror", "add", *prefixes, *upload_flags)
     self.cert("client", name, *prefixes, "--out", self.path(f"tls-{name}"))
     edge = cluster.Node(self.path(name), name=name, flags=(
         "--hub=" + ",".join(node.endpoint for node in hub),
@@ -539,6 +543,54 @@ class FromVersionWithMirrorsTest(MixedRepair, OldSnapshot, RollingUpgradeWithEpo
       self.assert_mirrored(edge, hub_node)
       for prefix in (b"config/", f"{edge.name}/".encode()):
         self.assertEqual(edges.values(edge, prefix), written[prefix], edge.name)
+
+
+class FromVersionWithMirrorsTest(RollingUpgradeWithMirrors, LeftByAWrongClock, edges.TestCase):
+  knows_lists = False
+
+
+class FromVersionWithListsTest(RollingUpgradeWithMirrors, edges.TestCase):
+  knows_lists = True
+
+  def test_each_version_changes_the_lists_and_sorted_sets_of_the_other(self):
+    old, new = nodes = self.members([f"127.0.0.1:{port}" for port in harness.free_ports(2)])
+    redis_flags = ("--redis-listen=127.0.0.1:0", "--redis-keys=*=local")
+    old.program, new.program = (released, *redis_flags), (*new.program, *redis_flags)
+    cluster.wait_for_votes([node.start() for node in nodes])
+    pushed = []
+    for node in (old, new, old, new):
+      with contextlib.closing(ports.Client(ports.port_of(node))) as client:
+        cluster.wait_until_none(lambda: {client("ping")} - {"+PONG"})
+        pushed.append(b"%d" % len(pushed))
+        self.assertEqual(client.pipeline(("rpush", "l", pushed[-1]), "lrange l 0 -1",
+                                         ("zadd", "z", -len(pushed), pushed[-1]), "zrange z 0 -1"),
+                         [len(pushed), pushed, 1, pushed[::-1]], node.name)
+      cluster.wait_for_agreement(new)
+
+  def test_a_kept_upload_loses_nothing_while_its_edge_and_its_hub_are_upgraded(self):
+    hub = self.start_with_certificates()
+    edge = self.edge_of(hub, "shop", "--keep")
+    edge.program = (released,)
+    history = {}
+
+    def upload_and_delete():
+      key = b"shop/%d" % len(history)
+      history[key] = key
+      edge.put(key, key)
+      self.ctl(edge, "wait", "--mirrored")
+      edge.delete(key)
+
+    edge.start()
+    upload_and_delete()
+    for node in (hub[0], edge, *hub[1:]):
+      self.assertEqual(node.stop(), 0)
+      node.program = cluster.Node.program
+      node.start()
+      cluster.wait_for_votes(hub)
+      upload_and_delete()
+    self.ctl(edge, "wait", "--mirrored")
+    cluster.wait_for_agreement(hub[0])
+    self.assertEqual(edges.values(hub[0], b"shop/"), history)
 
 
 if __name__ == "__main__":

@@ -10,8 +10,9 @@ case $* in
   0.2.0) commit=65b7fa199543c0b9c29cc0f3802af6e3f34a6521 ;;
   0.3.0) commit=d7ffaaa87f41fbab61955dc0930653653b1c6ecb ;;
   0.4.0) commit=5998ed930cb5f09c7e85da19bafe19e8fdac0aa0 unity=all ;;
+  0.5.0) commit=a1a95b253a678781ccb7b1be8a7e579e30d10cd3 unity=all ;;
   *)
-    echo "usage: tests/released/daemon.sh 0.1.0|0.2.0|0.3.0|0.4.0" >&2
+    echo "usage: tests/released/daemon.sh 0.1.0|0.2.0|0.3.0|0.4.0|0.5.0" >&2
     exit 2
     ;;
 esac

@@ -9,8 +9,9 @@ case $* in
   0.2.0) test=FromVersionWithLevelsTest ;;
   0.3.0) test=FromVersionWithEpochsTest ;;
   0.4.0) test=FromVersionWithMirrorsTest ;;
+  0.5.0) test=FromVersionWithListsTest ;;
   *)
-    echo "usage: tests/released/upgrade_test.sh 0.1.0|0.2.0|0.3.0|0.4.0" >&2
+    echo "usage: tests/released/upgrade_test.sh 0.1.0|0.2.0|0.3.0|0.4.0|0.5.0" >&2
     exit 2
     ;;
 esac
