@@ -43,7 +43,7 @@ fi
 
 if $for_tests; then
   # The checks, and the sanitizers.
-  packages+=(clang-format-14 flake8 libclang-rt-14-dev mypy shellcheck)
+  packages+=(clang-format-14 clang-tidy-14 flake8 libclang-rt-14-dev mypy shellcheck)
   # What tests call nodes with, and make their hosts and networks with.
   packages+=(curl iproute2 mount openssl python3-django python3-grpcio python3-protobuf)
   # A machine may have its own Node.js, which Debian's would not improve.

@@ -81,6 +81,10 @@ check_sources() {
   ! $all || check "the generated code of the Go library" clients/go/generate.sh --check
 }
 
+run_clang_tidy() {
+  if $release; then tools/clang_tidy.py --no-cache; else tools/clang_tidy.py; fi
+}
+
 # Writes a line for each test to the file $work/tests: its group, and its label. Bazel is given the
 # labels, as a second --test_tag_filters would replace that of --config=tsan.
 choose_tests() {
@@ -179,6 +183,7 @@ elif ! stage "choosing the tests" choose_tests; then
   fail "bazel query"
 else
   stage "linters" check_sources
+  trial "clang-tidy" run_clang_tidy
   stage "build" build
   run_tests
   ! $all || try_what_ships
