@@ -40,6 +40,23 @@ spdlog::level::level_enum SpdlogLevel(LogLevel level) {
   return spdlog::level::err;
 }
 
+std::unique_ptr<spdlog::formatter> MakeLineFormatter(LogFormat format) {
+  const char* const pattern = format == LogFormat::kJson
+                                  ? R"({"ts":"%Y-%m-%dT%H:%M:%S.%eZ","level":"%l",%v})"
+                                  : "%Y-%m-%dT%H:%M:%S.%eZ %l %v";
+  return std::make_unique<spdlog::pattern_formatter>(pattern, spdlog::pattern_time_type::utc);
+}
+
+// Returns what Log::Write would print.
+std::string RenderWholeLine(LogFormat format, absl::string_view node_name, LogLevel level,
+                            absl::string_view event, absl::string_view message,
+                            absl::Span<const LogField> fields) {
+  const std::string text = RenderLogLine(format, node_name, event, message, fields);
+  spdlog::memory_buf_t line;
+  MakeLineFormatter(format)->format({"", SpdlogLevel(level), text}, line);
+  return {line.data(), line.size()};
+}
+
 }  // namespace
 
 Log::Log(LogFormat format, absl::string_view node_name)
@@ -47,11 +64,7 @@ Log::Log(LogFormat format, absl::string_view node_name)
       node_name_(node_name),
       logger_(std::make_unique<spdlog::logger>("slipstream",
                                                std::make_shared<spdlog::sinks::stderr_sink_mt>())) {
-  const char* const pattern = format_ == LogFormat::kJson
-                                  ? R"({"ts":"%Y-%m-%dT%H:%M:%S.%eZ","level":"%l",%v})"
-                                  : "%Y-%m-%dT%H:%M:%S.%eZ %l %v";
-  logger_->set_formatter(
-      std::make_unique<spdlog::pattern_formatter>(pattern, spdlog::pattern_time_type::utc));
+  logger_->set_formatter(MakeLineFormatter(format));
   logger_->flush_on(spdlog::level::info);
 }
 
@@ -62,6 +75,12 @@ void Log::SetLevel(LogLevel least) { logger_->set_level(SpdlogLevel(least)); }
 void Log::Write(LogLevel level, absl::string_view event, absl::string_view message,
                 absl::Span<const LogField> fields) {
   logger_->log(SpdlogLevel(level), RenderLogLine(format_, node_name_, event, message, fields));
+}
+
+std::string RenderLogLoss(LogFormat format, absl::string_view node_name, int64_t line_count) {
+  return RenderWholeLine(format, node_name, LogLevel::kWarning, "log_lines_lost",
+                         "lines are missing here, as they could not be written",
+                         {{"count", absl::StrCat(line_count)}});
 }
 
 std::string RenderLogLine(LogFormat format, absl::string_view node_name, absl::string_view event,

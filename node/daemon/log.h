@@ -4,6 +4,7 @@
 #ifndef SLIPSTREAM_NODE_DAEMON_LOG_H_
 #define SLIPSTREAM_NODE_DAEMON_LOG_H_
 
+#include <cstdint>
 #include <memory>
 #include <string>
 
@@ -46,6 +47,9 @@ class Log {
   const std::string node_name_;
   const std::unique_ptr<spdlog::logger> logger_;
 };
+
+// Returns the whole line, with its end, that tells of `line_count` lines that were not written.
+std::string RenderLogLoss(LogFormat format, absl::string_view node_name, int64_t line_count);
 
 // What Write adds to the time and the level: exposed for its test. JSON is one object's members
 // without the braces; in text, values with spaces, quotes or control characters are quoted.

@@ -38,6 +38,7 @@
 #include "node/daemon/daemon_options.h"
 #include "node/daemon/log.h"
 #include "node/daemon/mirror_log.h"
+#include "node/daemon/queued_stream.h"
 #include "node/daemon/redis_watch.h"
 #include "node/daemon/reload.h"
 #include "node/daemon/service_manager.h"
@@ -384,6 +385,9 @@ void KeepPorts(const Server& server, ServerOptions& options) {
 
 int Serve(const ParsedFlags& flags, const ReadFlags& read, DaemonEvents& events) {
   const DaemonOptions& options = flags.options;
+  const QueuedStream output(&stdout);
+  const QueuedStream errors(
+      &stderr, std::bind_front(RenderLogLoss, options.log_format, options.server.replica.name));
   Log log(options.log_format, options.server.replica.name);
   log.SetLevel(options.log_level);
   for (const std::string& warning : flags.warnings) {
@@ -467,6 +471,7 @@ int Run(const std::vector<std::string>& arguments, const std::vector<std::string
   const ReadFlags read = [&] { return ParseDaemonFlags(arguments, environment); };
   const absl::StatusOr<ParsedFlags> flags = read();
   if (!flags.ok()) {
+    const QueuedStream errors(&stderr);
     Refuse(flags.status());
     return kExitUsage;
   }
