@@ -136,7 +136,7 @@ class Checker:
     key.update(repr(paths).encode())
     # The first two words are the rule's target and `source`.
     for word in re.findall(r"(?:\\ |[^\s\\])+", rule.stdout)[2:]:
-      path = name = os.path.abspath(word.replace("\\ ", " "))
+      path = name = os.path.realpath(word.replace("\\ ", " "))
       # All runs and all clones get the same key.
       for folder in (source.parent, self._scratch, ROOT):
         name = name.removeprefix(f"{folder}/")
