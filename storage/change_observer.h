@@ -21,6 +21,9 @@ class ChangeObserver {
   // did not bring back as it is.
   virtual void OnChange(const base::KeyId& key_id) = 0;
 
+  // A key has entered quarantine. Called just before its OnChange, and under the same rules.
+  virtual void OnQuarantine() {}
+
   // Returns the state derived from the entries of `shard`, with which of it is out of date; empty
   // if it is not worth keeping. Called with no lock of the engine that OnChange is called under.
   virtual std::string Save(uint8_t shard);

@@ -122,11 +122,9 @@ class Engine {
   // itself: there is no moment at which all of them were current.
   virtual std::vector<absl::StatusOr<ReadResult>> GetMany(absl::Span<const absl::string_view> keys,
                                                           absl::Time now, size_t bytes_max) = 0;
-
   // Returns an HLC that every Write made visible before this call is at or below, and every one
   // made visible later above. What Apply makes visible later may be at either side.
   virtual base::Hlc Snapshot() = 0;
-
   // Reads the current record, tombstones and expired ones too, of `key_id`. NOT_FOUND; others as
   // Get. `lsn`, if not null, is set as ReadResult::lsn.
   virtual absl::StatusOr<Record> GetRecord(const base::KeyId& key_id, Lsn* lsn) = 0;
@@ -134,7 +132,6 @@ class Engine {
   // from the front as have `bytes_max` bytes of records to be read and of values, or one more.
   virtual std::vector<absl::StatusOr<Record>> GetRecords(absl::Span<const base::KeyId> key_ids,
                                                          size_t bytes_max) = 0;
-
   // Calls `visit` for each entry in `range` in key_id order, tombstones and expired ones too, until
   // it returns false. Under the shard's lock: `visit` must be short and must not call the engine.
   // Sees one moment of each shard that is in memory; of another, `expected_count` entries at a
@@ -149,6 +146,9 @@ class Engine {
   // Returns up to so many keys in quarantine. Looks at all entries; errors as VisitEntries.
   using QuarantinedKeys = std::vector<QuarantinedKey>;
   virtual absl::StatusOr<QuarantinedKeys> ListQuarantined(size_t) { return Unsupported(); }
+  // One bounded step of reading them again, from the given id on. A key leaves quarantine if the
+  // record of its entry is sound, unless its value is lost at that time. Errors as VisitEntries.
+  virtual absl::StatusOr<RecheckStep> Recheck(base::KeyId, absl::Time) { return Unsupported(); }
   // One bounded step of a walk over the entries that `floor`, a higher one, would collect. They
   // come in no order, and else as in VisitEntries. Returns where to go on; nullopt at the end.
   virtual absl::StatusOr<absl::optional<base::KeyId>> VisitCollectable(

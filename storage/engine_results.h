@@ -5,8 +5,10 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "absl/container/inlined_vector.h"
+#include "absl/types/optional.h"
 #include "base/key_id.h"
 #include "base/version.h"
 #include "storage/entry.h"
@@ -45,6 +47,12 @@ struct QuarantinedKey {
   uint64_t ends_at_ms = 0;  // When the record expires; 1 for a tombstone, 0 for never.
 
   friend bool operator==(const QuarantinedKey&, const QuarantinedKey&) = default;
+};
+
+// The outcome of one step of Engine::Recheck.
+struct RecheckStep {
+  std::vector<Record> restored;      // Their keys have left quarantine.
+  absl::optional<base::KeyId> next;  // Where to go on; none at the end.
 };
 
 }  // namespace slipstream::storage

@@ -33,7 +33,7 @@ PUBLIC = frozenset(f"{folder}/BUILD.bazel" for folder in (
 MUTANTS = "tests/sim/mutants/BUILD.bazel"
 
 CPP = r".*\.(cc|h)$"
-PURE_NODE = r"node/(clock|store|record|replica|service|mirror)/"
+PURE_NODE = r"node/(clock|read|store|record|replica|service|mirror)/"
 CORE = r"((base|storage|merkle|gossip)/|" + PURE_NODE + r").*\.(cc|h)$"
 CORE_BUT_TESTS = r"(?!.*_(test|benchmark|fuzz)\.cc$)" + CORE
 PROGRAMS_BUT_TESTS = (r"(?!.*_(test|benchmark)\.cc$|.*/testing/)"

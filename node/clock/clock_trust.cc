@@ -26,8 +26,8 @@ absl::Status ReadClock::DisputedError() {
 
 absl::Status ClockTrust::Check(const storage::ReadResult& read, const ReadClock& clock) const {
   SLIP_RETURN_IF_ERROR(clock.Check(read.expires_at_ms));
-  if (read.found || read.expires_at_ms <= excused_until_ms_.load(std::memory_order_relaxed) ||
-      storage::IsExpired(read.expires_at_ms, clock.time())) {
+  if (read.found || read.expires_at_ms <= given_up_until_ms_.load(std::memory_order_relaxed) ||
+      storage::IsExpired(read.expires_at_ms, clock.time()) || !AwaitsHealing(clock)) {
     return absl::OkStatus();
   }
   return base::WithReason(
@@ -36,16 +36,39 @@ absl::Status ClockTrust::Check(const storage::ReadResult& read, const ReadClock&
 }
 
 absl::StatusOr<bool> ClockTrust::Step(storage::Engine& engine, absl::Time wall) {
-  absl::Time judged_at = absl::InfiniteFuture();
   {
     absl::MutexLock lock(&mutex_);
-    if (wall < std::exchange(last_wall_, wall) - kSetBackMin) given_up_until_ms_ = 0;
-    if (gossip::IsSet(wall) && !is_disputed())
-      judged_at = std::max(wall, absl::FromUnixMillis(static_cast<int64_t>(given_up_until_ms_)));
-    const bool heals = judged_at != absl::InfiniteFuture() && has_peers_;
-    excused_until_ms_ = heals ? given_up_until_ms_ : UINT64_MAX;
+    if (wall < std::exchange(last_wall_, wall) - kSetBackMin) {
+      given_up_until_ms_ = 0;
+      searched_at_ms_ = INT64_MAX;
+    }
   }
-  return engine.FindLostValues(judged_at);
+  return Search(engine, wall);
+}
+
+bool ClockTrust::NeedsSearch(const ReadClock& clock) const {
+  return absl::ToUnixMillis(clock.time() + kSetBackMin) < searched_at_ms_ && AwaitsHealing(clock);
+}
+
+absl::StatusOr<bool> ClockTrust::Search(storage::Engine& engine, absl::Time wall) {
+  const ReadClock clock = ForRead(wall);
+  if (clock.is_disputed() || !gossip::IsSet(wall)) {
+    searched_at_ms_ = INT64_MAX;
+    return engine.FindLostValues(absl::InfiniteFuture());
+  }
+  const absl::Time judged_at =
+      std::max(wall, absl::FromUnixMillis(static_cast<int64_t>(given_up_until_ms_)));
+  SLIP_ASSIGN_OR_RETURN(bool has_more, engine.FindLostValues(judged_at));
+  // The walk that has just ended may have begun under the wrong clock.
+  if (!has_more && NeedsSearch(clock)) {
+    SLIP_ASSIGN_OR_RETURN(has_more, engine.FindLostValues(judged_at));
+  }
+  if (!has_more) searched_at_ms_ = absl::ToUnixMillis(wall);
+  return has_more;
+}
+
+bool ClockTrust::AwaitsHealing(const ReadClock& clock) const {
+  return has_peers_ && !clock.is_disputed() && gossip::IsSet(clock.time());
 }
 
 void ClockTrust::Count(const storage::EngineStats& stats) {

@@ -58,6 +58,10 @@ class ClockTrust {
 
   // One bounded step of Engine::FindLostValues, with its result. For one thread at a time.
   absl::StatusOr<bool> Step(storage::Engine& engine, absl::Time wall) ABSL_LOCKS_EXCLUDED(mutex_);
+  // Whether a reader with `clock` may meet lost values that no search has put into quarantine.
+  bool NeedsSearch(const ReadClock& clock) const;
+  // A step of that search, for any thread.
+  absl::StatusOr<bool> Search(storage::Engine& engine, absl::Time wall);
   // Takes note of what a step has found, or a peer has healed. A node alone gives it up at once.
   void Count(const storage::EngineStats& stats) ABSL_LOCKS_EXCLUDED(mutex_);
 
@@ -69,15 +73,19 @@ class ClockTrust {
   uint64_t given_up_count() const ABSL_LOCKS_EXCLUDED(mutex_);
 
  private:
+  // Whether a reader with `clock` takes a value that was dropped early for one that peers heal.
+  bool AwaitsHealing(const ReadClock& clock) const;
+
   std::atomic<bool> is_disputed_ = false;
   std::atomic<bool> has_peers_ = true;
-  // A dropped value that expires after this, and after the present, is lost.
-  std::atomic<uint64_t> excused_until_ms_ = UINT64_MAX;
+  // A dropped value that expires after this, and after the present, is lost. Set under the lock.
+  std::atomic<uint64_t> given_up_until_ms_ = 0;
+  // The wall clock when the last search has ended; the greatest value if none has judged.
+  std::atomic<int64_t> searched_at_ms_ = INT64_MAX;
 
   mutable absl::Mutex mutex_;
   absl::Time last_wall_ ABSL_GUARDED_BY(mutex_) = absl::InfinitePast();
   storage::LostValueStats lost_ ABSL_GUARDED_BY(mutex_);
-  uint64_t given_up_until_ms_ ABSL_GUARDED_BY(mutex_) = 0;
   uint64_t given_up_count_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 

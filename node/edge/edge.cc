@@ -200,8 +200,9 @@ absl::StatusOr<std::unique_ptr<MirrorSide>> Edge::OpenHub() {
                                    options_.heartbeat.value_or(absl::ZeroDuration()));
 }
 
-void Edge::SetGaps(const MirroredPrefix& mirrored, std::vector<storage::ListRange> gaps) {
-  if (parts_.gaps != nullptr) parts_.gaps->Set(mirrored.prefix, std::move(gaps));
+void Edge::SetGaps(const MirroredPrefix& mirrored, std::vector<storage::ListRange> gaps,
+                   GapCause cause) {
+  if (parts_.gaps != nullptr) parts_.gaps->Set(mirrored.prefix, std::move(gaps), cause);
   absl::MutexLock lock(&mutex_);
   undecided_.erase(mirrored.prefix);
   decided_.Notify();
@@ -214,7 +215,8 @@ void Edge::AwaitDownload(const MirroredPrefix& mirrored) {
                           ParsePairing(read->front()->value).value_or(Pairing()).agreed_at_ms != 0;
     if (options_.hub.empty())
       SetGaps(mirrored,
-              is_whole ? std::vector<storage::ListRange>() : std::vector{mirrored.range()});
+              is_whole ? std::vector<storage::ListRange>() : std::vector{mirrored.range()},
+              GapCause::kNotCopied);
     if (is_whole) {
       --awaited_count_;
     } else {

@@ -25,7 +25,7 @@
 #include "node/edge/task_loop.h"
 #include "node/mirror/mirror_state.h"
 #include "node/peer/link.h"
-#include "node/service/gaps.h"
+#include "node/read/gaps.h"
 #include "node/threads/steady_condition.h"
 #include "slipstream/v1/admin.pb.h"
 
@@ -84,8 +84,8 @@ class Edge final : private MirrorHost {
   std::shared_ptr<Executor> executor() override { return parts_.loop; }
   std::unique_ptr<EdgeSide> OpenEdge() override { return parts_.open_side(); }
   absl::StatusOr<std::unique_ptr<MirrorSide>> OpenHub() override;
-  void SetGaps(const MirroredPrefix& mirrored, std::vector<storage::ListRange> gaps) override
-      ABSL_LOCKS_EXCLUDED(mutex_);
+  void SetGaps(const MirroredPrefix& mirrored, std::vector<storage::ListRange> gaps,
+               GapCause cause) override ABSL_LOCKS_EXCLUDED(mutex_);
 
   std::vector<MirrorReport> GatherReports() const;
   void AwaitDownload(const MirroredPrefix& mirrored);

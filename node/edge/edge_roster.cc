@@ -47,7 +47,7 @@ absl::StatusOr<std::vector<v1::EdgeStatus>> EdgeRoster::Read(absl::Duration now)
 
 absl::Status EdgeRoster::Refresh() {
   const storage::ListRange range = storage::RangeOfPrefix(kEdgeRecordPrefix);
-  SLIP_RETURN_IF_ERROR(CheckKeyIndex(*service_.replica, range));
+  SLIP_RETURN_IF_ERROR(CheckKeyIndex(service_, range));
   std::map<std::string, Parsed> earlier = std::exchange(records_, {});
   ReplicaList list = service_.replica->List({.range = range});
   for (ListPage page; !page.is_last;) {

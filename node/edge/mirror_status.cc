@@ -24,6 +24,14 @@ std::string InAscii(absl::string_view text) {
   return ascii;
 }
 
+// Returns what holds the mirror up, or keeps the edge from serving its prefix; empty if nothing
+// does.
+std::string ProblemOf(const MirrorReport& report) {
+  if (report.gap_cause != GapCause::kLostRecords) return std::string(report.problem.message());
+  return absl::StrCat(report.problem.message(), report.problem.ok() ? "" : "; ",
+                      kLostRecordsExplanation, " (MIRROR_INCOMPLETE)");
+}
+
 v1::MirrorPhase ProtoOfPhase(MirrorPhase phase) {
   switch (phase) {
     case MirrorPhase::kConnecting:
@@ -53,7 +61,7 @@ v1::MirrorStatus ToProto(const MirrorReport& report) {
   message.set_prefix(report.mirrored.prefix);
   message.set_uploads(report.mirrored.uploads());
   message.set_phase(ProtoOfPhase(report.phase));
-  message.set_problem(InAscii(report.problem.message()));
+  message.set_problem(InAscii(ProblemOf(report)));
   message.set_waiting_key_count(report.waiting_count);
   message.set_waiting_since_ms(
       absl::ToUnixMillis(report.waiting_since.value_or(absl::UnixEpoch())));
@@ -85,7 +93,7 @@ v1::CheckInRequest CheckInOf(const std::string& name, absl::Span<const MirrorRep
     if (report.problem.ok()) continue;
     const std::string problem = absl::StrCat(
         InWords(report.mirrored), report.phase == MirrorPhase::kStopped ? " is stopped: " : ": ",
-        report.problem.message());
+        ProblemOf(report));
     request.set_problem(InAscii(problem).substr(0, kCheckInBytesMax / 2));
   }
   return request;

@@ -85,6 +85,7 @@ grpc::Status ReadPage(grpc::ClientReader<v1::ListResponse>& reader, grpc::Client
     for (v1::ScanResponse::Item& item : *part.mutable_items()) *page.add_items() = std::move(item);
     page.set_next_page_token(part.next_page_token());
     page.set_token(part.token());
+    if (part.has_incomplete()) *page.mutable_incomplete() = part.incomplete();
   }
   if (bytes < kListPageBytes) return reader.Finish();
   // The page is whole, however the rest of the call ends.

@@ -2,7 +2,9 @@
 
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
+#include "absl/strings/strip.h"
 #include "base/version.h"
 #include "nlohmann/json.hpp"
 #include "node/wire/wire_values.h"
@@ -45,6 +47,13 @@ std::string ListJsonOf(const v1::ListResponse& page, v1::ListDetail detail) {
   Json json;
   json["items"] = std::move(items);
   json["next_page_token"] = absl::WebSafeBase64Escape(page.next_page_token());
+  if (page.has_incomplete()) {
+    const v1::Incomplete& incomplete = page.incomplete();
+    const std::string cause = absl::AsciiStrToLower(v1::Incomplete::Cause_Name(incomplete.cause()));
+    json["incomplete"] = {{"cause", std::string(absl::StripPrefix(cause, "cause_"))},
+                          {"keys_missing", incomplete.keys_missing()},
+                          {"message", incomplete.message()}};
+  }
   return json.dump() + "\n";
 }
 

@@ -91,7 +91,7 @@ class FollowerTest : public testing::Test, MirrorHost, Executor {
   absl::StatusOr<std::unique_ptr<MirrorSide>> OpenHub() final {
     return std::make_unique<MemorySide>(&hub_);
   }
-  void SetGaps(const MirroredPrefix&, std::vector<storage::ListRange>) final {}
+  void SetGaps(const MirroredPrefix&, std::vector<storage::ListRange>, GapCause) final {}
   void RunAfter(absl::Duration delay, Task task) final { tasks_.emplace(now_ + delay, task); }
 };
 

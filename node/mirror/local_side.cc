@@ -6,6 +6,7 @@
 #include "base/status_macros.h"
 #include "node/service/caught_up.h"
 #include "node/service/key_calls.h"
+#include "node/service/range_cursors.h"
 
 namespace slipstream::node {
 namespace {
@@ -58,10 +59,10 @@ MaybeContent ContentOf(storage::ReadResult read) {
 
 // `read` is of a client, to whom all that has expired is absent. It may wait for the disk.
 absl::StatusOr<KeyRecord> RecordOf(storage::ReadResult read, absl::string_view key,
-                                   storage::Engine& engine) {
+                                   const ReadView& view) {
   using State = KeyRecord::State;
   if (!read.found && read.version.hlc != 0) {
-    absl::StatusOr<storage::ReadResult> timeless = engine.Get(key, absl::UnixEpoch());
+    absl::StatusOr<storage::ReadResult> timeless = view.GetExpired(key);
     if (absl::IsDataLoss(timeless.status())) return KeyRecord{.state = State::kDamaged};
     SLIP_ASSIGN_OR_RETURN(read, std::move(timeless));
   }
@@ -135,7 +136,7 @@ void LocalSide::Digest(std::vector<storage::ListRange> ranges, gossip::Level lev
 
 void LocalSide::List(const storage::ListRange& range, size_t count_max, Reply<Page> reply) {
   struct Listed {
-    ReplicaList list;
+    ListCursor list;
     Page page = {};
   };
   using Call = LocalCall<Listed>;
@@ -143,14 +144,13 @@ void LocalSide::List(const storage::ListRange& range, size_t count_max, Reply<Pa
     Page& page = own.work.page;
     const ListBounds bounds{.items_max = count_max - page.keys.size(),
                             .visited_max = kLocalStepEntries};
-    SLIP_ASSIGN_OR_RETURN(ListPage part,
-                          own.work.list.Next(bounds, own.consistency.service().host->Now()));
+    SLIP_ASSIGN_OR_RETURN(ListPage part, own.work.list.Next(bounds));
     for (ListItem& item : part.items) page.keys.push_back(std::move(item.key));
     page.is_last = part.is_last;
     return page.is_last || page.keys.size() == count_max ? absl::make_optional(std::move(page))
                                                          : absl::nullopt;
   };
-  Listed listed{service_->replica->List({.range = range, .detail = ListDetail::kKeys})};
+  Listed listed{{service_.get(), {.range = range, .detail = ListDetail::kKeys}}};
   TakeLocalSteps(std::make_shared<Call>(service_, is_gone_, gossip::Level::kOne, std::move(listed)),
                  step, reply);
 }
@@ -214,13 +214,13 @@ void LocalSide::ReadRecords(std::vector<std::string> keys, Reply<std::vector<Key
   };
   using Call = LocalCall<Reading>;
   const auto step = [](Call& own) -> absl::StatusOr<absl::optional<Records>> {
-    storage::Engine& engine = own.consistency.service().replica->engine();
+    const ReadView view = own.consistency.service().Read();
     Records records;
     size_t bytes = 0;
     for (storage::ReadResult& read : own.work.reads) {
       if (bytes > kAnswerBytesMax) break;
       SLIP_ASSIGN_OR_RETURN(KeyRecord record,
-                            RecordOf(std::move(read), own.work.keys[records.size()], engine));
+                            RecordOf(std::move(read), own.work.keys[records.size()], view));
       bytes += records.emplace_back(std::move(record)).content.value.size();
     }
     return records;
@@ -238,10 +238,10 @@ void LocalSide::ReadRecords(std::vector<std::string> keys, Reply<std::vector<Key
 }
 
 void LocalSide::ListWrites(const storage::ListRange& range, base::Hlc after, Reply<Writes> reply) {
-  using Call = LocalCall<ReplicaList>;
+  using Call = LocalCall<ListCursor>;
   const auto step = [after, end = range.end](Call& own) -> absl::StatusOr<absl::optional<Writes>> {
-    SLIP_ASSIGN_OR_RETURN(ListPage page,
-                          own.work.Next({.visited_max = kLocalStepEntries}, absl::UnixEpoch()));
+    SLIP_ASSIGN_OR_RETURN(ListPage page, own.work.Next({.visited_max = kLocalStepEntries},
+                                                       ListCursor::Expired::kShown));
     if (!page.is_last && page.last_key.empty()) return absl::nullopt;
     Writes found;
     for (ListItem& item : page.items) {
@@ -251,7 +251,7 @@ void LocalSide::ListWrites(const storage::ListRange& range, base::Hlc after, Rep
     if (!page.is_last) found.rest = {page.last_key + '\0', end};
     return found;
   };
-  ReplicaList list = service_->replica->List({.range = range, .detail = ListDetail::kVersions});
+  ListCursor list(service_.get(), {.range = range, .detail = ListDetail::kVersions});
   TakeLocalSteps(std::make_shared<Call>(service_, is_gone_, gossip::Level::kOne, std::move(list)),
                  step, reply);
 }
@@ -261,22 +261,20 @@ void LocalSide::SetHold(const storage::ListRange& range, const Hold& hold) {
   store.floors().Hold(range.first, hold.tombstones_after);
   const bool is_pressed = store.disk().troubles().is_disk_nearly_full ||
                           store.disk().state() == gossip::DiskState::kFull;
-  store.engine().SpareExpired(range,
-                              is_pressed && !hold.is_firm ? ~base::Hlc{0} : hold.values_after);
+  store.SpareExpired(range, is_pressed && !hold.is_firm ? ~base::Hlc{0} : hold.values_after);
 }
 
 EdgeSide::Facts LocalSide::facts() const {
   ReplicaStore& store = service_->replica->store();
-  return {.node_id = store.engine().node_id(),
-          .damage_stamp = store.quarantine().last()->stamp,
-          .floor = store.engine().floor().hlc,
+  return {.node_id = store.node_id(),
+          .damage_stamp = service_->Read().quarantined()->stamp,
+          .floor = store.floor().hlc,
           .wants_floor = store.floors().wants_floor(),
           .grace = service_->replica->options().expired_grace};
 }
 
 std::vector<std::string> LocalSide::DamagedKeys(const storage::ListRange& range) const {
-  const std::shared_ptr<const Quarantine::List> damaged =
-      service_->replica->store().quarantine().last();
+  const std::shared_ptr<const Quarantine::List> damaged = service_->Read().quarantined();
   std::vector<std::string> keys;
   for (const storage::QuarantinedKey& each : damaged->keys) {
     if (range.Contains(each.key)) keys.push_back(each.key);

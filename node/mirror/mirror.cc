@@ -97,6 +97,9 @@ void Mirror::Recall(const absl::StatusOr<std::vector<MaybeContent>>& read) {
   const bool is_whole =
       pairing.stage != MirrorStage::kFilling && (mirrored().uploads() || pairing.agreed_at_ms != 0);
   if (!is_whole) {
+    if (!mirrored().uploads() &&
+        (pairing.stage == MirrorStage::kFilling || absl::IsDataLoss(read.status())))
+      state_.report.gap_cause = GapCause::kLostRecords;
     state_.SetGaps({mirrored().range()});
   } else if (found.has_value()) {
     state_.SetGaps({});

@@ -21,6 +21,7 @@
 #include "node/mirror/edge_side.h"
 #include "node/mirror/key_plan.h"
 #include "node/mirror/prefixes.h"
+#include "node/read/gaps.h"
 
 namespace slipstream::node {
 
@@ -59,7 +60,8 @@ class MirrorHost {
   virtual absl::StatusOr<std::unique_ptr<MirrorSide>> OpenHub() = 0;
   // As Gaps::Set. The first call comes when the mirror has read its pairing. An upload without one
   // first tries to reach the hub.
-  virtual void SetGaps(const MirroredPrefix& mirrored, std::vector<storage::ListRange> gaps) = 0;
+  virtual void SetGaps(const MirroredPrefix& mirrored, std::vector<storage::ListRange> gaps,
+                       GapCause cause) = 0;
 };
 
 // As MirrorPhase in admin.proto.
@@ -83,7 +85,8 @@ struct MirrorReport {
   bool keeps = false;
   MirrorPhase phase = MirrorPhase::kConnecting;
   absl::Status problem = {};
-  absl::Duration pause = {};  // Between its runs, while those fail.
+  GapCause gap_cause = GapCause::kNotCopied;  // kLostRecords only while that gap lasts.
+  absl::Duration pause = {};                  // Between its runs, while those fail.
   uint64_t stop_id = 0;
   uint64_t conflict_count = 0;
   uint64_t waiting_count = 0;
@@ -104,7 +107,9 @@ struct MirrorReport {
 struct MirrorState {
   // Tells the host, if that is news.
   void SetGaps(std::vector<storage::ListRange> ranges) {
-    if (gaps != ranges) host.SetGaps(options.mirrored, gaps.emplace(std::move(ranges)));
+    if (gaps == ranges) return;
+    if (ranges != std::vector{options.mirrored.range()}) report.gap_cause = GapCause::kNotCopied;
+    host.SetGaps(options.mirrored, gaps.emplace(std::move(ranges)), report.gap_cause);
   }
 
   const MirrorOptions options;

@@ -124,7 +124,7 @@ void Turn::AttemptUpdate(Update& update) {
   running.unplanned_keys.clear();
   running.attempt(update);
   // A node that fills has fetched only the keys of the plan.
-  if (!running.unplanned_keys.empty() && parts_.shared.service->replica->reads_through())
+  if (!running.unplanned_keys.empty() && parts_.shared.service->Read().reads_through())
     update.Fail(NewPlanNeeded());
 }
 
@@ -227,7 +227,7 @@ bool Turn::IsSerial(const Plan& plan) const {
 }
 
 void Turn::Revoke(const absl::Status& why) {
-  const storage::Lsn durable_lsn = parts_.shared.service->replica->engine().durable_lsn();
+  const storage::Lsn durable_lsn = parts_.shared.service->replica->store().durable_lsn();
   // The cause of a failed disk may name a key's hash, which a limited client must not see.
   const absl::Status told =
       lsn_ > durable_lsn ? absl::UnavailableError("the node's disk has not taken a write") : why;

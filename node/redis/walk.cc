@@ -77,6 +77,9 @@ class Walk : public std::enable_shared_from_this<Walk> {
     }
     SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> keys, lister_->Next(listing_.page_size()));
     request_.turn.Note({.lsn = lister_->lsn()});
+    // A flush first deletes all that it can.
+    completeness_.Update(lister_->completeness());
+    if (!deletes()) SLIP_RETURN_IF_ERROR(completeness_);
     SLIP_RETURN_IF_ERROR(Take(keys));
     if (lister_->is_done()) {
       lister_.reset();
@@ -98,6 +101,7 @@ class Walk : public std::enable_shared_from_this<Walk> {
     if (!status.ok()) return then_(status);
     if (!doomed_.keys.empty()) return DeletePage();
     if (!prefixes_.empty() && !cursor_.has_value()) return Step();
+    if (!completeness_.ok()) return then_(completeness_);
     Answer(request_.reply);
     deletes() && !has_deleted_ ? AwaitEarlierDeletes() : then_(status);
   }
@@ -144,6 +148,7 @@ class Walk : public std::enable_shared_from_this<Walk> {
   absl::optional<uint64_t> cursor_;
   Plan doomed_{.access = Access::kWrite};
   bool has_deleted_ = false;
+  absl::Status completeness_;
 };
 
 }  // namespace

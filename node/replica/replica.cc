@@ -172,28 +172,7 @@ absl::StatusOr<storage::WriteResult> Replica::CommitStream(
 }
 
 absl::StatusOr<storage::ReadResult> Replica::Get(absl::string_view key, absl::Time now) {
-  SLIP_ASSIGN_OR_RETURN(storage::ReadResult result, store_->Get(key, now));
-  result.lsn = store_->ReleaseLsn(result.lsn);
-  return result;
-}
-
-std::vector<absl::StatusOr<storage::ReadResult>> Replica::GetMany(
-    absl::Span<const absl::string_view> keys, absl::Time now, size_t bytes_max) {
-  std::vector<absl::StatusOr<storage::ReadResult>> results = store_->GetMany(keys, now, bytes_max);
-  for (absl::StatusOr<storage::ReadResult>& result : results) {
-    if (result.ok()) result->lsn = store_->ReleaseLsn(result->lsn);
-  }
-  return results;
-}
-
-absl::optional<storage::ReadResult> Replica::GetInMemory(absl::string_view key, absl::Time now) {
-  if (!store_->quarantine().Check(key, {}).ok()) return absl::nullopt;
-  const ReadClock clock = store_->clock_trust().ForRead(now);
-  absl::optional<storage::ReadResult> result = engine().GetInMemory(key, clock.time());
-  if (!result.has_value() || !store_->clock_trust().Check(*result, clock).ok())
-    return absl::nullopt;
-  result->lsn = store_->ReleaseLsn(result->lsn);
-  return result;
+  return store_->Read(now).Get(key);
 }
 
 absl::StatusOr<ScanPage> Replica::Scan(const ScanOptions& options, absl::Time now) {

@@ -88,11 +88,9 @@ class Replica {
   absl::StatusOr<storage::WriteResult> CommitStream(
       absl::Span<const storage::Precondition> preconditions, storage::WriteStream& stream,
       absl::Time now, storage::Lsn* lsn);
-  // As Engine::Get, GetInMemory and GetMany.
+  // As ReadView::Get, for the node's own keys. The calls of clients take Service::Read.
   absl::StatusOr<storage::ReadResult> Get(absl::string_view key, absl::Time now);
-  absl::optional<storage::ReadResult> GetInMemory(absl::string_view key, absl::Time now);
-  std::vector<absl::StatusOr<storage::ReadResult>> GetMany(absl::Span<const absl::string_view> keys,
-                                                           absl::Time now, size_t bytes_max);
+
   // Lists live keys by key_id. A damaged record ends it with DATA_LOSS that names the key_id.
   absl::StatusOr<ScanPage> Scan(const ScanOptions& options, absl::Time now);
   // Begins a list of live keys in byte order, or a count of them. The replica must outlive it.

@@ -81,7 +81,7 @@ class AdminService final : public v1::AdminService::CallbackService {
         serving_, context, Method::kProve, 0, [this, request, response](UnaryCall* call) {
           absl::Status key_status =
               CheckKeySize(request->key(), serving_.replica->options().storage.limits);
-          if (key_status.ok()) key_status = serving_.service->CheckKnown(request->key());
+          if (key_status.ok()) key_status = serving_.service->Read().CheckKnown(request->key());
           if (!key_status.ok()) return call->FinishWith(key_status);
           uint64_t dirty_count = UINT64_MAX;
           // A busy node may have much to hash, which is of no use once the client has left.

@@ -52,6 +52,7 @@ class ListStream final : public PagedStream<v1::ListRequest, v1::ListResponse> {
       item.set_expires_at_ms(listed.expires_at_ms);
     }
     response.set_next_page_token(std::move(page.next_page_token));
+    TellShortfall(list_->shortfall(), response);
     return page.step;
   }
 
@@ -88,6 +89,7 @@ class DeleteRangeStream final
 
 void TellResult(const CountRun& run, v1::CountResponse& response) {
   response.set_count(run.count());
+  TellShortfall(run.shortfall(), response);
 }
 
 void TellResult(const DigestRun& run, v1::DigestsResponse& response) {

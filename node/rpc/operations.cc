@@ -139,6 +139,18 @@ absl::StatusOr<std::vector<storage::ListRange>> PartsOf(const v1::DigestsRequest
   return parts;
 }
 
+v1::Incomplete ToProto(Shortfall shortfall) {
+  static_assert(static_cast<int>(Shortfall::kHeldBack) == v1::Incomplete::CAUSE_HELD_BACK);
+  static_assert(static_cast<int>(Shortfall::kCatchingUp) == v1::Incomplete::CAUSE_CATCHING_UP);
+  static_assert(static_cast<int>(Shortfall::kMirrorGap) == v1::Incomplete::CAUSE_MIRROR);
+  static_assert(static_cast<int>(Shortfall::kDamage) == v1::Incomplete::CAUSE_DAMAGE);
+  v1::Incomplete message;
+  message.set_cause(static_cast<v1::Incomplete::Cause>(shortfall));
+  message.set_keys_missing(shortfall >= Shortfall::kMirrorGap);
+  message.set_message(std::string(Describe(shortfall)));
+  return message;
+}
+
 v1::RangeDigest ToProto(const RangeDigest& digest) {
   v1::RangeDigest message;
   message.set_count(digest.count);

@@ -7,6 +7,7 @@
 
 #include "absl/status/statusor.h"
 #include "google/protobuf/repeated_ptr_field.h"
+#include "node/read/read_view.h"
 #include "node/record/command.h"
 #include "node/service/operation.h"
 #include "node/service/ranges/digest_run.h"
@@ -42,6 +43,13 @@ absl::StatusOr<ListRequest> ListRequestOf(const v1::ListRequest& message);
 absl::StatusOr<std::vector<storage::ListRange>> PartsOf(const v1::DigestsRequest& message,
                                                         const storage::Limits& limits);
 v1::RangeDigest ToProto(const RangeDigest& digest);
+
+// `shortfall` is not kNone.
+v1::Incomplete ToProto(Shortfall shortfall);
+template <typename Response>
+void TellShortfall(Shortfall shortfall, Response& response) {
+  if (shortfall != Shortfall::kNone) *response.mutable_incomplete() = ToProto(shortfall);
+}
 
 }  // namespace slipstream::node
 

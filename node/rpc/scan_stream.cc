@@ -18,7 +18,9 @@
 #include "gossip/marks/token.h"
 #include "node/calls/method.h"
 #include "node/replica/replica.h"
+#include "node/rpc/operations.h"
 #include "node/rpc/paged_stream.h"
+#include "node/service/range_cursors.h"
 #include "node/service/range_mark.h"
 #include "node/service/ranges/list_request.h"
 #include "node/threads/real_clock.h"
@@ -62,7 +64,7 @@ class ScanStream final : public PagedStream<v1::ScanRequest, v1::ScanResponse> {
   absl::Status Prepare(const v1::ScanRequest& request) override {
     SLIP_RETURN_IF_ERROR(CheckBoundSize("prefix", request.prefix(), limits()));
     prefix_ = request.prefix();
-    SLIP_RETURN_IF_ERROR(serving().service->CheckGaps(storage::RangeOfPrefix(prefix_)));
+    scan_.emplace(serving().service, storage::RangeOfPrefix(prefix_));
     keys_only_ = request.keys_only();
     if (!request.page_token().empty()) {
       SLIP_ASSIGN_OR_RETURN(after_, ParsePageToken(request.page_token(), prefix_));
@@ -81,7 +83,11 @@ class ScanStream final : public PagedStream<v1::ScanRequest, v1::ScanResponse> {
     options.keys_only = keys_only_;
     options.items_max = std::min<uint64_t>(items_left_, options.items_max);
     options.visited_max = visited_max;
-    SLIP_ASSIGN_OR_RETURN(ScanPage page, serving().replica->Scan(options, WallNow()));
+    SLIP_ASSIGN_OR_RETURN(absl::optional<ScanPage> scanned_page, scan_->Next(options));
+    // An empty token would end the scan. No key has the least id.
+    ScanPage page =
+        std::move(scanned_page).value_or(ScanPage{.last_key_id = after_.value_or(base::KeyId{})});
+    TellShortfall(scan_->shortfall(), response);
     for (ScanItem& scanned : page.items) {
       v1::ScanResponse::Item& item = *response.add_items();
       item.set_key(std::move(scanned.record.key));
@@ -96,6 +102,7 @@ class ScanStream final : public PagedStream<v1::ScanRequest, v1::ScanResponse> {
     return CallStep{.lsn = page.lsn, .is_last = !after_.has_value() || items_left_ == 0};
   }
 
+  absl::optional<ScanCursor> scan_;
   std::string prefix_;
   uint64_t range_mark_ = 0;  // 0 while a member would refuse a token with one.
   bool keys_only_ = false;

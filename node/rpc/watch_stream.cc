@@ -39,8 +39,6 @@ namespace {
 // Room for the keys whose expiry a watcher waits for is taken in such steps.
 constexpr size_t kExpiryStepBytes = 4 << 10;
 constexpr absl::Duration kProgressIntervalMax = absl::Hours(1);
-// A watch of keys that an edge has yet to get looks so often whether it has them.
-constexpr absl::Duration kGapLookPeriod = absl::Milliseconds(200);
 
 absl::StatusOr<WatchRequest> WatchRequestOf(const v1::WatchRequest& message) {
   WatchRequest request{.range = RangeRequestOf(message.range()),
@@ -71,6 +69,7 @@ v1::WatchResponse ResponseOf(const WatchPage& page, absl::Time now,
   response.set_fell_behind(page.fell_behind);
   response.set_current(page.is_current);
   if (page.is_current) response.set_clock_ms(absl::ToUnixMillis(now));
+  TellShortfall(page.shortfall, response);
   response.set_starts_over(page.starts_over);
   response.set_cut_off(gossip::IsCutOff(*page.view));
   response.set_reachable_count(static_cast<uint32_t>(page.view->reachable_count));
@@ -134,7 +133,6 @@ class WatchStream final : public grpc::ServerWriteReactor<v1::WatchResponse>,
     request_ = &request;
     absl::StatusOr<WatchPlan> plan = Enter(request);
     if (!plan.ok()) return FinishWith(plan.status());
-    range_ = plan->options.range;
     serving_.streams->Add(this);
     auto begin = [this, plan = *plan](const absl::Status& met) mutable {
       if (!met.ok()) return FinishWith(met);
@@ -189,7 +187,6 @@ class WatchStream final : public grpc::ServerWriteReactor<v1::WatchResponse>,
     SLIP_RETURN_IF_ERROR(call_.Admit(*serving_.watcher_gate, message.SpaceUsedLong()));
     SLIP_RETURN_IF_ERROR(serving_.watchers->Add(this));
     SLIP_ASSIGN_OR_RETURN(const WatchRequest request, WatchRequestOf(message));
-    if (request.tells_expiry) timer_.emplace([this] { Wake(); });
     return PlanWatch(*serving_.replica, request, call_.grants(), WallNow());
   }
 
@@ -223,16 +220,15 @@ class WatchStream final : public grpc::ServerWriteReactor<v1::WatchResponse>,
     if (is_cancelled_) return absl::CancelledError("the client is gone");
     if (serving_.watcher_gate->draining()) return DrainingError();
     SLIP_RETURN_IF_ERROR(call_.Recheck());
-    const absl::Time now = WallNow();
-    const bool has_gap = !serving_.service->CheckGaps(range_).ok();
-    SLIP_ASSIGN_OR_RETURN(WatchPage page, watcher_->Next(now));
+    const ReadView view = serving_.service->Read();
+    const absl::Time now = view.now();
+    SLIP_ASSIGN_OR_RETURN(const WatchPage page, watcher_->Next(view));
     SLIP_RETURN_IF_ERROR(HoldExpiryBytes());
-    has_more_ = !page.is_current || page.next_turn <= now;
+    has_more_ = page.next_turn <= now;
     if (!has_more_ && page.next_turn != absl::InfiniteFuture()) {
+      if (!timer_.has_value()) timer_.emplace([this] { Wake(); });
       timer_->RingWithin(page.next_turn - WallNow());
     }
-    if (has_gap) WithholdCurrent(page);
-    if (std::exchange(had_gap_, has_gap) && !has_gap) page.has_news = true;
     if (!owes_response_.exchange(false) && !page.has_news) {
       EndTurn();
       return absl::OkStatus();
@@ -245,12 +241,6 @@ class WatchStream final : public grpc::ServerWriteReactor<v1::WatchResponse>,
       durable.ok() ? StartWrite(&response_) : FinishWith(durable);
     });
     return absl::OkStatus();
-  }
-
-  void WithholdCurrent(WatchPage& page) {
-    page.is_current = false;
-    if (!timer_.has_value()) timer_.emplace([this] { Wake(); });
-    timer_->RingWithin(kGapLookPeriod);
   }
 
   // Such bytes may take half of the gate's, so that they leave room for responses. A watcher whose
@@ -284,10 +274,8 @@ class WatchStream final : public grpc::ServerWriteReactor<v1::WatchResponse>,
   GrpcConsistency consistency_;
   absl::optional<WatchRun> watcher_;
   v1::WatchResponse response_;
-  bool has_more_ = true;  // The next turn is due at once.
-  storage::ListRange range_;
-  bool had_gap_ = false;         // At the last turn.
-  absl::optional<Timer> timer_;  // Only if the watch tells of expiry, or has met a gap.
+  bool has_more_ = true;         // The next turn is due at once.
+  absl::optional<Timer> timer_;  // Made when a page first names a later turn.
   size_t expiry_bytes_ = 0;      // Of those that the ticket holds.
 
   std::atomic<size_t> response_bytes_ = 0;  // Of the one that the client has yet to take.

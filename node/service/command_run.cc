@@ -88,11 +88,9 @@ class Attempt {
 
  private:
   absl::Status Read() {
-    SLIP_RETURN_IF_ERROR(service_.CheckKnown(command_.key));
-    SLIP_ASSIGN_OR_RETURN(read_, service_.replica->Get(command_.key, now_));
+    SLIP_ASSIGN_OR_RETURN(read_, view_.Get(command_.key));
     if (read_.found || read_.version.hlc == 0) return absl::OkStatus();
-    SLIP_ASSIGN_OR_RETURN(const auto entries,
-                          service_.replica->engine().GetEntries({command_.key}));
+    SLIP_ASSIGN_OR_RETURN(const auto entries, view_.GetEntries({command_.key}));
     is_tombstone_ =
         entries[0].has_value() && entries[0]->tombstone && entries[0]->version == read_.version;
     return absl::OkStatus();
@@ -100,7 +98,7 @@ class Attempt {
 
   // Whether this node has signed the state that was read, in this term.
   bool IsSigned() const {
-    return read_.version.actor == service_.replica->engine().actor() &&
+    return read_.version.actor == service_.replica->store().actor() &&
            read_.version.hlc > lead_.begin;
   }
 
@@ -199,7 +197,8 @@ class Attempt {
   const Command& command_;
   const gossip::Lead lead_;
   const bool lacks_poll_;
-  const absl::Time now_ = service_.host->Now();
+  const ReadView view_ = service_.Read();
+  const absl::Time now_ = view_.now();
   storage::ReadResult read_;
   bool is_tombstone_ = false;  // Else a key that was not found has no entry, or has expired.
 };

@@ -99,7 +99,7 @@ void AskSources(KeyErrand errand) {
 void WhenKeysAreCurrent(const Consistency& consistency, absl::Span<const absl::string_view> keys,
                         Consistency::Use use, Then then) {
   const Service& service = consistency.service();
-  if (keys.empty() || !service.replica->reads_through())
+  if (keys.empty() || !service.Read().reads_through())
     return consistency.WhenMetOnReader(std::move(then));
   const bool awaits_token = use == Consistency::Use::kWrite || keys.size() > kFetchKeyIdsMax ||
                             !service.replica->CheckVersions().ok();

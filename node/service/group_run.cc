@@ -79,14 +79,7 @@ bool GroupRun::Run(Reads reads) {
       continue;
     }
     if (!WriteGathered()) return false;  // So that the get sees them.
-    if (!service_.CheckGaps(operation.key).ok()) {
-      if (reads == Reads::kInMemory) return false;
-      if (absl::Status known = service_.CheckKnown(operation.key); !known.ok()) {
-        results_.push_back({.status = std::move(known)});
-        continue;
-      }
-    }
-    if (auto known = service_.replica->GetInMemory(operation.key, service_.host->Now())) {
+    if (auto known = service_.Read().GetInMemory(operation.key)) {
       AnswerGet(*std::move(known));
     } else if (reads == Reads::kInMemory) {
       return false;
@@ -99,7 +92,7 @@ bool GroupRun::Run(Reads reads) {
 
 std::vector<absl::string_view> GroupRun::KeysToReadThrough() const {
   std::vector<absl::string_view> keys;
-  if (!service_.replica->reads_through()) return keys;
+  if (!service_.Read().reads_through()) return keys;
   for (const Operation& operation : operations_) {
     if (operation.kind == Operation::Kind::kGet) keys.push_back(operation.key);
   }
@@ -149,11 +142,9 @@ void GroupRun::GetConsecutive() {
   for (const Operation& operation : absl::MakeConstSpan(operations_).subspan(results_.size())) {
     const bool gets = operation.kind == Operation::Kind::kGet;
     if (!gets || !CheckOperation(operation, service_.limits()).ok()) break;
-    if (!keys.empty() && !service_.CheckGaps(operation.key).ok()) break;
     keys.push_back(operation.key);
   }
-  for (absl::StatusOr<storage::ReadResult>& read :
-       service_.replica->GetMany(keys, service_.host->Now(), kAnswerBytesMax)) {
+  for (absl::StatusOr<storage::ReadResult>& read : service_.Read().GetMany(keys, kAnswerBytesMax)) {
     read.ok() ? AnswerGet(*std::move(read)) : results_.push_back({.status = read.status()});
   }
 }

@@ -50,8 +50,6 @@ void AnswerRead(Consistency& consistency, storage::ReadResult read,
 
 // Waits for the disk.
 void ReadOne(Consistency& consistency, absl::string_view key, Done<storage::ReadResult> done) {
-  if (const absl::Status known = consistency.service().CheckKnown(key); !known.ok())
-    return done(known);
   if (consistency.level() != gossip::Level::kOne) {
     auto answer = [&consistency, done = std::move(done)](absl::StatusOr<Reads> reads) mutable {
       if (!reads.ok()) return done(reads.status());
@@ -59,8 +57,7 @@ void ReadOne(Consistency& consistency, absl::string_view key, Done<storage::Read
     };
     return ReadAtLevel(consistency, {std::string(key)}, std::move(answer));
   }
-  const Service& service = consistency.service();
-  absl::StatusOr<storage::ReadResult> read = service.replica->Get(key, service.host->Now());
+  absl::StatusOr<storage::ReadResult> read = consistency.service().Read().Get(key);
   if (!read.ok()) return done(read.status());
   AnswerRead(consistency, *std::move(read), std::move(done));
 }
@@ -82,15 +79,9 @@ void AnswerReads(Consistency& consistency, absl::StatusOr<Reads> reads, Done<Rea
   Release(consistency, lsn, *std::move(reads), std::move(done));
 }
 
-absl::Status CheckAllKnown(const Service& service, absl::Span<const absl::string_view> keys) {
-  for (const absl::string_view key : keys) SLIP_RETURN_IF_ERROR(service.CheckKnown(key));
-  return absl::OkStatus();
-}
-
 absl::StatusOr<Reads> ReadHere(const Service& service, absl::Span<const absl::string_view> keys) {
-  SLIP_RETURN_IF_ERROR(CheckAllKnown(service, keys));
   Reads reads;
-  for (auto& read : service.replica->GetMany(keys, service.host->Now(), kAnswerBytesMax)) {
+  for (auto& read : service.Read().GetMany(keys, kAnswerBytesMax)) {
     if (!read.ok()) return read.status();
     reads.push_back(*std::move(read));
   }
@@ -130,8 +121,7 @@ absl::StatusOr<storage::WriteResult> WriteIf(const Service& service,
                                              storage::Lsn* lsn) {
   // The engine would take more: what a transaction's stream gathers.
   SLIP_RETURN_IF_ERROR(CheckBatch(operations, service.limits()));
-  for (const storage::Precondition& each : preconditions)
-    SLIP_RETURN_IF_ERROR(service.CheckKnown(each.key));
+  SLIP_RETURN_IF_ERROR(service.Read().CheckConditions(preconditions));
   const absl::Time now = service.host->Now();
   SLIP_ASSIGN_OR_RETURN(const std::vector<storage::Mutation> mutations,
                         MutationsOf(operations, now));
@@ -216,12 +206,9 @@ void ServeGet(Consistency& consistency, absl::string_view key, Done<storage::Rea
   if (const absl::Status status = CheckReadable({key}, consistency); !status.ok()) {
     return done(status);
   }
-  const Service& service = consistency.service();
   const bool is_local = consistency.level() == gossip::Level::kOne;
-  if (is_local && !service.replica->reads_through() && consistency.IsMet() &&
-      service.CheckGaps(key).ok()) {
-    absl::optional<storage::ReadResult> known =
-        service.replica->GetInMemory(key, service.host->Now());
+  if (is_local && consistency.IsMet()) {
+    absl::optional<storage::ReadResult> known = consistency.service().Read().GetInMemory(key);
     if (known.has_value()) return AnswerRead(consistency, *std::move(known), std::move(done));
   }
   auto read = [&consistency, key, done = std::move(done)](const absl::Status& met) mutable {
@@ -252,8 +239,6 @@ void ServeMultiGet(Consistency& consistency, std::vector<absl::string_view> keys
   auto read = [&consistency, keys = std::move(keys),
                done = std::move(done)](const absl::Status& met) mutable {
     if (!met.ok()) return done(met);
-    if (const absl::Status known = CheckAllKnown(consistency.service(), keys); !known.ok())
-      return done(known);
     ReadAtLevel(consistency, {keys.begin(), keys.begin() + std::min(keys.size(), kFetchKeyIdsMax)},
                 [&consistency, done = std::move(done)](absl::StatusOr<Reads> reads) mutable {
                   AnswerReads(consistency, std::move(reads), std::move(done));

@@ -50,6 +50,10 @@ void Try(const Consistency& consistency, std::vector<std::string> keys, int trie
 
 void ReadAtLevel(const Consistency& consistency, std::vector<std::string> keys,
                  absl::AnyInvocable<void(QuorumRead::Outcome)> done) {
+  const ReadView view = consistency.service().Read();
+  for (const std::string& key : keys) {
+    if (const absl::Status known = view.CheckKnown(key); !known.ok()) return done(known);
+  }
   Try(consistency, std::move(keys), kReadTriesMax, std::move(done));
 }
 

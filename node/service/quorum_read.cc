@@ -163,7 +163,9 @@ void QuorumRead::PlanFetch(Peer& peer) const {
 absl::Status QuorumRead::ReadOwn(absl::Time now) {
   results_.emplace();
   const std::vector<absl::string_view> keys(options_.keys.begin(), options_.keys.end());
-  for (auto& read : store_.GetMany(keys, now, options_.bytes_max)) {
+  ReadView::Parts parts = store_.ReadParts();
+  parts.awaits_sync = true;  // A copy counts for a level only on disk, whatever the sync policy.
+  for (auto& read : ReadView(std::move(parts), now).GetMany(keys, options_.bytes_max)) {
     if (!read.ok()) return read.status();
     results_->push_back(*std::move(read));
   }

@@ -163,7 +163,7 @@ class SerialCall : public std::enable_shared_from_this<SerialCall> {
     if (effect->needs_poll) return Poll();
     effect_ = *std::move(effect);
     // Marks may not cover another node's write for as long as that node is away.
-    const bool is_own = effect_.result.version.actor == service_.replica->engine().actor();
+    const bool is_own = effect_.result.version.actor == service_.replica->store().actor();
     if (!is_own && !IsOnMajority() && !has_read_at_quorum_) return ReadAtQuorum();
     service_.host->RunWhenDurable(service_.replica->store().LevelLsn(effect_.lsn),
                                   [self = shared_from_this()](const absl::Status& durable) {

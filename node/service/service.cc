@@ -1,5 +1,6 @@
 #include "node/service/service.h"
 
+#include <memory>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -27,6 +28,17 @@ absl::Status CheckAllWritable(const Service& service,
   return absl::OkStatus();
 }
 
+// A node that reaches no member knows of nothing that it lacks.
+Shortfall LagOf(Replica& replica) {
+  const std::shared_ptr<const ClusterView> view = replica.view();
+  if (!view->read_sources.peers.empty() || replica.store().floors().is_stale())
+    return Shortfall::kCatchingUp;
+  for (const MemberState& member : view->members) {
+    if (member.held_back_record_count > 0) return Shortfall::kHeldBack;
+  }
+  return Shortfall::kNone;
+}
+
 }  // namespace
 
 absl::Status Service::CheckWritable(absl::string_view key) const {
@@ -43,11 +55,14 @@ absl::Status Service::CheckWritable(const storage::ListRange& range) const {
   return absl::OkStatus();
 }
 
-absl::Status Service::CheckKnown(absl::string_view key) const {
-  const absl::Status gap = CheckGaps(key);
-  if (gap.ok()) return gap;
-  SLIP_ASSIGN_OR_RETURN(const storage::ReadResult read, replica->Get(key, host->Now()));
-  return read.found ? absl::OkStatus() : gap;
+ReadView Service::Read() const {
+  // First, as a reading of the clock may show that it has leapt.
+  const absl::Time now = host->Now();
+  ReadView::Parts parts = replica->store().ReadParts();
+  parts.gaps = gaps;
+  parts.reads_through = replica->reads_through();
+  parts.find_lag = [replica = replica] { return LagOf(*replica); };
+  return {std::move(parts), now};
 }
 
 absl::StatusOr<storage::WriteResult> Service::Write(absl::Span<const storage::Mutation> mutations,

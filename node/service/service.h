@@ -16,8 +16,9 @@
 #include "absl/types/span.h"
 #include "gossip/marks/level.h"
 #include "gossip/marks/waits.h"
+#include "node/read/gaps.h"
+#include "node/read/read_view.h"
 #include "node/replica/replica.h"
-#include "node/service/gaps.h"
 #include "node/service/host.h"
 #include "storage/engine_results.h"
 #include "storage/entry.h"
@@ -41,13 +42,8 @@ struct Service {
   absl::Status CheckWritable(absl::string_view key) const;
   absl::Status CheckWritable(const storage::ListRange& range) const;
 
-  // As Gaps::Check.
-  template <typename Keys>
-  absl::Status CheckGaps(const Keys& keys) const {
-    return gaps == nullptr ? absl::OkStatus() : gaps->Check(keys);
-  }
-  // The same for a key that the node does not hold. In a gap it may wait for the disk.
-  absl::Status CheckKnown(absl::string_view key) const;
+  // Returns the gate through which a call reads. It never waits.
+  ReadView Read() const;
 
   // The next four are the replica's. They also see to it that what was written gets to the disk
   // and to the peers.

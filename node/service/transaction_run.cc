@@ -27,8 +27,7 @@ absl::Status TransactionRun::Run(const Step& step, Outcome& outcome) {
   }
   switch (step.kind) {
     case Step::Kind::kBegin:
-      transaction_.emplace(
-          storage::Transaction::Begin(&service_.replica->engine(), service_.host->Now()));
+      transaction_.emplace(view_.emplace(service_.Read()).BeginTransaction());
       break;
     case Step::Kind::kOperation:
       return RunOperation(step.operation, outcome);
@@ -54,9 +53,7 @@ absl::Status TransactionRun::RunOperation(const Operation& operation, Outcome& o
     if (operation.kind == Operation::Kind::kDelete) return transaction_->Delete(write.key);
     return transaction_->Put(write.key, write.value, write.expires_at_ms);
   }
-  const absl::Status gap = service_.CheckGaps(absl::string_view(operation.key));
-  SLIP_ASSIGN_OR_RETURN(outcome.read, transaction_->Get(operation.key));
-  if (!outcome.read.found) SLIP_RETURN_IF_ERROR(gap);
+  SLIP_ASSIGN_OR_RETURN(outcome.read, view_->Get(*transaction_, operation.key));
   outcome.lsn = service_.replica->store().ReleaseLsn(outcome.read.lsn);
   consistency_.NoteRead(outcome.read.version);
   return absl::OkStatus();

@@ -54,6 +54,7 @@ class TransactionRun {
 
   Consistency& consistency_;
   const Service& service_;
+  absl::optional<ReadView> view_;  // Of the moment at which the transaction began.
   absl::optional<storage::Transaction> transaction_;
   bool writes_ = false;
   uint64_t operation_count_ = 0;

@@ -21,7 +21,7 @@ constexpr size_t kUpdateBytesMax = 64 << 20;
 }  // namespace
 
 Update::Update(const Service* service, Source source, const UpdateContext* context)
-    : service_(*service), source_(source), context_(context), now_(service->host->Now()) {}
+    : service_(*service), source_(source), context_(context), view_(service->Read()) {}
 
 const storage::ReadResult& Update::Read(absl::string_view key) {
   if (!keys_.contains(key)) Give(key, Fetch(key));
@@ -51,10 +51,10 @@ void Update::ReadAhead(absl::Span<const std::string> keys) {
   if (!may_wait() || is_in_vain()) return;
   std::vector<absl::string_view> unread;
   for (const std::string& key : keys) {
-    if (!keys_.contains(key) && service_.CheckGaps(key).ok()) unread.push_back(key);
+    if (!keys_.contains(key)) unread.push_back(key);
   }
   if (unread.size() < 2) return;
-  auto reads = service_.replica->GetMany(unread, now_, kReadAheadBytesMax);
+  auto reads = view_.GetMany(unread, kReadAheadBytesMax);
   for (size_t index = 0; index < reads.size(); ++index) {
     if (reads[index].ok() && !keys_.contains(unread[index]))
       Give(unread[index], *std::move(reads[index]));
@@ -171,13 +171,12 @@ Command Update::AsCommand() const {
 storage::ReadResult Update::Fetch(absl::string_view key) {
   if (is_in_vain()) return {};
   if (source_ == Source::kDisk) {
-    Fail(service_.CheckKnown(key));
-    absl::StatusOr<storage::ReadResult> read = service_.replica->Get(key, now_);
+    absl::StatusOr<storage::ReadResult> read = view_.Get(key);
     Fail(read.status());
     return std::move(read).value_or(storage::ReadResult());
   }
-  if (source_ == Source::kMemory && service_.CheckGaps(key).ok()) {
-    if (auto known = service_.replica->GetInMemory(key, now_)) return *std::move(known);
+  if (source_ == Source::kMemory) {
+    if (auto known = view_.GetInMemory(key)) return *std::move(known);
   }
   lacks_read_ = true;
   return {};
@@ -186,19 +185,14 @@ storage::ReadResult Update::Fetch(absl::string_view key) {
 // Fetch meets whatever error this passes over.
 absl::optional<storage::ReadResult> Update::FetchWithoutValue(absl::string_view key) {
   if (source_ != Source::kDisk || is_in_vain()) return absl::nullopt;
-  ReplicaStore& store = service_.replica->store();
-  const ReadClock clock = store.clock_trust().ForRead(now_);
-  const auto entries = store.engine().GetEntries({key});
+  const auto entries = view_.GetEntries({key});
   if (!entries.ok() || !entries->front().has_value()) return absl::nullopt;
   const storage::Entry& entry = *entries->front();
-  storage::ReadResult read{.found = true};
-  read.version = entry.version;
-  read.expires_at_ms = entry.expires_at_ms;
-  read.lsn = store.ExposedLsn();
-  const bool is_there = !storage::IsHidden(entry, clock.time()) &&
-                        store.quarantine().Check(key, read.version).ok() &&
-                        store.clock_trust().Check(read, clock).ok();
-  return is_there ? absl::make_optional(read) : absl::nullopt;
+  if (storage::IsHidden(entry, now_)) return absl::nullopt;
+  return storage::ReadResult{.found = true,
+                             .version = entry.version,
+                             .expires_at_ms = entry.expires_at_ms,
+                             .lsn = service_.replica->store().ExposedLsn()};
 }
 
 Update::Key& Update::Written(absl::string_view key) {

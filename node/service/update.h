@@ -136,7 +136,8 @@ class Update {
   const Service& service_;
   const Source source_;
   const UpdateContext* const context_;
-  const absl::Time now_;
+  const ReadView view_;
+  const absl::Time now_ = view_.now();
   std::map<std::string, Key, std::less<>> keys_;
   absl::Status status_;
   size_t write_count_ = 0;

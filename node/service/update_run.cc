@@ -75,7 +75,7 @@ class UpdateRun : public std::enable_shared_from_this<UpdateRun> {
 
   void Start() {
     if (is_overdue()) return done_(KeyBusyError());
-    if (consistency_.is_serial() || (consistency_.IsMet() && !service_.replica->reads_through()))
+    if (consistency_.is_serial() || (consistency_.IsMet() && !service_.Read().reads_through()))
       return Schedule();
     const std::vector<absl::string_view> keys(request_.keys.begin(), request_.keys.end());
     WhenKeysAreCurrent(consistency_, keys, Consistency::Use::kWrite,
@@ -175,7 +175,7 @@ absl::optional<absl::StatusOr<UpdateResult>> TryUpdateAtOnce(
     Consistency& consistency, const UpdateContext& context,
     absl::FunctionRef<void(Update&)> attempt) {
   const Service& service = consistency.service();
-  if (consistency.is_serial() || service.replica->reads_through() || !consistency.IsMet())
+  if (consistency.is_serial() || service.Read().reads_through() || !consistency.IsMet())
     return absl::nullopt;
   Update update(&service, Update::Source::kMemory, &context);
   attempt(update);

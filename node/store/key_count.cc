@@ -20,7 +20,7 @@ KeyCount::KeyCount(ReplicaStore* store, storage::ListRange range)
 
 absl::StatusOr<bool> KeyCount::Step(size_t visited_max, absl::Time now) {
   if (range_.is_empty()) return true;
-  if (store_->clock_trust().is_disputed()) {
+  if (store_->Read(now).clock().is_disputed()) {
     // The index does not say which keys expire.
     if (index_ != nullptr) return ReadClock::DisputedError();
     return StepWithoutIndex(visited_max, now);

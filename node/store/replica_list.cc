@@ -22,18 +22,6 @@ constexpr size_t kKeysAtOnceMax = 1000;
 using Keys = absl::Span<const absl::string_view>;
 using EntrySpan = absl::Span<const absl::optional<storage::Entry>>;
 
-// Returns the keys of `range` that come after `key`, if that is not empty.
-storage::ListRange RestOf(storage::ListRange range, storage::KeyOrder order,
-                          const std::string& key) {
-  if (key.empty()) return range;
-  if (order == storage::KeyOrder::kRising) {
-    range.first = std::max(range.first, key + '\0');
-  } else if (!range.end.has_value() || key < *range.end) {
-    range.end = key;
-  }
-  return range;
-}
-
 bool IsLive(const absl::optional<storage::Entry>& entry, absl::Time now) {
   return entry.has_value() && !storage::IsHidden(*entry, now);
 }
@@ -56,17 +44,16 @@ absl::Status ValueError(absl::string_view key, const absl::Status& status) {
 
 // Adds those of `keys` that are live, with their values, until `page` is full. Returns how many of
 // `keys` were dealt with.
-absl::StatusOr<size_t> AddValues(storage::Engine& engine, Keys keys, EntrySpan entries,
-                                 size_t bytes_max, absl::Time now, ListPage& page) {
+absl::StatusOr<size_t> AddValues(const ReadView& view, Keys keys, EntrySpan entries,
+                                 size_t bytes_max, ListPage& page) {
   std::vector<absl::string_view> live_keys;
   std::vector<size_t> places;  // Of them in `keys`.
   for (size_t i = 0; i < keys.size(); ++i) {
-    if (!IsLive(entries[i], now)) continue;
+    if (!IsLive(entries[i], view.clock().time())) continue;
     live_keys.push_back(keys[i]);
     places.push_back(i);
   }
-  std::vector<absl::StatusOr<storage::ReadResult>> reads =
-      engine.GetMany(live_keys, now, bytes_max);
+  std::vector<absl::StatusOr<storage::ReadResult>> reads = view.GetMany(live_keys, bytes_max);
   // Also of what the page has no room for: a damaged record is out of sight from now on.
   for (size_t i = 0; i < reads.size(); ++i) {
     if (!reads[i].ok()) return ValueError(live_keys[i], reads[i].status());
@@ -85,28 +72,27 @@ absl::StatusOr<size_t> AddValues(storage::Engine& engine, Keys keys, EntrySpan e
   return reads.size() < places.size() ? places[reads.size()] : keys.size();
 }
 
-// As ReadClock::Check of all keys of `page`, which may have no more than their names.
-absl::Status CheckLasting(storage::Engine& engine, const ListPage& page, const ReadClock& clock) {
-  std::vector<absl::string_view> keys;
-  for (const ListItem& item : page.items) keys.push_back(item.key);
-  SLIP_ASSIGN_OR_RETURN(const auto entries, engine.GetEntries(keys));
-  for (const absl::optional<storage::Entry>& entry : entries) {
-    if (entry.has_value()) SLIP_RETURN_IF_ERROR(clock.Check(entry->expires_at_ms));
-  }
-  return absl::OkStatus();
-}
-
 }  // namespace
+
+storage::ListRange RestOf(storage::ListRange range, storage::KeyOrder order,
+                          const std::string& key) {
+  if (key.empty()) return range;
+  if (order == storage::KeyOrder::kRising) {
+    range.first = std::max(range.first, key + '\0');
+  } else if (!range.end.has_value() || key < *range.end) {
+    range.end = key;
+  }
+  return range;
+}
 
 ReplicaList::ReplicaList(ReplicaStore* store, ListOptions options)
     : store_(store), options_(std::move(options)), after_(options_.after) {}
 
 absl::StatusOr<ListPage> ReplicaList::Next(const ListBounds& bounds, absl::Time now) {
   ListPage page;
-  const ReadClock clock = store_->clock_trust().ForRead(now);
-  if (next_key_ == keys_.size()) SLIP_RETURN_IF_ERROR(FindKeys(bounds, clock.time()));
-  if (next_key_ < keys_.size()) SLIP_RETURN_IF_ERROR(AddItems(bounds, clock.time(), page));
-  if (clock.is_disputed()) SLIP_RETURN_IF_ERROR(CheckLasting(store_->engine(), page, clock));
+  const ReadView view = store_->Read(now);
+  if (next_key_ == keys_.size()) SLIP_RETURN_IF_ERROR(FindKeys(bounds, view.clock().time()));
+  if (next_key_ < keys_.size()) SLIP_RETURN_IF_ERROR(AddItems(bounds, view, page));
   if (next_key_ == keys_.size()) {
     // Clear would keep the memory while a client takes its time.
     keys_ = storage::KeyBatch();
@@ -123,7 +109,7 @@ absl::StatusOr<ListPage> ReplicaList::Next(const ListBounds& bounds, absl::Time 
 absl::Status ReplicaList::FindKeys(const ListBounds& bounds, absl::Time now) {
   keys_.Clear();
   next_key_ = 0;
-  const storage::ListRange rest = RestOf(options_.range, options_.order, after_);
+  const storage::ListRange rest = this->rest();
   has_last_key_ = rest.is_empty();
   if (has_last_key_) return absl::OkStatus();
   // A new one each time: a client that is slow keeps none of the index's memory and files.
@@ -172,7 +158,7 @@ absl::Status ReplicaList::Search(const storage::ListRange& rest, size_t visited_
 }
 
 // Deals with the next of `keys_`: with as many as the page has room for.
-absl::Status ReplicaList::AddItems(const ListBounds& bounds, absl::Time now, ListPage& page) {
+absl::Status ReplicaList::AddItems(const ListBounds& bounds, const ReadView& view, ListPage& page) {
   std::vector<absl::string_view> keys;
   size_t key_bytes = 0;
   for (size_t i = next_key_; i < keys_.size() && keys.size() < bounds.items_max; ++i) {
@@ -181,26 +167,15 @@ absl::Status ReplicaList::AddItems(const ListBounds& bounds, absl::Time now, Lis
     keys.push_back(keys_[i]);
   }
   size_t done_count = keys.size();
-  const auto is_shown = [&quarantine = store_->quarantine()](absl::string_view key) {
-    return quarantine.inherited_count() == 0 || quarantine.Check(base::KeyIdOf(key)).ok();
-  };
-  if (options_.detail == ListDetail::kKeys) {
-    for (const absl::string_view key : keys) {
-      if (is_shown(key)) page.items.push_back({.key = std::string(key)});
-    }
+  if (options_.detail == ListDetail::kKeys && view.trusts_key_index()) {
+    for (const absl::string_view key : keys) page.items.push_back({.key = std::string(key)});
   } else {
-    storage::Engine& engine = store_->engine();
     // For values, too: it finds the entries of cold keys together.
-    SLIP_ASSIGN_OR_RETURN(std::vector<absl::optional<storage::Entry>> entries,
-                          engine.GetEntries(keys));
-    for (size_t i = 0; i < keys.size(); ++i) {
-      if (!is_shown(keys[i])) entries[i].reset();
-    }
-    if (options_.detail == ListDetail::kVersions) {
-      AddVersions(keys, entries, now, page);
+    SLIP_ASSIGN_OR_RETURN(const auto entries, view.GetEntries(keys));
+    if (options_.detail == ListDetail::kValues) {
+      SLIP_ASSIGN_OR_RETURN(done_count, AddValues(view, keys, entries, bounds.bytes_max, page));
     } else {
-      SLIP_ASSIGN_OR_RETURN(done_count,
-                            AddValues(engine, keys, entries, bounds.bytes_max, now, page));
+      AddVersions(keys, entries, view.clock().time(), page);
     }
   }
   after_ = std::string(keys[done_count - 1]);

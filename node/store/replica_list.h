@@ -58,6 +58,10 @@ struct ListPage {
   storage::Lsn lsn = 0;
 };
 
+// Returns the keys of `range` that come after `key`, if that is not empty.
+storage::ListRange RestOf(storage::ListRange range, storage::KeyOrder order,
+                          const std::string& key);
+
 // Each key that it gives was live at some moment of the list's life, and what is live all the while
 // is given once. Not thread-safe.
 class ReplicaList {
@@ -70,6 +74,9 @@ class ReplicaList {
   // values, with its key_id: nobody can tell its key. Other errors as Engine::VisitEntries.
   absl::StatusOr<ListPage> Next(const ListBounds& bounds, absl::Time now);
 
+  // As ListPage::last_key, and the keys that come after it.
+  const std::string& last_key() const { return after_; }
+  storage::ListRange rest() const { return RestOf(options_.range, options_.order, after_); }
   // What the list keeps between two pages.
   size_t memory_bytes() const;
 
@@ -77,7 +84,7 @@ class ReplicaList {
   absl::Status FindKeys(const ListBounds& bounds, absl::Time now);
   absl::Status ReadIndex(storage::KeyList& index, const ListBounds& bounds, absl::Time now);
   absl::Status Search(const storage::ListRange& rest, size_t visited_max, absl::Time now);
-  absl::Status AddItems(const ListBounds& bounds, absl::Time now, ListPage& page);
+  absl::Status AddItems(const ListBounds& bounds, const ReadView& view, ListPage& page);
 
   ReplicaStore* const store_;
   const ListOptions options_;

@@ -23,7 +23,7 @@ constexpr size_t kChunkEntriesMax = 256;
 constexpr size_t kReadBytesMin = 64 << 10;
 constexpr size_t kReadBytesMax = 1 << 20;
 
-absl::StatusOr<std::vector<storage::Entry>> ReadEntries(ReplicaStore& store,
+absl::StatusOr<std::vector<storage::Entry>> ReadEntries(ReplicaStore& store, const ReadView& view,
                                                         const base::KeyId& first,
                                                         size_t count_max) {
   base::KeyId last;
@@ -32,7 +32,7 @@ absl::StatusOr<std::vector<storage::Entry>> ReadEntries(ReplicaStore& store,
   SLIP_RETURN_IF_ERROR(store.engine().VisitEntries(
       {.first = first, .last = last},
       [&](const storage::Entry& entry) {
-        if (!store.quarantine().Hides(entry.key_id, entry.version)) entries.push_back(entry);
+        if (!view.Hides(entry.key_id, entry.version)) entries.push_back(entry);
         return entries.size() < count_max;
       },
       /*expected_count=*/count_max));
@@ -90,8 +90,9 @@ absl::StatusOr<std::vector<absl::optional<ScanItem>>> ReadItems(
 }
 
 // Adds items to `page` until it is full; returns whether it has the last one of the store.
-absl::StatusOr<bool> Fill(ReplicaStore& store, const ScanOptions& options, absl::Time now,
+absl::StatusOr<bool> Fill(ReplicaStore& store, const ScanOptions& options, const ReadView& view,
                           ScanPage& page) {
+  const absl::Time now = view.clock().time();
   size_t visited_count = 0;
   size_t visited_bytes = 0;
   size_t bytes = 0;
@@ -102,7 +103,7 @@ absl::StatusOr<bool> Fill(ReplicaStore& store, const ScanOptions& options, absl:
         std::min(options.items_max - page.items.size(), options.visited_max - visited_count);
     const size_t chunk_count_max = std::clamp<size_t>(room, 1, kChunkEntriesMax);
     SLIP_ASSIGN_OR_RETURN(const std::vector<storage::Entry> entries,
-                          ReadEntries(store, *next, chunk_count_max));
+                          ReadEntries(store, view, *next, chunk_count_max));
     if (entries.empty()) return true;
     if (room == 0 || visited_bytes >= options.visited_bytes_max) return false;
     const size_t bytes_left =
@@ -132,10 +133,10 @@ absl::StatusOr<bool> Fill(ReplicaStore& store, const ScanOptions& options, absl:
 absl::StatusOr<ScanPage> ScanStore(ReplicaStore& store, const ScanOptions& options,
                                    absl::Time now) {
   ScanPage page;
-  const ReadClock clock = store.clock_trust().ForRead(now);
-  SLIP_ASSIGN_OR_RETURN(const bool is_last, Fill(store, options, clock.time(), page));
+  const ReadView view = store.Read(now);
+  SLIP_ASSIGN_OR_RETURN(const bool is_last, Fill(store, options, view, page));
   for (const ScanItem& item : page.items)
-    SLIP_RETURN_IF_ERROR(clock.Check(item.record.expires_at_ms));
+    SLIP_RETURN_IF_ERROR(view.clock().Check(item.record.expires_at_ms));
   if (is_last) page.last_key_id = absl::nullopt;
   page.lsn = store.ExposedLsn();
   return page;

@@ -213,32 +213,11 @@ absl::Status ReplicaStore::DiscardDamaged(const QuarantinedKeys& keys, absl::Tim
   return absl::OkStatus();
 }
 
-std::vector<absl::StatusOr<storage::ReadResult>> ReplicaStore::GetMany(
-    absl::Span<const absl::string_view> keys, absl::Time now, size_t bytes_max) {
-  storage::NoteDiskWait("reading values");
-  const ReadClock clock = clock_trust_.ForRead(now);
-  std::vector<absl::StatusOr<storage::ReadResult>> reads =
-      engine_->GetMany(keys, clock.time(), bytes_max);
-  for (size_t index = 0; index < reads.size(); ++index) {
-    if (!reads[index].ok()) continue;
-    if (absl::Status refusal = CheckRead(keys[index], *reads[index], clock); !refusal.ok())
-      reads[index] = refusal;
-  }
-  return reads;
-}
-
-absl::StatusOr<storage::ReadResult> ReplicaStore::Get(absl::string_view key, absl::Time now) {
-  storage::NoteDiskWait("reading a value");
-  const ReadClock clock = clock_trust_.ForRead(now);
-  SLIP_ASSIGN_OR_RETURN(storage::ReadResult read, engine_->Get(key, clock.time()));
-  SLIP_RETURN_IF_ERROR(CheckRead(key, read, clock));
-  return read;
-}
-
-absl::Status ReplicaStore::CheckRead(absl::string_view key, const storage::ReadResult& read,
-                                     const ReadClock& clock) const {
-  SLIP_RETURN_IF_ERROR(quarantine_->Check(key, read.version));
-  return clock_trust_.Check(read, clock);
+ReadView::Parts ReplicaStore::ReadParts() {
+  return {.engine = engine_.get(),
+          .quarantine = quarantine_.get(),
+          .clock = &clock_trust_,
+          .awaits_sync = sync_ == storage::SyncPolicy::kAlways};
 }
 
 void ReplicaStore::EnterEpoch(const gossip::Epoch& epoch) {
@@ -295,17 +274,40 @@ absl::StatusOr<bool> ReplicaStore::KeepMarks(absl::Duration steady, absl::Time w
       SLIP_RETURN_IF_ERROR(quarantine_->Current().status());
   }
   if (is_damaged_ || clock_trust_.lost().count != 0) clock_trust_.Count(engine_->stats());
+  SLIP_ASSIGN_OR_RETURN(const bool has_more_to_recheck, Recheck(steady, wall));
   bulk_source_.Step(steady);
   restore_watch_->Step(wall);
   discarder_->Refresh();
   SLIP_ASSIGN_OR_RETURN(const bool has_more_for_floor, floors_->Step(steady, wall));
   SLIP_ASSIGN_OR_RETURN(const bool has_more_for_marks, keeper_->Step(steady));
-  return has_more_for_clock || has_more_for_floor || has_more_for_marks;
+  return has_more_for_clock || has_more_to_recheck || has_more_for_floor || has_more_for_marks;
+}
+
+absl::StatusOr<bool> ReplicaStore::Recheck(absl::Duration steady, absl::Time wall) {
+  if (!is_damaged_) return false;
+  const absl::optional<base::KeyId> first =
+      recheck_schedule_.Next(steady, quarantine_->arrival_count());
+  if (!first.has_value() || engine_->stats().damaged_key_count == 0) {
+    if (first.has_value()) recheck_schedule_.NoteStep(steady, absl::nullopt);
+    return false;
+  }
+  is_rechecking_ = true;
+  const absl::StatusOr<storage::RecheckStep> step = engine_->Recheck(*first, wall);
+  if (step.ok()) {
+    for (const storage::Record& record : step->restored) {
+      if (quarantine_->Check(record.key, record.version).ok()) Publish(record);
+    }
+  }
+  is_rechecking_ = false;
+  SLIP_RETURN_IF_ERROR(step.status());
+  feed_.Wake();
+  recheck_schedule_.NoteStep(steady, step->next);
+  return step->next.has_value() || !step->restored.empty();
 }
 
 absl::Status ReplicaStore::CheckUndamaged() {
   const uint64_t count = engine_->stats().damaged_key_count + quarantine_->inherited_count();
-  if (count == 0) return absl::OkStatus();
+  if (count == 0 && !is_rechecking_) return absl::OkStatus();
   return base::WithReason(
       absl::DataLossError(absl::StrCat("the node has keys in quarantine: ", count)),
       base::kReasonRecordDamaged);

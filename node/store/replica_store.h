@@ -36,6 +36,9 @@
 #include "merkle/leaf_source.h"
 #include "merkle/tree.h"
 #include "node/clock/clock_trust.h"
+#include "node/read/quarantine.h"
+#include "node/read/read_view.h"
+#include "node/read/recheck_schedule.h"
 #include "node/store/bulk_source.h"
 #include "node/store/change_index.h"
 #include "node/store/discarder.h"
@@ -44,7 +47,6 @@
 #include "node/store/floor_keeper.h"
 #include "node/store/ledger_keeper.h"
 #include "node/store/members_keeper.h"
-#include "node/store/quarantine.h"
 #include "node/store/restore_watch.h"
 #include "node/store/root_keeper.h"
 #include "node/store/scope.h"
@@ -76,6 +78,15 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
                                                             base::Random* rng);
 
   storage::Engine& engine() { return *engine_; }
+  // These five are the engine's, for those who must not read it past the ReadView.
+  base::ActorId actor() const { return engine_->actor(); }
+  uint64_t node_id() const { return engine_->node_id(); }
+  storage::Floor floor() const { return engine_->floor(); }
+  storage::Lsn durable_lsn() const { return engine_->durable_lsn(); }
+  void SpareExpired(const storage::ListRange& range, base::Hlc after) {
+    engine_->SpareExpired(range, after);
+  }
+
   merkle::Tree& tree() { return tree_; }
   RootKeeper& roots() { return roots_; }
   gossip::Ledger& ledger() { return ledger_; }
@@ -109,11 +120,10 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
   // At the end of a full repair: takes out those of `keys` that are still damaged, at or below the
   // floor of `scope`, and have a name. Errors as Apply.
   absl::Status DiscardDamaged(const QuarantinedKeys& keys, absl::Time now, const Scope& scope);
-  // As Engine::Get and GetMany, with DATA_LOSS for a key whose quarantine is inherited, and the
-  // errors of ClockTrust::Check.
-  absl::StatusOr<storage::ReadResult> Get(absl::string_view key, absl::Time now);
-  std::vector<absl::StatusOr<storage::ReadResult>> GetMany(absl::Span<const absl::string_view> keys,
-                                                           absl::Time now, size_t bytes_max);
+
+  // The gate for reads of this store. A client's call takes Service::Read, which knows more.
+  ReadView Read(absl::Time now) { return {ReadParts(), now}; }
+  ReadView::Parts ReadParts();
 
   // When this returns, no record of another epoch is applied any more.
   void EnterEpoch(const gossip::Epoch& epoch) ABSL_LOCKS_EXCLUDED(applying_mutex_);
@@ -130,7 +140,8 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
   Stamp BeginRepair() ABSL_LOCKS_EXCLUDED(applying_mutex_);
   bool IsReplaced(const storage::Record& record);
 
-  // As Step of LedgerKeeper, FloorKeeper, ClockTrust and RestoreWatch. Updates is_damaged.
+  // As Step of LedgerKeeper, FloorKeeper, ClockTrust and RestoreWatch, and a step of reading the
+  // keys in quarantine again. Updates is_damaged. For one thread at a time.
   absl::StatusOr<bool> KeepMarks(absl::Duration steady, absl::Time wall);
   // DATA_LOSS (RECORD_DAMAGED) if a key is in quarantine. May wait for a step of maintenance.
   absl::Status CheckUndamaged();
@@ -175,6 +186,7 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
 
   // storage::ChangeObserver, merkle::LeafSource.
   void OnChange(const base::KeyId& key_id) override;
+  void OnQuarantine() override { quarantine_->NoteArrival(); }
   std::string Save(uint8_t shard) override;
   bool Load(uint8_t shard, absl::string_view saved) override;
   uint64_t memory_bytes() const override;
@@ -183,8 +195,8 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
 
  private:
   ReplicaStore(storage::SyncPolicy sync, size_t waiting_bytes_max, base::Random* rng);
-  absl::Status CheckRead(absl::string_view key, const storage::ReadResult& read,
-                         const ReadClock& clock) const;
+  // One bounded step of reading the keys in quarantine again; returns whether there is more to do.
+  absl::StatusOr<bool> Recheck(absl::Duration steady, absl::Time wall);
   absl::Status LoadQuarantine(storage::FileSystem* fs, absl::string_view directory);
 
   const storage::SyncPolicy sync_;
@@ -204,6 +216,7 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
   std::unique_ptr<Discarder> discarder_;
   std::unique_ptr<FloorKeeper> floors_;
   std::unique_ptr<RestoreWatch> restore_watch_;
+  RecheckSchedule recheck_schedule_;
   BulkSource bulk_source_;
   Feed feed_;
   gossip::Faults faults_;
@@ -212,6 +225,8 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
   Scope scope_ ABSL_GUARDED_BY(scope_mutex_);
   std::atomic<uint64_t> transit_bytes_ = 0;
   std::atomic<bool> is_damaged_ = false;
+  std::atomic<bool> is_rechecking_ =
+      false;  // A key may have left quarantine, and not be published.
   std::atomic<uint64_t> checked_change_count_ = UINT64_MAX;
   mutable std::atomic<uint64_t> visited_count_ = 0;
 };

@@ -149,7 +149,7 @@ absl::StatusOr<WatchPage> Watcher::Next(absl::Time now) {
   const bool names_more = Tell(*page.view);
   page.token = told_;
   if (expiry_ != nullptr) AddExpiry(page.is_current && !may_skip, now, page);
-  const ReadClock clock = store_.clock_trust().ForRead(now);
+  const ReadClock clock = store_.Read(now).clock();
   for (const auto& record : page.records) SLIP_RETURN_IF_ERROR(clock.Check(record->expires_at_ms));
   const bool is_cut_off = gossip::IsCutOff(*page.view);
   page.has_news = !page.records.empty() || page.fell_behind || page.starts_over || names_more ||
@@ -226,11 +226,11 @@ absl::Status Watcher::ReadMissed(absl::Time now, WatchPage& page) {
   std::vector<absl::StatusOr<storage::Record>> records =
       store_.engine().GetRecords(listed, kPageBytesMax);
   listed.erase(listed.begin(), listed.begin() + records.size());
+  const ReadView view = store_.Read(now);
   for (absl::StatusOr<storage::Record>& record : records) {
     if (absl::IsNotFound(record.status())) continue;  // It was collected a moment ago.
     if (!record.ok()) return record.status();
-    if (!range_.Contains(record->key) ||
-        !store_.quarantine().Check(record->key, record->version).ok())
+    if (!range_.Contains(record->key) || view.Hides(base::KeyIdOf(record->key), record->version))
       continue;
     if (catch_up_->leaves_out_live && !storage::IsHidden(*record, now)) continue;
     page.records.push_back(std::make_shared<const storage::Record>(*std::move(record)));

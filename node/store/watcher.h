@@ -59,6 +59,8 @@ struct WatchPage {
   bool is_current = false;   // Else the next page is to be had at once.
   bool starts_over = false;  // It is the first page of a watch that does.
   std::shared_ptr<const gossip::MajorityView> view;
+  Shortfall shortfall = Shortfall::kNone;  // Set by WatchRun.
+
   bool has_news = false;  // Else the client needs it only as a sign of life.
   storage::Lsn lsn = 0;   // It may leave when this is durable.
   // The watcher needs a turn then, though nothing wakes it. May be past.
@@ -79,6 +81,11 @@ class Watcher {
   // then.
   absl::StatusOr<WatchPage> Next(absl::Time now);
 
+  // Whether the next page comes from the store, or an earlier one may have passed a key by.
+  bool may_lack_key() const {
+    return may_lack_key_ || present_.has_value() || catch_up_.has_value();
+  }
+  const storage::ListRange& range() const { return range_; }
   // What it keeps in order to tell of expiry.
   size_t expiry_bytes() const { return expiry_ == nullptr ? 0 : expiry_->memory_bytes(); }
 

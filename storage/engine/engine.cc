@@ -196,6 +196,7 @@ bool EngineImpl::Quarantine(const LocatedEntry& located) {
   KeyDir::Exclusive locked(&keydir_, StripeOf(key_id.shard()));
   if (!locked.shard(key_id.shard()).table.MarkDamaged(key_id, located.location)) return false;
   value_cache_.Forget(key_id);
+  if (observer_ != nullptr) observer_->OnQuarantine();
   Notify(key_id);
   return true;
 }

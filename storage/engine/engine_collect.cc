@@ -88,6 +88,7 @@ absl::StatusOr<bool> EngineImpl::FindLostValues(absl::Time now) {
     KeyDirShard& table = locked.shard(key_id.shard()).table;
     if (located.damaged ? table.MarkSound(key_id, located.location)
                         : table.MarkDamaged(key_id, located.location)) {
+      if (!located.damaged && observer_ != nullptr) observer_->OnQuarantine();
       Notify(key_id);
     } else if (!located.damaged) {
       lost_values_.NoteDropped(located.entry.expires_at_ms);  // The next walk looks again.

@@ -50,6 +50,7 @@ class EngineImpl final : public Engine, Compactor::Records, Evacuator::Records, 
   absl::Status VisitEntries(const base::KeyRange& range, absl::FunctionRef<bool(const Entry&)>,
                             size_t expected_count) override;
   absl::StatusOr<std::vector<QuarantinedKey>> ListQuarantined(size_t count_max) override;
+  absl::StatusOr<RecheckStep> Recheck(base::KeyId first, absl::Time now) override;
   absl::StatusOr<absl::optional<base::KeyId>> VisitCollectable(
       const Floor&, const base::KeyId& first, absl::FunctionRef<void(const Entry&)>) override;
   absl::StatusOr<std::unique_ptr<RecordScan>> ScanRecords() override;
@@ -71,7 +72,6 @@ class EngineImpl final : public Engine, Compactor::Records, Evacuator::Records, 
   uint64_t expired_count() const override { return expired_count_.count(); }
   void PauseCompaction(bool paused) override { compaction_is_paused_ = paused; }
   absl::Status Close() override ABSL_LOCKS_EXCLUDED(maintain_mutex_);
-
   Lsn durable_lsn() const override { return log_->durable_lsn(); }
   Lsn appended_lsn() const override { return log_->appended_lsn(); }
   uint64_t apply_count() const override { return counts_.applies.load(std::memory_order_acquire); }

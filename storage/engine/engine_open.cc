@@ -186,6 +186,20 @@ absl::Status EngineImpl::Start(base::Random* rng) {
   SLIP_RETURN_IF_ERROR(OpenDirectory());
   SLIP_RETURN_IF_ERROR(Recover(rng));
   SLIP_RETURN_IF_ERROR(NotifyAll());
+  // Only memory counts the keys in quarantine, and it never evicts them.
+  const std::shared_ptr<const RunSet> runs = sorted_log_.view().runs;
+  absl::optional<base::KeyId> next;
+  for (const auto& run : runs->runs()) {
+    if (run->damaged_count() != 0) next.emplace();
+  }
+  while (next.has_value()) {
+    std::vector<base::KeyId> damaged;
+    SLIP_ASSIGN_OR_RETURN(next, VisitFrom(*next, [&damaged](const LocatedEntry& located) {
+                            if (located.damaged) damaged.push_back(located.entry.key_id);
+                            return true;
+                          }));
+    for (const base::KeyId& key_id : damaged) SLIP_RETURN_IF_ERROR(FindEntry(key_id).status());
+  }
   loaded_.reset();
   absl::MutexLock lock(&maintain_mutex_);
   PublishBackground();

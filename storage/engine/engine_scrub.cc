@@ -19,6 +19,11 @@
 namespace slipstream::storage {
 namespace {
 
+// Of one step of Recheck.
+constexpr size_t kRecheckedKeysMax = 32;
+constexpr size_t kRecheckedBytesMax = 1 << 20;
+constexpr size_t kRecheckVisitedMax = 16 << 10;
+
 // Returns the key in the bytes of a damaged record, if it is still that of `key_id`; else nothing.
 std::string SalvageKey(absl::string_view record, const base::KeyId& key_id) {
   if (record.size() <= sizeof(RecordHeader)) return "";
@@ -129,6 +134,47 @@ absl::StatusOr<std::vector<QuarantinedKey>> EngineImpl::ListQuarantined(size_t c
                     .ends_at_ms = entry.tombstone ? 1 : entry.expires_at_ms});
   }
   return keys;
+}
+
+absl::StatusOr<RecheckStep> EngineImpl::Recheck(base::KeyId first, absl::Time now) {
+  RecheckStep step{.next = first};
+  std::vector<LocatedEntry> damaged;
+  size_t bytes = 0;
+  size_t visited_count = 0;
+  const auto has_room = [&] {
+    return damaged.size() < kRecheckedKeysMax && bytes < kRecheckedBytesMax &&
+           visited_count < kRecheckVisitedMax;
+  };
+  const auto note = [&](const LocatedEntry& located) {
+    const Entry& entry = located.entry;
+    ++visited_count;
+    const bool is_lost = entry.value_dropped && !IsExpired(entry.expires_at_ms, now);
+    if (located.damaged && !is_lost && !collector_.Collects(entry)) {
+      damaged.push_back(located);
+      bytes += entry.record_bytes;
+    }
+    return has_room();
+  };
+  while (step.next.has_value() && has_room()) {
+    SLIP_ASSIGN_OR_RETURN(step.next, VisitFrom(*step.next, note));
+  }
+  for (const LocatedEntry& located : damaged) {
+    const Entry& entry = located.entry;
+    // Whatever fails here leaves the key as it is, and was reported when it entered quarantine.
+    const absl::StatusOr<LogBytes> read = log_->Read(located.location, entry.record_bytes);
+    CurrentRecord current{.entry = entry};
+    if (!read.ok() || !DecodeCurrent(entry, read->view(), Check::kDigest, current).ok() ||
+        base::KeyIdOf(current.record.key) != entry.key_id)
+      continue;
+    KeyDir::Exclusive locked(&keydir_, StripeOf(entry.key_id.shard()));
+    if (!locked.shard(entry.key_id.shard()).table.MarkSound(entry.key_id, located.location))
+      continue;
+    // The index of keys may have been built without it.
+    key_indexer_.Note(entry.key_id.shard(), current.record.key, absl::nullopt, StateOf(entry));
+    Notify(entry.key_id);
+    step.restored.push_back(RecordOf(current));
+  }
+  return step;
 }
 
 }  // namespace slipstream::storage

@@ -87,6 +87,8 @@ class Transaction {
   // Forgets everything. May be called when it is over.
   void Rollback();
 
+  // Whether Get of `key` would return an own write.
+  bool HasWritten(absl::string_view key) const { return writes_.contains(key); }
   // Distinct keys read, and keys written.
   size_t operation_count() const { return reads_.size() + writes_.size(); }
   // What is in memory of them: keys, values, places in the log.

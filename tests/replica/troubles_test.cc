@@ -68,8 +68,8 @@ TEST_F(TroublesTest, ADisputedClockRefusesOnlyTheReadsThatMeetAKeyThatExpires) {
     const absl::Time now = cluster_.NowOf(2);
     const auto is_refused = HasReason(base::kReasonClockWrong);
     EXPECT_THAT(replica.Get("session", now).status(), is_refused);
-    EXPECT_FALSE(replica.GetInMemory("session", now).has_value());
-    EXPECT_THAT(replica.GetMany({"session"}, now, 1000)[0].status(), is_refused);
+    EXPECT_FALSE(replica.store().Read(now).GetInMemory("session").has_value());
+    EXPECT_THAT(replica.store().Read(now).GetMany({"session"}, 1000)[0].status(), is_refused);
     EXPECT_THAT(replica.Scan({}, now).status(), is_refused);
     EXPECT_THAT(replica.Count({}).Step(1000, now).status(), is_refused);
     EXPECT_THAT(replica.List({.detail = ListDetail::kKeys}).Next({}, now).status(), is_refused);

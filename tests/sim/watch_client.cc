@@ -94,7 +94,8 @@ void WatchClient::Wake() {
 }
 
 void WatchClient::TakeTurn() {
-  const absl::StatusOr<node::WatchPage> page = host_->watchers().at(endpoint_).Next(host_->Now());
+  const absl::StatusOr<node::WatchPage> page =
+      host_->watchers().at(endpoint_).Next(host_->replica().store().Read(host_->Now()));
   if (!page.ok()) return Close();
   host_->WhenDurable(page->lsn, [this, stream = stream_, page = *page] {
     if (stream == stream_) OnPage(page);

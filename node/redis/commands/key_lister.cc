@@ -18,31 +18,24 @@ absl::StatusOr<std::vector<base::KeyId>> KeyIdsOfCursor(uint64_t cursor, const S
   base::KeyPrefix prefix;
   for (int bit = kCursorBits - 1; bit >= 0; --bit)
     prefix = base::ExtendPrefix(prefix, ((cursor - 1) >> bit) & 1, 1);
-  std::vector<base::KeyId> ids;
-  const auto visit = [&ids](const storage::Entry& entry) {
-    ids.push_back(entry.key_id);
-    return ids.size() < 2;
-  };
-  SLIP_RETURN_IF_ERROR(
-      shared.service->replica->engine().VisitEntries(base::RangeOf(prefix), visit, 2));
-  return ids;
+  return shared.service->Read().FindKeyIds(base::RangeOf(prefix), 2);
 }
 
 }  // namespace
 
 KeyLister::KeyLister(const Shared* shared, const std::string& prefix, const std::string& after)
-    : shared_(*shared), gap_(shared->service->CheckGaps(storage::RangeOfPrefix(prefix))) {
+    : shared_(*shared) {
   for (Records* const records : {&values_, &keep_alives_}) {
     if (records == &keep_alives_ && !shared->rules->MayHaveSessions(prefix)) continue;
-    records->list.emplace(shared->service->replica->List(
-        {.range = storage::RangeOfPrefix(absl::StrCat(records->prefix, prefix)),
-         .detail = ListDetail::kKeys,
-         .after = after.empty() ? "" : absl::StrCat(records->prefix, after)}));
+    records->list.emplace(
+        shared->service,
+        ListOptions{.range = storage::RangeOfPrefix(absl::StrCat(records->prefix, prefix)),
+                    .detail = ListDetail::kKeys,
+                    .after = after.empty() ? "" : absl::StrCat(records->prefix, after)});
   }
 }
 
 absl::StatusOr<std::vector<std::string>> KeyLister::Next(size_t count_max) {
-  SLIP_RETURN_IF_ERROR(gap_);
   SLIP_RETURN_IF_ERROR(Refill(values_, count_max));
   SLIP_RETURN_IF_ERROR(Refill(keep_alives_, count_max));
   std::vector<std::string> keys;
@@ -74,19 +67,18 @@ absl::StatusOr<std::string> KeyLister::KeyOfCursor(uint64_t cursor, absl::string
   if (cursor == 0) return "";
   SLIP_ASSIGN_OR_RETURN(const std::vector<base::KeyId> ids, KeyIdsOfCursor(cursor, shared));
   if (ids.size() != 1) return "";
-  const absl::StatusOr<storage::Record> record =
-      shared.service->replica->engine().GetRecord(ids[0], nullptr);
-  if (absl::IsNotFound(record.status())) return "";
-  SLIP_RETURN_IF_ERROR(record.status());
-  absl::string_view key = record->key;
+  const absl::StatusOr<std::string> found = shared.service->Read().KeyOf(ids[0]);
+  if (absl::IsNotFound(found.status())) return "";
+  SLIP_RETURN_IF_ERROR(found.status());
+  absl::string_view key = *found;
   if (shared.rules->MayHaveSessions(prefix)) absl::ConsumePrefix(&key, kKeepAlivePrefix);
   return std::string(absl::StartsWith(key, prefix) ? key : "");
 }
 
 absl::Status KeyLister::Refill(Records& records, size_t count_max) {
   if (!records.is_dry()) return absl::OkStatus();
-  SLIP_ASSIGN_OR_RETURN(const ListPage page,
-                        records.list->Next({.items_max = count_max}, shared_.service->host->Now()));
+  SLIP_ASSIGN_OR_RETURN(const ListPage page, records.list->Next({.items_max = count_max}));
+  completeness_.Update(records.list->CheckComplete());
   for (const ListItem& item : page.items)
     records.keys.push_back(item.key.substr(records.prefix.size()));
   lsn_ = std::max(lsn_, page.lsn);

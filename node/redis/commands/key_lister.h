@@ -13,6 +13,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/types/optional.h"
 #include "node/redis/commands/command.h"
+#include "node/service/range_cursors.h"
 
 namespace slipstream::node::redis {
 
@@ -25,6 +26,8 @@ class KeyLister {
   // Returns the next keys that have a record, perhaps none. A session among them may have ended.
   absl::StatusOr<std::vector<std::string>> Next(size_t count_max);
 
+  // As RangeCursor::CheckComplete, of the keys so far. RESP has no other way to say it.
+  const absl::Status& completeness() const { return completeness_; }
   bool is_done() const { return values_.is_done() && keep_alives_.is_done(); }
   storage::Lsn lsn() const { return lsn_; }
   const std::string& last_key() const { return last_key_; }
@@ -41,19 +44,19 @@ class KeyLister {
     bool is_dry() const { return list.has_value() && keys.empty(); }
 
     absl::string_view prefix;  // Before the Redis keys.
-    absl::optional<ReplicaList> list = {};
+    absl::optional<ListCursor> list = {};
     std::deque<std::string> keys = {};
   };
 
   absl::Status Refill(Records& records, size_t count_max);
 
   const Shared& shared_;
-  const absl::Status gap_;  // As Service::CheckGaps, when the lists began.
   Records values_{""};
   Records keep_alives_{kKeepAlivePrefix};  // A session that is only read ends up with just that.
   std::string last_key_;
   absl::string_view last_prefix_;
   storage::Lsn lsn_ = 0;
+  absl::Status completeness_;
 };
 
 }  // namespace slipstream::node::redis

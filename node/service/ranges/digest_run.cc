@@ -10,6 +10,7 @@
 #include "base/status_macros.h"
 #include "gossip/marks/level.h"
 #include "node/service/field_error.h"
+#include "node/service/range_cursors.h"
 
 namespace slipstream::node {
 namespace {
@@ -18,14 +19,15 @@ namespace {
 constexpr size_t kEntriesPerList = 32;
 constexpr size_t kSharedPassesMax = 256;
 
-absl::Status CheckFitForDigests(Replica& replica, const storage::ListRange& range) {
-  if (replica.reads_through() || replica.store().floors().is_stale()) {
+absl::Status CheckFitForDigests(const Service& service, const storage::ListRange& range) {
+  const ReadView view = service.Read();
+  if (view.reads_through() || view.lag() == Shortfall::kCatchingUp) {
     return base::WithReason(absl::UnavailableError("the node has yet to catch up; use another"),
                             gossip::kReasonNodeStale);
   }
   // A mirror deletes what its owner seems to lack.
-  if (replica.store().clock_trust().is_disputed()) return ReadClock::DisputedError();
-  return CheckKeyIndex(replica, range);
+  if (view.clock().is_disputed()) return ReadClock::DisputedError();
+  return CheckKeyIndex(service, range);
 }
 
 // One pass over the keys of some ranges. Not thread-safe.
@@ -34,13 +36,12 @@ class DigestPass {
   explicit DigestPass(absl::Span<const storage::ListRange> ranges) : ranges_(ranges) {}
 
   absl::Status Step(const Service& service, size_t visited_max) {
-    const absl::Time now = service.host->Now();
     for (size_t visited = 0; visited < visited_max && !is_done();) {
-      if (!list_.has_value()) SLIP_RETURN_IF_ERROR(BeginList(*service.replica));
+      if (!list_.has_value()) SLIP_RETURN_IF_ERROR(BeginList(service));
       const size_t count = std::min(ListBounds().items_max, visited_max - visited);
       SLIP_ASSIGN_OR_RETURN(const ListPage page,
-                            list_->Next({.items_max = count, .visited_max = count}, now));
-      SLIP_RETURN_IF_ERROR(Hash(page, service.replica->engine(), now));
+                            list_->Next({.items_max = count, .visited_max = count}));
+      SLIP_RETURN_IF_ERROR(Hash(page, service.Read()));
       visited += page.is_last ? page.items.size() + kEntriesPerList : count;
       if (!page.is_last) continue;
       while (digests_.size() < listed_count_) digests_.push_back(hasher_.Finish());
@@ -54,25 +55,25 @@ class DigestPass {
 
  private:
   // Ranges that adjoin take one list.
-  absl::Status BeginList(Replica& replica) {
+  absl::Status BeginList(const Service& service) {
     storage::ListRange whole = ranges_[listed_count_++];
     for (const storage::ListRange& next : ranges_.subspan(listed_count_)) {
       if (whole.is_empty() || next.is_empty() || whole.end != next.first) break;
       whole.end = next.end;
       ++listed_count_;
     }
-    SLIP_RETURN_IF_ERROR(CheckFitForDigests(replica, whole));
-    list_.emplace(replica.List({.range = whole, .detail = ListDetail::kKeys}));
+    SLIP_RETURN_IF_ERROR(CheckFitForDigests(service, whole));
+    list_.emplace(&service, ListOptions{.range = whole, .detail = ListDetail::kKeys});
     return absl::OkStatus();
   }
 
-  absl::Status Hash(const ListPage& page, storage::Engine& engine, absl::Time now) {
+  absl::Status Hash(const ListPage& page, const ReadView& view) {
     std::vector<absl::string_view> keys;
     for (const ListItem& item : page.items) keys.push_back(item.key);
-    SLIP_ASSIGN_OR_RETURN(const auto entries, engine.GetEntries(keys));
+    SLIP_ASSIGN_OR_RETURN(const auto entries, view.GetEntries(keys));
     for (size_t index = 0; index < keys.size(); ++index) {
       const absl::optional<storage::Entry>& entry = entries[index];
-      if (!entry.has_value() || storage::IsHidden(*entry, now)) continue;
+      if (!entry.has_value() || storage::IsHidden(*entry, view.now())) continue;
       while (!ranges_[digests_.size()].Contains(keys[index])) digests_.push_back(hasher_.Finish());
       hasher_.Add(keys[index], entry->expires_at_ms, entry->value_digest, entry->record_bytes);
     }
@@ -82,17 +83,15 @@ class DigestPass {
   const absl::Span<const storage::ListRange> ranges_;
   std::vector<RangeDigest> digests_;  // Of the first ranges.
   size_t listed_count_ = 0;           // The ranges that `list_` or an earlier one covers.
-  absl::optional<ReplicaList> list_;
+  absl::optional<ListCursor> list_;
   RangeHasher hasher_;
 };
 
 }  // namespace
 
-absl::Status CheckKeyIndex(Replica& replica, const storage::ListRange& range) {
-  if (range.is_empty() || replica.engine().ListKeys(range, storage::KeyOrder::kRising) != nullptr) {
-    return absl::OkStatus();
-  }
-  return base::WithReason(absl::UnavailableError(replica.options().storage.key_index
+absl::Status CheckKeyIndex(const Service& service, const storage::ListRange& range) {
+  if (service.Read().HasKeyIndex(range)) return absl::OkStatus();
+  return base::WithReason(absl::UnavailableError(service.replica->options().storage.key_index
                                                      ? "the node is building its index of keys"
                                                      : "this needs a node with --key-index=on"),
                           kReasonKeyIndexMissing);
@@ -196,19 +195,16 @@ RangeDigests DigestRun::Result() const {
   const uint64_t cluster_id = service_.replica->store().scope().cluster_id;
   return {.digests = digests_,
           .clock = service_.host->Now(),
-          .cluster_id = cluster_id != 0 ? cluster_id : service_.replica->engine().node_id(),
+          .cluster_id = cluster_id != 0 ? cluster_id : service_.replica->store().node_id(),
           .has_damage = has_damage_};
 }
 
 absl::Status DigestRun::LookForDamage() {
-  SLIP_ASSIGN_OR_RETURN(const auto damaged, service_.replica->store().quarantine().Current());
-  has_damage_ = damaged->stamp == 0;
-  for (const storage::QuarantinedKey& each : damaged->keys) {
-    const auto has_it = [&each](const storage::ListRange& range) {
-      return range.Contains(each.key);
-    };
-    if (each.key.empty() || std::any_of(ranges_.begin(), ranges_.end(), has_it)) has_damage_ = true;
-  }
+  const ReadView view = service_.Read();
+  RangeDamage damage;
+  for (const storage::ListRange& range : ranges_)
+    SLIP_RETURN_IF_ERROR(view.FindDamage(range, damage));
+  has_damage_ = !damage.is_empty();
   return absl::OkStatus();
 }
 

@@ -28,7 +28,7 @@ inline constexpr size_t kDigestsMax = 256;
 inline constexpr absl::string_view kReasonKeyIndexMissing = "KEY_INDEX_MISSING";
 
 // UNAVAILABLE (KEY_INDEX_MISSING) if a list of `range` would have to search through all keys.
-absl::Status CheckKeyIndex(Replica& replica, const storage::ListRange& range);
+absl::Status CheckKeyIndex(const Service& service, const storage::ListRange& range);
 
 struct RangeDigest {
   uint64_t count = 0;

@@ -17,19 +17,17 @@ absl::StatusOr<RangeDelete> RangeDelete::Open(Consistency* consistency,
                         DeletedRangeOf(request, consistency->service().limits()));
   SLIP_RETURN_IF_ERROR(consistency->client().grants().CheckRange(range, Access::kWrite));
   SLIP_RETURN_IF_ERROR(consistency->service().CheckWritable(range));
-  SLIP_RETURN_IF_ERROR(consistency->service().CheckGaps(range));
   return RangeDelete(consistency, std::move(range));
 }
 
 RangeDelete::RangeDelete(Consistency* consistency, storage::ListRange range)
-    : consistency_(*consistency), service_(consistency->service()), range_(std::move(range)) {
-  Replica& replica = *service_.replica;
+    : consistency_(*consistency),
+      service_(consistency->service()),
+      range_(std::move(range)),
+      scan_(&service_, range_) {
   // Without an index a list is made by one search after the other, and here no order is wanted.
-  // The list of an empty range ends without a search.
-  if (range_.is_empty() ||
-      replica.engine().ListKeys(range_, storage::KeyOrder::kRising) != nullptr) {
-    list_.emplace(replica.List({.range = range_, .detail = ListDetail::kKeys}));
-  }
+  if (service_.Read().HasKeyIndex(range_))
+    list_.emplace(&service_, ListOptions{.range = range_, .detail = ListDetail::kKeys});
 }
 
 absl::StatusOr<CallStep> RangeDelete::Next(size_t visited_max) {
@@ -37,9 +35,7 @@ absl::StatusOr<CallStep> RangeDelete::Next(size_t visited_max) {
   bounds.items_max = std::min<size_t>(bounds.items_max, service_.limits().batch_operations_max);
   bounds.bytes_max = std::min<size_t>(bounds.bytes_max, service_.limits().batch_bytes_max);
   bounds.visited_max = visited_max;
-  SLIP_ASSIGN_OR_RETURN(const ListPage page, list_.has_value()
-                                                 ? list_->Next(bounds, service_.host->Now())
-                                                 : ScanOn(bounds));
+  SLIP_ASSIGN_OR_RETURN(const ListPage page, NextKeys(bounds));
   std::vector<storage::Mutation> deletes;
   for (const ListItem& item : page.items) {
     deletes.push_back({.kind = storage::Mutation::Kind::kDelete, .key = item.key, .value = {}});
@@ -56,15 +52,30 @@ absl::StatusOr<CallStep> RangeDelete::Next(size_t visited_max) {
   return CallStep{.lsn = std::max(page.lsn, written.lsn), .is_last = page.is_last};
 }
 
+absl::StatusOr<ListPage> RangeDelete::NextKeys(const ListBounds& bounds) {
+  ListPage page;
+  if (!damage_.has_value()) {
+    SLIP_ASSIGN_OR_RETURN(page, list_.has_value() ? list_->Next(bounds) : ScanOn(bounds));
+    if (!page.is_last) return page;
+    // Otherwise they would come back when they are healed.
+    SLIP_RETURN_IF_ERROR(service_.Read().FindDamage(range_, damage_.emplace()));
+    for (const ListItem& item : page.items) damage_->keys.erase(item.key);
+  } else {
+    page.items.push_back({.key = std::move(damage_->keys.extract(damage_->keys.begin()).value())});
+  }
+  page.is_last = damage_->keys.empty();
+  return page;
+}
+
 absl::StatusOr<ListPage> RangeDelete::ScanOn(const ListBounds& bounds) {
-  absl::StatusOr<ScanPage> scanned = service_.replica->Scan({.after = after_,
-                                                             .keys_only = true,
-                                                             .items_max = bounds.items_max,
-                                                             .visited_max = bounds.visited_max},
-                                                            service_.host->Now());
+  absl::StatusOr<absl::optional<ScanPage>> step = scan_.Next({.after = after_,
+                                                              .keys_only = true,
+                                                              .items_max = bounds.items_max,
+                                                              .visited_max = bounds.visited_max});
   // A damaged record is in quarantine now: the next step passes it by.
-  if (absl::IsDataLoss(scanned.status())) return ListPage{};
-  if (!scanned.ok()) return scanned.status();
+  if (absl::IsDataLoss(step.status())) return ListPage{};
+  SLIP_ASSIGN_OR_RETURN(absl::optional<ScanPage> scanned, std::move(step));
+  if (!scanned.has_value()) return ListPage{};
   after_ = scanned->last_key_id;
   ListPage page{.is_last = !after_.has_value(), .lsn = scanned->lsn};
   for (ScanItem& item : scanned->items) {

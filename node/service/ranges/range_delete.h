@@ -10,6 +10,7 @@
 #include "absl/types/optional.h"
 #include "base/key_id.h"
 #include "node/service/consistency.h"
+#include "node/service/range_cursors.h"
 #include "node/service/ranges/list_request.h"
 #include "node/store/replica_list.h"
 #include "storage/entry.h"
@@ -35,14 +36,18 @@ class RangeDelete {
  private:
   RangeDelete(Consistency* consistency, storage::ListRange range);
 
+  // Returns the next keys to delete: those that a list gives, and then those in quarantine.
+  absl::StatusOr<ListPage> NextKeys(const ListBounds& bounds);
   // Returns the next keys of the range in the order of their hashes.
   absl::StatusOr<ListPage> ScanOn(const ListBounds& bounds);
 
   Consistency& consistency_;
   const Service& service_;
   const storage::ListRange range_;
-  absl::optional<ReplicaList> list_;   // None where all keys are searched;
+  absl::optional<ListCursor> list_;    // None where all keys are searched;
   absl::optional<base::KeyId> after_;  // then the last entry that was looked at.
+  ScanCursor scan_;
+  absl::optional<RangeDamage> damage_;  // Set once the list has ended.
   uint64_t deleted_count_ = 0;
 };
 

@@ -11,21 +11,17 @@ absl::StatusOr<ListRun> ListRun::Open(const Consistency* consistency, const List
   const Service& service = consistency->service();
   SLIP_ASSIGN_OR_RETURN(const ListOptions options, ListOptionsOf(request, service.limits()));
   SLIP_RETURN_IF_ERROR(consistency->client().grants().CheckRange(options.range, Access::kRead));
-  SLIP_RETURN_IF_ERROR(service.CheckGaps(options.range));
   return ListRun(&service, options, request.items_max == 0 ? UINT64_MAX : request.items_max);
 }
 
 ListRun::ListRun(const Service* service, const ListOptions& options, uint64_t items_max)
-    : service_(*service),
-      options_(options),
-      list_(service->replica->List(options)),
-      items_left_(items_max) {}
+    : options_(options), list_(service, options), items_left_(items_max) {}
 
 absl::StatusOr<ListRun::Page> ListRun::Next(size_t visited_max) {
   ListBounds bounds;
   bounds.items_max = std::min<uint64_t>(items_left_, bounds.items_max);
   bounds.visited_max = visited_max;
-  SLIP_ASSIGN_OR_RETURN(ListPage page, list_.Next(bounds, service_.host->Now()));
+  SLIP_ASSIGN_OR_RETURN(ListPage page, list_.Next(bounds));
   items_left_ -= page.items.size();
   return Page{.items = std::move(page.items),
               .next_page_token = page.is_last ? "" : ListTokenOf(options_, page.last_key),
@@ -37,15 +33,14 @@ absl::StatusOr<CountRun> CountRun::Open(const Consistency* consistency,
   const Service& service = consistency->service();
   SLIP_ASSIGN_OR_RETURN(const storage::ListRange range, ListRangeOf(request, service.limits()));
   SLIP_RETURN_IF_ERROR(consistency->client().grants().CheckRange(range, Access::kRead));
-  SLIP_RETURN_IF_ERROR(service.CheckGaps(range));
   return CountRun(&service, range);
 }
 
 CountRun::CountRun(const Service* service, const storage::ListRange& range)
-    : service_(*service), count_(service->replica->Count(range)) {}
+    : count_(service, range) {}
 
 absl::StatusOr<CallStep> CountRun::Next(size_t visited_max) {
-  SLIP_ASSIGN_OR_RETURN(const bool is_last, count_.Step(visited_max, service_.host->Now()));
+  SLIP_ASSIGN_OR_RETURN(const bool is_last, count_.Step(visited_max));
   return CallStep{.lsn = count_.lsn(), .is_last = is_last};
 }
 

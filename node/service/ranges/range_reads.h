@@ -12,8 +12,8 @@
 
 #include "absl/status/statusor.h"
 #include "node/service/consistency.h"
+#include "node/service/range_cursors.h"
 #include "node/service/ranges/list_request.h"
-#include "node/store/key_count.h"
 #include "node/store/replica_list.h"
 
 namespace slipstream::node {
@@ -30,9 +30,10 @@ class ListRun {
   // Errors as ListOptionsOf and Grants::CheckRange.
   static absl::StatusOr<ListRun> Open(const Consistency* consistency, const ListRequest& request);
 
-  // Errors as ReplicaList::Next.
+  // Errors as ListCursor::Next.
   absl::StatusOr<Page> Next(size_t visited_max);
 
+  Shortfall shortfall() const { return list_.shortfall(); }
   ListDetail detail() const { return options_.detail; }
   // What it keeps between two steps.
   size_t memory_bytes() const { return list_.memory_bytes(); }
@@ -40,9 +41,8 @@ class ListRun {
  private:
   ListRun(const Service* service, const ListOptions& options, uint64_t items_max);
 
-  const Service& service_;
   const ListOptions options_;
-  ReplicaList list_;
+  ListCursor list_;
   uint64_t items_left_;
 };
 
@@ -52,16 +52,16 @@ class CountRun {
   // Errors as ListRangeOf and Grants::CheckRange.
   static absl::StatusOr<CountRun> Open(const Consistency* consistency, const RangeRequest& request);
 
-  // Errors as KeyCount::Step.
+  // Errors as CountCursor::Step.
   absl::StatusOr<CallStep> Next(size_t visited_max);
 
+  Shortfall shortfall() const { return count_.shortfall(); }
   uint64_t count() const { return count_.count(); }
 
  private:
   CountRun(const Service* service, const storage::ListRange& range);
 
-  const Service& service_;
-  KeyCount count_;
+  CountCursor count_;
 };
 
 }  // namespace slipstream::node

@@ -1,5 +1,6 @@
 #include "node/service/ranges/watch_run.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -12,6 +13,10 @@
 
 namespace slipstream::node {
 namespace {
+
+// No write tells a watch that a gap has closed, or that a key without a name was healed.
+constexpr absl::Duration kGapPeriod = absl::Milliseconds(200);
+constexpr absl::Duration kDamagePeriod = absl::Seconds(1);
 
 absl::StatusOr<storage::ListRange> WatchedRangeOf(const WatchRequest& request,
                                                   const storage::Limits& limits) {
@@ -62,8 +67,25 @@ WatchRun::WatchRun(Replica* replica, WatchPlan plan, absl::AnyInvocable<void()> 
       range_mark_(RangeMarkOf(plan.options.range)),
       watcher_(&replica->store(), std::move(plan.options), std::move(wake)) {}
 
-absl::StatusOr<WatchPage> WatchRun::Next(absl::Time now) {
-  SLIP_ASSIGN_OR_RETURN(WatchPage page, watcher_.Next(now));
+absl::StatusOr<WatchPage> WatchRun::Next(const ReadView& view) {
+  const bool has_gap = !view.CheckKnown(watcher_.range()).ok();
+  RangeDamage damage;
+  for (bool is_searching = watcher_.may_lack_key(); is_searching;) {
+    SLIP_ASSIGN_OR_RETURN(is_searching, view.SearchLostValues());
+  }
+  // Before the page too: a key that is healed after this may not be in it yet.
+  if (watcher_.may_lack_key()) SLIP_RETURN_IF_ERROR(view.FindDamage(watcher_.range(), damage));
+  SLIP_ASSIGN_OR_RETURN(WatchPage page, watcher_.Next(view.now()));
+  if (watcher_.may_lack_key()) SLIP_RETURN_IF_ERROR(view.FindDamage(watcher_.range(), damage));
+
+  page.shortfall = !damage.is_empty() ? Shortfall::kDamage
+                   : has_gap          ? Shortfall::kMirrorGap
+                                      : view.lag();
+  page.has_news = std::exchange(shortfall_, page.shortfall) != page.shortfall || page.has_news;
+  if (!page.is_current) page.next_turn = view.now();
+  if (has_gap || !damage.is_empty())
+    page.next_turn = std::min(page.next_turn, view.now() + (has_gap ? kGapPeriod : kDamagePeriod));
+  page.is_current = page.is_current && !has_gap;
   if (page.token.has_value() && GivesRangeMarks(replica_)) {
     page.token->Add(base::Version{range_mark_, kRangeActor});
   }

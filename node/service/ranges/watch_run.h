@@ -46,8 +46,9 @@ class WatchRun {
   // `replica` must outlive the run. `wake` as in Feed::Subscribe.
   WatchRun(Replica* replica, WatchPlan plan, absl::AnyInvocable<void()> wake);
 
-  // As Watcher::Next. The token of the page is the one for the client.
-  absl::StatusOr<WatchPage> Next(absl::Time now);
+  // As Watcher::Next. The token of the page is the one for the client. While a mirror has yet to
+  // bring keys of the range, no page is current; so only `next_turn` tells when to go on.
+  absl::StatusOr<WatchPage> Next(const ReadView& view);
 
   size_t expiry_bytes() const { return watcher_.expiry_bytes(); }
 
@@ -55,6 +56,7 @@ class WatchRun {
   Replica& replica_;
   const uint64_t range_mark_;
   Watcher watcher_;
+  Shortfall shortfall_ = Shortfall::kNone;  // Of the last page.
 };
 
 }  // namespace slipstream::node

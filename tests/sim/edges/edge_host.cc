@@ -177,9 +177,10 @@ absl::StatusOr<std::unique_ptr<node::MirrorSide>> EdgeHost::OpenHub() {
   return std::make_unique<LinkedSide>(std::make_shared<HubLink>(&hub_, node_.index(), node));
 }
 
-void EdgeHost::SetGaps(const node::MirroredPrefix& mirrored, std::vector<storage::ListRange> gaps) {
+void EdgeHost::SetGaps(const node::MirroredPrefix& mirrored, std::vector<storage::ListRange> gaps,
+                       node::GapCause cause) {
   node_.Record("gaps", gaps.size(), 0, mirrored.prefix);
-  gaps_.Set(mirrored.prefix, std::move(gaps));
+  gaps_.Set(mirrored.prefix, std::move(gaps), cause);
   hub_.on_gaps(node_.index());
 }
 

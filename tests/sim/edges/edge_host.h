@@ -18,7 +18,7 @@
 #include "base/random.h"
 #include "node/mirror/local_side.h"
 #include "node/mirror/mirror.h"
-#include "node/service/gaps.h"
+#include "node/read/gaps.h"
 #include "tests/sim/node_host.h"
 #include "tests/sim/world.h"
 
@@ -63,7 +63,8 @@ class EdgeHost final : public node::MirrorHost {
   std::shared_ptr<node::Executor> executor() override;
   std::unique_ptr<node::EdgeSide> OpenEdge() override { return hub_.OpenSide(&node_); }
   absl::StatusOr<std::unique_ptr<node::MirrorSide>> OpenHub() override;
-  void SetGaps(const node::MirroredPrefix& mirrored, std::vector<storage::ListRange> gaps) override;
+  void SetGaps(const node::MirroredPrefix& mirrored, std::vector<storage::ListRange> gaps,
+               node::GapCause cause) override;
 
  private:
   NodeHost& node_;

@@ -22,6 +22,7 @@ _INCLUDED = [
     "//node/messages",
     "//node/mirror",
     "//node/mirror:anchor",
+    "//node/read",
     "//node/record",
     "//node/repair",
     "//node/replica",

@@ -51,12 +51,14 @@ class CountRequest(_message.Message):
     def __init__(self, range: _Optional[_Union[KeyRange, _Mapping]] = ..., token: _Optional[str] = ...) -> None: ...
 
 class CountResponse(_message.Message):
-    __slots__ = ["count", "token"]
+    __slots__ = ["count", "incomplete", "token"]
     COUNT_FIELD_NUMBER: _ClassVar[int]
+    INCOMPLETE_FIELD_NUMBER: _ClassVar[int]
     TOKEN_FIELD_NUMBER: _ClassVar[int]
     count: int
+    incomplete: Incomplete
     token: str
-    def __init__(self, count: _Optional[int] = ..., token: _Optional[str] = ...) -> None: ...
+    def __init__(self, count: _Optional[int] = ..., token: _Optional[str] = ..., incomplete: _Optional[_Union[Incomplete, _Mapping]] = ...) -> None: ...
 
 class DeleteRangeRequest(_message.Message):
     __slots__ = ["level", "range", "token"]
@@ -157,6 +159,23 @@ class GetResponse(_message.Message):
     version: Version
     def __init__(self, value: _Optional[bytes] = ..., version: _Optional[_Union[Version, _Mapping]] = ..., expires_at_ms: _Optional[int] = ..., level: _Optional[_Union[Level, str]] = ..., token: _Optional[str] = ...) -> None: ...
 
+class Incomplete(_message.Message):
+    __slots__ = ["cause", "keys_missing", "message"]
+    class Cause(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+        __slots__ = []
+    CAUSE_CATCHING_UP: Incomplete.Cause
+    CAUSE_DAMAGE: Incomplete.Cause
+    CAUSE_FIELD_NUMBER: _ClassVar[int]
+    CAUSE_HELD_BACK: Incomplete.Cause
+    CAUSE_MIRROR: Incomplete.Cause
+    CAUSE_UNSPECIFIED: Incomplete.Cause
+    KEYS_MISSING_FIELD_NUMBER: _ClassVar[int]
+    MESSAGE_FIELD_NUMBER: _ClassVar[int]
+    cause: Incomplete.Cause
+    keys_missing: bool
+    message: str
+    def __init__(self, cause: _Optional[_Union[Incomplete.Cause, str]] = ..., keys_missing: bool = ..., message: _Optional[str] = ...) -> None: ...
+
 class IncrementRequest(_message.Message):
     __slots__ = ["by", "key", "level", "must_exist", "token", "ttl"]
     BY_FIELD_NUMBER: _ClassVar[int]
@@ -217,14 +236,16 @@ class ListRequest(_message.Message):
     def __init__(self, range: _Optional[_Union[KeyRange, _Mapping]] = ..., reverse: bool = ..., limit: _Optional[int] = ..., detail: _Optional[_Union[ListDetail, str]] = ..., page_token: _Optional[bytes] = ..., token: _Optional[str] = ..., background: bool = ...) -> None: ...
 
 class ListResponse(_message.Message):
-    __slots__ = ["items", "next_page_token", "token"]
+    __slots__ = ["incomplete", "items", "next_page_token", "token"]
+    INCOMPLETE_FIELD_NUMBER: _ClassVar[int]
     ITEMS_FIELD_NUMBER: _ClassVar[int]
     NEXT_PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
     TOKEN_FIELD_NUMBER: _ClassVar[int]
+    incomplete: Incomplete
     items: _containers.RepeatedCompositeFieldContainer[ScanResponse.Item]
     next_page_token: bytes
     token: str
-    def __init__(self, items: _Optional[_Iterable[_Union[ScanResponse.Item, _Mapping]]] = ..., next_page_token: _Optional[bytes] = ..., token: _Optional[str] = ...) -> None: ...
+    def __init__(self, items: _Optional[_Iterable[_Union[ScanResponse.Item, _Mapping]]] = ..., next_page_token: _Optional[bytes] = ..., token: _Optional[str] = ..., incomplete: _Optional[_Union[Incomplete, _Mapping]] = ...) -> None: ...
 
 class MultiGetRequest(_message.Message):
     __slots__ = ["background", "keys", "level", "token"]
@@ -375,7 +396,7 @@ class ScanRequest(_message.Message):
     def __init__(self, prefix: _Optional[bytes] = ..., page_token: _Optional[bytes] = ..., page_size: _Optional[int] = ..., keys_only: bool = ..., token: _Optional[str] = ...) -> None: ...
 
 class ScanResponse(_message.Message):
-    __slots__ = ["items", "next_page_token", "token"]
+    __slots__ = ["incomplete", "items", "next_page_token", "token"]
     class Item(_message.Message):
         __slots__ = ["expires_at_ms", "key", "value", "value_digest", "version"]
         EXPIRES_AT_MS_FIELD_NUMBER: _ClassVar[int]
@@ -389,13 +410,15 @@ class ScanResponse(_message.Message):
         value_digest: bytes
         version: Version
         def __init__(self, key: _Optional[bytes] = ..., value: _Optional[bytes] = ..., version: _Optional[_Union[Version, _Mapping]] = ..., expires_at_ms: _Optional[int] = ..., value_digest: _Optional[bytes] = ...) -> None: ...
+    INCOMPLETE_FIELD_NUMBER: _ClassVar[int]
     ITEMS_FIELD_NUMBER: _ClassVar[int]
     NEXT_PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
     TOKEN_FIELD_NUMBER: _ClassVar[int]
+    incomplete: Incomplete
     items: _containers.RepeatedCompositeFieldContainer[ScanResponse.Item]
     next_page_token: bytes
     token: str
-    def __init__(self, items: _Optional[_Iterable[_Union[ScanResponse.Item, _Mapping]]] = ..., next_page_token: _Optional[bytes] = ..., token: _Optional[str] = ...) -> None: ...
+    def __init__(self, items: _Optional[_Iterable[_Union[ScanResponse.Item, _Mapping]]] = ..., next_page_token: _Optional[bytes] = ..., token: _Optional[str] = ..., incomplete: _Optional[_Union[Incomplete, _Mapping]] = ...) -> None: ...
 
 class Superseded(_message.Message):
     __slots__ = ["by", "version"]
@@ -549,7 +572,7 @@ class WatchRequest(_message.Message):
     def __init__(self, key: _Optional[bytes] = ..., range: _Optional[_Union[KeyRange, _Mapping]] = ..., token: _Optional[str] = ..., present: bool = ..., may_start_over: bool = ..., expiry: bool = ..., keys_only: bool = ..., progress_interval_ms: _Optional[int] = ...) -> None: ...
 
 class WatchResponse(_message.Message):
-    __slots__ = ["clock_ms", "current", "cut_off", "events", "expiry", "fell_behind", "member_count", "reachable_count", "starts_over", "token"]
+    __slots__ = ["clock_ms", "current", "cut_off", "events", "expiry", "fell_behind", "incomplete", "member_count", "reachable_count", "starts_over", "token"]
     class Event(_message.Message):
         __slots__ = ["deleted", "expired", "expires_at_ms", "key", "value", "version"]
         DELETED_FIELD_NUMBER: _ClassVar[int]
@@ -571,6 +594,7 @@ class WatchResponse(_message.Message):
     EVENTS_FIELD_NUMBER: _ClassVar[int]
     EXPIRY_FIELD_NUMBER: _ClassVar[int]
     FELL_BEHIND_FIELD_NUMBER: _ClassVar[int]
+    INCOMPLETE_FIELD_NUMBER: _ClassVar[int]
     MEMBER_COUNT_FIELD_NUMBER: _ClassVar[int]
     REACHABLE_COUNT_FIELD_NUMBER: _ClassVar[int]
     STARTS_OVER_FIELD_NUMBER: _ClassVar[int]
@@ -581,11 +605,12 @@ class WatchResponse(_message.Message):
     events: _containers.RepeatedCompositeFieldContainer[WatchResponse.Event]
     expiry: bool
     fell_behind: bool
+    incomplete: Incomplete
     member_count: int
     reachable_count: int
     starts_over: bool
     token: str
-    def __init__(self, events: _Optional[_Iterable[_Union[WatchResponse.Event, _Mapping]]] = ..., token: _Optional[str] = ..., fell_behind: bool = ..., current: bool = ..., starts_over: bool = ..., cut_off: bool = ..., reachable_count: _Optional[int] = ..., member_count: _Optional[int] = ..., expiry: bool = ..., clock_ms: _Optional[int] = ...) -> None: ...
+    def __init__(self, events: _Optional[_Iterable[_Union[WatchResponse.Event, _Mapping]]] = ..., token: _Optional[str] = ..., fell_behind: bool = ..., current: bool = ..., starts_over: bool = ..., cut_off: bool = ..., reachable_count: _Optional[int] = ..., member_count: _Optional[int] = ..., expiry: bool = ..., clock_ms: _Optional[int] = ..., incomplete: _Optional[_Union[Incomplete, _Mapping]] = ...) -> None: ...
 
 class Level(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []

@@ -1,4 +1,4 @@
-#include "node/store/quarantine.h"
+#include "node/read/quarantine.h"
 
 #include <algorithm>
 #include <cstdint>
@@ -90,6 +90,7 @@ void Quarantine::Set(Inherited next) {
     absl::MutexLock lock(&mutex_);
     touched.merge(std::exchange(inherited_, std::move(next)));
     inherited_count_ = inherited_.size();
+    NoteArrival();
   }
   for (const auto& [key_id, each] : touched) observer_.OnChange(key_id);
 }
@@ -97,15 +98,14 @@ void Quarantine::Set(Inherited next) {
 absl::StatusOr<std::shared_ptr<const Quarantine::List>> Quarantine::Current() {
   storage::NoteDiskWait("the lock of the quarantine");
   absl::MutexLock lock(&change_mutex_);
+  const uint64_t arrival_count = arrival_count_;
   const uint64_t count = engine_->stats().damaged_key_count;
-  const auto is_damaged = [this](const storage::QuarantinedKey& each) {
-    return absl::IsDataLoss(engine_->GetRecord(each.key_id, nullptr).status());
-  };
   if (count == 0 || count > kQuarantinedMax) {
     damaged_.clear();
-  } else if (count != damaged_count_ ||
-             !std::all_of(damaged_.begin(), damaged_.end(), is_damaged)) {
+  } else if (arrival_count != listed_arrival_count_ || damaged_count_ > kQuarantinedMax) {
     SLIP_ASSIGN_OR_RETURN(damaged_, engine_->ListQuarantined(kQuarantinedMax));
+  } else {
+    std::erase_if(damaged_, [this](const auto& each) { return !IsDamaged(each.key_id); });
   }
   damaged_count_ = count;
   Inherited all = inherited();
@@ -118,7 +118,14 @@ absl::StatusOr<std::shared_ptr<const Quarantine::List>> Quarantine::Current() {
   if (!is_whole || list.keys != last()->keys) ++stamp_;
   list.stamp = is_whole ? stamp_ : 0;
   absl::MutexLock last_lock(&mutex_);
+  listed_arrival_count_ = arrival_count;
   return last_ = std::make_shared<const List>(std::move(list));
+}
+
+absl::StatusOr<std::shared_ptr<const Quarantine::List>> Quarantine::Recent() {
+  if (arrival_count_ != listed_arrival_count_) return Current();
+  std::shared_ptr<const List> list = last();
+  return list->stamp == 0 ? Current() : list;
 }
 
 std::shared_ptr<const Quarantine::List> Quarantine::last() const {
@@ -145,6 +152,10 @@ base::Version Quarantine::InheritedVersion(const base::KeyId& key_id) const {
   absl::MutexLock lock(&mutex_);
   const auto found = inherited_.find(key_id);
   return found == inherited_.end() ? base::Version() : found->second.version;
+}
+
+bool Quarantine::IsDamaged(const base::KeyId& key_id) const {
+  return absl::IsDataLoss(engine_->GetRecord(key_id, nullptr).status());
 }
 
 base::Version Quarantine::HeldVersion(const base::KeyId& key_id) const {

@@ -4,8 +4,8 @@
 // in quarantine when this node took its marks. Without them, those marks would vouch for an older
 // value. An inherited key hides every older entry, and leaves when its version or a newer one
 // arrives.
-#ifndef SLIPSTREAM_NODE_STORE_QUARANTINE_H_
-#define SLIPSTREAM_NODE_STORE_QUARANTINE_H_
+#ifndef SLIPSTREAM_NODE_READ_QUARANTINE_H_
+#define SLIPSTREAM_NODE_READ_QUARANTINE_H_
 
 #include <atomic>
 #include <cstddef>
@@ -59,8 +59,17 @@ class Quarantine {
   // Looks at all entries if the engine's keys have changed; errors as Engine::VisitEntries. Shared,
   // as many peers may ask.
   absl::StatusOr<std::shared_ptr<const List>> Current() ABSL_LOCKS_EXCLUDED(change_mutex_);
+  // The same, but it may have keys that were healed since. Costs nothing unless keys have arrived.
+  absl::StatusOr<std::shared_ptr<const List>> Recent() ABSL_LOCKS_EXCLUDED(change_mutex_);
   // What Current has returned last. Never waits for the disk.
   std::shared_ptr<const List> last() const ABSL_LOCKS_EXCLUDED(mutex_);
+
+  // As ChangeObserver::OnQuarantine.
+  void NoteArrival() { ++arrival_count_; }
+  // Rises whenever a key enters quarantine.
+  uint64_t arrival_count() const { return arrival_count_.load(); }
+  // Whether `key_id` is in quarantine now.
+  bool Has(const base::KeyId& key_id) const { return IsDamaged(key_id) || !Check(key_id).ok(); }
 
   size_t inherited_count() const { return inherited_count_.load(); }
   // Whether a newer version of `key_id` than `held` is inherited.
@@ -77,6 +86,7 @@ class Quarantine {
   Inherited inherited() const ABSL_LOCKS_EXCLUDED(mutex_);
   base::Version InheritedVersion(const base::KeyId& key_id) const ABSL_LOCKS_EXCLUDED(mutex_);
   base::Version HeldVersion(const base::KeyId& key_id) const;
+  bool IsDamaged(const base::KeyId& key_id) const;
   // Takes the older record that an inherited key hides out of the engine.
   absl::Status DropHidden(const base::KeyId& key_id);
   absl::Status Save(Inherited next) ABSL_EXCLUSIVE_LOCKS_REQUIRED(change_mutex_);
@@ -87,6 +97,8 @@ class Quarantine {
   storage::ChangeObserver& observer_;
   storage::Engine* engine_ = nullptr;
   std::atomic<size_t> inherited_count_ = 0;
+  std::atomic<uint64_t> arrival_count_ = 1;
+  std::atomic<uint64_t> listed_arrival_count_ = 0;  // As of `last_`.
 
   absl::Mutex change_mutex_;                                   // Held while the disk works.
   QuarantinedKeys damaged_ ABSL_GUARDED_BY(change_mutex_);     // Of the engine,
@@ -100,4 +112,4 @@ class Quarantine {
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_STORE_QUARANTINE_H_
+#endif  // SLIPSTREAM_NODE_READ_QUARANTINE_H_
