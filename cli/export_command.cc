@@ -80,9 +80,10 @@ absl::StatusOr<ExitCode> ExportCommand::Export(Session& session) const {
                                    "; leave one out, or name a FILE"));
   }
   const absl::Time begin = absl::Now();
-  SLIP_ASSIGN_OR_RETURN(const Source source, snapshot_.is_given()
-                                                 ? OpenSnapshot(request, session)
-                                                 : OpenNode(request, ranges, session));
+  Completeness completeness;
+  SLIP_ASSIGN_OR_RETURN(const Source source,
+                        snapshot_.is_given() ? OpenSnapshot(request, session)
+                                             : OpenNode(request, ranges, completeness, session));
   const Interrupt interrupt;
   const absl::StatusOr<Amount> written =
       to_file ? WriteFile(source, format, interrupt, session)
@@ -97,23 +98,23 @@ absl::StatusOr<ExitCode> ExportCommand::Export(Session& session) const {
     interrupt.Obey();
   }
   SLIP_RETURN_IF_ERROR(written.status());
-  if (!to_file) return ExitCode::kOk;
   const absl::Duration elapsed = absl::Now() - begin;
-  if (session.format == OutputFormat::kJson) {
+  if (to_file && session.format == OutputFormat::kJson) {
     session.out << Line(Json{{"keys", written->key_count},
                              {"bytes", written->bytes},
                              {"elapsed_ms", absl::ToInt64Milliseconds(elapsed)}});
-  } else {
+  } else if (to_file) {
     session.out << "wrote " << FormatCount(written->key_count, "key", "keys") << " ("
                 << FormatBytes(written->bytes) << ") to " << file_ << " in "
                 << DescribeDuration(elapsed) << "\n";
   }
+  SLIP_RETURN_IF_ERROR(completeness.Conclude(allow_behind_.value(), session.error));
   return ExitCode::kOk;
 }
 
 absl::StatusOr<ExportCommand::Source> ExportCommand::OpenNode(
     const v1::ListRequest& request, const std::vector<v1::KeyRange>& ranges,
-    Session& session) const {
+    Completeness& completeness, Session& session) const {
   SLIP_ASSIGN_OR_RETURN(const Consistency consistency, consistency_.Open());
   // Shared, as a std::function must be copyable.
   SLIP_ASSIGN_OR_RETURN(const std::shared_ptr<Client> client,
@@ -128,7 +129,7 @@ absl::StatusOr<ExportCommand::Source> ExportCommand::OpenNode(
   if (!sessions_ && !IsAllKeys(request.range()) &&
       HasFurtherRecords(request.range(), client->endpoint(), session))
     session.error << SessionsWarning(kLossOfExport) << "\n";
-  source.list = [this, client, request, ranges, by_hash,
+  source.list = [this, client, request, ranges, by_hash, &completeness,
                  &session](Client::TakeItems take) -> absl::Status {
     const std::string first_endpoint = client->endpoint();
     if (by_hash) {
@@ -139,8 +140,8 @@ absl::StatusOr<ExportCommand::Source> ExportCommand::OpenNode(
     for (const v1::KeyRange& range : ranges) {
       v1::ListRequest part = request;
       *part.mutable_range() = range;
-      SLIP_RETURN_IF_ERROR(by_hash ? ScanKeys(part, *client, take)
-                                   : ListKeys(part, *client, session.error, take));
+      SLIP_RETURN_IF_ERROR(by_hash ? ScanKeys(part, *client, completeness, take)
+                                   : ListKeys(part, *client, completeness, session.error, take));
     }
     const bool is_trusted =
         client->endpoint() == first_endpoint || allow_behind_.value() == node::IfBehind::kAllow;
@@ -151,9 +152,7 @@ absl::StatusOr<ExportCommand::Source> ExportCommand::OpenNode(
 
 absl::StatusOr<ExportCommand::Source> ExportCommand::OpenSnapshot(const v1::ListRequest& request,
                                                                   Session& session) const {
-  if (allow_behind_.value() == node::IfBehind::kAllow) {
-    return UsageError("--allow-behind is about a node, and --snapshot asks none");
-  }
+  SLIP_RETURN_IF_ERROR(allow_behind_.CheckNotGiven());
   if (file_ != "-") SLIP_RETURN_IF_ERROR(CheckOutsideSnapshot(file_, snapshot_.path()));
   bool has_sessions = false;
   const auto also = [&](absl::string_view key) {
@@ -231,7 +230,7 @@ void ExportCommand::Register(CommandLine& line) {
                     "Writes JSON Lines in the byte order of the keys. Import reads them back "
                     "exactly: any bytes, and\nwhen a key expires. CSV and tab-separated "
                     "lines are refused at the first key that they cannot\ncarry. FILE gets "
-                    "its name only when it is whole. --timeout is the longest silence, not "
+                    "its name only at the very end. --timeout is the longest silence, not "
                     "the\nwhole time.",
                 .examples = {"slipctl export backup.jsonl",
                              "slipctl export --prefix user/ --format=csv users.csv",

@@ -43,7 +43,8 @@ class ExportCommand {
   absl::StatusOr<ExitCode> Export(Session& session) const;
   absl::StatusOr<PairFormat> ChooseFormat() const;
   absl::StatusOr<Source> OpenNode(const v1::ListRequest& request,
-                                  const std::vector<v1::KeyRange>& ranges, Session& session) const;
+                                  const std::vector<v1::KeyRange>& ranges,
+                                  Completeness& completeness, Session& session) const;
   absl::StatusOr<Source> OpenSnapshot(const v1::ListRequest& request, Session& session) const;
   absl::StatusOr<Amount> WriteFile(const Source& source, PairFormat format,
                                    const Interrupt& interrupt, Session& session) const;

@@ -70,6 +70,7 @@ absl::StatusOr<ExitCode> ScanCommands::Scan(Session& session) const {
     return session.out ? absl::OkStatus() : absl::UnknownError("cannot write to standard output");
   };
   if (snapshot_.is_given()) {
+    SLIP_RETURN_IF_ERROR(allow_behind_.CheckNotGiven());
     SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<SnapshotKeys> keys,
                           snapshot_.Open(request, consistency_, session.error,
                                          by_hash ? KeyOrder::kHash : KeyOrder::kBytes));
@@ -79,14 +80,17 @@ absl::StatusOr<ExitCode> ScanCommands::Scan(Session& session) const {
   SLIP_ASSIGN_OR_RETURN(const Consistency consistency, consistency_.Open());
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
                         Client::Connect(session.nodes, session.timeout, consistency));
-  SLIP_RETURN_IF_ERROR(by_hash ? ScanKeys(request, *client, print)
-                               : ListKeys(request, *client, session.error, print));
+  Completeness completeness;
+  SLIP_RETURN_IF_ERROR(by_hash ? ScanKeys(request, *client, completeness, print)
+                               : ListKeys(request, *client, completeness, session.error, print));
+  SLIP_RETURN_IF_ERROR(completeness.Conclude(allow_behind_.value(), session.error));
   return ExitCode::kOk;
 }
 
-absl::StatusOr<uint64_t> ScanCommands::CountOf(const v1::KeyRange& range,
-                                               const Session& session) const {
+absl::StatusOr<uint64_t> ScanCommands::CountOf(const v1::KeyRange& range, const Session& session,
+                                               Completeness& completeness) const {
   if (snapshot_.is_given()) {
+    SLIP_RETURN_IF_ERROR(allow_behind_.CheckNotGiven());
     v1::ListRequest request;
     *request.mutable_range() = range;
     request.set_detail(v1::LIST_DETAIL_KEYS);
@@ -97,17 +101,19 @@ absl::StatusOr<uint64_t> ScanCommands::CountOf(const v1::KeyRange& range,
   SLIP_ASSIGN_OR_RETURN(const Consistency consistency, consistency_.Open());
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
                         Client::Connect(session.nodes, ConnectTimeout(session), consistency));
-  return CountKeys(range, session.timeout, *client);
+  return CountKeys(range, session.timeout, *client, completeness);
 }
 
 absl::StatusOr<ExitCode> ScanCommands::Count(Session& session) const {
   SLIP_ASSIGN_OR_RETURN(const v1::KeyRange range, count_range_.Parse());
-  SLIP_ASSIGN_OR_RETURN(const uint64_t count, CountOf(range, session));
+  Completeness completeness;
+  SLIP_ASSIGN_OR_RETURN(const uint64_t count, CountOf(range, session, completeness));
   if (session.format == OutputFormat::kJson) {
     session.out << Line(Json{{"keys", count}});
   } else {
     session.out << count << "\n";
   }
+  SLIP_RETURN_IF_ERROR(completeness.Conclude(allow_behind_.value(), session.error));
   return ExitCode::kOk;
 }
 
@@ -143,6 +149,7 @@ void ScanCommands::RegisterScan(CommandLine& line) {
                   "key (default), or hash: by SHA-256(key), a search\nthrough all keys")
       ->type_name("ORDER");
   consistency_.AddTokenFileTo(scan);
+  allow_behind_.AddTo(scan);
   snapshot_.AddTo(scan);
 }
 
@@ -160,6 +167,7 @@ void ScanCommands::RegisterCount(CommandLine& line) {
   count_range_.AddArgumentTo(count);
   count_range_.AddTo(count);
   consistency_.AddTokenFileTo(count);
+  allow_behind_.AddTo(count);
   snapshot_.AddTo(count);
 }
 

@@ -10,6 +10,7 @@
 #include "base/error_reason.h"
 #include "base/status_macros.h"
 #include "cli/terminal/error_message.h"
+#include "cli/terminal/exit_code.h"
 #include "cli/terminal/text.h"
 #include "gossip/marks/level.h"
 #include "node/threads/real_clock.h"
@@ -66,8 +67,13 @@ absl::Status AllRefuse(const std::vector<Refusal>& refusals) {
 
 void AllowBehindFlag::AddTo(CLI::App& command) {
   command.add_flag("--allow-behind", is_given_,
-                   "If all endpoints are recovering, stale or far behind,\n"
-                   "take the data of the first as it is");
+                   "If all endpoints are behind or lack keys, take the\n"
+                   "data as it is, and exit with 0");
+}
+
+absl::Status AllowBehindFlag::CheckNotGiven() const {
+  if (!is_given_) return absl::OkStatus();
+  return UsageError("--allow-behind is about a node, and --snapshot asks none");
 }
 
 absl::Status AskNodesForBackup(Client& client, const Session& session, IfBehind if_behind,

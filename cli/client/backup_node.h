@@ -27,6 +27,8 @@ class AllowBehindFlag {
   node::IfBehind value() const {
     return is_given_ ? node::IfBehind::kAllow : node::IfBehind::kRefuse;
   }
+  // For a command that reads a snapshot: a usage error if the flag is given.
+  absl::Status CheckNotGiven() const;
 
  private:
   bool is_given_ = false;

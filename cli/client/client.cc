@@ -40,9 +40,6 @@ namespace {
 constexpr absl::Duration kStreamWait = absl::Seconds(5);
 // Twice the time after which a node tells a watcher that nothing has changed.
 constexpr absl::Duration kWatchSilence = absl::Seconds(10);
-// For each endpoint: TCP, TLS and HTTP/2 take a round trip each, which may be 1.5 s.
-constexpr absl::Duration kConnectTimeoutMax = absl::Seconds(6);
-constexpr absl::Duration kConnectTimeoutDefault = absl::Seconds(2);
 // After new certificates were of no use, they are not tried for so long.
 constexpr absl::Duration kRenewalPause = absl::Seconds(1);
 constexpr absl::string_view kLacksMirrors = "knows no mirrors";
@@ -261,18 +258,20 @@ class Client::Connection {
   // Hands the items of a listing to `take`, from one node after the other.
   template <typename Request, typename Response>
   absl::Status ReadListing(StartStream<Request, Response> start, Request request,
-                           absl::Duration timeout, TakeItems take) {
+                           absl::Duration timeout, TakeItems take, Completeness& completeness) {
     absl::Status taken;
     bool has_begun = false;
     absl::Status lost;  // How the last node that knew the call has ended it.
     while (true) {
       const std::string begun_at = request.page_token();
-      const absl::Status status = ReadItems(start, request, timeout, [&](const Items& items) {
-        has_begun = has_begun || !items.empty();
-        return taken = take(items);
-      });
+      const absl::Status status =
+          ReadItems(start, request, timeout, completeness, [&](const Items& items) {
+            has_begun = has_begun || !items.empty();
+            return taken = take(items);
+          });
       // An error of `take` is no node's.
       if (status.ok() || !taken.ok()) return status;
+      if (completeness.Retries(endpoint_, status, [this] { return MoveOn(); })) continue;
       if (!absl::IsUnimplemented(status)) lost = status;
       if (Leave(status, Effect::kNone)) continue;
       // A node that is well gives up the call of a client that stands still, as in a pager.
@@ -309,13 +308,14 @@ class Client::Connection {
   // Hands the items that this node gives to `take`, and makes `request` ask for what is left.
   template <typename Request, typename Response>
   absl::Status ReadItems(StartStream<Request, Response> start, Request& request,
-                         absl::Duration timeout, TakeItems take) {
+                         absl::Duration timeout, Completeness& completeness, TakeItems take) {
     const bool is_bounded = ItemsMaxOf(request) != 0;
     bool is_complete = false;
     const absl::Status status = ReadStream(
         start, consistency_.Attach(request), Effect::kNone, Silence(timeout),
         [&](const Response& response) -> absl::Status {
           is_complete = false;
+          SLIP_RETURN_IF_ERROR(completeness.AdmitPage(endpoint_, response));
           SLIP_RETURN_IF_ERROR(Keep(response.token()));
           SLIP_RETURN_IF_ERROR(take(response.items()));
           request.set_page_token(response.next_page_token());
@@ -352,12 +352,6 @@ class Client::Connection {
   std::unique_ptr<v1::KvService::Stub> kv_;
   std::unique_ptr<v1::AdminService::Stub> admin_;
 };
-
-absl::Duration ConnectTimeout(const Session& session) {
-  const auto count = static_cast<int64_t>(session.nodes.endpoints.size());
-  return std::min(session.timeout,
-                  session.is_timeout_given ? kConnectTimeoutMax * count : kConnectTimeoutDefault);
-}
 
 absl::StatusOr<std::unique_ptr<Client>> Client::Connect(const Nodes& nodes, absl::Duration timeout,
                                                         Consistency consistency) {
@@ -510,14 +504,16 @@ absl::StatusOr<v1::ProveResponse> Client::Prove(absl::string_view key) {
   return connection_->AskAdmin(&v1::AdminService::Stub::Prove, request, absl::InfiniteDuration());
 }
 
-absl::Status Client::Scan(const v1::ScanRequest& request, TakeItems take, absl::Duration timeout) {
+absl::Status Client::Scan(const v1::ScanRequest& request, TakeItems take,
+                          Completeness& completeness, absl::Duration timeout) {
   return connection_->ReadListing(&v1::KvService::Stub::AsyncScan, request,
-                                  std::max(timeout, connection_->timeout()), take);
+                                  std::max(timeout, connection_->timeout()), take, completeness);
 }
 
-absl::Status Client::List(const v1::ListRequest& request, TakeItems take) {
+absl::Status Client::List(const v1::ListRequest& request, TakeItems take,
+                          Completeness& completeness) {
   return connection_->ReadListing(&v1::KvService::Stub::AsyncList, request, connection_->timeout(),
-                                  take);
+                                  take, completeness);
 }
 
 absl::StatusOr<v1::ScanResponse> Client::ScanPage(const v1::ScanRequest& request) {

@@ -14,6 +14,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
+#include "cli/client/completeness.h"
 #include "cli/client/consistency.h"
 #include "cli/terminal/session.h"
 #include "google/protobuf/repeated_ptr_field.h"
@@ -124,10 +125,17 @@ class Client {
 
   // These two hand the items of the listing to `take`. When the node leaves in the middle, the next
   // one goes on behind the last item; UNAVAILABLE if that is of a version that cannot. Scan bears
-  // with a silence of `timeout`, if that is longer than the client's.
-  absl::Status Scan(const v1::ScanRequest& request, TakeItems take,
+  // with a silence of `timeout`, if that is longer than the client's. It also goes on elsewhere
+  // when `completeness` asks for that, which then knows what the items lack.
+  absl::Status Scan(const v1::ScanRequest& request, TakeItems take, Completeness& completeness,
                     absl::Duration timeout = absl::ZeroDuration());
-  absl::Status List(const v1::ListRequest& request, TakeItems take);
+  absl::Status List(const v1::ListRequest& request, TakeItems take, Completeness& completeness);
+  // The same, but it ends as Completeness::Check does.
+  absl::Status List(const v1::ListRequest& request, TakeItems take) {
+    Completeness completeness;
+    const absl::Status status = List(request, take, completeness);
+    return status.ok() ? completeness.Check() : status;
+  }
 
   // Returns all responses to `request`, which has a page_size, as one. No other node goes on.
   absl::StatusOr<v1::ScanResponse> ScanPage(const v1::ScanRequest& request);

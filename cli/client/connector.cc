@@ -2,6 +2,7 @@
 
 #include <grpcpp/grpcpp.h>
 
+#include <algorithm>
 #include <list>
 #include <utility>
 #include <vector>
@@ -10,6 +11,7 @@
 #include "absl/time/clock.h"
 #include "base/status_macros.h"
 #include "cli/client/addresses.h"
+#include "cli/client/client.h"
 #include "cli/report/connection_error.h"
 #include "cli/terminal/duration.h"
 #include "node/rpc/grpc_deadline.h"
@@ -203,6 +205,15 @@ std::string Connector::WhyClosed(const std::string& endpoint, absl::Duration tim
   if (*has_met_) return RefusedCertificate(InWords(security_->credentials()->identity()));
   const bool needs_tls = security_ == nullptr && node::SpeaksTls(endpoint, timeout);
   return std::string(needs_tls ? kNeedsTls : kClosedAtOnce);
+}
+
+absl::Duration ConnectTimeout(const Session& session) {
+  // For each endpoint: TCP, TLS and HTTP/2 take a round trip each, which may be 1.5 s.
+  constexpr absl::Duration kConnectTimeoutMax = absl::Seconds(6);
+  constexpr absl::Duration kConnectTimeoutDefault = absl::Seconds(2);
+  const auto count = static_cast<int64_t>(session.nodes.endpoints.size());
+  return std::min(session.timeout,
+                  session.is_timeout_given ? kConnectTimeoutMax * count : kConnectTimeoutDefault);
 }
 
 }  // namespace slipstream::cli

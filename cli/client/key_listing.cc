@@ -7,14 +7,14 @@
 
 namespace slipstream::cli {
 
-absl::Status ListKeys(const v1::ListRequest& request, Client& client, std::ostream& error,
-                      Client::TakeItems take) {
-  const absl::Status status = client.List(request, take);
+absl::Status ListKeys(const v1::ListRequest& request, Client& client, Completeness& completeness,
+                      std::ostream& error, Client::TakeItems take) {
+  const absl::Status status = client.List(request, take, completeness);
   if (!absl::IsUnimplemented(status)) return status;
   SLIP_RETURN_IF_ERROR(client.StartOver());
   // Only once it has answered: what is no Slipstream node does not know this call either.
   bool is_told = false;
-  return ScanKeys(request, client, [&](const Client::Items& items) {
+  return ScanKeys(request, client, completeness, [&](const Client::Items& items) {
     if (!std::exchange(is_told, true)) {
       error << "slipctl: " << client.endpoint()
             << " is of an earlier version: it reads through all keys, and lists them in the order "
@@ -24,8 +24,8 @@ absl::Status ListKeys(const v1::ListRequest& request, Client& client, std::ostre
   });
 }
 
-absl::Status ScanKeys(const v1::ListRequest& request, Client& client, Client::TakeItems take,
-                      absl::Duration timeout) {
+absl::Status ScanKeys(const v1::ListRequest& request, Client& client, Completeness& completeness,
+                      Client::TakeItems take, absl::Duration timeout) {
   const v1::KeyRange& range = request.range();
   if (!range.from().empty() || !range.to().empty() || request.reverse()) {
     return absl::UnimplementedError(
@@ -37,14 +37,19 @@ absl::Status ScanKeys(const v1::ListRequest& request, Client& client, Client::Ta
   scan.set_prefix(range.prefix());
   scan.set_page_size(request.limit());
   scan.set_keys_only(request.detail() != v1::LIST_DETAIL_VALUES);
-  return client.Scan(scan, take, timeout);
+  return client.Scan(scan, take, completeness, timeout);
 }
 
 absl::StatusOr<uint64_t> CountKeys(const v1::KeyRange& range, absl::Duration timeout,
-                                   Client& client) {
-  const absl::StatusOr<v1::CountResponse> response = client.Count(range, timeout);
-  if (response.ok()) return response->count();
-  if (!absl::IsUnimplemented(response.status())) return response.status();
+                                   Client& client, Completeness& completeness) {
+  absl::Status status;
+  do {
+    const absl::StatusOr<v1::CountResponse> response = client.Count(range, timeout);
+    status = response.ok() ? completeness.Admit(client.endpoint(), response->incomplete())
+                           : response.status();
+    if (status.ok()) return response->count();
+  } while (completeness.Retries(client.endpoint(), status, [&] { return client.MoveOn(); }));
+  if (!absl::IsUnimplemented(status)) return status;
   SLIP_RETURN_IF_ERROR(client.StartOver());
   v1::ListRequest request;
   *request.mutable_range() = range;
@@ -54,7 +59,7 @@ absl::StatusOr<uint64_t> CountKeys(const v1::KeyRange& range, absl::Duration tim
     count += static_cast<uint64_t>(items.size());
     return absl::OkStatus();
   };
-  SLIP_RETURN_IF_ERROR(ScanKeys(request, client, add, timeout));
+  SLIP_RETURN_IF_ERROR(ScanKeys(request, client, completeness, add, timeout));
   return count;
 }
 

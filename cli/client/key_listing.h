@@ -17,17 +17,17 @@ namespace slipstream::cli {
 
 // Hands what `request` asks for to `take`, in byte order. If all endpoints are of earlier versions,
 // that of SHA-256(key) has to do, which one line on `error` says.
-absl::Status ListKeys(const v1::ListRequest& request, Client& client, std::ostream& error,
-                      Client::TakeItems take);
+absl::Status ListKeys(const v1::ListRequest& request, Client& client, Completeness& completeness,
+                      std::ostream& error, Client::TakeItems take);
 
 // Does the same by Client::Scan, which every version knows, in the order of SHA-256(key).
 // UNIMPLEMENTED, in words, if `request` has bounds or is for the reverse.
-absl::Status ScanKeys(const v1::ListRequest& request, Client& client, Client::TakeItems take,
-                      absl::Duration timeout = absl::ZeroDuration());
+absl::Status ScanKeys(const v1::ListRequest& request, Client& client, Completeness& completeness,
+                      Client::TakeItems take, absl::Duration timeout = absl::ZeroDuration());
 
 // Returns how many keys `range` has. Bears with a silence of `timeout`.
 absl::StatusOr<uint64_t> CountKeys(const v1::KeyRange& range, absl::Duration timeout,
-                                   Client& client);
+                                   Client& client, Completeness& completeness);
 
 }  // namespace slipstream::cli
 

@@ -59,6 +59,18 @@ bool IsCutOff(Client& client) {
                       [](const v1::Member& each) { return !each.self() && each.reachable(); });
 }
 
+// Returns what the node says of all its keys, as the first page of any scan does. A node that
+// refuses a scan has its say when it is asked for the snapshot.
+v1::Incomplete AskIncomplete(Client& client) {
+  v1::ScanRequest request;
+  request.set_page_size(1);
+  request.set_keys_only(true);
+  absl::StatusOr<v1::ScanResponse> page = client.ScanPage(request);
+  // The scan has found the damage itself.
+  if (absl::IsDataLoss(page.status())) page = client.ScanPage(request);
+  return page.ok() ? page->incomplete() : v1::Incomplete();
+}
+
 class FetchRun {
  public:
   FetchRun(storage::FileSystem* fs, BackupDirectory& directory, node::IfBehind if_behind,
@@ -126,18 +138,25 @@ class FetchRun {
     }
   }
 
-  // A node that is cut off does not know that it is behind, so any other is better. If all are, the
-  // client comes back to the first.
-  absl::Status LeaveNodesThatAreCutOff(Client& client) const {
-    for (size_t left = nodes_.endpoints.size(); IsCutOff(client); --left) {
-      if (left == 0) {
+  // Moves to the node with the most complete keys. One that is cut off does not know that it is
+  // behind, so any other is better. If all are, the client comes back to the first.
+  absl::Status ChooseNode(Client& client) const {
+    Completeness choice;
+    for (;;) {
+      size_t left = nodes_.endpoints.size();
+      bool is_cut_off = IsCutOff(client);
+      for (; is_cut_off && left > 0; --left) {
+        SLIP_RETURN_IF_ERROR(client.MoveOn());
+        is_cut_off = IsCutOff(client);
+      }
+      const absl::Status admitted = choice.Admit(client.endpoint(), AskIncomplete(client));
+      if (choice.Retries(client.endpoint(), admitted, [&] { return client.MoveOn(); })) continue;
+      if (admitted.ok() && is_cut_off) {
         session_.error << "slipctl: warning: " << client.endpoint()
                        << " reaches none of its peers, and may lack their latest writes\n";
-        break;
       }
-      SLIP_RETURN_IF_ERROR(client.MoveOn());
+      return admitted;
     }
-    return absl::OkStatus();
   }
 
   // Begins a call at the first endpoint that will give a snapshot.
@@ -145,7 +164,7 @@ class FetchRun {
     const absl::Duration connect_timeout = ConnectTimeout(session_);
     SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
                           Client::Connect(nodes_, connect_timeout));
-    SLIP_RETURN_IF_ERROR(LeaveNodesThatAreCutOff(*client));
+    SLIP_RETURN_IF_ERROR(ChooseNode(*client));
     absl::StatusOr<std::unique_ptr<FetchCall>> call;
     const auto ask = [&](node::IfBehind if_behind) -> absl::Status {
       for (size_t asked_count = 1;; ++asked_count) {
@@ -161,6 +180,8 @@ class FetchRun {
     };
     SLIP_RETURN_IF_ERROR(AskNodesForBackup(*client, session_, if_behind_, ask));
     PutFirst(client->endpoint(), nodes_);
+    completeness_ = {};
+    completeness_.Use(client->endpoint(), AskIncomplete(*client));
     return call;
   }
 
@@ -181,7 +202,8 @@ class FetchRun {
     FetchedSnapshot fetched{
         .moved_bytes = progress_.moved_bytes,
         // What an attempt before this one has brought counts as moved.
-        .reused_bytes = copied.reused_bytes - std::min(copied.reused_bytes, moved_before)};
+        .reused_bytes = copied.reused_bytes - std::min(copied.reused_bytes, moved_before),
+        .completeness = completeness_};
     SLIP_ASSIGN_OR_RETURN(fetched.info, node::ReadSnapshotInfo(fs_, path));
     return fetched;
   }
@@ -262,6 +284,7 @@ class FetchRun {
   const Session& session_;
   Nodes nodes_;  // In the order in which they are asked.
   std::vector<std::string> damaged_;
+  Completeness completeness_;  // Of the node that is asked last.
   // A damaged log is taken only if no node gives a sound one.
   storage::NewDamage new_damage_ = storage::NewDamage::kRefuse;
   storage::SnapshotCopyProgress progress_;

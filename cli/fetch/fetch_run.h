@@ -7,6 +7,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "cli/client/completeness.h"
 #include "cli/fetch/backup_directory.h"
 #include "cli/terminal/session.h"
 #include "node/backup/if_behind.h"
@@ -20,8 +21,9 @@ inline constexpr int kFetchRetriesMax = 7;
 
 struct FetchedSnapshot {
   node::SnapshotInfo info;
-  uint64_t moved_bytes = 0;   // Of segments, over the network, in all attempts.
-  uint64_t reused_bytes = 0;  // Of segments, that were in the directory before.
+  uint64_t moved_bytes = 0;        // Of segments, over the network, in all attempts.
+  uint64_t reused_bytes = 0;       // Of segments, that were in the directory before.
+  Completeness completeness = {};  // What the node has said of its keys.
 };
 
 // Returns when the snapshot is verified, named and durable. Shows progress and warnings on

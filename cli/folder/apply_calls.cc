@@ -78,11 +78,15 @@ absl::StatusOr<HeldKeys> ApplyCalls::Read() {
   v1::ListRequest request;
   request.mutable_range()->set_prefix(prefix_);
   HeldKeys held;
-  SLIP_RETURN_IF_ERROR(client_->List(request, [&](const Client::Items& items) -> absl::Status {
+  const auto take = [&](const Client::Items& items) -> absl::Status {
     for (const auto& item : items) SLIP_RETURN_IF_ERROR(held.Add(prefix_, item));
     return CheckInterrupt();
-  }));
+  };
+  Completeness completeness;
+  SLIP_RETURN_IF_ERROR(client_->List(request, take, completeness));
   if (client_->endpoint() != caught_up) return absl::UnavailableError(caught_up + " has left");
+  // A file whose key is missing is written anew, which heals it.
+  SLIP_RETURN_IF_ERROR(completeness.Conclude(node::IfBehind::kAllow, session_.error));
   return held;
 }
 

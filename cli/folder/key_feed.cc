@@ -45,6 +45,10 @@ absl::Status KeyFeed::Take(const v1::WatchResponse& response) {
     is_complete_ = false;
   }
   bool has_changed = !is_complete_ && response.current();
+  const std::string damage = response.incomplete().cause() == v1::Incomplete::CAUSE_DAMAGE
+                                 ? "keys are missing; " + Escape(response.incomplete().message())
+                                 : "";
+  has_changed = std::exchange(keys_.damage, damage) != damage || has_changed;
   for (const auto& event : response.events()) {
     const absl::StatusOr<bool> is_new =
         keys_.Set(prefix_, event.key(), event.deleted() ? nullptr : &event.value());

@@ -29,6 +29,7 @@ struct SyncedKeys {
   Files files;
   std::string manifest;  // Empty if there is none.
   uint64_t bytes = 0;
+  std::string damage;  // Says that the node has left damaged keys out; empty if it has not.
 };
 
 // Thread-safe.

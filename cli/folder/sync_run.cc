@@ -41,8 +41,8 @@ constexpr absl::Duration kCommandPauseMin = absl::Seconds(1);
 constexpr absl::Duration kCommandPauseMax = absl::Seconds(30);
 constexpr absl::Duration kConnectPause = absl::Seconds(1);
 
-// Lists and watches leave a damaged key out, and only a manifest tells that from a delete. So this
-// is UNAVAILABLE while the node has one. A node before 0.4.0 does not say.
+// Before version 0.6.0, lists and watches leave a damaged key out in silence, and only a manifest
+// tells that from a delete. So this is UNAVAILABLE while the node has one. 0.3.0 does not say.
 absl::Status CheckUndamaged(const std::string& prefix, const Session& session, Client& client) {
   const absl::StatusOr<Client::PrefixRoot> root = client.RootOfPrefix(prefix, session.timeout);
   if (absl::IsUnimplemented(root.status())) return absl::OkStatus();
@@ -174,11 +174,14 @@ absl::StatusOr<SyncedKeys> ListSyncedKeys(const std::string& prefix, Client& cli
   v1::ListRequest request;
   request.mutable_range()->set_prefix(prefix);
   SyncedKeys keys;
-  SLIP_RETURN_IF_ERROR(client.List(request, [&](const Client::Items& items) -> absl::Status {
+  const auto take = [&](const Client::Items& items) -> absl::Status {
     for (const auto& item : items)
       SLIP_RETURN_IF_ERROR(keys.Set(prefix, item.key(), &item.value()).status());
     return absl::OkStatus();
-  }));
+  };
+  Completeness completeness;
+  SLIP_RETURN_IF_ERROR(client.List(request, take, completeness));
+  keys.damage = std::string(completeness.Check().message());
   return keys;
 }
 

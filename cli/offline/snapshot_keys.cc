@@ -82,9 +82,9 @@ absl::Status SnapshotKeys::Add(const storage::RecordView& record, KeyOrder order
   return rows_.Add({.key = base::KeyIdOf(record.key).view(), .payload = payload});
 }
 
-std::string SnapshotKeys::LossInWords() const {
-  if (lost_count_ == 0) return "";
-  return absl::StrCat("the snapshot lacks the values of ", FormatCount(lost_count_, "key", "keys"),
+std::string DescribeLostValues(uint64_t count) {
+  if (count == 0) return "";
+  return absl::StrCat("the snapshot lacks the values of ", FormatCount(count, "key", "keys"),
                       " that should still live, as the clock of its node was ahead");
 }
 

@@ -30,6 +30,9 @@ enum class KeyOrder {
 
 bool IsInRange(const v1::KeyRange& range, absl::string_view key);
 
+// Says that a snapshot lacks the values of `count` keys that have not expired; empty for 0.
+std::string DescribeLostValues(uint64_t count);
+
 // Hears of the keys outside of a range, deleted ones too, and returns which to read all the same.
 using AlsoWanted = std::function<bool(absl::string_view key)>;
 
@@ -56,7 +59,7 @@ class SnapshotKeys {
   uint64_t key_count() const { return key_count_; }
   uint64_t expired_count() const { return expired_count_; }
   // Says how many of the latter have not expired yet, but have lost their values; empty: none.
-  std::string LossInWords() const;
+  std::string LossInWords() const { return DescribeLostValues(lost_count_); }
 
  private:
   explicit SnapshotKeys(const v1::ListRequest& request);

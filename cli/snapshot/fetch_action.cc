@@ -70,9 +70,12 @@ absl::StatusOr<ExitCode> FetchAction::Run(Session& session) const {
   const absl::Status status =
       keep_count == 0 ? absl::OkStatus() : (*directory)->Prune(fetched.info, keep_count, note);
   ShowFetched(fetched, pruned, session);
-  if (status.ok()) return ExitCode::kOk;
-  return absl::UnknownError(
-      absl::StrCat("the snapshot is whole, but an earlier one was not pruned: ", status.message()));
+  if (!status.ok()) {
+    return absl::UnknownError(absl::StrCat(
+        "the snapshot is whole, but an earlier one was not pruned: ", status.message()));
+  }
+  SLIP_RETURN_IF_ERROR(fetched.completeness.Conclude(allow_behind_.value(), session.error));
+  return ExitCode::kOk;
 }
 
 void FetchAction::Register(CommandLine& line, CLI::App& snapshot) {

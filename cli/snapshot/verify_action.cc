@@ -1,9 +1,12 @@
 #include "cli/snapshot/verify_action.h"
 
+#include <cstdint>
 #include <string>
 
+#include "absl/time/clock.h"
 #include "base/digest.h"
 #include "base/status_macros.h"
+#include "cli/offline/snapshot_keys.h"
 #include "cli/snapshot/snapshot_words.h"
 #include "cli/terminal/error_message.h"
 #include "cli/terminal/json.h"
@@ -17,9 +20,25 @@
 namespace slipstream::cli {
 namespace {
 
-absl::StatusOr<node::SnapshotInfo> Verify(const std::string& path) {
+// Also counts the values that were dropped although they have not expired. Not thread-safe.
+class LossCountingHasher final : public storage::EntryHasher {
+ public:
+  void Add(const storage::Entry& entry) override {
+    if (entry.value_dropped && !storage::IsExpired(entry.expires_at_ms, now_)) ++lost_count_;
+    hasher_.Add(entry);
+  }
+  base::Digest Finish() override { return hasher_.Finish(); }
+
+  uint64_t lost_count() const { return lost_count_; }
+
+ private:
+  const absl::Time now_ = absl::Now();
+  node::MerkleEntryHasher hasher_;
+  uint64_t lost_count_ = 0;
+};
+
+absl::StatusOr<node::SnapshotInfo> Verify(const std::string& path, storage::EntryHasher& hasher) {
   storage::PosixFileSystem disk;
-  node::MerkleEntryHasher hasher;
   SLIP_ASSIGN_OR_RETURN(node::SnapshotInfo info, node::ReadSnapshotInfo(&disk, path));
   SLIP_RETURN_IF_ERROR(storage::VerifySnapshot(&disk, path, {}, hasher).status());
   SLIP_RETURN_IF_ERROR(node::VerifySnapshotMarks(&disk, path));
@@ -30,12 +49,17 @@ absl::StatusOr<node::SnapshotInfo> Verify(const std::string& path) {
 
 absl::StatusOr<ExitCode> VerifyAction::Run(Session& session) const {
   SLIP_ASSIGN_OR_RETURN(const std::string path, AbsolutePath(path_));
-  const absl::StatusOr<node::SnapshotInfo> info = Verify(path);
+  LossCountingHasher hasher;
+  const absl::StatusOr<node::SnapshotInfo> info = Verify(path, hasher);
   if (!info.ok()) return OfThisMachine(info.status());
   WarnIfIncomplete(*info, session.error);
+  if (hasher.lost_count() != 0)
+    session.error << "slipctl: warning: " << DescribeLostValues(hasher.lost_count()) << "\n";
   const std::string root = base::ToHex(info->file.header.root);
   if (session.format == OutputFormat::kJson) {
-    session.out << Line(SnapshotJson(*info));
+    Json json = SnapshotJson(*info);
+    if (hasher.lost_count() != 0) json["lost_values"] = hasher.lost_count();
+    session.out << Line(json);
   } else if (session.format == OutputFormat::kRaw) {
     session.out << root << "\n";
   } else {

@@ -13,6 +13,7 @@
 #include "cli/client/token_file.h"
 #include "cli/terminal/error_message.h"
 #include "cli/terminal/interrupt.h"
+#include "cli/terminal/text.h"
 #include "gossip/marks/level.h"
 #include "node/threads/real_clock.h"
 
@@ -40,6 +41,11 @@ constexpr absl::string_view kTokenUnfit =
 bool IsPassing(const absl::Status& status) {
   return IsForAnotherNode(status, Effect::kNone) || absl::IsDeadlineExceeded(status) ||
          absl::IsCancelled(status) || absl::IsResourceExhausted(status);
+}
+
+// The watch that first finds a damaged record ends, and the next one tells of the missing key.
+bool HasFoundDamage(const absl::Status& status) {
+  return base::ReasonOf(status) == base::kReasonRecordDamaged;
 }
 
 absl::string_view WithoutHint(const absl::Status& status) {
@@ -100,6 +106,14 @@ absl::Status WatchRun::Run() {
         return base::WithReason(absl::UnavailableError(kTokenUnfit), gossip::kReasonTokenTooOld);
       }
       is_token_too_old_ = true;
+      continue;
+    }
+    // A node of version 0.5.0 does not tell, so the user hears of it here.
+    if (HasFoundDamage(failure)) {
+      Say(absl::StrCat("warning: keys are missing; ", client_->endpoint(),
+                       " says: ", failure.message()));
+      absl::SleepFor(kPauseMin);
+      SLIP_RETURN_IF_ERROR(client_->MoveOn());
       continue;
     }
     if (!IsPassing(failure)) return failure;
@@ -233,6 +247,13 @@ void WatchRun::Report(const v1::WatchResponse& response) {
         shown_.has_overflowed() ? "; the keys are too many to give each a delete" : ""));
   }
   if (response.fell_behind()) Say("fell behind; the last state of each changed key follows");
+  const v1::Incomplete& incomplete = response.incomplete();
+  if (std::exchange(shortfall_, incomplete.cause()) != incomplete.cause()) {
+    Say(response.has_incomplete()
+            ? absl::StrCat("warning: ", incomplete.keys_missing() ? "keys are" : "writes may be",
+                           " missing; ", endpoint, " says: ", Escape(incomplete.message()))
+            : absl::StrCat("nothing is missing at ", endpoint, " any more"));
+  }
   if (std::exchange(is_cut_off_, response.cut_off()) == response.cut_off()) return;
   Say(absl::StrCat(endpoint, " reaches ", response.reachable_count(), " of ",
                    response.member_count(), " members",

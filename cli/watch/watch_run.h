@@ -83,7 +83,8 @@ class WatchRun {
   bool repeats_present_ = false;   // It asks for a present state that was broken off.
   bool is_token_too_old_ = false;  // A node has said so since the last answer.
   bool is_token_unsaved_ = false;  // The request has a later one than the file.
-  size_t failure_count_ = 0;       // Before the watch has begun.
+  v1::Incomplete::Cause shortfall_ = v1::Incomplete::CAUSE_UNSPECIFIED;  // Of the last response.
+  size_t failure_count_ = 0;  // Before the watch has begun.
   // Since the last answer:
   std::set<std::string> refusers_;  // The endpoints that lack the writes of the token.
   std::set<std::string> told_;

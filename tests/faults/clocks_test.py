@@ -27,6 +27,8 @@ class ClocksTest(cluster.TestCase):
     saved = slipctl(struck, "snapshot", "save", self.path("backups"), "-o", "raw")
     self.assertEqual(saved.code, 0, saved)
     self.assertEqual(struck.stop(), 0)
+    verified = harness.slipctl("snapshot", "verify", saved.text.strip(), "-o", "json")
+    self.assertIn(f"lacks the values of {verified.json['lost_values']} keys", verified.error)
 
     for node in others:
       node.start()

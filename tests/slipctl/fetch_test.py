@@ -395,7 +395,7 @@ class DamageTest(FetchTestCase):
     self.assertNotIn("marks", os.listdir(self.path("new")))
     self.assertIn("RECORD_DAMAGED", slipctl(node, "get", "k").error)
     shutil.move(hidden, good)
-    result = self.fetch(node, "--keep=1")
+    result = self.fetch(node, "--keep=1", code=CORRUPT)
     self.assertIn("may lack keys", result.error)
     self.assertEqual(self.held(), {good, result.json["path"]})
 
